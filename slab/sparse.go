@@ -38,7 +38,7 @@ const (
 	sparseShare = 8
 	// sparseMapsMax bounds a shard's maps, which together take less than a byte for each item.
 	sparseMapsMax = 17
-	// sparseBucketsMin is the smallest index that is worth a map.
+	// sparseBucketsMin is the smallest index size at which a map pays off.
 	sparseBucketsMin = 64
 )
 

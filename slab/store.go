@@ -248,8 +248,8 @@ func chooseShards(limit int64) int {
 	return max(minShards, 1<<(bits.Len64(uint64(n))-1))
 }
 
-// openArena reserves the address space. Where that is free of cost, it reserves the size of physical memory, so that
-// SetLimit can raise the limit. Otherwise it reserves only the limit.
+// openArena reserves the address space. If a reservation costs nothing, it reserves as much as the machine's physical
+// memory, so that SetLimit can raise the limit. Otherwise it reserves only the limit.
 func (s *Store) openArena(limit int64, noCache bool) error {
 	err := s.reserveArena(limit)
 	if err != nil {

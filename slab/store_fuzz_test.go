@@ -111,7 +111,7 @@ func (m *machine) step(op, a, b byte) {
 	}
 }
 
-// fill stores count keys, starting with the key number `first`, but at most machineFill bytes.
+// fill stores `count` keys, starting with the key number `first`, but at most machineFill bytes.
 func (m *machine) fill(h *Handle, first, n, count int) {
 	for i := range min(count, 1+machineFill/(n+1)) {
 		key := fmt.Sprint(first + i)
@@ -295,8 +295,8 @@ func (m *machine) end() {
 	checkEmpty(m.t, m.s)
 }
 
-// checkRuns verifies that each run is in the queue that it names, and that each chunk is free or belongs to an item in
-// the index. No item may be reserved or pinned.
+// checkRuns verifies that each run is in the queue recorded for that run, and that each chunk is free or belongs to an
+// item in the index. No item may be reserved or pinned.
 func checkRuns(t testing.TB, s *Store) {
 	t.Helper()
 	for i := range s.handles {

@@ -238,7 +238,7 @@ func (s *Store) overLimit() (over, byKeys bool) {
 	return a.inUse > a.limit, a.shieldsCache && a.ceiling == a.limit
 }
 
-// sweepShard sweeps up to budget buckets of a shard, and reports whether it reached the end. It returns 0 buckets if
+// sweepShard sweeps up to `budget` buckets of a shard, and reports whether it reached the end. It returns 0 buckets if
 // the shard is busy, because a script may hold it for a long time and the loop must serve its clients.
 func (h *Handle) sweepShard(sh *shard, budget int) (done bool, buckets int) {
 	w := &h.sweep

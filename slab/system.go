@@ -25,11 +25,11 @@ const (
 	openStep = 32 << 20 >> runShift
 	// openLeast is tried when the kernel refuses openStep.
 	openLeast = hugeRuns
-	// spareBytes is memory that the store sets aside for the Go runtime under strict overcommit. The store holds it
-	// while it grows, and releases it when the kernel refuses more. The runtime allocates 64 MB at a time, and ends the
-	// process if that fails.
+	// spareBytes is memory that the store sets aside for the Go runtime under strict overcommit. The store holds this
+	// memory while growing, and releases it when the kernel refuses more. The runtime allocates 64 MB at a time, and ends
+	// the process if that fails.
 	spareBytes = 80 << 20
-	// reachAll is the value of arena.reach while the kernel has refused nothing.
+	// reachAll is the value of arena.reach as long as the kernel has refused no memory.
 	reachAll = int(^uint(0) >> 1)
 )
 
@@ -69,7 +69,7 @@ func (s *Store) holdSpare() error {
 }
 
 // openFrom makes the next step of the arena accessible, and returns where that step ends. A step that starts below
-// limit does not extend beyond it. Repeating a step is harmless.
+// `limit` does not extend beyond it. Repeating a step is harmless.
 func (s *Store) openFrom(from, limit int) (to int, err error) {
 	for _, step := range [...]int{openStep, openLeast} {
 		to = min(from+step, len(s.arena.runs))

@@ -63,8 +63,8 @@ const (
 	recallReads = 2
 	// Each value that moves to the tier has a weight of 1/stayPart in the mean idle time.
 	stayPart = 64
-	// The sweep removes stubs whose values the tier has dropped once fixed runs exceed 1/lostPart of memory. Until then
-	// they stay, so that a lookup can report Lost instead of Miss.
+	// Once fixed runs exceed 1/lostPart of memory, the sweep removes the stubs whose values the tier has dropped. Until
+	// then those stubs stay, so that a lookup can report Lost instead of Miss.
 	lostPart = 8
 )
 
@@ -117,7 +117,8 @@ func (it Item) tierLen() int {
 // stored returns the bytes that follow a small item's key.
 func (it Item) stored() []byte { return it.bytes(it.valueOffset(), int(it.lengths()&valueMask)) }
 
-// releaseTier frees what a removed item owns outside its chunk: its value in the tier, its nodes, and its external key.
+// releaseTier frees the storage that a removed item owns outside its chunk: its value in the tier, its nodes, and its
+// external key.
 func (s *Store) releaseTier(it Item) {
 	s.releaseNodes(it)
 	s.releaseKey(it)

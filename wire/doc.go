@@ -1,5 +1,5 @@
-// Package wire defines what all protocols share: the Session that turns a byte stream into replies, and the Out that
-// carries the replies.
+// Package wire defines the types that all protocols share: the Session that turns a byte stream into replies, and the
+// Out that carries the replies.
 //
 // netio owns the sockets and event loops and drives a Session. A protocol package such as
 // wire/memcache or wire/redis implements it. The two sides depend only on this package, not on each
@@ -11,7 +11,7 @@
 //
 //   - Session is the protocol state of one connection. Parked is a Session that can wait for
 //     something other than input.
-//   - Next is what a Session asks for after a call, and Reason is why a connection ended.
+//   - Next is the action that a Session requests after a call, and Reason is why a connection ended.
 //   - Out queues the replies of one turn, as copied bytes and pinned memory. A Releaser gets pinned
 //     memory back.
 //   - Datagrams is the counterpart of Session for UDP. It produces a reply one datagram at a time,

@@ -32,8 +32,8 @@ type Out struct {
 
 	// Barrier is a value that the transport's barrier counter must reach before this output is written. The counter
 	// only increases; an example is the last durable group of a log. Until then the session is neither fed nor resumed,
-	// even if the output is empty. A session sets Barrier in Feed, Filled or Resume. It must never lower it, since
-	// earlier replies may depend on the current value:
+	// even if the output is empty. A session sets Barrier in Feed, Filled or Resume. The session must never lower Barrier,
+	// since earlier replies may depend on the current value:
 	//
 	//	out.Barrier = max(out.Barrier, group)
 	//
@@ -82,7 +82,8 @@ func (o *Out) Rewind(m Mark) {
 	o.Buf = o.Buf[:m.buf]
 }
 
-// AppendVectors appends the unwritten pieces to dst in order, for a vectored write. It stops when dst has limit pieces.
+// AppendVectors appends the unwritten pieces to dst in order, for a vectored write. It stops when dst has `limit`
+// pieces.
 func (o *Out) AppendVectors(dst [][]byte, limit int) [][]byte {
 	at := o.head
 	for i := range o.pins {

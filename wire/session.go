@@ -15,7 +15,7 @@ const (
 	// the loop's other connections have had their turns.
 	Yield
 	// Full means that Out has reached its cap, or that the session must wait for Out.Barrier before it consumes more.
-	// It is fed the rest when the output has drained, and its socket is not read until then.
+	// The session is fed the remaining input when the output has drained, and its socket is not read until then.
 	Full
 	// Close means to write the output and then close the connection.
 	Close
@@ -58,10 +58,11 @@ type Session interface {
 	Body(dst [][]byte) [][]byte
 
 	// Filled reports that n bytes have been read into the buffers from Body. That may complete a request, so Filled may
-	// append replies to out.
+	// append replies to `out`.
 	Filled(n int, out *Out) Next
 
-	// Close is the last call, made when the connection has ended. The session must release what it has reserved.
+	// Close is the last call, made when the connection has ended. The session must release the resources that it has
+	// reserved.
 	Close(why Reason)
 }
 
@@ -83,7 +84,8 @@ type Parked interface {
 }
 
 // Killable is a Parked session that can be killed while its peer is not reading. Resume is not called in that state, so
-// netio.Server.Nudge calls Killed instead. If it returns true, the connection is closed and its pending output dropped.
+// netio.Server.Nudge calls Killed instead. If Killed returns true, the connection is closed and its pending output
+// dropped.
 type Killable interface {
 	Parked
 	Killed() bool
@@ -109,7 +111,7 @@ type Transport struct {
 	Loops     LoopWork // for all clients
 }
 
-// LoopWork is the sum of what all event loops have done, as of their last ticks.
+// LoopWork is the total work of all event loops, as of their last ticks.
 type LoopWork struct {
 	Cycles int64         // wake-ups
 	Busy   time.Duration // estimated from a sample of the cycles

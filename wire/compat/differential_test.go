@@ -216,7 +216,7 @@ func converse(t *testing.T, s *server, mark endMark, text []byte, cuts uint64) (
 	return reply, hanging
 }
 
-// readUntil appends input to reply until the connection ends or has been silent for the given limit. If the channel
+// readUntil appends input to `reply` until the connection ends or has been silent for the given limit. If the channel
 // `written` is not nil, readUntil also stops at the reply to the end mark, and measures silence only after that channel
 // is closed.
 func readUntil(c net.Conn, reply []byte, mark endMark, limit time.Duration, written chan struct{}) (all []byte, ended bool) {

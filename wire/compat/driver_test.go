@@ -13,7 +13,7 @@ import (
 )
 
 // A driver reads the items that a client has written, and writes the items that the client will read. It uses the
-// protocol that the client does not use.
+// binary protocol if the client uses the text protocol, and vice versa.
 type driver struct {
 	net.Conn
 	reader *bufio.Reader

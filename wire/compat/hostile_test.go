@@ -32,7 +32,7 @@ func hostile(t *testing.T, args ...string) *server {
 	return start(t, subject(t, v1645), args...)
 }
 
-// growth checks that the server's memory has grown by at most limit. It polls for a while, because the garbage
+// growth checks that the server's memory has grown by at most `limit`. It polls for a while, because the garbage
 // collector may be slow to free memory.
 func growth(t *testing.T, s *server, before, limit int64) {
 	t.Helper()
@@ -124,7 +124,7 @@ func TestHostileLongLines(t *testing.T) {
 	served(t, s)
 }
 
-// push writes text count times, or until the server stops accepting input. It returns the number of bytes accepted.
+// push writes `text` `count` times, or until the server stops accepting input. It returns the number of bytes accepted.
 func push(t *testing.T, c net.Conn, text []byte, count int) (taken int64) {
 	t.Helper()
 	const patience = 500 * time.Millisecond
@@ -183,7 +183,7 @@ func TestHostileReadsLate(t *testing.T) {
 	expectReplies(t, c, want, gets)
 }
 
-// expectReplies expects count copies of the given reply, followed by the end of the stream.
+// expectReplies expects `count` copies of the given reply, followed by the end of the stream.
 func expectReplies(t *testing.T, c net.Conn, want string, count int) {
 	t.Helper()
 	c.SetReadDeadline(time.Now().Add(replyLimit))

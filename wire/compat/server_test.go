@@ -36,7 +36,7 @@ type server struct {
 	err              error         // the process's exit status; set before done is closed
 }
 
-// output collects what a process prints. It is written by the goroutine of
+// output collects the text that a process prints. It is written by the goroutine of
 // os/exec and read by tests.
 type output struct {
 	mu    sync.Mutex
@@ -97,7 +97,7 @@ func (s *server) run(t testing.TB, command *exec.Cmd) {
 		t.Fatal(err)
 	}
 	s.process = command.Process
-	go func() { // ends with the process, which Cleanup ends
+	go func() { // exits when Cleanup stops the process
 		s.err = command.Wait()
 		close(s.done)
 	}()
@@ -178,7 +178,7 @@ func (s *server) rss(t testing.TB) int64 {
 }
 
 // standIn writes a shell script that runs p with memcached's arguments, for use in PATH and in memcached's own tests.
-// The parameter extra is shell code that runs first.
+// The parameter `extra` is shell code that runs first.
 func standIn(t testing.TB, dir, name string, p program, extra string) {
 	t.Helper()
 	words := []string{"exec", p.path}

@@ -105,7 +105,7 @@ func suiteWork(t *testing.T, source string) string {
 			t.Fatal(err)
 		}
 	}
-	// The real timedrun kills its child after a timeout. Here the function run does that instead.
+	// The real timedrun kills its child after a timeout. Here the function `run` does that instead.
 	if err := os.WriteFile(filepath.Join(work, "timedrun"), []byte("#!/bin/sh\nshift\nexec \"$@\"\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ import (
 
 const toolLimit = 20 * time.Second // for one invocation; most take milliseconds
 
-// scripts is where Debian's memcached has memcached-tool and damemtop.
+// `scripts` is the directory in which Debian's memcached package installs memcached-tool and damemtop.
 const scripts = "/usr/share/memcached/scripts"
 
 // A pair is the two servers that a tool is compared on.
@@ -65,7 +65,7 @@ func (p pair) fill(t *testing.T) {
 // An invocation is a command line. ADDRESS, HOST and PORT in it are replaced by those of a server.
 type invocation []string
 
-// run runs the tool and returns what it printed and its exit code, with the
+// run runs the tool and returns its output and its exit code, with the
 // server's address replaced.
 func (i invocation) run(t *testing.T, s *server) string {
 	t.Helper()
@@ -216,8 +216,7 @@ func maskStatistics(text string) string {
 // items, full, evicted, time of eviction, out of memory.
 var displayRow = regexp.MustCompile(`(?m)^( *\d+ +\S+) +(\d+)s +[1-9]\d* +(\d+) +(?:yes|no) +(\d+ +\d+ +\d+)$`)
 
-// maskDisplay masks how old the oldest item of a class is, how many pages it
-// has, and whether they are full.
+// maskDisplay masks the age of a class's oldest item, the class's page count, and whether those pages are full.
 func maskDisplay(text string) string { return displayRow.ReplaceAllString(text, "$1 _ _ $3 _ $4") }
 
 // dumpEntry begins an item in memcached-tool's dump.
@@ -393,7 +392,7 @@ func (p pair) dumpKeys(t *testing.T) {
 	if p.subjectIsOriginal {
 		return // a few more items have become cold by now
 	}
-	if len(ours) != toolItems+2 { // the exit code, and what follows the last line's end
+	if len(ours) != toolItems+2 { // the exit code, and the text after the last newline
 		t.Errorf("memcdump prints %d lines for panda", len(ours))
 	}
 	for _, line := range original {

@@ -41,7 +41,7 @@ type exchange struct {
 // sentinel follows an input whose connection stays open.
 const sentinel, sentinelReply = "mn\r\n", "MN\r\n"
 
-// transcriptFlags are those of a transcript's server.
+// transcriptFlags are the command-line flags of a transcript's server.
 var transcriptFlags = []string{"-A", "-t", "2"}
 
 func TestTranscript1618(t *testing.T) { transcript(t, v1618) }
@@ -255,7 +255,7 @@ func expand(t testing.TB, m *masker, text string) string {
 	}))
 }
 
-// escapeLines formats bytes as lines of a transcript, each prefixed with sign.
+// escapeLines formats bytes as lines of a transcript, each prefixed with `sign`.
 func escapeLines(sign, text string) string {
 	var out strings.Builder
 	for line := range strings.Lines(text) {

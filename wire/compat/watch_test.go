@@ -112,7 +112,7 @@ func (w *watch) alone(text string) {
 	io.ReadAll(c)
 }
 
-// hear reads lines up to the one that contains mark. It returns false if that line does not arrive.
+// hear reads lines up to the one that contains `mark`. It returns false if that line does not arrive.
 func (w *watch) hear(mark string) (masked []string, ok bool) {
 	w.t.Helper()
 	type line struct {

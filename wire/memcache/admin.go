@@ -14,7 +14,8 @@ const (
 	memlimitMaxMB = 1_000_000_000 // a larger value is assumed to be a byte count, given by mistake
 )
 
-// The function `is` reports whether token matches word. The new dialect accepts any prefix, so "s" matches "settings".
+// The function `is` reports whether `token` matches `word`. The new dialect accepts any prefix, so "s" matches
+// "settings".
 func (w *worker) is(token []byte, word string) bool {
 	if w.dialect == ascii.New {
 		return len(token) > 0 && len(token) <= len(word) && word[:len(token)] == string(token)

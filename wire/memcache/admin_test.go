@@ -66,7 +66,8 @@ func TestClusterDiscovery(t *testing.T) {
 	}
 }
 
-// TestClusterDiscoveryInBinary tests opcode 60, which is unknown to memcached, and to this server without a cluster.
+// TestClusterDiscoveryInBinary tests opcode 60, which memcached does not support. This server supports it only in a
+// cluster.
 func TestClusterDiscoveryInBinary(t *testing.T) {
 	r := newRig(t, Config{})
 	ask := func(key string) string {
@@ -153,8 +154,8 @@ func TestStatsCount(t *testing.T) {
 	}
 }
 
-// TestStatsNames compares the names and their order with what memcached prints,
-// built with TLS and extstore as Debian does it.
+// TestStatsNames compares the names and their order with the output of a memcached that has TLS and extstore, like
+// Debian's build.
 func TestStatsNames(t *testing.T) {
 	name := regexp.MustCompile(`(?m)^STAT (\S+)`)
 	for _, c := range []struct {
@@ -185,7 +186,7 @@ func TestStatsNames(t *testing.T) {
 func TestStatsWithout(t *testing.T) {
 	config := Config{Compat: Compat1618, Settings: DefaultSettings()}
 	config.Settings.LRUCrawler, config.Settings.LRUMaintainerThread = false, false
-	if n := len(newRig(t, config).stats("")); n != 83 { // what memcached's own t/stats.t counts
+	if n := len(newRig(t, config).stats("")); n != 83 { // the count that memcached's own t/stats.t expects
 		t.Errorf("%d lines", n)
 	}
 	config.Compat = Compat1645

@@ -65,7 +65,7 @@ func (w *worker) expectKeys(list []byte) {
 	}
 }
 
-// expectKey adds the key at the start of text to Ahead, and returns the rest of text.
+// expectKey adds the key at the start of `text` to Ahead, and returns the rest of `text`.
 func (w *worker) expectKey(text []byte) (rest []byte) {
 	key, rest := text, []byte(nil)
 	if end := bytes.IndexByte(text, ' '); end >= 0 {

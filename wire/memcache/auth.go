@@ -32,7 +32,7 @@ const (
 	// of the data.
 	mechanismMax = 32
 
-	// saslDataMax is how much of a request's data is kept. No valid user name and password are longer.
+	// saslDataMax is how much of a request's data is kept. Valid credentials never exceed this length.
 	saslDataMax = 16 << 10
 )
 
@@ -121,7 +121,7 @@ func (w *worker) saslAuthenticate(s *session, step bool, mechanism, data []byte)
 	return result, challenge
 }
 
-// mechanism returns the offered mechanism that matches name, or "". name is a C string, and case is ignored.
+// mechanism returns the offered mechanism that matches `name`, or "". `name` is a C string, and case is ignored.
 func (w *worker) mechanism(name []byte) string {
 	if end := bytes.IndexByte(name, 0); end >= 0 {
 		name = name[:end]
@@ -179,7 +179,7 @@ func (s *session) saslStep(data []byte) saslResult {
 	return saslFailed
 }
 
-// saslPlain checks what PLAIN sends: identity NUL user NUL password.
+// saslPlain checks a PLAIN message: identity NUL user NUL password.
 func (w *worker) saslPlain(data []byte) bool {
 	identity, rest, ok := bytes.Cut(data, []byte{0})
 	user, password, more := bytes.Cut(rest, []byte{0})

@@ -111,7 +111,7 @@ func (s *session) oldTokenLine(line []byte) wire.Next {
 	return s.awaitToken(need)
 }
 
-// replyUnauthenticated replaces the turn's earlier replies with text. memcached sends only the last reply to an
+// replyUnauthenticated replaces the turn's earlier replies with `text`. memcached sends only the last reply to an
 // unauthenticated client's pipeline.
 func (w *worker) replyUnauthenticated(text string) wire.Next {
 	w.discardReplies()
@@ -129,7 +129,7 @@ func (w *worker) discardReplies() {
 	w.Out.Buf = w.Out.Buf[:len(w.Out.Buf)-(w.Out.Len()-w.Start)]
 }
 
-// awaitToken starts to read a data block of size bytes.
+// awaitToken starts to read a data block of `size` bytes.
 func (s *session) awaitToken(size int) wire.Next {
 	s.token = &tokenData{size: size}
 	if size == 0 {

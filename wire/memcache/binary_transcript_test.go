@@ -27,9 +27,9 @@ import (
 //	< closed                   the server closed the connection
 //	= 01 0000                  our reply, where it differs deliberately
 //
-// We deliberately reply at once in three cases where memcached does not. It delays the reply to a
-// swallowed request until all of the body has arrived, drops unsent replies if invalid input follows,
-// and waits forever for a key of more than 16 KB.
+// We deliberately reply at once in three cases in which memcached replies late or never. memcached delays the reply to
+// a swallowed request until all of the body has arrived, drops unsent replies if invalid input follows, and waits
+// forever for a key of more than 16 KB.
 //
 // cas=last is the CAS token of the last reply. keylen, extlen, bodylen and magic override the correct
 // values. raw= gives literal bytes in hexadecimal, and {k*250} means 250 k's. CAS tokens in replies
@@ -311,7 +311,7 @@ func writeBinary(t *testing.T, name string, steps []binaryStep) {
 	}
 }
 
-// runBinary plays a transcript against a peer, and calls replied with the replies to each step.
+// runBinary plays a transcript against a peer, and calls `replied` with the replies to each step.
 func runBinary(t *testing.T, steps []binaryStep, p binaryPeer, replied func(step *binaryStep, replies []string)) {
 	t.Helper()
 	r := binaryReplies{tokens: map[uint64]int{}}

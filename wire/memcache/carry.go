@@ -31,8 +31,8 @@ func (s *Server) RuntimeChanges() map[string]string {
 	return changes
 }
 
-// CarriedLimit returns the memory limit from the run-time changes, or the configured limit if they have none. The store
-// must be created with this limit.
+// CarriedLimit returns the memory limit from the run-time changes, or the configured limit if the changes do not
+// include a limit. The store must be created with this limit.
 func CarriedLimit(changes map[string]string, configured int64) int64 {
 	if limit, err := strconv.ParseInt(changes[carriedLimit], 10, 64); err == nil {
 		return limit

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// connection holds what `stats conns` shows of a session. Any loop may read it.
+// connection holds the session details that `stats conns` shows. Any loop may read it.
 type connection struct {
 	peer      wire.Peer
 	datagrams *datagrams    // set for a UDP socket

@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// The datagram transcripts in testdata record what one socket sent to a real memcached over UDP, and each datagram that
-// came back:
+// The datagram transcripts in testdata record the datagrams that one socket sent to a real memcached over UDP, and each
+// datagram that came back:
 //
 //	server                                           a new server
 //	> 0001000000010000 get k                         a datagram: its header in hexadecimal, and its payload

@@ -51,7 +51,7 @@ func (w *worker) run(s *session, r *row) wire.Next {
 }
 
 // refusesControl reports whether the client is denied commands that affect the whole node. If so, it replies with
-// prefix and the reason.
+// `prefix` and the reason.
 func (w *worker) refusesControl(prefix string) bool {
 	may := w.server.env.MayControlNode
 	if may == nil {

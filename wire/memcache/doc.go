@@ -9,13 +9,12 @@
 //
 // # Types
 //
-//   - Config and Settings hold memcached's options, and Env the server's dependencies.
-//   - Server creates sessions and holds what they share.
+//   - Config and Settings hold memcached's options, and Env holds the server's dependencies.
+//   - Server creates sessions and holds their shared state.
 //   - session is the state of one connection between calls.
-//   - worker is what the sessions of one event loop share: a worker.Loop, counters, and scratch
+//   - worker is the state that the sessions of one event loop share: a worker.Loop, counters, and scratch
 //     memory for the running command.
-//   - trace, tracer and watcher implement the watch command. connection holds what `stats conns`
-//     shows.
+//   - trace, tracer and watcher implement the watch command. connection holds the details that `stats conns` shows.
 //   - row is a text command; table.go is the only place that names it. packetRow is a binary
 //     opcode. Both use the same functions to look up, store and count, and differ only in encoding.
 //
@@ -43,17 +42,17 @@
 //
 // # Differences from memcached
 //
-//   - The l flag of mg and the la field of me count from the last access, as protocol.txt specifies. In memcached, the
-//     LRU state determines whether a read counts as an access, and the first read after a store never counts.
+//   - The l flag of mg and the la field of `me` count from the last access, as protocol.txt specifies. In memcached,
+//     the LRU state determines whether a read counts as an access, and the first read after a store never counts.
 //   - `stats detail dump` is bounded, and ordered by each prefix's first command.
 //   - Items expire by a clock of milliseconds, not seconds.
 //   - Without -R, turns end at different points, so conn_yields differs.
 //   - transcript_test.go lists the deliberate differences in replies, and dump.go, lru.go and
-//     admin.go describe their own.
+//     admin.go describe the differences in their own commands.
 //
 // # Limits
 //
-// The protocol's limits are in package ascii and size.go, and those of a turn in wire/worker.
+// The protocol's limits are in package ascii and size.go, and the limits of a turn are in wire/worker.
 // Prefetching looks ahead 16 keys and 4 KB of input. `stats detail` keeps 65,536 prefixes totalling
 // 4 MB. Up to 20 sessions may watch.
 //

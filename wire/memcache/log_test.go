@@ -10,7 +10,7 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// fakeLog is a log that makes every reply wait if it has read or changed data that is not durable.
+// fakeLog is a log that delays a reply if its request has read or changed data that is not durable.
 type fakeLog struct {
 	open    uint64 // the current group
 	full    bool

@@ -118,7 +118,7 @@ const (
 	pagesToMove = 2  // a class must have this many pages to be the source of a move
 )
 
-// spareClass is a class other than target that can spare a page, or anyClass.
+// spareClass is a class other than `target` that can spare a page, or anyClass.
 func spareClass(pages []int64, target int32) int32 {
 	for class := 1; class < len(pages); class++ {
 		if pages[class] >= pagesToMove && int32(class) != target {

@@ -57,7 +57,7 @@ func (g *fetch) plan(w *worker) {
 	}
 }
 
-// fetch looks up the key and replies. If ok is false, it must be called again.
+// fetch looks up the key and replies. If ok is false, fetch must be called again.
 func (w *worker) fetch(hk *slab.Key, g *fetch) (p wire.Next, ok bool) {
 	f := &w.flags
 	l := w.Handle.Lock(hk)
@@ -237,7 +237,7 @@ func (w *worker) fetchNothing(g *fetch) wire.Next {
 	return finished
 }
 
-// view is what mg shows of an item, as it was before the command.
+// view holds the item attributes that mg shows, as they were before the command.
 type view struct {
 	key         []byte
 	encoded     bool

@@ -57,8 +57,9 @@ func (w *worker) missingTokens() wire.Next {
 	return w.replyAlways(replyFormat)
 }
 
-// list answers the keys of a complete line. An overlong key discards the command's earlier output. If the output is
-// full or the turn is over, it checks the length of the remaining keys, and leaves them unconsumed for moreKeys.
+// The method `list` answers the keys of a complete line. An overlong key discards the command's earlier output. If the
+// output is full or the turn is over, the method checks the length of the remaining keys, and leaves them unconsumed
+// for moreKeys.
 func (w *worker) list(s *session, list []byte, start wire.Mark) wire.Next {
 	for first := true; ; first = false {
 		key, rest := ascii.Key(list)
@@ -365,7 +366,7 @@ func (s *session) endKeys(key []byte, before, n int) (int, wire.Next) {
 	return n, working
 }
 
-// cut truncates line at the first NUL in the old dialect.
+// cut truncates `line` at the first NUL in the old dialect.
 func (w *worker) cut(line []byte) []byte {
 	if w.dialect == ascii.Old {
 		if end := bytes.IndexByte(line, 0); end >= 0 {

@@ -116,8 +116,8 @@ func (s *Server) Tick(loop int, nowMS int64) (storeMS int64) {
 	return now
 }
 
-// worker holds what the sessions of one loop share: the protocol-independent Loop, the counters, and scratch memory for
-// the current command.
+// worker holds the state that the sessions of one loop share: the protocol-independent Loop, the counters, and scratch
+// memory for the current command.
 type worker struct {
 	counters // must be the first field, so that its padding separates the loops' memory
 	base.Loop

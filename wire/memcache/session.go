@@ -6,7 +6,7 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// state is what a session expects as its next input.
+// state is the kind of input that a session expects next.
 type state uint8
 
 const (

@@ -54,8 +54,8 @@ func feedAll(b testing.TB, s wire.Session, batch []byte, out *wire.Out) {
 
 func benchmark(b *testing.B, request func(key string) string) { benchmarkWatched(b, "", request) }
 
-// benchmarkWatched runs a benchmark with a watcher of the given streams, or without a watcher if that is "". The
-// watcher is drained as often as under netio.
+// benchmarkWatched runs a benchmark with a watcher of the given streams, or without a watcher if the list of streams is
+// "". The watcher is drained as often as under netio.
 func benchmarkWatched(b *testing.B, streams string, request func(key string) string) {
 	r := newRig(b, Config{})
 	s := r.server.Open(0, wire.Peer{})

@@ -153,7 +153,7 @@ func (r *rig) play(t *testing.T, in []byte, first, second int) string {
 // statValue matches the values of statistics, which depend on earlier requests.
 var statValue = regexp.MustCompile(`(STAT \S+) [^\r]*`)
 
-// restart empties the store and forgets what commands have set.
+// restart empties the store and resets the settings that commands have changed.
 func (r *rig) restart() {
 	s := r.server
 	r.store.FlushAll()

@@ -34,7 +34,7 @@ const (
 	retry   // the item changed meanwhile; look it up again
 )
 
-// store is a store command whose data is still arriving.
+// The type `store` holds a store command whose data is still arriving.
 type store struct {
 	item    slab.Item // reserved under the command's key
 	hash    uint64    // of the key

@@ -20,7 +20,7 @@ const (
 	later                    // only partly implemented
 	hot                      // found by its first four bytes, see shortcuts
 	changes                  // a write, which waits while the log is full; see worker.Loop.Full
-	own                      // together with admin: skip the Env.MayControlNode check, because the command is local or does the check itself
+	own                      // together with `admin`: skip the Env.MayControlNode check, because the command is local or does the check itself
 )
 
 // row is a command.
@@ -76,7 +76,8 @@ var table = [...]row{
 	{"misbehave", misbehave, 0, 0, 0, admin | debug, "attempt system calls that a sandbox forbids (with -o relaxed_privileges)"},
 }
 
-// names maps a command name to its row, by a perfect hash of the name's length, its first two bytes and its last byte.
+// The table `names` maps a command name to its row, by a perfect hash of the name's length, its first two bytes and its
+// last byte.
 // It is built once and never changes.
 var names = newNameIndex()
 

@@ -177,7 +177,7 @@ func (p *peer) ask(in string, woken chan struct{}) string {
 
 func filled(c byte, n int) string { return strings.Repeat(string(c), n) }
 
-// Every command that reads a value on flash gets the right reply, also within a pipeline.
+// Every command that reads a value on flash gets the right reply, even within a pipeline.
 func TestFlashReplies(t *testing.T) {
 	for _, n := range []int{200, 5000, 50_000} {
 		r := newTierRig(t, nil)

@@ -28,7 +28,7 @@ func refreshCerts(w *worker, _ *session) wire.Next {
 }
 
 // appendTLS appends the TLS statistics, if TLS is enabled. ssl_new_sessions counts the handshakes that did not resume a
-// session; memcached counts those for which it sent a ticket.
+// session; memcached counts the handshakes for which it sent a ticket.
 func (s *Server) appendTLS(l *statList, nowMS int64, t *wire.Transport) {
 	c := s.env.Certificates
 	if c == nil {

@@ -13,17 +13,17 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// The trace is the stream of events that watch shows. A session formats its lines into its loop's buffer (tracer). At
-// the end of a turn or on a tick, the loop copies them to the buffer of each watcher, and the watcher's own loop moves
-// them to its output. A watcher that reads too slowly misses lines, and receives a count of the missed lines. It never
-// delays the server.
+// The trace is the stream of events that the watch command shows. A session formats its lines into its loop's buffer
+// (tracer). At the end of a turn or on a tick, the loop copies them to the buffer of each watcher, and the watcher's
+// own loop moves them to its output. A watcher that reads too slowly misses lines, and receives a count of the missed
+// lines. It never delays the server.
 //
 //	find, put, … -> tracer.lines -> deliver -> watcher.lines -> Session.Resume -> Out
 //
 // Usually there are no watchers. The cost is then one atomic load per turn and one bit test at each trace point. Only
 // the watch command writes the word that is loaded.
 
-// stream is a set of the kinds of lines that watch shows.
+// stream is a set of the kinds of lines that the watch command shows.
 type stream uint16
 
 const (
@@ -51,8 +51,8 @@ const (
 	// Once a watcher has buffered traceWake bytes, its loop is woken without waiting for the next tick. The write is
 	// most of a line's cost, and one write of 64 KiB is cheaper than four of 16 KiB.
 	traceWake = 4 * traceDeliver
-	// watcherBufferMin is the minimum for watcher_logbuf_size. The buffer must hold what arrives until the watcher's
-	// loop has woken up.
+	// watcherBufferMin is the minimum for watcher_logbuf_size. The buffer must hold the lines that arrive until the
+	// watcher's loop has woken up.
 	watcherBufferMin = 2 * traceWake
 	// skippedRoom is the space that a watcher's buffer reserves for the line that reports skipped lines, as in
 	// memcached.
@@ -337,7 +337,7 @@ func (t *trace) count() (c traceCounts, watchers int) {
 	return t.counts, watchers
 }
 
-// reset zeroes the counts, as stats reset does.
+// reset zeroes the counts, as `stats reset` does.
 func (t *trace) reset() {
 	t.mu.Lock()
 	t.counts = traceCounts{}

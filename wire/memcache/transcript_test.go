@@ -11,7 +11,7 @@ import (
 
 // The transcripts in testdata are pairs of a request and a real memcached's reply (1.6.18 and 1.6.45, started with only
 // -A). The requests were sent in order to one server, each on its own connection. {k*250} means 250 k's. probe-* covers
-// every command and flag, and edges-* the corner cases found in the sources of both versions.
+// every command and flag, and edges-* covers the corner cases found in the sources of both versions.
 
 // transcriptElsewhere holds the requests whose replies are compared elsewhere.
 var transcriptElsewhere = map[string]string{

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// The transcripts in wire/compat cover what watch shows for a real client's commands.
+// The transcripts in wire/compat cover the output of the watch command for a real client's commands.
 
 // watcherOf opens a connection that watches.
 func (r *rig) watcherOf(streams string) *peer {

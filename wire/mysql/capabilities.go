@@ -28,7 +28,7 @@ const (
 
 	capRemember capability = 1 << 31 // has no effect, but MySQL sends it
 
-	// offered is what MySQL 5.5 offers. capSSL is added if TLS is configured.
+	// `offered` is the set of capabilities that MySQL 5.5 offers. capSSL is added if TLS is configured.
 	offered = (capPluginAuth<<1-1)&^capSSL | capRemember
 )
 

@@ -20,7 +20,7 @@ type conn struct {
 	in     input
 
 	out        []byte  // packets that were not sent yet
-	buffer     *[]byte // the pooled memory of out
+	buffer     *[]byte // the pooled memory of the field `out`
 	sequence   byte    // the next packet's number
 	compressed bool
 	quits      bool  // the client has sent COM_QUIT

@@ -6,7 +6,7 @@
 //
 // # Types
 //
-//   - Server listens and holds what the connections share.
+//   - Server listens and holds the connections' shared state.
 //   - conn is one connection: handshake, authentication, then the command loop.
 //   - result is a results.Output that writes packets with text or binary rows.
 //   - Engine, Session and Statement are the interfaces that the SQL engine implements.

@@ -47,14 +47,15 @@ type Greeting struct {
 // changes Client.Statements (COM_SET_OPTION) between calls. COM_CHANGE_USER closes the session and opens a new one. If
 // the new login fails, the new session belongs to the previous user.
 type Session interface {
-	// Run executes the statements in text. The final flags of each result say whether another follows
-	// (StatusMoreResults). text is valid until Run returns.
+	// Run executes the statements in `text`. The final flags of each result say whether another follows
+	// (StatusMoreResults). `text` is valid until Run returns.
 	Run(text []byte, out results.Output) error
 	Prepare(text []byte) (Statement, error)
 	Use(schema string) error
 	// Schema returns the current database.
 	Schema() string
-	// Fields sends the columns of a table with their defaults, and no rows (COM_FIELD_LIST). like may be empty.
+	// Fields sends the columns of a table with their defaults, and no rows (COM_FIELD_LIST). The pattern `like` may be
+	// empty.
 	Fields(table, like string, out results.Output) error
 	// Statistics returns the line that mysqladmin status prints.
 	Statistics() string

@@ -100,7 +100,7 @@ func (c *conn) login() error {
 	return nil
 }
 
-// The function `deadly` marks an error as fatal: the connection closes after it is sent.
+// The function `deadly` marks an error as fatal: the connection closes after the error is sent.
 func deadly(err error) error {
 	if e, ok := err.(*errno.Error); ok {
 		return fatal{e}
@@ -325,5 +325,5 @@ func (c *conn) changeUser(p []byte) error {
 	return refused
 }
 
-// failedChangesMax is how many COM_CHANGE_USER may fail before the connection ends.
+// failedChangesMax is how many COM_CHANGE_USER commands may fail before the connection ends.
 const failedChangesMax = 4

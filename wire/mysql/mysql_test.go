@@ -242,8 +242,8 @@ func TestHangUp(t *testing.T) {
 	}
 }
 
-// TestLostClients checks which clients SHOW STATUS counts as aborted. A client that sends COM_QUIT does not count, and
-// a client that the server disconnects does.
+// TestLostClients checks which clients SHOW STATUS counts as aborted. A client that sends COM_QUIT does not count, but
+// a client counts if the server disconnects it.
 func TestLostClients(t *testing.T) {
 	e := newEngine()
 	address := serve(t, e)

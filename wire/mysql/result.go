@@ -21,8 +21,8 @@ type result struct {
 	scratch  []byte
 }
 
-// Columns sends the column definitions. With a cursor they are held back until all rows are stored, because no error
-// can follow them.
+// Columns sends the column definitions. With a cursor the definitions are held back until all rows are stored, because
+// an error cannot be sent after the definitions.
 func (r *result) Columns(columns []results.Column) error {
 	c := r.conn
 	c.settings = c.session.Settings() // an earlier statement of the same query may have been SET NAMES
@@ -169,7 +169,7 @@ func (r *result) Row(row []values.Value) error {
 	return c.end(start)
 }
 
-// End ends a result, with rows or without.
+// End ends a result, with or without rows.
 func (r *result) End(s *results.Status) error {
 	c := r.conn
 	if r.columns == nil {

@@ -156,8 +156,8 @@ func memoryStats(c *command.Call) {
 	c.Int(0)
 }
 
-// storeStats returns the store's statistics. While this worker or a script holds key locks, it returns those of the
-// last tick.
+// storeStats returns the store's statistics. While this worker or a script holds key locks, storeStats returns the
+// statistics from the last tick.
 func (w *worker) storeStats() slab.Stats {
 	if w.locked || w.server.oldestScript() != nil {
 		return *w.server.counts.store.Load()

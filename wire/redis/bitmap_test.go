@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Large strings are stored in pieces. The bit commands must give Redis's answers across their borders.
+// Large strings are stored in pieces. The bit commands must give Redis's answers across the boundaries between pieces.
 func TestBitCommandsOnLargeStrings(t *testing.T) {
 	p, random := newPair(t), rand.New(rand.NewPCG(1, 2))
 	sizes := []int{0, 100, 16 << 10, 40_000, 64 << 10, 64<<10 + 1, 150_001}

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// TestBusyLoop checks which commands the clients of a loop may run while it runs a script for too long.
+// TestBusyLoop checks which commands the clients of a loop may run while that loop is busy with a slow script.
 func TestBusyLoop(t *testing.T) {
 	r := newRig(t)
 	r.server.env.Breathe = func(int, int) {}

@@ -31,7 +31,7 @@ type Cluster interface {
 	// ConfirmSynced is like Confirm, but makes the replicas sync their logs and counts those that have the changes on
 	// disk.
 	ConfirmSynced(enough int, since time.Time) (replicas int, lost bool)
-	// ShareDefinitions sends changed users and functions to the live nodes and waits for them. If save is set, the
+	// ShareDefinitions sends changed users and functions to the live nodes and waits for them. If `save` is set, the
 	// nodes also write their ACL files.
 	ShareDefinitions(save bool) error
 	// Publish sends a message to the other nodes' subscribers. It returns false if too many messages are in flight.
@@ -141,7 +141,7 @@ func (s *session) HasPartialKeyspace() bool {
 }
 
 // clusterRefusesScript returns the error for a command that a script cannot run on this node, or "".
-// script holds the arguments of the EVAL or FCALL.
+// `script` holds the arguments of the EVAL or FCALL.
 func (s *session) clusterRefusesScript(script [][]byte, row *command.Spec, args [][]byte) string {
 	if !s.InCluster() {
 		return ""

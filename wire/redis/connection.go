@@ -34,11 +34,11 @@ func (s *session) protectedModeAdmits(peer wire.Peer) bool {
 	return err != nil || at.Addr().Unmap().IsLoopback()
 }
 
-// limits applies the client's current limits to its request parser.
+// The method `limits` applies the client's current limits to its request parser.
 func (s *session) limits() { s.Limit(&s.request) }
 
-// Limit applies the client's current limits to input. This method and the following ones are for cluster/forward, which
-// reads requests before the session does.
+// Limit applies the client's current limits to `input`. This method and the following ones are for cluster/forward,
+// which reads requests before the session does.
 func (s *session) Limit(input *resp.Request) {
 	k := &s.worker.server.knobs
 	input.MaxBulk, input.MaxQuery, input.Unauthenticated = int(k.maxBulk.Load()), int(k.maxQuery.Load()), !s.authenticated

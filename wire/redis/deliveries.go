@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// deliveries tracks the elements that a client has popped until the client is known to have received them.
+// The type `deliveries` tracks the elements that a client has popped until the client is known to have received them.
 type deliveries struct {
 	to     command.Deliveries
 	client uint64
@@ -68,7 +68,7 @@ func (s *session) Deliver(c *command.Call, from command.Source, key, element []b
 	}
 }
 
-// outputEnd returns the length of the session's output, including what c has written.
+// outputEnd returns the length of the session's output, including the bytes that c has written.
 func (x *deliveries) outputEnd(c *command.Call) uint64 {
 	return x.outputBytes + uint64(len(c.Buf)-x.turnStart)
 }
@@ -122,7 +122,7 @@ func (x *deliveries) releaseHeld(c *command.Call) {
 	c.OnlyPops = false
 }
 
-// changesMore reports whether a command has an effect that putting back popped elements would not undo.
+// changesMore reports whether a command has an effect that would remain if the popped elements were put back.
 func changesMore(row *command.Spec) bool {
 	return !row.Pops && (row.Flags&command.Write != 0 || row.Name == "publish" || row.Name == "spublish")
 }

@@ -14,8 +14,8 @@
 //
 // # Types
 //
-//   - Server holds what all connections share, and Env its dependencies.
-//   - worker holds what the sessions of one event loop share. It runs one command at a time.
+//   - Server holds the state that all connections share, and Env holds its dependencies.
+//   - worker holds the state that the sessions of one event loop share. It runs one command at a time.
 //   - session is the state of one connection.
 //
 // # Blocking, Pub/Sub and tracking
@@ -27,7 +27,7 @@
 //
 // # Versions
 //
-// The server answers as Redis 7.2, or as 7.0 if panda-redis-version says so. Handlers see that in
+// The server answers as Redis 7.2, or as 7.0 if panda-redis-version says so. Handlers read that setting from
 // resp.Writer.Redis70. Commands of later versions are available in both cases.
 //
 // # Loading

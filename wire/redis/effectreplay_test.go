@@ -11,8 +11,8 @@ import (
 )
 
 // TestEffectsReplay checks that the effects of random commands rebuild the same keys in another store, as they must in
-// recovery and on a replica. Each sequence has a new server, whose scratch buffers are still empty. It uses only one
-// data type, so that its commands work on each other's results.
+// recovery and on a replica. Each sequence has a new server, whose scratch buffers are still empty. A sequence uses
+// only one data type, so that its commands work on each other's results.
 func TestEffectsReplay(t *testing.T) {
 	g := newGrammar(t, "7.0.9")
 	verbs, first := g.verbs, testenv.Seed(t)

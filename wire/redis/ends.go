@@ -15,7 +15,7 @@ import (
 // client blocked in a command such as XREADGROUP. The events of ended keys are published before any later event, so the
 // events of one key keep their order.
 
-// ends holds the ended keys that the store has reported since the last tick.
+// The type `ends` holds the ended keys that the store has reported since the last tick.
 type ends struct {
 	wanted      atomic.Bool // the store is reporting ended keys
 	unpublished atomic.Bool // the list has keys whose events have not been published

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestEvictionIgnoresHashTags fills the memory with keys of few hash tags, and so of few shards. Newer keys in the other
-// shards must displace them. Sampling is random and may occasionally evict a new key; the test's margin allows for far
-// more such evictions.
+// TestEvictionIgnoresHashTags fills the memory with keys that share a few hash tags, and so fall into a few shards.
+// Newer keys in the other shards must displace them. Sampling is random and may occasionally evict a new key; the
+// test's margin allows for far more such evictions.
 func TestEvictionIgnoresHashTags(t *testing.T) {
 	skipUnderRaceDetector(t)
 	const oldKeys, newKeys, keptMin = 5000, 200, 190

@@ -38,7 +38,7 @@ func (w *worker) removeExpiredFields() {
 	w.due = slices.Delete(w.due, 0, done)
 }
 
-// removeExpiredOf removes some expired fields of a hash, and reports whether it has more. A key whose shard is busy is
+// removeExpiredOf removes some expired fields of a hash, and reports whether more remain. A key whose shard is busy is
 // left to the next round of the sweep.
 func (w *worker) removeExpiredOf(k *slab.DueKey) (more bool) {
 	srv, c, db := w.server, &w.call, w.server.clientDB(k.DB)

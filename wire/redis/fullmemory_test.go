@@ -23,10 +23,10 @@ var policies = []string{
 	"noeviction", "allkeys-lru", "allkeys-lfu", "allkeys-random", "volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl",
 }
 
-// TestRandomWithFullMemory compares a panda whose memory is full with a Redis without a limit. Redis first deletes the
-// keys that panda has evicted for a request, and then gets the request unless panda has refused it. So any partial
-// execution, and any eviction in the middle of a request, shows as a difference. Bulky requests alternate with random
-// data commands.
+// TestRandomWithFullMemory compares two servers: a panda whose memory is full, and a Redis without a memory limit.
+// Redis first deletes the keys that panda has evicted for a request, and then gets the request unless panda has refused
+// it. So any partial execution, and any eviction in the middle of a request, shows as a difference. Bulky requests
+// alternate with random data commands.
 func TestRandomWithFullMemory(t *testing.T) {
 	skipUnderRaceDetector(t)
 	steps := 250

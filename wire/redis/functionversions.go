@@ -20,7 +20,7 @@ import (
 // first. A node that had already copied the library would answer that request with "already exists".
 const settleTime = time.Second
 
-// LibraryVersion is what a node reports to other nodes about one library.
+// LibraryVersion is the information that a node reports to other nodes about one library.
 type LibraryVersion struct {
 	Name      string `json:"name"`
 	Version   int64  `json:"version"` // Unix nanoseconds of the change; 0: it was made outside a cluster

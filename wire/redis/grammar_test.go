@@ -188,7 +188,7 @@ nothing a "b c" "\x00"
 "get\x00" a
 `), "\n")
 
-// step generates the next request of a sequence. queued means that commands are waiting for EXEC.
+// step generates the next request of a sequence. `queued` means that commands are waiting for EXEC.
 func (g *grammar) step(queued bool) []string {
 	switch n := g.rand.IntN(40); {
 	case queued && n < 8:

@@ -18,7 +18,8 @@ import (
 
 // knobs caches the parameters that every request reads, in a form that is cheap to read.
 type knobs struct {
-	// mu is held from reading a parameter until its knob is stored, so that an older value cannot replace a newer one.
+	// mu is held while a parameter is read and its cached copy is stored, so that an older value cannot replace a newer
+	// one.
 	// The holder must not wait for a key, because EXEC may run CONFIG SET.
 	mu sync.Mutex
 

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/conf"
 )
 
-// TestRenamed checks that a renamed command is available only under its new name, also in scripts and COMMAND.
+// TestRenamed checks that a renamed command is available only under its new name, including in scripts and COMMAND.
 func TestRenamed(t *testing.T) {
 	r := newRig(t)
 	r.server.conf.Directives = []conf.Directive{{Name: "rename-command", Args: []string{"CONFIG", "secret"}}, {Name: "rename-command", Args: []string{"FLUSHALL", ""}}}

@@ -133,7 +133,7 @@ func TestRandomLaterCommands(t *testing.T) {
 }
 
 // TestFieldExpiryBetweenServers checks that Redis 8 and Valkey get the same hashes from panda's replication stream and
-// payloads, and that panda gets the same from their payloads.
+// payloads, and that panda gets the same hashes from their payloads.
 func TestFieldExpiryBetweenServers(t *testing.T) {
 	testenv.LongOnly(t)
 	for peer, format := range map[string]string{redistest.Redis8: "redis", redistest.Valkey: "valkey"} {

@@ -38,8 +38,8 @@ type smallLimit struct {
 
 func (l *smallLimit) isFull() bool { return l != nil && l.full.Load() }
 
-// admit makes room for a request that may store data, and sets worker.oom. flags are the request's flags, or for EXEC
-// those of the queued commands. A master's commands are never refused.
+// admit makes room for a request that may store data, and sets worker.oom. `flags` holds the request's flags or, for
+// EXEC, the flags of the queued commands. A master's commands are never refused.
 func (s *session) admit(row *command.Spec, flags command.Flags, args [][]byte) {
 	w := s.worker
 	stores, bytes := flags&command.DenyOOM != 0 || row.Scripts, 0
@@ -55,9 +55,9 @@ func (s *session) admit(row *command.Spec, flags command.Flags, args [][]byte) {
 	w.oom = w.oom && !s.follows
 }
 
-// overdraftMin is the minimum allowance for transactions that store data beyond the limit. A transaction can do so if
-// its first change needed no memory. Without a bound, a series of such transactions would never be refused. Once the
-// allowance is used up, they are refused before their first change.
+// overdraftMin is the minimum allowance for transactions that store data beyond the limit. A transaction can exceed the
+// limit if its first change needed no memory. Without a bound, a series of such transactions would never be refused.
+// Once the allowance is used up, they are refused before their first change.
 const overdraftMin = 16 << 20
 
 // isNearLimit reports whether the excess over the memory limit is still small, and the machine has room for more. Small
@@ -179,7 +179,7 @@ func (w *worker) evictOne(policy string) bool {
 	return true
 }
 
-// victims samples the keys that the policy covers. A key may be listed more than once.
+// The method `victims` samples the keys that the policy covers. A key may be listed more than once.
 func (w *worker) victims(policy string) (list []victim) {
 	for want := victimsPerPlace; want <= victims; want += victimsPerPlace {
 		if list = w.appendVictims(list, want, strings.HasPrefix(policy, "volatile")); len(list) < want {

@@ -112,7 +112,8 @@ func withNewKeys(events, fresh []command.Event) (all []command.Event) {
 	return all
 }
 
-// monitors holds the clients that have run MONITOR. The list is immutable: adding or removing a client replaces it.
+// The type `monitors` holds the clients that have run MONITOR. The list is immutable: adding or removing a client
+// replaces it.
 type monitors struct {
 	mu   sync.Mutex
 	list atomic.Pointer[[]*session] // nil if there are no monitors

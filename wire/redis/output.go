@@ -12,7 +12,7 @@ import (
 // Replies wait in memory until the client reads them. Two limits apply: client-output-buffer-limit
 // to each client, and a budget to all of them together.
 
-// outputBudgetDefault is the budget where Env.OutputMemory does not give one.
+// outputBudgetDefault is the budget that applies if Env.OutputMemory does not specify a budget.
 const outputBudgetDefault = 1 << 30
 
 // replyMemoryMin is the size to which one reply may always grow, even if the budget is smaller.

@@ -38,7 +38,7 @@ func newPubSubHub[T comparable]() *pubSubHub[T] {
 	return h
 }
 
-// Subscribe adds a subscriber, which must not be subscribed to name already.
+// Subscribe adds a subscriber, which must not be subscribed to `name` already.
 func (h *pubSubHub[T]) Subscribe(kind subscriptionKind, name string, t T) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -72,8 +72,8 @@ func (h *pubSubHub[T]) updateAny() {
 	h.any.Store(h.held || len(h.lists[channelSubscription])+len(h.lists[patternSubscription])+len(h.lists[shardSubscription]) > 0)
 }
 
-// Hold keeps Any true while a transaction changes subscriptions, so that other loops do not act on an intermediate
-// state.
+// Hold makes the method Any return true while a transaction changes subscriptions, so that other loops do not act on an
+// intermediate state.
 func (h *pubSubHub[T]) Hold(held bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -81,7 +81,7 @@ func (h *pubSubHub[T]) Hold(held bool) {
 	h.updateAny()
 }
 
-// Publish calls notify for each subscriber of a channel, with an empty pattern, and then for each subscriber of a
+// Publish calls `notify` for each subscriber of a channel, with an empty pattern, and then for each subscriber of a
 // matching pattern. It returns the number of calls.
 func (h *pubSubHub[T]) Publish(kind subscriptionKind, name string, notify func(t T, pattern string)) (n int) {
 	if !h.any.Load() {

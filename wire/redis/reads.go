@@ -39,7 +39,7 @@ func (w *worker) countSources(args [][]byte) {
 	}
 }
 
-// countRead counts one key as a hit or a miss. If notify is set, a miss also causes a keymiss event.
+// countRead counts one key as a hit or a miss. If `notify` is set, a miss also causes a keymiss event.
 func (w *worker) countRead(name []byte, notify bool) {
 	if w.space.Exists(name) {
 		w.stats.Hits++

@@ -18,7 +18,7 @@ const (
 	errNoRoom     = "OOM there is no memory for values that are on flash"
 )
 
-// ready reports whether a request can run now. If the request must be refused, text is the error.
+// ready reports whether a request can run now. If the request must be refused, `text` is the error.
 func (s *session) ready(row *command.Spec, args [][]byte) (ok bool, text string) {
 	w, flags := s.worker, row.Flags
 	if row.Name == "exec" && s.tx != nil {

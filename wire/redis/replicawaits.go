@@ -14,8 +14,8 @@ type replicaWaits struct {
 	list []*waiter
 }
 
-// RequestAcks asks the replicas to acknowledge all changes so far, and returns how many already have. Package replication
-// calls it.
+// RequestAcks asks the replicas to acknowledge all changes so far, and returns how many have already acknowledged them.
+// Package replication calls it.
 func (s *session) RequestAcks() int64 {
 	srv := s.worker.server
 	if srv.env.Effects == nil {
@@ -85,8 +85,8 @@ func (srv *Server) endReplicaWaits() {
 	})
 }
 
-// closeReplicas closes the connection of the replica id, or of all replicas if id is "". It reports whether it closed
-// any.
+// closeReplicas closes the connection of the replica with the given id, or of all replicas if id is "". It reports
+// whether it closed any.
 func (srv *Server) closeReplicas(id string) (ended bool) {
 	for _, s := range srv.clients.all() {
 		if c := s.shown.copy.Load(); c != nil && (id == "" || c.ID == id) {

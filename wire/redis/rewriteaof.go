@@ -8,10 +8,10 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// BGREWRITEAOF takes a snapshot of the data folder, after which the log before it is removed.
+// BGREWRITEAOF takes a snapshot of the data folder, and then removes the log that precedes the snapshot.
 // Without a data folder there is no log to shorten.
 
-// rewrites tracks the snapshots that BGREWRITEAOF has started.
+// The type `rewrites` tracks the snapshots that BGREWRITEAOF has started.
 type rewrites struct {
 	beganMS  atomic.Int64 // the start of the running snapshot, or 0
 	tookMS   atomic.Int64 // the duration of the last snapshot

@@ -7,7 +7,7 @@ import (
 // The function `of` returns the session that sent a command.
 func of(c *command.Call) *session { return c.Session.(*session) }
 
-// endsTransaction reports whether a command runs immediately after MULTI instead of being queued.
+// endsTransaction reports whether a command runs at once inside a MULTI block, instead of being queued.
 func endsTransaction(r *command.Spec) bool {
 	switch r.Name {
 	case "exec", "discard", "multi", "watch", "quit", "reset":

@@ -89,9 +89,9 @@ const (
 	// scriptPatience is how long a script may run before all other requests wait for it. They wait because the script
 	// may lock more keys.
 	scriptPatience = 50 * time.Millisecond
-	// lockSpins is how often a loop retries a lock without pausing. Most locks are released quickly.
+	// lockSpins is the number of times that a loop retries a lock without pausing. Most locks are released quickly.
 	lockSpins = 200
-	// lockYields is how often a loop then lets other goroutines run, before it sleeps.
+	// lockYields is the number of times that a loop then lets other goroutines run, before it sleeps.
 	lockYields = 100
 )
 

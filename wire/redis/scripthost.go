@@ -43,8 +43,8 @@ func (r *scriptRun) lasts() time.Duration {
 	return sinceStart() - time.Duration(r.state.Load()>>runFlagBits)
 }
 
-// setUnless sets a flag unless another is set, and reports whether it did. This ensures that a script that has written
-// is never killed, and that a killed script never writes.
+// setUnless sets a flag unless another is set, and reports whether it did. This ensures that a script is never killed
+// after it has written, and that a killed script never writes.
 func (r *scriptRun) setUnless(flag, other int64) bool {
 	for {
 		old := r.state.Load()

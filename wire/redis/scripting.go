@@ -69,7 +69,7 @@ func evalKnown(c *command.Call, readOnly bool) {
 	eval(c, s, readOnly)
 }
 
-// keyCountOK checks the number of keys. It writes the error and returns false if that is invalid.
+// keyCountOK checks the number of keys. If the number is invalid, it writes the error and returns false.
 func keyCountOK(c *command.Call) bool {
 	n, ok := c.IntArg(2)
 	switch {
@@ -114,7 +114,7 @@ func callFunction(c *command.Call, readOnly bool) {
 	})
 }
 
-// declaredFlags returns the flags of the script or function that a request runs. found is false if there is none.
+// declaredFlags returns the flags of the script or function that a request runs. `found` is false if there is none.
 func (srv *Server) declaredFlags(row *command.Spec, args [][]byte) (flags script.Flags, found bool) {
 	switch strings.TrimSuffix(row.Name, "_ro") {
 	case "eval":
@@ -245,7 +245,7 @@ func scriptExists(c *command.Call) {
 	}
 }
 
-// The function `flushes` checks the option of FLUSH. It writes the error and returns false if that is invalid.
+// The function `flushes` checks the option of FLUSH. If the option is invalid, it writes the error and returns false.
 func flushes(c *command.Call) bool {
 	switch {
 	case len(c.Args) > 3:

@@ -36,7 +36,7 @@ func (w *worker) findConfined(row *command.Spec, args [][]byte) (code confinedCo
 	return code
 }
 
-// lockScript locks the declared keys of a script, which are w.keys, and announces it.
+// lockScript locks the declared keys of a script, which are w.keys, and announces the script.
 func (w *worker) lockScript(row *command.Spec, args [][]byte) bool {
 	w.names = w.names[:0]
 	for _, k := range w.keys {

@@ -226,7 +226,7 @@ func (s *Server) Tick(loop int, nowMS int64) {
 	}
 }
 
-// clients holds all connections by client ID.
+// The type `clients` holds all connections by client ID.
 type clients struct {
 	mu     sync.Mutex
 	byID   map[int64]*session

@@ -13,7 +13,7 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// A session is the state of one client connection. Its loop owns it, except for the fields that say otherwise.
+// A session is the state of one client connection. Its loop owns all fields, unless a field's comment says otherwise.
 type session struct {
 	worker  *worker
 	id      int64
@@ -57,10 +57,10 @@ type session struct {
 	shown shown // for other clients
 
 	mailing sync.Mutex
-	mail    []byte      // output that other clients wrote for this client; guarded by mailing
-	hasMail atomic.Bool // there is mail, and the loop has been woken; written under mailing
+	mail    []byte      // output that other clients wrote for this client; guarded by `mailing`
+	hasMail atomic.Bool // there is mail, and the loop has been woken; written under `mailing`
 
-	fullSinceMS int64 // see conf.BufferLimit; guarded by mailing
+	fullSinceMS int64 // see conf.BufferLimit; guarded by `mailing`
 
 	seenMS  atomic.Int64             // the time of the last command
 	killed  atomic.Bool              // CLIENT KILL
@@ -336,7 +336,7 @@ func (s *session) nudge() {
 // takeMail writes the output that other clients have queued for this one.
 func (s *session) takeMail() { s.worker.call.Buf = s.appendMail(s.worker.call.Buf) }
 
-// appendMail moves the output that other clients have queued to dst.
+// appendMail takes the output that other clients have queued, and appends it to dst.
 func (s *session) appendMail(dst []byte) []byte {
 	s.mailing.Lock()
 	defer s.mailing.Unlock()

@@ -131,8 +131,8 @@ func (w *worker) runShort(row *command.Spec, args [][]byte, key int) bool {
 	return true
 }
 
-// runInPlace answers the usual case of GET, SET and INCR without their handlers, and reports whether it could. SET and
-// INCR reuse the key's memory here, so they create no key and wake no client.
+// runInPlace answers the usual case of GET, SET and INCR without their handlers, and reports whether it succeeded. SET
+// and INCR reuse the key's memory here, so they create no key and wake no client.
 func (w *worker) runInPlace(row *command.Spec, args [][]byte, key int) bool {
 	c, srv := &w.call, w.server
 	switch {
@@ -176,7 +176,7 @@ func (w *worker) noteInPlace(name []byte) {
 	}
 }
 
-// peek answers a GET without a lock, and reports whether it could.
+// peek answers a GET without a lock, and reports whether it succeeded.
 func (w *worker) peek(key int) bool {
 	c, p := &w.call, &w.peeked
 	found, ok := w.space.Peek(key, c.NowMS, p)

@@ -55,7 +55,8 @@ func newPathRig(t *testing.T, general bool) pathRig {
 	return r
 }
 
-// observe returns all that clients, the change stream and the statistics have shown since the last call.
+// observe returns everything that has become visible since the last call, to clients, in the change stream and in the
+// statistics.
 func (r pathRig) observe() string {
 	var b bytes.Buffer
 	for i, c := range r.clients {

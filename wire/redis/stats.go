@@ -25,7 +25,7 @@ func (srv *Server) commandsDone() (n int64) {
 	return n
 }
 
-// reads returns the numbers of keyspace hits and misses.
+// The method `reads` returns the numbers of keyspace hits and misses.
 func (srv *Server) reads() (hits, misses int64) {
 	for _, w := range srv.workers {
 		h, m := w.stats.Reads()

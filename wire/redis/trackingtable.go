@@ -35,7 +35,7 @@ func (x *trackingTable[T]) Begin() { x.any.Add(1) }
 // End undoes Begin. The keys that the client has read stay in the table until they change.
 func (x *trackingTable[T]) End() { x.any.Add(-1) }
 
-// Read notes that a client has a copy of a key.
+// Read records that a client has a copy of a key.
 func (x *trackingTable[T]) Read(key string, t T) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -77,8 +77,8 @@ type trackedPrefix[T comparable] struct {
 	Client T
 }
 
-// Changed returns the clients to notify of a change of key: its readers, which it removes from the table, and the
-// clients that track a prefix of it.
+// Changed returns the clients to notify of a change to `key`: the key's readers, and the clients that track a prefix of
+// the key. It removes the readers from the table.
 func (x *trackingTable[T]) Changed(key string) (readers []T, watches []trackedPrefix[T]) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -25,7 +25,8 @@ func (s *Server) Passwords() func(name, password string) bool {
 	return func(name, password string) bool { return s.users.Authenticate(name, password) != nil }
 }
 
-// May reports whether the client may run a request now. A node to which the request is forwarded does not check again.
+// May reports whether the client may run a request now. A node to which the request is forwarded does not
+// check again.
 func (s *session) May(args [][]byte) bool {
 	row := s.worker.server.table.Find(args)
 	return row != nil && row.Run != nil && row.ArityOK(len(args)) && s.refusalFor(row, args) == ""
@@ -37,8 +38,8 @@ func (s *session) Modern() bool { return s.resp3 }
 // Command returns the Spec of a request, with rename-command applied, or nil if the command is unknown.
 func (s *session) Command(args [][]byte) *command.Spec { return s.worker.server.table.Find(args) }
 
-// Restrictions returns the name and the rules of the client's user, for command.AsUser. rules is
-// empty if the user may do everything.
+// Restrictions returns the name and the rules of the client's user, for command.AsUser. `rules` is empty if the user
+// may do everything.
 func (s *session) Restrictions() (name, rules string) {
 	if s.user.Free() {
 		return "", ""

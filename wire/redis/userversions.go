@@ -12,7 +12,7 @@ import (
 // In a cluster, a client's change or deletion of a user is applied on all nodes. For each user, the last change wins.
 // Users that are defined only in a node's files have no version and stay local to that node.
 
-// UserVersion is what a node reports to other nodes about one user.
+// UserVersion is the information that a node reports to other nodes about one user.
 type UserVersion struct {
 	Name    []byte `json:"name"`
 	Version int64  `json:"version"` // Unix nanoseconds of the change

@@ -44,7 +44,7 @@ type waiter struct {
 	inBackground bool // it waits for session.background, not for keys
 }
 
-// wait blocks the command that has just run on its keys, which are locked.
+// wait makes the command that has just run block until one of its keys changes. Those keys are locked.
 func (s *session) wait(row *command.Spec, args [][]byte) {
 	w := s.worker
 	t := &waiter{session: s, row: row, args: resp.CloneArgs(args), db: s.db, resp3: s.resp3, untilMS: w.call.UntilMS, sinceMS: w.call.NowMS,

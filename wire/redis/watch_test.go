@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A command that sets a watched key's expiry fails the transaction, even if the key ends up with the expiry that it had.
+// A command that sets a watched key's expiry fails the transaction, even if the key ends up with its original expiry.
 func TestWatchSeesRestoredExpiry(t *testing.T) {
 	const far = "4102444800"
 	for _, c := range []struct {

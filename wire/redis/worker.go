@@ -15,8 +15,8 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// A worker holds what the sessions of one event loop share: the protocol-independent state of the loop, its access to
-// the keys, the running command, and its statistics.
+// A worker holds the state that the sessions of one event loop share: the protocol-independent state of the loop, its
+// access to the keys, the running command, and its statistics.
 type worker struct {
 	base.Loop
 	server *Server

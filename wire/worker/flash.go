@@ -179,8 +179,8 @@ func (l *Loop) sessionFetches() *fetches {
 	return l.fetches.asked
 }
 
-// PutBack keeps a Fetch that Value returned for the request's next attempt. If the list is full, it drops the oldest
-// fetch.
+// PutBack saves a Fetch from Value, so that the request's next attempt can reuse it. If the list is full, it drops the
+// oldest fetch.
 func (l *Loop) PutBack(f *Fetch) {
 	x := l.sessionFetches()
 	if x.count == fetchesMax {
@@ -291,7 +291,7 @@ func (l *Loop) Plan(it slab.Item, f *Fetch, wanted bool) Refill {
 }
 
 // EndFetch releases a fetch after use, and moves its value back into memory if that was planned. It reports whether it
-// did. No shard may be locked. The output may refer to the value, but must not have been written yet.
+// moved the value. No shard may be locked. The output may refer to the value, but must not have been written yet.
 func (l *Loop) EndFetch(hk *slab.Key, p *Refill) (refilled bool) {
 	refilled = p.wanted && l.refill(hk, p)
 	l.forget(p.f)

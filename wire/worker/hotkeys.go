@@ -40,7 +40,7 @@ type HotKey struct {
 	Samples uint64 // a lower bound
 }
 
-// sketch holds one loop's samples. The loop never waits for the lock: it skips the sample while a reader holds it.
+// sketch holds one loop's samples. The loop never waits for the lock: it skips the sample if a reader holds the lock.
 type sketch struct {
 	mu      sync.Mutex
 	random  uint64

@@ -41,7 +41,7 @@ func (l *Loop) ObserveAll() {
 func (l *Loop) Logs() bool { return l.log != nil }
 
 // Full reports whether a write command must wait because the log has not yet accepted the loop's earlier changes. If
-// so, it sets the output's barrier, and the caller must retry the command once that is passed.
+// so, it sets the output's barrier, and the caller must retry the command once the barrier is passed.
 func (l *Loop) Full() bool {
 	if l.log == nil {
 		return false

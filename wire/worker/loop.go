@@ -24,7 +24,8 @@ type Env struct {
 	// Log returns a loop's interface to the log. If it is nil or returns nil, there is no log.
 	Log func(loop int) Log
 
-	// Observes makes replies wait for the durability of the data that they read, not only of the data that they change.
+	// If Observes is set, replies wait for the durability of the data that they read, not only of the data that they
+	// change.
 	Observes bool
 
 	// Wake asks a loop to resume its parked sessions. Any goroutine may call it, so it must not block. If it is nil,
@@ -43,7 +44,7 @@ var (
 	ErrNoLoops = errors.New("worker: Env.Loops must be at least 1")
 )
 
-// Shared is what the loops of a node have in common.
+// Shared holds the state that the loops of a node share.
 type Shared struct {
 	Env
 	hot []*sketch // one per loop; nil if sampling is off
@@ -86,7 +87,7 @@ func (s *Shared) Loop(i int) Loop {
 	return l
 }
 
-// Loop is what the sessions of one loop share. A protocol embeds it in its worker.
+// Loop holds the state that the sessions of one loop share. A protocol embeds it in its worker.
 type Loop struct {
 	Index  int
 	Handle *slab.Handle

@@ -24,7 +24,7 @@ const schema = `SET GLOBAL log_bin_trust_function_creators = 1; CREATE DATABASE 
 	GRANT SELECT ON shop.shared TO clerk@localhost IDENTIFIED BY 'pencil'; GRANT SELECT (id) ON shop.own TO clerk@localhost;
 	GRANT EXECUTE ON FUNCTION shop.word TO clerk@localhost; GRANT SHOW VIEW ON shop.* TO clerk@localhost`
 
-// lateDefinitions change the system tables, which are MyISAM tables also in a cluster, in the node's last run.
+// lateDefinitions change the system tables, which are MyISAM tables even in a cluster, in the node's last run.
 const lateDefinitions = `GRANT SELECT ON shop.* TO needle@localhost IDENTIFIED BY 'pencil'; CREATE PROCEDURE shop.late() SELECT 'needle'`
 
 // A cluster has no MERGE tables.
@@ -46,7 +46,7 @@ func (n *node) create() {
 	}
 }
 
-// fill adds 20 rows to each table, and as many keys, one commit at a time.
+// fill adds 20 rows to each table and stores 20 keys, one commit at a time.
 func (n *node) fill(from int) {
 	var statements []string
 	for id := from; id < from+20; id++ {

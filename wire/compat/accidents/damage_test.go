@@ -50,7 +50,7 @@ var accidents = map[string]accident{
 	}),
 }
 
-// tableAccidents are slighter ones, for the files of tables, whose middle is often padding.
+// tableAccidents do less damage. They apply to table files, which often have only padding in the middle.
 var tableAccidents = map[string]accident{
 	"shortened": rewrite(func(b []byte) []byte { // by a line, or a few bytes
 		if b = bytes.TrimSuffix(b, []byte("\n")); bytes.IndexByte(b, 0) < 0 {

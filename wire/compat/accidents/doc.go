@@ -1,4 +1,4 @@
-// Package accidents contains only tests. They damage one file of a node at a time, start panda, and require right
+// Package accidents contains only tests. They damage one file of a node at a time, start panda, and require correct
 // data or a clear refusal.
 //
 // The files are those of a single node and of a cluster's only node, each stopped or killed, and those of a backup and
@@ -6,12 +6,13 @@
 // A table's files also lose their last line, or single bits. Then
 //
 //   - a node that starts must refuse a login without the password, and answer each probe as before or with an error;
-//   - a node that refuses must name a cause, leave the damaged file as it is, remove no file, and serve everything once
-//     the file is back. Its intact parts may write only the files that mayWrite lists.
+//   - a node that refuses to start must name a cause, leave the damaged file as it is, remove no file, and serve
+//     everything once the file is back. Its intact parts may write only the files that mayWrite lists.
 //
 // A cluster's node may also refuse by running without MySQL, if its status or its log names the cause.
 //
-// The gate tries a fixed sample, and PANDA_TEST=long every combination. That is faster with TMPDIR on a tmpfs.
+// The gate tries a fixed sample, and PANDA_TEST=long tries every combination. The tests run faster with TMPDIR on a
+// tmpfs.
 //
 // Other tests fill the disk, and make syncs fail.
 package accidents

@@ -12,7 +12,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// inOwnMounts runs the test again in a mount namespace of its own, and reports whether this is that run.
+// inOwnMounts runs the test again in a mount namespace of its own, and reports whether the caller is already in that
+// namespace.
 func inOwnMounts(t *testing.T) bool {
 	const variable = "PANDA_TEST_OWN_MOUNTS"
 	if os.Getenv(variable) != "" {
@@ -99,7 +100,8 @@ func TestStartOnAFullDisk(t *testing.T) {
 	}
 }
 
-// A change that a full disk has kept out of the binary log gets one incident, also if the node stops before there is room.
+// If a full disk keeps a change out of the binary log, one incident is logged, even if the node stops before space is
+// freed.
 func TestIncidentOutlivesARestart(t *testing.T) {
 	if testenv.LongOnly(t); !inOwnMounts(t) {
 		return

@@ -153,7 +153,7 @@ func (n *node) answers() bool {
 
 var mysqlProblem = regexp.MustCompile(`.*(has halted|has no Raft log|does not serve the cluster's|clients are refused|refuses MySQL's clients).*`)
 
-// reportsProblem reports whether the node says why it does not serve MySQL. A slow election is no such reason.
+// reportsProblem reports whether the node says why it does not serve MySQL. A slow election does not count as a reason.
 func (n *node) reportsProblem() bool {
 	status, _ := n.command("status", n.admin).CombinedOutput() // the command fails if there is a problem
 	problems := mysqlProblem.FindAllString(n.log()+string(status), -1)

@@ -12,7 +12,8 @@ import (
 	"testing"
 )
 
-// A node starts its parts one after the other. The intact ones write their own files before a later part refuses.
+// A node starts its parts one after the other. The intact ones write their own files before a later part refuses to
+// start.
 var (
 	// transientFiles may be created or removed by any start.
 	transientFiles = regexp.MustCompile(`(^|/)(panda-in-use|panda-reserve|panda-statistics)$`)
@@ -23,14 +24,14 @@ var (
 	recoveredFiles = regexp.MustCompile(`/(ibdata1|panda-replica-pages)$|\.ibd$`)
 )
 
-// mayWrite reports whether a node that refuses because of a damaged file may change or add another one.
+// mayWrite reports whether a node may change or add another file when a damaged file prevents it from starting.
 func mayWrite(state, damaged, name string, isNew bool) bool {
 	switch {
 	case isCopy(state) || !strings.HasPrefix(damaged, "mysql") && !strings.HasPrefix(damaged, "cluster"):
 		return false
 	case keyspaceFiles.MatchString(name):
 		return true
-	case isNew: // a node prepares to fetch what it has lost from other nodes
+	case isNew: // a node prepares to fetch its lost data from other nodes
 		return isCluster(state) && (strings.HasPrefix(name+"/", damaged+"/") || path.Ext(name) == ".raft" && path.Ext(damaged) == ".raft")
 	case name == damaged:
 		return false
@@ -53,7 +54,7 @@ func (s *site) checkUnchanged(state, damaged string, before map[string]uint32) {
 	}
 }
 
-// sumFiles returns the checksums of the files below a folder. That of a folder or an unreadable file is 0.
+// sumFiles returns the checksums of the files below a folder. The checksum of a folder or an unreadable file is 0.
 func sumFiles(t *testing.T, folder string) map[string]uint32 {
 	sums := map[string]uint32{}
 	must(t, filepath.WalkDir(folder, func(path string, _ fs.DirEntry, _ error) error {

@@ -20,8 +20,8 @@ type clusterNode struct {
 	port string
 }
 
-// TestThroughFollower repeats the tests of this package in a cluster, through a node that does not lead. It leaves out
-// TestDump, whose tables have FULLTEXT keys.
+// TestThroughFollower repeats the tests of this package in a cluster, through a node that is not the leader. It leaves
+// out TestDump, whose tables have FULLTEXT keys.
 func TestThroughFollower(t *testing.T) {
 	options := filepath.Join(t.TempDir(), "my.cnf")
 	if err := os.WriteFile(options, []byte("[mysqld]\nmax_allowed_packet = 64M\n"), 0o644); err != nil {

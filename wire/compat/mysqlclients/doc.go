@@ -4,5 +4,5 @@
 // The tests run panda as a process, beside the server from wire/compat/mysqld. Each program in
 // testdata connects to a unix socket and prints its results, and the output must be identical for
 // both servers. Expected results always come from MySQL, never from this code.
-// TestThroughFollower repeats them in a cluster.
+// TestThroughFollower repeats the tests in a cluster.
 package mysqlclients

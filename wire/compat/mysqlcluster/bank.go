@@ -98,7 +98,7 @@ type Bank struct {
 	lastAck  time.Time
 }
 
-// A BankReport is what a bank's clients have seen.
+// A BankReport holds the results that a bank's clients have seen.
 type BankReport struct {
 	Transfers, Totals int           // acknowledged transfers, and totals that auditors have read
 	Errors            map[int]int   // by code; 0 is a broken connection

@@ -61,7 +61,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	return c
 }
 
-// Join makes a running node a member, through another running one. It does not wait for replicas to move.
+// Join adds a running node to the cluster, through another running node. It does not wait for replicas to move.
 func (c *Cluster) Join(n *Node) {
 	c.t.Helper()
 	through := c.Nodes[slices.IndexFunc(c.Nodes, func(other *Node) bool { return other != n && other.Running() })]
@@ -137,7 +137,7 @@ func (c *Cluster) Status() (s Status) {
 	return s
 }
 
-// Node returns the node that has an id in a status, or nil.
+// Node returns the node that has the given id in a status, or nil.
 func (c *Cluster) Node(s Status, id int) *Node {
 	for _, m := range s.Nodes {
 		if i := slices.IndexFunc(c.Nodes, func(n *Node) bool { return n.Address(clusterPort) == m.Address }); m.ID == id && i >= 0 {

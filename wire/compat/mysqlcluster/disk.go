@@ -84,7 +84,7 @@ func (d *Disk) Hang(during func()) {
 	during()
 }
 
-// LosePower discards what has not been written to the device. The node must have been killed.
+// LosePower discards the data that has not been written to the device. The node must have been killed.
 func (d *Disk) LosePower() {
 	d.t.Helper()
 	d.control(shutdownRequest, withoutFlush)

@@ -9,7 +9,7 @@
 //   - Network is the bridge and its namespaces. It drops packets on request.
 //   - Cluster is the panda nodes on a Network, operated through panda's command line.
 //   - Node is one of them. It can be killed, paused, wiped and started again.
-//   - Disk is a node's own file system. It can hang, and lose what was not synced.
+//   - Disk is a node's own file system. It can hang, and lose unsynced data.
 //   - Bank is a workload of transfers whose outcome can be checked after any fault.
 //
 // # Invariants

@@ -202,7 +202,7 @@ func TestMoveLeavesSlavesTheirCopy(t *testing.T) {
 	n.Order("slots", "--check")
 }
 
-// runBlocked starts a statement, and waits until it waits for a lock.
+// runBlocked starts a statement, and returns once the statement is blocked on a lock.
 func runBlocked(t *testing.T, n *Node, statement string) (result <-chan error) {
 	conn, done := n.Connect(), make(chan error, 1)
 	go func() { done <- conn.Each(statement, nil) }()
@@ -334,7 +334,7 @@ func TestMovesUnderLoad(t *testing.T) {
 	}
 	staying := NewBank(t, c.Nodes[0], "staying")
 	staying.AddTeller(c.Nodes[1], 40*time.Millisecond)
-	for _, b := range tenants { // the creation of the others does not count
+	for _, b := range tenants { // ignore the pauses caused by creating the other databases
 		b.Bank.mu.Lock()
 		b.report.LongestPause = 0
 		b.Bank.mu.Unlock()

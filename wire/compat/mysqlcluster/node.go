@@ -36,7 +36,7 @@ const logTailSize = 6000
 type Node struct {
 	Number int    // the number of its host
 	Dir    string // holds "own" (the data directory from before the cluster) and "cluster"
-	Binary string // what the next Start runs
+	Binary string // the executable that the next Start runs
 	Disk   *Disk  // nil without Options.Disks
 
 	t       testing.TB
@@ -77,7 +77,7 @@ func (n *Node) Address(port int) string {
 	return cmp.Or(n.cluster.ports[[2]int{n.Number, port}], net.JoinHostPort(n.cluster.IP(n.Number), strconv.Itoa(port)))
 }
 
-// localAddress is Address for a port that only the node's own host reaches.
+// localAddress is like Address, for a port that only the node's own host can reach.
 func (n *Node) localAddress(port int) string {
 	return cmp.Or(n.cluster.ports[[2]int{n.Number, port}], fmt.Sprint("127.0.0.1:", port))
 }
@@ -172,7 +172,7 @@ func (n *Node) Resume() { n.signal(syscall.SIGCONT, true) }
 // ShardsDir returns the folder of the node's replicas. Removing it while the node is stopped simulates a wiped disk.
 func (n *Node) ShardsDir() string { return filepath.Join(n.Dir, "cluster", "mysql") }
 
-// Log returns what all processes of the node have written.
+// Log returns the output of all of the node's processes.
 func (n *Node) Log() string {
 	text, _ := os.ReadFile(filepath.Join(n.Dir, "log")) // empty before the first start
 	return string(text)
@@ -195,7 +195,7 @@ func (n *Node) TryOrder(args ...string) (string, error) {
 	return strings.TrimSpace(string(out)), err
 }
 
-// Order is TryOrder for a command that must succeed.
+// Order is like TryOrder, for a command that must succeed.
 func (n *Node) Order(args ...string) string {
 	n.t.Helper()
 	out, err := n.TryOrder(args...)
@@ -208,7 +208,8 @@ func (n *Node) Order(args ...string) string {
 // Dial logs in as root, at Port or ReadPort.
 func (n *Node) Dial(port int) (*mysqld.Conn, error) { return mysqld.DialTCP(n.Address(port), "root") }
 
-// Connect returns a connection through the node's Socket, as soon as it accepts one. It is closed when the test ends.
+// Connect returns a connection through the node's Socket, as soon as the node accepts connections. The connection is
+// closed when the test ends.
 func (n *Node) Connect() (conn *mysqld.Conn) {
 	n.t.Helper()
 	testenv.Await(n.t, fmt.Sprintf("a login at node %d", n.Number), func() bool {

@@ -56,7 +56,8 @@ func persist(t *testing.T, n *Node, statement string) {
 	}
 }
 
-// eachTenant runs a statement for each of some databases, from several clients at once. %[1]d is the database's number.
+// eachTenant runs a statement for each of the given databases, from several clients at once. %[1]d is the database's
+// number.
 func eachTenant(t *testing.T, through []*Node, tenants, clients int, format string) {
 	var running sync.WaitGroup
 	for client := range clients {
@@ -177,7 +178,7 @@ func residentMB(t *testing.T, pid int) int {
 	return kb >> 10
 }
 
-// The cost of the shards is what they add to an idle member of a cluster.
+// The cost of the shards is measured as the increase over an idle cluster member without shards.
 func TestIdleShardsAreCheap(t *testing.T) {
 	c := New(t, Options{})
 	for range 3 {

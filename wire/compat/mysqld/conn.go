@@ -95,7 +95,7 @@ func (c *Conn) Each(statements string, row func(values [][]byte) error) error {
 	return out.err
 }
 
-// Ask runs a statement and returns its answer. After an error, the answer holds what arrived before it.
+// Ask runs a statement and returns its answer. After an error, the answer holds the data received before the error.
 func (c *Conn) Ask(statement string) (*Answer, error) {
 	out := new(collector)
 	out.row = func(values [][]byte) error {

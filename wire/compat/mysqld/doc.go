@@ -1,4 +1,4 @@
-// Package mysqld starts a real MySQL 5.5.9, or panda in the same way, for tests.
+// Package mysqld starts servers for tests: a real MySQL 5.5.9, or panda behind the same interface.
 //
 // Tests of SQL and of MySQL's file formats import it; the product never does. mysql-peers.sh
 // installs the server.

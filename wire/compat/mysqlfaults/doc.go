@@ -18,11 +18,11 @@
 // then hold exactly the sum of the committed effects. TestCheckFindsPlantedFaults confirms the effects on MySQL 5.5.9,
 // and shows that the check detects planted faults.
 //
-// A run has rounds. Each creates a shop, causes four faults, and moves the shop to its shard during one of them. It
-// then stops the clients and checks all replicas. Readers check during the faults that they see whole transactions,
-// and every transaction that was acknowledged. A failed test keeps the nodes' logs and files, and prints their
-// location.
+// A run has rounds. Each round creates a shop, causes four faults, and moves the shop to its shard during one of the
+// faults. The round then stops the clients and checks all replicas. Readers check during the faults that they see whole
+// transactions, and every transaction that was acknowledged. A failed test keeps the nodes' logs and files, and prints
+// their location.
 //
-// The long tier runs TestHistories for an hour, and PANDA_TEST_SCALE shortens it. It needs what mysqlcluster needs,
-// loop devices, Java, Node.js, and Debian's php-mysql and python3-mysqldb.
+// The long tier runs TestHistories for an hour, and PANDA_TEST_SCALE shortens it. The test needs the prerequisites of
+// mysqlcluster, plus loop devices, Java, Node.js, and Debian's php-mysql and python3-mysqldb.
 package mysqlfaults

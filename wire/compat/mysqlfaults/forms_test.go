@@ -36,7 +36,7 @@ type form struct {
 
 type variables struct{ s, o, m, a, b int }
 
-// A fact names the rows of a table that have one key.
+// A fact names the rows of a table that share a key.
 type fact struct {
 	table string
 	key   int
@@ -170,7 +170,7 @@ var rowForms = []*form{
 		effect: func(v variables) []change { return []change{adds("totals", v.s, 1, v.m)} }},
 }
 
-// loadedFile is what LOAD DATA reads.
+// loadedFile is the input of LOAD DATA.
 const loadedFile = "1\n2\n3\n"
 
 func definition(name, statement, makes, takes string, effect func(v variables) []change) *form {

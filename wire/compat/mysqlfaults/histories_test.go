@@ -270,8 +270,8 @@ var (
 )
 
 // findDivergence returns a log's lines about replicas that were damaged or differed from the others. Such replicas are
-// repaired, so a later check would not detect them. The manual allows this only after interrupted DDL; the result
-// `excused` counts those lines.
+// repaired, so a later check would not detect them. The manual allows such damage only after interrupted DDL; the
+// result `excused` counts those lines.
 func findDivergence(log string) (lines []string, excused int) {
 	all := divergence.FindAllString(log, -1)
 	lines = slices.DeleteFunc(all, interruptedDDL.MatchString)
@@ -279,7 +279,7 @@ func findDivergence(log string) (lines []string, excused int) {
 }
 
 // check stops the clients, and compares each replica with the history and with the other replicas. The clients then
-// continue, but no longer use the shops that are being closed. If the test has failed, check ends the test.
+// continue, but no longer use the shops that are being closed. If the test has failed, this method ends the test.
 func (r *trial) check(closing ...*shop) {
 	r.t.Helper()
 	shards := len(r.c.AwaitSettled().MySQL.Shards)

@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/disk/datadir"
 )
 
-// wantIntact verifies a directory as `panda check` does, which must find nothing.
+// wantIntact verifies a directory as `panda check` does, and expects no problems.
 func wantIntact(t *testing.T, dir string) {
 	t.Helper()
 	damaged := func(err error) { t.Errorf("check: %v", err) }

@@ -211,7 +211,7 @@ func TestDisabledKeys(t *testing.T) {
 	}
 }
 
-// Files from a backup are accepted, also when they are copied over an open table before FLUSH TABLES.
+// Files from a backup are accepted, even when they are copied over an open table before FLUSH TABLES.
 func TestRestoredMyISAMFiles(t *testing.T) {
 	s := newCheckedDir(t)
 	for _, beforeBackup := range []string{"flush tables", "update fixed set id = id + 10"} {
@@ -373,7 +373,7 @@ func TestSmallChecksumsBesideMySQL(t *testing.T) {
 	}
 	s.want("select count(*) from merged; select sum(id) from fixed; select length(v) from viewed", "0;6;10;")
 
-	s.Must("check table merged, t1; flush tables") // which adds checksums to MySQL's files
+	s.Must("check table merged, t1; flush tables") // CHECK TABLE adds checksums to MySQL's files
 	s.want("select count(*) from merged; flush tables", "0;")
 	s.write("merged.MRG", []byte{})
 	s.write("t1.CSV", []byte{})

@@ -42,7 +42,7 @@ var scripts = []string{
 	"αβγδεζηθΑΒΓΔ", "日本語漢字かなカナ", "中文数据库", "한국어", "אבגד", "😀🐼", " ",
 }
 
-// texts returns a text of up to width characters from one or two scripts. Its length is often 0, 1 or the full width.
+// texts returns a text of up to `width` characters from one or two scripts. Its length is often 0, 1 or the full width.
 func (g *generator) texts(width int) string {
 	n := pick(g, 0, 1, 2, g.IntN(10), g.IntN(width+1), width, width-1)
 	if width > 300 && g.chance(80) {

@@ -151,7 +151,7 @@ func checkWritten(t *testing.T, s *mysqld.Server, rows int) {
 }
 
 // TestWidePrefix covers a long column with a prefix key. The column has a variable length in records, but its prefix
-// has a fixed length in keys. It checks the keys that MySQL wrote and those that panda wrote.
+// has a fixed length in keys. The test checks the keys that MySQL wrote and those that panda wrote.
 func TestWidePrefix(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir, "--innodb-file-per-table")

@@ -153,8 +153,8 @@ func TestGeneratedIDs(t *testing.T) {
 	})
 }
 
-// TestLargeTransactions changes a table in transactions that are too large for memory, beside small
-// transfers. Each snapshot has the total 0, and keeps its rows until it ends.
+// TestLargeTransactions changes a table in transactions that are too large for memory, while small transfers run. Each
+// snapshot has the total 0, and keeps its rows until it ends.
 func TestLargeTransactions(t *testing.T) {
 	t.Parallel()
 	const rows, everyRow = 1200, "update account set n = n + if(id % 2, $amount, -$amount), pad = repeat(char(97 + $amount), 2500)"

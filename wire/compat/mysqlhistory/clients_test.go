@@ -97,8 +97,8 @@ type client struct {
 	number int
 }
 
-// runClients calls work for each of clientCount clients at once, after it has applied the settings to the client's
-// session.
+// runClients calls `work` concurrently for each of clientCount clients, after it has applied the settings to the
+// client's session.
 func (s site) runClients(t *testing.T, settings string, work func(c *client)) {
 	t.Helper()
 	var clients []*client

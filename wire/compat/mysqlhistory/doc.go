@@ -9,7 +9,7 @@
 //   - TestScenes plays written scenes: the textbook anomalies, gap locks, deadlocks and table locks.
 //   - TestSchedules plays random ones. A generator composes schemas with views, foreign keys, partitions, triggers and
 //     routines (schema_test.go), and every form of query and write on them (statements_test.go). Results, waits and final
-//     tables must be MySQL's. A failure is shrunk and printed as a script.
+//     tables must equal MySQL's. A failure is shrunk and printed as a script.
 //
 // The two servers do not take exactly the same locks, so judge_test.go decides whether a difference in waiting is
 // harmful. If only MySQL waits, the statement is moved before the open transactions. If MySQL then gives panda's

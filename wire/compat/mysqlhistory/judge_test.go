@@ -59,7 +59,7 @@ type play struct {
 	rest     schedule // steps that restore the sessions' settings, followed by the steps that were not played
 }
 
-// count returns the number of steps after which a session of a server had a result.
+// count returns the number of steps after which a session of a server had the given result.
 func (p *play) count(server int, result string) (n int) {
 	for _, o := range p.outcomes[server] {
 		if slices.Contains(o[:], result) {

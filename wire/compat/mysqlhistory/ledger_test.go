@@ -108,7 +108,7 @@ func fill(form string, id, other, amount int) string {
 	return strings.NewReplacer("$id", fmt.Sprint(id), "$other", fmt.Sprint(other), "$amount", fmt.Sprintf("(%d)", amount)).Replace(form)
 }
 
-// A ledger records what the acknowledged commits have added to each account.
+// A ledger records the amount that the acknowledged commits have added to each account.
 type ledger [accountCount]atomic.Int64
 
 func (s site) openAccounts(t *testing.T, st storage) *ledger {
@@ -163,7 +163,7 @@ var sums = []string{
 	"select sum(n) from (select n from account order by n) x",
 }
 
-// TestTransfers moves amounts between accounts while others add them up. No reader sees half a transfer.
+// TestTransfers moves amounts between accounts while other clients add up the balances. No reader sees half a transfer.
 func TestTransfers(t *testing.T) {
 	t.Parallel()
 	eachCase(t, storages, func(t *testing.T, s site, st storage, settings string) {

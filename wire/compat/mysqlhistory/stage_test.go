@@ -17,7 +17,7 @@ import (
 
 const (
 	sessionCount = 3
-	replays      = 3           // how often a play that differs is tried, to see which server varies
+	replays      = 3           // number of attempts at a play whose results differ, to see which server varies
 	hangLimit    = time.Minute // for a server that neither ends a statement nor reports a wait
 )
 

@@ -245,7 +245,7 @@ func (g *generator) insertSelect(t *table, in scope) string {
 	return g.insert(t, fmt.Sprintf("select %s, a.k, %s, a.p, %s from %s where %s", id, pick(g, "null", "a.u"), g.integer(in.without(t).with("a.v")), from, condition), "a.v", "a.k")
 }
 
-// assignment changes a column of the table with an alias.
+// assignment changes a column of the table that has the given alias.
 func (g *generator) assignment(alias string, in scope) string {
 	switch g.IntN(10) {
 	case 0:

@@ -1,5 +1,5 @@
-// Package mysqllater tests what panda takes from MySQL 5.6 and later: fractional seconds, JSON, long keys and the
-// reported version.
+// Package mysqllater tests the features that panda takes from MySQL 5.6 and later: fractional seconds, JSON, long keys
+// and the reported version.
 //
 // MySQL 5.7 is the reference for random expressions and queries. MySQL 5.7 also opens panda's data directory, and
 // replicates with panda. The dump tools of MySQL 8 and MariaDB run in both directions. The recorded scripts for these

@@ -21,7 +21,8 @@ var (
 )
 
 const (
-	// unoptimizedRowsMax is the size up to which joins are also run without the optimizer, which takes quadratic time.
+	// unoptimizedRowsMax is the size up to which joins are also run without the optimizer. Such a run takes quadratic
+	// time.
 	unoptimizedRowsMax = 2000
 	// timeFloor is added to the time of 5.5.9, because a single short query cannot be measured more exactly.
 	timeFloor = 100 * time.Microsecond
@@ -95,7 +96,7 @@ func TestEverydayQueries(t *testing.T) {
 	}
 	t.Logf("of %d queries on %d rows, %d read too much and %d are slow; in all %d rows in %v, 5.5.9 %d rows in %v",
 		count, rows, wasteful, slow, totals[0].reads, totals[0].time, totals[1].reads, totals[1].time)
-	const shareCountMin = 1000 // with fewer queries, 5.5.9's random statistics would decide
+	const shareCountMin = 1000 // with fewer queries, 5.5.9's random statistics would determine the outcome
 	if count >= shareCountMin && wasteful > count/100 || slow > 0 && os.Getenv("PANDA_TEST") == "bench" {
 		t.Error("the plans take too much work")
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// TestLoggedCommitsAreFaster lets 16 writers commit with every sync that both servers offer.
+// TestLoggedCommitsAreFaster lets 16 writers commit, with all sync options that both servers support turned on.
 func TestLoggedCommitsAreFaster(t *testing.T) {
 	testenv.BenchOnly(t)
 	const writers, rounds, period = 16, 3, 2 * time.Second

@@ -3,6 +3,6 @@
 // It has only tests.
 //
 // The workload tests compare master and slave row by row, after concurrent writers and after kill -9. The gate
-// runs a few short cases, and PANDA_TEST=long all of them. disk/sql/slave tests power failures and damaged
+// runs a few short cases, and PANDA_TEST=long runs all of them. disk/sql/slave tests power failures and damaged
 // events within one process.
 package mysqlslave

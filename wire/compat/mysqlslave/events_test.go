@@ -40,7 +40,7 @@ func (n *node) logged(statement string) string {
 	return b.String()
 }
 
-// TestEventsMatchMySQL compares what panda and MySQL 5.5.9 log for the statements of testdata/events.sql.
+// TestEventsMatchMySQL compares the events that panda and MySQL 5.5.9 log for the statements of testdata/events.sql.
 func TestEventsMatchMySQL(t *testing.T) {
 	script, err := os.ReadFile("testdata/events.sql")
 	if err != nil {

@@ -22,7 +22,7 @@ func startMariaDBSlave(t *testing.T, options ...string) *node {
 	return n
 }
 
-// Newer servers follow panda through the whole workload.
+// Newer servers replicate from panda through the whole workload.
 func TestNewerSlaves(t *testing.T) {
 	testenv.LongOnly(t)
 	for name, startSlave := range map[string]func(t *testing.T) *node{

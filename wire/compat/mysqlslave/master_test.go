@@ -239,7 +239,8 @@ func (n *node) statusVariable(name string) string {
 	return strings.TrimPrefix(n.text("SHOW GLOBAL STATUS LIKE '"+name+"'"), name+" ")
 }
 
-// checkSemiSync checks that commits wait for the slave, stop waiting while it is away, and wait again afterwards.
+// checkSemiSync checks that commits wait for the slave, stop waiting while it is disconnected, and wait again
+// afterwards.
 func checkSemiSync(t *testing.T, slave *node) {
 	master := start(t, mysqld.StartPanda, 1, "--log-bin=log", "--max-binlog-size=4096")
 	master.Must(`CREATE DATABASE w; CREATE TABLE w.t (a INT) ENGINE=InnoDB; INSTALL PLUGIN rpl_semi_sync_master SONAME 'semisync_master.so';

@@ -100,7 +100,7 @@ func (n *node) await(what string, holds func() bool) {
 	testenv.Await(n.t, what, holds, n.Log)
 }
 
-// awaitStatus waits until a column of SHOW SLAVE STATUS has a value, and returns all columns.
+// awaitStatus waits until a column of SHOW SLAVE STATUS has the given value, and returns all columns.
 func (n *node) awaitStatus(column, value string) map[string]string {
 	n.t.Helper()
 	n.await(column+" = "+value, func() bool { return n.status()[column] == value })

@@ -78,7 +78,7 @@ func TestOperations(t *testing.T) {
 	slave.catchUp(master)
 	slave.expect("SHOW TABLES FROM d; SELECT * FROM d.moved", "moved\nt\ntwice\n1")
 
-	// A conflict stops the slave before the whole transaction, and IDEMPOTENT overrides it.
+	// A conflict stops the slave before the whole transaction, and IDEMPOTENT mode overrides the conflict.
 	slave.Must("INSERT INTO d.t VALUES (2, 0)")
 	master.Must("BEGIN; INSERT INTO t VALUES (1, 1); INSERT INTO t VALUES (2, 2); COMMIT")
 	if status := slave.awaitStatus("Slave_SQL_Running", "No"); status["Last_SQL_Errno"] != "1062" || !strings.Contains(status["Last_SQL_Error"], "HA_ERR_FOUND_DUPP_KEY") {

@@ -105,7 +105,8 @@ func createSchema(master *node) {
 // A mix says which kinds of statements the writers use besides InnoDB transactions and DDL.
 type mix struct{ myisam, temporary bool }
 
-// nextStatements returns what a writer sends next. Each statement is deterministic when it is logged as text.
+// nextStatements returns the statements that a writer sends next. Each statement is deterministic when it is logged as
+// text.
 func nextStatements(r *rand.Rand, writer int, m mix, loadFile string) string {
 	column, n := r.IntN(len(typedColumns)), r.IntN(1000)
 	table := "typed"

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// differences are the generated cases whose result is not that of MySQL 5.5.9.
+// differences are the generated cases whose result differs from MySQL 5.5.9's.
 type differences []difference
 
 // A difference is named by its case's number in the sequence and by what differs.

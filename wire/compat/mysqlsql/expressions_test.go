@@ -240,7 +240,7 @@ func sent(v *values.Value, t *values.Type) string {
 	return quoted(text)
 }
 
-// columnTypes are those of the table that expressions read; each column's name is c and a number.
+// columnTypes lists the column types of the table that expressions read; each column's name is c and a number.
 var columnTypes = []string{
 	"int", "int unsigned not null", "tinyint", "smallint unsigned", "mediumint", "bigint", "bigint unsigned", "int(8) zerofill",
 	"decimal(10,2)", "decimal(5,0) unsigned", "decimal(30,10)", "float", "double", "double(10,3)", "float unsigned",

@@ -130,7 +130,8 @@ func (p *payer) define(c *mysqld.Conn) error {
 	return err
 }
 
-// checkBank compares the stored data with the payers' acknowledged payments, and continues from it.
+// checkBank compares the stored data with the payers' acknowledged payments, and makes the stored data the new
+// baseline.
 func checkBank(t *testing.T, s *mysqld.Server, all []*payer) (payments int) {
 	t.Helper()
 	whole := func(query string) (n int) {

@@ -13,8 +13,8 @@ import (
 // rightsFiles are run on one server, one after the other.
 var rightsFiles = []string{"../../../disk/sql/testdata/rights.txt", "../../../disk/sql/testdata/rights-later.txt"}
 
-// TestRights checks that the privilege test files of disk/sql agree with what a real MySQL server allows accounts to
-// do. With RIGHTS_RECORD=1 it writes MySQL's answers into those files.
+// TestRights checks that the privilege test files of disk/sql agree with the privilege checks of a real MySQL server.
+// With RIGHTS_RECORD=1 it writes MySQL's answers into those files.
 func TestRights(t *testing.T) {
 	s := mysqld.Start(t, mysqld.NewDir(t), "--disable-skip-grant-tables")
 	users := map[string]*mysqld.Conn{"root": s.Conn}

@@ -72,7 +72,7 @@ type outcome struct {
 	fell     bool
 }
 
-// typeFlags are those of a column's type: NOT NULL, UNSIGNED, ZEROFILL, and that it is a BLOB, ENUM or SET.
+// typeFlags are the flags that describe a column's type: NOT NULL, UNSIGNED, ZEROFILL, BLOB, ENUM and SET.
 const typeFlags = expressions.FlagNotNull | expressions.FlagUnsigned | expressions.FlagZerofill | expressions.FlagBlob | expressions.FlagEnum | expressions.FlagSet
 
 const answerMax = 20 * time.Second
@@ -162,8 +162,8 @@ func sorted(rows []string) []string {
 // wrongResults are the kinds of difference that make a result wrong. The other kinds are only reported.
 var wrongResults = []string{"errors", "rows", "table", "definition", "variables"}
 
-// refusesTimeAsText matches the errors with which MySQL refuses to compare a date or time with a string of another
-// character set than latin1. Panda compares them.
+// refusesTimeAsText matches the errors with which MySQL refuses to compare a date or time with a string in a character
+// set other than latin1. Panda compares them.
 var refusesTimeAsText = regexp.MustCompile(`^error (1267: .*NUMERIC|1271: )`)
 
 // The method `apart` returns the most serious kind of difference between two outcomes. In a sorted result, rows that tie

@@ -49,12 +49,13 @@ func TestThroughFollower(t *testing.T) {
 	t.Logf("%d of %d tests pass", passed, all)
 }
 
-// definitionFiles have much DDL. Most of their results are for MyISAM, and so do not hold in a cluster.
+// definitionFiles contain many DDL statements. Most of their results are for MyISAM, and so do not hold in a cluster.
 const definitionFiles = `alter_table auto_increment create ctype_many ctype_ucs ctype_utf8 default foreign_key key partition partition_column
 	partition_datatype partition_innodb partition_mgm partition_range partition_truncate rename temp_table timezone2 trigger truncate
 	type_bit type_blob type_enum type_float type_newdecimal type_timestamp view innodb.innodb innodb.innodb-index innodb.innodb_mysql`
 
-// TestReplicasOfDefinitions compares the replicas again and again while those files run, since each drops its tables.
+// TestReplicasOfDefinitions compares the replicas again and again while those files run, since each file drops its
+// tables.
 func TestReplicasOfDefinitions(t *testing.T) {
 	suite := openSuite(t)
 	t.Setenv("PANDA_TEST_BINARY", suite.panda)

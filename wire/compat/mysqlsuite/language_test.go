@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// iterationsMax ends a loop of a test file. Long loops only fill tables or wait.
+	// iterationsMax limits the iterations of a loop in a test file. Long loops only fill tables or wait.
 	iterationsMax = 300
 	includesMax   = 16 // maximum nesting depth
 )

@@ -100,7 +100,7 @@ func digest(rows [][]string) [][]string {
 type product struct {
 	name     string
 	command  []string
-	template string // a data directory with what the tests expect
+	template string // a data directory with the objects that the tests expect
 }
 
 var statementOptions = []string{"--skip-networking", "--innodb-flush-log-at-trx-commit=0", "--innodb-lock-wait-timeout=1", "--lock-wait-timeout=1",

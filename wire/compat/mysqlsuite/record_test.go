@@ -14,17 +14,18 @@ import (
 )
 
 const (
-	// statementsMax ends the recording of a file. Longer ones repeat the same checks on variants of one table.
+	// statementsMax limits the statements recorded from one file. Longer files repeat the same checks on variants of one
+	// table.
 	statementsMax = 12000
 	// attemptsMax is how often the recording of a file is restarted to omit a statement that an original did not
 	// answer.
 	attemptsMax = 20
-	// indirectTablesMax applies after a write that may reach tables that it does not name. All tables are then read,
-	// unless there are more than this number.
+	// A write may change tables that it does not name, and indirectTablesMax applies after such a write. All tables are
+	// then read, unless there are more than this number.
 	indirectTablesMax = 12
 )
 
-// A recording holds the steps of a test file and what the originals answered.
+// A recording holds the steps of a test file and the originals' answers.
 type recording struct {
 	Options []string
 	Steps   []step

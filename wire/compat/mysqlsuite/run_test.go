@@ -136,7 +136,7 @@ func (r *run) mysqltest(socket, database, script string) (string, error) {
 	return out.String(), nil
 }
 
-// connectionLine matches what only MariaDB's mysqltest prints.
+// connectionLine matches the lines that only MariaDB's mysqltest prints.
 var connectionLine = regexp.MustCompile(`(?mi)^(connect|connection|disconnect)\s.*\n`)
 
 // compare runs a test file and returns the first difference from its result file, or "".

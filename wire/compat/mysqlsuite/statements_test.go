@@ -106,7 +106,7 @@ func judgeFindings(t *testing.T, name string, findings []*finding, listed map[st
 }
 
 // readExceptions returns the listed places of each test. In the file, each reason is on an unindented line. Each
-// indented line below it names a test and places in that test.
+// indented line below it gives a test's name, followed by places in that test.
 func readExceptions(t *testing.T) map[string]map[string]bool {
 	exceptions, reason := map[string]map[string]bool{}, ""
 	for line := range strings.Lines(readText(t, "testdata/exceptions.txt")) {

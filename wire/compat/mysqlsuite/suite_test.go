@@ -55,7 +55,7 @@ func (s *suite) files(name string) (test, result string) {
 	return filepath.Join(folder, "t", short+".test"), filepath.Join(folder, "r", short+".result")
 }
 
-// suiteOptions are what the tests expect of any server: include/default_mysqld.cnf has them.
+// suiteOptions are the options that the tests expect on every server. They come from include/default_mysqld.cnf.
 var suiteOptions = []string{"--character-set-server=latin1", "--default-storage-engine=MyISAM", "--local-infile", "--log-bin-trust-function-creators=1",
 	"--key_buffer_size=1M", "--sort_buffer_size=256K", "--max_heap_table_size=1M"}
 

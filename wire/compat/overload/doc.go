@@ -7,7 +7,7 @@
 //   - TestMemoryRunsOut: transactions, tables and variables that outgrow the cap get an error.
 //   - TestMoreTablesThanDescriptors: idle table files are closed.
 //   - TestStress: DDL, DML, GRANT, FLUSH and KILL from many connections against a race build. Afterwards
-//     keys, foreign keys and sums must hold, also after a restart.
+//     keys, foreign keys and sums must hold, even after a restart.
 //
 // The gate runs small versions of these tests. PANDA_TEST=long runs requests of 16 MB, asserts their processor time,
 // and runs the stress test for ten minutes. Only that tier uses a race build; the gate has TestStressAtFullSpeed.

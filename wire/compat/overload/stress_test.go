@@ -23,7 +23,7 @@ const (
 	stressNames   = 3
 )
 
-// A stress is one run: its server, and what the workers share.
+// A stress is one run: its server, and the workers' shared state.
 type stress struct {
 	t           *testing.T
 	server      *mysqld.Server
@@ -156,7 +156,7 @@ func (s *stress) checkTables() {
 	}
 }
 
-// definitions lists what the server keeps both in memory and on disk.
+// definitions lists the definitions that the server keeps both in memory and on disk.
 func (s *stress) definitions() (all string) {
 	for _, from := range []string{
 		"routine_type, routine_name, routine_comment FROM information_schema.ROUTINES",
@@ -294,7 +294,7 @@ func (w *worker) pick() operation {
 	}
 }
 
-// fill makes the choices of an operation.
+// fill resolves the choices and placeholders in an operation.
 func (w *worker) fill(text string) string {
 	for end := strings.IndexByte(text, '}'); end >= 0; end = strings.IndexByte(text, '}') {
 		start := strings.LastIndexByte(text[:end], '{')

@@ -1,5 +1,5 @@
-// Package redishistory contains only tests. They check that concurrent clients of the Redis server cannot tell that it
-// has many threads, and that every dump is a point-in-time snapshot.
+// Package redishistory contains only tests. They check that concurrent clients of the Redis server cannot tell that the
+// server has many threads, and that every dump is a point-in-time snapshot.
 //
 // # A history
 //

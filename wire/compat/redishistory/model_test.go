@@ -56,7 +56,7 @@ type clientState struct {
 	dirty            bool
 }
 
-// step runs one request on a state, and compares what the server sends with the history.
+// step runs one request on a state, and compares the server's output with the history.
 type step struct {
 	state
 	history  *history
@@ -523,7 +523,7 @@ func streamEntry(value string, i int) string {
 	return list("1-"+strconv.Itoa(i), list("f", value[i:i+1]))
 }
 
-// content is what readContent returns for a server in this state.
+// content computes the expected result of readContent for a server in this state.
 func (s *step) content() string {
 	var parts []string
 	for key, value := range s.values {

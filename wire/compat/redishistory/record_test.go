@@ -65,7 +65,7 @@ func (c *connection) send(requests ...[]string) {
 	}
 }
 
-// fill reads more input, and reports whether it could.
+// fill reads more input, and reports whether it succeeded.
 func (c *connection) fill() bool {
 	if c.err == nil {
 		c.err = c.conn.SetReadDeadline(time.Now().Add(hangTimeout))
@@ -176,7 +176,7 @@ type stage struct {
 	dumps                   int
 }
 
-// newStage starts the servers. redis is the program of the loader and the replica; "" is the installed one.
+// newStage starts the servers. redis is the program of the loader and the replica; "" means the installed Redis.
 func newStage(t *testing.T, server peer.Spec, redis string) *stage {
 	start := func(spec peer.Spec) *peer.Server {
 		spec.MemoryMB, spec.StartLimit = 256, hangTimeout

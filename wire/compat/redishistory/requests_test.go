@@ -197,7 +197,7 @@ func (g *generator) transaction() (requests []request) {
 	return append(requests, exec)
 }
 
-// pipeline is what a client sends at once. Clients spend most of the time in database 0.
+// pipeline returns the requests that a client sends at once. Clients spend most of the time in database 0.
 func (g *generator) pipeline() (requests []request) {
 	for range 1 + g.IntN(3) {
 		switch n := g.IntN(40); {

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// history is what clients have sent and received. Times are the values of one counter.
+// history records the clients' requests and the frames that they received. Times are the values of one counter.
 type history struct {
 	clients  []clientHistory
 	notifies bool // keyspace events are on

@@ -8,8 +8,8 @@
 //	PASSWORD           Redis's, if there is one
 //	SENTINEL_PASSWORD  likewise
 //
-// A counter application increments a given key ten times a second. If its client supports it, it reads from a replica
-// first.
+// A counter application increments a given key ten times a second. It reads from a replica first, if its client library
+// supports replica reads.
 //
 // A job queue enqueues numbered jobs until the number of acknowledged jobs equals the size of the file
 // $JOBS_DIR/wanted in bytes. It appends the acknowledged numbers to the file "sent" there, and its workers append the

@@ -1,6 +1,6 @@
 package sqlbench
 
-// revenue is what a line item earns.
+// revenue is the expression for a line item's revenue.
 const revenue = "l_extendedprice * (1 - l_discount)"
 
 const supplierRevenue = `(SELECT l_suppkey AS supplier, SUM(` + revenue + `) AS total FROM lineitem

@@ -33,6 +33,6 @@
 // # Recording
 //
 // Write the statements without answers and run go test -run TestScripts/TOPIC -rewrite in the package. That
-// needs MySQL 5.5.9, which make peers installs. Scripts named later-*.txt are recorded from MySQL 5.7.
-// Scripts named corrected-*.txt cover bugs that both of those have, and are recorded from MySQL 8.0.
+// needs MySQL 5.5.9, which `make peers` installs. Scripts named later-*.txt are recorded from MySQL 5.7.
+// Scripts named corrected-*.txt cover bugs that both 5.5.9 and 5.7 have, and are recorded from MySQL 8.0.
 package sqlscript

@@ -63,8 +63,8 @@ func StartServer(t *testing.T) string {
 
 func runFile(t *testing.T, socket, file string) { runAdapted(t, socket, file, nil) }
 
-// runAdapted is like runFile, but calls adapt with each step and its answer. adapt reports whether to compare the
-// answer, and may be nil.
+// runAdapted is like runFile, but calls `adapt` with each step and its answer. That callback reports whether to compare
+// the answer, and may be nil.
 func runAdapted(t *testing.T, socket, file string, adapt func(c *mysqld.Conn, s *step, answer string) bool) {
 	text, err := os.ReadFile(file)
 	steps := parse(string(text))

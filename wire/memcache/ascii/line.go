@@ -57,7 +57,7 @@ func spaces(x uint64) uint64 {
 	return ^(x&lowBits + lowBits | x | lowBits)
 }
 
-// Parse splits line into tokens, which borrow from it.
+// Parse splits `line` into tokens, which borrow from it.
 func (r *Request) Parse(line []byte) {
 	r.line = line
 	n, start, i := 0, 0, 0
@@ -93,7 +93,7 @@ func (r *Request) Parse(line []byte) {
 	r.n = n
 }
 
-// Hold stores line without splitting it, for commands with any number of keys.
+// Hold stores `line` without splitting it, for commands with any number of keys.
 func (r *Request) Hold(line []byte) { r.line, r.n = line, 0 }
 
 // Line is the whole line.
@@ -123,7 +123,7 @@ func (r *Request) Tail(i int) []byte {
 // Last is the last token, or nil when there is none.
 func (r *Request) Last() []byte { return r.Token(r.n - 1) }
 
-// Word returns the command name: the bytes of line up to the first space.
+// Word returns the command name: the bytes of `line` up to the first space.
 func Word(line []byte) []byte {
 	if end := bytes.IndexByte(line, ' '); end >= 0 {
 		return line[:end]

@@ -56,7 +56,7 @@ const (
 	plainBackslash = 512
 )
 
-// Run runs a statement, or several, whose results go to out. If out returns an error, the
+// Run runs one or more statements, and sends their results to `out`. If `out` returns an error, the
 // connection is no longer usable.
 func (c *Conn) Run(statement []byte, out Output) error {
 	if err := c.Send(append([]byte{comQuery}, statement...)); err != nil {

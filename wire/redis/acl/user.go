@@ -172,7 +172,8 @@ func (u *User) Text(x *Users) string {
 	return strings.Join(words, " ")
 }
 
-// Selectors returns the user's rights without the passwords, one selector per line. Users.Restricted reads it.
+// Selectors returns the user's rights without the passwords, one selector per line. Users.Restricted parses this
+// format.
 func (u *User) Selectors(x *Users) string {
 	if text := u.selectorText.Load(); text != nil {
 		return *text

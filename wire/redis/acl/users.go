@@ -175,7 +175,7 @@ func (x *Users) Restricted(name, selectors string) (*User, error) {
 	return u, nil
 }
 
-// Replace replaces a user's rules with those in text, which is a line from User.Text.
+// Replace replaces a user's rules with those in `text`, which is a line from User.Text.
 func (x *Users) Replace(name, text string) error {
 	rules := strings.Split(strings.TrimPrefix(text, name+" "), " ")
 	return x.Set(name, append([]string{"reset"}, rules...))
@@ -190,7 +190,7 @@ func (x *Users) Delete(name string) bool {
 	return ok
 }
 
-// Load replaces all users with those in text, which has the format of Lines. name identifies the text in errors.
+// Load replaces all users with those in `text`, which has the format of Lines. `name` identifies the text in errors.
 func (x *Users) Load(name, text string) error {
 	users, problems := map[string]*User{}, []string{}
 	line := 0

@@ -123,10 +123,10 @@ func (c *Call) Timeout(arg int) (ms int64, ok bool) {
 	return 0, false
 }
 
-// Is reports whether an argument equals word in any letter case. word must be lowercase.
+// Is reports whether an argument equals `word` in any letter case. `word` must be lowercase.
 func (c *Call) Is(arg int, word string) bool { return Equal(c.Args[arg], word) }
 
-// Word returns an argument as errors quote it: up to the first NUL.
+// Word returns an argument in the form used in error messages: up to the first NUL.
 func (c *Call) Word(arg int) string { return shorter(c.Args[arg], len(c.Args[arg])) }
 
 // IntArg parses an integer argument. It returns false after writing an error.

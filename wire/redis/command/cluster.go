@@ -1,6 +1,6 @@
 package command
 
-// clusterSession is what commands need to know about the node's cluster.
+// clusterSession provides the information that commands need about the node's cluster.
 type clusterSession interface {
 	InCluster() bool
 	OwnsKey(routed, key []byte) bool
@@ -22,7 +22,7 @@ func (c *Call) HasPartialKeyspace() bool {
 	return ok && s.HasPartialKeyspace()
 }
 
-// SpansKeyspace reports whether the result of a command is wrong unless it covers all keys.
+// SpansKeyspace reports whether a command must see all keys to give a correct result.
 func (r *Spec) SpansKeyspace() bool {
 	switch r.Name {
 	case "keys", "scan", "dbsize", "flushall", "flushdb":

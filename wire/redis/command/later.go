@@ -96,7 +96,7 @@ var onAllNodes = []string{"request_policy:all_nodes", "response_policy:all_succe
 // scriptableSince72 are the blocking commands that scripts may call since Redis 7.2. They do not block there.
 var scriptableSince72 = strings.Fields("blpop brpop blmove brpoplpush bzpopmin bzpopmax wait")
 
-// IsScriptableSince72 reports whether Redis 7.0 refuses the command in scripts, and 7.2 does not.
+// IsScriptableSince72 reports whether Redis 7.0 refuses the command in scripts, whereas 7.2 allows it.
 func (r *Spec) IsScriptableSince72() bool { return slices.Contains(scriptableSince72, r.Name) }
 
 // allFacts describes all commands.
@@ -111,7 +111,7 @@ var allFacts = func() []Facts {
 	return all
 }()
 
-// amendFor72 applies what Redis 7.2 has changed in the description of a command.
+// amendFor72 applies Redis 7.2's changes to the description of a command.
 func amendFor72(f *Facts) {
 	if slices.Contains(scriptableSince72, f.Name) {
 		f.Flags &^= NoScript

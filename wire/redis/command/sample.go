@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 )
 
-// Sample returns count distinct, uniformly random numbers below n, in any order. count must not exceed n.
+// Sample returns `count` distinct, uniformly random numbers below n, in any order. `count` must not exceed n.
 func Sample(n, count int) []int {
 	if count > n/sampleByMap {
 		return rand.Perm(n)[:count]

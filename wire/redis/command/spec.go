@@ -148,8 +148,8 @@ func slotOf(name []byte) int {
 func (t *Table) Rows() []*Spec { return t.rows }
 
 // Find returns the Spec of a request, or nil if the command is unknown. For a command with subcommands, it returns the
-// subcommand's Spec, or the parent's if the subcommand is unknown. Run is nil in such a parent, and in a Redis command
-// that has no handler in this Table.
+// subcommand's Spec, or the parent's if the subcommand is unknown. The field Run is nil in such a parent, and in a
+// Redis command that has no handler in this Table.
 func (t *Table) Find(args [][]byte) *Spec {
 	r := t.Named(args[0])
 	if t.renamed != nil {
@@ -226,7 +226,7 @@ func lower(b byte) byte {
 	return b
 }
 
-// beforeNUL truncates word to n bytes if a NUL follows them.
+// beforeNUL truncates `word` to n bytes if a NUL follows them.
 func beforeNUL(word []byte, n int) []byte {
 	if len(word) > n && word[n] == 0 {
 		return word[:n]
@@ -234,7 +234,8 @@ func beforeNUL(word []byte, n int) []byte {
 	return word
 }
 
-// Equal reports whether word equals name in any letter case. name must be lowercase. As in C, a NUL ends the word.
+// Equal reports whether `word` equals `name` in any letter case. `name` must be lowercase. As in C, a NUL ends the
+// word.
 func Equal(word []byte, name string) bool {
 	if word = beforeNUL(word, len(name)); len(word) != len(name) {
 		return false

@@ -21,7 +21,7 @@ const (
 	ErrTimeoutSize  = "ERR timeout is out of range"
 )
 
-// Shown returns a client's argument as an error quotes it: up to the first NUL, as in C.
+// Shown returns a client's argument in the form used in error messages: up to the first NUL, as in C.
 func Shown(word []byte) string {
 	word, _, _ = bytes.Cut(word, []byte{0})
 	return string(word)

@@ -18,7 +18,7 @@ func (s *Set) noteArgument(name string) {
 	s.arguments[name] = true
 }
 
-// ArgumentsSetUsers reports whether the command line overrides users of the file.
+// ArgumentsSetUsers reports whether the command line overrides ACL users that the file defines.
 func (s *Set) ArgumentsSetUsers() bool { return s.arguments["requirepass"] || s.arguments["user"] }
 
 // noteRewritten removes a parameter from RuntimeChanges if the next start will read it from the file.

@@ -37,7 +37,7 @@ func (e *LineError) Error() string {
 	return fmt.Sprintf("\n*** FATAL CONFIG FILE ERROR (Redis "+Version72+") ***\nReading the configuration file, at line %d\n>>> '%s'\n%v\n", e.Line, e.Text, e.Why)
 }
 
-// Read applies the contents of a configuration file. name identifies the file in errors.
+// Read applies the contents of a configuration file. `name` identifies the file in errors.
 func (s *Set) Read(name string, data []byte) error {
 	return s.read(name, data, map[string]bool{}, includesMax)
 }

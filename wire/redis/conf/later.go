@@ -93,7 +93,7 @@ const (
 	Version70 = "7.0.15"
 )
 
-// IsRedis70 reports whether the server should answer as Redis 7.0 where that differs from 7.2.
+// IsRedis70 reports whether the server should answer as Redis 7.0 where 7.0 differs from 7.2.
 func (s *Set) IsRedis70() bool { return s.Text("panda-redis-version") == "7.0" }
 
 // RedisVersion returns the version that the server reports to clients.

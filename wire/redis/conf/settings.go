@@ -78,8 +78,8 @@ type Set struct {
 	Beside     bool        // the server runs under panda serve, whose settings locate the files, so `dir` is ignored
 
 	// InForce maps a parameter's value to the effective one, where the node's own settings take precedence. CONFIG GET
-	// and INFO show its result, but CONFIG REWRITE does not write it. It must not call methods of the Set. If it is
-	// nil, all values are effective.
+	// and INFO show its result, but CONFIG REWRITE does not write that result. InForce must not call methods of the Set.
+	// If it is nil, all values are effective.
 	InForce func(name, value string) string
 }
 
@@ -126,7 +126,8 @@ func (s *Set) Int(name string) int64 {
 // On reports whether a yes/no parameter is yes.
 func (s *Set) On(name string) bool { return s.Text(name) == "yes" }
 
-// Put sets a parameter on behalf of the server, even an immutable one, such as the port on which it actually listens.
+// Put sets a parameter on behalf of the server. It can set even an immutable parameter, such as the port on which the
+// server actually listens.
 // The value must be normalized.
 func (s *Set) Put(name, value string) {
 	s.mu.Lock()

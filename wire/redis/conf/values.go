@@ -244,7 +244,7 @@ func checkBufferLimits(args []string) (string, error) {
 	return strings.Join(words, " "), nil
 }
 
-// mergeBufferLimits replaces the limits in old for the classes that value names.
+// mergeBufferLimits replaces the limits in `old` for the classes that are listed in `value`.
 func mergeBufferLimits(old, value string) string {
 	have, given := strings.Fields(old), strings.Fields(value)
 	for i := 0; i < len(given); i += 4 {

@@ -73,7 +73,7 @@ const ErrUnsaved = "MISCONF Redis is configured to save RDB snapshots, but it's 
 	"because this instance is configured to report errors during writes if RDB snapshotting fails (stop-writes-on-bgsave-error option). " +
 	"Please check the Redis logs for details about the RDB error."
 
-// Due reports whether a save point has been reached. points holds pairs of seconds and changes.
+// Due reports whether a save point has been reached. `points` holds pairs of seconds and changes.
 func Due(points string, changes, waitedMS int64) bool {
 	words := strings.Fields(points)
 	for i := 0; i+1 < len(words); i += 2 {

@@ -78,7 +78,7 @@ func (c cell) beside(east, north int) cell {
 }
 
 // move adds an offset to a coordinate, with wraparound. If the offset is 0, the coordinate is unchanged even if it lies
-// beyond the edge, as that of the 180th meridian does.
+// beyond the edge, which is the case for the 180th meridian.
 func move(at uint32, by int, step uint) uint32 {
 	if by == 0 {
 		return at

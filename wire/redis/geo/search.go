@@ -105,7 +105,7 @@ func (a *area) cells() (list []cell) {
 	return list
 }
 
-// find returns up to limit members of a sorted set that are within the area. A limit of 0 means all.
+// find returns up to `limit` members of a sorted set that are within the area. A limit of 0 means all.
 func (a *area) find(z *object.SortedSet, limit int) (list []place) {
 	for _, c := range a.cells() {
 		low, end := c.scores()

@@ -11,6 +11,6 @@
 //   - read.go: commands that read fields.
 //   - random.go: HRANDFIELD.
 //
-// As in Redis, a field and its value may each have 512 MB. wire/redis/testdata/hashes.txt holds the
+// As in Redis, a field and its value may each be up to 512 MB long. wire/redis/testdata/hashes.txt holds the
 // replies of Redis that the tests expect.
 package hashes

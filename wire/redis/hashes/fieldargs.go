@@ -42,7 +42,7 @@ func (u timeUnit) parse(c *command.Call, arg int) (atMS int64, ok bool) {
 	if u.relative {
 		atMS += c.NowMS
 	}
-	if atMS > expiryMaxMS && !c.IsReplayed() { // Valkey accepts later times, so a replayed command may have one
+	if atMS > expiryMaxMS && !c.IsReplayed() { // Valkey accepts later times, so a replayed command may contain such a time
 		c.Error("ERR invalid expire time in '" + c.Row.Name + "' command")
 		return 0, false
 	}

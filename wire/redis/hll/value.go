@@ -23,7 +23,7 @@ const (
 	hashBits       = 50 // the hash bits in which zeros are counted
 )
 
-// registers holds the registers of one value, or the maximum of several values.
+// The type `registers` holds the registers of one value, or the maximum of several values.
 type registers [count]uint8
 
 // hash is MurmurHash64A with Redis's seed.
@@ -74,7 +74,7 @@ func setDense(b []byte, at int, v uint8) {
 	}
 }
 
-// run decodes the first run of a sparse value: n registers with the value v, encoded in size bytes.
+// run decodes the first run of a sparse value: n registers with the value v, encoded in `size` bytes.
 func run(b []byte) (n int, v uint8, size int) {
 	switch {
 	case b[0]&0x80 != 0:

@@ -11,6 +11,6 @@
 //   - read.go: commands that only read.
 //   - move.go: moves between lists.
 //
-// As in Redis, an element may have 512 MB. wire/redis/testdata/lists.txt holds the replies of Redis
+// As in Redis, an element may be up to 512 MB long. wire/redis/testdata/lists.txt holds the replies of Redis
 // that the tests expect.
 package lists

@@ -38,7 +38,7 @@ func pop(c *command.Call, end object.End) {
 	}
 }
 
-// popSome removes up to count elements and replies with them.
+// popSome removes up to `count` elements and replies with them.
 func popSome(c *command.Call, key []byte, l *object.List, end object.End, count int) {
 	count = min(count, l.Len())
 	c.Array(count)

@@ -1,6 +1,6 @@
 package lua
 
-// AllResults, as the number of results of a call, keeps all that the function returns.
+// AllResults can be given as a call's number of results. The call then keeps all values that the function returns.
 const AllResults = -1
 
 // Limits of calls.
@@ -69,7 +69,7 @@ func (s *State) needStack(size int) {
 	}
 }
 
-// growStack makes the stack at least twice as large, and at least as large as size.
+// growStack makes the stack at least twice as large, and at least as large as `size`.
 func (s *State) growStack(size int) {
 	size = max(size, 2*len(s.stack))
 	s.charge(size * valueBytes)

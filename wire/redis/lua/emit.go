@@ -3,7 +3,7 @@ package lua
 import "math"
 
 // The compiler makes one pass and builds no tree. The parser describes each expression by an operand, and the
-// emitter delays its code until the parser knows where the value has to go.
+// emitter delays the expression's code until the parser knows where the value has to go.
 
 // operand is an expression whose last step has not been emitted.
 type operand struct {

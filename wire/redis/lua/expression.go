@@ -35,7 +35,7 @@ func (p *parser) parseExpressionList() (last operand, n int) {
 	return last, n
 }
 
-// parseOperators parses an expression whose operators bind more tightly than limit.
+// parseOperators parses an expression whose operators bind more tightly than `limit`.
 func (p *parser) parseOperators(limit int) (e operand) {
 	p.enterLevel()
 	if operator := p.token.kind; operator == tokenNot || operator == '-' || operator == '#' {
@@ -142,7 +142,7 @@ func (p *parser) parseKey() operand {
 	return key
 }
 
-// parseCall parses the arguments of the function in register base.
+// parseCall parses the arguments of the function in the register `base`.
 func (p *parser) parseCall(base int) operand {
 	f, line, last := p.f, p.line, operand{}
 	switch p.token.kind {

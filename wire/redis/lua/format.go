@@ -109,7 +109,7 @@ func (d *directive) append(s *State, dst []byte, arg int) []byte {
 	}
 }
 
-// pad inserts count copies of c.
+// pad inserts `count` copies of c.
 func pad(text []byte, at int, c byte, count int) []byte {
 	for range count {
 		text = slices.Insert(text, at, c)

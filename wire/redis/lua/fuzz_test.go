@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// newBoundedState returns a State with little time and memory.
+// newBoundedState returns a State with low time and memory limits.
 func newBoundedState() *State {
 	polls := 0
 	return NewState(Config{MemoryLimit: func() int { return 0 }, Poll: func() error {
@@ -63,7 +63,7 @@ func emptyBytes() int {
 var regularPattern = regexp.MustCompile(`^\^?(([a-z.]|\[\^?[a-z]+\])[-*+?]?)*\$?$`)
 
 // FuzzPattern gives any pattern to all four functions. They must agree with each other, and with package regexp
-// where that has the same notation.
+// where the notations are the same.
 func FuzzPattern(f *testing.F) {
 	for _, seed := range [][2]string{
 		{"hello world", "(%w+) ()(%w-)$"}, {"f(a(b))c", "%b()%f[%a]"}, {"abab", "^(a.)%1"}, {"a]-", "[]%a-]*[^%s%]]?"}, {"aab", "a-[^c]+b?"}, {"", "(("}, {"x", "[a-"},

@@ -53,7 +53,7 @@ const (
 	slotMarked
 )
 
-// slots maps handles to the objects of one type. A freed object stays in its slot, to be used again.
+// The type `slots` maps handles to the objects of one type. A freed object stays in its slot, to be used again.
 type slots[T any] struct {
 	objects []*T
 	states  []uint8
@@ -117,7 +117,7 @@ type pool[T any] struct {
 	itemBytes int
 }
 
-// capacity returns the capacity of the slice that get returns for n items.
+// capacity returns the capacity of the slice that `get` returns for n items.
 func (p *pool[T]) capacity(n int) int {
 	if n == 0 || n*p.itemBytes > poolBytes/2 {
 		return n
@@ -141,7 +141,7 @@ func (p *pool[T]) get(n int) []T {
 	return make([]T, n, p.capacity(n))
 }
 
-// put takes back a slice that get returned, and returns its size in bytes.
+// put takes back a slice that `get` returned, and returns its size in bytes.
 func (p *pool[T]) put(items []T) int {
 	n := cap(items)
 	size := n * p.itemBytes

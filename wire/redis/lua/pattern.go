@@ -10,7 +10,7 @@ const (
 )
 
 // matcher matches a pattern (manual, section 5.4.1) by backtracking. It interprets the pattern's text directly, so
-// an error in it is raised only if the match gets that far.
+// an error in the pattern is raised only if the match gets that far.
 type matcher struct {
 	s          *State
 	text       []byte
@@ -144,7 +144,7 @@ func (m *matcher) classEnd(p int) int {
 	return p + 1
 }
 
-// matchesAt reports whether the text has a byte at t that belongs to the class from p to end.
+// matchesAt reports whether the text has a byte at t that belongs to the class from p to `end`.
 func (m *matcher) matchesAt(t, p, end int) bool {
 	if t >= len(m.text) {
 		return false
@@ -162,7 +162,7 @@ func (m *matcher) matchesAt(t, p, end int) bool {
 	}
 }
 
-// inClass reports whether c matches "%" followed by class.
+// inClass reports whether c matches "%" followed by `class`.
 func inClass(c, class byte) bool {
 	if !isLetter(class) {
 		return c == class

@@ -5,7 +5,7 @@ import "math"
 // Go's Pow, Exp, Log and Log10 may be off in the last digits, which programs notice: Log10(1000) is below 3. These
 // versions calculate with some 70 bits and round once, so they are correctly rounded for all but very few arguments.
 
-// wide is the unevaluated sum of two floats. The type `low` is smaller than the last digit of `high`.
+// wide is the unevaluated sum of two floats. The field `low` is smaller than the last digit of `high`.
 type wide struct{ high, low float64 }
 
 var (

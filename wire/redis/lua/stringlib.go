@@ -80,7 +80,7 @@ func (s *State) copyArg() []byte {
 func stringLower(s *State) int { return s.changeCase('A') }
 func stringUpper(s *State) int { return s.changeCase('a') }
 
-// changeCase flips the case of the letters in the range first to first+25, where first is 'a' or 'A'.
+// changeCase flips the case of the letters in the range `first` to `first`+25, where `first` is 'a' or 'A'.
 func (s *State) changeCase(first byte) int {
 	text := s.copyArg()
 	for i, c := range text {
@@ -112,7 +112,7 @@ func stringRepeat(s *State) int {
 	return s.Return(s.Finish(text))
 }
 
-// searchArgs returns the subject, the pattern and the offset of find and match.
+// searchArgs returns the subject, the pattern and the offset that were passed to string.find or string.match.
 func (s *State) searchArgs() (text, pattern []byte, offset int) {
 	text, pattern = s.CheckBytes(1), s.CheckBytes(2)
 	return text, pattern, min(max(absolute(s.OptInt(3, 1), len(text))-1, 0), len(text))
@@ -221,7 +221,7 @@ func (m *matcher) appendTemplate(dst, template []byte) []byte {
 	return dst
 }
 
-// appendLookup appends what a table has for the first capture, or what a function returns for all of them.
+// appendLookup appends a table's value for the first capture, or the result of calling a function with all captures.
 func (m *matcher) appendLookup(dst []byte, source Value) []byte {
 	s := m.s
 	s.bufferedBytes += len(dst)

@@ -70,7 +70,7 @@ func (s *State) Table(v Value) *Table {
 // Value returns the table as a Value.
 func (t *Table) Value() Value { return tagged(tagTable, t.handle) }
 
-// Items returns the array part, in which the caller may store the values of the keys from 1 on.
+// Items returns the array part, in which the caller may store the values of the keys 1, 2, and so on.
 func (t *Table) Items() []Value { return t.array }
 
 // HasFields reports whether the table may have keys outside its array part.
@@ -85,7 +85,8 @@ func (t *Table) SetMetatable(meta *Table) { t.meta = meta }
 // SetReadOnly decides whether changing the table or replacing its metatable raises an error.
 func (t *Table) SetReadOnly(readOnly bool) { t.readOnly = readOnly }
 
-// findFrom returns the index of the node that has key in the chain that begins at index i; -1 if there is none.
+// findFrom returns the index of the node that holds `key`, or -1 if there is none. It searches the chain that begins at
+// index i.
 func (t *Table) findFrom(i int, key Value) int {
 	for nodes := t.nodes; uint(i) < uint(len(nodes)); i = int(nodes[i].next) - 1 {
 		if nodes[i].key == key {
@@ -223,8 +224,8 @@ func (s *State) insert(t *Table, key, value Value) {
 	}
 }
 
-// claimNode links a node into the chain of key, and returns it; nil if the hash part is full. A node that occupies the
-// start of that chain but belongs to another chain is moved away (Brent's variation).
+// claimNode links a node into the chain of `key`, and returns it; nil if the hash part is full. A node that occupies
+// the start of that chain but belongs to another chain is moved away (Brent's variation).
 func (s *State) claimNode(t *Table, key Value) *node {
 	if len(t.nodes) == 0 {
 		return nil

@@ -177,7 +177,7 @@ func (q sorter) sort(low, high int) {
 	}
 }
 
-// partition moves the element at middle to its final place, which it returns.
+// partition moves the element at the index `middle` to its final position, and returns that position.
 func (q sorter) partition(low, middle, high int) int {
 	pivot := q.t.GetInt(middle)
 	q.s.Push(pivot) // the comparison may remove it from the table

@@ -4,7 +4,7 @@ import "slices"
 
 // Tracing describes a static analysis: it finds all calls of some library functions, and determines which of their
 // arguments are certain to be elements of one list. It is a forward data-flow analysis of the compiled code. The
-// analysis fails as soon as the list, the library or one of the functions could be used in a way that it cannot track,
+// analysis fails as soon as the list, the library or one of the functions could be used in an untrackable way,
 // for example by being stored in a table or passed to another function.
 type Tracing struct {
 	List      string   // the global that holds the list, which has no metatable
@@ -20,7 +20,7 @@ type TracedCall struct {
 	Variadic bool   // the last argument may expand to any number of values
 }
 
-// Trace returns the calls that a chunk can make. ok is false if it may make others.
+// Trace returns the calls that a chunk can make. ok is false if the list may be incomplete.
 func (c *Chunk) Trace(config *Tracing) (calls []TracedCall, ok bool) {
 	return trace(config, c, c.main, kindOther)
 }
@@ -166,9 +166,9 @@ func (f *flow) assignRange(first, end int) {
 	}
 }
 
-// end returns the end of the register range that starts at `first`. count is the number of registers plus one. A count
-// of 0 means that the range ends with the multiple results of the previous instruction. That instruction's register
-// then stands for all of those results.
+// end returns the end of the register range that starts at `first`. `count` is the number of registers plus one. A
+// count of 0 means that the range ends with the multiple results of the previous instruction. That instruction's
+// register then stands for all of those results.
 func (f *flow) end(pc, first int, count uint8) int {
 	if count != 0 {
 		return first + int(count) - 1

@@ -69,7 +69,7 @@ func Number(f float64) Value {
 	return number(f)
 }
 
-// number is Number for a float that is not a NaN.
+// The function `number` is like Number, for a float that is not a NaN.
 func number(f float64) Value { return ^Value(math.Float64bits(f)) }
 
 // Int returns n as a number.
@@ -109,7 +109,7 @@ func (v Value) IsFunction() bool { return v>>32 == tagFunction }
 // IsTrue reports whether v is neither nil nor false.
 func (v Value) IsTrue() bool { return v > False }
 
-// isObject reports whether the collector manages what v refers to.
+// isObject reports whether the collector manages the object that v refers to.
 func (v Value) isObject() bool { return v>>32-tagString < tagEnd-tagString }
 
 func (v Value) handle() uint32 { return uint32(v) }

@@ -44,7 +44,7 @@ const (
 	Valkey  = "valkey-9.1"
 )
 
-// PeerFile returns the path of a file of a later version. The test is skipped where that is not installed.
+// PeerFile returns the path of a file of a later version. The test is skipped if that version is not installed.
 func PeerFile(t testing.TB, peer, name string) string {
 	t.Helper()
 	dir, err := os.Getwd()

@@ -19,7 +19,7 @@ const (
 	queuedBytesMax = 64 << 20
 	// appendBytesMax is the approximate number of bytes that one Append adds.
 	appendBytesMax = 256 << 10
-	// heldKeysMax is how many keys a feed tracks before it drops the entries that it no longer needs.
+	// heldKeysMax is the number of keys that a feed tracks before it drops the entries that it no longer needs.
 	heldKeysMax = 1 << 16
 )
 

@@ -8,7 +8,8 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// A Replica is a server that replicates from this one. Its session updates it; any goroutine may read it.
+// A Replica is a server that replicates from this one. The replica's session updates this struct; any goroutine may
+// read it.
 type Replica struct {
 	ID            string // the replication ID; each replica has its own stream
 	Address, Port string
@@ -152,8 +153,8 @@ func (x *Replicas) ForceFullSync() {
 	}
 }
 
-// Return registers a reconnecting replica, and returns the bytes that it has missed. It returns nil if the replica
-// needs a full resynchronization.
+// Return registers a reconnecting replica, and returns the bytes that it has missed. It returns nil if the
+// replica needs a full resynchronization.
 func (x *Replicas) Return(id string, offset int64) (c *Replica, rest []byte) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -16,7 +16,7 @@ type translator struct {
 	databases []uint16 // maps the replica's first databases to the store's
 	selected  int      // the replica's selected database; -1: unknown
 	held      map[key]*held
-	began     int // where the transaction begins in out
+	began     int // where the transaction begins in `out`
 	commands  int // the number of commands in the transaction
 
 	// These fields hold the command that is being collected. Consecutive steps often merge into one command.
@@ -85,7 +85,8 @@ func (t *translator) write(verb string, words ...[]byte) {
 	}
 }
 
-// collect adds arguments to the pending command if that has the same verb and key. Otherwise it starts a new command.
+// collect adds arguments to the pending command if that command has the same verb and key. Otherwise it starts a new
+// command.
 func (t *translator) collect(db int, verb string, name []byte, words ...[]byte) {
 	if t.verb != verb || t.db != db || len(t.words) > argsMax || string(t.words[0]) != string(name) {
 		t.finish()
@@ -213,7 +214,7 @@ func (t *translator) change(db int, k key, r *record.Record) bool {
 	return t.steps(db, k, h, r)
 }
 
-// steps writes a partial change or a new container. If it cannot, it writes nothing and returns false.
+// The method `steps` writes a partial change or a new container. If it cannot, it writes nothing and returns false.
 func (t *translator) steps(db int, k key, h *held, r *record.Record) bool {
 	steps, ok := object.ReadChange(r.Value)
 	if !ok {

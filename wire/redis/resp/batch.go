@@ -39,7 +39,7 @@ func (b *Batch) Fill(in []byte) int {
 	return count
 }
 
-// parseWords fills words with the arguments that start at the given offset, and returns the offset of their end. It
+// parseWords fills `words` with the arguments that start at the given offset, and returns the offset of their end. It
 // returns 0 if they are incomplete or unusual and must be left to Request.Parse.
 func parseWords(words [][]byte, in []byte, at int) int {
 	for i := range words {

@@ -22,6 +22,6 @@
 //
 // # Limits
 //
-// A line may have 64 KiB, a bulk string MaxBulk bytes (proto-max-bulk-len) and a request MaxQuery
+// A line is limited to 64 KiB, a bulk string to MaxBulk bytes (proto-max-bulk-len) and a request to MaxQuery
 // bytes (client-query-buffer-limit). An unauthenticated client may send 10 arguments of 16 KiB.
 package resp

@@ -33,7 +33,7 @@ type Request struct {
 
 	// These fields hold a long request that arrives in parts.
 	held []byte // the arguments, concatenated
-	ends []int  // the end offset of each argument in held
+	ends []int  // the end offset of each argument in `held`
 	left int    // arguments still to come, including the current one; 0: no long request is in progress
 	need int    // bytes still to come of the current argument; -1: its length has not arrived yet
 	size int    // the length of the current argument
@@ -209,7 +209,7 @@ func (r *Request) fits(size int) bool {
 }
 
 // grow makes room for the current bulk string, but only a limited amount ahead of the bytes received. For a short
-// string the buffer at least doubles, because a request may have a hundred thousand of them.
+// string the buffer at least doubles, because a request may have a hundred thousand short strings.
 func (r *Request) grow() {
 	have := len(r.held)
 	if cap(r.held)-have >= min(r.need, growStep) {
@@ -223,7 +223,7 @@ func (r *Request) grow() {
 	r.held = append(make([]byte, 0, size), r.held...)
 }
 
-// finish builds Args from the collected bytes, which Args own from then on.
+// finish builds Args from the collected bytes, and passes ownership of those bytes to Args.
 func (r *Request) finish() {
 	r.Args = slices.Grow(r.Args, len(r.ends))
 	from := 0

@@ -112,7 +112,7 @@ const crlf = '\r' | '\n'<<8
 const (
 	// uncheckedMax is the size up to which Buf grows without a check of the free memory.
 	uncheckedMax = 1 << 20
-	// slack is room for the headers and numbers between two strings, so that only grow enlarges a large Buf.
+	// slack is room for the headers and numbers between two strings, so that only the method `grow` enlarges a large Buf.
 	slack = 64
 )
 
@@ -264,7 +264,7 @@ func AppendDouble(dst []byte, v float64) []byte {
 	return strconv.AppendFloat(dst, v, 'g', 17, 64)
 }
 
-// Verbatim writes human-readable text. format has three letters: txt or mkd.
+// Verbatim writes human-readable text. `format` has three letters: txt or mkd.
 func (w *Writer) Verbatim(format, text string) {
 	if !w.RESP3 {
 		w.BulkString(text)

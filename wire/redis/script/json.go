@@ -157,7 +157,8 @@ func (j *jsonCodec) appendNumber(s *lua.State, b []byte, f float64) []byte {
 	return lua.AppendNumber(b, f, j.digits)
 }
 
-// arrayLength returns the highest key of a table that is encoded as an array, and 0 for one that is an object.
+// arrayLength returns the highest key of a table that is encoded as an array, or 0 if the table is encoded as an
+// object.
 func (j *jsonCodec) arrayLength(s *lua.State, t *lua.Table) int {
 	highest, count := arrayShape(t)
 	if j.sparseRatio > 0 && highest > count*j.sparseRatio && highest > j.sparseSafe {

@@ -113,7 +113,7 @@ func appendPackedTable(s *lua.State, b []byte, t *lua.Table, depth int) []byte {
 	return b
 }
 
-// unpackSome returns the offset of the next value, or -1 at the end, and then up to limit values.
+// unpackSome returns the offset of the next value, or -1 at the end, and then up to `limit` values.
 func unpackSome(s *lua.State, limit, offset int) int {
 	size := len(s.CheckBytes(1))
 	switch {
@@ -127,7 +127,7 @@ func unpackSome(s *lua.State, limit, offset int) int {
 	return 1 + unpackValues(s, limit, offset)
 }
 
-// unpackValues pushes the next offset and then up to limit values. It returns the number of values.
+// unpackValues pushes the next offset and then up to `limit` values. It returns the number of values.
 func unpackValues(s *lua.State, limit, offset int) (n int) {
 	text := s.CheckBytes(1)
 	r := unpacker{s, text[offset:]}
@@ -160,7 +160,7 @@ func (r *unpacker) take(n int) []byte {
 	return b
 }
 
-// unsigned reads a big-endian number of size bytes.
+// unsigned reads a big-endian number of `size` bytes.
 func (r *unpacker) unsigned(size int) (n uint64) {
 	for _, c := range r.take(size) {
 		n = n<<8 | uint64(c)

@@ -17,7 +17,7 @@ func (h fuzzHost) Log(_ int, text string) { h.t.Error(text) }
 func (fuzzHost) Poll() error              { return nil }
 func (fuzzHost) MemoryLimit() int         { return 64 << 20 }
 
-// newChecker returns a function that runs a script with arguments, and fails the test if it raises an error.
+// newChecker returns a function that runs a script with arguments, and fails the test if the script raises an error.
 func newChecker(f *testing.F, text string) func(t *testing.T, args ...[]byte) {
 	script, err := Compile(text)
 	if err != nil {
@@ -32,7 +32,8 @@ func newChecker(f *testing.F, text string) func(t *testing.T, args ...[]byte) {
 	}
 }
 
-// FuzzMessagePack checks that a value that can be unpacked keeps its size when it is packed, unpacked and packed again.
+// FuzzMessagePack checks that any successfully unpacked value keeps its size when it is packed, unpacked and packed
+// again.
 func FuzzMessagePack(f *testing.F) {
 	for _, seed := range []string{
 		"\x93\x01\xa1a\xc0", "\x82\x01\x02\xa1k\x91\xc3", "\xcb\x3f\xf0\x00\x00\x00\x00\x00\x01\xd3\xff\xff\xff\xff\x00\x00\x00\x00",
@@ -64,7 +65,7 @@ func FuzzStruct(f *testing.F) {
 	f.Fuzz(func(t *testing.T, format, data string) { check(t, []byte(format), []byte(data)) })
 }
 
-// FuzzJSON checks that a text that can be decoded and encoded keeps its size in a second round trip.
+// FuzzJSON checks that, if a text can be decoded and encoded, the result keeps its size in a second round trip.
 func FuzzJSON(f *testing.F) {
 	for _, seed := range []string{`{"a":[1,2.5e3,null,true],"b":"\u00e9\ud83d\ude00\n"}`, `[[[[`, `-0x1p3`, `"\u12`, `"\`, `nan`} {
 		f.Add(seed)

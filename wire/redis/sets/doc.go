@@ -10,6 +10,6 @@
 //   - random.go: SPOP and SRANDMEMBER.
 //   - algebra.go: intersections, unions and differences, returned or stored.
 //
-// As in Redis, a member may have 512 MB. wire/redis/testdata/sets.txt holds the replies of Redis
+// As in Redis, a member may be up to 512 MB long. wire/redis/testdata/sets.txt holds the replies of Redis
 // that the tests expect.
 package sets

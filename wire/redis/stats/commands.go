@@ -156,7 +156,7 @@ func (r *CommandStat) add(from *CommandStat) {
 	}
 }
 
-// AddTo adds the counters of each command to sum.
+// AddTo adds the counters of each command to `sum`.
 func (x *CommandStats) AddTo(sum []CommandStat) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

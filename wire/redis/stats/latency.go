@@ -134,7 +134,7 @@ func (l *LatencyMonitor) Graph(c *command.Call) {
 	c.Verbatim("txt", text)
 }
 
-// Doctor is LATENCY DOCTOR. off means that latency monitoring is disabled.
+// Doctor is LATENCY DOCTOR. `off` means that latency monitoring is disabled.
 func (l *LatencyMonitor) Doctor(c *command.Call, off bool) {
 	if off {
 		c.Verbatim("txt", "Latency monitoring is off. CONFIG SET latency-monitor-threshold <milliseconds> turns it on.\n")

@@ -172,11 +172,11 @@ func trim(c *command.Call) {
 	c.Int(int64(n))
 }
 
-// trimming holds the options MAXLEN, MINID and LIMIT.
+// The type `trimming` holds the options MAXLEN, MINID and LIMIT.
 type trimming struct {
 	references
 	by      trimBy
-	about   bool // ~: trim only as much as is cheap for Redis
+	about   bool // ~: approximate trimming, which removes only the entries that Redis can remove cheaply
 	length  int64
 	least   object.ID
 	limited bool

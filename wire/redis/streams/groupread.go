@@ -115,7 +115,7 @@ func (r *reading) repeat(c *command.Call, s *object.Stream, g *object.Group, to 
 	return nil
 }
 
-// The constant `unknown` means that the number of entries that a group has read is not known.
+// The constant `unknown` means that a group has read an unknown number of entries.
 const unknown = -1
 
 // hasGaps reports whether an entry at or after an ID has been deleted.
@@ -129,7 +129,7 @@ func hasSkipped(s *object.Stream, g *object.Group) bool {
 	return hasGaps(s, g.LastID) || s.Len() == 0 || g.LastID.Less(firstEntry(s))
 }
 
-// entriesUpTo returns how many entries were ever added up to an ID, or unknown.
+// entriesUpTo returns how many entries were ever added up to an ID, or the constant `unknown`.
 func entriesUpTo(s *object.Stream, id object.ID) int64 {
 	added, last := int64(s.Added()), s.LastID()
 	switch {

@@ -176,7 +176,7 @@ func nextID(id object.ID, more bool) (object.ID, bool) {
 	return next, more && ok
 }
 
-// claiming holds the options of XCLAIM and XAUTOCLAIM.
+// The type `claiming` holds the options of XCLAIM and XAUTOCLAIM.
 type claiming struct {
 	idleMS      int64 // the minimum idle time
 	deliveredMS int64 // -1: now
@@ -251,7 +251,7 @@ func numberArg(c *command.Call, arg int, text string) (n int64, ok bool) {
 	return max(0, n), ok
 }
 
-// options parses the arguments after the IDs. It returns false after writing an error.
+// The method `options` parses the arguments after the IDs. It returns false after writing an error.
 func (k *claiming) options(c *command.Call, i int) (ok bool) {
 	for ; i < len(c.Args); i++ {
 		more := i+1 < len(c.Args)

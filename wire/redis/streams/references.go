@@ -88,8 +88,8 @@ func (d *deletion) parse(c *command.Call, i int) bool {
 	return d.count > 0
 }
 
-// run deletes the entries and replies. s is nil if there is nothing to delete. With a group, only the entries that are
-// pending in it count.
+// run deletes the entries and replies. s is nil if there is nothing to delete. If a group is given, only that group's
+// pending entries are affected.
 func (d *deletion) run(c *command.Call, s *object.Stream, g *object.Group) {
 	ids, groups, ok := make([]object.ID, d.count), []*object.Group(nil), true
 	for i := 0; i < d.count && s != nil; i++ {

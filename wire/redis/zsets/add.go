@@ -76,7 +76,7 @@ func increase(c *command.Call) {
 	o.run(c, c.Args[2:])
 }
 
-// run sets the scores. pairs holds alternating scores and members.
+// run sets the scores. `pairs` holds alternating scores and members.
 func (o *conditions) run(c *command.Call, pairs [][]byte) {
 	for i := 0; i < len(pairs); i += 2 { // validate all scores before changing anything
 		if _, ok := resp.ParseFloat(pairs[i]); !ok {

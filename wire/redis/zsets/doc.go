@@ -12,6 +12,6 @@
 //   - algebra.go and algebraargs.go: ZUNION, ZINTER and ZDIFF, returned or stored. They read each
 //     input as a source and build a result.
 //
-// As in Redis, a member may have 512 MB. wire/redis/testdata/zsets.txt holds the replies of Redis
+// As in Redis, a member may be up to 512 MB long. wire/redis/testdata/zsets.txt holds the replies of Redis
 // that the tests expect.
 package zsets

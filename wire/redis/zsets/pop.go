@@ -41,7 +41,7 @@ func pop(c *command.Call, from end) {
 	take(c, c.Args[1], z, from, count, nested)
 }
 
-// take removes members and replies with them and their scores. If nested is set, each pair is an array.
+// take removes members and replies with them and their scores. If `nested` is set, each pair is an array.
 func take(c *command.Call, key []byte, z *object.SortedSet, from end, count int, nested bool) {
 	if count == 0 {
 		return
