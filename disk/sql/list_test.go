@@ -42,3 +42,16 @@ func TestSortedList(t *testing.T) {
 		}
 	}
 }
+
+// TestManyTables runs generated statements with a subquery or a UNION member for each of many items.
+func TestManyTables(t *testing.T) {
+	g := newHouse(t).guest("test")
+	g.run("CREATE TABLE t (id INT PRIMARY KEY, next INT) ENGINE=InnoDB", "")
+	g.run("CREATE TABLE u (id INT) ENGINE=InnoDB", "")
+	g.run("INSERT INTO t VALUES (1, 2), (2, 3), (3, 4)", "")
+	g.run("INSERT INTO u VALUES (0)"+strings.Repeat(", ((SELECT id FROM t WHERE next = 3))", 300), "")
+	const last = " UNION ALL SELECT a.id FROM t a LEFT JOIN t b ON b.id = a.next WHERE NOT EXISTS (SELECT 1 FROM t c WHERE c.id = b.id)"
+	if got, want := answered(g.Session, "SELECT SUM(id) n FROM (SELECT id FROM u"+strings.Repeat(last, 300)+") d"), answered(g.Session, "SELECT 1500 n"); got != want {
+		t.Errorf("the sum is %s, want %s", got, want)
+	}
+}

@@ -15,6 +15,8 @@ const (
 	groupPairsMax    = 1 << 19 // columns times keys of GROUP BY
 	aggregatesMax    = 8192
 
+	// tablesMax limits the tables of one statement, including those of its subqueries and views.
+	tablesMax = 8192
 	// lookupsMax limits the name comparisons made during name resolution of one statement.
 	lookupsMax = 200_000_000
 	// expandedMax limits the nodes that the columns of merged views add to one statement. Each level of views can

@@ -1,7 +1,6 @@
 package planner
 
 import (
-	"math/bits"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -203,62 +202,6 @@ type Table struct {
 	checker         PrivilegeChecker  // nil allows everything
 	tablePrivileges Privilege         // privileges that apply to all its columns
 }
-
-// A TableSet is a bitmap of table numbers.
-type TableSet [4]uint64
-
-const tablesMax = 256 // of one statement, with those of its subqueries and views
-
-func (s *TableSet) Add(n int)     { s[n/64] |= 1 << (n % 64) }
-func (s TableSet) Has(n int) bool { return s[n/64]>>(n%64)&1 != 0 }
-func (s TableSet) Empty() bool    { return s == TableSet{} }
-
-// SubsetOf reports whether every table of s is in t.
-func (s TableSet) SubsetOf(t TableSet) bool {
-	for i := range s {
-		if s[i]&^t[i] != 0 {
-			return false
-		}
-	}
-	return true
-}
-
-func (s TableSet) Union(t TableSet) TableSet {
-	for i := range s {
-		s[i] |= t[i]
-	}
-	return s
-}
-
-// Without returns s minus the tables of t.
-func (s TableSet) Without(t TableSet) TableSet {
-	for i := range s {
-		s[i] &^= t[i]
-	}
-	return s
-}
-
-// Intersection returns the tables that are in both sets.
-func (s TableSet) Intersection(t TableSet) TableSet { return s.Without(t.Complement()) }
-
-// Complement returns all other tables.
-func (s TableSet) Complement() TableSet {
-	for i := range s {
-		s[i] = ^s[i]
-	}
-	return s
-}
-
-// Count returns the number of tables.
-func (s TableSet) Count() (n int) {
-	for _, word := range s {
-		n += bits.OnesCount64(word)
-	}
-	return n
-}
-
-// Intersects reports whether s and t have a table in common.
-func (s TableSet) Intersects(t TableSet) bool { return s.Without(t) != s }
 
 // TableByNumber returns another table of the same statement.
 func (t *Table) TableByNumber(number int) *Table { return t.planner.byNumber[number] }
