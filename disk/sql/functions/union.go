@@ -122,7 +122,7 @@ const (
 
 // mergeUnionDoubles gives a floating-point result fixed decimals if its precision can hold all inputs.
 func (c *Call) mergeUnionDoubles(types []*values.Type) {
-	if a, b := types[0], types[len(types)-1]; a.Column == b.Column && a.Length == b.Length && a.Decimals == b.Decimals && a.Decimals < values.NotFixedDecimals {
+	if a, b := types[0], types[len(types)-1]; a.Class() == b.Class() && a.Length == b.Length && a.Decimals == b.Decimals && a.Decimals < values.NotFixedDecimals {
 		c.typ.Length = a.Length
 		return
 	}

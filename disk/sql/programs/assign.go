@@ -165,7 +165,7 @@ func (r *frame) withStrictMode(do func() error) error {
 	warn := s.Warn
 	s.Warn = func(level string, e *errno.Error) {
 		switch {
-		case level != "Warning":
+		case !errno.FailsInStrictMode(level, e):
 			warn(level, e)
 		case refused == nil:
 			refused = e
