@@ -216,6 +216,8 @@ func (r *charsetConversion) Operands() []Expression { return []Expression{r.x} }
 func (r *charsetConversion) IsRewritten() bool      { return true }
 func (r *charsetConversion) Type() *values.Type     { return &r.typ }
 
+func (r *charsetConversion) NullDependencies() (from, others []Expression) { return nil, r.Operands() }
+
 func (r *charsetConversion) Eval(ctx *Context) values.Value {
 	text, ok := ctx.EvalString(r.x)
 	if !ok {

@@ -390,11 +390,6 @@ func RowInList(e eval.Expression) (left *eval.Row, list []*eval.Row) {
 
 func (in *rowIn) Type() *values.Type { return in.typ }
 
-func (in *rowIn) NullDependencies() (from, others []eval.Expression) {
-	all := in.Operands()
-	return all[1:], all[:1]
-}
-
 func (in *rowIn) Operands() []eval.Expression {
 	all := append(make([]eval.Expression, 0, 1+len(in.list)), in.x)
 	for _, row := range in.list {
@@ -502,5 +497,4 @@ var (
 	_ eval.Parent         = (*In)(nil)
 	_ eval.NullPropagator = (*In)(nil)
 	_ eval.Parent         = (*rowIn)(nil)
-	_ eval.NullPropagator = (*rowIn)(nil)
 )

@@ -244,10 +244,10 @@ func AsCondition(e eval.Expression) eval.Expression {
 
 // SimplifyOr folds the constant operands of an OR, testing each as an integer. A true operand decides the result, and
 // false operands are removed.
-func SimplifyOr(s *eval.Session, e eval.Expression) (_ eval.Expression, changed bool) {
+func SimplifyOr(s *eval.Session, e eval.Expression) eval.Expression {
 	or, ok := e.(*Or)
 	if !ok {
-		return e, false
+		return e
 	}
 	var open []eval.Expression
 	for _, item := range or.Items {
@@ -257,7 +257,7 @@ func SimplifyOr(s *eval.Session, e eval.Expression) (_ eval.Expression, changed 
 		}
 		whole := AsCondition(item)
 		if v, _ := eval.ConstantNonNull(s, whole); eval.IsTrue(&v) {
-			return whole, true
+			return whole
 		}
 		if whole != item { // keep it, because it may raise a warning
 			open = append(open, item)
@@ -265,13 +265,12 @@ func SimplifyOr(s *eval.Session, e eval.Expression) (_ eval.Expression, changed 
 	}
 	switch len(open) {
 	case 0:
-		return e, false
+		return e
 	case 1:
-		return AsCondition(open[0]), true
+		return AsCondition(open[0])
 	}
-	changed = len(open) < len(or.Items)
 	or.Items = open
-	return or, changed
+	return or
 }
 
 func (t *TruthTest) Operands() []eval.Expression { return []eval.Expression{t.X} }

@@ -135,15 +135,15 @@ func (c *Call) NullDependencies() (from, others []eval.Expression) {
 	switch c.name {
 	case "if":
 		return c.Args[1:], nil
-	case "make_set":
+	case "coalesce", "ifnull":
 		return c.Args, nil
-	case "case", "charset", "coalesce", "coercibility", "collation", "concat_ws", "ifnull", "isnull", "nullif":
-		return nil, nil
+	case "concat", "datediff", "find_in_set", "instr", "timestampdiff":
+		return nil, c.Args
+	case "abs", "cast", "char_length", "collate", "convert", "date", "date_add_interval", "date_format", "from_unixtime", "left",
+		"length", "lower", "month", "right", "round", "substring", "to_days", "upper", "year":
+		return nil, c.Args[:1]
 	}
-	if c.flags&flagLater != 0 { // most of these do not propagate NULL
-		return nil, nil
-	}
-	return nil, c.Args
+	return nil, nil
 }
 
 // New compiles a call of a built-in function whose arguments are already compiled.

@@ -121,10 +121,7 @@ func (s *scope) mergeDerived(t *Table, in *joinNest) (fromNames, error) {
 	}
 	inner := t.Derived.Selects[0]
 	s.tables, s.baseTables = append(s.tables, t), append(s.baseTables, inner.Tables...)
-	for _, e := range inner.nest.elements {
-		e.fromDerived = true
-		in.elements = append(in.elements, e)
-	}
+	in.elements = append(in.elements, inner.nest.elements...)
 	in.conditions = append(in.conditions, inner.nest.conditions...)
 	return t.exposedNames(), nil
 }

@@ -32,16 +32,12 @@ type joinElement struct {
 	outerJoined *joinNest
 	tables      TableSet // the tables that it contains
 	dependsOn   TableSet // tables that must be read first
-	fromDerived bool     // it comes from a merged derived table
 }
 
 // A conjunct is one operand of a top-level AND, with the tables that it reads.
 type conjunct struct {
 	expr  eval.Expression
 	reads TableSet
-	// folded means that constant operands were removed from an OR. MySQL does not assume that such an OR rejects the
-	// NULL-complemented rows of an outer join.
-	folded bool
 }
 
 // fromNames holds the tables and columns that a part of FROM exposes to the enclosing join.
@@ -428,9 +424,8 @@ func (s *scope) compileCondition(e ast.Expr, c clause, in *joinNest) error {
 		before := s.reads
 		s.reads = TableSet{}
 		made, err := compile(part, s)
-		folded := false
 		if err == nil {
-			made, folded = expressions.SimplifyOr(s.Session(), made)
+			made = expressions.SimplifyOr(s.Session(), made)
 			if is, alone := e.(*ast.Is); alone && s.clause == clauseWhere {
 				made, err = s.rewriteAutoIsNull(made, is)
 			}
@@ -453,7 +448,7 @@ func (s *scope) compileCondition(e ast.Expr, c clause, in *joinNest) error {
 			if one == made || !ok {
 				reads = s.reads
 			}
-			in.conditions = append(in.conditions, conjunct{one, reads, folded})
+			in.conditions = append(in.conditions, conjunct{one, reads})
 		}
 		s.reads = s.reads.Union(before)
 	}

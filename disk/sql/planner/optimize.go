@@ -11,7 +11,9 @@ import (
 // paths and the way in which rows get their order. buildOperators turns those choices into a tree.
 func (p *Planner) optimize(s *Select, correlated bool) {
 	n, off := s.nest, p.Session.Limits.Unoptimized
-	n.simplifyOuterJoins()
+	if !off {
+		n.simplifyOuterJoins()
+	}
 	for _, c := range n.conditions {
 		if len(n.elements) == 0 {
 			s.Conditions = append(s.Conditions, c.expr)

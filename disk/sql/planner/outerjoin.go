@@ -8,109 +8,78 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
-// An outer join becomes an inner join if a condition is assumed to reject its NULL-complemented rows. MySQL 5.5 and 5.7
-// make that assumption for most functions, although it is wrong for IS NOT TRUE, FIELD() and stored functions.
-// Applications must get the same rows here, so the conversion is part of a query's meaning, and happens even with
-// panda_optimizer=OFF. The outer joins of a derived table are exempt, because the table must have the same rows whether
-// or not it is merged.
+// An outer join becomes an inner join if a condition rejects its NULL-complemented rows. The functions below list the
+// expressions that are known to do so. Any other expression leaves the join as it is, which costs only time.
 
-// nullRejectedTables returns the tables whose NULL-complemented row is assumed to make a condition false or unknown.
-func nullRejectedTables(e eval.Expression) (tables TableSet) {
+// nullRejectedTables returns the tables whose NULL-complemented row makes a condition false or unknown.
+func nullRejectedTables(e eval.Expression) TableSet {
 	switch e := e.(type) {
-	case *expressions.TruthTest:
-		return nullPropagatingTables(e.X)
 	case *expressions.Comparison:
-		if e.Op == ast.OpEqual { // including row comparisons
-			return nullPropagatingTables(e.X).Union(nullPropagatingTables(e.Y))
+		if e.Op == ast.OpEqual {
+			return unionTables(e.Operands(), neverEqualTables)
 		}
 	case *expressions.Between:
 		if !e.Not {
-			return nullPropagatingTables(e.X).Union(nullPropagatingTables(e.Low)).Union(nullPropagatingTables(e.High))
+			return unionTables(e.Operands(), nullPropagatingTables)
 		}
 	case *expressions.SubqueryExpr:
 		if e.JoinKind() == "semi-join" {
-			return nullPropagatingTables(e.Operands()[0])
+			return neverEqualTables(e.Operands()[0])
 		}
 	case *expressions.In:
 		if e.Not {
-			for _, x := range e.Operands() {
-				tables = tables.Union(nullPropagatingTables(x))
-			}
-			return tables
+			return unionTables(e.Operands(), nullPropagatingTables)
 		}
 	case *expressions.Is:
-		if e.What == ast.LiteralNull && e.Not {
+		if (e.What == ast.LiteralNull) == e.Not { // IS NOT NULL, IS TRUE or IS FALSE
 			return nullPropagatingTables(e.X)
 		}
 	case *expressions.And:
-		for _, x := range e.Items {
-			tables = tables.Union(nullRejectedTables(x))
-		}
-		return tables
+		return unionTables(e.Items, nullRejectedTables)
 	case *expressions.Or:
 		return intersectTables(e.Items, nullRejectedTables)
 	}
 	return nullPropagatingTables(e)
 }
 
-// nullPropagatingTables returns the tables whose NULL-complemented row is assumed to make a value NULL.
+// neverEqualTables returns the tables whose NULL-complemented row makes a value NULL, or puts a NULL into a row value.
+func neverEqualTables(e eval.Expression) TableSet {
+	if row, ok := e.(*eval.Row); ok {
+		return unionTables(row.Operands(), neverEqualTables)
+	}
+	return nullPropagatingTables(e)
+}
+
+// nullPropagatingTables returns the tables whose NULL-complemented row makes a value NULL.
 func nullPropagatingTables(e eval.Expression) (tables TableSet) {
 	all := eval.Operands(e)
 	switch e := e.(type) {
 	case *eval.Column:
 		tables.Add(e.Row)
-	case *expressions.Comparison:
-		if e.Op == ast.OpNullSafeEqual || eval.ColumnCount(e.X) > 1 { // one unequal pair decides a row comparison, even if another pair has a NULL
-			return tables
-		}
 	case *nullExtended:
 		tables.Add(e.table)
-		return tables
-	case *expressions.Is:
-		if e.What == ast.LiteralNull {
-			return tables
+	case *expressions.Comparison:
+		if e.Op != ast.OpNullSafeEqual {
+			return unionTables(all, nullPropagatingTables)
 		}
+	case *expressions.Arithmetic, *expressions.Negation, *expressions.BitOperation, *expressions.Not, *expressions.Xor,
+		*expressions.TruthTest, *expressions.Like, *expressions.Regexp:
+		return unionTables(all, nullPropagatingTables)
 	case *expressions.And, *expressions.Or:
 		return intersectTables(all, nullPropagatingTables)
 	case *expressions.Between:
 		return nullPropagatingTables(e.X).Union(intersectTables(all[1:], nullPropagatingTables))
-	case *expressions.Match, *storedValue, *expressions.SubqueryExpr: // NOT IN and ALL are true if the subquery is empty
-		return tables
 	case eval.NullPropagator:
 		from, others := e.NullDependencies()
-		tables, all = intersectTables(from, nullPropagatingTables), others
-	}
-	for _, x := range all {
-		tables = tables.Union(nullPropagatingTables(x))
+		return intersectTables(from, nullPropagatingTables).Union(unionTables(others, nullPropagatingTables))
 	}
 	return tables
 }
 
-// certainlyRejectedTables is nullRejectedTables without assumptions. It knows only tests of plain columns.
-func certainlyRejectedTables(e eval.Expression) (tables TableSet) {
-	var tested []eval.Expression
-	switch e := e.(type) {
-	case *expressions.Comparison:
-		if e.Op != ast.OpNullSafeEqual {
-			tested = []eval.Expression{e.X, e.Y}
-		}
-	case *expressions.Between, *expressions.In, *expressions.Like:
-		tested = eval.Operands(e)[:1]
-	case *expressions.Is:
-		if e.What == ast.LiteralNull && e.Not {
-			tested = []eval.Expression{e.X}
-		}
-	case *expressions.And:
-		for _, x := range e.Items {
-			tables = tables.Union(certainlyRejectedTables(x))
-		}
-	case *expressions.Or:
-		return intersectTables(e.Items, certainlyRejectedTables)
-	}
-	for _, x := range tested {
-		if c, ok := x.(*eval.Column); ok {
-			tables.Add(c.Row)
-		}
+// unionTables calls the function `of` for each expression, and returns the union of the results.
+func unionTables(all []eval.Expression, of func(eval.Expression) TableSet) (tables TableSet) {
+	for _, x := range all {
+		tables = tables.Union(of(x))
 	}
 	return tables
 }
@@ -131,28 +100,18 @@ func intersectTables(all []eval.Expression, of func(eval.Expression) TableSet) (
 func (n *joinNest) simplifyOuterJoins() {
 	for again := slices.ContainsFunc(n.elements, func(e joinElement) bool { return e.outerJoined != nil }); again; {
 		again = false
-		var assumed, certain TableSet
+		var rejected TableSet
 		for _, c := range n.conditions {
-			rejected := certainlyRejectedTables(c.expr)
-			certain = certain.Union(rejected)
-			if !c.folded {
-				rejected = nullRejectedTables(c.expr)
-			}
-			assumed = assumed.Union(rejected)
+			rejected = rejected.Union(nullRejectedTables(c.expr))
 		}
-		for i := range n.elements {
-			e, refused := n.elements[i], assumed
-			if e.fromDerived {
-				refused = certain
-			}
-			if e.outerJoined == nil || !e.tables.Intersects(refused) {
+		for i, e := range n.elements {
+			if e.outerJoined == nil || !e.tables.Intersects(rejected) {
 				continue
 			}
 			inner := e.outerJoined
 			n.elements = slices.Replace(n.elements, i, i+1, inner.elements...)
 			n.conditions = append(n.conditions, inner.conditions...)
-			for j, x := range inner.elements {
-				n.elements[i+j].fromDerived = x.fromDerived || e.fromDerived
+			for _, x := range inner.elements {
 				if x.table != nil {
 					x.table.MaybeNull = false
 				}
