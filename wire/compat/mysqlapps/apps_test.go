@@ -31,20 +31,28 @@ const (
 
 func findingName(seed uint64, step int) string { return fmt.Sprint(seed, ":", step) }
 
-// report fails the test for each finding, and prints a script for it.
-func report(t *testing.T, seed uint64, findings []*finding) {
+// report shrinks each finding and prints a script for it. It fails the test unless the shrunk script shows a known
+// difference, and returns the reasons for the known ones.
+func (b *bench) report(t *testing.T, seed uint64, findings []*finding) (reasons []string) {
 	shown := map[difference]int{}
 	for _, f := range findings {
-		t.Fail()
-		if shown[f.difference]++; shown[f.difference] > shownMax {
-			fmt.Printf("-- %s likewise: %.100s\n", findingName(seed, f.step), f.last())
+		name := findingName(seed, f.step)
+		if shown[f.difference] == shownMax {
+			fmt.Printf("-- %s likewise: %.100s\n", name, f.last())
 			continue
 		}
 		if *effort == 0 || !f.shrink(*effort) {
 			f.script = f.script[len(f.script)-1:]
+		} else if reason := b.explainShrunk(f); reason != "" {
+			reasons = append(reasons, reason)
+			fmt.Printf("-- %s is known: %s\n%s", name, reason, f)
+			continue
 		}
-		fmt.Printf("-- %s %s", findingName(seed, f.step), f)
+		t.Fail()
+		shown[f.difference]++
+		fmt.Printf("-- %s %s", name, f)
 	}
+	return reasons
 }
 
 // TestFixedApplications needs only MySQL 5.5.9, because the differences that 5.7 explains are recorded in a file.
@@ -60,7 +68,7 @@ func TestFixedApplications(t *testing.T) {
 		for _, f := range v.disputed {
 			list += disputedLine(seed, f)
 		}
-		report(t, seed, slices.DeleteFunc(v.findings, func(f *finding) bool {
+		b.report(t, seed, slices.DeleteFunc(v.findings, func(f *finding) bool {
 			known := strings.Contains(string(listed), "\n"+disputedLine(seed, f))
 			return !*rewrite && f.reference == b.original && known
 		}))
@@ -107,7 +115,10 @@ func TestNewApplications(t *testing.T) {
 	seed := first
 	for ; judged < count && (*timeMax == 0 || time.Since(start) < *timeMax); seed++ {
 		v := b.judge(generate(seed, true))
-		report(t, seed, v.findings)
+		for _, reason := range b.report(t, seed, v.findings) {
+			explained[reason]++
+			findings--
+		}
 		judged, failed, findings = judged+v.judged, failed+v.failed, findings+len(v.findings)
 		for reason, n := range v.explained {
 			explained[reason] += n
@@ -131,5 +142,5 @@ func shrinkNamed(t *testing.T, b *bench, name string) {
 	for _, f := range v.disputed {
 		f.witness = nil
 	}
-	report(t, seed, slices.DeleteFunc(append(v.findings, v.disputed...), func(f *finding) bool { return f.step != step }))
+	b.report(t, seed, slices.DeleteFunc(append(v.findings, v.disputed...), func(f *finding) bool { return f.step != step }))
 }

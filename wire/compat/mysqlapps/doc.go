@@ -49,6 +49,7 @@
 // the application continues without it. A run prints how often each reason applied.
 //
 // A finding is shrunk (shrink_test.go) and printed as a script for the mysql client, under the name SEED:STEP.
+// The shrunk script is judged once more (shrunk_test.go). It is printed even if it shows a known difference.
 //
 // # Running
 //

@@ -144,10 +144,8 @@ var rules = []rule{
 		return f.got.code == 1267 && f.want.code == 0 && f.earlier(`^CREATE .*VIEW .*MD5\(`) && f.earlier(`^SET NAMES latin1`)
 	}},
 	{"in a multi-table UPDATE, MySQL stores zero for the DEFAULT of a column with DEFAULT CURRENT_TIMESTAMP", func(f *finding) bool {
-		return f.difference == differentState && f.says(`^UPDATE .*(JOIN|, ).* SET .*dt\d+ = DEFAULT`) && f.earlier(`DEFAULT CURRENT_TIMESTAMP`) &&
-			slices.EqualFunc(f.got.state, f.want.state, func(got, want reply) bool {
-				return got.digest == want.digest || differsOnlyIn(got, want, func(_, want string) bool { return want == "0000-00-00 00:00:00" })
-			})
+		return f.says(`^UPDATE .*(JOIN|, ).* SET .*dt\d+ = DEFAULT`) && f.earlier(`DEFAULT CURRENT_TIMESTAMP`) &&
+			f.stateDiffersOnlyIn(func(_, want string) bool { return want == "0000-00-00 00:00:00" })
 	}},
 	{"MySQL does not find a key of GROUP BY in the WHERE clause of a subquery in HAVING", func(f *finding) bool {
 		return f.refusedWith(1054, `\.a\d+\.\w+' in 'where clause'`) && f.mentions(`GROUP BY .*\.`+f.refusedName()+`\b.* HAVING .*\(SELECT .* WHERE .*\.`+f.refusedName()+`\b`)

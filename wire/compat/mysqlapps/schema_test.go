@@ -325,7 +325,7 @@ func (g *generator) createView() {
 	if g.chance(45) {
 		q = g.updatableQuery()
 		check = g.maybe(map[bool]int{false: 45}[q.hasSubquery], " WITH ", pick(g, "", "LOCAL ", "CASCADED "), "CHECK OPTION")
-		if q.overCheck && g.nestedHandlers {
+		if q.overCheck && (g.nestedHandlers || g.later) {
 			check = g.maybe(map[bool]int{false: 100}[q.hasSubquery], " WITH CHECK OPTION")
 		}
 		q.overCheck = q.overCheck || check != nil
@@ -380,6 +380,7 @@ func (g *generator) updatableQuery() (q query) {
 	if base.key != nil && g.chance(25) {
 		if other, on := g.toOneJoin(s); other != nil {
 			tables, q.joinView, q.noInsert = seq(tables, " JOIN ", other.name, " ", other.alias, " ON ", on), true, other.hasSubquery || other.noInsert
+			q.overCheck = q.overCheck || g.later && other.overCheck
 			s.references = append(s.references, other.references(other.alias)...)
 		}
 	}

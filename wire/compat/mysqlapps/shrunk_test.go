@@ -1,0 +1,152 @@
+package mysqlapps
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// The reasons that other servers give for the difference in a shrunk script.
+const (
+	firstAgrees    = "the shrunk script needs nothing of 5.7, and 5.5.9 gives panda's answer"
+	refusalsDiffer = "not judged: the originals refuse a query for different reasons"
+)
+
+// explainShrunk returns why the difference in a shrunk script is accepted, or "". A whole application often meets several
+// differences between the originals at once, so that none of them can explain it. A shrunk script usually has only one.
+func (b *bench) explainShrunk(f *finding) string {
+	if b.second == nil || f.got.code == lost {
+		return ""
+	}
+	if f.reference == b.plain {
+		if f.suspect.method == prepared && f.want.code == 1146 && f.got.code > 0 && sameState(f.got, f.want) {
+			return "a statement names a missing table and has a second mistake, which PREPARE reports"
+		}
+		return ""
+	}
+	for _, r := range shrunkRules {
+		if len(f.script) <= shrunkStatementsMax && r.applies(f) {
+			return r.reason
+		}
+	}
+	switch {
+	case f.reference == b.second && f.isRepeatedBy(b.original, f.script):
+		return firstAgrees
+	case f.dependsOnCachedRoutine(b.scratch[f.reference.server]):
+		return routineKeepsState
+	case f.got.code == 0 && f.isRepeatedBy(b.newest, inNewestSyntax(f.script)):
+		return laterCorrected
+	case f.witness != nil && f.last().readOnly && !f.last().anyError && f.want.code > 0 && f.testimony.code > 0 && f.want.code != f.testimony.code:
+		return refusalsDiffer
+	}
+	return ""
+}
+
+// isRepeatedBy reports whether another server gives panda's answer, and accepts every earlier statement that panda accepts.
+func (f *finding) isRepeatedBy(p *path, script []*statement) bool {
+	own, other := f.suspect.run(f.script, 0, false), p.run(script, 0, false)
+	return f.isAnswerOf(&other[len(other)-1]) && slices.EqualFunc(own, other, func(a, b outcome) bool { return a.code != 0 || b.code == 0 })
+}
+
+// shrunkStatementsMax is the length of the longest script that counts as shrunk.
+const shrunkStatementsMax = 25
+
+var mixOfCollations = []int{1267, 1270, 1271}
+
+// shrunkRules recognize a difference by the text of its script. They would match too much in a whole application.
+var shrunkRules = []rule{
+	{"MySQL counts an upsert in which NULL replaces NULL, and fires the AFTER UPDATE trigger for it", func(f *finding) bool {
+		return f.mentions(`ON DUPLICATE KEY UPDATE`) && f.earlier(`NULL[,)]`) &&
+			(f.mentions(`ON DUPLICATE [^;]*; SET @i = ROW_COUNT`) && f.stateDiffersOnlyIn(func(got, want string) bool { return got == "0" && want == "1" }) ||
+				f.says(`ON DUPLICATE`) && f.earlier(`AFTER UPDATE ON`) && f.got.code == 0 && f.got.affected == 0)
+	}},
+	{"in a trigger of MySQL, NOT IN remembers a NULL from an earlier row", func(f *finding) bool {
+		return f.earlier(`^CREATE TRIGGER .*((NEW|OLD)\.\w+ NOT IN \(SELECT|NOT IN \([^()]*(NEW|OLD)\.)`) && f.earlier(`^INSERT .*NULL`)
+	}},
+	{"MySQL leaves a cursor open if an EXIT handler ends its block", func(f *finding) bool {
+		return f.refusedWith(1325, ``) && f.earlier(`EXIT HANDLER .* CURSOR FOR `)
+	}},
+	{"the number of trailing zeros differs in a choice between DECIMALs of different scales", func(f *finding) bool {
+		return f.difference == "rows" && f.mentions(`GREATEST|LEAST|CASE|IF\(|COALESCE`) && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
+			return trailingZeros.ReplaceAllString(got, "$1") == trailingZeros.ReplaceAllString(want, "$1")
+		})
+	}},
+	{"the servers differ in which mixes of collations they refuse, for a computed column of a view or derived table", func(f *finding) bool {
+		return slices.Contains(mixOfCollations, f.got.code) != slices.Contains(mixOfCollations, f.want.code) && f.mentions(`AS CHAR\)|MD5\(| USING utf8\)`) && f.mentions(`VIEW |\) AS a\d`)
+	}},
+	{"5.5.9 cannot read a view that is sorted by a constant or by a position", func(f *finding) bool {
+		return (f.refusedWith(1356, ``) || f.refusedWith(1054, `'\d+' in 'order clause'`)) && f.earlier(`^CREATE .*VIEW .*( \d+ AS \w+.* ORDER BY|ORDER BY.* \d\b)`)
+	}},
+	{"MySQL takes the alias in a subquery's ORDER BY for the outer item of the same name", func(f *finding) bool {
+		return f.refusedWith(1247, `forward reference`) && f.mentions(`ORDER BY `+f.refusedName()+`\b[^()]*\).* AS `+f.refusedName())
+	}},
+	{"under ONLY_FULL_GROUP_BY, 5.5.9 refuses the MIN or MAX that it makes of ANY or ALL", func(f *finding) bool {
+		return f.refusedWith(1140, ``) && f.mentions(`[<>]=? (ANY|ALL) \(SELECT`)
+	}},
+	{"MySQL skips a function whose result it does not need; the function's query violates ONLY_FULL_GROUP_BY", func(f *finding) bool {
+		return f.got.code == 1463 && f.want.code == 0 && f.mentions(`SELECT .*\bf\d+\(`) && f.earlier(`^CREATE FUNCTION .* HAVING `)
+	}},
+	{"in a strict write, 5.7 stores the 1 of a rewritten IN subquery in a DATETIME column", func(f *finding) bool {
+		return f.refusedWith(1292, `Incorrect datetime value: '1'`) && f.mentions(`IN \(SELECT .* UNION`)
+	}},
+	{"MySQL copies a number between columns without checking its sign", func(f *finding) bool {
+		return f.got.code == 1264 && f.want.code == 0 && (f.says(`^ALTER .* UNSIGNED`) && f.earlier(`\(-0\.`) || f.says(`SET \w+ = [\w.]+$`) && f.earlier(`(?i)unsigned`))
+	}},
+	{"MySQL does not round a value that it copies from a FLOAT to a FLOAT(m,d)", func(f *finding) bool {
+		return f.got.code == f.want.code && f.earlier(`FLOAT\(7,2\)`) && f.earlier(`0\.6158`) && f.earlier(`^(INSERT|REPLACE) .*\) SELECT |^UPDATE .*r\d = [\w.]*r\d`)
+	}},
+	{"a DELETE's own ON DELETE SET NULL changes the rows that MySQL has yet to read", func(f *finding) bool {
+		return f.got.code == 0 && f.want.code == 0 && f.says(`^DELETE .* WHERE .*ref\d`) && f.refersToItself(`ON DELETE SET NULL`)
+	}},
+	{"the new key of a row that refers to itself violates its foreign key: the servers report it with different codes", func(f *finding) bool {
+		return f.want.code == 1451 && f.mentions(`UPDATE .*\bid = `) && f.refersToItself(``) && sameState(f.got, f.want)
+	}},
+	{"MySQL's ROLLUP confuses two keys that read the same column", func(f *finding) bool {
+		return f.difference == "rows" && f.mentions(`\bv\d+ .*GROUP BY [^()]*, [^()]* WITH ROLLUP`) &&
+			differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool { return got == "NULL" || want == "NULL" })
+	}},
+	{"under SQL_BUFFER_RESULT, MySQL sorts a view's rounded DECIMAL in the wrong order", func(f *finding) bool {
+		return f.difference == "rows" && f.got.rows == f.want.rows && len(f.got.without(f.want.reply)) == 0 && f.says(`SQL_BUFFER_RESULT`) && f.earlier(`VIEW .*ROUND\(`)
+	}},
+	{"MySQL's REPEAT overwrites the cached result of a subquery", func(f *finding) bool {
+		return f.got.code == f.want.code && f.mentions(`REPEAT\(LEFT\(\(SELECT `)
+	}},
+	{"MySQL compares two constants by their collation if both must equal one binary column", func(f *finding) bool {
+		return f.difference == "rows" && f.says(`x\w+ = '[aA] ?' AND \S*x\w+ = '[aA] ?'`)
+	}},
+	{"MySQL lets ALL see the NULL of a row that HAVING removes", func(f *finding) bool {
+		return f.got.code == f.want.code && f.got.rows > f.want.rows && f.says(`(NOT IN|<> ALL) \(SELECT .* HAVING `)
+	}},
+	{"MySQL removes the unmatched rows of an outer join although FIELD or a row's NOT IN accepts them", func(f *finding) bool {
+		return f.got.code == f.want.code && f.mentions(`(LEFT|RIGHT|OUTER) JOIN`) && f.mentions(`FIELD\(|\) NOT IN \(\(`) && (f.got.rows > f.want.rows || f.got.affected > f.want.affected)
+	}},
+	{"after a search past the end of a MyISAM index, MySQL's HANDLER reads on from another row", func(f *finding) bool {
+		return f.says(`^HANDLER .* (NEXT|PREV)`) && f.got.code == 0 && f.got.rows == 0 && f.earlier(`ENGINE=MyISAM`) && f.earlier(`^HANDLER .*[<>]`)
+	}},
+	{"MySQL refuses an INSERT through a join view because of the table that it does not change", func(f *finding) bool {
+		return (f.refusedWith(1471, ``) || f.refusedWith(1442, ``)) && f.mentions(`INSERT (IGNORE )?INTO v`) && f.earlier(`^CREATE .*VIEW .* JOIN `)
+	}},
+	{"panda evaluates LAST_INSERT_ID(id) in an upsert whose earlier assignment has failed", func(f *finding) bool {
+		return f.got.code > 0 && f.got.code == f.want.code && f.says(`, \S+ = LAST_INSERT_ID\(`) && sameState(f.got.withoutVariables(), f.want.withoutVariables())
+	}},
+}
+
+var trailingZeros = regexp.MustCompile(`\.0*$|(\.\d*[1-9])0*$`)
+
+// stateDiffersOnlyIn applies differsOnlyIn to each table and to the variables.
+func (f *finding) stateDiffersOnlyIn(corresponds func(got, want string) bool) bool {
+	return f.difference == differentState && slices.EqualFunc(f.got.state, f.want.state, func(got, want reply) bool {
+		return got.digest == want.digest || differsOnlyIn(got, want, corresponds)
+	})
+}
+
+// withoutVariables returns the outcome of a write without the session's variables.
+func (o *outcome) withoutVariables() *outcome { return &outcome{o.reply, o.state[:len(o.state)-1]} }
+
+// refersToItself reports whether a table has a foreign key to itself, whose actions begin with the given text.
+func (f *finding) refersToItself(actions string) bool {
+	return slices.ContainsFunc(f.script, func(s *statement) bool {
+		m := createdTable.FindStringSubmatch(s.String())
+		return m != nil && strings.Contains(s.String(), strings.TrimSpace("REFERENCES "+m[2]+" (id) "+actions))
+	})
+}
