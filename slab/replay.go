@@ -2,6 +2,7 @@ package slab
 
 import (
 	"errors"
+	"math/bits"
 	"slices"
 	"sync/atomic"
 	"unsafe"
@@ -363,6 +364,40 @@ func (s *Store) RestoreFlush(mark uint64) {
 	sh.forgetCounts()
 	sh.sawStamp(mark)
 	sh.mu.Unlock()
+}
+
+// RestoreDiscard removes the items and flush marks of the selected slots, without effects. The mapping of the databases
+// stays, because it belongs to the whole store.
+func (h *Handle) RestoreDiscard(slots *[Slots]bool) {
+	done := make([]bool, len(h.s.shards))
+	for slot := range uint16(Slots) {
+		if !slots[slot] {
+			continue
+		}
+		if i := slot & h.s.shardMask; !done[i] {
+			done[i] = true
+			h.restoreDiscardShard(i, slots)
+		}
+		h.s.RestoreFlush(uint64(slot))
+	}
+}
+
+func (h *Handle) restoreDiscardShard(shard uint16, slots *[Slots]bool) {
+	l := h.Lock(&Key{Slot: shard})
+	defer l.unlockRestored()
+	x := &l.sh.index
+	for _, t := range [...]*table{&x.cur, &x.old} {
+		for at := range t.n {
+			b := x.bucket(t, at)
+			h.s.prefetchItems(b)
+			for m := *meta(b) & tagHighs; m != 0; m &= m - 1 {
+				l.slot = slot(b, bits.TrailingZeros64(m)>>3)
+				if it := l.found(); slots[it.stamp()&(Slots-1)] && it.DB() != tableDB {
+					l.restoreRemoves(hash(h.s.seed, it.DB(), it.Key()))
+				}
+			}
+		}
+	}
 }
 
 // Look calls f with the key's live item, under the shard lock, without recording an access. f must not call the store.

@@ -263,3 +263,33 @@ func TestRestoreTouchesOfAFullStore(t *testing.T) {
 		t.Errorf("%d of %d items have an expiry", touched, items)
 	}
 }
+
+func TestRestoreDiscard(t *testing.T) {
+	s := newStore(t, Config{LimitBytes: 8 << 20, Shards: 4, Loops: 1, Evict: true})
+	h := s.Handle(0)
+	changes := changesOf(h, 4000, Past{Value: []byte("v")})
+	var held Held
+	h.LockEvery(&held)
+	err := held.SwapDatabases(1, 2, testStartMS)
+	held.Unlock()
+	if err := errors.Join(err, h.Restore(changes, testStartMS)); err != nil {
+		t.Fatal(err)
+	}
+	for _, end := range []uint16{Slots / 2, Slots} {
+		var slots [Slots]bool
+		for slot := range end {
+			slots[slot] = true
+		}
+		h.RestoreDiscard(&slots)
+		left := contents(s)
+		for _, c := range changes {
+			if _, has := left[string(c.Key.Bytes)]; has == slots[c.Key.Slot] {
+				t.Fatalf("after %d slots were discarded, slot %d has its key: %v", end, c.Key.Slot, has)
+			}
+		}
+	}
+	table, kept := h.Key(tableDB, tableName), false
+	if h.Look(&table, testStartMS, func(Item) { kept = true }); !kept {
+		t.Error("the mapping of the databases is lost")
+	}
+}

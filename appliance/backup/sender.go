@@ -150,7 +150,7 @@ func (set *slotSet) filter(records []byte) []byte {
 	kept := 0
 	for at := 0; at < len(records); {
 		kind, stamp, n := record.Peek(records[at:])
-		if kind == record.KindFlushAll || kind != record.KindState && set[slotOf(stamp)] {
+		if kind.HasMarks() || kind != record.KindState && set[slotOf(stamp)] {
 			kept += copy(records[kept:], records[at:at+n])
 		}
 		at += n

@@ -83,7 +83,7 @@ func newKeyWriter(dir string, id route.NodeID, d *description) (*keyWriter, erro
 func (w *keyWriter) add(kind byte, records []byte) error {
 	lastDB := -1
 	err := eachRecord(records, func(r *record.Record, encoded []byte) error {
-		if r.Kind == record.KindFlushAll {
+		if r.Kind.HasMarks() {
 			w.addFlush(r)
 			return nil
 		}
@@ -111,7 +111,7 @@ func (w *keyWriter) add(kind byte, records []byte) error {
 	return err
 }
 
-// addFlush writes a flush record to each file, with the flush marks of that file's slots.
+// addFlush writes a flush or discard record to each file, with the marks of that file's slots.
 func (w *keyWriter) addFlush(r *record.Record) {
 	marks := make([][]byte, len(w.files))
 	for mark := range record.Marks(r.Value) {
@@ -119,7 +119,7 @@ func (w *keyWriter) addFlush(r *record.Record) {
 		marks[i] = record.AppendMark(marks[i], mark)
 	}
 	for i, value := range marks {
-		w.pending[i] = record.Append(w.pending[i], &record.Record{Kind: record.KindFlushAll, Value: value})
+		w.pending[i] = record.Append(w.pending[i], &record.Record{Kind: r.Kind, Value: value})
 	}
 }
 

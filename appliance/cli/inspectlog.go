@@ -208,7 +208,7 @@ type logRecord struct {
 	Flags    uint32    `json:"flags,omitempty"`
 	Bits     uint32    `json:"bits,omitempty"`
 	DB       uint32    `json:"db,omitempty"`
-	Marks    []logMark `json:"marks,omitempty"` // of a flush all
+	Marks    []logMark `json:"marks,omitempty"` // of a flush all or a discard
 }
 
 type logMark struct {
@@ -219,7 +219,7 @@ type logMark struct {
 var logKinds = map[record.Kind]string{
 	record.KindSet: "set", record.KindTouch: "touch", record.KindDelete: "delete", record.KindExpire: "expire",
 	record.KindEvict: "evict", record.KindFlush: "flush", record.KindFlushAll: "flush all", record.KindState: "state", record.KindMark: "mark",
-	record.KindChange: "change", record.KindPart: "part",
+	record.KindChange: "change", record.KindPart: "part", record.KindDiscard: "discard",
 }
 
 // The layout of a stamp: the slot is in the low bits, and the sequence is above it.
@@ -236,7 +236,7 @@ func (l *logLister) record(file string, offset int64, number int, r *record.Reco
 		Slot: r.Stamp & slotMask, Sequence: r.Stamp >> slotBits, Key: key, Bytes: len(r.Value),
 		ExpiryMS: r.ExpiryMS, CAS: r.CAS, Flags: r.Flags, Bits: r.Bits, DB: r.DB,
 	}
-	if r.Kind == record.KindFlushAll {
+	if r.Kind.HasMarks() {
 		o.Bytes = 0
 		for mark := range record.Marks(r.Value) {
 			o.Marks = append(o.Marks, logMark{mark & slotMask, mark >> slotBits})
@@ -262,7 +262,7 @@ func (o *logRecord) text(r *record.Record) string {
 	switch r.Kind {
 	case record.KindSet, record.KindState:
 		fmt.Fprintf(&b, ", %d bytes", len(r.Value))
-	case record.KindFlushAll:
+	case record.KindFlushAll, record.KindDiscard:
 		fmt.Fprintf(&b, ", %d slots", len(o.Marks))
 	}
 	if r.ExpiryMS != 0 {

@@ -64,11 +64,24 @@ func (r *Replicator) waitLogged(ctx context.Context) error {
 	}
 }
 
-// logFlush logs that slots are empty up to the given sequences. A sequence of 0 resets the slot's numbering.
+// logFlush logs that slots are empty up to the given sequences.
 func (r *Replicator) logFlush(slots *slotSet, upTo *[route.Slots]uint64) {
 	var marks []uint64
 	for slot := range slots.all {
 		marks = append(marks, upTo[slot]<<slotBits|uint64(slot))
 	}
 	r.logApplied(record.Append(nil, effects.FlushRecord(marks)))
+}
+
+// logDiscard logs that a reset has emptied slots. Its deletions do not suffice, because the log may also have flushed and
+// expired keys that were no longer in memory. The record must follow the last deletion: a snapshot that begins after
+// the record must not see the old items. applyMu is held, so the record precedes the items of any later round.
+func (r *Replicator) logDiscard(emptied slotFilter) {
+	var marks []byte
+	for slot := range uint16(route.Slots) {
+		if emptied(slot) {
+			marks = record.AppendMark(marks, uint64(slot))
+		}
+	}
+	r.logApplied(record.Append(nil, &record.Record{Kind: record.KindDiscard, Value: marks}))
 }

@@ -10,11 +10,13 @@ type purged struct {
 	key []byte
 }
 
+type slotFilter func(slot uint16) bool
+
 // newPurge returns a function that removes the items of the selected slots, a few buckets per call. The predicate
 // selects the slots. The function collects the keys first, because the walk holds the shard lock. It checks the
 // predicate again under each key's lock, because a newer sync may have stored the item meanwhile. It skips any slot
-// that this node now owns.
-func (r *Replicator) newPurge(loop int, selects func(slot uint16) bool) func(*wire.Out) (done bool) {
+// that this node now owns. At the end, it calls finish with the slots that it has emptied, while applyMu is held.
+func (r *Replicator) newPurge(loop int, selects slotFilter, finish func(emptied slotFilter)) func(*wire.Out) (done bool) {
 	goes := func(slot uint16) bool { return selects(slot) && !r.ownership.mine.has(slot) }
 	var cursor slab.Cursor
 	var keys []purged
@@ -35,9 +37,12 @@ func (r *Replicator) newPurge(loop int, selects func(slot uint16) bool) func(*wi
 			}
 			l.Unlock()
 		}
-		if done {
-			out.Buf = append(out.Buf, replyApplied...)
+		if !done || !r.applyMu.TryLock() {
+			return false
 		}
-		return done
+		defer r.applyMu.Unlock()
+		finish(goes)
+		out.Buf = append(out.Buf, replyApplied...)
+		return true
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"sync/atomic"
 
-	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/effects"
 	"github.com/pandabeardb/panda/wire"
@@ -190,13 +189,7 @@ func (s *session) reset(b, in []byte, out *wire.Out) (n int, next wire.Next) {
 		s.done()
 		return len(in), wire.More
 	}
-	purge := s.r.newPurge(s.loop, func(slot uint16) bool { return round.slots.has(slot) && s.r.round[slot].Load() == round.number })
-	s.work = func(out *wire.Out) (done bool) {
-		if done = purge(out); done {
-			s.r.logFlush(&round.slots, new([route.Slots]uint64)) // the copy uses another store's sequences
-		}
-		return done
-	}
+	s.work = s.r.newPurge(s.loop, func(slot uint16) bool { return round.slots.has(slot) && s.r.round[slot].Load() == round.number }, s.r.logDiscard)
 	return len(in) - 1, wire.Yield
 }
 

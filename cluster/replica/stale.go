@@ -183,7 +183,7 @@ func (r *Replicator) startPurge(b []byte, loop int) func(*wire.Out) (done bool) 
 			r.partial.add(slot)
 		}
 	}
-	return r.newPurge(loop, func(slot uint16) bool { return slots.has(slot) && r.stale.has(slot) })
+	return r.newPurge(loop, func(slot uint16) bool { return slots.has(slot) && r.stale.has(slot) }, func(slotFilter) {})
 }
 
 // stopContext returns a context that ends when the Replicator is closed.

@@ -109,6 +109,12 @@ func (p *Players) Play(records []byte, sorted bool) error {
 				p.clear()
 			}
 			p.flush(records[at : at+n])
+		case record.KindDiscard:
+			if err := p.playAll(records, sorted); err != nil {
+				return err
+			}
+			p.clear()
+			p.discard(records[at : at+n])
 		case record.KindState:
 			r, _ := record.ParseChecked(records[at:])
 			if string(r.Key) == record.JournalMore {
@@ -116,6 +122,10 @@ func (p *Players) Play(records []byte, sorted bool) error {
 			} else {
 				p.States[string(r.Key)] = slices.Clone(r.Value)
 			}
+		case record.KindEvict:
+			r, _ := record.ParseChecked(records[at:])
+			stamp = replayStamp(&r)
+			fallthrough
 		default:
 			slot := stamp & slotMask
 			q := &p.players[slot&uint64(len(p.players)-1)]
@@ -169,6 +179,25 @@ func (p *Players) flush(b []byte) {
 	for marks := r.Value; len(marks) >= 8; marks = marks[8:] {
 		p.store.RestoreFlush(binary.LittleEndian.Uint64(marks))
 	}
+}
+
+// discard applies a Discard record. The players are idle.
+func (p *Players) discard(b []byte) {
+	r, _ := record.ParseChecked(b)
+	var slots [slab.Slots]bool
+	for mark := range record.Marks(r.Value) {
+		slots[mark&slotMask] = true
+	}
+	p.players[0].handle.RestoreDiscard(&slots)
+}
+
+// replayStamp returns the stamp with which a record is applied. A replica's eviction directly follows the change that
+// it has evicted.
+func replayStamp(r *record.Record) uint64 {
+	if r.Kind == record.KindEvict && r.Stamp>>slotBits == 0 && r.CAS != 0 {
+		return (r.CAS>>slotBits+1)<<slotBits | r.Stamp
+	}
+	return r.Stamp
 }
 
 // run is a player's goroutine.
@@ -262,7 +291,7 @@ func (q *player) change(c *slab.Change, r *record.Record) error {
 	if uint64(c.Key.Slot) != r.Stamp&slotMask {
 		return fmt.Errorf("%w: key %q does not belong to slot %d", ErrForeign, r.Key, r.Stamp&slotMask)
 	}
-	c.Kind, c.Stamp, c.Marks, c.Value = kindOf(r.Kind), r.Stamp, slab.Marks(r.Bits), r.Value
+	c.Kind, c.Stamp, c.Marks, c.Value = kindOf(r.Kind), replayStamp(r), slab.Marks(r.Bits), r.Value
 	c.Packed = r.Type == record.TypePacked
 	c.Spec.Flags, c.Spec.ExpiresAtMS, c.Spec.CAS = r.Flags, r.ExpiryMS, r.CAS
 	return nil

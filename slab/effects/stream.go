@@ -132,8 +132,9 @@ func (s *Stream) Append(e slab.Effect) {
 const ownRemovals = 1<<slab.KindExpire | 1<<slab.KindEvict | 1<<slab.KindFlush
 
 // Own identifies the slots that this store owns. The other slots are replicas and carry their owner's sequences, which
-// cannot be compared with local ones. An expiry, eviction or flush in such a slot is therefore logged with sequence 0,
-// and is ignored on replay. Own is called before the loops run.
+// cannot be compared with local ones. An expiry, eviction or flush in such a slot is therefore logged with sequence 0.
+// Replay ignores such an expiry or flush, because the item is dead anyway. An eviction names the stamp of its item, and
+// replay removes only that version. Own is called before the loops run.
 func (s *Stream) Own(own func(slot uint16) bool) { s.own = own }
 
 // Keep writes records to the log, in call order. The caller has already applied them to the store. Other readers do not

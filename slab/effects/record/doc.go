@@ -17,7 +17,7 @@
 //	           4   total length
 //	           1   kind: 1 set, 2 touch, 3 delete, 4 expire, 5 evict, 6 flush,
 //	               7 flush all (value: see marks.go), 8 state (key: a protocol), 9 mark,
-//	               10 change, 11 part
+//	               10 change, 11 part, 12 discard (value: as for 7)
 //	           1   value type: 0 bytes, 1 packed (slab/object/change.go)
 //	           2   fields present: 1 expiry, 2 CAS, 4 flags, 8 bits, 16 database
 //	           4   key length

@@ -22,10 +22,10 @@ const (
 	KindTouch  Kind = 2 // the key's expiry changed
 	KindDelete Kind = 3 // a client removed the key
 	KindExpire Kind = 4 // the key expired
-	KindEvict  Kind = 5 // the key was evicted to free memory
+	KindEvict  Kind = 5 // the key was evicted to free memory; on a replica, the sequence is 0 and CAS is the item's stamp
 	KindFlush  Kind = 6 // an item that a flush had invalidated was removed
 	// KindFlushAll invalidates the items up to the marks in Value (marks.go). A mark with sequence 0 means that the
-	// slot's later records carry another store's sequences.
+	// slot's later records carry another store's sequences; earlier releases wrote that instead of KindDiscard.
 	KindFlushAll Kind = 7
 	// KindState holds protocol state that is needed after a restart. Key names the protocol, and Value holds the state.
 	KindState Kind = 8
@@ -34,8 +34,14 @@ const (
 	KindChange Kind = 10
 	// KindPart continues the value that a KindSet with the same stamp began. It is used in snapshots, with TypePacked.
 	KindPart Kind = 11
-	kindEnd  Kind = 12 // the first number that this version does not know
+	// KindDiscard removes all items and flush marks of some slots, whose later records carry another store's sequences.
+	// Value has a mark with sequence 0 for each slot. Only the log of a replica has such records.
+	KindDiscard Kind = 12
+	kindEnd     Kind = 13 // the first number that this version does not know
 )
+
+// HasMarks reports whether a record concerns the slots of the marks in its value, instead of one key.
+func (k Kind) HasMarks() bool { return k == KindFlushAll || k == KindDiscard }
 
 // Type identifies the encoding of a value.
 type Type uint8
@@ -221,7 +227,7 @@ func Check(src []byte) (n int, err error) {
 	if keyLen > keyMax || value > size {
 		return 0, ErrDamaged
 	}
-	if kind == KindFlushAll && !marksInOrder(src[value:]) {
+	if kind.HasMarks() && !marksInOrder(src[value:]) {
 		return 0, ErrDamaged
 	}
 	return int(size), nil

@@ -26,7 +26,7 @@ func sample(group, i int) Record {
 		if r.Kind > KindState {
 			r.Type = TypePacked
 		}
-	case KindFlushAll:
+	case KindFlushAll, KindDiscard:
 		for slot := range 1 + i%9 {
 			r.Value = AppendMark(r.Value, uint64(group)<<14|uint64(slot*7))
 		}

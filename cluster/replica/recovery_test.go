@@ -1,0 +1,128 @@
+package replica
+
+import (
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/persist"
+	"github.com/pandabeardb/panda/slab"
+	"github.com/pandabeardb/panda/slab/effects"
+	"github.com/pandabeardb/panda/slab/effects/record"
+	"github.com/pandabeardb/panda/wire"
+)
+
+// A loggedReplica is a node that has a log and owns nothing.
+type loggedReplica struct {
+	*Replicator
+	t        *testing.T
+	store    *slab.Store
+	disk     *diotest.FS
+	keyspace *persist.Keyspace
+}
+
+func openLogged(t *testing.T, disk *diotest.FS) *loggedReplica {
+	n := &loggedReplica{t: t, disk: disk}
+	n.Replicator, n.store = newReceiver(t, func(env *Env) {
+		var err error
+		env.HasLog, env.Stream = true, effects.New(env.Store, effects.Config{Loops: 1, Memory: persist.Memory})
+		n.keyspace, err = persist.Open(persist.Config{Disk: disk, Mode: persist.ModeLog, Loops: 1, Effects: env.Stream, SegmentBytes: 256 << 10}, env.Store)
+		if err != nil {
+			t.Fatal(err)
+		}
+		env.Router.Store(ownedBy(slotOfA, 1, 2))
+	})
+	t.Cleanup(func() { n.keyspace.Close() })
+	return n
+}
+
+func (n *loggedReplica) receive(kind byte, b []byte) {
+	n.t.Helper()
+	if got := play(n.Replicator, frame(kind, b), 1<<20); got != replyApplied {
+		n.t.Fatal(got)
+	}
+}
+
+// snapshot makes recovery load the current keys before it sees a later flush.
+func (n *loggedReplica) snapshot() {
+	if err := n.keyspace.Snapshot(); err != nil {
+		n.t.Fatal(err)
+	}
+}
+
+// resetFrame returns the content of a reset from an owner whose sequences begin at 0.
+func resetFrame(round uint64) []byte { return new(Replicator).appendRound(nil, round, onlyA()) }
+
+// beginReset starts a reset, and returns a function that completes it.
+func (n *loggedReplica) beginReset(round uint64) (finish func()) {
+	s, in, out := n.Open(0, wire.Peer{}), frame(frameReset, resetFrame(round)), &wire.Out{NowMS: nowMS}
+	used, _ := s.Feed(in, out)
+	return func() {
+		for len(out.Buf) == 0 {
+			s.Feed(in[used:], out)
+		}
+	}
+}
+
+// wantRecovered checks the values of keys after a crash. An empty value means that the key is missing.
+func (n *loggedReplica) wantRecovered(values map[string]string) {
+	n.t.Helper()
+	if err := n.keyspace.Sync(); err != nil {
+		n.t.Fatal(err)
+	}
+	next := openLogged(n.t, n.disk.Crash(diotest.Tear{Sector: 512, Keep: func(int, int, int) bool { return true }, Sizes: true, Names: 1}))
+	for key, want := range values {
+		if got, _ := value(next.store, key); got != want {
+			n.t.Errorf("%s is %q after a restart, want %q", key, got, want)
+		}
+	}
+}
+
+// evict evicts a key, or reclaims it if it was flushed.
+func evict(store *slab.Store, key string) {
+	h := store.Handle(0)
+	k := h.Key(0, []byte(key))
+	l := h.Lock(&k)
+	defer l.Unlock()
+	if it, found := l.Find(nowMS); found == slab.Hit {
+		l.Lose(it)
+	}
+}
+
+func TestRemovedKeysStayRemovedAfterAReset(t *testing.T) {
+	for _, flushed := range []bool{false, true} {
+		n := openLogged(t, diotest.New())
+		for i, key := range []string{"{a}gone", "{a}copied", "{a}purged", "b"} {
+			n.receive(frameRecords, set(n.store, uint64(5+i), key, "old"))
+		}
+		if n.snapshot(); flushed {
+			n.receive(frameRecords, record.Append(nil, effects.FlushRecord([]uint64{9<<slotBits | uint64(slotOfA)})))
+		}
+		evict(n.store, "{a}gone")
+		evict(n.store, "{a}copied")
+		n.receive(frameReset, resetFrame(1))
+		n.receive(frameRecords, set(n.store, 1, "{a}copied", "new"))
+		n.wantRecovered(map[string]string{"{a}gone": "", "{a}copied": "new", "{a}purged": "", "b": "old"})
+	}
+}
+
+func TestSupersededResetKeepsTheNewerCopy(t *testing.T) {
+	n := openLogged(t, diotest.New())
+	finish := n.beginReset(1)
+	n.receive(frameReset, resetFrame(2))
+	n.receive(frameRecords, append(set(n.store, 1, "{a}flushed", "old"), set(n.store, 2, "a", "new")...))
+	n.snapshot()
+	n.receive(frameRecords, record.Append(nil, effects.FlushRecord([]uint64{1<<slotBits | uint64(slotOfA)})))
+	finish()
+	n.wantRecovered(map[string]string{"{a}flushed": "", "a": "new"})
+}
+
+// If the replica becomes the owner, FLUSHALL logs deletions only for the keys that it finds.
+func TestEvictionsOfAReplicaAreRecovered(t *testing.T) {
+	n := openLogged(t, diotest.New())
+	for i, key := range []string{"{a}gone", "{a}again"} {
+		n.receive(frameRecords, set(n.store, uint64(1+i), key, "old"))
+		evict(n.store, key)
+	}
+	n.receive(frameRecords, set(n.store, 3, "{a}again", "new"))
+	n.wantRecovered(map[string]string{"{a}gone": "", "{a}again": "new"})
+}
