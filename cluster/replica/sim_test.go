@@ -49,11 +49,13 @@ type simulation struct {
 	acknowledged map[string][]int // the longest version of each list that a client has seen
 	jobs         []int            // the jobs whose push was acknowledged
 	taken        map[int]bool
+	cache        []*cacheKey
+	flushes      int
 }
 
 // TestRandomFaults injects faults that overlap with each other, and with the syncs and failovers that they cause. No
-// acknowledged write and no job may be lost, and the replicas that count as in sync must equal their owner. The seed
-// does not determine the order of goroutines, so a failure may need several runs to repeat.
+// acknowledged write and no job may be lost, and no removed key may return. The replicas that count as in sync must
+// equal their owner. The seed does not determine the order of goroutines, so a failure may need several runs to repeat.
 func TestRandomFaults(t *testing.T) {
 	testenv.LongOnly(t)
 	first := testenv.Seed(t)
@@ -196,7 +198,7 @@ func (sim *simulation) update(change func(*topology.State)) *topology.State {
 	sim.must(err)
 	sim.states = append(sim.states, s)
 	rows := fmt.Sprint(simQueue, s.Table.Replicas(slotOf(simQueue)))
-	for _, key := range simLists {
+	for _, key := range append([]string{simCache}, simLists...) {
 		rows += fmt.Sprint(" ", key, s.Table.Replicas(slotOf(key)))
 	}
 	sim.log.Info("state", "epoch", s.Epoch, "rows", rows)
@@ -395,7 +397,7 @@ func (sim *simulation) mayDie(h *host) bool {
 		p := sim.hosts[id-1].process.Load()
 		return id != h.id && !p.stopping && p.isAlive() && p.env.Generation == s.Member(id).Generation
 	}
-	return sim.logs || !slices.ContainsFunc(append(slices.Clone(simLists), simQueue), func(key string) bool {
+	return sim.logs || !slices.ContainsFunc(append(slices.Clone(simLists), simQueue, simCache), func(key string) bool {
 		next := s.Target.Replicas(slotOf(key))
 		return !slices.ContainsFunc(sim.inSync(key), func(p *process) bool {
 			return survives(p.host.id) && (slices.Contains(next, p.host.id) || !p.host.isolated.lasts() && slices.ContainsFunc(next, survives))

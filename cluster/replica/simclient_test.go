@@ -33,8 +33,8 @@ func (r *heldReply) poll() (released, lost bool) {
 	return released && !lost, lost
 }
 
-// edit runs a command in one turn of the loop. It returns nil if the process does not serve the key.
-func (p *process) edit(key string, command func(*object.List)) *heldReply {
+// execute runs a command in one turn of the loop. It returns nil if the process does not serve the key.
+func (p *process) execute(key string, command func()) *heldReply {
 	p.loop.Lock()
 	defer p.loop.Unlock()
 	reply, log := &heldReply{from: p, cuts: p.cuts.Load(), arrive: func() {}}, p.Log(0)
@@ -42,14 +42,21 @@ func (p *process) edit(key string, command func(*object.List)) *heldReply {
 		return nil
 	}
 	log.BeginTurn()
-	p.space.Lock([]byte(key), nowMS)
-	list, err := p.space.EditList([]byte(key))
-	p.sim.must(err)
-	command(list)
-	p.space.Unlock()
+	command()
 	reply.barrier = log.EndTurn()
 	p.FlushNow()
 	return reply
+}
+
+// edit executes a command that changes a list.
+func (p *process) edit(key string, command func(*object.List)) *heldReply {
+	return p.execute(key, func() {
+		p.space.Lock([]byte(key), nowMS)
+		defer p.space.Unlock()
+		list, err := p.space.EditList([]byte(key))
+		p.sim.must(err)
+		command(list)
+	})
 }
 
 func numbersOf(list *object.List) (numbers []int) {
@@ -75,11 +82,13 @@ func (p *process) read(key string) []int {
 func (sim *simulation) request(p *process) {
 	var reply *heldReply
 	sim.serial++
-	switch n := sim.intN(len(simLists) + 5); {
+	switch n := sim.intN(len(simLists) + 8); {
 	case n < len(simLists):
 		reply = sim.appendTo(p, simLists[n], sim.serial)
 	case n < len(simLists)+2:
 		reply = sim.pushJob(p, sim.serial)
+	case n < len(simLists)+5:
+		reply = sim.useCache(p)
 	default:
 		reply = sim.popJob(p, link.ClientID(uint16(p.host.id), uint64(sim.serial)))
 	}
@@ -189,11 +198,11 @@ func (p *process) redeliver(batch []Delivery) error {
 }
 
 // checkDifference fails if anti-entropy has to repair a replica that is in sync. An owner with an outdated table may also
-// report a replica that is not in sync.
+// report a replica that is not in sync. Evictions and unacknowledged flushes may make the copies of simCache differ.
 func (sim *simulation) checkDifference(c *topology.Copy) {
 	s := sim.state()
 	for _, slot := range c.Slots {
-		if s.Table.Owner(slot) == c.From && s.Table.Has(slot, c.To) && s.Member(c.To).Generation == sim.hosts[c.To-1].process.Load().env.Generation {
+		if slot != slotOf(simCache) && s.Table.Owner(slot) == c.From && s.Table.Has(slot, c.To) && s.Member(c.To).Generation == sim.hosts[c.To-1].process.Load().env.Generation {
 			sim.fail("node %d differs from its owner in slot %d", c.To, slot)
 		}
 	}
@@ -210,6 +219,9 @@ func (sim *simulation) checkAtRest() {
 				sim.fail("node %d has %q as %v, but its owner has %v", p.host.id, key, got, list)
 			}
 		}
+	}
+	for _, p := range sim.inSync(simCache) {
+		sim.checkCache(p)
 	}
 	queued := sim.inSync(simQueue)[0].read(simQueue)
 	for _, job := range sim.jobs {

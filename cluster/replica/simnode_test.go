@@ -103,10 +103,14 @@ func (sim *simulation) start(h *host, generation int64) {
 	if p.Replicator = New(env); sim.logs {
 		p.keyspace.SetJournal(p)
 	}
+	store.FlushOwn(func(slot uint16) bool { return slot == slotOf(simCache) }, p.FlushTo)
 	started.Store(true)
 	p.server = link.Server{
 		Secrets: func() [][]byte { return [][]byte{make([]byte, link.SecretLen)} }, Log: env.Log,
 		Open: []func(int, wire.Peer) wire.Session{Protocol: p.Open},
+	}
+	if sim.logs && sim.state().Table.Has(slotOf(simCache), h.id) {
+		sim.checkCache(p)
 	}
 	p.unnoticed.begin(sim.duration(time.Second))
 	p.follow(h.stored)
