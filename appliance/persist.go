@@ -78,6 +78,9 @@ func (n *Node) openKeyspace() error {
 	if err != nil {
 		return fmt.Errorf("%w: %s: %w%s", ErrPersist, p.Folder, err, persistHint(err))
 	}
+	if name := fieldOf(n.store.Restart().State, memberState); c.Held != "" && name != "" { // Open has read no states
+		n.keyspace.SetState(memberState, []byte(name))
+	}
 	r := n.keyspace.Recovery()
 	n.log.Info("[persist] recovered the keyspace", "folder", p.Folder, "items", n.store.Stats().Items,
 		"snapshot", r.Snapshot, "snapshot_records", r.SnapshotRecords, "log_records", r.LogRecords, "log_bytes", r.LogBytes,

@@ -71,6 +71,8 @@ func (p *redisPart) restoreFunctions() error {
 	}
 	var versions map[string]int64
 	if json.Unmarshal(keptVersions, &versions) == nil {
+		p.keepFunctions(kept) // after a warm restart, the next snapshot would lack both states
+		p.keepLibraryVersions(versions)
 		p.server.RestoreLibraryVersions(versions)
 	}
 	if len(kept) == 0 {

@@ -140,6 +140,9 @@ func (n *Node) save() error {
 	for _, f := range n.savedMark() {
 		state = setField(state, f)
 	}
+	if n.keyspace != nil {
+		state = setField(state, slab.Field{Name: memberState, Value: string(n.keyspace.State(memberState))})
+	}
 	if n.tierMark != "" {
 		state = setField(state, slab.Field{Name: tierField, Value: n.tierMark})
 	}

@@ -12,7 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
 // The type `warm` is a memory file and the node that uses it.
@@ -250,4 +252,36 @@ func TestDamagedMemoryFile(t *testing.T) {
 	w.save()
 	w.start()
 	w.expect("get damaged", "VALUE damaged 0 2\r\nno\r\nEND\r\n")
+}
+
+// A warm restart reads no snapshot, so the memory file must carry the states of the data folder.
+func TestWarmRestartKeepsTheFoldersStates(t *testing.T) {
+	redis, file := ports.Address(t), filepath.Join(t.TempDir(), "memory")
+	start := func(folder string) *Node {
+		return startSettings(t, "memory.file", file, "memory.limit", "16MB", "persist.mode", "log", "persist.folder", folder, "redis.listen", redis)
+	}
+	folder := t.TempDir()
+	n := start(folder)
+	n.keptCopies()("cluster/1")
+	wantReply(t, redistest.Connect(t, "tcp", redis), "lib", "function", "load", "#!lua name=lib\nredis.register_function('f', function() end)")
+	versions := map[string]int64{"lib": 7}
+	n.redis.server.RestoreLibraryVersions(versions)
+	n.redis.keepLibraryVersions(versions)
+	before := n.keyspace
+	restart := func(folder string) {
+		n.saveAtEnd()
+		end(t, n)
+		n = start(folder)
+	}
+	if restart(folder); !n.store.Restart().Restored {
+		t.Fatal("the restart was cold")
+	}
+	for _, name := range []string{memberState, memcacheState, functionsName, libraryVersionsName} {
+		if got, want := string(n.keyspace.State(name)), string(before.State(name)); got != want || want == "" {
+			t.Errorf("state %q is %q, and was %q", name, got, want)
+		}
+	}
+	if restart(t.TempDir()); len(n.keyspace.State(memberState)) > 0 {
+		t.Error("an empty folder counts as the member's data")
+	}
 }
