@@ -179,6 +179,7 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 		Dial: func(ctx context.Context, id route.NodeID) (net.Conn, error) { return dialMember(ctx, m, id) }, WaitTurns: p.turns.ended, WaitWoken: p.turns.woken, Wake: n.wakeWaiting, WakeLoop: n.net.Wake, ReportSynced: n.redis.reportSynced, ReportStale: m.ReportStale, Log: n.log,
 	}
 	env.Redeliver, env.MinCopies, env.RefuseWrites = n.redeliver, n.config.Cluster.MinCopies, n.refuseWrites
+	env.NeedsCluster = n.needsCluster()
 	env.Receipt, env.AllKeepMembers = func(tunnel uint64) link.Receipt { return n.forward.Receipt(tunnel) }, m.AllKeepMembers
 	env.DatabasesChanged = func() { n.objects.SetDatabases(n.store.Databases()) }
 	if n.config.Cluster.Confirms() {
@@ -213,6 +214,12 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 			p.shards.Changed()
 		}
 	}
+}
+
+// needsCluster reports whether the node refuses writes while it is in no cluster. It then has only one copy, which a join
+// discards. Sentinel's clients may also mistake it for the owner that it was before it lost its disk.
+func (n *Node) needsCluster() bool {
+	return n.config.Cluster.MinCopies > 1 || n.config.Cluster.SentinelListen != ""
 }
 
 // cutWaiting closes the connections whose replies wait for replicas that no longer accept this node's changes.

@@ -97,3 +97,19 @@ func TestNodeOutsideAClusterLacksCopies(t *testing.T) {
 	startMember(t, "a", "cluster.level", "quorum", "cluster.min_copies", "2", "redis.listen", redis)
 	wantReply(t, redistest.Connect(t, "tcp", redis), "-NOREPLICAS", "set", "key", "1")
 }
+
+// Until the failover, the other nodes send Sentinel's clients to an owner that has lost its disk.
+func TestNodeWithSentinelPortAwaitsItsCluster(t *testing.T) {
+	redis := ports.Address(t)
+	n := launchNode(t, "a", "--redis-listen", redis, "--set", "cluster.sentinel_listen=127.0.0.1:0")
+	c := redistest.Connect(t, "tcp", redis)
+	wantReply(t, c, "-NOREPLICAS", "set", "key", "1")
+	_, page := runProgram(t, exec.Command(program(t, "panda"), "status", n.admin))
+	for _, text := range []string{page, n.order(t, "status")} {
+		if !strings.Contains(text, "refuses writes until it is in a cluster") || strings.Contains(text, "too few replicas") {
+			t.Errorf("the status does not give the reason:\n%s", text)
+		}
+	}
+	n.order(t, "init", "--one-owner")
+	wantReply(t, c, "+OK", "set", "key", "1")
+}

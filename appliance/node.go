@@ -210,7 +210,7 @@ func (n *Node) sharedEnv(startedMS int64) worker.Env {
 		SampleKeys:  c.Admin != "" && !c.Memcache.DumpDisabled,
 		StartedAtMS: startedMS,
 	}
-	if c.Cluster.MinCopies > 1 {
+	if n.needsCluster() {
 		env.LacksCopies = &n.lacksCopies
 	}
 	if k := n.keyspace; k != nil && k.Logs() {

@@ -327,6 +327,9 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 	p := &console.Page{}
 	if s.Cluster == "" {
 		p.Line(alone)
+		if problem := s.WriteProblem(); problem != "" {
+			p.Line("%s", problem)
+		}
 		return o.print(w, p)
 	}
 	leader := "none (nothing can change until a majority of the voters is up)"

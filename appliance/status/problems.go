@@ -45,13 +45,17 @@ func (p *Report) findProblems(before, now *Reading) {
 	if len(p.Protocols) > 0 && !p.SinceStart && now.MemoryRefusals() > before.MemoryRefusals() {
 		p.problem("memory", critical, "Raise memory.limit (--memory), allow evictions, or delete keys.", "Writes are refused because memory is full")
 	}
+	if now.AwaitsCluster {
+		p.problem("cluster_writes", critical, "Run panda cluster join or panda cluster init. For a single server, remove cluster.sentinel_listen and cluster.min_copies.",
+			"This node refuses writes until it is in a cluster")
+	}
 	if now.RemovedFiles > 0 {
 		p.problem("removed_files", critical, "The log names them. Before the node stops, dump those tables with mysqldump, and save the keys with panda backup --only keys.",
 			"Data files were removed while they are in use")
 	}
 	p.persistProblems()
 	p.archiveProblems()
-	p.redisProblems()
+	p.redisProblems(now)
 	p.mysqlProblems()
 	p.clusterProblems()
 	slices.SortStableFunc(p.Problems, func(a, b Problem) int {
@@ -101,7 +105,7 @@ func (p *Report) persistProblems() {
 	}
 }
 
-func (p *Report) redisProblems() {
+func (p *Report) redisProblems(now *Reading) {
 	r := p.Redis
 	if r == nil {
 		return
@@ -109,7 +113,7 @@ func (p *Report) redisProblems() {
 	if r.Master != "" && !r.MasterLinkUp {
 		p.problem("redis_link", critical, "Check the master, the network and masterauth. The log has the reason.", "Redis has no link to its master %s", r.Master)
 	}
-	if r.LacksReplicas {
+	if r.LacksReplicas && !now.AwaitsCluster {
 		p.problem("redis_replicas", critical, "Start the replicas that are down, or lower min-replicas-to-write.", "Redis refuses writes, because it has too few replicas")
 	}
 	if r.DumpFailed {

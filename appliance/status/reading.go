@@ -39,7 +39,8 @@ type Reading struct {
 	Unhealthy string     `json:"unhealthy,omitempty"`  // why /healthz fails
 	OpenDoors []Problem  `json:"open_doors,omitempty"` // security warnings, such as ports without a login or without TLS
 
-	RemovedFiles int `json:"removed_files,omitempty"` // data files that were removed while they are in use
+	RemovedFiles  int  `json:"removed_files,omitempty"`  // data files that were removed while they are in use
+	AwaitsCluster bool `json:"awaits_cluster,omitempty"` // the node refuses writes until it is in a cluster
 }
 
 // Server identifies the server.

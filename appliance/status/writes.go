@@ -14,7 +14,8 @@ func (r *Reading) WriteProblems() (reasons []string) {
 	add(r.MySQL != nil && r.MySQL.DiskFull, "MySQL's disk is full, and writes that need space fail")
 	add(r.MySQL != nil && r.MySQL.Unwritable, "InnoDB tables are read-only, because MySQL has left entries in the change buffer")
 	add(r.Redis != nil && r.Redis.Unsaved, "Redis refuses writes, because its last dump failed")
-	add(r.Redis != nil && r.Redis.LacksReplicas, "Redis refuses writes, because it has too few replicas")
+	add(r.AwaitsCluster, "this node refuses writes until it is in a cluster")
+	add(r.Redis != nil && r.Redis.LacksReplicas && !r.AwaitsCluster, "Redis refuses writes, because it has too few replicas")
 	if c := r.Cluster; c != nil {
 		add(c.Writes != "", c.Writes)
 		add(c.MySQLOutside, "this node does not serve the cluster's MySQL tables")

@@ -64,7 +64,11 @@ type NodeStatus struct {
 func (n *Node) Status() Status {
 	s, g, l := n.State(), n.gossip.Load(), n.log.Load()
 	if n.Self() == 0 || g == nil || l == nil {
-		return Status{Nodes: []NodeStatus{}}
+		st := Status{Nodes: []NodeStatus{}}
+		if n.config.Writes != nil {
+			_, st.LacksCopies = n.config.Writes()
+		}
+		return st
 	}
 	st := Status{Cluster: s.Cluster, Self: n.Self(), Leader: leaderOf(s, n.Self(), l.Leader(), g.Peers()), Epoch: s.Epoch, Copies: s.Copies, TLS: s.Secure}
 	if s.Table != nil && s.Target != nil {
@@ -110,6 +114,8 @@ func (n *Node) Status() Status {
 // WriteProblem returns the reason why this node acknowledges no writes, or "" if writes work.
 func (s *Status) WriteProblem() string {
 	switch {
+	case s.LacksCopies && s.Self == 0:
+		return "this node refuses writes until it is in a cluster, because of cluster.sentinel_listen or cluster.min_copies"
 	case s.LacksCopies:
 		return fmt.Sprintf("node %d refuses writes: its keys have fewer copies than cluster.min_copies", s.Self)
 	case s.StalledS > 0:

@@ -91,8 +91,9 @@ type Env struct {
 	Cut         func()
 
 	// RefuseWrites is called when one of this node's slots drops below MinCopies copies, and again when all slots have
-	// recovered.
+	// recovered. With NeedsCluster, writes are also refused while the node is in no cluster.
 	MinCopies    int
+	NeedsCluster bool
 	RefuseWrites func(bool)
 
 	// Hints stores changes for absent nodes, up to HintsMaxBytes per node and for HintsMaxAge. If nil, a returning node

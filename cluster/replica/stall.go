@@ -58,7 +58,7 @@ func (snd *sender) endStalls(now time.Time) {
 	}
 }
 
-// LacksCopies reports whether a slot of this node has fewer copies than Env.MinCopies, so that writes are refused.
+// LacksCopies reports whether writes are refused because of Env.MinCopies or Env.NeedsCluster.
 func (r *Replicator) LacksCopies() bool { return r.lacksCopies.Load() }
 
 // countCopies is called before the table of a state takes effect.
@@ -74,11 +74,10 @@ func (r *Replicator) losesCopies(s *topology.State, earlier []*topology.State) b
 	return r.hasTooFewCopies(s) && slices.ContainsFunc(earlier, func(e *topology.State) bool { return !r.hasTooFewCopies(e) })
 }
 
-// hasTooFewCopies counts one copy for a node that is in no cluster. Such a node may be a former owner that has lost its
-// disk, and clients may still treat it as the owner.
+// hasTooFewCopies reports whether writes are refused under a state.
 func (r *Replicator) hasTooFewCopies(s *topology.State) bool {
 	if r.env.MinCopies <= 1 || s.Table == nil {
-		return r.env.MinCopies > 1
+		return s.Table == nil && r.env.NeedsCluster
 	}
 	table := s.FailoverTable()
 	for slot := range uint16(route.Slots) {
