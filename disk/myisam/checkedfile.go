@@ -194,6 +194,24 @@ func (f *checkedFile) WriteAt(p []byte, offset int64) (int, error) {
 	return n, err
 }
 
+// Truncate shortens the file.
+func (f *checkedFile) Truncate(size int64) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if err := f.File.Truncate(size); err != nil || size >= f.size {
+		return err
+	}
+	last := size / f.blockBytes
+	for b := last; b < int64(len(f.sums)); b++ {
+		f.setSum(b, unknownSum)
+	}
+	if f.size, f.sums = size, f.sums[:blockCount(size, f.blockBytes)]; last >= int64(len(f.sums)) {
+		return nil
+	}
+	_, err := f.readBlock(last, make([]byte, f.blockBytes))
+	return err
+}
+
 // sumAfter returns the checksum that a block will have after a write.
 func (f *checkedFile) sumAfter(b int64, p []byte, offset int64) (uint32, error) {
 	start := b * f.blockBytes

@@ -2,6 +2,7 @@ package myisam
 
 import (
 	"encoding/binary"
+	"errors"
 
 	"github.com/pandabeardb/panda/disk"
 )
@@ -27,13 +28,15 @@ func (s *store) fixed() bool { return s.header.Options&optionPacked == 0 }
 
 // addRow writes a new row and returns its offset.
 func (s *store) addRow(r *record) (offset int64, err error) {
+	end := s.header.State.DataBytes
 	if !s.fixed() {
 		s.packed = s.header.pack(s.packed[:0], r)
 		places, err := s.take(len(s.packed), true)
 		if err != nil {
 			return 0, err
 		}
-		return places[0].offset, s.writeParts(places, s.packed)
+		offset = places[0].offset
+		return offset, s.undoGrowth(s.writeParts(places, s.packed), end, places...)
 	}
 	h := &s.header.State
 	offset = h.DeletedFirst
@@ -51,7 +54,7 @@ func (s *store) addRow(r *record) (offset int64, err error) {
 		h.DataBytes += int64(s.header.Base.PackedBytes)
 		h.Places++
 	}
-	return offset, s.writeFixed(r, offset)
+	return offset, s.undoGrowth(s.writeFixed(r, offset), end, place{offset: offset})
 }
 
 func (s *store) writeFixed(r *record, offset int64) error {
@@ -88,27 +91,35 @@ func (s *store) rowAt(pointer []byte) int64 {
 	return int64(n)
 }
 
-// changeRow overwrites a row, which keeps its offset.
-func (s *store) changeRow(r *record, offset int64) error {
+// changeRow overwrites a row, which keeps its offset. If the disk is full, it writes the old row again.
+func (s *store) changeRow(old, r *record, offset int64) error {
 	if s.fixed() {
 		return s.writeFixed(r, offset)
 	}
-	s.packed = s.header.pack(s.packed[:0], r)
 	places, err := s.parts(offset)
 	if err != nil {
 		return err
 	}
-	first := places[0]
 	if err = s.free(places[1:]); err != nil {
 		return err
 	}
+	if err = s.writeFrom(places[0], r); isUndone(err) && s.writeFrom(places[0], old) != nil {
+		return errors.Unwrap(err)
+	}
+	return err
+}
+
+// writeFrom writes a dynamic row that begins in a given block.
+func (s *store) writeFrom(first place, r *record) error {
+	s.packed = s.header.pack(s.packed[:0], r)
+	end := s.header.State.DataBytes
 	need := len(s.packed) + 3 + long(len(s.packed))
 	if need > first.bytes && first.offset+int64(first.bytes) == s.header.State.DataBytes && need <= blockMax { // the last block of the file
 		grown := (need + blockUnit - 1) / blockUnit * blockUnit
 		s.header.State.DataBytes += int64(grown - first.bytes)
 		first.bytes = grown
 	}
-	places = []place{first}
+	places := []place{first}
 	if need > first.bytes {
 		rest, err := s.take(len(s.packed)-(first.bytes-headOf(true)), false)
 		if err != nil {
@@ -116,7 +127,7 @@ func (s *store) changeRow(r *record, offset int64) error {
 		}
 		places = append(places, rest...)
 	}
-	return s.writeParts(places, s.packed)
+	return s.undoGrowth(s.writeParts(places, s.packed), end, places[1:]...)
 }
 
 // removeRow frees a row's space.

@@ -81,7 +81,10 @@ func (h *Header) pack(dst []byte, r *record) []byte {
 			continue
 		case ColumnBlob:
 			if left = len(r.blobs[i]) == 0; !left {
-				dst = append(append(dst, value[:c.Length-pointerBytes]...), r.blobs[i]...)
+				for b := range c.Length - pointerBytes { // an unpacked row lacks the length
+					dst = append(dst, byte(len(r.blobs[i])>>(8*b)))
+				}
+				dst = append(dst, r.blobs[i]...)
 			}
 		case ColumnZero:
 			if left = len(bytes.Trim(value, "\x00")) == 0; !left {

@@ -30,6 +30,7 @@ type store struct {
 	dirty       bool    // the header has unwritten changes
 	marked      bool    // the file is marked as open
 	closed      bool
+	lacksRoom   bool    // key pages are only in memory, because the disk is full; changes are refused until they are written
 	appendsFrom *extent // the file's extent before the running concurrent insert; nil if there is none
 	failed      error   // the error of a partly applied change
 	packed      []byte  // buffer for a packed row
@@ -182,6 +183,11 @@ func (s *store) begin() error {
 	if s.failed != nil {
 		return s.failed
 	}
+	if s.lacksRoom {
+		if err := s.flush(); err != nil {
+			return err
+		}
+	}
 	s.changes++
 	s.dirty = true
 	s.header.State.Changed |= stateUnsorted
@@ -239,7 +245,7 @@ func (s *store) switchOff() error {
 
 // fail records that a change was applied only partly, which leaves the table damaged.
 func (s *store) fail(err error) error {
-	if err != nil && s.failed == nil {
+	if err != nil && s.failed == nil && !isUndone(err) {
 		s.failed = fmt.Errorf("%s: %w: %w", s.path, ErrDamaged, err)
 		s.header.State.Changed |= stateCrashed
 	}
@@ -255,7 +261,10 @@ func (s *store) flush() error {
 		if t == nil {
 			continue
 		}
-		if err := t.flush(); err != nil {
+		err := t.flush()
+		if s.lacksRoom = isDiskFull(err); s.lacksRoom {
+			return err
+		} else if err != nil {
 			return s.fail(err)
 		}
 	}
@@ -398,7 +407,7 @@ func (s *store) update(offset int64, old, r *record) error {
 		return err
 	}
 	s.rewrites++
-	if err := s.changeRow(r, offset); err != nil {
+	if err := s.changeRow(old, r, offset); err != nil {
 		return s.fail(err)
 	}
 	for i, t := range s.trees {

@@ -50,16 +50,18 @@ func (t *transaction) Insert(r disk.OpenTable, values [][]byte) error {
 	if err != nil {
 		return err
 	}
-	if err = o.store.insert(o.record(values)); err != nil {
-		return err
-	}
-	t.changed(o)
-	return nil
+	return t.noteChange(o, o.store.insert(o.record(values)))
 }
 
-func (t *transaction) changed(o *table) {
-	t.changes++
-	t.tables[o.store] = true
+// noteChange records the result of a change, and returns it.
+func (t *transaction) noteChange(o *table, err error) error {
+	if err == nil {
+		t.changes++
+	}
+	if err == nil || isUndone(err) { // the undo may have moved free blocks
+		t.tables[o.store] = true
+	}
+	return err
 }
 
 func (t *transaction) Update(r disk.OpenTable, row *disk.Row, values [][]byte) error {
@@ -67,11 +69,7 @@ func (t *transaction) Update(r disk.OpenTable, row *disk.Row, values [][]byte) e
 	if err != nil {
 		return err
 	}
-	if err = o.change(row, o.record(values)); err != nil {
-		return err
-	}
-	t.changed(o)
-	return nil
+	return t.noteChange(o, o.change(row, o.record(values)))
 }
 
 func (t *transaction) Delete(r disk.OpenTable, row *disk.Row) error {
@@ -79,11 +77,7 @@ func (t *transaction) Delete(r disk.OpenTable, row *disk.Row) error {
 	if err != nil {
 		return err
 	}
-	if err = o.change(row, nil); err != nil {
-		return err
-	}
-	t.changed(o)
-	return nil
+	return t.noteChange(o, o.change(row, nil))
 }
 
 // change replaces a row, or deletes it if `to` is nil.

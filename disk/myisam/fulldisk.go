@@ -1,0 +1,37 @@
+package myisam
+
+import (
+	"errors"
+	"slices"
+	"syscall"
+)
+
+// An undoneError is the error of a change that has left no trace in the table.
+type undoneError struct{ error }
+
+func (e undoneError) Unwrap() error { return e.error }
+
+func isDiskFull(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}
+
+// undoGrowth handles the result of writing a row. If the data file could not grow beyond the offset end, it releases
+// the places that were taken for the row, and returns an undoneError.
+func (s *store) undoGrowth(cause error, end int64, taken ...place) error {
+	h := &s.header.State
+	if cause == nil || !isDiskFull(cause) || h.DataBytes == end {
+		return cause
+	}
+	reused := slices.DeleteFunc(taken, func(p place) bool { return p.offset >= end })
+	slices.Reverse(reused) // the free list gets its order back
+	h.DataBytes, h.Places = end, h.Places-int64(len(taken)-len(reused))
+	if err := errors.Join(s.data.Truncate(end), s.free(reused)); err != nil {
+		return errors.Join(cause, err)
+	}
+	return undoneError{cause}
+}
+
+func isUndone(err error) bool {
+	_, is := errors.AsType[undoneError](err)
+	return is
+}
