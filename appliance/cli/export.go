@@ -85,6 +85,8 @@ func newExport(code *int, stderr io.Writer) *cobra.Command {
 // advice returns an extra line with advice about an error.
 func (o *exportOptions) advice(err error) string {
 	switch {
+	case errors.Is(err, myisam.ErrDefinition):
+		return "\nput back the .frm and .MYI files that belong to this table"
 	case o.force:
 	case errors.Is(err, myisam.ErrOpen): // restarting the server is not enough to close the table
 		return "\nstart that server, run mysqlcheck --all-databases, and stop it; or read its files as they are, with --force: rows may be missing or old"

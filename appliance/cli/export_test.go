@@ -210,3 +210,14 @@ func exportPaths(t *testing.T, dir string) {
 		}
 	}
 }
+
+func TestExportOfAnotherTablesFiles(t *testing.T) {
+	dir := mysqld.NewDir(t)
+	if err := os.Rename(dir+"/mysql/host.frm", dir+"/mysql/db.frm"); err != nil {
+		t.Fatal(err)
+	}
+	var out bytes.Buffer
+	if Main([]string{"panda", "export", dir, "mysql.db"}, &out, &out) != 1 || strings.Contains(out.String(), "--force") || !strings.Contains(out.String(), "put back the .frm") {
+		t.Error(out.String())
+	}
+}

@@ -11,6 +11,8 @@ var (
 	ErrFormat = errors.New("not an index file of MyISAM")
 	// ErrDamaged means that a file is inconsistent.
 	ErrDamaged = errors.New("the table is damaged")
+	// ErrDefinition means that the header does not fit the table's definition, so that no row can be read.
+	ErrDefinition = errors.New("the files do not fit the table's definition")
 	// ErrNoIndex means that the .MYI file is missing.
 	ErrNoIndex = errors.New("the table's index file is missing")
 	// ErrShort means that the data file is shorter than the table.
@@ -59,6 +61,11 @@ func (e sizeError) Error() string {
 }
 
 func (sizeError) Is(target error) bool { return target == ErrMismatch }
+
+// A definitionError makes its cause count as an ErrDefinition.
+type definitionError struct{ error }
+
+func (e definitionError) Unwrap() []error { return []error{e.error, ErrDefinition} }
 
 // isInData reports whether an error begins with a wrong checksum in a data file.
 func isInData(err error) bool {

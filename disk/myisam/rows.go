@@ -112,7 +112,7 @@ func (e *Engine) Open(t *disk.Table) (disk.OpenTable, error) {
 		return nil, fmt.Errorf("%s.MYI: %w", t.Path, ErrOpen)
 	}
 	if err = r.match(); err != nil {
-		return nil, &PlaceError{t.Path + ".MYI", unknownOffset, err}
+		return nil, &PlaceError{t.Path + ".MYI", unknownOffset, definitionError{err}}
 	}
 	if e.write && r.header.canChange() {
 		s, err := e.acquire(t.Path, r.header, saved)
