@@ -43,7 +43,7 @@ func (n *Node) openDoors() []status.Problem {
 	l.add(beyondLoopback(memcache) && isPlain, "memcache_tls", secureAdvice, "memcache serves other hosts without TLS")
 
 	redis := d[access.Redis]
-	l.add(n.redis.bound > 0 && redis.PublicKeys, "redis_login", secureAdvice, "Redis needs no login")
+	l.add(n.redis.bound > 0 && redis.PublicKeys, "redis_login", secureAdvice+" It also names the users that have the rule nopass.", "Redis needs no login")
 	l.add(redis.Login && redis.Open, "redis_users", "Give every administrator a password in redis.conf, and restart the node.",
 		"Redis can be administered without a login, or this was possible at some time since the node started")
 	l.add(beyondLoopback(n.redis.plainAddrs), "redis_tls", secureAdvice, "Redis serves other hosts without TLS")

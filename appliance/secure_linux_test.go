@@ -122,6 +122,18 @@ func TestSecureInOneStep(t *testing.T) {
 	}
 }
 
+func TestSecureNamesOpenRedisUsers(t *testing.T) {
+	cmd := exec.Command(program(t, "panda"), "secure", "--set", "redis.config=own.conf")
+	cmd.Dir = t.TempDir()
+	const users = "user app on nopass ~* +@all\nuser disabled off nopass\nuser closed on nopass >secret\nuser reopened >secret NOPASS on\n"
+	if err := os.WriteFile(filepath.Join(cmd.Dir, "own.conf"), []byte(users), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if code, guide := runProgram(t, cmd); code != 0 || !strings.Contains(guide, "with a password: app, reopened\n") {
+		t.Error(guide)
+	}
+}
+
 func TestRootLogsInOnlyAsTheSystemsRoot(t *testing.T) {
 	needRoot(t)
 	dir, err := os.MkdirTemp("", "panda-socket") // another user must be able to access it

@@ -155,17 +155,7 @@ func redisAccess(c *config.Config, isEdited func(file string) bool) (a predecess
 	}
 	a.Password, a.CertFile, a.KeyFile = set.Text("requirepass"), set.Text("tls-cert-file"), set.Text("tls-key-file")
 	a.Edited = isEdited(set.File) || isEdited(c.Redis.File) || isEdited(set.Text("aclfile"))
-	for _, d := range set.Directives {
-		if d.Name == "user" {
-			a.Users = append(a.Users, d.Args)
-		}
-	}
-	text, _ := os.ReadFile(set.Text("aclfile")) // startup reports a configured file that cannot be read
-	for line := range strings.Lines(string(text)) {
-		if words := strings.Fields(line); len(words) > 1 && words[0] == "user" {
-			a.Users = append(a.Users, words[1:])
-		}
-	}
+	a.Users = c.Redis.Users()
 	return a
 }
 

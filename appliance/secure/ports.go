@@ -109,6 +109,7 @@ func (p *Plan) planRedis() {
 	if len(c.Listeners) > 0 {
 		p.tell("    redis-cli -h %s -p %d --tls --cacert %s --askpass", reachable(c.Listeners[0].Host), c.Listeners[0].Port, p.authority())
 	}
+	p.warnOfOpenRedisUsers()
 }
 
 // planMySQL is like planRedis, for MySQL.
@@ -123,7 +124,7 @@ func (p *Plan) planMySQL() {
 		host, port, _ := net.SplitHostPort(c.Addresses[0])
 		p.tell("    mysql --protocol=tcp -h %s -P %s -u root -p --ssl-ca=%s", reachable(host), port, p.authority())
 	}
-	p.tell("    Other accounts without a password stay open; after the restart, panda status names them.")
+	p.tell("    Other accounts without a password stay open; after the restart, panda status shows whether there are any.")
 }
 
 func (p *Plan) planConsole() {

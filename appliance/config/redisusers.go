@@ -1,0 +1,31 @@
+package config
+
+import (
+	"os"
+	"strings"
+
+	"github.com/pandabeardb/panda/wire/redis/conf"
+)
+
+// Users returns the name and the rules of each user in the Redis configuration and its ACL file.
+func (r *Redis) Users() (users [][]string) {
+	set := r.Settings
+	if set == nil { // the node has not started; it reports the file's errors then
+		set = conf.New()
+		set.Beside = true
+		data, _ := os.ReadFile(r.File)
+		set.Read(r.File, data)
+	}
+	for _, d := range set.Directives {
+		if d.Name == "user" && len(d.Args) > 0 {
+			users = append(users, d.Args)
+		}
+	}
+	text, _ := os.ReadFile(set.Text("aclfile")) // startup reports a configured file that cannot be read
+	for line := range strings.Lines(string(text)) {
+		if words := strings.Fields(line); len(words) > 1 && words[0] == "user" {
+			users = append(users, words[1:])
+		}
+	}
+	return users
+}
