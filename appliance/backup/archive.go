@@ -19,6 +19,7 @@ import (
 type Archive struct {
 	Dir  string
 	text string // the contents of the file ARCHIVE
+	id   string
 }
 
 // OpenArchive opens an archive. The error wraps fs.ErrNotExist if the directory is not an archive.
@@ -32,7 +33,7 @@ func OpenArchive(dir string) (*Archive, error) {
 	if fmt.Sscanf(string(text), archiveText, &id); string(text) != fmt.Sprintf(archiveText, id) {
 		return nil, fmt.Errorf("%s is damaged, or was written by a later version of panda", name)
 	}
-	return &Archive{dir, string(text)}, nil
+	return &Archive{dir, string(text), id}, nil
 }
 
 // has reports whether a part was ever archived.

@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,6 +13,21 @@ import (
 
 	"github.com/pandabeardb/panda/internal/durable"
 )
+
+// idRandomLetters is the length of an archive's id without its checksum. Earlier releases wrote no checksum.
+const idRandomLetters = 26
+
+func withChecksum(random string) string {
+	return fmt.Sprintf("%s-%08x", random, crc32.ChecksumIEEE([]byte(random)))
+}
+
+// checkID detects a damaged id. A restore does not need the id, but the node would stop writing the archive.
+func (a *Archive) checkID() error {
+	if len(a.id) <= idRandomLetters || a.id == withChecksum(a.id[:idRandomLetters]) {
+		return nil
+	}
+	return fmt.Errorf("the id in %s is damaged; the file %s in the node's data folder has the right one", filepath.Join(a.Dir, archiveName), OwnerFile)
+}
 
 // claim checks that the archive belongs to the node's data. It creates an archive if none exists and the data does not
 // refer to one.
@@ -38,7 +54,7 @@ func (a *Archiver) claim() error {
 	if known != nil {
 		return fmt.Errorf("this node's archive is missing from %s; mount the archive's disk. To start a new archive instead, remove %s", a.Dir, strings.Join(known, " and "))
 	}
-	text := fmt.Appendf(nil, archiveText, rand.Text())
+	text := fmt.Appendf(nil, archiveText, withChecksum(rand.Text()[:idRandomLetters]))
 	if err := createArchive(a.Dir, text); err != nil {
 		return err
 	}

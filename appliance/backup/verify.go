@@ -57,7 +57,7 @@ func (a *Archive) Verify(ctx context.Context, p *Progress) (f Findings, err erro
 			f.Gaps = append(f.Gaps, listings[part].gaps(part, doubts, end)...)
 		}
 	}
-	return f, cmp.Or(ctx.Err(), err)
+	return f, cmp.Or(ctx.Err(), errors.Join(err, a.checkID()))
 }
 
 // allPeriods returns the periods of each era, oldest era first.
