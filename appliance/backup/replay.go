@@ -15,6 +15,8 @@ import (
 	"github.com/pandabeardb/panda/appliance/mysqld"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/logfiles"
+	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
@@ -35,6 +37,7 @@ type shardLog struct {
 	files    []string // in order, starting with the file of the position `from`
 	from     mysqld.Position
 	original bool // dir is the server's own log directory, so the last file is the true end of the log
+	archived bool // dir is in an archive
 
 	stop mysqld.Position // no later event is applied; zero: no limit
 	time time.Time       // the first event with this time or a later one ends the replay; zero: no limit
@@ -59,11 +62,13 @@ func (l *shardLog) isLate(h *binlog.Header, end mysqld.Position) bool {
 // A logPlayer applies a shardLog to a restored data directory.
 type logPlayer struct {
 	*restorer
-	log      *shardLog
-	sealed   bool   // the server writes a file's closing event even after a crash
-	digest   string // the digest of the backup's settings; SET GLOBAL may have changed them since the first file began
-	replayer *sql.Replayer
-	event    []byte
+	log        *shardLog
+	sealed     bool   // the server writes a file's closing event even after a crash
+	digest     string // the digest of the backup's settings; SET GLOBAL may have changed them since the first file began
+	replayer   *sql.Replayer
+	event      []byte
+	sums       *logfiles.Verifier // of the current file
+	unverified bool               // a file without checksums has been reported
 
 	last    binlog.Header   // the timestamp of the last event that was read
 	reached mysqld.Position // the position after that event
@@ -120,7 +125,11 @@ func (l *logPlayer) playFiles() error {
 	name, offset := l.log.from.File, l.log.from.Offset
 	for {
 		path := filepath.Join(l.log.dir, name)
-		err := l.playFile(path, offset)
+		err := l.openChecksums(name)
+		if err == nil {
+			err = l.playFile(path, offset)
+			l.sums.Close()
+		}
 		if l.stopped = l.stopped || l.log.stop.File != "" && !isAfter(l.log.stop, l.reached); l.stopped && (err == nil || err == io.ErrUnexpectedEOF) {
 			return nil
 		}
@@ -147,6 +156,28 @@ func (l *logPlayer) playFiles() error {
 	}
 }
 
+func (l *logPlayer) openChecksums(name string) error {
+	folder, err := dio.ReadOnlyFolder(l.log.dir)
+	if err == nil {
+		l.sums, err = logfiles.OpenVerifier(folder, name)
+	}
+	return err
+}
+
+// verify compares the event at a position with the server's checksums. An archive has its own instead.
+func (l *logPlayer) verify(h *binlog.Header, at mysqld.Position) error {
+	err := l.sums.Verify(at.Offset, at.Offset+uint64(h.Size))
+	mayBeNewer := l.inUse && l.sums.End() > 0
+	if (l.sums.Skipped || at.Offset >= l.sums.End() && !mayBeNewer) && isChange(h) && !l.log.archived && !l.unverified {
+		l.unverified = true
+		l.warn(fmt.Sprintf("%s is missing or incomplete, so damage to the events in %s may go unnoticed", logfiles.ChecksumPath(at.File), at.File))
+	}
+	if errors.Is(err, logfiles.ErrChecksum) {
+		return l.inexact(err.Error())
+	}
+	return err
+}
+
 func (l *logPlayer) missing() error {
 	return fmt.Errorf("%s is missing; the log is complete up to %s", filepath.Join(l.log.dir, l.next), l.applied)
 }
@@ -156,6 +187,8 @@ func (l *logPlayer) checkEnd(torn, isLast bool) error {
 	switch {
 	case !torn && (l.last.Type == binlog.RotateEvent || l.last.Type == binlog.StopEvent):
 		return nil
+	case l.inUse && isLast && l.log.original && l.reached.Offset < l.sums.End():
+		return l.inexact(fmt.Sprintf("the file is cut short at offset %d, although the server had written %d bytes", l.reached.Offset, l.sums.End()))
 	case l.inUse && isLast: // the file of a running or killed server may end anywhere
 		return nil
 	case l.inUse:
@@ -267,6 +300,9 @@ func (l *logPlayer) playFile(path string, offset uint64) error {
 			l.inUse, err = h.Flags&binlog.FlagInUse != 0, l.checkStart(&h)
 		case err == io.EOF:
 			return nil
+		}
+		if err == nil {
+			err = l.verify(&h, end)
 		}
 		if err != nil {
 			return err

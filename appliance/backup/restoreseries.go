@@ -65,7 +65,7 @@ func (r *restorer) restoreSeries(s *series) error {
 		for _, f := range e.Files {
 			name := path.Base(f.Name)
 			if logs[f.Shard] == nil {
-				logs[f.Shard] = &shardLog{dir: filepath.Join(s.dir, path.Dir(f.Name)), from: mysqld.Position{File: name}, time: r.to.Replay.Time}
+				logs[f.Shard] = &shardLog{dir: filepath.Join(s.dir, path.Dir(f.Name)), from: mysqld.Position{File: name}, time: r.to.Replay.Time, archived: true}
 			}
 			log := logs[f.Shard]
 			if name != log.stop.File {

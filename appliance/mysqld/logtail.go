@@ -25,6 +25,9 @@ const unloggedPause = 2 * time.Second
 // ErrLogGap means that a copy of a binary log can never be continued from the server's log.
 var ErrLogGap = errors.New("the binary log does not continue the archive")
 
+// damagedLogAdvice ends the errors about a damaged log file. Every new backup begins in the active file.
+const damagedLogAdvice = "; if that is the active file of the binary log, run FLUSH BINARY LOGS"
+
 // A LogCursor says how much of a binary log was copied, and identifies that log.
 type LogCursor struct {
 	Next Position `json:"next"` // zero: the log's very beginning
@@ -82,7 +85,7 @@ func (t *LogTail) Read(ctx context.Context, from LogCursor, write func(file stri
 		return from, false, fmt.Errorf("%w: the server's options have changed", ErrLogGap)
 	}
 	next = from
-	if next.Inexact, err = copyEvents(r, from, end, write); err != nil {
+	if next.Inexact, err = copyEvents(files, r, from, end, write); err != nil {
 		return from, false, err
 	}
 	if next.Next = Position(r.Position()); next.Next != from.Next && (next.Next.File != from.Marked.File || next.Next.Offset > from.Marked.Offset) {
@@ -124,6 +127,8 @@ func (t *LogTail) open(files *logfiles.Set, from LogCursor) (*logfiles.Reader, e
 	hold, err := files.NewReader(from.Next.File, offset)
 	if errors.Is(err, logfiles.ErrNotInIndex) || errors.Is(err, logfiles.ErrBadOffset) || errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%w: it no longer has %s, which was purged, reset or lost in a crash", ErrLogGap, from.Next)
+	} else if errors.Is(err, logfiles.ErrBadMagic) {
+		return nil, fmt.Errorf("%w: %s: %w%s", ErrLogGap, from.Next.File, err, damagedLogAdvice)
 	} else if err != nil {
 		return nil, err
 	}
@@ -146,8 +151,10 @@ func (t *LogTail) open(files *logfiles.Set, from LogCursor) (*logfiles.Reader, e
 
 // copyEvents reads events until it reaches the position `end` or has read about tailBytesMax. It returns the value for
 // LogCursor.Inexact.
-func copyEvents(r *logfiles.Reader, from LogCursor, end Position, write func(string, []byte) error) (inexact bool, _ error) {
+func copyEvents(files *logfiles.Set, r *logfiles.Reader, from LogCursor, end Position, write func(string, []byte) error) (inexact bool, _ error) {
 	inexact = from.Inexact
+	sums := logChecksums{files: files}
+	defer sums.close()
 	atStart, ended := from.Next.Offset == 0, false // of a file
 	for sent := 0; Position(r.Position()) != end && (sent < tailBytesMax || ended || atStart); {
 		at := r.Position()
@@ -164,15 +171,20 @@ func copyEvents(r *logfiles.Reader, from LogCursor, end Position, write func(str
 			}
 			fallthrough
 		case err == io.EOF, errors.Is(err, logfiles.ErrTruncated), errors.Is(err, logfiles.ErrBogus), errors.Is(err, logfiles.ErrTooLarge), errors.Is(err, logfiles.ErrReset):
-			return false, fmt.Errorf("%w: it ends unexpectedly at %s: %w", ErrLogGap, Position(at), err)
+			return false, fmt.Errorf("%w: it ends unexpectedly at %s: %w%s", ErrLogGap, Position(at), err, damagedLogAdvice)
 		case err != nil:
 			return false, err
 		}
 		h, err := binlog.ParseHeader(event)
 		afterBackup := at.File != from.Marked.File || at.Offset >= from.Marked.Offset
+		if afterBackup || at.Offset == logfiles.FirstOffset { // a restore skips the other events
+			if err := sums.verify(Position(at), len(event)); err != nil {
+				return false, err
+			}
+		}
 		switch ended = h.Type == binlog.RotateEvent || h.Type == binlog.StopEvent; {
 		case err != nil || h.End != uint32(r.Position().Offset):
-			return false, fmt.Errorf("%w: the event at %s is damaged", ErrLogGap, Position(at))
+			return false, fmt.Errorf("%w: the event at %s is damaged%s", ErrLogGap, Position(at), damagedLogAdvice)
 		case afterBackup && lacksChanges(h, event):
 			return false, fmt.Errorf("%w: it lacks changes at %s, as after a power failure, a run without the log, or a return to an older data directory", ErrLogGap, Position(at))
 		case afterBackup && sql.ReplayNote(h, event) != "":
@@ -187,6 +199,29 @@ func copyEvents(r *logfiles.Reader, from LogCursor, end Position, write func(str
 	}
 	return inexact, nil
 }
+
+// logChecksums verifies the events of consecutive files.
+type logChecksums struct {
+	files    *logfiles.Set
+	name     string
+	verifier *logfiles.Verifier
+}
+
+func (c *logChecksums) verify(at Position, size int) (err error) {
+	if at.File != c.name {
+		c.close()
+		if c.verifier, err = c.files.NewVerifier(at.File); err != nil {
+			return err
+		}
+		c.name = at.File
+	}
+	if err = c.verifier.Verify(at.Offset, at.Offset+uint64(size)); errors.Is(err, logfiles.ErrChecksum) {
+		return fmt.Errorf("%w: %s: %w%s", ErrLogGap, at.File, err, damagedLogAdvice)
+	}
+	return err
+}
+
+func (c *logChecksums) close() { c.verifier.Close() }
 
 // lacksChanges reports whether an event indicates that the log is missing changes to the tables.
 func lacksChanges(h binlog.Header, event []byte) bool {

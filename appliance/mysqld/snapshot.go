@@ -135,8 +135,10 @@ func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {
 		}
 	}
 	s.BinlogDir = m.binlogDir()
-	s.BinlogMark, err = MarkOfLog(filepath.Join(s.BinlogDir, s.Binlog.File), s.Binlog.Offset)
-	return s, err
+	if s.BinlogMark, err = MarkOfLog(filepath.Join(s.BinlogDir, s.Binlog.File), s.Binlog.Offset); err != nil {
+		return s, fmt.Errorf("%w%s", err, damagedLogAdvice)
+	}
+	return s, nil
 }
 
 // binlogDir returns the absolute path of the directory with the binary log.

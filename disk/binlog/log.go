@@ -75,6 +75,7 @@ type Log struct {
 
 // OpenLog recovers the log after a crash, starts its next file, and attaches it to the pipeline.
 func OpenLog(o LogOptions) (*Log, error) {
+	o.Files.Checksums = true
 	files, err := logfiles.Open(o.Files)
 	if err != nil {
 		return nil, err
@@ -94,11 +95,11 @@ func OpenLog(o LogOptions) (*Log, error) {
 		if name, isLost := strings.CutPrefix(stored.File, lostFolder); isLost && incident == "" && !l.hasEvent(name, stored.Offset, IncidentEvent) {
 			incident = lostEventsMessage
 		}
-		if crashed != "" {
-			l.seal(crashed, before[len(before)-1].Modified)
+		if crashed.File != "" {
+			l.seal(crashed.File, before[len(before)-1].Modified)
 		}
-		if err = l.startFile(true, incident, store); err == nil && crashed != "" {
-			err = l.MarkClosed(crashed)
+		if err = l.startFile(true, incident, store); err == nil && crashed.File != "" {
+			err = l.closeRecovered(crashed)
 		}
 		return err
 	})
@@ -219,7 +220,9 @@ func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err err
 			if r.Atomic() != last || err != nil {
 				continue
 			}
-			_, err = r.WriteTo(&l.placer)
+			if _, err = r.WriteTo(&l.placer); !r.Atomic() {
+				l.files.MarkIrreversible()
+			}
 			end.Offset = uint64(l.placer.end())
 			r.Placed(end)
 			if g, ok := r.(*Group); ok {

@@ -8,6 +8,7 @@ import (
 	"path"
 	"time"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 )
 
@@ -18,37 +19,37 @@ type tailScan struct {
 	discarded bool   // a group after the offset `keep` has changes that the engine's recovery did not undo
 }
 
-// recover truncates the last file to its committed groups, if it was not closed, and returns its name. If the log and
-// the tables disagree, `incident` is the message that must stop the slaves; otherwise it is empty.
-func (l *Log) recover() (crashed, incident string, err error) {
+// recover truncates the last file to its committed groups, if it was not closed, and returns its new end. If the log
+// and the tables disagree, `incident` is the message that must stop the slaves; otherwise it is empty.
+func (l *Log) recover() (crashed disk.LogPosition, incident string, err error) {
 	files := l.files.List()
 	if len(files) == 0 {
-		return "", "", nil
+		return crashed, "", nil
 	}
 	last := files[len(files)-1]
 	r, err := l.files.NewReader(last.Name, logfiles.FirstOffset)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, logfiles.ErrBadMagic) {
 		l.options.Warn(fmt.Sprintf("the last binary log in the index, %s, cannot be read: %v", last.Path, err))
-		return "", "", nil
+		return crashed, "", nil
 	}
 	if err != nil {
-		return "", "", err
+		return crashed, "", err
 	}
 	defer r.Close()
 	format, err := r.Next()
 	if isDamage(err) || err == nil && format[FlagsOffset]&FlagInUse == 0 {
-		return "", "", nil
+		return crashed, "", nil
 	}
 	if err != nil {
-		return "", "", err
+		return crashed, "", err
 	}
 	stored, _, err := l.options.Commits.StoredPositions()
 	if err != nil {
-		return "", "", err
+		return crashed, "", err
 	}
 	intents, err := l.readIntents()
 	if err != nil {
-		return "", "", err
+		return crashed, "", err
 	}
 	known := path.Base(stored.File) == last.Name
 	committed := uint64(last.Size)
@@ -57,22 +58,42 @@ func (l *Log) recover() (crashed, incident string, err error) {
 	}
 	scan, err := scanTail(r, committed, len(intents) > 0)
 	if err != nil {
-		return "", "", err
+		return crashed, "", err
+	}
+	truncated, err := l.files.HadIrreversible(last.Name, scan.reached)
+	if err != nil {
+		return crashed, "", err
 	}
 	switch {
 	case known && scan.reached < committed:
 		incident = "committed transactions are missing from the binary log after a crash"
-	case scan.discarded:
+	case scan.discarded || truncated:
 		incident = "non-transactional changes are missing from the binary log after a crash"
 	}
 	if incident != "" {
 		l.options.Warn(incident + "; slaves will stop and need a new copy. sync_binlog=1 and innodb_flush_log_at_trx_commit=1 prevent this")
 	}
-	if scan.keep < uint64(last.Size) {
+	if !truncated { // otherwise the checksums remain as evidence until the incident is written
+		err = l.files.EndChecksumsAt(last.Name, scan.keep)
+	}
+	if err == nil && scan.keep < uint64(last.Size) {
 		l.options.Warn(fmt.Sprintf("crash recovery cuts the binary log %s from %d to %d bytes, the end of its last committed group", last.Name, last.Size, scan.keep))
 		err = l.truncate(last.Name, int64(scan.keep))
 	}
-	return last.Name, incident, err
+	return disk.LogPosition{File: last.Name, Offset: scan.keep}, incident, err
+}
+
+// closeRecovered completes the checksums of a file that was sealed at a position, and marks the file as closed.
+func (l *Log) closeRecovered(at disk.LogPosition) error {
+	f, err := l.files.OpenFile(at.File, 0)
+	if err != nil {
+		return err
+	}
+	size, err := f.Size()
+	if err == nil {
+		err = errors.Join(l.files.EndChecksumsAt(at.File, at.Offset), l.files.EndChecksumsAt(at.File, uint64(size)), clearInUse(f))
+	}
+	return errors.Join(err, f.Close())
 }
 
 // seal ends a recovered file with a rotate event, so that a restore can distinguish it from a truncated copy. If the

@@ -7,6 +7,16 @@
 //	base.index       one path per line, oldest first: ./base.000001
 //	base.000001      fe 62 69 6e, then events
 //	base.000002      the active file:  ... published events | written, not published | end
+//	base.crc-000002  its checksums: one record for each Publish
+//
+// # Checksums
+//
+// The events have no room for checksums, so a separate file has them. Integers are little-endian.
+//
+//	start offset 8 | end offset 8, with MarkIrreversible in the top bit | CRC-32C of that range 4 | CRC-32C of the record 4
+//
+// Records are synced only when the file ends, and other servers write none. A missing or damaged record therefore
+// means only that its range cannot be verified. A Verifier checks ranges; a Reader does not.
 //
 // # Types
 //
@@ -21,4 +31,5 @@
 //     steps.
 //  3. A Reader sees nothing of the active file beyond its published end.
 //  4. Purge removes neither the newest file, nor one that a Reader still has to read.
+//  5. A record covers only published bytes. Recovery removes it durably before other events take their place.
 package logfiles

@@ -140,6 +140,15 @@ func (s *Set) remove(files ...string) (err error) {
 	return err
 }
 
+// removeLogs deletes log files and their checksums.
+func (s *Set) removeLogs(files ...string) error {
+	var all []string
+	for _, file := range files {
+		all = append(all, ChecksumPath(file), file)
+	}
+	return s.remove(all...)
+}
+
 // fileNumber returns the number of a log file with the given base name, or 0 for any other file.
 func fileNumber(base, name string) uint64 {
 	digits, ok := strings.CutPrefix(name, base+".")

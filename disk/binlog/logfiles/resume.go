@@ -37,10 +37,13 @@ func (s *Set) Resume(at disk.LogPosition) error {
 	if err == nil && size > int64(at.Offset) {
 		err = f.Truncate(int64(at.Offset))
 	}
+	if err == nil {
+		s.Close()
+		s.sums, err = s.resumeChecksums(at.File, int64(at.Offset))
+	}
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}
-	s.Close()
 	s.active, s.written = f, int64(at.Offset)
 	s.mu.Lock()
 	defer s.mu.Unlock()

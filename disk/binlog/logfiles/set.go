@@ -29,6 +29,8 @@ type Options struct {
 	Base   string // the path of the log files without their number: ./mysql-bin
 	Index  string // the path of the index file
 	Folder func(dir string) (dio.FS, error)
+	// Checksums gives each new file a file of checksums.
+	Checksums bool
 }
 
 // A Set is a sequence of log files and their index.
@@ -41,6 +43,7 @@ type Set struct {
 	// The writer's state.
 	active  dio.File // nil: no file is being written
 	written int64
+	sums    checksumWriter
 
 	indexMu sync.Mutex // held while the index is rewritten; taken before mu
 
@@ -122,9 +125,15 @@ func (s *Set) create(name string, head []byte) error {
 	dir, _ := path.Split(s.options.Base)
 	s.indexMu.Lock()
 	defer s.indexMu.Unlock()
-	f, err := s.createFile(dir+name, append([]byte(magic), head...))
+	content := append([]byte(magic), head...)
+	sums, err := s.createChecksums(dir+name, content)
+	var f dio.File
+	if err == nil {
+		f, err = s.createFile(dir+name, content)
+	}
 	if err != nil {
-		return err
+		sums.close()
+		return errors.Join(err, s.remove(ChecksumPath(dir+name)))
 	}
 	paths := s.index()
 	if edited, err := s.readList(s.options.Index); err == nil && len(edited) > 0 { // an operator may have edited the index after moving files
@@ -132,12 +141,12 @@ func (s *Set) create(name string, head []byte) error {
 	}
 	paths = append(slices.Clip(paths), dir+name)
 	if err = s.writeList(s.options.Index, paths); err != nil {
-		return errors.Join(err, f.Close(), s.writeList(s.options.Index, s.index()), s.remove(dir+name))
+		sums.close()
+		return errors.Join(err, f.Close(), s.writeList(s.options.Index, s.index()), s.removeLogs(dir+name))
 	}
-	if s.active != nil {
-		s.active.Close()
-	}
-	s.active, s.written = f, int64(len(magic)+len(head))
+	s.sums.publish()
+	s.Close()
+	s.active, s.written, s.sums = f, int64(len(content)), sums
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.paths, s.end = paths, disk.LogPosition{File: name, Offset: uint64(s.written)}
@@ -174,6 +183,7 @@ func (s *Set) Write(events []byte) error {
 	_, err := s.active.WriteAt(events, s.written)
 	if err == nil {
 		s.written += int64(len(events))
+		s.sums.add(events)
 	}
 	return err
 }
@@ -191,6 +201,7 @@ func (s *Set) Sync() error {
 
 // Publish makes everything that was written visible to readers.
 func (s *Set) Publish() {
+	s.sums.publish() // the events are committed, even if there is no room for their checksum yet
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.end.Offset = uint64(s.written)
@@ -210,6 +221,7 @@ func (s *Set) Discard() error {
 		return nil
 	}
 	s.written = int64(s.End().Offset)
+	s.sums.discard()
 	return s.active.Truncate(s.written)
 }
 
@@ -220,13 +232,14 @@ func (s *Set) End() disk.LogPosition {
 	return s.end
 }
 
-// Close closes the active file without a sync. Readers stay usable.
+// Close closes the active file, and syncs only its checksums. Readers stay usable.
 func (s *Set) Close() error {
 	if s.active == nil {
 		return nil
 	}
 	f := s.active
 	s.active = nil
+	s.sums.close()
 	return f.Close()
 }
 
@@ -243,12 +256,21 @@ func find(paths []string, name string) int {
 
 // OpenFile opens a file of the index directly, to inspect or repair it.
 func (s *Set) OpenFile(name string, mode dio.Mode) (dio.File, error) {
+	folder, name, err := s.locateIndexed(name)
+	if err != nil {
+		return nil, err
+	}
+	return folder.Open(name, mode)
+}
+
+// locateIndexed is Locate for a file of the index.
+func (s *Set) locateIndexed(name string) (dio.FS, string, error) {
 	paths := s.index()
 	i := find(paths, name)
 	if i < 0 {
-		return nil, ErrNotInIndex
+		return nil, "", ErrNotInIndex
 	}
-	return s.openPath(paths[i], mode)
+	return s.Locate(paths[i])
 }
 
 // List describes the files, oldest first. The size of the active file is its published end.
@@ -318,7 +340,7 @@ func (s *Set) startRemoval(doomed, kept []string) error {
 		err = s.writeList(s.options.Index, kept)
 	}
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-		if err = s.remove(doomed...); err == nil {
+		if err = s.removeLogs(doomed...); err == nil {
 			err = s.writeList(s.options.Index, kept)
 		}
 	}
@@ -326,7 +348,7 @@ func (s *Set) startRemoval(doomed, kept []string) error {
 }
 
 func (s *Set) finishRemoval(doomed []string) error {
-	return errors.Join(s.remove(doomed...), s.remove(s.options.Index+removalSuffix))
+	return errors.Join(s.removeLogs(doomed...), s.remove(s.options.Index+removalSuffix))
 }
 
 // Reset removes all files, so that the numbering starts again. Open readers fail with ErrReset.

@@ -20,7 +20,7 @@ func event(body string) []byte {
 }
 
 func openOn(folder dio.FS) (*Set, error) {
-	return Open(Options{Base: "./log", Index: "./log.index", Folder: func(string) (dio.FS, error) { return folder, nil }})
+	return Open(Options{Base: "./log", Index: "./log.index", Checksums: true, Folder: func(string) (dio.FS, error) { return folder, nil }})
 }
 
 // newSet returns a set with one file for each head.

@@ -180,6 +180,15 @@ func (r *replica) contents(t *testing.T) map[string]string {
 		check(t, err)
 		files[f.Name] = string(content)
 	}
+	for _, f := range r.files.List() { // each replica divides its files into other ranges
+		v, err := r.files.NewVerifier(f.Name)
+		check(t, err)
+		check(t, v.Verify(0, uint64(f.Size)))
+		if v.Close(); files[logfiles.ChecksumPath(f.Name)] == "" {
+			t.Errorf("the image lacks the checksums of %s", f.Name)
+		}
+		files[logfiles.ChecksumPath(f.Name)] = fmt.Sprint("up to ", v.End())
+	}
 	return files
 }
 
@@ -190,7 +199,7 @@ func TestFollowerWritesTheLeadersFiles(t *testing.T) {
 	check(t, follower.follow(leader.entries))
 	check(t, follower.Close())
 	follower = mustOpen(t, clone(follower.disk), follower.engine.durable)
-	if got, want := follower.contents(t), leader.contents(t); !maps.Equal(got, want) || len(want) != 5 {
+	if got, want := follower.contents(t), leader.contents(t); !maps.Equal(got, want) || len(want) != 7 {
 		t.Errorf("the follower has %q, and the leader %q", got, want)
 	}
 	if shared, err := follower.ReadShared("users"); string(shared) != "second" || !follower.HasResults() {

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"io/fs"
 	"strings"
 
+	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
@@ -60,9 +62,26 @@ func (l *Log) addBinaryLog(im *Image) error {
 		}
 		im.open, im.Files = append(im.open, f), append(im.Files, ImageFile{info.Name, io.NewSectionReader(f, 0, info.Size)})
 		index = append(index, "./"+info.Name+"\n"...)
+		if err := l.addChecksums(im, info.Name); err != nil {
+			return err
+		}
 	}
 	im.addContent(l.state.Base+".index", index)
 	return nil
+}
+
+// addChecksums adds the checksums of a log file, if it has any.
+func (l *Log) addChecksums(im *Image, file string) error {
+	name := logfiles.ChecksumPath(file)
+	f, err := l.options.Folder.Open(name, dio.ReadOnly)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	size, err := f.Size()
+	im.open, im.Files = append(im.open, f), append(im.Files, ImageFile{name, io.NewSectionReader(f, 0, size)})
+	return err
 }
 
 func (l *Log) addSharedFiles(im *Image) error {

@@ -75,7 +75,7 @@ type Log struct {
 }
 
 func (o *Options) binlogOptions(base string) binlog.LogOptions {
-	files := logfiles.Options{Base: "./" + base, Index: "./" + base + ".index", Folder: func(string) (dio.FS, error) { return o.Folder, nil }}
+	files := logfiles.Options{Base: "./" + base, Index: "./" + base + ".index", Checksums: true, Folder: func(string) (dio.FS, error) { return o.Folder, nil }}
 	return binlog.LogOptions{Files: files, Commits: o.Commits, Version: o.Version, Settings: o.Settings, Warn: o.Warn}
 }
 

@@ -82,8 +82,26 @@ func must(t testing.TB, c *sql.Session, text string) {
 	}
 }
 
+// verifyLog requires right checksums for the whole binary log.
+func (s *server) verifyLog() error {
+	for _, f := range s.BinaryLog().Files().List() {
+		v, err := s.BinaryLog().Files().NewVerifier(f.Name)
+		if err != nil {
+			return err
+		}
+		err = v.Verify(0, uint64(f.Size))
+		if v.Close(); err != nil || v.End() != uint64(f.Size) {
+			return fmt.Errorf("%s has %d bytes, and checksums for %d: %v", f.Name, f.Size, v.End(), err)
+		}
+	}
+	return nil
+}
+
 // eachEvent reads the whole binary log.
 func (s *server) eachEvent(each func(h binlog.Header, event []byte) error) error {
+	if err := s.verifyLog(); err != nil {
+		return err
+	}
 	r, err := s.BinaryLog().Files().NewReader("", logfiles.FirstOffset)
 	if err != nil {
 		return err

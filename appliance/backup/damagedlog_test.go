@@ -1,0 +1,72 @@
+package backup_test
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+// flipAfter flips a bit of the byte that follows some text in a file.
+func flipAfter(t *testing.T, name, text string) {
+	content, err := os.ReadFile(name)
+	f, failed := os.OpenFile(name, os.O_WRONLY, 0)
+	must(t, err, failed)
+	at := bytes.Index(content, []byte(text)) + len(text)
+	_, err = f.WriteAt([]byte{content[at] ^ 1}, int64(at))
+	must(t, err, f.Close())
+}
+
+func TestUntilRefusesADamagedLog(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t, "--binlog-format=ROW")
+	s.Must("CREATE DATABASE d; CREATE TABLE d.t (v TEXT); INSERT INTO d.t VALUES ('early')")
+	s.backUp()
+	s.Must("INSERT INTO d.t VALUES ('needle')")
+	s.Kill()
+	flipAfter(t, s.at("log/bin.000001"), "need")
+	wantRefusal(t, "the checksum is wrong", s.restoring("--until", "end")...)
+	flipAfter(t, s.at("log/bin.000001"), "need")
+	s.shell("truncate -s -10 ../log/bin.000001")
+	wantRefusal(t, "although the server had written", s.restoring("--until", "end")...)
+	must(t, os.Remove(s.at("log/bin.crc-000001")))
+	if out := panda(t, 0, s.restoring("--until", "end")...); !strings.Contains(out, "bin.crc-000001 is missing") {
+		t.Error(out)
+	}
+}
+
+func TestArchiveRecoversFromADamagedLog(t *testing.T) {
+	testenv.LongOnly(t)
+	root := t.TempDir()
+	n := startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")
+	n.awaitArchived(time.Now())
+	wantRows := func(want string) {
+		dir := t.TempDir()
+		panda(t, 0, "restore", root+"/archive", "--data", dir, "--until", n.nextSecond())
+		if got := query(t, startNode(t, "--data", dir, "--mysql").dialSQL(), "SELECT GROUP_CONCAT(v) FROM d.t"); got != want {
+			t.Errorf("got the rows %s", got)
+		}
+	}
+	logs, _ := filepath.Glob(root + "/archive/tables/*/binlog/shard-0")
+	obstacle, active := logs[0]+"/mysql-bin.000002", root+"/data/mysql/mysql-bin.000002"
+	must(t, os.Mkdir(obstacle, 0o700))
+	must(t, n.dialSQL().Each("FLUSH LOGS; CREATE DATABASE d; CREATE TABLE d.t (v TEXT); INSERT INTO d.t VALUES ('needle')", nil))
+	flipAfter(t, active, "need")
+	must(t, os.Remove(obstacle))
+	n.awaitArchived(time.Now())
+	wantRows("needle")
+
+	must(t, os.Truncate(active, 0), n.dialSQL().Each("INSERT INTO d.t VALUES ('more')", nil))
+	testenv.Await(t, "the remedy", func() bool { return strings.Contains(n.get("/status"), "run FLUSH BINARY LOGS") })
+	must(t, n.dialSQL().Each("FLUSH BINARY LOGS", nil))
+	n.awaitArchived(time.Now())
+	wantRows("needle,more")
+
+	n.stop()
+	flipAfter(t, root+"/archive/ARCHIVE", "id ")
+	wantRefusal(t, "the id in", "backup", "--verify", root+"/archive")
+}

@@ -1,0 +1,116 @@
+package logfiles
+
+import (
+	"errors"
+	"io"
+
+	"github.com/pandabeardb/panda/disk/dio"
+)
+
+// adoptedBytes is the range of a record that is computed from the file. Damage is located with that precision.
+const adoptedBytes = 64 << 10
+
+// A checksumWriter appends the records of the active file. The zero value does nothing.
+type checksumWriter struct {
+	file      dio.File
+	size      int64
+	written   record // the bytes after the last stored record
+	published record // the published ones among them; empty unless a record could not be stored
+	buffer    [recordSize]byte
+}
+
+func (w *checksumWriter) add(events []byte) {
+	if w.file != nil {
+		w.written.add(events)
+	}
+}
+
+// publish stores a record for the added bytes. After an error, the next record covers them too.
+func (w *checksumWriter) publish() (err error) {
+	if w.written.end > w.written.start {
+		w.written.encode(&w.buffer)
+		if _, err = w.file.WriteAt(w.buffer[:], w.size); err == nil {
+			w.size, w.written = w.size+recordSize, record{start: w.written.end, end: w.written.end}
+		}
+	}
+	w.published = w.written
+	return err
+}
+
+func (w *checksumWriter) discard() { w.written = w.published }
+
+// close makes the records of the published bytes durable. A failure only leaves bytes without a checksum.
+func (w *checksumWriter) close() {
+	if w.file != nil {
+		w.discard()
+		w.publish()
+		w.file.Sync()
+		w.file.Close()
+	}
+	*w = checksumWriter{}
+}
+
+// MarkIrreversible notes that the unpublished events have changes that crash recovery cannot undo.
+func (s *Set) MarkIrreversible() { s.sums.written.irreversible = true }
+
+// createChecksums starts the checksums of a log file that is about to be created with some content.
+func (s *Set) createChecksums(file string, content []byte) (w checksumWriter, err error) {
+	if !s.options.Checksums {
+		return w, nil
+	}
+	if err = s.remove(ChecksumPath(file)); err != nil {
+		return w, err
+	}
+	if w.file, err = s.openPath(ChecksumPath(file), dio.New); err != nil {
+		return checksumWriter{}, err
+	}
+	w.add(content)
+	err = w.publish()
+	return w, err
+}
+
+// EndChecksumsAt makes the checksums of a recovered file end at an offset. It must be called before other events
+// replace those after the offset. Checksums that the crash has lost are computed from the file.
+func (s *Set) EndChecksumsAt(name string, offset uint64) error {
+	w, err := s.resumeChecksums(name, int64(offset))
+	w.close()
+	return err
+}
+
+func (s *Set) resumeChecksums(name string, end int64) (w checksumWriter, err error) {
+	folder, name, err := s.locateIndexed(name)
+	if err != nil || !s.options.Checksums {
+		return w, err
+	}
+	v, err := OpenVerifier(folder, name)
+	if err != nil {
+		return w, err
+	}
+	defer v.Close()
+	if v.dropAfter(end); v.failed != nil {
+		return w, v.failed
+	}
+	f, err := folder.Open(ChecksumPath(name), dio.Create)
+	if err != nil {
+		return w, err
+	}
+	rest := record{start: v.end, end: v.end}
+	w = checksumWriter{file: f, size: int64(v.count) * recordSize, written: rest, published: rest}
+	if err = f.Truncate(w.size); err == nil {
+		err = f.Sync()
+	}
+	v.in.Reset(io.NewSectionReader(v.log, v.end, end-v.end))
+	for err == nil && w.written.end < end {
+		next := w.written.end + adoptedBytes
+		if w.written.end == 0 { // a short first record identifies the file even if the rest is damaged
+			next = int64(FirstOffset + headerSize)
+		}
+		if err = w.written.readTo(min(next, end), v.in); err == nil {
+			w.publish() // a full disk must not prevent the start
+		}
+	}
+	if err != nil {
+		return checksumWriter{}, errors.Join(err, f.Close())
+	}
+	return w, nil
+}

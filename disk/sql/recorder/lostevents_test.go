@@ -1,0 +1,84 @@
+package recorder_test
+
+import (
+	"errors"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+)
+
+// killAndTruncate returns the files after a kill, without the last bytes of the first log file.
+func killAndTruncate(t *testing.T, folder *diotest.FS, bytes int64) *diotest.FS {
+	folder = folder.Crash(diotest.Tear{Sector: 512, Keep: func(int, int, int) bool { return true }, Sizes: true, Names: 1})
+	f, err := folder.Open("log.000001", 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	size, err := f.Size()
+	if err = errors.Join(err, f.Truncate(size-bytes), f.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return folder
+}
+
+func (s *server) expectIncidents(t *testing.T, want int) {
+	t.Helper()
+	have := 0
+	err := s.eachEvent(func(h binlog.Header, _ []byte) error {
+		if h.Type == binlog.IncidentEvent {
+			have++
+		}
+		return nil
+	})
+	if err != nil || have != want {
+		t.Fatalf("%d incidents, want %d: %v", have, want, err)
+	}
+}
+
+func TestLogTruncatedAfterAKillGetsIncident(t *testing.T) {
+	folder := diotest.New()
+	must(t, connect(t, start(t, folder).Server, "test"), "CREATE TABLE m (n INT) ENGINE=MyISAM; INSERT INTO m VALUES (1)")
+	start(t, killAndTruncate(t, folder, 0)).expectIncidents(t, 0)
+	start(t, killAndTruncate(t, folder, 10)).expectIncidents(t, 1)
+}
+
+// The stored position reveals a truncation even without the checksums, also after an earlier incident.
+func TestSyncStoresTheEndAfterAnIncident(t *testing.T) {
+	folder := diotest.New()
+	s := start(t, folder)
+	c := connect(t, s.Server, "test")
+	must(t, c, "CREATE TABLE m (n INT) ENGINE=MyISAM")
+	repair := failLog(folder)
+	expectError(t, run(c, "INSERT INTO m VALUES (1)"), errno.ErrorOnWrite)
+	repair()
+	must(t, c, "INSERT INTO m VALUES (2)")
+	if err := errors.Join(s.SyncBinaryLog(), folder.Remove("log.crc-000001")); err != nil {
+		t.Fatal(err)
+	}
+	start(t, killAndTruncate(t, folder, 10)).expectIncidents(t, 2)
+}
+
+// A MyISAM row stays if only its key page finds no room, so the log must have it.
+func TestRowWithoutRoomForItsKeyIsLogged(t *testing.T) {
+	for _, format := range []string{"ROW", "STATEMENT"} {
+		folder := diotest.New()
+		s := start(t, folder, "binlog_format", format)
+		c := connect(t, s.Server, "test")
+		must(t, c, "CREATE TABLE m (id INT PRIMARY KEY, n INT) ENGINE=MyISAM")
+		folder.Before(func(e diotest.Event) error {
+			if strings.HasSuffix(e.Name, ".MYI") && e.Call == "write" && e.Size == 1024 {
+				return syscall.ENOSPC
+			}
+			return nil
+		})
+		expectError(t, run(c, "INSERT INTO m VALUES (1, 1)"), errno.GetErrno)
+		expectError(t, run(c, "INSERT INTO m VALUES (2, 2)"), errno.RecordFileFull)
+		folder.Before(nil)
+		must(t, c, "INSERT INTO m VALUES (3, 3)")
+		s.expectReplayable(t)
+	}
+}
