@@ -178,6 +178,11 @@ func (n *Node) abandon() error {
 
 // startNode builds the node, and makes it serve.
 func startNode(c config.Config, log *slog.Logger, level *slog.LevelVar, l *launch) (*Node, error) {
+	if !l.parent.inUpgrade() { // in an upgrade, clients are waiting, and the old process has just used the files
+		if err := checkFiles(&c); err != nil {
+			return nil, err
+		}
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	newMySQL := takeNewMySQL(&c, l)

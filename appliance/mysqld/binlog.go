@@ -130,6 +130,11 @@ func (m *Server) openBinaryLog(c *Config, log *slog.Logger) (err error) {
 		options.MemoryImages = c.MemoryImages
 	}
 	m.stopReserve, err = withReserve(files, func() error { return tables.OpenBinaryLog(options) })
+	return explainBinaryLog(files, err)
+}
+
+// explainBinaryLog adds context to the result of opening the binary log.
+func explainBinaryLog(files logfiles.Options, err error) error {
 	if errors.Is(err, os.ErrNotExist) {
 		return fmt.Errorf("the binary log %s cannot be opened; its directory must exist: %w", files.Base, err)
 	}

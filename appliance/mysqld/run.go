@@ -56,6 +56,9 @@ func doors(all, beyond bool, unprotected []string) (warnings []string) {
 // Run serves until a signal or a client stops it. The callback `attach` starts the components that use the open server,
 // and returns a function that stops them.
 func (c *Config) Run(log *slog.Logger, signals chan os.Signal, attach func(*Server) (detach func())) error {
+	if err := c.DryRun(); err != nil {
+		return err
+	}
 	s, err := open(c, nil, log, func() {
 		select {
 		case signals <- syscall.SIGTERM:

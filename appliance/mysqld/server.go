@@ -150,7 +150,7 @@ func (m *Server) assemble(c *Config, others *virtual.Schema, log *slog.Logger, s
 		return err
 	}
 	if !c.OpenToAll {
-		if err := m.openAccounts(); err != nil {
+		if err := openAccounts(m.dir, tables); err != nil {
 			return err
 		}
 	}
@@ -162,16 +162,16 @@ func (m *Server) assemble(c *Config, others *virtual.Schema, log *slog.Logger, s
 }
 
 // openAccounts loads the grant tables, and creates them only in a new directory.
-func (m *Server) openAccounts() error {
-	isNew := m.dir.NeedsAccounts()
-	if err := m.engine.OpenAccounts(isNew); err != nil && m.dir.IsReplica() {
+func openAccounts(dir *datadir.Dir, tables *sql.Server) error {
+	isNew := dir.NeedsAccounts()
+	if err := tables.OpenAccounts(isNew); err != nil && dir.IsReplica() {
 		return fmt.Errorf("the mysql database cannot be read: %w", err)
 	} else if err != nil {
 		return fmt.Errorf("the mysql database cannot be read: %w. Check its files and their owner, or restore them. skip-grant-tables starts the server for a repair. "+
 			"If mysql.user is lost, create the empty file %s in the data directory, and the next start creates root without a password", err, datadir.InitializeFile)
 	}
 	if isNew {
-		return m.dir.AccountsCreated()
+		return dir.AccountsCreated()
 	}
 	return nil
 }

@@ -47,6 +47,7 @@ type arena struct {
 	chunk     []byte
 	allocated int // pages, in all chunks
 	max       int
+	declared  int64 // bytes that memlimit knows of
 }
 
 // A shard is one independently locked part of the pool, with a scan-resistant replacement policy. New pages enter
@@ -146,10 +147,10 @@ func (m *arena) appendFrames(idle []*Page, n int) []*Page {
 	if len(m.chunk) == 0 { // grow gradually, so that small files need little memory
 		size := min(max(runPages, m.allocated), chunkPages, m.max-m.allocated)
 		m.allocated += size
-		memlimit.GrowCache(int64(size) * PageSize)
+		m.declare(int64(size) * PageSize)
 		if size >= hugeChunk {
 			m.chunk = dio.AlignedHuge(size * PageSize)
-			memlimit.GrowCache(hugeChunk * PageSize) // alignment overhead
+			m.declare(hugeChunk * PageSize) // alignment overhead
 		} else {
 			m.chunk = dio.Aligned(size * PageSize)
 		}
@@ -162,6 +163,18 @@ func (m *arena) appendFrames(idle []*Page, n int) []*Page {
 	}
 	m.chunk = m.chunk[n*PageSize:]
 	return idle
+}
+
+func (m *arena) declare(bytes int64) {
+	m.declared += bytes
+	memlimit.GrowCache(bytes)
+}
+
+// Abandon stops counting the memory of a pool that is no longer used as the process's cache.
+func (p *Pool) Abandon() {
+	p.arena.mu.Lock()
+	defer p.arena.mu.Unlock()
+	p.arena.declare(-p.arena.declared)
 }
 
 func (t *shard) freeFrame() *Page {

@@ -88,6 +88,7 @@ type Options struct {
 	Inventory bool
 
 	scratch bool // the files are discarded when the process exits
+	dryRun  bool
 }
 
 // uncommittedMemoryDivisor limits the changes of open transactions to this fraction (1/n) of memory.

@@ -46,6 +46,9 @@ func (d *Dir) initialize() error {
 			return err
 		}
 	}
+	if d.o.dryRun {
+		return ErrNoInnoDB
+	}
 	if isNew {
 		if err := d.touch(InitializeFile); err != nil {
 			return err

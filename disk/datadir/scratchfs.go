@@ -195,20 +195,11 @@ func (f *scratchFile) WriteAt(p []byte, offset int64) (int, error) {
 }
 
 func (f *scratchFile) ReadVec(buffers [][]byte, offset int64) (int, error) {
-	return transferEach(f.ReadAt, buffers, offset)
+	return dio.TransferEach(f.ReadAt, buffers, offset)
 }
 
 func (f *scratchFile) WriteVec(buffers [][]byte, offset int64) (int, error) {
-	return transferEach(f.WriteAt, buffers, offset)
-}
-
-func transferEach(transfer func([]byte, int64) (int, error), buffers [][]byte, offset int64) (total int, err error) {
-	for i := 0; i < len(buffers) && err == nil; i++ {
-		n := 0
-		n, err = transfer(buffers[i], offset+int64(total))
-		total += n
-	}
-	return total, err
+	return dio.TransferEach(f.WriteAt, buffers, offset)
 }
 
 func (f *scratchFile) Truncate(size int64) error {

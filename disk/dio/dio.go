@@ -65,6 +65,16 @@ type File interface {
 	Direct() bool
 }
 
+// TransferEach implements ReadVec or WriteVec with a ReadAt or WriteAt.
+func TransferEach(transfer func([]byte, int64) (int, error), buffers [][]byte, offset int64) (total int, err error) {
+	for i := 0; i < len(buffers) && err == nil; i++ {
+		n := 0
+		n, err = transfer(buffers[i], offset+int64(total))
+		total += n
+	}
+	return total, err
+}
+
 // hugePage is the size of a huge page on amd64, and on arm64 with pages of 4 KiB.
 const hugePage = 2 << 20
 

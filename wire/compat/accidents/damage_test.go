@@ -103,7 +103,7 @@ const clusterSites = 12
 func TestDamagedFiles(t *testing.T) {
 	states := []string{"stopped", "killed"}
 	if testenv.Long() {
-		states = append(states, "stopped-cluster", "killed-cluster", "backup", "archive")
+		states = append(states, "stopped-cluster", "killed-cluster", "backup", "archive", "binlog")
 	}
 	for _, state := range states {
 		sites := uint32(1)
@@ -178,7 +178,7 @@ func (s *site) try(state, file, name string, want map[string]string) {
 		if refusal == "" || strings.Contains(refusal, "goroutine ") {
 			t.Errorf("no clear refusal:\n%s", refusal)
 		}
-		s.checkUnchanged(state, file, before)
+		s.checkUnchanged(state, file, before, n != nil)
 		copyTree(t, original, filepath.Join(s.folderOf(state), file))
 		if n = s.reopen(state); n == nil || n.unavailable {
 			t.Fatalf("it still refuses when the file is back:\n%s", s.log())

@@ -1,15 +1,16 @@
 // Package accidents contains only tests. They damage one file of a node at a time, start panda, and require correct
 // data or a clear refusal.
 //
-// The files are those of a single node and of a cluster's only node, each stopped or killed, and those of a backup and
-// an archive. Each file is removed, emptied, truncated, overwritten at its start or in its content, or made unreadable.
+// The files are those of a single node and of a cluster's only node, each stopped or killed, and those of a backup, of
+// the binary log that is replayed on it, and of an archive.
+// Each file is removed, emptied, truncated, overwritten at its start or in its content, or made unreadable.
 // A table's files also lose their last line, or single bits. Then
 //
 //   - a node that starts must refuse a login without the password, and answer each probe as before or with an error;
-//   - a node that refuses to start must name a cause, leave the damaged file as it is, remove no file, and serve
-//     everything once the file is back. Its intact parts may write only the files that mayWrite lists.
+//   - a node that refuses to start must name a cause, change no file, and serve everything once the file is back.
 //
-// A cluster's node may also refuse by running without MySQL, if its status or its log names the cause.
+// A cluster's node may also refuse by running without MySQL, if its status or its log names the cause. It may then
+// write only the files that mayWrite lists.
 //
 // The gate tries a fixed sample, and PANDA_TEST=long tries every combination. The tests run faster with TMPDIR on a
 // tmpfs.

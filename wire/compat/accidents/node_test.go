@@ -36,6 +36,7 @@ type site struct {
 	root, binary              string
 	redis, admin, clusterPort string
 	inCluster                 bool
+	logEnd                    string // the position up to which the state "binlog" is restored
 }
 
 func newSite(t *testing.T) *site {

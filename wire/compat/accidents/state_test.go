@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/pandabeardb/panda/internal/testenv"
@@ -11,7 +12,7 @@ import (
 
 func isCluster(state string) bool { return strings.HasSuffix(state, "-cluster") }
 func isKilled(state string) bool  { return strings.HasPrefix(state, "killed") }
-func isCopy(state string) bool    { return state == "backup" || state == "archive" }
+func isCopy(state string) bool    { return state == "backup" || state == "archive" || state == "binlog" }
 
 // prepare leaves the files of a state in the folder "pristine".
 func (s *site) prepare(state string) {
@@ -32,7 +33,13 @@ func (s *site) prepare(state string) {
 	} else {
 		n = s.start()
 	}
-	n.must(lateDefinitions)
+	if state == "binlog" {
+		s.run("backup", "backup", "--pid", fmt.Sprint(n.process.Pid), "--only", "tables")
+	}
+	if n.must(lateDefinitions); state == "binlog" {
+		n.kill()
+		n = s.start()
+	}
 	n.fill(20)
 	switch {
 	case isKilled(state):
@@ -44,8 +51,23 @@ func (s *site) prepare(state string) {
 	case state == "backup":
 		s.run("backup", "backup", "--pid", fmt.Sprint(n.process.Pid))
 	}
-	n.stop()
+	if n.stop(); state == "binlog" {
+		s.moveBinaryLog(s.folderOf(state))
+	}
 	must(s.t, os.Rename(s.folderOf(state), s.path("pristine")))
+}
+
+// moveBinaryLog moves the files of the binary log to a new folder, and notes where the log ends.
+func (s *site) moveBinaryLog(folder string) {
+	const last = "mysql-bin.000003"
+	info, err := os.Stat(s.path("data/mysql/" + last))
+	must(s.t, err)
+	s.logEnd = fmt.Sprint(last, ":", info.Size())
+	must(s.t, os.Mkdir(folder, 0o755))
+	files, _ := filepath.Glob(s.path("data/mysql/mysql-bin.*"))
+	for _, file := range files {
+		must(s.t, os.Rename(file, filepath.Join(folder, filepath.Base(file))))
+	}
 }
 
 // folderOf returns the folder whose files are damaged.
@@ -67,8 +89,11 @@ func (s *site) reopen(state string) *node {
 	if isCopy(state) {
 		must(s.t, os.RemoveAll(s.path("data")))
 		args := []string{"restore", state, "--data", "data"}
-		if state == "archive" {
+		switch state {
+		case "archive":
 			args = append(args, "--until", "end")
+		case "binlog":
+			args = []string{"restore", "backup", "--data", "data", "--binlog-dir", state, "--until", s.logEnd}
 		}
 		if out, err := s.command(args...).CombinedOutput(); err != nil {
 			must(s.t, os.WriteFile(s.path("log"), out, 0o644))
