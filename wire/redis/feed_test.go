@@ -178,3 +178,34 @@ func TestFeedKeepsExpiryOfSingleElements(t *testing.T) {
 		}
 	}
 }
+
+func TestFlushDuringTheDumpFollowsIt(t *testing.T) {
+	for _, swaps := range []bool{false, true} {
+		r := newRigWith(t, 64<<20, true)
+		c := r.dial()
+		c.call("select", "3")
+		c.call("set", "dumped", "1")
+		f := replication.NewFeed(r.server.env.Effects, r.server.env.Objects.Databases, 256<<20, func() {})
+		for _, key := range []string{"flushed", "kept"} {
+			c.call("flushdb")
+			c.call("set", key, "1")
+		}
+		if swaps {
+			c.call("swapdb", "3", "4")
+		}
+		r.server.env.Effects.Flush()
+		if err := f.Note(); (err != nil) != swaps {
+			t.Fatalf("with SWAPDB: %v; the feed returns %v", swaps, err)
+		} else if swaps {
+			continue
+		}
+		f.Dumped()
+		got := ""
+		for _, words := range replicatedCommands(t, r, f) {
+			got += fmt.Sprint(words[:min(len(words), 2)])
+		}
+		if got != "[SELECT 3][FLUSHDB][RESTORE kept]" {
+			t.Error(got)
+		}
+	}
+}

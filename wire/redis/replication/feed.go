@@ -41,6 +41,9 @@ type Feed struct {
 	group   record.Group // the last group that was sent
 	order   []placed     // the records of a group, sorted
 
+	replaced   []int  // the client databases that were flushed during the dump by a change of the table
+	tableStamp uint64 // of the last table that arrived during the dump
+
 	queuedMu sync.Mutex
 	queued   []byte // commands from QueueCommand; guarded by queuedMu
 
@@ -91,14 +94,36 @@ func (f *Feed) Note() error {
 				f.emptied = true // any key that exists afterwards will be recorded as changed
 			case r.Kind == record.KindState:
 			case r.DB == tableDB:
-				if !f.isTable(tableOf(&r)) {
-					return ErrReplicaBehind // the dump would mix the old and the new database numbers
+				if !f.noteTable(tableOf(&r), r.Stamp) {
+					return ErrReplicaBehind
 				}
 			default:
 				f.send(key{uint16(r.DB), string(r.Key)})
 			}
 		}
 	}
+}
+
+// noteTable adopts a table of databases that arrives during the dump. The dump may precede or follow the change. That
+// does not matter for a flush, which is safe to repeat. It matters for a swap, so noteTable then returns false. It also
+// returns false if two loops' changes arrive out of order.
+func (f *Feed) noteTable(list []uint16, stamp uint64) bool {
+	if stamp < f.tableStamp {
+		return f.isTable(list)
+	}
+	was := widened(f.databases, len(list))
+	list = widened(list, len(was))
+	for db, stored := range list {
+		switch {
+		case stored == was[db]:
+		case slices.Contains(was, stored):
+			return false
+		case !slices.Contains(f.replaced, db):
+			f.replaced = append(f.replaced, db)
+		}
+	}
+	f.databases, f.tableStamp = list, stamp
+	return true
 }
 
 // Dumped marks the end of the dump. Changes are sent from now on.
@@ -167,6 +192,10 @@ func (f *Feed) Append(dst []byte, s *object.Space, nowMS int64) (out []byte, mor
 		f.emptied = false
 		f.flush(0)
 	}
+	for _, db := range f.replaced {
+		f.command(db, "FLUSHDB")
+	}
+	f.replaced = nil
 	q, whole := f.asked.Load(), false
 	if q != nil && q.Number > f.answered {
 		whole = f.stream.Flush() >= q.Group
