@@ -3,6 +3,7 @@ package appliance
 import (
 	"io"
 	"os/exec"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -112,4 +113,28 @@ func TestNodeWithSentinelPortAwaitsItsCluster(t *testing.T) {
 	}
 	n.order(t, "init", "--one-owner")
 	wantReply(t, c, "+OK", "set", "key", "1")
+}
+
+// Without a log, the next process would not count as a copy, and the empty owner would overwrite its keys.
+func TestUpgradeOfTheLastCopyIsRefused(t *testing.T) {
+	testenv.LongOnly(t)
+	needUpgrades(t)
+	nodes, redis := launchOneOwner(t, "quorum")
+	wantReply(t, redistest.Connect(t, "tcp", redis[0]), "+OK", "set", "key", "1")
+	for _, n := range nodes[:2] {
+		n.pause(t)
+	}
+	for _, n := range nodes[:2] {
+		n.Process.Kill()
+		n.exit(t)
+	}
+	if code, printed := askUpgrade(t, "--pid", strconv.Itoa(nodes[2].Process.Pid)); code == 0 || !strings.Contains(printed, "last copy") {
+		t.Fatalf("exit code %d: %s", code, printed)
+	}
+	for _, n := range nodes[:2] {
+		launchProgram(t, exec.Command(n.Path, n.Args[1:]...))
+	}
+	testenv.Await(t, "the key", func() bool { return isAnswered(redis[0], "exists key", ":1") })
+	upgradeTo(t, nodes[2].Process.Pid)
+	testenv.Await(t, "the key after the upgrade", func() bool { return isAnswered(redis[2], "exists key", ":1") })
 }

@@ -3,7 +3,9 @@ package appliance
 import (
 	"bufio"
 	"cmp"
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -28,6 +30,14 @@ const requesterPrefix = "@panda/requester/"
 // warningBytesMax is room for the names of thousands of tables.
 const warningBytesMax = 1 << 20
 
+var errLastCopy = errors.New("the upgrade could lose keys, because this node has their last copy and no log. " +
+	"Start the other nodes and wait until panda cluster status shows no missing copies, or run panda upgrade --allow-loss")
+
+// risksLastCopy reports whether the cluster may discard the node's keys or undelivered jobs after an upgrade.
+func (n *Node) risksLastCopy() bool {
+	return n.member != nil && (n.store.Stats().Items > 0 || n.replica.OneOwner()) && n.member.WouldLoseLastCopy(context.Background())
+}
+
 func lossError(verb string, losses []string) error {
 	return fmt.Errorf("the upgrade %s lose %s. Put settings into the configuration files and copy rows to another table as needed, "+
 		"then run panda upgrade --allow-loss", verb, strings.Join(losses, "; "))
@@ -41,12 +51,15 @@ func (s *succession) findLosses() []string {
 	return losses
 }
 
-// checkChanges refuses an upgrade that would lose run-time changes or the rows of MEMORY tables, unless the request
-// allows that. After this call, the slave creates no temporary tables.
+// checkChanges refuses an upgrade that would lose run-time changes, the rows of MEMORY tables or the last copy of some
+// keys, unless the request allows that. After this call, the slave creates no temporary tables.
 func (s *succession) checkChanges() error {
 	s.releaseSlave = s.node.mysql.HoldSlave(stopTimeout)
 	if losses := s.findLosses(); len(losses) > 0 && !s.request.AllowLoss {
 		return lossError("would", losses)
+	}
+	if !s.request.AllowLoss && !s.request.WithoutItems && s.node.risksLastCopy() {
+		return errLastCopy
 	}
 	return nil
 }

@@ -67,7 +67,7 @@ func newUpgrade(code *int, stderr io.Writer) *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&o.Binary, "binary", "", "the new program (default: the path under which the node was started)")
 	f.BoolVar(&o.WithoutItems, "without-items", false, "upgrade even if the new process cannot take over the items")
-	f.BoolVar(&o.AllowLoss, "allow-loss", false, "upgrade even if run-time changes or the rows of MEMORY tables may be lost")
+	f.BoolVar(&o.AllowLoss, "allow-loss", false, "upgrade even if run-time changes, the rows of MEMORY tables or the last copy of keys may be lost")
 	f.StringVar(&o.MySQLUser, "mysql-user", "", "the MySQL account that reads the settings of 1.0.0-rc1 or earlier (default: root)")
 	f.StringVar(&o.passwordFile, "mysql-password-file", "", "a file with the password of --mysql-user")
 	o.node.flags(c)
