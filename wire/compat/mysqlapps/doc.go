@@ -37,6 +37,7 @@
 //   - 5.7 gives panda's answer, after the same history or on a dump of 5.5.9's data (dump_test.go),
 //   - 5.7 or 5.5.9 contradicts itself by giving panda's answer on that dump, without indexes and without merging,
 //   - the original gives panda's answer once it has compiled its routines again,
+//   - the original gives panda's answer once it cannot convert an outer join to an inner join,
 //   - 8.0 gives panda's answer on that dump, so MySQL has corrected its own answer,
 //   - 5.5.9 and 5.7 disagree, and MariaDB gives panda's answer on that dump, or
 //   - the reply, every table and the variables match at least one original, though not necessarily the same one.

@@ -193,3 +193,53 @@ func inNewestSyntax(script []*statement) (rewritten []*statement) {
 	}
 	return rewritten
 }
+
+// These patterns find the expressions that MySQL wrongly assumes to reject NULL.
+var (
+	tolerantCall = regexp.MustCompile(`(FUNCTION )?\b(FIELD|ELT|QUOTE|INTERVAL|f\d+)$`)
+	tolerantTest = regexp.MustCompile(`^ IS (NOT )?(TRUE|FALSE)`)
+	rowList      = regexp.MustCompile(`\) (NOT )?IN $`)
+)
+
+// keepingOuterJoins returns an equivalent script in which MySQL cannot lose the unmatched rows of an outer join. It
+// wraps each expression that accepts NULL in COALESCE. The result is nil if there is no such expression.
+func keepingOuterJoins(script []*statement) (rewritten []*statement) {
+	differs := false
+	for _, s := range script {
+		changed, text := *s, wrapNullTolerant(s.String())
+		changed.node, changed.rendered, differs = seq(text), "", differs || text != s.String()
+		rewritten = append(rewritten, &changed)
+	}
+	if !differs {
+		return nil
+	}
+	return rewritten
+}
+
+func wrapNullTolerant(text string) string {
+	inserted, opener := map[int]string{}, map[int]int{}
+	wrap := func(start, end int) { inserted[start], inserted[end] = inserted[start]+"COALESCE(", ")"+inserted[end] }
+	var open []int
+	for i, c := range text {
+		if c == '(' {
+			open = append(open, i)
+		} else if c == ')' && len(open) > 0 {
+			start := open[len(open)-1]
+			open, opener[i] = open[:len(open)-1], start
+			before := text[max(0, start-16):start]
+			if m := tolerantCall.FindStringSubmatch(before); m != nil && m[1] == "" {
+				wrap(start-len(m[2]), i+1)
+			} else if test := tolerantTest.FindString(text[i+1:]); test != "" && strings.HasSuffix(before, "(") {
+				wrap(start, i+1+len(test))
+			} else if in := rowList.FindString(before); in != "" && text[start+1] == '(' {
+				wrap(opener[start-len(in)], i+1)
+			}
+		}
+	}
+	var b strings.Builder
+	for i := range len(text) {
+		b.WriteString(inserted[i])
+		b.WriteByte(text[i])
+	}
+	return b.String() + inserted[len(text)]
+}

@@ -206,16 +206,17 @@ func (t *trial) decide(f *finding) {
 
 // The reasons that MySQL 5.7 gives for a difference.
 const (
-	secondAgrees      = "MySQL 5.7 gives panda's answer"
-	optimizerErrs     = "MySQL 5.7 gives panda's answer once its optimizations are off"
-	laterCorrected    = "MySQL 8.0 gives panda's answer"
-	firstWavers       = "MySQL 5.5.9 gives panda's answer on a dump without indexes"
-	routineKeepsState = "MySQL gives panda's answer once it has compiled its routines again"
-	forkAgrees        = "the originals disagree, and MariaDB gives panda's answer"
-	eachPartAgrees    = "each table, the variables and the reply are those of one original"
-	secondRefuses     = "not judged: 5.7 refuses a REPLACE that deletes a row outside its view"
-	judgeCrashes      = "not judged: the original crashes"
-	undecided         = "not judged: 5.5.9 cannot run the application, and the statement is not about what it lacks"
+	secondAgrees       = "MySQL 5.7 gives panda's answer"
+	optimizerErrs      = "MySQL 5.7 gives panda's answer once its optimizations are off"
+	laterCorrected     = "MySQL 8.0 gives panda's answer"
+	firstWavers        = "MySQL 5.5.9 gives panda's answer on a dump without indexes"
+	routineKeepsState  = "MySQL gives panda's answer once it has compiled its routines again"
+	outerJoinLosesRows = "MySQL gives panda's answer once COALESCE stops it from converting an outer join"
+	forkAgrees         = "the originals disagree, and MariaDB gives panda's answer"
+	eachPartAgrees     = "each table, the variables and the reply are those of one original"
+	secondRefuses      = "not judged: 5.7 refuses a REPLACE that deletes a row outside its view"
+	judgeCrashes       = "not judged: the original crashes"
+	undecided          = "not judged: 5.5.9 cannot run the application, and the statement is not about what it lacks"
 )
 
 const replacesHiddenRow = 3059 // an error of MySQL 5.7
@@ -235,6 +236,9 @@ func (t *trial) askSecond(f *finding) string {
 	judge := t.scratch[f.reference.server]
 	if f.dependsOnCachedRoutine(judge) {
 		return routineKeepsState
+	}
+	if f.losesUnmatchedRows(judge) {
+		return outerJoinLosesRows
 	}
 	dump := restate(judge, f.script)
 	if dump == nil || !disputed && compare(f.last(), f.want, f.lastOutcome(judge, dump, false)) != "" {
@@ -289,6 +293,15 @@ func (f *finding) dependsOnCachedRoutine(judge *path) bool {
 		return f.lastOutcome(judge, slices.Insert(slices.Clone(f.script), len(f.script)-1, &statement{node: seq(text)}), false)
 	}
 	return f.says(`\b[pf]\d+\(`) && f.isAnswerOf(after("CREATE PROCEDURE unused() DO 1")) && compare(f.last(), f.want, after("COMMIT")) == ""
+}
+
+// losesUnmatchedRows reports whether an original gives panda's answer once it has to keep its outer joins.
+func (f *finding) losesUnmatchedRows(p *path) bool {
+	if !f.mentions(`(LEFT|RIGHT|OUTER) JOIN`) {
+		return false
+	}
+	kept := keepingOuterJoins(f.script)
+	return kept != nil && f.isAnswerOf(f.lastOutcome(p, kept, false))
 }
 
 func (f *finding) testify(p *path, script []*statement) *outcome {

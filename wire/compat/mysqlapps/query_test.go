@@ -376,6 +376,9 @@ func (g *generator) groupBy(s *selection) *node {
 		}
 		computedInView := r.sql == "" && slices.ContainsFunc(s.from.sources, func(f *source) bool { return f.alias == r.qualifier && f.name != "" })
 		s.rollup = s.rollup && !r.constant && !computedInView // MySQL forgets to set such a key to NULL
+		if slices.ContainsFunc(s.scope.references, func(k reference) bool { return k.qualifier == r.qualifier && k.selected() == r.selected() }) {
+			s.rollup = false // MySQL confuses two names of one column
+		}
 		if s.want.classes == nil && (r.bits || g.often("computed key", 20)) {
 			saved := g.context
 			g.stored = true // its copies must have the same text
@@ -431,6 +434,7 @@ func mentionsColumn(n *node) (found bool) {
 func (g *generator) addItem(s *selection, e *node, mayHide bool) string {
 	c := &column{columnType: columnType{class: e.class, unsigned: e.unsigned}}
 	if e.column != nil {
+		c.copies = e.column.selected()
 		c.columnType, c.idsMax, c.constant = e.column.columnType, e.column.idsMax, e.column.constant
 	} else {
 		c.constant = !mentionsColumn(e) && !hasSealed(e)

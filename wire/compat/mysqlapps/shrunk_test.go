@@ -22,6 +22,9 @@ func (b *bench) explainShrunk(f *finding) string {
 		if f.suspect.method == prepared && f.want.code == 1146 && f.got.code > 0 && sameState(f.got, f.want) {
 			return "a statement names a missing table and has a second mistake, which PREPARE reports"
 		}
+		if f.suspect.method == prepared && differsInTrailingZeros(f) {
+			return "a cursor pads a choice between DECIMALs of different scales with zeros"
+		}
 		return ""
 	}
 	for _, r := range shrunkRules {
@@ -32,6 +35,8 @@ func (b *bench) explainShrunk(f *finding) string {
 	switch {
 	case f.reference == b.second && f.isRepeatedBy(b.original, f.script):
 		return firstAgrees
+	case f.losesUnmatchedRows(f.reference), f.losesUnmatchedRows(b.second):
+		return outerJoinLosesRows
 	case f.dependsOnCachedRoutine(b.scratch[f.reference.server]):
 		return routineKeepsState
 	case f.got.code == 0 && f.isRepeatedBy(b.newest, inNewestSyntax(f.script)):
@@ -66,10 +71,13 @@ var shrunkRules = []rule{
 	{"MySQL leaves a cursor open if an EXIT handler ends its block", func(f *finding) bool {
 		return f.refusedWith(1325, ``) && f.earlier(`EXIT HANDLER .* CURSOR FOR `)
 	}},
-	{"the number of trailing zeros differs in a choice between DECIMALs of different scales", func(f *finding) bool {
-		return f.difference == "rows" && f.mentions(`GREATEST|LEAST|CASE|IF\(|COALESCE`) && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
-			return trailingZeros.ReplaceAllString(got, "$1") == trailingZeros.ReplaceAllString(want, "$1")
-		})
+	{"the number of trailing zeros differs in a choice between DECIMALs of different scales", differsInTrailingZeros},
+	{"5.5.9 reserves more ids for a multi-row INSERT that calls a function; panda follows 5.7", func(f *finding) bool {
+		return f.witness != nil && f.got.insertID < f.want.insertID && f.got.insertID == f.testimony.insertID && f.earlier(`^(INSERT|REPLACE) .*\bf\d+\(`) &&
+			sameState(f.got.withoutVariables(), f.testimony.withoutVariables())
+	}},
+	{"5.7 lets an UPDATE join a view whose subquery reads the target; panda refuses that, like 5.5.9", func(f *finding) bool {
+		return f.reference.name == "5.7" && f.got.code == 1443 && f.earlier(`^CREATE .*VIEW .*\(SELECT `)
 	}},
 	{"the servers differ in which mixes of collations they refuse, for a computed column of a view or derived table", func(f *finding) bool {
 		return slices.Contains(mixOfCollations, f.got.code) != slices.Contains(mixOfCollations, f.want.code) && f.mentions(`AS CHAR\)|MD5\(| USING utf8\)`) && f.mentions(`VIEW |\) AS a\d`)
@@ -98,12 +106,12 @@ var shrunkRules = []rule{
 	{"a DELETE's own ON DELETE SET NULL changes the rows that MySQL has yet to read", func(f *finding) bool {
 		return f.got.code == 0 && f.want.code == 0 && f.says(`^DELETE .* WHERE .*ref\d`) && f.refersToItself(`ON DELETE SET NULL`)
 	}},
-	{"the new key of a row that refers to itself violates its foreign key: the servers report it with different codes", func(f *finding) bool {
-		return f.want.code == 1451 && f.mentions(`UPDATE .*\bid = `) && f.refersToItself(``) && sameState(f.got, f.want)
+	{"a row that refers to itself gets a new key: MySQL checks the row's old reference, and panda its new one", func(f *finding) bool {
+		return f.want.code == 1451 && f.mentions(`UPDATE .*\bid = `) && f.refersToItself(``) && (sameState(f.got, f.want) || f.says(`ref\d = NULL`))
 	}},
-	{"MySQL's ROLLUP confuses two keys that read the same column", func(f *finding) bool {
-		return f.difference == "rows" && f.mentions(`\bv\d+ .*GROUP BY [^()]*, [^()]* WITH ROLLUP`) &&
-			differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool { return got == "NULL" || want == "NULL" })
+	{"in a view with ROLLUP, MySQL recomputes a key from the NULL of a later key", func(f *finding) bool {
+		return f.difference == "rows" && f.earlier(`^CREATE .*VIEW .*GROUP BY [^()]*\b[a-z]+_\d+, [^()]* WITH ROLLUP`) &&
+			differsOnlyIn(f.got.reply, f.want.reply, func(_, want string) bool { return want == "NULL" })
 	}},
 	{"under SQL_BUFFER_RESULT, MySQL sorts a view's rounded DECIMAL in the wrong order", func(f *finding) bool {
 		return f.difference == "rows" && f.got.rows == f.want.rows && len(f.got.without(f.want.reply)) == 0 && f.says(`SQL_BUFFER_RESULT`) && f.earlier(`VIEW .*ROUND\(`)
@@ -117,9 +125,6 @@ var shrunkRules = []rule{
 	{"MySQL lets ALL see the NULL of a row that HAVING removes", func(f *finding) bool {
 		return f.got.code == f.want.code && f.got.rows > f.want.rows && f.says(`(NOT IN|<> ALL) \(SELECT .* HAVING `)
 	}},
-	{"MySQL removes the unmatched rows of an outer join although FIELD or a row's NOT IN accepts them", func(f *finding) bool {
-		return f.got.code == f.want.code && f.mentions(`(LEFT|RIGHT|OUTER) JOIN`) && f.mentions(`FIELD\(|\) NOT IN \(\(`) && (f.got.rows > f.want.rows || f.got.affected > f.want.affected)
-	}},
 	{"after a search past the end of a MyISAM index, MySQL's HANDLER reads on from another row", func(f *finding) bool {
 		return f.says(`^HANDLER .* (NEXT|PREV)`) && f.got.code == 0 && f.got.rows == 0 && f.earlier(`ENGINE=MyISAM`) && f.earlier(`^HANDLER .*[<>]`)
 	}},
@@ -132,6 +137,12 @@ var shrunkRules = []rule{
 }
 
 var trailingZeros = regexp.MustCompile(`\.0*$|(\.\d*[1-9])0*$`)
+
+func differsInTrailingZeros(f *finding) bool {
+	return f.difference == "rows" && f.mentions(`GREATEST|LEAST|CASE|IF\(|COALESCE`) && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
+		return trailingZeros.ReplaceAllString(got, "$1") == trailingZeros.ReplaceAllString(want, "$1")
+	})
+}
 
 // stateDiffersOnlyIn applies differsOnlyIn to each table and to the variables.
 func (f *finding) stateDiffersOnlyIn(corresponds func(got, want string) bool) bool {

@@ -1,6 +1,7 @@
 package mysqlapps
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -116,7 +117,11 @@ type column struct {
 	aggregated bool    // an alias in HAVING that MySQL hides from subqueries
 	parent     *table  // of its foreign key
 	origin     *column // the table's column that a write changes; nil if it is computed
+	copies     *column // the column that a query selects under this name, or nil
 }
+
+// selected returns the column from which the values come.
+func (c *column) selected() *column { return cmp.Or(c.copies, c) }
 
 // value returns a literal of a class.
 func (g *generator) value(c class) string {
