@@ -213,7 +213,6 @@ func NewCharsetConversion(x Expression, to uint16) Expression {
 }
 
 func (r *charsetConversion) Operands() []Expression { return []Expression{r.x} }
-func (r *charsetConversion) IsRewritten() bool      { return true }
 func (r *charsetConversion) Type() *values.Type     { return &r.typ }
 
 func (r *charsetConversion) NullDependencies() (from, others []Expression) { return nil, r.Operands() }
@@ -238,8 +237,7 @@ func CollationInfo(id uint16) *collation.Info {
 }
 
 var (
-	_ Wrapper    = (*charsetConversion)(nil)
-	_ Rewritable = (*charsetConversion)(nil)
+	_ Wrapper = (*charsetConversion)(nil)
 )
 
 // Narrowed returns an expression whose strings can be read as numbers. Those of a wide character set such as ucs2

@@ -33,10 +33,6 @@ type (
 
 	// A TableReader reads rows. Tables returns one bit for each slot of Context.Rows.
 	TableReader interface{ Tables() uint64 }
-
-	// A Rewritable expression may be rewritten by MySQL during compilation, so that it no longer matches another one with
-	// the same source.
-	Rewritable interface{ IsRewritten() bool }
 )
 
 // Traits that evaluate a node differently in some context. Wrappers hide them: a wrapper's cached or converted result

@@ -36,7 +36,6 @@ type Row struct{ Items []Expression }
 
 func (r *Row) Columns() []Expression  { return r.Items }
 func (r *Row) Operands() []Expression { return r.Items }
-func (r *Row) IsRewritten() bool      { return true }
 func (r *Row) Type() *values.Type     { return ConditionType(r.Items...) }
 func (r *Row) Eval(ctx *Context) values.Value {
 	ctx.Fail(errno.New(errno.OperandColumns, 1))
@@ -46,5 +45,4 @@ func (r *Row) Eval(ctx *Context) values.Value {
 var (
 	_ Parent      = (*Row)(nil)
 	_ MultiColumn = (*Row)(nil)
-	_ Rewritable  = (*Row)(nil)
 )

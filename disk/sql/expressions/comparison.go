@@ -119,15 +119,6 @@ func (c *Comparison) Hasher() (eval.Hasher, bool) { return c.comparator.Hasher(c
 
 // ComparedOperands returns the operands, which may be rows. If the result is NULL, then one of them is NULL.
 func (c *Comparison) ComparedOperands() []eval.Expression { return c.Operands() }
-func (c *Comparison) IsRewritten() bool {
-	return isConvertedConstant(c.X, c.Y) || isConvertedConstant(c.Y, c.X)
-}
-
-// isConvertedConstant reports whether a constant was converted to the type of a column.
-func isConvertedConstant(column, constant eval.Expression) bool {
-	c, ok := column.(*eval.Column)
-	return ok && eval.IsConstant(constant) && (c.Definition.Type == disk.TypeLongLong || c.Definition.Type == disk.TypeYear)
-}
 
 func (c *Comparison) Eval(ctx *eval.Context) values.Value {
 	if c.Op == ast.OpNullSafeEqual {
@@ -186,9 +177,6 @@ func newBetween(s *eval.Session, x, low, high eval.Expression, not bool) (_ eval
 
 func (b *Between) Operands() []eval.Expression { return []eval.Expression{b.X, b.Low, b.High} }
 func (b *Between) Type() *values.Type          { return b.typ }
-func (b *Between) IsRewritten() bool {
-	return isConvertedConstant(b.X, b.Low) || isConvertedConstant(b.X, b.High)
-}
 
 func (b *Between) Eval(ctx *eval.Context) values.Value {
 	if b.low.Mode == eval.AsInts {
@@ -279,7 +267,5 @@ func (x *Between) Print(b *strings.Builder) {
 var (
 	_ eval.Parent           = (*Comparison)(nil)
 	_ eval.NullFromOperands = (*Comparison)(nil)
-	_ eval.Rewritable       = (*Comparison)(nil)
 	_ eval.Parent           = (*Between)(nil)
-	_ eval.Rewritable       = (*Between)(nil)
 )

@@ -33,7 +33,6 @@ func NewAnd(items ...eval.Expression) eval.Expression {
 }
 
 func (a *And) Operands() []eval.Expression { return a.Items }
-func (a *And) IsRewritten() bool           { return true }
 func (a *And) Type() *values.Type          { return a.typ }
 
 func (a *And) Eval(ctx *eval.Context) values.Value {
@@ -96,7 +95,6 @@ func NewOr(items ...eval.Expression) eval.Expression {
 }
 
 func (o *Or) Operands() []eval.Expression { return o.Items }
-func (o *Or) IsRewritten() bool           { return true }
 func (o *Or) Type() *values.Type          { return o.typ }
 
 func (o *Or) Eval(ctx *eval.Context) values.Value {
@@ -286,12 +284,10 @@ func (t *TruthTest) Eval(ctx *eval.Context) values.Value {
 }
 
 var (
-	_ eval.Parent     = (*And)(nil)
-	_ eval.Rewritable = (*And)(nil)
-	_ eval.Parent     = (*Or)(nil)
-	_ eval.Rewritable = (*Or)(nil)
-	_ eval.Parent     = (*Xor)(nil)
-	_ eval.Parent     = (*Not)(nil)
-	_ eval.Parent     = (*Is)(nil)
-	_ eval.Parent     = (*TruthTest)(nil)
+	_ eval.Parent = (*And)(nil)
+	_ eval.Parent = (*Or)(nil)
+	_ eval.Parent = (*Xor)(nil)
+	_ eval.Parent = (*Not)(nil)
+	_ eval.Parent = (*Is)(nil)
+	_ eval.Parent = (*TruthTest)(nil)
 )

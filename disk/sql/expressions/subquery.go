@@ -236,8 +236,6 @@ var negatedInequalities = map[ast.Op]ast.Op{
 	ast.OpLess: ast.OpGreaterOrEqual, ast.OpLessOrEqual: ast.OpGreater, ast.OpGreater: ast.OpLessOrEqual, ast.OpGreaterOrEqual: ast.OpLess,
 }
 
-func (q *SubqueryExpr) IsRewritten() bool { return true }
-
 // Volatility returns the level of the subquery's own expressions. Outer references are reported by the method Tables.
 func (q *SubqueryExpr) Volatility() eval.Volatility {
 	if q.Subquery.Volatile() {
@@ -468,7 +466,6 @@ var (
 	_ eval.SubqueryValue = (*SubqueryExpr)(nil)
 	_ eval.MultiColumn   = (*SubqueryExpr)(nil)
 	_ eval.Varying       = (*SubqueryExpr)(nil)
-	_ eval.Rewritable    = (*SubqueryExpr)(nil)
 	_ eval.Wrapper       = (*noWarning)(nil)
 	_ eval.Wrapper       = (*cachedOperand)(nil)
 )

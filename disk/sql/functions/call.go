@@ -1,6 +1,7 @@
 package functions
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -58,7 +59,6 @@ func (c *Call) IsSearchedCase() bool { return c.name == "if" || c.name == "case"
 
 func (c *Call) Operands() []eval.Expression { return c.Args }
 func (c *Call) Type() *values.Type          { return &c.typ }
-func (c *Call) IsRewritten() bool           { return c.name == "collate" }
 
 func (c *Call) argType(i int) *values.Type                         { return c.Args[i].Type() }
 func (c *Call) argLength(i int) int                                { return c.Args[i].Type().CharLength() }
@@ -243,6 +243,9 @@ func returnsNullableDouble(c *Call, s *eval.Session) error {
 	return returnsDouble(c, s)
 }
 
+// widerInteger maps an integer type to a signed type that holds all its unsigned values.
+var widerInteger = map[disk.Type]disk.Type{disk.TypeTiny: disk.TypeShort, disk.TypeShort: disk.TypeLong, disk.TypeLong: disk.TypeLongLong}
+
 // mergeArgs sets a result type that can hold any of the given arguments, and converts them to one character set.
 func (c *Call) mergeArgs(s *eval.Session, compare bool, indexes ...int) error {
 	types := make([]*values.Type, len(indexes))
@@ -282,6 +285,9 @@ func (c *Call) mergeArgs(s *eval.Session, compare bool, indexes ...int) error {
 			unsigned = merged.Unsigned && isNullLiteral(t) || t.Unsigned && (merged.Unsigned || isNullLiteral(types[0]))
 		}
 		merged.Unsigned = unsigned
+	}
+	if c.name != "UNION" && !merged.Unsigned && slices.ContainsFunc(types, func(t *values.Type) bool { return t.Unsigned && t.Column == merged.Column }) {
+		merged.Column = cmp.Or(widerInteger[merged.Column], merged.Column) // the binary protocol sends only the bytes of this type
 	}
 	if merged.Column == disk.TypeEnum || merged.Column == disk.TypeSet { // the merged type has no members
 		merged.Column = disk.TypeVarChar
@@ -331,7 +337,6 @@ func castName(c *Call) string {
 var (
 	_ eval.Parent            = (*Call)(nil)
 	_ eval.Varying           = (*Call)(nil)
-	_ eval.Rewritable        = (*Call)(nil)
 	_ eval.Selector          = (*Call)(nil)
 	_ eval.StringEvaluator   = (*Call)(nil)
 	_ eval.DocumentEvaluator = (*Call)(nil)
