@@ -78,6 +78,7 @@ func (s infoSchemaHost) Table(schema, name string) (*planner.Source, error) {
 	if err != nil || found.View == nil {
 		return found, err
 	}
+	defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks)) // an open transaction must not block DDL on the view's tables
 	seen := planner.Source{Schema: found.Schema, Name: found.Name, View: found.View}
 	if seen.Table, err = s.describeView(found); err != nil {
 		seen.Table = nil // it is still listed, so that a user can drop it

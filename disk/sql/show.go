@@ -12,14 +12,34 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/deparse"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/functions"
 	"github.com/pandabeardb/panda/disk/sql/infoschema"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
+// mayUseTables reports whether a condition has a subquery or calls a function that is not built in.
+func mayUseTables(condition ast.Expr) (may bool) {
+	ast.Walk(condition, func(e ast.Expr) bool {
+		switch e := e.(type) {
+		case *ast.Subquery, *ast.Exists, *ast.Quantified:
+			may = true
+		case *ast.In:
+			may = may || e.Query != nil
+		case *ast.Call:
+			may = may || e.Schema != "" || !functions.Exists(e.Name)
+		}
+		return !may
+	})
+	return may
+}
+
 // execShow executes SHOW.
 func (s showStatement) execShow(q *ast.Show, parameters []values.Value, out Output) error {
+	if !mayUseTables(q.Where) { // reading a definition must not block DDL until the transaction ends
+		defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks))
+	}
 	if handled, err := s.masterCommands().showMaster(q, parameters, out); handled {
 		return err
 	}
