@@ -20,7 +20,10 @@ func TestConditionsOverOuterJoins(t *testing.T) {
 		MAKE_SET(1, 1, x); CONCAT_WS('', 1, x); NULLIF(1, x); IF(x, x, 1); IF(one, x, x); COALESCE(x, x); IFNULL(x, 1); CONCAT(1, x); ABS(x);
 		DATEDIFF(NOW(), x); FIND_IN_SET('', x); INSTR(x, ''); LOCATE('a', 'a', x); TIMESTAMPDIFF(DAY, x, NOW()); CAST(x AS CHAR); CAST(x AS JSON);
 		CHAR_LENGTH(x); CONVERT(x USING utf8) COLLATE utf8_bin; DATE(x); x + INTERVAL 1 DAY; DATE_FORMAT(x, '1'); FROM_UNIXTIME(x); LEFT(x, 0);
-		LENGTH(x); LOWER(x); MONTH(x); RIGHT(x, 0); ROUND(x); SUBSTRING(x, 0, 0); TO_DAYS(x); UPPER(x); YEAR(x)`, ";") {
+		LENGTH(x); LOWER(x); MONTH(x); RIGHT(x, 0); ROUND(x); SUBSTRING(x, 0, 0); TO_DAYS(x); UPPER(x); YEAR(x);
+		CEIL(x); CEILING(x); FLOOR(x); TRUNCATE(x, 0); DAY(x); DAYOFMONTH(x); DAYOFWEEK(x); WEEKDAY(x); WEEK(x); YEARWEEK(x); QUARTER(x);
+		HOUR(x); TIME(x); UNIX_TIMESTAMP(x); LCASE(x); UCASE(x); TRIM(x); LTRIM(x); RTRIM(x); REPLACE(x, '', ''); SUBSTR(x, 0); MID(x, 0, 0);
+		SUBSTRING_INDEX(x, '', 0); MD5(x); SHA1(x); HEX(x); LOCATE(x, ''); TRIM('a' FROM x); (one, x) IN ((1, 1), (2, 1))`, ";") {
 		for _, test := range []string{"(?)", "NOT (?)", "(?) IS NOT NULL", "(?) IS NOT TRUE", "(?) IS FALSE"} {
 			condition := strings.Replace(test, "?", value, 1)
 			got, want := answered(g.Session, "SELECT COUNT(*) n"+from+" WHERE "+condition), answered(g.Session, "SELECT ("+condition+") IS TRUE n"+from)

@@ -149,6 +149,9 @@ func convertBetweenBound(s *Session, column, constant *Expression) {
 func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	c, ok := (*column).(*Column)
 	l := foldForColumn(s, *constant, c, rounds)
+	if ok && l == nil {
+		convertAtRunTime(c, constant)
+	}
 	if !ok || l == nil || l.Value.IsNull() || !c.Definition.Type.IsInteger() && c.Definition.Type != disk.TypeBit && !c.typ.IsTemporal() {
 		return
 	}

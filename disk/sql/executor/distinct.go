@@ -25,7 +25,7 @@ type distinctSet struct {
 }
 
 func newDistinctSet(types []*values.Type) *distinctSet {
-	s := &distinctSet{key: rowComparator{signedZero: true}, types: types}
+	s := &distinctSet{types: types}
 	for _, t := range types {
 		s.key.collations = append(s.key.collations, collation.Comparer(t.Collation))
 		s.key.descending = append(s.key.descending, false)

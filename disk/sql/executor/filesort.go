@@ -18,7 +18,6 @@ type rowComparator struct {
 	collations    []collation.Compare
 	sortsAsString []bool // strings that carry a number, such as day and month names, sort as strings
 	types         []*values.Type
-	signedZero    bool // -0 differs from 0, because temporary table keys are compared bytewise
 	descending    []bool
 }
 
@@ -49,9 +48,6 @@ func (k *rowComparator) compare(a, b []values.Value) int {
 			c = k.compareTemporal(i, &a[i], &b[i])
 		} else {
 			c = compareValues(&a[i], &b[i], k.collations[i])
-		}
-		if c == 0 && k.signedZero && a[i].Kind == values.Double && b[i].Kind == values.Double {
-			c = cmp.Compare(b[i].Uint64()>>63, a[i].Uint64()>>63)
 		}
 		if c == 0 {
 			continue
@@ -129,12 +125,6 @@ func newSorter(ctx *eval.Context, orders []planner.SortKey, enough int) *sorter 
 // newSortBuffer returns a buffer for rows that begin with their sort keys.
 func newSortBuffer(ctx *eval.Context, orders []planner.SortKey) *spill.Buffer {
 	k := newRowComparator(orders)
-	for i := range orders {
-		t := orders[i].Expr.Type()
-		if t.Column.IsBlob() {
-			k.collations[i] = emptyFirst(k.collations[i])
-		}
-	}
 	space := spillSpace(ctx)
 	space.Files = &ctx.Reads.SortFiles
 	rows := spill.NewBuffer(space, k.compare)
@@ -142,17 +132,6 @@ func newSortBuffer(ctx *eval.Context, orders []planner.SortKey) *spill.Buffer {
 		rows.UseBlock()
 	}
 	return rows
-}
-
-// emptyFirst sorts the empty string before all others, as MySQL 5.5 does for TEXT. Trailing spaces are ignored only
-// when two non-empty strings are compared.
-func emptyFirst(texts collation.Compare) collation.Compare {
-	return func(a, b []byte) int {
-		if len(a) == 0 || len(b) == 0 {
-			return cmp.Compare(len(a), len(b))
-		}
-		return texts(a, b)
-	}
 }
 
 func spillSpace(ctx *eval.Context) spill.Space { return expressions.SpillSpace(ctx) }

@@ -58,7 +58,6 @@ type group struct {
 
 func newAggregator(ctx *eval.Context, s *planner.Select, inner bool) *aggregator {
 	g := &aggregator{ctx: ctx, s: s, inSubquery: inner, key: newRowComparator(s.Group)}
-	g.key.signedZero = s.UsesTempTable
 	if len(s.Group) > 0 {
 		if g.probe.keys = make([]values.Value, len(s.Group)); !s.StreamsGroups {
 			g.table = newGroupTable(s.Group, g.compare)
@@ -72,7 +71,7 @@ func newAggregator(ctx *eval.Context, s *planner.Select, inner bool) *aggregator
 // compare orders groups by their keys. A super-aggregate follows the groups that it covers.
 func (g *aggregator) compare(a, b *group) int {
 	level := min(a.level, b.level)
-	k := rowComparator{g.key.collations[:level], g.key.sortsAsString[:level], g.key.types[:level], g.key.signedZero, g.key.descending[:level]}
+	k := rowComparator{g.key.collations[:level], g.key.sortsAsString[:level], g.key.types[:level], g.key.descending[:level]}
 	if c := k.compare(a.keys, b.keys); c != 0 {
 		return c
 	}
@@ -319,12 +318,11 @@ type nulledKey struct {
 	value  []byte
 }
 
-// restoreRollupColumns restores two kinds of columns in a super-aggregate row. One is a duplicate item whose GROUP BY
-// key refers to an earlier item. The other is a BIT column, whose leading bits are stored separately.
+// restoreRollupColumns restores, in a super-aggregate row, each duplicate item whose GROUP BY key refers to an earlier item.
 func (r *selectRun) restoreRollupColumns() {
 	for i := range r.s.Items {
 		c, ok := r.s.Items[i].Expr.(*eval.Column)
-		if !ok || c.Definition.Type != disk.TypeBit && slices.ContainsFunc(r.s.Group, func(o planner.SortKey) bool { return o.Item == i }) {
+		if !ok || slices.ContainsFunc(r.s.Group, func(o planner.SortKey) bool { return o.Item == i }) {
 			continue
 		}
 		for _, k := range r.groups.nulledKeys {

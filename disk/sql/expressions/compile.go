@@ -22,16 +22,15 @@ func Compile(e ast.Expr, s eval.Scope) (eval.Expression, error) {
 	return c.compile(e)
 }
 
-// CompileCondition is Compile for WHERE, ON and HAVING, whose result must be a single value. The parameter `alone`
-// means that the condition is not an operand of AND.
-func CompileCondition(e ast.Expr, s eval.Scope, alone bool) (eval.Expression, error) {
-	return compileCondition(e, s, alone, true)
+// CompileCondition is Compile for WHERE, ON and HAVING, whose result must be a single value.
+func CompileCondition(e ast.Expr, s eval.Scope) (eval.Expression, error) {
+	return compileCondition(e, s, true)
 }
 
 // CompileDMLCondition is CompileCondition for the WHERE clause of a single-table UPDATE or DELETE, which evaluates
 // constants for each row.
 func CompileDMLCondition(e ast.Expr, s eval.Scope) (eval.Expression, error) {
-	return compileCondition(e, s, false, false)
+	return compileCondition(e, s, false)
 }
 
 // CompileCached is Compile for the select list of an IN subquery. Its items become conditions, so their constant
@@ -46,7 +45,7 @@ func CompileCached(e ast.Expr, s eval.Scope) (eval.Expression, error) {
 	return x, err
 }
 
-func compileCondition(e ast.Expr, s eval.Scope, alone, keeps bool) (eval.Expression, error) {
+func compileCondition(e ast.Expr, s eval.Scope, keeps bool) (eval.Expression, error) {
 	c := compiler{scope: s, session: s.Session(), inCondition: true}
 	defer c.setCaching(keeps)()
 	x, err := c.compile(e)
@@ -55,9 +54,7 @@ func compileCondition(e ast.Expr, s eval.Scope, alone, keeps bool) (eval.Express
 	}
 	markTopLevel(x)
 	if err == nil && x.Type().Class() != values.ClassInt {
-		if x = eval.Narrowed(x); alone {
-			x = &TruthTest{X: x}
-		}
+		x = eval.Narrowed(x)
 	}
 	return x, err
 }

@@ -351,7 +351,7 @@ func newRowIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bo
 				return nil, err
 			}
 			c.Mode, c.CompareStrings = eval.AsStrings, collation.Comparer(won.Info.ID)
-			if in.x.Items[i].Type().HasDate() && len(texts) > len(in.list) {
+			if len(texts) > len(in.list) && (in.x.Items[i].Type().HasDate() || !slices.ContainsFunc(in.list, func(r *eval.Row) bool { return !r.Items[i].Type().HasDate() })) {
 				c.Mode = eval.AsDates
 			}
 		}

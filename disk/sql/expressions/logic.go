@@ -228,19 +228,7 @@ func (i *Is) Print(b *strings.Builder) {
 	}
 }
 
-// TruthTest wraps a non-integer expression that is used as a condition. It is true if the value, rounded to an
-// integer, is not 0.
-type TruthTest struct{ X eval.Expression }
-
-// AsCondition wraps an expression in a TruthTest unless it is an integer.
-func AsCondition(e eval.Expression) eval.Expression {
-	if e.Type().Class() == values.ClassInt {
-		return e
-	}
-	return &TruthTest{X: e}
-}
-
-// SimplifyOr folds the constant operands of an OR, testing each as an integer. A true operand decides the result, and
+// SimplifyOr folds the constant operands of an OR. A true operand decides the result, and
 // false operands are removed.
 func SimplifyOr(s *eval.Session, e eval.Expression) eval.Expression {
 	or, ok := e.(*Or)
@@ -249,15 +237,11 @@ func SimplifyOr(s *eval.Session, e eval.Expression) eval.Expression {
 	}
 	var open []eval.Expression
 	for _, item := range or.Items {
-		if _, known := eval.ConstantNonNull(s, item); !known {
-			open = append(open, item)
-			continue
+		v, known := eval.ConstantNonNull(s, item)
+		if known && eval.IsTrue(&v) {
+			return item
 		}
-		whole := AsCondition(item)
-		if v, _ := eval.ConstantNonNull(s, whole); eval.IsTrue(&v) {
-			return whole
-		}
-		if whole != item { // keep it, because it may raise a warning
+		if !known || item.Type().Class() != values.ClassInt { // a conversion may raise a warning
 			open = append(open, item)
 		}
 	}
@@ -265,22 +249,10 @@ func SimplifyOr(s *eval.Session, e eval.Expression) eval.Expression {
 	case 0:
 		return e
 	case 1:
-		return AsCondition(open[0])
+		return open[0]
 	}
 	or.Items = open
 	return or
-}
-
-func (t *TruthTest) Operands() []eval.Expression { return []eval.Expression{t.X} }
-func (t *TruthTest) Type() *values.Type          { return eval.ConditionType(t.X) }
-func (t *TruthTest) Print(b *strings.Builder)    { eval.Print(b, t.X) }
-
-func (t *TruthTest) Eval(ctx *eval.Context) values.Value {
-	n, _, ok := ctx.EvalInteger(t.X)
-	if !ok {
-		return values.Value{}
-	}
-	return values.OfBool(n != 0)
 }
 
 var (
@@ -289,5 +261,4 @@ var (
 	_ eval.Parent = (*Xor)(nil)
 	_ eval.Parent = (*Not)(nil)
 	_ eval.Parent = (*Is)(nil)
-	_ eval.Parent = (*TruthTest)(nil)
 )

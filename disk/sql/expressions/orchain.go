@@ -45,9 +45,8 @@ func (c *compiler) compileChain(e *ast.Binary) (eval.Expression, error) {
 	return join(items...), nil
 }
 
-// cacheCondition prepares a constant operand of AND or OR. It is tested as an integer, once per statement.
+// cacheCondition prepares a constant operand of AND or OR. It is evaluated once per statement.
 func (c *compiler) cacheCondition(e eval.Expression) eval.Expression {
-	e = AsCondition(e)
 	eval.CacheConstant(c.session, &e)
 	return e
 }

@@ -139,8 +139,10 @@ func (c *Call) NullDependencies() (from, others []eval.Expression) {
 		return c.Args, nil
 	case "concat", "datediff", "find_in_set", "instr", "timestampdiff":
 		return nil, c.Args
-	case "abs", "cast", "char_length", "collate", "convert", "date", "date_add_interval", "date_format", "from_unixtime", "left",
-		"length", "lower", "month", "right", "round", "substring", "to_days", "upper", "year":
+	case "abs", "cast", "ceil", "ceiling", "char_length", "collate", "convert", "date", "date_add_interval", "date_format", "day",
+		"dayofmonth", "dayofweek", "floor", "from_unixtime", "hex", "hour", "lcase", "left", "length", "locate", "lower", "ltrim",
+		"md5", "mid", "month", "quarter", "replace", "right", "round", "rtrim", "sha1", "substr", "substring", "substring_index",
+		"time", "to_days", "trim", "truncate", "ucase", "unix_timestamp", "upper", "week", "weekday", "year", "yearweek":
 		return nil, c.Args[:1]
 	}
 	return nil, nil

@@ -416,9 +416,7 @@ func (s *scope) compileCondition(e ast.Expr, c clause, in *joinNest) error {
 	compile := expressions.CompileDMLCondition
 	_, isTest := e.(*ast.Is) // rewriteAutoIsNull must still be able to find the tested column
 	if !s.writes || len(s.baseTables) != 1 || isTest && s.planner.AutoIsNull != nil {
-		compile = func(e ast.Expr, s eval.Scope) (eval.Expression, error) {
-			return expressions.CompileCondition(e, s, false)
-		}
+		compile = expressions.CompileCondition
 	}
 	for _, part := range splitConjuncts(nil, e) {
 		before := s.reads
@@ -526,7 +524,7 @@ func (s *scope) rewriteAutoIsNull(made eval.Expression, e *ast.Is) (eval.Express
 	}
 	*s.planner.AutoIsNull = false
 	last := &ast.Literal{Kind: ast.LiteralInteger, Text: strconv.AppendUint(nil, s.planner.LastInsertID, 10)}
-	return expressions.CompileCondition(&ast.Binary{Op: ast.OpEqual, X: e.X, Y: last}, s, false)
+	return expressions.CompileCondition(&ast.Binary{Op: ast.OpEqual, X: e.X, Y: last}, s)
 }
 
 // planViewAsDerived plans a view as a derived table, when the view cannot be merged.

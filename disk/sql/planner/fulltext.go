@@ -117,8 +117,6 @@ func (r *relation) appendSearch(paths []AccessPath) []AccessPath {
 // accepts.
 func (p *Planner) needsRelevance(e eval.Expression) bool {
 	switch e := e.(type) {
-	case *expressions.TruthTest:
-		return p.needsRelevance(e.X)
 	case *expressions.Comparison:
 		if _, direct := e.X.(*expressions.Match); !direct || !p.isKnown(e.Y) {
 			return false
@@ -160,8 +158,6 @@ func searchOf(e eval.Expression) *expressions.Match {
 	switch e := e.(type) {
 	case *expressions.Match:
 		return e
-	case *expressions.TruthTest:
-		return searchOf(e.X)
 	case *expressions.Comparison:
 		if (e.Op == ast.OpGreater || e.Op == ast.OpGreaterOrEqual) && eval.IsConstant(e.Y) {
 			return searchOf(e.X)

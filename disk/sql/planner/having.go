@@ -13,27 +13,14 @@ import (
 // compileHaving compiles the conjuncts of HAVING.
 func (s *scope) compileHaving(having ast.Expr) error {
 	s.clause = clauseHaving
-	parts := splitConjuncts(nil, having)
-	for _, c := range parts {
-		e, err := expressions.CompileCondition(c, s, len(parts) == 1)
+	for _, c := range splitConjuncts(nil, having) {
+		e, err := expressions.CompileCondition(c, s)
 		if err != nil {
 			return err
-		}
-		if test, ok := e.(*expressions.TruthTest); ok && s.isRelevanceRef(test.X) { // any relevance above 0 is true, so do not round it
-			e = test.X
 		}
 		s.sel.Having = append(s.sel.Having, e)
 	}
 	return nil
-}
-
-// isRelevanceRef reports whether an expression refers to a select item that is a MATCH.
-func (s *scope) isRelevanceRef(e eval.Expression) bool {
-	ref, ok := e.(*eval.AggregateRef)
-	return ok && slices.ContainsFunc(s.sel.HavingItems, func(k HavingItem) bool {
-		_, match := s.items[k.Item].Expr.(*expressions.Match)
-		return match && k.Number == ref.Number
-	})
 }
 
 // resolveInHaving resolves a name in HAVING, outside aggregates and subqueries. It tries the GROUP BY columns, then the

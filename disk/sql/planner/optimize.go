@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk/sql/eval"
-	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
 // optimize is the optimizer's entry point for one SELECT, UPDATE or DELETE. It chooses the join order, the access
@@ -15,10 +14,8 @@ func (p *Planner) optimize(s *Select, correlated bool) {
 		n.simplifyOuterJoins()
 	}
 	for _, c := range n.conditions {
-		if len(n.elements) == 0 {
+		if len(n.elements) == 0 || c.reads.Empty() && !eval.IsVolatile(c.expr) {
 			s.Conditions = append(s.Conditions, c.expr)
-		} else if c.reads.Empty() && !eval.IsVolatile(c.expr) {
-			s.Conditions = append(s.Conditions, expressions.AsCondition(c.expr))
 		}
 	}
 	if len(n.elements) == 0 {

@@ -39,6 +39,9 @@ func nullRejectedTables(e eval.Expression) TableSet {
 	case *expressions.Or:
 		return intersectTables(e.Items, nullRejectedTables)
 	}
+	if left, _ := expressions.RowInList(e); left != nil {
+		return neverEqualTables(left)
+	}
 	return nullPropagatingTables(e)
 }
 
@@ -63,7 +66,7 @@ func nullPropagatingTables(e eval.Expression) (tables TableSet) {
 			return unionTables(all, nullPropagatingTables)
 		}
 	case *expressions.Arithmetic, *expressions.Negation, *expressions.BitOperation, *expressions.Not, *expressions.Xor,
-		*expressions.TruthTest, *expressions.Like, *expressions.Regexp:
+		*expressions.Like, *expressions.Regexp:
 		return unionTables(all, nullPropagatingTables)
 	case *expressions.And, *expressions.Or:
 		return intersectTables(all, nullPropagatingTables)

@@ -168,6 +168,9 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 
 // optimizeSelect optimizes a SELECT of a query, and checks the result against max_join_size.
 func (p *Planner) optimizeSelect(s *Select, q *Query) error {
+	if s.Grouped && len(s.Order) > 0 && len(s.Having) == 0 && s.groupsAreSingleRows() && s.anyExpression(volatileOrAssigns) {
+		s.Grouped, s.Group = false, nil // as in MySQL, @n := @n + 1 then numbers the sorted rows
+	}
 	if s.Distinct && !s.Grouped && s.coversUniqueKey(s.itemColumns()) {
 		s.Distinct = false
 	}

@@ -345,12 +345,17 @@ func (s *Select) allItemsConst() bool {
 	return !slices.ContainsFunc(s.Items, func(i Item) bool { return !s.Tables[0].planner.isConstValue(i.Expr) })
 }
 
-// coversUniqueKey reports whether the given columns include a NOT NULL unique key of the only table.
+// coversUniqueKey reports whether the given columns include a NOT NULL unique key of the only table. A derived table
+// without FROM, such as (SELECT @n := 0), does not count as a table.
 func (s *Select) coversUniqueKey(columns []*eval.Column) bool {
-	if len(s.Tables) != 1 || s.Tables[0].Table == nil {
+	counts := func(t *Table) bool {
+		return t.Derived == nil || t.Derived.Union != nil || len(t.Derived.Selects[0].Tables) > 0
+	}
+	first := slices.IndexFunc(s.Tables, counts)
+	if first < 0 || slices.ContainsFunc(s.Tables[first+1:], counts) || s.Tables[first].Table == nil {
 		return false
 	}
-	t := s.Tables[0]
+	t := s.Tables[first]
 	return slices.ContainsFunc(t.Table.Indexes, func(x disk.Index) bool {
 		return x.Unique && !slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool {
 			return t.Table.Columns[p.Column].Nullable() || !slices.ContainsFunc(columns, func(c *eval.Column) bool { return c.Row == t.Number && c.Column == p.Column })

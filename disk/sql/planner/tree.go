@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk/sql/eval"
-	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
 // buildOperators sets the operator tree of a SELECT.
@@ -111,9 +110,6 @@ func (b *treeBuilder) outsideConditions(n *joinNest, available TableSet) (condit
 		if b.s.modifies && !n.isOuterJoined { // the statement checks Select.Conditions first
 			continue
 		}
-		if c.reads.Empty() {
-			e = expressions.AsCondition(e)
-		}
 		if _, literal := e.(*eval.Literal); !literal && eval.IsConstant(e) && (b.s.nested || n.isOuterJoined) {
 			e = &eval.Cached{X: e}
 		}
@@ -210,9 +206,6 @@ func (step *joinStep) splitScan(now []*predicate) (scan *Scan, conditions []eval
 			conditions = append(conditions, c.expr)
 		}
 	}
-	if len(local) == 0 {
-		conditions = coerceSoleCondition(conditions)
-	}
 	return newScan(step.relation, step.access, TableSet{}, local, step.relation.filteredRows()), conditions
 }
 
@@ -224,7 +217,6 @@ func newScan(r *relation, a *AccessPath, available TableSet, filter []*predicate
 			scan.Filter = append(scan.Filter, c.expr)
 		}
 	}
-	scan.Filter = coerceSoleCondition(scan.Filter)
 	return scan
 }
 
@@ -237,19 +229,6 @@ func (s *Scan) keepTableOrder() {
 	if !s.Access.Restricted() && s.Access.Rows <= smallTableRows {
 		s.Access.Index = -1
 	}
-}
-
-// coerceSoleCondition converts a table's only condition to an integer test, as in MySQL 5.5. If there are several
-// conditions, they are tested as doubles.
-func coerceSoleCondition(conditions []eval.Expression) []eval.Expression {
-	for i, e := range conditions {
-		if len(conditions) == 1 {
-			conditions[i] = expressions.AsCondition(e)
-		} else if t, ok := e.(*expressions.TruthTest); ok {
-			conditions[i] = t.X
-		}
-	}
-	return conditions
 }
 
 func expressionsOf(all []*predicate) (conditions []eval.Expression) {
