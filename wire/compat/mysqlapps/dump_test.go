@@ -182,13 +182,19 @@ var groupDirection = regexp.MustCompile(`(GROUP BY (?:(?:[\w.]+|\w*\((?:[^()]|\(
 
 // inNewestSyntax returns a script without the directions of GROUP BY, which MySQL 8.0 refuses. No generated statement
 // depends on them.
-func inNewestSyntax(script []*statement) (rewritten []*statement) {
-	for _, s := range script {
-		changed, text := *s, s.String()
+func inNewestSyntax(script []*statement) []*statement {
+	return rewriteTexts(script, func(text string) string {
 		for groupDirection.MatchString(text) {
 			text = groupDirection.ReplaceAllString(text, "$1")
 		}
-		changed.node, changed.rendered = seq(text), ""
+		return text
+	})
+}
+
+func rewriteTexts(script []*statement, rewrite func(text string) string) (rewritten []*statement) {
+	for _, s := range script {
+		changed := *s
+		changed.node, changed.rendered = seq(rewrite(s.String())), ""
 		rewritten = append(rewritten, &changed)
 	}
 	return rewritten
@@ -201,21 +207,8 @@ var (
 	rowList      = regexp.MustCompile(`\) (NOT )?IN $`)
 )
 
-// keepingOuterJoins returns an equivalent script in which MySQL cannot lose the unmatched rows of an outer join. It
-// wraps each expression that accepts NULL in COALESCE. The result is nil if there is no such expression.
-func keepingOuterJoins(script []*statement) (rewritten []*statement) {
-	differs := false
-	for _, s := range script {
-		changed, text := *s, wrapNullTolerant(s.String())
-		changed.node, changed.rendered, differs = seq(text), "", differs || text != s.String()
-		rewritten = append(rewritten, &changed)
-	}
-	if !differs {
-		return nil
-	}
-	return rewritten
-}
-
+// wrapNullTolerant returns an equivalent statement in which MySQL cannot lose the unmatched rows of an outer join. It
+// wraps each expression that accepts NULL in COALESCE.
 func wrapNullTolerant(text string) string {
 	inserted, opener := map[int]string{}, map[int]int{}
 	wrap := func(start, end int) { inserted[start], inserted[end] = inserted[start]+"COALESCE(", ")"+inserted[end] }

@@ -297,11 +297,8 @@ func (f *finding) dependsOnCachedRoutine(judge *path) bool {
 
 // losesUnmatchedRows reports whether an original gives panda's answer once it has to keep its outer joins.
 func (f *finding) losesUnmatchedRows(p *path) bool {
-	if !f.mentions(`(LEFT|RIGHT|OUTER) JOIN`) {
-		return false
-	}
-	kept := keepingOuterJoins(f.script)
-	return kept != nil && f.isAnswerOf(f.lastOutcome(p, kept, false))
+	return f.mentions(`(LEFT|RIGHT|OUTER) JOIN`) && slices.ContainsFunc(f.script, func(s *statement) bool { return wrapNullTolerant(s.String()) != s.String() }) &&
+		f.isAnswerOf(f.lastOutcome(p, rewriteTexts(f.script, wrapNullTolerant), false))
 }
 
 func (f *finding) testify(p *path, script []*statement) *outcome {

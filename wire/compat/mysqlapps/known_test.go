@@ -25,10 +25,7 @@ func knownDifference(f *finding) string {
 var rules = []rule{
 	{"only panda has EXPLAIN ANALYZE", func(f *finding) bool { return f.says("EXPLAIN ANALYZE") && f.want.code == 1064 }},
 	{"MySQL takes a row for changed if a computed NULL replaces NULL: it counts the row and renews its TIMESTAMP", rewritesNull},
-	{"a row violates both a unique key and a foreign key", func(f *finding) bool {
-		codes := []int{1062, 1451, 1452}
-		return f.got.code != f.want.code && slices.Contains(codes, f.got.code) && slices.Contains(codes, f.want.code) && sameState(f.got, f.want)
-	}},
+	{"a row violates both a unique key and a foreign key", violatesTwoKeys},
 	{"panda names the view, and not the column, that lacks a default for the keyword DEFAULT", func(f *finding) bool {
 		return f.got.code == 1423 && f.want.code == 1364 && sameState(f.got, f.want)
 	}},
@@ -154,6 +151,11 @@ var rules = []rule{
 	{"MySQL cannot sort long keys in a small sort_buffer_size", func(f *finding) bool { return f.want.code == 1038 && f.earlier(`sort_buffer_size = `) }},
 }
 
+func violatesTwoKeys(f *finding) bool {
+	codes := []int{1062, 1451, 1452}
+	return f.got.code != f.want.code && slices.Contains(codes, f.got.code) && slices.Contains(codes, f.want.code) && sameState(f.got, f.want)
+}
+
 var quotedName = regexp.MustCompile(`(\w+)'`)
 
 // refusedName returns the first name in the original's error message, without a qualifier.
@@ -171,7 +173,7 @@ func (f *finding) says(pattern string) bool {
 
 // mentions reports whether the last statement, or the definition of a view or program, matches a regular expression.
 func (f *finding) mentions(pattern string) bool {
-	return f.says(pattern) || f.earlier(`^CREATE .*`+pattern)
+	return f.says(pattern) || f.earlier(`^CREATE .*(?:`+pattern+`)`)
 }
 
 // earlier reports whether a statement before the last matches a regular expression.

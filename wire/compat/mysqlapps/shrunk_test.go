@@ -22,8 +22,8 @@ func (b *bench) explainShrunk(f *finding) string {
 		if f.suspect.method == prepared && f.want.code == 1146 && f.got.code > 0 && sameState(f.got, f.want) {
 			return "a statement names a missing table and has a second mistake, which PREPARE reports"
 		}
-		if f.suspect.method == prepared && differsInTrailingZeros(f) {
-			return "a cursor pads a choice between DECIMALs of different scales with zeros"
+		if f.suspect.method != cached && differsInTrailingZeros(f) {
+			return "a cursor or another plan pads a choice between DECIMALs of different scales with zeros"
 		}
 		return ""
 	}
@@ -50,7 +50,8 @@ func (b *bench) explainShrunk(f *finding) string {
 // isRepeatedBy reports whether another server gives panda's answer, and accepts every earlier statement that panda accepts.
 func (f *finding) isRepeatedBy(p *path, script []*statement) bool {
 	own, other := f.suspect.run(f.script, 0, false), p.run(script, 0, false)
-	return f.isAnswerOf(&other[len(other)-1]) && slices.EqualFunc(own, other, func(a, b outcome) bool { return a.code != 0 || b.code == 0 })
+	last := &other[len(other)-1]
+	return last.code == f.got.code && f.isAnswerOf(last) && slices.EqualFunc(own, other, func(a, b outcome) bool { return a.code != 0 || b.code == 0 })
 }
 
 // shrunkStatementsMax is the length of the longest script that counts as shrunk.
@@ -63,10 +64,10 @@ var shrunkRules = []rule{
 	{"MySQL counts an upsert in which NULL replaces NULL, and fires the AFTER UPDATE trigger for it", func(f *finding) bool {
 		return f.mentions(`ON DUPLICATE KEY UPDATE`) && f.earlier(`NULL[,)]`) &&
 			(f.mentions(`ON DUPLICATE [^;]*; SET @i = ROW_COUNT`) && f.stateDiffersOnlyIn(func(got, want string) bool { return got == "0" && want == "1" }) ||
-				f.says(`ON DUPLICATE`) && f.earlier(`AFTER UPDATE ON`) && f.got.code == 0 && f.got.affected == 0)
+				f.says(`ON DUPLICATE`) && f.earlier(`AFTER UPDATE ON`) && f.got.code == 0 && f.got.affected == 0 && f.upsertChangesNothing())
 	}},
 	{"in a trigger of MySQL, NOT IN remembers a NULL from an earlier row", func(f *finding) bool {
-		return f.earlier(`^CREATE TRIGGER .*((NEW|OLD)\.\w+ NOT IN \(SELECT|NOT IN \([^()]*(NEW|OLD)\.)`) && f.earlier(`^INSERT .*NULL`)
+		return f.earlier(`^CREATE TRIGGER .*((NEW|OLD)\.\w+ NOT IN \(SELECT|NOT IN \([^()]*(NEW|OLD)\.)`) && f.agreesAfter(`, NULL([,)])`, `, 0$1`)
 	}},
 	{"MySQL leaves a cursor open if an EXIT handler ends its block", func(f *finding) bool {
 		return f.refusedWith(1325, ``) && f.earlier(`EXIT HANDLER .* CURSOR FOR `)
@@ -97,17 +98,34 @@ var shrunkRules = []rule{
 	{"in a strict write, 5.7 stores the 1 of a rewritten IN subquery in a DATETIME column", func(f *finding) bool {
 		return f.refusedWith(1292, `Incorrect datetime value: '1'`) && f.mentions(`IN \(SELECT .* UNION`)
 	}},
+	{"a row violates both a unique key and a foreign key, and a handler tells the two errors apart", func(f *finding) bool {
+		return f.earlier(`(HANDLER|CONDITION) FOR (1062|1048, 1452)`) && f.failsWithoutHandlers(violatesTwoKeys)
+	}},
+	{"in SELECT … INTO with GROUP BY or ORDER BY, the plan decides whether an item sees the new value of an earlier variable", func(f *finding) bool {
+		return f.got.code == f.want.code && slices.ContainsFunc(f.script, func(s *statement) bool {
+			m := chainedInto.FindStringSubmatch(s.String())
+			return m != nil && slices.ContainsFunc(strings.Split(m[2], ", "), func(variable string) bool { return strings.Contains(m[1], variable) })
+		})
+	}},
+	{"a table's trigger hides the insert id of LAST_INSERT_ID(expression) in MySQL", func(f *finding) bool {
+		return f.difference == "insert id" && f.want.insertID == 0 && f.says(`LAST_INSERT_ID\(\w`) && f.earlier(`^CREATE TRIGGER`)
+	}},
+	{"in a strict write, panda refuses to compute with a JSON null that has passed through IFNULL", func(f *finding) bool {
+		return f.got.code == 3156 && f.mentions(`IFNULL\(JSON_EXTRACT\(`) && f.earlier(`STRICT`)
+	}},
 	{"MySQL copies a number between columns without checking its sign", func(f *finding) bool {
-		return f.got.code == 1264 && f.want.code == 0 && (f.says(`^ALTER .* UNSIGNED`) && f.earlier(`\(-0\.`) || f.says(`SET \w+ = [\w.]+$`) && f.earlier(`(?i)unsigned`))
+		return f.got.code == 1264 && f.want.code == 0 && (f.says(`^ALTER .* UNSIGNED`) && f.earlier(`\(-0\.`) || f.says(`SET [\w.]+ = [a-z][\w.]+$`) && f.earlier(`(?i)unsigned`))
 	}},
 	{"MySQL does not round a value that it copies from a FLOAT to a FLOAT(m,d)", func(f *finding) bool {
-		return f.got.code == f.want.code && f.earlier(`FLOAT\(7,2\)`) && f.earlier(`0\.6158`) && f.earlier(`^(INSERT|REPLACE) .*\) SELECT |^UPDATE .*r\d = [\w.]*r\d`)
+		return f.earlier(`FLOAT\(7,2\)`) && f.agreesAfter(`0\.6158`, `0.62`) && f.earlier(`^(INSERT|REPLACE) .*\) SELECT |^UPDATE .*r\d = [\w.]*r\d`)
 	}},
 	{"a DELETE's own ON DELETE SET NULL changes the rows that MySQL has yet to read", func(f *finding) bool {
-		return f.got.code == 0 && f.want.code == 0 && f.says(`^DELETE .* WHERE .*ref\d`) && f.refersToItself(`ON DELETE SET NULL`)
+		return f.got.code == 0 && f.want.code == 0 && f.says(`^DELETE .* WHERE .*ref\d`) && f.refersToItself(`ON DELETE SET NULL`) &&
+			f.agreesAfter(` ORDER BY `, ` ORDER BY id * 0, `) // a sort makes MySQL find all rows first
 	}},
 	{"a row that refers to itself gets a new key: MySQL checks the row's old reference, and panda its new one", func(f *finding) bool {
-		return f.want.code == 1451 && f.mentions(`UPDATE .*\bid = `) && f.refersToItself(``) && (sameState(f.got, f.want) || f.says(`ref\d = NULL`))
+		return f.want.code == 1451 && f.mentions(`UPDATE .*\bid = `) && f.refersToItself(``) &&
+			(f.got.code == 0 && f.says(`ref\d = NULL`) || f.failsWithoutHandlers(func(bare *finding) bool { return bare.got.code == 1452 || bare.got.code == 1062 }))
 	}},
 	{"in a view with ROLLUP, MySQL recomputes a key from the NULL of a later key", func(f *finding) bool {
 		return f.difference == "rows" && f.earlier(`^CREATE .*VIEW .*GROUP BY [^()]*\b[a-z]+_\d+, [^()]* WITH ROLLUP`) &&
@@ -117,13 +135,13 @@ var shrunkRules = []rule{
 		return f.difference == "rows" && f.got.rows == f.want.rows && len(f.got.without(f.want.reply)) == 0 && f.says(`SQL_BUFFER_RESULT`) && f.earlier(`VIEW .*ROUND\(`)
 	}},
 	{"MySQL's REPEAT overwrites the cached result of a subquery", func(f *finding) bool {
-		return f.got.code == f.want.code && f.mentions(`REPEAT\(LEFT\(\(SELECT `)
+		return f.mentions(`REPEAT\(LEFT\(\(SELECT `) && f.got.code == f.want.code && f.got.rows == f.want.rows && f.got.affected <= f.want.affected
 	}},
 	{"MySQL compares two constants by their collation if both must equal one binary column", func(f *finding) bool {
 		return f.difference == "rows" && f.says(`x\w+ = '[aA] ?' AND \S*x\w+ = '[aA] ?'`)
 	}},
 	{"MySQL lets ALL see the NULL of a row that HAVING removes", func(f *finding) bool {
-		return f.got.code == f.want.code && f.got.rows > f.want.rows && f.says(`(NOT IN|<> ALL) \(SELECT .* HAVING `)
+		return f.got.code == f.want.code && len(f.want.without(f.got.reply)) == 0 && f.got.rows > f.want.rows && f.says(`(NOT IN|<> ALL) \(SELECT .* HAVING `)
 	}},
 	{"after a search past the end of a MyISAM index, MySQL's HANDLER reads on from another row", func(f *finding) bool {
 		return f.says(`^HANDLER .* (NEXT|PREV)`) && f.got.code == 0 && f.got.rows == 0 && f.earlier(`ENGINE=MyISAM`) && f.earlier(`^HANDLER .*[<>]`)
@@ -136,11 +154,38 @@ var shrunkRules = []rule{
 	}},
 }
 
+// chainedInto matches the items of a SELECT … INTO after the first, and its variables before the last.
+var chainedInto = regexp.MustCompile(`SELECT [^;]*?, ([^;]*) INTO ([\w, ]+), \w+ FROM [^;]* (GROUP|ORDER) BY `)
+
+var errorHandler = regexp.MustCompile(`DECLARE \w+ HANDLER FOR [^;]*?BEGIN (SET [^;]*; )*END; `)
+
+// agreesAfter reports whether both servers agree, with panda's result code, once a pattern is replaced in the script.
+func (f *finding) agreesAfter(pattern, replacement string) bool {
+	r := regexp.MustCompile(pattern)
+	script := rewriteTexts(f.script, func(text string) string { return r.ReplaceAllString(text, replacement) })
+	got := f.lastOutcome(f.suspect, script, false)
+	return got.code == f.got.code && compare(f.last(), got, f.lastOutcome(f.reference, script, false)) == ""
+}
+
+// upsertChangesNothing reports whether the original leaves the same data as panda if it has no AFTER UPDATE trigger.
+func (f *finding) upsertChangesNothing() bool {
+	script := slices.DeleteFunc(slices.Clone(f.script), func(s *statement) bool { return strings.Contains(s.String(), "AFTER UPDATE ON") })
+	want := f.lastOutcome(f.reference, script, false)
+	return want.code == 0 && sameState(f.got, want)
+}
+
+// failsWithoutHandlers runs the script without its simple handlers, and applies a rule to the outcomes.
+func (f finding) failsWithoutHandlers(applies func(*finding) bool) bool {
+	bare := rewriteTexts(f.script, func(text string) string { return errorHandler.ReplaceAllString(text, "") })
+	f.got, f.want = f.lastOutcome(f.suspect, bare, false), f.lastOutcome(f.reference, bare, false)
+	return applies(&f)
+}
+
 var trailingZeros = regexp.MustCompile(`\.0*$|(\.\d*[1-9])0*$`)
 
 func differsInTrailingZeros(f *finding) bool {
 	return f.difference == "rows" && f.mentions(`GREATEST|LEAST|CASE|IF\(|COALESCE`) && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
-		return trailingZeros.ReplaceAllString(got, "$1") == trailingZeros.ReplaceAllString(want, "$1")
+		return f.mentions(`\bd[_\d]`) && trailingZeros.ReplaceAllString(got, "$1") == trailingZeros.ReplaceAllString(want, "$1")
 	})
 }
 
