@@ -359,11 +359,6 @@ func (i *Insert) storeQueryValue(query *planner.Query, item int, v values.Value)
 	}
 	t, at := query.Columns[item].Type, i.columns[item]
 	v = i.ctx.ParseDateResult(v, t)
-	if i.readsTarget && v.Kind == values.DecimalKind && !t.VariableScale { // MySQL's temporary table rounds a quotient
-		if d := v.Decimal(); int(d.Scale) > int(t.Decimals) {
-			v = i.ctx.NewDecimal(d.Round(int(t.Decimals)))
-		}
-	}
 	if v.Kind == values.Date && t.IsTemporal() && query.Columns[item].Table == nil { // a value with a name is converted through its text, as a column is
 		computed := *t
 		if computed.Name = ""; i.readsTarget {

@@ -148,11 +148,11 @@ func convertBetweenBound(s *Session, column, constant *Expression) {
 // string that equals an integer, and a YEAR may round the constant.
 func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	c, ok := (*column).(*Column)
-	l := foldForColumn(s, *constant, c, rounds)
-	if ok && l == nil {
-		convertAtRunTime(c, constant)
+	if !ok {
+		return
 	}
-	if !ok || l == nil || l.Value.IsNull() || !c.Definition.Type.IsInteger() && c.Definition.Type != disk.TypeBit && !c.typ.IsTemporal() {
+	l := foldForColumn(s, bindForColumn(s, c, *constant), c, rounds)
+	if l == nil || l.Value.IsNull() || !c.Definition.Type.IsInteger() && c.Definition.Type != disk.TypeBit && !c.typ.IsTemporal() {
 		return
 	}
 	if l.typ.Fraction > 0 && c.Definition.Type != disk.TypeTime2 {

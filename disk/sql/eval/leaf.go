@@ -151,13 +151,14 @@ func Null() *Literal {
 // Variable is a local variable of a stored program.
 type Variable struct {
 	Number int
+	Frame  []values.Value // all variables of the running program, or nil; valid only during compilation
 	name   string
 	typ    values.Type
 }
 
 // NewVariable returns an expression that reads Context.Variables[number].
 func NewVariable(number int, name string, t values.Type) *Variable {
-	return &Variable{number, name, t}
+	return &Variable{Number: number, name: name, typ: t}
 }
 
 func (v *Variable) Volatility() Volatility         { return Stable }

@@ -1,58 +1,47 @@
 package eval
 
 import (
-	"strings"
-
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// convertAtRunTime is convertConstant for a value that is the same in all rows but unknown to the planner, such as a
-// routine's variable.
-func convertAtRunTime(c *Column, value *Expression) {
-	e, year := *value, c.Definition.Type == disk.TypeYear
-	if !year && !c.typ.IsTemporal() || ColumnCount(e) != 1 || !IsInvariant(e) || isSubqueryConstant(e) {
-		return
+// BindVariables returns the current value of an expression that reads only constants and a running program's variables.
+// The plan is then valid for one execution only. Any other expression is returned unchanged.
+func BindVariables(s *Session, e Expression) Expression {
+	var frame []values.Value
+	known := ColumnCount(e) == 1 && IsInvariant(e)
+	Walk(e, func(e Expression) bool {
+		switch e := e.(type) {
+		case *Variable:
+			frame = e.Frame
+		case SubqueryValue, *Parameter, Declared:
+			known = false
+		case Varying:
+			known = known && e.Volatility() == Immutable
+		}
+		return known
+	})
+	if !known || frame == nil {
+		return e
 	}
+	s.PlanTimeValues++
+	ctx := Context{Session: s.WithoutWarnings(), Variables: frame}
+	v := e.Eval(&ctx)
+	if ctx.Err != nil {
+		return e
+	}
+	return &Literal{Value: v.Clone(), typ: *e.Type()}
+}
+
+// bindForColumn lets convertConstant convert a variable to the type of a TIME, YEAR or date column.
+func bindForColumn(s *Session, c *Column, e Expression) Expression {
 	t := e.Type()
-	switch text := t.Column.IsString(); {
-	case c.typ.Column == disk.TypeTime && text:
-		*value = NewTimeOfString(e, &c.typ)
-	case IsConstant(e):
-	case year && text:
-		*value = &fullDigits{e, c, *t}
-	case (year || c.typ.HasDate()) && t.Class() == values.ClassInt && t.Column != disk.TypeYear:
-		made := &fullDigits{e, c, NumberType(disk.TypeLongLong, IntDigits, 0, t.Unsigned)}
-		made.typ.Nullable = t.Nullable
-		*value = made
+	switch k, cached := e.(*Cached); {
+	case t.IsTemporal(), t.Column == disk.TypeYear, c.typ.HasDate() && t.Class() == values.ClassString: // these need no conversion
+	case cached && c.typ.Column == disk.TypeTime && t.Column.IsString() && IsFoldable(k.X):
+		return k.X
+	case c.typ.IsTemporal(), c.Definition.Type == disk.TypeYear:
+		return BindVariables(s, e)
 	}
-}
-
-// fullDigits completes a number that is compared with a YEAR or date column: 99 becomes 1999, and 20240105 becomes
-// 20240105000000 beside a DATETIME. A value that the column cannot hold stays as it is.
-type fullDigits struct {
-	x      Expression
-	column *Column
-	typ    values.Type
-}
-
-func (f *fullDigits) Operands() []Expression   { return []Expression{f.x} }
-func (f *fullDigits) Type() *values.Type       { return &f.typ }
-func (f *fullDigits) Print(b *strings.Builder) { Print(b, f.x) }
-
-func (f *fullDigits) Eval(ctx *Context) values.Value {
-	v := f.x.Eval(ctx)
-	if v.IsNull() {
-		return v
-	}
-	definition, zone := f.column.Definition, ctx.Session.Zone
-	stored, problem, err := values.Store(ctx.Buffer(numberBytes), &v, f.x.Type(), definition, disk.FormRow, values.StoreOptions{Zone: zone, DateMode: values.AllowInvalid})
-	if err != nil || problem.Code != 0 {
-		return v
-	}
-	kept := values.FromColumn(definition, disk.FormRow, stored, zone)
-	if v.Kind == values.String {
-		return values.OfString(ctx.ToString(&kept, &f.column.typ))
-	}
-	return kept.AsInteger()
+	return e
 }

@@ -31,6 +31,9 @@ type (
 	// A Varying expression can change although its operands do not.
 	Varying interface{ Volatility() Volatility }
 
+	// A Configured expression has options that its printed text omits, such as the unit of an interval.
+	Configured interface{ SameOptions(other Expression) bool }
+
 	// A TableReader reads rows. Tables returns one bit for each slot of Context.Rows.
 	TableReader interface{ Tables() uint64 }
 )

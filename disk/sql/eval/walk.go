@@ -24,26 +24,28 @@ func Operands(e Expression) []Expression {
 
 // MatchesGroupKey reports whether a select item is the same expression as a GROUP BY key. Two subqueries never match.
 func MatchesGroupKey(item, key Expression) bool {
-	if item == key {
-		return true
+	if stored, ok := key.(*TempTableKey); ok {
+		key = stored.Expression
 	}
-	same := Format(item) == Format(key) && slices.Equal(rowsRead(item), rowsRead(key))
-	Walk(item, func(e Expression) bool {
-		_, subquery := e.(SubqueryValue)
-		same = same && !subquery
-		return same
-	})
-	return same
+	return item == key || Format(item) == Format(key) && sameDetails(item, key)
 }
 
-// rowsRead returns the table of each column in an expression. It is needed because a view's columns print the same
-// under all its aliases.
-func rowsRead(e Expression) (rows []int) {
-	Walk(e, func(e Expression) bool {
-		if c, ok := e.(*Column); ok {
-			rows = append(rows, c.Row)
+// sameDetails compares what the printed text of two expressions omits.
+func sameDetails(a, b Expression) bool {
+	switch a := a.(type) {
+	case nil:
+		return b == nil
+	case SubqueryValue:
+		return false
+	case *Column: // a view's columns print the same under all its aliases
+		other, ok := b.(*Column)
+		return ok && a.Row == other.Row
+	case Configured:
+		if !a.SameOptions(b) {
+			return false
 		}
-		return true
-	})
-	return rows
+	}
+	t, u := a.Type(), b.Type()
+	return t.Column == u.Column && t.Collation == u.Collation && t.Length == u.Length && t.Decimals == u.Decimals &&
+		slices.EqualFunc(Operands(a), Operands(b), sameDetails)
 }

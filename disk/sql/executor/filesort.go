@@ -125,6 +125,11 @@ func newSorter(ctx *eval.Context, orders []planner.SortKey, enough int) *sorter 
 // newSortBuffer returns a buffer for rows that begin with their sort keys.
 func newSortBuffer(ctx *eval.Context, orders []planner.SortKey) *spill.Buffer {
 	k := newRowComparator(orders)
+	for i := range orders {
+		if c, ok := orders[i].Expr.(*eval.Column); ok && c.Type().Column.IsBlob() {
+			k.collations[i] = emptyFirst(k.collations[i])
+		}
+	}
 	space := spillSpace(ctx)
 	space.Files = &ctx.Reads.SortFiles
 	rows := spill.NewBuffer(space, k.compare)
@@ -207,5 +212,16 @@ func readBuffered(ctx *eval.Context, rows *spill.Buffer, each func([]values.Valu
 	}
 	if err != nil {
 		ctx.Fail(err)
+	}
+}
+
+// emptyFirst sorts the empty string before all others, as MySQL does for a TEXT column. Trailing spaces are ignored only
+// when two non-empty strings are compared.
+func emptyFirst(texts collation.Compare) collation.Compare {
+	return func(a, b []byte) int {
+		if len(a) == 0 || len(b) == 0 {
+			return cmp.Compare(len(a), len(b))
+		}
+		return texts(a, b)
 	}
 }

@@ -351,10 +351,8 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 		}
 		return functions.NewByName(c.session, "date_format", args...)
 	}
-	if e.Name == "str_to_date" && len(args) == 2 { // the format decides the result type
-		if args[1], err = c.bindVariable(args[1]); err != nil {
-			return nil, err
-		}
+	if TypeDependsOnValue(e) {
+		args[1] = eval.BindVariables(c.session, args[1])
 	}
 	if e.Name == "datediff" && c.session.CachesConstants && len(args) == 2 && eval.IsConstant(args[0]) != eval.IsConstant(args[1]) { // each argument is converted to days separately
 		for i := range args {

@@ -240,6 +240,12 @@ func matchBytes(classes *eval.ByteClasses, text, pattern []byte, escape int) (ma
 
 func (l *Like) Print(b *strings.Builder) { eval.PrintOperator(b, "like", l.X, l.Pattern) }
 
+// SameOptions implements eval.Configured.
+func (l *Like) SameOptions(other eval.Expression) bool {
+	o, ok := other.(*Like)
+	return ok && l.Not == o.Not && string(l.escape) == string(o.escape)
+}
+
 // LikeMatcher returns a function that tests strings in a collation against a LIKE pattern.
 func LikeMatcher(id uint16, pattern []byte) func(text []byte) bool {
 	info, _ := collation.Lookup(id)
@@ -250,4 +256,7 @@ func LikeMatcher(id uint16, pattern []byte) func(text []byte) bool {
 	}
 }
 
-var _ eval.Parent = (*Like)(nil)
+var (
+	_ eval.Parent     = (*Like)(nil)
+	_ eval.Configured = (*Like)(nil)
+)

@@ -22,30 +22,9 @@ func (c *compiler) bindParameters() (end func()) {
 	return func() { c.binds = before }
 }
 
-// A variableScope is a Scope inside a stored program.
-type variableScope interface {
-	// VariableValue returns the current value of a local variable, or nil if the program is not running.
-	VariableValue(v *eval.Variable) (*values.Value, error)
-}
-
-// bindVariable replaces a program's variable with a literal if the variable holds a string. It returns other
-// expressions unchanged. The plan is then valid for one execution only.
-func (c *compiler) bindVariable(e eval.Expression) (eval.Expression, error) {
-	v, isVariable := e.(*eval.Variable)
-	scope, ok := c.scope.(variableScope)
-	if !isVariable || !ok {
-		return e, nil
-	}
-	value, err := scope.VariableValue(v)
-	if err != nil {
-		return nil, err
-	}
-	c.session.PlanTimeValues++
-	if value == nil || value.Kind != values.String {
-		return e, nil
-	}
-	bound := value.Clone()
-	return stringLiteral(bound.Bytes(), v.Type().Collation), nil
+// TypeDependsOnValue reports whether the value of a call's second argument decides the type of its result.
+func TypeDependsOnValue(e *ast.Call) bool {
+	return len(e.Args) == 2 && (e.Name == "round" || e.Name == "truncate" || e.Name == "str_to_date")
 }
 
 func (c *compiler) compileParameter(e *ast.Parameter) (eval.Expression, error) {

@@ -50,6 +50,16 @@ func (c *Call) IntegerColumnType() (disk.Type, bool) {
 	return eval.MergeTypes(c.argType(0).Column, c.argType(1).Column), true
 }
 
+// SameOptions implements eval.Configured.
+func (c *Call) SameOptions(other eval.Expression) bool {
+	o, ok := other.(*Call)
+	switch c.state.(type) {
+	case bool, [2]bool, int: // any other state follows from the arguments
+		ok = ok && c.state == o.state
+	}
+	return ok && c.Unit == o.Unit
+}
+
 // Name returns the function's name in lower case.
 func (c *Call) Name() string { return c.name }
 
@@ -337,6 +347,7 @@ func castName(c *Call) string {
 }
 
 var (
+	_ eval.Configured        = (*Call)(nil)
 	_ eval.Parent            = (*Call)(nil)
 	_ eval.Varying           = (*Call)(nil)
 	_ eval.Selector          = (*Call)(nil)

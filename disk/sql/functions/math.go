@@ -172,7 +172,7 @@ func prepareRound(c *Call, s *eval.Session) error {
 		if k == values.ClassDecimal {
 			c.typ.Column = disk.TypeDecimal
 			c.typ.Length++
-			c.typ.VariableScale = eval.IsInvariant(c.Args[1]) // a stored program's variable determines the scale as a constant would
+			c.typ.VariableScale = eval.IsInvariant(c.Args[1]) // a value that is the same in all rows determines the scale as a constant would
 		}
 	case t.Decimals == values.NotFixedDecimals || k == values.ClassDouble || k == values.ClassString:
 		c.typ.Decimals = uint8(min(to, values.NotFixedDecimals))

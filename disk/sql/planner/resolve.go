@@ -276,14 +276,6 @@ func (t *Table) matchesName(schema, name string) bool {
 	return schema == "" || t.Source != nil && strings.EqualFold(t.Source.Schema, schema)
 }
 
-// VariableValue returns the current value of a stored program's variable, or nil if it is unknown.
-func (s *scope) VariableValue(v *eval.Variable) (*values.Value, error) {
-	if v.Number >= len(s.planner.VariableValues) {
-		return nil, nil
-	}
-	return &s.planner.VariableValues[v.Number], nil
-}
-
 // The method Sought is like Subquery, for the subquery of an IN predicate. MySQL 5.5 turns its select list into
 // conditions, whose constants are evaluated once.
 func (s *scope) Sought(q *ast.Query) (eval.Subquery, error) {

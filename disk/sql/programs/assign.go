@@ -28,9 +28,14 @@ func (c *compiler) compileExpr(e ast.Expr) *expression {
 	return v
 }
 
-// needsHost reports whether a node depends on the session or on tables.
+// needsHost reports whether a node depends on the session or on tables, or takes its type from a variable's value.
 func needsHost(node any) bool {
-	switch node.(type) {
+	switch node := node.(type) {
+	case *ast.Call:
+		return expressions.TypeDependsOnValue(node) && ast.Find(node.Args[1], func(node any) bool {
+			_, variable := node.(*ast.Column)
+			return variable
+		})
 	case *ast.UserVariable, *ast.Assign, *ast.SystemVariable, *ast.Query, *ast.Parameter:
 		return true
 	}
@@ -63,9 +68,6 @@ func (n *localResolver) Function(*ast.Call, []eval.Expression) (eval.Expression,
 	return nil, errNeedsHost
 }
 func (n *localResolver) SystemVariable(*ast.SystemVariable) (eval.Expression, error) {
-	return nil, errNeedsHost
-}
-func (n *localResolver) VariableValue(*eval.Variable) (*values.Value, error) {
 	return nil, errNeedsHost
 }
 

@@ -164,7 +164,9 @@ func (l *Locals) Lookup(name string) (*values.Value, *values.Type) {
 // Variable resolves a local variable for the planner; it returns nil if there is none of that name.
 func (l *Locals) Variable(name string) eval.Expression {
 	if v := l.scope.findVariable(name); v != nil {
-		return eval.NewVariable(v.slot, v.Name, v.Type)
+		e := eval.NewVariable(v.slot, v.Name, v.Type)
+		e.Frame = l.Values
+		return e
 	}
 	return nil
 }
