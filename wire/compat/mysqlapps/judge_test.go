@@ -263,7 +263,7 @@ func (t *trial) askOnDump(f *finding) string {
 			return reason
 		}
 	}
-	plain := withoutOptimizations(f.restated)
+	plain := rewriteTexts(withoutOptimizations(f.restated), wrapNullTolerant)
 	if f.isAnswerOf(f.lastOutcome(second, plain, false)) {
 		return optimizerErrs
 	}

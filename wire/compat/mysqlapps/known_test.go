@@ -145,7 +145,7 @@ var rules = []rule{
 			f.stateDiffersOnlyIn(func(_, want string) bool { return want == "0000-00-00 00:00:00" })
 	}},
 	{"MySQL does not find a key of GROUP BY in the WHERE clause of a subquery in HAVING", func(f *finding) bool {
-		return f.refusedWith(1054, `\.a\d+\.\w+' in 'where clause'`) && f.mentions(`GROUP BY .*\.`+f.refusedName()+`\b.* HAVING .*\(SELECT .* WHERE .*\.`+f.refusedName()+`\b`)
+		return f.refusedWith(1054, `\ba\d+\.\w+' in 'where clause'`) && f.mentions(`GROUP BY .*\.`+f.refusedName()+`\b.* HAVING .*\(SELECT .* WHERE .*\.`+f.refusedName()+`\b`)
 	}},
 	{"MySQL cannot open a temporary table twice in a statement", func(f *finding) bool { return f.want.code == 1137 && f.earlier(`^CREATE TEMPORARY TABLE t`) }},
 	{"MySQL cannot sort long keys in a small sort_buffer_size", func(f *finding) bool { return f.want.code == 1038 && f.earlier(`sort_buffer_size = `) }},

@@ -113,6 +113,21 @@ var shrunkRules = []rule{
 	{"in a strict write, panda refuses to compute with a JSON null that has passed through IFNULL", func(f *finding) bool {
 		return f.got.code == 3156 && f.mentions(`IFNULL\(JSON_EXTRACT\(`) && f.earlier(`STRICT`)
 	}},
+	{"when SET @v = f() fails, 5.5.9 changes the character set of the variable's old value", func(f *finding) bool {
+		return f.got.code > 0 && f.says(`^SET @result = f`) && f.stateDiffersOnlyIn(func(got, want string) bool { return strings.ReplaceAll(got, "þ", "Ã¾") == want })
+	}},
+	{"MySQL reports the id of a row that INSERT IGNORE has skipped for a CHECK OPTION", func(f *finding) bool {
+		return f.difference == "insert id" && f.says(`^INSERT IGNORE INTO v`) && f.agreesAfter(` WITH \w* ?CHECK OPTION`, ``)
+	}},
+	{"in a routine, MySQL fires the AFTER UPDATE trigger for an upsert in which NULL replaces NULL", func(f *finding) bool {
+		return f.earlier(`^CREATE .*ON DUPLICATE KEY UPDATE`) && f.earlier(`^INSERT .*NULL`) && f.earlier(`AFTER UPDATE ON`) &&
+			f.isAnswerOf(f.lastOutcome(f.reference, withoutAfterUpdate(f.script), false)) && f.agreesAfter(`, NULL([,)])`, `, 0$1`)
+	}},
+	{"panda prefers NOT FOUND to SQLWARNING as 5.5.9 does, and hides the handled warning from callers as 5.7 does", func(f *finding) bool {
+		unused := regexp.MustCompile(`DECLARE \w+ HANDLER FOR SQLWARNING BEGIN END; (DECLARE \w+ HANDLER FOR NOT FOUND)`)
+		return f.witness != nil && f.earlier(unused.String()) &&
+			f.isAnswerOf(f.lastOutcome(f.witness, rewriteTexts(f.script, func(text string) string { return unused.ReplaceAllString(text, "$1") }), false))
+	}},
 	{"MySQL copies a number between columns without checking its sign", func(f *finding) bool {
 		return f.got.code == 1264 && f.want.code == 0 && (f.says(`^ALTER .* UNSIGNED`) && f.earlier(`\(-0\.`) || f.says(`SET [\w.]+ = [a-z][\w.]+$`) && f.earlier(`(?i)unsigned`))
 	}},
@@ -167,10 +182,13 @@ func (f *finding) agreesAfter(pattern, replacement string) bool {
 	return got.code == f.got.code && compare(f.last(), got, f.lastOutcome(f.reference, script, false)) == ""
 }
 
+func withoutAfterUpdate(script []*statement) []*statement {
+	return slices.DeleteFunc(slices.Clone(script), func(s *statement) bool { return strings.Contains(s.String(), "AFTER UPDATE ON") })
+}
+
 // upsertChangesNothing reports whether the original leaves the same data as panda if it has no AFTER UPDATE trigger.
 func (f *finding) upsertChangesNothing() bool {
-	script := slices.DeleteFunc(slices.Clone(f.script), func(s *statement) bool { return strings.Contains(s.String(), "AFTER UPDATE ON") })
-	want := f.lastOutcome(f.reference, script, false)
+	want := f.lastOutcome(f.reference, withoutAfterUpdate(f.script), false)
 	return want.code == 0 && sameState(f.got, want)
 }
 
