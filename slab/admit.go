@@ -79,8 +79,8 @@ func (x *Held) AllowOverdraft(h *Handle) { h.admitted = x }
 func (h *Handle) runsAdmitted() bool { return h.admitted != nil && h.admitted.h != nil }
 
 // largestValueRuns returns the maximum size of one value, in runs. The maximum depends on the kind of request. A
-// transaction or script must not fail halfway because a value outgrows the limit. A single-key command such as SETRANGE
-// does fail, because it would otherwise evict all keys for a value that is too large to keep.
+// transaction or script may grow a value beyond the memory limit, since it must not fail halfway. A single-key command
+// such as SETRANGE does fail, because it would otherwise evict all keys for a value that is too large to keep.
 func (h *Handle) largestValueRuns() int {
 	a := &h.s.arena
 	a.mu.Lock()

@@ -122,7 +122,7 @@ func (r *Replay) find(b *Backup, s *ShardTables) (*shardLog, error) {
 	}
 	base, _, _ := logNumber(from.File)
 	if stopBase, _, _ := logNumber(r.Position.File); r.Position.File != "" && (stopBase != base || isAfter(*from, r.Position)) {
-		return nil, fmt.Errorf("the position to stop at does not follow the backup's, %s", from)
+		return nil, fmt.Errorf("the --until position must be in the same binary log as the backup's position (%s), and not before it", from)
 	}
 	dir, advice := r.Dir, "--binlog-dir names the directory that has it"
 	if s.Shard != topology.HomeShard {

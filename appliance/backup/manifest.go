@@ -66,7 +66,7 @@ type NodeKeys struct {
 	Node       route.NodeID `json:"node"`
 	Scanned    int64        `json:"scanned"` // the number of keys scanned; inexact if keys changed during the scan
 	LimitBytes int64        `json:"limit_bytes"`
-	Databases  []uint16     `json:"databases,omitempty"` // maps the clients' first databases to their numbers in the records
+	Databases  []uint16     `json:"databases,omitempty"` // element i is the number that the records use for client database i; databases beyond the list keep their numbers
 	Highest    int          `json:"highest_database"`    // the highest client database that has records
 	Containers bool         `json:"containers"`          // some keys are hashes, lists, sets or streams
 	Files      []File       `json:"files"`

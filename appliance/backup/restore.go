@@ -117,7 +117,7 @@ func (b *Backup) Restore(ctx context.Context, to Destination, p *Progress) (_ Re
 	case !keys && !tables:
 		err = errors.New("the backup does not have the requested part")
 	case to.Replay != nil && !tables:
-		err = errors.New("the binary log applies to tables, and none are restored; only an archive has the log of the keys")
+		err = errors.New("--until replays the binary log, but this restore includes no tables; to restore keys to a point in time, use an archive")
 	case isWithin(to.Dir, b.Dir):
 		err = fmt.Errorf("%s is inside the backup", to.Dir)
 	case to.Replay == nil:

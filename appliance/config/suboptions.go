@@ -88,7 +88,7 @@ var suboptions = []option{
 	{long: "no_inline_ascii_resp", state: Accepted, note: "no effect in memcached either"},
 	{long: "no_drop_privileges", state: Accepted, note: "the default"},
 
-	{long: "drop_privileges", state: Refused, note: "dropping system calls"},
+	{long: "drop_privileges", state: Refused, note: "a sandbox that restricts system calls"},
 	{long: "sock_cookie_id", state: Refused, note: "socket ids for firewalls"},
 	{long: "ext_path", state: Effective, want: "missing argument to ext_path, ie: ext_path=/d/file:5G", set: setFlashPath,
 		help: "   - ext_path:            file and size for values that do not fit in memory, as in\n" +

@@ -103,7 +103,7 @@ func hasModule(modules []string, imported string) bool {
 	})
 }
 
-// OneImporter finds third-party modules that several packages may import.
+// OneImporter reports each third-party module that is listed for more than one package but is not declared light.
 func (p *Policy) OneImporter() (findings []string) {
 	owner := map[string]string{}
 	for _, name := range p.order {

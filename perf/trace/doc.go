@@ -15,6 +15,6 @@
 //	zipf-0.8 … zipf-1.2   independent draws, with the hot keys scattered
 //	zipf-scan             zipf-1.0, with a scan of scanLength keys (each occurs only once)
 //	                      after every scanEvery draws
-//	latest                a new key after every latestEvery draws, whose ranks count back from the newest key
+//	latest                Zipf draws in which the newest key is the hottest; a new key is added every latestEvery draws
 //	loop                  all keys in a fixed order, repeated
 package trace
