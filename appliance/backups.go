@@ -69,7 +69,7 @@ func acceptBackups(l net.Listener, s *backup.Service) {
 		}
 		uid, _, err := peerOf(conn.(*net.UnixConn))
 		if err == nil && uid != 0 && uid != os.Geteuid() {
-			err = fmt.Errorf("user %d may not back up or restore this node: only root and user %d may", uid, os.Geteuid())
+			err = fmt.Errorf("user %d may not back up or restore this node: only root and user %d may do so", uid, os.Geteuid())
 		}
 		if err != nil {
 			backup.Refuse(conn, err)

@@ -161,12 +161,12 @@ func TestHintsBringANodeUpToDate(t *testing.T) {
 	if err := nodes[2].Process.Signal(syscall.SIGCONT); err != nil {
 		t.Fatal(err)
 	}
-	nodes[0].said(t, "a node is back, and gets what it has missed")
+	nodes[0].said(t, "a node is back, and gets the changes that it has missed")
 	nodes[0].Process.Kill()
 	exchange(t, c, get.String(), want.String())
 	nodes[1].order(t, "leave", "1")
 	untilWhole(t, nodes[1], 2)
-	nodes[1].said(t, "a node is back, and gets what it has missed")
+	nodes[1].said(t, "a node is back, and gets the changes that it has missed")
 	nodes[1].order(t, "leave") // the other node has all data by now
 	untilWhole(t, nodes[2], 1)
 	exchange(t, nodes[2].dial(t), get.String(), want.String())

@@ -78,7 +78,7 @@ func (c *control) hear(conn *net.UnixConn) {
 	out := json.NewEncoder(conn)
 	uid, _, err := peerOf(conn)
 	if err == nil && uid != 0 && uid != os.Geteuid() {
-		err = fmt.Errorf("user %d may not upgrade this node: only root and user %d may", uid, os.Geteuid())
+		err = fmt.Errorf("user %d may not upgrade this node: only root and user %d may do so", uid, os.Geteuid())
 	}
 	var r upgradeRequest
 	if err == nil {

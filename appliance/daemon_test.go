@@ -106,7 +106,7 @@ func TestDaemonThatDoesNotStart(t *testing.T) {
 			t.Errorf("%s: exit code %d, want %d, and %q, want %q", args, code, wantCode, printed, want)
 		}
 	}
-	check(71, "failed to listen on one of interface(s) 127.0.0.1: Address already in use\nAnother process has 127.0.0.1:"+port+": `ss -ltnp` shows which. Stop that process, or choose another port.\n", append(asRoot(), "-l", "127.0.0.1", "-p", port)...)
+	check(71, "failed to listen on one of interface(s) 127.0.0.1: Address already in use\nAnother process has 127.0.0.1:"+port+": `ss -ltnp` shows which process. Stop that process, or choose another port.\n", append(asRoot(), "-l", "127.0.0.1", "-p", port)...)
 	if os.Geteuid() == 0 {
 		check(67, "can't find the user nobody-of-that-name to switch to\n", "-u", "nobody-of-that-name")
 		check(64, "must add '-u root' to start as root\n")

@@ -57,7 +57,7 @@ func (e *addressError) taken() string {
 	if strings.HasPrefix(e.address, "/") {
 		return "Another process serves " + e.address + ": stop that process, or choose another path."
 	}
-	return "Another process has " + e.address + ": `ss -ltnp` shows which. Stop that process, or choose another port."
+	return "Another process has " + e.address + ": `ss -ltnp` shows which process. Stop that process, or choose another port."
 }
 
 // Unwrap returns ErrListen and the cause.

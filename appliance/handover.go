@@ -146,7 +146,7 @@ func (s *succession) checkLoss() error {
 	case s.config.Flash.On():
 		return errFlashItems
 	default:
-		return fmt.Errorf("%w: because of its version or its settings, the new process cannot take over the %d items of this one; "+
+		return fmt.Errorf("%w: because of its version or its settings, the new process cannot take over the %d items of the old process; "+
 			"--without-items upgrades anyway", errItems, items)
 	}
 	return nil

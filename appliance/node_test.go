@@ -199,7 +199,7 @@ func TestOneFamilyTaken(t *testing.T) {
 	c = serveConfig(t, "memcache.port", port, "admin.address", "")
 	_, err = New(t.Context(), c, slog.New(slog.DiscardHandler), nil)
 	want := "failed to listen on one of interface(s) localhost: Address already in use\nAnother process has 127.0.0.1:" + port +
-		": `ss -ltnp` shows which. Stop that process, or choose another port."
+		": `ss -ltnp` shows which process. Stop that process, or choose another port."
 	if !errors.Is(err, ErrListen) || err.Error() != want {
 		t.Errorf("panda serve: %v, want %s", err, want)
 	}

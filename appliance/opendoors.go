@@ -47,7 +47,7 @@ func (n *Node) openDoors() []status.Problem {
 	l.add(redis.Login && redis.Open, "redis_users", "Give every administrator a password in redis.conf, and restart the node.",
 		"Redis can be administered without a login, or this was possible at some time since the node started")
 	l.add(beyondLoopback(n.redis.plainAddrs), "redis_tls", secureAdvice, "Redis serves other hosts without TLS")
-	l.add(n.redis.bypass.Load() && c.Redis.ShareKeys == "on", "shared_keys", "Set redis.share_keys to auto.", "memcache and Redis share their keys, and only one needs a login")
+	l.add(n.redis.bypass.Load() && c.Redis.ShareKeys == "on", "shared_keys", "Set redis.share_keys to auto.", "memcache and Redis share their keys, but only one of them needs a login")
 
 	if mysql := n.logins.mysql.Load(); mysql != nil {
 		accounts, all := mysql.OpenAccounts()

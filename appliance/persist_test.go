@@ -48,7 +48,7 @@ func TestUpgradeThatFailsAfterClosing(t *testing.T) {
 	binary := script(t, "echo memory >&3\nread go <&3\nexit 1\n")
 	whileVisited(t, [][2]string{{"tcp", address}, {"unix", filepath.Join(folder, "s")}}, func() {
 		code, printed := askUpgrade(t, "--pid", strconv.Itoa(r.Process.Pid), "--binary", binary)
-		if code != 1 || !strings.Contains(printed, "the old one restarts") {
+		if code != 1 || !strings.Contains(printed, "the old process restarts") {
 			t.Errorf("exit code %d: %s", code, printed)
 		}
 		if got := talk("tcp", address, "get kept"); got != "VALUE kept 7 4\r\nhere\r\nEND\r\n" {

@@ -61,10 +61,10 @@ func (n *Node) logReach() {
 	case reachAll:
 		n.log.Warn(all + "-l 127.0.0.1 restricts it")
 	case reachGiven:
-		n.log.Warn(all + "ListenStream= and ListenDatagram= of the socket unit restrict it, not -l")
+		n.log.Warn(all + "to restrict it, set ListenStream= and ListenDatagram= in the socket unit instead of -l")
 	case reachLocal:
 		n.log.Info(local + "since there is no authentication; -l (--listen) opens it to other hosts")
 	case reachGivenLocal:
-		n.log.Info(local + "as the socket unit says; its ListenStream= and ListenDatagram= open it to other hosts, not -l")
+		n.log.Info(local + "as the socket unit says; to admit other hosts, set the unit's ListenStream= and ListenDatagram= instead of -l")
 	}
 }

@@ -34,7 +34,7 @@ func (p *redisPart) warnOfParameters(names []string) {
 	for _, name := range names {
 		text := set.Unsupported(name)
 		if instead := nodeDecides[name]; instead != "" && !p.config.AsRedis && (name != "maxmemory" || set.Int(name) >= redis.SmallestLimit) {
-			text = fmt.Sprintf("%s is ignored under panda serve, where %s decides", name, instead)
+			text = fmt.Sprintf("%s is ignored under panda serve, where this setting comes from %s", name, instead)
 		}
 		if text != "" {
 			p.log.Warn("[redis] " + text)
@@ -50,7 +50,7 @@ func (p *redisPart) warnOfConfigFile() {
 		p.log.Warn(fmt.Sprintf("[redis] databases is lowered to %d, the maximum that panda supports", object.DatabasesMax))
 	}
 	if set.SkippedDir {
-		p.log.Warn("[redis] dir is ignored under panda serve, where persist.folder decides")
+		p.log.Warn("[redis] dir is ignored under panda serve, where this setting comes from persist.folder")
 	}
 }
 

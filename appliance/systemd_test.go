@@ -320,7 +320,7 @@ func TestSocketNamesSurviveUpgrade(t *testing.T) {
 // TestWarningsCoverActivatedSockets checks that warnings concern systemd's addresses, not the configured ones, which are
 // not bound.
 func TestWarningsCoverActivatedSockets(t *testing.T) {
-	for address, want := range map[string]string{"127.0.0.1:0": "listening on loopback only, as the socket unit says", "0.0.0.0:0": "socket unit restrict it, not -l"} {
+	for address, want := range map[string]string{"127.0.0.1:0": "listening on loopback only, as the socket unit says", "0.0.0.0:0": "in the socket unit instead of -l"} {
 		l := listenLoopback(t, "tcp4", address)
 		r := activated(t, exec.Command(program(t, "panda"), "serve", "--port", "-1", "--admin", "", "--log-format", "text"), "", l)
 		r.said(t, want)

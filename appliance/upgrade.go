@@ -57,7 +57,7 @@ var (
 	errSuccessor = errors.New("the new process did not start serving")
 	errUnit      = errors.New("systemd would treat the exit of this process as the end of the service: " +
 		"the unit needs Type=notify, or PIDFile= and -P")
-	errFirst = errors.New("this is the first process of its container, which would stop with it; start a container of the new image instead")
+	errFirst = errors.New("this is the first process of its container, so its exit would stop the container; start a container of the new image instead")
 )
 
 // upgradeRequest asks for an upgrade.
@@ -338,7 +338,7 @@ func (s *succession) giveUp(why error) error {
 	}
 	s.log.Error("upgrade failed after the memory was saved: this process restarts", "error", why)
 	s.keepAll()
-	s.request.notify(upgradeReply{Error: why.Error() + "; the old one restarts"})
+	s.request.notify(upgradeReply{Error: why.Error() + "; the old process restarts"})
 	return s.launch.again(s.spare, s.memory, s.waiting, s.carried)
 }
 

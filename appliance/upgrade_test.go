@@ -313,7 +313,7 @@ func TestUpgradeThatFailsKeepsItems(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	check("the old one restarts", "--binary", script(t, "echo memory items >&3\nread go <&3\nexit 1\n"))
+	check("the old process restarts", "--binary", script(t, "echo memory items >&3\nread go <&3\nexit 1\n"))
 }
 
 // TestUpgradeToIncompatibleItemSettings checks that a successor whose settings do not fit the items is refused, unless the
@@ -373,7 +373,7 @@ func TestUpgradeThatFailsAfterSaving(t *testing.T) {
 	binary := script(t, "echo memory >&3\nread go <&3\nexit 1\n")
 	whileVisited(t, [][2]string{{"tcp", address}, {"unix", filepath.Join(folder, "s")}}, func() {
 		code, printed := askUpgrade(t, "--pid", strconv.Itoa(r.Process.Pid), "--binary", binary)
-		if code != 1 || !strings.Contains(printed, "the old one restarts") {
+		if code != 1 || !strings.Contains(printed, "the old process restarts") {
 			t.Errorf("exit code %d: %s", code, printed)
 		}
 		if got := talk("tcp", address, "get kept"); got != "VALUE kept 7 4\r\nhere\r\nEND\r\n" {

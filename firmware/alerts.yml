@@ -196,7 +196,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Node {{ $labels.node }} ({{ $labels.address }}) is down"
-          description: "Start it again, or use panda cluster replace or leave if it is gone for good."
+          description: "Start it again. If it is gone for good, run panda cluster replace or panda cluster leave."
       - alert: PandaClusterMissingReplicas
         expr: max by (job) (panda_cluster_missing_replicas) > 0
         for: 30m

@@ -105,7 +105,7 @@ func (s *Server) admitConsole(r *http.Request) error {
 		return nil
 	}
 	if err := CheckOwner(r); err != nil {
-		return fmt.Errorf("without its password, the console %w", err)
+		return fmt.Errorf("when no password is given, the console %w", err)
 	}
 	return nil
 }

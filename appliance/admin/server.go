@@ -143,7 +143,7 @@ func (s *Server) guard(next http.Handler) http.Handler {
 		}
 		switch {
 		case host != "" && !loopback(host): // an HTTP/1.0 health check may omit the host; a browser never does
-			http.Error(w, "this port answers to localhost only", http.StatusForbidden)
+			http.Error(w, "this port answers only requests that are addressed to localhost", http.StatusForbidden)
 		default:
 			w.Header().Set("X-Content-Type-Options", "nosniff")
 			allow, err := allowed(r)

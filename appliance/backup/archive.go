@@ -127,7 +127,7 @@ func (r *restorer) find(a *Archive, part string, t time.Time) (map[*series][]uin
 	for _, p := range periods[max(after-1, 0):min(after+1, len(periods))] {
 		nearest = append(nearest, p.String())
 	}
-	return nil, t, errors.Join(fmt.Errorf("the archive does not have the %s as of %s; the nearest that it has: %s", part, formatTime(t), strings.Join(nearest, ", and ")), l.damage)
+	return nil, t, errors.Join(fmt.Errorf("the archive does not have the %s as of %s; the nearest times that it has: %s", part, formatTime(t), strings.Join(nearest, ", and ")), l.damage)
 }
 
 // Restore writes the data as of to.Replay.Time into a new or empty directory. After an error the directory is as it was

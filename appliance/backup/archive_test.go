@@ -56,7 +56,7 @@ func TestArchiveRestoresWholeKeyspace(t *testing.T) {
 	if out := panda(t, 0, "restore", at("archive"), "--live", "--overwrite", "--until", "end", "--pid", restored.id); !strings.Contains(out, "restored 1 keys") {
 		t.Errorf("after a clean stop, a restore to the end of the archive gives: %s", out)
 	}
-	wantRefusal(t, "the nearest that it has", "restore", at("archive"), "--data", at("refused"), "--until", time.Now().Add(time.Hour).Format(time.DateTime))
+	wantRefusal(t, "the nearest times that it has", "restore", at("archive"), "--data", at("refused"), "--until", time.Now().Add(time.Hour).Format(time.DateTime))
 	panda(t, 64, "restore", at("archive"), "--data", at("refused"))
 }
 

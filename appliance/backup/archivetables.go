@@ -297,7 +297,7 @@ func (s *tableSeries) round(ctx context.Context) (more bool, err error) {
 // connection stays open, so that the server does not purge its log files.
 func (c *shardCopy) pull(ctx context.Context, s *tableSeries, q request) (grown []extent, complete bool, err error) {
 	if q.Sharded && q.Node == 0 {
-		return nil, false, errors.New("no live node has it")
+		return nil, false, errors.New("no live node has the shard")
 	}
 	if c.call != nil && c.call.node != q.Node {
 		c.disconnect()

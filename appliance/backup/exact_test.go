@@ -264,7 +264,7 @@ func TestUntilRefusesKeysWithoutALog(t *testing.T) {
 	n.dialRedis().Call("SET", "key", "value")
 	panda(t, 0, "backup", filepath.Join(root, "backup"), "--pid", n.id)
 	restore := []string{"restore", filepath.Join(root, "backup"), "--data", filepath.Join(root, "restored"), "--until", "end"}
-	wantRefusal(t, "the keys would be as of the backup", restore...)
+	wantRefusal(t, "the keys would be restored as of the backup", restore...)
 	panda(t, 0, append(restore, "--only", "tables")...)
 }
 

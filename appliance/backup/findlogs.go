@@ -99,7 +99,7 @@ func (r *restorer) checkLayout(b *Backup) error {
 	case !placesAlike(now, b.Layout):
 		return r.inexact("databases were spread after the backup, and those that have moved would be missing")
 	case len(now.Shards) > len(b.Shards) && !r.to.TablesOnTop:
-		return r.inexact("the cluster has created a shard since the backup, whose databases would be missing")
+		return r.inexact("the cluster has created a shard since the backup, and that shard's databases would be missing")
 	}
 	return nil
 }
@@ -124,9 +124,9 @@ func (r *Replay) find(b *Backup, s *ShardTables) (*shardLog, error) {
 	if stopBase, _, _ := logNumber(r.Position.File); r.Position.File != "" && (stopBase != base || isAfter(*from, r.Position)) {
 		return nil, fmt.Errorf("the --until position must be in the same binary log as the backup's position (%s), and not before it", from)
 	}
-	dir, advice := r.Dir, "--binlog-dir names the directory that has it"
+	dir, advice := r.Dir, "use --binlog-dir to name the directory that holds the log"
 	if s.Shard != topology.HomeShard {
-		dir, advice = filepath.Join(dir, logFolder(s.Shard)), "--binlog-dir names a directory that has it in "+logFolder(s.Shard)
+		dir, advice = filepath.Join(dir, logFolder(s.Shard)), "use --binlog-dir to name a directory that holds the log in its subfolder "+logFolder(s.Shard)
 	}
 	if r.Dir == "" {
 		dir = s.BinlogDir

@@ -91,7 +91,7 @@ func (b *Backup) checkTarget(d *description, overwrite bool) error {
 		case d.Databases == 0 && (n.Containers || n.Highest > 0 || len(b.Keys.Functions) > 0):
 			return fmt.Errorf("the backup has data of Redis, which %s does not serve", name)
 		case n.Highest > 0 && n.Highest >= d.Databases:
-			return fmt.Errorf("the backup has keys in Redis database %d, and %s has only %d (a cluster has 1, unless it has one owner)", n.Highest, name, d.Databases)
+			return fmt.Errorf("the backup has keys in Redis database %d, and %s has only %d (a cluster has only one database, unless a single node owns all keys)", n.Highest, name, d.Databases)
 		}
 	}
 	return nil

@@ -189,7 +189,7 @@ func missingManifest(dir string) error {
 		return err
 	}
 	if exists(filepath.Join(dir, tablesPart)) && exists(filepath.Join(dir, keysPart)) {
-		return fmt.Errorf("%s is an archive that lacks the file %s; a copy of the data folder's %s replaces it", dir, archiveName, OwnerFile)
+		return fmt.Errorf("%s is an archive that lacks the file %s; to recreate it, copy the data folder's %s to that name", dir, archiveName, OwnerFile)
 	}
 	if isUnfinished(dir) {
 		return fmt.Errorf("%s is an incomplete backup: it lacks the file %s, which is written last", dir, manifestName)

@@ -138,7 +138,7 @@ func (l *logPlayer) playFiles() error {
 			err = l.checkEnd(err != nil, isLast)
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w\nthe log applies up to %s", path, err, l.applied)
+			return fmt.Errorf("%s: %w\nthe log can be replayed up to %s", path, err, l.applied)
 		}
 		if base, number, _ := logNumber(name); l.last.Type != binlog.RotateEvent {
 			l.next = fmt.Sprintf("%s.%06d", base, number+1)
@@ -212,7 +212,7 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 	case format.Created == 0:
 		return fmt.Errorf("the previous file, %s, is cut short at offset %d", l.reached.File, l.reached.Offset)
 	default:
-		l.warn(l.reached.File + " has no closing event. This happens after a crash of the release that wrote it, but also if a copy was truncated between two transactions")
+		l.warn(l.reached.File + " has no closing event. This happens if the server crashed while running the release that wrote the file, but also if a copy was truncated between two transactions")
 	}
 	if format.Created != 0 && l.sealed { // a restart rereads the options, and may have undone a SET GLOBAL from before the backup
 		l.changed = l.origin.Settings != "" && format.Origin.Settings != "" && format.Origin.Settings != l.digest

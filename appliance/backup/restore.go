@@ -122,9 +122,9 @@ func (b *Backup) Restore(ctx context.Context, to Destination, p *Progress) (_ Re
 		err = fmt.Errorf("%s is inside the backup", to.Dir)
 	case to.Replay == nil:
 	case keys && (Size(b.Keys.files()) > 0 || len(b.Keys.Functions) > 0):
-		err = r.inexact("the keys would be as of the backup, since only an archive has their log. --only tables leaves them out")
+		err = r.inexact("the keys would be restored as of the backup, not the --until time, since only an archive has their log. Pass --only tables to leave the keys out")
 	case keys:
-		r.warn("the backup has no keys, and those that were written later are not in the binary log")
+		r.warn("the backup has no keys, and keys that were written later are not in the binary log")
 	}
 	if err == nil && to.Replay != nil {
 		logs, err = r.findLogs(b)

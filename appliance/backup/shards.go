@@ -42,7 +42,7 @@ func folderOfShard(shard int) string {
 func planShards(local *description) (sources []*source, err error) {
 	for _, s := range local.Shards {
 		if s.Node == 0 {
-			return nil, fmt.Errorf("no live node has MySQL's shard %d; see panda cluster status, or take --only keys", s.Shard)
+			return nil, fmt.Errorf("no live node has MySQL's shard %d; see panda cluster status, or pass --only keys", s.Shard)
 		}
 		if s.Shard != topology.HomeShard || s.Node != local.Node {
 			sources = append(sources, &source{description: local, request: request{Op: opBackup, Node: s.Node, Tables: true, Sharded: true, Shard: s.Shard}})

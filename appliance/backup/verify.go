@@ -124,7 +124,7 @@ func (l *listing) gaps(part string, doubts map[*series][]Gap, end time.Time) []G
 				return ""
 			}
 		}
-		return "their log has broken off"
+		return "their log has a gap"
 	})
 }
 

@@ -55,7 +55,7 @@ func TestVerifyTellsALostCopyFromAGap(t *testing.T) {
 			n.start()
 		}
 	}
-	if out := panda(t, 2, "backup", "--verify", archive); !strings.Contains(out, "has broken off") || strings.Contains(out, "intact") {
+	if out := panda(t, 2, "backup", "--verify", archive); !strings.Contains(out, "their log has a gap") || strings.Contains(out, "intact") {
 		t.Errorf("two restarts give: %s", out)
 	}
 	journals, _ := filepath.Glob(archive + "/keys/*/JOURNAL")
@@ -106,7 +106,7 @@ func TestVerifyTellsAStatementOnACopiedTableFromDamage(t *testing.T) {
 	must(t, sql.Each("ALTER TABLE d.x ENGINE=InnoDB", nil))
 	n.nextSecond()
 	n.stop()
-	if out := panda(t, 2, "backup", "--verify", root+"/archive"); !strings.Contains(out, "added d/x.") || !strings.Contains(out, "even that fails") {
+	if out := panda(t, 2, "backup", "--verify", root+"/archive"); !strings.Contains(out, "added d/x.") || !strings.Contains(out, "even an inexact restore fails") {
 		t.Error(out)
 	}
 }

@@ -179,7 +179,7 @@ func (v *logSurvey) replay(p *Progress) (err error) {
 	}
 	if err = r.restoreSeries(v.series); diverged && v.ctx.Err() == nil && sql.IsRejectedChange(err) { // the change may depend on unlogged data
 		cause, _, _ := strings.Cut(err.Error(), "\n")
-		v.doubt.Reason += fmt.Sprintf(", and even that fails after %s: %s", formatTime(r.eventTime), cause)
+		v.doubt.Reason += fmt.Sprintf(", and even an inexact restore fails after %s: %s", formatTime(r.eventTime), cause)
 		err = nil
 	} else if err != nil {
 		err = fmt.Errorf("a restore of %s in %s fails: %w", v.dir, parent, err)

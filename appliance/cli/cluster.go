@@ -346,7 +346,7 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 		smaller := smallerReplicas(&s)
 		for _, n := range s.Nodes {
 			if n.TooSmall {
-				p.Line("Node %d has less memory than the owner and has evicted keys, which are lost if it takes over. Give it more memory.", n.ID)
+				p.Line("Node %d has less memory than the owner and has evicted keys. Those keys will be lost if it takes over. Give it more memory.", n.ID)
 			} else if slices.Contains(smaller, n.ID) {
 				p.Line("Node %d has less memory than the owner. If it takes over, it may refuse writes with OOM under noeviction, or lack keys under a policy that evicts.", n.ID)
 			}

@@ -173,7 +173,7 @@ func describeProblem(c *sqlcluster.Comparison, leader route.NodeID) string {
 	tables := fmt.Sprintf("the log of node %d names the tables", leader)
 	switch {
 	case c.Disputed:
-		return fmt.Sprintf("no majority agrees with its leader, so nothing was changed; %s. Compare them on the read ports, "+
+		return fmt.Sprintf("no majority agrees with its leader, so nothing was changed; %s. Compare those tables on the read ports, "+
 			"and run `panda cluster repair-mysql %d` on the node that has the correct rows", tables, c.Shard)
 	case len(c.Repaired) > 0:
 		return "replicas are being repaired; " + tables + ". Repeat the command when the status is ok"

@@ -104,7 +104,7 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 
 func checkReplicas(n int) error {
 	if !slices.Contains([]int{0, 1, 3, 5}, n) {
-		return errors.New("a shard has 1, 3 or 5 replicas")
+		return errors.New("a shard must have 1, 3 or 5 replicas")
 	}
 	return nil
 }

@@ -56,7 +56,7 @@ func (o *importOptions) checkMySQL() error {
 		}
 	}
 	if m.config.Target.Database != "" {
-		return errors.New("--to takes no database: each one keeps its name")
+		return errors.New("--to takes no database name: each database keeps its name")
 	}
 	return nil
 }
@@ -139,7 +139,7 @@ func mysqlImportState(p *mysqlimport.Progress) progressState {
 	case mysqlimport.Pausing:
 		return progressState{activity: "switched over", status: "the source is locked; Ctrl-C unlocks it"}
 	case mysqlimport.Switching:
-		return progressState{activity: "switching over", status: "another Ctrl-C ends this at once"}
+		return progressState{activity: "switching over", status: "press Ctrl-C again to exit at once"}
 	}
 	status := "stopped or disconnected"
 	if lag := p.LagSeconds.Load(); lag >= 0 {

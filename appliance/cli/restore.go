@@ -185,7 +185,7 @@ func describeLive(r *backup.Restored, asOf time.Time, note func(string)) (string
 		note("WARNING: " + protocol + " needed a login when the backup was taken, and needs none here: any client can use the keys. " + loginAdvice[protocol])
 	}
 	if r.Evicted > 0 {
-		return "", fmt.Errorf("the memory is too small: %d keys were sent, and %d were evicted meanwhile", r.Keys, r.Evicted)
+		return "", fmt.Errorf("the node has too little memory: %d keys were sent, and %d were evicted meanwhile", r.Keys, r.Evicted)
 	}
 	return fmt.Sprintf("restored %d keys as of %s\n", r.Keys, asOf.Local().Format(timeLayout)), nil
 }
@@ -266,7 +266,7 @@ func (o *restoreOptions) describe(r *backup.Restored, note func(string)) string 
 		s.WriteByte('\n')
 	}
 	for _, protocol := range r.Unprotected {
-		note("WARNING: " + protocol + " needed a login, which a backup does not contain. Without your configuration, any client can use the keys. " + loginAdvice[protocol])
+		note("WARNING: " + protocol + " needed a login, but a backup does not contain the passwords. Without your configuration, any client can use the keys. " + loginAdvice[protocol])
 	}
 	if len(r.Unprotected) > 0 {
 		fmt.Fprintf(&s, "start it with the configuration that has the passwords: %s --config FILE\n", start)

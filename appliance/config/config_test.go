@@ -117,7 +117,7 @@ func TestRefusalsByName(t *testing.T) {
 	}
 	refused("-l proto[proxy]:127.0.0.1", ExitUsage, "-l proto[proxy]", "the proxy protocol")
 	refused("-o proxy_config=x.lua", ExitFailure, "-o proxy_config", "the proxy")
-	refused("-o drop_privileges", ExitFailure, "-o drop_privileges", "dropping system calls")
+	refused("-o drop_privileges", ExitFailure, "-o drop_privileges", "a sandbox that restricts system calls")
 	refused("-o sock_cookie_id=3", ExitFailure, "-o sock_cookie_id", "socket ids for firewalls")
 
 	// The cases above cover every refused row.

@@ -54,9 +54,9 @@ func (p *parser) finishSecure() error {
 	case (len(c.Listeners) > 0 || c.Unix != nil) && !c.Authenticated():
 		return errors.New("secure.required is set, and memcache has no login; run panda secure")
 	case len(c.Redis.Listeners) > 0 && c.Secure.RedisPasswordFile == "":
-		return errors.New("secure.required is set, and redis.password_file is not; run panda secure")
+		return errors.New("secure.required is set, but redis.password_file is not set; run panda secure")
 	case (c.MySQL.Enabled || c.MySQL.DataDir != "") && c.MySQL.RootPasswordFile == "":
-		return errors.New("secure.required is set, and mysql.root_password_file is not; run panda secure")
+		return errors.New("secure.required is set, but mysql.root_password_file is not set; run panda secure")
 	}
 	return nil
 }

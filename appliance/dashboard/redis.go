@@ -101,7 +101,7 @@ type redisRequest struct {
 
 func (r *redisRequest) encode() (requests []byte, err error) {
 	if len(r.Commands) > commandsMax {
-		return nil, fmt.Errorf("a request has at most %d commands", commandsMax)
+		return nil, fmt.Errorf("a request may have at most %d commands", commandsMax)
 	}
 	for _, command := range r.Commands {
 		args := make([]string, len(command))

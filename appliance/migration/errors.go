@@ -26,7 +26,7 @@ var (
 	// ErrUncounted means that neither the target's INFO nor its key count shows whether it has evicted keys.
 	ErrUncounted = errors.New("cannot confirm that the target has evicted no keys: it does not report all evictions. Comparing key counts instead requires a source that answers INFO and receives no writes; use --pause, or import a dump file")
 	// ErrSecondImport means that another import already sends the source's changes to the target.
-	ErrSecondImport = errors.New("another import from this source is connected to the target, which would get every change twice")
+	ErrSecondImport = errors.New("another import from this source is connected to the target, so the target would get every change twice")
 	// ErrSameServer means that both addresses lead to the same server.
 	ErrSameServer = errors.New("the source and the target are the same server")
 	// ErrPauseOnReplica means that the source is a replica, which cannot pause its master's writes.

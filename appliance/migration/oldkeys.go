@@ -91,6 +91,6 @@ func (m *migration) deleteOldKey(db int, key []byte) error {
 func (m *migration) noteOldKeys() {
 	if n := m.oldKeys.len(); n > 0 && m.lastInfo["cluster_enabled"] != "1" {
 		m.config.Note(fmt.Sprintf("the target keeps %s that the source does not have. If they are left over from an earlier import of this source, "+
-			"the source has deleted them since", keyCount(int64(n))))
+			"the source has deleted them since that import", keyCount(int64(n))))
 	}
 }

@@ -64,7 +64,7 @@ func (c *Config) checkOnlyImport(server Endpoint, source infoFields) error {
 		case err != nil:
 			return fmt.Errorf("%w: %w", ErrTarget, err)
 		case time.Now().After(deadline):
-			return fmt.Errorf("%w: end that one first, or run CLIENT KILL ID %s on %s", ErrSecondImport, id, server.Address)
+			return fmt.Errorf("%w: end the other import first, or run CLIENT KILL ID %s on %s", ErrSecondImport, id, server.Address)
 		}
 	}
 }
@@ -117,7 +117,7 @@ func (c *Config) checkOnlySubscriber(channel string) error {
 func (m *migration) checkOtherNodes(source infoFields) error {
 	switch err := m.claimSource(source); {
 	case errors.Is(err, ErrSecondImport):
-		return fmt.Errorf("%w: end that one first", err)
+		return fmt.Errorf("%w: end the other import first", err)
 	case err != nil && len(source.importLags()) > 0:
 		return fmt.Errorf("%w: another import is reading from the source, and SUBSCRIBE and PUBLISH are needed to check that it writes to a different target: %w", ErrTarget, err)
 	}

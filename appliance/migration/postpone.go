@@ -71,7 +71,7 @@ func (m *migration) postponeTime(key []byte, atMS int64, ofField bool) int64 {
 	default:
 		if !m.isRestorable {
 			if err := checkRestorable(m.config, string(key)); err != nil {
-				m.postponeErr = fmt.Errorf("%w: key %.100q expires, which needs EVAL, PEXPIRETIME and PEXPIREAT on the target: %w", ErrTarget, key, err)
+				m.postponeErr = fmt.Errorf("%w: key %.100q has an expiry time, so the import needs EVAL, PEXPIRETIME and PEXPIREAT on the target: %w", ErrTarget, key, err)
 				break
 			}
 			m.isRestorable = true

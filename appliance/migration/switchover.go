@@ -173,7 +173,7 @@ func (m *migration) askHowFar(info infoFields) (hasArrived func() bool, err erro
 		lags := info.importLags()
 		isCaughtUp = len(lags) > 0 && slices.Max(lags) == 0
 	}
-	return nil, errors.New("the source does not confirm that it has sent them all")
+	return nil, errors.New("the source does not confirm that it has sent all changes")
 }
 
 // pingQuiet is how long the stream must be silent after a ping. A ping that was delayed arrives together with later

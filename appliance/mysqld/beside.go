@@ -28,7 +28,7 @@ func ReadBeside(m *config.MySQL) (*Config, error) {
 	}
 	for _, s := range nodeSettings {
 		if o, given := c.given[s.option]; given {
-			c.warn("%s: %s is ignored under panda serve, where %s decides", o.Where, dashed(s.option), s.instead)
+			c.warn("%s: %s is ignored under panda serve, where this setting comes from %s", o.Where, dashed(s.option), s.instead)
 		}
 	}
 	if err := c.applyReplicationSettings(m); err != nil {

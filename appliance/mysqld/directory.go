@@ -126,7 +126,7 @@ func (c *Config) describeDirectory(dir *datadir.Dir, g *variables.Global) error 
 	}
 	for _, f := range c.dataFiles() {
 		if info, err := os.Stat(filepath.Join(c.DataDir, filepath.Base(f.name))); err != nil || info.Size() < f.bytes {
-			c.warn("--innodb-data-file-path: %s is missing or smaller; panda creates only ibdata1:10M:autoextend, and MySQL needs the true sizes", f.name)
+			c.warn("--innodb-data-file-path: %s is missing or smaller than the option says; panda creates only ibdata1:10M:autoextend, and MySQL needs the option to state the actual file sizes", f.name)
 		}
 	}
 	if g.Number("lower_case_table_names") == 1 {
@@ -140,7 +140,7 @@ func (c *Config) warnOfUpperCase(dir *datadir.Dir) {
 	tables, _ := dir.Tables("")
 	for _, t := range tables {
 		if name := t.String(); name != strings.ToLower(name) {
-			c.warn("--lower-case-table-names=1 hides tables with capital letters in their names, such as %s; rename them without the option", name)
+			c.warn("--lower-case-table-names=1 hides tables with capital letters in their names, such as %s; start the server without the option, and rename them", name)
 			return
 		}
 	}

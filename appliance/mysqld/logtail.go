@@ -23,7 +23,7 @@ const tailBytesMax = 16 << 20
 const unloggedPause = 2 * time.Second
 
 // ErrLogGap means that a copy of a binary log can never be continued from the server's log.
-var ErrLogGap = errors.New("the binary log does not continue the archive")
+var ErrLogGap = errors.New("the binary log does not continue from where the archive ends")
 
 // damagedLogAdvice ends the errors about a damaged log file. Every new backup begins in the active file.
 const damagedLogAdvice = "; if that is the active file of the binary log, run FLUSH BINARY LOGS"

@@ -31,7 +31,7 @@ func (m *Server) logFailures(log *slog.Logger) {
 	m.engine.LogPanics(func(cause, stack string) {
 		log.Error("[mysql] panic in a statement; its connection is closed", "cause", cause, "stack", stack)
 	})
-	m.engine.LogDamage(func(cause string) { log.Error("[mysql] a statement has met a damaged table", "cause", cause) })
+	m.engine.LogDamage(func(cause string) { log.Error("[mysql] a statement has found a damaged table", "cause", cause) })
 }
 
 // runEvents starts the event scheduler, which reports to the log.

@@ -33,7 +33,7 @@ func (im *importer) checkEngines(tables []*table) (err error) {
 	text := "the target changes the engine of " + strings.Join(changed, ", ")
 	if format := im.source.variables["binlog_format"]; !im.config.Once && format != "ROW" {
 		return fmt.Errorf("%s. With binlog_format %s, the target would roll back rows that the source's non-transactional tables keep; "+
-			"run SET GLOBAL binlog_format = 'ROW' there and let its clients reconnect, or convert the tables, or use --once", text, format)
+			"run SET GLOBAL binlog_format = 'ROW' on the source and let its clients reconnect, or convert the tables, or use --once", text, format)
 	}
 	im.config.Note(text + "; a rollback will undo their changes too")
 	return nil

@@ -73,7 +73,7 @@ func (im *importer) checkReplication() error {
 	case v["skip_networking"] == "ON":
 		return errors.New("the source has skip-networking, and a slave connects through TCP")
 	case im.config.Source.isLocal() && !im.config.Target.isLocal():
-		return errors.New("the target connects to the source itself, so --from needs an address that the target can reach")
+		return errors.New("the target opens its own connection to the source, so --from needs an address that the target can reach")
 	case len(im.config.Source.Password) > masterPasswordMax:
 		return fmt.Errorf("a slave's password may have at most %d characters", masterPasswordMax)
 	}
@@ -296,7 +296,7 @@ func (im *importer) endReplication(at Position, source *server) (err error) {
 		return err
 	}
 	if err := im.checkOneLog(); err != nil {
-		im.config.Note(fmt.Sprintf("the source cannot follow the target to allow switching back: %v", err))
+		im.config.Note(fmt.Sprintf("switching back will not be possible, because the source cannot follow the target: %v", err))
 		return nil
 	}
 	im.result.TargetPosition = own

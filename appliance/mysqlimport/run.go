@@ -139,11 +139,11 @@ func (im *importer) prepare(ctx context.Context) (*state, error) {
 		return nil, fmt.Errorf("the target is a slave of %s; run STOP SLAVE and RESET SLAVE on the target first", slave.master())
 	case earlier == nil || im.config.Overwrite:
 	case earlier.source != im.sourceName():
-		return nil, fmt.Errorf("the target has an unfinished import from %s; finish that one, or pass --overwrite", earlier.source)
+		return nil, fmt.Errorf("the target has an unfinished import from %s; finish that import, or pass --overwrite", earlier.source)
 	case earlier.phase != phaseCopying && im.config.Once:
 		return nil, errors.New("the target has a complete copy and follows the source; run without --once to switch over, or with --overwrite to copy again")
 	case earlier.phase != phaseCopying:
-		im.config.Note("the target has the copy of an earlier run; continuing with it")
+		im.config.Note("the target has the copy that an earlier run made; continuing with that copy")
 		return earlier, nil
 	}
 	return im.copyAll(ctx, earlier, slave != nil)
@@ -345,7 +345,7 @@ func (im *importer) clearTarget(job *copyJob, earlier *state, isSlave bool) (*st
 		}
 	}
 	if earlier != nil {
-		im.config.Note("removing what an unfinished import left on the target: " + strings.Join(earlier.databases, ", "))
+		im.config.Note("removing the data that an unfinished import left on the target: " + strings.Join(earlier.databases, ", "))
 		if err := earlier.undo(target); err != nil {
 			return nil, err
 		}

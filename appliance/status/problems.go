@@ -50,7 +50,7 @@ func (p *Report) findProblems(before, now *Reading) {
 			"This node refuses writes until it is in a cluster")
 	}
 	if now.RemovedFiles > 0 {
-		p.problem("removed_files", critical, "The log names them. Before the node stops, dump those tables with mysqldump, and save the keys with panda backup --only keys.",
+		p.problem("removed_files", critical, "The log names the files. Before the node stops, dump those tables with mysqldump, and save the keys with panda backup --only keys.",
 			"Data files were removed while they are in use")
 	}
 	p.persistProblems()
@@ -167,7 +167,7 @@ func (p *Report) clusterProblems() {
 	for _, n := range c.Nodes {
 		if !n.Alive {
 			p.problem(fmt.Sprint("cluster_node_", n.ID), len(c.Nodes)-c.Alive() >= c.Copies,
-				"Start it again, or use panda cluster replace or leave if it is gone for good.", "Node %d (%s) is down", n.ID, n.Address)
+				"Start it again. If it is gone for good, run panda cluster replace or panda cluster leave.", "Node %d (%s) is down", n.ID, n.Address)
 		}
 	}
 	if c.Writes != "" {

@@ -19,7 +19,7 @@ func (n *Node) checkFormat(s *topology.State, want int) error {
 		case !p.Alive:
 			return fmt.Errorf("node %d is down, so its version is unknown; start it, or remove it with `panda cluster leave %[1]d`", m.ID)
 		case p.State.Format < want:
-			return fmt.Errorf("node %d runs panda %s, which is too old for this; upgrade all nodes first", m.ID, p.State.Release)
+			return fmt.Errorf("node %d runs panda %s, which is too old for this command; upgrade all nodes first", m.ID, p.State.Release)
 		}
 	}
 	return nil

@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	errOldVoter    = errors.New("a voter runs a version of panda that is too old for this; upgrade all nodes first")
+	errOldVoter    = errors.New("a voter runs a version of panda that is too old for this command; upgrade all nodes first")
 	errUnconfirmed = errors.New("the voter could not confirm that its state is current") // runCommand tries again
 )
 

@@ -251,7 +251,7 @@ func (f *follower) pump() (any bool) {
 			any = true
 			continue
 		case s.call.State == link.Answered || s.call.State == link.Closed:
-			f.sender.env.Log.Warn("a replica does not accept its data", "node", f.id, "says", strings.TrimSpace(string(s.call.Reply)))
+			f.sender.env.Log.Warn("a replica does not accept this node's changes", "node", f.id, "says", strings.TrimSpace(string(s.call.Reply)))
 			if f.fail(); s.call.State == link.Closed {
 				f.retryAt = time.Now().Add(incompatibleBackoff)
 			}

@@ -313,7 +313,7 @@ func (snd *sender) queryPositions(c *syncJob) bool {
 			h.slots.remove(slot)
 		}
 	}
-	snd.env.Log.Info("a node is back, and gets what it has missed", "node", h.id, "slots", hinted, "bytes", h.log.Bytes(), "copied_in_full", others)
+	snd.env.Log.Info("a node is back, and gets the changes that it has missed", "node", h.id, "slots", hinted, "bytes", h.log.Bytes(), "copied_in_full", others)
 	if hinted == 0 {
 		snd.dropHints(h)
 		delete(snd.syncs, h.id)

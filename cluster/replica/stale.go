@@ -58,7 +58,7 @@ func (r *Replicator) markStale(old, s *topology.State) {
 		}
 	}
 	if m != nil && m.Survivor && old != nil && (old.Member(self) == nil || !old.Member(self).Survivor) {
-		r.env.Log.Warn("all current copies are lost: this node continues with its older one")
+		r.env.Log.Warn("all current copies are lost: this node continues with its older copy")
 	}
 	if lost > 0 {
 		r.env.Log.Warn("no node has a copy of some slots, so they continue empty, and any keys that they had are lost", "slots", lost)

@@ -190,7 +190,7 @@ func (t *membership) attemptMove(ctx context.Context, m *sql.Mover, name string)
 func (t *membership) giveUp(ctx context.Context, m *sql.Mover, name, reason string) error {
 	if t.view.Load().readyShard(t.view.Load().state.MySQL.Destination(name)) != nil {
 		if err := m.DiscardCopy(ctx, name); err != nil { // no client sees the partial copy, and the next move drops it
-			t.node.config.Log.Warn("[mysql] a shard may keep the partial copy of a database", "database", name, "error", err)
+			t.node.config.Log.Warn("[mysql] a partial copy of a database may be left on a shard", "database", name, "error", err)
 		}
 	}
 	t.node.config.Log.Warn("[mysql] a database stays in the home shard", "database", name, "reason", reason)

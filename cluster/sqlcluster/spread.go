@@ -29,7 +29,7 @@ const (
 )
 
 var (
-	errNotServing = errors.New("this node does not serve the cluster's tables; run the command on one that does")
+	errNotServing = errors.New("this node does not serve the cluster's tables; run the command on a node that serves them")
 	errNoLeader   = errors.New("a shard has no leader; see `panda cluster status`")
 	errOlderNode  = errors.New("a node runs an older version of panda, or has not been heard from; upgrade, start or remove it first")
 )
@@ -113,7 +113,7 @@ func (t *membership) checkMovable(ctx context.Context, names []string, despiteSl
 	case err != nil:
 		return err
 	case len(reply.Obstacles) > 0:
-		return fmt.Errorf("a spread database is independent of all others, so these cannot be moved:%s", listReasons(reply.Obstacles))
+		return fmt.Errorf("a spread database is independent of all others, so the following databases cannot be moved:%s", listReasons(reply.Obstacles))
 	case reply.Slaves > 0 && !despiteSlaves:
 		return slavesError(reply.Slaves, names)
 	}
@@ -183,7 +183,7 @@ func (t *membership) moveAll(ctx context.Context, names []string, despiteSlaves 
 			return "", slavesError(reply.Slaves, names)
 		case err != nil || reply.Unfinished > 0:
 		case len(reply.Obstacles) > 0:
-			return "", fmt.Errorf("%d databases were moved, and these stay in the home shard until you repeat the command:%s",
+			return "", fmt.Errorf("%d databases were moved, but the following stay in the home shard until you repeat the command:%s",
 				len(names)-len(reply.Obstacles), listReasons(reply.Obstacles))
 		default:
 			return "These databases were moved to their shards: " + listNames(names), nil

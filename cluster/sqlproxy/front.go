@@ -80,7 +80,7 @@ func New(c Config) *Front {
 	f.peers.init(c.Dial)
 	f.lastID.Store(rand.Uint64N(sql.InternalIDMax)) // a leader may still have sessions of the node's previous process
 	f.panics.LogPanics(func(cause, stack string) {
-		c.Log.Error("[mysql] panic in a statement, whose connection is closed", "cause", cause, "stack", stack)
+		c.Log.Error("[mysql] panic in a statement; its connection is closed", "cause", cause, "stack", stack)
 	})
 	f.work.Go(f.watch)
 	return f

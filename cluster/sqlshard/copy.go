@@ -164,7 +164,7 @@ func (m *machine) InstallCopy(_ context.Context, from route.NodeID, stream io.Re
 	}
 	keep := !m.usable.Swap(false) && hasFiles(storage.Data())
 	if err := m.closeDirectory(); err != nil {
-		m.options.Log.Warn("[mysql] the directory that a copy replaces was not closed cleanly", "error", err)
+		m.options.Log.Warn("[mysql] the replica's old directory was not closed cleanly; a copy is replacing it", "error", err)
 	}
 	if err := storage.InstallCopy(keep); err != nil {
 		return err

@@ -76,7 +76,7 @@ const spreadShardsDefault = 32
 // Errors of a MySQLChange.
 var (
 	ErrNoMySQL       = errors.New("MySQL is not enabled in this cluster; run `panda cluster enable-mysql` on the node that has the tables")
-	errReplicas      = errors.New("a shard has 1, 3 or 5 replicas")
+	errReplicas      = errors.New("a shard must have 1, 3 or 5 replicas")
 	errLastMySQLNode = errors.New("this is the last node that holds MySQL's tables, so no other node can take them")
 )
 
@@ -214,7 +214,7 @@ func (s *State) enlist(e *Enlisting) error {
 // CheckPattern returns an error unless a text can be a pattern of database names.
 func CheckPattern(pattern string) error {
 	if pattern == "" || !utf8.ValidString(pattern) || utf8.RuneCountInString(pattern) > patternRunesMax || strings.ContainsFunc(pattern, unicode.IsControl) {
-		return fmt.Errorf("a pattern has 1 to %d printable characters", patternRunesMax)
+		return fmt.Errorf("a pattern must have 1 to %d printable characters", patternRunesMax)
 	}
 	if strings.ContainsAny(pattern, "*?") {
 		return errors.New("a pattern is written as for LIKE: % matches any text and _ matches one character")
@@ -229,7 +229,7 @@ func (m *MySQL) addPattern(s *Spreading) error {
 	switch {
 	case s.Shards == 0 || s.Shards == m.SpreadShards:
 	case s.Shards < 1 || s.Shards > SpreadShardsMax:
-		return fmt.Errorf("databases are spread over 1 to %d shards", SpreadShardsMax)
+		return fmt.Errorf("databases can be spread over 1 to %d shards", SpreadShardsMax)
 	case len(m.Shards) > 1:
 		return fmt.Errorf("databases are already spread over %d shards, and that number cannot change", m.SpreadShards)
 	default:
@@ -239,7 +239,7 @@ func (m *MySQL) addPattern(s *Spreading) error {
 		return nil
 	}
 	if len(m.Patterns) >= patternsMax {
-		return fmt.Errorf("a cluster has at most %d patterns", patternsMax)
+		return fmt.Errorf("a cluster can have at most %d patterns", patternsMax)
 	}
 	m.Patterns = append(m.Patterns, s.Pattern)
 	return nil

@@ -186,7 +186,7 @@ func (d *Dir) CheckNoOrphan(schema, table string, t *disk.Table, details *disk.D
 		return err
 	}
 	if t != nil && t.Kind() == disk.CSV && d.hasContent(n.Path+".CSV") {
-		return fmt.Errorf("the table %s would overwrite the file %s.CSV; move that away first", n, n.Path)
+		return fmt.Errorf("the table %s would overwrite the file %s.CSV; move that file away first", n, n.Path)
 	}
 	return nil
 }

@@ -40,7 +40,7 @@ func unmarkInUse(folder dio.FS) error {
 }
 
 var errLogLost = errors.New("ib_logfile0 is missing, and the server did not shut down cleanly, so commits would be lost; put back the latest version of the redo log, or restore a backup. " +
-	"If MySQL has shut this directory down cleanly since, remove the file " + InUseFile)
+	"If MySQL has shut this directory down cleanly in the meantime, remove the file " + InUseFile)
 
 // replaceRemovedLog creates a new redo log if the old one was removed after a clean shutdown, which is how MySQL 5.5
 // changes its size.

@@ -164,7 +164,7 @@ func (r *rows) checkKey(i int, count int64, damaged func(error), visit func(key 
 		w.walk(root, 1)
 	}
 	if c.Keys != count {
-		damaged(fmt.Errorf("%s.MYI: key %s: %w: it has %d keys, and the table %d rows", r.table.Path, c.Name, ErrDamaged, c.Keys, count))
+		damaged(fmt.Errorf("%s.MYI: key %s: %w: it has %d keys, but the table has %d rows", r.table.Path, c.Name, ErrDamaged, c.Keys, count))
 	}
 	return c
 }

@@ -85,7 +85,7 @@ func isUnknownQuestion(err error) bool {
 	return err != nil && toMySQLError(err).Code == errno.UnknownComError
 }
 
-var errOlderShard = errno.New(errno.NotSupportedYet, "reading the definitions of another shard until all nodes are upgraded")
+var errOlderShard = errno.New(errno.NotSupportedYet, "reading the definitions of another shard before all nodes are upgraded")
 
 // Placement implements the interface of package infoschema for shards.
 func (s infoSchemaHost) Placement() any { return s.server.placement() }
@@ -121,7 +121,7 @@ func (s infoSchemaHost) Gather(q infoschema.Lookup, own func() (infoschema.Rows,
 		case isUnknownQuestion(failures[i]) && q.Schema != "":
 			failures[i] = errOlderShard
 		case isUnknownQuestion(failures[i]):
-			s.warn("Warning", errno.New(errno.NotSupportedYet, "listing the objects of shard "+strconv.Itoa(shard)+" until all nodes are upgraded"))
+			s.warn("Warning", errno.New(errno.NotSupportedYet, "listing the objects of shard "+strconv.Itoa(shard)+" before all nodes are upgraded"))
 			continue
 		}
 		if failures[i] != nil {

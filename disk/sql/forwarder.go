@@ -31,7 +31,7 @@ const (
 	forwardedFileBytesMax = 256 << 20
 )
 
-var errNoReceiver = errno.New(errno.NotSupportedYet, "replicating into a spread database until all nodes are upgraded")
+var errNoReceiver = errno.New(errno.NotSupportedYet, "replicating into a spread database before all nodes are upgraded")
 
 // A forwarder connects the slave's session to the other shards. It implements applier.Forwarder.
 type forwarder struct {

@@ -26,7 +26,7 @@ func (s *Server) Recovered(cause any) {
 		(*log)(fmt.Sprint(cause), string(debug.Stack()))
 		return
 	}
-	fmt.Fprintf(os.Stderr, "panic in a statement, whose connection is closed: %v\n\n%s\n", cause, debug.Stack())
+	fmt.Fprintf(os.Stderr, "panic in a statement; its connection is closed: %v\n\n%s\n", cause, debug.Stack())
 }
 
 // recoverPanic turns a panic into the session's final error. It rolls back and releases all locks at once, because the

@@ -297,7 +297,7 @@ func (h *replayHost) examine(statement ast.Statement, text []byte, ofThread bool
 	return true, nil
 }
 
-const usesOldTemporary = "uses a temporary table that was created before the backup, and cannot be repeated"
+const usesOldTemporary = "uses a temporary table that was created before the backup, so the statement cannot be repeated"
 
 // namesLackingTable reports whether a statement refers to a temporary table that was created before the start of the
 // replay. Such a statement would fail, or would use a permanent table of that name.

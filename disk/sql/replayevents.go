@@ -50,7 +50,7 @@ func (r *Replayer) RestoreEventStates(end time.Time) error {
 			state = replayed
 			state.Status = "DISABLED"
 		} else if state.MayBeWrong(*d, end) {
-			reason := fmt.Sprintf("the event %s.%s was altered or dropped so close to that time that the archive lacks its status; a restore leaves it disabled", d.Schema, d.Name)
+			reason := fmt.Sprintf("the event %s.%s was altered or dropped so close to the restore point that the archive lacks its status; a restore leaves it disabled", d.Schema, d.Name)
 			if err := r.host.options.Inexact(reason); err != nil {
 				return err
 			}

@@ -193,7 +193,7 @@ func (r *Replica) applyControl(e *replicated.Entry, note *replicaNote) error {
 			return err
 		}
 	case note.Imposes != nil && r.log.FindMark(note.Imposes[0]) == nil:
-		return fmt.Errorf("%w: the leader has kept a statement that was interrupted", replicated.ErrDiverged)
+		return fmt.Errorf("%w: the leader has kept the changes of an interrupted statement", replicated.ErrDiverged)
 	case note.Prevails && !r.merges.Load():
 		return fmt.Errorf("%w: the operator has chosen another replica", replicated.ErrDiverged)
 	case note.Sum != nil:

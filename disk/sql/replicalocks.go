@@ -89,7 +89,7 @@ func (l *leaderLocks) call(action deliveryAction, name string, deadline time.Tim
 	return &Receipt{}
 }
 
-var errNoLeaderLocks = errno.New(errno.NotSupportedYet, "named locks on the read port until all nodes are upgraded")
+var errNoLeaderLocks = errno.New(errno.NotSupportedYet, "named locks on the read port before all nodes are upgraded")
 
 func (l *leaderLocks) send(d *Delivery, givesUp func() bool) (r *Receipt, gaveUp bool, err error) {
 	server := l.session.server

@@ -169,7 +169,7 @@ func (rs *replicaSession) endDefinition(d *loggedDDL, err error) {
 	rs.ddlMark, rs.note = 0, replicaNote{}
 	traceless := rs.server.countChanged(d.intent.Objects) == 0 && (d.intent.Remedy != remedyRepeat || disk.IOErrno(err) == 0) && rs.dir.Failed() == nil
 	if id != 0 && (!traceless || rs.log.RemoveMark(id) != nil) {
-		rs.warn(fmt.Sprintf("a statement has failed after it may have changed the directory: %v", err))
+		rs.warn(fmt.Sprintf("a statement has failed, but may already have changed the directory: %v", err))
 		rs.proposed = append(rs.proposed, id)
 	}
 	rs.checkProposed()

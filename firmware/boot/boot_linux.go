@@ -367,7 +367,7 @@ func (s *system) served() {
 func (s *system) failed(why string) {
 	s.journal.say("%s", why)
 	if s.slots.Trial() {
-		s.journal.say("%s failed to start; restarting the machine, which falls back to the previous version if it fails again", s.slots.Running)
+		s.journal.say("%s failed to start; restarting the machine, which falls back to the previous version if this version fails again", s.slots.Running)
 		s.end(unix.LINUX_REBOOT_CMD_RESTART)
 	}
 }

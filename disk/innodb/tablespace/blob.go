@@ -12,7 +12,7 @@ const blobMax = 1<<32 - 1
 // AppendBlob appends an off-page column, given its prefix and reference from the record.
 func (s *Space) AppendBlob(dst, value []byte) ([]byte, error) {
 	if len(value) < page.ReferenceLen {
-		return dst, fmt.Errorf("%s: %w: its reference is short", s.Name(), ErrCorruptBlob)
+		return dst, fmt.Errorf("%s: %w: its reference is truncated", s.Name(), ErrCorruptBlob)
 	}
 	head := len(value) - page.ReferenceLen
 	dst = append(dst, value[:head]...)

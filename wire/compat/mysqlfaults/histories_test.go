@@ -266,7 +266,7 @@ func (r *trial) requireMoved(s *shop) {
 
 var (
 	divergence     = regexp.MustCompile(`.*(a table differs|differed from the leader's|cannot read a table|does not match the cluster's log|the replica halts|cannot be used|panic).*`)
-	interruptedDDL = regexp.MustCompile(`and the change was not committed|a crash interrupted a statement on|has kept a statement that was interrupted`)
+	interruptedDDL = regexp.MustCompile(`and the change was not committed|a crash interrupted a statement on|has kept the changes of an interrupted statement`)
 )
 
 // findDivergence returns a log's lines about replicas that were damaged or differed from the others. Such replicas are
