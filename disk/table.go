@@ -319,8 +319,8 @@ func (x *Index) Ordered() bool { return x.Flags&(IndexFulltext|IndexSpatial) == 
 // Primary reports whether the index is the primary key.
 func (x *Index) Primary() bool { return x.Name == "PRIMARY" }
 
-// KeyIndex returns the index that is reported to clients as the primary key: without a PRIMARY KEY, the first unique
-// index without nullable columns. It returns -1 if there is none.
+// KeyIndex returns the index that is reported to clients as the primary key. In a table without a PRIMARY KEY, that is
+// the first unique index without nullable columns. It returns -1 if there is none.
 func (t *Table) KeyIndex() int {
 	if at := slices.IndexFunc(t.Indexes, func(x Index) bool { return x.Primary() }); at >= 0 {
 		return at

@@ -21,8 +21,8 @@ type Transaction interface {
 	// Insert adds a row with one value per column, in the Form of r. If a unique key conflicts, it returns a
 	// *DuplicateError and adds nothing.
 	Insert(r OpenTable, values [][]byte) error
-	// Update and Delete change a row that a cursor of this transaction returned, or a copy of it. The row must have
-	// its ID and all columns.
+	// Update and Delete change a row that a cursor of this transaction returned. The caller may pass a copy of that row.
+	// The row must have its ID and all columns.
 	Update(r OpenTable, row *Row, values [][]byte) error
 	Delete(r OpenTable, row *Row) error
 	// Savepoint returns the transaction's current position, to which Undo rolls back.
@@ -107,7 +107,7 @@ var (
 	ErrForeignKey = errors.New("a foreign key constraint fails")
 	// ErrNoRow means that the row no longer exists, for example after a cascading delete.
 	ErrNoRow = errors.New("the row no longer exists")
-	// ErrDuplicateForeignKey means that another foreign key in the same database has the name.
+	// ErrDuplicateForeignKey means that another foreign key in the same database has the same name.
 	ErrDuplicateForeignKey = errors.New("another foreign key has the same name")
 )
 

@@ -15,7 +15,7 @@ type resumeRequests struct {
 	taken  bool // the loop is about to process the list, so it needs no wake-up
 }
 
-// collect calls f. Resume requests that arrive during the call do not wake the loop, so the caller must process them
+// collect calls f. During the call, requests to resume a session do not wake the loop, so the caller must process them
 // afterwards.
 func (a *resumeRequests) collect(f func()) {
 	a.mu.Lock()

@@ -92,7 +92,7 @@ func (l *Core) extendBacklog(c *Conn, out *wire.Out) bool {
 	return true
 }
 
-// checkOutputLimit asks c's session whether it allows this much unwritten output, and closes c if not.
+// checkOutputLimit asks c's session whether the session allows this much unwritten output, and closes c if not.
 func (l *Core) checkOutputLimit(c *Conn, bytes int64) bool {
 	if s, ok := c.session.(wire.Buffering); ok && !s.OutputWaits(bytes, l.clock.NowMS()) {
 		l.kill(c, wire.BySession)

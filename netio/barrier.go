@@ -50,7 +50,7 @@ func (l *Core) BeganToWait() (began bool) {
 	return began
 }
 
-// passed reports whether the barrier's counter has reached `number`.
+// The method `passed` reports whether the barrier's counter has reached `number`.
 func (l *Core) passed(number uint64) bool {
 	return l.barrier == nil || l.barrier.Load() >= number
 }

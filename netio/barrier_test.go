@@ -96,8 +96,8 @@ func TestBarrierWithoutOutput(t *testing.T) {
 	wantInt(t, "commands", c.Session().(*toy).ran, 4)
 }
 
-// TestBodyEndsBeforeABarrier checks that input read together with the end of a body is not fed until the body's reply
-// may be sent.
+// TestBodyEndsBeforeABarrier checks the input that arrives in the same read as the end of a body. That input must not be fed
+// until the body's reply may be sent.
 func TestBodyEndsBeforeABarrier(t *testing.T) {
 	l, _ := newBarred(t, 0, netiotest.Options{})
 	c := l.Dial()
@@ -488,7 +488,7 @@ func TestNoWakeUpIsLost(t *testing.T) {
 	}
 }
 
-// numbered answers all input with the same bytes, which wait for the next barrier value.
+// A `numbered` session answers all input with the same bytes, which wait for the next barrier value.
 type numbered struct {
 	constant
 	reply  string

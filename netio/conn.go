@@ -2,7 +2,7 @@ package netio
 
 import "github.com/pandabeardb/panda/wire"
 
-// Conn is one connection of a Core. While it is idle it owns no buffer.
+// Conn is one connection of a Core. An idle Conn owns no buffer.
 type Conn struct {
 	session wire.Session
 	of      *LoopClients

@@ -555,7 +555,7 @@ func TestNoAllocations(t *testing.T) {
 	})
 }
 
-// constant answers everything with the same bytes.
+// A `constant` session answers everything with the same bytes.
 type constant struct {
 	reply         string
 	yields, keeps bool

@@ -11,13 +11,13 @@
 //   - Server, Config and Listener are the interface to the appliance.
 //   - loop is one goroutine with one poller. It is the Host of a Core on real sockets.
 //   - poller delivers events and posted tasks, with epoll on Linux and gnet's kqueue elsewhere.
-//   - batcher makes the reads of a wake-up in one system call and its writes in another, where the
-//     kernel allows io_uring. Mode selects it.
+//   - batcher performs all reads of a wake-up in one system call, and all writes in another. It needs io_uring, and is
+//     selected by Mode.
 //   - Core and Conn hold all logic between a socket event and a session. They make no system calls
 //     and read no clock, so netiotest can drive the same Core over simulated sockets.
 //   - Each loop has a second Core for encrypted connections. TLS sits between that Core and the sockets. TLSConn is one
 //     such connection.
-//   - datagramCore is the Core for UDP, and sources decides which senders it serves.
+//   - datagramCore is the Core for UDP, and the type `sources` decides which senders it serves.
 //   - Watched is another file descriptor that a loop polls.
 //   - Latency measures how long connections wait for their turn and its replies.
 //
@@ -28,7 +28,7 @@
 // output move to a buffer from the loop's pool, so an idle connection owns no buffer.
 //
 // The Server owns the loop goroutines, the ticker, and one goroutine per TLS handshake. Stop ends them all. No loop
-// reads a socket during its handshake. All loops share the listeners.
+// reads a socket whose handshake is in progress. All loops share the listeners.
 //
 // # Invariants
 //

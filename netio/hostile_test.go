@@ -314,7 +314,7 @@ func raiseFileLimit(t *testing.T, want uint64) {
 	})
 }
 
-// records is a log handler that counts.
+// The type `records` is a log handler that counts log records.
 type records struct {
 	slog.Handler
 	mu   sync.Mutex

@@ -9,7 +9,7 @@ import (
 
 // idleWait lets a loop without connections wait in the Go runtime's poller, which then watches the loop's epoll
 // descriptor. A thread that is blocked in a system call keeps the runtime's monitor thread awake, whereas a parked
-// goroutine does not. The monitor would wake 300 times per second for two loops that only tick. Waiting in the
+// goroutine lets it sleep. The monitor would wake 300 times per second for two loops that only tick. Waiting in the
 // runtime's poller costs an extra wake-up per event, so the loop returns to epoll_wait when it gets its first
 // connection.
 type idleWait struct {
@@ -17,8 +17,8 @@ type idleWait struct {
 	raw  syscall.RawConn
 }
 
-// idleFD is the lowest number for the duplicate descriptor. A low number would leave a gap when it is closed, and
-// readers of the connection statistics expect later connections to have higher numbers.
+// idleFD is the lowest number for the duplicate descriptor. A low number would leave a gap when the duplicate is
+// closed, and readers of the connection statistics expect later connections to have higher numbers.
 const idleFD = 512
 
 // begin registers epollFD with the runtime's poller.

@@ -85,8 +85,8 @@ func TestOneLoopIsWokenToAccept(t *testing.T) {
 	}
 }
 
-// TestBarredOnTheReadyList bars a parked session's output while the session's connection is on the ready list because
-// of TLS.
+// TestBarredOnTheReadyList makes a parked session's output wait for the barrier while the session's connection is on
+// the ready list because of TLS.
 func TestBarredOnTheReadyList(t *testing.T) {
 	s := &waiter{}
 	h := &canned{records: []byte("abcdef"), each: 1}

@@ -19,7 +19,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// successor starts a server that adopts another's listeners, as a new process would with duplicated descriptors.
+// successor starts a server that adopts another server's listeners, as a new process would with duplicated descriptors.
 func successor(t *testing.T, of *netio.Server) *netio.Server {
 	t.Helper()
 	s, err := netio.New(netio.Config{Loops: 2})

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Mode is how the loops read and write sockets.
+// Mode selects how the loops read and write sockets.
 type Mode string
 
 const (

@@ -20,7 +20,7 @@ import (
 // refusedCall is an environment variable. It names the system call that a copy of this test binary must block.
 const refusedCall = "PANDA_TEST_REFUSED_CALL"
 
-// socketTests lists the tests that the gate runs in both modes. The long tier runs all tests.
+// socketTests lists the tests that `make test` runs in both modes. The long tier runs all tests.
 const socketTests = "TestStop|TestGluttonOnSockets|TestPipelineNeverRead|TestQuitOnSockets|TestResetOnSockets|TestHalfOpenOnSockets|" +
 	"TestUnixSocket|TestLeaveAnswersConnectedClients|TestTLSOnSockets|TestBarrierOnSockets"
 

@@ -16,7 +16,7 @@ import (
 )
 
 // sleeper is a session that can be parked. It echoes lines, and parks on "park". Each Resume then writes the next
-// element of sleeper.lines and returns the next element of sleeper.answers. While parked it leaves its input
+// element of sleeper.lines and returns the next element of sleeper.answers. While parked, the session leaves its input
 // unconsumed, or discards it after "watch".
 type sleeper struct {
 	asleep  bool

@@ -18,7 +18,7 @@ func TestConnectionsGoNearTheirQueue(t *testing.T) {
 	}{
 		{[4]int64{0, 0, 0, 0}, 1, 2},
 		{[4]int64{0, 0, 0, 0}, 0, 1}, // the accepting loop
-		{[4]int64{0, 1, 1, 1}, 1, 0}, // an idle loop is worth more than a near one
+		{[4]int64{0, 1, 1, 1}, 1, 0}, // an idle loop is preferred to one on the same NUMA node
 		{[4]int64{40, 41, 51, 50}, 1, 3},
 		{[4]int64{40, 41, 51, 51}, 1, 0},
 		{[4]int64{5, 4, 3, 4}, -1, 2},

@@ -53,7 +53,7 @@ func (h *canned) Close(int)                          { h.closed = true }
 func (h *canned) Ready()                             {}
 func (h *canned) Alarm(int64)                        {}
 
-// answering is a session that answers whatever it is fed.
+// The type `answering` is a session that answers whatever it is fed.
 type answering struct{ reply []byte }
 
 func (s *answering) Feed(in []byte, out *wire.Out) (int, wire.Next) {
@@ -97,7 +97,7 @@ func ownCertificate(tb testing.TB) tls.Certificate {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
 
-// sealed returns a TLS connection in a Core, with n requests that its peer has encrypted in advance.
+// The function `sealed` returns a TLS connection in a Core, with n requests that its peer has encrypted in advance.
 func sealed(tb testing.TB, version uint16, request, reply, n int) (*TLS, *TLSConn, *canned) {
 	tb.Helper()
 	near, far := net.Pipe()

@@ -222,7 +222,7 @@ type cursor struct {
 	at int // offset in v[0]
 }
 
-// end reports whether nothing is left.
+// The method `end` reports whether the cursor has reached the end.
 func (c *cursor) end() bool {
 	c.skip(0)
 	return len(c.v) == 0

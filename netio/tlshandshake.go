@@ -24,8 +24,8 @@ const (
 	handshakeTimeoutWhenFull = time.Second
 )
 
-// handshakes tracks a Server's handshakes in progress. Each runs on its own goroutine, since crypto/tls blocks on the
-// peer. Server.Stop aborts them.
+// The type `handshakes` tracks a Server's handshakes in progress. Each runs on its own goroutine, since crypto/tls
+// blocks on the peer. Server.Stop aborts them.
 type handshakes struct {
 	timeout         time.Duration
 	most            int
@@ -143,7 +143,7 @@ func (h *handshake) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// enter records that a handshake begins to wait for its peer.
+// The method `enter` records that a handshake begins to wait for its peer.
 func (h *handshakes) enter(one *handshake) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -154,7 +154,7 @@ func (h *handshakes) enter(one *handshake) {
 	one.waits = h.waiting.PushBack(one)
 }
 
-// leave records that a handshake has stopped waiting.
+// The method `leave` records that a handshake has stopped waiting.
 func (h *handshakes) leave(one *handshake) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

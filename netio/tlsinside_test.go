@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// shaking starts a TLS server. The callback adjusts its handshake limits.
+// The function `shaking` starts a TLS server. The callback adjusts its handshake limits.
 func shaking(t *testing.T, c Config, limits Limits, set func(*handshakes)) (*Server, string) {
 	t.Helper()
 	c.Loops = 1
@@ -129,7 +129,7 @@ func TestTLSStalledPeersDoNotBlockOthers(t *testing.T) {
 	}
 }
 
-// greeted reports whether the server answers a request.
+// The function `greeted` reports whether the server answers a request.
 func greeted(addr string) bool {
 	c, err := tls.Dial("tcp", addr, &tls.Config{InsecureSkipVerify: true})
 	if err != nil {

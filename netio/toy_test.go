@@ -143,7 +143,7 @@ func (s *toy) run(line string, out *wire.Out) wire.Next {
 	return wire.More
 }
 
-// waits reports whether line is a wait command that has not waited yet.
+// The method `waits` reports whether `line` is a wait command that has not waited yet.
 func (s *toy) waits(line string, out *wire.Out) bool {
 	number, ok := strings.CutPrefix(line, "wait ")
 	if !ok {
@@ -190,7 +190,7 @@ func (s *toy) Close(why wire.Reason) {
 	s.why = why
 }
 
-// expected returns a toy's replies to a script of complete commands.
+// The function `expected` returns a toy's replies to a script of complete commands.
 func expected(script string, l *ledger) string {
 	var out strings.Builder
 	for len(script) > 0 {

@@ -42,8 +42,8 @@ func (r *repeater) Reply(dst []byte, _ int64) (int, wire.Next) {
 func (r *repeater) Drop()  { r.left = 0 }
 func (r *repeater) Close() { *r.closed++ }
 
-// serveDatagrams starts a UDP server and returns its address. After it stops, each session must have been closed
-// exactly once.
+// serveDatagrams starts a UDP server and returns its address. After the server stops, each session must have been
+// closed exactly once.
 func serveDatagrams(t *testing.T, loops int, l netio.DatagramListener) (*netio.Server, string) {
 	t.Helper()
 	s, err := netio.New(netio.Config{Loops: loops})

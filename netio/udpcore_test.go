@@ -167,7 +167,7 @@ func (r *datagramRig) wantWent(texts ...string) {
 
 const local1, local2 = "127.0.0.1:1001", "127.0.0.1:1002"
 
-// TestDatagramsInBatches checks that datagrams that arrive together take one call to receive and one to answer.
+// TestDatagramsInBatches checks that a burst of datagrams is received in one call and answered in another.
 func TestDatagramsInBatches(t *testing.T) {
 	r := newDatagramRig(t)
 	r.host.came = []letter{{netip.MustParseAddrPort(local2), "2 b"}}
@@ -230,8 +230,8 @@ func TestTurnIsBounded(t *testing.T) {
 	r.wantWent("y", "y", "z")
 }
 
-// TestUnlistedSourcesAreDropped checks that datagrams from unlisted sources are dropped, as are those from the server's
-// own port, which could make two servers answer each other forever.
+// TestUnlistedSourcesAreDropped checks that datagrams from unlisted sources are dropped. So are datagrams from the
+// server's own port number, because they could make two servers answer each other forever.
 func TestUnlistedSourcesAreDropped(t *testing.T) {
 	r := newDatagramRig(t, "10.0.0.0/8")
 	r.comes("192.0.2.1:5", "1 a")

@@ -27,7 +27,7 @@ const (
 	nsPerMS              = 1_000_000
 )
 
-// sources decides which senders are served, and limits their rate with token buckets.
+// The type `sources` decides which senders are served, and limits their rate with token buckets.
 //
 // A source uses the bucket that its address hashes to. Buckets do not record an owner, so colliding
 // sources share a rate, and a flood from other addresses cannot evict a bucket. All loops share the
@@ -78,7 +78,7 @@ func (s *sources) bucketOfClient(a netip.Addr) bucket {
 	return bucket(maphash.Bytes(s.seed, part) % sourceBuckets)
 }
 
-// empty reports whether a bucket has nothing left for a reply.
+// The method `empty` reports whether a bucket has no tokens left for a reply.
 func (s *sources) empty(b bucket, nowMS int64) bool {
 	return b >= 0 && s.fullAt[b].Load()-nowMS*nsPerMS >= sourceBurstNS
 }

@@ -21,8 +21,8 @@ func (s *Server) Watch(loop int, w Watched) error {
 	return l.poller.watch(w.FD)
 }
 
-// watchedEvent handles an event if fd is a Watched, and reports whether it is. Resume requests that arrive
-// during the callback are handled right after it, without posting a task.
+// watchedEvent handles an event if fd is a Watched, and reports whether it is. If a request to resume a session arrives
+// during the callback, it is handled right after the callback, without posting a task.
 func (l *loop) watchedEvent(fd int) bool {
 	for i := range l.watched {
 		if w := &l.watched[i]; w.FD == fd && w.Names {

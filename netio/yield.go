@@ -13,7 +13,7 @@ const (
 	yieldCheckEvents = 8
 )
 
-// yielding decides when a loop yields to the scheduler.
+// The type `yielding` decides when a loop yields to the scheduler.
 type yielding struct {
 	clock  Clock
 	lastMS int64

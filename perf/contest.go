@@ -69,7 +69,7 @@ func (c *contest) stop() error {
 	return err
 }
 
-// run loads both servers and measures every row.
+// The method `run` fills both servers with keys and measures every row.
 func (c *contest) run(ctx context.Context) (*Contest, error) {
 	out := &Contest{Ours: c.ours.name, Peer: c.peer.name, Threads: c.threads}
 	for _, s := range c.spaces {
@@ -96,7 +96,7 @@ func (c *contest) run(ctx context.Context) (*Contest, error) {
 	return out, nil
 }
 
-// readMemory reads the memory use of both servers. The floor stores nothing.
+// readMemory reads the memory use of both servers. The minimal server (perf/floor) stores nothing.
 func (c *contest) readMemory(out *Contest) error {
 	if c.peer.anyKey() {
 		return nil

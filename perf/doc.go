@@ -16,7 +16,7 @@
 // Two servers, A and B, run side by side with the same keys. A row is one workload. Rounds run it
 // alternately in the orders A B B A and B A A B. The measure is the server's CPU time per request.
 // The ratio is computed for each round, and its median is compared with the threshold, because
-// absolute figures vary between days and machines while the ratio of adjacent runs does not. Tail
+// absolute figures vary between days and machines while the ratio of adjacent runs is stable. Tail
 // latency (p99.9) is measured at half of memcached's maximum rate, from the scheduled send times.
 //
 // Durability is measured in the same alternation, for a fixed time rather than a fixed number of

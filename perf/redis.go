@@ -80,7 +80,7 @@ func redisRows() (rows []redisRow) {
 	many("get", barPipeline, barRate, set, get)
 	many("incr", barPipeline, barRate, incr, incr)
 	many("lpush", barContainer, 0, "", "LPUSH list "+redisText)
-	many("lpop", barContainer, 0, "", "LPOP list") // pops the elements that the lpush row left
+	many("lpop", barContainer, 0, "", "LPOP list") // pops the elements that the lpush row pushed
 	many("sadd", barContainer, 0, "", "SADD set member:__rand_int__")
 	many("hset", barContainer, 0, "", "HSET hash field:__rand_int__ "+redisText)
 	many("zadd", barContainer, 0, "", "ZADD board __rand_int__ member:__rand_int__")

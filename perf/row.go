@@ -58,8 +58,8 @@ const (
 	memoryMB = 1024
 )
 
-// Connection counts. Small and medium values use as many connections as a typical web server keeps open. Large values
-// use fewer, so that their buffers fit in the CPU caches.
+// Connection counts. Rows with small and medium values use as many connections as a typical web server keeps open.
+// Rows with large values use fewer, so that their buffers fit in the CPU caches.
 const (
 	connections      = 50
 	largeConnections = 8

@@ -35,7 +35,8 @@ const (
 	tierTime = 1500 * time.Millisecond
 )
 
-// A tierRow is a load of zipf reads of values that do not fit in memory. Missed keys are not stored again.
+// A tierRow is a workload of Zipf-distributed reads, on values that do not fit in memory. Missed keys are not stored
+// again.
 type tierRow struct {
 	name   string
 	passes int     // passes over all keys before the measurement

@@ -10,7 +10,7 @@ import (
 // evicting, and any memory above the limit is an overdraft. The next Admit or tick repays the overdraft by evicting.
 //
 //   1. Eviction for a command runs while the command holds no shard, so eviction can reach every key.
-//   2. Admit refuses while there is an overdraft that it cannot repay.
+//   2. Admit refuses commands while there is an overdraft that it cannot repay.
 //  3. Admit refuses a command whose arguments exceed arena.reserve. The amount that a script will store is unknown, so
 //     the overdraft itself is bounded only by arena.capacity. A command that exceeds this capacity makes one search
 //     for memory, and then fails.

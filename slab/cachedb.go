@@ -46,9 +46,9 @@ func (s *Store) CacheSees(db uint16, evictable bool) bool {
 	return db == CacheDB || db == 0 && (evictable || !s.cache.separate.Load())
 }
 
-// AdoptItem moves the cache item with k's name from the other database to k's database. The item is not moved if k's
-// database already holds a newer item or another protocol's key. If the item's value is in the tier, or there is no
-// memory for the move, the item is evicted instead.
+// AdoptItem looks for a cache item with k's name in the other database, and moves it to k's database. The item is not
+// moved if k's database already holds a newer item or another protocol's key. If the item's value is in the tier, or
+// there is no memory for the move, the item is evicted instead.
 func (h *Handle) AdoptItem(k *Key, nowMS int64) {
 	other := *k
 	other.DB = CacheDB - k.DB

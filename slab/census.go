@@ -12,9 +12,9 @@ import (
 // their last visit. A shard flags only its first change after a visit, so loops do not keep writing to shared memory
 // between calls of CountKeys.
 //
-// As in Redis, an expired key counts until it is removed. If only a few keys have an expiry, Redis removes expired keys
-// sooner than panda's sweep does. To report the same count, CountKeys reads the shards that may hold expired keys, and
-// excludes those keys from the count.
+// As in Redis, an expired key is counted until it is removed. If only a few keys have an expiry, Redis removes expired
+// keys sooner than panda's sweep does. To report the same count, CountKeys reads the shards that may hold expired keys,
+// and excludes those keys from the count.
 const (
 	fewExpiring = 10_000
 	// censusReadsMax limits the number of items that one call of CountKeys reads to find expired keys. Reading them

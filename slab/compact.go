@@ -7,8 +7,8 @@ import (
 
 // Deleting most items of a size class leaves runs that are nearly empty, and a run cannot serve another class until it
 // is completely free. Eviction empties the runs of cache items, and compaction empties the other runs. Compaction moves
-// the items of a sparse run into the free chunks of other runs of the same class. It happens only when an allocation
-// would otherwise fail or evict.
+// the items of a sparse run into the free chunks of other runs of the same class. Compaction happens only when an
+// allocation would otherwise fail or evict.
 
 const (
 	compactCandidates = 16  // minimum number of runs compared in each class
@@ -88,10 +88,10 @@ func (s *Store) skipsCompaction() bool {
 	return c.skip.Load() > 0 && !s.isShortOfFixed() && c.skip.Add(-1) >= 0
 }
 
-// MakeRoomFor compacts runs to make room for a command with these arguments. It is called between two commands that run
-// under the same locks. A script that has deleted keys still holds their shards, so no other search can move items in
-// those shards. MakeRoomFor is needed only in a store without a reserve (see admit.go). The caller must not hold memory
-// borrowed from the store.
+// MakeRoomFor compacts memory to make room for a command with these arguments. MakeRoomFor is called between two
+// commands that run under the same locks. A script that has deleted keys still holds their shards, so no other search
+// can move items in those shards. MakeRoomFor is needed only in a store without a reserve (see admit.go). The caller
+// must not hold memory borrowed from the store.
 func (x *Held) MakeRoomFor(args [][]byte) {
 	if x.h == nil || !x.h.s.arena.fixedNear.Load() || x.h.s.hasReserve() {
 		return

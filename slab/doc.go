@@ -36,8 +36,8 @@
 //
 // Loops that work on different keys share nothing:
 //
-//   - A shard's lock has a version, so a small string is read without it (peek.go).
-//   - Each Handle caches free chunks (chunkcache.go), and evicts with a victim of its own (Handle.reclaim).
+//   - A shard's lock has a version, so a small string can be read without taking the lock (peek.go).
+//   - Each Handle caches free chunks (chunkcache.go), and chooses its own victim run for eviction (Handle.reclaim).
 //   - Scripts that lock only their declared keys run side by side (confine.go).
 //
 // A reserved item belongs to the caller that reserved it. The value of a pinned large item may be
@@ -83,7 +83,7 @@
 // # Limits
 //
 // Keys have up to 512 MiB and values up to 1 GiB. The arena addresses 8 TiB (40 bits, in units
-// of 8 bytes). The access clock spans 3 days, so idle times stop at 2 days.
+// of 8 bytes). The access clock spans 3 days, so idle times are capped at 2 days.
 //
 // # Tests
 //

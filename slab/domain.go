@@ -144,7 +144,7 @@ func (h *Handle) allocSlow(class uint8, d *domain, q queue) (ref, error) {
 }
 
 // takeLarger allocates a chunk of a larger class than requested, or returns ErrNoMemory. It does so only in fixed runs,
-// whose items eviction does not move.
+// because eviction does not move their items.
 func (s *Store) takeLarger(class uint8, d *domain, q queue) (ref, error) {
 	for class++; d.queue == queueFixed && int(class) < s.classes.Count; class++ {
 		if r := s.takeListed(class, d); r != 0 {

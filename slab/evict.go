@@ -23,14 +23,15 @@ const (
 	// The small queue gets 1/smallShare of the runs, plus one run per class, so that new items stay long enough even
 	// with many classes and few runs.
 	smallShare = 10
-	// One victim in fixedEvery is a fixed run, from which only dead items are removed. A search stops choosing fixed
+	// One in every fixedEvery victims is a fixed run, from which only dead items are removed. A search stops choosing fixed
 	// runs once it has scanned fixedChunks chunks in them, which takes half a millisecond. The next search continues
 	// from that point.
 	fixedEvery  = 16
 	fixedChunks = 4096
 	// scanAhead is the number of items whose buckets a scan prefetches together.
 	scanAhead = 16
-	// reclaimDead is the number of runs that a non-evicting store scans for dead items before it refuses: about 0.1 ms.
+	// reclaimDead is the number of runs that a non-evicting store scans for dead items before it refuses an allocation. The
+	// scan takes about 0.1 ms.
 	// The next request continues from that point.
 	reclaimDead = 4
 	// failedSearchesMax is the number of failed searches allowed per tick. Further allocations are refused without a
@@ -279,7 +280,7 @@ func (s *Store) selectVictim(v *victim, id uint32) {
 }
 
 // reclaimVictim evicts the cold items of a run and moves the others to main runs, which frees the run. If the search
-// removes only dead items, it reports whether the run gained free chunks.
+// removes only dead items, reclaimVictim reports whether the run gained free chunks.
 func (s *Store) reclaimVictim(v *victim) bool {
 	if v.class == classPiece {
 		s.reclaimPiece(v)

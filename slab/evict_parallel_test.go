@@ -27,7 +27,8 @@ func TestLoopEvictsWhileAnotherIsEvicting(t *testing.T) {
 
 func (s *Store) evictions() int64 { return s.Stats().Evictions }
 
-// Loops fill a store several times over with items of all kinds, and read some so that eviction moves them.
+// Loops fill a store several times over with items of all kinds, and read some of the items, so that eviction moves
+// those items.
 func TestLoopsEvictInParallel(t *testing.T) {
 	const loops = 3
 	s := newStore(t, Config{LimitBytes: loops * cacheLimitMin, Loops: loops, Evict: true})

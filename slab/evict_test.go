@@ -13,7 +13,7 @@ func looks(s *Store, f func()) (runs, chunks int) {
 }
 
 // TestRefusedLargeValueMovesNothing is a regression test. A non-evicting store treated moving a tail to another run as
-// progress, and so searched every run.
+// progress, and therefore searched every run.
 func TestRefusedLargeValueMovesNothing(t *testing.T) {
 	for _, n := range []int{22_000, 40_000, 200_000} {
 		s := newStore(t, Config{LimitBytes: 64 << 20, Loops: 1})
@@ -103,7 +103,7 @@ func TestSmallerLimitWithoutEviction(t *testing.T) {
 	}
 }
 
-// TestLargeValueAmongHotItems checks that the searches for a value of many runs share one budget.
+// TestLargeValueAmongHotItems checks that all searches for memory share one budget when a value needs many runs.
 func TestLargeValueAmongHotItems(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 16 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)

@@ -7,13 +7,13 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// ghosts remembers the hashes of items that were evicted from the small queue. If such a key is stored again, its read
-// count starts at one. An entry consists of 16 bits of the hash. Other bits of the hash select a word of the table, and
-// each word holds its four most recent entries. About one lookup in 8,000 matches falsely, which only gives that item
-// an extra chance.
+// The type `ghosts` remembers the hashes of items that were evicted from the small queue. If such a key is stored
+// again, its read count starts at one. An entry consists of 16 bits of the hash. Other bits of the hash select a word
+// of the table, and each word holds its four most recent entries. About one lookup in 8,000 matches falsely, which only
+// gives that item an extra chance.
 type ghosts struct {
 	table atomic.Pointer[ghostTable]
-	// The field `unused` holds the runs of a replaced table until no goroutine can still be reading it.
+	// The field `unused` holds the runs of a replaced table until no goroutine can still be reading that table.
 	unused []uint32
 }
 

@@ -85,7 +85,7 @@ func (it Item) Weight() int {
 func (it Item) Group() int { return it.group() + 1 }
 
 // Heat classifies an item by age and use. It serves only statistics; eviction does not depend on it. The sweep updates
-// it, so in a large store a new item may stay hot for a minute or two.
+// an item's Heat, so in a large store a new item may stay hot for a minute or two.
 type Heat uint8
 
 const (
@@ -194,7 +194,7 @@ func (t *tally) evict(it Item, active bool, nowMS int64) {
 	}
 }
 
-// The method `spare` counts an item that eviction kept because it had been read.
+// The method `spare` counts an item that eviction kept because the item had been read.
 func (t *tally) spare(it Item) {
 	group := it.group()
 	if it.Heat() == Warm {

@@ -25,8 +25,8 @@ const (
 	// heldTries is the number of attempts to lock a busy shard before all locks are released. Most lock holders access
 	// only one key, and finish before the attempts run out.
 	heldTries = 64
-	// heldFew is the largest number of shards that a command tries to lock at once. A larger set is seldom free at the
-	// same moment, so a command that needs more shards waits for them one at a time.
+	// heldFew is the largest number of shards that a command tries to lock at once. The shards of a larger set are seldom
+	// all free at the same moment, so a command that needs more shards waits for them one at a time.
 	heldFew = 16
 )
 
@@ -61,8 +61,8 @@ func (x *Held) beginOne(h *Handle, sh *shard) {
 
 const errHeldInUse = "BUG: slab: a Held was reused while it holds locks"
 
-// LockAll locks the shards of all keys, which may include duplicates. The caller must not block until Held.Unlock. It
-// returns false, with nothing locked, if Handle.Patience ends the wait.
+// LockAll locks the shards of all keys, which may include duplicates. The caller must not block until Held.Unlock.
+// LockAll returns false, with nothing locked, if Handle.Patience ends the wait.
 func (h *Handle) LockAll(keys []Key, x *Held) bool { return h.lockAll(keys, x, false) }
 
 // LockWidening is like LockAll, but for a command that may access undeclared keys, such as a script. Held.Lock locks
@@ -207,7 +207,8 @@ func (x *Held) giveUp(before int) bool {
 	return false
 }
 
-// lockAtOnce locks all shards in the set. If one is busy, it releases the others, waits for that one, and retries.
+// lockAtOnce locks all shards in the set. If a shard is busy, lockAtOnce releases the others, waits for the busy shard,
+// and retries.
 func (x *Held) lockAtOnce() bool {
 	shards := x.h.s.shards
 	for first := x.next(0); ; {
@@ -243,7 +244,7 @@ func (sh *shard) tryLockAgain() bool {
 	return false
 }
 
-// InUse reports whether x is between a lock call and Unlock, even if it holds no shard.
+// InUse reports whether x is between a lock call and Unlock, even if x holds no shard.
 func (x *Held) InUse() bool { return x.h != nil }
 
 // Any reports whether any shard is locked. Every reports whether all shards are locked.

@@ -31,15 +31,15 @@ const (
 	overOne  = 1 << 56
 	overMax  = 0xff << 56
 
-	// An index grows when 44/50 of its slots are used, by an eighth on average. Shards fill at the same rate and must
+	// When 44/50 of its slots are used, an index grows by an eighth on average. Shards fill at the same rate and must
 	// not all grow at once, so each grows by its own fraction, from 1/growLeast to 1/(growLeast+growSpread-1). A slot then
 	// costs 11 bytes on average. Over all resizes, an item moves about nine times. Each resize moves the items in memory
 	// order.
 	loadNum, loadDen      = 44, 50
 	growLeast, growSpread = 6, 6
 	// A dense index saves memory: it fills up to denseNum/loadDen, and grows by half its usual fraction. However, removals
-	// leave items far from their home buckets, which makes searches in a dense index long. An index is therefore dense
-	// only until 1/churnShare of its items have been removed. In a dense index, a slot costs 10.3 bytes.
+	// leave the remaining items far from their home buckets, which makes searches in a dense index long. An index is
+	// therefore dense only until 1/churnShare of its items have been removed. In a dense index, a slot costs 10.3 bytes.
 	denseNum, churnShare = 46, 16
 	// An index accepts no more items at a load of fullNum/loadDen. A non-evicting store starts to refuse them slightly
 	// earlier.

@@ -221,7 +221,8 @@ func (it Item) Size() int {
 	return it.headSize() + it.pieceBytes() + it.nodeBytes() + it.externalKeyLen()
 }
 
-// alike reports whether two items have the same size, group, weight and heat. It may return false even if they do.
+// alike reports whether two items have the same size, group, weight and heat. It may return false even if these are all
+// equal.
 func (it Item) alike(other Item) bool {
 	return it.lengths() == other.lengths() && (it.bits()^other.bits())&(presence|typeMask) == 0 && !it.has(bitLarge|bitObject)
 }
@@ -259,8 +260,8 @@ func (it Item) CAS() uint64 {
 	return it.stamp()
 }
 
-// Version returns a number that changes with every change to the item except a change of its expiry, even if clients
-// choose the CAS tokens.
+// Version returns a number that changes whenever the item is modified, even if clients choose the CAS tokens. A new
+// expiry alone does not change the number.
 func (it Item) Version() uint64 { return it.stamp() }
 
 // expired reports whether the item has expired by nowMS.

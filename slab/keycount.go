@@ -125,7 +125,7 @@ func (sh *shard) countKey(it Item, by int64) {
 	sh.noteCountChange()
 }
 
-// forgetCounts forces a recount of the shard's keys when they are next needed. Only partial flushes require that.
+// forgetCounts makes the shard recount its keys when the counts are next needed. Only partial flushes require that.
 func (sh *shard) forgetCounts() {
 	sh.uncounted = true
 	sh.noteCountChange()

@@ -13,7 +13,7 @@ import "encoding/binary"
 const (
 	// MaxKeyLen is the longest key, in bytes, as in Redis.
 	MaxKeyLen = 512 << 20
-	// InlineKeyMax is the longest key that fits a chunk together with the largest small value.
+	// InlineKeyMax is the longest key that fits into a chunk together with the largest small value.
 	InlineKeyMax = 16_000
 
 	externalKey   = 1 << 31
@@ -27,7 +27,8 @@ const (
 )
 
 // SetOldPeers records whether the store is replicated to a node that runs an older release. Such a release supports
-// neither keys longer than InlineKeyMax nor hash fields that expire, so clients cannot create either while this is set.
+// neither keys longer than InlineKeyMax nor hash fields that expire, so clients cannot create such keys or fields while
+// the flag is set.
 func (s *Store) SetOldPeers(any bool) { s.oldPeers.Store(any) }
 
 // HasOldPeers returns the value last passed to SetOldPeers.

@@ -43,7 +43,7 @@ func (m *mirror) Append(e Effect) {
 	}
 }
 
-// sealed returns a value of n bytes or a little more that carries its own checksum.
+// sealed returns a value that carries its own checksum, and has n bytes or a little more.
 func sealed(key string, n int, seed uint64) []byte {
 	b := append(value(seed, n), key...)
 	return binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE(b))

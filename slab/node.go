@@ -157,8 +157,8 @@ const (
 	deadBatchesTick = 32
 )
 
-// FreeTree frees a node and all its descendants. It frees one batch at once, and leaves the rest to ticks and searches
-// for memory. The shard is locked.
+// FreeTree frees a node and all its descendants. It frees one batch immediately, and leaves the rest to ticks and
+// searches for memory. The shard is locked.
 func (h *Handle) FreeTree(n Node) { h.s.freeTree(ref(n)) }
 
 func (s *Store) freeTree(r ref) {
@@ -195,7 +195,7 @@ type deadTrees struct {
 }
 
 // freeDead frees some nodes of dead trees, and reports whether it freed any. It only try-locks shards, so the caller
-// may hold some.
+// may hold shard locks.
 func (s *Store) freeDead(batches int) (freed bool) {
 	d := &s.deadTrees
 	if d.waiting.Load() == 0 {

@@ -63,8 +63,8 @@ func (s *Store) bucketAt(t *table, i uint32) bucket {
 	return unsafe.Add(s.base, uintptr(seg)<<segShift+uintptr(i%segBuckets)<<bucketShift)
 }
 
-// peekItem fills p from the item that an index entry refers to. v is the value that was read from the entry. It reports
-// whether the item is a live string with key k.
+// peekItem fills p from the item that an index entry refers to. v is the value that was read from the entry. peekItem
+// reports whether the item is a live string with key k.
 func (sh *shard) peekItem(h *Handle, k *Key, entry *uint64, v uint64, nowMS int64, p *Peeked) bool {
 	s := sh.store
 	it := s.item(ref(v & refMask))

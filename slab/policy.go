@@ -69,7 +69,7 @@ func (s *Store) spares(v *victim, slot *uint64, it Item) bool {
 	return true
 }
 
-// outlived reports whether an item has been idle for so long that its earlier reads no longer count.
+// The predicate `outlived` reports whether an item has been idle for so long that its earlier reads no longer count.
 func (s *Store) outlived(v *victim, it Item) bool {
 	return idleSeconds(v.now, it.accessed()) > v.idleMax && (it.Evictable() || s.evictionOrder() != SeldomFirst)
 }

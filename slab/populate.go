@@ -8,16 +8,16 @@ import (
 
 const (
 	hugeRuns = pages.HugePage / runSize
-	// populateAhead is the number of runs that are populated before they are needed. They last 30 ms at the fastest
-	// fill rate, and the kernel needs 0.2 to 4 ms to populate a huge page.
+	// populateAhead is the number of runs that are populated before they are needed. These runs are used up in 30 ms at
+	// the fastest fill rate, and the kernel needs 0.2 to 4 ms to populate a huge page.
 	populateAhead = 4 << 20 >> runShift
 	// populateShare caps the runs that are populated ahead at 1/populateShare of a small limit.
 	populateShare = 16
 )
 
 // populator is a goroutine that prefaults the arena's next runs, so that event loops do not wait for page faults. The
-// first touch of a huge page was measured at up to 31 ms. It also releases surplus memory (release.go). It holds no
-// lock during system calls.
+// first touch of a huge page was measured at up to 31 ms. The populator also releases surplus memory (release.go). It
+// holds no lock during system calls.
 type populator struct {
 	wake            chan struct{} // capacity 1; signals possible work
 	ended           chan struct{}
@@ -70,7 +70,7 @@ func (a *arena) ahead() int { return max(hugeRuns, min(populateAhead, a.limit/po
 // ready returns the number of unallocated runs that are backed by memory.
 func (a *arena) ready() int { return a.freeRuns + max(0, a.to-int(a.fresh)) }
 
-// backed returns the number of runs that are backed by memory, or will be once they are filled.
+// The method `backed` returns the number of runs that are backed by memory, or will be once they are filled.
 func (a *arena) backed() int { return max(int(a.fresh), a.to) - a.bareRuns }
 
 // The method `wants` reports whether fewer than n runs are ready and more can be populated.
@@ -188,7 +188,8 @@ func (s *Store) runBytes(id uint32) []byte {
 	return s.memory.Bytes[int(id)<<runShift : int(id+1)<<runShift]
 }
 
-// tickMemory wakes the populator if it should retry an allocation that the kernel refused, or release free runs.
+// tickMemory wakes the populator if the populator should retry an allocation that the kernel refused, or release free
+// runs.
 func (s *Store) tickMemory(nowMS int64) {
 	a := &s.arena
 	a.mu.Lock()

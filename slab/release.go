@@ -3,8 +3,8 @@ package slab
 import "github.com/pandabeardb/panda/slab/pages"
 
 // The populator returns the memory of free runs to the system in two cases: when the limit has shrunk, and when many
-// runs have stayed free for some seconds. It releases huge pages that are wholly free first, then single runs, for
-// which the kernel has to split huge pages. The kernel must not merge the split pages again, because that would
+// runs have stayed free for some seconds. It first releases completely free huge pages. It then releases single runs,
+// for which the kernel has to split huge pages. The kernel must not merge the split pages again, because that would
 // reallocate the released memory.
 
 const (
@@ -22,8 +22,8 @@ type unusedRuns struct {
 	surplus int   // number of runs that are still to be released
 }
 
-// findUnused ends the current period once it has elapsed, and marks the runs that stayed free throughout it for
-// release.
+// findUnused ends the current period once it has elapsed, and schedules the release of the runs that stayed free
+// throughout the period.
 func (a *arena) findUnused(nowMS int64) {
 	u := &a.unused
 	if passed := nowMS - u.sinceMS; passed < unusedMS && passed > -unusedMS {

@@ -93,7 +93,7 @@ func TestRestoreMarks(t *testing.T) {
 	}
 }
 
-// TestRestoreWithoutMemory checks that a restore that runs out of memory, for items or for an index, leaks nothing.
+// TestRestoreWithoutMemory checks that nothing leaks when a restore runs out of memory for items or for an index.
 func TestRestoreWithoutMemory(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: MinLimit, Shards: 4, Loops: 1})
 	h := s.Handle(0)
@@ -134,8 +134,8 @@ func TestRestoreWithoutMemory(t *testing.T) {
 	checkEmpty(t, s)
 }
 
-// TestRestoreStarved checks that an index that lacks a segment gets one and the item is restored, whether or not the
-// store evicts.
+// TestRestoreStarved restores an item into an index that lacks a segment. The index must get a segment and the restore
+// must succeed, whether or not the store evicts.
 func TestRestoreStarved(t *testing.T) {
 	for _, evict := range []bool{true, false} {
 		s := newStore(t, Config{LimitBytes: 8 << 20, Shards: 4, Loops: 1, Evict: evict})

@@ -122,7 +122,7 @@ func compareContents(t *testing.T, stage string, got, want map[string]Past) {
 	}
 }
 
-// TestReplay has loops change a store while a goroutine walks over it, as a snapshot does. Replaying the walk and the
+// In TestReplay, loops change a store while a goroutine walks over it, as a snapshot does. Replaying the walk and the
 // effects since its start must reproduce the store, even if effects are repeated or those of different slots are
 // shuffled.
 func TestReplay(t *testing.T) {

@@ -44,7 +44,8 @@ func (h *Handle) SetKey(k *Key, db uint16, b []byte) {
 // or Discard it. The errors are ErrNoMemory and ErrTooLarge.
 //
 // The caller may hold a Locked or a Held, since items in locked shards are neither evicted nor moved. Reserving before
-// locking is better, because other loops wait less. A caller that unlocks a key to call Reserve must look it up again.
+// locking is better, because other loops wait less. A caller that unlocks a key to call Reserve must look the key up
+// again.
 func (h *Handle) Reserve(k *Key, spec Spec) (Item, error) {
 	it, bits, err := h.reserve(k, &spec)
 	if err == nil && bits&(bitLarge|bitWritten) == 0 {

@@ -122,7 +122,7 @@ func (s *Store) refuseSaved(reason string) {
 	s.restart = Restart{Reason: reason}
 }
 
-// consume durably removes the metadata file, if there is one.
+// The method `consume` durably removes the metadata file, if there is one.
 func (f *arenaFile) consume() error {
 	err := os.Remove(f.name + metadataSuffix)
 	if errors.Is(err, fs.ErrNotExist) {

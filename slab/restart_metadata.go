@@ -91,7 +91,7 @@ func layoutOf(c *sizeClasses, tier bool) string {
 // objectsLayout is appended to the layout if the store has containers, which earlier versions cannot read.
 const objectsLayout = "-objects2"
 
-// name identifies the grouping. It must match on restart, because each item stores its group number.
+// name identifies the grouping. The name must match on restart, because each item stores its group number.
 func (t *groups) name() string {
 	b := fmt.Append(nil, t.overhead, t.flagsSize, t.bounds)
 	return fmt.Sprintf("%d-%08x", len(t.bounds), crc32.Checksum(b, castagnoli))

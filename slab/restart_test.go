@@ -186,7 +186,7 @@ func TestRestart(t *testing.T) {
 	r.close(s)
 }
 
-// TestRestartOfReservations checks that items that were reserved but never stored are free after a restart, even if
+// TestRestartOfReservations reserves items but never stores them. They must be free after a restart, even if
 // they fill whole runs.
 func TestRestartOfReservations(t *testing.T) {
 	r := newRestarter(t, Config{Evict: true})

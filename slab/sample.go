@@ -19,8 +19,8 @@ import (
 const (
 	// A sample grows beyond sampleMin while a few large keys make up most of its bytes.
 	sampleMin, sampleMax = 16, 48
-	// sampledBytesMax limits the bytes that are evicted from one run, whose chunks may be the heads of many large
-	// containers.
+	// sampledBytesMax limits the bytes that are evicted from one run, because the run's chunks may be the heads of many
+	// large containers.
 	sampledBytesMax = 2 * runSize
 	// probeBuckets is the number of buckets that are searched for a candidate. If none is found, a sparseMap is used to
 	// find keys with an expiry.
@@ -46,7 +46,7 @@ type candidate struct {
 }
 
 // idleWeights scale a key's idle time under LRU. Each of the key's first three uses lowers the weight. After the third
-// use, it is a third of the initial weight.
+// use, the weight is a third of its initial value.
 var idleWeights = [...]int64{12, 8, 6, 4}
 
 func weightedIdle(v *victim, slot uint64, it Item) int64 {

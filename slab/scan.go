@@ -55,8 +55,8 @@ type scanQuery struct {
 	found bool // the scan has seen a counted key of the class, live or dead
 }
 
-// scanRange visits the items whose home bits are in [first, end). It chooses the result `end` so that it does not
-// exceed the limit, and so that the range covers at most `homes` buckets.
+// scanRange visits the items whose home bits are in [first, end). The result `end` does not exceed the limit, and is
+// chosen so that the range covers at most `homes` buckets.
 func (sh *shard) scanRange(q *scanQuery, first, limit uint64, homes uint32, f func(Item)) (end uint64, scanned int) {
 	x := &sh.index
 	t, at := x.tableOf(first << homeShift)

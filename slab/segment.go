@@ -8,8 +8,8 @@ import (
 	"unsafe"
 )
 
-// segments allocates index memory from runs that are divided into segments. It uses the lowest run with a free segment,
-// and returns a run to the arena when all its segments are free.
+// The type `segments` allocates index memory from runs that are divided into segments. It uses the lowest run with a
+// free segment, and returns a run to the arena when all its segments are free.
 type segments struct {
 	mu    sync.Mutex
 	runs  []uint32 // sorted
@@ -85,8 +85,8 @@ func (s *Store) lowerSegment(seg uint32) uint32 {
 	return g.take()
 }
 
-// gather moves a shard's index segments into lower runs that have room, so that higher runs become free. The shard is
-// locked.
+// The method `gather` moves a shard's index segments into lower runs that have room, so that higher runs become free.
+// The shard is locked.
 func (s *Store) gather(sh *shard) {
 	for i, seg := range sh.index.cur.segs {
 		if seg == s.zeroSeg {

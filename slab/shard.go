@@ -2,7 +2,7 @@ package slab
 
 import "sync/atomic"
 
-// shard is one partition of the keyspace. It holds the slots whose low bits equal its number.
+// shard is one partition of the keyspace. It holds the slots whose low bits equal the shard's number.
 type shard struct {
 	mu    seqLock
 	store *Store
@@ -176,7 +176,7 @@ func (sh *shard) isFlushed(it Item) bool {
 	return stamp>>slotBits <= sh.marks[stamp&(Slots-1)>>sh.bits] || it.Evictable() && sh.isCacheFlushed(it)
 }
 
-// Put replaces the key's item with a reserved item, as one effect, and returns the CAS token. If the index is full, it
+// Put replaces the key's item with a reserved item, as one effect, and returns the CAS token. If the index is full, Put
 // discards the item, leaves the key unchanged, and returns 0.
 func (l *Locked) Put(it Item, nowMS int64) (cas uint64) {
 	sh := l.sh
@@ -313,7 +313,7 @@ func (l *Locked) MarkStale(it Item, cas uint64) (Item, bool) {
 	return it, true
 }
 
-// choose sets the item's CAS token. If cas is 0, the token is the stamp again.
+// The method `choose` sets the item's CAS token. If cas is 0, the token is the stamp again.
 func (l *Locked) choose(it Item, cas uint64) (Item, bool) {
 	if it.has(bitCAS) {
 		*it.u64(casOffset(it.bits())) = cas

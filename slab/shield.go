@@ -84,7 +84,7 @@ func (h *Handle) reclaimForKeys(fixed bool) bool {
 	return h.reclaim(true)
 }
 
-// withheld returns how many free runs a queue may not take, because they are reserved for the keys.
+// The method `withheld` returns how many free runs a queue may not take, because they are reserved for the keys.
 func (a *arena) withheld(q queue) int {
 	if !a.shieldsCache || q != queueSmall && q != queueMain {
 		return 0
@@ -92,8 +92,8 @@ func (a *arena) withheld(q queue) int {
 	return max(0, a.limit/fixedRest-a.queues[queueFixed].runs-a.cacheExcess)
 }
 
-// noteCacheExcess lets a cache that exceeds its share, for example after a restart or a lower limit, shrink gradually:
-// it must free two runs for each run that it allocates.
+// noteCacheExcess lets the cache shrink gradually if it exceeds its share, for example after a restart or after the
+// limit was lowered. The cache must then free two runs for each run that it allocates.
 func (a *arena) noteCacheExcess() {
 	a.cacheExcess = 0
 	a.cacheExcess = max(0, a.withheld(queueSmall)-max(0, a.ceiling-a.inUse-a.kept())-1)

@@ -17,9 +17,9 @@ const (
 // maxClasses is an upper bound on the number of size classes.
 const maxClasses = 120
 
-// sizeClasses are the chunk sizes. They are 8 bytes apart up to fineMax. Above that each is about an eighth larger
-// than the previous one, or a sixteenth from closeMin on. Each of these sizes is rounded up so that it divides a run
-// evenly.
+// sizeClasses are the chunk sizes. They are 8 bytes apart up to fineMax. Above fineMax, each size is about an eighth
+// larger than the previous one, or a sixteenth from closeMin on. Each of these sizes is rounded up so that it divides a
+// run evenly.
 type sizeClasses struct {
 	Count int
 	Size  [maxClasses]uint32 // bytes of a chunk

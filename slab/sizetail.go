@@ -10,8 +10,9 @@ const (
 	secondTailChunkCost = 512
 )
 
-// tailFirsts[n] is how much of a tail of size n goes into the first chunk. Both sizes are in units of 8 bytes. It is 0
-// if a single chunk is as good. Large size classes are far apart, so two chunks often fit better than one.
+// tailFirsts[n] is how much of a tail of size n goes into the first chunk. Both sizes are in units of 8 bytes. The
+// entry is 0 if a single chunk fits equally well. Large size classes are far apart, so two chunks often fit better than
+// one.
 var tailFirsts = func() (firsts [2*maxTail/8 + 1]uint16) {
 	c := newSizeClasses()
 	chunkFor := func(n int) int { return int(c.Size[c.For(n+markSize)]) }

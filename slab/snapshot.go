@@ -12,7 +12,8 @@ import (
 //  1. Every change of a key's value, expiry or presence is preceded by shard.preserve, under the same lock.
 //  2. The first such call for a key ahead of the scan records the key in snapshotPart.changed. The scan skips those
 //     keys, so each key is shown at most once, and keys that were created later are not shown.
-//  3. Expiry and flushes are judged as of the snapshot's moment. An item that has died since is still shown.
+//  3. Expiry and flushes are judged as of the snapshot's moment. An item that expired or was flushed after that moment
+//     is still shown.
 type Snapshot struct {
 	store     *Store
 	nowMS     int64

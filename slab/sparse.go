@@ -7,7 +7,7 @@ import (
 
 // One index holds the keys of all databases, whether or not they have an expiry. A search for the few keys of a small
 // database, or for the few that volatile-* may evict, would have to read all other keys too. The first such search of a
-// shard therefore builds a sparseMap. Later searches use it to skip the parts of the index that hold no such key.
+// shard therefore builds a sparseMap. Later searches use the map to skip the parts of the index that hold no such key.
 //
 //  1. If a counted key belongs to a map's class, the key's cell is set. shard.countKey sets the cell, and only a scan
 //     of the whole cell clears it.
@@ -49,7 +49,8 @@ func (sh *shard) countOf(class keyClass) int64 {
 	return sh.keys.of(uint16(class)).Keys
 }
 
-// sparseMapOf returns the map of a class, or nil if a plain scan is as good. It is valid until the shard changes.
+// sparseMapOf returns the map of a class, or nil if a plain scan is just as fast. The map is valid until the shard
+// changes.
 func (sh *shard) sparseMapOf(class keyClass) *sparseMap {
 	x := &sh.index
 	if sh.uncounted || x.cur.n < sparseBucketsMin || sh.countOf(class)*sparseShare >= int64(x.items) {

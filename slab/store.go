@@ -37,17 +37,17 @@ type Config struct {
 	// Mapped receives the arena before any of it is touched, to set a NUMA policy. It may be nil.
 	Mapped func(arena []byte)
 
-	// File optionally names a file that backs the arena and survives the process; see Save and Restart. It is as large
-	// as the limit, and should be on a tmpfs or DAX file system, because its pages are the store's memory. New restores
-	// any data saved there, with its shards, seed and clock, provided that FileSettings are unchanged. New fails if
-	// another process is using the file.
+	// File optionally names a file that backs the arena and survives the process; see Save and Restart. The file is as
+	// large as the limit, and should be on a tmpfs or DAX file system, because its pages are the store's memory. New
+	// restores any data saved there, with its shards, seed and clock, provided that FileSettings are unchanged. New fails
+	// if another process is using the file.
 	File         string
 	FileSettings []Field
 	// Tier announces that UseTier will be called. Data that was saved with a tier can only be restored with one.
 	Tier bool
 
-	// Handover, if not nil, holds the data that another process's HandOver wrote. New moves it into its own memory,
-	// provided that FileSettings are unchanged. It cannot be combined with File.
+	// Handover, if not nil, holds the data that another process's HandOver wrote. New moves that data into the store's
+	// memory, provided that FileSettings are unchanged. Handover cannot be combined with File.
 	Handover *Handover
 
 	MustFit bool // if saved data is incompatible, New fails and changes nothing instead of starting empty
@@ -159,8 +159,8 @@ type Handle struct {
 	// sleep. If it returns false, locking a Held fails. If Patience is nil, the Handle blocks.
 	Patience func(times int) bool
 
-	// spare caches one free chunk. A set frees the item that it replaces, so the next set of that size needs no free
-	// list lock. A tick returns the chunk.
+	// The field `spare` caches one free chunk. A set command frees the item that it replaces, so the next set of that size
+	// needs no free list lock. A tick returns the chunk to its free list.
 	spare      ref
 	spareClass uint8
 	cache      *chunkCache // nil if the store is too small for chunk caches
@@ -248,8 +248,8 @@ func chooseShards(limit int64) int {
 	return max(minShards, 1<<(bits.Len64(uint64(n))-1))
 }
 
-// openArena reserves the address space. If a reservation costs nothing, it reserves as much as the machine's physical
-// memory, so that SetLimit can raise the limit. Otherwise it reserves only the limit.
+// openArena reserves the address space. If a reservation costs nothing, openArena reserves as much as the machine's
+// physical memory, so that SetLimit can raise the limit. Otherwise it reserves only the limit.
 func (s *Store) openArena(limit int64, noCache bool) error {
 	err := s.reserveArena(limit)
 	if err != nil {

@@ -146,7 +146,7 @@ func (m *machine) put(h *Handle, it Item, w wanted, key string) {
 	l.Unlock()
 }
 
-// hold reserves an item that is put much later, if ever.
+// The method `hold` reserves an item that is stored much later, if ever.
 func (m *machine) hold(h *Handle, key string, n int) {
 	if len(m.held) < 5 {
 		if it, w, ok := m.reserve(h, key, n); ok {
@@ -172,7 +172,7 @@ func (m *machine) letGo(h *Handle, i int, put bool) {
 	}
 }
 
-// mark gives an item a CAS token, which may move it.
+// mark gives an item a CAS token, which may move the item.
 func (m *machine) mark(h *Handle, key string, cas uint64) {
 	k := h.Key(0, []byte(key))
 	l := h.Lock(&k)
@@ -271,7 +271,7 @@ func (m *machine) limit(quarters int) {
 	}
 }
 
-// end checks and removes all keys, and then checks that no memory has leaked.
+// The method `end` checks and removes all keys, and then checks that no memory has leaked.
 func (m *machine) end() {
 	h := m.s.Handle(1)
 	for len(m.pins) > 0 {

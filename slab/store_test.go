@@ -75,8 +75,8 @@ func value(seed uint64, n int) []byte {
 	return b
 }
 
-// brief reports whether single-goroutine tests should do less work. It is true in race builds, because the race
-// detector can find nothing in such tests.
+// The helper `brief` reports whether single-goroutine tests should do less work. It is true in race builds, because the
+// race detector can find nothing in such tests.
 func brief() bool { return testing.Short() || invariant.On }
 
 func TestEverySizeRoundTrips(t *testing.T) {

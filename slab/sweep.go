@@ -39,7 +39,7 @@ type crawler struct {
 	waiting atomic.Int32  // handles that have not finished the current pass
 }
 
-// SetCrawler sets whether ticks reclaim dead items in the background. It is on by default.
+// SetCrawler sets whether ticks reclaim dead items in the background. Reclaiming is on by default.
 func (s *Store) SetCrawler(on bool) { s.crawler.off.Store(!on) }
 
 // KeepEnded sets whether expired items stay in the store until they are removed or replaced. Lookups still miss them. A
@@ -47,7 +47,8 @@ func (s *Store) SetCrawler(on bool) { s.crawler.off.Store(!on) }
 func (s *Store) KeepEnded(on bool) { s.keepsEnded.Store(on) }
 
 // Crawl requests one pass over the whole store that reclaims the dead items of the given groups (bit 0 is group 1). The
-// ticks of all handles perform it, regardless of SetCrawler. Crawl returns false if a pass is already in progress.
+// ticks of all handles perform the pass, regardless of SetCrawler. Crawl returns false if a pass is already in
+// progress.
 func (s *Store) Crawl(groups uint64) bool {
 	c := &s.crawler
 	c.mu.Lock()
@@ -239,7 +240,7 @@ func (s *Store) overLimit() (over, byKeys bool) {
 }
 
 // sweepShard sweeps up to `budget` buckets of a shard, and reports whether it reached the end. It returns 0 buckets if
-// the shard is busy, because a script may hold it for a long time and the loop must serve its clients.
+// the shard is busy, because a script may hold the shard for a long time and the loop must serve its clients.
 func (h *Handle) sweepShard(sh *shard, budget int) (done bool, buckets int) {
 	w := &h.sweep
 	w.items = w.items[:0]
@@ -341,7 +342,7 @@ func (h *Handle) sweepRemove(sh *shard, p *uint64, it Item, kind Kind) {
 	h.sweep.dead++
 }
 
-// age caps an item's idle time and updates its Heat.
+// The method `age` caps an item's idle time and updates its Heat.
 func (h *Handle) age(it Item, reads uint64, group int) {
 	now := h.s.seconds(h.sweep.nowMS)
 	idle := idleSeconds(now, it.accessed())

@@ -83,8 +83,8 @@ func (s *Store) openFrom(from, limit int) (to int, err error) {
 	return from, err
 }
 
-// opened records the result of openFrom. If the kernel refused, the store is limited to the accessible memory until the
-// populator's retry succeeds. The arena is locked.
+// The method `opened` records the result of openFrom. If the kernel refused, the store is limited to the accessible
+// memory until the populator's retry succeeds. The arena is locked.
 func (s *Store) opened(to int, err error) error {
 	a := &s.arena
 	if err != nil {

@@ -58,8 +58,8 @@ const (
 	agingChunks = 4096
 	agingBytes  = 16 << 20
 	agingLeast  = 16 // the fixed cost of a run, in chunks
-	// After recallReads reads, the next read brings a value back into memory. Moving the value into memory and out
-	// again costs about as much as one read from the tier.
+	// Once a value has been read recallReads times, the next read brings it back into memory. Moving the value into memory
+	// and out again costs about as much as one read from the tier.
 	recallReads = 2
 	// Each value that moves to the tier has a weight of 1/stayPart in the mean idle time.
 	stayPart = 64
@@ -114,7 +114,7 @@ func (it Item) tierLen() int {
 	return int(binary.LittleEndian.Uint32(it.bytes(it.valueOffset()+tierRefLen, 4)))
 }
 
-// stored returns the bytes that follow a small item's key.
+// The method `stored` returns the bytes that follow a small item's key.
 func (it Item) stored() []byte { return it.bytes(it.valueOffset(), int(it.lengths()&valueMask)) }
 
 // releaseTier frees the storage that a removed item owns outside its chunk: its value in the tier, its nodes, and its
@@ -188,8 +188,8 @@ func (s *Store) pack(it Item, nowMS int64) {
 	}
 }
 
-// send allocates a chunk for the stub and appends the tierWrite to the tier. If either fails, it changes nothing and
-// returns 0.
+// send allocates a chunk for the stub and appends the tierWrite to the tier. If either step fails, `send` changes
+// nothing and returns 0.
 func (s *Store) send() (r ref, to TierRef) {
 	t := &s.tiering
 	p := &t.write
@@ -231,8 +231,8 @@ func (s *Store) takeListed(class uint8, d *domain) (r ref) {
 	return r
 }
 
-// replace writes a stub for the item into chunk r and swaps it in. The stamp stays the same, because the keyspace has
-// not changed. The shard is locked, and the caller frees the old item.
+// The method `replace` writes a stub for the item into chunk r and swaps it in. The stamp stays the same, because the
+// keyspace has not changed. The shard is locked, and the caller frees the old item.
 func (sh *shard) replace(t *tally, slot *uint64, it Item, r ref, at TierRef) {
 	s := sh.store
 	to := s.item(r)

@@ -24,7 +24,7 @@ type turnover struct {
 	full  bool                  // at least turnoverIdle notes exist
 }
 
-// take counts the allocation of one run.
+// The method `take` counts the allocation of one run.
 func (t *turnover) take(limit int, now uint32) {
 	if t.taken++; t.taken < limit/turnoverParts {
 		return
@@ -35,8 +35,8 @@ func (t *turnover) take(limit int, now uint32) {
 	t.full = t.full || t.at == turnoverIdle
 }
 
-// idleMax returns how many seconds new items needed to take the last turnoverIdle parts of the limit. The result is at
-// least idleMin.
+// idleMax returns the time, in seconds, in which new items filled the last turnoverIdle parts of the limit. The result
+// is at least idleMin.
 func (t *turnover) idleMax(now uint32) uint32 {
 	if !t.full {
 		return accessMask

@@ -87,8 +87,8 @@ func (it Item) Fill() {
 }
 
 // Resize moves a small object from Find or Reserve to a chunk with at least n bytes for its value. Use the returned
-// item. Slices of the old item stay valid until the next change. It returns false, with nothing changed, if there is no
-// memory.
+// item. Slices of the old item stay valid until the next change. Resize returns false, with nothing changed, if there
+// is no memory.
 func (l *Locked) Resize(it Item, n int) (Item, bool) {
 	offset := it.valueOffset()
 	r, err := l.h.allocLocked(l.h.s.classes.For(offset+n), l.h.domainFor(&Spec{Evictable: it.Evictable(), ExpiresAtMS: it.ExpiresAtMS()}))

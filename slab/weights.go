@@ -7,7 +7,7 @@ import (
 )
 
 // Hash tags can put most keys into a few shards. Every key should still have the same chance of being sampled for
-// eviction, so each shard is weighted by its number of keys that the policy covers. Commands do not maintain these
+// eviction, so each shard is weighted by how many of its keys the policy covers. Commands do not maintain these
 // weights: eviction reads them from the shards periodically, and at once when it draws a shard that has lost half of
 // its keys.
 

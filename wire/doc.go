@@ -22,7 +22,7 @@
 //
 // All calls on a Session and its Out come from the goroutine that owns the connection. Bytes passed
 // to Feed are borrowed until it returns. Out owns the bytes of Out.Buf. Bytes passed to Out.Pin
-// must stay valid until Out calls Release, which it does exactly once, whether they were written or
+// must stay valid until Out calls Release. Out calls Release exactly once, whether the bytes were written or
 // the connection failed.
 //
 // # Invariants

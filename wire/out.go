@@ -23,7 +23,8 @@ type Out struct {
 	// process start plus monotonic time, so that it never runs backwards.
 	NowMS int64
 
-	// ResumeAtMS is the deadline that a session sets when it returns Sleep. The session is resumed then at the latest.
+	// ResumeAtMS is the deadline that a session sets when it returns Sleep. The session is resumed no later than that
+	// time.
 	// 0 means no deadline.
 	ResumeAtMS int64
 
@@ -31,9 +32,9 @@ type Out struct {
 	Cap int
 
 	// Barrier is a value that the transport's barrier counter must reach before this output is written. The counter
-	// only increases; an example is the last durable group of a log. Until then the session is neither fed nor resumed,
-	// even if the output is empty. A session sets Barrier in Feed, Filled or Resume. The session must never lower Barrier,
-	// since earlier replies may depend on the current value:
+	// only increases; an example is the last durable group of a log. Until the counter reaches Barrier, the session is
+	// neither fed nor resumed, even if the output is empty. A session sets Barrier in Feed, Filled or Resume. The session
+	// must never lower Barrier, since earlier replies may depend on the current value:
 	//
 	//	out.Barrier = max(out.Barrier, group)
 	//

@@ -20,13 +20,13 @@ const (
 	// Close means to write the output and then close the connection.
 	Close
 	// Park is like More, but the session, which must implement Parked, expects to produce output without further input.
-	// It keeps being resumed as long as it returns Park.
+	// The session keeps being resumed as long as it returns Park.
 	Park
 	// Wait is like Park, but in the middle of a request. Until Resume returns something else, the connection is not
 	// read, the end of its stream is not noticed, and a server stop does not close it.
 	Wait
 	// Sleep is like Park, but ticks and Server.Wake skip the session, so any number of sleepers costs no processor
-	// time. It is resumed at Out.ResumeAtMS, by netio.Server.ResumeOne, and when its output has drained.
+	// time. The session is resumed at Out.ResumeAtMS, by netio.Server.ResumeOne, and when its output has drained.
 	Sleep
 	// Cut is like Close, but does not linger. Further input from the client causes a reset, which may destroy replies
 	// still in flight.
@@ -67,14 +67,14 @@ type Session interface {
 }
 
 // Parked is a Session that may return Park, to wait for something other than input. A parked session is still fed. It
-// may consume the input, or leave it and return Park, in which case the input is kept until the session is no longer
-// parked.
+// may consume the input, or leave the input unconsumed and return Park, in which case the input is kept until the
+// session is no longer parked.
 type Parked interface {
 	Session
 
 	// Resume is called while the session is parked: on the loop's ticks, on netio.Server.Wake, and when its output has
 	// drained. It is never called while output is pending or Out.Barrier has not been passed. Calls may be spurious,
-	// and netio.Server.Nudge causes one even if the session is not parked. The result means:
+	// and netio.Server.Nudge causes a call even if the session is not parked. The result means:
 	//   - Park, Sleep: stay parked.
 	//   - Full: resume again when the output has drained.
 	//   - Yield: resume again after the loop's other connections.

@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/recorder"
 )
 
-// A statementCatalog resolves the tables, triggers and routines that a statement can reach, before it runs. It
-// implements recorder.Catalog.
+// A statementCatalog resolves the tables, triggers and routines that a statement can reach, before the statement runs.
+// It implements recorder.Catalog.
 type statementCatalog struct{ session *Session }
 
 func (c statementCatalog) Table(schema, name string, mode mdl.Mode, inView bool) (*planner.Source, recorder.TableKind, error) {

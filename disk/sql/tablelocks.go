@@ -51,7 +51,7 @@ func (l *tableLocks) countLock() {
 	}
 }
 
-// countWait counts a wait of the owner in Table_locks_waited, and reports whether there was one.
+// countWait reports whether the lock owner had to wait, and if so increments Table_locks_waited.
 func (l *tableLocks) countWait() bool {
 	if l.owner.Waited {
 		l.counters.Add(variables.TableLocksWaited, 1)
@@ -113,7 +113,7 @@ func (l *tableLocks) beginWrite() error {
 	return l.acquireGlobalIntention()
 }
 
-// awaitDDL waits until no other session has a table locked exclusively, and keeps no lock. It returns false if the
+// awaitDDL waits until no other session has a table locked exclusively. It keeps no lock, and returns false if the
 // wait fails.
 func (l *tableLocks) awaitDDL(key string) bool {
 	var held []string

@@ -37,7 +37,7 @@ type trigger struct {
 // text is the trigger's CREATE statement in UTF-8.
 func (t *trigger) text() string { return programs.FromClient(t.Create, t.context.client) }
 
-// loadTriggers returns the triggers of a table. They are cached until its definition is read again.
+// loadTriggers returns the triggers of a table. They are cached until the table's definition is read again.
 func (s *Session) loadTriggers(source *planner.Source) ([]*trigger, error) {
 	if known, ok := source.Triggers.Load().([]*trigger); ok {
 		return known, nil

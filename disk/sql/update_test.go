@@ -55,8 +55,8 @@ func TestRefusedCommit(t *testing.T) {
 	})
 }
 
-// TestPartitionWaits checks that a statement that changes all rows waits for a row that another transaction has
-// changed, in any partition.
+// TestPartitionWaits checks that a statement changing all rows waits for another transaction's uncommitted row, in any
+// partition.
 func TestPartitionWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)

@@ -80,7 +80,7 @@ func (t *Tier) aliveUnder(policy *Policy) int64 {
 // debtStride is how many pages are counted under the lock at a time: 20 µs.
 const debtStride = 4096
 
-// Debt is the space that compaction has not reclaimed yet.
+// Debt describes the space that compaction has not reclaimed yet.
 type Debt struct {
 	Garbage int64 // dead bytes in full pages, including padding and gaps
 	Pages   int64 // pages that the policy would compact now
@@ -152,9 +152,9 @@ func (c *compaction) page(p *page, dropUnread bool) {
 	c.end(p)
 }
 
-// end drops the page if it has no live values left. A page that gave a read error is retried later, a few times. A page
-// with live values that the scan did not find is kept until its space is needed. Dropping it would make these values
-// look evicted, whereas reads should report that they are lost.
+// end drops the page if it has no live values left. A page that gave a read error is retried later, a few times. If the
+// scan missed some live values, the page is kept until its space is needed. Dropping it would make these values look
+// evicted, whereas reads should report that they are lost.
 func (c *compaction) end(p *page) {
 	t := c.t
 	t.lock.Lock()

@@ -32,8 +32,8 @@
 //  4. ErrGone means that the value was dropped for lack of space. A value that the disk lost gives
 //     ErrDamaged or the disk's error, and its page stays until the space is needed.
 //
-// The tier is not durable. It starts empty, unless the previous one was closed with CloseKeeping
-// and the owner presents its mark (keep.go).
+// The tier is not durable. It starts empty, unless the previous tier was closed with CloseKeeping and the owner passes
+// the resulting mark (a token) to Open (keep.go).
 //
 // # File format
 //

@@ -23,7 +23,7 @@ import (
 //	36  pages, each: version, used, taken, objects, bytes 4 each; bucket, state, damaged 1 each, 0
 //	    checksum  4  CRC-32C of all the above, then zeros to the end of the block
 //
-// The next Open loads the trailer if its mark has the same random number, and erases the trailer
+// The next Open loads the trailer if the mark passed to Open has the same random number, and erases the trailer
 // before it writes anything else. A file is therefore either exactly as it was when the mark was
 // made, or starts empty. In both cases page versions continue from the version in the mark, so that an old Ref
 // never matches new data. Records are verified by their checksums as usual.

@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 )
 
-// FuzzKept corrupts a file's trailer, with or without a matching checksum. The next tier must open, return the original
-// values or none, and accept new ones.
+// FuzzKept corrupts a file's trailer, with or without a matching checksum. The tier must then reopen, return the
+// original values or none, and accept new ones.
 func FuzzKept(f *testing.F) {
 	f.Add(uint16(0), []byte{1}, false)
 	f.Add(uint16(keptHead), []byte{1, 2, 3, 4}, true) // a page's version

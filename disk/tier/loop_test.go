@@ -70,7 +70,7 @@ func TestLoopReads(t *testing.T) {
 		t.Errorf("%d of %d reads were given to workers", others, reads)
 	}
 
-	// The loop does not collect this read, so Close must.
+	// The loop does not collect this read, so Close must collect it.
 	var left Read
 	done := make(chan error, 1)
 	left.Ref, left.Size, left.Loop, left.Done = refs[0], size, 2, func(r *Read) { done <- r.Err }
@@ -123,7 +123,7 @@ func TestLoopReadFails(t *testing.T) {
 	}
 }
 
-// Reads left behind by stopped loops do not block later readers, such as the final snapshot.
+// The unfinished reads of stopped loops do not block later readers, such as the final snapshot.
 func TestLoopsEnd(t *testing.T) {
 	disk, err := dio.Folder(t.TempDir())
 	if err != nil {

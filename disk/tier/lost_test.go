@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 )
 
-// half fills two pages of a tier, and deletes every other value. o holds the remaining ones.
+// The function `half` fills two pages of a tier, and deletes every other value. o holds the remaining ones.
 func half(t *testing.T, tier *Tier, o *owner, value string) {
 	t.Helper()
 	for i := range 24 {
@@ -47,7 +47,8 @@ func (o *owner) get(tier *Tier, key string, size int) (value []byte, err error) 
 	}
 }
 
-// kept checks that every value is intact or fails with an error other than ErrGone. It returns the number of failures.
+// The helper `kept` checks that every value is intact or fails with an error other than ErrGone. It returns the number
+// of failures.
 func kept(t *testing.T, tier *Tier, o *owner, value string) (failed int) {
 	t.Helper()
 	o.lock.Lock()
@@ -67,7 +68,7 @@ func kept(t *testing.T, tier *Tier, o *owner, value string) (failed int) {
 	return failed
 }
 
-// Values that compaction finds damaged keep reporting damage, unlike values that were dropped for lack of space.
+// After compaction finds a value damaged, reads must still report it as damaged, not as dropped for lack of space.
 func TestCompactionKeepsDamage(t *testing.T) {
 	disk, o := diotest.New(), newOwner()
 	tier := open(t, disk, 6, func(c *Config) { c.Owner = o })
@@ -220,7 +221,7 @@ func TestTransientReadErrors(t *testing.T) {
 	}
 }
 
-// A page that could not be read once is compacted later.
+// After one read error, the compaction of a page is retried later.
 func TestCompactionTriesAgain(t *testing.T) {
 	disk, o := diotest.New(), newOwner()
 	tier := open(t, disk, 6, func(c *Config) {

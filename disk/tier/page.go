@@ -125,9 +125,9 @@ func (t *Tier) takePage(bucket Bucket) *page {
 	return p
 }
 
-// takes reports whether a file accepts a bucket's values. A file accepts its own bucket, and a Default file accepts
-// all. Other files accept a foreign bucket only if there is no working Default file. A slow disk reserved for compacted
-// values therefore gets no new values.
+// The predicate `takes` reports whether a file accepts a bucket's values. A file accepts its own bucket, and a Default
+// file accepts all. Other files accept a foreign bucket only if there is no working Default file. A slow disk reserved
+// for compacted values therefore gets no new values.
 func (t *Tier) takes(f *file, bucket Bucket) bool {
 	return !f.failed && (f.Bucket == bucket || f.Bucket == Default ||
 		!slices.ContainsFunc(t.files, func(f *file) bool { return !f.failed && f.Bucket == Default }))

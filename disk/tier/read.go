@@ -195,9 +195,9 @@ func (t *Tier) beginOf(number int) *Read {
 	return begun.head
 }
 
-// beginWaiting passes to the workers the reads that no loop would start. These are the reads that have no loop, plus
-// one read for each loop that has no read in flight, because such a loop has no reason to call Flush. The caller holds
-// the lock.
+// beginWaiting finds the reads that no loop would start, and passes them to the workers. These are the reads that have
+// no loop, plus one read for each loop that has no read in flight, because such a loop has no reason to call Flush. The
+// caller holds the lock.
 func (t *Tier) beginWaiting() {
 	s := &t.reader
 	if s.waiting.Load() == 0 {
@@ -215,7 +215,7 @@ func (t *Tier) beginWaiting() {
 	}
 }
 
-// endSource hands the reads that a loop has not started to the workers.
+// endSource hands a loop's unstarted reads to the workers.
 func (t *Tier) endSource(number int) {
 	t.lock.Lock()
 	for from := &t.reader.sources[number]; from.head != nil; {

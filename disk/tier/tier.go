@@ -43,14 +43,15 @@ type Config struct {
 	Policy     Policy
 	Owner      Owner // owner of the values; nil disables compaction
 
-	// Keeps reserves space in the files for the trailer that CloseKeeping writes. Kept is the mark that CloseKeeping
-	// returned for these files. A file that has changed since then starts empty. Without Kept, all files start empty.
+	// The flag Keeps reserves space in the files for the trailer that CloseKeeping writes. Kept is the mark that
+	// CloseKeeping returned for these files. A file that has changed since then starts empty. Without Kept, all files
+	// start empty.
 	Keeps bool
 	Kept  string
 
 	// Fault is called on a worker, once for each file that fails and accepts no more values. It may be nil.
 	Fault func(file string, err error)
-	// Lost receives the number of values in a page that are permanently unreadable. They stay until the page's space is
+	// Lost receives the number of permanently unreadable values in a page. They stay until the page's space is
 	// needed, and reading them fails. Lost is called on the compaction goroutine, and may be nil.
 	Lost func(file string, values int64, err error)
 }
@@ -213,7 +214,7 @@ func (f *file) reserve(size int64) (err error) {
 	return f.handle.Allocate(0, size)
 }
 
-// giveUp cleans up after a failed Open, and releases the disk space that it took.
+// giveUp cleans up after a failed Open, and releases the disk space that Open allocated.
 func (t *Tier) giveUp(err error) error {
 	for _, f := range t.files {
 		if f.grown {

@@ -257,7 +257,7 @@ func (o *owner) Moved(_, key []byte, source, target Ref) bool {
 
 func newOwner() *owner { return &owner{refs: map[string]Ref{}, read: map[string]bool{}} }
 
-// compacted compacts until the tier has the given number of free pages.
+// The helper `compacted` runs compaction until the tier has the given number of free pages.
 func compacted(t *testing.T, tier *Tier, free int64) Stats {
 	t.Helper()
 	c := &compaction{t: tier}

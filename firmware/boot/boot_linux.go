@@ -129,9 +129,9 @@ func (s *system) openConsole() {
 	}
 }
 
-// findDisk loads drivers until a disk with an image appears or the search times out. It continues while the drivers
-// find more devices, because the NoCloud disk may appear later. A machine that booted from a disk never serves clients
-// without that disk, since the clients' data would be lost.
+// findDisk loads drivers until a disk with the boot image appears or the search times out. It continues while the
+// drivers find more devices, because the NoCloud disk may appear later. A machine that booted from a disk never serves
+// clients without that disk, since the clients' data would be lost.
 func (s *system) findDisk() {
 	warned := false
 	for began := time.Now(); s.disk == ""; {

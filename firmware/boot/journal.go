@@ -71,7 +71,7 @@ func (j *journal) must(what string, err error) bool {
 	return err == nil
 }
 
-// The method `take` logs a program's output until the program closes it.
+// The method `take` logs a program's output until the program closes the stream.
 func (j *journal) take(r io.Reader) {
 	b := bufio.NewReaderSize(r, lineMax)
 	for {

@@ -40,8 +40,8 @@ func (s *system) beforeKernel() string {
 	return "; the firmware took " + (time.Duration(us) * time.Microsecond).Round(10*time.Millisecond).String()
 }
 
-// onTrial reports whether systemd-boot counted this boot as an attempt. It counts boots until the version has served
-// clients once.
+// onTrial reports whether systemd-boot counted this boot as an attempt. systemd-boot counts boots until the version has
+// served clients once.
 func (s *system) onTrial() bool { return s.loader("LoaderBootCountPath") != "" }
 
 // restartOnHang sets whether the kernel restarts the machine when a processor or a task is stuck in the kernel for two

@@ -122,8 +122,8 @@ func MountData(device, at string) (repaired string, err error) {
 	return repaired, Mount(device, at, "ext4", unix.MS_NOATIME)
 }
 
-// check repairs all the file system damage that it can, since an operator cannot log in to do so. The files' own
-// checksums detect any remaining damage.
+// The function `check` repairs as much file system damage as possible, since an operator cannot log in to do so. The
+// files' own checksums detect any remaining damage.
 func check(device string) (repaired string, err error) {
 	const repairedMax = 2 // the highest exit code that means "repaired"
 	if err = Run("e2fsck", "-p", device); exitCode(err) > repairedMax {

@@ -60,7 +60,7 @@ func findBoot(disks []known) string {
 
 // FindData locates the data disk. It is used when the settings name a disk other than the boot disk. Disk names can
 // change between boots and when disks are added or removed. If the named disk has no data and exactly one other disk
-// does, FindData returns that other disk.
+// has data, FindData returns that other disk.
 func FindData(named, boot string) (string, error) {
 	return findData(knownDisks(blocksFolder), named, boot)
 }

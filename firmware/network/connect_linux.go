@@ -216,7 +216,7 @@ func keepLease(ctx context.Context, card netlink.Link, s machine.Settings, notif
 	return nil
 }
 
-// requestOptions asks for the options that a server sends only on request, and names this host.
+// requestOptions asks for the options that a server sends only on request. It also sends this host's name.
 func requestOptions(hostname string) []dhcpv4.Modifier {
 	options := []dhcpv4.Modifier{dhcpv4.WithRequestedOptions(dhcpv4.OptionNTPServers, dhcpv4.OptionInterfaceMTU, dhcpv4.OptionClasslessStaticRoute)}
 	if hostname != "" {

@@ -12,7 +12,7 @@
 //
 // # Time
 //
-// The time comes from the servers in the settings, or else from those that DHCP names; there is no
+// The time comes from the servers in the settings, or else from those that DHCP supplies; there is no
 // built-in default. The clock is stepped once, and afterwards slewed so that it never goes
 // backwards.
 //

@@ -29,7 +29,7 @@ type Slots struct {
 type Entry struct {
 	Version string
 	Number  int // increases with each installation; 0 for the image's original version
-	Left    int // boot attempts left; -1 once the version has served
+	Left    int // boot attempts left; -1 once the version has served clients
 	Runs    bool
 	file    string
 }
@@ -89,8 +89,8 @@ func (s *Slots) Bless() error {
 	return nil
 }
 
-// Install installs a version as the first choice for the next boot. It makes room by removing the later versions other
-// than the running one.
+// Install installs a version as the first choice for the next boot. It makes room by removing all versions in
+// Slots.Later except the running one.
 func (s *Slots) Install(f *File) error {
 	if f.Version == s.Running {
 		return fmt.Errorf("%s is already running", f.Version)
@@ -110,8 +110,8 @@ func (s *Slots) Install(f *File) error {
 	return write(filepath.Join(s.Later, entriesFolder, fmt.Sprintf("%s+%d.conf", f.Version, triesFirst)), strings.NewReader(text))
 }
 
-// clear removes the later versions that are not running, and returns the next entry number. It removes the boot entries
-// before the programs.
+// The method `clear` removes the versions in Slots.Later that are not running, and returns the next entry number. It
+// removes the boot entries before the programs.
 func (s *Slots) clear() (number int, err error) {
 	runs := filepath.Join(s.Later, programFolder, s.Running+".efi")
 	for _, e := range s.Entries() {

@@ -85,8 +85,8 @@ func (p *plan) network() {
 	p.atLeast("proc/sys/fs/nr_open", 1<<20, "allows as many connections as the systemd unit does")
 }
 
-// interrupts distributes each card's queues over the processors of its NUMA node. If the card has few queues, it also
-// spreads packet processing over all these processors.
+// The method `interrupts` distributes each card's queues over the processors of its NUMA node. If the card has few
+// queues, the method also spreads packet processing over all these processors.
 func (p *plan) interrupts() {
 	for _, i := range p.h.Interfaces {
 		near := p.h.near(i.Node)

@@ -20,10 +20,10 @@
 //  7. No package is named util, common, helpers, types or manager.
 //  8. The top directory has only the entries in topLevel.
 //  9. Build tags name only platforms, race and !race.
-//  10. Functions that ARCHITECTURE.md names exist, and it has at most 20,000 bytes.
+//  10. Every function named in ARCHITECTURE.md exists, and that file has at most 20,000 bytes.
 //  11. disk/sql makes no type assertion to an unnamed interface.
 //  12. sql.Session has at most 230 methods.
 //
-// Each rule is also tested on small in-memory trees, to show that it can fail. imports/ states
-// policy: do not change it merely to make a build pass.
+// Each rule is also tested on small in-memory trees, to show that it can fail. The files in imports/ are policy: do not
+// change them merely to make a build pass.
 package archtest

@@ -25,8 +25,8 @@ func (t *Tree) Names(text string) (findings []string) {
 	return findings
 }
 
-// declared returns each package's top-level names and the methods of its types and interfaces, keyed by the last
-// element of the package's path.
+// The method `declared` returns each package's top-level names and the methods of its types and interfaces, keyed by
+// the last element of the package's path.
 func (t *Tree) declared() map[string]map[string]bool {
 	all := map[string]map[string]bool{}
 	for _, f := range t.files {

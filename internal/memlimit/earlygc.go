@@ -25,7 +25,7 @@ var early struct {
 
 // collectEarly runs the garbage collector early if the heap is small and the keyspace has a limit. After a burst of
 // requests it also releases free memory to the OS. It skips the release while requests are still causing collections,
-// because they would reuse that memory.
+// because those requests would reuse that memory.
 func collectEarly(nowMS int64) {
 	if nowMS-early.checkedMS.Load() < earlyEveryMS || keyspaceLimit.Load() == 0 {
 		return

@@ -22,8 +22,9 @@ func ReleaseProgramPages() {
 
 type mapping struct{ start, end uintptr }
 
-// findCleanMappings returns the unmodified read-only mappings of a file. A mapping with relocations or a debugger's
-// breakpoints has anonymous pages, in memory or swapped out, which MADV_DONTNEED would discard.
+// findCleanMappings returns the unmodified read-only mappings of a file. It omits mappings with relocations or a
+// debugger's breakpoints, because they have anonymous pages, in memory or swapped out, which MADV_DONTNEED would
+// discard.
 func findCleanMappings(smaps, path string) (clean []mapping) {
 	var m mapping
 	isClean := false

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 )
 
-// The runtime collects only when more is allocated, and returns free memory slowly. An idle server would therefore keep
-// the buffers of one large request for minutes.
+// The runtime collects garbage only when more memory is allocated, and returns free memory slowly. An idle server would
+// therefore keep the buffers of one large request for minutes.
 const (
 	// largeMin is the smallest buffer that NoteLarge counts, and releaseMin is the total that justifies a collection.
 	largeMin   = 64 << 10

@@ -21,7 +21,7 @@ func heapRoom(total int64, state heapState) int64 {
 	for resource, pages := range map[int]int64{syscall.RLIMIT_AS: size, syscall.RLIMIT_DATA: data} {
 		var limit syscall.Rlimit
 		if syscall.Getrlimit(resource, &limit) == nil && limit.Cur < math.MaxInt64 {
-			// The runtime never unmaps, so a quarter is left for gaps in its heap.
+			// The runtime never unmaps memory, so a quarter of the limit is left for gaps in its heap.
 			room = min(room, (int64(limit.Cur)-max(pages*page-state.mapped, 0))/4*3)
 		}
 	}

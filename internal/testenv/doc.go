@@ -26,7 +26,7 @@
 // internal/alloctest keeps hot paths free of allocations. Race builds put the arena in Go memory and enable
 // internal/invariant.
 //
-// redishistory checks that the replies, messages and dumps that concurrent Redis clients receive are consistent with
+// redishistory checks that concurrent Redis clients receive replies, messages and dumps that are consistent with
 // single-threaded execution.
 //
 // Three packages look for wrong SQL results. mysqlsuite replays MySQL's test files statement by statement, mysqlapps

@@ -129,7 +129,7 @@ func (q *Queue) signal() {
 	_, _ = unix.Write(q.notify, unsafe.Slice((*byte)(unsafe.Pointer(&one)), 8)) // fails only if the counter is full, in which case the eventfd is already readable
 }
 
-// Take stores completed reads in `events` without waiting. If n < len(events), no more are ready.
+// Take stores the results of completed reads in `events` without waiting. If n < len(events), no more are ready.
 func (q *Queue) Take(events []Event) (n int) {
 	n = copy(events, q.refused)
 	if n > 0 {

@@ -138,7 +138,7 @@ func (c *Client) Closed() bool { return c.closed }
 // WasReset reports whether the connection broke, and so may have lost bytes.
 func (c *Client) WasReset() bool { return c.reset }
 
-// Unread is the number of bytes sent that the loop has not read.
+// Unread is the number of bytes that the client has sent and the loop has not yet read.
 func (c *Client) Unread() int { return len(c.in) }
 
 // Waiting returns the number of bytes that the loop has written and the client has not received.

@@ -234,7 +234,7 @@ func (l *Loop) raise(c *Client, what netio.Events) {
 	l.events = append(l.events, event{client: c, what: what})
 }
 
-// watched wraps a session, and checks that the Core calls it according to the wire.Session contract.
+// The type `watched` wraps a session, and checks that the Core calls it according to the wire.Session contract.
 type watched struct {
 	wire.Session
 	t      testing.TB
@@ -318,7 +318,7 @@ func (w *watched) called(call string) {
 
 func (w *watched) returned(out *wire.Out) { w.barrier = max(w.barrier, out.Barrier) }
 
-// bars reports whether the session's output must still wait for the barrier.
+// The method `bars` reports whether the session's output must still wait for the barrier.
 func (w *watched) bars() bool { return w.passed != nil && w.barrier > w.passed.Load() }
 
 func (w *watched) alive(call string) {

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// upper answers in capitals, and closes after "!".
+// An `upper` session answers in capitals, and closes after "!".
 type upper struct{ now []int64 }
 
 func (u *upper) Feed(in []byte, out *wire.Out) (int, wire.Next) {
@@ -124,12 +124,12 @@ func (f *failures) Fatalf(format string, a ...any) {
 	panic(f)
 }
 
-// greedy claims to have consumed more than it was fed.
+// A `greedy` session claims to have consumed more than it was fed.
 type greedy struct{ upper }
 
 func (*greedy) Feed(in []byte, _ *wire.Out) (int, wire.Next) { return len(in) + 1, wire.More }
 
-// restless yields for ever.
+// A `restless` session yields forever.
 type restless struct{ upper }
 
 func (*restless) Feed(in []byte, _ *wire.Out) (int, wire.Next) { return 0, wire.Yield }

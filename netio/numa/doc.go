@@ -8,15 +8,16 @@
 // # Decisions
 //
 //  1. With one NUMA node there is nothing to place.
-//  2. By default placement is used only if panda has the machine to itself: it may use every
+//  2. By default, placement is used only if panda has the machine to itself: it may use every
 //     processor without a quota, has a loop for every core, and has inherited no memory policy.
 //     Several small instances would otherwise all choose the same node.
 //  3. Loops are spread over the nodes in proportion to their processors. A loop is pinned to a node,
 //     not to one processor, so the scheduler can move it away from a SQL statement or an interrupt.
 //  4. Every loop reads every key, so the arena is interleaved over the nodes that have loops. Nodes
 //     without processors, such as a GPU's memory, get none of it.
-//  5. If placement is forced and the loops and the memory fit into one node, all of them are placed on that node. That
-//     node is preferred rather than bound, so that a full node spills over instead of causing the process to be killed.
+//  5. If placement is forced and the loops and the memory fit into one node, all of them are placed on that node. The
+//     memory policy is "preferred" rather than "bind", so if that node fills up, the kernel uses another node instead
+//     of killing the process.
 //
 // Decide depends only on its arguments. The tests give it machines with up to 320 processors.
 // Their numbering follows published lscpu listings, but their /sys trees are constructed.

@@ -14,7 +14,7 @@ const (
 	Off  Mode = "off" // never
 )
 
-// nodeFillPercent is the largest share of a node's memory that the arena may take and still count as fitting.
+// The arena fits into a node if it takes at most nodeFillPercent of the node's memory.
 const nodeFillPercent = 80
 
 // Request describes the server to be placed.

@@ -21,7 +21,7 @@ import (
 // it. With many such connections, the threads would contend for the runtime's processors, so the goroutines park in the
 // runtime's poller instead.
 
-// directMax is how many connections at a time are read directly. Each holds a thread or a second descriptor.
+// directMax limits how many connections are read directly at the same time. Each holds a thread or a second descriptor.
 const directMax = 256
 
 var directs atomic.Int32 // the number of direct connections, across all servers

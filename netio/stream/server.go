@@ -134,7 +134,7 @@ func (s *Server) connect(ctx context.Context, _ netpoll.Connection) context.Cont
 	return ctx
 }
 
-// request is called when there is input. It runs on its own goroutine, so it may block.
+// The method `request` is called when there is input. It runs on its own goroutine, so it may block.
 func (s *Server) request(ctx context.Context, _ netpoll.Connection) error {
 	defer fatal()
 	c := ctx.(*carrier).conn

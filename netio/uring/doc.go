@@ -12,8 +12,8 @@
 //  3. An operation that the kernel did not accept has the result EAGAIN, like one whose socket was
 //     not ready. The caller falls back to a plain call in both cases.
 //
-// Open needs Linux 5.18. It tries both operations on a socket pair, so that a system call filter or
-// an emulated kernel that supports only a part of the interface is noticed at the start.
+// Open needs Linux 5.18. It tries both operations on a socket pair, in order to detect at startup whether a system call
+// filter or an emulated kernel supports only part of the interface.
 //
 // The layouts are those of include/uapi/linux/io_uring.h.
 package uring

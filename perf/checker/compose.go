@@ -81,7 +81,7 @@ func (c *client) exptime() int {
 	}
 }
 
-// drawn returns a new random value for e.
+// The method `drawn` returns a new random value for e.
 func (c *client) drawn(e *entry, size int) change {
 	e.version++
 	flags := uint32(0)

@@ -54,7 +54,7 @@ func (k *clock) now() time.Duration { return time.Since(k.start) }
 // A span is the interval from the sending of a request to the arrival of its reply.
 type span struct{ sent, got time.Duration }
 
-// store records a change that was made during the given span.
+// The method `store` records a change that was made during the given span.
 func (e *entry) store(c change, at span, k *clock) {
 	e.present, e.doubtful = true, false
 	e.segments, e.numeric, e.number, e.flags = slices.Clone(c.segments), c.numeric, c.number, c.flags
@@ -62,7 +62,7 @@ func (e *entry) store(c change, at span, k *clock) {
 	e.mutate(at)
 }
 
-// expire records a new expiry time.
+// The method `expire` records a new expiry time.
 func (e *entry) expire(exptime int, at span, k *clock) {
 	switch {
 	case exptime == 0:
@@ -138,8 +138,8 @@ func (f *flushes) end(now time.Duration) {
 	f.spans[len(f.spans)-1].got = now
 }
 
-// killed reports whether a flush certainly ran between a store and a request. storedBy is the time by which the store
-// had completed, and `sent` is the request's send time.
+// The method `killed` reports whether a flush certainly ran between a store and a request. storedBy is the time by
+// which the store had completed, and `sent` is the request's send time.
 func (f *flushes) killed(storedBy, sent time.Duration) bool {
 	f.mu.RLock()
 	defer f.mu.RUnlock()

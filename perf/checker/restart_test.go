@@ -67,7 +67,7 @@ func TestRestarts(t *testing.T) {
 	}
 }
 
-// The checker detects a server that loses its data, if that server is not allowed to evict.
+// The checker detects data loss on a server that is not allowed to evict.
 func TestDataLossIsDetected(t *testing.T) {
 	s, again := kept(t, "everysec", true)
 	c := config(t, s, time.Second)

@@ -45,8 +45,8 @@ func parseValue(line []byte, withToken bool) (*found, error) {
 	return f, nil
 }
 
-// retrieve requests the entries and checks the hits, which must come in request order. It calls the callback `seen` for
-// each hit.
+// The method `retrieve` requests the entries and checks the hits, which must come in request order. It calls the
+// callback `seen` for each hit.
 func (c *client) retrieve(text string, entries []*entry, withToken bool, seen func(e *entry, at span)) {
 	c.out = append(append(c.out, text...), '\r', '\n')
 	r := request{text: text, key: entries[0].key}
@@ -89,7 +89,7 @@ func (c *client) retrieve(text string, entries []*entry, withToken bool, seen fu
 	c.batch = append(c.batch, r)
 }
 
-// receive reads and checks the value that follows a VALUE line.
+// The method `receive` reads and checks the value that follows a VALUE line.
 func (c *client) receive(e *entry, f *found, withToken bool, at span) error {
 	value, err := c.Data(f.length, valueMax+partsMax)
 	if err != nil {

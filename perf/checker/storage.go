@@ -182,8 +182,8 @@ func (e *entry) join(s dialogue.Part, before bool) {
 	}
 }
 
-// queued reports whether the batch already has a request for e. Such a request may change e before the next request
-// executes.
+// The method `queued` reports whether the batch already has a request for e. Such a request may change e before the
+// next request executes.
 func (c *client) queued(e *entry) bool {
 	for i := range c.batch {
 		if c.batch[i].entry == e {

@@ -10,7 +10,7 @@
 //     verdict.Report.
 //   - client is a connection with keys that only it writes, and entry is one such key.
 //   - state is a possible state of a key, and history is what a client did since the last crash.
-//   - Wrong is recovered data that should not exist, or missing data that should.
+//   - Wrong reports recovered data that should not exist, or required data that is missing.
 //
 // # Method
 //
@@ -23,9 +23,9 @@
 // Any reply acknowledges the last change to its key, even a reply to another client's read. With fsync=always, p must
 // cover every acknowledged request. With everysec, p must cover every request that was acknowledged at least a second
 // before the crash.
-// The prefixes also belong to one global order: if request R was recovered, then so was every request, from any client,
-// that was answered before R was sent. A flush_all, which is sent while the clients are idle, is recovered for all
-// clients or for none.
+// The recovered requests of all clients must also fit one global order: if request R was recovered, then so was every
+// request, from any client, that was answered before R was sent. A flush_all, which is sent while the clients are idle,
+// is recovered for all clients or for none.
 //
 // TTLs and CAS tokens must be unchanged, and new tokens must exceed all that were seen before. Some keys, called
 // mortal, expire during the check: they may be missing, but must not exist past their expiry.

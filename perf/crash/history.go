@@ -52,7 +52,7 @@ type history struct {
 	foreignAcks []foreignAck    // acknowledgements of other clients' changes
 }
 
-// send records the send time of the new requests.
+// The method `send` records the send time of the new requests.
 func (h *history) send(now time.Duration) {
 	for h.from+len(h.sent) < h.last {
 		h.sent = append(h.sent, now)
@@ -84,8 +84,8 @@ func newAllowed(h *history) *allowed {
 	return &allowed{from: h.from, misses: make([]int, h.last-h.from+1)}
 }
 
-// restrict rules out the numbers that contradict a key's recovered state, and reports whether the key ever had that
-// state.
+// The method `restrict` excludes the request numbers that contradict a key's recovered state, and reports whether the
+// key ever had that state.
 func (a *allowed) restrict(e *entry, f *found, scratch *[]byte) bool {
 	fits, any := false, false
 	at := 0

@@ -52,7 +52,7 @@ func (l *client) next() int {
 	return l.history.last
 }
 
-// drawn returns a new random state for an entry. The next request stores that state.
+// The method `drawn` returns a new random state for an entry. The next request stores that state.
 func (l *client) drawn(e *entry) (s *state, exptime int) {
 	s = &state{present: true}
 	if l.random.IntN(3) == 0 {
@@ -74,7 +74,7 @@ func (l *client) drawn(e *entry) (s *state, exptime int) {
 	return s, exptime
 }
 
-// expire draws a TTL. The possible TTLs are far apart, so that the recovered one can be identified.
+// The method `expire` picks a random TTL. The possible TTLs are far apart, so that the recovered one can be identified.
 func (l *client) expire(s *state) (exptime int) {
 	s.expiresFrom, s.expiresBy = 0, 0
 	if l.random.IntN(2) == 0 {

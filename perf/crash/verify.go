@@ -194,8 +194,8 @@ func (k *check) unlike(number int) (keys []string) {
 	return keys
 }
 
-// inOrder checks the order across clients. If a request was recovered, then every request that was answered before that
-// request was sent must also have been recovered. A flush_all must be recovered for all clients or for none.
+// inOrder checks the order across clients. If request R was recovered, then every request that was answered before R
+// was sent must also have been recovered. A flush_all must be recovered for all clients or for none.
 func (c *course) inOrder(round int, checks []check) error {
 	for i := range checks {
 		b := &checks[i]
@@ -248,7 +248,7 @@ func (k *check) adopt() error {
 	return nil
 }
 
-// adopted returns the entry's recovered state. If several states match what was read, it chooses one.
+// The method `adopted` returns the entry's recovered state. If several states match what was read, it chooses one.
 func (k *check) adopted(e *entry, f *found) (*state, error) {
 	errs := errors.New("none of the key's states matches") // cannot happen, because judge found a request number that fits all keys
 	for n := len(e.changes) - 1; n >= 0; n-- {

@@ -1,4 +1,4 @@
-// Package dialogue holds what the verifying clients share: a connection that sends batches of
+// Package dialogue holds the code that the verifying clients share: a connection that sends batches of
 // requests, and values whose every byte is predictable.
 //
 // perf/checker uses it to verify a running server, and perf/crash to verify recovery. It imports no

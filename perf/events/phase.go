@@ -12,8 +12,8 @@ import (
 const (
 	// The constant `late` is the highest acceptable latency.
 	late = 5 * time.Millisecond
-	// The constant `excuse` is the delay that shows that the machine is busy. It applies to the idle server's replies and
-	// to the probes' wake-ups.
+	// The constant `excuse` is the threshold at which a delay indicates a busy machine. It applies to the idle server's
+	// replies and to the probes' wake-ups.
 	excuse = late / 2
 )
 
@@ -56,7 +56,7 @@ func (p *phase) worst() string {
 	return strings.TrimSuffix(text, ",")
 }
 
-// excused reports whether the machine itself was stalled during a slow reply.
+// The predicate `excused` reports whether the machine itself was stalled during a slow reply.
 func excused(s probe.Sample, server, idle []probe.Sample) bool {
 	for _, all := range [][]probe.Sample{server, idle} {
 		for _, o := range all {

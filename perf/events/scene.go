@@ -187,7 +187,7 @@ func (s *stage) storeFor(ctx context.Context, prefix string, size, seconds int) 
 	return err
 }
 
-// read gets keys that were never stored, at a moderate rate.
+// The method `read` requests keys that were never stored, at a moderate rate.
 func (s *stage) read(ctx context.Context, d time.Duration) error {
 	_, err := load.Run(ctx, load.Config{
 		Network: s.server.Network, Address: s.server.Address, Connections: 1,

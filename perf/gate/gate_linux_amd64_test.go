@@ -83,8 +83,8 @@ func (r *run) excess(name string) []string {
 	return r.results[name].excess(committed, r.toolchain == r.committed.toolchain)
 }
 
-// measure samples the rows that match the filter, until the callback accepts them or the attempts are used up. It
-// returns the rows that this machine can measure.
+// The method `measure` samples the rows that match the filter, until the callback accepts them or the attempts are used
+// up. It returns the rows that this machine can measure.
 func (r *run) measure(filter string, done func(name string) bool) []row {
 	matches := regexp.MustCompile(filter).MatchString
 	wanted := slices.DeleteFunc(slices.Clone(rows), func(x row) bool { return !matches(x.name) })
@@ -112,8 +112,8 @@ func (r *run) measure(filter string, done func(name string) bool) []row {
 	return wanted
 }
 
-// sample measures each unfinished row once, and replays the finished rows that precede it. After a row fails, it
-// continues with a new server.
+// The method `sample` measures each unfinished row once, and replays the finished rows that precede it. After a row
+// fails, it continues with a new server.
 func (r *run) sample(list []row, open map[string]bool, attempt int) error {
 	for len(open) > 0 {
 		for !open[list[len(list)-1].name] {

@@ -43,7 +43,7 @@ const (
 	tableRows   = 2 * numberStep
 )
 
-// requests expands a text into the requests that a connection sends in each turn.
+// The helper `requests` expands a text into the requests that a connection sends in each turn.
 func (r *row) requests(text string, connection int) (list []string) {
 	first := firstNumber + connection%2*numberStep + connection/2
 	for i := range max(r.depth, 1) {

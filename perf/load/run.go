@@ -75,7 +75,7 @@ func newWorkers(c *Config, stop *atomic.Bool) ([]*worker, error) {
 	return workers, nil
 }
 
-// planned returns the number of requests in an open loop.
+// The helper `planned` returns the number of requests in an open loop.
 func (c *Config) planned() int64 {
 	n := int64(c.Rate * c.Duration.Seconds())
 	if n == 0 || c.Requests > 0 && c.Requests < n {

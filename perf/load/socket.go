@@ -49,7 +49,7 @@ func (w *worker) open(nc net.Conn, s *stream) (*conn, error) {
 	return c, nil
 }
 
-// waits reports whether there is unwritten output.
+// The method `waits` reports whether there is unwritten output.
 func (c *conn) waits() bool {
 	return len(c.unsent()) > 0 || c.secure != nil && c.secure.sent < len(c.secure.out)
 }

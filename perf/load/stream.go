@@ -78,8 +78,9 @@ func (s *stream) full() bool { return s.outstanding() == len(s.waiting) }
 // unsent returns the formatted bytes that were not written yet.
 func (s *stream) unsent() []byte { return s.out[s.sent:] }
 
-// batch formats n requests for a closed loop. All earlier requests must have been answered. If the stream sends only
-// one kind of request, batch rewrites just the digits in the previous batch, so that large values are not copied again.
+// The method `batch` formats n requests for a closed loop. All earlier requests must have been answered. If the stream
+// sends only one kind of request, batch rewrites just the digits in the previous batch, so that large values are not
+// copied again.
 func (s *stream) batch(n int, now int64) {
 	s.sent = 0
 	t, pure := s.pure()
@@ -189,7 +190,7 @@ func (s *stream) replies(b []byte, now int64) (n int, err error) {
 // lineMax exceeds the length of any reply line, because a key has at most 250 bytes.
 const lineMax = 512
 
-// line checks one line of a reply.
+// The method `line` checks one line of a reply.
 func (s *stream) line(line []byte, now int64) error {
 	switch {
 	case s.head == s.tail:
@@ -241,7 +242,7 @@ func (s *stream) valueLine(line []byte, now int64) error {
 // comparing 500 KB would cost as much as reading it.
 const compareMax = 256
 
-// block checks the piece of a data block at the start of b.
+// The method `block` checks the piece of a data block at the start of b.
 func (s *stream) block(b []byte) (n int, err error) {
 	at := len(s.t.value) - s.body
 	n = min(s.body, len(b))

@@ -14,7 +14,7 @@ import (
 // KB value.
 const readSize = 256 << 10
 
-// tick bounds one wait, so that a worker notices a cancelled run.
+// The constant `tick` limits the duration of one wait, so that a worker notices a cancelled run.
 const tick = 100 * time.Millisecond
 
 // worker drives its connections from one goroutine.
@@ -169,7 +169,7 @@ func (w *worker) turn() error {
 	return nil
 }
 
-// serve reads from and writes to a ready socket.
+// The method `serve` reads from and writes to a ready socket.
 func (w *worker) serve(c *conn, readable, writable bool) error {
 	if writable && c.waits() {
 		if err := c.flush(); err != nil {

@@ -18,7 +18,7 @@ import (
 // certificateLife is longer than any comparison.
 const certificateLife = 48 * time.Hour
 
-// A certificate is what a TLS server presents and its clients trust.
+// A certificate is presented by a TLS server and trusted by its clients.
 type certificate struct {
 	chain, key string // files
 	clients    *tls.Config

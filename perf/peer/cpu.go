@@ -89,7 +89,8 @@ func (s *Server) CPU() (time.Duration, error) {
 	return own + children, err
 }
 
-// children returns the CPU time of the server's child processes. For those that have exited, the resolution is 10 ms.
+// The method `children` returns the CPU time of the server's child processes. For those that have exited, the
+// resolution is 10 ms.
 func (s *Server) children() (time.Duration, error) {
 	b, err := os.ReadFile(filepath.Join(s.proc(), "stat"))
 	if err != nil {

@@ -23,7 +23,7 @@ const (
 	stopLimit  = 10 * time.Second
 	// dialEvery is the pause between two attempts to reach a starting server.
 	dialEvery = 5 * time.Millisecond
-	// portAttempts allows retries, because another process may take a free port before the server does.
+	// portAttempts allows retries, because another process may take a free port before the server binds it.
 	portAttempts = 3
 	// logMax is the number of bytes from the end of a server's output that an error quotes.
 	logMax = 4 << 10
@@ -229,8 +229,8 @@ func (s *Server) clean() {
 	}
 }
 
-// tail keeps the end of a server's output. It needs a mutex, because a goroutine of os/exec may write to it while it is
-// read for an error message.
+// tail keeps the end of a server's output. It needs a mutex, because a goroutine of os/exec may append output while
+// another goroutine reads the output for an error message.
 type tail struct {
 	mu sync.Mutex
 	b  []byte

@@ -32,8 +32,8 @@ type Spec struct {
 	ValueSize int    // size of the values that the floor returns
 	Pprof     bool   // for Panda: serve profiles; see Server.Pprof
 	RESP      bool   // for Panda: start it under the name redis-server
-	// Persist configures the persistence of Panda and Redis; nil means none. With it, panda is started under its own
-	// name and always serves profiles.
+	// Persist configures the persistence of Panda and Redis; nil means none. With persistence, panda is started under its
+	// own name and always serves profiles.
 	Persist *Persist
 	Extra   []string
 	// BoxMB limits the server's memory and the page cache of its files together, with a control group. 0 means no

@@ -21,7 +21,7 @@ const (
 
 var peerColors = map[string]string{"memcached": "#2a7f62", "Valkey": "#3b6ea5", "Redis": "#b5533c"}
 
-// Chart draws the CPU ratios of panda with its defaults, as SVG. It has its own background, so
+// Chart draws the CPU ratios of panda with its defaults, as SVG. The chart has its own background, so
 // that it can be read on a dark page.
 func (r *Report) Chart() []byte {
 	list := slices.DeleteFunc(r.comparisons(), func(c comparison) bool { return c.ours.Server != subject })

@@ -103,7 +103,7 @@ func shareCore(tid int) (undo func()) {
 	return func() { set(&all) }
 }
 
-// follow steps a thread from the entry of a function to its return.
+// The method `follow` single-steps a thread from the entry of a function to its return.
 func (p *Process) follow(tid int, r *syscall.PtraceRegs) (*Trace, error) {
 	t := &Trace{Receiver: r.Rax, Instructions: map[string]int{}, lines: map[uint64]lineUse{}}
 	end, err := p.word(r.Rsp)

@@ -135,7 +135,7 @@ func (p *Process) freezeClock() error {
 }
 
 // AdvanceClock moves the frozen clock forward by 17 ms, which makes the runtime's monitor thread poll the network once.
-// That is needed because it is possible that no other thread is polling while a Thread is stopped. AdvanceClock can be
+// Otherwise the network might go unpolled while a Thread is stopped. AdvanceClock can be
 // called at most 59 times.
 func (p *Process) AdvanceClock() error {
 	if p.clockSteps++; int(p.clockSteps)<<24 >= int(time.Second) {

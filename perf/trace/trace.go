@@ -8,7 +8,7 @@ import (
 // Trace is a named sequence of keys.
 type Trace struct {
 	Name string
-	// Source starts the sequence over the keys 0 to keys-1. Scans and new keys use higher numbers.
+	// Source starts the sequence over the key numbers from 0 to `keys`-1. Scans and new keys use higher numbers.
 	Source func(keys uint32, seed uint64) Source
 }
 

@@ -85,7 +85,7 @@ func (w *workload) store(s *side, key uint32) {
 	}
 }
 
-// request reads keys from both servers, and stores the missed keys in each.
+// The helper `request` reads keys from both servers, and stores the missed keys in each.
 func (w *workload) request(sides *[2]side, next func() uint32) {
 	keys, mget := make([]uint32, batchKeys), []string{"mget"}
 	for i := range keys {

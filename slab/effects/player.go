@@ -191,8 +191,8 @@ func (p *Players) discard(b []byte) {
 	p.players[0].handle.RestoreDiscard(&slots)
 }
 
-// replayStamp returns the stamp with which a record is applied. A replica's eviction directly follows the change that
-// it has evicted.
+// replayStamp returns the stamp with which a record is applied. An eviction on a replica is ordered directly after the
+// evicted item's last change.
 func replayStamp(r *record.Record) uint64 {
 	if r.Kind == record.KindEvict && r.Stamp>>slotBits == 0 && r.CAS != 0 {
 		return (r.CAS>>slotBits+1)<<slotBits | r.Stamp
@@ -210,8 +210,8 @@ func (q *player) run(wait *sync.WaitGroup) {
 	}
 }
 
-// play applies the player's records shard by shard, and in sequence order within each slot. That differs from their
-// order in a group, which is by loop.
+// play applies the player's records shard by shard, and in sequence order within each slot. In a group, by contrast,
+// the records are ordered by loop.
 func (q *player) play(records []byte, sorted bool) error {
 	if sorted {
 		q.sort()

@@ -7,7 +7,7 @@ import (
 )
 
 // A Queue is a Reader for consumers that are slower than the store. It buffers copies of groups until Next returns
-// them. If it overflows, it discards its content and accepts no more groups until Next has reported the loss.
+// them. If the Queue overflows, it discards its content and accepts no more groups until Next has reported the loss.
 type Queue struct {
 	most  int
 	wake  func()

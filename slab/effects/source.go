@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// takeEvery is how often Cut polls for the end of a loop's turn, in case it is not notified.
+// takeEvery is how often Cut polls for the end of a loop's turn, in case the loop does not notify Cut.
 const takeEvery = time.Millisecond
 
 // Source buffers the effects of one producer until Cut takes them. Each loop has its own Source, and one additional
@@ -43,7 +43,7 @@ func (b *Source) open(s *Stream) {
 }
 
 // BeginTurn starts a loop iteration. The loop must call EndTurn before it waits for anything. If `keeps` is true, the
-// turn's effects are held back until then, which is cheaper.
+// turn's effects are held back until EndTurn, which is cheaper.
 func (b *Source) BeginTurn(keeps bool) {
 	if keeps {
 		b.turn = true

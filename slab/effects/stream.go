@@ -42,7 +42,7 @@ type Stream struct {
 	packedMost int // maximum size of one part of a container; tests lower it
 }
 
-// New creates the stream of a store that is not in use yet. It records nothing until there is a reader.
+// New creates the stream of a store that is not in use yet. The stream records nothing until there is a reader.
 func New(store *slab.Store, c Config) *Stream {
 	s := &Stream{store: store, sources: make([]Source, c.Loops+2), wait: time.NewTimer(takeEvery), packedMost: packedMost}
 	if s.blocks.memory = c.Memory; c.Memory == nil {
@@ -137,8 +137,8 @@ const ownRemovals = 1<<slab.KindExpire | 1<<slab.KindEvict | 1<<slab.KindFlush
 // replay removes only that version. Own is called before the loops run.
 func (s *Stream) Own(own func(slot uint16) bool) { s.own = own }
 
-// Keep writes records to the log, in call order. The caller has already applied them to the store. Other readers do not
-// receive them.
+// Keep appends records to the log, in call order. The caller has already applied them to the store. Other
+// readers do not receive them.
 func (s *Stream) Keep(records []byte) {
 	b := &s.sources[len(s.sources)-1]
 	b.mu.Lock()

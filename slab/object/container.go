@@ -208,8 +208,8 @@ func (c *container) create(n int) error {
 	return nil
 }
 
-// newID assigns the id that the container's nodes carry. It distinguishes them from the nodes of a deleted container
-// with the same key.
+// newID assigns the id that the container's nodes carry. The id distinguishes them from the nodes of a deleted
+// container with the same key.
 func (c *container) newID() {
 	if c.id == 0 {
 		c.id = c.s.shared.ids.Add(1)
@@ -307,7 +307,7 @@ func (c *container) spreadEntry(e []byte) error {
 // `fits` reports whether a string is short enough for a container.
 func (c *container) fits(b []byte) bool { return len(b) <= maxString }
 
-// label sets flagTable if a new entry with these lengths has taken the container past a threshold.
+// The method `label` sets flagTable if a new entry with these lengths has taken the container past a threshold.
 func (c *container) label(keyLen, valueLen int) {
 	if c.flags&flagTable != 0 {
 		return

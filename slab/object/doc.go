@@ -43,7 +43,7 @@
 // # Hash fields that expire
 //
 // A hash's second tree holds the expiry times of its fields (fieldexpiry.go). Reading never changes a hash: an expired
-// field is hidden until RemoveExpired removes it. Only the node that owns the key may call RemoveExpired.
+// field is hidden until RemoveExpired removes it. Only the cluster node that owns the key may call RemoveExpired.
 //
 // # Ownership
 //

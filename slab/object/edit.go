@@ -77,7 +77,7 @@ func (q *sequence) recount(n slab.Node, by int) {
 	}
 }
 
-// handOver subtracts the entries that move to a new sibling from the count of the path's leaf.
+// handOver reduces the count of the path's leaf by the number of entries that move to a new sibling.
 func (q *sequence) handOver(count int) {
 	if h := q.c.s.h; h.Level(q.root) > 0 {
 		inner(h.Content(q.path[0].node)).add(q.path[0].i, -count)

@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// TestUnderEviction has two loops work on strings and containers of all sizes, in a store that can hold only some of
-// them. Every surviving key must be intact.
+// TestUnderEviction runs two loops that work on strings and containers of all sizes, in a store that can hold only some
+// of them. Every surviving key must be intact.
 func TestUnderEviction(t *testing.T) {
 	store, err := slab.New(slab.Config{LimitBytes: 12 << 20, Loops: 2, Evict: true, Seed: 1, StartMS: 1})
 	must(t, err)

@@ -32,7 +32,7 @@ func (r *recorder) AppendFlush([]uint64)     {}
 func (r *recorder) BeginAtomic(uint16, bool) {}
 func (r *recorder) EndAtomic(uint16)         {}
 
-// recorded returns a Space whose changes go to a recorder.
+// The function `recorded` returns a Space whose changes go to a recorder.
 func recorded(t testing.TB) (*Space, *recorder) {
 	s, r := newSpace(t, 128<<20), new(recorder)
 	s.store.UseObjects(NewKeeper(s.store, s.shared, 1))

@@ -130,7 +130,7 @@ func (q *sequence) within(n slab.Node, i int) place {
 	return place{n, q.skip(b[leafHead:], i), i}
 }
 
-// trace sets the cached path to the path from the root to leaf n.
+// The method `trace` caches the path from the root to leaf n.
 func (q *sequence) trace(n slab.Node) {
 	if q.leaf == n {
 		return

@@ -9,8 +9,8 @@ type Set container
 // Len returns the number of members.
 func (s *Set) Len() int { return s.main.len() }
 
-// Has reports whether the set contains member. In a small set the search starts at the last member found, because sets
-// that are compared often have the same order.
+// Has reports whether the set contains member. In a small set the search starts at the last member found, because two
+// sets being compared are often in the same order.
 func (s *Set) Has(member []byte) bool {
 	q := &s.main
 	if q.inTree || len(member) >= 0x80 {
@@ -90,7 +90,7 @@ func (s *Set) Delete(member []byte) bool { return (*container)(s).removeKey(memb
 // At returns the member at a rank from 0 to Len()-1, for random sampling.
 func (s *Set) At(rank int) []byte { return s.main.key(s.main.place(rank)) }
 
-// Take removes the member of a rank and returns it, borrowed until the next Take or Pop of
+// Take removes and returns the member at a rank. The result is borrowed until the next Take or Pop of
 // the same Space.
 func (s *Set) Take(rank int) []byte { return (*container)(s).take(s.main.place(rank)) }
 

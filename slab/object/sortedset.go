@@ -207,7 +207,7 @@ func (z *SortedSet) At(rank int) (member []byte, score float64) {
 	return z.main.key(p), z.main.scoreAt(p)
 }
 
-// Take removes the member of a rank and returns it, borrowed until the next Take or Pop of the same Space.
+// Take removes and returns the member at a rank. The result is borrowed until the next Take or Pop of the same Space.
 func (z *SortedSet) Take(rank int) (member []byte, score float64) {
 	c, p := (*container)(z), z.main.place(rank)
 	score = c.main.scoreAt(p)

@@ -359,7 +359,7 @@ func typeOf(it slab.Item) Type {
 // bufferKept is the largest buffer that ReleaseBuffers keeps.
 const bufferKept = 1 << 20
 
-// ReleaseBuffers drops the memory that large values have left in the Space, and returns the size of that memory. No
+// ReleaseBuffers drops the memory that the Space allocated for large values, and returns the size of that memory. No
 // lock may be held.
 func (s *Space) ReleaseBuffers() (bytes int) {
 	release := func(b *[]byte) {

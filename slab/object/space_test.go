@@ -34,8 +34,8 @@ func want[T comparable](t testing.TB, what string, got, want T) {
 	}
 }
 
-// `steps` runs random operations on one key, each with the key locked as in a command. Occasionally several run under
-// one lock.
+// `steps` runs random operations on one key, each with the key locked as in a command. Occasionally several operations
+// run under one lock.
 func steps(t *testing.T, n int, step func(s *Space, r *rand.Rand, name []byte)) {
 	t.Helper()
 	for seed := range uint64(4) {

@@ -86,7 +86,7 @@ func (h *streamHead) read(b []byte) {
 	h.numbers = binary.LittleEndian.Uint32(b[2*idSize+8:])
 }
 
-// Stream is an open stream. It continues to exist after its last entry is removed.
+// Stream is an open stream. A stream continues to exist after its last entry is removed.
 type Stream container
 
 // Len returns the number of entries.

@@ -8,8 +8,8 @@ const (
 	childrenMax = 168
 )
 
-// prepare allocates the inner nodes that may be needed to add one leaf, so that the link method cannot fail. It returns
-// false if there is no memory.
+// prepare allocates the inner nodes that may be needed to add one leaf, so that the link method cannot fail. `prepare`
+// returns false if there is no memory.
 func (q *sequence) prepare() bool {
 	s := q.c.s
 	s.spares = s.spares[:0]
@@ -55,7 +55,8 @@ func (q *sequence) giveSpares() {
 	q.c.s.spares = q.c.s.spares[:0]
 }
 
-// link inserts c next to the child on the path: behind that child if `after` is 1, and in front of it if `after` is 0.
+// link inserts c next to the child on the path: to the right of that child if `after` is 1, and to its left if `after`
+// is 0.
 // The counts at higher levels must already include c's entries, and the counts of c's siblings must not include them.
 func (q *sequence) link(level, after int, c child) {
 	h := q.c.s.h

@@ -57,9 +57,9 @@ func startNodes(t *testing.T, args ...string) (nodes []*server, redis []string) 
 	return nodes, redis
 }
 
-// clusterLibrary patches the shared library of memcached's tests. A test that needs no server flags then uses a server
-// that is already running, which the library supports. Tests also sleep instead of moving the clock, because each node
-// has its own clock.
+// clusterLibrary patches the shared library of memcached's tests. With the patch, a test that needs no server flags
+// uses the library's support for an already running server. Tests also sleep instead of moving the clock, because each
+// node has its own clock.
 var clusterLibrary = strings.NewReplacer(
 	"if ($ENV{T_MEMD_USE_DAEMON}) {", "if (($args // '') !~ /ext_path|-[BCFIR]/) {",
 	"sub mem_move_time {", "sub mem_move_time { select undef, undef, undef, $_[1]; } sub mem_move_clock {",

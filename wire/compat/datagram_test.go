@@ -141,7 +141,7 @@ func pick[T any](g datagramSource, values ...T) T { return values[g.IntN(len(val
 func (g datagramSource) key() string { return pick(g, g.storeKey(), g.storeKey(), "n", "never") }
 
 // storeKey returns a key that may hold any value. The key n is excluded, because it must hold a number that only grows.
-// When a number gets shorter, memcached pads it, unless it returns the number in the same datagram.
+// When a number gets shorter, memcached pads it, unless the number is also returned in the same datagram.
 func (g datagramSource) storeKey() string {
 	return pick(g, "a", "b", "big", "miss", strings.Repeat("k", 250))
 }

@@ -24,7 +24,7 @@ func TestDifferential1618(t *testing.T) { differential(t, v1618) }
 func TestDifferential1645(t *testing.T) { differential(t, v1645) }
 
 // differential sends seeded random scripts to memcached and to panda. If their replies differ, it prints the seed and
-// the shortest script that it finds with a difference.
+// the shortest script found that reproduces the difference.
 func differential(t *testing.T, v version) {
 	original := oracle(t, v)
 	ours := subject(t, v)
@@ -179,8 +179,8 @@ func noop(magic byte) []byte {
 	return b
 }
 
-// hangLimit is how long a server may be silent before the test assumes that it waits within a data block. A server that
-// is only slow is detected when its reply arrives later.
+// hangLimit is how long a server may be silent before the test assumes that the server is waiting for the rest of a
+// data block. A server that is only slow is detected when its reply arrives later.
 const hangLimit = 20 * time.Millisecond
 
 // converse opens a new connection, sends text and the end mark in several writes, and reads all of the server's

@@ -106,7 +106,7 @@ func (d *driver) packet(p packet) (extras, value string, err error) {
 	return string(body[:h[atExtras]]), string(body[h[atExtras]:]), nil
 }
 
-// holds checks that an item has the given value and flags.
+// The method `holds` checks that an item has the given value and flags.
 func (d *driver) holds(t *testing.T, key, value string, flags uint32) {
 	t.Helper()
 	if got, gotFlags, err := d.get(key); err != nil || got != value || gotFlags != flags {
@@ -114,7 +114,7 @@ func (d *driver) holds(t *testing.T, key, value string, flags uint32) {
 	}
 }
 
-// misses checks that there is no item with the key.
+// The method `misses` checks that there is no item with the key.
 func (d *driver) misses(t *testing.T, key string) {
 	t.Helper()
 	if got, _, err := d.get(key); !errors.Is(err, errAbsent) {

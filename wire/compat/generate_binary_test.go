@@ -144,7 +144,7 @@ func (g generator) packet(quiet bool) packet {
 	return p
 }
 
-// seldom generates the rare requests that do not concern items.
+// The method `seldom` generates the rare requests that do not concern items.
 func (g generator) seldom(p *packet, quiet bool) {
 	switch g.IntN(8) {
 	case 0:

@@ -138,11 +138,11 @@ func (g generator) cutting(b burst) burst {
 // The method `of` picks one of the texts at random.
 func (g generator) of(texts ...string) string { return texts[g.IntN(len(texts))] }
 
-// often returns true with a probability of n percent.
+// The method `often` returns true with a probability of n percent.
 func (g generator) often(n int) bool { return g.IntN(100) < n }
 
-// undamaged matches the requests that are never corrupted. Corruption could turn them into a slow walk over all items,
-// or into a command whose replies differ between the servers: stats, or a reassignment of pages.
+// The pattern `undamaged` matches the requests that are never corrupted. Corruption could turn them into a slow walk
+// over all items, or into a command whose replies differ between the servers: stats, or a reassignment of pages.
 var undamaged = regexp.MustCompile(`^(stats|lru_crawler|slabs)`)
 
 func (g generator) command() string {

@@ -23,7 +23,7 @@ import (
 
 const mib = 1 << 20
 
-// hostile starts the program under test in its default mode.
+// The function `hostile` starts the program under test in its default mode.
 func hostile(t *testing.T, args ...string) *server {
 	t.Helper()
 	if os.Getenv("PANDA_COMPAT_BINARY_1645") == "" && os.Getenv("PANDA_COMPAT_BINARY") != "" {
@@ -52,7 +52,7 @@ func growth(t *testing.T, s *server, before, limit int64) {
 	}
 }
 
-// settled returns the server's memory once it stops changing. The store touches pages ahead of their use.
+// The helper `settled` returns the server's memory once it stops changing. The store touches pages ahead of their use.
 func settled(t *testing.T, s *server) int64 {
 	t.Helper()
 	const still, stillFor = 64 << 10, 300 * time.Millisecond
@@ -67,7 +67,7 @@ func settled(t *testing.T, s *server) int64 {
 	return s.rss(t)
 }
 
-// served checks that the server still serves another client.
+// The helper `served` checks that the server still serves another client.
 func served(t *testing.T, s *server) {
 	t.Helper()
 	c := s.client(t)
@@ -124,7 +124,8 @@ func TestHostileLongLines(t *testing.T) {
 	served(t, s)
 }
 
-// push writes `text` `count` times, or until the server stops accepting input. It returns the number of bytes accepted.
+// push writes `count` copies of `text`, or fewer if the server stops accepting input. It returns the number of bytes
+// accepted.
 func push(t *testing.T, c net.Conn, text []byte, count int) (taken int64) {
 	t.Helper()
 	const patience = 500 * time.Millisecond

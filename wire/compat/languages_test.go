@@ -53,7 +53,7 @@ const (
 	crossingSize = 400_000 // more than memcached puts in one chunk of a slab
 )
 
-// versus runs a test against memcached, if it is installed, and against panda.
+// The function `versus` runs a test against memcached, if it is installed, and against panda.
 func versus(t *testing.T, test func(t *testing.T, p program)) {
 	ours := subject(t, v1618)
 	if original, err := findOracle(v1618); err == nil && !ours.original {
@@ -250,8 +250,8 @@ func (d dialect) look(t *testing.T, s *server) {
 	s.lives(t, "driver:touched", 700)
 }
 
-// lives checks that an item's TTL is at most the given number of seconds, and not much less. Only meta commands report
-// the TTL.
+// The helper `lives` checks that an item's TTL is at most the given number of seconds, and not much less. Only meta
+// commands report the TTL.
 func (s *server) lives(t *testing.T, key string, most int) {
 	t.Helper()
 	c := s.client(t)
@@ -264,8 +264,9 @@ func (s *server) lives(t *testing.T, key string, most int) {
 	}
 }
 
-// datagrams runs a client that only writes, by UDP, and reads the results over the other protocol. The server must
-// already be receiving datagrams. If a client's first datagram finds no listener, its second one is refused.
+// The helper `datagrams` runs a client that only writes, by UDP, and reads the results over the other protocol. The
+// server must already be receiving datagrams. If a client's first datagram finds no listener, its second one is
+// refused.
 func (d dialect) datagrams(t *testing.T, s *server, program []string, port string) {
 	c, err := s.drive(d.text())
 	if err != nil {

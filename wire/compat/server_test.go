@@ -142,7 +142,7 @@ func (s *server) stop(t testing.TB) {
 	}
 }
 
-// ended reports whether the process is gone.
+// The method `ended` reports whether the process is gone.
 func (s *server) ended() bool {
 	select {
 	case <-s.done:
@@ -190,7 +190,7 @@ func standIn(t testing.TB, dir, name string, p program, extra string) {
 }
 
 // run runs a command to completion, and returns its output. The command has its own process group, which is killed when
-// it ends.
+// the command ends.
 func run(t testing.TB, command *exec.Cmd, limit time.Duration) (string, error) {
 	t.Helper()
 	// Use a file instead of a pipe, because servers that the command leaves running would hold a pipe open.

@@ -236,8 +236,7 @@ func (r suiteResult) tail() string {
 	return strings.Join(kept[max(0, len(kept)-most):], "")
 }
 
-// TestSuiteParser shows that a file which fails in any of the possible ways
-// does not pass.
+// TestSuiteParser checks that the parser detects every way in which a file can fail.
 func TestSuiteParser(t *testing.T) {
 	check := func(text string, want bool) {
 		t.Helper()

@@ -115,12 +115,12 @@ func (p pair) compare(t *testing.T, i invocation, says func(string) bool, mask f
 	return ours
 }
 
-// matches returns a check that a text matches a multi-line regular expression.
+// matches returns a function that checks whether a text matches a multi-line regular expression.
 func matches(expression string) func(string) bool {
 	return regexp.MustCompile("(?m)" + expression).MatchString
 }
 
-// lines returns a check that n lines of a text match a regular expression.
+// lines returns a function that checks whether n lines of a text match a regular expression.
 func lines(n int, expression string) func(string) bool {
 	e := regexp.MustCompile("(?m)" + expression)
 	return func(text string) bool { return len(e.FindAllStringIndex(text, -1)) == n }

@@ -135,7 +135,7 @@ func record(t *testing.T, p program, exchanges []*exchange) {
 }
 
 // The constant `quiet` applies during recording: a server that is silent for this long is assumed to be waiting for
-// more input. Tests do not wait for silence, only -rewrite does.
+// more input. Only -rewrite waits for silence; a normal test run never waits for it.
 const quiet = 2 * time.Second
 
 // state sends an input, and determines the connection's state afterwards.

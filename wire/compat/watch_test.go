@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// A watch transcript is a file of inputs and the lines that memcached, started
-// with -t 1, gave a watcher for them:
+// A watch transcript is a file of inputs, each with the lines that a watcher received from memcached (started with -t
+// 1):
 //
 //	= fetchers mutations   what is watched
 //	> set a 0 0 1\r\n1\r\n sent on the persistent connection

@@ -118,7 +118,7 @@ func debugtime(w *worker, _ *session) wire.Next {
 
 func misbehave(w *worker, _ *session) wire.Next { return w.reply(replyError) }
 
-// discoveryKey is the key that clients of early ElastiCache versions request instead of `config get cluster`.
+// Clients of early ElastiCache versions get the key discoveryKey instead of sending `config get cluster`.
 const discoveryKey = "AmazonElastiCache:cluster"
 
 // config answers `config get cluster`, by which clients of ElastiCache find
@@ -150,7 +150,7 @@ func packetConfig(w *worker, _ *session, _ *binary.Command) wire.Next {
 	return finished
 }
 
-// clusterExtras is the length of the flags in a get reply, which discovery replies have too.
+// clusterExtras is the length of the flags in a get reply. Discovery replies have the same flags field.
 const clusterExtras = 4
 
 func (w *worker) appendCluster(head string) {

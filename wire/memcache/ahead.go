@@ -79,7 +79,7 @@ func (w *worker) expectKey(text []byte) (rest []byte) {
 	return rest
 }
 
-// line returns the first line of the input. If the line's key was prefetched, its length is already known.
+// line returns the first line of the input. If the line's key was prefetched, the line's length is already known.
 func (w *worker) line(in []byte) (line []byte, n int) {
 	a := &w.Ahead
 	if a.Next >= a.Count || w.lines[a.Next].at != cap(in) || w.lines[a.Next].len == 0 {

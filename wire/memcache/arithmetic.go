@@ -305,7 +305,7 @@ func pad(it slab.Item, off int) {
 	}
 }
 
-// keepMarks gives an item the marks of the one that it replaces.
+// keepMarks copies the marks of a replaced item to the new item.
 func keepMarks(it, old slab.Item) {
 	it.SetStale(old.Stale())
 	it.SetTokenSent(old.TokenSent())

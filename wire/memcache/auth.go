@@ -162,7 +162,8 @@ func (s *session) saslStart(mechanism string, data []byte) (saslResult, []byte) 
 	return saslFailed, nil
 }
 
-// saslStep continues a SASL exchange. It uses the mechanism from the start, and ignores the one in this request.
+// saslStep continues a SASL exchange. It uses the mechanism of the SASL start request, and ignores the one in this
+// request.
 func (s *session) saslStep(data []byte) saslResult {
 	accepted := false
 	switch {

@@ -30,7 +30,7 @@ const (
 	replyTokenWrong   = "CLIENT_ERROR authentication failure\r\n"
 )
 
-// tokenData is the data block of an authenticating set.
+// tokenData is the data block of a set command that carries credentials.
 type tokenData struct {
 	size int    // expected bytes, including the \r\n
 	held []byte // bytes received so far

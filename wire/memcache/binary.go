@@ -54,7 +54,7 @@ func (s *session) prefetch(in []byte) int {
 	return s.worker.prefetchLines(in)
 }
 
-// request runs the binary request at the start of the input.
+// The method `request` runs the binary request at the start of the input.
 func (s *session) request(in []byte) (n int, p wire.Next) {
 	w := s.worker
 	n, err := w.asked.Parse(in)
@@ -168,7 +168,7 @@ func (s *session) swallow(n int) wire.Next {
 	return working
 }
 
-// filled completes a request after Filled has received the last byte of its value.
+// The method `filled` completes a request after Filled has received the last byte of its value.
 func (s *session) filled(out *wire.Out) wire.Next {
 	w := s.worker
 	w.beginTurn(s, out)

@@ -226,7 +226,7 @@ var packetShapes = func() map[byte]packetShape {
 }()
 
 // answersAsked checks that the replies match the requests in order: one each, or any number for statistics. Requests
-// with equal opaques are ambiguous, so it tracks every possible match.
+// with equal opaques are ambiguous, so answersAsked tracks every possible match.
 func answersAsked(t *testing.T, reply string, asked []askedPacket, closed bool) {
 	t.Helper()
 	rest, ended := strings.CutSuffix(reply, "<EOF>")

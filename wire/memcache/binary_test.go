@@ -79,7 +79,7 @@ func TestPacketTable(t *testing.T) {
 	}
 }
 
-// TestFirstByte checks that the first byte selects the protocol, unless the listener fixes it.
+// TestFirstByte checks that the first byte selects the protocol, unless the listener has a fixed protocol.
 func TestFirstByte(t *testing.T) {
 	r := newRig(t, Config{})
 	noop := packetOf(binary.Noop, noExtras, "", "")

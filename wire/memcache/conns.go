@@ -20,7 +20,7 @@ type connection struct {
 
 const statusShift = 8
 
-// connections maps file descriptors to the connections of all loops.
+// The type `connections` maps file descriptors to the connections of all loops.
 type connections = xsync.MapOf[int, *connection]
 
 // stateNames maps session states to memcached's names for them.
@@ -40,7 +40,7 @@ var stateNames = [...]string{
 	stateSASL:      "conn_nread",
 }
 
-// enter registers a session for `stats conns`.
+// The method `enter` registers a session for `stats conns`.
 func (s *session) enter(peer wire.Peer, nowMS int64) {
 	s.conn = &connection{peer: peer}
 	s.status = statusOf(nowMS, s.state)
@@ -53,8 +53,8 @@ func (s *session) leave() { s.worker.server.connections.Delete(s.conn.peer.FD) }
 
 func statusOf(nowMS int64, st state) uint64 { return uint64(nowMS/1000)<<statusShift | uint64(st) }
 
-// note publishes the session's state after a turn, at most once per second if the state is unchanged. A turn within a
-// data block does not count as a new command.
+// The method `note` publishes the session's state after a turn, at most once per second if the state is unchanged. A
+// turn within a data block does not count as a new command.
 func (s *session) note(nowMS int64) {
 	status := statusOf(nowMS, s.state)
 	if status == s.status || s.state == stateBody && state(s.status&(1<<statusShift-1)) == stateBody {

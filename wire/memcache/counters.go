@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// counter names one of a loop's totals.
+// A counter identifies one of a loop's totals.
 type counter uint8
 
 const (

@@ -25,7 +25,8 @@ import (
 //   - A datagram without a payload, or with a total other than 1, is dropped.
 //   - Each request gets its own reply, with its own sequence numbers. So does each key of a get; the
 //     reply for the last key includes the END.
-//   - An empty reply (a miss, a quiet request, quit) depends on its position among the replies that are sent together.
+//   - An empty reply (a miss, a quiet request, quit) is treated according to its position among the replies that are
+//     sent together.
 //     If it comes first, it is a bare header with total 0. Otherwise it is omitted.
 //   - An incomplete request at the end of a datagram gets no reply.
 //
@@ -119,8 +120,8 @@ func (s *session) abandon() {
 	s.state = s.between
 }
 
-// answer runs requests until it has a reply to send (Full) or the input is used up (More). It returns Yield in the
-// middle of a long listing.
+// The method `answer` runs requests until it has a reply to send (Full) or the input is used up (More). It returns
+// Yield in the middle of a long listing.
 func (d *datagrams) answer(nowMS int64) wire.Next {
 	s := &d.session
 	w := s.worker
@@ -147,7 +148,7 @@ func (d *datagrams) answer(nowMS int64) wire.Next {
 	return wire.More
 }
 
-// request runs one request, or one key of a list.
+// The method `request` runs one request, or one key of a list.
 func (d *datagrams) request() wire.Next {
 	s := &d.session
 	if s.state == stateLine && bytes.IndexByte(d.in, '\n') < 0 {
@@ -185,7 +186,7 @@ func (d *datagrams) send(p wire.Next) bool {
 }
 
 // sendsAtOnce reports whether memcached would send this reply and the earlier ones immediately, without waiting for
-// later ones. It does so for binary noop, binary errors without a key, mn, and the reply to a get in 1.6.18.
+// later ones. memcached does so for binary noop, binary errors without a key, mn, and the reply to a get in 1.6.18.
 func (d *datagrams) sendsAtOnce() bool {
 	b := d.out.Buf
 	switch {

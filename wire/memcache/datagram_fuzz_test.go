@@ -84,8 +84,8 @@ const (
 )
 
 // FuzzDatagram sends three datagrams to one socket, and repeats each datagram's requests on a connection of their own.
-// Every frame must be valid. Each datagram must get the same replies as its connection, which shows that no state
-// carries over. An incomplete last request must get no reply.
+// Every frame must be valid. Each datagram must get the same replies as the corresponding connection. This shows that
+// no state carries over. An incomplete last request must get no reply.
 func FuzzDatagram(f *testing.F) {
 	seeds := append(append([]string(nil), fuzzSeeds...), binarySeeds...)
 	for i, seed := range seeds {

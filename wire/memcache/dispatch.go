@@ -50,8 +50,8 @@ func (w *worker) run(s *session, r *row) wire.Next {
 	return r.run(w, s)
 }
 
-// refusesControl reports whether the client is denied commands that affect the whole node. If so, it replies with
-// `prefix` and the reason.
+// refusesControl reports whether the client is forbidden to run commands that affect the whole node. If so, it replies
+// with `prefix` and the reason.
 func (w *worker) refusesControl(prefix string) bool {
 	may := w.server.env.MayControlNode
 	if may == nil {

@@ -22,7 +22,7 @@
 //
 // A worker and its sessions belong to one event loop's goroutine; loops communicate through atomics
 // in Server. A request's tokens are borrowed from the input until its handler returns. The data of
-// a storage command goes directly into a reserved item, which the session owns until it is stored
+// a storage command goes directly into a reserved item, which the session owns until the item is stored
 // or discarded. Replies are appended to Out, except that a value of wire.PinMin bytes or more is
 // pinned and written in place.
 //

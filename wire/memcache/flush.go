@@ -72,14 +72,14 @@ func (s *Server) flush(seconds, nowMS int64) {
 	s.plan(second)
 }
 
-// plan schedules a flush that covers the given second.
+// The method `plan` schedules a flush that covers the given second.
 func (s *Server) plan(second int64) {
 	s.flushSecond.Store(second)
 	s.keepState()
 }
 
 // flushDue reports whether the pending flush covers the current second, during which all items are absent. Once that
-// second has passed, it performs the flush.
+// second has passed, flushDue performs the flush.
 func (s *Server) flushDue(nowMS int64) (covered bool) {
 	second := s.flushSecond.Load()
 	switch now := nowMS / 1000; {

@@ -6,9 +6,9 @@ import (
 )
 
 // knobs holds the settings that commands can change at run time. They are validated, stored and shown as in memcached.
-// Items whose TTL is at most temporary_ttl are never evicted, and without the crawler expired items are not reclaimed
-// in the background. The extstore settings apply to the tier. The other settings control mechanisms that this server
-// does not have, and have no effect.
+// Items whose TTL is at most temporary_ttl are never evicted, and if the crawler is off, expired items are not
+// reclaimed in the background. The extstore settings apply to the tier. The other settings control mechanisms that this
+// server does not have, and have no effect.
 type knobs struct {
 	mu       sync.Mutex
 	settings Settings // as `stats settings` shows them
@@ -21,7 +21,7 @@ type knobs struct {
 
 const noTemporary = -1
 
-// open sets the initial settings.
+// The method `open` applies the initial settings.
 func (k *knobs) open(set Settings) {
 	k.change(func(now *Settings) { *now = set })
 }

@@ -84,7 +84,7 @@ func slabs(w *worker, _ *session) wire.Next {
 	return w.reply(replyError)
 }
 
-// slabsReassign makes memcached's checks against emulated page counts. It moves nothing, because the store already
+// slabsReassign performs memcached's checks against emulated page counts. It moves nothing, because the store already
 // gives memory to any size that needs it.
 func (w *worker) slabsReassign() wire.Next {
 	server, r := w.server, &w.request

@@ -88,7 +88,7 @@ type metaMarks struct {
 	opaque    [ascii.MaxOpaque]byte // including the O
 }
 
-// note saves the request flags that the reply must echo.
+// The method `note` saves the request flags that the reply must echo.
 func (m *metaMarks) note(r *ascii.Request, first int, d ascii.Dialect) {
 	m.count, m.opaqueLen = 0, 0
 	for i := first; i < r.Len(); i++ {

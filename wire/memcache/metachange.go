@@ -253,7 +253,7 @@ func (w *worker) storeInitialNumber(hk *slab.Key, d *delta, initial uint64, spec
 	return o, true
 }
 
-// appendNumber appends the reply to ma. The flag t shows the expiry that results from the flags before it.
+// appendNumber appends the reply to ma. The flag t shows the expiry as set by the flags that precede t.
 func (w *worker) appendNumber(d *delta, created bool) {
 	f, r := &w.flags, &w.request
 	var number [numberMax]byte

@@ -253,7 +253,7 @@ type view struct {
 }
 
 // appendView appends the first line of an mg reply, and reports whether the client won the right to recache (W). The
-// flag t shows the expiry that results from the flags before it.
+// flag t shows the expiry as set by the flags that precede t.
 func (w *worker) appendView(g *fetch, v *view, withValue bool) (won bool) {
 	r := &w.request
 	b := append(w.Out.Buf, "HD"...)

@@ -145,7 +145,7 @@ func (s *session) step(in []byte) (n int, p wire.Next) {
 	}
 }
 
-// line runs the command line at the start of the input.
+// The method `line` runs the command line at the start of the input.
 func (s *session) line(in []byte) (n int, p wire.Next) {
 	w := s.worker
 	if s.scanned > 0 {
@@ -163,8 +163,8 @@ func (s *session) line(in []byte) (n int, p wire.Next) {
 	return n - w.unread, p
 }
 
-// incomplete handles a line without an ending. As in memcached, more than MaxLine bytes close the connection unless the
-// line is a get, whose keys are processed as they arrive.
+// The method `incomplete` handles a line without an ending. As in memcached, more than MaxLine bytes close the
+// connection unless the line is a get, whose keys are processed as they arrive.
 func (s *session) incomplete(in []byte) (n int, p wire.Next) {
 	if len(in) <= ascii.MaxLine {
 		s.scanned = len(in)

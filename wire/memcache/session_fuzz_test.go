@@ -124,8 +124,8 @@ func fuzzRigs(f *testing.F) (rigs [2]*rig) {
 	return rigs
 }
 
-// volatile reports whether the replies depend on more than the input bytes. A long unterminated line may close the
-// connection depending on how it is split, and memory limits change what fits.
+// The predicate `volatile` reports whether the replies depend on more than the input bytes. A long unterminated line
+// may close the connection depending on how it is split, and memory limits change what fits.
 func volatile(in []byte) bool {
 	for _, line := range bytes.Split(in, []byte("\n")) {
 		if len(line) > 2000 {

@@ -115,7 +115,7 @@ func (s *Server) transport() wire.Transport {
 	return s.env.Transport()
 }
 
-// reset zeroes the totals. Gauges keep their values.
+// The method `reset` clears the totals. Gauges keep their values.
 func (s *Server) reset() {
 	s.resetCounters()
 	s.prefixes.clear()

@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// mode is how a store command treats an existing item.
+// A mode says how a store command treats an existing item.
 type mode uint8
 
 const (
@@ -60,8 +60,8 @@ func storeAppend(w *worker, s *session) wire.Next  { return w.update(s, modeAppe
 func storePrepend(w *worker, s *session) wire.Next { return w.update(s, modePrepend) }
 func storeCAS(w *worker, s *session) wire.Next     { return w.update(s, modeCAS) }
 
-// update starts a classic store command. If the line is invalid, the new dialect skips the data block if it knows the
-// length, whereas the old one parses the data as commands.
+// The method `update` starts a classic store command. If the line is invalid, the new dialect skips the data block if
+// it knows the length, whereas the old one parses the data as commands.
 func (w *worker) update(s *session, m mode) wire.Next {
 	r := &w.request
 	if w.dialect == ascii.Old {
@@ -220,7 +220,7 @@ func (s *session) body(in []byte) (n int, p wire.Next) {
 	return n, s.worker.finish(st)
 }
 
-// finish stores the received item, and replies.
+// The method `finish` stores the received item, and replies.
 func (w *worker) finish(st *store) wire.Next {
 	w.countItem(st.item, setCommands)
 	if st.end != [valueEndBytes]byte{'\r', '\n'} {
@@ -351,7 +351,7 @@ func (w *worker) admit(st *store, l *slab.Locked) (o outcome, keepMS int64) {
 	return done, 0
 }
 
-// admitStale admits an item with an outdated CAS token. The item is marked stale, and keeps the expiry of the one that
+// admitStale admits an item with an outdated CAS token. The item is marked stale, and keeps the expiry of the item that
 // it replaces.
 func (w *worker) admitStale(st *store, old slab.Item) (o outcome, keepMS int64) {
 	if keepMS = old.ExpiresAtMS(); keepMS != st.item.ExpiresAtMS() {
@@ -382,7 +382,7 @@ func (w *worker) remake(st *store, hk *slab.Key, expiresAtMS int64) bool {
 }
 
 // itemVersion detects whether an item has changed since it was seen. The CAS token is not enough, because clients may
-// choose the same one twice.
+// choose the same token twice.
 type itemVersion struct {
 	version     uint64
 	expiresAtMS int64

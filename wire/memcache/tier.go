@@ -71,8 +71,8 @@ func (w *worker) appendFetched(f *base.Fetch, line bool) {
 	}
 }
 
-// planRefill decides whether a locked item's value moves back into memory. That happens for one read in
-// ext_recache_rate, and for items that are read repeatedly. The access must not have been recorded yet.
+// planRefill decides whether a locked item's value moves back into memory. That happens once in every ext_recache_rate
+// reads, and for items that are read repeatedly. The access must not have been recorded yet.
 func (w *worker) planRefill(l *slab.Locked, it slab.Item, f *base.Fetch) base.Refill {
 	rate := w.server.knobs.recacheRate.Load()
 	if rate == 0 {

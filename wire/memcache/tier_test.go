@@ -88,7 +88,7 @@ func (r *tierRig) before(e diotest.Event) error {
 	return nil
 }
 
-// hold blocks or releases the tier's reads.
+// The method `hold` blocks or unblocks the tier's reads.
 func (r *tierRig) hold(on bool) {
 	r.mu.Lock()
 	r.held = on
@@ -298,8 +298,8 @@ func TestFlashChangesMeanwhile(t *testing.T) {
 	}
 }
 
-// If a value moves to flash while an append reserves the combined item, the append looks it up again and treats it as a
-// value on flash.
+// If a value moves to flash while an append reserves the combined item, the append looks the value up again and treats
+// it as a value on flash.
 func TestFlashAppendMeanwhile(t *testing.T) {
 	r := newTierRig(t, nil)
 	p := r.dial()
@@ -361,7 +361,7 @@ func TestFlashMisses(t *testing.T) {
 	p.want("get a b c\r\n", "END\r\n")
 }
 
-// A transient disk error causes a miss but keeps the item. A persistent one removes it.
+// A transient disk error causes a miss but keeps the item. A persistent error removes the item.
 func TestFlashErrorPasses(t *testing.T) {
 	r := newTierRig(t, nil)
 	p := r.dial()

@@ -21,7 +21,7 @@ import (
 //	find, put, … -> tracer.lines -> deliver -> watcher.lines -> Session.Resume -> Out
 //
 // Usually there are no watchers. The cost is then one atomic load per turn and one bit test at each trace point. Only
-// the watch command writes the word that is loaded.
+// the watch command writes to that atomic word.
 
 // stream is a set of the kinds of lines that the watch command shows.
 type stream uint16
@@ -181,7 +181,7 @@ func (t *trace) deliver(lines []byte) {
 	}
 }
 
-// take buffers a line, or counts it as skipped if there is no room.
+// The method `take` buffers a line, or counts it as skipped if there is no room.
 func (v *watcher) take(line []byte, counts *traceCounts) {
 	if len(v.lines)+len(line)+skippedRoom > v.limit {
 		v.skipped++
@@ -208,8 +208,8 @@ func (t *trace) wake(least int) (loops uint64) {
 	return loops
 }
 
-// evictions buffers the lines for evicted items. These lines belong to no loop, since any goroutine that needs memory
-// may evict. While evictions are being watched, this type is a reader of the stream of effects.
+// The type `evictions` buffers the lines for evicted items. These lines belong to no loop, since any goroutine that
+// needs memory may evict. While evictions are being watched, this type is a reader of the stream of effects.
 type evictions struct {
 	server  *Server
 	waiting atomic.Int64 // len(lines)
@@ -273,7 +273,7 @@ func (s *Server) traceBuffer() int {
 	return max(s.config.Settings.WorkerLogbufSize, traceBufferMin)
 }
 
-// add registers a watcher. It returns nil if there are too many.
+// The method `add` registers a watcher. It returns nil if there are too many.
 func (t *trace) add(s *Server, loop int, streams stream) *watcher {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -337,7 +337,7 @@ func (t *trace) count() (c traceCounts, watchers int) {
 	return t.counts, watchers
 }
 
-// reset zeroes the counts, as `stats reset` does.
+// The method `reset` clears the counts, as `stats reset` does.
 func (t *trace) reset() {
 	t.mu.Lock()
 	t.counts = traceCounts{}

@@ -155,8 +155,8 @@ func (c *sizeCounts) count(weight int) {
 	c.blocks[block][at%sizesBlock]++
 }
 
-// sizes implements `stats sizes`. memcached counts only the items stored since tracking was enabled, whereas this scans
-// all items.
+// sizes implements `stats sizes`. memcached counts only the items stored since tracking was enabled, whereas this
+// server scans all items.
 func (s *session) sizes() wire.Next {
 	w := s.worker
 	server := w.server
@@ -199,8 +199,8 @@ func (w *worker) listSizes(walk *itemWalk) bool {
 	return false
 }
 
-// switchSizes enables or disables `stats sizes`. As in memcached, enabling it requires CAS, and the reply has no
-// terminator.
+// switchSizes enables or disables `stats sizes`. As in memcached, enabling the statistic requires CAS, and the reply
+// has no terminator.
 func (w *worker) switchSizes(name []byte) (p wire.Next, ok bool) {
 	l := w.openStats()
 	switch {

@@ -23,7 +23,7 @@ var traceStreams = [...]struct {
 	{"deletions", streamDeletions, true},
 }
 
-// watch turns the session into a watcher. From then on it sends only trace lines, and discards its input.
+// watch turns the session into a watcher. From then on, the session sends only trace lines, and discards its input.
 func watch(w *worker, s *session) wire.Next {
 	if w.dialect == ascii.Old {
 		w.noteNoreply()
@@ -64,8 +64,8 @@ func (w *worker) streamNamed(token []byte) stream {
 	return 0
 }
 
-// pipelined reports whether an earlier request's reply, even an empty one, is still unsent. The command mn counts as
-// sending the earlier replies.
+// The method `pipelined` reports whether an earlier request's reply, even an empty one, is still unsent. The command mn
+// counts as sending the earlier replies.
 func (w *worker) pipelined() bool {
 	return w.requests != w.server.turnRequests && w.requests != w.sentAt || w.Start > 0
 }

@@ -49,7 +49,7 @@ func (in *input) release() {
 	}
 }
 
-// waiting reports whether decompressed bytes are unread. The poller reports no event for them.
+// The method `waiting` reports whether decompressed bytes are unread. The poller reports no event for them.
 func (in *input) waiting() bool { return in.at < len(in.plain) }
 
 func (in *input) inflate() error {

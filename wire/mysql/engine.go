@@ -16,13 +16,13 @@ type Engine interface {
 	Greet(host, ip string, open int) (Greeting, error)
 	// Login returns the account that matches a user and host, or nil. ip may be empty.
 	Login(user, host, ip string) *accounts.Login
-	// Connect starts the session of an authenticated client. hangUp closes the connection and then the session. It may
-	// be called from any goroutine (KILL).
+	// Connect starts the session of an authenticated client. hangUp closes the connection and then the session. Any
+	// goroutine may call hangUp, for example for KILL.
 	Connect(c *sql.Client, hangUp func()) (Session, error)
 }
 
 // A ShardedEngine is an Engine whose accounts may be stored on other nodes. The protocol layer calls LoginTo instead of
-// Login. Before calling Connect, that layer sets Client.Schema to the database that it is about to select.
+// Login. Before calling Connect, the protocol layer sets Client.Schema to the database that will be selected.
 type ShardedEngine interface {
 	// LoginTo is Login for a client that asks for a database, which may be empty.
 	LoginTo(user, host, ip, schema string) (*accounts.Login, error)
@@ -40,8 +40,8 @@ type Greeting struct {
 	Secure    bool          // secure_auth: passwords from before 4.1 are refused
 }
 
-// A Session belongs to one connection. Except for Interrupt, it is called by one goroutine at a time, though not always
-// the same one. Errors are *errno.Error; any other error closes the connection.
+// A Session belongs to one connection. Except for Interrupt, its methods are called by one goroutine at a time, though
+// not always by the same goroutine. Errors are *errno.Error; any other error closes the connection.
 //
 // The protocol turns COM_PROCESS_INFO, COM_PROCESS_KILL and COM_REFRESH into statements, and
 // changes Client.Statements (COM_SET_OPTION) between calls. COM_CHANGE_USER closes the session and opens a new one. If

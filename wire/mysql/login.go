@@ -19,8 +19,8 @@ const (
 	oldPassword     = "mysql_old_password"
 )
 
-// newScramble generates the challenge that the client combines with its password. It contains no NUL byte, because a
-// NUL marks its end in the packet.
+// newScramble generates the challenge that the client combines with its password. The challenge contains no NUL byte,
+// because a NUL marks its end in the packet.
 func newScramble() []byte {
 	s := make([]byte, scrambleSize)
 	rand.Read(s)
@@ -210,8 +210,8 @@ func (c *conn) authenticateOld(who credentials, login *accounts.Login, denied *e
 	return nil
 }
 
-// ask requests authentication with another plugin. A client without plugin support can only switch to the pre-4.1
-// method.
+// The method `ask` requests authentication with another plugin. A client without plugin support can only switch to the
+// pre-4.1 method.
 func (c *conn) ask(plugin string) ([]byte, error) {
 	start := c.begin()
 	c.out = append(c.out, 0xfe)

@@ -280,8 +280,8 @@ func TestReleased(t *testing.T) {
 	}
 }
 
-// TestIdleAfterLogin checks that the login timeout ends with the login, even if the client has not sent its first
-// command yet.
+// TestIdleAfterLogin checks that the login timeout stops applying after the login, even if the client has not sent its
+// first command yet.
 func TestIdleAfterLogin(t *testing.T) {
 	e := newEngine()
 	e.patience = time.Second

@@ -83,7 +83,7 @@ func (c *conn) begin() int {
 	return len(c.out) - headSize
 }
 
-// end writes the packet's header, and flushes the output if enough has accumulated.
+// The method `end` writes the packet's header, and flushes the output if enough has accumulated.
 func (c *conn) end(start int) error {
 	if n := len(c.out) - start - headSize; n < packetMax {
 		c.head(start, n)

@@ -78,7 +78,7 @@ func (c *conn) parameters(n int) error {
 	return c.eof(c.settings.Status, 0)
 }
 
-// find reads a statement ID and looks it up. `command` is the command's name in error messages.
+// The method `find` reads a statement ID and looks it up. `command` is the command's name in error messages.
 func (c *conn) find(p []byte, command string) (*statement, []byte, error) {
 	id, rest := number(p, 4)
 	if s := c.statements[uint32(id)]; s != nil {

@@ -21,7 +21,7 @@ type result struct {
 	scratch  []byte
 }
 
-// Columns sends the column definitions. With a cursor the definitions are held back until all rows are stored, because
+// Columns sends the column definitions. With a cursor, the definitions are held back until all rows are stored, because
 // an error cannot be sent after the definitions.
 func (r *result) Columns(columns []results.Column) error {
 	c := r.conn
@@ -80,7 +80,7 @@ func (c *conn) target(t *values.Type) uint16 {
 	return c.settings.Results
 }
 
-// textual reports whether values of a type have a character set.
+// The function `textual` reports whether values of a type have a character set.
 func textual(t *values.Type) bool {
 	return (t.Column.IsString() || t.Column == disk.TypeEnum || t.Column == disk.TypeSet) && t.Column != disk.TypeGeometry
 }

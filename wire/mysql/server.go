@@ -17,12 +17,13 @@ type Config struct {
 	TLS func() *tls.Config
 	// Host resolves an address to a host name. If it is nil, addresses are not resolved.
 	Host func(ip net.IP) string
-	// Account may replace the account that matches a client, or refuse it by returning nil. It may be nil.
+	// Account may replace the account that matches a client, or refuse the client by returning nil. The callback is
+	// optional.
 	Account func(found *accounts.Login, from Socket) *accounts.Login
 	// Recovered receives a panic that closes a connection, and may panic again. If it is nil, a panic ends the process.
 	Recovered func(cause any)
-	// LoggedIn is called once for a connection, before the client learns that its login succeeded. An error
-	// ends the connection. It may be nil.
+	// LoggedIn is called once for a connection, before the client learns that its login succeeded. If it returns an error,
+	// the connection ends. LoggedIn may be nil.
 	LoggedIn func(s Session) error
 	// Aborted is called when a client disconnects after the greeting without logging in. err is the reason why the
 	// login failed, or nil if the client sent nothing. Aborted may be nil.
@@ -64,7 +65,7 @@ func (s *Server) Descriptors() []int { return s.streams.Descriptors() }
 // Drain stops accepting, and closes each connection once it is between two commands. It stops waiting when ctx ends.
 func (s *Server) Drain(ctx context.Context) { s.streams.Drain(ctx) }
 
-// Open counts the connections.
+// Open returns the number of open connections.
 func (s *Server) Open() int { return int(s.open.Load()) }
 
 // Close ends listeners and connections, and returns when all sessions are closed.

@@ -41,8 +41,8 @@ func (srv *Server) loadUsers() error {
 	return srv.users.Load(name, conf.Text(data))
 }
 
-// usersChanged gives every client the current rules of its user. It disconnects a client whose user was deleted, or may
-// no longer access one of the client's subscribed channels.
+// usersChanged gives every client the current rules of its user. It disconnects a client if the client's user was
+// deleted, or if that user may no longer access one of the client's subscribed channels.
 func (srv *Server) usersChanged(by *session) {
 	srv.reportLogin()
 	for _, s := range srv.clients.all() {

@@ -102,7 +102,7 @@ func (s *session) ReadsAll(row *command.Spec, args [][]byte) bool { return s.use
 // DB returns the database that the client has selected.
 func (s *session) DB() uint16 { return s.db }
 
-// local reports whether the client is on this host.
+// The method `local` reports whether the client is on this host.
 func (s *session) local() bool {
 	at, err := netip.ParseAddrPort(s.peer.Remote)
 	return s.peer.Network == "unix" || err == nil && at.Addr().Unmap().IsLoopback()

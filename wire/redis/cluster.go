@@ -57,8 +57,8 @@ func (s *session) Abandon() {
 	s.GiveUp()
 }
 
-// ownSlots returns the slots that this node owns. The result `hides` is true if the node hides the keys of other slots,
-// which it holds as a replica.
+// ownSlots returns the slots that this node owns. The result `hides` is true if the node hides the keys that it holds
+// only as a replica of other slots.
 func (w *worker) ownSlots() (owns func(slot uint16) bool, hides bool) {
 	if !w.server.isMember() {
 		return nil, false
@@ -129,7 +129,7 @@ func getKeysInSlot(c *command.Call) {
 }
 
 // OwnsKey reports whether a command may use the given key. `routed` is the key by which the command was routed to this
-// node. That key's slot stays usable until the turn ends, even if it is being handed over.
+// node. That key's slot stays usable until the turn ends, even if the slot is being handed over.
 func (s *session) OwnsKey(routed, key []byte) bool {
 	slot := slots.Of(key)
 	return routed != nil && slots.Of(routed) == slot || s.worker.server.env.Cluster.Owns(slot)

@@ -87,7 +87,7 @@ func debugHelp(c *command.Call) {
 	c.Simple("DEBUG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:")
 }
 
-// debugSleep blocks the event loop, as it does in Redis. Tests of slow commands rely on that.
+// debugSleep blocks the event loop, like DEBUG SLEEP in Redis. Tests of slow commands rely on that.
 func debugSleep(c *command.Call) {
 	if seconds, ok := c.FloatArg(2); ok {
 		time.Sleep(time.Duration(min(seconds, 3600) * float64(time.Second)))

@@ -73,8 +73,8 @@ func (x *deliveries) outputEnd(c *command.Call) uint64 {
 	return x.outputBytes + uint64(len(c.Buf)-x.turnStart)
 }
 
-// record starts tracking a delivery. While the cluster has nodes that do not support packed deliveries, it records each
-// element separately.
+// The method `record` starts tracking a delivery. While the cluster has nodes that do not support packed deliveries,
+// each element is recorded separately.
 func (x *deliveries) record(p pop, endBytes uint64) {
 	id := x.to.Deliver(x.client, endBytes, p.db, uint8(p.from), p.blocking, x.afterPause.Load(), p.key, p.element)
 	if id == 0 {
@@ -96,7 +96,7 @@ func (x *deliveries) record(p pop, endBytes uint64) {
 // heldKeptMax bounds the buffer of held pops that a session keeps for reuse.
 const heldKeptMax = 4 << 10
 
-// hold buffers a pop until it is known whether the pop's transaction or script changes anything else.
+// The method `hold` buffers a pop until it is known whether the pop's transaction or script changes anything else.
 func (x *deliveries) hold(p pop) {
 	start := len(x.heldBytes)
 	x.heldBytes = append(append(x.heldBytes, p.key...), p.element...)

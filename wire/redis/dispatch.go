@@ -91,7 +91,7 @@ func (s *session) refuseHTTP() {
 	}
 }
 
-// refuse answers a rejected request with an error.
+// The method `refuse` answers a rejected request with an error.
 func (s *session) refuse(row *command.Spec, text string) {
 	s.worker.call.Error(s.refused(row, text))
 }

@@ -24,9 +24,9 @@ var policies = []string{
 }
 
 // TestRandomWithFullMemory compares two servers: a panda whose memory is full, and a Redis without a memory limit.
-// Redis first deletes the keys that panda has evicted for a request, and then gets the request unless panda has refused
-// it. So any partial execution, and any eviction in the middle of a request, shows as a difference. Bulky requests
-// alternate with random data commands.
+// Redis first deletes the keys that panda has evicted for a request, and then runs the request, unless panda has
+// refused it. So any partial execution, and any eviction in the middle of a request, shows as a difference. Bulky
+// requests alternate with random data commands.
 func TestRandomWithFullMemory(t *testing.T) {
 	skipUnderRaceDetector(t)
 	steps := 250
@@ -59,8 +59,8 @@ func TestRandomWithFullMemory(t *testing.T) {
 	}
 }
 
-// isAboutTime matches the arguments of requests that read all keys or depend on the clock, which runs faster for panda
-// here.
+// isAboutTime matches the arguments of requests that read all keys or depend on the clock. In this test, panda's clock
+// runs faster.
 var isAboutTime = regexp.MustCompile(`(?i)expire|ttl|^p?(ex|px|setex)|^b[lrz]|^x|restore|object|^keys|^scan|^move|^db`).MatchString
 
 // hangLimit is thousands of times longer than the largest request takes.

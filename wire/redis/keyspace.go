@@ -71,8 +71,8 @@ func dbSize(c *command.Call) {
 // randomTries is how many random buckets RANDOMKEY tries before it walks all keys.
 const randomTries = 100
 
-// randomTriesPerShard is the number of tries in one shard. It gives a shard with few keys a fair chance, although most
-// of its buckets are empty.
+// randomTriesPerShard is the number of tries in one shard. It is high enough to give a fair chance to a shard with few
+// keys, whose buckets are mostly empty.
 const randomTriesPerShard = 10
 
 // randomKey picks a shard weighted by its number of keys, then a random position in the shard, and returns one of the

@@ -11,12 +11,13 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Memory is checked once, before a command, transaction or script, which then runs to its end. The store enforces
-// maxmemory in steps of whole runs (slab.Handle.Admit). A limit that is small compared with such a step is enforced
-// here instead. Before each command, the small limit is compared with the bytes that the keys occupy.
+// Memory is checked once, before a command, transaction or script starts. The request then runs to completion. The
+// store enforces maxmemory in steps of whole runs (slab.Handle.Admit). A limit that is small compared with such a step
+// is enforced here instead. Before each command, the small limit is compared with the bytes that the keys occupy.
 
 const (
-	// SmallestLimit is the smallest limit that the store is given. This package enforces a smaller maxmemory.
+	// SmallestLimit is the smallest limit that the store is given. If maxmemory is smaller, this package enforces it
+	// instead.
 	SmallestLimit = 32 << 20
 
 	victims = 10 // keys sampled per eviction; as accurate as Redis's 5 samples with its pool

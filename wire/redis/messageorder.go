@@ -51,8 +51,8 @@ func (w *worker) endCounting() {
 	w.server.subscriptions.counting.Add(-1)
 }
 
-// changeSubscriptions calls the function `change` under the rules above. If it would have to wait for a busy script,
-// which may never end, it returns that script instead.
+// changeSubscriptions calls the function `change` under the rules above. It never waits for a busy script, which may
+// run forever; it returns that script instead.
 func (w *worker) changeSubscriptions(change func()) (busy *scriptRun) {
 	if gate := &w.server.subscriptions; !w.locked {
 		gate.changing.Add(1)

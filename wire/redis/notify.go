@@ -49,7 +49,7 @@ func (w *worker) publishEvent(number uint16, e command.Event) {
 }
 
 // The method `keep` holds events until the end of the transaction or script. It records their database, because the
-// client may select another one before then.
+// client may select another database before then.
 func (w *worker) keep(db uint16, events []command.Event) {
 	if w.server.knobs.events.Load() == 0 {
 		return

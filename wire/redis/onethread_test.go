@@ -80,7 +80,7 @@ func TestMessagesOfAScriptKeepTheirPlace(t *testing.T) {
 	}
 }
 
-// When two loops set and delete a key, the key's last event must match whether it exists.
+// When two loops set and delete a key, the key's last event must be consistent with the key's final state.
 func TestEventsOfAKeyKeepTheirOrder(t *testing.T) {
 	r := newRig(t)
 	setter, remover, subscriber := r.dial(), r.dial(), r.dial()

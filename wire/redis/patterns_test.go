@@ -116,7 +116,7 @@ func newRigPatternServer(t *testing.T) patternServer {
 
 var clientIDs = regexp.MustCompile(`\$id\d`)
 
-// digestLine uses a separate client, so it works whatever state the others are in.
+// digestLine uses a separate client, so it works regardless of the other clients' state.
 const digestLine = "9: debug digest"
 
 // runPattern returns a pattern's requests with a server's replies.

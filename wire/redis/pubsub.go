@@ -140,8 +140,8 @@ func (w *worker) publishInOrder(kind subscriptionKind, name string, message []by
 // the reply.
 func (w *worker) sendsAtOnce(s *session) bool { return s == w.current && w.call.Redis70 }
 
-// A transaction or script holds back at most heldBytesMax bytes of messages. Beyond that they are sent early, and the
-// subscribers' output limits apply.
+// A transaction or script holds back at most heldBytesMax bytes of messages. Beyond that limit, the messages are sent
+// early, and the subscribers' output limits apply.
 const (
 	heldBytesMax     = 8 << 20
 	heldMessageBytes = 64 // overhead per message, in addition to the channel and the text

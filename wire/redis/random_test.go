@@ -175,7 +175,7 @@ func explain(args []string, queued [][]string, a, b []byte) (want, have string) 
 func hasNULInName(args []string) bool { return strings.Contains(inner(args)[0], "\x00") }
 
 // describesLongRank reports whether args is a COMMAND GETKEYS or ACL DRYRUN of a ZRANK with more arguments than Redis
-// 7.0 takes. Panda has the arity of 7.2 whatever version it reports.
+// 7.0 takes. Panda has the arity of 7.2 regardless of the version that it reports.
 func describesLongRank(args []string) bool {
 	at := slices.IndexFunc(args, func(a string) bool { return a == "zrank" || a == "zrevrank" })
 	return (args[0] == "command" || args[0] == "acl") && at > 0 && len(args)-at > 3

@@ -18,7 +18,7 @@ const (
 	errNoRoom     = "OOM there is no memory for values that are on flash"
 )
 
-// ready reports whether a request can run now. If the request must be refused, `text` is the error.
+// The method `ready` reports whether a request can run now. If the request must be refused, `text` is the error.
 func (s *session) ready(row *command.Spec, args [][]byte) (ok bool, text string) {
 	w, flags := s.worker, row.Flags
 	if row.Name == "exec" && s.tx != nil {
@@ -84,8 +84,8 @@ func (srv *Server) storedDB(db uint16) uint16 {
 	return db
 }
 
-// observe reports a command's keys to the log, because a reply must wait for the changes that it reveals. The keys are
-// locked and in w.keys.
+// The method `observe` reports a command's keys to the log, because a reply must wait for the changes that it reveals.
+// The keys are locked and in w.keys.
 func (w *worker) observe(row *command.Spec, args [][]byte) {
 	if row.Everything {
 		w.ObserveAll()

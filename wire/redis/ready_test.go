@@ -87,7 +87,7 @@ func TestRepliesWait(t *testing.T) {
 	}
 }
 
-// TestFullLog checks that writes wait until the log has accepted the earlier changes, and that reads do not.
+// TestFullLog checks that writes wait until the log has accepted the earlier changes, and that reads never wait.
 func TestFullLog(t *testing.T) {
 	r, log := newLogRig(t)
 	c := r.dial()

@@ -50,8 +50,8 @@ func (s *Server) Replay(next func() ([][]byte, error)) (commands int64, err erro
 	}
 }
 
-// haltIfLost refuses all further commands of a master if this reply shows that a command was not applied. The follower
-// sends commands without waiting for replies, and the data must remain in a state that the master once had.
+// haltIfLost refuses all further commands from a master if this reply shows that a command was not applied. The
+// follower sends commands without waiting for replies, and the data must remain in a state that the master once had.
 func (s *session) haltIfLost(reply []byte) {
 	if s.halted == "" && len(reply) > 0 && (reply[0] == '-' || reply[0] == '*') {
 		v, _, _ := resp.ParseValue(reply)

@@ -65,8 +65,8 @@ func (s *session) Dumped() rdb.Keyspace {
 	return s.worker.server.dumped()
 }
 
-// closeStalledDumpReaders closes the clients that have not read their dump for repl-timeout. While such a dump is open,
-// writers must preserve old values for it.
+// closeStalledDumpReaders closes the clients that have stalled for repl-timeout while reading their dump. While such a
+// dump is open, writers must preserve old values for it.
 func (w *worker) closeStalledDumpReaders() {
 	w.dumpReaders = slices.DeleteFunc(w.dumpReaders, func(s *session) bool { return !s.syncing.Dumps() })
 	for _, s := range slices.Clone(w.dumpReaders) {
@@ -150,7 +150,7 @@ func (s *session) unfollow() {
 // LastSave returns the time of the last dump in Unix seconds.
 func (s *session) LastSave() int64 { return s.worker.server.lastSave() }
 
-// dumps returns the Saver's state.
+// The method `dumps` returns the Saver's state.
 func (srv *Server) dumps() (s rdb.State) {
 	if srv.env.Saver != nil {
 		s = srv.env.Saver.State()

@@ -211,8 +211,8 @@ func (r *scriptRun) Poll() error {
 	return nil
 }
 
-// scriptGrace is how long a script may run when the server stops. A script that has written runs to its end, because
-// its changes cannot be undone.
+// scriptGrace is how long a script may keep running while the server stops. If a script has changed data, it runs to
+// completion, because its changes cannot be undone.
 const scriptGrace = time.Second
 
 // EndScripts makes running scripts end soon, because the server is stopping.

@@ -149,7 +149,7 @@ func (s *session) answerNext(in []byte) (n int, err error) {
 	return n, err
 }
 
-// answer runs one request, and drops the reply if the client has turned replies off.
+// The method `answer` runs one request, and drops the reply if the client has turned replies off.
 func (s *session) answer(args [][]byte) {
 	w := s.worker
 	before := len(w.call.Buf)
@@ -288,8 +288,8 @@ func (s *session) Close(why wire.Reason) {
 	s.worker.server.clients.remove(s)
 }
 
-// send queues an unsolicited message for the client. The first argument is the calling worker, or nil on another
-// goroutine. A client receives a message from itself after its reply, or before the reply in Redis 7.0.
+// The method `send` queues an unsolicited message for the client. The first argument is the calling worker, or nil on
+// another goroutine. A client receives a message from itself after its reply, or before the reply in Redis 7.0.
 func (s *session) send(from *worker, b []byte) {
 	if from == s.worker && from.current == s {
 		if !from.call.Redis70 {

@@ -9,7 +9,7 @@ import (
 )
 
 // The short path runs commands that have one key and never wait (command.Spec.Short). It makes the checks of session.do
-// and worker.run once per batch instead of once per command. It leaves a request to the general path as soon as
+// and worker.run once per batch instead of once per command. It falls back to the general path as soon as
 // anything is unusual: a restricted user, a transaction, a monitor, a busy shard, a full log. Everything that depends
 // on the key, such as WATCH, blocked clients and notifications, still goes through unlock.
 // TestShortPathEqualsGeneralPath compares the two paths.
@@ -176,7 +176,7 @@ func (w *worker) noteInPlace(name []byte) {
 	}
 }
 
-// peek answers a GET without a lock, and reports whether it succeeded.
+// The method `peek` answers a GET without a lock, and reports whether it succeeded.
 func (w *worker) peek(key int) bool {
 	c, p := &w.call, &w.peeked
 	found, ok := w.space.Peek(key, c.NowMS, p)

@@ -54,7 +54,7 @@ func (s *session) RefreshUser() {
 	}
 }
 
-// CacheScript remembers a script that another node runs for the client. That node reports errors.
+// CacheScript caches a script that another node runs for the client. Reporting any errors is left to that node.
 func (s *session) CacheScript(text []byte) { _, _ = s.worker.server.scripts.Get(text) }
 
 // FindScript returns the text of a cached script, and how often the cache has been flushed.

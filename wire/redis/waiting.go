@@ -94,7 +94,8 @@ func (t *waiter) release() {
 	t.leave()
 }
 
-// leave ends a command whose client has disconnected. If a loop is serving the command, waiter.release ends it instead.
+// The method `leave` ends a command whose client has disconnected. If a loop is serving the command, waiter.release
+// ends it instead.
 func (t *waiter) leave() {
 	if t.gone.Load() && t.claimed.CompareAndSwap(false, true) {
 		t.session.worker.server.waiters.Remove(t, t.keys, t.targets)

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// A watchMark records the changes of a watched key that the key's version does not show. There are two such changes: a
+// A watchMark records those changes to a watched key that are not reflected in its version. There are two such changes: a
 // missing key is created and removed again, or an existing key's expiry is changed and then restored. The writer sets the
 // mark while the key is locked.
 type watchMark struct {

@@ -77,7 +77,7 @@ func (f *Fetch) complete() {
 	}
 }
 
-// ask starts to fetch a value.
+// The method `ask` starts to fetch a value.
 func (l *Loop) ask(ref tier.Ref, version uint64, size int) *Fetch {
 	var f *Fetch
 	if n := len(l.spare); n > 0 {
@@ -105,7 +105,7 @@ func (l *Loop) forget(f *Fetch) {
 	}
 }
 
-// Drop cancels all of a session's fetches. It reports whether the session has ever made one.
+// Drop cancels all of a session's fetches. It reports whether the session has ever started a fetch.
 func (l *Loop) Drop(s *Fetches) bool {
 	if s.asked != nil {
 		l.drop(s.asked)
@@ -121,8 +121,8 @@ func (l *Loop) drop(x *fetches) {
 	x.count, x.waits, x.again = 0, false, false
 }
 
-// Awaits reports whether the session is still waiting for a value. It waits for all its fetches, since they finish at
-// about the same time and their replies can share one write.
+// Awaits reports whether the session is still waiting for a value. A session waits for all its fetches, since they
+// finish at about the same time and their replies can share one write.
 func (s *Fetches) Awaits() bool { return s.asked != nil && s.asked.awaits() }
 
 func (x *fetches) awaits() bool {

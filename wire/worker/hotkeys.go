@@ -12,8 +12,8 @@ import (
 // that no pattern in a pipeline can bias the sample.
 //
 // Samples go into a space-saving sketch (Metwally et al. 2005) made of sets of eight counters. A key
-// without a counter takes over the smallest one in its set and inherits that counter's count. The inherited count is
-// the most by which the key can be overestimated. Counters identify keys by hash, and only the highest counters
+// without a counter takes over the smallest counter in its set and inherits that counter's count. The inherited count
+// is the most by which the key can be overestimated. Counters identify keys by hash, and only the highest counters
 // (hotNames of them) store the key itself. Counts are halved every ten seconds, so that old activity fades.
 //
 // Sampling costs a request one instruction and a branch. A loop's sketch takes 34 KB, and exists only
@@ -97,13 +97,13 @@ func (l *Loop) sampleName(db uint16, name []byte) {
 	l.sample(&k)
 }
 
-// sample records a key, and schedules the next sample.
+// The method `sample` records a key, and schedules the next sample.
 func (l *Loop) sample(k *slab.Key) {
 	l.hotWait = l.hot.distance()
 	l.hot.note(k.Hash, k.Bytes)
 }
 
-// note counts a key.
+// The method `note` counts a key.
 func (h *sketch) note(hash uint64, key []byte) {
 	if len(key) == 0 || !h.mu.TryLock() {
 		return
@@ -150,8 +150,8 @@ func (h *sketch) forget(set *hotSet, way int) {
 	}
 }
 
-// name stores a counter's key in a free entry, or in an entry whose counter is lower. It also updates sketch.floor, a
-// lower bound on the counters whose keys are stored.
+// The method `name` stores a counter's key in a free entry, or in an entry whose counter is lower. It also updates
+// sketch.floor, a lower bound on the counters whose keys are stored.
 func (h *sketch) name(set *hotSet, way int, hash uint64, key []byte) {
 	at, least := 0, ^uint32(0)
 	for i := range h.names {

@@ -40,7 +40,8 @@ func (l *Loop) End() {
 // Copied charges the turn for n bytes that a request copied within the store.
 func (l *Loop) Copied(n int) { l.Work -= n >> workShift }
 
-// Walked charges the turn for a scan of all shards or for a long list. The current request becomes the turn's last.
+// Walked charges the turn for a scan of all shards or for a long list. The current request becomes the
+// turn's last.
 func (l *Loop) Walked() { l.Work = 0 }
 
 // Done charges the turn for one key or request, and reports whether the turn is used up.

@@ -101,7 +101,7 @@ func (l *link) Send(d *sql.Delivery) (receipt *sql.Receipt, err error) {
 	return receipt, err
 }
 
-// A shard is a shard with a single replica.
+// A shard in these tests has a single replica.
 type shard struct {
 	node
 	path    string

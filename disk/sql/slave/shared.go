@@ -100,8 +100,8 @@ func (s *Slave) share(running Threads) error {
 	return s.save(text)
 }
 
-// clearPosition removes the stored position, because the files now hold it. In a cluster it stores the position
-// instead, because the stored position is always authoritative there.
+// clearPosition removes the stored position, because the slave's files now hold the position. In a cluster, where the
+// stored position is always authoritative, clearPosition updates it instead.
 func (s *Slave) clearPosition() error {
 	if s.options.Replicated {
 		return s.storePosition()

@@ -204,7 +204,8 @@ func (s *Slave) prepareStart() error {
 	return s.storePosition()
 }
 
-// fileError logs why the slave's files could not be written, and returns the error that refers to the log.
+// fileError logs why the slave's files could not be written, and returns an error that refers the client to the error
+// log.
 func (s *Slave) fileError(err error) error {
 	s.options.Log.Error("[mysql] the slave's files cannot be written", "error", err)
 	return errno.New(errno.MasterInfo)

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// A slave that is at least mergeBacklogMin behind commits many groups at once: up to mergeBytesMax of events, for up to
-	// mergeTimeMax. That bounds the memory of the commit and how long clients wait for its locks.
+	// If its backlog is at least mergeBacklogMin, a slave commits many groups at once: up to mergeBytesMax of events, for
+	// up to mergeTimeMax. These limits bound the commit's memory use and the time that clients wait for its locks.
 	mergeBacklogMin = 16 << 10
 	mergeBytesMax   = 256 << 10
 	mergeTimeMax    = 50 * time.Millisecond

@@ -69,7 +69,7 @@ func (t *Cache) ResolveName(schema, name string) (datadir.Name, error) {
 	return found, err
 }
 
-// Open returns the open table or parsed view with a name, loading it if necessary.
+// Open returns the named table or view, loading it if necessary.
 func (t *Cache) Open(schema, name string) (*planner.Source, error) {
 	found, err := t.ResolveName(schema, name)
 	if err != nil {
@@ -163,7 +163,7 @@ func (t *Cache) recover(table *disk.Table) error {
 	return rows.Close()
 }
 
-// OpenDefinition is Open, but also succeeds for a table whose rows cannot be read. Its Rows is then nil.
+// OpenDefinition is Open, but also succeeds for a table whose rows cannot be read. The field Rows is then nil.
 func (t *Cache) OpenDefinition(schema, name string) (*planner.Source, error) {
 	s, err := t.Open(schema, name)
 	if !errno.IsTableFileError(err) {
@@ -267,7 +267,7 @@ func (t *Cache) Redefine(source *planner.Source, do func() error) error {
 	return t.redefine(source.Schema, source.Name, source.Table.Path, do)
 }
 
-// PutView creates or replaces a view. It refuses one whose stored text exceeds the parser's limits.
+// PutView creates or replaces a view. It refuses a view whose stored text exceeds the parser's limits.
 func (t *Cache) PutView(schema, name string, v *frm.View) error {
 	_, _, err := parser.Parse([]byte(v.Text()), t.parserOptions)
 	if e, ok := err.(*errno.Error); ok && (e.Code == errno.StackOverrunNeedMore || e.Code == errno.OutOfResources) {

@@ -3,7 +3,7 @@
 //
 // Each sql.Session has one Txn, and only the methods of Txn change that state. Package executor reads rows
 // through the Txn, and package dml writes them through it. The Txn passes each call to the transaction
-// of the in-memory tables or to that of the data directory, which begins at first use (composite.go).
+// of the in-memory tables or to that of the data directory. The latter transaction begins at first use (composite.go).
 //
 // # How a transaction ends
 //
@@ -20,7 +20,7 @@
 //
 // # The binary log
 //
-// A Journal (journal.go) supplies the record that a commit carries, and follows rollbacks and savepoints.
+// A Journal (journal.go) supplies the record that a commit carries, and is notified of rollbacks and savepoints.
 //
 // # XA
 //

@@ -59,7 +59,7 @@ func New(host Host, v *variables.Session, counters *variables.SessionStatus, reg
 func (t *Txn) Active() bool { return t.active }
 
 // InProgress is like Active, but is false for an implicit transaction that has used only non-transactional tables.
-// MySQL does not count that as a transaction, and so lets the session change the settings of the next one.
+// MySQL does not count that as a transaction, so the session may still change the settings of the next transaction.
 func (t *Txn) InProgress() bool {
 	return t.active && (t.explicit || t.usedInnoDB || len(t.savepoints) > 0)
 }

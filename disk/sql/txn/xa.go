@@ -36,7 +36,7 @@ type XARegistry struct {
 	all map[XID]xaState
 }
 
-// add registers an active branch. It fails if another has the same gtrid and bqual, regardless of the format ID.
+// add registers an active branch. It fails if another branch has the same gtrid and bqual, regardless of the format ID.
 func (b *XARegistry) add(id XID) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

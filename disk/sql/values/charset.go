@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// ConvertCharset appends a string converted between the character sets of two collations. Missing characters become
-// '?', and the result `exact` is then false.
+// ConvertCharset appends a string converted between the character sets of two collations. Characters that the target
+// lacks become '?', and the result `exact` is then false.
 func ConvertCharset(dst, text []byte, from, to uint16) (_ []byte, exact bool) {
 	if isASCIICompatible(from) && isASCIICompatible(to) && isASCII(text) { // the common case, which needs no conversion tables
 		return append(dst, text...), true

@@ -15,8 +15,8 @@ type Truncated bool
 // Uint64 returns the bits of an Int or Uint.
 func (v *Value) Uint64() uint64 { return v.bits }
 
-// Int converts the value to an integer as CAST and functions do. Strings yield their leading digits, other numbers
-// are rounded, and a Uint keeps its bits.
+// Int converts the value to an integer in the same way as CAST and SQL functions. Strings yield their leading digits,
+// other numbers are rounded, and a Uint keeps its bits.
 func (v *Value) Int() int64 {
 	n, _, _ := v.ToInteger()
 	return int64(n)

@@ -1,7 +1,7 @@
 package values
 
-// Divide returns the quotient. Its fraction has the digits of both operands plus at least `more`, extended to a full
-// word so that later rounding can use them. ok is false if e is zero.
+// Divide returns the quotient. Its scale is at least the sum of the operands' scales plus `more`. The fraction is
+// extended to a full word, so that later rounding can use the extra digits. ok is false if e is zero.
 func (d *Decimal) Divide(e *Decimal, more int) (quotient Decimal, ok bool) {
 	if e.IsZero() {
 		return quotient, false
@@ -98,8 +98,8 @@ func multiplyWords(a []uint32, factor uint64) {
 	}
 }
 
-// divideStep subtracts the largest possible multiple of b from a, which is one word longer, and returns the
-// multiplier.
+// divideStep subtracts the largest possible multiple of `b` from `a`, and returns the multiplier. `a` is one word
+// longer than `b`.
 func divideStep(a, b []uint32) uint32 {
 	head := uint64(a[0])*wordBase + uint64(a[1])
 	guess, rest := head/uint64(b[0]), head%uint64(b[0])

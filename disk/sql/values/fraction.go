@@ -16,7 +16,7 @@ import (
 
 const microsPerSecond = 1000000
 
-// microsPerDigit is the value of the last digit, by the number of fractional digits.
+// microsPerDigit is the value of the last digit, indexed by the number of fractional digits.
 var microsPerDigit = [disk.FractionMax + 1]int{1e6, 1e5, 1e4, 1e3, 100, 10, 1}
 
 // SetFraction makes the type DATETIME(digits), TIMESTAMP(digits) or TIME(digits). The parameter `digits` must be at

@@ -17,7 +17,7 @@ func (v *Value) AppendMessage(dst []byte) []byte {
 	return varbin.AppendUints(plain.AppendEncoded(dst), uint64(v.detail), uint64(v.charset))
 }
 
-// ReadMessage reads a value whose text points into the message.
+// ReadMessage reads a value. The value's text points into the message.
 func (v *Value) ReadMessage(r *varbin.Reader) {
 	if *v = (Value{}); !r.More() {
 		r.Fail()

@@ -2,8 +2,8 @@ package values
 
 import "time"
 
-// When clocks go back, two instants have the same local time. A value read from a TIMESTAMP column records which of the
-// two it is, so that copying preserves the instant and sorting preserves the order.
+// When clocks go back, two instants have the same local time. A value that comes from a TIMESTAMP column remembers
+// which instant it represents, so that copying preserves the instant and sorting preserves the order.
 const (
 	firstPass = 1 + iota
 	secondPass

@@ -122,7 +122,7 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 	return value, problem, nil
 }
 
-// readsASCII reports whether a column of some type parses a string as a number or a date.
+// readsASCII reports whether a column of the given type parses a string as a number or a date.
 func readsASCII(t disk.Type) bool {
 	return !t.IsString() && t != disk.TypeEnum && t != disk.TypeSet && t != disk.TypeBit && t != disk.TypeJSON
 }

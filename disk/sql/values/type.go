@@ -222,7 +222,7 @@ func TypeOf(c *disk.Column) Type {
 	return t
 }
 
-// microsDigits are the decimals that DATETIME has as a number.
+// microsDigits is the number of decimals of a DATETIME in numeric context.
 const microsDigits = 6
 
 func temporalType(t disk.Type) disk.Type {

@@ -2,7 +2,7 @@
 //
 // Package sql has one Global for the server and one Session per connection. SET, SHOW VARIABLES and
 // @@name access variables by name. Statements read the frequently used ones from plain fields of Session,
-// which hooks (hooks.go) keep current. A session starts with the global values of that moment, and stores
+// which hooks (hooks.go) keep current. A new session starts with the current global values, and stores
 // only its own overrides.
 //
 // sysVars (table.go) defines every variable: its name, scope, kind and default. The kind validates and

@@ -31,7 +31,7 @@ func (s *Session) AppendImage(dst []byte) []byte {
 	return dst
 }
 
-// ImportImage gives the session the values of AppendImage. It ignores variables that this release lacks.
+// ImportImage gives the session the values that AppendImage encoded. It ignores variables that this release lacks.
 func (s *Session) ImportImage(r *varbin.Reader) {
 	var bigSelects bool
 	r.Flags(&bigSelects)

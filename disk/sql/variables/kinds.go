@@ -14,7 +14,7 @@ const unlimited = math.MaxUint64
 type (
 	// An integerKind is clamped to its range and rounded down to a multiple of step.
 	integerKind struct{ low, high, step uint64 }
-	// A boolKind is ON or OFF. InnoDB's are loose: they accept negative numbers as ON.
+	// A boolKind is ON or OFF. InnoDB's boolean variables are loose: they accept negative numbers as ON.
 	boolKind struct{ loose bool }
 	// A secondsKind is a number of seconds with a fraction.
 	secondsKind struct{ high float64 }

@@ -57,8 +57,9 @@ func (k sqlModeKind) value(s setting) values.Value { return values.OfString([]by
 // FormatMode formats a mode as @@sql_mode and SHOW CREATE print it.
 func FormatMode(m eval.Mode) string { return formatSet(uint64(m), modeNames) }
 
-// offFlagsShift is the position, in a setting, of the flags that an assignment to optimizer_switch turns off. Flags
-// that the assignment does not name keep their value, so the method `merge` applies the assignment to the old setting.
+// An assignment to optimizer_switch may turn flags off. offFlagsShift is the bit position of those flags in a setting.
+// Flags that the assignment does not name keep their value, so the method `merge` applies the assignment to the old
+// setting.
 const offFlagsShift = 32
 
 func (flagSetKind) merge(old, s setting) setting {

@@ -106,7 +106,7 @@ func (k *SessionStatus) Add(c Counter, n uint64) {
 	k.touched[c/64] |= 1 << (c % 64)
 }
 
-// AddReads counts the rows that a statement read and sorted.
+// AddReads counts the rows that a statement has read or sorted.
 func (k *SessionStatus) AddReads(r *eval.HandlerStats) {
 	if r.Point {
 		k.Add(pointReads, 1)

@@ -209,7 +209,7 @@ func (c *timestampColumn) eval(f *frame, rows selection) *numbers {
 	return out
 }
 
-// fractionalNumber replaces dateNumber where fractional seconds count.
+// fractionalNumber replaces dateNumber where fractional seconds matter.
 func fractionalNumber(packedSeconds, micros int64) int64 { return packedSeconds<<20 + micros }
 
 // A fractionalColumn decodes a DATETIME(n) or a TIMESTAMP(n).

@@ -55,7 +55,7 @@ func (c *compiler) isConstant(e eval.Expression) bool {
 	return constant
 }
 
-// isSilent reports whether no constant has raised a warning or an error so far.
+// isSilent reports whether all constants so far have been evaluated without a warning or an error.
 func (c *compiler) isSilent() bool { return !c.warned && c.ctx.Err == nil }
 
 // column returns e if it is a column that the scan reads.

@@ -25,7 +25,7 @@ func (d *doubles) finish(f *frame, rows selection) *doubles {
 	return d
 }
 
-// A doubleKernel computes doubles. Its result is valid for the selected rows until it is called again.
+// A doubleKernel computes doubles. Its result is valid for the selected rows until the kernel is called again.
 type doubleKernel interface {
 	eval(f *frame, rows selection) *doubles
 }
@@ -42,7 +42,8 @@ func newConstantDouble(x float64) *constantDouble {
 
 func (c *constantDouble) eval(*frame, selection) *doubles { return &c.out }
 
-// A numberAsDouble converts an integer or a decimal. The division rounds correctly while both of its operands are exact.
+// A numberAsDouble converts an integer or a decimal. The division rounds correctly as long as both of its operands are
+// exact.
 type numberAsDouble struct {
 	number  numberKernel
 	divisor float64
@@ -62,7 +63,8 @@ func (c *numberAsDouble) eval(f *frame, rows selection) *doubles {
 	return &c.out
 }
 
-// A doubleArithmetic applies one of the four basic operators. A division by zero is not finite, and so is declined.
+// A doubleArithmetic applies one of the four basic operators. A division by zero has no finite result, so the batch is
+// declined.
 type doubleArithmetic struct {
 	op   ast.Op
 	x, y doubleKernel

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// A column has common values, and rare ones at the limits of its type, which make kernels decline.
+// A column has common values, and rare ones at the limits of its type, which make kernels decline the batch.
 type column struct{ name, definition, common, rare string }
 
 var (

@@ -17,7 +17,7 @@ type IntegerSet struct {
 // A bitmap may take bitmapBitsFree bits, plus bitsPerElement per element, which is what a hash table would need.
 const bitmapBitsFree, bitsPerElement = 1 << 20, 128
 
-// NewIntegerSet returns the set of some integers.
+// NewIntegerSet returns a set of the given integers.
 func NewIntegerSet(elements []int64) *IntegerSet {
 	if len(elements) == 0 {
 		return &IntegerSet{bitmap: []uint64{0}}

@@ -34,7 +34,7 @@ func (n *numbers) declineNegative(f *frame, rows selection) {
 	f.declined = f.declined || all < 0
 }
 
-// A numberKernel computes numbers. Its result is valid for the selected rows until it is called again.
+// A numberKernel computes numbers. Its result is valid for the selected rows until the kernel is called again.
 type numberKernel interface {
 	eval(f *frame, rows selection) *numbers
 }

@@ -39,12 +39,12 @@ func (t *truths) markUnknown(null nulls, rows selection) {
 	}
 }
 
-// A predicate evaluates a condition. Its result is valid for the selected rows until it is called again.
+// A predicate evaluates a condition. Its result is valid for the selected rows until the predicate is called again.
 type predicate interface {
 	test(f *frame, rows selection) *truths
 }
 
-// keepTrue stores the rows for which a condition is true in the buffer `room`, which may alias rows.
+// keepTrue selects the rows that satisfy a condition. It stores them in the buffer `room`, which may alias `rows`.
 func keepTrue(holds *truths, rows selection, room *[disk.BatchRows]uint8) selection {
 	n := 0
 	for _, i := range rows { // without a branch, which would often be mispredicted
@@ -212,7 +212,7 @@ func (n *negation) test(f *frame, rows selection) *truths {
 	return &n.out
 }
 
-// A junction is AND or OR. Each item is evaluated for the rows that the earlier ones have not decided.
+// A junction is AND or OR. Each item is evaluated for the rows that the earlier items have not decided.
 type junction struct {
 	items    []predicate
 	deciding truth // false for AND, true for OR

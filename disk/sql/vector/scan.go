@@ -16,8 +16,8 @@ type Table struct {
 	Used       []bool // the columns that the cursor returns; nil: all
 	Form       disk.Form
 	Conditions []eval.Expression // a row must satisfy all of them
-	// KeyFilters reject rows that satisfy Conditions but that a later join would drop. They are optional: a row that fails
-	// them may be returned.
+	// KeyFilters reject rows that satisfy Conditions but that a later join would drop. Applying the filters is optional,
+	// so a row that fails them may still be returned.
 	KeyFilters []KeyFilter
 	Grouping   *Grouping // nil: every row is returned
 	StopsEarly bool      // the caller may need only some rows, so the cursor is not read ahead
@@ -61,8 +61,8 @@ type Scan struct {
 }
 
 // NewScan returns a Scan that continues reading from the cursor of a non-locking read. It returns nil if no kernel
-// applies. The values of parameters and of other tables' columns are fixed now. The caller closes the cursor after the
-// Scan.
+// applies. The values of parameters and of other tables' columns are captured by this call. The caller closes the
+// cursor after closing the Scan.
 func NewScan(ctx *eval.Context, cursor disk.Cursor, table Table) *Scan {
 	if _, batches := cursor.(disk.BatchCursor); table.StopsEarly && !batches {
 		return nil

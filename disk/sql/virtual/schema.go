@@ -15,7 +15,7 @@ import (
 // A Table defines a table whose data is stored outside the data directory.
 type Table struct {
 	Definition string // CREATE TABLE; the first column is the key that Read accepts
-	// Read starts a scan of the rows with a key, or of all rows if key is nil. The callback `wanted` reports which
+	// Read starts a scan of the rows with the given key, or of all rows if key is nil. The callback `wanted` reports which
 	// columns the query uses; the others may be NULL. Read must be safe for concurrent use.
 	Read func(key []byte, wanted func(column int) bool) Reader
 }

@@ -8,7 +8,7 @@
 // if their hardware is present. The command appends a checksum of the whole content to the version,
 // and prints the result.
 //
-// firmware/image/image.sh runs it. firmware/boot reads the files that it writes: /lib/drivers,
+// firmware/image/image.sh runs it. firmware/boot reads the files that the command writes: /lib/drivers,
 // /etc/version, /etc/keys and /etc/line.
 //
 //	drivers.go     kernel modules and the devices that need them

@@ -158,7 +158,7 @@ func soaksThatKeep(ctx context.Context, s *settings) (held bool, err error) {
 	return true, nil
 }
 
-// crashes kills a server under load and checks its recovery.
+// The check `crashes` kills a server under load and checks its recovery.
 func crashes(ctx context.Context, s *settings) (bool, error) {
 	o := crash.Options{Panda: s.panda, Rounds: s.or(s.rounds, 10, 0), Seed: s.orTime(), Folder: s.dir, Flash: s.flash, Log: s.log}
 	for _, o.Fsync = range s.fsyncs() {

@@ -25,7 +25,7 @@ const (
 	KindEvict  Kind = 5 // the key was evicted to free memory; on a replica, the sequence is 0 and CAS is the item's stamp
 	KindFlush  Kind = 6 // an item that a flush had invalidated was removed
 	// KindFlushAll invalidates the items up to the marks in Value (marks.go). A mark with sequence 0 means that the
-	// slot's later records carry another store's sequences; earlier releases wrote that instead of KindDiscard.
+	// slot's later records carry another store's sequences; earlier releases wrote such a mark instead of KindDiscard.
 	KindFlushAll Kind = 7
 	// KindState holds protocol state that is needed after a restart. Key names the protocol, and Value holds the state.
 	KindState Kind = 8

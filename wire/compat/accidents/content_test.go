@@ -24,7 +24,8 @@ const schema = `SET GLOBAL log_bin_trust_function_creators = 1; CREATE DATABASE 
 	GRANT SELECT ON shop.shared TO clerk@localhost IDENTIFIED BY 'pencil'; GRANT SELECT (id) ON shop.own TO clerk@localhost;
 	GRANT EXECUTE ON FUNCTION shop.word TO clerk@localhost; GRANT SHOW VIEW ON shop.* TO clerk@localhost`
 
-// lateDefinitions change the system tables, which are MyISAM tables even in a cluster, in the node's last run.
+// lateDefinitions are executed in the node's last run. They change the system tables, which are MyISAM tables even in a
+// cluster.
 const lateDefinitions = `GRANT SELECT ON shop.* TO needle@localhost IDENTIFIED BY 'pencil'; CREATE PROCEDURE shop.late() SELECT 'needle'`
 
 // A cluster has no MERGE tables.

@@ -84,7 +84,7 @@ var isNew = regexp.MustCompile(`^(stopped|killed)/mysql/removed$`)
 // is a backup, and a cluster creates the tables of all engines in InnoDB.
 var repeatedFiles = regexp.MustCompile(`/data/shop/(plain|text|packed)\.|^archive/.*/mysql/(mysql|shop)/|/mysql/(help_|time_zone|ndb_|servers|func|slow_log|general_log|host|plugin|proxies_priv|procs_priv|columns_priv)[^/]*$|/shop/(audit|secret|audited|shared)\.(frm|ibd)$|#P#p1`)
 
-// gateSample matches the combinations that the gate tries.
+// gateSample matches the combinations that `make test` tries.
 var gateSample = regexp.MustCompile(`^(stopped|killed)/0+2.log/truncated$|^stopped/mysql/(shop/audited.TRG/removed|mysql/(removed|unreadable)|mysql/user.MYD/(emptied|content)|ibdata1/removed|ib_logfile0/removed)$|` +
 	`^killed/mysql/(ib_logfile0/(removed|content)|ib_logfile1/removed|shop/(own.ibd/removed|plain.frm/removed|plain.MYD/end|text.CSV/shortened|packed.ARZ/shortened|merged.MRG/emptied|own.frm/content))$`)
 

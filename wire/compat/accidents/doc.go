@@ -1,8 +1,8 @@
 // Package accidents contains only tests. They damage one file of a node at a time, start panda, and require correct
 // data or a clear refusal.
 //
-// The files are those of a single node and of a cluster's only node, each stopped or killed, and those of a backup, of
-// the binary log that is replayed on it, and of an archive.
+// The files come from a standalone node and from a one-node cluster, each either stopped or killed. They also come from
+// a backup, from the binary log that is replayed on that backup, and from an archive.
 // Each file is removed, emptied, truncated, overwritten at its start or in its content, or made unreadable.
 // A table's files also lose their last line, or single bits. Then
 //
@@ -12,7 +12,7 @@
 // A cluster's node may also refuse by running without MySQL, if its status or its log names the cause. It may then
 // write only the files that mayWrite lists.
 //
-// The gate tries a fixed sample, and PANDA_TEST=long tries every combination. The tests run faster with TMPDIR on a
+// `make test` tries a fixed sample, and PANDA_TEST=long tries every combination. The tests run faster with TMPDIR on a
 // tmpfs.
 //
 // Other tests fill the disk, and make syncs fail.

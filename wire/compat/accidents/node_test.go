@@ -26,7 +26,7 @@ const (
 	password = "pencil"
 	// waitMax bounds each wait for a condition. No result depends on it unless a node hangs.
 	waitMax = time.Minute
-	// nobody is the user that runs the nodes if the test runs as root, because root can read every file.
+	// The account `nobody` is the user that runs the nodes if the test runs as root, because root can read every file.
 	nobody = 65534
 )
 
@@ -132,8 +132,8 @@ func (s *site) start(flags ...string) *node {
 // unavailable is the error of a cluster's node without a usable replica.
 const unavailable = 1297
 
-// answers reports whether MySQL promptly accepts or refuses a login. A cluster node delays the login until there is a
-// leader.
+// The method `answers` reports whether MySQL promptly accepts or refuses a login. A cluster node delays the login until
+// there is a leader.
 func (n *node) answers() bool {
 	result := make(chan error, 1)
 	go func() { // ends with the node

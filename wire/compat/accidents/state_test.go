@@ -14,7 +14,7 @@ func isCluster(state string) bool { return strings.HasSuffix(state, "-cluster") 
 func isKilled(state string) bool  { return strings.HasPrefix(state, "killed") }
 func isCopy(state string) bool    { return state == "backup" || state == "archive" || state == "binlog" }
 
-// prepare leaves the files of a state in the folder "pristine".
+// The method `prepare` creates the files of a state in the folder "pristine".
 func (s *site) prepare(state string) {
 	s.inCluster = isCluster(state)
 	n := s.start()
@@ -78,7 +78,7 @@ func (s *site) folderOf(state string) string {
 	return s.path("data")
 }
 
-// open starts a node on a changed copy of the pristine files. It returns nil after a refusal.
+// open starts a node on a changed copy of the pristine files. It returns nil if the node refuses to start.
 func (s *site) open(state string, change func(folder string)) *node {
 	copyTree(s.t, s.path("pristine"), s.folderOf(state))
 	change(s.folderOf(state))

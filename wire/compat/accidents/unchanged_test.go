@@ -18,11 +18,13 @@ var (
 	transientFiles = regexp.MustCompile(`(^|/)(panda-in-use|panda-reserve|panda-statistics)$`)
 	keyspaceFiles  = regexp.MustCompile(`^(KEYSPACE|\d+\.log)$`)
 	memberFiles    = regexp.MustCompile(`^cluster/(node.json|state|topology.db)$|^mysql/panda-superseded$|/data/mysql-bin.(crc-)?0+2$|\.raft$`)
-	// recoveredFiles are written by InnoDB's crash recovery. Without a crash, it writes only a checkpoint to ib_logfile0.
+	// recoveredFiles are written by InnoDB's crash recovery. Without a crash, InnoDB writes only a checkpoint to
+	// ib_logfile0.
 	recoveredFiles = regexp.MustCompile(`/(ibdata1|panda-replica-pages)$|\.ibd$`)
 )
 
-// mayWrite reports whether a node that runs without MySQL because of a damaged file may change or add another one.
+// A damaged file can leave a node running without MySQL. mayWrite reports whether such a node may change or create
+// another file.
 func mayWrite(state, damaged, name string, isNew bool) bool {
 	switch {
 	case keyspaceFiles.MatchString(name), transientFiles.MatchString(name):
@@ -35,7 +37,8 @@ func mayWrite(state, damaged, name string, isNew bool) bool {
 	return path.Base(name) == "ib_logfile0" || memberFiles.MatchString(name) || isKilled(state) && recoveredFiles.MatchString(name)
 }
 
-// checkUnchanged compares the files after a refusal with their earlier checksums. A process that exits may change none.
+// checkUnchanged compares the files after a refusal with their earlier checksums. A process that exits must not change
+// any file.
 func (s *site) checkUnchanged(state, damaged string, before map[string]uint32, hasRun bool) {
 	after := sumFiles(s.t, s.folderOf(state))
 	for name := range before {

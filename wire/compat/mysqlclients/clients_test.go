@@ -133,7 +133,7 @@ func TestConnectorJ(t *testing.T) {
 	}
 }
 
-// compare fails with the first lines that differ.
+// The function `compare` fails the test and prints the first lines that differ.
 func compare(t *testing.T, want, got []string) {
 	t.Helper()
 	const most = 10

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// The health port shows a load balancer whether a node serves the cluster's tables, and an operator can reset a lost
+// The health port tells a load balancer whether a node serves the cluster's tables. Also, an operator can reset a lost
 // root password.
 func TestHealthPortAndLostPassword(t *testing.T) {
 	address := ports.Address(t)

@@ -36,8 +36,8 @@ func TestDjangoWhileLeadersDie(t *testing.T) {
 	testSite(t, port, install, append(install, port), "SELECT title FROM tenant_site.django_flatpage")
 }
 
-// testSite posts to a web site and reads it while the leader is killed again and again. Only the request that a kill
-// interrupts may fail, and every acknowledged post must stay.
+// testSite posts to a web site and reads the site while the leader is killed again and again. Only the request that a
+// kill interrupts may fail, and every acknowledged post must stay.
 func testSite(t *testing.T, port string, install, serve []string, titles string) {
 	c := Start(t, Options{})
 	c.Nodes[0].Must("CREATE DATABASE tenant_site CHARACTER SET utf8; GRANT ALL ON tenant_site.* TO site@localhost IDENTIFIED BY 'secret'")
@@ -113,7 +113,8 @@ func (s *site) postAndRead() error {
 	return s.request("", title)
 }
 
-// request posts a title, or only reads the page if the title is empty. The page must contain the expected text.
+// The helper `request` posts a title, or only reads the page if the title is empty. The page must contain the expected
+// text.
 func (s *site) request(title, want string) error {
 	defer func(start time.Time) { s.slowest = max(s.slowest, time.Since(start)) }(time.Now())
 	client := &http.Client{Timeout: Patience, Transport: &http.Transport{DisableKeepAlives: true}}

@@ -191,7 +191,7 @@ func (b *Bank) Transfers() int {
 }
 
 // Check stops the clients. It fails the test unless the ledger has every acknowledged transfer, has no refused
-// transfer, and matches every balance. It reads through the ReadPort of each node, which must be running.
+// transfer, and matches every balance. It reads from each node's ReadPort, so the nodes must be running.
 func (b *Bank) Check(nodes ...*Node) BankReport {
 	b.t.Helper()
 	b.Stop()

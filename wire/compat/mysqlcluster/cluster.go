@@ -21,7 +21,8 @@ type Options struct {
 
 	Binary string // "": the one under test
 	Disks  bool   // each node keeps the cluster's files on a Disk
-	// Loopback runs the nodes on free ports of this host. That needs no root and suits the gate, but has no network faults.
+	// Loopback runs the nodes on free ports of this host. That needs no root and suits `make test`, but cannot simulate
+	// network faults.
 	Loopback bool
 }
 

@@ -1,7 +1,8 @@
 // Package mysqlcluster tests MySQL in the cluster from outside, with real processes, and is the harness for such tests.
 //
 // Each node runs in a network namespace of its own, joined to the others and to the test by a bridge. A fault between
-// nodes therefore never cuts a client off from its node. The namespaces need root, and tests skip without it.
+// nodes therefore never cuts a client off from its node. The namespaces need root privileges; without them the tests
+// are skipped.
 // With Options.Loopback, no namespaces are needed.
 //
 // # Types

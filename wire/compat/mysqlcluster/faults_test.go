@@ -21,7 +21,7 @@ const (
 	faultDuration = 5 * time.Second
 )
 
-// faults lists functions that apply a fault to a victim node, and return when the fault is over.
+// Each function in `faults` applies a fault to a victim node, and returns when the fault is over.
 var faults = []struct {
 	name  string
 	cause func(c *Cluster, victim *Node)
@@ -58,7 +58,8 @@ var faults = []struct {
 	}},
 }
 
-// TestBankUnderFaults runs the bank, registers and DDL through all nodes, with a fault every ten seconds for ten minutes.
+// TestBankUnderFaults runs three workloads (the bank, the registers and DDL) through all nodes, with a fault every ten
+// seconds for ten minutes.
 func TestBankUnderFaults(t *testing.T) {
 	c := Start(t, Options{})
 	random := rand.New(rand.NewPCG(testenv.Seed(t), 0))

@@ -17,8 +17,8 @@ import (
 // insideNetwork is set in the environment of a test binary that Main has started again.
 const insideNetwork = "PANDA_INSIDE_NETWORK"
 
-// Main is the TestMain of a package that uses a Network. Except in the gate tier, it runs the tests in their own
-// namespaces.
+// Main is the TestMain of a package that uses a Network. Except in the default tier (`make test`), it runs the tests in
+// their own namespaces.
 func Main(m *testing.M) {
 	flag.Parse()
 	// unshare has made all mounts private. Making them shared again propagates the unmounting of a Disk to the nodes,
@@ -51,7 +51,8 @@ type Network struct {
 
 var networks atomic.Int32
 
-// NewNetwork makes a bridge without hosts. It skips the test in the gate, and where namespaces cannot be made.
+// NewNetwork makes a bridge without hosts. It skips the test in the default tier (`make test`), and wherever namespaces
+// cannot be made.
 func NewNetwork(t testing.TB) *Network {
 	t.Helper()
 	if !testenv.Bench() {

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// refuses checks that a command fails with the given text.
+// The function `refuses` checks that a command fails with the given text.
 func refuses(t *testing.T, n *Node, text string, args ...string) {
 	t.Helper()
 	if _, err := n.TryOrder(args...); err == nil || !strings.Contains(err.Error(), text) {

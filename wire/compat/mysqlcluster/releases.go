@@ -12,8 +12,8 @@ import (
 // releases has the commits of the earlier releases that tests run.
 var releases = map[string]string{"0.3.0": "a3e61cbd", "1.0.0-rc1": "e8571ba0"}
 
-// FetchReleases downloads the modules of the releases, which the tests cannot do from their network namespace. Call it
-// before Main. If it fails, building a release reports what is missing.
+// FetchReleases downloads the modules of the releases, because the tests cannot download them from inside their network
+// namespace. Call it before Main. If the download fails, BuildRelease later reports what is missing.
 func FetchReleases() {
 	if !testenv.Long() || os.Getenv(insideNetwork) != "" {
 		return

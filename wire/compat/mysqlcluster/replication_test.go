@@ -211,7 +211,8 @@ func TestWipedNodeIsCopiedUnderLoad(t *testing.T) {
 	}
 }
 
-// TestLeadersCost compares a leader with one server that syncs its binary log, under sysbench's write-only transaction.
+// TestLeadersCost compares a leader with a standalone server that syncs its binary log, under sysbench's write-only
+// transaction.
 func TestLeadersCost(t *testing.T) {
 	testenv.BenchOnly(t)
 	needSysbench(t)

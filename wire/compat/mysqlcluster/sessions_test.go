@@ -116,7 +116,7 @@ func TestOneConnectionOverAllDatabases(t *testing.T) {
 	t.Run("mysqldump", func(t *testing.T) { testDump(t, c.Nodes[2]) })
 }
 
-// testDump restores a dump of all databases on one server, which must then give the same dump.
+// testDump restores a dump of all databases on a standalone server, which must then give the same dump.
 func testDump(t *testing.T, n *Node) {
 	home := mysqld.Home(t, "mysql-5.7")
 	run := func(program, socket, input string, args ...string) string {

@@ -37,7 +37,7 @@ func awaitBalance(t *testing.T, c *Cluster) (s Status, replicas, leaders map[int
 	return s, replicas, leaders
 }
 
-// persist runs an idempotent statement until it succeeds.
+// The function `persist` retries an idempotent statement until it succeeds.
 func persist(t *testing.T, n *Node, statement string) {
 	var conn *mysqld.Conn
 	for start := time.Now(); ; Rest(50 * time.Millisecond) {

@@ -61,7 +61,7 @@ func Start(t testing.TB, dir string, options ...string) *Server {
 		"--innodb-buffer-pool-size=64M", "--max-allowed-packet=64M"}, options...))
 }
 
-// StartMariaDB starts a MariaDB 10.11 on a data directory, which it upgrades, or initializes if it is empty.
+// StartMariaDB starts a MariaDB 10.11 on a data directory. It initializes an empty directory, and upgrades any other.
 func StartMariaDB(t testing.TB, dir string, options ...string) *Server {
 	t.Helper()
 	home := filepath.Join(Home(t, "mariadb"), "usr")
@@ -86,7 +86,7 @@ func StartMariaDB(t testing.TB, dir string, options ...string) *Server {
 	return launch(t, program, dir, options)
 }
 
-// StartMySQL57 starts a MySQL 5.7 on a data directory, which it initializes if it is empty.
+// StartMySQL57 starts a MySQL 5.7 on a data directory, initializing the directory if it is empty.
 func StartMySQL57(t testing.TB, dir string, options ...string) *Server {
 	t.Helper()
 	return startNewer(t, Home(t, "mysql-5.7"), dir, nil, options)
@@ -112,7 +112,7 @@ func startNewer(t testing.TB, home, dir string, always, options []string) *Serve
 	return launch(t, program, dir, append(append(common, "--skip-networking", "--skip-grant-tables"), options...))
 }
 
-// launch starts a program and connects as soon as it answers.
+// launch starts a program and connects as soon as the program answers.
 func launch(t testing.TB, program, dir string, options []string) *Server {
 	t.Helper()
 	run, err := os.MkdirTemp("", "mysqld-") // a socket's path has at most 107 bytes
@@ -168,8 +168,8 @@ func (s *Server) Log() string {
 	return string(text)
 }
 
-// Wrong reports whether InnoDB logged an error at startup. It ignores errors about the files of tables that were being
-// created, because a killed MySQL leaves such files too.
+// Wrong reports whether InnoDB logged an error at startup. It ignores errors about the files of tables that
+// were being created, because a killed MySQL leaves such files too.
 func (s *Server) Wrong() bool {
 	unborn := strings.NewReplacer("InnoDB: Error: tablespace id 0 in file", "", "InnoDB: Error: the size of single-table tablespace file", "")
 	return strings.Contains(unborn.Replace(s.Log()), "InnoDB: Error")

@@ -19,9 +19,9 @@
 // and shows that the check detects planted faults.
 //
 // A run has rounds. Each round creates a shop, causes four faults, and moves the shop to its shard during one of the
-// faults. The round then stops the clients and checks all replicas. Readers check during the faults that they see whole
-// transactions, and every transaction that was acknowledged. A failed test keeps the nodes' logs and files, and prints
-// their location.
+// faults. The round then stops the clients and checks all replicas. During the faults, readers check that they see only
+// whole transactions, and that no acknowledged transaction is missing. A failed test keeps the nodes' logs and files,
+// and prints their location.
 //
 // The long tier runs TestHistories for an hour, and PANDA_TEST_SCALE shortens it. The test needs the prerequisites of
 // mysqlcluster, plus loop devices, Java, Node.js, and Debian's php-mysql and python3-mysqldb.

@@ -124,7 +124,7 @@ func (r *trial) logf(format string, args ...any) {
 	r.t.Logf("%s %s", time.Now().Format("15:04:05.000"), fmt.Sprintf(format, args...))
 }
 
-// persist repeats some work on new connections until it succeeds. A leader may change at any time.
+// The helper `persist` retries some work on new connections until the work succeeds. A leader may change at any time.
 func (r *trial) persist(what string, n *node, port int, work func(*mysqld.Conn) error) {
 	r.t.Helper()
 	testenv.Await(r.t, what, func() bool {
@@ -244,8 +244,8 @@ func moveState(n *node, s *shop) string {
 	return ""
 }
 
-// move repeats the command as an operator does, since faults can make it fail. DDL restarts a copy, so after a
-// failure the clients stop sending DDL.
+// The method `move` repeats the move command as an operator would, since faults can make it fail. DDL restarts a copy,
+// so after a failure the clients stop sending DDL.
 func (r *trial) move(s *shop) {
 	defer r.withoutDDL.Store(false)
 	testenv.Await(r.t, "the move of "+s.name, func() bool {
@@ -278,8 +278,9 @@ func findDivergence(log string) (lines []string, excused int) {
 	return lines, len(all) - len(lines)
 }
 
-// check stops the clients, and compares each replica with the history and with the other replicas. The clients then
-// continue, but no longer use the shops that are being closed. If the test has failed, this method ends the test.
+// The method `check` stops the clients, and compares each replica with the history and with the other replicas. The
+// clients then continue, but no longer use the shops that are being closed. If the test has failed, this method ends
+// the test.
 func (r *trial) check(closing ...*shop) {
 	r.t.Helper()
 	shards := len(r.c.AwaitSettled().MySQL.Shards)

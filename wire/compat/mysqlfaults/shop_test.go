@@ -67,7 +67,7 @@ func (s *shop) newStep(random *rand.Rand, f *form) step {
 	return step{f, v}
 }
 
-// record adds a transaction that has ended to the history.
+// The method `record` adds a finished transaction to the history.
 func (s *shop) record(x *transaction) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -166,7 +166,7 @@ func (s *shop) check(contents facts) (findings []string) {
 	return findings
 }
 
-// explains reports whether the excess contains the transaction's whole ownEffect, multiplied by sign.
+// The predicate `explains` reports whether the excess contains the transaction's whole ownEffect, multiplied by sign.
 func (x *transaction) explains(excess facts, sign int) bool {
 	for f, a := range x.ownEffect() {
 		if excess[f] != (amount{sign * a.rows, sign * a.sum}) {

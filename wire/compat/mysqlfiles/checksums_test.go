@@ -170,7 +170,7 @@ func TestReplacedDataFile(t *testing.T) {
 	}
 }
 
-// After a kill between statements, changed rows are refused, unless MySQL has changed them.
+// After a kill between statements, panda refuses rows that were altered on disk, unless MySQL altered them.
 func TestMyISAMAfterKill(t *testing.T) {
 	s := newCheckedDir(t)
 	s.Must("create table pending like fixed; create table intact like fixed; insert into fixed values (4, 0, 'last'); update dynamic set n = 1; update parts set n = 1")
@@ -353,7 +353,7 @@ func TestEditedCSV(t *testing.T) {
 	s.want("flush tables; select count(*) from text", "3;")
 }
 
-// MySQL uses the files that have checksums, and panda mistakes none of MySQL's changes for damage, even if MySQL is
+// MySQL uses the files that have checksums, and panda does not mistake MySQL's changes for damage, even if MySQL is
 // killed.
 func TestSmallChecksumsBesideMySQL(t *testing.T) {
 	s := newCheckedDir(t)

@@ -26,7 +26,7 @@ var lifeTables = map[string]string{
 	"parts":   "(id int auto_increment primary key, n int, v char(9)) engine=myisam partition by hash (id) partitions 2",
 }
 
-// A life is the history of a data directory, and the rows that it should have.
+// A `life` holds the history of a data directory, and the rows that it should have.
 type life struct {
 	*mysqld.Server
 	*rand.Rand

@@ -45,7 +45,7 @@ func TestInsert(t *testing.T) {
 	s.Stop()
 }
 
-// insertRows inserts 30 rows into each table. If clean is false, it leaves the directory as a kill would.
+// insertRows inserts 30 rows into each table. If `clean` is false, it leaves the directory as a kill would.
 func insertRows(t *testing.T, dir string, from int, clean bool) {
 	t.Helper()
 	d, err := datadir.Open(dir, datadir.Options{Write: true})

@@ -23,8 +23,8 @@ var fullGroups = []string{
 	"(select count(id) from seated where n + 0 = $other) >= 2",
 }
 
-// guards lists the places in which a condition from fullGroups protects an insert. Each consists of definitions and a
-// statement that uses them. $full stands for the condition, and $name for a unique name.
+// The variable `guards` lists the places in which a condition from fullGroups protects an insert. Each consists of
+// definitions and a statement that uses them. $full stands for the condition, and $name for a unique name.
 var guards = []struct{ definitions, group, statement string }{
 	{"do 0", "$other", "insert into seat (id, n) select $id, $other from dual where not $full"},
 	{"do 0", "$other", "replace into seat (id, n) select $id, $other from dual where not $full"},

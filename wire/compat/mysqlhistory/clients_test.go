@@ -121,8 +121,8 @@ func (s site) runClients(t *testing.T, settings string, work func(c *client)) {
 	group.Wait()
 }
 
-// try runs statements, and reports whether they have succeeded. After a deadlock or one of the expected errors it rolls
-// back; any other error fails the test.
+// The method `try` runs statements, and reports whether they have succeeded. After a deadlock or one of the expected
+// errors it rolls back; any other error fails the test.
 func (c *client) try(statements string, expected ...int) (answer *mysqld.Answer, ok bool) {
 	answer, err := c.Ask(statements)
 	if err == nil {

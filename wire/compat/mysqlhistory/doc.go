@@ -12,10 +12,10 @@
 //     tables must equal MySQL's. A failure is shrunk and printed as a script.
 //
 // The two servers do not take exactly the same locks, so judge_test.go decides whether a difference in waiting is
-// harmful. If only MySQL waits, the statement is moved before the open transactions. If MySQL then gives panda's
-// results, the wait was unnecessary. Otherwise panda is missing a lock. After a wait or a deadlock on only one server,
-// panda's tables must equal MySQL's. Alternatively, they must equal the tables that result from running the statements
-// in their order of completion, without waits. That order is then compared with MySQL, too. The steps after a
+// harmful. If only MySQL waits, the statement is reordered to run before the open transactions. If MySQL then gives
+// panda's results, the wait was unnecessary. Otherwise panda is missing a lock. After a wait or a deadlock on only one
+// server, panda's tables must equal MySQL's. Alternatively, they must equal the tables that result from running the
+// statements in their order of completion, without waits. That order is then compared with MySQL, too. The steps after a
 // difference are played on new tables.
 //
 // A failure is excused in two cases. The first is an outcome that MySQL leaves undefined, such as a race between two
@@ -24,8 +24,8 @@
 //
 // # Clients that run at once
 //
-// These histories check invariants that hold in any order. They run at each isolation level, on each kind of table,
-// and without and with the binary log. With the binary log, a slave must end with the same rows.
+// These histories check invariants that hold in any order. They run at each isolation level, on each kind of table, and
+// both with and without the binary log. With the binary log, a slave must end with the same rows.
 //
 //   - TestRandomHistories runs the generator's statements, and checks unique keys, foreign keys and indexes.
 //   - TestCounters and TestTransfers (ledger_test.go) count each acknowledged commit, through every form of write.

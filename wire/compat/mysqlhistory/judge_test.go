@@ -7,7 +7,7 @@ import (
 )
 
 // A verdict is the result of comparing panda's play of a schedule with MySQL's. A play is one execution of a schedule.
-// It ends as soon as a step waits on only one of the servers. The remaining steps become a new schedule.
+// A play ends as soon as a step waits on only one of the servers. The remaining steps become a new schedule.
 type verdict string
 
 const (
@@ -129,8 +129,8 @@ func (p *play) sessionSettings() (steps schedule) {
 }
 
 // openOutcome returns the reason why the outcome of the next step is undefined in MySQL, or the verdict `same` if it is
-// defined. Below REPEATABLE READ a session can read the changes of a statement that waits, and add rows where such a
-// statement has read.
+// defined. Below REPEATABLE READ a session can read the changes of a statement that waits, and insert rows into a range
+// that such a statement has already read.
 func (p *play) openOutcome(g *stage, next step) verdict {
 	switch waiter := slices.Index(g.busy[:], true); {
 	case g.busyCount() > 1:
@@ -191,7 +191,7 @@ func (c *comparison) finish(p *play) {
 	p.killed = killed[0] || killed[1]
 }
 
-// commitAll commits the transaction of each session as soon as it is idle.
+// commitAll commits the transaction of each session as soon as the session is idle.
 func (g *stage) commitAll() (killed bool) {
 	for {
 		waiting := g.busy

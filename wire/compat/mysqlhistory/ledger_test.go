@@ -25,8 +25,8 @@ var storages = []storage{
 	{"MEMORY", "primary key (id)", "engine=MEMORY", false},
 }
 
-// eachCase runs a history for each storage, and for each isolation level if the storage is transactional. The gate
-// takes only one of the levels for some storages. The settings choose the level and a binary log format that permits
+// eachCase runs a history for each storage, and for each isolation level if the storage is transactional. `make test`
+// uses only one of the levels for some storages. The settings choose the level and a binary log format that permits
 // that level.
 func eachCase(t *testing.T, all []storage, history func(t *testing.T, s site, st storage, settings string)) {
 	eachSite(t, func(t *testing.T, s site) {
@@ -132,7 +132,8 @@ func (s site) checkAccounts(t *testing.T, l *ledger) {
 	s.checkSlave(t, query)
 }
 
-// TestCounters adds to counters with every form of write. Each acknowledged commit counts once, and nothing else does.
+// TestCounters adds to counters with every form of write. Each acknowledged commit must be counted once, and nothing
+// else may be counted.
 func TestCounters(t *testing.T) {
 	t.Parallel()
 	eachCase(t, storages, func(t *testing.T, s site, st storage, settings string) {

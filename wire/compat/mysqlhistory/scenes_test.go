@@ -170,8 +170,9 @@ func compareScene(t *testing.T, stages pair, name, level, steps string) {
 	t.Errorf("%s, %s\nwant\n%s\nhave\n%s", name, level, outcomes[0], have)
 }
 
-// alike reports whether two plays are the same, or would be if B and C were swapped. When a step of A releases both,
-// they race on either server. The plays therefore also match if only the results of that step are swapped.
+// alike reports whether two plays are the same, or would be if B and C were swapped. When a step of A unblocks both B
+// and C, those two sessions race, on MySQL as well as on panda. The plays therefore also match if only the results of
+// that step are swapped.
 func alike(want, have string) bool {
 	if want == have {
 		return true

@@ -56,7 +56,7 @@ type stage struct {
 	ended    chan step // with the result as its text
 }
 
-// A pair is MySQL and panda.
+// A pair holds a MySQL server and a panda server.
 type pair [2]*stage
 
 func startPair(t *testing.T, options ...string) pair {
@@ -138,7 +138,7 @@ func (g *stage) await(session int) (got outcome) {
 }
 
 // settle collects the results of statements as they end, until the server reports that all other statements wait. MySQL
-// still reports a woken waiter until that waiter runs, so the server must also have no runnable thread. No result
+// reports a woken session as waiting until its thread runs, so the server must also have no runnable thread. No result
 // depends on timing; the pauses only save processor time.
 func (g *stage) settle(got outcome) outcome {
 	deadline, pause, confirmed := time.Now().Add(hangLimit), 200*time.Microsecond, 0
@@ -191,7 +191,7 @@ func (g *stage) waiterCount() (n int) {
 	return n + rows
 }
 
-// isAsleep reports whether no thread of a process runs, is ready to run, or waits for a disk.
+// isAsleep reports whether all threads of a process are asleep: none is running, runnable or waiting for a disk.
 func isAsleep(pid int) bool {
 	dir := fmt.Sprintf("/proc/%d/task/", pid)
 	threads, _ := os.ReadDir(dir)

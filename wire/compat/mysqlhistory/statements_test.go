@@ -300,8 +300,8 @@ func (g *generator) joinedUpdate(t *table, in scope) string {
 	return fmt.Sprintf("update %s a %s%s set %s where %s", first.name, hint, join, sets, condition)
 }
 
-// withoutCascades keeps a compared DELETE from reading the tables that its cascades change. MySQL's subqueries see those
-// changes row by row.
+// withoutCascades applies to a DELETE that is compared with MySQL. It keeps the DELETE from reading tables that the
+// DELETE's own cascades change. MySQL's subqueries see those changes row by row.
 func (g *generator) withoutCascades(in scope, t *table) scope {
 	rest := slices.DeleteFunc(slices.Clone(in.readable), func(other *table) bool { return g.compared && other.descendsFrom(t) })
 	if len(rest) == 0 {

@@ -15,7 +15,7 @@ t1 TIME(1), t4 TIME(4), t6 TIME(6), KEY (d0), KEY (d1), KEY (d6), KEY (s2), KEY 
 
 func (g generator) pick(choices ...string) string { return choices[g.IntN(len(choices))] }
 
-// grammar maps each placeholder to its templates. The first group is used where the depth is exhausted. The grammar
+// grammar maps each placeholder to its templates. The first group is used at the maximum nesting depth. The grammar
 // avoids several faults of MySQL 5.7.20. That version prints -00:00:00, rounds a computed time to second 60, keeps a
 // TIME in JSON modulo 32 hours, removes a whole value at [0] if it is not an array, and rounds a constant that it looks
 // up in an index of DATETIME.

@@ -84,7 +84,7 @@ func (s *shop) list(n int, value func() int) string {
 
 func (s *shop) oneOf(choices ...func() string) string { return choices[s.IntN(len(choices))]() }
 
-// narrowOrders returns a condition on orders o that an index narrows to at most a few hundred rows.
+// narrowOrders returns an indexed condition on the table `orders o`. It matches at most a few hundred rows.
 func (s *shop) narrowOrders() string {
 	n, f := s.order(), fmt.Sprintf
 	return s.pick(
@@ -104,7 +104,7 @@ func (s *shop) narrowOrders() string {
 	) + s.pick("", "", "", " AND o.total > 100", " AND o.state <> 'lost'", " AND o.coupon IS NOT NULL")
 }
 
-// wideOrders returns a condition on orders o that many rows satisfy.
+// wideOrders returns a condition that matches many rows of the table `orders o`.
 func (s *shop) wideOrders() string {
 	f := fmt.Sprintf
 	return s.pick("1", f("o.state = '%s'", s.pick(states...)), f("o.category = %d", 1+s.IntN(categories)), f("o.at < %s", s.at(s.order())),

@@ -51,7 +51,7 @@ func (d *dump) next() ([]byte, error) {
 	return p[1:], nil
 }
 
-// outline reads the stream to its end, and describes each event and the error that ends it.
+// outline reads the stream to its end, and describes each event and the error that ends the stream.
 func (d *dump) outline() string {
 	var b strings.Builder
 	for {
@@ -239,7 +239,7 @@ func (n *node) statusVariable(name string) string {
 	return strings.TrimPrefix(n.text("SHOW GLOBAL STATUS LIKE '"+name+"'"), name+" ")
 }
 
-// checkSemiSync checks that commits wait for the slave, stop waiting while it is disconnected, and wait again
+// checkSemiSync checks that commits wait for the slave, stop waiting while the slave is disconnected, and wait again
 // afterwards.
 func checkSemiSync(t *testing.T, slave *node) {
 	master := start(t, mysqld.StartPanda, 1, "--log-bin=log", "--max-binlog-size=4096")

@@ -131,7 +131,7 @@ func (n *node) catchUp(master *node) {
 	})
 }
 
-// compare checks that the slave has the master's tables of a database, with the same rows.
+// compare checks that the slave has the same tables and rows in a database as the master.
 func (n *node) compare(master *node, schema string) {
 	n.t.Helper()
 	tables := master.text("SHOW TABLES FROM " + schema)

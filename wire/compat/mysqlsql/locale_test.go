@@ -20,7 +20,7 @@ var languages = strings.Fields(`ar_AE ar_BH ar_DZ ar_EG ar_IN ar_IQ ar_JO ar_KW 
 
 const january = 2010 // a year in which 1 February is a Monday
 
-// namesOf asks the server for a language's months and days, as names_gen.go has them.
+// namesOf asks the server for a language's months and days, in the format of names_gen.go.
 func namesOf(s *mysqld.Server, language string) string {
 	s.Must("set lc_time_names='%s'", language)
 	var lists []string

@@ -18,8 +18,8 @@ var volatileSetup = []string{
 	"create function tick() returns int not deterministic return @r:=@r+1",
 }
 
-// sessionValues are the leaves that read a user variable or call a volatile or stored function. 5.5.9 folds
-// UUID() as if it were a constant, which panda must not do, so UUID() is always combined with RAND().
+// sessionValues are the leaves that read a user variable or call a volatile or stored function. 5.5.9 folds UUID() as
+// if it were a constant. Panda must not fold it, so UUID() is always combined with RAND().
 var sessionValues = map[byte][]string{
 	numeric:    lines("@n1|@n1|@n2|@n3|@n4|floor(rand())|(rand()<1)|length(concat(uuid(),floor(rand())))|(uuid_short()>rand())|sleep(0)|is_free_lock('l')|twice(2)"),
 	characters: lines("@s1|@s1|@s2|@s3|substring(uuid(),15+floor(rand()),1)"),

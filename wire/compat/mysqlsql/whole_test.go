@@ -163,7 +163,7 @@ func sorted(rows []string) []string {
 var wrongResults = []string{"errors", "rows", "table", "definition", "variables"}
 
 // refusesTimeAsText matches the errors with which MySQL refuses to compare a date or time with a string in a character
-// set other than latin1. Panda compares them.
+// set other than latin1. Panda allows such comparisons.
 var refusesTimeAsText = regexp.MustCompile(`^error (1267: .*NUMERIC|1271: )`)
 
 // The method `apart` returns the most serious kind of difference between two outcomes. In a sorted result, rows that tie
@@ -217,8 +217,8 @@ func (o *outcome) apart(p *outcome, ordered bool) (kind, want, have string) {
 	return "", "", ""
 }
 
-// tied reports whether two results differ only in the string that represents a group. A group may hold several strings
-// that compare equal, such as 'abc' and 'ABC', and SQL does not define which of them is returned.
+// The predicate `tied` reports whether two results differ only in the string that represents a group. A group may hold
+// several strings that compare equal, such as 'abc' and 'ABC', and SQL does not define which of them is returned.
 func (o *outcome) tied(p *outcome, s *statement) bool {
 	ours, theirs := keysOf(o.rows), keysOf(p.rows)
 	if !s.ordered() {
@@ -283,7 +283,7 @@ func laterSides(t *testing.T, seed uint64) (all []*side) {
 	return all
 }
 
-// agrees reports whether two servers give a statement the same result.
+// The predicate `agrees` reports whether two servers give a statement the same result.
 func (s *side) agrees(t testing.TB, other *side, st *statement) bool {
 	a, b := s.run(t, st), other.run(t, st)
 	kind, _, _ := a.apart(&b, st.ordered())

@@ -18,9 +18,9 @@
 //
 // TestStatements first records each file that has no recording yet. An interpreter of mysqltest's language
 // (language_test.go) sends the file's statements to MySQL 5.5.9, and reads the tables that each write may have changed
-// (record_test.go). MySQL 5.7, with the defaults of 5.5, then runs the same steps. A statement that an original does
-// not answer is left out. The recordings contain MySQL's statements, so they stay outside the repository. Delete them
-// after a change to the interpreter or to the servers' options.
+// (record_test.go). MySQL 5.7, with the defaults of 5.5, then runs the same steps. These two servers are called the
+// originals. A statement is left out if either original does not answer it. The recordings contain MySQL's statements,
+// so they stay outside the repository. Delete them after a change to the interpreter or to the servers' options.
 //
 // Each recording is replayed on a new panda. Where the originals agree, panda must agree with them (judge_test.go).
 // The comparison covers whether a statement fails, its rows and column names, the affected rows, the insert id, and

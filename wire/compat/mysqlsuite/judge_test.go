@@ -83,7 +83,7 @@ var (
 )
 
 // sameOrder reports whether two permutations of the same rows agree as far as the statement fixes their order. If a
-// sort key is not among the columns, ties cannot be seen, and the whole order counts.
+// sort key is not among the columns, ties cannot be detected, so the order must match exactly.
 func sameOrder(statement string, a, b *answer) bool {
 	text := literal.ReplaceAllString(strings.ToLower(strings.ReplaceAll(statement, "`", "")), "''")
 	for parentheses.MatchString(text) {
@@ -140,8 +140,8 @@ func (l *lineage) affects(words []string, seen map[string]bool) bool {
 	})
 }
 
-// follow records a step, together with the way in which panda's answer differs from both originals. It reports whether
-// the step uses an object that had already diverged.
+// The method `follow` records a step, together with the way in which panda's answer differs from both originals. It
+// reports whether the step uses an object that had already diverged.
 func (l *lineage) follow(st step, difference string, failed bool) (consequence bool) {
 	if st.Action == "table" {
 		l.diverged[tableWord(st.Name)] = difference != ""

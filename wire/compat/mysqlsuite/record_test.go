@@ -20,8 +20,8 @@ const (
 	// attemptsMax is how often the recording of a file is restarted to omit a statement that an original did not
 	// answer.
 	attemptsMax = 20
-	// A write may change tables that it does not name, and indirectTablesMax applies after such a write. All tables are
-	// then read, unless there are more than this number.
+	// A write may change tables that it does not name. After such a write, all tables are read, unless there are more than
+	// indirectTablesMax.
 	indirectTablesMax = 12
 )
 
@@ -64,7 +64,8 @@ func (r *recording) save(t *testing.T, file string) {
 	must(t, os.Rename(f.Name(), file))
 }
 
-// An original keeps its server from one file to the next, unless a file may have changed more than its databases.
+// An original keeps its server from one file to the next, unless a file may have changed state outside its own
+// databases.
 type original struct {
 	*product
 	server *player
@@ -236,7 +237,7 @@ func (s *player) baseTables() (tables []string) {
 	return tables
 }
 
-// record runs a test file on both originals. A statement that one of them does not answer is left out.
+// The helper `record` runs a test file on both originals. A statement that one of them does not answer is left out.
 func record(t *testing.T, s *suite, name string, old, newer *original) *recording {
 	omitted := map[string]bool{}
 	for attempt := 1; ; attempt++ {

@@ -89,7 +89,7 @@ func (s *replicationSuite) makeTemplate(t *testing.T) {
 	must(t, os.Mkdir(filepath.Join(s.template, "test"), 0o755))
 }
 
-// record writes the list of the tests that real servers pass, each with its formats.
+// The helper `record` writes the list of the tests that real servers pass, each with its formats.
 func (s *replicationSuite) record(t *testing.T) {
 	var mu sync.Mutex
 	passed := map[string][]string{}

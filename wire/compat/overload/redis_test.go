@@ -39,7 +39,7 @@ func restore(kind byte, value ...string) string {
 
 func dumpLength(n int) string { return string(binary.BigEndian.AppendUint64([]byte{0x81}, uint64(n))) }
 
-// compressed returns a compressed dump string that expands to 88 times its size.
+// The function `compressed` returns a compressed dump string that expands to 88 times its size.
 func compressed(n int) string {
 	packed := "\x00a" + strings.Repeat("\xe0\xff\x00", n)
 	return "\xc3" + dumpLength(len(packed)) + dumpLength(1+264*n) + packed

@@ -18,7 +18,7 @@ const (
 	keyCount  = databases * len(keyNames)
 	clientMax = 8
 
-	// The ballast makes a dump take some time. It has its own database, which only FLUSHALL changes.
+	// The ballast is filler data that slows a dump down. It has its own database, which only FLUSHALL changes.
 	ballastDB   = "2"
 	ballastKeys = 3000
 
@@ -110,7 +110,7 @@ func (s *step) notify(key int, event string) {
 	}
 }
 
-// touch fails the transactions that watch a key.
+// The method `touch` invalidates the transactions that watch a key.
 func (s *step) touch(key int) {
 	for i := range s.clients {
 		if c := &s.clients[i]; c.watched>>key&1 != 0 {
@@ -119,7 +119,7 @@ func (s *step) touch(key int) {
 	}
 }
 
-// write changes a key, and returns its argument `reply`. An empty value removes the key.
+// The method `write` changes a key, and returns its argument `reply`. An empty value removes the key.
 func (s *step) write(key int, value, event, reply string) string {
 	if value == noMembers {
 		value = ""

@@ -66,7 +66,7 @@ const soonMS = 2
 
 // mix selects the kinds of requests that one history concentrates on.
 type mix struct {
-	types     string // first letters of keys. With few, more requests conflict
+	types     string // first letters of keys. With fewer types, more requests conflict
 	notifies  bool
 	publishes bool
 	blocks    bool

@@ -25,7 +25,7 @@ const (
 )
 
 // The test's network namespaces cannot reach a package registry, so TestMain installs the clients before it enters
-// them.
+// those namespaces.
 func TestMain(m *testing.M) {
 	if testenv.Long() && os.Getenv("PANDA_CLIENTS_INSTALLED") == "" {
 		exec.Command("sh", script, "install").Run() // an application that is missing fails its test
@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 	mysqlcluster.Main(m)
 }
 
-// A cluster has three nodes at the level quorum. The first node is the initial owner.
+// A cluster has three nodes at the level "quorum". The first node is the initial owner.
 type cluster struct {
 	*mysqlcluster.Cluster
 	t        *testing.T
@@ -130,7 +130,7 @@ func (c *cluster) connect(n *mysqlcluster.Node) *redistest.Client {
 	return client
 }
 
-// separate drops all packets between a host and others, until Heal.
+// The helper `separate` drops all packets between a host and others, until Heal.
 func (c *cluster) separate(host int, others ...int) {
 	for _, other := range others {
 		c.Drop(host, other)

@@ -93,8 +93,8 @@ func FuzzDecodeKey(f *testing.F) {
 	})
 }
 
-// FuzzNumbers checks that both dialects agree on a number, unless it is too long for the new one or truncated by the
-// old one.
+// FuzzNumbers checks that both dialects agree on a number, unless it is too long for the new dialect or is truncated by
+// the old dialect.
 func FuzzNumbers(f *testing.F) {
 	for _, c := range cNumbers {
 		f.Add([]byte(c.in))

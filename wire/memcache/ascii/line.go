@@ -51,7 +51,7 @@ const (
 	eightSPs = 0x2020202020202020
 )
 
-// spaces marks the space bytes of x in the top bit of each byte.
+// The function `spaces` returns a mask in which a byte's top bit is set if that byte of x is a space.
 func spaces(x uint64) uint64 {
 	x ^= eightSPs
 	return ^(x&lowBits + lowBits | x | lowBits)

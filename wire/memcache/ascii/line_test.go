@@ -71,7 +71,7 @@ func TestTokens(t *testing.T) {
 }
 
 // TestTokensEveryShape tries every line of up to 18 bytes made of a's and
-// spaces: all positions of a space within and across the words that Parse reads.
+// spaces: all positions of a space within and across the machine words that Parse reads.
 func TestTokensEveryShape(t *testing.T) {
 	line := make([]byte, 18)
 	for bits := range 1 << len(line) {

@@ -2,7 +2,7 @@ package ascii
 
 const hexDigits = "0123456789ABCDEF"
 
-// unreserved marks the bytes that URI encoding leaves unchanged: letters, digits and "-._~".
+// The table `unreserved` marks the bytes that URI encoding leaves unchanged: letters, digits and "-._~".
 var unreserved = func() (t [256]bool) {
 	for b := range t {
 		switch {

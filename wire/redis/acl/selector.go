@@ -315,7 +315,7 @@ type refusal struct {
 	at     int // the object's position in the request
 }
 
-// check reports whether the selector allows a request, and if not, why.
+// The method `check` reports whether the selector allows a request, and if not, why.
 func (s *selector) check(r *command.Spec, args [][]byte, keys []command.KeyRef) (refusal, bool) {
 	if !s.commands[r.ID] && !s.firstArgOK(r, args) {
 		return refusal{ByCommand, r.Name, 0}, false

@@ -86,7 +86,7 @@ func (c *Call) NotifyIn(db uint16, class Class, event string, key []byte) {
 }
 
 // Wait blocks the command until one of its keys changes. The handler must return without a reply; it is then run again
-// from the start. Wait returns false if the command may not block, and the handler should reply as for a timeout. A
+// from the start. Wait returns false if the command may not block. The handler should then reply as for a timeout. A
 // timeoutMS of 0 means no timeout.
 func (c *Call) Wait(timeoutMS int64) bool {
 	if !c.MayWait {
@@ -99,8 +99,9 @@ func (c *Call) Wait(timeoutMS int64) bool {
 	return true
 }
 
-// Skips reports whether a blocking command should skip a key on this run, because another key has woken it. As of Redis
-// 7.2, the whole command runs again, so it also finds the other keys that the same transaction or script has changed.
+// Skips reports whether a blocking command should skip a key on this run, because another key has woken the command. As
+// of Redis 7.2, the whole command runs again, so it also finds the other keys that the same transaction or script has
+// changed.
 func (c *Call) Skips(key []byte) bool {
 	return c.Ready != nil && string(c.Ready) != string(key) && (c.Redis70 || !c.Space.HasChanged(key))
 }

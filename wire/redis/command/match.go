@@ -38,7 +38,7 @@ func Match(pattern, text string, anyCase bool) bool {
 }
 
 // retriedMax and retriedPerByte limit the pattern bytes that one match rereads when it backtracks. Beyond the limit,
-// the match fails. Only a long pattern on a repetitive text reaches it.
+// the match fails. Only a long pattern on a repetitive text reaches the limit.
 const retriedMax, retriedPerByte = 1 << 22, 16
 
 type matcher struct{ anyCase bool }

@@ -9,7 +9,7 @@ import (
 const insertedMax = 64
 
 // SortFirst returns the n smallest items, sorted stably. If n is small, that is faster than sorting all items. It
-// overwrites items.
+// overwrites the slice `items`.
 func SortFirst[T any](items []T, n int, compare func(a, b *T) int) []T {
 	if n >= len(items) || n > insertedMax {
 		order := make([]int, len(items))

@@ -7,8 +7,8 @@ import "slices"
 // of these parameters.
 var ofFiles = []string{"appendonly", "appendfsync", "dir", "dbfilename"}
 
-// BeginArguments marks the start of the command line. Parameters that are read from now on override the file, even
-// after Rewrite.
+// BeginArguments marks the start of the command line. Parameters that are parsed after this call override the file,
+// even after Rewrite.
 func (s *Set) BeginArguments() { s.arguments = map[string]bool{} }
 
 func (s *Set) noteArgument(name string) {

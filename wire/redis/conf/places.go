@@ -2,10 +2,10 @@ package conf
 
 import "errors"
 
-// Places records the addresses on which a server listens. They cannot change while it runs.
+// Places records the addresses on which a server listens. The addresses cannot change while the server runs.
 type Places [len(places)]*string // the initial values
 
-// places lists the address parameters, each with Redis's error for a failed change.
+// The variable `places` lists the address parameters, each with Redis's error for a failed change.
 var places = [...]struct{ name, refusal string }{
 	{"port", "Unable to listen on this port. Check server logs."}, {"tls-port", "Unable to listen on this port. Check server logs."},
 	{"bind", "Failed to bind to specified addresses."},

@@ -79,7 +79,7 @@ type Set struct {
 
 	// InForce maps a parameter's value to the effective one, where the node's own settings take precedence. CONFIG GET
 	// and INFO show its result, but CONFIG REWRITE does not write that result. InForce must not call methods of the Set.
-	// If it is nil, all values are effective.
+	// If InForce is nil, every value takes effect as it is.
 	InForce func(name, value string) string
 }
 

@@ -100,7 +100,8 @@ func replConf(c *command.Call) {
 	c.OK()
 }
 
-// acknowledge records the replica's offset. The first acknowledgement shows that the replica has read the dump.
+// The method `acknowledge` records the replica's offset. The first acknowledgement shows that the replica has read the
+// dump.
 func (x *Syncing) acknowledge(c *command.Call, arg int) {
 	offset, ok := resp.ParseInt(c.Args[arg])
 	if !ok || x.replica == nil || x.pass != nil {
@@ -236,7 +237,7 @@ func (x *Syncing) Close() {
 // Dumps reports whether a dump is being made for the client.
 func (x *Syncing) Dumps() bool { return x.pass != nil }
 
-// IsStalled reports whether the client reads its dump more slowly than dumpAhead bytes in timeoutMS.
+// IsStalled reports whether the client takes longer than timeoutMS to read dumpAhead bytes of its dump.
 func (x *Syncing) IsStalled(nowMS, timeoutMS int64) bool {
 	return nowMS-x.askedMS > timeoutMS*int64(max(1, x.offered/dumpAhead))
 }
@@ -310,7 +311,7 @@ func (x *Syncing) sendChanges(c *command.Call, busy bool) bool {
 	return true
 }
 
-// ResumeAtMS returns when the session must be resumed at the latest, or 0 if there is no deadline.
+// ResumeAtMS returns the time by which the session must be resumed, or 0 if there is no deadline.
 func (x *Syncing) ResumeAtMS() int64 {
 	switch {
 	case x.retryMS > 0:

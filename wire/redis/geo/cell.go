@@ -24,7 +24,7 @@ type cell struct {
 	step uint
 }
 
-// spread moves bit i of v to bit 2i.
+// The function `spread` moves bit i of v to bit 2i.
 func spread(v uint32) uint64 {
 	x := uint64(v)
 	x = (x | x<<16) & 0x0000FFFF0000FFFF

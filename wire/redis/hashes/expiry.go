@@ -14,8 +14,8 @@ const (
 	deleted    = 2
 )
 
-// expiredPerWrite is the base number of expired fields that a write removes. It removes one more for each argument, so
-// that writers cannot outpace the background removal.
+// expiredPerWrite is the base number of expired fields that a write removes. The write removes one more field for each
+// of its arguments, so that writers cannot outpace the background removal.
 const expiredPerWrite = 128
 
 // RemoveExpired removes expired fields of a locked key, up to the given number, and reports whether more remain.
@@ -233,7 +233,7 @@ func setAndExpire(c *command.Call) {
 	x.finish()
 }
 
-// allows reports whether the conditions of HSETEX hold.
+// The predicate `allows` reports whether the conditions of HSETEX hold.
 func (o *fieldOptions) allows(h *object.Hash) bool {
 	if (o.newKey || o.key) && (h.Len() > 0) != o.key {
 		return false

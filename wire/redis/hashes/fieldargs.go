@@ -101,7 +101,8 @@ const (
 
 var conditionWords = [...]string{"nx", "xx", "gt", "lt"}
 
-// allows reports whether a field's expiry time may change from oldMS to atMS. An oldMS of 0 means no expiry.
+// The method `allows` reports whether a field's expiry time may change from oldMS to atMS. An oldMS of 0 means no
+// expiry.
 func (x condition) allows(oldMS, atMS int64) bool {
 	if oldMS == 0 {
 		return x&(ifExpiring|ifLater) == 0

@@ -37,8 +37,8 @@ var Specs = []command.Spec{
 	{Name: "hsetex", Run: setAndExpire},
 }
 
-// read opens the command's hash for reading. h is nil if the key is missing or all its fields have expired. It returns
-// false after writing an error.
+// read opens the command's hash for reading. h is nil if the key is missing or all its fields have expired. The
+// function returns false after writing an error.
 func read(c *command.Call) (h *object.Hash, ok bool) {
 	h, err := c.Space.ReadHash(c.Args[1])
 	if err != nil {

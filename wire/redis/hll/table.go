@@ -119,7 +119,7 @@ func addSparse(c *command.Call, key, b []byte) (changed bool, err error) {
 	return true, promote(c, key, b, updates)
 }
 
-// promote stores a sparse value with its updates as a dense one.
+// The function `promote` applies the updates to a sparse value, and stores the result in the dense encoding.
 func promote(c *command.Call, key, b []byte, updates []update) error {
 	r := registers{}
 	if b != nil && !r.merge(b) {

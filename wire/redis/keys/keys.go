@@ -23,7 +23,7 @@ func remove(c *command.Call) {
 func exists(c *command.Call) { count(c, c.Space.Exists) }
 func touch(c *command.Call)  { count(c, c.Space.Use) }
 
-// count replies with the number of keys for which f returns true.
+// The function `count` replies with the number of keys for which f returns true.
 func count(c *command.Call, f func(key []byte) bool) {
 	n := int64(0)
 	for _, key := range c.Args[1:] {

@@ -117,7 +117,7 @@ func sortKey(c *command.Call, mayStore bool) {
 	}
 }
 
-// elements copies the elements of a list, a set or a sorted set. A sorted set's are in score order.
+// elements copies the elements of a list, a set or a sorted set. A sorted set's elements are in score order.
 func elements(s *object.Space, key []byte, o *sortOptions) (items []sortItem, kind object.Type, err error) {
 	var all object.Iter
 	kind, ok := s.Type(key)
@@ -203,7 +203,7 @@ func (o *sortOptions) bounds(n int) (from, end int) {
 	return from, end
 }
 
-// ownsLookedUpKeys reports whether this node owns all keys that the patterns of BY and GET name.
+// ownsLookedUpKeys reports whether this node owns all keys to which the BY and GET patterns refer.
 func ownsLookedUpKeys(c *command.Call, items []sortItem, o *sortOptions) bool {
 	for _, pattern := range append([][]byte{o.by}, o.get...) {
 		for i := range items {

@@ -49,7 +49,7 @@ func (s *State) CheckNumber(n int) float64 {
 	return f
 }
 
-// CheckInt is CheckNumber without the fraction.
+// CheckInt is like CheckNumber, but drops the fraction.
 func (s *State) CheckInt(n int) int { return int(Truncate(s.CheckNumber(n))) }
 
 // OptInt is like CheckInt, but returns a default if the argument is nil or missing.

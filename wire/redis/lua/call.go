@@ -150,7 +150,8 @@ func (s *State) beginCall(slot, wanted int) bool {
 	return s.callNative(c, slot, wanted)
 }
 
-// callee returns the function in a slot. Any other value is replaced by its __call metamethod, and becomes the first argument.
+// callee returns the function in a slot. A value that is not a function is replaced by its __call metamethod, and
+// becomes the first argument.
 func (s *State) callee(slot int) *closure {
 	if !s.stack[slot].IsFunction() {
 		s.insertCallHandler(slot)
@@ -307,7 +308,7 @@ func (s *State) Protect(f func()) (err Value, failed bool) {
 // unwinding is the value of the panic that carries a Lua error; the error itself is State.thrown.
 type unwinding struct{}
 
-// try runs f, and reports whether it ended without a Lua error.
+// The method `try` runs f, and reports whether it ended without a Lua error.
 func (s *State) try(f func()) (ok bool) {
 	defer func() {
 		if !ok {

@@ -26,7 +26,7 @@ func (s *State) Unpin(v Value) {
 	}
 }
 
-// safePoint collects if enough has been allocated. Every value in use must be on a stack or pinned.
+// safePoint collects garbage if enough memory has been allocated. Every value in use must be on a stack or pinned.
 func (s *State) safePoint() {
 	if s.usedBytes > s.thresholdBytes {
 		s.Collect()
@@ -65,8 +65,8 @@ func (s *State) Collect() {
 // trimBytes is the heap growth above which Trim returns memory to Go.
 const trimBytes = 4 << 20
 
-// Trim is called between two calls. It collects if a collection is due, and returns to Go the memory that an unusually
-// large call has left behind.
+// Trim is used between two calls into Lua. It collects garbage if a collection is due, and returns to Go the memory
+// that an unusually large call has left behind.
 func (s *State) Trim() {
 	if max(s.peakBytes, s.usedBytes) < 2*s.trimmedBytes+trimBytes {
 		s.safePoint()
@@ -75,7 +75,7 @@ func (s *State) Trim() {
 	s.Shrink()
 }
 
-// Shrink collects, and returns all free memory to Go. No function may be running.
+// Shrink collects garbage, and returns all free memory to Go. No function may be running.
 func (s *State) Shrink() {
 	s.resizeStack(max(initialStack, s.top))
 	s.usedBytes -= cap(s.frames) * frameBytes

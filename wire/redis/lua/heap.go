@@ -155,7 +155,7 @@ func (p *pool[T]) put(items []T) int {
 
 func (p *pool[T]) drop() { clear(p.free[:]) }
 
-// charge counts bytes that are about to be allocated, or raises the memory error.
+// The method `charge` counts bytes that are about to be allocated, or raises the memory error.
 func (s *State) charge(bytes int) {
 	if s.usedBytes+bytes > s.limitBytes {
 		s.checkLimit(bytes)

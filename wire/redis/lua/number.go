@@ -100,7 +100,7 @@ func scanUnsigned(text []byte) (f float64, n int) {
 	return 0, 0
 }
 
-// parseFloat converts a well-formed number. One that is out of range becomes infinite, as in C.
+// parseFloat converts a well-formed number. A number that is out of range becomes infinite, as in C.
 func parseFloat(text string) float64 {
 	f, _ := strconv.ParseFloat(text, 64)
 	return f

@@ -145,7 +145,7 @@ func (p *parser) closeFunction() *prototype {
 	return f.prototype
 }
 
-// declare names the next variable. The variable comes into scope when activate is called.
+// The method `declare` names the next variable. The variable comes into scope when activate is called.
 func (f *emitter) declare(name int32) {
 	if len(f.locals) >= maxLocals {
 		f.failLimit(maxLocals, "local variables")
@@ -168,7 +168,7 @@ func (f *emitter) leaveBlock() {
 	f.patchHere(b.breaks)
 }
 
-// closeBlock gives the closures that use the current block's variables their own copy.
+// closeBlock closes the upvalues of the current block, so that closures keep their own copy of its variables.
 func (f *emitter) closeBlock() {
 	if f.block.captured {
 		f.emitABC(opClose, f.block.first, 0, 0)
@@ -494,7 +494,8 @@ func (p *parser) parseAssignment(first operand) {
 	}
 }
 
-// preserve copies a local variable that is about to be assigned, if earlier targets use it as their table or key.
+// The method `preserve` copies a local variable that is about to be assigned, if earlier targets use it as their table
+// or key.
 func (f *emitter) preserve(targets []operand, local *operand) {
 	used := false
 	for i := range targets {

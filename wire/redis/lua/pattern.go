@@ -5,7 +5,7 @@ import "bytes"
 const (
 	maxCaptures = 32 // as in Lua 5.1
 
-	// maxPatternDepth bounds the items of a pattern that can backtrack, since each takes a frame of Go's stack.
+	// maxPatternDepth limits the number of backtracking items in a pattern, since each takes a frame of Go's stack.
 	maxPatternDepth = 5000
 )
 
@@ -320,8 +320,8 @@ func (m *matcher) closeCapture(t, p int) int {
 	return noMatch
 }
 
-// captured returns the text of a capture, or its position if it is "()". If the pattern has no captures, the whole
-// match counts as the first capture.
+// The method `captured` returns the text of a capture, or its position if it is "()". If the pattern has no captures,
+// the whole match counts as the first capture.
 func (m *matcher) captured(index int) (text []byte, position int) {
 	switch {
 	case index == wholeMatch || index == 0 && m.count == 0:

@@ -8,7 +8,7 @@ import (
 // Config connects a State to the program that embeds it.
 type Config struct {
 	// Poll is called some ten thousand times a second while Lua code runs. An error ends the outermost call with the
-	// error's text, and no pcall can catch it. Poll must not use the State. It may be nil.
+	// error's text, and no pcall can catch it. Poll must not use the State. Poll may be nil.
 	Poll func() error
 
 	// MemoryLimit returns how many bytes the State may use. It is called only when the State needs more than
@@ -17,7 +17,7 @@ type Config struct {
 }
 
 const (
-	// GuaranteedBytes is the memory that a State may use whatever its limit is.
+	// GuaranteedBytes is the memory that a State may use regardless of its limit.
 	GuaranteedBytes   = 16 << 20
 	defaultLimitBytes = 1 << 30
 

@@ -16,7 +16,7 @@ func (s *State) openString() {
 	s.Set(s.stringMeta, s.names[nameIndex], t.Value())
 }
 
-// absolute converts a position that may count from the end. A position before the start becomes 0.
+// The function `absolute` resolves a position that may be relative to the end. A position before the start becomes 0.
 func absolute(position, length int) int {
 	if position < 0 {
 		return max(position+length+1, 0)
@@ -61,7 +61,7 @@ func stringChar(s *State) int {
 	return s.Return(s.Finish(text))
 }
 
-// stringDump returns only the signature of bytecode, since loadstring accepts none.
+// stringDump returns only the signature of bytecode, since loadstring does not accept bytecode.
 func stringDump(s *State) int {
 	if s.closure(s.CheckFunction(1)).native != nil {
 		s.Errorf("unable to dump given function")

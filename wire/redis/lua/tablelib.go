@@ -143,7 +143,7 @@ func (q sorter) swap(i, j int) {
 	q.s.SetInt(q.t, j, a)
 }
 
-// order swaps two elements if the second is less than the first, and reports whether it did.
+// The method `order` swaps two elements if the second is less than the first, and reports whether it did.
 func (q sorter) order(i, j int) bool {
 	if !q.less(q.t.GetInt(j), q.t.GetInt(i)) {
 		return false

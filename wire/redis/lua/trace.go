@@ -20,7 +20,7 @@ type TracedCall struct {
 	Variadic bool   // the last argument may expand to any number of values
 }
 
-// Trace returns the calls that a chunk can make. ok is false if the list may be incomplete.
+// Trace returns the calls that a chunk can make. ok is false if the result may be missing some calls.
 func (c *Chunk) Trace(config *Tracing) (calls []TracedCall, ok bool) {
 	return trace(config, c, c.main, kindOther)
 }

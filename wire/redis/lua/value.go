@@ -5,7 +5,7 @@ import "math"
 // Value is a Lua value. The zero Value is nil. Two Values other than numbers are raw-equal exactly if they are ==.
 //
 // A number is the complement of its IEEE 754 bits. Every other value is a type tag in bits 32 to 35 and a handle
-// in bits 0 to 31; read as a number, it is a NaN that no arithmetic produces.
+// in bits 0 to 31; when such a value is interpreted as a number, it is a NaN that no arithmetic produces.
 type Value uint64
 
 // The values that need no State.
@@ -97,7 +97,7 @@ func (v Value) IsNumber() bool { return v>>32 >= tagEnd }
 // IsString reports whether v is a string.
 func (v Value) IsString() bool { return v>>32 == tagString }
 
-// IsText reports whether v is a string or a number, which converts to one.
+// IsText reports whether v is a string or a number, since numbers convert to strings.
 func (v Value) IsText() bool { return v.IsString() || v.IsNumber() }
 
 // IsTable reports whether v is a table.

@@ -7,7 +7,7 @@ import "math"
 // The inner loop has the common case of each instruction. It calls nothing, so that its variables stay in processor
 // registers. Every other case saves the pc and exits the inner loop, and the outer loop then loads the frame again.
 //
-// A value that is not a number reads as a NaN. Arithmetic and comparisons therefore check only whether their result
+// The bits of a non-numeric value decode as a NaN. Arithmetic and comparisons therefore check only whether their result
 // is ordered, and leave real NaNs to the slow path together with strings and metamethods.
 func (s *State) execute(floor int) {
 	for {
@@ -310,7 +310,7 @@ func calculate(op opcode, a, b float64) float64 {
 }
 
 // step executes an instruction in full. A metamethod may move the stack and the frames, so f and r are valid only
-// until the first call that can run one.
+// until the first call that can run a metamethod.
 func (s *State) step(f *frame, i *instruction, r *[window]Value) {
 	a, b, c, top := f.base+int(i.a), int(i.b), int(i.c), s.top
 	s.top = f.top()

@@ -76,7 +76,7 @@ func NewFeed(stream *effects.Stream, databases func() []uint16, queueBytesMax in
 // Close stops following the store's changes.
 func (f *Feed) Close() { f.stream.Detach(f.queue) }
 
-// Note records the keys that change while the dump is being sent, so that they are sent after it.
+// Note records the keys that change while the dump is being sent, so that they are sent after the dump.
 func (f *Feed) Note() error {
 	for {
 		_, records, lost := f.queue.Next()
@@ -129,7 +129,7 @@ func (f *Feed) noteTable(list []uint16, stamp uint64) bool {
 // Dumped marks the end of the dump. Changes are sent from now on.
 func (f *Feed) Dumped() { f.dumping = false }
 
-// send queues a key to be sent whole.
+// The method `send` queues a key to be sent whole.
 func (f *Feed) send(k key) {
 	if !f.waiting[k] {
 		f.waiting[k] = true

@@ -95,7 +95,7 @@ func (t *translator) collect(db int, verb string, name []byte, words ...[]byte) 
 	t.words = append(t.words, words...)
 }
 
-// finish writes the command that was collected.
+// The method `finish` writes the command that was collected.
 func (t *translator) finish() {
 	if verb := t.verb; verb != "" {
 		t.verb = ""
@@ -123,7 +123,7 @@ func tableOf(r *record.Record) (list []uint16) {
 	return list
 }
 
-// widened returns a copy of the list with at least n databases. Each added database maps to itself.
+// The function `widened` returns a copy of the list with at least n databases. Each added database maps to itself.
 func widened(list []uint16, n int) []uint16 {
 	list = slices.Clone(list)
 	for len(list) < n {
@@ -180,7 +180,8 @@ func (t *translator) flush(stored uint16) {
 	}
 }
 
-// change writes the commands for a change of a key. It returns false if the key must be sent whole instead.
+// The method `change` writes the commands for a change of a key. It returns false if the key must be sent whole
+// instead.
 func (t *translator) change(db int, k key, r *record.Record) bool {
 	h := t.held[k]
 	if h != nil && r.Stamp <= h.stamp {

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// longDouble is the number of mantissa bits in C's long double. Redis adds in that type, and its replies show the
-// precision.
+// longDouble is the number of mantissa bits in C's long double. Redis computes sums in that type, and the precision is
+// visible in its replies.
 const longDouble = 64
 
 // ParseLongDouble parses a number with the precision of a long double.

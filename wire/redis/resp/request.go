@@ -195,8 +195,8 @@ func (r *Request) collect(in []byte) (n int, whole bool, err error) {
 	}
 }
 
-// fits reports whether the process has memory for the next argument of a long request. It checks only when the buffers
-// have to grow.
+// The method `fits` reports whether the process has memory for the next argument of a long request. It checks only when
+// the buffers have to grow.
 func (r *Request) fits(size int) bool {
 	more := 0
 	if whole := len(r.held) + size; whole > cap(r.held) {
@@ -223,7 +223,7 @@ func (r *Request) grow() {
 	r.held = append(make([]byte, 0, size), r.held...)
 }
 
-// finish builds Args from the collected bytes, and passes ownership of those bytes to Args.
+// The method `finish` builds Args from the collected bytes, and passes ownership of those bytes to Args.
 func (r *Request) finish() {
 	r.Args = slices.Grow(r.Args, len(r.ends))
 	from := 0

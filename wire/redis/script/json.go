@@ -66,7 +66,7 @@ func switchSetting(setting *jsonSwitch, highest jsonSwitch) lua.Native {
 	return func(s *lua.State) int { return s.Return(setSwitch(s, 1, setting, highest)) }
 }
 
-// setInteger changes a setting unless an argument is nil, and returns its value.
+// setInteger changes a setting unless the given argument is nil, and returns the setting's value.
 func setInteger(s *lua.State, arg int, setting *int, lowest, highest int) lua.Value {
 	n := s.OptInt(arg, *setting)
 	if n < lowest || n > highest {

@@ -160,7 +160,7 @@ func (r *unpacker) take(n int) []byte {
 	return b
 }
 
-// unsigned reads a big-endian number of `size` bytes.
+// The method `unsigned` reads a big-endian number of `size` bytes.
 func (r *unpacker) unsigned(size int) (n uint64) {
 	for _, c := range r.take(size) {
 		n = n<<8 | uint64(c)

@@ -80,8 +80,8 @@ func (s *session) run(request [][]byte) {
 	}
 }
 
-// logIn reports whether a user and password are correct. If no password is configured, any is accepted, as for a user
-// with nopass.
+// logIn reports whether a user and password are correct. If no password is configured, any password is accepted, as for
+// a user with nopass.
 func (s *session) logIn(user, password string) bool {
 	want := s.server.Password
 	right := user == s.server.User && (want == "" || subtle.ConstantTimeCompare([]byte(password), []byte(want)) == 1)

@@ -3,8 +3,8 @@
 // The appliance gives it a separate listener and a View of a one-owner cluster. The owner is presented as the master.
 // The package decides nothing: the cluster's voters do the failover.
 //
-// A session belongs to its event loop. While it has subscriptions it is parked, and announces +switch-master when the
-// View's master differs from the one that it last saw (session.go). commands.go has the commands.
+// A session belongs to its event loop. A session with subscriptions is parked. It announces +switch-master when it sees
+// that the View's master has changed (session.go). commands.go has the commands.
 //
 // # Invariants
 //

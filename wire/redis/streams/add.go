@@ -272,7 +272,7 @@ func (t *trimming) trim(c *command.Call, s *object.Stream) (n int) {
 	return n
 }
 
-// wholeNodes returns how many of n entries Redis would remove with ~. It removes only whole nodes of
+// wholeNodes returns how many of n entries Redis would remove with ~. Redis removes only whole nodes of
 // stream-node-max-entries entries.
 func (t *trimming) wholeNodes(c *command.Call, s *object.Stream, n int) (removed int) {
 	node := 100

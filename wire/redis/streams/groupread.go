@@ -59,7 +59,8 @@ func consumerNamed(c *command.Call, key []byte, g *object.Group, name []byte, ac
 	return consumer, g.SaveConsumer(&consumer)
 }
 
-// deliver replies with the entries that are new to the group, and adds them to the consumer's pending entries.
+// The method `deliver` replies with the entries that are new to the group, and adds them to the consumer's pending
+// entries.
 func (r *reading) deliver(c *command.Call, s *object.Stream, g *object.Group, to object.Consumer) error {
 	first := rankAfter(s, g.LastID)
 	n := r.most(s.Len() - first)
@@ -88,7 +89,7 @@ func (r *reading) deliver(c *command.Call, s *object.Stream, g *object.Group, to
 	return g.Save()
 }
 
-// repeat replies with the consumer's pending entries after an ID.
+// The method `repeat` replies with the consumer's pending entries after an ID.
 func (r *reading) repeat(c *command.Call, s *object.Stream, g *object.Group, to object.Consumer, after object.ID) error {
 	list := []object.Pending(nil)
 	if from, ok := after.Next(); ok {
@@ -153,8 +154,8 @@ func entriesUpTo(s *object.Stream, id object.ID) int64 {
 	return unknown
 }
 
-// writeLag writes the number of entries that a group has not read, or null if that is unknown. It is negative if a
-// client has set ENTRIESREAD above the number of entries added.
+// writeLag writes the number of entries that a group has not read, or null if that is unknown. The number is negative
+// if a client has set ENTRIESREAD above the number of entries added.
 func writeLag(c *command.Call, s *object.Stream, g *object.Group) {
 	added, read := int64(s.Added()), g.EntriesRead
 	if added == 0 {

@@ -287,7 +287,8 @@ func (k *claiming) options(c *command.Call, i int) (ok bool) {
 	return true
 }
 
-// take transfers an entry to the consumer and replies with it. It returns false after writing an error.
+// The method `take` transfers an entry to the consumer and replies with that entry. It returns false after writing an
+// error.
 func (k *claiming) take(c *command.Call, s *object.Stream, g *object.Group, p object.Pending) bool {
 	err := error(nil)
 	if !k.found {

@@ -231,7 +231,8 @@ func (f *field) write(w *window, v int64) {
 	}
 }
 
-// add adds n to a under the step's overflow mode. fits is false if the sum is out of the field's range.
+// The method `add` computes `a + n` under the step's overflow mode. The result `fits` is false if the sum is out of the
+// field's range.
 func (s *fieldStep) add(a, n int64) (sum int64, fits bool) {
 	if !s.signed {
 		if n < 0 && uint64(-n) > uint64(a) {

@@ -129,8 +129,8 @@ func (r *bitRange) bits(n int) (from, end int) {
 	return from * 8, end * 8
 }
 
-// clamp moves positions before the string to its start, even if the range is reversed. BITPOS does this, but BITCOUNT
-// does not.
+// If a position lies before the string, `clamp` moves it to the string's start, even if the range is reversed. This
+// applies to BITPOS but not to BITCOUNT.
 func (r *bitRange) clamp(n int) {
 	if r.byBit {
 		n *= 8

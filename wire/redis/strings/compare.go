@@ -47,7 +47,8 @@ func equals(v object.String, b []byte) bool {
 	return true
 }
 
-// compare reports whether a key satisfies IFEQ, IFNE, IFDEQ or IFDNE. ok is false after it has written an error.
+// The function `compare` reports whether a key satisfies IFEQ, IFNE, IFDEQ or IFDNE. ok is false after it has written
+// an error.
 func compare(c *command.Call, key []byte, how option, with []byte) (holds, ok bool) {
 	v, exists, err := c.Space.String(key)
 	same := false

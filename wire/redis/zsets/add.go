@@ -53,7 +53,7 @@ func (o *conditions) conflict(pairs int) string {
 	return ""
 }
 
-// allows reports whether a member may get a score.
+// The method `allows` reports whether a member may get a score.
 func (o *conditions) allows(there bool, old, score float64) bool {
 	if !there {
 		return !o.ifThere

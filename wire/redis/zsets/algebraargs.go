@@ -8,7 +8,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// A source is an input of ZUNION, ZINTER or ZDIFF: a sorted set, or a set, whose members have the score 1.
+// A source is an input of ZUNION, ZINTER or ZDIFF: either a sorted set or a plain set. The members of a plain set have
+// the score 1.
 type source struct {
 	sorted *object.SortedSet
 	plain  *object.Set
@@ -58,7 +59,7 @@ func (s *source) each(show func(member []byte, score float64) bool) {
 	}
 }
 
-// weighted multiplies a score by the source's weight.
+// The method `weighted` multiplies a score by the source's weight.
 func (s *source) weighted(score float64) float64 {
 	if v := score * s.weight; !math.IsNaN(v) {
 		return v
