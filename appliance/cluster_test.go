@@ -425,8 +425,8 @@ func redisCluster(t *testing.T) []string {
 	return []string{"redis.listen", ports.Address(t), "redis.config", name}
 }
 
-// TestRedisClientsAreRedirected checks that clients get Redis Cluster's redirections, however a request is split, and that
-// MULTI fails as it does there.
+// TestRedisClientsAreRedirected checks that clients get Redis Cluster's redirections no matter how a request is split, and
+// that MULTI fails as in Redis Cluster.
 func TestRedisClientsAreRedirected(t *testing.T) {
 	var nodes []*Node
 	for i := range 2 {
@@ -641,8 +641,8 @@ func scanAll(t *testing.T, c net.Conn) map[string]bool {
 	}
 }
 
-// TestDeletedKeyDoesNotReappear deletes a key that its new owner had evicted as a replica, while another replica still has
-// it. The key must not reappear.
+// TestDeletedKeyDoesNotReappear deletes a key that the new owner evicted while it was still a replica. Another replica
+// still has the key. The key must not reappear.
 func TestDeletedKeyDoesNotReappear(t *testing.T) {
 	var nodes []*Node
 	for i := range 3 {

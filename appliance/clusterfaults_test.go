@@ -328,7 +328,7 @@ func (l *islands) history(seed uint64, lasts time.Duration) porcupine.CheckResul
 }
 
 // TestHistoriesUnderFaults checks that, with three replicas at level quorum, each key behaves as on a single node. In
-// every second history the nodes keep logs.
+// every other history, the nodes keep logs.
 func TestHistoriesUnderFaults(t *testing.T) {
 	testenv.LongOnly(t)
 	if os.Getenv(insideNetwork) == "" {

@@ -25,8 +25,8 @@ func TestNodeOutsideAClusterIsUnhealthy(t *testing.T) {
 	testenv.Await(t, "good health", func() bool { return hasHealth(n, "200") })
 }
 
-// Right after FUNCTION LOAD, two nodes lose their memory while the third is paused. They serve nothing until the third
-// resumes.
+// Right after FUNCTION LOAD, two nodes lose their in-memory data while the third is paused. They serve nothing until
+// the third resumes.
 func TestFunctionsAndHealthWithTheLastCopy(t *testing.T) {
 	testenv.LongOnly(t)
 	nodes, redis := launchOneOwner(t, "quorum")

@@ -75,8 +75,8 @@ func line(o *porcupine.Operation) string {
 	return text + ": " + r.reply
 }
 
-// firstWrong takes the operations on one key. It returns the first whose reply cannot be explained by any order of the
-// requests, or nil if there is none.
+// firstWrong takes the operations on one key. It returns the first operation whose reply cannot be explained by any
+// order of the requests, or nil if there is none.
 func firstWrong(key []porcupine.Operation) *porcupine.Operation {
 	answered := slices.Clone(key)
 	slices.SortFunc(answered, func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) })

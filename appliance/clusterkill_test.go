@@ -235,7 +235,7 @@ func TestLostRack(t *testing.T) {
 	testenv.Within(t, "failover from a rack", time.Since(from), 6*time.Second)
 }
 
-// TestUpgradeInACluster checks that no client notices an upgrade, whether it uses that node or another.
+// TestUpgradeInACluster checks that no client notices an upgrade, whether the client uses the upgraded node or another.
 func TestUpgradeInACluster(t *testing.T) {
 	needUpgrades(t)
 	nodes := []*clusterProcess{launchNode(t, "a"), launchNode(t, "b")}
@@ -272,7 +272,7 @@ func TestUpgradeInACluster(t *testing.T) {
 }
 
 // TestFailoverIsShort checks that clients of another node wait or see errors for at most two seconds after a kill, and
-// six after a stall. They must not notice a clean shutdown.
+// at most six seconds after a stall. They must not notice a clean shutdown.
 func TestFailoverIsShort(t *testing.T) {
 	testenv.BenchOnly(t)
 	deaths := testenv.Scale(1, 10)
@@ -312,7 +312,7 @@ func TestFailoverIsShort(t *testing.T) {
 	}
 }
 
-// TestKeyChangesWhileAway checks that a node that was down during a rotation of the gossip key uses its certificate to
+// TestKeyChangesWhileAway rotates the gossip key while a node is down. The node must then use its certificate to
 // get the new key.
 func TestKeyChangesWhileAway(t *testing.T) {
 	nodes := launchCluster(t, "--set", "cluster.tls=on")

@@ -16,8 +16,8 @@ func items(nodes ...*Node) (n int64) {
 	return n
 }
 
-// TestJoiningNodeDropsItsKeys checks that a joining node drops its old keys. Neither its earlier flush_all nor
-// sequence numbers that are ahead of the cluster's may hide the keys that it receives.
+// TestJoiningNodeDropsItsKeys checks that a joining node drops its old keys. The keys that it receives must be visible,
+// even if it ran flush_all earlier or its sequence numbers are ahead of the cluster's.
 func TestJoiningNodeDropsItsKeys(t *testing.T) {
 	nodes := []*Node{startMember(t, "host0"), startMember(t, "host1")}
 	if err := nodes[0].member.Init(2); err != nil {

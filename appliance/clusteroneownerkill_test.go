@@ -64,8 +64,8 @@ func repeat(address string, stop *atomic.Bool, step func(call func(request strin
 	}
 }
 
-// A script whose changes far exceed one frame reaches the next owner completely or not at all. At level quorum, every
-// acknowledged push reaches a client that pops.
+// A script's changes reach the next owner completely or not at all, even if they far exceed one frame. At level quorum,
+// every acknowledged push reaches a client that pops.
 func TestOneOwnerIsKilled(t *testing.T) {
 	for _, level := range slices.Repeat([]string{"quorum", "one"}, 10)[:testenv.Scale(1, 20)] {
 		t.Run(level, func(t *testing.T) {

@@ -29,7 +29,7 @@ type control struct {
 }
 
 // listenControl opens the control socket if the system has abstract sockets. If a process in another container has the
-// same id and holds the name, only SIGUSR2 can request an upgrade.
+// same process id and has already bound the socket's name, only SIGUSR2 can request an upgrade.
 func listenControl(log *slog.Logger) *control {
 	c := &control{requests: make(chan upgradeRequest, 1), log: log}
 	if !peersKnown {

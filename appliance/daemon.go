@@ -35,7 +35,8 @@ func (l *launch) daemonize(stderr io.Writer) int {
 	return config.ExitFailure // it was killed, or exited cleanly before it served
 }
 
-// leaveFolder changes to the root directory, as memcached does, unless the daemon is to dump core in its current one.
+// leaveFolder changes to the root directory, as memcached does, unless the daemon is to dump core in its current
+// directory.
 // Relative paths then start at /.
 func leaveFolder(c *config.Config) error {
 	if !c.Daemon || c.CoreDumps || c.AsRedis { // redis-server's dir is its working directory

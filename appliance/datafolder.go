@@ -90,8 +90,9 @@ func (n *Node) warnUnusedFolder() {
 	}
 }
 
-// giveDataFolder creates a missing data folder for the user that the process is about to become, who may lack the
-// permission to create it. An existing folder is not changed. Errors are reported later, when the folder is opened.
+// giveDataFolder creates a missing data folder for the user that the process is about to become, because that user may
+// lack the permission to create it. An existing folder is not changed. Errors are reported later, when the folder is
+// opened.
 func giveDataFolder(c *config.Config, uid, gid int) {
 	if (c.Persist.On() || c.MySQL.Enabled) && os.Mkdir(c.Persist.Folder, dataFolderMode) == nil {
 		os.Lchown(c.Persist.Folder, uid, gid)

@@ -71,8 +71,8 @@ func TestDatagramsAreOffByDefault(t *testing.T) {
 	}
 }
 
-// TestDatagramsAreAnswered checks that UDP binds loopback once for all other addresses of -l, and that statistics show
-// -l as given.
+// TestDatagramsAreAnswered checks that UDP binds loopback once, in place of all other addresses of -l, and that
+// statistics show -l as given.
 func TestDatagramsAreAnswered(t *testing.T) {
 	port := ports.Free(t)
 	n := start(t, "-p -1 -U "+port+" -l 0.0.0.0,127.0.0.1,127.0.0.2")

@@ -75,7 +75,7 @@
 //     writes can be lost.
 //   - Loop hangs: /healthz fails and systemd's watchdog is no longer notified (appliance.pulse.hung).
 //   - Shutdown, upgrade: appliance.Node.Stop answers what was already read. appliance.succession.run passes the
-//     listeners to a new binary; if that fails, the old one continues.
+//     listeners to a new binary; if that fails, the old process continues.
 //   - Bug: A violated invariant panics with the prefix "BUG: ", and a failure of the environment with "FATAL: ". The
 //     process exits rather than serve corrupt data. A panic in a SQL statement closes only its connection, unless
 //     storage or shared state may be damaged (sql.Server.Recovered).
@@ -87,8 +87,8 @@
 //  2. Privileges are dropped before sockets are created, as in memcached, so the unix socket and
 //     the pid file belong to the user of -u.
 //  3. An orderly shutdown exits with 0, whatever the clients were doing.
-//  4. The log records events of the node, not requests. When run as memcached, the node writes
-//     memcached's own messages to stderr where there are any.
+//  4. The log records events of the node, not requests. When run as memcached, the node writes memcached's own message
+//     to stderr if memcached has one for the event.
 //  5. One process at a time serves a memory file. During an upgrade the sockets are always open in
 //     at least one process.
 //  6. A failed upgrade loses nothing: the old process continues, or restarts itself from the state

@@ -35,7 +35,7 @@ const (
 	nobody       = 65534
 )
 
-// dialAsStranger connects as a user who is neither root nor the node's.
+// dialAsStranger connects as a user who is neither root nor the node's user.
 func dialAsStranger(_ context.Context, network, address string) (c net.Conn, err error) {
 	done := make(chan struct{})
 	go func() {

@@ -17,11 +17,11 @@ import (
 )
 
 // An upgrade also transfers the items of a plain cache. The old process moves its memory into two memory files that
-// both processes have open, and the new one moves it out again (slab.Handover). New connections wait meanwhile, about a
-// second for several gigabytes. The successor first builds its whole node with an empty store (process.rehearse), and
-// only then asks for the memory. Clients therefore never wait for a successor that cannot serve.
+// both processes have open, and the new process moves the memory out of them (slab.Handover). New connections wait
+// meanwhile, about a second for several gigabytes. The successor first builds its whole node with an empty store
+// (process.rehearse), and only then asks for the memory. Clients therefore never wait for a successor that cannot serve.
 
-// errItems refuses an upgrade that would lose the items, unless the request allows that.
+// errItems refuses an upgrade that would lose the items, unless the request accepts the loss.
 var errItems = errors.New("the items would be lost")
 
 var errFlashItems = fmt.Errorf("%w: a node with flash keeps them only with a memory file or a data folder; --without-items upgrades anyway", errItems)
@@ -132,7 +132,7 @@ func (s *succession) offerMemory() *slab.Handover {
 	return h
 }
 
-// checkLoss refuses a successor that does not take the items, unless the request allows that. SIGUSR2 has no such
+// checkLoss refuses a successor that does not take the items, unless the request accepts the loss. SIGUSR2 has no such
 // option, so the loss is only logged.
 func (s *succession) checkLoss() error {
 	if s.left || s.node == nil || s.node.store == nil || storesItems(&s.config) {

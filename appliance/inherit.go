@@ -192,10 +192,10 @@ func (n *Node) listenGiven() (activated bool, err error) {
 	return true, nil
 }
 
-// security returns the TLS mode of a foreign socket. The socket's name decides first, then a configured listener with
-// the same address, and otherwise ssl_verify_mode. In the last case, a listener on the same port that requires
-// certificates makes the mode stricter, because its host name may resolve to any address. Plain text is allowed only on
-// the exact address for which it was configured.
+// security returns the TLS mode of a foreign socket. The mode comes from the socket's name, or else from a configured
+// listener with the same address, or else from ssl_verify_mode. In the last case, a listener on the same port that
+// requires certificates makes the mode stricter, because its host name may resolve to any address. Plain text is
+// allowed only on the exact address for which it was configured.
 func (n *Node) security(g *givenSocket) config.Security {
 	switch {
 	case n.config.TLS == nil || g.network == "unix" || g.name == namePlain:

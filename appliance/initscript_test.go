@@ -33,8 +33,8 @@ test "$second" != "$third"
 echo done
 `
 
-// TestUpgradeUnderInitScript checks that an upgrade updates the script's own pid file, so that its restart stops the
-// new process.
+// TestUpgradeUnderInitScript checks that an upgrade updates the script's own pid file, so that the script's restart
+// action stops the new process.
 func TestUpgradeUnderInitScript(t *testing.T) {
 	needUpgrades(t)
 	for _, name := range []string{"/etc/init.d/memcached", "/usr/share/memcached/scripts/start-memcached", "/etc/memcached.conf"} {

@@ -8,7 +8,7 @@ import (
 )
 
 // TestFlushIsInTheSnapshot checks that snapshots record a delayed flush_all, and that the final snapshot records a
-// flush_all that no store followed.
+// flush_all even if nothing was stored afterwards.
 func TestFlushIsInTheSnapshot(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "data")
 	start := func() *Node { return startKept(t, folder, silent, "persist.mode", "snapshot") }

@@ -33,7 +33,8 @@ var ownVariables = []string{
 	"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "LISTEN_FDS", "LISTEN_PID", "LISTEN_FDNAMES",
 }
 
-// launch records how this process was started and what it inherited, so that it can start another in the same way.
+// launch records how this process was started and what it inherited, so that it can start another process in the same
+// way.
 type launch struct {
 	program string   // the path that was invoked, which may now be another version
 	self    string   // the path of the running executable

@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// TestStopWithReadsLeft checks that the final snapshot, which reads flash, does not wait for reads that the stopped
-// loops will never collect.
+// TestStopWithReadsLeft checks that the final snapshot, which reads flash, does not wait for reads whose results the
+// stopped loops will never collect.
 func TestStopWithReadsLeft(t *testing.T) {
 	n, err := build(t, "-m 64 -t 1 -p -1 -l 127.0.0.1 -o ext_page_size=4,ext_wbuf_size=2,ext_item_age=0,ext_path="+
 		filepath.Join(t.TempDir(), "flash")+":64m,panda_persist=snapshot,panda_data="+filepath.Join(t.TempDir(), "data"))

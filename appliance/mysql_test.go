@@ -10,8 +10,8 @@ import (
 )
 
 // TestNewMySQLDirectory checks that memcache serves while MySQL's data directory is being created, but that the node
-// does not report ready yet. A signal waits until the directory is complete, and an error stops the node as at any
-// start.
+// does not report ready yet. A signal is deferred until the directory is complete, and an error stops the node as at
+// any start.
 func TestNewMySQLDirectory(t *testing.T) {
 	for _, c := range []struct {
 		statements string

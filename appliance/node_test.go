@@ -175,8 +175,8 @@ func TestTwoNodesOnOnePort(t *testing.T) {
 	}
 }
 
-// TestOneFamilyTaken starts with another server on 127.0.0.1, so only ::1 is free. Run as memcached, the node binds
-// that and warns, as memcached would. `panda serve` must fail, because clients of 127.0.0.1 would reach the other
+// TestOneFamilyTaken starts with another server on 127.0.0.1, so only ::1 is free. When run as memcached, the node
+// binds ::1 and warns, as memcached would. `panda serve` must fail, because clients of 127.0.0.1 would reach the other
 // server.
 func TestOneFamilyTaken(t *testing.T) {
 	taken := start(t, "-l 127.0.0.1 -p -1").Addrs()[0].(*net.TCPAddr).String()

@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// TestUpgradeWithDataFolder checks that persisted data survives an upgrade, and that clients wait for it.
+// TestUpgradeWithDataFolder checks that persisted data survives an upgrade, and that clients wait during the upgrade.
 func TestUpgradeWithDataFolder(t *testing.T) {
 	needUpgrades(t)
 	for _, mode := range [][]string{{"--persist", "log", "--fsync", "always"}, {"--persist", "snapshot"}} {

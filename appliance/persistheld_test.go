@@ -25,7 +25,7 @@ func (w *warm) startKept(folder string, args ...string) {
 }
 
 // TestMemoryFileWithLog checks that a matching memory file is used without recovery, and that any mismatch is logged
-// and recovered from the data folder.
+// and causes recovery from the data folder.
 func TestMemoryFileWithLog(t *testing.T) {
 	w := newWarm(t)
 	folder := t.TempDir()

@@ -16,9 +16,9 @@ var pidFileGlobs = []string{"/run/*.pid", "/run/*/*.pid", "/var/run/*.pid", "/va
 // pidFileSizeMax exceeds the size of any pid file.
 const pidFileSizeMax = 32
 
-// UpdatePIDFiles rewrites every pid file that contains the process ID `old` to contain `next`. It returns the files
+// UpdatePIDFiles replaces the process ID `old` with `next` in every pid file. It returns the files
 // that this user may not change. Init scripts keep pid files that -P does not name, such as Debian's
-// /run/memcached.pid. After an upgrade these files would name a dead process, and a restart would leave the new one
+// /run/memcached.pid. After an upgrade these files would name a dead process, and a restart would leave the new process
 // running. The files are found by their content.
 func UpdatePIDFiles(old, next int) (left []string) {
 	seen := map[string]bool{}

@@ -54,8 +54,8 @@ func prepareProcess(c *config.Config) *config.Exit {
 	return nil
 }
 
-// chooseLoops sets the number of loops if -t does not: one for each processor that the process may use, taking a
-// container's quota into account. It must run before GOMAXPROCS is set, which hides Go's default.
+// chooseLoops sets the number of loops if -t is not given: one for each processor that the process may use, taking a
+// container's quota into account. It must run before GOMAXPROCS is set, because setting it hides Go's default.
 func chooseLoops(c *config.Config) {
 	if c.Loops == 0 {
 		c.Loops = runtime.GOMAXPROCS(0)
@@ -63,8 +63,8 @@ func chooseLoops(c *config.Config) {
 	}
 }
 
-// prepareRuntime configures the Go runtime, unless environment variables already do. `processors` is the value for
-// GOMAXPROCS.
+// prepareRuntime configures the Go runtime, unless environment variables already configure it. `processors` is the
+// value for GOMAXPROCS.
 func prepareRuntime(processors int) {
 	var memory int64
 	for i, b := range memoryBounds() {

@@ -184,7 +184,7 @@ func alive(pid int) bool {
 	return err != nil || !strings.Contains(string(stat), ") Z ")
 }
 
-// endProcess ends a process that is not the test's child, and waits for it.
+// endProcess ends a process that is not the test's child, and waits until it has exited.
 func endProcess(t *testing.T, pid int) {
 	t.Helper()
 	syscall.Kill(pid, syscall.SIGTERM)

@@ -201,8 +201,8 @@ func (p *redisPart) breathe(loop, fd int) {
 	p.node.net.Breathe(loop, fd)
 }
 
-// chooseMemory reserves all memory of the machine or cgroup for redis-server, because maxmemory may change while the
-// server runs. The memory is not touched until it is used.
+// chooseMemory reserves all of the machine's or cgroup's memory for redis-server, because maxmemory may change while
+// the server runs. The memory is not touched until it is used.
 func chooseMemory(c *config.Config) {
 	if !c.AsRedis {
 		return

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// TestScriptWithoutEnd checks that clients of every loop get an error during an endless script, and that each can kill
-// it.
+// TestScriptWithoutEnd checks that clients of every loop get an error during an endless script, and that each client
+// can kill the script.
 func TestScriptWithoutEnd(t *testing.T) {
 	dir, err := os.MkdirTemp("", "panda") // a socket's path must be short
 	if err != nil {

@@ -83,8 +83,8 @@ func (m *redisMembership) OwnSlots() (owns func(slot uint16) bool, redirects boo
 // queryConfirm asks a node how many replicas have its changes. Request and reply are decimal numbers.
 const queryConfirm = "confirm"
 
-// failoverDoubt is how long after a failover WAIT reports no replicas, because the preceding write may have gone to the
-// failed owner.
+// failoverDoubt is the period after a failover during which WAIT reports no replicas, because the preceding write may
+// have gone to the failed owner.
 const failoverDoubt = 2 * time.Second
 
 func (n *Node) answerConfirm(request []byte) ([]byte, error) {

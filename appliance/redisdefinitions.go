@@ -18,7 +18,7 @@ import (
 // queryDefinitions is the query by which two nodes exchange Redis's users and functions.
 const queryDefinitions = "redis-definitions"
 
-// definitionsTimeout bounds the wait for a node that has stalled and is not yet known as dead.
+// definitionsTimeout bounds the wait for a node that has stalled and is not yet known to be dead.
 const definitionsTimeout = 3 * time.Second
 
 // An owner retries sharing its definitions for up to sharingMax, which is longer than it takes to detect an
@@ -127,8 +127,8 @@ func (p *redisPart) ownDefinitions(save bool) definitions {
 	return own
 }
 
-// reportSynced sends the owner's functions to a new replica before the replica counts as a copy and can become the
-// owner.
+// reportSynced sends the owner's functions to a new replica first. Only then does the replica count as a copy that can
+// become the owner.
 func (p *redisPart) reportSynced(ctx context.Context, c *topology.Copy) error {
 	if p.server != nil {
 		if own := p.ownDefinitions(false); len(own.Libraries) > 0 {

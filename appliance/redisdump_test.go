@@ -141,7 +141,7 @@ func TestRedisAppendOnlyFilesAreTakenOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	write("appendonlydir/appendonly.aof.manifest", "file appendonly.aof.1.incr.aof seq 1 type h\nfile appendonly.aof.2.base.aof seq 2 type b\nfile appendonly.aof.3.incr.aof seq 3 type i\n")
-	// Some keys have expired since, but they still existed when their commands ran.
+	// Some keys have expired by now, but they still existed when their commands ran.
 	const ended = "1000000000000"
 	base := "REDIS0010\xfe\x00\xfc\x00\x10\xa5\xd4\xe8\x00\x00\x00\x00\x05saved\x01x\xff\x00\x00\x00\x00\x00\x00\x00\x00" // until then
 	write("appendonlydir/appendonly.aof.2.base.aof", base+appendOnly("SELECT 2", "RPUSH list a b", "SELECT 0", "SET n 5", "SET told 5 PXAT "+ended, "INCR told"))

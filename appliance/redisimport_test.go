@@ -26,7 +26,8 @@ var expiringWrites = []string{
 	"hgetex hK px T fields 1 F", "pexpire hK T", "rename hK hL", "copy hK hL replace",
 }
 
-// An import ends with the source's data, even if it stalls repeatedly while keys and fields expire and are renewed.
+// The target ends up with the source's data, even if the import stalls repeatedly while keys and fields expire and are
+// renewed.
 func TestStalledImportIsExact(t *testing.T) {
 	testenv.LongOnly(t)
 	for _, peer := range []string{redistest.Redis8, redistest.Valkey} {

@@ -47,7 +47,7 @@ func (p *redisPart) parameterInForce(name, value string) string {
 	return value
 }
 
-// warnOfForeignDump reports a dump in the data directory that this node did not write. panda serve never loads one.
+// warnOfForeignDump reports a dump in the data directory that this node did not write. panda serve never loads a dump.
 func (p *redisPart) warnOfForeignDump() {
 	folder := p.dumpFolder()
 	if folder == "" {

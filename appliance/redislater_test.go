@@ -130,7 +130,8 @@ func startLaterCopy(t *testing.T, peer string, imports bool, prepare func(master
 	return c
 }
 
-// catchUp reports whether the copy has received all of the master's changes. If not, the copy has reported a refusal.
+// catchUp reports whether the copy has received all of the master's changes. A false result means that the copy has
+// reported a refusal.
 func (c *laterCopy) catchUp(t *testing.T) (ok bool) {
 	t.Helper()
 	mark := fmt.Sprint("\r\n", flatten(c.master.Value("incr", "mark"))[0], "\r\n")

@@ -86,8 +86,8 @@ func (p *redisPart) applyParameters(names []string) error {
 	return nil
 }
 
-// applyLogParameter handles a change of appendonly or appendfsync. The log's mode is fixed at startup, so it refuses a
-// change that promises more durability than the node provides, and logs any other change.
+// applyLogParameter handles a change of appendonly or appendfsync. The log's mode is fixed at startup, so this function
+// refuses a change that promises more durability than the node provides, and logs any other change.
 func (p *redisPart) applyLogParameter(name string) error {
 	c := p.config
 	value, logs := c.Redis.Settings.Text(name), c.Persist.Mode == "log"

@@ -39,7 +39,7 @@ func (w *warmFlash) dial() net.Conn {
 	return c
 }
 
-// fill stores all items, one at a time. It stores again any that were evicted because the disk was too slow.
+// fill stores all items, one at a time. If a slow disk causes evictions, it stores the evicted items again.
 func (w *warmFlash) fill() {
 	w.t.Helper()
 	const attempts = 5
@@ -129,7 +129,7 @@ func TestWarmRestartWithFlash(t *testing.T) {
 	w.stop(syscall.SIGKILL, -1)
 }
 
-// TestWarmRestartWithOtherFlash checks that values that are no longer on flash are misses, and never wrong values.
+// TestWarmRestartWithOtherFlash checks that reading a value that is no longer on flash gives a miss, never wrong data.
 func TestWarmRestartWithOtherFlash(t *testing.T) {
 	testenv.LongOnly(t)
 	for name, change := range map[string]func(w *warmFlash){

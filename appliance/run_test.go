@@ -178,7 +178,7 @@ func TestProcessors(t *testing.T) {
 	}
 }
 
-// TestFailureAfterBindingCleansUp checks that the addresses that New bound are released if the start fails later.
+// TestFailureAfterBindingCleansUp checks that the addresses bound by New are released if the start fails later.
 func TestFailureAfterBindingCleansUp(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

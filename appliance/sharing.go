@@ -5,8 +5,8 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// protectedKeys returns the protocol whose keys the other protocol's clients could reach without a login, if keys were
-// shared.
+// protectedKeys returns the protocol whose keys must be protected: if keys were shared, the other protocol's clients
+// could reach them without a login.
 func (p *redisPart) protectedKeys() slab.Shield {
 	d := p.node.keyDoors()
 	switch {

@@ -237,8 +237,8 @@ func TestSocketActivation(t *testing.T) {
 }
 
 // TestActivatedSocketsAreProtected checks that a systemd socket gets the TLS mode of its name, or of the listener with
-// its address. A socket that shares only the port of a plain listener uses TLS, and one that shares the port of a
-// listener with client certificates requires them.
+// its address. A socket that shares only the port of a plain listener uses TLS. If a listener requires client
+// certificates, a socket on the same port requires them too.
 func TestActivatedSocketsAreProtected(t *testing.T) {
 	n := &Node{config: config.Config{TLS: &config.TLS{}, Listeners: []config.Listener{
 		{Host: "127.0.0.1", Port: 11211, Security: config.PlainText},

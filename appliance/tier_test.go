@@ -23,8 +23,8 @@ func flashValue(i int) string {
 	return strings.Repeat(fmt.Sprintf("%d.", i), 1+(300+i*37%5000)/len(fmt.Sprintf("%d.", i)))
 }
 
-// storeOnFlash stores more data than fits in memory. It stores again any items that were evicted because the disk was
-// too slow.
+// storeOnFlash stores more data than fits in memory. If a slow disk causes evictions, it stores the evicted items
+// again.
 func storeOnFlash(t *testing.T, c net.Conn, count int) {
 	t.Helper()
 	missing := make([]int, count)

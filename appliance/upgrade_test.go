@@ -218,7 +218,7 @@ func TestUpgradeThatFails(t *testing.T) {
 	}
 }
 
-// TestUpgradeWithMemoryFile checks that the cache is transferred, and that clients wait for it.
+// TestUpgradeWithMemoryFile checks that the cache is transferred, and that clients wait during the transfer.
 func TestUpgradeWithMemoryFile(t *testing.T) {
 	needUpgrades(t)
 	for _, more := range [][]string{nil, {"--set", "flash.files=" + filepath.Join(t.TempDir(), "flash") + ":64MB"}} {
@@ -581,8 +581,8 @@ func TestUpgradeUnderSystemd(t *testing.T) {
 	s.expect(t, `^STOPPING=1$`)
 }
 
-// TestUpgradeRefusedIfExitWouldStopSuccessor checks that an upgrade is refused at once if the old process's exit would stop the new
-// one too: in a container's first process, or in a unit whose manager cannot be notified.
+// TestUpgradeRefusedIfExitWouldStopSuccessor checks that an upgrade is refused at once if the old process's exit would stop
+// the new process too. That happens in a container's first process, or in a unit whose manager cannot be notified.
 func TestUpgradeRefusedIfExitWouldStopSuccessor(t *testing.T) {
 	for want, l := range map[error]*launch{errFirst: {first: true}, errUnit: {unit: true}} {
 		log, _ := newLog(new(safeBuffer), "text", 0)

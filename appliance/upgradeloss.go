@@ -52,7 +52,7 @@ func (s *succession) findLosses() []string {
 }
 
 // checkChanges refuses an upgrade that would lose run-time changes, the rows of MEMORY tables or the last copy of some
-// keys, unless the request allows that. After this call, the slave creates no temporary tables.
+// keys, unless the request accepts the loss. After this call, the slave creates no temporary tables.
 func (s *succession) checkChanges() error {
 	s.releaseSlave = s.node.mysql.HoldSlave(stopTimeout)
 	if losses := s.findLosses(); len(losses) > 0 && !s.request.AllowLoss {
@@ -189,7 +189,7 @@ func dialRequester(pid int) (conn net.Conn, o UpgradeOptions) {
 	return conn, o
 }
 
-// listenAsRequester accepts the connection that the successor makes with dialRequester, as the user nodeUID. The
+// listenAsRequester accepts the successor's connection (see dialRequester). The successor runs as the user nodeUID. The
 // returned function stops listening and returns the successor's warnings.
 func listenAsRequester(pid, nodeUID int, o UpgradeOptions) (finish func() []string, err error) {
 	l, err := net.Listen("unix", requesterPrefix+strconv.Itoa(pid))

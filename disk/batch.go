@@ -22,7 +22,7 @@ type BatchColumn struct {
 	Width   int32
 }
 
-// Value returns the column's value in a row of a Batch whose Data is data. nil is NULL.
+// Value returns the column's value in one row of a Batch. The parameter `data` is Batch.Data. A nil result means NULL.
 func (c *BatchColumn) Value(data []byte, row uint8) []byte {
 	start, length := c.Starts[row]+c.Offset, c.Width
 	if c.Lengths != nil {

@@ -110,7 +110,7 @@ func (s *Server) admitConsole(r *http.Request) error {
 	return nil
 }
 
-// admitCluster guards tokens, changes and checks of the cluster.
+// admitCluster guards the routes that issue cluster tokens, change the cluster or check it.
 func (s *Server) admitCluster(r *http.Request) error {
 	if s.source.Commands != Owner || r.Method != http.MethodPost {
 		return s.admitPrivate(r)

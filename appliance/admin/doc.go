@@ -28,7 +28,8 @@
 //  3. /healthz returns 200 only while the node accepts clients. A node that can only serve reads also passes, so that a
 //     health probe does not restart or remove it. /healthz/writes is the stricter check.
 //  4. Every route names its check (routes.go). Once any port of the node has a login, only metrics and status are
-//     public. The other routes need root, the node's user or the port's password (caller.go).
+//     public. A request for any other route must come from root or the node's user, or have the port's password
+//     (caller.go).
 //
 // # Limits
 //

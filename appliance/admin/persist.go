@@ -14,7 +14,7 @@ type persistMetric struct {
 	help  string
 }
 
-// persistMetrics are the metrics without labels, with those for alerts first.
+// persistMetrics are the metrics without labels. The metrics used in alerts come first.
 var persistMetrics = []persistMetric{
 	{"disk_full", gauge, func(p *status.Persist, _ int64) float64 { return truth(p.DiskFull) }, "1 if writes are waiting for disk space."},
 	{"disk_low", gauge, func(p *status.Persist, _ int64) float64 { return truth(p.DiskLow) }, "1 if free disk space is below a tenth of the disk, or below the size of four log segments and two snapshots."},

@@ -27,7 +27,7 @@ func readingOf(snapshot *memcache.Snapshot) status.Reading {
 	return status.FromTables(t)
 }
 
-// read returns the node's state, unless the node stops.
+// read returns the node's state, unless the node is stopping.
 func (s *Server) read() (r *status.Reading, err error) {
 	err = s.ask(func() { r = new(s.reading()) })
 	return r, err

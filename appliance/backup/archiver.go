@@ -27,7 +27,7 @@ const (
 	retryPauseMin  = 500 * time.Millisecond
 	// finishWaitMax is how long a job may take to write its last journal entry.
 	finishWaitMax = 2 * time.Second
-	// behindMax is how long a job may be without progress before that counts as a failure.
+	// behindMax is how long a job may make no progress before it counts as failing.
 	behindMax  = time.Minute
 	pruneEvery = 10 * time.Minute
 	// lockWaitMax is how long a node waits for the archive's lock, so that the previous process of an upgrade can exit.

@@ -11,7 +11,7 @@
 //
 // Each node scans the keys of the slots that it owns, and sends the effects that happen meanwhile. When all
 // scans have ended, the local node takes the global read lock, begins a copy-on-write snapshot of the MySQL
-// files, closes the current group of effects, and unlocks. The other nodes then close theirs.
+// files, closes the current group of effects, and unlocks. The other nodes then close their groups.
 //
 // # Layout
 //
@@ -39,7 +39,7 @@
 //
 // The journal of the tables also records the states of scheduled events, which the binary log lacks (eventstates.go).
 // A replay of tables stops at a commit time from the journal; event timestamps are used only between two journal
-// entries. For keys, a restore picks a series for each slot, and turns those into a temporary backup.
+// entries. For keys, a restore picks a series for each slot, and turns the chosen series into a temporary backup.
 // The first series of keys after a restart copies the data folder's snapshot and log, and so begins where the
 // previous one ends (sendhistory.go). A clock that is set back begins a new era of series (clock.go).
 // Each series names a time that its predecessors had reached, so Archive.Verify can tell a lost series from an interrupted log.
@@ -59,7 +59,8 @@
 // # One moment for keys and tables
 //
 // A backup holds a scan of the keys with the effects that happened meanwhile, and the MySQL files of the same moment.
-// datadir.Dir.Snapshot keeps that moment by copy-on-write below the storage engines, so a restore is a crash recovery.
-// A backup.Archiver continues such copies with the effects and the binary logs, and records each second the time up to which
-// they are complete.
+// datadir.Dir.Snapshot preserves the files as of that moment by copy-on-write below the storage engines, so a restore is a
+// crash recovery.
+// A backup.Archiver continues such copies with the effects and the binary logs, and once a second it records the time up to
+// which they are complete.
 package backup

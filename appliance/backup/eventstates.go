@@ -38,7 +38,7 @@ func (m eventStates) changes(states []sql.EventState) (changed []sql.EventState)
 }
 
 // add applies states that were read after the time `previous`, and before the time `read`. It leaves out what happened at
-// or after `until`, unless that is zero.
+// or after `until`, unless `until` is zero.
 func (m eventStates) add(states []sql.EventState, previous, read, until time.Time) {
 	isEarly := until.IsZero() || read.Before(until)
 	for _, s := range states {

@@ -84,8 +84,8 @@ func (c *client) run(t *testing.T, nodes []*node, stop <-chan struct{}) {
 	}
 }
 
-// check compares a restored folder with the steps that the client had begun, and had seen acknowledged, at the given
-// time.
+// check compares a restored folder with the client's progress at the given time: the steps begun and the steps
+// acknowledged.
 func (c *client) check(t *testing.T, n *node, folder string, at time.Time) {
 	least, _ := slices.BinarySearchFunc(c.known, at, time.Time.Compare)
 	most, _ := slices.BinarySearchFunc(c.began, at, time.Time.Compare)
@@ -296,7 +296,8 @@ func (h *history) awaitProgress(seconds int) {
 	h.nodes[0].awaitArchived(time.Now().Truncate(time.Second).Add(time.Duration(seconds) * time.Second))
 }
 
-// run injects faults. It then restores to random seconds until `count` restores have had both keys and tables.
+// run injects faults. It then restores to random points in time until `count` restores have included both keys and
+// tables.
 func (h *history) run(faults, count int, between func(fault int)) {
 	finish := sync.OnceFunc(func() {
 		close(h.stop)

@@ -164,7 +164,7 @@ func (l *logPlayer) openChecksums(name string) error {
 	return err
 }
 
-// verify compares the event at a position with the server's checksums. An archive has its own instead.
+// verify compares the event at a position with the server's checksums. An archive has its own checksums instead.
 func (l *logPlayer) verify(h *binlog.Header, at mysqld.Position) error {
 	err := l.sums.Verify(at.Offset, at.Offset+uint64(h.Size))
 	mayBeNewer := l.inUse && l.sums.End() > 0
@@ -257,7 +257,7 @@ func (l *logPlayer) isIndexed(name string) bool {
 	return slices.ContainsFunc(strings.Split(string(index), "\n"), func(path string) bool { return filepath.Base(path) == name })
 }
 
-// checkReach is called if the log ends before the time or position to stop at.
+// checkReach is called if the log ends before the stop time or position.
 func (l *logPlayer) checkReach() error {
 	toEnd, continues := l.log.time.IsZero() && l.log.stop.File == "", l.last.Type == binlog.RotateEvent || l.log.original && l.isIndexed(l.next)
 	switch {

@@ -312,7 +312,7 @@ func (r *restorer) restoreTables(b *Backup, s *ShardTables) error {
 }
 
 // checkMyISAM opens each MyISAM table. Opening checks a table that was in use during the backup, and marks it as
-// closed. A table that cannot be opened is left unchanged, since the server could not open it either.
+// closed. A table that cannot be opened is left unchanged, since the original server could not have opened it either.
 func checkMyISAM(d *datadir.Dir) {
 	names, _ := d.Tables("")
 	for _, name := range names {

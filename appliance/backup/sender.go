@@ -201,7 +201,7 @@ func (s *sender) awaitMoment(ctx context.Context, asked <-chan struct{}) (m mome
 	}
 }
 
-// freeze fixes the moment of the backup, for tables and keys together.
+// freeze establishes the backup's point in time, for tables and keys together.
 func (s *sender) freeze(ctx context.Context) (m moment, err error) {
 	mark := func() {
 		m.Time = time.Now()

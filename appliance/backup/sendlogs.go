@@ -25,7 +25,7 @@ const (
 )
 
 // untilNextSecond returns the time left in the current second. A restore stops at whole seconds, so an archive records
-// its progress right after each one.
+// its progress right after each second ends.
 func untilNextSecond() time.Duration {
 	return time.Until(time.Now().Truncate(time.Second).Add(time.Second))
 }

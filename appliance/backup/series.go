@@ -25,8 +25,8 @@ import (
 const (
 	archiveName = "ARCHIVE"
 	archiveText = "panda archive\nid %s\nversion 1\n"
-	// OwnerFile is a copy of the file ARCHIVE that is stored with the data. Only a node that has it writes to that
-	// archive.
+	// OwnerFile is a copy of the file ARCHIVE that is stored with the data. A node writes to an archive only if it has
+	// this copy.
 	OwnerFile = "archive-id"
 	// offName is a marker file in the directory of a part that was never archived.
 	offName = "OFF"
@@ -214,7 +214,7 @@ func checkNotLost(name string, size int64) error {
 	return err
 }
 
-// readJournal returns the JSON of a journal's lines. It leaves out an incomplete last one.
+// readJournal returns the JSON of a journal's lines. It leaves out an incomplete last line.
 func readJournal(dir string) (j *journal, lines [][]byte, err error) {
 	j = &journal{name: filepath.Join(dir, journalName)}
 	text, err := os.ReadFile(j.name)

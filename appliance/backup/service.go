@@ -330,7 +330,7 @@ func (k *Keyspace) users() []string {
 	return lines
 }
 
-// isEmpty reports whether there is no key that a client can see. The item count cannot tell, because it includes
+// isEmpty reports whether no key is visible to clients. The item count does not show this, because it includes
 // expired and flushed items.
 func (k *Keyspace) isEmpty() bool {
 	found, databases := len(k.functions()) > 0, k.Store.Databases()

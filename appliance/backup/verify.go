@@ -95,8 +95,8 @@ func (r reach) compare(other reach) int {
 	return cmp.Or(cmp.Compare(r.Era, other.Era), r.Through.Compare(other.Through))
 }
 
-// gaps returns the times within a part's span that restorer.find refuses, or that the chosen series cannot restore
-// exactly. The argument `end` is the end of the whole archive.
+// gaps returns the gaps in a part's span: the times that restorer.find refuses, or to which the chosen series cannot be
+// restored exactly. The argument `end` is the end of the whole archive.
 func (l *listing) gaps(part string, doubts map[*series][]Gap, end time.Time) []Gap {
 	periods, eras := l.allPeriods(part), l.eras()
 	span := periods[0]

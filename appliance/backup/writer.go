@@ -42,7 +42,7 @@ func (p place) continues(old place) bool {
 	return (sameHost || isUnidentified) && sameMachine && p.Path == old.Path || (sameHost || sameMachine) && p.Identity != "" && p.Identity == old.Identity
 }
 
-// checkWriter refuses any data folder except the one being archived. If record is set, it then stores the folder's
+// checkWriter refuses any data folder except the one being archived. If `record` is set, it then stores the folder's
 // current location, and the caller must hold the archive's lock.
 func (a *Archiver) checkWriter(record bool) error {
 	here, err := placeOf(a.DataDir)

@@ -89,8 +89,8 @@ func named(flag string) func(*cobra.Command) string {
 	return func(*cobra.Command) string { return flag }
 }
 
-// switchValue rejects "true" and "false" as arguments. The user meant them as the value of a boolean flag, which must
-// follow an =, because such a flag is also valid without a value.
+// switchValue rejects "true" and "false" as arguments. The user meant them as the value of a boolean flag. That value
+// must follow an "=", because a boolean flag is also valid without a value.
 func switchValue(args []string, example string) error {
 	if len(args) > 0 && (args[0] == "true" || args[0] == "false") {
 		return fmt.Errorf("unexpected argument %q: the value of a boolean flag must follow an =, as in --%s=%s", args[0], example, args[0])

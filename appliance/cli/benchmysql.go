@@ -23,7 +23,7 @@ const (
 	benchCollation    = 63 // binary
 )
 
-// An sqlLoad is load.Run for MySQL: a get is a SELECT by primary key, and a set an upsert in its own transaction.
+// An sqlLoad is load.Run for MySQL: a get is a SELECT by primary key, and a set is an upsert in its own transaction.
 // Each connection has a goroutine and one statement in flight.
 type sqlLoad struct {
 	load.Config

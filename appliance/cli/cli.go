@@ -37,7 +37,7 @@ func HideArguments() []string {
 	return credentials.Arguments()
 }
 
-// Main runs the program that args name, and returns its exit code.
+// Main runs the program named in args, and returns its exit code.
 func Main(args []string, stdout, stderr io.Writer) int {
 	applyPOSIXZone()
 	if args[0] == boot.Program && os.Getpid() == 1 { // init of a machine that runs the boot image

@@ -392,7 +392,7 @@ func smallerReplicas(s *member.Status) (ids []route.NodeID) {
 }
 
 // hostsOf returns the number of hosts if there are too few for all copies of a key, and otherwise 0. This often happens
-// with machines that were cloned from one image, which have the same machine ID.
+// with machines cloned from one image, because they have the same machine ID.
 func hostsOf(s *member.Status) int {
 	hosts, serving := map[string]bool{}, 0
 	for _, n := range s.Nodes {

@@ -12,7 +12,7 @@ import (
 )
 
 // TestClusterWaits checks `panda cluster` while a node is down. The command says that it is waiting, and does not wait
-// for copies that only that node can receive.
+// for copies whose only possible destination is the down node.
 func TestClusterWaits(t *testing.T) {
 	for name, c := range map[string]struct {
 		order  []string
@@ -41,7 +41,7 @@ func TestClusterWaits(t *testing.T) {
 }
 
 // TestClusterHosts checks the warning for machines that share an id, and so look like one host. The number of copies
-// does not reveal that.
+// does not reveal this problem.
 func TestClusterHosts(t *testing.T) {
 	for hosts, want := range map[string]string{"a a a": "Each key is on only 1 of the nodes", "a a b": "", "a": ""} {
 		s := member.Status{Cluster: "c", Copies: 2}

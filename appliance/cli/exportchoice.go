@@ -102,7 +102,8 @@ func (c *exportChoice) add(all []datadir.Name, within, arg string) error {
 	return err
 }
 
-// schemaNamed returns the index of the database with this name, or of the only one that differs from it in case, or -1.
+// schemaNamed returns the index of the database with this name, or else of the only database that matches it
+// case-insensitively. Otherwise it returns -1.
 func schemaNamed(all []datadir.Name, name string) int {
 	var near []int
 	for i, s := range all {

@@ -13,8 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/jsondoc"
 )
 
-// A tableFormat writes one table. It appends to dst, and keeps no state between rows but
-// its own buffers.
+// A tableFormat writes one table. It appends to dst, and keeps no state between rows except its own buffers.
 type tableFormat interface {
 	begin(dst []byte) []byte
 	row(dst []byte, r *disk.Row) []byte

@@ -17,7 +17,7 @@ type exportStream struct {
 	schema string
 }
 
-// stream starts a file with the SET statements that give the exported statements the same meaning as on the old server.
+// stream starts a file with SET statements, so that the exported SQL has the same meaning as on the old server.
 func (e *exporter) stream(w io.Writer) *exportStream {
 	out := &exportStream{Writer: bufio.NewWriterSize(w, 1<<20)}
 	if e.o.format == "sql" {

@@ -41,7 +41,7 @@ func (o *inspectOptions) flags(c *cobra.Command) {
 	f.BoolVar(&o.values, "values", false, "print values instead of only their lengths")
 }
 
-// openInspected opens the folder of a path. If the path is a file, it also returns its name.
+// openInspected opens the folder of a path. If the path is a file, openInspected also returns the file's name.
 func openInspected(path string) (disk dio.FS, name string, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -72,7 +72,7 @@ func (o *inspectOptions) lister(w io.Writer) *lister {
 	return l
 }
 
-// print prints an object as a line of JSON, or the text.
+// print prints either the object, as a line of JSON, or the text.
 func (l *lister) print(object any, format string, args ...any) {
 	if l.lines != nil {
 		if object != nil { // otherwise the line exists only in text output

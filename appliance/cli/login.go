@@ -77,7 +77,8 @@ func (l *login) refused(said string) error {
 	return fmt.Errorf("%s: the server rejected the login of user %q: %s", l.file, l.user, said)
 }
 
-// hangUp adds a hint to a connection reset, which is how a TLS server answers plain text.
+// hangUp adds a hint to a connection-reset error, because a TLS server resets the connection when it receives plain
+// text.
 func hangUp(err error, hint string) string {
 	if errors.Is(err, syscall.ECONNRESET) {
 		return " (" + hint + ")"

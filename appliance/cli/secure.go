@@ -141,7 +141,7 @@ func requireLogins(file config.File, folder string) error {
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-// findGroup returns the group of the user who runs the node, or -1 if that is the caller.
+// findGroup returns the group of the user who runs the node, or -1 if that user is the caller.
 func (o *secureOptions) findGroup(node *config.Config, file string) (gid int, err error) {
 	if o.group != "" {
 		g, err := user.LookupGroup(o.group)

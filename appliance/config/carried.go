@@ -28,8 +28,8 @@ type Carried struct {
 	DataFolder     string            // the folder that holds the items; "" if there is none, or if the items may be left behind
 }
 
-// carriedFile returns the file that the previous process passed on, or nil. An older release leaves the variable in the
-// environment of later processes, which must not use it.
+// carriedFile returns the file that the previous process passed on, or nil. An older release leaves a stale
+// CarriedVariable in the environment, and later processes must ignore it.
 var carriedFile = sync.OnceValue(func() *os.File {
 	var fd, from int
 	if n, _ := fmt.Sscanf(os.Getenv(CarriedVariable), "%d:%d", &fd, &from); n != 2 || from != os.Getppid() && from != os.Getpid() {

@@ -160,8 +160,8 @@ type parser struct {
 	crawlerOff     bool // no_lru_crawler
 }
 
-// Memcached reads memcached's command line. program is its first word, args the
-// rest. The Exit is nil when the node is to be started.
+// Memcached reads memcached's command line. `program` is its first word, and `args` holds the rest. The Exit is nil
+// when the node is to be started.
 func Memcached(program string, args []string) (Config, *Exit) {
 	p := newParser(program)
 	p.c.NeedsUser, p.c.AsMemcached = true, true
@@ -179,8 +179,8 @@ func Memcached(program string, args []string) (Config, *Exit) {
 	return p.c, nil
 }
 
-// LogLevel returns the log level for a number of -v flags. With none, only problems are logged; one adds the node's own
-// events, and more add everything.
+// LogLevel returns the log level for a number of -v flags. Without -v, only problems are logged. One -v adds the node's
+// own events, and two or more log everything.
 func LogLevel(verbosity int) slog.Level {
 	switch {
 	case verbosity <= 0:

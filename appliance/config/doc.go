@@ -45,7 +45,7 @@
 // # Limits
 //
 // As in memcached, -I ranges from 1 KiB to 1 GiB and to at most half of -m, ports go up to 65,535,
-// and the connection limit must leave room for one client. A configuration file may have 1 MiB.
+// and the connection limit must leave room for one client. A configuration file may be up to 1 MiB.
 //
 // # Tests
 //

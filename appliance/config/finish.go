@@ -215,8 +215,8 @@ func (p *parser) badListener(format string, args ...any) *Exit {
 	return exit
 }
 
-// finishClients computes how many clients -c allows. memcached counts its listeners, five descriptors per thread and
-// one more as connections, and users have tuned -c to that.
+// finishClients computes how many clients -c allows. memcached counts some descriptors as connections: its listeners,
+// five per thread, and one more. Users have tuned -c accordingly.
 func (p *parser) finishClients() *Exit {
 	p.c.Clients = p.c.Memcache.Settings.MaxConns - 1 - reservedFDs*p.threads - p.sockets()
 	if p.c.Clients <= 0 {

@@ -142,7 +142,7 @@ func (p *parser) findLong(name, word string) (*option, *Exit) {
 		if flags[i].long == name && name != "" {
 			return &flags[i], nil
 		}
-		// Only memcached's own flags may be abbreviated, so that panda's never make an abbreviation ambiguous.
+		// Only memcached's own flags may be abbreviated, so that panda's flags never make an abbreviation ambiguous.
 		if flags[i].short != 0 && flags[i].long != "" && strings.HasPrefix(flags[i].long, name) {
 			found = append(found, &flags[i])
 		}
@@ -206,7 +206,7 @@ func (p *parser) apply(o *option, value string) *Exit {
 	return o.set(p, value)
 }
 
-// refuse returns the error for an unsupported option. The exit codes are those of a memcached built without it.
+// refuse returns the error for an unsupported option. The exit codes are those of a memcached built without the option.
 func (o *option) refuse() *Exit {
 	code := ExitUsage
 	if o.short == 0 {

@@ -40,7 +40,7 @@ func strtol(s string, base int) int {
 	return int(min(max(n, math.MinInt32), math.MaxInt32))
 }
 
-// safeStrtol parses an integer that only white space may follow.
+// safeStrtol parses an integer, and allows only white space after it.
 func safeStrtol(s string) (n int, ok bool) {
 	prefix, rest := digits(strings.TrimLeft(s, space), 10)
 	v, err := strconv.ParseInt(prefix, 10, 32)

@@ -190,8 +190,8 @@ func (s *Settings) useFolder() {
 	}
 }
 
-// warnIgnored warns of settings that have no effect because persistence is off. It ignores settings that only repeat
-// their default.
+// warnIgnored warns of settings that have no effect because persistence is off. It does not warn of settings that only
+// repeat their default.
 func (s *Settings) warnIgnored(p *parser) {
 	for i := range persistSettings {
 		row := &persistSettings[i]

@@ -68,7 +68,7 @@ func NewTable(columns ...Column) *Table { return &Table{columns: columns} }
 // Row adds a row, a cell for each column.
 func (t *Table) Row(cells ...string) { t.rows = append(t.rows, cells) }
 
-// Print writes the page, with bold headings if bold is set.
+// Print writes the page, with bold headings if `bold` is set.
 func (p *Page) Print(w io.Writer, size Size, bold bool) error {
 	var b strings.Builder
 	for _, line := range p.lines(size, bold) {

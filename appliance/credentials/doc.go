@@ -22,8 +22,8 @@
 //
 //  1. Credentials are compared as digests under a key that is new in every process, so timing
 //     reveals nothing about a file's content.
-//  2. If a file cannot be parsed, the previous users remain valid. If a SASL file is missing or
-//     unreadable, it has no users.
+//  2. If a file cannot be parsed, the previous users remain valid. A missing or unreadable SASL file counts as having
+//     no users.
 //  3. Passwords never appear in logs or errors.
 //
 // # Formats and limits

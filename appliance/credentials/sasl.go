@@ -122,8 +122,8 @@ func (s *SASL) Plain(identity, userText, password []byte) bool {
 	return found && ok
 }
 
-// inPasswords checks MEMCACHED_SASL_PWDB. Cyrus SASL makes memcached look up the user with a realm, but existing files
-// have lines without a realm. Older libraries accepted those lines.
+// inPasswords checks MEMCACHED_SASL_PWDB. Cyrus SASL makes memcached look up the user name together with a realm, but
+// existing files have lines without a realm. Older libraries accepted those lines.
 func (s *SASL) inPasswords(u user, password []byte) bool {
 	if s.passwords == nil || len(u.full())+len(password) > passwordsMax {
 		return false

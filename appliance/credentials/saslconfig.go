@@ -72,8 +72,8 @@ func readConfig(path string) (saslConfig, error) {
 	return parseConfig(text)
 }
 
-// parseConfig parses lines of key: value, where # begins a comment. It rejects, by name, settings that would delegate
-// password checks to another service.
+// parseConfig parses lines of key: value, where # begins a comment. It rejects any setting that would delegate password
+// checks to another service, and the error names the setting.
 func parseConfig(text []byte) (saslConfig, error) {
 	c := saslConfig{database: databaseDefault}
 	for len(text) > 0 {

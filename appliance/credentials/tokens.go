@@ -145,10 +145,10 @@ type lineError int
 func (e lineError) Error() string { return fmt.Sprintf("%v in line %d", ErrMalformed, int(e)) }
 func (e lineError) Unwrap() error { return ErrMalformed }
 
-// parseTokens parses an authentication file as memcached does. A user ends at the first colon, a password ends at the
-// end of the line or at a \r, and a line without a colon makes the file invalid. Parsing stops after a line that has a
-// NUL or is too long for fgets. Unlike memcached, parseTokens skips empty lines and reads more than eight users; a bad
-// line after the eighth does not make the file invalid.
+// parseTokens parses an authentication file as memcached does. A user name ends at the first colon, a password ends at
+// the end of the line or at a \r, and a line without a colon makes the file invalid. Parsing stops after a line that
+// has a NUL or is too long for fgets. Unlike memcached, parseTokens skips empty lines and reads more than eight users;
+// a bad line after the eighth does not make the file invalid.
 func parseTokens(text []byte) (f tokenFile, err error) {
 	for number := 1; len(text) > 0; number++ {
 		var line []byte

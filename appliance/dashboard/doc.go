@@ -26,8 +26,8 @@
 //
 // # Limits
 //
-// There are at most 32 sessions, each closed after 30 idle minutes. A request may have 1 MiB and a reply 8 MiB. A Redis
-// request may take 10 s. A SQL statement is killed after 60 s, and returns at most 1,000 rows.
+// There are at most 32 sessions, each closed after 30 idle minutes. Requests are limited to 1 MiB, and replies to 8
+// MiB. A Redis request may take 10 s. A SQL statement is killed after 60 s, and returns at most 1,000 rows.
 //
 // assets/uplot is uPlot 1.6.32 (MIT licence), unchanged from its npm package.
 package dashboard

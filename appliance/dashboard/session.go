@@ -122,7 +122,7 @@ func (c *Console) logout(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, struct{}{})
 }
 
-// A link is a connection that one request uses at a time. Any goroutine may close it permanently.
+// A link is a connection that is used by one request at a time. Any goroutine may close it permanently.
 type link struct {
 	dial Dialer
 	busy sync.Mutex // held for a request

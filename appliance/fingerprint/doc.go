@@ -21,6 +21,6 @@
 //
 // # Limits
 //
-// A Table holds up to 2,000 fingerprints of up to 1,024 bytes, and counts further ones together. Statements that
-// agree in their first 1,024 normalized bytes share a fingerprint. An example has at most 4 KiB.
+// A Table holds up to 2,000 fingerprints of up to 1,024 bytes, and counts any further fingerprints in one shared entry.
+// Statements that agree in their first 1,024 normalized bytes share a fingerprint. An example has at most 4 KiB.
 package fingerprint

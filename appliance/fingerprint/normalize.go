@@ -240,7 +240,7 @@ func shortenList[T string | []byte](out *[textMax]byte, n int, element T) int {
 	return n + copy(out[n:], more)
 }
 
-// dropRepeatedRow removes the parentheses out[from:n] if the same ones precede them in a list.
+// dropRepeatedRow removes the parenthesized row out[from:n] if an identical row precedes it in a list.
 func dropRepeatedRow(out *[textMax]byte, from, n int) int {
 	if from < 2 || from >= n || out[from-2] != ',' {
 		return n

@@ -14,6 +14,6 @@
 //  2. Reading an item through SQL does not count as an access for eviction.
 //  3. A key that exists throughout a scan appears exactly once. A key that is created or removed
 //     during the scan may or may not appear.
-//  4. If a node cannot answer for its slots, the statement fails. It never returns a part of the rows
-//     as if they were all.
+//  4. If a node cannot answer for its slots, the statement fails. It never returns a partial result as if it were
+//     complete.
 package keytables

@@ -12,7 +12,7 @@
 //
 // # Types
 //
-//   - Config describes a migration, Run performs it, and Progress reports how far it is.
+//   - Config describes a migration, Run performs it, and Progress reports how far it has got.
 //   - Endpoint is a server, given by its URL.
 //   - target and clusterTarget write to one server or to the nodes of a Redis Cluster.
 //
@@ -30,7 +30,7 @@
 //     (Config.Replace) stops with ErrNotHeld when a rejection loses data.
 //  3. Nothing expires on the target while an import runs, however far the import lags. An expired key is removed only
 //     when the source sends its DEL. To achieve this, the import postpones expiry times. Run restores them on every
-//     exit path, or returns ErrPostponed; RestoreExpiry does so after a kill.
+//     exit path, or returns ErrPostponed; RestoreExpiry restores them after a kill.
 //  4. If Run returns nil and Progress counts no losses, the target has all of the source's data. switchover.go has the
 //     necessary checks of the source, and targetwatch.go has those of the target.
 package migration

@@ -20,8 +20,9 @@ const (
 	noKeyLimit  = math.MaxInt
 )
 
-// The scripts' arguments are the range of postponed times and, unless they should only check, the word 'restore'. They
-// return whether they found a postponed time, and a cursor. A script is needed because clients may be changing the key.
+// The scripts' arguments are the range of postponed times and the word 'restore'. Without that word, the scripts only
+// check. They return whether they found a postponed time, and a cursor. A script is needed because clients may be
+// changing the key.
 // fieldsScript also visits some of a hash's fields, starting at the cursor in its last argument.
 var (
 	keyCheck = fmt.Sprintf(`local k, found = KEYS[1], 0
@@ -213,7 +214,7 @@ func RestoreExpiry(ctx context.Context, c Config) (keys int, err error) {
 }
 
 // findAbandoned scans about keysMax keys in each of the target's databases, and records those with postponed times. It
-// returns ErrOtherImport if they may belong to a running import.
+// returns ErrOtherImport if those keys may belong to a running import.
 func (m *migration) findAbandoned(ctx context.Context, keysMax int) error {
 	servers := m.target.servers()
 	for _, server := range servers {

@@ -43,7 +43,7 @@ func parseInfo(text string) infoFields {
 }
 
 // evictionsByNode returns the evictions of each live node of a panda cluster, by run ID. It is empty for other servers,
-// and if a node does not answer.
+// and also if any node does not answer.
 func (e *Endpoint) evictionsByNode() map[string]int64 {
 	l, err := e.dial()
 	if err != nil {
@@ -82,8 +82,8 @@ func (f infoFields) keys() (n int64) {
 	return n
 }
 
-// isPanda reports whether the server is panda. Its replication offset omits the changes that it has not sent yet, and
-// may belong to another replica.
+// isPanda reports whether the server is panda. A panda server's replication offset omits the changes that the server
+// has not sent yet, and may belong to another replica.
 func (f infoFields) isPanda() bool { return strings.HasPrefix(f["redis_build_id"], "panda") }
 
 func (f infoFields) isReplica() bool { return f["role"] == "slave" }

@@ -107,7 +107,7 @@ func number(args [][]byte, i int) (n int) {
 	return n
 }
 
-// postponeCommand returns a command of the source with the expiry times that the target gets.
+// postponeCommand rewrites the expiry times in a source command for the target.
 func (m *migration) postponeCommand(name string, args [][]byte) [][]byte {
 	if !m.postpones || len(args) < 3 {
 		return args
@@ -237,8 +237,8 @@ func (m *migration) postponeFields(args [][]byte) [][]byte {
 	return args
 }
 
-// trackMoves records the new locations of keys with postponed times that a command moves or copies. The old names stay
-// recorded, because the target may refuse the command.
+// trackMoves records a key's new location when a command moves or copies a key that has postponed times. The old names
+// stay recorded, because the target may refuse the command.
 func (m *migration) trackMoves(name string, args [][]byte) {
 	carry := func(fromDB int, from string, toDB int, to string) {
 		if hasFields, ok := m.postponed[fromDB][from]; ok {

@@ -194,7 +194,7 @@ func (m *migration) awaitQuietPing() (hasArrived func() bool) {
 	}
 }
 
-// endImport checks both sides, unless err reports that the import has failed. It then restores the expiry times.
+// endImport checks both sides, unless err reports that the import has failed. Afterwards it restores the expiry times.
 func (m *migration) endImport(err error) error {
 	if err == nil {
 		err = m.watch.finish(m.progress, m.checked) // check while expiry is still postponed

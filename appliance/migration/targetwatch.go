@@ -48,8 +48,8 @@ func (w *targetWatch) countOtherNodes(p *Progress) {
 	}
 }
 
-// mayMissEvictions reports whether the target's eviction counters are incomplete, so that only its keys can show
-// whether it has evicted any. Call it after finish.
+// mayMissEvictions reports whether the target's eviction counters are incomplete, so that evictions can be detected only
+// by examining its keys. Call it after finish.
 func (w *targetWatch) mayMissEvictions() bool { return w.keys >= 0 && !w.hasEveryNode }
 
 // finish counts evictions, and returns an error if a server has lost its data. `databases` lists the databases that the

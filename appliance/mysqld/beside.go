@@ -15,7 +15,7 @@ var nodeSettings = []struct{ option, instead string }{
 }
 
 // ReadBeside returns the options of a server that runs within `panda serve`. It opens neither the data directory nor
-// a socket, so that an upgrade finds mistakes while the old process still serves.
+// a socket, so that an upgrade finds configuration errors while the old process still serves.
 func ReadBeside(m *config.MySQL) (*Config, error) {
 	file := "--no-defaults"
 	if m.File != "" {

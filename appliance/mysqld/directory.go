@@ -45,7 +45,7 @@ func (c *Config) checkInnoDBPaths() error {
 	return nil
 }
 
-// isDataDir says whether a folder, which is relative to the data directory, is that directory.
+// isDataDir reports whether a path names the data directory itself. A relative path starts at the data directory.
 func (c *Config) isDataDir(folder string) bool {
 	if !filepath.IsAbs(folder) {
 		folder = filepath.Join(c.DataDir, folder)
@@ -99,7 +99,7 @@ func (c *Config) directoryOptions() datadir.Options {
 	return o
 }
 
-// warnOfRemovedLog must be called before the directory is opened, which creates a new log.
+// warnOfRemovedLog must be called before the directory is opened, because opening it creates a new log.
 func (c *Config) warnOfRemovedLog() {
 	_, noSystem := os.Stat(filepath.Join(c.DataDir, "ibdata1"))
 	if _, err := os.Stat(filepath.Join(c.DataDir, "ib_logfile0")); noSystem == nil && errors.Is(err, os.ErrNotExist) {

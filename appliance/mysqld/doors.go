@@ -2,8 +2,9 @@ package mysqld
 
 import "github.com/pandabeardb/panda/disk/sql/errno"
 
-// Logins reports whether any account requires a login, and whether a client can administer the server without one. The
-// result `known` is false unless the node has its own tables or a replica of the home shard. Logins does not block.
+// Logins reports whether any account requires a login, and whether a client can administer the server without logging
+// in. The result `known` is false unless the node has its own tables or a replica of the home shard. Logins does not
+// block.
 func (s *Service) Logins() (login, open, known bool) {
 	e := s.accounts.Load()
 	if e == nil {

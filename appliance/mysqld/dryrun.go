@@ -14,7 +14,7 @@ import (
 // A dry run ends at these limits, so that it adds little to the time and the memory of a long crash recovery.
 const dryRunReadBytes, dryRunWriteBytes = 128 << 20, 32 << 20
 
-// DryRun returns the error with which the server would refuse its files, and changes none of them. It runs InnoDB's
+// DryRun returns the error with which the server would refuse its files. It changes no file. It runs InnoDB's
 // crash recovery, loads the system tables, and recovers the binary log. It returns nil if it cannot tell.
 func (c *Config) DryRun() error {
 	overlays := map[string]*overlay.FS{}

@@ -6,8 +6,8 @@ import (
 	"strconv"
 )
 
-// A Log is a log file that survives rotation. If the file has been moved away, as by logrotate, the next line creates a
-// new one.
+// A Log is a log file that survives rotation. If the file has been moved away, as by logrotate, writing the next line
+// creates a new file.
 type Log struct {
 	name string
 	file *os.File

@@ -61,8 +61,8 @@ func (h *hostErrors) flush() {
 	}
 }
 
-// limitsHostErrors reports whether max_connect_errors is enforced, which requires that it was set explicitly. MySQL's
-// default of 10 would lock out every load balancer that checks the port without a login.
+// limitsHostErrors reports whether max_connect_errors is enforced. It is enforced only if it was set explicitly.
+// MySQL's default of 10 would lock out every load balancer that checks the port without a login.
 func (e *Engine) limitsHostErrors() bool { return e.Variables().IsSet("max_connect_errors") }
 
 // refuseBlocked refuses a host that has aborted too many handshakes.

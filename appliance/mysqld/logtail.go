@@ -19,13 +19,14 @@ import (
 // often.
 const tailBytesMax = 16 << 20
 
-// unloggedPause is how long after an unlogged change (for example, with sql_log_bin = 0) more such changes are expected.
+// unloggedPause is the period after an unlogged change (for example, with sql_log_bin = 0) during which more such
+// changes are expected.
 const unloggedPause = 2 * time.Second
 
 // ErrLogGap means that a copy of a binary log can never be continued from the server's log.
 var ErrLogGap = errors.New("the binary log does not continue from where the archive ends")
 
-// damagedLogAdvice ends the errors about a damaged log file. Every new backup begins in the active file.
+// damagedLogAdvice is appended to errors about a damaged log file. Every new backup begins in the active file.
 const damagedLogAdvice = "; if that is the active file of the binary log, run FLUSH BINARY LOGS"
 
 // A LogCursor says how much of a binary log was copied, and identifies that log.

@@ -23,7 +23,7 @@ func TestStatusCounters(t *testing.T) {
 	s.expect("root", "SELECT COUNT(*) FROM information_schema.global_status WHERE variable_value > 0 AND variable_name REGEXP '^Innodb_(log_writes|os_log_written|os_log_fsyncs|data_written)$'", "4")
 }
 
-// increase returns by how much statements raise a global status counter.
+// increase returns the amount by which the statements raise a global status counter.
 func (s *testServer) increase(counter, statements, want string) {
 	s.t.Helper()
 	read := "(SELECT variable_value FROM information_schema.global_status WHERE variable_name = '" + counter + "')"
@@ -47,7 +47,7 @@ func TestCountersOfDashboards(t *testing.T) {
 	s.increase("Opened_tables", "FLUSH TABLES d.other; DO (SELECT MAX(s) FROM d.other)", "= 1")
 }
 
-// A repeated select by primary key takes a short path with its own way of counting.
+// A repeated select by primary key takes a fast path with its own way of counting.
 func TestPointSelectsAreCounted(t *testing.T) {
 	s := start(t)
 	s.expect("root", "CREATE TABLE d.one (id INT PRIMARY KEY, s CHAR(1)); INSERT d.one VALUES (1, '')", "")
@@ -61,7 +61,7 @@ func TestPointSelectsAreCounted(t *testing.T) {
 		for range 10 {
 			s.expect("root", point, "")
 		}
-		// InnoDB's background work requests pages, too.
+		// InnoDB also requests pages in the background.
 		if got := read(counter) - before; got < 10 || got > 10 && !strings.Contains(counter, "pool") {
 			t.Errorf("10 selects raise %s by %d", counter, got)
 		}

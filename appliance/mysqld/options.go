@@ -151,7 +151,7 @@ func (c *Config) take(o optionfile.Option) error {
 	return nil
 }
 
-// resolve finds the option that a name means, perhaps after one of mysqld's prefixes.
+// resolve looks up an option by name. The name may begin with one of mysqld's prefixes.
 func resolve(name string) (full, prefix string, err error) {
 	if full, err = find(name); full != "" {
 		return full, "", nil

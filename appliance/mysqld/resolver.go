@@ -10,7 +10,8 @@ import (
 
 func seconds(n uint64) time.Duration { return time.Duration(n) * time.Second }
 
-// hostOf returns a client's host as accounts name it: a name for this host, or the address for another host.
+// hostOf returns a client's host in the form used in account names: a name for this host, or the address for another
+// host.
 func hostOf(ip net.IP) string {
 	if ip.IsLoopback() {
 		return "localhost"

@@ -142,8 +142,8 @@ func (c *Config) finish() error {
 	return errors.Join(c.variable("log_error", c.LogFile), c.variable("pid_file", c.PIDFile))
 }
 
-// resolvePath returns the file that an option names. A default name, and a relative one in an option file, are in
-// the data directory.
+// resolvePath returns the file that an option names. Default names, and relative names in an option file, are resolved
+// against the data directory.
 func (c *Config) resolvePath(o optionfile.Option, otherwise string) string {
 	switch {
 	case !o.Given:

@@ -70,8 +70,8 @@ func (s *SnapshotState) HadRows(path string) bool {
 }
 
 // Snapshot takes a snapshot under the global read lock, and calls whileLocked at that moment. While a running statement
-// blocks the lock, Snapshot calls the callback `waiting` repeatedly, and stops if that returns an error. A Server has
-// only one directory, so the shard argument is ignored.
+// blocks the lock, Snapshot calls the callback `waiting` repeatedly, and stops if the callback returns an error. A Server
+// has only one directory, so the shard argument is ignored.
 func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waiting func() error) (*Snapshot, error) {
 	ctx, hangUp := context.WithCancel(ctx) // a replica waits for this session before it closes
 	defer hangUp()

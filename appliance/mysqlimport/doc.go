@@ -13,7 +13,7 @@
 // # Types
 //
 //   - Config describes an import. Run performs it and Verify compares the two servers.
-//   - Progress reports how far they are, and Result what Run did.
+//   - Progress reports how far they are, and Result describes what Run did.
 //   - Endpoint is a server, given by its URL.
 //
 // # Invariants

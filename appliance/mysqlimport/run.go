@@ -258,7 +258,7 @@ func (im *importer) checkContent(ctx context.Context, earlier *state) (*schema, 
 	return sc, im.checkEngines(sc.tables)
 }
 
-// checkOccupied refuses to replace databases that have content, unless an unfinished copy left them.
+// checkOccupied refuses to replace databases that have content, unless they are left over from an unfinished copy.
 func (im *importer) checkOccupied(sc *schema, earlier *state) error {
 	var occupied []string
 	for _, d := range sc.databases {

@@ -48,7 +48,8 @@ func (s *server) checkVersion() error {
 	return fmt.Errorf("the %s has version %s; MySQL 5.5 to 5.7 and MariaDB can be imported", s.side, v)
 }
 
-// checkPrivileges refuses an account that lacks global privileges. Without them a server hides objects silently.
+// checkPrivileges refuses an account that lacks global privileges. A server would silently hide objects from such an
+// account.
 func (s *server) checkPrivileges(needed ...string) error {
 	grants, err := s.column("SHOW GRANTS")
 	const skipsGrantTables = 1290

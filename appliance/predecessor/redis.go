@@ -13,7 +13,7 @@ import (
 // RedisAccess holds the configured credentials for Redis.
 type RedisAccess struct {
 	Password          string     // requirepass
-	Users             [][]string // the words of each ACL line, from the user's name on
+	Users             [][]string // the words of each ACL line, starting with the user's name
 	CertFile, KeyFile string     // of its TLS port
 	Edited            bool       // its files have changed since the old process started
 }

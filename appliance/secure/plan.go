@@ -81,7 +81,7 @@ func (p *Plan) set(setting string, value any) {
 func (p *Plan) tell(format string, args ...any) { p.Guide += fmt.Sprintf(format, args...) + "\n" }
 
 // CheckInForce returns an error if one of the operator's settings overrides the plan. The given configuration combines
-// both.
+// the plan's settings and the operator's.
 func (p *Plan) CheckInForce(after *config.Config) error {
 	for setting, inForce := range map[string]bool{
 		"tls.enabled": after.TLS != nil, "memcache.auth_file": after.AuthFile != "", "redis.password_file": after.Secure.RedisPasswordFile != "", "redis.tls": after.Secure.RedisTLS,

@@ -135,7 +135,7 @@ func readHistory(name string) *history {
 	return h
 }
 
-// Add keeps a line, unless it may have a password.
+// Add keeps a line, unless the line may contain a password.
 func (h *history) Add(line string) {
 	small := strings.ToLower(line)
 	if strings.TrimSpace(line) == "" || strings.Contains(small, "password") || strings.Contains(small, "identified") ||

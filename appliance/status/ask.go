@@ -30,8 +30,8 @@ type Source interface {
 	Close() error
 }
 
-// Open connects to an address and detects whether it is panda's admin port, which speaks HTTP, or memcached. A path
-// names a Unix socket. Open tries memcached's protocol first, because HTTP answers that with an error, whereas
+// Open connects to an address and detects whether it is memcached or panda's HTTP admin port. A path
+// names a Unix socket. Open tries memcached's protocol first, because an HTTP server answers it with an error, whereas
 // memcached closes a connection that speaks HTTP. The callback `login`, if not nil, is called when memcached requires
 // authentication.
 func Open(ctx context.Context, address string, login func(net.Conn) error) (Source, error) {

@@ -25,7 +25,7 @@
 //
 // # Limits
 //
-// A reply may have 4 MiB, in lines of 8 KiB, and must arrive within 10 s. The package uses
+// A reply may be up to 4 MiB, in lines of up to 8 KiB, and must arrive within 10 s. The package uses
 // encoding/json because faster encoders generate code at run time, which systemd's
 // MemoryDenyWriteExecute forbids.
 //

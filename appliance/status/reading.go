@@ -53,7 +53,7 @@ type Server struct {
 	Threads       int64  `json:"threads"` // for panda, its event loops
 }
 
-// hasKeys reports whether the server has a keyspace, which `panda mysqld` does not.
+// hasKeys reports whether the server has a keyspace. `panda mysqld` has none.
 func (s *Server) hasKeys() bool { return s.Name != "panda" || s.Memcached != "" }
 
 // Outcome counts a command's hits and misses.

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Report describes the activity between two readings, and the state at the second. Its JSON is the output of `panda
-// status --json`.
+// Report describes the activity between two readings, and the state at the later reading. Its JSON is the output of
+// `panda status --json`.
 type Report struct {
 	Format          int         `json:"format"`
 	TimeMS          int64       `json:"time_ms"`

@@ -33,7 +33,7 @@
 //     in the same second in which it is read. A TTL over a month is sent as an absolute time, relative to each server's
 //     clock, which in memcached may lag by a second.
 //  5. The source's eviction order is unchanged, because the u flag keeps an item from being bumped
-//     or marked as fetched. Its get counters do increase, and a stale item gives its win token to
+//     or marked as fetched. The source's get counters do increase, and a stale item gives its win token to
 //     the import, which does not use it.
 //
 // # Limits

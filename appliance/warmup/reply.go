@@ -110,7 +110,7 @@ func (r *Reply) flag(name byte, argument []byte) (ok bool) {
 	return true
 }
 
-// number reads decimal digits, and nothing else, up to limit.
+// number reads decimal digits, and nothing else. The value may not exceed `limit`.
 func number(text []byte, limit uint64) (uint64, bool) {
 	if len(text) == 0 || text[0] < '0' || text[0] > '9' {
 		return 0, false

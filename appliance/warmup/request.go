@@ -37,8 +37,8 @@ func reachable(key []byte) bool {
 // eviction order (u), and a miss gets no reply (q). The reply echoes `number`.
 //
 // The request asks the server to echo the key (k), but only to learn whether it was set in base64, which the reply
-// marks with b. A key that is not valid text is not echoed: it could break the reply line, and can only have
-// been set in base64.
+// marks with b. The request omits k for a key that is not valid text: the echo could break the reply line, and such a
+// key must have been set in base64.
 func AppendGet(dst, key []byte, number int) []byte {
 	dst = append(dst, "mg "...)
 	if textual(key) {

@@ -99,7 +99,7 @@ func (w *worker) carry(ctx context.Context) error {
 	return nil
 }
 
-// answer reads the replies to a batch. A key without a reply no longer exists.
+// answer reads the replies to a batch. If a key gets no reply, the source no longer has it.
 func (w *worker) answer(b batch) (sent int64, err error) {
 	vanished := int64(len(b.keys))
 	for {

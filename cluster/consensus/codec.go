@@ -22,7 +22,7 @@ func boolNumber(b bool) uint64 {
 	return 0
 }
 
-// appendConfig encodes a configuration. Groups never demote a voter, and leave joint consensus explicitly.
+// appendConfig encodes a configuration. Groups never demote a voter, and they always leave joint consensus explicitly.
 func appendConfig(dst []byte, c *pb.ConfState) []byte {
 	for _, ids := range [...][]uint64{c.GetVoters(), c.GetVotersOutgoing(), c.GetLearners()} {
 		dst = appendNumbers(appendNumbers(dst, uint64(len(ids))), ids...)

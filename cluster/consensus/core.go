@@ -46,7 +46,7 @@ type environment struct {
 }
 
 // A core is one replica's logic. It starts no goroutines and never waits for the network or for a write. Its driver
-// calls one method at a time, and runs the writes (storage.go) and tasks (task.go) that the core requests.
+// calls one method at a time, and runs the writes (storage.go) and tasks (task.go) requested by the core.
 type core struct {
 	environment
 	log  *raftlog.Log

@@ -31,8 +31,9 @@
 //
 //  1. A proposal enters the log only in the term that it names. If a proposal is reported as refused, it is certainly
 //     not in the log.
-//  2. No replica that has confirmed a lease votes before that lease ends, even after a restart. A leader that starts a
-//     transfer gives up its lease for the rest of its term. Clocks may differ in rate by a quarter, but must not stop.
+//  2. Once a replica has confirmed a lease, it does not vote until that lease ends, even after a restart. A leader that
+//     starts a transfer gives up its lease for the rest of its term. Clocks may differ in rate by a quarter, but must
+//     not stop.
 //  3. Followers learn of a commit only after the leader's readers can see it.
 //  4. A replica's id is created with its log. A replica that loses its log is a new member, and its data is replaced.
 //  5. The log is trimmed only up to the index that the state machine has synced.

@@ -365,7 +365,7 @@ func (g *Group) Resign() {
 }
 
 // SetStalled records that the state machine's disk is hung. A nil cause clears that state. While stalled, the replica
-// yields leadership to any other replica that could lead, and does not campaign.
+// does not campaign, and it yields leadership to any other replica that could lead.
 func (g *Group) SetStalled(cause error) {
 	g.mu.Lock()
 	defer g.unlock()

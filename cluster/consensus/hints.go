@@ -28,7 +28,7 @@ const (
 	throttleDivisor  = 50
 	throttleDelayMax = 100 * time.Millisecond
 
-	// samplesMax limits the history from which lag is computed. Beyond it, every second sample is dropped.
+	// samplesMax limits the history from which lag is computed. Beyond it, every other sample is dropped.
 	samplesMax = 1024
 )
 

@@ -23,8 +23,8 @@ const (
 	stallTimeout        = 10 * time.Second
 	stallBytesPerSecond = 10 << 20
 
-	// backlogTimeout is how long a new leader may spend applying the log before it transfers leadership to a follower
-	// that has finished.
+	// backlogTimeout is how long a new leader may spend applying the log before it transfers leadership to a follower that
+	// has already applied the log.
 	backlogTimeout = time.Second
 
 	// transferTimeout is how long a leader waits for its successor's election.
@@ -121,7 +121,7 @@ func (l *leadership) peer(id ID) *peer {
 
 func (c *core) isActive(p *peer) bool { return p.heard && c.awake-p.heardAt < activeTimeout }
 
-// isMajority reports whether this replica and the peers that pass a test are a majority of voters.
+// isMajority reports whether this replica and the peers that satisfy the predicate together form a majority of voters.
 func (c *core) isMajority(voters []uint64, test func(*peer) bool) bool {
 	count := 0
 	for _, id := range voters {

@@ -15,8 +15,8 @@ type Entry struct {
 
 // A StateMachine is the data that a group replicates.
 //
-// The group calls Apply, Lead, Drain, StepDown, Sync, ChooseSources and InstallCopy from one goroutine. They may take
-// long, since Raft continues meanwhile. Applied, Copied and WriteCopy may be called at any time.
+// The group calls Apply, Lead, Drain, StepDown, Sync, ChooseSources and InstallCopy from one goroutine. These calls are
+// allowed to be slow, since Raft continues meanwhile. Applied, Copied and WriteCopy may be called at any time.
 type StateMachine interface {
 	// Applied returns the index of the last proposal that the data contains, which is 0 for a new group. If the data is
 	// not usable, the replica keeps its log and its vote, serves nothing and fetches a copy.
@@ -32,7 +32,7 @@ type StateMachine interface {
 	Lead(term uint64) error
 	// Drain announces a planned transfer, and gives open transactions a short time to end. StepDown is called next.
 	Drain()
-	// StepDown returns when the proposals that succeeded are applied and everything else is rolled back.
+	// StepDown returns once all successful proposals are applied and everything else is rolled back.
 	StepDown()
 	// Sync makes the data durable, and returns the index that would survive a power failure.
 	Sync() (index uint64, err error)

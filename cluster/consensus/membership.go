@@ -74,7 +74,7 @@ func (c *core) reconcile() {
 	c.changeVoters()
 }
 
-// changeVoters promotes the learners that have caught up, and removes the voters that the promotions make unnecessary.
+// changeVoters promotes the learners that have caught up, and removes the voters that are then no longer needed.
 func (c *core) changeVoters() {
 	l, config := c.leading, c.state.config
 	var changes []*pb.ConfChangeSingle

@@ -102,8 +102,8 @@ func (p *proposal) finish(err error) {
 	close(p.done)
 }
 
-// propose appends the pieces of a proposal to the log, if the state machine still leads in the given term. It returns
-// nil otherwise.
+// propose appends the pieces of a proposal to the log, if the state machine still leads in the given term. If the state
+// machine no longer leads in that term, propose returns nil.
 func (c *core) propose(term uint64, pieces []*pb.Entry) (p *proposal) {
 	l := c.leading
 	if l == nil || !l.accepting || l.term != term {

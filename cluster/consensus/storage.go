@@ -103,7 +103,7 @@ func (w *write) run() error {
 func (c *core) queueWrite(m *pb.Message) {
 	w := &c.queued
 	if m.Term != nil {
-		// A commit index alone is not worth a sync. It goes with the next batch.
+		// A commit index alone is not worth a sync. It is written with the next batch.
 		c.dirty = c.dirty || m.GetTerm() != c.state.term || m.GetVote() != c.state.vote
 		c.state.term, c.state.vote, c.state.commit = m.GetTerm(), m.GetVote(), m.GetCommit()
 	}

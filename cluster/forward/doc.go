@@ -54,8 +54,9 @@
 //
 // # Invariants
 //
-//  1. Each input byte goes either to the local session or to another node. Both receive only complete requests, except
-//     that the local session's last request may be incomplete; session.localBytes counts its remaining bytes.
+//  1. Each input byte goes either to the local session or to another node. Both destinations receive only complete
+//     requests, except that the local session's last request may be incomplete; session.localBytes counts its remaining
+//     bytes.
 //  2. Replies are written in request order.
 //  3. Input that cannot be parsed goes to the local session, which produces the error.
 //  4. A request is retried only if it was not executed or is read-only.

@@ -121,7 +121,7 @@ func (s *redisSession) trackDeliveries(out *wire.Out) {
 		w.client.passedBytes.Store(math.MaxUint64) // the loop writes each reply as soon as the pop has been replicated
 		s.localSession.TrackDeliveries(s.env.Deliveries, w.client.id)
 	case s.localSession.HasOpenDeliveries():
-		w.client.receipt() // check before writing: after a failed write, we could not tell that the client had closed before its replies arrived
+		w.client.receipt() // check before writing: a failed write would hide that the client disconnected before its replies arrived
 	}
 }
 

@@ -52,7 +52,7 @@ func (c *Cluster) newRelay(loop int, peer wire.Peer) *relay {
 	return &relay{session: &session{loop: c.loops[loop], fd: peer.FD, protocol: Redis2}}
 }
 
-// tryRelay sends a request to other nodes if it belongs there. Otherwise the local session must run it.
+// tryRelay sends a request to other nodes if it must run there. Otherwise the local session must run it.
 func (s *redisSession) tryRelay(row *command.Spec, args [][]byte, out *wire.Out) (done bool) {
 	table := s.cluster.env.Router.Load()
 	if table == nil || !s.localSession.May(args) {

@@ -86,7 +86,7 @@ func (s *session) newPart(table *route.Table, r *request) *part {
 	return p
 }
 
-// runLocally has the local session execute a complete request, however many turns that takes.
+// runLocally makes the local session execute a complete request, no matter how many turns that takes.
 func (s *session) runLocally(out *wire.Out, text []byte) {
 	for len(text) > 0 {
 		n, next := s.localSession.Feed(text, out)

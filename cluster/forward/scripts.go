@@ -9,8 +9,8 @@ import (
 )
 
 // A client that has run a script once, or has seen it in SCRIPT EXISTS, expects EVALSHA to work for
-// every key, and cannot recover from NOSCRIPT inside a transaction. So the node that the client
-// talks to caches each script, and loads it into a key's owner before the first EVALSHA there.
+// every key, and cannot recover from NOSCRIPT inside a transaction. The client's node therefore caches each script, and
+// loads it into a key's owner before the first EVALSHA there.
 
 // sentScripts is the set of scripts that a loop has loaded into other nodes. The set is valid until a script flush or
 // the next epoch. Every restart of a node begins a new epoch.

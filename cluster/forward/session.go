@@ -200,7 +200,7 @@ func (s *session) routeRequest(table *route.Table, r *request) {
 	}
 }
 
-// isHere reports whether this node executes a slot's requests. The node parameter is the slot's owner.
+// isHere reports whether this node executes a slot's requests. The parameter `node` is the slot's owner.
 func (s *session) isHere(node route.NodeID, slot uint16) bool {
 	env := &s.loop.cluster.env
 	return node == 0 || node == env.Self() && env.Ready(slot)

@@ -71,7 +71,8 @@ func (r *request) takeKeys(line, verb, list []byte) {
 	r.action, r.verb, r.list = runAtOwners, verb, list
 }
 
-// value parses the length of the data block. The place parameter is the index of the length among the remaining tokens.
+// value parses the length of the data block. The parameter `place` is the index of the length field among the remaining
+// tokens.
 // If the length is invalid, the protocol expects no data block.
 func (s *session) value(r *request, rest []byte, place int) {
 	r.takeKey(rest)

@@ -21,8 +21,8 @@ const (
 	tunnelGrace = time.Second
 	// tunnelDrain is how long the owner may take to read the last requests of a client that has gone.
 	tunnelDrain = 30 * time.Second
-	// A client is assumed to be pipelining if one read returns at least tunnelBulkMin bytes. A reply then does not
-	// prove that the owner has read all of the input.
+	// A client is assumed to be pipelining if one read returns at least tunnelBulkMin bytes. In that case, a reply does
+	// not prove that the owner has read all of the input.
 	tunnelBulkMin = 4 << 10
 	// When a client's connection breaks, its tunnel is reset once the owner has sent no replies for tunnelQuiet.
 	tunnelQuiet = 100 * time.Millisecond

@@ -4,8 +4,8 @@
 // cluster/member opens a Gossip with the addresses from the topology and is notified of each change. Gossip
 // never decides slot ownership: a node that is reported dead keeps its slots until the voters act.
 //
-// A State is a node's metadata, at most 512 bytes, which travels with its liveness. A Peer is a node as this
-// one sees it. Streams use the control port, and datagrams have their own socket (transport.go).
+// A State is a node's metadata, at most 512 bytes, which is gossiped along with the node's liveness. A Peer is a node
+// as this one sees it. Streams use the control port, and datagrams have their own socket (transport.go).
 //
 // # Ownership
 //

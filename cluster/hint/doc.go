@@ -1,8 +1,7 @@
-// Package hint is the queue for hinted handoff: it stores the changes that an absent node misses until the
-// node returns.
+// Package hint is the queue for hinted handoff: while a node is absent, it stores the changes that the node misses.
 //
 // cluster/replica opens a Log for each absent node and adds the changes of the slots that the node
-// replicates. They are later sent in the same order:
+// replicates. The changes are later sent in the same order:
 //
 //	sender.send --> Log.Add --> memory --> segments (disk/effectlog) --> Log.Next --> follower
 //
@@ -15,7 +14,7 @@
 //
 //  1. Records come out in the order in which they were added.
 //  2. When Next reports that the log is drained, nothing is left. The caller sends later changes itself.
-//  3. A Log that overflowed, or whose disk failed, is empty, and the node needs a full sync.
+//  3. After an overflow or a disk failure, the Log is empty, and the node needs a full sync.
 //
 // # Layout
 //

@@ -216,7 +216,7 @@ func (l *Log) removeFiles() {
 	_ = Remove(l.disk, l.folder)
 }
 
-// spill writes the records in memory to disk if there are enough, and reports whether it did.
+// spill moves the in-memory records to disk if there are enough of them, and reports whether it did.
 func (l *Log) spill() bool {
 	l.mu.Lock()
 	list := l.tail

@@ -9,7 +9,7 @@
 //	  Batch.done <-- Client.read <=================================== wire.Out <------+
 //
 // A command therefore means the same on the owner as anywhere else. Requests that a loop sends during a write
-// are batched into the next one.
+// are batched into the next write.
 //
 // # Types
 //
@@ -40,7 +40,7 @@
 //
 //  1. Each Call ends exactly once: with a complete reply, or as Moved, Unsent or Failed.
 //  2. The requests of one stream run in the order in which they were sent.
-//  3. A Call that is Unsent or Moved was not executed. One that Failed may or may not have been.
+//  3. A Call that is Unsent or Moved was not executed. A Failed Call may or may not have been executed.
 //
 // The limits are the constants at the top of client.go and session.go.
 package link

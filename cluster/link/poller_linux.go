@@ -152,8 +152,8 @@ func (c *Client) writeNow() {
 	}
 }
 
-// readNow reads the replies that have arrived. If `ended` is set, the peer has closed the connection, and the EOF after
-// the replies will raise no further event.
+// readNow reads the replies that have arrived. If `ended` is set, the peer has closed the connection, and there will be
+// no separate event for the EOF that follows the replies.
 func (c *Client) readNow(buf []byte, ended bool) {
 	c.mu.Lock()
 	o := c.polled

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// CheckFiles returns the error with which Open would refuse a directory's files, and changes none of them.
+// CheckFiles returns the error with which Open would refuse a directory's files. It changes no file.
 func CheckFiles(dir string) error {
 	if self, err := readIdentity(dir); err != nil || self == nil {
 		return err

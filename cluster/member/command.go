@@ -27,7 +27,7 @@ var (
 	errNotMember      = errors.New("the node to be replaced does not exist")
 )
 
-// runCommand has the voters execute an operator's command, retrying as needed.
+// runCommand makes the voters execute an operator's command, retrying as needed.
 func (n *Node) runCommand(ctx context.Context, name string, args, result any) error {
 	ctx, cancel := context.WithTimeout(ctx, CommandTimeout)
 	defer cancel()

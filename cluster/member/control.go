@@ -320,7 +320,7 @@ func (c *control) serveState(w http.ResponseWriter, r *http.Request) {
 	writeResult(w, s.MarshalBinary)
 }
 
-// serveChange waits for the next state after the caller's and returns the difference.
+// serveChange waits for the state that follows the caller's state, and returns the difference.
 func (c *control) serveChange(w http.ResponseWriter, r *http.Request) {
 	epoch, err := strconv.ParseUint(r.URL.Query().Get("epoch"), 10, 64)
 	if err == nil {

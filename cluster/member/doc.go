@@ -41,6 +41,6 @@
 //
 // A cluster node stores its identity and certificate (node.json), the Raft log (topology.db), the newest topology that
 // it knows (state), and hints for absent nodes, which are discarded at a restart. A replica logs the changes that it
-// receives in its own data directory. With MySQL it also stores its owner's consent (mysql.json), and for each replica
-// of a shard a data directory and a Raft log, which doubles as the hints.
+// receives in its own data directory. With MySQL a node also stores its owner's consent (mysql.json). Each replica of a
+// shard has a data directory and a Raft log, which doubles as the hints.
 package member

@@ -16,8 +16,8 @@ func configOf(t *testing.T) Config {
 	}
 }
 
-// TestRejoinedNodeDeclaresNoMemberDead has a long-running node leave its cluster and join another. It must not declare the new
-// members dead before gossip has seen them.
+// TestRejoinedNodeDeclaresNoMemberDead makes a long-running node leave its cluster and join another. It must not
+// declare the new members dead before gossip has seen them.
 func TestRejoinedNodeDeclaresNoMemberDead(t *testing.T) {
 	n, err := Open(configOf(t))
 	if err != nil {

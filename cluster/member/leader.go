@@ -135,8 +135,8 @@ func (n *Node) died(id route.NodeID) bool {
 	return seen && !p.Alive
 }
 
-// startupGrace is how long a newly started node declares no other node dead, because it has not received their gossip
-// yet.
+// startupGrace is the period after startup in which a node does not declare other nodes dead, because it has not
+// received their gossip yet.
 const startupGrace = 3 * time.Second
 
 // An incarnation is one process of a node.

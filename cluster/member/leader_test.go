@@ -46,7 +46,7 @@ func TestVoters(t *testing.T) {
 	}
 }
 
-// TestLeavingNodeHasNoVote checks that a leaving node loses its vote before its membership. Otherwise the cluster could
+// TestLeavingNodeHasNoVote checks that a leaving node loses its vote before it loses its membership. Otherwise the cluster could
 // lose its majority.
 func TestLeavingNodeHasNoVote(t *testing.T) {
 	living := func(route.NodeID) time.Duration { return 0 }
@@ -165,8 +165,8 @@ func TestLateDeathReportSparesNextProcess(t *testing.T) {
 	}
 }
 
-// TestRestartedNodeKeepsReplicasBeforeGossip has a restarted node register with the voters. The leader's gossip knows only that the
-// previous process is dead, and must not cause the new process to lose its replicas.
+// TestRestartedNodeKeepsReplicasBeforeGossip makes a restarted node register with the voters. The leader's gossip knows only that
+// the previous process is dead, and must not cause the new process to lose its replicas.
 func TestRestartedNodeKeepsReplicasBeforeGossip(t *testing.T) {
 	n := &Node{noticed: map[incarnation]time.Time{}}
 	m := &topology.Member{ID: 3, Generation: 2}

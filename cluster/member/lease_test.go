@@ -11,7 +11,7 @@ import (
 )
 
 // TestNoLeaseBeforeTheTable checks that a node gets no lease until the new table is in effect. After a partition, the
-// node may know its slots' new owners before its loops do, and their reads would be stale.
+// node may know its slots' new owners before its loops do, and the loops' reads would be stale.
 func TestNoLeaseBeforeTheTable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		goOn := make(chan struct{})

@@ -15,7 +15,7 @@ var (
 	errUnconfirmed = errors.New("the voter could not confirm that its state is current") // runCommand tries again
 )
 
-// ChangeMySQL has the voters apply a change to the cluster's MySQL configuration. On success, State includes it.
+// ChangeMySQL makes the voters apply a change to the cluster's MySQL configuration. On success, State includes it.
 func (n *Node) ChangeMySQL(ctx context.Context, c *topology.MySQLChange) error {
 	var epoch uint64
 	if err := n.runCommand(ctx, "mysql", c, &epoch); err != nil {

@@ -568,7 +568,7 @@ func (n *Node) Dial(ctx context.Context, id route.NodeID) (net.Conn, error) {
 	return c, nil
 }
 
-// Secrets returns the secrets accepted on a link. This node's own links use the first.
+// Secrets returns the secrets accepted on a link. This node's own links use the first secret.
 func (n *Node) Secrets() (list [][]byte) {
 	for _, key := range n.State().Keys {
 		list = append(list, deriveSecret(key, "panda link"))

@@ -672,7 +672,7 @@ func (n *Node) ReportStale(ctx context.Context, c *topology.Copy) error {
 	return nil
 }
 
-// handleSuspect probes a suspected node and marks it dead if its host refuses connections.
+// handleSuspect probes a suspected node and marks the node dead if its host refuses connections.
 func handleSuspect(n *Node, ctx context.Context, args json.RawMessage) (any, error) {
 	var id route.NodeID
 	if err := json.Unmarshal(args, &id); err != nil {

@@ -8,7 +8,7 @@
 // # Ownership
 //
 // One goroutine at a time calls Append. Any goroutine may call the other methods meanwhile. The data of an entry
-// is immutable: Append keeps it, and Entries may return it to several callers.
+// is immutable: Append retains the data, and Entries may return it to several callers.
 //
 // # Layout
 //

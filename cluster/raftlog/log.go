@@ -177,8 +177,8 @@ func (l *Log) adoptSegments(sizes map[uint64]int64, oldest uint64) error {
 	return l.removeFiles(obsolete)
 }
 
-// firstIndex returns the lowest index in the segments. A later segment starts below an earlier one if it replaced
-// that segment's entries.
+// firstIndex returns the lowest index in the segments. A later segment starts at a lower index than an earlier segment
+// if it replaced the earlier segment's entries.
 func firstIndex(segments []*segment) uint64 {
 	first := segments[0].first
 	for _, s := range segments[1:] {

@@ -23,8 +23,8 @@
 //
 // One goroutine, sender.run, takes groups of changes from the queue and sends each change to the nodes that have its
 // slot. On the replica a session applies the frames (frame.go) on an event loop. It discards late and duplicate frames
-// by sequence, epoch and round (rounds.go). If other nodes have served a slot without this node, its local data is
-// stale and is purged (stale.go).
+// by sequence, epoch and round (rounds.go). If other nodes have served a slot without this node, this node's data for
+// the slot is stale and is purged (stale.go).
 //
 // # Types
 //
@@ -78,8 +78,8 @@
 //  5. A follower's own changes, such as evictions, are not replicated. An owner therefore replicates even a delete that
 //     found nothing, since a replica may have the key.
 //  6. Once a replica has applied a change from a slot's owner, it applies none from an earlier owner.
-//  7. At level quorum, all in-sync replicas have the owner's data before it executes its first request. A flush has no
-//     sequence: if an unacknowledged flush reached only some replicas, anti-entropy finds the difference.
+//  7. At level quorum, all in-sync replicas have the owner's data before the owner executes its first request. A flush
+//     has no sequence: if an unacknowledged flush reached only some replicas, anti-entropy finds the difference.
 //  8. A restarted process takes over no slot until the voters know that it has lost its memory.
 //  9. Once other nodes have served a slot without this node, this node's old data for the slot is never served again,
 //     unless no other copy is left.
@@ -99,7 +99,7 @@
 //
 // At level one, replication is asynchronous. When an owner dies, the changes of its last milliseconds are
 // lost: about flushEvery, or up to idleEvery after a pause, plus the network delay. At level quorum, a reply
-// waits until all in-sync replicas have the changes that it reveals; see Log. stall.go bounds that wait, and
+// waits until all in-sync replicas have the changes that the reply reveals; see Log. stall.go bounds that wait, and
 // refuses writes while too few replicas are in sync.
 //
 // The limits are the constants at the top of replicator.go and follower.go.

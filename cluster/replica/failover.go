@@ -14,8 +14,8 @@ import (
 )
 
 // Each replica may have received a different part of a dead owner's last changes. At level quorum the next owner first
-// brings all replicas up to the state of the most advanced one. Any data that it then returns to a client will survive
-// even if this owner also fails.
+// brings all replicas up to the state of the most advanced one. Any data that the new owner then returns to a client
+// will survive even if that owner also fails.
 
 const (
 	reconcileTimeout = time.Second // timeout for a reply; the voters decide whether a silent node is dead

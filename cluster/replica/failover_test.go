@@ -223,8 +223,8 @@ func TestLateFramesChangeNothing(t *testing.T) {
 	})
 }
 
-// TestRestartedNodeTakesNothingOver checks that a restarted node takes over no slot while other nodes still mistake it
-// for its previous process, because its memory is empty.
+// TestRestartedNodeTakesNothingOver covers a restarted node, whose memory is empty. It must take over no slot while other
+// nodes still mistake it for its previous process.
 func TestRestartedNodeTakesNothingOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := newNodes(t)
@@ -252,7 +252,7 @@ func TestRestartedNodeTakesNothingOver(t *testing.T) {
 	})
 }
 
-// TestEvictionBeforeRelease has a node evict or expire an item while it waits for the item's slot. That must not hide
+// TestEvictionBeforeRelease makes a node evict or expire an item while it waits for the item's slot. That must not hide
 // the previous owner's last changes, on this node or on another replica.
 func TestEvictionBeforeRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -283,7 +283,7 @@ func TestEvictionBeforeRelease(t *testing.T) {
 	})
 }
 
-// TestAnotherCluster has a node join a cluster with lower epochs. Releases and ownership from the previous cluster must
+// TestAnotherCluster makes a node join a cluster with lower epochs. Releases and ownership from the previous cluster must
 // not affect the new cluster's slots.
 func TestAnotherCluster(t *testing.T) {
 	for _, next := range []route.NodeID{2, 3} {

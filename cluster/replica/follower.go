@@ -83,13 +83,13 @@ func (f *follower) reconnect() {
 // add appends a change to the frame being built.
 func (f *follower) add(record []byte) { f.addAs(f.sender.epoch, record) }
 
-// addAs is like add, for a change that was made under the table of the given epoch.
+// addAs is like `add`, but for a change that was made under the table of the given epoch.
 func (f *follower) addAs(epoch uint64, record []byte) {
 	f.append(frameRecords, 0, epoch, record, frameBytes)
 }
 
-// addSyncRecord is like add, for a record of a sync round (frameItems or frameMissed). No other node waits for such a
-// record.
+// addSyncRecord is like `add`, but for a record of a sync round (frameItems or frameMissed). No other node waits for
+// such a record.
 func (f *follower) addSyncRecord(kind byte, round uint64, record []byte) {
 	f.append(kind, round, f.sender.epoch, record, copyBytes)
 }

@@ -133,8 +133,8 @@ func TestPartsOfAContainer(t *testing.T) {
 	}
 }
 
-// TestLeftNodeStopsReplicating has a node leave a cluster whose other nodes are gone. It must send them nothing more, and no reply
-// may wait for them.
+// TestLeftNodeStopsReplicating makes a node leave a cluster whose other nodes are gone. It must send them nothing more, and no
+// reply may wait for them.
 func TestLeftNodeStopsReplicating(t *testing.T) {
 	a := newAway(t, 1<<20)
 	a.env.Confirmed, a.env.OnConfirmed = new(atomic.Uint64), func() {}
@@ -157,7 +157,7 @@ func TestLeftNodeStopsReplicating(t *testing.T) {
 	}
 }
 
-// TestAnotherClusterAtOnce has a node join a cluster that uses the same node IDs as its previous cluster. Changes must
+// TestAnotherClusterAtOnce makes a node join a cluster that uses the same node IDs as its previous cluster. Changes must
 // not go to the previous cluster's nodes.
 func TestAnotherClusterAtOnce(t *testing.T) {
 	a := newAway(t, 1<<20)

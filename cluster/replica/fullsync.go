@@ -237,7 +237,7 @@ func (snd *sender) copyItems(c *syncJob) (done bool) {
 	return done
 }
 
-// reportSynced reports a finished sync to the voters. It repeats the report until a new state reflects it.
+// reportSynced reports a finished sync to the voters. It repeats the report until a new state reflects the sync.
 //
 // The voters may accept the report and then drop the replica, in states that this node skips. The replica then discards
 // its data. So the sync starts again if the replica has been dropped since the previous call.

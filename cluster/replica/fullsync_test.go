@@ -119,7 +119,7 @@ func TestLateResetRemovesNothing(t *testing.T) {
 	}
 }
 
-// TestCopyBeforeRestartIsRegistered has a restarted node receive a copy before it learns that the voters have registered
+// TestCopyBeforeRestartIsRegistered makes a restarted node receive a copy before it learns that the voters have registered
 // it. The copied data must still be there when the node becomes a replica.
 func TestCopyBeforeRestartIsRegistered(t *testing.T) {
 	r, store := newReceiver(t)
@@ -196,7 +196,8 @@ func TestCopyIsAcknowledgedOnceLogged(t *testing.T) {
 	}
 }
 
-// TestDroppedReplicaIsSyncedAgain has the voters accept a sync and drop the replica before the sender notices either.
+// TestDroppedReplicaIsSyncedAgain makes the voters accept a sync and drop the replica before the sender notices either
+// event.
 // The replica discards its data then, so the old sync must not count a second time.
 func TestDroppedReplicaIsSyncedAgain(t *testing.T) {
 	n := newStepped(t, 1)

@@ -16,7 +16,7 @@ import (
 )
 
 // Hinted handoff: the changes that an absent node misses are stored as hints. When the same process returns, it reports
-// its sequence for each slot. It receives hints for the slots that the hints cover, and a full sync of the other slots.
+// its sequence for each slot. A slot is then caught up from the hints if they cover it, and otherwise by a full sync.
 
 const queryRetry = 50 * time.Millisecond
 

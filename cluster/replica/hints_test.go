@@ -239,7 +239,7 @@ func TestHintsSurviveSlotReassignment(t *testing.T) {
 	}
 }
 
-// TestChangesOfBrieflyOwnedSlot has a node gain and lose a slot before sender.run has adopted either state. The
+// TestChangesOfBrieflyOwnedSlot makes a node gain and lose a slot before sender.run has adopted either state. The
 // next owner and the other replicas must still receive its changes.
 func TestChangesOfBrieflyOwnedSlot(t *testing.T) {
 	a := newAway(t, 1<<20)

@@ -9,9 +9,9 @@ import (
 // If one node owns all slots, a command may change any of them, and a failover must keep either all of the command's
 // changes or none. A command's changes are in one group, so:
 //
-//   - a frame holds whole groups, however long it gets, and is applied or rejected as a whole;
+//   - a frame holds whole groups, no matter how long the frame gets, and is applied or rejected as a whole;
 //   - a new owner serves no slot until all slots are open and no frame is being applied;
-//   - if another replica is ahead, a new owner takes either all of its additional changes or none.
+//   - if another replica is ahead, a new owner takes either all of that replica's additional changes or none.
 
 // OneOwner reports whether the cluster has one owner for all slots.
 func (r *Replicator) OneOwner() bool { return r.ownership.whole.Load() }

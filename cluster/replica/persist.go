@@ -73,9 +73,10 @@ func (r *Replicator) logFlush(slots *slotSet, upTo *[route.Slots]uint64) {
 	r.logApplied(record.Append(nil, effects.FlushRecord(marks)))
 }
 
-// logDiscard logs that a reset has emptied slots. Its deletions do not suffice, because the log may also have flushed and
-// expired keys that were no longer in memory. The record must follow the last deletion: a snapshot that begins after
-// the record must not see the old items. applyMu is held, so the record precedes the items of any later round.
+// logDiscard logs that a reset has emptied slots. The reset's deletions do not suffice, because the log may also
+// contain keys that were flushed or had expired, and so were no longer in memory. The record must follow the last
+// deletion: a snapshot that begins after the record must not see the old items. applyMu is held, so the record precedes
+// the items of any later round.
 func (r *Replicator) logDiscard(emptied slotFilter) {
 	var marks []byte
 	for slot := range uint16(route.Slots) {

@@ -84,8 +84,8 @@ func TestPowerFailsWhenASlotHasMoved(t *testing.T) {
 	}
 }
 
-// TestManyWaitForASlowDisk checks that replies wait for at most two writes of a replica's slow disk, however many
-// clients there are: the group in flight, and their own group.
+// TestManyWaitForASlowDisk checks that replies wait for at most two writes of a replica's slow disk: the group in
+// flight, and their own group. This must hold for any number of clients.
 func TestManyWaitForASlowDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const slow, clients, rounds = 50 * time.Millisecond, 20, 10

@@ -15,7 +15,7 @@ type slotFilter func(slot uint16) bool
 // newPurge returns a function that removes the items of the selected slots, a few buckets per call. The predicate
 // selects the slots. The function collects the keys first, because the walk holds the shard lock. It checks the
 // predicate again under each key's lock, because a newer sync may have stored the item meanwhile. It skips any slot
-// that this node now owns. At the end, it calls finish with the slots that it has emptied, while applyMu is held.
+// that this node now owns. At the end, it calls `finish` with the slots that it has emptied, while applyMu is held.
 func (r *Replicator) newPurge(loop int, selects slotFilter, finish func(emptied slotFilter)) func(*wire.Out) (done bool) {
 	goes := func(slot uint16) bool { return selects(slot) && !r.ownership.mine.has(slot) }
 	var cursor slab.Cursor

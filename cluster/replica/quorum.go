@@ -121,8 +121,8 @@ func (snd *sender) abandon() {
 	snd.mustCut = snd.mustCut || snd.confirmedGroup < snd.lostUpTo
 }
 
-// noteLostSlots is called when this node has made its last changes to some slots. Any of those changes that have not
-// been sent will have no recipients.
+// noteLostSlots is called when this node has made its last changes to some slots. If any of those changes are still
+// unsent, they will have no recipients.
 func (snd *sender) noteLostSlots(allSent bool) {
 	snd.lostUpTo, snd.mustCut = snd.env.Stream.Given(), snd.mustCut || !allSent
 	for _, f := range snd.followers {

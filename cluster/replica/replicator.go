@@ -257,7 +257,8 @@ func (r *Replicator) Follow(s *topology.State) (published func()) {
 }
 
 // unrecordedSlots returns the slots for which the store may hold changes that never reached sender.run. Those are the
-// slots that had no owner in the old state and, if the queue has just been attached, the slots that this node owned.
+// slots that had no owner in the old state. If the queue has just been attached, they also include the slots that this
+// node owned.
 func (r *Replicator) unrecordedSlots(old *topology.State, attaches bool) *slotSet {
 	slots, self := new(slotSet), r.env.Self()
 	for slot := range uint16(route.Slots) {

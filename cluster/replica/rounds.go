@@ -13,8 +13,8 @@ import (
 
 // A frame may arrive late: over an abandoned connection, or from an owner that has been replaced. Stamps protect
 // existing items from old changes, but not deleted items. A node therefore applies a change only if it comes from the
-// slot's owner and follows the last applied sequence. Each sync begins a round, which states the sequences and epochs
-// that are obsolete. Frames of earlier rounds are discarded.
+// slot's owner and follows the last applied sequence. Each sync begins a round, which declares certain sequences and
+// epochs obsolete. Frames of earlier rounds are discarded.
 
 // receiverState, together with Replicator.last, records what this node has received from owners.
 type receiverState struct {
@@ -108,7 +108,7 @@ func (r *Replicator) resetRounds() {
 }
 
 // beginCopy is like beginRound, but for a full copy: it invalidates this node's data for the round's slots. It also
-// returns false if this node is in sync for one of them, because the requester then has an older table.
+// returns false if this node is in sync for one of those slots, because the requester then has an older table.
 func (r *Replicator) beginCopy(n *round) bool {
 	table, self := r.env.Router.Load(), r.env.Self()
 	for slot := range n.slots.all {

@@ -239,8 +239,8 @@ func (snd *sender) isEarly(slot uint16) bool {
 // holdsEarly reports whether some changes wait for their routes. No change may be confirmed meanwhile.
 func (snd *sender) holdsEarly() bool { return len(snd.early) > 0 || snd.lostEarly }
 
-// sendEarly sends the changes that were made before their routes existed. If the queue has discarded any, it fails
-// their recipients.
+// sendEarly sends the changes that were made before their routes existed. If the queue has discarded any such changes,
+// sendEarly marks their recipients as failed.
 func (snd *sender) sendEarly() {
 	if snd.lostEarly {
 		snd.failRecipients()

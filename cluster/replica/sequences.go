@@ -11,8 +11,8 @@ import (
 // after an absence, these sequences decide whether its hints suffice. The store's sequences cannot decide that, because a
 // replica's own evictions advance them, too.
 //
-// A replica discards every change up to the sequence that its owner has announced, so a sequence must never pass a
-// change that is still due (invariant 11). Only these events advance a sequence:
+// A replica discards every change up to the sequence that its owner has announced, so a sequence must never advance past a
+// change that has yet to be sent (invariant 11). Only these events advance a sequence:
 //
 //   - This node applies an owner's change, or queues its own change for the slot's recipients.
 //   - Another node announces a sequence, and this node does not execute the slot (acceptSequence).

@@ -109,7 +109,7 @@ func (n *stepped) checkReplicaGetsWrite() {
 	}
 }
 
-// TestNoSequenceIsAnnouncedAheadOfItsChange has a client write while the sender adopts a slot. No matter how the node
+// TestNoSequenceIsAnnouncedAheadOfItsChange makes a client write while the sender adopts a slot. No matter how the node
 // got the slot, the replica must not mistake the write for a duplicate.
 func TestNoSequenceIsAnnouncedAheadOfItsChange(t *testing.T) {
 	check := func(name string, first []route.NodeID, acquire func(n *stepped)) {
@@ -141,7 +141,7 @@ func TestLateSequenceDoesNotPassOwnChanges(t *testing.T) {
 	}
 }
 
-// TestInheritedSlotMovesOnAtOnce has a node lose an inherited slot before the sender has adopted it. The next owner must
+// TestInheritedSlotMovesOnAtOnce makes a node lose an inherited slot before the sender has adopted it. The next owner must
 // skip the dead owner's sequences.
 func TestInheritedSlotMovesOnAtOnce(t *testing.T) {
 	n := newStepped(t, 2, 1, 3)
@@ -158,8 +158,8 @@ func TestInheritedSlotMovesOnAtOnce(t *testing.T) {
 	}
 }
 
-// TestDeposedOwnerAppliesNextOwnersChanges has a node lose an inherited slot to an owner that did not wait for the release, and
-// whose sequences are lower. The node must apply that owner's changes.
+// TestDeposedOwnerAppliesNextOwnersChanges makes a node lose an inherited slot to an owner that did not wait for the
+// release, and whose sequences are lower. The node must apply that owner's changes.
 func TestDeposedOwnerAppliesNextOwnersChanges(t *testing.T) {
 	n := newStepped(t, 2, 1, 3)
 	n.receive(frame(frameRecords, set(n.store, 5, "a", "old")))
@@ -186,8 +186,8 @@ func TestSequenceCoversChangesMadeAlone(t *testing.T) {
 	}
 }
 
-// TestOnlySurvivorStoresHints has a node that owned nothing take over a slot with no other replica. The hints for the
-// dead owner must have the node's changes, because that owner counts as in sync once it has the hints.
+// TestOnlySurvivorStoresHints covers a node that owned nothing and then takes over a slot with no other replica. The hints
+// for the dead owner must have the node's changes, because that owner counts as in sync once it has the hints.
 func TestOnlySurvivorStoresHints(t *testing.T) {
 	n := newStepped(t, 2, 1)
 	n.dies(2)
@@ -251,7 +251,7 @@ func TestSlotOpensWhileSyncsArePlanned(t *testing.T) {
 	}
 }
 
-// overflow has the sender learn that the queue has discarded a client's write.
+// overflow makes the sender learn that the queue has discarded a client's write.
 func (n *stepped) overflow() {
 	n.env.Stream.Detach(n.queue)
 	n.queue = effects.NewQueue(1, nil)
@@ -286,7 +286,7 @@ func TestQueueOverflowsBeforeSlotIsAdopted(t *testing.T) {
 	}
 }
 
-// TestReleaseOfDeposedOwnerIsIgnored has a dead owner return while its successor hands the slot over. The slot must stay
+// TestReleaseOfDeposedOwnerIsIgnored makes a dead owner return while its successor hands the slot over. The slot must stay
 // closed until the successor's last changes have arrived.
 func TestReleaseOfDeposedOwnerIsIgnored(t *testing.T) {
 	n := newStepped(t, 2, 3, 1)
@@ -302,7 +302,7 @@ func TestReleaseOfDeposedOwnerIsIgnored(t *testing.T) {
 	}
 }
 
-// TestUnreleasedSlotIsNeverServed has a node lose a slot that was not released to it. The loops use the old table for a
+// TestUnreleasedSlotIsNeverServed makes a node lose a slot that was not released to it. The loops use the old table for a
 // moment longer, and must not execute the slot's requests.
 func TestUnreleasedSlotIsNeverServed(t *testing.T) {
 	n := newStepped(t, 2, 1, 3)
@@ -320,7 +320,7 @@ func TestUnreleasedSlotIsNeverServed(t *testing.T) {
 	}
 }
 
-// TestReplicaAheadOfOwnerDiffers has two owners inherit a slot in turn, and only the replica hears from the first. The
+// TestReplicaAheadOfOwnerDiffers makes two owners inherit a slot in turn. Only the replica hears from the first owner. The
 // replica discards the second owner's first changes, so the comparison must not leave the slot for later.
 func TestReplicaAheadOfOwnerDiffers(t *testing.T) {
 	n := newStepped(t, 2, 1, 3)

@@ -169,8 +169,8 @@ func TestFramesWaitForTheirTable(t *testing.T) {
 	}
 }
 
-// TestDeposedOwnerChangesAreRejected checks that a deposed owner's changes are rejected, so that it does not acknowledge them to
-// a client.
+// TestDeposedOwnerChangesAreRejected checks that a deposed owner's changes are rejected, so that the deposed owner does
+// not acknowledge them to a client.
 func TestDeposedOwnerChangesAreRejected(t *testing.T) {
 	r, store := newReceiver(t)
 	r.env.Router.Store(ownedBy(route.Slot([]byte("a")), 2, 1))

@@ -369,7 +369,7 @@ func (sim *simulation) injectFault(h *host) {
 	}
 }
 
-// toggleDrain resumes the drained node, or drains h if there is none. Without logs it does nothing while a death is
+// toggleDrain resumes the drained node, or drains h if no node is drained. Without logs it does nothing while a death is
 // unnoticed, because the keys could move from their last live node to a dead one.
 func (sim *simulation) toggleDrain(h *host) {
 	for _, m := range sim.state().Members {

@@ -205,7 +205,7 @@ func (p *process) dial(ctx context.Context, id route.NodeID) (net.Conn, error) {
 	return here, nil
 }
 
-// A slowConn is the receiving end of a link. A partition holds its bytes back, so they may arrive after their sender
+// A slowConn is the receiving end of a link. A partition delays the link's bytes, so they may arrive after their sender
 // has given up or died.
 type slowConn struct {
 	net.Conn

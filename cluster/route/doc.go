@@ -16,7 +16,7 @@
 //
 //  1. A slot never has two replicas on one host.
 //  2. A slot's replicas are in distinct data centers and racks, as long as unused ones remain.
-//  3. A member's share of the replicas is proportional to its capacity, as far as 1 and 2 allow.
+//  3. A member's share of the replicas is proportional to its capacity, as far as invariants 1 and 2 allow.
 //  4. Place moves no replica between members whose shares stay the same.
 //  5. The same arguments give the same table on every node.
 //

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 )
 
-// CheckFiles returns the error with which a Node would refuse its files, and changes none of them. servesOwn reports
+// CheckFiles returns the error with which a Node would refuse its files. It changes no file. servesOwn reports
 // whether the Node will certainly open the node's own data directory.
 func CheckFiles(dir, replicaDir, dataDir string) (servesOwn bool, err error) {
 	var known consent

@@ -12,7 +12,7 @@
 // a member until no shard needs its vote.
 //
 // The node that leads the home shard also moves existing databases to their shards (mover.go). The record of those
-// moves is in that shard's log, and the topology follows it; disk/sql/move.go has the protocol.
+// moves is in that shard's log, and the topology is updated from that record; disk/sql/move.go has the protocol.
 //
 // # Consent
 //

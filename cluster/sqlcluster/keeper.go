@@ -124,8 +124,8 @@ func (k *keeper) step(v *view) (settled bool, err error) {
 // enough to decide that.
 func mayDelete(s *consensus.Status, isTarget bool) bool { return s.Removed || s.Empty && !isTarget }
 
-// retire deletes a replica that its group does not depend on. It keeps the directories that may have rows that exist
-// nowhere else.
+// retire deletes a replica that its group does not depend on. It keeps any directory that may hold the only copy of
+// some rows.
 func (k *keeper) retire(folder string) error {
 	log, r := k.node.config.Log, k.replica.Load()
 	log.Info("[mysql] deleting a replica that was removed from its shard", "shard", k.number)

@@ -54,7 +54,7 @@ func (m *mover) uncancel(names []string) {
 	}
 }
 
-// begin returns the cancelled databases, and registers interrupt to be called when more are cancelled.
+// begin returns the cancelled databases, and registers `interrupt` to be called when more are cancelled.
 func (m *mover) begin(interrupt context.CancelFunc) (cancelled map[string]bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -248,7 +248,7 @@ func (n *Node) isStarted() bool {
 	}
 }
 
-// Resign hands over the shards that this node leads, before the node stops.
+// Resign hands over the shards that this node leads. It is called before the node stops.
 func (n *Node) Resign(ctx context.Context) {
 	if t := n.membership.Load(); t != nil {
 		t.resign(ctx)

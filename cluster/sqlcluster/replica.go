@@ -34,7 +34,7 @@ func (r *replica) Engine() sqlproxy.Engine {
 // tries another replica.
 func (r *replica) ReadBarrier(ctx context.Context) error { return r.CatchUp(ctx) }
 
-// openReplica opens a replica in an existing folder. The host and self parameters are the membership's own, except
+// openReplica opens a replica in an existing folder. The parameters `host` and `self` are the membership's own, except
 // during a recovery.
 func (t *membership) openReplica(number int, group uint64, host *consensus.Host, self route.NodeID, changed func()) (r *replica, err error) {
 	r = &replica{number: number, group: group, opened: time.Now()}

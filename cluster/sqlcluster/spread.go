@@ -34,7 +34,7 @@ var (
 	errOlderNode  = errors.New("a node runs an older version of panda, or has not been heard from; upgrade, start or remove it first")
 )
 
-// spread adds a pattern, and moves the databases of the home shard that match it. It returns when they have moved.
+// spread adds a pattern, and moves the matching databases out of the home shard. It returns when they have moved.
 func (n *Node) spread(ctx context.Context, o *Order) (note string, err error) {
 	t := n.membership.Load()
 	if err := topology.CheckPattern(o.Pattern); err != nil {

@@ -28,8 +28,8 @@ func (d *disk) probe() {
 	}
 }
 
-// watchDisk calls probe until stop is closed. It calls report every second while probe hangs, and once more when probe
-// returns.
+// watchDisk calls `probe` until `stop` is closed. It calls `report` every second while `probe` hangs, and once more when
+// `probe` returns.
 func watchDisk(stop <-chan struct{}, probe func(), report func(stalled bool)) {
 	for {
 		done := make(chan struct{})

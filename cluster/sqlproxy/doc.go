@@ -1,6 +1,6 @@
 // Package sqlproxy lets any node of a cluster serve any MySQL client.
 //
-// wire/mysql does TLS, the login and the protocol on the node that a client connects to, which is called the front.
+// wire/mysql does TLS, the login and the protocol on the node that a client connects to. That node is called the front.
 // This package implements mysql.Engine and mysql.Session. Each statement runs in a sql.Session on the leader of the
 // statement's shard or, for the read port, on the nearest replica. The leader may be the same node.
 //
@@ -30,7 +30,7 @@
 //
 // The front does not parse SQL, but it must know whether a statement may have committed. The leader therefore announces
 // a write and waits for the front's consent before it does anything that must not be repeated. To save that round trip,
-// the front consents in advance to a COMMIT or a change of rows that closely follows the previous command.
+// the front consents in advance to a COMMIT or a row change, if the statement closely follows the previous command.
 //
 // # Accounts and SET GLOBAL
 //

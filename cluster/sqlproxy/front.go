@@ -130,8 +130,8 @@ func (f *Front) Close() {
 	f.work.Wait()
 }
 
-// background runs a function in a goroutine, and Close waits for that goroutine. If the Front is already closed,
-// background does nothing.
+// background runs a function in a goroutine, and Close waits for that goroutine. If the Front is already closed, this
+// method does nothing.
 func (f *Front) background(do func()) {
 	if f.enterWork() {
 		go func() {

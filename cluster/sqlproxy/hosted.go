@@ -44,8 +44,8 @@ type hostedKey struct {
 	id    uint64
 }
 
-// A hosted is a client's session on a replica of this node. If the client is also on this node, the hosted session
-// serves directly as the client's link. The type is also the results.Output and the sql.Router of the session's
+// The type `hosted` is a client's session on a replica of this node. If the client is also on this node, the hosted
+// session serves directly as the client's link. The type is also the results.Output and the sql.Router of the session's
 // statements.
 type hosted struct {
 	front   *Front
@@ -56,7 +56,7 @@ type hosted struct {
 	abort   func() // aborts a command that is waiting for its client
 
 	dropped atomic.Bool             // the replica has asked the session to end
-	running atomic.Pointer[backend] // the session that interrupt acts on
+	running atomic.Pointer[backend] // the session that the method `interrupt` acts on
 
 	pinned atomic.Bool
 	began  atomic.Int64 // when the current transaction was first seen, in Unix milliseconds; 0 if there is no transaction

@@ -103,7 +103,7 @@ func (p *peers) accept(s *stream) (done func()) {
 	}
 }
 
-// closeUsed closes the active streams and cancels the connection attempts for which match returns true.
+// closeUsed closes active streams and cancels connection attempts, if `match` returns true for them.
 func (p *peers) closeUsed(match func(node route.NodeID, w watched) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -99,7 +99,7 @@ type receiver interface {
 // A link is the front's connection to a hosted session.
 type link interface {
 	do(q *request, to receiver) *reply
-	// interrupt ends the running statement, and sever ends the session. Any goroutine may call them.
+	// interrupt ends the running statement, and `sever` ends the session. Any goroutine may call them.
 	interrupt() error
 	sever()
 	close(aborted bool)

@@ -64,7 +64,7 @@ type attachment struct {
 	interrupted atomic.Bool // the link was interrupted because the node is shutting down
 }
 
-// do runs a command, moving between shards and retrying on new links as needed. out may be nil if the command has no
+// do runs a command, moving between shards and retrying on new links as needed. `out` may be nil if the command has no
 // results.
 func (s *session) do(q request, out results.Output) (*reply, error) {
 	return s.doWith(q, nil, out)

@@ -37,7 +37,7 @@ type followers struct {
 type aheadPeer struct {
 	idle chan struct{} // closed when the last request has been answered or has failed
 
-	// The goroutine of the current request owns these fields until idle is closed.
+	// The goroutine of the current request owns these fields until `idle` is closed.
 	conn    net.Conn // nil if there is no stream
 	blocked bool     // the follower's answer
 }
@@ -125,7 +125,8 @@ func (f *followers) Await(atMost, lagMax time.Duration, stop <-chan struct{}) (b
 	return blocked
 }
 
-// ServeAhead answers a stream of ServiceAhead, and closes it. find returns the node's replica of a group, or nil.
+// ServeAhead answers a stream of ServiceAhead, and closes it. The callback `find` returns the node's replica of a
+// group, or nil.
 func ServeAhead(conn net.Conn, find func(consensus.GroupID) *Shard) {
 	defer conn.Close()
 	var group uint64

@@ -46,7 +46,7 @@ func (n *node) noteAltered(killed <-chan struct{}) {
 	}
 }
 
-// holdAlters keeps a follower's ALTER TABLE from ending until release is called.
+// holdAlters keeps a follower's ALTER TABLE from ending until `release` is called.
 func (n *node) holdAlters() (release func()) {
 	held := make(chan struct{})
 	n.held.Store(&held)
@@ -194,7 +194,7 @@ func TestAlterOutrunsAFollower(t *testing.T) {
 	})
 }
 
-// Under a load that saturates them, followers stay some seconds behind.
+// Followers that are saturated by the load stay some seconds behind.
 func TestLongAlterWaitsForALaggingFollower(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.run(accounts + "; CREATE TABLE d.a SELECT 1 a")

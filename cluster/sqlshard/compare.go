@@ -212,7 +212,7 @@ func findDifferences(table string, sums map[route.NodeID]string, leader route.No
 	return all
 }
 
-// chooseRepairs returns one difference for each replica that must be replaced by a copy. The sources result lists the
+// chooseRepairs returns one difference for each replica that must be replaced by a copy. The result `sources` lists the
 // compared replicas whose tables are all correct. There are no repairs if there is no source, or while a table is
 // disputed.
 func chooseRepairs(all []Difference, compared []route.NodeID) (repairs []Difference, sources []route.NodeID) {
@@ -255,7 +255,8 @@ func (s *Shard) ask(ctx context.Context, node route.NodeID, q compareRequest, wa
 	return reply, err
 }
 
-// ServeComparison answers a stream of ServiceCompare, and closes it. find returns the node's replica of a group, or nil.
+// ServeComparison answers a stream of ServiceCompare, and closes it. The callback `find` returns the node's replica of
+// a group, or nil.
 func ServeComparison(conn net.Conn, find func(consensus.GroupID) *Shard) {
 	defer conn.Close()
 	var q compareRequest

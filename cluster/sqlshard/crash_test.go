@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// failAt makes the n-th change to a node's directory fail, and all later ones. If `power` is true, the whole node
+// failAt makes the n-th and all later changes to a node's directory fail. If `power` is true, the whole node
 // crashes at that point; otherwise it keeps running with a failed disk.
 func (c *cluster) failAt(victim *node, n int, power bool) (failed *atomic.Bool) {
 	failed, left, log := new(atomic.Bool), new(atomic.Int64), victim.log

@@ -48,8 +48,8 @@
 //     each replica, with the leader's settings, and checked against the leader's checksum. Followers do that work
 //     (sql.preparation) and wait for their readers (sql.leaderStatement.fence) before the entry is proposed, so the ordered
 //     log has no slow step. A follower halts if an entry conflicts with its rows (sql.DisputeError), and is replaced only if
-//     a majority or the operator says so. DDL runs before it is proposed, under a replicated.Mark; if the marked work is
-//     never committed, the replica undoes it or is replaced by a copy.
+//     a majority or the operator decides against it. DDL runs before it is proposed, under a replicated.Mark; if the marked
+//     work is never committed, the replica undoes it or is replaced by a copy.
 //  3. A statement needs the leader's lease (consensus.Group.Confirm). A leader that loses its term rolls everything
 //     back, and the proxy rebuilds idle sessions on the next one.
 //

@@ -31,8 +31,8 @@ type machine struct {
 	shard   *Shard
 	path    string // path of the directory; empty if the directory is simulated
 
-	// opening is held while the directory is opened or replaced, or while a repair is scheduled for it. A goroutine
-	// that is using an instance must not wait for this mutex.
+	// The mutex `opening` is held while the directory is opened or replaced, or while a repair is scheduled for it. A
+	// goroutine that is using an instance must not wait for this mutex.
 	opening sync.Mutex
 
 	mu      sync.Mutex // held to acquire machine.current, and to clear it
@@ -42,7 +42,7 @@ type machine struct {
 	merges  atomic.Bool                       // replicated.Repair.Merges
 	resumes atomic.Uint64                     // the index at which the directory will resume when it is reopened
 	copied  atomic.Uint64                     // replicated.State.Copied
-	ordered atomic.Pointer[replicated.Repair] // the repair that outvote has scheduled; cleared when a copy is installed
+	ordered atomic.Pointer[replicated.Repair] // the repair that `outvote` has scheduled; cleared when a copy is installed
 	entries []replicated.Entry
 }
 
@@ -67,7 +67,7 @@ func (m *machine) serving() *instance {
 	return m.current.Load()
 }
 
-// acquire is like serving, but keeps the directory open until the caller calls users.Done.
+// acquire is like `serving`, but keeps the directory open until the caller calls users.Done.
 func (m *machine) acquire() *instance {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -98,7 +98,7 @@ func (m *machine) adopt() error {
 	return m.open(cmp.Or(former, m.options.BinlogName, defaultBinlogName))
 }
 
-// open opens the directory. It sets m.usable and m.resumes whether or not it succeeds. The adopt parameter is as in
+// open opens the directory. It sets m.usable and m.resumes whether or not it succeeds. The parameter `adopt` is as in
 // sql.ReplicaOptions.
 func (m *machine) open(adopt string) error {
 	m.opening.Lock()
@@ -220,7 +220,7 @@ func (m *machine) repair(in *instance, err error) error {
 		m.condemn(in, err)
 	case in.replica.Broken():
 		m.options.Log.Warn("[mysql] a write has failed; reopening the replica's directory", "error", errors.Join(err, m.closeDirectory()))
-		m.open("") // open logs any failure, and the next call retries
+		m.open("") // m.open logs any failure, and the next call retries
 	}
 	return err
 }

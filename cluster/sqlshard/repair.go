@@ -97,8 +97,8 @@ func (s *Shard) keepOutvoting(ctx context.Context, nodes []route.NodeID, isNeede
 	return nil
 }
 
-// outvote makes the directory unusable until a copy from one of the sources replaces it. If sources is empty, any node
-// may supply the copy. The restriction to these sources also applies if the directory is already unusable.
+// outvote makes the directory unusable until a copy from one of the sources replaces it. If `sources` is empty, any
+// node may supply the copy. The restriction to these sources also applies if the directory is already unusable.
 func (s *Shard) outvote(what string, sources []route.NodeID) error {
 	repair := replicated.Repair{Reason: "it has a damaged or wrong " + what}
 	for _, node := range sources {
@@ -137,8 +137,8 @@ func (s *Shard) order(repair replicated.Repair) error {
 	return err
 }
 
-// readRepair returns the directory's Repair. If outvote could not write the Repair to disk, it stays in effect in
-// memory until the replica is closed.
+// readRepair returns the directory's Repair. If `outvote` could not write the Repair to disk, the Repair stays in
+// effect in memory until the replica is closed.
 func (m *machine) readRepair() (replicated.Repair, error) {
 	if repair := m.ordered.Load(); repair != nil {
 		return *repair, nil

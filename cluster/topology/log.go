@@ -225,7 +225,7 @@ func (l *Log) Step(message []byte) error {
 }
 
 // step passes a message to Raft. It exits the process if this node has lost entries that it acknowledged to the leader.
-// In that case the rest of its directory is outdated too, and it may have forgotten a vote.
+// In that case the rest of the node's directory is outdated too, and it may have forgotten a vote.
 func (l *Log) step(m *pb.Message) {
 	if m.GetType() == pb.MsgHeartbeat && m.GetTerm() >= l.node.BasicStatus().GetTerm() && m.GetCommit() > 0 {
 		if last, err := l.store.LastIndex(); err == nil && m.GetCommit() > last { // Raft acknowledges only what is stored

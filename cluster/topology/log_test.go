@@ -165,7 +165,7 @@ func TestAgreement(t *testing.T) {
 }
 
 // TestLeaderLost checks that the other voters continue, and that a returning voter catches up. If one voter knows that
-// the leader is dead, they must continue immediately.
+// the leader is dead, the remaining voters must continue immediately.
 func TestLeaderLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(t)

@@ -17,8 +17,8 @@ import (
 //	MarkUp       a member is back           owners sync the replicas that Target gives it
 //
 // A slot keeps its only replica even if that replica is down. If all its replicas die together, the slot keeps them in
-// order and waits for the first, whose data directory has the most changes. The others stay listed if they return with
-// their data. If the first is abandoned (MarkLost, Remove), the next live replica takes over.
+// order and waits for the first replica, whose data directory has the most changes. The others stay listed if they return
+// with their data. If the first is abandoned (MarkLost, Remove), the next live replica takes over.
 
 // Rebalance recomputes Target for the present members.
 func (s *State) Rebalance() {
@@ -174,7 +174,7 @@ func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...
 			switch {
 			case len(left) == 0:
 				return without(row, id)
-			case !s.Member(left[0]).Down: // the logs of the others may end elsewhere
+			case !s.Member(left[0]).Down: // the other replicas' logs may end at different points
 				return left[:1]
 			}
 			return left

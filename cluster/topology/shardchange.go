@@ -317,7 +317,7 @@ func (s *State) recoverShards(r *Recovering) error {
 }
 
 // CheckDeparture returns an error if a member must not leave. That is the case if no other member could take its
-// replicas, or if it is dead and its removal would leave a shard permanently without a majority.
+// replicas, or if the member is dead and its removal would leave a shard permanently without a majority.
 func (s *State) CheckDeparture(id route.NodeID, dead bool) error {
 	m := s.MySQL
 	if m.Node(id) == nil {

@@ -196,7 +196,7 @@ func fieldsOf(s *State) (fields map[string]json.RawMessage, err error) {
 	return fields, err
 }
 
-// deltaTo returns the delta from s to next.
+// deltaTo returns the delta from s to `next`.
 func (s *State) deltaTo(next *State) (c delta, err error) {
 	before, err := fieldsOf(s)
 	if err != nil {

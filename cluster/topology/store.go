@@ -221,8 +221,8 @@ func cutAfter(tx *bbolt.Tx, index uint64) error { return deleteEntries(tx, index
 // cutBefore removes the entries up to index, because a snapshot covers them.
 func cutBefore(tx *bbolt.Tx, index uint64) error { return deleteEntries(tx, 0, index) }
 
-// deleteEntries removes the entries from first to last. It collects the keys before it deletes any,
-// because a bbolt cursor skips a key after Delete.
+// deleteEntries removes the entries with indexes in the range [first, last]. It collects the keys before it deletes
+// any, because a bbolt cursor skips a key after Delete.
 func deleteEntries(tx *bbolt.Tx, first, last uint64) error {
 	bucket := tx.Bucket(bucketLog)
 	var indexes []uint64

@@ -70,7 +70,7 @@ func (s *State) isFullyReplicated(id route.NodeID) bool {
 }
 
 // findSurvivor returns the member with the most recent older copy of a slot, or nil. It is used when the given node
-// returns empty. The vanished parameter is as for MarkUp.
+// returns empty. The parameter `vanished` is as for MarkUp.
 func (s *State) findSurvivor(slot uint16, id route.NodeID, vanished []route.NodeID) (best *Member) {
 	for _, other := range s.Target.Replicas(slot) {
 		m := s.Member(other)

@@ -35,8 +35,8 @@ func (h *header) seal() {
 	}
 }
 
-// hasChanged reports whether a clean header differs from its checksum. Earlier releases keep the checksum when they add
-// rows, so only the rows can show whether a difference means damage.
+// hasChanged reports whether a clean header differs from its checksum. Earlier releases do not update the checksum when
+// they add rows, so only the rows can show whether a difference means damage.
 func (h *header) hasChanged() bool {
 	sealed := *h
 	sealed.seal()

@@ -14,8 +14,8 @@ import (
 
 const (
 	bufferBytes = 64 << 10
-	// streamBytes is the most content that panda writes into a stream of several rows. A reader verifies that much before
-	// it returns any of it.
+	// streamBytes is the most content that panda writes into a stream of several rows. A reader verifies that much content
+	// before it returns any of it.
 	streamBytes = 1 << 20
 )
 

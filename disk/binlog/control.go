@@ -23,7 +23,7 @@ func AppendStop(dst []byte, h Header) []byte {
 	return endEvent(appendHeader(dst, h, StopEvent), len(dst))
 }
 
-// AppendHeartbeat appends the event that an idle master sends. file and h.End give the slave's position.
+// AppendHeartbeat appends the event that an idle master sends. `file` and h.End give the slave's position.
 func AppendHeartbeat(dst []byte, h Header, file string) []byte {
 	return endEvent(append(appendHeader(dst, h, HeartbeatEvent), file...), len(dst))
 }

@@ -151,7 +151,7 @@ func append16(dst []byte, n uint16) []byte { return binary.LittleEndian.AppendUi
 func append32(dst []byte, n uint32) []byte { return binary.LittleEndian.AppendUint32(dst, n) }
 func append64(dst []byte, n uint64) []byte { return binary.LittleEndian.AppendUint64(dst, n) }
 
-// appendUint appends the lowest width bytes of n.
+// appendUint appends the lowest `width` bytes of n.
 func appendUint(dst []byte, n uint64, width int) []byte {
 	for i := range width {
 		dst = append(dst, byte(n>>(8*i)))
@@ -159,7 +159,7 @@ func appendUint(dst []byte, n uint64, width int) []byte {
 	return dst
 }
 
-// appendShortString appends a string of at most 255 bytes after its length.
+// appendShortString appends a length-prefixed string of at most 255 bytes.
 func appendShortString(dst []byte, s string) []byte {
 	s = s[:min(len(s), 255)]
 	return append(append(dst, byte(len(s))), s...)
@@ -207,7 +207,7 @@ func (d *decoder) uint8() uint8   { return uint8(d.uint(1)) }
 func (d *decoder) uint16() uint16 { return uint16(d.uint(2)) }
 func (d *decoder) uint32() uint32 { return uint32(d.uint(4)) }
 
-// prefixed reads a string whose length takes width bytes.
+// prefixed reads a string whose length prefix takes `width` bytes.
 func (d *decoder) prefixed(width int) []byte { return d.bytes(int(d.uint(width))) }
 
 // packed reads a length-encoded integer of up to three bytes.

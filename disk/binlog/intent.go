@@ -123,7 +123,7 @@ func (l *Log) readIntents() (all []*Intent, err error) {
 	return all, nil
 }
 
-// ResolveIntents calls resolve for each statement that a crash interrupted before it was logged, and removes all
+// ResolveIntents calls `resolve` for each statement that a crash interrupted before it was logged, and removes all
 // intents. It must be called before sessions write to the log.
 func (l *Log) ResolveIntents(resolve func(*Intent) error) error {
 	all, err := l.readIntents()

@@ -69,8 +69,8 @@ func (l *Log) hasEvent(name string, offset uint64, kind EventType) bool {
 	}
 }
 
-// ChangeDigest reports whether digest differs from that of the previous call. The first call compares it with
-// LogOptions.Digest.
+// ChangeDigest reports whether `digest` differs from the digest passed to the previous call. The first call compares it
+// with LogOptions.Digest.
 func (l *Log) ChangeDigest(digest string) bool {
 	if last := l.lastDigest.Swap(&digest); last != nil {
 		return *last != digest

@@ -46,7 +46,7 @@ type Rows struct {
 	Images        []byte
 }
 
-// AppendRowsHeader begins an event of type h.Type with full images. The caller adds them with AppendRow, and then
+// AppendRowsHeader begins an event of type h.Type with full images. The caller adds the images with AppendRow, and then
 // calls SetSize.
 func AppendRowsHeader(dst []byte, h Header, tableID uint64, flags uint16, columns int) []byte {
 	start := len(dst)
@@ -76,7 +76,7 @@ func AppendRow(dst []byte, t *disk.Table, form disk.Form, values [][]byte) []byt
 	return dst
 }
 
-// AppendValue appends a value that is not NULL as a row image holds it. Equal values get equal bytes.
+// AppendValue appends a non-NULL value in the encoding of a row image. Equal values get equal bytes.
 func AppendValue(dst []byte, c *disk.Column, form disk.Form, value []byte) []byte {
 	t := TypeOf(c)
 	if t.Type == disk.TypeString {
@@ -151,9 +151,9 @@ func (r *Rows) Parse(event []byte) error {
 	return d.err(h.Type)
 }
 
-// ReadRow reads the first row image in images, and returns the remaining bytes. The bitmap `present` lists the image's
-// columns. ReadRow sets one value per column of m: nil if the value is NULL or absent, and otherwise a subslice of
-// images in disk.FormRow.
+// ReadRow reads the first row image in `images`, and returns the remaining bytes. The bitmap `present` lists the
+// image's columns. ReadRow sets one value per column of m: nil if the value is NULL or absent, and otherwise a subslice
+// of `images` in disk.FormRow.
 func (m *TableMap) ReadRow(images []byte, present Bitmap, values [][]byte) (rest []byte, err error) {
 	count := 0
 	for i := range m.Columns {

@@ -13,7 +13,7 @@
 //
 // A Page is pinned until its Release, which the caller calls exactly once. Callers never modify it.
 // A Reader protects its page with a hazard pointer instead (hazard.go).
-// Several goroutines may use a File; a page that two request at the same time is read once.
+// Several goroutines may use a File; if two of them request a page at the same time, it is read only once.
 //
 // # Invariants
 //

@@ -30,8 +30,8 @@ type File struct {
 }
 
 // A Check verifies consecutive pages, starting at page number `first`, and stores one result per page in the slice
-// `wrong`. raw holds the bytes of the file. For a compressed File, Check decompresses raw into pages; otherwise both
-// are the same. It runs once, when the pages are read.
+// `wrong`. `raw` holds the bytes of the file. For a compressed File, Check decompresses `raw` into `pages`; otherwise
+// the two are the same. Check runs once, when the pages are read.
 type Check func(first uint32, raw, pages [][]byte, wrong []error)
 
 // Open registers a source with the buffer pool. If `unpacks` is set, pages have pageSize bytes in the file and `check`
@@ -129,8 +129,8 @@ func (p *Page) markAccessed(run int) {
 	}
 }
 
-// read reads a page and the following ones up to the end of the run. The caller holds the shard's lock, which read
-// releases.
+// read reads a page and the following ones up to the end of the run. The caller holds the shard's lock, and this method
+// releases it.
 func (f *File) read(t *shard, no uint32, run int) (*Page, error) {
 	r := runs.Get().(*readRun)
 	defer runs.Put(r)
@@ -309,7 +309,7 @@ func (f *File) Replace(no uint32, data []byte) (*Page, error) {
 	defer t.mu.Unlock()
 	key := keyOf(f.id, no)
 	old := t.pages[key]
-	if old != nil { // pin it, or allocate might evict it
+	if old != nil { // pin it, or `allocate` might evict it
 		old.pins.Add(1)
 		defer old.Release()
 	}
@@ -328,7 +328,7 @@ func (f *File) Replace(no uint32, data []byte) (*Page, error) {
 	return p, nil
 }
 
-// ReadRaw reads a page as it is in the file, bypassing the pool. raw must be aligned for direct I/O.
+// ReadRaw reads a page as it is in the file, bypassing the pool. `raw` must be aligned for direct I/O.
 func (f *File) ReadRaw(no uint32, raw []byte) (int, error) {
 	return f.source.ReadVec([][]byte{raw}, int64(no)*int64(f.pageSize))
 }

@@ -170,7 +170,7 @@ func (m *arena) declare(bytes int64) {
 	memlimit.GrowCache(bytes)
 }
 
-// Abandon stops counting the memory of a pool that is no longer used as the process's cache.
+// Abandon is called when a pool is no longer used. The pool's memory then stops counting as the process's cache.
 func (p *Pool) Abandon() {
 	p.arena.mu.Lock()
 	defer p.arena.mu.Unlock()

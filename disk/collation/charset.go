@@ -85,7 +85,7 @@ func (c *Charset) AppendUTF8(dst, text []byte) []byte {
 	return dst
 }
 
-// AppendExact is like AppendUTF8, and also reports whether all of text was valid.
+// AppendExact is like AppendUTF8, and also reports whether all of `text` was valid.
 func (c *Charset) AppendExact(dst, text []byte) (_ []byte, exact bool) {
 	if c.plain {
 		return append(dst, text...), c.Formed(text)

@@ -97,7 +97,7 @@ func byteWeights(known colldata.Collation, several bool) (weights [256]byte) {
 }
 
 // alike returns the length of the common ASCII prefix of two strings, in steps of eight bytes. Adjacent keys often
-// share one.
+// share such a prefix.
 func alike(a, b []byte) (n int) {
 	for ; n+8 <= min(len(a), len(b)); n += 8 {
 		if x := binary.LittleEndian.Uint64(a[n:]); x != binary.LittleEndian.Uint64(b[n:]) || x&0x8080808080808080 != 0 {

@@ -27,7 +27,7 @@ func (m multibyte) DecodeRune(text []byte) (rune, int) {
 	return utf8.RuneError, n
 }
 
-// within reports whether text has a byte between low and high at the given position.
+// within reports whether `text` has a byte between `low` and `high` at the given position.
 func within(text []byte, at int, low, high byte) bool {
 	return at < len(text) && text[at] >= low && text[at] <= high
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // withSurrogates is UTF-8 in which a surrogate is a character of three bytes, as it is in MySQL. Some clients store an
-// emoji in a utf8 column as a pair of them (CESU-8).
+// emoji in a utf8 column as a surrogate pair (CESU-8).
 type withSurrogates struct{ codec }
 
 func (w withSurrogates) DecodeRune(text []byte) (rune, int) {

@@ -79,7 +79,7 @@ func (c *checksums) match(f io.ReaderAt, size int64, boot uint32) (prefix, error
 
 // load verifies the file that was just opened, and finds the end of its rows. `damage` is ErrMismatch, ErrTruncated or
 // nil.
-// With mayDefer, load leaves a large file to verifyDeferred.
+// With mayDefer, it leaves a large file to verifyDeferred.
 func (t *table) load(mayDefer bool) (damage, err error) {
 	size, err := t.file.Size()
 	if err != nil {
@@ -119,7 +119,7 @@ func (t *table) isLog() bool {
 	return t.definition.Path == "mysql/general_log" || t.definition.Path == "mysql/slow_log"
 }
 
-// verifyDeferred verifies the file if load has deferred the verification. The table's lock must not be held, so that
+// verifyDeferred verifies the file if `load` has deferred the verification. The table's lock must not be held, so that
 // inserts go on meanwhile.
 func (t *table) verifyDeferred() error {
 	t.mu.Lock()

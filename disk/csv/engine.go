@@ -24,8 +24,8 @@ type Engine struct {
 }
 
 // New returns the engine of a data directory. `write` allows changes. Unreadable lines are reported to the callback
-// `damaged` and skipped; if it is nil, they are errors. `boot` is dio.Boot, or 0 for a file system that is not the
-// host's.
+// `damaged` and skipped; if the callback is nil, such lines are errors. `boot` is dio.Boot, or 0 for a file system that
+// is not the host's.
 func New(folder dio.FS, write bool, boot uint32, damaged func(error)) *Engine {
 	return &Engine{folder, write, boot, damaged}
 }

@@ -24,7 +24,7 @@ const (
 type meta struct {
 	rows   int64
 	closed bool       // the table was closed properly, and rows is known
-	sums   *checksums // nil: another program has written the file last, or it is damaged
+	sums   *checksums // nil: the file was last written by another program, or is damaged
 }
 
 func readMeta(folder dio.FS, path string) (m meta) {

@@ -24,8 +24,8 @@ const (
 	nextDefinitionSuffix = ".frm.next"
 )
 
-// ChangePartitions gives a closed table the new definition `now`, with the partitions listed in details. It creates the
-// new partitions, and drops those that are no longer listed, with their rows. The other partitions are untouched.
+// ChangePartitions gives a closed table the new definition `now`, with the partitions listed in `details`. It creates
+// the new partitions, and drops those that are no longer listed, with their rows. The other partitions are untouched.
 func (d *Dir) ChangePartitions(now *disk.Table, details *disk.Details) error {
 	if err := checkNameLength(now.Name, details.Partitions); err != nil {
 		return err

@@ -163,7 +163,7 @@ func (s *buildScript) alter(indexes, column string) {
 	}
 }
 
-// runBuildScript runs the script, and calls check before each call that changes the disk.
+// runBuildScript runs the script, and calls `check` before each call that changes the disk.
 func runBuildScript(t *testing.T, shape disk.Table, rows int, check func(s *buildScript, m *diotest.FS, call int)) {
 	m := diotest.New()
 	s := &buildScript{t: t, r: rand.New(rand.NewPCG(testenv.Seed(t), 1)), rows: rows, shape: shape, done: tableContent{"k", "b", map[string]string{}}}

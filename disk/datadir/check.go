@@ -105,7 +105,7 @@ func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64) {
 }
 
 // CheckTriggers calls `damaged` if a table's .TRG file is damaged or missing. It returns the missing .TRN files, which
-// Audit writes again.
+// Audit recreates.
 func (c *Checker) CheckTriggers(n Name, damaged func(error)) (missing []string) {
 	triggers, err := c.dir.Triggers(n)
 	if err != nil {
@@ -144,7 +144,7 @@ func (c *Checker) CheckSystem(damaged func(error)) { c.innodb.CheckSystem(damage
 var ErrNoRepair = errors.New("only MyISAM tables can be repaired")
 
 // Repair rebuilds the files of a MyISAM table from its readable rows, and returns the names under which it has kept the
-// old data files. The new files get the old ones' owner.
+// old data files. The new files get the same owner as the old files.
 func (c *Checker) Repair(t *disk.Table) (backups []string, err error) {
 	parts, err := c.dir.storedParts(t)
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// IsDataLost reports whether Open failed because InnoDB lacks a table's file, or has no table of that name and with those
-// columns in its dictionary.
+// IsDataLost reports whether Open failed because InnoDB lacks a table's file, or because its dictionary has no table
+// with that name and those columns.
 func IsDataLost(err error) bool {
 	return errors.Is(err, innodb.ErrTablespaceMissing) || errors.Is(err, innodb.ErrNotInDictionary) || errors.Is(err, innodb.ErrOtherColumns)
 }

@@ -113,7 +113,7 @@ func Open(path string, o Options) (*Dir, error) {
 // OpenFolder opens a directory on any file system, such as a simulated one. It takes no file locks.
 func OpenFolder(folder dio.FS, o Options) (*Dir, error) { return open(folder, "", o) }
 
-// open opens a file system. path is where its files are locked, or "" if it is not on a disk.
+// open opens a file system. `path` is where its files are locked, or "" if it is not on a disk.
 func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	if o.PoolBytes == 0 {
 		o.PoolBytes = defaultPoolBytes
@@ -245,7 +245,7 @@ func (d *Dir) unlock() {
 // Inventory returns nil without Options.Inventory.
 func (d *Dir) Inventory() *inventory.Inventory { return d.inventory }
 
-// Unclean returns the error that Options.Force has overridden. It explains why rows may be missing, stale or
+// Unclean returns the error that Options.Force has overridden. That error explains why rows may be missing, stale or
 // uncommitted.
 func (d *Dir) Unclean() error {
 	if d.running != nil {

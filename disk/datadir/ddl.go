@@ -271,7 +271,7 @@ func (d *Dir) HasForeignKey(schema, name string) (bool, error) {
 	return e.HasForeignKey(schema, name)
 }
 
-// CanReference reports whether an InnoDB table can have a foreign key to parent.
+// CanReference reports whether an InnoDB table can have a foreign key to `parent`.
 func (d *Dir) CanReference(t, parent *disk.Table, key *disk.ForeignKey) bool {
 	return innodb.CanReference(t, parent, key)
 }

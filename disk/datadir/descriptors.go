@@ -115,7 +115,7 @@ func (d *descriptorCache) Remove(name string) error {
 	return d.FS.Remove(name)
 }
 
-// pin gives each open file of a name a permanent descriptor, because the name is about to be removed.
+// pin gives a permanent descriptor to each open file with the given name, because the name is about to be removed.
 func (d *descriptorCache) pin(name string) error {
 	d.mu.Lock()
 	files := slices.Clone(d.named[name])

@@ -13,7 +13,7 @@ var ErrNoInnoDB = errors.New("the directory is not initialized")
 // dryRunPoolBytes is enough to read the dictionary, and to roll back transactions.
 const dryRunPoolBytes = 16 << 20
 
-// DryRun opens the directory at path through an overlay, which takes all writes, and calls check.
+// DryRun opens the directory at `path` through an overlay that absorbs all writes, and then calls `check`.
 func DryRun(overlay dio.FS, path string, o Options, check func(*Dir) error) error {
 	o.dryRun, o.Budget = true, &Budget{pool: buffer.New(dryRunPoolBytes)}
 	defer o.Budget.pool.Abandon()

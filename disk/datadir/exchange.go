@@ -15,7 +15,8 @@ import (
 	"github.com/pandabeardb/panda/disk/myisam"
 )
 
-// exchangeLogFile records the replacement of one table by another when either is not InnoDB. That takes two steps:
+// exchangeLogFile records the replacement of one table by another when at least one of them is not an InnoDB table.
+// That takes two steps:
 // the old table is dropped, then the new one is renamed. The file exists from before the first step until after the
 // last, and startup completes the exchange that it describes.
 const exchangeLogFile = "panda-exchange"

@@ -8,7 +8,7 @@ import (
 )
 
 // lockFile locks a file that a server locks exclusively while it runs (os_file_lock). It fails if a server is running, and
-// otherwise keeps one from starting. Unless exclusive is set, the lock is shared with other readers.
+// otherwise keeps a server from starting. Unless `exclusive` is set, the lock is shared with other readers.
 func lockFile(path string, exclusive bool) (*os.File, error) {
 	mode, kind := os.O_RDONLY, int16(unix.F_RDLCK)
 	if exclusive {

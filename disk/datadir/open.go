@@ -48,7 +48,7 @@ func (d *Dir) Open(t *disk.Table) (disk.OpenTable, error) {
 	return partitioned.NewUnusable(t, nil, engineError(t)), nil
 }
 
-// openMyISAM tells the inventory if the repair after a crash drops rows, which the binary log still has.
+// openMyISAM tells the inventory if the repair after a crash drops rows, because the binary log still has those rows.
 func (d *Dir) openMyISAM(t *disk.Table) (disk.OpenTable, error) {
 	if !d.inventory.IsActive() || !d.myisam.NeedsRecovery(t) {
 		return d.myisam.Open(t)
@@ -101,7 +101,7 @@ func (d *Dir) Optimize(t *disk.Table) error {
 	return err
 }
 
-// openParts opens the tables at paths, which all have the definition t.
+// openParts opens the tables at the given paths. They all have the definition t.
 func (d *Dir) openParts(t *disk.Table, engines, paths []string) (parts []disk.OpenTable, err error) {
 	for i, at := range paths {
 		part := *t
@@ -119,8 +119,8 @@ const partitionSeparator = "#P#" // between the table's and the partition's name
 
 var errNoPartitionList = fmt.Errorf("%w: it is missing; put back its latest version, or copy the .par file from an empty table with the same partitions", frm.ErrDamaged)
 
-// openPartitions opens the partitions listed in the .par file or, if it is missing from a read-only directory, those that
-// have data files.
+// openPartitions opens the partitions listed in the .par file. If a read-only directory
+// lacks that file, it opens the partitions that have data files.
 func (d *Dir) openPartitions(t *disk.Table) (disk.OpenTable, error) {
 	if err := d.checkNoUnfinishedDDL(t); err != nil {
 		return nil, err

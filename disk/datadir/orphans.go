@@ -138,7 +138,7 @@ func (d *Dir) dataFileOf(part string) string {
 	return ""
 }
 
-// hasContent is also true for a file that cannot be read.
+// hasContent reports whether a file has content. It also returns true for a file that cannot be read.
 func (d *Dir) hasContent(name string) bool {
 	f, err := d.disk.Open(name, dio.ReadOnly)
 	if err != nil {
@@ -170,7 +170,7 @@ func (d *Dir) isInDictionary(part string) bool {
 }
 
 // CheckNoOrphan returns an Orphan if a name without a .frm file still has data, which Create or Rename would overwrite. t is
-// the table that is to get the name, or nil for a view. details is nil unless t is new.
+// the table that is to get the name, or nil for a view. `details` is nil unless t is new.
 func (d *Dir) CheckNoOrphan(schema, table string, t *disk.Table, details *disk.Details) error {
 	n := Name{schema, table, PathOf(schema, table)}
 	var partitions []frm.Partition
@@ -271,7 +271,7 @@ func (d *Dir) undoCreate(table string) error {
 }
 
 // Audit looks for lost files that no statement would report, and passes a message about each to the callback `warn`. It
-// writes missing .TRN files again. A server calls it before its first statement.
+// recreates missing .TRN files. A server calls it before its first statement.
 func (d *Dir) Audit(warn func(string)) {
 	schemas, _ := d.SchemaNames() // Open has listed them
 	for _, o := range d.findOrphans(schemas, d.dictionary()) {

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// An ownerFS makes the directory's owner the owner of the files that root creates. Otherwise that user's server could
+// An ownerFS gives each file that root creates to the user who owns the directory. Otherwise that user's server could
 // not open them.
 type ownerFS struct {
 	dio.FS
@@ -18,7 +18,7 @@ type ownerFS struct {
 	uid, gid int
 }
 
-// withOwner wraps the file system of a directory if the process is root, and the directory is another user's.
+// withOwner wraps the file system of a directory if the process runs as root and the directory belongs to another user.
 func withOwner(folder dio.FS, root string) dio.FS {
 	info, err := os.Stat(root)
 	if err != nil || os.Geteuid() != 0 {

@@ -11,8 +11,9 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 )
 
-// A partitioned table consists of one table of its engine for each partition, a list of them (.par), and a .frm file. DDL
-// records one of these intents in the DDL log first. Each can be repeated from any point, so the next start completes it.
+// A partitioned table consists of a .frm file, a list of partitions (.par), and one engine table per partition. DDL
+// records one of these intents in the DDL log first. Each operation can be repeated from any point, so the next start
+// completes it.
 const (
 	partitionsSuffix   = " parts"
 	intentCreateParts  = intentCreate + partitionsSuffix // complete if the .frm file exists; otherwise everything is removed
@@ -28,7 +29,7 @@ func partitionTable(t *disk.Table, at string, p *frm.Partition) *disk.Table {
 	return &part
 }
 
-// createPartitions creates a table with the partitions listed in details.
+// createPartitions creates a table with the partitions listed in `details`.
 func (d *Dir) createPartitions(t *disk.Table, details *disk.Details, definition []byte) error {
 	if err := checkNameLength(t.Name, details.Partitions); err != nil {
 		return err

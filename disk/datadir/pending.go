@@ -23,8 +23,8 @@ import (
 //	RENAME            marker with the new name (sync), dictionary (sync), rename both files (sync)
 //	ALTER in place    marker, new .frm (sync), dictionary gains indexes (sync), rename .frm (sync), dictionary loses indexes
 //
-// A folder's changes reach the disk in order. So the marker is durable as soon as any later name is, and its removal needs
-// no sync: the next operation that depends on the removal makes it durable.
+// A folder's changes reach the disk in order. So the marker is durable as soon as any later directory entry is durable,
+// and its removal needs no sync: the next operation that depends on the removal makes it durable.
 const markerExtension = ".pnd"
 
 // A marker is empty, or has two lines: one of these words, and the table's new path.

@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
-// ReplicaFile marks a directory that belongs to a cluster. Only the cluster's log may change it.
+// ReplicaFile marks a directory that belongs to a cluster. Only the cluster's log may change that directory.
 const ReplicaFile = "panda-replica"
 
 // ErrReplica reports an attempt to change a cluster's directory from outside the cluster.
@@ -114,7 +114,7 @@ func missingDefinition(n Name) error {
 }
 
 // CheckFiles reads the definition and the triggers of a table or view again, and looks for its .ibd files. An open table
-// goes on working without them.
+// goes on working without these files.
 func (d *Dir) CheckFiles(schema, table string) error {
 	n := Name{schema, table, PathOf(schema, table)}
 	t, err := d.Definition(n)

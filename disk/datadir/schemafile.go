@@ -54,7 +54,7 @@ func (d *Dir) SchemaCollation(n Name) (uint16, error) {
 
 // RequireSchemaFile marks a database so that a later loss of its db.opt file is reported as an error.
 func (d *Dir) RequireSchemaFile(name string) {
-	// The database is complete without the mark, so neither a failure nor a crash that loses it matters.
+	// The database is complete without the mark, so it does not matter if the write fails or a crash loses the mark.
 	if f, err := d.disk.Open(collation.FileName(name)+"/"+schemaMarkFile, dio.Create); err == nil {
 		f.Close()
 	}
@@ -63,7 +63,7 @@ func (d *Dir) RequireSchemaFile(name string) {
 // IsSchemaFile reports whether DropSchema removes a file of this name.
 func IsSchemaFile(name string) bool { return strings.HasSuffix(name, ".opt") }
 
-// removeCheckFiles removes a database's .opt files other than db.opt, which only serve to detect damage.
+// removeCheckFiles removes a database's .opt files other than db.opt. These extra files only serve to detect damage.
 func (d *Dir) removeCheckFiles(folder string) error {
 	files, err := d.disk.List(folder)
 	for _, f := range files {

@@ -34,7 +34,7 @@ type scratchFile struct {
 
 	mu   sync.RWMutex
 	data []byte
-	file *os.File // nil: the contents are in data
+	file *os.File // nil: the contents are in the field `data`
 }
 
 // A scratchHandle is an open scratchFile.

@@ -20,7 +20,7 @@ const (
 	preserveBytes = 64 << 10 // the unit of copy-on-write; its index takes 0.05 % of the overwritten bytes
 	readBytes     = 1 << 20  // the size of one read in Snapshot.Copy
 	heldFilesMax  = 64       // removed files that stay open for a snapshot; further ones are preserved whole
-	// reserveBytes is the disk space that is left to the tables. A snapshot fails instead of using it.
+	// reserveBytes is the disk space that is left to the tables. A snapshot fails rather than use that space.
 	reserveBytes    = 256 << 20
 	spaceCheckBytes = 16 << 20
 )
@@ -186,7 +186,7 @@ func (s *Snapshot) open(f *snapshotFile) (dio.File, error) {
 	return s.folder.FS.Open(f.current, mode)
 }
 
-// overlay copies the preserved blocks into data, and marks the range as copied. The parameter `read` is the number of
+// overlay copies the preserved blocks into `data`, and marks the range as copied. The parameter `read` is the number of
 // bytes that were read from the file.
 func (s *Snapshot) overlay(f *snapshotFile, data []byte, offset int64, read int) error {
 	s.mu.Lock()

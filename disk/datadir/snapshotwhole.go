@@ -96,8 +96,8 @@ func (c *wholeCheck) checkHead(name string, head []byte) error {
 	return nil
 }
 
-// checkTables reads each definition, the rows of CSV and ARCHIVE tables, and those of MyISAM tables that were not
-// closed, as a restored server would. It also fails if it finds an Orphan. It calls the callback `alive` often, and
+// checkTables reads tables as a restored server would. It reads each definition, and the rows of CSV tables, ARCHIVE
+// tables and unclosed MyISAM tables. It also fails if it finds an Orphan. It calls the callback `alive` often, and
 // stops if that callback returns an error.
 func (s *Snapshot) checkTables(alive func() error) error {
 	view := newSnapshotView(s, alive)

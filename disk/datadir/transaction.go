@@ -24,7 +24,7 @@ type transaction struct {
 	byEngine   map[disk.EngineKind]disk.Transaction // engines other than InnoDB; also listed in `parts`
 	savepoints [][]disk.Savepoint                   // for each Savepoint, one per part
 
-	// Inline storage for the first elements of parts and savepoints. Most transactions need no more.
+	// Inline storage for the first elements of `parts` and `savepoints`. Most transactions need no more.
 	firstPart      [1]disk.Transaction
 	firstSavepoint [1][]disk.Savepoint
 }
@@ -212,7 +212,7 @@ func (t *transaction) AdvanceAutoIncrement(r disk.OpenTable, number uint64) erro
 	return err
 }
 
-// Reread returns the current version of a row. Only InnoDB's tables without partitions have foreign keys.
+// Reread returns the current version of a row. Only unpartitioned InnoDB tables have foreign keys.
 func (t *transaction) Reread(r disk.OpenTable, row *disk.Row) (*disk.Row, error) {
 	return t.parts[0].(*innodb.Transaction).Reread(r, row)
 }

@@ -18,7 +18,7 @@ import (
 // written first and removed last, so a .TRN file without a .TRG file means that the .TRG file was lost. Earlier
 // releases could leave a .TRN file behind, so only a .TRN file with confirmedLine counts as evidence.
 
-// confirmedLine ends a .TRN file if the trigger's table is known to have had a .TRG file. MySQL ignores it.
+// confirmedLine ends a .TRN file if the trigger's table is known to have had a .TRG file. MySQL ignores the line.
 const confirmedLine = "panda_needs_trg=1\n"
 
 // ErrTriggersMissing means that a table's .TRG file was lost.

@@ -8,9 +8,9 @@ import (
 )
 
 // A Bell wakes a disk writer goroutine directly through the kernel. A goroutine woken through a channel is queued on
-// the sender's processor. While the sender keeps running, another thread must wake up and steal it. That thread first
-// sleeps for 3 µs, which the kernel's timers stretch to 60 µs, half the time of a sync on a fast disk. The zero Bell
-// never waits.
+// the sender's processor. While the sender keeps running, another thread must wake up and steal the goroutine. That
+// thread first sleeps for 3 µs, which the kernel's timers stretch to 60 µs, half the time of a sync on a fast disk. The
+// zero Bell never waits.
 type Bell struct {
 	fd    int         // an eventfd
 	on    bool        // fd is valid
@@ -43,9 +43,9 @@ func (b *Bell) Ring() bool {
 	return true
 }
 
-// Wait waits until the flag `asked` is set or `limit`, rounded down to milliseconds, has passed. It returns the flag's
-// value. The other side sets the flag and then calls Ring, so either Ring sees the waiter or Wait sees the flag. Only
-// one goroutine may call Wait.
+// Wait waits until the flag `asked` is set or the timeout `limit` has passed. The timeout is rounded down to
+// milliseconds. Wait returns the flag's value. The other side sets the flag and then calls Ring, so either Ring sees
+// the waiter or Wait sees the flag. Only one goroutine may call Wait.
 func (b *Bell) Wait(asked *atomic.Bool, limit time.Duration) bool {
 	if !b.on {
 		return false

@@ -28,7 +28,7 @@ const (
 // are of type *fs.PathError and match fs.ErrNotExist and fs.ErrExist. A full disk gives syscall.ENOSPC.
 type FS interface {
 	Open(name string, mode Mode) (File, error)
-	// Rename atomically replaces target if it exists.
+	// Rename atomically replaces `target` if it exists.
 	Rename(source, target string) error
 	Remove(name string) error
 	// MakeFolder creates a folder. It succeeds if the folder already exists.
@@ -83,7 +83,8 @@ func Aligned(n int) []byte { return alignedTo(BlockSize, n) }
 
 // AlignedHuge is like Aligned, but uses huge pages for buffers of 2 MiB or more if the system has them. For a write of
 // 256 KiB the kernel then pins one page instead of 64, which saves 10 to 30 % of its CPU time. The buffer takes 2 MiB
-// of extra heap, and the madvise setting outlives it, so use it only for buffers that live as long as the process.
+// of extra heap, and the madvise setting outlives the buffer, so use AlignedHuge only for buffers that live as long as
+// the process.
 func AlignedHuge(n int) []byte {
 	b := alignedTo(hugePage, n)
 	if whole := n &^ (hugePage - 1); whole > 0 {
@@ -98,8 +99,8 @@ func alignedTo(unit, n int) []byte {
 	return b[skip : skip+n : skip+n]
 }
 
-// address returns the address of b. The address is stable, because Go moves only stacks, and passing b to reflect keeps
-// it off the stack.
+// address returns the address of b. The address is stable, because Go moves only stacks, and passing b to package
+// reflect keeps it off the stack.
 func address(b []byte) uintptr { return reflect.ValueOf(&b[0]).Pointer() }
 
 // CheckAligned returns ErrUnaligned unless buffer and offset are aligned for direct I/O.

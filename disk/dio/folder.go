@@ -41,8 +41,8 @@ func Folder(root string) (FS, error) {
 	return folder{root: root}, nil
 }
 
-// changedParents returns the folders that gain an entry when root is created. They must be synced for root to survive a
-// crash. The parent of root is always included, because root may have been created earlier without a sync.
+// changedParents returns the folders that gain an entry when `root` is created. They must be synced for `root` to
+// survive a crash. Its parent is always included, because `root` may have been created earlier without a sync.
 func changedParents(root string) (parents []string) {
 	for path := root; ; path = filepath.Dir(path) {
 		parent := filepath.Dir(path)
@@ -84,7 +84,7 @@ func (d folder) writable(operation, name string) (string, error) {
 	return path, err
 }
 
-// path returns the full path of name. It rejects a name that leads outside the folder.
+// path returns the full path of `name`. It rejects a name that leads outside the folder.
 func (d folder) path(operation, name string) (string, error) {
 	if !fs.ValidPath(name) || strings.ContainsRune(name, filepath.Separator) && filepath.Separator != '/' {
 		return "", &fs.PathError{Op: operation, Path: name, Err: fs.ErrInvalid}

@@ -22,7 +22,7 @@ type Queue struct {
 }
 
 // NewQueue creates a Queue for up to `depth` concurrent reads. Calls that the kernel cannot perform without blocking go
-// to pool.
+// to the pool.
 func NewQueue(pool *Pool, depth int) *Queue {
 	q := &Queue{pool: pool}
 	kernel, err := aio.New(depth)

@@ -12,10 +12,10 @@ const (
 	reserveRetry = time.Minute
 )
 
-// WithReserve runs the callback `start`, which needs to write a little data to folder. On a full disk that write would
-// fail, so the server could not start and its operator could not purge logs. WithReserve therefore keeps a reserve file
-// of the given size in the folder, and deletes it when the space is needed. After `stop` has returned, the file is no
-// longer renewed.
+// WithReserve runs the callback `start`, which needs to write a little data to the folder. On a full disk that write
+// would fail, so the server could not start and its operator could not purge logs. WithReserve therefore keeps a
+// reserve file of the given size in the folder, and deletes it when the space is needed. After `stop` has returned, the
+// file is no longer renewed.
 func WithReserve(folder FS, bytes int64, start func() error) (stop func(), err error) {
 	if free, _, err := folder.Space(); err == nil && free < bytes {
 		folder.Remove(reserveName) // it may have been used already

@@ -15,7 +15,7 @@
 //
 // One goroutine uses a Writer, which borrows chunks until Write returns. A background goroutine,
 // which Close stops, creates and removes files. Read and Inspect read ahead on their own goroutines
-// and call the visitor on the caller's. A Batch is valid until the visitor returns.
+// and call the visitor on the caller's goroutine. A Batch is valid until the visitor returns.
 //
 // # Invariants
 //
@@ -26,9 +26,9 @@
 //     is written, and Repair closes the last one before a Writer continues. A trailing segment with
 //     only a header was preallocated, and is not damage.
 //  4. A group never spans segments. Within a group, the effects of one slot may be in any order.
-//  5. An incomplete frame is corruption if a later frame records that the log was durable beyond it. Otherwise it
-//     counts as a torn write. The method Note writes such a record for the last group. Tail.Ends reveals missing
-//     segments, and the preallocated size reveals a truncated last segment.
+//  5. An incomplete frame is corruption if a later frame records that the log was durable beyond the incomplete frame.
+//     Otherwise it counts as a torn write. The method Note writes such a record for the last group. Tail.Ends reveals
+//     missing segments, and the preallocated size reveals a truncated last segment.
 //
 // # File format
 //

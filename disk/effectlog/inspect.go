@@ -48,7 +48,7 @@ type Part struct {
 	Number  int   // number of its first record within the segment
 }
 
-// Inspect scans the log in folder, or only the named file, and continues past damage. It changes nothing, and the log
+// Inspect scans the log in a folder, or only the named file, and continues past damage. It changes nothing, and the log
 // may be in use. It returns a *DamageError only for damage that it cannot skip.
 func Inspect(disk dio.FS, folder, name string, visit *Inspector) (*Tail, error) {
 	files, err := segmentFiles(disk, folder)

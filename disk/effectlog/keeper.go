@@ -88,7 +88,7 @@ func (k *keeper) close() {
 	k.ended.Wait()
 }
 
-// forget is a job that removes the named segments, after any that an earlier attempt failed to remove. Each removal is
+// forget is a job that removes the named segments. It first retries any removals that failed earlier. Each removal is
 // synced before the next, because a crash must not leave a gap.
 func (k *keeper) forget(names []string) {
 	k.lock.Lock()

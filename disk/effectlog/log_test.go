@@ -95,7 +95,7 @@ func blockOf(c record.Chunk) record.Chunk {
 	return c
 }
 
-// lastOf returns the last nonempty group at or before group.
+// lastOf returns the last nonempty group at or before the given group.
 func lastOf(group Group) Group {
 	for group > 0 && len(chunksOf(group)) == 0 {
 		group--
@@ -114,7 +114,8 @@ func start(t *testing.T, disk dio.FS, tail *Tail) *Writer {
 // small holds options that produce many segments and frames, and a deterministic order of calls.
 var small = Options{SegmentBytes: segmentBytesMin, frameBytes: 8 << 10, ownBytes: 1, inline: true}
 
-// readAll reads the log, and checks that it holds the complete groups from after+1 on, exactly as written.
+// readAll reads the log, and checks that it holds the complete groups that follow the group `after`, exactly as
+// written.
 func readAll(disk dio.FS, options ReadOptions) (tail *Tail, last Group, err error) {
 	got := &written{last: options.After}
 	options.chunk = []int64{4 << 10, 12 << 10, 0}[reads.Add(1)%3] // small windows, or one that holds everything

@@ -53,9 +53,9 @@ type Tail struct {
 	blank    []string  // names of later segments that were only preallocated
 }
 
-// Read visits the log in folder, group by group, without changing it. A Batch is valid until visit returns. Read reads
-// ahead by 20 MiB, or by one frame if that is larger. Corruption is returned as a *DamageError. With Salvage, Read
-// visits a group that damage has left incomplete, but not an incomplete group at the torn end of the log.
+// Read visits the log in a folder, group by group, without changing it. A Batch is valid until `visit` returns. Read
+// reads ahead by 20 MiB, or by one frame if that is larger. Corruption is returned as a *DamageError. With Salvage,
+// Read visits a group that damage has left incomplete, but not an incomplete group at the torn end of the log.
 func Read(disk dio.FS, folder string, options ReadOptions, visit func(*Batch) error) (*Tail, error) {
 	files, err := segmentFiles(disk, folder)
 	if err != nil {
@@ -169,7 +169,7 @@ var (
 	errQuit = errors.New("quit")
 )
 
-// run starts the reader goroutine, and calls visit for each event on the caller's goroutine.
+// run starts the reader goroutine, and calls `visit` for each event on the caller's goroutine.
 func (r *reader) run(visit func(*event) error) (err error) {
 	r.events, r.quit = make(chan event, eventsMax), make(chan struct{})
 	var readErr error
@@ -442,7 +442,7 @@ func (r *reader) readFrame(offset int64) (next int64, err error) {
 }
 
 // check returns the valid records of a frame, and the damage among or after them. It skips a damaged record if a valid
-// record follows at the offset that the damaged record's length gives. Otherwise the remaining records cannot be
+// record follows at the offset implied by the damaged record's length. Otherwise the remaining records cannot be
 // located.
 func (r *reader) check(all []byte, f *frame, offset int64) (parts []part, damages []*DamageError) {
 	all = all[:len(all):len(all)]
@@ -643,9 +643,9 @@ func (r *reader) skip(offset int64) (next int64, err error) {
 	return next, nil
 }
 
-// rest scans the segment from offset on. The result `later` reports whether some frame records a durable group beyond
-// those read so far, which proves that the data before it is damaged and not torn. Otherwise `end` is the offset of the
-// first nonzero block, or the file size.
+// rest scans the segment starting at `offset`. The result `later` reports whether some frame records a durable group
+// beyond those read so far, which proves that the data before it is damaged and not torn. Otherwise `end` is the offset
+// of the first nonzero block, or the file size.
 func (r *reader) rest(offset int64) (later bool, end int64, err error) {
 	end = r.size
 	for at := offset; at < r.size; at += dio.BlockSize {

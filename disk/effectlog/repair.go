@@ -9,9 +9,9 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// Repair truncates the last segment after the valid data that Read found and writes its end frame, so that the log can
-// continue in a new segment. It also removes segments that were only preallocated. An interrupted Repair may be
-// repeated with the same Tail or one from another Read. It does not change a log that was closed cleanly.
+// Repair truncates the last segment after the valid data found by Read. It then writes the segment's end frame, so that
+// the log can continue in a new segment. It also removes segments that were only preallocated. An interrupted Repair
+// may be repeated with the same Tail or one from another Read. It does not change a log that was closed cleanly.
 func Repair(disk dio.FS, folder string, tail *Tail) error {
 	for len(tail.blank) > 0 { // newest first, because a crash must not leave a gap
 		newest := len(tail.blank) - 1
@@ -59,8 +59,8 @@ func Repair(disk dio.FS, folder string, tail *Tail) error {
 	return nil
 }
 
-// lowerLeast lowers the minimum size in a segment's header to size. Only the header's first sector changes, so a crash
-// cannot tear it.
+// lowerLeast lowers the minimum size in a segment's header to the given size. Only the header's first sector changes,
+// so a crash cannot tear it.
 func lowerLeast(f dio.File, size int64) error {
 	block := dio.Aligned(dio.BlockSize)
 	if _, err := f.ReadAt(block, 0); err != nil && err != io.EOF {

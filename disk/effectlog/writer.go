@@ -89,8 +89,8 @@ type end struct {
 	unsynced int64 // bytes written since the last Sync
 }
 
-// NewWriter starts a new segment after the tail that Read returned and Repair repaired. Close ends the segment and
-// stops the Writer's goroutine.
+// NewWriter starts a new segment after a tail from Read, once Repair has been applied to that tail. Close ends the
+// segment and stops the Writer's goroutine.
 func NewWriter(disk dio.FS, folder string, tail *Tail, options Options) (*Writer, error) {
 	if options.SegmentBytes == 0 {
 		options.SegmentBytes = segmentBytesDefault
@@ -131,8 +131,9 @@ func (w *Writer) stageLen() int {
 // callers that will free space afterwards.
 func (w *Writer) Squeeze(on bool) { w.tight = on }
 
-// Spare reserves space now for the buffered groups and one more group made of chunks. It uses the current segment, or a
-// new one of minimal size. Call it before using up the free disk space. It returns ErrFull if there is not enough.
+// Spare reserves space now for the buffered groups and one more group made of the given chunks. It uses the current
+// segment, or a new one of minimal size. Call it before using up the free disk space. It returns ErrFull if there is
+// not enough.
 func (w *Writer) Spare(chunks []record.Chunk) error {
 	if w.failed != nil {
 		return errors.Join(ErrFailed, w.failed)
@@ -373,7 +374,7 @@ func (w *Writer) writeStage(f *frame) error {
 	return nil
 }
 
-// putEnd encodes the segment's end frame into block.
+// putEnd encodes the segment's end frame into `block`.
 func (w *Writer) putEnd(block []byte, group Group) {
 	clear(block[:dio.BlockSize])
 	f := frame{segment: w.segment.identity, first: group, group: group, durable: w.mark, flags: frameEnd}

@@ -12,7 +12,7 @@ import (
 const ShortKeyPartBytesMax = 767
 
 // LaterFeatures lists the features of later MySQL versions that a table uses, one phrase for each column or key. MySQL
-// 5.5 can open the table only if there are none; for long keys, 5.5.14 with innodb_large_prefix is enough.
+// 5.5 can open the table only if the list is empty; for long keys, 5.5.14 with innodb_large_prefix is enough.
 func LaterFeatures(t *disk.Table) (features []string) {
 	automatic := false
 	for i := range t.Columns {

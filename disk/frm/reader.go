@@ -2,7 +2,7 @@ package frm
 
 import "encoding/binary"
 
-// A reader consumes a byte slice. Reading past the end marks it as failed and returns zeros.
+// A reader consumes a byte slice. Reading past the end marks the reader as failed and returns zeros.
 type reader struct {
 	data   []byte
 	failed bool

@@ -19,9 +19,9 @@ var (
 	viewUnquoter = strings.NewReplacer(`\\`, "\\", `\'`, "'", `\n`, "\n", `\r`, "\r", `\0`, "\x00", `\Z`, "\x1a")
 )
 
-// Text returns the view's query in UTF-8. MySQL stores names in the client's character set and string literals in
-// the connection's. Panda, whose Query equals its Body, stores names in UTF-8 and literals in the client's. An
-// introducer overrides the character set of a literal.
+// Text returns the view's query in UTF-8. MySQL stores names in the client's character set and string literals in the
+// connection's character set. Panda stores names in UTF-8 and literals in the client's character set; in its views,
+// Query equals Body. An introducer overrides the character set of a literal.
 func (v *View) Text() string {
 	client, connection := collation.DefaultOf(v.ClientCharset), collation.ByName(v.ConnectionCollation)
 	if client == 0 || connection == 0 { // written by a server before 5.1

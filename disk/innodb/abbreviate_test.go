@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// TestAbbreviationsKeepTheOrder checks that if text a sorts before or equal to text b, then a's abbreviation is not
-// greater than b's.
+// TestAbbreviationsKeepTheOrder checks that abbreviations preserve the order of texts: a <= b implies abbreviate(a) <=
+// abbreviate(b).
 func TestAbbreviationsKeepTheOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for _, name := range strings.Fields("latin1_swedish_ci latin1_general_ci latin1_bin ascii_general_ci utf8_general_ci utf8_bin utf8mb4_general_ci utf8mb4_bin") {

@@ -16,7 +16,7 @@ import (
 // An IndexBuild adds secondary indexes to a table while other transactions read and change it:
 //
 //  1. From BeginIndexBuild on, every change of a row logs the row's old and new entries for the new indexes, whether or
-//     not it commits. The caller waits for the transactions that changed the table earlier.
+//     not the change commits. The caller waits for the transactions that changed the table earlier.
 //  2. Run sorts the entries of a snapshot and builds the trees, which readers cannot reach yet.
 //  3. CatchUp looks up the committed row of each logged entry, and inserts or deletes the entry accordingly. That is
 //     idempotent, so the order of the log does not matter.
@@ -51,8 +51,8 @@ const (
 )
 
 // BeginIndexBuild starts building the indexes that the new definition `now` adds to an open table; see CanAlterInPlace.
-// It returns nil if there are none. o supplies the lock wait timeout and the means to kill the build. The caller must
-// call Close.
+// It returns nil if there are none. The parameter o supplies the lock wait timeout and the means to kill the build. The
+// caller must call Close.
 func BeginIndexBuild(opened disk.OpenTable, now *disk.Table, o disk.TransactionOptions) *IndexBuild {
 	r := opened.(*openTable)
 	b := &IndexBuild{state: r.engine.stateOf(r), options: o, columns: make([]bool, len(now.Columns))}
@@ -228,7 +228,7 @@ func (b *IndexBuild) applyLogs() (entries int64, err error) {
 // A fix specifies the entry that an index must contain for a key.
 type fix struct {
 	key     [][]byte
-	current [][]byte // the entry, which may differ from key in letter case; nil: none
+	current [][]byte // the entry, which may differ from `key` in letter case; nil: none
 }
 
 func (b *IndexBuild) applyLog(x *newIndex, log *extsort.Sorter) error {

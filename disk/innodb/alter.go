@@ -37,7 +37,8 @@ func CanAlterInPlace(opened disk.OpenTable, now *disk.Table) bool {
 }
 
 // MatchDefinition updates the dictionary to match a table's definition after an in-place ALTER TABLE, or after a crash
-// during one. It drops the indexes that the definition lacks, and copies the column names. It reads no rows.
+// during such a statement. It drops the indexes that the definition lacks, and copies the column names. It reads no
+// rows.
 func (e *Engine) MatchDefinition(t *disk.Table) error {
 	entry, err := e.unusedEntry(t)
 	if err != nil {

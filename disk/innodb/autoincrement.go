@@ -48,7 +48,7 @@ func (r *openTable) AdvancePast(number uint64) {
 // advancePast is like AdvancePast, but the caller holds the latch.
 func (ts *tableState) advancePast(number uint64) {
 	if ts.initAutoIncrement() == nil && number >= ts.counter.next {
-		ts.counter.next = max(number+1, number) // the largest value means that none is left
+		ts.counter.next = max(number+1, number) // the largest value means that the counter is exhausted
 	}
 }
 

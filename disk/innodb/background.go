@@ -2,7 +2,7 @@ package innodb
 
 import "sync"
 
-// A background runs a job on demand, in a goroutine that exists only while there is work.
+// The type `background` runs a job on demand, in a goroutine that exists only while there is work.
 type background struct {
 	job func()
 
@@ -41,7 +41,7 @@ func (b *background) isStopped() bool {
 	return b.stopped
 }
 
-// stop waits for the job, which does not run again.
+// stop waits for the job to finish, and keeps it from running again.
 func (b *background) stop() {
 	b.mu.Lock()
 	b.stopped = true

@@ -154,7 +154,7 @@ func (c *cursor) keyAhead(leaves int) ([][]byte, error) {
 	return c.btree.keyAfter(key, leaves)
 }
 
-// keyAfter examines the node pointers to leaves, and returns the nth of their keys that is greater than `key`, or nil.
+// keyAfter examines the node pointers to leaves, and returns the nth of their keys after `key`, or nil.
 func (t *btree) keyAfter(key [][]byte, n int) ([][]byte, error) {
 	scratch := make([][]byte, t.keyFieldCount)
 	p, err := t.descend(key, scratch, 1)

@@ -23,7 +23,7 @@ func (t *btree) pageError(no uint32, err error) error {
 	return &buffer.PageError{File: t.space.Name(), Page: no, Err: fmt.Errorf("index %s: %w", t.name, err)}
 }
 
-// page returns a page of the tree and verifies its level, unless level is negative.
+// page returns a page of the tree and verifies its level, unless `level` is negative.
 func (t *btree) page(no uint32, level int, scan bool) (*buffer.Page, error) {
 	get := t.space.Get
 	if scan {
@@ -56,7 +56,7 @@ func (t *btree) checkPage(p []byte, level int) (err error) {
 	return err
 }
 
-// seek returns the leaf that contains or precedes the first record at or after key. Without a key it returns the
+// seek returns the leaf that contains or precedes the first record at or after `key`. Without a key it returns the
 // first leaf. `record` is scratch space for a key's values.
 func (t *btree) seek(key, record [][]byte) (*buffer.Page, error) { return t.descend(key, record, 0) }
 
@@ -77,7 +77,7 @@ func (t *btree) descend(key, record [][]byte, level int) (*buffer.Page, error) {
 	return p, err
 }
 
-// child returns the last child of p whose first key is less than key.
+// child returns the last child of p whose first key is less than `key`.
 func (t *btree) child(p []byte, key, record [][]byte) (uint32, error) {
 	compact := page.Compact(p)
 	origin, ok, err := page.First(p)
@@ -92,7 +92,7 @@ func (t *btree) child(p []byte, key, record [][]byte) (uint32, error) {
 	return t.keyLayout.Child(p, origin, compact, record)
 }
 
-// searchPage returns the last record before key. If there is none, it returns the first record, and `found` is false.
+// searchPage returns the last record before `key`. If there is none, it returns the first record, and `found` is false.
 // It does a binary search of the page directory and then follows the record list.
 func (t *btree) searchPage(p []byte, key, record [][]byte, compact bool) (last int, found bool, err error) {
 	if compact && t.intKeyBytes > 0 && len(key) > 0 && len(key[0]) == t.intKeyBytes && !t.fields[0].Nullable {
@@ -176,7 +176,7 @@ func (t *btree) searchForInsert(p []byte, key, record [][]byte) (last int, found
 	return t.searchPage(p, key, record, t.compact)
 }
 
-// less reports whether a record sorts before key. The minimum record of a level sorts before every key.
+// less reports whether a record sorts before `key`. The minimum record of a level sorts before every key.
 func (t *btree) less(p []byte, origin int, key, record [][]byte, compact bool) (bool, error) {
 	if page.IsMinRecord(p, origin, compact) {
 		return true, nil

@@ -196,7 +196,7 @@ func (w *treeCheck) reach(no uint32, segment uint64) bool {
 	return true
 }
 
-// walk checks a subtree. level is -1 for the root. The parameter `least` is the key of the subtree's node pointer, if
+// walk checks a subtree. `level` is -1 for the root. The parameter `least` is the key of the subtree's node pointer, if
 // any.
 func (w *treeCheck) walk(no uint32, level int, least [][]byte) {
 	segment := w.upper

@@ -81,7 +81,8 @@ func (s *store) dirtyMax() int {
 	return most
 }
 
-// isDirtierThan reports whether the use of the redo log or of the dirty page limit exceeds the given number of eighths.
+// isDirtierThan reports whether more than the given number of eighths of the redo log, or of the dirty page limit, is
+// in use.
 func (s *store) isDirtierThan(eighths int64) bool {
 	used, _ := s.log.Backlog()
 	return 8*used > eighths*s.log.Usable() || 8*s.cleaner.pinned.Load() > eighths*int64(s.dirtyMax())
@@ -111,7 +112,8 @@ func (s *store) clean() {
 	s.cleaner.eager.Store(false)
 }
 
-// flushOldest writes one round of dirty pages, and then a fuzzy checkpoint before the oldest change that remains.
+// flushOldest writes one round of dirty pages, and then writes a fuzzy checkpoint that lies before the oldest unwritten
+// change.
 // `progress` is false if there was nothing to do.
 func (s *store) flushOldest() (progress bool, err error) {
 	c := &s.cleaner

@@ -160,7 +160,7 @@ func (m *mtr) splitToFit(t *btree, no uint32, p []byte, need int) error {
 	return m.splitPageAt(t, path[:len(path)-level], records, 0, min(max(keep, least), len(records)-1))
 }
 
-// countFitting returns how many of the first records a build puts into a compressed page of a level.
+// countFitting returns how many of the leading records a build can put into one compressed page at the given level.
 func (b *treeBuilder) countFitting(level int, records []page.Record) (n int, err error) {
 	t, l := &b.tree, b.levels[level]
 	trial := make([]byte, page.Size)

@@ -39,8 +39,8 @@
 // # Reads and locks
 //
 // A consistent read takes no locks. It walks the B-tree (btree.go, cursor.go), and for a row with
-// versions in memory it returns the one that its read view sees. A locking read sees the latest committed
-// rows and takes record locks; from REPEATABLE READ on it takes next-key and gap locks, too (scan.go).
+// versions in memory it returns the version that its read view sees. A locking read sees the latest committed
+// rows and takes record locks; at REPEATABLE READ and above, it takes next-key and gap locks, too (scan.go).
 //
 // # Commit and checkpoints
 //
@@ -65,7 +65,7 @@
 //     changes uncommitted, under a transaction ID of its own (spill.go). Rollback and recovery apply the
 //     undo records (rollback.go).
 //   - An old read view has filled the memory for old versions. Commits then append to a shared undo log.
-//   - A commit replaces a record whose undo record some read view still needs.
+//   - A commit replaces a record whose undo record is still needed by a read view.
 //
 // While a table has logged changes that a read view must not see, a scan checks each record's transaction
 // ID and rebuilds older versions (scanundo.go, storedversion.go). A spilled record locks its row implicitly.
@@ -74,7 +74,7 @@
 // # Builds and compression
 //
 // New indexes (addindex.go) and loads into empty tables (load.go) are sorted and written bottom up
-// (build.go). Until their roots or dictionary rows commit, a record in the dictionary lets recovery free
+// (build.go). Until their root pages or dictionary rows are committed, a record in the dictionary lets recovery free
 // their pages (unfinished.go). The pages of a COMPRESSED table are compressed at each commit (compress.go).
 //
 // # Dictionary

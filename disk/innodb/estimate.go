@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// RecordsInRange descends to both bounds and counts the records between them: exactly if they are on one page,
-// otherwise assuming that the pages between them are average.
+// RecordsInRange descends to both bounds and counts the records between them. The count is exact if both bounds are on
+// one page. Otherwise it assumes that the pages in between have an average number of records.
 func (r *openTable) RecordsInRange(scan *disk.Scan) int64 {
 	if r.indexes[scan.Index] == nil {
 		return 0

@@ -46,7 +46,7 @@ func (e *Engine) foreignKeys() (*foreignKeyMap, error) {
 	}
 	e.mu.Lock()
 	slices.SortStableFunc(all, func(a, b reference) int { return cmp.Compare(e.foreignKeyOrder[a.id()], e.foreignKeyOrder[b.id()]) })
-	// An ALTER TABLE copy gets its keys only when it is renamed. They come last, which matches the lock order of
+	// An ALTER TABLE copy gets its keys only when it is renamed. Those keys come last, which matches the lock order of
 	// LockForDDL.
 	for path, entry := range e.tables {
 		for _, key := range entry.pendingForeignKeys {
@@ -129,7 +129,7 @@ func (e *Engine) relatedTable(path string) (*tableState, error) {
 // errRedefined means that DDL committed during a foreign key check or cascade.
 var errRedefined = errors.New("the foreign keys have changed")
 
-// followKeys runs a check or a cascade, and retries it after concurrent DDL. It reaches tables without metadata
+// followKeys runs a check or a cascade, and retries it after concurrent DDL. It accesses tables without taking metadata
 // locks, so a name may refer to another table by then. Both operations are safe to repeat.
 func (t *Transaction) followKeys(follow func(all *foreignKeyMap) error) error {
 	for !t.skipForeignKeys {

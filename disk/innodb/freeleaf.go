@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
-// freeLeaf unlinks a leaf that is losing its last record, and frees the page. path leads to the leaf. A parent's first
-// child is kept, because the parent's own key comes from that child. In that case `done` is false.
+// freeLeaf unlinks a leaf that is losing its last record, and frees the page. `path` leads to the leaf. A parent's
+// first child is kept, because the parent's own key comes from that child. In that case `done` is false.
 func (m *mtr) freeLeaf(t *btree, path []uint32) (done bool, err error) {
 	if len(path) < 2 || m.isDDL {
 		return false, nil
@@ -61,7 +61,7 @@ func (m *mtr) freeLeaf(t *btree, path []uint32) (done bool, err error) {
 	return true, a.Err()
 }
 
-// findNodePointer returns the records of a non-leaf page and the position of the one that points to child.
+// findNodePointer returns the records of a non-leaf page and the position of the record that points to `child`.
 func (t *btree) findNodePointer(p []byte, child uint32) (at int, records []page.Record, err error) {
 	if records, err = t.keyLayout.Records(p); err != nil {
 		return 0, nil, err

@@ -145,7 +145,8 @@ func (m *mtr) locateIn(t *btree, path []uint32, key [][]byte) (at place, err err
 	return at, err
 }
 
-// searchExact returns the last record of a page before key, the next record, and whether the next record has the key.
+// searchExact returns the last record of a page that sorts before `key`. It also returns the next record, and whether
+// the next record has the key.
 func (t *btree) searchExact(p []byte, key, scratch [][]byte) (previous, origin int, found bool, err error) {
 	if previous, err = t.previous(p, key, scratch); err == nil {
 		origin, found, err = page.NextRecord(p, previous, t.compact)
@@ -289,7 +290,7 @@ func (t *btree) insert(at place, layout *page.Layout, record page.Record) (recor
 	return records, position, nil
 }
 
-// previous returns the last record of a leaf that is less than key, or the infimum.
+// previous returns the last record of a leaf that is less than `key`, or the infimum.
 func (t *btree) previous(p []byte, key, scratch [][]byte) (int, error) {
 	if page.ParseIndex(p).Records == 0 {
 		return page.Infimum(p), nil
@@ -301,9 +302,9 @@ func (t *btree) previous(p []byte, key, scratch [][]byte) (int, error) {
 	return page.Infimum(p), nil
 }
 
-// containsPrefix reports whether a leaf has a record that begins with key. The result `more` means that the next leaf
+// containsPrefix reports whether a leaf has a record that begins with `key`. The result `more` means that the next leaf
 // may have one.
-// Each matching record is decoded into scratch, and is skipped if the callback `pass` returns true.
+// Each matching record is decoded into `scratch`, and is skipped if the callback `pass` returns true.
 func (t *btree) containsPrefix(p []byte, key, scratch [][]byte, pass func(deleted bool) bool) (found, more bool, err error) {
 	origin, err := t.previous(p, key, scratch)
 	if err != nil {

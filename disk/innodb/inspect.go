@@ -20,7 +20,7 @@ type Inspector struct {
 	index map[uint64]*index // the table's indexes, by ID
 }
 
-// Inspect opens the files of one tablespace. table may be nil.
+// Inspect opens the files of one tablespace. `table` may be nil.
 func Inspect(folder dio.FS, names []string, table *disk.Table) (*Inspector, error) {
 	s, err := tablespace.Open(buffer.New(0), folder, names, dio.ReadOnly, true)
 	if err != nil {

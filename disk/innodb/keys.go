@@ -22,8 +22,8 @@ func CanReference(t, parent *disk.Table, key *disk.ForeignKey) bool {
 	return true
 }
 
-// isKeyPrefix reports whether columns are the leading columns of a key, in order. A key's own columns are followed
-// by those of the clustered key.
+// isKeyPrefix reports whether the given columns are the leading columns of a key, in order. A key's own columns are
+// followed by those of the clustered key.
 func isKeyPrefix(t *disk.Table, columns []int) bool {
 	var primary []disk.KeyPart
 	if at := ClusteredKey(t); at >= 0 {

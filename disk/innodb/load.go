@@ -14,8 +14,8 @@ import (
 // transaction's commit writes. It needs no undo log: until that commit, the table is empty for readers and for
 // recovery.
 //
-// No lock is taken while the rows are collected. If another transaction has used the table by the end, the sorted rows
-// are inserted one by one.
+// No lock is taken while the rows are collected. If another transaction has used the table in the meantime, the sorted
+// rows are inserted one by one.
 type Load struct {
 	t              *Transaction
 	state          *tableState
@@ -307,8 +307,8 @@ func (d *Load) publish() {
 	}
 }
 
-// discardLoad frees the pages of the transaction's Load, while it still has the table locked. If that fails, the next load
-// or the next start frees them.
+// discardLoad frees the pages of the transaction's Load, while the transaction still has the table locked. If that fails,
+// the next load or the next start frees them.
 func (t *Transaction) discardLoad() {
 	if d := t.load; d != nil && d.trxID != 0 {
 		t.store.Latch.Lock()

@@ -42,8 +42,8 @@ func unmarkInUse(folder dio.FS) error {
 var errLogLost = errors.New("ib_logfile0 is missing, and the server did not shut down cleanly, so commits would be lost; put back the latest version of the redo log, or restore a backup. " +
 	"If MySQL has shut this directory down cleanly in the meantime, remove the file " + InUseFile)
 
-// replaceRemovedLog creates a new redo log if the old one was removed after a clean shutdown, which is how MySQL 5.5
-// changes its size.
+// replaceRemovedLog creates a new redo log if the old one was removed after a clean shutdown. Removing the log is how
+// an operator resizes it in MySQL 5.5.
 func replaceRemovedLog(folder dio.FS, names []string, size LogSize) error {
 	files, err := folder.List(".")
 	has := func(name string) bool {
@@ -71,7 +71,7 @@ func replaceRemovedLog(folder dio.FS, names []string, size LogSize) error {
 }
 
 // checkSkippedSpaces fails if the redo log has changes for a table whose file is missing or has lost its first page.
-// Recovery would discard them, and the file could not be put back afterwards.
+// Recovery would discard those changes, and the file could not be put back afterwards.
 func checkSkippedSpaces(folder dio.FS, names []string, skipped []uint32) error {
 	system, err := tablespace.Open(buffer.New(0), folder, names, dio.ReadOnly, false)
 	if err != nil {

@@ -56,7 +56,7 @@ type modelChange struct {
 	row *modelRow
 }
 
-// A modelRange is the range of a scan. low and high apply only to indexes on numeric columns.
+// A modelRange is the range of a scan. `low` and `high` apply only to indexes on numeric columns.
 type modelRange struct{ table, index, low, high int }
 
 func (q modelRange) has(key modelKey, r modelRow) bool {
@@ -69,7 +69,7 @@ type modelTrx struct {
 	*Transaction
 	snapshot   map[modelKey]modelRow // nil: not taken yet
 	changes    []modelChange
-	savepoints [][2]int          // each holds the engine's savepoint and a position in changes
+	savepoints [][2]int          // each holds the engine's savepoint and a position in `changes`
 	locked     map[modelKey]bool // true for an exclusive lock
 	ranges     []modelRange      // locked ranges, into which no row may be inserted
 	cursor     disk.Cursor       // a consistent read in progress

@@ -119,7 +119,7 @@ func TestForgottenReader(t *testing.T) {
 	g.begin(disk.RepeatableRead).sees(0, 10, 10, "10:4999:w4999")
 }
 
-// TestChangesFarApart checks that a commit succeeds if its rows are small but their pages are too many for one
+// TestChangesFarApart checks that a commit succeeds if its rows are small but span too many pages for one
 // mini-transaction.
 func TestChangesFarApart(t *testing.T) {
 	const count, apart = 600, 6 // rows, and rows per page

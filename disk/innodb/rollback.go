@@ -140,7 +140,8 @@ func (r *rollback) publish(left int, relock []rowName) {
 	}
 }
 
-// newestUndo finds the last record of a transaction, and parses its head into m.undoRecord. log is nil if there is none.
+// newestUndo finds the last record of a transaction, and parses its head into m.undoRecord. The result `log` is nil if
+// there is none.
 func (m *mtr) newestUndo(logs *undo.Logs) (log *undo.Log, p []byte, at undo.Pointer, err error) {
 	newest := uint64(0)
 	for _, candidate := range [...]*undo.Log{&logs.Insert, &logs.Update} {
@@ -161,7 +162,7 @@ func (m *mtr) newestUndo(logs *undo.Logs) (log *undo.Log, p []byte, at undo.Poin
 	return log, p, at, err
 }
 
-// undoChange applies the undo record at a pointer, whose page is p, and leaves it in m.undoRecord.
+// undoChange applies the undo record at a pointer, whose page is p, and leaves the record in m.undoRecord.
 func (m *mtr) undoChange(ts *tableState, p []byte, pointer undo.Pointer) error {
 	t, r := &btree{ts.clustered, ts.space}, &m.undoRecord
 	if err := r.Parse(p, pointer, t.keyFieldCount, len(t.fields)); err != nil {

@@ -461,7 +461,7 @@ func (c *mvccScan) startsAtRow(key [][]byte) bool {
 	return !c.emitted && !c.lowOpen && c.index.position == 0 && len(c.low) == len(key) && c.index.compareKeys(key, c.low) == 0
 }
 
-// beginRangeLock starts a range lock after the row that precedes the scan's first.
+// beginRangeLock starts a range lock after the row that precedes the scan's first row.
 func (c *mvccScan) beginRangeLock() error {
 	if c.rangeLock != nil && !c.rangeLock.Merged() {
 		return nil

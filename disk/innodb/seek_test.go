@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// TestSeek checks that a cursor finds the same rows as a new one, however often it is reused.
+// TestSeek checks that a reused cursor finds the same rows as a new cursor, no matter how often it is reused.
 func TestSeek(t *testing.T) {
 	g := newRig(t)
 	x := g.begin(disk.RepeatableRead)

@@ -221,8 +221,8 @@ func (v *storedVersion) secondaryKeys() ([][][]byte, error) {
 	return keys, nil
 }
 
-// storedWriter implements mvcc's StoredWriter. A page that cannot be read locks nothing, since any access to the row
-// fails on the same page.
+// storedWriter implements mvcc's StoredWriter. If the page cannot be read, it reports no lock, since any access to the
+// row fails on the same page.
 func (ts *tableState) storedWriter(order int, key [][]byte) uint64 {
 	o, v, row := ts.indexStates[order], ts.probe.bind(ts, nil), key
 	if order > 0 {

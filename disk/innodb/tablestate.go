@@ -123,7 +123,7 @@ func (ts *tableState) hasSameKeys(a, b [][]byte) bool {
 	return true
 }
 
-// makeRow wraps a version's values for building index records. key is the row's clustered key.
+// makeRow wraps a version's values for building index records. `key` is the row's clustered key.
 func (ts *tableState) makeRow(values, key [][]byte) *rowImage {
 	row := &rowImage{values: values}
 	if ts.clustered.fields[0].column == columnRowID {
@@ -165,7 +165,7 @@ func (ts *tableState) parseRowID(id []byte) ([][]byte, error) {
 	return key, nil
 }
 
-// findStored returns the key of a stored row that begins with prefix and has no newer version in memory, or nil. It
+// findStored returns the key of a stored row that begins with `prefix` and has no newer version in memory, or nil. It
 // also returns an entry that another transaction is removing.
 func (o *indexState) findStored(of *mvcc.Trx, prefix [][]byte) ([][]byte, error) {
 	t := btree{o.index, o.state.space}
@@ -195,7 +195,7 @@ func (o *indexState) findStored(of *mvcc.Trx, prefix [][]byte) ([][]byte, error)
 	return nil, err
 }
 
-// gapStart returns the key of the last row before key, or at key if `open` is set. A gap lock begins there. It
+// gapStart returns the key of the last row before `key`, or at `key` if `open` is set. A gap lock begins there. It
 // returns nil if there is none.
 func (o *indexState) gapStart(key [][]byte, open bool) (last [][]byte, err error) {
 	if len(key) == 0 {

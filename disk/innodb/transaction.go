@@ -160,7 +160,7 @@ func (ts *tableState) checkRow(row *rowImage) error {
 		}
 	}
 	x := ts.clustered
-	var some [16][]byte // most tables have no more fields
+	var some [16][]byte // large enough for the fields of most tables
 	values := some[:]
 	if len(x.fields) > len(some) {
 		values = make([][]byte, len(x.fields))

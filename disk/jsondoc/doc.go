@@ -8,7 +8,8 @@
 //
 // # Format
 //
-// Integers are little-endian. A container is small if all its sizes and offsets fit 2 bytes; a large one uses 4.
+// Integers are little-endian. A container is small if all its sizes and offsets fit 2 bytes; a large container uses 4
+// bytes for each.
 // Offsets count from the container's first byte.
 //
 //	document   type, value

@@ -22,7 +22,7 @@ func (e *SyntaxError) Error() string { return fmt.Sprintf("%s (at byte %d)", e.P
 // parseExpansion is how much memory a member takes while its container is parsed, in a slice that grows.
 const parseExpansion = 64
 
-// largeText is the text length from which Parse first checks that enough memory is available.
+// largeText is the minimum text length for which Parse first checks that enough memory is available.
 const largeText = 1 << 20
 
 // A parser parses JSON text. encoding/json is unsuitable, because errors must have MySQL's texts and offsets, and

@@ -28,7 +28,7 @@ type leg struct {
 // A Path selects values in a document. The empty Path is $.
 type Path []leg
 
-// ParsePath parses a path expression. The result does not point into text. If the text is invalid, the error is a
+// ParsePath parses a path expression. The result does not point into `text`. If the text is invalid, the error is a
 // *SyntaxError with the position.
 func ParsePath(text []byte) (path Path, err error) {
 	p := parser{text: bytes.Clone(text)}

@@ -328,7 +328,7 @@ func (v Value) Find(key []byte) (i int, found bool) {
 	return sort.Find(v.Len(), func(i int) int { return compareKeys(key, v.Key(i)) })
 }
 
-// Depth returns the number of levels. A scalar and an empty container have one.
+// Depth returns the number of levels. A scalar and an empty container each have one level.
 func (v Value) Depth() (depth int) {
 	for i := 0; v.IsContainer() && i < v.Len(); i++ {
 		depth = max(depth, v.At(i).Depth())

@@ -1,4 +1,5 @@
-// Package memory implements in-memory tables: those of the MEMORY engine and temporary tables of engines without files.
+// Package memory implements in-memory tables: the MEMORY engine's tables, and the temporary tables of engines without
+// files.
 //
 // Package sql uses them beside the tables of package datadir. Package executor also uses Tree to
 // find groups and duplicate rows.

@@ -32,7 +32,7 @@ func (m *Table) SetLimit(bytes uint64) {
 	m.limit = bytes
 }
 
-// checkSizeLimit rejects another row when the table is full. It counts only values, which is less than MySQL counts, so
+// checkSizeLimit rejects another row when the table is full. It counts only the values, whereas MySQL counts more, so
 // every table that fits in MySQL also fits here.
 func (m *Table) checkSizeLimit() error {
 	if m.limit > 0 && uint64(m.bytes-int64(m.rows.Len())*rowBytes) >= m.limit {

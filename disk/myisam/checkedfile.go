@@ -14,7 +14,7 @@ const (
 	dataBlockBytes  = dio.BlockSize // the smallest read of a window
 	indexBlockBytes = keyBlockUnit  // so that writing a key page needs no read
 	blocksMax       = 16 << 20      // per file; their checksums take 64 MiB, and later blocks have none
-	// unknownSum marks a block without a checksum. It gets one when it is next read or written.
+	// unknownSum marks a block without a checksum. The block gets a checksum when it is next read or written.
 	unknownSum = 0
 )
 

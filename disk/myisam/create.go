@@ -349,7 +349,7 @@ func (p *plan) bitOf(column int) (bit int) {
 	return bit
 }
 
-// packedKeyMin is the length from which a unique key is packed.
+// packedKeyMin is the minimum length at which a unique key is packed.
 const packedKeyMin = 16
 
 // serverLength returns a key's length in the server's buffers, including NULL flags and length prefixes.

@@ -29,8 +29,8 @@
 // # Checksums
 //
 // MySQL's formats have no checksums, so TABLE.crc.opt has a copy of the header, and a CRC-32C for each 4 KiB of the
-// .MYD file and each 1 KiB of the .MYI file. They are in memory while the table is open. Every read verifies them,
-// every write updates them, and closing a changed table saves them without a sync. The numbers are big-endian:
+// .MYD file and each 1 KiB of the .MYI file. The checksums are kept in memory while the table is open. Every read verifies
+// them, every write updates them, and closing a changed table saves them without a sync. The numbers are big-endian:
 //
 //	"PCRC" | version 1 (4) | size of the .MYD (8) | size of the .MYI (8) | size of the header (4) | the header
 //	the .MYD's CRCs | the .MYI's CRCs | CRC of all this (4)
@@ -51,9 +51,10 @@
 // other regions still apply.
 //
 // A digest covers the whole .MYD file of such a table: the sum of its blocks' CRCs, each multiplied by an odd number.
-// A statement writes the digest into the header at its end, and the next statement clears it before it changes
-// a row. Neither write is synced, so a tag ties the digest to the stamp and to dio.Boot: it applies after a crash of the
-// process between two statements, and not after a power failure. A table has a digest only if all its blocks have checksums.
+// A statement ends by writing the digest into the header, and the next statement clears the digest before changing a row.
+// Neither write is synced, so a tag ties the digest to the stamp and to dio.Boot. The digest thus applies after a crash of
+// the process between two statements, and not after a power failure. A table has a digest only if all its blocks have
+// checksums.
 //
 // # Limits
 //
@@ -65,7 +66,7 @@
 //
 //  1. Corrupt files never cause a read outside a file or a row longer than its file. They give an
 //     error with the file name and offset.
-//  2. An offset in a .MYD file that once began a block always begins one, so scans stay valid while
+//  2. A block boundary in a .MYD file remains a block boundary forever, so scans stay valid while
 //     rows change.
 //  3. Saved checksums apply only to bytes that no program has changed since. Losing them never fails a statement.
 //  4. Only an explicit repair accepts rows that do not match their checksums.

@@ -15,8 +15,8 @@ func isDiskFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
-// undoGrowth handles the result of writing a row. If the data file could not grow beyond the offset end, it releases
-// the places that were taken for the row, and returns an undoneError.
+// undoGrowth handles the result of writing a row. If the data file could not grow beyond the offset `end`, undoGrowth
+// releases the space that was allocated for the row, and returns an undoneError.
 func (s *store) undoGrowth(cause error, end int64, taken ...place) error {
 	h := &s.header.State
 	if cause == nil || !isDiskFull(cause) || h.DataBytes == end {

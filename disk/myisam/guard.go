@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	// smallBytes is the size up to which a table is read completely when its checksums are first saved.
+	// smallBytes is the maximum size of a table that is read completely when its checksums are first saved.
 	smallBytes = 1 << 20
-	// The header has a bit for each region of the data file. Setting one costs a sync.
+	// The header has a bit for each region of the data file. Setting a bit costs a sync.
 	regionCount    = 32
 	regionBytesMin = 1 << 20
 )
@@ -34,7 +34,8 @@ func regionBytes(dataBytes int64) int64 {
 	return max((dataBytes/regionCount/dataBlockBytes+1)*dataBlockBytes, regionBytesMin)
 }
 
-// newGuard wraps a table's open files, so that they are verified against its saved checksums, which may be nil.
+// newGuard wraps a table's open files, so that they are verified against the table's saved checksums. The checksums may
+// be nil.
 func (e *Engine) newGuard(table string, h *Header, saved *sumFile, data, index dio.File) (*guard, error) {
 	g := &guard{
 		data:  &checkedFile{File: data, name: table + ".MYD", blockBytes: dataBlockBytes, damaged: e.damaged},

@@ -218,7 +218,7 @@ func parseKey(r *reader) Key {
 	return k
 }
 
-// A reader reads big-endian numbers. Reading past the end marks it as failed and returns zeros.
+// A reader reads big-endian numbers. Reading past the end marks the reader as failed and returns zeros.
 type reader struct {
 	data   []byte
 	at     int

@@ -7,7 +7,7 @@ import (
 )
 
 // covers reports whether the wanted columns can be taken from a key without reading the row. That is done only for
-// numbers and dates, which a key stores whole and with their bytes reversed.
+// numbers and dates, because a key stores those values in full, with their bytes reversed.
 func (t *tree) covers(table *disk.Table, wanted []bool) bool {
 	parts := table.Indexes[t.number].Parts
 	for column := range table.Columns {

@@ -92,8 +92,8 @@ func (r *keyReader) rowPointer(b []byte) int64 {
 	return n
 }
 
-// unpackKey unpacks the first key of data into cur, which holds the previous key. A key's values are followed by `tail`
-// bytes: the row pointer and, in a non-leaf page, the child pointer.
+// unpackKey unpacks the first key in `data` into cur, which holds the previous key. A key's values are followed by
+// `tail` bytes: the row pointer and, in a non-leaf page, the child pointer.
 func (r *keyReader) unpackKey(data []byte, tail int) (rest []byte, ok bool) {
 	switch {
 	case r.key.Flags&keyBinaryPack != 0:

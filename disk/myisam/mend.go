@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// Mismatch reads a table, which may be open, and returns the first place in each file that does not match its checksum.
+// Mismatch reads a table, which may be open. For each file, it returns the position of the first checksum mismatch.
 // Other faults are not reported.
 func (e *Engine) Mismatch(t *disk.Table) error {
 	if err := e.readAll(t); errors.Is(err, ErrMismatch) {

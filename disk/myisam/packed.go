@@ -98,7 +98,7 @@ func (r *bitReader) bytes(n int) []byte {
 	return b
 }
 
-// parsePacking parses the header of a compressed .MYD file. columns are those of the .MYI file.
+// parsePacking parses the header of a compressed .MYD file. `columns` lists the columns from the .MYI file.
 func parsePacking(data []byte, columns []Column) (p *packing, ok bool) {
 	if len(data) < packedHead {
 		return nil, false

@@ -178,7 +178,7 @@ func (e *Engine) renameFiles(from, to string) error {
 }
 
 // Optimize copies the rows of a closed table into new files, if it has deleted rows. It keeps the order of the rows and
-// the AUTO_INCREMENT counter. Unlike a repair it changes nothing if a row is missing.
+// the AUTO_INCREMENT counter. Unlike a repair, it changes nothing if a row is missing.
 func (e *Engine) Optimize(t *disk.Table) error {
 	if err := e.idle(t); err != nil {
 		return err

@@ -214,7 +214,7 @@ func (s *store) begin() error {
 	return err
 }
 
-// trim limits the number of cached key pages, however many rows a statement changes.
+// trim limits the number of cached key pages, no matter how many rows a statement changes.
 func (s *store) trim() error {
 	for _, t := range s.trees {
 		if t == nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// A tree is a writable index. Its pages are cached unpacked, and flush writes them to the file. A key consists of
-// values and a row pointer. A non-leaf page has one more child than keys.
+// A tree is a writable index. Its pages are cached unpacked, and the method `flush` writes them to the file. A key
+// consists of values and a row pointer. A non-leaf page has one more child than keys.
 type tree struct {
 	store   *store
 	number  int
@@ -26,7 +26,7 @@ type tree struct {
 // nodesMax is how many nodes of a tree are cached: about 16 MiB of pages.
 const nodesMax = 1 << 14
 
-// A node is an unpacked page. Its keys are stored consecutively in text.
+// A node is an unpacked page. Its keys are stored consecutively in the field `text`.
 type node struct {
 	offset   int64
 	text     []byte

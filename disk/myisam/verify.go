@@ -37,7 +37,7 @@ func (e *Engine) Verify(t *disk.Table, damaged func(error)) (count int64, err er
 	return c.Rows, nil
 }
 
-// checkSizes checks that no new row or key page would overwrite one that exists.
+// checkSizes checks that no new row or key page would overwrite an existing one.
 func (r *rows) checkSizes() error {
 	if s := &r.header.State; r.packing == nil && (r.size > s.DataBytes || r.indexSize > s.IndexBytes && s.KeyMap != 0) {
 		return fmt.Errorf("%s: %w: its files have %d and %d bytes, and the index file says %d and %d", r.table, ErrDamaged, r.size, r.indexSize, s.DataBytes, s.IndexBytes)
@@ -76,7 +76,7 @@ func (r *rows) checkDeletedList(count int64) error {
 	return nil
 }
 
-// checkFreePages checks that each list of free key pages stays within the index file, and ends.
+// checkFreePages checks that each list of free key pages stays within the index file and has no cycle.
 func (r *rows) checkFreePages() error {
 	w := window{file: r.index, name: r.table.Path + ".MYI", size: r.indexSize, chunk: windowLookup}
 	for _, at := range r.header.State.FreePages {

@@ -15,8 +15,9 @@ type watcher struct {
 	notify func(position int64, row *disk.Row, added bool)
 }
 
-// Watch calls notify for every existing row, and then for each row that is added or removed, until the table is closed.
-// Package sql uses it to maintain its FULLTEXT indexes. notify runs under the table's lock.
+// Watch calls `notify` for every existing row, and then for each row that is added or removed, until the table is
+// closed.
+// Package sql uses Watch to maintain its FULLTEXT indexes. `notify` runs under the table's lock.
 func (t *table) Watch(columns []bool, notify func(position int64, row *disk.Row, added bool)) error {
 	s := t.store
 	s.mu.Lock()

@@ -39,7 +39,7 @@ func (w *window) at(offset int64, n int) ([]byte, error) {
 		w.room = dio.Aligned(want)
 	}
 	got, err := w.file.ReadAt(w.room[:want], w.start)
-	if err != nil && !errors.Is(err, io.EOF) && want > need { // retry with less, so that an unreadable sector does not affect its neighbours
+	if err != nil && !errors.Is(err, io.EOF) && want > need { // retry a shorter read, so that a bad sector does not affect its neighbours
 		got, err = w.file.ReadAt(w.room[:need], w.start)
 	}
 	w.data = w.room[:got]

@@ -37,7 +37,7 @@ func allAre[T any](parts []disk.OpenTable) bool {
 	return len(parts) > 0
 }
 
-// Of returns the Table behind an open table of this package, and nil for any other.
+// Of returns the Table behind an open table of this package, and nil for any other table.
 func Of(r disk.OpenTable) *Table {
 	switch r := r.(type) {
 	case *Table:

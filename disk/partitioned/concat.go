@@ -48,7 +48,7 @@ func (c *concatCursor) closeCurrent() {
 	}
 }
 
-// NextBatch returns rows of the current part. Next moves on to the following one.
+// NextBatch returns rows of the current part. The method Next moves on to the following part.
 func (c *concatCursor) NextBatch() (*disk.Batch, error) {
 	if batches, ok := c.current.(disk.BatchCursor); ok && !c.ended {
 		return batches.NextBatch()

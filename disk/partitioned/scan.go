@@ -67,7 +67,7 @@ func (t *Table) partsForKey(scan *disk.Scan) []int {
 	if scan.Index < 0 || scan.LowOpen || scan.HighOpen || t.routeFinds == nil {
 		return t.all
 	}
-	x := &t.table.Indexes[scan.Index] // a unique key has all columns that choose the partition
+	x := &t.table.Indexes[scan.Index] // a unique key includes all partitioning columns
 	if !x.Unique || len(scan.Low) != len(x.Parts) || !slices.EqualFunc(scan.Low, scan.High, bytes.Equal) {
 		return t.all
 	}

@@ -17,7 +17,7 @@ type Table struct {
 	union      *frm.Union                                  // nil unless it is a MERGE table
 	openErr    error                                       // the reason why it cannot be used
 	route      func(values [][]byte) (part int, err error) // nil if rows cannot be inserted
-	routeFinds func(values [][]byte) bool                  // whether route also finds an existing row; may be nil
+	routeFinds func(values [][]byte) bool                  // whether `route` also finds an existing row; may be nil
 	sharedAutoIncrement
 }
 
@@ -43,8 +43,8 @@ func NewMerge(t *disk.Table, members []disk.OpenTable, union *frm.Union) disk.Op
 	return m.withAbilities()
 }
 
-// NewUnusable returns a table that can be listed, altered and dropped, but whose reads and writes fail with err. union is
-// nil unless it is a MERGE table.
+// NewUnusable returns a table that can be listed, altered and dropped, but whose reads and writes fail with err. The
+// parameter `union` is nil unless it is a MERGE table.
 func NewUnusable(t *disk.Table, union *frm.Union, err error) disk.OpenTable {
 	return &Table{table: t, union: union, openErr: err}
 }
@@ -120,7 +120,7 @@ func (t *Table) AdvancePast(number uint64) {
 	t.advanceParts(number)
 }
 
-// advanceParts raises the counter of each part, because MySQL derives the table's counter from theirs.
+// advanceParts raises the counter of each part, because MySQL derives the table's counter from the parts' counters.
 func (t *Table) advanceParts(number uint64) {
 	for _, p := range t.parts {
 		if c, ok := p.(disk.AutoIncrementer); ok {
@@ -150,7 +150,7 @@ func (t *Table) Count() (total int64) {
 	return total
 }
 
-// Estimate returns the approximate row count, for parts without an exact one.
+// Estimate returns the approximate row count, for parts that keep no exact count.
 func (t *Table) Estimate() (total int64) {
 	for _, p := range t.parts {
 		total += disk.EstimateRows(p)

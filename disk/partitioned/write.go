@@ -47,8 +47,8 @@ func (t *Table) Update(tx disk.Transaction, row *disk.Row, values [][]byte) erro
 	return tx.Delete(from, own)
 }
 
-// checkMisplaced looks for a duplicate of a row in the parts where it does not belong, if another server may have
-// stored one there. For an update, `old` is the row's current version, and `own` is its current part.
+// checkMisplaced looks for a duplicate of a row in the parts where the row does not belong. It does so if another
+// server may have misplaced a row. For an update, `old` is the row's current version, and `own` is its current part.
 func (t *Table) checkMisplaced(tx disk.Transaction, target disk.OpenTable, values [][]byte, own disk.OpenTable, old *disk.Row) error {
 	if t.routeFinds == nil || t.routeFinds(values) {
 		return nil
@@ -131,7 +131,8 @@ func (t *Table) partFor(values [][]byte) (disk.OpenTable, error) {
 	return t.parts[part], nil
 }
 
-// ownError turns a duplicate key error into ErrDuplicateInMember, if only the member of a MERGE table has that key.
+// ownError turns a duplicate key error into ErrDuplicateInMember if the key exists in the member but not in the MERGE
+// table.
 func (t *Table) ownError(err error) error {
 	if duplicate, ok := errors.AsType[*disk.DuplicateError](err); ok && duplicate.Index >= len(t.table.Indexes) {
 		return fmt.Errorf("%s: %w", t.table, ErrDuplicateInMember)

@@ -13,8 +13,8 @@ import (
 )
 
 // The KEYSPACE file is a few lines of text that identify the folder. It records the base of the sequence numbers and the
-// last log segment known to exist. If there is no log to reveal a missing snapshot, it also records the newest snapshot
-// known to exist. The file is replaced atomically at every start and whenever these values change.
+// last log segment known to exist. If there is no log to reveal a missing snapshot, the file also records the newest
+// snapshot known to exist. The file is replaced atomically at every start and whenever these values change.
 const (
 	lockName      = "LOCK"
 	folderName    = "KEYSPACE"

@@ -138,7 +138,7 @@ func testMissingNewest(t *testing.T, c Config, disk *diotest.FS) {
 	open(t, c).close() // the salvaged folder is now consistent
 }
 
-// stallSnapshots blocks the writes of snapshots until resume is called.
+// stallSnapshots blocks the writes of snapshots until `resume` is called.
 func stallSnapshots(disk *diotest.FS) (resume func()) {
 	open := make(chan struct{})
 	disk.Before(func(e diotest.Event) error {

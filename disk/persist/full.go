@@ -18,9 +18,9 @@ import (
 // space.
 //
 // A snapshot frees space, provided that it fits. It begins at the last group in the log, and the
-// second newest snapshot is deleted to make room for it. While it is being written, the log takes
-// none of the free space. When it is complete, the log takes the smallest segment that holds the
-// waiting group. The earlier segments can then be deleted.
+// second newest snapshot is deleted to make room for it. While the snapshot is being written, the log takes none of the
+// free space. When the snapshot is complete, the log takes the smallest segment that holds the waiting group. The
+// earlier segments can then be deleted.
 
 const (
 	// retryEvery is how often the writer retries while the disk is full.
@@ -118,7 +118,7 @@ func (k *Keyspace) writeTight() error {
 }
 
 // snapshotHelps reports whether a snapshot is likely to free space on a full disk: it must fit, and be smaller than the
-// log that it replaces. It allows one attempt per fullWarningEvery.
+// log that it replaces. snapshotHelps allows one attempt per fullWarningEvery.
 func (k *Keyspace) snapshotHelps() bool {
 	if !k.full.held.Load() || k.config.SnapshotBytes < 0 || k.config.FetchTier != nil {
 		return false // with a tier, the size of the snapshot cannot be estimated

@@ -8,7 +8,7 @@ import (
 )
 
 // A Journal is a state that changes too often for SetState. After closing a group, the writer asks for the Journal's
-// changes and writes them in that group. So an entry that a command makes is durable no later than the command's
+// changes and writes them in that group. So a command's journal entry is durable no later than the command's
 // effects.
 //
 // Recovery may repeat the entries that were made during a snapshot, in their order.

@@ -93,8 +93,8 @@ const (
 	// takes a second or two.
 	snapshotBytesDefault = 256 << 20
 
-	// sequencesAhead bounds how many effects of one slot a crash can lose after clients have seen their CAS tokens. It
-	// is far more than a slot gets in a second; see raiseBase.
+	// sequencesAhead bounds the number of a slot's effects that can be lost in a crash after clients have seen their CAS
+	// tokens. It is far more than a slot gets in a second; see raiseBase.
 	sequencesAhead = 1 << 24
 	// sequencesSalvaged replaces sequencesAhead after salvage, when records with sequence numbers may have been lost.
 	sequencesSalvaged = 1 << 36

@@ -408,8 +408,8 @@ func TestManyTokensAreNotReused(t *testing.T) {
 	})
 }
 
-// TestLargeGroup has one loop delete, touch or replace keys that another loop has set, within a group so large that the
-// log stores it in several parts.
+// TestLargeGroup makes one loop delete, touch or replace keys that another loop has set, within a group so large that
+// the log stores it in several parts.
 func TestLargeGroup(t *testing.T) {
 	disk := diotest.New()
 	c := testConfig(disk, ModeLog, FsyncEverySecond)

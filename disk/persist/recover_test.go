@@ -158,8 +158,7 @@ func TestHeldSalvages(t *testing.T) {
 	}
 }
 
-// damageFile corrupts a block of the first log segment, which is not the last one, or of the snapshot's header or
-// trailer.
+// damageFile corrupts a block in the snapshot's header, in its trailer, or in the first of several log segments.
 func damageFile(t *testing.T, disk *diotest.FS, which string) {
 	t.Helper()
 	suffix, part, _ := strings.Cut(which, " ")

@@ -229,8 +229,8 @@ func (k *Keyspace) rest(d time.Duration) bool {
 }
 
 // take writes a snapshot by scanning the store while clients change it. The snapshot contains every effect up to the
-// group `begin`, because those effects reach the shards before the scan does. It may also contain later effects;
-// replaying the log after that group repeats or supersedes them.
+// group `begin`, because those effects are applied to the shards before the scan reads them. It may also contain later
+// effects; replaying the log after that group repeats or supersedes them.
 func (k *Keyspace) take(rest func(time.Duration) bool) error {
 	s := &k.snapshots
 	s.doneItems.Store(0)

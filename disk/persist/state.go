@@ -35,7 +35,7 @@ func (k *Keyspace) FlushAll(name string, value []byte) {
 	k.stream.FlushAll(stateRecord(name, value))
 }
 
-// State returns the value last passed to SetState under name, even before a restart.
+// State returns the value last passed to SetState under `name`, even if that call was made before a restart.
 func (k *Keyspace) State(name string) []byte {
 	k.stateMu.Lock()
 	defer k.stateMu.Unlock()

@@ -18,7 +18,7 @@ const (
 	// keep a flash device busy.
 	tieredMax      = 64
 	tieredBytesMax = 8 << 20
-	// tieredTries limits the attempts to read a value that keeps moving. Compacting a page takes the tier seconds.
+	// tieredTries limits the attempts to read a value that keeps moving. The tier needs seconds to compact a page.
 	tieredTries = 8
 )
 

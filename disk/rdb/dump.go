@@ -64,8 +64,8 @@ func (x *Dump) read(value []byte) error {
 	return err
 }
 
-// Restore stores the value under name, replacing any existing value. atMS is the expiry time in milliseconds since the
-// epoch, or 0 for none.
+// Restore stores the value under `name`, replacing any existing value. atMS is the expiry time in milliseconds since
+// the epoch, or 0 for none.
 func (x *Dump) Restore(s *object.Space, name []byte, atMS int64) error {
 	s.Remove(name)
 	d := &x.d

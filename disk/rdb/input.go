@@ -12,7 +12,7 @@ import (
 )
 
 // input reads the primitive encodings of files and payloads. The first error is sticky, and later reads return zero
-// values, so a loop over n elements must check ok on each iteration.
+// values, so a loop over n elements must check `ok` on each iteration.
 type input struct {
 	file io.Reader // nil if buf holds the whole input
 	buf  []byte

@@ -1,8 +1,8 @@
 package rdb
 
 // In LZF, a control byte c below 32 is followed by c+1 literal bytes. In any other control byte, the top 3 bits are a
-// length; if they are 7, the next byte is added to it. The low 5 bits and one more byte give the distance back to a
-// match of length+2 bytes.
+// length; if that length is 7, the next byte is added to it. The low 5 bits and one more byte give the distance back to
+// a match of length+2 bytes.
 const (
 	lzfLiteralsMax = 32
 	lzfMatchMax    = 264

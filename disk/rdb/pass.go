@@ -17,8 +17,8 @@ var ErrBacklog = errors.New("rdb: keys change faster than the dump is written, a
 const (
 	// walkBuckets is the number of hash buckets per step, which hold about 100 keys.
 	walkBuckets = 16
-	// The old values that writers hand over may use 1/backlogShare of the memory for requests. Concurrent dumps divide
-	// that share equally.
+	// The old values that writers hand over may use 1/backlogShare of the memory that is available to requests. Concurrent
+	// dumps divide that share equally.
 	backlogShare = 3
 )
 

@@ -41,7 +41,7 @@ const (
 	headerSize  = len(magic) + 4 // Valkey's version has one digit less
 )
 
-// IsDump reports whether head is the start of a dump file.
+// IsDump reports whether `head` is the start of a dump file.
 func IsDump(head []byte) bool {
 	return len(head) >= headerSize && (string(head[:len(magic)]) == magic || string(head[:len(magicValkey)]) == magicValkey)
 }

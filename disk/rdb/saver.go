@@ -74,7 +74,7 @@ func (s *Saver) Save(locked bool) error {
 }
 
 // Start starts a dump in the background. If `locked` is true, the caller has locked all keys, and the dump captures the
-// current state. Otherwise it captures a slightly later one.
+// current state. Otherwise it captures a slightly later state.
 func (s *Saver) Start(locked bool) error {
 	if !s.writing.TryLock() {
 		return ErrBusy

@@ -136,7 +136,8 @@ func (s *Set) NewVerifier(name string) (*Verifier, error) {
 }
 
 // isStale reports whether the checksums belong to an earlier file of the same name, which a server without checksums
-// has replaced. None of them matches then. Damage would have to span the sampled records and spare the magic number.
+// has replaced. In that case no checksum matches. Damage would look the same only if it affected all sampled records
+// but not the magic number.
 func (v *Verifier) isStale() bool {
 	for _, i := range [...]int{0, 1, v.count / 2, v.count - 1} {
 		if r := v.record(i); r.end > 0 && v.compare(r) == nil {
@@ -190,8 +191,9 @@ func (v *Verifier) compare(want record) error {
 	return err
 }
 
-// Verify checks the records that overlap a range of the log, and returns ErrChecksum for a wrong one. Ranges must be
-// passed in ascending order. Bytes without an intact record pass, and so does a record that the log ends within.
+// Verify checks the records that overlap a range of the log, and returns ErrChecksum for a mismatch. Ranges must be
+// passed in ascending order. Verify accepts bytes that have no intact record. It also accepts a record whose range
+// extends past the end of the log.
 func (v *Verifier) Verify(start, end uint64) error {
 	if int64(start) > v.reached && v.next < v.count {
 		v.next = sort.Search(v.count, func(i int) bool { r := v.record(i); return r.end == 0 || r.end > int64(start) })

@@ -7,7 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// adoptedBytes is the range of a record that is computed from the file. Damage is located with that precision.
+// adoptedBytes is how many bytes a record covers when its checksum is computed by reading the file. Damage is located
+// with that precision.
 const adoptedBytes = 64 << 10
 
 // A checksumWriter appends the records of the active file. The zero value does nothing.
@@ -15,7 +16,7 @@ type checksumWriter struct {
 	file      dio.File
 	size      int64
 	written   record // the bytes after the last stored record
-	published record // the published ones among them; empty unless a record could not be stored
+	published record // the published part of `written`; empty unless a record could not be stored
 	buffer    [recordSize]byte
 }
 
@@ -69,8 +70,8 @@ func (s *Set) createChecksums(file string, content []byte) (w checksumWriter, er
 	return w, err
 }
 
-// EndChecksumsAt makes the checksums of a recovered file end at an offset. It must be called before other events
-// replace those after the offset. Checksums that the crash has lost are computed from the file.
+// EndChecksumsAt makes the checksums of a recovered file end at an offset. It must be called before the events after
+// that offset are overwritten. Checksums that the crash has lost are computed from the file.
 func (s *Set) EndChecksumsAt(name string, offset uint64) error {
 	w, err := s.resumeChecksums(name, int64(offset))
 	w.close()

@@ -11,7 +11,7 @@
 //
 // # Checksums
 //
-// The events have no room for checksums, so a separate file has them. Integers are little-endian.
+// The events have no room for checksums, so the checksums are stored in a separate file. Integers are little-endian.
 //
 //	start offset 8 | end offset 8, with MarkIrreversible in the top bit | CRC-32C of that range 4 | CRC-32C of the record 4
 //
@@ -31,5 +31,6 @@
 //     steps.
 //  3. A Reader sees nothing of the active file beyond its published end.
 //  4. Purge removes neither the newest file, nor one that a Reader still has to read.
-//  5. A record covers only published bytes. Recovery removes it durably before other events take their place.
+//  5. A record covers only published bytes. Recovery removes the record durably before other events replace those
+//     bytes.
 package logfiles

@@ -29,7 +29,7 @@ type Options struct {
 	Base   string // the path of the log files without their number: ./mysql-bin
 	Index  string // the path of the index file
 	Folder func(dir string) (dio.FS, error)
-	// Checksums gives each new file a file of checksums.
+	// Checksums creates a checksum file for each new log file.
 	Checksums bool
 }
 
@@ -111,7 +111,7 @@ func (s *Set) index() []string {
 	return s.paths
 }
 
-// Create starts the next file with the magic number and the events in head. Nothing is added to the previous file,
+// Create starts the next file with the magic number and the events in `head`. Nothing is added to the previous file,
 // which the caller must have synced. After an error the previous file is still the active one.
 func (s *Set) Create(head []byte) error {
 	name, err := s.NextName()
@@ -243,7 +243,7 @@ func (s *Set) Close() error {
 	return f.Close()
 }
 
-// find returns the position of a file in an index. name may include a directory, which is ignored.
+// find returns the position of a file in an index. `name` may include a directory, which is ignored.
 func find(paths []string, name string) int {
 	name = path.Base(name)
 	for i, p := range slices.Backward(paths) {

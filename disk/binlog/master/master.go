@@ -62,8 +62,8 @@ func (m *Master) Slaves() int {
 	return len(m.dumps)
 }
 
-// track registers a dump, and ends any older dump to the same slave, which the slave has abandoned. It returns a
-// function that unregisters the new dump. Server ID 0 denotes a tool, of which there may be many.
+// track registers a dump, and ends any older dump to the same slave, because the slave has abandoned that dump. It
+// returns a function that unregisters the new dump. Server ID 0 denotes a tool, of which there may be many.
 func (m *Master) track(d *dump) (forget func()) {
 	id := d.request.ServerID
 	if id == 0 {

@@ -100,7 +100,7 @@ func (l *Log) rotateFiles(next *nextFile) error {
 	return l.binlog.MarkClosed(previous)
 }
 
-// purgeFiles removes the files before the named one, stopping at any that a slave is reading. The file of the
+// purgeFiles removes the files before the named one, stopping at any file that a slave is reading. The file of the
 // checkpoint must stay.
 func (l *Log) purgeFiles(to string) error {
 	if !slices.ContainsFunc(l.files.List(), func(f logfiles.FileInfo) bool { return f.Name == to }) {
@@ -184,7 +184,7 @@ func (l *Log) Purge(keep func(logfiles.FileInfo) bool) (purged []logfiles.FileIn
 	return purged, err
 }
 
-// WriteShared replaces a shared file on all replicas. term is the term in which the caller made the decision.
+// WriteShared replaces a shared file on all replicas. `term` is the term in which the caller made the decision.
 func (l *Log) WriteShared(term uint64, name string, content []byte) error {
 	return l.proposeControl(func() (*control, error) {
 		if l.term.Load() != term {

@@ -11,13 +11,13 @@
 //	kind 2 | offset | source file | source offset | source mark | mark | note | events
 //	kind 3 | offset | source file | source offset | source mark | mark | note | cascades | events
 //
-// Numbers are uvarints, and strings have their length before them. offset is where the events belong in the active
+// Numbers are uvarints, and strings have their length before them. `offset` is where the events belong in the active
 // file. The source fields hold a slave's position, unless the source file is "=". A note carries disk/sql's data for
 // the other replicas when a group changes more than InnoDB rows. Such a group has its own entry.
 //
-// An entry of kind 3 has results: the rows that foreign keys have changed (binlog.Cascade), and in its note the files
-// that DDL has stored. For kind 2, followers repeat cascades and DDL themselves. A leader sends kind 2 only while a
-// node may run release 1.0.0-rc1.
+// An entry of kind 3 has results: the rows that foreign keys have changed (binlog.Cascade), and the files that DDL has
+// stored. The files are in the entry's note. For kind 2, followers repeat cascades and DDL themselves. A leader sends
+// kind 2 only while a node may run release 1.0.0-rc1.
 //
 // # Durability
 //

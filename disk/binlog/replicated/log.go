@@ -221,7 +221,7 @@ func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err err
 	return disk.LogPosition{File: l.files.End().File, Offset: uint64(l.files.Written())}, nil
 }
 
-// proposeBatch commits a batch in as many entries as it needs. The slave's position goes with the last one.
+// proposeBatch commits a batch in as many entries as it needs. The slave's position is stored in the last entry.
 func (l *Log) proposeBatch(records []disk.CommitRecord, source *disk.SourcePosition) (err error) {
 	for _, r := range records {
 		g, ok := r.(*binlog.Group)

@@ -19,7 +19,8 @@
 // Before the server writes a file, it appends a line with a lease: the time until which it may write without another line.
 // After a crash, a change therefore counts as the server's own if the file's modification time is between TIME and LEASE in
 // its last line. Lines that were not synced survive a process crash but not a host crash, so the first line for a settled
-// file is synced. A file that has been idle for some seconds is synced, as is the binary log, and is then settled again.
+// file is synced. When a file has been idle for some seconds, the file and the binary log are synced. The file then counts
+// as settled again.
 //
 // A crash itself can make the tables differ from the log, and is then reported like another program's change. That happens
 // if the crash interrupts a statement that cannot be rolled back, or if the host fails while a file with rows is not
@@ -29,5 +30,5 @@
 //
 //  1. A change is durably reported, or stored as unreported, before the inventory accepts the file's new state.
 //  2. Failing to store the inventory fails no statement. It can only cause a needless report at the next start.
-//  3. Reporting commits to InnoDB. Once there is a Log, InnoDB's writes therefore never wait for Inventory.mu.
+//  3. A report is itself an InnoDB commit. So once there is a Log, InnoDB's writes never wait for Inventory.mu.
 package inventory

@@ -16,7 +16,7 @@ var (
 	database = fingerprint{size: -2}
 )
 
-// stat returns the fingerprint of a file or database. ok is false if that cannot be found out.
+// stat returns the fingerprint of a file or database. ok is false if the fingerprint cannot be determined.
 func (v *Inventory) stat(name string) (f fingerprint, ok bool) {
 	var s unix.Stat_t
 	switch err := unix.Stat(v.root+"/"+name, &s); {
@@ -30,7 +30,7 @@ func (v *Inventory) stat(name string) (f fingerprint, ok bool) {
 	return fingerprint{s.Size, s.Mtim.Nano()}, true
 }
 
-// listAll returns the databases, and the files that a function accepts.
+// listAll returns the databases, and the files that the predicate accepts.
 func (v *Inventory) listAll(accept func(name string) bool) (names []string) {
 	top, _ := v.disk.List(".") // the server itself reports read errors
 	for _, folder := range top {

@@ -33,7 +33,7 @@ func (v *Inventory) renewInnoDBLease() {
 
 // Open does not wrap the redo log, so commits do not pass through the inventory.
 func (d *innodbFS) Open(name string, mode dio.Mode) (dio.File, error) {
-	if mode&dio.ReadOnly != 0 || !isInnoDBFile(name) && !isIgnored(name) { // a temporary table may get a name
+	if mode&dio.ReadOnly != 0 || !isInnoDBFile(name) && !isIgnored(name) { // a temporary table may later get a permanent name
 		return d.FS.Open(name, mode)
 	}
 	if mode&(dio.Create|dio.New) != 0 {

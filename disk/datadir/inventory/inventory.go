@@ -47,7 +47,7 @@ type Inventory struct {
 	failed func(error)
 
 	active     atomic.Bool
-	stop, done chan struct{} // of the goroutine that runs watch
+	stop, done chan struct{} // channels of the goroutine that runs Inventory.watch
 	store      store
 	firstSave  sync.Once // see beginStoreOnce
 
@@ -324,7 +324,8 @@ func (v *Inventory) releaseHeld() {
 	v.held = v.held[:0]
 }
 
-// Own lets the caller change a file without the inventory's file system, until it calls the returned function.
+// Own lets the caller change a file directly, bypassing the inventory's file system, until the caller calls the returned
+// function.
 func (v *Inventory) Own(name string) (done func()) {
 	if v == nil {
 		return func() {}
@@ -468,7 +469,7 @@ func (v *Inventory) beginStoreOnce() {
 	})
 }
 
-// save rewrites the stored inventory. innodb is nil while the server runs. v.mu is held.
+// save rewrites the stored inventory. The parameter `innodb` is nil while the server runs. v.mu is held.
 func (v *Inventory) save(innodb map[string]fingerprint) error {
 	var lines []byte
 	if v.unreported != "" {

@@ -137,7 +137,7 @@ func (m *FS) change(r rename) {
 	m.pending = append(m.pending, r)
 }
 
-// parent returns an error unless the parent folder of name exists.
+// parent returns an error unless the parent folder of `name` exists.
 func (m *FS) parent(name string) error {
 	if folder := m.names[path.Dir(name)]; folder == nil {
 		return fs.ErrNotExist
@@ -318,7 +318,7 @@ func (m *FS) used() (sum int64) {
 	return sum
 }
 
-// room returns ENOSPC if n cannot grow to size.
+// room returns ENOSPC if the file n cannot grow to the given size.
 func (m *FS) room(n *node, size int64) error {
 	if more := size - int64(len(n.data)); m.space > 0 && more > 0 && m.used()+more > m.space {
 		return syscall.ENOSPC

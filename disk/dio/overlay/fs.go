@@ -150,7 +150,8 @@ func (o *FS) List(folder string) ([]fs.FileInfo, error) {
 	return all, nil
 }
 
-// listedBytes is charged for each name that List examines, since reading that much takes about as long.
+// listedBytes is charged for each name that List examines, since examining a name takes about as long as reading that
+// many bytes.
 const listedBytes = 1 << 10
 
 // MakeFolder is not supported.

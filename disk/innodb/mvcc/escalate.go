@@ -59,7 +59,8 @@ func (t *Trx) CompactLocks() {
 	c.implied, c.floor, c.offset = 0, count+1, count+1-len(t.locks)
 }
 
-// drop releases a lock that another lock replaces. A range lock stays in its index until escalate removes it.
+// drop releases a lock that another lock replaces. A range lock stays in its index until the method `escalate` removes
+// it.
 func (t *Trx) drop(h heldLock) {
 	t.lockBytes -= int64(h.bytes)
 	t.store.activeBytes -= int64(h.bytes)
@@ -91,7 +92,7 @@ func (s *RangeLock) bounds() (from, to [][]byte, open bool) {
 	return s.from, s.to, s.open
 }
 
-// escalate merges the transaction's locks, except across conflicting locks of others.
+// escalate merges the transaction's locks, except across conflicting locks of other transactions.
 func (t *Trx) escalate() {
 	var classes []lockClass
 	byClass := map[lockClass][]heldLock{}

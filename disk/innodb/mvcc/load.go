@@ -35,7 +35,7 @@ func (t *Trx) LockWholeTable(r *TableVersions) bool {
 		return false
 	}
 	for _, o := range r.versionIndexes {
-		for _, s := range o.rangeLocks { // with no stored row, others can lock only gaps
+		for _, s := range o.rangeLocks { // with no stored row, other transactions can lock only gaps
 			if s.holder != t {
 				return false
 			}

@@ -8,7 +8,7 @@ type recordLock struct {
 	exclusive *Trx
 	shared    []*Trx
 	memory    []byte // backing array of key
-	implied   bool   // the exclusive holder's record in the pages locks the row, too
+	implied   bool   // the row is also locked implicitly, by the exclusive holder's record in the pages
 }
 
 // findRecordLock returns the lock on a row, if there is one. The latch is held exclusively.
@@ -25,7 +25,7 @@ func (x *Index) findRecordLock(key [][]byte) (*recordLock, bool) {
 // a lock.
 const spareLocksMax, spareKeyBytesMax = 256, 64
 
-// newRecordLock returns a lock without holders that owns a copy of key.
+// newRecordLock returns a lock that has no holders and owns a copy of `key`.
 func (s *Store) newRecordLock(key [][]byte) *recordLock {
 	last := len(s.spareLocks) - 1
 	if last < 0 {
@@ -63,7 +63,7 @@ type heldLock struct {
 // LockCount returns the number of locks on the index.
 func (x *Index) LockCount() int { return x.recordLocks.Len() + len(x.rangeLocks) }
 
-// recentRangeLocks is how many of the newest range locks holdsLock searches when no transaction is waiting.
+// recentRangeLocks is the number of recent range locks that holdsLock searches when no transaction is waiting.
 const recentRangeLocks = 64
 
 // holdsLock reports whether a transaction holds a row lock of at least the given strength. While no transaction
@@ -130,7 +130,7 @@ func (s *RangeLock) covers(x *Index, key [][]byte) bool {
 	return order < 0 || order == 0 && !s.open
 }
 
-// eachGapHolder visits every other transaction that has a gap lock where key would be inserted.
+// eachGapHolder visits every other transaction that has a gap lock where `key` would be inserted.
 func (x *Index) eachGapHolder(of *Trx, key [][]byte, each func(*Trx) bool) (more bool) {
 	for _, s := range x.foreignRangeLocks(of) {
 		if s.holder != of && !s.rowsOnly && s.covers(x, key) && !each(s.holder) {

@@ -19,7 +19,7 @@ type lockRequest struct {
 	ready           chan struct{}
 	woken           bool // the wait is over, although the transaction may not have run yet
 
-	shown shownLock // for monitors; used if index does not identify the lock
+	shown shownLock // for monitors; used if the field `index` does not identify the lock
 	since time.Time
 }
 
@@ -128,10 +128,10 @@ type Insertion struct {
 	Keys      [][][]byte    // one per index
 	Old       *VersionChain // the chain that it extends; nil: a new row
 	Replacing bool          // a duplicate row will be changed
-	// FindStored returns the key of a stored row whose key in an index begins with prefix, or nil. It ignores rows that
+	// FindStored returns the key of a stored row whose key in an index begins with `prefix`, or nil. It ignores rows that
 	// have newer versions. It does find a row that another transaction is deleting.
 	FindStored func(order int, prefix [][]byte) (key [][]byte, err error)
-	// LockDuplicate locks the duplicate row with key, and possibly the gap before it.
+	// LockDuplicate locks the duplicate row with the given key, and possibly the gap before it.
 	LockDuplicate func(order int, key [][]byte) error
 
 	published bool // Old is the new row, already entered into the first indexes
@@ -329,7 +329,8 @@ func (t *Trx) dequeue() {
 }
 
 // findDeadlockVictim searches the wait-for graph for a cycle through t. `other` is the transaction that closes the
-// cycle by waiting for t. The victim is t, unless `other` has a lower weight. victim is nil if there is no deadlock.
+// cycle by waiting for t. The victim is t, unless `other` has a lower weight. The result `victim` is nil if there is no
+// deadlock.
 func (t *Trx) findDeadlockVictim() (victim, other *Trx) {
 	seen := map[*Trx]bool{}
 	var search func(waits *Trx)
@@ -351,7 +352,8 @@ func (t *Trx) findDeadlockVictim() (victim, other *Trx) {
 	return victim, other
 }
 
-// weight measures a transaction's work: its changes, plus its kinds of locks on tables and indexes.
+// weight measures a transaction's work: its number of changes, plus the number of kinds of lock that it holds on tables
+// and indexes.
 func (t *Trx) weight() int {
 	type kind struct {
 		order     *Index

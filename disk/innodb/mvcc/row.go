@@ -13,7 +13,7 @@ type VersionChain struct {
 	clears int // TableVersions.clears at creation; the next clear drops the chain
 
 	// spiller is the active transaction that has changed the row in the pages, and spillNo is the number of its first
-	// such change. That transaction's read views must read the row from the pages, however old the views are. Both
+	// such change. That transaction's read views must read the row from the pages, no matter how old the views are. Both
 	// fields are set only if the chain is kept for old views.
 	spiller *Trx
 	spillNo int
@@ -50,7 +50,7 @@ type indexEntry struct {
 	key      [][]byte
 	row      *VersionChain
 	versions int
-	edge     int // search keys only: sorts before or after all entries that begin with key
+	edge     int // search keys only: sorts before or after all entries that begin with `key`
 }
 
 const edgeBefore, edgeAfter = -1, 1

@@ -18,7 +18,7 @@ type Snapshot struct {
 // Sees reports whether a transaction had committed.
 func (s *Snapshot) Sees(id uint64) bool { return id < s.limit && !slices.Contains(s.active, id) }
 
-// SetIDLimit records that all transaction IDs in the pages are below limit. The latch is held.
+// SetIDLimit records that all transaction IDs in the pages are below `limit`. The latch is held.
 func (s *Store) SetIDLimit(limit uint64) { s.ids.limit = limit }
 
 // A Horizon is the point up to which all open and future read views see every commit. Versions that were replaced
@@ -65,7 +65,7 @@ type storedState struct {
 }
 
 // Epoch returns a number that changes whenever the pages change without a corresponding version in memory. A cursor
-// must then read them again. The latch is held, at least shared.
+// must then read the pages again. The latch is held, at least shared.
 func (r *storedState) Epoch() uint64 { return r.epoch }
 
 // NotePagesChanged starts a new epoch. The latch is held.
@@ -205,9 +205,8 @@ func (t *Trx) MarkUndone(n int) {
 	t.leaveChains(n)
 	for _, r := range t.spilledTo {
 		r.epoch++
-		// The spill may have replaced a version that older views must not see, along with its index entries. Those
-		// views can then no longer use the entries in memory to decide which stored records to skip, just as after a
-		// logged commit.
+		// The spill may have replaced a version that older views must not see, along with its index entries. As after a
+		// logged commit, those views can then no longer use the in-memory entries to decide which stored records to skip.
 		r.noteLoggedCommit(t.store.seq)
 	}
 	t.store.wakeWaiters()

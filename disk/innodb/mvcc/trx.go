@@ -66,8 +66,8 @@ func (t *Trx) ChangedRows() []*VersionChain {
 	return rows
 }
 
-// OpenView initializes a cursor's read view: the latest committed state for a locking read, uncommitted changes too
-// for a dirty read, and otherwise the transaction's snapshot. The latch is held, at least shared.
+// OpenView initializes a cursor's read view. A locking read sees the latest committed state, and a dirty read also sees
+// uncommitted changes. Any other read sees the transaction's snapshot. The latch is held, at least shared.
 func (t *Trx) OpenView(v *ReadView, locking, dirty bool) {
 	t.store.viewsMu.Lock()
 	defer t.store.viewsMu.Unlock()

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/memory"
 )
 
-// TableVersions holds the version chains of a table's recently changed rows, and its locks.
+// TableVersions holds a table's locks and the version chains of its recently changed rows.
 type TableVersions struct {
 	EngineTable any // the engine's state of the table
 
@@ -106,7 +106,7 @@ func (r *TableVersions) NewChain(key, values [][]byte) *VersionChain {
 	return &both.VersionChain
 }
 
-// Track prepares a row for a change. row is its chain, or nil. The parameter `stored` holds its values in the pages,
+// Track prepares a row for a change. `row` is its chain, or nil. The parameter `stored` holds its values in the pages,
 // which are used unless the chain has newer ones.
 func (r *TableVersions) Track(row *VersionChain, key, stored [][]byte) *VersionChain {
 	if row == nil {
@@ -132,7 +132,7 @@ func (r *TableVersions) purgeAll() bool {
 	return true
 }
 
-// endsBefore reports whether all changed rows sort before key, as they do for ascending inserts.
+// endsBefore reports whether all changed rows sort before `key`, as they do for ascending inserts.
 func (x *Index) endsBefore(key [][]byte) bool {
 	last, ok := x.changed.Max()
 	return !ok || x.compare(last.key, key) < 0
@@ -197,8 +197,8 @@ func (x *Index) FirstChanged(from [][]byte, open bool, p *Probe) (key [][]byte) 
 	return key
 }
 
-// Preceding returns the key of the last changed row before key, or at key if `open` is set. It returns nil if there is
-// none.
+// Preceding returns the key of the last changed row before `key`, or at `key` if `open` is set. It returns nil if there
+// is none.
 func (x *Index) Preceding(key [][]byte, open bool) (last [][]byte) {
 	edge := edgeBefore
 	if open {
@@ -226,8 +226,8 @@ func (x *Index) uniquePrefix(key [][]byte) [][]byte {
 	return prefix
 }
 
-// implicitEntryHolder returns the other transaction whose uncommitted change adds, removes or moves the index entry
-// at key.
+// implicitEntryHolder returns the other transaction whose uncommitted change adds, removes or moves the index entry at
+// `key`.
 func (x *Index) implicitEntryHolder(of *Trx, key [][]byte) *Trx {
 	s, ok := x.changed.Get(x.versions.probe.at(key, 0))
 	if ok && s.row.newest.trx != nil && s.row.newest.trx != of {
@@ -238,7 +238,7 @@ func (x *Index) implicitEntryHolder(of *Trx, key [][]byte) *Trx {
 	return x.StoredHolder(of, key)
 }
 
-// findDuplicate finds a changed row, other than `old`, whose key begins with prefix. If the answer depends on another
+// findDuplicate finds a changed row, other than `old`, whose key begins with `prefix`. If the answer depends on another
 // active transaction, it returns that transaction too.
 func (x *Index) findDuplicate(of *Trx, prefix [][]byte, old *VersionChain) (by *Trx, found *indexEntry) {
 	if !x.versions.HasVersions() || x.endsBefore(prefix) {

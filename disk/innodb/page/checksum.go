@@ -28,8 +28,8 @@ const (
 	oldCovered   = 26
 )
 
-// Valid reports whether a page is intact: both checksums, or their accepted substitutes, and both copies of the LSN
-// match. A page of zeros was never written and is valid. sum is the page's NewChecksum.
+// Valid reports whether a page is intact. Both checksums must be correct or have an accepted substitute value, and the
+// two copies of the LSN must match. A page of zeros was never written and is valid. `sum` is the page's NewChecksum.
 func Valid(p []byte, sum uint32) bool {
 	if u32(p, lsnOffset+4) != u32(p, Size-4) {
 		return false

@@ -1,6 +1,6 @@
 // Package page encodes and decodes InnoDB's on-disk pages and redo log blocks.
 //
-// disk/innodb and its subpackages use it to read and write tables, and the command line to display pages
+// disk/innodb and its subpackages use it to read and write tables, and the command line uses it to display pages
 // (notes.go). It does no I/O and imports no other package of this module.
 //
 // # Layout

@@ -53,7 +53,7 @@ const (
 	InodeFragSlots = inodeFragSlots
 )
 
-// Descriptor returns the address of the extent descriptor that covers a page. size is the page size on disk, which is
+// Descriptor returns the address of the extent descriptor that covers a page. `size` is the page size on disk, which is
 // also the number of pages that one descriptor page covers.
 func Descriptor(no uint32, size int) Address {
 	covered := uint32(size)
@@ -126,7 +126,7 @@ func Unlink(list []byte, node Address, at func(Address) []byte) {
 	PutUint32(list, u32(list, 0)-1)
 }
 
-// SetExtent sets an extent's state. segment is 0 except for ExtentSegment.
+// SetExtent sets an extent's state. `segment` is 0 except for ExtentSegment.
 func SetExtent(extent []byte, state int, segment uint64) {
 	binary.BigEndian.PutUint64(extent, segment)
 	PutUint32(extent[extentState:], uint32(state))

@@ -22,8 +22,8 @@ type FieldLocation struct {
 	Width   int32
 }
 
-// Collect lists the records that follow the one at the offset `after`, or the first records if that is 0. It omits
-// delete-marked records.
+// Collect lists the records that follow the record at the offset `after`. If `after` is 0, it starts with the first
+// record. It omits delete-marked records.
 func (s *Locator) Collect(p []byte, after int) error {
 	origin, count := max(after, infimumCompact), 0
 	if after == 0 { // prefetch, because following the list takes its cache misses one at a time

@@ -60,7 +60,7 @@ func SetPosition(p []byte, at PositionField, name string, offset uint64) {
 	}
 }
 
-// ApplierMark returns the word that was stored with MasterPosition, or 0 if that is stale.
+// ApplierMark returns the word that was stored with MasterPosition, or 0 if the position is stale.
 func ApplierMark(p []byte) uint64 {
 	if !positionsAreCurrent(p) {
 		return 0

@@ -17,7 +17,7 @@ type Layout struct {
 	Last      int // fields after this one have no target
 }
 
-// NewLayout returns a Layout for fields. `nulls` is the number of nullable fields in the whole index.
+// NewLayout returns a Layout for the given fields. `nulls` is the number of nullable fields in the whole index.
 func NewLayout(fields []Field, nulls int) *Layout {
 	l := &Layout{Fields: fields, Nulls: nulls, NullBytes: (nulls + 7) / 8}
 	for i, f := range fields {
@@ -45,7 +45,7 @@ func First(p []byte) (origin int, ok bool, err error) {
 	return NextRecord(p, infimumRedundant, false)
 }
 
-// NextRecord returns the origin of the record after the one at origin. ok is false at the supremum.
+// NextRecord returns the origin of the record that follows the record at `origin`. ok is false at the supremum.
 func NextRecord(p []byte, origin int, compact bool) (next int, ok bool, err error) {
 	next = u16(p, origin-2)
 	end, first := supremumRedundant, heapRedundant

@@ -13,7 +13,7 @@ const (
 	slotParts = 4  // records per directory slot after sequential inserts
 )
 
-// SearchInteger returns the last record of a COMPACT page whose integer key is below key. The integer is in the
+// SearchInteger returns the last record of a COMPACT page whose integer key is below `key`. The integer is in the
 // record's first `size` bytes, at most 8. If there is no such record, it returns the first record, and `found` is
 // false.
 func SearchInteger(p []byte, size int, key uint64) (last int, found bool, err error) {

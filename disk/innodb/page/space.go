@@ -126,7 +126,7 @@ func AllocInode(p []byte, segment uint64) (offset, used int) {
 	return offset, used
 }
 
-// InodesPerPage returns the number of inodes in a page. size is the page size on disk.
+// InodesPerPage returns the number of inodes in a page. `size` is the page size on disk.
 func InodesPerPage(size int) int {
 	const unusedEnd = 10
 	return (size - inodesOffset - unusedEnd) / inodeSize

@@ -487,7 +487,7 @@ type BitmapEntry struct {
 	bits byte
 }
 
-// BitmapEntryOf returns the bitmap entry of a page. size is the page size on disk.
+// BitmapEntryOf returns the bitmap entry of a page. `size` is the page size on disk.
 func BitmapEntryOf(no uint32, size int) BitmapEntry {
 	covered := uint32(size)
 	return BitmapEntry{no/covered*covered + 1, DataOffset + 56 + int(no%covered)/2, 3 << (no % 2 * 4)}

@@ -65,7 +65,7 @@ type zipPlace struct {
 	free   bool
 }
 
-// Unpack decompresses the page z into p, as MySQL has it in memory.
+// Unpack decompresses the page z into p, in MySQL's in-memory format.
 func (u *Unpacker) Unpack(p, z []byte) error {
 	clear(p)
 	if TypeOf(z) != TypeIndex {
@@ -205,7 +205,7 @@ func (u *Unpacker) parseFields(info []byte) bool {
 	return u.nulls <= fieldsMax
 }
 
-// measure locates the parts of the record at origin that are stored outside the stream. `extra` holds the bytes before
+// measure finds which parts of the record at `origin` are stored outside the stream. `extra` holds the bytes before
 // its header, in reverse order.
 func (u *Unpacker) measure(origin int, extra []byte) bool {
 	u.extern, u.trxAt = u.extern[:0], 0
@@ -258,7 +258,8 @@ func (u *Unpacker) measurePlaced(origin int) bool {
 	return u.measure(origin, u.extra[:n])
 }
 
-// The method `gaps` calls the callback with each piece of the measured record that is in the stream or the log.
+// The method `gaps` calls the callback with each of the measured record's pieces that is stored in the stream or the
+// log.
 func (u *Unpacker) gaps(origin int, part func(from, to int) bool) bool {
 	at, trx := origin, u.trx >= 0
 	for _, end := range u.extern {

@@ -13,7 +13,7 @@ import (
 //	2 bytes    the length of the head
 //	2 bytes    the length of the tail
 //	8 bytes    the previous and next pages
-//	head       the page from its type on
+//	head       the page, starting at its type field
 //	tail       its last bytes; those in between are zero
 const kindPacked = 51
 

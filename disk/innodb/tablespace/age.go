@@ -27,8 +27,8 @@ func checkAges(system *Files, flushed, checkpoint, end uint64) error {
 		return fmt.Errorf("%w: it ends at LSN %d, and ibdata1 has reached %d; put back the latest version of all ib_logfile* files, or restore a backup. "+
 			"If the server shut down cleanly, remove those files instead. If they are lost, `panda export --force` reads what is left", ErrOldLog, end, max(newest, flushed))
 	}
-	// MySQL begins a new log in the block after the flush LSN. A later checkpoint means that changes were flushed, and those
-	// leave a newer page in the system tablespace, if only in its doublewrite buffer.
+	// MySQL begins a new log in the block after the flush LSN. A later checkpoint means that changes were flushed, and a
+	// flush leaves a newer page in the system tablespace, at least in its doublewrite buffer.
 	newLog := (flushed+page.LogBlock-1)/page.LogBlock*page.LogBlock + page.LogBlockStart
 	if checkpoint <= flushed || checkpoint == newLog {
 		return nil

@@ -108,7 +108,7 @@ func parseAddress(b []byte) page.Address {
 	return page.Address{Page: page.None}
 }
 
-// walkList verifies the length and both directions of a list, and calls visit with each node.
+// walkList verifies the length and both directions of a list, and calls `visit` with each node.
 func (a *Allocation) walkList(name string, base []byte, visit func(node page.Address)) {
 	length, previous := page.Uint32(base), page.Address{Page: page.None}
 	n := uint32(0)

@@ -12,8 +12,8 @@ import (
 )
 
 // CheckClean returns nil after a clean shutdown, and otherwise the reason why the tables may not be in their last
-// committed state. canRollBack, if not nil, gets the first page of each unfinished transaction's undo log, and reports
-// whether that transaction is acceptable.
+// committed state. The callback canRollBack, if not nil, gets the first page of each unfinished transaction's undo log,
+// and reports whether that transaction is acceptable.
 func (s *Space) CheckClean(folder dio.FS, canRollBack func(first []byte) bool) error {
 	flushed, err := s.FlushLSN()
 	if err != nil {

@@ -6,7 +6,7 @@
 //
 // # Types
 //
-//   - A Space is the system tablespace or a table's own, stored in Files (space.go).
+//   - A Space is the system tablespace or a table's own tablespace, stored in Files (space.go).
 //   - A Writer holds the copies of the pages that a mini-transaction modifies (pagecopy.go).
 //   - An Allocator allocates and frees pages, extents and segments by InnoDB's rules (allocate.go,
 //     segment.go).

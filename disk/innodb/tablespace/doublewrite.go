@@ -20,8 +20,8 @@ var doublewriteBuffers = sync.Pool{New: func() any {
 	return &memory
 }}
 
-// Doublewrite writes at most page.DoublewritePages pages: first to the doublewrite buffer, and after a sync to their
-// own locations. `copies` is the buffer's first page in the system tablespace.
+// Doublewrite writes at most page.DoublewritePages pages: first to the doublewrite buffer, and then, after a sync, to
+// their own locations. `copies` is the buffer's first page in the system tablespace.
 func Doublewrite(system *Files, copies uint32, pages []Page) error {
 	if len(pages) == 0 {
 		return nil

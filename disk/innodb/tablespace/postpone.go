@@ -3,7 +3,7 @@ package tablespace
 import "github.com/pandabeardb/panda/disk/innodb/page"
 
 // A Postponed is the remaining work of freeing a segment that is too large for one mini-transaction. Nothing refers to
-// its pages any more, so a crash before it runs only leaves them allocated.
+// the segment's pages any more, so a crash before the work runs only leaves those pages allocated.
 type Postponed struct {
 	space  *Space
 	finish func(a *Allocator)

@@ -144,7 +144,7 @@ func (j *Files) Sync() (err error) {
 	return err
 }
 
-// Open opens the files of one tablespace. mode is dio.ReadOnly or 0.
+// Open opens the files of one tablespace. `mode` is dio.ReadOnly or 0.
 func Open(pool *buffer.Pool, disk dio.FS, names []string, mode dio.Mode, force bool) (*Space, error) {
 	j, err := OpenFiles(disk, names, mode)
 	if err != nil {

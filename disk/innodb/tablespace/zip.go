@@ -114,8 +114,8 @@ type packedPages struct {
 	images map[uint32][]byte
 }
 
-// PublishImage returns the image of a committed page of a compressed table, or nil for another table. The page's LSN is
-// set. The caller passes the image to Flushed once it has written it.
+// PublishImage returns the image of a committed page of a compressed table, or nil for an uncompressed table. The
+// page's LSN is set. The caller passes the image to Flushed after writing it.
 func (s *Space) PublishImage(no uint32, d *PageCopy) []byte {
 	if s.Compressed == 0 {
 		return nil

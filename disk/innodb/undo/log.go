@@ -271,9 +271,9 @@ func (w *Writer) Free(l Log) error {
 // Start returns the position before a log's first record, for Seek.
 func (l *Log) Start() Pointer { return newPointer(false, l.first, 0) }
 
-// Seek returns the position of the first record at or after the position `from`, whose page is p. If that page has no
-// further record, it returns a position in the next page to seek from, and `found` is false. At the end of the log it
-// returns 0.
+// Seek returns the position of the first record at or after the position `from`. p is the page that contains `from`. If
+// that page has no further record, it returns a position in the next page to seek from, and `found` is false. At the
+// end of the log it returns 0.
 func Seek(p []byte, from Pointer) (at Pointer, found bool) {
 	offset := from.offset()
 	if offset == 0 {

@@ -79,7 +79,7 @@ func (f *Found) addActive(system *tablespace.Space, no uint32, slot int) error {
 	return nil
 }
 
-// addHistory collects the newest logs of the history list, up to the first that MySQL wrote.
+// addHistory collects the newest logs of the history list, stopping at the first log that MySQL wrote.
 func (f *Found) addHistory(system *tablespace.Space, list []byte) error {
 	node := page.FirstNode(list)
 	for left := min(page.Uint32(list), system.Pages()); left > 0 && node.Page != page.None && node.Offset == logHistoryNode; left-- {
