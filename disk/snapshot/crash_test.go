@@ -155,7 +155,7 @@ func noLeftovers(disk dio.FS) error {
 	return err
 }
 
-// A disk that fills up at any point fails the snapshot, which frees its space.
+// If the disk fills up at any point, the snapshot fails and its space is freed.
 func TestFullDisk(t *testing.T) {
 	disk := diotest.New()
 	must(t, second(session(disk, 1, 2)))

@@ -320,8 +320,8 @@ func TestNewestIsDamaged(t *testing.T) {
 	must(t, sameAs(disk, "copy", 3, 1, ReadOptions{}))
 }
 
-// The log reveals that the newest snapshot was removed, because the segments that follow the older one have been
-// deleted.
+// If the newest snapshot is removed, reading the log detects the loss: the segments needed after the older snapshot
+// have been deleted.
 func TestNewestIsMissing(t *testing.T) {
 	disk := diotest.New()
 	log, err := effectlog.NewWriter(disk, ".", &effectlog.Tail{}, effectlog.Options{SegmentBytes: 64 << 10})

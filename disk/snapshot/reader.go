@@ -42,7 +42,7 @@ const (
 	// loaders is the number of concurrent reads. While one loader waits for a processor that the checkers keep busy,
 	// the disk works for the other.
 	loaders = 2
-	// spansAhead counts the spans being read and the one being scanned, in addition to those being checked.
+	// spansAhead counts the spans being read and the one being scanned. It excludes the spans being checked.
 	spansAhead = loaders + 1
 )
 

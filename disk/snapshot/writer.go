@@ -24,8 +24,8 @@ type Options struct {
 
 const (
 	keepDefault = 1
-	// stageBytes is the size of one write. Neither larger writes nor preallocation increase a disk's throughput. It
-	// also limits a frame that collects several appends.
+	// stageBytes is the size of one write. Neither larger writes nor preallocation increase a disk's throughput.
+	// stageBytes also limits the size of a frame that collects several appends.
 	stageBytes = 1 << 20
 	// stages allows one stage to be filled, one to be queued and one to be written.
 	stages = 3
@@ -85,7 +85,7 @@ func Create(disk dio.FS, folder string, options Options) (*Writer, error) {
 	if err := RemoveLeftovers(disk, folder); err != nil {
 		return nil, err
 	}
-	// A snapshot with a damaged header does not prevent a new one, which replaces it.
+	// A snapshot with a damaged header is no obstacle: the new snapshot replaces it.
 	if _, newest, _, err := Newest(disk, folder); err == nil && newest.Begin > options.Begin {
 		return nil, ErrGroup
 	}

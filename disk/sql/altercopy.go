@@ -100,7 +100,8 @@ func isClusteredByKey(t *disk.Table) bool {
 	})
 }
 
-// isOrderedByKey is like isClusteredByKey, but also accepts a key on a prefix. Replicas of all releases must agree on it.
+// isOrderedByKey is like isClusteredByKey, but also accepts a key on a prefix. Its result must be the same on replicas
+// of all releases.
 func isOrderedByKey(t *disk.Table) bool {
 	return t.RowEngine() == disk.InnoDB && ddl.HasNotNullUniqueKey(t)
 }

@@ -126,7 +126,7 @@ func (l *sessionLog) close() {
 	s.server.master.shared.Log.RotateIfFull()
 }
 
-// beginCommand is called before a client's statement runs, and returns the Output that it must use.
+// beginCommand is called before a client's statement runs, and returns the Output that the statement must use.
 func (l *sessionLog) beginCommand(text []byte, out Output) Output {
 	if l.text = text; !l.session.server.master.SemiSync.Enabled() {
 		return out

@@ -120,7 +120,7 @@ func (s masterCommands) showMaster(q *ast.Show, parameters []values.Value, out O
 	return false, nil
 }
 
-// unsignedColumn returns an INT UNSIGNED column, or a BIGINT UNSIGNED if it has more than ten digits.
+// unsignedColumn returns an INT UNSIGNED column, or a BIGINT UNSIGNED column if the width exceeds ten digits.
 func unsignedColumn(name string, digits int) Column {
 	c := results.IntegerColumn(name, digits)
 	if c.Type.Unsigned, c.Flags = true, c.Flags|results.ColumnUnsigned; digits <= 10 {

@@ -24,7 +24,7 @@ const (
 	remedyFinish = "finish" // it drops objects one by one: if it has begun, drop the rest and log it
 	remedyRepeat = "repeat" // it empties a table, which leaves no trace: run it again, and log it
 	remedyDrop   = "drop"   // it fills a new table whose rows were not committed: drop the table
-	remedyNone   = "none"   // it renames several tables: stop the slaves, unless it has clearly not begun
+	remedyNone   = "none"   // it renames several tables: stop the slaves, unless the renaming has clearly not begun
 )
 
 const (

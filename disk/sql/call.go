@@ -174,8 +174,8 @@ func (s *Session) withOwnConditions(silent bool, do func() error) error {
 	return err
 }
 
-// programOutput is the Output of a statement in a stored program. It passes on only result sets, each marked as
-// followed by another result.
+// programOutput is the Output of a statement in a stored program. It forwards only result sets, and marks each one as
+// being followed by another result.
 type programOutput struct {
 	out  Output
 	open bool // a result set has begun and not ended

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// A Question asks another shard about its definitions. It has no effect, and is encoded with gob.
+// A Question asks another shard about that shard's schema objects. It has no side effects, and is encoded with gob.
 type Question struct {
 	// These fields request rows of information_schema, as seen by the given account in the given time zone.
 	Lookup   infoschema.Lookup

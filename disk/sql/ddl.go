@@ -720,7 +720,7 @@ func (s schemaChange) renameTable(from, to *ast.TableName, restores bool) error 
 	if err != nil {
 		return err
 	}
-	if err := s.checkReservedName(to.Name); err != nil && !disk.IsAlterCopy(from.Name) { // an ALTER TABLE copy may always take the name of its table
+	if err := s.checkReservedName(to.Name); err != nil && !disk.IsAlterCopy(from.Name) { // ALTER TABLE's copy may always take the original table's name
 		return err
 	}
 	if source.View != nil {
@@ -759,7 +759,7 @@ func (s schemaChange) renameTable(from, to *ast.TableName, restores bool) error 
 }
 
 // restoresName is an argument of renameTable. It means that the table gets back the name that it had before the
-// statement, which requires no privileges on the members of a MERGE table.
+// statement, so the rename requires no privileges on the members of a MERGE table.
 const restoresName = true
 
 // renameFiles renames a base table and its triggers. Both names are locked.

@@ -110,7 +110,7 @@ func (f *forwarder) ForwardRows(shard int, rows *applier.ForwardedRows) error {
 	return err
 }
 
-// ForwardRestart notifies all shards, because their temporary tables outlast the links.
+// ForwardRestart notifies all shards, because their temporary tables remain after the links are closed.
 func (f *forwarder) ForwardRestart() error {
 	for _, number := range f.session.server.cluster.Shards("") {
 		if number == HomeShard {

@@ -27,7 +27,7 @@ type accountState struct {
 const mysqlSchema = "mysql"
 
 // OpenAccounts loads the grant tables. If `create` is set and there is no account, it first creates the mysql schema
-// with root. No privileges are checked before this call.
+// and the root account. No privileges are checked before this call.
 func (s *Server) OpenAccounts(create bool) error {
 	if create {
 		if err := s.withInternalSession(createMissingAccounts); err != nil {
@@ -37,7 +37,7 @@ func (s *Server) OpenAccounts(create bool) error {
 	return errors.Join(s.loadAccounts(nil), s.programsErr)
 }
 
-// createMissingAccounts creates the mysql schema, unless it has an account.
+// createMissingAccounts creates the mysql schema, unless an account already exists.
 func createMissingAccounts(own *Session) error {
 	var users results.Collector
 	err := own.Run([]byte("SELECT 1 FROM mysql.user LIMIT 1"), &users)

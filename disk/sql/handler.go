@@ -42,7 +42,8 @@ func (r adminHost) Rebuild(schema, name string) (rows int64, err error) {
 	return r.server.tables.Rebuild(schema, name)
 }
 
-// noteRepair tells a restore that a repair may drop or accept rows. The replayed statement would find no damage.
+// noteRepair records, for a later restore, that a repair may drop rows or accept damaged ones. Replaying REPAIR TABLE
+// would not repeat that change, because it would find no damage.
 func (r adminHost) noteRepair(schema, name string) {
 	if !r.isTemporary(schema, name) && !recorder.IsLogTable(schema, name) {
 		r.server.NoteUnloggedChange("REPAIR TABLE has rebuilt " + schema + "." + name + " from the readable contents of its files")
@@ -59,7 +60,7 @@ func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
 	if err != nil || !ok || source.View != nil || r.isTemporary(schema, name) || !dir.IsSuspect(source.Table) {
 		return nil, err
 	}
-	if r.replica != nil && source.Table.Kind() != disk.CSV { // this replica alone would keep wrong values, or lose rows; a replica's CSV tables are its own logs
+	if r.replica != nil && source.Table.Kind() != disk.CSV { // a repair would keep wrong values or lose rows on this replica only; CSV tables are exempt, as they are local logs
 		if !dir.HasMismatch(source.Table) {
 			return nil, nil
 		}

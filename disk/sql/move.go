@@ -102,7 +102,7 @@ func (s *Server) Moves() *Moves {
 	return &Moves{}
 }
 
-// Slaves returns how many slaves read the binary log. They receive no changes for a database that has moved.
+// Slaves returns how many slaves read the binary log. These slaves receive no changes for a database that has moved.
 func (s *Server) Slaves() int { return s.master.Slaves() }
 
 // errDatabaseMoved ends a transaction whose database has left the shard.

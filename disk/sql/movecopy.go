@@ -136,8 +136,8 @@ func (d *departure) send(delivery *Delivery) (*Receipt, error) {
 	return d.link.Send(delivery)
 }
 
-// withTable calls the callback while a table's definition is locked. If that would block other sessions, it aborts the
-// attempt instead.
+// withTable calls the callback while a table's definition is locked. If the lock would block other sessions, withTable
+// aborts the attempt instead.
 func (d *departure) withTable(name string, do func(*planner.Source) error) error {
 	s := d.session
 	var held []string

@@ -63,7 +63,7 @@ func (d *departure) switchWhenFree() error {
 	}
 }
 
-// catchUp sends changes until few are left. If that never happens, it fails when the spool is full.
+// catchUp sends changes until few are left. If the backlog never gets that small, catchUp fails when the spool is full.
 func (d *departure) catchUp() error {
 	for {
 		began := time.Now()
@@ -87,7 +87,7 @@ func (d *departure) lockKeys() ([]string, error) {
 	return keys, err
 }
 
-// waitUntil limits the next wait for a lock, and turns its failure into errInUse.
+// waitUntil sets a deadline for the next lock wait, and turns a failed wait into errInUse.
 func (d *departure) waitUntil(deadline time.Time, wait func() error) error {
 	v := d.session.variables
 	defer func(before time.Duration) { v.TableLockWait = before }(v.TableLockWait)

@@ -31,7 +31,7 @@ var oracleColumns = []oracleColumn{
 
 const oracleKeys = "KEY ab (a, b), KEY bsa (b, s, a), KEY n (n), KEY f (f), KEY s (s(2), b), KEY u (u), KEY dw (d, w), KEY w (w), KEY e (e, a)"
 
-// The tables of the oracle. p has no secondary index, so that it is hashed.
+// The tables of the oracle. Table p has no secondary index, so that joins with it use a hash join.
 var oracleTables = []struct {
 	name, keys, engine string
 	rows               int

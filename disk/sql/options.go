@@ -71,7 +71,7 @@ func (s *Session) RunInitConnect() error {
 // ScannedTable reports whether the last statement read a table without an index.
 func (s *Session) ScannedTable() bool { return s.stmt.previousReads.RndNext > 0 }
 
-// limitHeap gives a MEMORY table the session's max_heap_table_size, if it has no limit yet.
+// limitHeap gives a MEMORY table the session's max_heap_table_size, if the table has no limit yet.
 func (s *Session) limitHeap(source *planner.Source) {
 	if m, ok := source.Rows.(*memory.Table); ok && source.Table.Kind() == disk.Memory {
 		m.LimitOnce(s.variables.MaxHeapTableSize)

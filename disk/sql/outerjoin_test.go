@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestConditionsOverOuterJoins checks that WHERE keeps an unmatched row exactly if the select list shows its condition
-// as true.
+// TestConditionsOverOuterJoins checks that WHERE keeps an unmatched row if and only if the same condition evaluates to
+// true in the select list.
 func TestConditionsOverOuterJoins(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE a (one INT) ENGINE=InnoDB", "")

@@ -13,8 +13,8 @@ import (
 )
 
 // TestCachedInsertPlan checks that an INSERT with a cached plan stores the same rows and raises the same warnings as one
-// that is planned each time. It must also reflect later changes to settings, the table, its triggers and the user's
-// privileges.
+// that is planned each time. The cached INSERT must also reflect later changes to settings, the table, its triggers and the
+// user's privileges.
 func TestCachedInsertPlan(t *testing.T) {
 	g := newHouse(t).guest("test")
 	types := []string{"INT", "TINYINT UNSIGNED", "DECIMAL(5,2)", "DOUBLE", "BIT(9)", "YEAR", "DATE", "DATETIME", "TIMESTAMP NULL", "TIME", "CHAR(3)",

@@ -76,8 +76,8 @@ func TestRowsRead(t *testing.T) {
 	}
 }
 
-// TestOptionalFilters checks that a condition uses its index when only its parameters make it selective, and that no
-// execution reuses the ranges of an earlier one.
+// TestOptionalFilters checks that a condition uses its index even if the condition is selective only for certain
+// parameter values, and that no execution reuses the ranges of an earlier one.
 func TestOptionalFilters(t *testing.T) {
 	_, g := newJobs(t)
 	g.run("PREPARE optional FROM 'SELECT SUM(n) FROM t WHERE ? IS NULL OR id = ?'", "")

@@ -41,8 +41,8 @@ func (s *Server) writeSystemTable(table, statement string) error {
 	return err
 }
 
-// loadCatalogs reads routines, events and plugins at startup. A replica skips a table that lacks a column instead of
-// failing, because all replicas have the same table, and only a running cluster can repair it.
+// loadCatalogs reads routines, events and plugins at startup. If a table lacks a column, a replica skips the table
+// instead of failing, because all replicas have the same table, and only a running cluster can repair it.
 func (s *Server) loadCatalogs() (err error) {
 	dir, _ := s.tables.Dir.(*datadir.Dir)
 	for _, load := range []func() error{s.loadRoutines, s.loadEvents, s.loadPlugins} {

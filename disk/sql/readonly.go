@@ -17,7 +17,7 @@ func (s *Session) checkWritable() error {
 	return errno.New(errno.OptionPreventsStatement, "--read-only")
 }
 
-// checkMayChange is checkWritable, and also fails in a READ ONLY transaction.
+// checkMayChange is like checkWritable, but also fails in a READ ONLY transaction.
 func (s *Session) checkMayChange() error {
 	if s.txn.IsReadOnly() && s.client.replicator == nil {
 		return errno.New(errno.CantExecuteInReadOnlyTransaction)
@@ -36,7 +36,7 @@ func (s *Session) checkReadOnly(statement ast.Statement) error {
 	return nil
 }
 
-// checkLockingReads refuses SELECT … FOR UPDATE of a permanent table if read_only forbids changing it.
+// checkLockingReads refuses SELECT … FOR UPDATE of a permanent table if read_only forbids changing that table.
 func (s *Session) checkLockingReads(p *planner.Planner) error {
 	for _, t := range p.TablesForUpdate() {
 		if err := s.checkMayChange(); err == nil || !s.isTemporary(t.Schema, t.Name) && !sameName(t.Schema, "information_schema") {

@@ -66,7 +66,7 @@ type Delivery struct {
 	MemoryLimits map[string]uint64 // size limits of all MEMORY tables
 	Counters     map[string]uint64 // the next AUTO_INCREMENT values, by table
 	Events       []string          // statements that store all events
-	EventsHeld   time.Time         // when the home shard stopped starting those events
+	EventsHeld   time.Time         // when the home shard put those events on hold
 
 	Term uint64 // of the home shard's leader, for deliverRest and deliverResume
 
@@ -309,7 +309,7 @@ func (r *replicator) setMemoryLimits(d *Delivery, limited bool) {
 	}
 }
 
-// replaceEvents stores the events' last execution times, and drops those that have expired during the copy.
+// replaceEvents stores the events' last execution times, and drops the events that have expired during the copy.
 func (r *replicator) replaceEvents(d *Delivery) error {
 	s := r.server
 	if len(d.Events) == 0 && len(s.eventRows(d.Database)) == 0 {

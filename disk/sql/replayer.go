@@ -89,7 +89,7 @@ type ReplayOptions struct {
 	Temporary []TemporaryTable
 	// EventStates are the states of the scheduled events where the replay ends. It is nil without an archive.
 	EventStates map[EventName]EventState
-	// Inexact is called before a statement that may store different values than it did on the server. If it returns an
+	// Inexact is called before a statement that may store different values than it did on the server. If Inexact returns an
 	// error, the replay stops.
 	Inexact func(reason string) error
 	// OrderDependent is called before a statement whose result depends on the order in which it reads rows.

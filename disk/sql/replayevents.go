@@ -68,8 +68,9 @@ func (r *Replayer) RestoreEventStates(end time.Time) error {
 	return nil
 }
 
-// checkReschedule is called before each statement, with its time. An ALTER EVENT that sets a schedule but no status keeps
-// the status, which is DISABLED if a one-time event has run. After that statement the event no longer looks overdue.
+// checkReschedule is called before each statement, with the statement's timestamp. An ALTER EVENT that sets a schedule
+// but no status keeps the event's current status, which is DISABLED if a one-time event has run. After that statement
+// the event no longer looks overdue.
 func (h *replayHost) checkReschedule(statement ast.Statement, when time.Time) error {
 	q, ok := statement.(*ast.CreateEvent)
 	if !ok || !q.Alter || q.Status != "" || q.At == nil && q.Every == nil || h.options.EventStates != nil {

@@ -43,8 +43,8 @@ func ReplayNote(h binlog.Header, event []byte) string {
 	return strings.TrimSuffix(string(q.Text[len(replayNote):]), " */")
 }
 
-// MayBeInexact reports whether a Replayer may refuse an event, depending on the tables. That applies to a row change
-// that is logged as text, and to a statement that may convert a MEMORY table.
+// MayBeInexact reports whether a Replayer may refuse an event, depending on the tables. It returns true for a row
+// change that is logged as text, and for a statement that may convert a MEMORY table.
 func MayBeInexact(h binlog.Header, event []byte) bool {
 	var q binlog.Query
 	if h.Type != binlog.QueryEvent {

@@ -186,7 +186,7 @@ func (r *Replica) readState(o replicated.Options, adopt string) (replicated.Stat
 	return replicated.ReadState(o.Folder)
 }
 
-// Log returns the replica's binary log, which knows its index, and makes checkpoints and images.
+// Log returns the replica's binary log, which tracks the applied log index and creates checkpoints and images.
 func (r *Replica) Log() *replicated.Log { return r.log }
 
 // Broken reports whether the directory must be closed and opened again, because a write has failed.

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// Followers apply the log in order, so an entry must not take long. Before a leader proposes DDL, it therefore asks the
+// Followers apply the log in order, so no entry may take long to apply. Before a leader proposes DDL, it therefore asks the
 // followers to do the two slow parts outside the log:
 //
 //   - They copy the rows or build the indexes of ALTER TABLE at the same time as the leader (replicaprepare.go).
@@ -86,7 +86,8 @@ func (r *Replica) changeSharedWork(change func(*sharedWork)) {
 	}
 }
 
-// endWork is called before the statement drops its copy, since other statements may then reuse the names of its foreign keys.
+// endWork is called before the statement drops its copy, since other statements may then reuse the names of the copy's
+// foreign keys.
 func (rs *replicaSession) endWork() {
 	if id := rs.work; id != 0 {
 		rs.changeSharedWork(func(s *sharedWork) { s.Running = slices.DeleteFunc(s.Running, func(o uint64) bool { return o == id }) })

@@ -12,9 +12,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// While ALTER TABLE copies a table, foreign key cascades from other sessions can still change its rows. The leader's
-// engine changes the copy too. A follower receives only the changes to the original table, so it must repeat them in
-// its prepared copy.
+// While ALTER TABLE copies a table, foreign key cascades from other sessions can still change the table's rows. The
+// leader's engine changes the copy too. A follower receives only the changes to the original table, so it must repeat
+// them in its prepared copy.
 
 var errCannotFollow = errors.New("the table's changes cannot be applied to its copy")
 

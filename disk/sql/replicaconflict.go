@@ -14,8 +14,8 @@ import (
 )
 
 // An entry with results contains the leader's before image of each changed row. If a follower's row differs, one of the
-// two replicas has lost a change, and the follower cannot tell which. It therefore refuses the entry. Only a replica
-// that the operator has declared correct merges such entries, and it lists the rows that they overwrite.
+// two replicas has lost a change, and the follower cannot tell which replica. The follower therefore refuses the entry.
+// Only a replica that the operator has declared correct merges such entries, and it lists the rows that they overwrite.
 
 const (
 	// ConflictsFile is in the directory of a replica that has merged entries.

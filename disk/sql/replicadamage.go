@@ -45,7 +45,8 @@ func (r *Replica) CheckOpenTables() error {
 	return nil
 }
 
-// checkFilesOf skips the copies of ALTER TABLE, which come and go without a lock, and names that are not encoded.
+// checkFilesOf skips names that are not encoded. It also skips ALTER TABLE's intermediate tables, which are created and
+// dropped without a lock.
 func checkFilesOf(dir *datadir.Dir, source *planner.Source) error {
 	if strings.HasPrefix(source.Name, "#") || strings.HasPrefix(source.Schema, "#") {
 		return nil
@@ -53,7 +54,8 @@ func checkFilesOf(dir *datadir.Dir, source *planner.Source) error {
 	return dir.CheckFiles(source.Schema, source.Name)
 }
 
-// reportDamage tells the group if a statement has failed on a damaged or missing file, which other replicas may have intact.
+// reportDamage tells the group if a statement has failed on a damaged or missing file. Other replicas may have an
+// intact copy.
 func (rs *replicaSession) reportDamage(err error) {
 	unreadable := rs.unreadable
 	rs.unreadable = nil

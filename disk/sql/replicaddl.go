@@ -20,7 +20,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/recorder"
 )
 
-// These hooks make DDL give the same table on all replicas.
+// These hooks ensure that DDL produces the same table on all replicas.
 
 func isMemoryTable(t *disk.Table) bool { return t.RowEngine() == disk.Memory }
 
@@ -172,8 +172,8 @@ func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]str
 // or indirectly, to the tables that the DDL changes (`children`). The parameter `more` lists the tables that the DDL
 // adds as parents.
 //
-// The locks are needed because a cascade takes no metadata lock on the child. It could therefore run after the DDL but
-// be logged before it, and would then not match the followers' table definitions.
+// The locks are needed because a cascade takes no metadata lock on the child. A cascade could therefore run after the
+// DDL but be logged before the DDL, and would then not match the followers' table definitions.
 func (rs *replicaSession) lockParents(children, more []*ast.TableName, held *[]string) error {
 	s, seen := rs.session, map[string]bool{}
 	for i, tables := 0, slices.Concat(children, more); i < len(tables); i++ {
@@ -221,7 +221,7 @@ func (rs *replicaSession) lockChildren(parents []*ast.TableName, held *[]string)
 
 // strayFiles returns the paths of the files that are left in a database's folder once it has no tables, such as INTO
 // OUTFILE files.
-// Each replica may have its own.
+// These files may differ between replicas.
 func (r *Replica) strayFiles(schema string) (paths []string) {
 	folder := collation.FileName(schema)
 	files, _ := r.folder.List(folder) // on an error, the removal of the folder reports it
@@ -246,9 +246,9 @@ func (s schemaChange) holdCascades(t *disk.Table) error {
 	return s.locks.manager.Acquire(&s.locks.owner, cascadesLock(t), mdl.Exclusive, &s.binlog.ddl.held)
 }
 
-// TakeCascades implements recorder.Host. If ALTER TABLE has just replaced a table that a cascade changed, it waits
-// until the new definition is in the log. It omits changes to the temporary copy of a running ALTER TABLE, because
-// followers build their own copy later.
+// TakeCascades implements recorder.Host. If ALTER TABLE has just replaced a table that a cascade changed, TakeCascades
+// waits until the new definition is in the log. It omits changes to the temporary copy of a running ALTER TABLE,
+// because followers build their own copy later.
 func (l *sessionLog) TakeCascades() ([]disk.CascadedChange, error) {
 	s := l.session
 	all := s.txn.TakeCascades()

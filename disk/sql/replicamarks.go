@@ -27,7 +27,7 @@ import (
 // leaderMarks are the marks of a session's running statement.
 type leaderMarks struct {
 	ddlMark, rowsMark uint64   // 0 if there is no mark, or if its entry has been proposed
-	proposed          []uint64 // marks that their proposed entries should have removed
+	proposed          []uint64 // marks whose entries have been proposed; those entries should have removed them
 	note              replicaNote
 }
 

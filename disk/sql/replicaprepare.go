@@ -81,9 +81,10 @@ func (ps *preparations) discard(match func(*alterWork) bool) {
 	}
 }
 
-// The method `refuse` prevents matching work from starting, until it is called again. A nil argument allows all work.
-// This is needed because a request may arrive long after its statement has ended. Only the goroutine that applies the
-// log calls this method.
+// The method `refuse` prevents matching work from starting, until the next call of `refuse`. A nil argument allows all
+// work.
+// Refusal is needed because a request may arrive long after its statement has ended. Only the goroutine that applies
+// the log calls this method.
 func (ps *preparations) refuse(match func(*alterWork) bool) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()

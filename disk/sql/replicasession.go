@@ -64,7 +64,7 @@ type replicaSession struct {
 	leaderAhead
 }
 
-// joinReplica binds a new session to the current leader term, unless it only reads.
+// joinReplica binds a new session to the current leader term, unless the session is read-only.
 func (s *Session) joinReplica() error {
 	r, c := s.server.replica, s.client
 	if r == nil || c.internal || c.follower {
@@ -152,7 +152,8 @@ func (rs *replicaSession) abdicate() {
 	}
 }
 
-// catchUp waits until the replica has applied all committed entries, unless the statement could not see the difference.
+// catchUp waits until the replica has applied all committed entries, unless those entries cannot affect the statement's
+// result.
 func (rs *replicaSession) catchUp(statement ast.Statement) error {
 	s := rs.session
 	switch {
@@ -269,8 +270,8 @@ func readsNothing(statement ast.Statement) bool {
 	})
 }
 
-// end is called when a statement has ended. If the leader term has also ended, it replaces err with an error that describes
-// the outcome to the client.
+// end is called when a statement has ended. If the leader term has also ended, this method replaces err with an error that
+// describes the outcome to the client.
 func (rs *replicaSession) end(err error) error {
 	if rs.depth--; rs.depth > 0 {
 		return err

@@ -190,7 +190,8 @@ func (f *follower) applySteps(steps []definitionStep, work *sharedWork) error {
 	return firstError(failure, err)
 }
 
-// dropUnusedBuild frees prepared indexes whose step has failed early. The next attempt drops a prepared copy.
+// dropUnusedBuild frees prepared indexes whose step has failed early. A prepared table copy is left for the next
+// attempt to drop.
 func (f *follower) dropUnusedBuild() {
 	if p := f.prepared; p != nil && p.build != nil {
 		p.build.Close() // if Close cannot free the pages, they are freed at the next start

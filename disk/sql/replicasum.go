@@ -29,7 +29,7 @@ const sumLockWait = 2 * time.Minute
 // SumUnreadable is the sum of a table whose files are damaged.
 const SumUnreadable = "unreadable"
 
-// A sumRequest asks each replica for the checksum of a table as of the request's entry.
+// A sumRequest asks each replica for the checksum of a table as of the log entry that carries the request.
 type sumRequest struct {
 	ID            uint64
 	Schema, Table string

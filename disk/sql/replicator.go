@@ -122,7 +122,7 @@ func (r *replicator) RunQuery(q *applier.Statement) error {
 	}
 	dialect := r.parserOptions()
 	dialect.NoPlaceholders = true
-	if q.Newer { // the master has disabled the version comments that it skipped itself
+	if q.Newer { // the master has disabled the version comments that it did not execute
 		dialect.Version = newerMasterVersion
 	}
 	statement, rest, err := parser.Parse(q.Text, dialect)
@@ -153,8 +153,8 @@ func (r *replicator) admit(q *applier.Statement, statement ast.Statement) (bool,
 	return run, err
 }
 
-// shareAccountsUnless sends the accounts to the other shards, unless they equal the snapshot `before`. It does so at
-// once, because the next statement may name a new account as its definer.
+// shareAccountsUnless sends the accounts to the other shards, unless the accounts equal the snapshot `before`. It does
+// so at once, because the next statement may name a new account as its definer.
 func (r *replicator) shareAccountsUnless(before *accounts.Accounts) {
 	if r.server.accounts.Load() != before {
 		r.server.cluster.ShareAccounts()

@@ -71,8 +71,8 @@ func (s schemaChange) createRoutine(q *ast.CreateRoutine) error {
 	})
 }
 
-// defineRoutine returns the definition that CREATE stores. Its strings default to the collation of the routine's own
-// database, which need not be the current one.
+// defineRoutine returns the definition that CREATE stores. The routine's string types default to the collation of the
+// routine's own database, which need not be the current one.
 func (s schemaChange) defineRoutine(q *ast.CreateRoutine) (_ *programs.Routine, err error) {
 	schema, attributes, returns := s.resolveSchema(q.Schema), s.newProgramAttributes(), ""
 	if attributes.SchemaCollation, err = s.server.schemaCollation(schema, s.serverCollation()); err != nil {

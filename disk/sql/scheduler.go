@@ -14,7 +14,7 @@ type schedulerHost interface {
 	NextID() uint64
 	// StoreEvent runs a statement that changes the table of events.
 	StoreEvent(statement string) error
-	// LockEvents runs a change while no statement creates, alters or drops an event.
+	// LockEvents runs a change, and blocks CREATE, ALTER and DROP EVENT in the meantime.
 	LockEvents(change func() error) error
 	// RunEvent runs an event's body and passes its warnings to the callback.
 	RunEvent(d *programs.EventDefinition, say func(what any)) error

@@ -72,7 +72,7 @@ type statement struct {
 	reads, previousReads eval.HandlerStats
 	scope                lockScope
 	tablesInUse          map[*planner.Source]bool // its functions and triggers may not change these
-	usedTable            bool                     // it names a table, which clears the previous warnings
+	usedTable            bool                     // it names a table, and therefore clears the previous warnings
 	astReusable          bool                     // its AST may run again, so its plan is worth caching
 	readsNoRows          bool                     // it opens its table only for the definition
 	inShow               bool                     // it is a SHOW that is being answered from information_schema

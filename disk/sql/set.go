@@ -89,7 +89,7 @@ func (s *Session) systemVariable(v *ast.SystemVariable) (eval.Expression, error)
 	return eval.NewLiteral(value, t), nil
 }
 
-// execSet executes SET. It evaluates and checks all assignments before it makes the first, so an error leaves the
+// execSet executes SET. It evaluates and checks all assignments before it applies any of them, so an error leaves the
 // variables unchanged, and every expression sees the old values.
 func (s setStatement) execSet(q *ast.SetStatement, parameters []values.Value) error {
 	if !s.calls.inSubStatement() && s.txn.Active() && slices.ContainsFunc(q.Items, setsTransaction) {

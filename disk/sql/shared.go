@@ -148,7 +148,8 @@ func (s *Server) copiesGrants() bool {
 	return s.shared.copiesGrants
 }
 
-// checkOwnAccounts refuses an account statement outside the home shard. An event can run such a statement there.
+// checkOwnAccounts refuses an account statement outside the home shard. A scheduled event in another shard can attempt
+// such a statement.
 func (s accountChange) checkOwnAccounts() error {
 	if s.server.copiesGrants() {
 		return errno.New(errno.NotSupportedYet, "changing accounts from a spread database")

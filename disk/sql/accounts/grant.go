@@ -175,7 +175,7 @@ func (g *Grantor) checkCreateOrIdentify(u *ast.User, old *userRow) error {
 	return nil
 }
 
-// checkGrantProxy checks that the grantor may grant PROXY on an account. That must be the grantor's own account, or one
+// checkGrantProxy checks that the grantor may grant PROXY on an account. The account must be the grantor's own, or one
 // on which the grantor has PROXY WITH GRANT OPTION.
 func (a *Accounts) checkGrantProxy(g *Grantor, as, from string) error {
 	r := g.Context

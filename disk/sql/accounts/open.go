@@ -16,7 +16,7 @@ func (l *Login) NeedsCredentials() bool {
 // Logins has two results: `login` is true if some account needs credentials, and `open` is true if a privileged account
 // needs none.
 // Privileged means having an administrative privilege, or any privilege within one of the schemas. The parameter
-// `guarded` may name a user whose clients the caller authenticates itself.
+// `guarded` may name a user whose clients are authenticated by the caller.
 func (a *Accounts) Logins(schemas []string, guarded string) (login, open bool) {
 	for i := range a.users {
 		u := &a.users[i]

@@ -11,7 +11,7 @@ import (
 //go:embed schema.sql
 var schemaSQL string
 
-// createRootSQL creates root, which has no password and may connect only from the local host.
+// createRootSQL creates the root account, which has no password and may connect only from the local host.
 var createRootSQL = func() (statements []string) {
 	var columns, yes string
 	for i := range privilegeNames {
@@ -27,7 +27,7 @@ var createRootSQL = func() (statements []string) {
 	return append(statements, "REPLACE INTO user (Host, User"+columns+", ssl_cipher, x509_issuer, x509_subject, authentication_string) VALUES "+strings.Join(users, ", "))
 }()
 
-// BootstrapSQL returns the statements that fill an empty mysql schema with its tables and root.
+// BootstrapSQL returns the statements that fill an empty mysql schema with its tables and the root account.
 func BootstrapSQL() []string {
 	text := strings.ReplaceAll(strings.TrimSuffix(strings.TrimSpace(schemaSQL), ";"), "CREATE TABLE", "CREATE TABLE IF NOT EXISTS")
 	statements := strings.Split(text, ";\n")

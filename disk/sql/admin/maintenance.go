@@ -146,7 +146,7 @@ func maintainTable(s Session, action ast.AdminAction, source *planner.Source, re
 }
 
 // scanAllIndexes reads every row through every index. The result `zero` reports whether an AUTO_INCREMENT column
-// contains 0, which is never generated.
+// contains 0, a value that the server never generates.
 func scanAllIndexes(s Session, source *planner.Source) (zero bool, err error) {
 	for i := -1; i < len(source.Table.Indexes); i++ {
 		if i >= 0 && (!source.Table.Indexes[i].Ordered() || source.IsDisabled(&source.Table.Indexes[i])) {

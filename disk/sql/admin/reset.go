@@ -7,7 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// Reset implements RESET without a binary log. There is no query cache, and the session resets the slave.
+// Reset implements RESET for a server that has no binary log. There is no query cache to reset, and the session handles
+// RESET SLAVE.
 func Reset(q *ast.Reset) error {
 	if slices.Contains(q.What, ast.ResetMaster) {
 		return errno.New(errno.FlushMasterBinlogClosed, "RESET MASTER")

@@ -11,8 +11,8 @@ import (
 // A Session provides the tables and the connection state that these statements need.
 type Session interface {
 	Find(schema, name string) (*planner.Source, error)
-	// ScanTable calls the callback for every row of a scan, and stops if it returns an error. A row is valid only
-	// during the callback.
+	// ScanTable calls the callback for every row of a scan, and stops if the callback returns an error. A row is valid
+	// only during the callback.
 	ScanTable(source *planner.Source, scan *disk.Scan, each func(*disk.Row) error) error
 	Planner(parameters []values.Value) *planner.Planner
 	Frame(p *planner.Planner, parameters []values.Value) *eval.Context
@@ -31,7 +31,7 @@ type Session interface {
 	// Mend rebuilds a MyISAM table if it does not match its checksums. The caller must look the table up again
 	// afterwards.
 	Mend(schema, name string) (warnings []string, err error)
-	// Protect verifies the checksums of a table's files, and adds those that are missing.
+	// Protect verifies the checksums of a table's files, and adds any missing checksums.
 	Protect(source *planner.Source) error
 	// ClientError maps an error to a MySQL error. It returns nil if there is no equivalent.
 	ClientError(err error) *errno.Error

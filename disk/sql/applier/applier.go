@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// StartOfLog represents the empty file name in a stored position, which means the master's oldest file.
+// StartOfLog represents the empty file name in a stored position. An empty name means the master's oldest file.
 const StartOfLog = "/"
 
 // Options configure an Applier.
@@ -373,8 +373,8 @@ func (a *Applier) commit(mark uint64) error {
 	return nil
 }
 
-// Abort rolls back the current group, which failed with the error `cause`. It commits the complete groups, unless they
-// were rolled back too. The applier then expects the event at Position, which is the committed position.
+// Abort rolls back the current group, which failed with the error `cause`. Abort commits the complete groups, unless
+// they were rolled back too. The applier then expects the event at Position, which is the committed position.
 func (a *Applier) Abort(cause error) (err error) {
 	var e *errno.Error
 	if errors.As(cause, &e) && mayEndTransaction(e.Code) || errors.Is(cause, ErrInterrupted) || a.interrupted() || a.forwarded {
@@ -384,7 +384,7 @@ func (a *Applier) Abort(cause error) (err error) {
 	a.forgetGroup()
 	if a.merged > 0 {
 		err = a.Commit()
-	} else if a.options.StoresPosition { // remove the group's mark, because its failure was observed and it is not in doubt
+	} else if a.options.StoresPosition { // remove the group's mark, because a group that is known to have failed is not in doubt
 		err = a.host.StorePosition(storable(a.committed, a.doubt), false)
 	}
 	a.next, a.marked, a.ranDDL, a.mustCommit = a.applied, false, false, false

@@ -5,7 +5,7 @@
 //
 //   - Applier follows the groups of a log (transactions and single statements), runs statements in
 //     their logged context, and commits the log position together with the rows.
-//   - RowApplier applies table maps and row events. The BINLOG statement uses it alone.
+//   - RowApplier applies table maps and row events. The BINLOG statement uses it without an Applier.
 //   - Filter holds the replicate-* rules, and ErrorSet is slave_skip_errors.
 //   - Host and RowHost are the session, which package sql provides. In a cluster the host is also a
 //     Forwarder, which passes the changes of spread databases to their shards.

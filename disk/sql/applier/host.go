@@ -56,7 +56,7 @@ type Statement struct {
 	LoadFile        io.Reader            // the input of LOAD DATA
 	End             *disk.SourcePosition // the position after the statement; set if Admit decides that the host must store this position
 
-	// Admit is called with the parsed statement, which runs only if it returns true.
+	// Admit is called with the parsed statement, which runs only if Admit returns true.
 	Admit func(ast.Statement) (bool, error)
 }
 

@@ -158,8 +158,8 @@ func (a *Applier) admit(statement ast.Statement) (bool, error) {
 	return a.outcome.refusal == nil, nil
 }
 
-// dependsOnRowOrder reports whether a statement limits or numbers rows without ORDER BY. The parameter `generates` is
-// set if the statement has generated AUTO_INCREMENT values on the master.
+// dependsOnRowOrder reports whether a statement without ORDER BY uses LIMIT or assigns numbers to rows. The parameter
+// `generates` is set if the statement has generated AUTO_INCREMENT values on the master.
 func dependsOnRowOrder(statement ast.Statement, generates bool) bool {
 	var query *ast.Query
 	switch q := statement.(type) {

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// pendingBytesMax bounds the row events that are applied together. A table without an index is scanned once for them.
+	// pendingBytesMax bounds the size of a batch of row events. A table without an index is scanned once per batch.
 	pendingBytesMax = 16 << 20
-	// pendingBytesKept is the largest buffer that outlasts its statement.
+	// pendingBytesKept is the size of the largest buffer that is kept for the next statement.
 	pendingBytesKept = 256 << 10
 	// tableMapsMax bounds the tables of one statement, including those of its triggers.
 	tableMapsMax = 4096

@@ -70,7 +70,7 @@ func (w *rowWriter) differs(row *disk.Row, present binlog.Bitmap) bool {
 }
 
 // countLookup returns how often the statement has already looked up the current key. The engine must skip the rows that
-// were deleted or moved after those lookups, which costs as much as reading them.
+// were deleted or moved after those lookups, and skipping a row costs as much as reading it.
 func (w *rowWriter) countLookup() int64 {
 	var h maphash.Hash
 	h.SetSeed(keySeed)

@@ -16,8 +16,8 @@
 //   - program.go: stored routines, triggers, events and compound statements.
 //   - session.go: SET, SHOW, transactions, accounts and administration.
 //   - keywords.go: the constants for SHOW, FLUSH, XA, partitioning and the like.
-//   - properties.go: the table of statement kinds. kinds.go: the row of each node.
-//   - inspect.go: traversal of any tree. walk.go, derived.go: of expressions, queries and derived tables.
+//   - properties.go: the table of statement kinds. kinds.go: maps each node to its row in that table.
+//   - inspect.go: traversal of any tree. walk.go, derived.go: traversal of expressions, queries and derived tables.
 //   - negation.go: PushDownNot, which rewrites NOT a < b to a >= b as the parser of MySQL 5.5 does.
 //
 // # Reflection

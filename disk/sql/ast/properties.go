@@ -39,7 +39,7 @@ const (
 
 	ClearsWarnings // even if it reaches no table
 	KeepsWarnings  // even if it uses tables
-	ShowsWarnings  // it lists them, and never changes them
+	ShowsWarnings  // it lists the warnings, and never changes them
 	DiscardsError  // SHOW WARNINGS does not list its error
 )
 

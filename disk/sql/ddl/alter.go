@@ -74,8 +74,8 @@ func applyPasses(changes []ast.AlterSpec, passes ...func(*ast.AlterSpec) error) 
 	return nil
 }
 
-// restoreKeyParts puts a column that was dropped and added again back into its keys. The parameter `keys` refers to the
-// columns of the old table.
+// restoreKeyParts restores the key parts of a column that was dropped and then re-added. The parameter `keys` refers to
+// the columns of the old table.
 func (d *Builder) restoreKeyParts(old *disk.Table, keys []disk.Index) {
 	restored := false
 	for i := range keys {
@@ -316,8 +316,8 @@ func (d *Builder) changeColumn(at int, c *ast.AlterSpec) error {
 	return nil
 }
 
-// dropInvalidPrefixes makes prefix keys index the whole column if its new type is shorter than the prefix or is not
-// a string.
+// dropInvalidPrefixes turns a prefix key into a whole-column key if the column's new type is shorter than the prefix or
+// is not a string.
 func (d *Builder) dropInvalidPrefixes(at int, column *disk.Column) {
 	info, _ := collation.Lookup(column.Collation)
 	for i := range d.Table.Indexes {

@@ -109,7 +109,7 @@ func (d *Builder) remapKeyColumns(to func(int) int) {
 
 // AddQueryColumn appends a column of CREATE TABLE … SELECT. If a declared column has the same name, that column moves
 // to the position instead. The parameter `given` is the number of query columns added so far. A column that comes from
-// a table inherits its comment, and also its default if `plain` is set.
+// a table inherits the source column's comment, and also its default if `plain` is set.
 func (d *Builder) AddQueryColumn(c disk.Column, given int, from *disk.Table, column int, plain bool) error {
 	var value []byte
 	if from != nil {

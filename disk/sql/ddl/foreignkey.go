@@ -67,7 +67,8 @@ func (r *ForeignKeyValidator) ValidateNew(d *Builder, name string) error {
 }
 
 // ValidateAsParent checks a new or renamed table against the foreign keys that already refer to its new name. Such keys
-// can exist after foreign_key_checks = 0. If one of them could not be enforced, it returns the error `refusal`.
+// can exist after foreign_key_checks = 0. If one of them could not be enforced, ValidateAsParent returns the error
+// `refusal`.
 func (r *ForeignKeyValidator) ValidateAsParent(t *disk.Table, refusal error) error {
 	all, err := r.ReferencedBy(t)
 	for _, by := range all {

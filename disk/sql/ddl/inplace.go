@@ -45,7 +45,7 @@ func IsInPlaceAlter(changes []ast.AlterSpec, o *ast.TableOptions, isInnoDB bool)
 	})
 }
 
-// KeepsColumnOrder reports whether each column comes from the old one in the same position.
+// KeepsColumnOrder reports whether each column has the same position as in the old table.
 func (d *Builder) KeepsColumnOrder() bool {
 	for i, from := range d.Origin {
 		if from != i {

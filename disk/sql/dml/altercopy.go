@@ -175,7 +175,8 @@ func (w *Writer) checkAddedDates(origin []int) error {
 	return nil
 }
 
-// copiesAsInteger reports whether ALTER TABLE converts a column to or from BIT by its number, and not by its bytes.
+// copiesAsInteger reports whether ALTER TABLE converts a column to or from BIT by numeric value rather than byte for
+// byte.
 func copiesAsInteger(from *disk.Column, to disk.Type) bool {
 	return to == disk.TypeBit || from.Type == disk.TypeBit && !to.IsBlob() || to == disk.TypeYear && (from.Type == disk.TypeFloat || from.Type == disk.TypeDouble)
 }

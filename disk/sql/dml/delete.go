@@ -65,7 +65,7 @@ func (d *Delete) findAndDelete() error {
 }
 
 // deleteFound deletes the found rows table by table, as MySQL does, so that children are deleted before their parent.
-// If no table order achieves that, it retries the rows that a foreign key has refused.
+// If no table order achieves that, deleteFound retries the deletions that a foreign key prevented.
 func (d *Delete) deleteFound(rows *executor.FoundRows) error {
 	if len(d.Plan.Select.Tables) > 1 {
 		d.seen = spill.NewSet(expressions.SpillSpace(d.Context))

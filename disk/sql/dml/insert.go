@@ -145,7 +145,7 @@ func (i *Insert) keepIDAfterFailure(err *error) {
 	}
 }
 
-// checkNewRow applies CHECK OPTION before the row uses up an AUTO_INCREMENT value. The conditions see 0 in its place.
+// checkNewRow applies CHECK OPTION before the row uses up an AUTO_INCREMENT value. The conditions see 0 in that column.
 func (i *Insert) checkNewRow(row [][]byte) *errno.Error {
 	if len(i.checks) > 0 && i.autoColumn >= 0 && row[i.autoColumn] == nil {
 		row[i.autoColumn] = i.implicitDefault(&i.table.Columns[i.autoColumn])
@@ -292,7 +292,8 @@ func (i *Insert) insertValues() error {
 	return nil
 }
 
-// evalValue evaluates an expression of VALUES. It sees 0 in place of an AUTO_INCREMENT value that is still to be generated.
+// evalValue evaluates an expression of VALUES. The expression sees 0 in place of an AUTO_INCREMENT value that is still
+// to be generated.
 func (i *Insert) evalValue(e eval.Expression, row [][]byte) values.Value {
 	if !i.valuesReadRow || i.autoColumn < 0 || row[i.autoColumn] != nil || i.table.Columns[i.autoColumn].Nullable() {
 		return e.Eval(i.ctx)
@@ -420,7 +421,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 	i.announcedRows = max(i.announcedRows-1, 0)
 	for {
 		err := i.insert(row, i.statement.Replace || len(i.updates) > 0)
-		err = i.passExplicitID(err, i.transactional && (i.statement.Replace || i.rows == nil)) // as InnoDB does for a query or a file
+		err = i.passExplicitID(err, i.transactional && (i.statement.Replace || i.rows == nil)) // as InnoDB does for INSERT … SELECT and LOAD DATA
 		var duplicate *disk.DuplicateError
 		switch {
 		case i.ignore && isNoPartitionError(err):

@@ -13,7 +13,8 @@ import (
 
 // A joinedUpdate is the state of an UPDATE of a join. It follows MySQL 5.5:
 //
-//  1. Each joined row is assigned table by table, in the order of FROM. The first values for a row win.
+//  1. For each joined row, the assignments run table by table, in the order of FROM. A row that matches several times
+//     keeps the values from its first match.
 //  2. The table named by planner.ModifyPlan.UpdatedDuringJoin is written first. The others follow in the order of FROM.
 //
 // No row is written before the join has ended, so the statement's changes do not affect which rows match.

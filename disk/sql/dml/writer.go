@@ -79,7 +79,7 @@ func (w *Writer) fireTriggers(when, event string, old, changed [][]byte) error {
 	return w.FireTriggers(w, when, event, old, changed)
 }
 
-// fireBefore runs the BEFORE trigger of an INSERT or UPDATE, which may change the row. It sees 0 for an
+// fireBefore runs the BEFORE trigger of an INSERT or UPDATE, which may change the row. The trigger sees 0 for an
 // AUTO_INCREMENT value that is still to be generated.
 func (w *Writer) fireBefore(event string, old, row [][]byte) error {
 	if !w.HasTriggers {
@@ -190,7 +190,7 @@ func (w *Writer) convertAssigned(column int, row [][]byte, e eval.Expression, v 
 	return w.convertValue(column, v, e.Type())
 }
 
-// assignsByNumber reports whether the value of a column is assigned to another by its number instead of its bytes.
+// assignsByNumber reports whether the value of a column is assigned to another column as a number rather than as bytes.
 func (w *Writer) assignsByNumber(v *values.Value, from *values.Type, to disk.Type) bool {
 	isBit := from.Column == disk.TypeBit && from.Class() == values.ClassInt
 	switch to {

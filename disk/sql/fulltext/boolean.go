@@ -94,7 +94,7 @@ func (r *booleanParser) resetOperators() {
 	}
 }
 
-// operatorFor returns the default operator that a character is configured as, or 0.
+// operatorFor returns the equivalent of a configured operator character in DefaultBooleanSyntax, or 0.
 func (r *booleanParser) operatorFor(sign byte) byte {
 	if at := strings.IndexByte(r.operators, sign); at >= 0 && at < len(DefaultBooleanSyntax) {
 		return DefaultBooleanSyntax[at]

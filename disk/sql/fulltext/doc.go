@@ -15,6 +15,6 @@
 //     that the scores are identical.
 //  2. A query holds state for the current row and must be used by one goroutine at a time.
 //
-// An Index lists the rows of each word, so that a search reads only its candidates. It lives in
+// An Index lists the rows that contain each word, so that a search reads only candidate rows. The Index lives in
 // memory, and is built at the first search of an open table.
 package fulltext

@@ -16,7 +16,7 @@ type Tokenizer struct {
 	charset  *collation.Charset
 	compare  collation.Compare
 	settings Settings
-	last     []byte // a character that sorts after all letters; nil if no letter equals several
+	last     []byte // a character that sorts after all letters; nil if the collation has no expansions, such as ß = ss
 }
 
 // NewTokenizer returns a Tokenizer for a collation. settings may be nil.

@@ -28,7 +28,7 @@ type builtin struct {
 const (
 	variadic           = 1 << 16 // as max: any number of arguments
 	flagVolatile       = 1       // the result differs between calls, or there is a side effect
-	flagPassesArgument = 2       // the result is an argument, and warns like one if it is not numeric
+	flagPassesArgument = 2       // the result is one of the arguments, and raises the same warning if it is not numeric
 	flagLater          = 4       // MySQL 5.5 lacks it, so a stored function of the same name takes precedence
 )
 
@@ -87,7 +87,7 @@ func indexByName(families ...[]builtin) map[string]*builtin {
 	return table
 }
 
-// Volatility is that of the function itself.
+// Volatility returns the volatility of the function itself, regardless of its arguments.
 func (c *Call) Volatility() eval.Volatility {
 	switch {
 	case c.flags&flagVolatile == 0:

@@ -70,8 +70,8 @@ func (c *Call) setMergedDigits(types ...*values.Type) {
 
 func isNullLiteral(t *values.Type) bool { return t.Column == disk.TypeNull }
 
-// isNullAtCompileTime reports whether an argument is the literal NULL or an uncorrelated subquery, which counts as
-// NULL until it runs.
+// isNullAtCompileTime reports whether an argument is the literal NULL or an uncorrelated subquery. Such a subquery
+// counts as NULL until it runs.
 func (c *Call) isNullAtCompileTime(i int) bool {
 	q, query := c.Args[i].(eval.SubqueryValue)
 	return isNullLiteral(c.argType(i)) || query && q.Unread()

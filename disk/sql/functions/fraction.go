@@ -65,7 +65,7 @@ func (c *Call) inheritFraction(s *eval.Session) {
 		c.typ.SetFraction(disk.TypeTime, max(fractionOf(s, c.Args[0]), fractionOf(s, c.Args[1])))
 	case "addtime", "subtime":
 		switch {
-		case first.Column == disk.TypeDate && isUnquotedJSON(c.Args[1]): // a string, which shows a fraction only if it has one
+		case first.Column == disk.TypeDate && isUnquotedJSON(c.Args[1]): // the result is a string, which omits a fraction of zero
 			c.typ.Column, c.typ.Textual, c.typ.Decimals = disk.TypeString, false, digits
 		case first.IsTemporal():
 			c.typ.SetFraction(resultColumn(first.HasDate()), max(first.Fraction, fractionOf(s, c.Args[1])))
@@ -81,8 +81,8 @@ func isUnquotedJSON(e eval.Expression) bool {
 	return ok && c.name == "json_unquote"
 }
 
-// KeepFraction makes a call keep the fractional seconds of numbers and strings, as MySQL 5.7 does, where MySQL 5.5
-// rounds or drops them. It leaves other expressions unchanged.
+// KeepFraction makes a call keep the fractional seconds of numbers and strings, as in MySQL 5.7. MySQL 5.5 rounds or
+// drops them. KeepFraction leaves other expressions unchanged.
 func KeepFraction(s *eval.Session, e eval.Expression) {
 	c, ok := e.(*Call)
 	if !ok || c.typ.Fraction > 0 || len(c.Args) == 0 {
@@ -269,8 +269,8 @@ func (c *Call) inheritIntervalFraction() {
 	c.keepIntervalFraction()
 }
 
-// keepIntervalFraction makes x + INTERVAL keep microseconds. If x is a string, so is the result, and it shows a fraction
-// only if that is not zero.
+// keepIntervalFraction makes x + INTERVAL keep microseconds. If x is a string, the result is also a string, and omits a
+// fraction of zero.
 func (c *Call) keepIntervalFraction() {
 	switch parts := unitParts[c.Unit]; {
 	case !c.typ.IsTemporal():

@@ -12,7 +12,7 @@ const (
 	largeResult = 1 << 10
 
 	// MySQL 5.5 does not limit HEX, QUOTE, CONVERT and the like by max_allowed_packet. Their results
-	// may be resultPackets times as large, or resultMin if that is more.
+	// are limited here to resultPackets times max_allowed_packet, or to resultMin if that is larger.
 	resultPackets = 4
 	resultMin     = 32 << 20
 

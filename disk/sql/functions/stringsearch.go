@@ -379,7 +379,7 @@ func prepareChar(c *Call, _ *eval.Session) error {
 }
 
 func char(c *Call, ctx *eval.Context) values.Value {
-	text, unit := ctx.Buffer(4*len(c.Args)), eval.CollationInfo(c.typ.Collation).CharMin // each argument fills whole units
+	text, unit := ctx.Buffer(4*len(c.Args)), eval.CollationInfo(c.typ.Collation).CharMin // each argument is padded to whole code units
 	for _, arg := range c.Args {
 		n, ok := ctx.EvalInt(arg)
 		if !ok {

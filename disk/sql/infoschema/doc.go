@@ -1,11 +1,11 @@
 // Package infoschema implements information_schema, and the SHOW statements that are queries on it.
 //
-// Package sql resolves these tables beside those of the data directory, and implements Server, which
-// supplies their data and omits what the client may not see. Tables holds the definitions. Rows are
-// generated on every scan by the functions in fillFuncs (fill.go, catalog.go, programs.go).
+// Package sql resolves these tables beside those of the data directory, and implements Server. A Server supplies the
+// tables' data and omits any object that the client may not see. Tables holds the definitions. Rows are generated on
+// every scan by the functions in fillFuncs (fill.go, catalog.go, programs.go).
 //
 // Tables that describe databases or tables have a hidden index on their name columns. The optimizer
-// passes equality conditions through it, so a query about one database or one table opens no others.
+// pushes equality conditions down to that index, so a query about one database or one table opens no others.
 //
 // In a cluster, those tables also get the rows of the other shards (shards.go).
 //

@@ -23,8 +23,8 @@ type Server interface {
 	Table(schema, name string) (*planner.Source, error)
 	// WarnInvalidView warns that a view without a Table cannot be read, and returns the message.
 	WarnInvalidView(view *planner.Source) string
-	// TemporaryTable returns a temporary table, or nil. Only SHOW sees such a table, which hides other tables with the
-	// same name.
+	// TemporaryTable returns a temporary table, or nil. Only SHOW sees temporary tables. A temporary table hides other
+	// tables with the same name.
 	TemporaryTable(schema, name string) *planner.Source
 	// Variables and Status call the callback for every name and value.
 	Variables(global bool, each func(name, value string))

@@ -387,8 +387,9 @@ func (l *Manager) queuesBehindFence(h *Owner, table string) bool {
 	return false
 }
 
-// queuesBehindCopy reports whether a new writer must wait behind an ALTER TABLE, which overlapping writers would
-// otherwise starve. This cannot deadlock: the writer has only read this table so far, so no session is waiting for it.
+// queuesBehindCopy reports whether a new writer must wait behind an ALTER TABLE. Otherwise, overlapping writers would
+// starve the ALTER TABLE. This cannot deadlock: the writer has only read this table so far, so no session is waiting
+// for it.
 func (l *Manager) queuesBehindCopy(h *Owner, table string) bool {
 	for other, want := range l.requests {
 		if other != h && want.table == table && want.mode == SharedNoWrite && want.sequence > 0 {

@@ -37,7 +37,7 @@ func (p *parser) parseCreateSchema() ast.Statement {
 	return s
 }
 
-// parseSchemaOptions parses the character set and collation options and returns their number.
+// parseSchemaOptions parses the character set and collation options and returns how many it found.
 func (p *parser) parseSchemaOptions(charset, collation *string) (n int) {
 	o := ast.TableOptions{}
 	for ; p.IsOneOf(lexer.Default, lexer.Char, lexer.Charset, lexer.Collate); n++ {

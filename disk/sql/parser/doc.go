@@ -29,7 +29,7 @@
 //	SELECT c FROM t WHERE id = 5   ->  SELECT c FROM t WHERE id = ?   with 5
 //	INSERT INTO t VALUES (5, 'a')  ->  INSERT INTO t VALUES (?, ?)    with 5, 'a'
 //
-// It runs before the parser, recognizes only a few keywords, and knows nothing about tables. Its
+// Normalize runs before the parser, recognizes only a few keywords, and knows nothing about tables. Its
 // invariants are:
 //
 //  1. It extracts only the integers and strings that are compared in WHERE, assigned by UPDATE, or

@@ -141,7 +141,7 @@ func (p *parser) parseOuterJoin(j *ast.Join) {
 	swapRightJoin(j)
 }
 
-// parseTableFactor reads a table, a query or joins in parentheses.
+// parseTableFactor reads a table name, a parenthesized query or a parenthesized join.
 func (p *parser) parseTableFactor() ast.TableRef {
 	if p.Is(lexer.Select) {
 		p.rejectInView(errno.ViewSelectDerived)

@@ -30,8 +30,8 @@ type normalizer struct {
 	insert          insertState // progress through an INSERT
 }
 
-// insertState tracks progress through an INSERT. Only a single row of extractable literals and words is normalized;
-// other INSERTs would differ each time and evict useful plans from the plan cache.
+// insertState tracks progress through an INSERT. An INSERT is normalized only if it has a single row of extractable
+// literals and words; other INSERTs would differ each time and evict useful plans from the plan cache.
 type insertState uint8
 
 const (

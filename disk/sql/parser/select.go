@@ -107,8 +107,8 @@ func (p *parser) parseGlobalOrderLimit(q *ast.Query) bool {
 	return true
 }
 
-// attachOrderLimit moves ORDER BY and LIMIT to the node that they apply to. Those of a final SELECT without
-// parentheses belong to the whole UNION; those after a single SELECT belong to that SELECT.
+// attachOrderLimit moves ORDER BY and LIMIT to the node that they apply to. After a final SELECT without parentheses,
+// the clauses belong to the whole UNION; after a single SELECT, they belong to that SELECT.
 func attachOrderLimit(q *ast.Query) {
 	s := q.Selects[len(q.Selects)-1]
 	if len(q.Selects) > 1 {

@@ -17,7 +17,8 @@ type NameUse struct {
 	From, To int
 }
 
-// Sources receives the text of each simple statement of a stored program. It points into the parsed text.
+// Sources receives the text of each simple statement of a stored program. Each statement's text points into the
+// parser's input.
 type Sources struct {
 	ByStatement map[ast.Statement]*Source
 

@@ -92,7 +92,7 @@ func (d *Definition) add(c *ast.AlterSpec, listed bool) error {
 }
 
 // checkNewPartitions checks that new partitions have the right kind of VALUES clause and, if they list
-// subpartitions, the right number.
+// subpartitions, the right number of subpartitions.
 func (d *Definition) checkNewPartitions(added []ast.Partition, otherwise errno.Code) error {
 	for i := range added {
 		switch has := &added[i]; {

@@ -10,7 +10,7 @@ import (
 
 // ChooseEngine returns the engine of a partitioned table. The statement may name an engine for the table (ofTable, or
 // "" if none) and for each partition. All names must agree. If the table names no engine but some partition does, every
-// partition must name it.
+// partition must name that engine.
 func ChooseEngine(by *ast.Partitioning, ofTable string) (string, error) {
 	engine, unnamed := ddl.CanonicalEngineName(ofTable), false
 	for i := range by.Partitions {

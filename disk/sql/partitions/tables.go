@@ -123,8 +123,8 @@ func Engine(t *disk.Table) string {
 	return t.Engine
 }
 
-// Detach removes the partitioning from a definition, which then has the engine of its partitions. It returns nil if
-// there was none.
+// Detach removes the partitioning from a definition, which then has the engine of its partitions. Detach returns nil if the
+// table was not partitioned.
 func Detach(d *ddl.Builder) (*Definition, error) {
 	if len(d.Table.Partitions) == 0 {
 		return nil, nil

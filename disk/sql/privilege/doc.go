@@ -1,4 +1,4 @@
-// Package privilege decides which privileges a statement requires, and refuses it if they are missing.
+// Package privilege decides which privileges a statement requires, and refuses the statement if the user lacks them.
 //
 // A Checker combines a security context from package accounts with the current database. Package sql
 // calls CheckStatement (statement.go) before a statement runs. It also passes the Checker to the planner,
@@ -10,5 +10,5 @@
 // # Invariants
 //
 //  1. A statement requires the same privileges as in MySQL 5.5.9, and fails with the same errors.
-//  2. A view's tables are accessed with its definer's privileges, unless it is SQL SECURITY INVOKER.
+//  2. A view's tables are accessed with its definer's privileges, unless the view is SQL SECURITY INVOKER.
 package privilege

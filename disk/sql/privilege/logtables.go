@@ -61,7 +61,7 @@ func checkAlterLogTable(q *ast.AlterTable, written func(table string) bool) erro
 	return nil
 }
 
-// checkRenameLogTable requires that an active log table is replaced by another in the same statement.
+// checkRenameLogTable allows renaming an active log table only if the same statement puts another table in its place.
 func checkRenameLogTable(q *ast.RenameTable, schema string, written func(table string) bool) error {
 	for _, from := range q.Pairs {
 		if !isLogTable(from[0], schema) || !written(from[0].Name) {

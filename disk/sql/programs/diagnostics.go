@@ -58,7 +58,7 @@ func (a *DiagnosticsArea) Nested() DiagnosticsArea {
 	return nested
 }
 
-// Merge appends the conditions that a called program has left, and returns their number.
+// Merge appends the conditions that remain after a called program has ended, and returns how many there are.
 func (a *DiagnosticsArea) Merge(nested *DiagnosticsArea, most int) int {
 	if !nested.Changed {
 		return 0
@@ -86,7 +86,7 @@ func (a *DiagnosticsArea) resume() {
 	a.current, a.Changed = true, true
 }
 
-// settle keeps the conditions from activating a handler.
+// settle prevents the conditions from activating a handler.
 func (a *DiagnosticsArea) settle() {
 	for i := range a.Conditions {
 		a.Conditions[i].pending = false

@@ -5,7 +5,7 @@
 // it. Each execution has its own frame, whose variables a statement sees as Locals.
 //
 // A Routine is a row of mysql.proc and an EventDefinition a row of mysql.event. Routines and EventQueue
-// hold those of a server; the queue also tracks when each event is next due.
+// hold a server's routines and events; the queue also tracks when each event is next due.
 //
 // # Execution
 //
@@ -15,8 +15,8 @@
 // block; a CONTINUE handler resumes at the next step. Calls and triggers start in call.go.
 //
 // Each execution has its own DiagnosticsArea (diagnostics.go), which is merged into the caller's at the end,
-// except after a successful trigger. The caller's handlers see an error that ended the program, and the
-// warnings of its last step that it did not handle itself. Everything else is only listed by SHOW WARNINGS.
+// except after a successful trigger. The caller's handlers see an error that ended the program, and any unhandled
+// warnings from the program's last step. Everything else is only listed by SHOW WARNINGS.
 //
 // # Invariants
 //

@@ -116,7 +116,7 @@ func (e *EventQueue) earliest() (first *queuedEvent, held bool) {
 
 func (e *EventQueue) holds(schema string) bool { return e.Holds != nil && e.Holds(schema) }
 
-// Begin counts an execution of one of a database's events as running, until the returned function is called.
+// Begin records that an event of a database is running, until the returned function is called.
 func (e *EventQueue) Begin(schema string) (end func()) {
 	add := func(n int) {
 		e.mu.Lock()

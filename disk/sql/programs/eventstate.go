@@ -19,9 +19,9 @@ type EventState struct {
 	Executed   int64  `json:"executed,omitempty"` // 0: never
 	Status     string `json:"status"`
 	Originator uint32 `json:"originator"`
-	// LastSeen, unless 0, is the last time at which the state is known to have held. A restore sets it for an event that
-	// was altered or dropped before the archive next read the event states. Status is "" if the archive had not seen the
-	// event by then.
+	// LastSeen, unless 0, is the last time at which the state is known to have been current. A restore sets LastSeen for
+	// an event that was altered or dropped before the archive next read the event states. Status is "" if the archive had
+	// not seen the event by then.
 	LastSeen int64 `json:"-"`
 }
 

@@ -177,7 +177,7 @@ func TestCacheLimits(t *testing.T) {
 	}
 }
 
-// Statements that slaves repeat must be logged in an order that explains their results.
+// Statements must be logged in an order that gives the same results when slaves replay them.
 func TestConcurrentStatements(t *testing.T) {
 	s := start(t, diotest.New(), "tmpdir", t.TempDir())
 	must(t, connect(t, s.Server, "test"), `CREATE TABLE numbered (id INT AUTO_INCREMENT PRIMARY KEY, n INT) ENGINE=InnoDB;

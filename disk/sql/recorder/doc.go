@@ -1,7 +1,8 @@
 // Package recorder turns what a session does into events of the binary log.
 //
-// A sql.Session has a Recorder while the server has a binary log. The session tells it where statements begin, package
-// dml reports rows and AUTO_INCREMENT values, and package txn reports commits, rollbacks and savepoints.
+// A sql.Session has a Recorder while the server has a binary log. The session reports the start of each statement to the
+// Recorder, package dml reports rows and AUTO_INCREMENT values, and package txn reports commits, rollbacks and
+// savepoints.
 //
 // A TableFinder (finder.go) gives the session the same list of tables that step 1 below derives, for its table locks.
 //
@@ -20,8 +21,8 @@
 //
 // # The two caches
 //
-// The transaction cache is written with InnoDB's commit, and follows its rollbacks. The statement cache holds changes of
-// non-transactional tables, and is written when the statement ends, before its table locks are released.
+// The transaction cache is written when InnoDB commits, and rolled back when InnoDB rolls back. The statement cache holds
+// changes of non-transactional tables, and is written when the statement ends, before its table locks are released.
 //
 // # The path of a commit
 //
@@ -35,7 +36,7 @@
 //  4. binlog.Log.Publish shows the batch to the slaves, which master.Master.Dump serves from the files. A
 //     semi-synchronous client then waits in master.SemiSync.Wait.
 //
-// DDL is logged after it has been executed. A binlog.Intent, saved beforehand, lets the next start log a statement that a
+// DDL is logged after it has been executed. A binlog.Intent, saved beforehand, lets recovery log a statement that a
 // crash interrupted.
 //
 // # Invariants

@@ -22,8 +22,8 @@ const (
 
 // A Catalog resolves the names in a statement.
 type Catalog interface {
-	// Table locks and returns a table or view, or nil if it cannot be opened. Mode 0 takes no lock. A name in a view
-	// never means a temporary table.
+	// Table locks and returns a table or view, or nil if it cannot be opened. Mode 0 takes no lock. A table name in a
+	// view's query never refers to a temporary table.
 	Table(schema, name string, mode mdl.Mode, inView bool) (*planner.Source, TableKind, error)
 	// Triggers calls the callback with the event and the body of every trigger of a table.
 	Triggers(source *planner.Source, each func(event string, body ast.Statement))

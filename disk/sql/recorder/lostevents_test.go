@@ -62,7 +62,7 @@ func TestSyncStoresTheEndAfterAnIncident(t *testing.T) {
 	start(t, killAndTruncate(t, folder, 10)).expectIncidents(t, 2)
 }
 
-// A MyISAM row stays if only its key page finds no room, so the log must have it.
+// If there is room for a MyISAM row but not for its index page, the row stays in the table, so it must be logged.
 func TestRowWithoutRoomForItsKeyIsLogged(t *testing.T) {
 	for _, format := range []string{"ROW", "STATEMENT"} {
 		folder := diotest.New()

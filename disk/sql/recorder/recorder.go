@@ -71,8 +71,8 @@ const ReplicatedBytesMax = 256 << 20
 type Recorder struct {
 	// Origin is the server ID of the events; 0 means this server's ID. A slave's applier sets it.
 	Origin uint32
-	// Proposed is set when a group has, or may have, entered the log. Lost is set when a change that cannot be rolled
-	// back was not logged. The Host clears both.
+	// Proposed is set when a group has entered the log or may have done so. Lost is set when a change that cannot be
+	// rolled back was not logged. The Host clears both.
 	Proposed, Lost bool
 
 	server    *Server

@@ -215,7 +215,8 @@ func (r *Recorder) appendTyped(dst []byte, v *values.Value, t *values.Type) []by
 	return append(append(append(dst, " COLLATE '"...), info.Name...), '\'')
 }
 
-// localLiteral returns the replacement for a local variable, which keeps its name as a result column.
+// localLiteral returns the replacement for a local variable. In a select list, the replacement keeps the variable's
+// name as the column name.
 func (r *Recorder) localLiteral(name string, v *values.Value, t *values.Type, inLimit bool) []byte {
 	if inLimit {
 		return strconv.AppendUint([]byte{' '}, v.Uint(), 10)

@@ -74,9 +74,9 @@ func comparePositions(a, b disk.LogPosition) (order int, ok bool) {
 	return cmp.Or(cmp.Compare(numberA, numberB), cmp.Compare(a.Offset, b.Offset)), okA && okB && baseA == baseB
 }
 
-// WaitFor implements MASTER_POS_WAIT. It returns how often the position moved meanwhile, or -1 on timeout. A timeout of
-// 0 or less means no limit. ok is false if the SQL thread is not running, if the file is not part of the master's log,
-// or if the wait was killed.
+// WaitFor implements MASTER_POS_WAIT. It returns how many times the position advanced during the wait, or -1 on
+// timeout. A timeout of 0 or less means no limit. ok is false if the SQL thread is not running, if the file is not part
+// of the master's log, or if the wait was killed.
 func (s *Slave) WaitFor(target disk.LogPosition, timeout time.Duration, killed <-chan struct{}) (moves int64, ok bool) {
 	if _, _, ok := splitLogName(target.File); !ok {
 		return 0, false

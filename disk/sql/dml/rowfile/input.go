@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// rowSizeMax bounds the memory that a file without terminators can take.
+// rowSizeMax bounds the memory used to read a file that has no terminators.
 const rowSizeMax = 256 << 20
 
 // ErrRowTooLong is the error for a row of more than rowSizeMax bytes.

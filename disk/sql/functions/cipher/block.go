@@ -91,7 +91,7 @@ func EncryptDES(dst, text, password []byte) []byte {
 	return dst
 }
 
-// DecryptDES appends DES_DECRYPT(text, password). Unencrypted input is returned unchanged. ok is false if it was
+// DecryptDES appends DES_DECRYPT(text, password). Unencrypted input is returned unchanged. ok is false if the input was
 // encrypted with another key.
 func DecryptDES(dst, text, password []byte) (_ []byte, ok bool) {
 	if len(text) < 9 || len(text)%8 != 1 || text[0]&0x80 == 0 {

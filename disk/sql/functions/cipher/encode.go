@@ -1,6 +1,6 @@
 package cipher
 
-// A coder is the cipher of ENCODE and DECODE: a shuffled alphabet, and a mask that each byte changes.
+// A coder is the cipher of ENCODE and DECODE: a shuffled alphabet, and a mask that changes with each byte.
 type coder struct {
 	random         Random
 	encode, decode [256]byte

@@ -34,8 +34,8 @@ var (
 // English returns the names of en_US, which the parsing functions use.
 func English() *Names { return &english }
 
-// LookupNames returns the names of a locale, whose name is case-insensitive; "" means English. ok is false for an
-// unknown locale.
+// LookupNames returns a locale's month and day names. The locale name is case-insensitive; "" means English. ok is
+// false for an unknown locale.
 func LookupNames(name string) (n *Names, ok bool) {
 	if name == "" || name == "en_US" {
 		return &english, true

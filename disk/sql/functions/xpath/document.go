@@ -30,10 +30,10 @@ type Document struct {
 	steps int    // remaining budget of the running query
 }
 
-// NodeBytes is the memory that a Document needs for each < and = of its text, at most.
+// NodeBytes is the maximum memory that a Document needs for each < or = character in its text.
 const NodeBytes = 3 * 48
 
-// stepsMax bounds the nodes that one query visits, beyond a few for each node. Nested predicates
+// stepsMax limits the node visits of one query, on top of an allowance of a few visits per node. Nested predicates
 // and axes multiply the number of visits.
 const stepsMax = 20_000_000
 

@@ -159,7 +159,7 @@ func (s *step) apply(c *context, from int) []int {
 	return found
 }
 
-// filter keeps the nodes for which a predicate holds; a number or a string is a position.
+// filter keeps the nodes for which a predicate holds. A predicate that yields a number or a string selects by position.
 func filter(c *context, from []int, p expression) (kept []int) {
 	for i, n := range from {
 		if !c.spend(1) {

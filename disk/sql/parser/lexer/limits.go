@@ -12,8 +12,8 @@ const (
 	chainMax = 5000 // operators that take the result of the previous one, as in a+b+c
 
 	// workMax bounds the total size of all subtrees, in tokens, because the compiler inspects the operands at each
-	// level. It is large enough for the tallest allowed chain. Each token raises the limit by workPerToken, so a flat
-	// statement may have any length.
+	// level. The limit is large enough for the tallest allowed chain. Each token raises the limit by workPerToken, so a
+	// flat statement may have any length.
 	workMax      = 36_000_000
 	workPerToken = 24
 
