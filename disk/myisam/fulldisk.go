@@ -2,6 +2,7 @@ package myisam
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"syscall"
 )
@@ -34,4 +35,15 @@ func (s *store) undoGrowth(cause error, end int64, taken ...place) error {
 func isUndone(err error) bool {
 	_, is := errors.AsType[undoneError](err)
 	return is
+}
+
+// trimForReading is trim for a cursor. On a full disk it keeps the changed pages, and drops only the others.
+func (t *tree) trimForReading() error {
+	if err := t.trim(); err == nil || !isDiskFull(err) {
+		return err
+	}
+	t.store.paging.Lock()
+	defer t.store.paging.Unlock()
+	maps.DeleteFunc(t.nodes, func(_ int64, n *node) bool { return !n.changed })
+	return nil
 }

@@ -26,6 +26,7 @@ func TestFullDiskDoesNoDamage(t *testing.T) {
 		must(t, err)
 		tx, err := e.Begin(disk.TransactionOptions{})
 		must(t, err)
+		rows.(*table).store.trees[0].most = 2 // readers, too, find the cache full
 		r, model, refused, unflushed := rand.New(rand.NewPCG(1, 1)), map[int][][]byte{}, 0, 0
 		for step := range 3000 {
 			isFull := step%100 < 70

@@ -5,7 +5,7 @@ func (t *table) ScansInReverse() {}
 
 // The method `previous` is the counterpart of `next` for a descending scan.
 func (w *keyWay) previous() (pointer []byte, err error) {
-	if err := w.tree.trim(); err != nil {
+	if err := w.tree.trimForReading(); err != nil {
 		return nil, err
 	}
 	key, err := w.tree.last(func(key []byte) bool {

@@ -291,7 +291,7 @@ func (w *keyWay) next() (pointer []byte, err error) {
 	}
 	onPage := w.page != nil && w.page.children == nil && w.at+1 < len(w.page.ends)
 	if !onPage {
-		err = w.tree.trim()
+		err = w.tree.trimForReading()
 	}
 	switch {
 	case err != nil:
