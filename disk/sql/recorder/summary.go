@@ -135,7 +135,7 @@ func (s *summary) addStatement(statement ast.Statement) {
 	case *ast.LoadData:
 		s.traits |= needsRows
 		s.tables = append(s.tables, tableUse{name: q.Table, changes: insertChanges(q.Replace, false)})
-		s.addSets(q.Set)
+		s.addLoadSets(q)
 	case *ast.CreateTable:
 		s.addCreateTable(q)
 	case *ast.DropTable:
@@ -450,4 +450,15 @@ func (s *summary) addCall(c *ast.Call) {
 func isCall(e ast.Expr) bool {
 	_, ok := e.(*ast.Call)
 	return ok
+}
+
+// addLoadSets omits the variables that each line of the file assigns. Their earlier values do not matter, and a slave of
+// MySQL 8.0 would read the fields in the character set of such a value.
+func (s *summary) addLoadSets(q *ast.LoadData) {
+	s.addSets(q.Set)
+	for _, field := range q.Fields {
+		if v, ok := field.(*ast.UserVariable); ok {
+			s.variables = slices.DeleteFunc(s.variables, func(name string) bool { return name == strings.ToLower(v.Name) })
+		}
+	}
 }

@@ -1,7 +1,9 @@
 package recorder_test
 
 import (
+	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -111,4 +113,16 @@ func TestRestartEmptiesMemoryTables(t *testing.T) {
 		t.Fatal(err)
 	}
 	start(t, folder).expectReplayable(t)
+}
+
+func TestLoadLogsOnlyVariablesThatItDoesNotAssign(t *testing.T) {
+	file := t.TempDir() + "/rows"
+	if err := os.WriteFile(file, []byte("1\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	c := connect(t, start(t, diotest.New()).Server, "test")
+	must(t, c, "CREATE TABLE t (n INT); SET @other = 2; LOAD DATA INFILE '"+file+"' INTO TABLE t (@Field) SET n = @field + @other")
+	if events := sqltest.Run(c, "SHOW BINLOG EVENTS"); strings.Count(events, "User var") != 1 || !strings.Contains(events, "@`other`=2") {
+		t.Error(events)
+	}
 }
