@@ -77,7 +77,7 @@ func StartMariaDB(t testing.TB, dir string, options ...string) *Server {
 		if err != nil {
 			t.Fatal(err)
 		}
-		bootstrap := exec.Command(program, append(options, "--bootstrap")...)
+		bootstrap := exec.Command(program, append(options, "--bootstrap", "--tmpdir="+t.TempDir())...)
 		bootstrap.Stdin = strings.NewReader("CREATE DATABASE mysql;\nUSE mysql;\n" + string(tables))
 		if out, err := bootstrap.CombinedOutput(); err != nil {
 			t.Fatalf("mariadbd --bootstrap: %v\n%s", err, out)

@@ -14,12 +14,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// startMariaDBSlave starts a MariaDB with the one system table that its slave needs.
 func startMariaDBSlave(t *testing.T, options ...string) *node {
-	n := startIn(t, mysqld.StartMariaDB, t.TempDir(), 2, options...)
-	n.Must(`CREATE DATABASE mysql; CREATE TABLE mysql.gtid_slave_pos (domain_id INT UNSIGNED NOT NULL, sub_id BIGINT UNSIGNED NOT NULL,
-		server_id INT UNSIGNED NOT NULL, seq_no BIGINT UNSIGNED NOT NULL, PRIMARY KEY (domain_id, sub_id))`)
-	return n
+	return startIn(t, mysqld.StartMariaDB, t.TempDir(), 2, options...)
 }
 
 // Newer servers replicate from panda through the whole workload.
