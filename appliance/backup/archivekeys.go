@@ -16,7 +16,8 @@ import (
 
 // archiveKeys writes a series of keys. It stores the node's frames as they arrive.
 func (a *Archiver) archiveKeys(ctx context.Context, j *job) (err error) {
-	c, err := a.dial.call(ctx, request{Op: opKeyLog, Node: j.node, Slots: j.slots, Since: a.endOfEarlierKeys(j)})
+	since := a.endOfEarlierKeys(j)
+	c, err := a.dial.call(ctx, request{Op: opKeyLog, Node: j.node, Slots: j.slots, Since: since})
 	if err != nil {
 		return err
 	}
@@ -46,6 +47,7 @@ func (a *Archiver) archiveKeys(ctx context.Context, j *job) (err error) {
 		default:
 			if r.Keys != nil && w.from.IsZero() { // the first keyState marks the end of the scan
 				w.from = r.Keys.Time
+				a.noteDowntimeGap(j.part, since, w.from)
 			}
 			err = w.add(kind, payload)
 		}
@@ -53,6 +55,16 @@ func (a *Archiver) archiveKeys(ctx context.Context, j *job) (err error) {
 			return err
 		}
 	}
+}
+
+// noteDowntimeGap reports a gap if the first series after a restart begins later than its predecessor ends.
+func (a *Archiver) noteDowntimeGap(p *part, end, begin time.Time) {
+	if end.IsZero() || !begin.After(end) {
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.noteGap(p, end, errors.New("the data folder does not have the history across the restart, as after a snapshot or a flush"))
 }
 
 // endOfEarlierKeys returns the time at which the previous process stopped archiving. Only the first job gets that time,

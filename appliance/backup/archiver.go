@@ -350,7 +350,7 @@ func (a *Archiver) survey(p *part, owners []route.NodeID, now time.Time) *covera
 			continue
 		case !needed:
 			if isLive && !replaced && !j.finishing {
-				a.noteGap(p, j, errors.New("its slots have another owner"))
+				a.noteGap(p, j.through, errors.New("its slots have another owner"))
 			}
 			j.end()
 			continue
@@ -368,10 +368,10 @@ func (a *Archiver) survey(p *part, owners []route.NodeID, now time.Time) *covera
 	return c
 }
 
-func (a *Archiver) noteGap(p *part, j *job, cause error) {
+func (a *Archiver) noteGap(p *part, after time.Time, cause error) {
 	p.Gaps++
 	a.service.Log.Warn("[archive] a log has a gap, so a new full copy is being taken; times within the gap cannot be restored",
-		"part", p.Part, "after", formatTime(j.through), "cause", cause)
+		"part", p.Part, "after", formatTime(after), "cause", cause)
 }
 
 // schedule starts jobs for the slots that have none or are due for a new copy.
@@ -457,7 +457,7 @@ func (a *Archiver) start(p *part, node route.NodeID, slots []uint16) {
 		copied := time.Now()
 		if !j.from.IsZero() {
 			copied = j.from
-			a.noteGap(p, j, err)
+			a.noteGap(p, j.through, err)
 		}
 		p.failure, p.failed = err, time.Now()
 		pause := retryPauseMin

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
 // flipAfter flips a bit of the byte that follows some text in a file.
@@ -33,7 +34,10 @@ func TestUntilRefusesADamagedLog(t *testing.T) {
 	flipAfter(t, s.at("log/bin.000001"), "need")
 	s.shell("truncate -s -10 ../log/bin.000001")
 	wantRefusal(t, "although the server had written", s.restoring("--until", "end")...)
-	must(t, os.Remove(s.at("log/bin.crc-000001")))
+	s.shell("cp -a ../log ../copy; truncate -s 24 ../log/bin.crc-000001")
+	if out := panda(t, 0, s.restoring("--until", "end", "--binlog-dir", s.at("copy"))...); !strings.Contains(out, "although the server had written") {
+		t.Error(out)
+	}
 	if out := panda(t, 0, s.restoring("--until", "end")...); !strings.Contains(out, "bin.crc-000001 is missing") {
 		t.Error(out)
 	}
@@ -69,4 +73,47 @@ func TestArchiveRecoversFromADamagedLog(t *testing.T) {
 	n.stop()
 	flipAfter(t, root+"/archive/ARCHIVE", "id ")
 	wantRefusal(t, "the id in", "backup", "--verify", root+"/archive")
+}
+
+func TestUntilRefusesAFileThatReplacedALostOne(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t)
+	s.backUp()
+	s.Must("FLUSH LOGS; CREATE DATABASE lost")
+	s.Stop()
+	s.shell("rm ../log/bin.000002 ../log/bin.index")
+	s.start()
+	wantRefusal(t, "log files were lost", s.restoring("--until", "end")...)
+}
+
+func TestUntilRefusesAFileThatMySQLWrote(t *testing.T) {
+	testenv.LongOnly(t)
+	s := &loggingServer{t: t, root: t.TempDir(), options: []string{"--log-bin=bin", "--server-id=1"}}
+	must(t, os.CopyFS(s.at("data"), os.DirFS(mysqld.NewDir(t))))
+	s.start()
+	s.backUp()
+	s.Stop()
+	original := mysqld.Start(t, s.at("data"), s.options...)
+	original.Must("CREATE DATABASE d")
+	original.Stop()
+	wantRefusal(t, "MySQL has written this file", s.restoring("--until", "end")...)
+	panda(t, 0, s.restoring("--until", "end", "--allow-inexact")...)
+	s.restored("SHOW CREATE DATABASE d")
+}
+
+func TestGapAcrossARestartIsCounted(t *testing.T) {
+	testenv.LongOnly(t)
+	root := t.TempDir()
+	for _, gaps := range []string{"0", "0", "1"} {
+		if gaps == "1" {
+			unarchived := startNode(t, "--data", root+"/data")
+			unarchived.dialRedis().Pipeline([]string{"SET", "a", "1"}, []string{"FLUSHDB"})
+			unarchived.stop()
+		}
+		n := startNode(t, "--data", root+"/data", "--archive", root+"/archive")
+		if n.awaitArchived(time.Now()); !strings.Contains(n.get("/metrics"), `gaps_total{part="keys"} `+gaps) {
+			t.Errorf("want %s gaps: %s", gaps, n.get("/status"))
+		}
+		n.stop()
+	}
 }

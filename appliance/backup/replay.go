@@ -167,8 +167,7 @@ func (l *logPlayer) openChecksums(name string) error {
 // verify compares the event at a position with the server's checksums. An archive has its own checksums instead.
 func (l *logPlayer) verify(h *binlog.Header, at mysqld.Position) error {
 	err := l.sums.Verify(at.Offset, at.Offset+uint64(h.Size))
-	mayBeNewer := l.inUse && l.sums.End() > 0
-	if (l.sums.Skipped || at.Offset >= l.sums.End() && !mayBeNewer) && isChange(h) && !l.log.archived && !l.unverified {
+	if !l.log.archived && !l.unverified && isChange(h) && (l.sums.Skipped || at.Offset >= l.sums.End() && !l.sums.HasGrown()) {
 		l.unverified = true
 		l.warn(fmt.Sprintf("%s is missing or incomplete, so damage to the events in %s may go unnoticed", logfiles.ChecksumPath(at.File), at.File))
 	}
@@ -187,8 +186,13 @@ func (l *logPlayer) checkEnd(torn, isLast bool) error {
 	switch {
 	case !torn && (l.last.Type == binlog.RotateEvent || l.last.Type == binlog.StopEvent):
 		return nil
-	case l.inUse && isLast && l.log.original && l.reached.Offset < l.sums.End():
-		return l.inexact(fmt.Sprintf("the file is cut short at offset %d, although the server had written %d bytes", l.reached.Offset, l.sums.End()))
+	case l.inUse && isLast && l.reached.Offset < l.sums.End():
+		loss := fmt.Sprintf("%s is cut short at offset %d, although the server had written %d bytes", l.reached.File, l.reached.Offset, l.sums.End())
+		if l.log.original {
+			return l.inexact(loss)
+		}
+		l.warn(loss + "; that is normal only for a copy from a running server")
+		return nil
 	case l.inUse && isLast: // the file of a running or killed server may end anywhere
 		return nil
 	case l.inUse:
@@ -217,8 +221,14 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 	if format.Created != 0 && l.sealed { // a restart rereads the options, and may have undone a SET GLOBAL from before the backup
 		l.changed = l.origin.Settings != "" && format.Origin.Settings != "" && format.Origin.Settings != l.digest
 	}
-	if stopped := time.Unix(int64(l.last.Timestamp), 0); format.Origin.Unlogged && (l.last.Type != binlog.StopEvent || l.log.time.IsZero() || stopped.Before(l.log.time)) {
-		return l.inexact("changes may be missing before this file: the server has run without its binary log, or its data directory was replaced by an older copy")
+	if stopped := time.Unix(int64(l.last.Timestamp), 0); l.last.Type == binlog.StopEvent && !l.log.time.IsZero() && !stopped.Before(l.log.time) {
+		return nil
+	}
+	if format.IsForeign() && l.sealed {
+		return l.inexact("MySQL has written this file, and does not note changes that it keeps out of the log")
+	}
+	if format.Origin.Unlogged {
+		return l.inexact("changes may be missing before this file: log files were lost, MySQL has used the data, the server has run without its binary log, or its data directory was replaced by an older copy")
 	}
 	return nil
 }

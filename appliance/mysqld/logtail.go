@@ -127,7 +127,7 @@ func (t *LogTail) open(files *logfiles.Set, from LogCursor) (*logfiles.Reader, e
 	offset := max(from.Next.Offset, logfiles.FirstOffset)
 	hold, err := files.NewReader(from.Next.File, offset)
 	if errors.Is(err, logfiles.ErrNotInIndex) || errors.Is(err, logfiles.ErrBadOffset) || errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w: it no longer has %s, which was purged, reset or lost in a crash", ErrLogGap, from.Next)
+		return nil, fmt.Errorf("%w: it no longer has %s, as after a restore, a purge, a reset or a crash", ErrLogGap, from.Next)
 	} else if errors.Is(err, logfiles.ErrBadMagic) {
 		return nil, fmt.Errorf("%w: %s: %w%s", ErrLogGap, from.Next.File, err, damagedLogAdvice)
 	} else if err != nil {
@@ -230,7 +230,7 @@ func lacksChanges(h binlog.Header, event []byte) bool {
 		return h.Type == binlog.IncidentEvent
 	}
 	format, _ := binlog.ParseFormat(event) // a restore reports damage
-	return format.Origin.Unlogged
+	return format.Origin.Unlogged || format.IsForeign()
 }
 
 // Close lets the server purge the files again.

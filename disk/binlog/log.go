@@ -91,7 +91,7 @@ func OpenLog(o LogOptions) (*Log, error) {
 		if err != nil {
 			return err
 		}
-		l.origin = Origin{o.Digest, strings.HasPrefix(stored.File, unloggedFolder) || l.isAheadOf(stored)}
+		l.origin = Origin{o.Digest, strings.HasPrefix(stored.File, unloggedFolder) || l.isAheadOf(stored) || l.reusesNameOf(stored)}
 		if name, isLost := strings.CutPrefix(stored.File, lostFolder); isLost && incident == "" && !l.hasEvent(name, stored.Offset, IncidentEvent) {
 			incident = lostEventsMessage
 		}

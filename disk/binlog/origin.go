@@ -23,7 +23,7 @@ const (
 // An Origin records, for a restore, the conditions under which a file was started.
 type Origin struct {
 	Settings string // LogOptions.Digest; "": the server has not recorded it
-	Unlogged bool   // since the previous file, the data directory was used without the log, or replaced by an older copy
+	Unlogged bool   // since the previous file, files were lost, or the data directory was used without the log or replaced
 }
 
 func (o Origin) appendTo(version string) string {
@@ -49,6 +49,18 @@ func (l *Log) isAheadOf(stored disk.LogPosition) bool {
 	return at >= 0 && l.hasEvent(files[at].Name, stored.Offset, XIDEvent) ||
 		slices.ContainsFunc(files[at+1:], func(f logfiles.FileInfo) bool { return l.hasEvent(f.Name, logfiles.FirstOffset, QueryEvent) })
 }
+
+// reusesNameOf reports whether the next file takes the place of a lost one, up to that of the stored position. A restore
+// could not see the loss from the files' numbers. The first file of a new log continues nothing.
+func (l *Log) reusesNameOf(stored disk.LogPosition) bool {
+	next, err := l.files.NextName()
+	stored.File = path.Base(stored.File)
+	return err == nil && path.Ext(next) != ".000001" && strings.HasPrefix(stored.File, strings.TrimRight(next, "0123456789")) &&
+		stored.Compare(disk.LogPosition{File: next}) >= 0
+}
+
+// IsForeign reports whether another program has written the file. It would not have noted its unlogged changes.
+func (f Format) IsForeign() bool { return !strings.Contains(f.ServerVersion, "panda") }
 
 // hasEvent reports whether a file has an event of the given type at or after an offset. Read errors are left for a
 // restore to report.

@@ -89,6 +89,7 @@ type Verifier struct {
 	Skipped bool // Verify has passed bytes before End whose record is missing or damaged
 
 	log, sums dio.File
+	sumsSize  int64
 	count     int   // of the records
 	end       int64 // of the last record
 	failed    error // the first I/O error
@@ -112,10 +113,10 @@ func OpenVerifier(folder dio.FS, name string) (_ *Verifier, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return v, nil
 	} else if err != nil {
-		return nil, errors.Join(err, v.log.Close())
+		return nil, errors.Join(fmt.Errorf("%w; correct that, or remove this file to use the log unchecked", err), v.log.Close())
 	}
 	size, err := sums.Size()
-	v.sums, v.count, v.failed = sums, int(size/recordSize), err
+	v.sums, v.sumsSize, v.count, v.failed = sums, size, int(size/recordSize), err
 	if v.dropAfter(1<<63 - 1); v.isStale() {
 		v.count, v.end = 0, 0
 	}
@@ -215,6 +216,15 @@ func (v *Verifier) Verify(start, end uint64) error {
 
 // End returns the offset up to which the file has checksums. The server had published the file at least that far.
 func (v *Verifier) End() uint64 { return uint64(v.end) }
+
+// HasGrown reports whether a server has added checksums since the Verifier was opened.
+func (v *Verifier) HasGrown() bool {
+	if v.sums == nil {
+		return false
+	}
+	size, err := v.sums.Size()
+	return err == nil && size > v.sumsSize
+}
 
 // Close closes the files. v may be nil.
 func (v *Verifier) Close() {
