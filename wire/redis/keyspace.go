@@ -61,6 +61,7 @@ func dbSize(c *command.Call) {
 		return
 	}
 	var count [1]slab.KeyCount
+	of(c).lockAllIfSubscribed()
 	if exact := c.Space.Count(count[:], of(c).db, c.NowMS); !exact {
 		c.Space.WidenToAll()
 		c.Space.Count(count[:], of(c).db, c.NowMS)
@@ -90,6 +91,7 @@ func randomKey(c *command.Call) {
 		}
 	}
 	var count [1]slab.KeyCount
+	of(c).lockAllIfSubscribed()
 	c.Space.Count(count[:], of(c).db, c.NowMS)
 	var from, end uint64
 	for tries := 0; tries < randomTries && count[0].Keys > 0; tries++ {

@@ -108,6 +108,14 @@ func (w *worker) publishAll(events []command.Event) {
 	w.publishHeld()
 }
 
+// lockAllIfSubscribed is called by a command that normally reads a whole database without keeping it locked. Otherwise
+// rule 2 could put the events of a later change before the command's reply.
+func (s *session) lockAllIfSubscribed() {
+	if s.subs.any() {
+		s.worker.space.WidenToAll()
+	}
+}
+
 // takeMessages is takeMail for a subscriber. It takes either all of a command's messages or none.
 func (s *session) takeMessages() {
 	w := s.worker
