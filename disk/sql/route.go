@@ -18,8 +18,8 @@ const HomeShard = 0
 type Router interface {
 	// Spreads reports whether any database can be outside the home shard.
 	Spreads() bool
-	// Locate returns the shard of a database. The database need not exist. If `fresh` is set, it first updates the
-	// topology.
+	// Locate returns the shard of a database. Neither the database nor the shard has to exist. If `fresh` is set, Locate
+	// first updates the topology.
 	Locate(database string, fresh bool) Location
 
 	// AnnounceWrite is called before a statement does anything that must not be repeated. An error aborts the statement.
