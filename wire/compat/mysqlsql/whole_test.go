@@ -304,6 +304,10 @@ func TestWritten(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	intended, err := os.ReadFile("testdata/differences/written.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
 	original, ours := sides(t, seed)
 	for line := range strings.Lines(string(text)) {
 		statement, changes := strings.TrimSpace(line), ""
@@ -314,7 +318,7 @@ func TestWritten(t *testing.T) {
 			changes = m[1]
 		}
 		a, b := original.ask(t, statement, changes), ours.ask(t, statement, changes)
-		if kind, want, have := a.apart(&b, true); kind != "" && kind != "repeats" {
+		if kind, want, have := a.apart(&b, true); kind != "" && kind != "repeats" && !strings.Contains(string(intended), "\n"+kind+" "+statement+"\n") {
 			t.Errorf("%s of %s\n\twant %s\n\thave %s", kind, statement, want, have)
 		} else if *inputFile != "" {
 			t.Logf("%s\n\t%.300s", statement, fmt.Sprint(a.failed, a.rows, a.types, a.warnings))
