@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/deparse"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
-	"github.com/pandabeardb/panda/disk/sql/functions"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/infoschema"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/results"
@@ -22,14 +22,8 @@ import (
 // mayUseTables reports whether a condition has a subquery or calls a function that is not built in.
 func mayUseTables(condition ast.Expr) (may bool) {
 	ast.Walk(condition, func(e ast.Expr) bool {
-		switch e := e.(type) {
-		case *ast.Subquery, *ast.Exists, *ast.Quantified:
-			may = true
-		case *ast.In:
-			may = may || e.Query != nil
-		case *ast.Call:
-			may = may || e.Schema != "" || !functions.Exists(e.Name)
-		}
+		call, isCall := e.(*ast.Call)
+		may = may || ast.SubqueryOf(e) != nil || isCall && (call.Schema != "" || !expressions.IsBuiltin(call.Name))
 		return !may
 	})
 	return may

@@ -55,7 +55,7 @@ func CollectDerivedTables(all []DerivedTableUse, q *Query, named *[]*TableName) 
 	}
 	look := func(e Expr) {
 		Walk(e, func(e Expr) bool {
-			all = CollectDerivedTables(all, subqueryOf(e), named)
+			all = CollectDerivedTables(all, SubqueryOf(e), named)
 			return true
 		})
 	}
@@ -102,7 +102,7 @@ func WalkQuery(q *Query, visit func(Expr)) {
 	look := func(e Expr) {
 		Walk(e, func(e Expr) bool {
 			visit(e)
-			WalkQuery(subqueryOf(e), visit)
+			WalkQuery(SubqueryOf(e), visit)
 			return true
 		})
 	}
@@ -133,8 +133,8 @@ func WalkQuery(q *Query, visit func(Expr)) {
 	}
 }
 
-// subqueryOf returns the subquery of an expression node, or nil.
-func subqueryOf(e Expr) *Query {
+// SubqueryOf returns the subquery of an expression node, or nil.
+func SubqueryOf(e Expr) *Query {
 	switch e := e.(type) {
 	case *Subquery:
 		return e.Query

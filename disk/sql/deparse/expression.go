@@ -50,10 +50,20 @@ func (w *deparser) writeList(list []ast.Expr) {
 // writeInfix writes operands with an operator between, in parentheses.
 func (w *deparser) writeInfix(x ast.Expr, op string, y ast.Expr) {
 	w.write("(")
-	w.writeExpr(x)
+	w.writeOperand(x)
 	w.write(" ", op, " ")
-	w.writeExpr(y)
+	w.writeOperand(y)
 	w.write(")")
+}
+
+// writeOperand writes an operand of an infix operator. IN, ANY and ALL with a subquery have no parentheses of their own.
+func (w *deparser) writeOperand(e ast.Expr) {
+	in, isIn := e.(*ast.In)
+	_, bare := e.(*ast.Quantified)
+	bare = bare || isIn && in.Query != nil && !in.Not
+	w.write(either(bare, "(", ""))
+	w.writeExpr(e)
+	w.write(either(bare, ")", ""))
 }
 
 func (w *deparser) writeExpr(e ast.Expr) {
@@ -299,9 +309,9 @@ func (w *deparser) writeLike(e *ast.Like) {
 	w.writeExpr(e.X)
 	w.write(" like ")
 	w.writeExpr(e.Pattern)
-	if l, ok := e.Escape.(*ast.Literal); ok && string(l.Text) != `\` {
+	if l, ok := e.Escape.(*ast.Literal); e.Escape != nil && (!ok || string(l.Text) != `\`) {
 		w.write(" escape ")
-		w.writeExpr(l)
+		w.writeExpr(e.Escape)
 	}
 	w.write(")")
 	if e.Not {

@@ -40,12 +40,12 @@ func (w *deparser) writeQuery(q *ast.Query) {
 		if i > 0 {
 			w.write(either(i > distinct, " union all ", " union "))
 		}
-		braced := s.Parenthesized && (w.depth == 0 || len(q.Selects) == 1 && q.Order != nil)
+		braced := s.Parenthesized && (w.depth == 0 || len(q.Selects) == 1 && (q.Order != nil || q.Limit != nil))
 		w.write(either(braced, "(", ""))
 		w.writeSelect(s)
 		w.write(either(braced, ")", ""))
 	}
-	if len(q.Selects) > 1 || q.Selects[0].Limit != nil && q.Order != nil {
+	if len(q.Selects) > 1 || q.Limit != nil || q.Selects[0].Limit != nil && q.Order != nil {
 		w.writeOrder(" order by ", q.Order, nil)
 		w.writeLimit(q.Limit)
 	}

@@ -13,7 +13,7 @@ func BindVariables(s *Session, e Expression) Expression {
 	Walk(e, func(e Expression) bool {
 		switch e := e.(type) {
 		case *Variable:
-			frame = e.Frame
+			frame, known = e.Frame, known && e.Frame != nil
 		case SubqueryValue, *Parameter, Declared:
 			known = false
 		case Varying:

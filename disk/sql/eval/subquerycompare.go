@@ -45,6 +45,7 @@ func newSubqueryComparison(column, value Expression, sign int) *subqueryComparis
 		if !runtimeNumber(value) {
 			return nil
 		}
+	case ConvertsAtRunTime(c, value):
 	case !c.typ.IsTemporal() && c.Definition.Type != disk.TypeLongLong, !isSubqueryConstant(value):
 		return nil
 	}
@@ -57,6 +58,15 @@ func newSubqueryComparison(column, value Expression, sign int) *subqueryComparis
 	}
 	l.isMinMax = isSubqueryMinMax(l.value)
 	return l
+}
+
+// ConvertsAtRunTime reports whether a temporal column is compared with a value of another type that is the same in all
+// rows, but unknown to the planner. A date needs no conversion to be compared with a string.
+func ConvertsAtRunTime(column, value Expression) bool {
+	c, ok := column.(*Column)
+	t := value.Type()
+	return ok && c.typ.IsTemporal() && !t.IsTemporal() && t.Column != disk.TypeNull && (!c.typ.HasDate() || t.Class() != values.ClassString) &&
+		IsInvariant(value) && !IsFoldable(value)
 }
 
 // isSubqueryConstant reports whether a value comes from an uncorrelated subquery.

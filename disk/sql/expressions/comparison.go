@@ -172,7 +172,27 @@ func newBetween(s *eval.Session, x, low, high eval.Expression, not bool) (_ eval
 		eval.WarnInvalidDateBound(s, x, high)
 	}
 	b.low, b.high, err = eval.NewBetweenComparators(s, "between", &b.X, &b.Low, &b.High)
+	if err == nil && (eval.ConvertsAtRunTime(b.X, b.Low) || eval.ConvertsAtRunTime(b.X, b.High)) {
+		return b.asComparisons(s)
+	}
 	return b, err
+}
+
+// asComparisons compiles BETWEEN as two comparisons, so that each can convert its bound.
+func (b *Between) asComparisons(s *eval.Session) (eval.Expression, error) {
+	below, err := NewComparison(s, ast.OpGreaterOrEqual, b.X, b.Low)
+	if err != nil {
+		return nil, err
+	}
+	above, err := NewComparison(s, ast.OpLessOrEqual, b.X, b.High)
+	if err != nil {
+		return nil, err
+	}
+	both := NewAnd(below, above)
+	if b.Not {
+		return &Not{both, b.typ}, nil
+	}
+	return both, nil
 }
 
 func (b *Between) Operands() []eval.Expression { return []eval.Expression{b.X, b.Low, b.High} }

@@ -37,6 +37,8 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 	for i := range list {
 		if x.Type().IsTemporal() {
 			eval.BindParameter(s, x, &list[i])
+		} else if x.Type().Column == disk.TypeYear {
+			list[i] = eval.BindVariables(s, list[i])
 		}
 	}
 	once := allSameClassConstants(list)

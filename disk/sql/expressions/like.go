@@ -68,6 +68,7 @@ func newLike(s *eval.Session, args []eval.Expression, not bool) (eval.Expression
 	}
 	switch {
 	case len(args) > 2:
+		args[2] = eval.BindVariables(s, args[2])
 		constant := eval.IsConstant(args[2])
 		eval.Walk(args[2], func(e eval.Expression) bool {
 			_, query := e.(*SubqueryExpr)

@@ -162,12 +162,12 @@ func prepareRound(c *Call, s *eval.Session) error {
 	if len(c.Args) > 1 {
 		decimals, known = constantInt(s, c.Args[1])
 	}
-	negative := decimals < 0
+	negative := decimals < 0 || !known
 	to := max(decimals, 0)
 	c.typ = eval.NumberType(disk.TypeDouble, 0, t.Decimals, c.typ.Nullable)
 	c.typ.Unsigned = t.Unsigned
 	switch {
-	case !known:
+	case !known && (k != values.ClassInt || !eval.IsInvariant(c.Args[1])):
 		c.typ.Length = uint32(eval.DoubleWidth(t.Decimals))
 		if k == values.ClassDecimal {
 			c.typ.Column = disk.TypeDecimal
@@ -223,6 +223,9 @@ func round(c *Call, ctx *eval.Context, truncate bool) values.Value {
 	}
 	d := ctx.ToDecimal(&v)
 	to := int(min(decimals, int64(c.typ.Decimals)))
+	if c.typ.VariableScale { // a quotient has more digits than its type shows
+		to = int(min(decimals, values.ScaleMax, int64(max(c.typ.Decimals, uint8(d.Scale)))))
+	}
 	if truncate {
 		d = d.Truncate(to)
 	} else {

@@ -195,10 +195,10 @@ func reverse(c *Call, ctx *eval.Context) values.Value {
 
 // constantInt returns the value of an integer argument that is known at compile time.
 func constantInt(s *eval.Session, e eval.Expression) (n int, ok bool) {
-	if !eval.IsConstant(e) {
+	v, known := eval.ConstantValue(s, e)
+	if !known {
 		return 0, false
 	}
-	v, _ := eval.ConstantNonNull(s, e)
 	if v.Kind == values.Uint {
 		return int(min(v.Uint(), 1<<31-1)), true
 	}

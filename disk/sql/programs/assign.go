@@ -252,8 +252,7 @@ func readsEarlierTarget(items []ast.SelectItem, targets []assignTarget) (reads b
 				case *ast.UserVariable:
 					return strings.EqualFold(e.Name, t.user)
 				}
-				_, query := e.(*ast.Subquery)
-				return query
+				return ast.SubqueryOf(e) != nil
 			})
 			return !reads
 		})
@@ -278,7 +277,7 @@ func (s *selectInto) exec(r *frame) flow {
 	open := func() (err error) {
 		locals := r.locals(s.scope)
 		if s.chained {
-			locals.Assign = s.assignEarly(r)
+			locals.Assign, locals.assigned = s.assignEarly(r), s.targets[:len(s.targets)-1]
 		}
 		rows, err = r.host.OpenCursor(s.query, locals)
 		return err

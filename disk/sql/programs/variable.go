@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -148,9 +149,10 @@ type Locals struct {
 	Source *parser.Source // of the statement, in a procedure or an event
 	// Assign is set for a SELECT … INTO whose select list reads its own targets. It receives each value before the next
 	// one is evaluated.
-	Assign func(item int, v values.Value, t *values.Type)
-	scope  *scope
-	frame  *frame
+	Assign   func(item int, v values.Value, t *values.Type)
+	assigned []assignTarget // the variables that Assign changes while the statement runs
+	scope    *scope
+	frame    *frame
 }
 
 // Lookup returns the value and the type of a variable, or nil.
@@ -165,7 +167,9 @@ func (l *Locals) Lookup(name string) (*values.Value, *values.Type) {
 func (l *Locals) Variable(name string) eval.Expression {
 	if v := l.scope.findVariable(name); v != nil {
 		e := eval.NewVariable(v.slot, v.Name, v.Type)
-		e.Frame = l.Values
+		if !slices.Contains(l.assigned, assignTarget{local: v}) {
+			e.Frame = l.Values
+		}
 		return e
 	}
 	return nil
