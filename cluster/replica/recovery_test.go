@@ -126,3 +126,41 @@ func TestEvictionsOfAReplicaAreRecovered(t *testing.T) {
 	n.receive(frameRecords, set(n.store, 3, "{a}again", "new"))
 	n.wantRecovered(map[string]string{"{a}gone": "", "{a}again": "new"})
 }
+
+func TestEvictionFollowsTheResetInItsGroup(t *testing.T) {
+	n := openLogged(t, diotest.New())
+	n.receive(frameReset, resetFrame(1))
+	for _, key := range []string{"a", "b"} {
+		n.receive(frameRecords, set(n.store, 1, key, "old"))
+		evict(n.store, key)
+	}
+	n.wantRecovered(map[string]string{"a": "", "b": ""})
+}
+
+// A group ends while a frame is applied, and is long enough to end a batch of the recovery.
+func TestEvictionFollowsTheFrameOfItsItem(t *testing.T) {
+	n := openLogged(t, diotest.New())
+	records := set(n.store, 1, "a", "old")
+	n.env.Stream.BeginApply()
+	if err := effects.NewPlayers(n.store, nowMS, n.store.Handle(0)).Play(records, true); err != nil {
+		t.Fatal(err)
+	}
+	evict(n.store, "a")
+	n.keyspace.SetState("filler", make([]byte, 1<<20))
+	if err := n.keyspace.Sync(); err != nil {
+		t.Fatal(err)
+	}
+	n.logApplied(records)
+	n.env.Stream.EndApply()
+	n.wantRecovered(map[string]string{"a": ""})
+}
+
+func TestEvictionPrecedesAnEditInItsFrame(t *testing.T) {
+	n := openLogged(t, diotest.New())
+	n.receive(frameRecords, set(n.store, 1, "a", "old"))
+	n.env.Stream.BeginApply()
+	evict(n.store, "a")
+	n.logApplied(record.Append(nil, &record.Record{Kind: record.KindMark, Stamp: 2<<slotBits | uint64(slotOfA), Key: []byte("a")}))
+	n.env.Stream.EndApply()
+	n.wantRecovered(map[string]string{"a": ""})
+}

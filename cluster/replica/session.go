@@ -302,6 +302,8 @@ func (s *session) applyRecords(kind byte, b []byte, nowMS int64) (lost int, err 
 	if l.players == nil || nowMS-l.madeMS > playersAge {
 		l.players, l.madeMS = effects.NewPlayers(s.r.env.Store, nowMS, s.r.env.Store.Handle(s.loop)), nowMS
 	}
+	s.r.env.Stream.BeginApply()
+	defer s.r.env.Stream.EndApply()
 	if err := errors.Join(l.players.Play(f.records, true), l.players.Play(f.flushes, true)); err != nil {
 		return 0, err
 	}

@@ -103,9 +103,6 @@ func (b *Batch) effect(e *slab.Effect) (size int) {
 		return b.Put(r)
 	}
 	Describe(r, e.Kind, e.Stamp(), it)
-	if e.Seq == 0 && e.Kind == slab.KindEvict { // see Stream.Own
-		r.CAS = it.Stamp()
-	}
 	switch {
 	case e.Kind == slab.KindSet && it.IsObject() && (e.Change == nil || len(e.Change) > b.s.packedMost):
 		return b.wholeObject(e) // changes were not being logged when the command began, or they do not fit in one record

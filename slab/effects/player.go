@@ -122,10 +122,6 @@ func (p *Players) Play(records []byte, sorted bool) error {
 			} else {
 				p.States[string(r.Key)] = slices.Clone(r.Value)
 			}
-		case record.KindEvict:
-			r, _ := record.ParseChecked(records[at:])
-			stamp = replayStamp(&r)
-			fallthrough
 		default:
 			slot := stamp & slotMask
 			q := &p.players[slot&uint64(len(p.players)-1)]
@@ -189,15 +185,6 @@ func (p *Players) discard(b []byte) {
 		slots[mark&slotMask] = true
 	}
 	p.players[0].handle.RestoreDiscard(&slots)
-}
-
-// replayStamp returns the stamp with which a record is applied. An eviction on a replica is ordered directly after the
-// evicted item's last change.
-func replayStamp(r *record.Record) uint64 {
-	if r.Kind == record.KindEvict && r.Stamp>>slotBits == 0 && r.CAS != 0 {
-		return (r.CAS>>slotBits+1)<<slotBits | r.Stamp
-	}
-	return r.Stamp
 }
 
 // run is a player's goroutine.
@@ -291,7 +278,7 @@ func (q *player) change(c *slab.Change, r *record.Record) error {
 	if uint64(c.Key.Slot) != r.Stamp&slotMask {
 		return fmt.Errorf("%w: key %q does not belong to slot %d", ErrForeign, r.Key, r.Stamp&slotMask)
 	}
-	c.Kind, c.Stamp, c.Marks, c.Value = kindOf(r.Kind), replayStamp(r), slab.Marks(r.Bits), r.Value
+	c.Kind, c.Stamp, c.Marks, c.Value = kindOf(r.Kind), r.Stamp, slab.Marks(r.Bits), r.Value
 	c.Packed = r.Type == record.TypePacked
 	c.Spec.Flags, c.Spec.ExpiresAtMS, c.Spec.CAS = r.Flags, r.ExpiryMS, r.CAS
 	return nil

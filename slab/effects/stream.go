@@ -39,6 +39,8 @@ type Stream struct {
 	chunks  []record.Chunk
 	wait    *time.Timer // used by Cut
 
+	evictions replicaEvictions
+
 	packedMost int // maximum size of one part of a container; tests lower it
 }
 
@@ -117,7 +119,9 @@ func (s *Stream) Append(e slab.Effect) {
 		}
 	}
 	if s.own != nil && ownRemovals>>e.Kind&1 != 0 && !s.own(e.Slot) {
-		e.Seq = 0
+		if e.Seq = 0; e.Kind == slab.KindEvict && s.hurry != nil {
+			s.logReplicaEviction(e.Item)
+		}
 	}
 	b.appended += int64(h.effect(&e))
 	b.touched = group
@@ -133,8 +137,7 @@ const ownRemovals = 1<<slab.KindExpire | 1<<slab.KindEvict | 1<<slab.KindFlush
 
 // Own identifies the slots that this store owns. The other slots are replicas and carry their owner's sequences, which
 // cannot be compared with local ones. An expiry, eviction or flush in such a slot is therefore logged with sequence 0.
-// Replay ignores such an expiry or flush, because the item is dead anyway. An eviction names the stamp of its item, and
-// replay removes only that version. Own is called before the loops run.
+// Replay ignores such a record; evictions.go adds a second one for an eviction. Own is called before the loops run.
 func (s *Stream) Own(own func(slot uint16) bool) { s.own = own }
 
 // Keep appends records to the log, in call order. The caller has already applied them to the store. Other

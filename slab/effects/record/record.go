@@ -22,7 +22,7 @@ const (
 	KindTouch  Kind = 2 // the key's expiry changed
 	KindDelete Kind = 3 // a client removed the key
 	KindExpire Kind = 4 // the key expired
-	KindEvict  Kind = 5 // the key was evicted to free memory; on a replica, the sequence is 0 and CAS is the item's stamp
+	KindEvict  Kind = 5 // the key was evicted to free memory
 	KindFlush  Kind = 6 // an item that a flush had invalidated was removed
 	// KindFlushAll invalidates the items up to the marks in Value (marks.go). A mark with sequence 0 means that the
 	// slot's later records carry another store's sequences; earlier releases wrote such a mark instead of KindDiscard.
