@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"slices"
@@ -41,8 +42,7 @@ type Feed struct {
 	group   record.Group // the last group that was sent
 	order   []placed     // the records of a group, sorted
 
-	replaced   []int  // the client databases that were flushed during the dump by a change of the table
-	tableStamp uint64 // of the last table that arrived during the dump
+	replaced []int // the client databases that were flushed during the dump by a change of the table
 
 	queuedMu sync.Mutex
 	queued   []byte // commands from QueueCommand; guarded by queuedMu
@@ -86,6 +86,7 @@ func (f *Feed) Note() error {
 		if records == nil {
 			return nil
 		}
+		var tables []record.Record
 		for at := 0; at < len(records); {
 			r, n := record.ParseChecked(records[at:])
 			at += n
@@ -94,23 +95,23 @@ func (f *Feed) Note() error {
 				f.emptied = true // any key that exists afterwards will be recorded as changed
 			case r.Kind == record.KindState:
 			case r.DB == tableDB:
-				if !f.noteTable(tableOf(&r), r.Stamp) {
-					return ErrReplicaBehind
-				}
+				tables = append(tables, r)
 			default:
 				f.send(key{uint16(r.DB), string(r.Key)})
+			}
+		}
+		slices.SortFunc(tables, func(a, b record.Record) int { return cmp.Compare(a.Stamp, b.Stamp) }) // a group is ordered by loop
+		for i := range tables {
+			if !f.noteTable(tableOf(&tables[i])) {
+				return ErrReplicaBehind
 			}
 		}
 	}
 }
 
 // noteTable adopts a table of databases that arrives during the dump. The dump may precede or follow the change. That
-// does not matter for a flush, which is safe to repeat. It matters for a swap, so noteTable then returns false. It also
-// returns false if two loops' changes arrive out of order.
-func (f *Feed) noteTable(list []uint16, stamp uint64) bool {
-	if stamp < f.tableStamp {
-		return f.isTable(list)
-	}
+// does not matter for a flush, which is safe to repeat. It matters for a swap, so noteTable then returns false.
+func (f *Feed) noteTable(list []uint16) bool {
 	was := widened(f.databases, len(list))
 	list = widened(list, len(was))
 	for db, stored := range list {
@@ -122,7 +123,7 @@ func (f *Feed) noteTable(list []uint16, stamp uint64) bool {
 			f.replaced = append(f.replaced, db)
 		}
 	}
-	f.databases, f.tableStamp = list, stamp
+	f.databases = list
 	return true
 }
 

@@ -132,12 +132,6 @@ func widened(list []uint16, n int) []uint16 {
 	return list
 }
 
-// isTable reports whether list is equivalent to the replica's table of databases.
-func (t *translator) isTable(list []uint16) bool {
-	n := max(len(list), len(t.databases))
-	return slices.Equal(widened(list, n), widened(t.databases, n))
-}
-
 // moveDatabases swaps and flushes the replica's databases to match the last table in a group.
 func (t *translator) moveDatabases(records []byte) {
 	last, stamp := []uint16(nil), uint64(0)
