@@ -53,14 +53,21 @@ func (s *succession) findLosses() []string {
 
 // checkChanges refuses an upgrade that would lose run-time changes, the rows of MEMORY tables or the last copy of some
 // keys, unless the request accepts the loss. After this call, the slave creates no temporary tables.
-func (s *succession) checkChanges() error {
+func (s *succession) checkChanges() (err error) {
 	s.releaseSlave = s.node.mysql.HoldSlave(stopTimeout)
 	if losses := s.findLosses(); len(losses) > 0 && !s.request.AllowLoss {
-		return lossError("would", losses)
+		err = lossError("would", losses)
 	}
-	if !s.request.AllowLoss && !s.request.WithoutItems && s.node.risksLastCopy() {
+	if s.request.WithoutItems || !s.node.risksLastCopy() {
+		return err
+	}
+	if !s.request.AllowLoss {
+		if err != nil {
+			return fmt.Errorf("%w. In addition, %w", errLastCopy, err)
+		}
 		return errLastCopy
 	}
+	s.step("WARNING: the upgrade may lose keys, because this node has their last copy and no log")
 	return nil
 }
 

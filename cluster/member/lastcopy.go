@@ -2,6 +2,7 @@ package member
 
 import (
 	"context"
+	"net"
 	"slices"
 
 	"github.com/pandabeardb/panda/cluster/route"
@@ -19,9 +20,7 @@ func (n *Node) WouldLoseLastCopy(ctx context.Context) bool {
 	hasData := map[route.NodeID]bool{}
 	for _, m := range s.Members {
 		p := peers[int(m.ID)]
-		probe, cancel := context.WithTimeout(ctx, probeTimeout)
-		hasData[m.ID] = m.ID != self.ID && (m.Keeps || p.Alive && p.State.Generation == m.Generation && !n.refusesConnections(probe, &m))
-		cancel()
+		hasData[m.ID] = m.ID != self.ID && (m.Keeps || p.Alive && p.State.Generation == m.Generation && acceptsConnections(ctx, m.Address))
 	}
 	for slot := range uint16(route.Slots) {
 		row := s.Table.Replicas(slot)
@@ -34,4 +33,13 @@ func (n *Node) WouldLoseLastCopy(ctx context.Context) bool {
 		}
 	}
 	return false
+}
+
+// acceptsConnections probes a node, because gossip takes seconds to notice a death.
+func acceptsConnections(ctx context.Context, address string) bool {
+	c, err := (&net.Dialer{Timeout: dialMax}).DialContext(ctx, "tcp", address)
+	if err == nil {
+		c.Close()
+	}
+	return err == nil
 }
