@@ -55,7 +55,8 @@ func TestViewKeepsOperands(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (id INT) ENGINE=InnoDB", "")
 	g.run("INSERT INTO t VALUES (1)", "")
-	for _, item := range []string{"5 * (id IN (SELECT id FROM t))", "(id >= ALL (SELECT id FROM t)) + 4", "4 + ('a_' LIKE 'a|_' ESCAPE CHAR(124))"} {
+	for _, item := range []string{"5 * (id IN (SELECT id FROM t))", "(id >= ALL (SELECT id FROM t)) + 4", "4 + ((id IN (SELECT id FROM t)) BETWEEN 1 AND 2)",
+		"4 + ('a_' LIKE 'a|_' ESCAPE CHAR(124))"} {
 		g.run("CREATE OR REPLACE VIEW v AS SELECT "+item+" n FROM t", "")
 		g.run("SELECT n FROM v", "n\n5")
 	}

@@ -118,7 +118,7 @@ func (w *deparser) writePredicate(e ast.Expr) {
 		w.writeIn(e)
 	case *ast.Between:
 		w.write("(")
-		w.writeExpr(e.X)
+		w.writeOperand(e.X)
 		w.write(not(e.Not), " between ")
 		w.writeExpr(e.Low)
 		w.write(" and ")
@@ -294,7 +294,7 @@ func (w *deparser) writeIn(e *ast.In) {
 		w.writeInfix(e.X, either(e.Not, "<>", "="), e.List[0])
 	default:
 		w.write("(")
-		w.writeExpr(e.X)
+		w.writeOperand(e.X)
 		w.write(not(e.Not), " in (")
 		w.writeList(e.List)
 		w.write("))")
@@ -306,7 +306,7 @@ func (w *deparser) writeLike(e *ast.Like) {
 		w.write("(not(")
 	}
 	w.write("(")
-	w.writeExpr(e.X)
+	w.writeOperand(e.X)
 	w.write(" like ")
 	w.writeExpr(e.Pattern)
 	if l, ok := e.Escape.(*ast.Literal); e.Escape != nil && (!ok || string(l.Text) != `\`) {

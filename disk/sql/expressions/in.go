@@ -41,7 +41,11 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 			list[i] = eval.BindVariables(s, list[i])
 		}
 	}
+	if slices.ContainsFunc(list, func(e eval.Expression) bool { return eval.ColumnCount(e) == 1 && eval.ConvertsAtRunTime(x, e) }) {
+		return expandToOr(s, x, list, not)
+	}
 	once := allSameClassConstants(list)
+	converts := once && (x.Type().IsTemporal() || x.Type().Column == disk.TypeYear) // a cached item would not be converted
 	if in.date = commonDateType(append([]eval.Expression{x}, list...)); in.date != nil {
 		fixed := !slices.ContainsFunc(list, func(e eval.Expression) bool { return !eval.IsConstant(e) })
 		for i := range in.List {
@@ -76,7 +80,7 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 		}
 		_, literal := in.List[i].(*eval.Literal)
 		_, parameter := in.List[i].(*eval.Parameter)
-		if keep := literal || parameter || s.CachesConstants; keep != once && eval.ColumnCount(in.List[i]) == 1 && eval.IsConstant(in.List[i]) {
+		if keep := literal || parameter || s.CachesConstants; keep != once && !converts && eval.ColumnCount(in.List[i]) == 1 && eval.IsConstant(in.List[i]) {
 			in.List[i] = &eval.Cached{X: in.List[i]}
 		}
 		if err := in.addComparator(s, i, !once); err != nil {

@@ -173,6 +173,14 @@ func prepareRound(c *Call, s *eval.Session) error {
 			c.typ.Column = disk.TypeDecimal
 			c.typ.Length++
 			c.typ.VariableScale = eval.IsInvariant(c.Args[1]) // a value that is the same in all rows determines the scale as a constant would
+			const quotientScaleMin = 4
+			scale := int(t.Decimals)
+			if _, column := c.Args[0].(*eval.Column); c.typ.VariableScale && !column && scale >= quotientScaleMin { // it may be a quotient, whose hidden digits fill a group of nine
+				scale = min((scale+8)/9*9, values.ScaleMax)
+			}
+			if whole := t.Precision() - int(t.Decimals) + 1; scale > int(t.Decimals) || whole+scale > c.typ.Precision() {
+				c.typ.SetPrecision(min(whole+scale, values.PrecisionMax), uint8(max(int(t.Decimals), min(scale, values.PrecisionMax-whole))))
+			}
 		}
 	case t.Decimals == values.NotFixedDecimals || k == values.ClassDouble || k == values.ClassString:
 		c.typ.Decimals = uint8(min(to, values.NotFixedDecimals))
@@ -223,9 +231,6 @@ func round(c *Call, ctx *eval.Context, truncate bool) values.Value {
 	}
 	d := ctx.ToDecimal(&v)
 	to := int(min(decimals, int64(c.typ.Decimals)))
-	if c.typ.VariableScale { // a quotient has more digits than its type shows
-		to = int(min(decimals, values.ScaleMax, int64(max(c.typ.Decimals, uint8(d.Scale)))))
-	}
 	if truncate {
 		d = d.Truncate(to)
 	} else {

@@ -77,7 +77,7 @@ func prepareXML(c *Call, s *eval.Session) error {
 	}
 	c.setStringTypeBytes(eval.BlobLength, won)
 	c.typ.Nullable = true
-	if !eval.IsConstant(c.Args[1]) { // a variable of a stored program
+	if !eval.IsFoldable(c.Args[1]) { // a subquery, or a variable of a stored program
 		return nil
 	}
 	text, ok := eval.ConstantNonNull(s, c.Args[1])

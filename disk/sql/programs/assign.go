@@ -244,7 +244,8 @@ func (c *compiler) compileSelectInto(q *ast.Query, variables []ast.Expr) (step, 
 // readsEarlierTarget reports whether a select item may read a variable that an earlier item is assigned to.
 func readsEarlierTarget(items []ast.SelectItem, targets []assignTarget) (reads bool) {
 	for i := 1; i < min(len(items), len(targets)); i++ {
-		ast.Walk(items[i].Expr, func(e ast.Expr) bool {
+		item := &ast.Query{Selects: []*ast.Select{{Items: items[i : i+1]}}}
+		ast.WalkQuery(item, func(e ast.Expr) {
 			reads = reads || slices.ContainsFunc(targets[:i], func(t assignTarget) bool {
 				switch e := e.(type) {
 				case *ast.Column:
@@ -252,9 +253,8 @@ func readsEarlierTarget(items []ast.SelectItem, targets []assignTarget) (reads b
 				case *ast.UserVariable:
 					return strings.EqualFold(e.Name, t.user)
 				}
-				return ast.SubqueryOf(e) != nil
+				return t.local == nil && ast.SubqueryOf(e) != nil // a function in it may read the user variable
 			})
-			return !reads
 		})
 	}
 	return reads
