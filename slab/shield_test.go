@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// A cache that is full when its shield is enabled makes room for the keys gradually, a little with each of its own
-// writes.
+// If the cache is already full when its shield is enabled, it makes room for Redis keys gradually, a little with each
+// of its own writes.
 func TestShieldedCacheLeavesItsExcessGradually(t *testing.T) {
 	const limit, size = 32 << 20, 1000
 	s := newStore(t, Config{LimitBytes: limit, Loops: 1, Evict: true})

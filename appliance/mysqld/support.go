@@ -45,7 +45,7 @@ var Support = variables.Support.Join(support.Lists{
 		{Note: "set the individual options that these imply", Names: `safe_mode=OFF skip_new=OFF`},
 		{Note: "DATA DIRECTORY and INDEX DIRECTORY are ignored", Names: `symbolic_links=OFF`},
 		{Note: "prepared XA transactions are rolled back at the start", Names: `tc_heuristic_recover=ROLLBACK`},
-		{Note: "`panda export` reads damaged tables", Names: `innodb_force_load_corrupted=OFF`},
+		{Note: "use `panda export` to read damaged tables", Names: `innodb_force_load_corrupted=OFF`},
 		{Note: "panda initializes a new data directory automatically", Names: `bootstrap`, Refused: true},
 		{Note: "the process cannot change its root folder; systemd's RootDirectory= can", Names: `chroot`, Refused: true},
 	},

@@ -41,7 +41,7 @@ type Member struct {
 	Keeps      bool         `json:"keeps,omitempty"` // the member's data directory holds all its data, including replicas
 	Had        string       `json:"had,omitempty"`   // in phase Lost: the member's former target slots, as a bit set in base64
 
-	// Missed is the last epoch in which the member was reported stale, returned, or lost a slot that it should have. A
+	// Missed is the last epoch in which the member came back, was reported stale, or lost a slot that it should have. A
 	// sync that ended in an earlier epoch no longer counts.
 	Missed uint64 `json:"missed,omitempty"`
 

@@ -116,7 +116,7 @@ func appendTable(b []byte, head string, groups []Group) []byte {
 		}
 		note := g.Note
 		if g.Refused {
-			note += "; **the server does not start**"
+			note += "; **with this option, the server does not start**"
 		}
 		b = fmt.Appendf(b, "| %s | %s |\n", note, strings.Join(names, ", "))
 	}

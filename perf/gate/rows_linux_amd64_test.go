@@ -52,8 +52,8 @@ func (r *row) requests(text string, connection int) (list []string) {
 	return list
 }
 
-// groups returns, for each trace, the connections that send together. A pipeline shares no more memory than its single
-// requests do, so one connection is enough to measure it.
+// groups returns, for each trace, the connections that send together. A second connection reveals the memory that two
+// loops share. Pipelining adds no such sharing, so a pipeline is measured with one connection.
 func (r *row) groups() [][]int {
 	switch {
 	case r.depth > 0:

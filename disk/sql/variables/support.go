@@ -94,7 +94,7 @@ var Support = support.Lists{
 		{Note: "CREATE TABLE does not look for MyISAM files without a definition", Names: `keep_files_on_create=OFF`},
 		{Note: "error messages are in English", Names: `lc_messages=en_US|en_GB`},
 		{Note: "there are no performance_schema tables", Names: `performance_schema=OFF`},
-		{Note: "`panda export` reads damaged tables", Names: `innodb_force_recovery=0`, Refused: true},
+		{Note: "use `panda export` to read damaged tables", Names: `innodb_force_recovery=0`, Refused: true},
 	},
 }
 
