@@ -28,7 +28,7 @@ An unsupported option is either logged or refused; see docs/options.md.
   --skip-networking        listen only on the Unix socket
   --skip-grant-tables      check no logins or privileges
   --user=NAME              run as this user
-  --panda-trial            run on a copy of a data directory, beside the original
+  --panda-trial            --datadir is a copy; do not disturb the original server
   --panda-admin=ADDRESS    serve metrics, health and the console, e.g. 127.0.0.1:8088
   --verbose --help         list the variables after reading the options
 `

@@ -15,7 +15,7 @@ var exitHelp = &Exit{}
 var flags = []option{
 	{short: 'p', long: "port", arg: required, state: Effective, set: setPort,
 		help: "-p, --port=<num>          TCP port (default: 11211; 0: none, -1: any free one)",
-		note: "TCP port; 0 none, -1 any free one"},
+		note: "TCP port; 0 disables TCP, and -1 picks a free port"},
 	{short: 'U', long: "udp-port", arg: required, state: Effective, set: setUDPPort,
 		help: "-U, --udp-port=<num>      UDP port (default: 0, off); this host only, unless\n" +
 			"                          -o panda_udp_clients names others",
@@ -34,7 +34,7 @@ var flags = []option{
 		help: "-l, --listen=<addr>       comma-separated addresses to listen on (default: all);\n" +
 			"                          each may have its own port: host:port,\n" +
 			"                          [v6]:port, proto[ascii]:tag[name]:host:port",
-		note: "addresses: names, numbers, `host:port`, `[v6]:port`, lists, repeated; `proto[ascii]:` and `tag[…]:` prefixes"},
+		note: "addresses: names, numbers, `host:port`, `[v6]:port`, or lists of these; may be repeated; accepts `proto[ascii]:` and `tag[…]:` prefixes"},
 	{short: 'd', long: "daemon", state: Effective,
 		set:  func(p *parser, _ string) *Exit { p.c.Daemon = true; return nil },
 		help: "-d, --daemon              run as a daemon",

@@ -165,7 +165,7 @@ func (p *parser) finishFlash() *Exit {
 // flashSettings are the settings of the section flash.
 var flashSettings = []setting{
 	{name: "flash.files", kind: list, initial: "",
-		help:   "Files for values that do not fit in memory, each with its size: \"/mnt/d1/panda.flash:50GB\". Keys stay in memory. A start discards the files' contents, except in a warm restart from memory.file.",
+		help:   "Files for values that do not fit in memory, each with its size: \"/mnt/d1/panda.flash:50GB\". Keys stay in memory. The files' contents are discarded at startup, except in a warm restart from memory.file.",
 		reason: "you must choose the disk",
 		set:    setFlashFiles},
 	{name: "flash.page_size", kind: size, initial: "8MB", min: 1 << 20, max: 1 << 30,
@@ -185,7 +185,7 @@ var flashSettings = []setting{
 		reason: "as in memcached",
 		set:    func(p *parser, v value) error { p.c.Memcache.Settings.ExtRecacheRate = int(v.n); return nil }},
 	{name: "flash.reads", kind: integer, initial: "8", min: 1, max: 64,
-		help:   "Threads for flash reads that the kernel cannot do asynchronously; outside Linux, for all reads.",
+		help:   "Threads for flash reads that the kernel cannot do asynchronously. On systems other than Linux, they do all flash reads.",
 		reason: "flash serves 8 parallel reads about as fast as one",
 		set:    func(p *parser, v value) error { p.c.Flash.Threads, p.c.Flash.Depth = int(v.n), 1; return nil }},
 }

@@ -14,7 +14,7 @@ type IO struct {
 
 var ioSettings = []setting{
 	{name: "io.mode", kind: text, initial: "auto", choices: []string{"auto", "io_uring", "epoll"},
-		help:   "How loops read and write sockets: io_uring batches the system calls, epoll makes one for each. With auto, the environment variable PANDA_IO may choose.",
+		help:   "How loops read and write sockets: io_uring batches the system calls, while epoll needs a call for each read or write. With auto, the environment variable PANDA_IO can select the mode.",
 		reason: "io_uring where the kernel allows it, and otherwise epoll",
 		set:    func(p *parser, v value) error { p.c.IO.Mode = emptyIfAuto(v.text); return nil }},
 	{name: "io.gather_us", kind: integer, initial: "0", min: 1, max: gatherMaxUS, zero: "no waiting",
@@ -23,7 +23,7 @@ var ioSettings = []setting{
 		set:    func(p *parser, v value) error { p.c.IO.Gather = time.Duration(v.n) * time.Microsecond; return nil }},
 	{name: "io.numa", kind: text, initial: "auto", choices: []string{"auto", "on", "off"},
 		help:   "On a machine with several NUMA nodes: pin loops to nodes, interleave item memory, and serve a connection near its receive queue.",
-		reason: "on only if panda has the machine to itself: it may use all processors, and runs a loop for each core",
+		reason: "enabled only if panda has the machine to itself, meaning that it may use all processors, and runs a loop for each core",
 		set:    func(p *parser, v value) error { p.c.IO.NUMA = emptyIfAuto(v.text); return nil }},
 }
 

@@ -32,7 +32,7 @@ var persistSettings = []setting{
 		set:    func(p *parser, v value) error { p.c.Persist.Mode = v.text; return nil }},
 	{name: "persist.fsync", kind: text, initial: "everysec", flag: "fsync", choices: []string{"always", "everysec", "no"},
 		help:   "When the log is synced to disk: before each reply, every second, or when the system chooses.",
-		reason: "as in Redis; a power failure loses at most a second, and a killed process 20 ms",
+		reason: "as in Redis; a power failure loses at most a second, and killing the process loses at most 20 ms",
 		set:    func(p *parser, v value) error { p.c.Persist.Fsync = v.text; return nil }},
 	{name: "persist.folder", kind: text, initial: PersistFolder, flag: "data",
 		help:   "The data directory for logs and snapshots, on a local disk. A relative path starts at the current directory, or at a systemd unit's StateDirectory=.",

@@ -47,7 +47,7 @@ const (
 var redisSettings = []setting{
 	{name: "redis.listen", kind: list, initial: redisDefault, flag: "redis-listen",
 		help:   "Addresses for Redis: host, host:port, [v6]:port; \"*\" is all, [] is none. The default port is 6379.",
-		reason: "loopback only. The default address is skipped if its port is taken. It is also skipped if memcache requires a password, a certificate or the Unix socket, because Redis clients can see memcache's items. Use localhost:6379 to force it",
+		reason: "loopback only. The default address is skipped if its port is taken. It is also skipped if memcache requires a password, a certificate or the Unix socket, because Redis clients can see memcache's items. Specify localhost:6379 to listen there regardless",
 		set:    setRedisAddresses},
 	{name: "redis.config", kind: text, initial: "", zero: "none",
 		help:   "A redis.conf with Redis's parameters, among them its password and TLS. Addresses, memory and persistence still come from panda's settings.",

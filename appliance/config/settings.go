@@ -255,7 +255,7 @@ var nodeSettings = []setting{
 		reason: "only users of this host can reach the admin port, and they can reach Redis and MySQL directly anyway",
 		set:    func(p *parser, v value) error { p.c.NoDataPages = !v.truth; return nil }},
 	{name: "admin.cluster_commands", kind: text, initial: "auto", choices: []string{"auto", "anyone", "owner"},
-		help:   "Who may create join tokens, change the cluster, take snapshots and profiles, and see key names. The value auto allows any user of this host, as long as no protocol requires a login. Otherwise it allows only root, the node's user (on Linux) and clients that give the admin port's password. The value anyone always allows any user of this host. The value owner is like auto, except that only root and the node's user can ever change the cluster.",
+		help:   "Who may create join tokens, change the cluster, take snapshots and profiles, and see key names. The value auto allows any user of this host, as long as no protocol requires a login. Otherwise it allows only root, the node's user (on Linux) and clients that give the admin port's password. If set to anyone, it always allows any user of this host. The value owner is like auto, except that only root and the node's user can ever change the cluster.",
 		reason: "a node that joins can read all keys, so the admin port must not get around a login",
 		set:    func(p *parser, v value) error { p.c.AdminCommands = v.text; return nil }},
 	{name: "admin.password_file", kind: text, initial: "", zero: "no password",

@@ -166,7 +166,7 @@ var suboptions = []option{
 	{long: "ssl_kernel_tls", state: Accepted, set: setKernelTLS, note: "the event loops encrypt; kernel TLS is not used"},
 	{long: "ssl_min_version", state: Effective, want: "Missing ssl_min_version argument", set: setMinVersion,
 		help: "   - ssl_min_version:     0 = TLS 1.0, 1 = TLS 1.1, 2 = TLS 1.2 (default), 3 = TLS 1.3",
-		note: "0 TLS 1.0, 1 1.1, 2 1.2 (default), 3 1.3"},
+		note: "0 = TLS 1.0, 1 = TLS 1.1, 2 = TLS 1.2 (default), 3 = TLS 1.3"},
 }
 
 // Reasons why several options have no effect.

@@ -40,14 +40,14 @@ var Support = variables.Support.Join(support.Lists{
 		{Note: "error messages are in English", Names: `language=english`},
 		{Note: "max_allowed_packet is the limit", Names: `max_long_data_size`},
 		{Note: "memory is not locked", Names: `memlock=OFF`},
-		{Note: "resource limits count per account", Names: `old_style_user_limits=OFF`},
+		{Note: "resource limits always apply per account", Names: `old_style_user_limits=OFF`},
 		{Note: "the server does not wait for a port that is in use", Names: `port_open_timeout=OFF`},
 		{Note: "set the individual options that these imply", Names: `safe_mode=OFF skip_new=OFF`},
 		{Note: "DATA DIRECTORY and INDEX DIRECTORY are ignored", Names: `symbolic_links=OFF`},
-		{Note: "prepared XA transactions are rolled back at the start", Names: `tc_heuristic_recover=ROLLBACK`},
+		{Note: "prepared XA transactions are rolled back at startup", Names: `tc_heuristic_recover=ROLLBACK`},
 		{Note: "use `panda export` to read damaged tables", Names: `innodb_force_load_corrupted=OFF`},
 		{Note: "panda initializes a new data directory automatically", Names: `bootstrap`, Refused: true},
-		{Note: "the process cannot change its root folder; systemd's RootDirectory= can", Names: `chroot`, Refused: true},
+		{Note: "the process cannot change its root directory; use systemd's RootDirectory= instead", Names: `chroot`, Refused: true},
 	},
 })
 

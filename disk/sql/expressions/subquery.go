@@ -143,7 +143,7 @@ func (q noWarning) Eval(ctx *eval.Context) values.Value {
 	return q.Expression.Eval(ctx).WithoutWarning()
 }
 
-// useConstantItem compares with the selected item as a constant, if it is one.
+// useConstantItem makes IN and NOT IN compare directly with a constant, if the subquery selects one.
 func (q *SubqueryExpr) useConstantItem() {
 	if c, ok := q.Subquery.(eval.PlannedSubquery); ok && q.isMembershipTest() && c.Constant() != nil {
 		q.cells = c.Constant()

@@ -26,7 +26,7 @@ var Support = support.Lists{
 		{Note: "transactions", Names: `autocommit completion_type innodb_flush_log_at_trx_commit innodb_lock_wait_timeout innodb_rollback_on_timeout
 			innodb_table_locks lock_wait_timeout transaction_isolation transaction_read_only tx_isolation tx_read_only`},
 		{Note: "table locks of MyISAM and MEMORY; `concurrent_insert = ALWAYS` acts as `AUTO`", Names: `concurrent_insert low_priority_updates sql_low_priority_updates`},
-		{Note: "OFF limits a column of an InnoDB key to 767 bytes", Names: `innodb_large_prefix`},
+		{Note: "when OFF, each column of an InnoDB key is limited to 767 bytes", Names: `innodb_large_prefix`},
 		{Note: "with FORCE, the automatic repair of a MyISAM table may drop damaged rows", Names: `myisam_recover_options`},
 		{Note: "panda's own: the version that is reported to clients, such as 5.7.44", Names: `panda_reported_version`},
 		{Note: "replication as a slave", Names: `init_slave max_relay_log_size relay_log relay_log_index relay_log_info_file relay_log_purge relay_log_recovery
@@ -48,7 +48,7 @@ var Support = support.Lists{
 		{Note: "read-only variables that describe the server or the session; `--version` prints the version", Names: descriptive},
 	},
 	NoEffect: []support.Group{
-		{Note: "sizes of buffers and caches that panda does not have or sizes itself", Names: `back_log big_tables bulk_insert_buffer_size join_buffer_size
+		{Note: "panda either lacks these buffers and caches, or chooses their sizes itself", Names: `back_log big_tables bulk_insert_buffer_size join_buffer_size
 			key_buffer_size key_cache_age_threshold key_cache_block_size key_cache_division_limit large_pages max_length_for_sort_data max_tmp_tables
 			multi_range_count net_buffer_length net_retry_count preload_buffer_size query_alloc_block_size query_prealloc_size range_alloc_block_size
 			read_buffer_size read_rnd_buffer_size sql_big_tables sql_buffer_result table_definition_cache tmp_table_size
@@ -75,7 +75,7 @@ var Support = support.Lists{
 		{Note: "a slave commits its position with the rows, and fetches the relay log again after a crash", Names: `sync_master_info sync_relay_log
 			sync_relay_log_info`},
 		{Note: "panda never delays a slave, and MySQL 5.5 does not use `rpl_recovery_rank` either", Names: `innodb_replication_delay rpl_recovery_rank`},
-		{Note: "semi-synchronous replication logs only when it starts and stops waiting", Names: `rpl_semi_sync_master_trace_level rpl_semi_sync_slave_trace_level`},
+		{Note: "semi-synchronous replication writes a log message only when it starts or stops waiting", Names: `rpl_semi_sync_master_trace_level rpl_semi_sync_slave_trace_level`},
 		{Note: "as in MySQL, these need `performance_schema`", Names: `performance_schema_events_waits_history_long_size performance_schema_events_waits_history_size
 			performance_schema_max_cond_classes performance_schema_max_cond_instances performance_schema_max_file_classes
 			performance_schema_max_file_handles performance_schema_max_file_instances performance_schema_max_mutex_classes
@@ -91,7 +91,7 @@ var Support = support.Lists{
 		{Note: "AUTO_INCREMENT has only one lock mode", Names: `innodb_autoinc_lock_mode=1`},
 		{Note: "gaps are locked as the isolation level says; use READ COMMITTED", Names: `innodb_locks_unsafe_for_binlog=OFF`},
 		{Note: "invalid table options cause warnings, never errors", Names: `innodb_strict_mode=OFF`},
-		{Note: "CREATE TABLE does not look for MyISAM files without a definition", Names: `keep_files_on_create=OFF`},
+		{Note: "CREATE TABLE does not look for leftover MyISAM files that have no table definition", Names: `keep_files_on_create=OFF`},
 		{Note: "error messages are in English", Names: `lc_messages=en_US|en_GB`},
 		{Note: "there are no performance_schema tables", Names: `performance_schema=OFF`},
 		{Note: "use `panda export` to read damaged tables", Names: `innodb_force_recovery=0`, Refused: true},
