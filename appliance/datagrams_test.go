@@ -71,7 +71,7 @@ func TestDatagramsAreOffByDefault(t *testing.T) {
 	}
 }
 
-// TestDatagramsAreAnswered checks that UDP binds loopback once, in place of all other addresses of -l, and that
+// TestDatagramsAreAnswered checks that UDP binds loopback once, in place of the non-loopback addresses of -l, and that
 // statistics show -l as given.
 func TestDatagramsAreAnswered(t *testing.T) {
 	port := ports.Free(t)

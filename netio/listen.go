@@ -117,7 +117,7 @@ func listenTCP(l Listener) (*listener, error) {
 }
 
 // listenUnix first removes any socket file left by an earlier process, as memcached does. It sets the file mode before
-// it calls listen(2), so no client can connect in between.
+// it calls listen(2), so no client can connect before the mode is set.
 func listenUnix(l Listener) (*listener, error) {
 	if len(l.Address) > unixPathMax {
 		return nil, errUnixPath

@@ -122,7 +122,7 @@ func (r *Replay) find(b *Backup, s *ShardTables) (*shardLog, error) {
 	}
 	base, _, _ := logNumber(from.File)
 	if stopBase, _, _ := logNumber(r.Position.File); r.Position.File != "" && (stopBase != base || isAfter(*from, r.Position)) {
-		return nil, fmt.Errorf("the --until position must be in the same binary log as the backup's position (%s), and not before it", from)
+		return nil, fmt.Errorf("the --until position must be at or after the backup's position (%s), in a log file with the same base name", from)
 	}
 	dir, advice := r.Dir, "use --binlog-dir to name the directory that holds the log"
 	if s.Shard != topology.HomeShard {

@@ -107,7 +107,7 @@ func spreadLoops(nodes []Node, loops int) (loopNodes []int) {
 	return loopNodes
 }
 
-// NodeOfCPU returns the index in Nodes of a processor's node, or -1 if the plan does not include that node.
+// NodeOfCPU returns the index in Nodes of a processor's node, or -1 if the plan does not include that processor.
 func (p *Plan) NodeOfCPU(cpu int) int {
 	if uint(cpu) >= uint(len(p.cpuNodes)) {
 		return -1

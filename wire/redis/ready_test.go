@@ -87,7 +87,8 @@ func TestRepliesWait(t *testing.T) {
 	}
 }
 
-// TestFullLog checks that writes wait until the log has accepted the earlier changes, and that reads never wait.
+// TestFullLog checks that writes wait until the log has accepted the earlier changes, and that a full log does not
+// block reads.
 func TestFullLog(t *testing.T) {
 	r, log := newLogRig(t)
 	c := r.dial()
