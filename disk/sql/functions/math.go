@@ -231,6 +231,9 @@ func round(c *Call, ctx *eval.Context, truncate bool) values.Value {
 	}
 	d := ctx.ToDecimal(&v)
 	to := int(min(decimals, int64(c.typ.Decimals)))
+	if c.typ.VariableScale { // a quotient can have more digits than its type shows
+		to = int(min(decimals, values.ScaleMax, int64(max(c.typ.Decimals, uint8(d.Scale)))))
+	}
 	if truncate {
 		d = d.Truncate(to)
 	} else {
