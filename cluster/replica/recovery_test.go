@@ -139,6 +139,12 @@ func TestEvictionFollowsTheResetInItsGroup(t *testing.T) {
 
 // A group ends while a frame is applied, and is long enough to end a batch of the recovery.
 func TestEvictionFollowsTheFrameOfItsItem(t *testing.T) {
+	evictDuringFrame(t, nil)
+	evictDuringFrame(t, record.Append(nil, &record.Record{Kind: record.KindMark, Stamp: 2<<slotBits | uint64(slotOfA), Key: []byte("a")}))
+}
+
+// evictDuringFrame evicts a key between its set and the rest of the same frame.
+func evictDuringFrame(t *testing.T, rest []byte) {
 	n := openLogged(t, diotest.New())
 	records := set(n.store, 1, "a", "old")
 	n.env.Stream.BeginApply()
@@ -150,7 +156,7 @@ func TestEvictionFollowsTheFrameOfItsItem(t *testing.T) {
 	if err := n.keyspace.Sync(); err != nil {
 		t.Fatal(err)
 	}
-	n.logApplied(records)
+	n.logApplied(append(records, rest...))
 	n.env.Stream.EndApply()
 	n.wantRecovered(map[string]string{"a": ""})
 }

@@ -202,6 +202,7 @@ func (q *player) run(wait *sync.WaitGroup) {
 func (q *player) play(records []byte, sorted bool) error {
 	if sorted {
 		q.sort()
+		evictionsFirst(q.inOrder, records)
 	} else {
 		q.at, q.inOrder = q.inOrder[:0], q.at
 	}
@@ -250,6 +251,19 @@ func (q *player) sort() {
 	for _, end := range q.ends {
 		sortShard(q.inOrder[from:end])
 		from = end
+	}
+}
+
+// evictionsFirst moves each eviction before the other records with the same sequence. Only a replica's eviction can share
+// a sequence, and it happened before the owner's change with that sequence.
+func evictionsFirst(sorted []place, records []byte) {
+	for i := 1; i < len(sorted); i++ {
+		for j := i; j > 0 && sorted[j-1].key == sorted[j].key; j-- {
+			if kind, _, _ := record.Peek(records[sorted[j].at:]); kind != record.KindEvict {
+				break
+			}
+			sorted[j-1], sorted[j] = sorted[j], sorted[j-1]
+		}
 	}
 }
 
