@@ -437,7 +437,7 @@ func (l *Log) Close() error {
 			return err
 		}
 		l.files.Publish()
-		return l.MarkClosed(l.files.End().File)
+		return errors.Join(l.files.Close(), l.MarkClosed(l.files.End().File)) // a closed file has durable checksums
 	})
 	return errors.Join(err, l.files.Close())
 }

@@ -40,6 +40,13 @@ func (w *checksumWriter) publish() (err error) {
 
 func (w *checksumWriter) discard() { w.written = w.published }
 
+// sync makes the stored records durable. A failure only leaves bytes without a checksum.
+func (w *checksumWriter) sync() {
+	if w.file != nil {
+		w.file.Sync()
+	}
+}
+
 // close makes the records of the published bytes durable. A failure only leaves bytes without a checksum.
 func (w *checksumWriter) close() {
 	if w.file != nil {

@@ -125,6 +125,7 @@ func (s *Set) create(name string, head []byte) error {
 	dir, _ := path.Split(s.options.Base)
 	s.indexMu.Lock()
 	defer s.indexMu.Unlock()
+	s.sums.sync() // recovery completes only the checksums of the index's last file
 	content := append([]byte(magic), head...)
 	sums, err := s.createChecksums(dir+name, content)
 	var f dio.File

@@ -84,13 +84,14 @@ func must(t testing.TB, c *sql.Session, text string) {
 
 // verifyLog requires right checksums for the whole binary log.
 func (s *server) verifyLog() error {
+	const rotateBytes = uint64(binlog.HeaderSize + 8 + len("log.000001")) // a crash during a rotation leaves this event unchecked
 	for _, f := range s.BinaryLog().Files().List() {
 		v, err := s.BinaryLog().Files().NewVerifier(f.Name)
 		if err != nil {
 			return err
 		}
 		err = v.Verify(0, uint64(f.Size))
-		if v.Close(); err != nil || v.End() != uint64(f.Size) {
+		if v.Close(); err != nil || v.End() != uint64(f.Size) && v.End()+rotateBytes != uint64(f.Size) {
 			return fmt.Errorf("%s has %d bytes, and checksums for %d: %v", f.Name, f.Size, v.End(), err)
 		}
 	}
