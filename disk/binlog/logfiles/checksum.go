@@ -81,7 +81,11 @@ func parseRecord(b []byte) record {
 		return record{}
 	}
 	end := binary.LittleEndian.Uint64(b[8:])
-	return record{int64(binary.LittleEndian.Uint64(b)), int64(end &^ irreversibleBit), binary.LittleEndian.Uint32(b[16:]), end&irreversibleBit != 0}
+	r := record{int64(binary.LittleEndian.Uint64(b)), int64(end &^ irreversibleBit), binary.LittleEndian.Uint32(b[16:]), end&irreversibleBit != 0}
+	if r.start < 0 || r.start > r.end {
+		return record{}
+	}
+	return r
 }
 
 // A Verifier compares a log file with the checksums that it had when the Verifier was opened.

@@ -134,3 +134,25 @@ func TestCommitDoesNotAllocate(t *testing.T) {
 		t.Errorf("%v allocations", n)
 	}
 }
+
+// FuzzChecksums adds a well-formed record with an arbitrary range, and arbitrary bytes, to the checksums of a log.
+// Verification must end, and may fail only with ErrChecksum.
+func FuzzChecksums(f *testing.F) {
+	f.Add(int64(0), int64(10), uint8(0), []byte{})
+	f.Add(int64(-5), int64(10), uint8(1), []byte("torn"))
+	f.Add(int64(1<<62), int64(1), uint8(3), []byte{})
+	f.Fuzz(func(t *testing.T, start, end int64, position uint8, tail []byte) {
+		folder := diotest.New()
+		s := newSet(t, folder, "head")
+		commit(t, s, "one", "two")
+		var encoded [recordSize]byte
+		(&record{start: start, end: end}).encode(&encoded)
+		sums, err := folder.Open(ChecksumPath(firstFile), 0)
+		must(t, err)
+		_, err = sums.WriteAt(append(encoded[:], tail...), int64(position%8)*recordSize)
+		must(t, err, sums.Close())
+		if err := verifyFrom(t, s, int64(position)); !errors.Is(err, ErrChecksum) {
+			must(t, err)
+		}
+	})
+}

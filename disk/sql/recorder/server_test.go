@@ -85,17 +85,30 @@ func must(t testing.TB, c *sql.Session, text string) {
 // verifyLog requires right checksums for the whole binary log.
 func (s *server) verifyLog() error {
 	const rotateBytes = uint64(binlog.HeaderSize + 8 + len("log.000001")) // a crash during a rotation leaves this event unchecked
-	for _, f := range s.BinaryLog().Files().List() {
+	files := s.BinaryLog().Files().List()
+	for i, f := range files {
 		v, err := s.BinaryLog().Files().NewVerifier(f.Name)
 		if err != nil {
 			return err
 		}
 		err = v.Verify(0, uint64(f.Size))
-		if v.Close(); err != nil || v.End() != uint64(f.Size) && v.End()+rotateBytes != uint64(f.Size) {
+		interrupted := i < len(files)-1 && v.End()+rotateBytes == uint64(f.Size) && s.isInUse(f.Name)
+		if v.Close(); err != nil || v.End() != uint64(f.Size) && !interrupted {
 			return fmt.Errorf("%s has %d bytes, and checksums for %d: %v", f.Name, f.Size, v.End(), err)
 		}
 	}
 	return nil
+}
+
+// isInUse reports whether a log file was never closed.
+func (s *server) isInUse(name string) bool {
+	r, err := s.BinaryLog().Files().NewReader(name, logfiles.FirstOffset)
+	if err != nil {
+		return false
+	}
+	defer r.Close()
+	format, err := r.Next()
+	return err == nil && format[binlog.FlagsOffset]&binlog.FlagInUse != 0
 }
 
 // eachEvent reads the whole binary log.
