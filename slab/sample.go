@@ -45,9 +45,9 @@ type candidate struct {
 	cache bool
 }
 
-// idleWeights scale a key's idle time under LRU. Each of the key's first three uses lowers the weight. After the third
-// use, the weight is a third of its initial value.
-var idleWeights = [...]int64{12, 8, 6, 4}
+// idleWeights scale a key's idle time under LRU. The key's first use halves the weight, and its second use lowers the
+// weight to a third.
+var idleWeights = [...]int64{12, 6, 4, 4}
 
 func weightedIdle(v *victim, slot uint64, it Item) int64 {
 	return idleWeights[slot&freqMask>>freqShift] * int64(2*idleSeconds(v.now, it.accessed())+1)
