@@ -24,8 +24,9 @@ const (
 	// memory holds.
 	warmRounds, countedRounds = 15, 6
 	roundsPerMemory           = 4
-	// If panda was the larger server, counting restarts with more memory for Valkey, up to countsMax times.
-	countsMax = 4
+	// Counting restarts with more memory for the smaller server, up to countsMax times, if panda was the larger server
+	// or Valkey was larger by more than gapMaxMB. That gap is one huge page plus marginBytes.
+	countsMax, gapMaxMB = 6, 2.5
 	// Panda's limit is adjusted settledRounds before the counted rounds. Valkey's limit tracks panda's size during the
 	// first chasedRounds, and again after that adjustment.
 	chasedRounds, settledRounds = 4, 4
@@ -134,7 +135,9 @@ func (w *workload) run(sides *[2]side) {
 	defer tick.Stop()
 	for round := range warmRounds + countsMax*countedRounds {
 		if round >= warmRounds && (round-warmRounds)%countedRounds == 0 {
-			if round > warmRounds && sides[0].meanResidentMB <= sides[1].meanResidentMB {
+			if gapMB := sides[1].meanResidentMB - sides[0].meanResidentMB; gapMB > gapMaxMB {
+				catchUp(sides)
+			} else if round > warmRounds && gapMB >= 0 {
 				return
 			}
 			for i := range sides {
