@@ -309,6 +309,7 @@ func TestWritten(t *testing.T) {
 		t.Fatal(err)
 	}
 	original, ours := sides(t, seed)
+	seen := map[string]bool{}
 	for line := range strings.Lines(string(text)) {
 		statement, changes := strings.TrimSpace(line), ""
 		if statement == "" || statement[0] == '#' {
@@ -318,10 +319,17 @@ func TestWritten(t *testing.T) {
 			changes = m[1]
 		}
 		a, b := original.ask(t, statement, changes), ours.ask(t, statement, changes)
-		if kind, want, have := a.apart(&b, true); kind != "" && kind != "repeats" && !strings.Contains(string(intended), "\n"+kind+" "+statement+"\n") {
+		kind, want, have := a.apart(&b, true)
+		entry := kind + " " + statement + "\n"
+		if seen[entry] = true; kind != "" && kind != "repeats" && !strings.Contains(string(intended), "\n"+entry) {
 			t.Errorf("%s of %s\n\twant %s\n\thave %s", kind, statement, want, have)
 		} else if *inputFile != "" {
 			t.Logf("%s\n\t%.300s", statement, fmt.Sprint(a.failed, a.rows, a.types, a.warnings))
+		}
+	}
+	for entry := range strings.Lines(string(intended)) {
+		if *inputFile == "" && entry != "\n" && entry[0] != '#' && !seen[entry] {
+			t.Errorf("this listed difference no longer occurs: %s", entry)
 		}
 	}
 }
