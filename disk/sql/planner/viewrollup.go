@@ -84,10 +84,10 @@ func columnNames(all []ast.Expr) []string {
 			switch e := e.(type) {
 			case *ast.Column:
 				names = append(names, e.Name)
-			case *ast.In:
-				known = known && e.Query == nil
-			case *ast.Subquery, *ast.Exists, *ast.Quantified, *ast.Star, *ast.Parameter:
+			case *ast.Star, *ast.Parameter:
 				known = false
+			default:
+				known = known && ast.SubqueryOf(e) == nil
 			}
 			return known
 		})
