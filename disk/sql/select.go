@@ -70,19 +70,24 @@ func (e *deferredEnd) End(s *Status) error {
 	return nil
 }
 
+// selectLimit returns how many rows sql_select_limit allows. It applies to a client's queries without LIMIT.
+func (s *Session) selectLimit(plan *planner.Query) int64 {
+	if n := s.variables.SelectLimit; n < math.MaxInt64 && s.calls.locals == nil && plan.Limit == nil && (plan.Union != nil || plan.Selects[0].Limit == nil) {
+		return int64(n)
+	}
+	return math.MaxInt64
+}
+
 // sendResultSet runs a plan and sends its columns and rows.
 func (s *Session) sendResultSet(plan *planner.Query, p *planner.Planner, parameters []values.Value, out Output) error {
 	ctx := s.newEvalContext(p, parameters)
 	defer executor.ReleaseDerivedTables(ctx)
 	var rows int64
-	most := int64(math.MaxInt64) // sql_select_limit applies to queries without LIMIT
-	if n := s.variables.SelectLimit; n < math.MaxInt64 && s.calls.locals == nil && plan.Limit == nil && (len(plan.Selects) > 1 || plan.Selects[0].Limit == nil) {
-		most = int64(n)
-	}
-	executor.Send(ctx, plan, results.ConvertedColumns(plan), most < math.MaxInt64, func(row []values.Value) bool {
+	most, countsAll := s.selectLimit(plan), plan.Selects[0].CalcFoundRows
+	send := func(row []values.Value) bool {
 		var err error
 		if rows == most {
-			return false
+			return countsAll
 		}
 		if rows == 0 { // an error before the first row is sent without a result set
 			err = out.Columns(results.ColumnsAfterRows(plan.ForMetadata(ctx.ImpossibleWhere, true), ctx.ConvertedBase))
@@ -95,8 +100,11 @@ func (s *Session) sendResultSet(plan *planner.Query, p *planner.Planner, paramet
 			return false
 		}
 		rows++
-		return true
-	})
+		return rows < most || countsAll
+	}
+	if most > 0 || countsAll {
+		executor.Send(ctx, plan, results.ConvertedColumns(plan), most < math.MaxInt64, send)
+	}
 	if ctx.Err != nil {
 		return ctx.Err
 	}
@@ -105,7 +113,7 @@ func (s *Session) sendResultSet(plan *planner.Query, p *planner.Planner, paramet
 			return err
 		}
 	}
-	if !plan.Selects[0].CalcFoundRows {
+	if !countsAll {
 		s.evalSession.FoundRows = ctx.SkippedRows + rows
 	}
 	s.evalSession.RowCount = -1
@@ -131,6 +139,9 @@ func (s *Session) selectInto(into *ast.Into, plan *planner.Query, p *planner.Pla
 		}
 	}
 	executor.RunAssigning(ctx, plan, early, func(row []values.Value) bool {
+		if rows == 1 && s.selectLimit(plan) == 1 {
+			return plan.Selects[0].CalcFoundRows
+		}
 		if rows++; rows > 1 {
 			ctx.Fail(errno.New(errno.TooManyRows))
 			return false
