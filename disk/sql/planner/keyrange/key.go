@@ -132,11 +132,18 @@ const (
 // encode converts a value that is not NULL to the part's storage format, and appends it to dst.
 func (p *Part) encode(dst []byte, v *values.Value, t *values.Type, zone *time.Location) ([]byte, fit) {
 	c := p.Definition
-	if v.IsTemporal() && c.Type.IsInteger() {
+	if v.IsTemporal() && (c.Type.IsInteger() || c.Type == disk.TypeFloat || c.Type == disk.TypeDouble || c.Type == disk.TypeBit) {
 		*v = v.AsInteger()
 	}
-	if c.Type == disk.TypeBit && v.Kind == values.Int && v.Int() < 0 { // it would be stored as the maximum value
-		return nil, unequal
+	if c.Type == disk.TypeBit {
+		switch {
+		case v.IsEnum():
+			*v = v.AsInteger()
+		case v.Kind == values.String: // it would be stored as bytes, but is compared as a number
+			return nil, unknown
+		case v.Kind == values.Int && v.Int() < 0: // it would be stored as the maximum value
+			return nil, unequal
+		}
 	}
 	stored, problem, err := values.Store(dst, v, t, c, p.form, values.StoreOptions{Zone: zone, DateMode: values.AllowInvalid})
 	switch dated := hasDate(c.Type); {
@@ -156,6 +163,8 @@ func (p *Part) encode(dst []byte, v *values.Value, t *values.Type, zone *time.Lo
 		return stored, unordered
 	case problem.Code == 0 && p.represents(stored, v, zone):
 		return stored, exact
+	case c.Type == disk.TypeYear && v.Int() > 0 && v.Int() < 100: // only a constant is compared with its century added
+		return stored, unordered
 	}
 	return stored, nearest
 }
