@@ -22,7 +22,17 @@ func TestLittleMemory(t *testing.T) {
 		rows = append(rows, fmt.Sprintf("(%d, %d, %s, %d.125)", i, i*31%1777, s, i%500))
 	}
 	g.run("INSERT INTO t VALUES "+strings.Join(rows, ","), "")
+	// The memory limit follows the server's free memory, so it can rise during a query.
+	g.run("CREATE FUNCTION more_memory() RETURNS INT BEGIN SET sort_buffer_size = 1 << 30; RETURN 1; END", "")
 	for _, query := range []string{
+		"SELECT s, COUNT(*) FROM t WHERE id <> 2900 OR more_memory() GROUP BY s",
+		"SELECT DISTINCT s FROM t WHERE id <> 2900 OR more_memory() ORDER BY s",
+		"SELECT s FROM t UNION SELECT s FROM t WHERE id <> 2900 OR more_memory() ORDER BY s",
+		"SELECT DISTINCT s, SUM(n) FROM t GROUP BY id DESC",
+		"(SELECT s FROM t ORDER BY id DESC LIMIT 3000) UNION (SELECT 'last')",
+		"SELECT (@n := @n + 1) DIV 2 pair FROM t, (SELECT @n := 0) v GROUP BY pair",
+		"SELECT (@n := @n + 1) DIV 2 pair, SUM(n) FROM t, (SELECT @n := 0) v GROUP BY pair",
+		"SELECT s, @n := @n + 1 FROM t, (SELECT @n := 0) v GROUP BY s",
 		"SELECT s, id, n FROM t ORDER BY s, k DESC",
 		"SELECT DISTINCT s, n FROM t ORDER BY 1, 2",
 		"SELECT DISTINCT s FROM t ORDER BY CONCAT(s, 'a')",

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
@@ -20,15 +21,17 @@ type distinctSet struct {
 	arena            []byte
 	rowArena         []values.Value // backing memory for rows
 	bytes            int
-	spilled          *spill.Buffer // each row is followed by the caller's extra values
+	spilled          *spill.Buffer // each row is followed by the caller's extra values and by its sequence number
 	lastWasDuplicate bool          // if set, the next row is looked up before it is copied
 }
 
 func newDistinctSet(types []*values.Type) *distinctSet {
 	s := &distinctSet{types: types}
-	for _, t := range types {
+	flags := make([]bool, 2*len(types))
+	s.key.descending, s.key.sortsAsString = flags[:len(types)], flags[len(types):]
+	for i, t := range types {
 		s.key.collations = append(s.key.collations, collation.Comparer(t.Collation))
-		s.key.descending = append(s.key.descending, false)
+		s.key.sortsAsString[i] = !t.SortsByNumber()
 		if t.Column == disk.TypeTimestamp { // a TIMESTAMP is compared as a point in time
 			s.key.types = types
 		}
@@ -49,9 +52,8 @@ func (s *distinctSet) releaseBlock(b *spill.Block) { b.Release(0, (s.rows.Len()+
 // add reports whether a row is new. It returns false for a spilled row. eachSpilled returns that row later, with the
 // extra values that the callback `more` supplied.
 func (s *distinctSet) add(ctx *eval.Context, row []values.Value, more func() []values.Value) bool {
-	whole := row
 	space := spillSpace(ctx)
-	full := s.bytes > space.Memory
+	full := s.spilled != nil || s.bytes > space.Memory // the limit can rise, but a row must not be in both places
 	if s.lastWasDuplicate || full {
 		if s.lastWasDuplicate = s.rows.Has(row); s.lastWasDuplicate {
 			return false
@@ -61,9 +63,7 @@ func (s *distinctSet) add(ctx *eval.Context, row []values.Value, more func() []v
 		if s.spilled == nil {
 			s.spilled = spill.NewBuffer(space, s.key.compare)
 		}
-		if more != nil {
-			whole = append(whole[:len(whole):len(whole)], more()...)
-		}
+		whole := slices.Concat(row, more(), []values.Value{values.OfInt(int64(s.spilled.Len()))})
 		if err := s.spilled.Add(whole); err != nil {
 			ctx.Fail(err)
 		}
@@ -93,12 +93,17 @@ const (
 	rowsPerAllocation = 32 // rows whose memory is allocated together
 )
 
-// eachSpilled passes every distinct spilled row, with its extra values, to the callback.
+// eachSpilled passes every distinct spilled row, with its extra values, to the callback. The rows keep the order in
+// which they were added.
 func (s *distinctSet) eachSpilled(ctx *eval.Context, each func(row, more []values.Value) bool) {
 	if s.spilled == nil || ctx.Err != nil {
 		return
 	}
 	defer s.spilled.Close()
+	unique := spill.NewBuffer(spillSpace(ctx), func(a, b []values.Value) int {
+		return cmp.Compare(a[len(a)-1].Uint64(), b[len(b)-1].Uint64())
+	})
+	defer unique.Close()
 	n := len(s.key.collations)
 	var last []values.Value
 	readBuffered(ctx, s.spilled, func(whole []values.Value) bool {
@@ -110,6 +115,12 @@ func (s *distinctSet) eachSpilled(ctx *eval.Context, each func(row, more []value
 		for i := range last {
 			last[i], room = whole[i].Retain(room)
 		}
-		return each(whole[:n:n], whole[n:])
+		if err := unique.Add(whole); err != nil {
+			ctx.Fail(err)
+		}
+		return ctx.Err == nil
 	})
+	if ctx.Err == nil {
+		readBuffered(ctx, unique, func(whole []values.Value) bool { return each(whole[:n:n], whole[n:len(whole)-1]) })
+	}
 }

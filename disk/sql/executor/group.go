@@ -163,7 +163,8 @@ func (g *aggregator) findByKeys(level int) *group {
 	if found := g.table.find(&g.probe); found != nil {
 		return found
 	}
-	if space := spillSpace(g.ctx); g.bytes > space.Memory && level == len(g.s.Group) && g.maySpill() {
+	// The memory limit can rise during the query, but a group that may have spilled rows must not be created in memory.
+	if space := spillSpace(g.ctx); (g.spilled != nil || g.bytes > space.Memory) && level == len(g.s.Group) && g.maySpill() {
 		if g.spilled == nil {
 			g.spilled = &spilledGroups{aggregator: g, rows: spill.NewBuffer(space, g.key.compare)}
 		}

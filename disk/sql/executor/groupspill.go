@@ -19,9 +19,14 @@ type spilledGroups struct {
 	next      *group         // nil after the last group
 }
 
-// add spills the current joined row.
+// add spills the current joined row. Its keys precede it, and the items that are evaluated for every row follow it.
 func (l *spilledGroups) add() {
 	l.scratch = packRows(append(l.scratch[:0], l.probe.keys...), l.ctx, l.s.Tables)
+	if l.s.EarlyPerRow {
+		l.probe.earlyValues = nil
+		l.evalEarlyItems(&l.probe)
+		l.scratch = append(l.scratch, l.probe.earlyValues...)
+	}
 	if err := l.rows.Add(l.scratch); err != nil {
 		l.ctx.Fail(err)
 	}
@@ -98,14 +103,11 @@ func (l *spilledGroups) advance() {
 			return
 		}
 		unpackRows(l.lookahead[len(l.s.Group):], l.ctx, l.s.Tables, make([]disk.Row, len(l.s.Tables)))
-		if l.next == nil {
-			copy(l.probe.keys, l.lookahead)
-			l.next = l.newGroup(len(l.s.Group))
-		}
 		mark := l.ctx.Mark()
-		for _, c := range l.next.accumulators {
-			c.Add(l.ctx)
+		if l.next == nil {
+			l.beginGroup()
 		}
+		l.accumulate(l.next)
 		l.ctx.Release(mark)
 		var err error
 		if l.lookahead, err = l.reader.Next(); err != nil {
@@ -114,6 +116,19 @@ func (l *spilledGroups) advance() {
 		if n%killCheckRows == 0 && checkKilled(l.ctx) {
 			return
 		}
+	}
+}
+
+// beginGroup creates the group of the lookahead row, which must be current.
+func (l *spilledGroups) beginGroup() {
+	copy(l.probe.keys, l.lookahead)
+	l.next = l.newGroup(len(l.s.Group))
+	if !l.s.EarlyPerRow {
+		l.evalEarlyItems(l.next)
+		return
+	}
+	for _, v := range l.lookahead[len(l.lookahead)-len(l.s.EarlyItems):] {
+		l.next.earlyValues = append(l.next.earlyValues, v.Clone())
 	}
 }
 

@@ -1,7 +1,6 @@
 package executor
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -111,18 +110,17 @@ type selectRun struct {
 
 // An execution is the state of one run of a SELECT.
 type execution struct {
-	each        func([]values.Value) bool
-	store       func(item int, v values.Value) // see RunInto; nil if rows are returned whole
-	late        []int                          // items that the row callback evaluates; see RunAssigning
-	onRow       func() bool                    // receives the joined rows of an UPDATE or DELETE
-	limit       limiter
-	distinct    *distinctSet
-	sort        *sorter
-	spilledSort *sorter // sorts the rows that DISTINCT spilled, if the other rows arrive sorted
-	groups      *aggregator
-	rowsSent    int  // rows returned from the temporary table
-	inSubquery  bool // the enclosing expression keeps values in the context's memory, which must not be released
-	streaming   bool // rows are returned while the join is running
+	each       func([]values.Value) bool
+	store      func(item int, v values.Value) // see RunInto; nil if rows are returned whole
+	late       []int                          // items that the row callback evaluates; see RunAssigning
+	onRow      func() bool                    // receives the joined rows of an UPDATE or DELETE
+	limit      limiter
+	distinct   *distinctSet
+	sort       *sorter
+	groups     *aggregator
+	rowsSent   int  // rows returned from the temporary table
+	inSubquery bool // the enclosing expression keeps values in the context's memory, which must not be released
+	streaming  bool // rows are returned while the join is running
 }
 
 // beginRun returns the compiled form of a plan, ready to run. The caller must call finish.
@@ -239,9 +237,6 @@ func (r *selectRun) run() {
 	}
 	if r.distinct != nil {
 		r.distinct.eachSpilled(ctx, r.emitSpilled)
-	}
-	if r.spilledSort != nil && ctx.Err == nil {
-		r.spilledSort.each(ctx, r.send)
 	}
 	if r.sort != nil && ctx.Err == nil {
 		r.sort.each(ctx, r.send)
@@ -479,39 +474,23 @@ func (r *selectRun) asStored(i int, v values.Value) values.Value {
 	return r.ctx.StoreInTempColumn(v, r.s.Items[i].Expr.Type(), r.s.TempColumns[i])
 }
 
-// sortKeys returns the ORDER BY values of the current row.
-func (r *selectRun) sortKeys() []values.Value {
-	switch {
-	case r.sort != nil:
-		return r.sort.evalKeys(r.ctx, r.row)
-	case len(r.s.Order) == 0:
-		return nil
-	case r.spilledSort == nil:
-		r.spilledSort = newSorter(r.ctx, r.s.Order, 0)
-	}
-	return r.spilledSort.evalKeys(r.ctx, r.row)
-}
-
 // keysAndCarriedRows returns the extra values that DISTINCT stores with a spilled row.
 func (r *selectRun) keysAndCarriedRows() []values.Value {
-	return packRows(r.sortKeys(), r.ctx, r.s.Carried)
+	var keys []values.Value
+	if r.sort != nil {
+		keys = r.sort.evalKeys(r.ctx, r.row)
+	}
+	return packRows(keys, r.ctx, r.s.Carried)
 }
 
 // emitSpilled passes on a row that DISTINCT spilled and found to be unique only at the end.
-func (r *selectRun) emitSpilled(row, keys []values.Value) bool {
+func (r *selectRun) emitSpilled(row, extra []values.Value) bool {
 	r.counters.distinct.countRow()
-	sort := cmp.Or(r.sort, r.spilledSort)
-	if r.s.Carried != nil {
-		n := 0
-		if sort != nil {
-			n = len(sort.orders)
-		}
-		row, keys = slices.Concat(row, keys[n:]), keys[:n]
+	if r.sort == nil {
+		return r.send(append(row, extra...))
 	}
-	if sort != nil {
-		return sort.addWithKeys(r.ctx, keys[:len(keys):len(keys)], row)
-	}
-	return r.send(row)
+	n := len(r.sort.orders)
+	return r.sort.addWithKeys(r.ctx, extra[:n:n], append(row, extra[n:]...))
 }
 
 // allTrue reports whether all conditions are true.

@@ -56,7 +56,15 @@ func (s *Select) finalize() {
 // planItemEvaluation finds the volatile items of a group. MySQL 5.5 evaluates them when a row arrives, which the idioms
 // with user variables rely on.
 func (s *Select) planItemEvaluation() {
-	if !s.Grouped || s.Rollup {
+	if !s.Grouped {
+		return
+	}
+	if s.Rollup { // other items are evaluated again for the summary rows
+		for key, o := range s.Group {
+			if o.Item >= 0 && volatileOrAssigns(o.Expr) {
+				s.EarlyItems = append(s.EarlyItems, EarlyItem{o.Item, key})
+			}
+		}
 		return
 	}
 	for i := range s.Items {
@@ -112,11 +120,15 @@ func (q *Query) planTempColumns() {
 }
 
 // sortsDistinctBits reports whether an item is a BIT column by which a DISTINCT is ordered. MySQL's temporary table
-// stores it as an integer, and the client receives the integer.
+// stores it as an integer, and the client receives the integer. A column that equals a constant is not sorted.
 func (s *Select) sortsDistinctBits(item int) bool {
 	c, ok := s.Items[item].Expr.(*eval.Column)
 	return ok && c.Definition.Type == disk.TypeBit && s.distinctAsGroupBy() &&
-		slices.ContainsFunc(s.Order, func(o SortKey) bool { return sameColumn(o.Expr, c) })
+		slices.ContainsFunc(s.Order, func(o SortKey) bool { return sameColumn(o.Expr, c) }) &&
+		!s.nest.anyCondition(func(e eval.Expression) bool {
+			value := equatedValue(e, c)
+			return value != nil && eval.IsConstant(value)
+		})
 }
 
 // groupsByIndex reports whether an index of the first table returns the groups in order and ORDER BY needs no other
