@@ -1,6 +1,7 @@
 package mysql
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 
@@ -80,8 +81,35 @@ func (c *conn) query(p []byte) error {
 	if len(p) > 0 && p[len(p)-1] == 0 {
 		p = p[:len(p)-1]
 	}
+	if c.client.LocalFiles && mayLoadFile(p, c.client.MultiStatements) {
+		p = bytes.Clone(p) // the packets of the file reuse the input buffer
+	}
 	defer c.endReply()
 	return c.session.Run(p, c.beginReply(false))
+}
+
+// mayLoadFile reports whether a query may contain LOAD DATA or LOAD XML. Most are ruled out by their first letter.
+func mayLoadFile(text []byte, multiStatements bool) bool {
+	const keyword, lowerCase = "infile", 0x20
+	if len(text) < len(keyword) {
+		return false
+	}
+	if first := text[0] | lowerCase; 'a' <= first && first <= 'z' && first != 'l' {
+		if !multiStatements {
+			return false
+		}
+		end := bytes.IndexByte(text, ';')
+		if end < 0 {
+			return false
+		}
+		text = text[end:]
+	}
+	for ; len(text) >= len(keyword); text = text[1:] {
+		if text[2]|lowerCase == keyword[2] && bytes.EqualFold(text[:len(keyword)], []byte(keyword)) {
+			return true
+		}
+	}
+	return false
 }
 
 // beginReply returns the connection's result, ready for the next command.

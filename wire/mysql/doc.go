@@ -14,7 +14,8 @@
 // # Ownership
 //
 // A command runs on one goroutine, and an idle connection has none. A command's packet points into
-// the connection's input buffer and is valid until the command ends.
+// the connection's input buffer and is valid until the command ends. Receiving a file reuses that
+// buffer, so a query that may ask for one is copied.
 //
 // # Invariants
 //

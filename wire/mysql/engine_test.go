@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -28,6 +29,8 @@ type engine struct {
 	settings  Settings
 	run       func(s *session, text string, out results.Output) error
 	patience  time.Duration // the timeout for logins
+
+	overwritten atomic.Bool // the text of a query has changed while it ran
 
 	mu       sync.Mutex
 	sessions []*session
@@ -75,7 +78,12 @@ func (s *session) Run(text []byte, out results.Output) error {
 	if s.engine.run == nil {
 		return out.End(&results.Status{Flags: results.StatusAutocommit})
 	}
-	return s.engine.run(s, string(text), out)
+	before := string(text)
+	err := s.engine.run(s, before, out)
+	if string(text) != before {
+		s.engine.overwritten.Store(true)
+	}
+	return err
 }
 
 func (s *session) Prepare(text []byte) (Statement, error) {

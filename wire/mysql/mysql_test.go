@@ -230,6 +230,43 @@ func TestFiles(t *testing.T) {
 	}
 }
 
+// A pacedFile sends a piece whenever the server has handled the one before.
+type pacedFile struct {
+	pieces  int
+	handled chan struct{}
+}
+
+func (f *pacedFile) Read(p []byte) (int, error) {
+	<-f.handled
+	if f.pieces--; f.pieces < 0 {
+		return 0, io.EOF
+	}
+	return copy(p, strings.Repeat("x", 2000)), nil
+}
+
+func TestFileDoesNotOverwriteItsQuery(t *testing.T) {
+	e, handled := newEngine(), make(chan struct{}, 1)
+	e.run = func(_ *session, _ string, out results.Output) error {
+		err := out.File("Reader::paced", func([]byte) error {
+			handled <- struct{}{}
+			return nil
+		})
+		return errors.Join(err, out.End(&results.Status{}))
+	}
+	handled <- struct{}{}
+	client.RegisterReaderHandler("paced", func() io.Reader { return &pacedFile{8, handled} })
+	defer client.DeregisterReaderHandler("paced")
+	c := mustConnect(t, serve(t, e), "multiStatements=true")
+	for _, prefix := range slices.Repeat([]string{"", " ", "/* import */", "DO 1;"}, 4) {
+		if _, err := c.(driver.ExecerContext).ExecContext(t.Context(), prefix+"LOAD DATA LOCAL InFile 'f'", nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if e.overwritten.Load() {
+		t.Error("the file has overwritten the text of a query")
+	}
+}
+
 // TestHangUp tests KILL: the connection ends, and the session is closed.
 func TestHangUp(t *testing.T) {
 	e := newEngine()
