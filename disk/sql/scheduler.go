@@ -30,6 +30,7 @@ type eventScheduler struct {
 	host    schedulerHost
 	mu      sync.Mutex // held while the scheduler starts or stops
 	serving bool
+	paused  bool          // event_scheduler is OFF while the server is serving
 	stop    chan struct{} // nil while stopped
 	process infoschema.Process
 	running sync.WaitGroup
@@ -48,7 +49,10 @@ func (s *eventScheduler) Serve(host schedulerHost, log func(text string)) {
 func (s *eventScheduler) SetEnabled(on bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	on = on && s.serving
+	if on = on && s.serving; on && s.paused {
+		s.SkipMissed(time.Now().Add(-time.Second)) // an event that the previous statement created still starts
+	}
+	s.paused = s.serving && !on
 	switch {
 	case on && s.stop == nil:
 		s.stop = make(chan struct{})

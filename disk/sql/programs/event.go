@@ -189,22 +189,36 @@ func (d *EventDefinition) Next(after time.Time) (next time.Time, ok bool) {
 	return next, d.Ends.IsZero() || !next.After(d.Ends)
 }
 
-// nextRecurrence returns the first recurrence after the given time, which must not precede the event's start.
+// nextRecurrence returns the first recurrence after the given time, which must not precede the event's start. The
+// schedule follows the local time of the event's zone, so a daily event keeps its hour when the clocks change.
 func (d *EventDefinition) nextRecurrence(after time.Time) time.Time {
-	if seconds := d.Every * partSeconds(d.Unit); seconds > 0 {
-		period := time.Duration(seconds) * time.Second
+	period := time.Duration(d.Every*partSeconds(d.Unit)) * time.Second
+	if period > 0 && time.Hour%period == 0 { // the event continues through a repeated hour
 		return d.Starts.Add((after.Sub(d.Starts)/period + 1) * period)
 	}
-	months := d.Every
-	if d.Unit == ast.UnitYear {
-		months *= 12
+	zone := d.Starts.Location()
+	start, now := wallClock(d.Starts), wallClock(after.In(zone))
+	months, passed := 0, 0
+	if period > 0 {
+		passed = int(now.Sub(start) / period)
+	} else {
+		if months = d.Every; d.Unit == ast.UnitYear {
+			months *= 12
+		}
+		passed = ((now.Year()-start.Year())*12 + int(now.Month()-start.Month())) / months
 	}
-	passed := (after.Year()-d.Starts.Year())*12 + int(after.Month()-d.Starts.Month())
-	n := passed / months * months
-	if next := addMonths(d.Starts, n); next.After(after) {
-		return next
+	for n := passed; ; n++ {
+		local := values.TemporalOf(addMonths(start, n*months).Add(time.Duration(n) * period))
+		if seconds, _ := local.Unix(zone); seconds > after.Unix() {
+			return time.Unix(seconds, 0).In(zone)
+		}
 	}
-	return addMonths(d.Starts, n+months)
+}
+
+// wallClock returns the UTC time that has the same date and time of day as t.
+func wallClock(t time.Time) time.Time {
+	local := values.TemporalOf(t)
+	return timeOf(&local, time.UTC)
 }
 
 // addMonths adds months to a time, clamping the day to the end of a shorter month.

@@ -7,6 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 func event(t *testing.T, schedule string) (*EventDefinition, error) {
@@ -105,5 +106,48 @@ func TestMissedEventsAtStartup(t *testing.T) {
 	}
 	if ran, last := e.markExecuted(second, second.at); last || ran.Status != "ENABLED" || !earliest().at.Equal(second.at.Add(time.Hour)) {
 		t.Errorf("%+v, last: %v, then %v", ran, last, earliest().at)
+	}
+}
+
+func TestScheduleFollowsItsZone(t *testing.T) {
+	for _, c := range []struct {
+		zone                string
+		unit                ast.Unit
+		starts, after, want string // the last two are in UTC
+	}{
+		{"+02:00", ast.UnitMonth, "2030-01-01 00:30:00", "2030-01-31 22:30:00", "2030-02-28 22:30:00"},
+		{"-05:00", ast.UnitMonth, "2030-01-31 23:00:00", "2030-04-01 01:00:00", "2030-04-01 04:00:00"},
+		{"+02:00", ast.UnitYear, "2030-01-01 00:00:00", "2030-12-31 22:00:00", "2031-12-31 22:00:00"},
+		{"Europe/Berlin", ast.UnitDay, "2024-01-01 23:30:00", "2024-07-01 00:00:00", "2024-07-01 21:30:00"},
+		{"Europe/Berlin", ast.UnitDay, "2024-01-01 02:30:00", "2024-03-30 01:30:00", "2024-03-31 01:00:00"},
+		{"Europe/Berlin", ast.UnitDay, "2024-01-01 02:30:00", "2024-10-27 00:30:00", "2024-10-28 01:30:00"},
+		{"Europe/Berlin", ast.UnitMinute, "2024-01-01 00:00:00", "2024-10-27 00:59:00", "2024-10-27 01:00:00"},
+	} {
+		zone, _, ok := values.ParseTimeZone(c.zone)
+		if !ok {
+			t.Fatalf("unknown zone %s", c.zone)
+		}
+		e := EventDefinition{Status: "ENABLED", Every: 1, Unit: c.unit}
+		e.Starts, _ = time.ParseInLocation(time.DateTime, c.starts, zone)
+		after, _ := time.Parse(time.DateTime, c.after)
+		if next, _ := e.Next(after); next.UTC().Format(time.DateTime) != c.want {
+			t.Errorf("%+v: the next execution is at %v", c, next.UTC())
+		}
+	}
+}
+
+func TestSkipMissed(t *testing.T) {
+	created := time.Date(2030, 1, 31, 12, 0, 0, 0, time.UTC)
+	for schedule, want := range map[string]time.Time{"EVERY 1 DAY": created.AddDate(0, 0, 1), "AT '2030-01-31 12:00'": created} {
+		d, err := event(t, schedule)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var e EventQueue
+		e.Put(d, created)
+		e.SkipMissed(created.Add(time.Hour))
+		if first, _ := e.earliest(); !first.at.Equal(want) {
+			t.Errorf("%s is due at %v, want %v", schedule, first.at, want)
+		}
 	}
 }

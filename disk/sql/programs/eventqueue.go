@@ -47,6 +47,17 @@ func (e *EventQueue) Put(d *EventDefinition, now time.Time) {
 	e.wake()
 }
 
+// SkipMissed cancels the executions of recurring events that were due before t.
+func (e *EventQueue) SkipMissed(t time.Time) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for key, one := range e.all {
+		if !one.at.IsZero() && one.at.Before(t) {
+			e.all[key] = &queuedEvent{one.EventDefinition, one.nextDue(t)}
+		}
+	}
+}
+
 // Drop removes the event with d's name, even if it has run since d was looked up.
 func (e *EventQueue) Drop(d *EventDefinition) {
 	e.mu.Lock()
