@@ -247,11 +247,11 @@ func (w *Writer) implicitDefault(c *disk.Column) []byte {
 		return jsondoc.Value{}.AppendBinary(nil)
 	}
 	v, t := values.OfInt(0), values.Type{Column: disk.TypeLongLong, Collation: collation.Binary}
-	if c.Type.IsString() || c.Type == disk.TypeEnum || c.Type == disk.TypeSet {
+	if c.Type.IsString() {
 		v, t = values.OfString([]byte{}), values.Type{Column: disk.TypeVarString, Collation: max(c.Collation, 1)}
 	}
 	value, _, _ := values.Store(nil, &v, &t, c, w.form, w.EvalSession.StoreOptions())
-	return value
+	return values.PadBinary(c, value)
 }
 
 // currentTimestamp returns the statement's start time in the format of a TIMESTAMP or DATETIME column.

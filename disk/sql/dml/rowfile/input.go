@@ -30,14 +30,19 @@ type input struct {
 const bufferSize = 64 << 10
 
 func newInput(r io.Reader, charset uint16) input {
-	in := input{file: bufio.NewReaderSize(r, bufferSize), text: []byte{}}
-	if info, _ := collation.Lookup(charset); info.CharMax > 1 && !strings.HasPrefix(info.Charset, "utf8") {
-		in.multibyte = collation.CharsetOf(charset)
-	}
+	in := input{file: bufio.NewReaderSize(r, bufferSize), text: []byte{}, multibyte: multibyteCharset(charset)}
 	if charset != collation.Binary {
 		in.skipByteOrderMark()
 	}
 	return in
+}
+
+// multibyteCharset returns a collation's character set if the later bytes of its characters can look like ASCII, or nil.
+func multibyteCharset(id uint16) *collation.Charset {
+	if info, _ := collation.Lookup(id); info.CharMax > 1 && !strings.HasPrefix(info.Charset, "utf8") {
+		return collation.CharsetOf(id)
+	}
+	return nil
 }
 
 // ErrUTF16 is the error for a file that starts with the byte order mark of UTF-16.

@@ -12,13 +12,18 @@ import (
 // A Writer writes rows. Write errors are reported by Flush.
 type Writer struct {
 	*Format
-	w   *bufio.Writer
-	raw bool // INTO DUMPFILE: no separators or escapes
+	w         *bufio.Writer
+	multibyte *collation.Charset // of the current value; see multibyteCharset
+	raw       bool               // INTO DUMPFILE: no separators or escapes
 }
 
 // NewWriter returns a Writer. If `plain` is set, it writes values without separators or escapes, as for INTO DUMPFILE.
 func NewWriter(w io.Writer, f *Format, plain bool) *Writer {
-	return &Writer{Format: f, w: bufio.NewWriter(w), raw: plain}
+	format := *f
+	if len(format.lineEnd) == 0 {
+		format.lineEnd = format.fieldEnd
+	}
+	return &Writer{Format: &format, w: bufio.NewWriter(w), raw: plain}
 }
 
 // Flush writes the buffered data.
@@ -39,9 +44,12 @@ func (w *Writer) WriteRow(row []values.Value, types []*values.Type) {
 			w.w.Write(text)
 			continue
 		}
+		charset := t.Collation
 		if t.Class() == values.ClassString && w.Charset != collation.Binary && t.Collation != collation.Binary {
 			text, _ = values.ConvertCharset(nil, text, t.Collation, w.Charset)
+			charset = w.Charset
 		}
+		w.multibyte = multibyteCharset(charset)
 		if w.Fixed() {
 			w.padded(text, row[i].IsNull(), t)
 		} else {
@@ -78,8 +86,12 @@ func (w *Writer) writeField(text []byte, null, isText bool) {
 	if enclosed {
 		w.w.Write(w.quote)
 	}
-	for _, b := range text {
+	charEnd := 0
+	for i, b := range text {
 		switch {
+		case i < charEnd:
+		case b >= 0x80 && w.multibyte != nil && w.multibyte.FirstLength(text[i:]) > 1:
+			charEnd = i + w.multibyte.FirstLength(text[i:])
 		case len(w.escape) == 0 || !w.needsEscape(b, enclosed):
 		case enclosed && b == w.quote[0] && bytes.IndexByte([]byte("0bnrtZN"), b) >= 0: // escaping this quote would form a different escape sequence
 			w.w.WriteByte(b)
