@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"syscall"
+	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb"
@@ -232,6 +233,18 @@ func firstPart(r disk.OpenTable) disk.OpenTable {
 		return several.Parts()[0]
 	}
 	return r
+}
+
+// A LockWaiter is a transaction whose TransactionOptions.LockWait can change between statements.
+type LockWaiter interface {
+	SetLockWait(d time.Duration)
+}
+
+var _ LockWaiter = (*transaction)(nil)
+
+// SetLockWait changes how long the transaction waits for a row lock.
+func (t *transaction) SetLockWait(d time.Duration) {
+	t.parts[0].(*innodb.Transaction).Options.LockWait = d
 }
 
 // CheckForeignKeys turns foreign key checks on or off.

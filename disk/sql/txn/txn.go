@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/variables"
@@ -159,6 +160,13 @@ func (t *Txn) applyForeignKeyChecks(onDisk disk.Transaction) {
 	}
 }
 
+// ApplyLockWait passes a new innodb_lock_wait_timeout to the open transaction.
+func (t *Txn) ApplyLockWait() {
+	if waiter, ok := t.onDisk.(datadir.LockWaiter); ok {
+		waiter.SetLockWait(t.variables.RowLockWait)
+	}
+}
+
 // Begin implements START TRANSACTION. The caller has committed the previous transaction.
 func (t *Txn) Begin(consistentSnapshot bool) (err error) {
 	if t.activate(true); t.IsReadOnly() { // a later SET SESSION does not change the access mode
@@ -185,6 +193,7 @@ func (t *Txn) RunStatement(nested bool, do func() error) error {
 	err := do()
 	if err != nil {
 		if errors.Is(err, disk.ErrDeadlock) || errors.Is(err, disk.ErrTransactionTooLarge) || errors.Is(err, disk.ErrLockWaitTimeout) && t.host.RollsBackOnTimeout() {
+			t.xa.noteRollback(err)
 			return errors.Join(err, t.Abort())
 		}
 		if failed := t.Undo(at); failed != nil && !errors.Is(failed, disk.ErrNotUndone) {
@@ -196,7 +205,7 @@ func (t *Txn) RunStatement(nested bool, do func() error) error {
 	case nested:
 		return err
 	case !t.autocommits():
-		if t.onDisk != nil {
+		if t.onDisk != nil || t.usedInnoDB {
 			t.activate(false)
 		}
 		if t.irreversible {

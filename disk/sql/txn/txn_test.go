@@ -165,6 +165,26 @@ func TestXA(t *testing.T) {
 	}
 }
 
+func TestXABranchCannotCommitAfterDeadlock(t *testing.T) {
+	f := newFixture(&XARegistry{})
+	xa := func(action ast.XAAction) error { return f.ExecXA(&ast.XA{Action: action, Global: []byte("x")}, false) }
+	for _, last := range []ast.XAAction{ast.XACommit, ast.XARollback} {
+		if err := xa(ast.XAStart); err != nil {
+			t.Fatal(err)
+		}
+		f.insert(disk.ErrDeadlock)
+		f.insert(nil)
+		expectCode(t, xa(ast.XAEnd), errno.XaRbdeadlock)
+		expectCode(t, xa(ast.XAPrepare), errno.XaerRmfail)
+		if err := xa(last); last == ast.XACommit {
+			expectCode(t, err, errno.XaRbdeadlock)
+		} else if err != nil {
+			t.Error(err)
+		}
+		f.expect(t, "begin(RR) rollback begin(RR) rollback", false)
+	}
+}
+
 func TestOnlyOneSessionGetsAnXID(t *testing.T) {
 	var registry XARegistry
 	var started atomic.Int32

@@ -1,9 +1,11 @@
 package txn
 
 import (
+	"errors"
 	"slices"
 	"sync"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
@@ -16,10 +18,13 @@ const (
 	xaActive
 	xaIdle
 	xaPrepared
+	xaRollbackOnly
 )
 
 // String returns the state's name in error messages.
-func (s xaState) String() string { return [...]string{"NON-EXISTING", "ACTIVE", "IDLE", "PREPARED"}[s] }
+func (s xaState) String() string {
+	return [...]string{"NON-EXISTING", "ACTIVE", "IDLE", "PREPARED", "ROLLBACK ONLY"}[s]
+}
 
 // XIDSizeMax is the maximum combined length of gtrid and bqual, in bytes.
 const XIDSizeMax = 128
@@ -72,6 +77,31 @@ type xaBranch struct {
 	registry *XARegistry
 	id       XID
 	state    xaState
+	failure  errno.Code // why the engine has rolled the branch back, or 0
+}
+
+// noteRollback records that an error has discarded the transaction's work, so that the branch cannot commit.
+func (b *xaBranch) noteRollback(cause error) {
+	switch {
+	case b.state == xaNone:
+	case errors.Is(cause, disk.ErrDeadlock):
+		b.failure = errno.XaRbdeadlock
+	case errors.Is(cause, disk.ErrLockWaitTimeout):
+		b.failure = errno.XaRbtimeout
+	default:
+		b.failure = errno.XaRbrollback
+	}
+}
+
+// refuseFailedBranch executes a statement other than XA ROLLBACK for a branch that the engine has rolled back.
+func (t *Txn) refuseFailedBranch(action ast.XAAction) error {
+	refusal := errno.New(t.xa.failure)
+	if action != ast.XACommit {
+		t.xa.moveTo(xaRollbackOnly)
+		return refusal
+	}
+	t.xa.moveTo(xaNone)
+	return errors.Join(refusal, t.Rollback())
 }
 
 // CheckNoXA returns an error during an XA transaction, which only XA statements may begin or end.
@@ -95,6 +125,9 @@ func (t *Txn) ExecXA(q *ast.XA, tablesLocked bool) error {
 	if t.xa.state == xaNone && !t.xa.registry.add(id) {
 		return errno.New(errno.XaerDupid)
 	}
+	if t.xa.failure != 0 && q.Action != ast.XARollback {
+		return t.refuseFailedBranch(q.Action)
+	}
 	t.xa.id = id
 	t.xa.moveTo(next)
 	switch q.Action {
@@ -114,6 +147,7 @@ func (b *xaBranch) moveTo(state xaState) {
 	defer b.registry.mu.Unlock()
 	if b.state, b.registry.all[b.id] = state, state; state == xaNone {
 		delete(b.registry.all, b.id)
+		b.failure = 0
 	}
 }
 
@@ -145,7 +179,7 @@ func (b *xaBranch) nextState(q *ast.XA, id XID, busy bool) (xaState, error) {
 	if ends && b.checkXID(id) != nil {
 		return 0, b.checkXID(id)
 	}
-	if !slices.Contains(from, b.state) {
+	if !slices.Contains(from, b.state) && !(ends && b.state == xaRollbackOnly) {
 		return 0, wrong
 	}
 	return map[ast.XAAction]xaState{ast.XAEnd: xaIdle, ast.XAPrepare: xaPrepared}[q.Action], b.checkXID(id)
