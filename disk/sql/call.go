@@ -1,6 +1,8 @@
 package sql
 
 import (
+	"time"
+
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/dml"
@@ -86,6 +88,12 @@ func (s *Session) beginProgramStatement() {
 	}
 }
 
+func (h *programHost) AdvanceClock() {
+	if h.variables.Timestamp == 0 && !h.calls.inSubStatement() {
+		h.evalSession.Now = time.Now().In(h.evalSession.Zone)
+	}
+}
+
 func (h *programHost) EvalExpr(e ast.Expr, l *programs.Locals) (v values.Value, t *values.Type, err error) {
 	err = h.withLocals(l, func() error {
 		defer h.leaveScope(h.enterScope(nil, e))
@@ -105,6 +113,9 @@ func (h *programHost) OpenCursor(q *ast.Query, l *programs.Locals) (rows program
 	return rows, err
 }
 
+// errSecondRow rolls back a program's SELECT … INTO.
+var errSecondRow = errno.New(errno.TooManyRows)
+
 // materializeQuery runs a query and buffers its rows, so that later changes do not affect them.
 func (s *Session) materializeQuery(q *ast.Query) (rows *executor.Cursor, err error) {
 	p := s.newPlanner(nil)
@@ -120,15 +131,22 @@ func (s *Session) materializeQuery(q *ast.Query) (rows *executor.Cursor, err err
 		ctx := s.newEvalContext(p, nil)
 		defer executor.ReleaseDerivedTables(ctx)
 		var assign executor.Assigner
-		if s.calls.locals != nil {
-			assign = s.calls.locals.Assign
+		var singleRow bool
+		if l := s.calls.locals; l != nil {
+			assign, singleRow = l.Assign, l.SingleRow
 		}
-		rows = executor.OpenCursor(ctx, plan, assign)
+		rows = executor.OpenCursor(ctx, plan, assign, singleRow)
 		if !plan.Selects[0].CalcFoundRows {
-			s.evalSession.FoundRows = int64(rows.Len())
+			s.evalSession.FoundRows = ctx.SkippedRows + int64(rows.Len())
+		}
+		if singleRow && rows.Len() > 1 && ctx.Err == nil {
+			return errSecondRow
 		}
 		return ctx.Err
 	})
+	if err == errSecondRow { // the program assigns the first row before it reports the error
+		return rows, nil
+	}
 	if err != nil && rows != nil {
 		rows.Close()
 	}
@@ -237,6 +255,7 @@ func (s *Session) withSavepointLevel(schema string, context creationContext, do 
 	defer func(id, sessionID uint64, set bool, found int64) {
 		s.evalSession.LastInsertID, s.variables.LastInsertID, s.evalSession.LastInsertSet, s.evalSession.FoundRows = id, sessionID, set, found
 	}(s.evalSession.LastInsertID, s.variables.LastInsertID, s.evalSession.LastInsertSet, s.evalSession.FoundRows)
+	defer s.calls.restoreOptions(s.variables, len(s.calls.savedOptions))
 	return s.txn.WithSavepointLevel(func() error {
 		return s.withSchema(schema, func() error { return s.withCreationContext(context, do) })
 	})

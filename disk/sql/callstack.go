@@ -1,9 +1,13 @@
 package sql
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/programs"
+	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
 const (
@@ -18,6 +22,7 @@ type callStack struct {
 	locals            *programs.Locals                   // variables of the innermost program; nil outside programs
 	warn              func(level string, e *errno.Error) // Session.warn, which a calling statement may have replaced in evalSession
 	droppedSchema     string                             // the database that the session dropped last; it may be a caller's current database
+	savedOptions      []savedOption                      // see saveOption
 	definer           frm.Account                        // the account whose privileges apply; zero means the client's account
 }
 
@@ -58,3 +63,28 @@ func (c *callStack) pushRoutine(r *programs.Routine, recursionMax int) error {
 }
 
 func (c *callStack) popRoutine() { c.routines = c.routines[:len(c.routines)-1] }
+
+// subStatementOptions are the session variables that a function or trigger changes only until it ends.
+var subStatementOptions = []string{"foreign_key_checks", "unique_checks", "sql_safe_updates", "sql_notes", "sql_auto_is_null", "sql_warnings",
+	"sql_buffer_result", "sql_quote_show_create", "sql_big_selects", "sql_log_off"}
+
+// A savedOption is the earlier value of one of the subStatementOptions.
+type savedOption struct {
+	name, value string
+}
+
+// saveOption is called before a session variable is set.
+func (c *callStack) saveOption(v *variables.Session, name string) {
+	if c.inSubStatement() && slices.Contains(subStatementOptions, name) {
+		c.savedOptions = append(c.savedOptions, savedOption{name, v.Text(name)})
+	}
+}
+
+// restoreOptions restores the saved options, except for the first `keep`.
+func (c *callStack) restoreOptions(v *variables.Session, keep int) {
+	for _, saved := range slices.Backward(c.savedOptions[keep:]) {
+		value := stringValue(saved.value)
+		v.Set(saved.name, ast.ScopeSession, &value)
+	}
+	c.savedOptions = c.savedOptions[:keep]
+}

@@ -187,11 +187,18 @@ func (s *Session) Run(text []byte, out Output) error {
 		if more { // `rest` is a suffix of the parser's input
 			text = bytes.TrimRight(text, lexer.Whitespace+";")
 		}
+		if s.evalSession.Killed == nil { // the session's first statement
+			s.setProcessInfo(nil)
+		}
+		killed := s.evalSession.Killed // the end of the statement replaces it
 		if err := s.runStatement(statement, text[:len(text)-len(rest)], nil, out); err != nil {
 			return err
 		}
 		if !more {
 			return nil
+		}
+		if isClosed(killed) {
+			return s.recordError(disk.ErrKilled)
 		}
 		if s.route != nil {
 			if err := s.route.router.StatementEnded(len(text) - len(rest)); err != nil {

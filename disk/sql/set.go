@@ -294,9 +294,13 @@ func (s setStatement) applyVariable(c *variables.Change, scope ast.Scope, toDefa
 		s.txn.ClearNextIsolation()
 	case name == "tx_read_only" && !isGlobal:
 		s.txn.ClearNextAccess()
+	case !isGlobal:
+		s.calls.saveOption(s.variables, name)
 	}
 	before := s.variables.Autocommit
-	s.variables.Apply(c)
+	if s.variables.Apply(c); name == "innodb_lock_wait_timeout" {
+		s.txn.ApplyLockWait()
+	}
 	s.slaveCommands().applySlaveVariable(name, scope)
 	if s.route != nil && isGlobal && !c.IsOfNamedKeyCache() {
 		s.route.noteGlobal(name, toDefault)

@@ -18,8 +18,9 @@ type Cursor struct {
 }
 
 // OpenCursor executes a query and stores its rows in a Cursor. The parameter `assign` may be nil; see RunAssigning.
-func OpenCursor(ctx *eval.Context, q *planner.Query, assign Assigner) *Cursor {
-	c := &Cursor{rows: bufferRows(ctx, q, assign), query: q}
+// If singleRow is set, the query stops at its second row.
+func OpenCursor(ctx *eval.Context, q *planner.Query, assign Assigner, singleRow bool) *Cursor {
+	c := &Cursor{rows: bufferRows(ctx, q, assign, singleRow), query: q}
 	for i := range q.Columns {
 		c.types = append(c.types, q.Columns[i].Type)
 	}

@@ -142,17 +142,19 @@ func newSortBuffer(ctx *eval.Context, orders []planner.SortKey) *spill.Buffer {
 func spillSpace(ctx *eval.Context) spill.Space { return expressions.SpillSpace(ctx) }
 
 // BufferRows executes a query and buffers all its rows.
-func BufferRows(ctx *eval.Context, q *planner.Query) *spill.Buffer { return bufferRows(ctx, q, nil) }
+func BufferRows(ctx *eval.Context, q *planner.Query) *spill.Buffer {
+	return bufferRows(ctx, q, nil, false)
+}
 
-// bufferRows is BufferRows with an optional Assigner.
-func bufferRows(ctx *eval.Context, q *planner.Query, assign Assigner) *spill.Buffer {
+// bufferRows is BufferRows with the options of OpenCursor.
+func bufferRows(ctx *eval.Context, q *planner.Query, assign Assigner, singleRow bool) *spill.Buffer {
 	rows := spill.NewBuffer(spillSpace(ctx), nil)
 	add := func(row []values.Value) bool {
 		err := rows.Add(row)
 		if err != nil {
 			ctx.Fail(err)
 		}
-		return err == nil
+		return err == nil && (!singleRow || rows.Len() < 2)
 	}
 	if assign != nil {
 		RunAssigning(ctx, q, assign, add)

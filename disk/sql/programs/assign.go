@@ -25,8 +25,15 @@ func (c *compiler) compileExpr(e ast.Expr) *expression {
 	if compiled, err := expressions.Compile(e, &localResolver{c.program, c.scope, c.settings.Session}); err == nil && eval.ColumnCount(compiled) == 1 {
 		v.compiled = compiled // on an error, the Host compiles it again at run time and reports the error
 	}
+	v.readsClock = ast.Find(e, func(call *ast.Call) bool { return slices.Contains(clockFunctions, strings.ToLower(call.Name)) })
+	v.divides = ast.Find(e, func(b *ast.Binary) bool { return b.Op == ast.OpDivide })
+	v.extraScale = c.settings.Session.Limits.DivPrecisionIncrement
 	return v
 }
+
+// clockFunctions return the time at which their statement began.
+var clockFunctions = []string{"now", "current_timestamp", "localtime", "localtimestamp", "sysdate", "curdate", "current_date", "curtime",
+	"current_time", "utc_timestamp", "utc_date", "utc_time", "unix_timestamp"}
 
 // needsHost reports whether a node depends on the session or on tables, or takes its type from a variable's value.
 func needsHost(node any) bool {
@@ -273,9 +280,11 @@ func (s *selectInto) assignEarly(r *frame) func(int, values.Value, *values.Type)
 }
 
 func (s *selectInto) exec(r *frame) flow {
+	r.advanceClock()
 	var rows Rows
 	open := func() (err error) {
 		locals := r.locals(s.scope)
+		locals.SingleRow = true
 		if s.chained {
 			locals.Assign, locals.assigned = s.assignEarly(r), s.targets[:len(s.targets)-1]
 		}

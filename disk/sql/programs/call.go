@@ -128,7 +128,9 @@ func (p *Program) Fire(h Host, form disk.Form, old, changed [][]byte) error {
 			changed[at] = nil
 			continue
 		}
-		stored, _, err := values.Store(nil, x, &v.Type, &v.column, form, s.StoreOptions())
+		options := s.StoreOptions()
+		options.DateMode = values.AllowInvalid // the date was checked when it was assigned, or is the row's own
+		stored, _, err := values.Store(nil, x, &v.Type, &v.column, form, options)
 		if err != nil {
 			return err
 		}

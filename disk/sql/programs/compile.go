@@ -273,7 +273,6 @@ func (c *compiler) declareVariables(b *block, d *ast.Declare) error {
 	if given != nil && given.compiled == nil { // the Host must see only the variables declared before this DEFAULT expression
 		given.scope = &scope{outer: c.scope.outer, variables: maps.Clone(c.scope.variables)}
 	}
-	var made []*variable
 	for _, name := range d.Names {
 		if c.scope.variables[strings.ToLower(name)] != nil {
 			return errno.New(errno.SpDupVar, name)
@@ -282,9 +281,8 @@ func (c *compiler) declareVariables(b *block, d *ast.Declare) error {
 		if err != nil {
 			return err
 		}
-		v.initial, made = given, append(made, v)
+		v.initial, b.variables = given, append(b.variables, initializer{v, given})
 	}
-	b.variables = append(b.variables, initializer{made, given})
 	return nil
 }
 

@@ -63,6 +63,7 @@ func (s *cursorStep) exec(r *frame) flow {
 	case s.open && rows != nil:
 		return r.finishStep(errno.New(errno.SpCursorAlreadyOpen))
 	case s.open:
+		r.advanceClock()
 		rows, err := r.host.OpenCursor(s.cursor.query, r.locals(s.scope))
 		if err == nil {
 			rows.RoundDecimals()

@@ -18,6 +18,8 @@ type Host interface {
 	// RunStatement executes a statement and sends any rows to the client. The statement may name local variables:
 	// l.Variable resolves them for the planner, and l.Values go into the evaluation context.
 	RunStatement(s ast.Statement, l *Locals) error
+	// AdvanceClock sets Session().Now to the current time, unless a function or trigger is running.
+	AdvanceClock()
 	// EvalExpr evaluates an expression that this package cannot compile.
 	EvalExpr(e ast.Expr, l *Locals) (values.Value, *values.Type, error)
 	// OpenCursor runs a query and buffers its rows.

@@ -67,6 +67,13 @@ func (r *frame) execBody() error {
 
 func (r *frame) locals(s *scope) *Locals { return &Locals{Values: r.values, scope: s, frame: r} }
 
+// advanceClock gives a step of a procedure or event its own value of NOW(). The Host does that for ordinary statements.
+func (r *frame) advanceClock() {
+	if kind := r.program.Kind; kind == Procedure || kind == Event {
+		r.host.AdvanceClock()
+	}
+}
+
 // steps is a sequence of steps that run in order.
 type steps []step
 
@@ -87,6 +94,9 @@ type sqlStep struct {
 }
 
 func (p *sqlStep) exec(r *frame) flow {
+	if err := r.checkKilled(); err != nil {
+		return r.finishStep(err)
+	}
 	l := r.locals(p.scope)
 	l.Source = p.source
 	return r.finishStep(r.host.RunStatement(p.statement, l))
@@ -97,11 +107,17 @@ type expression struct {
 	tree     ast.Expr
 	compiled eval.Expression
 	scope    *scope
+
+	readsClock, divides bool
+	extraScale          int // the div_precision_increment that it was compiled with
 }
 
 // eval evaluates the expression. The result is valid until the next step.
 func (v *expression) eval(r *frame) (values.Value, *values.Type, error) {
-	if v.compiled == nil {
+	if v.compiled == nil || v.readsClock {
+		r.advanceClock()
+	}
+	if v.compiled == nil || v.divides && v.extraScale != r.host.Session().Limits.DivPrecisionIncrement {
 		return r.host.EvalExpr(v.tree, r.locals(v.scope))
 	}
 	ctx := eval.Context{Session: r.host.Session(), Variables: r.values}
@@ -118,25 +134,21 @@ type block struct {
 	steps     steps
 }
 
-// An initializer gives declared variables their DEFAULT value.
+// An initializer gives a declared variable its DEFAULT value.
 type initializer struct {
-	variables []*variable
-	value     *expression
+	variable *variable
+	value    *expression
 }
 
 func (d *initializer) exec(r *frame) flow {
-	for _, v := range d.variables {
-		r.values[v.slot] = values.Value{}
-	}
+	v := d.variable
+	r.values[v.slot] = values.Value{}
 	if d.value == nil {
 		return flowNext
 	}
 	return r.finishStep(r.withStrictMode(func() error {
 		x, t, err := d.value.eval(r)
-		for _, v := range d.variables {
-			if err != nil {
-				break
-			}
+		if err == nil {
 			r.values[v.slot], err = v.convert(r.host.Session(), &x, t)
 		}
 		return err

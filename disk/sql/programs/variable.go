@@ -57,6 +57,10 @@ func (v *variable) convert(s *eval.Session, from *values.Value, t *values.Type) 
 		plain.Unsigned = true
 		from, t = &n, &plain
 	}
+	if t.VariableScale && t.Class() == values.ClassString && from.Kind == values.String && from.IsEnum() {
+		text := values.OfString(from.Bytes()) // IF and CASE yield only the string of an ENUM or a hexadecimal literal
+		from = &text
+	}
 	stored, problem, err := values.Store(nil, from, t, &v.column, disk.FormRow, s.StoreOptions())
 	if err != nil {
 		return values.Value{}, err
@@ -147,6 +151,8 @@ func (s *scope) findLabel(label string) *scope {
 type Locals struct {
 	Values []values.Value // by slot, for the evaluation context
 	Source *parser.Source // of the statement, in a procedure or an event
+	// SingleRow is set for SELECT … INTO. A second row ends the query, and the changes of its functions are rolled back.
+	SingleRow bool
 	// Assign is set for a SELECT … INTO whose select list reads its own targets. It receives each value before the next
 	// one is evaluated.
 	Assign   func(item int, v values.Value, t *values.Type)

@@ -92,6 +92,9 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		return form.AppendInt(dst, int64(n), c.ValueBytes(), !c.Unsigned()), problem, nil
 	case disk.TypeFloat, disk.TypeDouble:
 		x, problem := toDouble(v, c)
+		if math.IsNaN(x) { // only a bound parameter can be NaN
+			return nil, outOfRange(), nil
+		}
 		if c.Type == disk.TypeFloat {
 			return disk.FormRow.AppendInt(dst, int64(math.Float32bits(float32(x))), 4, false), problem, nil
 		}
@@ -154,6 +157,9 @@ func toInteger(v *Value, t *Type, c *disk.Column) (n uint64, problem StoreWarnin
 	switch {
 	case v.Kind == Double:
 		x := math.RoundToEven(v.Double())
+		if math.IsNaN(x) {
+			return 0, outOfRange()
+		}
 		if x < float64(low) {
 			return uint64(low), outOfRange()
 		}
