@@ -72,7 +72,7 @@ func (e *deferredEnd) End(s *Status) error {
 
 // selectLimit returns how many rows sql_select_limit allows. It applies to a client's queries without LIMIT.
 func (s *Session) selectLimit(plan *planner.Query) int64 {
-	if n := s.variables.SelectLimit; n < math.MaxInt64 && s.calls.locals == nil && plan.Limit == nil && (plan.Union != nil || plan.Selects[0].Limit == nil) {
+	if n := s.variables.SelectLimit; n < math.MaxInt64 && s.calls.locals == nil && len(s.calls.routines) == 0 && plan.Limit == nil && (plan.Union != nil || plan.Selects[0].Limit == nil) {
 		return int64(n)
 	}
 	return math.MaxInt64
@@ -166,7 +166,7 @@ func (s *Session) selectInto(into *ast.Into, plan *planner.Query, p *planner.Pla
 	st.Affected = uint64(rows)
 	s.evalSession.RowCount = int64(rows)
 	if !plan.Selects[0].CalcFoundRows {
-		s.evalSession.FoundRows = int64(rows)
+		s.evalSession.FoundRows = ctx.SkippedRows + int64(rows)
 	}
 	return out.End(st)
 }
