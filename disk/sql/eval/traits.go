@@ -94,8 +94,6 @@ type (
 	SubqueryValue interface {
 		TableReader
 		IsSubquery()
-		// Unread reports whether MySQL 5.5 treats the subquery as a constant that is evaluated once at run time.
-		Unread() bool
 	}
 
 	// A NullPropagator tells the planner when an expression is NULL. One of the operands in `from` becomes the result

@@ -253,11 +253,6 @@ func (q *SubqueryExpr) Operands() []eval.Expression {
 
 func (q *SubqueryExpr) Type() *values.Type { return &q.typ }
 
-// Unread reports whether this is a scalar subquery that MySQL 5.5 treats as a constant, evaluated once at run time.
-func (q *SubqueryExpr) Unread() bool {
-	return q.kind == subqueryScalar && !q.Subquery.Correlated() && !readsUserVariables(q.Subquery)
-}
-
 func readsUserVariables(q eval.Subquery) bool {
 	v, ok := q.(eval.PlannedSubquery)
 	return ok && v.ReadsUserVariables()
@@ -456,7 +451,6 @@ func (c *subqueryColumn) Columns() []eval.Expression          { return []eval.Ex
 func (c *subqueryColumn) Operands() []eval.Expression         { return []eval.Expression{c.of} }
 func (c *subqueryColumn) Print(b *strings.Builder)            { c.of.Print(b) }
 func (c *subqueryColumn) IsSubquery()                         {}
-func (c *subqueryColumn) Unread() bool                        { return c.of.Unread() }
 func (c *subqueryColumn) Tables() uint64                      { return c.of.Tables() }
 func (c *subqueryColumn) Type() *values.Type                  { return c.of.Subquery.Types()[c.column] }
 func (c *subqueryColumn) Eval(ctx *eval.Context) values.Value { return c.of.scalarValue(ctx, c.column) }

@@ -70,13 +70,6 @@ func (c *Call) setMergedDigits(types ...*values.Type) {
 
 func isNullLiteral(t *values.Type) bool { return t.Column == disk.TypeNull }
 
-// isNullAtCompileTime reports whether an argument is the literal NULL or an uncorrelated subquery. Such a subquery
-// counts as NULL until it runs.
-func (c *Call) isNullAtCompileTime(i int) bool {
-	q, query := c.Args[i].(eval.SubqueryValue)
-	return isNullLiteral(c.argType(i)) || query && q.Unread()
-}
-
 func prepareIf(c *Call, s *eval.Session) error {
 	c.Args[0] = eval.Narrowed(c.Args[0])
 	yes, no := c.argType(1), c.argType(2)
@@ -85,9 +78,9 @@ func prepareIf(c *Call, s *eval.Session) error {
 		c.typ = *no
 		c.typ.Column = disk.TypeString
 		return nil
-	case c.isNullAtCompileTime(1), c.isNullAtCompileTime(2):
+	case isNullLiteral(yes), isNullLiteral(no):
 		decimals, unsigned := max(yes.Decimals, no.Decimals), yes.Unsigned && no.Unsigned
-		if c.isNullAtCompileTime(1) {
+		if isNullLiteral(yes) {
 			yes = no
 		}
 		c.typ = *yes
