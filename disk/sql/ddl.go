@@ -496,7 +496,7 @@ func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *
 		if q.Temporary {
 			return nil, nil, nil, errno.New(errno.PartitionNoTemporary)
 		}
-		err = partitions.Attach(d, partitions.New(q.Partition, q.Partitions, d.Table.Engine), &s.evalSession)
+		err = partitions.Attach(d, partitions.New(q.Partition, d.Table.Engine), &s.evalSession)
 	}
 	return d, query, p, err
 }
@@ -648,7 +648,7 @@ func (s schemaChange) foreignKeyCatalog(t *disk.Table) *ddl.ForeignKeyValidator 
 	if !ok || !isInnoDB(t) {
 		return nil
 	}
-	find := s.Find
+	find := s.findPermanentTable
 	if s.locks.lockedTables != nil { // LOCK TABLES need not name the related tables, whose rows are not read
 		find = s.server.tables.Open
 	}

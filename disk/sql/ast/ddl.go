@@ -25,7 +25,6 @@ type (
 		Keys                   []Key
 		Foreign                []ForeignKey
 		Options                TableOptions
-		Partitions             string // PARTITION BY … as it was written
 		Partition              *Partitioning
 		Query                  *Query // CREATE TABLE … SELECT
 		Ignore, Replace        bool   // how to handle duplicate keys in the query's rows
@@ -132,6 +131,7 @@ type Partitioning struct {
 	Linear     bool
 	Columns    []string // of KEY, RANGE COLUMNS and LIST COLUMNS
 	Expr       Expr
+	Text       string // Expr as it was written
 	Count      int
 	Sub        *Partitioning
 	Partitions []Partition
@@ -183,7 +183,6 @@ type AlterSpec struct {
 	Names     []string // of partitions; none: all
 	Count     int
 	Partition *Partitioning
-	Text      string   // of the partitions, as it was written
 	Options   []string // of CHECK and REPAIR PARTITION, as in Admin
 }
 

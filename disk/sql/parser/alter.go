@@ -68,7 +68,7 @@ func (p *parser) parseAlterSpecs(a *ast.AlterTable) {
 	switch {
 	case p.Is(lexer.Partition):
 		c := ast.AlterSpec{Kind: ast.ChangePartitions}
-		c.Partition, c.Text = p.parsePartitioning()
+		c.Partition = p.parsePartitioning()
 		a.Specs = append(a.Specs, c)
 	case p.Accept(lexer.Remove):
 		p.Expect(lexer.Partitioning)

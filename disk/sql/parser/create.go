@@ -75,7 +75,7 @@ func (p *parser) parseCreateTable() ast.Statement {
 	}
 	p.parseTableOptions(&t.Options)
 	if p.Is(lexer.Partition) {
-		t.Partition, t.Partitions = p.parsePartitioning()
+		t.Partition = p.parsePartitioning()
 	}
 	p.parseCreateSelect(t)
 	return t

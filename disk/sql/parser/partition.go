@@ -10,7 +10,7 @@ import (
 func ParsePartitioning(text []byte, o *Options) (by *ast.Partitioning, err error) {
 	p := newParser(text, o)
 	defer p.release(&err)
-	by, _ = p.parsePartitioning()
+	by = p.parsePartitioning()
 	p.Expect(lexer.EOF)
 	return by, nil
 }
@@ -21,9 +21,8 @@ func (p *parser) rejectPartitionStatement() ast.Statement {
 	return nil
 }
 
-// parsePartitioning parses PARTITION BY and also returns its source.
-func (p *parser) parsePartitioning() (*ast.Partitioning, string) {
-	start := p.Tok.From
+// parsePartitioning parses PARTITION BY.
+func (p *parser) parsePartitioning() *ast.Partitioning {
 	p.Expect(lexer.Partition, lexer.By)
 	by := &ast.Partitioning{}
 	p.parsePartitionKind(by)
@@ -46,7 +45,7 @@ func (p *parser) parsePartitioning() (*ast.Partitioning, string) {
 	} else if by.Kind == ast.ByRange || by.Kind == ast.ByList {
 		p.FailWithCode(errno.PartitionsMustBeDefinedError, by.Kind.String())
 	}
-	return by, p.SourceSince(start)
+	return by
 }
 
 func (p *parser) parsePartitionCount(what string) int {
@@ -75,9 +74,11 @@ func (p *parser) parsePartitionKind(by *ast.Partitioning) {
 	case k == lexer.Range || k == lexer.List:
 		columns = p.Accept(lexer.Columns)
 	}
+	start := p.Tok.From
 	p.Expect('(')
 	if !columns {
 		by.Expr = p.parseArithmetic(1)
+		by.Text = p.SourceSince(start)[len("("):]
 	} else if !p.Is(')') {
 		p.ParseList(func() { by.Columns = append(by.Columns, p.ParseIdentifier()) })
 	}
@@ -212,7 +213,7 @@ func (p *parser) parseAlterPartition(a *ast.AlterTable) bool {
 	k := p.Tok.Kind
 	if k == lexer.Partition {
 		c := ast.AlterSpec{Kind: ast.ChangePartitions}
-		c.Partition, c.Text = p.parsePartitioning()
+		c.Partition = p.parsePartitioning()
 		a.Specs = append(a.Specs, c)
 		return true
 	}
@@ -235,9 +236,7 @@ func (p *parser) parseAlterPartition(a *ast.AlterTable) bool {
 		if p.Accept(lexer.Partitions) {
 			c.Count = int(p.ParseInteger())
 		} else if p.Is('(') {
-			start := p.Tok.From
 			c.Partition = &ast.Partitioning{Partitions: p.parsePartitions(nil)}
-			c.Text = p.SourceSince(start)
 		}
 	case lexer.Coalesce:
 		c.Count = int(p.ParseInteger())
@@ -247,9 +246,7 @@ func (p *parser) parseAlterPartition(a *ast.AlterTable) bool {
 		}
 		p.ParseList(func() { c.Names = append(c.Names, p.ParseIdentifier()) })
 		p.Expect(lexer.Into)
-		start := p.Tok.From
 		c.Partition = &ast.Partitioning{Partitions: p.parsePartitions(nil)}
-		c.Text = p.SourceSince(start)
 	default:
 		if k == lexer.Drop || !p.Accept(lexer.All) {
 			p.ParseList(func() { c.Names = append(c.Names, p.ParseIdentifier()) })

@@ -14,7 +14,7 @@ import (
 func Alter(d *Definition, c *ast.AlterSpec) (made *Definition, lost []int, err error) {
 	switch {
 	case c.Operation == ast.PartitionBy:
-		return New(c.Partition, c.Text, ""), nil, nil
+		return New(c.Partition, ""), nil, nil
 	case d == nil:
 		return nil, nil, errno.New(errno.PartitionMgmtOnNonpartitioned)
 	}

@@ -21,6 +21,7 @@ type Definition struct {
 	function, subfunction string // the partitioning expressions as written
 	engine                string
 	sessionDependent      bool              // the existing table already has session-dependent expressions, so ALTER TABLE accepts them
+	hadUniquePrefix       bool              // likewise for a unique key on a prefix of a partitioning column
 	reorganized           *reorganizedRange // set by REORGANIZE PARTITION
 }
 
@@ -33,15 +34,25 @@ type reorganizedRange struct {
 
 var parserOptions = &parser.Options{Charset: collation.ByName("utf8_general_ci"), Version: 50509}
 
-// New returns the Definition for a parsed clause. text is the clause as written.
-func New(by *ast.Partitioning, text, engine string) *Definition {
-	d := &Definition{Partitioning: by, engine: engine}
-	at := strings.IndexByte(text, '(')
-	d.function, at = parenthesized(text, at)
+// New returns the Definition for a parsed clause.
+func New(by *ast.Partitioning, engine string) *Definition {
+	d := &Definition{Partitioning: by, engine: engine, function: functionText(by)}
 	if by.Sub != nil {
-		d.subfunction, _ = parenthesized(text, at+strings.IndexByte(text[at:], '('))
+		d.subfunction = functionText(by.Sub)
 	}
 	return d
+}
+
+// functionText returns a partitioning expression as written, except that its names do not depend on ANSI_QUOTES.
+func functionText(by *ast.Partitioning) string {
+	text := by.Text
+	ast.Walk(by.Expr, func(e ast.Expr) bool {
+		if c, ok := e.(*ast.Column); ok {
+			text = strings.ReplaceAll(text, `"`+strings.ReplaceAll(c.Name, `"`, `""`)+`"`, frm.QuoteIdentifier(c.Name))
+		}
+		return true
+	})
+	return text
 }
 
 // emptyBound matches the invalid SQL that earlier releases stored for an empty string.
@@ -60,8 +71,8 @@ func FromTable(t *disk.Table) (*Definition, error) {
 		}
 		return true
 	})
-	d := New(by, text, disk.EngineName(t.PartitionsEngine))
-	d.sessionDependent = d.dependsOnSession(t)
+	d := New(by, disk.EngineName(t.PartitionsEngine))
+	d.sessionDependent, d.hadUniquePrefix = d.dependsOnSession(t), slices.ContainsFunc(t.Indexes, func(x disk.Index) bool { return d.isUniquePrefix(t, &x) })
 	return d, nil
 }
 
@@ -395,6 +406,15 @@ func isAllowedExpression(e ast.Expr) (ok bool) {
 	return ok
 }
 
+// isUniquePrefix reports whether a unique key has only a prefix of a listed partitioning column. Duplicates of such a
+// key can be in different partitions.
+func (d *Definition) isUniquePrefix(t *disk.Table, x *disk.Index) bool {
+	return x.Unique && slices.ContainsFunc(x.Parts, func(part disk.KeyPart) bool {
+		isPart := func(name string) bool { return t.Column(name) == part.Column }
+		return part.Prefix && (slices.ContainsFunc(d.Columns, isPart) || d.Sub != nil && slices.ContainsFunc(d.Sub.Columns, isPart))
+	})
+}
+
 // validate rejects the definitions that MySQL 5.5 rejects.
 func (d *Definition) validate(t *disk.Table, details *disk.Details, p *Router) error {
 	if d.Sub != nil && d.Kind != ast.ByRange && d.Kind != ast.ByList {
@@ -426,7 +446,8 @@ func (d *Definition) validate(t *disk.Table, details *disk.Details, p *Router) e
 	for i := range t.Indexes {
 		x := &t.Indexes[i]
 		for _, column := range p.columns() {
-			if x.Unique && !slices.ContainsFunc(x.Parts, func(part disk.KeyPart) bool { return part.Column == column }) {
+			if x.Unique && !slices.ContainsFunc(x.Parts, func(part disk.KeyPart) bool { return part.Column == column }) ||
+				d.isUniquePrefix(t, x) && !d.hadUniquePrefix {
 				return errno.New(errno.UniqueKeyNeedAllFieldsInPf, either(x.Primary(), "PRIMARY KEY", "UNIQUE INDEX"))
 			}
 		}

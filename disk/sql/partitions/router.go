@@ -460,7 +460,7 @@ func (p *Router) formatLiteral(column int, v *values.Value) string {
 		return "''"
 	}
 	charset := "latin1"
-	if c := &p.table.Columns[p.main.columns[column]]; c.IsText() {
+	if c := &p.table.Columns[p.main.columns[column]]; c.Type.IsString() {
 		info, _ := collation.Lookup(c.Collation)
 		charset = info.Charset
 	}
