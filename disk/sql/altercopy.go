@@ -61,7 +61,7 @@ func (c *copyAlter) build() (err error) {
 // fill copies the rows.
 func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 	s, source, d, q, op := c.session, c.source, c.definition, c.statement, c.partitionOp
-	c.unchecked = op != nil && partitions.IsInPlaceAlter(op) || op == nil && order == nil &&
+	c.unchecked = op != nil && partitions.IsInPlaceAlter(op) || op == nil && order == nil && !d.AddsNotNull(source.Table) &&
 		ddl.IsInPlaceAlter(ddl.EffectiveChanges(c.changes, source.Table, &d.Table), &q.Options, source.Table.Transactional())
 	if c.unchecked || op != nil && op.Partition == nil && len(c.changes) == 0 { // moving rows between partitions changes no value
 		defer func(mode eval.Mode) { s.evalSession.Mode = mode }(s.evalSession.Mode)

@@ -39,7 +39,6 @@ type Builder struct {
 
 	defaults                 [][]byte
 	implicitlyNullable       []bool // columns not declared NOT NULL
-	replacedColumn           int    // position plus 1 of the column being replaced, or 0
 	newForeignKeys           int    // number of new foreign keys, which come first
 	droppedUnknownForeignKey bool   // DROP FOREIGN KEY named a key that does not exist
 	longKeyParts             bool   // see chooseKeyLimit
@@ -47,7 +46,8 @@ type Builder struct {
 	warnsOfLaterFeatures     bool   // ALTER TABLE is changing a table that MySQL 5.5 can open
 	context                  *Defaults
 
-	redefined []string // the columns that ALTER TABLE drops or defines again
+	redefined       []string // the columns that ALTER TABLE drops or defines again
+	plainTimestamps []string // see promoteFirstTimestamp
 }
 
 // engineNames maps the engine names that statements accept to their canonical spelling.
@@ -202,7 +202,7 @@ func (d *Builder) ApplyOptions(o *ast.TableOptions) error {
 	if o.Union != nil {
 		d.SetMergeTables(o.Union)
 	}
-	if o.AutoIncrement > 0 {
+	if o.AutoIncrement > 0 || o.Given["auto_increment"] && t.Kind() == disk.MyISAM { // the other engines ignore 0
 		d.Details.AutoIncrement = o.AutoIncrement
 	}
 	if o.Given["pack_keys"] { // without a number, it is DEFAULT
@@ -368,6 +368,7 @@ func (d *Builder) Finish() error {
 	if len(t.Columns) == 0 {
 		return errno.New(errno.TableMustHaveColumns)
 	}
+	d.promoteFirstTimestamp()
 	t.Options &^= disk.OptionPackRecord
 	for i := range t.Columns {
 		c := &t.Columns[i]

@@ -229,8 +229,8 @@ func (d *Builder) setDefault(c *disk.Column, def *ast.ColumnDefinition) ([]byte,
 	}
 	switch {
 	case def.Default == nil && c.Type.IsTimestamp() && !c.Nullable() && !d.context.ExplicitTimestamps:
-		if !def.OnUpdateNow && !d.hasTimestamp() { // the first TIMESTAMP is initialized and updated automatically
-			c.Check = disk.CheckTimestampAlways
+		if !def.OnUpdateNow {
+			d.plainTimestamps = append(d.plainTimestamps, c.Name)
 		}
 		return nil, nil
 	case def.Default == nil:
@@ -238,14 +238,15 @@ func (d *Builder) setDefault(c *disk.Column, def *ast.ColumnDefinition) ([]byte,
 			c.Flags |= disk.FlagNoDefault
 		}
 		return nil, nil
-	case def.AutoIncrement:
-		return nil, errno.New(errno.InvalidDefault, c.Name)
 	}
 	if l, ok := def.Default.(*ast.Literal); ok && l.Kind == ast.LiteralNull {
-		if !c.Nullable() {
+		if !c.Nullable() && !def.AutoIncrement {
 			return nil, errno.New(errno.InvalidDefault, c.Name)
 		}
 		return nil, nil
+	}
+	if def.AutoIncrement {
+		return nil, errno.New(errno.InvalidDefault, c.Name)
 	}
 	if c.Type.IsBlob() {
 		if l, ok := def.Default.(*ast.Literal); ok && len(l.Text) == 0 && !d.context.Strict { // the default is ignored
@@ -262,15 +263,14 @@ func (d *Builder) setDefault(c *disk.Column, def *ast.ColumnDefinition) ([]byte,
 	return value, nil
 }
 
-// hasTimestamp reports whether the table has another TIMESTAMP column. Only the first TIMESTAMP is automatic by
-// default.
-func (d *Builder) hasTimestamp() bool {
-	for i := range d.Table.Columns {
-		if d.Table.Columns[i].Type.IsTimestamp() && i != d.replacedColumn-1 {
-			return true
-		}
+// promoteFirstTimestamp makes the table's first TIMESTAMP automatic, if the statement has defined it without DEFAULT
+// and ON UPDATE.
+func (d *Builder) promoteFirstTimestamp() {
+	columns := d.Table.Columns
+	first := slices.IndexFunc(columns, func(c disk.Column) bool { return c.Type.IsTimestamp() })
+	if first >= 0 && slices.Contains(d.plainTimestamps, columns[first].Name) {
+		columns[first].Check = disk.CheckTimestampAlways
 	}
-	return false
 }
 
 // setType sets a column's type, its length and its collation.
@@ -285,7 +285,7 @@ func (d *Builder) setType(c *disk.Column, t *ast.DataType) error {
 		return errno.New(errno.NotSupportedYet, t.Name)
 	}
 	c.Type, c.Length = k.columnType, t.Length
-	if t.Length < 0 {
+	if t.Length < 0 || t.Length == 0 && (c.Type.IsInteger() || c.Type == disk.TypeFloat && t.Decimals < 0) {
 		c.Length = k.width
 		if t.Unsigned || t.Zerofill {
 			c.Length = k.unsignedWidth

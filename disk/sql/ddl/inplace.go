@@ -45,6 +45,16 @@ func IsInPlaceAlter(changes []ast.AlterSpec, o *ast.TableOptions, isInnoDB bool)
 	})
 }
 
+// AddsNotNull reports whether a nullable column of the old table becomes NOT NULL, as it does in a new primary key.
+func (d *Builder) AddsNotNull(old *disk.Table) bool {
+	for i, from := range d.Origin {
+		if from >= 0 && old.Columns[from].Nullable() && !d.Table.Columns[i].Nullable() {
+			return true
+		}
+	}
+	return false
+}
+
 // KeepsColumnOrder reports whether each column has the same position as in the old table.
 func (d *Builder) KeepsColumnOrder() bool {
 	for i, from := range d.Origin {
