@@ -142,6 +142,7 @@ func TestUntilRepeatsStatementsAsTheyRan(t *testing.T) {
 		{"", "WEEK('2021-01-01')"}, {"", "SYSDATE()"}, {"", "FROM_UNIXTIME(1600000000)"}, {"", "(SELECT v FROM words WHERE MATCH (v) AGAINST ('ox' IN BOOLEAN MODE))"},
 		{"", "EXTRACT(WEEK FROM '2021-01-01')"}, {"", "LENGTH(REPEAT('x', 2000000))"}, {"", "LENGTH(REPEAT('x', 20))"},
 		{"CREATE TEMPORARY TABLE own SELECT 4 AS n", "(SELECT n FROM own)"},
+		{"SET default_week_format = 2; CREATE VIEW weekly AS SELECT WEEK('2021-01-01') w", "(SELECT w FROM weekly)"},
 		{"DROP TABLE own; SET default_week_format = 0", "WEEK('2021-01-01')"},
 		{"SET time_zone = '+03:00'", "FROM_UNIXTIME(1600000000)"}, {"SET time_zone = SYSTEM", "FROM_UNIXTIME(1600000000)"},
 		{"SET group_concat_max_len = 5", "(SELECT GROUP_CONCAT(v ORDER BY v) FROM words)"},

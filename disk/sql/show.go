@@ -244,7 +244,7 @@ func (s showStatement) showCreateView(source *planner.Source, out Output) error 
 	v := source.View.Definition
 	created := frm.AppendCreateView(nil, v, source.Schema, source.Name)
 	if source.Schema == s.schema {
-		created = deparse.StripSchema(created, s.schema)
+		created = deparse.StripSchema(created, s.schema, source.View.Query)
 	}
 	created = deparse.Restyle(created, deparse.Style{DoubleQuotes: s.showCreateStyle().DoubleQuotes})
 	columns := []Column{results.StringColumn("View", 64), results.StringColumn("Create View", 1024), results.StringColumn("character_set_client", 32), results.StringColumn("collation_connection", 32)}

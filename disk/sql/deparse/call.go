@@ -96,7 +96,7 @@ func (w *deparser) writeFunction(c *ast.Call) {
 		}
 	case "week", "round":
 		if len(args) == 1 {
-			args = []ast.Expr{args[0], &ast.Literal{Kind: ast.LiteralInteger, Text: []byte("0")}}
+			args = []ast.Expr{args[0], &ast.Literal{Kind: ast.LiteralInteger, Text: []byte(either(c.Name == "week", number(w.f.WeekMode), "0"))}}
 		}
 	case "instr":
 		w.write("locate")

@@ -11,6 +11,7 @@ import (
 type Options struct {
 	Charset   string // of the connection; written in CAST(x AS CHAR)
 	ReadsJSON bool   // the query reads a JSON column
+	WeekMode  int    // default_week_format; written in WEEK(x)
 }
 
 // operators holds the spelling of each infix operator in MySQL's output.

@@ -40,15 +40,13 @@ func (w *deparser) writeQuery(q *ast.Query) {
 		if i > 0 {
 			w.write(either(i > distinct, " union all ", " union "))
 		}
-		braced := s.Parenthesized && (w.depth == 0 || len(q.Selects) == 1 && (q.Order != nil || q.Limit != nil))
+		braced := s.Parenthesized && (w.depth == 0 || i > 0 || len(q.Selects) == 1 && (q.Order != nil || q.Limit != nil))
 		w.write(either(braced, "(", ""))
 		w.writeSelect(s)
 		w.write(either(braced, ")", ""))
 	}
-	if len(q.Selects) > 1 || q.Limit != nil || q.Selects[0].Limit != nil && q.Order != nil {
-		w.writeOrder(" order by ", q.Order, nil)
-		w.writeLimit(q.Limit)
-	}
+	w.writeOrder(" order by ", q.Order, nil)
+	w.writeLimit(q.Limit)
 }
 
 func (w *deparser) writeSelect(s *ast.Select) {
@@ -141,15 +139,15 @@ func (w *deparser) writeOrder(before string, list []ast.OrderItem, items []ast.S
 	}
 }
 
-// resolveAlias returns the expression that an alias refers to. The alias of an integer literal is kept, because a
-// bare integer would be read as a column position.
+// resolveAlias returns the expression that an alias refers to. The alias of an integer or boolean literal is kept,
+// because a bare integer would be read as a column position.
 func resolveAlias(e ast.Expr, items []ast.SelectItem) ast.Expr {
 	if c, ok := e.(*ast.Column); ok && c.Table == "" {
 		for _, item := range items {
 			if !item.HasAlias || !strings.EqualFold(item.Alias, c.Name) {
 				continue
 			}
-			if l, ok := item.Expr.(*ast.Literal); ok && l.Kind == ast.LiteralInteger {
+			if l, ok := item.Expr.(*ast.Literal); ok && (l.Kind == ast.LiteralInteger || l.Kind == ast.LiteralTrue || l.Kind == ast.LiteralFalse) {
 				break
 			}
 			return item.Expr

@@ -104,9 +104,13 @@ func rewriteCreate(create []byte, without []string, s Style) (text []byte) {
 	return text
 }
 
-// quotedLen returns the length of a quoted identifier or string, including its quotes. Quotes inside it are doubled.
+// quotedLen returns the length of a quoted identifier or string, including its quotes.
 func quotedLen(text []byte) int {
 	for i := 1; i < len(text); i++ {
+		if text[i] == '\\' && text[0] == '\'' {
+			i++
+			continue
+		}
 		if text[i] != text[0] {
 			continue
 		}

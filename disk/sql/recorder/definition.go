@@ -59,6 +59,9 @@ func (r *Recorder) Event(d *Definition) []byte {
 	if r.variables.Limits.OldPasswords && !r.server.Replicated && bytes.Contains(bytes.ToUpper(d.Text), []byte("IDENTIFIED")) {
 		uses = usesPassword
 	}
+	if r.variables.Limits.DefaultWeek != 0 && !r.server.Replicated && bytes.Contains(bytes.ToUpper(d.Text), []byte("WEEK")) { // a view stores the mode
+		uses |= usesWeek
+	}
 	return binlog.AppendQuery(appendSettings(nil, r.header(), r.unusualSettings(uses, d.Create)), h, &q)
 }
 
