@@ -32,8 +32,11 @@ func (v Value) Set(path Path, to Value, insert, replace bool) Value {
 	if !insert {
 		return v
 	}
-	last := path[len(path)-1]
-	return v.edit(path[:len(path)-1].WithoutWrapping(), func(parent Value) Value {
+	toParent, last := path[:len(path)-1], path[len(path)-1]
+	if !replace {
+		toParent = toParent.WithoutWrapping()
+	}
+	return v.edit(toParent, func(parent Value) Value {
 		switch {
 		case last.kind == legCell:
 			return OfArray(append(parent.Elements(), Member{Value: to}))

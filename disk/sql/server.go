@@ -170,7 +170,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 		Variables: map[string]values.Value{}, VariableTypes: map[string]values.Type{}, Warn: session.warn,
 		UserLocks: &s.userLocks, LoadFile: session.fileTransfer().loadFile, TempDir: s.variables.Text("tmpdir"),
 		OnWait: session.setWaitState, MasterWait: session.slaveCommands().waitForMaster,
-		Fulltext: s.options.Fulltext, FoldNames: s.options.FoldNames, SysdateIsNow: s.options.SysdateIsNow,
+		Fulltext: s.options.Fulltext, FoldNames: s.options.FoldNames, SysdateIsNow: s.options.SysdateIsNow, ServerID: uint8(s.variables.Number("server_id")),
 		BooleanSyntax: func() string { return s.variables.Text("ft_boolean_syntax") },
 	}
 	session.calls.warn = session.evalSession.Warn

@@ -1,8 +1,10 @@
 package eval
 
 import (
+	"strings"
 	"sync"
 	"time"
+	"unicode/utf8"
 )
 
 // NamedLocks is one session's interface to the locks of GET_LOCK.
@@ -46,6 +48,14 @@ func (l *UserLocks) release(connection uint64) {
 	}
 }
 
+// foldLockName makes names that differ only in case equal. It leaves binary names unchanged.
+func foldLockName(name string) string {
+	if !utf8.ValidString(name) {
+		return name
+	}
+	return strings.ToLower(name)
+}
+
 // Failure implements NamedLocks.
 func (l *UserLocks) Failure() error { return nil }
 
@@ -59,6 +69,7 @@ func (l *UserLocks) TryAcquire(name string, connection uint64, _ time.Time) (ok 
 func (l *UserLocks) TryAcquireFor(name string, connection, client uint64) (ok bool, wait <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	name = foldLockName(name)
 	if _, held := l.holders[name]; held {
 		if l.released == nil {
 			l.released = make(chan struct{})
@@ -75,7 +86,7 @@ func (l *UserLocks) TryAcquireFor(name string, connection, client uint64) (ok bo
 func (l *UserLocks) Holder(name string) (connection uint64, held bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	connection, held = l.holders[name]
+	connection, held = l.holders[foldLockName(name)]
 	return connection, held
 }
 

@@ -4,7 +4,10 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/functions/locale"
+	"slices"
 	"strconv"
+	"strings"
+	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -123,11 +126,7 @@ func (t *formatter) appendDay(dst []byte, letter byte) (_ []byte, ok bool) {
 		if m.Month == 0 {
 			return dst, false
 		}
-		name := t.Months[m.Month-1]
-		if letter == 'b' {
-			name = t.ShortMonths[m.Month-1]
-		}
-		return append(dst, name...), true
+		return append(dst, namesFor(t.Names, letter)[m.Month-1]...), true
 	case 'W', 'a', 'w':
 		if m.Month == 0 && m.Year == 0 {
 			return dst, false
@@ -136,11 +135,7 @@ func (t *formatter) appendDay(dst []byte, letter byte) (_ []byte, ok bool) {
 			return appendNumber(dst, values.Weekday(m.DayNumber(), true), 1), true
 		}
 		day := values.Weekday(m.DayNumber(), false)
-		name := t.Days[day]
-		if letter == 'a' {
-			name = t.ShortDays[day]
-		}
-		return append(dst, name...), true
+		return append(dst, namesFor(t.Names, letter)[day]...), true
 	case 'D':
 		return append(appendNumber(dst, m.Day, 1), ordinal(m.Day)...), true
 	case 'j':
@@ -188,10 +183,13 @@ func prepareFormat(c *Call, s *eval.Session) error {
 	if l, ok := c.Args[1].(*eval.Literal); ok && l.Value.Kind == values.String {
 		length = 0
 		format := l.Value.Bytes()
+		names, _ := locale.LookupNames(s.TimeNames)
+		won.ASCII = !hasNonASCII(string(format))
 		for i := 0; i < len(format); i++ {
 			if format[i] == '%' && i+1 < len(format) {
 				i++
 				length += max(formatLengths[format[i]], 1)
+				won.ASCII = won.ASCII && !slices.ContainsFunc(namesFor(names, format[i]), hasNonASCII)
 			} else {
 				length++
 			}
@@ -199,6 +197,25 @@ func prepareFormat(c *Call, s *eval.Session) error {
 	}
 	c.setStringType(length, won)
 	c.typ.Nullable, c.typ.Decimals = true, 0
+	return nil
+}
+
+func hasNonASCII(text string) bool {
+	return strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf })
+}
+
+// namesFor returns the month or day names that a format specifier chooses from, or nil for another specifier.
+func namesFor(names *locale.Names, letter byte) []string {
+	switch letter {
+	case 'M':
+		return names.Months
+	case 'b':
+		return names.ShortMonths
+	case 'W':
+		return names.Days
+	case 'a':
+		return names.ShortDays
+	}
 	return nil
 }
 
@@ -225,11 +242,15 @@ func (c *Call) formatTemporal(ctx *eval.Context, t formatter) values.Value {
 		return values.Value{}
 	}
 	t.Names = namesOf(ctx)
+	inUTF8 := t.Names != locale.English() || collation.IsWide(c.typ.Collation)
+	if id := c.argType(1).Collation; inUTF8 && !collation.IsWide(id) { // evalASCII has converted a wide format
+		format = collation.CharsetOf(id).AppendUTF8(ctx.Buffer(len(format)), format)
+	}
 	text, ok := t.appendFormat(ctx.Buffer(int(min(c.typ.Length, 1<<10))), format)
 	if !ok {
 		return values.Value{}
 	}
-	if t.Names != locale.English() || collation.IsWide(c.typ.Collation) {
+	if inUTF8 {
 		text = ctx.ConvertCharset(text, utf8General, c.typ.Collation)
 	}
 	return values.OfString(text)

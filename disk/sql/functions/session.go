@@ -142,7 +142,9 @@ var shortUUID = func() *atomic.Uint64 {
 	return n
 }()
 
-func uuidShort(*Call, *eval.Context) values.Value { return values.OfUint(shortUUID.Add(1) - 1) }
+func uuidShort(_ *Call, ctx *eval.Context) values.Value {
+	return values.OfUint(uint64(ctx.Session.ServerID)<<56 + shortUUID.Add(1) - 1)
+}
 
 func sleep(c *Call, ctx *eval.Context) values.Value {
 	seconds, _ := ctx.EvalDouble(c.Args[0])

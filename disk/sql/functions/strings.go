@@ -376,6 +376,24 @@ func trim(text, remove []byte, leading, trailing bool) []byte {
 	return text
 }
 
+// trimTrailing removes a repeated suffix without splitting a character. In character sets such as sjis and gbk, the last
+// byte of a character can be an ASCII character.
+func trimTrailing(text, remove []byte, id uint16) []byte {
+	end, info := len(trim(text, remove, false, true)), eval.CollationInfo(id)
+	if end == len(text) || info.CharMax == 1 || strings.HasPrefix(info.Charset, "utf") {
+		return text[:end]
+	}
+	m := eval.NewMatcher(info)
+	for at := 0; at != end; {
+		if at < end {
+			at += len(m.Next(text[at:]))
+		} else {
+			end += len(remove)
+		}
+	}
+	return text[:end]
+}
+
 // Trim compiles TRIM([LEADING|TRAILING|BOTH] remove FROM x). args holds x and, optionally, the string to remove.
 func Trim(s *eval.Session, args []eval.Expression, leading, trailing bool) (eval.Expression, error) {
 	if !leading && !trailing {
@@ -391,7 +409,10 @@ func Trim(s *eval.Session, args []eval.Expression, leading, trailing bool) (eval
 		if !ok || !also {
 			return values.Value{}
 		}
-		return values.OfString(trim(text, remove, leading, trailing))
+		if text = trim(text, remove, leading, false); trailing {
+			text = trimTrailing(text, remove, c.typ.Collation)
+		}
+		return values.OfString(text)
 	}}
 	length := c.argLength(0)
 	for i := range args {
