@@ -176,6 +176,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 	session.calls.warn = session.evalSession.Warn
 	session.syncEvalSession()
 	session.locks.counters = session.counters
+	session.locks.owner.QueuesForWrites = !c.AllPrivileges
 	session.locks.owner.WaitLimit = func() (time.Duration, <-chan struct{}) {
 		return session.variables.TableLockWait, session.evalSession.Killed
 	}

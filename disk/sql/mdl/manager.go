@@ -55,6 +55,9 @@ type Owner struct {
 	// The locks of a Fence owner conflict only with those of Fenced owners. A waiting Fence request blocks all new
 	// requests of Fenced owners.
 	Fence, Fenced bool
+	// QueuesForWrites means that the owner lets a waiting global read lock go first. It must not be set for a session
+	// that works on behalf of another one, because the global read lock may be waiting for that other session.
+	QueuesForWrites bool
 	// Waited is set whenever a request has to wait. The owner may clear it.
 	Waited bool
 
@@ -356,7 +359,7 @@ func (l *Manager) canGrant(h *Owner, table string, mode Mode) bool {
 	if !l.isCompatible(h, table, mode) || l.queuesBehindFence(h, table) {
 		return false
 	}
-	if (mode == SharedInsert || mode == SharedWrite) && l.queuesBehindCopy(h, table) {
+	if (mode == SharedInsert || mode == SharedWrite) && (l.queuesBehindCopy(h, table) || table == GlobalKey && l.queuesBehindGlobalRead(h)) {
 		return false
 	}
 	if mode != Exclusive && strings.HasPrefix(table, DataPrefix) { // a writer goes first, unless it may be waiting for h
@@ -394,6 +397,17 @@ func (l *Manager) queuesBehindCopy(h *Owner, table string) bool {
 	for other, want := range l.requests {
 		if other != h && want.table == table && want.mode == SharedNoWrite && want.sequence > 0 {
 			return l.heldMode(h, table) <= SharedRead && !slices.ContainsFunc(h.TransactionLocks, func(key string) bool { return key != table })
+		}
+	}
+	return false
+}
+
+// queuesBehindGlobalRead reports whether a new writer must wait behind FLUSH TABLES WITH READ LOCK, which overlapping
+// writers would starve. A writer that holds a lock continues, because a running statement may be waiting for it.
+func (l *Manager) queuesBehindGlobalRead(h *Owner) bool {
+	for _, want := range l.requests {
+		if want.table == GlobalKey && want.mode == ReadOnly {
+			return h.QueuesForWrites && h.private.tickets == 0
 		}
 	}
 	return false

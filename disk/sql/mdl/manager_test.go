@@ -63,3 +63,31 @@ func TestCancelledWaitUnblocksOthers(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestWritersQueueBehindGlobalRead checks that a waiting global read lock stops only the writers that nobody waits for.
+func TestWritersQueueBehindGlobalRead(t *testing.T) {
+	l, running, backup, done := New(), holder(), holder(), make(chan error)
+	if err := l.AcquireGlobalIntention(running); err != nil {
+		t.Fatal(err)
+	}
+	go func() { done <- l.Acquire(backup, GlobalKey, ReadOnly, &backup.StatementLocks) }()
+	for l.WaitState(backup) == "" {
+		runtime.Gosched()
+	}
+	for _, c := range []struct{ queues, inTransaction, waits bool }{{true, false, true}, {true, true, false}, {false, false, false}} {
+		h := &Owner{QueuesForWrites: c.queues, WaitLimit: func() (time.Duration, <-chan struct{}) { return 0, nil }}
+		if l.Register(h); c.inTransaction {
+			if err := l.Acquire(h, "t", SharedWrite, &h.TransactionLocks); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := l.AcquireGlobalIntention(h); (err != nil) != c.waits {
+			t.Errorf("%+v: got %v", c, err)
+		}
+		l.Release(h, &h.StatementLocks)
+	}
+	l.Release(running, &running.StatementLocks)
+	if err := <-done; err != nil {
+		t.Fatal(err)
+	}
+}
