@@ -33,6 +33,11 @@ func (e *EventQueue) Get(schema, name string) *EventDefinition {
 	if found := e.all[eventKey(schema, name)]; found != nil {
 		return found.EventDefinition
 	}
+	for _, one := range e.all {
+		if one.Schema == schema && isSameName(one.Name, name) {
+			return one.EventDefinition
+		}
+	}
 	return nil
 }
 

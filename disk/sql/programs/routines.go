@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/pandabeardb/panda/disk/collation"
 )
 
 // Routines holds the routines of all databases. It is safe for concurrent use.
@@ -20,8 +22,21 @@ func routineKey(schema, name string, function bool) string {
 func (r *Routines) Get(schema, name string, function bool) *Routine {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.all[routineKey(schema, name, function)]
+	if found := r.all[routineKey(schema, name, function)]; found != nil {
+		return found
+	}
+	for _, one := range r.all {
+		if one.Schema == schema && one.Function == function && isSameName(one.Name, name) {
+			return one
+		}
+	}
+	return nil
 }
+
+// isSameName compares names as the keys of mysql.proc and mysql.event do, which ignore case and accents.
+func isSameName(a, b string) bool { return nameOrder()([]byte(a), []byte(b)) == 0 }
+
+var nameOrder = sync.OnceValue(func() collation.Compare { return collation.Comparer(collation.ByName("utf8_general_ci")) })
 
 // Put adds a routine or replaces the one of the same name.
 func (r *Routines) Put(made *Routine) {

@@ -3,6 +3,7 @@ package programs
 import (
 	"errors"
 
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -223,7 +224,10 @@ func (c *conditional) exec(r *frame) flow {
 // test evaluates the condition of a branch or loop. If a handler catches an error or a warning from the condition, the
 // whole statement is abandoned, and the result `out` says where the program continues.
 func (v *expression) test(r *frame) (yes bool, out flow, caught bool) {
-	x, _, err := v.eval(r)
+	x, t, err := v.eval(r)
+	if x.Kind == values.String && !x.IsEnum() && err == nil && collation.IsWide(t.Collation) {
+		x = values.OfString(values.Narrow(x.Bytes(), t))
+	}
 	yes = err == nil && !x.IsNull() && x.Double() != 0
 	out, caught = r.handleConditions(err)
 	return yes, out, caught
