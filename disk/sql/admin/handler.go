@@ -2,6 +2,7 @@ package admin
 
 import (
 	"errors"
+	"math"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -50,7 +51,7 @@ type handlerRead struct {
 	q       *ast.Handler
 	planner *planner.Planner
 	frame   *eval.Context
-	key     []values.Value // the key of a READ with a comparison
+	key     disk.Row // holds the key of a READ with a comparison
 }
 
 // Read implements HANDLER … READ. It sends the columns and the rows.
@@ -63,7 +64,7 @@ func (h *Handler) Read(s Session, q *ast.Handler, parameters []values.Value, out
 		h.source = source
 		h.ResetPosition()
 	}
-	star := &ast.Select{Items: []ast.SelectItem{{Expr: &ast.Star{}}}, From: &ast.TableName{Schema: h.source.Schema, Name: h.source.Name, Alias: q.Table.Alias},
+	star := &ast.Select{Items: []ast.SelectItem{{Expr: &ast.Star{}}}, From: &ast.TableName{Schema: h.source.Schema, Name: h.source.Name, Alias: q.Table.Name},
 		Where: q.Where, Limit: q.Limit}
 	p := s.Planner(parameters)
 	plan, err := p.PlanQuery(&ast.Query{Selects: []*ast.Select{star}, All: []bool{false}})
@@ -86,10 +87,10 @@ func (r *handlerRead) evalLimit(l *planner.Limit) (left, skip int64) {
 		return 1, 0
 	}
 	v := l.Count.Eval(r.frame)
-	left = v.Int()
+	left = int64(min(v.Uint(), math.MaxInt64))
 	if l.Offset != nil {
 		v = l.Offset.Eval(r.frame)
-		skip = v.Int()
+		skip = int64(min(v.Uint(), math.MaxInt64))
 	}
 	return left, skip
 }
@@ -118,7 +119,20 @@ func (r *handlerRead) prepare() error {
 		h.ResetPosition()
 		h.index = index
 	}
-	for i := 0; index >= 0 && i < min(len(q.Key), len(h.source.Table.Indexes[index].Parts)); i++ {
+	if index < 0 {
+		return nil
+	}
+	return r.evalKey(h.source.Table.Indexes[index].Parts)
+}
+
+// evalKey evaluates the key of the READ, and converts it to the types of the index's columns.
+func (r *handlerRead) evalKey(parts []disk.KeyPart) error {
+	q, columns := r.q, r.source.Table.Columns
+	if len(q.Key) > len(parts) {
+		return errno.New(errno.TooManyKeyParts, len(parts))
+	}
+	r.key = disk.Row{Form: disk.FormRow, Values: make([][]byte, len(columns))}
+	for i, part := range parts[:len(q.Key)] {
 		compiled, err := expressions.Compile(q.Key[i], r.planner.EmptyScope())
 		if err != nil {
 			return err
@@ -126,8 +140,13 @@ func (r *handlerRead) prepare() error {
 		if _, _, subqueries := r.planner.Sizes(); subqueries > len(r.frame.SubqueryRows) {
 			return errno.New(errno.WrongArguments, "HANDLER ... READ")
 		}
-		v := compiled.Eval(r.frame)
-		r.key = append(r.key, v.Clone())
+		if v, c := compiled.Eval(r.frame), &columns[part.Column]; !v.IsNull() {
+			stored, _, err := values.Store([]byte{}, &v, compiled.Type(), c, r.key.Form, r.frame.Session.StoreOptions())
+			if err != nil {
+				return err
+			}
+			r.key.Values[part.Column] = values.PadBinary(c, stored)
+		}
 	}
 	return r.frame.Err
 }
@@ -142,7 +161,10 @@ func (r *handlerRead) sendRows(sel *planner.Select, out results.Output) error {
 	result := make([]values.Value, len(sel.Items))
 	walk := newIndexWalk(r.session, h.source, h.index, step, f.Session.Zone)
 	err := walk.after(h.last, func(row *disk.Row) error {
-		order := r.compareKey(row) * step
+		order := 0
+		if len(r.q.Key) > 0 {
+			order = walk.compareParts(h.source.Table.Indexes[h.index].Parts[:len(r.q.Key)], row, &r.key) * step
+		}
 		if order < 0 || order == 0 && r.q.Move == "" && (r.q.Op == ast.OpLess || r.q.Op == ast.OpGreater) {
 			h.last = row
 			return nil
@@ -174,17 +196,4 @@ func (r *handlerRead) sendRows(sel *planner.Select, out results.Output) error {
 		return err
 	}
 	return f.Err
-}
-
-// compareKey orders a row relative to the key of the READ.
-func (r *handlerRead) compareKey(row *disk.Row) int {
-	t := r.source.Table
-	for i := range r.key {
-		at := t.Indexes[r.index].Parts[i].Column
-		have := values.FromColumn(&t.Columns[at], row.Form, row.Values[at], r.frame.Session.Zone)
-		if n := compareNullsFirst(&t.Columns[at], &have, &r.key[i]); n != 0 {
-			return n
-		}
-	}
-	return 0
 }

@@ -118,7 +118,11 @@ func (w *indexWalk) compare(a, b *disk.Row) int {
 
 // compareBy orders two rows by the key of an index.
 func (w *indexWalk) compareBy(index int, a, b *disk.Row) int {
-	for _, part := range w.source.Table.Indexes[index].Parts {
+	return w.compareParts(w.source.Table.Indexes[index].Parts, a, b)
+}
+
+func (w *indexWalk) compareParts(parts []disk.KeyPart, a, b *disk.Row) int {
+	for _, part := range parts {
 		c := &w.source.Table.Columns[part.Column]
 		x, y := w.keyValue(c, &part, a), w.keyValue(c, &part, b)
 		if order := compareNullsFirst(c, &x, &y); order != 0 {
