@@ -105,6 +105,9 @@ func (s setStatement) execSet(q *ast.SetStatement, parameters []values.Value) er
 		}
 		checked = append(checked, c)
 	}
+	if s.evalSession.LastInsertSet { // setting a system variable reloads it from the variables
+		s.variables.LastInsertID = s.evalSession.LastInsertID
+	}
 	for i := range q.Items {
 		if err := s.assign(&q.Items[i], &checked[i]); err != nil {
 			return err

@@ -169,7 +169,11 @@ func (s showStatement) showWarnings(q *ast.Show, parameters []values.Value, out 
 	}
 	if q.Count {
 		name := "@@session." + strings.TrimSuffix(q.What.String(), "s") + "_count"
-		return s.sendRows(out, []Column{results.IntegerColumn(name, 21)}, []values.Value{values.OfInt(int64(len(rows)))})
+		count := s.variables.WarningCount // includes the conditions beyond max_error_count
+		if q.What == ast.ShowErrors {
+			count = s.variables.ErrorCount
+		}
+		return s.sendRows(out, []Column{results.IntegerColumn(name, 21)}, []values.Value{values.OfInt(int64(count))})
 	}
 	rows, err := s.limitRows(rows, q.Limit, parameters)
 	if err != nil {

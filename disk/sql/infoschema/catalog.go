@@ -180,7 +180,13 @@ func createOptions(t *disk.Table) string {
 	if len(t.Partitions) > 0 {
 		text = strings.TrimSpace(text + " partitioned")
 	}
-	return strings.ToLower(text)
+	options := strings.Fields(text)
+	for i, option := range options {
+		if name, value, ok := strings.Cut(option, "="); ok && name != "KEY_BLOCK_SIZE" {
+			options[i] = strings.ToLower(name) + "=" + value
+		}
+	}
+	return strings.Join(options, " ")
 }
 
 func fillColumns(w *filler) error {
@@ -229,7 +235,7 @@ func (w *filler) addColumn(s *planner.Source, i int) error {
 	if typ := values.TypeOf(c); typ.IsTemporal() && typ.Column != disk.TypeDate {
 		fraction = c.Fraction()
 	}
-	return w.addRow(append(cells, columnKey(t, i), uncut(extra), rights, c.Comment, fraction, "")...)
+	return w.addRow(append(cells, columnKey(s, i), uncut(extra), rights, c.Comment, fraction, "")...)
 }
 
 // typeCells returns the cells that describe a type, from DATA_TYPE to COLUMN_TYPE.
@@ -303,7 +309,11 @@ func appendBits(dst, value []byte) []byte {
 }
 
 // columnKey returns a column's COLUMN_KEY: PRI, UNI, MUL or the empty string.
-func columnKey(t *disk.Table, column int) string {
+func columnKey(s *planner.Source, column int) string {
+	if _, generated := s.Rows.(disk.VirtualTable); generated { // its index only speeds up lookups by name
+		return ""
+	}
+	t := s.Table
 	key, primary := "", t.KeyIndex()
 	for i := range t.Indexes {
 		x := &t.Indexes[i]
@@ -312,7 +322,7 @@ func columnKey(t *disk.Table, column int) string {
 			case p.Column != column:
 			case i == primary:
 				return "PRI"
-			case n > 0 || key == "UNI" || x.Name == "names":
+			case n > 0 || key == "UNI":
 			case x.Unique && len(x.Parts) == 1:
 				key = "UNI"
 			default:

@@ -113,9 +113,12 @@ func (r *generatedTable) Virtual() {}
 
 // Scan generates the rows. Equal lower and upper bounds select one database and one table.
 func (r *generatedTable) Scan(s *disk.Scan) (disk.Cursor, error) {
-	q := Lookup{Table: r.table.Name}
+	q, all := Lookup{Table: r.table.Name}, memory.New(&disk.Table{Columns: r.table.Columns}, false)
 	if s.Index >= 0 {
 		for i := 0; i < len(s.Low) && i < len(s.High) && string(s.Low[i]) == string(s.High[i]); i++ {
+			if len(s.Low[i]) == 0 { // no object has an empty name, but a Lookup would match all
+				return all.Scan(&disk.Scan{Index: -1})
+			}
 			if i == 0 {
 				q.Schema = r.server.FoldName(string(s.Low[i]))
 			} else {
@@ -127,7 +130,6 @@ func (r *generatedTable) Scan(s *disk.Scan) (disk.Cursor, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := memory.New(&disk.Table{Columns: r.table.Columns}, false)
 	for _, row := range rows {
 		all.Add(row)
 	}

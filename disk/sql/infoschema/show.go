@@ -159,6 +159,7 @@ func (s ShowQuery) Build(q *ast.Show, schema string, foldNames bool) (*ast.Query
 			by = &ast.Collate{X: by, Name: "utf8_bin"}
 		}
 		like := &ast.Like{X: by, Pattern: &ast.Literal{Kind: ast.LiteralString, Text: q.Like}}
+		like.Escape = &ast.Literal{Kind: ast.LiteralString, Text: []byte{'\\'}} // even with NO_BACKSLASH_ESCAPES
 		sel := query.Selects[0]
 		if sel.Where == nil {
 			sel.Where = like

@@ -220,7 +220,7 @@ func parseSet(r *sysVar, v *values.Value, names []string) (bits uint64, err erro
 			return v.Uint(), nil
 		}
 	case v.Kind == values.String:
-		for name := range strings.SplitSeq(string(v.Bytes()), ",") {
+		for name := range strings.SplitSeq(strings.TrimRight(string(v.Bytes()), " "), ",") {
 			if name == "" {
 				continue
 			}
