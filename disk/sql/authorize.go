@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/frm"
@@ -112,6 +113,11 @@ func (s *Session) runAsDefiner(definer string, may func(r *accounts.SecurityCont
 	s.calls.definer, s.privileges, s.evalSession.Account = d, privilegeCache{checker: &privilege.Checker{SecurityContext: r}}, definer
 	defer func() { s.calls.definer, s.privileges, s.evalSession.Account = before, known, account }()
 	return do()
+}
+
+// currentAccount returns CURRENT_USER(): the definer of the running program, or else the client's account.
+func currentAccount(s *Session) frm.Account {
+	return cmp.Or(s.calls.definer, frm.Account{User: s.client.AccountUser, Host: s.client.AccountHost})
 }
 
 // checkDefiner requires SUPER for a definer other than the client itself.

@@ -640,7 +640,7 @@ func (l *sessionLog) logDroppedTemporaryTables() {
 // setPassword runs SET PASSWORD, and logs it with the account and the hash.
 func (l *sessionLog) setPassword(account *ast.Account, hash string, run func() error) error {
 	s := l.session
-	user, host := s.client.AccountUser, s.client.AccountHost
+	user, host := programs.SplitDefiner(s.evalSession.Account)
 	if account != nil && !account.Current {
 		user, host = account.User, account.Host
 	}

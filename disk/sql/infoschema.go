@@ -124,7 +124,7 @@ func (s infoSchemaHost) ownProcesses() (all []infoschema.Process) {
 	s.server.mu.Lock()
 	defer s.server.mu.Unlock()
 	for _, other := range s.server.sessions {
-		if r == nil || r.Global&accounts.Process != 0 || other.client.User == s.client.AccountUser {
+		if r == nil || r.Global&accounts.Process != 0 || other.client.User == currentAccount(s.Session).User {
 			p := other.processListEntry()
 			if other == s.Session && p.State != "" {
 				p.State = "executing"

@@ -410,7 +410,7 @@ type Kill struct {
 // The method `kill` forwards a KILL that targets a client's connection.
 func (r *Route) kill(id uint64, query bool) error {
 	s := r.session
-	return r.router.Kill(Kill{ID: id, Query: query, AccountUser: s.client.AccountUser, Super: s.HasSuper()})
+	return r.router.Kill(Kill{ID: id, Query: query, AccountUser: currentAccount(s).User, Super: s.HasSuper()})
 }
 
 // Processes returns the connections of the cluster's clients on this server.
@@ -433,7 +433,7 @@ func (r *Route) addProcesses(all []infoschema.Process) []infoschema.Process {
 		listed[p.ID] = true
 	}
 	for _, p := range r.router.OtherProcesses() {
-		if !listed[p.ID] && (rights == nil || rights.Global&accounts.Process != 0 || p.User == r.session.client.AccountUser) {
+		if !listed[p.ID] && (rights == nil || rights.Global&accounts.Process != 0 || p.User == currentAccount(r.session).User) {
 			all, listed[p.ID] = append(all, p), true
 		}
 	}

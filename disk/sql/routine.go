@@ -107,7 +107,7 @@ func (s schemaChange) dropRoutine(q *ast.DropRoutine) error {
 func (s schemaChange) newProgramAttributes() programs.Attributes {
 	now := s.evalSession.Now.Local()
 	return programs.Attributes{
-		Definer: s.client.AccountUser + "@" + s.client.AccountHost, Mode: s.variables.Mode, Client: s.variables.Client, Connection: s.variables.Connection,
+		Definer: s.evalSession.Account, Mode: s.variables.Mode, Client: s.variables.Client, Connection: s.variables.Connection,
 		Created: now, Modified: now,
 	}
 }

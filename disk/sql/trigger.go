@@ -160,7 +160,7 @@ func (s schemaChange) createTrigger(q *ast.CreateTrigger) error {
 		return err
 	}
 	database, _ := collation.Lookup(id)
-	definer := s.client.AccountUser + "@" + s.client.AccountHost
+	definer := s.evalSession.Account
 	if q.Definer != nil && !q.Definer.Current {
 		definer = q.Definer.User + "@" + q.Definer.Host
 	}

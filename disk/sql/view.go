@@ -134,7 +134,7 @@ func (s schemaChange) buildViewDefinition(q *ast.CreateView, readsJSON bool) *fr
 	text := string(deparse.AppendQuery(nil, q.Query, &deparse.Options{Charset: connection.Charset, ReadsJSON: readsJSON, WeekMode: s.evalSession.Limits.DefaultWeek}))
 	v := &frm.View{
 		Query: text, Body: text, Source: q.Text, Algorithm: viewAlgorithms[q.Algorithm], Check: viewCheckOptions[q.Check], Security: securityDefiner,
-		Definer: frm.Account{User: s.client.AccountUser, Host: s.client.AccountHost}, Made: time.Now().Format(viewTimestampFormat), Version: 1,
+		Definer: currentAccount(s.Session), Made: time.Now().Format(viewTimestampFormat), Version: 1,
 		ClientCharset: client.Charset, ConnectionCollation: connection.Name,
 	}
 	if q.Security == "INVOKER" {

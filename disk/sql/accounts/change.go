@@ -1,6 +1,7 @@
 package accounts
 
 import (
+	"maps"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -27,12 +28,12 @@ type Grantor struct {
 	RoutineExists func(schema, name string, function bool) bool
 }
 
-// resolveAccount resolves CURRENT_USER and lower-cases the host.
+// resolveAccount resolves CURRENT_USER and lower-cases the host. It removes trailing spaces, as the grant tables do.
 func (g *Grantor) resolveAccount(a ast.Account) (name, host string) {
 	if a.Current {
 		return g.Context.name, g.Context.host
 	}
-	return a.User, strings.ToLower(a.Host)
+	return strings.TrimRight(a.User, " "), strings.ToLower(strings.TrimRight(a.Host, " "))
 }
 
 func (g *Grantor) String() string { return g.Context.name + "@" + g.Context.host }
@@ -86,7 +87,7 @@ func (a *Accounts) Create(s *ast.CreateUser, by *Grantor) (changes []Change, err
 		if err != nil {
 			return changes, err
 		}
-		if a.accountRows(name, host) != nil || isCreatedBy(changes, name, host) { // a new account must not inherit the grants of a deleted one
+		if a.accountRows(name, host) != nil || isChangedBy(changes, name, host) { // a new account must not inherit the grants of a deleted one
 			failed.add(name, host)
 			continue
 		}
@@ -95,7 +96,7 @@ func (a *Accounts) Create(s *ast.CreateUser, by *Grantor) (changes []Change, err
 	return changes, failed.err()
 }
 
-func isCreatedBy(changes []Change, name, host string) bool {
+func isChangedBy(changes []Change, name, host string) bool {
 	for _, c := range changes {
 		if c.Key["User"] == name && c.Key["Host"] == host {
 			return true
@@ -139,7 +140,7 @@ func (a *Accounts) Drop(s *ast.DropUser, by *Grantor) (changes []Change, err err
 	for _, account := range s.Users {
 		name, host := by.resolveAccount(account)
 		own := a.accountRows(name, host)
-		if own == nil {
+		if own == nil || isChangedBy(changes, name, host) {
 			failed.add(name, host)
 		}
 		for _, row := range own {
@@ -149,20 +150,30 @@ func (a *Accounts) Drop(s *ast.DropUser, by *Grantor) (changes []Change, err err
 	return changes, failed.err()
 }
 
-// Rename returns the changes for RENAME USER.
+// Rename returns the changes for RENAME USER. Each pair sees the result of the previous ones.
 func (a *Accounts) Rename(s *ast.RenameUser, by *Grantor) (changes []Change, err error) {
 	failed := failures{operation: "RENAME USER"}
+	renamed := map[[2]string][]Change{}
+	rowsOf := func(name, host string) []Change {
+		if rows, ok := renamed[[2]string{name, host}]; ok {
+			return rows
+		}
+		return a.accountRows(name, host)
+	}
 	for _, pair := range s.Pairs {
 		name, host := by.resolveAccount(pair[0])
 		newName, newHost := by.resolveAccount(pair[1])
-		own := a.accountRows(name, host)
-		if own == nil || a.accountRows(newName, newHost) != nil {
+		own := rowsOf(name, host)
+		if own == nil || rowsOf(newName, newHost) != nil {
 			failed.add(name, host)
 			continue
 		}
+		to := accountKey(newName, newHost)
 		for _, row := range own {
-			changes = append(changes, Change{row.Table, row.Key, map[string]string{"User": newName, "Host": newHost}})
+			changes = append(changes, Change{row.Table, maps.Clone(row.Key), to})
+			maps.Copy(row.Key, to)
 		}
+		renamed[[2]string{name, host}], renamed[[2]string{newName, newHost}] = nil, own
 	}
 	return changes, failed.err()
 }

@@ -55,6 +55,8 @@ func (a *Accounts) resolveGrantLevel(s *ast.Grant, by *Grantor) (func(name, host
 		return nil, errno.New(errno.NoDbError)
 	}
 	switch {
+	case s.Name == "*" && s.Kind.IsRoutine():
+		return nil, errno.New(errno.IllegalGrantForTable)
 	case schema == "*":
 		return func(string, string) ([]Change, error) { return nil, nil }, a.checkGrantor(by, s, allPrivileges, "")
 	case s.Name == "*":
@@ -122,6 +124,12 @@ func (a *Accounts) checkTableGrant(s *ast.Grant, by *Grantor, schema string) err
 		return errno.New(errno.IllegalGrantForTable)
 	}
 	if s.Revoke { // privileges outlive their table and its columns
+		return by.checkHoldsOnTable(s, wanted|GrantOption, schema)
+	}
+	if strings.HasSuffix(s.Name, " ") { // the grant tables would store another table's name
+		return errno.New(errno.WrongTableName, s.Name)
+	}
+	if !by.Context.CanSeeTable(schema, s.Name) { // the error must not reveal which tables and columns exist
 		return by.checkHoldsOnTable(s, wanted|GrantOption, schema)
 	}
 	names, exists := by.Columns(schema, s.Name)
@@ -330,6 +338,9 @@ func (a *Accounts) grantTable(s *ast.Grant, by *Grantor, db, name, host string) 
 				if strings.EqualFold(known, c) {
 					c = known
 				}
+			}
+			if s.Revoke && before[c] == 0 {
+				return nil, errno.New(errno.NonexistingTableGrant, name, host, s.Name)
 			}
 			columns[c] = grantOrRevoke(columns[c], privilegeByName(one.Name), s.Revoke)
 		}

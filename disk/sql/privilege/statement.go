@@ -326,13 +326,16 @@ func (g *Checker) checkExplain(q *ast.Explain) error {
 	if err := g.checkSelect(q.Query); err != nil {
 		return err
 	}
-	return eachTable(&ast.DerivedTable{Query: q.Query}, func(t *ast.TableName) error {
+	isUnreadable := func(t *ast.TableName) bool { return g.requireOnAnyColumn(accounts.Select, t) != nil }
+	hidesTables := func(t *ast.TableName) bool {
 		schema := g.resolveSchema(t.Schema)
-		if all, _ := g.OnTable(schema, t.Name); all&accounts.ShowView == 0 && g.checkSelect(g.ViewQuery(schema, t.Name)) != nil {
-			return errno.New(errno.ViewNoExplain)
-		}
-		return nil
-	})
+		all, _ := g.OnTable(schema, t.Name)
+		return all&accounts.ShowView == 0 && !isUnreadable(t) && ast.Find(g.ViewQuery(schema, t.Name), isUnreadable)
+	}
+	if ast.Find(q.Query, hidesTables) {
+		return errno.New(errno.ViewNoExplain)
+	}
+	return nil
 }
 
 func (g *Checker) checkMaintenance(q *ast.Admin) error {
