@@ -1,6 +1,9 @@
 package mysqlapps
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // signatures lists the operators and built-in functions by the class of their result, separated by semicolons.
 //
@@ -96,3 +99,10 @@ func parseOperand(hole string) operand {
 
 // unprintable reports whether 5.5.9 stores a call in a view's definition with a syntax error.
 func (f *builtin) unprintable() bool { return strings.HasPrefix(f.texts[0], "INTERVAL(") }
+
+// takesExpression reports whether an operand's choices are all literals, which an expression may replace.
+func (f *builtin) takesExpression(i int) bool {
+	return !strings.HasSuffix(f.texts[i], "DATETIME(") && !slices.ContainsFunc(f.operands[i].choices, func(choice string) bool {
+		return !strings.ContainsAny(choice[:1], "'-0123456789")
+	})
+}

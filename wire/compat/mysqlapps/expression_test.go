@@ -191,6 +191,8 @@ func (g *generator) apply(s *scope, f *builtin, depth int) *node {
 	for i, o := range f.operands {
 		var n *node
 		switch {
+		case o.choices != nil && f.takesExpression(i) && g.chance(10):
+			n = g.computedArgument(s, o.choices)
 		case o.choices != nil:
 			n = &node{text: pick(g, o.choices...)}
 		case o.signed:
@@ -206,6 +208,16 @@ func (g *generator) apply(s *scope, f *builtin, depth int) *node {
 	n := typed(f.class, append(parts, f.texts[len(f.operands)])...)
 	n.unsigned = n.unsigned || f.unsigned
 	return n
+}
+
+// computedArgument stands for an argument that is usually a literal, such as a scale, a format or a pattern. Functions
+// have shortcuts and caches for such literals.
+func (g *generator) computedArgument(s *scope, choices []string) *node {
+	literal := pick(g, choices...)
+	if by := g.reference(s, integer); by != nil && literal[0] == '\'' && g.chance(60) {
+		return seq("IF(", by.text, " % 2 = 0, ", literal, ", ", pick(g, choices...), ")")
+	}
+	return seq("(SELECT ", literal, ")")
 }
 
 // rowConstant returns one of two constants, chosen by a column.
