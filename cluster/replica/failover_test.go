@@ -316,6 +316,19 @@ func TestAnotherCluster(t *testing.T) {
 	}
 }
 
+// TestLeaveWhileASlotAwaitsItsRelease checks that a node does not take over a slot of a cluster that it has left.
+func TestLeaveWhileASlotAwaitsItsRelease(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := newNodes(t)
+		all.give(2, 1, 3)
+		all.publish(&topology.State{})
+		if !all.list[2].Ready(route.Slot([]byte("a"))) {
+			t.Error("the slot still waits for a node of the former cluster")
+		}
+		<-time.After(2 * livingMax) // virtual time
+	})
+}
+
 // give publishes a state in which the slot has another owner, while all nodes are alive.
 func (all *nodes) give(row ...route.NodeID) {
 	next := all.state.Clone()

@@ -230,9 +230,9 @@ func (o *ownership) takeInherited(adopted *topology.State) (slots slotSet) {
 	return slots
 }
 
-// isLost reports whether the newest table gives a slot to another node. mu is held.
+// isLost reports whether the newest table gives a slot to another node, or this node has left the cluster. mu is held.
 func (o *ownership) isLost(slot uint16) bool {
-	return o.latest.Table != nil && o.latest.Table.Owner(slot) != o.env.Self()
+	return o.latest.Table == nil || o.latest.Table.Owner(slot) != o.env.Self()
 }
 
 // openLostSlots stops waiting for the release of slots that this node no longer owns. The loops must already use the
