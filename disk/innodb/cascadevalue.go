@@ -1,9 +1,35 @@
 package innodb
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 )
+
+// isSameValue reports whether a column stores two values alike. A CHAR value is padded if it comes from a page, but not
+// if it comes from a statement.
+func isSameValue(c *disk.Column, a, b []byte) bool {
+	return equalValues(a, b) || c.Type == disk.TypeString && equalValues(c.TrimPadding(a), c.TrimPadding(b))
+}
+
+// keepsValues reports whether an update leaves the given columns unchanged.
+func keepsValues(t *disk.Table, columns []int, old, now [][]byte) bool {
+	return !slices.ContainsFunc(columns, func(at int) bool { return !isSameValue(&t.Columns[at], old[at], now[at]) })
+}
+
+// A parentChange is an update or a delete of a row that a foreign key references.
+type parentChange struct {
+	table    *disk.Table
+	columns  []int    // the referenced columns
+	old, now [][]byte // `now` is nil for a delete
+}
+
+// newValue returns the value of the nth referenced column after an update, and whether the update has changed it.
+func (p *parentChange) newValue(n int) (value []byte, isNew bool) {
+	at := p.columns[n]
+	return p.now[at], !isSameValue(&p.table.Columns[at], p.old[at], p.now[at])
+}
 
 // fitsChild reports whether ON UPDATE CASCADE can store a parent's new value in a child's column, which may be shorter
 // or NOT NULL.

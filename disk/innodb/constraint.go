@@ -94,6 +94,9 @@ func (c *catalog) removeConstraints(path string, to bool) (taken []*constraint, 
 		return nil, err
 	}
 	for _, entry := range ids {
+		if string(entry[0]) != path { // the index ignores case, but table names do not
+			continue
+		}
 		id := entry[1]
 		found, err := c.remove(systemForeign, roots[0], id)
 		if err != nil || len(found) != 1 {

@@ -190,7 +190,7 @@ func columnsOf(values [][]byte, columns []int) (picked [][]byte) {
 
 // scanMatching scans the rows whose columns equal the given values.
 func (t *Transaction) scanMatching(r *openTable, columns []int, values [][]byte, lock disk.LockMode) (disk.Cursor, error) {
-	index, order := IndexOn(r.table, columns)
+	index, order := r.indexOn(columns)
 	if index < 0 {
 		return nil, fmt.Errorf("%s: %w: it has no key on those columns", r.table, disk.ErrForeignKey)
 	}
@@ -211,7 +211,7 @@ func (t *Transaction) checkParents(all *foreignKeyMap, ts *tableState, old, now 
 		}
 		columns := ColumnPositions(ts.table, key.Columns)
 		values := columnsOf(now, columns)
-		if hasNull(values) || old != nil && slices.EqualFunc(columnsOf(old, columns), values, equalValues) {
+		if hasNull(values) || old != nil && keepsValues(ts.table, columns, old, now) {
 			continue
 		}
 		refused := &disk.ForeignKeyError{Schema: ts.table.Schema, Table: ts.table.Name, Key: key}
@@ -252,7 +252,7 @@ func (t *Transaction) cascadeToChildren(all *foreignKeyMap, ts *tableState, old,
 	for _, by := range all.byParent[ts.table.Path] {
 		columns := ColumnPositions(ts.table, by.key.References)
 		values := columnsOf(old, columns)
-		if columns == nil || hasNull(values) || now != nil && slices.EqualFunc(columnsOf(now, columns), values, equalValues) {
+		if columns == nil || hasNull(values) || now != nil && keepsValues(ts.table, columns, old, now) {
 			continue
 		}
 		action := by.key.OnDelete
@@ -264,7 +264,7 @@ func (t *Transaction) cascadeToChildren(all *foreignKeyMap, ts *tableState, old,
 		}
 		child, err := t.openRelated(all, by.table, modifiesChildren(action))
 		if child != nil {
-			err = t.applyAction(child, &by.key, action, values, now, columns)
+			err = t.applyAction(child, &by.key, action, parentChange{ts.table, columns, old, now})
 		}
 		if err != nil {
 			return err
@@ -295,9 +295,9 @@ func modifiesChildren(action string) bool { return action == "CASCADE" || action
 // cascadeMax is the maximum depth of a cascade (FK_MAX_CASCADE_DEL).
 const cascadeMax = 15
 
-func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action string, old, now [][]byte, parents []int) error {
+func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action string, parent parentChange) error {
 	refused := &disk.ForeignKeyError{Schema: child.table.Schema, Table: child.table.Name, Key: *key, Parent: true}
-	columns := ColumnPositions(child.table, key.Columns)
+	columns, old := ColumnPositions(child.table, key.Columns), columnsOf(parent.old, parent.columns)
 	if !modifiesChildren(action) {
 		found, err := t.existsMatching(child, columns, old, disk.LockShared)
 		if err == nil && found {
@@ -322,15 +322,16 @@ func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action
 		if row, err = t.Reread(child, &found[i]); row == nil { // the cascade of an earlier row has deleted it
 			continue
 		}
-		if action == "CASCADE" && now == nil {
+		if action == "CASCADE" && parent.now == nil {
 			err = t.changeChild(child, row, nil)
 			continue
 		}
 		changed := slices.Clone(row.Values)
 		for j, at := range columns {
-			changed[at] = nil
-			if action == "CASCADE" {
-				if changed[at] = now[parents[j]]; !fitsChild(&child.table.Columns[at], changed[at]) {
+			if action != "CASCADE" {
+				changed[at] = nil
+			} else if value, isNew := parent.newValue(j); isNew {
+				if changed[at] = value; !fitsChild(&child.table.Columns[at], value) {
 					return refused
 				}
 			}

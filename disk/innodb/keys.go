@@ -95,16 +95,16 @@ func ColumnPositions(t *disk.Table, names []string) (columns []int) {
 	return columns
 }
 
-// IndexOn returns an index whose leading columns are the given ones, in any order, or -1.
-func IndexOn(t *disk.Table, columns []int) (index int, order []int) {
-	for i := range t.Indexes {
-		x := &t.Indexes[i]
-		if len(x.Parts) < len(columns) || !x.Ordered() {
+// indexOn returns an index whose leading columns are the given ones, in any order, or -1. As in isKeyPrefix, they may
+// include the clustered key at the end of a secondary index.
+func (r *openTable) indexOn(columns []int) (index int, order []int) {
+	for i, x := range r.indexes {
+		if x == nil || x.keyFieldCount < len(columns) {
 			continue
 		}
 		order = order[:0]
-		for _, p := range x.Parts[:len(columns)] {
-			if at := slices.Index(columns, p.Column); at >= 0 && !p.Prefix {
+		for _, f := range x.fields[:len(columns)] {
+			if at := slices.Index(columns, f.column); at >= 0 && f.prefix == 0 {
 				order = append(order, at)
 			}
 		}

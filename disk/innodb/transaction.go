@@ -247,7 +247,7 @@ func (t *Transaction) Rewriting(update func() error) error {
 
 func (ts *tableState) changesPrimaryKey(old, now [][]byte) bool {
 	return slices.ContainsFunc(ts.clustered.fields[:ts.clustered.keyFieldCount], func(f field) bool {
-		return f.column >= 0 && !equalValues(old[f.column], now[f.column])
+		return f.column >= 0 && !isSameValue(&ts.table.Columns[f.column], old[f.column], now[f.column])
 	})
 }
 
