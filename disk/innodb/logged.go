@@ -150,14 +150,15 @@ func (m *mtr) writeClustered(c *loggedChange, now *rowImage, at place) error {
 // indexedBytesMax is the longest part of a column that an index can have.
 const indexedBytesMax = 3072
 
-// appendIndexed appends a row's indexed columns.
+// appendIndexed appends the indexed parts of a row's columns. Whole values might not fit in an undo page.
 func (ts *tableState) appendIndexed(dst []undo.Field, stored *storedVersion, values [][]byte) []undo.Field {
-	for _, i := range ts.indexedFields {
+	for _, f := range ts.indexedFields {
+		i := f.position
 		value := stored.fields[i]
 		if stored.offPage[i] {
 			value = values[ts.clustered.fields[i].column]
 		}
-		dst = append(dst, undo.Field{Position: i, Value: value[:min(len(value), indexedBytesMax)]})
+		dst = append(dst, undo.Field{Position: i, Value: value[:min(len(value), f.length)]})
 	}
 	return dst
 }

@@ -2,6 +2,7 @@ package innodb
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"sync/atomic"
@@ -17,10 +18,10 @@ type tableState struct {
 	*openTable
 	mvcc.TableVersions
 	builds
-	indexStates   []*indexState // the clustered index first
-	fieldOf       []int         // by column: the field of the clustered index with its whole value
-	indexedFields []int         // the clustered index's fields for the columns that are in any index
-	probe         storedVersion // for lookups under the exclusive latch
+	indexStates   []*indexState  // the clustered index first
+	fieldOf       []int          // by column: the field of the clustered index with its whole value
+	indexedFields []indexedField // the clustered index's fields for the columns that are in any index
+	probe         storedVersion  // for lookups under the exclusive latch
 	counter       autoIncrement
 	dropped       bool        // its rows are gone; guarded by store.writing
 	evicted       atomic.Bool // the engine has dropped this state, so a foreign key lookup must get a new one
@@ -51,8 +52,8 @@ func newTableState(r *openTable) *tableState {
 		if f.prefix == 0 && f.column >= 0 {
 			ts.fieldOf[f.column] = i
 		}
-		if f.prefix == 0 && slices.ContainsFunc(ts.indexStates, func(o *indexState) bool { return o.hasKeyColumn(f.column) }) {
-			ts.indexedFields = append(ts.indexedFields, i)
+		if length := ts.indexedLength(f.column); f.prefix == 0 && length > 0 {
+			ts.indexedFields = append(ts.indexedFields, indexedField{i, length})
 		}
 	}
 	return ts
@@ -71,9 +72,19 @@ func (ts *tableState) addIndex(x *index, number int) {
 	ts.indexStates = append(ts.indexStates, o)
 }
 
-// hasKeyColumn reports whether the index's key has a column or a prefix of it.
-func (x *index) hasKeyColumn(column int) bool {
-	return slices.ContainsFunc(x.fields[:x.keyFieldCount], func(f field) bool { return f.column == column })
+// An indexedField is a field of the clustered index, and the number of its bytes that index keys use.
+type indexedField struct{ position, length int }
+
+// indexedLength returns how many bytes of a column suffice to build all index keys. It is 0 if no key has the column.
+func (ts *tableState) indexedLength(column int) (length int) {
+	for _, o := range ts.indexStates {
+		for _, f := range o.fields[:o.keyFieldCount] {
+			if f.column == column {
+				length = max(length, cmp.Or(f.prefix, indexedBytesMax))
+			}
+		}
+	}
+	return length
 }
 
 // clusteredPositions returns the positions of the clustered key's fields in this index's key.
