@@ -132,6 +132,13 @@ type Appender interface {
 	EndAppend()
 }
 
+// A RowOrderResetter is an OpenTable that gives a new row the place of the row that was deleted last.
+type RowOrderResetter interface {
+	// ResetRowOrder makes an empty table store later rows in the order of their insertion. It does nothing if the table
+	// has rows.
+	ResetRowOrder() error
+}
+
 // A RowEstimator is an OpenTable that keeps no row count but can estimate it.
 type RowEstimator interface{ Estimate() int64 }
 

@@ -77,7 +77,8 @@ type TransactionOptions struct {
 
 // A DuplicateError reports a duplicate value in a unique key.
 type DuplicateError struct {
-	Index int // position in Table.Indexes
+	Index int   // position in Table.Indexes
+	Parts []int // where the other row is, as in Scan.Parts; other members of a MERGE table may have the same key
 }
 
 func (e *DuplicateError) Error() string { return ErrDuplicate.Error() }

@@ -164,7 +164,8 @@ func (c *cursor) line() (line []byte, at int64, err error) {
 func (c *cursor) isGone(at int64) bool {
 	c.table.mu.RLock()
 	defer c.table.mu.RUnlock()
-	return c.used == c.table.file && c.table.gone[at]
+	_, isGone := c.table.gone[at]
+	return isGone && c.used == c.table.file
 }
 
 // Bytes returns how much of the file has been read.

@@ -125,7 +125,7 @@ func parseLine(into [][]byte, line []byte, t *disk.Table, wanted []bool) (ok boo
 		if room == nil {
 			room = []byte{}
 		}
-		value, problem, err := values.Store(room[:0], &v, &from, c, disk.FormRow, values.StoreOptions{Zone: time.Local})
+		value, problem, err := values.Store(room[:0], &v, &from, c, disk.FormRow, values.StoreOptions{Zone: time.Local, DateMode: values.AllowInvalid})
 		if err != nil || problem.Code != 0 && !problem.Note && c.Type != disk.TypeEnum && c.Type != disk.TypeSet {
 			return false
 		}

@@ -24,11 +24,11 @@ type table struct {
 	content  prefix // the file up to the end of its last line
 	synced   prefix // the synced part of the file, while the table is in use
 	count    int64
-	used     bool           // the in-use flag is set in the .CSM
-	isSealed bool           // the .CSM has the checksum of the whole file
-	changed  [][]byte       // lines of updated rows, which will begin the next file; nil for a row that was then deleted
-	gone     map[int64]bool // offsets of the lines that the next file omits
-	refusal  error          // the cached error for a wrong checksum, so that each statement does not read the file again
+	used     bool            // the in-use flag is set in the .CSM
+	isSealed bool            // the .CSM has the checksum of the whole file
+	changed  [][]byte        // lines of updated rows, which will begin the next file; nil for a row that was then deleted
+	gone     map[int64]int64 // by offset, the lines that the next file omits; a negative value is the ID of the updated row
+	refusal  error           // the cached error for a wrong checksum, so that each statement does not read the file again
 	closed   bool
 
 	saved        checksums // the checksums last written while the table is in use
@@ -216,15 +216,19 @@ func (t *table) change(id []byte, row [][]byte) error {
 		t.count--
 	}
 	at := int64(binary.BigEndian.Uint64(id))
+	if updated := t.gone[at]; updated < 0 { // the statement has changed the row under another alias
+		at = updated
+	}
 	if at < 0 {
 		t.changed[^at] = line
 		return nil
 	}
 	if t.gone == nil {
-		t.gone = map[int64]bool{}
+		t.gone = map[int64]int64{}
 	}
-	t.gone[at] = true
+	t.gone[at] = 0
 	if line != nil {
+		t.gone[at] = ^int64(len(t.changed))
 		t.changed = append(t.changed, line)
 	}
 	return nil
@@ -286,7 +290,7 @@ func (t *table) write(f dio.File) (written prefix, err error) {
 		if line == nil {
 			break
 		}
-		if !t.gone[at] {
+		if _, isGone := t.gone[at]; !isGone {
 			put(line, writeBytes)
 			put([]byte{'\n'}, writeBytes)
 		}

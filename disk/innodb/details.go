@@ -36,17 +36,11 @@ func (r *openTable) storedAutoIncrement() (uint64, error) {
 			continue
 		}
 		last, err := r.lastKeyValue(x)
-		if err != nil {
+		if err != nil || last == nil {
 			return 0, err
 		}
-		column := &r.table.Columns[r.table.Indexes[i].Parts[0].Column]
-		switch {
-		case last == nil || !column.Type.IsInteger():
-			return 0, nil
-		case column.Unsigned():
-			return disk.FormIndex.Uint(last) + 1, nil
-		}
-		return uint64(max(disk.FormIndex.Int(last), 0)) + 1, nil
+		highest := r.table.Columns[r.table.Indexes[i].Parts[0].Column].CounterValue(last, disk.FormIndex)
+		return max(highest+1, highest), nil // the largest value means that the counter is exhausted
 	}
 	return 0, nil
 }

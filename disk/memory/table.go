@@ -61,6 +61,16 @@ func (m *Table) Truncate() {
 	m.autoIncrement, m.freed, m.limit = 0, nil, 0
 }
 
+// ResetRowOrder implements disk.RowOrderResetter.
+func (m *Table) ResetRowOrder() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.rows.Len() == 0 {
+		m.freed = nil
+	}
+	return nil
+}
+
 func (m *Table) Table() *disk.Table { return m.definition }
 func (m *Table) Form() disk.Form    { return disk.FormIndex }
 func (m *Table) Close() error       { return nil }
@@ -200,14 +210,9 @@ func (m *Table) updatedAutoIncrement(r *record) uint64 {
 		return 0
 	}
 	for i := range m.definition.Columns {
-		c := &m.definition.Columns[i]
-		if c.Check != disk.CheckAutoIncrement || !c.Type.IsInteger() || r.values[i] == nil {
-			continue
+		if c := &m.definition.Columns[i]; c.Check == disk.CheckAutoIncrement {
+			return c.CounterValue(r.values[i], m.Form())
 		}
-		if c.Unsigned() {
-			return m.Form().Uint(r.values[i])
-		}
-		return uint64(max(m.Form().Int(r.values[i]), 0))
 	}
 	return 0
 }

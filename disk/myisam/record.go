@@ -26,10 +26,8 @@ func (t *table) record(values [][]byte) *record {
 			r.blobs[place] = values[i]
 		}
 	}
-	if i := t.counter; i >= 0 && values[i] != nil && t.table.Columns[i].Type.IsInteger() {
-		if t.table.Columns[i].Unsigned() || disk.FormRow.Int(values[i]) > 0 {
-			r.number = disk.FormRow.Uint(values[i])
-		}
+	if i := t.counter; i >= 0 {
+		r.number = t.table.Columns[i].CounterValue(values[i], disk.FormRow)
 	}
 	return r
 }

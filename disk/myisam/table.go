@@ -162,7 +162,9 @@ func (t *table) ReserveWithin(values [][]byte, offset, step uint64) (number uint
 			for j := range at + 1 {
 				value, last, _ = w.tree.key.Segments[j].take(last)
 			}
-			number = disk.FormIndex.Uint(value)
+			value = slices.Clone(value)
+			slices.Reverse(value) // a key is big-endian
+			number = t.table.Columns[x.Parts[at].Column].CounterValue(value, disk.FormRow)
 		}
 		return disk.NextAutoIncrement(number, offset, step), true, nil
 	}

@@ -76,7 +76,7 @@ type sharedAutoIncrement struct {
 func (t *Table) Reserve(n int, offset, step uint64) (first uint64, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.known {
+	if !t.known || t.union != nil { // the members of a MERGE table can also be changed directly
 		for _, p := range t.parts {
 			d, ok := p.(disk.Describer)
 			if !ok {

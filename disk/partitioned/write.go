@@ -22,14 +22,14 @@ func (t *Table) Insert(tx disk.Transaction, insert func(disk.OpenTable, [][]byte
 	if err != nil {
 		return err
 	}
-	return t.ownError(insert(part, values))
+	return t.ownError(part, insert(part, values))
 }
 
 // Update changes a row that ScanIn returned. The row may move to another partition.
 func (t *Table) Update(tx disk.Transaction, row *disk.Row, values [][]byte) error {
 	from, own := t.partOfRow(row)
 	if t.union != nil { // a row stays in its member
-		return t.ownError(tx.Update(from, own, values))
+		return t.ownError(from, tx.Update(from, own, values))
 	}
 	to, err := t.partFor(values)
 	if err == nil {
@@ -131,11 +131,25 @@ func (t *Table) partFor(values [][]byte) (disk.OpenTable, error) {
 	return t.parts[part], nil
 }
 
-// ownError turns a duplicate key error into ErrDuplicateInMember if the key exists in the member but not in the MERGE
-// table.
-func (t *Table) ownError(err error) error {
-	if duplicate, ok := errors.AsType[*disk.DuplicateError](err); ok && duplicate.Index >= len(t.table.Indexes) {
+// ownError adds the member of a MERGE table to a duplicate key error. It returns ErrDuplicateInMember if the key exists
+// in the member but not in the MERGE table.
+func (t *Table) ownError(part disk.OpenTable, err error) error {
+	duplicate, ok := errors.AsType[*disk.DuplicateError](err)
+	switch {
+	case !ok || t.union == nil:
+		return err
+	case duplicate.Index >= len(t.table.Indexes):
 		return fmt.Errorf("%s: %w", t.table, ErrDuplicateInMember)
+	}
+	return &disk.DuplicateError{Index: duplicate.Index, Parts: []int{slices.Index(t.parts, part)}}
+}
+
+// ResetRowOrder implements disk.RowOrderResetter.
+func (t *Table) ResetRowOrder() (err error) {
+	for _, p := range t.parts {
+		if r, ok := p.(disk.RowOrderResetter); ok && err == nil {
+			err = r.ResetRowOrder()
+		}
 	}
 	return err
 }

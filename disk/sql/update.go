@@ -125,7 +125,7 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 			return err
 		}
 	}
-	d := dml.Delete{Context: ctx, Plan: plan, Tables: tables, Writers: writers}
+	d := dml.Delete{Context: ctx, Plan: plan, Tables: tables, Writers: writers, Unconditional: q.Where == nil && q.Limit == nil}
 	if q.Ignore {
 		d.Ignored = func(err error) { s.warn("Error", toMySQLError(err)) }
 	}

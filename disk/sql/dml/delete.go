@@ -21,6 +21,8 @@ type Delete struct {
 	Writers []*Writer       // one for each table
 	Ignored func(err error) // receives the errors that IGNORE turns into warnings
 
+	Unconditional bool // the statement has neither WHERE nor LIMIT
+
 	Deleted uint64 // the row count
 
 	seen              *spill.Set // rows already seen; a join may find a row several times and under several aliases
@@ -34,6 +36,11 @@ func (d *Delete) Run() error {
 	for before := uint64(0); err == nil && d.Plan.Select.Limit != nil && d.vanished && !d.refused && d.Deleted > before; {
 		d.vanished, before = false, d.Deleted
 		err = d.deleteDuringScan()
+	}
+	if err == nil && d.Unconditional && d.Deleted > 0 {
+		if r, ok := d.Writers[0].Source.Rows.(disk.RowOrderResetter); ok {
+			err = r.ResetRowOrder()
+		}
 	}
 	return err
 }

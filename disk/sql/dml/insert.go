@@ -438,7 +438,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 		case i.generatedID > 0 && !i.ignore && len(i.updates) == 0 && i.table.Indexes[duplicate.Index].Parts[0].Column == i.autoColumn: // the AUTO_INCREMENT range is exhausted
 			return i.duplicateKeyError(duplicate, row)
 		case i.statement.Replace:
-			other, err := i.findDuplicate(duplicate.Index, row)
+			other, err := i.findDuplicate(duplicate, row)
 			if err == nil && other != nil && i.transactional && i.canReplaceInPlace(duplicate.Index) && i.rowsEqual(other.Values, row) && !i.IsReferenced(i.Source) {
 				i.Copied++
 				if err = i.rewrite(other); err != nil {
@@ -465,7 +465,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 			i.Duplicates++
 		case len(i.updates) > 0:
 			i.restoreAutoIncrement()
-			return i.updateDuplicate(duplicate.Index, row)
+			return i.updateDuplicate(duplicate, row)
 		case i.ignore:
 			i.restoreAutoIncrement()
 			i.LastExplicitID = cmp.Or(i.generatedID, i.LastExplicitID) // the statement reports the id of its last row, stored or not
@@ -490,8 +490,8 @@ func (i *Insert) canReplaceInPlace(index int) bool {
 }
 
 // updateDuplicate implements ON DUPLICATE KEY UPDATE. A changed row counts as two affected rows.
-func (i *Insert) updateDuplicate(index int, row [][]byte) error {
-	other, err := i.findDuplicate(index, row)
+func (i *Insert) updateDuplicate(conflict *disk.DuplicateError, row [][]byte) error {
+	other, err := i.findDuplicate(conflict, row)
 	if err != nil || other == nil {
 		return err
 	}

@@ -343,13 +343,13 @@ func (w *Writer) duplicateKeyError(d *disk.DuplicateError, row [][]byte) *errno.
 }
 
 // findDuplicate finds and locks the row that has the same key in an index.
-func (w *Writer) findDuplicate(index int, row [][]byte) (*disk.Row, error) {
-	x := &w.table.Indexes[index]
+func (w *Writer) findDuplicate(d *disk.DuplicateError, row [][]byte) (*disk.Row, error) {
+	x := &w.table.Indexes[d.Index]
 	key := make([][]byte, len(x.Parts))
 	for i, p := range x.Parts {
 		key[i] = row[p.Column]
 	}
-	c, err := w.Transaction.Scan(w.Source.Rows, &disk.Scan{Index: index, Low: key, High: key}, disk.LockExclusive)
+	c, err := w.Transaction.Scan(w.Source.Rows, &disk.Scan{Index: d.Index, Parts: d.Parts, Low: key, High: key}, disk.LockExclusive)
 	if err != nil {
 		return nil, err
 	}
