@@ -358,7 +358,11 @@ func (s *scope) joinColumns(j *ast.Join, left, right fromNames, in *joinNest) (f
 		if s.planner.QualifyNames && s.planner.viewDepth == 0 {
 			j.On = andColumnsEqual(j.On, x, y)
 		}
-		shown.visible = append(shown.visible, x)
+	}
+	for i, v := range left.visible { // the order within USING does not matter
+		if slices.Contains(commonLeft, i) {
+			shown.visible = append(shown.visible, v)
+		}
 	}
 	shown.visible = append(shown.visible, withoutColumns(written.visible, commonLeft)...)
 	shown.visible = append(shown.visible, withoutColumns(next.visible, commonRight)...)
