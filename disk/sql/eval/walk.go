@@ -40,6 +40,11 @@ func sameDetails(a, b Expression) bool {
 	case *Column: // a view's columns print the same under all its aliases
 		other, ok := b.(*Column)
 		return ok && a.Row == other.Row
+	case *Parameter:
+		other, ok := b.(*Parameter)
+		if !ok || a.value != nil && other.value != nil && !slices.Equal(a.value.Text(nil), other.value.Text(nil)) {
+			return false
+		}
 	case Configured:
 		if !a.SameOptions(b) {
 			return false

@@ -52,7 +52,7 @@ func compileCondition(e ast.Expr, s eval.Scope, keeps bool) (eval.Expression, er
 	if err == nil && eval.ColumnCount(x) != 1 {
 		err = errno.New(errno.OperandColumns, 1)
 	}
-	markTopLevel(x)
+	x = markTopLevel(x)
 	if err == nil && x.Type().Class() != values.ClassInt {
 		x = eval.Narrowed(x)
 	}

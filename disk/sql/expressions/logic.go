@@ -53,22 +53,30 @@ func (a *And) Eval(ctx *eval.Context) values.Value {
 	return values.OfBool(true)
 }
 
-// markTopLevel marks the parts of a condition that are reached through AND and OR only, where NULL counts as false.
-func markTopLevel(e eval.Expression) {
+// markTopLevel marks the parts of a condition that are reached through AND and OR only, where NULL counts as false. It
+// copies them, because all references to an alias or to a view's column share one expression.
+func markTopLevel(e eval.Expression) eval.Expression {
 	switch e := e.(type) {
 	case *SubqueryExpr:
-		e.topLevel = true
+		if e.x != nil {
+			marked := *e
+			marked.topLevel = true
+			return &marked
+		}
 	case *And:
-		e.topLevel = true
-		for _, item := range e.Items {
-			markTopLevel(item)
-		}
+		return &And{Items: markAllTopLevel(e.Items), topLevel: true, typ: e.typ}
 	case *Or:
-		e.topLevel = true
-		for _, item := range e.Items {
-			markTopLevel(item)
-		}
+		return &Or{Items: markAllTopLevel(e.Items), topLevel: true, typ: e.typ}
 	}
+	return e
+}
+
+func markAllTopLevel(items []eval.Expression) []eval.Expression {
+	marked := make([]eval.Expression, len(items))
+	for i, item := range items {
+		marked[i] = markTopLevel(item)
+	}
+	return marked
 }
 
 // An Or is true when one of its items is true.
