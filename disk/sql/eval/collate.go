@@ -168,7 +168,7 @@ func ConvertTo(e Expression, to *collation.Info) (_ Expression, ok bool) {
 	if c.ASCII && c.Info.CharMin == 1 && to.CharMin == 1 {
 		return e, true
 	}
-	if l, isLiteral := e.(*Literal); isLiteral {
+	if l, isLiteral := e.(*Literal); isLiteral && !l.Value.IsNull() {
 		text, exact := values.ConvertCharset(nil, l.Value.Text(nil), c.Info.ID, to.ID)
 		t := l.typ
 		t.Collation = to.ID

@@ -39,6 +39,9 @@ func newIntComparison(c *Comparison) *intComparison {
 	if given {
 		return &intComparison{column, column.Type().Unsigned, 0, parameter}
 	}
+	if literal.Value.IsNull() {
+		return nil
+	}
 	n, unsigned, _ := literal.Value.ToInteger()
 	if int64(n) < 0 && unsigned != column.Type().Unsigned { // one operand is outside the range of the other's type
 		return nil

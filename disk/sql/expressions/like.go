@@ -79,7 +79,11 @@ func newLike(s *eval.Session, args []eval.Expression, not bool) (eval.Expression
 			return nil, errno.New(errno.WrongArguments, "ESCAPE")
 		}
 		ctx := eval.Context{Session: s}
-		l.escape, _ = ctx.EvalString(args[2])
+		var given bool
+		if l.escape, given = ctx.EvalString(args[2]); !given {
+			l.escape = []byte{'\\'}
+			break
+		}
 		escapeOf := eval.DerivationOf(args[2].Type()).Info.ID
 		if l.escape, _ = values.ConvertCharset(nil, l.escape, escapeOf, won.Info.ID); values.CharLength(l.escape, won.Info.ID) > 1 {
 			return nil, errno.New(errno.WrongArguments, "ESCAPE")
