@@ -125,9 +125,7 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 			}
 		}
 		plan.Selects = append(plan.Selects, sel)
-		plan.OuterTables = plan.OuterTables.Union(sc.reads.Without(sc.ownTables()))
-		plan.readsVolatileItem = plan.readsVolatileItem || sc.readsVolatileItem
-		plan.Volatile, plan.HasOuterAggregates = plan.Volatile || sc.readsVolatileItem, plan.HasOuterAggregates || sc.hasOuterAggregates
+		plan.addOuterReferences(sc)
 		last = sc
 	}
 	plan.Columns = resultColumns(plan.Selects[0])
@@ -164,6 +162,13 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 	}
 	plan.Selects[0].planOutput()
 	return plan, nil
+}
+
+// addOuterReferences records what a part of the query reads from enclosing queries.
+func (q *Query) addOuterReferences(s *scope) {
+	q.OuterTables = q.OuterTables.Union(s.reads.Without(s.ownTables()))
+	q.readsVolatileItem = q.readsVolatileItem || s.readsVolatileItem
+	q.Volatile, q.HasOuterAggregates = q.Volatile || s.readsVolatileItem, q.HasOuterAggregates || s.hasOuterAggregates
 }
 
 // optimizeSelect optimizes a SELECT of a query, and checks the result against max_join_size.

@@ -370,7 +370,8 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 	for i := range plan.Columns {
 		s.items = append(s.items, Item{s.columnRef(t, i), plan.Columns[i].Name})
 	}
-	if plan.Order, err = s.resolveSortKeys(q.Order, clauseOrder); err != nil || q.Limit == nil {
+	plan.Order, err = s.resolveSortKeys(q.Order, clauseOrder)
+	if plan.addOuterReferences(s); err != nil || q.Limit == nil {
 		return err
 	}
 	plan.Limit, err = s.compileLimit(q.Limit)
