@@ -76,15 +76,8 @@ func (a *aggregate) IsMean() bool { return a.isMean }
 
 // MinMaxArgument returns the argument of MIN or MAX, or nil for other aggregates.
 func MinMaxArgument(a Aggregate) eval.Expression {
-	switch a := a.(type) {
-	case *aggregate:
-		if a.sign != 0 {
-			return a.args[0]
-		}
-	case distinctAggregate:
-		if a.sign != 0 {
-			return a.args[0]
-		}
+	if a, ok := a.(*aggregate); ok && a.sign != 0 {
+		return a.args[0]
 	}
 	return nil
 }
@@ -138,7 +131,7 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 	default:
 		return nil, errno.New(errno.NotSupportedYet, tree.Name)
 	}
-	if tree.Distinct {
+	if tree.Distinct && a.sign == 0 { // duplicates do not affect MIN and MAX
 		return newDistinct(a), nil
 	}
 	return a, nil

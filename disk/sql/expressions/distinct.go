@@ -26,7 +26,7 @@ type distinctAccumulator struct {
 
 func (d distinctAggregate) New() Accumulator {
 	made := &distinctAccumulator{rowBuffer: newRowBuffer(d.args, len(d.args)), of: d.aggregate}
-	if t := d.args[0].Type(); d.typ.Column == disk.TypeDouble && d.sign == 0 && t.Class() == values.ClassString && !t.IsTemporal() && !t.SortsByNumber() {
+	if t := d.args[0].Type(); d.typ.Column == disk.TypeDouble && t.Class() == values.ClassString && !t.IsTemporal() && !t.SortsByNumber() {
 		made.addsStrings, made.comparators[0] = true, eval.Comparator{Mode: eval.AsDoubles}
 	}
 	return made
@@ -48,7 +48,7 @@ func (d *distinctAccumulator) Add(ctx *eval.Context) {
 
 func (d *distinctAccumulator) Result(ctx *eval.Context) values.Value {
 	var order rowOrder
-	if d.addsStrings || d.of.sign == 0 && d.args[0].Type().Column == disk.TypeDouble { // rounding depends on the order, and MySQL adds in the order of the stored bytes
+	if d.addsStrings || d.args[0].Type().Column == disk.TypeDouble { // rounding depends on the order, and MySQL adds in the order of the stored bytes
 		stored := func(row []values.Value) uint64 { return bits.ReverseBytes64(math.Float64bits(row[0].Double())) }
 		order = func(a, b []values.Value) int { return cmp.Compare(stored(a), stored(b)) }
 	}

@@ -66,8 +66,7 @@ func (s *Select) looseScan(r *relation, a *AccessPath) *LooseScan {
 	for _, one := range s.Aggregates {
 		of, highest := minMaxArgument(one)
 		c, ok := of.(*eval.Column)
-		if !ok || c.Row != r.Number || loose.Parts == len(parts) || !hasWholeColumn(parts[loose.Parts:loose.Parts+1], c.Column) || highest && !r.canScanReverse() ||
-			expressions.IgnoresDuplicates(one.Aggregate) {
+		if !ok || c.Row != r.Number || loose.Parts == len(parts) || !hasWholeColumn(parts[loose.Parts:loose.Parts+1], c.Column) || highest && !r.canScanReverse() {
 			return nil
 		}
 		loose.Argument, loose.First, loose.Last = c, loose.First || !highest, loose.Last || highest

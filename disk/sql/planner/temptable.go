@@ -27,6 +27,8 @@ func (s *Select) NeedsTempTable() bool {
 		return false // one group
 	case s.Rollup || slices.ContainsFunc(s.Aggregates, func(a Aggregate) bool { return expressions.BuffersRows(a.Aggregate) }):
 		return len(s.Group) > 0 && (s.Distinct && (s.Rollup || !s.selectsAllGroupKeys()) || s.sortsAfterJoin(s.Group) || len(s.Order) > 0 && !s.orderIsGroupPrefix()) // otherwise the rows are sorted and aggregated group by group
+	case s.Distinct && len(s.Aggregates) > 0 && !s.selectsAllGroupKeys():
+		return true // it removes duplicates from the finished groups
 	case len(s.Group) > 0:
 		return (len(s.Aggregates) > 0 || !s.coversUniqueKey(groupColumns(s.Group))) && !s.groupsByIndex()
 	case s.Distinct:
