@@ -139,12 +139,13 @@ func compileRegexp(pattern []byte, fold bool, info *collation.Info) (*compiledRe
 // regexpTranslator translates a POSIX extended regular expression into Go's syntax. The two are equivalent because
 // only the existence of a match matters.
 type regexpTranslator struct {
-	in    string
-	size  int // of the pattern so far, with its repetitions written out
-	at    int
-	out   strings.Builder
-	info  *collation.Info
-	words *wordBytes // nil: the text has no markers
+	in     string
+	size   int // of the pattern so far, with its repetitions written out
+	copies int // the largest product of nested repetition counts in the current atom
+	at     int
+	out    strings.Builder
+	info   *collation.Info
+	words  *wordBytes // nil: the text has no markers
 
 	upper, lower *collation.Case // nil: case matters
 }
@@ -229,7 +230,9 @@ func (t *regexpTranslator) parsePiece(depth int) error {
 	if depth > regexpDepthMax || t.size > regexpSizeMax {
 		return errRegexpSpace
 	}
-	c, before := t.in[t.at], t.size
+	c, before, start := t.in[t.at], t.size, t.out.Len()
+	defer func(earlier int) { t.copies = max(t.copies, earlier) }(t.copies)
+	t.copies = 1
 	t.at++
 	t.size++
 	skips := t.words != nil && c != '^'
@@ -238,29 +241,14 @@ func (t *regexpTranslator) parsePiece(depth int) error {
 	}
 	switch c {
 	case '(':
-		t.out.WriteString("(?:")
-		if !t.more() {
-			return errRegexpParens
-		}
-		if err := t.parseAlternatives(depth + 1); err != nil {
+		if err := t.parseGroup(depth + 1); err != nil {
 			return err
 		}
-		if !t.more() {
-			return errRegexpParens
-		}
-		t.at++
-		t.out.WriteByte(')')
-	case ')':
-		return errRegexpParens
-	case '^', '$':
-		t.out.WriteString(map[byte]string{'^': `\A`, '$': `\z`}[c])
-		if c == '^' && t.more() && strings.IndexByte("*+?", t.in[t.at]) >= 0 {
-			return errRegexpRepetition
-		}
-		if skips {
-			t.out.WriteByte(')')
-		}
+	case '^': // it cannot be repeated
+		t.out.WriteString(`\A`)
 		return nil
+	case '$':
+		t.out.WriteString(`\z`)
 	case '*', '+', '?':
 		return errRegexpRepetition
 	case '.':
@@ -290,11 +278,27 @@ func (t *regexpTranslator) parsePiece(depth int) error {
 	if skips {
 		t.out.WriteByte(')')
 	}
-	return t.parseRepetition(t.size - before)
+	return t.parseRepetition(t.out.String()[start:], t.size-before)
+}
+
+// parseGroup translates what follows an opening parenthesis. A group may be empty.
+func (t *regexpTranslator) parseGroup(depth int) error {
+	t.out.WriteString("(?:")
+	if t.more() && t.in[t.at] != ')' {
+		if err := t.parseAlternatives(depth); err != nil {
+			return err
+		}
+	}
+	if !t.more() {
+		return errRegexpParens
+	}
+	t.at++
+	t.out.WriteByte(')')
+	return nil
 }
 
 // parseRepetition translates the repetition operator after an atom of the given size.
-func (t *regexpTranslator) parseRepetition(size int) error {
+func (t *regexpTranslator) parseRepetition(atom string, size int) error {
 	if !t.more() {
 		return nil
 	}
@@ -325,16 +329,35 @@ func (t *regexpTranslator) parseRepetition(size int) error {
 		if t.size += size * max(high-1, 0); t.size > regexpSizeMax {
 			return errRegexpSpace
 		}
-		if open {
-			fmt.Fprintf(&t.out, "{%d,}", low)
-		} else {
-			fmt.Fprintf(&t.out, "{%d,%d}", low, high)
+		if err := t.writeRepetition(atom, low, high, open); err != nil {
+			return err
 		}
 	default:
 		return nil
 	}
 	if t.more() && (strings.IndexByte("*+?", t.in[t.at]) >= 0 || t.in[t.at] == '{' && t.at+1 < len(t.in) && t.in[t.at+1] >= '0' && t.in[t.at+1] <= '9') {
 		return errRegexpRepetition
+	}
+	return nil
+}
+
+// writeRepetition repeats the atom that has just been written. If `open` is set, there is no upper bound. Where Go would
+// reject the count, the copies are written out.
+func (t *regexpTranslator) writeRepetition(atom string, low, high int, open bool) error {
+	if t.copies*high <= regexpCopiesMax {
+		if t.copies *= max(high, 1); open {
+			fmt.Fprintf(&t.out, "{%d,}", low)
+		} else {
+			fmt.Fprintf(&t.out, "{%d,%d}", low, high)
+		}
+		return nil
+	}
+	if t.out.Len()+high*len(atom) > regexpExpandedMax {
+		return errRegexpSpace
+	}
+	all := strings.Repeat(atom, low) + strings.Repeat(atom+"?", high-low)
+	if t.out.WriteString(all[len(atom):]); open {
+		t.out.WriteByte('+')
 	}
 	return nil
 }
@@ -416,8 +439,24 @@ func (t *regexpTranslator) parseBracketItem() error {
 	return nil
 }
 
-// regexpNames are the characters that have names in [. .].
-var regexpNames = map[string]byte{"NUL": 0, "space": ' ', "hyphen": '-', "period": '.', "newline": '\n', "tab": '\t', "tilde": '~', "comma": ',', "slash": '/', "backslash": '\\', "underscore": '_'}
+// regexpNames are the POSIX names of characters, for [. .].
+var regexpNames = map[string]byte{
+	"NUL": 0, "SOH": 1, "STX": 2, "ETX": 3, "EOT": 4, "ENQ": 5, "ACK": 6, "BEL": 7, "BS": 8, "HT": 9, "LF": 10, "VT": 11,
+	"FF": 12, "CR": 13, "SO": 14, "SI": 15, "DLE": 16, "DC1": 17, "DC2": 18, "DC3": 19, "DC4": 20, "NAK": 21, "SYN": 22,
+	"ETB": 23, "CAN": 24, "EM": 25, "SUB": 26, "ESC": 27, "FS": 28, "GS": 29, "RS": 30, "US": 31, "alert": 7,
+	"backspace": 8, "tab": 9, "newline": 10, "vertical-tab": 11, "form-feed": 12, "carriage-return": 13, "IS4": 28,
+	"IS3": 29, "IS2": 30, "IS1": 31, "space": 32, "exclamation-mark": '!', "quotation-mark": '"',
+	"number-sign": '#', "dollar-sign": '$', "percent-sign": '%', "ampersand": '&', "apostrophe": '\'',
+	"left-parenthesis": '(', "right-parenthesis": ')', "asterisk": '*', "plus-sign": '+', "comma": ',',
+	"hyphen": '-', "hyphen-minus": '-', "period": '.', "full-stop": '.', "slash": '/', "solidus": '/', "zero": '0',
+	"one": '1', "two": '2', "three": '3', "four": '4', "five": '5', "six": '6', "seven": '7', "eight": '8',
+	"nine": '9', "colon": ':', "semicolon": ';', "less-than-sign": '<', "equals-sign": '=',
+	"greater-than-sign": '>', "question-mark": '?', "commercial-at": '@', "left-square-bracket": '[',
+	"backslash": '\\', "reverse-solidus": '\\', "right-square-bracket": ']', "circumflex": '^',
+	"circumflex-accent": '^', "underscore": '_', "low-line": '_', "grave-accent": '`', "left-brace": '{',
+	"left-curly-bracket": '{', "vertical-line": '|', "right-brace": '}', "right-curly-bracket": '}', "tilde": '~',
+	"DEL": 127,
+}
 
 func (t *regexpTranslator) parseBracketCharacter() (byte, error) {
 	for _, mark := range []string{"[.", "[="} {

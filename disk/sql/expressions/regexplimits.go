@@ -11,8 +11,10 @@ import (
 )
 
 const (
-	regexpDepthMax = 1000    // parentheses, as in Go's parser
-	regexpSizeMax  = 256_000 // characters of a pattern, with its repetitions written out
+	regexpDepthMax    = 1000    // parentheses, as in Go's parser
+	regexpCopiesMax   = 1000    // the product of nested repetition counts that Go's parser accepts
+	regexpExpandedMax = 1 << 20 // bytes of a translation in which larger repetitions are written out
+	regexpSizeMax     = 256_000 // characters of a pattern, with its repetitions written out
 
 	// A match takes at most (pattern size × text size) steps. If that exceeds regexpStepsFree, the match can be
 	// killed, and its time is limited to regexpTimeMax plus an allowance per byte.
