@@ -1,8 +1,10 @@
 package keyrange
 
 import (
+	"bytes"
 	"slices"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -175,6 +177,9 @@ func (b *Builder) comparisonSet(part int, c *Condition) set {
 	return b.finish(mark)
 }
 
+// invalidEnum is what an ENUM stores for a value that is not a member. Like an empty member, it equals the empty string.
+var invalidEnum [2]byte
+
 // pushComparison pushes the intervals of "column op v". It returns false if it cannot tell which values match.
 func (b *Builder) pushComparison(p *Part, op Op, v *values.Value, t *values.Type, uneven bool) bool {
 	if v.IsNull() {
@@ -198,6 +203,11 @@ func (b *Builder) pushComparison(p *Part, op Op, v *values.Value, t *values.Type
 	case op == Equal || op == NullSafeEqual:
 		if fit == outOfRange || fit == unequal {
 			return true
+		}
+		if p.Definition.Type == disk.TypeEnum && len(bytes.TrimRight(v.Bytes(), " ")) == 0 {
+			if invalid := invalidEnum[:len(stored)]; !bytes.Equal(stored, invalid) {
+				b.stack = append(b.stack, interval{low: cut{invalid, before}, high: cut{invalid, after}})
+			}
 		}
 		one.low, one.high = below, above
 	case fit > outOfRange:
