@@ -78,6 +78,19 @@ func (s *Session) selectLimit(plan *planner.Query) int64 {
 	return math.MaxInt64
 }
 
+// A rowConsumer takes a row, and reports whether it wants more.
+type rowConsumer = func(row []values.Value) bool
+
+// runLimited passes the first `most` rows of a run to a consumer. Only SQL_CALC_FOUND_ROWS reads further rows.
+func runLimited(plan *planner.Query, most int64, run func(rowConsumer), each rowConsumer) {
+	if countsAll := plan.Selects[0].CalcFoundRows; most > 0 || countsAll {
+		run(func(row []values.Value) bool {
+			most--
+			return (most < 0 || each(row)) && (most > 0 || countsAll)
+		})
+	}
+}
+
 // sendResultSet runs a plan and sends its columns and rows.
 func (s *Session) sendResultSet(plan *planner.Query, p *planner.Planner, parameters []values.Value, out Output) error {
 	ctx := s.newEvalContext(p, parameters)
@@ -125,23 +138,21 @@ func (s *Session) sendResultSet(plan *planner.Query, p *planner.Planner, paramet
 // selectInto executes SELECT … INTO. Variables accept at most one row.
 func (s *Session) selectInto(into *ast.Into, plan *planner.Query, p *planner.Planner, parameters []values.Value, out Output) error {
 	if len(into.Variables) == 0 {
-		return s.fileTransfer().selectIntoFile(into, plan, s.newEvalContext(p, parameters), out)
+		return s.fileTransfer().selectIntoFile(into, plan, s.selectLimit(plan), s.newEvalContext(p, parameters), out)
 	}
 	if len(into.Variables) != len(plan.Columns) {
 		return errno.New(errno.WrongNumberOfColumnsInSelect)
 	}
 	ctx := s.newEvalContext(p, parameters)
 	defer executor.ReleaseDerivedTables(ctx)
-	rows := 0
+	rows, most := 0, s.selectLimit(plan)
 	early := func(item int, v values.Value, t *values.Type) {
-		if u, ok := into.Variables[item].(*ast.UserVariable); ok {
+		if u, ok := into.Variables[item].(*ast.UserVariable); ok && most > 0 {
 			s.setUserVariable(u.Name, &v, t)
 		}
 	}
-	executor.RunAssigning(ctx, plan, early, func(row []values.Value) bool {
-		if rows == 1 && s.selectLimit(plan) == 1 {
-			return plan.Selects[0].CalcFoundRows
-		}
+	run := func(each rowConsumer) { executor.RunAssigning(ctx, plan, early, each) }
+	runLimited(plan, most, run, func(row []values.Value) bool {
 		if rows++; rows > 1 {
 			ctx.Fail(errno.New(errno.TooManyRows))
 			return false
