@@ -52,6 +52,9 @@ func (srv *Server) usersChanged(by *session) {
 			continue
 		}
 		s.newUser.Store(u)
+		if t := s.shown.waiter.Load(); t != nil && !s.trusted {
+			t.newUser.Store(u)
+		}
 		s.nudge()
 	}
 	if by != nil {

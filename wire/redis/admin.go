@@ -28,7 +28,7 @@ func (srv *Server) changes() (n int64) {
 	for _, w := range srv.workers {
 		n += w.made.Load()
 	}
-	return n
+	return n + srv.keylessChanges.Load()
 }
 
 func shutdown(c *command.Call) {

@@ -137,6 +137,9 @@ func (srv *Server) changeLibraries(remove string, flush, replace bool, more ...*
 	defer srv.versions.mu.Unlock()
 	before := srv.librariesByName()
 	err := srv.applyLibraries(remove, flush, replace, more...)
+	if err == nil {
+		srv.keylessChanges.Add(1)
+	}
 	srv.versionChanges(before)
 	return err
 }

@@ -235,6 +235,7 @@ func swapDB(c *command.Call) {
 	err := w.space.Swap(uint16(a), uint16(b))
 	if err == nil && a != b {
 		w.noteSwap(uint16(a), uint16(b))
+		w.server.keylessChanges.Add(1)
 	}
 	w.space.Select(w.current.db)
 	w.serveDatabases(uint16(a), uint16(b))

@@ -52,7 +52,7 @@ func newRigWithin(t testing.TB, bytes, capacity int64, withEffects bool) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	env := Env{Shared: shared, Objects: object.NewShared(), Settings: settings, PID: 1, Version: "test"}
+	env := Env{Shared: shared, Objects: object.NewShared(), Settings: settings, PID: 1, Version: "test", Follower: idleFollower{}}
 	if withEffects {
 		store.UseObjects(object.NewKeeper(store, env.Objects, 2))
 		env.Effects = effects.New(store, effects.Config{Loops: 2})

@@ -223,6 +223,7 @@ func runScript(c *command.Call, name string, kind int64, readOnly bool, flags sc
 	}
 	if !locked {
 		s.deliveries.releaseHeld(c)
+		w.serveReplaced()
 	}
 }
 

@@ -115,6 +115,8 @@ type Server struct {
 
 	output       wire.Budget  // for replies that clients have not read
 	httpLoggedMS atomic.Int64 // see refuseHTTP
+
+	keylessChanges atomic.Int64 // swaps of databases and changes of libraries, which count toward the save points
 }
 
 // New returns a Server. It starts nothing.
@@ -136,6 +138,7 @@ func New(env Env) (*Server, error) {
 		if setting != "" { // replicas must resync: if the new master is one of them, both would be emptied
 			s.replica.Replicas.ForceFullSync()
 			s.closeReplicas("")
+			s.unblockDemoted()
 		}
 	})
 	s.replica.InOneOwnerCluster = s.hasOneOwner

@@ -166,6 +166,7 @@ func exec(c *command.Call) {
 	}
 	s.deliveries.releaseHeld(c)
 	w.locked, w.refusesWrites = false, false
+	w.serveReplaced()
 	w.unlock(nil)
 	c.Begin(row, args)
 	c.Start, c.MayWait, c.Errors = start, wait, errors // the commands' errors do not count as EXEC's

@@ -2,11 +2,13 @@ package redis
 
 import (
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/pandabeardb/panda/internal/invariant"
 	"github.com/pandabeardb/panda/slab/object"
+	"github.com/pandabeardb/panda/wire/redis/acl"
 	"github.com/pandabeardb/panda/wire/redis/command"
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
@@ -40,6 +42,11 @@ type waiter struct {
 	done    atomic.Bool   // its reply is in the client's mail
 	synced  atomic.Bool   // of WAITAOF: the log has been synced
 	failed  atomic.Bool   // the reply is an error
+
+	// serving is held around a claim that may be released again. A loop that has changed another of the command's keys
+	// must wait for the outcome, or the command would miss that change. The holder waits for no key.
+	serving sync.Mutex
+	newUser atomic.Pointer[acl.User] // the client's rules, if they have changed since it blocked
 
 	inBackground bool // it waits for session.background, not for keys
 }
@@ -128,12 +135,17 @@ func (w *worker) serveKey(db uint16, name []byte, wasStream bool) {
 
 // serve runs a blocked command again, and reports whether it has finished.
 func (w *worker) serve(t *waiter, ready []byte) bool {
-	if !w.wants(t, ready) || !t.claimed.CompareAndSwap(false, true) {
+	if !w.wants(t, ready) {
 		return false
 	}
 	for _, name := range t.targets { // a script has not locked these keys in advance
 		locked := w.space.Widen([]byte(name))
 		invariant.That(locked, "a command that waited changes a key that is not locked")
+	}
+	t.serving.Lock()
+	defer t.serving.Unlock()
+	if t.over.Load() || t.session.killed.Load() || !t.claimed.CompareAndSwap(false, true) {
+		return false
 	}
 	c := &w.late
 	c.Begin(t.row, t.args)
@@ -144,7 +156,11 @@ func (w *worker) serve(t *waiter, ready []byte) bool {
 	c.Ready = ready
 	w.space.Select(t.db)
 	began := sinceStart()
-	t.row.Run(c)
+	if text := w.server.waiterRefusal(t); text != "" {
+		c.Error(text)
+	} else {
+		t.row.Run(c)
+	}
 	w.space.End()
 	if c.Waits {
 		c.Buf = c.Buf[:start]
@@ -159,6 +175,22 @@ func (w *worker) serve(t *waiter, ready []byte) bool {
 		w.replyToServed()
 	}
 	return true
+}
+
+const errDemoted = "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)"
+
+// waiterRefusal returns the error if a command has lost the right to run while it was blocked, or else "".
+func (srv *Server) waiterRefusal(t *waiter) string {
+	if srv.replica.Active() && t.row.Flags&command.Write != 0 && srv.knobs.readOnly.Load() { // it blocked during REPLICAOF
+		return errDemoted
+	}
+	if u := t.newUser.Load(); u != nil {
+		keys, _ := t.row.AppendKeys(nil, t.args)
+		if why, name := u.Check(t.row, t.args, keys); why != acl.Allowed {
+			return "NOPERM " + refusalText(u.Name, why, name)
+		}
+	}
+	return ""
 }
 
 // A servedWaiter has its reply at these offsets of worker.late.
@@ -274,17 +306,37 @@ func (s *session) timeOut(t *waiter) {
 // unblock implements CLIENT UNBLOCK. It reports whether the client was blocked.
 func (s *session) unblock(withError bool) bool {
 	t := s.shown.waiter.Load()
-	if t == nil || !t.claimed.CompareAndSwap(false, true) {
+	if withError {
+		return t != nil && t.interrupt("UNBLOCKED client unblocked via CLIENT UNBLOCK")
+	}
+	return t != nil && t.interrupt("")
+}
+
+// interrupt ends a blocked command with an error or, if the text is empty, as if it had timed out. It returns false if
+// the command has already ended.
+func (t *waiter) interrupt(text string) bool {
+	t.serving.Lock()
+	defer t.serving.Unlock()
+	if t.over.Load() || !t.claimed.CompareAndSwap(false, true) {
 		return false
 	}
-	if withError {
-		t.end([]byte("-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n"))
+	if text != "" {
+		t.end([]byte("-" + text + "\r\n"))
 		return true
 	}
 	t.over.Store(true)
 	t.release()
-	s.nudge()
+	t.session.nudge()
 	return true
+}
+
+// unblockDemoted ends the blocked commands of a server that has got a new master, so that their clients look for it.
+func (srv *Server) unblockDemoted() {
+	for _, s := range srv.clients.all() {
+		if t := s.shown.waiter.Load(); t != nil && !t.inBackground {
+			t.interrupt(errDemoted)
+		}
+	}
 }
 
 // postpone saves a request that arrives while clients are paused.
@@ -321,14 +373,29 @@ func (srv *Server) clientDB(stored uint16) uint16 {
 	return stored
 }
 
-// serveDatabases serves the clients that are blocked in two databases that have been swapped.
+// serveDatabases serves the clients that are blocked in databases that have been swapped or flushed. All keys are
+// locked. Within a transaction or script, it leaves them to serveReplaced.
 func (w *worker) serveDatabases(databases ...uint16) {
+	if w.locked {
+		w.replaced = append(w.replaced, databases...)
+		slices.Sort(w.replaced)
+		w.replaced = slices.Compact(w.replaced)
+		return
+	}
 	for _, k := range w.server.waiters.All() {
 		if slices.Contains(databases, k.DB) {
 			w.serveKey(k.DB, []byte(k.Name), true)
 		}
 	}
 	w.space.Select(w.current.db)
+}
+
+// serveReplaced calls serveDatabases at the end of a transaction or script.
+func (w *worker) serveReplaced() {
+	if w.replaced != nil {
+		w.serveDatabases(w.replaced...)
+		w.replaced = nil
+	}
 }
 
 // timedWaiters counts the blocked commands that have a timeout.

@@ -42,6 +42,7 @@ type worker struct {
 	stale             []stale                   // pending invalidation messages
 	noted             int                       // how many changes have been checked for invalidations
 	resolved          int                       // how many changes have been checked for WATCH and "new" events, see resolveChanges
+	replaced          []uint16                  // the databases that the running EXEC or script has swapped or flushed
 	emptied           bool                      // the command removed all keys of a database
 	events            []command.Event           // the events of nested commands and of served waiters
 	machine           *script.Machine           // nil: no script has run yet

@@ -18,6 +18,7 @@ var keysOf = map[string]func(*Spec, []KeyRef, [][]byte) ([]KeyRef, bool){
 	"georadius":         keysOfRadius,
 	"georadiusbymember": keysOfRadius,
 	"migrate":           keysOfMigrate,
+	"xreadgroup":        keysOfReadGroup,
 }
 
 // AppendKeys appends the keys of a request. ok is false if the arguments are malformed; the handler will then reject
@@ -213,6 +214,18 @@ func keysOfRadius(r *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 
 func keysOfSortRO(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	return append(dst, KeyRef{1, Reads | GetsData}), len(args) > 1
+}
+
+// keysOfReadGroup finds the keys of XREADGROUP, whose group or consumer may be named "streams".
+func keysOfReadGroup(r *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
+	spec, i := r.Keys[0], 1
+	for ; i < len(args) && !Equal(args[i], "streams"); i++ {
+		if Equal(args[i], "group") {
+			i += 2
+		}
+	}
+	spec.At = max(spec.At, i)
+	return spec.appendKeys(dst, args)
 }
 
 // keysOfMigrate finds the keys of MIGRATE, which follow KEYS if the key argument is empty.
