@@ -111,6 +111,9 @@ func (s *session) refused(row *command.Spec, text string) string {
 			text = "EXECABORT Transaction discarded because of: " + text
 		}
 	}
+	if s.tx == nil {
+		s.track.caching = 0 // CLIENT CACHING was meant for this request
+	}
 	w.server.errors.NoteText(text)
 	return text
 }
@@ -240,10 +243,10 @@ func (w *worker) run(row *command.Spec, args [][]byte) {
 	} else if keyed {
 		w.endCommand()
 	}
-	switch {
-	case c.Waits:
+	if c.Waits {
 		session.wait(row, args)
-	case session.track.on: // the keys are still locked, so they cannot have changed
+	}
+	if session.track.on { // the keys are still locked, so they cannot have changed
 		w.noteRead(row, args)
 	}
 	if keyed {

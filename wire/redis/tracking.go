@@ -110,7 +110,7 @@ func (s *session) startTracking(t trackState) {
 	if !s.track.on {
 		x.Begin()
 	}
-	if t.broadcast && len(t.prefixes) == 0 && len(s.track.prefixes) == 0 {
+	if t.broadcast && len(t.prefixes) == 0 {
 		t.prefixes = []string{""}
 	}
 	for _, p := range t.prefixes {
@@ -288,8 +288,8 @@ func (w *worker) noteWatch(x trackedPrefix[int64], name []byte) {
 	i := slices.IndexFunc(w.stale, func(o stale) bool { return o.prefix && o.watch == x })
 	if i < 0 {
 		w.stale = append(w.stale, stale{x, true, [][]byte{name}})
-	} else if o := &w.stale[i]; !slices.ContainsFunc(o.keys, func(k []byte) bool { return string(k) == string(name) }) {
-		o.keys = append(o.keys, name)
+	} else {
+		w.stale[i].keys = append(w.stale[i].keys, name)
 	}
 }
 
@@ -303,7 +303,8 @@ func (w *worker) sendInvalidations() {
 		return
 	}
 	for _, x := range list {
-		w.sendInvalidation(x.watch.Client, x.keys)
+		slices.SortFunc(x.keys, bytes.Compare)
+		w.sendInvalidation(x.watch.Client, slices.CompactFunc(x.keys, bytes.Equal))
 	}
 }
 
