@@ -13,12 +13,13 @@ type ScanOptions struct {
 	Type      string // SCAN's TYPE option; valid if Typed
 	Typed     bool
 	NamesOnly bool   // NOVALUES or NOSCORES
-	pattern   string // "": every name matches
+	pattern   string // valid if filters is set
+	filters   bool
 }
 
 // Shows reports whether a name matches the MATCH option.
 func (o *ScanOptions) Shows(name []byte) bool {
-	return o.pattern == "" || Match(o.pattern, string(name), false)
+	return !o.filters || Match(o.pattern, string(name), false)
 }
 
 // ScanCursor parses the cursor. It returns false after writing an error.
@@ -45,9 +46,8 @@ func (c *Call) ScanArgs(arg int) (o ScanOptions, ok bool) {
 			}
 			o.Count = int(min(n, scanCountMax))
 		case i+1 < len(c.Args) && c.Is(i, "match"):
-			if o.pattern = string(c.Args[i+1]); o.pattern == "*" {
-				o.pattern = ""
-			}
+			o.pattern = string(c.Args[i+1])
+			o.filters = o.pattern != "*"
 		case i+1 < len(c.Args) && c.Row.Name == "scan" && c.Is(i, "type"):
 			o.Type, o.Typed = string(c.Args[i+1]), true
 		case c.Is(i, "novalues") && c.Row.Name != "hscan":

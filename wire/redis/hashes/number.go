@@ -66,7 +66,7 @@ func increaseFloat(c *command.Call) {
 			c.Error("ERR hash value is not a float")
 			return
 		}
-		if old.IsInf() || by.Add(by, old).IsInf() {
+		if !resp.AddLongDouble(by, old) {
 			c.Error("ERR increment would produce NaN or Infinity")
 			return
 		}

@@ -127,6 +127,9 @@ func elements(s *object.Space, key []byte, o *sortOptions) (items []sortItem, ki
 	case kind == object.TypeList:
 		l, _ := s.ReadList(key)
 		all = l.Range(0, l.Len(), false)
+		if o.unsorted && o.descending {
+			all = l.Range(l.Len()-1, l.Len(), true)
+		}
 	case kind == object.TypeSet:
 		x, _ := s.ReadSet(key)
 		all = x.All()
@@ -242,6 +245,7 @@ func lookUp(s *object.Space, pattern, element []byte) ([]byte, bool) {
 		v, ok, err := s.String(key)
 		return v.Bytes(), ok && err == nil
 	}
+	_ = s.End() // closes the previous hash, because a lookup searches all open containers; nothing has been written
 	h, err := s.ReadHash(key)
 	if h == nil || err != nil {
 		return nil, false

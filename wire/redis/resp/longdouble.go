@@ -9,9 +9,12 @@ import (
 // visible in its replies.
 const longDouble = 64
 
+// The range of a long double's exponent, as big.Float.MantExp returns it.
+const longExponentMin, longExponentMax = -16444, 16384
+
 // ParseLongDouble parses a number with the precision of a long double.
 func ParseLongDouble(text []byte) (*big.Float, bool) {
-	if len(text) == 0 || len(text) > 255 || text[0] == ' ' || strings.ContainsAny(string(text), "_pP") {
+	if len(text) == 0 || len(text) >= floatMax || text[0] == ' ' || strings.ContainsAny(string(text), "_pP") {
 		return nil, false
 	}
 	if number := strings.TrimLeft(string(text), "+-"); strings.EqualFold(number, "inf") || strings.EqualFold(number, "infinity") {
@@ -22,7 +25,13 @@ func ParseLongDouble(text []byte) (*big.Float, bool) {
 	if err != nil || strings.HasPrefix(strings.TrimLeft(string(text), "+-"), "0b") || strings.HasPrefix(strings.TrimLeft(string(text), "+-"), "0o") {
 		return nil, false
 	}
-	return v, true
+	exponent := v.MantExp(nil)
+	return v, exponent >= longExponentMin && exponent <= longExponentMax
+}
+
+// AddLongDouble adds y to x, and reports whether the sum is finite.
+func AddLongDouble(x, y *big.Float) bool {
+	return !x.IsInf() && !y.IsInf() && x.Add(x, y).MantExp(nil) <= longExponentMax
 }
 
 // AppendLongDouble appends a number with 17 digits after the point, minus trailing zeros.

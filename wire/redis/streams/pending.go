@@ -179,8 +179,8 @@ func nextID(id object.ID, more bool) (object.ID, bool) {
 // The type `claiming` holds the options of XCLAIM and XAUTOCLAIM.
 type claiming struct {
 	idleMS      int64 // the minimum idle time
-	deliveredMS int64 // -1: now
-	times       int64 // the new delivery count; -1: increment it
+	deliveredMS int64 // negative: now
+	times       int64 // the new delivery count; negative: increment it
 	last        object.ID
 	force       bool
 	idsOnly     bool
@@ -248,7 +248,7 @@ func numberArg(c *command.Call, arg int, text string) (n int64, ok bool) {
 		c.Buf = c.Buf[:c.Start]
 		c.Error(text)
 	}
-	return max(0, n), ok
+	return n, ok
 }
 
 // The method `options` parses the arguments after the IDs. It returns false after writing an error.
@@ -376,6 +376,9 @@ func claimIdle(c *command.Call) {
 // idleTries is how many entries XAUTOCLAIM examines for each entry requested.
 const idleTries = 10
 
+// idleCountMax is the largest COUNT that Redis accepts for XAUTOCLAIM.
+const idleCountMax = math.MaxInt / 16
+
 // idleOptions parses the arguments of XAUTOCLAIM. It returns false after writing an error.
 func (k *claiming) idleOptions(c *command.Call) (from object.ID, count int, ok bool) {
 	if k.idleMS, ok = numberArg(c, 4, "ERR Invalid min-idle-time argument for XAUTOCLAIM"); !ok {
@@ -392,7 +395,7 @@ func (k *claiming) idleOptions(c *command.Call) (from object.ID, count int, ok b
 			if count, ok = c.CountArg(i+1, 1, wrong); !ok {
 				return from, 0, false
 			}
-			if count > math.MaxInt32/idleTries {
+			if count > idleCountMax {
 				c.Error(wrong)
 				return from, 0, false
 			}

@@ -76,7 +76,7 @@ func addFloat(c *command.Call) {
 			c.Error(command.ErrNotFloat)
 			return
 		}
-		if v.IsInf() || by.IsInf() || v.Add(v, by).IsInf() {
+		if !resp.AddLongDouble(v, by) {
 			c.Error("ERR increment would produce NaN or Infinity")
 			return
 		}

@@ -95,7 +95,7 @@ func (o *conditions) run(c *command.Call, pairs [][]byte) {
 		if *o != (conditions{}) || score == 0 { // only options and a zero score need the old score, because Update treats 0 and -0 as different
 			old, there = z.Score(pairs[i+1])
 		}
-		if o.increases && there {
+		if o.increases && there && !o.ifNew {
 			if score += old; math.IsNaN(score) {
 				c.Error(command.ErrNaN)
 				return

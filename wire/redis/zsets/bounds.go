@@ -2,6 +2,8 @@ package zsets
 
 import (
 	"bytes"
+	"errors"
+	"strconv"
 
 	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire/redis/command"
@@ -67,7 +69,10 @@ func parseScore(text []byte) (b bound, ok bool) {
 	if len(text) > 0 && text[0] == '(' {
 		b.exclusive, text = true, text[1:]
 	}
-	b.score, ok = resp.ParseLooseFloat(text)
+	if b.score, ok = resp.ParseLooseFloat(text); !ok { // the largest double overflows if it is printed with 15 digits
+		infinity, err := strconv.ParseFloat(string(text), 64)
+		b.score, ok = infinity, errors.Is(err, strconv.ErrRange)
+	}
 	return b, ok
 }
 
