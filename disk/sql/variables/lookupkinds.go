@@ -26,7 +26,7 @@ func (k charsetKind) check(r *sysVar, v *values.Value) (setting, bool, error) {
 	switch {
 	case isInteger(v):
 		if info, ok := collation.Lookup(uint16(min(v.Uint(), 0xffff))); ok {
-			id = collation.DefaultOf(info.Charset)
+			id = info.ID
 		}
 	case v.Kind == values.String:
 		id = collation.DefaultOf(strings.ToLower(string(v.Bytes())))
