@@ -99,6 +99,8 @@ type Scan struct {
 	Parts []int
 	// AnyOrder lets a partitioned table read an index in one partition after the other.
 	AnyOrder bool
+	// OfRange means that the bounds come from a list or a range, and not only from equalities. Only a VirtualTable reads it.
+	OfRange bool
 }
 
 // An OpenTable is a storage engine's handle of a table.

@@ -3,6 +3,7 @@ package infoschema
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -126,14 +127,37 @@ func (r *generatedTable) Scan(s *disk.Scan) (disk.Cursor, error) {
 			}
 		}
 	}
-	rows, err := r.fillFromAllShards(q)
+	schemas, err := r.spellings(q.Schema, s.OfRange)
 	if err != nil {
 		return nil, err
 	}
-	for _, row := range rows {
-		all.Add(row)
+	for _, q.Schema = range schemas {
+		rows, err := r.fillFromAllShards(q)
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range rows {
+			all.Add(row)
+		}
 	}
 	return all.Scan(&disk.Scan{Index: -1})
+}
+
+// spellings returns the databases that a name may stand for. As in MySQL, a name in a list ignores case. A database of
+// another shard is found only as written or in lower case, so that the query does not depend on all shards.
+func (r *generatedTable) spellings(schema string, inList bool) ([]string, error) {
+	if !inList || schema == "" || strings.EqualFold(schema, Schema) {
+		return []string{schema}, nil
+	}
+	local, err := r.server.Schemas()
+	names := []string{schema, strings.ToLower(schema)}
+	for _, name := range local {
+		if strings.EqualFold(name, schema) {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names), err
 }
 
 // fill generates the rows of the local server.
