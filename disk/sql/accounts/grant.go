@@ -19,6 +19,9 @@ func (a *Accounts) Grant(s *ast.Grant, by *Grantor) (changes []Change, err error
 		if err := a.checkGrantProxy(by, s.Proxy.User, strings.ToLower(s.Proxy.Host)); err != nil && !s.Proxy.Current {
 			return nil, err
 		}
+		if err := by.Context.RequireGlobal(GrantOption); s.Option && err != nil { // the grantee gets the global GRANT OPTION too
+			return nil, err
+		}
 		one = func(name, host string) ([]Change, error) { return a.grantProxy(s, by, name, host) }
 	case s.Revoke && s.All && s.Name == "": // REVOKE ALL PRIVILEGES, GRANT OPTION applies to all levels
 		return a.revokeAll(s, by)
