@@ -48,7 +48,7 @@ func (t *membership) openReplica(number int, group uint64, host *consensus.Host,
 			if err != nil {
 				return nil, nil, err
 			}
-			e.SQL().JoinCluster(t.front.Cluster(), number)
+			e.SQL().JoinCluster(t.front.Cluster(), number, uint32(self))
 			r.engine.Store(&e)
 			return e.SQL(), release, nil
 		},

@@ -115,7 +115,7 @@ func (c *testCluster) bootstrap(folder string, shard int) error {
 func (c *testCluster) join(shard int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.shards[shard].server.JoinCluster(c.fronts[1].Cluster(), shard)
+	c.shards[shard].server.JoinCluster(c.fronts[1].Cluster(), shard, 1)
 }
 
 // elect ends the sessions of a shard, as a replica does when it steps down, and sets the next leader, which may be 0.

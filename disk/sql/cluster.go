@@ -44,8 +44,10 @@ type Link interface {
 // ErrLinkLost means that the leader of another shard is unreachable or has changed.
 var ErrLinkLost = clusterError(errno.GetTemporaryErrmsg, "The connection to the leader of another shard was lost")
 
-// JoinCluster tells a server which shard it is. It must be called before the server is used.
-func (s *Server) JoinCluster(c Cluster, shard int) { s.cluster, s.shard = c, shard }
+// JoinCluster tells a server its shard and its node. It must be called before the server is used.
+func (s *Server) JoinCluster(c Cluster, shard int, node uint32) {
+	s.cluster, s.shard, s.node = c, shard, node
+}
 
 // placement returns nil outside a cluster.
 func (s *Server) placement() Placement {

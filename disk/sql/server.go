@@ -54,6 +54,7 @@ type Server struct {
 	shared           sharedPart
 	cluster          Cluster // nil outside a cluster
 	shard            int
+	node             uint32
 	moves            serverMoves
 	clustered        atomic.Bool // a session has had a Route
 	events           eventScheduler
@@ -165,6 +166,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 	}
 	session.evalSession = eval.Session{
 		ConnectionID: c.ID,
+		Node:         s.node,
 		Random:       cipher.NewConnectionRandom(),
 		User:         c.User + "@" + c.Host, Account: c.AccountUser + "@" + c.AccountHost, Version: s.variables.Version(),
 		Variables: map[string]values.Value{}, VariableTypes: map[string]values.Type{}, Warn: session.warn,

@@ -89,6 +89,7 @@ type Session struct {
 	PseudoThreadID        uint64 // CONNECTION_ID(), which a slave sets to the value on its master
 	SysdateIsNow          bool   // --sysdate-is-now
 	ServerID              uint8  // the low byte of server_id, for UUID_SHORT()
+	Node                  uint32 // the ID of the node, for UUID_SHORT(); 0 outside a cluster
 	LastInsertID          uint64
 	LastRowNumber         int  // number of the last row read before the statement's own rows; 0 if there is none
 	LastInsertSet         bool // LAST_INSERT_ID(n) was called in this statement

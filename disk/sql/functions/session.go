@@ -143,7 +143,24 @@ var shortUUID = func() *atomic.Uint64 {
 }()
 
 func uuidShort(_ *Call, ctx *eval.Context) values.Value {
-	return values.OfUint(uint64(ctx.Session.ServerID)<<56 + shortUUID.Add(1) - 1)
+	server := uint64(ctx.Session.ServerID) << 56
+	if node := ctx.Session.Node; node != 0 {
+		return values.OfUint(server + nextOfNode(shortUUID, node, time.Now()))
+	}
+	return values.OfUint(server + shortUUID.Add(1) - 1)
+}
+
+// nextOfNode advances the counter of UUID_SHORT() in a cluster, whose nodes have one server_id and may have started in
+// the same second. The low bits name the node. The others follow the clock, so values also grow when the leader changes.
+func nextOfNode(counter *atomic.Uint64, node uint32, now time.Time) uint64 {
+	const step = 64 // leaves 262,144 values per second before the counter runs ahead of the clock
+	clock := uint64(uint32(now.Unix()))<<24 + uint64(now.Nanosecond())<<24/1e9
+	for {
+		last := counter.Load()
+		if next := (max(last, clock)/step+1)*step + uint64(node%step); counter.CompareAndSwap(last, next) {
+			return next
+		}
+	}
 }
 
 func sleep(c *Call, ctx *eval.Context) values.Value {

@@ -124,7 +124,7 @@ func (n *shard) open(c *twoShards, number int) {
 	check(err)
 	n.server, err = sql.Open(n.dir)
 	check(err)
-	n.server.JoinCluster(c, number)
+	n.server.JoinCluster(c, number, 1)
 	check(errors.Join(n.server.OpenAccounts(true), n.server.Variables().Configure("server_id", "2")))
 	n.slave = n.server.OpenSlave(slave.Options{
 		Folder: func(string) (dio.FS, error) { return folder, nil }, MasterInfo: "master.info", RelayInfo: "relay-log.info", DefaultRelayLog: "relay",
