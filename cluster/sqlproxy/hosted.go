@@ -222,7 +222,7 @@ func (h *hosted) do(q *request, to receiver) *reply {
 		r.outcome = unknown
 	case r.err != nil && isLost(r.err), h.dropped.Load() && !h.announced: // an interrupted SLEEP() or GET_LOCK() has no error
 		r.outcome = lost
-	case hasMoved:
+	case hasMoved && !(q.op == opLoggedIn && h.announced): // init_connect would be repeated from its start
 		r.outcome, r.settings, r.state = moved, h.session.Settings(), h.route.EndStatement()
 	case q.op == opCloseStatement || q.op == opImport:
 		r.outcome = done

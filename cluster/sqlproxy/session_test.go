@@ -43,6 +43,7 @@ func testResults(t *testing.T, _ *testCluster, conn *client) {
 		SELECT 1, NULL, 2.50, 1e3, 'ä', '', DATE('2020-01-02'), b'1' + 0 -> 1,NULL,2.50,1000,ä,,2020-01-02,1
 		SELECT 1; DO 2; SELECT 3; SELECT nothing; SELECT 5 -> 1 | 3 | error 1054
 		CALL two() -> 1 | 2
+		SELECT UUID_SHORT() % 64, UUID_SHORT() % 64 -> 1,1
 		LOAD DATA LOCAL INFILE 'Reader::rows' INTO TABLE t (v)
 		SELECT COUNT(*), MIN(v) FROM t -> 20000,some text
 		LOAD DATA LOCAL INFILE 'Reader::rows' INTO TABLE nowhere -> error 1146
@@ -87,6 +88,11 @@ func testLostTransaction(t *testing.T, c *testCluster, conn *client) {
 	conn.expect("SET timestamp = 1000000000.25; START TRANSACTION READ ONLY")
 	c.elect(sql.HomeShard, 1)
 	conn.expect("DELETE FROM t -> error 1792\nSELECT MICROSECOND(NOW(6)) -> 250000")
+	conn.expect("SELECT COUNT(*) FROM t -> 0")
+	c.elect(sql.HomeShard, 2)
+	conn.expect("COMMIT -> error 1213\nDELETE FROM t\nSET autocommit = 0; SAVEPOINT a")
+	c.elect(sql.HomeShard, 1)
+	conn.expect("SELECT v FROM t -> error 1213")
 }
 
 func testPinned(t *testing.T, c *testCluster, conn *client) {
@@ -156,6 +162,11 @@ func testNeverRepeated(t *testing.T, c *testCluster) {
 		conn.expect(test.statement + " -> " + test.want)
 		observer.expect("SELECT COUNT(*) FROM t -> " + test.rows)
 	}
+	conn := c.connect(t, 3, "root", "shop")
+	conn.expect("CREATE TABLE m (a INT) ENGINE=MEMORY; BEGIN")
+	c.cutAfter(1, "INSERT INTO m VALUES (1)")
+	conn.expect("INSERT INTO m VALUES (1) -> closed")
+	observer.expect("SELECT COUNT(*) FROM m -> 1")
 }
 
 func testAccounts(t *testing.T, c *testCluster) {
@@ -174,6 +185,7 @@ func testAccounts(t *testing.T, c *testCluster) {
 		ann.expect(`
 			SELECT USER(), CURRENT_USER() -> ann@127.0.0.1,ann@127.0.0.1
 			DELETE FROM t -> error 1142
+			GRANT PROXY ON ann@'127.0.0.1' TO ann@'127.0.0.1' WITH GRANT OPTION -> error 1227
 			SELECT DISTINCT user FROM information_schema.processlist -> ann
 			SET GLOBAL max_connections = 1 -> error 1227
 			KILL ` + root.query("SELECT CONNECTION_ID()") + ` -> error 1095`)

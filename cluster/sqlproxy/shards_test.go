@@ -22,7 +22,7 @@ func TestSeveralShards(t *testing.T) {
 		name string
 		run  func(*testing.T, *testCluster)
 	}{{"moves", testMoves}, {"refusals", testRefusals}, {"without a front", testSessionWithoutFront},
-		{"catalog", testCatalog}, {"like", testCreateLike}, {"snapshot", testSnapshot}, {"shared", testSharedState}} {
+		{"catalog", testCatalog}, {"like", testCreateLike}, {"snapshot", testSnapshot}, {"globals", testGlobals}, {"shared", testSharedState}} {
 		t.Run(test.name, func(t *testing.T) { test.run(t, c) })
 	}
 }
@@ -40,6 +40,10 @@ func testMoves(t *testing.T, c *testCluster) {
 		DELETE x FROM tenant_1a.t x WHERE a = 100
 		SET autocommit = 0; INSERT INTO t VALUES (4); CREATE TABLE shop.u (a INT); ROLLBACK; SET autocommit = 1
 		SELECT COUNT(*) FROM t; DELETE FROM t WHERE a = 4; DROP TABLE shop.u -> 2
+		SET rand_seed1 = 1, rand_seed2 = 2; SET @r = RAND(); SET rand_seed1 = 1, rand_seed2 = 2; SELECT RAND() = @r FROM tenant_1a.t -> 1
+		SELECT RAND() = @r FROM shop.t -> 0
+		START TRANSACTION READ ONLY; DROP TABLE tenant_1a.t -> error 1792
+		CHECK TABLE tenant_1a.t; DELETE FROM t WHERE a = 100 -> tenant_1a.t,check,status,OK
 		SELECT * FROM tenant_7.t -> error 1146`)
 	conn.expectPrepared(here, "5", 5)
 	conn.expectPrepared(there, "6", 5)
@@ -108,9 +112,17 @@ func testCatalog(t *testing.T, c *testCluster) {
 			SELECT routine_schema FROM information_schema.routines -> tenant_1a tenant_2a
 			BEGIN; SELECT a FROM tenant_1a.t; SELECT table_name FROM information_schema.tables WHERE table_schema = 'shop'; COMMIT -> 1 | t
 			SELECT name FROM mysql.proc WHERE db = 'tenant_2a' -> f
+			SELECT name FROM mysql.proc WHERE db LIKE 'tenant_2a' -> f
+			SELECT name FROM mysql.proc WHERE db LIKE 'tenant_2a' -> f
+			SELECT name FROM mysql.proc WHERE db LIKE '%'
+			USE mysql; SELECT name FROM proc WHERE db = 'tenant_2a' -> f
+			UPDATE mysql.proc SET comment = 'x' WHERE db = 'tenant_2a' -> error 1235
+			UPDATE mysql.proc SET comment = 'x' WHERE db = 'shop'
+			SELECT table_name FROM information_schema.tables WHERE table_schema IN ('TENANT_2A', 'tenant_2a') -> t
 			SHOW TABLES FROM shop -> t
 			USE tenant_2a; LOCK TABLES mysql.proc READ; USE tenant_2a; SHOW TABLES; UNLOCK TABLES -> t`)
 		conn.expectPrepared(conn.prepare("SELECT routine_name FROM information_schema.routines WHERE routine_schema = ?"), "f", "tenant_2a")
+		conn.expectPrepared(conn.prepare("SELECT name FROM mysql.proc WHERE db LIKE ?"), "f", `tenant\_2a`)
 	}
 }
 
@@ -139,6 +151,23 @@ func testSnapshot(t *testing.T, c *testCluster) {
 		START TRANSACTION WITH CONSISTENT SNAPSHOT; SELECT a FROM tenant_1a.t -> 1`)
 	c.elect(sql.HomeShard, 2)
 	dump.expect("SELECT a FROM t -> error 1213")
+}
+
+func testGlobals(t *testing.T, c *testCluster) {
+	for _, s := range c.shards {
+		if err := s.server.Variables().Configure("div_precision_increment", "9"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	root := c.connect(t, 1, "root", "")
+	root.expect(`
+		SET GLOBAL div_precision_increment = DEFAULT; SELECT @@global.div_precision_increment FROM tenant_1a.t -> 4
+		CREATE TABLE shop.logins (a INT); GRANT SELECT, INSERT ON *.* TO eve@'%'
+		SET GLOBAL init_connect = 'INSERT INTO shop.logins VALUES (1); SELECT a INTO @a FROM tenant_1a.t'`)
+	if eve, err := c.dial(t, 1, "eve", ""); err == nil && eve.query("DO 1") == "" {
+		t.Error("init_connect has succeeded")
+	}
+	root.expect("SET GLOBAL init_connect = DEFAULT; SELECT COUNT(*) FROM shop.logins; DROP TABLE shop.logins -> 1")
 }
 
 func testSharedState(t *testing.T, c *testCluster) {

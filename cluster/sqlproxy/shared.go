@@ -54,7 +54,16 @@ func (h *hosted) publish() {
 	if h.key.shard != sql.HomeShard || h.client.ReadOnly {
 		return
 	}
-	if changes.Globals() {
+	if changes.Globals() || changes.Accounts {
+		h.share(changes.Defaults())
+		h.share(changes)
+	}
+}
+
+// share replicates changes in the home shard, and then in the others.
+func (h *hosted) share(changes sql.SharedChanges) {
+	f := h.front
+	if changes.Globals() && !h.unshared {
 		c := f.copyOf(sql.HomeShard)
 		c.mu.Lock()
 		h.unshared = h.replica.Share(h.replica.term, h.replica.engine.SQL().SharedAfter(changes)) != nil

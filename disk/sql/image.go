@@ -9,6 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/functions/cipher"
 	"github.com/pandabeardb/panda/disk/sql/parser"
 	"github.com/pandabeardb/panda/disk/sql/programs"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -26,6 +27,7 @@ type Image map[string]*[]byte
 const (
 	recordStatement = 's' // the state that any statement may change
 	recordVariables = 'v'
+	recordRandom    = 'r' // the state of RAND(), which a replayed binary log sets
 	recordUser      = 'u' // followed by the name of a user variable
 	recordPrepared  = 'p' // followed by the name of a prepared statement
 )
@@ -88,6 +90,8 @@ func (r *Route) EndStatement() State {
 
 func (r *Route) transactionState() TransactionState {
 	switch t := r.session.txn; {
+	case !t.Active() && t.HasSavepoints(): // autocommit is off
+		return InTransaction
 	case !t.Active():
 		return NoTransaction
 	case r.snapshot != NoTransaction:
@@ -102,6 +106,7 @@ func (r *Route) transactionState() TransactionState {
 type imageTracker struct {
 	statement        []byte // the last value of recordStatement
 	variablesVersion uint64 // the last version seen, plus 1
+	random           cipher.Random
 	prepared         map[string]struct{}
 	scratch          []byte
 	restored         *Prepared // see Restore
@@ -131,6 +136,10 @@ func (r *Route) AppendChanges(dst []byte) []byte {
 	if version := s.variables.Version() + 1; version != t.variablesVersion {
 		t.scratch, t.variablesVersion = s.variables.AppendImage(t.scratch[:0]), version
 		dst = appendRecord(dst, recordVariables, "", t.scratch)
+	}
+	if random := s.evalSession.Random; random != t.random {
+		t.scratch, t.random = varbin.AppendUints(t.scratch[:0], uint64(random.A), uint64(random.B)), random
+		dst = appendRecord(dst, recordRandom, "", t.scratch)
 	}
 	if changed := s.evalSession.ChangedVariables; len(changed) > 0 {
 		for name := range changed {
@@ -167,7 +176,7 @@ func (r *Route) appendStatementRecord(dst []byte) []byte {
 		global = rights.Global
 	}
 	level, hasLevel := s.txn.NextIsolation()
-	dst = varbin.AppendFlags(varbin.AppendBytes(dst, s.schema), rights != nil, hasLevel, s.generatedInsertID)
+	dst = varbin.AppendFlags(varbin.AppendBytes(dst, s.schema), rights != nil, hasLevel, s.generatedInsertID, s.txn.Active())
 	dst = varbin.AppendInt(varbin.AppendInt(dst, s.evalSession.FoundRows), s.evalSession.RowCount)
 	dst = varbin.AppendUints(s.variables.AppendStatementFields(dst), uint64(global), uint64(level), uint64(s.txn.Access()),
 		uint64(s.variables.Microseconds), uint64(len(s.stmt.warnings.Conditions)))
@@ -190,7 +199,7 @@ func (r *Route) Import(image []byte, transaction TransactionState) error {
 		if len(key) == 0 {
 			return varbin.ErrMalformed
 		}
-		if err := r.importRecord(key[0], string(key[1:]), &value); err != nil {
+		if err := r.importRecord(key[0], string(key[1:]), &value, transaction); err != nil {
 			return err
 		}
 	}
@@ -212,13 +221,16 @@ func (r *Route) Import(image []byte, transaction TransactionState) error {
 	return s.txn.Begin(false)
 }
 
-func (r *Route) importRecord(kind byte, name string, in *varbin.Reader) error {
+func (r *Route) importRecord(kind byte, name string, in *varbin.Reader, transaction TransactionState) error {
 	s := r.session
 	switch kind {
 	case recordStatement:
-		r.importStatementRecord(in)
+		r.importStatementRecord(in, transaction)
 	case recordVariables:
 		s.variables.ImportImage(in)
+	case recordRandom:
+		s.evalSession.Random = cipher.NewRandom(uint32(in.Uint()), uint32(in.Uint()))
+		r.image.random = s.evalSession.Random
 	case recordUser:
 		var v values.Value
 		var t values.Type
@@ -235,11 +247,11 @@ func (r *Route) importRecord(kind byte, name string, in *varbin.Reader) error {
 	return in.Err()
 }
 
-func (r *Route) importStatementRecord(in *varbin.Reader) {
+func (r *Route) importStatementRecord(in *varbin.Reader, transaction TransactionState) {
 	s := r.session
-	var hasRights, hasLevel bool
+	var hasRights, hasLevel, wasActive bool
 	in.Text(&s.schema)
-	in.Flags(&hasRights, &hasLevel, &s.generatedInsertID)
+	in.Flags(&hasRights, &hasLevel, &s.generatedInsertID, &wasActive)
 	s.evalSession.FoundRows, s.evalSession.RowCount = in.Int(), in.Int()
 	s.variables.ImportStatementFields(in)
 	global, level, access := accounts.Privileges(in.Uint()), disk.Isolation(in.Uint()), ast.AccessMode(in.Uint())
@@ -249,7 +261,8 @@ func (r *Route) importStatementRecord(in *varbin.Reader) {
 			rights.Global = global
 		}
 	}
-	if !s.txn.Active() { // otherwise the session has kept its part of a Roaming transaction open
+	ended := wasActive && transaction == NoTransaction // the level and the access mode have ended with the transaction
+	if !ended && !s.txn.Active() {                     // an active session has kept its part of a Roaming transaction open
 		if s.txn.SetNextAccess(access); hasLevel {
 			s.txn.SetNextIsolation(level)
 		}

@@ -174,6 +174,9 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 		return err
 	}
 	u, err := r.unitOf(names, parameters)
+	if u.database == "" && r.hasWildcard(names.conditions, parameters) {
+		u = r.locate(mysqlSchema)
+	}
 	commits := runs && ast.PropertiesOf(statement).Has(ast.CommitsImplicitly)
 	if err == nil && runs && !commits {
 		err = r.checkStayed(u)
@@ -197,6 +200,9 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 		return nil
 	}
 	if u.Shard != r.shard {
+		if err := s.checkReadOnly(statement); commits && err != nil { // the commit would end a READ ONLY transaction
+			return err
+		}
 		return r.moveTo(Move{Shard: u.Shard, Bootstrap: creates && !u.Exists}, commits)
 	}
 	if err := s.server.checkWhole(u.database, statement); err != nil {
@@ -248,6 +254,14 @@ func (r *Route) unitOf(names *statementNames, parameters []values.Value) (u unit
 	return u, err
 }
 
+// hasWildcard reports whether a condition is a LIKE that names no single database.
+func (r *Route) hasWildcard(conditions []ast.Expr, parameters []values.Value) bool {
+	return slices.ContainsFunc(conditions, func(e ast.Expr) bool {
+		like, ok := e.(*ast.Like)
+		return ok && strings.Contains(r.databaseIn(like.Pattern, parameters), "%")
+	})
+}
+
 // locate returns the unit of a database. The unit is unknown for databases that exist on every server.
 func (r *Route) locate(database string) unit {
 	if database == "" || r.session.server.isVirtual(database) {
@@ -281,6 +295,10 @@ func (r *Route) databaseIn(e ast.Expr, parameters []values.Value) string {
 	case *ast.UserVariable:
 		v := s.evalSession.Variables[strings.ToLower(e.Name)]
 		return s.server.foldName(string(v.Bytes()))
+	case *ast.Like:
+		if pattern := r.databaseIn(e.Pattern, parameters); !strings.Contains(pattern, "%") {
+			return strings.ReplaceAll(pattern, `\_`, "_")
+		}
 	case *ast.Call: // DATABASE()
 		return s.schema
 	}

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -37,8 +38,9 @@ func (r *Route) namesOf(statement ast.Statement) *statementNames {
 	}
 	c := &nameCollector{current: r.session.schema}
 	c.visit(statement)
+	c.dependsOnCurrent = c.dependsOnCurrent && len(c.conditions) > 0
 	c.finish(statement)
-	if _, reads := statement.(*ast.SelectStatement); (r.session.stmt.astReusable || r.inProgram()) && (reads || c.writes) {
+	if _, reads := statement.(*ast.SelectStatement); (r.session.stmt.astReusable || r.inProgram()) && (reads || c.writes) && !c.dependsOnCurrent {
 		if r.names == nil || len(r.names) >= namesCacheMax {
 			r.names = map[ast.Statement]*statementNames{}
 		}
@@ -55,6 +57,9 @@ type nameCollector struct {
 	programDepth  int    // if above 0, the walk is inside a stored program
 	tables        int
 	readsCatalog  bool
+	usesPrograms  bool // it names mysql.proc or mysql.event
+	// dependsOnCurrent means that the result might differ in another database.
+	dependsOnCurrent bool
 }
 
 func (c *nameCollector) visit(root any) { ast.Inspect(root, c.node) }
@@ -102,8 +107,8 @@ func (c *nameCollector) node(node any) bool {
 			c.comparison(n.Y, n.X)
 		}
 	case *ast.Like:
-		if pattern, ok := n.Pattern.(*ast.Literal); ok && !n.Not && !slices.Contains(pattern.Text, '%') {
-			c.comparison(n.X, &ast.Literal{Kind: pattern.Kind, Text: []byte(strings.ReplaceAll(string(pattern.Text), `\_`, "_"))})
+		if !n.Not && c.comparesDatabase(n.X, n.Pattern) {
+			c.conditions = append(c.conditions, n)
 		}
 	case *ast.In:
 		for i := 0; i < len(n.List) && !n.Not; i++ {
@@ -189,6 +194,8 @@ func (c *nameCollector) definition(node any) bool {
 
 func (c *nameCollector) table(t *ast.TableName) {
 	c.tables++
+	c.usesPrograms = c.usesPrograms || holdsPrograms(cmp.Or(t.Schema, c.current), t.Name)
+	c.dependsOnCurrent = c.dependsOnCurrent || t.Schema == "" && holdsPrograms(mysqlSchema, t.Name)
 	if strings.EqualFold(t.Schema, infoschema.Schema) || t.Schema == "" && strings.EqualFold(c.current, infoschema.Schema) {
 		if !strings.HasSuffix(strings.ToUpper(t.Name), "_PRIVILEGES") { // all shards have the same accounts
 			c.readsCatalog, c.affinity = true, max(c.affinity, prefersDefault)
@@ -215,21 +222,27 @@ func (c *nameCollector) call(f *ast.Call) {
 
 // comparison records column = value, if catalog tables use that column for a database name.
 func (c *nameCollector) comparison(column, value ast.Expr) {
+	if c.comparesDatabase(column, value) {
+		c.conditions = append(c.conditions, value)
+	}
+}
+
+// comparesDatabase reports whether the column holds a database name, and Route.databaseIn can compute the value.
+func (c *nameCollector) comparesDatabase(column, value ast.Expr) bool {
 	x, ok := column.(*ast.Column)
 	if !ok || c.programDepth > 0 {
-		return
+		return false
 	}
 	if name := strings.ToLower(x.Name); name != "db" && name != "schema_name" && !strings.HasSuffix(name, "_schema") {
-		return
+		return false
 	}
 	switch v := value.(type) {
 	case *ast.Literal, *ast.Parameter, *ast.UserVariable:
-		c.conditions = append(c.conditions, value)
+		return true
 	case *ast.Call:
-		if v.Name == "database" || v.Name == "schema" {
-			c.conditions = append(c.conditions, value)
-		}
+		return v.Name == "database" || v.Name == "schema"
 	}
+	return false
 }
 
 func (c *nameCollector) show(q *ast.Show) {
@@ -261,8 +274,9 @@ func (c *nameCollector) finish(statement ast.Statement) {
 	switch {
 	case locksOnlyPrograms(statement): // mysqldump takes this lock while it reads the routines of the current database
 		c.databases, c.affinity = nil, needsDefault
-	case only != nil && holdsPrograms(only.Schema, only.Name) && len(c.conditions) > 0:
-		c.databases = slices.DeleteFunc(c.databases, func(name string) bool { return name == mysqlSchema }) // routines are stored in their database's shard
+	case only != nil && c.usesPrograms && len(c.conditions) > 0:
+		c.databases = slices.DeleteFunc(c.databases, func(name string) bool { return cmp.Or(name, c.current) == mysqlSchema }) // routines are stored in their database's shard
+	case c.usesPrograms && c.writes: // the conditions stay, so that a change is refused if its rows are in another shard
 	case only != nil && c.readsCatalog && (strings.EqualFold(only.Name, "schemata") || strings.EqualFold(only.Name, "processlist")):
 		c.conditions, c.affinity = nil, anyShard // these tables cover all shards
 	case c.readsCatalog:

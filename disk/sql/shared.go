@@ -27,10 +27,15 @@ type SharedChanges struct {
 	Accounts  bool
 	Forwarded []string                         // statements on the grant tables that the home shard has not run yet
 	globals   map[string]*variables.Assignment // nil value: DEFAULT
+	defaults  map[string]*variables.Assignment // the values that DEFAULT stood for
 }
 
 // Globals reports whether SET GLOBAL has run.
 func (c *SharedChanges) Globals() bool { return len(c.globals) > 0 }
+
+// Defaults returns the assignments of DEFAULT as ordinary values. They must be shared first: DEFAULT only removes a
+// variable from the shared state, which has no effect on a server that has the value from its options.
+func (c *SharedChanges) Defaults() SharedChanges { return SharedChanges{globals: c.defaults} }
 
 // TakeSharedChanges returns the changes since the last call.
 func (r *Route) TakeSharedChanges() (c SharedChanges) {
@@ -47,10 +52,11 @@ func (r *Route) noteGlobal(name string, toDefault bool) {
 		return
 	}
 	if r.shared.globals == nil {
-		r.shared.globals = map[string]*variables.Assignment{}
+		r.shared.globals, r.shared.defaults = map[string]*variables.Assignment{}, map[string]*variables.Assignment{}
 	}
+	delete(r.shared.defaults, a.Name())
 	if r.shared.globals[a.Name()] = &a; toDefault {
-		r.shared.globals[a.Name()] = nil
+		r.shared.globals[a.Name()], r.shared.defaults[a.Name()] = nil, &a
 	}
 }
 

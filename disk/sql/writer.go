@@ -31,7 +31,13 @@ func (s *Session) openWriter(ctx *eval.Context, source *planner.Source, alias st
 	}
 	triggers, err := s.loadTriggers(source)
 	if err == nil && permanent && (len(triggers) > 0 || !source.Table.Transactional()) {
-		if err = s.lockData(); err == nil {
+		if s.route != nil && !source.Table.Transactional() { // a rollback would not undo the change
+			err = s.route.router.AnnounceWrite()
+		}
+		if err == nil {
+			err = s.lockData()
+		}
+		if err == nil {
 			err = s.locks.lockNonTransactional(source)
 		}
 	}

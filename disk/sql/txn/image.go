@@ -11,6 +11,9 @@ func (t *Txn) Pristine() bool {
 	return t.onDisk == nil && !t.irreversible && len(t.savepoints) == 0 && !t.InXA()
 }
 
+// HasSavepoints reports whether the session has set a savepoint.
+func (t *Txn) HasSavepoints() bool { return len(t.savepoints) > 0 }
+
 // InXA reports whether the session has an XA branch.
 func (t *Txn) InXA() bool { return t.xa.state != xaNone }
 
