@@ -361,10 +361,8 @@ func (o *ownership) takeHandovers(s *topology.State) map[route.NodeID]*slotSet {
 	return lost
 }
 
-// resetReleases forgets the handovers and failovers of a cluster that this node has left.
+// resetReleases forgets the handovers and failovers of a cluster that this node has left. mu is held.
 func (o *ownership) resetReleases() {
-	o.mu.Lock()
-	defer o.mu.Unlock()
 	o.lastForeignEpoch, o.released, o.holds, o.mustHandOver = [route.Slots]uint64{}, [route.Slots]uint64{}, slotSet{}, false
 	o.inherited, o.inheritedAt = slotSet{}, [route.Slots]uint64{}
 	o.registeredIn.Store(0)

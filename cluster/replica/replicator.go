@@ -238,7 +238,7 @@ func (r *Replicator) Follow(s *topology.State) (published func()) {
 	if s.Table == nil {
 		r.emptyStale()
 		o.pendingStates, o.standalone = nil, s
-		o.inherited = slotSet{} // a failover may have followed resetRounds
+		o.resetReleases()
 		return published
 	}
 	r.markStale(old, s)

@@ -104,7 +104,6 @@ func (r *Replicator) resetRounds() {
 	}
 	r.copiedUpTo, r.minEpoch = [route.Slots]uint64{}, [route.Slots]uint64{}
 	r.backlog = backlog{}
-	r.ownership.resetReleases()
 }
 
 // beginCopy is like beginRound, but for a full copy: it invalidates this node's data for the round's slots. It also
