@@ -28,6 +28,9 @@ import (
 
 const insideNetwork = "PANDA_INSIDE_NETWORK"
 
+// errIllegal means that the checker has found a violation, rather than that it or the cluster has timed out.
+var errIllegal = fmt.Errorf("a history is %s", porcupine.Illegal)
+
 // inNetwork runs a test in its own network namespace, in which the test may create further namespaces.
 func inNetwork(t *testing.T, name, panda string) error {
 	if out, err := exec.Command("unshare", "-n", "-m", "ip", "link", "add", "br0", "type", "bridge").CombinedOutput(); err != nil {
@@ -40,7 +43,9 @@ func inNetwork(t *testing.T, name, panda string) error {
 	c := exec.Command("unshare", "-n", "-m", "--kill-child", self, "-test.run", "^"+name+"$", "-test.v", "-test.timeout", "0")
 	c.Env = append(os.Environ(), insideNetwork+"=1", "PANDA_TEST_BINARY="+panda)
 	out, err := c.CombinedOutput()
-	t.Logf("%s", out)
+	if t.Logf("%s", out); err != nil && strings.Contains(string(out), errIllegal.Error()) {
+		return errIllegal
+	}
 	return err
 }
 
@@ -53,6 +58,7 @@ type islands struct {
 	nodes   [3]*exec.Cmd
 	logs    [3]*os.File
 	hurry   atomic.Bool // clients do not pause between requests
+	pinned  atomic.Bool // each client uses one key, so that those of an isolated owner do not wait for other nodes
 	first   int         // the first key of the history
 }
 
@@ -132,6 +138,22 @@ func (l *islands) start(i int) {
 func (l *islands) kill(i int) {
 	l.nodes[i].Process.Kill()
 	l.nodes[i].Wait()
+}
+
+// isolateAndKill kills a node whose last changes have not reached its replicas. After a plain kill, the kernel would
+// still deliver them.
+func (l *islands) isolateAndKill(i int) {
+	l.pinned.Store(true)
+	defer l.pinned.Store(false)
+	<-time.After(time.Second) // of load
+	command(l.t, "ip", "link", "set", fmt.Sprint("v", i), "down")
+	<-time.After(time.Second) // its lease is still valid
+	l.kill(i)
+	<-time.After(7 * time.Second) // the other nodes take over its slots
+	command(l.t, "ip", "link", "set", fmt.Sprint("v", i), "up")
+	if l.start(i); !l.rest() {
+		l.t.Error("the isolated node does not come back")
+	}
 }
 
 func (l *islands) restartInTurn() {
@@ -262,6 +284,9 @@ func (l *islands) client(node, id int, stop <-chan struct{}) (history []porcupin
 			in = bufio.NewReader(c)
 		}
 		r := request{key: l.first + rng.IntN(keysOfHistory), verb: []string{"set", "add", "gets", "gets", "gets", "delete", "incr", "incr", "cas", "cas"}[rng.IntN(10)], value: id*1_000_000 + n}
+		if l.pinned.Load() {
+			r.key = l.first + id%100%keysOfHistory
+		}
 		if r.verb == "cas" {
 			if r.seen = known[r.key]; r.seen.token == "" {
 				continue
@@ -306,7 +331,10 @@ func (l *islands) history(seed uint64, lasts time.Duration) porcupine.CheckResul
 			mu.Unlock()
 		})
 	}
-	var faults []string
+	// This fault comes first, because the checker is slow to prove a violation that follows many unknown outcomes.
+	isolated := rng.IntN(3)
+	faults := []string{fmt.Sprintf("node %d cut off and killed at %s", isolated+1, clock(time.Now()))}
+	l.isolateAndKill(isolated)
 	for from := time.Now(); time.Since(from) < lasts; {
 		<-time.After(time.Duration(rng.IntN(1000)) * time.Millisecond) // of load
 		faults = append(faults, l.fault(rng))
@@ -361,8 +389,8 @@ func TestPlantedBugsAreFound(t *testing.T) {
 		{"some changes are not sent", "cluster/replica/follower.go", "if f.failed {\n\t\treturn\n\t}\n\tif b := f.building", "if f.failed || record[len(record)-1]%16 == 1 {\n\t\treturn\n\t}\n\tif b := f.building"},
 	} {
 		t.Run(m.name, func(t *testing.T) {
-			if err := inNetwork(t, "TestHistoriesUnderFaults", buildWith(t, m.file, m.right, m.wrong)); err == nil {
-				t.Error("all histories passed despite the planted bug")
+			if err := inNetwork(t, "TestHistoriesUnderFaults", buildWith(t, m.file, m.right, m.wrong)); err != errIllegal {
+				t.Errorf("no history revealed the planted bug; the run ended with %v", err)
 			}
 		})
 	}
