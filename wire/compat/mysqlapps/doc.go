@@ -13,6 +13,7 @@
 //	expression_test.go   typed expressions          builtin_test.go     the signatures of functions
 //	program_test.go      routines and triggers      types_test.go       column types and their values
 //	sidetable_test.go    conversions, long values and other steps on a table of their own
+//	pairs_test.go        foreign keys and joins on several columns of any type
 //	databases_test.go    a second database with another character set, qualified names and USE
 //
 // # Invariants
@@ -30,8 +31,7 @@
 // # Judging
 //
 // There are four execution paths (path_test.go): the script is sent uncached, through the parse cache, as prepared
-// statements, or with
-// panda_optimizer = OFF. These four must always agree. A difference from 5.5.9 is a finding, unless
+// statements, or with panda_optimizer = OFF. These four must always agree. A difference from 5.5.9 is a finding, unless
 //
 //   - a rule in known_test.go names it,
 //   - 5.7 gives panda's answer, after the same history or on a dump of 5.5.9's data (dump_test.go),

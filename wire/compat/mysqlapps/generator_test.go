@@ -231,6 +231,8 @@ func (g *generator) step() {
 		g.emitRepeatable(g.byColumn())
 		g.repeatOneOf(1)
 		g.repeatOneOf(1)
+	case p < 93:
+		pick(g, g.cascadeNaturalKey, g.cascadeNaturalKey, g.joinOnSeveralColumns, g.filterByFlag, g.limitResults)()
 	case p < 400:
 		g.emitRepeatable(g.selectStatement())
 	case p < 620:

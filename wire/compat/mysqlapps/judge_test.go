@@ -179,7 +179,7 @@ func (t *trial) compareWithOriginal() {
 
 // essential reports whether the generator relies on the statement's effect.
 func (s *statement) essential() bool {
-	return hasPrefix(s.String(), "CREATE TABLE t", "CREATE TABLE side (", "CREATE TEMPORARY TABLE t", "DROP TEMPORARY TABLE t", "CREATE DATABASE", "SET NAMES", "SET sql_safe", "ALTER TABLE t")
+	return hasPrefix(s.String(), "CREATE TABLE t", "CREATE TABLE side (", "CREATE TABLE other (", "CREATE TEMPORARY TABLE t", "DROP TEMPORARY TABLE t", "CREATE DATABASE", "SET NAMES", "SET sql_safe", "ALTER TABLE t")
 }
 
 // decide reports a difference from the judge, unless a named rule or MySQL 5.7 explains it.

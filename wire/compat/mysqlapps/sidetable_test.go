@@ -224,3 +224,22 @@ func (g *generator) checksumTable() {
 	g.read("CHECKSUM TABLE side")
 	g.run(0, "DROP TABLE side")
 }
+
+// filterByFlag uses a view's condition both as a filter, where NULL counts as false, and as a value.
+func (g *generator) filterByFlag() {
+	g.run(0, "CREATE VIEW flags AS SELECT a.i1 * 3 + b.i1 AS n, NULLIF(a.i1, 2) ", pick(g, "AND NULLIF(b.i1, 2)", "OR NULLIF(b.i1, 2)", "BETWEEN NULLIF(b.i1, 2) AND 0", "IN (NULLIF(b.i1, 2), 1)"),
+		" AS f FROM digits a, digits b WHERE a.i1 < 3 AND b.i1 < 3")
+	g.read("SELECT n, f FROM flags WHERE ", pick(g, "f OR NOT f", "f OR n > 3", "NOT f OR f IS NULL", "IF(f, 0, 1)"))
+	g.run(0, "DROP VIEW flags")
+}
+
+// limitResults runs queries under sql_select_limit, which drivers set to limit the rows of a result.
+func (g *generator) limitResults() {
+	t := pick(g, g.tables...)
+	g.run(0, "SET sql_select_limit = ", 1+g.IntN(3))
+	for range 2 {
+		g.emit(&statement{node: seq("SELECT ", pick(g, "", "SQL_CALC_FOUND_ROWS "), pick(g, "", "DISTINCT "), "id FROM ", t.name, g.maybe(30, " UNION ALL SELECT i1 FROM digits"),
+			" ORDER BY id", g.maybe(30, " LIMIT 1, 4")), readOnly: true, ordered: true})
+	}
+	g.run(0, "SET sql_select_limit = DEFAULT")
+}
