@@ -142,6 +142,7 @@ func (s *store) removeRow(offset int64) error {
 	h := &s.header.State
 	head := s.appendPointer([]byte{0}, h.DeletedFirst)
 	h.DeletedFirst = offset
+	s.freedEnd = max(s.freedEnd, offset+int64(s.header.Base.PackedBytes))
 	h.Deleted++
 	h.FreeBytes += int64(s.header.Base.PackedBytes)
 	_, err := s.data.WriteAt(head, offset)
@@ -242,6 +243,7 @@ func (s *store) free(places []place) error {
 			}
 		}
 		h.DeletedFirst = p.offset
+		s.freedEnd = max(s.freedEnd, p.offset+int64(p.bytes))
 		h.Deleted++
 		h.FreeBytes += int64(p.bytes)
 	}

@@ -27,6 +27,8 @@ type store struct {
 	changes     uint64  // a change counter; when it grows, cursors seek their key again
 	synced      uint64  // the value of `changes` at the last Engine.Sync
 	rewrites    uint64  // counts overwrites in the data file; when it grows, cursors reread their buffers
+	freedEnd    int64   // the end of the last block in the file that was freed since sortFreeList
+	wasSorted   bool    // sortFreeList has run
 	dirty       bool    // the header has unwritten changes
 	marked      bool    // the file is marked as open
 	closed      bool
