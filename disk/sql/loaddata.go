@@ -84,7 +84,7 @@ func (s fileTransfer) loadFile(name string) []byte {
 }
 
 // selectIntoFile executes SELECT … INTO OUTFILE and INTO DUMPFILE. The file must not exist.
-func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, most int64, ctx *eval.Context, out Output) error {
+func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, ctx *eval.Context, out Output) error {
 	name := into.Outfile + into.Dumpfile
 	at, err := s.resolveFilePath(name)
 	if err == nil {
@@ -115,8 +115,7 @@ func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, most i
 		types[i] = plan.Columns[i].Type
 	}
 	rows := uint64(0)
-	run := func(each rowConsumer) { executor.Run(ctx, plan, each) }
-	runLimited(plan, most, run, func(row []values.Value) bool {
+	executor.Run(ctx, plan, func(row []values.Value) bool {
 		if rows++; plain && rows > 1 {
 			ctx.Fail(errno.New(errno.TooManyRows))
 			return false

@@ -4,6 +4,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/results"
@@ -21,6 +22,9 @@ func (s *Session) execSelect(q *ast.Query, parameters []values.Value, out Output
 	run := func(plan *planner.Query, p *planner.Planner) error {
 		if err := s.checkLockingReads(p); err != nil {
 			return err
+		}
+		if limit := s.applySelectLimit(plan); limit != nil {
+			defer func() { *limit = nil }()
 		}
 		if into != nil {
 			return s.selectInto(into, plan, p, parameters, held)
@@ -70,25 +74,21 @@ func (e *deferredEnd) End(s *Status) error {
 	return nil
 }
 
-// selectLimit returns how many rows sql_select_limit allows. It applies to a client's queries without LIMIT.
-func (s *Session) selectLimit(plan *planner.Query) int64 {
-	if n := s.variables.SelectLimit; n < math.MaxInt64 && s.calls.locals == nil && len(s.calls.routines) == 0 && plan.Limit == nil && (plan.Union != nil || plan.Selects[0].Limit == nil) {
-		return int64(n)
+// applySelectLimit makes sql_select_limit the LIMIT of a client's query that has none. It returns the field that it has
+// set, or nil. The caller must clear that field after the run, because the plan may be cached.
+func (s *Session) applySelectLimit(plan *planner.Query) (field **planner.Limit) {
+	n := s.variables.SelectLimit
+	if n >= math.MaxInt64 || s.calls.locals != nil || len(s.calls.routines) > 0 {
+		return nil
 	}
-	return math.MaxInt64
-}
-
-// A rowConsumer takes a row, and reports whether it wants more.
-type rowConsumer = func(row []values.Value) bool
-
-// runLimited passes the first `most` rows of a run to a consumer. Only SQL_CALC_FOUND_ROWS reads further rows.
-func runLimited(plan *planner.Query, most int64, run func(rowConsumer), each rowConsumer) {
-	if countsAll := plan.Selects[0].CalcFoundRows; most > 0 || countsAll {
-		run(func(row []values.Value) bool {
-			most--
-			return (most < 0 || each(row)) && (most > 0 || countsAll)
-		})
+	if field = &plan.Limit; plan.Union == nil {
+		field = &plan.Selects[0].Limit
 	}
+	if *field != nil {
+		return nil
+	}
+	*field = &planner.Limit{Count: &eval.Literal{Value: values.OfInt(int64(n))}}
+	return field
 }
 
 // sendResultSet runs a plan and sends its columns and rows.
@@ -96,12 +96,8 @@ func (s *Session) sendResultSet(plan *planner.Query, p *planner.Planner, paramet
 	ctx := s.newEvalContext(p, parameters)
 	defer executor.ReleaseDerivedTables(ctx)
 	var rows int64
-	most, countsAll := s.selectLimit(plan), plan.Selects[0].CalcFoundRows
 	send := func(row []values.Value) bool {
 		var err error
-		if rows == most {
-			return countsAll
-		}
 		if rows == 0 { // an error before the first row is sent without a result set
 			err = out.Columns(results.ColumnsAfterRows(plan.ForMetadata(ctx.ImpossibleWhere, true), ctx.ConvertedBase))
 		}
@@ -113,11 +109,9 @@ func (s *Session) sendResultSet(plan *planner.Query, p *planner.Planner, paramet
 			return false
 		}
 		rows++
-		return rows < most || countsAll
+		return true
 	}
-	if most > 0 || countsAll {
-		executor.Send(ctx, plan, results.ConvertedColumns(plan), most < math.MaxInt64, send)
-	}
+	executor.Send(ctx, plan, results.ConvertedColumns(plan), send)
 	if ctx.Err != nil {
 		return ctx.Err
 	}
@@ -126,7 +120,7 @@ func (s *Session) sendResultSet(plan *planner.Query, p *planner.Planner, paramet
 			return err
 		}
 	}
-	if !countsAll {
+	if !plan.Selects[0].CalcFoundRows {
 		s.evalSession.FoundRows = ctx.SkippedRows + rows
 	}
 	s.evalSession.RowCount = -1
@@ -138,21 +132,20 @@ func (s *Session) sendResultSet(plan *planner.Query, p *planner.Planner, paramet
 // selectInto executes SELECT … INTO. Variables accept at most one row.
 func (s *Session) selectInto(into *ast.Into, plan *planner.Query, p *planner.Planner, parameters []values.Value, out Output) error {
 	if len(into.Variables) == 0 {
-		return s.fileTransfer().selectIntoFile(into, plan, s.selectLimit(plan), s.newEvalContext(p, parameters), out)
+		return s.fileTransfer().selectIntoFile(into, plan, s.newEvalContext(p, parameters), out)
 	}
 	if len(into.Variables) != len(plan.Columns) {
 		return errno.New(errno.WrongNumberOfColumnsInSelect)
 	}
 	ctx := s.newEvalContext(p, parameters)
 	defer executor.ReleaseDerivedTables(ctx)
-	rows, most := 0, s.selectLimit(plan)
+	rows := 0
 	early := func(item int, v values.Value, t *values.Type) {
-		if u, ok := into.Variables[item].(*ast.UserVariable); ok && most > 0 {
+		if u, ok := into.Variables[item].(*ast.UserVariable); ok {
 			s.setUserVariable(u.Name, &v, t)
 		}
 	}
-	run := func(each rowConsumer) { executor.RunAssigning(ctx, plan, early, each) }
-	runLimited(plan, most, run, func(row []values.Value) bool {
+	executor.RunAssigning(ctx, plan, early, func(row []values.Value) bool {
 		if rows++; rows > 1 {
 			ctx.Fail(errno.New(errno.TooManyRows))
 			return false

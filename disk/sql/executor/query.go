@@ -71,16 +71,11 @@ func streamsItems(q *planner.Query) bool {
 }
 
 // Send is like Run, for sending rows to a client. The parameter `otherwise` lists the columns to convert to their
-// output form. Each is converted before the next column is evaluated, unless `stops` is set. That flag means that the
-// callback `send` may end the query early.
-func Send(ctx *eval.Context, q *planner.Query, otherwise []int, stops bool, send func([]values.Value) bool) {
-	if len(otherwise) == 0 || stops {
-		Run(ctx, q, func(row []values.Value) bool {
-			for _, i := range otherwise {
-				row[i] = ctx.ConvertForOutput(row[i], q.Columns[i].Type)
-			}
-			return send(row)
-		})
+// output form. Each is converted before the next column is evaluated. The callback `send` can end the query only by
+// failing the statement.
+func Send(ctx *eval.Context, q *planner.Query, otherwise []int, send func([]values.Value) bool) {
+	if len(otherwise) == 0 {
+		Run(ctx, q, send)
 		return
 	}
 	row := make([]values.Value, len(q.Columns))
