@@ -49,10 +49,11 @@ func Uncompress(dst, text []byte, limit int) (_ []byte, ok bool) {
 	if err != nil {
 		return nil, false
 	}
-	start := len(dst)
-	dst = append(dst, make([]byte, n)...)
-	if _, err := io.ReadFull(r, dst[start:]); err != nil {
+	b := bytes.NewBuffer(dst)
+	b.Grow(int(n) + bytes.MinRead)
+	read, err := b.ReadFrom(io.LimitReader(r, int64(n)+1)) // zlib verifies the checksum at the end of the stream
+	if err != nil || read > int64(n) {
 		return nil, false
 	}
-	return dst, true
+	return b.Bytes(), true
 }
