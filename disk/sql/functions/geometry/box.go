@@ -44,8 +44,11 @@ func (b MBR) Touches(c MBR) bool {
 	return b.Intersects(c) && (b.Low.X == c.High.X || c.Low.X == b.High.X || b.Low.Y == c.High.Y || c.Low.Y == b.High.Y)
 }
 
-// Overlaps reports whether two rectangles share an area and neither contains the other.
+// Overlaps reports whether two rectangles share an area, or two lines share a segment, and neither contains the other.
 func (b MBR) Overlaps(c MBR) bool {
 	common := MBR{Point{max(b.Low.X, c.Low.X), max(b.Low.Y, c.Low.Y)}, Point{min(b.High.X, c.High.X), min(b.High.Y, c.High.Y)}}
-	return b.Intersects(c) && common != b && common != c && common.Low.X < common.High.X && common.Low.Y < common.High.Y
+	return b.Intersects(c) && common != b && common != c && common.extents() == b.extents() && common.extents() == c.extents()
 }
+
+// extents reports whether the rectangle has a width and a height.
+func (b MBR) extents() [2]bool { return [2]bool{b.Low.X < b.High.X, b.Low.Y < b.High.Y} }

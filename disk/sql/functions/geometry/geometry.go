@@ -52,12 +52,12 @@ func Compose(kind Kind, parts []Geometry) (g *Geometry, ok bool) {
 			g.Points = append(g.Points, p.Points[0])
 			continue
 		}
-		if want := kind.partKind(); want != 0 && p.Kind != want || kind == KindPolygon && !p.IsClosed() {
+		if want := kind.partKind(); want != 0 && p.Kind != want || kind == KindPolygon && !p.isRing() {
 			return nil, false
 		}
 		g.Parts = append(g.Parts, p)
 	}
-	return g, len(parts) > 0 && (kind != KindLineString || len(parts) > 1)
+	return g, len(parts) > 0
 }
 
 // Dimension returns 0 for points, 1 for lines and 2 for surfaces.
@@ -89,6 +89,8 @@ func (g *Geometry) IsClosed() bool {
 	}
 	return g.Kind == KindLineString && len(g.Points) > 0 && g.Points[0] == g.Points[len(g.Points)-1]
 }
+
+func (g *Geometry) isRing() bool { return len(g.Points) > 1 && g.IsClosed() }
 
 // Length returns the total length of one or several lines.
 func (g *Geometry) Length() (length float64) {

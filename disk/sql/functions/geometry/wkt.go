@@ -74,7 +74,7 @@ func (r *wktParser) parseBody(kind Kind, depth int) (*Geometry, bool) {
 	case KindPoint:
 		return g, r.parseList(points) && len(g.Points) == 1
 	case KindLineString:
-		return g, r.parseList(points) && len(g.Points) > 1
+		return g, r.parseList(points)
 	}
 	ok := r.parseList(func() bool {
 		var part *Geometry
@@ -91,7 +91,7 @@ func (r *wktParser) parseBody(kind Kind, depth int) (*Geometry, bool) {
 		}
 		if ok {
 			g.Parts = append(g.Parts, *part)
-			ok = kind != KindPolygon || part.IsClosed()
+			ok = kind != KindPolygon || part.isRing()
 		}
 		return ok
 	})
