@@ -46,12 +46,17 @@ func (c *Call) BindXPathVariables(compile func(ast.Expr) (eval.Expression, error
 }
 
 func (q *xmlQuery) environment(c *Call, ctx *eval.Context) *xpath.Environment {
-	env := &xpath.Environment{Compare: q.compare, Contains: func(text, part string) bool {
-		return findSubstring(ctx, &q.matcher, []byte(text), []byte(part), 1) > 0
-	}}
+	env := &xpath.Environment{
+		Compare:        q.compare,
+		Contains:       func(text, part string) bool { return findSubstring(ctx, &q.matcher, []byte(text), []byte(part), 1) > 0 },
+		Length:         func(text []byte) int { return values.CharLength(text, q.matcher.Info.ID) },
+		FirstCharacter: q.matcher.Next,
+		FormatNumber:   func(x float64) string { return string(values.AppendDouble(nil, x, values.NotFixedDecimals)) },
+	}
 	for i := c.max; i < len(c.Args); i++ {
-		text, _ := c.evalString(ctx, i)
-		env.Variables = append(env.Variables, string(text))
+		text, ok := c.evalString(ctx, i)
+		isNumber := c.Args[i].Type().Class() != values.ClassString
+		env.Variables = append(env.Variables, xpath.Variable{Text: string(text), IsNull: !ok, IsNumber: isNumber})
 	}
 	return env
 }
@@ -143,7 +148,10 @@ func extractValue(c *Call, ctx *eval.Context) values.Value {
 		return values.Value{}
 	}
 	text, err := query.Extract(d, query.environment(c, ctx))
-	return xmlResult(ctx, []byte(text), err)
+	if text == nil && err == nil {
+		return values.Value{}
+	}
+	return xmlResult(ctx, text, err)
 }
 
 func xmlResult(ctx *eval.Context, text []byte, err error) values.Value {

@@ -3,6 +3,7 @@ package xpath
 import (
 	"bytes"
 	"fmt"
+	"slices"
 )
 
 // nodeKind is the type of a node.
@@ -105,9 +106,9 @@ func (r *xmlParser) fail(what string) error {
 
 func isBlank(c byte) bool { return c == ' ' || c == '\t' || c == '\r' || c == '\n' }
 
-// addText adds a text node, unless it is only whitespace.
+// addText adds a text node, unless it is empty.
 func (r *xmlParser) addText(start, end int) {
-	if len(bytes.TrimSpace(r.text[start:end])) > 0 {
+	if start < end {
 		r.nodes = append(r.nodes, node{kind: textNode, parent: r.open[len(r.open)-1], start: start, end: end, tagEnd: end})
 	}
 }
@@ -115,7 +116,7 @@ func (r *xmlParser) addText(start, end int) {
 // parseMarkup parses markup, starting at its <.
 func (r *xmlParser) parseMarkup() error {
 	rest := r.text[r.at:]
-	for _, m := range []struct{ start, end string }{{"<!--", "-->"}, {"<![CDATA[", "]]>"}} {
+	for _, m := range []struct{ start, end string }{{"<!--", "-->"}, {"<![CDATA[", "]]>"}, {"<?", "?>"}} {
 		if !bytes.HasPrefix(rest, []byte(m.start)) {
 			continue
 		}
@@ -130,10 +131,11 @@ func (r *xmlParser) parseMarkup() error {
 		return nil
 	}
 	r.at++
+	r.skipSpace()
 	switch {
 	case r.at == len(r.text):
 		return r.fail("unexpected END-OF-INPUT")
-	case r.text[r.at] == '!' || r.text[r.at] == '?':
+	case r.text[r.at] == '!':
 		end := bytes.IndexByte(r.text[r.at:], '>')
 		if end < 0 {
 			return r.fail("unexpected END-OF-INPUT")
@@ -166,6 +168,7 @@ func (r *xmlParser) skipSpace() {
 
 func (r *xmlParser) parseEndTag() error {
 	r.at++
+	r.skipSpace()
 	start, end := r.scanName()
 	last := r.open[len(r.open)-1]
 	name := r.text[start:end]
@@ -203,7 +206,8 @@ func (r *xmlParser) parseStartTag() error {
 			r.open = append(r.open, number)
 			return nil
 		case '/':
-			if r.at++; r.at == len(r.text) || r.text[r.at] != '>' {
+			r.at++
+			if r.skipSpace(); r.at == len(r.text) || r.text[r.at] != '>' {
 				return r.fail("'>' wanted")
 			}
 			r.nodes[number].tagEnd = r.at
@@ -251,15 +255,27 @@ func (r *xmlParser) parseAttribute(of int) error {
 
 func (d *Document) name(n int) []byte { return d.text[d.nodes[n].start:d.nodes[n].end] }
 
-// value concatenates the text nodes directly below a node.
-func (d *Document) value(n int) string {
-	var joined []byte
-	add := func(n int) {
-		if d.nodes[n].kind == textNode && d.spend(len(d.name(n))/textStep) {
-			joined = append(joined, d.name(n)...)
-		}
+// textsOf returns the text nodes directly below the given nodes, in document order.
+func (d *Document) textsOf(nodes []int) (texts []int) {
+	for _, parent := range nodes {
+		d.children(parent, func(n int) {
+			if d.nodes[n].kind == textNode && d.spend(len(d.name(n))/textStep) {
+				texts = append(texts, n)
+			}
+		})
 	}
-	add(n)
-	d.children(n, add)
+	slices.Sort(texts)
+	return texts
+}
+
+// joinTexts returns the string value of a node set: its text nodes, separated by spaces.
+func (d *Document) joinTexts(nodes ...int) string {
+	var joined []byte
+	for _, n := range d.textsOf(nodes) {
+		if len(joined) > 0 {
+			joined = append(joined, ' ')
+		}
+		joined = append(joined, d.name(n)...)
+	}
 	return string(joined)
 }

@@ -3,7 +3,6 @@ package xpath
 import (
 	"math"
 	"strings"
-	"unicode/utf8"
 )
 
 // A function is an XPath function, with the number of arguments that it takes.
@@ -23,24 +22,24 @@ var functions = map[string]function{
 	"sum":      {1, 1, sum},
 	"floor":    {1, 1, rounded(math.Floor)},
 	"ceiling":  {1, 1, rounded(math.Ceil)},
-	"round":    {1, 1, rounded(math.Round)},
+	"round":    {1, 1, rounded(math.RoundToEven)},
 	"number": {0, 1, func(c *context, args []value) value {
 		return ofNumber(toNumber(textOf(c, args)))
 	}},
 	"string-length": {0, 1, func(c *context, args []value) value {
-		return ofNumber(float64(utf8.RuneCountInString(textOf(c, args))))
+		return ofNumber(float64(c.Length([]byte(textOf(c, args)))))
 	}},
 	"concat": {2, 255, func(c *context, args []value) value {
 		var b strings.Builder
 		for i := range args {
-			if text := args[i].asString(c.Document); c.spend(len(text)) {
+			if text := args[i].asString(c); c.spend(len(text)) {
 				b.WriteString(text)
 			}
 		}
 		return ofString(b.String())
 	}},
 	"contains": {2, 2, func(c *context, args []value) value {
-		return ofBoolean(c.Contains(args[0].asString(c.Document), args[1].asString(c.Document)))
+		return ofBoolean(c.Contains(args[0].asString(c), args[1].asString(c)))
 	}},
 	"substring": {2, 3, substring},
 }
@@ -55,34 +54,44 @@ func count(c *context, args []value) int {
 // textOf returns the argument's text or, without an argument, the text of the context node.
 func textOf(c *context, args []value) string {
 	if len(args) == 0 {
-		return c.value(c.node)
+		return c.joinTexts(c.node)
 	}
-	return args[0].asString(c.Document)
+	return args[0].asString(c)
 }
 
 func sum(c *context, args []value) value {
 	total := 0.0
-	for _, n := range args[0].nodes {
-		total += toNumber(c.value(n))
+	for _, n := range c.textsOf(args[0].nodes) {
+		total += toNumber(string(c.name(n)))
 	}
 	return ofNumber(total)
 }
 
 func rounded(how func(float64) float64) func(*context, []value) value {
-	return func(c *context, args []value) value { return ofNumber(how(args[0].asNumber(c.Document))) }
+	return func(c *context, args []value) value { return ofNumber(how(args[0].asNumber(c))) }
 }
 
+// substring counts as SQL's SUBSTRING does: a negative position is relative to the end.
 func substring(c *context, args []value) value {
-	letters := []rune(args[0].asString(c.Document))
-	start := max(int(args[1].asNumber(c.Document)), 1) - 1
-	end := len(letters)
-	if len(args) > 2 {
-		end = min(end, start+int(args[2].asNumber(c.Document)))
+	text, start := []byte(args[0].asString(c)), args[1].asPosition(c)
+	if start < 0 {
+		start += c.Length(text) + 1
 	}
-	if start >= end {
+	if start < 1 {
 		return ofString("")
 	}
-	return ofString(string(letters[start:end]))
+	text = c.skipCharacters(text, start-1)
+	if len(args) > 2 {
+		text = text[:len(text)-len(c.skipCharacters(text, args[2].asPosition(c)))]
+	}
+	return ofString(string(text))
+}
+
+func (e *Environment) skipCharacters(text []byte, n int) []byte {
+	for ; n > 0 && len(text) > 0; n-- {
+		text = text[len(e.FirstCharacter(text)):]
+	}
+	return text
 }
 
 func (p *parser) parseCall(f function) (expression, bool) {
@@ -108,7 +117,9 @@ func (p *parser) parseCall(f function) (expression, bool) {
 	return func(c *context) value {
 		computed := make([]value, len(args))
 		for i, arg := range args {
-			computed[i] = arg(c)
+			if computed[i] = arg(c); computed[i].kind == nullValue {
+				return null
+			}
 		}
 		return f.run(c, computed)
 	}, true

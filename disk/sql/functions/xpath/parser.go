@@ -63,10 +63,10 @@ func (p *parser) next() {
 	p.token = p.in[p.start:p.at]
 }
 
-// accept consumes the next token if it is one of the given tokens.
+// accept consumes the next token if it is one of the given tokens. Keywords ignore case.
 func (p *parser) accept(tokens ...string) (token string, ok bool) {
 	for _, t := range tokens {
-		if p.token == t {
+		if strings.EqualFold(p.token, t) {
 			p.next()
 			return t, true
 		}
@@ -133,7 +133,10 @@ func (p *parser) parseMultiplicative() (expression, bool) {
 func arithmetic(op string, a, b expression) expression {
 	return func(c *context) value {
 		left, right := a(c), b(c)
-		x, y := left.asNumber(c.Document), right.asNumber(c.Document)
+		if left.kind == nullValue || right.kind == nullValue {
+			return null
+		}
+		x, y := left.asNumber(c), right.asNumber(c)
 		switch op {
 		case "+":
 			return ofNumber(x + y)
@@ -170,21 +173,20 @@ func (p *parser) parseUnary() (expression, bool) {
 func (p *parser) parseSigned() (expression, bool) {
 	if _, negative := p.accept("-"); negative {
 		e, ok := p.parseUnary()
-		return func(c *context) value {
-			v := e(c)
-			return ofNumber(-v.asNumber(c.Document))
-		}, ok
+		return arithmetic("-", constant(ofNumber(0)), e), ok
 	}
 	return p.parseBinary(p.parsePath, func(_ string, a, b expression) expression {
 		return func(c *context) value {
 			x, y := a(c), b(c)
-			if !c.spend(1 + 4*len(y.nodes)) {
+			if !c.spend(1 + len(x.nodes) + 4*len(y.nodes)) {
 				return value{}
 			}
-			return value{nodes: append(x.nodes, y.nodes...)}
+			return value{nodes: sortedSet(append(x.nodes, y.nodes...))}
 		}
 	}, "|")
 }
+
+func constant(v value) expression { return func(*context) value { return v } }
 
 func rootNode(*context) value      { return value{nodes: []int{0}} }
 func contextNode(c *context) value { return value{nodes: []int{c.node}} }
@@ -195,7 +197,7 @@ func (p *parser) parsePath() (expression, bool) {
 	case p.token == "":
 		return nil, false
 	case p.token == "/" || p.token == "//":
-		if p.token == "/" && strings.TrimSpace(p.in[p.at:]) == "" {
+		if rest := strings.TrimSpace(p.in[p.at:]); p.token == "/" && (rest == "" || strings.IndexByte(")]|,=!<>", rest[0]) >= 0) {
 			p.next()
 			return rootNode, true
 		}
@@ -206,25 +208,31 @@ func (p *parser) parsePath() (expression, bool) {
 			return nil, false
 		}
 		p.next()
-		return func(*context) value { return ofString(text[1 : len(text)-1]) }, true
+		return constant(ofString(text[1 : len(text)-1])), true
 	case p.token[0] >= '0' && p.token[0] <= '9':
-		x, err := strconv.ParseFloat(p.token, 64)
+		x := ofDigits(p.token)
+		_, err := strconv.ParseFloat(p.token, 64)
 		p.next()
-		return func(*context) value { return ofNumber(x) }, err == nil
+		return constant(x), err == nil
 	case p.token == "$":
 		return p.parseVariable()
 	case p.token == "(":
 		p.next()
 		e, ok := p.parseOr()
-		if _, closed := p.accept(")"); !ok || !closed {
+		if !ok || p.token != ")" {
 			return nil, false
 		}
+		p.next()
 		return p.parseSteps(e)
 	}
-	if f, known := functions[p.token]; known && strings.HasPrefix(strings.TrimSpace(p.in[p.at:]), "(") {
+	if f, known := functions[strings.ToLower(p.token)]; known && strings.HasPrefix(strings.TrimSpace(p.in[p.at:]), "(") {
 		return p.parseCall(f)
 	}
-	return p.parseSteps(contextNode)
+	first, ok := p.parseStep()
+	if !ok {
+		return nil, false
+	}
+	return p.parseSteps(contextNode, first)
 }
 
 // parseVariable reads $name, a variable of a stored program, or $@name, a user variable.
@@ -237,34 +245,30 @@ func (p *parser) parseVariable() (expression, bool) {
 	number := len(p.variables)
 	p.variables = append(p.variables, at+p.token)
 	p.next()
-	return func(c *context) value { return ofString(c.Variables[number]) }, true
+	return func(c *context) value { return c.Variables[number].value() }, true
 }
 
-// parseSteps parses the steps of a location path, such as /a//b[1]/@c.
-func (p *parser) parseSteps(start expression) (expression, bool) {
-	var steps []step
-	first := p.token != "/" && p.token != "//"
+// parseSteps parses the remaining steps of a location path, such as /a//b[1]/@c.
+func (p *parser) parseSteps(start expression, steps ...step) (expression, bool) {
 	for {
-		if !first {
-			separator, more := p.accept("/", "//")
-			if !more {
-				return path(start, steps), true
-			}
-			if separator == "//" {
-				steps = append(steps, anyDepth)
-			}
+		separator, more := p.accept("/", "//")
+		if !more {
+			return path(start, steps), true
+		}
+		if separator == "//" {
+			steps = append(steps, anyDepth)
 		}
 		s, ok := p.parseStep()
 		if !ok {
-			return path(start, steps), first && len(steps) == 0 && (p.token == "" || p.token == "]" || p.token == ")")
+			return nil, false
 		}
 		steps = append(steps, s)
-		first = false
 	}
 }
 
 func (p *parser) parseStep() (s step, ok bool) {
 	s.axis = axes["child"]
+	isChild := p.token != "@"
 	switch {
 	case p.token == "@":
 		s.axis = axes["attribute"]
@@ -277,9 +281,10 @@ func (p *parser) parseStep() (s step, ok bool) {
 		p.next()
 		return s, true
 	case strings.HasPrefix(strings.TrimSpace(p.in[p.at:]), "::"):
-		if s.axis, ok = axes[p.token]; !ok {
+		if s.axis, ok = axes[strings.ToLower(p.token)]; !ok {
 			return s, false
 		}
+		isChild = strings.EqualFold(p.token, "child")
 		p.next()
 		p.next()
 	}
@@ -288,13 +293,14 @@ func (p *parser) parseStep() (s step, ok bool) {
 	}
 	s.name = p.token
 	p.next()
-	if s.name == "text" || s.name == "node" {
+	if test := strings.ToLower(s.name); test == "text" || test == "node" {
 		if _, call := p.accept("("); call {
 			if _, closed := p.accept(")"); !closed {
 				return s, false
 			}
-			s.texts = s.name == "text"
-			s.name = "*"
+			if s.name = "*"; test == "text" || isChild { // an element already evaluates to its own text
+				s.axis = axes["self"]
+			}
 		}
 	}
 	for {
@@ -302,9 +308,10 @@ func (p *parser) parseStep() (s step, ok bool) {
 			return s, true
 		}
 		e, ok := p.parseOr()
-		if _, closed := p.accept("]"); !ok || !closed {
+		if !ok || p.token != "]" {
 			return s, false
 		}
+		p.next()
 		s.predicates = append(s.predicates, e)
 	}
 }

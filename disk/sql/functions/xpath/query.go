@@ -17,9 +17,28 @@ type context struct {
 
 // An Environment holds what an evaluation needs from SQL.
 type Environment struct {
-	Compare   func(a, b string) int // by the collation
-	Contains  func(text, part string) bool
-	Variables []string // the values of Query.Variables
+	Compare        func(a, b string) int // by the collation
+	Contains       func(text, part string) bool
+	Length         func(text []byte) int // in characters
+	FirstCharacter func(text []byte) []byte
+	FormatNumber   func(x float64) string
+	Variables      []Variable // the values of Query.Variables
+}
+
+// A Variable is the value of an SQL variable.
+type Variable struct {
+	Text             string
+	IsNull, IsNumber bool
+}
+
+func (v Variable) value() value {
+	switch {
+	case v.IsNull:
+		return null
+	case v.IsNumber:
+		return ofDigits(v.Text)
+	}
+	return ofString(v.Text)
 }
 
 type expression func(c *context) value
@@ -43,13 +62,13 @@ func (q *Query) evaluate(d *Document, env *Environment) (value, error) {
 	return v, nil
 }
 
-// Extract is EXTRACTVALUE.
-func (q *Query) Extract(d *Document, env *Environment) (string, error) {
+// Extract is EXTRACTVALUE. It returns nil for NULL.
+func (q *Query) Extract(d *Document, env *Environment) ([]byte, error) {
 	v, err := q.evaluate(d, env)
-	if err != nil {
-		return "", err
+	if err != nil || v.kind == nullValue {
+		return nil, err
 	}
-	return v.result(d), nil
+	return []byte(v.asString(&context{Document: d, Environment: env})), nil
 }
 
 // Update implements UPDATEXML. It replaces the matching fragment if there is exactly one, and otherwise returns the
@@ -74,7 +93,7 @@ func (q *Query) Update(d *Document, replacement []byte, env *Environment) ([]byt
 type axis func(d *Document, from int) []int
 
 func ancestors(d *Document, from int) (found []int) {
-	for from != 0 && d.spend(1) {
+	for d.nodes[from].parent != 0 && d.spend(1) {
 		from = d.nodes[from].parent
 		found = append(found, from)
 	}
@@ -101,6 +120,11 @@ func (d *Document) childrenBetween(parent int, k nodeKind, first, end int) (foun
 	return found
 }
 
+func nearestFirst(preceding []int) []int {
+	slices.Reverse(preceding)
+	return preceding
+}
+
 var axes = map[string]axis{
 	"self":      func(_ *Document, from int) []int { return []int{from} },
 	"child":     func(d *Document, from int) []int { return d.childrenBetween(from, elementNode, 0, len(d.nodes)) },
@@ -114,16 +138,16 @@ var axes = map[string]axis{
 	"ancestor":           ancestors,
 	"ancestor-or-self":   func(d *Document, from int) []int { return append([]int{from}, ancestors(d, from)...) },
 	"descendant":         func(d *Document, from int) []int { return d.between(elementNode, from+1, d.nodes[from].after) },
-	"descendant-or-self": func(d *Document, from int) []int { return d.between(elementNode, from, d.nodes[from].after) },
+	"descendant-or-self": anyDepth.axis,
 	"following":          func(d *Document, from int) []int { return d.between(elementNode, d.nodes[from].after, len(d.nodes)) },
 	"preceding": func(d *Document, from int) []int {
-		return slices.DeleteFunc(d.between(elementNode, 0, from), func(n int) bool { return d.nodes[n].after > from })
+		return nearestFirst(slices.DeleteFunc(d.between(elementNode, 0, from), func(n int) bool { return d.nodes[n].after > from }))
 	},
 	"following-sibling": func(d *Document, from int) []int {
 		return d.childrenBetween(d.nodes[from].parent, elementNode, from+1, len(d.nodes))
 	},
 	"preceding-sibling": func(d *Document, from int) []int {
-		return d.childrenBetween(d.nodes[from].parent, elementNode, 0, from)
+		return nearestFirst(d.childrenBetween(d.nodes[from].parent, elementNode, 0, from))
 	},
 }
 
@@ -136,16 +160,12 @@ var anyDepth = step{name: "*", axis: func(d *Document, from int) []int {
 type step struct {
 	axis       axis
 	name       string // *: any
-	texts      bool   // text()
 	predicates []expression
 }
 
 func (s *step) apply(c *context, from int) []int {
 	if !c.spend(1) {
 		return nil
-	}
-	if s.texts {
-		return []int{from} // an element already evaluates to its own text
 	}
 	var found []int
 	for _, n := range s.axis(c.Document, from) {
@@ -168,7 +188,7 @@ func filter(c *context, from []int, p expression) (kept []int) {
 		inner := *c
 		inner.node, inner.position, inner.size = n, i+1, len(from)
 		v := p(&inner)
-		if position := v.kind == numberValue || v.kind == stringValue; position && int(v.asNumber(c.Document)) == i+1 || !position && v.asBoolean() {
+		if position := v.kind == numberValue || v.kind == stringValue; position && v.asPosition(c) == i+1 || !position && v.asBoolean() {
 			kept = append(kept, n)
 		}
 	}
@@ -188,18 +208,21 @@ func path(start expression, steps []step) expression {
 			for _, n := range current {
 				if next = append(next, steps[i].apply(c, n)...); len(next) > 2*len(c.nodes) {
 					c.spend(len(next))
-					slices.Sort(next)
-					next = slices.Compact(next)
+					next = sortedSet(next)
 				}
 			}
-			slices.Sort(next)
-			current = slices.Compact(next)
+			current = sortedSet(next)
 		}
 		return value{nodes: current}
 	}
 }
 
-// newComparison returns a comparison. A node set satisfies it if any of its nodes does.
+func sortedSet(nodes []int) []int {
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
+// newComparison returns a comparison. A node set satisfies it if any of its text nodes does.
 func newComparison(op string, left, right expression) expression {
 	return func(c *context) value {
 		a, b := left(c), right(c)
@@ -219,15 +242,19 @@ func newComparison(op string, left, right expression) expression {
 }
 
 func candidates(c *context, v *value) []value {
+	if v.kind == nullValue {
+		return nil
+	}
 	if v.kind != nodeSetValue {
 		return []value{*v}
 	}
-	if !c.spend(4 * len(v.nodes)) {
+	texts := c.textsOf(v.nodes)
+	if !c.spend(4 * len(texts)) {
 		return nil
 	}
-	list := make([]value, len(v.nodes))
-	for i, n := range v.nodes {
-		list[i] = ofString(c.value(n))
+	list := make([]value, len(texts))
+	for i, n := range texts {
+		list[i] = ofString(string(c.name(n)))
 	}
 	return list
 }
@@ -236,7 +263,7 @@ func satisfies(c *context, op string, x, y *value) bool {
 	order := 0
 	if x.kind == stringValue && y.kind == stringValue {
 		order = c.Compare(x.text, y.text)
-	} else if a, b := x.asNumber(c.Document), y.asNumber(c.Document); a < b {
+	} else if a, b := x.asNumber(c), y.asNumber(c); a < b {
 		order = -1
 	} else if a > b {
 		order = 1

@@ -1,13 +1,12 @@
 package xpath
 
 import (
-	"bytes"
 	"math"
 	"strconv"
 	"strings"
 )
 
-// value is the result of an expression, which is a node set, a number, a string or a boolean.
+// value is the result of an expression, which is a node set, a number, a string, a boolean or NULL.
 type value struct {
 	kind    valueKind
 	nodes   []int
@@ -23,21 +22,31 @@ const (
 	numberValue
 	stringValue
 	booleanValue
+	nullValue
 )
 
-func ofNumber(x float64) value { return value{kind: numberValue, number: x} }
-func ofString(s string) value  { return value{kind: stringValue, text: s} }
-func ofBoolean(b bool) value   { return value{kind: booleanValue, boolean: b} }
+var null = value{kind: nullValue}
 
-func (v *value) asString(d *Document) string {
+// ofNumber returns NULL for the result of a division by zero.
+func ofNumber(x float64) value {
+	if math.IsNaN(x) || math.IsInf(x, 0) {
+		return null
+	}
+	return value{kind: numberValue, number: x}
+}
+
+func ofDigits(s string) value { return value{kind: numberValue, number: toNumber(s), text: s} }
+func ofString(s string) value { return value{kind: stringValue, text: s} }
+func ofBoolean(b bool) value  { return value{kind: booleanValue, boolean: b} }
+
+func (v *value) asString(c *context) string {
 	switch v.kind {
 	case nodeSetValue:
-		if len(v.nodes) == 0 {
-			return ""
-		}
-		return d.value(v.nodes[0])
+		return c.joinTexts(v.nodes...)
 	case numberValue:
-		return strconv.FormatFloat(v.number, 'g', -1, 64)
+		if v.text == "" { // a literal or a variable keeps its digits
+			return c.FormatNumber(v.number)
+		}
 	case booleanValue:
 		if v.boolean {
 			return "1"
@@ -64,7 +73,7 @@ func toNumber(s string) float64 {
 	return 0
 }
 
-func (v *value) asNumber(d *Document) float64 {
+func (v *value) asNumber(c *context) float64 {
 	switch v.kind {
 	case numberValue:
 		return v.number
@@ -74,7 +83,7 @@ func (v *value) asNumber(d *Document) float64 {
 		}
 		return 0
 	}
-	return toNumber(v.asString(d))
+	return toNumber(v.asString(c))
 }
 
 func (v *value) asBoolean() bool {
@@ -82,28 +91,14 @@ func (v *value) asBoolean() bool {
 	case nodeSetValue:
 		return len(v.nodes) > 0
 	case numberValue:
-		return v.number != 0 && !math.IsNaN(v.number)
+		return v.number != 0
 	case booleanValue:
 		return v.boolean
 	}
 	return v.text != ""
 }
 
-// result formats the value for EXTRACTVALUE. A node set yields its text nodes in document order, separated by
-// spaces.
-func (v *value) result(d *Document) string {
-	if v.kind != nodeSetValue {
-		return v.asString(d)
-	}
-	chosen := make([]bool, len(d.nodes))
-	for _, n := range v.nodes {
-		chosen[n] = true
-	}
-	var parts [][]byte
-	for i := range d.nodes {
-		if d.nodes[i].kind == textNode && chosen[d.nodes[i].parent] && i > 0 {
-			parts = append(parts, d.name(i))
-		}
-	}
-	return string(bytes.Join(parts, []byte(" ")))
+// asPosition rounds the value to an integer.
+func (v *value) asPosition(c *context) int {
+	return int(max(min(math.RoundToEven(v.asNumber(c)), math.MaxInt32), math.MinInt32))
 }
