@@ -615,6 +615,9 @@ func prepareNameConst(c *Call, _ *eval.Session) error {
 	}
 	c.typ = *c.argType(1)
 	c.typ.Nullable = true
+	if c.typ.Coercibility < values.CoercibilityNumeric { // in the binary log, the call stands for a variable
+		c.typ.Coercibility = values.CoercibilityImplicit
+	}
 	return nil
 }
 
