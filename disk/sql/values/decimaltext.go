@@ -1,6 +1,7 @@
 package values
 
 import (
+	"bytes"
 	"math"
 	"strconv"
 )
@@ -107,7 +108,7 @@ func ParseDecimal(text []byte) (d Decimal, n int, lost bool) {
 	whole, fraction := s.whole, s.fraction
 	exponent := s.exponent
 	if exponent > math.MaxInt16 || exponent < -math.MaxInt16 {
-		if exponent > 0 && (len(whole) > 0 || len(fraction) > 0) {
+		if exponent > 0 && len(bytes.Trim(whole, "0"))+len(bytes.Trim(fraction, "0")) > 0 {
 			d.setMax(s.negative, decimalWords*wordDigits, 0)
 			return d, s.end, true
 		}
