@@ -195,6 +195,8 @@ func (p *parser) parsePredicate() ast.Expr {
 		l := &ast.Like{X: x, Not: not, Pattern: p.parseConcat()}
 		if p.Accept(lexer.Escape) {
 			l.Escape = p.parseConcat()
+		} else if p.storedView { // the reader's NO_BACKSLASH_ESCAPES does not apply
+			l.Escape = &ast.Literal{Kind: ast.LiteralString, Charset: "latin1", Text: []byte{'\\'}}
 		}
 		return l
 	case p.Accept(lexer.Regexp):

@@ -259,3 +259,20 @@ func (p *parser) parseAlterPartition(a *ast.AlterTable) bool {
 	a.Specs = append(a.Specs, c)
 	return true
 }
+
+// StripQualifiers removes the table and database names from the text of a valid expression.
+func StripQualifiers(text string, o *Options) string {
+	short, copied, nameAt := "", 0, -1
+	Tokens([]byte(text), o, func(kind lexer.Kind, from, to int) { // the text has been parsed, so this cannot fail
+		if nameAt < 0 {
+			nameAt = from
+		}
+		if kind == '.' {
+			short, copied = short+text[copied:nameAt], to
+		}
+		if nameAt = -1; lexer.IsIdentifier(kind) || kind == lexer.StringLiteral { // a string here is a name under ANSI_QUOTES
+			nameAt = from
+		}
+	})
+	return short + text[copied:]
+}

@@ -43,16 +43,18 @@ func New(by *ast.Partitioning, engine string) *Definition {
 	return d
 }
 
-// functionText returns a partitioning expression as written, except that its names do not depend on ANSI_QUOTES.
+// functionText returns a partitioning expression as written, except that its names do not depend on ANSI_QUOTES or
+// on the table's name. It also removes the qualifiers from the parsed expression.
 func functionText(by *ast.Partitioning) string {
 	text := by.Text
 	ast.Walk(by.Expr, func(e ast.Expr) bool {
 		if c, ok := e.(*ast.Column); ok {
+			c.Schema, c.Table = "", ""
 			text = strings.ReplaceAll(text, `"`+strings.ReplaceAll(c.Name, `"`, `""`)+`"`, frm.QuoteIdentifier(c.Name))
 		}
 		return true
 	})
-	return text
+	return parser.StripQualifiers(text, parserOptions)
 }
 
 // emptyBound matches the invalid SQL that earlier releases stored for an empty string.
