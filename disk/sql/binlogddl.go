@@ -120,7 +120,7 @@ func (l *sessionLog) checkCreator(statement ast.Statement) error {
 func (l *sessionLog) newDDL(statement ast.Statement, parameters []values.Value) (*loggedDDL, error) {
 	s := l.session
 	d := &loggedDDL{intent: binlog.Intent{Connection: s.client.ID, Remedy: remedyLog}}
-	d.Began, d.UsesTemporary = s.stmt.startTime, len(s.tempTables) > 0
+	d.Tree, d.Began, d.UsesTemporary = statement, s.stmt.startTime, len(s.tempTables) > 0
 	described := l.statement(statement, parameters)
 	var err error
 	d.Text, err = l.Text(&described)
@@ -139,11 +139,11 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 	}
 	switch q := statement.(type) {
 	case *ast.CreateTable:
-		if d.tables, d.UsesZone, d.Create = true, usesZone(q), q; s.replica != nil { // a replica can undo CREATE TABLE
+		if d.tables, d.UsesZone = true, usesZone(q); s.replica != nil { // a replica can undo CREATE TABLE
 			d.intent.Remedy = remedyDrop
 		}
 		if q.Like != nil && isUnknownToSlaves(q.Like) {
-			d.Text, d.UsesZone = l.createText(q, s.tempTables[s.resolveSchema(q.Like.Schema)+"."+q.Like.Name].Table, nil), true
+			d.SetGenerated(l.createText(q, s.tempTables[s.resolveSchema(q.Like.Schema)+"."+q.Like.Name].Table, nil))
 		}
 	case *ast.AlterTable:
 		if isUnknownToSlaves(q.Table) {
@@ -400,7 +400,7 @@ func (l *sessionLog) createText(q *ast.CreateTable, t *disk.Table, details *disk
 	if q.IfNotExists {
 		head += "IF NOT EXISTS "
 	}
-	return l.toClient(head + l.QualifiedName(q.Table) + columns + "\n)" + options)
+	return []byte(head + l.QualifiedName(q.Table) + columns + "\n)" + options)
 }
 
 // runLogged runs a statement and, unless d is nil, logs it. A failed statement is logged with its error if it changed
@@ -531,7 +531,7 @@ func (l *sessionLog) createTable(q *ast.CreateTable, parameters []values.Value, 
 	if err != nil {
 		return err
 	}
-	if d.Create = q; l.LogsRowsOnly() || !l.Admits(&d.Definition) {
+	if l.LogsRowsOnly() || !l.Admits(&d.Definition) {
 		return run(out)
 	}
 	held := &heldEnd{Output: out}

@@ -258,6 +258,7 @@ func (s schemaChange) tableDefaults(schema string) (*ddl.Defaults, error) {
 		NoEngineSubstitution: s.evalSession.Mode&eval.ModeNoEngineSubstitution != 0,
 		LargePrefix:          s.server.variables.Number("innodb_large_prefix") != 0,
 		ExplicitTimestamps:   s.variables.ExplicitTimestamps,
+		LikeRC1:              s.mustMatchRC1(),
 		Warn:                 s.warn,
 	}, err
 }
@@ -372,7 +373,7 @@ func (s schemaChange) findLike(q *ast.CreateTable) (*planner.Source, error) {
 	case model.View != nil:
 		return nil, errno.New(errno.WrongObject, model.Schema, model.Name, "BASE TABLE")
 	case model.Rows == nil && s.binlog != nil && s.binlog.ddl != nil: // this shard's slaves do not have the LIKE table
-		s.binlog.ddl.Text, s.binlog.ddl.UsesZone = s.binlog.createText(q, model.Table, nil), true
+		s.binlog.ddl.SetGenerated(s.binlog.createText(q, model.Table, nil))
 	}
 	return model, nil
 }

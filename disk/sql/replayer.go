@@ -11,7 +11,6 @@ import (
 	"math"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -24,7 +23,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/fulltext"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/recorder"
-	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // ReplaySettings are the settings that, together with the log and the table files, determine the effect of a server's
@@ -154,6 +152,10 @@ func (r *Replayer) Apply(event []byte) error {
 	if h := r.host; h.options.Temporary != nil { // after the first file's format description, which may indicate a server start
 		h.lacking, h.options.Temporary = slices.Clone(h.options.Temporary), nil
 	}
+	if h := r.host; err == nil && !h.options.Settings.Complete && binlog.TypeOfEvent(event) == binlog.FormatEvent {
+		f, _ := binlog.ParseFormat(event) // the applier has checked it
+		h.replaysRC1 = !f.IsForeign() && f.Origin.Settings == ""
+	}
 	if r.host.refusal != nil {
 		err = r.host.refusal
 	}
@@ -234,14 +236,7 @@ func (h *replayHost) applySettings(settings map[string]string) error {
 	}
 	h.settings = settings
 	for name, text := range settings {
-		value := stringValue(text)
-		if n, err := strconv.ParseUint(text, 10, 64); name == "max_allowed_packet" { // no session can set it
-			h.variables.Limits.MaxAllowedPacket = int(min(n, math.MaxInt32))
-			continue
-		} else if err == nil {
-			value = values.OfUint(n)
-		}
-		if _, err := h.variables.Set(name, ast.ScopeSession, &value); err != nil {
+		if err := h.applySetting(name, text); err != nil {
 			return err
 		}
 	}

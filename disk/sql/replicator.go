@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"io"
 	"math"
+	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -21,6 +23,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/parser"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/programs"
+	"github.com/pandabeardb/panda/disk/sql/recorder"
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -52,6 +55,7 @@ type replicator struct {
 	clientAsked, clientID uint16
 	schemaCollations      map[string]uint16
 
+	replaysRC1  bool // it replays a file that release 1.0.0-rc1 has written
 	sortsCopies bool // it replays a cluster's log, so ALTER TABLE must copy rows in replicaCopyOrder
 
 	checkCopyOrder func(reason string, sorted bool) error // replayHost.checkRowOrder; nil outside a replay
@@ -97,6 +101,13 @@ func (r *replicator) Attach(a *applier.Applier) error {
 func (r *replicator) RunQuery(q *applier.Statement) error {
 	if err := r.setContext(q); err != nil {
 		return err
+	}
+	if listed := recorder.ListedSettings(q.UserVars); listed != nil {
+		restore, err := r.overrideSettings(listed)
+		defer restore()
+		if err != nil {
+			return err
+		}
 	}
 	key := connectionKey{q.Header.ServerID, q.ThreadID}
 	r.switchTemporaryTables(key)
@@ -179,6 +190,9 @@ func (r *replicator) setContext(q *applier.Statement) error {
 	}
 	for i := range q.UserVars {
 		value, t := userVariableOf(&q.UserVars[i])
+		if value.IsNull() { // it would keep the type that another connection's variable had
+			delete(r.evalSession.VariableTypes, strings.ToLower(q.UserVars[i].Name))
+		}
 		r.setUserVariable(q.UserVars[i].Name, &value, &t)
 	}
 	v.ForeignKeyChecks, v.UniqueChecks = q.Flags2&binlog.OptionNoForeignKeyChecks == 0, q.Flags2&binlog.OptionRelaxedUniqueChecks == 0
@@ -188,6 +202,37 @@ func (r *replicator) setContext(q *applier.Statement) error {
 		r.setNumber("auto_increment_increment", v.AutoIncrementStep, uint64(q.AutoIncrementStep)),
 		r.setNumber("auto_increment_offset", v.AutoIncrementOffset, uint64(q.AutoIncrementOffset)),
 		r.setCollations(&q.Query), r.setTimeSettings(&q.Query))
+}
+
+// overrideSettings applies the settings that the master has listed for one statement.
+func (r *replicator) overrideSettings(listed map[string]string) (restore func(), err error) {
+	v := r.variables
+	own, packet := map[string]values.Value{}, v.Limits.MaxAllowedPacket
+	delete(listed, "default_storage_engine") // as in MySQL, a slave uses its own
+	for name, text := range listed {
+		if name != "max_allowed_packet" {
+			own[name], _ = v.Get(name, ast.ScopeSession)
+		}
+		err = cmp.Or(err, r.applySetting(name, text))
+	}
+	return func() {
+		for name, value := range own {
+			v.Set(name, ast.ScopeSession, &value) // cannot fail, because the variable had this value
+		}
+		v.Limits.MaxAllowedPacket = packet
+	}, err
+}
+
+func (r *replicator) applySetting(name, text string) error {
+	value := stringValue(text)
+	if n, err := strconv.ParseUint(text, 10, 64); name == "max_allowed_packet" { // no session can set it
+		r.variables.Limits.MaxAllowedPacket = int(min(n, math.MaxInt32))
+		return nil
+	} else if err == nil {
+		value = values.OfUint(n)
+	}
+	_, err := r.variables.Set(name, ast.ScopeSession, &value)
+	return err
 }
 
 func (r *replicator) setEventHeader(h binlog.Header) {
@@ -350,6 +395,13 @@ func (s *Session) beforeReplicatedWrite(source *planner.Source) error {
 	}
 	_, volatile := source.Rows.(*memory.Table)
 	return r.applier.BeforeWrite(!volatile && !s.isTemporary(source.Schema, source.Name))
+}
+
+// mustMatchRC1 reports whether the running DDL comes from a log of release 1.0.0-rc1, or goes to a cluster's log in the
+// format of that release.
+func (s schemaChange) mustMatchRC1() bool {
+	r := s.client.replicator
+	return r != nil && (r.note != nil || r.replaysRC1) || s.notedSteps() != nil && !s.sendsSteps()
 }
 
 // markReplicatedEvent prevents a replicated event from running on this server as well as on the master.

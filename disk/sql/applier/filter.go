@@ -127,9 +127,12 @@ func changedObjects(statement ast.Statement, updated uint64) (schema string, tab
 	return privilege.Targets(statement)
 }
 
-// fromTables appends the tables of a FROM clause in order, with nil for a derived table.
+// fromTables appends the tables of a FROM clause in their written order, with nil for a derived table.
 func fromTables(all []*ast.TableName, from ast.TableRef) []*ast.TableName {
 	if join, ok := from.(*ast.Join); ok {
+		if join.Swapped {
+			return fromTables(fromTables(all, join.Right), join.Left)
+		}
 		return fromTables(fromTables(all, join.Left), join.Right)
 	}
 	t, _ := from.(*ast.TableName)

@@ -1,6 +1,10 @@
 package applier
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/sql/parser"
+)
 
 func TestIsLike(t *testing.T) {
 	check := func(pattern, name string, want bool) {
@@ -24,5 +28,15 @@ func TestParseErrorSet(t *testing.T) {
 		if s, err := ParseErrorSet(list); err != nil || s.String() != want {
 			t.Errorf("%q: %s, %v", list, s, err)
 		}
+	}
+}
+
+func TestUpdatedTablesAreCountedAsWritten(t *testing.T) {
+	update, _, err := parser.Parse([]byte("UPDATE a RIGHT JOIN b USING (k) SET b.v = 1"), &parser.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, tables := changedObjects(update, 0b10); len(tables) != 1 || tables[0].Name != "b" {
+		t.Errorf("the changed tables are %+v", tables)
 	}
 }

@@ -278,7 +278,9 @@ func (d *Builder) changeColumn(at int, c *ast.AlterSpec) error {
 		}
 	}
 	origin := d.Origin[at]
+	d.replacedColumn = at + 1
 	column, value, err := d.buildColumn(&c.Column)
+	d.replacedColumn = 0
 	if err != nil {
 		return err
 	}

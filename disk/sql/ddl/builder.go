@@ -23,6 +23,8 @@ type Defaults struct {
 	NoEngineSubstitution bool
 	ExplicitTimestamps   bool // a TIMESTAMP is nullable and has no default, like other columns
 	LargePrefix          bool // innodb_large_prefix
+	// LikeRC1 selects the rules of release 1.0.0-rc1, for a statement that must have the same result as in that release.
+	LikeRC1 bool
 	// EvalDefault evaluates a column's default in disk.FormRow. nil means NULL.
 	EvalDefault func(e ast.Expr, c *disk.Column) ([]byte, error)
 	// ConvertString converts a string of the statement to a collation's character set. It is nil if no conversion is
@@ -39,6 +41,7 @@ type Builder struct {
 
 	defaults                 [][]byte
 	implicitlyNullable       []bool // columns not declared NOT NULL
+	replacedColumn           int    // position plus 1 of the column being replaced, or 0
 	newForeignKeys           int    // number of new foreign keys, which come first
 	droppedUnknownForeignKey bool   // DROP FOREIGN KEY named a key that does not exist
 	longKeyParts             bool   // see chooseKeyLimit
@@ -49,6 +52,9 @@ type Builder struct {
 	redefined       []string // the columns that ALTER TABLE drops or defines again
 	plainTimestamps []string // see promoteFirstTimestamp
 }
+
+// IsLikeRC1 returns Defaults.LikeRC1.
+func (d *Builder) IsLikeRC1() bool { return d.context.LikeRC1 }
 
 // engineNames maps the engine names that statements accept to their canonical spelling.
 var engineNames = map[string]string{
@@ -202,7 +208,7 @@ func (d *Builder) ApplyOptions(o *ast.TableOptions) error {
 	if o.Union != nil {
 		d.SetMergeTables(o.Union)
 	}
-	if o.AutoIncrement > 0 || o.Given["auto_increment"] && t.Kind() == disk.MyISAM { // the other engines ignore 0
+	if o.AutoIncrement > 0 || o.Given["auto_increment"] && t.Kind() == disk.MyISAM && !d.IsLikeRC1() { // the other engines ignore 0
 		d.Details.AutoIncrement = o.AutoIncrement
 	}
 	if o.Given["pack_keys"] { // without a number, it is DEFAULT

@@ -229,8 +229,12 @@ func (d *Builder) setDefault(c *disk.Column, def *ast.ColumnDefinition) ([]byte,
 	}
 	switch {
 	case def.Default == nil && c.Type.IsTimestamp() && !c.Nullable() && !d.context.ExplicitTimestamps:
-		if !def.OnUpdateNow {
+		switch {
+		case def.OnUpdateNow:
+		case !d.IsLikeRC1():
 			d.plainTimestamps = append(d.plainTimestamps, c.Name)
+		case !d.hasOtherTimestamp():
+			c.Check = disk.CheckTimestampAlways
 		}
 		return nil, nil
 	case def.Default == nil:
@@ -263,6 +267,16 @@ func (d *Builder) setDefault(c *disk.Column, def *ast.ColumnDefinition) ([]byte,
 	return value, nil
 }
 
+// hasOtherTimestamp reports whether the table has a TIMESTAMP besides the column that is being defined.
+func (d *Builder) hasOtherTimestamp() bool {
+	for i := range d.Table.Columns {
+		if d.Table.Columns[i].Type.IsTimestamp() && i != d.replacedColumn-1 {
+			return true
+		}
+	}
+	return false
+}
+
 // promoteFirstTimestamp makes the table's first TIMESTAMP automatic, if the statement has defined it without DEFAULT
 // and ON UPDATE.
 func (d *Builder) promoteFirstTimestamp() {
@@ -285,7 +299,7 @@ func (d *Builder) setType(c *disk.Column, t *ast.DataType) error {
 		return errno.New(errno.NotSupportedYet, t.Name)
 	}
 	c.Type, c.Length = k.columnType, t.Length
-	if t.Length < 0 || t.Length == 0 && (c.Type.IsInteger() || c.Type == disk.TypeFloat && t.Decimals < 0) {
+	if t.Length < 0 || t.Length == 0 && !d.IsLikeRC1() && (c.Type.IsInteger() || c.Type == disk.TypeFloat && t.Decimals < 0) {
 		c.Length = k.width
 		if t.Unsigned || t.Zerofill {
 			c.Length = k.unsignedWidth

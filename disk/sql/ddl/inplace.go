@@ -46,7 +46,11 @@ func IsInPlaceAlter(changes []ast.AlterSpec, o *ast.TableOptions, isInnoDB bool)
 }
 
 // AddsNotNull reports whether a nullable column of the old table becomes NOT NULL, as it does in a new primary key.
+// Release 1.0.0-rc1 overlooked that.
 func (d *Builder) AddsNotNull(old *disk.Table) bool {
+	if d.IsLikeRC1() {
+		return false
+	}
 	for i, from := range d.Origin {
 		if from >= 0 && old.Columns[from].Nullable() && !d.Table.Columns[i].Nullable() {
 			return true

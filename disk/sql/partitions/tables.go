@@ -137,6 +137,9 @@ func Detach(d *ddl.Builder) (*Definition, error) {
 // Attach adds partitioning to a finished table definition. The bounds are evaluated in the client's time zone and
 // character set.
 func Attach(d *ddl.Builder, parts *Definition, client *eval.Session) error {
+	if d.IsLikeRC1() { // that release accepted both
+		parts.sessionDependent, parts.hadUniquePrefix = true, true
+	}
 	if err := parts.CheckFunctions(&d.Table); err != nil {
 		return err
 	}

@@ -2,10 +2,13 @@ package recorder
 
 import (
 	"bytes"
+	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 )
 
 // A Definition is a statement that is logged as text in every format: DDL, and changes of accounts.
@@ -17,9 +20,23 @@ type Definition struct {
 	UsesZone                 bool
 	UsesMicroseconds         bool
 	UsesTemporary            bool
-	Create                   *ast.CreateTable // set if the statement is CREATE TABLE
+	Tree                     ast.Statement // may be nil
+	generated                bool          // see SetGenerated
 	Began                    time.Time
 	Failure                  error // set if the statement failed after doing part of its work
+}
+
+// SetGenerated replaces the text with a table's definition in UTF-8, as SHOW CREATE TABLE prints it.
+func (d *Definition) SetGenerated(text []byte) { d.Text, d.UsesZone, d.generated = text, true, true }
+
+// adaptToGenerated removes the session settings that would change or refuse such a definition.
+func adaptToGenerated(q *binlog.Query) {
+	charset := eval.CollationInfo(q.ClientCharset).Charset
+	isUTF8 := strings.HasPrefix(charset, "utf8") && charset == eval.CollationInfo(q.ConnectionCollation).Charset
+	if !isUTF8 && bytes.ContainsFunc(q.Text, func(r rune) bool { return r >= utf8.RuneSelf }) {
+		q.ClientCharset, q.ConnectionCollation = utf8ID, utf8ID
+	}
+	q.SQLMode &^= uint64(eval.ModeNoBackslashEscapes | eval.ModeNoZeroDate | eval.ModeNoZeroInDate | eval.ModeTraditional)
 }
 
 // Admits reports whether a definition is to be logged.
@@ -30,7 +47,7 @@ func (r *Recorder) Admits(d *Definition) bool {
 	return r.Enabled() && r.server.Filter.Admits(r.session.Schema)
 }
 
-// Event returns the event of a definition, preceded by a settings event if one is needed.
+// Event returns the event of a definition, preceded by the events of its context.
 func (r *Recorder) Event(d *Definition) []byte {
 	h, q := r.header(), r.query(d.Text)
 	q.InvokerUser, q.InvokerHost = d.InvokerUser, d.InvokerHost
@@ -55,14 +72,32 @@ func (r *Recorder) Event(d *Definition) []byte {
 	if !d.Began.IsZero() {
 		q.ExecTime = uint32(time.Since(d.Began) / time.Second)
 	}
-	var uses traits
-	if r.variables.Limits.OldPasswords && !r.server.Replicated && bytes.Contains(bytes.ToUpper(d.Text), []byte("IDENTIFIED")) {
-		uses = usesPassword
+	if d.generated {
+		adaptToGenerated(&q)
 	}
-	if r.variables.Limits.DefaultWeek != 0 && !r.server.Replicated && bytes.Contains(bytes.ToUpper(d.Text), []byte("WEEK")) { // a view stores the mode
-		uses |= usesWeek
+	return binlog.AppendQuery(r.definitionContext(d), h, &q)
+}
+
+// definitionContext returns the events for the settings and user variables that a definition depends on. Statements that
+// recovery repeats, such as TRUNCATE and DROP, must have none.
+func (r *Recorder) definitionContext(d *Definition) []byte {
+	if r.server.Replicated {
+		return nil
 	}
-	return binlog.AppendQuery(appendSettings(nil, r.header(), r.unusualSettings(uses, d.Create)), h, &q)
+	var s summary
+	switch q := d.Tree.(type) {
+	case *ast.Grant, *ast.CreateUser:
+		if bytes.Contains(bytes.ToUpper(d.Text), []byte("IDENTIFIED")) {
+			s.traits = usesPassword
+		}
+	case *ast.CreateView:
+		s.addQuery(q.Query)
+		s.traits &= usesWeek // a view stores only this setting
+	case *ast.CreateEvent:
+		s.addExprs(q.At, q.Every, q.Starts, q.Ends)
+	}
+	create, _ := d.Tree.(*ast.CreateTable)
+	return r.appendUserVariables(appendSettings(nil, r.header(), r.unusualSettings(s.traits, create)), s.variables)
 }
 
 // WriteDefinition logs a statement that has done its work. If the statement has an intent, its event is synced and

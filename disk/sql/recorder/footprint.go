@@ -241,7 +241,7 @@ func (f *footprint) addTable(source *planner.Source, kind TableKind, use *tableU
 			f.traits |= usesZone
 		}
 		if c.Type.IsFractional() {
-			f.traits |= usesMicroseconds
+			f.traits |= usesMicroseconds | usesZone // a TIME is converted with today's date
 		}
 		if c.Check == disk.CheckAutoIncrement && use.changes != 0 && inProgram { // only the first generated value is logged
 			f.traits |= unsafeAutoIncrement

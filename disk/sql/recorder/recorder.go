@@ -45,7 +45,7 @@ type Host interface {
 	ParserOptions() *parser.Options
 	Warn(level string, e *errno.Error)
 	ClientError(err error) *errno.Error
-	// DefinitionOf returns CREATE TABLE for the new table of CREATE TABLE … SELECT, in the client's character set.
+	// DefinitionOf returns CREATE TABLE for the new table of CREATE TABLE … SELECT, in UTF-8.
 	DefinitionOf(source *planner.Source) []byte
 	// Annotate adds metadata for the other replicas to a group of a replicated log.
 	Annotate(g *binlog.Group, kind GroupKind)

@@ -2,6 +2,7 @@ package recorder
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -11,7 +12,7 @@ import (
 
 // Some variables change what a statement stores, although MySQL's query event has no field for them. If any of them has
 // an unusual value, the statement is preceded by a user variable event with a list such as "group_concat_max_len=8192".
-// A restore applies that list. Slaves and other readers see only a user variable that the statement does not use.
+// Panda's restores and slaves apply that list. Other readers see only a user variable that the statement does not use.
 const settingsVariable = "panda_settings"
 
 // The values to assume for a statement that has no such list.
@@ -49,16 +50,29 @@ func appendSettings(dst []byte, h binlog.Header, list []byte) []byte {
 	return binlog.AppendUserVar(dst, h, &binlog.UserVar{Name: settingsVariable, Collation: uint32(collation.DefaultOf("latin1")), Value: list[1:]})
 }
 
+var usualSettings = map[string]string{"group_concat_max_len": fmt.Sprint(usualGroupConcatMaxLen), "div_precision_increment": fmt.Sprint(usualDivPrecisionIncrement),
+	"default_week_format": "0", "old_passwords": "OFF", "default_storage_engine": "", "max_allowed_packet": fmt.Sprint(largestPacket)}
+
 // LoggedSettings returns the values of those variables for a statement with these user variables. engine is Server.Engine.
 func LoggedSettings(variables []binlog.UserVar, engine string) map[string]string {
-	settings := map[string]string{"group_concat_max_len": fmt.Sprint(usualGroupConcatMaxLen), "div_precision_increment": fmt.Sprint(usualDivPrecisionIncrement),
-		"default_week_format": "0", "old_passwords": "OFF", "default_storage_engine": engine, "max_allowed_packet": fmt.Sprint(largestPacket)}
+	settings := maps.Clone(usualSettings)
+	settings["default_storage_engine"] = engine
+	maps.Copy(settings, ListedSettings(variables))
+	return settings
+}
+
+// ListedSettings returns only the unusual values, or nil if there are none.
+func ListedSettings(variables []binlog.UserVar) (settings map[string]string) {
 	for _, v := range variables {
 		if v.Name != settingsVariable {
 			continue
 		}
+		if settings == nil {
+			settings = map[string]string{}
+		}
 		for item := range strings.FieldsSeq(string(v.Value)) {
-			if name, value, _ := strings.Cut(item, "="); settings[name] != "" {
+			name, value, _ := strings.Cut(item, "=")
+			if _, known := usualSettings[name]; known {
 				settings[name] = value
 			}
 		}

@@ -77,7 +77,11 @@ func (r *Recorder) Begin(s *Statement) error {
 		root.addStatement(s.Tree)
 	}
 	create, _ := s.Tree.(*ast.CreateTable)
-	if err := r.begin(root, create); err != nil || !r.unit.text {
+	var more traits
+	if r.variables.BinlogFormat == variables.FormatMixed && losesTypes(s, root) {
+		more = needsRows
+	}
+	if err := r.begin(root, create, more); err != nil || !r.unit.text {
 		return err
 	}
 	if q, ok := s.Tree.(*ast.LoadData); ok {
@@ -106,7 +110,7 @@ func (r *Recorder) CallFunction(schema, name string, args []values.Value, types 
 		r.readOnlyFunctions[use] = true
 		return call()
 	}
-	err := r.begin(root, nil)
+	err := r.begin(root, nil, 0)
 	if r.unit.function = true; err == nil {
 		if r.unit.text {
 			r.unit.query.Text = r.renderCall(schema, name, args, types)
@@ -121,11 +125,14 @@ func (r *Recorder) BeginRows() {
 	r.unit = unit{active: true, rows: r.Enabled(), opened: true, start: r.transaction.mark()}
 }
 
-func (r *Recorder) begin(root *summary, create *ast.CreateTable) error {
+func (r *Recorder) begin(root *summary, create *ast.CreateTable, more traits) error {
 	u, f := &r.unit, &r.footprint
 	*u = unit{active: true, create: create, start: r.transaction.mark(), context: u.context[:0]}
 	if err := f.build(root, r.session.Schema, true); err != nil {
 		return err
+	}
+	if f.traits |= more; f.traits&usesPassword != 0 && r.variables.Limits.OldPasswords {
+		f.traits |= needsRows
 	}
 	weak := r.host.Isolation() < disk.RepeatableRead
 	if r.host.InMultiStatementTransaction() && (create == nil || create.Temporary) {
@@ -171,16 +178,21 @@ func (r *Recorder) noteContext() {
 	}
 	r.session.ExceededPacket = false
 	u.context = appendSettings(u.context, u.header, r.unusualSettings(f.traits, u.create))
-	var seen map[string]bool
-	if len(f.variables) > 0 {
-		seen = map[string]bool{settingsVariable: true} // a client's variable of that name would be mistaken for the settings list
+	u.context = r.appendUserVariables(u.context, f.variables)
+}
+
+func (r *Recorder) appendUserVariables(events []byte, names []string) []byte {
+	if len(names) == 0 {
+		return events
 	}
-	for _, name := range f.variables {
+	seen := map[string]bool{settingsVariable: true} // a client's variable of that name would be mistaken for the settings list
+	for _, name := range names {
 		if !seen[name] {
 			seen[name] = true
-			u.context = binlog.AppendUserVar(u.context, u.header, r.userVariable(name))
+			events = binlog.AppendUserVar(events, r.header(), r.userVariable(name))
 		}
 	}
+	return events
 }
 
 func (r *Recorder) userVariable(name string) *binlog.UserVar {
@@ -235,6 +247,7 @@ func (r *Recorder) Opened(source *planner.Source, nested bool) error {
 		return r.cacheError(&r.transaction, err)
 	}
 	q := r.query(r.host.DefinitionOf(source))
+	adaptToGenerated(&q)
 	q.TimeZone = r.variables.Text("time_zone")
 	if !r.server.Filter.Admits(q.Schema) {
 		q.Schema = source.Schema

@@ -251,13 +251,12 @@ func (s *summary) addUpdate(q *ast.Update) {
 			s.traits |= needsRows
 		}
 	}
-	position := 0
 	s.addFrom(q.From, func(t *ast.TableName) tableUse {
 		if single {
 			return tableUse{name: t, changes: updates}
 		}
-		position++
-		use := tableUse{name: t, position: position}
+		use := tableUse{name: t}
+		use.position, _ = countUpTo(q.From, t)
 		for _, set := range q.Set {
 			if set.Column.Table == "" {
 				use.ifColumns = append(use.ifColumns, set.Column.Name)
@@ -269,6 +268,27 @@ func (s *summary) addUpdate(q *ast.Update) {
 	})
 	s.addSets(q.Set)
 	s.addClauses(q.Where, q.Order, q.Limit)
+}
+
+// countUpTo counts the tables of a FROM clause in their written order, up to and including t. Derived tables count too.
+func countUpTo(from ast.TableRef, t *ast.TableName) (n int, found bool) {
+	join, ok := from.(*ast.Join)
+	if !ok {
+		return 1, from == ast.TableRef(t)
+	}
+	first, second := writtenOrder(join)
+	if n, found = countUpTo(first, t); found {
+		return n, true
+	}
+	more, found := countUpTo(second, t)
+	return n + more, found
+}
+
+func writtenOrder(j *ast.Join) (first, second ast.TableRef) {
+	if j.Swapped {
+		return j.Right, j.Left
+	}
+	return j.Left, j.Right
 }
 
 // isCalled reports whether a statement refers to a table by this name.
@@ -305,10 +325,7 @@ func (s *summary) addFrom(from ast.TableRef, use func(*ast.TableName) tableUse) 
 	case *ast.DerivedTable:
 		s.addQuery(t.Query)
 	case *ast.Join:
-		first, second := t.Left, t.Right
-		if t.Swapped {
-			first, second = second, first
-		}
+		first, second := writtenOrder(t)
 		s.addFrom(first, use)
 		s.addFrom(second, use)
 		s.addExprs(t.On)
@@ -416,6 +433,10 @@ func (s *summary) addNode(e ast.Expr) bool {
 		if e.Op == ast.OpDivide {
 			s.traits |= usesDivision
 		}
+	case *ast.Cast:
+		if e.Type.Length > 0 && (e.Type.Name == "time" || e.Type.Name == "datetime") { // a TIME(n) is converted with today's date
+			s.traits |= usesZone
+		}
 	case *ast.Subquery:
 		s.addQuery(e.Query)
 	case *ast.Exists:
@@ -437,7 +458,7 @@ func (s *summary) addCall(c *ast.Call) {
 	}
 	more := functionTraits[c.Name]
 	if c.Name == "encrypt" && len(c.Args) == 1 { // it uses a random salt
-		more |= unrepeatable
+		more |= unrepeatable | needsRows
 	}
 	if len(c.Args) > 0 {
 		more &^= usesRand | usesLastInsertID

@@ -83,16 +83,21 @@ func (r *Recorder) render(s *Statement, of *summary) ([]byte, error) {
 	if !delayed && (len(s.Parameters) == 0 || bytes.IndexByte(text, '?') < 0) && !bytes.Contains(text, versionComment) && !bytes.Contains(text, mariaDBComment) {
 		return applyEdits(text, edits), nil
 	}
-	parameters, previous := s.Parameters, 0
+	parameters, previous, inLimit := s.Parameters, 0, false
 	skipped, err := parser.Tokens(text, r.host.ParserOptions(), func(kind lexer.Kind, from, to int) {
 		edits = blankEach(edits, text, previous, from, mariaDBComment, len("/*"))
+		inLimit = kind == lexer.Limit || inLimit && slices.Contains(limitTokens, kind)
 		switch previous = to; {
 		case kind == lexer.Placeholder && len(parameters) > 0:
 			var literal []byte
 			if from > 0 && (text[from-1] >= 'A' || text[from-1] >= '0' && text[from-1] <= '9') { // for example, "LIMIT?" without a space
 				literal = []byte{' '}
 			}
-			edits, parameters = append(edits, edit{from, to, r.appendParameter(literal, &parameters[0])}), parameters[1:]
+			v := parameters[0]
+			if inLimit { // a parameter may have any type here, but a literal must be an unsigned integer
+				v = values.OfUint(v.Uint())
+			}
+			edits, parameters = append(edits, edit{from, to, r.appendParameter(literal, &v)}), parameters[1:]
 		case kind == lexer.Delayed && delayed:
 			edits, delayed = append(edits, edit{from, to, nil}), false
 		}
@@ -101,6 +106,35 @@ func (r *Recorder) render(s *Statement, of *summary) ([]byte, error) {
 		edits = blankEach(append(edits, blank(c[0]+len("/*"))), text, c[0]+len(versionComment), c[1]-len("*/"), []byte("*/"), len("*"))
 	}
 	return applyEdits(text, edits), err
+}
+
+// limitTokens are the tokens that continue a LIMIT clause.
+var limitTokens = []lexer.Kind{lexer.Placeholder, ',', lexer.Offset, lexer.IntegerLiteral, lexer.LongLiteral, lexer.UnsignedLiteral}
+
+// losesTypes reports whether a statement may have another result once literals have replaced its variables and
+// parameters.
+func losesTypes(s *Statement, of *summary) bool {
+	_, creates := s.Tree.(*ast.CreateTable) // the new columns take the types of their values
+	if s.Source == nil {
+		return creates && len(s.Parameters) > 0
+	}
+	for column := range of.names {
+		if v, t := s.Locals.Lookup(column.Name); v != nil && (creates || !hasLiteral(t)) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasLiteral reports whether a value of a type behaves like its literal.
+func hasLiteral(t *values.Type) bool {
+	switch {
+	case t.Zerofill || t.Values != nil || t.IsTemporal() || t.Column == disk.TypeJSON:
+		return false
+	case t.Class() == values.ClassDouble:
+		return !t.Float32 && t.Decimals == values.NotFixedDecimals
+	}
+	return true
 }
 
 // The prefixes of executable comments: MySQL's versioned ones, and MariaDB's.

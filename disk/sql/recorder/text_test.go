@@ -77,6 +77,8 @@ func TestMixedChoosesRows(t *testing.T) {
 		{"", "INSERT INTO a SELECT 1, GROUP_CONCAT(w) FROM b", false},
 		{"", "UPDATE a JOIN b USING (k) SET a.v = a.v + 1", true},
 		{"", "UPDATE a JOIN b USING (k) SET v = w", false},
+		{"", "INSERT INTO a VALUES (1, ENCRYPT('a'))", false},
+		{"SET old_passwords = 1;", "INSERT INTO a VALUES (1, PASSWORD('a'))", false},
 		{"SET div_precision_increment = 9;", "INSERT INTO a VALUES (1, 1 / 3)", false},
 	} {
 		must(t, c, test.settings+test.statement)
