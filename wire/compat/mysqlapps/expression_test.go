@@ -425,7 +425,8 @@ func (g *generator) simplePredicate(s *scope, depth int) *node {
 	case n < 40:
 		second := g.leaf(s, g.comparable(s))
 		element := func(e *node) *node {
-			if e.class == largeID || e.class == clock { // in a row, MySQL compares a quoted id as a double, and a time as a string
+			// In a row, MySQL compares a quoted id as a double, a time as a string, and a DATETIME with 20200131 as a number.
+			if e.class == largeID || e.class == clock || e.class == datetime {
 				return g.parameter(func() string { return g.value(e.class) })
 			}
 			return g.comparand(e)()
