@@ -20,13 +20,12 @@ type Replica struct {
 	acked   atomic.Int64 // the offset that the replica has acknowledged
 	ackedMS atomic.Int64 // the time of the last acknowledgement; 0: the replica is still reading the dump
 
-	ackRequest uint64        // the number of the last AckRequest that was sent
-	until      int64         // the offset at which that request begins
-	answered   atomic.Uint64 // the last request that the replica has acknowledged
-	synced     atomic.Uint64 // the last request up to which the replica has synced its log
-	backlog    []byte        // the most recent bytes that were sent
-	leftMS     int64         // when its connection broke
-	over       bool          // the replica needs a full resynchronization; guarded by Replicas.mu
+	ackRequest uint64      // the number of the last AckRequest that was sent
+	answered   ackProgress // what the replica has received
+	synced     ackProgress // what the replica has synced to its log
+	backlog    []byte      // the most recent bytes that were sent
+	leftMS     int64       // when its connection broke
+	over       bool        // the replica needs a full resynchronization; guarded by Replicas.mu
 }
 
 // Wake makes the replica's current session check the Feed. Any goroutine may call it.
@@ -53,7 +52,10 @@ func (c *Replica) RecordSent(b []byte, backlog int) {
 		c.backlog = append(c.backlog[:0], c.backlog[len(c.backlog)-backlog:]...)
 	}
 	if n := c.Feed.LastAckRequest(); n != c.ackRequest {
-		c.ackRequest, c.until = n, c.sent.Load()-int64(len(GetAckCommand))
+		c.ackRequest = n
+		q := sentRequest{n, c.sent.Load() - int64(len(GetAckCommand))}
+		c.answered.expect(q)
+		c.synced.expect(q)
 	}
 }
 
@@ -61,16 +63,12 @@ func (c *Replica) RecordSent(b []byte, backlog int) {
 func (c *Replica) Acknowledge(offset, nowMS int64) {
 	c.acked.Store(min(offset, c.sent.Load()))
 	c.ackedMS.Store(nowMS)
-	if offset >= c.until {
-		c.answered.Store(c.ackRequest)
-	}
+	c.answered.advance(offset)
 }
 
 // AcknowledgeSync records the offset up to which the replica has synced its append-only file.
 func (c *Replica) AcknowledgeSync(offset int64) {
-	if offset >= c.until {
-		c.synced.Store(c.ackRequest)
-	}
+	c.synced.advance(offset)
 }
 
 // Replicas is the set of this server's replicas.
@@ -244,7 +242,7 @@ func (x *Replicas) Ask(group record.Group) uint64 {
 // Have returns how many replicas have acknowledged the given request, and so have all changes before it.
 func (x *Replicas) Have(ackRequest uint64) (n int64) {
 	for _, c := range x.All() {
-		if c.answered.Load() >= ackRequest {
+		if c.answered.last.Load() >= ackRequest {
 			n++
 		}
 	}
@@ -254,7 +252,7 @@ func (x *Replicas) Have(ackRequest uint64) (n int64) {
 // HaveSynced is like Have, but counts only replicas that have the changes on disk.
 func (x *Replicas) HaveSynced(ackRequest uint64) (n int64) {
 	for _, c := range x.All() {
-		if c.synced.Load() >= max(ackRequest, 1) {
+		if c.synced.last.Load() >= max(ackRequest, 1) {
 			n++
 		}
 	}
