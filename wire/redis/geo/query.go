@@ -277,18 +277,21 @@ func (q *query) reply(c *command.Call, list []place) {
 
 // store stores the results as a sorted set.
 func (q *query) store(c *command.Call, list []place) {
-	if c.Space.Remove(q.storeKey) && len(list) == 0 {
+	if len(list) == 0 && c.Space.Remove(q.storeKey) {
 		c.Notify(command.ClassGeneric, "del", q.storeKey)
 	}
 	if len(list) > 0 {
-		z, err := c.Space.EditSortedSet(q.storeKey)
-		for i := 0; i < len(list) && err == nil; i++ {
-			score := list[i].score
-			if q.storeDistances {
-				score = list[i].meters / q.unit
+		err := c.Space.Replace(q.storeKey, object.TypeSortedSet, func() error {
+			z, err := c.Space.EditSortedSet(q.storeKey)
+			for i := 0; i < len(list) && err == nil; i++ {
+				score := list[i].score
+				if q.storeDistances {
+					score = list[i].meters / q.unit
+				}
+				_, err = z.Put(list[i].member, score)
 			}
-			_, err = z.Put(list[i].member, score)
-		}
+			return err
+		})
 		if err != nil {
 			c.Fail(err)
 			return

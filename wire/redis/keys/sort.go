@@ -265,20 +265,22 @@ func storeSorted(c *command.Call, items []sortItem, o *sortOptions) {
 			values = append(values, bytes.Clone(b))
 		}
 	}
-	there := c.Space.Remove(o.store)
 	if len(values) == 0 {
-		if there {
+		if c.Space.Remove(o.store) {
 			c.Notify(command.ClassGeneric, "del", o.store)
 		}
 		c.Int(0)
 		return
 	}
-	l, err := c.Space.EditList(o.store)
-	for _, v := range values {
-		if err == nil {
-			err = l.Push(object.Tail, v)
+	err := c.Space.Replace(o.store, object.TypeList, func() error {
+		l, err := c.Space.EditList(o.store)
+		for _, v := range values {
+			if err == nil {
+				err = l.Push(object.Tail, v)
+			}
 		}
-	}
+		return err
+	})
 	if err != nil {
 		c.Fail(err)
 		return

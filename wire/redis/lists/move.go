@@ -57,28 +57,24 @@ func moveOne(c *command.Call, from, to object.End) bool {
 		c.Fail(err)
 		return true
 	}
-	var element []byte
-	if s == t { // pop first, because a push would shift the element's position
-		element = s.Pop(from)
-		err = t.Push(to, element)
-	} else {
-		at := 0
-		if from == object.Tail {
-			at = s.Len() - 1
-		}
-		held := s.At(at)
-		element = c.Scratch(len(held))
-		copy(element, held)
-		if err = t.Push(to, element); err == nil {
-			s.Delete(at, 1)
-		}
-	}
-	if err != nil {
+	held := s.At(endIndex(s, from))
+	element := c.Scratch(len(held))
+	copy(element, held)
+	if err := t.Push(to, element); err != nil { // push first, so that a failure loses nothing
 		c.Fail(err)
 		return true
 	}
+	s.Delete(endIndex(s, from), 1)
 	c.Notify(command.ClassList, pushed[to], target)
 	notifyShorter(c, popped[from], source, s)
 	c.Bulk(element)
 	return true
+}
+
+// endIndex returns the index of the element at one end of a list.
+func endIndex(l *object.List, end object.End) int {
+	if end == object.Head {
+		return 0
+	}
+	return l.Len() - 1
 }

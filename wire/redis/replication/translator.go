@@ -227,7 +227,7 @@ func (t *translator) steps(db int, k key, h *held, r *record.Record) bool {
 		}
 	}
 	for s, isFirst := (object.Step{}), true; ok && steps.Next(&s); isFirst = false {
-		// An LMOVE within a one-element list would briefly empty the list on the replica. That would delete the key and
+		// A pop and a push in one change could briefly empty the list on the replica. That would delete the key and
 		// its expiry time.
 		isEmptied := !isFirst && steps.Type == object.TypeList && h.length == 0
 		ok = !isEmptied && t.step(db, steps.Type, r.Key, h, &s)

@@ -93,20 +93,22 @@ func store(c *command.Call, run operation, event string) {
 		return true
 	})
 	target := c.Args[1]
-	removed := c.Space.Remove(target)
 	if result.Len() == 0 {
-		if removed {
+		if c.Space.Remove(target) {
 			c.Notify(command.ClassGeneric, "del", target)
 		}
 		c.Int(0)
 		return
 	}
-	s, err := c.Space.EditSet(target)
-	for member := range result.All() {
-		if err == nil {
-			_, err = s.Add(member)
+	err := c.Space.Replace(target, object.TypeSet, func() error {
+		s, err := c.Space.EditSet(target)
+		for member := range result.All() {
+			if err == nil {
+				_, err = s.Add(member)
+			}
 		}
-	}
+		return err
+	})
 	if err != nil {
 		c.Fail(err)
 		return

@@ -66,13 +66,16 @@ func getAndExpire(c *command.Call) {
 	}
 }
 
-// expire sets the expiry time of an existing key. A time in the past deletes the key.
+// expire sets the expiry time of an existing key. A time in the past deletes the key. An error replaces the reply.
 func expire(c *command.Call, key []byte, atMS int64) {
 	event := "expire"
 	if atMS <= c.NowMS {
 		event = "del"
 	}
-	if ok, err := c.Space.Expire(key, atMS); ok && err == nil {
+	if ok, err := c.Space.Expire(key, atMS); err != nil {
+		c.Buf = c.Buf[:c.Start]
+		c.Fail(err)
+	} else if ok {
 		c.Notify(command.ClassGeneric, event, key)
 	}
 }

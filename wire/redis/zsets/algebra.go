@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
@@ -34,20 +35,22 @@ func (r *result) sort() {
 
 // store replaces a key with the result, and replies with the result's length.
 func (r *result) store(c *command.Call, target []byte, event string) {
-	removed := c.Space.Remove(target)
 	if len(r.entries) == 0 {
-		if removed {
+		if c.Space.Remove(target) {
 			c.Notify(command.ClassGeneric, "del", target)
 		}
 		c.Int(0)
 		return
 	}
-	z, err := c.Space.EditSortedSet(target)
-	for _, e := range r.entries {
-		if err == nil {
-			_, err = z.Put(r.member(e), e.score)
+	err := c.Space.Replace(target, object.TypeSortedSet, func() error {
+		z, err := c.Space.EditSortedSet(target)
+		for _, e := range r.entries {
+			if err == nil {
+				_, err = z.Put(r.member(e), e.score)
+			}
 		}
-	}
+		return err
+	})
 	if err != nil {
 		c.Fail(err)
 		return

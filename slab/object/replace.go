@@ -1,0 +1,28 @@
+package object
+
+import "github.com/pandabeardb/panda/slab"
+
+// Replace gives a key a new container without an expiry time. The callback `fill` gets the empty container from the Edit
+// method of its type, and must not use the key in another way. If it fails, the key keeps its old value.
+func (s *Space) Replace(name []byte, kind Type, fill func() error) error {
+	k := s.closed(name)
+	if s.used == len(s.open) {
+		s.open = append(s.open, &container{s: s})
+	}
+	c := s.open[s.used]
+	s.used++
+	c.l, c.k, c.writes = s.h.Under(k), *k, true
+	c.open(kind, slab.Item{})
+	if s.store.LogsChanges() {
+		c.logsSteps, c.steps = true, append(c.steps[:0], make([]byte, changeHead)...)
+	}
+	if err := fill(); err != nil {
+		c.forget()
+		return err
+	}
+	c.l.Settle()
+	c.writes = false // hides the new container from Remove
+	s.Remove(name)
+	c.l, c.writes = s.h.Under(&c.k), true
+	return c.save()
+}
