@@ -20,6 +20,7 @@ func (srv *Server) openUsers() error {
 		if err := srv.loadUsers(); !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
+		srv.env.Logger.Warn("The ACL file does not exist, so no users or passwords were loaded from it", "aclfile", srv.conf.Text("aclfile"))
 	}
 	for _, d := range srv.conf.Directives {
 		if d.Name != "user" || len(d.Args) == 0 {
@@ -45,6 +46,8 @@ func (srv *Server) loadUsers() error {
 // deleted, or if that user may no longer access one of the client's subscribed channels.
 func (srv *Server) usersChanged(by *session) {
 	srv.reportLogin()
+	srv.reporting.Lock() // older rules must not overwrite those of a concurrent change
+	defer srv.reporting.Unlock()
 	for _, s := range srv.clients.all() {
 		u := srv.users.Find(s.shown.userText())
 		if u == nil {
@@ -77,11 +80,34 @@ func (srv *Server) reportLogin() {
 	srv.env.Logins(srv.users.Logins())
 }
 
-// applyUserChange applies a pending change of the user's rules to the session.
+// applyUserChange applies a pending change of the user's rules to the session. The turn during which the rules changed
+// may have blocked or subscribed after usersChanged looked at the session.
 func (s *session) applyUserChange() {
-	if u := s.newUser.Swap(nil); u != nil && u.Name == s.user.Name && !s.trusted && !s.follows {
-		s.user = u
+	u := s.newUser.Swap(nil)
+	if u == nil || u == s.user || u.Name != s.user.Name || s.trusted || s.follows {
+		return
 	}
+	if s.user = u; s.waiter != nil {
+		s.waiter.newUser.CompareAndSwap(nil, u)
+	}
+	for kind, names := range s.subs {
+		for name := range names {
+			s.closing = s.closing || !u.ChannelAllowed(name, subscriptionKind(kind) == patternSubscription)
+		}
+	}
+}
+
+// setUser switches to the current rules of a user. It shows the name before it reads the rules, so that no concurrent
+// change is missed. It returns false if the user has been deleted.
+func (s *session) setUser(u *acl.User) bool {
+	before := s.shown.user.Swap(&u.Name)
+	if u = s.worker.server.users.Find(u.Name); u == nil {
+		s.shown.user.Store(before)
+		s.closing = true // like the user's other clients
+		return false
+	}
+	s.user = u
+	return true
 }
 
 func (s *session) logRefusal(why acl.Reason, object, context string) {
@@ -103,7 +129,7 @@ func aclWhoAmI(c *command.Call) { c.BulkString(of(c).user.Name) }
 func aclSetUser(c *command.Call) {
 	s := of(c)
 	name := string(c.Args[2])
-	if strings.ContainsAny(name, " \t\r\n\x00") {
+	if !acl.IsWord(name) {
 		c.Error("ERR Usernames can't contain spaces or null characters")
 		return
 	}

@@ -96,12 +96,11 @@ func (s *session) login(name, password string) bool {
 		return true
 	}
 	u := srv.users.Authenticate(name, password)
-	if u == nil {
+	if u == nil || !s.setUser(u) {
 		s.logRefusalAs(name)
 		return false
 	}
-	s.user, s.authenticated = u, true
-	s.shown.user.Store(&u.Name)
+	s.authenticated = true
 	s.limits()
 	return true
 }
@@ -259,9 +258,9 @@ func reset(c *command.Call) {
 	s.shown.name.Store(nil)
 	s.noEvict.Store(false)
 	s.setNoTouch(false)
+	s.shown.user.Store(nil) // first, see setUser
 	s.user = s.worker.server.users.Default()
 	s.authenticated = s.user.Open()
-	s.shown.user.Store(nil)
 	s.limits()
 	s.setProtocol(c, false)
 	c.Simple("RESET")

@@ -79,7 +79,7 @@ type Server struct {
 	clients       clients
 	users         *acl.Users
 	refusals      acl.Log
-	reporting     sync.Mutex // see reportLogin
+	reporting     sync.Mutex // see reportLogin and usersChanged
 	password      string     // requirepass, as it was applied
 	waiters       *keyWaiters[*waiter]
 	absences      *keyWaiters[*watchMark] // watches of keys that were missing
@@ -191,6 +191,7 @@ func (s *Server) Open(loop int, peer wire.Peer) wire.Session {
 	c.denied = !c.protectedModeAdmits(peer)
 	c.limits()
 	s.clients.add(c)
+	c.user = s.users.Default() // a change before the client was listed has not reached it
 	return c
 }
 

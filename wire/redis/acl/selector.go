@@ -136,7 +136,7 @@ func (s *selector) setKey(rule string) error {
 
 func (s *selector) addKey(k keyPattern) error {
 	switch {
-	case strings.ContainsAny(k.pattern, " \t\r\n\x00"):
+	case !IsWord(k.pattern):
 		return errSyntax
 	case s.allKeys:
 		return errAfterAllKeys
@@ -153,7 +153,7 @@ func (s *selector) addKey(k keyPattern) error {
 
 func (s *selector) addChannel(pattern string) error {
 	switch {
-	case strings.ContainsAny(pattern, " \t\r\n\x00"):
+	case !IsWord(pattern):
 		return errSyntax
 	case s.allChannels:
 		return errAfterAllChannels
@@ -177,7 +177,7 @@ func (s *selector) addCommand(t *command.Table, name string) error {
 	switch {
 	case !ok || r == nil || r.HasSubcommands() || strings.Contains(arg, "|"):
 		return errUnknown
-	case arg == "":
+	case arg == "" || !IsWord(arg):
 		return errSyntax
 	case s.commands[r.ID]:
 		return nil
@@ -360,7 +360,7 @@ func (s *selector) keyOK(key string, access command.Access) bool {
 // channelOK reports whether a channel or pattern is allowed. A pattern must equal a rule's pattern literally.
 func (s *selector) channelOK(name string, pattern bool) bool {
 	return slices.ContainsFunc(s.channels, func(c string) bool {
-		return c == name || !pattern && command.Match(c, name, false)
+		return pattern && c == name || !pattern && command.Match(c, name, false)
 	})
 }
 

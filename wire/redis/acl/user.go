@@ -73,6 +73,7 @@ func (u *User) knows(password string) bool {
 // set applies a rule.
 func (u *User) set(x *Users, rule string) error {
 	switch lower := strings.ToLower(rule); {
+	case rule == "":
 	case lower == "on":
 		u.on = true
 	case lower == "off":
@@ -93,7 +94,7 @@ func (u *User) set(x *Users, rule string) error {
 		return u.setPassword(rule[0], rule[1:])
 	case strings.HasPrefix(rule, "("):
 		s := x.blankSelector()
-		for _, word := range strings.Fields(strings.Trim(rule, "()")) {
+		for _, word := range strings.FieldsFunc(strings.TrimSuffix(rule[1:], ")"), isSpace) {
 			if err := s.set(x.table, word); err != nil {
 				return err
 			}

@@ -190,13 +190,20 @@ func (x *Users) Delete(name string) bool {
 	return ok
 }
 
+func isSpace(r rune) bool { return r == ' ' || '\t' <= r && r <= '\r' }
+
+// IsWord reports whether a name or pattern would be read back from an ACL file in one piece.
+func IsWord(text string) bool {
+	return !strings.ContainsFunc(text, isSpace) && !strings.ContainsRune(text, 0)
+}
+
 // Load replaces all users with those in `text`, which has the format of Lines. `name` identifies the text in errors.
 func (x *Users) Load(name, text string) error {
 	users, problems := map[string]*User{}, []string{}
 	line := 0
 	for l := range strings.Lines(text) {
 		line++
-		words := strings.FieldsFunc(l, func(r rune) bool { return r == ' ' || '\t' <= r && r <= '\r' })
+		words := strings.FieldsFunc(l, isSpace)
 		if len(words) == 0 || words[0][0] == '#' {
 			continue
 		}
