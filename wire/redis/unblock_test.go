@@ -86,18 +86,31 @@ func TestChangeWhileAnotherLoopTriesTheWaiter(t *testing.T) {
 	r := newRig(t)
 	reader, writer := r.dial(), r.dial()
 	reader.pipeline("xread block 0 streams a b $ $")
-	waits := reader.session.(*session).waiter
+	tryInBackground(reader.session.(*session).waiter)
+	writer.pipeline("xadd b 1-1 f v")
+	reader.expectNext("1-1")
+}
+
+// tryInBackground acts like a loop that tries a blocked command in vain.
+func tryInBackground(waits *waiter) {
 	waits.serving.Lock()
 	waits.claimed.Store(true)
 	go func() {
-		for range 20_000 { // lets the writer reach the waiter; any order must give the same result
+		for range 20_000 { // lets the caller reach the waiter; any order must give the same result
 			runtime.Gosched()
 		}
 		waits.release()
 		waits.serving.Unlock()
 	}()
-	writer.pipeline("xadd b 1-1 f v")
-	reader.expectNext("1-1")
+}
+
+func TestGiveUpWhileAnotherLoopTriesTheWaiter(t *testing.T) {
+	c := newRig(t).dial()
+	c.pipeline("xread block 0 streams a $")
+	s := c.session.(*session)
+	if tryInBackground(s.waiter); !s.GiveUp() {
+		t.Error("the command is still blocked")
+	}
 }
 
 func TestBlockedConsumerNamedStreams(t *testing.T) {

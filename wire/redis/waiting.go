@@ -282,7 +282,12 @@ func (s *session) resumeWaiter() {
 // GiveUp cancels a blocked command without a reply. It reports false if the command has been served.
 func (s *session) GiveUp() bool {
 	t := s.waiter
-	if t == nil || !t.claimed.CompareAndSwap(false, true) {
+	if t == nil {
+		return false
+	}
+	t.serving.Lock() // a loop that only tries the command has not served it
+	defer t.serving.Unlock()
+	if !t.claimed.CompareAndSwap(false, true) {
 		return false
 	}
 	s.worker.server.waiters.Remove(t, t.keys, t.targets)
