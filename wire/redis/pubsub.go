@@ -65,12 +65,12 @@ func addSubscriptions(s *session, c *command.Call, kind subscriptionKind) {
 
 func removeSubscriptions(s *session, c *command.Call, kind subscriptionKind) {
 	defer s.keepPushed(len(c.Buf))
-	names := slices.Sorted(maps.Keys(s.subs[kind]))
-	if len(c.Args) > 1 {
-		names = names[:0]
-		for _, a := range c.Args[1:] {
-			names = append(names, string(a))
-		}
+	var names []string
+	for _, a := range c.Args[1:] {
+		names = append(names, string(a))
+	}
+	if names == nil {
+		names = slices.Sorted(maps.Keys(s.subs[kind]))
 	}
 	if len(names) == 0 {
 		c.Push(3)
@@ -157,20 +157,17 @@ func (w *worker) publishHeld() {
 // publishTo counts all subscribers, and sends the message to the chosen ones.
 func (w *worker) publishTo(kind subscriptionKind, name string, message []byte, chosen func(*session) bool) int {
 	var texts [2][3][]byte // by protocol version and kind; pattern messages are encoded each time
-	return w.server.hub.Publish(kind, name, func(s *session, pattern string) {
+	return w.server.hub.Publish(kind, name, func(s *session, this subscriptionKind, pattern string) {
 		if !chosen(s) {
 			return
 		}
-		dialect, this := 0, kind
+		dialect := 0
 		if s.shown.resp3.Load() {
 			dialect = 1
 		}
-		if pattern != "" {
-			this = patternSubscription
-		}
 		if texts[dialect][this] == nil || this == patternSubscription {
 			out := resp.Writer{RESP3: dialect == 1}
-			if pattern == "" {
+			if this != patternSubscription {
 				out.Push(3)
 				out.BulkString(messageWords[this])
 			} else {

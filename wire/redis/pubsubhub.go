@@ -83,14 +83,14 @@ func (h *pubSubHub[T]) Hold(held bool) {
 
 // Publish calls `notify` for each subscriber of a channel, with an empty pattern, and then for each subscriber of a
 // matching pattern. It returns the number of calls.
-func (h *pubSubHub[T]) Publish(kind subscriptionKind, name string, notify func(t T, pattern string)) (n int) {
+func (h *pubSubHub[T]) Publish(kind subscriptionKind, name string, notify func(t T, kind subscriptionKind, pattern string)) (n int) {
 	if !h.any.Load() {
 		return 0
 	}
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	for _, t := range h.lists[kind][name] {
-		notify(t, "")
+		notify(t, kind, "")
 		n++
 	}
 	if kind != channelSubscription {
@@ -101,7 +101,7 @@ func (h *pubSubHub[T]) Publish(kind subscriptionKind, name string, notify func(t
 			continue
 		}
 		for _, t := range h.lists[patternSubscription][pattern] {
-			notify(t, pattern)
+			notify(t, patternSubscription, pattern)
 			n++
 		}
 	}

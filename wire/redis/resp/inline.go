@@ -25,6 +25,11 @@ func (r *Request) inline(in []byte) (n int, whole bool, err error) {
 
 func isSpace(b byte) bool { return b == ' ' || b >= '\t' && b <= '\r' }
 
+// endsWord reports whether b ends an unquoted word. A vertical tab or a form feed does not.
+func endsWord(b byte) bool {
+	return b <= ' ' && (b == ' ' || b == '\t' || b == '\n' || b == '\r' || b == 0)
+}
+
 // AppendWords splits a line at blanks, as Redis does for inline requests and its config file. Double quotes recognize
 // the escapes \n \r \t \b \a \\ \" and \xHH, and single quotes recognize \'. ok is false if a quote is not closed, or
 // if the closing quote is not followed by a blank or the end of the line.
@@ -37,7 +42,7 @@ func AppendWords(dst [][]byte, line []byte) (words [][]byte, ok bool) {
 			return dst, true
 		}
 		from := i
-		for i < len(line) && !isSpace(line[i]) && line[i] != '"' && line[i] != '\'' && line[i] != 0 {
+		for i < len(line) && !endsWord(line[i]) && line[i] != '"' && line[i] != '\'' {
 			i++
 		}
 		if i == len(line) || line[i] != '"' && line[i] != '\'' {
@@ -56,7 +61,7 @@ func AppendWords(dst [][]byte, line []byte) (words [][]byte, ok bool) {
 // quotedWord reads a word that has quotes.
 func quotedWord(line []byte) (word []byte, n int, ok bool) {
 	word = []byte{}
-	for n < len(line) && !isSpace(line[n]) && line[n] != 0 {
+	for n < len(line) && !endsWord(line[n]) {
 		quote := line[n]
 		if quote != '"' && quote != '\'' {
 			word = append(word, quote)
