@@ -42,3 +42,12 @@ func TestMasterChangeAppliesToExpiredKey(t *testing.T) {
 		t.Errorf("TTL: %q", got)
 	}
 }
+
+// Masters before Redis 5 send scripts instead of their effects.
+func TestMastersScriptNeedsNoReplicas(t *testing.T) {
+	r := newRig(t)
+	master, token := r.dial(), r.server.FollowerToken()
+	master.call("config", "set", "min-replicas-to-write", "1")
+	master.call("auth", token, token)
+	master.expect(":1", "eval", "return redis.call('incr', 'n')", "0")
+}

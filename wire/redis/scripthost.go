@@ -120,7 +120,7 @@ func (r *scriptRun) refusalFor(row *command.Spec, args [][]byte) string {
 	switch {
 	case r.readOnly && srv.writes(row, args):
 		return "ERR Write commands are not allowed from read-only scripts."
-	case row.Flags&command.Write != 0 && !r.is(runWrote) && srv.lacksReplicas():
+	case row.Flags&command.Write != 0 && !r.is(runWrote) && srv.lacksReplicas() && !r.w.current.follows:
 		return errNoReplicas
 	case row.Flags&command.Write != 0 && !r.is(runWrote) && srv.saving.failed.Load() && !r.w.current.follows:
 		return dump.ErrUnsaved
