@@ -2,6 +2,7 @@ package redis
 
 import (
 	"runtime"
+	"strings"
 	"testing"
 )
 
@@ -50,4 +51,19 @@ func TestExtremeFloats(t *testing.T) {
 	c.expect("$1 0", "incrbyfloat", "k", "-1e4932")
 	c.expect("-ERR value is not a valid float", "incrbyfloat", "k", "1e5000")
 	c.expect("-ERR value is not a valid float", "incrbyfloat", "k", "1e-5000")
+}
+
+func TestApproximateTrimmingOfLargeEntries(t *testing.T) {
+	c := newRig(t).dial()
+	add := func() {
+		for range 20 {
+			c.call("xadd", "s", "maxlen", "~", "5", "*", "f", strings.Repeat("v", 5000))
+		}
+	}
+	add()
+	c.expect(":5", "xlen", "s")
+	c.expect(":3", "xtrim", "s", "maxlen", "~", "2")
+	c.call("config", "set", "stream-node-max-bytes", "0")
+	add()
+	c.expect(":22", "xlen", "s")
 }

@@ -35,6 +35,8 @@ type knobs struct {
 	latencyNS      atomic.Int64  // latency-monitor-threshold; the constant `never` if the monitor is off
 	scriptBusyNS   atomic.Int64  // busy-reply-threshold
 	sparseBytes    atomic.Int64  // hll-sparse-max-bytes
+	nodeEntries    atomic.Int64  // stream-node-max-entries
+	nodeBytes      atomic.Int64  // stream-node-max-bytes
 	maxBulk        atomic.Int64
 	maxQuery       atomic.Int64
 	percentiles    atomic.Bool // latency-tracking
@@ -67,6 +69,8 @@ func (srv *Server) storeKnobs() error {
 	k.latencyNS.Store(threshold(s.Int("latency-monitor-threshold"), time.Millisecond, 0))
 	k.scriptBusyNS.Store(min(s.Int("busy-reply-threshold"), never/int64(time.Millisecond)) * int64(time.Millisecond))
 	k.sparseBytes.Store(s.Int("hll-sparse-max-bytes"))
+	k.nodeEntries.Store(s.Int("stream-node-max-entries"))
+	k.nodeBytes.Store(s.Int("stream-node-max-bytes"))
 	k.maxBulk.Store(s.Int("proto-max-bulk-len"))
 	k.maxQuery.Store(s.Int("client-query-buffer-limit"))
 	k.redis70.Store(s.IsRedis70())
@@ -242,3 +246,9 @@ func configResetStat(c *command.Call) {
 }
 
 const errNoFile = "ERR This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store users in the Redis configuration."
+
+// StreamNodeLimits returns stream-node-max-entries and stream-node-max-bytes.
+func (s *session) StreamNodeLimits() (entries, bytes int) {
+	k := &s.worker.server.knobs
+	return bounded(k.nodeEntries.Load()), bounded(k.nodeBytes.Load())
+}

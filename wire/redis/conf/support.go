@@ -19,7 +19,7 @@ var Support = support.Lists{
 			tls-protocols tls-replication tls-session-caching`},
 		{Note: "keys and memory", Names: `busy-reply-threshold databases hash-max-listpack-entries hash-max-listpack-value hll-sparse-max-bytes maxmemory
 			list-max-listpack-size maxmemory-policy notify-keyspace-events set-max-intset-entries set-max-listpack-entries set-max-listpack-value
-			stream-node-max-entries zset-max-listpack-entries zset-max-listpack-value`},
+			stream-node-max-bytes stream-node-max-entries zset-max-listpack-entries zset-max-listpack-value`},
 		{Note: "persistence", Names: `aof-load-truncated appenddirname appendfilename appendfsync appendonly dbfilename dir rdbcompression save stop-writes-on-bgsave-error`},
 		{Note: "replication", Names: `bind-source-addr masterauth masteruser min-replicas-max-lag min-replicas-to-write repl-backlog-size repl-ping-replica-period
 			repl-timeout replica-announce-ip replica-announce-port replica-ignore-maxmemory replica-priority replica-read-only replica-serve-stale-data
@@ -34,7 +34,7 @@ var Support = support.Lists{
 			activerehashing disable-thp jemalloc-bg-thread lazyfree-lazy-eviction lazyfree-lazy-expire lazyfree-lazy-server-del lazyfree-lazy-user-del
 			lazyfree-lazy-user-flush replica-lazy-flush`},
 		{Note: "tuning of expiry and eviction", Names: `active-expire-effort dynamic-hz hz lfu-decay-time lfu-log-factor maxmemory-eviction-tenacity maxmemory-samples`},
-		{Note: "lists and streams have a different layout in memory", Names: `list-compress-depth stream-node-max-bytes`},
+		{Note: "lists have a different layout in memory", Names: `list-compress-depth`},
 		{Note: "every processor runs an event loop", Names: `io-threads io-threads-do-reads`},
 		{Note: "tuning of Redis's files; panda's log has its own format and compacts itself", Names: `aof-disable-auto-gc aof-rewrite-incremental-fsync
 			aof-use-rdb-preamble auto-aof-rewrite-min-size auto-aof-rewrite-percentage no-appendfsync-on-rewrite rdb-save-incremental-fsync`},

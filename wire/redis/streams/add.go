@@ -69,7 +69,7 @@ func add(c *command.Call) {
 	}
 	writeID(c, id)
 	c.Notify(command.ClassStream, "xadd", key)
-	if a.trim(c, s) > 0 {
+	if a.trim(c, s, packed) > 0 {
 		c.Notify(command.ClassStream, "xtrim", key)
 	}
 }
@@ -165,7 +165,7 @@ func trim(c *command.Call) {
 	if s, ok = edit(c, key); !ok {
 		return
 	}
-	n := t.trim(c, s)
+	n := t.trim(c, s, nil)
 	if n > 0 {
 		c.Notify(command.ClassStream, "xtrim", key)
 	}
@@ -252,8 +252,8 @@ func (t *trimming) check(c *command.Call) bool {
 	return false
 }
 
-// trim removes the oldest entries and returns their number.
-func (t *trimming) trim(c *command.Call, s *object.Stream) (n int) {
+// trim removes the oldest entries and returns their number. `added` holds the fields of XADD's entry, or is nil.
+func (t *trimming) trim(c *command.Call, s *object.Stream, added []byte) (n int) {
 	switch t.by {
 	case byNothing:
 		return 0
@@ -263,7 +263,7 @@ func (t *trimming) trim(c *command.Call, s *object.Stream) (n int) {
 		n = max(0, s.Len()-int(min(t.length, math.MaxInt)))
 	}
 	if t.about && n > 0 {
-		n = t.wholeNodes(c, s, n)
+		n = t.wholeNodes(c, s, n, entryBytes(s, added))
 	}
 	if t.references > keepReferences && n > 0 {
 		return t.trimWithReferences(s, s.Groups(), n)
@@ -272,14 +272,34 @@ func (t *trimming) trim(c *command.Call, s *object.Stream) (n int) {
 	return n
 }
 
-// wholeNodes returns how many of n entries Redis would remove with ~. Redis removes only whole nodes of
-// stream-node-max-entries entries.
-func (t *trimming) wholeNodes(c *command.Call, s *object.Stream, n int) (removed int) {
-	node := 100
-	if v, ok := parseNumber([]byte(c.Setting("stream-node-max-entries"))); ok && v > 0 && v < math.MaxInt32 {
-		node = int(v)
+// entryBytes estimates the size of an entry in a Redis node, which stores the names of fields only once. The sample is
+// the entry that was just added, or else the oldest one.
+func entryBytes(s *object.Stream, added []byte) int {
+	const entryOverhead, valueOverhead = 8, 2
+	fields, size := object.FieldsOf(added), entryOverhead
+	if added == nil {
+		oldest := s.Range(0, 1, false)
+		oldest.Next()
+		fields = oldest.Fields()
+	}
+	for _, ok := fields.Next(); ok; _, ok = fields.Next() {
+		value, _ := fields.Next()
+		size += len(value) + valueOverhead
+	}
+	return size
+}
+
+// wholeNodes returns how many of n entries Redis would remove with ~. Redis removes only whole nodes, which are limited
+// by stream-node-max-entries and stream-node-max-bytes.
+func (t *trimming) wholeNodes(c *command.Call, s *object.Stream, n, bytesEach int) (removed int) {
+	node, nodeBytes := c.Session.(interface{ StreamNodeLimits() (int, int) }).StreamNodeLimits()
+	if node <= 0 || node >= math.MaxInt32 {
+		node = 100
 	}
 	limit := 100 * node
+	if nodeBytes > 0 && node*bytesEach > nodeBytes {
+		node = max(1, nodeBytes/bytesEach)
+	}
 	if t.limited {
 		limit = int(min(t.limit, math.MaxInt))
 	}
