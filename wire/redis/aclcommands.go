@@ -2,6 +2,7 @@ package redis
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"strings"
@@ -17,10 +18,11 @@ func (srv *Server) openUsers() error {
 	srv.users = acl.New(srv.table)
 	srv.users.OpenChannels = func() bool { return srv.conf.Text("acl-pubsub-default") == "allchannels" }
 	if srv.conf.Text("aclfile") != "" {
-		if err := srv.loadUsers(); !errors.Is(err, fs.ErrNotExist) {
-			return err
+		err := srv.loadUsers()
+		if errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("aclfile: %w; restore the file, or create an empty one to start without its users", err)
 		}
-		srv.env.Logger.Warn("The ACL file does not exist, so no users or passwords were loaded from it", "aclfile", srv.conf.Text("aclfile"))
+		return err
 	}
 	for _, d := range srv.conf.Directives {
 		if d.Name != "user" || len(d.Args) == 0 {

@@ -1,6 +1,8 @@
 package redis
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"testing"
@@ -21,4 +23,12 @@ func TestRequiredPasswordSurvivesACLLoad(t *testing.T) {
 	c := r.dial()
 	c.expect("-NOAUTH Authentication required.", "set", "a", "1")
 	c.expect("+OK", "auth", "secret")
+}
+
+func TestMissingACLFileIsRefused(t *testing.T) {
+	r := newRig(t)
+	r.server.conf.Put("aclfile", filepath.Join(t.TempDir(), "users.acl"))
+	if err := r.server.openUsers(); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("the server would start without the file's passwords: %v", err)
+	}
 }
