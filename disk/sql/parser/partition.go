@@ -260,18 +260,22 @@ func (p *parser) parseAlterPartition(a *ast.AlterTable) bool {
 	return true
 }
 
-// StripQualifiers removes the table and database names from the text of a valid expression.
+// StripQualifiers removes the table and database names from the text of a valid expression. It quotes the names that
+// remain of them, because a name that follows a dot may look like a keyword or a number.
 func StripQualifiers(text string, o *Options) string {
-	short, copied, nameAt := "", 0, -1
+	short, copied, nameAt, afterDot := "", 0, 0, false
 	Tokens([]byte(text), o, func(kind lexer.Kind, from, to int) { // the text has been parsed, so this cannot fail
-		if nameAt < 0 {
-			nameAt = from
+		token := text[from:to]
+		if afterDot && token[0] != '`' && token[0] != '"' {
+			token = "`" + token + "`"
 		}
-		if kind == '.' {
-			short, copied = short+text[copied:nameAt], to
+		if afterDot = kind == '.'; afterDot {
+			short = short[:nameAt]
+		} else {
+			short += text[copied:from] + token
 		}
-		if nameAt = -1; lexer.IsIdentifier(kind) || kind == lexer.StringLiteral { // a string here is a name under ANSI_QUOTES
-			nameAt = from
+		if copied, nameAt = to, len(short); lexer.IsIdentifier(kind) || kind == lexer.StringLiteral { // a string here is a name under ANSI_QUOTES
+			nameAt -= len(token)
 		}
 	})
 	return short + text[copied:]

@@ -44,12 +44,11 @@ func New(by *ast.Partitioning, engine string) *Definition {
 }
 
 // functionText returns a partitioning expression as written, except that its names do not depend on ANSI_QUOTES or
-// on the table's name. It also removes the qualifiers from the parsed expression.
+// on the table's name.
 func functionText(by *ast.Partitioning) string {
 	text := by.Text
 	ast.Walk(by.Expr, func(e ast.Expr) bool {
 		if c, ok := e.(*ast.Column); ok {
-			c.Schema, c.Table = "", ""
 			text = strings.ReplaceAll(text, `"`+strings.ReplaceAll(c.Name, `"`, `""`)+`"`, frm.QuoteIdentifier(c.Name))
 		}
 		return true
@@ -70,6 +69,9 @@ func FromTable(t *disk.Table) (*Definition, error) {
 	ast.Inspect(by, func(node any) bool { // ALTER TABLE evaluates the stored bounds together with new bounds in the client's character set
 		if l, ok := node.(*ast.Literal); ok && l.Kind == ast.LiteralString && l.Charset == "" {
 			l.Charset = "utf8"
+		}
+		if c, ok := node.(*ast.Column); ok { // earlier releases stored qualifiers, which may name the table as it was called then
+			c.Schema, c.Table = "", ""
 		}
 		return true
 	})
