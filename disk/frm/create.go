@@ -3,6 +3,7 @@ package frm
 import (
 	"bytes"
 	"encoding/hex"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -16,6 +17,15 @@ import (
 // AppendCreate appends a table's SHOW CREATE TABLE text, as in MySQL 5.5, in UTF-8. `more` holds the engine's details
 // that no .frm file stores, and may be nil. TIMESTAMP defaults are in UTC; see InZone.
 func AppendCreate(dst []byte, t *disk.Table, more *disk.Details) []byte {
+	return appendCreate(dst, t, more, false)
+}
+
+// AppendExactCreate is like AppendCreate, but does not round the default of a FLOAT to six digits.
+func AppendExactCreate(dst []byte, t *disk.Table, more *disk.Details) []byte {
+	return appendCreate(dst, t, more, true)
+}
+
+func appendCreate(dst []byte, t *disk.Table, more *disk.Details, exact bool) []byte {
 	dst = append(Identifier(append(dst, "CREATE TABLE "...), t.Name), " (\n"...)
 	timestamp := timestampColumn(t)
 	for i := range t.Columns {
@@ -25,7 +35,7 @@ func AppendCreate(dst []byte, t *disk.Table, more *disk.Details) []byte {
 		if i > 0 {
 			dst = append(dst, ",\n"...)
 		}
-		dst = appendColumn(append(dst, "  "...), t, i, i == timestamp || t.Columns[i].DefaultsToNow() || t.Columns[i].UpdatesToNow())
+		dst = appendColumn(append(dst, "  "...), t, i, i == timestamp || t.Columns[i].DefaultsToNow() || t.Columns[i].UpdatesToNow(), exact)
 	}
 	for i := range t.Indexes {
 		block := int(t.Indexes[i].KeyBlockSize)
@@ -88,7 +98,7 @@ func timestampColumn(t *disk.Table) int {
 	return -1
 }
 
-func appendColumn(dst []byte, t *disk.Table, i int, timestamp bool) []byte {
+func appendColumn(dst []byte, t *disk.Table, i int, timestamp, exact bool) []byte {
 	c := &t.Columns[i]
 	dst = AppendType(append(Identifier(dst, c.Name), ' '), c)
 	if c.IsText() || c.Type == disk.TypeEnum || c.Type == disk.TypeSet {
@@ -106,7 +116,7 @@ func appendColumn(dst []byte, t *disk.Table, i int, timestamp bool) []byte {
 	case c.Type.IsTimestamp():
 		dst = append(dst, " NULL"...)
 	}
-	dst = appendDefault(dst, t, c, timestamp)
+	dst = appendDefault(dst, t, c, timestamp, exact)
 	if timestamp && c.Check != disk.CheckTimestampInsert {
 		dst = AppendNow(append(dst, " ON UPDATE "...), c)
 	}
@@ -151,7 +161,7 @@ func InZone(t *disk.Table, zone *time.Location) *disk.Table {
 	return &shown
 }
 
-func appendDefault(dst []byte, t *disk.Table, c *disk.Column, timestamp bool) []byte {
+func appendDefault(dst []byte, t *disk.Table, c *disk.Column, timestamp, exact bool) []byte {
 	if c.Type.IsBlob() && c.Type != disk.TypeGeometry && c.Type != disk.TypeJSON || c.Check == disk.CheckAutoIncrement {
 		return dst
 	}
@@ -172,6 +182,12 @@ func appendDefault(dst []byte, t *disk.Table, c *disk.Column, timestamp bool) []
 		return append(strconv.AppendUint(dst, disk.FormIndex.Uint(value), 2), '\'')
 	}
 	text := c.AppendText(nil, value, disk.FormRow)
+	if exact && c.Type == disk.TypeFloat {
+		stored := math.Float32frombits(uint32(disk.FormRow.Uint(value)))
+		if shown, _ := strconv.ParseFloat(string(text), 64); float32(shown) != stored {
+			text = strconv.AppendFloat(nil, float64(stored), 'g', -1, 64)
+		}
+	}
 	if c.IsText() {
 		text = collation.CharsetOf(c.Collation).AppendUTF8(nil, text)
 	}

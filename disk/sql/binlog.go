@@ -307,6 +307,8 @@ func (l *sessionLog) ParserOptions() *parser.Options     { return l.session.pars
 func (l *sessionLog) Warn(level string, e *errno.Error)  { l.session.warn(level, e) }
 func (l *sessionLog) ClientError(err error) *errno.Error { return toMySQLError(err) }
 
+func (l *sessionLog) FindsLastInsert() bool { return l.session.generatedInsertID }
+
 func (l *sessionLog) InProcedure() bool {
 	return slices.ContainsFunc(l.session.calls.routines, func(r *programs.Routine) bool { return !r.Function })
 }

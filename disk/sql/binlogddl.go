@@ -149,6 +149,9 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 		if isUnknownToSlaves(q.Table) {
 			return nil, nil
 		}
+		if slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Column.AutoIncrement }) {
+			d.InsertID = s.variables.InsertID
+		}
 		d.UsesMicroseconds = slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool {
 			return strings.Contains(c.Column.Type.Name, "time") && c.Column.Type.Length > 0
 		})
@@ -380,7 +383,7 @@ func (l *sessionLog) DefinitionOf(source *planner.Source) []byte {
 // statement omits the engine or the character set, the result omits it too.
 func (l *sessionLog) createText(q *ast.CreateTable, t *disk.Table, details *disk.Details) []byte {
 	s := l.session
-	text := string(frm.AppendCreate(nil, frm.InZone(t, s.evalSession.Zone), details))
+	text := string(frm.AppendExactCreate(nil, frm.InZone(t, s.evalSession.Zone), details))
 	columns, options, _ := strings.Cut(strings.TrimPrefix(text, "CREATE TABLE "+frm.QuoteIdentifier(t.Name)), "\n) ENGINE=")
 	engine := options[:strings.IndexAny(options+" ", " \n")]
 	if q.Options.Engine == "" && sameName(engine, s.variables.Engine) {

@@ -185,6 +185,9 @@ func (r *replicator) setContext(q *applier.Statement) error {
 	if q.HasLastInsertID {
 		v.LastInsertID = q.LastInsertID
 	}
+	if !r.replaysRC1 { // that release logged the ID even after IS NULL had found its row
+		r.generatedInsertID = q.HasLastInsertID
+	}
 	if q.HasSeeds {
 		r.evalSession.Random = cipher.NewRandom(uint32(q.Seeds[0]), uint32(q.Seeds[1]))
 	}

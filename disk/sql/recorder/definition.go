@@ -20,6 +20,7 @@ type Definition struct {
 	UsesZone                 bool
 	UsesMicroseconds         bool
 	UsesTemporary            bool
+	InsertID                 uint64        // the insert_id from which ALTER TABLE numbers rows, or 0
 	Tree                     ast.Statement // may be nil
 	generated                bool          // see SetGenerated
 	Began                    time.Time
@@ -81,6 +82,9 @@ func (r *Recorder) Event(d *Definition) []byte {
 // definitionContext returns the events for the settings and user variables that a definition depends on. Statements that
 // recovery repeats, such as TRUNCATE and DROP, must have none.
 func (r *Recorder) definitionContext(d *Definition) []byte {
+	if d.InsertID != 0 {
+		return binlog.AppendIntVar(nil, r.header(), binlog.InsertID, d.InsertID)
+	}
 	if r.server.Replicated {
 		return nil
 	}

@@ -41,6 +41,8 @@ type Host interface {
 	// InMultiStatementTransaction reports whether the session is in a transaction that spans several statements.
 	InMultiStatementTransaction() bool
 	InProcedure() bool
+	// FindsLastInsert reports whether "column IS NULL" would find the last inserted row (sql_auto_is_null).
+	FindsLastInsert() bool
 	Isolation() disk.Isolation
 	ParserOptions() *parser.Options
 	Warn(level string, e *errno.Error)

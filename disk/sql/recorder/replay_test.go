@@ -13,6 +13,7 @@ import (
 
 func TestReplayStoresTheSameRows(t *testing.T) {
 	const copies = "CREATE TABLE w SELECT * FROM u; CREATE TEMPORARY TABLE x LIKE u; CREATE TABLE y LIKE x; INSERT INTO y SELECT * FROM u"
+	const autoIsNull = "SET sql_auto_is_null = 1; CREATE TABLE u (id SERIAL, n INT); "
 	typed := func(declaration, value, use string) string {
 		return "SET binlog_format = MIXED; CREATE PROCEDURE p(x " + declaration + ") INSERT INTO t VALUES (4, " + use + "); CALL p(" + value + ")"
 	}
@@ -25,6 +26,13 @@ func TestReplayStoresTheSameRows(t *testing.T) {
 		"ENUM beyond latin1":      "CREATE TABLE u (n INT, e ENUM('Ж') CHARSET utf8); INSERT INTO u VALUES (1, 1); SET NAMES latin1, binlog_format = ROW; " + copies,
 		"backslash in an ENUM":    `CREATE TABLE u (n INT, e ENUM('a\\b')); INSERT INTO u VALUES (1, 1); SET sql_mode = NO_BACKSLASH_ESCAPES, binlog_format = ROW; ` + copies,
 		"zero default":            "CREATE TABLE u (n INT, d DATE DEFAULT 0); SET sql_mode = TRADITIONAL, binlog_format = ROW; " + copies,
+		"FLOAT default":           "CREATE TABLE u (n INT, f FLOAT DEFAULT 1234567, g FLOAT DEFAULT 3.402823466e38); SET binlog_format = ROW; CREATE TABLE w SELECT * FROM u; SET binlog_format = STATEMENT; INSERT INTO w (n) VALUES (1); UPDATE w SET n = f",
+		"binary default":          "CREATE TABLE u (n INT, b BINARY(2) DEFAULT 0xe95c); SET NAMES latin1, binlog_format = ROW; CREATE TABLE w SELECT * FROM u; SET binlog_format = STATEMENT; INSERT INTO w (n) VALUES (1)",
+		"emoji default":           "CREATE TABLE u (n INT, c CHAR(4) CHARSET utf8mb4 DEFAULT 0xf09f90bc); SET NAMES latin1, binlog_format = ROW; CREATE TABLE w SELECT * FROM u; SET binlog_format = STATEMENT; INSERT INTO w (n) VALUES (1)",
+		"insert_id in ALTER":      "ALTER TABLE t ADD PRIMARY KEY (n); SET insert_id = 50; ALTER TABLE t ADD id SERIAL",
+		"second IS NULL":          autoIsNull + "INSERT INTO u (n) VALUES (1); SELECT n FROM u WHERE id IS NULL; DELETE FROM u WHERE id IS NULL",
+		"IS NULL with the ID":     autoIsNull + "INSERT INTO u (n) VALUES (7); SELECT n FROM u WHERE id IS NULL; UPDATE u SET n = LAST_INSERT_ID() WHERE id IS NULL",
+		"IS NULL after rows":      autoIsNull + "SET binlog_format = MIXED; INSERT INTO u (n) VALUES (LENGTH(UUID())); DELETE FROM u WHERE id IS NULL",
 		"DATE variable":           typed("DATE", "20200102", "x + 0"),
 		"SET variable":            typed("SET('a','b')", "'b'", "x & 2"),
 		"FLOAT variable":          typed("FLOAT", "1.1", "CONCAT(x)"),

@@ -167,6 +167,13 @@ func (r *Recorder) noteContext() {
 	u, f := &r.unit, &r.footprint
 	u.text, u.began, u.header, u.query, u.lastInsertID = true, time.Now(), r.header(), r.query(nil), r.session.LastInsertID
 	u.query.UpdatedTables = f.updatedTables
+	if r.variables.AutoIsNull { // on a slave, the option and a logged LAST_INSERT_ID together make IS NULL find that row
+		if r.host.FindsLastInsert() {
+			f.traits |= usesLastInsertID
+		} else if f.traits&usesLastInsertID != 0 {
+			u.query.Flags2 &^= binlog.OptionAutoIsNull
+		}
+	}
 	if f.traits&usesZone != 0 {
 		u.query.TimeZone = r.variables.Text("time_zone")
 	}
@@ -455,7 +462,7 @@ func (r *Recorder) WarnUnsafe() {
 // textEvents returns the statement's context events, followed by its own event.
 func (r *Recorder) textEvents() []byte {
 	u, traits, events := &r.unit, r.footprint.traits, r.scratch[:0]
-	if traits&usesLastInsertID != 0 || u.query.Flags2&binlog.OptionAutoIsNull != 0 && u.lastInsertID != 0 {
+	if traits&usesLastInsertID != 0 {
 		events = binlog.AppendIntVar(events, u.header, binlog.LastInsertID, u.lastInsertID)
 	}
 	if u.insertID != 0 {
