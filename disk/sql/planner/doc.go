@@ -84,6 +84,6 @@
 //
 // # Limits
 //
-// A join has at most 61 tables and a statement at most 8,192. Views nest 32 deep. limits.go bounds
+// A join has at most 61 tables and a statement at most 8,192. Views nest 64 deep. limits.go bounds
 // the lengths of lists and the work of name resolution.
 package planner

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/functions"
 )
 
-const viewDepthMax = 32 // nesting of views
+const viewDepthMax = 64 // nesting of views
 
 // A mergedView has no rows of its own. Its columns are expressions over its base tables, which take its place in the
 // join.
