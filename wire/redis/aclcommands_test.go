@@ -20,6 +20,22 @@ func TestUnusualCharactersInRules(t *testing.T) {
 	}
 }
 
+func TestParenthesesInSelectorsAreReadBack(t *testing.T) {
+	users := newRig(t).server.users
+	for _, rules := range []string{"(+get ~f(*))", "(+get %R~a) ~b &c(d)),(+set ~e) &*)", "(+echo|a) +echo|b)", "(~a),+@all,~f(x)"} {
+		if err := users.Set("u", strings.Split("reset,"+rules, ",")); err != nil {
+			t.Fatal(err)
+		}
+		saved := users.Find("u").Text(users)
+		if err := users.Load("file", "user "+saved); err != nil || users.Find("u").Text(users) != saved {
+			t.Errorf("%s is loaded as %s: %v", saved, users.Find("u").Text(users), err)
+		}
+		if err := users.Replace("u", saved); err != nil {
+			t.Errorf("another node refuses %s: %v", saved, err)
+		}
+	}
+}
+
 func TestUserChangesDuringLogin(t *testing.T) {
 	r := newRig(t)
 	c, admin := r.dial(), r.dial()

@@ -2,6 +2,7 @@ package acl
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -141,12 +142,29 @@ func (x *Users) changed(u *User, rules []string) (*User, error) {
 	return u, nil
 }
 
+// savedSelector matches a selector as User.Text writes it.
+var savedSelector = regexp.MustCompile(`^\(([~%]\S* )*(&\*|resetchannels( &\S*)*) [+-]@all( [+-]\S+)*\)$`)
+
+// savedSelectorLen returns how many words at the start of the rules form a saved selector, or 1 if they form none. In
+// such a selector, a pattern that ends with a parenthesis does not close it.
+func savedSelectorLen(rules []string) int {
+	n := 1
+	for n < len(rules) && !strings.HasPrefix(rules[n], "(") {
+		n++
+	}
+	if strings.Contains(rules[0], " ") || !savedSelector.MatchString(strings.Join(rules[:n], " ")) {
+		return 1
+	}
+	return n
+}
+
 // joinSelectors joins the words of each parenthesized selector into one rule.
 func joinSelectors(rules []string) (out []string, err error) {
 	for i := 0; i < len(rules); i++ {
 		rule := rules[i]
 		if strings.HasPrefix(rule, "(") {
-			from := rule
+			from, n := rule, savedSelectorLen(rules[i:])
+			rule, i = strings.Join(rules[i:i+n], " "), i+n-1
 			for !strings.HasSuffix(rule, ")") {
 				if i++; i == len(rules) {
 					return nil, resp.ErrorText("Unmatched parenthesis in acl selector starting at '" + from + "'.")
