@@ -65,16 +65,13 @@ func (x *Dump) read(value []byte) error {
 }
 
 // Restore stores the value under `name`, replacing any existing value. atMS is the expiry time in milliseconds since
-// the epoch, or 0 for none.
+// the epoch, or 0 for none. If the value cannot be built, the key keeps its old one.
 func (x *Dump) Restore(s *object.Space, name []byte, atMS int64) error {
-	s.Remove(name)
+	s.ExpireNew(min(atMS, object.EndMaxMS))
 	d := &x.d
 	d.target = target{space: s, name: name, atMS: atMS}
 	value := d.buf
 	d.input = input{buf: value, key: d.key, value: d.value, blob: d.blob}
-	err := d.put(kind(d.byte()))
-	if err != nil {
-		s.Remove(name)
-	}
-	return err
+	k := kind(d.byte())
+	return s.Replace(name, k.objectType(), func() error { return d.put(k) })
 }

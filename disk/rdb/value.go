@@ -24,7 +24,24 @@ type target struct {
 	visitTimed func(name, value []byte, atMS int64) // gets the fields of a hash with expiry times; may be nil
 }
 
-// open creates the container. The key must not exist.
+// objectType returns the type of container that a kind encodes, or else TypeString.
+func (k kind) objectType() object.Type {
+	switch k {
+	case kindList, kindListZiplist, kindListZiplists, kindListPacked:
+		return object.TypeList
+	case kindSet, kindSetIntset, kindSetPacked:
+		return object.TypeSet
+	case kindSortedSet, kindSortedSetText, kindSortedZiplist, kindSortedPacked:
+		return object.TypeSortedSet
+	case kindHash, kindHashZipmap, kindHashZiplist, kindHashPacked, kindHashValkey, kindHashTimed, kindHashTimedPacked:
+		return object.TypeHash
+	case kindStream, kindStream2, kindStream3, kindStream4, kindStream5:
+		return object.TypeStream
+	}
+	return object.TypeString
+}
+
+// open creates the container.
 func (t *target) open(k kind) {
 	t.close(nil)
 	if t.n = 0; t.space == nil {
@@ -32,16 +49,16 @@ func (t *target) open(k kind) {
 	}
 	var err error
 	t.space.ExpireNew(t.atMS)
-	switch k {
-	case kindList, kindListZiplist, kindListZiplists, kindListPacked:
+	switch k.objectType() {
+	case object.TypeList:
 		t.list, err = t.space.EditList(t.name)
-	case kindSet, kindSetIntset, kindSetPacked:
+	case object.TypeSet:
 		t.set, err = t.space.EditSet(t.name)
-	case kindSortedSet, kindSortedSetText, kindSortedZiplist, kindSortedPacked:
+	case object.TypeSortedSet:
 		t.scores, err = t.space.EditSortedSet(t.name)
-	case kindHash, kindHashZipmap, kindHashZiplist, kindHashPacked, kindHashValkey, kindHashTimed, kindHashTimedPacked:
+	case object.TypeHash:
 		t.hash, err = t.space.EditHash(t.name)
-	case kindStream, kindStream2, kindStream3, kindStream4, kindStream5:
+	case object.TypeStream:
 		t.stream, err = t.space.EditStream(t.name)
 	}
 	if err != nil {
@@ -96,7 +113,7 @@ type decoder struct {
 	parts packed
 }
 
-// put decodes a value into the target key, which must not exist.
+// put decodes a value into the target key, which must not exist except within Space.Replace.
 func (d *decoder) put(k kind) error {
 	d.atMS = min(d.atMS, object.EndMaxMS)
 	d.open(k)

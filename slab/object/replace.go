@@ -2,10 +2,18 @@ package object
 
 import "github.com/pandabeardb/panda/slab"
 
-// Replace gives a key a new container without an expiry time. The callback `fill` gets the empty container from the Edit
-// method of its type, and must not use the key in another way. If it fails, the key keeps its old value.
+// Replace gives a key a new value, as if the key had been removed first. The callback `fill` calls SetString, or gets the
+// empty container from the Edit method of its type. It must not use the key in another way. If it fails, the key keeps
+// its old value.
 func (s *Space) Replace(name []byte, kind Type, fill func() error) error {
 	k := s.closed(name)
+	if kind == TypeString {
+		err := fill()
+		if err == nil {
+			s.changes[len(s.changes)-1].What |= Made
+		}
+		return err
+	}
 	if s.used == len(s.open) {
 		s.open = append(s.open, &container{s: s})
 	}
@@ -13,6 +21,7 @@ func (s *Space) Replace(name []byte, kind Type, fill func() error) error {
 	s.used++
 	c.l, c.k, c.writes = s.h.Under(k), *k, true
 	c.open(kind, slab.Item{})
+	c.expiresAtMS = s.newExpiresAtMS
 	if s.store.LogsChanges() {
 		c.logsSteps, c.steps = true, append(c.steps[:0], make([]byte, changeHead)...)
 	}

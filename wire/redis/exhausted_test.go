@@ -13,6 +13,8 @@ func TestFailedAllocationChangesNothing(t *testing.T) {
 		end
 		redis.call('rpush', 'l', 'a', ('e'):rep(300000))
 		for i = 1, 64 do redis.call('set', i, ('v'):rep(i)) end
+		redis.call('set', 'v', ('v'):rep(300000))
+		local set, text = redis.call('dump', 's'), redis.call('dump', 'v')
 		local n = 100
 		for size = 20000, 1, -1 do
 			if size < 200 or size % 50 == 0 then
@@ -28,7 +30,7 @@ func TestFailedAllocationChangesNothing(t *testing.T) {
 			end
 		end
 		for i, request in ipairs{{'sunionstore', 1, 's'}, {'zunionstore', 2, 1, 'z'}, {'sort', 's', 'alpha', 'store', 3},
-			{'georadius', 'z', 0, 0, 1, 'km', 'store', 4}} do
+			{'georadius', 'z', 0, 0, 1, 'km', 'store', 4}, {'restore', 5, 0, set, 'replace'}, {'restore', 6, 0, text, 'replace'}} do
 			if not redis.pcall(unpack(request)).err or redis.pcall('strlen', i) ~= i then table.insert(wrong, request[1]) end
 		end
 		redis.pcall('rpoplpush', 'l', 'l')

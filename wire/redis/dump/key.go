@@ -128,6 +128,9 @@ func restore(c *command.Call) {
 		c.OK()
 		return
 	}
+	if there && c.IsReplayed() { // a master resends whole keys, and a replica may have no room for two copies
+		c.Space.Remove(key)
+	}
 	if err := payload.Restore(c.Space, key, at); err != nil {
 		c.Fail(err)
 		return
