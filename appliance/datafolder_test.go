@@ -171,7 +171,7 @@ func TestSalvage(t *testing.T) {
 func asNobody(t *testing.T, data string, args ...string) (cmd *exec.Cmd, folder string) {
 	t.Helper()
 	if os.Geteuid() != 0 {
-		t.Skip("skipped: becoming another user is tested as root")
+		t.Skip("skipped: switching to another user requires root")
 	}
 	folder = t.TempDir()
 	for at := folder; at != "/"; at = filepath.Dir(at) { // let other users traverse the path

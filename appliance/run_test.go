@@ -125,7 +125,7 @@ func TestFileLimitHasRoomForLoops(t *testing.T) {
 	}
 	t.Cleanup(func() { syscall.Setrlimit(syscall.RLIMIT_NOFILE, &old) })
 	if old.Max < 4000 {
-		t.Skipf("skipped: the hard limit of files is %d", old.Max)
+		t.Skipf("skipped: the hard limit on open files is %d", old.Max)
 	}
 	low := old
 	low.Cur = 1024

@@ -300,7 +300,7 @@ func raiseFileLimit(t *testing.T, want uint64) {
 		return
 	}
 	if limit.Max < want {
-		t.Skipf("skipped: %d files are needed, the limit is %d", want, limit.Max)
+		t.Skipf("skipped: the test needs %d open files, but the limit is %d", want, limit.Max)
 	}
 	old := limit
 	limit.Cur = want

@@ -35,7 +35,7 @@ func newUpdater(t testing.TB, l *netiotest.Loop) (*netiotest.TLSClient, *updater
 		if f := strings.Fields(line); f[0] == "CLIENT_TRAFFIC_SECRET_0" {
 			secret, err := hex.DecodeString(f[2])
 			if err != nil || len(secret) != sha256.Size {
-				t.Skipf("a cipher whose hash is not SHA-256: %q, %v", line, err)
+				t.Skipf("the negotiated cipher does not use SHA-256: %q, %v", line, err)
 			}
 			u := &updater{t: t}
 			u.rekey(secret)

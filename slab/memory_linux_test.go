@@ -99,7 +99,7 @@ func strictOvercommit(t *testing.T) {
 	for _, c := range []struct{ name, text string }{{"ratio", "10000"}, {"memory", "2"}} {
 		old, err := os.ReadFile(dir + c.name)
 		if c.name == "ratio" && strings.TrimSpace(string(old)) == "0" {
-			t.Skip("skipped: overcommit_kbytes is set, and would be lost") // the kernel keeps only one of overcommit_kbytes and overcommit_ratio
+			t.Skip("skipped: overcommit_kbytes is set, and the test would clear it") // the kernel keeps only one of overcommit_kbytes and overcommit_ratio
 		}
 		if err == nil {
 			err = os.WriteFile(dir+c.name, []byte(c.text), 0)

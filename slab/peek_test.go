@@ -12,7 +12,7 @@ import (
 func newLockFreeStore(t *testing.T, c Config) *Store {
 	s := newStore(t, c)
 	if !s.lockFree {
-		t.Skip("this build reads under the shard's lock")
+		t.Skip("this build has no lock-free reads")
 	}
 	return s
 }

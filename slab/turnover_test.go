@@ -59,7 +59,7 @@ func TestTurnover(t *testing.T) {
 		for range limit / turnoverParts {
 			v.take(limit, part*each)
 		}
-		// Including this part, six parts have been taken since the time was recorded.
+		// idleMax counts from the sixth-newest timestamp. The newest is this part's, so the result spans five intervals.
 		if got := v.idleMax(part * each); part >= turnoverIdle-1 && got != (turnoverIdle-1)*each {
 			t.Errorf("part %d: %d s", part, got)
 		}

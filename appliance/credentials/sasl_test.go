@@ -302,7 +302,7 @@ func TestOpenSASL(t *testing.T) {
 	}
 	for _, place := range configPlaces {
 		if exists(filepath.Join(place, configName)) {
-			t.Skipf("this host has a SASL configuration of memcached's in %s", place)
+			t.Skipf("this host has a SASL configuration for memcached in %s", place)
 		}
 	}
 	if _, err := OpenSASL(environment(), slog.New(slog.DiscardHandler)); !errors.Is(err, ErrNoConfig) {

@@ -1,6 +1,6 @@
-"""Load of pymemcache on one node: HOST PORT NAME. It ends with its input, and says how many requests there were.
+"""Runs a pymemcache workload on one node: HOST PORT NAME. When standard input closes, it prints the request count.
 
-Each answer must be what this client has stored. Whatever is not ends it, as an exception of the library does.
+Each reply must match what this client stored. A mismatch or a library exception ends the program.
 """
 import random
 import select
@@ -9,7 +9,7 @@ import sys
 from pymemcache.client.base import Client
 
 KEYS = 200
-TIMEOUT = 60  # more than any test waits: an answer that comes late is none that is missing
+TIMEOUT = 60  # longer than any test waits, so that a late reply is not reported as missing
 
 
 def main(host, port, name):

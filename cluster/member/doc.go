@@ -27,7 +27,7 @@
 //
 // # Invariants
 //
-//  1. Every request except /join needs a certificate of the cluster's authority and the cluster's key.
+//  1. Every request except /join needs both the cluster's key and a certificate issued by the cluster's authority.
 //     Without TLS, as between loopback addresses, the key alone suffices.
 //  2. A token is valid once, and for an hour.
 //  3. A node's state never returns to an earlier epoch.
@@ -41,6 +41,7 @@
 //
 // A cluster node stores its identity and certificate (node.json), the Raft log (topology.db), the newest topology that
 // it knows (state), and hints for absent nodes, which are discarded at a restart. A replica logs the changes that it
-// receives in its own data directory. With MySQL a node also stores its owner's consent (mysql.json). Each replica of a
-// shard has a data directory and a Raft log, which doubles as the hints.
+// receives in its own data directory. With MySQL a node also records that its operator has allowed it to serve the
+// cluster's tables (mysql.json). Each replica of a shard has a data directory and a Raft log, which doubles as the
+// hints.
 package member

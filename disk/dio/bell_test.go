@@ -13,7 +13,7 @@ import (
 // Every request that is followed by Ring is noticed, either by Wait or through the fallback channel.
 func TestBell(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("Linux's")
+		t.Skip("needs Linux")
 	}
 	const (
 		limit   = 2 * time.Millisecond

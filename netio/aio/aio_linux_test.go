@@ -60,7 +60,7 @@ func direct(t testing.TB, n int) *os.File {
 		t.Fatal(err)
 	}
 	if _, err := unix.Preadv2(int(f.Fd()), [][]byte{pages(t, 1)}, 0, unix.RWF_NOWAIT); errors.Is(err, syscall.EOPNOTSUPP) {
-		t.Skip("the file system of temporary files has no RWF_NOWAIT")
+		t.Skip("the temporary directory's file system does not support RWF_NOWAIT")
 	}
 	return f
 }

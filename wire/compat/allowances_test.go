@@ -20,25 +20,27 @@ type allowance struct {
 var allowances = []allowance{
 	{
 		name: "endless key",
-		reason: "The original waits for a whole key before it looks at its length, in a buffer of 16 KiB. Behind a header " +
-			"that announces more it waits for ever, or closes when the buffer is full. Ours refuses the header at once.",
+		reason: "The original reads the whole key into a 16 KiB buffer before it checks the key's length. If a header " +
+			"announces a longer key, it waits forever, or closes the connection when the buffer is full. Ours rejects " +
+			"the header at once.",
 		holds: func(b burst, original, ours answer) bool {
 			return b.hasEndlessKey() && original.end != answered && ours.end == closed && sameStart(original.text, ours.text)
 		},
 	},
 	{
 		name: "unsent",
-		reason: "At a header that does not begin with the magic, the original closes the connection and forgets the " +
-			"replies that it had not sent. Ours sends them first: they are true, and a client may need them.",
+		reason: "If a header does not begin with the magic byte, the original closes the connection and discards its " +
+			"unsent replies. Ours sends them first, because they are valid and a client may need them.",
 		holds: func(b burst, original, ours answer) bool {
 			return b.binary && original.end == closed && ours.end == closed && sameStart(original.text, ours.text)
 		},
 	},
 	{
 		name: "waiting",
-		reason: "An original that waits for a data block holds the replies before it back, and forgets them when the client " +
-			"goes: how many it had sent by then is a matter of chance. Ours sends them at once, and so it does the reply " +
-			"to a data block that it will not keep. A connection that is closed late looks like one that waits.",
+		reason: "While the original waits for a data block, it holds back earlier replies, and discards them if the client " +
+			"disconnects. How many it has sent by then varies. Ours sends them at once. It also replies at once to a " +
+			"data block that it will not store. The test cannot tell a connection that closes late from one that is " +
+			"waiting.",
 		holds: func(_ burst, original, ours answer) bool {
 			return (original.end == hanging || ours.end == hanging) && original.end != answered && ours.end != answered &&
 				sameStart(original.text, ours.text)
@@ -46,8 +48,8 @@ var allowances = []allowance{
 	},
 	{
 		name: "reset",
-		reason: "Who closes a connection in which unread bytes lie (the end's mark, behind quit) resets it, and what " +
-			"the client has not read by then is lost, when it is more than the sockets hold.",
+		reason: "Closing a connection with unread input (the end marker after quit) resets it. If the replies exceed the " +
+			"socket buffers, the client loses those that it has not yet read.",
 		holds: func(_ burst, original, ours answer) bool {
 			shorter, longer := original.text, ours.text
 			if len(shorter) > len(longer) {
@@ -58,8 +60,8 @@ var allowances = []allowance{
 	},
 	{
 		name: "forgotten",
-		reason: "1.6.18 answers a key that is too long in a get only after it has forgotten the replies before it. The " +
-			"generator sends such a get alone, but a damaged line end can put one together.",
+		reason: "If a key in a get is too long, 1.6.18 discards the earlier replies and then reports the error. The " +
+			"generator sends such a get alone, but a damaged line ending can create one by accident.",
 		holds: func(b burst, original, ours answer) bool {
 			text := string(b.bytes(longestPrefix, nil))
 			return !b.binary && original.end == ours.end && longKeyInGet.MatchString(text) && isPart(original.text, ours.text)
@@ -68,8 +70,8 @@ var allowances = []allowance{
 	},
 	{
 		name: "beyond the value",
-		reason: "incr and decr of the original read on behind the value, in memory that others left there: a value of " +
-			"nothing but blanks takes their digits, and a number of 2^63 or more is refused when they had a minus.",
+		reason: "The original's incr and decr read past the end of the value, into stale bytes. A value of only blanks " +
+			"picks up digits from those bytes, and a number of 2^63 or more is refused if they contain a minus sign.",
 		holds: func(_ burst, original, ours answer) bool {
 			l, r := apart(original.text, ours.text)
 			return refusesNumber(l) != refusesNumber(r)
@@ -78,8 +80,8 @@ var allowances = []allowance{
 	},
 	{
 		name: "beyond the key",
-		reason: "stat of the original compares names without looking at the key's length: with the following bytes in " +
-			"the buffer, when a header is wrong, \"res\" is \"reset\".",
+		reason: "The original's stat compares names without checking the key's length. If a header is wrong, the next " +
+			"bytes in the buffer can make the key \"res\" match \"reset\".",
 		holds: func(b burst, original, ours answer) bool {
 			return b.hasLongStat() && original.end == closed && ours.end == closed
 		},
@@ -87,9 +89,9 @@ var allowances = []allowance{
 	},
 	{
 		name: "order of tokens",
-		reason: "Whether a set with I takes a token that is not the item's is a question of which is younger. The " +
-			"original's tokens are in order among all items, ours among those of one shard. Of one item, and from " +
-			"nowhere else a client should have one, both agree.",
+		reason: "If a set has the flag I and its CAS token differs from the item's, the result depends on which token is " +
+			"newer. The original orders tokens across all items, and ours only within a shard. Both order the tokens " +
+			"of one item alike, and a client should never use another item's token.",
 		holds: func(b burst, original, ours answer) bool {
 			l, r := apart(original.text, ours.text)
 			return tokenWithI(b) && strings.HasPrefix(l, "EX") != strings.HasPrefix(r, "EX")

@@ -70,7 +70,7 @@ func subject(t testing.TB, v version) program {
 		return program{path: overrides[v], original: true}
 	}
 	if overrides[v1618]+overrides[v1645] != "" {
-		t.Skipf("a stand-in is set for the other mode, but none for %s", v)
+		t.Skipf("a substitute binary is set for the other mode, but not for %s", v)
 	}
 	return program{path: testenv.Binary(t), prefix: []string{"memcached", "--compat=" + string(v)}}
 }

@@ -26,7 +26,7 @@ go_redis=v9.24.1
 debian_packages='php-cli php-redis php-laravel-framework php-nrk-predis ruby-sidekiq ruby-redis libhiredis-dev'
 debian_whole='^(php|ruby)'
 
-# The function `have` reports whether a folder holds the contents that the last argument describes, and empties the
+# The function `have` reports whether a folder's contents match the description in the last argument, and empties the
 # folder if not.
 have() {
 	[ "$(cat "$cache/$1/complete" 2>/dev/null)" = "$2" ] && return

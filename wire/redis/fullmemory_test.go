@@ -68,7 +68,7 @@ const hangLimit = 20 * time.Second
 
 func skipUnderRaceDetector(t *testing.T) {
 	if invariant.On {
-		t.Skip("one goroutine does all the work")
+		t.Skip("the test runs in one goroutine, so the race detector would find nothing")
 	}
 }
 

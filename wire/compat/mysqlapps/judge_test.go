@@ -213,10 +213,10 @@ const (
 	routineKeepsState  = "MySQL gives panda's answer once it has compiled its routines again"
 	outerJoinLosesRows = "MySQL gives panda's answer once COALESCE stops it from converting an outer join"
 	forkAgrees         = "the originals disagree, and MariaDB gives panda's answer"
-	eachPartAgrees     = "each table, the variables and the reply are those of one original"
+	eachPartAgrees     = "every table, the variables and the reply each match one of the originals"
 	secondRefuses      = "not judged: 5.7 refuses a REPLACE that deletes a row outside its view"
 	judgeCrashes       = "not judged: the original crashes"
-	undecided          = "not judged: 5.5.9 cannot run the application, and the statement is not about what it lacks"
+	undecided          = "not judged: 5.5.9 cannot run the application, and the statement tests no feature of a later version"
 )
 
 const replacesHiddenRow = 3059 // an error of MySQL 5.7

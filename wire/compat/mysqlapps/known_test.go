@@ -24,12 +24,12 @@ func knownDifference(f *finding) string {
 
 var rules = []rule{
 	{"only panda has EXPLAIN ANALYZE", func(f *finding) bool { return f.says("EXPLAIN ANALYZE") && f.want.code == 1064 }},
-	{"MySQL takes a row for changed if a computed NULL replaces NULL: it counts the row and renews its TIMESTAMP", rewritesNull},
+	{"MySQL treats a row as changed if a computed NULL replaces NULL: it counts the row and updates its TIMESTAMP", rewritesNull},
 	{"a row violates both a unique key and a foreign key", violatesTwoKeys},
-	{"panda names the view, and not the column, that lacks a default for the keyword DEFAULT", func(f *finding) bool {
+	{"if DEFAULT is used for a column without a default, panda's error names the view instead of the column", func(f *finding) bool {
 		return f.got.code == 1423 && f.want.code == 1364 && sameState(f.got, f.want)
 	}},
-	{"MySQL calls a NULL truncated if a temporary table passes it to a NOT NULL column", func(f *finding) bool {
+	{"MySQL reports truncation if a NULL from a temporary table is stored in a NOT NULL column", func(f *finding) bool {
 		return f.got.code == 1048 && f.refusedWith(1265, quotedName.FindString(f.got.text[0])) && f.mentions(`\) SELECT .* GROUP BY `) && sameState(f.got, f.want)
 	}},
 	{"MySQL does not check the ORDER BY of a part of a UNION without LIMIT", func(f *finding) bool {
@@ -51,7 +51,7 @@ var rules = []rule{
 	{"an upsert through a join view reads the other table: panda refuses it with another code", func(f *finding) bool {
 		return f.got.code == 1054 && (f.want.code == 1393 || f.want.code == 1423) && f.says(`^INSERT.* INTO v.* ON DUPLICATE`) && sameState(f.got, f.want)
 	}},
-	{"a statement has two mistakes, and panda reports the one against ONLY_FULL_GROUP_BY", func(f *finding) bool {
+	{"a statement has two errors, and panda reports the ONLY_FULL_GROUP_BY violation", func(f *finding) bool {
 		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1140, 1146, 1250, 1356, 1395, 1463, 1267, 1270, 1271}, f.want.code) && sameState(f.got, f.want)
 	}},
 	{"MySQL cannot use an alias of an outer column in a subquery's ORDER BY or HAVING", func(f *finding) bool {
@@ -60,13 +60,13 @@ var rules = []rule{
 	{"MySQL does not resolve an alias of the outer query in the select list of a subquery in HAVING", func(f *finding) bool {
 		return f.refusedWith(1054, `in 'field list'`) && f.mentions(` AS `+f.refusedName()+`\b.* HAVING .*\(SELECT .*\b`+f.refusedName()+`\b`)
 	}},
-	{"MySQL takes an outer column in the HAVING of a subquery for an item of the outer select list", func(f *finding) bool {
+	{"MySQL resolves an outer column in a subquery's HAVING to an item of the outer select list", func(f *finding) bool {
 		return (f.refusedWith(1052, `'a\d+\.\w+' in (having clause|IN/ALL/ANY)`) || f.refusedWith(1247, `forward reference`)) && f.mentions(`\(SELECT .* HAVING .*a\d+\.`+f.refusedName())
 	}},
 	{"under ONLY_FULL_GROUP_BY, MySQL does not recognize a key that calls INTERVAL() or is computed from a view's column", func(f *finding) bool {
 		return f.refusedWith(1055, ``) && !f.last().advisory && f.mentions(`GROUP BY .*INTERVAL\(|\bv\d+ .*GROUP BY ([\w. ]+, )*([a-z]+_\d+|\w*\()`)
 	}},
-	{"MySQL gives a number in a user variable the default collation, which then does not yield", func(f *finding) bool {
+	{"MySQL gives a number in a user variable the default collation, and does not coerce it to another", func(f *finding) bool {
 		mix := `utf8_general_ci,IMPLICIT|utf8_bin,NONE|collations for`
 		return (f.refusedWith(1267, mix) || f.refusedWith(1270, mix) || f.refusedWith(1271, mix)) && f.mentions(`'-', @i\)|LPAD\(@i,`)
 	}},
@@ -79,13 +79,13 @@ var rules = []rule{
 	{"MySQL stores 0 or '' if an OUT parameter returns NULL to a NOT NULL column of NEW, even in strict mode", func(f *finding) bool {
 		return f.got.code == 1048 && f.earlier(`^CREATE TRIGGER \w+ BEFORE .*CALL p\d+\(([^;]*, )?NEW\.`+quotedName.FindStringSubmatch(f.got.text[0])[1]+`[,)]`)
 	}},
-	{"MySQL does not find a key of GROUP BY in HAVING if it is a view's column and another key has its name", func(f *finding) bool {
+	{"in HAVING, MySQL cannot resolve a GROUP BY key that is a view's column if another key has the same name", func(f *finding) bool {
 		return f.refusedWith(1054, `'a\d+\.\w+' in 'having clause'`) && f.mentions(`GROUP BY [^()]*\.`+f.refusedName()+`\b[^()]*\.`+f.refusedName()+`\b`)
 	}},
-	{"MySQL refuses a UNION of two collations, and panda lets an ENUM, MIN or MAX yield", func(f *finding) bool {
+	{"MySQL refuses a UNION of two collations; panda coerces the collation of an ENUM, MIN or MAX", func(f *finding) bool {
 		return f.refusedWith(1271, `'UNION'`) && f.mentions(`(M(IN|AX)\((a\d+\.)?[sn]\w+\)| ENUM\()`)
 	}},
-	{"a temporary table of MySQL cuts a choice between a signed and an unsigned integer to too few digits", func(f *finding) bool {
+	{"MySQL's temporary table has too few digits for a conditional expression with signed and unsigned branches", func(f *finding) bool {
 		return f.difference == "rows" && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
 			return len(want) > 2 && len(got) > len(want) && strings.Trim(want, "-9") == "" && strings.Trim(got, "-0123456789") == ""
 		})
@@ -113,11 +113,11 @@ var rules = []rule{
 	{"under SQL_BUFFER_RESULT, MySQL computes a summary row's expression from the last group's key", func(f *finding) bool {
 		return f.difference == "rows" && f.got.rows == f.want.rows && f.says(`^SELECT SQL_BUFFER_RESULT .*(COALESCE|IFNULL)\(.* WITH ROLLUP`)
 	}},
-	{"5.7 checks the views below one without CHECK OPTION; panda does not, like 5.5.9", func(f *finding) bool {
+	{"if a view has no CHECK OPTION, 5.7 still checks its underlying views; panda and 5.5.9 do not", func(f *finding) bool {
 		return f.reference.name == "5.7" && f.got.code == 0 && (f.want.code == 1369 || f.says(`^\w+ IGNORE `) && f.want.affected < f.got.affected) &&
 			f.says(`^(INSERT|REPLACE|UPDATE)( IGNORE)?( INTO)? v\d`) && f.earlier(`^CREATE .*VIEW .* FROM v\d+ \w+$`) && f.earlier(`CHECK OPTION$`)
 	}},
-	{"MySQL refuses to compare a column with a view's MIN or MAX of a literal, whose collation yields in panda", func(f *finding) bool {
+	{"MySQL refuses to compare a column with a view's MIN or MAX of a literal; panda coerces the literal's collation", func(f *finding) bool {
 		return f.refusedWith(1267, `IMPLICIT.*COERCIBLE|COERCIBLE.*IMPLICIT`) && f.got.code == 0 && f.earlier(`^CREATE .*VIEW .*M(IN|AX)\(`)
 	}},
 	{"MySQL lets NOT IN see the NULL of a group that HAVING removes", func(f *finding) bool {
@@ -129,15 +129,15 @@ var rules = []rule{
 	}},
 	{"5.7 allows several triggers for one event, and so refuses a repeated one by its name", func(f *finding) bool { return f.got.code == 1235 && f.want.code == 1359 }},
 	{"5.7 refuses a REPLACE that deletes a row outside its view", func(f *finding) bool { return f.want.code == replacesHiddenRow }},
-	{"after a program has written a table without transactions, MySQL's STRICT_TRANS_TABLES accepts invalid values for InnoDB", func(f *finding) bool {
+	{"after a stored program writes to a non-transactional table, MySQL's STRICT_TRANS_TABLES accepts invalid values for InnoDB", func(f *finding) bool {
 		return slices.Contains([]int{1048, 1264, 1265, 1364, 1366, 1406}, f.got.code) && f.want.code == 0 && f.earlier(`STRICT_TRANS_TABLES`) &&
 			f.earlier(`ENGINE=(MEMORY|MyISAM)`) && f.earlier(`^CREATE TRIGGER .*(INSERT|REPLACE|UPDATE|DELETE) `) && f.says(`\), \(`)
 	}},
-	{"if strict mode only warns, MySQL stores 0 for a DECIMAL that text follows; panda stores the number, as without strict mode", func(f *finding) bool {
+	{"if strict mode only warns, MySQL stores 0 for a DECIMAL with trailing text; panda stores the number, as without strict mode", func(f *finding) bool {
 		return f.difference == differentState && f.got.code == 0 && f.want.code == 0 && f.says(`\), \(.*'(9\.99 EUR|1\.2\.3)'`) &&
 			f.earlier(`STRICT_TRANS_TABLES`) && f.earlier(`ENGINE=(MEMORY|MyISAM)`)
 	}},
-	{"a digest in a view has the character set of its reader in MySQL, and that of the view's creator in panda", func(f *finding) bool {
+	{"MD5() in a view uses the reading session's character set in MySQL, and the creating session's in panda", func(f *finding) bool {
 		return f.got.code == 1267 && f.want.code == 0 && f.earlier(`^CREATE .*VIEW .*MD5\(`) && f.earlier(`^SET NAMES latin1`)
 	}},
 	{"in a multi-table UPDATE, MySQL stores zero for the DEFAULT of a column with DEFAULT CURRENT_TIMESTAMP", func(f *finding) bool {

@@ -8,7 +8,7 @@ import (
 
 // The reasons that other servers give for the difference in a shrunk script.
 const (
-	firstAgrees    = "the shrunk script needs nothing of 5.7, and 5.5.9 gives panda's answer"
+	firstAgrees    = "the shrunk script uses no 5.7 feature, and 5.5.9 gives panda's answer"
 	refusalsDiffer = "not judged: the originals refuse a query for different reasons"
 )
 
@@ -23,7 +23,7 @@ func (b *bench) explainShrunk(f *finding) string {
 			return "a statement names a missing table and has a second mistake, which PREPARE reports"
 		}
 		if f.suspect.method != cached && differsInTrailingZeros(f) {
-			return "a cursor or another plan pads a choice between DECIMALs of different scales with zeros"
+			return "a cursor or a different plan adds trailing zeros to a conditional expression whose DECIMAL branches differ in scale"
 		}
 		return ""
 	}
@@ -72,7 +72,7 @@ var shrunkRules = []rule{
 	{"MySQL leaves a cursor open if an EXIT handler ends its block", func(f *finding) bool {
 		return f.refusedWith(1325, ``) && f.earlier(`EXIT HANDLER .* CURSOR FOR `)
 	}},
-	{"the number of trailing zeros differs in a choice between DECIMALs of different scales", differsInTrailingZeros},
+	{"trailing zeros differ in a conditional expression whose DECIMAL branches differ in scale", differsInTrailingZeros},
 	{"5.5.9 reserves more ids for a multi-row INSERT that calls a function; panda follows 5.7", func(f *finding) bool {
 		return f.witness != nil && f.got.insertID < f.want.insertID && f.got.insertID == f.testimony.insertID && f.earlier(`^(INSERT|REPLACE) .*\bf\d+\(`) &&
 			sameState(f.got.withoutVariables(), f.testimony.withoutVariables())
@@ -86,7 +86,7 @@ var shrunkRules = []rule{
 	{"5.5.9 cannot read a view that is sorted by a constant or by a position", func(f *finding) bool {
 		return (f.refusedWith(1356, ``) || f.refusedWith(1054, `'\d+' in 'order clause'`)) && f.earlier(`^CREATE .*VIEW .*( \d+ AS \w+.* ORDER BY|ORDER BY.* \d\b)`)
 	}},
-	{"MySQL takes the alias in a subquery's ORDER BY for the outer item of the same name", func(f *finding) bool {
+	{"MySQL resolves an alias in a subquery's ORDER BY to the outer item of the same name", func(f *finding) bool {
 		return f.refusedWith(1247, `forward reference`) && f.mentions(`ORDER BY `+f.refusedName()+`\b[^()]*\).* AS `+f.refusedName())
 	}},
 	{"under ONLY_FULL_GROUP_BY, 5.5.9 refuses the MIN or MAX that it makes of ANY or ALL", func(f *finding) bool {
@@ -158,7 +158,7 @@ var shrunkRules = []rule{
 	{"MySQL lets ALL see the NULL of a row that HAVING removes", func(f *finding) bool {
 		return f.got.code == f.want.code && len(f.want.without(f.got.reply)) == 0 && f.got.rows > f.want.rows && f.says(`(NOT IN|<> ALL) \(SELECT .* HAVING `)
 	}},
-	{"after a search past the end of a MyISAM index, MySQL's HANDLER reads on from another row", func(f *finding) bool {
+	{"after a search past the end of a MyISAM index, MySQL's HANDLER continues from a different row", func(f *finding) bool {
 		return f.says(`^HANDLER .* (NEXT|PREV)`) && f.got.code == 0 && f.got.rows == 0 && f.earlier(`ENGINE=MyISAM`) && f.earlier(`^HANDLER .*[<>]`)
 	}},
 	{"MySQL refuses an INSERT through a join view because of the table that it does not change", func(f *finding) bool {

@@ -15,8 +15,8 @@ import (
 
 // clientTestFailures are the tests of mysql_client_test that pass on MySQL 5.5.9 and fail on panda.
 var clientTestFailures = map[string]string{
-	"test_bug4079":        "an error before the first row is the answer to EXECUTE; 5.5.9 sends the columns first",
-	"test_bug15510":       "warnings are counted in the packet after the rows, not also in the one after the columns",
+	"test_bug4079":        "panda answers EXECUTE with only the error if it occurs before the first row; 5.5.9 sends the columns first",
+	"test_bug15510":       "the warning count is in the packet after the rows, but not in the packet after the columns",
 	"test_bug32265":       "an empty table alias counts as no alias",
 	"test_ps_query_cache": "there is no query cache",
 }

@@ -116,7 +116,7 @@ const (
 	twoPhase
 )
 
-// The method `together` returns a transaction that has some steps within a transfer.
+// The method `together` returns a transaction that runs the given steps between the statements of a transfer.
 func (s *shop) together(random *rand.Rand, b bracket, steps ...step) *transaction {
 	x, outer := &transaction{}, s.newStep(random, transfer)
 	around := s.add(x, outer)

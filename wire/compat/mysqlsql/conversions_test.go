@@ -58,16 +58,16 @@ var knownConversions = []struct{ reason, pattern string }{
 	{"MySQL wraps an unsigned integer into a signed one of the same size", `^insert .*: (4294967295 as int\(5\) zerofill to int|\d{19,} as bigint unsigned to bigint)$`},
 	{"MySQL does not check the range between two DOUBLE columns", `: (1e308|1e15|\d{14}) as double to double\(10,3\)$`},
 	{"MySQL keeps the length of a long value modulo 256", `: (repeat|concat).* as (text|blob).* to tiny(text|blob)`},
-	{"MySQL overflows a signed integer on the way", `: (3e38|1e308|9{20}\.9+|'9{20}') as .* to (\w*int|bit|year|decimal)`},
+	{"MySQL overflows a signed integer during the conversion", `: (3e38|1e308|9{20}\.9+|'9{20}') as .* to (\w*int|bit|year|decimal)`},
 	{"panda validates bytes that become TEXT, as 5.7 does", `^insert .* as (bit|\w*binary|\w*blob).* to \w*text charset utf8$`},
-	{"panda reads a date or time as a DECIMAL by all its digits, as 5.7 does", `^insert .* as (date|time).* to decimal`},
+	{"panda uses all digits when it converts a date or time to DECIMAL, as 5.7 does", `^insert .* as (date|time).* to decimal`},
 	{"panda takes the time of day from a number with a date, as 5.7 does", `^insert .*: 20100304050607 as \w+ to time$`},
 	{"MySQL's strict mode overlooks trailing characters in TEXT and BLOB", `^alter STRICT.*: '(12.+|2010-03-04)' as (text|blob) to decimal`},
 	{"MySQL's strict mode overlooks some strings that are not integers or members", `STRICT.*: ('1\.5'|'1e3'|.* charset ucs2)( as \w+\(\d+\))? to (bit|enum)`},
 	{"MySQL's strict mode refuses to cut trailing spaces", `STRICT.*: ('ab +' as varchar.* to varchar\(4\)|concat.* ucs2)$`},
-	{"a negative fraction is rounded before or after its range is checked", `STRICT.*: -0\.4 as .*(zerofill|unsigned|year)$`},
-	{"a number is cut to four characters from another notation", `^insert : 1e-10 as float to \w+\(4\)$`},
-	{"both refuse, and the value has two faults", `STRICT.*: '-838:59:59' as time to float.* zerofill$`},
+	{"the servers differ in whether they round a negative fraction before the range check", `STRICT.*: -0\.4 as .*(zerofill|unsigned|year)$`},
+	{"the servers format a number in different notations before they truncate it to four characters", `^insert : 1e-10 as float to \w+\(4\)$`},
+	{"both servers refuse a value that is invalid in two ways", `STRICT.*: '-838:59:59' as time to float.* zerofill$`},
 }
 
 // TestConversions copies the values of every column type to every other, by INSERT ... SELECT and by ALTER TABLE.

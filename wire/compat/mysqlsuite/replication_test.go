@@ -18,7 +18,7 @@ import (
 
 var (
 	rewrite = flag.Bool("rewrite", false, "record which rpl and binlog tests pass on real servers")
-	formats = flag.String("formats", "all", "all: run a test in every binlog format that it passes in; one: in one of them")
+	formats = flag.String("formats", "all", "all: run each test in every binlog format in which it passes; one: use only one of those formats")
 )
 
 const replicationList = "testdata/replication.txt"

@@ -20,7 +20,7 @@ const hangAfter = 3 * time.Minute
 // capMemory limits the heap of the servers that the test starts, as a cgroup of capMB megabytes would.
 func capMemory(t *testing.T, capMB int) {
 	if _, err := os.Stat("/proc/self/status"); err != nil || invariant.On {
-		t.Skip("needs Linux, and a build without the race detector's memory")
+		t.Skip("needs Linux, and a build without the race detector, which uses extra memory")
 	}
 	const programMB = 30
 	t.Setenv("GOMEMLIMIT", fmt.Sprint((capMB-programMB)*9/10, "MiB"))

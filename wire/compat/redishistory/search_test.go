@@ -161,7 +161,7 @@ func (r *request) isRead() bool {
 
 func (x *search) describe(s *state) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "the longest order ends with the keys %q of two databases as %q, and blocked clients %v", keyNames, s.values, []byte(s.blocked))
+	fmt.Fprintf(&b, "after the longest order found, the keys %q in the two databases hold %q, and the blocked clients are %v", keyNames, s.values, []byte(s.blocked))
 	candidates, _ := x.candidates(s)
 	for client, c := range x.history.clients {
 		at := s.clients[client]

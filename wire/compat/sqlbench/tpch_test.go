@@ -18,7 +18,7 @@ import (
 )
 
 var (
-	scale        = flag.Float64("scale", 0.1, "TestTPCH: the size of the data; 1 has six million line items")
+	scale        = flag.Float64("scale", 0.1, "scale factor for TestTPCH; 1 gives six million line items")
 	queryPattern = flag.String("queries", "", "TestTPCH runs only the queries whose names (Q01 to Q22) match this pattern")
 	keptData     = flag.String("data", "", "TestTPCH keeps the loaded data directories below this directory, and uses them again")
 	rounds       = flag.Int("rounds", 3, "measurements of each query or workload")

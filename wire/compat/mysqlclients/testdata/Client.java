@@ -1,6 +1,6 @@
 import java.sql.*;
 
-/** Talks to a MySQL server as JDBC's users do, and prints what it sees. */
+/** Runs typical JDBC calls against a MySQL server, and prints the results. */
 public class Client {
   static void show(String title, Object... things) {
     StringBuilder b = new StringBuilder(title + ":");
@@ -40,7 +40,7 @@ public class Client {
         s.execute("DROP DATABASE IF EXISTS java");
         s.execute("CREATE DATABASE java CHARACTER SET utf8");
         c.setCatalog("java");
-        s = c.createStatement(); // one from before goes back to no database
+        s = c.createStatement(); // a statement created before setCatalog would run with no default database
         s.execute("CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(20) NOT NULL, amount DECIMAL(8,2), ratio DOUBLE, born DATE, at DATETIME, flag BIT(1), text TEXT, big BIGINT UNSIGNED, UNIQUE KEY (name))");
         PreparedStatement p = c.prepareStatement("INSERT INTO t (name, amount, ratio, born, at, flag, text, big) VALUES (?, ?, ?, ?, ?, ?, ?, ?)", Statement.RETURN_GENERATED_KEYS);
         for (int i = 0; i < 3; i++) {
@@ -62,7 +62,7 @@ public class Client {
         q.setInt(1, 1);
         rows("prepared", q.executeQuery());
         q = c.prepareStatement("SELECT 1 + 1, NULL, id = 2, -id, LENGTH(name), big FROM t");
-        q.setFetchSize(1); // the rows lie in a table, whose columns have other types
+        q.setFetchSize(1); // a cursor stores the rows in a temporary table, which changes the column types
         rows("kept apart", q.executeQuery());
         failing("duplicate", s, "INSERT INTO t (name) VALUES ('Zo\u00eb1')");
         failing("syntax", s, "SELEC 1");

@@ -1,4 +1,4 @@
-"""Makes a schema, reads it back and works on it at a MySQL server's Unix socket as SQLAlchemy does, and prints what it sees."""
+"""Creates, inspects and uses a MySQL schema with SQLAlchemy over a Unix socket, and prints the results."""
 import datetime
 import decimal
 import enum

@@ -1,4 +1,4 @@
-// Talks to a MySQL server at a Unix socket as mysql2's users do, and prints what it sees.
+// Runs typical mysql2 calls against a MySQL server on a Unix socket, and prints the results.
 const mysql = require("mysql2/promise");
 
 function show(title, ...things) {

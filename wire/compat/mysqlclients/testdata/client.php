@@ -1,5 +1,5 @@
 <?php
-// Talks to a MySQL server at a Unix socket as PHP's users do, by mysqli and by PDO, and prints what it sees.
+// Runs typical mysqli and PDO calls against a MySQL server on a Unix socket, and prints the results.
 function show($title, ...$things) {
     echo $title, ': ', json_encode($things, JSON_UNESCAPED_UNICODE | JSON_PARTIAL_OUTPUT_ON_ERROR | JSON_PRESERVE_ZERO_FRACTION), "\n";
 }

@@ -1,4 +1,4 @@
-# Talks to a MySQL server at a Unix socket as users of DBD::mysql do, and prints what it sees.
+# Runs typical DBD::mysql calls against a MySQL server on a Unix socket, and prints the results.
 use strict;
 use warnings;
 use DBI;

@@ -1,4 +1,4 @@
-"""Talks to a MySQL server at a Unix socket as PyMySQL's users do, and prints what it sees."""
+"""Runs typical PyMySQL calls against a MySQL server on a Unix socket, and prints the results."""
 import datetime
 import decimal
 import sys

@@ -1,4 +1,4 @@
-# Makes a schema and works on it at a MySQL server's Unix socket as Rails does, with ActiveRecord, and prints what it sees.
+# Creates and uses a MySQL schema with ActiveRecord (Rails) over a Unix socket, and prints the results.
 require 'active_record'
 require 'stringio'
 

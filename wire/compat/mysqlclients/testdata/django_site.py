@@ -1,4 +1,4 @@
-"""Makes a schema and works on it at a MySQL server's Unix socket as Django does, and prints what it sees."""
+"""Creates and uses a MySQL schema with Django over a Unix socket, and prints the results."""
 import collections
 import collections.abc
 import datetime

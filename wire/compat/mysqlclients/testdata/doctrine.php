@@ -1,5 +1,5 @@
 <?php
-// Makes a schema and works on it at a MySQL server's Unix socket as Symfony does, with Doctrine, and prints what it sees.
+// Creates and uses a MySQL schema with Doctrine (Symfony) over a Unix socket, and prints the results.
 error_reporting(E_ALL & ~E_DEPRECATED & ~E_USER_DEPRECATED);
 require '/usr/share/php/Doctrine/ORM/autoload.php';
 

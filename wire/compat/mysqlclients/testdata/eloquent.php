@@ -1,5 +1,5 @@
 <?php
-// Makes a schema and works on it at a MySQL server's Unix socket as Laravel does, with Eloquent, and prints what it sees.
+// Creates and uses a MySQL schema with Eloquent (Laravel) over a Unix socket, and prints the results.
 error_reporting(E_ALL & ~E_DEPRECATED);
 require '/usr/share/php/Illuminate/Database/autoload.php';
 require '/usr/share/php/Illuminate/Events/autoload.php';

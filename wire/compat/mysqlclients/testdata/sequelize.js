@@ -1,5 +1,5 @@
-// Works on a MySQL server at a Unix socket with Sequelize, as its users do, and prints its statements and what it sees.
-process.removeAllListeners('warning'); // which say that the server is old
+// Runs typical Sequelize calls against a MySQL server on a Unix socket, and prints its statements and the results.
+process.removeAllListeners('warning'); // suppress warnings about the old server version
 const { Sequelize, DataTypes, Op, QueryTypes, Transaction } = require('sequelize');
 const show = (t, v) => console.log('== ' + t + ': ' + JSON.stringify(v, (k, x) => typeof x === 'bigint' ? String(x) : x));
 const attempt = async (t, f) => { try { show(t, await f()); } catch (e) { console.log('!! ' + t + ': ' + e.name + ' ' + e.message + ' ' + (e.parent ? e.parent.errno + e.parent.sqlState : '') + (e.fields ? JSON.stringify(e.fields) : '') + (e.index || '') + (e.table || '')); } };

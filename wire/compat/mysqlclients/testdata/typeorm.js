@@ -1,7 +1,7 @@
-// Works on a MySQL server at a Unix socket with TypeORM, as its users do: makes, reads and changes its schema, and prints its statements and what it sees.
+// Runs typical TypeORM calls against a MySQL server on a Unix socket: creates, reads and changes its schema, and prints its statements and the results.
 require('reflect-metadata');
 const { DataSource, EntitySchema, Table, TableColumn, TableIndex, TableForeignKey } = require('typeorm');
-const say = t => console.log(t.replace(/#sql-\w+/g, '#sql-N')); // the name of a table that was being made
+const say = t => console.log(t.replace(/#sql-\w+/g, '#sql-N')); // mask the generated names of temporary DDL tables
 const show = (l, v) => say(l + ': ' + JSON.stringify(v));
 const Author = new EntitySchema({ name: 'Author', tableName: 'authors', columns: {
   id: { type: 'int', primary: true, generated: true, unsigned: true },

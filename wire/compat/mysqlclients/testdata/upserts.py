@@ -1,4 +1,4 @@
-"""Asks a MySQL server at a Unix socket how many rows an INSERT concerned, and for its number, as frameworks do that rely on both."""
+"""Prints the affected-row count and insert id of upserts over a MySQL Unix socket. Frameworks rely on both."""
 import sys
 
 import pymysql

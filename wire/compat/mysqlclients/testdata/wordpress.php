@@ -1,5 +1,5 @@
 <?php
-// Installs WordPress, as Debian packs it, on a MySQL server and works with it as a site does, and prints what it sees.
+// Installs Debian's WordPress on a MySQL server, runs typical site operations, and prints the results.
 // WORDPRESS is the folder that the package was unpacked in.
 error_reporting(E_ALL & ~E_DEPRECATED);
 $_SERVER += ['HTTP_HOST' => 'blog.test', 'SERVER_PROTOCOL' => 'HTTP/1.1', 'REQUEST_METHOD' => 'GET', 'REQUEST_URI' => '/'];
@@ -31,7 +31,7 @@ show('schema is as it should be', dbDelta(wp_get_db_schema('all'), false));
 wp_set_current_user(1);
 $category = wp_insert_term('News ż', 'category', ['description' => "it's new"]);
 for ($i = 1; $i <= 12; $i++) {
-    // The most used terms have different counts: in which order equal ones come, the server decides anew each time.
+    // Give the most used terms different counts, because the order of ties is not deterministic.
     $id = wp_insert_post(['post_title' => "Post $i with Żółw", 'post_content' => "Some text $i <b>'quoted' \\ %</b>", 'post_status' => $i % 4 ? 'publish' : 'draft', 'post_author' => 1,
         'post_date' => sprintf('2010-%02d-03 04:05:06', $i), 'post_category' => [$category['term_id'] ?? 1], 'tags_input' => ["tag$i", $i > 2 ? 'all' : 'first'], 'meta_input' => ['price' => $i * 1.5, 'color' => $i % 2 ? 'red' : 'blue']]);
     wp_insert_comment(['comment_post_ID' => $id, 'comment_content' => "Comment $i", 'comment_author' => "Author $i", 'comment_approved' => $i % 3 ? 1 : 0, 'comment_date' => '2010-01-01 00:00:00']);

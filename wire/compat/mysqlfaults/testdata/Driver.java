@@ -2,7 +2,7 @@ import java.io.*;
 import java.sql.*;
 import java.util.*;
 
-// Executes the calls that drivers_test.go describes with Connector/J. The pool validates and resets as HikariCP does.
+// Uses Connector/J to execute the calls described in drivers_test.go. The pool validates and resets as HikariCP does.
 public class Driver {
     static final Map<String, Connection> pool = new HashMap<>();
     static String settings;

@@ -1,4 +1,4 @@
-// Executes the calls that drivers_test.go describes with mysql2 and its pool.
+// Uses mysql2 and its pool to execute the calls described in drivers_test.go.
 const fs = require("fs");
 const mysql = require("mysql2/promise");
 const readline = require("readline");

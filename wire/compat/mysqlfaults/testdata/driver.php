@@ -1,5 +1,5 @@
 <?php
-// Executes the calls that drivers_test.go describes with PDO. Its persistent connections are the pool.
+// Uses PDO to execute the calls described in drivers_test.go. Its persistent connections are the pool.
 $options = [PDO::ATTR_ERRMODE => PDO::ERRMODE_EXCEPTION, PDO::ATTR_EMULATE_PREPARES => $argv[1] == "emulated", PDO::ATTR_PERSISTENT => true,
     PDO::MYSQL_ATTR_LOCAL_INFILE => true];
 

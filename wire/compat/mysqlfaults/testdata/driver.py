@@ -1,4 +1,4 @@
-"""Executes the calls that drivers_test.go describes with mysqlclient. The pool pings first, as SQLAlchemy's can."""
+"""Uses mysqlclient to execute the calls described in drivers_test.go. The pool pings first, as SQLAlchemy's can."""
 import sys
 
 import MySQLdb

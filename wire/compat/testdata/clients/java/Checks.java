@@ -1,7 +1,7 @@
 import java.util.Objects;
 import java.util.concurrent.Callable;
 
-/** Counts and prints what a client's tests check. */
+/** Counts and prints the results of a client's checks. */
 final class Checks {
     private int passed;
     private int failed;
@@ -22,7 +22,7 @@ final class Checks {
         check(Objects.equals(got, want), what);
     }
 
-    /** Wants an exception that says, in itself or in a cause, what a part says. */
+    /** Expects an exception whose message, or that of one of its causes, contains {@code part}. */
     void refused(Callable<?> call, String part, String what) {
         try {
             System.out.println("# returned " + call.call());
@@ -39,7 +39,7 @@ final class Checks {
         }
     }
 
-    /** Waits until a call returns what is wanted, for at most ten seconds. */
+    /** Waits until a call returns the expected value, for at most ten seconds. */
     void becomes(Object want, Callable<?> call, String what) throws Exception {
         long end = System.nanoTime() + 10_000_000_000L;
         while (!Objects.equals(call.call(), want) && System.nanoTime() < end) {

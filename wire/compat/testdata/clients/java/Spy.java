@@ -16,18 +16,18 @@ import net.spy.memcached.transcoders.SerializingTranscoder;
 import net.spy.memcached.transcoders.Transcoder;
 
 /**
- * A client of spymemcached: Spy HOST PORT text|binary [USER PASSWORD].
+ * Tests a server with spymemcached: Spy HOST PORT text|binary [USER PASSWORD].
  *
- * <p>It does what its users do and checks each answer, prints a line for each check, and last how
- * many passed. When it has stored client:ready, the driver (languages_test.go) stores driver:...,
- * driver:ready last; and in the end it looks at client:..., all by the other protocol.
+ * <p>It makes typical calls and prints one line per check, then the number that passed. After it stores
+ * client:ready, the driver (languages_test.go) stores the driver:... keys, ending with driver:ready.
+ * Finally the driver checks the client:... keys. The driver always uses the other protocol.
  */
 final class Spy {
     private final Checks checks = new Checks();
     private final MemcachedClient c;
     private final boolean binary;
 
-    /** Values with the flags that users of other clients gave them. */
+    /** Passes values and flags through unchanged, for exchange with other clients. */
     private static final Transcoder<CachedData> RAW = new Transcoder<>() {
         @Override
         public boolean asyncDecode(CachedData d) {
@@ -124,7 +124,7 @@ final class Spy {
         checks.equal(c.incr("nobody", 1), -1L, "incr of what is not there");
         checks.equal(raw("counter"), "0" + " ".repeat(12) + " flags 0", "a counter is text, as long as it once was");
         yes(c.set("letters", 0, "abc"), "set of letters");
-        if (binary) { // by which the client does not say why
+        if (binary) { // with the binary protocol, the client does not report the reason
             checks.equal(c.asyncIncr("letters", 1).get(), -1L, "incr of letters is refused");
         } else {
             checks.refused(() -> c.asyncIncr("letters", 1).get(), "non-numeric", "incr of letters is refused");
@@ -159,7 +159,7 @@ final class Spy {
         checks.check(all, "two hundred gets at once, which it merges");
     }
 
-    // An expiry of n seconds comes after n-1 to n of them.
+    // An item with a TTL of n seconds expires after n-1 to n seconds.
     private void expiry() throws Exception {
         yes(c.set("brief", 3, "x"), "set with an expiry");
         checks.equal(c.get("brief"), "x", "get before it");

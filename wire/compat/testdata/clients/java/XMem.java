@@ -16,18 +16,18 @@ import net.rubyeye.xmemcached.transcoders.SerializingTranscoder;
 import net.rubyeye.xmemcached.transcoders.Transcoder;
 
 /**
- * A client of xmemcached: XMem HOST PORT text|binary.
+ * Tests a server with xmemcached: XMem HOST PORT text|binary.
  *
- * <p>It does what its users do and checks each answer, prints a line for each check, and last how
- * many passed. When it has stored client:ready, the driver (languages_test.go) stores driver:...,
- * driver:ready last; and in the end it looks at client:..., all by the other protocol.
+ * <p>It makes typical calls and prints one line per check, then the number that passed. After it stores
+ * client:ready, the driver (languages_test.go) stores the driver:... keys, ending with driver:ready.
+ * Finally the driver checks the client:... keys. The driver always uses the other protocol.
  */
 final class XMem {
     private final Checks checks = new Checks();
     private final MemcachedClient c;
     private final boolean binary;
 
-    /** Values with the flags that users of other clients gave them. */
+    /** Passes values and flags through unchanged, for exchange with other clients. */
     private static final class Raw extends BaseSerializingTranscoder implements Transcoder<CachedData> {
         @Override
         public CachedData encode(CachedData d) {
@@ -69,7 +69,7 @@ final class XMem {
         SerializingTranscoder plain = new SerializingTranscoder(4 << 20);
         plain.setCompressionThreshold(1 << 30);
         builder.setTranscoder(plain);
-        builder.setConnectionPoolSize(1); // of more, one overtakes another
+        builder.setConnectionPoolSize(1); // with several connections, requests could be reordered
         c = builder.build();
         c.setOpTimeout(10_000);
         c.setEnableHeartBeat(false);
@@ -159,7 +159,7 @@ final class XMem {
         checks.check(right, "gets of many");
     }
 
-    // An expiry of n seconds comes after n-1 to n of them.
+    // An item with a TTL of n seconds expires after n-1 to n seconds.
     private void expiry() throws Exception {
         checks.equal(c.set("brief", 3, "x"), true, "set with an expiry");
         checks.equal(c.get("brief"), "x", "get before it");

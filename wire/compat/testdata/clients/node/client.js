@@ -1,12 +1,11 @@
-// A client of memjs:
+// Tests a server with memjs:
 //
 //	client.js HOST PORT [USER PASSWORD]
 //
-// It does what its users do and checks each answer, prints a line for each check,
-// and last how many passed. When it has stored client:ready, the driver
-// (languages_test.go) stores driver:..., driver:ready last; and in the end it looks at
-// client:..., all by the other protocol. With a user, where there is no text
-// protocol, it reads what python/client.py left.
+// It makes typical calls and prints one line per check, then the number that passed. After it stores
+// client:ready, the driver (languages_test.go) stores the driver:... keys, ending with driver:ready.
+// Finally the driver checks the client:... keys. The driver always uses the other protocol.
+// Authentication disables the text protocol, so with a user this program reads the keys of python/client.py.
 'use strict';
 
 const memjs = require('memjs');
@@ -101,7 +100,7 @@ async function sooner(c, key, want) {
   return text(c, key);
 }
 
-// An expiry of n seconds comes after n-1 to n of them.
+// An item with a TTL of n seconds expires after n-1 to n seconds.
 async function expiry(c) {
   equal(await c.set('brief', 'x', { expires: 3 }), true, 'set with an expiry');
   equal(await text(c, 'brief'), 'x', 'get before it');

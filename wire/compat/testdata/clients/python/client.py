@@ -1,12 +1,11 @@
-"""A client of python-binary-memcached:
+"""Tests a server with python-binary-memcached:
 
     client.py HOST PORT [USER PASSWORD]
 
-It does what its users do and checks each answer, prints a line for each check,
-and last how many passed. When it has stored client:ready, the driver
-(languages_test.go) stores driver:..., driver:ready last; and in the end it looks at
-client:..., all by the other protocol. With a user, where there is no text protocol,
-another client reads what it leaves.
+It makes typical calls and prints one line per check, then the number that passed. After it stores
+client:ready, the driver (languages_test.go) stores the driver:... keys, ending with driver:ready.
+Finally the driver checks the client:... keys. The driver always uses the other protocol.
+Authentication disables the text protocol, so with a user another client reads this program's keys.
 """
 
 import logging
@@ -122,7 +121,7 @@ def sooner(c, key, want):
     return c.get(key)
 
 
-# An expiry of n seconds comes after n-1 to n of them.
+# An item with a TTL of n seconds expires after n-1 to n seconds.
 def expiry(c):
     equal(c.set("brief", "x", time=3), True, "set with an expiry")
     equal(c.get("brief"), "x", "get before it")
@@ -178,7 +177,7 @@ def main():
     if who:
         authentication(server, *who)
     else:
-        # The client goes on without a password where the server asks for none.
+        # The client continues without authentication if the server does not require it.
         equal(bmemcached.Client([server], "user", "password").set("value", "x"), True, "a password that nobody asks for")
     c = bmemcached.Client([server], *who, socket_timeout=10)
     storing(c)

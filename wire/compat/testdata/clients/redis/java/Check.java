@@ -23,7 +23,7 @@ import redis.clients.jedis.params.SetParams;
 import redis.clients.jedis.params.XReadGroupParams;
 import redis.clients.jedis.StreamEntryID;
 
-/** What people do with Jedis, Lettuce, Redisson's locks and Spring's sessions: Check host port. It prints the answers. */
+/** Exercises typical uses of Jedis, Lettuce, Redisson's locks and Spring's sessions: Check host port. It prints the answers. */
 public class Check {
   static void say(String what, Object answer) { System.out.println(what + ": " + answer); }
 

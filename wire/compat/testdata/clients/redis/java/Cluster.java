@@ -5,7 +5,7 @@ import redis.clients.jedis.JedisCluster;
 import redis.clients.jedis.JedisPubSub;
 import redis.clients.jedis.exceptions.JedisClusterOperationException;
 
-/** What people do with Jedis's client of Redis Cluster, each answer checked: Cluster host port. It prints how many checks there were. */
+/** Checks typical uses of Jedis's Redis Cluster client: Cluster host port. It prints the number of checks. */
 public class Cluster {
   static int checks;
 

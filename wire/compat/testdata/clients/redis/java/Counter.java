@@ -9,7 +9,7 @@ import org.redisson.config.Config;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.JedisSentineled;
 
-/** Counts through Sentinel with Jedis, Lettuce or Redisson, see package redissentinel: Counter name. */
+/** Increments a counter through Sentinel with Jedis, Lettuce or Redisson (see package redissentinel): Counter name. */
 public class Counter {
     static final String[] sentinels = System.getenv("SENTINELS").split(",");
     static final String password = System.getenv("PASSWORD"), sentinelPassword = System.getenv("SENTINEL_PASSWORD");

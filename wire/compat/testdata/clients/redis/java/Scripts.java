@@ -1,4 +1,4 @@
-// Redisson's objects that consist of scripts: Scripts host port. It prints the answers.
+// Exercises the Redisson objects that are implemented with Lua scripts: Scripts host port. It prints the answers.
 import static java.util.concurrent.TimeUnit.HOURS;
 
 import java.time.Duration;

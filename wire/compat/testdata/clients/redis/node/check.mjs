@@ -1,5 +1,5 @@
-// What people do with ioredis, node-redis and BullMQ, each answer checked: check.mjs host port. It
-// prints how many checks there were.
+// Checks typical uses of ioredis, node-redis and BullMQ: check.mjs host port. It
+// prints the number of checks.
 import assert from 'node:assert/strict';
 import Redis from 'ioredis';
 import { createClient } from 'redis';

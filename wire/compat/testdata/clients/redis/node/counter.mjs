@@ -1,4 +1,4 @@
-// Counts through Sentinel with ioredis or node-redis, see package redissentinel: counter.mjs name.
+// Increments a counter through Sentinel with ioredis or node-redis (see package redissentinel): counter.mjs name.
 import { setTimeout } from 'node:timers/promises';
 import Redis from 'ioredis';
 import { createSentinel } from 'redis';

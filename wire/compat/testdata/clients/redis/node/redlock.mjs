@@ -1,4 +1,4 @@
-// What people do with Redlock: redlock.mjs host port. It prints the answers.
+// Exercises typical uses of Redlock: redlock.mjs host port. It prints the answers.
 import Redis from 'ioredis';
 import Redlock from 'redlock';
 

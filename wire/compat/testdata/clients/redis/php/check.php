@@ -1,5 +1,5 @@
 <?php
-// What people do with phpredis, Predis and Laravel's queues: check.php host port. It prints the answers.
+// Exercises typical uses of phpredis, Predis and Laravel's queues: check.php host port. It prints the answers.
 [$host, $port] = [$argv[1], (int) $argv[2]];
 require_once 'Illuminate/Queue/autoload.php';
 require_once 'Illuminate/Redis/autoload.php';

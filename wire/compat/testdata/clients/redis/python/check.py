@@ -1,4 +1,4 @@
-"""What people do with redis-py and RQ, each answer checked: check.py host port. It prints how many checks there were."""
+"""Checks typical uses of redis-py and RQ: check.py host port. It prints the number of checks."""
 
 import sys
 import threading

@@ -1,4 +1,4 @@
-"""What people do with redis-py's client of Redis Cluster, each answer checked: cluster.py host port."""
+"""Checks typical uses of redis-py's Redis Cluster client: cluster.py host port."""
 
 import sys
 

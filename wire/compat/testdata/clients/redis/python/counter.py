@@ -1,4 +1,4 @@
-"""Counts through Sentinel with redis-py, see package redissentinel: counter.py name."""
+"""Increments a counter through Sentinel with redis-py (see package redissentinel): counter.py name."""
 
 import os
 import sys

@@ -20,7 +20,7 @@ def record(name, *numbers):
 
 
 def start_rq():
-    """RQ does not run a job again whose worker lost its connection: it fails the job, which Retry then repeats."""
+    """If a worker loses its connection, RQ marks its job as failed. Retry then runs the job again."""
     import redis
     import rq
 

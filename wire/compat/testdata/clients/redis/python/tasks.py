@@ -1,4 +1,4 @@
-"""What people do with Celery: tasks.py host port. It prints the answers."""
+"""Exercises typical uses of Celery: tasks.py host port. It prints the answers."""
 
 import sys
 

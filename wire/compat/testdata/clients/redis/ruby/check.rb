@@ -1,4 +1,4 @@
-# What people do with redis-rb and Sidekiq: check.rb host port. It prints the answers.
+# Exercises typical uses of redis-rb and Sidekiq: check.rb host port. It prints the answers.
 ENV['HOST'], ENV['PORT'] = ARGV
 require 'redis'
 require_relative 'worker'

@@ -1,4 +1,4 @@
-# Counts through Sentinel with redis-rb, see package redissentinel: counter.rb name.
+# Increments a counter through Sentinel with redis-rb (see package redissentinel): counter.rb name.
 require 'redis'
 
 sentinels = ENV.fetch('SENTINELS').split(',').map { |a| { host: a.split(':')[0], port: a.split(':')[1].to_i, password: ENV['SENTINEL_PASSWORD'] } }

@@ -7,7 +7,7 @@ Sidekiq.configure_server do |c|
   c.options[:average_scheduled_poll_interval] = 1
 end
 
-# Adder tells what it computed.
+# Adder pushes each sum onto the list "sums".
 class Adder
   include Sidekiq::Worker
   sidekiq_options retry: 2
