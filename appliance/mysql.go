@@ -110,9 +110,13 @@ func (n *Node) drainMySQL() {
 }
 
 // checkMySQL validates MySQL's options as far as is possible while another process holds the data directory.
-func checkMySQL(c *config.MySQL) (err error) {
-	if c.DataDir != "" {
-		_, err = mysqld.ReadBeside(c)
+func checkMySQL(c *config.MySQL) error {
+	if c.DataDir == "" {
+		return nil
+	}
+	options, err := mysqld.ReadBeside(c)
+	if err == nil && options.InitFile != "" {
+		_, err = os.ReadFile(options.InitFile)
 	}
 	return err
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/access"
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire/redis"
 	"github.com/pandabeardb/panda/wire/redis/conf"
@@ -160,7 +161,7 @@ func replicaTLS(set *conf.Set, host string) (*tls.Config, error) {
 		cert, key = set.Text("tls-cert-file"), set.Text("tls-key-file")
 	}
 	if cert != "" {
-		own, err := tls.LoadX509KeyPair(cert, key)
+		own, err := credentials.LoadKeyPair(cert, key)
 		if err != nil {
 			return nil, err
 		}
@@ -175,7 +176,7 @@ func replicaTLS(set *conf.Set, host string) (*tls.Config, error) {
 		return nil, err
 	}
 	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(text)
+	roots.AppendCertsFromPEM(credentials.NormalizePEM(text))
 	settings.InsecureSkipVerify = true // VerifyConnection verifies the chain instead
 	settings.VerifyConnection = func(s tls.ConnectionState) error {
 		between := x509.NewCertPool()

@@ -82,8 +82,10 @@ func TestSecureInOneStep(t *testing.T) {
 			t.Errorf("%s has the mode %v", name, info.Mode())
 		}
 	}
-	if code, printed := runProgram(t, panda("serve", "--set", "redis.password_file=")); code == 0 || !strings.Contains(printed, "secure.required") {
-		t.Errorf("a start without Redis's password: %s", printed)
+	for _, setting := range []string{"redis.password_file", "admin.password_file"} {
+		if code, printed := runProgram(t, panda("serve", "--set", setting+"=")); code == 0 || !strings.Contains(printed, "secure.required") {
+			t.Errorf("a start without %s: %s", setting, printed)
+		}
 	}
 	launchProgram(t, panda("serve", "--log-format", "text")).said(t, "msg=started")
 	authority, _ := os.ReadFile(filepath.Join(dir, "panda.d", "ca.pem"))

@@ -5,11 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"slices"
-	"strings"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/wire/redis/sentinel"
@@ -27,11 +26,8 @@ func (n *Node) listenSentinel() error {
 	}
 	server := &sentinel.Server{Name: c.SentinelMaster, User: c.SentinelUser, View: n.sentinelView}
 	if c.SentinelPasswordFile != "" {
-		text, err := os.ReadFile(c.SentinelPasswordFile)
-		if server.Password = strings.TrimSpace(string(text)); err == nil && server.Password == "" {
-			err = fmt.Errorf("%s is empty", c.SentinelPasswordFile)
-		}
-		if err != nil {
+		var err error
+		if server.Password, err = credentials.ReadPassword(c.SentinelPasswordFile); err != nil {
 			return fmt.Errorf("cluster.sentinel_password_file: %w", err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/credentials"
 )
 
 // memcached's error messages end with these OpenSSL reasons, including their codes.
@@ -84,7 +85,7 @@ func readTLSFile(name string, read func(string) ([]byte, error)) (text []byte, r
 	var number syscall.Errno
 	switch {
 	case err == nil, errors.Is(err, syscall.EISDIR): // OpenSSL treats a directory as an empty file
-		return text, ""
+		return credentials.NormalizePEM(text), ""
 	case errors.As(err, &number):
 		return nil, fmt.Sprintf("error:%08X:system library::%s", 1<<31|uint32(number), errnoText(number))
 	}

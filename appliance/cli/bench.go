@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/perf/load"
 )
 
@@ -249,12 +250,12 @@ func (t *benchTLS) config(address string) (*tls.Config, error) {
 			return nil, err
 		}
 		c.RootCAs = x509.NewCertPool()
-		if !c.RootCAs.AppendCertsFromPEM(pem) {
+		if !c.RootCAs.AppendCertsFromPEM(credentials.NormalizePEM(pem)) {
 			return nil, fmt.Errorf("--tls-ca: %s holds no certificate", t.ca)
 		}
 	}
 	if t.cert != "" || t.key != "" {
-		pair, err := tls.LoadX509KeyPair(t.cert, t.key)
+		pair, err := credentials.LoadKeyPair(t.cert, t.key)
 		if err != nil {
 			return nil, err
 		}

@@ -391,7 +391,7 @@ func smallerReplicas(s *member.Status) (ids []route.NodeID) {
 	return ids
 }
 
-// hostsOf returns the number of hosts if there are too few for all copies of a key, and otherwise 0. This often happens
+// hostsOf returns the number of hosts if there are too few for all copies of a key, and otherwise 0. There are often too few
 // with machines cloned from one image, because they have the same machine ID.
 func hostsOf(s *member.Status) int {
 	hosts, serving := map[string]bool{}, 0

@@ -172,7 +172,8 @@ func writeNew(name, text string) error {
 	return errors.Join(err, f.Close())
 }
 
-// file reads the config file and its parts. A file that --config names must exist.
+// file reads the config file and its parts. The file must exist if --config names it, or if it has parts, since they
+// may set passwords.
 func (o *serveOptions) file() (config.File, error) {
 	names := configFiles
 	if o.config != "" {
@@ -185,7 +186,10 @@ func (o *serveOptions) file() (config.File, error) {
 			o.parts, err = readParts(name)
 			return config.File{Name: name, Data: data}, err
 		case o.config == "" && errors.Is(err, os.ErrNotExist):
-			continue
+			if parts, _ := readParts(name); len(parts) == 0 {
+				continue
+			}
+			err = fmt.Errorf("%s is missing, but %s has settings that belong to it; restore the file, or create an empty one", name, partsFolder(name))
 		}
 		return config.File{}, err
 	}

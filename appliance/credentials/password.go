@@ -4,13 +4,21 @@ import (
 	"fmt"
 	"os"
 	"strings"
+
+	"github.com/pandabeardb/panda/internal/textfile"
 )
 
 // ReadPassword returns the content of a file that holds one password, without the white space around it.
 func ReadPassword(name string) (string, error) {
 	text, err := os.ReadFile(name)
+	if err != nil {
+		return "", err
+	}
+	if text, err = textfile.Decode(text); err != nil {
+		return "", fmt.Errorf("%s: %w", name, err)
+	}
 	password := strings.TrimSpace(string(text))
-	if err == nil && password == "" {
+	if password == "" {
 		err = fmt.Errorf("%s is empty", name)
 	}
 	return password, err

@@ -26,7 +26,7 @@ func parsePasswords(d *digester, text []byte) (*accounts, error) {
 			line = line[:end]
 		}
 		colon := bytes.IndexByte(line, ':')
-		if colon < 0 {
+		if colon < 0 || colon == len(line)-1 { // a file that ends at the colon may have been truncated
 			continue
 		}
 		first := len(line)

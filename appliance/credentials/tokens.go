@@ -75,13 +75,14 @@ func (t *Tokens) Users() int { return t.users.Load().count }
 // Notes describes the lines of the file that are probably mistakes. It contains no passwords.
 func (t *Tokens) Notes() []string { return t.users.Load().notes }
 
-// Check reports whether a user has this password. It always compares all users.
+// Check reports whether a user has this password. It always compares all users. An empty password never matches, because
+// the file may have been truncated.
 func (t *Tokens) Check(user, password []byte) bool {
 	given, users, found := t.digester.of(kindToken, user, password), t.users.Load().digests, 0
 	for i := range users {
 		found |= subtle.ConstantTimeCompare(given[:], users[i][:])
 	}
-	return found != 0
+	return found != 0 && len(password) > 0
 }
 
 // readTokens reads the file and decodes its text encoding. As in memcached, a file that is not regular has size 0 and
@@ -193,6 +194,8 @@ func (f *tokenFile) noteOdd(line int, user, password []byte) {
 	switch {
 	case bytes.ContainsAny(name, " \t"):
 		f.note(line, "a user with a blank in the name cannot log in")
+	case len(password) == 0:
+		f.note(line, "a user without a password cannot log in")
 	case !bytes.Equal(bytes.TrimSpace(password), password):
 		f.note(line, "there are blanks around the password: it is accepted with and without them")
 	case line == 1 && strings.HasPrefix(strings.ToLower(string(name)), "user") && strings.EqualFold(string(password), "password"):

@@ -83,7 +83,7 @@ func TestTokens(t *testing.T) {
 		user, password string
 		want           bool
 	}{
-		{"foo", "bar", true}, {"baaaz", "quux", true}, {"none", "", true},
+		{"foo", "bar", true}, {"baaaz", "quux", true}, {"none", "", false},
 		{"foo", "quux", false}, {"foo", "ba", false}, {"foo", "bar ", false}, {"fo", "obar", false}, {"", "", false}, {"foo", "", false},
 	} {
 		if got := tokens.Check([]byte(c.user), []byte(c.password)); got != c.want {

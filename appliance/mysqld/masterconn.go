@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/ciphers"
+	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/slave"
@@ -76,7 +77,7 @@ func (d masterDialer) tlsConfig(m slave.Master) (*tls.Config, error) {
 		return nil, fmt.Errorf("none of the ciphers %s is supported", m.Cipher)
 	}
 	if m.Cert != "" || m.Key != "" {
-		own, err := tls.LoadX509KeyPair(resolve(cmp.Or(m.Cert, m.Key)), resolve(cmp.Or(m.Key, m.Cert)))
+		own, err := credentials.LoadKeyPair(resolve(cmp.Or(m.Cert, m.Key)), resolve(cmp.Or(m.Key, m.Cert)))
 		if err != nil {
 			return nil, err
 		}
@@ -91,7 +92,7 @@ func (d masterDialer) tlsConfig(m slave.Master) (*tls.Config, error) {
 			if err != nil {
 				return nil, err
 			}
-			found = authorities.AppendCertsFromPEM(text) || found
+			found = authorities.AppendCertsFromPEM(credentials.NormalizePEM(text)) || found
 		}
 		if !found {
 			return nil, errors.New("MASTER_SSL_CA and MASTER_SSL_CAPATH hold no certificate")

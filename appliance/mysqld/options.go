@@ -1,6 +1,7 @@
 package mysqld
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -198,6 +199,8 @@ func (c *Config) apply(o optionfile.Option) error {
 	}
 	set, special := setters[o.Name]
 	switch e := supportByName[o.Name]; {
+	case o.Name == "init_file" && !o.Given: // the file may be the one that sets the passwords
+		return errors.New("it requires an argument")
 	case special:
 		return set(c, o.Value)
 	case variables.Exists(o.Name) && !variables.IsOption(o.Name):

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/pandabeardb/panda/appliance/ciphers"
+	"github.com/pandabeardb/panda/appliance/credentials"
 )
 
 // loadTLS reads the files that the ssl options name. It returns nil if TLS is not offered.
@@ -24,7 +25,7 @@ func (c *Config) loadTLS() (*tls.Config, error) {
 		}
 		return nil, nil
 	}
-	own, err := tls.LoadX509KeyPair(cmp.Or(cert, key), cmp.Or(key, cert))
+	own, err := credentials.LoadKeyPair(cmp.Or(cert, key), cmp.Or(key, cert))
 	if err != nil {
 		return nil, fmt.Errorf("ssl_cert, ssl_key: %w", err)
 	}
@@ -40,7 +41,7 @@ func (c *Config) loadTLS() (*tls.Config, error) {
 		if err != nil {
 			return nil, fmt.Errorf("ssl_ca: %w", err)
 		}
-		if !authorities.AppendCertsFromPEM(text) {
+		if !authorities.AppendCertsFromPEM(credentials.NormalizePEM(text)) {
 			return nil, fmt.Errorf("ssl_ca: %s has no certificate", name)
 		}
 	}
@@ -59,7 +60,7 @@ func appendFolder(pool *x509.CertPool, folder string) (found bool) {
 	for _, f := range files {
 		if hashed, _ := filepath.Match("????????.[0-9]*", f.Name()); hashed {
 			text, _ := os.ReadFile(filepath.Join(folder, f.Name()))
-			found = pool.AppendCertsFromPEM(text) || found
+			found = pool.AppendCertsFromPEM(credentials.NormalizePEM(text)) || found
 		}
 	}
 	return found

@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"os"
 	"strings"
+
+	"github.com/pandabeardb/panda/appliance/credentials"
 )
 
 // An Endpoint is a MySQL server and the account to use there.
@@ -85,7 +87,7 @@ func (e *Endpoint) tlsConfig() (*tls.Config, error) {
 		return nil, err
 	}
 	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(text) {
+	if !roots.AppendCertsFromPEM(credentials.NormalizePEM(text)) {
 		return nil, fmt.Errorf("%s holds no certificate in PEM format", e.CAFile)
 	}
 	config.VerifyConnection = func(s tls.ConnectionState) error {

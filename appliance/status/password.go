@@ -5,7 +5,8 @@ import (
 	"net/http"
 	"net/netip"
 	"os"
-	"strings"
+
+	"github.com/pandabeardb/panda/appliance/credentials"
 )
 
 // PasswordVariable names the file with the admin port's password, for users other than root and the node's own user.
@@ -17,10 +18,10 @@ func Authorize(r *http.Request) error {
 	if ip, _ := netip.ParseAddr(host); name == "" || host != "localhost" && !ip.IsLoopback() {
 		return nil
 	}
-	text, err := os.ReadFile(name)
+	password, err := credentials.ReadPassword(name)
 	if err != nil {
 		return fmt.Errorf("%s: %w", PasswordVariable, err)
 	}
-	r.SetBasicAuth("admin", strings.TrimSpace(string(text)))
+	r.SetBasicAuth("admin", password)
 	return nil
 }

@@ -1,0 +1,18 @@
+package cli
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"testing"
+)
+
+func TestPartsWithoutTheirConfigFileAreRefused(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := errors.Join(os.Mkdir("panda.d", 0o755), os.WriteFile("panda.d/secure.toml", []byte(`redis.password_file = "p"`), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := new(serveOptions).file(); err == nil || !strings.Contains(err.Error(), "panda.toml is missing") {
+		t.Errorf("the node would start without its passwords: %v", err)
+	}
+}
