@@ -76,7 +76,7 @@ func (o *secureOptions) secure(c *cobra.Command) error {
 		return errors.New("--print-config and --write-config belong to panda serve")
 	}
 	file, err := o.file()
-	isNew := file.Name == "" && (err == nil || errors.Is(err, os.ErrNotExist))
+	isNew := file.Name == "" && (err == nil || errors.Is(err, os.ErrNotExist)) || errors.Is(err, errOrphanedParts)
 	if err != nil && !isNew {
 		return err
 	}
@@ -110,7 +110,7 @@ func (o *secureOptions) secure(c *cobra.Command) error {
 	if err := plan.CheckInForce(&after); err != nil {
 		return err
 	}
-	if err = plan.Apply(); err == nil && !after.Secure.Required {
+	if err = plan.Apply(); err == nil && (isNew || !after.Secure.Required) {
 		err = requireLogins(file, folder)
 	}
 	if err == nil {

@@ -172,6 +172,8 @@ func writeNew(name, text string) error {
 	return errors.Join(err, f.Close())
 }
 
+var errOrphanedParts = errors.New("settings that belong to it; restore the file, or create an empty one")
+
 // file reads the config file and its parts. The file must exist if --config names it, or if it has parts, since they
 // may set passwords.
 func (o *serveOptions) file() (config.File, error) {
@@ -186,10 +188,11 @@ func (o *serveOptions) file() (config.File, error) {
 			o.parts, err = readParts(name)
 			return config.File{Name: name, Data: data}, err
 		case o.config == "" && errors.Is(err, os.ErrNotExist):
-			if parts, _ := readParts(name); len(parts) == 0 {
+			if o.parts, err = readParts(name); len(o.parts) == 0 {
 				continue
+			} else if err == nil {
+				return config.File{Name: name}, fmt.Errorf("%s is missing, but %s has %w", name, partsFolder(name), errOrphanedParts)
 			}
-			err = fmt.Errorf("%s is missing, but %s has settings that belong to it; restore the file, or create an empty one", name, partsFolder(name))
 		}
 		return config.File{}, err
 	}

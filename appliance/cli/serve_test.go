@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"os"
-	"strings"
 	"testing"
 )
 
@@ -12,7 +11,7 @@ func TestPartsWithoutTheirConfigFileAreRefused(t *testing.T) {
 	if err := errors.Join(os.Mkdir("panda.d", 0o755), os.WriteFile("panda.d/secure.toml", []byte(`redis.password_file = "p"`), 0o644)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := new(serveOptions).file(); err == nil || !strings.Contains(err.Error(), "panda.toml is missing") {
+	if _, err := new(serveOptions).file(); !errors.Is(err, errOrphanedParts) {
 		t.Errorf("the node would start without its passwords: %v", err)
 	}
 }

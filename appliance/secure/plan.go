@@ -12,6 +12,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/internal/durable"
+	"github.com/pandabeardb/panda/internal/textfile"
 )
 
 // SettingsFile is the name of the settings that a Plan writes.
@@ -70,8 +71,13 @@ func (p *Plan) read(path string) string {
 func (p *Plan) password(name, prefix string) string {
 	text := cmp.Or(p.read(p.path(name)), prefix+rand.Text()+"\n")
 	p.files = append(p.files, file{name, text, true}) // an existing file also gets the group
-	line, _, _ := strings.Cut(text, "\n")
-	return strings.TrimPrefix(line, prefix)
+	decoded, _ := textfile.Decode([]byte(text)) // empty after an error
+	line, _, _ := strings.Cut(string(decoded), "\n")
+	password := strings.TrimSpace(strings.TrimPrefix(line, prefix))
+	if password == "" {
+		p.err = errors.Join(p.err, fmt.Errorf("%s has no readable password; remove the file to get a new one", p.path(name)))
+	}
+	return password
 }
 
 func (p *Plan) set(setting string, value any) {
