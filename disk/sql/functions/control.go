@@ -1,6 +1,7 @@
 package functions
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -273,6 +274,9 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 		}
 		class = eval.CompareClass(class, t.Class())
 		merged = eval.MergeTypes(merged, t.Column)
+	}
+	if slices.ContainsFunc(c.Args, func(e eval.Expression) bool { return e.Type().Unsigned && e.Type().Column == merged }) {
+		merged = cmp.Or(widerInteger[merged], merged) // the result is signed
 	}
 	nullable := c.typ.Nullable
 	how := greatestState{date: date}

@@ -144,3 +144,15 @@ func shrinkNamed(t *testing.T, b *bench, name string) {
 	}
 	b.report(t, seed, slices.DeleteFunc(append(v.findings, v.disputed...), func(f *finding) bool { return f.step != step }))
 }
+
+// The binary protocol sends only as many bytes as the reported type has. MySQL's types are too narrow here.
+func TestPreparedChoicesKeepUnsignedValues(t *testing.T) {
+	b := newBench(t, false)
+	script := []*statement{{node: seq("CREATE TABLE side (a TINYINT UNSIGNED, b SMALLINT UNSIGNED, c INT UNSIGNED, n TINYINT) SELECT 255 a, 65535 b, 4294967295 c, 1 n")},
+		{node: seq("SELECT GREATEST(a, n), LEAST(b, b), GREATEST(c, b), IF(n, a, n), COALESCE(c, n) FROM side"), readOnly: true}}
+	for _, p := range b.others {
+		if got := p.run(script, 1, true)[0]; !slices.Contains(got.text, "255|65535|4294967295|255|4294967295|") {
+			t.Errorf("%s: %q", p, got.text)
+		}
+	}
+}

@@ -49,7 +49,7 @@ var rules = []rule{
 		return f.reference.name == "5.7" && (f.got.code == 1364 || f.got.code == 1423) && slices.Contains([]int{1048, 1265, 1406}, f.want.code) && sameState(f.got, f.want)
 	}},
 	{"an upsert through a join view reads the other table: panda refuses it with another code", func(f *finding) bool {
-		return f.got.code == 1054 && (f.want.code == 1393 || f.want.code == 1423) && f.says(`^INSERT.* INTO v.* ON DUPLICATE`) && sameState(f.got, f.want)
+		return f.got.code == 1054 && (f.want.code == 1393 || f.want.code == 1423) && f.mentions(`INSERT[^;]* INTO v[^;]* ON DUPLICATE`) && sameState(f.got, f.want)
 	}},
 	{"a statement has two errors, and panda reports the ONLY_FULL_GROUP_BY violation", func(f *finding) bool {
 		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1140, 1146, 1250, 1356, 1395, 1463, 1267, 1270, 1271}, f.want.code) && sameState(f.got, f.want)

@@ -202,7 +202,7 @@ func (f finding) failsWithoutHandlers(applies func(*finding) bool) bool {
 var trailingZeros = regexp.MustCompile(`\.0*$|(\.\d*[1-9])0*$`)
 
 func differsInTrailingZeros(f *finding) bool {
-	return f.difference == "rows" && f.mentions(`GREATEST|LEAST|CASE|IF\(|COALESCE`) && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
+	return f.difference == "rows" && f.mentions(`GREATEST|LEAST|CASE|IF\(|COALESCE|(ROUND|TRUNCATE)\(.*, \(SELECT \d\)`) && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
 		return f.mentions(`\bd[_\d]`) && trailingZeros.ReplaceAllString(got, "$1") == trailingZeros.ReplaceAllString(want, "$1")
 	})
 }
