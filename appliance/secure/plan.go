@@ -71,7 +71,7 @@ func (p *Plan) read(path string) string {
 func (p *Plan) password(name, prefix string) string {
 	text := cmp.Or(p.read(p.path(name)), prefix+rand.Text()+"\n")
 	p.files = append(p.files, file{name, text, true}) // an existing file also gets the group
-	decoded, _ := textfile.Decode([]byte(text)) // empty after an error
+	decoded, _ := textfile.Decode([]byte(text))       // empty after an error
 	line, _, _ := strings.Cut(string(decoded), "\n")
 	password := strings.TrimSpace(strings.TrimPrefix(line, prefix))
 	if password == "" {

@@ -32,7 +32,7 @@ var (
 	// unqualified name refers to that object's database.
 	ownContext = regexp.MustCompile(`^CREATE (?:TABLE|PROCEDURE|FUNCTION|TRIGGER \w+ \w+ \w+ ON) ([tfp]\d+)\b`)
 	// localName matches the statements whose meaning depends on the current database.
-	localName = regexp.MustCompile(`side|shares|narrow|carried|tenant|DATABASE\(|DUMPFILE`)
+	localName = regexp.MustCompile(`side|other|flags|shares|narrow|carried|tenant|DATABASE\(|DUMPFILE`)
 )
 
 // livesAway reports whether a numbered object belongs to the database `away`.
