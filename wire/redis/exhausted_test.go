@@ -37,13 +37,15 @@ func TestFailedAllocationChangesNothing(t *testing.T) {
 		return {refused > 0, redis.call('llen', 'l'), wrong}`
 	c := newRigWithin(t, 16<<20, 16<<20, false).dial()
 	c.call("config", "set", "maxmemory-policy", "noeviction")
+	c.call("config", "set", "busy-reply-threshold", "3600000") // the rig has no loop that waits for a busy script
 	c.expect("*3 :1 :2 *0", "eval", script, "0")
 }
 
 func TestStoreReplacesItsOwnSource(t *testing.T) {
 	c := newRig(t).dial()
+	c.call("config", "set", "busy-reply-threshold", "3600000") // the rig has no loop that waits for a busy script
 	for _, key := range []string{"k", strings.Repeat("k", 70_000)} {
-		c.call("eval", "for i = 1, 3000 do redis.call('sadd', KEYS[1], i) end redis.call('expire', KEYS[1], 9)", "1", key)
+		c.expect("$-1", "eval", "local t = {} for i = 1, 3000 do t[i] = i end redis.call('sadd', KEYS[1], unpack(t)) redis.call('expire', KEYS[1], 9)", "1", key)
 		c.expect(":3000", "sunionstore", key, key)
 		c.expect(":3000", "zunionstore", key, "1", key)
 		c.expect(":3000", "sort", key, "store", key)
