@@ -43,6 +43,21 @@ func TestUntilRefusesADamagedLog(t *testing.T) {
 	}
 }
 
+// A power failure can lose the latest checksums together with a sector in the middle of an event.
+func TestUntilRefusesAHoleWithoutAChecksum(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t, "--binlog-format=ROW")
+	s.Must("CREATE DATABASE d; CREATE TABLE d.t (v TEXT)")
+	s.backUp()
+	s.Must("INSERT INTO d.t VALUES (REPEAT('x', 20000))")
+	s.Kill()
+	s.shell("truncate -s 24 ../log/bin.crc-000001; dd if=/dev/zero of=../log/bin.000001 bs=512 seek=20 count=1 conv=notrunc")
+	wantRefusal(t, "with zeros", s.restoring("--until", "end")...)
+	s.start()
+	wantRefusal(t, "with zeros", s.restoring("--until", "end")...)
+	panda(t, 0, s.restoring("--until", "end", "--allow-inexact")...)
+}
+
 func TestArchiveRecoversFromADamagedLog(t *testing.T) {
 	testenv.LongOnly(t)
 	root := t.TempDir()

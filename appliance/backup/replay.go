@@ -111,7 +111,8 @@ func (r *restorer) replay(s *ShardTables, log *shardLog, clustered bool) error {
 			err = replayer.RestoreEventStates(cmp.Or(log.time, later(l.Replayed.Last, l.eventTime).Add(time.Second)))
 		}
 		if replayer.Statements() > 0 && !s.Settings.Complete {
-			r.warn("the release that wrote this backup did not record its options, so logged statements ran with the default ones and this host's time zone")
+			r.warn("the release that wrote this backup did not record its options, so logged statements ran with the default ones and this host's time zone. " +
+				"A statement for which that release had a wrong result now has the corrected one")
 		}
 		return err
 	})
@@ -167,7 +168,11 @@ func (l *logPlayer) openChecksums(name string) error {
 // verify compares the event at a position with the server's checksums. An archive has its own checksums instead.
 func (l *logPlayer) verify(h *binlog.Header, at mysqld.Position) error {
 	err := l.sums.Verify(at.Offset, at.Offset+uint64(h.Size))
-	if !l.log.archived && !l.unverified && isChange(h) && (l.sums.Skipped || at.Offset >= l.sums.End() && !l.sums.HasGrown()) {
+	unchecked := !l.log.archived && isChange(h) && (l.sums.Skipped || at.Offset >= l.sums.End() && !l.sums.HasGrown())
+	if unchecked && err == nil {
+		err = l.sums.FindHole(at.Offset, at.Offset+uint64(h.Size))
+	}
+	if unchecked && !l.unverified {
 		l.unverified = true
 		l.warn(fmt.Sprintf("%s is missing or incomplete, so damage to the events in %s may go unnoticed", logfiles.ChecksumPath(at.File), at.File))
 	}
@@ -224,7 +229,7 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 	if stopped := time.Unix(int64(l.last.Timestamp), 0); l.last.Type == binlog.StopEvent && !l.log.time.IsZero() && !stopped.Before(l.log.time) {
 		return nil
 	}
-	if format.IsForeign() && l.sealed {
+	if format.IsForeign() {
 		return l.inexact("MySQL has written this file, and does not note changes that it keeps out of the log")
 	}
 	if format.Origin.Unlogged {

@@ -17,6 +17,8 @@ import (
 const (
 	recordSize      = 8 + 8 + 4 + 4
 	irreversibleBit = 1 << 63 // in a record's end
+	holeBit         = 1 << 62 // also there
+	sectorSize      = 512
 
 	// The in-use flag is cleared when a file is closed, so checksums treat it as zero.
 	inUseOffset = int64(len(magic) + 17)
@@ -39,6 +41,27 @@ type record struct {
 	start, end   int64
 	sum          uint32
 	irreversible bool // see Set.MarkIrreversible
+	hole         bool // recovery computed the checksum, and the range may have lost a sector; see hasHole
+}
+
+// hasHole reports whether a range of a log overlaps a sector that has only zeros. A power failure leaves such sectors if
+// the disk has stored later writes first. Without a checksum, they cannot be told from zeros that a client has stored.
+func hasHole(log io.ReaderAt, start, end int64) (bool, error) {
+	var sector, zeros [sectorSize]byte
+	for at := start - start%sectorSize; at < end; at += sectorSize {
+		if n, err := log.ReadAt(sector[:], at); n < sectorSize && errors.Is(err, io.EOF) {
+			break
+		} else if n < sectorSize {
+			return false, err
+		} else if sector == zeros {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+func holeError(start, end int64) error {
+	return fmt.Errorf("a crash may have replaced bytes between offsets %d and %d with zeros: %w or was lost", start, end, ErrChecksum)
 }
 
 // add extends the range with the bytes that follow it.
@@ -69,6 +92,9 @@ func (r *record) encode(b *[recordSize]byte) {
 	if r.irreversible {
 		end |= irreversibleBit
 	}
+	if r.hole {
+		end |= holeBit
+	}
 	binary.LittleEndian.PutUint64(b[0:], uint64(r.start))
 	binary.LittleEndian.PutUint64(b[8:], end)
 	binary.LittleEndian.PutUint32(b[16:], r.sum)
@@ -81,7 +107,7 @@ func parseRecord(b []byte) record {
 		return record{}
 	}
 	end := binary.LittleEndian.Uint64(b[8:])
-	r := record{int64(binary.LittleEndian.Uint64(b)), int64(end &^ irreversibleBit), binary.LittleEndian.Uint32(b[16:]), end&irreversibleBit != 0}
+	r := record{int64(binary.LittleEndian.Uint64(b)), int64(end &^ (irreversibleBit | holeBit)), binary.LittleEndian.Uint32(b[16:]), end&irreversibleBit != 0, end&holeBit != 0}
 	if r.start < 0 || r.start > r.end {
 		return record{}
 	}
@@ -212,10 +238,25 @@ func (v *Verifier) Verify(start, end uint64) error {
 			v.reached = r.end
 			if err := v.compare(r); errors.Is(err, ErrChecksum) {
 				return err
+			} else if r.hole {
+				return holeError(r.start, r.end)
 			}
 		}
 	}
 	return v.failed
+}
+
+// FindHole checks a range whose records are missing from an existing checksum file, as after a crash. It returns
+// ErrChecksum if the range may have lost a sector.
+func (v *Verifier) FindHole(start, end uint64) error {
+	if v.sums == nil {
+		return nil
+	}
+	found, err := hasHole(v.log, int64(start), int64(end))
+	if found {
+		return holeError(int64(start), int64(end))
+	}
+	return err
 }
 
 // End returns the offset up to which the file has checksums. The server had published the file at least that far.

@@ -80,12 +80,13 @@ func (s *Set) createChecksums(file string, content []byte) (w checksumWriter, er
 // EndChecksumsAt makes the checksums of a recovered file end at an offset. It must be called before the events after
 // that offset are overwritten. Checksums that the crash has lost are computed from the file.
 func (s *Set) EndChecksumsAt(name string, offset uint64) error {
-	w, err := s.resumeChecksums(name, int64(offset))
+	w, err := s.resumeChecksums(name, int64(offset), false)
 	w.close()
 	return err
 }
 
-func (s *Set) resumeChecksums(name string, end int64) (w checksumWriter, err error) {
+// resumeChecksums continues the checksums at an offset. synced means that the log is known to be durable up to there.
+func (s *Set) resumeChecksums(name string, end int64, synced bool) (w checksumWriter, err error) {
 	folder, name, err := s.locateIndexed(name)
 	if err != nil || !s.options.Checksums {
 		return w, err
@@ -113,7 +114,10 @@ func (s *Set) resumeChecksums(name string, end int64) (w checksumWriter, err err
 		if w.written.end == 0 { // a short first record identifies the file even if the rest is damaged
 			next = int64(FirstOffset + headerSize)
 		}
-		if err = w.written.readTo(min(next, end), v.in); err == nil {
+		if err = w.written.readTo(min(next, end), v.in); err == nil && !synced && v.sums != nil {
+			w.written.hole, err = hasHole(v.log, w.written.start, w.written.end)
+		}
+		if err == nil {
 			w.publish() // a full disk must not prevent the start
 		}
 	}

@@ -13,7 +13,10 @@
 //
 // The events have no room for checksums, so the checksums are stored in a separate file. Integers are little-endian.
 //
-//	start offset 8 | end offset 8, with MarkIrreversible in the top bit | CRC-32C of that range 4 | CRC-32C of the record 4
+//	start offset 8 | end offset 8 | CRC-32C of that range 4 | CRC-32C of the record 4
+//
+// The end offset's top bit is set by MarkIrreversible. Recovery sets the next bit if it has computed a lost checksum over
+// a sector of zeros, which the crash may have left unwritten. A Verifier reports such a range as damaged.
 //
 // Records are synced only when the file ends, and other servers write none. A missing or damaged record therefore
 // means only that its range cannot be verified. A Verifier checks ranges; a Reader does not.
