@@ -197,7 +197,8 @@ type tableScript struct {
 
 func (s tableScript) connect(n *node) (int, func(int) error, func() error, error) {
 	return connectSQL(n, fmt.Sprintf(`CREATE DATABASE IF NOT EXISTS %s; USE %[1]s; CREATE TABLE IF NOT EXISTS t (id INT PRIMARY KEY, v BIGINT);
-		CREATE TABLE IF NOT EXISTS steps (k INT PRIMARY KEY); SELECT COUNT(*) FROM steps`, s.database), func(k int) string {
+		CREATE TABLE IF NOT EXISTS steps (k INT PRIMARY KEY); ALTER TABLE steps MODIFY k BIGINT; ALTER TABLE steps MODIFY k INT;
+		SELECT COUNT(*) FROM steps`, s.database), func(k int) string {
 		kind, cell, value := draw(s.seed, k, 3)
 		change := []string{"REPLACE t VALUES (%d, %d)", "DELETE FROM t WHERE id = %d AND %d", "UPDATE t SET v = v + %[2]d WHERE id >= %[1]d"}[kind]
 		return fmt.Sprintf("BEGIN; INSERT INTO steps VALUES (%d); %s; COMMIT", k, fmt.Sprintf(change, cell, value))

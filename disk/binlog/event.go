@@ -100,6 +100,10 @@ const (
 	FlagArtificial     = 0x20 // the master generated the event for one slave; it is not in any file
 	FlagRelayLog       = 0x40 // the slave wrote the event into its relay log
 	FlagIgnorable      = 0x80 // a slave that does not know the type may skip the event
+
+	// FlagNewRules is panda's own. In a cluster's log, it marks a CREATE or ALTER TABLE that did not follow the rules of
+	// release 1.0.0-rc1. A cluster follows those rules until all its nodes are upgraded.
+	FlagNewRules = 0x4000
 )
 
 // A Header is the beginning of every event.

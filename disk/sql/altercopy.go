@@ -3,6 +3,7 @@ package sql
 import (
 	"fmt"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
@@ -15,6 +16,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/partitions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // A copyAlter is the alterMethod that creates the new table under an intermediate name, fills it, and replaces the old
@@ -77,13 +79,32 @@ func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 	}
 	if s.server.replica == nil && !c.temporary && c.dependedOnRowOrder() {
 		reason := "ALTER TABLE has numbered or dropped rows of " + source.Schema + "." + source.Name + " in an order that the log does not record"
-		if r := s.client.replicator; r == nil || r.checkCopyOrder == nil {
+		if r := s.client.replicator; r == nil || r.replay == nil {
 			s.server.NoteUnloggedChange(reason)
-		} else if err := r.checkCopyOrder(reason, c.sorted); err != nil {
+		} else if err := r.replay.checkRowOrder(reason, c.sorted); err != nil {
+			return err
+		}
+	}
+	if r := s.client.replicator; r != nil && r.replaysRC1 && c.copied > 0 && c.convertsValues() {
+		if err := r.replay.checkOldConversion(source); err != nil {
 			return err
 		}
 	}
 	return c.noted.finish()
+}
+
+// convertsValues reports whether a column has changed in any way other than becoming longer.
+func (c *copyAlter) convertsValues() bool {
+	for i, from := range c.definition.Origin {
+		if from < 0 {
+			continue
+		}
+		old, now := values.TypeOf(&c.source.Table.Columns[from]), values.TypeOf(&c.definition.Table.Columns[i])
+		if old.Name, old.Length = now.Name, max(old.Length, now.Length); !reflect.DeepEqual(old, now) {
+			return true
+		}
+	}
+	return false
 }
 
 // dependedOnRowOrder reports whether the copy could have had another result on a server that has replayed the binary

@@ -371,12 +371,12 @@ func joinQuoted(names []string, separator string) string {
 }
 
 // DefinitionOf implements recorder.Host.
-func (l *sessionLog) DefinitionOf(source *planner.Source) []byte {
+func (l *sessionLog) DefinitionOf(source *planner.Source) (text []byte, newRules bool) {
 	var details *disk.Details
 	if d, ok := source.Rows.(disk.Describer); ok {
 		details, _ = d.Details()
 	}
-	return l.createText(l.ddl.create, source.Table, details)
+	return l.createText(l.ddl.create, source.Table, details), l.ddl.NewRules
 }
 
 // createText returns a CREATE TABLE statement for a definition whose source is not available on slaves. If the original

@@ -253,12 +253,16 @@ func (s *Session) sendAffected(n uint64, out Output) error {
 // tableDefaults returns the settings that apply where CREATE TABLE specifies none.
 func (s schemaChange) tableDefaults(schema string) (*ddl.Defaults, error) {
 	id, err := s.server.schemaCollation(schema, s.serverCollation())
+	likeRC1 := s.mustMatchRC1()
+	if s.notedSteps() != nil {
+		s.binlog.ddl.NewRules = !likeRC1
+	}
 	return &ddl.Defaults{
 		Schema: s.schema, Engine: s.variables.Engine, Collation: id, ConvertString: s.evalSession.FromClientCharset, Strict: s.isStrict(), EvalDefault: s.evalDefault,
 		NoEngineSubstitution: s.evalSession.Mode&eval.ModeNoEngineSubstitution != 0,
 		LargePrefix:          s.server.variables.Number("innodb_large_prefix") != 0,
 		ExplicitTimestamps:   s.variables.ExplicitTimestamps,
-		LikeRC1:              s.mustMatchRC1(),
+		LikeRC1:              likeRC1,
 		Warn:                 s.warn,
 	}, err
 }

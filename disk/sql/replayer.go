@@ -137,7 +137,7 @@ func (s *Server) NewReplayer(o ReplayOptions) (_ *Replayer, err error) {
 			h.unknown[t.Path] = true
 		}
 	}
-	h.sortsCopies, h.checkCopyOrder = o.Replica, h.checkRowOrder
+	h.sortsCopies, h.replay = o.Replica, h
 	h.variables.BinaryLog, h.variables.MaxHeapTableSize = false, math.MaxInt64
 	h.applier = applier.New(h, applier.Options{RowOptions: applier.RowOptions{Variables: s.variables, FoldNames: s.options.FoldNames},
 		OrderDependent: func(q *applier.Statement) { o.OrderDependent(q.Text) }})
@@ -227,7 +227,14 @@ func (h *replayHost) RunQuery(q *applier.Statement) error {
 		}
 		return false, nil
 	}
-	return h.replicator.RunQuery(q)
+	if h.options.Replica {
+		h.replaysRC1 = q.Header.Flags&binlog.FlagNewRules == 0
+	}
+	bound, err := recorder.LoggedBindings(q.UserVars, q.Text)
+	if err != nil {
+		return err
+	}
+	return h.runLogged(q, bound)
 }
 
 func (h *replayHost) applySettings(settings map[string]string) error {
@@ -390,6 +397,15 @@ func (h *replayHost) followDefinition(statement ast.Statement, text []byte) erro
 func (h *replayHost) checkRowOrder(reason string, sorted bool) error {
 	if !sorted || !h.options.Settings.Complete {
 		h.refusal = h.options.Inexact(reason)
+	}
+	return h.refusal
+}
+
+// checkOldConversion is called after an ALTER TABLE has converted values that release 1.0.0-rc1 may have converted
+// differently. That release's own backups stay restorable, so for them the statement is only counted.
+func (h *replayHost) checkOldConversion(t *planner.Source) error {
+	if h.statements++; h.options.Settings.Complete {
+		h.refusal = h.options.Inexact("ALTER TABLE has converted a column of " + t.Schema + "." + t.Name + " while the cluster still had a node of release 1.0.0-rc1")
 	}
 	return h.refusal
 }

@@ -55,10 +55,10 @@ type replicator struct {
 	clientAsked, clientID uint16
 	schemaCollations      map[string]uint16
 
-	replaysRC1  bool // it replays a file that release 1.0.0-rc1 has written
+	replaysRC1  bool // it replays a statement that followed the rules of release 1.0.0-rc1
 	sortsCopies bool // it replays a cluster's log, so ALTER TABLE must copy rows in replicaCopyOrder
 
-	checkCopyOrder func(reason string, sorted bool) error // replayHost.checkRowOrder; nil outside a replay
+	replay *replayHost // nil outside a restore
 }
 
 // newReplicator connects a session that has all privileges and the server's settings.
@@ -98,7 +98,10 @@ func (r *replicator) Attach(a *applier.Applier) error {
 	return nil
 }
 
-func (r *replicator) RunQuery(q *applier.Statement) error {
+func (r *replicator) RunQuery(q *applier.Statement) error { return r.runLogged(q, nil) }
+
+// runLogged runs a logged statement. Only a restore passes bindings.
+func (r *replicator) runLogged(q *applier.Statement, bound *recorder.Bindings) error {
 	if err := r.setContext(q); err != nil {
 		return err
 	}
@@ -124,19 +127,24 @@ func (r *replicator) RunQuery(q *applier.Statement) error {
 		r.loadFile, r.variables.InsertID = nil, 0
 	}()
 	r.syncEvalSession() // the parse cache reads evalSession
-	if statement, parameters := r.lookupParseCache(q.Text); statement != nil {
+	text := q.Text
+	var parameters []values.Value
+	if bound != nil {
+		text, parameters, r.calls.locals = bound.Text, bound.Parameters, localsOf(bound)
+		defer func() { r.calls.locals = nil }()
+	} else if statement, literals := r.lookupParseCache(text); statement != nil {
 		if run, err := r.admit(q, statement); !run || err != nil {
 			r.parseCache.releaseLiterals()
 			return err
 		}
-		return r.runCached(statement, q.Text, parameters, results.Discard{})
+		return r.runCached(statement, text, literals, results.Discard{})
 	}
 	dialect := r.parserOptions()
-	dialect.NoPlaceholders = true
+	dialect.NoPlaceholders = parameters == nil
 	if q.Newer { // the master has disabled the version comments that it did not execute
 		dialect.Version = newerMasterVersion
 	}
-	statement, rest, err := parser.Parse(q.Text, dialect)
+	statement, rest, err := parser.Parse(text, dialect)
 	if err != nil {
 		return err
 	}
@@ -149,7 +157,15 @@ func (r *replicator) RunQuery(q *applier.Statement) error {
 	if ast.PropertiesOf(statement).Has(ast.Defines) {
 		clear(r.schemaCollations)
 	}
-	return r.runStatement(statement, q.Text, nil, results.Discard{})
+	return r.runStatement(statement, text, parameters, results.Discard{})
+}
+
+func localsOf(bound *recorder.Bindings) *programs.Locals {
+	l := programs.NewLocals(bound.KeepsFractions)
+	for _, b := range bound.Locals {
+		l.Declare(b.Name, b.Value, b.Type)
+	}
+	return l
 }
 
 // admit reports whether this server must run a statement. It forwards a statement that belongs in another shard.
@@ -186,7 +202,7 @@ func (r *replicator) setContext(q *applier.Statement) error {
 		v.LastInsertID = q.LastInsertID
 	}
 	if !r.replaysRC1 { // that release logged the ID even after IS NULL had found its row
-		r.generatedInsertID = q.HasLastInsertID
+		r.generatedInsertID = q.HasLastInsertID && q.Flags2&binlog.OptionAutoIsNull != 0
 	}
 	if q.HasSeeds {
 		r.evalSession.Random = cipher.NewRandom(uint32(q.Seeds[0]), uint32(q.Seeds[1]))

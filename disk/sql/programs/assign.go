@@ -339,7 +339,9 @@ func assignRow(r *frame, rows Rows, places []assignTarget) (found bool, err erro
 }
 
 // KeepsFractions reports whether the running program has a variable or a result with fractional seconds.
-func (l *Locals) KeepsFractions() bool { return l.frame != nil && l.frame.program.hasFractions() }
+func (l *Locals) KeepsFractions() bool {
+	return l.keepsFractions || l.frame != nil && l.frame.program.hasFractions()
+}
 
 func (p *Program) hasFractions() bool {
 	fractional := func(v *variable) bool { return v != nil && v.Type.Fraction > 0 }

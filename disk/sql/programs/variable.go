@@ -158,7 +158,22 @@ type Locals struct {
 	Assign   func(item int, v values.Value, t *values.Type)
 	assigned []assignTarget // the variables that Assign changes while the statement runs
 	scope    *scope
-	frame    *frame
+	frame    *frame // nil outside a program
+
+	keepsFractions bool // see NewLocals
+}
+
+// NewLocals returns an empty scope for a logged statement that is repeated without its program.
+func NewLocals(keepsFractions bool) *Locals {
+	return &Locals{scope: &scope{variables: map[string]*variable{}}, keepsFractions: keepsFractions}
+}
+
+// Declare adds a read-only variable to the result of NewLocals, unless it has one of that name.
+func (l *Locals) Declare(name string, v values.Value, t values.Type) {
+	if l.scope.findVariable(name) == nil {
+		l.scope.variables[strings.ToLower(name)] = &variable{Name: name, Type: t, slot: len(l.Values)}
+		l.Values = append(l.Values, v)
+	}
 }
 
 // Lookup returns the value and the type of a variable, or nil.

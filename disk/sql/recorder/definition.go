@@ -20,6 +20,7 @@ type Definition struct {
 	UsesZone                 bool
 	UsesMicroseconds         bool
 	UsesTemporary            bool
+	NewRules                 bool          // see binlog.FlagNewRules
 	InsertID                 uint64        // the insert_id from which ALTER TABLE numbers rows, or 0
 	Tree                     ast.Statement // may be nil
 	generated                bool          // see SetGenerated
@@ -66,6 +67,9 @@ func (r *Recorder) Event(d *Definition) []byte {
 	}
 	if d.UsesTemporary {
 		h.Flags |= binlog.FlagThreadSpecific
+	}
+	if d.NewRules {
+		h.Flags |= binlog.FlagNewRules
 	}
 	if d.Failure != nil {
 		q.ErrorCode = uint16(r.host.ClientError(d.Failure).Code)

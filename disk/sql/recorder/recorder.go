@@ -47,8 +47,8 @@ type Host interface {
 	ParserOptions() *parser.Options
 	Warn(level string, e *errno.Error)
 	ClientError(err error) *errno.Error
-	// DefinitionOf returns CREATE TABLE for the new table of CREATE TABLE … SELECT, in UTF-8.
-	DefinitionOf(source *planner.Source) []byte
+	// DefinitionOf returns CREATE TABLE for the new table of CREATE TABLE … SELECT, in UTF-8, and Definition.NewRules.
+	DefinitionOf(source *planner.Source) (text []byte, newRules bool)
 	// Annotate adds metadata for the other replicas to a group of a replicated log.
 	Annotate(g *binlog.Group, kind GroupKind)
 	// TakeCascades returns the rows that foreign key cascades changed because of the last row. It is used for a
@@ -106,6 +106,7 @@ type pendingTransaction struct {
 	changedNonTransactional bool  // regardless of which cache has the change
 	definedTemporary        bool  // also regardless of the cache
 	keep                    int64 // the events up to this offset include irreversible changes
+	lastCall                int64 // the end of the last successful function call that changed InnoDB
 	unframed                bool  // the cache has one statement that needs no BEGIN
 	createsTable            bool
 	unlogged                *planner.Source // a table of InnoDB that was written with sql_log_bin = 0

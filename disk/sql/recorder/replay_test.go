@@ -1,6 +1,7 @@
 package recorder_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/recorder"
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
@@ -15,7 +17,8 @@ func TestReplayStoresTheSameRows(t *testing.T) {
 	const copies = "CREATE TABLE w SELECT * FROM u; CREATE TEMPORARY TABLE x LIKE u; CREATE TABLE y LIKE x; INSERT INTO y SELECT * FROM u"
 	const autoIsNull = "SET sql_auto_is_null = 1; CREATE TABLE u (id SERIAL, n INT); "
 	typed := func(declaration, value, use string) string {
-		return "SET binlog_format = MIXED; CREATE PROCEDURE p(x " + declaration + ") INSERT INTO t VALUES (4, " + use + "); CALL p(" + value + ")"
+		call := "; CALL p(" + value + ")"
+		return "CREATE PROCEDURE p(x " + declaration + ") INSERT INTO t VALUES (4, " + use + ")" + call + "; SET binlog_format = MIXED" + call
 	}
 	for name, statements := range map[string]string{
 		"collation of a variable": "CREATE PROCEDURE p(s CHAR(1) CHARSET utf8) DELETE FROM t WHERE v = s; CALL p('a')",
@@ -38,6 +41,13 @@ func TestReplayStoresTheSameRows(t *testing.T) {
 		"FLOAT variable":          typed("FLOAT", "1.1", "CONCAT(x)"),
 		"ZEROFILL variable":       typed("INT ZEROFILL", "1", "CONCAT(x)"),
 		"JSON variable":           typed("JSON", "'{}'", "JSON_ARRAY(x)"),
+		"NULL variable":           typed("CHAR(2)", "NULL", "IFNULL(x, 10) < '9'"),
+		"BIT variable":            typed("BIT(8)", "65", "CONCAT(x)"),
+		"variable used twice":     typed("TIME(3)", "'1:02:03.5'", "CONCAT(`x` + 0, /*!99999 x */ X + 1)"),
+		"fractions in a program":  typed("TIME(3)", "0", "SEC_TO_TIME(1.5)"),
+		"column from a parameter": "PREPARE s FROM 'CREATE TABLE u SELECT 1 n, ? LIMIT ?'; SET @v = 5; EXECUTE s USING @v, @v",
+		"column in STATEMENT":     "CREATE PROCEDURE p(x CHAR(9), n INT) CREATE TABLE u SELECT n + 1, x LIMIT n; CALL p('a', 1); INSERT INTO u VALUES (2, 'long')",
+		"IS NULL in a function":   autoIsNull + "CREATE FUNCTION f() RETURNS INT DETERMINISTIC BEGIN INSERT INTO u (n) VALUES (LAST_INSERT_ID()); UPDATE u SET n = 9 WHERE id IS NULL; RETURN 1; END; DO f()",
 		"column from a variable":  "SET binlog_format = MIXED; CREATE PROCEDURE p(x CHAR(9)) CREATE TABLE u SELECT 1 n, x; CALL p('a'); INSERT INTO u VALUES (2, 'long')",
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -46,6 +56,24 @@ func TestReplayStoresTheSameRows(t *testing.T) {
 			s.expectReplayable(t)
 		})
 	}
+}
+
+func TestReplayUndoesTheCallsOfAFailedStatement(t *testing.T) {
+	s := start(t, diotest.New())
+	c := connect(t, s.Server, "test")
+	must(t, c, `CREATE TABLE i (n INT, v INT); CREATE TABLE m (n INT, v INT) ENGINE MyISAM;
+		CREATE FUNCTION fi() RETURNS INT DETERMINISTIC BEGIN INSERT INTO i VALUES (1, 1); RETURN 1; END;
+		CREATE FUNCTION fm() RETURNS INT DETERMINISTIC BEGIN INSERT INTO m SELECT 1, COUNT(*) FROM i; RETURN 1; END;
+		CREATE FUNCTION f() RETURNS INT DETERMINISTIC RETURN fi() + fm()`)
+	for _, before := range []string{"DO 1", "BEGIN", "BEGIN; INSERT INTO i VALUES (2, 2)", "BEGIN; DO f(); SAVEPOINT a"} {
+		for _, failing := range []string{"SELECT f()", "SELECT fi() + fm() + fi()", "SET @v = f()"} {
+			if must(t, c, before); run(c, failing+" + 9223372036854775807") == nil {
+				t.Fatal(failing, "did not overflow")
+			}
+			must(t, c, "INSERT INTO i VALUES (3, 3); COMMIT")
+		}
+	}
+	s.expectReplayable(t)
 }
 
 // A slave's filters find the updated tables by their positions.
@@ -65,6 +93,18 @@ func TestUpdatedTablesCountDerivedTables(t *testing.T) {
 	}
 }
 
+func FuzzLoggedBindings(f *testing.F) {
+	f.Add([]byte("\x00\x03\x04\x01?\x00\x01\x07\x00\x00"))
+	f.Add([]byte("\x00\x03\x09\x01?\x00\x01\x07\x00\x00"))
+	f.Add([]byte("\x00\x03\x04\x01?\x00\x41\x07\x70"))
+	f.Fuzz(func(t *testing.T, list []byte) {
+		bound, err := recorder.LoggedBindings([]binlog.UserVar{{Name: "panda_bindings", Value: list}}, []byte("DO 7"))
+		if (bound == nil) != errors.Is(err, binlog.ErrCorrupt) {
+			t.Error(bound, err)
+		}
+	})
+}
+
 func TestDefinitionsLogOnlyTheVariablesThatTheyUse(t *testing.T) {
 	c := connect(t, start(t, diotest.New()).Server, "test")
 	must(t, c, `SET default_week_format = 2, old_passwords = 1, @n = 3, @body = 4; CREATE TABLE identified_weekly (n INT); TRUNCATE identified_weekly;
@@ -75,8 +115,21 @@ func TestDefinitionsLogOnlyTheVariablesThatTheyUse(t *testing.T) {
 }
 
 func TestDefinitionsOfRC1KeepTheirResults(t *testing.T) {
+	old, current := sql.ReplaySettings{DefaultEngine: "InnoDB"}, sql.ReplaySettings{DefaultEngine: "InnoDB", Complete: true}
+	for name, o := range map[string]sql.ReplayOptions{
+		"one server":                           {Settings: old},
+		"cluster backed up before the upgrade": {Settings: old, Replica: true},
+		"cluster backed up during the upgrade": {Settings: current, Replica: true},
+	} {
+		t.Run(name, func(t *testing.T) { replayAcrossUpgrade(t, o) })
+	}
+}
+
+func replayAcrossUpgrade(t *testing.T, o sql.ReplayOptions) {
 	s := start(t, diotest.New())
-	replayer, err := s.NewReplayer(sql.ReplayOptions{Settings: sql.ReplaySettings{DefaultEngine: "InnoDB"}})
+	conversions := 0
+	o.Inexact = func(string) error { conversions++; return nil }
+	replayer, err := s.NewReplayer(o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +137,7 @@ func TestDefinitionsOfRC1KeepTheirResults(t *testing.T) {
 	query := func(text string) []byte {
 		return binlog.AppendQuery(nil, h, &binlog.Query{Schema: "test", SQLMode: uint64(eval.ModeStrictTransTables), Text: []byte(text)})
 	}
-	for _, event := range [][]byte{
+	events := [][]byte{
 		binlog.AppendFormat(nil, h, "5.5.62-panda-log", 0),
 		query("CREATE TABLE prefixed (s CHAR(9), UNIQUE (s(2))) PARTITION BY KEY (s) PARTITIONS 2"),
 		query("CREATE TABLE zoned (a TIMESTAMP) PARTITION BY HASH (TO_DAYS(a)) PARTITIONS 2"),
@@ -92,16 +145,22 @@ func TestDefinitionsOfRC1KeepTheirResults(t *testing.T) {
 		query("ALTER TABLE t MODIFY a TIMESTAMP"),
 		query("INSERT INTO t (z) VALUES (7)"),
 		query("ALTER TABLE t ADD PRIMARY KEY (id)"),
-		s.BinaryLog().FileHead(false), // the server was upgraded
-		query("ALTER TABLE t MODIFY a TIMESTAMP"),
-		query("INSERT INTO t (id, z) VALUES (1, 8)"),
-	} {
+	}
+	if o.Replica { // the upgrade ends here
+		h.Flags = binlog.FlagNewRules
+	} else {
+		events = append(events, s.BinaryLog().FileHead(false))
+	}
+	for _, event := range append(events, query("ALTER TABLE t MODIFY a TIMESTAMP"), query("INSERT INTO t (id, z) VALUES (1, 8)")) {
 		if err := replayer.Apply(event); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if err := replayer.Close(); err != nil {
 		t.Fatal(err)
+	}
+	if o.Settings.Complete != (conversions == 1) { // the primary key turns NULL into 0
+		t.Errorf("%d statements were reported as inexact", conversions)
 	}
 	if have := sqltest.Run(connect(t, s.Server, "test"), "SELECT GROUP_CONCAT(id, ':', z, ':', YEAR(a) ORDER BY id) FROM t"); !strings.Contains(have, "0:7:0,1:8:2011") {
 		t.Error(have)

@@ -51,7 +51,7 @@ func appendSettings(dst []byte, h binlog.Header, list []byte) []byte {
 }
 
 var usualSettings = map[string]string{"group_concat_max_len": fmt.Sprint(usualGroupConcatMaxLen), "div_precision_increment": fmt.Sprint(usualDivPrecisionIncrement),
-	"default_week_format": "0", "old_passwords": "OFF", "default_storage_engine": "", "max_allowed_packet": fmt.Sprint(largestPacket)}
+	"default_week_format": "0", "old_passwords": "OFF", "sql_auto_is_null": "OFF", "default_storage_engine": "", "max_allowed_packet": fmt.Sprint(largestPacket)}
 
 // LoggedSettings returns the values of those variables for a statement with these user variables. engine is Server.Engine.
 func LoggedSettings(variables []binlog.UserVar, engine string) map[string]string {

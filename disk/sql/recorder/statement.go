@@ -87,8 +87,10 @@ func (r *Recorder) Begin(s *Statement) error {
 	if q, ok := s.Tree.(*ast.LoadData); ok {
 		return r.beginLoad(q, s.Text)
 	}
-	var err error
-	r.unit.query.Text, err = r.render(s, root)
+	text, edits, err := r.findEdits(s, root)
+	u := &r.unit
+	u.query.Text = applyEdits(text, edits)
+	u.context = appendBindings(u.context, u.header, s, text, edits)
 	return err
 }
 
@@ -117,7 +119,11 @@ func (r *Recorder) CallFunction(schema, name string, args []values.Value, types 
 		}
 		err = call()
 	}
-	return r.finish(err, r.transaction.mark())
+	undoable := r.unit.changedTransactional
+	if err = r.finish(err, r.transaction.mark()); err == nil && undoable {
+		r.pending.lastCall = r.transaction.cache.Len()
+	}
+	return err
 }
 
 // BeginRows starts a statement that consists of row events of a master. End must follow.
@@ -172,6 +178,7 @@ func (r *Recorder) noteContext() {
 			f.traits |= usesLastInsertID
 		} else if f.traits&usesLastInsertID != 0 {
 			u.query.Flags2 &^= binlog.OptionAutoIsNull
+			u.context = appendSettings(u.context, u.header, []byte(" sql_auto_is_null=ON")) // a function may insert a row and then find it
 		}
 	}
 	if f.traits&usesZone != 0 {
@@ -192,7 +199,7 @@ func (r *Recorder) appendUserVariables(events []byte, names []string) []byte {
 	if len(names) == 0 {
 		return events
 	}
-	seen := map[string]bool{settingsVariable: true} // a client's variable of that name would be mistaken for the settings list
+	seen := map[string]bool{settingsVariable: true, bindingsVariable: true} // these names are reserved in the log
 	for _, name := range names {
 		if !seen[name] {
 			seen[name] = true
@@ -253,14 +260,18 @@ func (r *Recorder) Opened(source *planner.Source, nested bool) error {
 	if err := r.transaction.endRows(); err != nil {
 		return r.cacheError(&r.transaction, err)
 	}
-	q := r.query(r.host.DefinitionOf(source))
+	text, newRules := r.host.DefinitionOf(source)
+	h, q := r.header(), r.query(text)
+	if newRules {
+		h.Flags = binlog.FlagNewRules
+	}
 	adaptToGenerated(&q)
 	q.TimeZone = r.variables.Text("time_zone")
 	if !r.server.Filter.Admits(q.Schema) {
 		q.Schema = source.Schema
 	}
 	settings := appendSettings(nil, r.header(), r.unusualSettings(0, u.create))
-	return r.cacheError(&r.transaction, r.transaction.cache.Append(binlog.AppendQuery(settings, r.header(), &q)))
+	return r.cacheError(&r.transaction, r.transaction.cache.Append(binlog.AppendQuery(settings, h, &q)))
 }
 
 // Generated notes an AUTO_INCREMENT value.
@@ -323,10 +334,23 @@ func (r *Recorder) Run(nested bool, do func() error) error {
 	case u.active:
 		err = r.finish(err, mark)
 	case err != nil: // the statement has failed after the functions that it called
-		r.transaction.cache.Truncate(max(mark.length, r.pending.keep))
-		r.transaction.cascades.Truncate(mark.cascades)
+		r.undoCalls(mark)
 	}
 	return cmp.Or(err, r.flushStatement())
+}
+
+// undoCalls removes the function calls that were logged since a mark. Calls with irreversible changes must stay, so a
+// savepoint undoes their transactional changes on a slave.
+func (r *Recorder) undoCalls(to streamMark) {
+	const name = "panda_failed_statement"
+	p, cache := &r.pending, &r.transaction.cache
+	cache.Truncate(max(to.length, p.keep))
+	r.transaction.cascades.Truncate(to.cascades)
+	if min(p.keep, p.lastCall) <= to.length || !r.host.InMultiStatementTransaction() { // under autocommit, the group ends with ROLLBACK
+		return
+	}
+	r.lost = errors.Join(r.lost, cache.Insert(to.length, r.savepointEvent("SAVEPOINT ", name)), cache.Append(r.savepointEvent("ROLLBACK TO ", name)))
+	p.keep = cache.Len()
 }
 
 // End ends a statement, whether or not it has reached Run. The statement's non-transactional tables must stay locked

@@ -33,12 +33,16 @@ type Statement struct {
 type Locals interface {
 	// Lookup returns nil if there is no such variable.
 	Lookup(name string) (*values.Value, *values.Type)
+	// KeepsFractions reports whether the program's expressions keep fractional seconds.
+	KeepsFractions() bool
 }
 
 // An edit replaces a part of a text.
 type edit struct {
 	from, to int
 	with     []byte
+	binding  *Binding // the value that `with` stands for, if a restore needs it
+	placed   int      // the offset of `with` in the result; set by applyEdits
 }
 
 func applyEdits(text []byte, edits []edit) []byte {
@@ -48,8 +52,9 @@ func applyEdits(text []byte, edits []edit) []byte {
 	slices.SortFunc(edits, func(a, b edit) int { return a.from - b.from })
 	var made []byte
 	at := 0
-	for _, e := range edits {
+	for i, e := range edits {
 		if e.from >= at {
+			edits[i].placed = len(made) + e.from - at
 			made, at = append(append(made, text[at:e.from]...), e.with...), e.to
 		}
 	}
@@ -57,31 +62,35 @@ func applyEdits(text []byte, edits []edit) []byte {
 }
 
 // Text returns a statement as slaves must run it. The result may point into s.Text.
-func (r *Recorder) Text(s *Statement) ([]byte, error) { return r.render(s, &summary{}) }
+func (r *Recorder) Text(s *Statement) ([]byte, error) {
+	text, edits, err := r.findEdits(s, &summary{})
+	return applyEdits(text, edits), err
+}
 
-// render replaces a statement's parameters and local variables with literals. It drops DELAYED, and turns versioned
-// comments that this server skipped into plain comments. A slave runs statements with all privileges, so it must not
-// execute any text that the master has not checked.
-func (r *Recorder) render(s *Statement, of *summary) ([]byte, error) {
-	text := bytes.TrimRight(bytes.TrimLeft(s.Text, lexer.Whitespace), lexer.Whitespace+";")
-	var edits []edit
+// findEdits returns a statement's text and the edits that prepare it for the log. They replace parameters and local
+// variables with literals, drop DELAYED, and turn versioned comments that this server skipped into plain comments. A slave
+// runs statements with all privileges, so it must not execute any text that the master has not checked.
+func (r *Recorder) findEdits(s *Statement, of *summary) (text []byte, edits []edit, err error) {
+	text = bytes.TrimRight(bytes.TrimLeft(s.Text, lexer.Whitespace), lexer.Whitespace+";")
 	if s.Source != nil {
 		text = s.Source.Text
 		for _, n := range s.Source.Names {
 			inLimit, isValue := of.names[n.Column]
 			if v, t := s.Locals.Lookup(n.Column.Name); isValue && v != nil {
-				literal := r.localLiteral(n.Column.Name, v, t, inLimit)
-				if inLimit && text[n.From-1] == ' ' {
-					literal = literal[1:]
+				e := edit{from: n.From, to: n.To, with: r.localLiteral(n.Column.Name, v, t, inLimit)}
+				if !inLimit {
+					e.binding = s.bind(n.Column.Name, v, t)
+				} else if text[n.From-1] == ' ' {
+					e.with = e.with[1:]
 				}
-				edits = append(edits, edit{n.From, n.To, literal})
+				edits = append(edits, e)
 			}
 		}
 	}
 	insert, _ := s.Tree.(*ast.Insert)
 	delayed := insert != nil && insert.Delayed
 	if !delayed && (len(s.Parameters) == 0 || bytes.IndexByte(text, '?') < 0) && !bytes.Contains(text, versionComment) && !bytes.Contains(text, mariaDBComment) {
-		return applyEdits(text, edits), nil
+		return text, edits, nil
 	}
 	parameters, previous, inLimit := s.Parameters, 0, false
 	skipped, err := parser.Tokens(text, r.host.ParserOptions(), func(kind lexer.Kind, from, to int) {
@@ -97,15 +106,16 @@ func (r *Recorder) render(s *Statement, of *summary) ([]byte, error) {
 			if inLimit { // a parameter may have any type here, but a literal must be an unsigned integer
 				v = values.OfUint(v.Uint())
 			}
-			edits, parameters = append(edits, edit{from, to, r.appendParameter(literal, &v)}), parameters[1:]
+			edits = append(edits, edit{from: from, to: to, with: r.appendParameter(literal, &v), binding: s.bind("", &v, nil)})
+			parameters = parameters[1:]
 		case kind == lexer.Delayed && delayed:
-			edits, delayed = append(edits, edit{from, to, nil}), false
+			edits, delayed = append(edits, edit{from: from, to: to}), false
 		}
 	})
 	for _, c := range skipped { // unlike a plain comment, a version comment may contain other comments
 		edits = blankEach(append(edits, blank(c[0]+len("/*"))), text, c[0]+len(versionComment), c[1]-len("*/"), []byte("*/"), len("*"))
 	}
-	return applyEdits(text, edits), err
+	return text, edits, err
 }
 
 // limitTokens are the tokens that continue a LIMIT clause.
@@ -140,7 +150,7 @@ func hasLiteral(t *values.Type) bool {
 // The prefixes of executable comments: MySQL's versioned ones, and MariaDB's.
 var versionComment, mariaDBComment = []byte("/*!"), []byte("/*M!")
 
-func blank(at int) edit { return edit{at, at + 1, []byte{' '}} }
+func blank(at int) edit { return edit{from: at, to: at + 1, with: []byte{' '}} }
 
 // blankEach replaces one byte of each occurrence of a marker in a part of a text.
 func blankEach(edits []edit, text []byte, from, to int, marker []byte, offset int) []edit {

@@ -8,7 +8,7 @@ import (
 )
 
 // Values and types travel between the nodes of a cluster without any conversion, so that a result or a user variable
-// is the same on each of them.
+// is the same on each of them. The binary log stores the same encoding, so it must stay readable.
 
 // AppendMessage appends the value for ReadMessage.
 func (v *Value) AppendMessage(dst []byte) []byte {

@@ -1,0 +1,105 @@
+package recorder
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/internal/varbin"
+)
+
+// The logged text has literals in place of parameters and local variables. A literal does not always behave like the
+// value that it replaces: a DATE plus 0 is 20200102, but '2020-01-02' plus 0 is 2020. Such a statement is preceded by a
+// user variable event with the typed values, which a restore uses instead of the literals. Slaves ignore the event.
+//
+// The event's value is in varbin's encoding: a flag for Bindings.KeepsFractions, and then for each literal
+//
+//	start and end in the logged text | original token | variable name, or "" for a parameter | value | a variable's type
+const bindingsVariable = "panda_bindings"
+
+// A Binding is the value of a local variable or a parameter.
+type Binding struct {
+	Name  string // "" for a parameter, which has no Type either
+	Value values.Value
+	Type  values.Type
+}
+
+// Bindings describe a logged statement as the server ran it.
+type Bindings struct {
+	Text           []byte // with the names and placeholders put back
+	Locals         []Binding
+	Parameters     []values.Value
+	KeepsFractions bool // see Locals
+}
+
+// bind returns nil if the value's literal is equivalent to it. t is nil for a parameter.
+func (s *Statement) bind(name string, v *values.Value, t *values.Type) *Binding {
+	_, creates := s.Tree.(*ast.CreateTable) // the new columns take the types of their values
+	switch {
+	case t == nil && (creates || v.IsTemporal()):
+		return &Binding{Value: *v}
+	case t != nil && (creates || v.IsNull() || t.Column == disk.TypeBit || !hasLiteral(t)):
+		return &Binding{name, *v, *t}
+	}
+	return nil
+}
+
+// appendBindings appends the event for the edits that applyEdits has made to a text, if a restore needs it.
+func appendBindings(dst []byte, h binlog.Header, s *Statement, text []byte, edits []edit) []byte {
+	keepsFractions := s.Locals != nil && s.Locals.KeepsFractions()
+	if !keepsFractions && !slices.ContainsFunc(edits, func(e edit) bool { return e.binding != nil }) {
+		return dst
+	}
+	list := varbin.AppendFlags(nil, keepsFractions)
+	for _, e := range edits {
+		if b := e.binding; b != nil && e.placed > 0 {
+			list = varbin.AppendUints(list, uint64(e.placed), uint64(e.placed+len(e.with)))
+			list = b.Value.AppendMessage(varbin.AppendBytes(varbin.AppendBytes(list, text[e.from:e.to]), b.Name))
+			if b.Name != "" {
+				list = b.Type.AppendMessage(list)
+			}
+		}
+	}
+	return binlog.AppendUserVar(dst, h, &binlog.UserVar{Name: bindingsVariable, Collation: uint32(collation.Binary), Value: list})
+}
+
+var errBindings = fmt.Errorf("%w: @%s cannot be decoded", binlog.ErrCorrupt, bindingsVariable)
+
+// LoggedBindings returns the bindings among the user variables of a logged statement, or nil if it has none.
+func LoggedBindings(variables []binlog.UserVar, text []byte) (_ *Bindings, err error) {
+	at := slices.IndexFunc(variables, func(v binlog.UserVar) bool { return v.Name == bindingsVariable })
+	if at < 0 {
+		return nil, nil
+	}
+	defer func() {
+		if recover() != nil { // the decoder of values trusts its input
+			err = errBindings
+		}
+	}()
+	var all Bindings
+	var edits []edit
+	in := varbin.NewReader(slices.Clip(variables[at].Value))
+	for in.Flags(&all.KeepsFractions); in.More(); {
+		from, to, token := in.Uint(), in.Uint(), in.Bytes()
+		if from > to || to > uint64(len(text)) {
+			in.Fail()
+		}
+		edits = append(edits, edit{from: int(from), to: int(to), with: token})
+		b := Binding{Name: string(in.Bytes())}
+		if b.Value.ReadMessage(&in); b.Name == "" {
+			all.Parameters = append(all.Parameters, b.Value)
+		} else {
+			b.Type.ReadMessage(&in)
+			all.Locals = append(all.Locals, b)
+		}
+	}
+	if in.Err() != nil {
+		return nil, errBindings
+	}
+	all.Text = applyEdits(text, edits)
+	return &all, nil
+}
