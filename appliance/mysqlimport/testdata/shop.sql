@@ -1,4 +1,4 @@
--- Every type at its edges, and every kind of object. A statement ends with a semicolon at the end of a line.
+-- Boundary values of every type, and every kind of object. A statement ends with a semicolon at the end of a line.
 SET NAMES utf8, sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', time_zone = '+02:00';
 CREATE DATABASE shop COLLATE latin1_german2_ci;
 CREATE DATABASE `odd ``näme`;

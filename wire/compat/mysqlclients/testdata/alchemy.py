@@ -66,7 +66,7 @@ class Book(Base):
 
 
 Base.metadata.create_all(db)
-Base.metadata.create_all(db)  # finds all there
+Base.metadata.create_all(db)  # all tables already exist
 eyes = sa.inspect(db)
 show("schemas", "alchemy" in eyes.get_schema_names(), eyes.default_schema_name)
 for table in sorted(eyes.get_table_names()):

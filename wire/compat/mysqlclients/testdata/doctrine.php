@@ -64,7 +64,7 @@ show('again', $update = $tool->getUpdateSchemaSql($classes, false));
 foreach ($update as $sql) $db->executeStatement($sql);
 show('update', $tool->getUpdateSchemaSql($classes, true));
 $manager = $db->createSchemaManager();
-$sorted = function ($all) { usort($all, fn ($a, $b) => strcmp($a->getName(), $b->getName())); return $all; }; // they come in any order
+$sorted = function ($all) { usort($all, fn ($a, $b) => strcmp($a->getName(), $b->getName())); return $all; }; // the order is not deterministic
 foreach ($manager->listTables() as $t) {
     show('table', $t->getName(), array_map(fn ($c) => [get_class($c->getType())] + array_diff_key($c->toArray(), ['type' => 0]), array_values($t->getColumns())), array_map(fn ($i) => [$i->getName(), $i->getColumns(), $i->isUnique()], $sorted($t->getIndexes())),
         array_map(fn ($f) => [$f->getName(), $f->getLocalColumns(), $f->getForeignTableName(), $f->getOptions()], $sorted($t->getForeignKeys())), $t->getOptions());

@@ -14,7 +14,7 @@ public class Transfer {
         add(c, 1, -30, "debit");
         System.out.println("ready");
         System.in.read();
-        c.isValid(60); // what a pool does
+        c.isValid(60); // as a connection pool would
         try (Statement s = c.createStatement()) {
             s.execute("SELECT 1");
         } catch (SQLException dropped) {

@@ -2,10 +2,9 @@
 //
 //	client HOST PORT text|binary|udp|udp-binary
 //
-// It does what users of libmemcached do and checks each answer, prints a line
-// for each check, and last how many passed. When it has stored client:ready, the
-// driver (languages_test.go) stores driver:..., driver:ready last; and in the end it
-// looks at client:... and udp:..., all by the other protocol.
+// It makes typical calls and prints one line per check, then the number that passed. After it stores
+// client:ready, the driver (languages_test.go) stores the driver:... keys, ending with driver:ready.
+// Finally the driver checks the client:... and udp:... keys. The driver always uses the other protocol.
 #include <libmemcached/memcached.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,7 +30,7 @@ static memcached_return_t set(const char *key, const char *value, uint32_t flags
 	return memcached_set(mc, key, strlen(key), value, strlen(value), expiry, flags);
 }
 
-// holds reports whether a key has a value and flags.
+// holds reports whether a key has the given value and flags.
 static int holds(const char *key, const char *value, uint32_t flags) {
 	size_t length;
 	uint32_t found = 0;
@@ -133,7 +132,7 @@ static void counting(int binary) {
 	returns(memcached_increment_with_initial(mc, "none", 4, 5, 100, MEMCACHED_EXPIRATION_NOT_ADD, &n), MEMCACHED_NOTFOUND, "increment that must not create");
 }
 
-// many gets a hundred keys at once, of which half are there.
+// many gets a hundred keys at once, half of which exist.
 static void many(void) {
 	enum { count = 100 };
 	static char names[count][32];
@@ -163,14 +162,14 @@ static void many(void) {
 	returns(memcached_exist(mc, "many-1", 6), MEMCACHED_NOTFOUND, "exist of what is not there");
 }
 
-// sooner waits until a key is there, or is not: at most ten seconds.
+// sooner waits up to ten seconds for a key to appear or disappear.
 static int sooner(const char *key, int there) {
 	time_t end = time(NULL) + 10;
 	while (absent(key) == there && time(NULL) < end) usleep(20 * 1000);
 	return absent(key) != there;
 }
 
-// An expiry of n seconds comes after n-1 to n of them.
+// An item with a TTL of n seconds expires after n-1 to n seconds.
 static void expiry(void) {
 	returns(set("brief", "x", 0, 3), MEMCACHED_SUCCESS, "set with an expiry");
 	check(holds("brief", "x", 0), "get before it");
@@ -213,18 +212,18 @@ static void operating(int binary) {
 	const memcached_instance_st *server = memcached_server_instance_by_position(mc, 0);
 	check(memcached_server_major_version(server) == 1 && memcached_server_minor_version(server) == 6, "it is 1.6");
 
-	// Without replies, then with one: what was sent comes first.
+	// Requests with noreply take effect before a later request that has a reply.
 	memcached_behavior_set(mc, MEMCACHED_BEHAVIOR_NOREPLY, 1);
 	set("quiet", "a", 0, 0);
 	memcached_append(mc, "quiet", 5, "b", 1, 0, 0);
-	if (!binary) { // by which these are answered, and it takes the answers for those of what follows
+	if (!binary) { // the binary protocol replies to these, and the client would match the replies to later requests
 		memcached_add(mc, "quiet", 5, "c", 1, 0, 0);
 		memcached_delete(mc, "nobody", 6, 0);
 	}
 	memcached_behavior_set(mc, MEMCACHED_BEHAVIOR_NOREPLY, 0);
 	check(holds("quiet", "ab", 0), "set, append, add without replies");
 
-	// Buffered: nothing is sent before it must.
+	// Buffered requests are sent only when necessary.
 	memcached_behavior_set(mc, MEMCACHED_BEHAVIOR_BUFFER_REQUESTS, 1);
 	returns(set("buffered", "a", 5, 0), MEMCACHED_BUFFERED, "set, buffered");
 	returns(set("buffered", "b", 6, 0), MEMCACHED_BUFFERED, "set again, buffered");
@@ -234,7 +233,7 @@ static void operating(int binary) {
 	check(absent("value") && absent("many-0"), "nothing is left");
 }
 
-// crossing reads what the driver wrote, and writes what it will read.
+// crossing reads the driver's keys, and writes keys for the driver to read.
 static void crossing(void) {
 	char *big = pattern(400000);
 	returns(set("client:ready", "x", 0, 0), MEMCACHED_SUCCESS, "a sign for the driver");
@@ -255,8 +254,8 @@ static void crossing(void) {
 	free(big);
 }
 
-// datagrams writes by UDP, by which libmemcached only writes: there is no
-// answer to wait for. The driver sees what came.
+// datagrams stores items over UDP. libmemcached reads no replies over UDP,
+// so the driver checks that the items arrived.
 static void datagrams(void) {
 	uint64_t n;
 	size_t length;

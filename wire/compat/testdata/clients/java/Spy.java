@@ -225,7 +225,7 @@ final class Spy {
     }
 
     public static void main(String[] args) throws Exception {
-        System.setProperty("net.spy.log.LoggerImpl", "net.spy.memcached.compat.log.SLF4JLogger"); // which is told nothing
+        System.setProperty("net.spy.log.LoggerImpl", "net.spy.memcached.compat.log.SLF4JLogger"); // silences the client's log
         Spy s = new Spy(args);
         boolean alone = args.length > 3;
         s.storing();

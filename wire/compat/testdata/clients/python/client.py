@@ -39,7 +39,7 @@ def raises(kind, call, what):
         print("# returned %.100r" % (got,))
     except kind:
         return check(True, what)
-    except Exception as e:  # what else is raised is shown
+    except Exception as e:  # report any other exception
         print("# raised %r" % e)
     check(False, what)
 

@@ -1,4 +1,4 @@
-// What people do with hiredis: check host port. It prints the answers.
+// Exercises typical uses of hiredis: check host port. It prints the answers.
 #include <hiredis/hiredis.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -87,7 +87,7 @@ public class Check {
     var r = Redisson.create(config);
     RLock lock = r.getLock("lock");
     say("lock", lock.tryLock(1, 60, TimeUnit.SECONDS) + " " + lock.isHeldByCurrentThread());
-    say("other", CompletableFuture.supplyAsync(() -> { // of another thread
+    say("other", CompletableFuture.supplyAsync(() -> { // try the lock from another thread
       try {
         return r.getLock("lock").tryLock(50, 1000, TimeUnit.MILLISECONDS);
       } catch (InterruptedException e) {
@@ -159,6 +159,6 @@ public class Check {
       e.printStackTrace();
       code = 1;
     }
-    System.exit(code); // whatever threads are left
+    System.exit(code); // exit even if threads are still running
   }
 }

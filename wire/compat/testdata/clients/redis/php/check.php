@@ -53,7 +53,7 @@ foreach (['phpredis', 'predis'] as $client) {
     $queue = new Illuminate\Queue\RedisQueue($redis, 'mails', null, 60, 1);
     $queue->setContainer($app);
     $queue->push('Mail@send', ['to' => 'ann']);
-    $queue->later(-1, 'Mail@send', ['to' => 'bob']); // due since a second
+    $queue->later(-1, 'Mail@send', ['to' => 'bob']); // was due a second ago
     $queue->later(1000, 'Mail@send', ['to' => 'eve']);
     say('queued', $queue->size());
     while (($job = $queue->pop()) !== null) {
