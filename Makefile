@@ -109,7 +109,7 @@ ALONE = ^Test(CacheBesideFixed|LargeValueAmongHotItems|ShiftingSizes|FewEvictabl
 	Policies|LimitDownAndUp|$\
 	Crashes|RecoverSmallBeforeLarge|RecoveredIndexFits|Workloads|ServerRecovers|PlansLoseNothing|GrowthMovesTheLeast|$\
 	DiskFails|MoreChangesThanPool|ReadWhileLargeCommitIsWritten|ForgottenReader|LogIsShort|$\
-	RandomLua|RandomLuaSyntax|AnyWords|FlushedDatabaseFreesMemoryAtOnce|FreedMemoryServesOtherSizes|ScriptAllocations)$$
+	RandomLua|RandomLuaSyntax|RandomArguments|FlushedDatabaseFreesMemoryAtOnce|FreedMemoryServesOtherSizes|ScriptAllocations)$$
 
 race race-build: export CGO_ENABLED = 1
 race:

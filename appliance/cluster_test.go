@@ -99,7 +99,7 @@ func untilAgreed(t *testing.T, nodes []*Node) {
 			}
 		}
 	}()
-	testenv.Await(t, "one epoch", func() bool {
+	testenv.Await(t, "all nodes to reach the same epoch", func() bool {
 		for _, n := range nodes {
 			s := n.member.State()
 			if s.Epoch != nodes[0].member.State().Epoch || len(n.member.Living()) != len(nodes) || len(s.Members) != len(nodes) {
@@ -366,7 +366,7 @@ func TestRollingRestartLosesNothing(t *testing.T) {
 		for _, n := range nodes {
 			exchange(t, dial(t, n.Addrs()[0]), get, want)
 		}
-		t.Log("whole after " + after)
+		t.Log("all keys are present after " + after)
 	}
 	all(nodes, "the start")
 	w := startWriters(t, nodes[2].Addrs()[0].String())
@@ -374,13 +374,13 @@ func TestRollingRestartLosesNothing(t *testing.T) {
 		fresh := startMember(t, fmt.Sprint("fresh", round))
 		joinTo(t, fresh, nodes[1])
 		nodes = append(nodes, fresh)
-		all(nodes, "one more")
+		all(nodes, "a node joined")
 		if err := nodes[1].member.Leave(t.Context(), nodes[0].member.Self()); err != nil {
 			t.Fatal(err)
 		}
 		gone := nodes[0]
 		nodes = nodes[1:]
-		all(nodes, "one less")
+		all(nodes, "a node left")
 		end(t, gone)
 	}
 	hasty := nodes[1]
@@ -389,7 +389,7 @@ func TestRollingRestartLosesNothing(t *testing.T) {
 	}
 	end(t, hasty) // while the node is handing over its slots
 	nodes = []*Node{nodes[0], nodes[2]}
-	all(nodes, "one that did not wait until it had left")
+	all(nodes, "a node stopped before it had finished leaving")
 	end(t, nodes[1])
 	exchange(t, dial(t, nodes[0].Addrs()[0]), get, want)
 	t.Log(w.end())

@@ -146,7 +146,7 @@ func (w *writers) spread() string {
 	if n == 0 {
 		return "no requests"
 	}
-	return fmt.Sprintf("%d requests: half took %v, one in a hundred %v, the slowest %v", n, took[n/2], took[n-1-n/100], took[n-1])
+	return fmt.Sprintf("%d requests: median %v, 99th percentile %v, maximum %v", n, took[n/2], took[n-1-n/100], took[n-1])
 }
 
 // startPymemcache starts a pymemcache client process for each of the given nodes. The returned function stops the

@@ -20,9 +20,9 @@ func hasHealth(n *clusterProcess, status string) bool {
 func TestNodeOutsideAClusterIsUnhealthy(t *testing.T) {
 	testenv.LongOnly(t)
 	n := launchNode(t, "a")
-	testenv.Await(t, "bad health", func() bool { return hasHealth(n, "503") })
+	testenv.Await(t, "the health check to fail", func() bool { return hasHealth(n, "503") })
 	n.order(t, "init", "--one-owner")
-	testenv.Await(t, "good health", func() bool { return hasHealth(n, "200") })
+	testenv.Await(t, "the health check to pass", func() bool { return hasHealth(n, "200") })
 }
 
 // Right after FUNCTION LOAD, two nodes lose their in-memory data while the third is paused. They serve nothing until
@@ -49,7 +49,7 @@ func TestFunctionsAndHealthWithTheLastCopy(t *testing.T) {
 	}
 	nodes[2].Process.Signal(syscall.SIGCONT)
 	for i, n := range nodes {
-		testenv.Await(t, "good health", func() bool { return hasHealth(n, "200") })
+		testenv.Await(t, "the health check to pass", func() bool { return hasHealth(n, "200") })
 		testenv.Await(t, "the function", func() bool { return isAnswered(redis[i], "fcall f 0", ":7") })
 	}
 }

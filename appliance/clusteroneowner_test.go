@@ -75,7 +75,7 @@ func TestOneOwnerIsOneServer(t *testing.T) {
 		reply := fmt.Sprintf("$%d\r\n%s\r\n", len(value), value)
 		exchange(t, conn, "auth boss\r\n"+strings.Repeat("*2\r\n$4\r\necho\r\n"+reply, 600), "+OK\r\n"+strings.Repeat(reply, 600))
 	})
-	t.Run("health check that closes its side", func(t *testing.T) {
+	t.Run("health check that half-closes", func(t *testing.T) {
 		conn := dial(t, redisAddr(nodes[1])).(*net.TCPConn)
 		conn.SetDeadline(time.Now().Add(patience))
 		io.WriteString(conn, "ping\r\n")
@@ -85,7 +85,7 @@ func TestOneOwnerIsOneServer(t *testing.T) {
 		}
 	})
 
-	t.Run("load that closes its side", func(t *testing.T) {
+	t.Run("bulk load that half-closes", func(t *testing.T) {
 		conn := dial(t, redisAddr(nodes[1])).(*net.TCPConn)
 		conn.SetDeadline(time.Now().Add(patience))
 		io.WriteString(conn, "auth boss\r\nselect 9\r\n"+strings.Repeat("set row value\r\n", 5000)+"brpop none 0\r\n")

@@ -258,12 +258,12 @@ func TestOwnerWithoutMajorityIsUnhealthy(t *testing.T) {
 	for _, n := range nodes[1:] {
 		n.pause(t)
 	}
-	testenv.Await(t, "bad health", func() bool { return isAnswered(nodes[0].admin, health, "HTTP/1.0 503") })
+	testenv.Await(t, "the health check to fail", func() bool { return isAnswered(nodes[0].admin, health, "HTTP/1.0 503") })
 	testenv.Await(t, "the reason in the status", func() bool { return strings.Contains(nodes[0].order(t, "status"), "reaches no majority") })
 	for _, n := range nodes[1:] {
 		n.Process.Signal(syscall.SIGCONT)
 	}
-	testenv.Await(t, "good health", func() bool { return isAnswered(nodes[0].admin, health, "HTTP/1.0 200") })
+	testenv.Await(t, "the health check to pass", func() bool { return isAnswered(nodes[0].admin, health, "HTTP/1.0 200") })
 }
 
 func TestEmptyOwnerSparesTheLastCopy(t *testing.T) {
@@ -306,7 +306,7 @@ func TestEmptyNodeSparesTheLastCopies(t *testing.T) {
 			nodes[2].Process.Signal(syscall.SIGCONT)
 		}
 		launchProgram(t, exec.Command(nodes[1].Path, nodes[1].Args[1:]...))
-		testenv.Await(t, "slots for the older copy", func() bool { return nodes[0].standing(t).Nodes[2].Owned > 0 })
+		testenv.Await(t, "the node with the older copy to own slots", func() bool { return nodes[0].standing(t).Nodes[2].Owned > 0 })
 		nodes[2].Process.Signal(syscall.SIGCONT)
 		untilWhole(t, nodes[0], 3)
 		exchange(t, nodes[0].dial(t), gets.String(), values.String())

@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// TestOrders checks that an operator can undo cluster commands, including those sent to the wrong node.
-func TestOrders(t *testing.T) {
+// TestUndoClusterCommands checks that an operator can undo cluster commands, including those sent to the wrong node.
+func TestUndoClusterCommands(t *testing.T) {
 	nodes := []*Node{startMember(t, "host0"), startMember(t, "host1")}
 	first, second := nodes[0].member, nodes[1].member
 	for _, n := range nodes {
@@ -62,7 +62,7 @@ func TestOrders(t *testing.T) {
 			return one+two == copies*route.Slots
 		})
 		untilAgreed(t, nodes)
-		testenv.Await(t, "as many copies", func() bool { return items(nodes...) == int64(copies)*500 })
+		testenv.Await(t, "the requested number of copies", func() bool { return items(nodes...) == int64(copies)*500 })
 	}
 
 	third := startMember(t, "host2")

@@ -59,7 +59,7 @@ func TestRedisClientsWaitAtOtherNodes(t *testing.T) {
 	io.WriteString(far, "BLPOP "+key+" 0\r\n")
 	untilWaits(t, nodes[2])
 	io.WriteString(near, "BLPOP "+key+" 100\r\n")
-	testenv.Await(t, "two that wait", func() bool { return waits(nodes[2]) == 2 })
+	testenv.Await(t, "two blocked clients", func() bool { return waits(nodes[2]) == 2 })
 	drain(t, nodes, nodes[2])
 	testenv.Await(t, "no client waits at the old owner", func() bool { return waits(nodes[2]) == 0 && waits(nodes[0])+waits(nodes[1]) == 2 })
 	exchange(t, clients[1], "RPUSH "+key+" x x\r\n", ":2\r\n")
@@ -68,7 +68,7 @@ func TestRedisClientsWaitAtOtherNodes(t *testing.T) {
 
 	// A client that disconnects must not consume an element.
 	io.WriteString(far, "BLPOP "+key+" 0\r\n")
-	testenv.Await(t, "one that waits", func() bool { return waits(nodes[0])+waits(nodes[1]) == 1 })
+	testenv.Await(t, "one blocked client", func() bool { return waits(nodes[0])+waits(nodes[1]) == 1 })
 	far.Close()
 	testenv.Await(t, "no client waits", func() bool { return waits(nodes[0])+waits(nodes[1]) == 0 })
 }

@@ -89,7 +89,7 @@ func TestDataFolderRefusals(t *testing.T) {
 		"later version": {func(t *testing.T, folder string) {
 			change(t, filepath.Join(folder, "KEYSPACE"), len("panda keyspace\nversion "), "9")
 		}, []string{"by another version: format 9, but this program supports format 1 (start the version of panda that wrote it, or use another folder)"}},
-		"not ours": {func(t *testing.T, folder string) {
+		"foreign files": {func(t *testing.T, folder string) {
 			change(t, filepath.Join(folder, "KEYSPACE"), 0, "somebody's")
 		}, []string{"KEYSPACE file is damaged (the data folder must be empty or contain only panda's files", "persist.salvage"}},
 		"damaged": {func(t *testing.T, folder string) {
@@ -113,7 +113,7 @@ func TestDataFolderRefusals(t *testing.T) {
 			n, err := keep(t, folder, silent)
 			if err == nil {
 				stop(t, n)
-				t.Fatal("it starts")
+				t.Fatal("the node started")
 			}
 			for _, want := range append(c.want, "[persist] the data folder cannot be used: ", folder) {
 				if !strings.Contains(err.Error(), want) {

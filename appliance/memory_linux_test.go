@@ -29,7 +29,7 @@ func TestCgroupLimits(t *testing.T) {
 		{"v2, throttled", "0::/a\n", mountsV2, "/", map[string]string{"a/memory.max": "400", "a/memory.high": "200"}, 200},
 		{"v2, a namespace", "0::/\n", mountsV2, "/", map[string]string{"memory.max": "100"}, 100},
 		{"v2, a sibling of the mount", "0::/a/b2\n", mountsV2, "/a/b", map[string]string{"memory.max": "100"}, 100},
-		{"both, v1 has memory", "4:memory:/a\n0::/a\n", mountsV1 + mountsV2, "/", map[string]string{"memory/a/memory.limit_in_bytes": "90", "a/cgroup.procs": "1"}, 90},
+		{"v1 and v2, with the memory controller in v1", "4:memory:/a\n0::/a\n", mountsV1 + mountsV2, "/", map[string]string{"memory/a/memory.limit_in_bytes": "90", "a/cgroup.procs": "1"}, 90},
 		{"unlimited", "0::/a\n", mountsV2, "/", map[string]string{"a/memory.max": "max"}, 0},
 		{"nothing mounted", "0::/a\n", "", "/", nil, 0},
 		{"nonsense", "x\n::\n:memory\n", "- cgroup\n1 2 3\n", "/", nil, 0},

@@ -175,10 +175,10 @@ func TestTwoNodesOnOnePort(t *testing.T) {
 	}
 }
 
-// TestOneFamilyTaken starts with another server on 127.0.0.1, so only ::1 is free. When run as memcached, the node
+// TestIPv4AddressInUse starts with another server on 127.0.0.1, so only ::1 is free. When run as memcached, the node
 // binds ::1 and warns, as memcached would. `panda serve` must fail, because clients of 127.0.0.1 would reach the other
 // server.
-func TestOneFamilyTaken(t *testing.T) {
+func TestIPv4AddressInUse(t *testing.T) {
 	taken := start(t, "-l 127.0.0.1 -p -1").Addrs()[0].(*net.TCPAddr).String()
 	_, port, _ := net.SplitHostPort(taken)
 
@@ -266,8 +266,8 @@ func TestSmallGrowthFactors(t *testing.T) {
 	}
 }
 
-// TestNoClusterIsNamed checks that a client probing for a cluster sees a single server.
-func TestNoClusterIsNamed(t *testing.T) {
+// TestClusterProbeSeesOneServer checks that a client probing for a cluster sees a single server.
+func TestClusterProbeSeesOneServer(t *testing.T) {
 	n := start(t, "-l 127.0.0.1 -p -1")
 	exchange(t, dial(t, n.Addrs()[0]), "config get cluster\r\nget AmazonElastiCache:cluster\r\nquit\r\n", "ERROR\r\nEND\r\n")
 }

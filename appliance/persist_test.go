@@ -95,8 +95,8 @@ func logHas(folder, text string) bool {
 	return false
 }
 
-// TestModeSnapshotKeepsTheLast checks that changes after the last snapshot are lost only if the process is killed.
-func TestModeSnapshotKeepsTheLast(t *testing.T) {
+// TestSnapshotModeSavesAtShutdown checks that changes after the last snapshot are lost only if the process is killed.
+func TestSnapshotModeSavesAtShutdown(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "data")
 	start := func() (*running, string) {
 		r, _, address := startNodeProcess(t, "--persist", "snapshot", "--data", data)

@@ -160,7 +160,7 @@ func TestImportFromPandaGetsTheLastWrites(t *testing.T) {
 		}
 		wantReply(t, client, string(source.Call("get", "n")), "get", "n")
 		source.Call("client", "unpause")
-		testenv.Await(t, "only the other replica", func() bool { return strings.Contains(string(source.Call("info", "replication")), "connected_slaves:1") })
+		testenv.Await(t, "only the other replica to remain connected", func() bool { return strings.Contains(string(source.Call("info", "replication")), "connected_slaves:1") })
 	}
 }
 

@@ -75,7 +75,7 @@ func followItself(t *testing.T, m *redistest.Client, port string) {
 	t.Helper()
 	had := string(m.Call("dbsize"))
 	m.Call("replicaof", "127.0.0.1", port)
-	testenv.Await(t, "the question", func() bool { return strings.Contains(string(m.Call("info", "commandstats")), "cmdstat_psync") })
+	testenv.Await(t, "the replica's PSYNC", func() bool { return strings.Contains(string(m.Call("info", "commandstats")), "cmdstat_psync") })
 	m.Call("replicaof", "no", "one")
 	if got := string(m.Call("dbsize")); got != had {
 		t.Errorf("%s of %s keys are left", got, had)

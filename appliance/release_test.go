@@ -112,7 +112,7 @@ func (v release) lines(t *testing.T, name string) []string {
 func compareLines(t *testing.T, when string, got, want []string) {
 	t.Helper()
 	const named = 5
-	for what, lists := range map[string][2][]string{"missing": {want, got}, "not to be there": {got, want}} {
+	for what, lists := range map[string][2][]string{"missing": {want, got}, "unexpected": {got, want}} {
 		in := map[string]bool{}
 		for _, line := range lists[1] {
 			in[line] = true

@@ -157,7 +157,7 @@ func TestColdRestart(t *testing.T) {
 		w.start()
 		w.expect("get kept", "END\r\n")
 		if n := w.number("stats", "STAT curr_items "); n != 0 {
-			t.Errorf("behind %v: %d items", c.signal, n)
+			t.Errorf("after %v: %d items", c.signal, n)
 		}
 		w.said("[restart] no metadata save file, starting with a clean cache")
 		w.stop(syscall.SIGKILL, -1)

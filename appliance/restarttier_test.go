@@ -135,7 +135,7 @@ func TestWarmRestartWithOtherFlash(t *testing.T) {
 	for name, change := range map[string]func(w *warmFlash){
 		"removed": func(w *warmFlash) { os.Remove(w.flash) },
 		"emptied": func(w *warmFlash) { os.Truncate(w.flash, 0) },
-		"that of before": func(w *warmFlash) {
+		"an older copy": func(w *warmFlash) {
 			before, err := os.ReadFile(w.flash)
 			if err != nil {
 				w.t.Fatal(err)
@@ -196,7 +196,7 @@ func TestCrashWithFlash(t *testing.T) {
 	w.stop(syscall.SIGKILL, -1)
 	w.start(w.args...)
 	if n := w.missing(); n != flashItems {
-		t.Errorf("%d are there", flashItems-n)
+		t.Errorf("%d items still exist", flashItems-n)
 	}
 	w.stop(syscall.SIGKILL, -1)
 }

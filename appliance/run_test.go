@@ -199,9 +199,9 @@ func TestFailureAfterBindingCleansUp(t *testing.T) {
 	}
 }
 
-// TestReachIsLogged checks that the warning covers only addresses that are open to other hosts, and names the setting
+// TestOpenAddressWarning checks that the warning covers only addresses that are open to other hosts, and names the setting
 // that restricts them.
-func TestReachIsLogged(t *testing.T) {
+func TestOpenAddressWarning(t *testing.T) {
 	a := newAuthority(t, "authority")
 	a.issue("server")
 	secure := a.flags("server") + ",ssl_ca_cert=" + a.file("ca.pem")
@@ -238,9 +238,9 @@ func TestReachIsLogged(t *testing.T) {
 	}
 }
 
-// TestReachOfDatagrams checks that a systemd socket bound to all addresses still refuses hosts outside
+// TestOpenUDPAddressWarning checks that a systemd socket bound to all addresses still refuses hosts outside
 // panda_udp_clients.
-func TestReachOfDatagrams(t *testing.T) {
+func TestOpenUDPAddressWarning(t *testing.T) {
 	n := new(Node)
 	all := &net.UDPAddr{IP: net.IPv4zero, Port: 11211}
 	if got := n.reachOf(all, config.PlainText, true); got != reachGivenLocal {

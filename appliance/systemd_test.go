@@ -69,7 +69,7 @@ func serveCommand(t *testing.T, args ...string) *exec.Cmd {
 	return exec.Command(program(t, "panda"), append(all, args...)...)
 }
 
-func TestSystemdIsTold(t *testing.T) {
+func TestSystemdIsNotified(t *testing.T) {
 	for _, address := range []string{filepath.Join(t.TempDir(), "notify"), fmt.Sprintf("@panda-test-%d", os.Getpid())} {
 		if address[0] == '@' && !peersKnown {
 			continue // no abstract sockets here
@@ -116,7 +116,7 @@ func TestStartupVariablesAreNotInherited(t *testing.T) {
 		t.Errorf("%+v: the watchdog is for process 1", l.manager)
 	}
 	if len(l.sockets) != 0 {
-		t.Errorf("%d sockets of process 1", len(l.sockets))
+		t.Errorf("adopted %d sockets that were meant for process 1", len(l.sockets))
 	}
 	l.manager.notify("X=1", "Y=2")
 	if m := s.nextMessage(patience); m != "X=1\nY=2" {
@@ -304,7 +304,7 @@ func TestSocketNamesSurviveUpgrade(t *testing.T) {
 	env := map[string]string{envSockets: strings.Join(list, ",")}
 	in, err := readInheritance(func(name string) string { return env[name] }, os.Getpid())
 	if err != nil || len(in) != len(list) {
-		t.Fatalf("%q are %d sockets: %v", list, len(in), err)
+		t.Fatalf("%q was parsed as %d sockets: %v", list, len(in), err)
 	}
 	for i, g := range in {
 		if own := i == len(names); g.fd != fd || g.foreign == own || !own && g.name != names[i] {
@@ -313,7 +313,7 @@ func TestSocketNamesSurviveUpgrade(t *testing.T) {
 	}
 	env[envSockets] = strconv.Itoa(fd) + "=%zz"
 	if in, err := readInheritance(func(name string) string { return env[name] }, os.Getpid()); err == nil {
-		t.Errorf("%q are %d sockets", env[envSockets], len(in))
+		t.Errorf("%q was parsed as %d sockets", env[envSockets], len(in))
 	}
 }
 

@@ -111,9 +111,9 @@ func TestFlash(t *testing.T) {
 func TestFlashRefused(t *testing.T) {
 	folder := t.TempDir()
 	for name, v := range map[string]string{
-		"no such folder": filepath.Join(folder, "none", "flash") + ":64m",
-		"no page":        filepath.Join(folder, "flash") + ":3m",
-		"a folder":       folder + ":64m",
+		"no such folder":      filepath.Join(folder, "none", "flash") + ":64m",
+		"smaller than a page": filepath.Join(folder, "flash") + ":3m",
+		"a folder":            folder + ":64m",
 	} {
 		if _, err := build(t, flashFlags+v); !errors.Is(err, ErrFlash) {
 			t.Errorf("%s: %v", name, err)

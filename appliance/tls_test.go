@@ -150,14 +150,14 @@ func TestTLSListeners(t *testing.T) {
 		own     []tls.Certificate
 		refused bool
 	}{
-		{"policy, none", policy, nil, false},
-		{"policy, ours", policy, []tls.Certificate{client}, false},
-		{"policy, other", policy, []tls.Certificate{stranger}, true},
-		{"basic, none", basic, nil, false},
-		{"basic, other", basic, []tls.Certificate{stranger}, false},
-		{"mutual, none", mutual, nil, true},
-		{"mutual, ours", mutual, []tls.Certificate{client}, false},
-		{"mutual, other", mutual, []tls.Certificate{stranger}, true},
+		{"policy, no certificate", policy, nil, false},
+		{"policy, trusted certificate", policy, []tls.Certificate{client}, false},
+		{"policy, untrusted certificate", policy, []tls.Certificate{stranger}, true},
+		{"basic, no certificate", basic, nil, false},
+		{"basic, untrusted certificate", basic, []tls.Certificate{stranger}, false},
+		{"mutual, no certificate", mutual, nil, true},
+		{"mutual, trusted certificate", mutual, []tls.Certificate{client}, false},
+		{"mutual, untrusted certificate", mutual, []tls.Certificate{stranger}, true},
 	} {
 		for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 			config := a.trusts()
@@ -212,7 +212,7 @@ func TestTLSVersions(t *testing.T) {
 			config := a.trusts()
 			config.MaxVersion = tls.VersionTLS10 + uint16(version)
 			if _, err := dialTLS(t, n.Addrs()[0], config); (err == nil) != (version >= least) {
-				t.Errorf("at least %d, TLS 1.%d: %v", least, version, err)
+				t.Errorf("minimum version %d, TLS 1.%d: %v", least, version, err)
 			}
 		}
 	}
@@ -239,7 +239,7 @@ func TestNoCipher(t *testing.T) {
 		t.Error(err)
 	}
 	if suites, err := cipherSuites(""); suites != nil || err != nil {
-		t.Errorf("Go's own: %v, %v", suites, err)
+		t.Errorf("the default ciphers: %v, %v", suites, err)
 	}
 }
 

@@ -32,8 +32,8 @@ func startBoth(t *testing.T, args string) (n *Node, memcache, redis net.Conn) {
 	return n, dial(t, n.Addrs()[0]), dial(t, n.Addrs()[1])
 }
 
-// TestNumbersOfBoth checks that each protocol can increment a counter that the other has written.
-func TestNumbersOfBoth(t *testing.T) {
+// TestCountersAcrossProtocols checks that each protocol can increment a counter that the other has written.
+func TestCountersAcrossProtocols(t *testing.T) {
 	_, m, r := startBoth(t, "")
 	exchange(t, m, "set n 5 0 3\r\n100\r\ndecr n 1\r\nget n\r\n", "STORED\r\n99\r\nVALUE n 5 3\r\n99 \r\nEND\r\n")
 	exchange(t, r, "GET n\r\nSTRLEN n\r\nINCR n\r\nINCR n\r\n", "$2\r\n99\r\n:2\r\n:100\r\n:101\r\n")
@@ -44,8 +44,8 @@ func TestNumbersOfBoth(t *testing.T) {
 	exchange(t, m, "incr n 1\r\n", "CLIENT_ERROR cannot increment or decrement non-numeric value\r\n")
 }
 
-// TestTokensOfBoth checks that a cas fails if, and only if, a client of the other protocol has changed the key.
-func TestTokensOfBoth(t *testing.T) {
+// TestTokensAcrossProtocols checks that a cas fails if, and only if, a client of the other protocol has changed the key.
+func TestTokensAcrossProtocols(t *testing.T) {
 	_, m, r := startBoth(t, "")
 	token := func() (cas int) {
 		exchange(t, m, "gets k\r\n", "VALUE k 0 2 ")
@@ -63,9 +63,9 @@ func TestTokensOfBoth(t *testing.T) {
 	exchange(t, m, fmt.Sprintf("cas k 0 0 2 %d\r\n12\r\n", before), "EXISTS\r\n")
 }
 
-// TestContainersOfBoth checks that memcache sees no value in a Redis container and may replace it, after which Redis
-// finds a string.
-func TestContainersOfBoth(t *testing.T) {
+// TestContainersAcrossProtocols checks that memcache sees no value in a Redis container and may replace it, after which
+// Redis finds a string.
+func TestContainersAcrossProtocols(t *testing.T) {
 	_, m, r := startBoth(t, "")
 	exchange(t, r, "RPUSH k a b\r\n", ":2\r\n")
 	exchange(t, m, "get k\r\nadd k 0 0 1\r\nx\r\nset k 0 0 1\r\nx\r\n", "END\r\nNOT_STORED\r\nSTORED\r\n")
@@ -75,8 +75,8 @@ func TestContainersOfBoth(t *testing.T) {
 	exchange(t, r, "EXISTS k\r\n", ":0\r\n")
 }
 
-// TestExpiryOfBoth checks that both protocols share a key's expiry time.
-func TestExpiryOfBoth(t *testing.T) {
+// TestExpiryAcrossProtocols checks that both protocols share a key's expiry time.
+func TestExpiryAcrossProtocols(t *testing.T) {
 	_, m, r := startBoth(t, "")
 	exchange(t, m, "set k 0 100 1\r\nx\r\n", "STORED\r\n")
 	exchange(t, r, "TTL k\r\nPERSIST k\r\n", ":100\r\n:1\r\n")
@@ -85,8 +85,8 @@ func TestExpiryOfBoth(t *testing.T) {
 	exchange(t, m, "mg k t\r\n", "HD t50\r\n")
 }
 
-// TestFlushOfBoth checks that flush_all affects only database 0, which is the one that memcache sees.
-func TestFlushOfBoth(t *testing.T) {
+// TestFlushAcrossProtocols checks that flush_all affects only database 0, which is the one that memcache sees.
+func TestFlushAcrossProtocols(t *testing.T) {
 	_, m, r := startBoth(t, "")
 	exchange(t, r, "SET a 1\r\nRPUSH l 1\r\nSELECT 1\r\nSET a 2\r\nRPUSH l 2\r\n", "+OK\r\n:1\r\n+OK\r\n+OK\r\n:1\r\n")
 	exchange(t, m, "flush_all\r\nget a\r\n", "OK\r\nEND\r\n")
@@ -96,8 +96,8 @@ func TestFlushOfBoth(t *testing.T) {
 	exchange(t, m, "get a\r\n", "END\r\n")
 }
 
-// TestFlashOfBoth checks that Redis reads values from flash singly, in batches and in transactions.
-func TestFlashOfBoth(t *testing.T) {
+// TestFlashAcrossProtocols checks that Redis reads values from flash singly, in batches and in transactions.
+func TestFlashAcrossProtocols(t *testing.T) {
 	n, m, r := startBoth(t, "-m 16 -o ext_page_size=4,ext_wbuf_size=2,ext_item_size=200,ext_path="+filepath.Join(t.TempDir(), "flash")+":128m")
 	const count = 12_000
 	storeOnFlash(t, m, count)

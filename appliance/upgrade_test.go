@@ -590,7 +590,7 @@ func TestUpgradeRefusedIfExitWouldStopSuccessor(t *testing.T) {
 		p := &process{launch: l, log: log}
 		_, over := p.upgrade(upgradeRequest{reply: func(r upgradeReply) { told = r }})
 		if over || told.Error != want.Error() {
-			t.Errorf("handed over: %v, told %+v, want %v", over, told, want)
+			t.Errorf("handed over: %v, reply %+v, want %v", over, told, want)
 		}
 	}
 }

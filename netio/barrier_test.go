@@ -45,15 +45,15 @@ func TestReplyWaitsForTheBarrier(t *testing.T) {
 	wantInt(t, "reads", c.Reads(), 1)
 	wantString(t, "another connection", other.Request("echo o\n"), "o\n")
 	l.Pass(4)
-	wantString(t, "at 4", c.Recv(), "")
+	wantString(t, "barrier at 4", c.Recv(), "")
 	l.Pass(5)
-	wantString(t, "at 5", c.Recv(), "a\nafter 5\nb\nc\n")
+	wantString(t, "barrier at 5", c.Recv(), "a\nafter 5\nb\nc\n")
 	wantBarred(t, l, 0)
 	wantInt(t, "writes", c.Writes(), 2)
 	wantString(t, "barrier already passed", c.Request("after 3\nafter 5\n"), "after 3\nafter 5\n")
-	wantString(t, "the next", c.Request("after 6\n"), "")
+	wantString(t, "the next barrier", c.Request("after 6\n"), "")
 	l.Pass(100)
-	wantString(t, "at 100", c.Recv(), "after 6\n")
+	wantString(t, "barrier at 100", c.Recv(), "after 6\n")
 }
 
 // TestBeganToWait checks that one call reports all waits that began since the previous call.
@@ -71,7 +71,7 @@ func TestBeganToWait(t *testing.T) {
 	want("without a barrier", false)
 	a.Request("after 1\n")
 	b.Request("after 2\n")
-	want("two have begun", true)
+	want("two connections began to wait", true)
 	want("again", false)
 	l.Pass(1)
 	want("one goes on", false)
@@ -87,12 +87,12 @@ func TestBarrierWithoutOutput(t *testing.T) {
 	c := l.Dial()
 	wantString(t, "early", c.Request("wait 2\necho a\nwait 3\nafter 4\n"), "")
 	l.Pass(2)
-	wantString(t, "at 2", c.Recv(), "")
+	wantString(t, "barrier at 2", c.Recv(), "")
 	wantBarred(t, l, 1)
 	l.Pass(3)
-	wantString(t, "at 3", c.Recv(), "a\n")
+	wantString(t, "barrier at 3", c.Recv(), "a\n")
 	l.Pass(4)
-	wantString(t, "at 4", c.Recv(), "after 4\n")
+	wantString(t, "barrier at 4", c.Recv(), "after 4\n")
 	wantInt(t, "commands", c.Session().(*toy).ran, 4)
 }
 
@@ -107,9 +107,9 @@ func TestBodyEndsBeforeABarrier(t *testing.T) {
 	wantInt(t, "commands", c.Session().(*toy).ran, 2)
 	l.Pass(2)
 	wantInt(t, "commands", c.Session().(*toy).ran, 4)
-	wantString(t, "at 2", c.Recv(), stored([]byte(body)))
+	wantString(t, "barrier at 2", c.Recv(), stored([]byte(body)))
 	l.Pass(3)
-	wantString(t, "at 3", c.Recv(), "x\nafter 3\n")
+	wantString(t, "barrier at 3", c.Recv(), "x\nafter 3\n")
 }
 
 // TestNoBarrier checks that nothing waits without a barrier counter, and that one session's Barrier does not carry over
@@ -129,7 +129,7 @@ func TestBarredYielderLeavesNothingBehind(t *testing.T) {
 	c.Send("hold 5\nput 0\necho a\n")
 	other.Send("echo o\n")
 	l.Run()
-	wantString(t, "the other one", other.RecvOnce(), "o\n")
+	wantString(t, "the other connection", other.RecvOnce(), "o\n")
 	wantInt(t, "commands", c.Session().(*toy).ran, 2)
 	l.Pass(5)
 	l.Run()
@@ -218,7 +218,7 @@ func meet(t *testing.T, o occasion, first, second incident) {
 	cutOff := strings.HasSuffix(o.script, "cut\n") && c.Unread() > 0 // the resulting reset may destroy the replies
 	if happened("reset") || happened("abort") || cutOff {
 		if !c.Closed() {
-			t.Error("not closed")
+			t.Error("the connection was not closed")
 		}
 		return
 	}
@@ -270,12 +270,12 @@ func TestQuitBehindABarrierDeliversEverything(t *testing.T) {
 	wantInt(t, "sessions", int(l.Core.Counts.Current.Load()), 0)
 	l.Advance(2 * time.Minute)
 	if c.Closed() {
-		t.Fatal("the connection was cut while waiting for the barrier")
+		t.Fatal("the connection was closed while waiting for the barrier")
 	}
 	l.Pass(1)
 	wantString(t, "reply", c.Recv(), "after 1\n")
 	if !c.Ended() {
-		t.Error("not ended")
+		t.Error("the stream has not ended")
 	}
 }
 
@@ -290,11 +290,11 @@ func TestBarredCloseWithPeerThatDoesNotRead(t *testing.T) {
 	l.Pass(1)
 	l.Advance(59 * time.Second)
 	if c.Closed() {
-		t.Error("cut too early")
+		t.Error("the connection was closed too early")
 	}
 	l.Advance(2 * time.Second)
 	if !c.Closed() {
-		t.Error("not cut")
+		t.Error("the connection was not closed")
 	}
 }
 
@@ -307,7 +307,7 @@ func TestPartialWritesBehindTheBarrier(t *testing.T) {
 	l.Pass(3)
 	got := c.Recv()
 	if want := expected("echo a\nbig 30000\n", ledger); !strings.HasPrefix(got, want) || strings.Contains(got, "after 4") {
-		t.Errorf("%d bytes at 3, want at least %d", len(got), len(want))
+		t.Errorf("%d bytes with the barrier at 3, want at least %d", len(got), len(want))
 	}
 	l.Pass(4)
 	wantString(t, "replies", got+c.Recv(), expected(script, ledger))
@@ -346,7 +346,7 @@ func TestParkedAndBarred(t *testing.T) {
 		s.lines, s.answers, s.barrier = []string{"late"}, []wire.Next{next}, 2
 		l.Pass(1) // resumes the session
 		wantInt(t, "resumes", s.resumes, 1)
-		wantString(t, "at 1", c.Recv(), "OK\n")
+		wantString(t, "barrier at 1", c.Recv(), "OK\n")
 		l.Wake()
 		c.Send("second\n")
 		wantInt(t, "resumes while barred again", s.resumes, 1)
@@ -363,9 +363,9 @@ func TestParkedAndBarred(t *testing.T) {
 	}
 }
 
-// TestCrowdBehindABarrier checks that other connections are served while 2,000 replies that waited for the same value
+// TestManyConnectionsAtABarrier checks that other connections are served while 2,000 replies that waited for the same value
 // are written.
-func TestCrowdBehindABarrier(t *testing.T) {
+func TestManyConnectionsAtABarrier(t *testing.T) {
 	l, _ := newBarred(t, 0, netiotest.Options{Manual: true})
 	crowd := make([]*netiotest.Client, 2000)
 	for i := range crowd {
@@ -379,7 +379,7 @@ func TestCrowdBehindABarrier(t *testing.T) {
 	wantBarred(t, l, 2000-256)
 	quiet.Send("echo q\n")
 	l.Step()
-	wantString(t, "the quiet one", quiet.RecvOnce(), "q\n")
+	wantString(t, "the quiet connection", quiet.RecvOnce(), "q\n")
 	if n := l.Core.Counts.Barred.Load(); n <= 1000 {
 		t.Errorf("%d connections are barred, so all replies were written before the quiet connection's reply", n)
 	}
@@ -409,7 +409,7 @@ func TestBarredOverTLS(t *testing.T) {
 		t.Error("a broken connection is open")
 	}
 	got := c.Recv()
-	wantString(t, "at 5", got, expected("after 5\nbig 50000\n", ledger))
+	wantString(t, "barrier at 5", got, expected("after 5\nbig 50000\n", ledger))
 	l.Pass(6)
 	wantString(t, "replies", got+c.Recv(), expected(script, ledger))
 }
@@ -425,7 +425,7 @@ func TestBarringAllocatesNothing(t *testing.T) {
 		core.Event(c, netio.Readable)
 		core.Event(d, netio.Readable)
 		if core.Counts.Barred.Load() != 2 {
-			t.Fatal("not barred")
+			t.Fatal("the connection does not wait for the barrier")
 		}
 		barrier.Add(1)
 		core.Passed()
@@ -433,7 +433,7 @@ func TestBarringAllocatesNothing(t *testing.T) {
 		core.Passed()
 		core.RunReady()
 		if core.Counts.Barred.Load() != 0 {
-			t.Fatal("still barred")
+			t.Fatal("the connection still waits for the barrier")
 		}
 	})
 }

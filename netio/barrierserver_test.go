@@ -174,7 +174,7 @@ func TestStopWaitsForTheBarrier(t *testing.T) {
 			}
 			select {
 			case err := <-stopped:
-				t.Fatalf("did not wait: %v", err)
+				t.Fatalf("Stop did not wait: %v", err)
 			default:
 			}
 			j.sync(s)
@@ -241,7 +241,7 @@ func TestResetWhileBarredOnSockets(t *testing.T) {
 	for i := range peers {
 		c := dial(t, "tcp", addr)
 		send(t, c, "line\nline\nquit\n"[:5+5*(i%3)])
-		testenv.Await(t, "it waits", func() bool { return s.Transport().BarredConnections == int64(i+1) })
+		testenv.Await(t, "the connection to reach the barrier", func() bool { return s.Transport().BarredConnections == int64(i+1) })
 		if i%2 == 0 {
 			_ = c.(*net.TCPConn).SetLinger(0)
 		}

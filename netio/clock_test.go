@@ -8,16 +8,16 @@ import (
 	"unsafe"
 )
 
-// TestSystemClockIgnoresTheWall steps the wall clock by an hour in either direction, and checks that only monotonic
+// TestSystemClockIgnoresWallClock steps the wall clock by an hour in either direction, and checks that only monotonic
 // time counts.
-func TestSystemClockIgnoresTheWall(t *testing.T) {
+func TestSystemClockIgnoresWallClock(t *testing.T) {
 	if start := newSystemClock().start; !strings.Contains(start.String(), " m=") {
 		t.Fatalf("the start has no monotonic reading: %v", start)
 	}
 	for _, step := range []time.Duration{time.Hour, -time.Hour} {
 		c := clockFrom(withWall(t, time.Now(), step))
 		if passed := c.NowMS() - c.startMS; passed < 0 || passed > time.Minute.Milliseconds() {
-			t.Errorf("with the wall %v off, %d ms have passed", step, passed)
+			t.Errorf("with the wall clock off by %v, %d ms have passed", step, passed)
 		}
 	}
 }
@@ -41,7 +41,7 @@ func TestSystemClockCounts(t *testing.T) {
 		c := newSystemClock()
 		for passed := int64(0); passed < 5000; passed += 17 {
 			if got := c.NowMS(); got != start+passed {
-				t.Fatalf("after %d ms it shows %d", passed, got-start)
+				t.Fatalf("after %d ms the clock has advanced by %d", passed, got-start)
 			}
 			<-time.After(17 * time.Millisecond) // fake time inside the synctest bubble
 		}

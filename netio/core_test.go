@@ -116,7 +116,7 @@ func TestFullWaitsForTheReader(t *testing.T) {
 	wantString(t, "replies", c.Recv(), expected(script+script, ledger))
 }
 
-func TestGluttonIsPaused(t *testing.T) {
+func TestSessionThatConsumesNothingIsPaused(t *testing.T) {
 	g := &glutton{}
 	l := netiotest.New(t, func(wire.Peer) wire.Session { return g }, netiotest.Options{})
 	c := l.Dial()
@@ -177,11 +177,11 @@ func TestClosingPeerThatReadsNothingIsCut(t *testing.T) {
 	wantInt(t, "sessions", int(l.Core.Counts.Current.Load()), 0)
 	l.Advance(59 * time.Second)
 	if c.Closed() {
-		t.Error("cut too early")
+		t.Error("the connection was closed too early")
 	}
 	l.Advance(2 * time.Second)
 	if !c.Closed() {
-		t.Error("not cut")
+		t.Error("the connection was not closed")
 	}
 }
 
@@ -194,7 +194,7 @@ func TestLingerEnds(t *testing.T) {
 	}
 	l.Advance(3 * time.Second)
 	if !c.Closed() {
-		t.Error("not closed")
+		t.Error("the connection was not closed")
 	}
 	d := l.Dial()
 	d.Send("quit\n" + strings.Repeat("x", 20<<20))
@@ -274,15 +274,15 @@ func TestYieldStarvesNobody(t *testing.T) {
 	l.Step()
 	quiet.Send("echo q\n")
 	l.Step()
-	wantInt(t, "bytes for the quiet one after a batch", quiet.Waiting(), 2)
+	wantInt(t, "bytes for the quiet connection after a batch", quiet.Waiting(), 2)
 	steps := 0
 	for l.Step() {
 		steps++
 	}
 	if steps < 4000 {
-		t.Errorf("the busy connection had its turns in %d batches", steps)
+		t.Errorf("the busy connection finished in only %d batches", steps)
 	}
-	wantInt(t, "bytes for the busy one", busy.Waiting(), 10000)
+	wantInt(t, "bytes for the busy connection", busy.Waiting(), 10000)
 }
 
 // TestNeighbourWaitsOneTurnOfEach checks that a request is answered before any other connection gets a second turn,
@@ -323,19 +323,19 @@ func TestTurnIsAFewReads(t *testing.T) {
 	busy := l.Dial()
 	busy.Send(strings.Repeat("echo 0123456789abcdef\n", 200_000))
 	l.Step()
-	wantInt(t, "reads at an event", busy.Reads(), 4)
+	wantInt(t, "reads after an event", busy.Reads(), 4)
 	l.Step()
-	wantInt(t, "reads at a turn of the ready list", busy.Reads(), 5)
+	wantInt(t, "reads after a turn from the ready list", busy.Reads(), 5)
 }
 
-func TestPusherStarvesNobody(t *testing.T) {
+func TestBusySenderStarvesNobody(t *testing.T) {
 	l, _ := newToys(t, 0, netiotest.Options{Manual: true})
 	busy, quiet := l.Dial(), l.Dial()
 	busy.Send(strings.Repeat("echo 0123456789abcdef\n", 200_000))
 	l.Step()
 	quiet.Send("echo q\n")
 	l.Step()
-	wantInt(t, "bytes for the quiet one after a batch", quiet.Waiting(), 2)
+	wantInt(t, "bytes for the quiet connection after a batch", quiet.Waiting(), 2)
 	if busy.Unread() < 2<<20 {
 		t.Errorf("one turn read all but %d bytes", busy.Unread())
 	}
@@ -348,7 +348,7 @@ func TestHundredThousandUnreadReplies(t *testing.T) {
 	deaf, other := l.Dial(), l.Dial()
 	deaf.SetWindow(200 << 10)
 	deaf.Send(strings.Repeat("echo "+strings.Repeat("v", 100)+"\n", 100_000))
-	wantString(t, "the other one", other.Request("echo hi\n"), "hi\n")
+	wantString(t, "the other connection", other.Request("echo hi\n"), "hi\n")
 	written := int(l.Core.Counts.BytesWritten.Load())
 	if written > 201<<10 {
 		t.Errorf("%d bytes written into a window of 200 KiB", written)
@@ -516,11 +516,11 @@ func TestStopShortensALinger(t *testing.T) {
 	c.Send("quit\n")
 	l.Stop()
 	if c.Closed() {
-		t.Error("cut at once")
+		t.Error("the connection was closed immediately")
 	}
 	l.Advance(300 * time.Millisecond)
 	if !c.Closed() {
-		t.Error("lingered as long as without a stop")
+		t.Error("the stop did not shorten the lingering")
 	}
 }
 
@@ -545,7 +545,7 @@ func TestNoAllocations(t *testing.T) {
 		core.RunReady()
 	})
 	quiet.yields, quiet.keeps = false, true
-	zero("wake-up with a rest", func() { core.Event(c, netio.Readable) })
+	zero("wake-up with leftover input", func() { core.Event(c, netio.Readable) })
 	quiet.keeps = false
 	zero("stalled write", func() {
 		h.full = true

@@ -49,7 +49,7 @@ func push(t *testing.T, c net.Conn, chunk []byte, limit int) (pushed int) {
 	return pushed
 }
 
-func TestGluttonOnSockets(t *testing.T) {
+func TestUnconsumedInputOnSockets(t *testing.T) {
 	s, addr := serve(t, netio.Config{}, func(int, wire.Peer) wire.Session { return &glutton{} })
 	c := dial(t, "tcp", addr)
 	before := heapNow()

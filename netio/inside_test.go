@@ -17,9 +17,9 @@ import (
 
 // These tests set up races that cannot be provoked reliably through the public API.
 
-// TestStopMeetsALatePlacement posts a connection to a loop that has exited, while accepting is paused at the connection
+// TestConnectionPostedAfterStop posts a connection to a loop that has exited, while accepting is paused at the connection
 // limit.
-func TestStopMeetsALatePlacement(t *testing.T) {
+func TestConnectionPostedAfterStop(t *testing.T) {
 	s, err := New(Config{Loops: 2})
 	if err != nil {
 		t.Fatal(err)

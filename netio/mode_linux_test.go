@@ -21,7 +21,7 @@ import (
 const refusedCall = "PANDA_TEST_REFUSED_CALL"
 
 // socketTests lists the tests that `make test` runs in both modes. The long tier runs all tests.
-const socketTests = "TestStop|TestGluttonOnSockets|TestPipelineNeverRead|TestQuitOnSockets|TestResetOnSockets|TestHalfOpenOnSockets|" +
+const socketTests = "TestStop|TestUnconsumedInputOnSockets|TestPipelineNeverRead|TestQuitOnSockets|TestResetOnSockets|TestHalfOpenOnSockets|" +
 	"TestUnixSocket|TestLeaveAnswersConnectedClients|TestTLSOnSockets|TestBarrierOnSockets"
 
 // refuseCall makes a system call fail with EPERM in all threads, as Docker's default profile does for the io_uring

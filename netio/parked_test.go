@@ -194,7 +194,7 @@ func TestParkedIsNotIdle(t *testing.T) {
 	}
 }
 
-func TestParkedMeetsStop(t *testing.T) {
+func TestStopWhileParked(t *testing.T) {
 	for _, window := range []int{-1, 1} {
 		l := newSleepers(t, netiotest.Options{})
 		c := l.Dial()
@@ -223,7 +223,7 @@ func TestParkedIsReset(t *testing.T) {
 	s.lines = []string{"never delivered"}
 	l.Wake()
 	if s.resumes != 0 || s.why != wire.ByError {
-		t.Errorf("%d resumes, why %d", s.resumes, s.why)
+		t.Errorf("%d resumes, close reason %d", s.resumes, s.why)
 	}
 	d := l.Dial() // this connection is reset while its output is pending
 	s = d.Session().(*sleeper)
@@ -380,7 +380,7 @@ func TestWaiting(t *testing.T) {
 
 // During a stop, a waiting connection stays open when its stalled or barred output has drained, because its reply is
 // still to come.
-func TestWaitingWithOutputMeetsStop(t *testing.T) {
+func TestStopWhileWaitingWithOutput(t *testing.T) {
 	for _, how := range []string{"barred", "stalled", "stalled twice"} {
 		barrier := new(atomic.Uint64)
 		l := netiotest.New(t, func(wire.Peer) wire.Session { return &waiter{} }, netiotest.Options{Barrier: barrier})

@@ -224,7 +224,7 @@ func TestLimitWaits(t *testing.T) {
 	testenv.Await(t, "only one connection to remain", func() bool { return connections(s) == 1 })
 }
 
-func TestManyComeAndGo(t *testing.T) {
+func TestConnectionChurn(t *testing.T) {
 	t.Run("at the limit", func(t *testing.T) { comeAndGo(t, netio.Config{}, netio.Limits{MaxConns: 5}) })
 	t.Run("many loops", func(t *testing.T) { comeAndGo(t, netio.Config{Loops: 8}, netio.Limits{}) }) // no connection is left in the backlog
 }

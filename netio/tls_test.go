@@ -117,7 +117,7 @@ func TestTLSBytesOneAtATime(t *testing.T) {
 			sealed = c.Seal(script)
 		}
 		c.Client.Send(sealed)
-		wantString(t, "the last", c.Recv(), expected(script, ledger))
+		wantString(t, "the last replies", c.Recv(), expected(script, ledger))
 	}
 }
 
@@ -164,7 +164,7 @@ func TestTLSSlowReader(t *testing.T) {
 	wantString(t, "replies", got.String(), expected("big 5000000\n"+script, ledger))
 }
 
-func TestTLSGoodbyes(t *testing.T) {
+func TestTLSCloseNotify(t *testing.T) {
 	l, ledger := newTLSToys(t, 0, netiotest.Options{})
 	script := "echo a\nbig 100000\nquit\n"
 	c := l.DialTLS(clientTLS())
@@ -202,7 +202,7 @@ func TestTLSCloseNotifyWaits(t *testing.T) {
 	wantString(t, "reply", c.Open(reply), "a\n")
 	c.SetWindow(len(reply))
 	c.Send("echo b\nquit\n")
-	wantString(t, "the last", c.Open(c.RecvOnce()), "b\n")
+	wantString(t, "the last replies", c.Open(c.RecvOnce()), "b\n")
 	if c.End() != nil {
 		t.Errorf("the stream ended with %v already", c.End())
 	}
@@ -212,8 +212,8 @@ func TestTLSCloseNotifyWaits(t *testing.T) {
 	}
 }
 
-// TestTLSEndBehindData puts a request and the end of the stream into one read.
-func TestTLSEndBehindData(t *testing.T) {
+// TestTLSEndAfterData puts a request and the end of the stream into one read.
+func TestTLSEndAfterData(t *testing.T) {
 	for name, end := range map[string]func(*netiotest.TLSClient){
 		"close_notify": func(c *netiotest.TLSClient) { c.Goodbye() },
 		"garbage":      func(c *netiotest.TLSClient) { c.Client.Send("\x17\x03\x03\x00\x18" + strings.Repeat("x", 24)) },
@@ -229,7 +229,7 @@ func TestTLSEndBehindData(t *testing.T) {
 			wantString(t, name, c.Recv(), "a\n")
 			wantInt(t, name+": why", int(toy.why), int(wire.ByPeer))
 		} else if toy.why != wire.ByError || l.TLS.Errors.Load() != 1 {
-			t.Errorf("%s: ended for %v, %d errors", name, toy.why, l.TLS.Errors.Load())
+			t.Errorf("%s: close reason %v, %d errors", name, toy.why, l.TLS.Errors.Load())
 		}
 	}
 }
@@ -245,7 +245,7 @@ func TestTLSTruncation(t *testing.T) {
 		c.Client.Send(c.Seal("echo b\n")[:cut])
 		c.CloseWrite()
 		if !c.Closed() || toy.why != why {
-			t.Errorf("cut at %d: closed %v, for %v, want %v", cut, c.Closed(), toy.why, why)
+			t.Errorf("cut at %d: closed %v, reason %v, want %v", cut, c.Closed(), toy.why, why)
 		}
 		wantInt(t, "errors", int(l.TLS.Errors.Load()), 0)
 	}
@@ -255,11 +255,11 @@ func TestTLSBadRecords(t *testing.T) {
 	l, _ := newTLSToys(t, 0, netiotest.Options{})
 	errors := 0
 	for name, bad := range map[string]func(sealed string) string{
-		"a bit":   func(s string) string { return s[:10] + string(s[10]^1) + s[11:] },
-		"type":    func(s string) string { return "\x18" + s[1:] },
-		"version": func(s string) string { return s[:1] + "\x05" + s[2:] },
-		"length":  func(s string) string { return s[:3] + "\xff\xff" + s[5:] },
-		"text":    func(string) string { return "echo a\necho b\n" + strings.Repeat("x", 100_000) },
+		"a flipped bit": func(s string) string { return s[:10] + string(s[10]^1) + s[11:] },
+		"type":          func(s string) string { return "\x18" + s[1:] },
+		"version":       func(s string) string { return s[:1] + "\x05" + s[2:] },
+		"length":        func(s string) string { return s[:3] + "\xff\xff" + s[5:] },
+		"text":          func(string) string { return "echo a\necho b\n" + strings.Repeat("x", 100_000) },
 	} {
 		c := l.DialTLS(clientTLS())
 		toy := c.Session().(*toy)
@@ -267,7 +267,7 @@ func TestTLSBadRecords(t *testing.T) {
 		c.Client.Send(bad(c.Seal("echo b\n")))
 		wantString(t, name, c.Recv(), "")
 		if errors++; toy.why != wire.ByError || !c.Closed() {
-			t.Errorf("%s: closed %v, for %v", name, c.Closed(), toy.why)
+			t.Errorf("%s: closed %v, reason %v", name, c.Closed(), toy.why)
 		}
 		if name != "text" && (c.End() == nil || c.End() == io.EOF) {
 			t.Errorf("%s: the client got %v, want an alert", name, c.End())
@@ -290,7 +290,7 @@ func TestTLSStop(t *testing.T) {
 	}
 	l.Advance(5 * time.Second)
 	if !idle.Closed() || !slow.Closed() {
-		t.Error("not closed")
+		t.Error("the connection was not closed")
 	}
 }
 

@@ -102,7 +102,7 @@ func TestTLSLongestWaitIsCut(t *testing.T) {
 	for _, c := range open[3:] {
 		_ = c.SetReadDeadline(time.Now())
 		if _, err := c.Read(make([]byte, 1)); err == io.EOF {
-			t.Error("one of the last three was cut")
+			t.Error("one of the last three connections was closed")
 		}
 	}
 }
@@ -246,7 +246,7 @@ func TestTLSIdleBuffers(t *testing.T) {
 	l.Tick()
 	check("after one idle check", true)
 	l.Tick()
-	check("after two", false)
+	check("after two idle checks", false)
 	for range 3 {
 		l.Event(0, Readable)
 		l.Tick()

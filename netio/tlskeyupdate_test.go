@@ -125,9 +125,9 @@ func TestTLSTooManyKeyUpdates(t *testing.T) {
 	wantInt(t, "errors", int(l.TLS.Errors.Load()), 1)
 }
 
-// TestTLSKeyUpdatesOwed checks that unread replies to key updates are bounded, and that reading resumes once the client
+// TestTLSUnreadKeyUpdates checks that unread replies to key updates are bounded, and that reading resumes once the client
 // has read them.
-func TestTLSKeyUpdatesOwed(t *testing.T) {
+func TestTLSUnreadKeyUpdates(t *testing.T) {
 	const pieces, size, answer = 100, 100, 27
 	l, _ := newTLSToys(t, 0, netiotest.Options{ReadMax: 500})
 	c, u := newUpdater(t, l)

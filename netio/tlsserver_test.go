@@ -266,7 +266,7 @@ func TestTLSSlowReaders(t *testing.T) {
 		}
 	}
 	n := heapNow() - before
-	if t.Logf("%d bytes for each", n/readers); n > most {
+	if t.Logf("%d bytes per client", n/readers); n > most {
 		t.Errorf("%d clients that do not read use %d bytes, want at most %d", readers, n, most)
 	}
 	rest := make([]byte, len(expected(script, newLedger()))-10_000)

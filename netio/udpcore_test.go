@@ -238,7 +238,7 @@ func TestUnlistedSourcesAreDropped(t *testing.T) {
 	r.comes("127.0.0.1:11211", "1 a")
 	r.comes("10.0.0.1:11211", "1 a")
 	if r.parrot.asked != 0 || r.core.counts.refused.Load() != 3 || r.core.counts.read.Load() != 0 {
-		t.Errorf("%d asked, %d refused, %d read", r.parrot.asked, r.core.counts.refused.Load(), r.core.counts.read.Load())
+		t.Errorf("%d requests reached the session, %d refused, %d read", r.parrot.asked, r.core.counts.refused.Load(), r.core.counts.read.Load())
 	}
 	r.comes("10.0.0.1:11212", "1 a")
 	r.wantWent("a")

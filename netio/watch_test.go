@@ -90,7 +90,7 @@ func TestWatch(t *testing.T) {
 	c := dial(t, "tcp", address.String())
 	expect(t, c, "line\n")
 	if readies.Load() != 1 || behinds.Load() == 0 {
-		t.Errorf("%d edges, %d batches", readies.Load(), behinds.Load())
+		t.Errorf("%d readiness events, %d batches", readies.Load(), behinds.Load())
 	}
 	c.Close()
 }

@@ -23,7 +23,7 @@ func TestFigureVerdicts(t *testing.T) {
 		t.Errorf("%v fails a minimum of 1.19", f.Ratio())
 	}
 	if f.Bar = 1.21; f.Pass() {
-		t.Errorf("%v is 1.21 at least", f.Ratio())
+		t.Errorf("%v passes a minimum of 1.21", f.Ratio())
 	}
 	r := Report{Figures: []Figure{f, {OursAt: []float64{1}, PeerAt: []float64{1}}}}
 	if r.Failed() != 1 {

@@ -21,7 +21,7 @@ var bars = map[string][2]float64{
 	"udp-get/depth=1": {1, 0},
 }
 
-func TestRowsHaveTheirBars(t *testing.T) {
+func TestRowThresholds(t *testing.T) {
 	rows := Rows()
 	if len(rows) != len(bars) {
 		t.Errorf("%d rows, want %d", len(rows), len(bars))

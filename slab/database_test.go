@@ -85,7 +85,7 @@ func TestDatabases(t *testing.T) {
 	c.change(func(x *Held) error { return x.FlushDatabases(testStartMS, 0, 1, 2, 3) })
 	c.want("after flushing all databases", 0, 0, 0, 0)
 	var cursor Cursor
-	for !c.h.Walk(&cursor, testStartMS, 100, func(it Item) bool { t.Errorf("%q is shown", it.Key()); return true }) {
+	for !c.h.Walk(&cursor, testStartMS, 100, func(it Item) bool { t.Errorf("the walk visited %q", it.Key()); return true }) {
 	}
 	r.close(s)
 }
@@ -104,7 +104,7 @@ func TestDatabasesEmptiedOften(t *testing.T) {
 			given[db] = true
 		}
 	}
-	c.want("in the end", 0, 0, 0, 0, 0, 0)
+	c.want("at the end", 0, 0, 0, 0, 0, 0)
 	if list := s.Databases(); !slices.Equal(list[:5], []uint16{0, 1, 2, 3, 4}) {
 		t.Errorf("other databases have changed: %v", list)
 	}

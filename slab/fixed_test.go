@@ -79,8 +79,9 @@ func refuseMore(t *testing.T, s *Store) {
 	}
 }
 
-// TestFixedTakeAll checks that without a cache, non-evictable items can use all memory, and can reuse it after a flush.
-func TestFixedTakeAll(t *testing.T) {
+// TestFixedItemsFillMemory checks that without a cache, non-evictable items can use all memory, and can reuse it after
+// a flush.
+func TestFixedItemsFillMemory(t *testing.T) {
 	for _, noCache := range []bool{true, false} {
 		s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Evict: true, NoCache: noCache})
 		h := s.Handle(0)

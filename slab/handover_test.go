@@ -60,7 +60,7 @@ func TestHandOver(t *testing.T) {
 			}
 			third, err := New(c)
 			if err != nil || third.Restart().Restored {
-				t.Fatalf("taken twice: %+v, %v", third.Restart(), err)
+				t.Fatalf("the memory was taken over twice: %+v, %v", third.Restart(), err)
 			}
 			third.Close()
 			storeAllKinds(t, s, 5000) // the store accepts writes, and evicts

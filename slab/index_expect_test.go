@@ -80,7 +80,7 @@ func TestExpectLater(t *testing.T) {
 		x := &s.shards[0].index
 		want := bucketsFor(items / 4)
 		if first > items/2 && want > 2*before {
-			t.Fatalf("%d buckets, %d to come", before, want)
+			t.Fatalf("the index has %d buckets, and must still grow to %d", before, want)
 		}
 		if x.cur.n != want {
 			t.Errorf("estimate after %d items: %d buckets, want %d", first, x.cur.n, want)

@@ -187,7 +187,7 @@ func TestResidentMemoryIsWithinTheLimit(t *testing.T) {
 		if err := s.SetLimit(limit); err != nil {
 			t.Fatal(err)
 		}
-		await(t, s, "the limit holds", func(a *arena) bool {
+		await(t, s, "memory use is within the limit", func(a *arena) bool {
 			if a.inUse <= a.limit && a.over() <= 0 {
 				return true
 			}

@@ -21,7 +21,7 @@ type stingy struct {
 	refusals  int  // number of refused requests for spare memory
 }
 
-var errStingy = errors.New("stingy kernel")
+var errStingy = errors.New("the kernel refuses memory")
 
 func (k *stingy) system() *system {
 	real := theSystem()

@@ -41,7 +41,7 @@ func TestTmpfsThatIsTooSmall(t *testing.T) {
 	r.save(s)
 	r.config.LimitBytes = 64 << 20
 	if _, err := New(r.config); !errors.Is(err, ErrFileSpace) {
-		t.Errorf("64 MB in 32 MB, saved: %v", err)
+		t.Errorf("reopening a saved store of 64 MB on a tmpfs of 32 MB: %v", err)
 	}
 	r.config.LimitBytes = 24 << 20
 	s = r.reopen() // the failed start has not destroyed the data

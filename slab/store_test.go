@@ -171,7 +171,7 @@ func TestExpiryIsExactToTheMillisecond(t *testing.T) {
 	}
 }
 
-func TestTouchGivesAndTakesExpiry(t *testing.T) {
+func TestTouchSetsAndClearsExpiry(t *testing.T) {
 	for _, n := range []int{5, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 100, 20_000} {
 		s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1})
 		h := s.Handle(0)

@@ -262,7 +262,7 @@ func TestAging(t *testing.T) {
 		h.Tick(testStartMS + 3000 + int64(i))
 	}
 	if n := s.Stats(); tier.sent != 400 || n.Evictions != 0 || n.UsedBytes > used/4 {
-		t.Errorf("%d went, %+v, before %d", tier.sent, n, used)
+		t.Errorf("%d values moved to the tier, %+v; %d bytes were used before", tier.sent, n, used)
 	}
 	if tier.kinds != [3]int{199, 1, 200} {
 		t.Errorf("kinds %v", tier.kinds)
@@ -322,7 +322,7 @@ func TestRecalls(t *testing.T) {
 
 // The time that values stay in memory is measured as the mean idle time of the values that memory pressure moves to the
 // tier.
-func TestStay(t *testing.T) {
+func TestMeanTimeInMemory(t *testing.T) {
 	for _, size := range []int{2000, 50_000} {
 		s, _ := tierStore(t, 8<<20, 1<<30, quietRules)
 		h := s.Handle(0)
@@ -333,7 +333,7 @@ func TestStay(t *testing.T) {
 		}
 		fill("first", 4<<20)
 		if got := s.tiering.meanIdle.Load(); got != 0 {
-			t.Fatalf("%d/%d s although memory is not full", got, stayPart)
+			t.Fatalf("the mean idle time is %d/%d s, although memory is not full", got, stayPart)
 		}
 		h.Tick(testStartMS + 10_000)
 		fill("second", 8<<20)
@@ -371,7 +371,7 @@ func TestRefill(t *testing.T) {
 		it, _ = l.Find(testStartMS)
 		it, _ = l.Touch(it, testStartMS+9000)
 		if !l.Refill(it, full) {
-			t.Fatal("no refill")
+			t.Fatal("Refill failed")
 		}
 		it, _ = l.Find(testStartMS)
 		if it.OnTier() || it.CAS() != cas || it.Flags() != 5 || it.ExpiresAtMS() != testStartMS+9000 || !it.Fetched() || !it.Stale() || l.Reads() != 1 {
@@ -424,7 +424,7 @@ func TestRestoreReleases(t *testing.T) {
 }
 
 // A value that the tier has dropped is reported as lost once.
-func TestLost(t *testing.T) {
+func TestLostValueIsReportedOnce(t *testing.T) {
 	rules := quietRules
 	rules.AgeS = 0
 	s, tier := tierStore(t, 16<<20, 50, rules)
@@ -446,7 +446,7 @@ func TestLost(t *testing.T) {
 		l.Unlock()
 	}
 	if lost != 50 || tier.count() != 50 || s.Stats().Evictions != 0 {
-		t.Errorf("%d lost, %d there", lost, tier.count())
+		t.Errorf("%d values were lost, and %d remain in the tier", lost, tier.count())
 	}
 	k := h.Key(0, []byte("99"))
 	l := h.Lock(&k)

@@ -7,7 +7,7 @@ import (
 
 // A scan does not evict items that are read repeatedly. Items that are no longer read are evicted once new items have
 // taken most of the limit.
-func TestMainYieldsWhenIdle(t *testing.T) {
+func TestHotItemsAreEvictedOnceIdle(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)
 	const n, size = 5000, 800 // half of the limit
@@ -68,6 +68,6 @@ func TestTurnover(t *testing.T) {
 		v.take(limit, 1000)
 	}
 	if got := v.idleMax(1000); got != idleMin {
-		t.Errorf("all within a second: %d s", got)
+		t.Errorf("idleMax is %d s after a turnover within one second", got)
 	}
 }

@@ -222,10 +222,10 @@ func TestBarrier(t *testing.T) {
 				want("after a part", m.out, 5)
 			}
 			m.out.MoveTo(kept)
-			want("moved away", m.out, 0)
+			want("after the move", m.out, 0)
 			want("moved", kept, max(before, 5))
 			kept.Advance(kept.Len())
-			want("after all", kept, 0)
+			want("at the end", kept, 0)
 		}
 		m := build(t, shape)
 		m.out.Barrier = 5
@@ -288,7 +288,7 @@ func TestOutAllocatesNothing(t *testing.T) {
 	value := bytes.Repeat([]byte("v"), PinMin)
 	var out, kept Out
 	vectors := make([][]byte, 0, 8)
-	alloctest.Zero(t, "own bytes and a pin", func() {
+	alloctest.Zero(t, "buffered bytes and a pinned value", func() {
 		out.Buf = append(out.Buf, "VALUE a 0 5\r\n"...)
 		mark := out.Mark()
 		out.Buf = append(out.Buf, "taken back"...)

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-func TestFourCopiesMayBeHurriedAtOnce(t *testing.T) {
+func TestAtMostFourEarlyCopies(t *testing.T) {
 	a, p := &Archiver{ArchiveOptions: ArchiveOptions{BackupEvery: time.Hour}}, &part{}
 	hurry := func() bool { return (&job{archiver: a, part: p}).hurry() }
 	for i := range 5 {

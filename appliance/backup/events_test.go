@@ -48,7 +48,7 @@ func TestArchiveRefusesAnEventWhoseStateItMissed(t *testing.T) {
 		"altered twice":   {"ALTER EVENT d.hourly DISABLE", "ALTER EVENT d.hourly ENABLE", "event d.hourly was altered"},
 		"run and dropped": {"SET GLOBAL event_scheduler = ON", "DROP EVENT d.fee", "event d.fee was altered or dropped"},
 		"new":             {"CREATE EVENT d.new ON SCHEDULE EVERY 1 HOUR DO DO 1", "ALTER EVENT d.new DISABLE", "event d.new was altered"},
-		"long ended":      {"DO 0", "DROP EVENT d.ended", ""},
+		"ended long ago":  {"DO 0", "DROP EVENT d.ended", ""},
 		"only dropped":    {"DO 0", "DROP EVENT d.hourly", ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -19,8 +19,8 @@ func TestClusterWaits(t *testing.T) {
 		phases []string // the live node's phase, one for each request
 		says   string
 	}{
-		"a node joins": {[]string{"join", "127.0.0.1:1", "token"}, []string{"serving"}, "3 copies wait for a node that is down"},
-		"one leaves":   {[]string{"leave"}, []string{"leaving", "leaving", "serving"}, "if it is permanently lost, remove it"},
+		"a node joins":  {[]string{"join", "127.0.0.1:1", "token"}, []string{"serving"}, "3 copies wait for a node that is down"},
+		"a node leaves": {[]string{"leave"}, []string{"leaving", "leaving", "serving"}, "if it is permanently lost, remove it"},
 	} {
 		asked := 0
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

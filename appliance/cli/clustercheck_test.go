@@ -20,11 +20,11 @@ func TestCheckOutlastsChangeOfLeader(t *testing.T) {
 		attempts []string // the comparisons that each attempt returns
 		says     string   // "": it passes
 	}{
-		"the leader changes":          {[]string{interrupted, equal}, ""},
-		"it moves past both nodes":    {[]string{"", equal}, ""},
-		"its next leader was in time": {[]string{interrupted + "," + equal}, ""},
-		"another shard differs":       {[]string{repairing}, "shard 0: it was not compared"},
-		"a table cannot be locked":    {[]string{`{"shard": 0, "error": "Lock wait timeout"}`}, "Lock wait timeout"},
+		"the leader changes":                   {[]string{interrupted, equal}, ""},
+		"the leadership moves past both nodes": {[]string{"", equal}, ""},
+		"the next leader completes the check":  {[]string{interrupted + "," + equal}, ""},
+		"another shard differs":                {[]string{repairing}, "shard 0: it was not compared"},
+		"a table cannot be locked":             {[]string{`{"shard": 0, "error": "Lock wait timeout"}`}, "Lock wait timeout"},
 	} {
 		for _, format := range []string{"--json=false", "--json"} {
 			t.Run(name+format, func(t *testing.T) {

@@ -390,10 +390,10 @@ func TestUnixSocketDisablesTheNetwork(t *testing.T) {
 
 func TestChunkMaxUnitFollowsTheVersion(t *testing.T) {
 	if c := parse(t, "--compat=1.6.18 -I 512k -o slab_chunk_max=16384"); c.Memcache.Settings.SlabChunkMax != 16384 {
-		t.Errorf("1.6.18 reads bytes, got %d", c.Memcache.Settings.SlabChunkMax)
+		t.Errorf("1.6.18 takes slab_chunk_max in bytes, got %d", c.Memcache.Settings.SlabChunkMax)
 	}
 	if c := parse(t, "-I 1024 -o slab_chunk_max=1"); c.Memcache.Settings.SlabChunkMax != 1024 {
-		t.Errorf("1.6.45 reads kilobytes, got %d", c.Memcache.Settings.SlabChunkMax)
+		t.Errorf("1.6.45 takes slab_chunk_max in kilobytes, got %d", c.Memcache.Settings.SlabChunkMax)
 	}
 	if c := parse(t, "-o no_modern"); c.Memcache.Settings.SlabChunkMax != 1<<20 || c.Memcache.Settings.MaxConnsFast {
 		t.Errorf("no_modern: %+v", c.Memcache.Settings)

@@ -31,7 +31,7 @@ func TestFlash(t *testing.T) {
 		}
 	}
 	if c := parse(t, "--compat=1.6.18 -o ext_path=/x:1G"); c.Memcache.Settings.ExtCompactUnder != 4 {
-		t.Errorf("1.6.18 compacts under %d pages", c.Memcache.Settings.ExtCompactUnder)
+		t.Errorf("ext_compact_under is %d for 1.6.18", c.Memcache.Settings.ExtCompactUnder)
 	}
 	if c := parse(t, "-m 64"); c.Flash.On() || c.Memcache.Settings.ExtCompactUnder != 0 {
 		t.Errorf("%+v", c.Flash)

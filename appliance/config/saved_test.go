@@ -34,12 +34,12 @@ func TestConfigFileEncodings(t *testing.T) {
 	for name, text := range map[string]string{
 		"mark": "\ufeff" + clean, "windows": windows, "mac": strings.ReplaceAll(clean, "\n", "\r"),
 		"notepad": utf16Of(windows, false), "big": utf16Of(clean, true),
-		"blanks":        strings.ReplaceAll(clean, "\n", " \t\n\n"),
-		"capitals":      swap("[memory]", "[Memory]", "limit", "Limit", "info", "INFO", "64MB", "64mb").Replace(clean),
-		"no quotes":     swap(`"64MB"`, "64 MB", `"info"`, "Info", `"no"`, "no", "flush = false", "flush = no").Replace(clean),
-		"truth":         swap("flush = false", "flush = False").Replace(clean),
-		"word's":        swap(`"64MB"`, "“64MB”", "flush = ", "flush\u00a0=\u00a0").Replace(clean),
-		"blanks within": swap(`"64MB"`, `" 64MB "`, `"127.0.0.1"`, `" 127.0.0.1 "`).Replace(clean),
+		"blanks":               strings.ReplaceAll(clean, "\n", " \t\n\n"),
+		"capitals":             swap("[memory]", "[Memory]", "limit", "Limit", "info", "INFO", "64MB", "64mb").Replace(clean),
+		"no quotes":            swap(`"64MB"`, "64 MB", `"info"`, "Info", `"no"`, "no", "flush = false", "flush = no").Replace(clean),
+		"truth":                swap("flush = false", "flush = False").Replace(clean),
+		"word's":               swap(`"64MB"`, "“64MB”", "flush = ", "flush\u00a0=\u00a0").Replace(clean),
+		"spaces inside quotes": swap(`"64MB"`, `" 64MB "`, `"127.0.0.1"`, `" 127.0.0.1 "`).Replace(clean),
 	} {
 		got, _, problems := readFile([]byte(text))
 		if len(problems) > 0 || !reflect.DeepEqual(got, want) {

@@ -312,7 +312,7 @@ func TestSettingsTable(t *testing.T) {
 		}
 		for _, f := range []string{s.flag, s.short} {
 			if owner, taken := flags[f]; taken && f != "" {
-				t.Errorf("%s: flag %s is %q's", s.name, f, owner)
+				t.Errorf("%s: flag %s already belongs to %q", s.name, f, owner)
 			}
 			flags[f] = s.name
 		}

@@ -278,9 +278,9 @@ func TestCRAM(t *testing.T) {
 		{"of MEMCACHED_SASL_PWDB", "pw", "word", same, true},
 		{"wrong", "bob", "secrex", same, false},
 		{"nobody", "bobx", "secret", same, false},
-		{"nobody without a password", "bobx", "", same, false},
+		{"unknown user with an empty password", "bobx", "", same, false},
 		{"capitals", "bob", "secret", func(a string) string { return a[:4] + strings.ToUpper(a[4:]) }, false},
-		{"more behind", "bob", "secret", func(a string) string { return a + "x" }, true},
+		{"trailing bytes", "bob", "secret", func(a string) string { return a + "x" }, true},
 		{"NUL behind", "bob", "secret", func(a string) string { return a + "\x00" }, true},
 		{"no user", "bob", "secret", func(a string) string { return a[4:] }, false},
 		{"empty", "bob", "secret", func(string) string { return "" }, false},
@@ -298,7 +298,7 @@ func TestCRAM(t *testing.T) {
 
 func TestOpenSASL(t *testing.T) {
 	if len(configPlaces) != 2 {
-		t.Fatal("other places")
+		t.Fatal("want two configuration directories")
 	}
 	for _, place := range configPlaces {
 		if exists(filepath.Join(place, configName)) {

@@ -27,7 +27,7 @@ func savedAs(text string) map[string]string {
 	return map[string]string{
 		"mark": "\xef\xbb\xbf" + text, "windows": windows, "notepad": "\xff\xfe" + wide(false, windows), "big": "\xfe\xff" + wide(true, text),
 		"blanks": strings.ReplaceAll(text, "\n", " \t\n"), "empty lines": "\n" + strings.ReplaceAll(text, "\n", "\n \n") + "\n\n",
-		"no end": strings.TrimSuffix(text, "\n"),
+		"no final newline": strings.TrimSuffix(text, "\n"),
 	}
 }
 

@@ -73,7 +73,7 @@ func TestCostOfWatching(t *testing.T) {
 			}
 			slices.Sort(ratios)
 			if t.Logf("ratios %.3f", ratios); ratios[len(ratios)/2] >= 1.02 {
-				t.Error("watching costs 2 % or more")
+				t.Error("an open console costs 2 % or more")
 			}
 		})
 	}

@@ -205,7 +205,7 @@ func TestRelativeTimesOfOldSources(t *testing.T) {
 	}
 	check("during the import", postponementMS)
 	x.mustEnd()
-	check("after it", 0)
+	check("after the import", 0)
 }
 
 func TestImportThatEndsInsideATransaction(t *testing.T) {
@@ -263,7 +263,7 @@ func TestTimesThatAnImportLeftPostponed(t *testing.T) {
 	awaitDisconnection()
 	for _, want := range []int{2, 0} {
 		if n, err := RestoreExpiry(t.Context(), x.config); n != want || err != nil {
-			t.Errorf("%d keys, not %d: %v", n, want, err)
+			t.Errorf("%d keys, want %d: %v", n, want, err)
 		}
 	}
 	x.want("PEXPIRETIME lock", laterMS)

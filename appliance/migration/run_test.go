@@ -121,7 +121,7 @@ func TestDumpThatBreaks(t *testing.T) {
 		t.Error("no error")
 	}
 	if got := string(r.targetIs.Call("GET", "own")); got != "$4\r\ndata\r\n" {
-		t.Errorf("it has %q", got)
+		t.Errorf("the target's own key has the value %q", got)
 	}
 }
 

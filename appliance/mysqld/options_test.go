@@ -97,7 +97,7 @@ func TestRefusedOptions(t *testing.T) {
 	}
 }
 
-func TestDoors(t *testing.T) {
+func TestOpenAccessWarnings(t *testing.T) {
 	if said := doors(false, false, nil); said != nil {
 		t.Error(said)
 	}

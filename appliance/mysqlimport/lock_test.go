@@ -21,12 +21,12 @@ func TestImportThatLosesItsLock(t *testing.T) {
 	testenv.Await(t, "the copy", func() bool { return len(ended) > 0 || progress.Phase() == Copying })
 	holder := func() string { return string(p.target.Query("SELECT IS_USED_LOCK(" + lockName + ")")[0][0]) }
 
-	t.Log("it takes the lock again")
+	t.Log("the import takes the lock again")
 	first := holder()
 	p.target.Must("KILL %s", first)
 	testenv.Await(t, "the lock to be taken again", func() bool { return holder() != "" && holder() != first })
 
-	t.Log("it stops, and removes nothing, if another import has been there")
+	t.Log("the import stops, and removes nothing, if another import has run meanwhile")
 	p.target.Must("UPDATE %s.state SET value = 'another' WHERE name = 'run'", stateDatabase)
 	if id := holder(); id != "" { // otherwise the import has already read the new state
 		p.target.Each("KILL "+id, nil)

@@ -120,7 +120,7 @@ const userDatabases = "SELECT SCHEMA_NAME FROM information_schema.SCHEMATA WHERE
 func TestImport(t *testing.T) {
 	p := newPair(t)
 
-	t.Log("what panda cannot store is refused by name, and nothing changes")
+	t.Log("objects that panda cannot store are named in the error, and nothing changes")
 	p.source.Must("CREATE TABLE shop.old (s CHAR(1) COLLATE latin2_czech_cs PRIMARY KEY)")
 	_, err := Run(t.Context(), p.config, new(Progress))
 	if e, ok := errors.AsType[*RefusedError](err); !ok || len(e.Refusals) != 1 || e.Refusals[0].Object != "table shop.old" {
@@ -144,7 +144,7 @@ func TestImport(t *testing.T) {
 	}
 	p.wantOnTarget(userDatabases, "[]")
 
-	t.Log("the copy replaces what a killed import left, and is of one moment")
+	t.Log("the copy replaces the leftovers of a killed import, and is a consistent snapshot")
 	c, err := dial(t.Context(), "target", &p.config.Target)
 	if err != nil {
 		t.Fatal(err)

@@ -62,8 +62,8 @@ datadir=/var/lib/my\sdata
 	}
 }
 
-// TestSaved reads files in the forms in which different editors save them.
-func TestSaved(t *testing.T) {
+// TestEditorFormats reads files in the forms in which different editors save them.
+func TestEditorFormats(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"\ufeff[mysqld]\r\nport = 1\r\n", "--port=1"},
 		{"\xff\xfe[\x00m\x00y\x00s\x00q\x00l\x00d\x00]\x00\n\x00p\x00o\x00r\x00t\x00=\x001\x00", "--port=1"},

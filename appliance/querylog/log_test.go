@@ -61,7 +61,7 @@ func TestTables(t *testing.T) {
 	}
 }
 
-func TestFilled(t *testing.T) {
+func TestParametersAreFilledIn(t *testing.T) {
 	parameters := []values.Value{values.OfInt(5), values.OfString([]byte("it's")), {}}
 	for text, want := range map[string]string{
 		"select ?, '?', \"\\\"?\", `?` /* ? */ from t where a=? and b=?": "select 5, '?', \"\\\"?\", `?` /* ? */ from t where a='it\\'s' and b=NULL",

@@ -128,8 +128,8 @@ func TestRefused(t *testing.T) {
 	check("http://127.0.0.1:1", "connection refused", nil)
 }
 
-// TestReadEnds checks that an interrupt ends a read that is waiting for the rest of a reply.
-func TestReadEnds(t *testing.T) {
+// TestReadIsInterrupted checks that an interrupt ends a read that is waiting for the rest of a reply.
+func TestReadIsInterrupted(t *testing.T) {
 	mine, theirs := net.Pipe()
 	defer mine.Close()
 	ctx, cancel := context.WithCancel(t.Context())

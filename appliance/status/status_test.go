@@ -257,7 +257,7 @@ func TestQuantiles(t *testing.T) {
 
 // TestRatesAreNeverNaN checks that no rate is NaN, which JSON cannot represent.
 func TestRatesAreNeverNaN(t *testing.T) {
-	for name, r := range map[string]*Reading{"empty": {}, "a moment": {TimeMS: 1}, "of nothing": {Loops: make([]Loop, 3), Classes: make([]Class, 2), Latency: &Latency{}}} {
+	for name, r := range map[string]*Reading{"empty": {}, "only a time": {TimeMS: 1}, "zero counters": {Loops: make([]Loop, 3), Classes: make([]Class, 2), Latency: &Latency{}}} {
 		p := r.Since(nil)
 		if _, err := json.Marshal(p); err != nil {
 			t.Errorf("%s: %v", name, err)

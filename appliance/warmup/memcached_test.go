@@ -345,7 +345,7 @@ func TestFromMemcachedWithoutDumps(t *testing.T) {
 	check(warmup.ErrDisabled, "-o", "no_lru_crawler")
 }
 
-func TestFromNobody(t *testing.T) {
+func TestUnreachableSource(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

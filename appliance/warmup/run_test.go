@@ -186,8 +186,8 @@ func TestRunWhereEverythingIsRefused(t *testing.T) {
 	counts(t, p, map[Outcome]int64{Kept: 3_000})
 }
 
-// TestRunIgnoresLackOfQuiet imports between peers that ignore the quiet flag.
-func TestRunIgnoresLackOfQuiet(t *testing.T) {
+// TestRunWithoutQuietMode imports between peers that ignore the quiet flag.
+func TestRunWithoutQuietMode(t *testing.T) {
 	source := items(300)
 	source.answers["mg k7"] = []string{"EN\r\n"}
 	p, _, err := imports(t, source, &script{answers: map[string][]string{"ms": {"HD\r\n"}}}, Config{})
@@ -212,7 +212,7 @@ func TestRunWaitsForABusyCrawler(t *testing.T) {
 	source.answers[metadump] = append([]string{busy, busy, locked}, source.answers[metadump]...)
 	p, notes, err := imports(t, source, &script{}, Config{})
 	if err != nil || len(source.hear("lru_crawler")) != 4 || len(notes) != 1 {
-		t.Errorf("%v, heard %q, noted %q", err, source.hear("lru_crawler"), notes)
+		t.Errorf("%v; the source received %q; notes %q", err, source.hear("lru_crawler"), notes)
 	}
 	counts(t, p, map[Outcome]int64{Stored: 2})
 
@@ -281,7 +281,7 @@ func TestRunStopsOnCancel(t *testing.T) {
 			t.Errorf("%v, want context.Canceled", err)
 		}
 		if took := time.Since(started); took != 10*time.Second {
-			t.Errorf("it ended after %v", took)
+			t.Errorf("the import ended after %v", took)
 		}
 		if n := p.Count(Stored); n < 900 || n > 1_010 {
 			t.Errorf("at 100 items a second, %d were imported in 10 seconds", n)

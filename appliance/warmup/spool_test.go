@@ -91,7 +91,7 @@ func TestSpoolWithoutFile(t *testing.T) {
 		}()
 		synctest.Wait()
 		if len(s.memory) != blocksInMemory || s.failure() == nil {
-			t.Fatalf("put waits with %d blocks in memory, for %v", len(s.memory), s.failure())
+			t.Fatalf("put waits with %d blocks in memory; spool error: %v", len(s.memory), s.failure())
 		}
 		drain(t, s, 0, manyKeys)
 		if block, err := s.take(); block != nil || err != nil {

@@ -356,7 +356,7 @@ func TestHintsSurviveRestartsAndArePaced(t *testing.T) {
 		}
 		r.stop(1, 2) // so that the leader starts without saved tokens
 		r.start(1, 2)
-		r.commit([]byte("the majority does not need node 3, which is therefore paced"))
+		r.commit([]byte("node 3 is throttled, because the majority does not need it"))
 		r.start(3)
 		start := time.Now()
 		r.awaitSettled()

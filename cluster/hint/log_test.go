@@ -101,9 +101,9 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// TestTooMuch checks that a log drops all records and reports the reason when it exceeds its limit, or when its disk is
-// full.
-func TestTooMuch(t *testing.T) {
+// TestOverflowDropsAllRecords checks that a log drops all records and reports the reason when it exceeds its limit, or
+// when its disk is full.
+func TestOverflowDropsAllRecords(t *testing.T) {
 	r := open(t, 1<<20)
 	r.add(20, 100_000)
 	if b, drained := r.Next(); !errors.Is(r.Err(), ErrFull) || !drained || !bytes.Equal(b, nil) {

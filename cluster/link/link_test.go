@@ -137,7 +137,7 @@ func TestRequestsInAnyPieces(t *testing.T) {
 	}
 }
 
-func TestStrangersAreCut(t *testing.T) {
+func TestWrongSecretClosesConnection(t *testing.T) {
 	for _, first := range []string{strings.Repeat("x", SecretLen), "get a\r\n" + strings.Repeat(" ", 100)} {
 		closed := 0
 		if out, alive := drive(echoServer(&closed).Session(0, wire.Peer{}), []byte(first)); alive || len(out) > 0 {

@@ -20,11 +20,11 @@ func TestEvictionsOfReplica(t *testing.T) {
 		}
 	}
 	owner, oldRelease := gossip.State{Limit: 64}, gossip.State{}
-	check("small, with room", owner, gossip.State{Limit: 16}, 16, false, false)
-	check("small and full", owner, gossip.State{Limit: 16, Evicted: true}, 16, true, true)
-	check("equal and full", owner, gossip.State{Limit: 64, Evicted: true}, 64, true, false)
+	check("smaller replica with free memory", owner, gossip.State{Limit: 16}, 16, false, false)
+	check("smaller replica that is full", owner, gossip.State{Limit: 16, Evicted: true}, 16, true, true)
+	check("full replica of the owner's size", owner, gossip.State{Limit: 64, Evicted: true}, 64, true, false)
 	check("the owner's limit was raised", gossip.State{Limit: 128}, gossip.State{Limit: 64, Evicted: true}, 64, true, true)
-	check("small, beside an old owner", oldRelease, gossip.State{Limit: 16, Evicted: true}, 16, true, true)
-	check("equal, beside an old owner", oldRelease, gossip.State{Limit: 64, Evicted: true}, 64, true, false)
-	check("an old replica", owner, oldRelease, 64, true, false)
+	check("smaller replica, and an owner of an old release", oldRelease, gossip.State{Limit: 16, Evicted: true}, 16, true, true)
+	check("replica of equal size, and an owner of an old release", oldRelease, gossip.State{Limit: 64, Evicted: true}, 64, true, false)
+	check("replica of an old release", owner, oldRelease, 64, true, false)
 }

@@ -19,16 +19,16 @@ func TestVoters(t *testing.T) {
 		voters      ids
 		add, remove ids
 	}{
-		"alone":                              {1, "a", nil, ids{1}, nil, nil},
-		"two have one":                       {2, "ab", nil, ids{1}, nil, nil},
-		"three at once, never two":           {3, "abc", nil, ids{1}, ids{2, 3}, nil},
-		"not while one is away":              {3, "abc", ids{3}, ids{1}, nil, nil},
-		"spread over racks":                  {5, "aabbc", nil, ids{1}, ids{3, 5}, nil},
-		"five of seven":                      {7, "aabbccd", nil, ids{1, 3, 5}, ids{7, 2}, nil},
-		"a dead one is replaced":             {4, "abcd", ids{2}, ids{1, 2, 3}, ids{4}, ids{2}},
-		"a dead one that cannot be replaced": {3, "abc", ids{2}, ids{1, 2, 3}, nil, nil},
-		"who has left":                       {3, "abc", nil, ids{1, 2, 9}, ids{3}, ids{9}},
-		"two are left of three":              {2, "ab", nil, ids{1, 2, 9}, nil, ids{9, 2}},
+		"alone":                                  {1, "a", nil, ids{1}, nil, nil},
+		"two nodes have one voter":               {2, "ab", nil, ids{1}, nil, nil},
+		"one voter becomes three in one step":    {3, "abc", nil, ids{1}, ids{2, 3}, nil},
+		"no voter is added while a node is down": {3, "abc", ids{3}, ids{1}, nil, nil},
+		"spread over racks":                      {5, "aabbc", nil, ids{1}, ids{3, 5}, nil},
+		"seven nodes have five voters":           {7, "aabbccd", nil, ids{1, 3, 5}, ids{7, 2}, nil},
+		"a dead voter is replaced":               {4, "abcd", ids{2}, ids{1, 2, 3}, ids{4}, ids{2}},
+		"a dead voter cannot be replaced":        {3, "abc", ids{2}, ids{1, 2, 3}, nil, nil},
+		"a voter has left the cluster":           {3, "abc", nil, ids{1, 2, 9}, ids{3}, ids{9}},
+		"three nodes shrink to two":              {2, "ab", nil, ids{1, 2, 9}, nil, ids{9, 2}},
 	} {
 		s := &topology.State{Table: new(route.Table), Voters: c.voters}
 		for i := range c.members {
@@ -140,17 +140,17 @@ func TestStoppingNodeWaitsForSoleCopies(t *testing.T) {
 			t.Errorf("%s: the node waits for %d slots, want %d", what, got, want)
 		}
 	}
-	check("the other one gets a copy", 2)
+	check("the other node is receiving a copy", 2)
 	s.Members[1].Down, s.Members[1].Resigned = true, true
-	check("the other one stops, too", 0)
+	check("the other node is also stopping", 0)
 	peers[2] = gossip.Peer{Alive: true, State: gossip.State{Generation: 6}}
-	check("the other one was just started again", 2)
+	check("the other node has just restarted", 2)
 	peers[2] = gossip.Peer{}
-	check("the other one is dead", 0)
+	check("the other node is dead", 0)
 	s.Table, s.Members[1].Down = row(1, 2), false
-	check("both have all", 0)
+	check("both nodes have all slots", 0)
 	peers[2] = gossip.Peer{Alive: true, State: gossip.State{Generation: 6}}
-	check("the other one was just started again, which the voters do not know", 2)
+	check("the other node has just restarted, and the voters do not know it", 2)
 }
 
 // TestLateDeathReportSparesNextProcess checks that a late report of a dead process does not affect the node's next process,
@@ -175,10 +175,10 @@ func TestRestartedNodeKeepsReplicasBeforeGossip(t *testing.T) {
 		says gossip.Peer
 		want bool
 	}{
-		{"gossip has not seen it", gossip.Peer{}, true},
-		{"the process before is dead", gossip.Peer{State: gossip.State{Generation: 1}}, true},
-		{"it is dead itself", gossip.Peer{State: gossip.State{Generation: 2}}, false},
-		{"gossip has seen it", gossip.Peer{Alive: true, State: gossip.State{Generation: 2}}, false},
+		{"gossip has not seen the process", gossip.Peer{}, true},
+		{"the previous process is dead", gossip.Peer{State: gossip.State{Generation: 1}}, true},
+		{"the new process is dead", gossip.Peer{State: gossip.State{Generation: 2}}, false},
+		{"gossip has seen the process", gossip.Peer{Alive: true, State: gossip.State{Generation: 2}}, false},
 	} {
 		if got := n.isAwaitingGossip(m, c.says); got != c.want {
 			t.Errorf("%s: isAwaitingGossip = %v", c.what, got)

@@ -95,7 +95,7 @@ func TestDeposedOwnerDisconnectsClients(t *testing.T) {
 	defer f.client.Close()
 	f.inFlight = []sentFrame{{call: &link.Call{Batch: &link.Batch{}, State: link.Answered, Reply: []byte(replyRejected)}}}
 	if f.pump(); !cut || f.acked != 1 || f.failed {
-		t.Errorf("cut: %v, %d frames are confirmed, failed: %v", cut, f.acked, f.failed)
+		t.Errorf("disconnected: %v, confirmed frames: %d, failed: %v", cut, f.acked, f.failed)
 	}
 }
 
@@ -157,9 +157,9 @@ func TestLeftNodeStopsReplicating(t *testing.T) {
 	}
 }
 
-// TestAnotherClusterAtOnce makes a node join a cluster that uses the same node IDs as its previous cluster. Changes must
-// not go to the previous cluster's nodes.
-func TestAnotherClusterAtOnce(t *testing.T) {
+// TestNewClusterWithSameNodeIDs makes a node join a cluster that uses the same node IDs as its previous cluster.
+// Changes must not go to the previous cluster's nodes.
+func TestNewClusterWithSameNodeIDs(t *testing.T) {
 	a := newAway(t, 1<<20)
 	a.env.WaitWoken = func() {}
 	for _, s := range []*topology.State{{}, a.state} {

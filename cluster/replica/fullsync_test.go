@@ -281,7 +281,7 @@ func (n *stepped) restart() {
 }
 
 // With one owner, two replicas that each lack a slot do not count as a copy, because neither can take over.
-func TestIncompleteReplicasAreNoCopies(t *testing.T) {
+func TestIncompleteReplicasDoNotCount(t *testing.T) {
 	n := newStepped(t, 1)
 	n.env.MinCopies, n.env.RefuseWrites = 2, func(bool) {}
 	all := make([]uint16, route.Slots)

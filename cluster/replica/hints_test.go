@@ -107,9 +107,9 @@ func value(store *slab.Store, key string) (value string, expiryMS int64) {
 	return value, expiryMS
 }
 
-// TestHintsAreEffects checks that hints include absolute expiry times, flushes, and changes that were unacknowledged
-// when the node was declared dead.
-func TestHintsAreEffects(t *testing.T) {
+// TestHintsIncludeExpiryAndFlushes checks that hints include absolute expiry times, flushes, and changes that were
+// unacknowledged when the node was declared dead.
+func TestHintsIncludeExpiryAndFlushes(t *testing.T) {
 	a := newAway(t, 1<<20)
 	slot := route.Slot([]byte("a"))
 	a.sender.send(set(a.store, 1, "a", "before"))
@@ -185,10 +185,10 @@ func TestNextOwnerHasTheHints(t *testing.T) {
 	}
 }
 
-// TestChangesBeforeTheirRoutes covers changes to a dead owner's slot. A loop executes requests as soon as the table is
+// TestChangesBeforeStateAdoption covers changes to a dead owner's slot. A loop executes requests as soon as the table is
 // in effect, so sender.run may send a group before it has adopted that state. The other replica and the absent node
 // must receive those changes later.
-func TestChangesBeforeTheirRoutes(t *testing.T) {
+func TestChangesBeforeStateAdoption(t *testing.T) {
 	a := newAway(t, 1<<20)
 	slot := route.Slot([]byte("a"))
 	before := a.state.Clone()

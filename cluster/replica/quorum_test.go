@@ -133,7 +133,7 @@ func TestStalledRepliesEnd(t *testing.T) {
 		{2*ackTimeout + cutAfter/2, true, true, 0}, {2*ackTimeout + 2*cutAfter, true, true, 1},
 	} {
 		if snd.endStalls(began.Add(step.after)); r.Stalled() > 0 != step.stalled || f.failed != step.failed || cuts != step.cuts {
-			t.Errorf("after %v: stalled for %v, failed %v, %d cuts", step.after, r.Stalled(), f.failed, cuts)
+			t.Errorf("after %v: stalled for %v, failed %v, %d disconnections", step.after, r.Stalled(), f.failed, cuts)
 		}
 	}
 }

@@ -74,7 +74,7 @@ func play(r *Replicator, b []byte, piece int) string {
 	return string(out.Buf)
 }
 
-func TestFramesArePlayed(t *testing.T) {
+func TestFramesAreApplied(t *testing.T) {
 	r, store := newReceiver(t)
 	has := func(key string) (value string) {
 		k := store.Handle(0).Key(0, []byte(key))

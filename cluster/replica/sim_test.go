@@ -355,7 +355,7 @@ func (sim *simulation) injectFault(h *host) {
 		h.isolated.begin(lasts)
 	case 7:
 		other := sim.chooseHost()
-		note(fmt.Sprint("cut from node ", other.id))
+		note(fmt.Sprint("disconnected from node ", other.id))
 		h.cutFrom[other.id].begin(lasts)
 	case 8:
 		note("late states")

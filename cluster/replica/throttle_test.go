@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestCopiesRest(t *testing.T) {
+func TestSyncPausesAfterEachBurst(t *testing.T) {
 	var p syncThrottle
 	f, now := &follower{sealed: 100, acked: 100}, time.Now()
 	for range 3 {

@@ -101,17 +101,17 @@ func TestRecoveryNeedsALostMajority(t *testing.T) {
 		gone    nodes
 		from    nodes // the survivor, if the shard is recovered
 	}{
-		"two are down, and one of them may return": {reports{3: has(3, 1, 5, true, true)}, nodes{1}, nil},
-		"two are gone":                  {reports{3: has(3, 2, 5, true, true), 4: has(4, 1, 9, false, true)}, nodes{1, 2}, nodes{3}},
-		"a learner is further":          {reports{3: has(3, 2, 5, true, true), 4: has(4, 2, 6, false, true)}, nodes{1, 2}, nodes{4}},
-		"two have lost their disks":     {reports{1: has(1, 0, 0, false, false), 2: {}, 3: has(3, 1, 5, true, true)}, nil, nodes{3}},
-		"the survivor has no directory": {reports{3: has(3, 1, 5, true, false)}, nodes{1, 2}, nodes{0}},
+		"two voters are down, and one of them may return": {reports{3: has(3, 1, 5, true, true)}, nodes{1}, nil},
+		"two voters are permanently lost":                 {reports{3: has(3, 2, 5, true, true), 4: has(4, 1, 9, false, true)}, nodes{1, 2}, nodes{3}},
+		"a learner is ahead of the last voter":            {reports{3: has(3, 2, 5, true, true), 4: has(4, 2, 6, false, true)}, nodes{1, 2}, nodes{4}},
+		"two voters have lost their disks":                {reports{1: has(1, 0, 0, false, false), 2: {}, 3: has(3, 1, 5, true, true)}, nil, nodes{3}},
+		"the survivor has no directory":                   {reports{3: has(3, 1, 5, true, false)}, nodes{1, 2}, nodes{0}},
 
-		"all that are left have halted":    {reports{2: halted(2, 7), 3: halted(3, 6)}, nodes{1}, nodes{2}},
-		"the usable one has lost its disk": {reports{1: has(1, 0, 0, false, false), 2: halted(2, 6), 3: halted(3, 7)}, nil, nodes{3}},
-		"the usable one may return":        {reports{2: halted(2, 7), 3: halted(3, 6)}, nil, nil},
-		"one is still usable":              {reports{2: halted(2, 7), 3: has(3, 2, 9, true, true)}, nodes{1}, nil},
-		"the only survivor has halted":     {reports{3: halted(3, 6)}, nodes{1, 2}, nodes{3}},
+		"all remaining replicas have halted":   {reports{2: halted(2, 7), 3: halted(3, 6)}, nodes{1}, nodes{2}},
+		"the usable replica has lost its disk": {reports{1: has(1, 0, 0, false, false), 2: halted(2, 6), 3: halted(3, 7)}, nil, nodes{3}},
+		"the usable replica may return":        {reports{2: halted(2, 7), 3: halted(3, 6)}, nil, nil},
+		"one replica is still usable":          {reports{2: halted(2, 7), 3: has(3, 2, 9, true, true)}, nodes{1}, nil},
+		"the only survivor has halted":         {reports{3: halted(3, 6)}, nodes{1, 2}, nodes{3}},
 	} {
 		var from nodes
 		for _, s := range planRecovery(fourNodes(), c.reports, c.gone) {

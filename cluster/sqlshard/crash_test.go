@@ -106,7 +106,7 @@ func (c *cluster) interrupt(i interruption, role string, n int, random *rand.Ran
 		victim.data.Before(nil)
 		return false
 	}
-	c.t.Logf("%s: change %d of node %d fails; power %t, %s; the client gets %v", i.statement, n, victim.id, power, tear.Name, err)
+	c.t.Logf("%s: change %d of node %d fails; power failure %t, %s; the client gets %v", i.statement, n, victim.id, power, tear.Name, err)
 	c.crash(tear, victim)
 	c.start(victim)
 	partial := len(c.nodes) == 1 && (strings.Contains(i.statement, "u, w") || strings.Contains(i.statement, "mysql.") || strings.HasPrefix(i.statement, "RENAME"))

@@ -165,7 +165,7 @@ func TestRepairWaitsForANodeThatRestarts(t *testing.T) {
 		elapse(20 * time.Second)
 		c.start(late)
 		c.check(<-done)
-		c.await("it is copied", func() bool { return late.replaced != nil })
+		c.await("the late replica is replaced by a copy", func() bool { return late.replaced != nil })
 	})
 }
 
@@ -180,7 +180,7 @@ func TestRepairReachesALeaderThatReturns(t *testing.T) {
 		elapse(10 * time.Second)
 		c.nodes[0].ignoresRepairs.Store(false)
 		c.check(<-done)
-		c.await("the others are copied", func() bool {
+		c.await("the other replicas are replaced by copies", func() bool {
 			return !slices.ContainsFunc(c.nodes, func(n *node) bool { return n != right && n.replaced == nil })
 		})
 		c.wantEverywhere("SELECT * FROM d.t ORDER BY 1", k.merged)

@@ -52,7 +52,7 @@ func TestFollowersPrevailOverTheLeader(t *testing.T) {
 				c.disputeAgainstLeader(k.undone, k.statement)
 				right := c.nodes[1]
 				c.check(right.ReplaceOthers(context.Background()))
-				c.await("the others are copied", func() bool { return c.nodes[0].replaced != nil && c.nodes[2].replaced != nil })
+				c.await("the other replicas are replaced by copies", func() bool { return c.nodes[0].replaced != nil && c.nodes[2].replaced != nil })
 				c.wantEverywhere("SELECT * FROM d."+k.table+" ORDER BY 1", k.merged)
 				c.wantEverywhere("SELECT * FROM d.later", "1")
 				c.wantEqual()
@@ -71,7 +71,7 @@ func TestLeaderPrevailsOverTheFollowers(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.disputeAgainstLeader("UPDATE d.t SET v = id", "ALTER TABLE d.t ADD UNIQUE (v)")
 		c.check(c.nodes[0].ReplaceOthers(context.Background()))
-		c.await("the others are copied", func() bool { return c.nodes[1].replaced != nil && c.nodes[2].replaced != nil })
+		c.await("the other replicas are replaced by copies", func() bool { return c.nodes[1].replaced != nil && c.nodes[2].replaced != nil })
 		c.wantEverywhere("SELECT v FROM d.t ORDER BY id", "1\n2")
 		if got := c.salvage(c.nodes[1].replaced, "SELECT v FROM d.t"); got != "0\n0" {
 			t.Errorf("the replaced directory has %q", got)
@@ -140,7 +140,7 @@ func TestCopyOfTheLeaderOutvotesNoFollower(t *testing.T) {
 			t.Fatal("the last correct replica was replaced")
 		}
 		c.check(right.ReplaceOthers(context.Background()))
-		c.await("the others are copied", func() bool { return c.nodes[0].replaced != nil && wiped.replaced != nil })
+		c.await("the other replicas are replaced by copies", func() bool { return c.nodes[0].replaced != nil && wiped.replaced != nil })
 		c.wantEverywhere("SELECT * FROM d.t ORDER BY 1", conflicts[0].merged)
 	})
 }

@@ -110,7 +110,7 @@ func TestOperatorDecidesBetweenLeaderAndFollowers(t *testing.T) {
 				c.t.Error("a replica was copied without the operator")
 			}
 			c.check(c.nodes[winner].ReplaceOthers(context.Background()))
-			c.await("the others are copied", func() bool { return c.copies() == copies+2 })
+			c.await("the other replicas are replaced by copies", func() bool { return c.copies() == copies+2 })
 			c.wantEverywhere("SELECT v FROM d.t", want)
 		})
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-func TestLeaderWithHungDiskGivesWay(t *testing.T) {
+func TestLeaderWithHungDiskStepsDown(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.run(accounts)
 		hung, thawed := c.leader(), make(chan struct{})

@@ -12,7 +12,7 @@ import (
 
 // Whatever happens to members and replicas, all slots have the same owner, and a new owner already had a replica of
 // every slot.
-func TestOneOwnerStaysOne(t *testing.T) {
+func TestAllSlotsKeepOneOwner(t *testing.T) {
 	rng := rand.New(rand.NewPCG(uint64(testenv.Seed(t)), 1))
 	s := &State{OneOwner: true, Copies: 3}
 	for id := range route.NodeID(4) {
@@ -180,11 +180,11 @@ func TestDelayedReportIsIgnored(t *testing.T) {
 		report.Epoch = s.Epoch
 		meanwhile(s)
 		if s.AddReplicas(report); s.Table.Has(7, 2) {
-			t.Errorf("%s: the report counts", name)
+			t.Errorf("%s: the delayed report was accepted", name)
 		}
 		report.Epoch++
 		if s.AddReplicas(report); !s.Table.Has(7, 2) {
-			t.Errorf("%s: the repeated report does not count", name)
+			t.Errorf("%s: the repeated report was ignored", name)
 		}
 	}
 }

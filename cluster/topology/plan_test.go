@@ -89,15 +89,15 @@ func TestPlansLoseNothing(t *testing.T) {
 			switch m.rng.IntN(4) {
 			case 0:
 				m.join()
-				m.check("a node has come")
+				m.check("a node joined")
 			case 1: // a node dies, and returns empty
 				m.s.MarkDown(id)
 				m.forget(id)
-				m.check("a death")
+				m.check("a node died")
 				m.copyAll(true)
 				m.next++
 				m.s.MarkUp(id, m.next, false)
-				m.check("a return")
+				m.check("a node returned")
 			case 2:
 				if len(m.s.Members) > 3 {
 					m.s.Member(id).Phase = topology.Leaving
@@ -255,9 +255,9 @@ func TestAllDieAtOnce(t *testing.T) {
 	}
 }
 
-// TestSomeKeepLogs checks that after a power failure a slot goes to the nodes that have it on disk, regardless of its
-// previous owner and of which node returns first.
-func TestSomeKeepLogs(t *testing.T) {
+// TestSlotsGoToNodesWithLogs checks that after a power failure a slot goes to the nodes that have it on disk,
+// regardless of its previous owner and of which node returns first.
+func TestSlotsGoToNodesWithLogs(t *testing.T) {
 	for _, order := range [][]route.NodeID{{1, 2, 3}, {1, 3, 2}, {2, 3, 1}, {3, 1, 2}} {
 		s := &topology.State{Copies: 3}
 		for id := range route.NodeID(3) {
@@ -281,8 +281,8 @@ func TestSomeKeepLogs(t *testing.T) {
 // since.
 func TestLateReportOfStaleCopyIsIgnored(t *testing.T) {
 	for what, since := range map[string]func(*topology.State){
-		"missed something": func(s *topology.State) { s.RemoveStaleReplicas(&topology.Copy{From: 1, To: 2}) },
-		"was cut off":      func(s *topology.State) { s.MarkDown(2); s.MarkUp(2, 5, true) },
+		"missed changes": func(s *topology.State) { s.RemoveStaleReplicas(&topology.Copy{From: 1, To: 2}) },
+		"was cut off":    func(s *topology.State) { s.MarkDown(2); s.MarkUp(2, 5, true) },
 	} {
 		s := &topology.State{Epoch: 7, Copies: 2, Members: []topology.Member{{ID: 1, Host: "a", Capacity: 1, Phase: topology.Serving}}}
 		s.Rebalance()

@@ -64,7 +64,7 @@ func TestEnablingNeedsTrustAndEndsTokens(t *testing.T) {
 	}
 }
 
-func TestShardIsBornOnce(t *testing.T) {
+func TestShardIsBootstrappedOnce(t *testing.T) {
 	s := withMySQL(t, 4)
 	change(t, s, MySQLChange{Create: 7})
 	first := *s.MySQL.Shard(7)

@@ -30,11 +30,11 @@ func TestSuccessorHasEvictedLeast(t *testing.T) {
 		}
 	}
 	check("no evictions", replica{64, false}, replica{64, false}, 2)
-	check("one has evicted", replica{64, true}, replica{64, false}, 3)
-	check("the larger one has evicted", replica{64, true}, replica{16, false}, 3)
+	check("one replica has evicted keys", replica{64, true}, replica{64, false}, 3)
+	check("the larger replica has evicted keys", replica{64, true}, replica{16, false}, 3)
 	check("an eviction is not known yet", replica{16, false}, replica{64, false}, 3)
-	check("both have evicted", replica{16, true}, replica{64, true}, 3)
-	check("equal and full", replica{64, true}, replica{64, true}, 2)
+	check("both replicas have evicted keys", replica{16, true}, replica{64, true}, 3)
+	check("both replicas are full and of equal size", replica{64, true}, replica{64, true}, 2)
 }
 
 func TestReplicaThatHasEvictedSucceedsIfAlone(t *testing.T) {

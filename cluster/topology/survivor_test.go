@@ -17,10 +17,10 @@ func TestSurvivorBecomesTheOwner(t *testing.T) {
 		isBack   bool
 		want     []route.NodeID
 	}{
-		{"it is back", []route.NodeID{1, 2}, []route.NodeID{1, 2}, true, []route.NodeID{3}},
+		{"the survivor is back", []route.NodeID{1, 2}, []route.NodeID{1, 2}, true, []route.NodeID{3}},
 		{"the owner returns last", []route.NodeID{2, 1}, []route.NodeID{1, 2}, true, []route.NodeID{3}},
-		{"it is still silent", []route.NodeID{1, 2}, []route.NodeID{1, 2}, false, []route.NodeID{3, 1}},
-		{"it has died too", []route.NodeID{1, 2}, []route.NodeID{1, 2, 3}, false, []route.NodeID{1}},
+		{"the survivor is still silent", []route.NodeID{1, 2}, []route.NodeID{1, 2}, false, []route.NodeID{3, 1}},
+		{"the survivor has died too", []route.NodeID{1, 2}, []route.NodeID{1, 2, 3}, false, []route.NodeID{1}},
 	} {
 		s := &State{OneOwner: true, Copies: 3}
 		for id := range route.NodeID(3) {
@@ -66,7 +66,7 @@ func TestSurvivorOwnsItsShare(t *testing.T) {
 				want = 2
 			}
 			if s.Table.Owner(slot) != want || !s.Member(3).Survivor {
-				t.Fatalf("back %v: slot %d is on %v, want the owner %d", isBack, slot, s.Table.Replicas(slot), want)
+				t.Fatalf("returned: %v; slot %d is on %v, want the owner %d", isBack, slot, s.Table.Replicas(slot), want)
 			}
 		}
 		if !isBack {

@@ -31,8 +31,8 @@ func (s *together) ReadVec(buffers [][]byte, offset int64) (int, error) {
 
 const aheadFrom = 8 // by this run, read-ahead has fully started
 
-// TestAhead checks that a long scan has several reads in flight.
-func TestAhead(t *testing.T) {
+// TestReadAhead checks that a long scan has several reads in flight.
+func TestReadAhead(t *testing.T) {
 	s := &together{source: source{pages: (aheadFrom + 2*readAheadMax) * runPages}, all: make(chan struct{})}
 	f, err := New(0).Open("file", s, PageSize, false, func(uint32, [][]byte, [][]byte, []error) {})
 	if err != nil {

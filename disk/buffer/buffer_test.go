@@ -147,8 +147,8 @@ func (s *scratched) ReadVec(buffers [][]byte, offset int64) (int, error) {
 	return s.source.ReadVec(buffers, offset)
 }
 
-// TestScratched checks that a scan loses only the unreadable page, not the others of its run.
-func TestScratched(t *testing.T) {
+// TestUnreadableBlock checks that a scan loses only the unreadable page, not the others of its run.
+func TestUnreadableBlock(t *testing.T) {
 	f, err := New(0).Open("file", &scratched{source{pages: 200}}, PageSize, false, func(uint32, [][]byte, [][]byte, []error) {})
 	if err != nil {
 		t.Fatal(err)
@@ -190,8 +190,8 @@ func TestFull(t *testing.T) {
 	p.Release()
 }
 
-// TestReplaced checks that replacing a page repeatedly uses little memory, and that a pinned version is unchanged.
-func TestReplaced(t *testing.T) {
+// TestReplacedPage checks that replacing a page repeatedly uses little memory, and that a pinned version is unchanged.
+func TestReplacedPage(t *testing.T) {
 	pool := New(0)
 	f, _ := openSource(t, pool, 100, noBad)
 	defer f.Close()
@@ -218,8 +218,8 @@ func TestReplaced(t *testing.T) {
 	}
 }
 
-// TestTogether reads more pages than the pool holds, concurrently.
-func TestTogether(t *testing.T) {
+// TestConcurrentReads reads more pages than the pool holds, concurrently.
+func TestConcurrentReads(t *testing.T) {
 	f, _ := openSource(t, New(0), 4000, noBad)
 	defer f.Close()
 	var wait sync.WaitGroup

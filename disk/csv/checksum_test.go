@@ -44,7 +44,7 @@ func work(folder dio.FS, boot uint32) error {
 }
 
 // Neither a kill nor a power failure at any moment leaves a file that fails its checksums.
-func TestCrashIsNoMismatch(t *testing.T) {
+func TestCrashCausesNoMismatch(t *testing.T) {
 	const boot = 1
 	tears := diotest.Tears(1)
 	for calls := 1; ; calls++ {

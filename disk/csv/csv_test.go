@@ -223,9 +223,9 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-// TestCut checks that writing continues after the last whole line if a crash truncated one, and that a missing
-// terminator is added to a hand-written line.
-func TestCut(t *testing.T) {
+// TestIncompleteLastLine checks that writing continues after the last whole line if a crash truncated one, and that a
+// missing terminator is added to a hand-written line.
+func TestIncompleteLastLine(t *testing.T) {
 	for used, want := range map[bool]string{true: "1,a,a,1\n7,\"b\",\"\x00a\",7\n", false: "1,a,a,1\n2,\"b\n7,\"b\",\"\x00a\",7\n"} {
 		folder := diotest.New()
 		write(t, folder, "t.CSV", "1,a,a,1\n2,\"b")
@@ -278,8 +278,8 @@ func TestTornLineIsNotTruncation(t *testing.T) {
 	}
 }
 
-// TestReplaced reads a table whose file was replaced before its first use.
-func TestReplaced(t *testing.T) {
+// TestReplacedFile reads a table whose file was replaced before its first use.
+func TestReplacedFile(t *testing.T) {
 	folder := diotest.New()
 	if err := New(folder, true, 0, nil).Create(definition(), nil); err != nil {
 		t.Fatal(err)

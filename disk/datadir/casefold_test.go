@@ -8,9 +8,9 @@ import (
 	"github.com/pandabeardb/panda/disk/disktest"
 )
 
-// TestCopied reads a directory that was copied through a file system with only upper-case names, and that contains
-// stray files from other programs.
-func TestCopied(t *testing.T) {
+// TestUpperCaseFileNames reads a directory that was copied through a file system with only upper-case names, and that
+// contains stray files from other programs.
+func TestUpperCaseFileNames(t *testing.T) {
 	folder := disktest.Folder{"F/._COMPACT.FRM": nil, "lost+found/x.frm": nil}
 	for name, data := range disktest.Files() {
 		folder[strings.ToUpper(name)] = data

@@ -142,8 +142,8 @@ func TestBlankRoot(t *testing.T) {
 	}
 }
 
-// TestShort checks that a truncated MyISAM data file gives an error that names the file.
-func TestShort(t *testing.T) {
+// TestTruncatedDataFile checks that a truncated MyISAM data file gives an error that names the file.
+func TestTruncatedDataFile(t *testing.T) {
 	for _, table := range []string{"fixed_", "mydynamic", "mypacked"} {
 		name := "f/" + table + ".MYD"
 		for _, size := range []int{0, len(disktest.Files()[name]) / 2} {
@@ -257,8 +257,8 @@ func (f *scratchedFile) ReadAt(p []byte, offset int64) (int, error) {
 	return f.File.ReadAt(p, offset)
 }
 
-// TestScratched reads a MyISAM table except for one unreadable block.
-func TestScratched(t *testing.T) {
+// TestUnreadableBlock reads a MyISAM table except for one unreadable block.
+func TestUnreadableBlock(t *testing.T) {
 	for _, table := range []string{"fixed_", "mydynamic"} {
 		folder := &scratched{FS: disktest.Files().FS(), name: "f/" + table + ".MYD"}
 		damageCount := 0

@@ -144,8 +144,8 @@ func TestScanAllocatesNothing(t *testing.T) {
 	}
 }
 
-// TestTogether reads all tables from several goroutines at once.
-func TestTogether(t *testing.T) {
+// TestConcurrentReads reads all tables from several goroutines at once.
+func TestConcurrentReads(t *testing.T) {
 	d, err := openMemory(disktest.Files(), nil)
 	if err != nil {
 		t.Fatal(err)

@@ -70,7 +70,7 @@ func TestOlderPartitionList(t *testing.T) {
 		expect := func(what string, err error) {
 			t.Helper()
 			if (err != nil) != (list == "p0") || err != nil && !strings.Contains(err.Error(), "s/t#P#p1") {
-				t.Errorf("%s with the list %s: %v", what, list, err)
+				t.Errorf("%s with the partition list %s: %v", what, list, err)
 			}
 		}
 		d, err = Open(root, Options{Force: true, Damaged: func(err error) { t.Error(err) }})

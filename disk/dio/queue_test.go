@@ -98,10 +98,10 @@ func TestQueueErrors(t *testing.T) {
 		want   error
 		n      int
 	}{
-		"behind the end":  {dio.BlockSize, dio.BlockSize, io.EOF, 0},
-		"over the end":    {2 * dio.BlockSize, 0, io.EOF, dio.BlockSize},
-		"between blocks":  {dio.BlockSize, 1, dio.ErrUnaligned, 0},
-		"part of a block": {10, 0, dio.ErrUnaligned, 0},
+		"past the end":     {dio.BlockSize, dio.BlockSize, io.EOF, 0},
+		"across the end":   {2 * dio.BlockSize, 0, io.EOF, dio.BlockSize},
+		"unaligned offset": {dio.BlockSize, 1, dio.ErrUnaligned, 0},
+		"unaligned length": {10, 0, dio.ErrUnaligned, 0},
 	} {
 		complete := make(chan struct{})
 		c := &dio.Call{File: f, Offset: at.offset, Buffers: [][]byte{dio.Aligned(at.size)}, Done: func(*dio.Call) { close(complete) }}

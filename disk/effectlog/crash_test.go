@@ -69,8 +69,8 @@ func TestCrash(t *testing.T) {
 		options       Options
 		space         int64 // disk size; 0 for unlimited
 	}{
-		"always": {1, 1, small, 0}, "now and then": {7, 2, small, 0},
-		"overwriting": {2, 5, overwrite, 0}, "a goroutine": {1, 7, beside, 0},
+		"always": {1, 1, small, 0}, "occasional syncs": {7, 2, small, 0},
+		"overwriting": {2, 5, overwrite, 0}, "background goroutine": {1, 7, beside, 0},
 		"a small disk": {1, 5, large, 16 * segmentBytesMin},
 	} {
 		t.Run(name, func(t *testing.T) { crashes(t, kind.every, kind.stride*stride, kind.options, kind.space) })
@@ -208,7 +208,7 @@ func TestEndedAndNotDurable(t *testing.T) {
 
 // The process dies after all segments except a preallocated one have been deleted. There is nothing to repair, and the
 // log reuses that segment's number.
-func TestOnlyBlank(t *testing.T) {
+func TestOnlyPreallocatedSegmentRemains(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
 	last := Group(0)

@@ -239,7 +239,7 @@ func TestMissingParts(t *testing.T) {
 	for name, harm := range map[string]func(*diotest.FS) error{
 		"no first segment":  func(d *diotest.FS) error { return d.Remove("0000000000000001.log") },
 		"no second segment": func(d *diotest.FS) error { return d.Remove("0000000000000002.log") },
-		"exchanged segments": func(d *diotest.FS) error {
+		"swapped segments": func(d *diotest.FS) error {
 			return errors.Join(d.Rename("0000000000000001.log", "x"),
 				d.Rename("0000000000000002.log", "0000000000000001.log"), d.Rename("x", "0000000000000002.log"))
 		},
@@ -281,7 +281,7 @@ func truncate(disk *diotest.FS, name string, size int64) error {
 
 // Corruption of a durable group counts as damage if a Note follows it, even if the group is skipped because a snapshot
 // covers it.
-func TestNoteAndAfter(t *testing.T) {
+func TestDamageBeforeANote(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
 	var offsets []int64

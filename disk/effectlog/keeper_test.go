@@ -20,7 +20,7 @@ func writeSmall(t *testing.T, w *Writer, group *Group, while func() bool) {
 }
 
 // The next segment is created before it is needed. If that failed, it is retried when the segment is needed.
-func TestSegmentAhead(t *testing.T) {
+func TestNextSegmentIsPreallocated(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
 	group := Group(1)
@@ -202,7 +202,7 @@ func TestSmallDisk(t *testing.T) {
 		disk.SetSpace(w.Stats().Bytes + 3*segmentBytesMin) // too little for a reduced segment
 		w.Squeeze(true)
 		if err := w.Sync(); err != nil || w.Durable() == 0 {
-			t.Errorf("%d bytes, squeezed: %v", c.room, err)
+			t.Errorf("%d bytes: sync on a nearly full disk: %v", c.room, err)
 		}
 		must(t, w.Close())
 		if _, last, err := readAll(disk, ReadOptions{}); err != nil || last < lastOf(group-1) {

@@ -22,8 +22,8 @@ func chunkOf(size int) record.Chunk {
 func groupsToSpare() map[string][]record.Chunk {
 	groups := map[string][]record.Chunk{}
 	for _, size := range []int{100, dio.BlockSize, 10_000, 40_000, 64<<10 - record.HeadRoom, 100_000, 1_000_000} {
-		groups[fmt.Sprintf("one of %d", size)] = []record.Chunk{chunkOf(size)}
-		groups[fmt.Sprintf("a block of %d", size)] = []record.Chunk{blockOf(chunkOf(size))}
+		groups[fmt.Sprintf("one record of %d bytes", size)] = []record.Chunk{chunkOf(size)}
+		groups[fmt.Sprintf("a block with %d bytes", size)] = []record.Chunk{blockOf(chunkOf(size))}
 	}
 	for _, n := range []int{2, 20, 100} {
 		var blocks, mixed []record.Chunk
@@ -31,7 +31,7 @@ func groupsToSpare() map[string][]record.Chunk {
 			blocks = append(blocks, blockOf(chunkOf(4100+i))) // each wastes most of a block on padding
 			mixed = append(mixed, chunkOf(100+i), blockOf(chunkOf(9000+i)))
 		}
-		groups[fmt.Sprintf("%d blocks", n)], groups[fmt.Sprintf("%d of both", n)] = blocks, mixed
+		groups[fmt.Sprintf("%d blocks", n)], groups[fmt.Sprintf("%d mixed chunks", n)] = blocks, mixed
 	}
 	return groups
 }
@@ -41,7 +41,7 @@ func TestSpare(t *testing.T) {
 	for name, chunks := range groupsToSpare() {
 		for before := range 40 {
 			for _, waits := range []bool{false, true} {
-				testSpare(t, fmt.Sprintf("%s behind %d, waits: %v", name, before, waits), chunks, before, waits)
+				testSpare(t, fmt.Sprintf("%s after %d, waits: %v", name, before, waits), chunks, before, waits)
 			}
 		}
 	}

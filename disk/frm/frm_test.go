@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/disk/disktest"
 )
 
-// TestAgain checks that parsing a .frm file and writing it again reproduces it byte for byte.
-func TestAgain(t *testing.T) {
+// TestFileRoundTrip checks that parsing a .frm file and writing it again reproduces it byte for byte.
+func TestFileRoundTrip(t *testing.T) {
 	again := 0
 	for name, want := range disktest.Files() {
 		if !strings.HasSuffix(name, ".frm") {
@@ -92,8 +92,8 @@ func TestCreate(t *testing.T) {
 	}
 }
 
-// TestCut parses truncated definitions. Every length must give an error, not a panic.
-func TestCut(t *testing.T) {
+// TestTruncatedDefinition parses truncated definitions. Every length must give an error, not a panic.
+func TestTruncatedDefinition(t *testing.T) {
 	data := disktest.Files()["f/compact.frm"]
 	for n := range len(data) / 8 {
 		if _, err := Parse(data[:8*n]); err == nil {

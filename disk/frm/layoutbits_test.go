@@ -15,6 +15,6 @@ func TestMergeTableStoresBitsAsMyISAMDoes(t *testing.T) {
 		return [2]int{table.RowLength, table.Columns[0].OddBits}
 	}
 	if have, want := layout("MRG_MYISAM"), layout("MyISAM"); have != want {
-		t.Errorf("the row length and the place of the odd bits are %v, want %v", have, want)
+		t.Errorf("the row length and the position of the leftover BIT bits are %v, want %v", have, want)
 	}
 }

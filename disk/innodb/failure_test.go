@@ -206,11 +206,11 @@ func TestDDLSyncCounts(t *testing.T) {
 		most int
 		do   func() error
 	}{
-		{"CREATE: the file, its name, the log", 3, func() error { return g.e.Create(&made, nil) }},
-		{"ALTER: the log", 1, func() error { return g.e.Replace(g.r.Table(), &made) }},
-		{"TRUNCATE: the log", 1, func() error { return g.e.Truncate(g.r.Table()) }},
-		{"RENAME: the log, the name", 2, func() error { return g.e.Rename(g.r.Table(), &made) }},
-		{"DROP: the log, the name", 2, func() error { return g.e.Drop(&made) }},
+		{"CREATE syncs the file, the folder and the log", 3, func() error { return g.e.Create(&made, nil) }},
+		{"ALTER syncs the log", 1, func() error { return g.e.Replace(g.r.Table(), &made) }},
+		{"TRUNCATE syncs the log", 1, func() error { return g.e.Truncate(g.r.Table()) }},
+		{"RENAME syncs the log and the folder", 2, func() error { return g.e.Rename(g.r.Table(), &made) }},
+		{"DROP syncs the log and the folder", 2, func() error { return g.e.Drop(&made) }},
 	} {
 		syncs = 0
 		if err := c.do(); err != nil || syncs != c.most {

@@ -217,9 +217,9 @@ func checkFiles(t *testing.T, dir string, definition *disk.Table, open bool) {
 	}
 }
 
-// TestDied opens a table whose server was killed, first with the files as they were last written, and then with part of
-// the index missing.
-func TestDied(t *testing.T) {
+// TestOpenAfterKill opens a table whose server was killed, first with the files as they were last written, and then
+// with part of the index missing.
+func TestOpenAfterKill(t *testing.T) {
 	dir := t.TempDir()
 	e, definition := newTable(t, dir)
 	rows, err := e.Open(definition)

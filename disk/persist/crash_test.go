@@ -102,7 +102,7 @@ func (h *history) check(t *testing.T, c Config, at crash) (found int) {
 			return i
 		}
 	}
-	t.Errorf("%s: none of the states %d to %d", at.where, least, len(h.states)-1)
+	t.Errorf("%s: the recovered data matches none of the states %d to %d", at.where, least, len(h.states)-1)
 	return 0
 }
 

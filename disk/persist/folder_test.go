@@ -123,7 +123,7 @@ func testMissingNewest(t *testing.T, c Config, disk *diotest.FS) {
 	for _, mode := range []Mode{ModeSnapshot, ModeLog} {
 		c.Mode = mode
 		if _, err := tryOpen(t, c); !errors.Is(err, ErrSnapshot) || !IsDamage(err) {
-			t.Errorf("without the newest, mode %d: %v", mode, err)
+			t.Errorf("without the newest snapshot, mode %d: %v", mode, err)
 		}
 	}
 	c.Mode = ModeSnapshot

@@ -216,7 +216,7 @@ func TestSpaceWanted(t *testing.T) {
 	}
 	s := r.k.Stats().Snapshot
 	if want := r.k.spaceWanted(0); s.Bytes == 0 || want != 2*s.Bytes+spaceSegments*64<<10 {
-		t.Errorf("%d bytes wanted, with snapshots of %d", want, s.Bytes)
+		t.Errorf("spaceWanted = %d, with snapshots of %d bytes", want, s.Bytes)
 	}
 }
 

@@ -44,7 +44,7 @@ func crashedHas(t *testing.T, c Config, want map[string]string) {
 
 // A shutdown on a full disk may leave changes only in the saved store. Those changes must reach the folder before any
 // new change.
-func TestHeldAfterAFullStop(t *testing.T) {
+func TestHeldAfterShutdownOnFullDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := diotest.New()
 		c := testConfig(disk, ModeLog, FsyncEverySecond)

@@ -32,7 +32,7 @@ func sameContents(t *testing.T, got, want map[string]string) {
 	}
 	for key := range got {
 		if want[key] == "" {
-			t.Fatalf("%q is there", key)
+			t.Fatalf("unexpected key %q", key)
 		}
 	}
 }
@@ -301,7 +301,7 @@ func (r *rig) look(loop int, key string) uint64 {
 }
 
 // The group that Full returns is always closed eventually, even if there is nothing more to write.
-func TestFullIsWoken(t *testing.T) {
+func TestGroupReturnedByFullIsClosed(t *testing.T) {
 	c := testConfig(diotest.New(), ModeLog, FsyncNo)
 	c.LoopBytes = 1
 	r := open(t, c)
@@ -501,7 +501,7 @@ func TestTurnKeepsItsBuffer(t *testing.T) {
 }
 
 // On a slow disk, the waiting clients form one group instead of two that alternate.
-func TestSlowDiskGathers(t *testing.T) {
+func TestSlowDiskGroupsCommits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const syncTakes, think, rounds = 10 * time.Millisecond, 100 * time.Microsecond, 20
 		disk := diotest.New()

@@ -12,7 +12,7 @@ func TestBufferLimitForSmallStore(t *testing.T) {
 		{64 << 20, 2, 2 << 20}, {1 << 20, 2, 32 << 10}, {1 << 40, 2, loopBytesDefault}, {1 << 40, 0, loopBytesDefault},
 	} {
 		if n := loopBytes(c.limit, c.loops); n != c.want {
-			t.Errorf("%d bytes, %d loops: %d wait, want %d", c.limit, c.loops, n, c.want)
+			t.Errorf("loopBytes(%d, %d) = %d, want %d", c.limit, c.loops, n, c.want)
 		}
 	}
 }

@@ -152,7 +152,7 @@ func TestSnapshotOfMarks(t *testing.T) {
 			l := h.Lock(&k)
 			it, _ := l.Find(testNowMS)
 			if _, ok := l.MarkStale(it, 0); !ok {
-				t.Error("no mark")
+				t.Error("MarkStale failed")
 			}
 			l.Unlock()
 		}

@@ -90,7 +90,7 @@ func (r *tierRig) mark(key string) {
 	l := h.Lock(&k)
 	it, _ := l.Find(testNowMS)
 	if _, ok := l.MarkStale(it, 0); !ok {
-		r.t.Error("no mark")
+		r.t.Error("MarkStale failed")
 	}
 	l.Unlock()
 	r.wait(1)

@@ -18,7 +18,7 @@ var newer = map[string]string{
 }
 
 // A stream written by a later server is loaded together with its group.
-func TestNewer(t *testing.T) {
+func TestStreamOfLaterVersion(t *testing.T) {
 	for server, text := range newer {
 		payload, err := hex.DecodeString(text)
 		if err != nil {

@@ -148,7 +148,7 @@ func TestSnapshot(t *testing.T) {
 	must(t, write(disk, 6, 1, Options{Keep: -1}))
 	wantNames(t, disk, "0000000000000006.snapshot")
 	if err := write(disk, 5, 1, Options{}); !errors.Is(err, ErrGroup) {
-		t.Errorf("an older one: %v", err)
+		t.Errorf("writing an older snapshot: %v", err)
 	}
 	wantNames(t, disk, "0000000000000006.snapshot")
 }

@@ -167,8 +167,9 @@ func TestLookupDuringFileReplacement(t *testing.T) {
 	})
 }
 
-// TestDerivedWaits checks that a query with a derived table sees what was committed while it waited for its last table.
-func TestDerivedWaits(t *testing.T) {
+// TestDerivedTableAfterLockWait checks that a query with a derived table sees what was committed while it waited for
+// its last table.
+func TestDerivedTableAfterLockWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)
 		a, b := h.guest("test"), h.guest("test")

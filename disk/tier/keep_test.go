@@ -82,7 +82,7 @@ func TestKeep(t *testing.T) {
 	r := newKept(t)
 	tier := r.open()
 	if len(tier.NotKept()) != 2 {
-		t.Error("new files have kept content")
+		t.Error("new files are reported as restored")
 	}
 	for round := range 4 {
 		r.fill(tier, round*20, round*20+20)
@@ -90,7 +90,7 @@ func TestKeep(t *testing.T) {
 		r.keep(tier)
 		tier = r.open()
 		if names := tier.NotKept(); len(names) > 0 {
-			t.Fatalf("round %d: %q are not kept", round, names)
+			t.Fatalf("round %d: the files %q were not restored", round, names)
 		}
 		after := tier.Stats()
 		if after.ObjectsUsed != before.ObjectsUsed || after.BytesUsed != before.BytesUsed || after.PagesFree != before.PagesFree {
@@ -161,16 +161,16 @@ func TestKeepRefuses(t *testing.T) {
 		change func(*keptRig)
 		files  int // number of files that are not kept
 	}{
-		"another mark":  {func(r *keptRig) { r.config.Kept = strings.Repeat("0", 32) + r.config.Kept[32:] }, 2},
-		"no mark":       {func(r *keptRig) { r.config.Kept = "" }, 2},
-		"a strange one": {func(r *keptRig) { r.config.Kept = "x" }, 2},
-		"a new file":    {func(r *keptRig) { r.disk.Remove("two") }, 1},
-		"damaged list":  {damage("one", 6*testPage+100), 1},
-		"damaged head":  {damage("two", 4*testPage+3), 1},
-		"another order": {func(r *keptRig) { f := r.config.Files; f[0], f[1] = f[1], f[0] }, 2},
-		"larger file":   {func(r *keptRig) { r.config.Files[1].Size += testPage }, 1},
-		"larger pages":  {func(r *keptRig) { r.config.PageSize *= 2 }, 2},
-		"an end without keeping": {func(r *keptRig) {
+		"wrong mark":             {func(r *keptRig) { r.config.Kept = strings.Repeat("0", 32) + r.config.Kept[32:] }, 2},
+		"no mark":                {func(r *keptRig) { r.config.Kept = "" }, 2},
+		"malformed mark":         {func(r *keptRig) { r.config.Kept = "x" }, 2},
+		"a new file":             {func(r *keptRig) { r.disk.Remove("two") }, 1},
+		"damaged list":           {damage("one", 6*testPage+100), 1},
+		"damaged header":         {damage("two", 4*testPage+3), 1},
+		"files in another order": {func(r *keptRig) { f := r.config.Files; f[0], f[1] = f[1], f[0] }, 2},
+		"larger file":            {func(r *keptRig) { r.config.Files[1].Size += testPage }, 1},
+		"larger pages":           {func(r *keptRig) { r.config.PageSize *= 2 }, 2},
+		"closed without saving": {func(r *keptRig) {
 			tier := r.open()
 			r.fill(tier, 100, 110)
 			r.close(tier)
@@ -193,7 +193,7 @@ func TestKeepRefuses(t *testing.T) {
 			tier = r.open()
 			names := tier.NotKept()
 			if len(names) != c.files {
-				t.Errorf("not kept: %q", names)
+				t.Errorf("files that were not restored: %q", names)
 			}
 			whole, gone := r.check(tier)
 			if gone == 0 || (whole == 0) != (c.files == 2) {

@@ -175,10 +175,10 @@ func TestLimits(t *testing.T) {
 
 	disk := diotest.New()
 	for name, c := range map[string]Config{
-		"no file":      {PageSize: 8192, BufferSize: 4096},
-		"small file":   {PageSize: 8192, BufferSize: 4096, Files: []File{{FS: disk, Name: "a", Size: 8191}}},
-		"large buffer": {PageSize: 4096, BufferSize: 8192, Files: []File{{FS: disk, Name: "a", Size: 1 << 20}}},
-		"odd page":     {PageSize: 5000, BufferSize: 4096, Files: []File{{FS: disk, Name: "a", Size: 1 << 20}}},
+		"no file":             {PageSize: 8192, BufferSize: 4096},
+		"small file":          {PageSize: 8192, BufferSize: 4096, Files: []File{{FS: disk, Name: "a", Size: 8191}}},
+		"large buffer":        {PageSize: 4096, BufferSize: 8192, Files: []File{{FS: disk, Name: "a", Size: 1 << 20}}},
+		"unaligned page size": {PageSize: 5000, BufferSize: 4096, Files: []File{{FS: disk, Name: "a", Size: 1 << 20}}},
 	} {
 		if _, err := Open(c); err == nil {
 			t.Error(name)
@@ -618,7 +618,7 @@ func TestFullDisk(t *testing.T) {
 }
 
 // A record is valid only at its own location, and only for its page's version.
-func TestPlaces(t *testing.T) {
+func TestRecordIsValidOnlyAtItsLocation(t *testing.T) {
 	b := make([]byte, 64)
 	n := RecordSize(0, 3, 20)
 	putRecord(b[:n], Ref{1, 2, 8}, nil, []byte("key"), [][]byte{make([]byte, 20)})

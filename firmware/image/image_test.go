@@ -55,7 +55,7 @@ func TestBoots(t *testing.T) {
 }
 
 // Building an image does not overwrite one that has been used as a machine's disk.
-func TestKeepsMachines(t *testing.T) {
+func TestBuildSparesUsedImage(t *testing.T) {
 	out := t.TempDir()
 	disk := filepath.Join(out, "panda.img")
 	if err := errors.Join(os.WriteFile(disk, []byte("data"), 0o600), os.Truncate(disk, 1<<30)); err != nil {

@@ -17,7 +17,7 @@ var sink []byte
 
 func TestZeroAcceptsWhatAllocatesNothing(t *testing.T) {
 	buf := make([]byte, 0, 16)
-	Zero(t, "append into room", func() { buf = append(buf[:0], 'x') })
+	Zero(t, "append within capacity", func() { buf = append(buf[:0], 'x') })
 }
 
 func TestZeroRefusesOneInFiftyCalls(t *testing.T) {

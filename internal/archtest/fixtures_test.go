@@ -45,7 +45,7 @@ func TestPolicyRefusesUpwardAndDoubleLines(t *testing.T) {
 	wantFindings(t, findings, "a names b, which is not above it", "b has a line already")
 }
 
-func TestImportsRefusesWhatNoLineNames(t *testing.T) {
+func TestImportsRefusesUnlistedImports(t *testing.T) {
 	policy := parse(t, "slab:\nwire: slab | example.org/net | example.org/check\ngone:\n")
 	tree := fixture(t,
 		"slab/a.go", "package slab\nimport _ \""+Module+"wire\"\n",
@@ -94,12 +94,12 @@ func TestSleepingTestsAreFound(t *testing.T) {
 	wantFindings(t, fixture(t, "a/a.go", text, "a/a_test.go", text).SleepingTests(), "a/a_test.go:3: <-time.After")
 }
 
-func TestPackageNamesRefusesNamesThatSayNothing(t *testing.T) {
+func TestPackageNamesRefusesGenericNames(t *testing.T) {
 	tree := fixture(t, "slab/util/a.go", "package util\n", "slab/a.go", "package slab\n")
 	wantFindings(t, tree.PackageNames(), "slab/util")
 }
 
-func TestTopLevelRefusesStrangers(t *testing.T) {
+func TestTopLevelRefusesUnlistedEntries(t *testing.T) {
 	tree := fixture(t, "slab/a.go", "package slab\n", "scripts/x.sh", "", ".ci/run", "", "README.md", "")
 	wantFindings(t, tree.TopLevel(), "scripts")
 }

@@ -28,11 +28,11 @@ func TestDecode(t *testing.T) {
 	const windows = "user:pässword 🐼\r\nnext = 1\r\n"
 	for name, data := range map[string][]byte{
 		"clean": []byte(text), "mark": []byte("\ufeff" + text), "windows": []byte(windows),
-		"mac":         []byte("user:pässword 🐼\rnext = 1\r"),
-		"little":      encode(windows, false, true),
-		"big":         encode(text, true, true),
-		"little bare": encode(text, false, false),
-		"big bare":    encode(windows, true, false),
+		"mac":                         []byte("user:pässword 🐼\rnext = 1\r"),
+		"little":                      encode(windows, false, true),
+		"big":                         encode(text, true, true),
+		"little-endian without a BOM": encode(text, false, false),
+		"big-endian without a BOM":    encode(windows, true, false),
 	} {
 		if got, err := Decode(data); string(got) != text || err != nil {
 			t.Errorf("%s: %q, %v", name, got, err)

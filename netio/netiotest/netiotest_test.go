@@ -63,11 +63,11 @@ func TestLimitedCalls(t *testing.T) {
 	want(t, "writes", c.Writes(), 5)
 }
 
-func TestEnds(t *testing.T) {
+func TestCloseAndReset(t *testing.T) {
 	l := New(t, openUpper, Options{})
 	c := l.Dial()
 	c.Send("ab!cd")
-	want(t, "ended before all is received", c.Ended(), false)
+	want(t, "ended before all output was received", c.Ended(), false)
 	want(t, "reply", c.Recv(), "AB")
 	want(t, "ended", c.Ended(), true)
 	c.CloseWrite()

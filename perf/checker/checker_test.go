@@ -169,7 +169,7 @@ func TestCorruptRepliesAreDetected(t *testing.T) {
 		spoil func([]byte) bool
 		why   string
 	}{
-		{"a byte of a value", func(reply []byte) bool {
+		{"a corrupt byte in a value", func(reply []byte) bool {
 			head := bytes.Index(reply, []byte("VALUE c1:"))
 			if head < 0 {
 				return false
@@ -182,8 +182,8 @@ func TestCorruptRepliesAreDetected(t *testing.T) {
 			return true
 		}, "value"},
 		{"a store that did not happen", replace("NOT_STORED\r\n", "STORED\r\n\r\n\r\n"), ""},
-		{"a delete of what is not there", replace("NOT_FOUND\r\n", "DELETED\r\n\r\n"), ""},
-		{"a miss in words of its own", replace("END\r\n", "EMD\r\n"), ""},
+		{"DELETED for a missing key", replace("NOT_FOUND\r\n", "DELETED\r\n\r\n"), ""},
+		{"a misspelled END", replace("END\r\n", "EMD\r\n"), ""},
 	} {
 		t.Run(lie.name, func(t *testing.T) {
 			f := newFaulty(t, s, lie.spoil)
@@ -192,7 +192,7 @@ func TestCorruptRepliesAreDetected(t *testing.T) {
 			_, err := Run(t.Context(), c)
 			var wrong *Wrong
 			if !errors.As(err, &wrong) || !strings.Contains(wrong.Why, lie.why) || len(wrong.Conversation) < 2 {
-				t.Fatalf("spoiled: %v, error: %v", f.done.Load(), err)
+				t.Fatalf("reply corrupted: %v, error: %v", f.done.Load(), err)
 			}
 		})
 	}

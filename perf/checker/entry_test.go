@@ -24,10 +24,10 @@ func TestExpiryIsKnownWithinBounds(t *testing.T) {
 	early, between, over := span{500 * ms, 600 * ms}, span{1000 * ms, 1150 * ms}, span{1211 * ms, 1300 * ms}
 	want(t, "early hit", e.mayHit(early, f), true)
 	want(t, "early miss", e.mayMiss(early, f, false), false)
-	want(t, "hit between", e.mayHit(between, f), true)
-	want(t, "miss between", e.mayMiss(between, f, false), true)
-	want(t, "hit behind", e.mayHit(over, f), false)
-	want(t, "miss behind", e.mayMiss(over, f, false), true)
+	want(t, "hit around the expiry time", e.mayHit(between, f), true)
+	want(t, "miss around the expiry time", e.mayMiss(between, f, false), true)
+	want(t, "hit after the expiry", e.mayHit(over, f), false)
+	want(t, "miss after the expiry", e.mayMiss(over, f, false), true)
 	want(t, "evicted", e.mayMiss(early, f, true), true)
 	e.store(change{exptime: -1}, span{100 * ms, 200 * ms}, newClock())
 	want(t, "expired when stored", e.mayHit(early, f), false)
@@ -38,19 +38,19 @@ func TestFlushRemovesEarlierStores(t *testing.T) {
 	before, during, after := &entry{}, &entry{}, &entry{}
 	before.store(change{}, span{10 * ms, 20 * ms}, newClock())
 	f.begin(100 * ms)
-	want(t, "hit while it runs", before.mayHit(span{110 * ms, 120 * ms}, f), true)
-	want(t, "miss while it runs", before.mayMiss(span{110 * ms, 120 * ms}, f, false), true)
-	want(t, "miss before", before.mayMiss(span{80 * ms, 90 * ms}, f, false), false)
+	want(t, "hit during the flush", before.mayHit(span{110 * ms, 120 * ms}, f), true)
+	want(t, "miss during the flush", before.mayMiss(span{110 * ms, 120 * ms}, f, false), true)
+	want(t, "miss before the flush", before.mayMiss(span{80 * ms, 90 * ms}, f, false), false)
 	during.store(change{}, span{110 * ms, 130 * ms}, newClock())
 	f.end(120 * ms)
 	after.store(change{}, span{140 * ms, 150 * ms}, newClock())
 	late := span{200 * ms, 210 * ms}
-	want(t, "hit of the old", before.mayHit(late, f), false)
-	want(t, "hit of what was stored meanwhile", during.mayHit(late, f), true)
-	want(t, "miss of what was stored meanwhile", during.mayMiss(late, f, false), true)
-	want(t, "miss of the new", after.mayMiss(late, f, false), false)
+	want(t, "hit on an item stored before the flush", before.mayHit(late, f), false)
+	want(t, "hit on an item stored during the flush", during.mayHit(late, f), true)
+	want(t, "miss on an item stored during the flush", during.mayMiss(late, f, false), true)
+	want(t, "miss on an item stored after the flush", after.mayMiss(late, f, false), false)
 	during.seen(late)
-	want(t, "miss of what was seen behind it", during.mayMiss(span{220 * ms, 230 * ms}, f, false), false)
+	want(t, "miss on an item seen after the flush", during.mayMiss(span{220 * ms, 230 * ms}, f, false), false)
 }
 
 func TestTokensGrowWithChanges(t *testing.T) {
@@ -84,9 +84,9 @@ func TestSharedVersionsAndTokens(t *testing.T) {
 		}
 	}
 	a, b := dialogue.Part{Version: 1}, dialogue.Part{Version: 2}
-	fine("first sight", s.saw(9, a), true)
-	fine("the same", s.saw(9, a), true)
+	fine("a new token", s.saw(9, a), true)
+	fine("the same token and value", s.saw(9, a), true)
 	fine("another value", s.saw(9, b), false)
-	fine("one swap", s.won(9, a), true)
-	fine("a second", s.won(9, a), false)
+	fine("the first CAS", s.won(9, a), true)
+	fine("a second CAS with the same token", s.won(9, a), false)
 }

@@ -59,7 +59,7 @@ func wrongly(t *testing.T, err error, why string) {
 	}
 }
 
-func TestWhole(t *testing.T) {
+func TestCompleteHistoryPasses(t *testing.T) {
 	c, k := scene(t)
 	if err := k.judge(c.least(time.Hour)[0]); err != nil || k.last != k.client.history.last {
 		t.Fatalf("last %d of %d, %v", k.last, k.client.history.last, err)
@@ -90,10 +90,10 @@ func TestDamageIsFound(t *testing.T) {
 		name, why string
 		do        func(k *check, e *entry, f *found)
 	}{
-		{"a byte", "never had", func(_ *check, _ *entry, f *found) { f.value[len(f.value)-1] ^= 1 }},
+		{"a corrupt byte", "never had", func(_ *check, _ *entry, f *found) { f.value[len(f.value)-1] ^= 1 }},
 		{"a value cut short", "never had", func(_ *check, _ *entry, f *found) { f.value = f.value[:len(f.value)-1] }},
 		{"flags", "never had", func(_ *check, _ *entry, f *found) { f.flags ^= 1 }},
-		{"an expiry", "never had", func(_ *check, _ *entry, f *found) { f.expires += 500 * time.Second }},
+		{"a wrong expiry time", "never had", func(_ *check, _ *entry, f *found) { f.expires += 500 * time.Second }},
 		{"an older state", "not a prefix", func(_ *check, e *entry, f *found) { *f = foundOf(e, e.changes[len(e.changes)-2].state) }},
 	} {
 		_, k := scene(t)
@@ -117,7 +117,7 @@ func TestTokens(t *testing.T) {
 	wrongly(t, k.adopt(), "of a new state")
 }
 
-func TestMortals(t *testing.T) {
+func TestExpiredKeysAreDetected(t *testing.T) {
 	c, k := scene(t)
 	for i, e := range k.client.entries {
 		if e.class != mortal || !k.found[i].present {
@@ -130,7 +130,7 @@ func TestMortals(t *testing.T) {
 		wrongly(t, k.judge(0), "expired")
 		return
 	}
-	t.Fatal("no mortal")
+	t.Fatal("no expiring key was found")
 }
 
 // TestOrderOfClients checks that prefixes from different points in time are rejected, as is a flush_all that only some

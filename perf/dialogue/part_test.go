@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestPartsAreKnown(t *testing.T) {
+func TestParsePart(t *testing.T) {
 	g := Part{Writer: 3, Version: 7, Length: 5000}
 	value := g.Append(nil, "key")
 	got, scratch, err := ParsePart(value, nil, "key")
@@ -24,11 +24,11 @@ func TestPartsAreKnown(t *testing.T) {
 	if v := VersionOf([]byte("1")); v != 0 {
 		t.Errorf("got version %d for a value that is too short", v)
 	}
-	refuse("another key's", value, "kez")
-	refuse("a short one", value[:4999], "key")
+	refuse("another key's value", value, "kez")
+	refuse("a truncated value", value[:4999], "key")
 	torn := append([]byte(nil), value...)
 	copy(torn[2500:], Part{Writer: 3, Version: 8, Length: 5000}.Append(nil, "key")[2500:])
-	refuse("a torn one", torn, "key")
+	refuse("a torn value", torn, "key")
 	refuse("none", []byte("what is this"), "key")
 }
 

@@ -25,7 +25,7 @@ func TestLateRepliesAreExcused(t *testing.T) {
 	}{
 		{"nothing", at(110, 1, 0), at(112, 1, 0), 1},
 		{"the idle server was late, too", at(90, 15, 0), at(112, 1, 0), 0},
-		{"it was late before", at(80, 15, 0), at(112, 1, 0), 1},
+		{"the idle server was late at an earlier time", at(80, 15, 0), at(112, 1, 0), 1},
 		{"a probe was not woken", at(110, 1, 0), at(115, 1, 8), 0},
 		{"the idle server's probe woke late", at(125, 1, 10), at(150, 1, 0), 0},
 		{"a probe woke late, but after the slow reply", at(110, 1, 0), at(140, 1, 8), 1},

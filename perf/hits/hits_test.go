@@ -39,7 +39,7 @@ func TestVerdictUsesPrintedPrecision(t *testing.T) {
 	}
 	// A difference below the printed precision does not count.
 	if !notBelow(0.90001, 0.900049) || notBelow(0.90001, 0.90006) {
-		t.Error("not rounded as printed")
+		t.Error("the comparison does not use the printed precision")
 	}
 }
 
@@ -118,7 +118,7 @@ func TestPhases(t *testing.T) {
 		t.Errorf("%v", d)
 	}
 	if first, last := c.Phases[0], c.Phases[len(c.Phases)-1]; first.ValueSize != last.ValueSize {
-		t.Errorf("%+v does not come back as %+v", first, last)
+		t.Errorf("the first phase %+v and the last phase %+v differ in value size", first, last)
 	}
 }
 

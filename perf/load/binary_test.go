@@ -73,7 +73,7 @@ func TestBinaryWrongReplies(t *testing.T) {
 		{"a set's reply", packet(opSet, 0, 0, "", "", ""), get},
 		{"twice", packet(opGet, 1, 0, "", "", "") + packet(opGet, 1, 0, "", "", ""), get},
 		{"a noop too early", packet(opNoop, 0, 2, "", "", ""), quiet},
-		{"a hit behind the noop", packet(opNoop, 0, 3, "", "", "") + hitOf(2, 2, true), quiet},
+		{"a hit after the noop", packet(opNoop, 0, 3, "", "", "") + hitOf(2, 2, true), quiet},
 		{"lengths that do not add up", packet(opGet, 0, 0, noFlags, "", "")[:8] + "\x00\x00\x00\x01" + packet(opGet, 0, 0, noFlags, "", "")[12:], get},
 	} {
 		s := newTestStream(t, c.load)

@@ -142,17 +142,17 @@ func TestWrongReplies(t *testing.T) {
 		{"no line end after the value", get, "VALUE key:00000000 0 10\r\n00000000ijEND\r\n"},
 		{"value twice", get, "VALUE key:00000000 0 10\r\n00000000ij\r\nVALUE key:00000000 0 10\r\n"},
 		{"stored", get, "STORED\r\n"},
-		{"end twice", get, "END\r\nEND\r\n"},
+		{"END twice", get, "END\r\nEND\r\n"},
 		{"garbage", get, strings.Repeat("x", 2*lineMax)},
 		{"wrong order", Config{Depth: 1, KeysPerGet: 2, ValueSize: 10},
 			"VALUE key:00000001 0 10\r\n00000001ij\r\nVALUE key:00000000 0 10\r\n"},
-		{"end for set", Config{Depth: 1, SetShare: 1}, "END\r\n"},
+		{"END in reply to a set", Config{Depth: 1, SetShare: 1}, "END\r\n"},
 		{"not stored", Config{Depth: 1, SetShare: 1}, "NOT_STORED\r\n"},
-		{"classic for meta", Config{Depth: 1, Meta: true}, "END\r\n"},
+		{"classic reply to a meta command", Config{Depth: 1, Meta: true}, "END\r\n"},
 		{"another key's meta value", Config{Depth: 1, Meta: true, ValueSize: 8}, "VA 8\r\n00000007\r\n"},
 		{"another key's RESP value", Config{Depth: 1, RESP: true, ValueSize: 8}, "$8\r\n00000007\r\n"},
-		{"stored for RESP", Config{Depth: 1, RESP: true, SetShare: 1}, "STORED\r\n"},
-		{"other size from the floor", Config{Depth: 1, ValueSize: 10, AnyKey: true}, "VALUE key:00000000 0 9\r\n"},
+		{"STORED in reply to RESP", Config{Depth: 1, RESP: true, SetShare: 1}, "STORED\r\n"},
+		{"wrong size with AnyKey", Config{Depth: 1, ValueSize: 10, AnyKey: true}, "VALUE key:00000000 0 9\r\n"},
 	} {
 		s := newTestStream(t, c.load)
 		s.batch(c.load.Depth, 0)

@@ -26,7 +26,7 @@ func TestMemoryGroups(t *testing.T) {
 }
 
 // A server with BoxMB runs in its control group, and the group is removed when the server exits.
-func TestBox(t *testing.T) {
+func TestControlGroup(t *testing.T) {
 	s, err := Start(Spec{Kind: Memcached, BoxMB: 100})
 	if errors.Is(err, ErrMissing) || errors.Is(err, ErrNoGroup) {
 		t.Skipf("SKIP: %v", err)

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-func TestPandaThatKeeps(t *testing.T) {
+func TestPandaWithPersistence(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("SKIP: readings need Linux's /proc")
 	}

@@ -20,7 +20,7 @@ func TestTableAndChart(t *testing.T) {
 	}}}}
 	var table strings.Builder
 	if err := r.WriteTable(&table); err != nil || !strings.Contains(table.String(), "0.50 (0.30-0.80)") || !strings.Contains(table.String(), "1.00 (1.00-1.00)") {
-		t.Errorf("the ratios are not those of the rounds (%v):\n%s", err, &table)
+		t.Errorf("the table does not show the rounds' ratios (%v):\n%s", err, &table)
 	}
 	var chart struct {
 		Rectangles []struct {

@@ -78,7 +78,7 @@ func TestScanAsksForEachFreshKeyOnce(t *testing.T) {
 	}
 }
 
-func TestLoopIsALoop(t *testing.T) {
+func TestLoopTraceRepeats(t *testing.T) {
 	if got := take(LoopTrace().Source(3, 1), 7); !slices.Equal(got, []uint32{0, 1, 2, 0, 1, 2, 0}) {
 		t.Fatal(got)
 	}

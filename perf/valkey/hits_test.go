@@ -15,7 +15,7 @@ import (
 
 var (
 	memoryMB = flag.Int("memory", 64, "maxmemory in MB, before the resident sizes are made equal")
-	policies = flag.String("policies", "allkeys-lru allkeys-lfu allkeys-random volatile-lru volatile-lfu volatile-random volatile-ttl", "those to compare")
+	policies = flag.String("policies", "allkeys-lru allkeys-lfu allkeys-random volatile-lru volatile-lfu volatile-random volatile-ttl", "the eviction policies to compare")
 )
 
 const (

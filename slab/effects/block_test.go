@@ -7,9 +7,9 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// TestBlocksAreApart checks that blocks from one allocation do not overlap, and that appending past the end of one does
+// TestBlocksDoNotOverlap checks that blocks from one allocation do not overlap, and that appending past the end of one does
 // not overwrite the next.
-func TestBlocksAreApart(t *testing.T) {
+func TestBlocksDoNotOverlap(t *testing.T) {
 	list := takeBlocks(preparedBlocks(), blocksKept)
 	for i, b := range list {
 		if len(b.memory) != blockBytes || cap(b.memory) != blockBytes || cap(b.bytes) != blockBytes-record.HeadRoom || !b.kept {

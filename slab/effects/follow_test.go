@@ -124,8 +124,8 @@ func TestFollower(t *testing.T) {
 	}
 }
 
-// TestQueueLoses checks that a full queue reports the loss once, and then continues.
-func TestQueueLoses(t *testing.T) {
+// TestQueueOverflow checks that a full queue reports the loss once, and then continues.
+func TestQueueOverflow(t *testing.T) {
 	n := objecttest.Open(t, 1, 8<<20)
 	stream, woken := effects.New(n.Store, effects.Config{Loops: 1}), 0
 	q := effects.NewQueue(2000, func() { woken++ })

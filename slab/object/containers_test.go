@@ -85,7 +85,7 @@ func TestSetAgainstModel(t *testing.T) {
 				at := r.IntN(set.Len())
 				m := string(set.At(at))
 				want(t, "taken", string(set.Take(at)), m)
-				want(t, "was there", model[m], true)
+				want(t, "the member existed", model[m], true)
 				delete(model, m)
 			}
 		}
@@ -165,7 +165,7 @@ func TestSortedSetAgainstModel(t *testing.T) {
 		}
 		want(t, "length", z.Len(), len(model))
 		want(t, "below", z.RankOfScore(score, false), sort.Search(len(model), func(i int) bool { return model[i].score >= score }))
-		want(t, "up to", z.RankOfScore(score, true), sort.Search(len(model), func(i int) bool { return model[i].score > score }))
+		want(t, "inclusive rank of a score", z.RankOfScore(score, true), sort.Search(len(model), func(i int) bool { return model[i].score > score }))
 		if r.IntN(30) == 0 {
 			i := len(model)
 			for e := z.Range(len(model)-1, len(model), true); e.Next(); {
@@ -354,7 +354,7 @@ func TestGroups(t *testing.T) {
 	g = r.Group([]byte("g"))
 	want(t, "last", g.LastID, ID{9, 1})
 	want(t, "pending", g.PendingCount(), 9)
-	want(t, "of b", fmt.Sprint(g.PendingOf(b, ID{}, 5)), fmt.Sprint([]Pending{{ID{4, 1}, 50, 2, b.number}}))
+	want(t, "pending entries of consumer b", fmt.Sprint(g.PendingOf(b, ID{}, 5)), fmt.Sprint([]Pending{{ID{4, 1}, 50, 2, b.number}}))
 	list := g.PendingFrom(ID{4, 0}, 2)
 	want(t, "from", list[0].ID, ID{4, 1})
 	want(t, "from", list[1].ID, ID{6, 1})
@@ -362,7 +362,7 @@ func TestGroups(t *testing.T) {
 
 	x, _ = s.EditStream(name)
 	g = x.Group([]byte("g"))
-	want(t, "removed with a", g.RemoveConsumer(a), 8)
+	want(t, "pending entries removed with consumer a", g.RemoveConsumer(a), 8)
 	want(t, "consumers", len(g.Consumers()), 1)
 	x.Groups()[0].Destroy()
 	want(t, "groups", len(x.Groups()), 0)

@@ -150,8 +150,8 @@ func TestWalk(t *testing.T) {
 	}
 }
 
-// TestNamesInTheSamePlace runs several commands under the same locks. Their key names reuse the same memory.
-func TestNamesInTheSamePlace(t *testing.T) {
+// TestReusedKeyBuffer runs several commands under the same locks. Their key names reuse the same memory.
+func TestReusedKeyBuffer(t *testing.T) {
 	s := newSpace(t, 16<<20)
 	s.LockEvery(now)
 	defer s.Unlock()
@@ -159,7 +159,7 @@ func TestNamesInTheSamePlace(t *testing.T) {
 	must(t, s.SetString(name, []byte("1"), 0))
 	must(t, s.End())
 	name[0] = 'b'
-	want(t, "b is there", s.Exists(name), false)
+	want(t, "b exists", s.Exists(name), false)
 	must(t, s.SetString(name, []byte("2"), 0))
 	must(t, s.End())
 	v, _, _ := s.String([]byte("a"))

@@ -73,7 +73,7 @@ func TestGomemcache(t *testing.T) {
 		"unix": func(t *testing.T) error { return test(t, "TestUnixSocket") },
 		"TLS": func(t *testing.T) error {
 			if out, err := p.command("--enable-ssl", "--version").CombinedOutput(); p.original && err != nil {
-				t.Skipf("the stand-in has no TLS: %v: %s", err, out)
+				t.Skipf("the substitute server has no TLS: %v: %s", err, out)
 			}
 			return test(t, "TestTLS")
 		},

@@ -209,7 +209,7 @@ func converse(t *testing.T, s *server, mark endMark, text []byte, cuts uint64) (
 	reply, ended = readUntil(c, reply, mark, replyLimit, nil)
 	switch {
 	case !ended:
-		return append(reply, "(the connection was not closed after the client's end)"...), hanging
+		return append(reply, "(the connection was not closed after the client's EOF)"...), hanging
 	case bytes.HasSuffix(reply, mark.reply):
 		return bytes.TrimSuffix(reply, mark.reply), answered
 	}

@@ -97,7 +97,7 @@ func (d *driver) packet(p packet) (extras, value string, err error) {
 	}
 	switch status := binary.BigEndian.Uint16(h[atStatus:]); {
 	case h[0] != 0x81 || h[1] != p.opcode:
-		return "", "", fmt.Errorf("%x answers opcode %x", h, p.opcode)
+		return "", "", fmt.Errorf("got the header %x in reply to opcode %x", h, p.opcode)
 	case status == 1: // PROTOCOL_BINARY_RESPONSE_KEY_ENOENT
 		return "", "", errAbsent
 	case status != 0:

@@ -144,7 +144,7 @@ func ownNetwork(perl string) (words []string, err error) {
 		if tried == nil {
 			return words, nil
 		}
-		err = fmt.Errorf("unshare makes none: %w: %.200s", tried, out)
+		err = fmt.Errorf("unshare cannot create a namespace: %w: %.200s", tried, out)
 	}
 	return nil, err
 }

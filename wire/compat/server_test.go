@@ -218,7 +218,7 @@ func run(t testing.TB, command *exec.Cmd, limit time.Duration) (string, error) {
 		t.Fatal(readErr)
 	}
 	if word := confession(string(text)); err == nil && word != "" {
-		err = fmt.Errorf("something said %q", word)
+		err = fmt.Errorf("the output contains %q", word)
 	}
 	return string(text), err
 }

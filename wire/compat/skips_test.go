@@ -69,7 +69,7 @@ func TestSuiteSkips(t *testing.T) {
 			t.Parallel()
 			result := runSuiteFile(t, perl, work, suiteFile{name: skip.name, standing: "pass"})
 			if result.passed() {
-				t.Fatalf("it passes: %s", result.summary())
+				t.Fatalf("the listed test passes: %s", result.summary())
 			}
 			skip.check(t, &result)
 		})

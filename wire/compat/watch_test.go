@@ -138,7 +138,7 @@ func (w *watch) hear(mark string) (masked []string, ok bool) {
 		}
 		m := watchHead.FindStringSubmatch(text)
 		if m == nil {
-			w.t.Fatalf("a line of %q", text)
+			w.t.Fatalf("unexpected line %q", text)
 		}
 		n, _ := strconv.ParseUint(m[1], 10, 64)
 		lines = append(lines, line{n, text})

@@ -42,7 +42,7 @@ func TestQuit(t *testing.T) {
 	p.want("set a 0 0 1\r\n1\r\nget a\r\nquit\r\nget a\r\n", "STORED\r\nVALUE a 0 1\r\n1\r\nEND\r\n<EOF>")
 }
 
-func TestHopelessLines(t *testing.T) {
+func TestLinesThatCloseTheConnection(t *testing.T) {
 	r := newRig(t, Config{})
 	x := strings.Repeat("x", 2100)
 	r.dial().want(x[:2048], "")
@@ -182,8 +182,8 @@ func TestStatsNames(t *testing.T) {
 	}
 }
 
-// TestStatsWithout checks that the statistics of disabled features are omitted.
-func TestStatsWithout(t *testing.T) {
+// TestStatsOfDisabledFeatures checks that the statistics of disabled features are omitted.
+func TestStatsOfDisabledFeatures(t *testing.T) {
 	config := Config{Compat: Compat1618, Settings: DefaultSettings()}
 	config.Settings.LRUCrawler, config.Settings.LRUMaintainerThread = false, false
 	if n := len(newRig(t, config).stats("")); n != 83 { // the count that memcached's own t/stats.t expects
@@ -309,8 +309,8 @@ func TestCacheMemlimitDown(t *testing.T) {
 	}
 }
 
-// TestCacheMemlimitBeyond checks that a limit above the machine's memory is refused and changes nothing.
-func TestCacheMemlimitBeyond(t *testing.T) {
+// TestCacheMemlimitTooLarge checks that a limit above the machine's memory is refused and changes nothing.
+func TestCacheMemlimitTooLarge(t *testing.T) {
 	r := newRig(t, Config{})
 	r.dial().want("cache_memlimit 1000000000\r\n", "MEMLIMIT_ADJUST_FAILED out of bounds or unable to adjust\r\n")
 	if got := r.stat("limit_maxbytes"); got != "67108864" {

@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// TestAhead checks that all keys of a pipeline are prefetched, for any number of keys per line.
-func TestAhead(t *testing.T) {
+// TestPipelinePrefetch checks that all keys of a pipeline are prefetched, for any number of keys per line.
+func TestPipelinePrefetch(t *testing.T) {
 	r := newRig(t, Config{})
 	w := r.server.workers[0]
 	for _, name := range []string{"get", "gets", "gat 100", "gats 0"} {

@@ -202,7 +202,7 @@ func FuzzTokens(f *testing.F) {
 			reply += p.send(string(in[at:]))
 		}
 		if s := p.session.(*session); s.authenticated != let {
-			t.Fatalf("authenticated %v, let in %v", s.authenticated, let)
+			t.Fatalf("authenticated = %v, want %v", s.authenticated, let)
 		}
 		if !let {
 			for _, line := range strings.SplitAfter(strings.TrimSuffix(reply, "<EOF>"), "\n") {

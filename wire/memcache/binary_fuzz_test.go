@@ -48,7 +48,7 @@ func FuzzBinarySession(f *testing.F) {
 		asked, closed := packetsAsked(in, old)
 		answersAsked(t, whole, asked, closed)
 		if cut := r.playBinary(t, in, int(first), int(second)); whole != cut {
-			t.Fatalf("in one:    %.1000q\nin pieces: %.1000q", whole, cut)
+			t.Fatalf("whole:     %.1000q\nin pieces: %.1000q", whole, cut)
 		}
 	})
 }
@@ -254,7 +254,7 @@ func answersAsked(t *testing.T, reply string, asked []askedPacket, closed bool) 
 			}
 		}
 		if answered = next; !slices.Contains(answered, true) {
-			t.Fatalf("not the next reply: %.100q", rest)
+			t.Fatalf("unexpected reply: %.100q", rest)
 		}
 	}
 	for i := len(asked); !answered[i]; i-- {

@@ -68,7 +68,7 @@ func TestPacketTable(t *testing.T) {
 	for o := range 256 {
 		c := binary.Opcode(o).Command()
 		if known := packets[o].run != nil; known != (c.Name != "") {
-			t.Errorf("%02x %s: a row is %v", o, c.Name, known)
+			t.Errorf("%02x %s: has a handler = %v", o, c.Name, known)
 		}
 	}
 	for i := range packetTable {

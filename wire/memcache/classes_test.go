@@ -209,7 +209,7 @@ func TestCachedumpIsWhole(t *testing.T) {
 	got := p.send("stats cachedump 1 0\r\nversion\r\n")
 	body, ok := strings.CutSuffix(got, "END\r\nVERSION 1.6.45\r\n")
 	if !ok {
-		t.Fatalf("the end: %.100q", got[max(0, len(got)-100):])
+		t.Fatalf("the reply ends with %.100q", got[max(0, len(got)-100):])
 	}
 	seen := map[string]bool{}
 	for _, line := range strings.Split(strings.TrimSuffix(body, "\r\n"), "\r\n") {

@@ -57,7 +57,7 @@ func TestContainers(t *testing.T) {
 			continue
 		}
 		if had := r.hasHash("k"); had != (c.after == there) {
-			t.Errorf("%q: the hash is there afterwards: %v", c.request, had)
+			t.Errorf("%q: hash still exists = %v", c.request, had)
 		}
 	}
 }

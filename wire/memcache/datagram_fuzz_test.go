@@ -143,7 +143,7 @@ func (r *rig) playDatagrams(t *testing.T, requests [][]byte) (replies []string) 
 		id := uint16(i * 257)
 		frames := c.ask(framed(id, string(q)))
 		if len(frames) > fuzzFramesMax {
-			t.Fatalf("%d datagrams answer %d bytes", len(frames), len(q))
+			t.Fatalf("%d datagrams in reply to %d bytes", len(frames), len(q))
 		}
 		replies = append(replies, maskReply(q, strings.Join(unframed(t, id, frames), "")))
 		if s := &c.datagrams.session; c.datagrams.out.Len() > 0 || !s.store.item.IsNil() || s.walk != nil {

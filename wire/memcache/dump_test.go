@@ -228,7 +228,7 @@ func TestDumpAbandonedByClient(t *testing.T) {
 	}
 	d.p.close()
 	if got := r.stat("lru_crawler_running") + r.stat("lru_crawler_starts"); got != "01" {
-		t.Errorf("running, starts %s", got)
+		t.Errorf("lru_crawler_running and lru_crawler_starts are %s", got)
 	}
 }
 
@@ -278,7 +278,7 @@ func TestCrawl(t *testing.T) {
 	p.want("lru_crawler crawl 1\r\n", "BUSY currently processing crawler request\r\n")
 	r.tickUntilCrawled()
 	if got := r.stat("lru_crawler_running") + " " + r.stat("curr_items"); got != "0 50" {
-		t.Errorf("running, items %s", got)
+		t.Errorf("lru_crawler_running and curr_items are %s", got)
 	}
 	p.want("lru_crawler disable\r\n", "OK\r\n")
 	p.want("lru_crawler mgdump all\r\n", replyCrawlerOff)

@@ -31,7 +31,7 @@ func testAdmin(t *testing.T, name string, compat Compat) {
 		in, rest, ok := strings.Cut(strings.TrimSuffix(line, "\n"), `" => "`)
 		reply, shown, ok2 := strings.Cut(rest, `" `)
 		if !ok || !ok2 {
-			t.Fatalf("not a pair: %s", line)
+			t.Fatalf("not a request and reply pair: %s", line)
 		}
 		in = in[1:]
 		got, want := ours.mask(r.dial().send(expand(t, in))), theirs.mask(expand(t, reply))

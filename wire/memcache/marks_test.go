@@ -54,8 +54,8 @@ func TestMarksUnread(t *testing.T) {
 	}
 }
 
-// TestUseOfNumber checks that changing a number of any size counts as an access.
-func TestUseOfNumber(t *testing.T) {
+// TestArithmeticCountsAsAccess checks that changing a number of any size counts as an access.
+func TestArithmeticCountsAsAccess(t *testing.T) {
 	for _, n := range marksSizes {
 		r := newRig(t, Config{})
 		p := r.dial()

@@ -58,7 +58,7 @@ func TestRestoredState(t *testing.T) {
 	for _, f := range before.State() {
 		f.Value = "soon"
 		if err := after.restore([]slab.Field{f}); err == nil {
-			t.Errorf("%s %q is taken", f.Name, f.Value)
+			t.Errorf("%s %q was accepted", f.Name, f.Value)
 		}
 	}
 }

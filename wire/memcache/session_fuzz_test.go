@@ -108,7 +108,7 @@ func FuzzSession(f *testing.F) {
 		wellFormed(t, strings.TrimSuffix(whole, "<EOF>"))
 		cut := r.play(t, in, int(first), int(second))
 		if whole != cut && !notPipelinable.Match(in) {
-			t.Fatalf("in one:    %.1000q\nin pieces: %.1000q", whole, cut)
+			t.Fatalf("whole:     %.1000q\nin pieces: %.1000q", whole, cut)
 		}
 	})
 }

@@ -20,8 +20,8 @@ func TestStoreCommands(t *testing.T) {
 	p.want("cas k 0 0 1 "+tokenOf(t, p, "k")+"\r\nx\r\nget k\r\n", "STORED\r\nVALUE k 0 1\r\nx\r\nEND\r\n")
 }
 
-// TestStoreForgets checks that no state of an ms carries over to the next store command.
-func TestStoreForgets(t *testing.T) {
+// TestStoreStateIsReset checks that no state of an ms carries over to the next store command.
+func TestStoreStateIsReset(t *testing.T) {
 	p := newRig(t, Config{}).dial()
 	p.want("set k 0 0 1\r\n1\r\nms k 1 I C1\r\n2\r\ncas k 0 0 1 3\r\n3\r\n", "STORED\r\nHD\r\nEXISTS\r\n")
 	p.want("ms j 1 N30 MA b\r\n1\r\n", "CLIENT_ERROR error decoding key\r\n")

@@ -31,19 +31,19 @@ func TestNamed(t *testing.T) {
 				want = nil
 			}
 			if got := w.named(line); got != want {
-				t.Errorf("%q leads to %v", line, got)
+				t.Errorf("named(%q) = %v", line, got)
 			}
 		}
 	}
 	for _, line := range []string{"", "g", "get", "mg", "gett k", "mgg k", "sets k", " get k", "GET k"} {
 		if got, want := w.named([]byte(line)), lookup([]byte(strings.Split(line, " ")[0])); got != want {
-			t.Errorf("%q leads to %v", line, got)
+			t.Errorf("named(%q) = %v", line, got)
 		}
 	}
 }
 
-// TestKnown checks the commands that exist only in one dialect or with a flag.
-func TestKnown(t *testing.T) {
+// TestOptionalCommands checks the commands that exist only in one dialect or with a flag.
+func TestOptionalCommands(t *testing.T) {
 	for _, c := range []struct {
 		config Config
 		name   string

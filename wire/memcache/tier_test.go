@@ -229,7 +229,7 @@ func TestFlashPackets(t *testing.T) {
 	r.reads = 0
 	r.mu.Unlock()
 	if got := p.send(get(0x09, "aa") + get(0x09, "bb") + get(0x09, "cc") + get(0x0a, "")); got != "" {
-		t.Fatalf("answers %q at once", got)
+		t.Fatalf("replied %q before the flash reads completed", got)
 	}
 	for n := 0; n < 2; { // both reads have started
 		r.mu.Lock()
@@ -260,7 +260,7 @@ func TestFlashReadsOverlap(t *testing.T) {
 	r.out(p)
 	r.hold(true)
 	if got := p.send(in); got != "" {
-		t.Errorf("answers %q at once", got)
+		t.Errorf("replied %q before the flash reads completed", got)
 	}
 	if n, _ := p.session.(*session).fetches.Asked(); n != 12 {
 		t.Errorf("%d values are being fetched", n)
@@ -362,7 +362,7 @@ func TestFlashMisses(t *testing.T) {
 }
 
 // A transient disk error causes a miss but keeps the item. A persistent error removes the item.
-func TestFlashErrorPasses(t *testing.T) {
+func TestFlashTransientError(t *testing.T) {
 	r := newTierRig(t, nil)
 	p := r.dial()
 	p.want(fmt.Sprintf("set a 0 0 300\r\n%s\r\nset b 0 0 300\r\n%s\r\n", filled('a', 300), filled('b', 300)), "STORED\r\nSTORED\r\n")
@@ -483,7 +483,7 @@ func TestFlashRecache(t *testing.T) {
 }
 
 // The replies do not depend on how the input is split.
-func TestFlashCuts(t *testing.T) {
+func TestFlashSplitInput(t *testing.T) {
 	r := newTierRig(t, nil)
 	p := r.dial()
 	p.want(fmt.Sprintf("set a 0 0 300\r\n%s\r\nset b 0 0 300\r\n%s\r\n", filled('a', 300), filled('b', 300)), "STORED\r\nSTORED\r\n")

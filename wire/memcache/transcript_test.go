@@ -21,7 +21,7 @@ var transcriptElsewhere = map[string]string{
 // transcriptOurs holds the requests that we deliberately answer differently, with our reply and the reason. doc.go
 // lists the differences that no transcript shows.
 var transcriptOurs = map[string]struct{ reply, why string }{
-	`get {k*251}\r\n`:                      {replyFormat, "1.6.45 ends this error with two line ends, which leaves clients out of step"},
+	`get {k*251}\r\n`:                      {replyFormat, "1.6.45 sends an extra CRLF after this error, which clients mistake for the next reply"},
 	`get a {k*251}\r\nversion\r\n`:         {replyFormat + "VERSION 1.6.45\r\n", "as above"},
 	`get {k*259} a\r\nversion\r\n`:         {replyFormat + "VERSION 1.6.45\r\n", "as above"},
 	`get a {k*252} noreply\r\nversion\r\n`: {replyFormat + "VERSION 1.6.45\r\n", "as above"},
@@ -30,7 +30,7 @@ var transcriptOurs = map[string]struct{ reply, why string }{
 		"STORED\r\n9\r\nVALUE n 0 2\r\n9 \r\nEND\r\n0\r\nVALUE n 0 2\r\n0 \r\nEND\r\n5\r\nVALUE n 0 2\r\n5 \r\nEND\r\n105\r\nVALUE n 0 3\r\n105\r\nEND\r\n",
 		"in a pipeline, 1.6.45's pending replies make it copy the item, which drops the padding",
 	},
-	`set k 0 0 2147483645\r\n`: {replyTooLarge, "memcached holds this error back until all data has come"},
+	`set k 0 0 2147483645\r\n`: {replyTooLarge, "memcached delays this error until the whole data block has arrived"},
 }
 
 type pair struct{ in, reply string }
@@ -44,7 +44,7 @@ func readTranscript(t *testing.T, name string) (pairs []pair) {
 	for _, line := range strings.Split(strings.TrimSpace(string(text)), "\n") {
 		in, reply, ok := strings.Cut(line, `" => "`)
 		if !ok {
-			t.Fatalf("not a pair: %s", line)
+			t.Fatalf("not a request and reply pair: %s", line)
 		}
 		pairs = append(pairs, pair{in[1:], reply[:len(reply)-1]})
 	}

@@ -29,8 +29,8 @@ func TestExplicitTurn(t *testing.T) {
 	}
 }
 
-// TestTurnOfOne covers the same case as memcached's t/issue_61.t.
-func TestTurnOfOne(t *testing.T) {
+// TestOneRequestPerTurn covers the same case as memcached's t/issue_61.t.
+func TestOneRequestPerTurn(t *testing.T) {
 	r := newRig(t, Config{RequestsPerTurn: 1})
 	r.dial().want(strings.Repeat("set foobar 0 0 5\r\nBubba\r\n", 6), strings.Repeat("STORED\r\n", 6))
 	if got := r.server.total(connYields); got < 5 {
@@ -134,7 +134,7 @@ func TestFull(t *testing.T) {
 		t.Errorf("%d bytes, want %d", len(got), len(want))
 	}
 	if fulls < 3 {
-		t.Errorf("full %d times", fulls)
+		t.Errorf("the output was full only %d times", fulls)
 	}
 }
 

@@ -192,19 +192,19 @@ func TestWake(t *testing.T) {
 	other.want("watch\r\n", "OK\r\n")
 	c.want("get a\r\n", "END\r\n")
 	if len(woken) != 0 {
-		t.Errorf("woken %v for a line", woken)
+		t.Errorf("one line woke the loops %v", woken)
 	}
 	r.tick(0, r.nowMS)
 	r.tick(0, r.nowMS)
 	if fmt.Sprint(woken) != "[1]" {
-		t.Errorf("woken %v by two ticks", woken)
+		t.Errorf("two ticks woke the loops %v", woken)
 	}
 	other.session.(wire.Parked).Resume(&other.out)
 	for range 2 * traceWake / 64 {
 		c.want("get a\r\n", "END\r\n")
 	}
 	if fmt.Sprint(woken) != "[1 1]" {
-		t.Errorf("woken %v by many lines", woken)
+		t.Errorf("many lines woke the loops %v", woken)
 	}
 }
 

@@ -107,7 +107,7 @@ func TestSeveralResults(t *testing.T) {
 		t.Fatal(first, second)
 	}
 	if !e.session(0).client.MultiStatements {
-		t.Fatal("the client said that it sends several statements")
+		t.Fatal("the client's multi-statement capability was not recorded")
 	}
 }
 
@@ -275,7 +275,7 @@ func TestHangUp(t *testing.T) {
 	s.hangUp()
 	<-s.closed
 	if err := c.(driver.Pinger).Ping(t.Context()); err == nil {
-		t.Fatal("it still answers")
+		t.Fatal("the connection still answers a ping")
 	}
 }
 
@@ -302,8 +302,8 @@ func TestLostClients(t *testing.T) {
 	}
 }
 
-// TestReleased checks that after COMMIT RELEASE the reply is sent, and then the connection closes.
-func TestReleased(t *testing.T) {
+// TestCommitRelease checks that after COMMIT RELEASE the reply is sent, and then the connection closes.
+func TestCommitRelease(t *testing.T) {
 	e := newEngine()
 	e.settings.Released = true
 	c := mustConnect(t, serve(t, e), "")
@@ -313,7 +313,7 @@ func TestReleased(t *testing.T) {
 	s := e.session(0)
 	<-s.closed
 	if s.client.Aborted {
-		t.Error("the client has asked for it")
+		t.Error("a close that the client requested counts as an abort")
 	}
 }
 

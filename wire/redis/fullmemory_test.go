@@ -396,7 +396,7 @@ func TestScriptCacheIsBounded(t *testing.T) {
 		c.call("evalsha", used, "0")
 	}
 	if got := c.call("script", "exists", sha("return 'loaded'"), used, sha("return 'unused'")); got != "*3\r\n:1\r\n:1\r\n:0\r\n" {
-		t.Errorf("loaded, used and unused: %q", got)
+		t.Errorf("SCRIPT EXISTS of the loaded, the used and the unused script: %q", got)
 	}
 	if info := c.call("info"); !strings.Contains(info, "number_of_cached_scripts:501\r") {
 		t.Error(info)

@@ -126,7 +126,7 @@ func TestShortPathEqualsGeneralPath(t *testing.T) {
 		w := c.session.(*session).worker
 		w.query = 0
 		if c.call("GET", "key1"); i == 1 && w.query == 0 || i == 0 && w.query != 0 && c.session.(*session).isUnobserved() {
-			t.Errorf("rig %d has taken the other path", i)
+			t.Errorf("rig %d took the wrong code path", i)
 		}
 	}
 }

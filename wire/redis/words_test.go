@@ -20,9 +20,9 @@ var anyWords = append(strings.Fields(`0 1 2 3 -1 -2 5 a b c s1 l1 h1 z1 t1 x1 g1
 // The variable `unasked` lists the commands that close the client, stop the server, or make it wait.
 var unasked = strings.Fields("quit shutdown client|kill client|pause client|reply sync psync debug")
 
-// TestAnyWords calls all commands with random arguments, including in transactions and from scripts. The server must
+// TestRandomArguments calls all commands with random arguments, including in transactions and from scripts. The server must
 // keep running, whatever the replies are.
-func TestAnyWords(t *testing.T) {
+func TestRandomArguments(t *testing.T) {
 	for i := range uint64(*sequences / 10) {
 		random := rand.New(rand.NewPCG(*firstSeed+i, 0))
 		r := newRig(t)

@@ -90,7 +90,7 @@ func TestHotKeysZipf(t *testing.T) {
 				var rank int
 				fmt.Sscanf(k.Key, "key-%d", &rank)
 				if rank >= 15 {
-					t.Errorf("place %d is %s, of rank %d", i, k.Key, rank)
+					t.Errorf("entry %d is %s, whose true rank is %d", i, k.Key, rank)
 				}
 				got, true := float64(k.Samples)/float64(hot.Samples), float64(seen[rank])/float64(requests)
 				if i < 3 && math.Abs(got-true) > 0.2*true {
@@ -145,7 +145,7 @@ func TestHotKeysForget(t *testing.T) {
 	}
 	old, news := h.lowerBound(3*mixForTest), h.lowerBound(4*mixForTest)
 	if old > 5000/16+1 || news < 1500 {
-		t.Errorf("old %d, news %d", old, news)
+		t.Errorf("the old key has %d samples, and the new key %d", old, news)
 	}
 	samples := h.samples
 	h.tick(now)
@@ -243,7 +243,7 @@ func TestHotKeysAllocateNothing(t *testing.T) {
 	w := l.Loop(0)
 	key := []byte("key:0000000000001234")
 	n := uint64(0)
-	alloctest.Zero(t, "keys, of which some are samples", func() {
+	alloctest.Zero(t, "keys, some of which are sampled", func() {
 		for range 1000 {
 			n += mixForTest
 			binary.LittleEndian.PutUint64(key, n)

@@ -214,7 +214,7 @@ func fetch(ts *testscript.TestScript, neg bool, args []string) {
 	client := http.Client{Timeout: deadline}
 	defer client.CloseIdleConnections()
 	var r *http.Response
-	testenv.Await(ts, "an answer of "+args[1], func() (answered bool) {
+	testenv.Await(ts, "a reply from "+args[1], func() (answered bool) {
 		var err error
 		r, err = client.Get(args[1])
 		return err == nil

@@ -90,22 +90,22 @@ func TestStartAfterACrash(t *testing.T) {
 		boot          uint32
 		want          string
 	}{
-		"write":         {before: func(s *server) { s.write("d/t.MYD") }, boot: 1},
-		"later edit":    {func(s *server) { s.write("d/t.MYD") }, func(s *server) { s.touch("d/t.MYD", 2*lease) }, 1, "changed d/t.MYD"},
-		"older copy":    {func(s *server) { s.write("d/t.MYD") }, func(s *server) { s.touch("d/t.MYD", -time.Hour) }, 1, "changed d/t.MYD"},
-		"closed file":   {func(s *server) { s.write("d/t.MYD").Close() }, func(s *server) { s.touch("d/t.MYD", lease/10) }, 1, "changed d/t.MYD"},
-		"own removal":   {func(s *server) { s.Own("d/t.MYD") }, func(s *server) { os.Remove(s.root + "/d/t.MYD") }, 1, ""},
-		"removal":       {func(s *server) { s.write("d/t.MYD") }, func(s *server) { os.Remove(s.root + "/d/t.MYD") }, 1, "removed d/t.MYD"},
-		"unreported":    {before: func(s *server) { s.Report(nil); s.touch("d/t.frm", time.Hour); s.Check() }, boot: 1, want: "changed d/t.frm"},
-		"statement":     {before: func(s *server) { s.CountStatements(1) }, boot: 1, want: "interrupted a statement"},
-		"power":         {before: func(s *server) { s.write("d/t.MYD") }, boot: 2, want: "the host has failed"},
-		"power, idle":   {before: func(s *server) { s.write("d/t.MYD"); s.settle(0) }, boot: 2},
-		"power, log":    {before: func(s *server) { s.syncErr = os.ErrClosed; s.write("d/t.MYD"); s.settle(0) }, boot: 2, want: "the host has failed"},
-		"power, start":  {after: func(s *server) { start(s.t, s.root, 1).crash() }, boot: 2},
-		"power, DDL":    {func(s *server) { s.write("d/u.frm") }, func(s *server) { os.Remove(s.root + "/d/u.frm") }, 2, ""},
-		"power, edit":   {after: func(s *server) { s.touch("d/t.MYD", time.Hour) }, boot: 2, want: "changed d/t.MYD"},
-		"damaged":       {after: func(s *server) { os.Truncate(s.root+"/"+FileName, 20) }, boot: 1, want: "is damaged"},
-		"older release": {after: func(s *server) { os.Truncate(s.root+"/"+FileName, 0) }, boot: 1},
+		"write":                              {before: func(s *server) { s.write("d/t.MYD") }, boot: 1},
+		"later edit":                         {func(s *server) { s.write("d/t.MYD") }, func(s *server) { s.touch("d/t.MYD", 2*lease) }, 1, "changed d/t.MYD"},
+		"older copy":                         {func(s *server) { s.write("d/t.MYD") }, func(s *server) { s.touch("d/t.MYD", -time.Hour) }, 1, "changed d/t.MYD"},
+		"closed file":                        {func(s *server) { s.write("d/t.MYD").Close() }, func(s *server) { s.touch("d/t.MYD", lease/10) }, 1, "changed d/t.MYD"},
+		"removed by the server":              {func(s *server) { s.Own("d/t.MYD") }, func(s *server) { os.Remove(s.root + "/d/t.MYD") }, 1, ""},
+		"removal":                            {func(s *server) { s.write("d/t.MYD") }, func(s *server) { os.Remove(s.root + "/d/t.MYD") }, 1, "removed d/t.MYD"},
+		"unreported":                         {before: func(s *server) { s.Report(nil); s.touch("d/t.frm", time.Hour); s.Check() }, boot: 1, want: "changed d/t.frm"},
+		"statement":                          {before: func(s *server) { s.CountStatements(1) }, boot: 1, want: "interrupted a statement"},
+		"power":                              {before: func(s *server) { s.write("d/t.MYD") }, boot: 2, want: "the host has failed"},
+		"power failure while idle":           {before: func(s *server) { s.write("d/t.MYD"); s.settle(0) }, boot: 2},
+		"power failure with an unsynced log": {before: func(s *server) { s.syncErr = os.ErrClosed; s.write("d/t.MYD"); s.settle(0) }, boot: 2, want: "the host has failed"},
+		"power failure after a start":        {after: func(s *server) { start(s.t, s.root, 1).crash() }, boot: 2},
+		"power failure during DDL":           {func(s *server) { s.write("d/u.frm") }, func(s *server) { os.Remove(s.root + "/d/u.frm") }, 2, ""},
+		"power failure, then an edit":        {after: func(s *server) { s.touch("d/t.MYD", time.Hour) }, boot: 2, want: "changed d/t.MYD"},
+		"damaged":                            {after: func(s *server) { os.Truncate(s.root+"/"+FileName, 20) }, boot: 1, want: "is damaged"},
+		"older release":                      {after: func(s *server) { os.Truncate(s.root+"/"+FileName, 0) }, boot: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := startBackedUp(t)

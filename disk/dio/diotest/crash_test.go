@@ -58,7 +58,7 @@ func TestTears(t *testing.T) {
 		}
 	}
 	if len(want) > 0 {
-		t.Errorf("no such tears: %v", want)
+		t.Errorf("these kinds of torn write are missing: %v", want)
 	}
 }
 

@@ -37,7 +37,7 @@ func TestManyLocksAreNotQuadratic(t *testing.T) {
 	}
 	for _, i := range []int{0, rows - 1} {
 		if o.eachGapHolder(&b, key(i), stopAtFirst) || o.eachConflict(&b, key(i), false, stopAtFirst) {
-			t.Errorf("%d is free", i)
+			t.Errorf("key %d is not locked", i)
 		}
 	}
 	if a.ReleaseLocks(0, a.LockCount()); o.LockCount() > 0 || !o.eachGapHolder(&b, key(0), stopAtFirst) {

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestTogether checks that batched page checksums equal those computed singly.
-func TestTogether(t *testing.T) {
+// TestBatchedChecksums checks that batched page checksums equal those computed singly.
+func TestBatchedChecksums(t *testing.T) {
 	random := rand.NewChaCha8([32]byte{1})
 	pages := make([][]byte, 21)
 	for i := range pages {

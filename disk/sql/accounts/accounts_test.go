@@ -160,9 +160,9 @@ func TestGrants(t *testing.T) {
 	check()
 }
 
-// TestListed checks that grants are listed in 5.5.9's order. That order depends on when they were granted, and FLUSH
+// TestGrantOrder checks that grants are listed in 5.5.9's order. That order depends on when they were granted, and FLUSH
 // PRIVILEGES changes it.
-func TestListed(t *testing.T) {
+func TestGrantOrder(t *testing.T) {
 	s := root()
 	s.apply([]Change{{"user", accountKey("b", "localhost"), map[string]string{}}})
 	known, err := Load(s, nil)

@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// TestUses checks that a limit does not count the connections that were opened while the account had no limit.
-func TestUses(t *testing.T) {
+// TestConnectionsBeforeLimit checks that a limit does not count the connections that were opened while the account had
+// no limit.
+func TestConnectionsBeforeLimit(t *testing.T) {
 	uses, root, now := &UsageTracker{}, &Login{User: "root", Host: "%"}, time.Now()
 	for i, step := range []struct {
 		most    uint32

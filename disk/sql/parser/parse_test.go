@@ -57,7 +57,7 @@ func TestSettings(t *testing.T) {
 	same("a name in latin1", expr("\xe9t\xe9", Options{Charset: 8}), &ast.Column{Name: "été"})
 }
 
-func TestRest(t *testing.T) {
+func TestRemainingText(t *testing.T) {
 	_, rest, err := Parse([]byte("SELECT 1; \n SELECT 2;"), &Options{})
 	if string(rest) != "SELECT 2" || err != nil {
 		t.Errorf("the rest is %q, %v", rest, err)
@@ -87,13 +87,13 @@ func TestParameters(t *testing.T) {
 func TestDepth(t *testing.T) {
 	for _, open := range []string{"(", "-", "NOT ", "f(", "(SELECT ", "CASE WHEN ", "INTERVAL(", "a IN (", "a BETWEEN 1 AND "} {
 		if _, _, err := Parse([]byte("SELECT "+strings.Repeat(open, 100_000)), &Options{}); err == nil {
-			t.Errorf("%s… is taken", open)
+			t.Errorf("deeply nested %s… was accepted", open)
 		}
 	}
 	if _, _, err := Parse([]byte("SELECT * FROM "+strings.Repeat("(", 100_000)), &Options{}); err == nil {
 		t.Error("(… was accepted after FROM")
 	}
 	if _, _, err := Parse([]byte(strings.Repeat("IF a THEN ", 100_000)), &Options{Program: true}); err == nil {
-		t.Error("IF … is taken")
+		t.Error("deeply nested IF … was accepted")
 	}
 }

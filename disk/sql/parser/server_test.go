@@ -99,8 +99,8 @@ func TestStatements(t *testing.T) {
 	}
 }
 
-// TestBroken compares syntax errors with a real server, after removing or inserting a word in each statement.
-func TestBroken(t *testing.T) {
+// TestSyntaxErrors compares syntax errors with a real server, after removing or inserting a word in each statement.
+func TestSyntaxErrors(t *testing.T) {
 	j := newJudge(t)
 	seed, rounds := testenv.Seed(t), testenv.Scale(1, 20)
 	r := rand.New(rand.NewSource(int64(seed)))

@@ -96,7 +96,7 @@ var rules = []rule{
 	{"in an UPDATE that joins a derived table, MySQL applies a view's CHECK OPTION to another row", func(f *finding) bool {
 		return f.refusedWith(1369, ``) && f.says(`^UPDATE v\d+ .*JOIN \(SELECT .* SET `)
 	}},
-	{"5.7 misses a default only when a SELECT supplies a valid row; panda does so at once, as 5.5.9 does", func(f *finding) bool {
+	{"5.7 reports a missing default only when a SELECT supplies a valid row; panda reports it at once, as 5.5.9 does", func(f *finding) bool {
 		return f.reference.name == "5.7" && (f.got.code == 1364 || f.got.code == 1423) && (f.want.code == 1048 || f.want.code == 0 && f.want.affected == 0) && f.says(`\) SELECT `)
 	}},
 	{"under SQL_BUFFER_RESULT, MySQL pads the DECIMAL of a CASE with zeros", func(f *finding) bool {
@@ -127,7 +127,7 @@ var rules = []rule{
 	{"5.7 converts a digest to any character set; panda refuses to, like 5.5.9", func(f *finding) bool {
 		return f.reference.name == "5.7" && slices.Contains([]int{1267, 1270, 1271}, f.got.code) && f.mentions(`MD5\(`) && f.earlier(`latin1`)
 	}},
-	{"5.7 allows several triggers for one event, and so refuses a repeated one by its name", func(f *finding) bool { return f.got.code == 1235 && f.want.code == 1359 }},
+	{"5.7 allows several triggers for one event, so it refuses a duplicate trigger because of its name", func(f *finding) bool { return f.got.code == 1235 && f.want.code == 1359 }},
 	{"5.7 refuses a REPLACE that deletes a row outside its view", func(f *finding) bool { return f.want.code == replacesHiddenRow }},
 	{"after a stored program writes to a non-transactional table, MySQL's STRICT_TRANS_TABLES accepts invalid values for InnoDB", func(f *finding) bool {
 		return slices.Contains([]int{1048, 1264, 1265, 1364, 1366, 1406}, f.got.code) && f.want.code == 0 && f.earlier(`STRICT_TRANS_TABLES`) &&

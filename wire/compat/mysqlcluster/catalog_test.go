@@ -51,7 +51,7 @@ func TestCatalogCoversAllShards(t *testing.T) {
 	})
 	c.Nodes[2].Order("spread", `tenant\_%`)
 	moved := lists.Load()
-	testenv.Await(t, "more lists", func() bool { return lists.Load() > moved+20 && copies.Load() > tenants })
+	testenv.Await(t, "further catalog queries", func() bool { return lists.Load() > moved+20 && copies.Load() > tenants })
 	w.Stop()
 	t.Logf("%d lists, %d copies", lists.Load(), copies.Load())
 	awaitBalance(t, c) // a change of leader would end the check

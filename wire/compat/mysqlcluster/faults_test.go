@@ -44,7 +44,7 @@ var faults = []struct {
 		c.Drop(victim.Number, c.Others(victim)[0].Number)
 		Rest(faultDuration)
 	}},
-	{"block calls to it", func(c *Cluster, victim *Node) {
+	{"block incoming connections", func(c *Cluster, victim *Node) {
 		for _, other := range c.Others(victim) {
 			c.Block(other.Number, victim.Number)
 		}

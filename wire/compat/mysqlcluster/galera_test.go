@@ -193,7 +193,7 @@ func TestBesideGalera(t *testing.T) {
 		a, b, r := ours.measure(t, events), theirs.measure(t, events), relayed.measure(t, events)
 		direct, indirect = append(direct, a.Seconds()/b.Seconds()), append(indirect, r.Seconds()/b.Seconds())
 	}
-	t.Logf("through the leader %.2f of Galera's time %.2f, through a follower %.2f %.2f", middle(direct), direct, middle(indirect), indirect)
+	t.Logf("time relative to Galera: through the leader %.2f (rounds %.2f), through a follower %.2f (rounds %.2f)", middle(direct), direct, middle(indirect), indirect)
 	if middle(direct) > 0.8 {
 		t.Error("wanted at most 0.8 through the leader")
 	}

@@ -186,7 +186,7 @@ func TestMoveLeavesSlavesTheirCopy(t *testing.T) {
 	}()
 	testenv.Await(t, "the copy", func() bool { return hasFile(n, 1, "shop/t.frm") })
 	if n.Order("spread", "--cancel", "shop"); <-ended == nil {
-		t.Fatal("it has moved")
+		t.Fatal("the cancelled move succeeded")
 	}
 	mustRun(t, holder, "COMMIT")
 	refuses(t, n, "pass --force to proceed anyway", "spread", "shop") // although the pattern exists now

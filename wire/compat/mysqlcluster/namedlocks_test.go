@@ -48,7 +48,7 @@ func TestNamedLocksAreExclusiveOnAllPorts(t *testing.T) {
 			return conn.Each("DO RELEASE_LOCK('turn')", nil)
 		})
 	}
-	testenv.Await(t, "turns of the read port", func() bool { return turns.Load() > 100 })
+	testenv.Await(t, "the read port's clients to get the lock", func() bool { return turns.Load() > 100 })
 	w.Stop()
 
 	leader.Must("CREATE DATABASE shop; CREATE TABLE shop.t (a INT)")

@@ -235,7 +235,7 @@ func TestLeadersCost(t *testing.T) {
 	for range 3 {
 		ratios = append(ratios, ours.measure(t, events).Seconds()/alone.measure(t, events).Seconds())
 	}
-	if t.Logf("the leader takes %.2f of a single server's time %.2f", middle(ratios), ratios); middle(ratios) > 1.5 {
+	if t.Logf("the leader takes %.2f of a single server's time (rounds %.2f)", middle(ratios), ratios); middle(ratios) > 1.5 {
 		t.Error("wanted at most 1.5")
 	}
 }

@@ -37,6 +37,6 @@ func TestHaltedReplicaThatMovesIsSetAside(t *testing.T) {
 	kept := only(t, halted, "shard-0-*.kept/replaced")
 	only(t, halted, "shard-0-*.kept/replaced/d/t.ibd")
 	if text := leader.Order("status"); !strings.Contains(text, kept) || strings.Count(text, ".kept") != 1 {
-		t.Errorf("the status does not name %s alone:\n%s", kept, text)
+		t.Errorf("the status should name only %s:\n%s", kept, text)
 	}
 }

@@ -204,7 +204,7 @@ func TestIdleShardsAreCheap(t *testing.T) {
 	if s, _, _ := awaitBalance(t, c); len(s.MySQL.Shards) != 33 {
 		t.Fatalf("%d shards", len(s.MySQL.Shards))
 	}
-	testenv.Within(t, fmt.Sprintf("in %v, beyond the node's own %v, 33 idle shards", period, without), idle()-without, period/50)
+	testenv.Within(t, fmt.Sprintf("over %v (less the node's baseline of %v), 33 idle shards", period, without), idle()-without, period/50)
 	if mb := residentMB(t, n.Pid()); mb >= 300 {
 		t.Errorf("the node has %d MB", mb)
 	} else {

@@ -27,10 +27,10 @@ type fault struct {
 
 var faults = []fault{
 	{"kill", func(_ *cluster, victim *node) { restart(faultDuration, false, victim) }},
-	{"kill of two", func(c *cluster, victim *node) { restart(time.Second, false, victim, c.Others(victim)[0]) }},
-	{"kill of all", func(c *cluster, _ *node) { restart(0, false, c.Nodes...) }},
+	{"kill of two nodes", func(c *cluster, victim *node) { restart(time.Second, false, victim, c.Others(victim)[0]) }},
+	{"kill of all nodes", func(c *cluster, _ *node) { restart(0, false, c.Nodes...) }},
 	{"power failure", func(_ *cluster, victim *node) { restart(time.Second, true, victim) }},
-	{"power failure of all", func(c *cluster, _ *node) { restart(0, true, c.Nodes...) }},
+	{"power failure of all nodes", func(c *cluster, _ *node) { restart(0, true, c.Nodes...) }},
 	{"stop", func(_ *cluster, victim *node) {
 		victim.Stop()
 		victim.Start()
@@ -41,11 +41,11 @@ var faults = []fault{
 		c.Isolate(victim)
 		mysqlcluster.Rest(faultDuration)
 	}},
-	{"partition between two", func(c *cluster, victim *node) {
+	{"partition between two nodes", func(c *cluster, victim *node) {
 		c.Drop(victim.Number, c.Others(victim)[0].Number)
 		mysqlcluster.Rest(faultDuration)
 	}},
-	{"partition of all", func(c *cluster, victim *node) {
+	{"partition of all nodes", func(c *cluster, victim *node) {
 		c.Isolate(victim)
 		c.Isolate(c.Others(victim)[0])
 		mysqlcluster.Rest(12 * time.Second) // long enough for sessions to time out while they wait for a leader

@@ -199,7 +199,7 @@ func (r *trial) cause(f fault, victim *node) {
 	f.cause(r.c, victim)
 	r.c.Heal()
 	r.avoided.Store(0)
-	r.logf("it is over")
+	r.logf("the fault has ended")
 	r.caused[f.name]++
 }
 

@@ -306,7 +306,7 @@ func TestDamagedTexts(t *testing.T) {
 }
 
 // A .TRN file reveals the loss of a .TRG file only if panda has written or checked both files.
-func TestLeftTriggerName(t *testing.T) {
+func TestLeftoverTriggerNameFile(t *testing.T) {
 	s := newCheckedDir(t)
 	s.Stop()
 	s.write("stale.TRN", []byte("TYPE=TRIGGERNAME\ntrigger_table=fixed\n"))

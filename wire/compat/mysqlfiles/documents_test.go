@@ -23,7 +23,7 @@ func TestDocuments(t *testing.T) {
 	head, rest, _ := strings.Cut(rest, "-->\n")
 	_, after, ok := strings.Cut(rest, "<!-- end -->")
 	if !ok {
-		t.Fatal("the manual has no place for the list")
+		t.Fatal("the manual lacks the markers for the list")
 	}
 	want := before + "<!-- collations" + head + "-->\n" + collationList() + "<!-- end -->" + after
 	if *rewrite {

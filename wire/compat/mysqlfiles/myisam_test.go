@@ -78,7 +78,7 @@ func checkMyISAM(t *testing.T, dir string, tables []tableText, written map[strin
 		if check := checkTable(s, name); check != "OK" || err != nil || len(bytes.TrimSpace(out)) > 0 && !bytes.Contains(out, countsBit) {
 			s.Query("repair table " + name)
 			if checkTable(s, name) != "OK" { // 5.5.9 does not find some texts that it has written itself
-				t.Logf("%s: the server cannot do it either: %s", name, check)
+				t.Logf("%s: MySQL also fails on this table: %s", name, check)
 			} else {
 				t.Errorf("%s: %s; myisamchk: %v: %s\n%s", name, check, err, out, text.create)
 			}

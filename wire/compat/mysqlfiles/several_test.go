@@ -26,8 +26,8 @@ var partitions = []string{
 	"engine=innodb partition by key (id) partitions 2",
 }
 
-// TestSeveral reads tables whose rows are spread over several tables: partitioned tables and MERGE tables.
-func TestSeveral(t *testing.T) {
+// TestPartitionedAndMergeTables reads tables whose rows are spread over several tables: partitioned tables and MERGE tables.
+func TestPartitionedAndMergeTables(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir, "--innodb-file-per-table")
 	s.Must("set names utf8; create database corpus; use corpus")

@@ -15,13 +15,13 @@ const (
 
 	// Harmless differences.
 	race          verdict = "two waiters race"
-	otherVictim   verdict = "another deadlock"
+	otherVictim   verdict = "a different deadlock"
 	extraDeadlock verdict = "only panda has a deadlock"
 	extraWait     verdict = "panda waits longer"
 	onlyRefused   verdict = "MySQL refuses what panda can do"
-	weakLevel     verdict = "a weak level shows how far a waiter has come"
+	weakLevel     verdict = "a weak isolation level exposes a blocked statement's progress"
 	needlessWait  verdict = "MySQL waits needlessly"
-	partialWork   verdict = "a waiter has left work that no rollback undoes"
+	partialWork   verdict = "a blocked statement has made changes that cannot be rolled back"
 	stuck         verdict = "locks of different kinds block each other"
 	mysqlVaries   verdict = "MySQL varies"
 

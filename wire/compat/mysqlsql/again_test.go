@@ -21,9 +21,9 @@ var (
 	literal      = strings.NewReplacer("'", "''", `\`, `\\`)
 )
 
-// TestAgain checks that a cached or prepared plan, reused with other literals, gives the same answer as a
+// TestPlanReuse checks that a cached or prepared plan, reused with other literals, gives the same answer as a
 // new plan. A statement that begins with a comment bypasses the plan cache.
-func TestAgain(t *testing.T) {
+func TestPlanReuse(t *testing.T) {
 	count, seed := testenv.Scale(300, 5000), testenv.Seed(t)
 	ours := &side{seed: seed, start: func() *mysqld.Server {
 		return mysqld.StartPanda(t, t.TempDir(), "--innodb-flush-log-at-trx-commit=0", "--character-set-server=utf8")

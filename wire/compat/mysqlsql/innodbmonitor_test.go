@@ -45,7 +45,7 @@ func TestInnoDBMonitor(t *testing.T) {
 			"*** (2) TRANSACTION:", second, "*** WE ROLL BACK TRANSACTION (2)", "\nTRANSACTIONS\n", ", ACTIVE ", "undo log entries 2"} {
 			_, after, found := strings.Cut(rest, part)
 			if !found {
-				t.Fatalf("%q does not follow in\n%s", part, rest)
+				t.Fatalf("%q is missing from the rest of the output:\n%s", part, rest)
 			}
 			rest = after
 		}

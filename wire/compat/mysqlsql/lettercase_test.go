@@ -37,7 +37,7 @@ func TestLetterCase(t *testing.T) {
 				}
 			}
 			if len(differing) > 0 || len(want) != len(have) {
-				t.Errorf("%s in %s: %d letters for %d; %d differ: %.200s", function, row[1], len(have), len(want), len(differing), strings.Join(differing, "; "))
+				t.Errorf("%s in %s: %d letters, want %d; %d differ: %.200s", function, row[1], len(have), len(want), len(differing), strings.Join(differing, "; "))
 			}
 		}
 	}

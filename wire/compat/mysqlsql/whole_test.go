@@ -44,7 +44,7 @@ func (s *side) restart(t testing.TB, err error) outcome {
 	s.falls, s.lost = s.falls+1, nil
 	s.Kill()
 	s.begin(t)
-	return outcome{failed: "it fell: " + err.Error(), fell: true}
+	return outcome{failed: "the server crashed: " + err.Error(), fell: true}
 }
 
 func (s *side) begin(t testing.TB) {

@@ -72,14 +72,14 @@ var redisInputs = []struct {
 	{"long number", func(n int) string { return request("INCRBYFLOAT", "f", repeat("1", n)) }},
 	{"dump of a compressed string", func(n int) string { return restore(0, compressed(n/8)) }},
 	{"dump of compressed members", func(n int) string { return restore(1, dumpLength(n/1000), repeat(compressed(300), n/1000)) }},
-	{"dump that claims members", func(n int) string {
+	{"dump that overstates its member count", func(n int) string {
 		var all string
 		for _, kind := range []byte{1, 2, 3, 4, 5, 14, 15, 18, 19} {
 			all += restore(kind, dumpLength(n<<20), "\x01a")
 		}
 		return all
 	}},
-	{"dump that claims bytes", func(n int) string { return restore(0, dumpLength(30*n), "a") }},
+	{"dump that overstates its length", func(n int) string { return restore(0, dumpLength(30*n), "a") }},
 	{"dump of empty members", func(n int) string { return restore(1, dumpLength(n), repeat("\x00", n)) }},
 	{"lcs", func(n int) string {
 		return request("MSET", "a", repeat("a", n), "b", repeat("b", n)) + request("LCS", "a", "b", "LEN")

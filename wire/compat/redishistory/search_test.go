@@ -173,7 +173,7 @@ func (x *search) describe(s *state) string {
 			fmt.Fprintf(&b, "\n  unexplained, received at %d: %s", f.receivedAt, f.text)
 		}
 		if slices.Contains(candidates, client) {
-			fmt.Fprintf(&b, "\n  if it went next: %s", x.advance(s, client).wrong)
+			fmt.Fprintf(&b, "\n  if this request ran next: %s", x.advance(s, client).wrong)
 		}
 	}
 	return b.String()

@@ -223,7 +223,7 @@ func TestPopThatOneReplicaMissed(t *testing.T) {
 func TestJobOfSilentWorker(t *testing.T) {
 	for node, name := range []string{"on the owner", "on another node"} {
 		t.Run(name, func(t *testing.T) { silenceWorker(t, node, false) })
-		t.Run(name+", and gives up", func(t *testing.T) { silenceWorker(t, node, true) })
+		t.Run(name+", and the worker gives up", func(t *testing.T) { silenceWorker(t, node, true) })
 	}
 }
 

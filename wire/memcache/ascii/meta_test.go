@@ -35,8 +35,8 @@ func TestFlags(t *testing.T) {
 	}
 }
 
-// TestFlagsForget checks that a reused Flags keeps nothing from the previous request.
-func TestFlagsForget(t *testing.T) {
+// TestFlagsAreReset checks that a reused Flags keeps nothing from the previous request.
+func TestFlagsAreReset(t *testing.T) {
 	f := new(Flags)
 	var full, empty Request
 	full.Parse([]byte("mg Zm9v b v u q I T30 N-1 R5 F7 C8 ME J9 D10 x E1 k"))

@@ -2,8 +2,8 @@ package conf
 
 import "testing"
 
-// TestBeside checks that `panda serve` accepts a redis.conf whose dir does not exist on this machine.
-func TestBeside(t *testing.T) {
+// TestServeIgnoresMissingDir checks that `panda serve` accepts a redis.conf whose dir does not exist on this machine.
+func TestServeIgnoresMissingDir(t *testing.T) {
 	text := []byte("\ufeffdir /no/such/folder\r\ntimeout 7\r\n")
 	if err := New().Read("redis.conf", text); err == nil {
 		t.Error("redis-server mode accepted a missing directory")

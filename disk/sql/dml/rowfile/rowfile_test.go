@@ -11,13 +11,13 @@ import (
 )
 
 var formats = map[string]ast.FileFormat{
-	"as it is":   {},
-	"commas":     {FieldsTerminated: []byte(","), Enclosed: []byte(`"`)},
-	"optionally": {FieldsTerminated: []byte(";"), Enclosed: []byte("'"), OptionallyEnclosed: true, LinesTerminated: []byte("\r\n")},
-	"starting":   {LinesStarting: []byte("row:"), FieldsTerminated: []byte("||")},
+	"default format": {},
+	"commas":         {FieldsTerminated: []byte(","), Enclosed: []byte(`"`)},
+	"optionally":     {FieldsTerminated: []byte(";"), Enclosed: []byte("'"), OptionallyEnclosed: true, LinesTerminated: []byte("\r\n")},
+	"starting":       {LinesStarting: []byte("row:"), FieldsTerminated: []byte("||")},
 }
 
-func TestWrittenIsRead(t *testing.T) {
+func TestWriteReadRoundTrip(t *testing.T) {
 	texts := []string{"", "a", "a\tb", "a\nb", `a\b`, `"`, "'", ",;|", "N", "NULL", "\x00", "a\r\nb"}
 	text := &values.Type{Column: disk.TypeVarString, Collation: collation.Binary}
 	for name, given := range formats {
@@ -43,7 +43,7 @@ func TestWrittenIsRead(t *testing.T) {
 	}
 }
 
-func TestNullIsAWord(t *testing.T) {
+func TestOnlyUnquotedNullIsNull(t *testing.T) {
 	r := NewReader(bytes.NewReader([]byte("NULL,\"NULL\",NULL\n")), NewFormat(&ast.FileFormat{FieldsTerminated: []byte(","), Enclosed: []byte(`"`)}, collation.Binary, false))
 	fields, _ := r.ReadLine(3)
 	if len(fields) != 3 || !fields[0].Null || fields[1].Null || !fields[2].Null {

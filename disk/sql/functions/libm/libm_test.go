@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestKnown compares results, to the last digit, with values from published tables and the C library.
-func TestKnown(t *testing.T) {
+// TestKnownValues compares results, to the last digit, with values from published tables and the C library.
+func TestKnownValues(t *testing.T) {
 	for _, c := range []struct {
 		name       string
 		have, want float64
