@@ -137,7 +137,8 @@ func TestEvictionFollowsTheResetInItsGroup(t *testing.T) {
 	n.wantRecovered(map[string]string{"a": "", "b": ""})
 }
 
-// A group ends while a frame is applied, and is long enough to end a batch of the recovery.
+// The log commits a group while a frame is still being applied. That group is so large that recovery starts a new batch
+// after it.
 func TestEvictionFollowsTheFrameOfItsItem(t *testing.T) {
 	evictDuringFrame(t, nil)
 	evictDuringFrame(t, record.Append(nil, &record.Record{Kind: record.KindMark, Stamp: 2<<slotBits | uint64(slotOfA), Key: []byte("a")}))

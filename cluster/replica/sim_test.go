@@ -71,7 +71,7 @@ func TestRandomFaults(t *testing.T) {
 	}
 }
 
-// Either node's log must have the job that it needs to put back.
+// Whichever node dies last must have the popped job in its log, so that it can put the job back.
 func TestPoppedJobSurvivesTheLossOfAllProcesses(t *testing.T) {
 	testenv.LongOnly(t)
 	for last := range 2 {

@@ -237,7 +237,7 @@ func (r *rows) match() error {
 		at += c.Length
 	}
 	if at != h.Base.RowBytes || h.Base.PackedBytes <= 0 {
-		return fmt.Errorf("%w: its columns do not fill its rows", ErrDamaged)
+		return fmt.Errorf("%w: the row length in its header is invalid, or differs from the sum of the column lengths", ErrDamaged)
 	}
 	for i := range r.table.Columns {
 		r.blobs = append(r.blobs, -1)

@@ -202,7 +202,8 @@ func (c *container) updateEarliest() {
 	}
 }
 
-// widenHash gives a hash's item the fields for a second tree and the earliest expiry time.
+// widenHash enlarges the header in a hash's item, so that it can refer to a second tree and hold the earliest expiry
+// time.
 func (c *container) widenHash() error {
 	size := 0
 	if !c.main.inTree {

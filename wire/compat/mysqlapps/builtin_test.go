@@ -97,7 +97,7 @@ func parseOperand(hole string) operand {
 	return operand{choices: strings.Split(hole, "|")}
 }
 
-// unprintable reports whether 5.5.9 stores a call in a view's definition with a syntax error.
+// unprintable reports whether MySQL 5.5.9 writes invalid SQL when it saves a view that calls this function.
 func (f *builtin) unprintable() bool { return strings.HasPrefix(f.texts[0], "INTERVAL(") }
 
 // takesExpression reports whether an operand's choices are all literals, which an expression may replace.
