@@ -52,6 +52,18 @@ func (n *Node) openCredentials(env *memcache.Env) (err error) {
 	return nil
 }
 
+// readPasswordSetting returns the password in the file that a setting names, or "" if it names none.
+func readPasswordSetting(setting, file string) (string, error) {
+	if file == "" {
+		return "", nil
+	}
+	password, err := credentials.ReadPassword(file)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", setting, err)
+	}
+	return password, nil
+}
+
 // noteTokens logs the lines of the authentication file that are probably mistakes.
 func (n *Node) noteTokens() {
 	for _, note := range n.auth.tokens.Notes() {

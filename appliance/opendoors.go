@@ -49,6 +49,13 @@ func (n *Node) openDoors() []status.Problem {
 	l.add(beyondLoopback(n.redis.plainAddrs), "redis_tls", secureAdvice, "Redis serves other hosts without TLS")
 	l.add(n.redis.bypass.Load() && c.Redis.ShareKeys == "on", "shared_keys", "Set redis.share_keys to auto.", "memcache and Redis share their keys, but only one of them needs a login")
 
+	if c.Cluster.SentinelListen != "" {
+		encryption, _ := n.sentinelTLS() // the start has reported any error
+		host, _, _ := net.SplitHostPort(c.Cluster.SentinelListen)
+		l.add(c.Cluster.SentinelPasswordFile == "" && (encryption == nil || !n.redis.verifiesTLSClients()), "sentinel_login", secureAdvice, "The Sentinel port needs no login")
+		l.add(encryption == nil && config.Listener{Host: host}.IsOverheard(), "sentinel_tls", secureAdvice+" Leave cluster.sentinel_tls at auto.",
+			"The Sentinel port serves other hosts without TLS")
+	}
 	if mysql := n.logins.mysql.Load(); mysql != nil {
 		accounts, all := mysql.OpenAccounts()
 		others := slices.DeleteFunc(slices.Clone(accounts), func(a string) bool { return strings.HasPrefix(a, "root@") })

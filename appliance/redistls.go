@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/appliance/config"
-	"github.com/pandabeardb/panda/appliance/credentials"
 )
 
 // openTLS loads Redis's certificates. Under panda serve, redis.tls enables TLS on the ports of redis.listen, and
@@ -50,20 +49,18 @@ func (p *redisPart) openTLS() (err error) {
 	return nil
 }
 
+// readPassword returns the password in redis.password_file, or "" if that is not set.
+func (p *redisPart) readPassword() (string, error) {
+	return readPasswordSetting("redis.password_file", p.config.Secure.RedisPasswordFile)
+}
+
 // requirePassword applies redis.password_file.
 func (p *redisPart) requirePassword() error {
-	name := p.config.Secure.RedisPasswordFile
-	if name == "" {
-		return nil
+	password, err := p.readPassword()
+	if password == "" {
+		return err
 	}
-	password, err := credentials.ReadPassword(name)
-	if err == nil {
-		err = p.server.RequirePassword(password)
-	}
-	if err != nil {
-		return fmt.Errorf("redis.password_file: %w", err)
-	}
-	return nil
+	return p.server.RequirePassword(password)
 }
 
 // reloadCertificates reloads Redis's certificates on SIGHUP under panda serve.
@@ -78,10 +75,18 @@ func (p *redisPart) reloadCertificates() {
 
 // needsCertificates reports whether every TCP client of Redis must present a certificate.
 func (p *redisPart) needsCertificates() bool {
+	return p.verifiesTLSClients() && !slices.ContainsFunc(p.config.Redis.Listeners, func(l config.RedisListener) bool { return !l.TLS })
+}
+
+// verifiesTLSClients reports whether a client that uses TLS must present a certificate.
+func (p *redisPart) verifiesTLSClients() bool {
+	if p.tls == nil {
+		return false
+	}
 	c := &p.config.Redis
 	required := c.Settings.Text("tls-auth-clients") == "yes"
 	if c.Settings.Text("tls-cert-file") == "" {
 		required = p.config.Secure.Certificate.NeedsCertificate(config.PolicyTLS)
 	}
-	return p.tls != nil && required && !slices.ContainsFunc(c.Listeners, func(l config.RedisListener) bool { return !l.TLS })
+	return required
 }

@@ -53,10 +53,11 @@ func logsIn(t *testing.T, socket net.Conn, err error, password string, encryptio
 }
 
 func TestSecureInOneStep(t *testing.T) {
-	dir := t.TempDir()
+	dir, sentinel := t.TempDir(), ports.Address(t)
 	memcache, redis, sql, admin := ports.Address(t), ports.Address(t), ports.Address(t), ports.Address(t)
 	for name, text := range map[string]string{"own.conf": "maxclients 77\nuser app on >other ~* +@all", "panda.toml": fmt.Sprintf("loops = 2\nmemcache.listen = [%q]\nredis.listen = [%q]\n"+
-		"redis.config = 'own.conf'\nmysql.enabled = true\nmysql.listen = [%q]\nadmin.address = %q\n", memcache, redis, sql, admin)} {
+		"redis.config = 'own.conf'\nmysql.enabled = true\nmysql.listen = [%q]\nadmin.address = %q\ncluster.dir = 'cluster'\ncluster.listen = %q\ncluster.sentinel_listen = %q\n",
+		memcache, redis, sql, admin, ports.Address(t), sentinel)} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -71,7 +72,7 @@ func TestSecureInOneStep(t *testing.T) {
 	}
 	code, guide := runProgram(t, panda("secure"))
 	found := regexp.MustCompile(`password ([A-Z2-7]{26})`).FindAllStringSubmatch(guide, -1)
-	if _, again := runProgram(t, panda("secure")); code != 0 || len(found) != 4 || again != guide {
+	if _, again := runProgram(t, panda("secure")); code != 0 || len(found) != 5 || again != guide {
 		t.Fatalf("the first run prints\n%s\nand the second\n%s", guide, again)
 	}
 	files, _ := filepath.Glob(filepath.Join(dir, "panda.d", "*"))
@@ -82,7 +83,7 @@ func TestSecureInOneStep(t *testing.T) {
 			t.Errorf("%s has the mode %v", name, info.Mode())
 		}
 	}
-	for _, setting := range []string{"redis.password_file", "admin.password_file"} {
+	for _, setting := range []string{"redis.password_file", "admin.password_file", "cluster.sentinel_password_file"} {
 		if code, printed := runProgram(t, panda("serve", "--set", setting+"=")); code == 0 || !strings.Contains(printed, "secure.required") {
 			t.Errorf("a start without %s: %s", setting, printed)
 		}
@@ -98,10 +99,13 @@ func TestSecureInOneStep(t *testing.T) {
 	if got := talkTLS(t, redis, trust, "ping", "auth "+found[1][1], "config get maxclients"); !strings.HasPrefix(got, "-NOAUTH") || !strings.Contains(got, "\n77\r") {
 		t.Errorf("Redis: %q", got)
 	}
-	if got := talk("tcp", redis, "ping") + talk("tcp", memcache, "version"); strings.Contains(got, "\r\n") {
+	if got := talkTLS(t, sentinel, trust, "sentinel masters", "auth "+found[2][1], "ping"); !strings.HasPrefix(got, "-NOAUTH") || !strings.Contains(got, "+PONG") {
+		t.Errorf("the Sentinel port: %q", got)
+	}
+	if got := talk("tcp", sentinel, "ping") + talk("tcp", redis, "ping") + talk("tcp", memcache, "version"); strings.Contains(got, "\r\n") {
 		t.Errorf("plain text is answered %q", got)
 	}
-	for password, want := range map[string]bool{"": false, found[2][1]: true} {
+	for password, want := range map[string]bool{"": false, found[3][1]: true} {
 		if c, err := net.Dial("tcp", sql); logsIn(t, c, err, password, trust) != want {
 			t.Errorf("MySQL with the password %q", password)
 		}
@@ -113,7 +117,7 @@ func TestSecureInOneStep(t *testing.T) {
 		return
 	}
 	browser := http.Client{Timeout: patience, Transport: &http.Transport{TLSClientConfig: trust, DialContext: dialAsStranger, DisableKeepAlives: true}}
-	for password, want := range map[string]int{"wrong": http.StatusUnauthorized, found[3][1]: http.StatusOK} {
+	for password, want := range map[string]int{"wrong": http.StatusUnauthorized, found[4][1]: http.StatusOK} {
 		reply, err := browser.Get("https://admin:" + password + "@" + admin)
 		if err != nil {
 			t.Fatal(err)
@@ -165,8 +169,8 @@ func TestRootLogsInOnlyAsTheSystemsRoot(t *testing.T) {
 
 func TestOpenDoorsAreShown(t *testing.T) {
 	for want, g := range map[string]guardedNode{
-		"memcache_login redis_login mysql_root": startGuarded(t, map[access.Port]bool{}),
-		"memcache_login shared_keys admin_commands": startGuarded(t, map[access.Port]bool{access.Redis: true, access.MySQL: true},
+		"memcache_login redis_login sentinel_login mysql_root": startGuarded(t, map[access.Port]bool{}),
+		"memcache_login shared_keys sentinel_login admin_commands": startGuarded(t, map[access.Port]bool{access.Redis: true, access.MySQL: true},
 			"redis.share_keys", "on", "admin.cluster_commands", "anyone"),
 	} {
 		var ids []string
@@ -178,6 +182,22 @@ func TestOpenDoorsAreShown(t *testing.T) {
 		}
 		if _, printed := runProgram(t, exec.Command(program(t, "panda"), "status", "--once", "--interval", "100ms", "http://"+g.AdminAddr().String())); !strings.Contains(printed, "! memcache needs no login") {
 			t.Errorf("panda status prints %s", printed)
+		}
+	}
+}
+
+func TestOpenSentinelPortIsShown(t *testing.T) {
+	a := newAuthority(t, "authority")
+	a.issue("server")
+	conf := fmt.Sprintf("tls-cert-file %[1]s\ntls-key-file %[2]s\ntls-ca-cert-file %[1]s\ntls-auth-clients yes", a.file("server.pem"), a.file("server.key"))
+	for mode, want := range map[string]string{"auto": "", "off": "sentinel_login sentinel_tls"} {
+		n := startMember(t, "host", redisSettings(t, conf, "redis.tls", "true", "cluster.sentinel_listen", "0.0.0.0:0", "cluster.sentinel_tls", mode)...)
+		var ids []string
+		for _, door := range n.openDoors() {
+			ids = append(ids, door.ID)
+		}
+		if !slices.Equal(ids, strings.Fields("memcache_login "+want)) {
+			t.Errorf("%s: %v", mode, n.openDoors())
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/appliance/config"
-	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/wire/redis/sentinel"
@@ -24,13 +23,11 @@ func (n *Node) listenSentinel() error {
 	if c.SentinelListen == "" {
 		return nil
 	}
-	server := &sentinel.Server{Name: c.SentinelMaster, User: c.SentinelUser, View: n.sentinelView}
-	if c.SentinelPasswordFile != "" {
-		var err error
-		if server.Password, err = credentials.ReadPassword(c.SentinelPasswordFile); err != nil {
-			return fmt.Errorf("cluster.sentinel_password_file: %w", err)
-		}
+	password, err := readSentinelPassword(c)
+	if err != nil {
+		return err
 	}
+	server := &sentinel.Server{Name: c.SentinelMaster, User: c.SentinelUser, Password: password, View: n.sentinelView}
 	encryption, err := n.sentinelTLS()
 	if err != nil {
 		return err
@@ -48,6 +45,10 @@ func (n *Node) listenSentinel() error {
 	address := n.addressAmong([]net.Addr{addr})
 	n.sentinelAddress.Store(&address)
 	return nil
+}
+
+func readSentinelPassword(c *config.Cluster) (string, error) {
+	return readPasswordSetting("cluster.sentinel_password_file", c.SentinelPasswordFile)
 }
 
 // sentinelTLS returns the Sentinel listener's TLS settings, which are those of Redis, or nil if it does not use TLS.

@@ -21,7 +21,7 @@ import (
 
 const secureLong = `Give memcache, Redis, MySQL and the console a random password and a certificate, and print
 how to connect. They take effect when the node is restarted: from then on, clients of memcache
-and Redis need TLS and the password.
+and Redis need TLS and the password. So do those of the Sentinel port, if the node has one.
 
 The files go into the folder panda.d beside the config file. The command looks for the config
 file as panda serve does, and creates ./panda.toml if there is none.
@@ -76,7 +76,8 @@ func (o *secureOptions) secure(c *cobra.Command) error {
 		return errors.New("--print-config and --write-config belong to panda serve")
 	}
 	file, err := o.file()
-	isNew := file.Name == "" && (err == nil || errors.Is(err, os.ErrNotExist)) || errors.Is(err, errOrphanedParts)
+	isOrphaned := errors.Is(err, errOrphanedParts)
+	isNew := file.Name == "" && (err == nil || errors.Is(err, os.ErrNotExist)) || isOrphaned
 	if err != nil && !isNew {
 		return err
 	}
@@ -112,6 +113,9 @@ func (o *secureOptions) secure(c *cobra.Command) error {
 	}
 	if err = plan.Apply(); err == nil && (isNew || !after.Secure.Required) {
 		err = requireLogins(file, folder)
+	}
+	if err == nil && isOrphaned {
+		fmt.Fprintf(c.OutOrStdout(), "%s was missing and has been created. If the node had other settings there, restore them and run panda secure again.\n\n", file.Name)
 	}
 	if err == nil {
 		fmt.Fprintf(c.OutOrStdout(), "%s\nThe files are in %s. Restart the node with %s to use them.\n", plan.Guide, folder, file.Name)

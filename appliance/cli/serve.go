@@ -187,11 +187,15 @@ func (o *serveOptions) file() (config.File, error) {
 		case err == nil:
 			o.parts, err = readParts(name)
 			return config.File{Name: name, Data: data}, err
-		case o.config == "" && errors.Is(err, os.ErrNotExist):
-			if o.parts, err = readParts(name); len(o.parts) == 0 {
-				continue
-			} else if err == nil {
+		case errors.Is(err, os.ErrNotExist):
+			parts, unreadable := readParts(name)
+			switch o.parts = parts; {
+			case unreadable != nil:
+				return config.File{Name: name}, unreadable
+			case len(parts) > 0:
 				return config.File{Name: name}, fmt.Errorf("%s is missing, but %s has %w", name, partsFolder(name), errOrphanedParts)
+			case o.config == "":
+				continue
 			}
 		}
 		return config.File{}, err

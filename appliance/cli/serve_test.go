@@ -15,3 +15,13 @@ func TestPartsWithoutTheirConfigFileAreRefused(t *testing.T) {
 		t.Errorf("the node would start without its passwords: %v", err)
 	}
 }
+
+func TestUnreadablePartsWithoutTheirConfigFileAreRefused(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.Symlink("panda.d", "panda.d"); err != nil { // not even root can read this
+		t.Fatal(err)
+	}
+	if _, err := new(serveOptions).file(); err == nil {
+		t.Error("the node would start without its passwords")
+	}
+}

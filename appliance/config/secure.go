@@ -34,7 +34,7 @@ var secureMySQLSettings = []setting{
 
 var secureSettings = []setting{
 	{name: "secure.required", kind: truth, initial: "false",
-		help:   "Refuse to start unless every protocol that is served requires a login: memcache must have authentication, Redis must have redis.password_file, MySQL must have mysql.root_password_file, and the admin port must have admin.password_file. `panda secure` turns this on.",
+		help:   "Refuse to start unless every protocol that is served requires a login: memcache must have authentication, Redis must have redis.password_file, MySQL must have mysql.root_password_file, the Sentinel port must have cluster.sentinel_password_file, and the admin port must have admin.password_file. `panda secure` turns this on.",
 		reason: "a node on loopback works without logins",
 		set:    func(p *parser, v value) error { p.c.Secure.Required = v.truth; return nil }},
 }
@@ -57,6 +57,8 @@ func (p *parser) finishSecure() error {
 		return errors.New("secure.required is set, but redis.password_file is not set; run panda secure")
 	case (c.MySQL.Enabled || c.MySQL.DataDir != "") && c.MySQL.RootPasswordFile == "":
 		return errors.New("secure.required is set, but mysql.root_password_file is not set; run panda secure")
+	case c.Cluster.SentinelListen != "" && c.Cluster.SentinelPasswordFile == "":
+		return errors.New("secure.required is set, but cluster.sentinel_password_file is not set; run panda secure")
 	case c.Admin != "" && c.AdminPasswordFile == "":
 		return errors.New("secure.required is set, but admin.password_file is not set; run panda secure")
 	}

@@ -1,7 +1,6 @@
 package secure
 
 import (
-	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -12,7 +11,6 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/internal/durable"
-	"github.com/pandabeardb/panda/internal/textfile"
 )
 
 // SettingsFile is the name of the settings that a Plan writes.
@@ -47,6 +45,7 @@ func NewPlan(o Options) (*Plan, error) {
 	p.planCertificate()
 	p.planMemcache()
 	p.planRedis()
+	p.planSentinel()
 	p.planMySQL()
 	p.planConsole()
 	if p.Node.Cluster.Listen != "" {
@@ -66,16 +65,19 @@ func (p *Plan) read(path string) string {
 	return string(text)
 }
 
-// password returns the password in the named file of the folder, without the given prefix. If the file is missing, it
-// generates a new password.
-func (p *Plan) password(name, prefix string) string {
-	text := cmp.Or(p.read(p.path(name)), prefix+rand.Text()+"\n")
-	p.files = append(p.files, file{name, text, true}) // an existing file also gets the group
-	decoded, _ := textfile.Decode([]byte(text))       // empty after an error
-	line, _, _ := strings.Cut(string(decoded), "\n")
-	password := strings.TrimSpace(strings.TrimPrefix(line, prefix))
-	if password == "" {
-		p.err = errors.Join(p.err, fmt.Errorf("%s has no readable password; remove the file to get a new one", p.path(name)))
+// password returns the password in the named file of the folder, which `parse` reads as the node does. If the file is
+// missing, it generates a new password, and stores it after the prefix.
+func (p *Plan) password(name, prefix string, parse func(path string) (string, error)) string {
+	path := p.path(name)
+	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+		password := rand.Text()
+		p.files = append(p.files, file{name, prefix + password + "\n", true})
+		return password
+	}
+	p.files = append(p.files, file{name, p.read(path), true}) // an existing file also gets the group
+	password, err := parse(path)
+	if err != nil || password == "" {
+		p.err = errors.Join(p.err, fmt.Errorf("%s has no readable password; restore the file, or remove it to get a new one", path))
 	}
 	return password
 }
@@ -93,6 +95,7 @@ func (p *Plan) CheckInForce(after *config.Config) error {
 		"tls.enabled": after.TLS != nil, "memcache.auth_file": after.AuthFile != "", "redis.password_file": after.Secure.RedisPasswordFile != "", "redis.tls": after.Secure.RedisTLS,
 		"tls.certificate": after.Secure.Certificate.ChainCert == p.path(certificateFile), "tls.key": after.Secure.Certificate.Key == p.path(keyFile),
 		"mysql.tls": after.Secure.MySQLTLS, "mysql.root_password_file": after.MySQL.RootPasswordFile != "", "admin.password_file": after.AdminPasswordFile != "",
+		"cluster.sentinel_password_file": after.Cluster.SentinelPasswordFile != "",
 	} {
 		if !inForce && strings.Contains(p.Settings, "\n"+setting+" = ") {
 			return fmt.Errorf("nothing was changed, because your value of %s would take precedence; remove it, or finish that part of the configuration", setting)

@@ -5,17 +5,20 @@ import (
 	"fmt"
 	"net"
 	"slices"
+
+	"github.com/pandabeardb/panda/appliance/credentials"
 )
 
 // The files of the folder.
 const (
-	authorityFile     = "ca.pem"
-	certificateFile   = "cert.pem"
-	keyFile           = "key.pem"
-	memcacheUsersFile = "memcache-users"
-	redisPasswordFile = "redis-password"
-	mysqlPasswordFile = "mysql-root-password"
-	adminPasswordFile = "admin-password"
+	authorityFile        = "ca.pem"
+	certificateFile      = "cert.pem"
+	keyFile              = "key.pem"
+	memcacheUsersFile    = "memcache-users"
+	redisPasswordFile    = "redis-password"
+	sentinelPasswordFile = "sentinel-password"
+	mysqlPasswordFile    = "mysql-root-password"
+	adminPasswordFile    = "admin-password"
 
 	memcacheUser = "app"
 )
@@ -48,7 +51,11 @@ func (p *Plan) planCertificate() {
 			return
 		}
 		existing = p.path(certificateFile)
-		p.files = append(p.files, file{keyFile, p.read(p.path(keyFile)), true})
+		key := p.read(p.path(keyFile))
+		if key == "" {
+			p.err = errors.Join(p.err, fmt.Errorf("%s is missing or empty; restore it, or remove %s to get a new certificate", p.path(keyFile), existing))
+		}
+		p.files = append(p.files, file{keyFile, key, true})
 	}
 	if len(p.Hosts) > 0 {
 		p.tell("--host is not used, because %s exists.\n", existing)
@@ -75,7 +82,12 @@ func (p *Plan) planMemcache() {
 		p.tell("memcache keeps its users.")
 	} else {
 		p.set("memcache.auth_file", p.path(memcacheUsersFile))
-		p.tell("memcache, by the text protocol: user %s, password %s", memcacheUser, p.password(memcacheUsersFile, memcacheUser+":"))
+		user := memcacheUser
+		password := p.password(memcacheUsersFile, user+":", func(path string) (password string, err error) {
+			user, password, err = credentials.FirstToken(path)
+			return password, err
+		})
+		p.tell("memcache, by the text protocol: user %s, password %s", user, password)
 	}
 	if len(c.Listeners) > 0 {
 		l := c.Listeners[0]
@@ -90,7 +102,7 @@ func (p *Plan) planPassword(setting, own, name, who, remark string) {
 		return
 	}
 	p.set(setting, p.path(name))
-	p.tell("%s password %s%s", who, p.password(name, ""), remark)
+	p.tell("%s password %s%s", who, p.password(name, "", credentials.ReadPassword), remark)
 }
 
 // planRedis plans Redis's password and TLS. It does so even if the node does not serve Redis yet, so that Redis is
@@ -110,6 +122,20 @@ func (p *Plan) planRedis() {
 		p.tell("    redis-cli -h %s -p %d --tls --cacert %s --askpass", reachable(c.Listeners[0].Host), c.Listeners[0].Port, p.authority())
 	}
 	p.warnOfOpenRedisUsers()
+}
+
+func (p *Plan) planSentinel() {
+	c := &p.Node.Cluster
+	if c.SentinelListen == "" {
+		return
+	}
+	p.planPassword("cluster.sentinel_password_file", c.SentinelPasswordFile, sentinelPasswordFile, "The Sentinel port: user "+c.SentinelUser+",", "")
+	encryption := " --tls --cacert " + p.authority()
+	if c.SentinelTLS == "off" {
+		encryption = ""
+	}
+	host, port, _ := net.SplitHostPort(c.SentinelListen)
+	p.tell("    redis-cli -h %s -p %s%s --user %s --askpass", reachable(host), port, encryption, c.SentinelUser)
 }
 
 // planMySQL is like planRedis, for MySQL.
