@@ -48,13 +48,17 @@ func (n *Node) guard(from access.Port, asset access.Asset) func() error {
 // noteLogins is called by Redis at startup and whenever its users change. A port that was once open counts as open
 // until the next restart, because any of its clients could have set the password.
 func (p *redisPart) noteLogins(now acl.Logins) {
+	p.storeDoor(now)
+	p.chooseSharing()
+}
+
+func (p *redisPart) storeDoor(now acl.Logins) {
 	l := &p.node.logins
 	if p.needsCertificates() {
 		now = acl.Logins{PrivateKeys: true}
 	}
 	wasOpen := l.serving.Load() && l.redis.Load().Open
 	l.redis.Store(&access.Door{Login: now.PrivateKeys || !now.Open, Open: now.Open || wasOpen, PrivateKeys: now.PrivateKeys, PublicKeys: now.PublicKeys})
-	p.chooseSharing()
 }
 
 // keyLogins names the protocols whose clients must log in to use the keys.

@@ -9,7 +9,9 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -36,6 +38,7 @@ func (n *Node) openMySQL(c *config.MySQL) error {
 	}
 	options.Inherited, options.Carried = n.given.claimFile, carried.MySQL
 	options.MemoryImages, options.Counters = carried.MemoryTables, carried.AutoIncrements
+	options.InitFileFailed, options.InitVariables = c.InitFileFailed, carried.InitVariables
 	options.Monitored = n.admin != nil
 	options.MayStop = n.guard(access.MySQL, access.Node)
 	if err := options.Secure(&n.config.Secure); err != nil {
@@ -115,10 +118,20 @@ func checkMySQL(c *config.MySQL) error {
 		return nil
 	}
 	options, err := mysqld.ReadBeside(c)
-	if err == nil && options.InitFile != "" {
-		_, err = os.ReadFile(options.InitFile)
+	if err != nil || options.InitFile == "" {
+		return err
 	}
-	return err
+	if _, err := os.Stat(filepath.Join(c.DataDir, "mysql")); err != nil { // if the file failed, its passwords would be missing
+		return fmt.Errorf("an upgrade does not run init-file on the new data directory %s; restart the node instead", c.DataDir)
+	}
+	return options.CheckInitFile()
+}
+
+// warnOfInitFile reports an error of MySQL's init file during an upgrade.
+func (p *process) warnOfInitFile(err error) {
+	text := err.Error() + "; the rest of the file was skipped. Correct it, because this error would stop the next start"
+	p.log.Error("[mysql] " + text)
+	p.launch.parent.say(sayWarning + " " + strconv.Quote(text))
 }
 
 // takeNewMySQL removes MySQL from the startup configuration if its data directory must first be created. Creating it

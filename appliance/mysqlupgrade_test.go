@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/internal/ports"
 )
 
@@ -121,6 +122,56 @@ func TestUpgradeKeepsRuntimeChanges(t *testing.T) {
 	for _, want := range []string{"slave $9 127.0.0.1 :" + master, "secret\xff", "$10 ~no break", "timeout $3 200", "slowlog-max-len $1 7", "*2 $7 default $3 new"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in %s", want, got)
+		}
+	}
+}
+
+func TestUpgradeSurvivesItsInitFile(t *testing.T) {
+	file := t.TempDir() + "/init.sql"
+	const once = "CREATE DATABASE d; CREATE TABLE d.m ENGINE=MEMORY SELECT 7 n; SET GLOBAL read_only = 1, wait_timeout = 11;\n"
+	putFiles(t, map[string]string{file: once})
+	n := startUpgradedNode(t, program(t, "panda"), "init-file="+file)
+	n.ask("SET GLOBAL wait_timeout = 22")
+	exchangeLines(t, n.redis, "SET key kept; QUIT")
+	wantEverything := func() {
+		t.Helper()
+		if got := n.ask("SELECT CONCAT_WS(' ', n, @@read_only, @@global.wait_timeout) v FROM d.m") + exchangeLines(t, n.redis, "GET key; QUIT"); got != "v 7 1 22$4 kept +OK" {
+			t.Fatal(got)
+		}
+	}
+	os.Remove(file)
+	wantEarlyRefusal(t, n.pid, "no such file")
+	putFiles(t, map[string]string{file: "DROP DATABASE d;\nSELEC 1;\n"})
+	wantEarlyRefusal(t, n.pid, "SELEC 1")
+	wantEverything()
+
+	putFiles(t, map[string]string{file: once}) // it fails when it runs again
+	pid, printed := upgradeWithReport(t, n.pid)
+	defer endProcess(t, pid)
+	if wantEverything(); !strings.Contains(printed, "WARNING: init-file") || !strings.Contains(printed, "database exists") {
+		t.Error(printed)
+	}
+	failing := script(t, "echo changes >&3\necho memory items >&3\nread go <&3\nexit 1\n")
+	if _, printed := askUpgrade(t, "--pid", strconv.Itoa(pid), "--binary", failing); !strings.Contains(printed, "the old process restarts") {
+		t.Error(printed)
+	}
+	wantEverything()
+
+	if err := checkMySQL(&config.MySQL{DataDir: t.TempDir(), File: n.myCnf}); !strings.Contains(fmt.Sprint(err), "restart the node") {
+		t.Errorf("an init file for a new data directory: %v", err)
+	}
+}
+
+func TestUpgradeOfMySQLDSaysWhatToDo(t *testing.T) {
+	for _, more := range [][]string{nil, {"--panda-admin=" + ports.Address(t)}} {
+		if os.Geteuid() == 0 {
+			more = append(more, "--user=root")
+		}
+		args := []string{"mysqld", "--no-defaults", "--datadir=" + t.TempDir(), "--skip-networking", "--socket=" + t.TempDir() + "/s"}
+		pid := launchListed(t, BackupNodes, program(t, "panda"), append(args, more...)...)
+		wantEarlyRefusal(t, pid, "Install the new binary and restart the server")
+		if nodes, err := UpgradeCandidates(); slices.Contains(nodes, pid) || len(nodes) == 0 && !errors.Is(err, errMySQLD) { // other tests may run nodes
+			t.Errorf("without --pid: %v, %v", nodes, err)
 		}
 	}
 }

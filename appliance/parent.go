@@ -15,9 +15,12 @@ import (
 //
 //	child            parent
 //	changes                   the child accepts config.Carried; 1.0.0-rc1 and earlier neither send nor read this
+//	login "name"              one of the child's logins (see loginSet)
+//	logins                    the child has named all its logins; 1.0.0-rc1 and earlier name none
 //	memory                    the child needs the memory file: stop serving, and save
 //	memory items              the same for the memory of a plain cache
 //	                 go
+//	warning "text"            for the user of panda upgrade
 //	ready                     all addresses are bound, but no client is served yet
 //	                 go
 //	serving                   clients are served
@@ -25,6 +28,9 @@ import (
 //	failed "text"             the child exits
 const (
 	sayChanges = "changes"
+	sayLogin   = "login"
+	sayLogins  = "logins"
+	sayWarning = "warning"
 	sayMemory  = "memory"
 	sayItems   = "items" // follows sayMemory: use slab.Handover instead of a memory file
 	sayReady   = "ready"

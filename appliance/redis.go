@@ -51,14 +51,11 @@ type redisPart struct {
 	functionSync            functionSync
 }
 
-// open creates the Redis server, if the configuration asks for one.
-func (p *redisPart) open() error {
+func (p *redisPart) isConfigured() bool { return len(p.config.Redis.Listeners) > 0 || p.config.AsRedis }
+
+// readSettings reads redis.config and the certificates.
+func (p *redisPart) readSettings() error {
 	c := p.config
-	p.listening = make(chan struct{})
-	if len(c.Redis.Listeners) == 0 && !c.AsRedis {
-		p.chooseSharing()
-		return nil
-	}
 	if c.Redis.Settings == nil {
 		c.Redis.Settings = conf.New()
 		c.Redis.Settings.Beside, c.Redis.Settings.InForce = true, p.parameterInForce
@@ -76,7 +73,18 @@ func (p *redisPart) open() error {
 		}
 		c.Redis.Settings.Carry(config.CarriedChanges().Redis)
 	}
-	if err := p.openTLS(); err != nil {
+	return p.openTLS()
+}
+
+// open creates the Redis server, if the configuration asks for one.
+func (p *redisPart) open() error {
+	c := p.config
+	p.listening = make(chan struct{})
+	if !p.isConfigured() {
+		p.chooseSharing()
+		return nil
+	}
+	if err := p.readSettings(); err != nil {
 		return err
 	}
 	p.clients = netio.NewClients(c.Loops, netio.Limits{Fast: true, Reject: []byte("-ERR max number of clients reached\r\n")})

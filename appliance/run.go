@@ -100,6 +100,9 @@ func (p *process) start() (code int, err error) {
 	if err := p.takeMemory(); err != nil {
 		return startCode(err), err
 	}
+	if p.launch.parent.inUpgrade() || p.launch.restarted {
+		c.MySQL.InitFileFailed = p.warnOfInitFile
+	}
 	p.node, err = startNode(*c, p.log, level, p.launch)
 	if err != nil {
 		return startCode(err), err

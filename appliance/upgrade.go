@@ -2,6 +2,7 @@ package appliance
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -95,8 +96,10 @@ type succession struct {
 	spare   []*givenSocket // duplicates of the listeners, for a restart of this process
 	waiting syscall.Signal // a signal that arrived after the node stopped, and is held for the next process; 0: none
 
-	takesChanges bool   // the successor has announced that it reads the file of run-time changes
-	releaseSlave func() // releases the slave, which checkChanges has put on hold; may be nil
+	takesChanges bool     // the successor has announced that it reads the file of run-time changes
+	logins       []string // the successor's
+	knowsLogins  bool     // the successor has named all its logins
+	releaseSlave func()   // releases the slave, which checkChanges has put on hold; may be nil
 }
 
 // step logs a step and reports it to the requester.
@@ -204,9 +207,16 @@ func (s *succession) hear(line string) (served bool, err error) {
 			return false, s.giveUp(err)
 		}
 	}
+	unquoted, _ := strconv.Unquote(text) // "" unless the text is quoted
 	switch word {
 	case sayChanges:
 		s.takesChanges = true
+	case sayLogin:
+		s.logins = append(s.logins, unquoted)
+	case sayLogins:
+		s.knowsLogins = true
+	case sayWarning:
+		s.step("WARNING: %s", unquoted)
 	case sayMemory:
 		if text == sayItems {
 			s.node.next = s.memory
@@ -235,10 +245,7 @@ func (s *succession) hear(line string) (served bool, err error) {
 		s.passOn()
 		return true, nil
 	case sayFailed:
-		reason, err := strconv.Unquote(text)
-		if err != nil {
-			reason = "it exited without reporting an error; see its log"
-		}
+		reason := cmp.Or(unquoted, "it exited without reporting an error; see its log")
 		return false, s.giveUp(fmt.Errorf("%w: %s", errSuccessor, reason))
 	}
 	return false, nil
@@ -389,10 +396,15 @@ func (p *process) awaitMemory() error {
 	if err := errors.Join(p.config.Succeed(p.launch.items), checkCarriedFolder(&p.config), checkMySQL(&p.config.MySQL)); err != nil {
 		return err
 	}
-	if err := p.checkPredecessor(); err != nil {
+	logins, err := configuredLogins(p.config, p.launch.sockets)
+	if err != nil {
+		return err
+	}
+	if err := p.checkPredecessor(logins); err != nil {
 		return err
 	}
 	p.launch.parent.say(sayChanges)
+	p.launch.parent.sayLogins(logins)
 	if !exclusive(&p.config) && (p.config.MySQL.DataDir == "" || p.launch.memory != nil) { // in a memory handover, takeMemory sends the request
 		return nil
 	}

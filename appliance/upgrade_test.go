@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
@@ -391,7 +392,12 @@ func successorOf(t *testing.T, p *process, program string, args ...string) *succ
 	t.Helper()
 	p.log, _ = newLog(new(safeBuffer), "text", 0)
 	p.launch = &launch{args: append([]string{program}, args...), dir: t.TempDir(), env: os.Environ()}
-	child, err := p.launch.start(childOptions{program: program, purpose: forUpgrade})
+	carried, err := writeCarried(config.Carried{}) // without it, the successor examines this process as an earlier release
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer carried.Close()
+	child, err := p.launch.start(childOptions{program: program, purpose: forUpgrade, carried: carried})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -495,11 +501,11 @@ func TestSuccessorPutsTheMemoryBack(t *testing.T) {
 	s := successorOf(t, new(process), command.Path, command.Args[1:]...)
 	s.left, s.spare = true, []*givenSocket{{fd: -1}} // an invalid socket keeps the test process from restarting
 	go s.child.read(s.lines)
-	for line := range s.lines {
-		if line == sayReady {
-			break
+	for line := <-s.lines; line != sayReady; line = <-s.lines {
+		if line == "" {
+			t.Fatal("the successor has exited before it took the memory")
 		}
-		if line != sayChanges { // which awaits no answer
+		if line == sayMemory {
 			s.child.say(sayGo)
 		}
 	}

@@ -51,12 +51,30 @@ func (s *succession) findLosses() []string {
 	return losses
 }
 
-// checkChanges refuses an upgrade that would lose run-time changes, the rows of MEMORY tables or the last copy of some
-// keys, unless the request accepts the loss. After this call, the slave creates no temporary tables.
+func (s *succession) findLostLogins() []string {
+	if !s.knowsLogins {
+		return nil
+	}
+	return s.node.lostLogins(s.logins)
+}
+
+func lostLoginsError(logins []string) error {
+	if len(logins) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the new process would lack %s. Restore the configuration and ACL files, or run panda upgrade --allow-loss if you intend this",
+		strings.Join(logins, "; "))
+}
+
+// checkChanges refuses an upgrade that would lose a login, run-time changes, the rows of MEMORY tables or the last copy
+// of some keys, unless the request accepts the loss. After this call, the slave creates no temporary tables.
 func (s *succession) checkChanges() (err error) {
 	s.releaseSlave = s.node.mysql.HoldSlave(stopTimeout)
 	if losses := s.findLosses(); len(losses) > 0 && !s.request.AllowLoss {
 		err = lossError("would", losses)
+	}
+	if !s.request.AllowLoss {
+		err = errors.Join(lostLoginsError(s.findLostLogins()), err)
 	}
 	if s.request.WithoutItems || !s.node.risksLastCopy() {
 		return err
@@ -73,14 +91,14 @@ func (s *succession) checkChanges() (err error) {
 
 // warnOfLosses reports the losses that the request allows, including any that arose after checkChanges.
 func (s *succession) warnOfLosses() {
-	if losses := s.findLosses(); len(losses) > 0 {
+	if losses := append(s.findLostLogins(), s.findLosses()...); len(losses) > 0 {
 		s.step("WARNING: the upgrade loses %s", strings.Join(losses, "; "))
 	}
 }
 
 // checkPredecessor does the work of checkChanges in the successor, if the old process is too old to pass on its
 // changes.
-func (p *process) checkPredecessor() error {
+func (p *process) checkPredecessor(logins loginSet) error {
 	if config.IsCarried() {
 		return nil
 	}
@@ -91,7 +109,7 @@ func (p *process) checkPredecessor() error {
 			return errFlashItems
 		}
 	}
-	found, err := p.examinePredecessor(options)
+	found, err := p.examinePredecessor(options, logins)
 	if err != nil {
 		return err
 	}
@@ -111,7 +129,7 @@ func (p *process) checkPredecessor() error {
 	return nil
 }
 
-func (p *process) examinePredecessor(o UpgradeOptions) (found predecessor.Findings, err error) {
+func (p *process) examinePredecessor(o UpgradeOptions, logins loginSet) (found predecessor.Findings, err error) {
 	c, started := &p.config, predecessor.StartOf(os.Getppid())
 	isEdited := func(file string) bool {
 		info, err := os.Stat(file)
@@ -121,6 +139,7 @@ func (p *process) examinePredecessor(o UpgradeOptions) (found predecessor.Findin
 		Memory: predecessor.Setting{Value: strconv.FormatInt(c.Memcache.Settings.MaxBytes, 10), Edited: isEdited(c.File)}, Tuning: memcacheTuning(c),
 		OnlyRedis: c.AsRedis, Redis: redisAccess(c, isEdited), Variables: map[string]predecessor.Setting{}, DataDir: c.MySQL.DataDir,
 	}
+	next.Redis.Open = !logins[loginRedis]
 	takesText := c.Unix != nil && c.Memcache.Protocol != memcache.ProtocolBinary ||
 		slices.ContainsFunc(c.Listeners, func(l config.Listener) bool { return l.Protocol != memcache.ProtocolBinary })
 	next.Memcache = predecessor.MemcacheAccess{Listens: takesText, HasTLS: c.TLS != nil}

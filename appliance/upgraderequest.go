@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -15,7 +17,10 @@ import (
 var (
 	errNoPeers    = errors.New("not supported on this platform; send SIGUSR2 to upgrade a node, and see its log for the result")
 	errNotTheNode = errors.New("another process answers at its address")
-	errHungUp     = errors.New("the node closed the connection before confirming that the new process is serving; see its log")
+	errMySQLD     = errors.New("panda mysqld cannot hand over to a new process. Install the new binary and restart the server, for example with " +
+		"service mysql restart; as in MySQL, that empties MEMORY tables and undoes SET GLOBAL. " +
+		"To upgrade without a restart in future, serve the directory with panda serve --mysql-datadir")
+	errHungUp = errors.New("the node closed the connection before confirming that the new process is serving; see its log")
 )
 
 // UpgradeOptions are the flags of panda upgrade.
@@ -35,6 +40,9 @@ func RequestUpgrade(pid int, o UpgradeOptions, step func(text string)) (int, err
 	}
 	conn, err := net.DialTimeout("unix", controlPrefix+strconv.Itoa(pid), controlTimeout)
 	if err != nil {
+		if servers, _ := BackupNodes(); errors.Is(err, syscall.ECONNREFUSED) && slices.Contains(servers, pid) { // any other server has both sockets
+			return 0, fmt.Errorf("process %d: %w", pid, errMySQLD)
+		}
 		return 0, fmt.Errorf("process %d cannot be reached: %w", pid, err)
 	}
 	defer conn.Close()
@@ -78,6 +86,16 @@ func Nodes() ([]int, error) {
 		return nil, err
 	}
 	return nodesIn(string(sockets)), nil
+}
+
+// UpgradeCandidates is like Nodes, but fails with advice if only panda mysqld is running.
+func UpgradeCandidates() ([]int, error) {
+	servers, _ := BackupNodes() // first, because a starting node opens this socket last
+	nodes, err := Nodes()
+	if err == nil && len(nodes) == 0 && len(servers) > 0 {
+		err = errMySQLD
+	}
+	return nodes, err
 }
 
 // nodesIn finds the nodes in the kernel's list of Unix sockets, whose last field is the name. The list has both

@@ -33,6 +33,10 @@ This can happen if a cluster has MEMORY tables, or if the old or new program is 
 or earlier. Those releases show their settings only to a client that has logged in, so if
 MySQL's root has a password, pass --mysql-password-file.
 
+An upgrade also needs --allow-loss if the config files no longer have a login that the node has.
+
+panda mysqld cannot be upgraded in this way: install the new binary, and restart the server.
+
 Only root and the node's own user may upgrade a node. Sending SIGUSR2 to the node also upgrades
 it, but the result then appears only in its log.
 
@@ -67,7 +71,7 @@ func newUpgrade(code *int, stderr io.Writer) *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&o.Binary, "binary", "", "the new program (default: the path under which the node was started)")
 	f.BoolVar(&o.WithoutItems, "without-items", false, "upgrade even if the new process cannot take over the items")
-	f.BoolVar(&o.AllowLoss, "allow-loss", false, "upgrade even if run-time changes, the rows of MEMORY tables or the last copy of keys may be lost")
+	f.BoolVar(&o.AllowLoss, "allow-loss", false, "upgrade even if logins, run-time changes, the rows of MEMORY tables or the last copy of keys may be lost")
 	f.StringVar(&o.MySQLUser, "mysql-user", "", "the MySQL account that reads the settings of 1.0.0-rc1 or earlier (default: root)")
 	f.StringVar(&o.passwordFile, "mysql-password-file", "", "a file with the password of --mysql-user")
 	o.node.flags(c)
@@ -75,7 +79,7 @@ func newUpgrade(code *int, stderr io.Writer) *cobra.Command {
 }
 
 func (o *upgradeOptions) run(stdout io.Writer) error {
-	pid, err := o.node.find(appliance.Nodes)
+	pid, err := o.node.find(appliance.UpgradeCandidates)
 	if err != nil {
 		return err
 	}

@@ -25,6 +25,7 @@ type Carried struct {
 
 	MemoryTables   map[string][]byte // see mysqld.Service.TableState; only in FinalCarried
 	AutoIncrements map[string]uint64 // likewise
+	InitVariables  map[string]string // likewise
 	DataFolder     string            // the folder that holds the items; "" if there is none, or if the items may be left behind
 }
 

@@ -23,6 +23,8 @@ type MySQL struct {
 
 	RootBySocket     bool   // mysql.root_login is socket
 	RootPasswordFile string // "": none
+
+	InitFileFailed func(error) // see mysqld.Config; not a setting
 }
 
 const (

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/config"
@@ -32,11 +33,7 @@ func (s *Service) RuntimeChanges() map[string]string {
 	if s.own == nil {
 		return nil
 	}
-	changes := map[string]string{}
-	s.own.changed.Range(func(name, _ any) bool {
-		changes[name.(string)] = string(s.own.engine.Variables().Assignment(name.(string)).AppendEncoded(nil))
-		return true
-	})
+	changes := s.own.assignments(&s.own.changed)
 	if s.own.slave != nil {
 		wanted, until, changed := s.own.slave.Wanted()
 		if changed {
@@ -49,16 +46,31 @@ func (s *Service) RuntimeChanges() map[string]string {
 	return changes
 }
 
+// assignments encodes the current values of the named variables.
+func (m *Server) assignments(names *sync.Map) map[string]string {
+	encoded := map[string]string{}
+	for name := range names.Range {
+		encoded[name.(string)] = string(m.engine.Variables().Assignment(name.(string)).AppendEncoded(nil))
+	}
+	return encoded
+}
+
 // carryVariables applies the RuntimeChanges of the previous process, and records each later SET GLOBAL. It runs after
 // the init file, because the clients' changes override that file.
 func (m *Server) carryVariables(changes map[string]string) {
-	m.assignCarried(changes, variables.Exists)
+	m.assignCarried(changes, variables.Exists, &m.changed)
+	m.recordAssignments(&m.changed)
+}
+
+// recordAssignments adds the variable of each SET GLOBAL to `names`, until `stop` is called.
+func (m *Server) recordAssignments(names *sync.Map) (stop func()) {
 	others := m.engine.OnSetGlobal
 	m.engine.OnSetGlobal = func(name string) {
 		if others(name); variables.IsSettable(name) {
-			m.changed.Store(name, true)
+			names.Store(name, true)
 		}
 	}
+	return func() { m.engine.OnSetGlobal = others }
 }
 
 // startSlave starts the threads that ran in the previous process, or those that the options ask for.
@@ -77,11 +89,11 @@ func (m *Server) startSlave(changes map[string]string, log *slog.Logger) {
 	}
 }
 
-func (m *Server) assignCarried(changes map[string]string, wanted func(name string) bool) {
+func (m *Server) assignCarried(changes map[string]string, wanted func(name string) bool, names *sync.Map) {
 	for name, encoded := range changes {
 		if wanted(name) {
 			m.engine.Variables().Assign(variables.DecodeAssignment(new(varbin.NewReader([]byte(encoded)))))
-			m.changed.Store(name, true)
+			names.Store(name, true)
 		}
 	}
 }
@@ -150,8 +162,8 @@ func (c *Config) OptionFiles() (files []string) {
 	return files
 }
 
-// TableState returns a function that adds the in-memory table state of the node's own server to c. Call the function
-// after the server is closed. s may be nil.
+// TableState returns a function that adds the in-memory table state of the node's own server to c, and the variables
+// of its init file. Call the function after the server is closed. s may be nil.
 func (s *Service) TableState() func(c *config.Carried) {
 	if s != nil {
 		s.mu.RLock()
@@ -159,6 +171,7 @@ func (s *Service) TableState() func(c *config.Carried) {
 		if own := s.own; own != nil {
 			return func(c *config.Carried) {
 				c.MemoryTables, c.AutoIncrements = own.engine.MemoryImages(), own.dir.AutoIncrements()
+				c.InitVariables = own.assignments(&own.initialized)
 			}
 		}
 	}

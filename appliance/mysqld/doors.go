@@ -1,6 +1,10 @@
 package mysqld
 
-import "github.com/pandabeardb/panda/disk/sql/errno"
+import (
+	"slices"
+
+	"github.com/pandabeardb/panda/disk/sql/errno"
+)
 
 // Logins reports whether any account requires a login, and whether a client can administer the server without logging
 // in. The result `known` is false unless the node has its own tables or a replica of the home shard. Logins does not
@@ -25,6 +29,15 @@ func (s *Service) OpenAccounts() (names []string, all bool) {
 	}
 	return names, s.config.OpenToAll
 }
+
+// NeedsRootGuard reports whether only the node's settings may be protecting a root account.
+func (s *Service) NeedsRootGuard() bool {
+	e := s.accounts.Load()
+	return s.config.root.user() != "" && (e == nil || slices.ContainsFunc(e.Unprotected(), isRoot))
+}
+
+// ConfiguredDir returns the data directory that the settings name, even if a cluster's replicas are elsewhere.
+func (s *Service) ConfiguredDir() string { return s.config.DataDir }
 
 // OffersTLS reports whether clients can ask for TLS.
 func (s *Service) OffersTLS() bool {

@@ -2,10 +2,7 @@ package mysqld
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"log/slog"
-	"os"
 	"sync/atomic"
 	"time"
 
@@ -15,7 +12,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/disk/sql/variables"
-	"github.com/pandabeardb/panda/internal/textfile"
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
@@ -128,27 +124,6 @@ func (s *session) Close() {
 	}
 	s.Session.Close()
 	s.engine.open.Add(-1)
-}
-
-// runFile runs the statements of --init-file.
-func (e *Engine) runFile(name string) error {
-	if name == "" {
-		return nil
-	}
-	text, err := os.ReadFile(name)
-	if err != nil {
-		return err
-	}
-	if text, err = textfile.Decode(text); err == nil {
-		err = e.runAlone(text)
-	}
-	if sqlErr := (*errno.Error)(nil); errors.As(err, &sqlErr) && sqlErr.Code == errno.EmptyQuery {
-		return nil // it has only comments
-	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", name, err)
-	}
-	return nil
 }
 
 // runAlone runs statements on behalf of the server itself.

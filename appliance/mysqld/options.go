@@ -45,6 +45,9 @@ type Config struct {
 
 	ReadAddresses []string // of a cluster's read-only port
 
+	InitFileFailed func(error)       // set in an upgrade, where an error of InitFile does not stop the server
+	InitVariables  map[string]string // the variables that InitFile has set in the previous process
+
 	// Inherited returns the listener for an address if the process was started with one. It may be nil.
 	Inherited func(network, address string) (*os.File, bool)
 

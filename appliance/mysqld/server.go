@@ -33,6 +33,7 @@ type Server struct {
 	stopReserve func()    // releases the disk reserve of dio.WithReserve; may be nil
 	monitor     monitor
 	changed     sync.Map      // the names of the variables that were set after the start
+	initialized sync.Map      // the names of the variables that the init file has set
 	binlogBase  string        // the binary log's path without its number, if there is one
 	sharers     atomic.Uint64 // the number of replicas that share the process's descriptors; 0 if this is not a replica
 	closed      atomic.Bool
@@ -73,7 +74,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 		return m, err
 	}
 	e, v := m.engine, m.engine.Variables()
-	m.assignCarried(c.Carried, sql.IsReplayVariable) // the log's first file records these variables
+	m.assignCarried(c.Carried, sql.IsReplayVariable, &m.changed) // the log's first file records these variables
 	if err := m.openBinaryLog(c, log); err != nil {
 		return m, err
 	}
@@ -87,7 +88,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	if err := m.openSlave(c, log); err != nil {
 		return m, err
 	}
-	if err := e.runFile(c.InitFile); err != nil {
+	if err := m.runInitFile(c); err != nil {
 		return m, err
 	}
 	if err := e.LoadMemoryImages(c.MemoryImages, c.InitFile != ""); err != nil {

@@ -62,7 +62,8 @@ type examination struct {
 	listeners map[string][]Listener // by protocol
 	metrics   metrics
 
-	loginRejected bool // Redis rejected a login that the configuration allows
+	losesRedisLogin bool // only the old process needs a login
+	loginRejected   bool // Redis rejected a login that the configuration allows
 }
 
 // Examine queries the process behind the listeners, and returns what an upgrade would lose.
@@ -70,7 +71,9 @@ func Examine(listeners []Listener, next Successor) Findings {
 	e := &examination{Successor: next, listeners: byProtocol(listeners)}
 	e.metrics = scrape(e.listeners[httpProtocol])
 	e.examineMemcache()
-	e.examineRedis()
+	if e.examineRedis(); e.losesRedisLogin {
+		e.lose("Redis's login, which the configuration no longer has")
+	}
 	e.examineMySQL()
 	return e.Findings
 }

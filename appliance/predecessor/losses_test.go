@@ -56,6 +56,9 @@ func TestExamine(t *testing.T) {
 	}
 	want("", "", secured, memcache, secured, redis("cmdstat_config|get:calls=3,\r\ncmdstat_config|set:calls=0,"), serve(t, "HTTP/1.1 400", "HTTP/1.1 404 Not Found\r\n\r\n"))
 	want("", "", secured)
+	next.Redis.Open = true
+	want("Redis's login", "", lockedRedis, admin())
+	next.Redis.Open = false
 	next.Memcache.Listens = true
 	want("memcache's settings", "", secured, admin())
 	next.Memcache.Listens = false

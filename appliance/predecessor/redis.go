@@ -15,6 +15,7 @@ type RedisAccess struct {
 	Password          string     // requirepass
 	Users             [][]string // the words of each ACL line, starting with the user's name
 	CertFile, KeyFile string     // of its TLS port
+	Open              bool       // the successor needs no login for Redis
 	Edited            bool       // its files have changed since the old process started
 }
 
@@ -69,6 +70,9 @@ func (e *examination) askRedis(conn net.Conn, login []string) error {
 	}
 	io.WriteString(conn, requests+"INFO commandstats\r\nQUIT\r\n") // if that fails, so does the read
 	reply, _ := io.ReadAll(io.LimitReader(conn, replyBytesMax))
+	if login == nil && e.Redis.Open && bytes.HasPrefix(reply, []byte("-NOAUTH")) {
+		e.losesRedisLogin = true
+	}
 	if bytes.HasPrefix(reply, []byte("-WRONGPASS")) || bytes.HasPrefix(reply, []byte("-NOAUTH")) && e.Redis.Password == "" && e.Redis.Users == nil {
 		e.loginRejected = true
 	}

@@ -1,0 +1,59 @@
+package mysqld
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	"strings"
+	"testing"
+)
+
+func withInitFile(t *testing.T, text string, options ...string) *Config {
+	t.Helper()
+	file := t.TempDir() + "/init.sql"
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c, exit := Read(append([]string{"--no-defaults", "--datadir=" + t.TempDir(), "--skip-networking", "--socket=" + file + ".s", "--init-file=" + file}, options...))
+	if exit != nil {
+		t.Fatal(exit)
+	}
+	return c
+}
+
+func TestCheckInitFile(t *testing.T) {
+	for text, isValid := range map[string]bool{
+		"": true, ";\n": true, "-- nothing\n": true, "\ufeffDO 1;\n# end": true, "\xff\xfeD\x00O\x00 \x001\x00": true,
+		"CREATE PROCEDURE p() BEGIN DO 1; DO 2; END;\nDO 3;\n": true,
+		`SET sql_mode = ANSI_QUOTES; DROP TABLE "t"`:           true,
+		"SET NAMES sjis; DO '\x95\\'":                          true,
+		`DROP TABLE "t"`:                                       false, "SET @a = 1; DO 'names'; SELEC 2": false, "DO 'cut": false, "DO ?": false,
+	} {
+		if err := withInitFile(t, text).CheckInitFile(); (err == nil) != isValid {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+	if err := withInitFile(t, `DROP TABLE "t"`, "--sql-mode=ANSI_QUOTES").CheckInitFile(); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestInitFileNeedsAValue(t *testing.T) {
+	if _, exit := Read([]string{"--no-defaults", "--datadir=" + t.TempDir(), "--init-file"}); exit == nil || !strings.Contains(exit.Stderr, "init-file") {
+		t.Errorf("got %v", exit)
+	}
+}
+
+func TestFailedInitFileStopsAStart(t *testing.T) {
+	c := withInitFile(t, "DROP DATABASE absent")
+	for _, want := range []string{"absent", "no such file"} {
+		s, err := open(c, nil, slog.New(slog.DiscardHandler), func() {})
+		if err == nil {
+			s.Close()
+		}
+		if !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+		os.Remove(c.InitFile)
+	}
+}
