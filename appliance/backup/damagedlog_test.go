@@ -58,6 +58,18 @@ func TestUntilRefusesAHoleWithoutAChecksum(t *testing.T) {
 	panda(t, 0, s.restoring("--until", "end", "--allow-inexact")...)
 }
 
+func TestUntilAcceptsSyncedZerosWithoutAChecksum(t *testing.T) {
+	t.Parallel()
+	s := startLogging(t, "--binlog-format=ROW", "--sync-binlog=1")
+	s.Must("CREATE DATABASE d; CREATE TABLE d.t (v BLOB)")
+	s.backUp()
+	s.Must("INSERT INTO d.t VALUES (REPEAT(0x00, 2000))")
+	s.Kill()
+	s.shell("truncate -s -24 ../log/bin.crc-000001")
+	s.start()
+	panda(t, 0, s.restoring("--until", "end")...)
+}
+
 func TestArchiveRecoversFromADamagedLog(t *testing.T) {
 	testenv.LongOnly(t)
 	root := t.TempDir()

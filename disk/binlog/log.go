@@ -214,7 +214,7 @@ func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err err
 		_, err = l.placer.Write(AppendIncident(nil, l.Header(), lostEventsMessage))
 	}
 	l.unsynced += uint64(len(records))
-	sync := settings.SyncEvery > 0 && l.unsynced >= settings.SyncEvery
+	sync := l.files.PromiseSyncs(settings.SyncEvery == 1) || settings.SyncEvery > 0 && l.unsynced >= settings.SyncEvery
 	for _, last := range [...]bool{false, true} {
 		for _, r := range records {
 			if r.Atomic() != last || err != nil {

@@ -52,9 +52,9 @@ func (l *Log) recover() (crashed disk.LogPosition, incident string, err error) {
 		return crashed, "", err
 	}
 	known := path.Base(stored.File) == last.Name
-	committed := uint64(last.Size)
+	committed, proven := uint64(last.Size), uint64(0)
 	if known {
-		committed = stored.Offset
+		committed, proven = stored.Offset, stored.Offset
 	}
 	scan, err := scanTail(r, committed, len(intents) > 0)
 	if err != nil {
@@ -74,7 +74,7 @@ func (l *Log) recover() (crashed disk.LogPosition, incident string, err error) {
 		l.options.Warn(incident + "; slaves will stop and need a new copy. sync_binlog=1 and innodb_flush_log_at_trx_commit=1 prevent this")
 	}
 	if !truncated { // otherwise the checksums remain as evidence until the incident is written
-		err = l.files.EndChecksumsAt(last.Name, scan.keep)
+		err = l.files.EndChecksumsAt(last.Name, scan.keep, proven)
 	}
 	if err == nil && scan.keep < uint64(last.Size) {
 		l.options.Warn(fmt.Sprintf("crash recovery cuts the binary log %s from %d to %d bytes, the end of its last committed group", last.Name, last.Size, scan.keep))
@@ -91,7 +91,7 @@ func (l *Log) closeRecovered(at disk.LogPosition) error {
 	}
 	size, err := f.Size()
 	if err == nil {
-		err = errors.Join(l.files.EndChecksumsAt(at.File, at.Offset), l.files.EndChecksumsAt(at.File, uint64(size)), clearInUse(f))
+		err = errors.Join(l.files.EndChecksumsAt(at.File, at.Offset, 0), l.files.EndChecksumsAt(at.File, uint64(size), 0), clearInUse(f))
 	}
 	return errors.Join(err, f.Close())
 }

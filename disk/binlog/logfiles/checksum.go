@@ -18,6 +18,7 @@ const (
 	recordSize      = 8 + 8 + 4 + 4
 	irreversibleBit = 1 << 63 // in a record's end
 	holeBit         = 1 << 62 // also there
+	syncedBit       = 1 << 61 // also there
 	sectorSize      = 512
 
 	// The in-use flag is cleared when a file is closed, so checksums treat it as zero.
@@ -42,6 +43,7 @@ type record struct {
 	sum          uint32
 	irreversible bool // see Set.MarkIrreversible
 	hole         bool // recovery computed the checksum, and the range may have lost a sector; see hasHole
+	synced       bool // see Set.PromiseSyncs
 }
 
 // hasHole reports whether a range of a log overlaps a sector that has only zeros. A power failure leaves such sectors if
@@ -95,6 +97,9 @@ func (r *record) encode(b *[recordSize]byte) {
 	if r.hole {
 		end |= holeBit
 	}
+	if r.synced {
+		end |= syncedBit
+	}
 	binary.LittleEndian.PutUint64(b[0:], uint64(r.start))
 	binary.LittleEndian.PutUint64(b[8:], end)
 	binary.LittleEndian.PutUint32(b[16:], r.sum)
@@ -107,7 +112,8 @@ func parseRecord(b []byte) record {
 		return record{}
 	}
 	end := binary.LittleEndian.Uint64(b[8:])
-	r := record{int64(binary.LittleEndian.Uint64(b)), int64(end &^ (irreversibleBit | holeBit)), binary.LittleEndian.Uint32(b[16:]), end&irreversibleBit != 0, end&holeBit != 0}
+	r := record{int64(binary.LittleEndian.Uint64(b)), int64(end &^ (irreversibleBit | holeBit | syncedBit)), binary.LittleEndian.Uint32(b[16:]),
+		end&irreversibleBit != 0, end&holeBit != 0, end&syncedBit != 0}
 	if r.start < 0 || r.start > r.end {
 		return record{}
 	}
@@ -131,6 +137,7 @@ type Verifier struct {
 
 	next    int   // the record that Verify examines next
 	reached int64 // Verify has nothing to do before this offset
+	unsure  int64 // the end of the last skipped range that may have lost a sector
 }
 
 // OpenVerifier opens a log file and its checksums, which may be missing.
@@ -231,7 +238,11 @@ func (v *Verifier) Verify(start, end uint64) error {
 	}
 	for v.reached < int64(end) && v.next < v.count {
 		r := v.record(v.next)
-		v.Skipped = v.Skipped || r.start > max(v.reached, int64(start))
+		if r.start > max(v.reached, int64(start)) {
+			if v.Skipped = true; !r.synced {
+				v.unsure = r.start
+			}
+		}
 		if r.start >= int64(end) {
 			v.reached = r.start
 		} else if v.next++; r.end > int64(start) {
@@ -246,10 +257,10 @@ func (v *Verifier) Verify(start, end uint64) error {
 	return v.failed
 }
 
-// FindHole checks a range whose records are missing from an existing checksum file, as after a crash. It returns
-// ErrChecksum if the range may have lost a sector.
+// FindHole follows Verify for the same range. It returns ErrChecksum if the range's records are missing from an existing
+// checksum file, as after a crash, and the range may have lost a sector.
 func (v *Verifier) FindHole(start, end uint64) error {
-	if v.sums == nil {
+	if v.sums == nil || int64(start) >= v.unsure && int64(end) <= v.end {
 		return nil
 	}
 	found, err := hasHole(v.log, int64(start), int64(end))

@@ -107,6 +107,56 @@ func TestChecksumsAfterAPowerFailure(t *testing.T) {
 	}
 }
 
+func TestZerosAreDataIfTheyWereSynced(t *testing.T) {
+	for _, c := range []struct {
+		promises          []bool
+		committed, intact bool
+	}{
+		{[]bool{false, true, true}, true, true},
+		{[]bool{true, true}, false, false},
+		{[]bool{true, false, false}, true, false},
+	} {
+		folder := diotest.New()
+		s := newSet(t, folder, "head")
+		for i, always := range c.promises {
+			if mustSync := s.PromiseSyncs(always); mustSync != (always || i > 0 && c.promises[i-1]) {
+				t.Errorf("%v: commit %d: mustSync is %v", c, i, mustSync)
+			}
+			commit(t, s, string(make([]byte, 2*sectorSize)))
+		}
+		must(t, s.Sync())
+		end, committed := s.End().Offset, uint64(0)
+		if c.committed {
+			committed = end
+		}
+		s = newSet(t, folder.Crash(diotest.Tears(1)[0])) // it loses all unsynced writes
+		must(t, s.EndChecksumsAt(firstFile, end, committed))
+		if err := verifyFrom(t, s, 0); (err == nil) != c.intact {
+			t.Errorf("%v: %v", c, err)
+		}
+	}
+}
+
+func TestOnlyZerosWithoutAChecksumAreHoles(t *testing.T) {
+	for _, synced := range []bool{false, true} {
+		folder := diotest.New()
+		s := newSet(t, folder, "head")
+		ends := []uint64{s.End().Offset}
+		for range 2 {
+			s.PromiseSyncs(synced)
+			commit(t, s, string(make([]byte, 2*sectorSize)))
+			ends = append(ends, s.End().Offset)
+		}
+		flip(t, folder, ChecksumPath(firstFile), recordSize, 1)
+		v, err := s.NewVerifier(firstFile)
+		must(t, err, v.Verify(ends[0], ends[1]))
+		if err := v.FindHole(ends[0], ends[1]); (err == nil) != synced {
+			t.Errorf("synced is %v: %v", synced, err)
+		}
+		must(t, v.Verify(ends[1], ends[2]), v.FindHole(ends[1], ends[2]))
+	}
+}
+
 func TestChecksumsOfAReplacedFileAreIgnored(t *testing.T) {
 	folder := diotest.New()
 	s := newSet(t, folder, "head")

@@ -17,6 +17,7 @@ type checksumWriter struct {
 	size      int64
 	written   record // the bytes after the last stored record
 	published record // the published part of `written`; empty unless a record could not be stored
+	promised  bool   // a crash may leave a last record that has record.synced
 	buffer    [recordSize]byte
 }
 
@@ -30,7 +31,12 @@ func (w *checksumWriter) add(events []byte) {
 func (w *checksumWriter) publish() (err error) {
 	if w.written.end > w.written.start {
 		w.written.encode(&w.buffer)
-		if _, err = w.file.WriteAt(w.buffer[:], w.size); err == nil {
+		_, err = w.file.WriteAt(w.buffer[:], w.size)
+		if w.written.synced != w.promised {
+			durable := err == nil && w.file.Sync() == nil
+			w.promised = w.written.synced || !durable
+		}
+		if err == nil {
 			w.size, w.written = w.size+recordSize, record{start: w.written.end, end: w.written.end}
 		}
 	}
@@ -61,6 +67,14 @@ func (w *checksumWriter) close() {
 // MarkIrreversible notes that the unpublished events have changes that crash recovery cannot undo.
 func (s *Set) MarkIrreversible() { s.sums.written.irreversible = true }
 
+// PromiseSyncs declares whether the caller syncs the unpublished events, and all later ones, before their commit.
+// Recovery then knows that zeros in committed events are data. PromiseSyncs reports whether the unpublished events must
+// be synced: an earlier promise holds until its end is durable.
+func (s *Set) PromiseSyncs(always bool) (mustSync bool) {
+	s.sums.written.synced = always
+	return always || s.sums.promised
+}
+
 // createChecksums starts the checksums of a log file that is about to be created with some content.
 func (s *Set) createChecksums(file string, content []byte) (w checksumWriter, err error) {
 	if !s.options.Checksums {
@@ -78,15 +92,16 @@ func (s *Set) createChecksums(file string, content []byte) (w checksumWriter, er
 }
 
 // EndChecksumsAt makes the checksums of a recovered file end at an offset. It must be called before the events after
-// that offset are overwritten. Checksums that the crash has lost are computed from the file.
-func (s *Set) EndChecksumsAt(name string, offset uint64) error {
-	w, err := s.resumeChecksums(name, int64(offset), false)
+// that offset are overwritten. Checksums that the crash has lost are computed from the file. The events before
+// the offset `committed` are known to be committed.
+func (s *Set) EndChecksumsAt(name string, offset, committed uint64) error {
+	w, err := s.resumeChecksums(name, int64(offset), int64(committed), 0)
 	w.close()
 	return err
 }
 
-// resumeChecksums continues the checksums at an offset. synced means that the log is known to be durable up to there.
-func (s *Set) resumeChecksums(name string, end int64, synced bool) (w checksumWriter, err error) {
+// resumeChecksums continues the checksums at an offset. The log is known to be durable before the offset `synced`.
+func (s *Set) resumeChecksums(name string, end, committed, synced int64) (w checksumWriter, err error) {
 	folder, name, err := s.locateIndexed(name)
 	if err != nil || !s.options.Checksums {
 		return w, err
@@ -98,6 +113,9 @@ func (s *Set) resumeChecksums(name string, end int64, synced bool) (w checksumWr
 	defer v.Close()
 	if v.dropAfter(end); v.failed != nil {
 		return w, v.failed
+	}
+	if v.record(v.count - 1).synced {
+		synced = max(synced, committed)
 	}
 	f, err := folder.Open(ChecksumPath(name), dio.Create)
 	if err != nil {
@@ -114,8 +132,8 @@ func (s *Set) resumeChecksums(name string, end int64, synced bool) (w checksumWr
 		if w.written.end == 0 { // a short first record identifies the file even if the rest is damaged
 			next = int64(FirstOffset + headerSize)
 		}
-		if err = w.written.readTo(min(next, end), v.in); err == nil && !synced && v.sums != nil {
-			w.written.hole, err = hasHole(v.log, w.written.start, w.written.end)
+		if err = w.written.readTo(min(next, end), v.in); err == nil && w.written.end > synced && v.sums != nil {
+			w.written.hole, err = hasHole(v.log, max(w.written.start, synced), w.written.end)
 		}
 		if err == nil {
 			w.publish() // a full disk must not prevent the start

@@ -16,10 +16,11 @@
 //	start offset 8 | end offset 8 | CRC-32C of that range 4 | CRC-32C of the record 4
 //
 // The end offset's top bit is set by MarkIrreversible. Recovery sets the next bit if it has computed a lost checksum over
-// a sector of zeros, which the crash may have left unwritten. A Verifier reports such a range as damaged.
+// a sector of zeros, which the crash may have left unwritten. A Verifier reports such a range as damaged. The third
+// bit is set by PromiseSyncs.
 //
-// Records are synced only when the file ends, and other servers write none. A missing or damaged record therefore
-// means only that its range cannot be verified. A Verifier checks ranges; a Reader does not.
+// Records are synced only when that bit changes or the file ends, and other servers write none. A missing or damaged
+// record therefore means only that its range cannot be verified. A Verifier checks ranges; a Reader does not.
 //
 // # Types
 //

@@ -39,7 +39,7 @@ func (s *Set) Resume(at disk.LogPosition) error {
 	}
 	if err == nil {
 		s.Close()
-		s.sums, err = s.resumeChecksums(at.File, int64(at.Offset), true)
+		s.sums, err = s.resumeChecksums(at.File, int64(at.Offset), 0, int64(at.Offset))
 	}
 	if err != nil {
 		return errors.Join(err, f.Close())
