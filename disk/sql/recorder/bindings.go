@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/internal/varbin"
 )
 
-// The logged text has literals in place of parameters and local variables. A literal does not always behave like the
+// The logged text has literals in place of parameters, variables and arguments. A literal may not behave like the
 // value that it replaces: a DATE plus 0 is 20200102, but '2020-01-02' plus 0 is 2020. Such a statement is preceded by a
 // user variable event with the typed values, which a restore uses instead of the literals. Slaves ignore the event.
 //
@@ -40,17 +40,26 @@ type Bindings struct {
 func (s *Statement) bind(name string, v *values.Value, t *values.Type) *Binding {
 	_, creates := s.Tree.(*ast.CreateTable) // the new columns take the types of their values
 	switch {
-	case t == nil && (creates || v.IsTemporal()):
+	case t == nil && (creates || v.IsTemporal() || readsAsSigned(v)):
 		return &Binding{Value: *v}
-	case t != nil && (creates || v.IsNull() || t.Column == disk.TypeBit || !hasLiteral(t)):
+	case t != nil && (creates || v.IsNull() || readsAsSigned(v) || t.Column == disk.TypeBit || t.Column == disk.TypeString && t.Collation == collation.Binary || !hasLiteral(t)):
 		return &Binding{name, *v, *t}
 	}
 	return nil
 }
 
+// readsAsSigned reports whether a value's literal may be parsed as a signed integer although the value is not one.
+func readsAsSigned(v *values.Value) bool {
+	return v.Kind == values.Uint || v.Kind == values.DecimalKind && v.Decimal().Scale == 0
+}
+
+// convertsLikeLiteral reports whether a function's parameter gets the same value from an argument and from its literal.
+func convertsLikeLiteral(v *values.Value, t *values.Type) bool {
+	return v.IsNull() || hasLiteral(t) && !v.IsTemporal() && !v.IsEnum() // a hexadecimal literal is also a number, like an ENUM
+}
+
 // appendBindings appends the event for the edits that applyEdits has made to a text, if a restore needs it.
-func appendBindings(dst []byte, h binlog.Header, s *Statement, text []byte, edits []edit) []byte {
-	keepsFractions := s.Locals != nil && s.Locals.KeepsFractions()
+func appendBindings(dst []byte, h binlog.Header, keepsFractions bool, text []byte, edits []edit) []byte {
 	if !keepsFractions && !slices.ContainsFunc(edits, func(e edit) bool { return e.binding != nil }) {
 		return dst
 	}

@@ -20,6 +20,11 @@ func TestReplayStoresTheSameRows(t *testing.T) {
 		call := "; CALL p(" + value + ")"
 		return "CREATE PROCEDURE p(x " + declaration + ") INSERT INTO t VALUES (4, " + use + ")" + call + "; SET binlog_format = MIXED" + call
 	}
+	passed := func(declaration, value string) string {
+		call := "; DO f(4, " + value + ", " + value + ")"
+		return "CREATE FUNCTION f(n INT, x " + declaration + ", y TEXT) RETURNS INT DETERMINISTIC BEGIN INSERT INTO t VALUES (n, CONCAT(x, y)); RETURN 1; END" +
+			call + "; SET binlog_format = MIXED" + call
+	}
 	for name, statements := range map[string]string{
 		"collation of a variable": "CREATE PROCEDURE p(s CHAR(1) CHARSET utf8) DELETE FROM t WHERE v = s; CALL p('a')",
 		"strings in LIMIT":        "PREPARE s FROM 'INSERT INTO t SELECT n, ? FROM t ORDER BY n LIMIT ?, ?'; SET @v = 'x', @n = '1'; EXECUTE s USING @v, @n, @n",
@@ -41,6 +46,13 @@ func TestReplayStoresTheSameRows(t *testing.T) {
 		"FLOAT variable":          typed("FLOAT", "1.1", "CONCAT(x)"),
 		"ZEROFILL variable":       typed("INT ZEROFILL", "1", "CONCAT(x)"),
 		"JSON variable":           typed("JSON", "'{}'", "JSON_ARRAY(x)"),
+		"whole DECIMAL variable":  typed("DECIMAL", "5", "ROUND(x, 1)"),
+		"UNSIGNED variable":       typed("BIGINT UNSIGNED", "5", "x + 9223372036854775807"),
+		"BINARY variable":         typed("BINARY(3)", "'a'", "JSON_ARRAY(x)"),
+		"UNSIGNED parameter":      "PREPARE s FROM 'INSERT INTO t VALUES (4, ? + 9223372036854775807)'; SET @v = CAST(5 AS UNSIGNED); EXECUTE s USING @v",
+		"hexadecimal argument":    passed("INT", "0x41"),
+		"ENUM argument":           "CREATE TABLE u (n INT, e ENUM('b', 'a')); INSERT INTO u VALUES (1, 'a'); " + passed("INT", "(SELECT e FROM u)"),
+		"TIME argument":           passed("DATETIME", "CAST('-1:02:03' AS TIME)"),
 		"NULL variable":           typed("CHAR(2)", "NULL", "IFNULL(x, 10) < '9'"),
 		"BIT variable":            typed("BIT(8)", "65", "CONCAT(x)"),
 		"variable used twice":     typed("TIME(3)", "'1:02:03.5'", "CONCAT(`x` + 0, /*!99999 x */ X + 1)"),

@@ -90,7 +90,7 @@ func (r *Recorder) Begin(s *Statement) error {
 	text, edits, err := r.findEdits(s, root)
 	u := &r.unit
 	u.query.Text = applyEdits(text, edits)
-	u.context = appendBindings(u.context, u.header, s, text, edits)
+	u.context = appendBindings(u.context, u.header, s.Locals != nil && s.Locals.KeepsFractions(), text, edits)
 	return err
 }
 
@@ -112,10 +112,18 @@ func (r *Recorder) CallFunction(schema, name string, args []values.Value, types 
 		r.readOnlyFunctions[use] = true
 		return call()
 	}
-	err := r.begin(root, nil, 0)
+	var more traits
+	for i := range args {
+		if !convertsLikeLiteral(&args[i], types[i]) {
+			more = needsRows
+		}
+	}
+	err := r.begin(root, nil, more)
 	if r.unit.function = true; err == nil {
-		if r.unit.text {
-			r.unit.query.Text = r.renderCall(schema, name, args, types)
+		if u := &r.unit; u.text {
+			text, edits := r.renderCall(schema, name, args, types)
+			u.query.Text = applyEdits(text, edits)
+			u.context = appendBindings(u.context, u.header, false, text, edits)
 		}
 		err = call()
 	}

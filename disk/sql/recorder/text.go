@@ -103,10 +103,13 @@ func (r *Recorder) findEdits(s *Statement, of *summary) (text []byte, edits []ed
 				literal = []byte{' '}
 			}
 			v := parameters[0]
+			var binding *Binding
 			if inLimit { // a parameter may have any type here, but a literal must be an unsigned integer
 				v = values.OfUint(v.Uint())
+			} else {
+				binding = s.bind("", &v, nil)
 			}
-			edits = append(edits, edit{from: from, to: to, with: r.appendParameter(literal, &v), binding: s.bind("", &v, nil)})
+			edits = append(edits, edit{from: from, to: to, with: r.appendParameter(literal, &v), binding: binding})
 			parameters = parameters[1:]
 		case kind == lexer.Delayed && delayed:
 			edits, delayed = append(edits, edit{from: from, to: to}), false
@@ -269,14 +272,22 @@ func (r *Recorder) localLiteral(name string, v *values.Value, t *values.Type, in
 	return append(r.appendTyped(literal, v, t), ')')
 }
 
-// renderCall returns the statement that calls a function with these arguments.
-func (r *Recorder) renderCall(schema, name string, args []values.Value, types []*values.Type) []byte {
-	text := r.toClient("SELECT " + frm.QuoteIdentifier(schema) + "." + frm.QuoteIdentifier(name) + "(")
+// renderCall returns the statement that calls a function with these arguments. An argument that needs a binding is a
+// variable in the text, and has an edit.
+func (r *Recorder) renderCall(schema, name string, args []values.Value, types []*values.Type) (text []byte, edits []edit) {
+	text = r.toClient("SELECT " + frm.QuoteIdentifier(schema) + "." + frm.QuoteIdentifier(name) + "(")
 	for i := range args {
 		if i > 0 {
 			text = append(text, ',')
 		}
-		text = r.appendTyped(text, &args[i], types[i])
+		v, t := &args[i], types[i]
+		if convertsLikeLiteral(v, t) {
+			text = r.appendTyped(text, v, t)
+			continue
+		}
+		b := &Binding{"argument" + strconv.Itoa(i), *v, *t}
+		edits = append(edits, edit{from: len(text), to: len(text) + len(b.Name), with: r.appendTyped(nil, v, t), binding: b})
+		text = append(text, b.Name...)
 	}
-	return append(text, ')')
+	return append(text, ')'), edits
 }
