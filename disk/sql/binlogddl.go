@@ -40,7 +40,7 @@ type loggedDDL struct {
 
 // execDefinition is execDDL with the binary log, if there is one.
 func (s *Session) execDefinition(statement ast.Statement, parameters []values.Value, out Output) error {
-	if s.server.replica == nil || s.client.internal {
+	if !s.schemaChange().followsClusterRules() || s.client.internal {
 		return s.execAndLogDDL(statement, parameters, out)
 	}
 	if s.replica != nil && s.binlog != nil {

@@ -137,7 +137,7 @@ func (s *Server) NewReplayer(o ReplayOptions) (_ *Replayer, err error) {
 			h.unknown[t.Path] = true
 		}
 	}
-	h.sortsCopies, h.replay = o.Replica, h
+	h.replay = h
 	h.variables.BinaryLog, h.variables.MaxHeapTableSize = false, math.MaxInt64
 	h.applier = applier.New(h, applier.Options{RowOptions: applier.RowOptions{Variables: s.variables, FoldNames: s.options.FoldNames},
 		OrderDependent: func(q *applier.Statement) { o.OrderDependent(q.Text) }})

@@ -22,6 +22,12 @@ import (
 
 // These hooks ensure that DDL produces the same table on all replicas.
 
+// followsClusterRules reports whether the session runs in a cluster, or replays a cluster's log for a restore.
+func (s schemaChange) followsClusterRules() bool {
+	r := s.client.replicator
+	return s.server.replica != nil || r != nil && r.replay != nil && r.replay.options.Replica
+}
+
 func isMemoryTable(t *disk.Table) bool { return t.RowEngine() == disk.Memory }
 
 // isReplicatedTable reports whether all replicas have a table's rows. That includes MyISAM, which the system tables
@@ -94,7 +100,7 @@ func (s schemaChange) withReplicatedEngine(statement ast.Statement, run func(ast
 
 // replicaLike is withReplicatedEngine for the definition that CREATE TABLE … LIKE has copied.
 func (s schemaChange) replicaLike(t *disk.Table, temporary bool) (err error) {
-	if s.server.replica != nil && !temporary {
+	if s.followsClusterRules() && !temporary {
 		t.Engine, err = s.replicaEngine(t.Engine, t.Schema, t.Name)
 	}
 	return err
@@ -308,11 +314,10 @@ func (s schemaChange) pinAlter(details *disk.Details) {
 // key in different orders. Without a fixed order they would assign different AUTO_INCREMENT values, or keep different
 // duplicates.
 func (s schemaChange) replicaCopyOrder(source *planner.Source, d *ddl.Builder, ordered []ast.OrderItem, ignore bool) ([]ast.OrderItem, error) {
-	replays := s.client.replicator != nil && s.client.replicator.sortsCopies
-	if s.server.replica == nil && !replays || s.isTemporary(source.Schema, source.Name) {
+	if !s.followsClusterRules() || s.isTemporary(source.Schema, source.Name) {
 		return ordered, nil
 	}
-	if !replays && !isReplicatedTable(source) && isReplicatedTable(&planner.Source{Schema: source.Schema, Name: source.Name, Table: &d.Table}) && source.Rows.Count() > 0 {
+	if s.server.replica != nil && !isReplicatedTable(source) && isReplicatedTable(&planner.Source{Schema: source.Schema, Name: source.Name, Table: &d.Table}) && source.Rows.Count() > 0 {
 		return nil, errno.New(errno.NotSupportedYet, "converting a table whose rows only the leader has; use CREATE TABLE ... SELECT")
 	}
 	numbers := slices.ContainsFunc(d.Table.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })

@@ -55,8 +55,7 @@ type replicator struct {
 	clientAsked, clientID uint16
 	schemaCollations      map[string]uint16
 
-	replaysRC1  bool // it replays a statement that followed the rules of release 1.0.0-rc1
-	sortsCopies bool // it replays a cluster's log, so ALTER TABLE must copy rows in replicaCopyOrder
+	replaysRC1 bool // it replays a statement that followed the rules of release 1.0.0-rc1
 
 	replay *replayHost // nil outside a restore
 }

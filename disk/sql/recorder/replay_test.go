@@ -126,6 +126,29 @@ func TestDefinitionsLogOnlyTheVariablesThatTheyUse(t *testing.T) {
 	}
 }
 
+func TestReplayOfAClusterSubstitutesInnoDB(t *testing.T) {
+	s := start(t, diotest.New())
+	c := connect(t, s.Server, "test")
+	must(t, c, "CREATE TABLE model (n INT) ENGINE MyISAM")
+	replayer, err := s.NewReplayer(sql.ReplayOptions{Settings: s.ReplaySettings(), Replica: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := binlog.Header{ServerID: 1, Flags: binlog.FlagNewRules}
+	err = replayer.Apply(s.BinaryLog().FileHead(false))
+	for _, text := range []string{"CREATE TABLE a (n INT) ENGINE MyISAM", "CREATE TABLE b LIKE model", "CREATE TABLE c (n INT)", "ALTER TABLE c ENGINE ARCHIVE"} {
+		err = errors.Join(err, replayer.Apply(binlog.AppendQuery(nil, h, &binlog.Query{Schema: "test", Text: []byte(text)})))
+	}
+	if err = errors.Join(err, replayer.Close()); err != nil {
+		t.Fatal(err)
+	}
+	for _, table := range []string{"a", "b", "c"} {
+		if have := sqltest.Run(c, "SHOW CREATE TABLE "+table); !strings.Contains(have, "ENGINE=InnoDB") {
+			t.Error(have)
+		}
+	}
+}
+
 func TestDefinitionsOfRC1KeepTheirResults(t *testing.T) {
 	old, current := sql.ReplaySettings{DefaultEngine: "InnoDB"}, sql.ReplaySettings{DefaultEngine: "InnoDB", Complete: true}
 	for name, o := range map[string]sql.ReplayOptions{
