@@ -145,11 +145,13 @@ func (m *mtr) splitToFit(t *btree, no uint32, p []byte, need int) error {
 	if err != nil || len(records) <= least {
 		return errors.Join(disk.ErrRowTooLong, err)
 	}
-	key, err := t.firstKey(p)
-	if err != nil {
-		return err
+	var key [][]byte // none for the first page of a level, since the key of a minimum record may lead to any page
+	if page.Prev(p) != page.None {
+		if key, err = t.firstKey(p); err != nil {
+			return err
+		}
 	}
-	path, err := m.descend(t, key, true)
+	path, err := m.descend(t, key, key != nil)
 	if err != nil || len(path) <= level || path[len(path)-1-level] != no {
 		return errors.Join(ErrCorruptIndex, err)
 	}
