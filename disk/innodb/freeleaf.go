@@ -76,18 +76,17 @@ func (t *btree) findNodePointer(p []byte, child uint32) (at int, records []page.
 }
 
 // restorePosition searches for the cursor's last key again after leaves were freed, because the old next page may
-// have been reused.
+// have been reused. If the whole leaf precedes the range, it searches for the lower bound instead.
 func (c *cursor) restorePosition(last int) error {
 	if _, _, err := c.keyLayout.Parse(c.page.Data, last, c.compact, c.record, nil); err != nil {
 		return c.pageError(c.page.No, err)
 	}
-	key := mvcc.Clone(c.record)
-	c.releasePage()
-	c.freedLeaves = c.space.FreedLeaves.Load()
-	c.low, c.lowOpen = key, true
-	var err error
-	if c.page, err = c.seek(key, c.record); err == nil {
-		err = c.seekInLeaf()
+	if len(c.low) == 0 {
+		c.low, c.lowOpen = c.owner.low, c.owner.lowOpen
 	}
-	return err
+	if order := c.compareKey(c.record, c.low); len(c.low) == 0 || order > 0 || order == 0 && !c.lowOpen {
+		c.low, c.lowOpen = mvcc.Clone(c.record), true
+	}
+	c.releasePage()
+	return c.begin()
 }

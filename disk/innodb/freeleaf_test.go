@@ -113,3 +113,37 @@ func TestServerAfterDiscard(t *testing.T) {
 		t.Errorf("the server's log contains\n%s", s.Log())
 	}
 }
+
+// A seek may end in the leaf before the range. The lower bound must still apply if a leaf is freed before the first read.
+func TestLowerBoundSurvivesFreedLeaf(t *testing.T) {
+	const first, end, step = 100, 1000, 3
+	g := newRig(t)
+	x := g.begin(disk.ReadCommitted)
+	for id := first; id <= end; id += step {
+		x.insert(id, id, paddedValue(id))
+	}
+	x.commit()
+	reader := g.begin(disk.ReadCommitted)
+	open := func(id int, isOpen bool, lock disk.LockMode) disk.Cursor {
+		c, err := reader.Scan(g.r, &disk.Scan{Index: 0, Low: [][]byte{integer(id)}, LowOpen: isOpen}, lock)
+		reader.must(err)
+		return c
+	}
+	for id := first; id < end; id += step {
+		byFirstRow := map[int]disk.Cursor{id: open(id, false, disk.LockShared), id + step: open(id, true, disk.LockNone)}
+		x = g.begin(disk.ReadCommitted)
+		x.insert(id-2, 0, paddedValue(id-2))
+		x.insert(id-1, 0, paddedValue(id-1))
+		x.commit()
+		g.r.(*openTable).space.FreedLeaves.Add(1)
+		for want, c := range byFirstRow {
+			row, err := c.Next()
+			reader.must(err)
+			if have := int(disk.FormIndex.Int(row.Values[0])); have != want {
+				t.Errorf("a scan from %d begins at %d, want %d", id, have, want)
+			}
+			c.Close()
+		}
+	}
+	reader.commit()
+}
