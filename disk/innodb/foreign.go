@@ -188,20 +188,50 @@ func columnsOf(values [][]byte, columns []int) (picked [][]byte) {
 	return picked
 }
 
-// scanMatching scans the rows whose columns equal the given values.
+// scanMatching scans the rows whose columns equal the given values. A shared scan of a secondary index reads no
+// column, so that it locks only the entries and not their rows.
 func (t *Transaction) scanMatching(r *openTable, columns []int, values [][]byte, lock disk.LockMode) (disk.Cursor, error) {
 	index, order := r.indexOn(columns)
 	if index < 0 {
 		return nil, fmt.Errorf("%s: %w: it has no key on those columns", r.table, disk.ErrForeignKey)
 	}
 	key := columnsOf(values, order)
-	return t.Scan(r, &disk.Scan{Index: index, Low: key, High: key}, lock)
+	s := &disk.Scan{Index: index, Low: key, High: key}
+	if lock == disk.LockShared && !r.indexes[index].clustered {
+		s.Columns = make([]bool, len(r.table.Columns))
+	}
+	return t.Scan(r, s, lock)
 }
 
 // checkReferences verifies that the parent rows of a new or changed row exist. `old` holds the row's previous values,
 // or is nil for an insert.
 func (t *Transaction) checkReferences(ts *tableState, old, now [][]byte) error {
 	return t.followKeys(func(all *foreignKeyMap) error { return t.checkParents(all, ts, old, now) })
+}
+
+// tryReferences is like checkReferences, but returns mvcc.ErrWouldWait if a parent is locked.
+func (t *Transaction) tryReferences(ts *tableState, old, now [][]byte) error {
+	t.NoWait = true
+	err := t.followKeys(func(all *foreignKeyMap) error { return t.checkParents(all, ts, old, now) })
+	t.NoWait = false
+	return err
+}
+
+// redoAfterParents undoes the change of a child row, waits for the locks on its parents, and calls `redo` to make the
+// change again. A transaction that has locked a parent often locks its children next, and would deadlock with a child
+// that stayed in the indexes while it waits.
+func (t *Transaction) redoAfterParents(ts *tableState, began disk.Savepoint, old, now [][]byte, redo func() error) error {
+	err := t.Undo(began)
+	if err == nil {
+		err = t.checkReferences(ts, old, now)
+	}
+	if _, missing := errors.AsType[*disk.ForeignKeyError](err); err == nil || missing { // the row may be its own parent
+		err = redo()
+	}
+	if err != nil {
+		return err
+	}
+	return t.checkReferences(ts, old, now)
 }
 
 func (t *Transaction) checkParents(all *foreignKeyMap, ts *tableState, old, now [][]byte) error {

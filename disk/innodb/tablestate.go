@@ -18,13 +18,14 @@ type tableState struct {
 	*openTable
 	mvcc.TableVersions
 	builds
-	indexStates   []*indexState  // the clustered index first
-	fieldOf       []int          // by column: the field of the clustered index with its whole value
-	indexedFields []indexedField // the clustered index's fields for the columns that are in any index
-	probe         storedVersion  // for lookups under the exclusive latch
-	counter       autoIncrement
-	dropped       bool        // its rows are gone; guarded by store.writing
-	evicted       atomic.Bool // the engine has dropped this state, so a foreign key lookup must get a new one
+	indexStates    []*indexState  // the clustered index first
+	fieldOf        []int          // by column: the field of the clustered index with its whole value
+	indexedFields  []indexedField // the clustered index's fields for the columns that are in any index
+	hasCollatedKey bool           // different bytes can be equal in one of the indexed columns
+	probe          storedVersion  // for lookups under the exclusive latch
+	counter        autoIncrement
+	dropped        bool        // its rows are gone; guarded by store.writing
+	evicted        atomic.Bool // the engine has dropped this state, so a foreign key lookup must get a new one
 }
 
 // An indexState is an index together with its row versions and locks.
@@ -54,6 +55,7 @@ func newTableState(r *openTable) *tableState {
 		}
 		if length := ts.indexedLength(f.column); f.prefix == 0 && length > 0 {
 			ts.indexedFields = append(ts.indexedFields, indexedField{i, length})
+			ts.hasCollatedKey = ts.hasCollatedKey || f.column >= 0 && !sortsByBytes(&r.table.Columns[f.column])
 		}
 	}
 	return ts

@@ -111,7 +111,16 @@ func (t *Transaction) Insert(opened disk.OpenTable, values [][]byte) error {
 	at := t.Savepoint()
 	if err = t.insert(ts, row); err == nil {
 		ts.noteChange(nil, row.values, row.id)
-		err = t.finishChange(ts, at, t.checkReferences(ts, nil, row.values))
+		if err = t.tryReferences(ts, nil, row.values); err == mvcc.ErrWouldWait {
+			err = t.redoAfterParents(ts, at, nil, row.values, func() error {
+				err := t.insert(ts, row)
+				if err == nil {
+					ts.noteChange(nil, row.values, row.id)
+				}
+				return err
+			})
+		}
+		err = t.finishChange(ts, at, err)
 	}
 	return err
 }
@@ -226,7 +235,10 @@ func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]by
 		if ts.changesPrimaryKey(old, now.values) { // InnoDB inserts the row again, and so checks all its parents
 			checked = nil
 		}
-		if err = t.checkReferences(ts, checked, now.values); err == nil {
+		if err = t.tryReferences(ts, checked, now.values); err == mvcc.ErrWouldWait {
+			err = t.redoAfterParents(ts, at, checked, now.values, func() error { return t.update(ts, row, now) })
+		}
+		if err == nil {
 			err = t.cascade(ts, old, now.values)
 		}
 		err = t.finishChange(ts, at, err)
@@ -267,6 +279,11 @@ func (t *Transaction) update(ts *tableState, row *disk.Row, now *rowImage) error
 	}
 	t.PinRow(c)
 	defer t.UnpinRow(c)
+	if ts.hasCollatedKey {
+		if err = t.lockRespelledEntries(ts, c, now.values); err != nil {
+			return err
+		}
+	}
 	if err = t.WaitForOldKeys(c, now.values); err != nil {
 		return err
 	}
@@ -280,6 +297,29 @@ func (t *Transaction) update(ts *tableState, row *disk.Row, now *rowImage) error
 		t.Trx.Undo(t.Changes() - 1)
 	}
 	return err
+}
+
+// lockRespelledEntries locks the secondary index entries in which a value changes to an equal one, such as 'a' to 'A'.
+// Both versions share such an entry, so the change does not lock it implicitly.
+func (t *Transaction) lockRespelledEntries(ts *tableState, c *mvcc.VersionChain, now [][]byte) (err error) {
+	old := c.Newest().Values
+	isRespelled := func(f field) bool {
+		at := f.column
+		return at >= 0 && old[at] != nil && now[at] != nil && !isSameValue(&ts.table.Columns[at], old[at], now[at]) && f.compare(old[at], now[at]) == 0
+	}
+	for _, o := range ts.indexStates[1:] {
+		if !slices.ContainsFunc(o.fields, isRespelled) {
+			continue
+		}
+		key := o.keyOf(ts.table, ts.makeRow(old, c.Key))
+		for free := false; !free; {
+			if free, err = t.WaitForRow(o.Index, key, nil, true); err != nil {
+				return err
+			}
+		}
+		t.LockRecord(o.Index, key, true)
+	}
+	return nil
 }
 
 // Delete removes a row that a scan returned.

@@ -584,3 +584,37 @@ func TestLongRecords(t *testing.T) {
 		t.Errorf("%d rows, %v", len(have), err)
 	}
 }
+
+// A writer must respect a lock on an old index entry that a reader took while the writer was waiting for another lock.
+func TestEntryLockedWhileWriterWaits(t *testing.T) {
+	lockEntry := func(p *player, index int, key []byte) {
+		c, err := p.Scan(p.g.r, &disk.Scan{Index: index, Low: [][]byte{key}, High: [][]byte{key}, Columns: make([]bool, 3)}, disk.LockShared)
+		p.must(err)
+		defer c.Close()
+		_, err = c.Next()
+		p.must(err)
+	}
+	for _, c := range []struct {
+		name  string
+		index int
+		key   []byte
+		newK  int
+	}{{"an update waits for a gap", 1, integer(250), 250}, {"a delete waits for a later index", 2, []byte("v10"), -1}} {
+		synctest.Test(t, func(t *testing.T) {
+			g := newRig(t)
+			blocker, writer, reader := g.begin(disk.RepeatableRead), g.begin(disk.RepeatableRead), g.begin(disk.RepeatableRead)
+			lockEntry(blocker, c.index, c.key)
+			done := make(chan error, 1)
+			go func() { done <- writer.change(10, c.newK, "v10") }()
+			synctest.Wait()
+			lockEntry(reader, 1, integer(100))
+			blocker.commit()
+			if synctest.Wait(); len(done) > 0 {
+				t.Errorf("%s: it removed a locked entry", c.name)
+			}
+			reader.commit()
+			writer.must(<-done)
+			writer.commit()
+		})
+	}
+}

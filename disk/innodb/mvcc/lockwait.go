@@ -1,6 +1,7 @@
 package mvcc
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -197,6 +198,9 @@ func (t *Trx) checkInsert(r *TableVersions, c *Insertion) (order int, taken bool
 						eachBlocker: func(each func(*Trx) bool) bool { return t.eachGapBlocker(r, c, each) }})
 				}
 			}
+			if waited && err == nil && c.Old != nil && !c.published { // the old entries may have been locked during the wait
+				err = t.WaitForOldKeys(c.Old, c.Values)
+			}
 			if err != nil {
 				return i, false, err
 			}
@@ -214,7 +218,7 @@ func (t *Trx) checkDuplicate(x *Index, c *Insertion) (key [][]byte, waited bool,
 	if prefix == nil {
 		return nil, false, nil
 	}
-	by, found := x.findDuplicate(t, prefix, c.Old)
+	by, found := x.findDuplicate(t, prefix, c)
 	switch {
 	case by != nil:
 		if err = t.publishPartial(x.versions, c, x.at); err != nil {
@@ -222,7 +226,7 @@ func (t *Trx) checkDuplicate(x *Index, c *Insertion) (key [][]byte, waited bool,
 		}
 		return nil, true, t.waitForLock(&lockRequest{index: x, key: prefix, exclusive: c.Replacing, grant: func() { c.LockDuplicate(x.at, prefix) },
 			eachBlocker: func(each func(*Trx) bool) bool {
-				by, _ := x.findDuplicate(t, prefix, c.Old)
+				by, _ := x.findDuplicate(t, prefix, c)
 				return (by == nil || each(by)) && x.eachConflict(t, prefix, c.Replacing, each) // a committing transaction ends before it releases its locks
 			}})
 	case found != nil:
@@ -255,8 +259,14 @@ func (t *Trx) eachGapBlocker(r *TableVersions, c *Insertion, each func(*Trx) boo
 	return true
 }
 
+// ErrWouldWait means that a lock is not free, and Trx.NoWait is set.
+var ErrWouldWait = errors.New("the lock is held by another transaction")
+
 // waitForLock queues a request, resolves deadlocks, and sleeps until it is woken, times out or is killed.
 func (t *Trx) waitForLock(r *lockRequest) error {
+	if t.NoWait {
+		return ErrWouldWait
+	}
 	s := t.store
 	r.trx, r.ready, r.since = t, make(chan struct{}, 1), time.Now()
 	if t.request != nil {

@@ -13,7 +13,9 @@ type Trx struct {
 	Options disk.TransactionOptions
 	// Ended is the reason why the transaction has ended, or nil while it is active.
 	Ended error
-	Probe Probe // for searches by the transaction's own goroutine
+	// NoWait makes lock requests fail with ErrWouldWait instead of waiting.
+	NoWait bool
+	Probe  Probe // for searches by the transaction's own goroutine
 
 	// ID is the DB_TRX_ID of its records while it has changes in the pages, and otherwise 0.
 	ID uint64
@@ -185,7 +187,7 @@ func (t *Trx) WaitForOldKeys(r *VersionChain, values [][]byte) error {
 		if now, err := t.WaitForRow(o, s.key, nil, true); err != nil {
 			return err
 		} else if !now {
-			i-- // check the same row again
+			i = 0 // the earlier entries may have been locked during the wait
 		}
 	}
 	return nil

@@ -238,9 +238,10 @@ func (x *Index) implicitEntryHolder(of *Trx, key [][]byte) *Trx {
 	return x.StoredHolder(of, key)
 }
 
-// findDuplicate finds a changed row, other than `old`, whose key begins with `prefix`. If the answer depends on another
-// active transaction, it returns that transaction too.
-func (x *Index) findDuplicate(of *Trx, prefix [][]byte, old *VersionChain) (by *Trx, found *indexEntry) {
+// findDuplicate finds a changed row, other than c.Old, whose key begins with `prefix`. If the answer depends on another
+// active transaction, or the insertion needs a lock on a row that one has changed, it returns that transaction
+// instead.
+func (x *Index) findDuplicate(of *Trx, prefix [][]byte, c *Insertion) (by *Trx, found *indexEntry) {
 	if !x.versions.HasVersions() || x.endsBefore(prefix) {
 		return nil, nil
 	}
@@ -248,11 +249,13 @@ func (x *Index) findDuplicate(of *Trx, prefix [][]byte, old *VersionChain) (by *
 		if x.compare(s.key, prefix) != 0 {
 			return false
 		}
-		if s.row == old {
+		if s.row == c.Old {
 			return true
 		}
 		if now := s.row.newest; now.trx != nil && now.trx != of {
-			if some, _ := s.row.entryUse(x, s); some {
+			if some, all := s.row.entryUse(x, s); all && x.at > 0 && !c.Replacing {
+				found = s
+			} else if some {
 				by = now.trx
 			}
 		} else if !now.inPages && now.has(x, s) {
