@@ -67,7 +67,7 @@ func (w *Writer) assignAutoIncrement(row [][]byte) error {
 	if n = w.reserved.next; w.Log != nil {
 		w.Log.Generated(n)
 	}
-	if w.advanceAutoIncrement(); asked > 0 {
+	if w.advanceAutoIncrement(1); asked > 0 {
 		w.reserved.next = disk.NextAutoIncrement(asked, w.Variables.AutoIncrementOffset, w.Variables.AutoIncrementStep)
 	}
 	counter.AdvancePast(n)
@@ -147,16 +147,19 @@ func (w *Writer) countsPerGroup() bool {
 	return !slices.ContainsFunc(w.table.Indexes, func(x disk.Index) bool { return x.Parts[0].Column == w.autoColumn })
 }
 
-func (w *Writer) advanceAutoIncrement() {
-	w.reserved.next += w.Variables.AutoIncrementStep
-	w.reserved.left--
+// advanceAutoIncrement uses up some of the reserved values. A reservation ends where the series would overflow.
+func (w *Writer) advanceAutoIncrement(count uint64) {
+	r, distance := &w.reserved, count*w.Variables.AutoIncrementStep
+	if r.left -= count; r.next >= math.MaxUint64-distance {
+		r.left = 0
+	}
+	r.next += distance
 }
 
 // skipReserved discards the reserved values up to n, which a row has supplied explicitly.
 func (w *Writer) skipReserved(n uint64) {
 	if r, step := &w.reserved, w.Variables.AutoIncrementStep; r.left > 0 && r.next <= n {
-		skipped := min((n-r.next)/step, r.left-1) + 1
-		r.next, r.left = r.next+skipped*step, r.left-skipped
+		w.advanceAutoIncrement(min((n-r.next)/step, r.left-1) + 1)
 	}
 }
 

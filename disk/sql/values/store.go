@@ -286,7 +286,7 @@ const (
 )
 
 func toYear(v *Value, t *Type, c *disk.Column) (n int64, problem StoreWarning) {
-	short := c.Length != 4
+	short := c.Length != 4 || t.Column == disk.TypeYear && t.Length == 2 // 0 then means 2000
 	if v.Kind == String {
 		d, end, _ := ParseDecimal(v.text)
 		bits, _, over := d.ToInteger()

@@ -137,6 +137,8 @@ func toTime(v *Value, t *Type) (m Temporal, problem StoreWarning) {
 			code = errno.WarnDataOutOfRange
 		}
 		return Temporal{}, temporalWarning(code, "time", v, t)
+	case kind == DateTime && v.Kind != String && !v.IsTemporal() && (m.Month == 0 || m.Day == 0): // a large number, not a date
+		return Temporal{Hour: hoursMax, Minute: 59, Second: 59}, temporalWarning(errno.WarnDataOutOfRange, "time", v, t)
 	case flaw == TimeOutOfRange:
 		problem = temporalWarning(errno.WarnDataOutOfRange, "time", v, t)
 	case flaw == TimeTruncated:
