@@ -127,6 +127,9 @@ func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, ctx *e
 	if err != nil {
 		return err
 	}
+	if w.Ambiguous {
+		s.warn("Warning", errno.New(errno.AmbiguousFieldTerm))
+	}
 	if !plan.Selects[0].CalcFoundRows {
 		s.evalSession.FoundRows = ctx.SkippedRows + int64(rows)
 	}

@@ -12,6 +12,7 @@ import (
 // A Writer writes rows. Write errors are reported by Flush.
 type Writer struct {
 	*Format
+	Ambiguous bool // a value contains the first byte of a terminator, which could not be escaped
 	w         *bufio.Writer
 	multibyte *collation.Charset // of the current value; see multibyteCharset
 	raw       bool               // INTO DUMPFILE: no separators or escapes
@@ -93,8 +94,10 @@ func (w *Writer) writeField(text []byte, null, isText bool) {
 		case b >= 0x80 && w.multibyte != nil && w.multibyte.FirstLength(text[i:]) > 1:
 			charEnd = i + w.multibyte.FirstLength(text[i:])
 		case len(w.escape) == 0 || !w.needsEscape(b, enclosed):
-		case enclosed && b == w.quote[0] && bytes.IndexByte([]byte("0bnrtZN"), b) >= 0: // escaping this quote would form a different escape sequence
+		case enclosed && b == w.quote[0] && changesIfEscaped(b):
 			w.w.WriteByte(b)
+		case changesIfEscaped(b) && b != w.escape[0]:
+			w.Ambiguous = w.Ambiguous || !enclosed
 		default:
 			w.w.Write(w.escape)
 			if b == 0 {
@@ -107,6 +110,9 @@ func (w *Writer) writeField(text []byte, null, isText bool) {
 		w.w.Write(w.quote)
 	}
 }
+
+// changesIfEscaped reports whether a byte means another one after the escape character, as n does.
+func changesIfEscaped(b byte) bool { return bytes.IndexByte([]byte("0bnrtZN"), b) >= 0 }
 
 // needsEscape reports whether a byte would be misread without an escape.
 func (w *Writer) needsEscape(b byte, enclosed bool) bool {
