@@ -35,12 +35,28 @@ func toMySQL40(create []byte, heap bool) []byte {
 	return slices.Concat(create[:end], []byte(" TYPE="+engine), m[2], create[end+len(m[0]):])
 }
 
+// partitionOption matches an option of a partition, or captures quoted text, which could resemble one.
+var partitionOption = regexp.MustCompile(` (?:ENGINE|M(?:AX|IN)_ROWS|COMMENT|TABLESPACE|NODEGROUP|(?:DATA|INDEX) DIRECTORY) = (?:\w+|` +
+	stringPattern + `)|(` + stringPattern + "|`[^`]*`)")
+
+const stringPattern = `'(?:[^'\\]|\\.|'')*'`
+
+// removeTableOptions removes the options of a table and of its partitions. The partitioning itself is not an option.
+func removeTableOptions(create []byte) []byte {
+	var partitioning []byte
+	if at := bytes.LastIndex(create, []byte("\n/*!")); at >= 0 && bytes.HasSuffix(create, []byte("*/")) {
+		create, partitioning = create[:at], partitionOption.ReplaceAll(create[at:], []byte("$1"))
+	}
+	if end := bytes.LastIndex(create, []byte("\n)")); end >= 0 {
+		create = create[:end+len("\n)")]
+	}
+	return slices.Concat(create, partitioning)
+}
+
 // Restyle rewrites the output of SHOW CREATE TABLE in the given style.
 func Restyle(create []byte, s Style) []byte {
 	if s.NoTableOptions {
-		if end := bytes.LastIndex(create, []byte("\n)")); end >= 0 {
-			create = create[:end+len("\n)")]
-		}
+		create = removeTableOptions(create)
 	}
 	if s.MySQL40 {
 		create = toMySQL40(create, s.HeapName)
