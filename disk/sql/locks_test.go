@@ -189,3 +189,20 @@ func TestDerivedTableAfterLockWait(t *testing.T) {
 		}
 	})
 }
+
+// TestRollbackToSavepointKeepsTablesWithRowLocks checks that a table stays locked for as long as its rows do.
+func TestRollbackToSavepointKeepsTablesWithRowLocks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHouse(t)
+		a, b := h.guest("test"), h.guest("test")
+		a.run("CREATE TABLE t (a INT PRIMARY KEY) ENGINE=InnoDB", "")
+		b.run("SET lock_wait_timeout = 1", "")
+		for _, locking := range []string{"SELECT * FROM t WHERE a = 1 FOR UPDATE", "INSERT INTO t VALUES (1)", "DELETE FROM t"} {
+			for _, statement := range []string{"START TRANSACTION WITH CONSISTENT SNAPSHOT", "SAVEPOINT s", locking, "ROLLBACK TO s", "ROLLBACK TO s"} {
+				a.run(statement, "")
+			}
+			b.run("LOCK TABLES t WRITE", "ERROR Lock wait timeout")
+			a.run("COMMIT", "")
+		}
+	})
+}

@@ -87,7 +87,7 @@ const (
 // execCommitOrRollback executes COMMIT, ROLLBACK and ROLLBACK TO SAVEPOINT. With RELEASE the connection ends.
 func (s *Session) execCommitOrRollback(q *ast.EndTransaction) error {
 	if q.To != "" {
-		return s.txn.RollbackToSavepoint(q.To)
+		return s.rollbackToSavepoint(q.To)
 	}
 	if err := s.checkMayCommit(); err != nil {
 		return err
@@ -99,12 +99,24 @@ func (s *Session) execCommitOrRollback(q *ast.EndTransaction) error {
 	return nil
 }
 
+// rollbackToSavepoint also releases the tables that were first read after the savepoint, so that mysqldump
+// --single-transaction does not block DDL on the tables that it has finished. Row locks outlast the rollback, so the
+// tables stay locked if there may be any.
+func (s *Session) rollbackToSavepoint(name string) error {
+	count, onlyRead := s.txn.OnlyReadSince(name)
+	err := s.txn.RollbackToSavepoint(name)
+	if err == nil && onlyRead && s.locks.lockedTables == nil && !s.calls.inSubStatement() {
+		s.locks.releaseSince(count)
+	}
+	return err
+}
+
 // execSavepoint executes SAVEPOINT and RELEASE SAVEPOINT.
 func (s *Session) execSavepoint(q *ast.Savepoint) error {
 	if q.Release {
 		return s.txn.ReleaseSavepoint(q.Name)
 	}
-	return s.txn.SetSavepoint(q.Name, s.calls.inSubStatement())
+	return s.txn.SetSavepoint(q.Name, s.calls.inSubStatement(), len(s.locks.owner.TransactionLocks))
 }
 
 // execXA executes the XA statements.

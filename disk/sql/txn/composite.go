@@ -16,6 +16,7 @@ type composite struct {
 	onDisk       disk.Transaction
 	scratch      disk.Transaction // of a datadir.Scratch
 	diskWrites   int              // how many rows of the directory were written
+	lockingScans int              // how many scans of the session have locked rows
 	usedInnoDB   bool             // onDisk or scratch has used a transactional table
 	irreversible bool             // rows of a non-transactional table were written
 	memory       memory.Transaction
@@ -85,6 +86,9 @@ func (t *composite) Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (disk.
 	part, err := t.transactionFor(r)
 	if err != nil {
 		return nil, err
+	}
+	if l != disk.LockNone {
+		t.lockingScans++
 	}
 	return part.Scan(r, s, l)
 }

@@ -47,6 +47,8 @@ type savepoint struct {
 	name   string
 	at     disk.Savepoint
 	logged any // the Journal's state
+
+	tableLocks, diskWrites, lockingScans int // the counts when it was set
 }
 
 // New returns the Txn of a new session.
@@ -301,8 +303,9 @@ func (t *Txn) warnIfIncomplete(err error) error {
 	return err
 }
 
-// SetSavepoint implements SAVEPOINT. Under autocommit it has an effect only in a nested statement.
-func (t *Txn) SetSavepoint(name string, nested bool) (err error) {
+// SetSavepoint implements SAVEPOINT. Under autocommit it has an effect only in a nested statement. The parameter
+// `tableLocks` is the number of metadata locks that the transaction holds.
+func (t *Txn) SetSavepoint(name string, nested bool, tableLocks int) (err error) {
 	if t.autocommits() && !nested {
 		return nil
 	}
@@ -316,7 +319,7 @@ func (t *Txn) SetSavepoint(name string, nested bool) (err error) {
 		t.savepoints = slices.Delete(t.savepoints, i, i+1)
 	}
 	t.counters.Add(variables.HandlerSavepoint, 1)
-	t.savepoints = append(t.savepoints, savepoint{name, t.Savepoint(), logged})
+	t.savepoints = append(t.savepoints, savepoint{name, t.Savepoint(), logged, tableLocks, t.diskWrites, t.lockingScans})
 	return nil
 }
 
@@ -343,6 +346,17 @@ func (t *Txn) RollbackToSavepoint(name string) error {
 	t.counters.Add(variables.HandlerSavepointRollback, 1)
 	t.savepoints = t.savepoints[:i+1]
 	return t.warnIfIncomplete(t.rollbackTo(t.savepoints[i].at))
+}
+
+// OnlyReadSince reports whether the transaction has neither written nor locked a row since a savepoint. It also returns
+// the savepoint's number of metadata locks.
+func (t *Txn) OnlyReadSince(name string) (tableLocks int, ok bool) {
+	i, err := t.findSavepoint(name)
+	if err != nil || t.irreversible || t.Isolation() == disk.Serializable {
+		return 0, false
+	}
+	p := &t.savepoints[i]
+	return p.tableLocks, p.diskWrites == t.diskWrites && p.lockingScans == t.lockingScans
 }
 
 func (t *Txn) findSavepoint(name string) (int, error) {

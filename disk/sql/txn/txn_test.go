@@ -90,7 +90,7 @@ func TestAutocommit(t *testing.T) {
 func TestDeadlockKeepsTheTransactionOpen(t *testing.T) {
 	f := newFixture(nil)
 	f.Begin(false)
-	f.SetSavepoint("a", false)
+	f.SetSavepoint("a", false, 0)
 	f.WithSavepointLevel(func() error { return f.insert(disk.ErrDeadlock) })
 	f.expect(t, "begin(RR) rollback", true)
 	expectCode(t, f.RollbackToSavepoint("a"), errno.SpDoesNotExist)
@@ -101,7 +101,7 @@ func TestSavepoints(t *testing.T) {
 	f.Begin(false)
 	for _, name := range []string{"a", "b", "A", "c"} { // the savepoint "A" replaces the savepoint "a"
 		f.insert(nil)
-		f.SetSavepoint(name, false)
+		f.SetSavepoint(name, false, 0)
 	}
 	f.WithSavepointLevel(func() error {
 		expectCode(t, f.ReleaseSavepoint("b"), errno.SpDoesNotExist)
