@@ -790,6 +790,7 @@ func (s schemaChange) renameFiles(source *planner.Source, schema, name string) e
 		return err
 	}
 	s.server.tables.RenameMemoryTable(source.Table, &renamed)
+	s.server.tables.EvictMergeTablesOf(schema, name)                                 // they were opened without this table
 	if err := s.server.tables.Dir.SetTriggers(fileNameOf(source), nil); err != nil { // removes the .TRN file of each trigger
 		return err
 	}

@@ -72,6 +72,7 @@ type statement struct {
 	reads, previousReads eval.HandlerStats
 	scope                lockScope
 	tablesInUse          map[*planner.Source]bool // its functions and triggers may not change these
+	usesMergeTable       bool                     // different tables may therefore share rows
 	usedTable            bool                     // it names a table, and therefore clears the previous warnings
 	astReusable          bool                     // its AST may run again, so its plan is worth caching
 	readsNoRows          bool                     // it opens its table only for the definition
@@ -85,8 +86,20 @@ type statement struct {
 
 func (st *statement) reset() {
 	st.warnings.BeginStatement()
-	st.usedTable, st.callsFunction, st.scope = false, false, lockScope{}
+	st.usedTable, st.usesMergeTable, st.callsFunction, st.scope = false, false, false, lockScope{}
 	clear(st.tablesInUse)
+}
+
+// usesRowsOf reports whether the statement uses a table, directly or through a MERGE table.
+func (st *statement) usesRowsOf(source *planner.Source) bool {
+	if st.usesMergeTable {
+		for used := range st.tablesInUse {
+			if used.SharesRows(source) {
+				return true
+			}
+		}
+	}
+	return st.tablesInUse[source]
 }
 
 // publishWarningCounts sets @@warning_count and @@error_count, if the conditions have changed.

@@ -44,7 +44,7 @@ func (s *Session) openWriter(ctx *eval.Context, source *planner.Source, alias st
 	if err != nil {
 		return nil, err
 	}
-	if s.calls.inSubStatement() && s.stmt.tablesInUse[source] {
+	if s.calls.inSubStatement() && s.stmt.usesRowsOf(source) {
 		return nil, errno.New(errno.CantUpdateUsedTableInSfOrTrg, source.Name)
 	}
 	if err := s.beforeReplicatedWrite(source); err != nil {

@@ -19,12 +19,24 @@ type Source struct {
 	Schema, Name string // spelled as in the catalog
 	Table        *disk.Table
 	Rows         disk.OpenTable
-	View         *View // nil for a table; a view has no Rows
+	View         *View    // nil for a table; a view has no Rows
+	Members      []string // of a MERGE table: the qualified names of its underlying tables
 	Statistics   statistics.Table
 	DisabledKeys []string     // the names of the indexes that cannot be scanned; see disk.KeyDisabler
 	Partitioner  Partitioner  // nil unless scans can skip partitions
 	Triggers     atomic.Value // cache owned by the code that fires triggers
 	wordIndexes  sync.Map     // see scope.WordIndex, by the number of the FULLTEXT index
+}
+
+// SharesRows reports whether two tables are the same, or overlap because one is a MERGE table. Either may be nil.
+func (s *Source) SharesRows(other *Source) bool {
+	return s == other || s != nil && other != nil && (s.includesRowsOf(other) || other.includesRowsOf(s))
+}
+
+func (s *Source) includesRowsOf(other *Source) bool {
+	return slices.ContainsFunc(s.Members, func(name string) bool {
+		return name == other.Schema+"."+other.Name || slices.Contains(other.Members, name)
+	})
 }
 
 // IsDisabled reports whether an index is among DisabledKeys. s may be nil.

@@ -58,5 +58,5 @@ func (p *Planner) CheckTargetNotInSubquery(t *Table, operation string) error {
 
 // SubqueryReads reports whether a subquery of the statement reads a table.
 func (p *Planner) SubqueryReads(t *Table) bool {
-	return slices.ContainsFunc(p.subqueryTables, func(read subqueryTable) bool { return read.source == t.Source })
+	return slices.ContainsFunc(p.subqueryTables, func(read subqueryTable) bool { return read.source.SharesRows(t.Source) })
 }

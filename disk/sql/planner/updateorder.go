@@ -170,7 +170,7 @@ func (c *ModifyPlan) UpdatedDuringJoin() (t *Table, visible bool) {
 	}
 	t = first.table
 	switch {
-	case !c.updates(t) || slices.ContainsFunc(c.Select.Tables, func(other *Table) bool { return other != t && other.Source == t.Source }):
+	case !c.updates(t) || slices.ContainsFunc(c.Select.Tables, func(other *Table) bool { return other != t && other.Source.SharesRows(t.Source) }):
 		return nil, false
 	case first.lookup == uniqueLookup:
 		return t, true

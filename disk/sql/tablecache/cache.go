@@ -112,6 +112,9 @@ func (t *Cache) Open(schema, name string) (*planner.Source, error) {
 		if s.Rows, err = t.Dir.Open(s.Table); err == nil {
 			t.statistics.Attach(s.Table, &s.Statistics)
 			s.DisabledKeys = disabledKeys(s)
+			for _, part := range MergeChildren(s) {
+				s.Members = append(s.Members, part.Schema+"."+part.Table)
+			}
 		}
 	}
 	if err != nil {
@@ -371,10 +374,7 @@ func MergeChildren(s *planner.Source) (all []datadir.Name) {
 
 // NamesWithChildren returns the sorted qualified names of a table and, for a MERGE table, of its underlying tables.
 func NamesWithChildren(source *planner.Source) []string {
-	names := []string{source.Schema + "." + source.Name}
-	for _, part := range MergeChildren(source) {
-		names = append(names, part.Schema+"."+part.Table)
-	}
+	names := append([]string{source.Schema + "." + source.Name}, source.Members...)
 	slices.Sort(names)
 	return names
 }
