@@ -30,9 +30,14 @@
 //   - new: it fails the test.
 //   - listed: testdata/exceptions.txt lists the statement's position, with a reason. A listed statement that no longer
 //     differs fails the test.
-//   - consequence: the statement uses a table, routine or variable that an earlier difference has changed.
-//   - undecided: the originals disagree, and panda agrees with neither.
+//   - consequence: panda returns an error for a statement that uses a table, routine or variable which an earlier
+//     difference has changed. If panda answers such a statement differently without an error, it must be listed.
+//   - undecided: the originals disagree, or the statement reads the real clock or a connection ID, and panda agrees
+//     with neither.
 //   - later: panda refuses a statement as 5.7 does, and 5.5.9 accepts it.
+//
+// A table that differs is reported again whenever the difference changes. If only panda accepts a CREATE or LOCK TABLES,
+// the replay reverts it, so that the following statements remain comparable.
 //
 // # Flags
 //

@@ -2,6 +2,7 @@ package mysqlsuite
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -21,7 +22,7 @@ var (
 		`(status|variables|processlist|engines?|plugins|privileges|warnings|errors|profiles?|logs|open|binlog|count))\b|` +
 		`information_schema\W+(\w+_(status|variables)|processlist|engines|plugins|profiling|innodb_\w+)|@@(\w+\.)?(warning|error)_count`)
 	// The pattern `unrepeatable` matches the statements on which two servers can agree only by chance.
-	unrepeatable = regexp.MustCompile(`(?i)\b(sysdate|rand|uuid|uuid_short|connection_id|utc_time\w*)\s*\(\s*\)`)
+	unrepeatable = regexp.MustCompile(`(?i)\b(sysdate|uuid_short|connection_id|utc_time\w*)\s*\(\s*\)`)
 	countsRows   = regexp.MustCompile(`(?is)^\s*(insert|replace|update|delete|load|call|execute|create\s.*\bselect)\b`)
 )
 
@@ -109,7 +110,7 @@ func sameOrder(statement string, a, b *answer) bool {
 }
 
 // A lineage tracks which tables, views, routines, prepared statements and user variables are no longer the same in
-// panda as in the originals. If a statement uses such an object, a difference in its answer is only a consequence of an
+// panda as in the originals. If a statement uses such an object, an error from panda counts as a consequence of an
 // earlier difference.
 type lineage struct {
 	diverged map[string]bool
@@ -144,8 +145,9 @@ func (l *lineage) affects(words []string, seen map[string]bool) bool {
 // reports whether the step uses an object that had already diverged.
 func (l *lineage) follow(st step, difference string, failed bool) (consequence bool) {
 	if st.Action == "table" {
+		consequence = l.diverged[tableWord(st.Name)]
 		l.diverged[tableWord(st.Name)] = difference != ""
-		return false
+		return consequence
 	}
 	text := strings.ToLower(st.Text)
 	words := wordsOf(text)
@@ -235,16 +237,46 @@ func describe(a, other *answer, respect string) string {
 	return text
 }
 
+var (
+	creation   = regexp.MustCompile(`(?i)^\s*create\s+(table|view|procedure|function)\s+(?:if\s+not\s+exists\s+)?([\w.]+)`)
+	takesLocks = regexp.MustCompile(`(?i)^\s*lock\s+table`)
+)
+
+// undo reverts a CREATE or LOCK TABLES that only panda has accepted, so that the following statements can be compared.
+// It reports whether it did.
+func undo(play func(step) *answer, st step, refusal *answer) bool {
+	switch m := creation.FindStringSubmatch(st.Text); {
+	case m != nil && !strings.Contains(refusal.Message, "already exists"):
+		st.Text = "DROP " + m[1] + " " + m[2]
+	case takesLocks.MatchString(st.Text):
+		st.Text = "UNLOCK TABLES"
+	default:
+		return false
+	}
+	return play(st).Code == 0
+}
+
+// surplus counts how much more often each row occurs in a than in b. The column names and the error count as a row.
+func surplus(a, b *answer) map[string]int {
+	counts := map[string]int{}
+	for sign, side := range map[int]*answer{1: a, -1: b} {
+		counts[fmt.Sprint(side.Code, side.Columns)] += sign
+		for _, row := range side.Rows {
+			counts[strings.Join(row, "\x00")] += sign
+		}
+	}
+	maps.DeleteFunc(counts, func(_ string, n int) bool { return n == 0 })
+	return counts
+}
+
 // replay plays a recording on panda. The result `compared` counts the statements on which the originals agree.
-func (r *recording) replay(server *player) (findings []*finding, compared int) {
+func (r *recording) replay(play func(step) *answer) (findings []*finding, compared int) {
 	l := &lineage{diverged: map[string]bool{}, uses: map[string][]string{}}
 	statement, inherited, timeouts := "", false, 0
+	reported := map[string]map[string]int{} // each table's surplus when it was last read
 	for i, st := range r.Steps {
 		old, newer := r.answers(i)
-		if st.Action == "table" && l.diverged[tableWord(st.Name)] {
-			continue
-		}
-		f := &finding{step: st, have: server.play(st).hideStatistics(st), old: old.hideStatistics(st), newer: newer.hideStatistics(st), class: "new"}
+		f := &finding{step: st, have: play(st).hideStatistics(st), old: old.hideStatistics(st), newer: newer.hideStatistics(st), class: "new"}
 		if f.respect = differ(st, f.have, old); f.respect != "" && old != newer && differ(st, f.have, newer) == "" {
 			if f.have.Code != 0 && st.Action == "query" {
 				findings = append(findings, &finding{st, st.Text, f.respect, "later", f.have, f.old, f.newer})
@@ -252,11 +284,18 @@ func (r *recording) replay(server *player) (findings []*finding, compared int) {
 			f.respect = ""
 		}
 		agreed := old == newer || differ(st, old, newer) == ""
-		consequence := l.follow(st, f.respect, f.have.Code != 0)
+		consequence := false
+		if f.respect != "succeeds" || !agreed || !undo(play, st, old) {
+			consequence = l.follow(st, f.respect, f.have.Code != 0)
+		}
 		if st.Action != "table" {
 			statement, inherited = st.Text, consequence || f.respect != ""
-		} else if inherited {
-			consequence = true
+		} else {
+			consequence = consequence || inherited
+			before := reported[st.Name]
+			if reported[st.Name] = surplus(f.have, old); maps.Equal(before, reported[st.Name]) {
+				continue
+			}
 		}
 		if agreed && st.Action == "query" {
 			compared++
@@ -265,16 +304,17 @@ func (r *recording) replay(server *player) (findings []*finding, compared int) {
 		case f.respect == "":
 			continue
 		case f.have.Code == noAnswer:
-			f.have.Message += "\n" + server.log()
 			return append(findings, f), compared
-		case consequence:
+		case consequence && f.have.Code != 0:
 			f.class = "consequence"
+		case consequence && st.Action == "query": // it must be listed, even if the originals disagree
 		case !agreed || unrepeatable.MatchString(statement):
 			f.class = "undecided"
 		}
 		findings = append(findings, f)
 		if f.have.Code == lockWaitTimeout {
 			if timeouts++; timeouts == timeoutsMax {
+				f.class, f.respect = "new", "too many lock timeouts, so the replay ends"
 				break
 			}
 		}

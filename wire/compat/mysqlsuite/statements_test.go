@@ -45,7 +45,10 @@ func TestStatements(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			server := product.start(t, s.dir, r.Options)
 			defer server.stop()
-			findings, compared := r.replay(server)
+			findings, compared := r.replay(server.play)
+			if n := len(findings); n > 0 && findings[n-1].have.Code == noAnswer {
+				findings[n-1].have.Message += "\n" + server.log()
+			}
 			totals["files"]++
 			totals["statements compared"] += compared
 			judgeFindings(t, name, findings, exceptions[name], totals)
@@ -78,7 +81,7 @@ func judgeFindings(t *testing.T, name string, findings []*finding, listed map[st
 	seen := map[string]bool{}
 	for _, f := range findings {
 		place := f.step.Place
-		if seen[f.class+place] {
+		if listed[byChance+place] && f.have.Code == f.old.Code || seen[f.class+place] {
 			continue
 		}
 		seen[f.class+place] = true
@@ -94,7 +97,7 @@ func judgeFindings(t *testing.T, name string, findings []*finding, listed map[st
 		t.Errorf("%s differs at %s", name, strings.Join(unlisted, " "))
 	}
 	for place := range listed {
-		if !seen["new"+place] {
+		if !seen["new"+place] && !strings.HasPrefix(place, byChance) {
 			t.Errorf("%s %s is listed, but does not differ", name, place)
 		}
 	}
@@ -104,6 +107,12 @@ func judgeFindings(t *testing.T, name string, findings []*finding, listed map[st
 		}
 	}
 }
+
+// Marks in testdata/exceptions.txt.
+const (
+	leadsTo  = "->" // between a difference and those that follow from it
+	byChance = "~"  // before a place whose result is not compared
+)
 
 // readExceptions returns the listed places of each test. In the file, each reason is on an unindented line. Each
 // indented line below it gives a test's name, followed by places in that test.
@@ -122,7 +131,9 @@ func readExceptions(t *testing.T) map[string]map[string]bool {
 				exceptions[fields[0]] = map[string]bool{}
 			}
 			for _, place := range fields[1:] {
-				exceptions[fields[0]][place] = true
+				if place != leadsTo {
+					exceptions[fields[0]][place] = true
+				}
 			}
 		}
 	}
