@@ -67,6 +67,10 @@ func TestEventsMatchMySQL(t *testing.T) {
 			if format == "MIXED" && strings.HasPrefix(line, "CALL fill(") { // the text would turn its DATE variable into a string
 				want = "Query BEGIN\nTable_map # (test.i)\nWrite_rows # flags: STMT_END_F\nXid COMMIT /* # */\n"
 			}
+			if format == "STATEMENT" && strings.HasPrefix(line, "CALL fill(") { // panda also logs that variable's type
+				const bindings = "User var @`panda_bindings`=_binary 0x0074B401016401640680808080808493CC01000001640E0A1F003F0500000040 COLLATE binary\n"
+				want = strings.Replace(want, "Query use", bindings+"Query use", 1)
+			}
 			if have != want {
 				t.Errorf("%s: %s\nMySQL:\n%spanda:\n%s", format, line, want, have)
 			}
