@@ -106,7 +106,7 @@ SHARED = ./netio/... ./slab/effects ./wire/worker ./wire/redis ./disk/buffer ./c
 # The race detector skips these tests. They are slow under it and would reveal nothing, because they have only one
 # goroutine or because a shorter test covers the same code.
 ALONE = ^Test(CacheBesideFixed|LargeValueAmongHotItems|ShiftingSizes|FewEvictableItemsAreFound|TierStubsStayWithinTheirShare|$\
-	Policies|LimitDownAndUp|$\
+	Policies|LimitDownAndUp|LongKeysAreEvicted|FieldExpiry|ShortPathEqualsGeneralPath|EffectsReplay|LagCountsUnreadEntries|$\
 	Crashes|RecoverSmallBeforeLarge|RecoveredIndexFits|Workloads|ServerRecovers|PlansLoseNothing|GrowthMovesTheLeast|$\
 	DiskFails|MoreChangesThanPool|ReadWhileLargeCommitIsWritten|ForgottenReader|LogIsShort|$\
 	RandomLua|RandomLuaSyntax|RandomArguments|FlushedDatabaseFreesMemoryAtOnce|FreedMemoryServesOtherSizes|ScriptAllocations)$$

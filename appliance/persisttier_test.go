@@ -14,6 +14,7 @@ import (
 
 // TestTierSurvives checks that values on flash are recovered from the log and from a snapshot, like those in memory.
 func TestTierSurvives(t *testing.T) {
+	testenv.LongOnly(t)
 	w := newWarm(t)
 	folder, flash := t.TempDir(), filepath.Join(t.TempDir(), "flash")
 	start := func() {

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 const clientLimit = 2 * time.Minute // time limit for a client's tests; each takes a few seconds, as does building gomemcache's tests
@@ -45,6 +47,7 @@ func testPymemcache(t *testing.T, s *server) {
 // TestGomemcache runs gomemcache's own tests against a live server. The tests for Unix sockets and TLS start a program
 // called memcached. The tests for TCP require port 11211.
 func TestGomemcache(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	module := peer(t, "gomemcache")
 	p := subject(t, v1618)

@@ -257,6 +257,7 @@ func kindOf(e *expected, name string) string {
 
 // TestChangeBuffer reads an index while changes to its leaves are pending in the change buffer.
 func TestChangeBuffer(t *testing.T) {
+	testenv.LongOnly(t)
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir, "--innodb-buffer-pool-size=5M", "--innodb-file-per-table", "--innodb-flush-log-at-trx-commit=0")
 	s.Must("create database corpus; use corpus; create table c (id int primary key, k int, v varchar(20), w char(200), key k (k), key v (v,k)) engine=innodb")

@@ -81,6 +81,7 @@ func TestPartitionedAndMergeTables(t *testing.T) {
 
 // TestPacked reads tables that myisampack has compressed.
 func TestPacked(t *testing.T) {
+	testenv.LongOnly(t)
 	tools := filepath.Join(mysqld.Home(t, "mariadb"), "usr", "bin")
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir)

@@ -20,7 +20,7 @@ var refusals = []int{errDeadlock, errTimeout, 1032, 1062, 1093, 1305, 1442, 1451
 func TestRandomHistories(t *testing.T) {
 	t.Parallel()
 	eachSite(t, func(t *testing.T, s site) {
-		for n := 0; n < testenv.Scale(8, 300) && !t.Failed(); n++ {
+		for n := 0; n < testenv.Scale(4, 300) && !t.Failed(); n++ {
 			if *onlySchema >= 0 && *onlySchema != n {
 				continue
 			}
