@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -210,7 +211,7 @@ func partsFolder(name string) string { return strings.TrimSuffix(name, ".toml") 
 // *.service.toml applies only to a systemd service, not to a node that is started by hand on the same host.
 func readParts(name string) (parts []config.File, err error) {
 	entries, err := os.ReadDir(partsFolder(name))
-	if errors.Is(err, os.ErrNotExist) {
+	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil, nil
 	}
 	for _, e := range entries {

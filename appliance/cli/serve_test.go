@@ -25,3 +25,10 @@ func TestUnreadablePartsWithoutTheirConfigFileAreRefused(t *testing.T) {
 		t.Error("the node would start without its passwords")
 	}
 }
+
+func TestFileNamedLikeThePartsFolderIsIgnored(t *testing.T) {
+	t.Chdir(t.TempDir())
+	putFile(t, "panda.d", "")
+	putFile(t, "panda.toml", "")
+	wantPanda(t, true, "", "serve --print-config")
+}
