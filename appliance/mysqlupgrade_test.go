@@ -142,7 +142,7 @@ func TestUpgradeSurvivesItsInitFile(t *testing.T) {
 	os.Remove(file)
 	wantEarlyRefusal(t, n.pid, "no such file")
 	putFiles(t, map[string]string{file: "DROP DATABASE d;\nSELEC 1;\n"})
-	wantEarlyRefusal(t, n.pid, "SELEC 1")
+	wantEarlyRefusal(t, n.pid, "syntax error at line 2")
 	wantEverything()
 
 	putFiles(t, map[string]string{file: once}) // it fails when it runs again

@@ -1,10 +1,14 @@
 package mysqld
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
 	"regexp"
+	"strconv"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -17,6 +21,21 @@ import (
 // changesDialect matches the SET statements that may change how later statements are parsed.
 var changesDialect = regexp.MustCompile(`(?i)sql_mode|names|char`)
 
+// errSyntax replaces the parser's message, which quotes the file. Init files often have passwords.
+var errSyntax = errors.New("syntax error")
+
+func hasCode(err error, code errno.Code) bool {
+	var sqlErr *errno.Error
+	return errors.As(err, &sqlErr) && sqlErr.Code == code
+}
+
+// locateSyntaxError converts the parser's error for the statement that follows the text `before`.
+func locateSyntaxError(err error, before []byte) error {
+	message := err.Error()
+	line, _ := strconv.Atoi(message[strings.LastIndexByte(message, ' ')+1:]) // it ends with the line within the statement
+	return fmt.Errorf("%w at line %d", errSyntax, bytes.Count(before, []byte("\n"))+max(line, 1))
+}
+
 func readInitFile(name string) ([]byte, error) {
 	text, err := os.ReadFile(name)
 	if err != nil {
@@ -27,7 +46,7 @@ func readInitFile(name string) ([]byte, error) {
 
 // initFileError adds the file's name to an error. A file without statements is valid.
 func (c *Config) initFileError(err error) error {
-	if sqlErr := (*errno.Error)(nil); err == nil || errors.As(err, &sqlErr) && sqlErr.Code == errno.EmptyQuery {
+	if err == nil || hasCode(err, errno.EmptyQuery) {
 		return nil
 	}
 	return fmt.Errorf("init-file %s: %w", c.InitFile, err)
@@ -46,9 +65,13 @@ func (c *Config) CheckInitFile() error {
 	session := g.NewSession(0)
 	dialect := programs.ParserOptions(session.Mode, session.Client)
 	dialect.NoPlaceholders = true
-	text, err := readInitFile(c.InitFile)
-	for err == nil && !parser.IsBlank(text) {
+	whole, err := readInitFile(c.InitFile)
+	for text := whole; err == nil && !parser.IsBlank(text); {
+		text = bytes.TrimLeft(text, " \t\r\n")
 		statement, rest, failure := parser.Parse(text, dialect)
+		if hasCode(failure, errno.ParseError) {
+			failure = locateSyntaxError(failure, whole[:bytes.LastIndex(whole, text)])
+		}
 		if _, isSet := statement.(*ast.SetStatement); isSet && changesDialect.Match(text[:len(text)-len(rest)]) {
 			rest = nil
 		}
@@ -68,7 +91,10 @@ func (m *Server) runInitFile(c *Config) error {
 	if err == nil {
 		err = m.engine.runAlone(text)
 	}
-	if err = c.initFileError(err); err == nil || c.InitFileFailed == nil {
+	if err = c.initFileError(err); hasCode(err, errno.ParseError) {
+		err = cmp.Or(c.CheckInitFile(), c.initFileError(errSyntax)) // the check may find the line
+	}
+	if err == nil || c.InitFileFailed == nil {
 		return err
 	}
 	m.assignCarried(c.InitVariables, variables.Exists, &m.initialized)

@@ -57,3 +57,18 @@ func TestFailedInitFileStopsAStart(t *testing.T) {
 		os.Remove(c.InitFile)
 	}
 }
+
+func TestSyntaxErrorDoesNotQuoteTheInitFile(t *testing.T) {
+	for text, want := range map[string]string{
+		"\nDO 1;\n\n# users\nCREATE USER a\nIDENTIFIED BYE 'secret';\n\n": "init.sql: syntax error at line 6",
+		"SET NAMES utf8; SELEC 1; CREATE USER a IDENTIFIED BY 'secret'":   "init.sql: syntax error",
+	} {
+		s, err := open(withInitFile(t, text), nil, slog.New(slog.DiscardHandler), func() {})
+		if err == nil {
+			s.Close()
+		}
+		if !strings.HasSuffix(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
