@@ -199,6 +199,9 @@ func TestOpenSentinelPortIsShown(t *testing.T) {
 		if !slices.Equal(ids, strings.Fields("memcache_login "+want)) {
 			t.Errorf("%s: %v", mode, n.openDoors())
 		}
+		if lost := n.lostLogins(nil); slices.Contains(lost, loginSentinel) != (want == "") {
+			t.Errorf("%s: an upgrade protects %q", mode, lost)
+		}
 	}
 }
 

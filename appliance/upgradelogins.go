@@ -22,7 +22,7 @@ const (
 	loginRedisKeys  = "the login for all of Redis's keys"
 	loginRedisAdmin = "the login for administering Redis"
 	loginRedisUser  = "the password of Redis's user "
-	loginSentinel   = "the Sentinel port's password"
+	loginSentinel   = "the Sentinel port's login"
 	loginAdmin      = "the admin port's password"
 	loginMySQL      = "the login to MySQL's accounts in "
 	loginMySQLRoot  = "the login of MySQL's root (mysql.root_login or mysql.root_password_file)"
@@ -33,18 +33,25 @@ type loginSet map[string]bool
 
 // portLogins returns the logins of all ports except MySQL's. redisUsers are the users that have a password.
 func (n *Node) portLogins(redisUsers []string) loginSet {
-	c, d := &n.config, n.keyDoors()
+	d := n.keyDoors()
 	r := d[access.Redis]
 	set := loginSet{
 		loginMemcache: d[access.Memcache].Login,
 		loginRedis:    r.PrivateKeys, loginRedisKeys: r.Login && !r.PublicKeys, loginRedisAdmin: r.Login && !r.Open,
-		loginSentinel: c.Cluster.SentinelListen != "" && c.Cluster.SentinelPasswordFile != "",
+		loginSentinel: n.hasSentinelLogin(),
 		loginAdmin:    n.logins.adminPassword.Load() != nil,
 	}
 	for _, user := range redisUsers {
 		set[loginRedisUser+user] = true
 	}
 	return set
+}
+
+// hasSentinelLogin reports whether the settings give the Sentinel port a password or require a client certificate there.
+func (n *Node) hasSentinelLogin() bool {
+	c := &n.config.Cluster
+	needsCertificate := c.SentinelTLS == "on" && n.redis.verifiesTLSClients() || c.SentinelTLS == "auto" && n.redis.needsCertificates()
+	return c.SentinelListen != "" && (c.SentinelPasswordFile != "" || needsCertificate)
 }
 
 // addMySQL adds MySQL's logins. The accounts belong to a data directory, so another directory does not have them.
@@ -71,12 +78,14 @@ func configuredLogins(c config.Config, given inheritance) (loginSet, error) {
 	if err == nil && (c.Admin != "" || slices.ContainsFunc(given, func(g *givenSocket) bool { return g.name == nameAdmin })) {
 		err = n.readAdminPassword()
 	}
-	if err == nil && c.Cluster.SentinelListen != "" {
-		_, err = readSentinelPassword(&c.Cluster)
-	}
 	var users []string
 	if err == nil && n.redis.isConfigured() {
 		users, err = n.redis.readLogins()
+	}
+	if err == nil && c.Cluster.SentinelListen != "" {
+		if _, err = readSentinelPassword(&c.Cluster); err == nil {
+			_, err = n.sentinelTLS()
+		}
 	}
 	if err != nil {
 		return nil, err
@@ -84,6 +93,9 @@ func configuredLogins(c config.Config, given inheritance) (loginSet, error) {
 	set := n.portLogins(users)
 	if c.MySQL.DataDir != "" {
 		options, err := mysqld.ReadBeside(&c.MySQL)
+		if err == nil {
+			err = options.Secure(&c.Secure)
+		}
 		if err != nil {
 			return nil, err
 		}

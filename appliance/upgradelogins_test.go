@@ -55,7 +55,7 @@ func TestUpgradeKeepsEveryLogin(t *testing.T) {
 	for _, c := range []struct{ file, text, reason string }{
 		{"panda.toml", without("memcache.auth_file"), "lack memcache's login."},
 		{"panda.toml", without("admin.password_file"), "lack the admin port's password."},
-		{"panda.toml", without("cluster.sentinel"), "lack the Sentinel port's password."},
+		{"panda.toml", without("cluster.sentinel"), "lack the Sentinel port's login."},
 		{"panda.toml", without("mysql.root_login"), "lack the login of MySQL's root"},
 		{"panda.toml", without("mysql.datadir"), "lack the login to MySQL's accounts"},
 		{"my.cnf", "[mysqld]\nskip-grant-tables", "lack the login to MySQL's accounts"},
@@ -65,6 +65,9 @@ func TestUpgradeKeepsEveryLogin(t *testing.T) {
 		{"users", users + "user guest on nopass ~* +get", "lack the login for all of Redis's keys."},
 		{"users", users + "user guest on nopass +shutdown", "lack the login for administering Redis."},
 		{"users", "user default o", "users:1"},
+		{"panda.toml", settings + "cluster.sentinel_tls = 'on'", "needs Redis's certificates"},
+		{"panda.toml", settings + "mysql.tls = true", "tls.certificate"},
+		{"panda.toml", settings + "mysql.tls = true\ntls.certificate = 'absent.pem'", "absent.pem"},
 		{"tokens", "", "tokens"},
 		{"admin", "", "admin.password_file"},
 		{"sentinel", "", "cluster.sentinel_password_file"},

@@ -30,6 +30,9 @@ func (c *Config) Secure(s *config.Secure) error {
 		}
 		c.Variables = append(c.Variables, optionfile.Option{Name: "ssl_cert", Value: s.Certificate.ChainCert, Given: true},
 			optionfile.Option{Name: "ssl_key", Value: s.Certificate.Key, Given: true})
+		if _, err := c.clone().loadTLS(); err != nil {
+			return fmt.Errorf("mysql.tls: %w", err)
+		}
 	}
 	if c.root.bySocket && c.Socket == "" {
 		c.Socket = config.ServiceSocket
