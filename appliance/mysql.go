@@ -127,6 +127,22 @@ func checkMySQL(c *config.MySQL) error {
 	return options.CheckInitFile()
 }
 
+// checkMySQLForCluster fails if an option would stop the start of a node that serves a cluster's tables.
+func checkMySQLForCluster(c *config.MySQL) error {
+	if c.DataDir == "" {
+		return nil
+	}
+	options, err := mysqld.ReadBeside(c)
+	if err != nil {
+		return err
+	}
+	return options.CheckForCluster()
+}
+
+func (n *Node) servesClusterTables() bool {
+	return n.shards != nil && n.shards.Report().Serves == sqlcluster.ServesCluster
+}
+
 // warnOfInitFile reports an error of MySQL's init file during an upgrade.
 func (p *process) warnOfInitFile(err error) {
 	text := err.Error() + "; the rest of the file was skipped. Correct it, because this error would stop the next start"

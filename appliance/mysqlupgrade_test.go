@@ -17,6 +17,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // An upgrade hands over MySQL's listeners and directory, with and without a data folder. An invalid my.cnf aborts the
@@ -160,6 +161,19 @@ func TestUpgradeSurvivesItsInitFile(t *testing.T) {
 	if err := checkMySQL(&config.MySQL{DataDir: t.TempDir(), File: n.myCnf}); !strings.Contains(fmt.Sprint(err), "restart the node") {
 		t.Errorf("an init file for a new data directory: %v", err)
 	}
+}
+
+func TestUpgradeRefusesOptionsThatAClusterCannotHave(t *testing.T) {
+	testenv.LongOnly(t)
+	binary, admin, file := program(t, "panda"), ports.Address(t), t.TempDir()+"/my.cnf"
+	putFiles(t, map[string]string{file: ""})
+	pid := launchListed(t, Nodes, binary, "serve", "--config", os.DevNull, "--data", t.TempDir(), "--listen", ports.Address(t), "--redis-listen", ports.Address(t),
+		"--admin", admin, "--mysql", "--mysql-listen", ports.Address(t), "--set", "mysql.config="+file, "--cluster-listen", ports.Address(t))
+	if code, printed := runProgram(t, exec.Command(binary, "cluster", "init", "--mysql", "--at", admin)); code != 0 {
+		t.Fatal(printed)
+	}
+	putFiles(t, map[string]string{file: "[mysqld]\nbinlog-ignore-db=d"})
+	wantEarlyRefusal(t, pid, "cannot have --binlog-ignore-db")
 }
 
 func TestUpgradeOfMySQLDSaysWhatToDo(t *testing.T) {

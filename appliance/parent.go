@@ -17,6 +17,7 @@ import (
 //	changes                   the child accepts config.Carried; 1.0.0-rc1 and earlier neither send nor read this
 //	login "name"              one of the child's logins (see loginSet)
 //	logins                    the child has named all its logins; 1.0.0-rc1 and earlier name none
+//	standalone "text"         why the child cannot serve a cluster's tables
 //	memory                    the child needs the memory file: stop serving, and save
 //	memory items              the same for the memory of a plain cache
 //	                 go
@@ -27,17 +28,18 @@ import (
 //	                 main     (in an upgrade: the service manager knows the new process)
 //	failed "text"             the child exits
 const (
-	sayChanges = "changes"
-	sayLogin   = "login"
-	sayLogins  = "logins"
-	sayWarning = "warning"
-	sayMemory  = "memory"
-	sayItems   = "items" // follows sayMemory: use slab.Handover instead of a memory file
-	sayReady   = "ready"
-	sayServing = "serving"
-	sayFailed  = "failed"
-	sayGo      = "go"
-	sayMain    = "main"
+	sayChanges    = "changes"
+	sayLogin      = "login"
+	sayLogins     = "logins"
+	sayStandalone = "standalone"
+	sayWarning    = "warning"
+	sayMemory     = "memory"
+	sayItems      = "items" // follows sayMemory: use slab.Handover instead of a memory file
+	sayReady      = "ready"
+	sayServing    = "serving"
+	sayFailed     = "failed"
+	sayGo         = "go"
+	sayMain       = "main"
 )
 
 // parent is the process that waits for this one's start.

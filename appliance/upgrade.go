@@ -215,6 +215,10 @@ func (s *succession) hear(line string) (served bool, err error) {
 		s.logins = append(s.logins, unquoted)
 	case sayLogins:
 		s.knowsLogins = true
+	case sayStandalone:
+		if s.node.servesClusterTables() {
+			return false, s.giveUp(errors.New(unquoted))
+		}
 	case sayWarning:
 		s.step("WARNING: %s", unquoted)
 	case sayMemory:
@@ -405,6 +409,9 @@ func (p *process) awaitMemory() error {
 	}
 	p.launch.parent.say(sayChanges)
 	p.launch.parent.sayLogins(logins)
+	if err := checkMySQLForCluster(&p.config.MySQL); err != nil { // only the old process knows whether this matters
+		p.launch.parent.say(sayStandalone + " " + strconv.Quote(err.Error()))
+	}
 	if !exclusive(&p.config) && (p.config.MySQL.DataDir == "" || p.launch.memory != nil) { // in a memory handover, takeMemory sends the request
 		return nil
 	}

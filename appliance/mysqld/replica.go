@@ -26,7 +26,7 @@ type ClusterOptions struct {
 // ClusterOptions returns how the replicas of shards are opened.
 func (s *Service) ClusterOptions() ClusterOptions {
 	c := s.config
-	o := ClusterOptions{DataDir: c.DataDir, Directory: c.directoryOptions(), FoldNames: c.number("lower_case_table_names") == 1, Unsuitable: c.checkForCluster()}
+	o := ClusterOptions{DataDir: c.DataDir, Directory: c.directoryOptions(), FoldNames: c.number("lower_case_table_names") == 1, Unsuitable: c.CheckForCluster()}
 	o.Directory.Budget = s.budget()
 	if c.binlog.enabled {
 		o.BinlogName = path.Base(c.binaryLogFiles().Base)
@@ -34,8 +34,8 @@ func (s *Service) ClusterOptions() ClusterOptions {
 	return o
 }
 
-// checkForCluster refuses options that would let replicas diverge, or that the replicas on one node cannot share.
-func (c *Config) checkForCluster() (err error) {
+// CheckForCluster refuses options that would let replicas diverge, or that the replicas on one node cannot share.
+func (c *Config) CheckForCluster() (err error) {
 	refuse := func(name, why string) {
 		err = errors.Join(err, fmt.Errorf("%s: a node that serves a cluster's tables cannot have %s: %s", c.given[name].Where, dashed(name), why))
 	}

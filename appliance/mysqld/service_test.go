@@ -57,8 +57,8 @@ func TestOptionsThatAClusterRefuses(t *testing.T) {
 		if exit != nil {
 			t.Fatal(exit.Stderr)
 		}
-		if name, _, _ := strings.Cut(option, "="); strings.Contains(fmt.Sprint(c.checkForCluster()), name) != refused {
-			t.Errorf("%s: %v", option, c.checkForCluster())
+		if name, _, _ := strings.Cut(option, "="); strings.Contains(fmt.Sprint(c.CheckForCluster()), name) != refused {
+			t.Errorf("%s: %v", option, c.CheckForCluster())
 		}
 	}
 }
