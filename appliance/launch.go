@@ -12,6 +12,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/credentials"
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/slab"
 )
 
@@ -29,7 +30,7 @@ const (
 
 // ownVariables apply only to this process, and are not passed on to its children.
 var ownVariables = []string{
-	envParent, envSockets, envMemory, envItems, envAgain, config.CarriedVariable,
+	envParent, envSockets, envMemory, envItems, envAgain, config.CarriedVariable, configfiles.Variable,
 	"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "LISTEN_FDS", "LISTEN_PID", "LISTEN_FDNAMES",
 }
 

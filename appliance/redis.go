@@ -19,6 +19,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/migration"
 	"github.com/pandabeardb/panda/disk/persist"
 	"github.com/pandabeardb/panda/disk/rdb"
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/internal/memlimit"
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/wire"
@@ -60,7 +61,7 @@ func (p *redisPart) readSettings() error {
 		c.Redis.Settings = conf.New()
 		c.Redis.Settings.Beside, c.Redis.Settings.InForce = true, p.parameterInForce
 		if name := c.Redis.File; name != "" {
-			data, err := os.ReadFile(name)
+			data, err := configfiles.Read(name, os.ReadFile)
 			if err == nil {
 				err = c.Redis.Settings.Read(name, data)
 			}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
@@ -110,6 +111,7 @@ func (p *process) start() (code int, err error) {
 	p.writePortFile()
 	p.writePIDFile()
 	p.followPIDFiles()
+	configfiles.Started()
 	p.served()
 	return 0, nil
 }

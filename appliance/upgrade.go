@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/slab"
 )
 
@@ -37,7 +38,7 @@ import (
 //	exits
 //
 // New connections wait in the kernel meanwhile, and signals are held for the process that will serve. If the
-// successor fails after this point, the node restarts itself.
+// successor fails after this point, the node restarts itself with the configuration that it had.
 
 const (
 	// successorTimeout is how long a successor may take to send its next line. It may need to resolve names, or to take
@@ -378,6 +379,16 @@ func (l *launch) again(sockets []*givenSocket, memory *slab.Handover, waiting sy
 			}
 		}
 		env = append(env, describedMemory(int(fds[0]), int(fds[1])))
+	}
+	if f, err := newAnonymousFile("panda-configuration"); err == nil { // after a failure, the restart reads the files on disk
+		defer f.Close()
+		entry, err := configfiles.Save(f)
+		if err == nil {
+			_, err = unix.FcntlInt(f.Fd(), unix.F_SETFD, 0)
+		}
+		if err == nil {
+			env = append(env, entry)
+		}
 	}
 	if err := os.Chdir(l.dir); err != nil {
 		return err

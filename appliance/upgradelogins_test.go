@@ -27,8 +27,13 @@ func launchListed(t *testing.T, list func() ([]int, error), binary string, args 
 	t.Helper()
 	needUpgrades(t)
 	pid := launchProgram(t, exec.Command(binary, args...)).Process.Pid
-	testenv.Await(t, "the server", func() bool { pids, _ := list(); return slices.Contains(pids, pid) })
+	awaitListed(t, list, pid)
 	return pid
+}
+
+func awaitListed(t *testing.T, list func() ([]int, error), pid int) {
+	t.Helper()
+	testenv.Await(t, "the server", func() bool { pids, _ := list(); return slices.Contains(pids, pid) })
 }
 
 // wantEarlyRefusal expects an upgrade to fail before the old process stops serving.

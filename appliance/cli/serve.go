@@ -15,6 +15,7 @@ import (
 	"github.com/pandabeardb/panda/appliance"
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/console"
+	"github.com/pandabeardb/panda/internal/configfiles"
 )
 
 // configFiles are looked for, in this order, when --config names none.
@@ -183,7 +184,7 @@ func (o *serveOptions) file() (config.File, error) {
 		names = []string{o.config}
 	}
 	for _, name := range names {
-		data, err := readFile(name)
+		data, err := configfiles.Read(name, readFile)
 		switch {
 		case err == nil:
 			o.parts, err = readParts(name)
@@ -210,16 +211,16 @@ func partsFolder(name string) string { return strings.TrimSuffix(name, ".toml") 
 // readParts reads the *.toml files in that directory. An unreadable file is an error, since it may set a password.
 // *.service.toml applies only to a systemd service, not to a node that is started by hand on the same host.
 func readParts(name string) (parts []config.File, err error) {
-	entries, err := os.ReadDir(partsFolder(name))
+	entries, err := configfiles.List(partsFolder(name))
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil, nil
 	}
-	for _, e := range entries {
-		if strings.HasSuffix(e.Name(), ".service.toml") && os.Getenv("STATE_DIRECTORY") == "" {
+	for _, entry := range entries {
+		if strings.HasSuffix(entry, ".service.toml") && os.Getenv("STATE_DIRECTORY") == "" {
 			continue
 		}
-		if part := (config.File{Name: filepath.Join(partsFolder(name), e.Name())}); err == nil && strings.HasSuffix(part.Name, ".toml") {
-			part.Data, err = readFile(part.Name)
+		if part := (config.File{Name: filepath.Join(partsFolder(name), entry)}); err == nil && strings.HasSuffix(part.Name, ".toml") {
+			part.Data, err = configfiles.Read(part.Name, readFile)
 			parts = append(parts, part)
 		}
 	}

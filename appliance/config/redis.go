@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/internal/textfile"
 	"github.com/pandabeardb/panda/wire/redis/conf"
 )
@@ -167,7 +168,7 @@ func readRedis(set *conf.Set, args []string, stdin io.Reader) *Exit {
 	if len(args) > 0 && !strings.HasPrefix(args[0], "-") {
 		set.File = args[0]
 		set.Absolute()
-		data, err := os.ReadFile(set.File)
+		data, err := configfiles.Read(set.File, os.ReadFile)
 		if err != nil {
 			return &Exit{Code: ExitFailure, Stderr: fmt.Sprintf("Fatal error, can't open config file '%s': %v\n", set.File, errors.Unwrap(err))}
 		}

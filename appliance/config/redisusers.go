@@ -4,6 +4,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/wire/redis/conf"
 )
 
@@ -13,7 +14,7 @@ func (r *Redis) Users() (users [][]string) {
 	if set == nil { // the node has not started; it reports the file's errors then
 		set = conf.New()
 		set.Beside = true
-		data, _ := os.ReadFile(r.File)
+		data, _ := configfiles.Read(r.File, os.ReadFile)
 		set.Read(r.File, data)
 	}
 	for _, d := range set.Directives {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
@@ -137,7 +138,7 @@ func (r *reader) file(name string) error {
 	if r.includes++; r.includes > includesMax {
 		return fmt.Errorf("%s: more than %d option files include each other", name, includesMax)
 	}
-	text, err := os.ReadFile(name)
+	text, err := configfiles.Read(name, os.ReadFile)
 	if err != nil {
 		return err
 	}
@@ -184,15 +185,15 @@ func (r *reader) include(s, where string) error {
 		}
 		return nil
 	case "!includedir":
-		entries, err := os.ReadDir(path)
+		names, err := configfiles.List(path)
 		if err != nil {
 			return err
 		}
-		for _, e := range entries {
-			if ending := filepath.Ext(e.Name()); ending != ".cnf" {
+		for _, name := range names {
+			if ending := filepath.Ext(name); ending != ".cnf" {
 				continue
 			}
-			if err := r.file(filepath.Join(path, e.Name())); err != nil {
+			if err := r.file(filepath.Join(path, name)); err != nil {
 				return err
 			}
 		}

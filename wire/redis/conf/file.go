@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"unicode/utf16"
 
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
@@ -146,12 +146,12 @@ func (s *Set) include(pattern string, seen map[string]bool, depth int) error {
 	if depth == 0 {
 		return errors.New("includes are nested too deeply")
 	}
-	names, err := filepath.Glob(pattern)
+	names, err := configfiles.Glob(pattern)
 	if err != nil || len(names) == 0 && !strings.ContainsAny(pattern, "*?[") {
 		return resp.ErrorText("Fatal error, can't open config file '" + pattern + "'")
 	}
 	for _, name := range names {
-		data, err := os.ReadFile(name)
+		data, err := configfiles.Read(name, os.ReadFile)
 		if err != nil {
 			return err
 		}

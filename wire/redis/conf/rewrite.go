@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/internal/durable"
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
@@ -86,9 +87,11 @@ func (s *Set) Rewrite(users []string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return resp.ErrorText("Rewriting config file: " + err.Error())
 	}
-	if err := WriteFile(s.File, s.Rewritten(plain(old), users)); err != nil {
+	text := s.Rewritten(plain(old), users)
+	if err := WriteFile(s.File, text); err != nil {
 		return resp.ErrorText("Rewriting config file: " + err.Error())
 	}
+	configfiles.Replace(s.File, []byte(text))
 	s.noteRewritten()
 	return nil
 }

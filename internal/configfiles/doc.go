@@ -1,0 +1,10 @@
+// Package configfiles remembers the configuration files that a process has started with.
+//
+// If an upgrade fails after the old process has released its data, that process restarts itself. The files on disk may be
+// the cause of the failure, so the restart reads the remembered ones.
+//
+// # Invariants
+//
+//  1. Only reads before Started are remembered or answered from memory. Later reads go to the disk.
+//  2. A process reads remembered files only if Save has run under the same process ID.
+package configfiles
