@@ -236,7 +236,13 @@ func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]by
 			checked = nil
 		}
 		if err = t.tryReferences(ts, checked, now.values); err == mvcc.ErrWouldWait {
-			err = t.redoAfterParents(ts, at, checked, now.values, func() error { return t.update(ts, row, now) })
+			err = t.redoAfterParents(ts, at, checked, now.values, func() error {
+				err := t.update(ts, row, now)
+				if err == nil { // an index build may have looked for the row during the wait
+					ts.noteRowChange(row, now.values)
+				}
+				return err
+			})
 		}
 		if err == nil {
 			err = t.cascade(ts, old, now.values)

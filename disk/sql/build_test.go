@@ -238,3 +238,31 @@ func TestSnapshotOutlastsLargeRollback(t *testing.T) {
 		g.run("UPDATE t SET k = 0 WHERE id = 1", "1 affected")
 	}
 }
+
+// An index build may look for a row while its change is withdrawn to wait for a parent. It must look again afterwards.
+func TestAddIndexWhileChildWaitsForParent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHouse(t)
+		g, reader, parent, child := h.guest("test"), h.guest("test"), h.guest("test"), h.guest("test")
+		g.run("CREATE TABLE p (id INT PRIMARY KEY) SELECT 1 id", "")
+		for _, change := range []string{"UPDATE c SET id = 1", "INSERT INTO c VALUES (1, 1, 7)"} {
+			g.run("CREATE TABLE c (id INT PRIMARY KEY, p INT, k INT, FOREIGN KEY (p) REFERENCES p (id)) SELECT 2 id, 1 p, 7 k", "")
+			reader.run("BEGIN", "")
+			reader.run("SELECT * FROM c", "")
+			var waiting sync.WaitGroup
+			waiting.Go(func() { g.run("ALTER TABLE c ADD KEY (k)", "") })
+			synctest.Wait() // the tree is built
+			parent.run("BEGIN", "")
+			parent.run("SELECT * FROM p FOR UPDATE", "")
+			waiting.Go(func() { child.run(change, "1 affected") })
+			synctest.Wait()
+			reader.run("COMMIT", "")
+			synctest.Wait() // the build has read its log
+			parent.run("COMMIT", "")
+			waiting.Wait()
+			g.run("SELECT id FROM c FORCE INDEX (k) WHERE k = 7", "id\n1\n")
+			g.run("CHECK TABLE c", "OK")
+			g.run("DROP TABLE c", "")
+		}
+	})
+}
