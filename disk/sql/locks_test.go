@@ -7,6 +7,8 @@ import (
 	"testing/synctest"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/logfiles"
+	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 	"github.com/pandabeardb/panda/disk/sql/tablecache"
 )
@@ -204,5 +206,28 @@ func TestRollbackToSavepointKeepsTablesWithRowLocks(t *testing.T) {
 			b.run("LOCK TABLES t WRITE", "ERROR Lock wait timeout")
 			a.run("COMMIT", "")
 		}
+	})
+}
+
+// A statement that outlasts ROLLBACK TO SAVEPOINT must reach the binary log before any DDL on its tables.
+func TestRollbackToSavepointKeepsTablesOfLoggedStatements(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		folder, h := t.TempDir(), newHouse(t)
+		files := logfiles.Options{Base: "./log", Index: "./log.index", Folder: logfiles.Folders(folder)}
+		if err := h.server.OpenBinaryLog(sql.BinaryLogOptions{Files: files, Warn: func(string) {}}); err != nil {
+			t.Fatal(err)
+		}
+		a, b := h.guest("test"), h.guest("test")
+		for _, statement := range []string{"SET binlog_format = STATEMENT", "CREATE TABLE t (a INT)", "CREATE TABLE u (a INT)",
+			"BEGIN", "SAVEPOINT s", "SELECT * FROM t", "ROLLBACK TO s"} {
+			a.run(statement, "")
+		}
+		b.run("SET lock_wait_timeout = 1", "")
+		b.run("ALTER TABLE t ADD b INT", "")
+		for _, statement := range []string{"INSERT INTO u VALUES (1)", "SAVEPOINT s", "CREATE TEMPORARY TABLE copy LIKE t", "ROLLBACK TO s"} {
+			a.run(statement, "")
+		}
+		b.run("DROP TABLE t", "ERROR Lock wait timeout")
+		a.run("COMMIT", "")
 	})
 }

@@ -101,11 +101,12 @@ func (s *Session) execCommitOrRollback(q *ast.EndTransaction) error {
 
 // rollbackToSavepoint also releases the tables that were first read after the savepoint, so that mysqldump
 // --single-transaction does not block DDL on the tables that it has finished. Row locks outlast the rollback, so the
-// tables stay locked if there may be any.
+// tables stay locked if there may be any. The same applies to events for the binary log, such as CREATE TEMPORARY
+// TABLE ... LIKE, which must be logged before any DDL on their tables.
 func (s *Session) rollbackToSavepoint(name string) error {
 	count, onlyRead := s.txn.OnlyReadSince(name)
 	err := s.txn.RollbackToSavepoint(name)
-	if err == nil && onlyRead && s.locks.lockedTables == nil && !s.calls.inSubStatement() {
+	if err == nil && onlyRead && s.locks.lockedTables == nil && !s.calls.inSubStatement() && (s.binlog == nil || !s.binlog.HasEvents()) {
 		s.locks.releaseSince(count)
 	}
 	return err
