@@ -41,22 +41,23 @@ var partitionOption = regexp.MustCompile(` (?:ENGINE|M(?:AX|IN)_ROWS|COMMENT|TAB
 
 const stringPattern = `'(?:[^'\\]|\\.|'')*'`
 
-// removeTableOptions removes the options of a table and of its partitions. The partitioning itself is not an option.
-func removeTableOptions(create []byte) []byte {
+// Restyle rewrites the output of SHOW CREATE TABLE in the given style. The partitioning is not a table option, and it
+// keeps its backticks: MySQL stores that text as it is, and parses it again in other SQL modes.
+func Restyle(create []byte, s Style) []byte {
 	var partitioning []byte
 	if at := bytes.LastIndex(create, []byte("\n/*!")); at >= 0 && bytes.HasSuffix(create, []byte("*/")) {
-		create, partitioning = create[:at], partitionOption.ReplaceAll(create[at:], []byte("$1"))
+		create, partitioning = create[:at], create[at:]
 	}
-	if end := bytes.LastIndex(create, []byte("\n)")); end >= 0 {
-		create = create[:end+len("\n)")]
+	if s.NoTableOptions {
+		partitioning = partitionOption.ReplaceAll(partitioning, []byte("$1"))
 	}
-	return slices.Concat(create, partitioning)
+	return slices.Concat(restyleDefinition(create, s), partitioning)
 }
 
-// Restyle rewrites the output of SHOW CREATE TABLE in the given style.
-func Restyle(create []byte, s Style) []byte {
-	if s.NoTableOptions {
-		create = removeTableOptions(create)
+// restyleDefinition rewrites the text before the partitioning.
+func restyleDefinition(create []byte, s Style) []byte {
+	if end := bytes.LastIndex(create, []byte("\n)")); s.NoTableOptions && end >= 0 {
+		create = create[:end+len("\n)")]
 	}
 	if s.MySQL40 {
 		create = toMySQL40(create, s.HeapName)
