@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
@@ -120,4 +121,23 @@ func TestParameterTypes(t *testing.T) {
 	check("SELECT MAX(?) FROM t GROUP BY id > 0", "a;longer", text("a"), text("longer"))
 	check("SELECT id FROM t WHERE name = ?", "1;error", text("A"), text("中"))
 	check("SELECT ? = 'a'", "1;0", text("A"), text("A").WithCharset(collation.Binary))
+}
+
+// TestYearMergedWithTinyint checks that the result's type holds a year. The binary protocol sends only the bytes of
+// that type, and a UNION stores its rows in it.
+func TestYearMergedWithTinyint(t *testing.T) {
+	g := newHouse(t).guest("test")
+	g.run("CREATE TABLE t (y YEAR, n TINYINT, u TINYINT UNSIGNED) SELECT 2020 y, -1 n, 1 u", "")
+	for _, item := range []string{"GREATEST(y, n)", "IF(u, y, n)", "COALESCE(y, u)", "CASE WHEN n > 0 THEN n ELSE y END"} {
+		p, err := g.Prepare([]byte("SELECT " + item + " FROM t"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if have := p.Columns()[0].Type.Column; have != disk.TypeShort {
+			t.Errorf("%s has the type %v, want SMALLINT", item, have)
+		}
+	}
+	g.run("SELECT n FROM t UNION SELECT y FROM t", "\n-1\n2020\n")
+	g.run("CREATE TABLE c SELECT IFNULL(y, n), IFNULL(y, u) FROM t", "")
+	g.run("SELECT * FROM c", "\n2020|2020\n")
 }

@@ -26,6 +26,9 @@ func MergeTypes(a, b disk.Type) disk.Type {
 	if a.IsBlob() || b.IsBlob() {
 		return mergeBlobs(a, b)
 	}
+	if a == disk.TypeYear && b == disk.TypeTiny || a == disk.TypeTiny && b == disk.TypeYear { // neither holds the other
+		return disk.TypeShort
+	}
 	if integerRank[a] > 0 && integerRank[b] > 0 {
 		if integerRank[a] > integerRank[b] {
 			return a
