@@ -12,6 +12,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/access"
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/credentials"
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire/redis"
 	"github.com/pandabeardb/panda/wire/redis/conf"
@@ -171,7 +172,7 @@ func replicaTLS(set *conf.Set, host string) (*tls.Config, error) {
 	if name == "" {
 		return settings, nil
 	}
-	text, err := os.ReadFile(name)
+	text, err := configfiles.ReadCurrent(name)
 	if err != nil {
 		return nil, err
 	}

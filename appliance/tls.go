@@ -2,13 +2,13 @@ package appliance
 
 import (
 	"crypto/tls"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/ciphers"
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
@@ -42,7 +42,7 @@ func loadCertificates(c *config.Config) (*certificates, error) {
 		if early, ok := c.TLS.Early[name]; ok {
 			return early, nil
 		}
-		return os.ReadFile(name)
+		return configfiles.ReadCurrent(name)
 	}
 	if _, err := readTLSFiles(c.TLS, read); err != nil { // check the files first, as memcached does
 		return nil, err
@@ -117,7 +117,7 @@ func (c *certificates) reconfigure(t *config.TLS) error {
 		return err
 	}
 	trial := &certificates{config: t, tickets: t.SessionCache, suites: suites}
-	if err := trial.load(os.ReadFile); err != nil {
+	if err := trial.load(configfiles.ReadCurrent); err != nil {
 		return err
 	}
 	c.mu.Lock()
@@ -129,7 +129,7 @@ func (c *certificates) reconfigure(t *config.TLS) error {
 
 // refresh reads the certificates again.
 func (c *certificates) refresh() error {
-	err := c.load(os.ReadFile)
+	err := c.load(configfiles.ReadCurrent)
 	if err == nil {
 		c.refreshedMS.Store(time.Now().UnixMilli())
 	}
@@ -144,7 +144,7 @@ func readEarly(c *config.TLS) {
 	}
 	c.Early = map[string][]byte{}
 	for _, name := range []string{c.ChainCert, c.Key, c.CACert} {
-		if b, err := os.ReadFile(name); err == nil { // otherwise the later read reports the error
+		if b, err := configfiles.ReadCurrent(name); err == nil { // otherwise the later read reports the error
 			c.Early[name] = b
 		}
 	}

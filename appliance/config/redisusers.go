@@ -22,7 +22,7 @@ func (r *Redis) Users() (users [][]string) {
 			users = append(users, d.Args)
 		}
 	}
-	text, _ := os.ReadFile(set.Text("aclfile")) // startup reports a configured file that cannot be read
+	text, _ := configfiles.ReadCurrent(set.Text("aclfile")) // startup reports a configured file that cannot be read
 	for line := range strings.Lines(string(text)) {
 		if words := strings.Fields(line); len(words) > 1 && words[0] == "user" {
 			users = append(users, words[1:])

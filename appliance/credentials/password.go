@@ -2,15 +2,15 @@ package credentials
 
 import (
 	"fmt"
-	"os"
 	"strings"
 
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
 // ReadPassword returns the content of a file that holds one password, without the white space around it.
 func ReadPassword(name string) (string, error) {
-	text, err := os.ReadFile(name)
+	text, err := configfiles.ReadCurrent(name)
 	if err != nil {
 		return "", err
 	}

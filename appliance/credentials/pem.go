@@ -3,8 +3,8 @@ package credentials
 import (
 	"bytes"
 	"crypto/tls"
-	"os"
 
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
@@ -19,11 +19,11 @@ func NormalizePEM(data []byte) []byte {
 
 // LoadKeyPair is like tls.LoadX509KeyPair, but accepts a byte order mark and UTF-16.
 func LoadKeyPair(certificateFile, keyFile string) (tls.Certificate, error) {
-	certificate, err := os.ReadFile(certificateFile)
+	certificate, err := configfiles.ReadCurrent(certificateFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	key, err := os.ReadFile(keyFile)
+	key, err := configfiles.ReadCurrent(keyFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}

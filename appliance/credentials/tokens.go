@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
@@ -49,7 +50,7 @@ func OpenTokens(path string) (*Tokens, error) {
 
 // Reload reads the file again. If that fails, the previous users stay valid.
 func (t *Tokens) Reload() error {
-	text, err := readTokens(t.path)
+	text, err := configfiles.ReadCurrentWith(t.path, readTokens)
 	if err != nil {
 		return &tokensError{t.path, err}
 	}

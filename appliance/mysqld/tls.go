@@ -10,6 +10,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/ciphers"
 	"github.com/pandabeardb/panda/appliance/credentials"
+	"github.com/pandabeardb/panda/internal/configfiles"
 )
 
 // loadTLS reads the files that the ssl options name. It returns nil if TLS is not offered.
@@ -37,7 +38,7 @@ func (c *Config) loadTLS() (*tls.Config, error) {
 	}
 	authorities := x509.NewCertPool()
 	if name := option("ssl_ca"); name != "" {
-		text, err := os.ReadFile(name)
+		text, err := configfiles.ReadCurrent(name)
 		if err != nil {
 			return nil, fmt.Errorf("ssl_ca: %w", err)
 		}

@@ -80,6 +80,28 @@ func Read(name string, fromDisk func(name string) ([]byte, error)) ([]byte, erro
 	return bytes.Clone(e.Data), err
 }
 
+// ReadCurrent is os.ReadFile for a file that may change at run time, such as a password file. If a restart finds that the
+// file has been moved away, it gets the content that was last read.
+func ReadCurrent(name string) ([]byte, error) { return ReadCurrentWith(name, os.ReadFile) }
+
+// ReadCurrentWith is like ReadCurrent, but reads from the disk with the given function.
+func ReadCurrentWith(name string, fromDisk func(name string) ([]byte, error)) ([]byte, error) {
+	data, err := fromDisk(name)
+	path := absolute(name)
+	mu.Lock()
+	defer mu.Unlock()
+	if !started && errors.Is(err, fs.ErrNotExist) {
+		earlier, _ := inherited() // after an error, the file is reported as missing
+		if e, found := earlier[path]; found && !e.Missing {
+			data, err = e.Data, nil
+		}
+	}
+	if err == nil {
+		remembered[path] = entry{Data: data}
+	}
+	return bytes.Clone(data), err
+}
+
 // List returns the sorted names in a directory.
 func List(name string) ([]string, error) {
 	e, err := lookUp(name, func() (e entry, err error) {
@@ -99,6 +121,13 @@ func Glob(pattern string) ([]string, error) {
 		return entry{Names: names}, err
 	})
 	return e.Names, err
+}
+
+// Remembered returns the content that a restart would read.
+func Remembered(name string) []byte {
+	mu.Lock()
+	defer mu.Unlock()
+	return bytes.Clone(remembered[absolute(name)].Data)
 }
 
 // Replace remembers the new content of a file that the process has rewritten with its current settings.

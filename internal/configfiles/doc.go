@@ -5,6 +5,6 @@
 //
 // # Invariants
 //
-//  1. Only reads before Started are remembered or answered from memory. Later reads go to the disk.
+//  1. Only reads before Started are answered from memory. Later reads go to the disk, and only ReadCurrent remembers them.
 //  2. A process reads remembered files only if Save has run under the same process ID.
 package configfiles

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"strings"
 
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/wire/redis/acl"
 	"github.com/pandabeardb/panda/wire/redis/command"
 	"github.com/pandabeardb/panda/wire/redis/conf"
@@ -37,7 +37,7 @@ func (srv *Server) openUsers() error {
 
 func (srv *Server) loadUsers() error {
 	name := srv.conf.Text("aclfile")
-	data, err := os.ReadFile(name)
+	data, err := configfiles.ReadCurrent(name)
 	if err != nil {
 		return err
 	}
@@ -207,7 +207,12 @@ func aclSave(c *command.Call) {
 }
 
 func saveUsers(file string, users *acl.Users) error {
-	return conf.WriteFile(file, strings.Join(users.Lines(), "\n")+"\n")
+	text := strings.Join(users.Lines(), "\n") + "\n"
+	if err := conf.WriteFile(file, text); err != nil {
+		return err
+	}
+	configfiles.Replace(file, []byte(text))
+	return nil
 }
 
 func usersCommands(run func(*acl.Users, *command.Call)) func(*command.Call) {

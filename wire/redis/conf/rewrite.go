@@ -87,13 +87,30 @@ func (s *Set) Rewrite(users []string) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return resp.ErrorText("Rewriting config file: " + err.Error())
 	}
-	text := s.Rewritten(plain(old), users)
-	if err := WriteFile(s.File, text); err != nil {
+	if err := WriteFile(s.File, s.Rewritten(plain(old), users)); err != nil {
 		return resp.ErrorText("Rewriting config file: " + err.Error())
 	}
-	configfiles.Replace(s.File, []byte(text))
+	configfiles.Replace(s.File, []byte(s.textForRestart(users)))
 	s.noteRewritten()
 	return nil
+}
+
+// textForRestart returns the file for a restart after a failed upgrade. It omits edits on disk, which may cause that
+// failure. The current values come last, so that they override included files.
+func (s *Set) textForRestart(users []string) string {
+	lines := []string{strings.TrimSpace(s.Rewritten(plain(configfiles.Remembered(s.File)), users))}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i := range all {
+		if !s.given[i] || all[i].same != "" {
+			continue
+		}
+		if all[i].name == "save" { // its lines accumulate
+			lines = append(lines, `save ""`)
+		}
+		lines = append(lines, s.lines(i, all[i].name)...)
+	}
+	return strings.Join(lines, "\n")
 }
 
 // WriteFile atomically replaces the contents of a file.
