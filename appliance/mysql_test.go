@@ -57,7 +57,7 @@ func TestNewMySQLDirectory(t *testing.T) {
 			t.Errorf("exit code %d, want %d", code, c.code)
 		}
 		if c.code != 0 {
-			r.said(t, "mysql: "+file("init")+": You have an error in your SQL syntax")
+			r.said(t, "mysql: init-file "+file("init")+": syntax error at line 1")
 		}
 		if _, err := os.Stat(file("data/shop")); (err == nil) != c.signal {
 			t.Errorf("the statements' database: %v", err)

@@ -52,12 +52,20 @@ func (c *Config) initFileError(err error) error {
 	return fmt.Errorf("init-file %s: %w", c.InitFile, err)
 }
 
-// CheckInitFile parses the statements of --init-file without running them. It stops after a statement that may change
-// the SQL mode or the character set.
+// CheckInitFile parses the statements of --init-file without running them. It skips a pipe, which can be read only once.
 func (c *Config) CheckInitFile() error {
-	if c.InitFile == "" {
+	if info, err := os.Stat(c.InitFile); c.InitFile == "" || err == nil && info.Mode()&os.ModeNamedPipe != 0 {
 		return nil
 	}
+	text, err := readInitFile(c.InitFile)
+	if err != nil {
+		return c.initFileError(err)
+	}
+	return c.checkInitSyntax(text)
+}
+
+// checkInitSyntax stops after a statement that may change the SQL mode or the character set.
+func (c *Config) checkInitSyntax(whole []byte) (err error) {
 	g := variables.NewGlobal(nil)
 	if err := c.clone().configure(g); err != nil {
 		return err
@@ -65,7 +73,6 @@ func (c *Config) CheckInitFile() error {
 	session := g.NewSession(0)
 	dialect := programs.ParserOptions(session.Mode, session.Client)
 	dialect.NoPlaceholders = true
-	whole, err := readInitFile(c.InitFile)
 	for text := whole; err == nil && !parser.IsBlank(text); {
 		text = bytes.TrimLeft(text, " \t\r\n")
 		statement, rest, failure := parser.Parse(text, dialect)
@@ -92,7 +99,7 @@ func (m *Server) runInitFile(c *Config) error {
 		err = m.engine.runAlone(text)
 	}
 	if err = c.initFileError(err); hasCode(err, errno.ParseError) {
-		err = cmp.Or(c.CheckInitFile(), c.initFileError(errSyntax)) // the check may find the line
+		err = cmp.Or(c.checkInitSyntax(text), c.initFileError(errSyntax)) // the check may find the line
 	}
 	if err == nil || c.InitFileFailed == nil {
 		return err
