@@ -170,7 +170,7 @@ func (l *logPlayer) verify(h *binlog.Header, at mysqld.Position) error {
 	err := l.sums.Verify(at.Offset, at.Offset+uint64(h.Size))
 	unchecked := !l.log.archived && isChange(h) && (l.sums.Skipped || at.Offset >= l.sums.End() && !l.sums.HasGrown())
 	if unchecked && err == nil {
-		err = l.sums.FindHole(at.Offset, at.Offset+uint64(h.Size))
+		err = l.sums.VerifyTail(at.Offset, at.Offset+uint64(h.Size))
 	}
 	if unchecked && !l.unverified {
 		l.unverified = true

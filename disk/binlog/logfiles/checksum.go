@@ -137,7 +137,6 @@ type Verifier struct {
 
 	next    int   // the record that Verify examines next
 	reached int64 // Verify has nothing to do before this offset
-	unsure  int64 // the end of the last skipped range that may have lost a sector
 }
 
 // OpenVerifier opens a log file and its checksums, which may be missing.
@@ -230,21 +229,24 @@ func (v *Verifier) compare(want record) error {
 }
 
 // Verify checks the records that overlap a range of the log, and returns ErrChecksum for a mismatch. Ranges must be
-// passed in ascending order. Verify accepts bytes that have no intact record. It also accepts a record whose range
-// extends past the end of the log.
+// passed in ascending order. Verify accepts bytes that have no intact record, unless they precede End and may have lost
+// a sector. It also accepts a record whose range extends past the end of the log.
 func (v *Verifier) Verify(start, end uint64) error {
 	if int64(start) > v.reached && v.next < v.count {
 		v.next = sort.Search(v.count, func(i int) bool { r := v.record(i); return r.end == 0 || r.end > int64(start) })
 	}
 	for v.reached < int64(end) && v.next < v.count {
 		r := v.record(v.next)
-		if r.start > max(v.reached, int64(start)) {
-			if v.Skipped = true; !r.synced {
-				v.unsure = r.start
+		if from := max(v.reached, int64(start)); r.start > from {
+			v.Skipped, v.reached = true, min(r.start, int64(end))
+			if !r.synced {
+				if err := v.findHole(from, v.reached); err != nil {
+					return err
+				}
 			}
 		}
 		if r.start >= int64(end) {
-			v.reached = r.start
+			break
 		} else if v.next++; r.end > int64(start) {
 			v.reached = r.end
 			if err := v.compare(r); errors.Is(err, ErrChecksum) {
@@ -257,15 +259,19 @@ func (v *Verifier) Verify(start, end uint64) error {
 	return v.failed
 }
 
-// FindHole follows Verify for the same range. It returns ErrChecksum if the range's records are missing from an existing
-// checksum file, as after a crash, and the range may have lost a sector.
-func (v *Verifier) FindHole(start, end uint64) error {
-	if v.sums == nil || int64(start) >= v.unsure && int64(end) <= v.end {
+// VerifyTail returns ErrChecksum if the part of a range after End may have lost a sector. It is for the files of a server
+// that has crashed and has not recovered yet. A log without a checksum file passes.
+func (v *Verifier) VerifyTail(start, end uint64) error {
+	if v.sums == nil || int64(end) <= v.end {
 		return nil
 	}
-	found, err := hasHole(v.log, int64(start), int64(end))
+	return v.findHole(max(int64(start), v.end), int64(end))
+}
+
+func (v *Verifier) findHole(start, end int64) error {
+	found, err := hasHole(v.log, start, end)
 	if found {
-		return holeError(int64(start), int64(end))
+		return holeError(start, end)
 	}
 	return err
 }

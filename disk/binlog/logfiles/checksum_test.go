@@ -149,11 +149,11 @@ func TestOnlyZerosWithoutAChecksumAreHoles(t *testing.T) {
 		}
 		flip(t, folder, ChecksumPath(firstFile), recordSize, 1)
 		v, err := s.NewVerifier(firstFile)
-		must(t, err, v.Verify(ends[0], ends[1]))
-		if err := v.FindHole(ends[0], ends[1]); (err == nil) != synced {
+		must(t, err, v.Verify(ends[0], ends[0]+1)) // the skipped range spans two calls
+		if err := v.Verify(ends[0]+1, ends[1]); (err == nil) != synced {
 			t.Errorf("synced is %v: %v", synced, err)
 		}
-		must(t, v.Verify(ends[1], ends[2]), v.FindHole(ends[1], ends[2]))
+		must(t, v.Verify(ends[1], ends[2]), v.VerifyTail(ends[1], ends[2]))
 	}
 }
 
