@@ -94,12 +94,10 @@ func (s *Set) line(line string, seen map[string]bool, depth int) error {
 	if name == "include" && len(args) == 1 {
 		return s.include(args[0], seen, depth)
 	}
+	if name == "user" && len(args) > 0 {
+		return s.addUser(args, seen, depth < includesMax)
+	}
 	if slices.Contains(directives, name) {
-		if name == "user" && len(args) > 0 && slices.ContainsFunc(s.Directives, func(d Directive) bool {
-			return d.Name == "user" && len(d.Args) > 0 && d.Args[0] == args[0]
-		}) {
-			return resp.ErrorText("Error in user declaration '" + args[0] + "': Duplicate user found. A user can only be defined once in config files")
-		}
 		s.Directives = append(s.Directives, Directive{name, args})
 		return nil
 	}
@@ -138,6 +136,18 @@ func (s *Set) line(line string, seen map[string]bool, depth int) error {
 	if r.name == "dir" {
 		return os.Chdir(value)
 	}
+	return nil
+}
+
+// addUser refuses a second definition of a user, unless the main file overrides an included one. CONFIG REWRITE appends
+// all users to the main file, and the server must be able to start with the result.
+func (s *Set) addUser(args []string, seen map[string]bool, included bool) error {
+	key := "included user " + args[0]
+	isSame := func(d Directive) bool { return d.Name == "user" && len(d.Args) > 0 && d.Args[0] == args[0] }
+	if slices.ContainsFunc(s.Directives, isSame) && (included || !seen[key]) {
+		return resp.ErrorText("Error in user declaration '" + args[0] + "': Duplicate user found. A user can only be defined once in config files")
+	}
+	s.Directives, seen[key] = append(slices.DeleteFunc(s.Directives, isSame), Directive{"user", args}), included
 	return nil
 }
 
