@@ -131,6 +131,11 @@ type childOptions struct {
 
 // start starts the program again, with a connection to it.
 func (l *launch) start(o childOptions) (*child, error) {
+	streams, err := saveStreams()
+	if err != nil {
+		return nil, err
+	}
+	defer streams.Close()
 	pair, err := connectedPair()
 	if err != nil {
 		return nil, err
@@ -152,6 +157,9 @@ func (l *launch) start(o childOptions) (*child, error) {
 	if o.carried != nil {
 		env, files = append(env, describedCarried(len(files))), append(files, o.carried.Fd())
 	}
+	if streams != nil {
+		env, files = append(env, configfiles.Environment(len(files))), append(files, streams.Fd())
+	}
 	attributes := syscall.ProcAttr{Dir: l.dir, Env: append(append(env, envItems+"="+o.items), l.managed()...), Files: files}
 	if o.session {
 		attributes.Sys = &syscall.SysProcAttr{Setsid: true}
@@ -171,6 +179,22 @@ func (l *launch) start(o childOptions) (*child, error) {
 	c := &child{process: process, conn: conn, ended: make(chan error, 1)}
 	go c.wait() // ends with the process
 	return c, nil
+}
+
+// saveStreams returns a file with the configuration that a child cannot read again, or nil if there is none.
+func saveStreams() (*os.File, error) {
+	data, err := configfiles.SavedStreams()
+	if data == nil || err != nil {
+		return nil, err
+	}
+	f, err := newAnonymousFile("panda-configuration")
+	if err != nil {
+		return nil, err
+	}
+	if _, err := f.Write(data); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
 }
 
 // managed returns the systemd variables for the next process.

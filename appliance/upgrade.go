@@ -59,7 +59,8 @@ var (
 	errSuccessor = errors.New("the new process did not start serving")
 	errUnit      = errors.New("systemd would treat the exit of this process as the end of the service: " +
 		"the unit needs Type=notify, or PIDFile= and -P")
-	errFirst = errors.New("this is the first process of its container, so its exit would stop the container; start a container of the new image instead")
+	errStreamLost = errors.New("the old release cannot pass on a configuration from standard input or a pipe; restart the server instead")
+	errFirst      = errors.New("this is the first process of its container, so its exit would stop the container; start a container of the new image instead")
 )
 
 // upgradeRequest asks for an upgrade.
@@ -382,12 +383,12 @@ func (l *launch) again(sockets []*givenSocket, memory *slab.Handover, waiting sy
 	}
 	if f, err := newAnonymousFile("panda-configuration"); err == nil { // after a failure, the restart reads the files on disk
 		defer f.Close()
-		entry, err := configfiles.Save(f)
+		err := configfiles.Save(f)
 		if err == nil {
 			_, err = unix.FcntlInt(f.Fd(), unix.F_SETFD, 0)
 		}
 		if err == nil {
-			env = append(env, entry)
+			env = append(env, configfiles.Environment(int(f.Fd())))
 		}
 	}
 	if err := os.Chdir(l.dir); err != nil {
@@ -414,6 +415,9 @@ func (p *process) awaitMemory() error {
 	logins, err := configuredLogins(p.config, p.launch.sockets)
 	if err != nil {
 		return err
+	}
+	if configfiles.HasEmptyStream() && !config.IsCarried() {
+		return errStreamLost
 	}
 	if err := p.checkPredecessor(logins); err != nil {
 		return err

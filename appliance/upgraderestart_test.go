@@ -3,6 +3,7 @@ package appliance
 import (
 	"net"
 	"os"
+	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
@@ -72,13 +73,49 @@ func TestFailedUpgradeAfterConfigRewrite(t *testing.T) {
 	binary, address := program(t, "panda"), ports.Address(t)
 	_, port, _ := net.SplitHostPort(address)
 	t.Chdir(t.TempDir())
-	putFiles(t, map[string]string{"redis.conf": "requirepass x\ninclude old", "old": "requirepass a", "new": "unixsocket missing/s"})
+	putFiles(t, map[string]string{"redis.conf": "requirepass x\ninclude old", "old": "requirepass a\nuser u on >c", "new": "unixsocket missing/s"})
 	pid := launchListed(t, Nodes, binary, "redis-server", "redis.conf", "--bind", "127.0.0.1", "--port", port, "--appendonly", "yes")
 	putFiles(t, map[string]string{"redis.conf": "include new"})
 	if got := exchangeLines(t, address, "AUTH a; CONFIG SET requirepass b; CONFIG REWRITE; SET k v; QUIT"); got != "+OK +OK +OK +OK +OK" {
 		t.Fatal(got)
 	}
 	wantRestarts(t, binary, pid, address)
+}
+
+// The daemon, a restart and the successor all read the configuration again.
+func TestRedisConfigurationFromStandardInputIsPassedOn(t *testing.T) {
+	t.Run("dash", func(t *testing.T) { wantInputPassedOn(t, "-") })
+	t.Run("descriptor", func(t *testing.T) { wantInputPassedOn(t, "/dev/fd/0") })
+}
+
+func wantInputPassedOn(t *testing.T, name string) {
+	needUpgrades(t)
+	binary, address := program(t, "panda"), ports.Address(t)
+	_, port, _ := net.SplitHostPort(address)
+	t.Chdir(t.TempDir())
+	putFiles(t, map[string]string{"more": ""})
+	cmd := exec.Command(binary, "redis-server", name, "--bind", "127.0.0.1", "--port", port, "--pidfile", "pid", "--daemonize", "yes")
+	cmd.Stdin = strings.NewReader("requirepass b\nappendonly yes\ninclude more\n")
+	if code, printed := runProgram(t, cmd); code != 0 {
+		t.Fatalf("exit code %d: %s", code, printed)
+	}
+	text, _ := os.ReadFile("pid")
+	pid, err := strconv.Atoi(strings.TrimSpace(string(text)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { endProcess(t, pid) }()
+	if got := exchangeLines(t, address, "AUTH b; SET k v; QUIT"); got != "+OK +OK +OK" {
+		t.Fatalf("the daemon: %s", got)
+	}
+	awaitListed(t, Nodes, pid)
+	putFiles(t, map[string]string{"more": "unixsocket missing/s"})
+	wantRestarts(t, binary, pid, address)
+	putFiles(t, map[string]string{"more": ""})
+	pid = upgradeTo(t, pid)
+	if got := exchangeLines(t, address, "AUTH b; GET k; QUIT"); got != "+OK $1 v +OK" {
+		t.Errorf("after the upgrade: %s", got)
+	}
 }
 
 // wantRestarts expects two upgrades to fail late, and Redis to keep the password b and the key k.

@@ -2,11 +2,14 @@ package credentials
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
@@ -33,7 +36,7 @@ type saslConfig struct {
 func findConfig(getenv func(string) string) (path string, found bool) {
 	if list, given := getenv("SASL_CONF_PATH"), getenv("SASL_CONF_PATH") != ""; given {
 		for _, place := range strings.Split(list, string(os.PathListSeparator)) {
-			if info, err := os.Stat(place); err == nil && info.Mode().IsRegular() {
+			if exists(place) {
 				return place, true
 			}
 			if name := filepath.Join(place, configName); exists(name) {
@@ -53,8 +56,16 @@ func findConfig(getenv func(string) string) (path string, found bool) {
 }
 
 func exists(name string) bool {
-	info, err := os.Stat(name)
-	return err == nil && info.Mode().IsRegular()
+	_, err := configfiles.Read(name, readRegular)
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// readRegular treats anything other than a regular file as missing.
+func readRegular(name string) ([]byte, error) {
+	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() {
+		return nil, fs.ErrNotExist
+	}
+	return os.ReadFile(name)
 }
 
 // readConfig reads the file at the given path. For an empty path it returns the defaults.
@@ -62,7 +73,7 @@ func readConfig(path string) (saslConfig, error) {
 	if path == "" {
 		return parseConfig(nil)
 	}
-	text, err := os.ReadFile(path)
+	text, err := configfiles.Read(path, readRegular)
 	if err != nil {
 		return saslConfig{}, err
 	}

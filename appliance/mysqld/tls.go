@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/pandabeardb/panda/appliance/ciphers"
@@ -57,10 +56,10 @@ func (c *Config) loadTLS() (*tls.Config, error) {
 
 // appendFolder adds the certificates that OpenSSL finds in a folder: those under hashed names such as 1a2b3c4d.0.
 func appendFolder(pool *x509.CertPool, folder string) (found bool) {
-	files, _ := os.ReadDir(folder)
-	for _, f := range files {
-		if hashed, _ := filepath.Match("????????.[0-9]*", f.Name()); hashed {
-			text, _ := os.ReadFile(filepath.Join(folder, f.Name()))
+	names, _ := configfiles.List(folder)
+	for _, name := range names {
+		if hashed, _ := filepath.Match("????????.[0-9]*", name); hashed {
+			text, _ := configfiles.ReadCurrent(filepath.Join(folder, name))
 			found = pool.AppendCertsFromPEM(credentials.NormalizePEM(text)) || found
 		}
 	}

@@ -7,14 +7,17 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"math"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 )
 
-// Variable is the environment variable that names the file that Save has written, as "descriptor:PID".
+// Variable is the environment variable that names the file that Save has written, as "descriptor:PID of the
+// writer".
 const Variable = "PANDA_CONFIG_FILES"
 
 // An entry is a file, a directory or the matches of a pattern.
@@ -31,10 +34,10 @@ var (
 	saved      = os.Getenv(Variable) // read early, because the start removes it from the environment
 )
 
-// inherited returns what Save has written before the restart.
+// inherited returns what the previous process has saved.
 var inherited = sync.OnceValues(func() (entries map[string]entry, err error) {
 	var fd, pid int
-	if n, _ := fmt.Sscanf(saved, "%d:%d", &fd, &pid); n != 2 || pid != os.Getpid() {
+	if n, _ := fmt.Sscanf(saved, "%d:%d", &fd, &pid); n != 2 || pid != os.Getpid() && pid != os.Getppid() {
 		return nil, nil
 	}
 	f := os.NewFile(uintptr(fd), Variable)
@@ -50,14 +53,37 @@ func absolute(name string) string {
 	return name
 }
 
+// StandardInput is the name under which a configuration from standard input is read.
+const StandardInput = "/dev/stdin"
+
+// isStream reports whether a path names a descriptor, as a shell's <(command) does. Such a file can be read only once.
+func isStream(path string) bool {
+	return path == StandardInput || strings.HasPrefix(path, "/dev/fd/") || strings.HasPrefix(path, "/proc/self/fd/")
+}
+
+// HasEmptyStream reports whether standard input or another descriptor was read, and was empty.
+func HasEmptyStream() bool {
+	mu.Lock()
+	defer mu.Unlock()
+	for path, e := range remembered {
+		if isStream(path) && !e.Missing && len(e.Data)+len(e.Names) == 0 {
+			return true
+		}
+	}
+	return false
+}
+
 func lookUp(name string, read func() (entry, error)) (entry, error) {
 	mu.Lock()
 	defer mu.Unlock()
+	path := absolute(name)
+	if e, found := remembered[path]; found && !e.Missing && isStream(path) {
+		return e, nil
+	}
 	if started {
 		return read()
 	}
 	earlier, err := inherited()
-	path := absolute(name)
 	e, found := earlier[path]
 	if err == nil && !found {
 		e, err = read()
@@ -86,8 +112,11 @@ func ReadCurrent(name string) ([]byte, error) { return ReadCurrentWith(name, os.
 
 // ReadCurrentWith is like ReadCurrent, but reads from the disk with the given function.
 func ReadCurrentWith(name string, fromDisk func(name string) ([]byte, error)) ([]byte, error) {
-	data, err := fromDisk(name)
 	path := absolute(name)
+	if isStream(path) {
+		return Read(name, fromDisk)
+	}
+	data, err := fromDisk(name)
 	mu.Lock()
 	defer mu.Unlock()
 	if !started && errors.Is(err, fs.ErrNotExist) {
@@ -145,9 +174,25 @@ func Started() {
 	inherited() // closes the file if the process has read no configuration
 }
 
-// Save writes the remembered files to f, and returns the environment entry for a restart that inherits f.
-func Save(f *os.File) (string, error) {
+// Save writes all remembered files, for a restart.
+func Save(w io.Writer) error {
 	mu.Lock()
 	defer mu.Unlock()
-	return fmt.Sprintf("%s=%d:%d", Variable, f.Fd(), os.Getpid()), gob.NewEncoder(f).Encode(remembered)
+	return gob.NewEncoder(w).Encode(remembered)
 }
+
+// SavedStreams is like Save, but returns only the files that a child cannot read again. It returns nil if there are none.
+func SavedStreams() ([]byte, error) {
+	mu.Lock()
+	defer mu.Unlock()
+	streams := maps.Clone(remembered)
+	if maps.DeleteFunc(streams, func(path string, _ entry) bool { return !isStream(path) }); len(streams) == 0 {
+		return nil, nil
+	}
+	var b bytes.Buffer
+	err := gob.NewEncoder(&b).Encode(streams)
+	return b.Bytes(), err
+}
+
+// Environment returns the environment entry for a process that inherits the saved files under a descriptor.
+func Environment(fd int) string { return fmt.Sprintf("%s=%d:%d", Variable, fd, os.Getpid()) }
