@@ -7,6 +7,6 @@
 //
 //  1. Only reads before Started are answered from memory. Later reads go to the disk, and only ReadCurrent remembers them.
 //  2. A process reads remembered files only if Save has run under the same process ID.
-//
-// Standard input and other descriptors can be read only once, so a daemon and a successor also get their saved content.
+//  3. Standard input and other descriptors are exceptions to both rules. They are read once, and a daemon or a successor
+//     gets their content from its parent.
 package configfiles
