@@ -18,7 +18,6 @@ type Comparator struct {
 	Collation        uint16  // of CompareStrings; 0: unknown
 	tolerance        float64 // floats with fixed decimals are equal within this distance; 0: exact
 	elements         []Comparator
-	IgnoreSign       bool // integers are compared by their bits, as CASE does; IN does too, unless all its values are constants
 	longNumbers      bool // AsDecimals replaces AsDoubles; see needsAllDigits
 	Ordered          bool // an inequality: for rows, the first NULL makes the result NULL
 	subqueryConstant *subqueryComparison
@@ -300,7 +299,7 @@ func (c *Comparator) Compare(ctx *Context, x, y Expression) (order int, null boo
 
 // IsPlain reports whether the order of two values follows from Mode, CompareStrings and Tolerance alone.
 func (c *Comparator) IsPlain() bool {
-	return c.dateFallback == nil && c.subqueryConstant == nil && !c.IgnoreSign && c.Mode != AsRows
+	return c.dateFallback == nil && c.subqueryConstant == nil && c.Mode != AsRows
 }
 
 // Tolerance returns the distance below which two doubles are equal.
@@ -356,10 +355,6 @@ func (c *Comparator) CompareValues(ctx *Context, a, b *values.Value, t, u *value
 	case AsStrings:
 		return c.CompareStrings(ctx.ToString(a, t), ctx.ToString(b, u))
 	case AsInts:
-		if c.IgnoreSign {
-			x, y := a.Uint(), b.Uint()
-			return cmp.Compare(x, y)
-		}
 		if a.Kind == values.String || b.Kind == values.String { // BIT
 			x, y := a.AsInteger(), b.AsInteger()
 			return values.Compare(&x, &y, nil)

@@ -130,9 +130,9 @@ func (in *In) aggregateCollations(s *eval.Session, name string) error {
 }
 
 // addComparator chooses how the i-th element is compared.
-func (in *In) addComparator(s *eval.Session, i int, bits bool) error {
+func (in *In) addComparator(s *eval.Session, i int, unrounded bool) error {
 	left, compare := in.X, eval.NewComparator
-	if bits || in.List[i].Type().Class() == values.ClassInt {
+	if unrounded || in.List[i].Type().Class() == values.ClassInt {
 		compare = eval.NewUnroundedComparator
 	}
 	item := in.List[i]
@@ -143,7 +143,6 @@ func (in *In) addComparator(s *eval.Session, i int, bits bool) error {
 	if err != nil {
 		return err
 	}
-	c.IgnoreSign = bits
 	if c.Mode == eval.AsTimes && left != in.X && item.Type().Fraction == 0 { // the left operand must stay a string for the other elements
 		c.Mode, c.CompareStrings = eval.AsStrings, collation.Comparer(s.Collation)
 	}

@@ -36,7 +36,7 @@ func (in *In) canBinarySearch(s *eval.Session) bool {
 		}
 		c := &in.comparators[i]
 		_, exact := c.Hasher(in.X, e)
-		if !IsPlainConstant(e) || c.Mode != how.Mode || c.IgnoreSign != how.IgnoreSign || c.Mode == eval.AsTimes || c.Mode == eval.AsDoubles && !exact ||
+		if !IsPlainConstant(e) || c.Mode != how.Mode || c.Mode == eval.AsTimes || c.Mode == eval.AsDoubles && !exact ||
 			c.Mode == eval.AsStrings && e.Type().Collation != first.Collation {
 			return false
 		}

@@ -147,6 +147,19 @@ func TestPruningChangesNoResult(t *testing.T) {
 	}
 }
 
+// Pruning and indexes distinguish -1 from the largest unsigned integer, so a scan must do so too.
+func TestScanComparesIntegersWithTheirSign(t *testing.T) {
+	c, err := mysqld.Dial(sqlscript.StartServer(t), "root")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	const query = "SELECT a IN (u, 9.5), u IN (-1, 9.5), CASE a WHEN u THEN 1 ELSE 0 END FROM (SELECT -1 a, 18446744073709551615 u) t"
+	if got, want := answer(c, query), answer(c, "SELECT 0, 0, 0"); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 // answer returns the rows or the affected rows of a statement, or its error.
 func answer(c *mysqld.Conn, statement string) string {
 	a, err := c.Ask(statement)
