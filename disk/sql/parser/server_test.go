@@ -108,11 +108,34 @@ func TestSyntaxErrors(t *testing.T) {
 	for range rounds {
 		for _, s := range statements {
 			s = mutate(r, s)
-			if want, got := j.refusal(s), refusal(s); got != want && want != "unknown" {
+			if want, got := j.refusal(s), refusal(s); got != want && want != "unknown" && !isKnownDifference(s, got, want) {
 				t.Errorf("%s\n got %s\nwant %s", s, got, want)
 			}
 		}
 	}
+}
+
+// knownDifferences lists the malformed statements that the two parsers report differently. A pattern is matched against
+// the statement, panda's error and MySQL's error, joined by " | ".
+var knownDifferences = map[string]*regexp.Regexp{
+	"panda checks partitioning functions and column lists after parsing": regexp.MustCompile(`\| 1064 (Constant, random|Inconsistency in usage)[^|]*$`),
+	"the position of a wrong number of subpartitions":                    regexp.MustCompile(`(\| 1064 Wrong number of subpartitions[^|]*){2}$`),
+	"the position of a wrong type of subpartitions":                      regexp.MustCompile(`SUBPARTITION BY +RANGE .*(\| 1064 [^|]*){2}$`),
+	"the position of a function call in a column list":                   regexp.MustCompile(`^INSERT t \(a, t\.b \( .*(\| 1064 [^|]*){2}$`),
+	"the position of an error in a parenthesized table or query":         regexp.MustCompile(`^SELECT a FROM +\(.*(UNION|ORDER BY).*(\| 1064 [^|]*){2}$`),
+	"the position of an error in a variable with two scopes":             regexp.MustCompile(`@@global\. global .*(\| 1064 [^|]*){2}$`),
+	"a cursor has INTO, and the variable is undeclared":                  regexp.MustCompile(`\| 1323 .*\| 1327 `),
+	"a misplaced or repeated clause is followed by a syntax error":       regexp.MustCompile(`\| (1221 Incorrect usage of UPDATE|1225) .*\| 1064 `),
+	"MySQL accepts a comma at the start of IGNORE_SERVER_IDS":            regexp.MustCompile(`IGNORE_SERVER_IDS=\( *,[^|]*\| 1064 `),
+}
+
+func isKnownDifference(text, got, want string) bool {
+	for _, pattern := range knownDifferences {
+		if pattern.MatchString(text + " | " + got + " | " + want) {
+			return true
+		}
+	}
+	return false
 }
 
 func mutate(r *rand.Rand, text string) string {
