@@ -124,7 +124,7 @@ var knownDifferences = map[string]*regexp.Regexp{
 	"the position of a function call in a column list":                   regexp.MustCompile(`^INSERT t \(a, t\.b \( .*(\| 1064 [^|]*){2}$`),
 	"the position of an error in a parenthesized table or query":         regexp.MustCompile(`^SELECT a FROM +\(.*(UNION|ORDER BY).*(\| 1064 [^|]*){2}$`),
 	"the position of an error in a variable with two scopes":             regexp.MustCompile(`@@global\. global .*(\| 1064 [^|]*){2}$`),
-	"a cursor has INTO, and the variable is undeclared":                  regexp.MustCompile(`\| 1323 .*\| 1327 `),
+	"panda resolves the variables of a program after parsing":            regexp.MustCompile(`^CREATE .*\| (1064|1323) .*\| 1327 `),
 	"a misplaced or repeated clause is followed by a syntax error":       regexp.MustCompile(`\| (1221 Incorrect usage of UPDATE|1225) .*\| 1064 `),
 	"MySQL accepts a comma at the start of IGNORE_SERVER_IDS":            regexp.MustCompile(`IGNORE_SERVER_IDS=\( *,[^|]*\| 1064 `),
 }
