@@ -131,7 +131,7 @@ type childOptions struct {
 
 // start starts the program again, with a connection to it.
 func (l *launch) start(o childOptions) (*child, error) {
-	streams, err := saveStreams()
+	streams, err := saveStreams(o.purpose)
 	if err != nil {
 		return nil, err
 	}
@@ -182,8 +182,8 @@ func (l *launch) start(o childOptions) (*child, error) {
 }
 
 // saveStreams returns a file with the configuration that a child cannot read again, or nil if there is none.
-func saveStreams() (*os.File, error) {
-	data, err := configfiles.SavedStreams()
+func saveStreams(purpose string) (*os.File, error) {
+	data, err := configfiles.SavedStreams(purpose == forDaemon)
 	if data == nil || err != nil {
 		return nil, err
 	}

@@ -45,11 +45,9 @@ func TestMySQLTLSOptions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		conn.Read(make([]byte, 1000))                                         // the greeting
-		conn.Write(append([]byte{32, 0, 0, 1, 0, 0x0a}, make([]byte, 30)...)) // CLIENT_PROTOCOL_41 and CLIENT_SSL
 		settings := a.trusts(c.certificate)
 		settings.MaxVersion, settings.CipherSuites = tls.VersionTLS12, []uint16{c.cipher}
-		if err := tls.Client(conn, settings).Handshake(); (err == nil) != c.want {
+		if err := startMySQLTLS(conn, settings); (err == nil) != c.want {
 			t.Errorf("%v: %v", c.options, err)
 		}
 		conn.Close()
@@ -57,4 +55,10 @@ func TestMySQLTLSOptions(t *testing.T) {
 			t.Error(err)
 		}
 	}
+}
+
+func startMySQLTLS(conn net.Conn, settings *tls.Config) error {
+	conn.Read(make([]byte, 1000))                                         // the greeting
+	conn.Write(append([]byte{32, 0, 0, 1, 0, 0x0a}, make([]byte, 30)...)) // CLIENT_PROTOCOL_41 and CLIENT_SSL
+	return tls.Client(conn, settings).Handshake()
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -142,6 +143,11 @@ func TestUpgradeSurvivesItsInitFile(t *testing.T) {
 	}
 	os.Remove(file)
 	wantEarlyRefusal(t, n.pid, "no such file")
+	if err := syscall.Mkfifo(file, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	wantEarlyRefusal(t, n.pid, "named pipe")
+	os.Remove(file)
 	putFiles(t, map[string]string{file: "DROP DATABASE d;\nSELEC 1;\n"})
 	wantEarlyRefusal(t, n.pid, "syntax error at line 2")
 	wantEverything()

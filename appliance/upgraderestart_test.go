@@ -1,11 +1,15 @@
 package appliance
 
 import (
+	"crypto/tls"
+	"errors"
 	"net"
+	"net/netip"
 	"os"
 	"os/exec"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/ports"
@@ -115,6 +119,71 @@ func wantInputPassedOn(t *testing.T, name string) {
 	pid = upgradeTo(t, pid)
 	if got := exchangeLines(t, address, "AUTH b; GET k; QUIT"); got != "+OK $1 v +OK" {
 		t.Errorf("after the upgrade: %s", got)
+	}
+}
+
+func TestDaemonGetsTheContentOfANamedPipe(t *testing.T) {
+	binary, address := program(t, "panda"), ports.Address(t)
+	_, port, _ := net.SplitHostPort(address)
+	t.Chdir(t.TempDir())
+	if err := syscall.Mkfifo("pipe", 0o600); err != nil {
+		t.Fatal(err)
+	}
+	go os.WriteFile("pipe", []byte("requirepass b"), 0o600)
+	if code, printed := runProgram(t, exec.Command(binary, "redis-server", "pipe", "--bind", "127.0.0.1", "--port", port, "--pidfile", "pid", "--daemonize", "yes")); code != 0 {
+		t.Fatalf("exit code %d: %s", code, printed)
+	}
+	if got := exchangeLines(t, address, "AUTH b; SHUTDOWN NOSAVE"); got != "+OK" {
+		t.Error(got)
+	}
+}
+
+func TestInitFileFromStandardInputRunsAgain(t *testing.T) {
+	needUpgrades(t)
+	n := &upgradedNode{t: t, mysql: ports.Address(t)}
+	cmd := exec.Command(program(t, "panda"), "serve", "--data", "data", "--listen", ports.Address(t), "--redis-listen", ports.Address(t), "--admin", "",
+		"--mysql", "--mysql-listen", n.mysql, "--set", "mysql.socket="+t.TempDir()+"/s", "--set", "mysql.config=my.cnf")
+	t.Chdir(t.TempDir())
+	putFiles(t, map[string]string{"panda.toml": "", "my.cnf": "[mysqld]\ninit-file=/dev/stdin"})
+	cmd.Stdin = strings.NewReader("SET GLOBAL read_only = 1")
+	pid := launchProgram(t, cmd).Process.Pid
+	awaitListed(t, Nodes, pid)
+	defer endProcess(t, upgradeTo(t, pid))
+	if got := n.ask("SELECT @@read_only r"); got != "r 1" {
+		t.Error(got)
+	}
+}
+
+// One folder has both, because SASL also tries the folder's path as a file.
+func TestFailedUpgradeKeepsMovedSASLConfigurationAndCAs(t *testing.T) {
+	binary, a, memcache, mysql := program(t, "panda"), newAuthority(t, "ca"), ports.Address(t), ports.Address(t)
+	t.Chdir(t.TempDir())
+	a.issue("server")
+	if err := errors.Join(os.Mkdir("etc", 0o700), os.Link(a.file("ca.pem"), "etc/1a2b3c4d.0")); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("SASL_CONF_PATH", "etc")
+	putFiles(t, map[string]string{"panda.toml": "memcache.sasl = true", "etc/memcached.conf": "mech_list: plain\nsasldb_path: absent",
+		"my.cnf": "[mysqld]\nssl-capath=etc\nssl-cert=" + a.file("server.pem") + "\nssl-key=" + a.file("server.key")})
+	pid := launchListed(t, Nodes, binary, "serve", "--data", "data", "--listen", memcache, "--redis-listen", "", "--admin", "",
+		"--mysql", "--mysql-listen", mysql, "--set", "mysql.socket="+t.TempDir()+"/s", "--set", "mysql.config=my.cnf")
+	if err := os.Rename("etc", "moved"); err != nil {
+		t.Fatal(err)
+	}
+	putFiles(t, map[string]string{"panda.toml": "memcache.sasl = true\ncluster.listen = '" + mysql + "'"})
+	if _, printed := askUpgrade(t, "--binary", binary, "--pid", strconv.Itoa(pid)); !strings.Contains(printed, "the old process restarts") {
+		t.Fatal(printed)
+	}
+	connect := func(address string) net.Conn {
+		return dial(t, net.TCPAddrFromAddrPort(netip.MustParseAddrPort(address)))
+	}
+	exchange(t, connect(memcache), saslRequest(0x20, "", ""), saslReply(0x20, 0, "PLAIN"))
+	for _, issuer := range []*authority{a, newAuthority(t, "ca")} {
+		settings := a.trusts(issuer.issue("client"))
+		settings.MaxVersion = tls.VersionTLS12 // the handshake then reports a refused certificate
+		if err := startMySQLTLS(connect(mysql), settings); (err == nil) != (issuer == a) {
+			t.Errorf("known CA is %v: %v", issuer == a, err)
+		}
 	}
 }
 

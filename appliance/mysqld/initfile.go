@@ -15,6 +15,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/parser"
 	"github.com/pandabeardb/panda/disk/sql/programs"
 	"github.com/pandabeardb/panda/disk/sql/variables"
+	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
@@ -37,7 +38,11 @@ func locateSyntaxError(err error, before []byte) error {
 }
 
 func readInitFile(name string) ([]byte, error) {
-	text, err := os.ReadFile(name)
+	read := os.ReadFile
+	if configfiles.IsStream(name) {
+		read = configfiles.ReadCurrent
+	}
+	text, err := read(name)
 	if err != nil {
 		return nil, err
 	}
@@ -52,10 +57,14 @@ func (c *Config) initFileError(err error) error {
 	return fmt.Errorf("init-file %s: %w", c.InitFile, err)
 }
 
-// CheckInitFile parses the statements of --init-file without running them. It skips a pipe, which can be read only once.
+// CheckInitFile parses the statements of --init-file without running them. It refuses a named pipe, because an upgrade
+// would wait for a writer while no process serves.
 func (c *Config) CheckInitFile() error {
-	if info, err := os.Stat(c.InitFile); c.InitFile == "" || err == nil && info.Mode()&os.ModeNamedPipe != 0 {
+	if c.InitFile == "" {
 		return nil
+	}
+	if configfiles.IsPipe(c.InitFile) && !configfiles.IsStream(c.InitFile) {
+		return c.initFileError(errors.New("an upgrade cannot read a named pipe again; replace it with a regular file"))
 	}
 	text, err := readInitFile(c.InitFile)
 	if err != nil {

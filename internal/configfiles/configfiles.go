@@ -11,7 +11,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"strings"
 	"sync"
 	"syscall"
 )
@@ -25,6 +24,7 @@ type entry struct {
 	Data    []byte
 	Names   []string
 	Missing bool
+	Target  string // see regularTarget
 }
 
 var (
@@ -56,9 +56,25 @@ func absolute(name string) string {
 // StandardInput is the name under which a configuration from standard input is read.
 const StandardInput = "/dev/stdin"
 
-// isStream reports whether a path names a descriptor, as a shell's <(command) does. Such a file can be read only once.
-func isStream(path string) bool {
-	return path == StandardInput || strings.HasPrefix(path, "/dev/fd/") || strings.HasPrefix(path, "/proc/self/fd/")
+// IsStream reports whether a path names a descriptor, as a shell's <(command) does. Such a file can be read only once.
+func IsStream(path string) bool {
+	dir := filepath.Dir(path)
+	return path == StandardInput || dir == "/dev/fd" || dir == "/proc/self/fd"
+}
+
+// regularTarget returns the regular file that a descriptor's path links to, or "".
+func regularTarget(path string) string {
+	target, _ := filepath.EvalSymlinks(path)
+	if info, err := os.Stat(target); err != nil || !info.Mode().IsRegular() || IsStream(target) {
+		return ""
+	}
+	return target
+}
+
+// IsPipe reports whether a file is a pipe. Opening a named pipe again blocks until it has a new writer.
+func IsPipe(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.Mode()&fs.ModeNamedPipe != 0
 }
 
 // HasEmptyStream reports whether standard input or another descriptor was read, and was empty.
@@ -66,7 +82,7 @@ func HasEmptyStream() bool {
 	mu.Lock()
 	defer mu.Unlock()
 	for path, e := range remembered {
-		if isStream(path) && !e.Missing && len(e.Data)+len(e.Names) == 0 {
+		if IsStream(path) && !e.Missing && len(e.Data)+len(e.Names) == 0 {
 			return true
 		}
 	}
@@ -77,7 +93,7 @@ func lookUp(name string, read func() (entry, error)) (entry, error) {
 	mu.Lock()
 	defer mu.Unlock()
 	path := absolute(name)
-	if e, found := remembered[path]; found && !e.Missing && isStream(path) {
+	if e, found := remembered[path]; found && !e.Missing && IsStream(path) {
 		return e, nil
 	}
 	if started {
@@ -113,8 +129,16 @@ func ReadCurrent(name string) ([]byte, error) { return ReadCurrentWith(name, os.
 // ReadCurrentWith is like ReadCurrent, but reads from the disk with the given function.
 func ReadCurrentWith(name string, fromDisk func(name string) ([]byte, error)) ([]byte, error) {
 	path := absolute(name)
-	if isStream(path) {
-		return Read(name, fromDisk)
+	var target string
+	if IsStream(path) {
+		target = regularTarget(path)
+		e, err := lookUp(name, func() (entry, error) {
+			data, err := fromDisk(name)
+			return entry{Data: data, Target: target}, err
+		})
+		if err != nil || target == "" || target != e.Target { // in a successor, the descriptor may be another file
+			return bytes.Clone(e.Data), err
+		}
 	}
 	data, err := fromDisk(name)
 	mu.Lock()
@@ -126,14 +150,14 @@ func ReadCurrentWith(name string, fromDisk func(name string) ([]byte, error)) ([
 		}
 	}
 	if err == nil {
-		remembered[path] = entry{Data: data}
+		remembered[path] = entry{Data: data, Target: target}
 	}
 	return bytes.Clone(data), err
 }
 
 // List returns the sorted names in a directory.
 func List(name string) ([]string, error) {
-	e, err := lookUp(name, func() (e entry, err error) {
+	e, err := lookUp(name+"/\x00list", func() (e entry, err error) { // another caller may try the directory as a file
 		files, err := os.ReadDir(name)
 		for _, f := range files {
 			e.Names = append(e.Names, f.Name())
@@ -182,11 +206,13 @@ func Save(w io.Writer) error {
 }
 
 // SavedStreams is like Save, but returns only the files that a child cannot read again. It returns nil if there are none.
-func SavedStreams() ([]byte, error) {
+// A daemon also gets the content of named pipes, because it is part of the same start.
+func SavedStreams(forDaemon bool) ([]byte, error) {
 	mu.Lock()
 	defer mu.Unlock()
 	streams := maps.Clone(remembered)
-	if maps.DeleteFunc(streams, func(path string, _ entry) bool { return !isStream(path) }); len(streams) == 0 {
+	maps.DeleteFunc(streams, func(path string, _ entry) bool { return !IsStream(path) && !(forDaemon && IsPipe(path)) })
+	if len(streams) == 0 {
 		return nil, nil
 	}
 	var b bytes.Buffer

@@ -8,5 +8,5 @@
 //  1. Only reads before Started are answered from memory. Later reads go to the disk, and only ReadCurrent remembers them.
 //  2. A process reads remembered files only if Save has run under the same process ID.
 //  3. Standard input and other descriptors are exceptions to both rules. They are read once, and a daemon or a successor
-//     gets their content from its parent.
+//     gets their content from its parent. ReadCurrent still follows a descriptor of a regular file.
 package configfiles
