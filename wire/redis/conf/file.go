@@ -139,12 +139,12 @@ func (s *Set) line(line string, seen map[string]bool, depth int) error {
 	return nil
 }
 
-// addUser refuses a second definition of a user, unless the main file overrides an included one. CONFIG REWRITE appends
-// all users to the main file, and the server must be able to start with the result.
+// addUser refuses a second definition of a user, unless the main file overrides an included one, or the command line
+// overrides a file. CONFIG REWRITE appends all users to the main file, and the server must be able to start with the result.
 func (s *Set) addUser(args []string, seen map[string]bool, included bool) error {
 	key := "included user " + args[0]
 	isSame := func(d Directive) bool { return d.Name == "user" && len(d.Args) > 0 && d.Args[0] == args[0] }
-	if slices.ContainsFunc(s.Directives, isSame) && (included || !seen[key]) {
+	if wasIncluded, defined := seen[key]; defined && (included || !wasIncluded) {
 		return resp.ErrorText("Error in user declaration '" + args[0] + "': Duplicate user found. A user can only be defined once in config files")
 	}
 	s.Directives, seen[key] = append(slices.DeleteFunc(s.Directives, isSame), Directive{"user", args}), included

@@ -83,6 +83,9 @@ func (s *Set) Rewrite(users []string) error {
 	if s.File == "" {
 		return resp.ErrorText("The server is running without a config file")
 	}
+	if err := checkReplaceable(s.File); err != nil {
+		return resp.ErrorText("Rewriting config file: " + err.Error())
+	}
 	old, err := os.ReadFile(s.File)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return resp.ErrorText("Rewriting config file: " + err.Error())
@@ -113,8 +116,19 @@ func (s *Set) textForRestart(users []string) string {
 	return strings.Join(lines, "\n")
 }
 
+// checkReplaceable refuses pipes and devices. A server that runs as root could otherwise replace /dev/stdin or /dev/null.
+func checkReplaceable(name string) error {
+	if info, err := os.Stat(name); configfiles.IsStream(name) || err == nil && !info.Mode().IsRegular() {
+		return errors.New(name + " is not a regular file")
+	}
+	return nil
+}
+
 // WriteFile atomically replaces the contents of a file.
 func WriteFile(name, text string) error {
+	if err := checkReplaceable(name); err != nil {
+		return err
+	}
 	mode := fs.FileMode(0o600)
 	if info, err := os.Stat(name); err == nil {
 		mode = info.Mode()
