@@ -86,6 +86,19 @@ func TestFailedUpgradeAfterConfigRewrite(t *testing.T) {
 	wantRestarts(t, binary, pid, address)
 }
 
+func TestUpgradeAfterConfigRewriteOverridesIncludedFiles(t *testing.T) {
+	binary, address := program(t, "panda"), ports.Address(t)
+	_, port, _ := net.SplitHostPort(address)
+	t.Chdir(t.TempDir())
+	putFiles(t, map[string]string{"redis.conf": "timeout 100\ninclude more", "more": "timeout 200\nuser u on >c"})
+	pid := launchListed(t, Nodes, binary, "redis-server", "redis.conf", "--bind", "127.0.0.1", "--port", port)
+	exchangeLines(t, address, "CONFIG SET timeout 300; ACL DELUSER u; CONFIG REWRITE; QUIT")
+	defer endProcess(t, upgradeTo(t, pid))
+	if got := exchangeLines(t, address, "CONFIG GET timeout; ACL USERS; QUIT"); got != "*2 $7 timeout $3 300 *1 $7 default +OK" {
+		t.Error(got)
+	}
+}
+
 // The daemon, a restart and the successor all read the configuration again.
 func TestRedisConfigurationFromStandardInputIsPassedOn(t *testing.T) {
 	t.Run("dash", func(t *testing.T) { wantInputPassedOn(t, "-") })

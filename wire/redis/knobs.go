@@ -234,7 +234,7 @@ func configRewrite(c *command.Call) {
 		c.Error("ERR " + err.Error())
 		return
 	}
-	if srv.conf.Text("aclfile") == "" && !srv.conf.ArgumentsSetUsers() {
+	if srv.conf.Text("aclfile") == "" && !srv.conf.HasOutsideUsers() {
 		srv.noteUsersInFiles()
 	}
 	c.OK()

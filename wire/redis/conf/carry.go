@@ -9,24 +9,27 @@ var ofFiles = []string{"appendonly", "appendfsync", "dir", "dbfilename"}
 
 // BeginArguments marks the start of the command line. Parameters that are parsed after this call override the file,
 // even after Rewrite.
-func (s *Set) BeginArguments() { s.arguments = map[string]bool{} }
+func (s *Set) BeginArguments() { s.inArguments = true }
 
-func (s *Set) noteArgument(name string) {
+func (s *Set) noteOverride(name string) {
 	if i, known := byName[name]; known {
 		name = all[i].name
 	}
-	s.arguments[name] = true
+	if s.overrides == nil {
+		s.overrides = map[string]bool{}
+	}
+	s.overrides[name] = true
 }
 
-// ArgumentsSetUsers reports whether the command line overrides ACL users that the file defines.
-func (s *Set) ArgumentsSetUsers() bool { return s.arguments["requirepass"] || s.arguments["user"] }
+// HasOutsideUsers reports whether the command line or an included file defines ACL users. Rewrite cannot change those lines.
+func (s *Set) HasOutsideUsers() bool { return s.overrides["requirepass"] || s.overrides["user"] }
 
 // noteRewritten removes a parameter from RuntimeChanges if the next start will read it from the file.
 func (s *Set) noteRewritten() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i := range s.configured {
-		if !s.arguments[all[i].name] {
+		if !s.overrides[all[i].name] {
 			s.configured[i] = s.values[i]
 		}
 	}

@@ -88,8 +88,8 @@ func (s *Set) line(line string, seen map[string]bool, depth int) error {
 		args[i] = string(words[i+1])
 	}
 	name := strings.ToLower(string(words[0]))
-	if s.arguments != nil {
-		s.noteArgument(name)
+	if s.inArguments || depth < includesMax {
+		s.noteOverride(name)
 	}
 	if name == "include" && len(args) == 1 {
 		return s.include(args[0], seen, depth)

@@ -69,8 +69,9 @@ type Set struct {
 	given   []bool   // set by a file, the command line, or CONFIG SET
 	version atomic.Uint64
 
-	configured []string        // the values that the next start would have
-	arguments  map[string]bool // see BeginArguments
+	configured  []string        // the values that the next start would have
+	overrides   map[string]bool // the names on the command line and in included files, which Rewrite does not change
+	inArguments bool            // see BeginArguments
 
 	File       string      // the file that was read and that Rewrite writes; may be ""
 	Directives []Directive // from the file and the command line, in order
