@@ -34,7 +34,7 @@ func (s schemaChange) execAlterTable(q *ast.AlterTable, out Output) error {
 		if action, ok := partitions.Maintenance(op.Operation); ok && len(source.Table.Partitions) == 0 {
 			return errno.New(errno.PartitionMgmtOnNonpartitioned)
 		} else if ok {
-			return s.execAdmin(&ast.Admin{Action: action, Tables: []*ast.TableName{q.Table}, Options: op.Options}, out)
+			return s.execAdmin(&ast.Admin{Action: action, Tables: []*ast.TableName{q.Table}, Partitions: op.Names, Options: op.Options}, out)
 		}
 	}
 	var copied uint64

@@ -132,12 +132,36 @@ func (r adminHost) Frame(p *planner.Planner, parameters []values.Value) *eval.Co
 }
 
 func (r adminHost) ScanTable(source *planner.Source, scan *disk.Scan, each func(*disk.Row) error) error {
+	return r.withDataLock(source, func() error { return r.scan(source, scan, each) })
+}
+
+func (r adminHost) ScanIndexes(source *planner.Source, indexes []int, each func(index int, row *disk.Row) error) error {
+	scanAll := func() error {
+		for _, i := range indexes {
+			if err := r.scan(source, &disk.Scan{Index: i}, func(row *disk.Row) error { return each(i, row) }); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	if source.Table.Transactional() {
+		return r.txn.WithSnapshot(scanAll)
+	}
+	return r.withDataLock(source, scanAll)
+}
+
+// withDataLock keeps writers out of a non-transactional table while the callback reads it.
+func (r adminHost) withDataLock(source *planner.Source, read func() error) error {
 	if !source.Table.Transactional() && r.locks.lockedTables == nil && !r.isTemporary(source.Schema, source.Name) {
 		defer r.locks.releaseData()
 		if err := r.locks.lockOneTable(source, dataRead); err != nil {
 			return err
 		}
 	}
+	return read()
+}
+
+func (r adminHost) scan(source *planner.Source, scan *disk.Scan, each func(*disk.Row) error) error {
 	c, err := r.txn.Scan(source.Rows, scan, disk.LockNone)
 	if err != nil {
 		return err

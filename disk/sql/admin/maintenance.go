@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/partitions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -24,6 +25,12 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 		}
 		said := func(kind, what string) {
 			rows = append(rows, []values.Value{stringValue(in + "." + t.Name), stringValue(operationName(q.Action)), stringValue(kind), stringValue(what)})
+		}
+		if known, err := hasPartitions(s, in, t.Name, q.Partitions); err != nil {
+			return nil, nil, err
+		} else if !known {
+			said("error", errno.New(errno.PartitionDoesNotExist, in+"."+t.Name).Text)
+			continue
 		}
 		rebuilt := int64(0)
 		if q.Action == ast.AdminRepair && slices.Contains(q.Options, "use_frm") {
@@ -63,6 +70,18 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 		columns[i].Flags &^= results.ColumnNotNull
 	}
 	return columns, rows, nil
+}
+
+// hasPartitions reports false if a statement names a partition that its table lacks, or names one twice.
+func hasPartitions(s Session, schema, table string, names []string) (bool, error) {
+	if len(names) == 0 {
+		return true, nil
+	}
+	source, err := s.Find(schema, table)
+	if err != nil || source.View != nil { // the operation itself reports these
+		return true, nil
+	}
+	return partitions.HasAll(source.Table, names)
 }
 
 // openForMaintenance finds a table. For OPTIMIZE it first frees the space of deleted rows, and for REPAIR it rebuilds
@@ -131,45 +150,9 @@ func maintainTable(s Session, action ast.AdminAction, source *planner.Source, re
 		}
 	}
 	if action == ast.AdminCheck || action == ast.AdminRepair && engine == disk.CSV { // a damaged CSV file must be repaired by hand
-		zero, err := scanAllIndexes(s, source)
-		if err == nil {
-			err = s.Protect(source)
-		}
-		if err != nil {
-			return []string{"Error: " + err.Error(), "error: Corrupt"}
-		}
-		if zero && engine == disk.MyISAM {
-			return []string{"warning: Found row where the auto_increment column has the value 0", "status: OK"}
-		}
+		return checkTable(s, source)
 	}
 	return []string{"status: OK"}
-}
-
-// scanAllIndexes reads every row through every index. The result `zero` reports whether an AUTO_INCREMENT column
-// contains 0, a value that the server never generates.
-func scanAllIndexes(s Session, source *planner.Source) (zero bool, err error) {
-	for i := -1; i < len(source.Table.Indexes); i++ {
-		if i >= 0 && (!source.Table.Indexes[i].Ordered() || source.IsDisabled(&source.Table.Indexes[i])) {
-			continue
-		}
-		var counted *disk.Column
-		if i >= 0 {
-			if c := &source.Table.Columns[source.Table.Indexes[i].Parts[0].Column]; c.Check == disk.CheckAutoIncrement {
-				counted = c
-			}
-		}
-		err := s.ScanTable(source, &disk.Scan{Index: i}, func(row *disk.Row) error {
-			if counted != nil && !zero {
-				v := values.FromColumn(counted, row.Form, row.Values[source.Table.Indexes[i].Parts[0].Column], nil)
-				zero = !v.IsNull() && v.Double() == 0
-			}
-			return nil
-		})
-		if err != nil {
-			return false, err
-		}
-	}
-	return zero, nil
 }
 
 // ChecksumTables implements CHECKSUM TABLE. A table's checksum is the sum of its rows' checksums.

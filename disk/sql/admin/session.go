@@ -14,6 +14,9 @@ type Session interface {
 	// ScanTable calls the callback for every row of a scan, and stops if the callback returns an error. A row is valid
 	// only during the callback.
 	ScanTable(source *planner.Source, scan *disk.Scan, each func(*disk.Row) error) error
+	// ScanIndexes is like ScanTable for whole indexes, where -1 means storage order. All scans see the same rows, even
+	// if other sessions write.
+	ScanIndexes(source *planner.Source, indexes []int, each func(index int, row *disk.Row) error) error
 	Planner(parameters []values.Value) *planner.Planner
 	Frame(p *planner.Planner, parameters []values.Value) *eval.Context
 	Warn(level string, e *errno.Error)

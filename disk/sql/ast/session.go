@@ -90,7 +90,7 @@ type (
 	Admin struct {
 		Action     AdminAction
 		Tables     []*TableName
-		Partitions []string // of CACHE INDEX and LOAD INDEX
+		Partitions []string // empty: all
 		Options    []string // quick, fast, medium, extended, changed, for upgrade, use_frm …
 		Cache      string
 		Local      bool // NO_WRITE_TO_BINLOG

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
@@ -54,6 +55,19 @@ func Alter(d *Definition, c *ast.AlterSpec) (made *Definition, lost []int, err e
 		return &changed, lost, nil
 	}
 	return &changed, nil, changed.reorganize(c)
+}
+
+// HasAll reports whether each name belongs to a different partition of a table.
+func HasAll(t *disk.Table, names []string) (bool, error) {
+	if len(t.Partitions) == 0 {
+		return false, errno.New(errno.PartitionMgmtOnNonpartitioned)
+	}
+	d, err := FromTable(t)
+	if err != nil {
+		return false, err
+	}
+	_, unknown := d.findPartitions(names, "")
+	return unknown == nil, nil
 }
 
 // findPartitions returns the numbers of the named partitions, or of all partitions if `names` is empty.

@@ -32,3 +32,14 @@ func (t *Txn) Unpin() {
 		t.pinned = nil
 	}
 }
+
+// WithSnapshot runs a callback whose reads share one snapshot and take no locks, at any isolation level.
+func (t *Txn) WithSnapshot(read func() error) error {
+	if t.pinned == nil {
+		if err := t.Pin(); err != nil {
+			return err
+		}
+		defer t.Unpin()
+	}
+	return read()
+}
