@@ -223,7 +223,7 @@ func (r *Recorder) appendParameter(dst []byte, v *values.Value) []byte {
 	case v.IsNull():
 		return append(dst, "NULL"...)
 	case v.IsTemporal():
-		return r.appendQuoted(dst, v.Text(nil))
+		return r.appendTemporal(dst, v)
 	case v.Kind != values.String:
 		return appendNumber(dst, v)
 	}
@@ -237,6 +237,20 @@ func (r *Recorder) appendParameter(dst []byte, v *values.Value) []byte {
 		dst = append(append(dst, '_'), own.Charset...)
 	}
 	return r.appendQuoted(dst, v.Bytes())
+}
+
+// appendTemporal appends a date or time parameter. A string column drops the fraction of such a value but not of a
+// string, so a function restores the type. CAST would round the fraction away in MySQL 5.7.
+func (r *Recorder) appendTemporal(dst []byte, v *values.Value) []byte {
+	switch m := v.AsTemporal(); {
+	case m.Micros != 0 && v.Kind == values.Time:
+		dst = append(dst, "TIME("...)
+	case m.Micros != 0 && m.Valid(values.NoZeroParts): // the function may return NULL for other dates
+		dst = append(dst, "TIMESTAMP("...)
+	default:
+		return r.appendQuoted(dst, v.Text(nil))
+	}
+	return append(r.appendQuoted(dst, v.Text(nil)), ')')
 }
 
 // appendTyped appends a value of a program's variable or argument, with its collation.

@@ -62,6 +62,31 @@ func TestLiterals(t *testing.T) {
 	s.expectReplayable(t)
 }
 
+// A slave runs the logged text without the bindings that a restore uses.
+func TestFractionalParameters(t *testing.T) {
+	s := start(t, diotest.New())
+	c := connect(t, s.Server, "test")
+	must(t, c, "CREATE TABLE t (a VARCHAR(40), b TEXT, c TEXT, d DECIMAL(30,6), e TIME(6), f DATETIME(6), g DATETIME)")
+	for _, v := range []values.Value{
+		values.OfDateTime(&values.Temporal{Year: 2020, Month: 1, Day: 2, Hour: 3, Micros: 700000}),
+		values.OfTime(&values.Temporal{Negative: true, Hour: 100, Micros: 5}),
+	} {
+		must(t, c, "SET timestamp = 1500000000; DELETE FROM t; RESET MASTER")
+		p, err := c.Prepare([]byte("INSERT INTO t VALUES (?, ?, CONCAT(?), ?, ?, ?, ?)"))
+		if err == nil {
+			err = p.Execute(slices.Repeat([]values.Value{v}, 7), results.Discard{})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := sqltest.Run(c, "SELECT * FROM t")
+		must(t, c, "DELETE FROM t; "+s.statements(t)[0])
+		if have := sqltest.Run(c, "SELECT * FROM t"); have != want {
+			t.Errorf("the logged text stores\n%swant\n%s", have, want)
+		}
+	}
+}
+
 // MIXED logs rows where a slave's plan or settings could change the result.
 func TestMixedChoosesRows(t *testing.T) {
 	s := start(t, diotest.New())
