@@ -226,6 +226,23 @@ var digitBytes = [10]int{0, 1, 1, 2, 2, 3, 3, 4, 4, 4}
 
 func decimalBytes(digits int) int { return digits/9*4 + digitBytes[digits%9] }
 
+// A SizedDecimal is a precision, a scale and a stored DECIMAL, as in JSON documents and in the user variables of the
+// binary log. It can have more decimals than a column.
+type SizedDecimal []byte
+
+// Valid reports whether the value has all the bytes that its precision and scale require.
+func (d SizedDecimal) Valid() bool {
+	return len(d) >= 2 && d[1] <= d[0] && len(d) >= d.Size()
+}
+
+// Size returns the length that the precision and scale of a valid value require.
+func (d SizedDecimal) Size() int { return 2 + decimalBytes(int(d[0]-d[1])) + decimalBytes(int(d[1])) }
+
+// AppendText formats a valid value.
+func (d SizedDecimal) AppendText(dst []byte) []byte {
+	return appendDecimal(dst, d[2:], int(d[0]), int(d[1]))
+}
+
 // appendDecimal formats a stored DECIMAL. It consists of big-endian groups of nine digits, with the partial groups
 // at the outer ends. The first bit is inverted, and in a negative number all bits are inverted.
 func appendDecimal(dst, value []byte, precision, scale int) []byte {

@@ -1,5 +1,7 @@
 package binlog
 
+import "github.com/pandabeardb/panda/disk"
+
 // This file has the small events: those that structure a log, and those that precede a statement with its context.
 
 // fileNameMax is the longest name of a log file (FN_REFLEN).
@@ -133,7 +135,7 @@ func ParseUserVar(event []byte) (v UserVar, err error) {
 	case VarReal, VarInt:
 		d.bad = d.bad || len(v.Value) != 8
 	case VarDecimal:
-		d.bad = d.bad || len(v.Value) < 2 || v.Value[1] > v.Value[0] || len(v.Value)-2 < v.decimalColumn().ValueBytes()
+		d.bad = d.bad || !disk.SizedDecimal(v.Value).Valid()
 	default:
 		d.bad = true
 	}

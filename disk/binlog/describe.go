@@ -104,7 +104,7 @@ func (v *UserVar) Literal() string {
 	case v.Type == VarInt:
 		return strconv.FormatInt(int64(binary.LittleEndian.Uint64(v.Value)), 10)
 	case v.Type == VarDecimal:
-		return string(v.decimalColumn().AppendText(nil, v.Value[2:], disk.FormRow))
+		return string(disk.SizedDecimal(v.Value).AppendText(nil))
 	}
 	info, ok := collation.Lookup(uint16(v.Collation))
 	if !ok {
@@ -114,10 +114,4 @@ func (v *UserVar) Literal() string {
 		return fmt.Sprintf(`_%s "" COLLATE %s`, info.Charset, info.Name)
 	}
 	return fmt.Sprintf("_%s 0x%X COLLATE %s", info.Charset, v.Value, info.Name)
-}
-
-// decimalColumn returns a column for a decimal variable's stored form.
-func (v *UserVar) decimalColumn() *disk.Column {
-	c := ColumnType{Type: disk.TypeDecimal, Length: int(v.Value[0]), Scale: int(v.Value[1])}.Column()
-	return &c
 }

@@ -29,7 +29,7 @@ func (v Value) AppendUnquoted(dst []byte) []byte {
 	case Double:
 		return doubleColumn.AppendText(appendZeroSign(dst, v), v.data, disk.FormRow)
 	case Decimal:
-		return decimalColumn(v.Bytes()).AppendText(dst, v.Bytes()[2:], disk.FormRow)
+		return disk.SizedDecimal(v.Bytes()).AppendText(dst)
 	case String:
 		return append(dst, v.Bytes()...)
 	case Date, Time, DateTime:

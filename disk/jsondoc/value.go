@@ -52,9 +52,6 @@ const (
 	literalFalse
 )
 
-// scaleMax is the most digits that a DECIMAL has after the point.
-const scaleMax = 30
-
 // MicrosBits is how many low bits of a packed date or time hold its microseconds.
 const MicrosBits = 24
 
@@ -167,14 +164,10 @@ func (v Value) isOpaqueWellFormed() bool {
 	case Date, Time, DateTime:
 		return len(b) == 8
 	case Decimal:
-		return len(b) > 2 && b[1] <= b[0] && int(b[1]) <= scaleMax && decimalColumn(b).ValueBytes() == len(b)-2
+		d := disk.SizedDecimal(b)
+		return len(d) > 2 && d.Valid() && d.Size() == len(d)
 	}
 	return true
-}
-
-// decimalColumn returns a column for decoding a stored DECIMAL, which begins with its precision and scale.
-func decimalColumn(b []byte) *disk.Column {
-	return &disk.Column{Type: disk.TypeDecimal, Length: int(b[0]) + min(int(b[1]), 1), Flags: disk.Decimals(int(b[1]))}
 }
 
 // Size returns the length of the stored document.

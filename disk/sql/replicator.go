@@ -346,9 +346,10 @@ func userVariableOf(v *binlog.UserVar) (values.Value, values.Type) {
 		t.Column, t.Length, t.Decimals = disk.TypeDouble, 23, values.NotFixedDecimals
 		return values.OfDouble(math.Float64frombits(binary.LittleEndian.Uint64(v.Value))), t
 	case v.Type == binlog.VarDecimal:
-		c := binlog.ColumnType{Type: disk.TypeDecimal, Length: int(v.Value[0]), Scale: int(v.Value[1])}.Column()
-		t.Column, t.Length, t.Decimals = disk.TypeDecimal, uint32(c.Length+1), v.Value[1]
-		return values.FromColumn(&c, disk.FormRow, v.Value[2:], time.UTC), t
+		d, _, _ := values.ParseDecimal(disk.SizedDecimal(v.Value).AppendText(nil))
+		t.Column = disk.TypeDecimal
+		t.SetPrecision(int(v.Value[0]), d.Scale)
+		return values.OfDecimal(&d), t
 	}
 	t.Column, t.Length, t.Decimals = disk.TypeVarString, uint32(len(v.Value)), values.NotFixedDecimals
 	if _, ok := collation.Lookup(knownCollation(uint16(v.Collation))); ok {

@@ -201,3 +201,11 @@ func replayAcrossUpgrade(t *testing.T, o sql.ReplayOptions) {
 		t.Error(have)
 	}
 }
+
+// A quotient in a user variable can have more decimals than any column.
+func TestVariableWithManyDecimals(t *testing.T) {
+	s := start(t, diotest.New())
+	must(t, connect(t, s.Server, "test"), `CREATE TABLE t (a DECIMAL(20,6), b TEXT); SET @a = 100.5 / 1.1 / 1.3, @b = -1/3/3/3/3, @c = 0.00;
+		INSERT INTO t VALUES (@a, @a), (@b, @b), (@c, @c)`)
+	s.expectReplayable(t)
+}
