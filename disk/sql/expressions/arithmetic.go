@@ -191,9 +191,10 @@ func (a *Arithmetic) evalDecimal(ctx *eval.Context) values.Value {
 	case ast.OpMultiply:
 		x, lost = x.Multiply(&y)
 	case ast.OpDivide:
-		if x, ok = x.Divide(&y, a.extraScale); !ok {
+		if y.IsZero() {
 			return ctx.DivisionByZero()
 		}
+		x, lost = x.Divide(&y, a.extraScale)
 	case ast.OpModulo:
 		if x, ok = x.Modulo(&y); !ok {
 			return ctx.DivisionByZero()
@@ -214,9 +215,10 @@ func (a *Arithmetic) evalIntDiv(ctx *eval.Context) values.Value {
 	if !ok || !also {
 		return values.Value{}
 	}
-	if x, ok = x.Divide(&y, 0); !ok {
+	if y.IsZero() {
 		return ctx.DivisionByZero()
 	}
+	x, _ = x.Divide(&y, 0) // an overflow exceeds the integers too
 	if !ctx.Session.RoundsQuotients {
 		x = x.Truncate(0)
 	}

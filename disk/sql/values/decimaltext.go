@@ -163,11 +163,12 @@ func (d *Decimal) Double() float64 {
 	return x
 }
 
-// DecimalOfDouble converts a float using its shortest decimal representation.
+// DecimalOfDouble converts a float using its shortest decimal representation. The result `lost` reports overflow, but
+// not the dropped digits of a tiny number.
 func DecimalOfDouble(x float64) (d Decimal, lost bool) {
 	var buffer [32]byte
 	d, _, lost = ParseDecimal(strconv.AppendFloat(buffer[:0], x, 'e', -1, 64))
-	return d, lost
+	return d, lost && d.IntDigits > 0
 }
 
 // Fit rounds to a column's precision and scale. On overflow it returns the column's maximum, and the result `lost` is

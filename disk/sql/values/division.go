@@ -1,13 +1,11 @@
 package values
 
 // Divide returns the quotient. Its scale is at least the sum of the operands' scales plus `more`. The fraction is
-// extended to a full word, so that later rounding can use the extra digits. ok is false if e is zero.
-func (d *Decimal) Divide(e *Decimal, more int) (quotient Decimal, ok bool) {
-	if e.IsZero() {
-		return quotient, false
-	}
+// extended to a full word, so that later rounding can use the extra digits. e must not be zero. The result `lost`
+// reports overflow.
+func (d *Decimal) Divide(e *Decimal, more int) (quotient Decimal, lost bool) {
 	if d.IsZero() { // the result has no decimals
-		return quotient, true
+		return quotient, false
 	}
 	f, g := d.fractionWords(), e.fractionWords()
 	more = max(0, more-(f*wordDigits-int(d.Scale))-(g*wordDigits-int(e.Scale)))
@@ -26,8 +24,8 @@ func (d *Decimal) Divide(e *Decimal, more int) (quotient Decimal, ok bool) {
 		copy(padded[scale-len(q):], q)
 		q = padded[:scale]
 	}
-	quotient.set(d.Negative != e.Negative, q, len(q)-scale, scale*wordDigits)
-	return quotient, true
+	lost = quotient.set(d.Negative != e.Negative, q, len(q)-scale, scale*wordDigits)
+	return quotient, lost
 }
 
 // Modulo returns the remainder, with the sign of d. ok is false if e is zero.

@@ -184,7 +184,7 @@ func toInteger(v *Value, t *Type, c *disk.Column) (n uint64, problem StoreWarnin
 		n, unsigned, over = d.ToInteger()
 	case v.Kind == String && len(v.text) > 8 && t.Column == disk.TypeVarString && t.Collation == collation.Binary: // a long hexadecimal literal
 		return high, outOfRange()
-	case v.Kind == DecimalKind && v.decimal.Negative && c.Unsigned():
+	case v.Kind == DecimalKind && v.decimal.Negative && c.Unsigned() && !v.decimal.IsZero():
 		return 0, outOfRange()
 	default:
 		var lost Truncated
@@ -265,6 +265,9 @@ func toDecimal(v *Value, c *disk.Column) (d Decimal, problem StoreWarning) {
 	} else {
 		d, lost = v.ToDecimal()
 	}
+	if d.Negative && d.IsZero() { // a remainder; an index would not find it under 0
+		d.Negative = false
+	}
 	if c.Unsigned() && d.Negative {
 		return Decimal{}, outOfRange()
 	}
@@ -330,7 +333,7 @@ func toBit(v *Value, c *disk.Column) (n uint64, problem StoreWarning) {
 		}
 		n = disk.FormIndex.Uint(text)
 	case DecimalKind:
-		if v.decimal.Negative {
+		if v.decimal.Negative && !v.decimal.IsZero() {
 			return 0, outOfRange()
 		}
 		n = v.Uint()
