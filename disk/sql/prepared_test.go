@@ -138,6 +138,10 @@ func TestYearMergedWithTinyint(t *testing.T) {
 		}
 	}
 	g.run("SELECT n FROM t UNION SELECT y FROM t", "\n-1\n2020\n")
+	for _, negative := range []string{"n", "-1", "-1e0"} {
+		g.run("SELECT y FROM t UNION SELECT "+negative+" FROM t", "\n2020\n-1\n")
+	}
+	g.run("SELECT y FROM t UNION SELECT ~0", "\n2020\n18446744073709551615\n")
 	g.run("CREATE TABLE c SELECT IFNULL(y, n), IFNULL(y, u) FROM t", "")
 	g.run("SELECT * FROM c", "\n2020|2020\n")
 }

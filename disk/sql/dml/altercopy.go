@@ -115,8 +115,6 @@ func (w *Writer) convertColumn(from *planner.Source, old, now int, row *disk.Row
 	t := values.TypeOf(c)
 	switch to := w.table.Columns[now].Type; {
 	case v.IsNull():
-	case c.Type == disk.TypeYear && to == disk.TypeYear: // a YEAR(2) stores the century, but its value has only two digits
-		return row.Values[old], nil
 	case copiesAsInteger(c, to):
 		if v.IsEnum() {
 			v = values.OfUint(v.Uint())

@@ -48,7 +48,7 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 	switch c.typ.Class() {
 	case values.ClassDouble:
 		c.mergeUnionDoubles(types)
-		c.typ.Unsigned = types[0].Unsigned
+		c.typ.Unsigned = isUnsignedUnion(types)
 	case values.ClassDecimal:
 		whole := 0
 		for _, t := range types {
@@ -59,7 +59,7 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 			c.typ.Length = max(c.typ.Length, t.Length)
 		}
 	case values.ClassInt:
-		c.typ.Unsigned = types[0].Unsigned // the first member decides
+		c.typ.Unsigned = isUnsignedUnion(types)
 		for i, t := range types {
 			if i == 0 || t.Length > c.typ.Length {
 				c.typ.Length = t.Length
@@ -70,6 +70,15 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 		}
 	}
 	return &c.typ, err
+}
+
+// isUnsignedUnion reports whether a numeric UNION column is unsigned. The first member decides, unless it is a YEAR,
+// which also fits a signed column.
+func isUnsignedUnion(types []*values.Type) bool {
+	if last := types[len(types)-1]; types[0].Column == disk.TypeYear && !isNullLiteral(last) {
+		return last.Unsigned
+	}
+	return types[0].Unsigned
 }
 
 // enumWithNull returns the type of an ENUM or SET that is merged with NULL, and so keeps its type.

@@ -73,7 +73,7 @@ func decodeColumn(c *disk.Column, form disk.Form, value []byte, zone *time.Locat
 
 func decodeYear(c *disk.Column, n uint64) Value {
 	if c.Length == 2 {
-		return OfUint(n % 100)
+		return Value{Kind: Uint, bits: n % 100, detail: uint8(n/100 + 1)}
 	}
 	if n > 0 {
 		n += yearOfZero

@@ -35,13 +35,13 @@ const (
 const (
 	encodedJSON     = Time + 1 + iota // the text is followed by the document
 	encodedFraction                   // a prefix: the digits and the value follow
-	encodedPass                       // a prefix: the pass through a repeated hour and the value follow
+	encodedDetail                     // a prefix: Value.detail and the value follow
 )
 
 // AppendEncoded appends a lossless encoding of the value, which Decode reads.
 func (v *Value) AppendEncoded(dst []byte) []byte {
-	if v.Kind == DateTime && v.detail != 0 {
-		dst = append(dst, byte(encodedPass), v.detail)
+	if v.detail != 0 && v.Kind != String {
+		dst = append(dst, byte(encodedDetail), v.detail)
 	}
 	if v.fraction > 0 {
 		dst = append(dst, byte(encodedFraction), v.fraction)
@@ -91,7 +91,7 @@ func Decode(src []byte) (v Value, rest []byte) {
 		src = src[size:]
 		return n
 	}
-	if Kind(src[0]) == encodedPass {
+	if Kind(src[0]) == encodedDetail {
 		v.detail, src = src[1], src[2:]
 	}
 	if Kind(src[0]) == encodedFraction {

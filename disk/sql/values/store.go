@@ -289,6 +289,9 @@ const (
 )
 
 func toYear(v *Value, t *Type, c *disk.Column) (n int64, problem StoreWarning) {
+	if v.Kind == Uint && v.detail > 0 && t.Column == disk.TypeYear { // a YEAR(2) is copied with its stored century
+		return int64(v.detail-1)*100 + int64(v.bits), problem
+	}
 	short := c.Length != 4 || t.Column == disk.TypeYear && t.Length == 2 // 0 then means 2000
 	if v.Kind == String {
 		d, end, _ := ParseDecimal(v.text)
