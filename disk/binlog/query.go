@@ -33,6 +33,8 @@ const (
 
 	statusExplicitTimestamps = 16 // since 5.7
 	statusMariaMicroseconds  = 128
+	statusMariaXID           = 129
+	statusMariaAlterPhase    = 130
 )
 
 // schemasUnlisted is a special database count in statusUpdatedSchemas, which means that no names follow.
@@ -58,6 +60,7 @@ type Query struct {
 	Microseconds                                        uint32 // of its start time, if it can use fractional seconds
 	ExplicitTimestamps                                  bool   // explicit_defaults_for_timestamp
 	Newer                                               bool   // it has a status variable that only MySQL 5.6 and later write; Append ignores this
+	UncommittedAlter                                    bool   // MariaDB has begun or rolled back this ALTER TABLE (binlog_alter_two_phase); Append ignores this
 }
 
 // IsBegin reports whether the statement begins a group of events.
@@ -209,6 +212,14 @@ func (q *Query) parseStatus(d *decoder) {
 			q.ExplicitTimestamps = d.uint8() != 0
 		case statusMicroseconds, statusMariaMicroseconds:
 			q.Microseconds = uint32(d.uint(3) % 1e6)
+		case statusMariaXID:
+			d.bytes(8)
+		case statusMariaAlterPhase:
+			const start, commit, rollback = 2, 4, 8
+			phase := d.uint8()
+			if q.UncommittedAlter = phase&(start|rollback) != 0; phase&(commit|rollback) != 0 {
+				d.bytes(8) // the sequence number of the start
+			}
 		default:
 			return
 		}

@@ -35,6 +35,11 @@ func (f *Filter) passesSchema(schema string) bool {
 	return !slices.Contains(f.IgnoreSchemas, schema)
 }
 
+// PassesRows reports whether the row events of a table are applied.
+func (f *Filter) PassesRows(schema, table string) bool {
+	return f.passesSchema(schema) && (!f.hasTableRules() || f.passesTables(schema, &ast.TableName{Name: table}))
+}
+
 func (f *Filter) hasTableRules() bool {
 	return len(f.DoTables)+len(f.IgnoreTables)+len(f.WildDoTables)+len(f.WildIgnoreTables) > 0
 }

@@ -37,10 +37,12 @@ func (a *Applier) applyQuery(h binlog.Header, event []byte, skip bool) (err erro
 	case q.IsRollback():
 		a.inTransaction = false
 		return a.rollBackAsLogged()
-	case skip:
+	case skip, q.UncommittedAlter:
 		return nil
 	}
-	q.Schema = a.options.Filter.rewrite(q.Schema)
+	if q.Schema = a.options.Filter.rewrite(q.Schema); a.options.FoldNames {
+		q.Schema = strings.ToLower(q.Schema)
+	}
 	if !a.options.Filter.passesSchema(q.Schema) && !bytes.HasPrefix(q.Text, []byte("SAVEPOINT")) && !bytes.HasPrefix(q.Text, []byte("ROLLBACK TO")) {
 		return nil
 	}
@@ -50,7 +52,7 @@ func (a *Applier) applyQuery(h binlog.Header, event []byte, skip bool) (err erro
 		}
 		defer a.loads.remove(h.ServerID, load.FileID)
 	}
-	return a.runQuery()
+	return a.runQuery(false)
 }
 
 // rollBackAsLogged ends a group that the master rolled back after it had changed non-transactional tables.
@@ -66,18 +68,21 @@ func (a *Applier) rollBackAsLogged() error {
 	return a.host.RunQuery(&a.query) // our own binary log needs the ROLLBACK too
 }
 
-// runQuery runs a statement and compares its outcome with the master's.
-func (a *Applier) runQuery() error {
+// runQuery runs a statement and compares its outcome with the master's. Only runAlter sets `inspected`.
+func (a *Applier) runQuery(inspected bool) error {
 	q := &a.query
 	a.startWork()
-	a.outcome = outcome{}
+	a.outcome = outcome{inspected: inspected}
 	expected := errno.Code(q.ErrorCode)
 	err := a.host.RunQuery(q)
 	actual := &errno.Error{Text: "no error"}
 	if err != nil {
 		actual = a.host.MySQLError(err)
 	}
+	a.outcome.done = err == nil || slices.Contains(a.outcome.tolerated, actual.Code)
 	switch {
+	case a.outcome.deferred != nil:
+		return a.runAlter(a.outcome.deferred)
 	case a.outcome.refusal != nil:
 		return a.outcome.refusal
 	case a.outcome.filtered, slices.Contains(a.outcome.tolerated, actual.Code):
@@ -93,7 +98,12 @@ func (a *Applier) runQuery() error {
 			"Error on slave: actual message='%s', error code=%d. Default database: '%s'. Query: '%s'",
 			errno.Text(expected, "%s", "%s", "%s", "%s"), expected, actual.Text, actual.Code, q.Schema, q.Text)
 	}
-	return failure(actual, "Error '%s' on query. Default database: '%s'. Query: '%s'", actual.Text, q.Schema, q.Text)
+	return a.queryFailure(actual)
+}
+
+func (a *Applier) queryFailure(err error) error {
+	cause := a.host.MySQLError(err)
+	return failure(cause, "Error '%s' on query. Default database: '%s'. Query: '%s'", cause.Text, a.query.Schema, a.query.Text)
 }
 
 // An outcome is the decision of the method `admit` about the current statement.
@@ -101,6 +111,9 @@ type outcome struct {
 	filtered  bool
 	refusal   error
 	tolerated []errno.Code
+	deferred  *ast.AlterTable // it has not run, and is left to runAlter
+	inspected bool            // runAlter runs it
+	done      bool            // it has taken effect, now or before a crash
 }
 
 // interruptions are the errors with which a statement stops at an arbitrary row.
@@ -128,6 +141,9 @@ func (a *Applier) admit(statement ast.Statement) (bool, error) {
 	if _, alters := statement.(*ast.AlterTable); q.SQLMode>>32 != 0 && (alters || ast.PropertiesOf(statement).Has(ast.WritesRows)) {
 		return false, errno.New(errno.NotSupportedYet, "the master's sql_mode, which changes the values that this statement stores")
 	}
+	if a.fromMariaDB && hasInlineCascade(statement) {
+		return false, errno.New(errno.NotSupportedYet, "REFERENCES with a cascade in the definition of a column")
+	}
 	if a.options.OrderDependent != nil && dependsOnRowOrder(statement, q.InsertID != 0) {
 		a.options.OrderDependent(q)
 	}
@@ -137,6 +153,11 @@ func (a *Applier) admit(statement ast.Statement) (bool, error) {
 	case *ast.EndTransaction:
 		if s.To != "" || q.IsRollback() {
 			return true, nil
+		}
+	case *ast.AlterTable:
+		if a.fromNewerMaster() && !a.outcome.inspected {
+			a.outcome.deferred = s
+			return false, nil
 		}
 	case *ast.XA:
 		return false, errno.New(errno.NotSupportedYet, "replicating XA transactions")
@@ -198,7 +219,7 @@ func (a *Applier) beforeDDL(statement ast.Statement) error {
 		a.outcome.tolerated = alreadyDone
 	}
 	mark := max(a.next.Offset, a.doubt)
-	if a.ranDDL = true; a.options.AtomicDDL && !a.inTransaction && !a.inDoubt() {
+	if a.ranDDL = true; a.options.AtomicDDL && !a.inTransaction && !a.inDoubt() && !a.addsAutomaticTimestamp(statement) {
 		mark, a.query.End = 0, &disk.SourcePosition{LogPosition: a.next}
 	}
 	if err := a.commit(mark); err != nil {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
-	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
@@ -67,6 +66,19 @@ type rowEvent struct {
 	table  *mappedTable
 }
 
+// hasRows reports whether the event changes a row. The minimal image of a row that consists of defaults has no bytes.
+func (e *rowEvent) hasRows() bool {
+	if len(e.Images) > 0 {
+		return true
+	}
+	for i := range e.Columns {
+		if e.After.Has(i) {
+			return false
+		}
+	}
+	return e.Type == binlog.WriteRowsEvent && e.Columns > 0
+}
+
 // NewRowApplier returns an applier for the row events that a client sends.
 func NewRowApplier(host RowHost, o RowOptions) *RowApplier {
 	return &RowApplier{host: host, options: o}
@@ -85,11 +97,11 @@ func (r *RowApplier) Add(event []byte) (ended bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if e.table != nil && e.table.elsewhere && len(e.Images) > 0 {
+	if e.table != nil && e.table.elsewhere && e.hasRows() {
 		if err := r.collect(e.table, event); err != nil {
 			return false, err
 		}
-		e.Images = nil
+		e.Images, e.Columns = nil, 0
 	}
 	return r.addRows(e)
 }
@@ -105,7 +117,7 @@ func (r *RowApplier) parseRows(event []byte) (e rowEvent, err error) {
 func (r *RowApplier) addRows(e rowEvent) (ended bool, err error) {
 	ended = e.Flags&binlog.RowsStatementEnd != 0
 	switch {
-	case len(e.Images) == 0: // the event only ends the statement
+	case !e.hasRows(): // the event only ends the statement
 	case e.table == nil || e.Columns != len(e.table.Columns):
 		return false, fmt.Errorf("%w: a %s event has no matching table map", binlog.ErrCorrupt, e.header.Type)
 	case !e.table.filtered:
@@ -149,7 +161,7 @@ func (r *RowApplier) addTableMap(event []byte) error {
 	}
 	f := &r.options.Filter
 	m.Schema = f.rewrite(m.Schema)
-	m.filtered = !f.passesSchema(m.Schema) || f.hasTableRules() && !f.passesTables(m.Schema, &ast.TableName{Name: m.Name})
+	m.filtered = !f.PassesRows(m.Schema, m.Name)
 	r.maps = r.maps[:n+1]
 	return r.locate(m, event)
 }

@@ -78,6 +78,17 @@ func TestBinlogStatement(t *testing.T) {
 	}
 }
 
+// With binlog_row_image=MINIMAL, INSERT INTO t VALUES () is an event without columns or bytes.
+func TestRowOfDefaults(t *testing.T) {
+	s := connect(t, "CREATE TABLE t (a INT DEFAULT 3) ENGINE=InnoDB;"+binlogStatement(format))
+	h := header
+	h.Type = binlog.WriteRowsEvent
+	tableMap, event := binlog.AppendTableMap(nil, header, 1, numbers), binlog.AppendRowsHeader(nil, h, 1, binlog.RowsStatementEnd, 1)
+	expect(t, s, binlogStatement(tableMap, event)+"SELECT SUM(a) FROM t", "NULL")
+	event[len(event)-1] = 0
+	expect(t, s, binlogStatement(tableMap, event)+"SELECT SUM(a) FROM t", "3")
+}
+
 // TestKeylessTableIsScannedOnce relies on the test timeout. With one scan per row, it would visit 5 billion rows.
 func TestKeylessTableIsScannedOnce(t *testing.T) {
 	images := make([]int64, 100000)

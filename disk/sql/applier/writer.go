@@ -75,7 +75,7 @@ func (w *rowWriter) applyEvent(events []rowEvent) error {
 	if w.repeats && w.table.KeyIndex() < 0 {
 		return w.applier.refuseInDoubt("a change of the table " + w.table.String() + ", which has no primary key")
 	}
-	for images := e.Images; len(images) > 0; {
+	for images := e.Images; ; {
 		rest, err := w.readChange(e, images)
 		if err != nil {
 			return err
@@ -83,9 +83,10 @@ func (w *rowWriter) applyEvent(events []rowEvent) error {
 		if err = w.applyChange(events, images); err != nil && !w.ignores(err) {
 			return err
 		}
-		images = rest
+		if images = rest; len(images) == 0 {
+			return nil
+		}
 	}
-	return nil
 }
 
 // The method `ignores` reports whether a row that failed is skipped.
@@ -108,7 +109,7 @@ func (w *rowWriter) readChange(e *rowEvent, images []byte) (rest []byte, err err
 	if e.Type != binlog.DeleteRowsEvent && err == nil {
 		w.after, rest, err = w.readImage(w.after, rest, e.After)
 	}
-	if err != nil || len(rest) == len(images) {
+	if err != nil || len(rest) == len(images) && len(rest) > 0 {
 		return nil, errno.New(errno.SlaveCorruptEvent)
 	}
 	return rest, nil

@@ -1,0 +1,34 @@
+package mysqlcluster
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
+)
+
+// The slave's correction of a newer master's ALTER TABLE must reach all replicas.
+func TestAddedTimestampOfNewerMaster(t *testing.T) {
+	testenv.LongOnly(t)
+	c := Start(t, Options{})
+	master := mysqld.StartMySQL57(t, t.TempDir(), "--skip-networking=0", "--bind-address="+c.IP(masterHost), fmt.Sprint("--port=", Port),
+		"--skip-name-resolve", "--skip-grant-tables", "--server-id=77", "--log-bin=old", "--binlog-format=ROW")
+	n := c.Nodes[0]
+	n.Order("spread", "tenant%", "--shards", "2")
+	serverText(t, master, "RESET MASTER; SET timestamp = 1300000000, binlog_row_image = MINIMAL")
+	for _, name := range []string{"own", "tenant"} {
+		serverText(t, master, "CREATE DATABASE "+name+"; USE "+name+"; CREATE TABLE t (a INT DEFAULT 3); INSERT t VALUES (); ALTER TABLE t MODIFY a BIGINT")
+	}
+	const add = ".t ADD b TIMESTAMP DEFAULT NOW()"
+	serverText(t, master, "ALTER TABLE own"+add)
+	n.Must(followMaster, c.IP(masterHost))
+	awaitMaster(t, c, master)
+	expect(t, n, "SELECT a, UNIX_TIMESTAMP(b) FROM own.t", "3 1300000000")
+	expect(t, n, "SELECT a FROM tenant.t", "3")
+	awaitBalance(t, c)
+	n.Order("slots", "--check")
+	serverText(t, master, "ALTER TABLE tenant"+add)
+	testenv.Await(t, "the refusal", func() bool { return strings.Contains(n.Query("SHOW SLAVE STATUS"), "to a spread database") })
+}
