@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // grantTables are the tables of the mysql database that make up an account.
@@ -28,6 +29,11 @@ func parseAccountName(text string) accountName {
 
 func (n accountName) String() string { return n.user + "@" + n.host }
 func (n accountName) quoted() string { return quoteString(n.user) + "@" + quoteString(n.host) }
+
+// isTooLong reports whether the grant tables of MySQL 5.5 would truncate the name.
+func (n accountName) isTooLong() bool {
+	return utf8.RuneCountInString(n.user) > 16 || utf8.RuneCountInString(n.host) > 60
+}
 
 // An account holds the grant table rows of one user and host. It may have no row in mysql.user.
 type account struct {
@@ -110,6 +116,29 @@ func (a *account) translate() {
 		}
 		r["password"], r["plugin"], r["authentication_string"] = hash, "", ""
 	}
+	if a.isTooLong() {
+		a.refusal = "a user name may have 16 characters, and a host name 60"
+	}
+	if a.isRole && a.user == "PUBLIC" && a.hasPrivilegesBeyondTest() {
+		a.isRole, a.refusal = false, "every account has the privileges of this role; grant them directly"
+	}
+}
+
+// hasPrivilegesBeyondTest ignores the privileges on the test databases, which a new installation grants to everybody.
+func (a *account) hasPrivilegesBeyondTest() bool {
+	for _, rows := range a.rows {
+		for _, r := range rows {
+			if r["db"] == "test" || r["db"] == `test\_%` {
+				continue
+			}
+			for name, value := range r {
+				if strings.HasSuffix(name, "_priv") && value != "N" && value != "" {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 func (a *account) hasPassword() bool {

@@ -1,6 +1,7 @@
 package mysqlimport
 
 import (
+	"cmp"
 	"errors"
 	"regexp"
 	"slices"
@@ -40,7 +41,8 @@ func (c *creator) createTables() error {
 		}
 	}
 	for _, t := range c.schema.tables {
-		if err := c.check(t.String(), c.conn.exec("USE "+quoteName(t.database)+"; "+t.create)); err != nil {
+		create := t.editDefaults(func(c column, printed string) string { return cmp.Or(t.exactDefaults[c.name], printed) })
+		if err := c.check(t.String(), c.conn.exec("USE "+quoteName(t.database)+"; "+create)); err != nil {
 			return err
 		}
 	}
@@ -107,8 +109,8 @@ func (c *creator) createProgram(p *program, create string) (err error) {
 		}
 		defer func() { err = errors.Join(err, c.conn.exec(alter+now)) }()
 	}
-	defer func() { err = errors.Join(err, c.conn.exec(sessionSettings)) }()
-	err = c.conn.exec("SET sql_mode = " + quoteString(p.sqlMode) + ", time_zone = " + quoteString(p.timeZone) +
+	defer func() { err = errors.Join(err, c.conn.exec(sessionSettings+", timestamp = DEFAULT")) }()
+	err = c.conn.exec("SET sql_mode = " + quoteString(p.sqlMode) + ", time_zone = " + quoteString(p.timeZone) + ", timestamp = " + cmp.Or(p.timestamp, "DEFAULT") +
 		", collation_connection = " + quoteString(p.connectionCollation) + ", character_set_client = " + quoteString(p.clientCharset))
 	if err == nil {
 		err = c.conn.exec(create)

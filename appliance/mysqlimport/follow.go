@@ -77,21 +77,22 @@ func (im *importer) checkReplication() error {
 	case len(im.config.Source.Password) > masterPasswordMax:
 		return fmt.Errorf("a slave's password may have at most %d characters", masterPasswordMax)
 	}
-	master, err := im.source.record("SHOW MASTER STATUS")
-	if err != nil {
-		return err
-	}
-	if do, ignore := master["binlog_do_db"], master["binlog_ignore_db"]; do+ignore != "" {
-		im.config.Note(fmt.Sprintf("the source does not log every change (binlog-do-db=%s, binlog-ignore-db=%s); the target will miss the unlogged changes", do, ignore))
-	}
 	if format := v["binlog_format"]; format != "ROW" {
+		if list := differingVariables(im.source, im.target, unloggedVariables); list != nil {
+			return fmt.Errorf("the source logs statements, which would store other values on the target; give the target the source's %s, "+
+				"or run SET GLOBAL binlog_format = 'ROW' on the source and let its clients reconnect", strings.Join(list, " "))
+		}
 		im.config.Note("the source's binlog_format is " + format + ", so a statement that depends on the order of rows can give another result on the target; " +
 			"set it to ROW, or use --verify before you switch")
 	}
 	// If the account may not run SHOW SLAVE STATUS, assume that the source is not a slave, or that the operator is
 	// aware that it is a slave.
-	if slave, err := im.source.slaveStatus(); err == nil && slave != nil && v["log_slave_updates"] != "ON" {
+	switch slave, err := im.source.slaveStatus(); {
+	case err != nil || slave == nil:
+	case v["log_slave_updates"] != "ON":
 		return errors.New("the source is a slave without log-slave-updates, so its binary log lacks its master's changes")
+	case slave["master_server_id"] != "0" && slave["master_server_id"] == im.target.variables["server_id"]:
+		return errors.New("the target has the server_id of the source's master, and would ignore that server's changes; give the target another server-id")
 	}
 	return nil
 }
@@ -106,7 +107,7 @@ func (im *importer) noteLeftOut() {
 // follow makes the target a slave, reports its lag until ctx ends, and then switches over.
 func (im *importer) follow(ctx context.Context, s *state) error {
 	im.source.close() // the source may restart while the target follows it
-	if err := im.startSlave(s); err != nil {
+	if err := im.startSlave(context.WithoutCancel(ctx), s); err != nil {
 		return fmt.Errorf("the copy is complete, but replication did not start: %w", err)
 	}
 	im.noteLeftOut()
@@ -120,7 +121,7 @@ func (im *importer) follow(ctx context.Context, s *state) error {
 }
 
 // startSlave starts replication at the position of the copy, or where an earlier run left it.
-func (im *importer) startSlave(s *state) error {
+func (im *importer) startSlave(ctx context.Context, s *state) error {
 	if err := im.confirmLock(); err != nil {
 		return err
 	}
@@ -145,11 +146,16 @@ func (im *importer) startSlave(s *state) error {
 		if source.Network == "tcp" {
 			host, port, _ = net.SplitHostPort(source.Address) // ParseEndpoint has joined them
 		}
-		change += fmt.Sprintf(", MASTER_HOST = %s, MASTER_PORT = %s, MASTER_CONNECT_RETRY = 2, MASTER_LOG_FILE = %s, MASTER_LOG_POS = %d",
+		change += fmt.Sprintf(", MASTER_HOST = %s, MASTER_PORT = %s, MASTER_CONNECT_RETRY = 2, IGNORE_SERVER_IDS = (), MASTER_LOG_FILE = %s, MASTER_LOG_POS = %d",
 			quoteString(host), port, quoteString(s.position.File), s.position.Offset)
 	}
 	if err := im.target.exec(change); err != nil {
 		return err
+	}
+	if s.phase == phaseCopied {
+		if err := im.checkFilters(ctx, s.databases); err != nil {
+			return errors.Join(err, im.target.exec("RESET SLAVE ALL")) // a restart would start the slave
+		}
 	}
 	s.phase = phaseFollowing
 	if err := im.writeState(s); err != nil {
@@ -216,6 +222,23 @@ func (c *conn) awaitPosition(ctx context.Context, at Position) (applied Position
 	}
 }
 
+// catchUp waits until the target has applied what the source has logged so far.
+func (im *importer) catchUp(ctx context.Context, source *server) (at Position, err error) {
+	status, err := im.target.slaveStatus() // read first, so that it cannot be ahead of an intact log
+	if err != nil {
+		return at, err
+	}
+	if at, err = source.masterPosition(); err != nil {
+		return at, err
+	}
+	if status.received().compare(at) > 0 {
+		return at, fmt.Errorf("the source's binary log ends at %s, before the target's position %s, so it was reset or turned off; "+
+			"copy again with --overwrite", at, status.received())
+	}
+	_, err = im.target.awaitPosition(ctx, at)
+	return at, err
+}
+
 // switchOver waits for the source's last changes and ends replication.
 func (im *importer) switchOver(ctx context.Context) error {
 	source, err := connect(ctx, "source", &im.config.Source)
@@ -223,13 +246,7 @@ func (im *importer) switchOver(ctx context.Context) error {
 		return im.switchWithoutSource(ctx, err)
 	}
 	defer source.close()
-	catchUp := func() (at Position, err error) {
-		if at, err = source.masterPosition(); err == nil {
-			_, err = im.target.awaitPosition(ctx, at)
-		}
-		return at, err
-	}
-	at, err := catchUp()
+	at, err := im.catchUp(ctx, source)
 	if err != nil {
 		return err
 	}
@@ -237,7 +254,7 @@ func (im *importer) switchOver(ctx context.Context) error {
 		if err := source.lockGlobally(); err != nil {
 			return err
 		}
-		if at, err = catchUp(); err != nil {
+		if at, err = im.catchUp(ctx, source); err != nil {
 			return err
 		}
 	} else {

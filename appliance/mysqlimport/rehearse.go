@@ -76,6 +76,7 @@ func (im *importer) rehearse(ctx context.Context, sc *schema, accounts []*accoun
 			refuse(p.String(), "it calls "+name+"(), which panda does not have")
 		}
 	}
+	accounts = slices.DeleteFunc(slices.Clone(accounts), (*account).isTooLong)
 	if err := createAccounts(scratch, accounts); err != nil { // a view needs the definers of the views that it reads
 		return err
 	}

@@ -53,9 +53,11 @@ func (c column) encoding() encoding {
 	return asBytes
 }
 
-// selectRows returns the query for a table's rows, and the encoding of each column.
+// selectRows returns the query for a table's rows, and the encoding of each column. Any further values of the result
+// are only compared.
 func (t *table) selectRows() (query []byte, encodings []encoding) {
 	list := make([]string, len(t.columns))
+	var labels []string
 	for i, c := range t.columns {
 		list[i] = quoteName(c.name)
 		switch encodings = append(encodings, c.encoding()); encodings[i] {
@@ -63,9 +65,12 @@ func (t *table) selectRows() (query []byte, encodings []encoding) {
 			list[i] += " * 1e0"
 		case asOrdinal:
 			list[i] = "CAST(" + list[i] + " AS UNSIGNED)"
+			if c.mayHideCharacters(c.sqlType) { // equal definitions do not prove that the members are equal
+				labels = append(labels, quoteName(c.name))
+			}
 		}
 	}
-	return []byte("SELECT /*!40001 SQL_NO_CACHE */ " + strings.Join(list, ", ") + " FROM " + t.quoted()), encodings
+	return []byte("SELECT /*!40001 SQL_NO_CACHE */ " + strings.Join(append(list, labels...), ", ") + " FROM " + t.quoted()), encodings
 }
 
 // A checksum summarizes rows regardless of their order. Checksums are comparable only within one process.
@@ -84,7 +89,7 @@ func (c *checksum) add(values [][]byte, encodings []encoding) {
 		head := uint64(len(v))
 		if v == nil {
 			head = math.MaxUint64
-		} else if encodings[i] == asFloat { // servers print exponents and -0 differently
+		} else if i < len(encodings) && encodings[i] == asFloat { // servers print exponents and -0 differently
 			f, _ := strconv.ParseFloat(string(v), 64)
 			head, v = math.Float64bits(f+0), nil
 		}
@@ -140,7 +145,7 @@ func copyRows(source, target *conn, t *table, counted func(bytes int)) (sum chec
 			statement = fmt.Appendf(make([]byte, 0, insertBytes+insertBytes/8), "INSERT INTO %s VALUES ", t.quoted())
 		}
 		before := len(statement)
-		statement = appendRow(statement, values, encodings)
+		statement = appendRow(statement, values[:len(encodings)], encodings)
 		sum.add(values, encodings)
 		counted(len(statement) - before)
 		if len(statement) < insertBytes {

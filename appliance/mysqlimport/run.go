@@ -222,7 +222,7 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 	}
 	im.result = Result{Databases: len(job.schema.databases), Tables: len(job.schema.tables), Programs: len(job.schema.programs),
 		Accounts: len(job.accounts), Rows: im.progress.Rows.Load(), Position: s.position}
-	if list := differingVariables(im.source, im.target); len(list) > 0 {
+	if list := differingVariables(im.source, im.target, behaviourVariables); len(list) > 0 {
 		im.config.Note("these settings of the source differ on the target, and are not copied: " + strings.Join(list, " "))
 	}
 	if im.config.Once {
@@ -251,6 +251,16 @@ func (im *importer) checkContent(ctx context.Context, earlier *state) (*schema, 
 	}
 	if accounts, _, _, err = im.chooseAccounts(accounts); err != nil {
 		return nil, err
+	}
+	if !im.config.Once {
+		if err := im.checkLogged(sc.tables); err != nil {
+			return nil, err
+		}
+	}
+	for _, t := range sc.tables {
+		if err := cmp.Or(im.readDefaults(t), im.checkMembers(sc, t)); err != nil {
+			return nil, err
+		}
 	}
 	if err := im.rehearse(ctx, sc, accounts); err != nil {
 		return nil, err
@@ -328,6 +338,9 @@ func (im *importer) beginCopy(ctx context.Context, checked *schema, shares []*sh
 	}
 	if name := checked.firstChange(job.schema); name != "" {
 		return nil, fmt.Errorf("%s changed on the source while the import began; run it again", name)
+	}
+	for i, t := range job.schema.tables {
+		t.exactDefaults = checked.tables[i].exactDefaults
 	}
 	return job, nil
 }

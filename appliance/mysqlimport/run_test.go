@@ -23,10 +23,10 @@ type pair struct {
 	config         Config
 }
 
-func newPair(t *testing.T) *pair {
+func newPair(t *testing.T, sourceOptions ...string) *pair {
 	p := &pair{t: t}
-	p.source = mysqld.Start(t, mysqld.NewDir(t), "--skip-grant-tables=0", "--skip-networking=0", "--bind-address=127.0.0.1",
-		"--port="+ports.Free(t), "--log-bin=bin", "--server-id=1", "--innodb-flush-log-at-trx-commit=2")
+	p.source = mysqld.Start(t, mysqld.NewDir(t), append(sourceOptions, "--skip-grant-tables=0", "--skip-networking=0", "--bind-address=127.0.0.1",
+		"--port="+ports.Free(t), "--log-bin=bin", "--server-id=1", "--innodb-flush-log-at-trx-commit=2")...)
 	p.target = mysqld.StartPanda(t, t.TempDir(), "--max-allowed-packet=1M", "--innodb-flush-log-at-trx-commit=2")
 	script, err := os.ReadFile("testdata/shop.sql")
 	if err != nil {
@@ -122,12 +122,13 @@ func TestImport(t *testing.T) {
 
 	t.Log("objects that panda cannot store are named in the error, and nothing changes")
 	p.source.Must("CREATE TABLE shop.old (s CHAR(1) COLLATE latin2_czech_cs PRIMARY KEY)")
+	p.source.Must("CREATE TABLE shop.mood (e ENUM(0xF09F90BC) CHARSET utf8mb4); INSERT INTO shop.mood VALUES (1)")
 	_, err := Run(t.Context(), p.config, new(Progress))
-	if e, ok := errors.AsType[*RefusedError](err); !ok || len(e.Refusals) != 1 || e.Refusals[0].Object != "table shop.old" {
+	if e, ok := errors.AsType[*RefusedError](err); !ok || len(e.Refusals) != 2 || e.Refusals[0].Object != "table shop.mood" || e.Refusals[1].Object != "table shop.old" {
 		t.Fatalf("got %v", err)
 	}
 	p.wantOnTarget(userDatabases, "[]")
-	p.config.Skip = []string{"shop.old"}
+	p.config.Skip = []string{"shop.old", "shop.mood"}
 
 	t.Log("existing data is kept")
 	p.target.Must("CREATE DATABASE shop; CREATE TABLE shop.mine (n INT)")
@@ -157,7 +158,7 @@ func TestImport(t *testing.T) {
 	stop := p.transfer()
 	result, err := Run(t.Context(), p.config, new(Progress))
 	stop()
-	if err != nil || result.Tables != 12 || result.Programs != 8 || result.Position.File == "" {
+	if err != nil || result.Tables != 13 || result.Programs != 10 || result.Position.File == "" {
 		t.Fatalf("got %+v, %v", result, err)
 	}
 	p.wantOnTarget("SELECT SUM(balance) + (SELECT COUNT(*) FROM shop.a_child) FROM shop.bank", "[[301]]")
@@ -169,16 +170,19 @@ func TestImport(t *testing.T) {
 	for _, name := range strings.Fields("numbers times strings a_child notes part1 whole heap sheet ranges") {
 		p.same("SHOW CREATE TABLE shop."+name, "SELECT * FROM shop."+name)
 	}
+	p.same("SELECT DEFAULT(f) * 1e0, HEX(DEFAULT(m)), HEX(DEFAULT(j)) FROM shop.presets")
 	p.same("CHECKSUM TABLE shop.numbers", "SELECT HEX(l), HEX(m), HEX(w), HEX(j), MD5(bl), e + 0, s + 0 FROM shop.strings",
 		"SHOW CREATE DATABASE shop", "SHOW CREATE VIEW shop.z_inner", "SELECT * FROM shop.a_outer",
 		"SHOW CREATE TRIGGER shop.doubles", "SHOW CREATE FUNCTION shop.twice", "SHOW CREATE EVENT shop.nightly", "SHOW CREATE EVENT shop.off",
-		"SELECT name, body, definer, sql_mode, character_set_client, collation_connection, db_collation FROM mysql.proc ORDER BY name",
+		"SELECT name, param_list, returns, comment, body, definer, sql_mode, character_set_client, collation_connection, db_collation FROM mysql.proc ORDER BY name",
 		"SELECT name, definer, status, starts, time_zone, sql_mode FROM mysql.event ORDER BY name", "SHOW GRANTS FOR clerk@localhost")
 
 	t.Log("Verify names each difference")
 	p.wantDifferences()
 	p.target.Must("UPDATE shop.numbers SET f = 1.2345679e0 + 1e-7 WHERE id = 1; DELETE FROM shop.times LIMIT 1; DROP TABLE shop.heap; CREATE TABLE shop.extra (n INT)")
-	p.wantDifferences("table shop.extra: only on the target", "table shop.heap: missing on the target",
+	p.target.Must("CREATE TABLE shop.mood (e ENUM('?') CHARSET utf8mb4); INSERT INTO shop.mood VALUES (1)")
+	p.config.Skip = []string{"shop.old"}
+	p.wantDifferences("table shop.extra: only on the target", "table shop.heap: missing on the target", "table shop.mood: 1 rows on both sides, with different values",
 		"table shop.numbers: 4 rows on both sides, with different values", "table shop.times: 4 rows on the source, 3 on the target")
 
 	p.checkFollowing()
@@ -186,7 +190,7 @@ func TestImport(t *testing.T) {
 
 func (p *pair) checkFollowing() {
 	t := p.t
-	p.source.Must("DROP TABLE shop.old; GRANT ALL ON *.* TO mover@'127.0.0.1' IDENTIFIED BY 'it''s secret'")
+	p.source.Must("DROP TABLE shop.old, shop.mood; GRANT ALL ON *.* TO mover@'127.0.0.1' IDENTIFIED BY 'it''s secret'")
 	p.config.Source = Endpoint{Network: "tcp", Address: "127.0.0.1:" + string(p.source.Query("SELECT @@port")[0][0]), User: "mover", Password: "it's secret"}
 	p.config.Once, p.config.Skip = false, nil
 	first := p.config

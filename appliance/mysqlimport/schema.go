@@ -36,7 +36,8 @@ type table struct {
 	objectName
 	create, engine string
 	columns        []column
-	rows, bytes    int64 // estimates
+	exactDefaults  map[string]string // literals by column, which replace those in create; "": unknown
+	rows, bytes    int64             // estimates
 }
 
 // hasRows reports whether the table stores rows. A MERGE table does not: its rows belong to other tables.
@@ -51,6 +52,7 @@ type program struct {
 	sqlMode, timeZone                      string
 	clientCharset                          string
 	connectionCollation, databaseCollation string
+	timestamp                              string // "": the current time
 }
 
 // A selection says which databases, objects and accounts are imported.
@@ -225,19 +227,45 @@ func (s *server) readProgram(sc *schema, n objectName) error {
 		connectionCollation: oldCharsetName(r["collation_connection"]), databaseCollation: oldCharsetName(r["database collation"]),
 	}
 	sc.programs = append(sc.programs, p)
+	if n.kind == "EVENT" { // CREATE EVENT drops or disables an event whose time has passed, even if it has not run
+		p.timestamp, err = s.value("UNIX_TIMESTAMP(created)" + p.storedRow() + " AND (execute_at IS NOT NULL OR ends < UTC_TIMESTAMP())")
+		if err != nil {
+			return err
+		}
+	}
 	return s.convertHeader(p)
 }
 
-// convertHeader converts a routine's or event's name to the character set of its body. SHOW CREATE leaves the name in
-// UTF-8.
+// storedRow returns the FROM and WHERE clauses that select the row of a routine or event.
+func (p *program) storedRow() string {
+	where := " WHERE db = " + quoteString(p.database) + " AND name = " + quoteString(p.name)
+	if p.kind == "EVENT" {
+		return " FROM mysql.event" + where
+	}
+	return " FROM mysql.proc" + where + " AND type = " + quoteString(p.kind)
+}
+
+// convertHeader converts a routine's or event's header to the character set of its body. SHOW CREATE uses UTF-8 for
+// an event's whole header, and for what follows a routine's parameters.
 func (c *conn) convertHeader(p *program) error {
-	isASCII := !strings.ContainsFunc(p.name, func(r rune) bool { return r > 0x7f })
-	if isASCII || p.kind == "VIEW" || p.kind == "TRIGGER" || strings.HasPrefix(p.clientCharset, "utf8") || p.clientCharset == "binary" {
+	if isASCII(p.create) || p.kind == "VIEW" || p.kind == "TRIGGER" || strings.HasPrefix(p.clientCharset, "utf8") || p.clientCharset == "binary" {
 		return nil
 	}
-	name, err := c.value("CONVERT(" + quoteString(p.name) + " USING " + p.clientCharset + ")")
+	r, err := c.record("SELECT *" + p.storedRow())
+	if err != nil {
+		return err
+	}
+	header, found := strings.CutSuffix(p.create, r["body"])
+	if !found || r == nil {
+		return fmt.Errorf("%s changed on the %s while it was read; run the import again", p, c.side)
+	}
+	start, parameters := 0, "("+r["param_list"]+")"
+	if at := strings.Index(header, parameters); at >= 0 && p.kind != "EVENT" {
+		start = at + len(parameters)
+	}
+	converted, err := c.value("CONVERT(" + quoteString(header[start:]) + " USING " + p.clientCharset + ")")
 	if err == nil {
-		p.create = strings.Replace(p.create, p.name, name, 1)
+		p.create = header[:start] + converted + r["body"]
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
 // A server is one side of an import: a control connection, and the global variables at its start.
@@ -14,6 +15,7 @@ type server struct {
 	*conn
 	endpoint  *Endpoint
 	variables map[string]string
+	zoneProbe string // two times in the system time zone, whose name is ambiguous
 }
 
 func connect(ctx context.Context, side string, e *Endpoint) (*server, error) {
@@ -29,6 +31,11 @@ func connect(ctx context.Context, side string, e *Endpoint) (*server, error) {
 	s := &server{conn: c, endpoint: e, variables: map[string]string{}}
 	for _, r := range list {
 		s.variables[r["variable_name"]] = r["value"]
+	}
+	s.zoneProbe, err = c.value(fmt.Sprintf("CONCAT(CONVERT_TZ('%d-01-15', '+00:00', 'SYSTEM'), CONVERT_TZ('%[1]d-07-15', '+00:00', 'SYSTEM'))", time.Now().Year()))
+	if err != nil {
+		c.close()
+		return nil, err
 	}
 	return s, nil
 }
@@ -128,12 +135,21 @@ func closeAll(conns []*conn) {
 	}
 }
 
-// behaviourVariables change what applications see, so the import warns if they differ.
-var behaviourVariables = []string{"sql_mode", "time_zone", "collation_server", "tx_isolation", "event_scheduler", "max_allowed_packet", "auto_increment_increment"}
+// unloggedVariables change the results of statements, and are not logged with them.
+var unloggedVariables = []string{"system_time_zone", "group_concat_max_len", "div_precision_increment", "default_week_format"}
 
-func differingVariables(source, target *server) (list []string) {
-	for _, name := range behaviourVariables {
-		if want, ok := source.variables[name]; ok && want != target.variables[name] {
+// behaviourVariables change what applications see, so the import warns if they differ.
+var behaviourVariables = append([]string{"sql_mode", "time_zone", "collation_server", "tx_isolation", "event_scheduler", "max_allowed_packet",
+	"auto_increment_increment", "auto_increment_offset", "default_storage_engine", "ft_min_word_len"}, unloggedVariables...)
+
+func differingVariables(source, target *server, names []string) (list []string) {
+	for _, name := range names {
+		want, ok := source.variables[name]
+		differs := ok && want != target.variables[name]
+		if name == "system_time_zone" {
+			differs = source.variables["time_zone"] == "SYSTEM" && source.zoneProbe != target.zoneProbe
+		}
+		if differs {
 			list = append(list, name+"="+quoteString(want))
 		}
 	}

@@ -40,8 +40,12 @@ func TestTranslateAccount(t *testing.T) {
 		{record{"authentication_string": hash, "account_locked": "Y"}, lockedHash, false},
 		{record{"password": "invalid", "plugin": "mysql_native_password"}, lockedHash, false},
 		{record{"plugin": "auth_socket"}, lockedHash, true},
+		{record{"user": strings.Repeat("é", 16)}, "", false},
+		{record{"user": strings.Repeat("a", 17)}, "", true},
+		{record{"user": "PUBLIC", "is_role": "Y", "select_priv": "N"}, "", false},
+		{record{"user": "PUBLIC", "is_role": "Y", "select_priv": "Y"}, "", true},
 	} {
-		a := &account{rows: map[string][]record{"user": {c.row}}}
+		a := &account{accountName: accountName{user: c.row["user"]}, rows: map[string][]record{"user": {c.row}}}
 		if a.translate(); c.row["password"] != c.want || (a.refusal != "") != c.refused {
 			t.Errorf("got %v, %q; want %s", c.row, a.refusal, c.want)
 		}

@@ -86,10 +86,7 @@ func (v *verifier) align(ctx context.Context, shares []*share) error {
 		return err
 	}
 	// Let the target catch up first, because the snapshot locks the non-transactional tables.
-	at, err := v.source.masterPosition()
-	if err == nil {
-		_, err = v.target.awaitPosition(ctx, at)
-	}
+	at, err := v.catchUp(ctx, v.source)
 	if err == nil {
 		err = v.target.exec("STOP SLAVE SQL_THREAD")
 	}

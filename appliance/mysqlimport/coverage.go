@@ -1,0 +1,72 @@
+package mysqlimport
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk/sql/applier"
+)
+
+// Replication must carry the changes of all copied tables, and no others. A slave reports no error in either case.
+
+func splitList(list string) []string {
+	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' })
+}
+
+// checkLogged fails if the source's binary log leaves out the changes of a table.
+func (im *importer) checkLogged(tables []*table) error {
+	master, err := im.source.record("SHOW MASTER STATUS")
+	do, ignore := master["binlog_do_db"], master["binlog_ignore_db"]
+	if err != nil || do+ignore == "" {
+		return err
+	}
+	options := fmt.Sprintf("(binlog-do-db=%s, binlog-ignore-db=%s)", do, ignore)
+	logged := applier.Filter{DoSchemas: splitList(do), IgnoreSchemas: splitList(ignore)}
+	for _, t := range tables {
+		if !logged.PassesRows(t.database, t.name) {
+			return fmt.Errorf("the source does not log the changes of database %s %s; leave it out with --skip, or use --once", t.database, options)
+		}
+	}
+	im.config.Note("the source does not log every change " + options + "; the target will miss the unlogged changes")
+	return nil
+}
+
+// checkFilters compares the target's replicate-* options with the copy. The target shows them only after CHANGE MASTER.
+func (im *importer) checkFilters(ctx context.Context, copied []string) error {
+	s, err := im.target.slaveStatus()
+	if err != nil {
+		return err
+	}
+	filter := applier.Filter{
+		DoSchemas: splitList(s["replicate_do_db"]), IgnoreSchemas: splitList(s["replicate_ignore_db"]),
+		DoTables: splitList(s["replicate_do_table"]), IgnoreTables: splitList(s["replicate_ignore_table"]),
+		WildDoTables: splitList(s["replicate_wild_do_table"]), WildIgnoreTables: splitList(s["replicate_wild_ignore_table"]),
+	}
+	source, err := dial(ctx, "source", &im.config.Source)
+	if err != nil {
+		return err
+	}
+	defer source.close()
+	databases, err := source.column("SHOW DATABASES")
+	if err != nil {
+		return err
+	}
+	for _, db := range slices.DeleteFunc(databases, im.source.isSystemDatabase) {
+		tables, err := im.target.column("SHOW FULL TABLES FROM " + quoteName(db) + " WHERE Table_type = 'BASE TABLE'")
+		if err != nil && !hasCode(err, codeUnknownDatabase) {
+			return err
+		}
+		for _, name := range tables {
+			switch isCopy, follows := slices.Contains(copied, db), filter.PassesRows(db, name); {
+			case isCopy && !follows:
+				return fmt.Errorf("the target's replicate-* options would drop the changes of %s.%s; correct them, and run the import again", db, name)
+			case !isCopy && follows:
+				return fmt.Errorf("database %s was left out, but the source's changes would reach the target's own tables in it; "+
+					"restart the target with replicate-wild-ignore-table=%[1]s.%%, and run the import again", db)
+			}
+		}
+	}
+	return nil
+}

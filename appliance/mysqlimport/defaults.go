@@ -1,0 +1,87 @@
+package mysqlimport
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// SHOW CREATE TABLE rounds a FLOAT default to six digits. It converts strings to utf8, which turns a 4-byte character
+// into a question mark.
+
+var defaultClause = regexp.MustCompile(` DEFAULT ('\.+'|-?\d[-+.e\d]*)`)
+
+// mayHideCharacters reports whether a part of the column's definition may have had a character that utf8 lacks.
+func (c column) mayHideCharacters(text string) bool {
+	charset, _, _ := strings.Cut(c.collation, "_")
+	return strings.Contains(text, "?") && (charset == "utf8mb4" || charset == "utf16" || charset == "utf32" || charset == "binary")
+}
+
+// editDefaults returns the table's definition, in which the callback has replaced the literal of each default.
+func (t *table) editDefaults(edit func(c column, literal string) string) string {
+	var b strings.Builder
+	rest := t.create
+	for i, masked := range strings.SplitAfter(maskQuoted(t.create), "\n") {
+		line := rest[:len(masked)]
+		rest = rest[len(masked):]
+		if at := defaultClause.FindStringSubmatchIndex(masked); at != nil && i >= 1 && i <= len(t.columns) { // one column per line
+			line = line[:at[2]] + edit(t.columns[i-1], line[at[2]:at[3]]) + line[at[3]:]
+		}
+		b.WriteString(line)
+	}
+	return b.String()
+}
+
+// readDefaults sets t.exactDefaults. It reads the table, so it must precede the snapshot, whose locks make writers
+// wait ahead of any new reader.
+func (im *importer) readDefaults(t *table) error {
+	printed := map[column]string{}
+	t.editDefaults(func(c column, literal string) string { printed[c] = literal; return literal })
+	t.exactDefaults = map[string]string{}
+	for _, c := range t.columns {
+		literal, exact := printed[c], "DEFAULT(t."+quoteName(c.name)+")"
+		switch {
+		case literal != "" && strings.HasPrefix(c.sqlType, "float") && !strings.Contains(c.sqlType, ","):
+			exact += " * 1e0"
+		case c.collation != "" && c.encoding() == asBytes && (strings.Contains(literal, "?") || !isASCII(literal)):
+			exact = "CONCAT('0x', HEX(" + exact + "))"
+		default:
+			continue
+		}
+		value, err := im.source.value(exact + " FROM (SELECT 1) one LEFT JOIN " + t.quoted() + " t ON TRUE LIMIT 1")
+		if err != nil {
+			return fmt.Errorf("%s: %w", t, err)
+		}
+		if t.exactDefaults[c.name] = value; value == "" && c.mayHideCharacters(literal) { // a NOT NULL column of an empty table
+			im.noteHidden(t, c, literal)
+		}
+	}
+	return nil
+}
+
+// checkMembers refuses a table whose rows have an ENUM or SET member that its printed definition lacks.
+func (im *importer) checkMembers(sc *schema, t *table) error {
+	for _, c := range t.columns {
+		if !c.mayHideCharacters(c.sqlType) {
+			continue
+		}
+		found, err := im.source.value(fmt.Sprintf("1 FROM %s WHERE HEX(CONVERT(%s USING utf8)) <> HEX(CONVERT(%[2]s USING utf8mb4)) LIMIT 1", t.quoted(), quoteName(c.name)))
+		switch {
+		case err != nil:
+			return fmt.Errorf("%s: %w", t, err)
+		case found != "":
+			sc.refuse(t.objectName, "a member of column "+c.name+" has a 4-byte character, which the source prints as '?'; make the column a VARCHAR")
+		default:
+			im.noteHidden(t, c, c.sqlType)
+		}
+	}
+	return nil
+}
+
+func (im *importer) noteHidden(t *table, c column, text string) {
+	im.config.Note(fmt.Sprintf("%s: column %s has %s; if a question mark stands for a 4-byte character, correct the column on the target", t, c.name, text))
+}
+
+func isASCII(text string) bool {
+	return !strings.ContainsFunc(text, func(r rune) bool { return r > 0x7f })
+}
