@@ -16,7 +16,7 @@ func TestFollowingIsCompleteOrRefused(t *testing.T) {
 	t.Setenv("TZ", "XYZ-3:17")
 	p := newPair(t, "--binlog-ignore-db=unlogged", "--log-slave-updates")
 	t.Setenv("TZ", "UTC")
-	p.target = mysqld.StartPanda(t, t.TempDir(), "--server-id=7", "--replicate-ignore-table=shop.heap")
+	p.target = mysqld.StartPanda(t, t.TempDir(), "--server-id=7", "--panda-reported-version=5.7.44", "--replicate-ignore-table=shop.heap")
 	p.config.Target.Address, p.config.Once, p.config.Overwrite = p.target.Socket(), false, true
 	refused := func(want string) {
 		t.Helper()

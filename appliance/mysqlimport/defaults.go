@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// SHOW CREATE TABLE rounds a FLOAT default to six digits. It converts strings to utf8, which turns a 4-byte character
-// into a question mark.
+// SHOW CREATE TABLE rounds a FLOAT default to six digits, and omits the century of a YEAR(2). It converts strings to
+// utf8, which turns a 4-byte character, or a byte of a binary string, into a question mark.
 
 var defaultClause = regexp.MustCompile(` DEFAULT ('\.+'|-?\d[-+.e\d]*)`)
 
@@ -34,26 +34,30 @@ func (t *table) editDefaults(edit func(c column, literal string) string) string 
 
 // readDefaults sets t.exactDefaults. It reads the table, so it must precede the snapshot, whose locks make writers
 // wait ahead of any new reader.
-func (im *importer) readDefaults(t *table) error {
+func (im *importer) readDefaults(sc *schema, t *table) error {
 	printed := map[column]string{}
 	t.editDefaults(func(c column, literal string) string { printed[c] = literal; return literal })
 	t.exactDefaults = map[string]string{}
 	for _, c := range t.columns {
-		literal, exact := printed[c], "DEFAULT(t."+quoteName(c.name)+")"
+		literal, exact := printed[c], "d"
 		switch {
 		case literal != "" && strings.HasPrefix(c.sqlType, "float") && !strings.Contains(c.sqlType, ","):
 			exact += " * 1e0"
-		case c.collation != "" && c.encoding() == asBytes && (strings.Contains(literal, "?") || !isASCII(literal)):
+		case literal != "" && c.encoding() == asFullYear:
+			exact = `CONCAT("'", ` + t.fullYear(exact) + `, "'")`
+		case (c.collation != "" || strings.Contains(c.sqlType, "binary(")) && c.encoding() == asBytes && (strings.Contains(literal, "?") || !isASCII(literal)):
 			exact = "CONCAT('0x', HEX(" + exact + "))"
 		default:
 			continue
 		}
-		value, err := im.source.value(exact + " FROM (SELECT 1) one LEFT JOIN " + t.quoted() + " t ON TRUE LIMIT 1")
+		// The outer join gives an empty table a row. DEFAULT() of a NOT NULL column is NULL there, but not in a copy of it.
+		row := "SELECT t." + quoteName(c.name) + " AS c FROM (SELECT 1) one LEFT JOIN " + t.quoted() + " t ON TRUE LIMIT 1"
+		value, err := im.source.value(exact + " FROM (SELECT DEFAULT(c) AS d FROM (" + row + ") copied LIMIT 1) preset")
 		if err != nil {
 			return fmt.Errorf("%s: %w", t, err)
 		}
-		if t.exactDefaults[c.name] = value; value == "" && c.mayHideCharacters(literal) { // a NOT NULL column of an empty table
-			im.noteHidden(t, c, literal)
+		if t.exactDefaults[c.name] = value; value == "" {
+			sc.refuse(t.objectName, "the exact default of column "+c.name+" cannot be read")
 		}
 	}
 	return nil
@@ -72,14 +76,10 @@ func (im *importer) checkMembers(sc *schema, t *table) error {
 		case found != "":
 			sc.refuse(t.objectName, "a member of column "+c.name+" has a 4-byte character, which the source prints as '?'; make the column a VARCHAR")
 		default:
-			im.noteHidden(t, c, c.sqlType)
+			im.config.Note(fmt.Sprintf("%s: column %s has %s; if a question mark stands for a 4-byte character, correct the column on the target", t, c.name, c.sqlType))
 		}
 	}
 	return nil
-}
-
-func (im *importer) noteHidden(t *table, c column, text string) {
-	im.config.Note(fmt.Sprintf("%s: column %s has %s; if a question mark stands for a 4-byte character, correct the column on the target", t, c.name, text))
 }
 
 func isASCII(text string) bool {

@@ -85,6 +85,10 @@ func (im *importer) checkReplication() error {
 		im.config.Note("the source's binlog_format is " + format + ", so a statement that depends on the order of rows can give another result on the target; " +
 			"set it to ROW, or use --verify before you switch")
 	}
+	if im.source.isMariaDB() && v["binlog_row_image"] == "MINIMAL" {
+		im.config.Note("the source's binlog_row_image is MINIMAL, so it does not log the columns that REPLACE resets to their defaults; " +
+			"set it to FULL, or use --verify before you switch")
+	}
 	// If the account may not run SHOW SLAVE STATUS, assume that the source is not a slave, or that the operator is
 	// aware that it is a slave.
 	switch slave, err := im.source.slaveStatus(); {

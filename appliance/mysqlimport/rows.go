@@ -32,11 +32,12 @@ func (c column) String() string {
 type encoding uint8
 
 const (
-	asBytes   encoding = iota // a binary string, which no server converts
-	asNumber                  // unquoted
-	asFloat                   // widened to DOUBLE, since a FLOAT prints only six digits
-	asOrdinal                 // the number of an ENUM or SET, since '' is both a possible member and the error value
-	asJSON                    // as text, because a binary string is not a valid JSON document
+	asBytes    encoding = iota // a binary string, which no server converts
+	asNumber                   // unquoted
+	asFloat                    // widened to DOUBLE, since a FLOAT prints only six digits
+	asOrdinal                  // the number of an ENUM or SET, since '' is both a possible member and the error value
+	asJSON                     // as text, because a binary string is not a valid JSON document
+	asFullYear                 // a YEAR(2) with the century that it stores but does not print
 )
 
 func (c column) encoding() encoding {
@@ -50,7 +51,19 @@ func (c column) encoding() encoding {
 	case "json":
 		return asJSON
 	}
+	if c.sqlType == "year(2)" {
+		return asFullYear
+	}
 	return asBytes
+}
+
+// fullYear returns an expression for the four digits of a YEAR(2) column. MySQL shows them in a UNION, and MariaDB in
+// YEAR(), where 1900 is the zero value. Panda shows only two, so checksums omit the century.
+func (t *table) fullYear(name string) string {
+	if t.inPanda {
+		return name
+	}
+	return fmt.Sprintf("LPAD(COALESCE(/*M! YEAR(%[1]s) * (YEAR(%[1]s) > 1900), */ (SELECT %[1]s UNION SELECT %[1]s) + 0), 4, '0')", name)
 }
 
 // selectRows returns the query for a table's rows, and the encoding of each column. Any further values of the result
@@ -63,6 +76,8 @@ func (t *table) selectRows() (query []byte, encodings []encoding) {
 		switch encodings = append(encodings, c.encoding()); encodings[i] {
 		case asFloat:
 			list[i] += " * 1e0"
+		case asFullYear:
+			list[i] = t.fullYear(list[i])
 		case asOrdinal:
 			list[i] = "CAST(" + list[i] + " AS UNSIGNED)"
 			if c.mayHideCharacters(c.sqlType) { // equal definitions do not prove that the members are equal
@@ -92,6 +107,8 @@ func (c *checksum) add(values [][]byte, encodings []encoding) {
 		} else if i < len(encodings) && encodings[i] == asFloat { // servers print exponents and -0 differently
 			f, _ := strconv.ParseFloat(string(v), 64)
 			head, v = math.Float64bits(f+0), nil
+		} else if i < len(encodings) && encodings[i] == asFullYear {
+			head, v = 0, v[max(len(v)-2, 0):]
 		}
 		binary.LittleEndian.PutUint64(word[:], head)
 		h.Write(word[:])
@@ -175,7 +192,7 @@ func appendRow(dst []byte, values [][]byte, encodings []encoding) []byte {
 			dst = appendString(append(dst, "_binary"...), v)
 		case encodings[i] == asJSON:
 			dst = appendString(append(dst, "_utf8mb4"...), v)
-		case encodings[i] == asFloat || !isNumber(v):
+		case encodings[i] == asFloat || encodings[i] == asFullYear || !isNumber(v):
 			dst = appendString(dst, v)
 		default:
 			dst = append(dst, v...)

@@ -161,7 +161,7 @@ func (im *importer) checkServers() error {
 	if !im.config.Once {
 		needed = append(slices.Clone(needed), "REPLICATION SLAVE")
 	}
-	if im.target.isNewer() {
+	if im.target.isNewer() && !im.target.isPanda {
 		return fmt.Errorf("the target is not panda: it has version %s", im.target.variables["version"])
 	}
 	if err := errors.Join(im.source.checkPrivileges(needed...), im.target.checkPrivileges("ALL PRIVILEGES")); err != nil {
@@ -258,7 +258,7 @@ func (im *importer) checkContent(ctx context.Context, earlier *state) (*schema, 
 		}
 	}
 	for _, t := range sc.tables {
-		if err := cmp.Or(im.readDefaults(t), im.checkMembers(sc, t)); err != nil {
+		if err := cmp.Or(im.readDefaults(sc, t), im.checkMembers(sc, t)); err != nil {
 			return nil, err
 		}
 	}

@@ -158,7 +158,7 @@ func TestImport(t *testing.T) {
 	stop := p.transfer()
 	result, err := Run(t.Context(), p.config, new(Progress))
 	stop()
-	if err != nil || result.Tables != 13 || result.Programs != 10 || result.Position.File == "" {
+	if err != nil || result.Tables != 14 || result.Programs != 10 || result.Position.File == "" {
 		t.Fatalf("got %+v, %v", result, err)
 	}
 	p.wantOnTarget("SELECT SUM(balance) + (SELECT COUNT(*) FROM shop.a_child) FROM shop.bank", "[[301]]")
@@ -170,7 +170,9 @@ func TestImport(t *testing.T) {
 	for _, name := range strings.Fields("numbers times strings a_child notes part1 whole heap sheet ranges") {
 		p.same("SHOW CREATE TABLE shop."+name, "SELECT * FROM shop."+name)
 	}
-	p.same("SELECT DEFAULT(f) * 1e0, HEX(DEFAULT(m)), HEX(DEFAULT(j)) FROM shop.presets")
+	p.source.Must("INSERT INTO shop.presets VALUES ()")
+	p.target.Must("INSERT INTO shop.presets VALUES ()")
+	p.same("SELECT f * 1e0, HEX(m), HEX(j), HEX(b) FROM shop.presets", "CHECKSUM TABLE shop.presets, shop.years")
 	p.same("CHECKSUM TABLE shop.numbers", "SELECT HEX(l), HEX(m), HEX(w), HEX(j), MD5(bl), e + 0, s + 0 FROM shop.strings",
 		"SHOW CREATE DATABASE shop", "SHOW CREATE VIEW shop.z_inner", "SELECT * FROM shop.a_outer",
 		"SHOW CREATE TRIGGER shop.doubles", "SHOW CREATE FUNCTION shop.twice", "SHOW CREATE EVENT shop.nightly", "SHOW CREATE EVENT shop.off",

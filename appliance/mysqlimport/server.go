@@ -15,6 +15,7 @@ type server struct {
 	*conn
 	endpoint  *Endpoint
 	variables map[string]string
+	isPanda   bool   // whichever version it reports
 	zoneProbe string // two times in the system time zone, whose name is ambiguous
 }
 
@@ -32,6 +33,7 @@ func connect(ctx context.Context, side string, e *Endpoint) (*server, error) {
 	for _, r := range list {
 		s.variables[r["variable_name"]] = r["value"]
 	}
+	s.isPanda = strings.Contains(s.variables["version"], "panda") || c.exec("DO @@panda_reported_version") == nil
 	s.zoneProbe, err = c.value(fmt.Sprintf("CONCAT(CONVERT_TZ('%d-01-15', '+00:00', 'SYSTEM'), CONVERT_TZ('%[1]d-07-15', '+00:00', 'SYSTEM'))", time.Now().Year()))
 	if err != nil {
 		c.close()
