@@ -6,7 +6,6 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/applier"
-	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -157,7 +156,6 @@ func (r *replicator) beginUnlessActive() {
 func (r *replicator) runForwarded(d *Delivery) error {
 	q := *d.Query
 	q.LoadFile, q.End = bytes.NewReader(d.File), &disk.SourcePosition{LogPosition: d.Position} // DDL stores the end position
-	q.Admit = func(ast.Statement) (bool, error) { return true, nil }
 	r.beginUnlessActive()
-	return r.RunQuery(&q)
+	return applier.RunForwarded(r, &q)
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/functions/cipher"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/parser"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/programs"
@@ -126,7 +127,10 @@ func (r *replicator) runLogged(q *applier.Statement, bound *recorder.Bindings) e
 		r.loadFile, r.variables.InsertID = nil, 0
 	}()
 	r.syncEvalSession() // the parse cache reads evalSession
-	text := q.Text
+	text, err := q.ExecutedText(r.parserOptions)
+	if err != nil {
+		return err
+	}
 	var parameters []values.Value
 	if bound != nil {
 		text, parameters, r.calls.locals = bound.Text, bound.Parameters, localsOf(bound)
@@ -140,9 +144,6 @@ func (r *replicator) runLogged(q *applier.Statement, bound *recorder.Bindings) e
 	}
 	dialect := r.parserOptions()
 	dialect.NoPlaceholders = parameters == nil
-	if q.Newer { // the master has disabled the version comments that it did not execute
-		dialect.Version = newerMasterVersion
-	}
 	statement, rest, err := parser.Parse(text, dialect)
 	if err != nil {
 		return err
@@ -267,9 +268,6 @@ func (r *replicator) setNumber(name string, have, want uint64) error {
 	return err
 }
 
-// newerMasterVersion selects the version comments of MySQL 5.6 and 5.7. Those of 8.0 hold options that change no rows.
-const newerMasterVersion = 50799
-
 // knownCollation maps a collation of a newer server to a known one of the same character set. It returns other IDs
 // unchanged.
 func knownCollation(id uint16) uint16 {
@@ -365,6 +363,18 @@ func (r *replicator) RunRows(h binlog.Header, flags uint16, do func() error) err
 	return r.runAsStatement(rowEventText, func() error { return r.rowHost.RunRows(h, flags, do) })
 }
 
+func (r *replicator) OpenForReading(schema, name string) (*planner.Source, error) {
+	if err := r.acquireMDL(schema, name, name, mdl.SharedRead); err != nil {
+		return nil, err
+	}
+	source, err := r.findPermanentTable(schema, name)
+	r.plans.openedTables = r.plans.openedTables[:0]
+	if err != nil || source.View != nil || source.Table.Transactional() {
+		return source, err
+	}
+	return source, r.locks.lockOneTable(source, dataRead)
+}
+
 func (r *replicator) Commit(p *disk.SourcePosition, delayedSync bool) error {
 	if f := r.forwarder.Load(); f != nil {
 		f.committing.Lock()
@@ -451,6 +461,10 @@ type replicatedConnections struct {
 }
 
 type connectionKey struct{ serverID, threadID uint32 }
+
+func (r *replicator) HasTemporaryTable(q *applier.Statement, schema, name string) bool {
+	return r.connections.tables[connectionKey{q.Header.ServerID, q.ThreadID}][schema+"."+name] != nil
+}
 
 func (r *replicator) switchTemporaryTables(key connectionKey) {
 	if tables := r.connections.tables[key]; tables != nil {

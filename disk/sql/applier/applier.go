@@ -62,7 +62,6 @@ type Applier struct {
 	inStatement   bool // the events of a statement have begun, but the statement has not ended
 	started       bool // the current group has work in the session's transaction
 	forwarded     bool // the current group has work in other shards
-	fromMariaDB   bool // the current group began with a GTID of MariaDB
 	groupStart    disk.Savepoint
 	state         atomic.Int32
 	marked        bool // the mark of the current group is stored
@@ -164,7 +163,7 @@ func (a *Applier) applyChange(h binlog.Header, event []byte, skip bool) error {
 		a.inTransaction, a.inStatement = false, false
 		return err
 	case binlog.MariaGTIDEvent:
-		a.fromMariaDB = true
+		a.query.FromMariaDB = true
 		if begins, err := binlog.ParseMariaGTID(event); err != nil || !begins {
 			a.inStatement = true
 			return err
@@ -290,7 +289,7 @@ func (a *Applier) undoGroup() {
 }
 
 func (a *Applier) forgetGroup() {
-	a.inTransaction, a.inStatement, a.started, a.forwarded, a.fromMariaDB = false, false, false, false, false
+	a.inTransaction, a.inStatement, a.started, a.forwarded, a.query.FromMariaDB = false, false, false, false, false
 	a.query.clearContext()
 	a.rows.reset()
 	a.loads.close()

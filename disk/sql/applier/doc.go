@@ -19,7 +19,8 @@
 //     if that is harmless. Otherwise it stops and reports the group.
 //  3. A row is found by a unique key, else by another index, else by one scan for all rows of its
 //     statement.
-//  4. Where DDL of a newer master is known to give other rows here, the applier corrects them or stops (newer.go).
+//  4. Where DDL of a newer master is known to give other rows here, the applier corrects them or stops (newer.go,
+//     newercheck.go).
 //
 // An Applier belongs to one goroutine; only Interrupt may be called by others.
 package applier

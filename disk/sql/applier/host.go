@@ -32,6 +32,10 @@ type RowHost interface {
 type Host interface {
 	RowHost
 	RunQuery(q *Statement) error
+	// HasTemporaryTable reports whether a name refers to a temporary table of the connection that ran q.
+	HasTemporaryTable(q *Statement, schema, name string) bool
+	// OpenForReading locks and opens a permanent table or view. Only the callback of RunRows may call it.
+	OpenForReading(schema, name string) (*planner.Source, error)
 	// Commit ends the transaction. Unless p is nil, it stores p in the same transaction.
 	Commit(p *disk.SourcePosition, delayedSync bool) error
 	// Rollback ends the transaction and releases its locks.
@@ -45,7 +49,8 @@ type Host interface {
 // A Statement is a query event with the context of the events before it.
 type Statement struct {
 	binlog.Query
-	Header binlog.Header
+	Header      binlog.Header
+	FromMariaDB bool // its group began with a GTID of MariaDB
 
 	InsertID        uint64
 	LastInsertID    uint64
@@ -59,6 +64,8 @@ type Statement struct {
 	// Admit is called with the parsed statement, which runs only if Admit returns true.
 	Admit func(ast.Statement) (bool, error)
 }
+
+func (s *Statement) fromNewerMaster() bool { return s.Newer || s.FromMariaDB }
 
 // clearContext clears the context that applied only to the last statement.
 func (s *Statement) clearContext() {

@@ -141,7 +141,7 @@ func (a *Applier) admit(statement ast.Statement) (bool, error) {
 	if _, alters := statement.(*ast.AlterTable); q.SQLMode>>32 != 0 && (alters || ast.PropertiesOf(statement).Has(ast.WritesRows)) {
 		return false, errno.New(errno.NotSupportedYet, "the master's sql_mode, which changes the values that this statement stores")
 	}
-	if a.fromMariaDB && hasInlineCascade(statement) {
+	if q.FromMariaDB && hasInlineCascade(statement) {
 		return false, errno.New(errno.NotSupportedYet, "REFERENCES with a cascade in the definition of a column")
 	}
 	if a.options.OrderDependent != nil && dependsOnRowOrder(statement, q.InsertID != 0) {
@@ -155,7 +155,7 @@ func (a *Applier) admit(statement ast.Statement) (bool, error) {
 			return true, nil
 		}
 	case *ast.AlterTable:
-		if a.fromNewerMaster() && !a.outcome.inspected {
+		if q.fromNewerMaster() && !a.outcome.inspected {
 			a.outcome.deferred = s
 			return false, nil
 		}
@@ -214,12 +214,16 @@ func (a *Applier) beforeTemporaryDDL() error {
 func (a *Applier) beforeDDL(statement ast.Statement) error {
 	if a.inDoubt() {
 		if !isRepeatable(statement) {
-			return a.refuseInDoubt(fmt.Sprintf("the statement '%.400s'", a.query.Text))
+			what := fmt.Sprintf("the statement '%.400s'", a.query.Text)
+			if a.query.addsAutomaticTimestamp(statement) {
+				what += " and " + a.query.describeFill()
+			}
+			return a.refuseInDoubt(what)
 		}
 		a.outcome.tolerated = alreadyDone
 	}
 	mark := max(a.next.Offset, a.doubt)
-	if a.ranDDL = true; a.options.AtomicDDL && !a.inTransaction && !a.inDoubt() && !a.addsAutomaticTimestamp(statement) {
+	if a.ranDDL = true; a.options.AtomicDDL && !a.inTransaction && !a.inDoubt() && !a.query.addsAutomaticTimestamp(statement) {
 		mark, a.query.End = 0, &disk.SourcePosition{LogPosition: a.next}
 	}
 	if err := a.commit(mark); err != nil {

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // queryWithStatus adds a statement with further status variables.
@@ -53,6 +55,11 @@ func TestAlterOfNewerMaster(t *testing.T) {
 		{mysql, "INT", "1", "ADD b TIMESTAMP NULL", "b IS NULL"},
 		{mysql, "DATE", "'2020-01-02'", "MODIFY a INT", stops},
 		{mysql, "DATE", "NULL", "MODIFY a INT", "a IS NULL"},
+		{mysql, "DATE", "'2020-01-02'", "MODIFY a DECIMAL(8)", "a = 20200102"},
+		{mysql, "INT", "1", "/*!50600 ADD b CHAR(9) DEFAULT '/*!50600' */ /*M! , DROP b */", "b = '/*!50600'"},
+		{maria, "INT", "1", "/*M! ADD b INT */ /*M!100100 DEFAULT 2 */ /*!100100 , ADD c INT */ /*!50600 DEFAULT 3 */ /*M 999999 x */", "b + c = 5"},
+		{maria, "DATETIME(6)", late, "MODIFY a BIGINT(20)", stops},
+		{maria, "INT", "1", "/*M!100300 WAIT 5 */ ADD b INT /*!50600 , ALGORITHM=INPLACE, LOCK=NONE */", "b IS NULL"},
 		{maria, "TIME", "'10:11:12'", "MODIFY a DATETIME", stops},
 		{mysql, "DATETIME(6)", late, "MODIFY a DATETIME", "SECOND(a) = 1"},
 		{maria, "DATETIME(6)", late, "MODIFY a DATETIME", stops},
@@ -92,5 +99,72 @@ func TestAlterOfNewerMaster(t *testing.T) {
 			t.Fatalf("case %d, %s: after a second start the error is %q", i, c.alter, n.status("Last_SQL_Error"))
 		}
 		n.run("SET GLOBAL sql_slave_skip_counter = 1; START SLAVE")
+	}
+}
+
+// finish runs the slave to the end of the log, and returns the error at which it stops instead.
+func (n *node) finish() string {
+	n.run("START SLAVE")
+	n.slave.WaitFor(disk.LogPosition{File: logName, Offset: n.log.end}, hangLimit, nil)
+	return n.status("Last_SQL_Error").(string)
+}
+
+func TestNewerMasterWithSpecialTables(t *testing.T) {
+	const (
+		stamp = " b TIMESTAMP NULL DEFAULT NOW()"
+		row   = "; INSERT t (a) VALUES (20200102)"
+		keyed = "CREATE TABLE t (a DATETIME PRIMARY KEY) PARTITION BY KEY "
+	)
+	for _, c := range []struct{ script, refusal, want string }{
+		{keyed + "(a) PARTITIONS 2" + row + "; ALTER TABLE t TRUNCATE PARTITION p0", "KEY partition", "COUNT(*) = 1"},
+		{keyed + "() PARTITIONS 2" + row + "; ALTER TABLE t TRUNCATE PARTITION p1", "KEY partition", "COUNT(*) = 1"},
+		{keyed + "(a) PARTITIONS 2" + row + "; ALTER TABLE t TRUNCATE PARTITION ALL; ALTER TABLE t TRUNCATE PARTITION p0", "", "COUNT(*) = 0"},
+		{"CREATE TABLE t (a INT REFERENCES p (a) ON DELETE CASCADE) ENGINE=MyISAM" + row + "; CREATE TABLE m (a INT) ENGINE=MERGE UNION=(t);" +
+			"ALTER TABLE m ADD" + stamp + "; ALTER TABLE t ADD" + stamp, "", "YEAR(b) = 2011"},
+		{"CREATE TABLE t (" + stamp + "); INSERT t VALUES (20200102), (NULL); CREATE TEMPORARY TABLE t (a INT); ALTER TABLE t ADD" + stamp, "", "SUM(YEAR(b)) = 2020"},
+	} {
+		log := newMasterLog(1, 1000)
+		for text := range strings.SplitSeq(c.script, ";") {
+			log.queryMariaDB(text)
+		}
+		n := newNode(t, diotest.New(), log)
+		n.run("CHANGE MASTER TO MASTER_HOST='master'")
+		if got := n.finish(); (got == "") != (c.refusal == "") || !strings.Contains(got, c.refusal) || n.run("SELECT %s FROM d.t", c.want) != "1" {
+			t.Errorf("%s: the error is %q, and the last row is %s", c.script, got, n.run("SELECT * FROM d.t"))
+		}
+	}
+}
+
+// A slave that is killed during ALTER TABLE, or before it has filled the new column, resumes by itself.
+func TestCrashDuringAlterOfNewerMaster(t *testing.T) {
+	log, files := newMasterLog(3, 1000), diotest.New()
+	log.query("CREATE TABLE plain (a INT) ENGINE=MyISAM")
+	n := newNode(t, files, log)
+	n.start()
+	n.finish()
+	n.run("STOP SLAVE")
+	log.query57("ALTER TABLE plain MODIFY a BIGINT")
+	log.query57("ALTER TABLE items ADD b TIMESTAMP NOT NULL DEFAULT NOW()")
+	var mu sync.Mutex
+	var crashes []*diotest.FS
+	files.Before(func(e diotest.Event) error {
+		if e.Call == "rename" || e.Call == "sync" {
+			mu.Lock()
+			defer mu.Unlock()
+			crashes = append(crashes, files.Crash(diotest.Tears(1)[2]))
+		}
+		return nil
+	})
+	n.finish()
+	files.Before(nil)
+	mu.Lock()
+	defer mu.Unlock()
+	for i := 0; i < len(crashes); i += testenv.Scale(3, 1) {
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			n := newNode(t, crashes[i], log)
+			if failure, filled := n.finish(), n.run("SELECT SUM(UNIX_TIMESTAMP(b) = 1300000000) FROM d.items"); failure != "" || filled != "3" {
+				t.Errorf("%s rows have the time, and the error is %q", filled, failure)
+			}
+		})
 	}
 }

@@ -36,6 +36,25 @@ func TestMySQL57Master(t *testing.T) {
 	slave.await("the refusal of JSON", func() bool { return strings.Contains(slave.status()["Last_SQL_Error"], "from type 'json'") })
 }
 
+// The slave's own log must have the comments that it ran and the timestamps that it filled in, even at the second try.
+func TestChainBelowNewerMaster(t *testing.T) {
+	testenv.LongOnly(t)
+	master := startIn(t, mysqld.StartMySQL57, t.TempDir(), 1, "--log-bin=master-bin", "--binlog-format=ROW")
+	middle := start(t, mysqld.StartPanda, 2, "--log-bin=middle-bin", "--log-slave-updates")
+	last := start(t, mysqld.Start, 3)
+	middle.follow(master, "")
+	last.follow(middle, "")
+	master.Must("CREATE DATABASE w; CREATE TABLE w.t (a INT); INSERT w.t VALUES (1)")
+	middle.catchUp(master)
+	middle.Must("INSERT w.t VALUES (2)") // its timestamp will be a duplicate
+	master.Must("SET timestamp = 1300000000; ALTER TABLE w.t ADD b TIMESTAMP NULL DEFAULT NOW() UNIQUE /*!50600 , ADD c INT DEFAULT 4 */")
+	middle.await("the fill to fail", func() bool { return strings.Contains(middle.status()["Last_SQL_Error"], "FROM_UNIXTIME(1300000000)") })
+	middle.Must("STOP SLAVE; DELETE FROM w.t WHERE a = 2; START SLAVE")
+	middle.catchUp(master)
+	last.catchUp(middle)
+	last.expect("SELECT UNIX_TIMESTAMP(b), c FROM w.t", "1300000000 4")
+}
+
 // followNewer runs the workload with full and minimal row images, and then leaves the slave stopped at a row that it
 // cannot store.
 func followNewer(t *testing.T, master, slave *node) {

@@ -1,0 +1,131 @@
+package applier
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/partitions"
+	"github.com/pandabeardb/panda/disk/sql/planner"
+)
+
+// check fails if the statement would leave other rows than it has on the master.
+func (n newerAlter) check() (err error) {
+	for i := 0; i < len(n.Specs) && err == nil; i++ {
+		switch s := &n.Specs[i]; {
+		case s.Kind == ast.ChangeColumn:
+			err = n.inspect(func(source *planner.Source) error { return n.checkConversion(source, s) })
+		case s.Kind == ast.ChangePartitions && s.Operation == ast.PartitionTruncate && len(s.Names) > 0:
+			err = n.inspect(n.checkPlacement)
+		}
+	}
+	return err
+}
+
+func (n newerAlter) inspect(do func(*planner.Source) error) error {
+	return n.withTable(n.Table, n.host.OpenForReading, do)
+}
+
+func (n newerAlter) refuseUnlessEmpty(source *planner.Source, what string) error {
+	return n.eachRow(source, disk.LockNone, func(*disk.Row) error { return errno.New(errno.NotSupportedYet, what) })
+}
+
+// checkPlacement fails if the master has the rows in other partitions. KEY hashes the stored bytes, and newer servers
+// store times in another format.
+func (n newerAlter) checkPlacement(source *planner.Source) error {
+	t := source.Table
+	if len(t.Partitions) == 0 {
+		return nil
+	}
+	by, err := partitions.FromTable(t)
+	if err != nil || by.Kind != ast.ByKey {
+		return err
+	}
+	differs := func(column int) bool { return column >= 0 && hasOldTimeFormat(t.Columns[column].Type) }
+	found := slices.ContainsFunc(by.Columns, func(name string) bool { return differs(t.Column(name)) })
+	if key := t.KeyIndex(); len(by.Columns) == 0 && key >= 0 {
+		found = slices.ContainsFunc(t.Indexes[key].Parts, func(p disk.KeyPart) bool { return differs(p.Column) })
+	}
+	if !found {
+		return nil
+	}
+	return n.refuseUnlessEmpty(source, "truncating a KEY partition that has other rows on the master")
+}
+
+func hasOldTimeFormat(t disk.Type) bool {
+	return t == disk.TypeDateTime || t == disk.TypeTimestamp || t == disk.TypeTime
+}
+
+func (n newerAlter) checkConversion(source *planner.Source, s *ast.AlterSpec) error {
+	i := source.Table.Column(s.Name)
+	if i < 0 {
+		return nil
+	}
+	from, to := &source.Table.Columns[i], &s.Column
+	kindDiffers, roundingDiffers := changesKind(from.Type, to.Type.Name), n.roundsDifferently(from, &to.Type)
+	// MariaDB replaces NULL by the current time even with explicit_defaults_for_timestamp.
+	nullDiffers := n.query.FromMariaDB && n.query.ExplicitTimestamps && from.Nullable() && to.NotNull && to.Type.Name == "timestamp"
+	if !kindDiffers && !roundingDiffers && !nullDiffers {
+		return nil
+	}
+	digits := max(to.Type.Length, 0)
+	if strings.HasSuffix(to.Type.Name, "int") { // its length is a display width
+		digits = 0
+	}
+	return n.eachRow(source, disk.LockNone, func(row *disk.Row) error {
+		v := row.Values[i]
+		if v == nil && nullDiffers || v != nil && (kindDiffers || roundingDiffers && roundsUp(from.AppendText(nil, v, row.Form), digits)) {
+			return errno.New(errno.NotSupportedYet, "converting the values of column "+from.Name+" as the master does")
+		}
+		return nil
+	})
+}
+
+// changesKind reports whether a date or time becomes a number, or a time becomes a date. MySQL 5.5 converts the text,
+// so that a date yields only its year. The exception is DECIMAL.
+func changesKind(from disk.Type, to string) bool {
+	switch to {
+	case "tinyint", "smallint", "mediumint", "int", "bigint", "float", "double":
+		return from == disk.TypeDate || hasOldTimeFormat(from)
+	case "date", "datetime", "timestamp":
+		return from == disk.TypeTime
+	}
+	return false
+}
+
+// roundsDifferently reports whether only one of the two servers rounds the fractional seconds that a conversion drops.
+// MySQL rounds and MariaDB truncates. We round if one of the types has fractional seconds.
+func (n newerAlter) roundsDifferently(from *disk.Column, to *ast.DataType) bool {
+	if strings.HasSuffix(to.Name, "int") {
+		return from.Type.IsFractional() && n.query.FromMariaDB
+	}
+	dropsDigits := from.Type.IsString() || familyOf(from.Type) == disk.TypeDouble || from.Fraction() > max(to.Length, 0)
+	weRound := from.Type.IsFractional() || to.Length > 0
+	return (to.Name == "datetime" || to.Name == "timestamp" || to.Name == "time") && dropsDigits && weRound == n.query.FromMariaDB
+}
+
+// roundsUp reports whether rounding a time to the given fractional digits differs from truncating it.
+func roundsUp(text []byte, digits int) bool {
+	point := bytes.LastIndexByte(text, '.')
+	dropped := point + 1 + digits
+	return point >= 0 && dropped < len(text) && text[dropped] >= '5' && text[dropped] <= '9'
+}
+
+// hasInlineCascade reports whether a column's definition has a REFERENCES clause that changes rows. MySQL ignores the
+// clause. MariaDB creates a foreign key in InnoDB, and does not log the rows that it changes.
+func hasInlineCascade(statement ast.Statement) bool {
+	changesRows := func(action string) bool { return action == "CASCADE" || action == "SET NULL" }
+	cascades := func(c ast.ColumnDefinition) bool {
+		return c.References != nil && (changesRows(c.References.OnDelete) || changesRows(c.References.OnUpdate))
+	}
+	switch q := statement.(type) {
+	case *ast.CreateTable:
+		return (q.Options.Engine == "" || strings.EqualFold(q.Options.Engine, "InnoDB")) && slices.ContainsFunc(q.Columns, cascades)
+	case *ast.AlterTable:
+		return slices.ContainsFunc(q.Specs, func(s ast.AlterSpec) bool { return cascades(s.Column) })
+	}
+	return false
+}
