@@ -90,11 +90,12 @@ func TestUpgradeAfterConfigRewriteOverridesIncludedFiles(t *testing.T) {
 	binary, address := program(t, "panda"), ports.Address(t)
 	_, port, _ := net.SplitHostPort(address)
 	t.Chdir(t.TempDir())
-	putFiles(t, map[string]string{"redis.conf": "timeout 100\ninclude more", "more": "timeout 200\nuser u on >c"})
+	putFiles(t, map[string]string{"redis.conf": "timeout 100\ninclude more", "more": "timeout 200\nhz 20\nuser u on >c"})
 	pid := launchListed(t, Nodes, binary, "redis-server", "redis.conf", "--bind", "127.0.0.1", "--port", port)
 	exchangeLines(t, address, "CONFIG SET timeout 300; ACL DELUSER u; CONFIG REWRITE; QUIT")
+	exchangeLines(t, address, "CONFIG SET hz 30; ACL SETUSER v; CONFIG REWRITE; CONFIG SET hz 20; ACL DELUSER v; QUIT")
 	defer endProcess(t, upgradeTo(t, pid))
-	if got := exchangeLines(t, address, "CONFIG GET timeout; ACL USERS; QUIT"); got != "*2 $7 timeout $3 300 *1 $7 default +OK" {
+	if got := exchangeLines(t, address, "CONFIG GET timeout; CONFIG GET hz; ACL USERS; QUIT"); got != "*2 $7 timeout $3 300 *2 $2 hz $2 20 *1 $7 default +OK" {
 		t.Error(got)
 	}
 }

@@ -234,8 +234,8 @@ func configRewrite(c *command.Call) {
 		c.Error("ERR " + err.Error())
 		return
 	}
-	if srv.conf.Text("aclfile") == "" && !srv.conf.HasOutsideUsers() {
-		srv.noteUsersInFiles()
+	if srv.conf.Text("aclfile") == "" {
+		srv.noteUsersRewritten()
 	}
 	c.OK()
 }

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/pandabeardb/panda/wire/redis/conf"
 )
 
 // UserLines returns the current users as the lines of an ACL file.
@@ -19,6 +21,17 @@ func (srv *Server) usersByName() map[string]string {
 
 // noteUsersInFiles records that the files contain the current users, so that an upgrade reads them from there.
 func (srv *Server) noteUsersInFiles() { srv.configuredUsers.Store(new(srv.usersByName())) }
+
+// noteUsersRewritten is noteUsersInFiles for CONFIG REWRITE, which cannot change the command line or included files.
+func (srv *Server) noteUsersRewritten() {
+	users := srv.usersByName()
+	if srv.conf.HasOutsideUsers() && srv.configuredUsers.Load() != nil {
+		for name := range srv.ChangedUsers() {
+			users[name] = conf.Uncertain
+		}
+	}
+	srv.configuredUsers.Store(&users)
+}
 
 // CarryUsers is called once, before any client is served. It applies the ChangedUsers of the previous process.
 func (srv *Server) CarryUsers(changed map[string]string) error {

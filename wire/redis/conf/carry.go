@@ -24,6 +24,10 @@ func (s *Set) noteOverride(name string) {
 // HasOutsideUsers reports whether the command line or an included file defines ACL users. Rewrite cannot change those lines.
 func (s *Set) HasOutsideUsers() bool { return s.overrides["requirepass"] || s.overrides["user"] }
 
+// Uncertain stands for a configured value that differs between the rewritten file and another source, either of which
+// may win. It equals no real value, so the current one is always carried.
+const Uncertain = "\x00uncertain"
+
 // noteRewritten removes a parameter from RuntimeChanges if the next start will read it from the file.
 func (s *Set) noteRewritten() {
 	s.mu.Lock()
@@ -31,6 +35,8 @@ func (s *Set) noteRewritten() {
 	for i := range s.configured {
 		if !s.overrides[all[i].name] {
 			s.configured[i] = s.values[i]
+		} else if s.configured[i] != s.values[i] {
+			s.configured[i] = Uncertain
 		}
 	}
 }
