@@ -57,7 +57,7 @@ func Alter(d *Definition, c *ast.AlterSpec) (made *Definition, lost []int, err e
 	return &changed, nil, changed.reorganize(c)
 }
 
-// HasAll reports whether each name belongs to a different partition of a table.
+// HasAll reports whether each name belongs to a different partition or subpartition of a table.
 func HasAll(t *disk.Table, names []string) (bool, error) {
 	if len(t.Partitions) == 0 {
 		return false, errno.New(errno.PartitionMgmtOnNonpartitioned)
@@ -66,8 +66,16 @@ func HasAll(t *disk.Table, names []string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	_, unknown := d.findPartitions(names, "")
-	return unknown == nil, nil
+	known := d.Names()
+	for i := range d.count() {
+		for j := range d.subpartitionCount() {
+			known = append(known, d.subpartitionName(i, j))
+		}
+	}
+	named := slices.DeleteFunc(known, func(name string) bool {
+		return !slices.ContainsFunc(names, func(wanted string) bool { return strings.EqualFold(name, wanted) })
+	})
+	return len(named) == len(names), nil
 }
 
 // findPartitions returns the numbers of the named partitions, or of all partitions if `names` is empty.
