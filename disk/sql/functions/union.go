@@ -19,6 +19,9 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 					united.Length = max(united.Length, longest)
 				}
 				united, err = UnionType(s, []*values.Type{united, types[i]})
+				if err == nil && types[0].Column == disk.TypeYear && types[i].Unsigned && united.Column.IsInteger() && united.Column == types[i].Column {
+					united.Unsigned = true // a signed column could not hold this member
+				}
 			}
 			if types[i].IsTemporal() {
 				longest = max(longest, types[i].Length)

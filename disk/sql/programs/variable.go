@@ -52,7 +52,8 @@ func (v *variable) convert(s *eval.Session, from *values.Value, t *values.Type) 
 	if from.IsNull() {
 		return values.Value{}, nil
 	}
-	if (t.Column == disk.TypeBit || t.Zerofill && t.Class() == values.ClassInt) && v.column.Type != disk.TypeBit { // it is assigned as a number
+	copiesYear := t.Column == disk.TypeYear && v.column.Type == disk.TypeYear
+	if (t.Column == disk.TypeBit || t.Zerofill && t.Class() == values.ClassInt) && v.column.Type != disk.TypeBit && !copiesYear { // it is assigned as a number
 		n, plain := from.AsInteger(), eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, true)
 		plain.Unsigned = true
 		from, t = &n, &plain

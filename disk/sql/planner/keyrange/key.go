@@ -135,7 +135,7 @@ func (p *Part) encode(dst []byte, v *values.Value, t *values.Type, zone *time.Lo
 	if v.IsTemporal() && (c.Type.IsInteger() || c.Type == disk.TypeFloat || c.Type == disk.TypeDouble || c.Type == disk.TypeBit) {
 		*v = v.AsInteger()
 	}
-	if c.Type == disk.TypeYear && v.Kind == values.Uint { // comparisons ignore the stored century of a YEAR(2)
+	if c.Type == disk.TypeYear && c.Length != 2 && v.Kind == values.Uint { // a comparison with a full year ignores the century of a YEAR(2)
 		*v = v.AsInteger()
 	}
 	if c.Type == disk.TypeBit {
