@@ -144,8 +144,8 @@ type RowOrderResetter interface {
 // A RowEstimator is an OpenTable that keeps no row count but can estimate it.
 type RowEstimator interface{ Estimate() int64 }
 
-// KeyDisabler is implemented by an OpenTable in which MySQL's DISABLE KEYS or myisamchk may have left ordered indexes
-// unmaintained. They cannot be scanned.
+// KeyDisabler is implemented by an OpenTable that may have ordered indexes which must not be scanned, for example
+// because MySQL's DISABLE KEYS or myisamchk has left them unmaintained.
 type KeyDisabler interface{ IsKeyDisabled(index int) bool }
 
 // KeyStatistics is implemented by an OpenTable that stores the index cardinalities found by the last analysis.

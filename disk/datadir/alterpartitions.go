@@ -83,6 +83,13 @@ func (d *Dir) finishPartitionChange(table, lists string) error {
 
 // TruncatePartitions empties some partitions of a closed table. A crash leaves all of them empty, or none.
 func (d *Dir) TruncatePartitions(t *disk.Table, files []string) error {
+	if e, err := d.innodb(); err == nil && t.RowEngine() == disk.InnoDB { // once the intent is logged, it cannot be refused
+		for _, file := range files {
+			if err = e.CheckTruncate(partitionTable(t, t.Path, &frm.Partition{File: file})); err != nil {
+				return err
+			}
+		}
+	}
 	return d.applyPartitionDDL(intentEmptyPartitions, t.Path, strings.Join(files, " "))
 }
 

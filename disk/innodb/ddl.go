@@ -69,7 +69,7 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 		if e.dictionaryEntry(t.Path) != nil { // checked under the DDL lock: the file belongs to the existing table
 			return nil, fmt.Errorf("%s: %w", t, errTableExists)
 		}
-		c.MaxSpace++
+		c.MaxSpace = max(c.MaxSpace, e.spaceIDAtOpen) + 1
 		s, err := e.createFile(t.Path+".ibd", c.MaxSpace, spaceFlags(flags), uint32(len(t.Indexes)+firstRootPage+1))
 		if err != nil {
 			return nil, err
@@ -581,6 +581,9 @@ func (e *Engine) renameFile(from, to string) error {
 // Truncate empties a table by recreating its indexes.
 func (e *Engine) Truncate(t *disk.Table) error {
 	entry, err := e.unusedEntry(t)
+	if err == nil {
+		err = e.CheckTruncate(t)
+	}
 	if err != nil {
 		return err
 	}

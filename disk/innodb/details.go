@@ -59,7 +59,7 @@ func (r *openTable) lastKeyValue(x *index) (value []byte, err error) {
 		compact := page.Compact(p.Data)
 		origin, ok, err := page.First(p.Data)
 		for n := 0; ok && err == nil && n < page.Size; n++ {
-			if !page.Deleted(p.Data, origin, compact) {
+			if page.Level(p.Data) > 0 || !page.Deleted(p.Data, origin, compact) { // MySQL leaves meaningless delete marks in node pointers
 				found = origin
 			}
 			origin, ok, err = page.NextRecord(p.Data, origin, compact)

@@ -37,6 +37,13 @@ type indexEntry struct {
 // dictionary holds the contents of SYS_TABLES, SYS_COLUMNS and SYS_INDEXES.
 type dictionary map[string]*tableEntry
 
+func (d dictionary) highestSpaceID() (id uint32) {
+	for _, entry := range d {
+		id = max(id, entry.space)
+	}
+	return id
+}
+
 // A systemTable is a table of the data dictionary.
 type systemTable struct {
 	name   string

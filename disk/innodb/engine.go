@@ -32,6 +32,8 @@ type Engine struct {
 
 	lastWrites *tablespace.LastWrites // nil unless it is replicated
 
+	spaceIDAtOpen uint32 // the highest among the tables; MySQL before 5.5 may not store it in the dictionary header
+
 	unclean error
 	hasIbuf bool // the change buffer is not empty
 
@@ -122,6 +124,7 @@ func open(folder dio.FS, pool *buffer.Pool, o Options, writes *tablespace.LastWr
 	if err = e.system.CheckClean(folder, canRollBack); err == nil || o.Damaged != nil {
 		e.unclean = err
 		e.tables, err = readDictionary(e.system)
+		e.spaceIDAtOpen = e.tables.highestSpaceID()
 	}
 	if err == nil {
 		e.hasIbuf, err = hasBufferedChanges(e.system)
@@ -215,7 +218,11 @@ func (e *Engine) Open(t *disk.Table) (disk.OpenTable, error) {
 	if e.store == nil && entry == nil { // MySQL on Windows lowercases names in the dictionary, but not always in file names
 		entry = e.dictionaryEntry(strings.ToLower(t.Path))
 	}
-	own, err := e.acquire(r.file)
+	var own *tablespace.Space
+	err := fs.ErrNotExist
+	if e.store == nil || entry == nil || entry.space != 0 { // a server ignores a stray file beside a table in the system tablespace
+		own, err = e.acquire(r.file)
+	}
 	switch {
 	case err == nil:
 		r.space, r.ownsFile = own, true

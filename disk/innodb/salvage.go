@@ -69,10 +69,11 @@ func (s *salvage) nextLeaf(t *btree) *buffer.Page {
 
 // isFreePage reports whether a page is unallocated, so that its contents are stale.
 func isFreePage(s *tablespace.Space, no uint32) bool {
-	p, err := s.Get(no / page.ExtentsPages * page.ExtentsPages)
+	first := page.Descriptor(no, s.Files.PageSize()).Page
+	p, err := s.Get(first)
 	if err != nil {
 		return false
 	}
 	defer p.Release()
-	return page.IsFree(p.Data, no)
+	return page.IsFree(p.Data, no-first)
 }

@@ -87,7 +87,7 @@ func (r *openTable) findRoots() error {
 			}
 			id = r.lowestIndexID()
 		}
-		if id != 0 {
+		if id != 0 && (no == firstRoot || !isFreePage(r.space, no)) { // the root of a dropped index keeps its contents
 			found = append(found, &index{id: id, root: no})
 		}
 	}
@@ -109,6 +109,14 @@ func (r *openTable) findRoots() error {
 		next++
 	}
 	return nil
+}
+
+// IsKeyDisabled implements disk.KeyDisabler. Only the dictionary can tell several secondary indexes apart, because
+// ALTER TABLE may give them another order in the definition than in the file.
+func (r *openTable) IsKeyDisabled(i int) bool {
+	x := r.indexes[i]
+	return r.id == 0 && x != nil && x != r.clustered &&
+		slices.ContainsFunc(r.indexes, func(other *index) bool { return other != x && other != r.clustered })
 }
 
 // rootAt returns the index ID if a page is the root of an index, and otherwise 0.

@@ -8,6 +8,26 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
+// errBufferedChanges protects the pages to which MySQL will apply its change buffer, whatever they contain by then.
+var errBufferedChanges = fmt.Errorf("the change buffer is not empty; stop MySQL with innodb_fast_shutdown=0 to empty it: %w", disk.ErrReadOnly)
+
+// CheckTruncate returns the reason why a table's pages must not be reused, or nil. It reads no index, so that a damaged
+// table can be emptied.
+func (e *Engine) CheckTruncate(t *disk.Table) error {
+	entry := e.dictionaryEntry(t.Path)
+	switch {
+	case entry == nil:
+		return fmt.Errorf("%s: %w", t, ErrNotInDictionary)
+	case e.hasIbuf:
+		return fmt.Errorf("%s: %w", t, errBufferedChanges)
+	}
+	s, err := e.spaceOf(t.Path, entry)
+	if err == nil && s.ID != entry.space {
+		return fmt.Errorf("%s: %w: %w", t, errCopied, disk.ErrReadOnly)
+	}
+	return err
+}
+
 // checkWritable returns the reason why a table is read-only, or nil.
 func (r *openTable) checkWritable() error {
 	p, err := r.space.Get(r.clustered.root)
@@ -17,7 +37,7 @@ func (r *openTable) checkWritable() error {
 	compact := page.Compact(p.Data)
 	p.Release()
 	if r.engine.hasIbuf {
-		return fmt.Errorf("%s: the change buffer is not empty; stop MySQL with innodb_fast_shutdown=0 to empty it: %w", r.table, disk.ErrReadOnly)
+		return fmt.Errorf("%s: %w", r.table, errBufferedChanges)
 	}
 	r.clustered.compact = compact
 	for i, x := range r.indexes {
