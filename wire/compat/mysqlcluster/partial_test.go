@@ -72,8 +72,12 @@ func TestPartialCopyIsRefused(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := Text(conn, statement); err == nil || !strings.Contains(err.Error(), "only a part of the database shop") {
-				t.Errorf("%s: %v", statement, err)
+			want := "only a part of the database shop"
+			if port == ReadPort && strings.HasPrefix(statement, "CREATE") {
+				want = "--read-only"
+			}
+			if _, err := Text(conn, statement); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("port %d: %s: %v", port, statement, err)
 			}
 			conn.Close()
 		}
