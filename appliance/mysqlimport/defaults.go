@@ -39,6 +39,9 @@ func (im *importer) readDefaults(sc *schema, t *table) error {
 	t.editDefaults(func(c column, literal string) string { printed[c] = literal; return literal })
 	t.exactDefaults = map[string]string{}
 	for _, c := range t.columns {
+		if t.inPanda && c.encoding() == asFullYear {
+			im.config.Note(fmt.Sprintf("%s: column %s is a YEAR(2), so years outside 1970 to 2069 lose their century; to keep it, make the column a YEAR(4) on the source", t, c.name))
+		}
 		literal, exact := printed[c], "d"
 		switch {
 		case literal != "" && strings.HasPrefix(c.sqlType, "float") && !strings.Contains(c.sqlType, ","):
