@@ -55,7 +55,7 @@ var rules = []rule{
 		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1140, 1146, 1250, 1356, 1395, 1463, 1267, 1270, 1271}, f.want.code) && sameState(f.got, f.want)
 	}},
 	{"MySQL cannot use an alias of an outer column in a subquery's ORDER BY or HAVING", func(f *finding) bool {
-		return f.refusedWith(1054, `in '(order|having) clause'`) && f.mentions(`\(SELECT [^()]*\w+ AS `+f.refusedName())
+		return (f.refusedWith(1054, `in '(order|having) clause'`) || f.refusedWith(1052, `in order clause`)) && f.mentions(`\(SELECT [^()]*\w+ AS `+f.refusedName())
 	}},
 	{"MySQL does not resolve an alias of the outer query in the select list of a subquery in HAVING", func(f *finding) bool {
 		return f.refusedWith(1054, `in 'field list'`) && f.mentions(` AS `+f.refusedName()+`\b.* HAVING .*\(SELECT .*\b`+f.refusedName()+`\b`)
@@ -133,12 +133,12 @@ var rules = []rule{
 		return slices.Contains([]int{1048, 1264, 1265, 1364, 1366, 1406}, f.got.code) && f.want.code == 0 && f.earlier(`STRICT_TRANS_TABLES`) &&
 			f.earlier(`ENGINE=(MEMORY|MyISAM)`) && f.earlier(`^CREATE TRIGGER .*(INSERT|REPLACE|UPDATE|DELETE) `) && f.says(`\), \(`)
 	}},
-	{"if strict mode only warns, MySQL stores 0 for a DECIMAL with trailing text; panda stores the number, as without strict mode", func(f *finding) bool {
-		return f.difference == differentState && f.got.code == 0 && f.want.code == 0 && f.says(`\), \(.*'(9\.99 EUR|1\.2\.3)'`) &&
+	{"if strict mode only warns, MySQL keeps 0 or an earlier value for a DECIMAL with trailing text; panda stores the number, as without strict mode", func(f *finding) bool {
+		return f.difference == differentState && f.got.code == 0 && f.want.code == 0 && f.says(`\), \(.*'(9\.99 EUR|1\.2\.3|1,234\.50)'`) &&
 			f.earlier(`STRICT_TRANS_TABLES`) && f.earlier(`ENGINE=(MEMORY|MyISAM)`)
 	}},
-	{"MD5() in a view uses the reading session's character set in MySQL, and the creating session's in panda", func(f *finding) bool {
-		return f.got.code == 1267 && f.want.code == 0 && f.earlier(`^CREATE .*VIEW .*MD5\(`) && f.earlier(`^SET NAMES latin1`)
+	{"MD5() or TIME_FORMAT() in a view uses the reading session's character set in MySQL, and the creating session's in panda", func(f *finding) bool {
+		return f.got.code == 1267 && f.want.code == 0 && f.earlier(`^CREATE .*VIEW .*(MD5|TIME_FORMAT)\(`) && f.earlier(`^SET NAMES latin1`)
 	}},
 	{"in a multi-table UPDATE, MySQL stores zero for the DEFAULT of a column with DEFAULT CURRENT_TIMESTAMP", func(f *finding) bool {
 		return f.says(`^UPDATE .*(JOIN|, ).* SET .*dt\d+ = DEFAULT`) && f.earlier(`DEFAULT CURRENT_TIMESTAMP`) &&
@@ -152,7 +152,7 @@ var rules = []rule{
 }
 
 func violatesTwoKeys(f *finding) bool {
-	codes := []int{1062, 1451, 1452}
+	codes := []int{1062, 1451, 1452, 1557}
 	return f.got.code != f.want.code && slices.Contains(codes, f.got.code) && slices.Contains(codes, f.want.code) && sameState(f.got, f.want)
 }
 
