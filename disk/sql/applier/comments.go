@@ -12,13 +12,17 @@ import (
 // comments of MySQL 8.0 hold options that change no rows.
 var (
 	mysqlComment   = regexp.MustCompile(`/\*!50(5[1-9]|[67]\d)\d` + onlyHints)
-	mariaDBComment = regexp.MustCompile(`/\*(M!(\d{5,6})?|!(\d{6}|50(5[1-9]|6\d)\d))` + onlyHints)
+	mariaDBComment = regexp.MustCompile(mariaDBOption + `|/\*(M!(\d{5,6})?|!(\d{6}|50(5[1-9]|6\d)\d))` + onlyHints)
 )
 
 // onlyHints extends a match to the whole comment if its options change no rows. Such a comment is disabled, because
 // MySQL 5.5 cannot parse it.
 const onlyHints = `(?i:([\s,]*(algorithm[\s=]+(default|copy|inplace|nocopy|instant)|lock[\s=]+(default|none|shared|exclusive)|` +
 	`stats_(persistent|auto_recalc|sample_pages)[\s=]+\w+|online|nowait|wait\s+\d+))+[\s,]*\*/)?`
+
+// mariaDBOption matches further comments that are disabled. Without them, a statement has the same effect or fails.
+const mariaDBOption = `/\*M!\d*\s*(?i:compressed(=zlib)?|page_checksum[\s=]+\d|or\s+replace|if\s+(not\s+)?exists|` +
+	`set\s+statement\s+(max_statement_time|lock_wait_timeout)\s*=\s*[\d.]+\s+for)\s*\*/`
 
 // ExecutedText returns the text without the conditions of the comments that a newer master has executed. Whoever reads
 // that text from our own log then executes the same parts.

@@ -59,6 +59,7 @@ func TestAlterOfNewerMaster(t *testing.T) {
 		{mysql, "INT", "1", "/*!50600 ADD b CHAR(9) DEFAULT '/*!50600' */ /*M! , DROP b */", "b = '/*!50600'"},
 		{maria, "INT", "1", "/*M! ADD b INT */ /*M!100100 DEFAULT 2 */ /*!100100 , ADD c INT */ /*!50600 DEFAULT 3 */ /*M 999999 x */", "b + c = 5"},
 		{maria, "DATETIME(6)", late, "MODIFY a BIGINT(20)", stops},
+		{maria, "INT", "1", "ADD /*M!100002 IF NOT EXISTS */ b TEXT /*M!100301 COMPRESSED*/", "b IS NULL"},
 		{maria, "INT", "1", "/*M!100300 WAIT 5 */ ADD b INT /*!50600 , ALGORITHM=INPLACE, LOCK=NONE */", "b IS NULL"},
 		{maria, "TIME", "'10:11:12'", "MODIFY a DATETIME", stops},
 		{mysql, "DATETIME(6)", late, "MODIFY a DATETIME", "SECOND(a) = 1"},
