@@ -342,7 +342,7 @@ func (i *Insert) insertBuffered(query *planner.Query) error {
 		}
 		executor.RestoreCarriedRows(i.ctx, query, row, carried)
 		for item := 0; item < len(query.Columns) && i.ctx.Err == nil; item++ {
-			i.storeQueryValue(query, item, row[item])
+			i.storeQueryValue(query, item, i.asBuffered(query, item, row[item]))
 		}
 		if i.ctx.Err == nil {
 			i.writeQueryRow()
@@ -351,6 +351,19 @@ func (i *Insert) insertBuffered(query *planner.Query) error {
 		err = i.ctx.Err
 	}
 	return err
+}
+
+// asBuffered rounds a quotient to its displayed scale if the query reads the target table. MySQL passes such rows
+// through a temporary table in every plan, so a MySQL slave stores the rounded value.
+func (i *Insert) asBuffered(query *planner.Query, item int, v values.Value) values.Value {
+	if v.Kind != values.DecimalKind || !i.readsTarget || len(query.Selects) > 1 {
+		return v
+	}
+	if s := query.Selects[0]; !s.Grouped && !eval.IsConstant(s.Items[item].Expr) {
+		d := v.Decimal()
+		return i.ctx.NewDecimal(d.Round(int(query.Columns[item].Type.Decimals)))
+	}
+	return v
 }
 
 // storeQueryValue stores one value of a query's row. The first value starts a new row.
