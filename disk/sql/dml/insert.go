@@ -334,6 +334,7 @@ func (i *Insert) insertBuffered(query *planner.Query) error {
 	}
 	i.ctx.RowNumber = 1
 	carried := make([]disk.Row, len(query.Selects[0].Carried))
+	rounded := i.roundedItems(query)
 	all, err := rows.NewReader()
 	for err == nil {
 		var row []values.Value
@@ -341,8 +342,14 @@ func (i *Insert) insertBuffered(query *planner.Query) error {
 			break
 		}
 		executor.RestoreCarriedRows(i.ctx, query, row, carried)
+		for _, item := range rounded {
+			if row[item].Kind == values.DecimalKind {
+				d := row[item].Decimal()
+				row[item] = values.OfDecimal(new(d.Round(int(query.Columns[item].Type.Decimals))))
+			}
+		}
 		for item := 0; item < len(query.Columns) && i.ctx.Err == nil; item++ {
-			i.storeQueryValue(query, item, i.asBuffered(query, item, row[item]))
+			i.storeQueryValue(query, item, row[item])
 		}
 		if i.ctx.Err == nil {
 			i.writeQueryRow()
@@ -353,17 +360,15 @@ func (i *Insert) insertBuffered(query *planner.Query) error {
 	return err
 }
 
-// asBuffered rounds a quotient to its displayed scale if the query reads the target table. MySQL passes such rows
-// through a temporary table in every plan, so a MySQL slave stores the rounded value.
-func (i *Insert) asBuffered(query *planner.Query, item int, v values.Value) values.Value {
-	if v.Kind != values.DecimalKind || !i.readsTarget || len(query.Selects) > 1 {
-		return v
+// roundedItems lists the items whose hidden digits are dropped because the query reads the target table. MySQL passes
+// them through a temporary table, so a MySQL slave stores a quotient with its displayed scale.
+func (i *Insert) roundedItems(query *planner.Query) (items []int) {
+	for item, c := range query.Columns {
+		if i.readsTarget && len(query.Selects) == 1 && c.Type.Class() == values.ClassDecimal && query.Selects[0].BuffersItem(item) {
+			items = append(items, item)
+		}
 	}
-	if s := query.Selects[0]; !s.Grouped && !eval.IsConstant(s.Items[item].Expr) {
-		d := v.Decimal()
-		return i.ctx.NewDecimal(d.Round(int(query.Columns[item].Type.Decimals)))
-	}
-	return v
+	return items
 }
 
 // storeQueryValue stores one value of a query's row. The first value starts a new row.

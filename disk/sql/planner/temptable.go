@@ -231,6 +231,12 @@ func (s *Select) AlwaysSingleRow() bool {
 	return s.join != nil && !slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.Materialized == nil && !t.Access.UniqueLookup || !t.isConst() })
 }
 
+// BuffersItem reports whether MySQL 5.5 stores a select item in the temporary table that buffers an ungrouped result.
+// It needs no such table if all tables are const tables.
+func (s *Select) BuffersItem(i int) bool {
+	return s.join != nil && !s.Grouped && !eval.IsConstant(s.Items[i].Expr) && !s.allTablesConst()
+}
+
 // allTablesConst reports whether all tables are const tables.
 func (s *Select) allTablesConst() bool {
 	return !slices.ContainsFunc(s.Tables, func(t *Table) bool { return !t.isConst() })
