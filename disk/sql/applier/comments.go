@@ -12,7 +12,7 @@ import (
 // comments of MySQL 8.0 hold options that change no rows.
 var (
 	mysqlComment   = regexp.MustCompile(`/\*!50(5[1-9]|[67]\d)\d` + onlyHints)
-	mariaDBComment = regexp.MustCompile(mariaDBOption + `|/\*(M!(\d{5,6})?|!(\d{6}|50(5[1-9]|6\d)\d))` + onlyHints)
+	mariaDBComment = regexp.MustCompile(`/\*(M!(\d{5,6})?|!(\d{6}|50(5[1-9]|6\d)\d))` + onlyHints)
 )
 
 // onlyHints extends a match to the whole comment if its options change no rows. Such a comment is disabled, because
@@ -20,9 +20,10 @@ var (
 const onlyHints = `(?i:([\s,]*(algorithm[\s=]+(default|copy|inplace|nocopy|instant)|lock[\s=]+(default|none|shared|exclusive)|` +
 	`stats_(persistent|auto_recalc|sample_pages)[\s=]+\w+|online|nowait|wait\s+\d+))+[\s,]*\*/)?`
 
-// mariaDBOption matches further comments that are disabled. Without them, a statement has the same effect or fails.
-const mariaDBOption = `/\*M!\d*\s*(?i:compressed(=zlib)?|page_checksum[\s=]+\d|or\s+replace|if\s+(not\s+)?exists|` +
-	`set\s+statement\s+(max_statement_time|lock_wait_timeout)\s*=\s*[\d.]+\s+for)\s*\*/`
+// mariaDBFallback also disables the options without which a statement has the same effect or fails. It applies if
+// panda cannot parse them.
+var mariaDBFallback = regexp.MustCompile(`/\*M!\d*\s*(?i:compressed(=zlib)?|page_checksum[\s=]+\d|if\s+(not\s+)?exists|` +
+	`set\s+statement\s+(max_statement_time|lock_wait_timeout)\s*=\s*[\d.]+\s+for)\s*\*/|` + mariaDBComment.String())
 
 // ExecutedText returns the text without the conditions of the comments that a newer master has executed. Whoever reads
 // that text from our own log then executes the same parts.
@@ -34,6 +35,17 @@ func (s *Statement) ExecutedText(dialect func() *parser.Options) ([]byte, error)
 	if !s.fromNewerMaster() || !marker.Match(s.Text) {
 		return s.Text, nil
 	}
+	text, err := s.rewriteComments(marker, dialect)
+	if err == nil && s.FromMariaDB {
+		if _, _, err := parser.Parse(bytes.Clone(text), dialect()); err != nil {
+			return s.rewriteComments(mariaDBFallback, dialect)
+		}
+	}
+	return text, err
+}
+
+// rewriteComments disables the comments that the marker matches whole, and enables those whose start it matches.
+func (s *Statement) rewriteComments(marker *regexp.Regexp, dialect func() *parser.Options) ([]byte, error) {
 	const unconditional = "/*!       "
 	text := marker.ReplaceAllFunc(s.Text, func(found []byte) []byte {
 		if bytes.HasSuffix(found, []byte("*/")) {
