@@ -70,10 +70,11 @@ var shrunkRules = []rule{
 		return f.earlier(`^CREATE TRIGGER .*((NEW|OLD)\.\w+ NOT IN \(SELECT|NOT IN \([^()]*(NEW|OLD)\.)`) && f.agreesAfter(`, NULL([,)])`, `, 0$1`)
 	}},
 	{"in a nested query's HAVING, MySQL cannot resolve a GROUP BY key that is a view's computed column", func(f *finding) bool {
-		return f.refusedWith(1054, `'a\d+\.\w+' in 'having clause'`) && f.says(`\(SELECT .* v\d+ .*GROUP BY [^()]*\.`+f.refusedName()+`\b`)
+		return (f.got.code == 0 || f.got.code == 1369) && f.refusedWith(1054, `'a\d+\.\w+' in 'having clause'`) && f.says(`\(SELECT .* v\d+ .*GROUP BY [^()]*\.`+f.refusedName()+`\b`)
 	}},
 	{"under ONLY_FULL_GROUP_BY, MySQL does not recognize a key with INTERVAL() or a subquery, even in EXPLAIN", func(f *finding) bool {
-		return f.refusedWith(1055, ``) && f.mentions(`GROUP BY .*INTERVAL\(|\(SELECT \d\).* GROUP BY `)
+		return f.got.code == 0 && f.refusedWith(1055, ``) &&
+			f.mentions(`GROUP BY .*INTERVAL\([\w.]*`+f.refusedName()+`|`+f.refusedName()+` \S+ \(SELECT \d\)\) AS .* GROUP BY `)
 	}},
 	{"MySQL negates ALL wrongly under two NOTs", func(f *finding) bool {
 		return f.says(`NOT \(+NOT \([^()]* ALL \(`) && f.originalAgreesAfter(`NOT (\(+)NOT `, `$1`)
@@ -82,13 +83,14 @@ var shrunkRules = []rule{
 		return f.mentions(`IN \([^()]*'12:30'`) && f.originalAgreesAfter(`'12:30'`, `'12:30:00'`)
 	}},
 	{"MySQL leaves the values as they are when ALTER gives a DOUBLE a precision; panda converts them", func(f *finding) bool {
-		return f.says(`^ALTER .* MODIFY c DOUBLE\(`) && f.earlier(`(?i)\bc double[ ,)]`) && f.want.code == 0 && f.want.affected == 0
+		return f.says(`^ALTER .* MODIFY c DOUBLE\(`) && f.earlier(`(?i)\bc double[ ,)]`) && f.want.code == 0 && f.want.affected == 0 &&
+			f.agreesAfter(`( MODIFY c DOUBLE.*)`, `$1, ADD forces_copy INT`)
 	}},
 	{"ANY compares a UNION of FLOAT(m,d) and DOUBLE exactly in panda, and by each part's decimals in MySQL", func(f *finding) bool {
 		return f.says(`= ANY \(SELECT .* UNION `) && f.earlier(`(?i)float\(7,2\)`) && f.agreesAfter(`(?i)float\(7,2\)`, `DOUBLE(7,2)`)
 	}},
 	{"a trigger has a handler and assigns NULL to a NOT NULL column: panda continues as 5.7 does, with the handlers of 5.5.9", func(f *finding) bool {
-		return f.refusedWith(1048, ``) && f.earlier(`^CREATE TRIGGER \w+ BEFORE .*HANDLER FOR`) &&
+		return f.got.code == 0 && f.refusedWith(1048, ``) && f.earlier(`^CREATE TRIGGER \w+ BEFORE .*HANDLER FOR`) &&
 			f.earlier(`SET NEW\.`+f.refusedName()+` = .*NEW\.`+f.refusedName()+` = `)
 	}},
 	{"MySQL leaves a cursor open if an EXIT handler ends its block", func(f *finding) bool {
