@@ -13,7 +13,9 @@ type rule struct {
 }
 
 // knownDifference returns why a difference from an original is accepted, or "".
-func knownDifference(f *finding) string {
+func knownDifference(f *finding) string { return firstReason(rules, f) }
+
+func firstReason(rules []rule, f *finding) string {
 	for _, r := range rules {
 		if f.got.code != lost && r.applies(f) {
 			return r.reason

@@ -1,6 +1,7 @@
 package mysqlapps
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,6 +19,9 @@ func (b *bench) explainShrunk(f *finding) string {
 	if b.second == nil || f.got.code == lost {
 		return ""
 	}
+	if len(f.script) <= shrunkStatementsMax && f.hasTwoErrors() {
+		return twoErrors
+	}
 	if f.reference == b.plain {
 		if f.suspect.method == prepared && f.want.code == 1146 && f.got.code > 0 && sameState(f.got, f.want) {
 			return "a statement names a missing table and has a second mistake, which PREPARE reports"
@@ -27,9 +31,9 @@ func (b *bench) explainShrunk(f *finding) string {
 		}
 		return ""
 	}
-	for _, r := range shrunkRules {
-		if len(f.script) <= shrunkStatementsMax && r.applies(f) {
-			return r.reason
+	if len(f.script) <= shrunkStatementsMax {
+		if reason := cmp.Or(firstReason(shrunkRules, f), f.handledRefusal()); reason != "" {
+			return reason
 		}
 	}
 	switch {
@@ -77,7 +81,7 @@ var shrunkRules = []rule{
 			f.mentions(`GROUP BY .*INTERVAL\([\w.]*`+f.refusedName()+`|`+f.refusedName()+` \S+ \(SELECT \d\)\) AS .* GROUP BY `)
 	}},
 	{"MySQL negates ALL wrongly under two NOTs", func(f *finding) bool {
-		return f.says(`NOT \(+NOT \([^()]* ALL \(`) && f.originalAgreesAfter(`NOT (\(+)NOT `, `$1`)
+		return f.mentions(`NOT \(+NOT \([^()]* ALL \(`) && f.originalAgreesAfter(`NOT (\(+)NOT `, `$1`)
 	}},
 	{"MySQL compares a TIME with '12:30' as a string if the IN list also has a column", func(f *finding) bool {
 		return f.mentions(`IN \([^()]*'12:30'`) && f.originalAgreesAfter(`'12:30'`, `'12:30:00'`)
@@ -123,7 +127,7 @@ var shrunkRules = []rule{
 		return f.refusedWith(1292, `Incorrect datetime value: '1'`) && f.mentions(`IN \(SELECT .* UNION`)
 	}},
 	{"a row violates both a unique key and a foreign key, and a handler tells the two errors apart", func(f *finding) bool {
-		return f.earlier(`(HANDLER|CONDITION) FOR (1062|1048, 1452)`) && f.failsWithoutHandlers(violatesTwoKeys)
+		return f.earlier(`(HANDLER|CONDITION) FOR (1062|1048, 1452)`) && violatesTwoKeys(f.withoutHandlers())
 	}},
 	{"in SELECT … INTO with GROUP BY or ORDER BY, the plan decides whether an item sees the new value of an earlier variable", func(f *finding) bool {
 		return f.got.code == f.want.code && slices.ContainsFunc(f.script, func(s *statement) bool {
@@ -164,7 +168,7 @@ var shrunkRules = []rule{
 	}},
 	{"a row that refers to itself gets a new key: MySQL checks the row's old reference, and panda its new one", func(f *finding) bool {
 		return f.want.code == 1451 && f.mentions(`UPDATE .*\bid = `) && f.refersToItself(``) &&
-			(f.got.code == 0 && f.says(`ref\d = NULL`) || f.failsWithoutHandlers(func(bare *finding) bool { return bare.got.code == 1452 || bare.got.code == 1062 }))
+			(f.got.code == 0 && f.says(`ref\d = NULL`) || slices.Contains([]int{1062, 1452}, f.withoutHandlers().got.code))
 	}},
 	{"in a view with ROLLUP, MySQL recomputes a key from the NULL of a later key", func(f *finding) bool {
 		return f.difference == "rows" && f.earlier(`^CREATE .*VIEW .*GROUP BY [^()]*\b[a-z]+_\d+, [^()]* WITH ROLLUP`) &&
@@ -196,8 +200,6 @@ var shrunkRules = []rule{
 // chainedInto matches the items of a SELECT … INTO after the first, and its variables before the last.
 var chainedInto = regexp.MustCompile(`SELECT [^;]*?, ([^;]*) INTO ([\w, ]+), \w+ FROM [^;]* (GROUP|ORDER) BY `)
 
-var errorHandler = regexp.MustCompile(`DECLARE \w+ HANDLER FOR [^;]*?BEGIN (SET [^;]*; )*END; `)
-
 // agreesAfter reports whether both servers agree, with panda's result code, once a pattern is replaced in the script.
 func (f *finding) agreesAfter(pattern, replacement string) bool {
 	r := regexp.MustCompile(pattern)
@@ -220,13 +222,6 @@ func withoutAfterUpdate(script []*statement) []*statement {
 func (f *finding) upsertChangesNothing() bool {
 	want := f.lastOutcome(f.reference, withoutAfterUpdate(f.script), false)
 	return want.code == 0 && sameState(f.got, want)
-}
-
-// failsWithoutHandlers runs the script without its simple handlers, and applies a rule to the outcomes.
-func (f finding) failsWithoutHandlers(applies func(*finding) bool) bool {
-	bare := rewriteTexts(f.script, func(text string) string { return errorHandler.ReplaceAllString(text, "") })
-	f.got, f.want = f.lastOutcome(f.suspect, bare, false), f.lastOutcome(f.reference, bare, false)
-	return applies(&f)
 }
 
 var trailingZeros = regexp.MustCompile(`\.0*$|(\.\d*[1-9])0*$`)

@@ -1,0 +1,102 @@
+package mysqlapps
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// This file recognizes a known difference behind a handler or a second error. Each check varies a shrunk script.
+
+const twoErrors = "a statement has two errors; each server detects both, and they report different ones"
+
+// anyVariant reports whether a test holds for the script after one replacement of a node by one of its substitutes.
+func anyVariant(script []*statement, substitutes func(*node) []*node, holds func([]*statement) bool) (found bool) {
+	script = copyScript(script)
+	for _, s := range slices.Backward(script) {
+		s.walk(func(n *node) bool {
+			original := *n
+			found = found || slices.ContainsFunc(substitutes(n), func(substitute *node) bool {
+				*n, s.rendered = *substitute, ""
+				return holds(script)
+			})
+			*n, s.rendered = original, ""
+			return !found
+		})
+	}
+	return found
+}
+
+// hasTwoErrors reports whether both sides fail with the same effects, and each side also reports the other's error in a
+// simpler script. Stored programs are excluded, because there a wrong result can decide which statement fails.
+func (f *finding) hasTwoErrors() bool {
+	if f.got.code <= 0 || f.want.code <= 0 || f.got.code == f.want.code || !sameState(f.got, f.want) || f.earlier(`^CREATE (PROCEDURE|FUNCTION|TRIGGER)`) {
+		return false
+	}
+	return f.sharesError(f.suspect, f.got, f.reference) && f.sharesError(f.reference, f.want, f.suspect)
+}
+
+// sharesError reports whether one simplification preserves a path's error message, and gives the other path that error too.
+func (f *finding) sharesError(p *path, failure *outcome, other *path) bool {
+	shared := func(script []*statement) bool {
+		own := f.lastOutcome(p, script, true)
+		return slices.Equal(own.text, failure.text) && f.lastOutcome(other, script, false).code == own.code
+	}
+	for i := range len(f.script) - 1 {
+		if shared(slices.Delete(slices.Clone(f.script), i, i+1)) {
+			return true
+		}
+	}
+	return anyVariant(f.script, func(n *node) []*node {
+		if n.optional || n.tag != nil {
+			return []*node{{removed: true}}
+		}
+		return replacements(n)
+	}, shared)
+}
+
+var handlerDeclaration = regexp.MustCompile(`^DECLARE \w+ HANDLER `)
+
+// withoutHandlers returns the finding for a script that keeps only the handlers which end cursor loops.
+func (f finding) withoutHandlers() *finding {
+	f.script = copyScript(f.script)
+	for _, s := range f.script {
+		s.rendered = ""
+		s.walk(func(n *node) bool {
+			n.removed = n.optional && handlerDeclaration.MatchString(n.String())
+			return true
+		})
+	}
+	f.got = f.lastOutcome(f.suspect, f.script, true)
+	return f.against(f.lastOutcome(f.reference, f.script, true))
+}
+
+var sqlState = regexp.MustCompile(`ERROR \d+ \((\w{5})\)`)
+
+// handledRefusal returns the reason for an error of the original that a handler has hidden, or "". That error must be
+// the only cause: panda has to give the original's outcome once a SIGNAL of the error replaces one statement.
+func (f *finding) handledRefusal() string {
+	if !f.earlier(` HANDLER FOR `) {
+		return ""
+	}
+	bare := f.withoutHandlers()
+	if bare.want.code <= 0 || bare.want.code == bare.got.code {
+		return ""
+	}
+	reason := firstReason(slices.Concat(rules, shrunkRules), bare)
+	state := sqlState.FindStringSubmatch(strings.Join(bare.want.text, "\n"))[1]
+	signal := func(n *node) []*node {
+		if !n.optional || !strings.HasSuffix(n.String(), "; ") {
+			return nil
+		}
+		return []*node{{text: fmt.Sprintf("SIGNAL SQLSTATE '%s' SET MYSQL_ERRNO = %d; ", state, bare.want.code)}}
+	}
+	agrees := func(script []*statement) bool {
+		return compare(f.last(), f.lastOutcome(f.suspect, script, false), f.want) == ""
+	}
+	if reason == "" || !anyVariant(f.script, signal, agrees) {
+		return ""
+	}
+	return reason
+}
