@@ -225,6 +225,7 @@ func (l *LoadData) insertRow(fields []rowfile.Field, surplus bool) (err error) {
 	if err = l.writeRow(made); err != nil || !surplus {
 		return err
 	}
+	l.wroteRow = true
 	l.Warn("Warning", errno.New(errno.WarnTooManyRecords, l.Statement.Row)) // strict mode stops the statement after this row
 	l.applyStrictError(&err)
 	return err

@@ -40,6 +40,7 @@ type Writer struct {
 	generatedID      uint64          // the AUTO_INCREMENT value that was generated for the current row, or 0
 	explicitID       uint64          // the value that the current row supplied explicitly, or 0
 	updatesAlone     bool            // a single-table UPDATE, in which STRICT_TRANS_TABLES applies to every row of any engine
+	wroteRow         bool            // LOAD DATA has written its row, and checks the rest of the line
 	copying          bool            // ALTER TABLE copies the rows
 	keepZeroID       bool            // 0 is an ordinary AUTO_INCREMENT value, because rows are being copied
 	view             *planner.Source // the view that rows are inserted through, or nil
@@ -131,7 +132,7 @@ func (w *Writer) isStrict() bool {
 	if w.EvalSession.Mode&eval.ModeStrictAllTables != 0 {
 		return true
 	}
-	return w.EvalSession.Mode&eval.ModeStrictTransTables != 0 && (w.table.Transactional() || w.copying || w.Row == 1 || w.updatesAlone)
+	return w.EvalSession.Mode&eval.ModeStrictTransTables != 0 && (w.table.Transactional() || w.copying || w.Row == 1 && !w.wroteRow || w.updatesAlone)
 }
 
 // convertValue converts a value to a column's storage format. Any loss raises a warning, or an error in strict mode.
@@ -275,7 +276,7 @@ func (w *Writer) checkOmittedColumns(named []bool) error {
 		if named[i] || i == w.autoColumn || c.Check == disk.CheckTimestampInsert || c.Check == disk.CheckTimestampAlways {
 			continue
 		}
-		if err := w.checkHasDefault(c, strict); err != nil {
+		if err := w.checkHasDefault(c, w.view, strict); err != nil {
 			return err
 		}
 	}
@@ -288,17 +289,18 @@ func (w *Writer) explicitDefault(at int) ([]byte, error) {
 	if c.Check == disk.CheckTimestampInsert || c.Check == disk.CheckTimestampAlways {
 		return w.currentTimestamp(c), nil
 	}
-	return w.columnDefaults()[at], w.checkHasDefault(c, w.isStrict())
+	return w.columnDefaults()[at], w.checkHasDefault(c, nil, w.isStrict())
 }
 
-// checkHasDefault raises a warning, or an error in strict mode, if a column has no default.
-func (w *Writer) checkHasDefault(c *disk.Column, strict bool) error {
+// checkHasDefault raises a warning, or an error in strict mode, if a column has no default. If a view is given, the
+// message names the view, since it may hide the column.
+func (w *Writer) checkHasDefault(c *disk.Column, view *planner.Source, strict bool) error {
 	if c.Flags&disk.FlagNoDefault == 0 || c.Type == disk.TypeEnum {
 		return nil
 	}
 	sqlErr := errno.New(errno.NoDefaultForField, c.Name)
-	if w.view != nil {
-		sqlErr = errno.New(errno.NoDefaultForViewField, w.view.Schema, w.view.Name)
+	if view != nil {
+		sqlErr = errno.New(errno.NoDefaultForViewField, view.Schema, view.Name)
 	}
 	if strict {
 		return sqlErr

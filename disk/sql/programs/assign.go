@@ -133,19 +133,20 @@ func (a *assignment) exec(r *frame) flow {
 	if a.local != nil && !a.isRow {
 		return r.finishStep(r.withStrictMode(do))
 	}
+	wasNull := a.isRow && r.values[a.local.slot].IsNull()
 	err := do()
 	if a.local == nil {
 		r.host.Session().RowCount = 0 // SET counts as a statement that changed no rows
 	} else if err == nil {
-		err = r.refuseNull(a.local)
+		err = r.refuseNull(a.local, wasNull)
 	}
 	return r.finishStep(err)
 }
 
 // refuseNull handles NULL in a NOT NULL column of NEW. If the trigger has a handler for the error, refuseNull returns
 // the error and stores the column's zero value, as MySQL 5.5 does. Without a handler, the trigger may still replace the
-// NULL, as in 5.7. A TIMESTAMP takes the current time instead.
-func (r *frame) refuseNull(v *variable) error {
+// NULL, as in 5.7. A later handler cannot turn that pending NULL into zero. A TIMESTAMP takes the current time instead.
+func (r *frame) refuseNull(v *variable, wasNull bool) error {
 	c := &v.column
 	if !r.values[v.slot].IsNull() || c.Nullable() || c.Check == disk.CheckAutoIncrement {
 		return nil
@@ -155,7 +156,7 @@ func (r *frame) refuseNull(v *variable) error {
 		return nil
 	}
 	refused := errno.New(errno.BadNullError, c.Name)
-	if r.findHandler(&Condition{Level: "Error", Error: refused}) == nil {
+	if wasNull || r.findHandler(&Condition{Level: "Error", Error: refused}) == nil {
 		return nil
 	}
 	t := values.TypeOf(c)
