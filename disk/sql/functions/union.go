@@ -62,14 +62,14 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 			c.typ.Length = max(c.typ.Length, t.Length)
 		}
 	case values.ClassInt:
-		c.typ.Unsigned = isUnsignedUnion(types)
+		c.typ.Unsigned = isUnsignedUnion(types) || c.typ.Column == disk.TypeYear
 		for i, t := range types {
 			if i == 0 || t.Length > c.typ.Length {
 				c.typ.Length = t.Length
 			}
 		}
-		if c.typ.Column == disk.TypeYear { // MIN and MAX report the length of a BIGINT
-			c.typ.Length = min(c.typ.Length, 4)
+		if c.typ.Column == disk.TypeYear && (c.typ.Length > 4 || !isNullLiteral(types[len(types)-1])) {
+			c.typ.Length = 4 // a YEAR(2) shows its century; MIN and MAX report the length of a BIGINT
 		}
 	}
 	return &c.typ, err
