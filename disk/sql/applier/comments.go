@@ -25,8 +25,8 @@ const onlyHints = `(?i:([\s,]*(algorithm[\s=]+(default|copy|inplace|nocopy|insta
 var mariaDBFallback = regexp.MustCompile(`/\*M!\d*\s*(?i:compressed(=zlib)?|page_checksum[\s=]+\d|if\s+(not\s+)?exists|` +
 	`set\s+statement\s+(max_statement_time|lock_wait_timeout)\s*=\s*[\d.]+\s+for)\s*\*/|` + mariaDBComment.String())
 
-// ExecutedText returns the text without the conditions of the comments that a newer master has executed. Whoever reads
-// that text from our own log then executes the same parts.
+// ExecutedText returns the text without the conditions of the comments that a newer master has executed. A downstream
+// slave or a restore reads that text from our own log, and so executes the same parts.
 func (s *Statement) ExecutedText(dialect func() *parser.Options) ([]byte, error) {
 	marker := mysqlComment
 	if s.FromMariaDB {
