@@ -112,6 +112,7 @@ func newImport(code *int, stderr io.Writer) *cobra.Command {
 	f.DurationVar(&o.redis.pause, "pause", 0, "Redis and MySQL: at the end, block writes on the source for this long, so that the target receives the final writes")
 	f.BoolVar(&o.redis.restoresExpiry, "restore-expiry", false, "Redis: after an import was killed, restore the original expiry times on the target, and copy nothing")
 	f.BoolVar(&o.mysql.verify, "verify", false, "MySQL: compare every table on both sides by checksums, and copy nothing")
+	f.BoolVar(&o.mysql.noVerify, "no-verify", false, "MySQL: switch over without comparing the tables, even if the source logs statements")
 	f.StringSliceVar(&o.mysql.skip, "skip", nil, "MySQL: leave out this DATABASE, DATABASE.NAME or USER@HOST; may be repeated")
 	o.logins[0].flag(c, "from-auth-file", "log in to a source that requires it (-Y)")
 	o.logins[1].flag(c, "to-auth-file", "log in to the target")
@@ -127,14 +128,14 @@ func newImport(code *int, stderr io.Writer) *cobra.Command {
 // check completes the addresses and validates the numbers.
 func (o *importOptions) check() error {
 	switch {
-	case o.redis.restoresExpiry && (o.mysql.verify || len(o.mysql.skip) > 0 || o.from != "" && !migration.IsURL(o.from)):
+	case o.redis.restoresExpiry && (o.mysql.hasFlags() || o.from != "" && !migration.IsURL(o.from)):
 		return errors.New("--restore-expiry is for an import from Redis, and needs only --to")
 	case o.redis.restoresExpiry:
 		return o.checkRedis()
 	case mysqlimport.IsURL(o.from):
 		return o.checkMySQL()
-	case o.mysql.verify || len(o.mysql.skip) > 0 || mysqlimport.IsURL(o.to):
-		return errors.New("--verify, --skip and a MySQL target need --from mysql://USER@HOST")
+	case o.mysql.hasFlags() || mysqlimport.IsURL(o.to):
+		return errors.New("--no-verify, --verify, --skip and a MySQL target need --from mysql://USER@HOST")
 	case migration.IsURL(o.from) || isRegularFile(o.from):
 		return o.checkRedis()
 	case strings.Contains(o.from+o.to, "://"):

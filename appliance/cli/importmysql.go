@@ -18,10 +18,12 @@ import (
 
 // mysqlImport is `panda import` from a running MySQL or MariaDB.
 type mysqlImport struct {
-	config mysqlimport.Config
-	verify bool
-	skip   []string
+	config           mysqlimport.Config
+	verify, noVerify bool
+	skip             []string
 }
+
+func (m *mysqlImport) hasFlags() bool { return m.verify || m.noVerify || len(m.skip) > 0 }
 
 const mysqlTarget = "mysql://root@127.0.0.1:3306"
 
@@ -32,7 +34,7 @@ func (o *importOptions) checkMySQL() error {
 	}
 	m := &o.mysql
 	m.config = mysqlimport.Config{Connections: o.connections, RowsPerSecond: o.rate, Skip: m.skip,
-		Overwrite: o.overwrite, Once: o.redis.once, Pause: o.redis.pause, TempDir: o.spool}
+		Overwrite: o.overwrite, Once: o.redis.once, Pause: o.redis.pause, NoVerify: m.noVerify, TempDir: o.spool}
 	switch c := &m.config; {
 	case c.Connections < 1 || c.Connections > connectionsMax:
 		return fmt.Errorf("--connections must be from 1 to %d", connectionsMax)
@@ -40,6 +42,8 @@ func (o *importOptions) checkMySQL() error {
 		return errors.New("--rate and --pause cannot be negative")
 	case m.verify && (c.Overwrite || c.Once || c.Pause > 0):
 		return errors.New("--verify only compares, and takes no --overwrite, --once or --pause; import first, then verify")
+	case m.noVerify && (m.verify || c.Once):
+		return errors.New("--no-verify applies to the switch-over, so it cannot be combined with --verify or --once")
 	case c.Once && c.Pause > 0:
 		return errors.New("--pause applies to the switch-over, and --once does not switch over")
 	}

@@ -19,12 +19,15 @@ const (
 // MySQL's error codes that change what the import does.
 const (
 	codeReadOnlyTable       = 1036
+	codeDatabaseDenied      = 1044
 	codeAccessDenied        = 1045
 	codeUnknownDatabase     = 1049
 	codeSyntax              = 1064
 	codeCannotInitializeUDF = 1123
+	codeTableDenied         = 1142
 	codeNoSuchTable         = 1146
 	codeLockWaitTimeout     = 1205
+	codeNeedsSuper          = 1227
 	codeUnsafeRoutine       = 1418
 	codeParameterCount      = 1582
 )

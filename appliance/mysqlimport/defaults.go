@@ -11,12 +11,6 @@ import (
 
 var defaultClause = regexp.MustCompile(` DEFAULT ('\.+'|-?\d[-+.e\d]*)`)
 
-// mayHideCharacters reports whether a part of the column's definition may have had a character that utf8 lacks.
-func (c column) mayHideCharacters(text string) bool {
-	charset, _, _ := strings.Cut(c.collation, "_")
-	return strings.Contains(text, "?") && (charset == "utf8mb4" || charset == "utf16" || charset == "utf32" || charset == "binary")
-}
-
 // editDefaults returns the table's definition, in which the callback has replaced the literal of each default.
 func (t *table) editDefaults(edit func(c column, literal string) string) string {
 	var b strings.Builder
@@ -39,15 +33,15 @@ func (im *importer) readDefaults(sc *schema, t *table) error {
 	t.editDefaults(func(c column, literal string) string { printed[c] = literal; return literal })
 	t.exactDefaults = map[string]string{}
 	for _, c := range t.columns {
-		if t.inPanda && c.encoding() == asFullYear {
-			im.config.Note(fmt.Sprintf("%s: column %s is a YEAR(2), so years outside 1970 to 2069 lose their century; to keep it, make the column a YEAR(4) on the source", t, c.name))
-		}
-		literal, exact := printed[c], "d"
+		literal, stored, exact := printed[c], "DEFAULT(c)", "d"
 		switch {
 		case literal != "" && strings.HasPrefix(c.sqlType, "float") && !strings.Contains(c.sqlType, ","):
 			exact += " * 1e0"
 		case literal != "" && c.encoding() == asFullYear:
-			exact = `CONCAT("'", ` + t.fullYear(exact) + `, "'")`
+			if im.source.isPanda { // its derived table would store DEFAULT() as a two-digit integer
+				stored = "(SELECT DEFAULT(c) UNION SELECT DEFAULT(c))"
+			}
+			exact = `CONCAT("'", ` + fullYear(exact) + `, "'")`
 		case (c.collation != "" || strings.Contains(c.sqlType, "binary(")) && c.encoding() == asBytes && (strings.Contains(literal, "?") || !isASCII(literal)):
 			exact = "CONCAT('0x', HEX(" + exact + "))"
 		default:
@@ -55,31 +49,12 @@ func (im *importer) readDefaults(sc *schema, t *table) error {
 		}
 		// The outer join gives an empty table a row. DEFAULT() of a NOT NULL column is NULL there, but not in a copy of it.
 		row := "SELECT t." + quoteName(c.name) + " AS c FROM (SELECT 1) one LEFT JOIN " + t.quoted() + " t ON TRUE LIMIT 1"
-		value, err := im.source.value(exact + " FROM (SELECT DEFAULT(c) AS d FROM (" + row + ") copied LIMIT 1) preset")
+		value, err := im.source.value(exact + " FROM (SELECT " + stored + " AS d FROM (" + row + ") copied LIMIT 1) preset")
 		if err != nil {
 			return fmt.Errorf("%s: %w", t, err)
 		}
 		if t.exactDefaults[c.name] = value; value == "" {
 			sc.refuse(t.objectName, "the exact default of column "+c.name+" cannot be read")
-		}
-	}
-	return nil
-}
-
-// checkMembers refuses a table whose rows have an ENUM or SET member that its printed definition lacks.
-func (im *importer) checkMembers(sc *schema, t *table) error {
-	for _, c := range t.columns {
-		if !c.mayHideCharacters(c.sqlType) {
-			continue
-		}
-		found, err := im.source.value(fmt.Sprintf("1 FROM %s WHERE HEX(CONVERT(%s USING utf8)) <> HEX(CONVERT(%[2]s USING utf8mb4)) LIMIT 1", t.quoted(), quoteName(c.name)))
-		switch {
-		case err != nil:
-			return fmt.Errorf("%s: %w", t, err)
-		case found != "":
-			sc.refuse(t.objectName, "a member of column "+c.name+" has a 4-byte character, which the source prints as '?'; make the column a VARCHAR")
-		default:
-			im.config.Note(fmt.Sprintf("%s: column %s has %s; if a question mark stands for a 4-byte character, correct the column on the target", t, c.name, c.sqlType))
 		}
 	}
 	return nil

@@ -25,6 +25,7 @@
 //     else is dropped or replaced without Config.Overwrite.
 //  4. Events do not run on the target while it follows the source.
 //  5. One import at a time changes the target: the one that holds its named lock (lock.go).
+//  6. If the source does not log full rows, all tables are compared before the switch-over (switchcheck.go).
 //
 // # Limits
 //

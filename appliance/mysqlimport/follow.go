@@ -16,14 +16,9 @@ import (
 
 const (
 	pollEvery = 100 * time.Millisecond
-	// quietFor is how long the source's binary log must be idle before a switch-over without a pause.
-	quietFor = time.Second
 	// masterPasswordMax is the longest password that CHANGE MASTER takes.
 	masterPasswordMax = 32
 )
-
-// ErrSourceBusy means that the switch-over was not made. The target goes on following the source.
-var ErrSourceBusy = errors.New("the source still takes writes")
 
 // A slaveStatus is a row of SHOW SLAVE STATUS.
 type slaveStatus record
@@ -77,17 +72,11 @@ func (im *importer) checkReplication() error {
 	case len(im.config.Source.Password) > masterPasswordMax:
 		return fmt.Errorf("a slave's password may have at most %d characters", masterPasswordMax)
 	}
-	if format := v["binlog_format"]; format != "ROW" {
+	if v["binlog_format"] != "ROW" {
 		if list := differingVariables(im.source, im.target, unloggedVariables); list != nil {
 			return fmt.Errorf("the source logs statements, which would store other values on the target; give the target the source's %s, "+
 				"or run SET GLOBAL binlog_format = 'ROW' on the source and let its clients reconnect", strings.Join(list, " "))
 		}
-		im.config.Note("the source's binlog_format is " + format + ", so a statement that depends on the order of rows can give another result on the target; " +
-			"set it to ROW, or use --verify before you switch")
-	}
-	if im.source.isMariaDB() && v["binlog_row_image"] == "MINIMAL" {
-		im.config.Note("the source's binlog_row_image is MINIMAL, so it does not log the columns that REPLACE resets to their defaults; " +
-			"set it to FULL, or use --verify before you switch")
 	}
 	// If the account may not run SHOW SLAVE STATUS, assume that the source is not a slave, or that the operator is
 	// aware that it is a slave.
@@ -111,6 +100,7 @@ func (im *importer) noteLeftOut() {
 // follow makes the target a slave, reports its lag until ctx ends, and then switches over.
 func (im *importer) follow(ctx context.Context, s *state) error {
 	im.source.close() // the source may restart while the target follows it
+	im.noteInexactLogging(s)
 	if err := im.startSlave(context.WithoutCancel(ctx), s); err != nil {
 		return fmt.Errorf("the copy is complete, but replication did not start: %w", err)
 	}
@@ -121,7 +111,7 @@ func (im *importer) follow(ctx context.Context, s *state) error {
 		return err
 	}
 	im.progress.begin(Switching, 0)
-	return im.switchOver(context.WithoutCancel(ctx))
+	return im.switchOver(context.WithoutCancel(ctx), s)
 }
 
 // startSlave starts replication at the position of the copy, or where an earlier run left it.
@@ -241,130 +231,4 @@ func (im *importer) catchUp(ctx context.Context, source *server) (at Position, e
 	}
 	_, err = im.target.awaitPosition(ctx, at)
 	return at, err
-}
-
-// switchOver waits for the source's last changes and ends replication.
-func (im *importer) switchOver(ctx context.Context) error {
-	source, err := connect(ctx, "source", &im.config.Source)
-	if err != nil {
-		return im.switchWithoutSource(ctx, err)
-	}
-	defer source.close()
-	at, err := im.catchUp(ctx, source)
-	if err != nil {
-		return err
-	}
-	if im.config.Pause > 0 {
-		if err := source.lockGlobally(); err != nil {
-			return err
-		}
-		if at, err = im.catchUp(ctx, source); err != nil {
-			return err
-		}
-	} else {
-		time.Sleep(quietFor)
-		if later, err := source.masterPosition(); err != nil || later != at {
-			return cmp.Or(err, ErrSourceBusy)
-		}
-	}
-	if err := im.endReplication(at, source); err != nil || im.config.Pause == 0 {
-		return err
-	}
-	im.progress.begin(Pausing, 0)
-	im.config.Note(fmt.Sprintf("the target has everything. Move the clients now: the source takes no writes for %s", im.config.Pause))
-	time.Sleep(im.config.Pause)
-	return nil
-}
-
-// switchWithoutSource ends replication after the operator has shut the source down.
-func (im *importer) switchWithoutSource(ctx context.Context, cause error) error {
-	status, err := im.target.slaveStatus()
-	if err != nil {
-		return err
-	}
-	if status["slave_io_running"] == "Yes" { // the source is up, but this program cannot reach it
-		return fmt.Errorf("no switch-over, and the target continues to follow: %w", cause)
-	}
-	at, err := im.target.awaitPosition(ctx, status.received())
-	if err != nil {
-		return err
-	}
-	im.result.Unconfirmed = true
-	im.config.Note(fmt.Sprintf("%v. The target has applied all changes that it received; its events stay SLAVESIDE_DISABLED until ALTER EVENT enables them", cause))
-	return im.endReplication(at, nil)
-}
-
-// endReplication stops the slave permanently. If the argument `source` is not nil, each event gets the status that it
-// has on the source.
-func (im *importer) endReplication(at Position, source *server) (err error) {
-	if err := im.confirmLock(); err != nil {
-		return err
-	}
-	if source != nil {
-		if err := im.enableEvents(source); err != nil {
-			return err
-		}
-	}
-	if err := im.target.exec("STOP SLAVE; RESET SLAVE ALL; USE mysql"); err != nil { // USE selects a cluster's home shard, for its log position
-		return err
-	}
-	im.result.Position, im.result.Switched = at, true
-	if err := removeState(im.target.conn); err != nil {
-		return err
-	}
-	own, err := im.target.masterPosition()
-	if err != nil || own.File == "" {
-		return err
-	}
-	if err := im.checkOneLog(); err != nil {
-		im.config.Note(fmt.Sprintf("switching back will not be possible, because the source cannot follow the target: %v", err))
-		return nil
-	}
-	im.result.TargetPosition = own
-	return nil
-}
-
-// checkOneLog fails if a database of the target is spread, and so is missing from the home shard's binary log. Each shard
-// has its own named locks, so the import's lock is not visible from such a database.
-func (im *importer) checkOneLog() error {
-	names, err := im.target.column("SHOW DATABASES")
-	if err != nil {
-		return err
-	}
-	for _, name := range slices.DeleteFunc(names, im.target.isSystemDatabase) {
-		if err := im.target.exec("USE " + quoteName(name)); err != nil {
-			return err
-		}
-		if free, err := im.target.value("IS_FREE_LOCK(" + lockName + ")"); err != nil || free == "1" {
-			return cmp.Or(err, fmt.Errorf("%s is a spread database, and a slave gets the changes of one shard only", name))
-		}
-	}
-	return nil
-}
-
-// enableEvents enables the disabled events by recreating them. ALTER EVENT would replace their definers and modes.
-func (im *importer) enableEvents(source *server) error {
-	events, err := im.target.records("SELECT e.EVENT_SCHEMA AS db, e.EVENT_NAME AS name, s.DEFAULT_COLLATION_NAME AS c FROM information_schema.EVENTS e " +
-		"JOIN information_schema.SCHEMATA s ON BINARY s.SCHEMA_NAME = BINARY e.EVENT_SCHEMA WHERE e.STATUS = 'SLAVESIDE_DISABLED'")
-	if err != nil {
-		return err
-	}
-	for _, r := range events {
-		n := objectName{"EVENT", r["db"], r["name"]}
-		sc := &schema{databases: []database{{n.database, r["c"]}}}
-		const noSuchEvent = 1539
-		if err := source.readProgram(sc, n); hasCode(err, noSuchEvent) {
-			continue // the event did not come from the source
-		} else if err != nil {
-			return fmt.Errorf("%s: %w", n, err)
-		}
-		if err := im.target.exec("DROP EVENT " + n.quoted()); err != nil {
-			return err
-		}
-		c := &creator{conn: im.target.conn, schema: sc}
-		if err := c.createProgram(sc.programs[0], sc.programs[0].create); err != nil {
-			return fmt.Errorf("%s: %w", n, err)
-		}
-	}
-	return nil
 }

@@ -57,15 +57,6 @@ func (c column) encoding() encoding {
 	return asBytes
 }
 
-// fullYear returns an expression for the four digits of a YEAR(2) column. MySQL shows them in a UNION, and MariaDB in
-// YEAR(), where 1900 is the zero value. Panda shows only two, so checksums omit the century.
-func (t *table) fullYear(name string) string {
-	if t.inPanda {
-		return name
-	}
-	return fmt.Sprintf("LPAD(COALESCE(/*M! YEAR(%[1]s) * (YEAR(%[1]s) > 1900), */ (SELECT %[1]s UNION SELECT %[1]s) + 0), 4, '0')", name)
-}
-
 // selectRows returns the query for a table's rows, and the encoding of each column. Any further values of the result
 // are only compared.
 func (t *table) selectRows() (query []byte, encodings []encoding) {
@@ -77,10 +68,10 @@ func (t *table) selectRows() (query []byte, encodings []encoding) {
 		case asFloat:
 			list[i] += " * 1e0"
 		case asFullYear:
-			list[i] = t.fullYear(list[i])
+			list[i] = fullYear(list[i])
 		case asOrdinal:
 			list[i] = "CAST(" + list[i] + " AS UNSIGNED)"
-			if c.mayHideCharacters(c.sqlType) { // equal definitions do not prove that the members are equal
+			if c.mayHideCharacters() { // equal definitions do not prove that the members are equal
 				labels = append(labels, quoteName(c.name))
 			}
 		}
@@ -107,8 +98,6 @@ func (c *checksum) add(values [][]byte, encodings []encoding) {
 		} else if i < len(encodings) && encodings[i] == asFloat { // servers print exponents and -0 differently
 			f, _ := strconv.ParseFloat(string(v), 64)
 			head, v = math.Float64bits(f+0), nil
-		} else if i < len(encodings) && encodings[i] == asFullYear {
-			head, v = 0, v[max(len(v)-2, 0):]
 		}
 		binary.LittleEndian.PutUint64(word[:], head)
 		h.Write(word[:])

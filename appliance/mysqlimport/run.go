@@ -21,6 +21,7 @@ type Config struct {
 	Overwrite      bool          // replace the target's databases and accounts of the same names
 	Once           bool          // end after the copy, and do not follow the source
 	Pause          time.Duration // how long writes on the source are blocked at the switch-over
+	NoVerify       bool          // never compare the tables before the switch-over
 	TempDir        string        // "": the system's
 	Note           func(text string)
 }
@@ -258,7 +259,7 @@ func (im *importer) checkContent(ctx context.Context, earlier *state) (*schema, 
 		}
 	}
 	for _, t := range sc.tables {
-		if err := cmp.Or(im.readDefaults(sc, t), im.checkMembers(sc, t)); err != nil {
+		if err := cmp.Or(im.readDefaults(sc, t), im.checkMembers(ctx, sc, t), im.source.checkYears(sc, t)); err != nil {
 			return nil, err
 		}
 	}
@@ -376,7 +377,8 @@ func (im *importer) clearTarget(job *copyJob, earlier *state, isSlave bool) (*st
 			im.config.Note("account " + a.String() + " is locked or has no usable password; SET PASSWORD on the target enables the account")
 		}
 	}
-	s := &state{source: im.sourceName(), phase: phaseCopying, position: job.position, databases: job.schema.databaseNames(), accounts: added}
+	s := &state{source: im.sourceName(), phase: phaseCopying, position: job.position, databases: job.schema.databaseNames(), accounts: added,
+		inexactLogging: im.source.inexactLogging()}
 	if err := im.writeState(s); err != nil {
 		return nil, err
 	}

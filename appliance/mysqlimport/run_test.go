@@ -16,18 +16,21 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// A pair is a real MySQL 5.5.9 with testdata/shop.sql, and an empty panda.
+// A pair is a source server and an empty panda.
 type pair struct {
 	t              *testing.T
 	source, target *mysqld.Server
 	config         Config
 }
 
+func masterOptions(t *testing.T) []string {
+	return []string{"--skip-grant-tables=0", "--skip-networking=0", "--bind-address=127.0.0.1",
+		"--port=" + ports.Free(t), "--log-bin=bin", "--server-id=1", "--innodb-flush-log-at-trx-commit=2"}
+}
+
+// newPair uses a real MySQL 5.5.9 with testdata/shop.sql as the source.
 func newPair(t *testing.T, sourceOptions ...string) *pair {
-	p := &pair{t: t}
-	p.source = mysqld.Start(t, mysqld.NewDir(t), append(sourceOptions, "--skip-grant-tables=0", "--skip-networking=0", "--bind-address=127.0.0.1",
-		"--port="+ports.Free(t), "--log-bin=bin", "--server-id=1", "--innodb-flush-log-at-trx-commit=2")...)
-	p.target = mysqld.StartPanda(t, t.TempDir(), "--max-allowed-packet=1M", "--innodb-flush-log-at-trx-commit=2")
+	p := pairWith(t, mysqld.Start(t, mysqld.NewDir(t), append(sourceOptions, masterOptions(t)...)...))
 	script, err := os.ReadFile("testdata/shop.sql")
 	if err != nil {
 		t.Fatal(err)
@@ -35,6 +38,11 @@ func newPair(t *testing.T, sourceOptions ...string) *pair {
 	for _, statement := range strings.Split(strings.TrimSpace(string(script)), ";\n") {
 		p.source.Must("%s", statement)
 	}
+	return p
+}
+
+func pairWith(t *testing.T, source *mysqld.Server) *pair {
+	p := &pair{t: t, source: source, target: mysqld.StartPanda(t, t.TempDir(), "--max-allowed-packet=1M", "--innodb-flush-log-at-trx-commit=2")}
 	p.config = Config{
 		Source: Endpoint{Network: "unix", Address: p.source.Socket(), User: "root"}, Target: Endpoint{Network: "unix", Address: p.target.Socket(), User: "root"},
 		Connections: 3, Once: true, Note: func(text string) { t.Log(text) },

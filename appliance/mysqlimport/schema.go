@@ -38,7 +38,6 @@ type table struct {
 	columns        []column
 	exactDefaults  map[string]string // literals by column, which replace those in create
 	rows, bytes    int64             // estimates
-	inPanda        bool              // the definition was read from a panda server
 }
 
 // hasRows reports whether the table stores rows. A MERGE table does not: its rows belong to other tables.
@@ -190,7 +189,7 @@ func (s *server) readTable(sc *schema, n objectName, status record) error {
 	if err != nil {
 		return err
 	}
-	t := &table{objectName: n, create: r["create table"], engine: status["engine"], inPanda: s.isPanda}
+	t := &table{objectName: n, create: r["create table"], engine: status["engine"]}
 	t.rows, _ = strconv.ParseInt(status["rows"], 10, 64) // NULL: unknown
 	t.bytes, _ = strconv.ParseInt(status["data_length"], 10, 64)
 	if t.columns, err = s.readColumns(n); err != nil {

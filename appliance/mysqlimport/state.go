@@ -24,6 +24,8 @@ type state struct {
 	position  Position
 	databases []string
 	accounts  []accountName
+
+	inexactLogging string // see server.inexactLogging; kept even if the source changes the setting
 }
 
 // readState returns nil if the target has no unfinished import.
@@ -45,6 +47,8 @@ func readState(c *conn) (*state, error) {
 			s.position.File = value
 		case "binlog offset":
 			s.position.Offset = parsePosition("", value).Offset
+		case "inexact logging":
+			s.inexactLogging = value
 		case "database":
 			s.databases = append(s.databases, value)
 		case "account":
@@ -71,6 +75,7 @@ func (s *state) write(c *conn) error {
 	add("phase", s.phase)
 	add("binlog file", s.position.File)
 	add("binlog offset", strconv.FormatUint(s.position.Offset, 10))
+	add("inexact logging", s.inexactLogging)
 	for _, name := range s.databases {
 		add("database", name)
 	}

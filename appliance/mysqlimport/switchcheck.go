@@ -1,0 +1,91 @@
+package mysqlimport
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// lockedComparisonMax bounds a comparison that blocks the source's writers, unless the pause is longer.
+const lockedComparisonMax = time.Minute
+
+// inexactLogging returns the setting that lets a slave of this server get different rows without an error, or "".
+// A logged statement may depend on the order of rows. MariaDB's minimal row image omits the columns that REPLACE resets.
+func (s *server) inexactLogging() string {
+	switch format := s.variables["binlog_format"]; {
+	case format != "ROW":
+		return "binlog_format=" + format
+	case s.isMariaDB() && s.variables["binlog_row_image"] != "FULL" && s.variables["binlog_row_image"] != "":
+		return "binlog_row_image=" + s.variables["binlog_row_image"]
+	}
+	return ""
+}
+
+// noteInexactLogging records an inexact setting in the state, because the source may have another one at the switch-over.
+func (im *importer) noteInexactLogging(s *state) {
+	if s.inexactLogging = cmp.Or(s.inexactLogging, im.source.inexactLogging()); s.inexactLogging == "" {
+		return
+	}
+	consequence := "the switch-over will therefore compare all tables first, while the writers are stopped"
+	if im.config.NoVerify {
+		consequence = "because of --no-verify, the switch-over will not check that"
+	}
+	im.config.Note("with the source's " + s.inexactLogging + ", replication can give the target different rows; " + consequence)
+}
+
+// compareBeforeSwitch fails if replication has given the target different rows. The target must have caught up, and
+// the source must be idle.
+func (im *importer) compareBeforeSwitch(ctx context.Context, s *state, source *server) error {
+	setting := cmp.Or(s.inexactLogging, source.inexactLogging())
+	if setting == "" || im.config.NoVerify {
+		return nil
+	}
+	limit := max(im.config.Pause, lockedComparisonMax)
+	if im.config.Pause > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, limit)
+		defer cancel()
+	}
+	v := &verifier{importer: im}
+	err := v.compareIdle(ctx, source)
+	im.progress.begin(Switching, 0)
+	switch differences := slices.Sorted(slices.Values(v.comparison.Differences)); {
+	case len(differences) > 0:
+		return fmt.Errorf("%s: the source has used %s, and these tables differ:\n  %s\n"+
+			"Make the source log full rows and copy again with --overwrite, or accept the differences with --no-verify",
+			noSwitchOver, setting, strings.Join(differences, "\n  "))
+	case err != nil && ctx.Err() != nil:
+		return fmt.Errorf("%s: comparing the tables blocked the writers for %s and did not finish; "+
+			"stop the writers yourself, or pass a longer --pause or --no-verify", noSwitchOver, limit)
+	case err != nil:
+		return fmt.Errorf("%s: comparing the tables failed: %w", noSwitchOver, err)
+	}
+	im.config.Note(fmt.Sprintf("compared %d tables with %d rows: no differences", v.comparison.Tables, v.comparison.Rows))
+	return nil
+}
+
+// compareIdle compares the tables that both sides have. It ignores the rate limit, because the application is waiting.
+func (v *verifier) compareIdle(ctx context.Context, source *server) error {
+	sc, err := source.readSchema(v.selected)
+	if err != nil {
+		return err
+	}
+	for _, r := range sc.refusals {
+		if strings.HasPrefix(r.Object, "table ") {
+			return fmt.Errorf("%s: %s", r.Object, r.Reason)
+		}
+	}
+	ctx, abort := context.WithCancel(ctx)
+	defer abort()
+	shares := divide(sc.tables, v.config.Connections)
+	defer closeShares(shares)
+	if err := source.dialShares(ctx, shares); err != nil {
+		return err
+	}
+	v.progress.begin(Comparing, estimateRows(sc.tables))
+	pace := newPacer(ctx, 0)
+	return inParallel(len(shares), abort, func(i int) error { return v.compareShare(ctx, shares[i], pace) })
+}

@@ -1,0 +1,159 @@
+package mysqlimport
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// quietFor is how long the source's binary log must be idle before a switch-over without a pause.
+const quietFor = time.Second
+
+const noSwitchOver = "no switch-over, and the target continues to follow"
+
+// ErrSourceBusy means that the switch-over was not made. The target goes on following the source.
+var ErrSourceBusy = errors.New("the source still takes writes")
+
+// switchOver waits for the source's last changes and ends replication.
+func (im *importer) switchOver(ctx context.Context, s *state) error {
+	source, err := connect(ctx, "source", &im.config.Source)
+	if err != nil {
+		return im.switchWithoutSource(ctx, s, err)
+	}
+	defer source.close()
+	at, err := im.catchUp(ctx, source)
+	if err != nil {
+		return err
+	}
+	if im.config.Pause > 0 {
+		if err := source.lockGlobally(); err != nil {
+			return err
+		}
+		if at, err = im.catchUp(ctx, source); err != nil {
+			return err
+		}
+	} else {
+		time.Sleep(quietFor)
+		if err := source.checkIdleSince(at); err != nil {
+			return err
+		}
+	}
+	differs := im.compareBeforeSwitch(ctx, s, source)
+	if err := cmp.Or(source.checkIdleSince(at), differs); err != nil { // a write during the comparison invalidates it
+		return err
+	}
+	if err := im.endReplication(at, source); err != nil || im.config.Pause == 0 {
+		return err
+	}
+	im.progress.begin(Pausing, 0)
+	im.config.Note(fmt.Sprintf("the target has everything. Move the clients now: the source takes no writes for %s", im.config.Pause))
+	time.Sleep(im.config.Pause)
+	return nil
+}
+
+// checkIdleSince fails if the server has logged anything after a position.
+func (s *server) checkIdleSince(at Position) error {
+	if now, err := s.masterPosition(); err != nil || now != at {
+		return cmp.Or(err, ErrSourceBusy)
+	}
+	return nil
+}
+
+// switchWithoutSource ends replication after the operator has shut the source down.
+func (im *importer) switchWithoutSource(ctx context.Context, s *state, cause error) error {
+	status, err := im.target.slaveStatus()
+	if err != nil {
+		return err
+	}
+	if status["slave_io_running"] == "Yes" { // the source is up, but this program cannot reach it
+		return fmt.Errorf("%s: %w", noSwitchOver, cause)
+	}
+	at, err := im.target.awaitPosition(ctx, status.received())
+	if err != nil {
+		return err
+	}
+	im.result.Unconfirmed = true
+	im.config.Note(fmt.Sprintf("%v. The target has applied all changes that it received; its events stay SLAVESIDE_DISABLED until ALTER EVENT enables them", cause))
+	if s.inexactLogging != "" && !im.config.NoVerify {
+		im.config.Note("the tables could not be compared; start the source and use --verify before clients write to the target")
+	}
+	return im.endReplication(at, nil)
+}
+
+// endReplication stops the slave permanently. If the argument `source` is not nil, each event gets the status that it
+// has on the source.
+func (im *importer) endReplication(at Position, source *server) (err error) {
+	if err := im.confirmLock(); err != nil {
+		return err
+	}
+	if source != nil {
+		if err := im.enableEvents(source); err != nil {
+			return err
+		}
+	}
+	if err := im.target.exec("STOP SLAVE; RESET SLAVE ALL; USE mysql"); err != nil { // USE selects a cluster's home shard, for its log position
+		return err
+	}
+	im.result.Position, im.result.Switched = at, true
+	if err := removeState(im.target.conn); err != nil {
+		return err
+	}
+	own, err := im.target.masterPosition()
+	if err != nil || own.File == "" {
+		return err
+	}
+	if err := im.checkOneLog(); err != nil {
+		im.config.Note(fmt.Sprintf("switching back will not be possible, because the source cannot follow the target: %v", err))
+		return nil
+	}
+	im.result.TargetPosition = own
+	return nil
+}
+
+// checkOneLog fails if a database of the target is spread, and so is missing from the home shard's binary log. Each shard
+// has its own named locks, so the import's lock is not visible from such a database.
+func (im *importer) checkOneLog() error {
+	names, err := im.target.column("SHOW DATABASES")
+	if err != nil {
+		return err
+	}
+	for _, name := range slices.DeleteFunc(names, im.target.isSystemDatabase) {
+		if err := im.target.exec("USE " + quoteName(name)); err != nil {
+			return err
+		}
+		if free, err := im.target.value("IS_FREE_LOCK(" + lockName + ")"); err != nil || free == "1" {
+			return cmp.Or(err, fmt.Errorf("%s is a spread database, and a slave gets the changes of one shard only", name))
+		}
+	}
+	return nil
+}
+
+// enableEvents enables the disabled events by recreating them. ALTER EVENT would replace their definers and modes.
+func (im *importer) enableEvents(source *server) error {
+	events, err := im.target.records("SELECT e.EVENT_SCHEMA AS db, e.EVENT_NAME AS name, s.DEFAULT_COLLATION_NAME AS c FROM information_schema.EVENTS e " +
+		"JOIN information_schema.SCHEMATA s ON BINARY s.SCHEMA_NAME = BINARY e.EVENT_SCHEMA WHERE e.STATUS = 'SLAVESIDE_DISABLED'")
+	if err != nil {
+		return err
+	}
+	for _, r := range events {
+		n := objectName{"EVENT", r["db"], r["name"]}
+		sc := &schema{databases: []database{{n.database, r["c"]}}}
+		const noSuchEvent = 1539
+		if err := source.readProgram(sc, n); hasCode(err, noSuchEvent) {
+			continue // the event did not come from the source
+		} else if err != nil {
+			return fmt.Errorf("%s: %w", n, err)
+		}
+		if err := im.target.exec("DROP EVENT " + n.quoted()); err != nil {
+			return err
+		}
+		c := &creator{conn: im.target.conn, schema: sc}
+		if err := c.createProgram(sc.programs[0], sc.programs[0].create); err != nil {
+			return fmt.Errorf("%s: %w", n, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,49 @@
+package mysqlimport
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
+)
+
+func (p *pair) wantNoSwitch(switchOver func() (Result, error), reasons ...string) {
+	p.t.Helper()
+	r, err := switchOver()
+	for _, reason := range reasons {
+		if r.Switched || err == nil || !strings.Contains(err.Error(), reason) {
+			p.t.Fatalf("got %+v, %v; want %q", r, err, reason)
+		}
+	}
+	p.wantOnTarget("SHOW STATUS LIKE 'Slave_running'", "[[Slave_running ON]]")
+}
+
+func TestDifferentRowsPreventTheSwitch(t *testing.T) {
+	p := pairWith(t, mysqld.Start(t, mysqld.NewDir(t), masterOptions(t)...))
+	p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.tokens (t CHAR(36))")
+	p.config.Once, p.config.Pause = false, time.Millisecond
+	switchOver := p.start(p.config, Following)
+	p.source.Must("INSERT INTO shop.tokens VALUES (UUID()); SET GLOBAL binlog_format = 'ROW'")
+	p.wantNoSwitch(switchOver, "table shop.tokens: 1 rows on both sides")
+
+	t.Log("the source is unlocked, and the next run remembers the earlier format")
+	p.source.Must("INSERT INTO shop.tokens VALUES ('')")
+	p.wantNoSwitch(p.start(p.config, Following), "binlog_format=STATEMENT", "table shop.tokens: 2 rows on both sides")
+
+	p.config.NoVerify = true
+	if r, err := p.start(p.config, Following)(); err != nil || !r.Switched {
+		t.Fatalf("got %+v, %v", r, err)
+	}
+}
+
+func TestMinimalRowImagesAreCompared(t *testing.T) {
+	testenv.LongOnly(t)
+	p := pairWith(t, mysqld.StartMariaDB(t, t.TempDir(), append(masterOptions(t), "--skip-grant-tables", "--binlog-format=ROW", "--binlog-row-image=MINIMAL")...))
+	p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.t (id INT PRIMARY KEY, a INT, b INT DEFAULT 7); INSERT INTO shop.t VALUES (1, 1, 1)")
+	p.config.Once, p.config.Source.Database = false, "shop"
+	switchOver := p.start(p.config, Following)
+	p.source.Must("REPLACE INTO shop.t (id, a) VALUES (1, 2)")
+	p.wantNoSwitch(switchOver, "binlog_row_image=MINIMAL", "table shop.t: ")
+}
