@@ -10,7 +10,8 @@ import (
 // {i} is an operand of the class with that prefix, {p} a condition, {+} a signed integer, and {a|b} one of some texts.
 // A signature may begin with marks. "!" means that it may warn, and a strict write turns that warning into an error.
 // "^" means that it returns an unsigned integer, and "~" that it needs MySQL 5.7. A quotient is always rounded,
-// because MySQL keeps its hidden digits in some plans only.
+// because MySQL keeps its hidden digits in some plans only. Arithmetic reads no JSON boolean, which
+// MySQL's IFNULL turns into a string.
 var signatures = map[class]string{
 	boolean: `{s} REGEXP {'^a'|'b$'|'^[a-n]+$'|'ab?c'|'[0-9]'}; FIND_IN_SET({'new'|'a'|'paid'}, {s}) > 0; {s} LIKE CONCAT({s}, '%'); BINARY {n} = {n}; ISNULL({i}); ({i} < {i}) IS {UNKNOWN|NOT UNKNOWN}; ({i} & {1|2|6}) <> 0;
 		{i} BETWEEN {i} AND {i}; {da} BETWEEN {da} AND {da}; {d} NOT BETWEEN {i} AND {d}; {i} IN ({i}, {i}); !{dt} >= NOW() - INTERVAL {1|30|400} DAY; {da} < CURDATE(); RAND() < 2; {i} < LENGTH(UUID()); !{da} LIKE '2020-01%';
@@ -24,7 +25,7 @@ var signatures = map[class]string{
 		~MICROSECOND({fs}); ~TIMESTAMPDIFF(SECOND, {fs}, {fs}); ~JSON_LENGTH({js}); ~JSON_DEPTH({js})`,
 	decimal: `({d} + {d}); ({d} - {d}); ({d} - {+}); ({d} * {2|-1|10}); ROUND({d} * {d} % 1000, 2); ({+} * {0.5|1.25|0.10}); ROUND({d} / {2|3|7}, {2|3}); ROUND({+} / NULLIF({+}, 0), 2); !ROUND({d} / {d}, 2);
 		ROUND({d}, {0|1|2}); TRUNCATE({d}, {0|1}); ABS({d}); (- {d}); ({d} % {2|0.3}); CAST({i} AS DECIMAL(30,2)); CAST({d} AS DECIMAL(30,1)); ~UNIX_TIMESTAMP({fs})`,
-	double:  `({r} + {r}); ({r} - {i}); ({r} * {2|0.5e0|-4}); ({r} / {2|4}); ABS({r}); FLOOR({r}); ({i} + 0.5e0); POW({+} % 10, 2); ~(IFNULL(JSON_EXTRACT(JSON_OBJECT('n', {i}), {'$.n'|'$.m'}), 0) + 1)`,
+	double:  `({r} + {r}); ({r} - {i}); ({r} * {2|0.5e0|-4}); ({r} / {2|4}); ABS({r}); FLOOR({r}); ({i} + 0.5e0); POW({+} % 10, 2); ~(IFNULL(JSON_EXTRACT(JSON_OBJECT('n', {+} + 0), {'$.n'|'$.m'}), 0) + 1)`,
 	largeID: `({b} DIV 2 * 2); ({b} DIV 1)`,
 	word: `CONCAT({s}, {s}); CONCAT({s}, '-', {i}); CONCAT_WS({'-'|','}, {s}, {s}); LEFT({s}, {1|2|3}); RIGHT({s}, {1|2}); SUBSTRING({s}, {1|2|-2}, {1|2|5}); SUBSTRING({s}, {+} % 4); LOWER({s}); REVERSE({s});
 		REPLACE({s}, {'a'|'ab'|'-'}, {''|'b'|'aa'}); TRIM({LEADING|TRAILING|BOTH} {'a'|'ab'} FROM {s}); LPAD({i}, {2|4}, '0'); RPAD({s}, {2|6}, {'x'|'ab'}); REPEAT(LEFT({s}, 3), {0|2|3}); INSERT(CONCAT({s}, 'ab'), 2, 1, 'x');

@@ -7,9 +7,13 @@ import (
 	"strings"
 )
 
-// This file recognizes a known difference behind a handler or a second error. Each check varies a shrunk script.
+// This file recognizes a known difference behind a handler, a second error or a second difference.
+// Each check varies a shrunk script.
 
-const twoErrors = "a statement has two errors; each server detects both, and they report different ones"
+const (
+	twoCauses = "the originals disagree in two independent ways, and panda follows each in one"
+	twoErrors = "a statement has two errors; each server detects both, and they report different ones"
+)
 
 // anyVariant reports whether a test holds for the script after one replacement of a node by one of its substitutes.
 func anyVariant(script []*statement, substitutes func(*node) []*node, holds func([]*statement) bool) (found bool) {
@@ -28,6 +32,21 @@ func anyVariant(script []*statement, substitutes func(*node) []*node, holds func
 	return found
 }
 
+// anySimplification reports whether a test holds for the script without one statement, part or operation.
+func (f *finding) anySimplification(holds func([]*statement) bool) bool {
+	for i := range len(f.script) - 1 {
+		if holds(slices.Delete(slices.Clone(f.script), i, i+1)) {
+			return true
+		}
+	}
+	return anyVariant(f.script, func(n *node) []*node {
+		if n.optional || n.tag != nil {
+			return []*node{{removed: true}}
+		}
+		return replacements(n)
+	}, holds)
+}
+
 // hasTwoErrors reports whether both sides fail with the same effects, and each side also reports the other's error in a
 // simpler script. Stored programs are excluded, because there a wrong result can decide which statement fails.
 func (f *finding) hasTwoErrors() bool {
@@ -39,21 +58,28 @@ func (f *finding) hasTwoErrors() bool {
 
 // sharesError reports whether one simplification preserves a path's error message, and gives the other path that error too.
 func (f *finding) sharesError(p *path, failure *outcome, other *path) bool {
-	shared := func(script []*statement) bool {
+	return f.anySimplification(func(script []*statement) bool {
 		own := f.lastOutcome(p, script, true)
 		return slices.Equal(own.text, failure.text) && f.lastOutcome(other, script, false).code == own.code
+	})
+}
+
+// hasTwoCauses reports whether the script meets two disagreements of the originals, in which panda takes different
+// sides. For each original, one simplification must make it agree with panda, while the other original keeps its
+// outcome. One of the two simplifications must also preserve panda's outcome, so that an original confirms all of it.
+func (f *finding) hasTwoCauses() bool {
+	same := func(a, b *outcome) bool { return compare(f.last(), a, b) == "" }
+	isolates := func(agreeing, other *path, kept *outcome, confirms bool) bool {
+		return f.anySimplification(func(script []*statement) bool {
+			got := f.lastOutcome(f.suspect, script, false)
+			return (!confirms || same(got, f.got)) && !same(got, kept) &&
+				same(got, f.lastOutcome(agreeing, script, false)) && same(kept, f.lastOutcome(other, script, false))
+		})
 	}
-	for i := range len(f.script) - 1 {
-		if shared(slices.Delete(slices.Clone(f.script), i, i+1)) {
-			return true
-		}
-	}
-	return anyVariant(f.script, func(n *node) []*node {
-		if n.optional || n.tag != nil {
-			return []*node{{removed: true}}
-		}
-		return replacements(n)
-	}, shared)
+	first := func(confirms bool) bool { return isolates(f.reference, f.witness, f.testimony, confirms) }
+	second := func(confirms bool) bool { return isolates(f.witness, f.reference, f.want, confirms) }
+	return f.witness != nil && !same(f.want, f.testimony) &&
+		(f.testimony.code == f.got.code && first(true) && second(false) || f.want.code == f.got.code && second(true) && first(false))
 }
 
 var handlerDeclaration = regexp.MustCompile(`^DECLARE \w+ HANDLER `)

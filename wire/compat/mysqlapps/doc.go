@@ -25,6 +25,7 @@
 //  3. An expression whose evaluation depends on the plan neither fails nor has effects.
 //  4. A write's subqueries and functions read no table that it changes, directly or by cascades and triggers, except
 //     where MySQL buffers the rows or scans them in the order of the primary key.
+//  5. A statement reads no variable that it assigns, directly or by triggers, unless the order of evaluation is fixed.
 //
 // The generator also avoids the bugs that both originals share. A comment marks each such place.
 //
@@ -51,6 +52,11 @@
 //
 // A finding is shrunk (shrink_test.go) and printed as a script for the mysql client, under the name SEED:STEP.
 // The shrunk script is judged once more (shrunk_test.go). It is printed even if it shows a known difference.
+// Variants of it show whether a handler, a second error or a second disagreement of the originals disguises a known
+// difference (disguise_test.go).
+//
+// If the originals share a bug, prefer avoiding the construct in the generator to adding a rule. A rule misses the
+// indirect effects of the bug, and can hide a fault of panda.
 //
 // # Running
 //

@@ -34,6 +34,16 @@ func (s *scope) count(name string) (n int) {
 	return n
 }
 
+// withoutAliases returns a copy of the scope, in which the select items of enclosing queries have no names.
+func (s *scope) withoutAliases() *scope {
+	if s == nil {
+		return nil
+	}
+	c := *s
+	c.references, c.outer = slices.DeleteFunc(slices.Clone(s.references), func(r reference) bool { return r.alias }), s.outer.withoutAliases()
+	return &c
+}
+
 // name returns a reference as an expression, qualified unless that is certainly unnecessary.
 func (g *generator) name(s *scope, r reference, local bool) *node {
 	text := r.name
@@ -104,7 +114,8 @@ func (g *generator) leaf(s *scope, c class) *node {
 	if n := g.reference(s, c); n != nil && g.chance(90) {
 		return n
 	}
-	if name := sessionVariables[c]; name != "" && !g.inView && g.changing == 0 && g.chance(15) {
+	// A trigger may assign the variable while the statement reads it.
+	if name := sessionVariables[c]; name != "" && !g.inView && g.changing == 0 && g.uncallable&g.triggered() == 0 && g.chance(15) {
 		return &node{text: name, class: c, unsigned: c == integer}
 	}
 	return g.constant(c)
@@ -254,7 +265,7 @@ func (g *generator) aggregate(rows *scope, c class) *node {
 	case c == integer && p < 6:
 		if k := g.someClass(s, false); k != document {
 			e := operand(k)
-			if g.quiet && e.column == nil && (k == word || k == phrase || k == blob) { // see generator.item
+			if (g.quiet || g.inView) && e.column == nil && (k == word || k == phrase || k == blob) { // see generator.item
 				e = typed(k, "CONCAT(", e, ")").seal()
 			}
 			n = typed(c, "COUNT(", distinct, e, ")")
@@ -375,6 +386,21 @@ func withoutNull(source func() *node) func() *node {
 	}
 }
 
+// replaceNull returns a value for a column that is like v, but never NULL. It leaves the keyword DEFAULT as it is.
+func (g *generator) replaceNull(v *node, c *column) *node {
+	switch text := v.String(); {
+	case text == "DEFAULT":
+		return v
+	case text == "NULL":
+		return seq(c.harmless())
+	case v.class == none && v.children == nil: // a literal
+		return withoutNull(func() *node { return v })()
+	case c.values != nil:
+		return seq("COALESCE(", v, ", ", c.harmless(), ")")
+	}
+	return seq("COALESCE(", v, ", ", g.constant(c.class), ")")
+}
+
 // search returns a full-text search, or nil.
 func (g *generator) search(s *scope) *node {
 	r, ok := pickIf(g, s.references, func(r reference) bool {
@@ -409,6 +435,10 @@ func (g *generator) simplePredicate(s *scope, depth int) *node {
 		}
 		return typed(boolean, left, not, " BETWEEN ", value(), " AND ", value())
 	case n < 36 || g.often("list", 0):
+		withLeaf := g.chance(10) && c != largeID
+		if withLeaf && c == clock { // beside a column, MySQL compares '12:30' as a string
+			value = g.comparand(&node{class: c})
+		}
 		items := []*node{value()}
 		if left.class == integer && left.column != nil { // both originals round a lone fraction to look it up in a unique key
 			items = append(items, value())
@@ -416,7 +446,7 @@ func (g *generator) simplePredicate(s *scope, depth int) *node {
 		for range g.IntN(4) {
 			items = append(items, opt(value()))
 		}
-		if g.chance(10) && c != largeID {
+		if withLeaf {
 			items = append(items, opt(g.leaf(s, c)))
 		}
 		return typed(boolean, left, not, " IN (", commas(items), ")")
@@ -441,11 +471,24 @@ func (g *generator) simplePredicate(s *scope, depth int) *node {
 		}
 		return typed(boolean, "(", left, ", ", second, ")", operator, row())
 	case n < 62:
-		return typed(boolean, left, pick(g, comparisons...), g.expression(s, g.neighbour(c), depth))
+		return g.comparison(left, pick(g, comparisons...), g.expression(s, g.neighbour(c), depth))
 	case n < 65:
 		return typed(boolean, value(), pick(g, comparisons...), left)
 	}
 	return typed(boolean, left, pick(g, comparisons...), value())
+}
+
+// comparison compares two expressions. It avoids <=> between a nullable key and a program's variable, for which MySQL
+// finds only one of the NULLs in a unique index.
+func (g *generator) comparison(left *node, operator string, right *node) *node {
+	looksUp := func(key, value *node) bool {
+		return key.column != nil && key.column.selected().keyed && !key.column.selected().notNull &&
+			slices.ContainsFunc(g.variables, func(v reference) bool { return strings.Contains(value.String(), assignee(v)) })
+	}
+	if operator == " <=> " && (looksUp(left, right) || looksUp(right, left)) {
+		operator = " = "
+	}
+	return typed(boolean, left, operator, right)
 }
 
 var likePatterns = strings.Fields("'a%' 'ab%' '%b' '%a%' '_b%' 'A%' 'ann' 'ann%' '%' 'o%n' 'jos_' 'x-_' 'new%' ''")
@@ -515,7 +558,7 @@ func (g *generator) equality(left, right []reference) *node {
 			continue
 		}
 		if b, ok := pickIf(g, right, func(r reference) bool { return r.class == a.class && (a.idsMax == 0 || r.idsMax > 0 || g.chance(30)) }); ok {
-			return typed(boolean, g.name(nil, a, false), pick(g, " = ", " = ", " = ", " = ", " = ", " = ", " = ", " <=> ", " < "), g.name(nil, b, false))
+			return g.comparison(g.name(nil, a, false), pick(g, " = ", " = ", " = ", " = ", " = ", " = ", " = ", " <=> ", " < "), g.name(nil, b, false))
 		}
 	}
 	return nil

@@ -34,9 +34,10 @@ type generator struct {
 
 // A profile holds the choices that last for a whole application.
 type profile struct {
-	strict    bool // sql_mode may be strict
-	zeroDates bool
-	zeroIDs   bool // sql_mode may have NO_AUTO_VALUE_ON_ZERO
+	strict      bool // sql_mode may be strict
+	zeroDates   bool
+	zeroIDs     bool // sql_mode may have NO_AUTO_VALUE_ON_ZERO
+	fullGroupBy bool // sql_mode may have ONLY_FULL_GROUP_BY
 	// MySQL does not undo a statement that fails inside a function or a trigger if a handler there catches the error.
 	// So these programs either catch no errors, or write one row at a time.
 	atomicPrograms bool
@@ -57,19 +58,20 @@ type profile struct {
 
 // A context restricts what is generated at some place in a statement.
 type context struct {
-	variables  []reference // of a stored program
-	stored     bool        // no parameters
-	inView     bool        // no variables and no derived tables
-	nested     bool        // first in a parenthesized join, where 5.5.9 cannot parse a derived UNION
-	singleRow  bool        // a write changes at most one row
-	permissive bool        // conditions hold for most rows
-	quiet      bool        // generate nothing that may cause a warning
-	watchful   bool        // a handler for warnings is in scope
-	workMax    int
-	changing   tableSet // the tables that the statement changes, which its subqueries must not read
-	uncallable tableSet // the statement must not call a function that reads these tables
-	unreadable tableSet
-	unwritable tableSet
+	variables     []reference // of a stored program
+	stored        bool        // no parameters
+	inView        bool        // no variables and no derived tables
+	nested        bool        // first in a parenthesized join, where 5.5.9 cannot parse a derived UNION
+	singleRow     bool        // a write changes at most one row
+	permissive    bool        // conditions hold for most rows
+	quiet         bool        // generate nothing that may cause a warning
+	watchful      bool        // a handler for warnings is in scope
+	assignsNoNull bool        // a SET list stores no NULL
+	workMax       int
+	changing      tableSet // the tables that the statement changes, which its subqueries must not read
+	uncallable    tableSet // the statement must not call a function that reads these tables
+	unreadable    tableSet
+	unwritable    tableSet
 }
 
 // mayRunPrograms reports whether the statement may run a routine or trigger that can warn.
@@ -141,6 +143,7 @@ func generate(seed uint64, mayBeLater bool) application {
 	g.profile = profile{strict: g.chance(45), zeroDates: g.chance(25), zeroIDs: g.chance(25), atomicPrograms: g.chance(60), large: g.chance(8), later: g.chance(10) && mayBeLater,
 		collation: pick(g, "utf8_general_ci", "utf8_general_ci", "utf8_unicode_ci", "utf8_bin"), otherEngine: pick(g, "InnoDB", "MyISAM", "MyISAM", "MEMORY")}
 	g.twoDatabases, g.nestedHandlers = g.chance(35), g.chance(35)
+	g.fullGroupBy = g.chance(12) && !g.later
 	g.zeroDates = g.zeroDates && !g.strict && !g.later
 	g.favourites, g.variety = map[string]bool{}, pick(g, 3, 5, 8, 20)
 	if g.large && g.chance(60) { // only large derived tables are merged
@@ -317,9 +320,15 @@ func (g *generator) setSQLMode() {
 	var modes []string
 	if g.strict {
 		modes = append(modes, pick(g, "STRICT_TRANS_TABLES", "STRICT_TRANS_TABLES", "STRICT_ALL_TABLES", "STRICT_TRANS_TABLES,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION"))
+		if g.triggersLeaveInnoDB() { // after such a write, MySQL's STRICT_TRANS_TABLES accepts invalid values even for InnoDB
+			modes[0] = strings.Replace(modes[0], "TRANS", "ALL", 1)
+		}
 	}
 	if g.chance(40) {
-		modes = append(modes, pick(g, "ANSI_QUOTES", "PIPES_AS_CONCAT", "NO_UNSIGNED_SUBTRACTION", "IGNORE_SPACE", map[bool]string{false: "ONLY_FULL_GROUP_BY", true: "ANSI_QUOTES"}[g.later], "REAL_AS_FLOAT"))
+		modes = append(modes, pick(g, "ANSI_QUOTES", "PIPES_AS_CONCAT", "NO_UNSIGNED_SUBTRACTION", "IGNORE_SPACE", "REAL_AS_FLOAT"))
+	}
+	if g.fullGroupBy && g.chance(60) {
+		modes = append(modes, "ONLY_FULL_GROUP_BY")
 	}
 	if g.zeroIDs && g.chance(30) {
 		modes = append(modes, "NO_AUTO_VALUE_ON_ZERO")

@@ -28,14 +28,8 @@ var rules = []rule{
 	{"only panda has EXPLAIN ANALYZE", func(f *finding) bool { return f.says("EXPLAIN ANALYZE") && f.want.code == 1064 }},
 	{"MySQL treats a row as changed if a computed NULL replaces NULL: it counts the row and updates its TIMESTAMP", rewritesNull},
 	{"a row violates both a unique key and a foreign key", violatesTwoKeys},
-	{"if DEFAULT is used for a column without a default, panda's error names the view instead of the column", func(f *finding) bool {
-		return f.got.code == 1423 && f.want.code == 1364 && sameState(f.got, f.want)
-	}},
 	{"MySQL reports truncation if a NULL from a temporary table is stored in a NOT NULL column", func(f *finding) bool {
 		return f.got.code == 1048 && f.refusedWith(1265, quotedName.FindString(f.got.text[0])) && f.mentions(`\) SELECT .* GROUP BY `) && sameState(f.got, f.want)
-	}},
-	{"MySQL does not check the ORDER BY of a part of a UNION without LIMIT", func(f *finding) bool {
-		return f.got.code == 1463 && f.mentions(`UNION`) && f.mentions(`ORDER BY [^()]*\(SELECT [^()]* HAVING [^()]*\b`+quotedName.FindStringSubmatch(f.got.text[0])[1]+`\b`)
 	}},
 	{"MySQL refuses to compare a TIME with a string of another character set", func(f *finding) bool {
 		return f.refusedWith(1267, `latin1_swedish_ci,NUMERIC`) || f.refusedWith(1270, `latin1_swedish_ci,NUMERIC`) ||
@@ -56,17 +50,8 @@ var rules = []rule{
 	{"a statement has two errors, and panda reports the ONLY_FULL_GROUP_BY violation", func(f *finding) bool {
 		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1140, 1146, 1250, 1356, 1395, 1463, 1267, 1270, 1271}, f.want.code) && sameState(f.got, f.want)
 	}},
-	{"MySQL cannot use an alias of an outer column in a subquery's ORDER BY or HAVING", func(f *finding) bool {
-		return (f.refusedWith(1054, `in '(order|having) clause'`) || f.refusedWith(1052, `in order clause`)) && f.mentions(`\(SELECT [^()]*\w+ AS `+f.refusedName())
-	}},
-	{"MySQL does not resolve an alias of the outer query in the select list of a subquery in HAVING", func(f *finding) bool {
-		return f.refusedWith(1054, `in 'field list'`) && f.mentions(` AS `+f.refusedName()+`\b.* HAVING .*\(SELECT .*\b`+f.refusedName()+`\b`)
-	}},
 	{"MySQL resolves an outer column in a subquery's HAVING to an item of the outer select list", func(f *finding) bool {
 		return (f.refusedWith(1052, `'a\d+\.\w+' in (having clause|IN/ALL/ANY)`) || f.refusedWith(1247, `forward reference`)) && f.mentions(`\(SELECT .* HAVING .*a\d+\.`+f.refusedName())
-	}},
-	{"under ONLY_FULL_GROUP_BY, MySQL does not recognize a key that calls INTERVAL() or is computed from a view's column", func(f *finding) bool {
-		return f.refusedWith(1055, ``) && !f.last().advisory && f.mentions(`GROUP BY .*INTERVAL\(|\bv\d+ .*GROUP BY ([\w. ]+, )*([a-z]+_\d+|\w*\()`)
 	}},
 	{"MySQL gives a number in a user variable the default collation, and does not coerce it to another", func(f *finding) bool {
 		mix := `utf8_general_ci,IMPLICIT|utf8_bin,NONE|collations for`
@@ -80,9 +65,6 @@ var rules = []rule{
 	}},
 	{"MySQL stores 0 or '' if an OUT parameter returns NULL to a NOT NULL column of NEW, even in strict mode", func(f *finding) bool {
 		return f.got.code == 1048 && f.earlier(`^CREATE TRIGGER \w+ BEFORE .*CALL p\d+\(([^;]*, )?NEW\.`+quotedName.FindStringSubmatch(f.got.text[0])[1]+`[,)]`)
-	}},
-	{"in HAVING, MySQL cannot resolve a GROUP BY key that is a view's column if another key has the same name", func(f *finding) bool {
-		return f.refusedWith(1054, `'a\d+\.\w+' in 'having clause'`) && f.mentions(`GROUP BY [^()]*\.`+f.refusedName()+`\b[^()]*\.`+f.refusedName()+`\b`)
 	}},
 	{"MySQL refuses a UNION of two collations; panda coerces the collation of an ENUM, MIN or MAX", func(f *finding) bool {
 		return f.refusedWith(1271, `'UNION'`) && f.mentions(`(M(IN|AX)\((a\d+\.)?[sn]\w+\)| ENUM\()`)
@@ -109,9 +91,6 @@ var rules = []rule{
 	{"MySQL refuses to mix CONVERT(… USING utf8) with a SET, ENUM or MAX in another collation, which yields in panda", func(f *finding) bool {
 		return (f.refusedWith(1267, `utf8_general_ci,IMPLICIT`) || f.refusedWith(1271, ``)) && f.mentions(` USING utf8\)`) && f.mentions(`(MAX|MIN|ENUM|SET)\(`)
 	}},
-	{"in strict mode, MySQL overlooks surplus fields in the last line of a file", func(f *finding) bool {
-		return f.got.code == 1262 && f.want.code == 0 && f.says(`^LOAD DATA`)
-	}},
 	{"under SQL_BUFFER_RESULT, MySQL computes a summary row's expression from the last group's key", func(f *finding) bool {
 		return f.difference == "rows" && f.got.rows == f.want.rows && f.says(`^SELECT SQL_BUFFER_RESULT .*(COALESCE|IFNULL)\(.* WITH ROLLUP`)
 	}},
@@ -131,14 +110,6 @@ var rules = []rule{
 	}},
 	{"5.7 allows several triggers for one event, so it refuses a duplicate trigger because of its name", func(f *finding) bool { return f.got.code == 1235 && f.want.code == 1359 }},
 	{"5.7 refuses a REPLACE that deletes a row outside its view", func(f *finding) bool { return f.want.code == replacesHiddenRow }},
-	{"after a stored program writes to a non-transactional table, MySQL's STRICT_TRANS_TABLES accepts invalid values for InnoDB", func(f *finding) bool {
-		return slices.Contains([]int{1048, 1264, 1265, 1364, 1366, 1406}, f.got.code) && f.want.code == 0 && f.earlier(`STRICT_TRANS_TABLES`) &&
-			f.earlier(`ENGINE=(MEMORY|MyISAM)`) && f.earlier(`^CREATE TRIGGER .*(INSERT|REPLACE|UPDATE|DELETE) `) && f.says(`\), \(`)
-	}},
-	{"if strict mode only warns, MySQL keeps 0 or an earlier value for a DECIMAL with trailing text; panda stores the number, as without strict mode", func(f *finding) bool {
-		return f.difference == differentState && f.got.code == 0 && f.want.code == 0 && f.says(`\), \(.*'(9\.99 EUR|1\.2\.3|1,234\.50)'`) &&
-			f.earlier(`STRICT_TRANS_TABLES`) && f.earlier(`ENGINE=(MEMORY|MyISAM)`)
-	}},
 	{"MD5() or TIME_FORMAT() in a view uses the reading session's character set in MySQL, and the creating session's in panda", func(f *finding) bool {
 		return f.got.code == 1267 && f.want.code == 0 && f.earlier(`^CREATE .*VIEW .*(MD5|TIME_FORMAT)\(`) && f.earlier(`^SET NAMES latin1`)
 	}},
@@ -203,12 +174,12 @@ func differsOnlyIn(got, want reply, corresponds func(got, want string) bool) boo
 var timestamp = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d`)
 
 // rewritesNull reports whether only timestamps differ, in rows that have a NULL and that panda has left as they were.
-// In an upsert, MySQL also counts more rows, and fires their AFTER UPDATE trigger.
+// In an upsert, MySQL also counts more rows.
 func rewritesNull(f *finding) bool {
 	if f.got.code != f.want.code || f.last().counted && f.got.affected > f.want.affected {
 		return false
 	}
-	if more := f.want.affected - f.got.affected; f.says("ON DUPLICATE KEY UPDATE") && more >= 1 && more <= 3 && (f.difference == "affected rows" || f.earlier(`AFTER UPDATE ON`)) {
+	if more := f.want.affected - f.got.affected; f.says("ON DUPLICATE KEY UPDATE") && more >= 1 && more <= 3 && f.difference == "affected rows" {
 		return true
 	}
 	for i, query := range stateQueries(f.last()) {
@@ -220,7 +191,7 @@ func rewritesNull(f *finding) bool {
 			alike := func(other string) bool {
 				return slices.EqualFunc(strings.Split(row, "|"), strings.Split(other, "|"), func(a, b string) bool { return a == b || timestamp.MatchString(b) })
 			}
-			old := slices.ContainsFunc(f.before[query].text, alike) || f.got.affected < f.want.affected && f.says("ON DUPLICATE") // the old row may also come from the statement itself
+			old := slices.ContainsFunc(f.before[query].text, alike)
 			if !strings.Contains(row, "NULL|") || !old || !slices.ContainsFunc(want, alike) {
 				return false
 			}

@@ -197,7 +197,8 @@ func (g *generator) handlers(outer *program, mustContinue bool) (all []*node) {
 		if mustContinue {
 			kind = "CONTINUE"
 		}
-		if !used[condition] && (p.isolated || condition != "SQLWARNING" || !used["NOT FOUND"]) {
+		competes := condition == "SQLWARNING" && used["NOT FOUND"] || condition == "NOT FOUND" && used["SQLWARNING"] && g.nestedHandlers
+		if !used[condition] && (p.isolated || !competes) {
 			if used[condition] = true; g.chance(30) && (condition == "1062" || strings.HasPrefix(condition, "SQLSTATE")) {
 				name := fmt.Sprint("named", len(all))
 				all, condition = slices.Insert(all, 0, seq("DECLARE ", name, " CONDITION FOR ", condition, "; ")), name
@@ -268,11 +269,14 @@ func (g *generator) assignment(p *program) *node {
 	}
 	v := pick(g, p.assignable...)
 	e := g.expression(g.programScope(p), v.class, 2)
+	if v.class == word {
+		e = seq("LEFT(", e, ", 30)")
+	}
 	switch {
 	case v.qualifier != "" && g.strict: // 5.5.9 lets a trigger truncate a value despite strict mode
 		e = seq("COALESCE(", assignee(v), ", ", v.harmless(), ")")
-	case v.class == word:
-		e = seq("LEFT(", e, ", 30)")
+	case v.qualifier != "" && v.notNull && g.watchful: // panda would defer a NULL as 5.7 does, and choose handlers as 5.5.9 does
+		e = g.replaceNull(e, v.column)
 	case v.class == integer && v.qualifier == "" && g.chance(40):
 		e = seq("COALESCE(", v.name, ", 0) + ", e, " % 10 * 1.0")
 	}
@@ -300,8 +304,18 @@ func (g *generator) selectInto(p *program) *node {
 	if !p.pure && g.chance(15) { // the query may return too many rows, and then fails after storing the first
 		want.single, want.ordered, want.unlimited = false, true, true
 	}
-	return g.query(s, want).node
+	if g.chance(8) { // without a table, each item sees the earlier assignments
+		return seq(g.selectionWithoutTable(s, shape{classes: want.classes, depth: 1, plain: true}).node, want.into)
+	}
+	n := g.query(s, want).node
+	if m := sortedInto.FindStringSubmatch(n.String()); m != nil && slices.ContainsFunc(list[:len(list)-1], func(v *column) bool { return strings.Contains(m[1], v.name) }) {
+		return nil // the plan decides whether an item sees the new value of an earlier variable
+	}
+	return n
 }
+
+// sortedInto matches a SELECT … INTO that groups or sorts, and captures its items after the first.
+var sortedInto = regexp.MustCompile(`, (.*) INTO .* (GROUP|ORDER) BY `)
 
 func (g *generator) compound(p *program, depth int) *node {
 	s := g.programScope(p)

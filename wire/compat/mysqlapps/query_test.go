@@ -73,6 +73,10 @@ type from struct {
 	rows       int
 }
 
+func (f *from) isView(alias string) bool {
+	return slices.ContainsFunc(f.sources, func(s *source) bool { return s.alias == alias && strings.HasPrefix(s.name, "v") })
+}
+
 // affords reports whether a subquery in a scope is likely to stay within the limit of work.
 func (g *generator) affords(s *scope) bool {
 	return s.loops*smallRows <= g.workMax && g.work < 2*g.workMax && g.readable(g.workMax/s.loops) != nil
@@ -309,6 +313,7 @@ type selection struct {
 	distinct bool
 	explicit bool // it has GROUP BY
 	rollup   bool
+	keys     []reference // the plain columns of GROUP BY
 }
 
 func (g *generator) selection(outer *scope, want shape) query {
@@ -374,7 +379,7 @@ func (g *generator) groupBy(s *selection) *node {
 		if r.class == document || slices.Contains(s.scope.references, r) {
 			continue
 		}
-		computedInView := r.sql == "" && slices.ContainsFunc(s.from.sources, func(f *source) bool { return f.alias == r.qualifier && f.name != "" })
+		computedInView := r.sql == "" && s.from.isView(r.qualifier)
 		s.rollup = s.rollup && !r.constant && !computedInView // MySQL forgets to set such a key to NULL
 		if slices.ContainsFunc(s.scope.references, func(k reference) bool { return k.qualifier == r.qualifier && k.selected() == r.selected() }) {
 			s.rollup = false // MySQL confuses two names of one column
@@ -384,7 +389,7 @@ func (g *generator) groupBy(s *selection) *node {
 			g.stored = true // its copies must have the same text
 			key := g.builtin(rows, g.someClass(rows, true), 1)
 			g.context = saved
-			if key != nil && mentionsColumn(key) && !strings.Contains(key.String(), "JSON") { // 5.7 groups its NULL with another value
+			if key != nil && g.mayGroupBy(s, key) {
 				alias := g.addItem(s, key, false)
 				s.tags[len(s.tags)-1], s.items[len(s.items)-1] = nil, seq(s.items[len(s.items)-1].String()) // the shrinker must leave it alone
 				if !s.rollup && g.chance(35) {                                                              // under ROLLUP, MySQL does not always recognize the copy
@@ -395,6 +400,7 @@ func (g *generator) groupBy(s *selection) *node {
 			}
 		}
 		key := g.name(rows, r, true)
+		s.keys = append(s.keys, r)
 		keys = append(keys, seq(key.text, pick(g, "", "", "", "", "", " DESC")))
 		if r.class.exact() && !r.bits {
 			s.scope.references = append(s.scope.references, r)
@@ -411,6 +417,16 @@ func (g *generator) groupBy(s *selection) *node {
 		return seq(" GROUP BY ", commas(keys), opt(" WITH ROLLUP"))
 	}
 	return seq(" GROUP BY ", commas(keys))
+}
+
+// mayGroupBy reports whether MySQL can group by an expression.
+func (g *generator) mayGroupBy(s *selection, key *node) bool {
+	text := key.String()
+	readsView := slices.ContainsFunc(s.from.sources, func(f *source) bool { return s.from.isView(f.alias) && strings.Contains(text, f.alias+".") })
+	if g.fullGroupBy && (readsView || strings.Contains(text, "INTERVAL(") || strings.Contains(text, "(SELECT ")) {
+		return false // MySQL would not recognize the key in the select list
+	}
+	return mentionsColumn(key) && !strings.Contains(text, "JSON") // 5.7 groups its NULL with another value
 }
 
 func hasSealed(n *node) (found bool) {
@@ -507,7 +523,7 @@ func (g *generator) item(s *selection, c class, depth int) *node {
 func (g *generator) ownItem(s *selection, c class, depth int) *node {
 	mergeable := g.inView && s.scope == s.rowScope // on the inner side of a join, MySQL does not set its constants to NULL
 	if !s.want.unlimited && !mergeable || s.from.node == nil {
-		return g.expression(s.scope, c, depth)
+		return g.expression(s.scope.withoutAliases(), c, depth) // MySQL does not always resolve them in a select list
 	}
 	own := *s.scope
 	own.outer = nil
@@ -540,17 +556,43 @@ func (g *generator) rollupItem(s *selection, c class) *node {
 	return g.constant(c)
 }
 
+// isHiddenFromHaving reports whether MySQL may fail to resolve a key of GROUP BY in HAVING. That happens to a view's
+// computed column that is not selected, and to two keys of the same name in a nested query or over a view.
+func (s *selection) isHiddenFromHaving(key reference) bool {
+	selected := slices.ContainsFunc(s.items, func(item *node) bool { return item.String() == key.qualifier+"."+key.name })
+	inView := s.from.isView(key.qualifier)
+	return inView && key.sql == "" && !selected ||
+		slices.ContainsFunc(s.keys, func(r reference) bool {
+			return r != key && r.name == key.name && (!s.want.top || inView || s.from.isView(r.qualifier))
+		})
+}
+
+// isOuterColumn reports whether a select item is a plain column of an enclosing query. MySQL may fail to resolve the
+// alias of such an item.
+func (s *selection) isOuterColumn(item *node) bool {
+	e := item.children[0]
+	qualifier, _, qualified := strings.Cut(e.text, ".")
+	return e.column != nil && qualified && !slices.ContainsFunc(s.from.sources, func(f *source) bool { return f.alias == qualifier })
+}
+
 func (g *generator) having(s *selection) *node {
-	if s.scope == s.rowScope && (g.inView || !g.chance(4)) || !g.often("having", 30) && s.scope != s.rowScope || s.rollup {
+	// Under ONLY_FULL_GROUP_BY, HAVING without groups is an error. MySQL skips some nested queries without checking them.
+	if s.scope == s.rowScope && (g.inView || g.fullGroupBy && !s.want.top || !g.chance(4)) || !g.often("having", 30) && s.scope != s.rowScope || s.rollup {
 		return nil
 	}
-	h := &scope{references: slices.Clone(s.scope.references), outer: s.scope.outer, grouped: s.scope.grouped, loops: s.scope.loops, qualify: true}
+	h := &scope{references: slices.DeleteFunc(slices.Clone(s.scope.references), s.isHiddenFromHaving), outer: s.scope.outer, grouped: s.scope.grouped, loops: s.scope.loops, qualify: true}
 	if s.scope == s.rowScope {
 		h.references = nil
 	}
 	for i, c := range s.columns {
+		ambiguous := slices.ContainsFunc(s.keys, func(r reference) bool {
+			return r.name == c.name && s.items[i].children[0].text != r.qualifier+"."+r.name
+		})
+		if s.isOuterColumn(s.items[i]) || ambiguous && g.inView { // 5.5.9 cannot read such a view, and 5.7 warns each time
+			continue
+		}
 		alias := *c
-		alias.sql = ""                        // no column of a table
+		alias.alias, alias.sql = true, ""     // no column of a table
 		hides := s.rowScope.count(c.name) > 0 // in a subquery the name means the column, which MySQL reads from the wrong row unless it is selected
 		alias.aggregated = s.scope != s.rowScope && (hides || hasSealed(s.items[i])) || hides && len(s.items[i].children) > 1
 		h.references = append(h.references, reference{"", &alias})
@@ -590,7 +632,7 @@ func (g *generator) orderBy(s *selection) {
 				}
 			}
 		}
-	case g.chance(12) && exact:
+	case exact && (g.chance(12) || slices.ContainsFunc(s.items, s.isOuterColumn)):
 		for _, i := range g.Perm(len(s.columns)) {
 			keys, s.items[i].tag = append(keys, seq(i+1, g.direction())), nil
 		}

@@ -56,6 +56,13 @@ func (g *generator) triggered() (all tableSet) {
 	return all
 }
 
+// triggersLeaveInnoDB reports whether the trigger of an InnoDB table may write to a table of another engine.
+func (g *generator) triggersLeaveInnoDB() bool {
+	return slices.ContainsFunc(g.tables, func(t *table) bool {
+		return t.engine == "InnoDB" && slices.ContainsFunc(g.tables, func(other *table) bool { return other.engine != "InnoDB" && t.triggers&other.bit != 0 })
+	})
+}
+
 func (g *generator) allTables() tableSet { return 1<<len(g.tables) - 1 }
 
 func (g *generator) newColumn(t *table) *column {

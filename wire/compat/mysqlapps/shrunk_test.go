@@ -45,6 +45,8 @@ func (b *bench) explainShrunk(f *finding) string {
 		return routineKeepsState
 	case f.got.code == 0 && f.isRepeatedBy(b.newest, inNewestSyntax(f.script)):
 		return laterCorrected
+	case len(f.script) <= shrunkStatementsMax && f.hasTwoCauses():
+		return twoCauses
 	case f.witness != nil && f.last().readOnly && !f.last().anyError && f.want.code > 0 && f.testimony.code > 0 && f.want.code != f.testimony.code:
 		return refusalsDiffer
 	}
@@ -65,26 +67,11 @@ var mixOfCollations = []int{1267, 1270, 1271}
 
 // shrunkRules recognize a difference by the text of its script. They would match too much in a whole application.
 var shrunkRules = []rule{
-	{"MySQL counts an upsert in which NULL replaces NULL, and fires the AFTER UPDATE trigger for it", func(f *finding) bool {
-		return f.mentions(`ON DUPLICATE KEY UPDATE`) && f.earlier(`NULL[,)]`) &&
-			(f.mentions(`ON DUPLICATE [^;]*; SET @i = ROW_COUNT`) && f.stateDiffersOnlyIn(func(got, want string) bool { return got == "0" && want == "1" }) ||
-				f.says(`ON DUPLICATE`) && f.earlier(`AFTER UPDATE ON`) && f.got.code == 0 && f.got.affected == 0 && f.upsertChangesNothing())
-	}},
 	{"in a trigger of MySQL, NOT IN remembers a NULL from an earlier row", func(f *finding) bool {
 		return f.earlier(`^CREATE TRIGGER .*((NEW|OLD)\.\w+ NOT IN \(SELECT|NOT IN \([^()]*(NEW|OLD)\.)`) && f.agreesAfter(`, NULL([,)])`, `, 0$1`)
 	}},
-	{"in a nested query's HAVING, MySQL cannot resolve a GROUP BY key that is a view's computed column", func(f *finding) bool {
-		return (f.got.code == 0 || f.got.code == 1369) && f.refusedWith(1054, `'a\d+\.\w+' in 'having clause'`) && f.says(`\(SELECT .* v\d+ .*GROUP BY [^()]*\.`+f.refusedName()+`\b`)
-	}},
-	{"under ONLY_FULL_GROUP_BY, MySQL does not recognize a key with INTERVAL() or a subquery, even in EXPLAIN", func(f *finding) bool {
-		return f.got.code == 0 && f.refusedWith(1055, ``) &&
-			f.mentions(`GROUP BY .*INTERVAL\([\w.]*`+f.refusedName()+`|`+f.refusedName()+` \S+ \(SELECT \d\)\) AS .* GROUP BY `)
-	}},
 	{"MySQL negates ALL wrongly under two NOTs", func(f *finding) bool {
 		return f.mentions(`NOT \(+NOT \([^()]* ALL \(`) && f.originalAgreesAfter(`NOT (\(+)NOT `, `$1`)
-	}},
-	{"MySQL compares a TIME with '12:30' as a string if the IN list also has a column", func(f *finding) bool {
-		return f.mentions(`IN \([^()]*'12:30'`) && f.originalAgreesAfter(`'12:30'`, `'12:30:00'`)
 	}},
 	{"MySQL leaves the values as they are when ALTER gives a DOUBLE a precision; panda converts them", func(f *finding) bool {
 		return f.says(`^ALTER .* MODIFY c DOUBLE\(`) && f.earlier(`(?i)\bc double[ ,)]`) && f.want.code == 0 && f.want.affected == 0 &&
@@ -93,18 +80,10 @@ var shrunkRules = []rule{
 	{"ANY compares a UNION of FLOAT(m,d) and DOUBLE exactly in panda, and by each part's decimals in MySQL", func(f *finding) bool {
 		return f.says(`= ANY \(SELECT .* UNION `) && f.earlier(`(?i)float\(7,2\)`) && f.agreesAfter(`(?i)float\(7,2\)`, `DOUBLE(7,2)`)
 	}},
-	{"a trigger has a handler and assigns NULL to a NOT NULL column: panda continues as 5.7 does, with the handlers of 5.5.9", func(f *finding) bool {
-		return f.got.code == 0 && f.refusedWith(1048, ``) && f.earlier(`^CREATE TRIGGER \w+ BEFORE .*HANDLER FOR`) &&
-			f.earlier(`SET NEW\.`+f.refusedName()+` = .*NEW\.`+f.refusedName()+` = `)
-	}},
 	{"MySQL leaves a cursor open if an EXIT handler ends its block", func(f *finding) bool {
 		return f.refusedWith(1325, ``) && f.earlier(`EXIT HANDLER .* CURSOR FOR `)
 	}},
 	{"trailing zeros differ in a conditional expression whose DECIMAL branches differ in scale", differsInTrailingZeros},
-	{"5.5.9 reserves more ids for a multi-row INSERT that calls a function; panda follows 5.7", func(f *finding) bool {
-		return f.witness != nil && f.got.insertID < f.want.insertID && f.got.insertID == f.testimony.insertID && f.earlier(`^(INSERT|REPLACE) .*\bf\d+\(`) &&
-			sameState(f.got.withoutVariables(), f.testimony.withoutVariables())
-	}},
 	{"5.7 lets an UPDATE join a view whose subquery reads the target; panda refuses that, like 5.5.9", func(f *finding) bool {
 		return f.reference.name == "5.7" && f.got.code == 1443 && f.earlier(`^CREATE .*VIEW .*\(SELECT `)
 	}},
@@ -120,20 +99,11 @@ var shrunkRules = []rule{
 	{"under ONLY_FULL_GROUP_BY, 5.5.9 refuses the MIN or MAX that it makes of ANY or ALL", func(f *finding) bool {
 		return f.refusedWith(1140, ``) && f.mentions(`[<>]=? (ANY|ALL) \(SELECT`)
 	}},
-	{"MySQL skips a function whose result it does not need; the function's query violates ONLY_FULL_GROUP_BY", func(f *finding) bool {
-		return f.got.code == 1463 && f.want.code == 0 && f.mentions(`SELECT .*\bf\d+\(`) && f.earlier(`^CREATE FUNCTION .* HAVING `)
-	}},
 	{"in a strict write, 5.7 stores the 1 of a rewritten IN subquery in a DATETIME column", func(f *finding) bool {
 		return f.refusedWith(1292, `Incorrect datetime value: '1'`) && f.mentions(`IN \(SELECT .* UNION`)
 	}},
 	{"a row violates both a unique key and a foreign key, and a handler tells the two errors apart", func(f *finding) bool {
 		return f.earlier(`(HANDLER|CONDITION) FOR (1062|1048, 1452)`) && violatesTwoKeys(f.withoutHandlers())
-	}},
-	{"in SELECT … INTO with GROUP BY or ORDER BY, the plan decides whether an item sees the new value of an earlier variable", func(f *finding) bool {
-		return f.got.code == f.want.code && slices.ContainsFunc(f.script, func(s *statement) bool {
-			m := chainedInto.FindStringSubmatch(s.String())
-			return m != nil && slices.ContainsFunc(strings.Split(m[2], ", "), func(variable string) bool { return strings.Contains(m[1], variable) })
-		})
 	}},
 	{"a table's trigger hides the insert id of LAST_INSERT_ID(expression) in MySQL", func(f *finding) bool {
 		return f.difference == "insert id" && f.want.insertID == 0 && f.says(`LAST_INSERT_ID\(\w`) && f.earlier(`^CREATE TRIGGER`)
@@ -146,15 +116,6 @@ var shrunkRules = []rule{
 	}},
 	{"MySQL reports the id of a row that INSERT IGNORE has skipped for a CHECK OPTION", func(f *finding) bool {
 		return f.difference == "insert id" && f.says(`^INSERT IGNORE INTO v`) && f.agreesAfter(` WITH \w* ?CHECK OPTION`, ``)
-	}},
-	{"in a routine, MySQL fires the AFTER UPDATE trigger for an upsert in which NULL replaces NULL", func(f *finding) bool {
-		return f.earlier(`^CREATE .*ON DUPLICATE KEY UPDATE`) && f.earlier(`^INSERT .*NULL`) && f.earlier(`AFTER UPDATE ON`) &&
-			f.isAnswerOf(f.lastOutcome(f.reference, withoutAfterUpdate(f.script), false)) && f.agreesAfter(`, NULL([,)])`, `, 0$1`)
-	}},
-	{"panda prefers NOT FOUND to SQLWARNING as 5.5.9 does, and hides the handled warning from callers as 5.7 does", func(f *finding) bool {
-		unused := regexp.MustCompile(`DECLARE \w+ HANDLER FOR SQLWARNING BEGIN END; (DECLARE \w+ HANDLER FOR NOT FOUND)`)
-		return f.witness != nil && f.earlier(unused.String()) &&
-			f.isAnswerOf(f.lastOutcome(f.witness, rewriteTexts(f.script, func(text string) string { return unused.ReplaceAllString(text, "$1") }), false))
 	}},
 	{"MySQL copies a number between columns without checking its sign", func(f *finding) bool {
 		return f.got.code == 1264 && f.want.code == 0 && (f.says(`^ALTER .* UNSIGNED`) && f.earlier(`\(-0\.`) || f.says(`SET [\w.]+ = [a-z][\w.]+$`) && f.earlier(`(?i)unsigned`))
@@ -197,9 +158,6 @@ var shrunkRules = []rule{
 	}},
 }
 
-// chainedInto matches the items of a SELECT … INTO after the first, and its variables before the last.
-var chainedInto = regexp.MustCompile(`SELECT [^;]*?, ([^;]*) INTO ([\w, ]+), \w+ FROM [^;]* (GROUP|ORDER) BY `)
-
 // agreesAfter reports whether both servers agree, with panda's result code, once a pattern is replaced in the script.
 func (f *finding) agreesAfter(pattern, replacement string) bool {
 	r := regexp.MustCompile(pattern)
@@ -212,16 +170,6 @@ func (f *finding) agreesAfter(pattern, replacement string) bool {
 func (f *finding) originalAgreesAfter(pattern, replacement string) bool {
 	r := regexp.MustCompile(pattern)
 	return f.isAnswerOf(f.lastOutcome(f.reference, rewriteTexts(f.script, func(text string) string { return r.ReplaceAllString(text, replacement) }), false))
-}
-
-func withoutAfterUpdate(script []*statement) []*statement {
-	return slices.DeleteFunc(slices.Clone(script), func(s *statement) bool { return strings.Contains(s.String(), "AFTER UPDATE ON") })
-}
-
-// upsertChangesNothing reports whether the original leaves the same data as panda if it has no AFTER UPDATE trigger.
-func (f *finding) upsertChangesNothing() bool {
-	want := f.lastOutcome(f.reference, withoutAfterUpdate(f.script), false)
-	return want.code == 0 && sameState(f.got, want)
 }
 
 var trailingZeros = regexp.MustCompile(`\.0*$|(\.\d*[1-9])0*$`)

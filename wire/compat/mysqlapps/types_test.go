@@ -3,6 +3,7 @@ package mysqlapps
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 )
@@ -115,6 +116,7 @@ type column struct {
 	stamped    bool    // ON UPDATE CURRENT_TIMESTAMP
 	counter    bool    // the variable of a loop, which is small and not NULL
 	aggregated bool    // an alias in HAVING that MySQL hides from subqueries
+	alias      bool    // the name of a select item, as HAVING sees it
 	parent     *table  // of its foreign key
 	origin     *column // the table's column that a write changes; nil if it is computed
 	copies     *column // the column that a query selects under this name, or nil
@@ -160,6 +162,8 @@ var sloppyValues = map[class][]string{
 	year:     {"20", "'99'", "1800", "0"},
 }
 
+var trailingText = regexp.MustCompile(`[, ]|\..*\.`)
+
 // harmless returns a literal that fits the column.
 func (c *column) harmless() string {
 	if c.values != nil {
@@ -174,7 +178,10 @@ func (g *generator) storedValue(c *column) string {
 		return "NULL"
 	}
 	if sloppy := sloppyValues[c.class]; sloppy != nil && c.idsMax == 0 && c.values == nil && !g.later && g.chance(2) {
-		return pick(g, sloppy...)
+		// Where strict mode only warns, MySQL keeps the previous row's DECIMAL in place of a number with trailing text.
+		if v := pick(g, sloppy...); c.class != decimal || !g.strict || g.otherEngine == "InnoDB" || !trailingText.MatchString(v) {
+			return v
+		}
 	}
 	v := g.valueOf(c)
 	if c.class <= decimal && !c.bits && g.chance(8) {

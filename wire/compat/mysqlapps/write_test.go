@@ -140,12 +140,16 @@ func (g *generator) onDuplicate(target *relation, inserted []*column, selected [
 	saved := g.context
 	defer func() { g.context = saved }()
 	g.workMax = 0 // VALUES() means nothing in a subquery
+	// MySQL may treat a row as changed if NULL replaces NULL. A rule explains the count, but not its consequences.
+	g.assignsNoNull = g.stored || target.table.triggers != 0 || slices.ContainsFunc(target.table.columns, func(c *column) bool { return c.stamped })
 	assignments, _ := g.assignments(s, target, target.name+".", func(c *column) bool { return !c.keyed || !c.auto && g.chance(20) })
 	if id := target.columns[0]; id.auto && selected == nil && g.chance(20) {
 		assignments = seq(assignments, opt(", ", target.name, ".", id.name, " = LAST_INSERT_ID(", target.name, ".", id.name, ")"))
 	}
 	return opt(" ON DUPLICATE KEY UPDATE ", assignments)
 }
+
+var storedFunction = regexp.MustCompile(`\bf\d+\(`)
 
 func (g *generator) insertValues(s *statement, target *relation) {
 	verb, upsert := g.insertVerb(target)
@@ -161,9 +165,12 @@ func (g *generator) insertValues(s *statement, target *relation) {
 			values = append(values, tagged(c.origin, g.newValue(g.outermost(), c, computed)))
 		}
 		// If stored programs are involved, 5.5.9 reserves more ids for a multi-row INSERT than 5.7 does.
-		if rows = append(rows, opt("(", commas(values), ")")); g.singleRow || target.table.columns[0].auto && (g.stored || target.table.triggers != 0) {
+		row := opt("(", commas(values), ")")
+		if g.singleRow || target.table.columns[0].auto && (g.stored || target.table.triggers != 0 || storedFunction.MatchString(row.String())) {
+			rows = []*node{row}
 			break
 		}
+		rows = append(rows, row)
 	}
 	if len(columns) == len(target.columns) && !target.joinView && !g.stored && g.chance(50) {
 		list = nil
@@ -233,10 +240,14 @@ func (g *generator) assignments(s *scope, target *relation, qualifier string, al
 		if !ok {
 			break
 		}
-		columns, items = append(columns, c), append(items, opt(qualifier, c.name, " = ", g.assignedValue(s, c, qualifier)))
+		value := g.assignedValue(s, c, qualifier)
+		if g.assignsNoNull && !c.notNull {
+			value = g.replaceNull(value, c)
+		}
+		columns, items = append(columns, c), append(items, opt(qualifier, c.name, " = ", value))
 	}
 	if items == nil { // an assignment that changes nothing
-		c, _ := pickIf(g, target.columns, func(c *column) bool { return c.origin != nil })
+		c, _ := pickIf(g, target.columns, func(c *column) bool { return c.origin != nil && (c.notNull || !g.assignsNoNull) })
 		return seq(qualifier, c.name, " = ", qualifier, c.name), nil
 	}
 	return commas(items), columns
@@ -550,6 +561,9 @@ func (g *generator) loadData() {
 		var values, attributes []*node
 		for _, c := range columns {
 			v := g.storedValue(c)
+			if v == "NULL" && c.notNull && g.later { // after refusing it, 5.7 reports this NULL again in a later statement
+				v = g.valueOf(c)
+			}
 			if v == "NULL" || v == "''" || c.class == document { // MySQL reads an empty attribute as NULL, and fills a missing one from the row before
 				complete = false
 			} else {
