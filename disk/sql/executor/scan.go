@@ -189,7 +189,7 @@ func (sc *scanner) deliverFiltered(row *disk.Row, filter []eval.Expression, unlo
 	}
 	switch {
 	case len(filter) > 0 && !sc.matches(filter):
-		if more = ctx.Err == nil; unlocker != nil {
+		if more = ctx.Err == nil; unlocker != nil && !sc.op.KeepsLock {
 			unlocker.UnlockRow()
 		}
 	case row.SemiConsistent:

@@ -42,6 +42,9 @@ type Scan struct {
 	Const      bool // it finds at most one row, before any other table is read
 	Sole       bool // its rows are not joined, so an UPDATE may use semi-consistent reads
 	StopsEarly bool // a LIMIT may end it
+	// KeepsLock keeps the row of a const table locked even if Filter rejects it, as MySQL does at every isolation level.
+	// An application may act on the empty result of `WHERE id = 1 AND paid FOR UPDATE`.
+	KeepsLock bool
 	// Extreme is the argument of a MIN or MAX. The scan is ordered by this column, and ends after the first row in
 	// which the column is not NULL.
 	Extreme *eval.Column

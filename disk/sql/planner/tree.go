@@ -98,8 +98,9 @@ func guard(op Operator, conditions []eval.Expression, top bool) Operator {
 // A treeBuilder turns a joinPlan into operators. Each condition goes to the first operator at which its tables have
 // been read.
 type treeBuilder struct {
-	s        *Select
-	repeated bool // the tree runs many times in one statement
+	s           *Select
+	repeated    bool     // the tree runs many times in one statement
+	constTables TableSet // the tables so far that have one row, whatever the rows of other tables and outer queries
 }
 
 // outsideConditions splits conditions into those that read none of the nest's tables, and the rest.
@@ -179,6 +180,12 @@ func (b *treeBuilder) build(j *joinPlan, n *joinNest, available TableSet) Operat
 	return guard(op, outside, top)
 }
 
+// dependsOnlyOnConstTables reports whether only const tables precede an access path and supply its key.
+func (b *treeBuilder) dependsOnlyOnConstTables(a *AccessPath, available TableSet) bool {
+	return a.dependencies().SubsetOf(b.constTables) &&
+		!slices.ContainsFunc(b.s.Tables, func(t *Table) bool { return available.Has(t.Number) && !b.constTables.Has(t.Number) })
+}
+
 // buildTable returns the operator that finds the rows of a step's table for the current outer rows.
 func (b *treeBuilder) buildTable(j *joinPlan, at int, now []*predicate, available TableSet, top bool) Operator {
 	step := &j.steps[at]
@@ -191,6 +198,10 @@ func (b *treeBuilder) buildTable(j *joinPlan, at int, now []*predicate, availabl
 	}
 	scan := newScan(step.relation, step.access, available, now, step.fanout)
 	scan.Const, scan.Sole = top && at < j.constSteps() && !b.repeated, len(b.s.Tables) == 1
+	if at < j.constCount && b.dependsOnlyOnConstTables(step.access, available) {
+		b.constTables = b.constTables.Union(step.tables)
+		scan.KeepsLock = !b.s.modifies || !scan.Sole // a single-table UPDATE or DELETE has no const table in MySQL
+	}
 	scan.StopsEarly, scan.Loose = b.repeated || b.s.join.stopsEarly, step.loose
 	return scan
 }

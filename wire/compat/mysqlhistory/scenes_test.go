@@ -160,6 +160,39 @@ func TestScenes(t *testing.T) {
 	}
 }
 
+// At READ COMMITTED, a row that a constant unique key finds stays locked even if it does not match.
+func TestLocksOfRejectedRows(t *testing.T) {
+	t.Parallel()
+	stages := startPair(t)
+	for _, statement := range []string{
+		"select * from t where id=10 and v=0 for update",
+		"select * from t where id=10 and v=0 lock in share mode",
+		"select * from u join t on t.id=u.n*10 where u.id=1 and v=0 for update",
+		"select * from u left join t on t.id=u.n*10 and v=0 where u.id=1 for update",
+		"select max(id) from t where id=10 and v=0 for update",
+		"delete t from t straight_join u where t.id=10 and v=0",
+		"update u straight_join t set n=2 where t.id=10 and v=0",
+		"update u join t set n=2 where t.id=10 and v=0",
+		"do exists (select * from t where id=10 and v=0)",
+		"delete from u where not exists (select * from t where id=10 and v=0)",
+		"delete from u where not exists (select * from t where id=10 and v=n)",
+		"delete from u where n in (select k from t where id=10 and v=0)",
+		"delete from u where (n*10 in (select id from t where v=0)) or n=7",
+		"create procedure g(x int) select * from t where id=x and v=0 for update; A begin; A call g(10)",
+		"create trigger g before insert on u for each row set @x=exists (select * from t where id=new.n and v=0); A begin; A insert into u values (2, 10)",
+
+		// These release the lock.
+		"select * from u left join t on t.id=10 and v=0 for update",
+		"insert into u values (2, 2); A select * from u straight_join t force index (primary) on t.id=u.n*10 where v=0 for update",
+		"insert into u values (2, 2); A delete from u where exists (select * from t where t.id=n*10 and v=0)",
+		"select * from t where id in (10, 15) and v=0 for update",
+		"update t set v=1 where id=10 and v=0",
+		"delete from t where id=10 and v=0",
+	} {
+		compareScene(t, stages, statement, "read committed", "A "+statement+"; B update t set v=0 where id=10")
+	}
+}
+
 func compareScene(t *testing.T, stages pair, name, level, steps string) {
 	var outcomes [2]string
 	var raced [2]bool
