@@ -83,7 +83,7 @@ func (c *comparison) judge(steps schedule) (verdict, *play) {
 		if excuse == same {
 			excuse = p.openOutcome(c.stages[0], s)
 		}
-		if want, have = p.add(c.stages, s); !want.equals(have) || excuse != same && c.stages[0].busyCount() == 0 {
+		if want, have = p.add(c.stages, s); !want.equals(have) || c.refusedMidway(p) || excuse != same && c.stages[0].busyCount() == 0 {
 			break
 		}
 	}
@@ -93,6 +93,8 @@ func (c *comparison) judge(steps schedule) (verdict, *play) {
 	v := same
 	if !want.equals(have) {
 		v = c.judgeDifference(p, want, have)
+	} else if c.refusedMidway(p) {
+		v = onlyRefused
 	} else if c.finish(p); p.killed {
 		v = stuck
 	} else if !slices.Equal(p.tables[0], p.tables[1]) {
@@ -105,6 +107,25 @@ func (c *comparison) judge(steps schedule) (verdict, *play) {
 		v = excuse
 	}
 	return v, p
+}
+
+// refusedMidway reports whether the last step has ended a non-atomic statement with tableInUse only on MySQL. Panda
+// continues such a statement, so it may leave more changes even if it fails later.
+func (c *comparison) refusedMidway(p *play) bool {
+	last := len(p.steps) - 1
+	for session, want := range p.outcomes[0][last] {
+		if want != tableInUse || p.outcomes[1][last][session] == tableInUse {
+			continue
+		}
+		begun := last
+		for p.steps[begun].session != session {
+			begun--
+		}
+		if strings.HasPrefix(p.steps[begun].text, "call") || c.schema.hasTableLocks() {
+			return true
+		}
+	}
+	return false
 }
 
 // sessionSettings returns steps that give each session its current isolation level, autocommit and open transaction.
