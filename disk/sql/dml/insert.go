@@ -364,7 +364,7 @@ func (i *Insert) insertBuffered(query *planner.Query) error {
 // them through a temporary table, so a MySQL slave stores a quotient with its displayed scale.
 func (i *Insert) roundedItems(query *planner.Query) (items []int) {
 	for item, c := range query.Columns {
-		if i.readsTarget && len(query.Selects) == 1 && c.Type.Class() == values.ClassDecimal && query.Selects[0].BuffersItem(item) {
+		if i.readsTarget && c.Type.Class() == values.ClassDecimal && query.BuffersItem(item) {
 			items = append(items, item)
 		}
 	}

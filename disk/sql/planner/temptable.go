@@ -231,10 +231,19 @@ func (s *Select) AlwaysSingleRow() bool {
 	return s.join != nil && !slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.Materialized == nil && !t.Access.UniqueLookup || !t.isConst() })
 }
 
-// BuffersItem reports whether MySQL 5.5 stores a select item in the temporary table that buffers an ungrouped result.
-// It needs no such table if all tables are const tables.
-func (s *Select) BuffersItem(i int) bool {
-	return s.join != nil && !s.Grouped && !eval.IsConstant(s.Items[i].Expr) && !s.allTablesConst()
+// BuffersItem reports whether MySQL 5.5 stores a select item in the temporary table that buffers a result, whatever its
+// plan. It needs no such table if all tables are const tables. It computes an expression over aggregates after reading
+// that table, and in some plans also an average or an expression under ROLLUP.
+func (q *Query) BuffersItem(i int) bool {
+	s := q.Selects[0]
+	e := s.Items[i].Expr
+	if len(q.Selects) > 1 || s.join == nil || eval.IsInvariant(e) || s.allTablesConst() || s.join.constCount == len(s.join.steps) {
+		return false
+	}
+	if q.aggregate(i) != nil {
+		return !q.IsMean(i)
+	}
+	return !s.Rollup && !hasAggregate(e)
 }
 
 // allTablesConst reports whether all tables are const tables.
