@@ -67,6 +67,11 @@ func (flagSetKind) merge(old, s setting) setting {
 }
 
 func (k flagSetKind) check(r *sysVar, v *values.Value) (setting, bool, error) {
+	return k.checkWithDefaults(r, v, 1<<len(k)-1) // all flags are on by default
+}
+
+// checkWithDefaults is like check, but takes the flags that the word "default" turns on.
+func (k flagSetKind) checkWithDefaults(r *sysVar, v *values.Value, defaults uint64) (setting, bool, error) {
 	every := uint64(1)<<len(k) - 1
 	if v.Kind != values.String {
 		bits, err := parseSet(r, v, k)
@@ -88,7 +93,9 @@ func (k flagSetKind) check(r *sysVar, v *values.Value) (setting, bool, error) {
 			return setting{}, false, wrongValue(r, item)
 		}
 		switch strings.ToLower(state) {
-		case "on", "default": // all flags are on by default
+		case "default":
+			on, off = on|1<<i&defaults, off|1<<i&^defaults
+		case "on":
 			on |= 1 << i
 		case "off":
 			off |= 1 << i
@@ -97,7 +104,8 @@ func (k flagSetKind) check(r *sysVar, v *values.Value) (setting, bool, error) {
 		}
 	}
 	if all {
-		on = every &^ off
+		on |= defaults &^ off
+		off = every &^ on
 	}
 	return setting{number: on | off<<offFlagsShift}, false, nil
 }

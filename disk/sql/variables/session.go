@@ -135,7 +135,7 @@ func (s *Session) check(i index, isGlobal bool, v *values.Value) (value setting,
 	r := &sysVars[i]
 	switch {
 	case v != nil:
-		value, cut, err := r.kind.check(r, v)
+		value, cut, err := s.checkKind(i, isGlobal, v)
 		if limit, ok := s.global.maxima[aliasTargets[i]]; ok && value.number > limit {
 			value.number, cut = limit, true
 		}
@@ -170,7 +170,16 @@ func (s *Session) check(i index, isGlobal bool, v *values.Value) (value setting,
 	case s.schemaCollation != 0 && (r.name == "character_set_database" || r.name == "collation_database"):
 		return setting{number: uint64(s.schemaCollation)}, nil, nil
 	}
-	return s.global.get(i), nil, nil
+	return replacing(i, s.global.get(i)), nil, nil
+}
+
+// checkKind validates a value by the variable's kind. In a session's list of flags, "default" means the global value.
+func (s *Session) checkKind(i index, isGlobal bool, v *values.Value) (value setting, cut bool, err error) {
+	r := &sysVars[i]
+	if k, ok := r.kind.(flagSetKind); ok && !isGlobal {
+		return k.checkWithDefaults(r, v, s.global.get(i).number)
+	}
+	return r.kind.check(r, v)
 }
 
 // legacySearchDepth is the optimizer_search_depth that selects the search of MySQL 5.0.

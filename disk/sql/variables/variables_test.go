@@ -149,6 +149,26 @@ func TestOptimizerSwitch(t *testing.T) {
 	}
 }
 
+func TestOptimizerSwitchDefaultsToTheGlobalValue(t *testing.T) {
+	s := NewGlobal(nil).NewSession(1)
+	if _, err := s.Set("optimizer_switch", ast.ScopeGlobal, literal("'index_merge=off'")); err != nil {
+		t.Fatal(err)
+	}
+	for value, want := range map[string]string{
+		"DEFAULT":                     "index_merge=off,index_merge_union=on",
+		"'default'":                   "index_merge=off,index_merge_union=on",
+		"'default,index_merge=on'":    "index_merge=on,index_merge_union=on",
+		"'index_merge=default'":       "index_merge=off,index_merge_union=off",
+		"'index_merge_union=default'": "index_merge=on,index_merge_union=on",
+	} {
+		assign(t, s, "optimizer_switch", "'index_merge=on,index_merge_union=off'")
+		assign(t, s, "optimizer_switch", value)
+		if got := shown(t, s, "optimizer_switch"); !strings.HasPrefix(got, want) {
+			t.Errorf("%s: %s", value, got)
+		}
+	}
+}
+
 func TestSessionsBeginWithGlobals(t *testing.T) {
 	var names []string
 	g := NewGlobal(func(name string) { names = append(names, name) })
