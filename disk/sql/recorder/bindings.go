@@ -38,14 +38,26 @@ type Bindings struct {
 
 // bind returns nil if the value's literal is equivalent to it. t is nil for a parameter.
 func (s *Statement) bind(name string, v *values.Value, t *values.Type) *Binding {
+	switch {
+	case !s.differsFromLiteral(v, t):
+		return nil
+	case t == nil:
+		return &Binding{Value: *v}
+	}
+	return &Binding{name, *v, *t}
+}
+
+// differsFromLiteral reports whether the statement may have another result once a literal has replaced a value. t is
+// nil for a parameter.
+func (s *Statement) differsFromLiteral(v *values.Value, t *values.Type) bool {
 	_, creates := s.Tree.(*ast.CreateTable) // the new columns take the types of their values
 	switch {
-	case t == nil && (creates || v.IsTemporal() || readsAsSigned(v)):
-		return &Binding{Value: *v}
-	case t != nil && (creates || v.IsNull() || readsAsSigned(v) || t.Column == disk.TypeBit || t.Column == disk.TypeString && t.Collation == collation.Binary || !hasLiteral(t)):
-		return &Binding{name, *v, *t}
+	case creates || readsAsSigned(v):
+		return true
+	case t == nil:
+		return v.IsTemporal()
 	}
-	return nil
+	return v.IsNull() || t.Column == disk.TypeBit || t.Column == disk.TypeString && t.Collation == collation.Binary || !hasLiteral(t)
 }
 
 // readsAsSigned reports whether a value's literal may be parsed as a signed integer although the value is not one.

@@ -127,12 +127,16 @@ var limitTokens = []lexer.Kind{lexer.Placeholder, ',', lexer.Offset, lexer.Integ
 // losesTypes reports whether a statement may have another result once literals have replaced its variables and
 // parameters.
 func losesTypes(s *Statement, of *summary) bool {
-	_, creates := s.Tree.(*ast.CreateTable) // the new columns take the types of their values
 	if s.Source == nil {
-		return creates && len(s.Parameters) > 0
+		for i := range s.Parameters {
+			if s.differsFromLiteral(&s.Parameters[i], nil) {
+				return bytes.IndexByte(s.Text, '?') >= 0 // otherwise they are the literals of a cached statement
+			}
+		}
+		return false
 	}
 	for column := range of.names {
-		if v, t := s.Locals.Lookup(column.Name); v != nil && (creates || !hasLiteral(t)) {
+		if v, t := s.Locals.Lookup(column.Name); v != nil && s.differsFromLiteral(v, t) {
 			return true
 		}
 	}

@@ -114,6 +114,32 @@ func TestMixedChoosesRows(t *testing.T) {
 	must(t, c, "SET binlog_format = STATEMENT; INSERT DELAYED INTO b VALUES (1, 4)") // InnoDB accepts DELAYED only in this format
 }
 
+// Slaves ignore bindings, so MIXED logs rows wherever STATEMENT needs them.
+func TestMixedLogsRowsInPlaceOfBindings(t *testing.T) {
+	const prepared = "PREPARE s FROM 'INSERT INTO t VALUES (?)'; EXECUTE s USING @v"
+	called := func(declaration, value string) string {
+		return "CREATE PROCEDURE p(x " + declaration + ") INSERT INTO t VALUES (x); CALL p(" + value + ")"
+	}
+	for statements, asRows := range map[string]bool{
+		strings.Repeat("INSERT INTO t VALUES (18446744073709551615); ", 4) + "DO 1": false,
+
+		called("INT", "1"):                          false,
+		called("INT", "NULL"):                       true,
+		called("INT UNSIGNED", "1"):                 true,
+		called("DECIMAL", "1"):                      true,
+		called("BIT(8)", "65"):                      true,
+		called("BINARY(2)", "'a'"):                  true,
+		"SET @v = 1; " + prepared:                   false,
+		"SET @v = CAST(1 AS UNSIGNED); " + prepared: true,
+	} {
+		c := connect(t, start(t, diotest.New()).Server, "test")
+		must(t, c, "CREATE TABLE t (v TEXT); SET binlog_format = MIXED; "+statements)
+		if events := sqltest.Run(c, "SHOW BINLOG EVENTS"); strings.Contains(events, "Write_rows") != asRows || strings.Contains(events, "panda_bindings") {
+			t.Errorf("%s:\n%s", statements, events)
+		}
+	}
+}
+
 // The output of mysqlbinlog keeps the temporary tables of its connections apart by pseudo_thread_id.
 func TestPseudoThreadID(t *testing.T) {
 	s := start(t, diotest.New())
