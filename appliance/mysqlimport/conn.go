@@ -28,6 +28,7 @@ const (
 	codeNoSuchTable         = 1146
 	codeLockWaitTimeout     = 1205
 	codeNeedsSuper          = 1227
+	codeReadOnlyServer      = 1290
 	codeUnsafeRoutine       = 1418
 	codeParameterCount      = 1582
 )

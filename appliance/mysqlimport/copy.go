@@ -74,12 +74,15 @@ func (j *copyJob) copyShare(s *share, writer *conn, pace *pacer) (sums []checksu
 // readBack compares the target's rows with those that the source sent. It finds any value that the target has adjusted.
 func (j *copyJob) readBack(s *share, writer *conn, sums []checksum) error {
 	for i, t := range s.tables {
+		if err := j.target.checkYears(writer, t); err != nil {
+			return fmt.Errorf("%s: %w", t, err)
+		}
 		sum, err := checksumTable(writer, t, func() { j.progress.Rows.Add(1) })
 		if err != nil {
 			return fmt.Errorf("%s: %w", t, err)
 		}
 		if sum != sums[i] {
-			return fmt.Errorf("%s: the copy on the target differs from the source (%s); the table may hold invalid characters, "+
+			return fmt.Errorf("%s: the copy on the target differs from the source (%s); the table may hold invalid characters or ENUM members that utf8 cannot represent, "+
 				"or a client may have written to the target", t, describeDifference(sums[i], sum))
 		}
 	}

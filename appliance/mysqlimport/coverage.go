@@ -33,17 +33,22 @@ func (im *importer) checkLogged(tables []*table) error {
 	return nil
 }
 
+// filter returns the slave's replicate-* options.
+func (s slaveStatus) filter() *applier.Filter {
+	return &applier.Filter{
+		DoSchemas: splitList(s["replicate_do_db"]), IgnoreSchemas: splitList(s["replicate_ignore_db"]),
+		DoTables: splitList(s["replicate_do_table"]), IgnoreTables: splitList(s["replicate_ignore_table"]),
+		WildDoTables: splitList(s["replicate_wild_do_table"]), WildIgnoreTables: splitList(s["replicate_wild_ignore_table"]),
+	}
+}
+
 // checkFilters compares the target's replicate-* options with the copy. The target shows them only after CHANGE MASTER.
 func (im *importer) checkFilters(ctx context.Context, copied []string) error {
 	s, err := im.target.slaveStatus()
 	if err != nil {
 		return err
 	}
-	filter := applier.Filter{
-		DoSchemas: splitList(s["replicate_do_db"]), IgnoreSchemas: splitList(s["replicate_ignore_db"]),
-		DoTables: splitList(s["replicate_do_table"]), IgnoreTables: splitList(s["replicate_ignore_table"]),
-		WildDoTables: splitList(s["replicate_wild_do_table"]), WildIgnoreTables: splitList(s["replicate_wild_ignore_table"]),
-	}
+	filter := s.filter()
 	source, err := dial(ctx, "source", &im.config.Source)
 	if err != nil {
 		return err

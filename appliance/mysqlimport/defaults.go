@@ -39,7 +39,7 @@ func (im *importer) readDefaults(sc *schema, t *table) error {
 			exact += " * 1e0"
 		case literal != "" && c.encoding() == asFullYear:
 			if im.source.isPanda { // its derived table would store DEFAULT() as a two-digit integer
-				stored = "(SELECT DEFAULT(c) UNION SELECT DEFAULT(c))"
+				stored = widenYear(stored)
 			}
 			exact = `CONCAT("'", ` + fullYear(exact) + `, "'")`
 		case (c.collation != "" || strings.Contains(c.sqlType, "binary(")) && c.encoding() == asBytes && (strings.Contains(literal, "?") || !isASCII(literal)):

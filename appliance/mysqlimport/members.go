@@ -3,6 +3,7 @@ package mysqlimport
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/wire/mysql/client"
@@ -11,10 +12,14 @@ import (
 // SHOW CREATE TABLE prints the members of an ENUM or SET in utf8, with a question mark for each character that utf8
 // lacks. Only a row reveals whether a member really has a question mark.
 
-// mayHideCharacters reports whether the printed members of an ENUM or SET may differ from the real ones.
+// mayHideCharacters reports whether a question mark in the members of an ENUM or SET may stand for another character.
 func (c column) mayHideCharacters() bool {
-	charset, _, _ := strings.Cut(c.collation, "_")
-	return strings.Contains(c.sqlType, "?") && (charset == "utf8mb4" || charset == "utf16" || charset == "utf32" || charset == "binary")
+	return strings.Contains(c.sqlType, "?") && !slices.Contains([]string{"utf8", "ucs2", "latin1"}, c.charset())
+}
+
+func (c column) charset() string {
+	name, _, _ := strings.Cut(c.collation, "_")
+	return name
 }
 
 func (c column) isSet() bool { return strings.HasPrefix(c.sqlType, "set(") }
@@ -31,9 +36,9 @@ func (im *importer) checkMembers(ctx context.Context, sc *schema, t *table) erro
 			found, err = im.countInAllMembers(ctx, t, c)
 		}
 		switch {
-		case hasCode(err, codeDatabaseDenied), hasCode(err, codeTableDenied):
-			sc.refuse(t.objectName, "a '?' in the members of column "+c.name+" may stand for a 4-byte character; "+
-				"grant CREATE TEMPORARY TABLES and INSERT to the source's account, so that the import can check")
+		case hasCode(err, codeDatabaseDenied), hasCode(err, codeTableDenied), hasCode(err, codeNeedsSuper), hasCode(err, codeReadOnlyServer):
+			sc.refuse(t.objectName, "a '?' in the members of column "+c.name+" may stand for another character; "+
+				"grant CREATE TEMPORARY TABLES, INSERT and SUPER to the source's account, so that the import can check")
 		case err != nil:
 			return fmt.Errorf("%s: checking the members of column %s: %w", t, c.name, err)
 		case found != printed:
@@ -45,12 +50,14 @@ func (im *importer) checkMembers(ctx context.Context, sc *schema, t *table) erro
 
 // countQuestionMarks counts the question marks in the distinct members that the table's rows use.
 func (c *conn) countQuestionMarks(quotedTable string, of column) (count int, err error) {
-	value := quoteName(of.name)
+	name := quoteName(of.name)
+	value, lossless := name, "TRUE"
 	if of.collation != "binary" {
-		value = "CONVERT(" + value + " USING utf8mb4)"
+		value = "CONVERT(" + name + " USING utf8mb4)"
+		lossless = fmt.Sprintf("HEX(CONVERT(%s USING %s)) = HEX(%s)", value, quoteName(of.charset()), name)
 	}
 	seen := map[string]bool{}
-	err = c.each([]byte("SELECT DISTINCT BINARY "+value+" FROM "+quotedTable), func(_ []client.Column, values [][]byte) error {
+	err = c.each([]byte("SELECT DISTINCT BINARY "+value+" FROM "+quotedTable+" WHERE "+lossless), func(_ []client.Column, values [][]byte) error {
 		members := []string{string(values[0])}
 		if of.isSet() {
 			members = strings.Split(members[0], ",")
@@ -72,8 +79,10 @@ func (im *importer) countInAllMembers(ctx context.Context, t *table, c column) (
 		return 0, err
 	}
 	defer source.close()
-	if err := source.exec("SET sql_log_bin = 0"); err != nil && !hasCode(err, codeNeedsSuper) {
-		return 0, err
+	if im.source.variables["log_bin"] == "ON" {
+		if err := source.exec("SET sql_log_bin = 0"); err != nil {
+			return 0, err
+		}
 	}
 	rows := make([]string, strings.Count(maskQuoted(c.sqlType), ",")+1)
 	for i := range rows {
@@ -88,9 +97,5 @@ func (im *importer) countInAllMembers(ctx context.Context, t *table, c column) (
 		"INSERT INTO " + probe + " VALUES " + strings.Join(rows, ", ")); err != nil {
 		return 0, err
 	}
-	count, err := source.countQuestionMarks(probe, c)
-	if err != nil {
-		return 0, err
-	}
-	return count, source.exec("DROP TEMPORARY TABLE " + probe) // if this is logged, it must precede the snapshot
+	return source.countQuestionMarks(probe, c)
 }

@@ -23,7 +23,7 @@ type RefusedError struct{ Refusals []Refusal }
 
 func (e *RefusedError) Error() string {
 	var b strings.Builder
-	b.WriteString("panda cannot store the following; change them on the source, or leave them out with --skip:")
+	b.WriteString("panda cannot import the following; correct each cause on the source, or leave them out with --skip:")
 	for _, r := range e.Refusals {
 		fmt.Fprintf(&b, "\n  %s: %s", r.Object, r.Reason)
 	}

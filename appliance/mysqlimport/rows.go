@@ -71,7 +71,7 @@ func (t *table) selectRows() (query []byte, encodings []encoding) {
 			list[i] = fullYear(list[i])
 		case asOrdinal:
 			list[i] = "CAST(" + list[i] + " AS UNSIGNED)"
-			if c.mayHideCharacters() { // equal definitions do not prove that the members are equal
+			if strings.Contains(c.sqlType, "?") || !isASCII(c.sqlType) { // equal definitions do not prove that the members are equal
 				labels = append(labels, quoteName(c.name))
 			}
 		}

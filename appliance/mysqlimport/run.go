@@ -259,7 +259,10 @@ func (im *importer) checkContent(ctx context.Context, earlier *state) (*schema, 
 		}
 	}
 	for _, t := range sc.tables {
-		if err := cmp.Or(im.readDefaults(sc, t), im.checkMembers(ctx, sc, t), im.source.checkYears(sc, t)); err != nil {
+		if err := im.source.checkYears(im.source.conn, t); err != nil {
+			return nil, fmt.Errorf("%s: %w", t, err)
+		}
+		if err := cmp.Or(im.readDefaults(sc, t), im.checkMembers(ctx, sc, t)); err != nil {
 			return nil, err
 		}
 	}

@@ -43,6 +43,13 @@ func (im *importer) compareBeforeSwitch(ctx context.Context, s *state, source *s
 	if setting == "" || im.config.NoVerify {
 		return nil
 	}
+	if err := im.confirmLock(); err != nil {
+		return err
+	}
+	s.inexactLogging = setting // the next run must compare too
+	if err := im.writeState(s); err != nil {
+		return err
+	}
 	limit := max(im.config.Pause, lockedComparisonMax)
 	if im.config.Pause > 0 {
 		var cancel context.CancelFunc
@@ -55,7 +62,7 @@ func (im *importer) compareBeforeSwitch(ctx context.Context, s *state, source *s
 	switch differences := slices.Sorted(slices.Values(v.comparison.Differences)); {
 	case len(differences) > 0:
 		return fmt.Errorf("%s: the source has used %s, and these tables differ:\n  %s\n"+
-			"Make the source log full rows and copy again with --overwrite, or accept the differences with --no-verify",
+			"Give the source binlog_format=ROW with full row images, and copy again with --overwrite. Or accept the differences with --no-verify",
 			noSwitchOver, setting, strings.Join(differences, "\n  "))
 	case err != nil && ctx.Err() != nil:
 		return fmt.Errorf("%s: comparing the tables blocked the writers for %s and did not finish; "+
@@ -67,7 +74,7 @@ func (im *importer) compareBeforeSwitch(ctx context.Context, s *state, source *s
 	return nil
 }
 
-// compareIdle compares the tables that both sides have. It ignores the rate limit, because the application is waiting.
+// compareIdle compares the selected tables that the target replicates. It ignores the rate limit, because the application is waiting.
 func (v *verifier) compareIdle(ctx context.Context, source *server) error {
 	sc, err := source.readSchema(v.selected)
 	if err != nil {
@@ -78,6 +85,12 @@ func (v *verifier) compareIdle(ctx context.Context, source *server) error {
 			return fmt.Errorf("%s: %s", r.Object, r.Reason)
 		}
 	}
+	status, err := v.target.slaveStatus()
+	if err != nil {
+		return err
+	}
+	filter := status.filter()
+	sc.tables = slices.DeleteFunc(sc.tables, func(t *table) bool { return !filter.PassesRows(t.database, t.name) })
 	ctx, abort := context.WithCancel(ctx)
 	defer abort()
 	shares := divide(sc.tables, v.config.Connections)

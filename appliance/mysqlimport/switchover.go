@@ -29,20 +29,11 @@ func (im *importer) switchOver(ctx context.Context, s *state) error {
 		return err
 	}
 	if im.config.Pause > 0 {
-		if err := source.lockGlobally(); err != nil {
-			return err
-		}
-		if at, err = im.catchUp(ctx, source); err != nil {
-			return err
-		}
+		at, err = im.settleLocked(ctx, s, source)
 	} else {
-		time.Sleep(quietFor)
-		if err := source.checkIdleSince(at); err != nil {
-			return err
-		}
+		err = im.settleIdle(ctx, s, source, at)
 	}
-	differs := im.compareBeforeSwitch(ctx, s, source)
-	if err := cmp.Or(source.checkIdleSince(at), differs); err != nil { // a write during the comparison invalidates it
+	if err != nil {
 		return err
 	}
 	if err := im.endReplication(at, source); err != nil || im.config.Pause == 0 {
@@ -52,6 +43,30 @@ func (im *importer) switchOver(ctx context.Context, s *state) error {
 	im.config.Note(fmt.Sprintf("the target has everything. Move the clients now: the source takes no writes for %s", im.config.Pause))
 	time.Sleep(im.config.Pause)
 	return nil
+}
+
+// settleLocked blocks the source's writers, and returns when the target has the source's data.
+func (im *importer) settleLocked(ctx context.Context, s *state, source *server) (at Position, err error) {
+	if err := source.lockGlobally(); err != nil {
+		return at, err
+	}
+	if at, err = im.catchUp(ctx, source); err != nil {
+		return at, err
+	}
+	if err := im.compareBeforeSwitch(ctx, s, source); err != nil {
+		return at, err
+	}
+	return im.catchUp(ctx, source) // FLUSH and dropped temporary tables are logged despite the lock
+}
+
+// settleIdle confirms that the source stays at the position that the target has reached, and that their data is equal.
+func (im *importer) settleIdle(ctx context.Context, s *state, source *server, at Position) error {
+	time.Sleep(quietFor)
+	if err := source.checkIdleSince(at); err != nil {
+		return err
+	}
+	differs := im.compareBeforeSwitch(ctx, s, source)
+	return cmp.Or(source.checkIdleSince(at), differs) // a write during the comparison invalidates its result
 }
 
 // checkIdleSince fails if the server has logged anything after a position.

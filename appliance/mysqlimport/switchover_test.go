@@ -22,14 +22,15 @@ func (p *pair) wantNoSwitch(switchOver func() (Result, error), reasons ...string
 
 func TestDifferentRowsPreventTheSwitch(t *testing.T) {
 	p := pairWith(t, mysqld.Start(t, mysqld.NewDir(t), masterOptions(t)...))
-	p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.tokens (t CHAR(36))")
+	p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.tokens (t CHAR(36)); CREATE TABLE shop.lost (n INT); SET GLOBAL binlog_format = 'ROW'")
 	p.config.Once, p.config.Pause = false, time.Millisecond
 	switchOver := p.start(p.config, Following)
-	p.source.Must("INSERT INTO shop.tokens VALUES (UUID()); SET GLOBAL binlog_format = 'ROW'")
-	p.wantNoSwitch(switchOver, "table shop.tokens: 1 rows on both sides")
+	p.source.Must("INSERT INTO shop.tokens VALUES (UUID()); SET GLOBAL binlog_format = 'STATEMENT'")
+	p.target.Must("DROP TABLE shop.lost")
+	p.wantNoSwitch(switchOver, "table shop.tokens: 1 rows on both sides", "table shop.lost: missing on the target")
 
 	t.Log("the source is unlocked, and the next run remembers the earlier format")
-	p.source.Must("INSERT INTO shop.tokens VALUES ('')")
+	p.source.Must("INSERT INTO shop.tokens VALUES (''); SET GLOBAL binlog_format = 'ROW'")
 	p.wantNoSwitch(p.start(p.config, Following), "binlog_format=STATEMENT", "table shop.tokens: 2 rows on both sides")
 
 	p.config.NoVerify = true

@@ -16,6 +16,8 @@ type Comparison struct {
 	Differences []string
 }
 
+const missingOnTarget = "missing on the target"
+
 type verifier struct {
 	*importer
 	mu         sync.Mutex
@@ -32,6 +34,7 @@ func Verify(ctx context.Context, c Config, p *Progress) (Comparison, error) {
 		err = ctx.Err()
 	}
 	slices.Sort(v.comparison.Differences)
+	v.comparison.Differences = slices.Compact(v.comparison.Differences) // a missing table is found twice
 	return v.comparison, err
 }
 
@@ -125,7 +128,7 @@ func (v *verifier) compareLists(sc *schema) error {
 		}
 		for _, n := range source {
 			if !onTarget[n] {
-				v.differs(n, "missing on the target")
+				v.differs(n, missingOnTarget)
 			} else if n.kind == "TABLE" && !slices.ContainsFunc(sc.tables, func(t *table) bool { return t.objectName == n }) {
 				v.differs(n, "it cannot be read on the source")
 			}
@@ -155,13 +158,17 @@ func (v *verifier) compareShare(ctx context.Context, s *share, pace *pacer) erro
 func (v *verifier) compareTable(source, target *conn, t *table, pace *pacer) error {
 	columns, err := target.readColumns(t.objectName)
 	if hasCode(err, codeNoSuchTable) || hasCode(err, codeUnknownDatabase) {
-		return nil // compareLists has reported it
+		v.differs(t, missingOnTarget)
+		return nil
 	} else if err != nil {
 		return err
 	}
 	if difference := compareColumns(t.columns, columns); difference != "" {
 		v.differs(t, difference)
 		return nil
+	}
+	if err := cmp.Or(v.source.checkYears(source, t), v.target.checkYears(target, t)); err != nil {
+		return err
 	}
 	var sums [2]checksum
 	counted := [2]func(){pace.wait, func() { v.progress.Rows.Add(1) }}

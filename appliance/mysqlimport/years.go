@@ -6,28 +6,30 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
-// fullYear returns an expression for the four digits of a YEAR(2) column. MySQL and panda show them in a UNION.
-// MariaDB shows them in YEAR(), where 1900 is the zero value.
-func fullYear(name string) string {
-	return fmt.Sprintf("LPAD(COALESCE(/*M! YEAR(%[1]s) * (YEAR(%[1]s) > 1900), */ (SELECT %[1]s UNION SELECT %[1]s) + 0), 4, '0')", name)
+// widenYear returns a subquery that converts a YEAR(2) to a YEAR(4) in MySQL and in panda.
+func widenYear(value string) string {
+	return "(SELECT NULL FROM DUAL WHERE FALSE UNION SELECT " + value + ")"
 }
 
-// checkYears refuses a table with a YEAR(2) if the server is a release of panda that cannot show the century.
-func (s *server) checkYears(sc *schema, t *table) error {
+// fullYear returns an expression for the four digits of a YEAR(2) column. MariaDB shows them in YEAR(), where 1900 is
+// the zero value.
+func fullYear(name string) string {
+	return fmt.Sprintf("LPAD(COALESCE(/*M! YEAR(%[1]s) * (YEAR(%[1]s) > 1900), */ %s + 0), 4, '0')", name, widenYear(name))
+}
+
+// checkYears fails if the table has a YEAR(2), and the server is a release of panda that cannot show the century.
+func (s *server) checkYears(session *conn, t *table) error {
 	for _, c := range t.columns {
 		if !s.isPanda || c.encoding() != asFullYear {
 			continue
 		}
-		null := "SELECT t." + quoteName(c.name) + " FROM (SELECT 1) one LEFT JOIN " + t.quoted() + " t ON FALSE"
-		err := s.each([]byte(null+" UNION "+null), func(columns []client.Column, _ [][]byte) error {
+		query := "SELECT NULL UNION SELECT " + quoteName(c.name) + " FROM " + t.quoted() + " WHERE FALSE"
+		return session.each([]byte(query), func(columns []client.Column, _ [][]byte) error {
 			if columns[0].Length < 4 {
-				sc.refuse(t.objectName, "the source hides the century of the YEAR(2) column "+c.name+"; upgrade the source first")
+				return fmt.Errorf("this release of panda hides the century of the YEAR(2) column %s; upgrade the %s first", c.name, s.side)
 			}
 			return nil
 		})
-		if err != nil {
-			return fmt.Errorf("%s: %w", t, err)
-		}
 	}
 	return nil
 }

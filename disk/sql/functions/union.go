@@ -68,8 +68,9 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 				c.typ.Length = t.Length
 			}
 		}
-		if c.typ.Column == disk.TypeYear && (c.typ.Length > 4 || !isNullLiteral(types[len(types)-1])) {
-			c.typ.Length = 4 // a YEAR(2) shows its century; MIN and MAX report the length of a BIGINT
+		// MIN and MAX report the length of a BIGINT. After a NULL, a YEAR(2) shows its century; `panda import` relies on that.
+		if c.typ.Column == disk.TypeYear && (c.typ.Length > 4 || isNullLiteral(types[0])) {
+			c.typ.Length = 4
 		}
 	}
 	return &c.typ, err
