@@ -48,9 +48,9 @@ func (f *finding) anySimplification(holds func([]*statement) bool) bool {
 }
 
 // hasTwoErrors reports whether both sides fail with the same effects, and each side also reports the other's error in a
-// simpler script. Stored programs are excluded, because there a wrong result can decide which statement fails.
+// simpler script. Programs that can fail are excluded, because there a wrong result can decide which statement fails.
 func (f *finding) hasTwoErrors() bool {
-	if f.got.code <= 0 || f.want.code <= 0 || f.got.code == f.want.code || !sameState(f.got, f.want) || f.earlier(`^CREATE (PROCEDURE|FUNCTION|TRIGGER)`) {
+	if f.got.code <= 0 || f.want.code <= 0 || f.got.code == f.want.code || !sameState(f.got, f.want) || f.says(`^(CALL|SET @result) `) || f.earlier(`^CREATE TRIGGER`) {
 		return false
 	}
 	return f.sharesError(f.suspect, f.got, f.reference) && f.sharesError(f.reference, f.want, f.suspect)
