@@ -69,12 +69,12 @@ func (r *result) describe(flags results.StatusFlags) error {
 
 // target returns the collation in which values of a type are sent, or 0 if they are not converted.
 func (c *conn) target(t *values.Type) uint16 {
-	if !textual(t) || t.Column == disk.TypeJSON && t.Name != "" || c.settings.Results == 0 || t.Collation == collation.Binary || c.settings.Results == collation.Binary {
+	if !textual(t) || c.settings.Results == 0 || t.Collation == collation.Binary || c.settings.Results == collation.Binary {
 		return 0
 	}
 	from, _ := collation.Lookup(t.Collation)
 	to, _ := collation.Lookup(c.settings.Results)
-	if from.Charset == to.Charset {
+	if from.Charset == to.Charset || t.Column == disk.TypeJSON && t.Name != "" && to.Charset == "utf8" { // a stored document keeps its emoji
 		return 0
 	}
 	return c.settings.Results
