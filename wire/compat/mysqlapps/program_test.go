@@ -416,7 +416,11 @@ func (g *generator) effect(p *program) *node {
 	case k < 92:
 		return g.query(s, shape{depth: 1}).node
 	default:
-		return seq(pick(g, "START TRANSACTION", "START TRANSACTION", "COMMIT", "ROLLBACK", "ROLLBACK", "SAVEPOINT s1", "ROLLBACK TO s1"))
+		text := pick(g, "START TRANSACTION", "START TRANSACTION", "COMMIT", "ROLLBACK", "ROLLBACK", "SAVEPOINT s1", "ROLLBACK TO s1")
+		// Even outside a transaction, MySQL's ROLLBACK warns about the procedure's earlier writes to other engines.
+		if text != "ROLLBACK" || !g.watchful && !g.nestedHandlers || !slices.ContainsFunc(g.tables, func(t *table) bool { return t.engine != "InnoDB" }) {
+			return seq(text)
+		}
 	}
 	return nil
 }

@@ -429,6 +429,8 @@ func (g *generator) mayGroupBy(s *selection, key *node) bool {
 	return mentionsColumn(key) && !strings.Contains(text, "JSON") // 5.7 groups its NULL with another value
 }
 
+func isAggregate(n *node) bool { return hasPrefix(n.String(), "SUM(", "COUNT(", "MIN(", "MAX(") }
+
 func hasSealed(n *node) (found bool) {
 	n.walk(func(n *node) bool {
 		found = found || n.sealed
@@ -576,8 +578,10 @@ func (s *selection) isOuterColumn(item *node) bool {
 }
 
 func (g *generator) having(s *selection) *node {
-	// Under ONLY_FULL_GROUP_BY, HAVING without groups is an error. MySQL skips some nested queries without checking them.
-	if s.scope == s.rowScope && (g.inView || g.fullGroupBy && !s.want.top || !g.chance(4)) || !g.often("having", 30) && s.scope != s.rowScope || s.rollup {
+	// Under ONLY_FULL_GROUP_BY, HAVING may name only keys and aggregates. A nested query obeys that, since the plan
+	// decides when it is checked.
+	mayFail := !g.fullGroupBy || s.want.top
+	if s.scope == s.rowScope && (g.inView || !mayFail || !g.chance(4)) || !g.often("having", 30) && s.scope != s.rowScope || s.rollup {
 		return nil
 	}
 	h := &scope{references: slices.DeleteFunc(slices.Clone(s.scope.references), s.isHiddenFromHaving), outer: s.scope.outer, grouped: s.scope.grouped, loops: s.scope.loops, qualify: true}
@@ -591,6 +595,9 @@ func (g *generator) having(s *selection) *node {
 		if s.isOuterColumn(s.items[i]) || ambiguous && g.inView { // 5.5.9 cannot read such a view, and 5.7 warns each time
 			continue
 		}
+		if !mayFail && !isAggregate(s.items[i]) {
+			continue
+		}
 		alias := *c
 		alias.alias, alias.sql = true, ""     // no column of a table
 		hides := s.rowScope.count(c.name) > 0 // in a subquery the name means the column, which MySQL reads from the wrong row unless it is selected
@@ -599,8 +606,8 @@ func (g *generator) having(s *selection) *node {
 	}
 	if i := g.IntN(len(s.items)); s.scope != s.rowScope && hasSealed(s.items[i]) && s.columns[i].class <= word && g.chance(40) {
 		item := s.items[i].children[0] // repeat the expression instead of using its name
-		if text := item.String(); hasPrefix(text, "SUM(", "COUNT(", "MIN(", "MAX(") {
-			return opt(" HAVING ", text, pick(g, " >= ", " <> ", " > ", " <= "), g.value(item.class))
+		if isAggregate(item) {
+			return opt(" HAVING ", item.String(), pick(g, " >= ", " <> ", " > ", " <= "), g.value(item.class))
 		}
 	}
 	return opt(" HAVING ", g.predicate(h, pick(g, 0, 1, 1, min(s.want.depth, 2))))
