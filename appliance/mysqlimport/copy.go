@@ -74,9 +74,6 @@ func (j *copyJob) copyShare(s *share, writer *conn, pace *pacer) (sums []checksu
 // readBack compares the target's rows with those that the source sent. It finds any value that the target has adjusted.
 func (j *copyJob) readBack(s *share, writer *conn, sums []checksum) error {
 	for i, t := range s.tables {
-		if err := j.target.checkYears(writer, t); err != nil {
-			return fmt.Errorf("%s: %w", t, err)
-		}
 		sum, err := checksumTable(writer, t, func() { j.progress.Rows.Add(1) })
 		if err != nil {
 			return fmt.Errorf("%s: %w", t, err)

@@ -2,6 +2,7 @@ package mysqlimport
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -43,7 +44,7 @@ func (s slaveStatus) filter() *applier.Filter {
 }
 
 // checkFilters compares the target's replicate-* options with the copy. The target shows them only after CHANGE MASTER.
-func (im *importer) checkFilters(ctx context.Context, copied []string) error {
+func (im *importer) checkFilters(ctx context.Context, progress *state) error {
 	s, err := im.target.slaveStatus()
 	if err != nil {
 		return err
@@ -64,14 +65,25 @@ func (im *importer) checkFilters(ctx context.Context, copied []string) error {
 			return err
 		}
 		for _, name := range tables {
-			switch isCopy, follows := slices.Contains(copied, db), filter.PassesRows(db, name); {
+			switch isCopy, follows := slices.Contains(progress.databases, db), filter.PassesRows(db, name); {
+			case isCopy && !follows && progress.phase == phaseFollowing:
+				if !im.selected.skips(db + "." + name) {
+					return im.refuseFilteredCopy(progress, db+"."+name)
+				}
 			case isCopy && !follows:
 				return fmt.Errorf("the target's replicate-* options would drop the changes of %s.%s; correct them, and run the import again", db, name)
-			case !isCopy && follows:
+			case !isCopy && follows && progress.phase == phaseCopied: // later, replication may have created the database
 				return fmt.Errorf("database %s was left out, but the source's changes would reach the target's own tables in it; "+
 					"restart the target with replicate-wild-ignore-table=%[1]s.%%, and run the import again", db)
 			}
 		}
 	}
 	return nil
+}
+
+// refuseFilteredCopy handles a filter that was added after replication began. The table may have missed changes, so any
+// later switch-over must compare it.
+func (im *importer) refuseFilteredCopy(s *state, table string) error {
+	s.doubt = "the target's filter for " + table
+	return errors.Join(fmt.Errorf("the target's replicate-* options drop the changes of %s; correct them, and copy again with --overwrite", table), im.writeState(s))
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// probeDatabase exists while the import finds out which engine the target gives a table.
+// probeDatabase exists while the import tests how the target stores a table.
 const probeDatabase = "panda_import_probe"
 
 // checkEngines reports the tables whose engine the target would change. A cluster stores MyISAM, CSV and ARCHIVE tables

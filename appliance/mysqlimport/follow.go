@@ -146,10 +146,10 @@ func (im *importer) startSlave(ctx context.Context, s *state) error {
 	if err := im.target.exec(change); err != nil {
 		return err
 	}
-	if s.phase == phaseCopied {
-		if err := im.checkFilters(ctx, s.databases); err != nil {
-			return errors.Join(err, im.target.exec("RESET SLAVE ALL")) // a restart would start the slave
-		}
+	if err := im.checkFilters(ctx, s); err != nil && s.phase == phaseCopied {
+		return errors.Join(err, im.target.exec("RESET SLAVE ALL")) // a restart would start the slave
+	} else if err != nil {
+		return errors.Join(err, im.target.exec("START SLAVE"))
 	}
 	s.phase = phaseFollowing
 	if err := im.writeState(s); err != nil {

@@ -97,5 +97,9 @@ func (im *importer) countInAllMembers(ctx context.Context, t *table, c column) (
 		"INSERT INTO " + probe + " VALUES " + strings.Join(rows, ", ")); err != nil {
 		return 0, err
 	}
-	return source.countQuestionMarks(probe, c)
+	count, err := source.countQuestionMarks(probe, c)
+	if err != nil {
+		return 0, err
+	}
+	return count, source.exec("DROP TEMPORARY TABLE " + probe) // panda would log the implicit drop at the disconnect
 }

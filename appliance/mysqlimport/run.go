@@ -269,6 +269,9 @@ func (im *importer) checkContent(ctx context.Context, earlier *state) (*schema, 
 	if err := im.rehearse(ctx, sc, accounts); err != nil {
 		return nil, err
 	}
+	if err := im.checkTargetYears(sc.tables); err != nil {
+		return nil, err
+	}
 	return sc, im.checkEngines(sc.tables)
 }
 
@@ -381,7 +384,7 @@ func (im *importer) clearTarget(job *copyJob, earlier *state, isSlave bool) (*st
 		}
 	}
 	s := &state{source: im.sourceName(), phase: phaseCopying, position: job.position, databases: job.schema.databaseNames(), accounts: added,
-		inexactLogging: im.source.inexactLogging()}
+		doubt: im.source.inexactLogging()}
 	if err := im.writeState(s); err != nil {
 		return nil, err
 	}

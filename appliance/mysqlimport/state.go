@@ -25,7 +25,7 @@ type state struct {
 	databases []string
 	accounts  []accountName
 
-	inexactLogging string // see server.inexactLogging; kept even if the source changes the setting
+	doubt string // a setting, current or earlier, that may have given the target different rows
 }
 
 // readState returns nil if the target has no unfinished import.
@@ -47,8 +47,8 @@ func readState(c *conn) (*state, error) {
 			s.position.File = value
 		case "binlog offset":
 			s.position.Offset = parsePosition("", value).Offset
-		case "inexact logging":
-			s.inexactLogging = value
+		case "doubt":
+			s.doubt = value
 		case "database":
 			s.databases = append(s.databases, value)
 		case "account":
@@ -75,7 +75,7 @@ func (s *state) write(c *conn) error {
 	add("phase", s.phase)
 	add("binlog file", s.position.File)
 	add("binlog offset", strconv.FormatUint(s.position.Offset, 10))
-	add("inexact logging", s.inexactLogging)
+	add("doubt", s.doubt)
 	for _, name := range s.databases {
 		add("database", name)
 	}

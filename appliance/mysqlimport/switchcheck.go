@@ -17,36 +17,36 @@ const lockedComparisonMax = time.Minute
 func (s *server) inexactLogging() string {
 	switch format := s.variables["binlog_format"]; {
 	case format != "ROW":
-		return "binlog_format=" + format
+		return "the source's binlog_format=" + format
 	case s.isMariaDB() && s.variables["binlog_row_image"] != "FULL" && s.variables["binlog_row_image"] != "":
-		return "binlog_row_image=" + s.variables["binlog_row_image"]
+		return "the source's binlog_row_image=" + s.variables["binlog_row_image"]
 	}
 	return ""
 }
 
 // noteInexactLogging records an inexact setting in the state, because the source may have another one at the switch-over.
 func (im *importer) noteInexactLogging(s *state) {
-	if s.inexactLogging = cmp.Or(s.inexactLogging, im.source.inexactLogging()); s.inexactLogging == "" {
+	if s.doubt = cmp.Or(s.doubt, im.source.inexactLogging()); s.doubt == "" {
 		return
 	}
 	consequence := "the switch-over will therefore compare all tables first, while the writers are stopped"
 	if im.config.NoVerify {
 		consequence = "because of --no-verify, the switch-over will not check that"
 	}
-	im.config.Note("with the source's " + s.inexactLogging + ", replication can give the target different rows; " + consequence)
+	im.config.Note("with " + s.doubt + ", replication can give the target different rows; " + consequence)
 }
 
 // compareBeforeSwitch fails if replication has given the target different rows. The target must have caught up, and
 // the source must be idle.
 func (im *importer) compareBeforeSwitch(ctx context.Context, s *state, source *server) error {
-	setting := cmp.Or(s.inexactLogging, source.inexactLogging())
+	setting := cmp.Or(s.doubt, source.inexactLogging())
 	if setting == "" || im.config.NoVerify {
 		return nil
 	}
 	if err := im.confirmLock(); err != nil {
 		return err
 	}
-	s.inexactLogging = setting // the next run must compare too
+	s.doubt = setting // the next run must compare too
 	if err := im.writeState(s); err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (im *importer) compareBeforeSwitch(ctx context.Context, s *state, source *s
 	im.progress.begin(Switching, 0)
 	switch differences := slices.Sorted(slices.Values(v.comparison.Differences)); {
 	case len(differences) > 0:
-		return fmt.Errorf("%s: the source has used %s, and these tables differ:\n  %s\n"+
+		return fmt.Errorf("%s: replication has run with %s, and these tables differ:\n  %s\n"+
 			"Give the source binlog_format=ROW with full row images, and copy again with --overwrite. Or accept the differences with --no-verify",
 			noSwitchOver, setting, strings.Join(differences, "\n  "))
 	case err != nil && ctx.Err() != nil:
@@ -74,7 +74,7 @@ func (im *importer) compareBeforeSwitch(ctx context.Context, s *state, source *s
 	return nil
 }
 
-// compareIdle compares the selected tables that the target replicates. It ignores the rate limit, because the application is waiting.
+// compareIdle compares the selected tables. It ignores the rate limit, because the application is waiting.
 func (v *verifier) compareIdle(ctx context.Context, source *server) error {
 	sc, err := source.readSchema(v.selected)
 	if err != nil {
@@ -90,7 +90,17 @@ func (v *verifier) compareIdle(ctx context.Context, source *server) error {
 		return err
 	}
 	filter := status.filter()
-	sc.tables = slices.DeleteFunc(sc.tables, func(t *table) bool { return !filter.PassesRows(t.database, t.name) })
+	sc.tables = slices.DeleteFunc(sc.tables, func(t *table) bool {
+		if filter.PassesRows(t.database, t.name) {
+			return false
+		}
+		_, err := v.target.readColumns(t.objectName)
+		if !hasCode(err, codeNoSuchTable) && !hasCode(err, codeUnknownDatabase) {
+			return false
+		}
+		v.config.Note(t.String() + " is not on the target, because the target's replicate-* options exclude it")
+		return true
+	})
 	ctx, abort := context.WithCancel(ctx)
 	defer abort()
 	shares := divide(sc.tables, v.config.Connections)

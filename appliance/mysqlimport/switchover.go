@@ -92,7 +92,7 @@ func (im *importer) switchWithoutSource(ctx context.Context, s *state, cause err
 	}
 	im.result.Unconfirmed = true
 	im.config.Note(fmt.Sprintf("%v. The target has applied all changes that it received; its events stay SLAVESIDE_DISABLED until ALTER EVENT enables them", cause))
-	if s.inexactLogging != "" && !im.config.NoVerify {
+	if s.doubt != "" && !im.config.NoVerify {
 		im.config.Note("the tables could not be compared; start the source and use --verify before clients write to the target")
 	}
 	return im.endReplication(at, nil)

@@ -1,7 +1,9 @@
 package mysqlimport
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
@@ -26,10 +28,31 @@ func (s *server) checkYears(session *conn, t *table) error {
 		query := "SELECT NULL UNION SELECT " + quoteName(c.name) + " FROM " + t.quoted() + " WHERE FALSE"
 		return session.each([]byte(query), func(columns []client.Column, _ [][]byte) error {
 			if columns[0].Length < 4 {
-				return fmt.Errorf("this release of panda hides the century of the YEAR(2) column %s; upgrade the %s first", c.name, s.side)
+				return fmt.Errorf("this release of panda hides the century of the YEAR(2) column %s; upgrade the %s first, or use --skip", c.name, s.side)
 			}
 			return nil
 		})
+	}
+	return nil
+}
+
+// checkTargetYears applies checkYears to the target before the copy changes anything.
+func (im *importer) checkTargetYears(tables []*table) error {
+	for _, t := range tables {
+		i := slices.IndexFunc(t.columns, func(c column) bool { return c.encoding() == asFullYear })
+		if i < 0 {
+			continue
+		}
+		probe := &table{objectName: objectName{"TABLE", probeDatabase, "years"}, columns: t.columns[i:]}
+		err := im.target.exec("CREATE DATABASE IF NOT EXISTS " + probeDatabase + "; DROP TABLE IF EXISTS " + probe.quoted() +
+			"; CREATE TABLE " + probe.quoted() + " (" + quoteName(t.columns[i].name) + " YEAR(2))")
+		if err == nil {
+			err = im.target.checkYears(im.target.conn, probe)
+		}
+		if err = errors.Join(err, dropDatabases(im.target.conn, []string{probeDatabase})); err != nil {
+			return fmt.Errorf("%s: %w", t, err)
+		}
+		return nil
 	}
 	return nil
 }
