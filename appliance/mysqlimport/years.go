@@ -26,12 +26,15 @@ func (s *server) checkYears(session *conn, t *table) error {
 			continue
 		}
 		query := "SELECT NULL UNION SELECT " + quoteName(c.name) + " FROM " + t.quoted() + " WHERE FALSE"
-		return session.each([]byte(query), func(columns []client.Column, _ [][]byte) error {
-			if columns[0].Length < 4 {
-				return fmt.Errorf("this release of panda hides the century of the YEAR(2) column %s; upgrade the %s first, or use --skip", c.name, s.side)
-			}
+		hidden := false
+		err := session.each([]byte(query), func(columns []client.Column, _ [][]byte) error {
+			hidden = columns[0].Length < 4
 			return nil
 		})
+		if hidden {
+			return fmt.Errorf("this release of panda hides the century of the YEAR(2) column %s; upgrade the %s first, or use --skip", c.name, s.side)
+		}
+		return err
 	}
 	return nil
 }
