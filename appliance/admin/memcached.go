@@ -130,7 +130,7 @@ var memcached = []metric{
 	{"slab_items_evicted_time_seconds", untyped, items, "evicted_time", "", "Idle time of the class's most recently evicted item."},
 	{"slab_items_evicted_unfetched_total", counter, items, "evicted_unfetched", "", "Evicted items of the class that were never read."},
 	{"slab_items_expired_unfetched_total", counter, items, "expired_unfetched", "", "Items of the class that expired without having been read."},
-	{"slab_items_outofmemory_total", counter, items, "outofmemory", "", "Stores of the class that failed for lack of memory."},
+	{"slab_items_outofmemory_total", counter, items, "outofmemory", "", "Writes to this slab class that failed for lack of memory."},
 	{"slab_items_reclaimed_total", counter, items, "reclaimed", "", "Expired items of the class whose memory was reused."},
 	{"slab_items_tailrepairs_total", counter, items, "tailrepairs", "", "Items of the class that were stuck."},
 	{"slab_items_moves_to_cold", untyped, items, "moves_to_cold", "", "Items of the class that moved to the cold queue."},

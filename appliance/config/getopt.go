@@ -25,7 +25,7 @@ const (
 
 func (s State) String() string { return [...]string{"effective", "accepted", "refused"}[s] }
 
-// option is one row: a flag, or a name of -o (short 0).
+// An option is one row in the table of flags or of -o suboptions. For a suboption, the field `short` is 0.
 type option struct {
 	short byte
 	long  string

@@ -61,7 +61,7 @@ func appendLiterals(dst, b []byte) []byte {
 	return dst
 }
 
-// unpack appends the decompressed form of src, which must be n bytes long. It returns false if src is damaged.
+// unpack decompresses src and appends the result, which must be n bytes long. It returns false if src is damaged.
 func unpack(dst, src []byte, n int) ([]byte, bool) {
 	start := len(dst)
 	for i := 0; i < len(src); {

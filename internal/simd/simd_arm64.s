@@ -130,7 +130,8 @@ next:
 	RET
 
 // func crcCarryless(p *byte, n int, constants *[4]uint64) uint16
-// n is at least 8. Leading zeros do not change this CRC, so the first word is the short one.
+// n is at least 8. If n is not a multiple of 8, the first word is padded with leading zeros, which do not change this
+// CRC.
 TEXT ·crcCarryless(SB), NOSPLIT, $0-26
 	MOVD  p+0(FP), R0
 	MOVD  n+8(FP), R1

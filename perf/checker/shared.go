@@ -122,7 +122,7 @@ func (c *client) sharedSet(*entry) {
 	})
 }
 
-// sharedSwap reads a shared key with its token, and sends a cas with that token.
+// sharedSwap sends a cas with a known token of a shared key. If no token is known, it reads the key instead.
 func (c *client) sharedSwap(*entry) {
 	s := c.pickShared()
 	s.mu.Lock()
@@ -130,9 +130,7 @@ func (c *client) sharedSwap(*entry) {
 	var old dialogue.Part
 	for t, use := range s.tokens { // pick any token, because stale tokens must fail
 		token, old = t, use.segment
-		if t > token {
-			break
-		}
+		break
 	}
 	s.mu.Unlock()
 	if token == 0 {

@@ -120,7 +120,7 @@ static int answer(struct rest *r, int n)
 	return o - out;
 }
 
-/* Writes all replies; a client that does not read them is dropped. */
+/* Writes all replies, and waits if the client is slow to read them. */
 static int write_all(int fd, int n)
 {
 	char *p = out;

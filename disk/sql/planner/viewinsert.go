@@ -12,7 +12,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
-// RewriteViewInsert copies an INSERT into a view. The copy uses the column names of the underlying table.
+// RewriteViewInsert returns a copy of an INSERT whose target is a view. The copy uses the column names of the
+// underlying table.
 func RewriteViewInsert(q *ast.Insert, names map[string]string, order []*ast.Column) (*ast.Insert, error) {
 	made := *q
 	if made.Columns = nil; len(q.Columns) > 0 {
@@ -108,7 +109,7 @@ func (t *InsertTarget) insideLevel(levels []ViewLevel, do func(*scope) error) er
 			source = below[0].View
 		}
 		from := viewOver(t.Table, source, levels[0].FromAlias, below)
-		if len(below) > 0 && !slices.ContainsFunc(below, func(l ViewLevel) bool { return l.Joins }) { // its computed columns have values, too
+		if len(below) > 0 && !slices.ContainsFunc(below, func(l ViewLevel) bool { return l.Joins }) { // the underlying view's computed columns have values, too
 			from.mergedView = &mergedView{first: from.mergedView.first, tables: from.mergedView.tables}
 			err := t.insideLevel(below, func(s *scope) error { return s.compileViewColumns(from, source.View.Query.Selects[0].Items) })
 			if err != nil {

@@ -69,7 +69,7 @@ var Support = support.Lists{
 		{Note: "the socket gets the group of the process, or of a directory with the setgid bit", Names: `unixsocketgroup`},
 		{Note: "the log has Redis's format", Names: `log-format log-timestamp-format`},
 		{Note: "switches of Redis 8 and Valkey for features that panda lacks", Names: `hash-seed import-mode key-memory-histograms lua-enable-insecure-api`},
-		{Note: "the log has no timestamps", Names: `aof-timestamp-enabled`},
+		{Note: "panda's persistence log has no timestamp annotations", Names: `aof-timestamp-enabled`},
 		{Note: "use taskset or systemd's CPUAffinity= to pin the process", Names: `aof_rewrite_cpulist bgsave_cpulist bio_cpulist server_cpulist`},
 		{Note: "use systemd's OOMScoreAdjust= instead", Names: `oom-score-adj oom-score-adj-values`},
 		{Note: "the log goes to standard output or to logfile", Names: `syslog-enabled syslog-facility syslog-ident`},
