@@ -36,7 +36,7 @@ func namespaceSuffix() string {
 
 var errNoBackups = errors.New("backups of a running node need Linux")
 
-// backups is a node's backup service. It is empty until the node serves.
+// backups is a node's backup service. It is empty until the node starts serving.
 type backups struct {
 	service  atomic.Pointer[backup.Service]
 	archiver atomic.Pointer[backup.Archiver] // nil: there is no archive
@@ -86,7 +86,7 @@ func (b *backups) serveMember(conn net.Conn) {
 	}
 }
 
-// close ends all backups and restores. The event loops must still run.
+// close ends all backups and restores. The event loops must still be running.
 func (b *backups) close() {
 	if b.listener != nil {
 		b.listener.Close()
@@ -95,7 +95,8 @@ func (b *backups) close() {
 	b.service.Load().Close()
 }
 
-// listenBackups lets `panda backup` and `panda restore` reach a node that serves all its protocols.
+// listenBackups lets `panda backup` and `panda restore` reach the node. Call it once the node is serving all its
+// protocols.
 func (n *Node) listenBackups() {
 	keys := &backup.Keyspace{Store: n.store, Stream: n.effects, Objects: n.objects, OnLoop: func(f func()) { n.net.Post(0, f) }, LogIsFull: n.firstLoopMustWait,
 		Logins: n.keyLogins}
@@ -130,7 +131,7 @@ func (n *Node) listenBackups() {
 		case dir == "":
 		case !parts.Keys && !isSameFile(filepath.Dir(filepath.Clean(dir)), data):
 			data = dir
-		case n.member == nil: // a cluster replaces that directory
+		case n.member == nil: // only outside a cluster, because a cluster may replace the tables' directory
 			tables = dir
 		}
 		n.backups.archiver.Store(backup.StartArchiver(s, backup.ArchiveOptions{Dir: a.Folder, DataDir: data, TablesDir: tables, Parts: parts, BackupEvery: a.BackupEvery, Keep: a.Keep}))

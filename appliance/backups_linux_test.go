@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// In containers that share a network, another server has the socket's first name.
+// In containers that share a network, another server may already have taken the first of the two socket names.
 func TestBackupOfANodeWhoseSocketNameIsTaken(t *testing.T) {
 	node := exec.Command("sh", "-c", `read go; exec "$@"`, "sh", program(t, "panda"), "serve", "--config", os.DevNull, "--admin", "", "--listen", ports.Address(t), "--redis-listen", ports.Address(t))
 	start, err := node.StdinPipe()

@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/internal/ports"
 )
 
-// TestLongScriptIsNotAHang checks that a long script does not count as a hung loop, for which the watchdog would kill the
-// process.
+// TestLongScriptIsNotAHang checks that a long script does not count as a hung loop. If it did, the watchdog would kill
+// the process.
 func TestLongScriptIsNotAHang(t *testing.T) {
 	n := startSettings(t, "redis.listen", ports.Address(t))
 	address := n.addrs[len(n.addrs)-1]

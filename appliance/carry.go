@@ -20,7 +20,7 @@ func (n *Node) runtimeChanges() config.Carried {
 }
 
 // freezeChanges makes Redis refuse further configuration changes, or accept them again. MySQL needs no freeze, because
-// its changes are sent to the next process again after its last statement has ended.
+// its changes are sent to the next process again after MySQL's last statement has ended.
 func (n *Node) freezeChanges(frozen bool) {
 	if n.redis.server != nil {
 		n.redis.server.FreezeConfiguration(frozen)

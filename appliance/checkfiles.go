@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/sqlcluster"
 )
 
-// checkFiles refuses damaged files of the cluster and of MySQL before any part of the node writes. The keyspace needs no
-// such check, since it is opened first.
+// checkFiles returns an error if the cluster's or MySQL's files are damaged. It runs before any part of the node writes
+// to disk. The keyspace needs no such check, since it is opened first.
 func checkFiles(c *config.Config) error {
 	servesOwn := true
 	if c.Cluster.Listen != "" && c.Cluster.Dir != "" {

@@ -216,9 +216,9 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 	}
 }
 
-// needsCluster reports whether the node refuses writes while it is in no cluster. Its data then has only one copy,
-// which a join discards. Also, if the node was the owner before it lost its disk, Sentinel's clients may still treat it
-// as the owner.
+// needsCluster reports whether the node refuses writes while it is in no cluster. Its data then has only one copy, and
+// joining a cluster discards that copy. Also, if the node was the owner before it lost its disk, Sentinel's clients may
+// still treat it as the owner.
 func (n *Node) needsCluster() bool {
 	return n.config.Cluster.MinCopies > 1 || n.config.Cluster.SentinelListen != ""
 }

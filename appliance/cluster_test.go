@@ -39,7 +39,7 @@ func startSettings(t *testing.T, set ...string) *Node {
 	return n
 }
 
-// ended holds the nodes that a test has already stopped.
+// The map `ended` holds the nodes that a test has already stopped.
 var ended sync.Map
 
 // end stops a node, unless it has already been stopped.
@@ -477,8 +477,8 @@ func TestRedisClusterPipelineContinues(t *testing.T) {
 	exchange(t, waits, "", "*2\r\n$4\r\nlist\r\n$1\r\nx\r\n:12182\r\n+PONG\r\n")
 }
 
-// TestRedisFlushesOneNode checks that a flush keeps the node's replicas of other nodes' keys, which a failover would
-// otherwise lose.
+// TestRedisFlushesOneNode checks that a flush keeps the node's replicas of other nodes' keys. Otherwise a failover would
+// lose those keys.
 func TestRedisFlushesOneNode(t *testing.T) {
 	var nodes []*Node
 	for i := range 2 {
@@ -641,8 +641,8 @@ func scanAll(t *testing.T, c net.Conn) map[string]bool {
 	}
 }
 
-// TestDeletedKeyDoesNotReappear deletes a key that the new owner evicted while it was still a replica. Another replica
-// still has the key. The key must not reappear.
+// TestDeletedKeyDoesNotReappear deletes a key that the new owner evicted while that node was still a replica. Another
+// replica still has the key. The key must not reappear.
 func TestDeletedKeyDoesNotReappear(t *testing.T) {
 	var nodes []*Node
 	for i := range 3 {

@@ -73,7 +73,7 @@ func TestCostBesideProxy(t *testing.T) {
 
 const costKeys = 4096
 
-// served is an address and the processes that serve it.
+// The type `served` holds an address and the processes that serve it.
 type served struct {
 	t       *testing.T
 	address string
@@ -102,7 +102,8 @@ func launchProxy(t *testing.T, proxy string) *served {
 	return s
 }
 
-// cost makes clients send requests of 16 keys each for a second, and returns the processes' CPU time per key.
+// The method `cost` makes clients send requests of 16 keys each for a second, and returns the processes' CPU time per
+// key.
 func (s *served) cost(clients int, batch func(n int) (request, reply string)) time.Duration {
 	s.t.Helper()
 	c := s.dial()
@@ -148,7 +149,7 @@ func (s *served) dial() net.Conn {
 	return c
 }
 
-// used returns the CPU time of the processes.
+// The method `used` returns the CPU time of the processes.
 func (s *served) used() (sum time.Duration) {
 	for _, pid := range s.pids {
 		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))

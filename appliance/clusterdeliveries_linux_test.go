@@ -77,13 +77,13 @@ func TestSentinelPortFollowsRedisTLS(t *testing.T) {
 	withoutCertificate := &Node{}
 	withoutCertificate.config.Cluster.SentinelTLS = "on"
 	if _, err := withoutCertificate.sentinelTLS(); err == nil {
-		t.Error("the setting on is accepted without a certificate")
+		t.Error("the value 'on' is accepted without a certificate")
 	}
 }
 
 // A stopping node relays the owner's replies to all requests that it has forwarded to the owner.
 func TestStoppingNodeRelaysItsLastReplies(t *testing.T) {
-	testenv.LongOnly(t) // the owner has only one second to answer them
+	testenv.LongOnly(t) // the owner has only one second to answer the requests
 	for _, level := range []string{"one", "quorum"} {
 		nodes := startOneOwner(t, "", func(*redistest.Client) {}, "cluster.level", level)
 		owner, replies := redisClient(t, nodes[0]), make(chan int)

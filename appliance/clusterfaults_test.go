@@ -28,7 +28,7 @@ import (
 
 const insideNetwork = "PANDA_INSIDE_NETWORK"
 
-// errIllegal means that the checker has found a violation, rather than that it or the cluster has timed out.
+// errIllegal means that the checker has found a violation. It is not used for a timeout of the checker or the cluster.
 var errIllegal = fmt.Errorf("a history is %s", porcupine.Illegal)
 
 // inNetwork runs a test in its own network namespace, in which the test may create further namespaces.
@@ -58,7 +58,7 @@ type islands struct {
 	nodes   [3]*exec.Cmd
 	logs    [3]*os.File
 	hurry   atomic.Bool // clients do not pause between requests
-	pinned  atomic.Bool // each client uses one key, so that those of an isolated owner do not wait for other nodes
+	pinned  atomic.Bool // each client uses one key, so that an isolated owner's clients do not wait for other nodes
 	first   int         // the first key of the history
 }
 
@@ -141,13 +141,13 @@ func (l *islands) kill(i int) {
 }
 
 // isolateAndKill kills a node whose last changes have not reached its replicas. After a plain kill, the kernel would
-// still deliver them.
+// still deliver those changes.
 func (l *islands) isolateAndKill(i int) {
 	l.pinned.Store(true)
 	defer l.pinned.Store(false)
-	<-time.After(time.Second) // of load
+	<-time.After(time.Second) // let the load run
 	command(l.t, "ip", "link", "set", fmt.Sprint("v", i), "down")
-	<-time.After(time.Second) // its lease is still valid
+	<-time.After(time.Second) // the isolated node's lease is still valid
 	l.kill(i)
 	<-time.After(7 * time.Second) // the other nodes take over its slots
 	command(l.t, "ip", "link", "set", fmt.Sprint("v", i), "up")
@@ -171,7 +171,7 @@ func (l *islands) order(i int, args ...string) string {
 	return command(l.t, append([]string{"ip", "netns", "exec", fmt.Sprint("n", i), l.panda, "cluster", "--at", "127.0.0.1:8088"}, args...)...)
 }
 
-// whole waits until one node reports that all nodes are alive and have all their copies.
+// The method `whole` waits until one node reports that all nodes are alive and have all their copies.
 func (l *islands) whole(asked int) bool {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
@@ -205,7 +205,7 @@ func (l *islands) fault(rng *rand.Rand) string {
 	}
 	what, from := "", time.Now()
 	l.hurry.Store(true)                 // so that many requests are in flight
-	<-time.After(50 * time.Millisecond) // of that
+	<-time.After(50 * time.Millisecond) // let the clients run at full speed
 	time.AfterFunc(300*time.Millisecond, func() { l.hurry.Store(false) })
 	switch kind {
 	case 4:
@@ -226,7 +226,7 @@ func (l *islands) fault(rng *rand.Rand) string {
 		l.kill(i)
 		<-time.After(lasts / 4)
 		l.kill(next)
-		l.start(i) // two vote
+		l.start(i) // two voters are up again, which is a majority
 		<-time.After(lasts / 4)
 		l.start(next)
 	case 0:
@@ -252,14 +252,14 @@ func (l *islands) fault(rng *rand.Rand) string {
 	return what
 }
 
-// rest waits until all nodes have recovered from earlier faults. After that, two nodes may die as long as one replica
-// remains.
+// The method `rest` waits until all nodes have recovered from earlier faults. After that, two nodes may die as long as
+// one replica remains.
 func (l *islands) rest() bool {
 	<-time.After(3 * time.Second) // a node that was cut off may still be declared dead
 	return l.whole(0) && l.whole(1) && l.whole(2)
 }
 
-// client sends requests to a node at a moderate pace until `stop` is signaled, and returns their history.
+// The method `client` sends requests to a node at a moderate pace until `stop` is signaled, and returns their history.
 func (l *islands) client(node, id int, stop <-chan struct{}) (history []porcupine.Operation) {
 	rng := rand.New(rand.NewPCG(uint64(id), 5))
 	var c net.Conn
@@ -322,7 +322,7 @@ func (l *islands) history(seed uint64, lasts time.Duration) porcupine.CheckResul
 	var clients sync.WaitGroup
 	var mu sync.Mutex
 	var history []porcupine.Operation
-	l.first += keysOfHistory // a request of an earlier history with an unknown outcome may still take effect
+	l.first += keysOfHistory // a request from an earlier history may still take effect if its outcome is unknown
 	for i := range 12 {
 		clients.Go(func() {
 			h := l.client(i%3, i+1, stop)
@@ -336,7 +336,7 @@ func (l *islands) history(seed uint64, lasts time.Duration) porcupine.CheckResul
 	faults := []string{fmt.Sprintf("node %d cut off and killed at %s", isolated+1, clock(time.Now()))}
 	l.isolateAndKill(isolated)
 	for from := time.Now(); time.Since(from) < lasts; {
-		<-time.After(time.Duration(rng.IntN(1000)) * time.Millisecond) // of load
+		<-time.After(time.Duration(rng.IntN(1000)) * time.Millisecond) // let the load run
 		faults = append(faults, l.fault(rng))
 	}
 	close(stop)
@@ -356,7 +356,7 @@ func (l *islands) history(seed uint64, lasts time.Duration) porcupine.CheckResul
 }
 
 // TestHistoriesUnderFaults checks that, with three replicas at level quorum, each key behaves as on a single node. In
-// every other history, the nodes keep logs.
+// every second history, the nodes keep logs.
 func TestHistoriesUnderFaults(t *testing.T) {
 	testenv.LongOnly(t)
 	if os.Getenv(insideNetwork) == "" {

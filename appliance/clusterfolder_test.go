@@ -110,7 +110,7 @@ func TestClusterAfterAPowerFailure(t *testing.T) {
 }
 
 // TestHostLostAfterPowerFailure checks a power failure after which one host does not return. Once the operator removes that
-// node, the others must have its keys.
+// node, the other nodes must have the removed node's keys.
 func TestHostLostAfterPowerFailure(t *testing.T) {
 	nodes := launchKept(t, "one")
 	storeKeys(t, nodes[0], "y")
@@ -177,6 +177,6 @@ func wantKeys(t *testing.T, n *clusterProcess, value string) {
 		}
 	}
 	if missing+old > 0 {
-		t.Errorf("of %d keys %d are missing, and %d are old", powerKeys, missing, old)
+		t.Errorf("of %d keys, %d are missing and %d are stale", powerKeys, missing, old)
 	}
 }

@@ -32,7 +32,7 @@ type writers struct {
 	mu      sync.Mutex
 	took    []time.Duration
 	longest time.Duration
-	failed  time.Time // the last error
+	failed  time.Time // the time of the last error
 	errors  int
 }
 

@@ -92,14 +92,15 @@ func TestOwnersFunctionWinsAConflict(t *testing.T) {
 	testenv.Await(t, "the function on the next owner", func() bool { return isAnswered(redis[1], "fcall f 0", "+a") })
 }
 
-// A join would discard the write.
+// A node that is not in a cluster yet refuses a write that needs two copies, because joining would discard the write.
 func TestNodeOutsideAClusterLacksCopies(t *testing.T) {
 	redis := ports.Address(t)
 	startMember(t, "a", "cluster.level", "quorum", "cluster.min_copies", "2", "redis.listen", redis)
 	wantReply(t, redistest.Connect(t, "tcp", redis), "-NOREPLICAS", "set", "key", "1")
 }
 
-// Until the failover, the other nodes send Sentinel's clients to an owner that has lost its disk.
+// A node with a Sentinel port refuses writes until it is in a cluster. It may be an owner that has lost its disk, and
+// the other nodes keep sending Sentinel clients to it until the failover.
 func TestNodeWithSentinelPortAwaitsItsCluster(t *testing.T) {
 	redis := ports.Address(t)
 	n := launchNode(t, "a", "--redis-listen", redis, "--set", "cluster.sentinel_listen=127.0.0.1:0")
@@ -115,7 +116,8 @@ func TestNodeWithSentinelPortAwaitsItsCluster(t *testing.T) {
 	wantReply(t, c, "+OK", "set", "key", "1")
 }
 
-// Without a log, the next process would not count as a copy, and the empty owner would overwrite its keys.
+// The node with the last copy refuses an upgrade. Without a log, the new process would not count as a copy, and its
+// keys would be overwritten by the empty owner.
 func TestUpgradeOfTheLastCopyIsRefused(t *testing.T) {
 	testenv.LongOnly(t)
 	needUpgrades(t)

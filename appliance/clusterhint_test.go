@@ -105,8 +105,8 @@ func (p *clusterProcess) dial(t *testing.T) net.Conn {
 	return c
 }
 
-// TestHintsBringANodeUpToDate stalls a node during all kinds of changes. It must catch up without a full copy, even if
-// a node is killed while sending its hints, and must have every write acknowledged at level quorum.
+// TestHintsBringANodeUpToDate stalls a node during all kinds of changes. The node must catch up without a full copy,
+// even if another node is killed while sending it hints. It must then have every write acknowledged at level quorum.
 func TestHintsBringANodeUpToDate(t *testing.T) {
 	nodes := launchThree(t, "3", "--set", "cluster.level=quorum")
 	untilWhole(t, nodes[0], 3)
@@ -210,7 +210,8 @@ func TestDifferentReplicasAreCopied(t *testing.T) {
 	}
 }
 
-// TestPageReceivesClusterEvents checks that a page receives the cluster's changes as events until it closes.
+// TestPageReceivesClusterEvents checks that an admin page receives the cluster's changes as events until the page is
+// closed.
 func TestPageReceivesClusterEvents(t *testing.T) {
 	n := startMember(t, "host", "admin.address", ports.Address(t), "cluster.rack", "<b>&")
 	if err := n.member.Init(1); err != nil {

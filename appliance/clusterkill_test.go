@@ -77,7 +77,7 @@ func launchThree(t *testing.T, copies string, args ...string) []*clusterProcess 
 }
 
 // untilCopied waits until three nodes have all their copies and are the voters. A leaving node remains a voter for a
-// moment, and if it were dead, another failure would lose the majority.
+// moment. If that node were dead, one more failure would leave the cluster without a majority.
 func untilCopied(t *testing.T, n *clusterProcess) {
 	t.Helper()
 	testenv.Await(t, "two copies of each key and three stable voters", func() bool {
@@ -87,7 +87,7 @@ func untilCopied(t *testing.T, n *clusterProcess) {
 	})
 }
 
-// TestQuorumLosesNothing checks that every acknowledged write survives the kill of its owner.
+// TestQuorumLosesNothing checks that every acknowledged write survives when the key's owner is killed.
 func TestQuorumLosesNothing(t *testing.T) {
 	nodes := launchCluster(t, "--set", "cluster.level=quorum")
 	address, err := net.ResolveTCPAddr("tcp", nodes[2].clients)
@@ -100,7 +100,7 @@ func TestQuorumLosesNothing(t *testing.T) {
 	var stored []int
 	for i := range keys {
 		if i == keys/3 {
-			go nodes[1].Process.Kill() // somewhere in between
+			go nodes[1].Process.Kill() // while the writes continue
 		}
 		fmt.Fprintf(c, "set key%d 0 0 4\r\n%04d\r\n", i, i)
 		c.SetDeadline(time.Now().Add(patience))
@@ -165,7 +165,7 @@ func TestKilledOwners(t *testing.T) {
 					other = append(other, line)
 				}
 			}
-			t.Fatalf("after node %d was killed %d of %d keys are missing, and %d errors: %.200q (%v)", victim, misses, keys, len(other), other, err)
+			t.Fatalf("after node %d was killed, %d of %d keys are missing, and there were %d errors: %.200q (%v)", victim, misses, keys, len(other), other, err)
 		}
 		testenv.Within(t, fmt.Sprint("failover from node ", victim), time.Since(from), 4*time.Second)
 		exchange(t, c, set.String(), strings.Repeat("STORED\r\n", keys))
@@ -177,8 +177,8 @@ func TestKilledOwners(t *testing.T) {
 	}
 }
 
-// TestLostRack kills a whole rack, where each rack has a voter and a copy of every key. Every write acknowledged at
-// level quorum must be readable within six seconds.
+// TestLostRack kills a whole rack of a cluster in which each rack has a voter and a copy of every key. Every write
+// acknowledged at level quorum must be readable within six seconds.
 func TestLostRack(t *testing.T) {
 	testenv.LongOnly(t)
 	var nodes []*clusterProcess
@@ -222,7 +222,7 @@ func TestLostRack(t *testing.T) {
 			stored = append(stored, i)
 		}
 		if i > keys/2 && len(killed) > 0 {
-			break // immediately afterwards
+			break // stop right after the kill
 		}
 	}
 	from := <-killed

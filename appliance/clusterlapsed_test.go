@@ -59,7 +59,7 @@ func TestStaleValuesDoNotReappear(t *testing.T) {
 	}
 	untilAgreed(t, nodes[:1])
 	exchange(t, dial(t, nodes[0].Addrs()[0]), get, want)
-	testenv.Await(t, "the node that has left to drop its keys", func() bool { return nodes[1].member.Self() == 0 && items(nodes[1]) == 0 })
+	testenv.Await(t, "the departed node to drop its keys", func() bool { return nodes[1].member.Self() == 0 && items(nodes[1]) == 0 })
 
 	joinTo(t, nodes[1], nodes[0])
 	untilAgreed(t, nodes)

@@ -259,7 +259,7 @@ func TestOwnerWithoutMajorityIsUnhealthy(t *testing.T) {
 		n.pause(t)
 	}
 	testenv.Await(t, "the health check to fail", func() bool { return isAnswered(nodes[0].admin, health, "HTTP/1.0 503") })
-	testenv.Await(t, "the reason in the status", func() bool { return strings.Contains(nodes[0].order(t, "status"), "reaches no majority") })
+	testenv.Await(t, "the reason in the status", func() bool { return strings.Contains(nodes[0].order(t, "status"), "cannot reach a majority") })
 	for _, n := range nodes[1:] {
 		n.Process.Signal(syscall.SIGCONT)
 	}
@@ -285,8 +285,8 @@ func TestEmptyOwnerSparesTheLastCopy(t *testing.T) {
 	wantReply(t, redistest.Connect(t, "tcp", redis[0]), ":1", "exists", "order")
 }
 
-// The same holds in a cluster with several owners, at either level, whether the node with the older copy returns first
-// or last.
+// In a cluster with several owners, a node that restarts empty must not erase the last copies. This holds at either
+// level, whether the node with the older copy returns first or last.
 func TestEmptyNodeSparesTheLastCopies(t *testing.T) {
 	testenv.LongOnly(t)
 	for i, level := range []string{"quorum", "quorum", "one", "one"} {

@@ -56,7 +56,7 @@ func TestUndoClusterCommands(t *testing.T) {
 		if err := first.SetCopies(t.Context(), copies); err != nil {
 			t.Fatal(err)
 		}
-		testenv.Await(t, "a table with that many replicas", func() bool { // wait for the copy to finish: if the next SetCopies canceled it, its items would not be purged
+		testenv.Await(t, "a table with that many replicas", func() bool { // wait for the copy to finish: if the next SetCopies canceled it, the copied items would not be purged
 			_, one := first.State().Table.Count(1)
 			_, two := first.State().Table.Count(2)
 			return one+two == copies*route.Slots

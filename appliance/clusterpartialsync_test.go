@@ -15,8 +15,9 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
-// A replica loses one group of slots after another, as if checks had found them different, and is synced in parts while
-// a client writes. The owner is then killed, and the replica must have every acknowledged write.
+// A replica loses one group of slots after another, as if checks had found that the slots differ from the owner's. It
+// is synced in parts while a client writes. The owner is then killed, and the replica must have every acknowledged
+// write.
 func TestReplicaSyncedInPartsTakesOver(t *testing.T) {
 	testenv.LongOnly(t)
 	const replica, groups, reportFor = 2, 8, 3 * time.Second // the leader reviews the table twice a second

@@ -204,8 +204,8 @@ func TestStopOfTheOwnerUndoesNoPop(t *testing.T) {
 	wantReply(t, next, fmt.Sprintf(":%d\r\n", jobs-popped.Load()), "llen", "q")
 }
 
-// The owner stops right after pops by clients that are not reading. Each job must either be in the replies that they
-// read later, or still be in its list.
+// The owner stops right after pops by clients that are not reading. Each job must either be in the replies that the
+// clients read later, or still be in its list.
 func TestStopOfTheOwnerLosesNoUnreadPop(t *testing.T) {
 	testenv.LongOnly(t)
 	const jobs, size = 100, 100_000

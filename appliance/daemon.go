@@ -15,9 +15,9 @@ import (
 
 // Go cannot fork, so for -d the program starts itself again in a new session. The parent exits when the child is
 // serving, or with the child's exit code if the start fails. (memcached forks before it binds, so its exit code is
-// always 0.) Until it serves, the daemon writes to its parent's stderr.
+// always 0.) Until the daemon is serving, it writes to its parent's stderr.
 
-// daemonize starts the daemon and waits until it serves. It runs in the parent.
+// daemonize starts the daemon and waits until the daemon is serving. The parent process calls it.
 func (l *launch) daemonize(stderr io.Writer) int {
 	c, err := l.start(childOptions{program: l.self, purpose: forDaemon, sockets: l.sockets, session: true})
 	if err != nil {

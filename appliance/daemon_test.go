@@ -44,7 +44,7 @@ func startDaemon(t *testing.T, args ...string) (pid int, address, pidFile string
 	return pid, address, pidFile
 }
 
-// open returns the name of the file behind a process's descriptor.
+// openFile returns the name of the file behind a process's descriptor.
 func openFile(t *testing.T, pid int, name string) string {
 	t.Helper()
 	path, err := os.Readlink(fmt.Sprintf("/proc/%d/%s", pid, name))

@@ -52,7 +52,7 @@ func findDataFolder(c *config.Config) (err error) {
 		c.Cluster.Dir = filepath.Join(c.Persist.Folder, clusterFolder)
 	}
 	if !c.Persist.On() {
-		return nil // it is only inspected; see warnUnusedFolder
+		return nil // the folder is only inspected; see warnUnusedFolder
 	}
 	return err
 }

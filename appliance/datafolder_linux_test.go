@@ -218,8 +218,8 @@ func TestSnapshotOnFullDisk(t *testing.T) {
 	}
 }
 
-// TestStopOnFullDisk checks that a write that waits for space does not delay the shutdown beyond its timeout. The exit
-// reports an error, and acknowledged writes survive.
+// TestStopOnFullDisk checks that the shutdown ends within its timeout even if a write is waiting for space. The
+// shutdown reports an error, and acknowledged writes survive.
 func TestStopOnFullDisk(t *testing.T) {
 	folder := mounted(t, "tmpfs", "size=300m")
 	n := startKept(t, folder, silent, "persist.fsync", "always", "persist.snapshot_after", "100GB", "memcache.item_max", "2MB", "memory.limit", "1GB")

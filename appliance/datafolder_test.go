@@ -108,7 +108,7 @@ func TestDataFolderRefusals(t *testing.T) {
 			folder := filepath.Join(t.TempDir(), "data")
 			keepSome(t, folder)
 			c.spoil(t, folder)
-			times := name != "in use" // that node prepares the next segment
+			times := name != "in use" // the node that uses the folder changes the times when it prepares the next segment
 			before := listing(folder, times)
 			n, err := keep(t, folder, silent)
 			if err == nil {
@@ -167,7 +167,7 @@ func TestSalvage(t *testing.T) {
 	stop(t, again)
 }
 
-// asNobody returns a command that switches to an unprivileged user, with a data folder.
+// asNobody returns a command for a node that has a data folder and switches to an unprivileged user.
 func asNobody(t *testing.T, data string, args ...string) (cmd *exec.Cmd, folder string) {
 	t.Helper()
 	if os.Geteuid() != 0 {
@@ -201,7 +201,8 @@ func owner(t *testing.T, path string) string {
 	return id
 }
 
-// TestDataFolderOfUser checks that root creates the folder for the user of -u, in the directory where -d was started.
+// TestDataFolderOfUser checks that root creates the folder for the user of -u, in the directory where the daemon (-d)
+// was started.
 func TestDataFolderOfUser(t *testing.T) {
 	cmd, folder := asNobody(t, "data", "-d", "-P", "/dev/null")
 	port := ports.Free(t)

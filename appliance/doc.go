@@ -17,10 +17,9 @@
 //
 // # Compatibility with existing installations
 //
-//   - Start scripts write pid files that -P does not name, such as Debian's /run/memcached.pid. An
-//     upgrade finds them by their content and rewrites them; otherwise a later restart would leave
-//     the new process running.
-//   - The log's directory has a list of the Redis dump files whose content the log already
+//   - Init scripts write pid files that -P does not name, such as Debian's /run/memcached.pid. An upgrade finds these
+//     files by their content and rewrites them; otherwise a later restart would leave the new process running.
+//   - The write-ahead log's directory has a list of the Redis dump files whose content the log already
 //     contains. Any other dump, such as a restored backup, is loaded.
 //
 // # Concurrency
@@ -28,7 +27,7 @@
 // netio's event loops own the connections and call the protocol sessions. The goroutine in Run owns
 // the Node and waits for signals; it starts the goroutine that stops the node, and waits for it.
 // The shutdown and verbosity commands arrive on an event loop and only post a request. The admin
-// port (appliance/admin) has its own goroutine and reads the node only until it is detached. The
+// port (appliance/admin) has its own goroutine and reads the node only until the port is detached. The
 // upgrade control and the heartbeat each have a goroutine, which Run stops.
 //
 // # Goroutines
@@ -36,19 +35,20 @@
 //   - An event loop owns its poller, connections and sessions, one read buffer, a wire.Out, a slab.Handle and its
 //     counters. It takes shard locks, and posts tasks to other loops.
 //   - A TLS handshake runs on a goroutine of its own, which then hands the connection to a loop.
-//   - The populator faults in arena memory ahead of use. It wakes up when the store allocates a run.
+//   - The populator prefaults arena memory. It wakes up when the store allocates a run.
 //   - The WAL writer owns the log and the buffers that it takes from the loops. It publishes the durable group's
 //     number, and calls netio.Server.Passed.
 //   - The snapshotter writes a snapshot, and holds a shard's lock for 16 buckets at a time.
 //   - A link owns one loop's connection to another node, and wakes sessions with netio.Server.ResumeOne.
 //   - The replication sender owns the followers, hints and full syncs. It reads an effects.Queue.
-//   - The console's sampler keeps an hour of status.Report values. Node.survey takes the servers' short locks for it.
+//   - The console's sampler keeps an hour of status.Report values. Node.survey takes the servers' short locks to
+//     produce each sample.
 //   - The topology's goroutine owns its Raft state machine and file. It takes calls from a channel, and publishes an
 //     immutable state.
 //   - Each Raft group has a log writer and an applier, which take their work from a consensus.core under one mutex.
 //   - A shard's keeper opens, bootstraps and deletes one local replica, following a view of the topology and gossip.
-//   - InnoDB's page cleaner writes the pages of the flush list, and its purge removes the oldest undo log in short
-//     mini-transactions. Each exists only while it has work.
+//   - InnoDB's page cleaner writes the pages of the flush list, and InnoDB's purge goroutine removes the oldest undo
+//     log in short mini-transactions. Each exists only while it has work.
 //   - A slave's I/O thread owns the connection to the master, and its SQL thread owns a sql.Session and the
 //     applier.Applier. The relay log connects them.
 //   - A MySQL connection owns its sql.Session and txn.Txn. It takes metadata locks, row locks and InnoDB's latch.
@@ -64,15 +64,15 @@
 //   - Keyspace full: slab.Handle.reclaim evicts one run at a time. If nothing can be evicted or compacted, the write is
 //     refused. A Redis command is checked once (slab.Handle.Admit), and then runs to its end, above the limit if need
 //     be.
-//   - WAL behind, or its disk full: Writes wait (persist.Loop.Full) and reads continue. A snapshot that fits frees log
-//     space.
+//   - WAL behind, or its disk full: Writes wait (persist.Loop.Full) and reads continue. If the disk has room for a
+//     snapshot, taking one frees log space.
 //   - WAL write or sync fails: No waiting reply is released, and the node exits (persist.Keyspace.Failed).
 //   - Damaged files: A damaged data directory stops the start, with advice (appliance.persistHint). A damaged memory
 //     file is discarded. An unreadable flash value is a miss.
 //   - Deadlock, transaction too large: The transaction is rolled back. disk/sql/errors.go maps engine errors to MySQL's
 //     codes.
-//   - Node fails: The voters make a replica the owner of each of its slots. At level one the last milliseconds of
-//     writes can be lost.
+//   - Node fails: For each slot of the failed node, the voters promote a replica to owner. At level one the last
+//     milliseconds of writes can be lost.
 //   - Loop hangs: /healthz fails and systemd's watchdog is no longer notified (appliance.pulse.hung).
 //   - Shutdown, upgrade: appliance.Node.Stop answers what was already read. appliance.succession.run passes the
 //     listeners to a new binary; if that fails, the old process continues.

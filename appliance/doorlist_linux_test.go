@@ -17,7 +17,7 @@ import (
 const (
 	needsNothing  = iota
 	needsConsole  // the port's password, if it has one
-	needsOperator // the port's password, once any port has a login
+	needsOperator // the admin port's password, if any port requires a login
 )
 
 // adminRoutes has requests for each pattern of the admin port.

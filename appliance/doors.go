@@ -9,7 +9,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/acl"
 )
 
-// logins holds the login state of a node's ports that is not part of the configuration. Any goroutine may read it.
+// logins holds the login state of a node's ports, except for what the configuration already contains. Any goroutine may
+// read it.
 type logins struct {
 	serving       atomic.Bool                 // clients can connect
 	redis         atomic.Pointer[access.Door] // nil if Redis is not served
@@ -25,7 +26,8 @@ func (n *Node) doors() access.Doors {
 	return d
 }
 
-// keyDoors is the part of doors that concerns the keyspace. A required client certificate counts as a login.
+// keyDoors is like the method `doors`, but covers only access to the keyspace. A required client certificate counts as
+// a login.
 func (n *Node) keyDoors() (d access.Doors) {
 	c := &n.config
 	if len(c.Listeners) > 0 || c.Unix != nil {

@@ -135,8 +135,8 @@ func (g guardedNode) redisSays(logIn bool, lines ...string) string {
 	return g.send(redisAddr(g.Node).String(), strings.Join(append(lines, "QUIT\r\n"), "\r\n"))
 }
 
-// send sends a request, and returns everything that the port replies until it closes the connection. The port closes it
-// at the end of the input at the latest.
+// send sends a request, and returns everything that the port replies until it closes the connection. That happens no
+// later than the end of the input.
 func (g guardedNode) send(address, text string) string {
 	c, err := net.DialTimeout("tcp", address, patience)
 	if err != nil {

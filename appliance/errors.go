@@ -16,8 +16,8 @@ var (
 	ErrTLS     = errors.New("TLS")
 )
 
-// listenError is an ErrListen in memcached's format: a line that names the failed call, unless the address was merely
-// in use, and then a sentence that ends with the reason.
+// listenError is an ErrListen in memcached's format: a line that names the failed call, and then a sentence that ends
+// with the reason. The first line is omitted if the address was merely in use.
 type listenError struct {
 	where string // "on TCP port 11211"
 	cause error
@@ -98,7 +98,7 @@ func reasonText(err error) string {
 	return err.Error()
 }
 
-// errnoText returns the C library's message for an error number, which begins with a capital.
+// errnoText returns the C library's message for an error number. The message begins with a capital letter.
 func errnoText(number syscall.Errno) string {
 	text := number.Error()
 	return strings.ToUpper(text[:1]) + text[1:]

@@ -21,7 +21,7 @@ import (
 // meanwhile, about a second for several gigabytes. The successor first builds its whole node with an empty store
 // (process.rehearse), and only then asks for the memory. Clients therefore never wait for a successor that cannot serve.
 
-// errItems refuses an upgrade that would lose the items, unless the request accepts the loss.
+// errItems means that an upgrade would lose the items. Such an upgrade is refused unless the request accepts the loss.
 var errItems = errors.New("the items would be lost")
 
 var errFlashItems = fmt.Errorf("%w: a node with flash keeps them only with a memory file or a data folder; --without-items upgrades anyway", errItems)

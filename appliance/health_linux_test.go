@@ -42,7 +42,7 @@ func TestHealthOfRedisWrites(t *testing.T) {
 		{"CONFIG SET maxmemory-policy noeviction maxmemory 1; SET key value", "memory is full", "OOM"},
 	} {
 		if c.commands == "BGSAVE" {
-			os.Mkdir(filepath.Join(dumps, "dump.rdb"), 0o700) // otherwise the wait fails
+			os.Mkdir(filepath.Join(dumps, "dump.rdb"), 0o700) // makes BGSAVE fail; if Mkdir fails, awaitWriteHealth fails the test
 		}
 		exchangeLines(t, redis, c.commands+"; QUIT")
 		awaitWriteHealth(t, admin, c.reason)

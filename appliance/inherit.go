@@ -32,8 +32,7 @@ const (
 	nameMTLS  = "mtls"
 )
 
-// A givenSocket is a socket that the process was started with, by systemd or by
-// its predecessor.
+// A givenSocket is a socket that the process inherited at startup, from systemd or from the previous process.
 type givenSocket struct {
 	fd      int
 	foreign bool   // bound by systemd, which keeps it open
@@ -150,7 +149,7 @@ func (in inheritance) claimNamed(name string) *givenSocket {
 	return nil
 }
 
-// foreign lists the sockets from systemd whose network name begins with one of the given prefixes. It omits the admin
+// foreign lists systemd's sockets whose network name begins with one of the given prefixes. It omits the admin
 // port.
 func (in inheritance) foreign(networks ...string) (list []*givenSocket) {
 	for _, g := range in {
@@ -194,8 +193,8 @@ func (n *Node) listenGiven() (activated bool, err error) {
 
 // security returns the TLS mode of a foreign socket. The mode comes from the socket's name, or else from a configured
 // listener with the same address, or else from ssl_verify_mode. In the last case, a listener on the same port that
-// requires certificates makes the mode stricter, because its host name may resolve to any address. Plain text is
-// allowed only on the exact address for which it was configured.
+// requires certificates makes the mode stricter, because that listener's host name may resolve to any address. Plain
+// text is allowed only on the exact address for which it was configured.
 func (n *Node) security(g *givenSocket) config.Security {
 	switch {
 	case n.config.TLS == nil || g.network == "unix" || g.name == namePlain:

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// debianScripts start memcached without systemd. They use fixed paths, which the test's mount namespace maps to panda.
+// debianScripts runs Debian's scripts, which start memcached without systemd. They use fixed paths, which the test's
+// mount namespace maps to panda.
 const debianScripts = `
 set -e
 ip link set lo up

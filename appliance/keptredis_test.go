@@ -123,7 +123,7 @@ func valueText(v resp.Value) string {
 	return text
 }
 
-// keptText returns a server's contents of all keys that a client has changed.
+// keptText returns the values that a server holds for all keys that a client has changed.
 func keptText(c *redistest.Client, client int) string {
 	var all strings.Builder
 	keys := []string{fmt.Sprint(client, ":count")}
@@ -162,7 +162,7 @@ func TestRedisAfterKill(t *testing.T) {
 	const clients, inFlight = 4, 4
 	judge := redistest.Start(t).Dial()
 	folder, address := filepath.Join(t.TempDir(), "data"), ports.Address(t)
-	var next [clients]int // step
+	var next [clients]int // each client's next step
 	kills := testenv.Scale(4, 30)
 	for round := range kills + 1 { // the last round only checks the data
 		r := launchProgram(t, exec.Command(program(t, "panda"), "serve", "--port", "-1", "--listen", "127.0.0.1", "--admin", "",

@@ -18,13 +18,13 @@ import (
 
 // Environment variables that a panda process passes to the next one.
 const (
-	envParent  = "PANDA_PARENT"  // the descriptor of the connection to the process that waits for this one's start
+	envParent  = "PANDA_PARENT"  // the descriptor of the connection to the parent, which waits for this process to start
 	envSockets = "PANDA_SOCKETS" // listeners that are inherited: see givenSocket
 	envMemory  = "PANDA_MEMORY"  // the descriptors of slab.Handover's files, separated by a comma
 	envItems   = "PANDA_ITEMS"   // config.ItemSettings of the previous process, or AnyItems
 	envAgain   = "PANDA_AGAIN"   // set if the process restarted itself: the pending signal, or 0
 
-	forDaemon  = "daemon"  // the parent ends when the child serves
+	forDaemon  = "daemon"  // the parent exits once the child is serving
 	forUpgrade = "upgrade" // the parent serves until the child takes over
 )
 
@@ -37,7 +37,7 @@ var ownVariables = []string{
 // launch records how this process was started and what it inherited, so that it can start another process in the same
 // way.
 type launch struct {
-	program string   // the path that was invoked, which may now be another version
+	program string   // the path that was invoked; it may now point to another version
 	self    string   // the path of the running executable
 	args    []string // argv
 	dir     string   // the working directory at startup
@@ -111,7 +111,7 @@ func programPath(name, dir string) string {
 	return name
 }
 
-// A child is a process of the same program that this one started.
+// A child is a process that this process started. It runs the same program.
 type child struct {
 	process *os.Process
 	conn    *os.File   // the connection to the child
@@ -129,7 +129,7 @@ type childOptions struct {
 	session bool           // in a session of its own
 }
 
-// start starts the program again, with a connection to it.
+// start starts the program again as a child process, and keeps a connection to the child.
 func (l *launch) start(o childOptions) (*child, error) {
 	streams, err := saveStreams(o.purpose)
 	if err != nil {

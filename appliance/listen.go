@@ -47,8 +47,8 @@ func (n *Node) listenConfigured(ctx context.Context) error {
 }
 
 // listenTCP binds all addresses of one listener. When run as memcached, it follows memcached's rule: it succeeds if at
-// least one address is bound and the others are in use. It logs the addresses that are in use, because the other
-// process then gets the clients of one address family. Under panda's own name, every address must be bound.
+// least one address is bound and the others are in use. It logs the addresses that are in use, because the process that
+// holds such an address gets the clients of one address family. Under panda's own name, every address must be bound.
 func (n *Node) listenTCP(ctx context.Context, l config.Listener) error {
 	hosts, err := resolve(ctx, l.Host)
 	if err != nil {
@@ -64,7 +64,7 @@ func (n *Node) bindTCP(l config.Listener) func(network, host string, port int) e
 	}
 }
 
-// listenHosts binds the addresses of a listener's name, of TCP or UDP.
+// listenHosts binds the TCP or UDP addresses to which a listener's host name resolves.
 func (n *Node) listenHosts(hosts []string, port int, transport string, bind func(network, host string, port int) error) error {
 	bound := 0
 	var missed []error // tolerated if at least one address is bound

@@ -9,7 +9,7 @@ const (
 	// memoryOutside is the memory that the process needs beyond the store's limit: the program, connection buffers, the
 	// Go heap and half a huge page. See docs/memory.md.
 	memoryOutside = 24 << 20
-	// memoryShare is the precision to which the store keeps to its limit, in percent.
+	// memoryShare is the tolerance of the store's memory limit, in percent.
 	memoryShare = 1
 )
 

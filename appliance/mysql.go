@@ -121,13 +121,13 @@ func checkMySQL(c *config.MySQL) error {
 	if err != nil || options.InitFile == "" {
 		return err
 	}
-	if _, err := os.Stat(filepath.Join(c.DataDir, "mysql")); err != nil { // if the file failed, its passwords would be missing
+	if _, err := os.Stat(filepath.Join(c.DataDir, "mysql")); err != nil { // if the init file failed, the passwords that it sets would be missing
 		return fmt.Errorf("an upgrade does not run init-file on the new data directory %s; restart the node instead", c.DataDir)
 	}
 	return options.CheckInitFile()
 }
 
-// checkMySQLForCluster fails if an option would stop the start of a node that serves a cluster's tables.
+// checkMySQLForCluster fails if an option would prevent the node from starting once it serves a cluster's tables.
 func checkMySQLForCluster(c *config.MySQL) error {
 	if c.DataDir == "" {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// Limits of the port for health checks, which any host may reach.
+// Limits of the health check port, which any host may reach.
 const (
 	healthClientsMax      = 256
 	healthRequestBytesMax = 8 << 10

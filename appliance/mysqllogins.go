@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// queryLogins asks a node for the Door of the cluster's MySQL.
+	// queryLogins asks a node for the login requirements (access.Door) of the cluster's MySQL.
 	queryLogins = "mysql-logins"
 	// loginsEvery is how often a node without a replica of the home shard sends queryLogins.
 	loginsEvery = time.Second

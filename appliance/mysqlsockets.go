@@ -62,8 +62,8 @@ func closeLeakedConnections() {
 	}
 }
 
-// keepPollersFromChildren marks the epoll and eventfd descriptors that netpoll opens without close-on-exec, so that
-// each upgrade does not add a pair to the next process.
+// keepPollersFromChildren sets close-on-exec on the epoll and eventfd descriptors that netpoll opens without that flag.
+// Otherwise each upgrade would leak a pair of them into the next process.
 func keepPollersFromChildren() {
 	entries, _ := os.ReadDir("/dev/fd")
 	for _, e := range entries {

@@ -152,7 +152,7 @@ func TestUpgradeSurvivesItsInitFile(t *testing.T) {
 	wantEarlyRefusal(t, n.pid, "syntax error at line 2")
 	wantEverything()
 
-	putFiles(t, map[string]string{file: once}) // it fails when it runs again
+	putFiles(t, map[string]string{file: once}) // this init file fails on its second run
 	pid, printed := upgradeWithReport(t, n.pid)
 	defer endProcess(t, pid)
 	if wantEverything(); !strings.Contains(printed, "WARNING: init-file") || !strings.Contains(printed, "database exists") {
@@ -217,8 +217,8 @@ func greetUntil(done <-chan struct{}, address string) error {
 	}
 }
 
-// Two upgrades preserve the MEMORY tables, including in the binary log, and the settings that were changed through
-// memcache.
+// Two upgrades preserve the MEMORY tables and the settings that were changed through memcache. The binary log must
+// contain the preserved rows too.
 func TestUpgradeKeepsMemoryTablesAndMemcacheSettings(t *testing.T) {
 	needUpgrades(t)
 	folder, mysql, memcache := t.TempDir(), ports.Address(t), ports.Address(t)
@@ -260,7 +260,8 @@ func TestUpgradeKeepsMemoryTablesAndMemcacheSettings(t *testing.T) {
 	}
 }
 
-// The log does not move, so an upgrade either preserves both the log and the changed parameters, or is refused.
+// CONFIG SET dir does not move the write-ahead log, so an upgrade either preserves both the log and the changed
+// parameters, or is refused.
 func TestUpgradeKeepsWhereRedisSaves(t *testing.T) {
 	needUpgrades(t)
 	first, second, port := t.TempDir(), t.TempDir(), ports.Free(t)

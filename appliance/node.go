@@ -56,7 +56,7 @@ type Node struct {
 	clusterPart
 	tier      *tier.Tier // nil: none
 	tierMark  string     // the tier's mark at close, for the next process
-	heldMark  string     // the earlier result of restoredMark
+	heldMark  string     // what restoredMark returned at startup
 	waking    waking
 	net       *netio.Server
 	placement *numa.Plan
@@ -85,7 +85,7 @@ func New(ctx context.Context, c config.Config, log *slog.Logger, level *slog.Lev
 	return newNode(ctx, c, log, level, nil)
 }
 
-// newNode is New, with sockets that are bound already.
+// newNode is like New, but accepts sockets that are bound already.
 func newNode(ctx context.Context, c config.Config, log *slog.Logger, level *slog.LevelVar, given inheritance) (*Node, error) {
 	chooseLoops(&c)
 	chooseMemory(&c)
@@ -263,7 +263,7 @@ func (n *Node) Start() error {
 }
 
 // Stop shuts the node down cleanly. Until ctx ends, it answers the requests already read, flushes output and closes
-// connections. It then frees the memory. The admin port reports the shutdown meanwhile, and closes last.
+// connections. It then frees the memory. Meanwhile the admin port reports the shutdown. That port is closed last.
 func (n *Node) Stop(ctx context.Context) error { return n.end(ctx, n.net.Stop) }
 
 // delayed returns a context with a later deadline.

@@ -175,9 +175,9 @@ func TestTwoNodesOnOnePort(t *testing.T) {
 	}
 }
 
-// TestIPv4AddressInUse starts with another server on 127.0.0.1, so only ::1 is free. When run as memcached, the node
-// binds ::1 and warns, as memcached would. `panda serve` must fail, because clients of 127.0.0.1 would reach the other
-// server.
+// TestIPv4AddressInUse starts a node while another server listens on 127.0.0.1, so only ::1 is free. When run as
+// memcached, the node binds ::1 and warns, as memcached would. `panda serve` must fail, because clients of 127.0.0.1
+// would reach the other server.
 func TestIPv4AddressInUse(t *testing.T) {
 	taken := start(t, "-l 127.0.0.1 -p -1").Addrs()[0].(*net.TCPAddr).String()
 	_, port, _ := net.SplitHostPort(taken)

@@ -64,7 +64,7 @@ func (n *Node) listenAdmin() (err error) {
 	return nil
 }
 
-// adminOption returns the option that moves the admin port, which a second node on a host must use.
+// adminOption returns the option that sets the admin port's address. A second node on the same host needs this option.
 func (n *Node) adminOption() string {
 	if n.config.AsMemcached {
 		return "-o panda_admin=HOST:PORT"
@@ -84,7 +84,8 @@ func (n *Node) AdminAddr() net.Addr {
 }
 
 // health returns an error if the node cannot serve clients: an event loop hangs, or the connection limit is reached, so
-// that new connections wait or are rejected. It is not called once a stopping node has been detached.
+// that new connections wait or are rejected. It is no longer called after a stopping node has been detached from the
+// admin port.
 func (n *Node) health() error {
 	if hung := n.pulse.hung(n.pulse.limit); hung != nil {
 		return hung

@@ -99,8 +99,8 @@ func TestMetricsAreTheStatistics(t *testing.T) {
 	}
 }
 
-// TestTurnsAreMeasured checks that a few hundred single requests give latency samples, which are taken from one batch
-// in 64.
+// TestTurnsAreMeasured checks that a few hundred single requests produce latency samples, although only one batch in 64 is
+// sampled.
 func TestTurnsAreMeasured(t *testing.T) {
 	n := startServe(t, slog.New(slog.DiscardHandler))
 	defer stop(t, n)
@@ -116,7 +116,7 @@ func TestTurnsAreMeasured(t *testing.T) {
 	}
 }
 
-// TestStopUnderScrapes stops a node while it is scraped and serves clients. It must exit, report itself unhealthy
+// TestStopUnderScrapes stops a node that is serving clients and being scraped. The node must exit, report itself unhealthy
 // meanwhile, and never read freed memory.
 func TestStopUnderScrapes(t *testing.T) {
 	n := startServe(t, slog.New(slog.DiscardHandler))

@@ -78,7 +78,7 @@ func (n *Node) openKeyspace() error {
 	if err != nil {
 		return fmt.Errorf("%w: %s: %w%s", ErrPersist, p.Folder, err, persistHint(err))
 	}
-	if name := fieldOf(n.store.Restart().State, memberState); c.Held != "" && name != "" { // Open has read no states
+	if name := fieldOf(n.store.Restart().State, memberState); c.Held != "" && name != "" { // with a matching memory file, Open reads no state from the folder
 		n.keyspace.SetState(memberState, []byte(name))
 	}
 	r := n.keyspace.Recovery()
@@ -189,7 +189,7 @@ func (n *Node) barrier() *atomic.Uint64 {
 	return n.keyspace.Released()
 }
 
-// beganToWait is called by an event loop after a batch of events whose replies wait.
+// beganToWait is called by an event loop after a batch of events, if their replies must wait for the barrier.
 func (n *Node) beganToWait(loop int) {
 	if n.config.Cluster.Confirms() {
 		n.replica.FlushNow()

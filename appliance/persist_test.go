@@ -116,7 +116,7 @@ func TestSnapshotModeSavesAtShutdown(t *testing.T) {
 	}
 }
 
-// TestLogThatFails checks that the node exits with the reason, and that acknowledged writes survive.
+// TestLogThatFails checks that the node exits and reports why, and that acknowledged writes survive.
 func TestLogThatFails(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "data")
 	r, _, address := startNodeProcess(t, "--persist", "log", "--fsync", "always", "--data", data, "--item-max", "2MB")

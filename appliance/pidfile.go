@@ -36,8 +36,8 @@ func (p *process) writePIDFile() {
 	}
 }
 
-// followPIDFiles writes this process's ID to the predecessor's pid files. `panda upgrade`, if run by root, updates
-// those that this user cannot change.
+// followPIDFiles writes this process's ID to the predecessor's pid files. `panda upgrade`, if run by root, updates the
+// files that the node's user cannot change.
 func (p *process) followPIDFiles() {
 	if !p.launch.parent.inUpgrade() {
 		return
@@ -76,7 +76,7 @@ func portLines(n *Node) string {
 	for _, addr := range n.addrs {
 		bound, err := netip.ParseAddrPort(addr.String())
 		if err != nil {
-			continue // a path
+			continue // the path of a Unix socket
 		}
 		family := "INET"
 		if bound.Addr().Is6() {

@@ -24,7 +24,7 @@ type pulse struct {
 	resting atomic.Bool   // the loops are no longer expected to tick
 }
 
-// beat fills a cache line, because each loop writes its own.
+// beat fills a cache line, because each loop writes its own beat.
 type beat struct {
 	sinceNS atomic.Int64 // since pulse.started
 	_       [56]byte

@@ -25,7 +25,7 @@ func TestLossIsRecoveredAfterFailedStart(t *testing.T) {
 			if err != nil || !bytes.Contains(b, []byte("key0")) {
 				t.Fatal("the first key is not in the memory file", err)
 			}
-			b = bytes.ReplaceAll(b, []byte("key0"), []byte("key!")) // also at its previous location
+			b = bytes.ReplaceAll(b, []byte("key0"), []byte("key!")) // also damages any stale copy of the key
 			if err := os.WriteFile(memory, b, 0o600); err != nil {
 				t.Fatal(err)
 			}

@@ -30,7 +30,7 @@ func (n *Node) reachOf(addr net.Addr, s config.Security, foreign bool) reach {
 	// Datagrams from other hosts are accepted only from UDPClients.
 	local := at.Addr().Unmap().IsLoopback() || addr.Network() == "udp" && len(n.config.UDPClients) == 0
 	switch {
-	case err != nil: // a path
+	case err != nil: // the path of a Unix socket
 		return reachFiles
 	case local && foreign:
 		return reachGivenLocal

@@ -176,7 +176,7 @@ func (p *redisPart) newFollower() *migration.Follower {
 			LocalIP:    net.ParseIP(text("bind-source-addr")), AnnouncedIP: text("replica-announce-ip"), AnnouncedPort: int(c.Settings.Int("replica-announce-port"))}
 	}
 	f.Target = func() (e migration.Endpoint, err error) {
-		<-p.listening // replicaof in the configuration starts the follower earlier
+		<-p.listening // replicaof in the configuration starts the follower before the listeners are bound
 		if p.node.member != nil && p.node.member.State().OneOwner {
 			return e, errOneOwner
 		}

@@ -168,7 +168,8 @@ func (m *redisMembership) ConfirmSynced(enough int, since time.Time) (synced int
 }
 
 // syncReplicas asks the confirmed replicas to sync their logs, and returns the lowest number of synced replicas of any
-// slot. It returns as soon as that number is sufficient, because a replica may have died since it confirmed.
+// slot. It returns as soon as that number is sufficient, because a replica may have died after it confirmed the
+// changes.
 func (n *Node) syncReplicas(confirmed replica.Confirmed, enough int) (synced int) {
 	type result struct {
 		id  route.NodeID
@@ -193,7 +194,7 @@ func (n *Node) syncReplicas(confirmed replica.Confirmed, enough int) (synced int
 	return synced
 }
 
-// redeliver puts back elements that their clients may not have received.
+// redeliver puts back popped elements that may not have reached their clients.
 func (n *Node) redeliver(batch []replica.Delivery) error {
 	first, elements := batch[0], make([][]byte, len(batch))
 	for i, d := range batch {

@@ -28,7 +28,7 @@ const sharingMax, sharingRetry = 10 * time.Second, 100 * time.Millisecond
 // definitions is both the request and the reply of queryDefinitions.
 type definitions struct {
 	Users     []redis.UserVersion    `json:"users"`
-	Libraries []redis.LibraryVersion `json:"libraries,omitempty"` // set only in a cluster with one owner, which executes all FUNCTION commands
+	Libraries []redis.LibraryVersion `json:"libraries,omitempty"` // set only in a cluster with one owner, where the owner executes all FUNCTION commands
 	Save      bool                   `json:"save,omitempty"`      // write the ACL file
 }
 
@@ -127,8 +127,8 @@ func (p *redisPart) ownDefinitions(save bool) definitions {
 	return own
 }
 
-// reportSynced sends the owner's functions to a new replica first. Only then does the replica count as a copy that can
-// become the owner.
+// reportSynced sends the owner's functions to a new replica, and then reports that the replica is in sync. Only then
+// does the replica count as a copy that can become the owner.
 func (p *redisPart) reportSynced(ctx context.Context, c *topology.Copy) error {
 	if p.server != nil {
 		if own := p.ownDefinitions(false); len(own.Libraries) > 0 {

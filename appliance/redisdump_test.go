@@ -143,7 +143,7 @@ func TestRedisAppendOnlyFilesAreTakenOver(t *testing.T) {
 	write("appendonlydir/appendonly.aof.manifest", "file appendonly.aof.1.incr.aof seq 1 type h\nfile appendonly.aof.2.base.aof seq 2 type b\nfile appendonly.aof.3.incr.aof seq 3 type i\n")
 	// Some keys have expired by now, but they still existed when their commands ran.
 	const ended = "1000000000000"
-	base := "REDIS0010\xfe\x00\xfc\x00\x10\xa5\xd4\xe8\x00\x00\x00\x00\x05saved\x01x\xff\x00\x00\x00\x00\x00\x00\x00\x00" // until then
+	base := "REDIS0010\xfe\x00\xfc\x00\x10\xa5\xd4\xe8\x00\x00\x00\x00\x05saved\x01x\xff\x00\x00\x00\x00\x00\x00\x00\x00" // the key "saved" expires at the time `ended`
 	write("appendonlydir/appendonly.aof.2.base.aof", base+appendOnly("SELECT 2", "RPUSH list a b", "SELECT 0", "SET n 5", "SET told 5 PXAT "+ended, "INCR told"))
 	long := strings.Repeat("x", 600<<10)
 	write("appendonlydir/appendonly.aof.3.incr.aof", appendOnly("SELECT 0", "PERSIST saved", "PERSIST told", "MULTI", "INCR n", "SET long "+long, "EXEC")+"#TS:1628217473\r\n"+appendOnly("INCR n")+"*2\r\n$4\r\nINCR\r\n$1")
@@ -269,7 +269,7 @@ func TestNodeKeepsRunningIfFinalDumpFails(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Mkdir("dump.rdb", 0o700); err != nil { // no file can have that name
+	if err := os.Mkdir("dump.rdb", 0o700); err != nil { // a directory of that name makes the dump fail
 		t.Fatal(err)
 	}
 	if n.redis.saveBeforeShutdown() {

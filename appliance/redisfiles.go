@@ -23,7 +23,7 @@ type redisSource struct {
 	staged  *dio.Movable
 }
 
-// findFiles chooses what to load. If the node has no log, it always chooses the dump. Otherwise it chooses whatever
+// findFiles chooses what to load. It always chooses the dump if the node has no log. Otherwise it chooses whatever
 // Redis left: a directory with a manifest (which is set aside afterwards), an append-only file from before version 7,
 // or the dump. A dump that is not listed in knownDumpsFile is newer than the log or comes from a backup, so in that
 // case the log is set aside.

@@ -56,7 +56,7 @@ func (p *redisPart) appendFunctionFields(state []slab.Field) []slab.Field {
 	return setField(state, slab.Field{Name: libraryVersionsField, Value: string(versions)})
 }
 
-// functionFields returns what appendFunctionFields added in the last process.
+// functionFields returns what appendFunctionFields added in the previous process.
 func (p *redisPart) functionFields() (functions, versions []byte) {
 	state := p.node.store.Restart().State
 	functions, _ = base64.StdEncoding.DecodeString(fieldOf(state, functionsField)) // a damaged dump fails its checksum

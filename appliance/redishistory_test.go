@@ -17,7 +17,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// The type `several` is a request on several of four keys. Each key holds a number; a missing key counts as 0.
+// The type `several` is a multi-key request on some of the test's four keys. Each key holds a number; a missing key
+// counts as 0.
 type several struct {
 	verb     string
 	from, to int

@@ -130,7 +130,7 @@ func TestExpiryTimesAreRestoredInACluster(t *testing.T) {
 	}
 }
 
-// Panda sends changes with a delay, and gives each replica offsets of its own.
+// As a master, panda sends changes with a delay, and counts replication offsets separately for each replica.
 func TestImportFromPandaGetsTheLastWrites(t *testing.T) {
 	testenv.LongOnly(t)
 	port := ports.Free(t)

@@ -107,7 +107,7 @@ func describeStream(c *redistest.Client, key string) (text []string) {
 	return text
 }
 
-// A laterCopy is a panda that gets a master's data, as its replica or through panda import.
+// A laterCopy is a panda node that copies a master's data, either by replication or through panda import.
 type laterCopy struct {
 	master, target *redistest.Client
 	server, tool   *running

@@ -9,8 +9,8 @@ import (
 	"sync"
 )
 
-// redisLog writes lines as redis-server does: 1234:M 19 Dec 2026 00:37:23.095 * text. Programs
-// and tests read them.
+// redisLog writes lines as redis-server does: 1234:M 19 Dec 2026 00:37:23.095 * text. Programs and tests parse these
+// lines.
 type redisLog struct {
 	mu    sync.Mutex
 	out   io.Writer

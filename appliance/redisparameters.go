@@ -130,8 +130,8 @@ func (p *redisPart) handleSignal(s os.Signal) {
 	}
 }
 
-// clientsAllowed raises the limit of open files for a number of clients, and returns how many clients the resulting
-// limit allows.
+// clientsAllowed raises the limit of open files for the given number of clients, and returns how many clients the
+// resulting limit allows.
 func clientsAllowed(c *config.Config, clients int) int {
 	spare := spareFiles + loopFiles*uint64(c.Loops)
 	var limit syscall.Rlimit

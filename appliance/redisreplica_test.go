@@ -15,8 +15,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
-// TestReplicaOfRedis checks that the node gets all data of a real Redis, including changes during the dump. It must
-// refuse writes meanwhile, and keep the data after REPLICAOF NO ONE.
+// TestReplicaOfRedis checks that the node gets all data of a real Redis, including changes made during the dump. The
+// node must refuse writes meanwhile, and keep the data after REPLICAOF NO ONE.
 func TestReplicaOfRedis(t *testing.T) {
 	port := ports.Free(t)
 	master := redistest.Start(t, "--port", port, "--bind", "127.0.0.1", "--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0")
@@ -92,8 +92,8 @@ func waitOften(t *testing.T, m *redistest.Client) {
 	testenv.Within(t, "WAIT, five times,", time.Since(from), 2*time.Second)
 }
 
-// TestRedisReplicaOfPanda checks that a real Redis replicates the node's data, including changes while it loads the
-// dump, and that WAIT counts it.
+// TestRedisReplicaOfPanda checks that a real Redis replicates the node's data, including changes made while Redis loads
+// the dump, and that WAIT counts this replica.
 func TestRedisReplicaOfPanda(t *testing.T) {
 	port := ports.Free(t)
 	dir, err := os.MkdirTemp("", "panda") // a socket's path must be short
@@ -143,7 +143,7 @@ func TestRedisReplicaOfPanda(t *testing.T) {
 	if got := string(m.Call("wait", "1", "10000")); got != ":1\r\n" {
 		t.Errorf("WAIT: %s", got)
 	}
-	wantReply(t, replica, "*4\r\n:2\r\n", "xpending", "restored", "g") // also the trimmed entry
+	wantReply(t, replica, "*4\r\n:2\r\n", "xpending", "restored", "g") // the count includes the trimmed entry
 	checkReplicaWithoutFieldExpiry(t, m, replica)
 	waitOften(t, m)
 	if want, have := m.Call("debug", "digest"), replica.Call("debug", "digest"); string(want) != string(have) {

@@ -34,7 +34,8 @@ type removedFiles struct {
 	watcher   *time.Timer // nil while nobody watches
 }
 
-// count returns how many files below the folders are known to be removed. It scans again if that is due.
+// count returns how many files below the folders are known to be removed. It first rescans the folders if a scan is
+// due.
 func (r *removedFiles) count(log *slog.Logger, now time.Time, folders ...string) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -110,7 +111,7 @@ func findRemovedFiles(folders []string) (names []string) {
 		if match == nil || !isMissing(name) || match[1] != "" && isMissing(filepath.Join(filepath.Dir(name), match[1]+".frm")) {
 			continue
 		}
-		if link, err := fd.Info(); err == nil && link.Mode()&0o200 != 0 && !slices.Contains(names, name) { // a backup reads removed files
+		if link, err := fd.Info(); err == nil && link.Mode()&0o200 != 0 && !slices.Contains(names, name) { // skip read-only descriptors, because a backup may be reading a removed file
 			names = append(names, name)
 		}
 	}

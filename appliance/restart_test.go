@@ -254,7 +254,7 @@ func TestDamagedMemoryFile(t *testing.T) {
 	w.expect("get damaged", "VALUE damaged 0 2\r\nno\r\nEND\r\n")
 }
 
-// A warm restart reads no snapshot, so the memory file must carry the states of the data folder.
+// A warm restart reads no snapshot, so the memory file must carry the named states that the data folder stores.
 func TestWarmRestartKeepsTheFoldersStates(t *testing.T) {
 	redis, file := ports.Address(t), filepath.Join(t.TempDir(), "memory")
 	start := func(folder string) *Node {

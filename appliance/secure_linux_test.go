@@ -220,7 +220,7 @@ func TestRedisTLSInACluster(t *testing.T) {
 	joinTo(t, nodes[1], nodes[0])
 	untilAgreed(t, nodes)
 	first, second := nodes[0].redis.secureAddrs[0].String(), nodes[1].redis.secureAddrs[0].String()
-	for i := range 10 { // of both owners
+	for i := range 10 { // each node owns some of these keys
 		key := fmt.Sprint("key", i)
 		if got := talkTLS(t, first, a.trusts(), "rpush "+key+" v") + talkTLS(t, second, a.trusts(), "blpop "+key+" 1"); !strings.Contains(got, "\nv\r") {
 			t.Errorf("%s: %q", key, got)

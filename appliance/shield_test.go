@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
-// floodMemcache stores twice as much data as a small node has memory, in values of several sizes.
+// floodMemcache stores values of several sizes that add up to twice a small node's memory.
 func floodMemcache(t *testing.T, n *Node, round int) {
 	t.Helper()
 	var requests strings.Builder

@@ -29,7 +29,7 @@ func replicaDir(c *config.Cluster) (string, error) {
 	return filepath.Abs(cmp.Or(c.MySQLDir, filepath.Join(c.Dir, replicaFolder)))
 }
 
-// openShards prepares the node's part in the cluster's MySQL. openMySQL starts it.
+// openShards prepares the node's part in the cluster's MySQL. openMySQL starts that part.
 func (n *Node) openShards() error {
 	c := &n.config.Cluster
 	dir, err := replicaDir(c)
@@ -70,7 +70,7 @@ func (n *Node) closeMySQL() error {
 	return cmp.Or(n.mysql.Close(), n.shards.Close())
 }
 
-// keyCheckTimeout limits the comparison of a node's keys, which are in memory.
+// keyCheckTimeout limits the time for comparing a node's keys, which are in memory.
 const keyCheckTimeout = 2 * time.Minute
 
 // compareReplicas is a node's part of `panda cluster slots --check`.
@@ -106,7 +106,7 @@ func (n *Node) clusterHandler() http.Handler {
 			members.ServeHTTP(w, r)
 			return
 		}
-		if r.Method == http.MethodPost { // enabling copies a data directory
+		if r.Method == http.MethodPost { // enable-mysql may be slow, because it copies a data directory
 			_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // if it fails, only the reply is lost
 		}
 		shards.ServeHTTP(w, r)

@@ -7,7 +7,8 @@ import (
 	"github.com/pandabeardb/panda/netio"
 )
 
-// hotKeysListed is the number of hot keys in /status: more than a screen holds, for readers of the JSON.
+// hotKeysListed is the number of hot keys in /status. The list is longer than a screen, because programs also read the
+// JSON.
 const hotKeysListed = 50
 
 // addStatus adds the figures that no statistics command reports.

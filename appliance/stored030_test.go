@@ -174,7 +174,7 @@ func TestClusterStoredBy030(t *testing.T) {
 			untilWhole(t, nodes[0].clusterProcess, 3)
 			client, want := redistest.Connect(t, "tcp", nodes[1].redis), v030.lines(t, name+".txt.gz")
 			got := redisContents(client, 1)
-			for end := time.Now().Add(patience); !slices.Equal(got, want) && time.Now().Before(end); { // a stalled node counts as failed
+			for end := time.Now().Add(patience); !slices.Equal(got, want) && time.Now().Before(end); { // retry, because the cluster treats a stalled node as failed
 				got = redisContents(client, 1)
 			}
 			compareLines(t, name, got, want)
@@ -225,7 +225,7 @@ func offeredToOperators(t *testing.T, panda string) map[string]map[string]bool {
 	return names
 }
 
-// TestOperatorOf030 checks the routes, metrics, JSON fields and Redis's names of 0.3.0.
+// TestOperatorOf030 checks that the routes, metrics, JSON fields and Redis names of 0.3.0 still exist.
 func TestOperatorOf030(t *testing.T) {
 	t.Parallel()
 	for file, have := range offeredToOperators(t, program(t, "panda")) {

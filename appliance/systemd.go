@@ -46,8 +46,8 @@ func (m *manager) notify(variables ...string) {
 	}
 }
 
-// ready reports that clients are being served, and starts the watchdog notifications. They are sent at half the
-// watchdog's timeout, as long as every loop runs.
+// ready reports that clients are being served, and starts the watchdog notifications. The notifications are sent at
+// intervals of half the watchdog's timeout, as long as every loop runs.
 func (m *manager) ready(status string, p *pulse) {
 	m.notify("READY=1", "STATUS="+status)
 	if m == nil || m.watchdog == 0 {

@@ -236,9 +236,9 @@ func TestSocketActivation(t *testing.T) {
 	}
 }
 
-// TestActivatedSocketsAreProtected checks that a systemd socket gets the TLS mode of its name, or of the listener with
-// its address. A socket that shares only the port of a plain listener uses TLS. If a listener requires client
-// certificates, a socket on the same port requires them too.
+// TestActivatedSocketsAreProtected checks that a systemd socket gets its TLS mode from its name, or from the configured
+// listener with the same address. A socket that shares only the port of a plain listener uses TLS. If a listener
+// requires client certificates, a socket on the same port requires them too.
 func TestActivatedSocketsAreProtected(t *testing.T) {
 	n := &Node{config: config.Config{TLS: &config.TLS{}, Listeners: []config.Listener{
 		{Host: "127.0.0.1", Port: 11211, Security: config.PlainText},
@@ -332,7 +332,8 @@ func TestWarningsCoverActivatedSockets(t *testing.T) {
 	}
 }
 
-// TestInvalidInheritedSockets checks that an inherited descriptor is refused by name if it is not a usable socket.
+// TestInvalidInheritedSockets checks that an inherited descriptor is refused if it is not a usable socket, and that the
+// error names it.
 func TestInvalidInheritedSockets(t *testing.T) {
 	null, err := os.Open(os.DevNull)
 	if err != nil {

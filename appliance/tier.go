@@ -34,8 +34,8 @@ var tierBuckets = map[string]tier.Bucket{
 // tierField is the field of the saved state that describes the contents of the flash files.
 const tierField = "flash"
 
-// openTier opens the flash tier, if one is configured. It starts empty, or resumes from the state that was saved with
-// the store.
+// openTier opens the flash tier, if one is configured. The tier starts empty, or resumes from the state that was saved
+// with the store.
 func (n *Node) openTier() (err error) {
 	f := &n.config.Flash
 	if !f.On() {

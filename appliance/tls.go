@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// certificates holds the TLS configuration. It is loaded at startup, and reloaded by SIGHUP and refresh_certs. A
-// connection keeps the certificates that it started with.
+// certificates holds the TLS configuration. The configuration is loaded at startup, and reloaded by SIGHUP and
+// refresh_certs. A connection keeps the certificates that it started with.
 type certificates struct {
 	config  *config.TLS
 	tickets bool

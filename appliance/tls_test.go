@@ -112,8 +112,8 @@ func (a *authority) trusts(own ...tls.Certificate) *tls.Config {
 	return &tls.Config{RootCAs: pool, ServerName: "127.0.0.1", Certificates: own, MinVersion: tls.VersionTLS10}
 }
 
-// dialTLS connects to one of a node's addresses, and sends a request to check that it is served. In TLS 1.3, a client
-// learns of a refusal only after its own handshake has finished.
+// dialTLS connects to one of a node's addresses, and sends a request to check that the node serves the connection. In
+// TLS 1.3, a client learns of a refusal only after its own handshake has finished.
 func dialTLS(t *testing.T, a net.Addr, c *tls.Config) (*tls.Conn, error) {
 	t.Helper()
 	conn := tls.Client(dial(t, a), c)

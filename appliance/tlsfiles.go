@@ -92,7 +92,7 @@ func readTLSFile(name string, read func(string) ([]byte, error)) (text []byte, r
 	return nil, err.Error()
 }
 
-// parseChain parses the certificates in a file. The server's comes first.
+// parseChain parses the certificates in a file. The server's certificate comes first.
 func parseChain(text []byte) (chain [][]byte, leaf *x509.Certificate, reason string) {
 	for {
 		var block *pem.Block
@@ -174,7 +174,7 @@ func matchKey(leaf *x509.Certificate, key crypto.Signer) (reason string) {
 }
 
 // readAuthorities loads ssl_ca_cert. If the server's certificate has no chain, its issuers are taken from this file and
-// sent with it, as OpenSSL does.
+// sent with the certificate, as OpenSSL does.
 func (f *tlsFiles) readAuthorities(name string, read func(string) ([]byte, error)) (reason string) {
 	text, reason := readTLSFile(name, read)
 	if reason != "" {

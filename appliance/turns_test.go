@@ -19,7 +19,7 @@ func TestTurnsEnd(t *testing.T) {
 	select {
 	case <-ended:
 		t.Error("ended did not wait for a busy loop")
-	case <-time.After(10 * time.Millisecond): // it waits
+	case <-time.After(10 * time.Millisecond): // `ended` is still waiting, as expected
 	}
 	turns.busy[1].Store(3) // the next turn
 	<-ended

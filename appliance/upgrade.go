@@ -99,7 +99,7 @@ type succession struct {
 	waiting syscall.Signal // a signal that arrived after the node stopped, and is held for the next process; 0: none
 
 	takesChanges bool     // the successor has announced that it reads the file of run-time changes
-	logins       []string // the successor's
+	logins       []string // the logins that the successor has named
 	knowsLogins  bool     // the successor has named all its logins
 	releaseSlave func()   // releases the slave, which checkChanges has put on hold; may be nil
 }
@@ -111,8 +111,8 @@ func (s *succession) step(text string, args ...any) {
 	s.request.notify(upgradeReply{Step: text})
 }
 
-// upgrade hands over to a new process, and reports whether that process is serving. The caller must handle the returned
-// signal, which arrived meanwhile.
+// upgrade hands over to a new process, and reports whether that process is serving. If it returns a signal that arrived
+// during the upgrade, the caller must handle that signal.
 func (p *process) upgrade(r upgradeRequest) (signal os.Signal, over bool) {
 	s := &succession{process: p, request: r, lines: make(chan string, 8)}
 	signal, err := s.run()
@@ -296,11 +296,11 @@ func (s *succession) leave(complaint string) {
 // ends reports whether a signal stops the node.
 func ends(signal os.Signal) bool { return signal != syscall.SIGHUP && signal != syscall.SIGUSR2 }
 
-// keep remembers the first signal that no process could handle yet.
+// keep remembers the first signal that arrives while no process can handle it.
 func (s *succession) keep(signal os.Signal) {
 	if s.waiting == 0 {
 		s.waiting = signal.(syscall.Signal)
-		s.step("%s waits until the upgrade has ended", signalName(signal))
+		s.step("%s is deferred until the upgrade has ended", signalName(signal))
 	}
 }
 
@@ -355,8 +355,8 @@ func (s *succession) giveUp(why error) error {
 	return s.launch.again(s.spare, s.memory, s.waiting, s.carried)
 }
 
-// again replaces this process with a new run of the same program, which handles the waiting signal, if any, as soon as
-// it serves. It returns only on failure.
+// again replaces this process with a new run of the same program. The new run handles any waiting signal as soon as it
+// starts serving. This function returns only on failure.
 func (l *launch) again(sockets []*givenSocket, memory *slab.Handover, waiting syscall.Signal, carried *os.File) error {
 	var list []string
 	for _, g := range sockets {
@@ -402,8 +402,8 @@ func (l *launch) again(sockets []*givenSocket, memory *slab.Handover, waiting sy
 	panic("FATAL: the old program cannot be restarted: " + err.Error())
 }
 
-// awaitMemory runs in the successor. If only one process can use the node's files, it asks the old process to release
-// them.
+// awaitMemory runs in the successor. If only one process can use the node's files, awaitMemory asks the old process to
+// release them.
 func (p *process) awaitMemory() error {
 	if !p.launch.parent.inUpgrade() {
 		return nil

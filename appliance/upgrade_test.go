@@ -117,7 +117,7 @@ func whileVisited(t *testing.T, addresses [][2]string, f func()) (longest time.D
 }
 
 // startNodeProcess starts panda serve with a unix socket, a pid file and an
-// admin port, and returns it with its TCP address.
+// admin port, and returns the process and its TCP address.
 func startNodeProcess(t *testing.T, args ...string) (r *running, folder, address string) {
 	t.Helper()
 	folder = t.TempDir()
@@ -335,7 +335,7 @@ func TestUpgradeToIncompatibleItemSettings(t *testing.T) {
 		}
 		pid := strconv.Itoa(r.Process.Pid)
 		code, printed := askUpgrade(t, "--pid", pid)
-		if code != 1 || !strings.Contains(printed, "do not fit") || strings.Contains(printed, "restarts") { // by settings that do not fit
+		if code != 1 || !strings.Contains(printed, "do not fit") || strings.Contains(printed, "restarts") { // the old process must not restart with the incompatible settings
 			t.Errorf("%q: exit code %d: %s", args, code, printed)
 		}
 		if got := talk("tcp", address, "get kept"); got != keptIsThere {
@@ -387,12 +387,12 @@ func TestUpgradeThatFailsAfterSaving(t *testing.T) {
 	upgradeTo(t, r.Process.Pid) // it can still be upgraded
 }
 
-// successorOf starts a program as the successor of a process that runs the test.
+// successorOf starts a program as the successor of the test's own process.
 func successorOf(t *testing.T, p *process, program string, args ...string) *succession {
 	t.Helper()
 	p.log, _ = newLog(new(safeBuffer), "text", 0)
 	p.launch = &launch{args: append([]string{program}, args...), dir: t.TempDir(), env: os.Environ()}
-	carried, err := writeCarried(config.Carried{}) // without it, the successor examines this process as an earlier release
+	carried, err := writeCarried(config.Carried{}) // without this file, the successor treats this process as an earlier release
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,8 +14,9 @@ import (
 	"github.com/pandabeardb/panda/wire/redis"
 )
 
-// In an upgrade, the successor names the logins that its configuration has. The old process treats each of its own that
-// is missing as a loss. Different releases compare these names, so they must not change.
+// In an upgrade, the successor names the logins that its configuration has. If one of the old process's logins is
+// missing from that list, the old process counts it as a loss. Different releases compare these names, so they must not
+// change.
 const (
 	loginMemcache   = "memcache's login"
 	loginRedis      = "Redis's login"
@@ -104,7 +105,8 @@ func configuredLogins(c config.Config, given inheritance) (loginSet, error) {
 	return set, nil
 }
 
-// readLogins records Redis's door without creating its server, and returns the users that have a password.
+// readLogins records how Redis's port is protected, without creating the Redis server, and returns the users that have a
+// password.
 func (p *redisPart) readLogins() ([]string, error) {
 	if err := p.readSettings(); err != nil {
 		return nil, err
@@ -141,7 +143,7 @@ func (n *Node) lostLogins(next []string) []string {
 	for _, name := range next {
 		delete(set, name)
 	}
-	if set[loginRedis] { // it implies these
+	if set[loginRedis] { // losing this login implies losing the following ones
 		set[loginRedisKeys], set[loginRedisAdmin], set[loginRedisUser+"default"] = false, false, false
 	}
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(set)), func(name string) bool { return !set[name] })

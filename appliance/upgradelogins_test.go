@@ -22,7 +22,7 @@ func putFiles(t *testing.T, files map[string]string) {
 	}
 }
 
-// launchListed starts a server, and waits until `list` has its process.
+// launchListed starts a server, and waits until `list` returns the server's process ID.
 func launchListed(t *testing.T, list func() ([]int, error), binary string, args ...string) int {
 	t.Helper()
 	needUpgrades(t)

@@ -143,7 +143,7 @@ func (p *process) examinePredecessor(o UpgradeOptions, logins loginSet) (found p
 	takesText := c.Unix != nil && c.Memcache.Protocol != memcache.ProtocolBinary ||
 		slices.ContainsFunc(c.Listeners, func(l config.Listener) bool { return l.Protocol != memcache.ProtocolBinary })
 	next.Memcache = predecessor.MemcacheAccess{Listens: takesText, HasTLS: c.TLS != nil}
-	if c.AuthFile != "" { // the start reports a file that cannot be read
+	if c.AuthFile != "" { // an unreadable file is reported during startup
 		next.Memcache.Login.User, next.Memcache.Login.Password, _ = credentials.FirstToken(c.AuthFile)
 	}
 	if o.MySQLUser != "" || o.MySQLPassword != "" {
@@ -173,7 +173,7 @@ func (p *process) examinePredecessor(o UpgradeOptions, logins loginSet) (found p
 	return predecessor.Examine(listeners, next), nil
 }
 
-// memcacheTuning returns rows of stats settings.
+// memcacheTuning returns the configured tuning values as rows of `stats settings`.
 func memcacheTuning(c *config.Config) map[string]string {
 	s, yes := &c.Memcache.Settings, map[bool]string{false: "no", true: "yes"}
 	return map[string]string{

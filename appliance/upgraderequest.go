@@ -40,7 +40,7 @@ func RequestUpgrade(pid int, o UpgradeOptions, step func(text string)) (int, err
 	}
 	conn, err := net.DialTimeout("unix", controlPrefix+strconv.Itoa(pid), controlTimeout)
 	if err != nil {
-		if servers, _ := BackupNodes(); errors.Is(err, syscall.ECONNREFUSED) && slices.Contains(servers, pid) { // any other server has both sockets
+		if servers, _ := BackupNodes(); errors.Is(err, syscall.ECONNREFUSED) && slices.Contains(servers, pid) { // only panda mysqld has a backup socket but no upgrade socket
 			return 0, fmt.Errorf("process %d: %w", pid, errMySQLD)
 		}
 		return 0, fmt.Errorf("process %d cannot be reached: %w", pid, err)
@@ -90,7 +90,7 @@ func Nodes() ([]int, error) {
 
 // UpgradeCandidates is like Nodes, but fails with advice if only panda mysqld is running.
 func UpgradeCandidates() ([]int, error) {
-	servers, _ := BackupNodes() // first, because a starting node opens this socket last
+	servers, _ := BackupNodes() // list these first, because a starting node opens its backup socket last
 	nodes, err := Nodes()
 	if err == nil && len(nodes) == 0 && len(servers) > 0 {
 		err = errMySQLD
@@ -98,8 +98,8 @@ func UpgradeCandidates() ([]int, error) {
 	return nodes, err
 }
 
-// nodesIn finds the nodes in the kernel's list of Unix sockets, whose last field is the name. The list has both
-// listening and connected sockets.
+// nodesIn finds the nodes in the kernel's list of Unix sockets. The last field of each line is the socket's name. The
+// list has both listening and connected sockets.
 func nodesIn(sockets string) []int { return socketOwners(sockets, controlPrefix) }
 
 // socketOwners returns the process ids that follow `prefix` in the names of sockets.

@@ -100,7 +100,7 @@ func TestUpgradeAfterConfigRewriteOverridesIncludedFiles(t *testing.T) {
 	}
 }
 
-// The daemon, a restart and the successor all read the configuration again.
+// The daemon, a restarted process and the successor all read the configuration again.
 func TestRedisConfigurationFromStandardInputIsPassedOn(t *testing.T) {
 	t.Run("dash", func(t *testing.T) { wantInputPassedOn(t, "-") })
 	t.Run("descriptor", func(t *testing.T) { wantInputPassedOn(t, "/dev/fd/0") })
@@ -168,7 +168,7 @@ func TestInitFileFromStandardInputRunsAgain(t *testing.T) {
 	}
 }
 
-// One folder has both, because SASL also tries the folder's path as a file.
+// The SASL configuration and the CAs share one folder, because SASL also tries the folder's path as a file.
 func TestFailedUpgradeKeepsMovedSASLConfigurationAndCAs(t *testing.T) {
 	binary, a, memcache, mysql := program(t, "panda"), newAuthority(t, "ca"), ports.Address(t), ports.Address(t)
 	t.Chdir(t.TempDir())

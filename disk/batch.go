@@ -35,14 +35,14 @@ func (c *BatchColumn) Value(data []byte, row uint8) []byte {
 
 // A BatchCursor is a Cursor that can return rows without copying or parsing them one by one.
 type BatchCursor interface {
-	// NextBatch returns the next rows and advances past them. nil means that the next row, or the end, must be read
-	// with Next. The two methods can be mixed freely.
+	// NextBatch returns the next rows and advances past them. If it returns nil, the caller must call Next, which returns
+	// the next row or reports the end. The two methods can be mixed freely.
 	NextBatch() (*Batch, error)
 }
 
 // A Splitter is a Cursor whose remaining rows can be divided, so that several goroutines read them.
 type Splitter interface {
-	// Split makes the cursor end after approximately the given number of pages, and returns a cursor over the rest that
-	// sees the same snapshot. It returns nil, and changes nothing, if too few pages remain.
+	// Split makes the cursor end after approximately the given number of pages, and returns a second cursor for the
+	// remaining rows. Both cursors see the same snapshot. Split returns nil, and changes nothing, if too few pages remain.
 	Split(pages int) (Cursor, error)
 }

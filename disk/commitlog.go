@@ -12,7 +12,8 @@ type LogPosition struct {
 	Offset uint64
 }
 
-// Compare orders two positions of one log. File names differ only in their number, which can outgrow its padding.
+// Compare orders two positions of one log. File names differ only in their number, which can grow beyond its
+// zero-padded width.
 func (p LogPosition) Compare(q LogPosition) int {
 	return cmp.Or(cmp.Compare(len(p.File), len(q.File)), cmp.Compare(p.File, q.File), cmp.Compare(p.Offset, q.Offset))
 }
@@ -50,7 +51,7 @@ type CommitLog interface {
 // batch. The engine then stores Index with the rows and does not wait for its own disk.
 type ReplicatedLog interface {
 	CommitLog
-	// NoteSource adds a slave's position to the batch of the next Append, which may have no records.
+	// NoteSource adds a slave's position to the batch of the next Append. That batch may have no records.
 	NoteSource(p SourcePosition)
 	// Index returns the index of the last entry that was appended.
 	Index() uint64

@@ -10,8 +10,8 @@ const (
 	FormIndex             // InnoDB's: big-endian, with the sign bit inverted
 )
 
-// A Row holds the values of one row. They point into a page or a buffer of the cursor and are valid until its next
-// call.
+// A Row holds the values of one row. They point into a page or a buffer of the cursor and are valid until the cursor's
+// next call.
 type Row struct {
 	Form   Form
 	Values [][]byte // one per table column; nil: NULL, or not requested
@@ -69,8 +69,8 @@ type Cursor interface {
 type RowUnlocker interface {
 	// UnlockRow reports that the last row is not needed, so that its lock may be released.
 	UnlockRow()
-	// RereadLocked makes Next wait for the lock of the last row, which was a semi-consistent read. The row may be gone
-	// by then.
+	// RereadLocked makes Next wait for the lock of the last row, after a semi-consistent read of that row. The row may be
+	// gone by then.
 	RereadLocked()
 }
 
@@ -92,14 +92,15 @@ type Scan struct {
 
 	Reverse bool // read the index in descending order; only for a ReverseScanner
 	WithIDs bool // makes InnoDB set Row.ID in consistent reads, too
-	// FromID is the ID of a row, which may have been deleted. A scan in storage order may skip the rows before it.
+	// FromID is the ID of a row, which may have been deleted. A scan in storage order may skip the rows before that row.
 	FromID []byte
 
 	// Parts lists the partitions to read, in ascending order; nil: all. It must not change until Close.
 	Parts []int
 	// AnyOrder lets a partitioned table read an index in one partition after the other.
 	AnyOrder bool
-	// OfRange means that the bounds come from a list or a range, and not only from equalities. Only a VirtualTable reads it.
+	// OfRange means that the bounds come from a list or a range, and not only from equalities. Only a VirtualTable uses
+	// this field.
 	OfRange bool
 }
 
@@ -121,22 +122,23 @@ type OpenTable interface {
 type ConcurrentInserter interface {
 	// AppendsAtEnd reports whether new rows are currently stored after all existing ones.
 	AppendsAtEnd() bool
-	// CurrentRows returns a table with the existing rows and none that are inserted later. It needs no Close.
+	// CurrentRows returns a table with the existing rows and none that are inserted later. The caller need not close that
+	// table.
 	CurrentRows() OpenTable
 }
 
 // An Appender is a ConcurrentInserter that can hide the rows of a whole statement.
 type Appender interface {
 	ConcurrentInserter
-	// BeginAppend starts a statement whose rows CurrentRows omits until EndAppend. It fails unless AppendsAtEnd is
-	// true.
+	// BeginAppend starts a statement. CurrentRows omits that statement's rows until EndAppend. BeginAppend fails unless
+	// AppendsAtEnd is true.
 	BeginAppend() (ok bool)
 	EndAppend()
 }
 
-// A RowOrderResetter is an OpenTable that gives a new row the place of the row that was deleted last.
+// A RowOrderResetter is an OpenTable that stores a new row in the space of the most recently deleted row.
 type RowOrderResetter interface {
-	// ResetRowOrder makes an empty table store later rows in the order of their insertion. It does nothing if the table
+	// ResetRowOrder resets an empty table, so that later rows are stored in insertion order. It does nothing if the table
 	// has rows.
 	ResetRowOrder() error
 }

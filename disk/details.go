@@ -24,8 +24,8 @@ type ForeignKey struct {
 	Schema, Table      string
 	References         []string
 	OnDelete, OnUpdate string // CASCADE, SET NULL, NO ACTION; "": RESTRICT
-	// Unchanged marks a foreign key in ALTER TABLE's copy whose column values are the same as in the old table. The
-	// copied rows are not checked against it. The flag is not stored.
+	// Unchanged is set in ALTER TABLE's copy of a table if the foreign key's columns have the same values as in the old
+	// table. The copied rows are then not checked against the key. The flag is not stored.
 	Unchanged bool `json:"-"`
 }
 

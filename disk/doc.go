@@ -24,7 +24,7 @@
 //
 //  1. A value keeps its stored encoding until a caller asks for a number or a string, so skipped
 //     rows cost no conversion and no allocation.
-//  2. A nil value is NULL or a column that was not requested. An empty value is not nil.
+//  2. A nil value means that the column is NULL or was not requested. An empty value is not nil.
 //  3. Column.AppendText produces exactly the bytes that MySQL 5.5 sends to a client. A TIMESTAMP is
 //     in UTC.
 package disk

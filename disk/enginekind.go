@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// An EngineKind identifies a storage engine. Table.Engine keeps the name that the .frm file has, which may be that of
-// an engine that panda does not know.
+// An EngineKind identifies a storage engine. Table.Engine keeps the engine name from the .frm file, even if panda does
+// not know that engine.
 type EngineKind uint8
 
 const (
@@ -21,7 +21,7 @@ const (
 	Blackhole
 	Federated
 	PerformanceSchema
-	PartitionEngine // the rows are in partitions, whose engine Table.RowEngine returns
+	PartitionEngine // the rows are in partitions; Table.RowEngine returns their engine
 )
 
 // engineKinds has each engine's name as MySQL spells it.
@@ -67,7 +67,7 @@ func EngineNamed(name string) EngineKind {
 // Kind returns the table's engine, which is PartitionEngine for a partitioned table.
 func (t *Table) Kind() EngineKind { return EngineNamed(t.Engine) }
 
-// RowEngine returns the engine that stores the table's rows: its own, or that of its partitions.
+// RowEngine returns the engine that stores the table's rows: the table's own engine, or that of its partitions.
 func (t *Table) RowEngine() EngineKind {
 	if len(t.Partitions) == 0 {
 		return t.Kind()

@@ -30,7 +30,7 @@ type LockWait struct{ Waiter, Blocker uint64 }
 // A Client is the session of a transaction. The engine holds its latch while it calls the Client.
 type Client interface{ DescribeClient() ClientState }
 
-// A ClientState says who runs a transaction, and which statement.
+// A ClientState says who runs a transaction, and which statement is running.
 type ClientState struct{ User, Host, Statement string }
 
 // A TransactionState describes an open transaction at one moment.
@@ -43,7 +43,7 @@ type TransactionState struct {
 	Locks      int // explicit locks; a range counts once, and a changed row may have none
 	LockBytes  int64
 	Tables     int          // number of locked tables
-	Wait       *AwaitedLock // nil: it does not wait
+	Wait       *AwaitedLock // nil: the transaction is not waiting
 }
 
 // An AwaitedLock is a lock that a transaction waits for. Its modes are named as in INNODB_LOCKS.

@@ -226,8 +226,8 @@ var digitBytes = [10]int{0, 1, 1, 2, 2, 3, 3, 4, 4, 4}
 
 func decimalBytes(digits int) int { return digits/9*4 + digitBytes[digits%9] }
 
-// A SizedDecimal is a precision, a scale and a stored DECIMAL, as in JSON documents and in the user variables of the
-// binary log. It can have more decimals than a column.
+// A SizedDecimal is a stored DECIMAL preceded by its precision and scale, as in JSON documents and in the user
+// variables of the binary log. It can have more decimals than a column.
 type SizedDecimal []byte
 
 // Valid reports whether the value has all the bytes that its precision and scale require.
@@ -243,8 +243,8 @@ func (d SizedDecimal) AppendText(dst []byte) []byte {
 	return appendDecimal(dst, d[2:], int(d[0]), int(d[1]))
 }
 
-// appendDecimal formats a stored DECIMAL. It consists of big-endian groups of nine digits, with the partial groups
-// at the outer ends. The first bit is inverted, and in a negative number all bits are inverted.
+// appendDecimal formats a stored DECIMAL. The stored value consists of big-endian groups of nine digits, with the
+// partial groups at the outer ends. The first bit is inverted, and in a negative number all bits are inverted.
 func appendDecimal(dst, value []byte, precision, scale int) []byte {
 	if len(value) < decimalBytes(precision-scale)+decimalBytes(scale) || len(value) == 0 {
 		return dst

@@ -199,7 +199,7 @@ func NextAutoIncrement(last, offset, step uint64) uint64 {
 }
 
 // AutoIncrementAfter returns the next value of a series after n values were reserved, starting at `first`. With an
-// offset, InnoDB treats all n as one step, so fewer may be reserved.
+// offset, InnoDB treats all n as one step, so fewer than n values may be reserved.
 func AutoIncrementAfter(first uint64, n int, offset, step uint64) uint64 {
 	all := uint64(n) * step
 	next := first + all
@@ -226,7 +226,7 @@ type AutoIncrementLocker interface {
 	// LockAutoIncrement takes the lock. The result `acquired` is false if the transaction already holds the lock.
 	LockAutoIncrement(r OpenTable) (acquired bool, err error)
 	UnlockAutoIncrement(r OpenTable)
-	// ReserveAutoIncrement and AdvanceAutoIncrement are the methods of AutoIncrementer, but wait while another
+	// ReserveAutoIncrement and AdvanceAutoIncrement are like the methods of AutoIncrementer, but wait while another
 	// transaction has the lock.
 	ReserveAutoIncrement(r OpenTable, n int, offset, step uint64) (first uint64, err error)
 	AdvanceAutoIncrement(r OpenTable, number uint64) error

@@ -35,7 +35,7 @@ groups:
         expr: panda_persist_disk_full == 1
         labels: {severity: critical}
         annotations:
-          summary: "The disk of {{ $labels.instance }} is full, and writes to keys wait"
+          summary: "The disk of {{ $labels.instance }} is full, and writes to keys are blocked"
           description: "Free up space on the data directory's disk. Writes then resume automatically."
       - alert: PandaArchiveFails
         expr: panda_archive_failing == 1
@@ -182,7 +182,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} is a member, but does not serve the cluster's MySQL tables"
-          description: "Run panda cluster enable-mysql on it, and keep MySQL's clients away from it until then."
+          description: "Run panda cluster enable-mysql on that node, and keep MySQL's clients away from the node until then."
       - alert: PandaShardReplicaLag
         expr: panda_mysql_shard_lag_seconds > 5
         for: 2m

@@ -2,7 +2,7 @@
 # Installs the dependencies of the firmware tests: memcached's command-line clients, and a
 # clean Debian 12 as a tar file, .cache/peers/debian-12.tar, made by debootstrap.
 #
-# It can be run repeatedly, and leaves installed items alone. It never fails: if it cannot
+# The script can be rerun, and leaves installed items alone. It never fails: if it cannot
 # install an item, it prints the item's name, and the tests that need the item are skipped.
 set -u
 [ "${PANDA_TEST:-}" = long ] || exit 0 # only long tests need these

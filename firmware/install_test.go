@@ -15,7 +15,7 @@ import (
 // debian is a clean Debian 12, which install-peers.sh makes.
 const debian = "../.cache/peers/debian-12.tar"
 
-// run runs a program in a folder. If it fails, the test fails with its output.
+// run runs a program in a folder. If the program fails, the test fails and prints the program's output.
 func run(t *testing.T, folder string, environment []string, name string, args ...string) string {
 	t.Helper()
 	cmd := exec.Command(name, args...)
@@ -123,7 +123,7 @@ func packages(t *testing.T) string {
 
 // TestPackages checks that the build is reproducible in any directory, and installs the .deb in a clean Debian 12. The
 // unit's command must serve a memcached client, and admit only the system's root as MySQL's root. A purge must leave
-// only the data and its user. The manual's commands for backups and restores must work as they are printed.
+// only the data and the user who owns it. The manual's commands for backups and restores must work as they are printed.
 func TestPackages(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("skipped: packages are built only on Linux")

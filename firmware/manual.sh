@@ -4,7 +4,7 @@
 #     manual.sh PANDA FOLDER
 #
 # panda.1 describes the program, panda-status.1 describes `panda status`, and so on.
-# It needs a shell and awk only, since `make install` may run without Go.
+# The script needs only a shell and awk, since `make install` may run without Go.
 set -eu
 LC_ALL=C
 export LC_ALL

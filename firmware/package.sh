@@ -4,7 +4,7 @@
 #     package.sh FOLDER ARCHITECTURE...
 #
 # The build is reproducible: all files are dated by SOURCE_DATE_EPOCH, which defaults to
-# the time of the last commit. nfpm writes the .deb. It is run as a tool, and is not
+# the time of the last commit. nfpm writes the .deb. nfpm is run as a tool, and is not
 # in go.mod.
 set -eu
 

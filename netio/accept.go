@@ -83,7 +83,7 @@ func (s *Server) acceptFrom(ln *listener) (fd int, from unix.Sockaddr, n int64, 
 				c.listenDisabled.Add(1)
 			}
 			if !c.full() {
-				s.resume(c) // a connection closed just before the pause, and so did not resume accepting
+				s.resume(c) // a connection was closed just before the pause, too early for that close to restart accepting
 			}
 			return 0, nil, 0, errConnLimit
 		}
@@ -107,7 +107,7 @@ func (s *Server) resume(c *Clients) {
 	}
 }
 
-// reject sends the rejection message to a connection over the limit, and closes it.
+// reject sends the rejection message to a connection over the limit, and closes the connection.
 func (l *loop) reject(fd int, c *Clients) {
 	c.rejected.Add(1)
 	if len(c.reject) > 0 {

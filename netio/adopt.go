@@ -16,9 +16,9 @@ var (
 	errFamily       = errors.New("netio: the socket is neither a TCP nor a Unix socket")
 )
 
-// Adopt is like Listen for a listening socket that the process inherited. It must be called before Start, and takes
-// ownership of fd if it succeeds. l.Address and l.Backlog are ignored, because the socket is already bound. The path of
-// a Unix socket is removed at shutdown unless l.Foreign is set.
+// Adopt is like Listen, but takes a listening socket that the process inherited. It must be called before Start, and
+// takes ownership of fd if it succeeds. l.Address and l.Backlog are ignored, because the socket is already bound. The
+// path of a Unix socket is removed at shutdown unless l.Foreign is set.
 func (s *Server) Adopt(fd int, l Listener) (net.Addr, error) {
 	if s.started {
 		return nil, errStarted

@@ -15,8 +15,8 @@ type resumeRequests struct {
 	taken  bool // the loop is about to process the list, so it needs no wake-up
 }
 
-// collect calls f. During the call, requests to resume a session do not wake the loop, so the caller must process them
-// afterwards.
+// collect calls f. During the call, requests to resume a session do not wake the loop, so the caller must process those
+// requests afterwards.
 func (a *resumeRequests) collect(f func()) {
 	a.mu.Lock()
 	a.taken = true
@@ -31,8 +31,8 @@ func (a *resumeRequests) collect(f func()) {
 // server has stopped. If the descriptor has been reused, the new session may be resumed spuriously.
 func (s *Server) ResumeOne(loop, fd int) { s.loops[loop].ask(int32(fd)) }
 
-// Nudge is like ResumeOne, but also resumes a session that is not parked, for example so that it notices that it was
-// killed.
+// Nudge is like ResumeOne, but also resumes a session that is not parked, for example so that the session notices that
+// it was killed.
 func (s *Server) Nudge(loop, fd int) { s.loops[loop].ask(^int32(fd)) }
 
 // Wake asks a loop to resume all parked sessions except sleeping ones. Any goroutine may call it. Calls are coalesced
@@ -106,7 +106,7 @@ func (l *loop) close() {
 	l.poller.close()
 }
 
-// Alarm implements Host. The loop's cores share a timer.
+// Alarm implements Host. The loop's Cores share a timer.
 func (l *loop) Alarm(atMS int64) {
 	if l.alarmMS != 0 && l.alarmMS <= atMS {
 		return

@@ -187,7 +187,8 @@ func (l *Core) setWaitFlags(c *Conn, flags connFlags) {
 	}
 }
 
-// tickBacklogs enforces the limits that depend on time, and resumes connections for which the budget has room again.
+// tickBacklogs enforces the limits that depend on time, and resumes stalled connections once their output budget has
+// room again.
 func (l *Core) tickBacklogs(now int64) {
 	for _, c := range l.backlogs {
 		if c.flags&(backlogged|barred|gone) == backlogged && l.checkOutputLimit(c, c.unwritten()) {

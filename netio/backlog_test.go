@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// expander answers each byte with 1,000 copies of it, and closes at a full stop.
+// expander answers each byte with 1,000 copies of it, and closes the connection when it reads a '.'.
 type expander struct {
 	budget           *wire.Budget
 	most             int64 // limit on the unwritten output; 0: none

@@ -6,16 +6,16 @@ import "github.com/pandabeardb/panda/wire"
 //
 // A session sets wire.Out.Barrier to the value that the counter must reach before the client may
 // see its replies. Until then the connection is barred: its output stays in Conn.out and its
-// events are only recorded. Handling them can wait, because the next write detects a peer that has hung up or died. A
-// barred connection therefore does not spin or block others. If the disk is slow, the connection holds its descriptor
-// at most until the context of Stop ends.
+// events are only recorded. Handling those events can wait, because the next write detects a peer that has hung up or
+// died. A barred connection therefore does not spin or block others. If the disk is slow, the connection holds its
+// descriptor at most until the context of Stop ends.
 //
 // Another goroutine advances the counter and then reads Counts.Barred. A loop increments
 // Counts.Barred and then reads the counter again. All four operations are sequentially consistent,
 // so at least one side sees the other's write, and no wake-up is lost.
 
-// passMax is how many connections one call of Passed releases. It equals the size of an event batch, and takes about 1
-// ms of writes. The remaining connections are released after the loop has handled any new events.
+// passMax is how many connections one call of Passed releases. It equals the size of an event batch. Writing to that
+// many connections takes about 1 ms. The remaining connections are released after the loop has handled any new events.
 const passMax = 256
 
 // bar makes c wait if out.Barrier has not been reached, and reports whether c waits.
@@ -62,9 +62,9 @@ func (l *Core) unbar(c *Conn) {
 	l.Counts.Barred.Add(-1)
 }
 
-// Passed must be called after the barrier's counter has advanced. It writes the output that was waiting. The released
-// connections continue from the ready list. Even if many connections wait for the same value, they delay the others by
-// at most passMax writes.
+// Passed must be called after the barrier's counter has advanced. It writes the output that was waiting. Released
+// connections that have more to do are put on the ready list. Even if many connections wait for the same value, they
+// delay the others by at most passMax writes.
 func (l *Core) Passed() {
 	l.passing, l.barred = l.barred, l.passing[:0]
 	left := passMax

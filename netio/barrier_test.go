@@ -279,8 +279,8 @@ func TestQuitBehindABarrierDeliversEverything(t *testing.T) {
 	}
 }
 
-// TestBarredCloseWithPeerThatDoesNotRead checks that the deadline for a peer that does not read starts only when the output is
-// released.
+// TestBarredCloseWithPeerThatDoesNotRead checks that the timeout for a non-reading peer starts only when the barrier releases
+// the output.
 func TestBarredCloseWithPeerThatDoesNotRead(t *testing.T) {
 	l, _ := newBarred(t, 0, netiotest.Options{})
 	c := l.Dial()
@@ -363,8 +363,8 @@ func TestParkedAndBarred(t *testing.T) {
 	}
 }
 
-// TestManyConnectionsAtABarrier checks that other connections are served while 2,000 replies that waited for the same value
-// are written.
+// TestManyConnectionsAtABarrier checks that other connections are served while the loop writes 2,000 replies that waited for
+// the same barrier value.
 func TestManyConnectionsAtABarrier(t *testing.T) {
 	l, _ := newBarred(t, 0, netiotest.Options{Manual: true})
 	crowd := make([]*netiotest.Client, 2000)
@@ -439,7 +439,7 @@ func TestBarringAllocatesNothing(t *testing.T) {
 }
 
 // TestNoWakeUpIsLost advances the barrier while a connection begins to wait. Either the loop must see the new value, or
-// the advancing goroutine must see the loop's count.
+// the advancing goroutine must see the loop's count of barred connections.
 func TestNoWakeUpIsLost(t *testing.T) {
 	const rounds = 20_000
 	h := &replay{in: []byte("request\n")}
@@ -488,7 +488,7 @@ func TestNoWakeUpIsLost(t *testing.T) {
 	}
 }
 
-// A `numbered` session answers all input with the same bytes, which wait for the next barrier value.
+// A `numbered` session answers all input with the same bytes. Each reply waits for the next barrier value.
 type numbered struct {
 	constant
 	reply  string
@@ -550,7 +550,7 @@ func (s *lateSide) send(n int) {
 	}
 }
 
-// receive reads replies, and checks that none arrived before its barrier.
+// receive reads replies, and checks that none arrived before its barrier value was reached.
 func (s *lateSide) receive(t *testing.T, passed uint64) {
 	t.Helper()
 	b := s.c.RecvOnce()

@@ -20,7 +20,7 @@ import (
 //  2. A read is short only if the socket had no more input, or if another event will follow.
 //  3. Bytes are written in order. A socket has at most one queued send. If the kernel accepts only
 //     part of it, the rest is kept as unsent, and writes return Again until it has been sent.
-//     So if a client stops reading, the batcher buffers at most sendCopyMax extra bytes for it.
+//     So if a client stops reading, the batcher buffers at most sendCopyMax extra bytes for that client.
 //  4. A Core calls Flush before it closes a connection gracefully, and keeps the connection open until the batcher has
 //     sent all its output.
 //  5. No send stays queued while the loop waits, or while a long turn calls Breathe.
@@ -37,7 +37,7 @@ const (
 type socketFlags uint8
 
 const (
-	inputInSlot  socketFlags = 1 << iota // read ahead in this window
+	inputInSlot  socketFlags = 1 << iota // input was read ahead in this window
 	inputKept                            // in batcher.kept
 	inputLarge                           // the last read would have filled a slot
 	sendQueued                           // in batcher.sends
@@ -218,7 +218,7 @@ func (b *batcher) readVectors(fd int, v [][]byte) int {
 	return s.noteRead(s.addRead(total, b.loop.readVectorsFD(fd, v)))
 }
 
-// noteRead records the size of a direct read, and returns it.
+// noteRead records the size of a direct read, and returns that size.
 func (s *socketState) noteRead(n int) int {
 	if n >= slotSize {
 		s.flags |= inputLarge

@@ -58,7 +58,7 @@ type fdEvent struct {
 
 // breath holds a loop's state for Breathe. It is allocated on first use.
 type breath struct {
-	in   []byte // a second read buffer, since the loop's own is in use
+	in   []byte // a second read buffer, since the loop's own buffer is in use
 	vecs [][]byte
 	late []fdEvent
 }

@@ -31,7 +31,7 @@ func (p *poller) pollNow(into []fdEvent) int {
 func (p *poller) tasksFD() int { return p.eventFD }
 
 // takeAccepted removes the new connections from the posted tasks and returns them. The other tasks wait for catchUp.
-// The next post must raise an event again, because it may deliver the connection that sends SCRIPT KILL.
+// The next posted task must raise an event again, because that task may deliver the connection that sends SCRIPT KILL.
 func (p *poller) takeAccepted() (list []*accepted) {
 	p.awake.Store(false)
 	p.mu.Lock()

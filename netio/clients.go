@@ -50,7 +50,8 @@ func NewClients(loops int, l Limits) *Clients {
 	return c
 }
 
-// SetMaxConns changes the connection limit; 0 means none. Existing connections stay open. Any goroutine may call it.
+// SetMaxConns changes the connection limit; 0 means none. Existing connections stay open. Any goroutine may call this
+// method.
 func (c *Clients) SetMaxConns(n int) { c.maxConns.Store(int64(n)) }
 
 // SetIdleTimeout changes the idle timeout; 0 means none. Any goroutine may call it.

@@ -22,8 +22,8 @@ func TestSystemClockIgnoresWallClock(t *testing.T) {
 	}
 }
 
-// withWall returns `now` with its wall time moved and its monotonic reading unchanged, which the time package cannot
-// do.
+// withWall returns `now` with its wall time moved and its monotonic reading unchanged. The time package offers no way
+// to do that.
 func withWall(t *testing.T, now time.Time, step time.Duration) time.Time {
 	const wallSecondShift = 30 // in a Time's first word, if it has a monotonic reading
 	moved := now

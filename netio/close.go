@@ -14,12 +14,12 @@ import (
 //	  -> gone
 //
 // Closing a socket with unread input sends a reset, which makes the kernel drop replies that are
-// still in flight. So the Core reads and discards input for a limited time first. It skips this if
+// still in flight. So the Core reads and discards input for a limited time first. The Core skips this stage if
 // the peer has closed its side or is dead. After wire.Cut it closes the socket as soon as the reply
 // is written.
 //
 // During Server.Stop the linger time is shorter but restarts with each read, and the byte limit
-// does not apply; Stop's context bounds the total. A client in the middle of a pipeline thus receives
+// does not apply; Stop's context limits the total time. A client in the middle of a pipeline thus receives
 // all replies produced so far, followed by the end of the stream. A client that has been quiet for
 // the linger time is disconnected at once.
 
@@ -94,7 +94,7 @@ func (l *Core) discard(c *Conn) {
 			return
 		}
 		c.discarded = min(c.discarded+int32(n), lingerBytesMax+1)
-		if c.discarded > lingerBytesMax && !l.stopping { // during a stop, only Stop's context limits this
+		if c.discarded > lingerBytesMax && !l.stopping { // during a stop, only Stop's context limits the discarding
 			l.kill(c, wire.BySession)
 			return
 		}

@@ -58,7 +58,8 @@ func (c *Conn) readsAtOnce() bool {
 }
 
 // keep saves unconsumed input for the next Feed of c's session. If c has its own buffer, the input is already a slice
-// of that buffer. Otherwise the input is in the loop's buffer, which is valid only for this turn, so it is copied.
+// of that buffer. Otherwise the input is in the loop's buffer, which is valid only for this turn, so the input is
+// copied.
 func (l *Core) keep(c *Conn, rest []byte) {
 	switch {
 	case len(rest) == 0:

@@ -10,11 +10,11 @@ import (
 
 // Limits of a Core.
 const (
-	readBufferSize  = 16 << 10  // holds a pipeline of 64 sets of 200 bytes; a larger buffer would copy more of a large value twice
+	readBufferSize  = 16 << 10  // holds a pipeline of 64 sets of 200 bytes; a larger buffer would cause more of a large value to be copied twice
 	outCapDefault   = 256 << 10 // beyond this, another write costs less than buffering more output
 	bodyDirectMin   = 4 << 10   // below this, copying costs less than a second vector
 	bodyReadMax     = 1 << 20   // one read into a body: about 0.2 ms of copying
-	turnSteps       = 4         // reads or feeds per turn, after which other connections run
+	turnSteps       = 4         // number of reads or feeds in a turn, after which other connections run
 	heldTurnsMax    = 8         // turns for which a yielding session's small output is held back
 	heldBytesMax    = 16 << 10  // larger output is written at once even if the session yielded
 	restMax         = 1 << 20   // bytes that a session may leave unconsumed; beyond this, reading pauses
@@ -85,8 +85,8 @@ type CoreConfig struct {
 	IdleTimeoutMS int64 // 0: none
 	Clock         Clock
 
-	// Barrier is the counter that wire.Out.Barrier refers to (barrier.go). It never decreases, and Passed must be
-	// called after each increase. If it is nil, output never waits.
+	// Barrier is the counter that wire.Out.Barrier refers to (barrier.go). It never decreases, and Passed must be called
+	// after each increase. If Barrier is nil, output never waits.
 	Barrier *atomic.Uint64
 }
 
@@ -295,7 +295,7 @@ func (l *Core) step(c *Conn, now int64) bool {
 }
 
 // read returns the session's unconsumed input followed by newly read bytes. The result is in the loop's buffer, or in
-// c's own if the unconsumed part is large.
+// c's own buffer if the unconsumed part is large.
 func (l *Core) read(c *Conn) (in []byte, ok bool) {
 	buf, base := l.in, 0
 	if rest := len(c.rest); rest > 0 {
@@ -464,7 +464,7 @@ func (l *Core) handleNext(c *Conn, next wire.Next, out *wire.Out) bool {
 }
 
 // hold delays the output of a session that has yielded, if the output is small. The replies to one read can then be
-// sent in one write, even if they take several turns. It returns false when the output should be written.
+// sent in one write, even if they take several turns. hold returns false when the output should be written.
 func (l *Core) hold(c *Conn, out *wire.Out) bool {
 	if c.heldTurns >= heldTurnsMax || out.Len() > heldBytesMax || len(c.rest) == 0 || out.Barrier > 0 {
 		return false

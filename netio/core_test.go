@@ -286,7 +286,7 @@ func TestYieldStarvesNobody(t *testing.T) {
 }
 
 // TestNeighbourWaitsOneTurnOfEach checks that a request is answered before any other connection gets a second turn,
-// however long their pipelines are.
+// however long the other connections' pipelines are.
 func TestNeighbourWaitsOneTurnOfEach(t *testing.T) {
 	const others, perTurn = 20, 7
 	l, _ := newToys(t, perTurn, netiotest.Options{Manual: true})
@@ -489,7 +489,7 @@ func TestStopLosesNoReply(t *testing.T) {
 	}
 }
 
-// TestStopTakesAnyPipeline stops with more unread input than an ordinary close would discard.
+// TestStopTakesAnyPipeline stops the loop while there is more unread input than an ordinary close would discard.
 func TestStopTakesAnyPipeline(t *testing.T) {
 	l, _ := newToys(t, 0, netiotest.Options{Manual: true})
 	c := l.Dial()

@@ -1,8 +1,8 @@
 // Package netio moves bytes between sockets and protocol sessions. It provides the event loops, connections, listeners
 // and timers, and is independent of any protocol.
 //
-// The appliance builds a Server, calls Listen with a function that opens a wire.Session, and starts
-// it. Sessions do not depend on this package.
+// The appliance builds a Server, calls Listen with a function that opens a wire.Session, and starts the Server.
+// Sessions do not depend on this package.
 //
 //	poller event -> loop.event -> Core.Event -> read -> Session.Feed -> one write
 //
@@ -17,9 +17,9 @@
 //     and read no clock, so netiotest can drive the same Core over simulated sockets.
 //   - Each loop has a second Core for encrypted connections. TLS sits between that Core and the sockets. TLSConn is one
 //     such connection.
-//   - datagramCore is the Core for UDP, and the type `sources` decides which senders it serves.
+//   - datagramCore is the Core for UDP, and the type `sources` decides which senders that Core serves.
 //   - Watched is another file descriptor that a loop polls.
-//   - Latency measures how long connections wait for their turn and its replies.
+//   - Latency measures the time until a connection has had its turn and its replies are written.
 //
 // # Ownership
 //
@@ -42,20 +42,21 @@
 //     a hint to try the operation.
 //  5. Session.Close is called exactly once, with the reason, and pinned memory is released exactly once.
 //  6. An orderly close delivers all output, even if input is unread (close.go).
-//  7. A session that returned Park is resumed until it returns something else: on ticks, on Server.Wake and when its
-//     output has drained (parked.go).
+//  7. A session that returned Park is resumed on ticks, on Server.Wake and when its output has drained, until it
+//     returns something other than Park (parked.go).
 //  8. A listener that was handed to another process is neither shut down nor removed, and connections already accepted
 //     from it are served (leave.go). A listener that was adopted as Foreign is not shut down or removed either
 //     (adopt.go).
 //  9. Until wire.Out.Barrier has been passed, the connection is not written, fed, resumed, read, timed out or cut; its
 //     events are only recorded. Server.Passed writes the waiting output, and nothing waits for a barrier that has been
 //     reached (barrier.go).
-//  10. TLS and UDP add no cost to plain connections. They are looked up only if no plain connection has the descriptor
+//  10. TLS and UDP add no cost to plain connections. TLS connections and UDP sockets are looked up only if no plain
+//     connection has the descriptor
 //     (loop.eventOther).
 //  11. A Core behaves the same in every Mode. To a Core, the batcher looks like a few more kilobytes of socket buffer,
 //     which is flushed before a graceful close (batch_linux.go).
 //
-// PANDA_IO=epoll runs any test, and any panda that it starts, without io_uring.
+// With PANDA_IO=epoll, tests and the panda processes that they start run without io_uring.
 //
 // The limits are defined at the top of the files that enforce them, such as core.go, buffer.go,
 // tls.go and udpcore.go.

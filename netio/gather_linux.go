@@ -53,5 +53,5 @@ func (g *gathering) shouldSleep(batch []unix.EpollEvent, nowMS int64) bool {
 
 func (g *gathering) sleep() {
 	duration := unix.NsecToTimespec(int64(g.wait))
-	_ = unix.Nanosleep(&duration, nil) // a signal only shortens it
+	_ = unix.Nanosleep(&duration, nil) // a signal only shortens the sleep
 }

@@ -276,7 +276,7 @@ func pingPong(t *testing.T, addr string, rounds int) {
 	}
 }
 
-// rawDial connects without the memory of a net.Conn.
+// rawDial connects without allocating a net.Conn.
 func rawDial(t *testing.T, port int) int {
 	t.Helper()
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)

@@ -9,8 +9,8 @@ import (
 
 // idleWait lets a loop without connections wait in the Go runtime's poller, which then watches the loop's epoll
 // descriptor. A thread that is blocked in a system call keeps the runtime's monitor thread awake, whereas a parked
-// goroutine lets it sleep. The monitor would wake 300 times per second for two loops that only tick. Waiting in the
-// runtime's poller costs an extra wake-up per event, so the loop returns to epoll_wait when it gets its first
+// goroutine lets the monitor sleep. The monitor would wake 300 times per second for two loops that only tick. Waiting
+// in the runtime's poller costs an extra wake-up per event, so the loop returns to epoll_wait when it gets its first
 // connection.
 type idleWait struct {
 	file *os.File // a duplicate of the loop's epoll descriptor; nil if not watched

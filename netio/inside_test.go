@@ -52,7 +52,8 @@ func TestConnectionPostedAfterStop(t *testing.T) {
 	}
 }
 
-// TestOneLoopIsWokenToAccept checks that every loop registers the listener so that a connection wakes only one of them.
+// TestOneLoopIsWokenToAccept checks that every loop registers the listener in such a way that a new connection wakes only
+// one loop.
 func TestOneLoopIsWokenToAccept(t *testing.T) {
 	s, err := New(Config{Loops: 3})
 	if err != nil {

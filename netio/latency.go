@@ -6,7 +6,8 @@ import (
 )
 
 // Latency is measured on one in every latencySample event batches, from the moment the poller returns the batch until
-// the connection's turn has ended and its reply is written. It includes the turns of earlier connections in the batch.
+// the connection's turn has ended and its reply is written. The measurement includes the turns of earlier connections
+// in the batch.
 // It excludes the time that the batch waited for the loop, work deferred to the ready list, and waits for the barrier.
 const (
 	latencySample   = 64 // two clock readings take 0.1 µs, and a request on a single connection takes 6 µs, so the overhead is 0.03%

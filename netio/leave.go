@@ -21,8 +21,9 @@ const (
 )
 
 // Leave is like Stop, but keeps the listeners open and the Unix socket paths in place, for another process to take
-// over. No connection is refused meanwhile, and datagrams stay queued for that process. Connections already accepted
-// are served until their next reply is written or they become quiet, so that a request in progress is answered.
+// over. No connection is refused meanwhile, and datagrams stay queued for that process. A connection that was already
+// accepted is served until its next reply is written or the client becomes quiet, so that a request in progress is
+// answered.
 func (s *Server) Leave(ctx context.Context) error {
 	if !s.started || !s.leaving.CompareAndSwap(false, true) {
 		return errStopped

@@ -115,7 +115,8 @@ func TestLeaveRefusesNoConnection(t *testing.T) {
 }
 
 // TestLeaveAnswersConnectedClients checks a client that has connected but has not yet sent a request. The server must
-// answer its request before closing the connection. A client that is between requests is closed at once.
+// answer that client's request before closing the connection. A client that is between requests is disconnected at
+// once.
 func TestLeaveAnswersConnectedClients(t *testing.T) {
 	s, addr := serve(t, netio.Config{}, openEcho)
 	fresh, pooled := dial(t, "tcp", addr), dial(t, "tcp", addr)

@@ -10,10 +10,10 @@ import (
 type Mode string
 
 const (
-	// ModeAuto selects the mode that the environment variable PANDA_IO names. If the variable is not set, it selects
-	// ModeIOUring if the kernel allows it, and otherwise ModeEpoll.
+	// ModeAuto selects the mode that the environment variable PANDA_IO names. Without that variable, the mode is
+	// ModeIOUring if the kernel allows io_uring, and otherwise ModeEpoll.
 	ModeAuto Mode = ""
-	// ModeIOUring batches the system calls. New fails if the kernel refuses.
+	// ModeIOUring batches the system calls. New fails if the kernel does not allow io_uring.
 	ModeIOUring Mode = "io_uring"
 	// ModeEpoll makes one system call for each read and write. On macOS and FreeBSD it uses kqueue.
 	ModeEpoll Mode = "epoll"

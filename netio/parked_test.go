@@ -17,7 +17,7 @@ import (
 
 // sleeper is a session that can be parked. It echoes lines, and parks on "park". Each Resume then writes the next
 // element of sleeper.lines and returns the next element of sleeper.answers. While parked, the session leaves its input
-// unconsumed, or discards it after "watch".
+// unconsumed. After the command "watch", it discards that input instead.
 type sleeper struct {
 	asleep  bool
 	drops   bool
@@ -299,7 +299,7 @@ func TestWake(t *testing.T) {
 	}
 }
 
-// teller replies, when it is resumed, with a number that other goroutines change.
+// teller is a session that replies with a number when it is resumed. Other goroutines change that number.
 type teller struct {
 	sleeper
 	said *atomic.Int64
@@ -314,7 +314,8 @@ func (s *teller) Resume(out *wire.Out) wire.Next {
 	return wire.Park
 }
 
-// waiter is a sleeper in the middle of a request. It answers "wait" when it is resumed and has a line to send.
+// waiter is a sleeper in the middle of a request. It replies to the command "wait" once it is resumed and has a line to
+// send.
 type waiter struct {
 	sleeper
 	come    bool

@@ -2,9 +2,9 @@ package netio
 
 import "github.com/pandabeardb/panda/netio/numa"
 
-// A loop on the same NUMA node as the receive queue is preferred until it has 1/nearSurplus more connections than the
-// emptiest loop. Without the limit, a network card that has all its queues on one node would leave the other nodes
-// idle.
+// A loop on the same NUMA node as the receive queue is preferred until its connection count exceeds that of the
+// emptiest loop by the fraction 1/nearSurplus. Without the limit, a network card that has all its queues on one node
+// would leave the other nodes idle.
 const nearSurplus = 4
 
 // chooseLoop returns the loop for a new connection, and counts the connection there.

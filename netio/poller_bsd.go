@@ -116,7 +116,7 @@ func (p *poller) run(l *loop) error {
 			p.emptyPipe()
 			l.ready()
 		} else {
-			l.latency.batch() // gnet hides kqueue's batches, so each event counts as one
+			l.latency.batch() // gnet hides kqueue's batches, so each event counts as a batch of its own
 			l.event(fd, eventsOf(filter, flags))
 		}
 		l.afterBatch() // each event counts as a batch here too
@@ -128,7 +128,7 @@ func (p *poller) run(l *loop) error {
 	return err
 }
 
-// end returns the error that makes Polling return if the loop is done, and otherwise nil.
+// end returns nil until the loop is done. It then returns the error that makes Polling exit.
 func (p *poller) end() error {
 	if p.loop.done {
 		return errorx.ErrEngineShutdown

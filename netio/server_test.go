@@ -19,7 +19,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// echo answers every line with itself; "quit" closes.
+// echo answers every line with itself; "quit" closes the connection.
 type echo struct{ closed *int }
 
 func (e *echo) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {

@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// Ticks do not visit sleeping sessions (wire.Sleep), so any number of them costs no processor time. A sleeping session
-// is resumed by Server.ResumeOne or Server.Nudge, at its deadline, or when its output has drained.
+// Ticks do not visit sleeping sessions (wire.Sleep), so these sessions cost no processor time, however many there are.
+// A sleeping session is resumed by Server.ResumeOne or Server.Nudge, at its deadline, or when its output has drained.
 
 // dueMax is how many sessions one call of Due resumes. It equals the size of an event batch. The remaining sessions are
 // resumed after the loop has handled any new events.
@@ -61,8 +61,8 @@ func (l *Core) ResumeOne(c *Conn) {
 	}
 }
 
-// Nudge resumes c's session even if it is not parked, so that it can handle a notification. If its output is blocked
-// and the session reports that it was killed (wire.Killable), Nudge closes c.
+// Nudge resumes c's session even if it is not parked, so that the session can handle a notification. If c's output is
+// blocked and the session reports that it was killed (wire.Killable), Nudge closes c.
 func (l *Core) Nudge(c *Conn) {
 	if c.flags&(closing|gone) != 0 {
 		return

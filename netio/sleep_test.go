@@ -181,7 +181,7 @@ func TestResumeOneOfAServer(t *testing.T) {
 	s.Passed()
 }
 
-// expectBytes reads and checks the expected bytes. An empty string expects the end of the stream.
+// expectBytes reads and checks the expected bytes. If `want` is empty, it expects the end of the stream.
 func expectBytes(t *testing.T, c net.Conn, want string) {
 	t.Helper()
 	got := make([]byte, max(len(want), 1))

@@ -24,7 +24,7 @@ const (
 //
 // TLS keeps the Host contract: a read is short only if the socket has no more input, and a write
 // counts only bytes that the socket has accepted. Plaintext is therefore reported as written only as
-// its records are sent, so the Core keeps the connection open until all of them are out.
+// its records are sent, so the Core keeps the connection open until all the records have been sent.
 type TLS struct {
 	Core   *Core
 	Errors Counter // connections closed because of a bad record

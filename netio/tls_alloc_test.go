@@ -20,8 +20,8 @@ func TestTLSRequestsAllocateNothing(t *testing.T) {
 	}
 }
 
-// TestTLSAllocatesAReaderPerRecord measures what crypto/tls allocates per record when its layout is unknown. From Go
-// 1.27 on it allocates nothing.
+// TestTLSAllocatesAReaderPerRecord measures what crypto/tls allocates per record when the layout of tls.Conn is
+// unknown. Since Go 1.27, crypto/tls allocates nothing.
 func TestTLSAllocatesAReaderPerRecord(t *testing.T) {
 	tlsLayout.known = false
 	defer func() { tlsLayout = newTLSFields() }()

@@ -20,7 +20,7 @@ type canned struct {
 	records []byte // sealed requests, all of one length
 	each    int
 	written int
-	refusal int // the result of writes; 0: they accept everything
+	refusal int // the value that a write returns; if 0, every write succeeds
 	closed  bool
 }
 

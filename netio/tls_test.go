@@ -79,8 +79,8 @@ func TestTLSOneReadOneWrite(t *testing.T) {
 	}
 }
 
-// TestTLSRecordsAreFull checks that the replies of one wake-up use as few records as possible, however they are split
-// into pieces.
+// TestTLSRecordsAreFull checks that the replies of one wake-up use as few records as possible, however the replies are
+// split into pieces.
 func TestTLSRecordsAreFull(t *testing.T) {
 	l, ledger := newTLSToys(t, 0, netiotest.Options{})
 	for _, size := range []int{0, 1, 16000, 16384, 16385, 20000, 32766, 50000, 200000} {
@@ -121,7 +121,7 @@ func TestTLSBytesOneAtATime(t *testing.T) {
 	}
 }
 
-// TestTLSLarge transfers more than any buffer holds in both directions, with a client that reads slowly.
+// TestTLSLarge transfers data in both directions, with a client that reads slowly. The data is larger than any buffer.
 func TestTLSLarge(t *testing.T) {
 	for _, o := range []netiotest.Options{{}, {ReadMax: 1000}, {ReadMax: 70_000, WriteMax: 5000}, {OutCap: 1000, WriteMax: 100}} {
 		for _, window := range []int{-1, 777, 40_000} {

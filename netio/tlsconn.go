@@ -111,8 +111,8 @@ func (c *TLSConn) sendCloseNotify() {
 	}
 }
 
-// nextRecordLen returns the length of the first record in c.in, or 0 if it is incomplete. For an oversized record it
-// returns the length of the header.
+// nextRecordLen returns the length of the first record in c.in, or 0 if that record is incomplete. For an oversized
+// record it returns the length of the header.
 func (c *TLSConn) nextRecordLen() int {
 	if len(c.in) < recordHeader {
 		return 0

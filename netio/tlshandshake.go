@@ -25,7 +25,7 @@ const (
 )
 
 // The type `handshakes` tracks a Server's handshakes in progress. Each runs on its own goroutine, since crypto/tls
-// blocks on the peer. Server.Stop aborts them.
+// blocks on the peer. Server.Stop aborts all handshakes.
 type handshakes struct {
 	timeout         time.Duration
 	most            int
@@ -42,20 +42,20 @@ type handshakes struct {
 	sessions Counter // full handshakes, which did not resume a session
 }
 
-// init allows one concurrent handshake computation per four loops. The process has one more thread than loops, so
-// handshakes do not take the loops' threads.
+// init allows one concurrent handshake computation per four loops. The process has one more thread than it has loops,
+// so handshakes do not take the loops' threads.
 func (h *handshakes) init(loops int) {
 	h.timeout, h.most, h.timeoutWhenFull = handshakeTimeout, handshakesMax, handshakeTimeoutWhenFull
 	h.turns = make(chan struct{}, max(1, loops/4))
 }
 
-// handshake is one handshake in progress. It serves as the TLSConn's socket until it ends.
+// handshake is one handshake in progress. It serves as the TLSConn's socket until the handshake ends.
 type handshake struct {
 	of       *handshakes
 	file     *os.File // a duplicate descriptor of the socket, polled by the Go runtime
 	deadline time.Time
 	place    *list.Element // element in handshakes.open
-	waits    *list.Element // element in handshakes.waiting; nil if it is not waiting
+	waits    *list.Element // element in handshakes.waiting; nil if the handshake is not waiting
 	since    time.Time     // start of the current wait
 	isCut    atomic.Bool
 	heard    bool // the peer has sent something

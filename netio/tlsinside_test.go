@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// The function `shaking` starts a TLS server. The callback adjusts its handshake limits.
+// The function `shaking` starts a TLS server. The callback adjusts the server's handshake limits.
 func shaking(t *testing.T, c Config, limits Limits, set func(*handshakes)) (*Server, string) {
 	t.Helper()
 	c.Loops = 1
@@ -152,7 +152,7 @@ func TestTLSLateHandshakeIsNotComputed(t *testing.T) {
 	}
 }
 
-// lateHandshake returns false if the deadline passed before the peer was read.
+// lateHandshake returns false if the deadline passed before the server read the peer's input.
 func lateHandshake(t *testing.T, timeout time.Duration) bool {
 	var h handshakes
 	h.init(1)

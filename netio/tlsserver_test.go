@@ -112,7 +112,7 @@ func TestTLSResumption(t *testing.T) {
 	}
 }
 
-// TestTLSGarbage checks that a client that does not speak TLS is closed without affecting others.
+// TestTLSGarbage checks that a client that does not speak TLS is disconnected without affecting other clients.
 func TestTLSGarbage(t *testing.T) {
 	s, secure, _ := serveTLS(t, netio.Config{}, openEcho, netio.Limits{MaxConns: 3})
 	for i, garbage := range []string{
@@ -165,7 +165,7 @@ func TestTLSStallingHandshakes(t *testing.T) {
 }
 
 // TestTLSRenegotiation checks that a client that tries to renegotiate is disconnected. OpenSSL's client also ends the
-// connection when memcached refuses.
+// connection when memcached refuses to renegotiate.
 func TestTLSRenegotiation(t *testing.T) {
 	openssl, err := exec.LookPath("openssl")
 	if err != nil {

@@ -27,7 +27,7 @@ import (
 //	hold N       makes the replies of put wait until the barrier has reached N
 //	quit         closes
 //
-// It yields after perTurn commands, and stops when its output is full.
+// The session yields after perTurn commands, and stops when its output is full.
 type toy struct {
 	perTurn int // 0: no limit
 	pinned  *ledger

@@ -14,8 +14,8 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// As in memcached, one socket serves each address, and every loop has its own descriptor for it. Any free loop can
-// therefore receive the next datagram, and starting two servers on one port fails, as it does with TCP.
+// As in memcached, one socket serves each address, and every loop has its own descriptor for that socket. Any free loop
+// can therefore receive the next datagram, and starting two servers on one port fails, as it does with TCP.
 const (
 	sendBufferMax    = 256 << 20 // requested size, as in memcached; the system may grant less
 	receiveBufferMax = 4 << 20   // also only a request; holds the datagrams that arrive while a loop is busy for a few ms
@@ -27,7 +27,7 @@ type DatagramListener struct {
 	Network string // "udp4", "udp6"
 	Address string
 	Shown   string   // the host that statistics show; "": the host of Address
-	Clients *Clients // the group that counts its bytes; nil: as for a Listener
+	Clients *Clients // the group that counts this listener's bytes; nil: as for a Listener
 	// Open starts a session for a loop, before the loop runs.
 	Open func(loop int, peer wire.Peer) wire.Datagrams
 }
@@ -61,8 +61,8 @@ func (s *Server) ListenDatagrams(l DatagramListener) (net.Addr, error) {
 	return addr, nil
 }
 
-// AdoptDatagrams is like ListenDatagrams for a bound socket that the process inherited. It must be called before Start,
-// and takes ownership of fd if it succeeds.
+// AdoptDatagrams is like ListenDatagrams, but takes a bound socket that the process inherited. It must be called before
+// Start, and takes ownership of fd if it succeeds.
 func (s *Server) AdoptDatagrams(fd int, l DatagramListener) (net.Addr, error) {
 	if s.started {
 		return nil, errStarted
@@ -85,7 +85,7 @@ func (s *Server) AdoptDatagrams(fd int, l DatagramListener) (net.Addr, error) {
 	return addr, nil
 }
 
-// serveDatagrams adds a bound socket for Start to activate. If it fails, the caller still owns fd.
+// serveDatagrams adds a bound socket for Start to activate. After an error, the caller still owns fd.
 func (s *Server) serveDatagrams(fd int, l DatagramListener) (net.Addr, error) {
 	if err := prepareDatagrams(fd); err != nil {
 		return nil, err
@@ -203,7 +203,7 @@ func (s *Server) startDatagrams() error {
 	return nil
 }
 
-// datagramEvent handles an event if fd is a UDP socket, and reports whether it is.
+// datagramEvent handles an event if fd is a UDP socket, and reports whether fd is such a socket.
 func (l *loop) datagramEvent(fd int, e Events) bool {
 	for _, s := range l.datagramSockets {
 		if s.fd == fd {

@@ -69,7 +69,7 @@ func serveDatagrams(t *testing.T, loops int, l netio.DatagramListener) (*netio.S
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		s.Stop(context.Background()) // fails if the test has already stopped it
+		s.Stop(context.Background()) // fails if the test has already stopped the server
 		for loop, n := range closed {
 			if n != 1 {
 				t.Errorf("loop %d: a session was closed %d times", loop, n)

@@ -9,7 +9,7 @@ import (
 
 // Limits of a datagramCore.
 const (
-	datagramsMax  = 16       // datagrams per receive call: enough for those that arrive while a batch is answered
+	datagramsMax  = 16       // datagrams per receive call: enough for the datagrams that arrive while a batch is answered
 	datagramBytes = 64 << 10 // the largest IP datagram
 	framesMax     = 64       // reply datagrams built before they are sent: 90 KB
 	datagramsTurn = 128      // datagrams received or built per turn, after which the connections run: about 0.3 ms
@@ -148,7 +148,7 @@ func (d *datagramCore) answer() bool {
 	return d.flush()
 }
 
-// begin passes a datagram to the session if its source is allowed and within its rate limit.
+// begin passes a datagram to the session if the datagram's source is allowed and within its rate limit.
 func (d *datagramCore) begin(g *datagram) {
 	d.next++
 	d.left--

@@ -142,7 +142,7 @@ func (r *datagramRig) comes(source string, texts ...string) {
 	r.core.event(r.socket, Readable)
 }
 
-// settle runs the turns that were asked for.
+// settle runs the turns that the core has requested.
 func (r *datagramRig) settle() (turns int) {
 	for r.core.queued {
 		r.core.turn()
@@ -284,7 +284,7 @@ func TestSendIsTriedAgain(t *testing.T) {
 	if !r.host.wants {
 		t.Fatal("Writable events were not requested")
 	}
-	r.comes(local1, "1 c") // while it waits, nothing is received
+	r.comes(local1, "1 c") // nothing is received while a send is blocked
 	r.host.window = 1
 	r.core.event(r.socket, Writable)
 	r.wantWent("a")

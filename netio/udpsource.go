@@ -9,7 +9,7 @@ import (
 // The sender of a datagram can forge its source address, and the reply can be hundreds of times larger than the
 // request. That makes UDP caches ideal amplifiers for flooding attacks. Three rules prevent this abuse:
 //
-//   - Only loopback and the networks that the operator has listed are served. Other datagrams are
+//   - The server answers only loopback and the networks that the operator has listed. Other datagrams are
 //     dropped unparsed. Loopback addresses cannot be forged from outside, because the kernel drops
 //     such packets.
 //   - Each source in those networks is limited to sourceBytesPerSecond. Excess replies are dropped,
@@ -83,7 +83,7 @@ func (s *sources) empty(b bucket, nowMS int64) bool {
 	return b >= 0 && s.fullAt[b].Load()-nowMS*nsPerMS >= sourceBurstNS
 }
 
-// take charges n bytes to a bucket, and reports whether the bucket had enough.
+// take charges n bytes to a bucket, and reports whether the bucket had enough tokens.
 func (s *sources) take(b bucket, n int, nowMS int64) bool {
 	if b == uncapped {
 		return true

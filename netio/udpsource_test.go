@@ -49,7 +49,7 @@ func TestOnlyListedSourcesAreAllowed(t *testing.T) {
 	}
 }
 
-// takeAll takes datagrams of n bytes until the bucket refuses one, and returns the bytes.
+// takeAll takes datagrams of n bytes until the bucket refuses one, and returns the number of bytes taken.
 func takeAll(s *sources, b bucket, n int, nowMS int64) (bytes int) {
 	for s.take(b, n, nowMS) {
 		bytes += n

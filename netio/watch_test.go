@@ -38,7 +38,7 @@ func (a *asker) Resume(*wire.Out) wire.Next {
 }
 
 // A loop calls Ready for a watched descriptor, resumes the waiting sessions, and calls AfterBatch, so that work
-// submitted there completes without another event. A Wake from Ready posts no task.
+// submitted in AfterBatch completes without another event. A Wake from Ready posts no task.
 func TestWatch(t *testing.T) {
 	fd, err := unix.Eventfd(0, unix.EFD_NONBLOCK|unix.EFD_CLOEXEC)
 	if err != nil {
@@ -77,7 +77,7 @@ func TestWatch(t *testing.T) {
 	check(t, err)
 	check(t, s.Start())
 	defer func() {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Second) // there are no ticks to end lingering connections
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second) // lingering connections never time out, because there are no ticks
 		defer cancel()
 		_ = s.Stop(ctx)
 		if ends.Load() != 1 {

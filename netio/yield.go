@@ -3,7 +3,7 @@ package netio
 // The Go runtime tries to preempt a goroutine that has run for 10 ms without being rescheduled. A busy loop's thread is
 // often in a system call at that moment. The runtime's monitor then takes its processor away, and scans for other such
 // goroutines every 20 µs for at least 1 ms. With two loops that causes 2,000 to 3,400 wake-ups per second, or 3 to 5%
-// of the process's CPU time. A loop that yields voluntarily more often is never preempted, so the monitor can sleep.
+// of the process's CPU time. A loop that yields before its 10 ms are up is never preempted, so the monitor can sleep.
 // See docs/decisions/event-loops.md.
 const (
 	yieldMS = 5 // half of what the runtime allows

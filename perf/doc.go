@@ -7,20 +7,20 @@
 //	go run ./perf/cmd/pandaperf compare -quick -rows get     takes seconds, for development
 //	go run ./perf/cmd/pandaperf compare -subject memcached   shows the method's own noise
 //
-// It starts servers with perf/peer and loads them with perf/load. It imports no server code and
+// The package starts servers with perf/peer and loads them with perf/load. It imports no server code and
 // measures only from outside. perf/hits compares hit ratios (`make hits`), perf/speed
 // draws the README's chart (`make bench`), and perf/gate counts the work of requests in `make test`.
 //
 // # Method
 //
-// Two servers, A and B, run side by side with the same keys. A row is one workload. Rounds run it
-// alternately in the orders A B B A and B A A B. The measure is the server's CPU time per request.
+// Two servers, A and B, run side by side with the same keys. A row is one workload. Each round runs the row twice on
+// each server. The order alternates between A B B A and B A A B. The measure is the server's CPU time per request.
 // The ratio is computed for each round, and its median is compared with the threshold, because
 // absolute figures vary between days and machines while the ratio of adjacent runs is stable. Tail
 // latency (p99.9) is measured at half of memcached's maximum rate, from the scheduled send times.
 //
-// Durability is measured in the same alternation, for a fixed time rather than a fixed number of
-// requests, against the same server without persistence and against Redis. It reports CPU time,
+// The cost of durability is measured in the same alternating order, for a fixed time rather than a fixed number of
+// requests, against the same server without persistence and against Redis. That comparison reports CPU time,
 // throughput, and tail latency at half of the peer's rate.
 //
 // Flash tiers are measured with ten times as much data as fits in memory: once after a bulk load,
@@ -34,7 +34,7 @@
 //	go run ./perf/cmd/pandaperf compare -panda NEW -base OLD
 //	go tool benchstat -filter /server:panda old.txt new.txt
 //
-// perf/results holds the current figures with their method.
+// perf/results holds the current figures and says how they were measured.
 //
 // # Profiles
 //

@@ -213,7 +213,7 @@ func (c *contest) figure(row, what string, samples [2][]Sample, of func(Sample) 
 	}
 }
 
-// addTail averages the sample's latencies with those of its second half.
+// addTail averages the latencies of a round's first half, which the receiver holds, with those of the second half.
 func (s *Sample) addTail(half Sample) {
 	if s.Requests == 0 {
 		s.P50, s.P99, s.P999 = half.P50, half.P99, half.P999

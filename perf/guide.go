@@ -62,7 +62,7 @@ func Guide(ctx context.Context, o Options, file string) error {
 	return mergeProfiles(ctx, dir, file)
 }
 
-// profileRedis saves a CPU profile of our server under the load of one of Redis's rows.
+// profileRedis saves a CPU profile of our server under the load of one of the Redis rows.
 func (c *contest) profileRedis(ctx context.Context, r *redisRow) error {
 	if len(r.fill) > 0 {
 		fill := *r

@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/perf/load"
 )
 
-// profileTime is the default duration of a row's profile: 400 samples per core at Go's rate.
+// profileTime is the default duration of a row's profile: 400 samples per core at Go's sampling rate.
 const profileTime = 4 * time.Second
 
 // profileSeconds is Options.ProfileTime in whole seconds.

@@ -125,7 +125,7 @@ func (o *Options) redisPair() (*contest, error) {
 // redisMemoryMB is more memory than either server needs.
 const redisMemoryMB = 2048
 
-// againstRedis measures the Redis commands on both servers, and then the memory that their values take.
+// againstRedis measures the Redis commands on both servers, and then the memory that each kind of value takes.
 func (o *Options) againstRedis(ctx context.Context, report *Report) error {
 	c, err := o.redisPair()
 	if err != nil {

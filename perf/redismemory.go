@@ -8,7 +8,8 @@ import (
 	"strconv"
 )
 
-// A redisItem is a kind of value whose memory is compared. The field `command` returns the command that stores item i.
+// A redisItem is a kind of value whose memory use is compared. The field `command` returns the command that stores item
+// i.
 type redisItem struct {
 	name    string
 	count   int
@@ -97,7 +98,7 @@ func (s *side) store(r *redisItem, first, end int) error {
 		var b []byte
 		for i := first; i < end; i++ {
 			b = appendCommand(b[:0], r.command(i))
-			w.Write(b) // Flush returns its error
+			w.Write(b) // Flush reports any write error
 		}
 		sent <- w.Flush()
 	}()

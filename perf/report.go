@@ -63,7 +63,7 @@ type LatencyResult struct {
 	Ours, Peer string
 	Threads    int
 	MaxRate    float64 // the peer's maximum rate in a closed loop
-	Rate       float64 // the rate at which both were loaded
+	Rate       float64 // the request rate that both servers received
 	OursAt     []Sample
 	PeerAt     []Sample
 }

@@ -108,7 +108,7 @@ func TestBench(t *testing.T) {
 	golden(t, "bench.txt", regexp.MustCompile(`-\d+\t`).ReplaceAllString(text, "-N\t"))
 }
 
-// golden compares `got` with a file, or rewrites the file: go test -rewrite.
+// golden compares `got` with a file. Under `go test -rewrite` it rewrites the file instead.
 func golden(t *testing.T, name, got string) {
 	t.Helper()
 	path := filepath.Join("testdata", name)

@@ -54,7 +54,7 @@ const (
 	pipelineKeys        = 100_000
 	mediumKeys, mediumV = 5_000, 10 << 10
 	largeKeys, largeV   = 64, 500 << 10
-	// memoryMB is twice what either server needs for all spaces, so nothing is evicted and every get hits.
+	// memoryMB is twice what either server needs for all key spaces, so nothing is evicted and every get hits.
 	memoryMB = 1024
 )
 

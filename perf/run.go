@@ -36,8 +36,8 @@ type Options struct {
 
 	Rows        *regexp.Regexp // nil: all
 	Rounds      int
-	Scale       float64       // multiplies the requests of a cell
-	LatencyTime time.Duration // duration of one latency cell
+	Scale       float64       // multiplies the number of requests in each Sample
+	LatencyTime time.Duration // duration of one latency Sample
 
 	ProfileDir  string        // empty: no profiles
 	ProfileTime time.Duration // duration of each row's profile, default 4 s
@@ -57,7 +57,7 @@ func (o *Options) logf(format string, args ...any) {
 	}
 }
 
-// requests returns the scaled number of requests for a cell. The minimum is 1000.
+// requests returns the scaled number of requests for one Sample. The minimum is 1000.
 func (o *Options) requests(n int64) int64 { return max(int64(float64(n)*o.Scale), 1000) }
 
 func (o *Options) check() error {

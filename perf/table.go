@@ -38,7 +38,7 @@ func WriteTable(w io.Writer, r *Report) error {
 	for _, s := range r.Skipped {
 		fmt.Fprintf(w, "SKIPPED %s\n", s)
 	}
-	_, err := fmt.Fprintf(w, "\n%d figures do not hold their bar\n", r.Failed())
+	_, err := fmt.Fprintf(w, "\n%d figures miss their threshold\n", r.Failed())
 	return err
 }
 

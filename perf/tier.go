@@ -43,8 +43,8 @@ type tierRow struct {
 	rate   float64 // sets per second; 0: unlimited
 	boxMB  int     // memory limit of each server, including its page cache; 0: none
 
-	// Thresholds for the hit ratio, hits per second, requests per second, and the share of memory misses that flash
-	// answers. 0 means none.
+	// Thresholds for the hit ratio, hits per second, requests per second, and the share of memory misses that are served
+	// from flash. 0 means none.
 	hits, hitRate, requestRate, flash float64
 }
 
@@ -54,7 +54,7 @@ type tierRow struct {
 // load is required to keep all values.
 //
 // memcached reads its file through the page cache, so a machine with spare memory never reads
-// flash. The last row therefore limits the total memory, and the disk serves both servers.
+// flash. The last row therefore limits the total memory, so that both servers have to read from the disk.
 func tierRows() []tierRow {
 	return []tierRow{
 		{name: "flash/loaded/get/zipf", passes: 1, hits: 1, hitRate: 1},

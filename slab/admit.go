@@ -6,7 +6,7 @@ import (
 )
 
 // A Redis command, transaction or script cannot be undone, so it must not run out of memory halfway. The caller
-// therefore calls Admit before it takes any lock, and Admit evicts keys if necessary. The command then allocates without
+// therefore calls Admit before taking any lock, and Admit evicts keys if necessary. The command then allocates without
 // evicting, and any memory above the limit is an overdraft. The next Admit or tick repays the overdraft by evicting.
 //
 //   1. Eviction for a command runs while the command holds no shard, so eviction can reach every key.
@@ -18,7 +18,8 @@ import (
 const (
 	// reserveMin is the smallest reserve, in runs. In a larger store the reserve equals the limit.
 	reserveMin = 64 << 20 >> runShift
-	// If Config.CapacityBytes leaves no reserve, Admit keeps 1/marginShare of the capacity free, up to marginMax runs.
+	// If Config.CapacityBytes leaves no room for a reserve, Admit keeps 1/marginShare of the capacity free, up to marginMax
+	// runs.
 	marginShare = 32
 	marginMax   = 16 << 20 >> runShift
 	// Admit keeps up to 1/headroomShare of the runs free, so that small commands need no overdraft.
@@ -91,7 +92,8 @@ func (h *Handle) largestValueRuns() int {
 	return a.limit
 }
 
-// findMemory takes one step towards a free run for a queue, and reports whether another attempt to allocate is worthwhile.
+// findMemory makes one attempt to find a free run for a queue, and reports whether another attempt to allocate is
+// worthwhile.
 func (h *Handle) findMemory(q queue) bool {
 	s := h.s
 	if x := h.admitted; h.runsAdmitted() {

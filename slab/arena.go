@@ -68,8 +68,8 @@ type arena struct {
 	index  int    // allocated runs that hold index segments
 	limit  int    // runs that may be in use
 	locked int    // runs below this index are locked in RAM
-	// ceiling normally equals the limit. After the limit has been lowered, it is the number of runs that were in use at
-	// that time. The store may reuse memory, but may not grow, until eviction or deletions have removed the excess.
+	// ceiling normally equals the limit. After the limit has been lowered, the ceiling is the number of runs that were in
+	// use at that time. The store may reuse memory, but may not grow, until eviction or deletions have removed the excess.
 	ceiling int
 	// shrunkFrom is the ceiling at the time of the last SetLimit. It applies until usage is within the limit. See
 	// borrowRun.
@@ -101,8 +101,8 @@ func (a *arena) available(q queue, kept bool) bool {
 	return n > 0 && (a.free != 0 || a.bare != 0 || int(a.fresh) < len(a.runs))
 }
 
-// keptForEviction is the number of runs held back so that eviction can copy the survivors of a victim. One run is
-// enough, because the freed victim then takes its place.
+// keptForEviction is the number of runs held back so that eviction can copy the surviving items of a victim run. One
+// run is enough, because the freed victim becomes the next spare run.
 const keptForEviction = 1
 
 // The method `kept` returns the number of runs that are held back from items.
@@ -143,8 +143,8 @@ func (s *Store) takeRun(class, domain uint8, q queue, owner ref, kept bool) uint
 const (
 	// 1/fixedRest of memory is reserved for evictable items, so that eviction always has something to free.
 	fixedRest = 8
-	// When the fixed runs are within limit/fixedNear of their maximum, free fixed chunks are not cached, and compaction
-	// runs first.
+	// When the fixed runs are within limit/fixedNear of their maximum, free fixed chunks are not cached, and compaction is
+	// tried first.
 	fixedNear = 32
 )
 

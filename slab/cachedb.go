@@ -2,9 +2,10 @@ package slab
 
 import "sync/atomic"
 
-// Memcache clients normally share database 0 with Redis clients. While their keys are separated (redis.share_keys),
-// memcache clients use CacheDB, which no other client can select. Cache items that were stored before a change of mode
-// move to the current database when they are next used. In database 0, the cache items are the evictable strings.
+// Memcache clients normally share database 0 with Redis clients. While the two protocols have separate keys
+// (redis.share_keys), memcache clients use CacheDB, which no other client can select. Cache items that were stored
+// before a change of mode move to the current database when they are next used. In database 0, the cache items are the
+// evictable strings.
 
 // CacheDB holds the cache's items while memcache and Redis clients are separated.
 const CacheDB = freshDBs - 1
@@ -62,7 +63,7 @@ func (h *Handle) AdoptItem(k *Key, nowMS int64) {
 	target := h.Under(k)
 	defer target.Settle()
 	there, found := target.Find(nowMS)
-	if found == Hit && there.stamp() < it.stamp() && (k.DB == CacheDB || there.Evictable()) { // a cluster node in the other mode wrote it
+	if found == Hit && there.stamp() < it.stamp() && (k.DB == CacheDB || there.Evictable()) { // the newer item came from a cluster node with the opposite redis.share_keys setting
 		target.Remove(there)
 		found = Miss
 	}

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 )
 
-// The census is the sum of the shards' key counts. CountKeys visits only the shards whose counts have changed since
-// their last visit. A shard flags only its first change after a visit, so loops do not keep writing to shared memory
+// The census is the sum of the shards' key counts. CountKeys visits only the shards whose counts have changed since it
+// last visited them. A shard flags only its first change after a visit, so loops do not keep writing to shared memory
 // between calls of CountKeys.
 //
 // As in Redis, an expired key is counted until it is removed. If only a few keys have an expiry, Redis removes expired
@@ -24,7 +24,7 @@ const (
 
 type census struct {
 	changed  []atomic.Uint64 // a bit for each shard that needs a visit
-	complete atomic.Uint64   // 1 + Store.flushes as of the last visit to all shards; 0 before the first
+	complete atomic.Uint64   // 1 + Store.flushes as of the last visit to all shards; 0 before the first such visit
 
 	mu         sync.Mutex // taken after a shard's lock; guards the rest
 	shards     []censusEntry

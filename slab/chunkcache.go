@@ -52,7 +52,7 @@ func (h *Handle) stackFor(class, domain uint8) *chunkStack {
 	return &h.cache.stacks[i][class]
 }
 
-// takeCached pops a chunk, and refills an empty stack from one run. It returns 0 if that would require eviction.
+// takeCached pops a chunk, and refills an empty stack from one run. It returns 0 if the refill would require eviction.
 func (s *Store) takeCached(stack *chunkStack, class uint8, d *domain) ref {
 	if stack.count == 0 {
 		l := &d.classes[class]
@@ -72,7 +72,7 @@ func (s *Store) takeCached(stack *chunkStack, class uint8, d *domain) ref {
 	return stack.chunks[stack.count]
 }
 
-// putCached pushes a chunk. A full stack returns half of its chunks first.
+// putCached pushes a chunk. If the stack is full, half of its chunks first go back to their free list.
 func (s *Store) putCached(stack *chunkStack, c ref) {
 	if stack.count == stack.capacity {
 		s.shrinkStack(stack, stack.count/2)
@@ -95,7 +95,7 @@ func (s *Store) shrinkStack(stack *chunkStack, keep int32) {
 	stack.count = keep
 }
 
-// flushCache returns all cached chunks.
+// flushCache gives all cached chunks back to their free lists.
 func (h *Handle) flushCache() {
 	if h.cache == nil {
 		return

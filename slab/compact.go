@@ -39,7 +39,7 @@ func (s *Store) noteFlush() {
 	s.searchAgain()
 }
 
-// noteSparseRun is called when half of a run has become free, so that compaction is worth another try.
+// noteSparseRun is called when half of a run has become free, which makes compaction worth another try.
 func (s *Store) noteSparseRun(q queue) {
 	if s.refusesWithoutSearching(q) {
 		s.searchAgain()
@@ -110,7 +110,7 @@ func (x *Held) MakeRoomFor(args [][]byte) {
 	s.compactor.held = nil
 }
 
-// isShortOfFixed reports whether an allocation may be refused if its search finds nothing to compact.
+// isShortOfFixed reports whether memory is so tight that an allocation could fail unless compaction frees a run.
 func (s *Store) isShortOfFixed() bool { return !s.evicts || s.arena.fixedNear.Load() }
 
 // chooseSparseRun selects the run with the fewest used bytes as the victim. It considers only classes whose free chunks

@@ -36,7 +36,7 @@ func (h *Handle) LockConfined(keys []Key, x *Held) bool {
 }
 
 // excludeConfined waits until no confined command runs, and blocks new ones until releaseToken. The caller holds
-// Store.widening. It returns false if Handle.Patience ends the wait.
+// Store.widening. excludeConfined returns false if Handle.Patience ends the wait.
 func (h *Handle) excludeConfined() bool {
 	h.s.widens.Store(true)
 	for i := range h.s.handles {

@@ -114,7 +114,7 @@ func (x *Held) keepDatabases(list []uint16, nowMS int64) error {
 	return nil
 }
 
-// table returns a copy of the result of Databases, extended to cover the given databases.
+// table returns a copy of the database mapping, extended to cover the given databases.
 func (x *Held) table(dbs ...uint16) []uint16 {
 	list := slices.Clone(x.h.s.Databases())
 	for len(list) <= int(slices.Max(dbs)) {
@@ -130,7 +130,7 @@ func (x *Held) SwapDatabases(a, b uint16, nowMS int64) error {
 	return x.keepDatabases(list, nowMS)
 }
 
-// SetDatabases adopts the mapping that another store's Databases returned. The caller has called LockEvery.
+// SetDatabases adopts a mapping returned by another store's Databases method. The caller has called LockEvery.
 func (x *Held) SetDatabases(list []uint16, nowMS int64) error {
 	return x.keepDatabases(slices.Clone(list), nowMS)
 }

@@ -50,8 +50,8 @@ func (c clients) change(f func(x *Held) error) {
 	}
 }
 
-// TestDatabases checks that a flush empties only its database, that two databases can be swapped, and that both survive
-// a restart.
+// TestDatabases checks that a flush empties only its database, that two databases can be swapped, and that the flush
+// and the swap survive a restart.
 func TestDatabases(t *testing.T) {
 	r := newRestarter(t, Config{Loops: 1, Evict: true})
 	s := r.open()

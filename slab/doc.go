@@ -18,7 +18,7 @@
 //     command has locked.
 //   - Item is an item's memory, valid until Unlock.
 //   - Tier receives values that are moved out of memory.
-//   - Snapshot is a point-in-time view of the items, which may change while it is read.
+//   - Snapshot is a point-in-time view of the items. The store may change while a Snapshot is read.
 //   - Effect describes a change, and EffectLog receives every Effect (see slab/effects).
 //
 // admit.go makes room before a Redis command, and sample.go, weights.go and frequency.go evict by Redis's policies.
@@ -45,13 +45,13 @@
 //
 // # Invariants
 //
-//  1. An item's first word is nonzero if and only if the item is in the index. It is written
-//     atomically, under the shard lock.
+//  1. An item's first word is nonzero if and only if the item is in the index. That word is written atomically, under
+//     the shard lock.
 //  2. Every change to a shard goes through `commit`, and is preceded by a call of `preserve` (snapshot.go).
 //  3. Reclamation only try-locks shards, so a caller may allocate while it holds shard locks.
 //     Allocating first is better, because other loops wait less.
 //  4. A run keeps its size class while any of its chunks is in use or eviction is examining it.
-//     Eviction moves an item only under its shard lock, and a piece of a large value only while the
+//     Eviction moves an item only under the item's shard lock. It moves a piece of a large value only while the
 //     value is not pinned.
 //  5. The arena contains no Go pointers, so the garbage collector never scans it.
 //  6. A memory file is used only if all its checksums match.
@@ -60,8 +60,8 @@
 //
 // The arena is address space divided into runs of 64 KiB. A run holds chunks of one size class, or
 // index segments, or one piece of a large value. Small size classes are 8 bytes apart; larger ones grow by about an
-// eighth, and the largest by a sixteenth. These sizes are rounded up so that they divide a run evenly. A large value
-// fills whole runs, and the remainder (its tail) takes one or two chunks. An item is laid out as follows:
+// eighth, and the largest ones by a sixteenth. These sizes are rounded up so that they divide a run evenly. A large
+// value fills whole runs, and the remainder (its tail) takes one or two chunks. An item is laid out as follows:
 //
 //	 0  stamp      8   slot sequence << 14 | slot
 //	 8  lengths    4   value length (16 bits), group (6), heat (2), key length (8)

@@ -17,8 +17,8 @@ type domain struct {
 }
 
 const (
-	// The first two domains are shared by all loops. One holds the main runs, into which only eviction moves items, and
-	// the other holds the fixed runs.
+	// The first two domains are shared by all loops. One holds the main runs, which receive items only from eviction. The
+	// other holds the fixed runs.
 	domainMain  = 0
 	domainFixed = 1
 	domainLoops = 2 // the first per-loop domain
@@ -216,7 +216,7 @@ func (s *Store) cleanRun(id uint32, class uint8) {
 	}
 }
 
-// pop allocates a chunk from the first run of the list, which must be locked and not empty.
+// pop allocates a chunk from the first run of the list. The list must be locked and not empty.
 func (s *Store) pop(l *freeList, class uint8) ref {
 	id := l.head
 	r := &s.arena.runs[id]
@@ -243,7 +243,8 @@ func (s *Store) chunk(id uint32, at uint16, class uint8) ref {
 	return runRef(id) + ref(uint32(at)*s.classes.Size[class]>>refShift)
 }
 
-// chunkNext returns the link of a free chunk. It is in the second word, because eviction reads the first.
+// chunkNext returns a free chunk's link to the next one. The link is in the chunk's second word, because eviction reads
+// the first.
 func (s *Store) chunkNext(id uint32, at uint16, class uint8) *uint16 {
 	return (*uint16)(unsafe.Add(s.at(s.chunk(id, at, class)), 8))
 }

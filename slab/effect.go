@@ -27,8 +27,8 @@ type Effect struct {
 	DB     uint16 // set for KindGone, which has no Item
 	Seq    uint64
 	Item   Item // the new state for KindSet, KindTouch, KindMark and KindChange; otherwise the removed item
-	// Change holds the added and removed elements for KindChange, and the whole object for the KindSet of an object. It
-	// is borrowed, and in the format that Objects.Restore accepts.
+	// Change holds the added and removed elements for KindChange. For a KindSet that stores an object, it holds the whole
+	// object. It is borrowed, and in the format that Objects.Restore accepts.
 	Change []byte
 }
 
@@ -83,7 +83,7 @@ type Kinds uint32
 // AllKinds selects flushes and all effects except KindGone.
 const AllKinds Kinds = 1<<(KindPart+1) - 1
 
-// LogEffects sends all effects to l. It is called once. Before the call, Handles may be used only for Restore.
+// LogEffects sends all effects to l. It is called once. Until then, Handles may be used only for Restore.
 func (s *Store) LogEffects(l EffectLog) {
 	s.log = l
 	s.SetLoggedKinds(AllKinds)

@@ -138,7 +138,7 @@ func (s *Store) searchRuns(v *victim, spent *int, before int, fixed bool) bool {
 	return s.evictSampled(v) || s.searchQueues(v, spent, before, fixed)
 }
 
-// searchQueues is like searchRuns, but takes no sample.
+// searchQueues is like searchRuns, but without the sampling that Redis's eviction policies use.
 func (s *Store) searchQueues(v *victim, spent *int, before int, fixed bool) bool {
 	s.evicting.Store(true)
 	most, laps := s.reclaimLimit()
@@ -433,7 +433,7 @@ const (
 )
 
 // evict evicts, moves or keeps the item with the recorded stamp and hash. It skips busy shards. It also skips the heads
-// of large items, because those items are evicted through their pieces.
+// of large items, because such an item is evicted when the scan reaches its pieces.
 func (s *Store) evict(v *victim, it Item, stamp, hash uint64) evictResult {
 	sh := &s.shards[stamp&uint64(s.shardMask)]
 	if !v.lock(sh) {
@@ -446,7 +446,7 @@ func (s *Store) evict(v *victim, it Item, stamp, hash uint64) evictResult {
 	slot := sh.index.locate(hash, it.ref())
 	if v.keeps(sh, it) {
 		if s.evicts && slot != nil && !it.Evictable() && !v.aging && v.queue != queueFixed && !s.arena.fixedFull.Load() {
-			return s.move(v, slot, it, domainFixed) // the item was evictable under the policy when it was stored
+			return s.move(v, slot, it, domainFixed) // when the item was stored, the policy allowed its eviction
 		}
 		return kept
 	}
@@ -574,7 +574,7 @@ func (s *Store) evictOwner(v *victim, word *uint64, mark uint64, c ref) evictRes
 	return f
 }
 
-// decidePieceEviction is like decideEviction, but for the piece at c of a large item. The decision is made at the first
+// decidePieceEviction is like decideEviction, but for a large item's piece in chunk c. The decision is made at the first
 // piece. Other pieces move to main runs, unless the item is dead.
 func (sh *shard) decidePieceEviction(v *victim, it Item, c ref) evictResult {
 	if v.keeps(sh, it) {
@@ -600,7 +600,7 @@ func (s *Store) movePiece(v *victim, it Item, c ref) evictResult {
 	return moved
 }
 
-// movePieceTo moves the piece in chunk c of a large item to the free chunk r. The shard is locked.
+// movePieceTo moves a large item's piece from chunk c to the free chunk r. The shard is locked.
 func (s *Store) movePieceTo(it Item, c, r ref, class uint8) {
 	p := it.pieces()
 	_, all := pieceCount(p.n)

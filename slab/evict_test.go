@@ -59,7 +59,7 @@ func TestFixedItemsEndSearch(t *testing.T) {
 					h.Discard(it)
 				}
 			})
-			// A large value may search twice: for its own chunk, and for a piece.
+			// Storing a large value may take two searches: one for the item's chunk, and one for a piece.
 			if most := 2 * (fixedChunks + runSize/minChunk); chunks > most {
 				t.Errorf("size %d: a set scanned %d chunks, more than %d", n, chunks, most)
 			}
@@ -85,7 +85,8 @@ func TestFewEvictableItemsAreFound(t *testing.T) {
 	}
 }
 
-// TestSmallerLimitWithoutEviction checks that memory freed by clients is not reused above a lowered limit.
+// TestSmallerLimitWithoutEviction checks that memory freed by clients is not reused while usage exceeds a lowered
+// limit.
 func TestSmallerLimitWithoutEviction(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 16 << 20, Loops: 1})
 	h := s.Handle(0)

@@ -20,8 +20,8 @@ func tryPut(h *Handle, name string, size int, evictable bool) bool {
 }
 
 // TestCacheBesideFixed checks that non-evictable items can use up to seven eighths of memory, are never evicted, and
-// are refused cheaply. The cache must keep accepting items, with no more work than in a store where all items are
-// evictable.
+// are refused with little work once that share is full. The cache must keep accepting items, with no more work than in
+// a store where all items are evictable.
 func TestCacheBesideFixed(t *testing.T) {
 	const limit, sets = 32 << 20, 50_000
 	for _, percent := range []int{0, 50, 120} {

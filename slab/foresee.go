@@ -40,8 +40,8 @@ func (h *Handle) Foresee(keys []Key) {
 // foreseeMax is how many keys are prefetched together.
 const foreseeMax = 16
 
-// guessItem searches for a hash from its home bucket to the end of that segment, without the shard's lock. The result
-// may be any address, so it must only be prefetched.
+// guessItem looks up a hash without the shard's lock. It searches from the home bucket to the end of that bucket's
+// segment. The result may be any address, so it must only be prefetched.
 func (s *Store) guessItem(b bucket, hash uint64) unsafe.Pointer {
 	for tag := tagOf(hash); ; {
 		word := *meta(b)
@@ -92,7 +92,7 @@ func (h *Handle) foreseeItem(k *Key) unsafe.Pointer {
 }
 
 // foreseeItem returns the address of the item with this hash or a similar one, or nil. In a full index a fifth of the
-// items are outside their home bucket, and nearly all of those are in the next two.
+// items are outside their home bucket, and nearly all of those are in the next two buckets.
 func (x *index) foreseeItem(hash uint64) unsafe.Pointer {
 	t, at := x.tableOf(hash)
 	for range 3 {

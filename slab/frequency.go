@@ -1,14 +1,14 @@
 package slab
 
 // The index counts at most three uses of a key, which is too few for Redis's LFU policies. Redis's counter grows
-// logarithmically and loses one step per minute. So under an LFU policy, further uses move a key's access time into the
-// future. The distance into the future is the key's credit. A minute of credit equals one step of Redis's counter, and
-// the credit decays as time passes.
+// logarithmically and loses one step per minute. So under an LFU policy, each further use may move a key's access time
+// into the future. The distance into the future is the key's credit. A minute of credit equals one step of Redis's
+// counter, and the credit decays as time passes.
 
 const (
 	// decaySeconds is the idle time that lowers the counter by one step. It matches Redis's default lfu-decay-time.
 	decaySeconds = 60
-	// A use adds creditStep with a probability of 1/(1 + the credit in minutes). That matches the default
+	// Each use of a key adds creditStep with a probability of 1/(1 + the credit in minutes). That matches the default
 	// lfu-log-factor.
 	creditStep = decaySeconds / 10
 	// creditMax is reached after about 17,000 uses. It stays within the range that idleSeconds treats as the future.
@@ -39,7 +39,8 @@ func (h *Handle) creditedAccess(it Item, entry uint64, now uint32) uint32 {
 	return (now + credit) & accessMask
 }
 
-// useSeconds is the credit for each use count in the index. As in Redis, the first use is a whole step.
+// useSeconds is the credit for each use count in the index. As in Redis, the first use raises the counter by a whole
+// step.
 var useSeconds = [...]int64{0, decaySeconds, decaySeconds + 3, decaySeconds + 6}
 
 // frequencySeconds returns how far an item's counter is above that of a new key. The result is in seconds, and one step

@@ -68,13 +68,13 @@ func (g *ghosts) foresee(hash uint64) {
 }
 
 const (
-	// ghostRunsMax is the number of runs that one step adds. Clearing them takes 0.1 ms.
+	// ghostRunsMax is the number of runs that one call of fitGhosts may add. Clearing them takes 0.1 ms.
 	ghostRunsMax = 16
 	// The table is not resized if its size is within 1/ghostSlack of the target.
 	ghostSlack = 4
 )
 
-// fitGhosts resizes the table by one step towards n entries, which discards the history. The caller holds
+// fitGhosts resizes the table by one step towards n entries. Resizing discards the history. The caller holds
 // Store.reclaiming.
 func (s *Store) fitGhosts(n int64) {
 	want := uint64(n / ghostsPerWord)

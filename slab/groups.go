@@ -7,7 +7,8 @@ import (
 	"sync/atomic"
 )
 
-// Groups defines how statistics group items by size. The protocol supplies it, to reproduce memcached's slab classes.
+// Groups defines the size groups into which items are divided for statistics. The protocol supplies it, to reproduce
+// memcached's slab classes.
 type Groups struct {
 	Overhead  int // bytes added to every item's key and value
 	FlagsSize int // bytes added if the item's client flags are not 0
@@ -129,7 +130,7 @@ type counts [countings]int64
 type tally struct {
 	pending [MaxGroups]counts
 	dirty   uint64 // a bit for each group with pending updates
-	seldom  uint64 // a bit for each group with pending updates from seldomFrom on
+	seldom  uint64 // a bit for each group with pending updates to counters at or after seldomFrom
 	source  uint16 // the Effect.Source of this tally's owner
 
 	_      [64]byte

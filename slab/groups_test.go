@@ -57,7 +57,8 @@ func TestGroupsOfEqualBounds(t *testing.T) {
 	}
 }
 
-// TestGroupOfAnItem checks that an item's stored group matches its weight, even after it is rebuilt with more fields.
+// TestGroupOfAnItem checks that an item's stored group matches its weight, even after the item is rebuilt with more
+// fields.
 func TestGroupOfAnItem(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: MinLimit, Loops: 1, Evict: true, Groups: testGroups})
 	h := s.Handle(0)
@@ -221,7 +222,7 @@ func TestGroupStatsOfEvents(t *testing.T) {
 	checkGroups(t, s)
 }
 
-// TestHeat checks that an item read twice becomes warm, and an unused one cold.
+// TestHeat checks that an item read twice becomes warm, and that an unused one becomes cold.
 func TestHeat(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Evict: true, Groups: testGroups})
 	h := s.Handle(0)

@@ -72,8 +72,8 @@ func (s *Store) openHandover(c *Config) error {
 	return s.accept(c, text)
 }
 
-// takeOver moves the transferred runs into the arena, whose lists have been rebuilt. After that, no other process can
-// restore them.
+// takeOver moves the transferred runs into the arena. The arena's lists must already be rebuilt. Afterwards no other
+// process can restore the runs.
 func (s *Store) takeOver() error {
 	from := s.handover
 	s.handover = nil

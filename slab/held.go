@@ -2,9 +2,9 @@ package slab
 
 import "math/bits"
 
-// Held is the set of shard locks for all keys of one command, which accesses the keys through Handle.Under. The
-// command's changes are atomic for other clients. They are also atomic in a crash, because its effects form one group
-// in the log. Reuse a Held to avoid allocations.
+// Held is the set of shard locks for all keys of one command. The command accesses the keys through Handle.Under. The
+// command's changes are atomic for other clients. They are also atomic in a crash, because the command's effects form
+// one group in the log. Reuse a Held to avoid allocations.
 //
 // Only the holder of Store.widening may wait for a shard while it holds another. Therefore only one command at a time
 // may lock undeclared keys, and that command may lock them in any order.
@@ -149,7 +149,7 @@ func (x *Held) beginAtomic() {
 	}
 }
 
-// The method `want` adds a key's shard to the set, and reports whether it is new.
+// The method `want` adds a key's shard to the set, and reports whether the shard was not in the set before.
 func (x *Held) want(k *Key) bool {
 	id := int(k.Slot & x.h.s.shardMask)
 	word, bit := id/64, uint64(1)<<(id%64)
@@ -196,7 +196,7 @@ func (x *Held) lockInTurn() bool {
 	return true
 }
 
-// giveUp unlocks the shards whose numbers are less than its argument, empties the set, and returns false.
+// giveUp unlocks the shards whose numbers are less than `before`, empties the set, and returns false.
 func (x *Held) giveUp(before int) bool {
 	for id := x.next(0); id >= 0; id = x.next(id + 1) {
 		if x.shards[id/64] &^= 1 << (id % 64); id < before {

@@ -8,7 +8,7 @@ import (
 )
 
 // A bucket is one cache line: a word with seven tags and an overflow count, then seven slots. The overflow count is the
-// number of items whose probe passed this bucket, so a lookup ends at the first bucket where it is zero.
+// number of items whose probe passed this bucket, so a lookup ends at the first bucket whose count is zero.
 //
 //	byte 0..6   tag of slot 0..6, 0 when it is empty
 //	byte 7      overflow count; stays at 255 once it gets there
@@ -46,7 +46,7 @@ const (
 	fullNum = 49
 )
 
-// tagOf returns the tag of a hash: 7 bits that are not among the home bits, plus a set bit so that it is never 0.
+// tagOf returns the tag of a hash: 7 bits that are not among the home bits, plus a set bit so that the tag is never 0.
 func tagOf(hash uint64) uint64 { return hash>>32&0xff | 0x80 }
 
 // matchTag returns a word with bit 7 of byte i set where tag i may equal `tag`. The byte above a match can be a false
@@ -407,9 +407,10 @@ func (x *index) nextSize() uint32 {
 	return (x.cur.n + max(x.cur.n/by, 1) + segBuckets - 1) / segBuckets * segBuckets
 }
 
-// growSlack is the number of extra segments that a resize may need, beyond the difference in size and the segments that
-// the migration releases. The extra segments cover the segment being migrated, the old table's first segment (where
-// probes wrap around), the new table's last segment, and one more. If even more are needed, index.starved is set.
+// growSlack is the number of extra segments that a resize may need. They come on top of the difference in table size
+// and the segments reused from the old table. The extra segments cover the segment being migrated, the old table's
+// first segment (where probes wrap around), the new table's last segment, and one more. If even more are needed,
+// index.starved is set.
 const growSlack = 4
 
 // growNeeds returns the number of segments needed to start a resize to n buckets, or to continue the current one.
@@ -420,7 +421,7 @@ func (x *index) growNeeds(n uint32) int {
 	return min(max(int(n)-int(x.cur.n), 0)/segBuckets+growSlack, int(n/segBuckets))
 }
 
-// start begins a resize to n buckets with the given segments, or adds them to the current resize.
+// start begins a resize to n buckets with the given segments, or adds the segments to the resize in progress.
 func (x *index) start(n uint32, segs []uint32) {
 	x.starved = false
 	x.spare = append(x.spare, segs...)
@@ -446,7 +447,7 @@ func (x *index) shrink() {
 		return
 	}
 	segs := slices.DeleteFunc(append(x.spare, x.cur.segs...), func(seg uint32) bool { return seg == x.store.zeroSeg })
-	x.spare = segs[:min(1, len(segs))] // keep one, so that another loop cannot take it
+	x.spare = segs[:min(1, len(segs))] // keep one, because another loop could take it if it were freed
 	for _, seg := range segs[len(x.spare):] {
 		x.store.freeSegment(seg)
 	}

@@ -1,13 +1,14 @@
 package slab
 
-// During recovery no client waits for a single change, and the final number of items can be estimated. An index that
-// must grow therefore goes straight to its expected size, up to twice its current size. It migrates all items at once
-// in memory order. Each item moves about once instead of nine times, which saves a third of recovery's CPU time.
+// During recovery the latency of an individual change does not matter, and the final number of items can be estimated.
+// An index that must grow therefore goes straight to its expected size, up to twice its current size. It migrates all
+// items at once in memory order. Each item moves about once instead of nine times, which saves a third of recovery's
+// CPU time.
 
-// Expect announces how many items the store will hold after recovery. It may be called again with a better estimate,
-// and Fit ends its effect. Empty indexes are sized at once, using at most 1/expectShare of memory. Other indexes at
-// most double each time they grow, because the log may set the same keys repeatedly. The estimate is capped at the
-// number of items that fit in memory.
+// Expect announces how many items the store will hold after recovery. It may be called again with a better estimate.
+// The estimate applies until Fit is called. Empty indexes are sized at once, using at most 1/expectShare of memory.
+// A non-empty index grows to at most twice its size in one step, because the log may set the same keys repeatedly. The
+// estimate is capped at the number of items that fit in memory.
 func (s *Store) Expect(items int64) {
 	st := s.Stats()
 	each := int64(expectBytes)
@@ -35,9 +36,9 @@ const (
 	// A shard may exceed its share of the items by 1/expectMargin. With ten thousand items, that is three standard
 	// deviations.
 	expectMargin = 32
-	// expectShare limits the memory that Expect gives to empty indexes. Recovery raises the limit by a sixteenth, which
-	// is more than 1/expectShare plus the runs held back for growth. So all items that were in memory before the restart
-	// still fit, even if the estimate is wrong.
+	// expectShare limits the memory that Expect gives to empty indexes. Recovery raises the memory limit by a sixteenth,
+	// which is more than 1/expectShare plus the runs held back for growth. So all items that were in memory before the
+	// restart still fit, even if the estimate is wrong.
 	expectShare = 20
 )
 

@@ -33,7 +33,7 @@ func TestIndexThatStarvesLosesNothing(t *testing.T) {
 			starved++
 			for i, h := range hashes {
 				if x.locate(h, ref(1000+i)) == nil {
-					t.Fatalf("seed %d: an item of %d is lost", seed, len(hashes))
+					t.Fatalf("seed %d: one of %d items is lost", seed, len(hashes))
 				}
 			}
 			x.start(0, give(1))

@@ -1,7 +1,7 @@
 package slab
 
-// InPlace is a small string whose shard is locked, so that its value can be changed without changing its length. It is
-// a fast path for Lock, Find, Accessed and Overwrite.
+// InPlace is a small string whose shard is locked, so that its value can be changed without changing its length.
+// InPlace is a faster alternative to calling Lock, Find, Accessed and Overwrite.
 type InPlace struct {
 	Value []byte
 	Bare  bool // same as Item.Bare

@@ -288,7 +288,8 @@ func (it Item) setExpiry(ms int64) {
 	binary.LittleEndian.PutUint16(b[4:], uint16(ms>>32))
 }
 
-// IdleMS returns the time since the item was last read or stored, in whole seconds and at most two days.
+// IdleMS returns the milliseconds since the item was last read or stored. The result has a resolution of one second and
+// is capped at two days.
 func (it Item) IdleMS(nowMS int64) int64 {
 	return int64(min(idleSeconds(it.s.seconds(nowMS), it.accessed()), idleMax)) * 1000
 }

@@ -131,7 +131,7 @@ func (sh *shard) forgetCounts() {
 	sh.noteCountChange()
 }
 
-// restamp sets the stamp of a restored item, which may revive a flushed item.
+// restamp sets the stamp of a restored item. The new stamp may revive an item that was flushed.
 func (sh *shard) restamp(it Item, stamp uint64) {
 	if !sh.isCounted(it) {
 		sh.forgetCounts()

@@ -56,7 +56,7 @@ func pieceTableSize(valueLen int) int {
 	return all * tablePtr
 }
 
-// The type `pieces` is a large value's table of piece references and its length. Neither changes while the item is
+// The type `pieces` holds a large value's length and its table of piece references. Neither changes while the item is
 // pinned, so the holder of a pin needs no lock.
 type pieces struct {
 	s     *Store
@@ -164,7 +164,7 @@ func (it Item) tableRun(i int) *ref {
 	return (*ref)(unsafe.Add(it.p, tableOffset(it.valueOffset())+i/refsPerRun*tablePtr))
 }
 
-// allocTail allocates a chunk for n bytes of a value and marks it with its owner.
+// allocTail allocates a chunk for n bytes of a value and records the owning item in the chunk.
 func (h *Handle) allocTail(n int, owner ref, d *domain) (ref, error) {
 	r, err := h.alloc(h.s.classes.For(n+markSize), d)
 	if err == nil {

@@ -8,8 +8,9 @@ import "encoding/binary"
 //	 8  next   8
 //	16  bytes      keyPieceBytes of the key, or the rest
 //
-// In the key's place the item has a stub with the key's length and its first chunk, and externalKey is set in the
-// stub's length. The chunks are freed when the item leaves the index, or is discarded before it has entered the index.
+// In the key's place the item has a stub with the key's length and a reference to the first chunk, and externalKey is
+// set in the stub's length. The chunks are freed when the item leaves the index, or is discarded before it has entered
+// the index.
 const (
 	// MaxKeyLen is the longest key, in bytes, as in Redis.
 	MaxKeyLen = 512 << 20
@@ -104,7 +105,7 @@ func (it Item) markExternalKey() {
 	binary.LittleEndian.PutUint32(it.bytes(it.keyOffset(), longKeySize), longKey|externalKey)
 }
 
-// storedKey returns the key bytes in the item's chunk, which are a stub for an external key.
+// storedKey returns the key bytes in the item's chunk. For an external key, those bytes are the stub.
 func (it Item) storedKey() []byte { return it.bytes(it.valueOffset()-it.keyLen(), it.keyLen()) }
 
 func (it Item) keyStub() (length int, first ref) {

@@ -57,7 +57,7 @@ func TestRealKernelRefusesMemory(t *testing.T) {
 		set(t, h, fmt.Sprint(i), value(1, 1000), Spec{Evictable: true})
 	}
 	var heap [10][]byte
-	for i := range heap { // the runtime can use the memory that the store has left
+	for i := range heap { // the runtime can use the memory that the store left unclaimed
 		heap[i] = value(1, 4<<20)
 	}
 	st := s.Stats()

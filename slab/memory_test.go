@@ -81,7 +81,7 @@ func await(t *testing.T, s *Store, what string, ok func(a *arena) bool) {
 }
 
 // TestKernelThatRefusesMemory checks that the store continues with the memory that the kernel granted, reports the
-// refusal once, and takes more when it becomes available.
+// refusal once, and takes more memory when it becomes available.
 func TestKernelThatRefusesMemory(t *testing.T) {
 	const given = 32 << 20
 	k := &stingy{budget: given}

@@ -201,7 +201,7 @@ func modelMark(h *Handle, key string, nowMS int64, cas uint64) {
 	}
 }
 
-// modelPinned reads a large value without the lock, while others replace it.
+// modelPinned reads a large value without the lock, while other loops replace the value.
 func modelPinned(t *testing.T, h *Handle, key string, nowMS int64) {
 	k := h.Key(0, []byte(key))
 	l := h.Lock(&k)

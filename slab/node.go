@@ -13,7 +13,7 @@ import (
 // A container that is too large for its item is stored in nodes: chunks that form one or two trees, whose roots are in
 // the item's value. Nodes are read and changed only under the lock of the item's shard.
 //
-//	 0  word      8   11 in the highest bits, the owner's slot (14 bits), the first 48 bits of its hash
+//	 0  word      8   11 in the highest bits, the owner's slot (14 bits), the first 48 bits of the owner's hash
 //	 8  parent    8   the parent node, 0 for a root (40 bits); level (8); number of references (16)
 //	16  id        4   the container's id, which is also in its item's value
 //	20  size      2   of the chunk, in bytes
@@ -147,11 +147,11 @@ func (s *Store) freeNode(r ref) {
 	s.freeChunk(r)
 }
 
-// freeAtOnce is how many nodes are freed at a time under a shard's lock, which takes 30 us.
+// freeAtOnce is how many nodes are freed at a time under a shard's lock. One such batch takes 30 us.
 const freeAtOnce = 256
 
-// deadBatches is the number of batches of freeAtOnce nodes that a search for memory frees, in a quarter of a
-// millisecond. A tick frees deadBatchesTick batches, which is about 80 MB a second.
+// deadBatches is the number of batches freed by one search for memory, which takes a quarter of a millisecond. Each
+// batch has freeAtOnce nodes. A tick frees deadBatchesTick batches, which is about 80 MB a second.
 const (
 	deadBatches     = 8
 	deadBatchesTick = 32

@@ -3,8 +3,8 @@ package slab
 // Objects serializes and restores containers. Package object implements it. Append is called with the shard locked, and
 // Restore is called with the shard unlocked.
 type Objects interface {
-	// Append appends one part of an object, of about `most` bytes. The part starts at the position `from`, or at the
-	// beginning if that is nil. Append returns the position of the next part, or nil after the last.
+	// Append appends one part of an object. The part is about `most` bytes long, and starts at the position `from`, or at
+	// the beginning if that is nil. Append returns the position of the next part, or nil after the last.
 	Append(dst []byte, h *Handle, it Item, from []byte, most int) (packed, next []byte)
 	// Restore applies a KindSet, KindChange or KindPart whose value is packed.
 	Restore(h *Handle, c *Change, nowMS int64) error

@@ -13,7 +13,7 @@ const (
 	readKinds
 )
 
-// TestPolicies fills a store with keys of all kinds, stores as many again, and checks which keys survive.
+// TestPolicies fills a store with keys of all kinds, stores the same number of new keys, and checks which keys survive.
 func TestPolicies(t *testing.T) {
 	const limit, keys, size = 8 << 20, 3000, 1000
 	for _, c := range []struct {
@@ -56,7 +56,7 @@ func TestPolicies(t *testing.T) {
 				set(t, h, fmt.Sprint(i), v, Spec{ExpiresAtMS: ends[names[i/readKinds%4]]})
 				reads := i % readKinds * 3 % 5 // three reads, or one
 				if c.first == SeldomFirst && i%readKinds == often {
-					reads = 600 // the counter decays as in Redis, and must outlast the test's minutes
+					reads = 600 // the counter decays as in Redis, and must stay high for the minutes that the test simulates
 				}
 				for range reads {
 					get(h, fmt.Sprint(i), now)

@@ -33,7 +33,7 @@ func TestMemoryGoesBackAfterAFlush(t *testing.T) {
 	}
 }
 
-// After a flush and a much lower limit, the index alone may exceed the limit until ticks have shrunk it.
+// If the limit is lowered sharply after a flush, the index alone may exceed the limit until ticks have shrunk it.
 func TestLowerLimitAfterAFlush(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 64 << 20, Loops: 1, Shards: 4, Evict: true, NoCache: true})
 	s.SetPolicy(EveryOther, UnusedFirst)

@@ -86,7 +86,7 @@ func (s *Store) highestBlock(block int) int {
 	return min(block, (int(s.arena.fresh)-1)/hugeRuns)
 }
 
-// releaseBlock releases the free runs of one huge page, if it has at least the given number of them. It reports whether
+// releaseBlock releases the free runs of one huge page, if the page has at least `least` free runs. It reports whether
 // more memory may need releasing.
 func (s *Store) releaseBlock(block, least int) bool {
 	a := &s.arena

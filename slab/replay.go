@@ -83,8 +83,8 @@ type Past struct {
 	Packed bool
 }
 
-// Change is a persisted effect. KindSet uses all of Past, KindTouch the expiry, and KindMark the marks and a chosen CAS
-// token. The other kinds remove the item.
+// Change is a persisted effect. KindSet uses all of Past, KindTouch uses the expiry, and KindMark uses the marks and a
+// chosen CAS token. The other kinds remove the item.
 type Change struct {
 	Key  Key
 	Kind Kind
@@ -110,7 +110,7 @@ var (
 
 // Restore applies changes, skipping those that are not newer than the key's item or a flush. The changes of a slot must
 // be in sequence order. Consecutive changes in one shard share a lock acquisition. Expired items are stored too,
-// because a later touch may extend them. Restore evicts if necessary, and returns the same errors as Reserve.
+// because a later touch may extend their TTL. Restore evicts if necessary, and returns the same errors as Reserve.
 func (h *Handle) Restore(changes []Change, nowMS int64) error {
 	was := h.restoring
 	h.restoring = true

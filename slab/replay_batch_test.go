@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// changesOf returns sets of new keys, in shard order.
+// changesOf returns KindSet changes for new keys, in shard order.
 func changesOf(h *Handle, n int, past Past) (changes []Change) {
 	byShard := map[uint16][]Change{}
 	for i := range n {

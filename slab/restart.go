@@ -13,9 +13,9 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// A store with a file-backed arena (Config.File) survives its process. Save writes the state outside the arena to a
-// metadata file, and New restores both without visiting any item. Index segments are reused unchanged, because
-// references are offsets. The run lists are rebuilt from the run table in the metadata.
+// A store with a file-backed arena (Config.File) survives its process. Save writes a metadata file with the state that
+// is not in the arena. New restores the arena and that state without visiting any item. Index segments are reused
+// unchanged, because references are offsets. The run lists are rebuilt from the run table in the metadata.
 //
 // Everything in the file is verified. The metadata has its own checksum, and also holds the checksums of the segments
 // and runs. New checks these on all cores at several gigabytes a second. If any checksum is wrong, the store starts

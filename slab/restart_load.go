@@ -12,8 +12,8 @@ import (
 // wasUnknown is the run.was of a run whose chunks may begin with arbitrary bytes.
 const wasUnknown = 255
 
-// openMapped maps the arena's file. Its size is the limit or the saved size, whichever is larger. The file is emptied
-// unless the saved data is valid.
+// openMapped maps the arena's file. The file's size is the limit or the saved size, whichever is larger. The file is
+// emptied unless the saved data is valid.
 func (s *Store) openMapped(limit int64) error {
 	size := (limit + runSize - 1) &^ (runSize - 1)
 	if s.saved != nil {
@@ -177,7 +177,7 @@ func (s *Store) restoreShards(m *metadata) {
 	}
 }
 
-// restoreSegments marks the segments that no index uses as free.
+// restoreSegments marks a segment as free if no index uses it.
 func (s *Store) restoreSegments(m *metadata) {
 	g := &s.segments
 	at := make(map[uint32]int)

@@ -88,7 +88,7 @@ func layoutOf(c *sizeClasses, tier bool) string {
 	return fmt.Sprintf("%s-%d-%d-%08x%s", order, runSize, segSize, crc32.Checksum(b, castagnoli), end)
 }
 
-// objectsLayout is appended to the layout if the store has containers, which earlier versions cannot read.
+// objectsLayout is appended to the layout if the store has containers, because earlier versions cannot read them.
 const objectsLayout = "-objects2"
 
 // name identifies the grouping. The name must match on restart, because each item stores its group number.

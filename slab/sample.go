@@ -136,10 +136,10 @@ func (s *Store) joinGaps(v *victim) {
 	}
 }
 
-// pickBySize picks a candidate with a probability proportional to the square of its size. The first power of the size
-// corrects a bias: runs of small keys appear in more samples than runs of large keys. The second power favours
-// evicting fewer keys for the same memory. The list is sorted, and its first keys have a higher weight. Otherwise a
-// stale key in a run of popular keys would rarely be evicted.
+// pickBySize picks a candidate with a probability proportional to the square of its size. One factor of the size
+// corrects a bias: runs of small keys appear in more samples than runs of large keys. The other factor favours evicting
+// fewer keys for the same memory. The list is sorted, and its first keys have a higher weight. Otherwise a stale key in
+// a run of popular keys would rarely be evicted.
 func pickBySize(list []candidate, r *random) (picked candidate) {
 	total := int64(0)
 	for i, c := range list {

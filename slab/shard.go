@@ -81,7 +81,7 @@ const (
 	Lost    // the tier had dropped the item's value, and the item has been removed
 )
 
-// Locked is one key's shard, locked. Keep it on the stack, and call Unlock.
+// Locked represents the lock held on one key's shard. Keep it on the stack, and call Unlock.
 type Locked struct {
 	h       *Handle
 	sh      *shard
@@ -125,8 +125,8 @@ func (l *Locked) Unlock() {
 	}
 }
 
-// isSlotCurrent reports whether l.slot is still valid, because no item has been added or removed since the lookup. A
-// valid l.seen is odd, so its zero value never matches.
+// isSlotCurrent reports whether l.slot is still valid, which is the case if no item has been added or removed since the
+// lookup. A valid l.seen is odd, so its zero value never matches.
 func (l *Locked) isSlotCurrent() bool { return l.seen == l.sh.index.changes|1 }
 
 // lookupSlot returns the key's index slot, or nil.
@@ -286,9 +286,9 @@ func (sh *shard) unlink(t *tally, hash uint64, slot *uint64, it Item, kind Kind)
 	sh.forget(t, it)
 }
 
-// SetValue overwrites a small item's value with b, which has the same length, as one effect. The CAS token changes; if
-// cas is not 0, it becomes the new token. The item may move to make room for the token, so use the returned item. If
-// there is no memory for that, SetValue returns false and changes nothing.
+// SetValue overwrites a small item's value with b, as one effect. b must be as long as the old value. The CAS token
+// changes; if cas is not 0, it becomes the new token. The item may move to make room for the token, so use the returned
+// item. If there is no memory for that, SetValue returns false and changes nothing.
 func (l *Locked) SetValue(it Item, b []byte, cas uint64) (Item, bool) {
 	l.WillChange()
 	it, ok := l.choose(it, cas)
@@ -325,7 +325,7 @@ func (l *Locked) choose(it Item, cas uint64) (Item, bool) {
 	return l.rebuild(it, Spec{Flags: it.Flags(), ExpiresAtMS: it.ExpiresAtMS(), CAS: cas})
 }
 
-// Touch changes the expiry (0 for none) and keeps the CAS token. The item may move, so use the returned item. It
+// Touch changes the expiry (0 for none) and keeps the CAS token. The item may move, so use the returned item. Touch
 // returns false if there is no memory for the expiry field. The caller should then Unlock, call Handle.MakeRoom, and
 // retry from Lock.
 func (l *Locked) Touch(it Item, expiresAtMS int64) (Item, bool) {
@@ -355,7 +355,7 @@ func (l *Locked) expireAt(it Item, expiresAtMS int64) (_ Item, ok bool) {
 }
 
 // rebuild replaces a small item with a copy that has more optional fields and the same stamp. (A large item always has
-// them all.) It allocates under the shard lock, without evicting. That is safe because free lists are locked after
+// them all.) rebuild allocates under the shard lock, without evicting. That is safe because free lists are locked after
 // shards, never before.
 func (l *Locked) rebuild(it Item, spec Spec) (Item, bool) {
 	spec.ValueLen, spec.Evictable = len(it.stored()), it.Evictable()

@@ -4,8 +4,8 @@ package slab
 // that the login protects. Under every policy, all keys are then stored in fixed runs, separate from the cache's items.
 //
 //   1. Under ShieldKeys, keys are evicted only when they fill their own part of the memory (arena.fixedFull).
-//   2. Under ShieldCache, keys get only free memory, and never cause the eviction of a cache item. The cache leaves
-//      1/fixedRest of the limit to keys, so that a full cache does not starve them.
+//   2. Under ShieldCache, keys get memory only if it is free, and never cause the eviction of a cache item. The cache
+//      leaves 1/fixedRest of the limit to keys, so that a full cache does not starve them.
 
 // A Shield selects the data that the other protocol cannot evict.
 type Shield uint32

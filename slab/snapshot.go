@@ -77,7 +77,7 @@ func (s *Store) BeginSnapshot(nowMS int64, handOver func(Item), goOn func() bool
 }
 
 // Next calls f with the items of one bucket, except those that a writer has already handed over. If the shard is busy,
-// it returns true without visiting anything. Pass true for `locked` if the caller holds all shards.
+// Next returns true without visiting anything. Pass true for `locked` if the caller holds all shards.
 func (x *Snapshot) Next(locked bool, f func(Item)) (busy bool) {
 	sh, p := &x.store.shards[x.cursor.shard], &x.parts[x.cursor.shard]
 	if !locked {

@@ -25,7 +25,7 @@ func (c keyClass) has(it Item) bool {
 	return it.DB() == uint16(c)
 }
 
-// sparseMap divides a shard's home bits into cells of about one bucket, and has a bit for each.
+// sparseMap divides a shard's home bits into cells, and has one bit per cell. A cell covers about one bucket.
 type sparseMap struct {
 	class keyClass
 	shift uint8 // home bits >> shift is the cell

@@ -34,7 +34,7 @@ type Config struct {
 	// with the memory that it has. Refused may be nil.
 	Refused func(haveBytes int64, err error)
 
-	// Mapped receives the arena before any of it is touched, to set a NUMA policy. It may be nil.
+	// Mapped receives the arena before any of it is touched, so that the caller can set a NUMA policy. Mapped may be nil.
 	Mapped func(arena []byte)
 
 	// File optionally names a file that backs the arena and survives the process; see Save and Restart. The file is as
@@ -57,10 +57,10 @@ type Config struct {
 }
 
 const (
-	// MinLimit is the smallest limit: 16 runs, of which the index takes two and the unused run 0 another.
+	// MinLimit is the smallest limit: 16 runs, of which the index takes two. Another one, run 0, is never used.
 	MinLimit = 1 << 20
 
-	// MaxLimit is the range of a reference in an index slot.
+	// MaxLimit is the amount of memory that a reference in an index slot can address.
 	MaxLimit = 1 << (refBits + refShift)
 
 	// shardsPerCore keeps the chance that two cores contend for a shard near 1 in 100. shardBytes keeps the smallest
@@ -107,7 +107,7 @@ type Store struct {
 	flushes    atomic.Uint32 // number of FlushAll calls; read whenever a shard is locked
 
 	_         [64]byte
-	widening  seqLock     // required to wait for a shard while holding another; see Held
+	widening  seqLock     // a shard's holder must take this before it waits for another shard; see Held
 	widens    atomic.Bool // the holder of Store.widening excludes confined commands; see LockConfined
 	everyHeld atomic.Bool // one caller holds all shards
 	_         [64]byte
@@ -121,7 +121,7 @@ type Store struct {
 	evicting       atomic.Bool              // a search for memory has run since the last tickGhosts
 	reclaiming     sync.RWMutex             // see Handle.reclaim
 	compactor      compactor                // guarded by reclaiming
-	flushedRuns    atomic.Int32             // fixed runs that searches have yet to scan since a flush
+	flushedRuns    atomic.Int32             // number of fixed runs still to be searched after a flush
 	victim         victim                   // used by ticks
 	chunksScanned  atomic.Int64             // total chunks that searches have scanned
 	turnover       turnover                 // guarded by the arena's lock
@@ -159,8 +159,8 @@ type Handle struct {
 	// sleep. If it returns false, locking a Held fails. If Patience is nil, the Handle blocks.
 	Patience func(times int) bool
 
-	// The field `spare` caches one free chunk. A set command frees the item that it replaces, so the next set of that size
-	// needs no free list lock. A tick returns the chunk to its free list.
+	// The field `spare` caches one free chunk. A set command frees the item that it replaces, so the next set command of
+	// that size need not lock a free list. A tick returns the chunk to its free list.
 	spare      ref
 	spareClass uint8
 	cache      *chunkCache // nil if the store is too small for chunk caches

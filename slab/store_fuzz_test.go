@@ -62,7 +62,7 @@ var machineSizes = [16]int{0, 1, 30, 100, 101, 700, 4000, 15_000, largeMin - 1, 
 const (
 	machineLimit = 4 << 20
 	machineKeys  = 32        // distance between the keys of consecutive argument values
-	machineFill  = 128 << 10 // bytes that one operation stores, if more than one item
+	machineFill  = 128 << 10 // bytes that one operation stores, if it stores more than one item
 )
 
 func newMachine(t *testing.T, evicts bool) *machine {
@@ -172,7 +172,7 @@ func (m *machine) letGo(h *Handle, i int, put bool) {
 	}
 }
 
-// mark gives an item a CAS token, which may move the item.
+// mark gives an item a CAS token. The item may move as a result.
 func (m *machine) mark(h *Handle, key string, cas uint64) {
 	k := h.Key(0, []byte(key))
 	l := h.Lock(&k)

@@ -397,7 +397,7 @@ func TestForeseeChangesNothing(t *testing.T) {
 	}
 }
 
-// fillUp stores items of n bytes until one is refused, and returns how many.
+// fillUp stores items of n bytes until one is refused, and returns how many it stored.
 func fillUp(t *testing.T, h *Handle, prefix string, n int, spec Spec) int {
 	t.Helper()
 	for i := 0; ; i++ {

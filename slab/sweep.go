@@ -9,9 +9,10 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// A tick does sweepWork units of sweeping, of about half a microsecond each. Visiting a bucket and removing a dead item
-// each count as one unit. At that rate, two loops visit 10 million items about every two minutes, at a cost of a few
-// milliseconds per second. The work rises to sweepWorkMost during a crawl, or if one in every sweepRich items is dead.
+// A tick does sweepWork units of sweeping, and a unit takes about half a microsecond. Visiting a bucket and removing a
+// dead item each count as one unit. At that rate, two loops visit 10 million items about every two minutes, at a cost
+// of a few milliseconds per second. The work rises to sweepWorkMost during a crawl, or if one in every sweepRich items
+// is dead.
 // At that rate, two loops remove a million expired items in half a minute, and every tick takes less than a
 // millisecond.
 const (
@@ -46,7 +47,7 @@ func (s *Store) SetCrawler(on bool) { s.crawler.off.Store(!on) }
 // replica needs this, because its master may have extended their TTL.
 func (s *Store) KeepEnded(on bool) { s.keepsEnded.Store(on) }
 
-// Crawl requests one pass over the whole store that reclaims the dead items of the given groups (bit 0 is group 1). The
+// Crawl requests one pass over the whole store, to reclaim the dead items of the given groups (bit 0 is group 1). The
 // ticks of all handles perform the pass, regardless of SetCrawler. Crawl returns false if a pass is already in
 // progress.
 func (s *Store) Crawl(groups uint64) bool {
@@ -219,7 +220,7 @@ func (s *Store) tickGhosts() {
 		sh.mu.Unlock()
 	}
 	s.reclaiming.Lock()
-	s.freeGhosts() // every shard has been locked since the table was replaced, so it has no readers
+	s.freeGhosts() // every shard has been locked since the table was replaced, so the old table has no readers
 	s.fitGhosts(items)
 	s.reclaiming.Unlock()
 }

@@ -95,7 +95,7 @@ func TestCrawlWhileIndexesGrow(t *testing.T) {
 	}
 }
 
-// BenchmarkTickDead measures a tick that finds only dead items, which must stay below a millisecond.
+// BenchmarkTickDead measures a tick that finds only dead items. Such a tick must take less than a millisecond.
 func BenchmarkTickDead(b *testing.B) { benchTick(b, true) }
 
 // BenchmarkTick measures a tick that finds no dead items.

@@ -32,7 +32,7 @@ const (
 
 // TierRules select the values that move to a Tier.
 type TierRules struct {
-	LeastBytes int   // minimum value size; tierLeast applies if it is larger
+	LeastBytes int   // minimum value size; a setting below tierLeast counts as tierLeast
 	LargeBytes int   // see TierLarge; 0: no value is large
 	ShortMS    int64 // see TierShort
 	AgeS       int64 // values that are idle for longer than this move even if memory is free; 0 moves all values, and a negative number moves none
@@ -75,7 +75,7 @@ type tiering struct {
 
 	// Guarded by Store.reclaiming.
 	write    tierWrite
-	meanIdle atomic.Int64 // mean idle time of moved values, in 1/stayPart seconds; 0 before the first
+	meanIdle atomic.Int64 // mean idle time of moved values, in 1/stayPart seconds; 0 until a value has moved
 	bytes    int          // bytes moved since the start of the tick
 	next     uint32       // the run that aging scans next; 0: the oldest
 	queue    queue        // the queue of that run
@@ -258,7 +258,8 @@ func (sh *shard) exchange(t *tally, slot *uint64, it, to Item) {
 	to.setStamp(stamp)
 }
 
-// spill moves a small item's value to the tier, after eviction has chosen the item. If that fails, it evicts the item.
+// spill moves a small item's value to the tier, after eviction has chosen the item. If the move fails, spill evicts the
+// item.
 // The shard is locked, and the chunk is free afterwards.
 func (s *Store) spill(v *victim, sh *shard, slot *uint64, it Item, hash uint64) evictResult {
 	s.pack(it, v.nowMS)
@@ -427,7 +428,7 @@ func (s *Store) tierKey(head, key []byte) (k Key, ok bool) {
 }
 
 // TierHolds reports whether a key's current value is the one at ref, and whether it has been read since eviction last
-// examined it. Any goroutine may call it.
+// examined it. Any goroutine may call TierHolds.
 func (s *Store) TierHolds(head, key []byte, ref TierRef) (holds, read bool) {
 	s.atTier(head, key, ref, func(sh *shard, slot *uint64, it Item) {
 		holds, read = sh.deadKind(it, s.nowMS.Load()) == 0, *slot&freqMask != 0
@@ -436,7 +437,7 @@ func (s *Store) TierHolds(head, key []byte, ref TierRef) (holds, read bool) {
 }
 
 // TierMoved notifies the store that the tier has moved a value from source to target. It returns false if no item
-// refers to the value. Any goroutine may call it.
+// refers to the value. Any goroutine may call TierMoved.
 func (s *Store) TierMoved(head, key []byte, source, target TierRef) (wanted bool) {
 	s.atTier(head, key, source, func(_ *shard, _ *uint64, it Item) {
 		it.setTierRef(target)
@@ -468,9 +469,9 @@ func refOf(slot *uint64) ref { return ref(*slot & refMask) }
 // Lose removes the item that Find returned, after the tier has failed to read its value.
 func (l *Locked) Lose(it Item) { l.remove(it, KindEvict) }
 
-// Recalls reports whether a read should bring the item that Find returned back from the tier into memory. That is the
-// case if the item has been read repeatedly, and its idle time is short enough for it to stay in memory. Call Recalls
-// before Accessed.
+// Recalls reports whether a read should move an item's value from the tier back into memory. The item must come from
+// Find. The result is true if the item has been read repeatedly, and its idle time is short enough for it to stay in
+// memory. Call Recalls before Accessed.
 func (l *Locked) Recalls(it Item, nowMS int64) bool {
 	t, now := &l.h.s.tiering, l.h.s.seconds(nowMS)
 	if age := t.rules.Load().AgeS; age > 0 && isIdle(it, now, age) {
@@ -518,8 +519,8 @@ type TierValue struct {
 	ValueLen int
 }
 
-// OnTier reports whether a key's value is in a tier, and describes it. It neither records an access nor removes a dead
-// item.
+// OnTier reports whether a key's value is in a tier, and describes the value. OnTier neither records an access nor
+// removes a dead item.
 func (h *Handle) OnTier(k *Key, nowMS int64) (v TierValue, ok bool) {
 	sh := &h.s.shards[k.Slot&h.s.shardMask]
 	sh.lock()

@@ -423,7 +423,7 @@ func TestRestoreReleases(t *testing.T) {
 	}
 }
 
-// A value that the tier has dropped is reported as lost once.
+// A value that the tier has dropped is reported as lost only once.
 func TestLostValueIsReportedOnce(t *testing.T) {
 	rules := quietRules
 	rules.AgeS = 0

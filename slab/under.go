@@ -86,9 +86,9 @@ func (it Item) Fill() {
 	*w = *w&^valueMask | uint32(int(it.s.classes.Size[class])-it.valueOffset())
 }
 
-// Resize moves a small object from Find or Reserve to a chunk with at least n bytes for its value. Use the returned
-// item. Slices of the old item stay valid until the next change. Resize returns false, with nothing changed, if there
-// is no memory.
+// Resize moves a small object to a chunk with at least n bytes for its value. The object must come from Find or
+// Reserve. Use the returned item. Slices of the old item stay valid until the next change. Resize returns false, with
+// nothing changed, if there is no memory.
 func (l *Locked) Resize(it Item, n int) (Item, bool) {
 	offset := it.valueOffset()
 	r, err := l.h.allocLocked(l.h.s.classes.For(offset+n), l.h.domainFor(&Spec{Evictable: it.Evictable(), ExpiresAtMS: it.ExpiresAtMS()}))

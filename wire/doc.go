@@ -2,7 +2,7 @@
 // Out that carries the replies.
 //
 // netio owns the sockets and event loops and drives a Session. A protocol package such as
-// wire/memcache or wire/redis implements it. The two sides depend only on this package, not on each
+// wire/memcache or wire/redis implements Session. The two sides depend only on this package, not on each
 // other.
 //
 //	netio loop -> Session.Feed(bytes, *Out) -> command row -> slab -> Out -> one write
@@ -21,7 +21,7 @@
 // # Ownership
 //
 // All calls on a Session and its Out come from the goroutine that owns the connection. Bytes passed
-// to Feed are borrowed until it returns. Out owns the bytes of Out.Buf. Bytes passed to Out.Pin
+// to Feed are borrowed until Feed returns. Out owns the bytes of Out.Buf. Bytes passed to Out.Pin
 // must stay valid until Out calls Release. Out calls Release exactly once, whether the bytes were written or
 // the connection failed.
 //
@@ -35,5 +35,5 @@
 //  4. A connection's pending output is at most Out.Cap plus one reply.
 //  5. Datagrams keeps no state from one datagram to the next.
 //  6. Until Out.Barrier has been passed, the connection is neither written nor read, and its
-//     session is neither fed nor resumed. It can only be closed, which drops the pending output.
+//     session is neither fed nor resumed. The connection can only be closed, which drops the pending output.
 package wire

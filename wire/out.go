@@ -146,7 +146,8 @@ func (o *Out) Advance(n int) {
 }
 
 // MoveTo appends the unwritten output to dst and empties o. dst keeps the higher of the two Barriers. After a partial
-// or delayed write, netio uses MoveTo to move the rest to the connection and free the loop's Out.
+// or delayed write, netio uses MoveTo to transfer the remaining output to the connection, so that the loop can reuse
+// its own Out.
 func (o *Out) MoveTo(dst *Out) {
 	shift := len(dst.Buf) - o.head
 	dst.Buf = append(dst.Buf, o.Buf[o.head:]...)

@@ -72,9 +72,9 @@ type Session interface {
 type Parked interface {
 	Session
 
-	// Resume is called while the session is parked: on the loop's ticks, on netio.Server.Wake, and when its output has
-	// drained. It is never called while output is pending or Out.Barrier has not been passed. Calls may be spurious,
-	// and netio.Server.Nudge causes a call even if the session is not parked. The result means:
+	// Resume is called while the session is parked: on the loop's ticks, on netio.Server.Wake, and when the session's
+	// output has drained. Resume is never called while output is pending or Out.Barrier has not been passed. Calls may be
+	// spurious, and netio.Server.Nudge causes a call even if the session is not parked. The result means:
 	//   - Park, Sleep: stay parked.
 	//   - Full: resume again when the output has drained.
 	//   - Yield: resume again after the loop's other connections.
@@ -133,8 +133,8 @@ type Interrupting interface {
 	Interrupts() bool // reports whether it may interrupt now
 }
 
-// Buffering is a Session whose client may write any amount before it reads. netio keeps feeding it while its output is
-// blocked, and buffers that output in memory.
+// Buffering is a Session whose client may write any amount before it reads. netio keeps feeding the session while its
+// output is blocked, and buffers that output in memory.
 type Buffering interface {
 	Session
 	// OutputBudget returns the budget that buffered output is charged to. If it returns nil, the session is not fed

@@ -22,12 +22,12 @@ func (p Port) String() string { return [...]string{"memcache", "Redis", "MySQL",
 // A Door describes a port's logins. Login and Open are both true where only some accounts have a password, and all fields
 // are false for a port that is not served.
 type Door struct {
-	Login bool // some of its data or commands need a login
+	Login bool // some of the port's data or commands need a login
 	Open  bool // a client can administer the port's server without a login, or could have created a login for itself
 
 	// These fields apply only to memcache and Redis.
-	PrivateKeys bool // some of its keys need a login
-	PublicKeys  bool // some of its keys need no login
+	PrivateKeys bool // some of the port's keys need a login
+	PublicKeys  bool // some of the port's keys need no login
 }
 
 // Doors describes all ports of a node.
@@ -62,7 +62,7 @@ func (d Doors) HasLogin() bool {
 	return slices.ContainsFunc(d[:], func(door Door) bool { return door.Login })
 }
 
-// Protects reports whether the keys of owner, which is memcache or Redis, must be hidden from clients of the other
+// Protects reports whether the keys of the port `owner` (Memcache or Redis) must be hidden from clients of the other
 // protocol.
 func (d Doors) Protects(owner Port) bool {
 	other := d[Memcache+Redis-owner]

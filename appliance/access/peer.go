@@ -59,8 +59,8 @@ func findSocket(table io.Reader, local, remote netip.AddrPort) (uid int, found b
 	return 0, false
 }
 
-// isAddress reports whether text is the table's form of want: hexadecimal words in native byte order, a colon and the
-// port.
+// isAddress reports whether text is the address `want` in the socket table's format: hexadecimal words in native byte
+// order, a colon and the port.
 func isAddress(text string, want netip.AddrPort) bool {
 	words, port, _ := strings.Cut(text, ":")
 	if p, err := strconv.ParseUint(port, 16, 16); err != nil || uint16(p) != want.Port() {

@@ -37,7 +37,7 @@ func askKernel(local, remote netip.AddrPort) (uid int, found bool, err error) {
 	}
 	n, _, err := unix.Recvfrom(fd, b, unix.MSG_DONTWAIT) // the kernel has answered during the write
 	if err != nil || n < replySize || order.Uint16(b[4:]) != unix.SOCK_DIAG_BY_FAMILY {
-		return 0, false, errors.Join(errUnknownPeer, err) // ENOENT also means that the kernel lacks the module
+		return 0, false, errors.Join(errUnknownPeer, err) // ENOENT can also mean that the kernel lacks the module
 	}
 	return int(order.Uint32(b[uidAt:])), b[stateAt] == established && order.Uint32(b[inodeAt:]) != 0, nil
 }

@@ -19,7 +19,7 @@ var archiveMetrics = []struct {
 	{archiveDesc("failing", "1 if changes are not being archived, or the scheduled backup fails."), gauge, func(a *status.Archive) float64 { return truth(a.Failure != "") }},
 	{archiveDesc("through_timestamp_seconds", "The latest time that can be restored; 0 if nothing has been archived since the node started."), gauge,
 		func(a *status.Archive) float64 { return float64(a.ThroughMS) / 1000 }},
-	{archiveDesc("backup_timestamp_seconds", "The time of the full copy that the current log follows."), gauge, func(a *status.Archive) float64 { return float64(a.BackupMS) / 1000 }},
+	{archiveDesc("backup_timestamp_seconds", "The time of the full copy from which the current log continues."), gauge, func(a *status.Archive) float64 { return float64(a.BackupMS) / 1000 }},
 	{archiveDesc("gaps_total", "Times that a log had a gap, so that a new full copy was needed."), counter, func(a *status.Archive) float64 { return float64(a.Gaps) }},
 }
 

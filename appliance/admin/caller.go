@@ -28,7 +28,7 @@ type (
 	passwordKey struct{} // marks a request that has the port's password
 )
 
-// withCaller prepares the lookup of a connection's user, which is made at most once.
+// withCaller prepares the lookup of a connection's user. The lookup runs at most once.
 func withCaller(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, callerKey{}, sync.OnceValues(func() (int, error) { return access.PeerUser(c.RemoteAddr(), c.LocalAddr()) }))
 }
@@ -99,7 +99,7 @@ func (s *Server) admitPrivate(r *http.Request) error {
 	return nil
 }
 
-// admitConsole guards the console's pages, which have logins of their own, once the port has a password.
+// admitConsole guards the console's pages if the port has a password. The pages also have logins of their own.
 func (s *Server) admitConsole(r *http.Request) error {
 	if s.source.password() == nil {
 		return nil

@@ -15,7 +15,7 @@ import (
 // collector converts a statistics snapshot to metrics. Each scrape takes one snapshot.
 type collector struct {
 	server  *Server
-	metrics []*prometheus.Desc // one for each entry of the table memcached
+	metrics []*prometheus.Desc // one for each entry of the table `memcached`
 
 	up, version, build, memory, hold, scrape *prometheus.Desc
 

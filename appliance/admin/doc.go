@@ -9,7 +9,7 @@
 //	GET /status     Server.status -> the same rows as a status.Reading, and Source.Status
 //	POST /snapshot  Server.snapshot -> Source.TakeSnapshot
 //
-// Metrics that prometheus/memcached_exporter also has keep its names, so that existing dashboards
+// Metrics shared with prometheus/memcached_exporter use the exporter's names, so that existing dashboards
 // work; testdata/exporter-names.txt lists them. All other names begin with panda_.
 //
 // # Concurrency
@@ -20,9 +20,8 @@
 //
 // # Invariants
 //
-//  1. The port listens on loopback and accepts only a loopback Host header, so a web page cannot
-//     read it through a browser. A request that changes something needs a header that a web page
-//     cannot send.
+//  1. The port listens on loopback and accepts only a loopback Host header, so a web page cannot read from the port
+//     through a browser. A request that changes something needs a header that a web page cannot send.
 //  2. A scrape takes the same short locks as the stats command, on its own thread, so no event loop
 //     waits for it. At most two scrapes run at once.
 //  3. /healthz returns 200 only while the node accepts clients. A node that can only serve reads also passes, so that a

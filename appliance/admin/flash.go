@@ -7,7 +7,7 @@ type flashDescs struct{ debtBytes, debtPages *prometheus.Desc }
 
 func newFlashDescs() flashDescs {
 	return flashDescs{
-		debtBytes: prometheus.NewDesc("panda_flash_compaction_debt_bytes", "Bytes in full flash pages that hold deleted values, padding or gaps. Compaction reclaims them.", nil, nil),
+		debtBytes: prometheus.NewDesc("panda_flash_compaction_debt_bytes", "Bytes of deleted values, padding and gaps in full flash pages. Compaction reclaims them.", nil, nil),
 		debtPages: prometheus.NewDesc("panda_flash_compaction_debt_pages", "Flash pages that wait for compaction; 0 while enough pages are free.", nil, nil),
 	}
 }

@@ -133,8 +133,8 @@ func closed(err error) error {
 	return err
 }
 
-// guard rejects requests that no scraper or operator sends: changes, and browser requests under a foreign host name
-// (DNS rebinding).
+// guard rejects requests that no scraper or operator sends: disallowed changes, and browser requests addressed to a
+// foreign host name (DNS rebinding).
 func (s *Server) guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host := r.Host

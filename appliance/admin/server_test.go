@@ -139,7 +139,7 @@ func TestEveryNameOfTheExporter(t *testing.T) {
 	for i := range memcached {
 		switch memcached[i].name {
 		case "extstore_gets_total", "extstore_misses_total", "extstore_damaged_total", "extstore_recached_total":
-			continue // which it forgot
+			continue // the exporter lacks these metrics
 		}
 		if !strings.Contains(known, "\nmemcached_"+memcached[i].name+"\n") {
 			t.Errorf("memcached_%s is not one of the exporter's names", memcached[i].name)

@@ -86,8 +86,8 @@ func (s *Server) snapshotLine(w http.ResponseWriter, line status.SnapshotLine) b
 	return json.NewEncoder(w).Encode(line) == nil && c.Flush() == nil
 }
 
-// allowed refuses a request by its method or origin. Requests that take a snapshot, or that check or change the
-// cluster, need a header that no foreign web page can make a browser send.
+// The function `allowed` returns an error if a request's method or origin is not permitted. Requests that take a
+// snapshot, or that check or change the cluster, need a header that no foreign web page can make a browser send.
 func allowed(r *http.Request) (allow string, err error) {
 	switch site := r.Header.Get("Sec-Fetch-Site"); {
 	case (site == "cross-site" || site == "same-site") && r.URL.Path != "/" && r.Header.Get("Sec-Fetch-Dest") != "document":

@@ -33,8 +33,8 @@ type Source struct {
 	// Servers gives the console access to the data.
 	Servers dashboard.Servers
 
-	// Cluster handles the paths under ClusterPath, whose POST requests carry the header of `panda cluster`. It is nil
-	// without a cluster.
+	// Cluster handles the paths under ClusterPath. POST requests to them carry the header that `panda cluster` sends.
+	// Cluster is nil without a cluster.
 	Cluster http.Handler
 
 	// Doors describes the logins of the node's ports. If it is nil, no port requires a login.

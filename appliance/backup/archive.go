@@ -39,7 +39,7 @@ func OpenArchive(dir string) (*Archive, error) {
 // has reports whether a part was ever archived.
 func (a *Archive) has(part string) bool { return !exists(filepath.Join(a.Dir, part, offName)) }
 
-// A Period is a span of time to which a part of an archive can be restored, including both ends.
+// A Period is a span of time, including both ends. A part of an archive can be restored to any time within that span.
 type Period struct {
 	Part          string
 	From, Through time.Time
@@ -54,8 +54,9 @@ func (p Period) String() string {
 	return formatTime(from) + " to " + formatTime(p.Through)
 }
 
-// choose returns, for each slot, the newest series that covers time t, or nil if some slot has none. If t falls within
-// a copy of the tables, it prefers the previous series, because only that series has commit times for the period.
+// choose returns, for each slot, the newest series that covers time t, or nil if some slot has none. If t is a time at
+// which the tables were being copied, choose prefers the previous series, because only that series has commit times for
+// the period.
 func (l *listing) choose(part string, t time.Time) map[*series][]uint16 {
 	chosen, taken, left := map[*series][]uint16{}, make([]bool, slotsOf(part)), slotsOf(part)
 	for i, s := range slices.Backward(l.all) {
@@ -75,7 +76,7 @@ func (l *listing) choose(part string, t time.Time) map[*series][]uint16 {
 	return chosen
 }
 
-// periods returns the times that all slots cover, in order.
+// periods returns the periods that are covered for every slot, in order.
 func (l *listing) periods(part string) (list []Period) {
 	var times []time.Time
 	for _, s := range l.all {
@@ -95,8 +96,8 @@ func (l *listing) periods(part string) (list []Period) {
 	return list
 }
 
-// find returns the series of a part that cover time t, or the latest possible time if t is zero. It returns none if the
-// archive does not have the part.
+// find returns the series of a part that cover time t. A zero t means the latest possible time. find returns no series
+// if the archive does not have the part.
 func (r *restorer) find(a *Archive, part string, t time.Time) (map[*series][]uint16, time.Time, error) {
 	l, err := listWhole(a.Dir, part)
 	if err != nil || !a.has(part) {
@@ -170,8 +171,8 @@ func (a *Archive) Restore(ctx context.Context, to Destination, p *Progress) (_ R
 	return r.Restored, err
 }
 
-// writeOwnerFile lets a node that runs on the restored data continue the archive. It excludes any part that was not
-// restored, because that part would be archived as empty, and retention would eventually delete the real data.
+// writeOwnerFile allows a node to continue the archive when it runs on the restored data. It excludes any part that was
+// not restored, because that part would be archived as empty, and retention would eventually delete the real data.
 func (r *restorer) writeOwnerFile(a *Archive) error {
 	if r.Tables {
 		if err := durable.WriteFile(filepath.Join(r.staging, tablesDir, OwnerFile), []byte(a.text), fileMode); err != nil || r.to.TablesOnTop {

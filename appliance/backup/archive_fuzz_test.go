@@ -33,7 +33,7 @@ func withSums(text []byte) (journal []byte) {
 	return journal
 }
 
-// FuzzArchive lists, verifies and searches an archive with any JOURNAL, REACH and ARCHIVE.
+// FuzzArchive lists, verifies and searches an archive with arbitrary JOURNAL, REACH and ARCHIVE files.
 func FuzzArchive(f *testing.F) {
 	f.Add([]byte(`{"from":"2026-01-01T00:00:00Z","slots":"AQ==","era":{"number":1}}`+"\n"+
 		`{"at":"2026-01-01T00:00:02Z","through":"2026-01-01T00:00:01Z","files":[{"name":"changes","size":0,"crc32c":0,"cursor":{}}]}`),
@@ -63,7 +63,7 @@ func FuzzArchive(f *testing.F) {
 	})
 }
 
-// FuzzManifest opens and verifies a backup with any manifest.
+// FuzzManifest opens and verifies a backup with an arbitrary manifest.
 func FuzzManifest(f *testing.F) {
 	f.Add(1, []byte(`{"keys":{"nodes":[{"files":[{"name":"keys/0-0.keys","size":1}]}]},"tables":{"files":[{"name":"mysql/ibdata1"},{"name":"mysql/d/"}]}}`))
 	f.Add(2, []byte(`{"layout":{},"tables":{},"shards":[{"shard":1,"files":[{"name":"mysql-shards/1/../../x"}]}]}`))

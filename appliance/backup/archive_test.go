@@ -12,7 +12,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// nextSecond waits until the archive covers a whole second later than all changes so far, and returns that second.
+// nextSecond waits until the archive covers a whole-second timestamp that is later than all changes so far, and returns
+// that timestamp.
 func (n *node) nextSecond() string {
 	n.awaitArchived(time.Now())
 	at := time.Now().Add(time.Second)

@@ -64,7 +64,7 @@ func (a *Archiver) noteDowntimeGap(p *part, end, begin time.Time) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.noteGap(p, end, errors.New("the data folder does not have the history across the restart, as after a snapshot or a flush"))
+	a.noteGap(p, end, errors.New("the data folder lacks the changes made around the restart, for example after a snapshot or a flush"))
 }
 
 // endOfEarlierKeys returns the time at which the previous process stopped archiving. Only the first job gets that time,
@@ -73,7 +73,7 @@ func (a *Archiver) endOfEarlierKeys(j *job) time.Time {
 	if a.triedHistory.Swap(true) || a.service.table() != nil {
 		return time.Time{}
 	}
-	l, _ := listSeries(a.Dir, keysPart) // prune reports an error
+	l, _ := listSeries(a.Dir, keysPart) // prune reports any error
 	if periods := l.ofEra(j.era.Number).periods(keysPart); len(periods) > 0 {
 		return periods[len(periods)-1].Through
 	}

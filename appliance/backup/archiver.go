@@ -33,7 +33,7 @@ const (
 	// lockWaitMax is how long a node waits for the archive's lock, so that the previous process of an upgrade can exit.
 	// After that the node never takes the archive over.
 	lockWaitMax = 15 * time.Second
-	// scheduledPauseMax bounds the growing pause between attempts at a scheduled copy, each of which may fill the disk.
+	// scheduledPauseMax bounds the growing pause between attempts at a scheduled copy. Each attempt may fill the disk.
 	scheduledPauseMax = 30 * time.Minute
 	remindsEvery      = 10 * time.Minute
 	// hurriedCopiesMax limits the unscheduled copies within any period of ArchiveOptions.BackupEvery.
@@ -64,7 +64,7 @@ type Archiver struct {
 	ArchiveOptions
 	service      *Service
 	dial         Dialer
-	lock         *os.File  // of the directory; nil until it is prepared
+	lock         *os.File  // the directory's lock; nil until the directory is prepared
 	held         time.Time // when the lock was first found to be held by another process
 	stop         chan struct{}
 	running      sync.WaitGroup
@@ -80,7 +80,7 @@ type part struct {
 	ArchiveStatus
 	run      func(context.Context, *job) error
 	jobs     []*job                     // oldest first
-	pauses   map[route.NodeID]time.Time // the time before which each node gets no new job
+	pauses   map[route.NodeID]time.Time // the earliest time at which each node may get a new job
 	failure  error                      // the error of the last job that ended, kept until that job is replaced
 	failed   time.Time                  // when that job ended
 	logged   time.Time                  // when Failure was last logged
@@ -109,7 +109,7 @@ type job struct {
 
 	// Guarded by the Archiver's mutex.
 	from, through time.Time // the time range of the job's series; zero until it is known
-	failure       error     // the error that the job is retrying
+	failure       error     // the error after which the job is retrying
 	finishing     bool
 	outdated      bool // the job's log lacks changes, so a new full copy is due
 }
@@ -169,7 +169,7 @@ func StartArchiver(s *Service, o ArchiveOptions) *Archiver {
 	return a
 }
 
-// Close writes the last entries. The Service must still be open. It accepts nil.
+// Close writes the last entries. The Service must still be open. The receiver may be nil.
 func (a *Archiver) Close() {
 	if a == nil {
 		return
@@ -199,7 +199,7 @@ func (a *Archiver) Close() {
 	}
 }
 
-// Status describes the parts. It accepts nil.
+// Status describes the parts. The receiver may be nil.
 func (a *Archiver) Status() (list []ArchiveStatus) {
 	if a == nil {
 		return nil
@@ -288,7 +288,7 @@ func (a *Archiver) prepare() error {
 	return nil
 }
 
-// createArchive makes a new or empty directory an archive.
+// createArchive turns a new or empty directory into an archive.
 func createArchive(dir string, text []byte) error {
 	if err := durable.MkdirAll(dir, dirMode); err != nil {
 		return err
@@ -327,7 +327,7 @@ type coverage struct {
 	live            []bool                // indexed by slot: the slot's changes are being archived
 	planned         []bool                // indexed by slot: the slot has a recent enough full copy, or one is being taken
 	copying         map[route.NodeID]bool // the nodes that are making a full copy; each makes one at a time
-	through, backup time.Time             // the earliest such times among the live jobs
+	through, backup time.Time             // the earliest job.through and job.from among the live jobs
 	newest, latest  time.Time             // the latest start of a live job, and the latest start of a live job's series
 	failure         error
 	jobs            []*job // the live ones
@@ -478,7 +478,7 @@ func (a *Archiver) newSeriesDir(part string, node route.NodeID) string {
 	return filepath.Join(a.Dir, part, name)
 }
 
-// prune removes the series of a part that have expired.
+// prune removes a part's expired series.
 func (a *Archiver) prune(part string) {
 	l, err := listSeries(a.Dir, part)
 	for _, s := range l.expired(part, time.Now(), a.Keep, int(a.Keep/a.BackupEvery)+1) {

@@ -22,7 +22,7 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// answerWaitMax is how long a node may be silent before a round goes on without its shard.
+// answerWaitMax is how long a node may be silent before a round goes on without that node's shard.
 const answerWaitMax = 10 * time.Second
 
 // A gapError means that a series cannot be continued.
@@ -55,7 +55,7 @@ type shardCopy struct {
 	call      *call  // nil: not connected
 
 	recorded eventStates      // as in the journal
-	reported []sql.EventState // by the last pull
+	reported []sql.EventState // as reported by the last pull
 }
 
 func (a *tableArchiver) run(ctx context.Context, j *job) error {
@@ -106,7 +106,7 @@ func (a *tableArchiver) resume(current era) (*tableSeries, error) {
 	return a.open(newest)
 }
 
-// begin takes a backup, and makes it a series.
+// begin takes a backup, and starts a series from it.
 func (a *tableArchiver) begin(ctx context.Context, j *job) (*tableSeries, error) {
 	if layout, _, err := a.locate(ctx); err != nil {
 		return nil, err
@@ -223,8 +223,8 @@ func (a *Archiver) locate(ctx context.Context) (*topology.Layout, map[int]route.
 	return nil, map[int]route.NodeID{topology.HomeShard: s.self()}, nil
 }
 
-// checkedFilesMax limits the files whose existence one round checks, so that a copy of many tables does not delay the
-// log.
+// checkedFilesMax limits how many files are checked for existence in each round, so that a copy of many tables does not
+// delay the log.
 const checkedFilesMax = 100
 
 // checkCopy checks that a subset of the full copy's files still exists. The log is useless without the full copy.

@@ -262,7 +262,7 @@ func TestClusterIsRestoredAtAnotherSize(t *testing.T) {
 	panda(t, 0, "restore", dir, "--live", "--pid", two[0].id)
 	wantRefusal(t, "has keys", "restore", dir, "--live", "--pid", two[0].id)
 	panda(t, 0, "restore", dir, "--live", "--overwrite", "--pid", two[1].id)
-	two[1].stop() // the other node must have replicas of its keys
+	two[1].stop() // the other node must have replicas of the stopped node's keys
 	checkKeys(t, two[0])
 
 	panda(t, 0, "restore", dir, "--data", dir+"-one")

@@ -42,7 +42,7 @@ func (c *call) close() {
 	c.conn.Close()
 }
 
-// wrap names the node in an error of its connection.
+// wrap adds the node's name to a connection error.
 func (c *call) wrap(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) {
 		err = errors.New("the node ended the connection; it may have stopped")

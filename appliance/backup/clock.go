@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// clockStepMin is the smallest backward step of the clock that begins an era. After a smaller step, the journal's
+// clockStepMin is the smallest backward clock step that begins a new era. After a smaller step, the journal's
 // entries are still in order, because they are a second apart. A restore then stops at the first occurrence of the
 // requested time.
 const clockStepMin = time.Second
@@ -100,7 +100,7 @@ func (l *listing) occursTwice(t time.Time) bool {
 	return false
 }
 
-// hasSeen reports whether a series was being written at time t. If its clock jumped ahead, a series also covers times
+// hasSeen reports whether a series was being written at time t. If the clock jumped ahead, a series also covers times
 // at which it was not being written.
 func (s *series) hasSeen(t time.Time) (seen bool) {
 	if !s.covers(t) {

@@ -2,8 +2,8 @@
 // verifies and restores both.
 //
 // A node runs a Service. `panda backup` and `panda restore` call Take, Open and Backup's methods, which
-// reach the Service through a Unix socket that admits only root and the node's own user. That node relays
-// to the other members of its cluster.
+// reach the Service through a Unix socket that admits only root and the node's own user. That node relays requests to the other
+// members of its cluster.
 //
 //	Take ── socket ──> Service ── control port ──> the Service of each other node
 //
@@ -53,7 +53,7 @@
 //  5. A backup fails if one of the slots changes its owner meanwhile.
 //  6. A directory without JOURNAL is marked as unfinished, or is damaged. An entry is written only after its data is
 //     durable.
-//  7. A series ends only when a newer one is being continued, or when its log cannot go on.
+//  7. A series ends only when a newer series has taken over, or when its own log cannot be continued.
 //  8. A restore that may differ from the server's data goes through restorer.inexact.
 //
 // # One moment for keys and tables

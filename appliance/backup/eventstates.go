@@ -11,7 +11,7 @@ import (
 // journal records each state that has changed.
 type eventStates map[sql.EventName]sql.EventState
 
-// executionSecondsMin is the shortest time between two executions of a recurring event that the journal records. The
+// executionSecondsMin is the shortest time between two journaled executions of a recurring event. The
 // scheduler does not need the executions in between, and they would make the journal grow with each execution.
 const executionSecondsMin = 60
 

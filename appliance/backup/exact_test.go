@@ -55,13 +55,13 @@ func (s *loggingServer) backUp() {
 	panda(s.t, 0, "backup", s.at("backup"), "--pid", strconv.Itoa(s.Pid()))
 }
 
-// restoring returns the arguments of a restore into root/restored.
+// The method `restoring` returns the arguments of a restore into root/restored.
 func (s *loggingServer) restoring(args ...string) []string {
 	must(s.t, os.RemoveAll(s.at("restored")))
 	return append([]string{"restore", s.at("backup"), "--mysql-datadir", s.at("restored")}, args...)
 }
 
-// restored returns the results of statements in root/restored.
+// The method `restored` runs statements on the data in root/restored, and returns their results.
 func (s *loggingServer) restored(statements ...string) (results []string) {
 	r := mysqld.StartPanda(s.t, s.at("restored"))
 	defer r.Kill()
@@ -248,7 +248,7 @@ func TestDamagedPageIsRefused(t *testing.T) {
 	wantRefusal(t, "the server's data is damaged: d/t.ibd", "backup", s.at("second"), "--pid", strconv.Itoa(s.Pid()))
 
 	before, after := damage(s.at("backup/mysql/d/t.ibd"))
-	editManifest(t, s.at("backup"), before, after) // as 1.0.0-rc1 copied it
+	editManifest(t, s.at("backup"), before, after) // as if 1.0.0-rc1 had backed up the damaged file
 	b, err := backup.Open(s.at("backup"))
 	must(t, err)
 	if err := b.Verify(context.Background(), new(backup.Progress)); err == nil || !strings.Contains(err.Error(), "t.ibd was damaged before") {
@@ -304,7 +304,7 @@ func TestUntilNumbersRowsAsTheClusterDid(t *testing.T) {
 	must(t, sql.Each("CREATE TABLE d.prefix (s CHAR(9) NOT NULL, UNIQUE (s(3))); INSERT INTO d.prefix VALUES (2), (1); ALTER TABLE d.prefix ADD id SERIAL", nil))
 	restore := []string{"restore", root + "/backup", "--until", n.nextSecond(), "--data", root + "/refused"}
 	wantRefusal(t, "rows of d.prefix in an order", restore...)
-	editManifest(t, root+"/backup", `"complete": true`, `"complete": false`) // as older releases wrote it
+	editManifest(t, root+"/backup", `"complete": true`, `"complete": false`) // as older releases wrote the manifest
 	wantRefusal(t, "rows of d.t in an order", restore...)
 }
 

@@ -34,7 +34,7 @@ func logNumber(name string) (base string, number int, ok bool) {
 	return strings.TrimSuffix(name, extension), number, err == nil
 }
 
-// isAfter reports whether a position comes after another of the same log.
+// isAfter reports whether a position comes after another position in the same log.
 func isAfter(a, b mysqld.Position) bool {
 	_, i, _ := logNumber(a.File)
 	_, j, _ := logNumber(b.File)
@@ -43,7 +43,7 @@ func isAfter(a, b mysqld.Position) bool {
 
 func formatTime(t time.Time) string { return t.Local().Format(time.DateTime + " MST") }
 
-// findLogs returns the log of each shard that is restored, and checks that it continues the backup.
+// findLogs returns the log of each shard that is restored, and checks that each log continues from the backup.
 func (r *restorer) findLogs(b *Backup) (map[int]*shardLog, error) {
 	shards, logs := r.shardsOf(b), map[int]*shardLog{}
 	if len(shards) > 1 && r.to.Replay.Position.File != "" {

@@ -25,7 +25,8 @@ func (c *interruptedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// TestFlushDuringTheScan checks flushes during the scan, which remove keys without an effect for each key.
+// TestFlushDuringTheScan checks flushes during the scan. A flush removes keys without producing an effect record for
+// each key.
 func TestFlushDuringTheScan(t *testing.T) {
 	for _, share := range []string{"on", "off"} {
 		n := startNode(t, "--set", "redis.share_keys="+share)

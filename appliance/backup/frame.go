@@ -21,7 +21,7 @@ const (
 	frameChanges = 'C' // the records of one group
 	frameGroup   = 'T' // the time at which a group was closed, in nanoseconds since 1970, followed by the group's records
 	frameData    = 'D' // the next bytes of the tables' files, or of the binary log
-	frameItems   = 'I' // items to restore: records whose containers are payloads of Redis's DUMP
+	frameItems   = 'I' // items to restore: records in which containers are encoded as Redis DUMP payloads
 )
 
 const frameHeaderBytes = 5
@@ -49,7 +49,7 @@ func writeMessage(w io.Writer, message any) error {
 
 type frameReader struct {
 	in      *bufio.Reader
-	payload bytes.Buffer // grows as data arrives, so that a header's length need not be trusted
+	payload bytes.Buffer // grows as data arrives, so that the length in a header need not be trusted
 }
 
 func newFrameReader(r io.Reader) *frameReader {

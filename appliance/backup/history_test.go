@@ -171,7 +171,8 @@ func (s keyScript) read(n *node, _ string) (int, string) {
 		fmt.Sprint(numbers(r.Call(keys...)), numbers(r.Call(fields...)), numbers(r.Call("LRANGE", s.key("list"), "0", "-1")))
 }
 
-// connectSQL implements script.connect, given a query that counts the steps and the statements of a step.
+// connectSQL implements script.connect, given a query that counts the steps, and a function that returns a step's
+// statements.
 func connectSQL(n *node, count string, statements func(k int) string) (int, func(int) error, func() error, error) {
 	conn, err := mysqld.Dial(n.mysql, "root")
 	if err != nil {
@@ -324,7 +325,7 @@ func (h *history) run(faults, count int, between func(fault int)) {
 			victim.kill()
 		}
 		if victim != h.nodes[0] && fault%2 == 1 {
-			h.awaitProgress(1) // the others take over
+			h.awaitProgress(1) // the other nodes take over
 		}
 		if len(h.nodes) == 1 && fault%2 == 1 {
 			<-time.After(2 * time.Second) // whole seconds of downtime
@@ -415,7 +416,7 @@ func newClusterHistory(t *testing.T) *history {
 func TestRestoresEqualWhatClientsSawInACluster(t *testing.T) {
 	h := newClusterHistory(t)
 	h.run(6, 20, func(fault int) {
-		if fault%3 == 0 { // its shard is newer than the last backup
+		if fault%3 == 0 { // the new database's shard is newer than the last backup
 			h.addClient(tableScript{h.random.Uint64(), fmt.Sprint("tenant_", fault)}, 40*time.Millisecond)
 		}
 	})

@@ -33,14 +33,14 @@ func clientDatabase(databases []uint16, stored uint16) (db uint16, ok bool) {
 	return stored, int(stored) >= len(databases) && stored <= slab.CacheDB
 }
 
-// A replay is a temporary store with the keys of one key file, at the moment of the backup.
+// A replay is a temporary store with the keys of one key file, as they were at the moment of the backup.
 type replay struct {
 	store *slab.Store
 	space *object.Space
 	node  *NodeKeys
 }
 
-// eachReplay replays the key files one at a time. Their checksums must have been verified.
+// eachReplay replays the key files one at a time. The files' checksums must have been verified.
 func (b *Backup) eachReplay(ctx context.Context, p *Progress, use func(*replay) error) error {
 	p.begin("restoring keys", Size(b.Keys.files()))
 	for _, node := range b.Keys.Nodes {
@@ -153,7 +153,7 @@ func (r *replay) isFlushedCacheItem(it slab.Item) bool {
 	return isCacheItem && slot < len(marks) && it.Stamp()/slab.Slots <= marks[slot]
 }
 
-// look calls f with an item of eachItem, under its shard's lock.
+// look calls f with an item from eachItem, while holding the lock of the item's shard.
 func (r *replay) look(item *record.Record, stored uint16, f func(slab.Item)) {
 	h := r.store.Handle(0)
 	key := h.Key(stored, item.Key)

@@ -13,7 +13,8 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// itemFrameBytes is the size of the items that one event loop task stores. Such a task takes less than a millisecond.
+// itemFrameBytes is the total size of the items stored by one task on the event loop. Such a task takes less than a
+// millisecond.
 const itemFrameBytes = 64 << 10
 
 // ErrIncomplete is wrapped by the error of a RestoreLive that failed after changing the node.
@@ -89,7 +90,7 @@ func (b *Backup) checkTarget(d *description, overwrite bool) error {
 	for _, n := range b.Keys.Nodes {
 		switch {
 		case d.Databases == 0 && (n.Containers || n.Highest > 0 || len(b.Keys.Functions) > 0):
-			return fmt.Errorf("the backup has data of Redis, which %s does not serve", name)
+			return fmt.Errorf("the backup has Redis data, but %s does not serve Redis", name)
 		case n.Highest > 0 && n.Highest >= d.Databases:
 			return fmt.Errorf("the backup has keys in Redis database %d, and %s has only %d (a cluster has only one database, unless a single node owns all keys)", n.Highest, name, d.Databases)
 		}

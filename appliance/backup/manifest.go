@@ -189,7 +189,7 @@ func missingManifest(dir string) error {
 		return err
 	}
 	if exists(filepath.Join(dir, tablesPart)) && exists(filepath.Join(dir, keysPart)) {
-		return fmt.Errorf("%s is an archive that lacks the file %s; to recreate it, copy the data folder's %s to that name", dir, archiveName, OwnerFile)
+		return fmt.Errorf("%s is an archive that lacks the file %s; to recreate that file, copy the data folder's %s to that name", dir, archiveName, OwnerFile)
 	}
 	if isUnfinished(dir) {
 		return fmt.Errorf("%s is an incomplete backup: it lacks the file %s, which is written last", dir, manifestName)
@@ -231,7 +231,7 @@ func (b *Backup) Verify(ctx context.Context, p *Progress) error {
 	for _, s := range b.allShards() {
 		pages := s.checkPages(b.Dir)
 		for _, f := range s.Files {
-			if !f.isDir() && ctx.Err() == nil { // a restore creates a directory from the manifest
+			if !f.isDir() && ctx.Err() == nil { // directories need no check: a restore creates them from the manifest
 				check := pages.file(f)
 				all = append(all, cmp.Or(b.copyFile(ctx, check, f, buffer, p), check.damage(b.Dir)))
 			}

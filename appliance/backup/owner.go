@@ -21,7 +21,8 @@ func withChecksum(random string) string {
 	return fmt.Sprintf("%s-%08x", random, crc32.ChecksumIEEE([]byte(random)))
 }
 
-// checkID detects a damaged id. A restore does not need the id, but the node would stop writing the archive.
+// checkID detects a damaged id. A restore does not need the id, but with a damaged id the node would stop writing the
+// archive.
 func (a *Archive) checkID() error {
 	if len(a.id) <= idRandomLetters || a.id == withChecksum(a.id[:idRandomLetters]) {
 		return nil
@@ -106,7 +107,7 @@ func (a *Archiver) claimPart(part string) error {
 func lackingLine(part string) string { return "without " + part + "\n" }
 
 // NoteLostKeys must be called before a data folder is opened. If the folder belongs to an archive but has no keyspace
-// files, it marks the keys as missing, so that the node does not archive an empty keyspace.
+// files, NoteLostKeys marks the keys as missing, so that the node does not archive an empty keyspace.
 func NoteLostKeys(dir string) error {
 	name := filepath.Join(dir, OwnerFile)
 	own, err := os.ReadFile(name)

@@ -15,7 +15,7 @@ import (
 // protocolVersion changes when a Service and a client of different versions could misunderstand each other.
 const protocolVersion = 1
 
-// The operations. A connection carries one:
+// The operations. Each connection carries one operation:
 //
 //	describe   request → description
 //	backup     request → scans and changes, report{Scanned}, changes
@@ -48,7 +48,7 @@ type request struct {
 	Since time.Time `json:"since,omitzero"`
 
 	Cursor   mysqld.LogCursor `json:"cursor,omitzero"`    // where to start reading the binary log
-	Settings string           `json:"settings,omitempty"` // sql.ReplaySettings.Digest of the backup that the log continues
+	Settings string           `json:"settings,omitempty"` // sql.ReplaySettings.Digest of the backup from which the log continues
 }
 
 // A description is a node's reply to the describe operation.
@@ -70,7 +70,7 @@ type description struct {
 	Shards     []ShardSource    `json:"shards,omitempty"`
 	LayoutPath string           `json:"layout_path,omitempty"`
 	Unsure     string           `json:"unsure,omitempty"` // the reason why the list of shards may be incomplete
-	// Outside means that the node's cluster has tables, which the node does not serve.
+	// Outside means that the node's cluster has tables, but the node does not serve them.
 	Outside bool `json:"outside,omitempty"`
 }
 

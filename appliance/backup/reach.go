@@ -13,8 +13,8 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// reachName is the file that records the latest time that a part has covered. Without it, a truncated journal or a
-// missing newest series would look like an archive that ends earlier.
+// reachName is the file that records the latest time that a part has covered. Without this file, a truncated journal or
+// a missing newest series would look like an archive that ends earlier.
 const reachName = "REACH"
 
 // reachBytes is the file's fixed size. The file fits in one sector, so overwriting it in place is atomic.
@@ -69,7 +69,7 @@ func readReach(archive, part string) (r reach, err error) {
 	return r, fmt.Errorf("%s is damaged: %w", name, err)
 }
 
-// listWhole is like listSeries, but also reports missing newest entries or series as damage.
+// listWhole is like listSeries, but also reports damage if the newest entries or series are missing.
 func listWhole(archive, part string) (listing, error) {
 	r, lost := readReach(archive, part) // read this first, since a node may be writing
 	l, err := listSeries(archive, part)

@@ -47,7 +47,7 @@ type shardLog struct {
 	seen      time.Time
 	unsampled string // why the events after l.committed may be past the time limit; "" if they are not
 
-	events eventStates // at the time limit; only an archive has them
+	events eventStates // the states of scheduled events at the time limit; only an archive has them
 }
 
 // isLate reports whether the event that ends at the given position happened at or after the stop time.
@@ -84,7 +84,7 @@ type logPlayer struct {
 	unsure  bool          // only event timestamps indicate that the last events were committed before the stop time
 }
 
-// replay applies a shard's log. clustered means that a cluster wrote it.
+// replay applies a shard's log. `clustered` means that a cluster wrote the log.
 func (r *restorer) replay(s *ShardTables, log *shardLog, clustered bool) error {
 	total := -int64(log.from.Offset)
 	for _, name := range log.files {
@@ -111,8 +111,8 @@ func (r *restorer) replay(s *ShardTables, log *shardLog, clustered bool) error {
 			err = replayer.RestoreEventStates(cmp.Or(log.time, later(l.Replayed.Last, l.eventTime).Add(time.Second)))
 		}
 		if replayer.Statements() > 0 && !s.Settings.Complete {
-			r.warn("the release that wrote this backup did not record its options, so logged statements ran with the default ones and this host's time zone. " +
-				"A statement for which that release had a wrong result now has the corrected one")
+			r.warn("the release that wrote this backup did not record its options, so logged statements ran with the default options and this host's time zone. " +
+				"If that release computed a wrong result for a statement, the restored data has the corrected result")
 		}
 		return err
 	})
@@ -186,7 +186,7 @@ func (l *logPlayer) missing() error {
 	return fmt.Errorf("%s is missing; the log is complete up to %s", filepath.Join(l.log.dir, l.next), l.applied)
 }
 
-// checkEnd refuses a file that may lack events. torn means that the file ends in the middle of an event.
+// checkEnd refuses a file that may lack events. `torn` means that the file ends in the middle of an event.
 func (l *logPlayer) checkEnd(torn, isLast bool) error {
 	switch {
 	case !torn && (l.last.Type == binlog.RotateEvent || l.last.Type == binlog.StopEvent):
@@ -230,7 +230,7 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 		return nil
 	}
 	if format.IsForeign() {
-		return l.inexact("MySQL has written this file, and does not note changes that it keeps out of the log")
+		return l.inexact("MySQL has written this file, and MySQL leaves no marker when it omits changes from the log")
 	}
 	if format.Origin.Unlogged {
 		return l.inexact("changes may be missing before this file: log files were lost, MySQL has used the data, the server has run without its binary log, or its data directory was replaced by an older copy")
@@ -265,7 +265,7 @@ func readFirstHeader(path string) (h binlog.Header, err error) {
 	return binlog.ParseHeader(header)
 }
 
-// isIndexed reports whether the log's index lists a file, if the index is in the same directory as the files.
+// isIndexed reports whether the log's index lists a file. It looks for the index only in the directory of the log files.
 func (l *logPlayer) isIndexed(name string) bool {
 	base, _, _ := logNumber(name)
 	index, _ := os.ReadFile(filepath.Join(l.log.dir, base+".index"))

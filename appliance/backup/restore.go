@@ -27,7 +27,8 @@ import (
 )
 
 const (
-	// stagingName is where a restore builds its result, inside the destination, which may be a mount point.
+	// stagingName is the directory in which a restore builds its result. It is inside the destination, because the
+	// destination may be a mount point.
 	stagingName = ".panda-restore"
 	// UsersFile is the ACL file with Redis's users in a restored data folder.
 	UsersFile = "users.acl"
@@ -43,7 +44,7 @@ const (
 // A Destination says where and how a backup is restored into files.
 type Destination struct {
 	Dir string
-	// TablesOnTop makes Dir a MySQL data directory. Otherwise it is a node's data folder, with the tables in mysql/.
+	// TablesOnTop makes Dir a MySQL data directory. Otherwise Dir is a node's data folder, with the tables in mysql/.
 	TablesOnTop bool
 	Parts       Parts
 	Replay      *Replay // nil: the tables stay as they were at the backup
@@ -56,7 +57,7 @@ type Destination struct {
 
 // Restored is the result of a restore.
 type Restored struct {
-	Keys, KeyBytes int64 // KeyBytes is about the memory that they need
+	Keys, KeyBytes int64 // KeyBytes is the approximate memory that the keys need
 	Evicted        int64 // keys that a running node evicted for lack of memory
 	Tables         bool
 	TableBytes     int64
@@ -242,7 +243,7 @@ func prepareDestination(dir string, ownerOfParent bool) (staging string, end fun
 	}, nil
 }
 
-// publish moves the result into dir. When run as root, it gives the files to the owner of dir.
+// publish moves the result into dir. When run as root, it changes the files' owner to the owner of dir.
 func publish(staging, dir string) error {
 	info, err := os.Stat(dir)
 	if err != nil {
@@ -311,8 +312,9 @@ func (r *restorer) restoreTables(b *Backup, s *ShardTables) error {
 	return d.Close()
 }
 
-// checkMyISAM opens each MyISAM table. Opening checks a table that was in use during the backup, and marks it as
-// closed. A table that cannot be opened is left unchanged, since the original server could not have opened it either.
+// checkMyISAM opens each MyISAM table. If a table was in use during the backup, opening it triggers a check and marks
+// it as closed. A table that cannot be opened is left unchanged, since the original server could not have opened it
+// either.
 func checkMyISAM(d *datadir.Dir) {
 	names, _ := d.Tables("")
 	for _, name := range names {

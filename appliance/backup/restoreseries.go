@@ -23,7 +23,7 @@ import (
 // timestamps.
 const unsampledMax = 5 * time.Second
 
-// readUpTo verifies the files that a restore to a time needs, and calls visit with their entries.
+// readUpTo verifies the files needed for a restore to time t, and calls visit with their journal entries.
 func (r *restorer) readUpTo(s *series, t time.Time, visit func(*entry)) (files map[string]extent, err error) {
 	files = map[string]extent{}
 	reached := false
@@ -114,7 +114,7 @@ func (r *restorer) withKeys(chosen map[*series][]uint16, parent string, use func
 		if err != nil {
 			return err
 		}
-		if b.Keys.Nodes = append(b.Keys.Nodes, node); slots[0] == 0 { // these are the same on all nodes
+		if b.Keys.Nodes = append(b.Keys.Nodes, node); slots[0] == 0 { // functions, users and logins are the same on all nodes
 			b.Keys.Functions, b.Keys.Users, b.Keys.Logins = state.Functions, state.Users, state.Logins
 		}
 	}
@@ -167,8 +167,8 @@ type keyReader struct {
 	out   *keyWriter
 	state keyState
 	ended bool // a group was past the time limit; later groups are dropped even if their times are earlier
-	// databases is slab.Store.Databases as derived from the records. Unlike the copy in keyState, it changes exactly at
-	// the group that changed it.
+	// databases is slab.Store.Databases as derived from the records. Unlike the copy in keyState, this field is updated at
+	// exactly the group that made the change.
 	databases []uint16
 }
 

@@ -147,7 +147,7 @@ func (n *node) dialSQL() *mysqld.Conn {
 	return c
 }
 
-// dialMemcache returns a function that sends a request and returns the given number of lines of its reply.
+// dialMemcache returns a function that sends a request and returns the given number of reply lines.
 func (n *node) dialMemcache() func(request string, lines int) string {
 	c, err := net.Dial("tcp", n.memcache)
 	if err != nil {

@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	// queueBytes limits the changes that are queued for the client. It holds two seconds of writes at a node's peak
+	// queueBytes limits the changes that are queued for the client. The queue holds two seconds of writes at a node's peak
 	// rate.
 	queueBytes = 256 << 20
 	drainEvery = 10 * time.Millisecond
 	// groupWaitMax limits how long the tables stay locked while the current group of effects closes.
 	groupWaitMax = 100 * time.Millisecond
-	// deliveryWaitMax limits the wait for a closed group to reach the queue. A script or a full disk can delay it.
+	// deliveryWaitMax limits the wait for a closed group to reach the queue. A script or a full disk can delay the group.
 	deliveryWaitMax = time.Minute
 )
 
-var errTooSlow = errors.New("the keys change faster than the backup can be written; use a faster disk, or a quieter time")
+var errTooSlow = errors.New("the keys change faster than the backup can be written; use a faster disk, or try again at a quieter time")
 
 // A sender performs a node's part of a backup.
 type sender struct {
@@ -232,7 +232,8 @@ func (s *sender) freeze(ctx context.Context) (m moment, err error) {
 	return m, writeMessage(s.out, report{Frozen: true})
 }
 
-// closeGroup closes the open group of effects. It returns the group, and the database numbering at its end.
+// closeGroup closes the open group of effects. It returns the group, and the database numbering at the end of that
+// group.
 func (s *sender) closeGroup() (group record.Group, databases []uint16) {
 	keys := s.service.Keys
 	for {

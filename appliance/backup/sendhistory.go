@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// A historySender sends a data folder's snapshot and log as the full copy of a series. Unlike a scan, they also describe
-// the past, so the series can begin where the archive of the previous process ends.
+// A historySender sends a data folder's snapshot and log as the full copy of a series. Unlike a scan, those files also
+// describe the past, so the series can begin where the archive of the previous process ends.
 type historySender struct {
 	*sender
 	ctx    context.Context

@@ -152,7 +152,7 @@ func journalLine(v any) []byte {
 	return fmt.Appendf(nil, "%08x %s\n", crc32.Checksum(text, castagnoli), text)
 }
 
-// createJournal makes a directory a series. The full copy must already be durable.
+// createJournal turns a directory into a series. The full copy must already be durable.
 func createJournal(dir string, head seriesHead) (*journal, error) {
 	line := journalLine(head)
 	j := &journal{filepath.Join(dir, journalName), int64(len(line))}
@@ -258,7 +258,7 @@ func openSeries(dir string) (*series, error) {
 	s.through = last.Through
 	var first entry
 	for i := 1; i < len(lines) && first.Through.IsZero(); i++ {
-		json.Unmarshal(lines[i], &first) // eachEntry reports an error
+		json.Unmarshal(lines[i], &first) // eachEntry reports any error
 	}
 	if first.At.Sub(s.From) > unsampledMax {
 		s.sampled = first.At
@@ -284,7 +284,7 @@ func (s *series) eachEntry(visit func(*entry) bool) (*journal, error) {
 	return j, err
 }
 
-// A listing is the series of one part of an archive.
+// A listing holds all series of one part of an archive.
 type listing struct {
 	all        []*series // by era, and then by From
 	unfinished []string  // marked directories without a journal

@@ -92,8 +92,8 @@ type Cluster struct {
 	LayoutPath   func() string                                                         // as sqlcluster.Node.LayoutPath
 }
 
-// Serve performs one operation and closes conn. The caller has authenticated the peer: as root or the node's own user
-// if local, and otherwise as a member of the cluster.
+// Serve performs one operation and closes conn. The caller has authenticated the peer. A local peer is root or the
+// node's own user, and any other peer is a member of the cluster.
 func (s *Service) Serve(conn net.Conn, local bool) {
 	defer conn.Close()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -119,7 +119,7 @@ func (s *Service) Serve(conn net.Conn, local bool) {
 	}
 }
 
-// Refuse tells a peer why it is not served, and closes conn.
+// Refuse sends a peer the reason for refusing it, and closes conn.
 func Refuse(conn net.Conn, reason error) {
 	conn.SetDeadline(time.Now().Add(requestTimeout))
 	writeFrame(conn, frameError, []byte(reason.Error())) // the client may be gone
@@ -196,7 +196,7 @@ func (s *Service) leave(conn net.Conn) {
 	s.serving.Done()
 }
 
-// Close ends all operations. When it returns, the Service no longer uses the node. It accepts nil.
+// Close ends all operations. When it returns, the Service no longer uses the node. The receiver may be nil.
 func (s *Service) Close() {
 	if s == nil {
 		return
@@ -277,7 +277,7 @@ func (s *Service) describeShards(ctx context.Context, d *description) {
 		d.Unsure = err.Error()
 	}
 	if layout != nil {
-		d.LayoutPath, _ = filepath.Abs(s.Cluster.LayoutPath()) // the process has a working directory
+		d.LayoutPath, _ = filepath.Abs(s.Cluster.LayoutPath()) // fails only if the process has no working directory
 	}
 	for _, shard := range slices.Sorted(maps.Keys(holders)) {
 		d.Shards = append(d.Shards, ShardSource{shard, holders[shard]})

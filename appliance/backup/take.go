@@ -35,13 +35,13 @@ type source struct {
 	*call
 	description *description
 	request     request
-	keys        *keyWriter   // nil: it owns no slots
+	keys        *keyWriter   // nil: the node owns no slots
 	tables      *tableWriter // nil before the cut, and if the node sends no tables
 	cut         *cut
 }
 
 // Take writes a backup of the dialled node, and of the keys and shards of its whole cluster, into dir, which must be
-// new or empty. After an error it removes everything that it wrote.
+// new or empty. After an error Take removes everything that it wrote.
 func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress, note func(string)) (m *Manifest, err error) {
 	local, err := dial.describe(ctx, 0)
 	if err != nil {

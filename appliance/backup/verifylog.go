@@ -34,7 +34,7 @@ type logSurvey struct {
 	doubt       Gap // the first problem that makes the rest of the series inexact; its Reason is "" if there is none
 }
 
-// A surveyedEntry is a journal entry, with the turns (see the type turn) among the events that the entry added.
+// A surveyedEntry is a journal entry, together with those of its events that are turns (see the type `turn`).
 type surveyedEntry struct {
 	at, through time.Time
 	turns       []turn
@@ -165,7 +165,7 @@ func (v *logSurvey) replay(p *Progress) (err error) {
 		return fmt.Errorf("no place to replay the binary log; set TMPDIR: %w", err)
 	}
 	if free, _, err := dio.Space(parent); err == nil && free < 2*Size(v.backup.Files()) {
-		v.note(fmt.Sprintf("not checked, since %s has no room to replay their statements; set TMPDIR", parent), time.Time{})
+		v.note(fmt.Sprintf("not checked, since %s has no room to replay the logged statements; set TMPDIR", parent), time.Time{})
 		return nil
 	}
 	r := &restorer{ctx: v.ctx, to: Destination{Replay: &Replay{}, Inexact: true}, progress: p}
@@ -207,7 +207,7 @@ func (v *logSurvey) unsampled() []Gap {
 		if first > last || v.entries[last].at.Sub(known) <= unsampledMax || !isUnsure(v.entries[first:last+1], t) {
 			return ""
 		}
-		return "the archive has no commit times, as during its first copy of the tables, after a crash, or while it could not be written" + needsInexact
+		return "the archive has no commit times; this happens during the first copy of the tables, after a crash, or while the archive cannot be written" + needsInexact
 	})
 }
 

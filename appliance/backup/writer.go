@@ -64,6 +64,6 @@ func (a *Archiver) checkWriter(record bool) error {
 	if !record || here == old {
 		return nil
 	}
-	text, _ := json.Marshal(here) // it has only strings
+	text, _ := json.Marshal(here) // cannot fail: the struct has only strings
 	return durable.WriteFile(name, append(text, '\n'), fileMode)
 }

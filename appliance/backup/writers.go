@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// keyFileBytes is about the size of a key file, which a restore holds in memory.
+	// keyFileBytes is the approximate size of a key file. A restore holds a whole key file in memory.
 	keyFileBytes = 128 << 20
 	// keyFilesMax limits the number of a node's key files, which are all open at once. Beyond 128 GB of data, the files
 	// become larger instead.
@@ -123,7 +123,7 @@ func (w *keyWriter) addFlush(r *record.Record) {
 	}
 }
 
-// finish completes the files. It accepts nil.
+// finish completes the files. The receiver may be nil.
 func (w *keyWriter) finish() error {
 	if w == nil {
 		return nil
@@ -235,7 +235,7 @@ func syncDirs(root, folder string, files []File) error {
 	return durable.SyncDir(filepath.Join(root, folder))
 }
 
-// abandon closes an unfinished file. It accepts nil.
+// abandon closes an unfinished file. The receiver may be nil.
 func (w *tableWriter) abandon() {
 	if w != nil && w.current != nil {
 		w.current.file.Close()

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// A tlsCipher is a cipher suite of TLS 1.2 or earlier that Go supports, under its OpenSSL name.
+// A tlsCipher is a cipher suite that Go supports for TLS 1.2 or earlier, with its OpenSSL name.
 type tlsCipher struct {
 	name string
 	id   uint16
 	tags string // the names of the OpenSSL groups that contain the suite
 }
 
-// tlsCiphers lists the suites that Go supports. Those of TLS 1.3 cannot be selected, as with OpenSSL's cipher list.
+// tlsCiphers lists the suites that Go supports. As in OpenSSL, a cipher list cannot select TLS 1.3 suites.
 var tlsCiphers = [...]tlsCipher{
 	{"ECDHE-ECDSA-AES256-GCM-SHA384", tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384, "ECDHE kECDHE aECDSA ECDSA AESGCM AES AES256 SHA384 HIGH TLSv1.2"},
 	{"ECDHE-RSA-AES256-GCM-SHA384", tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384, "ECDHE kECDHE aRSA AESGCM AES AES256 SHA384 HIGH TLSv1.2"},
@@ -68,7 +68,7 @@ func ParseCipherList(list string) (chosen []uint16) {
 	return chosen
 }
 
-// named reports whether c matches a word of a cipher list, which may combine groups with "+".
+// named reports whether c matches a word of a cipher list. The word may combine groups with "+".
 func (c *tlsCipher) named(word string) bool {
 	switch word {
 	case "":

@@ -19,7 +19,7 @@ func applianceCommands(code *int, stderr io.Writer) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "appliance",
 		Short: "Manage a machine that runs panda's boot image; see docs/appliance.md",
-		Long:  "Manage a machine that runs panda's boot image. The machine accepts the SSH keys that its settings list.\nssh panda@HOST accepts the same commands.",
+		Long:  "Manage a machine that runs panda's boot image. The machine accepts the SSH keys listed in its settings.\nssh panda@HOST accepts the same commands.",
 	}
 	f := root.PersistentFlags()
 	f.StringVar(&a.client.Address, "to", "", "the machine: `HOST` or HOST:PORT")
@@ -33,8 +33,8 @@ func applianceCommands(code *int, stderr io.Writer) *cobra.Command {
 		{"log", "Print the last lines of the machine's log", 0},
 		{"update FILE", "Install a version and restart into it; the machine falls back if that version does not start serving", 1},
 		{"read NAME", "Print the machine's machine.conf, panda.toml, redis.conf, my.cnf or init.sql", 1},
-		{"write NAME", "Replace a configuration file with standard input; it takes effect at the next restart", 1},
-		{"data", "Stop the node, write all its files to standard output as a tar archive, and start it again", 0},
+		{"write NAME", "Replace a configuration file with standard input; the change takes effect at the next restart", 1},
+		{"data", "Stop the node, write all its files to standard output as a tar archive, and restart the node", 0},
 		{"restart", "Restart the machine", 0},
 		{"off", "Turn the machine off", 0},
 	} {

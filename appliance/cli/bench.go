@@ -209,7 +209,7 @@ func (o *benchOptions) checkTogether() error {
 	case o.keys < len(o.sizes):
 		return errors.New("--value-size: each size needs at least one key")
 	case o.protocol != "text" && o.keysPerGet > 1:
-		return fmt.Errorf("--keys-per-get: a get of --protocol %s has one key", o.protocol)
+		return fmt.Errorf("--keys-per-get: --protocol %s allows only one key per get", o.protocol)
 	case o.protocol == "binary" && o.rate > 0 && o.depth > 1:
 		return errors.New("--depth: with --rate, requests of the binary protocol are sent one by one")
 	case o.udp && strings.HasPrefix(o.address, "/"):

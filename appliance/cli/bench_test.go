@@ -78,7 +78,7 @@ func TestBenchRefuses(t *testing.T) {
 	check("--duration must be a time", "-d", "0")
 	check("--rate and --zipf must be 0 or more", "--rate", "-1")
 	check("--rate and --zipf must be 0 or more", "--zipf", "NaN")
-	check("a get of --protocol meta has one key", "--protocol", "meta", "--keys-per-get", "2")
+	check("--protocol meta allows only one key per get", "--protocol", "meta", "--keys-per-get", "2")
 	check("are sent one by one", "--protocol", "binary", "--rate", "9", "-P", "2")
 	check("--udp sends one request at a time", "--udp", "-P", "2")
 	check("--udp sends one request at a time", "--udp", "--tls")
@@ -167,13 +167,13 @@ func TestBenchResult(t *testing.T) {
 	}
 }
 
-// TestBenchBar checks the timed bar and the spinner. Both must be erased at the end and leave no goroutine, which the
-// synctest bubble would wait for.
+// TestBenchBar checks the timed bar and the spinner. Both must be erased at the end and leave no goroutine behind. The
+// synctest bubble would wait for such a goroutine.
 func TestBenchBar(t *testing.T) {
 	for _, duration := range []time.Duration{time.Minute, 0} {
 		synctest.Test(t, func(t *testing.T) {
 			done := make(chan struct{})
-			w := &lines{end: sync.OnceFunc(func() { close(done) })} // any write ends it
+			w := &lines{end: sync.OnceFunc(func() { close(done) })} // any write ends the phase
 			showPhase(w, "measuring", duration, done)
 			if text := w.written.String(); !strings.Contains(text, "measuring") || !strings.HasSuffix(strings.TrimRight(text, " "), "\r") {
 				t.Errorf("%q", text)

@@ -141,7 +141,7 @@ func showPhase(w io.Writer, what string, duration time.Duration, done <-chan str
 		progressbar.OptionFullWidth(),
 		progressbar.OptionSetPredictTime(false),
 		progressbar.OptionSetElapsedTime(true),
-		progressbar.OptionSetSpinnerChangeInterval(0), // otherwise a goroutine keeps drawing it after the end
+		progressbar.OptionSetSpinnerChangeInterval(0), // otherwise a goroutine keeps drawing the spinner after the phase ends
 		progressbar.OptionClearOnFinish(),
 	)
 	start := time.Now()
@@ -166,7 +166,7 @@ var (
 	errNoRequests = errors.New("no request was answered")
 )
 
-// nothingStored returns the error for a run in which the server refused every store.
+// nothingStored returns the error for a run in which the server refused every write.
 func nothingStored(refusal string) error {
 	hint := ""
 	switch {
@@ -175,7 +175,7 @@ func nothingStored(refusal string) error {
 	case strings.Contains(strings.ToLower(refusal), "too large"):
 		hint = " (its -I is smaller than --value-size)"
 	}
-	return fmt.Errorf("the server refused every store: %s%s", refusal, hint)
+	return fmt.Errorf("the server refused every write: %s%s", refusal, hint)
 }
 
 // newPhase sums the results of concurrent loads.

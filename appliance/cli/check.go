@@ -33,7 +33,7 @@ can be read. It keeps each old data file as TABLE-TIME.BAK.
 
 Exit code: 0 intact or repaired, 1 damage found, 64 wrong arguments.`
 
-// problemsShown bounds the lines about one table.
+// problemsShown limits the number of problems printed for one table.
 const problemsShown = 10
 
 func newCheck(code *int, stderr io.Writer) *cobra.Command {

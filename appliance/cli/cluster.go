@@ -144,7 +144,7 @@ func orderOfNode(args []string) (o member.Order, err error) {
 	return o, nil
 }
 
-// order creates a subcommand that changes the cluster.
+// The method `order` creates a subcommand that changes the cluster.
 func (o *clusterCommand) order(use, short string, args cobra.PositionalArgs, make func([]string) (member.Order, error)) *cobra.Command {
 	var order member.Order
 	c := &cobra.Command{
@@ -282,7 +282,7 @@ func (o *clusterCommand) ask(ctx context.Context, method, path string, body []by
 	defer client.CloseIdleConnections()
 	got, err := client.Do(r)
 	if err != nil {
-		return fmt.Errorf("the node's admin port does not answer (--at names another): %w", err)
+		return fmt.Errorf("the node's admin port does not answer (use --at to name another port): %w", err)
 	}
 	defer got.Body.Close()
 	switch got.StatusCode {
@@ -295,7 +295,7 @@ func (o *clusterCommand) ask(ctx context.Context, method, path string, body []by
 	return errors.Join(errors.New(strings.TrimSpace(string(text))), err)
 }
 
-// printed prints v as JSON if --json was given, and reports whether it did.
+// The method `printed` prints v as JSON if --json was given, and reports whether it did.
 func (o *clusterCommand) printed(w io.Writer, v any) (done bool, err error) {
 	if !o.json {
 		return false, nil
@@ -356,7 +356,7 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 		p.Line("%s", problem)
 	}
 	if n := hostsOf(&s); n > 0 {
-		p.Line("Each key is on only %d of the nodes, because nodes on the same host do not replicate each other. `panda cluster nodes` lists their hosts, and cluster.host sets them.", n)
+		p.Line("Each key is on only %d of the nodes, because nodes on the same host do not replicate each other. `panda cluster nodes` lists the hosts, and cluster.host sets a node's host.", n)
 	}
 	if n := s.Missing - s.Waiting; n > 0 {
 		p.Line("%d copies of slots are being transferred", n)
@@ -380,7 +380,7 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 	return o.print(w, p)
 }
 
-// smallerReplicas returns the replicas of a single owner that have a lower memory limit than the owner.
+// smallerReplicas returns the replicas that have a lower memory limit than the owner, in a cluster with one owner.
 func smallerReplicas(s *member.Status) (ids []route.NodeID) {
 	owner := slices.IndexFunc(s.Nodes, func(n member.NodeStatus) bool { return n.ID == s.Owner })
 	for _, n := range s.Nodes {

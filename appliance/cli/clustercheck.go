@@ -110,8 +110,8 @@ func (o *clusterCommand) compare(ctx context.Context) (*clusterCheck, error) {
 	return c, nil
 }
 
-// hasFindings reports whether the check found a difference. A retry could hide the difference, because it is already
-// being repaired.
+// hasFindings reports whether the check found a difference. A retry could hide the difference, because the repair has
+// already begun.
 func (c *clusterCheck) hasFindings() bool {
 	return slices.ContainsFunc(c.nodes, func(n nodeCheck) bool { return n.Different > 0 || slices.ContainsFunc(n.MySQL, hasDifferences) })
 }
@@ -145,7 +145,7 @@ func (c *clusterCheck) print(w io.Writer) error {
 	return failed
 }
 
-// printComparison prints a node's comparison of a shard, and returns its problem or "".
+// printComparison prints a node's comparison of a shard, and returns the problem found, or "".
 func printComparison(w io.Writer, c *sqlcluster.Comparison, leader route.NodeID) (problem string) {
 	if c.Leaderless && !hasDifferences(*c) { // either another node has compared the shard, or the shard counts as missed
 		return ""

@@ -18,7 +18,7 @@ func TestCheckOutlastsChangeOfLeader(t *testing.T) {
 	)
 	for name, c := range map[string]struct {
 		attempts []string // the comparisons that each attempt returns
-		says     string   // "": it passes
+		says     string   // "": the check passes
 	}{
 		"the leader changes":                   {[]string{interrupted, equal}, ""},
 		"the leadership moves past both nodes": {[]string{"", equal}, ""},

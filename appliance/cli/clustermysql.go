@@ -23,7 +23,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// enableTimeout allows for the copy of a large data directory.
+// enableTimeout leaves enough time to copy a large data directory.
 const enableTimeout = 24 * time.Hour
 
 const enableLong = `Make this node serve the cluster's MySQL tables. Run it on each node, as root or as the
@@ -60,7 +60,7 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 			Run:     func(c *cobra.Command, _ []string) { o.orderMySQL(c, order); o.waitIfAsked(c) },
 		}
 	}
-	enable := command(sqlcluster.OrderEnable, "enable-mysql", "Make this node serve the cluster's MySQL tables, which start as a copy of the first node's", enableLong, cobra.NoArgs,
+	enable := command(sqlcluster.OrderEnable, "enable-mysql", "Make this node serve the cluster's MySQL tables, which start as a copy of the first node's tables", enableLong, cobra.NoArgs,
 		func([]string) (err error) {
 			order.Trust, err = parseNodes(trusted)
 			return errors.Join(err, checkReplicas(order.Replicas))
@@ -235,7 +235,7 @@ func printShards(p *console.Page, m *sqlcluster.Status) {
 			p.Line("Node %d has %d replicas and leads %d.", n.ID, n.Replicas, n.Leads)
 		}
 		for _, u := range n.Unused {
-			p.Line("Node %d has a replica from before a recovery, which you may delete: %s", n.ID, u.Folder)
+			p.Line("Node %d has a replica from before a recovery; you may delete that replica: %s", n.ID, u.Folder)
 		}
 		for _, folder := range n.Replaced {
 			p.Line("Node %d keeps a directory that a repair or a move has set aside. Delete it once you are sure that you need none of its rows:", n.ID)
@@ -248,7 +248,7 @@ func printShards(p *console.Page, m *sqlcluster.Status) {
 func printDelayedLeaders(p *console.Page, shards []sqlcluster.ShardStatus) {
 	for _, s := range shards {
 		if r := s.LeaderReplica(); r != nil && r.HoldsMemoryRows && slices.Index(s.Target, r.Node) > 0 {
-			p.Line("Shard %d: node %d does not hand over to node %d, because a change of leader would empty its MEMORY tables.", s.Shard, r.Node, s.Target[0])
+			p.Line("Shard %d: node %d does not hand over to node %d, because a change of leader would empty the shard's MEMORY tables.", s.Shard, r.Node, s.Target[0])
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 )
 
-// cobra completes subcommands and flags, and the values of flags come from config's tables. `panda completion` prints
+// cobra completes subcommands and flags. The values of flags come from config's tables. `panda completion` prints
 // the shell scripts.
 
 // noFiles offers no completions, not even file names.
@@ -50,8 +50,8 @@ func completeServe(c *cobra.Command) {
 	}
 }
 
-// completeMemcached completes memcached's flags and the names of -o. After a flag that takes another kind of value, the
-// shell completes file names.
+// completeMemcached completes memcached's flags and the option names that -o accepts. After a flag that takes another
+// kind of value, the shell completes file names.
 func completeMemcached(_ *cobra.Command, args []string, begin string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	last := ""
 	if len(args) > 0 {

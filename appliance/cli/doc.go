@@ -19,7 +19,7 @@
 //	panda completion         print shell completion scripts
 //	panda version
 //
-// cobra does not parse the originals' flags; appliance/config parses memcached's. `panda memcached` does not even
+// cobra does not parse the originals' flags; appliance/config parses memcached's flags. `panda memcached` does not even
 // initialize cobra, because tests and scripts start it often and it must start quickly.
 //
 // A command's file holds its flags, help text and output; the work is done in other packages.

@@ -178,7 +178,7 @@ func exportPath(path string) (folder, schema, table string, err error) {
 	if err != nil || !inDataDirectory(full) {
 		return path, "", table, err
 	}
-	return filepath.Dir(full), collation.TableName(filepath.Base(full)), table, nil // its tables may have their rows in ibdata1
+	return filepath.Dir(full), collation.TableName(filepath.Base(full)), table, nil // the database's tables may have their rows in ibdata1
 }
 
 // hasDefinition reports whether a table's .frm file is in a folder, ignoring case.

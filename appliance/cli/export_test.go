@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// exported creates a database with every kind of object and value that a dump must represent.
+// The statements in `exported` create a database with every kind of object and value that a dump must represent.
 var exported = []string{
 	"create database shop default charset utf8 collate utf8_polish_ci", "use shop",
 	"create table parent (id int auto_increment primary key, name varchar(20) not null) engine=innodb",
@@ -76,7 +76,7 @@ func state(s *mysqld.Server) string {
 	return b.String()
 }
 
-// TestExport exports a data directory as SQL, and loads that into another server.
+// TestExport exports a data directory as SQL, and loads the output into another server.
 func TestExport(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir, "--innodb-file-per-table")

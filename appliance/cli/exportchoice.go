@@ -57,7 +57,7 @@ func chooseExport(dir *datadir.Dir, within string, args []string) (*exportChoice
 
 // isOwn reports whether a database is a system database, which every server creates for itself.
 func (c *exportChoice) isOwn(n datadir.Name) bool {
-	if n.Schema == "sys" { // before 5.7 it is a user's database
+	if n.Schema == "sys" { // before MySQL 5.7, sys is an ordinary database
 		_, err := c.dir.Find("sys", "sys_config")
 		return err == nil
 	}
@@ -102,7 +102,7 @@ func (c *exportChoice) add(all []datadir.Name, within, arg string) error {
 	return err
 }
 
-// schemaNamed returns the index of the database with this name, or else of the only database that matches it
+// schemaNamed returns the index of the database with this name, or else of the only database that matches the name
 // case-insensitively. Otherwise it returns -1.
 func schemaNamed(all []datadir.Name, name string) int {
 	var near []int

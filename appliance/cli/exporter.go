@@ -37,7 +37,7 @@ type exportTable struct {
 func newExporter(o *exportOptions, chosen *exportChoice) (*exporter, error) {
 	e := &exporter{dir: chosen.dir, o: o}
 	var views []exportView
-	filled := map[string]bool{} // databases
+	filled := map[string]bool{} // the databases that have tables or views
 	for _, name := range chosen.tables {
 		filled[name.Schema] = true
 		t, err := e.dir.Definition(name)
@@ -69,7 +69,7 @@ func newExporter(o *exportOptions, chosen *exportChoice) (*exporter, error) {
 	}
 	if sql {
 		e.broken = errors.Join(e.broken, e.addPrograms(chosen))
-		for _, v := range sortViews(views, chosen.tables) { // these may call functions
+		for _, v := range sortViews(views, chosen.tables) { // views come after the programs, because a view may call a function
 			e.add(v.name.String(), func(out *exportStream) error { return e.view(out, &v) })
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// partEnd is the suffix of an incomplete file, which is still being written or has failed.
+// partEnd is the suffix of an incomplete file: one that is still being written, or whose export has failed.
 const partEnd = ".part"
 
 // toFolder writes one file per part, several in parallel.

@@ -220,7 +220,7 @@ func (f *sqlFormat) row(dst []byte, r *disk.Row) []byte {
 			dst = strconv.AppendUint(dst, disk.FormIndex.Uint(text), 10)
 		case w.kind == kindBytes && len(text) > 0:
 			dst = sqlshell.AppendHex(dst, text)
-		case w.kind == kindText && !w.exact: // keep bytes that are invalid in their own character set unchanged
+		case w.kind == kindText && !w.exact: // preserve bytes that are invalid in the column's character set
 			dst = sqlshell.AppendHex(append(append(append(dst, '_'), w.charset.Name()...), ' '), w.raw)
 		default:
 			dst = appendSQL(dst, text)

@@ -37,7 +37,8 @@ func (p *exportProgram) write(out *exportStream) error {
 	return err
 }
 
-// addPrograms adds the stored programs of whole databases, which the server keeps in its system tables.
+// addPrograms adds the stored programs of the databases that are exported whole. The server keeps those programs in its
+// system tables.
 func (e *exporter) addPrograms(chosen *exportChoice) error {
 	add := func(schema, file, create string, c *stored.Attributes, zone string) {
 		i := schemaNamed(chosen.schemas, schema)

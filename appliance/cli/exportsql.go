@@ -26,7 +26,7 @@ func (e *exporter) stream(w io.Writer) *exportStream {
 	return out
 }
 
-// failed reports whether a write has failed, after which all writes fail.
+// failed reports whether a write has failed. After one failure, all later writes fail too.
 func (s *exportStream) failed() bool {
 	_, err := s.Write(nil)
 	return err != nil

@@ -17,7 +17,7 @@ func hostCommands(code *int, stderr io.Writer) []*cobra.Command {
 		Use:   "tune",
 		Short: "Show or apply the recommended kernel settings for this host",
 		Long: "Show the kernel settings that are recommended for a node on this host, with their current values and the reasons.\n" +
-			"Nothing is changed without --apply, which needs root. The panda-tune unit applies them at each boot.",
+			"Nothing is changed without --apply, which needs root. The panda-tune unit applies the settings at each boot.",
 		Args: cobra.NoArgs,
 		Run:  func(cmd *cobra.Command, _ []string) { t.run(cmd.OutOrStdout()) },
 	}

@@ -118,7 +118,7 @@ func TestImportFails(t *testing.T) {
 // TestImportInterrupted checks an import whose context is canceled, as by Ctrl-C.
 func TestImportInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	replies := map[string]string{"stats": "END\r\n", "lru_crawler": "key=k exp=-1\n"} // and no more
+	replies := map[string]string{"stats": "END\r\n", "lru_crawler": "key=k exp=-1\n"} // the list of keys never gets its END
 	o := importOptions{from: serve(t, replies), to: serve(t, nil), connections: 1}
 	cancel()
 	var stdout, stderr bytes.Buffer

@@ -27,7 +27,7 @@ func (m *mysqlImport) hasFlags() bool { return m.verify || m.noVerify || len(m.s
 
 const mysqlTarget = "mysql://root@127.0.0.1:3306"
 
-// checkMySQL reads the two URLs and the files with their passwords.
+// checkMySQL parses the two URLs and reads their password files.
 func (o *importOptions) checkMySQL() error {
 	if o.to == defaultTarget {
 		o.to = mysqlTarget
@@ -117,7 +117,7 @@ func (m *mysqlImport) run(ctx context.Context, stdout, stderr io.Writer) int {
 	case err != nil:
 		return importFailure(err, stderr)
 	case r.Switched:
-		fmt.Fprintf(stdout, "switched over: the target has the source's changes up to %s, and no longer follows it\n", r.Position)
+		fmt.Fprintf(stdout, "switched over: the target has the source's changes up to %s, and no longer follows the source\n", r.Position)
 		if at := r.TargetPosition; at.File != "" {
 			fmt.Fprintf(stdout, "to allow switching back, the source can follow the target from MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d\n", at.File, at.Offset)
 		}
@@ -162,7 +162,7 @@ func importFailure(err error, stderr io.Writer) int {
 		return exitInterrupted
 	case errors.Is(err, mysqlimport.ErrSourceBusy):
 		fmt.Fprintln(stderr, "panda: no switch-over: the source still takes writes, and the target goes on following it. "+
-			"Run the import again to continue; with --pause it blocks the writers itself")
+			"Run the import again to continue; with --pause, the import itself blocks the writers")
 		return exitInterrupted
 	}
 	fmt.Fprintf(stderr, "panda: import failed: %v%s\n", err, passwordHint(err))

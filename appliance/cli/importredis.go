@@ -148,7 +148,7 @@ func (r *redisImport) summarize(p *migration.Progress, err error, took time.Dura
 	}
 	code := config.ExitOK
 	if n := p.LeftOut.Load(); n > 0 {
-		fmt.Fprintf(stdout, "%12d  keys with values of modules, left out\n", n)
+		fmt.Fprintf(stdout, "%12d  keys left out because their values have module types\n", n)
 		code = exitPartly
 	}
 	if n := p.Refused.Load(); n > 0 {

@@ -76,7 +76,7 @@ func (o *inspectOptions) lister(w io.Writer) *lister {
 func (l *lister) print(object any, format string, args ...any) {
 	if l.lines != nil {
 		if object != nil { // otherwise the line exists only in text output
-			l.lines.Encode(object) // the writer keeps an error for flush
+			l.lines.Encode(object) // the buffered writer reports any error when it is flushed
 		}
 		return
 	}

@@ -94,7 +94,7 @@ func inspectRedo(f *mysqlFile, l *damageLister) error {
 	}
 	for _, at := range page.CheckpointOffsets {
 		if c, ok := page.ParseCheckpoint(head[at:]); ok {
-			l.print(map[string]any{"type": "checkpoint", "number": c.Number, "lsn": c.LSN, "offset": c.Offset}, "checkpoint %d: LSN %d, at %d of the files", c.Number, c.LSN, c.Offset)
+			l.print(map[string]any{"type": "checkpoint", "number": c.Number, "lsn": c.LSN, "offset": c.Offset}, "checkpoint %d: LSN %d, at offset %d in the log files", c.Number, c.LSN, c.Offset)
 		} else if at == page.CheckpointOffsets[0] && strings.HasSuffix(f.name, "0") {
 			l.damaged(fmt.Errorf("%s: the checkpoint at %d has a wrong checksum", f.name, at))
 		}

@@ -18,7 +18,7 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 )
 
-// A mysqlInspector shows one kind of MySQL's files.
+// A mysqlInspector shows one kind of MySQL file.
 type mysqlInspector struct {
 	use, short, long string
 	run              func(f *mysqlFile, l *damageLister) error

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// inspectedSnapshot returns a folder that contains a snapshot of two frames, and that snapshot.
+// inspectedSnapshot returns a folder that contains a snapshot of two frames, and the snapshot's file name.
 func inspectedSnapshot(t *testing.T) (folder, file string) {
 	t.Helper()
 	folder = t.TempDir()

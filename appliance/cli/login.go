@@ -55,8 +55,8 @@ func (l *login) connect(ctx context.Context, network, address string) (net.Conn,
 	return c, nil
 }
 
-// text logs in with memcached's text protocol (-Y), in which the first set command is the login. It sends no
-// credentials to a server that does not require them, because that server would store them as an item.
+// The method `text` logs in with memcached's text protocol (-Y), in which the first set command is the login. It sends
+// no credentials to a server that does not require them, because that server would store them as an item.
 func (l *login) text(c net.Conn) error {
 	if l.file == "" {
 		return nil

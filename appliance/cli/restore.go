@@ -129,7 +129,7 @@ func (o *restoreOptions) check(source string) error {
 	case o.live && o.until != "" && !archive:
 		return errors.New("--until replays the binary log, which has no keys")
 	case o.until == "" && o.binlogDir != "":
-		return errors.New("--binlog-dir needs --until; --until end replays all of it")
+		return errors.New("--binlog-dir needs --until; --until end replays the whole log")
 	case o.until != "":
 		o.destination.Replay, err = parseUntil(o.until, o.binlogDir)
 	}
@@ -175,7 +175,7 @@ func (o *restoreOptions) restoreLive(ctx context.Context, b *backup.Backup, p *b
 		return "", err
 	}
 	if b.Tables != nil && o.only == "" {
-		note("the backup also has tables, which --mysql-datadir DIR restores")
+		note("the backup also has tables; restore them with --mysql-datadir DIR")
 	}
 	return describeLive(&r, b.Time, note)
 }
@@ -222,7 +222,7 @@ func (o *restoreOptions) restoreFiles(ctx context.Context, b *backup.Backup, p *
 		return "", err
 	}
 	if o.destination.TablesOnTop && b.Keys != nil && o.only == "" {
-		note("the backup also has keys, which --data DIR or --live restores")
+		note("the backup also has keys; restore them with --data DIR or --live")
 	}
 	return fmt.Sprintf("restored the backup of %s into %s\n%s", b.Time.Local().Format(timeLayout), o.destination.Dir, o.describe(&r, note)), nil
 }

@@ -124,7 +124,7 @@ func (o *secureOptions) secure(c *cobra.Command) error {
 }
 
 // requireLogins appends secure.required to the config file. If the folder with the secure settings is later missing, or
-// an older release ignores it, the node refuses to start instead of serving its data without a login.
+// an older release ignores that folder, the node refuses to start instead of serving its data without a login.
 func requireLogins(file config.File, folder string) error {
 	const off, on = "[secure]\n", "required = true\n"
 	text := string(file.Data)
@@ -135,7 +135,7 @@ func requireLogins(file config.File, folder string) error {
 		text += "\n# The settings of `panda secure` are in " + folder + ".\n" + off + on
 	}
 	if _, exit := config.ReadSettings(config.File{Name: file.Name, Data: []byte(text)}, nil); exit != nil {
-		return nil // the operator has set it to false, or the file has an encoding of its own
+		return nil // the operator has set secure.required to false, or the file has a different encoding
 	}
 	f, err := os.OpenFile(file.Name, os.O_WRONLY|os.O_CREATE, 0o644) // write in place, to keep the file's owner and links; the file only grows
 	if err != nil {

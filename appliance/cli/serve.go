@@ -176,8 +176,8 @@ func writeNew(name, text string) error {
 
 var errOrphanedParts = errors.New("settings that belong to it; restore the file, or create an empty one")
 
-// file reads the config file and its parts. The file must exist if --config names it, or if it has parts, since they
-// may set passwords.
+// file reads the config file and its parts. The file must exist if --config names it, or if it has parts, since the
+// parts may set passwords.
 func (o *serveOptions) file() (config.File, error) {
 	names := configFiles
 	if o.config != "" {
@@ -208,7 +208,8 @@ func (o *serveOptions) file() (config.File, error) {
 // partsFolder returns the directory with further settings: panda.d for panda.toml.
 func partsFolder(name string) string { return strings.TrimSuffix(name, ".toml") + ".d" }
 
-// readParts reads the *.toml files in that directory. An unreadable file is an error, since it may set a password.
+// readParts reads the *.toml files in the directory that partsFolder returns. An unreadable file is an error, since it
+// may set a password.
 // *.service.toml applies only to a systemd service, not to a node that is started by hand on the same host.
 func readParts(name string) (parts []config.File, err error) {
 	entries, err := configfiles.List(partsFolder(name))

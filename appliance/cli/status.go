@@ -22,7 +22,7 @@ import (
 
 const (
 	operatorAddress = "127.0.0.1:8088"  // panda serve's admin port
-	cacheAddress    = "127.0.0.1:11211" // memcached's own
+	cacheAddress    = "127.0.0.1:11211" // memcached's default address
 
 	intervalMin = 100 * time.Millisecond // each reading takes all shards' locks, one by one
 	intervalMax = 24 * time.Hour
@@ -144,8 +144,8 @@ func (o *statusOptions) open(ctx context.Context, stderr io.Writer) (status.Sour
 	return source, nil
 }
 
-// each calls f with a report for each interval. If `first` is set, it begins with a report that covers the time since
-// the server started.
+// The method `each` calls f with a report for each interval. If `first` is set, it begins with a report that covers the
+// time since the server started.
 func (o *statusOptions) each(ctx context.Context, source status.Source, first bool, f func(*status.Report) error) error {
 	before, err := source.Read(ctx)
 	if err != nil {

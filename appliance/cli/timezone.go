@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// applyPOSIXZone makes a TZ such as GMT-3 or CET-1CEST,M3.5.0,M10.5.0/3 the local time zone, as the C library does for
-// mysqld. Go knows only the names of zone files, and would silently use UTC.
+// applyPOSIXZone sets the local time zone from a TZ value such as GMT-3 or CET-1CEST,M3.5.0,M10.5.0/3, as the C library
+// does for mysqld. Go knows only the names of zone files, and would silently use UTC.
 func applyPOSIXZone() {
 	if zone := posixZone(os.Getenv("TZ")); zone != nil {
 		time.Local = zone

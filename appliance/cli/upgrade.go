@@ -49,7 +49,7 @@ type upgradeOptions struct {
 	passwordFile string
 }
 
-// newUpgrade replaces a running node's process.
+// newUpgrade returns `panda upgrade`, which replaces a running node's process.
 func newUpgrade(code *int, stderr io.Writer) *cobra.Command {
 	var o upgradeOptions
 	c := &cobra.Command{

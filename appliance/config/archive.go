@@ -4,7 +4,7 @@ import (
 	"time"
 )
 
-// Archive is where and how a node keeps backups and logs for a restore to any time.
+// Archive says where and how a node keeps backups and logs for point-in-time recovery.
 type Archive struct {
 	Folder      string // "": none
 	BackupEvery time.Duration
@@ -13,7 +13,7 @@ type Archive struct {
 
 var archiveSettings = []setting{
 	{name: "archive.folder", kind: text, initial: "", flag: "archive", zero: "none",
-		help:   "Keep backups and logs of this node or its whole cluster in this directory, for `panda restore --until`. The archive covers the tables, and the keys unless persist.mode is off. It implies mysql.binary_log. A relative path is resolved as for persist.folder.",
+		help:   "Keep backups and logs of this node or its whole cluster in this directory, for `panda restore --until`. The archive covers the tables, and the keys unless persist.mode is off. This setting implies mysql.binary_log. A relative path is resolved as for persist.folder.",
 		reason: "the archive should be on another disk, which you must choose",
 		set:    func(p *parser, v value) error { p.c.Archive.Folder = v.text; return nil }},
 	{name: "archive.backup_every", kind: duration, initial: "1d", min: 1, max: secondsMax,

@@ -12,10 +12,11 @@ import (
 	"syscall"
 )
 
-// CarriedVariable is the environment variable that names the file with Carried, as "descriptor:PID of the writer".
+// CarriedVariable is the environment variable that identifies the file that holds a Carried value, as "descriptor:PID
+// of the writer".
 const CarriedVariable = "PANDA_CARRIED"
 
-// Carried holds the changes that clients have made at run time. In an upgrade, they override the new process's
+// Carried holds the changes that clients have made at run time. In an upgrade, these changes override the new process's
 // configuration. They include passwords and arbitrary bytes, so they are passed in an unnamed file, in gob format.
 type Carried struct {
 	Redis      map[string]string // parameters, and the master
@@ -67,7 +68,7 @@ var FinalCarried = sync.OnceValues(func() (Carried, error) {
 	return readCarried()
 })
 
-// CarriedChanges is like ReadCarried, but ignores the error, which the node's startup reports.
+// CarriedChanges is like ReadCarried, but ignores the error, because the node reports it at startup.
 func CarriedChanges() Carried {
 	c, _ := ReadCarried()
 	return c

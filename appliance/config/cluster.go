@@ -29,7 +29,7 @@ type Cluster struct {
 	MySQLLeaders string // preferred data center for shard leaders; "": any
 }
 
-// clusterSettings are the rows of settings that are about the cluster.
+// clusterSettings are the cluster's rows in the settings table.
 var clusterSettings = []setting{
 	{name: "cluster.listen", kind: text, initial: "", flag: "cluster-listen", zero: "no cluster",
 		help:   "The host:port at which other nodes reach this one. The next port is used too, by TCP and UDP. The node runs alone until `panda cluster init` or `join`.",

@@ -15,14 +15,14 @@ const (
 	defaultThreads = 4         // memcached's default; without -t, panda runs one loop per processor
 	itemSizeMin    = 1 << 10   // -I
 	itemSizeMax    = 1 << 30   // -I
-	itemSizePlain  = 1 << 20   // -I not given
+	itemSizePlain  = 1 << 20   // the default of -I
 	slabPage       = 1 << 20   // memcached's slab page, which slab_chunk_max must divide
 	portMax        = 65535     //
 	threadsWarned  = 64        // a larger -t gives a warning
 	slabClassesMax = 63        // of -o slab_sizes
 	slabClassStep  = 8         // the minimum difference in bytes between slab_sizes
 	reservedFDs    = 5         // descriptors per thread that are subtracted from -c
-	chunkMax       = 512 << 10 // slab_chunk_max not given
+	chunkMax       = 512 << 10 // the default of slab_chunk_max
 )
 
 // Config is a node's configuration, which is fixed at startup.
@@ -113,7 +113,7 @@ func (t *TLS) NeedsCertificate(s Security) bool {
 	return t != nil && (s == MutualTLS || s == PolicyTLS && t.VerifyMode >= 2)
 }
 
-// UnixSocket is where -s listens instead of TCP.
+// UnixSocket is the socket that -s names. The server listens on it instead of on TCP.
 type UnixSocket struct {
 	Path string
 	Mode os.FileMode // -a

@@ -22,7 +22,7 @@ const (
 	// problemsMax is the maximum number of errors reported for one file.
 	problemsMax = 20
 
-	// nestingMax is deeper than any section, and bounds the reader's recursion.
+	// nestingMax bounds the reader's recursion. No valid section is nested that deeply.
 	nestingMax = 100
 )
 
@@ -317,7 +317,7 @@ func keyLines(data []byte) map[string]int {
 	return lines
 }
 
-// noteKey records the line of a dotted key and of its enclosing tables, and returns its full name.
+// noteKey records the line of a dotted key and of its enclosing tables, and returns the key's full name.
 func noteKey(p *unstable.Parser, lines map[string]int, table string, e *unstable.Node) string {
 	for it := e.Key(); it.Next(); {
 		part := it.Node()

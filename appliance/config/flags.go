@@ -76,7 +76,7 @@ var flags = []option{
 	{short: 'V', long: "version", state: Effective,
 		set:  func(p *parser, _ string) *Exit { return &Exit{Stdout: "memcached " + p.version + "\n"} },
 		help: "-V, --version             print the emulated memcached version and exit",
-		note: "prints `memcached 1.6.45`, or the version of a preceding `--compat`"},
+		note: "prints `memcached 1.6.45`, or the version selected by a preceding `--compat`"},
 	{short: 'P', long: "pidfile", arg: required, state: Effective,
 		set:  func(p *parser, v string) *Exit { p.c.PIDFile = v; return nil },
 		help: "-P, --pidfile=<file>      write the process id to <file>",
@@ -128,7 +128,7 @@ var flags = []option{
 	{short: 'Y', long: "auth-file", arg: required, state: Effective,
 		set:  setAuthFile,
 		help: "-Y, --auth-file=<file>    file of user:password lines for ASCII authentication",
-		note: "authentication for the text protocol, by a file of `user:password` lines, up to 256 of them"},
+		note: "authentication for the text protocol, using a file of up to 256 `user:password` lines"},
 	{short: 'e', long: "memory-file", arg: required, state: Effective,
 		set: func(p *parser, v string) *Exit { p.c.MemoryFile = v; return nil },
 		help: "-e, --memory-file=<file>  keep the memory in this file, so that it survives a stop by\n" +

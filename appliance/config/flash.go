@@ -14,7 +14,7 @@ type Flash struct {
 	Files      []FlashFile // none: there is no flash
 	PageBytes  int
 	WriteBytes int // the size of a write buffer
-	Threads    int // ext_threads; there are always at least flashReaders
+	Threads    int // ext_threads; at least flashReaders threads always run
 	Depth      int // ext_io_depth
 }
 
@@ -22,7 +22,7 @@ type Flash struct {
 type FlashFile struct {
 	Path   string
 	Bytes  int64
-	Bucket string // the kind of values that prefer this file; "" and "default": no preference
+	Bucket string // the kind of values for which this file is preferred; "" and "default": no preference
 }
 
 // On reports whether flash is configured.
@@ -40,7 +40,7 @@ const (
 // flashBuckets are the bucket names in ext_path. low_ttl is panda's former name for lowttl.
 var flashBuckets = []string{"default", "compact", "chunked", "lowttl", "coldcompact", "old", "low_ttl"}
 
-// setFlashPath is ext_path: file:size[:bucket].
+// setFlashPath parses the value of ext_path: file:size[:bucket].
 func setFlashPath(p *parser, v string) *Exit {
 	const complaint = "failed to parse ext_path argument"
 	parts := strings.Split(v, ":")
@@ -219,7 +219,7 @@ func setFlashIdle(p *parser, v value) error {
 	return nil
 }
 
-// finishServeFlash is finishFlash for settings.
+// finishServeFlash is finishFlash for the settings of `panda serve`.
 func (p *parser) finishServeFlash() error {
 	f := &p.c.Flash
 	if f.WriteBytes = f.PageBytes / 4; f.WriteBytes < p.c.Memcache.ItemSizeMax {

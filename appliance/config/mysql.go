@@ -35,11 +35,11 @@ const (
 	ServiceSocket = "/run/panda/mysql.sock"
 )
 
-// mysqlSettings are the rows of settings that are about MySQL.
+// mysqlSettings are the MySQL rows of the settings table.
 var mysqlSettings = []setting{
 	{name: "mysql.enabled", kind: truth, initial: "false", flag: "mysql",
 		help:   "Also serve MySQL, with its tables in the subdirectory mysql of persist.folder. Setting mysql.datadir implies this.",
-		reason: "tables are always stored on disk, which a plain cache does not need",
+		reason: "tables are always stored on disk, and a plain cache needs no disk",
 		set:    func(p *parser, v value) error { p.c.MySQL.Enabled = v.truth; return nil }},
 	{name: "mysql.datadir", kind: text, initial: "", flag: "mysql-datadir", zero: "the subdirectory mysql of persist.folder, if mysql.enabled is true",
 		help:   "The MySQL 5.5 data directory to serve. An empty or missing directory is initialized.",
@@ -76,7 +76,7 @@ var mysqlSettings = []setting{
 		reason: "as in MySQL 5.5, root starts without a password",
 		set:    func(p *parser, v value) error { p.c.MySQL.RootPasswordFile = v.text; return nil }},
 	{name: "mysql.binary_log", kind: truth, initial: "false", flag: "mysql-binary-log",
-		help:   "Write a binary log, for slaves and point-in-time recovery. Unless mysql.config says otherwise, it is mysql-bin in the data directory, has the format ROW, is synced at each commit and is kept for 10 days.",
+		help:   "Write a binary log, for slaves and point-in-time recovery. Unless mysql.config says otherwise, the log is named mysql-bin, is in the data directory, has the format ROW, is synced at each commit and is kept for 10 days.",
 		reason: "the binary log doubles the disk writes of each commit",
 		set:    func(p *parser, v value) error { p.c.MySQL.BinaryLog = v.truth; return nil }},
 	{name: "mysql.server_id", kind: integer, initial: "0", min: 1, max: math.MaxUint32, flag: "mysql-server-id", zero: "the one that mysql.config names, or 1 with mysql.binary_log",

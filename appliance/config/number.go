@@ -7,7 +7,8 @@ import (
 )
 
 // These functions parse numbers like C's atoi, atof and strtol, and memcached's safe_strtol, because start scripts rely
-// on them. They accept leading space and a sign, and the first three ignore whatever follows the digits.
+// on that behavior. The functions accept leading space and a sign, and the first three ignore whatever follows the
+// digits.
 
 const space = " \t\n\v\f\r"
 

@@ -41,10 +41,10 @@ type RedisListener struct {
 
 const (
 	redisPort    = "6379"      // where clients look for Redis
-	redisDefault = "localhost" // the default of redis.listen, which may fail to bind; an address with an explicit port must bind
+	redisDefault = "localhost" // the default of redis.listen; a failure to bind it is ignored, unless a port is given explicitly
 )
 
-// redisSettings are the rows of settings that are about Redis.
+// redisSettings are the Redis rows of the settings table.
 var redisSettings = []setting{
 	{name: "redis.listen", kind: list, initial: redisDefault, flag: "redis-listen",
 		help:   "Addresses for Redis: host, host:port, [v6]:port; \"*\" is all, [] is none. The default port is 6379.",

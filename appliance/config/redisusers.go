@@ -11,7 +11,7 @@ import (
 // Users returns the name and the rules of each user in the Redis configuration and its ACL file.
 func (r *Redis) Users() (users [][]string) {
 	set := r.Settings
-	if set == nil { // the node has not started; it reports the file's errors then
+	if set == nil { // the node has not started yet; it will report the file's errors at startup
 		set = conf.New()
 		set.Beside = true
 		data, _ := configfiles.Read(r.File, os.ReadFile)

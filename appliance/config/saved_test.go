@@ -132,8 +132,8 @@ func TestMalformedSocketMode(t *testing.T) {
 	}
 }
 
-// TestOptionAndValueInOneArgument checks an option and its value in a single argument, as Kubernetes pod manifests
-// often pass them.
+// TestOptionAndValueInOneArgument checks an option and its value in a single argument, a form that is common in
+// Kubernetes pod manifests.
 func TestOptionAndValueInOneArgument(t *testing.T) {
 	c, exit := Memcached("memcached", []string{"-l 127.0.0.1", "-p 11311", "-o modern,track_sizes", "-B ascii", "-P /run/p", "-Y /etc/users", "--user nobody", "-D  "})
 	if exit != nil {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// ExitConfig is the code of a config file that cannot be used (EX_CONFIG).
+// ExitConfig is the exit code for a config file that cannot be used (EX_CONFIG).
 const ExitConfig = 78
 
 // File is a config file. Its name is used in messages.
@@ -27,7 +27,7 @@ type Flag struct {
 	Repeats     bool   // repeated flags form one list
 }
 
-// Flags are the settings that have a flag of their own. All others are given
+// Flags returns the settings that have a flag of their own. All others are given
 // with --set.
 func Flags() (flags []Flag) {
 	for i := range settings {
@@ -155,8 +155,8 @@ func complaints(file string, problems []problem) string {
 }
 
 // Serve builds the Config of `panda serve`. Unlike memcached, it listens on loopback by default, so that a node without
-// authentication is not open to other hosts. It lets root run without naming a user. It fails if an IPv4 or IPv6
-// address is in use, even if the address of the other family is free.
+// authentication is not open to other hosts. Root may start the node without naming a user. Startup fails if an IPv4 or
+// IPv6 address is in use, even if the address of the other family is free.
 func Serve(s Settings) (Config, *Exit) {
 	p := newParser("panda serve")
 	p.c.BindAll = true

@@ -30,7 +30,7 @@ type value struct {
 	list  []string
 }
 
-// setting is a row of settings.
+// A setting is one row of the settings table.
 type setting struct {
 	name    string // section.name, or a top-level name
 	kind    kind
@@ -46,7 +46,7 @@ type setting struct {
 	set     func(p *parser, v value) error
 }
 
-// The largest values of numbers, each with its reason.
+// Limits of the numeric settings, each with its reason.
 const (
 	loopsMax       = 1024          // shards and domains are designed for fewer cores than this
 	connectionsMax = 1 << 20       // descriptors: fs.nr_open's default
@@ -58,7 +58,7 @@ const (
 	watcherMin     = 128 << 10     // memcache's minimum buffer for a watcher; it holds what the loops deliver before the watcher wakes
 	workerMin      = 32 << 10      // memcache's minimum buffer for a loop: twice what one turn delivers
 	bufferMax      = 1 << 30
-	listMax        = 64 // the number of listeners, each of which every loop must poll
+	listMax        = 64 // limits the listeners, because every loop must poll all of them
 	textMax        = 4096
 )
 
@@ -193,7 +193,7 @@ func (s *setting) allows(v string) bool {
 	return s.choices == nil
 }
 
-// wrong returns the error for an invalid value, with the allowed values.
+// wrong returns the error for an invalid value. The error lists the allowed values.
 func (s *setting) wrong(given string) error {
 	return fmt.Errorf("%s is not allowed; expected %s", given, s.allowed())
 }

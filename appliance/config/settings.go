@@ -46,7 +46,7 @@ var nodeSettings = []setting{
 		reason: "the usual behaviour of a cache",
 		set:    func(p *parser, v value) error { p.c.Memcache.Settings.Evictions = v.truth; return nil }},
 	{name: "memory.lock", kind: truth, initial: "false",
-		help:   "Lock item memory so that it is not swapped out. Needs root, or an RLIMIT_MEMLOCK of at least the limit.",
+		help:   "Lock item memory so that it is not swapped out. Needs root, or an RLIMIT_MEMLOCK of at least the memory limit.",
 		reason: "it needs a privilege",
 		set:    func(p *parser, v value) error { p.c.LockMemory = v.truth; return nil }},
 
@@ -259,7 +259,7 @@ var nodeSettings = []setting{
 		reason: "a node that joins can read all keys, so the admin port must not get around a login",
 		set:    func(p *parser, v value) error { p.c.AdminCommands = v.text; return nil }},
 	{name: "admin.password_file", kind: text, initial: "", zero: "no password",
-		help:   "A file with the admin port's password, for HTTP basic authentication with any user name. Users other than root and the node's user also need it for the console. SIGHUP reloads it.",
+		help:   "A file with the admin port's password, for HTTP basic authentication with any user name. Users other than root and the node's user also need the password for the console. SIGHUP reloads the file.",
 		reason: "root and the node's user need no password",
 		set:    func(p *parser, v value) error { p.c.AdminPasswordFile = v.text; return nil }},
 }
@@ -365,7 +365,7 @@ func exitError(exit *Exit) error {
 func (p *parser) finishServe() error {
 	s := &p.c.Memcache.Settings
 	for s.SlabChunkMax > p.c.Memcache.ItemSizeMax {
-		s.SlabChunkMax /= 2 // of the classes that stats show
+		s.SlabChunkMax /= 2 // affects the size classes that the stats command shows
 	}
 	redisAlone := slices.ContainsFunc(p.c.Redis.Listeners, func(l RedisListener) bool { return !l.Optional })
 	if p.interfaces == "" && p.unixPath == "" && !redisAlone {

@@ -163,7 +163,7 @@ var suboptions = []option{
 	{long: "ssl_session_cache", state: Effective, set: setSessionCache,
 		help: "   - ssl_session_cache:   let clients resume sessions",
 		note: "let clients resume sessions"},
-	{long: "ssl_kernel_tls", state: Accepted, set: setKernelTLS, note: "the event loops encrypt; kernel TLS is not used"},
+	{long: "ssl_kernel_tls", state: Accepted, set: setKernelTLS, note: "the event loops do the encryption; kernel TLS is not used"},
 	{long: "ssl_min_version", state: Effective, want: "Missing ssl_min_version argument", set: setMinVersion,
 		help: "   - ssl_min_version:     0 = TLS 1.0, 1 = TLS 1.1, 2 = TLS 1.2 (default), 3 = TLS 1.3",
 		note: "0 = TLS 1.0, 1 = TLS 1.1, 2 = TLS 1.2 (default), 3 = TLS 1.3"},

@@ -38,7 +38,7 @@ func setRelaxed(p *parser, _ string) *Exit {
 	return nil
 }
 
-// setAdmin is panda_admin; panda_pprof is its older name.
+// setAdmin returns the setter for the option panda_admin, or for its older name, panda_pprof.
 func setAdmin(name string) setter {
 	return func(p *parser, v string) *Exit {
 		if !loopbackAddress(v) {

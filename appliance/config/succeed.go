@@ -7,12 +7,13 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// AnyItems replaces ItemSettings if a successor may start without the items in memory.
+// AnyItems is passed instead of the result of ItemSettings if a successor may start without the items in memory.
 const AnyItems = "any"
 
 var errItems = errors.New("the items do not fit the settings of the new process; --without-items starts it without them")
 
-// ItemSettings returns the settings that determine the layout of items in memory, for a process that takes them over.
+// ItemSettings returns the settings that determine the layout of items in memory, for a process that takes over the
+// items.
 // Items in a data folder can be read with any settings. Items that exist only on flash cannot be taken over.
 func (c *Config) ItemSettings() string {
 	if c.Persist.On() || c.Flash.On() && c.MemoryFile == "" {

@@ -27,7 +27,7 @@ func setKeyFormat(p *parser, v string) *Exit {
 
 func setWbufSize(p *parser, v string) *Exit {
 	n, ok := safeStrtoul(v)
-	p.c.Memcache.Settings.SSLWbufSize = int(uint32(n << 10)) // kilobytes, in memcached's 32 bits
+	p.c.Memcache.Settings.SSLWbufSize = int(uint32(n << 10)) // kilobytes, converted to bytes in 32-bit arithmetic, as in memcached
 	return parsed("ssl_wbuf_size", ok)
 }
 

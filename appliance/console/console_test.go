@@ -132,8 +132,8 @@ const sampleAt20 = "\x1b[1ma heading with a ?[…\x1b[0m\n" + `a line
 11111111  nämenämen…
 `
 
-// TestScreen checks that pages are appended to a file without control characters, and are redrawn in place on a
-// terminal, where the last page stays visible.
+// TestScreen checks that output to a file has one page after another and no control characters. On a terminal, pages
+// must be redrawn in place, and the last page must stay visible.
 func TestScreen(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "out")
 	f, err := os.Create(path)

@@ -20,7 +20,7 @@ const (
 	columnSpace = 2
 )
 
-// Page is one screen of output. If it is too tall, its tables with Cut set are shortened.
+// Page is one screen of output. If it is too tall, the tables whose Cut field is true are shortened.
 type Page struct{ parts []part }
 
 // part is a line, or a table.
@@ -40,7 +40,7 @@ func (p *Page) Heading(format string, args ...any) {
 	p.parts = append(p.parts, part{line: fmt.Sprintf(format, args...), bold: true})
 }
 
-// Table adds a table, unless it has no rows, with an empty line before it.
+// Table adds an empty line and a table, unless the table has no rows.
 func (p *Page) Table(t *Table) {
 	if len(t.rows) > 0 {
 		p.parts = append(p.parts, part{}, part{table: t})

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// widthOfFiles is the width of output that does not go to a terminal. It is enough that no key is truncated.
+// widthOfFiles is the width of output that does not go to a terminal. It is so wide that no key is truncated.
 const widthOfFiles = 200
 
 // Screen shows pages on a terminal, where each replaces the previous one, or appends them to a file.

@@ -49,8 +49,8 @@ func masked(args []string) []string {
 	return out
 }
 
-// isJoinToken recognizes the token of `panda cluster join` and `replace`. Among their arguments without a colon or a
-// slash, only the token is this long.
+// isJoinToken recognizes the token of `panda cluster join` and `replace`. The token is the only long argument of these
+// commands that has no colon or slash.
 func isJoinToken(before []string, arg string) bool {
 	const tokenLengthMin = 32
 	return slices.Contains(before, "cluster") && len(arg) >= tokenLengthMin && !strings.ContainsAny(arg, ":/")
@@ -60,7 +60,8 @@ func isJoinToken(before []string, arg string) bool {
 var arguments []string
 
 // HideArguments overwrites the passwords in the process's command line, where every user of the host could read them.
-// That changes the strings of os.Args, too. It is called once, at the start of main, and needs Linux's /proc.
+// That changes the strings of os.Args, too. HideArguments is called once, at the start of main, and needs Linux's
+// /proc.
 func HideArguments() error {
 	for _, arg := range os.Args {
 		arguments = append(arguments, strings.Clone(arg))

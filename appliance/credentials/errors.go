@@ -50,7 +50,7 @@ func (e *tokensError) Error() string {
 
 func (e *tokensError) Unwrap() error { return e.cause }
 
-// errnoText returns the C library's message for a system call's error, which begins with a capital.
+// errnoText returns the C library's message for a system call's error. The message begins with a capital letter.
 func errnoText(err error) string {
 	var number syscall.Errno
 	if !errors.As(err, &number) {

@@ -6,8 +6,7 @@ import (
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
-// passwordsMax is the longest user and password together that
-// MEMCACHED_SASL_PWDB can hold (MAX_ENTRY_LEN - 4).
+// passwordsMax is the maximum combined length of a user name and password in MEMCACHED_SASL_PWDB (MAX_ENTRY_LEN - 4).
 const passwordsMax = 252
 
 // parsePasswords parses MEMCACHED_SASL_PWDB, whose lines are user:password, optionally followed by a colon and more

@@ -79,8 +79,8 @@ func (p *place) plain(identity, user, password string, want bool) {
 	}
 }
 
-// TestPasswords compares MEMCACHED_SASL_PWDB with the answers of memcached 1.6.18 on a host named vm. The one
-// difference is that a user without a realm also matches a line without a realm.
+// TestPasswords checks that logins through MEMCACHED_SASL_PWDB give the same results as in memcached 1.6.18 on a host
+// named vm. The one difference is that a user without a realm also matches a line without a realm.
 func TestPasswords(t *testing.T) {
 	p := open(t, "mech_list: plain\n", "bob@vm:secret\nal@vm:pw:extra\ndup@vm:one\ndup@vm:two\nempty@vm:\nat@vm:x\ncr@vm:pw\r\n"+
 		"bare:word\n"+strings.Repeat("l", 300)+":x\nnl@vm:last")
@@ -256,7 +256,7 @@ func TestSettled(t *testing.T) {
 	p.plain("", "bob", "seven", true)
 }
 
-// TestCRAM compares CRAM-MD5 with the answers of memcached 1.6.18.
+// TestCRAM checks that CRAM-MD5 logins give the same results as in memcached 1.6.18.
 func TestCRAM(t *testing.T) {
 	p := open(t, "sasldb_path: DIR/db\n", "pw@vm:word:more\n")
 	p.copy("debian12.sasldb")

@@ -22,7 +22,7 @@ const (
 	mechanismCRAM  = "CRAM-MD5"
 )
 
-// configPlaces is where memcached looks for a configuration without SASL_CONF_PATH.
+// configPlaces is where memcached looks for a configuration if SASL_CONF_PATH is not set.
 var configPlaces = []string{"/etc/sasl", "/etc/sasl2"}
 
 // saslConfig holds the relevant settings of Cyrus SASL's configuration file.
@@ -116,7 +116,7 @@ func parseConfig(text []byte) (saslConfig, error) {
 	return c, nil
 }
 
-// knownMechanisms returns the supported mechanisms of a list, in its order.
+// knownMechanisms returns the supported mechanisms in a list, and preserves their order.
 func knownMechanisms(list string) (known []string) {
 	for _, name := range strings.Fields(list) {
 		switch name = strings.ToUpper(name); name {

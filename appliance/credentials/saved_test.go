@@ -14,7 +14,7 @@ import (
 func savedAs(text string) map[string]string {
 	wide := func(big bool, text string) string {
 		var b strings.Builder
-		for _, c := range []byte(text) { // which is ASCII
+		for _, c := range []byte(text) { // the text is ASCII
 			if big {
 				b.Write([]byte{0, c})
 			} else {
@@ -34,7 +34,7 @@ func savedAs(text string) map[string]string {
 // TestAuthFileEncodings checks that all users can log in, whichever editor saved the file.
 func TestAuthFileEncodings(t *testing.T) {
 	var text strings.Builder
-	for i := range 12 { // memcached has 8
+	for i := range 12 { // memcached reads only 8 users
 		fmt.Fprintf(&text, "user%d:secret%d\n", i, i)
 	}
 	for name, saved := range savedAs(text.String()) {
@@ -112,7 +112,7 @@ func TestGDBM(t *testing.T) {
 			t.Errorf("user %d is missing", i)
 		}
 	}
-	for _, at := range []int{9, 17, 25, 29, 0x1001, 0x2000 + 108} { // places and sizes
+	for _, at := range []int{9, 17, 25, 29, 0x1001, 0x2000 + 108} { // fields that hold offsets and sizes
 		bad := bytes.Clone(text)
 		bad[at] ^= 0x80
 		if a, err := parseDatabase(d, bad); err == nil && len(a.accepted) > 3 {

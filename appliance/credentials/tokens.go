@@ -113,7 +113,7 @@ func readTokens(path string) ([]byte, error) {
 	return textfile.Decode(text)
 }
 
-// FirstToken returns the first user of an authentication file, for a client that logs in with it.
+// FirstToken returns the first user of an authentication file, for a client that logs in as that user.
 func FirstToken(path string) (user, password string, err error) {
 	text, err := readTokens(path)
 	if err != nil {

@@ -204,8 +204,8 @@ func FuzzAuthFile(f *testing.F) {
 	})
 }
 
-// TestCheckWhileReloaded checks that a login uses one list of users throughout, while SIGHUP replaces it with a shorter
-// one.
+// TestCheckWhileReloaded checks that a login uses one list of users throughout, even while SIGHUP replaces the list
+// with a shorter one.
 func TestCheckWhileReloaded(t *testing.T) {
 	few, many := "foo:bar\n", "a:1\nb:2\nc:3\nd:4\ne:5\nf:6\ng:7\nfoo:bar\n"
 	name := write(t, many)

@@ -25,8 +25,8 @@ type explainRequest struct {
 	ID fingerprint.ID `json:"id,string"`
 }
 
-// explain returns the plan of a fingerprint's example. The account needs the privileges for that statement. The server
-// evaluates no part of the statement on this connection (SQLServer.Exclude).
+// explain returns the plan of a fingerprint's sample statement. The account needs the privileges for that statement.
+// The server evaluates no part of the statement on this connection (SQLServer.Exclude).
 func (c *Console) explain(ctx context.Context, client *sqlClient, r explainRequest) (any, error) {
 	schema, example := c.servers.SQL().Statements().Example(r.ID)
 	if example == "" {
@@ -41,7 +41,7 @@ type lockWait struct {
 	Kind    string `json:"kind"` // row, table
 }
 
-// locks returns the wait-for graph, and the process list that describes the connections in it.
+// locks returns the wait-for graph, and the process list that describes the graph's connections.
 func (c *Console) locks(ctx context.Context, client *sqlClient, _ struct{}) (any, error) {
 	waits := []lockWait{}
 	add := func(kind string, edges []disk.LockWait) {

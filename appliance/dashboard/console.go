@@ -24,7 +24,7 @@ const (
 	// HeaderValue is the value of status.SnapshotHeader that a POST needs.
 	HeaderValue = "console"
 
-	requestMax = 1 << 20 // a long statement
+	requestMax = 1 << 20 // enough for a long statement
 	replyMax   = 8 << 20 // a browser cannot usefully display more
 
 	policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
@@ -115,7 +115,7 @@ func (c *Console) Start() {
 	})
 }
 
-// Close ends the history and all sessions. It may be called more than once.
+// Close stops recording the history, and ends all sessions. It may be called more than once.
 func (c *Console) Close() {
 	c.stopOnce.Do(func() { close(c.stop) })
 	c.running.Wait()

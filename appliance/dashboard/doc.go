@@ -1,6 +1,6 @@
 // Package dashboard is the web console: its pages, an hour of history, and the API behind them.
 //
-// appliance/admin mounts a Console on the admin port, behind its checks of Host and origin.
+// appliance/admin mounts a Console on the admin port, behind that port's checks of Host and origin.
 //
 //	GET  /, /console/FILE            the files in assets, which need no build step
 //	GET  /console/api/overview       the last status.Report, the history and the events; no login
@@ -8,7 +8,7 @@
 //	POST /console/api/redis, sql     commands and statements of a session
 //	POST /console/api/statements     the statistics of SQL fingerprints; can also reset them
 //	POST /console/api/explain        the plan of a fingerprint's statement
-//	POST /console/api/locks          which sessions block which
+//	POST /console/api/locks          which sessions are blocked, and by whom
 //
 // The console has no access of its own to keys or tables. A session is a client connection to the
 // node's own TCP listener, so the server applies that account's privileges as it does for any client.
@@ -18,9 +18,9 @@
 //
 //  1. Without a session, the API reveals no more than /status.
 //  2. A session's token travels in a header, never in a cookie, so no other page can use it.
-//  3. Fingerprints and lock waits need the PROCESS privilege, which is checked for each request. Once the node has
-//     logins, fingerprints, lock waits and the names of hot keys are shown only after a login, or to the operator
-//     (gate.go).
+//  3. Fingerprints and lock waits need the PROCESS privilege, which is checked for each request. If the node requires
+//     logins, the console shows fingerprints, lock waits and the names of hot keys only after a login, or to the
+//     operator (gate.go).
 //  4. The pages build their content from text nodes. The content security policy forbids inline
 //     code, other origins, and the assignment of markup.
 //

@@ -47,8 +47,8 @@ func (c *redisClient) isAdministrator() bool {
 	return err == nil && !c.isOrdinary
 }
 
-// handleActivity adds a path that shows other users' statements. Like the full process list, InnoDB's tables in
-// information_schema need the PROCESS privilege.
+// handleActivity adds a path that shows other users' statements. Like the full process list, the path needs the PROCESS
+// privilege. The handler checks this by querying an InnoDB table in information_schema.
 func handleActivity[Request any](c *Console, name string, run func(context.Context, *sqlClient, Request) (any, error)) {
 	handle(c, name, func(r *http.Request, client *sqlClient, request Request) (any, error) {
 		if _, err := client.pages.query(r.Context(), "", "SELECT 1 FROM information_schema.INNODB_TRX LIMIT 0"); err != nil {

@@ -20,7 +20,7 @@ const (
 	commandsMax  = 2000 // commands per request: three for each key on a page of SCAN results
 )
 
-// modalCommands change the state of the connection, which the key browser shares with the command line.
+// modalCommands change the state of the connection. The key browser and the command line share that connection.
 var modalCommands = []string{"auth", "hello", "reset", "quit", "select", "multi", "monitor", "subscribe", "psubscribe", "ssubscribe",
 	"unsubscribe", "punsubscribe", "sunsubscribe", "sync", "psync", "replconf", "client reply"}
 

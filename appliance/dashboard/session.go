@@ -16,7 +16,7 @@ const (
 	loginTimeout  = 10 * time.Second
 )
 
-// credentials name an account of one protocol.
+// A credentials value names an account of one protocol.
 type credentials struct {
 	Protocol string `json:"protocol"` // redis, mysql
 	User     string `json:"user"`

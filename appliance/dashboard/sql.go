@@ -96,7 +96,8 @@ func command(conn *mysql.Conn, code byte, argument string) error {
 	return err
 }
 
-// run runs statements in a database, or in the current one. They are killed when ctx ends.
+// run runs statements in the given database, or in the current one if none is given. The statements are killed when ctx
+// ends.
 func (l *sqlLink) run(ctx context.Context, schema, statements string) (out sqlOutput, err error) {
 	l.busy.Lock()
 	defer l.busy.Unlock()

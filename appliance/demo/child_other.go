@@ -4,5 +4,5 @@ package demo
 
 import "syscall"
 
-// childAttributes leave a node in the demo's process group, so that it ends with the terminal.
+// childAttributes returns nil, so a node stays in the demo's process group and exits when the terminal closes.
 func childAttributes() *syscall.SysProcAttr { return nil }

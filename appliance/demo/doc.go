@@ -1,7 +1,7 @@
 // Package demo runs `panda demo`: temporary nodes with the data and the load of a small web shop.
 //
 // Each node is a child process that runs `panda serve`, so that a user can kill one and watch the
-// cluster fail over. The demo reaches them only as a client would.
+// cluster fail over. The demo reaches the nodes only as a client would.
 //
 // # Invariants
 //

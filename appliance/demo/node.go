@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	startTimeout  = 2 * time.Minute // MySQL's new data directory takes seconds on a slow disk
+	startTimeout  = 2 * time.Minute // creating MySQL's data directory takes seconds on a slow disk
 	protocolCount = 3
 	pollEvery     = 50 * time.Millisecond
 
@@ -64,7 +64,7 @@ type node struct {
 	ended       chan struct{}
 	admin       string
 	peerAddress string            // its cluster.listen
-	addresses   map[string]string // by protocol, once it serves
+	addresses   map[string]string // by protocol; set once the node is serving
 }
 
 // startNode starts the node with index i. It is killed when ctx ends, since its data is temporary.

@@ -16,7 +16,7 @@
 //
 // # Invariants
 //
-//  1. The output passes `promtool check metrics`. If an exporter's name and type together would fail that check, the
-//     series is untyped. The few series whose name alone would fail are omitted.
+//  1. The output passes `promtool check metrics`. A series is untyped if the name and type that the original exporter
+//     gives it would together fail that check. The few series whose name alone would fail are omitted.
 //  2. No series contains a key, a statement or an error text.
 package exporter

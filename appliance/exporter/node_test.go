@@ -90,14 +90,14 @@ func TestPromtoolAcceptsMetricsAndRules(t *testing.T) {
 	run(demotest.Start(t, "--nodes", "2").Get(t, "/metrics"), "check", "metrics")
 }
 
-// The exporters' series that panda does not have: those about the exporter itself, those that promtool rejects, and
+// Panda omits these series of the exporters: those about the exporter itself, those that promtool rejects, and
 // constant ones for Redis features that panda lacks.
 var omitted = regexp.MustCompile(`^(mysqld?|redis|memcached)_exporter_|^redis_(target_scrape|last_key_groups)|_duration_sec$|expire_logs_days|skip_counter|` +
 	`^redis_(active_defrag|defrag_|allocator_(frag|rss)|client_recent|cluster_connections|config_io_threads|io_thread|cpu_\w+_main_thread|dump_payload|` +
 	`expired_(stale|time)|latest_fork|lazyfree|mem_clients|mem_not_counted|migrate_|module_|repl_backlog|second_repl|slave_expires|total_(reads|writes)|unexpected_error|` +
 	`\w+_cow_size)`)
 
-// Series whose value may fluctuate between two scrapes. Only their presence is checked.
+// The values of these series may fluctuate between two scrapes. Only their presence is checked.
 var fluctuating = regexp.MustCompile(`^redis_(allocator_|mem_fragmentation|memory_used_|db_|latency_percentiles_usec\{|connected_clients|start_time|last_slow)|` +
 	`^mysql_global_status_(threads_(connected|running)|buffer_pool_dirty|innodb_row_lock_(current|time_avg))|` +
 	`^memcached_(current_|slab_(current_items|chunks_|mem_requested|(hot|warm|cold)_|items_age))`)

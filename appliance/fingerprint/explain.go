@@ -6,7 +6,8 @@ import "strings"
 const exampleMax = 4 << 10
 
 // explainable returns a SELECT that finds rows in the same way as the statement, or "". MySQL 5.5 explains only SELECT,
-// so an UPDATE or DELETE is rewritten. As with any example, other literals may get a different plan.
+// so an UPDATE or DELETE is rewritten. The result is only a sample: the same statement with other literals may get a
+// different plan.
 func (s *Statement) explainable() string {
 	if len(s.Text) > exampleMax {
 		return ""

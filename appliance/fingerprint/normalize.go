@@ -107,7 +107,7 @@ func (s *Statement) token(i int) (kind, int) {
 		return literal, numberEnd(text, i+1)
 	case c == '#', c == '-' && next == '-' && (i+2 == len(text) || classes[text[i+2]] == space):
 		return blank, after(text, i, "\n")
-	case c == '/' && next == '*' && i+2 < len(text) && text[i+2] == '!': // its content is part of the statement
+	case c == '/' && next == '*' && i+2 < len(text) && text[i+2] == '!': // the content of a /*! comment is part of the statement
 		for i += 3; i < len(text) && classes[text[i]] == digit; {
 			i++
 		}

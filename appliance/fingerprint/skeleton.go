@@ -11,7 +11,7 @@ var beginsSpecial = func() (special [256]bool) {
 }()
 
 // skeleton hashes the text between a statement's literals and comments. Statements with the same skeleton have the same
-// fingerprint. It is three times as fast as ID.
+// fingerprint. Computing the skeleton is three times as fast as computing the ID.
 func (s *Statement) skeleton() uint64 {
 	const prime = 0x9e3779b97f4a7c15
 	text, from := s.Text, 0

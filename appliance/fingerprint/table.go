@@ -225,7 +225,7 @@ func (t *Table) Entries() (entries []Entry, since time.Time) {
 	}
 	entries = make([]Entry, 0, len(sums))
 	for id, sum := range sums {
-		if d, ok := t.known[id]; ok { // missing if it raced with Reset
+		if d, ok := t.known[id]; ok { // the description is missing if recording raced with Reset
 			entries = append(entries, Entry{id, d.schema, d.text, d.example != "", sum})
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/slab/slots"
 )
 
-// QueryName is the name under which a node answers with Keyspace.Answer.
+// QueryName is the name of the cluster query that Keyspace.Answer handles.
 const QueryName = "keytables"
 
 // A page ends after the batch that exceeds pageBytes, or after pageBatches batches, so that a node answers within

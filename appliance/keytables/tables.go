@@ -31,7 +31,7 @@ type Keyspace struct {
 	MayRead func(onlyItems bool) error // called before each scan; nil: SQL's privileges alone decide
 }
 
-// Tables returns the database of tables.
+// Tables returns the virtual database that contains the key tables.
 func (k *Keyspace) Tables() (*virtual.Schema, error) {
 	tables := []virtual.Table{{Definition: items, Read: func(key []byte, wanted func(int) bool) virtual.Reader {
 		return k.newReader(request{Items: true, Single: key != nil, Key: key, Values: wanted(1)})

@@ -19,7 +19,7 @@
 // # Concurrency
 //
 // One goroutine reads from the source into spool files, because Redis drops a replica that falls
-// behind. A second acknowledges the received offset to the source. Run's own goroutine applies the
+// behind. A second goroutine acknowledges the received offset to the source. Run's own goroutine applies the
 // data, and a fourth reads the target's replies. All of them end when Run returns.
 //
 // # Invariants

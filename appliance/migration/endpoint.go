@@ -85,7 +85,7 @@ func (p *pinged) Read(b []byte) (int, error) {
 type link struct {
 	net.Conn
 	in       *bufio.Reader
-	unparsed []byte // of value
+	unparsed []byte // input that the method `value` has not parsed yet
 }
 
 // errRefused means that the server has replied with an error.

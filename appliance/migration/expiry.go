@@ -20,8 +20,8 @@ const (
 	noKeyLimit  = math.MaxInt
 )
 
-// The scripts' arguments are the range of postponed times and the word 'restore'. Without that word, the scripts only
-// check. They return whether they found a postponed time, and a cursor. A script is needed because clients may be
+// The scripts' arguments are the range of postponed times and the word 'restore'. Without that word, the scripts change
+// nothing. They return whether they found a postponed time, and a cursor. A script is needed because clients may be
 // changing the key.
 // fieldsScript also visits some of a hash's fields, starting at the cursor in its last argument.
 var (
@@ -200,7 +200,7 @@ func (m *migration) prune() error {
 }
 
 // RestoreExpiry restores the expiry times that a killed import has left postponed in c.Target, and returns the number
-// of those keys. It changes nothing while another import is connected.
+// of keys that had such times. It changes nothing while another import is connected.
 func RestoreExpiry(ctx context.Context, c Config) (keys int, err error) {
 	c.nameConnections(nil)
 	m := newMigration(&c, &Progress{})
@@ -235,7 +235,7 @@ func (m *migration) findAbandoned(ctx context.Context, keysMax int) error {
 	return nil
 }
 
-// scanKeys calls visit with the names of a server's keys, about keysMax of each database.
+// scanKeys calls visit with the names of a server's keys, up to about keysMax keys per database.
 func scanKeys(ctx context.Context, server Endpoint, keysMax int, visit func(db int, names []resp.Value) error) error {
 	l, err := server.dial()
 	if err != nil {

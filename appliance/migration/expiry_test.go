@@ -17,8 +17,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// A scriptedImport follows a master with an empty dump, whose commands the test writes. An expiry time in the past
-// imitates an import that has fallen behind.
+// A scriptedImport follows a mock master that sends an empty dump. The test writes the master's commands. An expiry
+// time in the past imitates an import that has fallen behind.
 type scriptedImport struct {
 	t        *testing.T
 	config   Config

@@ -33,7 +33,7 @@ func (f *Follower) Follow(host string, port int) {
 	ctx, stop := context.WithCancel(context.Background())
 	before, ended := f.ended, make(chan struct{})
 	f.stop, f.ended = stop, ended
-	go func() { // ends with stop
+	go func() { // ends when `stop` is called
 		defer close(ended)
 		if before != nil {
 			<-before
@@ -68,7 +68,7 @@ func (f *Follower) Status() replication.FollowerStatus {
 // write a dump.
 const refusedRetryEvery = 30 * time.Second
 
-// run replicates until ctx ends. If the master no longer has the missed changes, it starts a full sync.
+// run replicates until ctx ends. If the master no longer has the missed changes, the follower starts a full sync.
 func (f *Follower) run(ctx context.Context, source func() Endpoint) {
 	said := ""
 	for ctx.Err() == nil {

@@ -32,8 +32,8 @@ func (m *migration) listOldKeys(ctx context.Context) error {
 	return nil
 }
 
-// deleteOldKeys deletes the old keys that a command of the source writes. It fails if the command reads an old key,
-// because the command would then have a different result than on the source.
+// deleteOldKeys deletes the old keys that would be written by a command from the source. It fails if the command reads
+// an old key, because the command would then have a different result than on the source.
 func (m *migration) deleteOldKeys(name string, args [][]byte) error {
 	if len(m.oldKeys) == 0 {
 		return nil

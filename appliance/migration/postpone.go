@@ -13,7 +13,7 @@ import (
 
 // A replica never expires a key or a hash field: it waits for its master's DEL, because a command that extends the
 // expiry time may still be on its way. The target of an import is a master, and does expire keys and fields. So a
-// running import postpones the expiry times in the dump and in the commands by a constant. expiry.go restores the
+// running import adds a constant to the expiry times in the dump and in the commands. expiry.go restores the
 // original times at the end.
 
 const (
@@ -23,7 +23,7 @@ const (
 	postponementMS = 6_500_000_000_000
 	// Expiry times more than horizonMS in the future, or more than a year in the past, are not postponed.
 	horizonMS = 5 * yearMS
-	// pruneMin is the minimum number of recorded keys at which the import prunes the keys that no longer exist.
+	// pruneMin is the number of keys that the import must have recorded before it prunes those that no longer exist.
 	pruneMin = 100_000
 )
 

@@ -48,7 +48,7 @@ type Progress struct {
 	First        atomic.Pointer[string] // the target's first error
 	Evicted      atomic.Int64           // keys that the target has evicted meanwhile; set at the end
 	Missing      atomic.Int64           // keys that the target lacks, if evictions cannot be counted; set at the end
-	LeftOut      atomic.Int64           // keys with values of modules
+	LeftOut      atomic.Int64           // keys that were skipped because their values have a module's type
 }
 
 // keyCount returns "1 key" or "n keys".
@@ -59,7 +59,7 @@ func keyCount(n int64) string {
 	return fmt.Sprint(n, " keys")
 }
 
-// Run copies the source's data and replicates its changes until ctx ends, which is not an error.
+// Run copies the source's data and replicates its changes until ctx ends. The end of ctx is not an error.
 func Run(ctx context.Context, c Config, p *Progress) error {
 	if c.File != "" {
 		return runFile(ctx, c, p)
@@ -94,7 +94,7 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	p.Syncing.Store(true)
 	receiving, stop := context.WithCancel(context.Background())
 	ended := make(chan struct{})
-	go func() { // ends with stop
+	go func() { // ends when `stop` is called
 		defer close(ended)
 		s.run(receiving, l, c.Note)
 	}()
@@ -108,7 +108,7 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	return m.endImport(err)
 }
 
-// finishTarget waits for the target's replies, and adds its error to err.
+// finishTarget waits for the target's replies, and adds any error from the target to err.
 func (m *migration) finishTarget(err error) error {
 	if err == nil {
 		err = m.ping()
@@ -174,7 +174,7 @@ func (m *migration) run(ctx context.Context, stop func()) error {
 	done := make(chan struct{})
 	defer close(done)
 	missed := make(chan error, 1)
-	go func() { // ends with done
+	go func() { // ends no later than when `done` is closed
 		select {
 		case <-done:
 		case err := <-m.wanted(ctx):

@@ -140,8 +140,8 @@ func TestKeysThatAreRenewed(t *testing.T) {
 	}
 }
 
-// importWithRenewals changes expiry times during a dump that outlasts the key "renewed". It returns nil if the machine was
-// so slow that the key had expired or the dump had finished before the changes.
+// importWithRenewals changes expiry times during a dump that takes longer than the original TTL of the key "renewed".
+// It returns nil if the machine was so slow that the key had expired or the dump had finished before the changes.
 func importWithRenewals(t *testing.T, slowness int) *rig {
 	r := newRig(t, "--rdb-key-save-delay", fmt.Sprint(5000*slowness))
 	for i := range 250 {

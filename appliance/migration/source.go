@@ -194,7 +194,7 @@ func (s *source) receive(ctx context.Context, l *link) error {
 	defer s.linked.Store(false)
 	ctx, stop := context.WithCancel(ctx)
 	acknowledged := make(chan struct{})
-	go func() { // ends with stop
+	go func() { // ends when `stop` is signaled
 		defer close(acknowledged)
 		ticks := time.NewTicker(ackEvery)
 		defer ticks.Stop()
@@ -228,8 +228,8 @@ func (s *source) acknowledgeSoon() {
 	}
 }
 
-// syncSoon syncs the target's log in the background and then notifies the source, for its WAITAOF. The target must have
-// applied all commands received so far.
+// syncSoon syncs the target's log in the background and then notifies the source, where clients may be blocked in
+// WAITAOF. The target must have applied all commands received so far.
 func (s *source) syncSoon() {
 	x := &s.syncs
 	x.Lock()

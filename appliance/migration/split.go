@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// A splitter adapts the source's commands to a target with several owners, which refuses a request or transaction whose
-// keys are in different slots.
+// A splitter adapts the source's commands to a target with several owners. Such a target refuses a request or
+// transaction whose keys are in different slots.
 type splitter struct {
 	splits    bool       // the target has several owners
 	isHolding bool       // between the source's MULTI and EXEC
@@ -32,7 +32,7 @@ func (m *migration) applySplit(args [][]byte) error {
 		}
 	case m.isHolding:
 		m.held = append(m.held, resp.CloneArgs(args))
-	case name == "MSET" || name == "MSETNX": // the source passes on only an MSETNX that succeeded
+	case name == "MSET" || name == "MSETNX": // the source replicates an MSETNX only if it succeeded
 		for i := 1; i+1 < len(args); i += 2 {
 			if err := m.apply([][]byte{[]byte("SET"), args[i], args[i+1]}); err != nil {
 				return err

@@ -58,7 +58,7 @@ func (s *spool) end(cause error) {
 	s.changed.Broadcast()
 }
 
-// whole waits for the end of the input, and returns an error if it is incomplete.
+// whole waits for the end of the input, and returns an error if the input is incomplete.
 func (s *spool) whole() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

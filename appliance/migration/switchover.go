@@ -19,13 +19,13 @@ import (
 type switchover struct {
 	pingOffset atomic.Int64 // the offset at which the last PING ends
 	askedAt    time.Time
-	lastInfo   infoFields // the source's INFO at that moment; nil if it did not answer
+	lastInfo   infoFields // the source's INFO at that moment; nil if the source did not answer
 	// Without INFO, only the source's commands show that its clients still write.
 	isWatching, hasLateWrite atomic.Bool
 }
 
-// noteCommand records a write that arrives when the source should be idle. A deletion may only be the source expiring a
-// key.
+// noteCommand records a write that arrives when the source should be idle. Deletions do not count, because they may
+// just mean that a key has expired on the source.
 func (s *switchover) noteCommand(name string) {
 	switch name {
 	case "SELECT", "MULTI", "EXEC", "PUBLISH", "SPUBLISH", "DEL", "UNLINK", "HDEL":
@@ -85,7 +85,7 @@ func (m *migration) openAsOnlyImport(source infoFields) (err error) {
 // isSingleCopy reports whether the source stays in use after the import, so that its dump is enough.
 func (m *migration) isSingleCopy() bool { return m.config.Once && m.config.Pause == 0 }
 
-// wanted returns a channel that receives when replication can stop. An error means that changes may be missing.
+// wanted returns a channel that receives a value when replication can stop. An error means that changes may be missing.
 func (m *migration) wanted(ctx context.Context) <-chan error {
 	c, wanted := m.config, make(chan error, 1)
 	go func() { // ends when the target has caught up, or with the process

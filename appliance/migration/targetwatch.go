@@ -24,7 +24,7 @@ type targetWatch struct {
 func watchTarget(t sink) *targetWatch {
 	w := &targetWatch{servers: t.servers(), keys: -1, checkedAt: time.Now()}
 	for _, server := range w.servers {
-		info, _ := server.info() // the keys are counted instead
+		info, _ := server.info() // if INFO fails, the keys are counted instead
 		w.before = append(w.before, info)
 	}
 	if len(w.servers) == 1 && w.before[0].isPanda() {
@@ -90,7 +90,7 @@ func (w *targetWatch) checkSometimes() error {
 		if w.before[i] == nil {
 			continue
 		}
-		if info, err := server.info(); err == nil { // else finish asks again
+		if info, err := server.info(); err == nil { // after an error, the method `finish` asks again
 			if err := w.compare(i, info); err != nil {
 				return err
 			}

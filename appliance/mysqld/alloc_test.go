@@ -51,8 +51,8 @@ func TestPointSelectAllocatesNothing(t *testing.T) {
 	}
 	const executeWith7 = "\x17\x01\x00\x00\x00\x00\x01\x00\x00\x00\x00\x01\x03\x00\x07\x00\x00\x00"
 	for name, command := range map[string]string{"as text": "\x03SELECT c FROM t WHERE id = 7", "prepared": executeWith7} {
-		// If the client pauses, the connection goes back to the poller, which allocates. So one run without allocations
-		// is enough.
+		// If the client pauses, the connection goes back to the poller, and that step allocates. The test therefore passes if
+		// any one run has no allocations.
 		ask, least := asker(command, "seven"), 1.0
 		for attempt := 0; attempt < 500 && least > 0; attempt++ {
 			least = testing.AllocsPerRun(1, func() {

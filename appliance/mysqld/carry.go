@@ -123,7 +123,7 @@ func (s *Service) UpgradeLosses(carried bool) (losses []string) {
 	return losses
 }
 
-// HoldSlave is slave.Slave.Hold for whichever server has the slave. s may be nil.
+// HoldSlave calls slave.Slave.Hold on whichever server runs the slave threads. s may be nil.
 func (s *Service) HoldSlave(patience time.Duration) (release func()) {
 	release = func() {}
 	if s != nil {
@@ -162,8 +162,8 @@ func (c *Config) OptionFiles() (files []string) {
 	return files
 }
 
-// TableState returns a function that adds the in-memory table state of the node's own server to c, and the variables
-// of its init file. Call the function after the server is closed. s may be nil.
+// TableState returns a function that adds two things to c: the in-memory table state of the node's own server, and the
+// variables that its init file has set. Call the function after the server is closed. s may be nil.
 func (s *Service) TableState() func(c *config.Carried) {
 	if s != nil {
 		s.mu.RLock()

@@ -16,9 +16,9 @@ import (
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
-// checkInnoDBPaths refuses options that put InnoDB's files where the server would not find them, because it would
-// create new, empty files in the data directory. If an option file names InnoDB's folder but no data directory, as
-// XAMPP's does, that folder becomes the data directory.
+// checkInnoDBPaths refuses options that put InnoDB's files where the server would not find them. The server would
+// otherwise create new, empty files in the data directory. If an option file names InnoDB's folder but no data
+// directory, as XAMPP's does, that folder becomes the data directory.
 func (c *Config) checkInnoDBPaths() error {
 	home, homeGiven := c.text("innodb_data_home_dir")
 	if c.DataDir == "" && filepath.IsAbs(home) {

@@ -30,7 +30,7 @@ func (s *Service) OpenAccounts() (names []string, all bool) {
 	return names, s.config.OpenToAll
 }
 
-// NeedsRootGuard reports whether only the node's settings may be protecting a root account.
+// NeedsRootGuard reports whether a root account may have no protection other than the node's settings.
 func (s *Service) NeedsRootGuard() bool {
 	e := s.accounts.Load()
 	return s.config.root.user() != "" && (e == nil || slices.ContainsFunc(e.Unprotected(), isRoot))
@@ -54,7 +54,7 @@ func (s *Service) chooseAccounts() {
 	}
 }
 
-// Refusal converts the node's reason for a refusal, which may be nil, to an error for MySQL's clients.
+// Refusal converts the node's reason for a refusal to an error for MySQL's clients. The reason may be nil.
 func Refusal(reason error) error {
 	if reason == nil {
 		return nil

@@ -14,7 +14,7 @@ import (
 // A dry run ends at these limits, so that it adds little to the time and the memory of a long crash recovery.
 const dryRunReadBytes, dryRunWriteBytes = 128 << 20, 32 << 20
 
-// DryRun returns the error with which the server would refuse its files. It changes no file. It runs InnoDB's
+// DryRun returns the error that the server would report when it opens its files. It changes no file. It runs InnoDB's
 // crash recovery, loads the system tables, and recovers the binary log. It returns nil if it cannot tell.
 func (c *Config) DryRun() error {
 	overlays := map[string]*overlay.FS{}
@@ -30,7 +30,7 @@ func (c *Config) DryRun() error {
 	}
 	folder, err := folders(".")
 	if err != nil || c.DataDir == "" {
-		return nil // the start creates the directory, or reports the error
+		return nil // a real start creates the directory, or reports the error
 	}
 	err = datadir.DryRun(folder, c.DataDir, c.directoryOptions(), func(dir *datadir.Dir) error {
 		if err := c.checkAccounts(dir); err != nil {

@@ -33,7 +33,7 @@ func hasCode(err error, code errno.Code) bool {
 // locateSyntaxError converts the parser's error for the statement that follows the text `before`.
 func locateSyntaxError(err error, before []byte) error {
 	message := err.Error()
-	line, _ := strconv.Atoi(message[strings.LastIndexByte(message, ' ')+1:]) // it ends with the line within the statement
+	line, _ := strconv.Atoi(message[strings.LastIndexByte(message, ' ')+1:]) // the message ends with the line number within the statement
 	return fmt.Errorf("%w at line %d", errSyntax, bytes.Count(before, []byte("\n"))+max(line, 1))
 }
 
@@ -97,7 +97,8 @@ func (c *Config) checkInitSyntax(whole []byte) (err error) {
 }
 
 // runInitFile runs the statements of --init-file up to the first error. In an upgrade, that error does not stop the
-// server, because the previous process can no longer serve. The variables that the file set there then keep their values.
+// server, because the previous process can no longer serve. In that case, variables keep the values that the file gave
+// them in the previous process.
 func (m *Server) runInitFile(c *Config) error {
 	if c.InitFile == "" {
 		return nil

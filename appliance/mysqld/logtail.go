@@ -35,8 +35,7 @@ type LogCursor struct {
 	// Mark is the result of MarkOfLog at the position Marked, or empty.
 	Marked Position `json:"marked"`
 	Mark   string   `json:"mark"`
-	// Inexact means that the log, before position Next, has a note from the server that an exact restore is not
-	// possible.
+	// Inexact means that an exact restore is not possible, according to a note that the server logged before position Next.
 	Inexact bool `json:"inexact,omitempty"`
 }
 
@@ -51,7 +50,7 @@ type LogTail struct {
 }
 
 // TailLog returns a LogTail for the node's own server, or for its replica of a shard. `settings` is the digest of the
-// settings in the backup that the log continues.
+// settings in the base backup.
 func (s *Service) TailLog(shard int, settings string) (*LogTail, error) {
 	m := s.server(shard)
 	switch {

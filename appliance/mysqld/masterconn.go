@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	// masterLoginLimit is the timeout for connecting and logging in. slave_net_timeout alone would allow an hour.
+	// masterLoginLimit is the timeout for connecting and logging in. Without it, slave_net_timeout would allow an hour.
 	masterLoginLimit = 30 * time.Second
 	latin1           = 8
 )

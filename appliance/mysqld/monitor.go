@@ -232,7 +232,7 @@ func (s *session) isCounted() bool {
 	return s.engine.statements != nil && !s.excluded
 }
 
-// statement returns a text as the session would read it now.
+// statement returns a statement's text together with the session state that is needed to interpret it.
 func (s *session) statement(text []byte) fingerprint.Statement {
 	return fingerprint.Statement{Schema: s.Schema(), Text: text, PlainBackslash: s.Flags()&results.StatusNoBackslashEscapes != 0}
 }

@@ -48,7 +48,7 @@ type Config struct {
 	InitFileFailed func(error)       // set in an upgrade, where an error of InitFile does not stop the server
 	InitVariables  map[string]string // the variables that InitFile has set in the previous process
 
-	// Inherited returns the listener for an address if the process was started with one. It may be nil.
+	// Inherited returns the listener for an address if the process was started with one. The field may be nil.
 	Inherited func(network, address string) (*os.File, bool)
 
 	given          map[string]optionfile.Option // the last occurrence of each option, by its full name
@@ -190,7 +190,7 @@ func find(name string) (string, error) {
 	return "", fmt.Errorf("ambiguous option '--%s' (%s, %s)", name, meant[0], meant[1])
 }
 
-// apply sets an option that has its full name, and reports it if it is not supported.
+// apply sets an option whose full name is already resolved, and reports an unsupported option.
 func (c *Config) apply(o optionfile.Option) error {
 	c.given[o.Name] = o
 	if strings.HasPrefix(o.Name, "ssl_") { // it implies --ssl, also after --skip-ssl

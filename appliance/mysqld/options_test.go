@@ -45,7 +45,7 @@ func TestDebianOptions(t *testing.T) {
 		t.Fatal(exit)
 	}
 	if c.DataDir != "/var/lib/mysql" || c.Port != 3307 || c.User != "mysql" || c.Socket != "/var/run/mysqld/mysqld.sock" ||
-		strings.Join(c.Hosts, " ") != "127.0.0.1" || c.directoryOptions().PoolBytes != 64<<20 || len(c.Warnings) != 1 { // of nosuch
+		strings.Join(c.Hosts, " ") != "127.0.0.1" || c.directoryOptions().PoolBytes != 64<<20 || len(c.Warnings) != 1 { // the warning is about the option nosuch
 		t.Fatalf("%+v", c)
 	}
 	if c, exit := Read([]string{"--defaults-file=" + file, "--print-defaults", "--nosuch"}); exit != nil || !slices.Contains(c.Defaults, "--datadir=/var/lib/mysql") ||
@@ -109,7 +109,7 @@ func TestOpenAccessWarnings(t *testing.T) {
 	}
 }
 
-// TestLog checks that the next line starts a new log file after logrotate has moved the old one away.
+// TestLog checks that writing a line creates a new log file after logrotate has moved the old one away.
 func TestLog(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "error.log")
 	l, err := OpenLog(name, "")

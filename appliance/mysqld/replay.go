@@ -46,7 +46,7 @@ func MarkOfLog(path string, offset uint64) (string, error) {
 		return "", err
 	}
 	defer file.Close()
-	flags := int64(len(binlog.Magic) + binlog.FlagsOffset) // they change when the file is closed
+	flags := int64(len(binlog.Magic) + binlog.FlagsOffset) // the flags change when the file is closed
 	from := max(int64(offset)-tailBytes, flags+2)
 	sum := sha256.New()
 	for _, part := range [][2]int64{{0, flags}, {from, int64(offset) - from}} {

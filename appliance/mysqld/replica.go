@@ -14,7 +14,7 @@ import (
 // homeShard has the accounts, the slave threads and the tables of other protocols.
 const homeShard = 0
 
-// ClusterOptions are the options of a Service on which a cluster depends.
+// ClusterOptions are the Service options that a cluster depends on.
 type ClusterOptions struct {
 	DataDir    string
 	Directory  datadir.Options // of each replica
@@ -104,7 +104,7 @@ func (s *Service) AssembleReplica(shard int, dir *datadir.Dir, logDir string) (e
 	}, nil
 }
 
-// describeNode sets the variables of a replica that describe the node's listeners and files.
+// describeNode sets a replica's variables that describe the node's listeners and files.
 func (s *Service) describeNode(m *Server, c *Config) error {
 	v := m.engine.Variables()
 	err := v.Configure("datadir", strings.TrimSuffix(c.DataDir, "/")+"/")

@@ -22,7 +22,8 @@ type rootGuard struct {
 	onOpenLogin func(from mysql.Socket) // may be nil
 }
 
-// Secure adds a certificate and a socket for root, if the node's settings require them and my.cnf has none.
+// Secure adds a TLS certificate, and a Unix socket for root's logins, if the node's settings require them and my.cnf
+// has none.
 func (c *Config) Secure(s *config.Secure) error {
 	if cert, _ := c.text("ssl_cert"); s.MySQLTLS && cert == "" {
 		if s.Certificate.ChainCert == "" {

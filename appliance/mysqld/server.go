@@ -215,7 +215,7 @@ func (m *Server) limitOpenFiles() {
 	m.dir.LimitOpenFiles(int(innodbFiles), int(tables))
 }
 
-// Close ends connections, the engine, and the use of the directory. A nil Server may be closed.
+// Close closes the connections, the engine and the data directory. A nil Server may be closed.
 func (m *Server) Close() (err error) {
 	if m == nil {
 		return nil

@@ -20,7 +20,7 @@ import (
 )
 
 // A Service is MySQL within `panda serve`. It serves either the node's own data directory or a cluster's tables, and
-// keeps its listening sockets when it changes between them. A nil Service may be drained and closed.
+// keeps its listening sockets when it switches from one to the other. A nil Service may be drained and closed.
 type Service struct {
 	config *Config
 	others *virtual.Schema // the tables of other protocols
@@ -51,7 +51,7 @@ type Proxy interface {
 
 // common is the state that the servers of one process share.
 type common struct {
-	statements *fingerprint.Table // nil: they are not counted
+	statements *fingerprint.Table // nil: statements are not counted
 	exclusions exclusions
 	resolver   *resolver
 	hostErrors *hostErrors

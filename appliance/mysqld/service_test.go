@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 )
 
-// Some changes follow each other immediately, before the listeners of the first change have been polled.
+// The Service sometimes switches twice in a row, before the listeners from the first switch have been polled.
 func TestServiceKeepsItsSocketsWhenItChanges(t *testing.T) {
 	dir := t.TempDir()
 	c, err := ReadBeside(&config.MySQL{DataDir: dir, Addresses: []string{"127.0.0.1:0"}, ReadAddresses: []string{"127.0.0.1:0"}, Socket: filepath.Join(dir, "s")})

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// eachServer calls f with the node's own server, or with its replicas in the order of their shards.
+// eachServer calls f with the node's own server, or with each of the node's replicas in shard order.
 func (s *Service) eachServer(f func(shard int, m *Server)) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -84,7 +84,7 @@ func (s *Service) GlobalVariables() (all Fields) {
 // Statements returns the statistics of the statements that this node has executed. Config.Monitored must be set.
 func (s *Service) Statements() *fingerprint.Table { return s.common.statements }
 
-// Exclude is Server.Exclude.
+// Exclude is like Server.Exclude.
 func (s *Service) Exclude(connection uint64) (done func()) {
 	if proxy := s.currentProxy(); proxy != nil {
 		proxy.Exclude(connection)
@@ -113,7 +113,7 @@ func (s *Service) server(shard int) (found *Server) {
 	return found
 }
 
-// Snapshot is Server.Snapshot of the node's own directory, or of its replica of a shard.
+// Snapshot calls Server.Snapshot for the node's own directory, or for the node's replica of a shard.
 func (s *Service) Snapshot(ctx context.Context, shard int, whileLocked func(), waiting func() error) (*Snapshot, error) {
 	m := s.server(shard)
 	if m == nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // setters handle the options that do more than set the variable of the same name. Boolean options that are not system
-// variables are looked up in Config.given where they take effect.
+// variables are looked up in Config.given by the code that uses them.
 var setters = map[string]func(c *Config, value string) error{
 	"ansi": func(c *Config, _ string) error {
 		return errors.Join(c.variable("sql_mode", "ANSI"), c.variable("tx_isolation", "SERIALIZABLE"))
@@ -97,13 +97,13 @@ func (c *Config) bind(address string) error {
 	return nil
 }
 
-// filesIn restricts the files that statements read and write to one folder. NULL allows none.
+// filesIn lets statements read and write files only in the given folder. NULL forbids all file access.
 func (c *Config) filesIn(folder string) error {
 	if folder == "" {
 		return c.variable("secure_file_priv", "")
 	}
 	if strings.EqualFold(folder, "NULL") {
-		return c.variable("secure_file_priv", "NULL") // no absolute path is within a relative one
+		return c.variable("secure_file_priv", "NULL") // "NULL" is a relative path, so no file's absolute path lies within it
 	}
 	whole, err := filepath.Abs(folder)
 	if err == nil {

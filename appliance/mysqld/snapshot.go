@@ -38,7 +38,8 @@ type Snapshot struct {
 	server *Server
 }
 
-// Check fails if the directory has been closed since the snapshot was taken. Data read from its files is then invalid.
+// Check fails if the directory has been closed since the snapshot was taken. Data read from the snapshot's files is then
+// invalid.
 func (s *Snapshot) Check() error {
 	if s.server.closed.Load() {
 		return errors.New("the data directory was closed or replaced during the backup; try again")
@@ -73,7 +74,7 @@ func (s *SnapshotState) HadRows(path string) bool {
 // blocks the lock, Snapshot calls the callback `waiting` repeatedly, and stops if the callback returns an error. A Server
 // has only one directory, so the shard argument is ignored.
 func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waiting func() error) (*Snapshot, error) {
-	ctx, hangUp := context.WithCancel(ctx) // a replica waits for this session before it closes
+	ctx, hangUp := context.WithCancel(ctx) // a replica does not close until this session has ended
 	defer hangUp()
 	session, err := m.engine.Server.Connect(&sql.Client{User: "backup", Host: "localhost", AccountUser: "root", AccountHost: "localhost",
 		MultiStatements: true, AllPrivileges: true, ReadOnly: m.sharers.Load() > 0}, hangUp)
@@ -112,7 +113,7 @@ func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waitin
 }
 
 func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {
-	m.dir.Inventory().Check() // the backup has these changes, so they must be noted before the backup's log position
+	m.dir.Inventory().Check() // the backup contains any changes that Check finds, so they must be noted before the backup's log position
 	var master, slave statusRow
 	temporary := m.engine.TemporaryTables() // the global lock does not prevent creating or dropping temporary tables
 	err = errors.Join(session.Run([]byte("SHOW MASTER STATUS"), &master), session.Run([]byte("SHOW SLAVE STATUS"), &slave))

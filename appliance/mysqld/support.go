@@ -29,16 +29,16 @@ var Support = variables.Support.Join(support.Lists{
 	},
 	Unsupported: []support.Group{
 		{Note: "this storage engine is not available", Names: `blackhole=OFF federated=OFF ndbcluster=OFF`},
-		{Note: "InnoDB, its tables in information_schema and partitioning cannot be switched off", Names: `innodb=ON|FORCE partition=ON|FORCE
+		{Note: "partitioning, InnoDB and its information_schema tables cannot be switched off", Names: `innodb=ON|FORCE partition=ON|FORCE
 			innodb_cmp=ON|FORCE innodb_cmp_reset=ON|FORCE innodb_cmpmem=ON|FORCE innodb_cmpmem_reset=ON|FORCE innodb_lock_waits=ON|FORCE
 			innodb_locks=ON|FORCE innodb_trx=ON|FORCE`},
-		{Note: "this log, or this form of it, is not written", Names: `innodb_print_all_deadlocks=OFF innodb_status_file=OFF log_isam log_short_format=OFF
+		{Note: "panda does not write these logs or log formats", Names: `innodb_print_all_deadlocks=OFF innodb_status_file=OFF log_isam log_short_format=OFF
 			log_slow_slave_statements=OFF`},
 		{Note: "loadable functions cannot be loaded", Names: `allow_suspicious_udfs=OFF`},
 		{Note: "no key file is read", Names: `des_key_file`},
 		{Note: "other processes must not use MyISAM's files while the server runs", Names: `external_locking=OFF`},
 		{Note: "error messages are in English", Names: `language=english`},
-		{Note: "max_allowed_packet is the limit", Names: `max_long_data_size`},
+		{Note: "long parameter values are limited by max_allowed_packet", Names: `max_long_data_size`},
 		{Note: "memory is not locked", Names: `memlock=OFF`},
 		{Note: "resource limits always apply per account", Names: `old_style_user_limits=OFF`},
 		{Note: "the server does not wait for a port that is in use", Names: `port_open_timeout=OFF`},

@@ -15,7 +15,7 @@ import (
 )
 
 // otherOptions are the options that testdata/mysqld-options.txt lacks, because they belong to other releases or builds
-// of 5.5, or are missing from its help.
+// of 5.5, or are missing from mysqld's help.
 const otherOptions = `archive blackhole federated des_key_file innodb_file_io_threads innodb_force_load_corrupted innodb_large_prefix innodb_print_all_deadlocks
 	innodb_random_read_ahead innodb_rollback_segments innodb_stats_method max_long_data_size metadata_locks_cache_size ndbcluster
 	slave_max_allowed_packet ssl stored_program_cache`
@@ -31,7 +31,7 @@ func TestEveryOptionIsOnOneList(t *testing.T) {
 	}
 }
 
-// A working option must be read by some code; the tests of effects_test.go show what it does.
+// A working option must be read by some code; the tests of effects_test.go show what each option does.
 func TestWorkingOptionsAreRead(t *testing.T) {
 	var source strings.Builder
 	for _, pattern := range []string{"*.go", "../../disk/sql/*.go", "../../disk/sql/*/*.go"} {

@@ -31,7 +31,7 @@ func isTrialOption(o optionfile.Option) bool {
 }
 
 // forTrial returns the options for a trial. It drops those in ownedByOriginal, and adds defaults that point into the
-// copy. The command line can still override each of them.
+// copy. The command line can still override each of these defaults.
 func forTrial(given []optionfile.Option) ([]optionfile.Option, error) {
 	if slices.ContainsFunc(given, func(o optionfile.Option) bool { return isTrialOption(o) && o.Given }) {
 		return nil, errors.New("--panda-trial takes no value")
@@ -65,7 +65,7 @@ func forTrial(given []optionfile.Option) ([]optionfile.Option, error) {
 	return append(defaults, given...), err
 }
 
-// checkSelfContained refuses a copy whose links still lead to the original's databases or tables.
+// checkSelfContained refuses a copy that contains links to the original's databases or tables.
 func checkSelfContained(dir string) error {
 	root, err := filepath.EvalSymlinks(dir)
 	if err != nil {
@@ -101,7 +101,7 @@ func (c *Config) lockBinaryLog(files logfiles.Options) (io.Closer, error) {
 	if errors.Is(err, dio.ErrInUse) {
 		return nil, fmt.Errorf("another server writes the binary log %s; %s", files.Base, trialAdvice)
 	}
-	if err != nil { // such as a full disk, which must not stop the start
+	if err != nil { // an error such as a full disk must not prevent startup
 		return nil, nil
 	}
 	if path.IsAbs(dir) {

@@ -19,7 +19,7 @@ func writeOptions(t *testing.T, lines ...string) string {
 }
 
 func TestTrialLeavesTheOriginalsFiles(t *testing.T) {
-	logs := newDirectory(t) // as Debian's comments suggest
+	logs := newDirectory(t) // a separate log directory, as the comments in Debian's my.cnf suggest
 	defaults := writeOptions(t, "datadir="+logs, "log-bin="+logs+"/bin", "server-id=1", "max-connections=77", "event-scheduler=ON")
 	original := startWith(t, defaults)
 	position := original.ask("root", "SHOW MASTER STATUS")

@@ -9,7 +9,7 @@
 //
 // It logs in with the passwords of the configuration, and with the MySQL password given to `panda upgrade`. If that
 // fails, it reads what it can from the admin port's metrics, and assumes that MEMORY tables have rows. Anything that it
-// cannot read is assumed to be lost. An example is MySQL's variables with a text value.
+// cannot read is assumed to be lost. For example, the metrics lack the MySQL variables that have text values.
 //
 // The package changes nothing, and connects to no other address.
 package predecessor

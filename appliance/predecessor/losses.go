@@ -47,7 +47,7 @@ type Successor struct {
 
 	MySQLLogins         []Login            // to try after root without a password
 	Variables           map[string]Setting // MySQL's global variables that clients can set
-	DataDir, ReplicaDir string             // of its own tables, and of a cluster's
+	DataDir, ReplicaDir string             // the directories of the node's own tables and of a cluster's replicas
 }
 
 // Findings describe an upgrade.

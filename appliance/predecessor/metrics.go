@@ -12,7 +12,7 @@ import (
 // metricsBytesMax is a hundred times the size of the metrics of a node with all protocols.
 const metricsBytesMax = 16 << 20
 
-// metrics holds the value of each series by its name with the labels, as the text format writes them.
+// metrics maps each series to its value. The key is the series' name and labels, in Prometheus's text format.
 type metrics map[string]float64
 
 // scrape returns the metrics of the first listener that has them, or none.

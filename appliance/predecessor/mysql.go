@@ -159,7 +159,7 @@ func (e *examination) readMySQLMetrics() {
 	e.judgeMySQL(s)
 }
 
-// metricOf returns the value that the metrics give a variable.
+// metricOf converts a variable's value to the number that the metrics would show.
 func metricOf(text string) (value float64, isNumber bool) {
 	switch text {
 	case "ON":
@@ -171,7 +171,7 @@ func metricOf(text string) (value float64, isNumber bool) {
 	return value, err == nil
 }
 
-// definedMemoryTables returns the MEMORY tables among the definitions in dir that match a pattern.
+// definedMemoryTables reads the table definition files in dir that match a pattern, and returns the MEMORY tables.
 func definedMemoryTables(dir, pattern string) (tables []string) {
 	const engineOffset, heapEngine = 3, 6 // DB_TYPE_HEAP
 	root := os.DirFS(dir)

@@ -16,7 +16,7 @@ type RedisAccess struct {
 	Users             [][]string // the words of each ACL line, starting with the user's name
 	CertFile, KeyFile string     // of its TLS port
 	Open              bool       // the successor needs no login for Redis
-	Edited            bool       // its files have changed since the old process started
+	Edited            bool       // Redis's configuration files have changed since the old process started
 }
 
 // logins returns the arguments of each AUTH that may succeed. The first element is nil, which means no login.

@@ -1,6 +1,6 @@
 // Package querylog writes the general query log and the slow query log in the formats of MySQL 5.5.
 //
-// appliance/mysqld reports each client command to it. It writes to files, or produces the
+// appliance/mysqld reports each client command to this package. The package writes to files, or produces the
 // statements that fill the tables mysql.general_log and mysql.slow_log.
 //
 // # Types

@@ -24,7 +24,7 @@ type Client struct {
 	AccountUser string
 }
 
-// who returns the client's name for both log tables and the slow log's file.
+// who returns the client's name as it appears in the two log tables and in the slow log's file.
 func (c *Client) who() string {
 	return fmt.Sprintf("%s[%s] @ %s [%s]", c.AccountUser, c.User, c.Host, c.IP)
 }

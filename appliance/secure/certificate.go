@@ -31,8 +31,8 @@ func ownNames() []string {
 	return names
 }
 
-// issue returns, in PEM, a new authority and a server's certificate and key. The authority's key is discarded, so
-// trusting the authority means trusting this one certificate.
+// issue returns, in PEM, a new authority's certificate, a server certificate and the server's key. The authority's key
+// is discarded, so trusting the authority means trusting this one certificate.
 func issue(names []string) (authority, certificate, key []byte, err error) {
 	var keys [2]*rsa.PrivateKey
 	for i := range keys {

@@ -13,10 +13,10 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// SettingsFile is the name of the settings that a Plan writes.
+// SettingsFile is the name of the settings file that a Plan writes.
 const SettingsFile = "secure.toml"
 
-// Options say which node is secured.
+// Options describe the node to secure.
 type Options struct {
 	Node   config.Config // without SettingsFile
 	Folder string        // absolute
@@ -65,8 +65,8 @@ func (p *Plan) read(path string) string {
 	return string(text)
 }
 
-// password returns the password in the named file of the folder, which `parse` reads as the node does. If the file is
-// missing, it generates a new password, and stores it after the prefix.
+// password returns the password in the named file of the folder; `parse` reads that file as the node does. If the file
+// is missing, the method generates a password, and plans a file that holds the prefix followed by the password.
 func (p *Plan) password(name, prefix string, parse func(path string) (string, error)) string {
 	path := p.path(name)
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
@@ -74,7 +74,7 @@ func (p *Plan) password(name, prefix string, parse func(path string) (string, er
 		p.files = append(p.files, file{name, prefix + password + "\n", true})
 		return password
 	}
-	p.files = append(p.files, file{name, p.read(path), true}) // an existing file also gets the group
+	p.files = append(p.files, file{name, p.read(path), true}) // rewrite an existing file, so that its group is set too
 	password, err := parse(path)
 	if err != nil || password == "" {
 		p.err = errors.Join(p.err, fmt.Errorf("%s has no readable password; restore the file, or remove it to get a new one", path))

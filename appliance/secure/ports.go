@@ -95,7 +95,7 @@ func (p *Plan) planMemcache() {
 	}
 }
 
-// planPassword sets a setting to a new password file, unless the operator has configured a file.
+// planPassword points the given setting at a new password file, unless the operator has configured a file.
 func (p *Plan) planPassword(setting, own, name, who, remark string) {
 	if own != "" {
 		p.tell("%s the password in %s%s", who, own, remark)

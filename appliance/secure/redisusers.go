@@ -14,7 +14,7 @@ func (p *Plan) warnOfOpenRedisUsers() {
 		}
 	}
 	if slices.Sort(names); names != nil {
-		p.tell("    WARNING: these Redis users stay open until you replace their rule nopass with a password: %s", strings.Join(names, ", "))
+		p.tell("    WARNING: these Redis users stay open until you replace their nopass rule with a password: %s", strings.Join(names, ", "))
 	}
 }
 

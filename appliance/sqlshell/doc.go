@@ -1,7 +1,7 @@
 // Package sqlshell implements `panda sql`, which sends statements to a server and prints the
 // results.
 //
-// appliance/cli connects it to a node, or to a data directory that it serves for the purpose.
+// appliance/cli connects the shell to a node, or to a temporary server on a data directory.
 // wire/mysql/client implements the protocol.
 //
 // # Types

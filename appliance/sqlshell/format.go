@@ -162,7 +162,7 @@ func (u *uprightFormat) row(w *bufio.Writer, values [][]byte) error {
 	for i, v := range values {
 		name := u.columns[i].Name
 		w.WriteString(strings.Repeat(" ", u.width-utf8.RuneCountInString(name)) + name + ": ")
-		for n, line := range bytes.Split(v, []byte("\n")) { // a definition keeps its lines
+		for n, line := range bytes.Split(v, []byte("\n")) { // keep the line breaks in a value such as a table definition
 			if n > 0 {
 				w.WriteByte('\n')
 			}
@@ -250,7 +250,7 @@ func (f *jsonFormat) row(w *bufio.Writer, values [][]byte) error {
 	return err
 }
 
-// plainNumber reports whether v is a valid JSON number, which has no leading zeros.
+// plainNumber reports whether v is a valid JSON number. JSON does not allow leading zeros.
 func plainNumber(v []byte) bool {
 	digits := bytes.TrimPrefix(v, []byte("-"))
 	return len(digits) > 0 && digits[0] != '.' && (digits[0] != '0' || len(digits) == 1 || digits[1] == '.' || digits[1] == 'e')

@@ -103,7 +103,7 @@ func (s *Shell) line(line string) error {
 	}
 }
 
-const help = `Statements end with ; or with \G, which writes a result column by column.
+const help = `Statements end with ; or with \G, which prints each column on its own line.
   delimiter X   statements end with X
   source FILE   run the statements of a file
   quit          leave, as Ctrl-D does
@@ -182,7 +182,7 @@ func (s *Shell) statement(text []byte, upright bool) error {
 // results writes the results of one statement.
 type results struct {
 	*bufio.Writer
-	parts        *statements // what comes next
+	parts        *statements // the splitter that holds the remaining input
 	format       format
 	printsStatus bool
 	took         func() time.Duration

@@ -9,7 +9,7 @@ import (
 // Archive describes the keys or the tables in a node's archive.
 type Archive struct {
 	Part      string `json:"part"`
-	ThroughMS int64  `json:"through_ms"` // the latest time to which it can be restored; 0: none since the start
+	ThroughMS int64  `json:"through_ms"` // the latest time to which the data can be restored; 0: none since the start
 	BackupMS  int64  `json:"backup_ms"`  // the time of the full copy whose log is being archived
 	Failure   string `json:"failure,omitempty"`
 	Gaps      uint64 `json:"gaps"` // gaps in a log since the start
@@ -19,7 +19,7 @@ func (p *Report) archiveProblems() {
 	for _, a := range p.Archive {
 		if a.Failure != "" {
 			p.problem("archive_"+a.Part, critical, "Changes since the failure cannot be restored. Archiving resumes automatically once the cause is removed.",
-				"The archive of the %s fails: %s", a.Part, a.Failure)
+				"Archiving of the %s is failing: %s", a.Part, a.Failure)
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 // Limits on a server's replies.
 const (
-	replyTimeout = 10 * time.Second // memcached under load answers `stats` within some ms
+	replyTimeout = 10 * time.Second // memcached under load answers `stats` within a few milliseconds
 	replyMax     = 4 << 20          // a hundred times the reply size for 63 classes and 1,024 loops
 	rowMax       = 8 << 10          // per line; some lines contain file names
 )

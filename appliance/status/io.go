@@ -23,7 +23,7 @@ type Placement struct {
 	ThreadsPerCore int        `json:"threads_per_core"`
 	Nodes          []NUMANode `json:"nodes,omitempty"`
 	Memory         string     `json:"memory,omitempty"`   // a description of the memory policy
-	Unplaced       string     `json:"unplaced,omitempty"` // why nothing is placed
+	Unplaced       string     `json:"unplaced,omitempty"` // why NUMA placement is not in use
 	Failure        string     `json:"failure,omitempty"`  // the error of a placement system call
 }
 

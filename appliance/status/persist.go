@@ -37,9 +37,9 @@ type Persist struct {
 // Snapshot is the state of a keyspace's snapshots.
 type Snapshot struct {
 	Running  bool    `json:"running"`
-	Done     int64   `json:"done_items"` // items written by the running snapshot; its estimated total follows
+	Done     int64   `json:"done_items"` // items written by the running snapshot; the field Of holds the estimated total
 	Of       int64   `json:"of_items"`
-	TimeMS   int64   `json:"time_ms,omitempty"` // when the newest was taken; missing: there is none
+	TimeMS   int64   `json:"time_ms,omitempty"` // when the newest snapshot was taken; omitted if there is none
 	Seconds  float64 `json:"seconds"`           // the newest snapshot's duration; 0 if an earlier process took it
 	Bytes    int64   `json:"bytes"`
 	Items    int64   `json:"items"`

@@ -14,7 +14,7 @@ const (
 	errorRateMin    = 1    // per second; fewer could be a person's typing mistakes
 	slaveLagHigh    = 30   // seconds
 	replicaLagHigh  = 5    // seconds
-	lockWaitsHigh   = 10   // connections that wait at one moment
+	lockWaitsHigh   = 10   // connections waiting for locks at the same time
 )
 
 // A Problem is something that an operator should look at.
@@ -98,7 +98,7 @@ func (p *Report) persistProblems() {
 	switch k := p.Persist; {
 	case k == nil || len(p.Protocols) == 0:
 	case k.DiskFull:
-		p.problem("disk", critical, "Free up space on the data directory's disk. Writes then resume automatically.", "The disk is full, and writes to keys wait")
+		p.problem("disk", critical, "Free up space on the data directory's disk. Writes then resume automatically.", "The disk is full, and writes to keys are blocked")
 	case k.DiskLow:
 		p.problem("disk", warning, "Free up space on the data directory's disk, or enlarge the disk.", "The disk has only %s of %s free",
 			console.Bytes(float64(k.DiskFree)), console.Bytes(float64(k.DiskTotal)))

@@ -142,7 +142,8 @@ func (c *Cluster) Alive() (n int) {
 	return n
 }
 
-// Memcache returns the memcache server's part of a reading as a Protocol. Its latency is that of the event loops.
+// Memcache returns the memcache server's part of a reading as a Protocol. It uses the event loops' latency as the
+// protocol's latency.
 func (r *Reading) Memcache() Protocol {
 	c := &r.Commands
 	return Protocol{

@@ -77,7 +77,7 @@ type Commands struct {
 	Meta   uint64  `json:"meta"` // the meta command "me"
 }
 
-// CAS counts the outcomes of compare-and-swap stores.
+// CAS counts the outcomes of compare-and-swap commands.
 type CAS struct {
 	Hits   uint64 `json:"hits"`
 	Misses uint64 `json:"misses"`
@@ -114,8 +114,8 @@ type Items struct {
 	EvictedUnfetched uint64 `json:"evicted_unfetched"` // evicted without ever being read
 	Expired          uint64 `json:"expired"`           // expired items that were found
 	ExpiredUnfetched uint64 `json:"expired_unfetched"`
-	TooLarge         uint64 `json:"too_large"` // stores refused
-	NoMemory         uint64 `json:"no_memory"` // stores refused
+	TooLarge         uint64 `json:"too_large"` // writes refused because the item is too large
+	NoMemory         uint64 `json:"no_memory"` // writes refused for lack of memory
 }
 
 // Memory is the memory for items, in bytes.
@@ -172,7 +172,7 @@ func (u *UDP) dropped() uint64 {
 	return u.Refused + u.Capped + u.Unsent
 }
 
-// Class is a slab class of memcached, which holds items of similar size. Bytes are counted by memcached's rules.
+// Class is a memcached slab class, which holds items of similar size. Bytes are counted by memcached's rules.
 type Class struct {
 	Class       int    `json:"class"`
 	ChunkBytes  int64  `json:"chunk_bytes"`
@@ -189,7 +189,7 @@ type Class struct {
 	AgeSeconds  int64  `json:"age_seconds"` // of the least recently used item
 }
 
-// Run is the memory that is divided into chunks of one size, by eviction queue. It includes free chunks.
+// Run is the memory used for chunks of one size, including free chunks. It is broken down by eviction queue.
 type Run struct {
 	ChunkBytes int64 `json:"chunk_bytes"`
 	Small      int64 `json:"small_bytes"` // recently added

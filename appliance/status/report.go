@@ -52,7 +52,7 @@ type Rates struct {
 	Rejected     float64 `json:"rejected"`
 	Evictions    float64 `json:"evictions"`
 	Expired      float64 `json:"expired"`
-	Refused      float64 `json:"refused"` // stores refused as too large or for lack of memory
+	Refused      float64 `json:"refused"` // writes refused as too large or for lack of memory
 	AuthErrors   float64 `json:"auth_errors"`
 	TLSErrors    float64 `json:"tls_errors"`
 	UDPDropped   float64 `json:"udp_dropped"`

@@ -113,7 +113,7 @@ func classes(t Tables) (list []Class) {
 // classMax is the highest class number that is accepted; memcached has 63 classes.
 const classMax = 255
 
-// slabs takes a row of `stats slabs`.
+// slabs records a row of `stats slabs`.
 func (c *Class) slabs(field string, v float64) {
 	switch field {
 	case "chunk_size":
@@ -127,7 +127,7 @@ func (c *Class) slabs(field string, v float64) {
 	}
 }
 
-// items takes a row of `stats items`.
+// items records a row of `stats items`.
 func (c *Class) items(field string, v float64) {
 	switch field {
 	case "number":

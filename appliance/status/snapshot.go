@@ -41,7 +41,7 @@ type SnapshotLine struct {
 	OfItems   int64   `json:"of_items"` // an estimate
 	Done      bool    `json:"done,omitempty"`
 	Error     string  `json:"error,omitempty"`
-	Seconds   float64 `json:"seconds,omitempty"` // its duration
+	Seconds   float64 `json:"seconds,omitempty"` // the snapshot's duration
 	Bytes     int64   `json:"bytes,omitempty"`
 	Items     int64   `json:"items,omitempty"`
 }

@@ -50,7 +50,7 @@ func TestTakeSnapshot(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	_, err := TakeSnapshot(ctx, answer(t, 200, progress), func(SnapshotLine) { cancel() })
-	if err != nil && !errors.Is(err, context.Canceled) && !errors.Is(err, ErrClosed) { // what comes first
+	if err != nil && !errors.Is(err, context.Canceled) && !errors.Is(err, ErrClosed) { // either error may occur first
 		t.Errorf("interrupted: %v", err)
 	}
 }

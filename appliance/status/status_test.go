@@ -269,7 +269,7 @@ func TestRatesAreNeverNaN(t *testing.T) {
 	}
 }
 
-// FuzzRows checks that a reading of any statistics rows can be shown.
+// FuzzRows checks that a Reading built from arbitrary statistics rows can be displayed.
 func FuzzRows(f *testing.F) {
 	for _, reply := range recorded(f) {
 		f.Add(reply)
@@ -282,7 +282,7 @@ func FuzzRows(f *testing.F) {
 	})
 }
 
-// FuzzReading checks that any response of a port is either rejected or can be shown.
+// FuzzReading checks that any response from the admin port is either rejected or displayed.
 func FuzzReading(f *testing.F) {
 	_, after := node()
 	text, err := json.Marshal(after)

@@ -109,8 +109,8 @@ func (p *peer) send(text string) error {
 	return p.w.Flush()
 }
 
-// greet checks that the peer answers and supports meta commands. A server that requires a login may silently disconnect
-// on a line as short as a meta command.
+// greet checks that the peer answers and supports meta commands. It sends `version` first, because a server that
+// requires a login may silently disconnect if it gets a line as short as `mn`.
 func (p *peer) greet() error {
 	p.limit = connectLimit
 	line, err := p.ask("version\r\n")

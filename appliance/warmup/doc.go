@@ -21,9 +21,9 @@
 //
 // # Invariants
 //
-//  1. The dump is read as fast as it arrives. memcached's crawler holds its lock while it waits for
-//     the reader, which blocks the lru_crawler commands and hash table growth, and everything
-//     queued behind them. Keys that the workers cannot take yet therefore go to a temporary file.
+//  1. The dump is read as fast as it arrives. memcached's crawler holds its lock while it waits for the reader. Holding
+//     that lock blocks the lru_crawler commands and hash table growth, and everything queued behind them. Keys that the
+//     workers cannot take yet therefore go to a temporary file.
 //     The dump uses `all` rather than `hash`, which would hold a bucket lock while it waits.
 //  2. Memory use does not depend on the size of the source: values pass through fixed buffers and
 //     keys through the spool.

@@ -27,7 +27,7 @@ const (
 type Entry struct {
 	Kind Kind
 	Key  []byte // of an item, URI-encoded
-	Text []byte // the line without its end
+	Text []byte // the line without its line ending
 }
 
 // ParseEntry parses the first line of src; the result borrows from src. If n is 0 without an error, more bytes are

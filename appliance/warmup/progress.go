@@ -57,7 +57,7 @@ type Progress struct {
 	complete atomic.Bool  // the dump has been read to its end
 	bytes    atomic.Int64 // of the values copied
 	counts   [outcomes]atomic.Int64
-	refusal  atomic.Pointer[string] // the first error of either side about an item
+	refusal  atomic.Pointer[string] // the first error that the source or the target returned for an item
 	spill    atomic.Pointer[error]  // why keys could not go to a file
 }
 

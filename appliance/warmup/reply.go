@@ -13,7 +13,7 @@ const replyMax = 2048
 type ReplyKind uint8
 
 const (
-	ReplyValue  ReplyKind = iota // VA: SizeBytes of value follow, and CRLF
+	ReplyValue  ReplyKind = iota // VA: followed by a value of SizeBytes bytes and CRLF
 	ReplyStored                  // HD
 	ReplyKept                    // NS: the target has the key already
 	ReplyMiss                    // EN, NF
@@ -24,11 +24,11 @@ const (
 // A Reply is the line that answers a meta command.
 type Reply struct {
 	Kind ReplyKind
-	Text []byte // the line without its end
+	Text []byte // the line without its line ending
 
 	// Of ReplyValue:
 	SizeBytes int
-	Flags     uint64 // the client's
+	Flags     uint64 // the item's client flags
 	TTLS      int64  // -1: never expires
 	Request   int    // the request's index in its batch (O); -1: not given
 	Binary    bool   // the key was set in base64

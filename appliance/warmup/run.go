@@ -26,7 +26,7 @@ type Dial func(ctx context.Context, network, address string) (net.Conn, error)
 // Config says what to import.
 type Config struct {
 	Source, Target string // host:port, or the path of a unix socket
-	Connections    int    // to either side
+	Connections    int    // the number of connections to each side
 	Overwrite      bool   // the source's value wins
 	PerSecond      int    // items per second; 0: no limit
 	SpoolDir       string // "": the system's folder for temporary files
@@ -40,7 +40,7 @@ type run struct {
 	progress *Progress
 	spool    *spool
 	pace     pace
-	mode     byte // of ms
+	mode     byte // the mode flag of the ms command
 	tasks    sync.WaitGroup
 	cancel   context.CancelCauseFunc
 }

@@ -21,7 +21,7 @@ type script struct {
 	heard   []string
 }
 
-// serve answers until the connection ends. Bodies of ms are skipped.
+// serve answers until the connection ends. It skips the data blocks of ms commands.
 func (s *script) serve(c net.Conn) {
 	defer c.Close()
 	r := bufio.NewReader(c)
@@ -158,7 +158,7 @@ func TestRun(t *testing.T) {
 	}
 }
 
-// items returns a source with n items of one byte each, which uses the older dump format.
+// items returns a source with n items of one byte each. The source uses the older dump format.
 func items(n int) *script {
 	var dump strings.Builder
 	for i := range n {

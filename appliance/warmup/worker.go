@@ -176,7 +176,7 @@ func (w *worker) confirm(ctx context.Context) error {
 	return nil
 }
 
-// failures reads the replies to a batch. Successful stores have no reply.
+// failures reads the replies to a batch. A successful ms command gets no reply.
 func (w *worker) failures() (failed int64, err error) {
 	for {
 		r, err := w.target.reply()

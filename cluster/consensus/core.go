@@ -312,9 +312,9 @@ func (c *core) contradictsCommitted(r *pb.Message) bool {
 }
 
 // knownCommitted returns the index up to which the log's entries are known to be committed. The stored commit index
-// lags by one write, so after a restart the state machine may know more: it applies only committed entries. If the
-// state machine's data was copied from another replica, its applied index proves nothing about this log, which may
-// still have a former leader's uncommitted entries.
+// lags by one write, so after a restart the state machine's applied index may be higher. That index counts too, because
+// only committed entries are applied. If the state machine's data was copied from another replica, its applied index
+// proves nothing about this log, which may still have a former leader's uncommitted entries.
 func (c *core) knownCommitted() uint64 {
 	if m := &c.machine; c.state.seeded && m.index > m.copied {
 		return max(c.state.applied, m.index)

@@ -2,7 +2,7 @@
 //
 // A node has one Host, and one Group for each shard of which it holds a replica. The shard's data directory is the
 // group's StateMachine. The leader's state machine executes a transaction, calls Group.Propose and applies the result
-// itself; the followers receive it through Apply. cluster/raftlog stores the log.
+// itself; the followers receive the transaction through Apply. cluster/raftlog stores the log.
 //
 // # Structure
 //
@@ -22,10 +22,10 @@
 //
 // # Copies
 //
-// Raft's snapshot carries only a position. Its receiver restarts the log there and acknowledges new entries at once,
-// while it fetches the data from any replica, preferably a follower. The same mechanism therefore handles a new
-// replica, a replica that was away for too long, and a replica with damaged data. The leader need not retain its log
-// during a copy, which may take hours.
+// Raft's snapshot carries only a position. A replica that receives one restarts its log at that position and
+// acknowledges new entries at once, while it fetches the data from any replica, preferably a follower. The same
+// mechanism therefore handles a new replica, a replica that was away for too long, and a replica with damaged data. The
+// leader need not retain its log during a copy, which may take hours.
 //
 // # Invariants
 //

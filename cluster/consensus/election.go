@@ -51,7 +51,7 @@ func (c *core) hearLeader() {
 func (c *core) resetElectionTimer() {
 	c.campaignAt = c.awake + c.jitter(electionTimeout)
 	if !c.fit() {
-		c.campaignAt += electionTimeout // let a replica that is able to serve win
+		c.campaignAt += electionTimeout // campaign later, so that the winner is a replica that can serve
 	}
 }
 

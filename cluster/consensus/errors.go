@@ -5,7 +5,7 @@ import "errors"
 var (
 	// ErrNotLeader means that the replica does not lead in the given term. A proposal was certainly not committed.
 	ErrNotLeader = errors.New("this replica is not the leader")
-	// ErrUnknown means that leadership ended while a proposal was in flight. It may still be committed.
+	// ErrUnknown means that leadership ended while a proposal was in flight. The proposal may still be committed.
 	ErrUnknown = errors.New("leadership was lost; the outcome of the commit is unknown")
 	// ErrUnusable means that the replica has no usable data, and waits for a copy.
 	ErrUnusable = errors.New("this replica has no usable copy of the data")

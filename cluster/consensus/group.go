@@ -19,8 +19,9 @@ type Config struct {
 	Group GroupID
 	FS    dio.FS // a folder that holds only the Raft log
 
-	// First is the ID of the replica that bootstraps the group, as returned by Identify. It bootstraps only if its log
-	// is unused, and its state machine must then be usable at index 0. Every other replica waits to be added.
+	// First is the ID of the replica that bootstraps the group, as returned by Identify. That replica bootstraps the group
+	// only if its log is unused, and its state machine must then be usable at index 0. Every other replica waits to be
+	// added.
 	First ID
 
 	Machine StateMachine
@@ -29,7 +30,8 @@ type Config struct {
 	Log     *slog.Logger      // nil: the host's logger
 }
 
-// A Group is the local replica of a Raft group. It drives a core with goroutines, the host's clock and its transport.
+// A Group is the local replica of a Raft group. It drives a core with its own goroutines and with the host's clock and
+// transport.
 // Its methods are safe for concurrent use.
 type Group struct {
 	host    *Host
@@ -53,7 +55,7 @@ type Group struct {
 	recovery error         // result of the last restart
 }
 
-// summary is the part of a core's state whose changes Config.Changed reports.
+// summary holds part of a core's state. Any change to it triggers Config.Changed.
 type summary struct {
 	leader                   ID
 	term, serving, config    uint64
@@ -278,10 +280,10 @@ func (g *Group) receive(m *message) {
 }
 
 // Propose replicates data, and returns its index once the entry is durable on a majority of replicas, including this
-// one. The caller then applies it to the state machine, in index order, and calls Published.
+// one. The caller then applies the entry to the state machine, in index order, and calls Published.
 //
-// There is no timeout, because it would leave the outcome unknown. The errors are ErrNotLeader and ErrUnknown; after
-// either, the group calls StepDown. If the proposal commits after ErrUnknown, it is delivered through Apply.
+// There is no timeout, because timing out would leave the outcome unknown. The errors are ErrNotLeader and ErrUnknown;
+// after either, the group calls StepDown. If the proposal commits after ErrUnknown, it is delivered through Apply.
 func (g *Group) Propose(term uint64, data []byte) (index uint64, err error) {
 	if delay := g.delay.Load(); delay > 0 {
 		time.Sleep(time.Duration(delay))
@@ -301,7 +303,7 @@ func (g *Group) Propose(term uint64, data []byte) (index uint64, err error) {
 }
 
 // Published reports that the proposals up to `index` are visible to the leader's readers. Only then do the followers
-// learn that they are committed.
+// learn that those proposals are committed.
 func (g *Group) Published(index uint64) {
 	g.mu.Lock()
 	defer g.unlock()
@@ -318,7 +320,7 @@ func (g *Group) Leased(term uint64) bool {
 	return remaining > 0
 }
 
-// Confirm returns nil once Leased is true. An idle group holds no lease, and needs one round trip to get it.
+// Confirm returns nil once Leased is true. An idle group holds no lease, and needs one round trip to get one.
 func (g *Group) Confirm(ctx context.Context, term uint64) error {
 	if g.Leased(term) {
 		return nil

@@ -21,7 +21,7 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// A listMachine is a state machine that lists its proposals.
+// A listMachine is a state machine that keeps the applied proposals in a list.
 type listMachine struct {
 	mu      sync.Mutex
 	data    listData

@@ -28,7 +28,7 @@ const (
 	throttleDivisor  = 50
 	throttleDelayMax = 100 * time.Millisecond
 
-	// samplesMax limits the history from which lag is computed. Beyond it, every other sample is dropped.
+	// samplesMax limits the history from which lag is computed. Beyond this limit, every second sample is dropped.
 	samplesMax = 1024
 )
 
@@ -90,7 +90,7 @@ func (c *core) releaseAppends(p *peer) {
 	}
 }
 
-// isSpare reports whether the group can commit without a follower.
+// isSpare reports whether the group can commit without the follower p.
 func (c *core) isSpare(p *peer) bool {
 	return p.id != c.leading.successor &&
 		c.isQuorum(func(other *peer) bool { return other != p && c.isActive(other) && other.match > p.match })
@@ -138,8 +138,8 @@ func (c *core) lag(p *peer) time.Duration {
 	return 0
 }
 
-// isCaughtUp reports whether a follower could serve after a short delay. It must at least have applied everything that
-// this leader knew to be committed at its election.
+// isCaughtUp reports whether a follower could serve after a short delay. The follower must at least have applied
+// everything that this leader knew to be committed when it was elected.
 func (c *core) isCaughtUp(p *peer) bool {
 	samples := c.leading.samples
 	return c.isActive(p) && p.usable && len(samples) > 0 && p.applied >= samples[0].index && c.lag(p) <= caughtUpLag

@@ -6,12 +6,12 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// A GroupID names a group. All its replicas use the same one.
+// A GroupID names a group. All replicas of the group use the same GroupID.
 type GroupID uint64
 
-// An ID is a replica's Raft ID. The top 16 bits are its node, and the rest is a random number that is chosen when its
-// log is created. A node that has lost its log therefore rejoins as a new member, and cannot vote twice or forget a
-// commit.
+// An ID is a replica's Raft ID. The top 16 bits are the node's ID, and the rest is a random number that is chosen when
+// the replica's log is created. A node that has lost its log therefore rejoins as a new member, and cannot vote twice
+// or forget a commit.
 type ID uint64
 
 const nodeShift = 48

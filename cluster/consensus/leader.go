@@ -65,7 +65,7 @@ type peer struct {
 	progressAt time.Duration // when its applied index last increased
 	match      uint64
 	sentCommit uint64 // the highest commit index sent to the peer
-	wanted     uint64 // the commit index that its readers wait for
+	wanted     uint64 // the commit index that readers on the peer wait for
 	probing    bool   // its last response may require an empty append
 	pacer
 }
@@ -76,7 +76,7 @@ func (c *core) beginLeadership(term uint64) {
 	c.updatePeers()
 }
 
-// endLeadership revokes the lease and fails the proposals in flight, whose entries a later leader may still commit.
+// endLeadership revokes the lease and fails the proposals in flight. A later leader may still commit their entries.
 func (c *core) endLeadership() {
 	l := c.leading
 	if l == nil {

@@ -33,8 +33,8 @@ const (
 	receiptTimeout  = 4 * time.Second
 )
 
-// A link carries the messages of all groups to one node. Each is a frame: its length as a little-endian u32, and
-// the message. A link never blocks its callers, and may lose messages.
+// A link carries the messages of all groups to one node. Each message is sent as a frame: the length as a little-endian
+// u32, followed by the message. A link never blocks its callers, and may lose messages.
 type link struct {
 	host *Host
 	node route.NodeID

@@ -48,7 +48,7 @@ func (c *core) isWanted(id ID) bool {
 // through joint consensus.
 func (c *core) reconcile() {
 	l, config := c.leading, c.state.config
-	// A follower that stores a change must also learn that the previous one is committed.
+	// A follower that stores a configuration change must also learn that the previous change is committed.
 	if !l.established || l.successor != 0 || l.pendingConfig > c.state.applied || c.publishedLimit() < c.state.configIndex {
 		return
 	}

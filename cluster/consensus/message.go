@@ -17,11 +17,11 @@ const (
 	kindInvite // the leader asks a target node for a hello
 )
 
-// A message goes from one replica to another. Each one also reports its sender's progress.
+// A message goes from one replica to another. Each message also reports its sender's progress.
 type message struct {
 	group    GroupID
 	kind     messageKind
-	from, to ID // message.to is 0 in a hello or an invitation, which is for any replica on the node
+	from, to ID // message.to is 0 in hellos and invitations, which are addressed to any replica on the node
 	lineage  uint64
 	report
 
@@ -58,8 +58,8 @@ func appendMessage(dst []byte, m *message) []byte {
 	return dst
 }
 
-// parseMessage decodes a message, which keeps references to src. It ignores trailing bytes, so that a later version
-// can add fields.
+// parseMessage decodes a message. The result keeps references to src. The parser ignores trailing bytes, so that a
+// later version can add fields.
 func parseMessage(src []byte) (m message, err error) {
 	d := decoder{rest: src}
 	m.group, m.kind, m.from, m.to = GroupID(d.number()), messageKind(d.number()), ID(d.number()), ID(d.number())

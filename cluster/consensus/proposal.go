@@ -72,8 +72,8 @@ func readProposals(log *raftlog.Log, from, to uint64, countMax int) (proposals [
 	return proposals, end, nil
 }
 
-// ReadLog reads the log of a closed replica, and passes every proposal after the given index to the callback, committed
-// or not. If the log has been trimmed past that index, the first proposal may be incomplete.
+// ReadLog reads the log of a closed replica, and passes every proposal after the given index, committed or not, to the
+// callback. If the log has been trimmed past that index, the first proposal may be incomplete.
 func ReadLog(fs dio.FS, after uint64, each func(Entry)) error {
 	log, err := raftlog.Open(fs, raftlog.Options{})
 	if err != nil {

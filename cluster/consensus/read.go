@@ -21,7 +21,7 @@ type lease struct {
 	until time.Duration
 }
 
-// remaining returns how long a lease, which may be nil, is still valid for a term.
+// remaining returns how much longer the lease is valid in the given term. The lease may be nil.
 func (l *lease) remaining(term uint64, now time.Duration) time.Duration {
 	if l == nil || l.term != term {
 		return 0

@@ -21,7 +21,7 @@ import (
 type simNode struct {
 	s       *simulation
 	id      route.NodeID
-	rate    float64 // speed of its clock
+	rate    float64 // speed of the node's clock
 	target  []route.NodeID
 	fs      *diotest.FS
 	machine *simMachine
@@ -445,7 +445,7 @@ func (m *simMachine) Sync() (uint64, error) {
 	return m.synced.index, nil
 }
 
-// The simulation copies through simNode.fetch.
+// WriteCopy is unused, because the simulation transfers copies with simNode.fetch.
 func (m *simMachine) WriteCopy(context.Context, io.ReadWriter) error { return errors.ErrUnsupported }
 func (m *simMachine) InstallCopy(context.Context, route.NodeID, io.ReadWriter) error {
 	return errors.ErrUnsupported

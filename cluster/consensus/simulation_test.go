@@ -139,7 +139,7 @@ func (s *simulation) upTo(limit time.Duration) time.Duration {
 	return time.Duration(s.Int64N(int64(limit)))
 }
 
-// latency returns a random delay, usually below the given typical delay. While faults are being injected, it
+// latency returns a random delay, usually below the given typical delay. While faults are being injected, the delay
 // occasionally reaches seconds.
 func (s *simulation) latency(typical time.Duration) time.Duration {
 	if s.faulty && s.Float64() < s.lateRate {

@@ -19,7 +19,7 @@ type state struct {
 	lineage uint64
 
 	// applied is the index of the last committed entry that is not in the middle of a proposal. state.config and
-	// state.lastProposal describe the log at that entry. The state machine may lag behind it.
+	// state.lastProposal describe the log at that entry. The state machine may lag behind that entry.
 	applied      uint64
 	lastProposal uint64
 	configIndex  uint64

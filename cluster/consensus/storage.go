@@ -57,8 +57,8 @@ func (s storage) Entries(low, high, bytesMax uint64) ([]*pb.Entry, error) {
 	return converted, nil
 }
 
-// Snapshot describes a position in the log and carries no data. The receiver restarts its log there at once, and
-// fetches a copy of the state machine separately.
+// Snapshot describes a position in the log and carries no data. The receiving replica restarts its log at that position
+// at once, and fetches a copy of the state machine separately.
 func (s storage) Snapshot() (*pb.Snapshot, error) {
 	state := &s.c.state
 	term, ok := s.c.log.Term(state.applied)

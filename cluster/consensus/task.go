@@ -48,7 +48,7 @@ type task struct {
 
 	err        error
 	unreadable bool // err comes from the log
-	position        // afterwards
+	position        // the state machine's position after the task
 }
 
 // A position is what the state machine reports about its data.

@@ -46,7 +46,7 @@ func (s *session) dedicatedClient(p *part, node route.NodeID) *link.Client {
 	return c
 }
 
-// closeDedicated closes the dedicated connection. Its calls fail.
+// closeDedicated closes the dedicated connection. Any calls that are pending on it fail.
 func (s *session) closeDedicated() {
 	c, l := s.dedicated.client, s.loop
 	if c == nil {
@@ -86,7 +86,7 @@ func blockAt(args [][]byte) int {
 type blockedCommand struct {
 	args    [][]byte
 	at      int     // position of the timeout argument
-	unit    float64 // in ms
+	unit    float64 // the timeout argument's unit, in ms
 	sinceMS int64
 }
 

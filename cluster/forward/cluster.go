@@ -17,7 +17,7 @@ type Env struct {
 	Loops  int
 	Router *route.Router
 	Self   func() route.NodeID                                          // this node's ID; 0 if the node is not in a cluster
-	Dial   func(ctx context.Context, id route.NodeID) (net.Conn, error) // connects to a node's link.Server, including this node's
+	Dial   func(ctx context.Context, id route.NodeID) (net.Conn, error) // connects to the link.Server of any node, including this one
 	Others func() []route.NodeID                                        // the other nodes that execute requests
 	Ready  func(slot uint16) bool                                       // reports whether this node already serves a slot that it owns
 	Resume func(loop, fd int)                                           // provided by netio
@@ -104,7 +104,7 @@ type loop struct {
 
 	mu        sync.Mutex // guards the maps: Forget runs on another goroutine
 	clients   map[route.NodeID]*link.Client
-	dedicated map[*link.Client]route.NodeID // connections of single sessions
+	dedicated map[*link.Client]route.NodeID // connections that are each private to one session
 }
 
 // flushClients writes the requests that the loop's sessions have queued.

@@ -13,7 +13,7 @@
 //
 // Clients that speak Redis Cluster receive MOVED redirections (redis.go). Other Redis clients see one
 // keyspace through a proxy (relay.go, merge.go). Blocking commands and WATCH use a dedicated connection and
-// session on the owner (blocking.go). If one node owns all slots, such a client's whole session runs on that node
+// session on the owner (blocking.go). If one node owns all slots, a proxied client's whole session runs on that node
 // (oneowner.go, tunnel.go, receipts.go).
 //
 // # Types
@@ -38,8 +38,8 @@
 //     (object.Space.EditHash). For an unrestricted client, redis.session.answerShort does the same with one check per
 //     batch of single-key commands.
 //  3. Every change to the keyspace passes through slab.shard.commit. Still under the lock, effects.Stream.Append adds
-//     its effect to the open group in the loop's buffer. Persistence and replication both read this stream.
-//  4. With a write-ahead log (WAL), its writer closes the group, appends it and syncs as configured
+//     the change's effect to the open group in the loop's buffer. Persistence and replication both read this stream.
+//  4. With a write-ahead log (WAL), the log writer closes the group, appends it and syncs as configured
 //     (persist.Keyspace.write). This is the keyspace's group commit.
 //  5. replica.sender.send passes the effect to the replica.follower of each node that replicates the slot, or to a
 //     hint.Log if that node is down. The replica applies it on an event loop (replica.session.apply) and acknowledges
@@ -55,8 +55,8 @@
 // # Invariants
 //
 //  1. Each input byte goes either to the local session or to another node. Both destinations receive only complete
-//     requests, except that the local session's last request may be incomplete; session.localBytes counts its remaining
-//     bytes.
+//     requests, except that the local session's last request may be incomplete; session.localBytes counts that
+//     request's remaining bytes.
 //  2. Replies are written in request order.
 //  3. Input that cannot be parsed goes to the local session, which produces the error.
 //  4. A request is retried only if it was not executed or is read-only.

@@ -21,7 +21,7 @@ const (
 	mergeSame             // all replies are equal
 	mergeArray            // concatenates arrays
 	mergeKeys             // likewise, but omits keys that the replying node does not own
-	mergeScan             // a single SCAN reply; at the end of a node's scan, its cursor points to the next node
+	mergeScan             // a single SCAN reply; at the end of a node's scan, the returned cursor points to the next node
 	mergeSkip             // drops the replies that precede the reply to EXEC
 	mergeCounts           // adds the counts in arrays of names and counts
 	mergeUnion            // concatenates arrays without duplicates

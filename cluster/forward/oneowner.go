@@ -29,7 +29,7 @@ const redisNoOwner = "-CLUSTERDOWN The node that owns all keys cannot be reached
 // ErrWrongType means that the key now holds a value of another type.
 var ErrWrongType = errors.New("the key has another type")
 
-// PutBack returns popped elements to a key of this node.
+// PutBack puts popped elements back into a key that this node owns.
 func (c *Cluster) PutBack(db uint16, source uint8, key []byte, elements [][]byte) error {
 	client := link.NewClient(func(ctx context.Context) (net.Conn, error) { return c.env.Dial(ctx, c.env.Self()) })
 	defer client.Close()
@@ -152,9 +152,9 @@ func (s *redisSession) beginReceipt() bool {
 	return s.whole.ended
 }
 
-// awaitReceipt keeps a connection open after QUIT, CLIENT KILL, the end of its input or a change of owner, until it is
-// known whether the client received its popped elements. A client that closed its socket while a reply was in flight
-// responds with a TCP reset.
+// awaitReceipt keeps a connection open after QUIT, CLIENT KILL, the end of the client's input or a change of owner,
+// until it is known whether the client received its popped elements. A client that closed its socket while a reply was
+// in flight responds with a TCP reset.
 func (s *redisSession) awaitReceipt(nowMS int64) wire.Next {
 	if _, broken := link.SocketState(s.peer.FD); broken {
 		return wire.Cut

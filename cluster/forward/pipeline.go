@@ -39,7 +39,7 @@ type part struct {
 	quiet    bool         // the reply is suppressed even if it is an error
 	headOnly bool         // only the request's head was sent
 	packet   bool         // a binary request
-	reply    binary.Reply // the fields that its reply echoes
+	reply    binary.Reply // the fields of a binary request that the reply echoes
 
 	redis bool      // a Redis request
 	merge mergeKind // in a reply's first part: how to merge the parts

@@ -44,7 +44,7 @@ type socketWatch struct {
 	framingBefore wire.FramingOffset // the framing offset that corresponds to socketWatch.before
 	passedBytes   atomic.Uint64      // output bytes handed to the loop; for a client on this host, this count serves as the receipt
 
-	mu          sync.Mutex // while mu is held, the socket cannot be closed; it may already be closed if the last receipt is final
+	mu          sync.Mutex // while mu is held, the socket cannot be closed; but if the last receipt is final, the socket may be closed already
 	last        link.Receipt
 	silentSince time.Time
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// If a client that speaks Redis Cluster asks for another node's key, it gets MOVED with the owner's address. Its other
-// requests run in the local session, as on a standalone node.
+// If a client that speaks Redis Cluster asks for another node's key, it gets MOVED with the owner's address. The
+// client's other requests run in the local session, as on a standalone node.
 
 // RedisNode describes a member to Redis clients.
 type RedisNode struct {
@@ -32,7 +32,7 @@ type LocalRedisSession interface {
 	Partial() bool             // the session holds the beginning of a long request
 	Limit(input *resp.Request) // applies the client's current request limits to input
 	May(args [][]byte) bool    // the client is allowed to run the request now
-	GiveUp() bool              // cancels a blocked command without a reply; returns false if it already has a reply
+	GiveUp() bool              // cancels a blocked command without a reply; returns false if the command already has a reply
 	TrackDeliveries(to command.Deliveries, client uint64)
 	SettleDeliveries()
 	HasOpenDeliveries() bool
@@ -93,8 +93,8 @@ func (c *Cluster) OpenRedis(env *RedisEnv, loop int, peer wire.Peer) wire.Sessio
 	return &redisSession{cluster: c, env: env, peer: peer, localSession: local, current: local, proxy: env.Proxy(), relay: c.newRelay(loop, peer)}
 }
 
-// passesThrough reports whether all input goes to the local session: the node is in no cluster, or was in none when
-// the request began.
+// passesThrough reports whether all input goes to the local session: the node is not in a cluster, or was not in one
+// when the request began.
 func (s *redisSession) passesThrough() bool {
 	return (s.cluster.env.Self() == 0 || s.localSession.Partial()) && len(s.localInput) == 0 && !s.input.Partial()
 }

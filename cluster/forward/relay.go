@@ -39,7 +39,7 @@ var splitCommands = map[string]mergeKind{"mget": mergeArray, "del": mergeSum, "u
 
 // A relay forwards one Redis client's requests to other nodes.
 type relay struct {
-	*session // embedded for its turn
+	*session // embedded to provide the field `turn`
 	queue    []byte
 	queued   int          // requests since MULTI
 	node     route.NodeID // owner of the queued requests' keys; 0: no keys so far
@@ -101,7 +101,7 @@ func (s *redisSession) tryRelay(row *command.Spec, args [][]byte, out *wire.Out)
 		return false
 	case mayBlock(row, args):
 		if here || s.relay.turn != nil {
-			return false // it runs once all earlier requests are answered
+			return false // the request runs after all earlier requests are answered
 		}
 		p := s.dedicatedPart(table, row, args, slot, out)
 		p.blocking, p.reads = newBlockedCommand(row, args, out.NowMS), true

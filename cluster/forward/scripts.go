@@ -8,9 +8,9 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// A client that has run a script once, or has seen it in SCRIPT EXISTS, expects EVALSHA to work for
-// every key, and cannot recover from NOSCRIPT inside a transaction. The client's node therefore caches each script, and
-// loads it into a key's owner before the first EVALSHA there.
+// Once a client has run a script or found it with SCRIPT EXISTS, it expects EVALSHA to work for every key. The client
+// cannot recover from NOSCRIPT inside a transaction. The client's node therefore caches each script, and loads it into
+// a key's owner before the first EVALSHA there.
 
 // sentScripts is the set of scripts that a loop has loaded into other nodes. The set is valid until a script flush or
 // the next epoch. Every restart of a node begins a new epoch.

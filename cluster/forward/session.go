@@ -136,8 +136,9 @@ func (s *session) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
 	return n, s.endTurn(next, out)
 }
 
-// request routes the requests at the start of the input. It adds local requests to localBytes, or sends a remote
-// request and returns the bytes consumed. If it does neither, it needs more input or the outstanding replies.
+// request is the method that routes the requests at the start of the input. It adds local requests to localBytes, or
+// sends a remote request and returns the bytes consumed. If it does neither, it needs more input or the outstanding
+// replies.
 func (s *session) request(table *route.Table, in []byte, out *wire.Out) (used int) {
 	switch {
 	case s.skip > 0:
@@ -206,12 +207,12 @@ func (s *session) isHere(node route.NodeID, slot uint16) bool {
 	return node == 0 || node == env.Self() && env.Ready(slot)
 }
 
-// incomplete handles a request for another node that has not arrived completely.
+// incomplete handles a partly received request that is bound for another node.
 func (s *session) incomplete(table *route.Table, r *request, in []byte, out *wire.Out) (used int) {
 	switch {
 	case r.n <= restMax:
 		return 0
-	case r.n > s.loop.cluster.env.BodyMax && r.head > 0: // the owner refuses it after reading its head
+	case r.n > s.loop.cluster.env.BodyMax && r.head > 0: // the owner refuses the request after reading only its head
 		s.skip = r.n - r.head
 		r.n, r.headOnly = r.head, true
 		s.send(table, r, in[:r.head], out)
@@ -307,7 +308,7 @@ func (s *session) finishTurn(out *wire.Out) wire.Next {
 }
 
 // wait returns the wire.Next value with which the session waits for the turn's replies. A dedicated turn may take a
-// long time, so the session sleeps during it, which lets netio notice a disconnect.
+// long time, so the session sleeps during such a turn. Sleeping lets netio notice a disconnect.
 func (s *session) wait(out *wire.Out) wire.Next {
 	if s.turn.dedicated {
 		out.ResumeAtMS = 0

@@ -33,10 +33,10 @@ const (
 // A tunnel passes a client's bytes to the owner of all slots, and the owner's bytes back. Two goroutines serve the
 // connection to the owner; the other methods run on the client's loop.
 //
-// The tunnel forwards the client's EOF after its last request, and the owner then closes the connection as it does for
-// its own clients. A TCP reset tells the owner that its last replies may not have arrived. The tunnel is reset if the
-// client's connection breaks or this process dies. A reset also discards unread requests, so the tunnel delays the
-// reset until the owner has answered the client's last input.
+// The tunnel forwards the client's EOF after the client's last request, and the owner then closes the connection as it
+// does for its own clients. A TCP reset tells the owner that its last replies may not have arrived. The tunnel is reset
+// if the client's connection breaks or this process dies. A reset also discards unread requests, so the tunnel delays
+// the reset until the owner has answered the client's last input.
 type tunnel struct {
 	owner  route.NodeID
 	fd     int // the client's descriptor
@@ -64,7 +64,8 @@ type tunnel struct {
 	replies    []byte
 }
 
-// dialTunnel starts to connect to the owner. It resumes the client's session when that has succeeded or failed.
+// dialTunnel starts to connect to the owner. It resumes the client's session when the connection attempt has succeeded
+// or failed.
 func (c *Cluster) dialTunnel(table *route.Table, loop int, client wire.Peer, budget *wire.Budget) *tunnel {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	t := &tunnel{owner: table.Owner(0), fd: client.FD, wake: func() { c.env.Nudge(loop, client.FD) }, cancel: cancel, budget: budget}

@@ -4,18 +4,18 @@
 // cluster/member opens a Gossip with the addresses from the topology and is notified of each change. Gossip
 // never decides slot ownership: a node that is reported dead keeps its slots until the voters act.
 //
-// A State is a node's metadata, at most 512 bytes, which is gossiped along with the node's liveness. A Peer is a node
-// as this one sees it. Streams use the control port, and datagrams have their own socket (transport.go).
+// A State is a node's metadata, at most 512 bytes, which is gossiped along with the node's liveness. A Peer is the
+// local node's view of a node. Streams use the control port, and datagrams have their own socket (transport.go).
 //
 // # Ownership
 //
-// memberlist's goroutines call Config.OnChange while holding its locks, so OnChange must neither block nor
+// memberlist's goroutines call Config.OnChange while holding memberlist's locks, so OnChange must neither block nor
 // call this package.
 //
 // # Invariants
 //
 //  1. All datagrams and streams are encrypted with the first of the cluster's keys; any of the keys decrypts.
-//  2. A known node that is not alive is contacted again indefinitely. memberlist forgets dead nodes after 30 s, so a
+//  2. A known node that is not alive is retried indefinitely. memberlist forgets dead nodes after 30 s, so a
 //     long partition would not heal without these retries.
 //
 // # Timing

@@ -47,7 +47,7 @@ type State struct {
 	Entries    int    `json:"m,omitempty"` // highest format level of MySQL shard entries that the node can apply
 	Items      int64  `json:"i"`
 	Bytes      int64  `json:"b"`
-	Limit      int64  `json:"c,omitempty"` // bytes of memory for items; 0: the release reports neither this nor Evicted
+	Limit      int64  `json:"c,omitempty"` // bytes of memory for items; 0: the node's release reports neither Limit nor Evicted
 	Evicted    bool   `json:"x,omitempty"` // the node has evicted keys on its own, as a replica of a single owner
 	LoadPerS   int64  `json:"l"`           // requests per second
 	Leads      bool   `json:"n,omitempty"` // the node is the Raft leader
@@ -84,7 +84,7 @@ type Peer struct {
 // Config configures a Gossip.
 type Config struct {
 	ID      int
-	Cluster string // separates clusters that share a key
+	Cluster string // a label that keeps clusters apart even if they share a key
 	Keys    [][]byte
 	State   State
 	Address string // host:port at which other nodes reach this node, for both datagrams and streams

@@ -1,4 +1,4 @@
-// Package hint is the queue for hinted handoff: while a node is absent, it stores the changes that the node misses.
+// Package hint is the queue for hinted handoff: it stores the changes that a node misses while the node is absent.
 //
 // cluster/replica opens a Log for each absent node and adds the changes of the slots that the node
 // replicates. The changes are later sent in the same order:
@@ -19,6 +19,6 @@
 // # Layout
 //
 // A Log is a folder of volumes numbered from 1, each a folder with a complete effectlog. The oldest volume is
-// read while the newest is written, and is removed afterwards. Hints do not survive a restart: other nodes
-// own the slots by then and have hints of their own, so leftovers are removed at startup.
+// read while the newest is written. A volume is removed once it has been read. Hints do not survive a restart: other
+// nodes own the slots by then and have hints of their own, so leftovers are removed at startup.
 package hint

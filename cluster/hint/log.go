@@ -15,7 +15,7 @@ import (
 
 const (
 	batchBytes   = 64 << 10 // records are stored and returned in batches of this size; a longer record gets a larger batch
-	spillBytes   = 4 << 20  // records in memory beyond this size spill to disk
+	spillBytes   = 4 << 20  // the records in memory spill to disk when their total size exceeds this
 	segmentBytes = 16 << 20 // size of a file
 	readAheadMax = 8        // counted in batches
 )

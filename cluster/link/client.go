@@ -19,7 +19,7 @@ const (
 	answerMax = 5 * time.Second
 
 	dialMax   = time.Second
-	pauseMin  = 20 * time.Millisecond // pause between connection attempts; calls fail at once during it
+	pauseMin  = 20 * time.Millisecond // pause between connection attempts; calls made during the pause fail at once
 	pauseMax  = time.Second
 	callsMax  = 1 << 20 // maximum calls in flight from one loop to one node
 	replyKept = 64 << 10
@@ -103,7 +103,7 @@ type Target struct {
 	Many     bool  // the request also uses other slots
 }
 
-// Send queues a request, the concatenation of `parts`. It is written after Flush.
+// Send queues the concatenation of `parts` as one request. The request is written after Flush.
 func (c *Client) Send(call *Call, t Target, parts ...[]byte) {
 	call.Reply, call.State = call.Reply[:0], Answered
 	call.Batch.Begin()

@@ -13,7 +13,7 @@
 //
 // # Types
 //
-//   - A Client is a connection to one node that reconnects by itself (client.go).
+//   - A Client is an automatically reconnecting connection to one node (client.go).
 //   - A Poller lets an event loop do the I/O of its plain-text Clients. Goroutines do the I/O of all other Clients.
 //   - A Call is a request in flight with its reply, and a Batch counts the calls that one session waits for.
 //   - A Server creates the sessions for connections from other nodes (session.go).

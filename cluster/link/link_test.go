@@ -19,7 +19,7 @@ import (
 )
 
 // echo is a session that echoes each line, in two pieces if the line is long. "bye" ends the session, and "wait" makes
-// it wait.
+// the session wait.
 type echo struct {
 	closed *int
 	waits  bool

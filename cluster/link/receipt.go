@@ -3,7 +3,7 @@ package link
 // A Receipt says how much of a session's output has reached its client.
 type Receipt struct {
 	// Bytes counts the bytes that the client's host has acknowledged. If the connection ended while the client could
-	// still read, it counts the bytes sent instead, because neither a reset nor a close by the server waits for an
+	// still read, the field counts the bytes sent instead, because neither a reset nor a close by the server waits for an
 	// acknowledgement.
 	Bytes uint64
 	State ClientState
@@ -31,7 +31,7 @@ type PeerState struct {
 	IsBroken    bool   // the connection has been reset, and no read or write has reported that yet
 }
 
-// ClientNode returns the node to which a client is connected, from the client's ID.
+// ClientNode takes a client's ID and returns the node to which the client is connected.
 func ClientNode(client uint64) uint16 { return uint16(client >> clientSerialBits) }
 
 // ClientID returns the ID of a node's client. The ID is nonzero if `node` is nonzero.

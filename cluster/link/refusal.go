@@ -21,7 +21,7 @@ func (s *Server) refuse(c *session, protocol uint8) wire.Session {
 
 // Feed implements wire.Session.
 func (r refusal) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
-	out.Buf = fmt.Appendf(out.Buf, "-ERR this node is of another version, and does not know protocol %d between nodes\r\n", r.protocol)
+	out.Buf = fmt.Appendf(out.Buf, "-ERR this node runs another version, and does not know protocol %d for inter-node requests\r\n", r.protocol)
 	return len(in), wire.Close
 }
 

@@ -52,8 +52,8 @@ func (s *Server) Session(loop int, peer wire.Peer) wire.Session {
 	return &session{server: s, loop: loop, peer: peer, streams: map[uint32]wire.Session{}}
 }
 
-// open begins a stream. The stream's session needs a unique descriptor. If the stream is the connection's only one, it
-// uses the connection's descriptor, so that other sessions can wake it.
+// open begins a stream. The stream's session needs a unique descriptor. If the stream is the connection's only one, its
+// session uses the connection's descriptor, so that other sessions can wake it.
 func (s *Server) open(c *session, protocol uint8, sole bool) wire.Session {
 	if int(protocol) >= len(s.Open) || s.Open[protocol] == nil {
 		return s.refuse(c, protocol)

@@ -31,7 +31,7 @@ func BytesWritten(fd int) (n uint64, ok bool) {
 }
 
 // ReadPeerState returns what a TCP socket knows about its peer. ok is false if fd is not a TCP socket. The call clears
-// the socket's pending error (SO_ERROR), so after a reset later reads return EOF instead of that error.
+// the socket's pending error (SO_ERROR), so later reads on a reset connection return EOF instead of that error.
 func ReadPeerState(fd int) (s PeerState, ok bool) {
 	const latelyMS = 500
 	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)

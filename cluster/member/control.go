@@ -45,7 +45,7 @@ type control struct {
 	streams chan net.Conn // incoming gossip streams
 	serving sync.WaitGroup
 
-	answering sync.RWMutex // read-locked by running queries, because they read memory that is released after close
+	answering sync.RWMutex // read-locked by running queries, because they read memory that is released after the control port closes
 
 	mu         sync.Mutex
 	raftQueues map[route.NodeID]chan raftMessage
@@ -120,8 +120,8 @@ func deriveSecret(key []byte, purpose string) []byte {
 	return m.Sum(nil)
 }
 
-// authenticate refuses requests from non-members. A removed member gets errRemoved, which is its only way to learn of
-// the removal.
+// authenticate refuses requests from non-members. A removed member gets errRemoved; it has no other way to learn of its
+// removal.
 func (c *control) authenticate(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		given, err := hex.DecodeString(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "))

@@ -11,14 +11,14 @@
 //	POST /do                 operations that only a voter can execute (operations.go)
 //	GET /tell/{what}         a node's reports for operators (report.go)
 //	POST /backup             a stream for backing up or restoring the node's keys (stream.go)
-//	POST /service/{name}     a stream of MySQL's shards: Raft messages, a copy, or a session (service.go)
+//	POST /service/{name}     a stream for MySQL's shards: Raft messages, a copy, or a session (service.go)
 //
 // # Failover and the lease
 //
 // The Raft leader marks a member as down when gossip reports it dead, and replaces failed voters (leader.go). If the
-// member's host refuses connections, any voter can mark it as down sooner. The next replica of each of its slots
-// becomes the owner, and cluster/replica completes the failover. If reads require a lease, the owner holds a lease that
-// expires before gossip can declare the owner dead (lease.go).
+// member's host refuses connections, any voter can mark it as down sooner. For each of that member's slots, the next
+// replica becomes the owner, and cluster/replica completes the failover. If reads require a lease, the owner holds a
+// lease that expires before gossip can declare the owner dead (lease.go).
 //
 // # Ownership
 //
@@ -40,8 +40,8 @@
 // # Files of a node
 //
 // A cluster node stores its identity and certificate (node.json), the Raft log (topology.db), the newest topology that
-// it knows (state), and hints for absent nodes, which are discarded at a restart. A replica logs the changes that it
-// receives in its own data directory. With MySQL a node also records that its operator has allowed it to serve the
-// cluster's tables (mysql.json). Each replica of a shard has a data directory and a Raft log, which doubles as the
-// hints.
+// it knows (state), and hints for absent nodes, which are discarded at a restart. A replica writes the changes that it
+// receives to the log in its own data directory. With MySQL enabled, a node also records that its operator has allowed
+// it to serve the cluster's tables (mysql.json). Each replica of a shard has a data directory and a Raft log, which
+// also serves as the hint log.
 package member

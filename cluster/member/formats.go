@@ -2,7 +2,7 @@ package member
 
 // keyspaceFormat is the highest level of keyspace records that this release can apply. Each node gossips its level.
 // 1: hash fields that expire, and keys of more than 16,000 bytes.
-// 2: popped members of sets and sorted sets, and packs of popped elements, which a failover puts back.
+// 2: popped members of sets and sorted sets, and packs of popped elements. A failover puts both back.
 const keyspaceFormat = 2
 
 // HasOldPeers reports whether a member may be unable to apply some of this release's records. It ignores members that

@@ -28,8 +28,8 @@ const (
 	// nodeServerName is the DNS name in every certificate. The common name identifies the node.
 	nodeServerName = "panda-node"
 
-	// certificateYears is the lifetime of a certificate. It is long because certificates are never renewed. A node that
-	// has left is refused by its ID, so its certificate need not expire.
+	// certificateYears is the lifetime of a certificate. It is long because certificates are never renewed. Members
+	// recognize a departed node by its ID and refuse it, so its certificate need not expire.
 	certificateYears = 20
 )
 

@@ -8,9 +8,10 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// WouldLoseLastCopy reports whether replacing this process could lose a slot, even if the next process gets its memory.
+// WouldLoseLastCopy reports whether replacing this process could lose a slot, even if the next process inherits this
+// process's memory.
 // Without a log, a new process keeps only the slots for which the table lists no other node. It copies the rest from
-// those nodes, even if they have returned empty.
+// those nodes, even if those nodes have restarted without data.
 func (n *Node) WouldLoseLastCopy(ctx context.Context) bool {
 	s, peers := n.State(), n.Peers()
 	self := s.Member(n.Self())

@@ -181,8 +181,8 @@ func reconcileMember(s *topology.State, m topology.Member, alive bool, generatio
 }
 
 // hasDrained reports whether a leaving node has no slots and no shards left. Until then the node remains a voter,
-// because voters learn of new slot owners first, and requests for a moving slot wait until this node has handed it
-// over.
+// because voters learn of new slot owners first, and requests for a moving slot wait until the leaving node has handed
+// the slot over.
 func hasDrained(s *topology.State, m *topology.Member) bool {
 	if m.Phase != topology.Leaving {
 		return false
@@ -260,8 +260,8 @@ func (n *Node) downtime(id route.NodeID) time.Duration {
 	return max(time.Since(since), 1)
 }
 
-// nextVoters chooses the voters to add and remove, keeping their number odd. It removes non-members, and long-dead
-// voters that can be replaced.
+// nextVoters chooses the voters to add and remove, keeping the total number of voters odd. It removes non-members, and
+// long-dead voters that can be replaced.
 func nextVoters(s *topology.State, self route.NodeID, silence func(route.NodeID) time.Duration) (add, remove []route.NodeID) {
 	var kept []route.NodeID
 	for _, v := range s.Voters {

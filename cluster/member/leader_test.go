@@ -111,8 +111,8 @@ func TestLeavingNodeHandsOverFirst(t *testing.T) {
 	}
 }
 
-// TestStaleGossipRemovesNoReplicas checks that a new process keeps its replicas while gossip still reports its predecessor as
-// alive, which can last for seconds.
+// TestStaleGossipRemovesNoReplicas checks that a new process keeps its replicas during the seconds in which gossip may still report
+// the previous process as alive.
 func TestStaleGossipRemovesNoReplicas(t *testing.T) {
 	table := new(route.Table).With(1, []uint16{7}, func(uint16) []route.NodeID { return []route.NodeID{1, 2} })
 	s := &topology.State{Table: table, Target: table, Members: []topology.Member{{ID: 1}, {ID: 2, Phase: topology.Serving, Generation: 7}}}

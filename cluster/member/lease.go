@@ -23,8 +23,8 @@ func (n *Node) hasLostLease() bool {
 	return n.config.Lease && time.Since(n.started)-time.Duration(n.lease.Load()) > leaseLostAfter
 }
 
-// EndLease gives up the lease of a stopping node. Other nodes take over as soon as its port closes, while its clients
-// may still be connected.
+// EndLease gives up the lease of a stopping node. Other nodes take over as soon as this node's port closes, even though
+// its clients may still be connected.
 func (n *Node) EndLease() { n.leaseEnded.Store(true) }
 
 // renewLease renews the lease with the voters periodically.

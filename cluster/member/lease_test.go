@@ -35,7 +35,7 @@ func TestNoLeaseBeforeTheTable(t *testing.T) {
 }
 
 // TestStoppingNodeGivesUpLease checks that a stopping node gives up its lease. Its port closes before its client connections
-// do, and other nodes then consider it dead.
+// do, and other nodes consider the node dead as soon as the port closes.
 func TestStoppingNodeGivesUpLease(t *testing.T) {
 	n := &Node{started: time.Now()}
 	n.lease.Store(int64(time.Minute))

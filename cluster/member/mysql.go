@@ -15,7 +15,8 @@ var (
 	errUnconfirmed = errors.New("the voter could not confirm that its state is current") // runCommand tries again
 )
 
-// ChangeMySQL makes the voters apply a change to the cluster's MySQL configuration. On success, State includes it.
+// ChangeMySQL makes the voters apply a change to the cluster's MySQL configuration. On success, State includes the
+// change.
 func (n *Node) ChangeMySQL(ctx context.Context, c *topology.MySQLChange) error {
 	var epoch uint64
 	if err := n.runCommand(ctx, "mysql", c, &epoch); err != nil {
@@ -90,8 +91,8 @@ type ownerKey struct{}
 // cluster serves MySQL, only these users can get a join token.
 func AsOwner(ctx context.Context) context.Context { return context.WithValue(ctx, ownerKey{}, true) }
 
-// A tokenRequest asks for a join token. The voter checks it, because the node that received the command may not know
-// yet that MySQL is enabled.
+// A tokenRequest asks for a join token. The voter checks the request, because the node that received the command may
+// not know yet that MySQL is enabled.
 type tokenRequest struct {
 	Owner bool `json:"owner"`
 }

@@ -61,8 +61,8 @@ type Config struct {
 	OnGossip      func()                                           // called when another node has died, returned or changed its gossip; may be nil, and must not block
 
 	// Opened is called before the node knows any state. It returns a callback, which receives each new state before
-	// anything acts on it. That callback returns a second function, which is called once the router has the state's
-	// table. Neither function may block.
+	// anything else acts on that state. That callback returns a second function, which is called once the router has the
+	// state's table. Neither function may block.
 	Opened func(*Node) func(*topology.State) (published func())
 
 	Log *slog.Logger
@@ -71,7 +71,7 @@ type Config struct {
 // Load describes a node's data and traffic.
 type Load struct {
 	Items, Bytes int64
-	Limit        int64 // for Bytes
+	Limit        int64 // the upper limit for Bytes
 	Requests     int64 // since the start
 }
 
@@ -131,7 +131,7 @@ func (n *Node) age() time.Duration {
 	return time.Since(n.started)
 }
 
-// Open reads the node's identity and, if it is a member of a cluster, starts taking part in it.
+// Open reads the node's identity and, if the node is a member of a cluster, starts taking part in that cluster.
 func Open(c Config) (*Node, error) {
 	n := &Node{config: c, wake: make(chan struct{}, 1), stop: make(chan struct{}), suspects: make(chan route.NodeID, 16), noticed: map[incarnation]time.Time{}, deaths: make(chan struct{}, 1), started: time.Now(), stateChanged: make(chan struct{})}
 	n.state.Store(&topology.State{})

@@ -36,7 +36,7 @@ var (
 	errNotSeen          = errors.New("this voter has just started and has not seen all other nodes yet")
 	errLastNode         = errors.New("this is the last node that has slots, so no other node can take them")
 	errAuthority        = errors.New("the answering node does not belong to the token's cluster")
-	errUnreachable      = errors.New("no cluster node answers: ADDRESS must be a node's cluster.listen, and the next port must be open too")
+	errUnreachable      = errors.New("no cluster node answers: ADDRESS must be a node's cluster.listen, and the port one higher must be open too")
 )
 
 // Init creates a cluster with this node as its first member.
@@ -179,7 +179,7 @@ func (n *Node) deadIncarnations(vanished []route.NodeID) (list []incarnation, kn
 		one := incarnation{m.ID, m.Generation}
 		p, seen := peers[int(m.ID)]
 		if before := found.Member(m.ID); !seen && (before == nil || before.Generation != m.Generation) {
-			continue // it has registered, but has not appeared in gossip yet
+			continue // the process has registered, but has not appeared in gossip yet
 		}
 		switch isVanished := slices.Contains(vanished, m.ID); {
 		case m.Down:
@@ -210,7 +210,7 @@ func stillRegistered(s *topology.State, dead []incarnation) (list []route.NodeID
 	return list
 }
 
-// probeTimeout limits a probe of whether a process exists.
+// probeTimeout is the timeout for checking whether a node's process exists.
 const probeTimeout = 100 * time.Millisecond
 
 // vanished returns the members whose registered processes have certainly exited. After a cluster-wide power failure,
@@ -508,7 +508,7 @@ func handleAdmit(n *Node, ctx context.Context, args json.RawMessage) (any, error
 		return nil, errStillAlive
 	}
 	if a.Entries < entryFormat && n.needsResults() {
-		return nil, errors.New("the new node's version of panda cannot apply the changes of this cluster's MySQL; upgrade it first")
+		return nil, errors.New("the new node's version of panda cannot apply this cluster's MySQL changes; upgrade it first")
 	}
 	var id route.NodeID
 	s, err := n.update(ctx, func(s *topology.State) (err error) {
@@ -747,8 +747,8 @@ const (
 	// process after 30 s.
 	coverMax = 20 * time.Second
 
-	// knownMax is how long a stopping node keeps serving other nodes until they have learned the new owners of its
-	// slots.
+	// knownMax is how long a stopping node keeps serving other nodes while it waits for them to learn the new owners of
+	// its slots.
 	knownMax = 2 * time.Second
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// A query is a request that one member sends to another, for example for a page of its keys. Unlike a report, it has a
-// request body.
+// A query is a request that one member sends to another, for example for a page of the other member's keys. Unlike a
+// request for a report, a query has a request body.
 
 // ErrUnknownQuery means that the member runs an older release that does not support the query.
 var ErrUnknownQuery = errors.New("its version is too old for this")

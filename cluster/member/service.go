@@ -11,11 +11,11 @@ import (
 
 // A service is a kind of byte stream between two members, such as the Raft messages of MySQL's shards.
 
-// A ServiceHandler serves a stream that another member opened with DialService. It owns conn.
+// A ServiceHandler serves a stream that another member opened with DialService. The handler owns conn.
 type ServiceHandler func(from route.NodeID, service string, conn net.Conn)
 
-// HandleServices sets the handler for all services. The handler is called on a new goroutine for each stream. If it is
-// nil, streams are refused.
+// HandleServices sets the handler for all services. The handler is called on a new goroutine for each stream. If the
+// handler is nil, streams are refused.
 func (n *Node) HandleServices(serve ServiceHandler) { n.services.Store(&serve) }
 
 // DialService opens an authenticated stream to another member's ServiceHandler.

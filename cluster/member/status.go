@@ -57,7 +57,7 @@ type NodeStatus struct {
 	Items      int64        `json:"items"`
 	Bytes      int64        `json:"bytes"`
 	PerS       int64        `json:"requests_per_second"`
-	TooSmall   bool         `json:"too_small,omitempty"` // the node has less memory than the one owner, and has evicted keys on its own
+	TooSmall   bool         `json:"too_small,omitempty"` // the node has less memory than the single owner, and has evicted keys on its own
 }
 
 // Status returns the cluster's state as this node sees it.
@@ -121,7 +121,7 @@ func (s *Status) WriteProblem() string {
 	case s.StalledS > 0:
 		return fmt.Sprintf("writes on node %d have waited %.0f s for replicas", s.Self, s.StalledS)
 	case s.NoMajority:
-		return fmt.Sprintf("node %d serves no keys: it reaches no majority of the voters", s.Self)
+		return fmt.Sprintf("node %d serves no keys: it cannot reach a majority of the voters", s.Self)
 	}
 	return ""
 }
@@ -138,7 +138,7 @@ func countWaitingReplicas(s *topology.State) (n int) {
 	return n
 }
 
-// leaderOf returns the Raft leader. A node that is not a voter learns it from gossip.
+// leaderOf returns the Raft leader. A node that is not a voter learns from gossip which node leads.
 func leaderOf(s *topology.State, self, known route.NodeID, peers map[int]gossip.Peer) route.NodeID {
 	if slices.Contains(s.Voters, self) {
 		return known

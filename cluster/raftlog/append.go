@@ -16,7 +16,7 @@ const (
 	// bufferSize is the size at which a large batch is split into several writes.
 	bufferSize = 1 << 20
 
-	// cacheBytesMax limits the size of the newest entries, which stay in memory until Release.
+	// cacheBytesMax limits the total size of the newest entries, which stay in memory until Release.
 	cacheBytesMax = 8 << 20
 )
 
@@ -29,7 +29,7 @@ type Batch struct {
 	State   []byte
 }
 
-// writer is the state of appending to the last segment.
+// writer holds the state needed to append to the last segment.
 type writer struct {
 	batches uint64 // number of batches in the last segment
 	zeroed  int64  // file size of the last segment

@@ -13,8 +13,8 @@
 // # Layout
 //
 // A segment is named by its sequence number, and is a series of records followed by zeros. Integers are little
-// endian. The CRC-32C covers the rest of the record. Except in the header, it is seeded with the owner and the
-// sequence number, so that user data cannot pass for a record.
+// endian. The CRC-32C covers the rest of the record. In every record but the header, the CRC is seeded with the owner
+// and the sequence number, so that user data cannot pass for a record.
 //
 //	record  crc u32 | length u32 | kind u8 | payload
 //	header  "pandarl1" | owner u64 | oldest segment u64 | first index u64 | created i64 | (index u64 | term u64)...

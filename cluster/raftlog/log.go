@@ -204,7 +204,7 @@ func (l *Log) Close() error {
 // Owner returns the number that the log was created with.
 func (l *Log) Owner() uint64 { return l.owner }
 
-// State returns the state of the last batch. It is valid until the next Append.
+// State returns the state that was stored with the last batch. The result is valid until the next Append.
 func (l *Log) State() []byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -284,7 +284,7 @@ func (l *Log) evict() {
 
 func cacheCost(e Entry) int { return 64 + len(e.Data) }
 
-// BytesAfter returns the size of the entries after `index`. Outside loaded segments it is an estimate.
+// BytesAfter returns the size of the entries after `index`. The size is estimated for segments that are not loaded.
 func (l *Log) BytesAfter(index uint64) (size int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

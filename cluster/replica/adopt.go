@@ -68,7 +68,7 @@ func (snd *sender) adopt(s *topology.State, between ...*topology.State) {
 	if m := s.Member(snd.env.Self()); m != nil && m.Down && !m.Resigned && len(snd.commitPoints) > 0 ||
 		snd.env.Cut != nil && snd.r.losesCopies(s, append([]*topology.State{old}, between...)) {
 		snd.cut()
-		snd.env.WaitWoken() // until the connections are closed
+		snd.env.WaitWoken() // wait until the connections are closed
 	}
 	snd.state, snd.leaving = s, nil
 	snd.dropFollowers(old, s)

@@ -232,7 +232,7 @@ type doneSignal chan struct{}
 // Wake implements link.Waker.
 func (a doneSignal) Wake(int) { close(a) }
 
-var errNoLease = errors.New("this node does not reach the voters, so its slots may have another owner")
+var errNoLease = errors.New("this node cannot reach the voters, so its slots may have another owner")
 
 var errDied = errors.New("a node has died meanwhile; repeat the comparison for the remaining replicas")
 
@@ -303,7 +303,8 @@ func (r *Replicator) runAntiEntropy() {
 	}
 }
 
-// recheckMax limits the comparisons of inherited slots. They are repeated until no slot changes during a comparison.
+// recheckMax limits how many times inherited slots are compared. The comparison is repeated until it finishes without
+// any slot changing.
 const recheckMax = 5
 
 // checkSome runs `check`, logs the result, and reports whether all the slots could be compared.

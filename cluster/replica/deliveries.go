@@ -28,7 +28,7 @@ import (
 
 const (
 	// settleAfter is how long a delivery stays unsettled if its client sends no further request. Celery records a job on
-	// another connection, a few milliseconds after it has received it.
+	// another connection, a few milliseconds after receiving the job.
 	settleAfter = 500 * time.Millisecond
 	// If a reply is held back for longer than lateAfter, its client may be about to time out. The delivery then stays
 	// unsettled for settleLate, so that the client has time to close the connection.
@@ -36,8 +36,8 @@ const (
 	settleLate = 5 * time.Second
 	// A client's deliveries are put back if its node sends no receipts for returnUnheard.
 	returnUnheard = 10 * time.Second
-	// returnDown replaces returnUnheard for a node that is marked down. It is not zero, because a node that has just
-	// restarted is still marked down but already serves clients.
+	// returnDown replaces returnUnheard for a node that is marked down. The delay is not zero, because a node that has
+	// just restarted is still marked down but already serves clients.
 	returnDown = time.Second
 	// reviewEvery is how often the unsettled deliveries are reviewed. A gap longer than reviewGapMax means that this
 	// process was paused; such a gap does not count towards any timeout.

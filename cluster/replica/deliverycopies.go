@@ -15,9 +15,9 @@ import (
 // sends a new one, so the list survives any number of failovers. After a failover, the new owner takes the last pops
 // from whichever replica has them, so it also collects the lists of all replicas.
 
-// In a frameDeliveries each entry starts with an ID (u64) and a kind (u8), which is deliverySettled or a
-// Delivery.Source. For a source, the database (u16), the key and the element follow. The key and the element each have
-// a length prefix (u32).
+// In a frameDeliveries, each entry starts with an ID (u64) and a kind (u8), which is deliverySettled or a
+// Delivery.Source. If the kind is a source, the database (u16), the key and the element follow. The key and the element
+// each have a length prefix (u32).
 const (
 	deliverySettled = 0
 	lastListSource  = 2 // release 1.0.0-rc1 would treat any other source as a list
@@ -221,7 +221,7 @@ func (r *Replicator) shareDeliveries(ctx context.Context, epoch uint64, replicas
 	return nil
 }
 
-// forget drops all deliveries of a node that has left its cluster.
+// forget drops all deliveries after this node has left its cluster.
 func (x *deliveries) forget() {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -1,9 +1,11 @@
 package replica
 
 // A node with a log also logs its list of deliveries, as a persist.Journal. Otherwise a process that recovers from the
-// log would replay a pop, but would not have the element to put back. The entries are those of a frameDeliveries.
+// log would replay a pop, but would not have the element to put back. The journal's entries have the same format as
+// those of a frameDeliveries.
 
-// journalSlack is how many bytes of updates may follow a whole list, in addition to the list's own size.
+// journalSlack bounds the updates that are logged after a whole list: they may total the list's size plus journalSlack
+// bytes.
 const journalSlack = 256 << 10
 
 // deliveryJournal holds the delivery entries that have not been logged yet. deliveries.mu guards it.
@@ -20,7 +22,7 @@ func (j *deliveryJournal) add(entries []byte) {
 	}
 }
 
-// replace records a change that updates do not describe.
+// replace records a change that cannot be expressed as updates, so the whole list is logged next.
 func (j *deliveryJournal) replace() { j.changed, j.room = true, 0 }
 
 // RestoreJournal implements persist.Journal. It is called before Follow.

@@ -1,5 +1,5 @@
-// Package replica replicates each slot from its owner to its other nodes. It implements the change stream, full syncs,
-// hinted handoff, slot handover, failover and anti-entropy.
+// Package replica replicates each slot from its owner to the other nodes that store the slot. It implements the change
+// stream, full syncs, hinted handoff, slot handover, failover and anti-entropy.
 //
 // # Design
 //
@@ -38,15 +38,16 @@
 //
 // # Full sync
 //
-// The new replica deletes its data of the slot. The owner then scans its store and sends the items between
+// The new replica deletes its data for the slot. The owner then scans its store and sends the items between
 // groups of changes, so an item always precedes later changes to it. When everything is acknowledged, the
 // voters add the replica to the table. throttle.go limits the rate.
 //
 // # Hinted handoff
 //
-// While a node is down, its changes go to a hint.Log instead of its follower. When it returns, the owner asks for its
-// sequence number in each slot (frameQuery). If the hints cover a slot's sequence, the owner sends the hints. Otherwise
-// the slot gets a full sync. Once the log is drained, changes go to the follower again.
+// While a node is down, the changes meant for it go to a hint.Log instead of the `follower` that represents it. When the
+// node returns, the owner asks for the node's sequence number in each slot (frameQuery). If the hints cover a slot's
+// sequence, the owner sends the hints. Otherwise the slot gets a full sync. Once the log is drained, changes go to the
+// follower again.
 //
 // # Handover and failover
 //
@@ -61,7 +62,7 @@
 //
 // Where one node owns all slots, a failover keeps each command whole (oneowner.go), and puts back the
 // jobs that clients have just popped (deliveries.go, deliverycopies.go, deliverylog.go, receipts.go).
-// It prefers a replica that has evicted no keys on its own (evictions.go).
+// The failover prefers a replica that has evicted no keys on its own (evictions.go).
 //
 // # Anti-entropy
 //
@@ -80,7 +81,7 @@
 //  6. Once a replica has applied a change from a slot's owner, it applies none from an earlier owner.
 //  7. At level quorum, all in-sync replicas have the owner's data before the owner executes its first request. A flush
 //     has no sequence: if an unacknowledged flush reached only some replicas, anti-entropy finds the difference.
-//  8. A restarted process takes over no slot until the voters know that it has lost its memory.
+//  8. A restarted process takes over no slot until the voters know that the node has lost its in-memory data.
 //  9. Once other nodes have served a slot without this node, this node's old data for the slot is never served again,
 //     unless no other copy is left.
 //  10. Where replies wait for the disk at level quorum, every acknowledged change is on the disks of all in-sync

@@ -3,15 +3,16 @@ package replica
 import "sync"
 
 // ownEvictions tracks whether a replica in a --one-owner cluster has evicted keys that the owner still has. Such a
-// replica stays in sync, because a full sync would only make it evict again, but it is a worse successor.
+// replica still counts as in sync, because a full sync would only make it evict again. However, it is a worse choice
+// for the next owner.
 type ownEvictions struct {
 	mu    sync.Mutex
-	seen  int64   // the store's count of evictions, which excludes replicated ones
+	seen  int64   // the store's count of evictions, excluding evictions replicated from the owner
 	slots slotSet // the slots that have had no full sync since the last eviction
 }
 
 // HasEvicted reports whether this node is a replica in a --one-owner cluster, and may lack keys because it has evicted
-// them. The caller polls it.
+// them. The caller polls this method.
 func (r *Replicator) HasEvicted() bool {
 	if !r.OneOwner() {
 		return false

@@ -37,7 +37,7 @@ type node struct {
 	disk   *disk // nil if the node keeps no log
 }
 
-// newNodes returns three nodes that all replicate one slot, the slot of the key "a". Node 1 owns it.
+// newNodes returns three nodes that all replicate one slot, the slot of the key "a". Node 1 owns that slot.
 func newNodes(t *testing.T, disks ...*disk) *nodes {
 	all := &nodes{t: t, list: map[route.NodeID]*node{}}
 	row := func(uint16) []route.NodeID { return []route.NodeID{1, 2, 3} }
@@ -194,8 +194,8 @@ func TestFailoverReconcilesReplicas(t *testing.T) {
 	}
 }
 
-// TestLateFramesChangeNothing delivers frames from a closed connection and from a dead owner. Items that were deleted
-// since must not reappear.
+// TestLateFramesChangeNothing delivers frames from a closed connection and from a dead owner. Items that were deleted in
+// the meantime must not reappear.
 func TestLateFramesChangeNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := newNodes(t)
@@ -401,7 +401,7 @@ func TestReturnedOwnerHasNothingToRelease(t *testing.T) {
 }
 
 // The owner was killed before it had stored the state that lists its replica. The new process is empty, and the replica
-// would discard its changes as duplicates, so the new process must not serve the slot.
+// would discard that process's changes as duplicates, so the new process must not serve the slot.
 func TestRestartedOwnerWithOutdatedStateWaits(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		r, _ := newReceiver(t, func(env *Env) {

@@ -18,12 +18,12 @@ const (
 	frameBytes          = 64 << 10 // the receiving loop applies this much in about 0.3 ms; a single record may be longer
 	copyBytes           = 16 << 10 // frames of a sync are smaller, so that they delay clients less
 	flightMax           = 4 << 20  // limit on unacknowledged bytes
-	waitingMax          = 64 << 20 // limit on the bytes queued for an unreachable node, excluding the longest value; beyond it the node needs a full copy
+	waitingMax          = 64 << 20 // limit on the bytes queued for an unreachable node, excluding the longest value; beyond this limit, the node needs a full copy
 	resendWait          = 50 * time.Millisecond
 	incompatibleBackoff = 10 * time.Second // delay before retrying a node that runs another version
 )
 
-// A follower is a node to which this one replicates changes.
+// A follower is a node to which the local node replicates changes.
 type follower struct {
 	sender *sender
 	id     route.NodeID
@@ -313,7 +313,7 @@ func (f *follower) reportFailure() {
 	if len(f.inFlight) > 0 || time.Now().Before(f.reportAt) {
 		return
 	}
-	c, table := &topology.Copy{From: f.sender.env.Self(), To: f.id}, f.sender.state.Table // nil while the first state is being adopted
+	c, table := &topology.Copy{From: f.sender.env.Self(), To: f.id}, f.sender.state.Table // the table is nil while the first state is being adopted
 	for slot := range uint16(route.Slots) {
 		if f.staleSlots.has(slot) || table != nil && table.Owner(slot) == c.From && table.Has(slot, f.id) {
 			c.Slots = append(c.Slots, slot)

@@ -133,8 +133,8 @@ func TestPartsOfAContainer(t *testing.T) {
 	}
 }
 
-// TestLeftNodeStopsReplicating makes a node leave a cluster whose other nodes are gone. It must send them nothing more, and no
-// reply may wait for them.
+// TestLeftNodeStopsReplicating makes a node leave a cluster whose other nodes are gone. The node must send them nothing more, and
+// no reply may wait for them.
 func TestLeftNodeStopsReplicating(t *testing.T) {
 	a := newAway(t, 1<<20)
 	a.env.Confirmed, a.env.OnConfirmed = new(atomic.Uint64), func() {}

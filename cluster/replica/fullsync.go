@@ -75,7 +75,7 @@ func (snd *sender) planSyncs(s *topology.State) {
 	if s.OneOwner && snd.unplanned > 0 { // wait for the remaining slots, so that one sync covers them all
 		clear(missing)
 	}
-	snd.recheckHints() // after the scan, so that it covers every slot that the scan found open
+	snd.recheckHints() // after the scan, so that the recheck covers every slot that the scan found open
 	for id, c := range snd.syncs {
 		m := s.Member(id)
 		if missing[id] == nil || m == nil || m.Generation != c.generation {

@@ -198,7 +198,7 @@ func TestCopyIsAcknowledgedOnceLogged(t *testing.T) {
 
 // TestDroppedReplicaIsSyncedAgain makes the voters accept a sync and drop the replica before the sender notices either
 // event.
-// The replica discards its data then, so the old sync must not count a second time.
+// The dropped replica discards its data, so the old sync must not count a second time.
 func TestDroppedReplicaIsSyncedAgain(t *testing.T) {
 	n := newStepped(t, 1)
 	reports := make(chan *topology.Copy, 2)
@@ -225,7 +225,8 @@ func TestDroppedReplicaIsSyncedAgain(t *testing.T) {
 	}
 }
 
-// A voter or an owner of an older release may list a dropped replica again. The replica empties the slot then.
+// A voter or owner that runs an older release may put a dropped replica back into the table. In that case, the replica
+// empties the slot.
 func TestReplicaWithoutSyncReportsItself(t *testing.T) {
 	n := newStepped(t, 2, 1)
 	reports := make(chan *topology.Copy, 1)

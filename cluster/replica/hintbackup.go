@@ -54,7 +54,7 @@ func (snd *sender) backupFrame(h *hintSet, kind byte) []byte {
 	return binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint16(b, uint16(snd.env.Self())), h.number)
 }
 
-// sendHintBackups sends the hints added since the last call to the next owners.
+// sendHintBackups sends the next owners any hints that were added since the last call.
 func (snd *sender) sendHintBackups() {
 	for _, h := range snd.hints {
 		for f, b := range h.backupFrames {

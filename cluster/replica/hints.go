@@ -20,7 +20,7 @@ import (
 
 const queryRetry = 50 * time.Millisecond
 
-// A hintSet holds the changes to this node's slots that an absent node has missed.
+// A hintSet holds the changes that an absent node has missed in this node's slots.
 type hintSet struct {
 	id         route.NodeID
 	generation int64 // generation of the absent process
@@ -271,8 +271,8 @@ func (snd *sender) useHints(c *syncJob) {
 
 var errAnswer = errors.New("unexpected reply")
 
-// queryPositions asks a node that has returned for its sequences. Slots that the hints do not cover are left for a full
-// copy.
+// queryPositions requests the sequences of a node that has come back. Slots that the hints do not cover are left for a
+// full copy.
 func (snd *sender) queryPositions(c *syncJob) bool {
 	h := c.hints
 	switch {

@@ -20,7 +20,7 @@ import (
 )
 
 // TestHintsSuffice checks that hints are used only if the node has all changes that precede them. A slot gets a full
-// copy if another owner has changed it since, or if some of its changes never arrived.
+// copy if another owner has changed it in the meantime, or if some of its changes never arrived.
 func TestHintsSuffice(t *testing.T) {
 	h := &hintSet{log: openLog(t, 1<<20), from: make([]uint64, route.Slots), upTo: make([]uint64, route.Slots)}
 	h.addSlot(7, 10)
@@ -217,8 +217,8 @@ func TestChangesBeforeStateAdoption(t *testing.T) {
 	}
 }
 
-// TestHintsSurviveSlotReassignment checks that an absent node's hints are kept after its slots have been reassigned, because it
-// may still return.
+// TestHintsSurviveSlotReassignment checks that an absent node's hints are kept after its slots have been reassigned,
+// because the node may still return.
 func TestHintsSurviveSlotReassignment(t *testing.T) {
 	a := newAway(t, 1<<20)
 	for i := range a.state.Members {
@@ -240,7 +240,7 @@ func TestHintsSurviveSlotReassignment(t *testing.T) {
 }
 
 // TestChangesOfBrieflyOwnedSlot makes a node gain and lose a slot before sender.run has adopted either state. The
-// next owner and the other replicas must still receive its changes.
+// next owner and the other replicas must still receive the node's changes.
 func TestChangesOfBrieflyOwnedSlot(t *testing.T) {
 	a := newAway(t, 1<<20)
 	slot := route.Slot([]byte("a"))

@@ -14,7 +14,7 @@ const lagStatusEvery = 200 * time.Millisecond
 type Lag struct {
 	Replica route.NodeID `json:"replica"`
 	Bytes   int          `json:"bytes"`   // queued or sent, and not acknowledged
-	Seconds float64      `json:"seconds"` // a lower bound on the age of its oldest unacknowledged frame
+	Seconds float64      `json:"seconds"` // a lower bound on the age of the replica's oldest unacknowledged frame
 }
 
 // A lagProbe times the acknowledgement of one frame.
@@ -43,7 +43,7 @@ func (snd *sender) updateLagStatus() {
 	snd.lagStatus.Store(&lags)
 }
 
-// Lags returns how far the replicas of this node's slots are behind.
+// Lags returns the lag of each replica of this node's slots.
 func (r *Replicator) Lags() []Lag {
 	if list := r.sender.lagStatus.Load(); list != nil {
 		return *list

@@ -25,8 +25,8 @@ type ownership struct {
 	mine        atomicSlotSet // owned in the adopted state or in a later one
 	pause       atomic.Int64  // the longest time that a slot was closed during a handover, in ns
 
-	// ownAfter is the store's sequence when a slot joined ownership.mine. The queue may still have earlier changes, such
-	// as the deletions of a reset. Those changes must not be sent to the replicas.
+	// ownAfter is the sequence that the store had when a slot was added to ownership.mine. The queue may still have
+	// earlier changes, such as the deletions of a reset. Those changes must not be sent to the replicas.
 	ownAfter sequences
 	// registeredIn is the epoch of the table from which a restarted process learned that the voters had registered it.
 	// It is math.MaxUint64 until then, and 0 if this process has joined the cluster itself.
@@ -136,8 +136,8 @@ func (o *ownership) acquireSlots(old, s *topology.State) {
 	o.failOver(dead)
 }
 
-// noteRegistration records whether the voters have registered this process, and which data it has from the node's
-// previous process. mu is held.
+// noteRegistration records whether the voters have registered this process, and which slots are left over from the
+// node's previous process. mu is held.
 func (o *ownership) noteRegistration(s *topology.State) {
 	self := o.env.Self()
 	m := s.Member(self)

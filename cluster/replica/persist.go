@@ -26,7 +26,8 @@ func (r *Replicator) logApplied(lists ...[]byte) {
 // other nodes.
 func (r *Replicator) logClosesGroups() bool { return r.env.HasLog && r.env.Confirmed != nil }
 
-// batchWaitMax limits how long changes are batched. A follower that takes longer to acknowledge may be partitioned.
+// batchWaitMax limits the time for which changes are batched. A follower that takes longer to acknowledge may be
+// partitioned.
 const batchWaitMax = 100 * time.Millisecond
 
 // isBatching reports whether new changes are held until those in flight are acknowledged, and then sent together. Each

@@ -129,8 +129,9 @@ func (n *node) change(t *testing.T, key, value string) {
 	l.Unlock()
 }
 
-// TestChangesAreAcknowledgedOnceLogged checks that a replica acknowledges changes only once they are logged. A
-// moment later, it may own their slot and all hosts may lose power. The release of a slot also waits for the log.
+// TestChangesAreAcknowledgedOnceLogged checks that a replica acknowledges changes only once they are logged. A moment
+// later, the replica may become the slot's owner, and all hosts may lose power. The release of a slot also waits for
+// the log.
 func TestChangesAreAcknowledgedOnceLogged(t *testing.T) {
 	var woken atomic.Bool
 	r, store := newReceiver(t, func(env *Env) {

@@ -115,8 +115,8 @@ func (snd *sender) isConfirmed(m *commitPoint) bool {
 }
 
 // abandon is called when a follower will never acknowledge some changes. An owner may confirm those changes once the
-// voters have dropped the follower. A former owner must not confirm them, because the slot may continue from that
-// follower's data.
+// voters have dropped the follower. A former owner must not confirm them, because the slot's next owner may start from
+// that follower's data.
 func (snd *sender) abandon() {
 	snd.mustCut = snd.mustCut || snd.confirmedGroup < snd.lostUpTo
 }

@@ -70,9 +70,9 @@ func TestRepliesDoNotWaitForCopies(t *testing.T) {
 	}
 }
 
-// TestRepliesDoNotWaitForSyncingReplica checks that no reply waits for a node that is still receiving a copy, because its
-// disk may be full. That node must acknowledge all changes that were confirmed to clients, before the copy is reported to
-// the voters.
+// TestRepliesDoNotWaitForSyncingReplica checks that no reply waits for a node that is still receiving a copy, because
+// that node's disk may be full. Before the copy is reported to the voters, the node must acknowledge all changes that
+// were confirmed to clients.
 func TestRepliesDoNotWaitForSyncingReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAway(t, 1<<20)

@@ -24,14 +24,14 @@ const (
 	receiptIdle    = time.Minute
 )
 
-// A receiptPoller queries one node for receipts. deliveries.mu guards its last answer.
+// A receiptPoller queries one node for receipts. deliveries.mu guards the last answer received.
 type receiptPoller struct {
 	wanted   chan []uint64 // capacity 1
 	askedAt  time.Time
 	receipts map[uint64]link.Receipt
 }
 
-// receipt returns the last known receipt of a client, and when it was asked for. mu is held.
+// receipt returns the last known receipt of a client, and the time at which that receipt was requested. mu is held.
 func (x *deliveries) receipt(client uint64) (receipt link.Receipt, askedAt time.Time) {
 	if p := x.pollers[route.NodeID(link.ClientNode(client))]; p != nil {
 		if receipt, ok := p.receipts[client]; ok {
@@ -110,7 +110,7 @@ func (r *Replicator) queryReceipts(ctx context.Context, conn *link.Client, p *re
 	return true
 }
 
-// appendReceipts answers a frameReceipts, whose length is a multiple of 8.
+// appendReceipts answers a frameReceipts. The query's length is a multiple of 8.
 func (r *Replicator) appendReceipts(dst, query []byte) []byte {
 	dst = append(dst, replyApplied...)
 	for id := range slices.Chunk(query, 8) {

@@ -144,7 +144,7 @@ func TestEvictionFollowsTheFrameOfItsItem(t *testing.T) {
 	evictDuringFrame(t, record.Append(nil, &record.Record{Kind: record.KindMark, Stamp: 2<<slotBits | uint64(slotOfA), Key: []byte("a")}))
 }
 
-// evictDuringFrame evicts a key between its set and the rest of the same frame.
+// evictDuringFrame evicts a key after a frame has stored it, but before the rest of that frame is applied.
 func evictDuringFrame(t *testing.T, rest []byte) {
 	n := openLogged(t, diotest.New())
 	records := set(n.store, 1, "a", "old")

@@ -56,7 +56,7 @@ type Env struct {
 	Router     *route.Router
 	Self       func() route.NodeID
 	Generation int64 // generation of this process, as in topology.Member
-	HasLog     bool  // the stream has a log, which also stores replicated changes
+	HasLog     bool  // the stream has a log; that log also stores replicated changes
 	Dial       func(ctx context.Context, id route.NodeID) (net.Conn, error)
 
 	WaitTurns func() // returns when each loop has ended its current turn
@@ -67,7 +67,7 @@ type Env struct {
 
 	DatabasesChanged func() // called when Store.Databases has changed
 
-	// Redeliver puts back elements that have the same database, key and source; after an error it is called again.
+	// Redeliver puts back elements that have the same database, key and source; if Redeliver fails, it is called again.
 	Redeliver func([]Delivery) error
 	// Receipt returns the receipt for one of this node's tunnels. AllKeepMembers reports whether all nodes support
 	// sources beyond lastListSource.

@@ -24,7 +24,7 @@ func onlyA() *slotSet {
 	return slots
 }
 
-// hasQueued reports whether a frame of some kind waits for a node.
+// hasQueued reports whether a frame of the given kind is queued for a node.
 func (n *stepped) hasQueued(id route.NodeID, kind byte) bool {
 	return slices.ContainsFunc(n.sender.follower(id).unacked(), func(b []byte) bool { return b[4] == kind })
 }
@@ -177,7 +177,7 @@ func TestNoChangeIsAppliedAfterARefusedFrame(t *testing.T) {
 	n.give(2)
 	send(2, errGap.Error())
 	n.receive(frame(frameReset, n.appendRound(nil, 1, onlyA())))
-	send(3, replyApplied) // earlier releases keep their connection
+	send(3, replyApplied) // senders that run an older version keep their connection
 }
 
 func TestReplicaThatIsDownWithItsOwnerMissesNothing(t *testing.T) {

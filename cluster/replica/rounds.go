@@ -42,7 +42,7 @@ type round struct {
 }
 
 // errStaleRound means that another owner, or a later attempt, is syncing this node.
-var errStaleRound = errors.New("a copy that was given up")
+var errStaleRound = errors.New("the sync was superseded by a newer one")
 
 // newRound returns a round number that exceeds all earlier round numbers of this node and of previous owners. It uses
 // the state's epoch, because a restart of the owner may leave the table as it is.
@@ -163,8 +163,8 @@ func (r *Replicator) shouldApply(kind byte, epoch, round, number uint64, what re
 
 var errGap = errors.New("this node has restarted or missed earlier changes, and needs a full copy")
 
-// followsGap reports whether this process may lack changes to a slot that precede the current frame. The missing
-// changes were either in a frame that the session refused, or were received by this node's previous process. The
+// followsGap reports whether this process may lack some of a slot's changes from before the current frame. The missing
+// changes either were in a frame that the session refused, or were received by this node's previous process. The
 // frame's changes must then be neither applied nor acknowledged. applyMu is held.
 func (r *Replicator) followsGap(slot uint16, epoch uint64) bool {
 	o := &r.ownership
@@ -312,8 +312,8 @@ func (c *backlog) dropOldest() []byte {
 	return piece[:0]
 }
 
-// appendSince appends the changes of the given slots that follow the given sequences. It omits a slot if some of those
-// changes have been dropped, because the receiver would mistake the remaining changes for the complete set.
+// appendSince appends, for each given slot, the changes after that slot's sequence in `from`. It omits a slot if some
+// of those changes have been dropped, because the receiver would mistake the remaining changes for the complete set.
 func (c *backlog) appendSince(dst []byte, slots *slotSet, from *[route.Slots]uint64) []byte {
 	for _, b := range c.pieces {
 		for len(b) > 0 {

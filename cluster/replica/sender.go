@@ -37,7 +37,7 @@ type sender struct {
 	confirmations  confirmations
 	batching       bool  // newer changes wait for a confirmation, see isBatching
 	replan         bool  // syncs must be planned again
-	unplanned      int64 // closedCount when planSyncs last skipped a closed slot
+	unplanned      int64 // the value of closedCount when planSyncs last skipped a closed slot
 
 	cutAt    time.Time    // see endStalls
 	lostUpTo record.Group // the last group that may have changes of slots that this node no longer owns
@@ -162,7 +162,7 @@ func (snd *sender) failRecipients() {
 	snd.ownership.mu.Lock()
 	defer snd.ownership.mu.Unlock()
 	snd.lostEarly = len(snd.ownership.pendingStates) > 0
-	snd.ownership.advanceToStore(&snd.owned) // so that a next owner sees that its backup of the hints is incomplete
+	snd.ownership.advanceToStore(&snd.owned) // so that a slot's next owner sees that its backup of the hints is incomplete
 }
 
 // A change is the position and sort key of a record in a group.

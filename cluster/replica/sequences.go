@@ -122,8 +122,8 @@ const seqUnknown = 1<<64 - 1
 // notYet answers a frameQuery whose epoch this node does not know yet.
 const notYet = "not yet"
 
-// answerQuery answers a frameQuery. The reply has this node's sequence for each slot, followed by any changes to the
-// round's slots that the sender lacks. applyMu is held.
+// answerQuery answers a frameQuery. The reply has this node's sequence for each slot, followed by any changes that the
+// sender lacks for the round's slots. applyMu is held.
 func (r *Replicator) answerQuery(b, ask []byte) []byte {
 	var n *round
 	if len(ask) > 8 {

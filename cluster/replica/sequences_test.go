@@ -174,7 +174,7 @@ func TestDeposedOwnerAppliesNextOwnersChanges(t *testing.T) {
 }
 
 // TestSequenceCoversChangesMadeAlone checks that the first replica learns the sequence of the changes that the owner
-// made before it had replicas. Otherwise the replica would issue their sequences again as the next owner.
+// made before it had replicas. Otherwise the replica would reuse those sequences if it became the owner.
 func TestSequenceCoversChangesMadeAlone(t *testing.T) {
 	n := newStepped(t, 1)
 	n.change(t, "a", "written")
@@ -224,7 +224,7 @@ func TestReplayConsumesAllHints(t *testing.T) {
 	c.slots.add(7)
 	c.hints.call = &link.Call{Batch: &link.Batch{}, State: link.Answered, Reply: make([]byte, 8*route.Slots)}
 	if a.sender.queryPositions(c); c.stage != stageReplayHints || c.hints.slots != c.slots {
-		t.Errorf("at stage %d, the hints still count for %d slots", c.stage, c.hints.slots.count())
+		t.Errorf("at stage %d, the hints still cover %d slots", c.stage, c.hints.slots.count())
 	}
 }
 

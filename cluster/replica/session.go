@@ -94,8 +94,8 @@ func (s *session) isComplete() bool {
 
 // canApply reports whether this node uses the frame's table and its log has room. A frameQuery or frameReset also
 // waits until sender.run has adopted that table and flushed this node's own changes. Otherwise, on a former owner,
-// sender.run would mistake the reset's deletions for this node's own changes, and their sequences would hide the new
-// owner's changes.
+// sender.run would mistake the reset's deletions for this node's own changes, and the deletions' sequences would hide
+// the new owner's changes.
 func (s *session) canApply() bool {
 	epoch := frameEpoch(s.frame)
 	given, logged := s.r.env.Stream.Kept()
@@ -104,8 +104,8 @@ func (s *session) canApply() bool {
 }
 
 // needsDurability reports whether the changes applied before this frame must be logged first. The end of a sync always
-// requires that, because the replica then counts as in sync and its source may leave. Releases and queries require it
-// if replies wait for the disk.
+// requires that, because the replica then counts as in sync and the sending node may leave. Releases and queries require
+// logging if replies wait for the disk.
 func (s *session) needsDurability() bool {
 	kind := s.frame[4]
 	return kind == framePositions || s.r.env.Logged != nil && (kind == frameRelease || kind == frameQuery)

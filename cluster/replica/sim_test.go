@@ -24,7 +24,7 @@ const (
 	simTick   = 10 * time.Millisecond
 	simFaults = 20
 
-	// These two are as in cluster/member.
+	// These two constants have the same values as in cluster/member.
 	simLease     = 1500 * time.Millisecond
 	simDeadAfter = 2500 * time.Millisecond
 )
@@ -55,7 +55,8 @@ type simulation struct {
 
 // TestRandomFaults injects faults that overlap with each other, and with the syncs and failovers that they cause. No
 // acknowledged write and no job may be lost, and no removed key may return. The replicas that count as in sync must
-// equal their owner. The seed does not determine the order of goroutines, so a failure may need several runs to repeat.
+// equal their owner. The seed does not determine the order of goroutines, so a failure may take several runs to
+// reproduce.
 func TestRandomFaults(t *testing.T) {
 	testenv.LongOnly(t)
 	first := testenv.Seed(t)
@@ -147,7 +148,7 @@ func (sim *simulation) close() {
 		}
 	}
 	sim.closing.Wait()
-	<-time.After(time.Minute) // virtual time, in which the last reports end
+	<-time.After(time.Minute) // virtual time; lets the last reports finish
 }
 
 func (sim *simulation) fail(format string, args ...any) {
@@ -299,7 +300,7 @@ func (sim *simulation) detect(h *host) {
 	}
 }
 
-// vanished returns the members whose registered process the voters know to be gone.
+// vanished returns the members for which the voters know that the registered process is gone.
 func (sim *simulation) vanished(s *topology.State) (list []route.NodeID) {
 	for _, h := range sim.hosts {
 		p, m := h.process.Load(), s.Member(h.id)

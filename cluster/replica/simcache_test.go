@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// This file has the clients of a simulation (sim_test.go) that delete and flush keys, while nodes evict them. Each key
+// This file has simulated clients (see sim_test.go) that delete and flush keys while the nodes evict keys. Each key
 // is written once, and all are in the slot of simCache.
 
 const simCache = "cache"

@@ -14,7 +14,7 @@ import (
 // This file has the clients of a simulation (sim_test.go), and checks what they see. All keys are lists of unique
 // numbers. A list is replicated as edits, so later writes cannot hide that a replica has missed an edit.
 
-// simLists only grow. simQueue also has pops, and is often deleted because it is empty.
+// The lists in simLists only grow. Clients also pop from simQueue, so it often becomes empty and is deleted.
 var simLists, simQueue = []string{"a", "b", "c", "d", "e", "f"}, "queue"
 
 func slotOf(key string) uint16 { return route.Slot([]byte(key)) }
@@ -160,7 +160,7 @@ func (sim *simulation) popJob(p *process, client uint64) *heldReply {
 		if sim.oneOwner {
 			ids = append(ids, p.Deliver(client, 1, 0, 1, false, false, []byte(simQueue), l.At(0)))
 		} else {
-			sim.taken[job] = true // with many owners, a job is lost with its reply
+			sim.taken[job] = true // with many owners, a job is lost if the reply to its pop is lost
 		}
 		l.Delete(0, 1)
 	})

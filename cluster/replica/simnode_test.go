@@ -39,10 +39,10 @@ type host struct {
 	heardAt time.Time       // when the voters last reached a process
 
 	off      period               // no process starts
-	isolated period               // from the voters and all nodes
+	isolated period               // the host is cut off from the voters and all nodes
 	paused   period               // clients wait, and so does the sender when it adopts a state
 	lagging  period               // no new state arrives
-	cutFrom  [hostsMax + 1]period // from one node
+	cutFrom  [hostsMax + 1]period // the host is cut off from one node
 }
 
 // A process is one run of a node, with a real store and log.
@@ -60,14 +60,14 @@ type process struct {
 	lease     period
 	unnoticed period // the voters do not know yet that the process has started or died
 	stopping  bool
-	patience  period       // of a stopping process
+	patience  period       // how long a stopping process waits for its handovers
 	cuts      atomic.Int64 // calls of Env.Cut
 	receipts  sync.Map     // the clients that have their reply
 }
 
 func (p *process) isAlive() bool { return p.life.Err() == nil }
 
-// sleep reports whether the process is alive afterwards.
+// sleep waits for d, and reports whether the process is still alive.
 func (p *process) sleep(d time.Duration) bool {
 	select {
 	case <-time.After(d):

@@ -52,7 +52,7 @@ func (r *Replicator) markStale(old, s *topology.State) {
 		case had && !has:
 			r.stale.add(slot)
 			r.ownership.purged.remove(slot)
-			if first && r.round[slot].Load() != 0 { // a sync began before this node learned of its own return
+			if first && r.round[slot].Load() != 0 { // a sync began before this node learned that the cluster had readmitted it
 				r.stale.remove(slot)
 			}
 		}

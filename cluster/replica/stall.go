@@ -12,7 +12,7 @@ import (
 // writes continue without it. If that does not help, the waiting connections are closed.
 
 const (
-	// stallAfter is how long replies must wait before the status reports a stall.
+	// stallAfter is the time that replies must have waited before the status reports a stall.
 	stallAfter = 2 * time.Second
 	// ackTimeout is how long a replica may go without acknowledging anything. It is extended by one second for every
 	// ackBytesPerSecond bytes in flight.

@@ -1,4 +1,4 @@
-// Package route maps keys to nodes: hash slots, the slot table, and the replica placement that balances it.
+// Package route maps keys to nodes: hash slots, the slot table, and the replica placement that balances the table.
 //
 // Sessions and links get the current table from Router.Load and look up a key's slot in it.
 // cluster/topology builds new tables with Place and Table.With, and cluster/member publishes them with

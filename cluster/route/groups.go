@@ -85,7 +85,8 @@ func (p *groupPlan) penalty(g, but, n int) (score int) {
 }
 
 // best returns the best node for the replica at index `but` of group g, or -1. It prefers the lowest penalty, and then
-// the lowest load. Ties go to a different node for each group, so that all nodes share the recovery when one is lost.
+// the lowest load. Ties go to a different node for each group, so that all nodes share the recovery when a node is
+// lost.
 func (p *groupPlan) best(g, but int) int {
 	best, bestPenalty := -1, 0
 	for n := range p.nodes {

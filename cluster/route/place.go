@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// A Member holds the properties of a node that placement uses.
+// A Member holds the node properties that are used for placement.
 type Member struct {
 	ID         NodeID
 	Capacity   int64 // the member's weight, in any unit; a member with capacity 0 gets no slots
@@ -223,8 +223,8 @@ func (p *plan) hostTaken(row []NodeID, but, member int) bool {
 }
 
 // prefers reports whether member `a` suits a slot better than member `b`. The member that has filled less of its share
-// is better. tieBreaker breaks ties, so that any two members share some slots and all members share the recovery when
-// one is lost.
+// is better. tieBreaker breaks ties, so that any two members share some slots and all members share the recovery when a
+// member is lost.
 func (p *plan) prefers(slot uint16, a, b int) bool {
 	hasA, hasB := p.loads[a]*p.targets[b], p.loads[b]*p.targets[a]
 	return hasA < hasB || hasA == hasB && p.tieBreaker(slot, p.members[a].ID) > p.tieBreaker(slot, p.members[b].ID)
@@ -343,7 +343,7 @@ func (p *plan) balanceOwners() {
 // A replicaSet counts the slots that are stored on one particular set of members.
 type replicaSet struct {
 	slots int
-	owned [CopiesMax]int // slots owned by each member, in the order of their numbers
+	owned [CopiesMax]int // slots owned by each member, ordered by member number
 }
 
 // balanceSets distributes the ownership of a replicaSet's slots equally among its members, so that a dead member's

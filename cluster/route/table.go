@@ -83,7 +83,7 @@ func (r *Router) Load() *Table { return r.table.Load() }
 // Clear removes the table: the node is standalone.
 func (r *Router) Clear() { r.table.Store(nil) }
 
-// Store installs a table unless a later one is installed, and reports whether it did.
+// Store installs a table unless a later one is already installed. It reports whether it installed t.
 func (r *Router) Store(t *Table) bool {
 	for {
 		old := r.table.Load()

@@ -44,7 +44,7 @@ func (n *Node) restoredLayout() (layout *topology.Layout, err error) {
 		return nil, err
 	}
 	if slices.ContainsFunc(layout.Shards, func(shard int) bool { return !exists(n.ownDirectory(shard)) }) {
-		return nil, errors.New(n.restoredDir() + " lacks some shards of its backup; restore it again")
+		return nil, errors.New(n.restoredDir() + " lacks some shards of the backup; restore the backup again")
 	}
 	return layout, nil
 }

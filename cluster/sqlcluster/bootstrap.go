@@ -111,7 +111,8 @@ func (k *keeper) applyFormerLog(group uint64) error {
 	return k.saveLostEntries(folder, stored, err)
 }
 
-// saveLostEntries writes the entries after an index to a file beside a replica's folder.
+// saveLostEntries saves the log entries that follow the index `stored`. It writes them to a file beside a replica's
+// folder.
 func (k *keeper) saveLostEntries(folder string, stored uint64, cause error) error {
 	f, err := os.OpenFile(folder+lostSuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, fileMode)
 	if err != nil {

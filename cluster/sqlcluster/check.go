@@ -36,7 +36,7 @@ func (n *Node) Compare(ctx context.Context) (list []Comparison) {
 		if s := r.Group().Status(); s.Serving {
 			list = append(list, n.compareShard(ctx, r))
 		} else if s.Leader == 0 && !s.Empty || s.Leader == t.self {
-			list = append(list, Comparison{Shard: r.number, Error: "it has no leader that could compare it", Leaderless: true})
+			list = append(list, Comparison{Shard: r.number, Error: "it has no leader to run the comparison", Leaderless: true})
 		}
 	}
 	return list

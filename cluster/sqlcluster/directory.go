@@ -25,7 +25,8 @@ func (d directory) ShardOf(database string) (shard int, spread bool) {
 	return shard, shard != topology.HomeShard
 }
 
-// readyReplica returns the local replica of a shard that clients may use, or nil.
+// readyReplica returns a shard's local replica. It returns nil if there is none, or if clients may not use the shard
+// yet.
 func (t *membership) readyReplica(shard int) *replica {
 	if s, r := t.view.Load().readyShard(shard), t.replica(shard); s != nil && r != nil && r.group == s.Group {
 		return r

@@ -17,8 +17,9 @@
 // # Consent
 //
 // A node serves the cluster's MySQL only after root or the node's user has enabled it on that node (enable.go). A topology alone
-// cannot enable it. Otherwise any local user could join the node to a cluster of their own and read its tables and files. Once
-// enabled, the node never returns to its own data directory by itself, not even after it has left: clients would get outdated rows.
+// cannot enable it. Otherwise any local user could join the node to a cluster of their own and read the node's tables and files.
+// Once enabled, the node never returns to its own data directory by itself, not even after it has left the cluster: clients would
+// get outdated rows.
 //
 // # The path of a move
 //
@@ -43,7 +44,7 @@
 //
 //	cluster.dir/mysql.json           the consent, and the last known patterns and groups
 //	cluster.mysql_dir/disk.json      the disk's identity, and the groups that it has bootstrapped
-//	cluster.mysql_dir/probe          written to notice a hung disk (watchdog.go)
+//	cluster.mysql_dir/probe          a file that is written to detect a hung disk (watchdog.go)
 //	cluster.mysql_dir/shard-N-GROUP  a replica; with the suffix .lost, the entries that its recovery has discarded;
 //	                                 with .kept, the directories that it set aside before it left the node
 package sqlcluster

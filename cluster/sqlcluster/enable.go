@@ -53,7 +53,7 @@ func (n *Node) checkOffer(ctx context.Context) (former *topology.MySQL, err erro
 	if c.Known != nil && slices.ContainsFunc(c.Known.Shards, func(s topology.Shard) bool { return folders[s.Group]+folders[s.Former] != "" }) {
 		return c.Known, nil
 	}
-	return nil, fmt.Errorf("this node has left a cluster and has none of its tables; to start from its own data directory, remove %s and restart it", n.consentPath())
+	return nil, fmt.Errorf("this node has left a cluster and has none of that cluster's tables; to start from the node's own data directory, remove %s and restart the node", n.consentPath())
 }
 
 // checkTables lists the tables that cannot be replicated.
@@ -103,7 +103,7 @@ func (n *Node) checkRoom() error {
 		return err
 	}
 	if free := int64(space.Bavail) * int64(space.Bsize); free < needed {
-		return fmt.Errorf("the home shard starts as a copy of %s, which needs %d MB, but %s has %d MB free; set cluster.mysql_dir to another folder",
+		return fmt.Errorf("the home shard starts as a copy of %s; the copy needs %d MB, but %s has %d MB free; set cluster.mysql_dir to another folder",
 			own, needed>>20, n.config.ReplicaDir, free>>20)
 	}
 	return nil
@@ -202,7 +202,7 @@ func (n *Node) enlist(ctx context.Context, s *topology.State, o *Order) (note st
 		err = n.server.InspectOwn(func(_ *datadir.Dir, hasTables bool) error {
 			if hasTables && o.Joined {
 				note = fmt.Sprintf("This node has MySQL tables of its own in %s, and goes on serving those.\n"+
-					"`panda cluster enable-mysql` makes it serve the cluster's instead, and leaves its own untouched.", own)
+					"`panda cluster enable-mysql` makes the node serve the cluster's tables instead, and leaves its own tables untouched.", own)
 				return errKeepsOwn
 			} else if hasTables {
 				note = fmt.Sprintf("This node's own tables stay in %s, and are no longer served.", own)

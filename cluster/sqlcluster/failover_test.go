@@ -55,7 +55,7 @@ func eventually(t *testing.T, step func() error) {
 	testenv.Await(t, "a step to succeed", func() bool { err = step(); return err == nil }, func() string { return err.Error() })
 }
 
-// order runs panda cluster until it succeeds.
+// order runs a `panda cluster` command until it succeeds.
 func (p *process) order(t *testing.T, args ...string) (output string) {
 	t.Helper()
 	eventually(t, func() error {

@@ -32,7 +32,7 @@ const (
 	fileMode   = 0o600
 )
 
-// A consent records that the node's owner has allowed it to serve a cluster's tables.
+// A consent records that the node's owner has allowed the node to serve a cluster's tables.
 type consent struct {
 	Cluster string       `json:"cluster"` // "" if the node has never served a cluster's tables
 	Node    route.NodeID `json:"node"`
@@ -156,7 +156,7 @@ func exists(path string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// createFolder creates a replica's folder, unless it is there.
+// createFolder creates a replica's folder, unless it already exists.
 func createFolder(path string, self route.NodeID) error {
 	if exists(filepath.Join(path, ownerFile)) {
 		return nil

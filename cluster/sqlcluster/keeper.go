@@ -19,9 +19,9 @@ const (
 	leadMin     = 3 * time.Second
 	transferMax = 5 * time.Second
 
-	// seedingMax limits the copies that a node receives at once, which leaves disk and network bandwidth for clients. A
-	// replica no longer counts towards the limit if its copy has not begun after seedingWait, for example because it
-	// has no leader.
+	// seedingMax limits the number of copies that a node receives at once, to leave disk and network bandwidth for
+	// clients. A replica no longer counts towards the limit if its copy has not begun after seedingWait, for example
+	// because the shard has no leader.
 	seedingMax  = 2
 	seedingWait = 5 * time.Second
 
@@ -41,7 +41,7 @@ type keeper struct {
 	report     atomic.Pointer[topology.ShardVoters] // the pending report to the voters; nil if the voters are up to date
 	unreported atomic.Bool                          // the replica leads, but the topology may name another leader
 
-	// Owned by run.
+	// Only keeper.run uses the following fields.
 	target     []route.NodeID // the target that was last passed to the group
 	leader     route.NodeID
 	ledTerm    uint64

@@ -72,7 +72,7 @@ func (n *Node) beginMembership(s *topology.State, self route.NodeID) (*membershi
 }
 
 // hasResults reports whether any of the node's replicas is known to have log entries in the format that includes
-// results, which release 1.0.0-rc1 cannot apply.
+// results. Release 1.0.0-rc1 cannot apply such entries.
 func (t *membership) hasResults() bool {
 	for shard := range t.keepers {
 		if r := t.replica(shard); r != nil && r.HasResults() {

@@ -25,7 +25,7 @@ type mover struct {
 	failures map[string]int         // failure counts by database
 
 	mu        sync.Mutex
-	cancelled map[string]bool    // cancelled databases, until their moves are started again
+	cancelled map[string]bool    // databases whose moves were cancelled and have not been restarted
 	interrupt context.CancelFunc // cancels the running makeMoves
 }
 
@@ -54,7 +54,8 @@ func (m *mover) uncancel(names []string) {
 	}
 }
 
-// begin returns the cancelled databases, and registers `interrupt` to be called when more are cancelled.
+// begin returns the databases whose moves were cancelled, and registers `interrupt` to be called when more moves are
+// cancelled.
 func (m *mover) begin(interrupt context.CancelFunc) (cancelled map[string]bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

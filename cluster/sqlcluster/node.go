@@ -85,7 +85,7 @@ type Node struct {
 	running sync.WaitGroup
 }
 
-// Open creates a Node, and reads from disk whether it has served a cluster's tables before.
+// Open creates a Node, and reads from disk whether the node has served a cluster's tables before.
 func Open(c Config) (*Node, error) {
 	n := &Node{config: c, started: make(chan struct{}), wake: make(chan struct{}, 1)}
 	known := &consent{}
@@ -102,7 +102,7 @@ func Open(c Config) (*Node, error) {
 
 func (n *Node) consentPath() string { return filepath.Join(n.config.Dir, consentFile) }
 
-// Attach gives the Node its membership. Only Changed, LedShards and Released may be called before Attach.
+// Attach gives the Node its member.Node. Only Changed, LedShards and Released may be called before Attach.
 func (n *Node) Attach(m *member.Node) { n.member.Store(m) }
 
 // Start serves MySQL: the cluster's tables if the node takes part, and otherwise its own.

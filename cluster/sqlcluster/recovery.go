@@ -47,7 +47,7 @@ func (n *Node) recoverShards(ctx context.Context, o *Order) (note string, err er
 		replicas := replicasOf(s.MySQL.Shard(survivor.Shard), reports)
 		fmt.Fprintln(&text, describeRecovery(survivor, replicas))
 		if i := slices.IndexFunc(replicas, func(r ReplicaStatus) bool { return r.Disputes }); i >= 0 && !o.Force {
-			fmt.Fprintf(&text, "If a majority of its nodes is up, run `panda cluster repair-mysql %d` on node %d instead: that keeps those commits\n", survivor.Shard, replicas[i].Node)
+			fmt.Fprintf(&text, "If a majority of the shard's nodes is up, run `panda cluster repair-mysql %d` on node %d instead, which keeps those commits\n", survivor.Shard, replicas[i].Node)
 		}
 	}
 	if !o.Force {
@@ -78,7 +78,7 @@ func (n *Node) undoLostMoves(ctx context.Context) (note string) {
 	}
 	if back := slices.DeleteFunc(slices.Clone(t.member.State().MySQL.AtHome), before.IsAtHome); len(back) > 0 {
 		t.member.AwaitPropagation(ctx)
-		note = fmt.Sprintf("The moves of %s were lost. The home shard serves them again, until you repeat `panda cluster spread`\n", listNames(back))
+		note = fmt.Sprintf("The moves of %s were lost. The home shard serves these databases again, until you repeat `panda cluster spread`\n", listNames(back))
 	}
 	slices.Sort(doubled)
 	return note + t.describePartialCopies(ctx) + describeHidden(slices.Compact(doubled))
@@ -127,7 +127,7 @@ func describeRecovery(survivor topology.Survivor, replicas []ReplicaStatus) stri
 		last = max(last, r.LastIndex)
 	}
 	return fmt.Sprintf("shard %d has no usable replica, and continues from the directory of node %d, which is at log entry %d: "+
-		"THE COMMITS AFTER THAT ARE LOST, up to entry %d at least.\nNode %[2]d saves the lost commits that it has received in the file %[5]s in its cluster.mysql_dir; mysqlbinlog can read that file",
+		"THE COMMITS AFTER THAT ARE LOST, up to entry %d at least.\nIf node %[2]d has received any of the lost commits, it saves them in the file %[5]s in its cluster.mysql_dir; mysqlbinlog can read that file",
 		survivor.Shard, survivor.Node, stored, last, folderName(survivor.Shard, survivor.Group)+lostSuffix)
 }
 

@@ -63,7 +63,7 @@ func (n *Node) spread(ctx context.Context, o *Order) (note string, err error) {
 	return strings.TrimSpace(note + "\n" + describeHidden(hidden)), err
 }
 
-// describeHidden warns of databases that exist both in the home shard and in their own shard, which can happen after a
+// describeHidden warns of databases that exist both in the home shard and in their own shard. That can happen after a
 // recovery.
 func describeHidden(names []string) string {
 	if len(names) == 0 {

@@ -92,7 +92,7 @@ type NodeStatus struct {
 	Serves   string          `json:"serves"` // empty if the node has not answered
 	Replicas int             `json:"replicas"`
 	Leads    int             `json:"leads"`
-	TimeZone string          `json:"time_zone,omitempty"` // time zone of new sessions when the node leads; empty if the node has no open replica
+	TimeZone string          `json:"time_zone,omitempty"` // the time zone that new sessions get while the node is a leader; empty if the node has no open replica
 	Unused   []UnusedReplica `json:"unused,omitempty"`
 	Replaced []string        `json:"replaced,omitempty"` // the directories that repairs and moves have set aside
 	Error    string          `json:"error,omitempty"`
@@ -208,7 +208,7 @@ func (r *replica) status(self route.NodeID, describe func(error) string) Replica
 	out.Disputes = !s.Usable && r.Disputes()
 	if out.Damaged = r.Damaged(); s.Err != nil {
 		if out.Error = describe(s.Err); out.Intact && r.Server() == nil {
-			out.Error = "its directory is unusable, for the reason in that node's log; " + out.Error
+			out.Error = "its directory is unusable (that node's log has the reason); " + out.Error
 		}
 	}
 	for _, m := range s.Members {
@@ -248,7 +248,7 @@ func replicasOf(shard *topology.Shard, reports map[route.NodeID]*NodeReport) []R
 	return list
 }
 
-// Status asks all live members. It returns nil unless MySQL is enabled in the cluster.
+// Status collects the status from all live members. It returns nil unless MySQL is enabled in the cluster.
 func (n *Node) Status(ctx context.Context) *Status {
 	if n.member.Load().State().MySQL == nil {
 		return nil

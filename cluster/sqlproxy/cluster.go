@@ -171,7 +171,8 @@ func (f *Front) serveLink(ctx context.Context, s *stream, q *call) error {
 	}
 }
 
-// registerLink arranges for a stream to be closed if its node dies, so that its receiver's locks are released.
+// registerLink arranges for a stream to be closed if the node at the other end dies, so that the stream's receiver
+// releases its locks.
 func (f *Front) registerLink(s *stream) (done func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

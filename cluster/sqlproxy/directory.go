@@ -25,7 +25,7 @@ type Directory interface {
 	Leader(shard int) (node route.NodeID, term uint64)
 	// Replicas returns the live nodes that have a shard, the nearest first.
 	Replicas(shard int) []route.NodeID
-	// Missing names the nodes of a shard that seem to be down.
+	// Missing returns the names of a shard's nodes that seem to be down.
 	Missing(shard int) []string
 	// Local returns this node's replica of a shard, or nil.
 	Local(shard int) Replica

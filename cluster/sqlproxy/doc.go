@@ -12,7 +12,7 @@
 //   - Front is a node's proxy. It learns of shards and leaders from a Directory.
 //   - session is a client's connection at the front. It keeps the sql.Image from which a session is rebuilt on another
 //     server, and decides what the client sees when a link fails.
-//   - hosted is a session on a replica of this node. A local session calls it directly.
+//   - hosted is a session on one of this node's replicas. A local session calls it directly.
 //   - remote carries requests and results over a stream, as values and not as finished packets. Cursors, long data,
 //     compression and character set conversion thus stay at the front, and a cursor survives a failover.
 //   - call and answer are the other messages between nodes: logins, KILL, lists, and the shared state.
@@ -46,13 +46,13 @@
 //     done anything, and the front repeats it there. The leader notifies the front (sql.Router) before doing anything
 //     that must not be repeated.
 //  3. The reply carries the changes of the session's sql.Image. When a link fails, sqlproxy.session.lose decides
-//     between repeating the statement from that image, error 1213 and closing the connection.
+//     between repeating the statement from that image, returning error 1213, and closing the connection.
 //
 // # Invariants
 //
 //  1. A command is repeated only if it has certainly had no effect.
 //  2. The image changes only when a statement has ended, and before the client receives the statement's result.
-//  3. Only members of the cluster can open a stream. The leader checks every privilege itself, against the account
-//     that the front has authenticated and the client's own host.
+//  3. Only members of the cluster can open a stream. The leader checks every privilege itself, using the client's own
+//     host and the account that the front has authenticated.
 //  4. A shard other than the home shard accepts no login before it has a copy of the accounts.
 package sqlproxy

@@ -19,7 +19,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// Service is the name of the streams that Front.Serve takes.
+// Service is the name of the streams that Front.Serve handles.
 const Service = "mysql"
 
 const (
@@ -108,7 +108,8 @@ func (f *Front) Interrupt() {
 	}
 }
 
-// InterruptDumps ends the connections of the node's clients that read the binary log, which never become idle.
+// InterruptDumps ends the connections of the node's clients that read the binary log, because those connections never
+// become idle.
 func (f *Front) InterruptDumps() {
 	for _, s := range f.allSessions() {
 		if s.dumping.Load() {
@@ -280,7 +281,7 @@ func (f *Front) ask(want search, q call) (a *answer, err error) {
 	return a, err
 }
 
-// A local is a replica of this node that may serve a request.
+// A local is a replica on this node that may serve a request.
 type local struct {
 	Replica
 	engine Engine

@@ -21,8 +21,8 @@ const (
 	// interruptEvery is the interval between interrupts of a session that must end. One interrupt is not enough,
 	// because a statement may just be starting.
 	interruptEvery = 50 * time.Millisecond
-	// abortAfter is how long a session that must end may stay blocked on a client that is not reading. Such a session
-	// may hold locks that a new leader needs.
+	// abortAfter is how long a session may stay blocked on a client that is not reading, once the session has been told to
+	// end. Such a session may hold locks that a new leader needs.
 	abortAfter = 3 * time.Second
 	// occupiedAfter is the age at which a transaction is no longer expected to finish during a planned leadership
 	// transfer.
@@ -44,9 +44,9 @@ type hostedKey struct {
 	id    uint64
 }
 
-// The type `hosted` is a client's session on a replica of this node. If the client is also on this node, the hosted
-// session serves directly as the client's link. The type is also the results.Output and the sql.Router of the session's
-// statements.
+// The type `hosted` is a client's session on one of this node's replicas. If the client is also on this node, the
+// hosted session serves directly as the client's link. The type is also the results.Output and the sql.Router of the
+// session's statements.
 type hosted struct {
 	front   *Front
 	replica local
@@ -76,7 +76,7 @@ type hosted struct {
 	parameters []values.Value
 }
 
-// host opens a session on a replica of this node.
+// host opens a session on one of this node's replicas.
 func (f *Front) host(ctx context.Context, from route.NodeID, q *call, abort func()) (*hosted, error) {
 	l, err := f.enter(ctx, q.Shard, q.Access)
 	if err != nil {
@@ -220,7 +220,7 @@ func (h *hosted) do(q *request, to receiver) *reply {
 	switch r.move, hasMoved = h.route.TakeMove(); {
 	case r.err != nil && errors.Is(r.err, sql.ErrOutcomeUnknown), h.unshared:
 		r.outcome = unknown
-	case r.err != nil && isLost(r.err), h.dropped.Load() && !h.announced: // an interrupted SLEEP() or GET_LOCK() has no error
+	case r.err != nil && isLost(r.err), h.dropped.Load() && !h.announced: // an interrupted SLEEP() or GET_LOCK() returns no error
 		r.outcome = lost
 	case hasMoved && !(q.op == opLoggedIn && h.announced): // init_connect would be repeated from its start
 		r.outcome, r.settings, r.state = moved, h.session.Settings(), h.route.EndStatement()

@@ -15,8 +15,8 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
-// A connection ID has 31 bits, because some clients store it in a signed integer. It consists of the number of the
-// client's node and a counter.
+// A connection ID has 31 bits, because some clients store it in a signed integer. It has two parts: the node number of
+// the client's front, and a counter.
 const (
 	idsPerNode     = sql.InternalIDMax + 1
 	nodeNumbersMax = 1<<31/idsPerNode - 1
@@ -36,7 +36,7 @@ func (f *Front) nextID() uint64 {
 	}
 }
 
-// Protocol returns the configuration of a mysql.Server for the node's clients, to which the caller may add TLS and Host.
+// Protocol returns the configuration of a mysql.Server for the node's clients. The caller may also set TLS and Host.
 // With readOnly, sessions run on the nearest replica and cannot write.
 func (f *Front) Protocol(readOnly bool) mysql.Config {
 	e := &engine{front: f, readOnly: readOnly}
@@ -52,7 +52,8 @@ type engine struct {
 // greetTimeout is how long a greeting waits for the home shard's leader before it asks any replica.
 const greetTimeout = time.Second
 
-// Greet asks the home shard's leader, which knows the newest accounts and counts the failed handshakes of hosts.
+// Greet gets the greeting from the home shard's leader, which knows the newest accounts and counts each host's failed
+// handshakes.
 func (e *engine) Greet(host, ip string, open int) (mysql.Greeting, error) {
 	f := e.front
 	q := call{Op: callGreet, Access: onAnyReplica, Client: sql.Client{Host: host, IP: ip}, Open: open}

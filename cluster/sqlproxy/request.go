@@ -60,7 +60,7 @@ type outcome uint8
 const (
 	done    outcome = iota // the request has ended, possibly with an error
 	moved                  // the current statement did nothing; the rest of the request belongs in another shard
-	lost                   // the session is gone with its transaction; the current statement has had no lasting effect
+	lost                   // the session and its transaction are gone; the current statement has had no lasting effect
 	unknown                // the session is gone, and the current statement may have committed
 )
 

@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
-// Serve answers the calls and hosts the sessions of another node, which the caller has authenticated as a member of the
-// cluster. It returns when the connection has ended, and closes it.
+// Serve answers another node's calls and runs its sessions. The caller must have authenticated that node as a member of
+// the cluster. When the connection ends, Serve closes it and returns.
 func (f *Front) Serve(from route.NodeID, _ string, conn net.Conn) {
 	if !f.enterWork() {
 		conn.Close()

@@ -231,7 +231,8 @@ func (s *session) reportRollback() error {
 		Text: "The transaction was rolled back because the leader of its shard changed; try restarting transaction"}
 }
 
-// backOff pauses a command that is repeatedly redirected or loses its link, and fails the command at its deadline.
+// backOff pauses a command that keeps being redirected or losing its link. It returns an error once the command's
+// deadline has passed.
 func (s *session) backOff(want *search, wasMoved bool) error {
 	f := s.front
 	if wasMoved { // the nodes disagree about the topology

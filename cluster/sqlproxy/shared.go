@@ -36,14 +36,14 @@ func (f *Front) copyOf(shard int) *sharedCopy {
 	return f.copies[shard]
 }
 
-// WriteGrants runs statements that change accounts on the home shard's leader, with all privileges.
+// WriteGrants makes the home shard's leader run statements that change accounts. They run with all privileges.
 func (f *Front) WriteGrants(statements []string) error {
 	_, err := f.ask(search{shard: sql.HomeShard}, call{Op: callWriteGrants, Statements: statements})
 	return err
 }
 
-// publish replicates a statement's changes to accounts and global variables before the client receives the statement's
-// result.
+// publish replicates the account and global variable changes that a statement has made, before the client receives the
+// statement's result.
 func (h *hosted) publish() {
 	f, changes := h.front, h.route.TakeSharedChanges()
 	if len(changes.Forwarded) > 0 {
@@ -60,7 +60,7 @@ func (h *hosted) publish() {
 	}
 }
 
-// share replicates changes in the home shard, and then in the others.
+// share replicates changes, first within the home shard and then to the other shards.
 func (h *hosted) share(changes sql.SharedChanges) {
 	f := h.front
 	if changes.Globals() && !h.unshared {
@@ -74,8 +74,8 @@ func (h *hosted) share(changes sql.SharedChanges) {
 	}
 }
 
-// pushShared asks the leader of every other shard to fetch the state. A shard without a leader fetches it after its
-// election.
+// pushShared asks the leader of every other shard to fetch the state. A shard without a leader fetches the state once
+// it has elected one.
 func (f *Front) pushShared() {
 	d := f.config.Directory
 	if !d.Spreads() && len(d.Shards()) <= 1 {

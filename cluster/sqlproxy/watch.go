@@ -162,7 +162,7 @@ func (f *Front) probe(node route.NodeID, results chan<- probeResult) {
 	}
 }
 
-// abandon ends the sessions between this node and a dead node, which releases their locks.
+// abandon ends the sessions between this node and a dead node, so that the sessions' locks are released.
 func (f *Front) abandon(dead route.NodeID) {
 	f.peers.closeIdle(dead)
 	f.closeLinksOf(dead)

@@ -46,7 +46,7 @@ func (n *node) noteAltered(killed <-chan struct{}) {
 	}
 }
 
-// holdAlters keeps a follower's ALTER TABLE from ending until `release` is called.
+// holdAlters prevents a follower's ALTER TABLE from finishing until `release` is called.
 func (n *node) holdAlters() (release func()) {
 	held := make(chan struct{})
 	n.held.Store(&held)
@@ -70,7 +70,8 @@ func (c *cluster) begin(statement string) (id string, outcome <-chan error) {
 	return id, done
 }
 
-// wantFlowing checks that a follower applies and shows a change to another table without delay.
+// wantFlowing checks that a follower applies a change in another table without delay, and that its readers see the
+// change.
 func (c *cluster) wantFlowing(n *node) {
 	c.t.Helper()
 	want := c.run("UPDATE d.t SET v = v + 1; CREATE TABLE d.other (a INT); DROP TABLE d.other; SELECT v FROM d.t")

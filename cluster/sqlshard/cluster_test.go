@@ -429,7 +429,7 @@ func (c *cluster) copies() (n int) {
 	return n
 }
 
-// wantEqual checks that all replicas have the same tables and the same files of the binary log.
+// wantEqual checks that all replicas have the same tables and the same binary log files.
 func (c *cluster) wantEqual() {
 	c.t.Helper()
 	leader := c.leader()

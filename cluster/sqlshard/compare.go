@@ -31,7 +31,7 @@ const (
 	voteWaitMax = 3 * time.Second
 
 	compareRequestBytesMax = 64 << 10
-	compareReplyBytesMax   = headerBytesMax // it may name all tables
+	compareReplyBytesMax   = headerBytesMax // a reply may list all tables
 )
 
 // A Comparison is the result of Shard.Compare.
@@ -61,7 +61,7 @@ const (
 type compareRequest struct {
 	Group    consensus.GroupID
 	Sum      uint64 // ID of the requested checksum
-	Outvoted string // if set, the replica is outvoted, and this names the part of it that is wrong
+	Outvoted string // if set, the replica is outvoted, and the text says which part of the replica is wrong
 	// Sources are the nodes whose copy may replace an outvoted replica. Release 1.0.0-rc1 leaves this field empty.
 	Sources []route.NodeID `json:",omitempty"`
 	Vote    uint64         `json:",omitempty"` // if set, requests a vote on the entry with this index
@@ -79,7 +79,7 @@ type compareReply struct {
 }
 
 // Compare makes all replicas checksum each table at the same log index, without stopping clients, and schedules the
-// replacement of wrong replicas. It runs on the leader.
+// replacement of replicas that have wrong data. It runs on the leader.
 func (s *Shard) Compare(ctx context.Context) (Comparison, error) {
 	c, compared, err := s.compareTables(ctx)
 	if err != nil {
@@ -172,7 +172,7 @@ func (s *Shard) addTablesOf(ctx context.Context, nodes []route.NodeID, tables []
 			silent = append(silent, node)
 		}
 		for _, t := range reply.Tables {
-			if !listed[t] && !strings.HasPrefix(t.Table, disk.AlterCopyPrefix) { // followers drop the copies of a failed ALTER TABLE asynchronously
+			if !listed[t] && !strings.HasPrefix(t.Table, disk.AlterCopyPrefix) { // followers asynchronously drop the table copies that a failed ALTER TABLE has left
 				listed[t], tables = true, append(tables, t)
 			}
 		}

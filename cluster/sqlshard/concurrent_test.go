@@ -36,7 +36,7 @@ func TestParentsWaitForDDLOnTheirChildren(t *testing.T) {
 	})
 }
 
-// A cascade that is waiting for a lock when ALTER TABLE begins must also change the new table, even though its rows
+// A cascade that is waiting for a lock when ALTER TABLE begins must also change the new table, even though the rows
 // have been copied by then.
 func TestWaitingCascadeReachesTheCopy(t *testing.T) {
 	simulateBoth(t, 3, func(c *cluster) {

@@ -170,7 +170,7 @@ func (m *machine) InstallCopy(_ context.Context, from route.NodeID, stream io.Re
 		return err
 	}
 	if m.ordered.Store(nil); keep {
-		m.options.Log.Warn("[mysql] a copy has replaced the replica's directory, which was set aside", "in", m.options.Folder)
+		m.options.Log.Warn("[mysql] a copy has replaced the replica's directory; the old directory was set aside", "in", m.options.Folder)
 	}
 	return m.openLocked("")
 }

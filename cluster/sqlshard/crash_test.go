@@ -65,8 +65,8 @@ var interruptions = []interruption{
 	{"RESET MASTER", "DO 1", "FLUSH LOGS"},
 }
 
-// No matter at which write a replica crashes, a statement takes effect completely or not at all, and the replicas end
-// up equal.
+// A replica may crash at any write. In every case, a statement takes effect completely or not at all, and the replicas
+// end up equal.
 func TestCrashAtEveryWrite(t *testing.T) {
 	random := rand.New(rand.NewPCG(testenv.Seed(t), 1))
 	for _, role := range []string{"leader", "follower", "only replica"} {

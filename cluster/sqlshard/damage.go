@@ -10,7 +10,7 @@ var errBadTable = errors.New("this replica cannot read a table; run `panda clust
 // damage records the known corruption in an open directory. The replica continues, since it may have the only good
 // copy of other tables, but it gives up leadership. A comparison then decides whether a copy replaces the replica.
 type damage struct {
-	// badPage stays set, because a comparison reads neither secondary indexes nor the files of cached pages.
+	// badPage stays set, because a comparison neither reads secondary indexes nor rereads cached pages from disk.
 	badPage atomic.Bool
 	// badTable means that a table cannot be read. Each comparison recomputes the flag, since the table may be dropped.
 	badTable   atomic.Bool

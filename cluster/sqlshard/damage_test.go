@@ -44,7 +44,7 @@ func TestLeaderWithLostFileHandsOver(t *testing.T) {
 				n := c.followers()[0]
 				c.lose(n, "d/"+k.file, k.empties)
 				c.transfer(n)
-				elapse(5 * time.Second) // until it knows that its followers are up to date
+				elapse(5 * time.Second) // until the leader knows that its followers are up to date
 				client := c.connect(n, false)
 				if _, err := client.try(k.statement); err == nil || !n.Damaged() {
 					t.Fatalf("%s: the damage was not noticed: %v", k.statement, err)

@@ -18,12 +18,12 @@ import (
 //
 //   - A majority has applied the entry. The follower is outvoted, and fetches a copy from that majority.
 //   - The operator chooses another replica. The follower fetches a copy from that replica.
-//   - The operator chooses this follower. The follower merges the log until it becomes the leader, and the other
-//     replicas then copy from it.
+//   - The operator chooses this follower. The follower merges the log's entries into its own rows until it becomes the
+//     leader, and the other replicas then copy from it.
 
 var errMerging = errors.New("the replica that `panda cluster repair-mysql` has chosen is not the leader yet; if this persists, repeat the command")
 
-// dispute halts the replica before an entry.
+// dispute halts the replica without applying the disputed entry.
 func (m *machine) dispute(in *instance, cause *sql.DisputeError) error {
 	m.opening.Lock()
 	defer m.opening.Unlock()

@@ -24,7 +24,7 @@ func (k *client) fails(text string, want error) {
 	}
 }
 
-// A transaction must not commit in a later term, in which another leader may have changed the rows that it has locked.
+// A transaction must not commit in a later term, because another leader may have changed the transaction's locked rows.
 func TestTransactionEndsWithItsTerm(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.run(accounts)

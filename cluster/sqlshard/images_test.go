@@ -52,7 +52,8 @@ var tangledChanges = []string{
 	"BEGIN", "COMMIT", "COMMIT", "SAVEPOINT s", "ROLLBACK TO s",
 }
 
-// A follower halts if a before image differs from its row, so the leader must log each row as it was when it was written.
+// A follower halts if its row differs from the logged before image, so the leader must log the state that each row had
+// at the time of the write.
 func TestBeforeImagesFitHealthyFollowers(t *testing.T) {
 	random, placeholder := rand.New(rand.NewPCG(testenv.Seed(t), 0)), regexp.MustCompile(`\?`)
 	simulate(t, 2, func(c *cluster) {

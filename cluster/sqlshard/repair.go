@@ -83,7 +83,7 @@ func (s *Shard) keepOutvoting(ctx context.Context, nodes []route.NodeID, isNeede
 			return nil
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("the repair has begun, but has not reached every node in %.0f s; repeat the command when they are up:\n%w", repairWaitMax.Seconds(), err)
+			return fmt.Errorf("the repair has begun, but has not reached every node in %.0f s; repeat the command when all nodes are up:\n%w", repairWaitMax.Seconds(), err)
 		}
 		select {
 		case <-ctx.Done():

@@ -107,7 +107,7 @@ func TestOperatorDecidesBetweenLeaderAndFollowers(t *testing.T) {
 			copies := c.copies()
 			c.wantComparison([]Difference{{2, "d.t", Disputed}, {3, "d.t", Disputed}})
 			if elapse(5 * time.Second); c.copies() != copies {
-				c.t.Error("a replica was copied without the operator")
+				c.t.Error("a replica was replaced by a copy without the operator's decision")
 			}
 			c.check(c.nodes[winner].ReplaceOthers(context.Background()))
 			c.await("the other replicas are replaced by copies", func() bool { return c.copies() == copies+2 })

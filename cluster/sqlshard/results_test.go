@@ -47,7 +47,7 @@ CREATE TRIGGER keep BEFORE DELETE ON top FOR EACH ROW BEGIN SET foreign_key_chec
 DELETE FROM top WHERE id IN (7, 12)
 `
 
-// configureDifferently gives each node different options. None of them may affect its tables.
+// configureDifferently gives each node different options. No option may affect the node's tables.
 func configureDifferently(c *cluster) {
 	for i, options := range []map[string]string{
 		{"innodb_file_format": "Barracuda", "character_set_server": "cp1251"},
@@ -121,7 +121,8 @@ func TestTablesNamedLikeTheCopyOfAlter(t *testing.T) {
 	})
 }
 
-// The rows of cascades count towards the limit on a transaction, and a statement that exceeds it changes nothing.
+// Rows changed by cascades count towards a transaction's size limit, and a statement that exceeds the limit changes
+// nothing.
 func TestCascadesCountTowardsTheLimit(t *testing.T) {
 	testenv.LongOnly(t)
 	simulate(t, 1, func(c *cluster) {

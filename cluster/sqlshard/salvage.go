@@ -14,8 +14,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-// WriteUnapplied writes a closed replica's log entries after the given index as a binary log file. It returns the
-// number of entries that had events.
+// WriteUnapplied reads a closed replica's log entries that follow the given index, and writes them as a binary log
+// file. It returns the number of entries that had events.
 func WriteUnapplied(w io.Writer, folder string, applied uint64) (count int, err error) {
 	log, err := dio.Folder(filepath.Join(folder, LogFolder))
 	if err != nil {

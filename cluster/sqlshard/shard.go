@@ -61,7 +61,8 @@ type Options struct {
 	// event scheduler or the slave. The returned function may be nil; it is called after the server's sessions have
 	// ended and before the server is closed.
 	Assemble func(dir *datadir.Dir) (server *sql.Server, release func(), err error)
-	// BinlogName is the base name of the first replica's binary log. Existing files of that name are continued.
+	// BinlogName is the base name of the first replica's binary log. If files of that name exist, the log continues from
+	// them.
 	BinlogName string
 
 	Changed func() // called when the group's status or the Server has changed; must not block
@@ -92,8 +93,8 @@ func Identify(folder string, node route.NodeID) (consensus.ID, error) {
 	return consensus.Identify(log, node)
 }
 
-// CheckOnlyLog refuses the damaged log of a shard's only replica. Open would discard that log, although no other
-// replica has its entries.
+// CheckOnlyLog returns an error if the log of a shard's only replica is damaged. Open would discard that log, although
+// no other replica has its entries.
 func CheckOnlyLog(folder string) error {
 	path := filepath.Join(folder, LogFolder)
 	files, err := dio.Folder(path)
@@ -185,8 +186,8 @@ func (s *Shard) Dir() *datadir.Dir {
 	return nil
 }
 
-// Stored returns the log index that the directory has reached, even if it is unusable. ok is false if there is no
-// directory, or if its files cannot be opened.
+// Stored returns the log index that the directory has reached, even if the directory is unusable. ok is false if there
+// is no directory, or if its files cannot be opened.
 func (s *Shard) Stored() (index uint64, ok bool) {
 	index, _ = s.Applied()
 	return index, s.intact.Load()

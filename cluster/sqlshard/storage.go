@@ -99,7 +99,7 @@ func nextReplaced(folder string) string {
 
 // SetAside moves directories out of a closed replica if they may have rows that exist nowhere else. It puts them in
 // another folder, where Replaced finds them. It moves the directories that repairs have replaced, and also the current
-// directory if that directory does not follow the log. It reports whether it moved any.
+// directory if that directory does not match the log. It reports whether it moved any.
 func (s *Shard) SetAside(folder string) (kept bool, err error) {
 	paths := Replaced(s.options.Folder)
 	if (!s.usable.Load() || s.merges.Load() || s.group.Status().Empty) && hasFiles(s.options.Storage.Data()) {

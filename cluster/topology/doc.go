@@ -1,7 +1,7 @@
 // Package topology replicates the cluster's configuration with Raft: its members, the slot table and the
 // intended placement.
 //
-// cluster/member opens a Log on every node and publishes its State to the router. The package opens no
+// cluster/member opens a Log on every node and publishes the Log's State to the router. The package opens no
 // sockets; messages between voters go through Config.Send and Log.Step.
 //
 //	Log.Update --> Raft --> majority of voters --> State.apply on each --> Config.Changed
@@ -25,7 +25,7 @@
 //     second is computed again.
 //  2. A change is on the disks of a majority before any node acts on it.
 //  3. Without a majority nothing changes, and Log.State keeps returning the last committed state.
-//  4. A snapshot is always of the current state, because a new voter ignores a snapshot that does not list it as a
+//  4. A snapshot is always of the current state, because a new voter ignores a snapshot unless it is listed there as a
 //     member.
 //
 // # Layout

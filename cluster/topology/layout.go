@@ -1,7 +1,7 @@
 package topology
 
 // When a cluster's backup is restored, the spread shards go into numbered subfolders of one folder. That folder's path
-// is the home shard's data directory plus RestoredSuffix. It also contains LayoutFile, a Layout in JSON.
+// is the home shard's data directory plus RestoredSuffix. The folder also contains LayoutFile, a Layout in JSON.
 const (
 	RestoredSuffix = "-shards"
 	LayoutFile     = "layout.json"

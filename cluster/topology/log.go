@@ -215,7 +215,7 @@ func (l *Log) Step(message []byte) error {
 		return err
 	}
 	if m.GetTo() != uint64(l.config.ID) {
-		return errors.New("topology: a message for another node")
+		return errors.New("topology: received a message that is addressed to another node")
 	}
 	select {
 	case l.calls <- func() { l.step(m) }:
@@ -225,19 +225,19 @@ func (l *Log) Step(message []byte) error {
 }
 
 // step passes a message to Raft. It exits the process if this node has lost entries that it acknowledged to the leader.
-// In that case the rest of the node's directory is outdated too, and it may have forgotten a vote.
+// In that case the rest of the node's directory is outdated too, and the node may have forgotten a vote.
 func (l *Log) step(m *pb.Message) {
 	if m.GetType() == pb.MsgHeartbeat && m.GetTerm() >= l.node.BasicStatus().GetTerm() && m.GetCommit() > 0 {
 		if last, err := l.store.LastIndex(); err == nil && m.GetCommit() > last { // Raft acknowledges only what is stored
-			panic(fmt.Sprintf("FATAL: %s lacks entries that this node has acknowledged: it was deleted, or restored from an old copy. "+
-				"Move the node's data directories aside, start it empty, and join the cluster again with a new token", l.config.Path))
+			panic(fmt.Sprintf("FATAL: %s lacks entries that this node has acknowledged: the file was deleted, or restored from an old copy. "+
+				"Move the node's data directories aside, start the node without data, and join the cluster again with a new token", l.config.Path))
 		}
 	}
 	_ = l.node.Step(m) // the sender repeats a rejected message
 }
 
-// Update changes the state. It calls the callback with a copy of the state, and calls it again after each conflict with
-// a concurrent change. It returns a state that includes the change.
+// Update changes the state. It calls the callback with a copy of the state, and repeats the call after each conflict
+// with a concurrent change. It returns a state that includes the change.
 func (l *Log) Update(ctx context.Context, update func(*State) error) (*State, error) {
 	for most := commitMax; ; {
 		s := l.State()
@@ -275,7 +275,7 @@ func (l *Log) Update(ctx context.Context, update func(*State) error) (*State, er
 	}
 }
 
-// propose calls f to make a proposal, and waits until the entry with its ID is applied here.
+// propose calls f to make a proposal, and waits until this node has applied the entry with the given ID.
 func (l *Log) propose(ctx context.Context, id uint64, most time.Duration, f func() error) error {
 	result := make(chan error, 1)
 	err := l.do(ctx, func() {

@@ -96,7 +96,7 @@ func (n *network) standStill(id route.NodeID, d time.Duration) {
 	}
 }
 
-// add adds the next member, and stores its name as its rack.
+// add adds the next member, and labels it with the given rack name.
 func add(l *topology.Log, rack string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()

@@ -152,7 +152,7 @@ func TestSyncInPartsFinishesBesideADrainingReplica(t *testing.T) {
 func TestNodeIsDrainedFromAFullRow(t *testing.T) {
 	for _, oneOwner := range []bool{true, false} {
 		for _, drained := range []route.NodeID{1, 2} {
-			if !oneOwner && drained == 2 { // node 1 is both an owner and a replica there
+			if !oneOwner && drained == 2 { // with many owners, draining node 1 already covers both an owner and a replica
 				continue
 			}
 			s := newCopied(t, oneOwner, route.CopiesMax+1, route.CopiesMax)

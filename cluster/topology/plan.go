@@ -87,7 +87,7 @@ func convergeRow(row, want []route.NodeID, lives map[route.NodeID]bool) []route.
 	return want
 }
 
-// lastSurplus returns the position of the last replica in a row that is not wanted, or -1.
+// lastSurplus returns the position of a row's last unwanted replica, or -1.
 func lastSurplus(row, want []route.NodeID) int {
 	i := len(row) - 1
 	for i >= 0 && slices.Contains(want, row[i]) {
@@ -286,9 +286,9 @@ type Copy struct {
 // AddReplicas adds replicas whose sync has finished. It ignores slots that have changed owner meanwhile. It also
 // ignores the report if the target node has since restarted or missed changes.
 //
-// An owner stops sending changes when Target no longer wants the replica, or when it loses the slots. Either event may have
-// been reversed by the time a delayed report arrives. So a report that predates such an event is ignored, and the owner
-// reports again if the replica is still in sync.
+// An owner stops sending changes when Target no longer wants the replica, or when the owner loses the slots. Either event
+// may have been reversed by the time a delayed report arrives. So a report that predates such an event is ignored, and
+// the owner reports again if the replica is still in sync.
 func (s *State) AddReplicas(c *Copy) {
 	from, to := s.Member(c.From), s.Member(c.To)
 	if from == nil || to == nil || to.Down || to.Generation != c.Generation || c.Epoch != 0 && c.Epoch < max(to.Missed, from.Missed, s.Target.Epoch) {

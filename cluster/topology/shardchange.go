@@ -31,7 +31,7 @@ type Enabling struct {
 	Enlisting
 	Replicas int            `json:"replicas"`
 	Trusted  []route.NodeID `json:"trusted"`  // the other nodes that have ever joined
-	Former   *MySQL         `json:"former"`   // configuration of a cluster that the node has abandoned; the new cluster takes over its shards
+	Former   *MySQL         `json:"former"`   // configuration of a cluster that the node has abandoned; the new cluster takes over that cluster's shards
 	Restored *Layout        `json:"restored"` // layout of the backup from which the node's own tables were restored
 }
 
@@ -167,7 +167,7 @@ func (s *State) enableMySQL(e *Enabling) error {
 }
 
 // checkTrusted requires the operator to confirm every node that has ever joined. Each of those nodes has the cluster's
-// keys, which allow it to read all tables, and until now any local user could have obtained a token.
+// keys, which give access to all tables, and until now any local user could have obtained a token.
 func (s *State) checkTrusted(e *Enabling) error {
 	var others, lines []string
 	complete := true
@@ -186,8 +186,8 @@ func (s *State) checkTrusted(e *Enabling) error {
 	if complete {
 		return nil
 	}
-	return fmt.Errorf("every node that has joined this cluster can read and change all its tables without a login:\n%s\n"+
-		"If all of them are yours, repeat the command with --trust %s", strings.Join(lines, "\n"), strings.Join(others, ","))
+	return fmt.Errorf("every node that has joined this cluster can read and change all the cluster's tables without a login:\n%s\n"+
+		"If all of these nodes are yours, repeat the command with --trust %s", strings.Join(lines, "\n"), strings.Join(others, ","))
 }
 
 func (s *State) enlist(e *Enlisting) error {

@@ -22,7 +22,7 @@ const (
 )
 
 // MySQL is the cluster's MySQL configuration: which nodes take part, which shard has which databases, and where the
-// replicas should be. A shard's own Raft configuration records where they actually are.
+// replicas should be. A shard's own Raft configuration records where its replicas actually are.
 type MySQL struct {
 	Replicas     int  `json:"replicas"`      // replicas per shard, if there are enough hosts
 	SpreadShards int  `json:"spread_shards"` // number of spread shards; they are numbered from 1

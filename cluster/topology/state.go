@@ -25,7 +25,7 @@ const (
 // Member describes a node of the cluster.
 type Member struct {
 	ID         route.NodeID `json:"id"`
-	Address    string       `json:"address"`            // host:port for links; the control port is the next one
+	Address    string       `json:"address"`            // host:port for links; the control port is this port plus one
 	Clients    string       `json:"clients"`            // address for memcache clients; "": none
 	Redis      string       `json:"redis"`              // address for Redis clients
 	Sentinel   string       `json:"sentinel,omitempty"` // address for clients of Redis Sentinel
@@ -264,7 +264,8 @@ func (s *State) apply(c *delta) (*State, error) {
 	return next, nil
 }
 
-// EncodeDelta encodes the difference between s and the next epoch's state, which is much shorter than a whole state.
+// EncodeDelta encodes the difference between s and the next epoch's state. The result is much shorter than a whole
+// state.
 func (s *State) EncodeDelta(next *State) ([]byte, error) {
 	c, err := s.deltaTo(next)
 	if err != nil {
@@ -273,7 +274,7 @@ func (s *State) EncodeDelta(next *State) ([]byte, error) {
 	return json.Marshal(c)
 }
 
-// ApplyDelta returns the state that results from the output of EncodeDelta.
+// ApplyDelta applies the output of EncodeDelta to s, and returns the resulting state.
 func (s *State) ApplyDelta(b []byte) (*State, error) {
 	var c delta
 	if err := json.Unmarshal(b, &c); err != nil {

@@ -110,9 +110,8 @@ func (s *store) load() (snapshot *pb.Snapshot, err error) {
 	return snapshot, err
 }
 
-// loadEntries reads the entries after the snapshot. Version 0.3.0 left some entries in the file that it should have
-// truncated. Such an entry follows a gap or has an older term than its predecessor, and is treated as the end of the
-// log.
+// loadEntries reads the entries after the snapshot. Version 0.3.0 failed to truncate some entries from the file. Such
+// an entry follows a gap or has an older term than its predecessor, and is treated as the end of the log.
 func (s *store) loadEntries(tx *bbolt.Tx) error {
 	first, err := s.FirstIndex()
 	if err != nil {
@@ -241,7 +240,7 @@ func deleteEntries(tx *bbolt.Tx, first, last uint64) error {
 // Snapshot implements raft.Storage, for a voter that needs entries which were compacted.
 func (s *store) Snapshot() (*pb.Snapshot, error) { return s.currentSnapshot() }
 
-// These limits, in entries and in bytes, determine how much of the log is retained after a snapshot for lagging voters,
+// These limits, in entries and in bytes, determine how much of the log is retained for lagging voters after a snapshot,
 // and how much growth triggers the next snapshot. An entry that changes all slots takes 200 KB.
 const (
 	entriesKept   = 256

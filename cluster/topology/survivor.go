@@ -46,9 +46,9 @@ func (s *State) noteDropped(slot uint16, before, row []route.NodeID) {
 	}
 }
 
-// noteRecovered forgets a member's older copy once its slots are fully replicated again, in a cluster with several
-// owners. It is not enough that the table assigns the slots to a survivor, because only a sync from the survivor proves
-// that the survivor knows of the assignment and has kept the keys.
+// noteRecovered is for clusters with several owners. It forgets a member's older copy once the member's slots are fully
+// replicated again. It is not enough that the table assigns the slots to a survivor, because only a sync from the
+// survivor proves that the survivor knows of the assignment and has kept the keys.
 func (s *State) noteRecovered() {
 	for i := range s.Members {
 		if m := &s.Members[i]; !s.OneOwner && !m.Down && (m.Survivor || m.HadAllUntil != 0) && s.isFullyReplicated(m.ID) {
@@ -69,7 +69,7 @@ func (s *State) isFullyReplicated(id route.NodeID) bool {
 	return true
 }
 
-// findSurvivor returns the member with the most recent older copy of a slot, or nil. It is used when the given node
+// findSurvivor returns the member whose stale copy of a slot is the most recent, or nil. It is used when the given node
 // returns empty. The parameter `vanished` is as for MarkUp.
 func (s *State) findSurvivor(slot uint16, id route.NodeID, vanished []route.NodeID) (best *Member) {
 	for _, other := range s.Target.Replicas(slot) {

@@ -35,17 +35,17 @@ func (h *header) seal() {
 	}
 }
 
-// hasChanged reports whether a clean header differs from its checksum. Earlier releases do not update the checksum when
-// they add rows, so only the rows can show whether a difference means damage.
+// hasChanged reports whether a clean header fails to match its checksum. Earlier releases do not update the checksum
+// when they add rows, so only the rows can show whether a difference means damage.
 func (h *header) hasChanged() bool {
 	sealed := *h
 	sealed.seal()
 	return h.get(checkAt) != 0 && sealed != *h
 }
 
-// saveAdded writes the checksum of the added rows, which are all in the file.
+// saveAdded writes the checksum of the added rows. All those rows must already be in the file.
 func (f *file) saveAdded() {
-	if f.engine.boot != 0 { // after a failure the previous checksum stays, and the file still has its rows
+	if f.engine.boot != 0 { // if the write fails, the previous checksum stays, and the rows that it covers are still in the file
 		f.data.WriteAt(binary.LittleEndian.AppendUint64(nil, uint64(f.opened.sum(f.added, f.engine.boot))<<32|uint64(f.added)), checkAt)
 	}
 }
@@ -73,7 +73,8 @@ func (e *Engine) IsSuspect(t *disk.Table) bool {
 	return e.files[t.Path+dataEnd] == nil
 }
 
-// Repair accepts the loss of rows in a closed table that Open refuses with ErrRowsLost, and returns a warning.
+// Repair makes a closed table usable again if Open refuses it with ErrRowsLost. Repair gives up the lost rows, and
+// returns a warning.
 func (e *Engine) Repair(t *disk.Table) (warnings []string, err error) {
 	rows, err := e.Open(t)
 	if err == nil {
@@ -92,13 +93,13 @@ func (e *Engine) Repair(t *disk.Table) (warnings []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return []string{fmt.Sprintf("%s%s has lost rows; the latest of the %d that remain may have wrong values", t.Path, dataEnd, rows.Count())}, rows.Close()
+	return []string{fmt.Sprintf("%s%s has lost rows; of the %d remaining rows, the most recent ones may have wrong values", t.Path, dataEnd, rows.Count())}, rows.Close()
 }
 
-// Verify reads all rows of a table, and returns the first damage.
+// Verify reads all rows of a table, and returns an error for the first damage that it finds.
 func (e *Engine) Verify(t *disk.Table) error {
 	rows, err := e.Open(t)
-	if errors.Is(err, errOldFormat) { // which is no damage
+	if errors.Is(err, errOldFormat) { // an old format does not count as damage
 		return nil
 	} else if err != nil {
 		return err

@@ -87,7 +87,7 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 }
 
 // IsEmpty reports whether the table at a path was closed without rows. It also returns true if the table's file is
-// damaged and is too short to hold rows after a definition of the given size.
+// damaged and is too short to hold rows in addition to a table definition of the given size.
 func (e *Engine) IsEmpty(table string, definitionBytes int) bool {
 	f, err := e.disk.Open(table+dataEnd, dio.ReadOnly)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 type file struct {
 	engine *Engine
 	name   string
-	users  int // under Engine.mu
+	users  int // guarded by Engine.mu
 
 	mu        sync.Mutex
 	data      dio.File
@@ -98,7 +98,7 @@ func (f *file) recover(t *disk.Table) (err error) {
 	values, padded, counter := make([][]byte, len(t.Columns)), make([][]byte, len(t.Columns)), counterColumn(t)
 	added := newAddedRows(f.header, f.engine.boot)
 	for r := newReader(f.data, start, f.size, readsAll); err == nil; {
-		if row, err = r.readRow(row); errors.Is(err, errChecksum) && h.get(rowsAt) <= f.header.get(rowsAt) { // no crash tears a closed stream
+		if row, err = r.readRow(row); errors.Is(err, errChecksum) && h.get(rowsAt) <= f.header.get(rowsAt) { // a crash cannot damage a closed stream
 			break
 		}
 		if err == io.EOF || errors.Is(err, ErrDamaged) || err == nil && !parseRow(values, padded, t, row) {

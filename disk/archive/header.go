@@ -9,7 +9,7 @@ import (
 
 // Offsets in the header. The fields in between are left as they are.
 const (
-	frmAt           = 5  // position and length
+	frmAt           = 5  // position and length of the embedded .frm file
 	checkAt         = 13 // 8 bytes that MySQL sets to zero; see checksum.go
 	startAt         = 21
 	rowsAt          = 29
@@ -31,7 +31,7 @@ var (
 // A header is the beginning of a .ARZ file.
 type header [headerBytes]byte
 
-// newHeader returns the header of a table without rows, whose .frm file follows it.
+// newHeader returns the header of an empty table. An embedded .frm file of frmBytes bytes follows the header.
 func newHeader(frmBytes int) *header {
 	h := &header{0xfe, 3, 1, 16} // magic number, version, minor version, buffer size in KB
 	binary.LittleEndian.PutUint32(h[frmAt:], headerBytes)

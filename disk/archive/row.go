@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	lengthBytes      = 4 // before each row
+	lengthBytes      = 4 // size of each row's length prefix
 	blobPointerBytes = 8 // size of the pointer that follows a BLOB's length in the server's row buffer
 )
 
@@ -22,7 +22,7 @@ func nullBytes(t *disk.Table) int {
 	return n
 }
 
-// prefixBytes returns the size of the length before a column's values, or 0 if they have a fixed size.
+// prefixBytes returns the size of the length prefix of a column's values, or 0 if they have a fixed size.
 func prefixBytes(c *disk.Column) int {
 	switch {
 	case c.Type.IsBlob():

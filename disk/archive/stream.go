@@ -38,7 +38,7 @@ type reader struct {
 	inflate   io.Reader // nil: between two streams
 	sum       uint32
 	content   bytes.Buffer
-	err       error // follows content
+	err       error // returned once the buffered content has been read
 }
 
 func newReader(f io.ReaderAt, from, to int64, t tolerance) *reader {
@@ -83,7 +83,7 @@ func (r *reader) fill() error {
 	return err
 }
 
-// readRow reads the next row into b, without its length. It returns io.EOF at the end of the last stream.
+// readRow reads the next row into b, without the row's length prefix. It returns io.EOF at the end of the last stream.
 func (r *reader) readRow(b []byte) ([]byte, error) {
 	var head [lengthBytes]byte
 	_, err := io.ReadFull(r, head[:])

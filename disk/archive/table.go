@@ -70,7 +70,7 @@ type cursor struct {
 	padded [][]byte
 	row    disk.Row
 	within func(row *disk.Row) bool // nil: all rows
-	sorted []*disk.Row              // the rest of an index scan that had to sort
+	sorted []*disk.Row              // the remaining rows of an index scan that needed sorting
 }
 
 // Scan always reads the whole file, even for an index range scan.
@@ -79,7 +79,7 @@ func (t *table) Scan(s *disk.Scan) (disk.Cursor, error) {
 	err, columns := t.flush(), len(t.definition.Columns)
 	c := &cursor{table: t, left: t.header.get(rowsAt), closed: t.header[dirtyAt] == 0}
 	c.reader = newReader(t.data, int64(t.header.get(startAt)), t.size, readsVerified)
-	if !t.engine.write { // an export saves what it can, and reports the damage at its end
+	if !t.engine.write { // an export saves what it can, and reports the damage afterwards
 		c.reader.tolerance = readsAll
 	} else if !c.closed {
 		c.reader.tolerance = readsOpenStream

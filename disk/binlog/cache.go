@@ -9,12 +9,12 @@ import (
 // ErrCacheFull means that a Cache would exceed its SizeMax.
 var ErrCacheFull = errors.New("the binary log cache is full")
 
-// A Cache collects the events of a transaction or statement until it ends. Its newest events are in memory, and
+// A Cache collects the events of a running transaction or statement. The newest events are in memory, and
 // older ones in a temporary file. The zero value keeps nothing in memory and has no limit.
 type Cache struct {
 	MemoryMax int    // bytes
 	SizeMax   int64  // bytes; 0: no limit
-	TempDir   string // for the file
+	TempDir   string // directory of the temporary file
 
 	file    *os.File
 	spilled int64 // bytes in the file
@@ -92,7 +92,7 @@ func (c *Cache) Insert(offset int64, event []byte) error {
 	return err
 }
 
-// Write is Append as an io.Writer.
+// Write implements io.Writer by calling Append.
 func (c *Cache) Write(p []byte) (int, error) {
 	if err := c.Append(p); err != nil {
 		return 0, err

@@ -19,7 +19,7 @@ type Cascade struct {
 }
 
 // AppendCascade appends one record of at most about `size` bytes. The record holds the first change, and the following
-// changes of the same table and kind. It returns the remaining changes.
+// changes of the same table and kind. AppendCascade returns the remaining changes.
 func AppendCascade(dst []byte, offset int64, changes []disk.CascadedChange, size int) (_ []byte, rest []disk.CascadedChange) {
 	t, deletes, h := changes[0].Table, changes[0].After == nil, Header{Type: UpdateRowsEvent}
 	if deletes {

@@ -2,7 +2,7 @@ package binlog
 
 import "github.com/pandabeardb/panda/disk"
 
-// This file has the small events: those that structure a log, and those that precede a statement with its context.
+// This file has the small events: those that structure a log, and those that carry the context of the next statement.
 
 // fileNameMax is the longest name of a log file (FN_REFLEN).
 const fileNameMax = 511
@@ -44,7 +44,7 @@ func ParseXID(event []byte) (uint64, error) {
 
 const incidentLostEvents = 1
 
-// AppendIncident appends an event which says that changes are missing from the log. It stops every slave.
+// AppendIncident appends an event which says that changes are missing from the log. Every slave stops at this event.
 func AppendIncident(dst []byte, h Header, message string) []byte {
 	return endEvent(appendShortString(append16(appendHeader(dst, h, IncidentEvent), incidentLostEvents), message), len(dst))
 }

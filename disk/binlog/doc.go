@@ -26,7 +26,7 @@
 //	Log.Append (write, sync) -> redo with the log's end (sync: the commit point) -> Log.Publish
 //
 // Readers see only what is published. After a crash, OpenLog removes the groups that InnoDB has not
-// committed, and ends the file with a rotate event. If the log lacks committed changes, it writes an
-// incident, which stops slaves. DDL cannot be rolled back, so an Intent announces it, and
-// ResolveIntents lets the server log it afterwards.
+// committed, and ends the file with a rotate event. If the log lacks committed changes, OpenLog writes an
+// incident, which stops slaves. DDL cannot be rolled back, so an Intent is stored before each DDL statement, and
+// ResolveIntents lets the server log the statement after a crash.
 package binlog

@@ -110,13 +110,13 @@ const (
 type Header struct {
 	Timestamp uint32
 	Type      EventType
-	ServerID  uint32 // of the server on which the change was first made
-	Size      uint32 // of the whole event
-	End       uint32 // the position after the event in the master's file; 0 if it has none
+	ServerID  uint32 // ID of the server on which the change was first made
+	Size      uint32 // size of the whole event
+	End       uint32 // the position after the event in the master's file; 0 if the event has no position
 	Flags     uint16
 }
 
-// ParseHeader reads the header at the beginning of b, which need not hold the whole event.
+// ParseHeader reads the header at the beginning of b. b need not hold the whole event.
 func ParseHeader(b []byte) (Header, error) {
 	if len(b) < HeaderSize {
 		return Header{}, fmt.Errorf("%w: the header is truncated", ErrCorrupt)

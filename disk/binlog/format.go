@@ -40,7 +40,7 @@ func AppendFormat(dst []byte, h Header, serverVersion string, created uint32) []
 // ClearCreated clears the creation time of a format description, so that a slave keeps its temporary tables.
 func ClearCreated(event []byte) { clear(event[createdOffset : createdOffset+4]) }
 
-// ParseFormat reads a format description. It refuses one whose events this package would misread.
+// ParseFormat reads a format description. It returns an error if this package would misread events of that format.
 func ParseFormat(event []byte) (Format, error) {
 	d := decodeBody(event)
 	version := d.uint16()

@@ -8,13 +8,14 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 )
 
-// A Group is the events that a slave applies as a unit: a transaction, a statement on non-transactional tables, or
+// A Group holds the events that a slave applies as a unit: a transaction, a statement on non-transactional tables, or
 // DDL. It implements disk.CommitRecord.
 type Group struct {
 	Head []byte // BEGIN, or all of a short group
 	Body *Cache // may be nil
 	Tail []byte // XID, COMMIT or ROLLBACK
-	// WithEngine means that the group is valid only if InnoDB commits. Otherwise recovery removes it.
+	// WithEngine means that the group is valid only if InnoDB commits. If InnoDB has not committed, recovery removes the
+	// group.
 	WithEngine bool
 	// Durable forces a sync of the log, regardless of sync_binlog.
 	Durable bool
@@ -40,7 +41,7 @@ func (g *Group) Len() int64 {
 	return n
 }
 
-// CascadesLen returns the size of the records of cascades.
+// CascadesLen returns the size of the cascade records.
 func (g *Group) CascadesLen() int64 {
 	if g.Cascades == nil {
 		return 0
@@ -51,7 +52,7 @@ func (g *Group) CascadesLen() int64 {
 func (g *Group) Atomic() bool                { return g.WithEngine }
 func (g *Group) Placed(end disk.LogPosition) { g.End = end }
 
-// WriteTo copies the events, whose end positions are not yet set.
+// WriteTo copies the events to w. Their end positions are not set yet.
 func (g *Group) WriteTo(w io.Writer) (int64, error) {
 	head, err := w.Write(g.Head)
 	var body int64
@@ -68,11 +69,11 @@ func (g *Group) WriteTo(w io.Writer) (int64, error) {
 // placerBytes is how many bytes a placer buffers for one write.
 const placerBytes = 256 << 10
 
-// A placer appends a stream of events to the active file, and sets each event's end position on the way.
+// A placer appends a stream of events to the active file, and sets each event's end position as it writes them.
 type placer struct {
 	files  *logfiles.Set
 	buffer []byte
-	next   int64 // the offset in the file of the first event whose position is not set
+	next   int64 // the file offset of the first event whose end position is not set
 }
 
 func (p *placer) reset() {

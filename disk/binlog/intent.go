@@ -14,16 +14,16 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// An Intent announces a DDL statement before it changes anything. DDL is logged after it has run, so a crash in between
-// would keep the statement from reaching the slaves. The intent lets the next start find out what happened, and log the
-// statement then. Each intent is a file beside the index.
+// An Intent announces a DDL statement before the statement changes anything. DDL is logged after it has run, so a crash
+// in between would keep the statement from reaching the slaves. The intent lets the next start find out what happened,
+// and log the statement then. Each intent is a file beside the index.
 type Intent struct {
-	Connection uint64           // names the file
+	Connection uint64           // connection ID, used in the name of the intent's file
 	Start      disk.LogPosition // the end of the log before the statement
 	Thread     uint32           // thread ID in the statement's event
 	Text       []byte           // statement text in that event; nil if not yet known
 	Events     []byte           // the group to log if the statement took effect
-	Remedy     string           // what to do in that case; the caller defines its values
+	Remedy     string           // what to do if the statement took effect; the caller defines the values
 	Objects    []ObjectState
 
 	saved bool
@@ -32,13 +32,13 @@ type Intent struct {
 // An ObjectState is a digest of a table, a database or a catalog, taken while the statement had it locked.
 type ObjectState struct {
 	Kind, Schema, Name string
-	Digest             string // "": it does not exist
+	Digest             string // empty if the object does not exist
 	TableID            uint64 `json:",omitempty"` // InnoDB's table ID; recorded by replicas
 }
 
 const intentInfix = ".ddl"
 
-// intentFolder returns the directory of the intents and the beginning of their names.
+// intentFolder returns the directory of the intents and the prefix of their file names.
 func (l *Log) intentFolder() (dio.FS, string, error) {
 	folder, index, err := l.files.Locate(l.options.Files.Index)
 	return folder, index + intentInfix, err

@@ -19,7 +19,7 @@ import (
 type LogOptions struct {
 	Files    logfiles.Options
 	Commits  disk.CommitPipeline
-	Version  string             // of the server, for format descriptions
+	Version  string             // the server's version, for format descriptions
 	Digest   string             // digest of the options that affect logged statements; at most 16 letters
 	Settings func() LogSettings // called at each use
 	Warn     func(text string)
@@ -53,7 +53,7 @@ type Log struct {
 	sequencer Sequencer // nil unless replicas share the log
 
 	// Guarded by the pipeline.
-	origin       Origin // of the next file
+	origin       Origin // the Origin to record in the next file
 	placer       placer
 	batch        []*Group
 	unsynced     uint64    // number of groups written since the last sync
@@ -62,7 +62,7 @@ type Log struct {
 	failed       error     // nothing more may be written until recovery
 
 	lostEvents atomic.Bool // the next batch must report an incident
-	full       atomic.Bool // the active file has reached its size
+	full       atomic.Bool // the active file has reached its size limit
 	isClosed   atomic.Bool // the pipeline may be closed too
 	lastXID    atomic.Uint64
 	lastFileID atomic.Uint32
@@ -73,7 +73,7 @@ type Log struct {
 	lastTableID uint64
 }
 
-// OpenLog recovers the log after a crash, starts its next file, and attaches it to the pipeline.
+// OpenLog recovers the log after a crash, starts its next file, and attaches the log to the pipeline.
 func OpenLog(o LogOptions) (*Log, error) {
 	o.Files.Checksums = true
 	files, err := logfiles.Open(o.Files)
@@ -139,7 +139,7 @@ func (l *Log) startFile(first bool, incident string, store func(disk.LogPosition
 	return l.failed
 }
 
-// storeEnd stores the log's end in the data directory, together with the fact that an incident is due.
+// storeEnd stores the log's end in the data directory, and records whether an incident still has to be logged.
 func (l *Log) storeEnd(store func(disk.LogPosition) error) error {
 	end := l.files.End()
 	if l.lostEvents.Load() {
@@ -180,11 +180,11 @@ func (l *Log) Write(g *Group) error {
 
 const lostEventsMessage = "error writing to the binary log"
 
-// ReportLostEvents records that a change that cannot be rolled back was not logged. As soon as the log can be written
+// ReportLostEvents records that an irreversible change was not logged. As soon as the log can be written
 // again, it writes an incident, which stops its slaves.
 func (l *Log) ReportLostEvents(cause error) {
 	if l.sequencer != nil && l.Write(&Group{Head: AppendIncident(nil, l.Header(), lostEventsMessage)}) != nil {
-		return // this replica is no longer the leader, so the change is discarded with its term
+		return // this replica is no longer the leader, so the change is discarded when the term ends
 	}
 	l.options.Warn(fmt.Sprintf("a change could not be written to the binary log, so slaves will stop with an incident: %v", cause))
 	if l.sequencer == nil {
@@ -272,7 +272,7 @@ func (l *Log) Discard() {
 func (l *Log) Abandon(cause error) {
 	l.endBatch()
 	l.failed = cause
-	l.options.Warn(fmt.Sprintf("the binary log cannot be written, and logged changes are refused until a restart: %v", cause))
+	l.options.Warn(fmt.Sprintf("the binary log cannot be written, and changes that need logging are refused until a restart: %v", cause))
 }
 
 func (l *Log) endBatch() {
@@ -296,7 +296,7 @@ func (l *Log) SyncPublished() error {
 			return nil
 		}
 		stored, _, err := l.options.Commits.StoredPositions()
-		if err != nil || path.Base(stored.File) != path.Base(end.File) || stored.Offset >= end.Offset || l.files.End().Offset < end.Offset { // the last: RESET MASTER
+		if err != nil || path.Base(stored.File) != path.Base(end.File) || stored.Offset >= end.Offset || l.files.End().Offset < end.Offset { // the last condition detects RESET MASTER
 			return err
 		}
 		return store(end)
@@ -306,8 +306,8 @@ func (l *Log) SyncPublished() error {
 // Rotate ends the active file and starts the next one.
 func (l *Log) Rotate() error { return l.rotate(false) }
 
-// RotateIfFull rotates if the active file has reached its size. Sessions call it after their commits. After a failure
-// the file keeps growing.
+// RotateIfFull rotates the log if the active file is at its size limit. Sessions call it after their commits. After a
+// failure the file keeps growing.
 func (l *Log) RotateIfFull() {
 	if !l.full.Load() && l.sequencer == nil {
 		return
@@ -457,7 +457,8 @@ type tableID struct {
 // tableIDsMax limits the number of cached table IDs. A table that is evicted from the cache gets a new ID.
 const tableIDsMax = 1 << 12
 
-// TableID returns a table's number. It changes with the definition, so that readers may cache table maps.
+// TableID returns a table's number. The number changes whenever the table's definition changes, so that readers may
+// cache table maps.
 func (l *Log) TableID(t *disk.Table) uint64 {
 	l.tablesMu.RLock()
 	known := l.tableIDs[t.Path]
@@ -470,7 +471,7 @@ func (l *Log) TableID(t *disk.Table) uint64 {
 	if l.tableIDs == nil || len(l.tableIDs) >= tableIDsMax {
 		l.tableIDs = map[string]tableID{}
 	}
-	const dummy = 1<<24 - 1 // slaves treat this ID as an event without rows, and keep only 32 bits
+	const dummy = 1<<24 - 1 // to slaves, this ID marks an event without rows; they also keep only 32 bits of any ID
 	if l.lastTableID = (l.lastTableID + 1) % (1<<32 - 1); l.lastTableID == dummy {
 		l.lastTableID++
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 )
 
-// A format description has a fixed-size field for the server's version, which ends at its first zero byte. The Origin
-// is stored in the rest of that field.
+// A format description has a fixed-size field for the server's version. The version ends at its first zero byte. The
+// Origin is stored in the rest of that field.
 const (
 	originUnlogged = "!"
 	// unloggedFolder is prefixed to the file name of the stored position once a server has run without the log.
@@ -22,8 +22,8 @@ const (
 
 // An Origin records, for a restore, the conditions under which a file was started.
 type Origin struct {
-	Settings string // LogOptions.Digest; "": the server has not recorded it
-	Unlogged bool   // since the previous file, files were lost, or the data directory was used without the log or replaced
+	Settings string // LogOptions.Digest; empty if the server recorded no digest
+	Unlogged bool   // after the previous file ended, log files were lost, or the data directory was replaced or used without the log
 }
 
 func (o Origin) appendTo(version string) string {
@@ -50,8 +50,9 @@ func (l *Log) isAheadOf(stored disk.LogPosition) bool {
 		slices.ContainsFunc(files[at+1:], func(f logfiles.FileInfo) bool { return l.hasEvent(f.Name, logfiles.FirstOffset, QueryEvent) })
 }
 
-// reusesNameOf reports whether the next file takes the place of a lost one, up to that of the stored position. A restore
-// could not see the loss from the files' numbers. The first file of a new log continues nothing.
+// reusesNameOf reports whether the next file reuses the name of a lost file: its number is not above that of the stored
+// position's file. A restore could not see the loss from the files' numbers. The first file of a new log does not
+// count, because it continues no earlier file.
 func (l *Log) reusesNameOf(stored disk.LogPosition) bool {
 	next, err := l.files.NextName()
 	stored.File = path.Base(stored.File)
@@ -59,7 +60,8 @@ func (l *Log) reusesNameOf(stored disk.LogPosition) bool {
 		stored.Compare(disk.LogPosition{File: next}) >= 0
 }
 
-// IsForeign reports whether another program has written the file. It would not have noted its unlogged changes.
+// IsForeign reports whether another program has written the file. Such a program would not have recorded that it made
+// unlogged changes.
 func (f Format) IsForeign() bool { return !strings.Contains(f.ServerVersion, "panda") }
 
 // hasEvent reports whether a file has an event of the given type at or after an offset. Read errors are left for a

@@ -37,7 +37,7 @@ const (
 	statusMariaAlterPhase    = 130
 )
 
-// schemasUnlisted is a special database count in statusUpdatedSchemas, which means that no names follow.
+// schemasUnlisted is a special database count in statusUpdatedSchemas. It means that no names follow.
 const schemasUnlisted = 254
 
 // A Query is a statement with the session state that it depends on.
@@ -52,14 +52,14 @@ type Query struct {
 	SQLMode                                             uint64
 	AutoIncrementStep, AutoIncrementOffset              uint16 // written unless both are at most 1
 	ClientCharset, ConnectionCollation, ServerCollation uint16 // collation numbers; 0: unknown
-	TimeZone                                            string // "": the statement did not use it
+	TimeZone                                            string // empty if the statement did not use the time zone
 	TimeNames                                           uint16 // lc_time_names
-	SchemaCollation                                     uint16 // 0: that of Schema
+	SchemaCollation                                     uint16 // 0: the default collation of Schema
 	UpdatedTables                                       uint64 // the tables that a multi-table UPDATE changes, by position
 	InvokerUser, InvokerHost                            string // CURRENT_USER(), if the statement refers to it
-	Microseconds                                        uint32 // of its start time, if it can use fractional seconds
+	Microseconds                                        uint32 // fraction of the statement's start time, if the statement can use fractional seconds
 	ExplicitTimestamps                                  bool   // explicit_defaults_for_timestamp
-	Newer                                               bool   // it has a status variable that only MySQL 5.6 and later write; Append ignores this
+	Newer                                               bool   // the event has a status variable that only MySQL 5.6 and later write; Append ignores this
 	UncommittedAlter                                    bool   // MariaDB has begun or rolled back this ALTER TABLE (binlog_alter_two_phase); Append ignores this
 }
 
@@ -80,7 +80,7 @@ const (
 	LoadReplace
 )
 
-// A Load connects a LOAD DATA statement with the blocks of its file, which precede it.
+// A Load connects a LOAD DATA statement with the blocks of its file. The blocks precede the statement in the log.
 type Load struct {
 	FileID             uint32
 	NameStart, NameEnd uint32 // the part of Query.Text from " [LOCAL] INFILE" up to and including "INTO"
@@ -218,7 +218,7 @@ func (q *Query) parseStatus(d *decoder) {
 			const start, commit, rollback = 2, 4, 8
 			phase := d.uint8()
 			if q.UncommittedAlter = phase&(start|rollback) != 0; phase&(commit|rollback) != 0 {
-				d.bytes(8) // the sequence number of the start
+				d.bytes(8) // the sequence number of the event that began the ALTER
 			}
 		default:
 			return

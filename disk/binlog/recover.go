@@ -19,8 +19,8 @@ type tailScan struct {
 	discarded bool   // a group after the offset `keep` has changes that the engine's recovery did not undo
 }
 
-// recover truncates the last file to its committed groups, if it was not closed, and returns its new end. If the log
-// and the tables disagree, `incident` is the message that must stop the slaves; otherwise it is empty.
+// recover handles a last file that was not closed: it truncates the file to its committed groups, and returns the new
+// end. If the log and the tables disagree, `incident` is the message that must stop the slaves; otherwise it is empty.
 func (l *Log) recover() (crashed disk.LogPosition, incident string, err error) {
 	files := l.files.List()
 	if len(files) == 0 {
@@ -98,7 +98,7 @@ func (l *Log) closeRecovered(at disk.LogPosition) error {
 
 // seal ends a recovered file with a rotate event, so that a restore can distinguish it from a truncated copy. If the
 // next file is never created, the next recovery removes the event. The event's timestamp is the time of the file's last
-// write, when all its groups were committed.
+// write, by which time all its groups had been committed.
 func (l *Log) seal(name string, written time.Time) {
 	h := l.Header()
 	if written.Unix() > 0 {

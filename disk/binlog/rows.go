@@ -36,7 +36,7 @@ func appendFullBitmap(dst []byte, bits int) []byte {
 
 // Rows is an event with row images of one table.
 type Rows struct {
-	Type    EventType // WriteRowsEvent, UpdateRowsEvent or DeleteRowsEvent, also for their second version
+	Type    EventType // WriteRowsEvent, UpdateRowsEvent or DeleteRowsEvent, even for a version 2 event
 	TableID uint64
 	Flags   uint16
 	Columns int
@@ -63,7 +63,7 @@ func AddRowsFlags(event []byte, flags uint16) {
 	binary.LittleEndian.PutUint16(event[rowsFlagsOffset:], binary.LittleEndian.Uint16(event[rowsFlagsOffset:])|flags)
 }
 
-// AppendRow appends the image of a row of t whose values are in the given form.
+// AppendRow appends the image of a row of t. The values are passed in the given form.
 func AppendRow(dst []byte, t *disk.Table, form disk.Form, values [][]byte) []byte {
 	nulls := len(dst)
 	dst = appendFullBitmap(dst, len(t.Columns))
@@ -95,8 +95,8 @@ func AppendValue(dst []byte, c *disk.Column, form disk.Form, value []byte) []byt
 	return dst
 }
 
-// AppendStored converts a value from ReadRow to the form in which a table stores it, and appends it. The column must
-// have the value's type.
+// AppendStored takes a value that ReadRow has returned, and appends it in the form in which a table stores it. The
+// column must have the value's type.
 func AppendStored(dst []byte, c *disk.Column, form disk.Form, value []byte) []byte {
 	start := len(dst)
 	dst = append(dst, value...)
@@ -127,7 +127,7 @@ func indexEncoding(c *disk.Column) (swapped, signed bool) {
 	return false, false
 }
 
-// Parse reads an event whose type IsRows.
+// Parse reads an event of a type for which IsRows is true.
 func (r *Rows) Parse(event []byte) error {
 	h, err := ParseHeader(event)
 	if err != nil {

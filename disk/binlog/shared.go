@@ -7,7 +7,7 @@ import (
 // A Sequencer writes the files of a Log that several replicas share. It is the pipeline's disk.CommitLog, and the Log
 // delegates all other changes of the files to the Sequencer.
 type Sequencer interface {
-	// Rotate ends the active file. With ifFull it does so only if the file has reached its size.
+	// Rotate ends the active file. With ifFull it does so only if the file has reached its size limit.
 	Rotate(ifFull bool) error
 	Reset() error
 	Purge(keep func(logfiles.FileInfo) bool) ([]logfiles.FileInfo, error)

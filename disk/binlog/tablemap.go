@@ -9,11 +9,11 @@ import (
 const (
 	tableIDSize       = 6
 	tableMapBitsExact = 1    // TM_BIT_LEN_EXACT_F
-	columnsMax        = 4096 // of a table
+	columnsMax        = 4096 // maximum number of columns in a table
 
 )
 
-// A TableMap gives a table the number by which the row events of one statement refer to it.
+// A TableMap assigns an ID to a table. The row events of one statement refer to the table by that ID.
 type TableMap struct {
 	ID           uint64
 	Schema, Name string
@@ -26,11 +26,11 @@ type ColumnType struct {
 	// Length is in bytes for CHAR, VARCHAR, ENUM, SET, FLOAT and DOUBLE, and in bits for BIT. It is the size of the
 	// length prefix of a BLOB, and the precision of a DECIMAL.
 	Length   int
-	Scale    int // digits after the point, of a DECIMAL or of seconds
+	Scale    int // fractional digits of a DECIMAL, or of a temporal type's seconds
 	Nullable bool
 }
 
-// TypeOf returns the description of one of our columns.
+// TypeOf returns the ColumnType of a column in a local table.
 func TypeOf(c *disk.Column) ColumnType {
 	const blobPointerSize = 8
 	t := ColumnType{Type: c.Type, Nullable: c.Nullable()}
@@ -53,7 +53,7 @@ func TypeOf(c *disk.Column) ColumnType {
 	return t
 }
 
-// Column returns an unsigned column without a character set whose values have this type's encoding.
+// Column returns a column whose values have this type's encoding. The column is unsigned and has no character set.
 func (t ColumnType) Column() disk.Column {
 	c := disk.Column{Type: t.Type, Length: t.Length}
 	switch point := min(t.Scale, 1); t.Type {
@@ -83,7 +83,7 @@ func (t ColumnType) prefixSize() int {
 	return 0
 }
 
-// fixedSize returns the size of a value that has no length prefix, or 0 if it is unknown.
+// fixedSize returns the size of a value that has no length prefix, or 0 if the size is unknown.
 func (t ColumnType) fixedSize() int {
 	if t.Type == disk.TypeEnum || t.Type == disk.TypeSet {
 		return t.Length

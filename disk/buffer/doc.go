@@ -1,6 +1,6 @@
 // Package buffer is the buffer pool: a scan-resistant cache for the pages of MySQL's data files.
 //
-// disk/innodb and disk/myisam get their pages from it, and it reads through disk/dio. It never writes:
+// disk/innodb and disk/myisam get their pages from the pool, which reads through disk/dio. The pool never writes:
 // InnoDB installs modified pages with File.Replace, keeps them pinned while they are dirty, and
 // flushes them itself.
 //
@@ -11,9 +11,9 @@
 //
 // # Ownership
 //
-// A Page is pinned until its Release, which the caller calls exactly once. Callers never modify it.
+// A Page is pinned until its Release, which the caller calls exactly once. Callers never modify a Page.
 // A Reader protects its page with a hazard pointer instead (hazard.go).
-// Several goroutines may use a File; if two of them request a page at the same time, it is read only once.
+// Several goroutines may use a File; if two of them request a page at the same time, the page is read just once.
 //
 // # Invariants
 //

@@ -22,7 +22,7 @@ type File struct {
 	pool       *Pool
 	source     Source
 	id         uint32
-	pageSize   int // in the file
+	pageSize   int // size of a page in the file
 	pages      atomic.Uint32
 	compressed bool
 	check      Check
@@ -81,7 +81,7 @@ func (f *File) Close() error {
 // Get returns a page, which is pinned until its Release.
 func (f *File) Get(no uint32) (*Page, error) { return f.get(no, 1) }
 
-// Scan is Get for sequential access: it reads ahead.
+// Scan is like Get, but for sequential access: it reads ahead.
 func (f *File) Scan(no uint32) (*Page, error) {
 	p, err := f.get(no, runPages)
 	if err == nil && p.readAheadRuns.Load() > 0 {
@@ -199,7 +199,7 @@ func (f *File) readAhead(run, count uint32) {
 type readRun struct {
 	pages   []*Page
 	buffers [][]byte // the read's destinations
-	memory  []byte   // staging buffer, if pages have another size on disk
+	memory  []byte   // staging buffer, if pages have a different size on disk
 	raw     [][]byte // the pages in their on-disk form
 	data    [][]byte // the pages in their in-memory form
 	errs    []error

@@ -18,7 +18,7 @@ type hazardSlot struct {
 // noPage is the placeholder with which countRequests occupies a slot.
 var noPage Page
 
-// countRequests returns the requests of the slot's readers, or their last known number if the slot is in use.
+// countRequests returns how many requests the slot's readers have made, or the last known count if the slot is in use.
 func (h *hazardSlot) countRequests() uint64 {
 	if h.page.CompareAndSwap(nil, &noPage) {
 		h.reported.Store(h.requests)
@@ -27,7 +27,7 @@ func (h *hazardSlot) countRequests() uint64 {
 	return h.reported.Load()
 }
 
-// A Reader holds one page at a time, usually through a hazard pointer. Unlike a pin, a hazard pointer writes to no
+// A Reader holds one page at a time, usually through a hazard pointer. Unlike a pin, a hazard pointer needs no write to
 // memory that is shared with other readers of the page.
 type Reader struct {
 	file   *File
@@ -83,7 +83,8 @@ func (r *Reader) Release() {
 	}
 }
 
-// isUnused reports whether a frame may be reused. Its key has been cleared, so no new reader can accept it.
+// isUnused reports whether a frame may be reused. The frame's key must already be cleared, so that no new reader can
+// start to use the frame.
 func (t *shard) isUnused(p *Page) bool {
 	if p.pins.Load() != 0 {
 		return false

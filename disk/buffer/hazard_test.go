@@ -20,7 +20,7 @@ func TestReaderKeepsItsPage(t *testing.T) {
 	var held [3][]byte
 	for no, number := range []uint64{1, 2, 1 + hazardCount} {
 		touch(uint32(no))
-		touch(uint32(no)) // this enters it into the lookaside table
+		touch(uint32(no)) // this adds the page to the lookaside table
 		r := f.NewReader(number)
 		defer r.Release()
 		var err error

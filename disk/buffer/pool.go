@@ -21,8 +21,8 @@ const (
 	readAheadMax = shardCount
 	// shardCount is the number of shards. Each has its own lock, so that readers rarely wait for each other.
 	shardCount = 8
-	// chunkPages is the most pages that are allocated together: 16 MiB, in huge pages. Without huge pages a lookup in a
-	// large pool spends a third of its time on address translation, and so does a read from disk.
+	// chunkPages is the maximum number of pages that are allocated together: 16 MiB, in huge pages. Without huge pages a
+	// lookup in a large pool spends a third of its time on address translation, and so does a read from disk.
 	chunkPages   = 1024
 	hugeChunk    = 128 // huge pages need at least 2 MiB
 	initialPages = 16  // a shard's first allocation, since most tables are small
@@ -47,7 +47,7 @@ type arena struct {
 	chunk     []byte
 	allocated int // pages, in all chunks
 	max       int
-	declared  int64 // bytes that memlimit knows of
+	declared  int64 // bytes that have been reported to memlimit
 }
 
 // A shard is one independently locked part of the pool, with a scan-resistant replacement policy. New pages enter
@@ -81,8 +81,8 @@ type Page struct {
 	pins          atomic.Int32  // users, including lookups that are still checking the key
 	accessed      atomic.Bool   // accessed again since it was loaded
 	readAheadRuns atomic.Uint32 // how many runs to read ahead when a scan reaches this page
-	loading       sync.Mutex    // held while the page is loaded
-	valid         atomic.Bool   // read without an error
+	loading       sync.Mutex    // held while the page is being read from disk
+	valid         atomic.Bool   // the page was read without an error
 	err           error
 	prev, next    *Page
 	in            *lruList
@@ -223,7 +223,7 @@ func (t *shard) reuseReplaced(looks int) *Page {
 	return nil
 }
 
-// evict removes the oldest page of a list that is neither pinned nor recently accessed. It returns nil if there is
+// evict removes from a list the oldest page that is neither pinned nor recently accessed. It returns nil if there is
 // none.
 func (t *shard) evict(from *lruList) *Page {
 	for range 2 * from.count {

@@ -57,7 +57,7 @@ func newCase(id uint16, upper bool) *Case {
 		if other := to(r); other == r || isCasePair(id, r, other) {
 			return other
 		}
-		if upper && r == 'ϲ' { // its capital was added to Unicode after MySQL's table was made
+		if upper && r == 'ϲ' { // this letter's upper-case form was added to Unicode after MySQL's table was made
 			return 'Σ'
 		}
 		return r

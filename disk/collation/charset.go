@@ -48,7 +48,7 @@ func newCharset(info *Info) *Charset {
 	return c
 }
 
-// codecOf finds vitess's codec for a character set through any of its collations. Some character sets have none.
+// codecOf finds vitess's codec for a character set through any of its collations. Some character sets have no codec.
 func codecOf(name string) codec {
 	switch name {
 	case "big5", "gbk":
@@ -125,7 +125,7 @@ func isReplacement(decode decoder, text []byte) bool {
 	return r == utf8.RuneError
 }
 
-// Prefix returns the leading characters of text that are stored in a key prefix of the given size in bytes.
+// Prefix returns the leading characters of `text`, as many as a key prefix of `room` bytes stores.
 func (c *Charset) Prefix(text []byte, room int) []byte {
 	if c.longest <= 1 {
 		return text[:min(room, len(text))]
@@ -144,7 +144,7 @@ func (c *Charset) Prefix(text []byte, room int) []byte {
 	return text[:min(at, len(text))]
 }
 
-// FirstLength returns the length in bytes of the first character of text, or 1 if it is invalid.
+// FirstLength returns the length in bytes of the first character of text, or 1 if that character is invalid.
 func (c *Charset) FirstLength(text []byte) int {
 	if c.codec == nil || c.unit > 1 {
 		return 1

@@ -84,7 +84,8 @@ var chineseSets = sync.OnceValue(func() map[string]*chinese {
 	return sets
 })
 
-// code returns the table index of the first character of text, or a negative number if it is not a two-byte code.
+// code returns the table index of the first character of text, or a negative number if that character is not a two-byte
+// code.
 func (c *chinese) code(text []byte) int {
 	if len(text) < 2 || text[0] < c.lead || text[1] < trailFirst {
 		return -1

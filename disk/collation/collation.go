@@ -6,7 +6,7 @@ import "strings"
 type Info struct {
 	ID               uint16
 	Name, Charset    string
-	CharMin, CharMax int  // bytes of a character
+	CharMin, CharMax int  // minimum and maximum bytes per character
 	Default          bool // the default collation of its character set
 }
 

@@ -67,7 +67,7 @@ func newComparer(id uint16) Compare {
 	return severalBytes(known, CharsetOf(id))
 }
 
-// blank compares the excess of the longer string with spaces.
+// blank compares the remainder of the longer string against padding spaces.
 func blank(tail []byte) int {
 	for _, c := range tail {
 		if c != ' ' {
@@ -166,7 +166,7 @@ func severalBytes(known colldata.Collation, charset *Charset) Compare {
 
 const latin1German2 = 31
 
-// german2 maps each byte to the letters that latin1_german2_ci sorts it as: a letter without its accent, or two letters
+// german2 maps each byte to its sort key in latin1_german2_ci: a letter without its accent, or two letters
 // (ä is ae, ß is ss).
 var german2 = sync.OnceValue(func() *[256][2]byte {
 	const letters = "AAAAAA\\CEEEEIIIIDNOOOOO\xd7\xd8UUUUY\xdeS"

@@ -28,7 +28,8 @@ func HasherOf(id uint16) Hasher {
 	return h.(Hasher)
 }
 
-// newHasher follows the families of newComparer. The hashers skip every space, so that padding cannot matter.
+// newHasher builds a Hasher, and distinguishes the same collation families as newComparer. The hashers skip every
+// space, so that padding cannot matter.
 func newHasher(id uint16) Hasher {
 	info, ok := Lookup(id)
 	if !ok {

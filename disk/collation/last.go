@@ -7,7 +7,7 @@ import (
 
 var lasts sync.Map // by number
 
-// Last returns the character that sorts last in a collation, or nil if it is unknown.
+// Last returns the character that sorts last in a collation, or nil if that character is unknown.
 func Last(id uint16) []byte {
 	if last, ok := lasts.Load(id); ok {
 		return last.([]byte)

@@ -2,7 +2,8 @@ package collation
 
 import "testing"
 
-// TestNoCharacterSortsAfterLast: an index range for LIKE ends at Last, and would miss such a character.
+// TestNoCharacterSortsAfterLast: an index range for LIKE ends at Last, and would miss any character that sorts after
+// Last.
 func TestNoCharacterSortsAfterLast(t *testing.T) {
 	const utf8General, utf8Bin, utf8Unicode, mb4General, mb4Bin, mb4Unicode = 33, 83, 192, 45, 46, 224
 	for _, id := range []uint16{utf8General, utf8Bin, utf8Unicode, mb4General, mb4Bin, mb4Unicode} {

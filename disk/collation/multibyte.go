@@ -3,7 +3,7 @@ package collation
 import "unicode/utf8"
 
 // A multibyte character set is a Japanese, Korean or Chinese one. Some of its codes have no Unicode character, because
-// vendors and users have defined their own. Columns store those codes too.
+// vendors and users have defined their own characters. Columns store those codes too.
 type multibyte struct {
 	codec
 	codeLength func(text []byte) int // length of the code that starts with a byte above 0x7f; 0 if it is invalid

@@ -26,8 +26,8 @@ type uca struct {
 
 const (
 	utf8Unicode          = 192
-	replacementWeight520 = 0x110f // of U+FFFD in Unicode 5.2
-	noncharacter         = 0xffff // vitess stops at it, and at U+FFFD in some character sets
+	replacementWeight520 = 0x110f // the weight of U+FFFD in Unicode 5.2
+	noncharacter         = 0xffff // vitess stops at this code point, and at U+FFFD in some character sets
 )
 
 var noncharacterWeights = []uint16{0xfbc1, 0xffff} // as MySQL derives them from the code point
@@ -71,8 +71,8 @@ func newUCA(id uint16, known colldata.Collation, decode decoder) Compare {
 }
 
 // gravesOf returns the weights of a backtick followed by a letter, in a collation with contractions. This reproduces a
-// bug of MySQL 5.5. Its table of letter pairs covers @ to DEL, and it uses the backtick's row to store flags for the
-// letters of contractions. It then mistakes those flags for weights.
+// bug of MySQL 5.5. MySQL's table of letter pairs covers @ to DEL, and the backtick's row stores flags for the letters
+// of contractions. MySQL then mistakes those flags for weights.
 func gravesOf(parts map[rune]bool) map[rune]uint16 {
 	graves := map[rune]uint16{}
 	for r := range parts {
@@ -180,7 +180,7 @@ func (u *uca) compareContracted(a, b []byte) int {
 	return 0
 }
 
-// weigh appends the weights of text. Characters at which vitess would stop are not passed to it.
+// weigh appends the weights of text. It bypasses vitess for the characters at which vitess would stop.
 func (u *uca) weigh(dst []uint16, text []byte, p *weightPair) []uint16 {
 	start, at := 0, 0
 	for {

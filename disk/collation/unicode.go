@@ -65,7 +65,7 @@ func decodeUTF32(text []byte) (rune, int) {
 	return rune(text[1])<<16 | rune(text[2])<<8 | rune(text[3]), 4
 }
 
-// blankRunes compares the excess of the longer string with spaces.
+// blankRunes compares the remainder of the longer string against padding spaces.
 func blankRunes(tail []byte, decode decoder) int {
 	for len(tail) > 0 {
 		r, n := decode(tail)
@@ -102,7 +102,7 @@ const replacement = 0xfffd // the weight of all characters above U+FFFF
 
 const utf8mb4General = 45
 
-// generalWeights holds the one weight of each character in the general_ci collations.
+// generalWeights holds the single weight of each character in the general_ci collations.
 var generalWeights = sync.OnceValue(func() *[0x10000]uint16 {
 	w := new([0x10000]uint16)
 	known := colldata.Lookup(utf8mb4General)

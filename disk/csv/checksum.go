@@ -45,7 +45,7 @@ func (p *prefix) extendTo(f io.ReaderAt, end int64) error {
 // checksums describes the expected prefix of a .CSV file. The struct is stored verbatim, in little-endian order.
 type checksums struct {
 	Synced      prefix // survives a power failure
-	Written     prefix // survives the process
+	Written     prefix // survives a crash of the process
 	Boot        uint32 // the dio.Boot in which Written applies
 	Next        prefix // covers the whole of a synced file that may have replaced the current file
 	IsReplacing bool
@@ -59,7 +59,7 @@ func (c *checksums) current(boot uint32) prefix {
 	return c.Synced
 }
 
-// match returns the prefix that a file has, or ErrMismatch.
+// match returns the saved prefix that the file matches, or ErrMismatch if it matches none.
 func (c *checksums) match(f io.ReaderAt, size int64, boot uint32) (prefix, error) {
 	wanted := []prefix{c.current(boot)}
 	if c.IsReplacing {
@@ -79,7 +79,7 @@ func (c *checksums) match(f io.ReaderAt, size int64, boot uint32) (prefix, error
 
 // load verifies the file that was just opened, and finds the end of its rows. `damage` is ErrMismatch, ErrTruncated or
 // nil.
-// With mayDefer, it leaves a large file to verifyDeferred.
+// If mayDefer is set, a large file is verified later, by verifyDeferred.
 func (t *table) load(mayDefer bool) (damage, err error) {
 	size, err := t.file.Size()
 	if err != nil {
@@ -106,7 +106,7 @@ func (t *table) load(mayDefer bool) (damage, err error) {
 	t.isSealed = m.closed && m.sums != nil && damage == nil && t.content.Size == size
 	err = t.content.extendTo(t.file, end)
 	if err == nil && damage == nil && t.engine.write && !m.closed && m.sums != nil && end == size {
-		_ = t.seal() // otherwise the rows since the last sync would lose their checksum at the next boot; the rows are valid without it
+		_ = t.seal() // otherwise the rows since the last sync would lose their checksum at the next boot; the rows stay valid if seal fails
 	}
 	if damage == ErrMismatch && mayDefer && t.isLog() { // logging continues, but the wrong checksum makes scans fail
 		t.content.Sum, t.isUnverified, damage = ^t.content.Sum, true, nil
@@ -155,8 +155,8 @@ func endsInsideLine(f io.ReaderAt, size int64) (bool, error) {
 	return err == nil && strings.IndexByte(lastBytes, last[0]) < 0, err
 }
 
-// checkEnd examines a file without checksums. The file counts as truncated if it ends inside a line, and has fewer rows
-// than when it was closed. A file that ends with a whole line may have been shortened on purpose.
+// checkEnd examines a file that has no checksums. The file counts as truncated if it ends inside a line, and has fewer
+// rows than when it was closed. A file that ends with a whole line may have been shortened on purpose.
 func (t *table) checkEnd(size int64) (damage, err error) {
 	if isCut, err := endsInsideLine(t.file, size); !isCut || t.count == 0 {
 		return nil, err
@@ -168,7 +168,7 @@ func (t *table) checkEnd(size int64) (damage, err error) {
 	return ErrTruncated, nil
 }
 
-// refuse returns the caller's error for damage to the file. It is nil if the engine skips damage.
+// refuse returns the error that the caller should report for a damaged file. It returns nil if the engine skips damage.
 func (t *table) refuse(damage error) error {
 	err := fmt.Errorf("%s%s: %w", t.definition.Path, dataEnd, damage)
 	switch {
@@ -197,14 +197,15 @@ func (t *table) saveState(next *prefix, durably bool) error {
 	return err
 }
 
-// isReplaced reports whether another program has written the .CSM file of a table in use, as cp does.
+// isReplaced reports whether another program has written the .CSM file of a table in use, for example by copying another
+// file over it.
 func (t *table) isReplaced() bool {
 	m := readMeta(t.engine.disk, t.definition.Path)
 	return m.sums == nil && m.closed || m.sums != nil && *m.sums != t.saved
 }
 
-// seal syncs the file, and writes the .CSM file of a closed table. The .CSM file needs no sync of its own, since the
-// start of the .CSV file still matches the previous checksums.
+// seal syncs the file, and writes a .CSM file that marks the table as closed. The .CSM file needs no sync of its own,
+// since the start of the .CSV file still matches the previous checksums.
 func (t *table) seal() error {
 	err := t.file.Sync()
 	if err == nil {

@@ -54,7 +54,7 @@ func TestCrashCausesNoMismatch(t *testing.T) {
 		}
 		folder.StopAt(folder.Calls() + calls)
 		failed := work(folder, boot)
-		if err := New(folder.Crash(tears[2]), true, boot, nil).Verify(definition()); err != nil { // which keeps all writes
+		if err := New(folder.Crash(tears[2]), true, boot, nil).Verify(definition()); err != nil { // this tear keeps all writes
 			t.Errorf("killed after %d calls: %v", calls, err)
 		}
 		for _, tear := range tears {

@@ -223,8 +223,8 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-// TestIncompleteLastLine checks that writing continues after the last whole line if a crash truncated one, and that a
-// missing terminator is added to a hand-written line.
+// TestIncompleteLastLine checks that writing continues after the last whole line if a crash has left a partial line,
+// and that a missing terminator is added to a hand-written line.
 func TestIncompleteLastLine(t *testing.T) {
 	for used, want := range map[bool]string{true: "1,a,a,1\n7,\"b\",\"\x00a\",7\n", false: "1,a,a,1\n2,\"b\n7,\"b\",\"\x00a\",7\n"} {
 		folder := diotest.New()

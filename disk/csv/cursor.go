@@ -26,8 +26,8 @@ type lines struct {
 // readBytes is the size of one read.
 const readBytes = 64 << 10
 
-// next returns a line without its terminator, and the line's offset. The line is valid until the next call, and nil at
-// the end. A file that begins with an empty line has no lines.
+// next returns a line without its terminator, and the line's offset. The line is valid until the next call, and is nil
+// at the end of the file. A file that begins with an empty line has no lines.
 func (l *lines) next() (line []byte, at int64, err error) {
 	for want := readBytes; ; want *= 2 {
 		rest := l.buffer[min(l.at-l.start, int64(len(l.buffer))):]

@@ -10,7 +10,7 @@ import (
 
 const (
 	metaEnd     = ".CSM"
-	metaBytes   = 35 // as MySQL writes it
+	metaBytes   = 35 // size of the file as MySQL writes it
 	metaMark    = 0xfe
 	metaVersion = 1
 	metaRows    = 2  // offset of the row count
@@ -23,7 +23,7 @@ const (
 // A meta is the content of a .CSM file.
 type meta struct {
 	rows   int64
-	closed bool       // the table was closed properly, and rows is known
+	closed bool       // the table was closed properly, and the row count is known
 	sums   *checksums // nil: the file was last written by another program, or is damaged
 }
 

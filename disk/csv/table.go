@@ -27,8 +27,8 @@ type table struct {
 	used     bool            // the in-use flag is set in the .CSM
 	isSealed bool            // the .CSM has the checksum of the whole file
 	changed  [][]byte        // lines of updated rows, which will begin the next file; nil for a row that was then deleted
-	gone     map[int64]int64 // by offset, the lines that the next file omits; a negative value is the ID of the updated row
-	refusal  error           // the cached error for a wrong checksum, so that each statement does not read the file again
+	gone     map[int64]int64 // the lines that the next file omits, keyed by offset; a negative value is the ID of the updated row
+	refusal  error           // the cached error for a wrong checksum, so that later statements do not read the file again
 	closed   bool
 
 	saved        checksums // the checksums last written while the table is in use
@@ -38,7 +38,7 @@ type table struct {
 // A file is an open .CSV file, which cursors may still be reading.
 type file struct {
 	dio.File
-	users int // under the table's lock
+	users int // guarded by the table's lock
 }
 
 // open opens and verifies the current .CSV file, unless it is open already.
@@ -105,7 +105,7 @@ func countLines(f io.ReaderAt, size int64) (count, end int64, err error) {
 func (t *table) Table() *disk.Table { return t.definition }
 func (t *table) Form() disk.Form    { return disk.FormRow }
 
-// Count returns -1 (unknown), because users edit the file.
+// Count returns -1 (unknown), because users may edit the file.
 func (t *table) Count() int64 { return -1 }
 
 // Estimate returns the row count at the last close, adjusted for later changes.

@@ -10,7 +10,7 @@ import (
 // A transaction applies each change immediately and cannot roll back.
 type transaction struct {
 	changes int
-	tables  map[*table]bool // of the current statement; true: it has updated or deleted rows
+	tables  map[*table]bool // tables of the current statement; true if the statement has updated or deleted rows there
 }
 
 // BeginStatement finishes the previous statement, which may not have been followed by a Commit.

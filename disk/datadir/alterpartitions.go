@@ -40,7 +40,7 @@ func (d *Dir) ChangePartitions(now *disk.Table, details *disk.Details) error {
 	}
 	list := partitionList(details.Partitions, old[0].Engine)
 	added := slices.DeleteFunc(slices.Clone(list), func(p frm.Partition) bool { return slices.Contains(old, p) })
-	err = d.eachPartition(added, now.Path, func(_ disk.Definer, part *disk.Table, _ *frm.Partition) error { // refuse an existing partition, which an undo would drop
+	err = d.eachPartition(added, now.Path, func(_ disk.Definer, part *disk.Table, _ *frm.Partition) error { // fail if the partition already exists, because an undo would drop it
 		return fmt.Errorf("%s: %w", part.Path, ErrTableExists)
 	})
 	if err != nil {
@@ -62,7 +62,7 @@ func (d *Dir) ChangePartitions(now *disk.Table, details *disk.Details) error {
 	})
 }
 
-// finishPartitionChange completes or undoes intentChangePartitions, as the .par file says.
+// finishPartitionChange completes or undoes intentChangePartitions, depending on which partitions the .par file lists.
 func (d *Dir) finishPartitionChange(table, lists string) error {
 	current, err := d.readPartitionList(table)
 	if err != nil || len(current) == 0 {
@@ -81,9 +81,10 @@ func (d *Dir) finishPartitionChange(table, lists string) error {
 	return d.dropEachPartition(slices.DeleteFunc(all, func(p frm.Partition) bool { return slices.Contains(current, p) }), table)
 }
 
-// TruncatePartitions empties some partitions of a closed table. A crash leaves all of them empty, or none.
+// TruncatePartitions empties some partitions of a closed table. After a crash, either all of them have been emptied, or
+// none has.
 func (d *Dir) TruncatePartitions(t *disk.Table, files []string) error {
-	if e, err := d.innodb(); err == nil && t.RowEngine() == disk.InnoDB { // once the intent is logged, it cannot be refused
+	if e, err := d.innodb(); err == nil && t.RowEngine() == disk.InnoDB { // check first: once the intent is logged, the truncation cannot be refused
 		for _, file := range files {
 			if err = e.CheckTruncate(partitionTable(t, t.Path, &frm.Partition{File: file})); err != nil {
 				return err

@@ -147,8 +147,8 @@ func TestPartitionChangeIsAtomicInCrash(t *testing.T) {
 	})
 }
 
-// TestPartitionChangeAfterError fails one disk call. The state that the table has afterwards must not change at the
-// next start.
+// TestPartitionChangeAfterError makes one disk call fail. The state that the table has afterwards must not change at
+// the next start.
 func TestPartitionChangeAfterError(t *testing.T) {
 	inject := func(m *diotest.FS, call int) {
 		m.Before(func(diotest.Event) error {

@@ -1,6 +1,6 @@
 package datadir
 
-// AutoIncrements is innodb.Engine.AutoIncrements. The other engines store their counters.
+// AutoIncrements is innodb.Engine.AutoIncrements. The other engines keep their counters in their own files.
 func (d *Dir) AutoIncrements() map[string]uint64 {
 	if e, err := d.innodb(); err == nil {
 		return e.AutoIncrements()

@@ -21,7 +21,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// A tableContent is what the table s.t must hold: its indexes, the name of its last column, and the column v by id.
+// A tableContent is what the table s.t must hold: its indexes, the name of its last column, and the value of the column
+// v for each id.
 type tableContent struct {
 	indexes, column string
 	rows            map[string]string
@@ -37,7 +38,7 @@ type buildScript struct {
 	dir        *Dir
 	r          *rand.Rand
 	rows       int
-	shape      disk.Table // its row format, and its primary key if it has one
+	shape      disk.Table // the table's row format, and its primary key if it has one
 	table      *disk.Table
 	open       disk.OpenTable
 	done, next tableContent // the acknowledged contents, and the contents after the step in progress

@@ -33,7 +33,7 @@ func (d *Dir) NewChecker(progress func(bytes int64)) (*Checker, error) {
 	return &Checker{d, e.NewChecker(progress), progress}, nil
 }
 
-// storedParts returns the tables that hold a table's rows: itself, or its partitions.
+// storedParts returns the tables that hold a table's rows: the table itself, or its partitions.
 func (d *Dir) storedParts(t *disk.Table) (parts []*disk.Table, err error) {
 	if t.Kind() != disk.PartitionEngine && len(t.Partitions) == 0 {
 		return []*disk.Table{t}, nil
@@ -137,10 +137,10 @@ func (c *Checker) readRows(t *disk.Table) (rows int64, err error) {
 	}
 }
 
-// CheckSystem checks InnoDB's system tablespace. Call it after the tables.
+// CheckSystem checks InnoDB's system tablespace. Call it after checking the tables.
 func (c *Checker) CheckSystem(damaged func(error)) { c.innodb.CheckSystem(damaged) }
 
-// ErrNoRepair means that a table's engine has no repair.
+// ErrNoRepair means that a table's engine does not support repairs.
 var ErrNoRepair = errors.New("only MyISAM tables can be repaired")
 
 // Repair rebuilds the files of a MyISAM table from its readable rows, and returns the names under which it has kept the
@@ -172,7 +172,7 @@ func (c *Checker) Repair(t *disk.Table) (backups []string, err error) {
 		if err := engine.Repair(part); err != nil {
 			return append(backups, backup), err
 		}
-		_ = keepOwner(base+myisam.SumsSuffix, old) // the server replaces a file that it cannot read
+		_ = keepOwner(base+myisam.SumsSuffix, old) // the server replaces the checksum file if it cannot read it
 		if backups = append(backups, backup); errors.Join(keepOwner(base+".MYD", old), keepOwner(base+".MYI", old)) != nil {
 			return backups, fmt.Errorf("%s: the new files could not be given to the owner of the old ones", base)
 		}

@@ -38,8 +38,8 @@ func FuzzDefinition(f *testing.F) {
 	})
 }
 
-// readPatched scans a table through one of its keys after some bytes of its file were replaced. The scan may return
-// anything, but it must terminate. The parameter `how` selects the key, and whether damage is skipped.
+// readPatched scans a table through one of its keys after some bytes of the table's file were replaced. The scan may
+// return anything, but it must terminate. The parameter `how` selects the key, and whether damage is skipped.
 func readPatched(t *testing.T, name string, data []byte, how uint8) {
 	folder := disktest.Files().With("f/"+name, data)
 	delete(folder, "ibdata1")

@@ -16,8 +16,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// IsDataLost reports whether Open failed because InnoDB lacks a table's file, or because its dictionary has no table
-// with that name and those columns.
+// IsDataLost reports whether Open failed because InnoDB lacks a table's file, or because InnoDB's dictionary has no
+// entry with the table's name and columns.
 func IsDataLost(err error) bool {
 	return errors.Is(err, innodb.ErrTablespaceMissing) || errors.Is(err, innodb.ErrNotInDictionary) || errors.Is(err, innodb.ErrOtherColumns)
 }
@@ -91,7 +91,7 @@ func (d *Dir) NeedsRecovery(t *disk.Table) bool {
 	return slices.ContainsFunc(d.partsOf(t, disk.MyISAM), d.myisam.NeedsRecovery)
 }
 
-// Mend makes a closed table usable with the rows that its files have, and returns warnings for the user.
+// Mend makes a closed table usable again, keeps the rows that remain in its files, and returns warnings for the user.
 func (d *Dir) Mend(t *disk.Table) (warnings []string, err error) {
 	if t.Kind() == disk.CSV {
 		return d.csv.Repair(t)

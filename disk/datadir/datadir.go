@@ -62,8 +62,8 @@ type Dir struct {
 // Options configures a Dir.
 type Options struct {
 	PoolBytes int64 // size of the buffer pool
-	// Force reads files that were not closed cleanly and skips damaged parts. Each is reported to Damaged, possibly from
-	// several goroutines at once.
+	// Force reads files that were not closed cleanly and skips damaged parts. Each such problem is reported to Damaged,
+	// possibly from several goroutines at once.
 	Force   bool
 	Damaged func(error)
 	// Write allows changes, and locks the files as a server does. The previous server must have been stopped. A new
@@ -84,7 +84,7 @@ type Options struct {
 	Replica bool
 	// Budget is memory that several directories share. It replaces PoolBytes.
 	Budget *Budget
-	// Inventory gives a directory on a disk an inventory.Inventory. It needs Write.
+	// Inventory enables an inventory.Inventory if the directory is on a real disk. It needs Write.
 	Inventory bool
 
 	scratch bool // the files are discarded when the process exits
@@ -198,8 +198,9 @@ func (d *Dir) boot() uint32 {
 	return dio.Boot()
 }
 
-// myisamBoot returns myisam.Options.Boot. It includes the device, because a snapshot of the volume lacks unsynced writes
-// even on the same host. It is 0 for a replica, which must recover by itself and replays its log.
+// myisamBoot returns the value for myisam.Options.Boot. The value includes the device number, because a snapshot of the
+// volume lacks unsynced writes even on the same host. It is 0 for a replica, which must recover by itself and replays
+// its log.
 func (d *Dir) myisamBoot() uint32 {
 	info, err := os.Stat(d.path)
 	if err != nil || d.o.Replica || d.boot() == 0 {
@@ -242,7 +243,7 @@ func (d *Dir) unlock() {
 	d.locks = nil
 }
 
-// Inventory returns nil without Options.Inventory.
+// Inventory returns the directory's inventory, or nil if Options.Inventory is not set.
 func (d *Dir) Inventory() *inventory.Inventory { return d.inventory }
 
 // Unclean returns the error that Options.Force has overridden. That error explains why rows may be missing, stale or
@@ -289,7 +290,7 @@ func (d *Dir) SchemaNames() (schemas []Name, err error) {
 	return schemas, err
 }
 
-// Tables lists the tables and views of a database, or of all ("").
+// Tables lists the tables and views of a database, or of all databases if `schema` is empty.
 func (d *Dir) Tables(schema string) (names []Name, err error) {
 	schemas, err := d.SchemaNames()
 	if err != nil {
@@ -320,7 +321,8 @@ func (d *Dir) TablesOf(schema Name) (names []Name, err error) {
 	return names, err
 }
 
-// isDirectory reports whether an entry is a directory or a symbolic link to one, as large databases often are.
+// isDirectory reports whether an entry is a directory or a symbolic link to one. The directories of large databases are
+// often links.
 func isDirectory(root string, f os.FileInfo) bool {
 	if f.IsDir() {
 		return true

@@ -85,9 +85,9 @@ func (d *Dir) checkWritable() error {
 	return nil
 }
 
-const tempSuffix = ".new" // ends the name of a file that will replace another
+const tempSuffix = ".new" // the suffix of a file that will replace another file
 
-// writeFile writes and syncs a small file, or removes it.
+// writeFile writes and syncs a small file. If that fails, it removes the file.
 func (d *Dir) writeFile(name string, data []byte) error {
 	f, err := d.disk.Open(name, dio.Create)
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb"
 )
 
-// ddlLogFile records an operation on a partitioned table before it starts. Earlier releases also used it for the
-// operations that pending.go now covers.
+// ddlLogFile records an operation on a partitioned table before the operation starts. Earlier releases also used the
+// file for the operations that pending.go now covers.
 const ddlLogFile = "panda-definition"
 
 // Kinds of intents.

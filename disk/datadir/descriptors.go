@@ -28,7 +28,7 @@ type descriptorCache struct {
 
 // A fileGroup is the files that share a limit.
 type fileGroup struct {
-	open list.List // of *tableFile with a descriptor, the next candidate for eviction first
+	open list.List // each *tableFile that has a descriptor; the first is the next candidate for eviction
 	max  int
 }
 

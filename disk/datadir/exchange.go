@@ -100,8 +100,8 @@ func tableFromPath(at, kind string) *disk.Table {
 	return t
 }
 
-// alterCopyPattern matches the files of a table that ALTER TABLE is filling. The name contains the server's start
-// time in seconds and the session.
+// alterCopyPattern matches the files of a table that ALTER TABLE is filling. The name contains the server's start time
+// (in seconds) and the session ID.
 var alterCopyPattern = regexp.MustCompile(`^(@0023sql@002d[0-9a-f]{8}_[0-9a-f]+)[.#]`)
 
 // tempFilePattern matches a temporary file that was written to replace another file.
@@ -141,7 +141,8 @@ func (d *Dir) removeLeftovers() error {
 	return err
 }
 
-// dropAlterCopy drops a table, or removes one of its files if it was still being created.
+// dropAlterCopy drops an intermediate table of ALTER TABLE. If that table was still being created, dropAlterCopy only
+// removes the given file.
 func (d *Dir) dropAlterCopy(at, file string) error {
 	if !d.exists(at + ".frm") {
 		return d.removeIfExists(file)

@@ -316,7 +316,8 @@ func (l locked) List(folder string) ([]fs.FileInfo, error) {
 	return l.FS.List(folder)
 }
 
-// TestUnreadableFoldersAreSkipped checks that startup cleans the readable directories, and does not fail on another user's.
+// TestUnreadableFoldersAreSkipped checks that startup cleans the readable directories, and does not fail on a directory that
+// belongs to another user.
 func TestUnreadableFoldersAreSkipped(t *testing.T) {
 	m := diotest.New()
 	const left = "z/@0023sql@002d65a0b1c2_1.MYD"

@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 )
 
-// TestFailedSyncIsReportedFirst fails each sync of a CREATE TABLE with rows in turn. Options.Failed must be called before
-// the caller gets an error.
+// TestFailedSyncIsReportedFirst creates and fills a table repeatedly, and makes a different sync fail each time.
+// Options.Failed must be called before the caller gets an error.
 func TestFailedSyncIsReportedFirst(t *testing.T) {
 	for _, engine := range []string{"InnoDB", "MyISAM"} {
 		for failing := 1; ; failing++ {

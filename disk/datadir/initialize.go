@@ -13,8 +13,8 @@ import (
 )
 
 // InitializeFile marks a directory whose accounts have yet to be created. Open writes it into a new directory, to
-// distinguish an interrupted first start from lost grant tables. An operator may create it to have lost grant tables
-// recreated.
+// distinguish an interrupted first start from lost grant tables. If the grant tables are lost, an operator may create
+// the file so that the server recreates them.
 const InitializeFile = "panda-initialize"
 
 // usedFiles matches the files that show that a server has used a directory.
@@ -38,7 +38,7 @@ func (d *Dir) initialize() error {
 	isNew := !usedByServer && len(accounts) == 0
 	for _, s := range schemas {
 		tables, err := d.TablesOf(s)
-		if err != nil && (usedByServer || !errors.Is(err, fs.ErrPermission)) { // otherwise the unreadable folder may not be a database
+		if err != nil && (usedByServer || !errors.Is(err, fs.ErrPermission)) { // in an unused directory, an unreadable folder might not be a database
 			return err
 		}
 		isNew = isNew && err == nil && len(tables) == 0

@@ -8,7 +8,8 @@ import (
 // A KeyReader reads single rows of an InnoDB table by their primary key. See innodb.KeyReader.
 type KeyReader struct{ reader *innodb.KeyReader }
 
-// NewKeyReader returns a reader of some columns of a table with a primary key. ok is false if the table has no such reader.
+// NewKeyReader returns a reader of some columns of a table with a primary key. ok is false if the table does not support
+// such a reader.
 func NewKeyReader(r disk.OpenTable, columns []bool, connection uint64) (k KeyReader, ok bool) {
 	k.reader = innodb.NewKeyReader(r, columns, connection)
 	return k, k.reader != nil

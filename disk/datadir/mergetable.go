@@ -73,7 +73,8 @@ func (d *Dir) readMergeList(t *disk.Table) (paths []string, u frm.Union, err err
 	return paths, u, nil
 }
 
-// MergeChildName returns the name of the table for an entry in the .MRG file of a table in the given schema.
+// MergeChildName converts an entry of a .MRG file to the name of an underlying table. `schema` is the MERGE table's
+// database.
 func MergeChildName(schema, file string) Name {
 	folder, table, ok := strings.Cut(strings.TrimPrefix(file, "./"), "/")
 	if !ok {

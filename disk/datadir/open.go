@@ -182,7 +182,7 @@ func (d *Dir) findPartitions(t *disk.Table) (partitions []frm.Partition, err err
 	return partitions, err
 }
 
-// View reads the definition of a view, for which Definition returns frm.ErrView.
+// View reads the definition of a view. Call it when Definition returns frm.ErrView.
 func (d *Dir) View(n Name) (*frm.View, error) {
 	data, err := d.readFile(n.Path + ".frm")
 	if err != nil {

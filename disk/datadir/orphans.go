@@ -20,7 +20,8 @@ import (
 // data. A table can be in that state temporarily during DDL, so callers lock the name first.
 type Orphan struct {
 	Name
-	// Data is a file with its rows or its MERGE list. It is "" if there are none, as after an interrupted CREATE TABLE.
+	// Data names a file that holds the table's rows or its MERGE list. It is "" if there is no such file, as after an
+	// interrupted CREATE TABLE.
 	Data string
 }
 
@@ -43,7 +44,7 @@ const systemTablespace = "ibdata1"
 var storageExtensions = []string{".ibd", ".MYD", ".MYI", ".CSM", ".ARZ", mergeExtension, ".par"}
 
 // partName matches the file name of a table or a partition, without the extension. It leaves out the temporary tables of
-// MySQL and of a repair, and copies such as t.old.MYD or t-old.MYD, whose names a server would encode.
+// MySQL and of a repair, and copies such as t.old.MYD or t-old.MYD: a server would have encoded the extra dot or the hyphen.
 var partName = regexp.MustCompile(`^[\w@]+(#[Pp]#[\w@#]*)?$`)
 
 // tableOfPart returns the path of the table that a partition belongs to, or of the table itself.
@@ -93,8 +94,8 @@ func (d *Dir) partsAt(table string) []string {
 	return slices.DeleteFunc(parts, func(part string) bool { return tableOfPart(part) != table })
 }
 
-// Orphans lists the orphans of a database, or of all (""). Orphan.Data omits a data file that has no index file or no
-// dictionary entry, because such a file is more likely a spare copy.
+// Orphans lists the orphans of a database, or of all databases if `schema` is empty. Orphan.Data omits a data file that has
+// no index file or no dictionary entry, because such a file is more likely a spare copy.
 func (d *Dir) Orphans(schema string) ([]Orphan, error) {
 	schemas, err := d.SchemaNames()
 	schemas = slices.DeleteFunc(schemas, func(s Name) bool { return schema != "" && s.Schema != schema })
@@ -106,8 +107,8 @@ func (d *Dir) findOrphans(schemas []Name, dictionary map[string]bool) (orphans [
 	data := map[string]string{} // by table
 	for _, part := range parts {
 		table, name := tableOfPart(part), path.Base(part)
-		if defined[table] || data[table] != "" || !partName.MatchString(name) || strings.HasPrefix(name, "FTS_") || // a later version's fulltext index
-			alterCopyPattern.MatchString(name+".") || d.exists(table+".frm") { // the file's name may have another case
+		if defined[table] || data[table] != "" || !partName.MatchString(name) || strings.HasPrefix(name, "FTS_") || // a fulltext index of a later MySQL version
+			alterCopyPattern.MatchString(name+".") || d.exists(table+".frm") { // the file's name may differ in letter case
 			continue
 		}
 		d.seenOrphans.Store(table, true)
@@ -128,7 +129,7 @@ func (d *Dir) findOrphans(schemas []Name, dictionary map[string]bool) (orphans [
 	return orphans
 }
 
-// dataFileOf returns the file with the data of a table or a partition, or "" if it is missing or empty.
+// dataFileOf returns the file with the data of a table or a partition, or "" if that file is missing or empty.
 func (d *Dir) dataFileOf(part string) string {
 	for _, end := range []string{".ibd", ".MYD", ".CSV", ".ARZ", mergeExtension} {
 		if d.hasContent(part+end) && (end != ".CSV" || d.exists(part+".CSM")) && (end != ".ARZ" || !d.archive.IsEmpty(part, 0)) {
@@ -177,7 +178,7 @@ func (d *Dir) CheckNoOrphan(schema, table string, t *disk.Table, details *disk.D
 	if details != nil {
 		partitions = partitionList(details.Partitions, "")
 	} else if t != nil && len(t.Partitions) > 0 {
-		partitions, _ = d.readPartitionList(t.Path) // Rename reports an error
+		partitions, _ = d.readPartitionList(t.Path) // Rename reports any error
 	}
 	if slices.ContainsFunc(partitions, func(p frm.Partition) bool { return d.isStored(n.Path + partitionSeparator + p.File) }) {
 		d.seenOrphans.Store(n.Path, true)
@@ -242,7 +243,8 @@ func (d *Dir) dropPart(t *disk.Table) (err error) {
 }
 
 // undoCreate removes a table's temporary .frm file, and the data files that an interrupted Create has made. If rows are
-// stored under that name, undoCreate removes nothing, because an operator has put the definition there.
+// stored under the table's name, undoCreate removes nothing, because the temporary .frm file must then have come from an
+// operator.
 func (d *Dir) undoCreate(table string) error {
 	pending := table + ".frm" + tempSuffix
 	if d.exists(table + ".frm") {

@@ -126,7 +126,8 @@ func TestAudit(t *testing.T) {
 	}
 }
 
-// A copy must notice damage in a MyISAM table that has grown since its checksums were saved, and was not closed.
+// Copying a snapshot must detect damage in a MyISAM table that has grown since its checksums were saved, and was not
+// closed.
 func TestCopyChecksUnclosedMyISAM(t *testing.T) {
 	for name, damage := range map[string]func(rows []byte) []byte{
 		"none":         func(rows []byte) []byte { return rows },

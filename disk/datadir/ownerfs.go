@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// An ownerFS gives each file that root creates to the user who owns the directory. Otherwise that user's server could
+// An ownerFS makes the directory's owner the owner of the files that root creates. Otherwise that user's server could
 // not open them.
 type ownerFS struct {
 	dio.FS

@@ -67,7 +67,8 @@ func (d *Dir) createEachPartition(t *disk.Table, list []frm.Partition, details *
 }
 
 // runLoggedPartitionDDL runs an operation that is either completed or undone after a crash or an error. If neither is
-// possible, the table cannot be opened until the next such operation, or the next start, has completed it.
+// possible, the table cannot be opened until the next call of this function, or the next start, has completed the
+// operation.
 func (d *Dir) runLoggedPartitionDDL(kind, table, other string, do func() error) error {
 	if err := d.checkWritable(); err != nil {
 		return err
@@ -149,7 +150,7 @@ func (d *Dir) replayPartitionDDL(kind, table, other string) error {
 		return d.dropPartitions(table)
 	case intentReplaceParts:
 		err := d.dropPartitions(table)
-		if err == nil { // from here on, the first name refers to the other table
+		if err == nil { // log a plain rename, so that a retry does not drop the replacement table
 			err = d.writeAtomically(ddlLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n", intentRenameParts, other, table))
 		}
 		if err != nil {
@@ -181,7 +182,7 @@ func (d *Dir) partitionExists(part *disk.Table) (bool, error) {
 	return err == nil && e.Has(part.Path), err
 }
 
-// eachPartition calls `do` for each listed partition that exists at a path, with its engine.
+// eachPartition calls `do` for each listed partition that exists at a path, and also passes it the partition's engine.
 func (d *Dir) eachPartition(list []frm.Partition, at string, do func(e disk.Definer, part *disk.Table, p *frm.Partition) error) error {
 	_, name, _ := strings.Cut(at, "/")
 	for i := range list {

@@ -15,8 +15,8 @@ import (
 )
 
 // An InnoDB table is defined in three places: its .ibd file, its .frm file, and the dictionary, which changes
-// atomically. While they may disagree, a marker file with this extension exists beside them, and Dir.settle makes them
-// agree after a crash or an error. Each operation needs three syncs:
+// atomically. While they may disagree, a marker file with this extension exists beside the table's files, and Dir.settle
+// makes the three agree after a crash or an error. Each operation needs three syncs:
 //
 //	CREATE            marker, .frm (sync), .ibd (sync), dictionary (sync)
 //	DROP              marker (sync), dictionary (sync), remove both files (sync)
@@ -259,7 +259,7 @@ func (d *Dir) matchFiles(e *innodb.Engine, table string) error {
 	}
 	t, err := frm.ReadTable(d.disk, table)
 	switch {
-	case errors.Is(err, frm.ErrView) || err == nil && !isInnoDB(t): // MySQL has reused the name since
+	case errors.Is(err, frm.ErrView) || err == nil && !isInnoDB(t): // MySQL has reused the name in the meantime
 		return nil
 	case !e.Has(table):
 		return errors.Join(d.removeUnsynced(table+".frm"), d.removeUnsynced(table+".ibd"))

@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 )
 
-// Protect verifies an open table's checksums and small files. It adds damage detection to files that another program has
-// written.
+// Protect verifies an open table's checksums and metadata files. It adds damage detection to files that another program
+// has written.
 func (d *Dir) Protect(t *disk.Table, rows disk.OpenTable) error {
 	if !d.o.Write {
 		return nil

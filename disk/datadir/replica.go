@@ -74,7 +74,7 @@ func (d *Dir) TableID(t *disk.Table) uint64 {
 	}
 	const multiplier = 0x9e3779b97f4a7c15
 	var hash uint64
-	_, paths, _ := d.listPartitions(t) // the table cannot be opened after an error
+	_, paths, _ := d.listPartitions(t) // if this fails, the table cannot be opened either
 	for _, at := range paths {
 		hash = (hash + e.TableID(at)) * multiplier
 	}

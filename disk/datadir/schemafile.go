@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// schemaFile has a database's default collation. A database that was made with mkdir has none.
+	// schemaFile stores a database's default collation. A database that was made with mkdir has no such file.
 	schemaFile = "db.opt"
 	// schemaMarkFile is an empty file that records that the database once had a schemaFile. MySQL's DROP DATABASE
 	// removes it, like any .opt file.

@@ -23,7 +23,7 @@ type Scratch struct {
 // scratchPrefix begins the paths of temporary tables. No other path has this prefix.
 const scratchPrefix = "/"
 
-// OpenScratch returns an empty Scratch whose large files go to a folder.
+// OpenScratch returns an empty Scratch that stores its large files in tempDir.
 func OpenScratch(tempDir string) (*Scratch, error) {
 	folder := &scratchFS{tempDir: tempDir, files: map[string]*scratchFile{}}
 	d, err := OpenFolder(folder, Options{Write: true, scratch: true, Budget: &Budget{pool: buffer.New(0)}})
@@ -34,7 +34,8 @@ func OpenScratch(tempDir string) (*Scratch, error) {
 	return &Scratch{dir: d, folder: folder}, nil
 }
 
-// FitsScratch reports whether a Scratch can hold a table: its engine has files, and can write all its indexes.
+// FitsScratch reports whether a Scratch can hold a table: the table's engine must use files, and must be able to write
+// all the table's indexes.
 func FitsScratch(t *disk.Table) bool {
 	return (isInnoDB(t) || t.Kind() == disk.MyISAM) && !slices.ContainsFunc(t.Indexes, func(x disk.Index) bool {
 		return slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool {

@@ -30,7 +30,7 @@ const scratchFileMemoryMax, scratchMemoryMax = 256 << 10, 32 << 20
 
 type scratchFile struct {
 	folder *scratchFS
-	users  int // handles, plus one while it has a name; guarded by folder.mu
+	users  int // the number of handles, plus one while the file has a name; guarded by folder.mu
 
 	mu   sync.RWMutex
 	data []byte
@@ -97,7 +97,7 @@ func (d *scratchFS) clear() {
 	clear(d.files)
 }
 
-// release drops one reference to a file, which may be nil. folder.mu is held.
+// release drops one reference to a file. The receiver may be nil. folder.mu is held.
 func (f *scratchFile) release() {
 	if f == nil {
 		return

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	preserveBytes = 64 << 10 // the unit of copy-on-write; its index takes 0.05 % of the overwritten bytes
+	preserveBytes = 64 << 10 // the unit of copy-on-write; the block map needs 0.05% as many bytes as were overwritten
 	readBytes     = 1 << 20  // the size of one read in Snapshot.Copy
 	heldFilesMax  = 64       // removed files that stay open for a snapshot; further ones are preserved whole
 	// reserveBytes is the disk space that is left to the tables. A snapshot fails rather than use that space.
@@ -208,7 +208,7 @@ func (s *Snapshot) overlay(f *snapshotFile, data []byte, offset int64, read int)
 	return s.failure
 }
 
-// preserve saves the blocks in a range of a file that the snapshot still needs. s.mu is held.
+// preserve saves each block in the given range of a file, if the snapshot still needs that block. s.mu is held.
 func (s *Snapshot) preserve(f *snapshotFile, from, to int64) {
 	from, to = max(from, f.copied), min(to, f.Size)
 	if from >= to || s.failure != nil {

@@ -37,8 +37,8 @@ func TestCopyChecksMyISAM(t *testing.T) {
 	}
 }
 
-// TestSnapshotIgnoresLaterChanges checks that a snapshot is unaffected by every kind of file change, made before or between
-// its reads.
+// TestSnapshotIgnoresLaterChanges checks that a snapshot is not affected by any kind of file change, whether the change
+// comes before or between the snapshot's reads.
 func TestSnapshotIgnoresLaterChanges(t *testing.T) {
 	random := rand.New(rand.NewPCG(uint64(testenv.Seed(t)), 1))
 	noise := make([]byte, 3*readBytes)

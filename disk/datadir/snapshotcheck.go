@@ -27,7 +27,7 @@ func (s *Snapshot) CopyChecked(write func(data []byte) error) error {
 		}
 	})
 	for _, f := range s.files {
-		if !hasCheckedTables && strings.Contains(f.Name, "/") { // after the redo log, and before a table's file is released
+		if !hasCheckedTables && strings.Contains(f.Name, "/") { // check after copying the redo log, while the snapshot still has all table files
 			if err := s.checkTables(func() error { return write(nil) }); err != nil {
 				return err
 			}

@@ -18,8 +18,8 @@ import (
 // ErrIncomplete means that a Snapshot lacks a table's file, or that such a file is truncated.
 var ErrIncomplete = errors.New("a file is missing or truncated")
 
-// filesOfEngines has the data files that a table or a partition needs, in the order in which they are renamed. The
-// InnoDB engine lists its own files.
+// filesOfEngines lists, for each engine, the data files that a table or a partition needs, in the order in which they
+// are renamed. The InnoDB engine lists its own files.
 var filesOfEngines = map[disk.EngineKind][]string{disk.MyISAM: {".MYD", ".MYI"}, disk.Archive: {".ARZ"}, disk.CSV: {".CSV"}, disk.Merge: {mergeExtension}}
 
 // A wholeCheck finds the files that a Snapshot lacks. The server itself may not notice, because it can still use an

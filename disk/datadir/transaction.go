@@ -181,7 +181,7 @@ func (t *transaction) UnlockAutoIncrement(r disk.OpenTable) {
 	t.parts[0].(*innodb.Transaction).UnlockAutoIncrement(firstPart(r))
 }
 
-// ReserveAutoIncrement reserves values of an InnoDB table under its AUTO-INC lock.
+// ReserveAutoIncrement reserves AUTO_INCREMENT values of an InnoDB table under its AUTO-INC lock.
 func (t *transaction) ReserveAutoIncrement(r disk.OpenTable, n int, offset, step uint64) (first uint64, err error) {
 	several := partitioned.Of(r)
 	if several == nil {
@@ -213,7 +213,8 @@ func (t *transaction) AdvanceAutoIncrement(r disk.OpenTable, number uint64) erro
 	return err
 }
 
-// Reread returns the current version of a row. Only unpartitioned InnoDB tables have foreign keys.
+// Reread returns the current version of a row. It supports only unpartitioned InnoDB tables, since only they have
+// foreign keys.
 func (t *transaction) Reread(r disk.OpenTable, row *disk.Row) (*disk.Row, error) {
 	return t.parts[0].(*innodb.Transaction).Reread(r, row)
 }
@@ -288,7 +289,7 @@ func (t *transaction) Commit() (err error) {
 	return err
 }
 
-// CommitWith is Commit with a binary log record or a slave's position, which InnoDB's commit carries.
+// CommitWith is like Commit, but attaches a binary log record or a slave's position to InnoDB's commit.
 func (t *transaction) CommitWith(o disk.CommitOptions) error {
 	err := t.parts[0].(disk.LoggedCommitter).CommitWith(o)
 	for _, p := range t.parts[1:] {

@@ -71,7 +71,7 @@ func (d *Dir) confirmTriggerNames(n Name) error {
 
 // missingTriggerNames returns the .TRN files that a table's triggers lack. Panda does not need them, but MySQL does.
 func (d *Dir) missingTriggerNames(n Name, triggers []frm.Trigger) (files []string) {
-	if len(d.knownTriggerNames(path.Dir(n.Path))[n.Table]) >= len(triggers) { // MySQL may have read a name differently
+	if len(d.knownTriggerNames(path.Dir(n.Path))[n.Table]) >= len(triggers) { // there are enough files, even if MySQL parsed a trigger's name differently
 		return nil
 	}
 	for _, t := range triggers {
@@ -113,7 +113,7 @@ func (d *Dir) auditTriggers(schema Name, warn func(string)) {
 	d.triggerNames.Delete(folder)
 }
 
-// triggerNameFile returns the path of a trigger's .TRN file, or "" if its name cannot be found.
+// triggerNameFile returns the path of a trigger's .TRN file, or "" if the trigger's name cannot be determined.
 func triggerNameFile(n Name, t frm.Trigger) string {
 	name := triggerName(t.Create)
 	if name == "" {
@@ -126,7 +126,7 @@ func (d *Dir) writeTriggerName(file string, n Name) error {
 	return d.writeAtomically(file, append(frm.AppendTriggerTable(nil, n.Table), confirmedLine...))
 }
 
-// leftTriggerNames returns the .TRN files that name a table without a .TRG file.
+// leftTriggerNames returns the .TRN files that still name a table although its .TRG file is gone.
 func (d *Dir) leftTriggerNames(n Name) []string {
 	return slices.DeleteFunc(slices.Clone(d.knownTriggerNames(path.Dir(n.Path))[n.Table]), func(file string) bool {
 		return d.tableOfTrigger(file) != n.Table || d.exists(n.Path+".TRG")
@@ -142,7 +142,7 @@ func (d *Dir) knownTriggerNames(folder string) map[string][]string {
 	return known.(map[string][]string)
 }
 
-// listTriggerNames returns the .TRN files of a database by table.
+// listTriggerNames returns the .TRN files of a database, grouped by table.
 func (d *Dir) listTriggerNames(folder string) map[string][]string {
 	files := map[string][]string{}
 	entries, _ := d.disk.List(folder) // an unreadable folder is ignored

@@ -49,10 +49,10 @@ func (d *Dir) checkPartitionList(table string) error {
 	return err
 }
 
-// checkListed fails if one of a table's parts has rows and is not in its .par file. MySQL may leave empty partitions
-// behind when ALTER TABLE fails. It may also leave temporary partitions, whose names end in #TMP# or #REN#.
+// checkListed fails if one of a table's parts has rows and is not in the table's .par file. MySQL may leave empty
+// partitions behind when ALTER TABLE fails. It may also leave temporary partitions, whose names end in #TMP# or #REN#.
 func (d *Dir) checkListed(table string, parts []string) error {
-	list, _ := d.readPartitionList(table) // opening the table reports an error
+	list, _ := d.readPartitionList(table) // opening the table reports any error
 	if len(list) == 0 || d.checkNoUnfinishedDDL(&disk.Table{Path: table}) != nil || alterCopyPattern.MatchString(path.Base(table)+".") {
 		return nil
 	}

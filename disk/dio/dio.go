@@ -10,7 +10,7 @@ import (
 // size of all common disks (512 and 4,096 bytes).
 const BlockSize = 4096
 
-// Mode selects how a file is opened. The default is for reading and writing.
+// Mode selects how a file is opened. By default, it is opened for reading and writing.
 type Mode uint8
 
 const (

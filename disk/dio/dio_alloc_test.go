@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// The calls on the hot path of the log and the tier do not allocate.
+// The calls on the hot path of the log and the flash tier do not allocate.
 func TestNothingAllocates(t *testing.T) {
 	f := openFile(t, folder(t, t.TempDir()), "a", dio.Create|dio.Direct)
 	block := dio.Aligned(dio.BlockSize)

@@ -38,6 +38,7 @@
 //
 // # Limits
 //
-// A system call takes 1,024 buffers (IOV_MAX), and longer lists are split. A Pool queues PoolQueueMax calls. The depth
-// passed to NewQueue limits a Queue's reads in flight.
+// A system call takes at most 1,024 buffers (IOV_MAX), and longer lists are split. A Pool queues at most PoolQueueMax
+// calls.
+// The depth passed to NewQueue limits a Queue's reads in flight.
 package dio

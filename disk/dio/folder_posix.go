@@ -29,7 +29,7 @@ func space(path string) (free, total int64, err error) {
 	return int64(system.Bavail) * int64(system.Bsize), int64(system.Blocks) * int64(system.Bsize), nil
 }
 
-// grow extends a shorter file to the given size without reserving disk space.
+// grow extends a file to the given size if it is shorter. It reserves no disk space.
 func grow(f *os.File, size int64) error {
 	info, err := f.Stat()
 	if err != nil || info.Size() >= size {

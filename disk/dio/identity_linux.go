@@ -6,7 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Identity returns a text that stays the same while a folder is renamed or mounted elsewhere, and differs for its copies.
+// Identity returns a string that identifies a folder. The string stays the same when the folder is renamed or mounted
+// elsewhere, and differs for a copy of the folder.
 // It is "" if the file system records no creation times.
 func Identity(path string) string {
 	var s unix.Statx_t

@@ -2,5 +2,5 @@
 
 package dio
 
-// Identity is known only on Linux.
+// Identity returns "", because a folder's identity is known only on Linux.
 func Identity(string) string { return "" }

@@ -147,7 +147,7 @@ func TestQueueClose(t *testing.T) {
 	select {
 	case <-closed:
 		t.Error("the file was closed while reads were in flight")
-	case <-time.After(20 * time.Millisecond): // long enough for Close to have finished otherwise
+	case <-time.After(20 * time.Millisecond): // long enough for Close to finish if it did not wait
 	}
 	late := make(chan error, 1)
 	must(t, q.Submit(&dio.Call{File: f, Buffers: [][]byte{dio.Aligned(dio.BlockSize)}, Done: func(c *dio.Call) { late <- c.Err }}))
@@ -167,7 +167,7 @@ func TestQueueAllocates(t *testing.T) {
 	defer p.Close()
 	defer q.Close()
 	f := numbered(t, folder(t, t.TempDir()), dio.Direct, 1)
-	var complete atomic.Bool // a worker may have done it
+	var complete atomic.Bool // atomic, because a worker may perform the read
 	c := &dio.Call{File: f, Buffers: [][]byte{dio.Aligned(dio.BlockSize)}, Done: func(*dio.Call) { complete.Store(true) }}
 	alloctest.Zero(t, "a read", func() {
 		complete.Store(false)

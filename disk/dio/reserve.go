@@ -14,8 +14,8 @@ const (
 
 // WithReserve runs the callback `start`, which needs to write a little data to the folder. On a full disk that write
 // would fail, so the server could not start and its operator could not purge logs. WithReserve therefore keeps a
-// reserve file of the given size in the folder, and deletes it when the space is needed. After `stop` has returned, the
-// file is no longer renewed.
+// reserve file of the given size in the folder, and deletes it when the space is needed. WithReserve recreates the file
+// when space permits, unless the returned function `stop` has been called.
 func WithReserve(folder FS, bytes int64, start func() error) (stop func(), err error) {
 	if free, _, err := folder.Space(); err == nil && free < bytes {
 		folder.Remove(reserveName) // it may have been used already

@@ -28,7 +28,7 @@ func (w *watchedFS) Open(name string, mode Mode) (File, error) {
 	return &watchedFile{f, w.failed}, nil
 }
 
-// SyncFolder ignores the errors of opening the folder, such as a lack of descriptors.
+// SyncFolder does not call `failed` if the folder cannot be opened, for example for lack of descriptors.
 func (w *watchedFS) SyncFolder(name string) error {
 	err := w.FS.SyncFolder(name)
 	if errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC) {

@@ -218,7 +218,7 @@ func TestOnlyPreallocatedSegmentRemains(t *testing.T) {
 		must(t, w.Sync())
 	}
 	begun := w.Stats().Begun
-	must(t, w.begin(last+1)) // as the next group would, before it is written
+	must(t, w.begin(last+1)) // begin a segment for the next group, without writing the group
 	must(t, w.Forget(last))
 	for range 2 {
 		tail, err := Read(disk, ".", ReadOptions{After: last}, wholeRecords)

@@ -37,8 +37,8 @@ func flip(t *testing.T, disk *diotest.FS, name string, offset int64, bit int) {
 // maxSample exceeds the size of any test record, and of a frame's padding.
 const maxSample = 4200
 
-// Every flipped bit in a closed log is detected, and the error identifies the frame or record. Salvage recovers all
-// other records or, if a frame header or a record's length is damaged, all other frames.
+// Every flipped bit in a closed log is detected, and the error identifies the frame or record. Salvage loses only the
+// damaged record. If a frame header or a record's length is damaged, it loses at most that frame.
 func TestBitFlips(t *testing.T) {
 	trials := 10_000
 	if !testenv.Long() || invariant.On {
@@ -279,8 +279,8 @@ func truncate(disk *diotest.FS, name string, size int64) error {
 	return f.Truncate(size)
 }
 
-// Corruption of a durable group counts as damage if a Note follows it, even if the group is skipped because a snapshot
-// covers it.
+// Corruption of a durable group counts as damage if a Note follows the group, even if the group is skipped because a
+// snapshot covers it.
 func TestDamageBeforeANote(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})

@@ -14,7 +14,7 @@
 // # Ownership
 //
 // One goroutine uses a Writer, which borrows chunks until Write returns. A background goroutine,
-// which Close stops, creates and removes files. Read and Inspect read ahead on their own goroutines
+// which Close stops, creates and removes files. The functions Read and Inspect prefetch data on their own goroutines
 // and call the visitor on the caller's goroutine. A Batch is valid until the visitor returns.
 //
 // # Invariants
@@ -23,26 +23,26 @@
 //     visited completely or not at all.
 //  2. Read visits every group that Durable has reported.
 //  3. Only the last segment can have a torn end. A segment's end is durable before the next segment
-//     is written, and Repair closes the last one before a Writer continues. A trailing segment with
+//     is written, and Repair closes the last segment before a Writer continues. A trailing segment with
 //     only a header was preallocated, and is not damage.
 //  4. A group never spans segments. Within a group, the effects of one slot may be in any order.
 //  5. An incomplete frame is corruption if a later frame records that the log was durable beyond the incomplete frame.
-//     Otherwise it counts as a torn write. The method Note writes such a record for the last group. Tail.Ends reveals
-//     missing segments, and the preallocated size reveals a truncated last segment.
+//     Otherwise it counts as a torn write. The method Note writes such a later frame for the last group. Tail.Ends
+//     reveals missing segments, and the preallocated size reveals a truncated last segment.
 //
 // # File format
 //
 // A segment is named <serial>.log. Integers are little-endian.
 //
 //	header  4096   magic "PNDALOG1", CRC-32C of the rest 4, version 4, serial 8,
-//	               identity 8, first group 8 (or less), preallocated size 8, zeros
+//	               identity 8, lower bound of the groups 8, preallocated size 8, zeros
 //	frames         each aligned to 4096 bytes and padded with zeros
 //	zeros          preallocated space
 //
 //	frame     64   magic "PNDFRAM1", CRC-32C of the rest 4, bytes of records 4, identity
 //	               of the segment 8, last group 8, durable group 8, records 4, flags 4 (1:
 //	               the last group ends, 2: the segment ends, 4: only a note of what is
-//	               durable), first group 8 (the previous frame's, plus 1), time 8
+//	               durable), first group 8 (the previous frame's last group plus 1), time 8
 //	records        see slab/effects/record
 //
 // # Limits

@@ -19,7 +19,7 @@ var (
 	ErrGap = errors.New("effectlog: a part of the log is missing")
 	// ErrFailed means that an earlier write or sync failed. The log accepts no more writes.
 	ErrFailed = errors.New("effectlog: an earlier write failed")
-	// ErrFull means that the disk or the user's quota has no space for a segment.
+	// ErrFull means that a segment does not fit on the disk or within the user's quota.
 	ErrFull = errors.New("effectlog: no room for the log on the disk")
 	// ErrChunk means that a chunk of several records exceeds 8 MiB.
 	ErrChunk = errors.New("effectlog: a chunk is too large")

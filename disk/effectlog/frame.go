@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// A Group is the number of a set of effects that become durable together. The numbers only increase.
+// A Group is the sequence number of a set of effects that become durable together. The numbers only increase.
 type Group = record.Group
 
 // A frame header starts at a multiple of dio.BlockSize in its segment.

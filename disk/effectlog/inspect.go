@@ -33,7 +33,7 @@ type Frame struct {
 	Group   Group
 	Durable Group // the last group known to be durable when the frame was written
 	Records int   // the count in the header
-	Last    bool  // Group ends here
+	Last    bool  // this is the last frame of Group
 	End     bool  // the segment ends here
 	Note    bool  // the frame only records the durable group
 	Parts   []Part
@@ -45,7 +45,7 @@ type Part struct {
 	Records []byte
 	Count   int
 	Offset  int64 // in the file
-	Number  int   // number of its first record within the segment
+	Number  int   // the record number, within the segment, at which the part starts
 }
 
 // Inspect scans the log in a folder, or only the named file, and continues past damage. It changes nothing, and the log

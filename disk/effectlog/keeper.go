@@ -135,7 +135,7 @@ type spare struct {
 	ready   atomic.Bool // the file is durable, so its first frame may be written
 }
 
-// newSpare returns a spare with the given serial number, which will hold no group before `first`.
+// newSpare returns a spare with the given serial number. The spare will hold no group before `first`.
 func newSpare(k *keeper, serial uint64, first Group, size, least int64) *spare {
 	s := segment{serial: serial, identity: rand.Uint64(), first: first}
 	return &spare{keeper: k, segment: s, size: size, least: min(size, least), filled: dio.BlockSize}
@@ -144,8 +144,8 @@ func newSpare(k *keeper, serial uint64, first Group, size, least int64) *spare {
 // path returns the path of the spare's file.
 func (s *spare) path() string { return path.Join(s.keeper.folder, s.segment.name()) }
 
-// create is a job that creates the file and writes its header. The file gets its final name immediately, so that using
-// it later takes only writes. It is not part of the log until it has a frame.
+// create is a job that creates the file and writes its header. The file gets its final name immediately, so that it
+// needs no rename when it comes into use. It is not part of the log until it has a frame.
 func (s *spare) create() {
 	f, err := s.keeper.disk.Open(s.path(), dio.New|dio.Direct)
 	if err != nil {
@@ -162,8 +162,8 @@ func (s *spare) create() {
 	}
 }
 
-// allocate reserves the desired size on disk. If that does not fit, it takes a quarter to a half of the free space. If
-// the free space is below four times the minimum, it may take all of it.
+// allocate reserves the desired size on disk. If that does not fit, allocate takes a quarter to a half of the free
+// space. If the free space is below four times the minimum size, allocate may take all that space.
 func (s *spare) allocate() error {
 	half := func(size int64) int64 { return size / 2 &^ (dio.BlockSize - 1) }
 	size := s.size

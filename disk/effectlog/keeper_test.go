@@ -19,7 +19,7 @@ func writeSmall(t *testing.T, w *Writer, group *Group, while func() bool) {
 	}
 }
 
-// The next segment is created before it is needed. If that failed, it is retried when the segment is needed.
+// The next segment is created before it is needed. If the creation fails, it is retried when the segment is needed.
 func TestNextSegmentIsPreallocated(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})

@@ -360,8 +360,8 @@ func TestForgetLater(t *testing.T) {
 	}
 }
 
-// Whenever the disk fills up, for a new segment or a large group, the call can be retried. A crash in the meantime
-// loses nothing durable, and after the retry nothing is lost at all.
+// Whenever a call finds no disk space for a new segment or a large group, the call can be retried. A crash in the
+// meantime loses nothing durable, and after the retry nothing is lost at all.
 func TestFullDisk(t *testing.T) {
 	full := 0
 	for space := int64(0); space < 6*segmentBytesMin; space += 3 * dio.BlockSize {

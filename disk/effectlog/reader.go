@@ -403,7 +403,7 @@ type part struct {
 	records []byte
 	count   int
 	offset  int64 // in the file
-	number  int   // number of its first record within the segment
+	number  int   // the record number, within the segment, at which the part starts
 }
 
 // readFrame reads the frame at offset, and returns the offset of the next one.
@@ -592,9 +592,9 @@ func (r *reader) dropGroup() error {
 	return nil
 }
 
-// broken handles a place that has no valid frame. If an interrupted write explains it, the log ends there. Otherwise it
-// is damage, which salvage skips. In the last segment, this method first asks for the place to be read again, because
-// the log may be in use and the first read may have come too early.
+// broken handles a place that has no valid frame. If an interrupted write explains the missing frame, the log ends
+// there. Otherwise the place counts as damage, which salvage skips. In the last segment, this method first asks for the
+// place to be read again, because the log may be in use and the first read may have come too early.
 func (r *reader) broken(offset int64, damages ...*DamageError) (again bool, err error) {
 	for _, damage := range damages {
 		if errors.Is(damage, ErrVersion) {
@@ -644,8 +644,8 @@ func (r *reader) skip(offset int64) (next int64, err error) {
 }
 
 // rest scans the segment starting at `offset`. The result `later` reports whether some frame records a durable group
-// beyond those read so far, which proves that the data before it is damaged and not torn. Otherwise `end` is the offset
-// of the first nonzero block, or the file size.
+// beyond those read so far. Such a frame proves that the preceding data is damaged and not torn. If there is no such
+// frame, `end` is the offset of the first nonzero block, or the file size.
 func (r *reader) rest(offset int64) (later bool, end int64, err error) {
 	end = r.size
 	for at := offset; at < r.size; at += dio.BlockSize {

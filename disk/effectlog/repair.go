@@ -11,7 +11,7 @@ import (
 
 // Repair truncates the last segment after the valid data found by Read. It then writes the segment's end frame, so that
 // the log can continue in a new segment. It also removes segments that were only preallocated. An interrupted Repair
-// may be repeated with the same Tail or one from another Read. It does not change a log that was closed cleanly.
+// may be repeated with the same Tail or one from another Read. Repair does not change a log that was closed cleanly.
 func Repair(disk dio.FS, folder string, tail *Tail) error {
 	for len(tail.blank) > 0 { // newest first, because a crash must not leave a gap
 		newest := len(tail.blank) - 1

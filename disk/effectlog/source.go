@@ -62,7 +62,7 @@ type fetched struct {
 	err    error
 }
 
-// A source reads one file ahead of its single consumer.
+// A source prefetches the contents of one file for a single consumer.
 type source struct {
 	file    dio.File
 	size    int64
@@ -166,7 +166,7 @@ func (s *source) large(have []byte, n int) ([]byte, error) {
 	return b[:n], nil
 }
 
-// advance moves to the next chunk, and carries over `have`, the remainder of the previous one.
+// advance moves to the next chunk, and carries over `have`, the remainder of the previous chunk.
 func (s *source) advance(have []byte) error {
 	var c fetched
 	select {

@@ -40,8 +40,8 @@ func (f *scratchedFile) ReadAt(p []byte, offset int64) (int, error) {
 	return f.File.ReadAt(p, offset)
 }
 
-// An unreadable sector ends Read with its location. Salvage continues, and loses only what the sector held: a record, a
-// frame header or a segment header.
+// An unreadable sector makes Read fail with an error that locates the sector. Salvage continues, and loses only what
+// the sector held: a record, a frame header or a segment header.
 func TestUnreadable(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -68,12 +68,12 @@ func TestUnreadable(t *testing.T) {
 	}
 }
 
-// early is a disk on which one read of a block returns its content from before the write.
+// early is a disk on which one read of a block returns zeros, as if the block had not been written yet.
 type early struct {
 	dio.FS
 	name  string
 	block int64
-	reads int // reads of the block, up to the early one
+	reads int // counts down the reads of the block; the read that reaches 0 gets zeros
 }
 
 func (e *early) Open(name string, mode dio.Mode) (dio.File, error) {

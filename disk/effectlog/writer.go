@@ -14,8 +14,8 @@ type Options struct {
 	// group may need a larger segment.
 	SegmentBytes int64
 	// Overwrite fills segments with zeros before use. That shortens Sync by a third but doubles the bytes written, so
-	// it suits callers that wait for Sync. The first segment is small because NewWriter must fill it, and each
-	// following one is twice as large.
+	// it suits callers that wait for Sync. The first segment is small because NewWriter must fill it, and each following
+	// segment is twice as large as the previous one.
 	Overwrite bool
 
 	inline     bool  // for tests: no background goroutine
@@ -40,8 +40,8 @@ const (
 	fillBytes = 1 << 20
 )
 
-// own reports whether a chunk is written in place as a frame of its own. It must be long enough that its padding wastes
-// little space.
+// own reports whether a chunk is written in place as a frame of its own. The chunk must be long enough that its padding
+// wastes little space.
 func (w *Writer) own(c *record.Chunk) bool {
 	return c.Block != nil && len(c.Pieces) == 1 && len(c.Pieces[0]) >= w.options.ownBytes
 }
@@ -72,7 +72,7 @@ type Writer struct {
 	timeNS int64 // see SetTime
 
 	written Group // the last group passed to Write
-	last    Group // the last group in the file that has effects
+	last    Group // the last nonempty group in the file
 	durable Group
 	mark    Group // the last durable group that has effects
 	noted   Group // the latest value of w.mark that has been recorded in a frame
@@ -89,8 +89,8 @@ type end struct {
 	unsynced int64 // bytes written since the last Sync
 }
 
-// NewWriter starts a new segment after a tail from Read, once Repair has been applied to that tail. Close ends the
-// segment and stops the Writer's goroutine.
+// NewWriter starts a new segment at the end of the log. The tail must come from Read, and Repair must have been applied
+// to it. Close ends the segment and stops the Writer's goroutine.
 func NewWriter(disk dio.FS, folder string, tail *Tail, options Options) (*Writer, error) {
 	if options.SegmentBytes == 0 {
 		options.SegmentBytes = segmentBytesDefault
@@ -127,13 +127,13 @@ func (w *Writer) stageLen() int {
 	return int(min(stageBytes, w.options.SegmentBytes/4&^(dio.BlockSize-1)))
 }
 
-// Squeeze controls whether a segment may be as small as 64 KiB, or one group, when the disk is nearly full. It is for
-// callers that will free space afterwards.
+// Squeeze controls whether a segment may shrink to 64 KiB, or to the size of one group, when the disk is nearly full.
+// It is for callers that will free space afterwards.
 func (w *Writer) Squeeze(on bool) { w.tight = on }
 
-// Spare reserves space now for the buffered groups and one more group made of the given chunks. It uses the current
-// segment, or a new one of minimal size. Call it before using up the free disk space. It returns ErrFull if there is
-// not enough.
+// Spare reserves space in advance for the buffered groups and one more group made of the given chunks. It uses the
+// current segment, or a new one of minimal size. Call it before using up the free disk space. It returns ErrFull if
+// there is not enough space.
 func (w *Writer) Spare(chunks []record.Chunk) error {
 	if w.failed != nil {
 		return errors.Join(ErrFailed, w.failed)
@@ -231,8 +231,8 @@ func (w *Writer) newSpare(first Group) *spare {
 	return newSpare(w.keeper, w.segment.serial+1, first, size, least)
 }
 
-// prepare starts creating the next segment when half of the current one is used. It paces the zero fill so that it
-// finishes when the current segment is full.
+// prepare starts creating the next segment when half of the current one is used. It paces the zero fill so that the
+// fill finishes when the current segment is full.
 func (w *Writer) prepare() {
 	over := w.offset - w.size/2
 	if over < 0 {
@@ -264,8 +264,8 @@ func (w *Writer) SetTime(ns int64) { w.timeNS = ns }
 // effects may stay in memory until Flush or Sync, and are durable once Durable reports the group.
 //
 // If Write, Flush or Sync returns ErrFull, nothing has changed and the call may be retried. After
-// any error other than ErrFull, ErrGroup and ErrChunk, the log accepts no more writes. The caller
-// must then Close it, call Read and Repair, and create a new Writer.
+// any error other than ErrFull, ErrGroup and ErrChunk, the log accepts no more writes. The caller must then close the
+// Writer, call Read and Repair, and create a new Writer.
 func (w *Writer) Write(group Group, chunks []record.Chunk) error {
 	if w.failed != nil {
 		return errors.Join(ErrFailed, w.failed)
@@ -354,8 +354,8 @@ func (w *Writer) flush() error {
 	return nil
 }
 
-// writeStage writes the stage as the frame f. If the segment has no space for another frame, it appends the end frame,
-// so that both become durable together.
+// writeStage writes the stage as the frame f. If the segment has no space for another frame, writeStage also appends
+// the end frame, so that both frames become durable together.
 func (w *Writer) writeStage(f *frame) error {
 	f.segment, f.durable = w.segment.identity, w.mark
 	f.put(w.stage)
@@ -401,8 +401,9 @@ func (w *Writer) wrote(n int64) {
 	w.syncNeed = true
 }
 
-// writeLarge writes a group that exceeds the stage, or has chunks that are written in place, as frames of its own. They
-// all go into one segment, so that an incomplete group can occur only at the end of the log.
+// writeLarge writes a group in frames of its own. It is for groups that exceed the stage, or that have chunks that are
+// written in place. The frames all go into one segment, so that an incomplete group can occur only at the end of the
+// log.
 func (w *Writer) writeLarge(group Group, chunks []record.Chunk) error {
 	if err := w.room(w.need(chunks)); err != nil {
 		return err
@@ -559,8 +560,8 @@ func (w *Writer) put(b []byte) error {
 	return nil
 }
 
-// endSegment writes the end frame before the segment is full, or rewrites it. It syncs the segment first, so an end
-// frame written here proves that nothing before it is torn.
+// endSegment writes the end frame of a segment that is not yet full, or rewrites an existing end frame. It syncs the
+// segment first, so an end frame written here proves that nothing before it is torn.
 func (w *Writer) endSegment() error {
 	err := w.sync()
 	if err == nil {
@@ -615,8 +616,8 @@ func (w *Writer) sync() error {
 	return nil
 }
 
-// Note records the last durable group in the log, unless it is recorded already, so that a reader can distinguish
-// damage to that group from a torn write. Call it when there is nothing else to write.
+// Note writes the number of the last durable group to the log, unless that number is already recorded. A reader can
+// then distinguish damage to that group from a torn write. Call Note when there is nothing else to write.
 func (w *Writer) Note() error {
 	if w.failed != nil || w.syncNeed || w.pending.size > 0 || w.noted >= w.mark {
 		return nil

@@ -5,8 +5,8 @@
 // statement will change.
 //
 // A Sorter collects tuples in memory. Whenever the memory is full, it sorts them and appends them to a temporary file
-// as a run. Next then merges the runs. If a run continues the order of the previous run, the two are joined, so sorted
-// input is written once and each tuple is compared only with its predecessor.
+// as a run. The method Next then merges the runs. If a run continues the order of the previous run, the two are joined,
+// so sorted input is written once and each tuple is compared only with its predecessor.
 //
 // # Layout
 //
@@ -16,5 +16,6 @@
 // # Invariants
 //
 //  1. The sort is stable.
-//  2. Memory stays near Options.Memory however many tuples there are, but holds at least two tuples.
+//  2. Memory use stays near Options.Memory regardless of the number of tuples, except that there is always room for at
+//     least two tuples.
 package extsort

@@ -53,11 +53,11 @@ func (r *runReader) fill(file File, need int) error {
 	return nil
 }
 
-// A merger is a binary heap of runs, by their current tuples.
+// A merger is a binary heap of runs, ordered by their current tuples.
 type merger struct {
 	sorter *Sorter
 	heap   []*runReader
-	taken  bool // the top's tuple has been returned
+	taken  bool // the current tuple of the top run has been returned
 	tuple  [][]byte
 }
 

@@ -18,7 +18,8 @@ type File interface {
 type Options struct {
 	Memory     int // bytes
 	CreateFile func() (File, error)
-	// Order compares the values of the leading fields; NULL sorts first. Without it, tuples keep their order.
+	// Order compares the values of the leading fields; NULL sorts first. If Order is empty, tuples stay in insertion
+	// order.
 	Order []func(a, b []byte) int
 	// Abbreviate, if not nil, maps a tuple to a number in a way that preserves the sort order, although different
 	// tuples may get the same number. Most comparisons then need only the numbers.
@@ -32,7 +33,7 @@ type Sorter struct {
 	entries []entry
 	scratch []entry // for the radix sort
 	count   int64
-	longest int // of the encoded tuples
+	longest int // length of the longest encoded tuple
 
 	file   File
 	size   int64 // of the file
@@ -64,7 +65,7 @@ func New(o Options) *Sorter { return &Sorter{o: o} }
 // Len returns the number of tuples that were added.
 func (s *Sorter) Len() int64 { return s.count }
 
-// Add stores a copy of a tuple, in which nil is NULL.
+// Add stores a copy of a tuple. A nil field means NULL.
 func (s *Sorter) Add(tuple [][]byte) error {
 	size := 0
 	for _, v := range tuple {
@@ -267,8 +268,8 @@ func (s *Sorter) flush() error {
 	return err
 }
 
-// Next returns the next tuple, which is valid until the next call, or nil after the last. Add must not be called after
-// Next.
+// Next returns the next tuple, or nil after the last tuple. The tuple is valid until the next call. Add must not be
+// called after Next.
 func (s *Sorter) Next() (tuple [][]byte, err error) {
 	if !s.reading {
 		s.reading = true
@@ -321,7 +322,7 @@ func (s *Sorter) beginReading() (err error) {
 	return err
 }
 
-// mergeRuns merges several runs into one, and appends it to the file.
+// mergeRuns merges several runs into one, and appends the result to the file.
 func (s *Sorter) mergeRuns(runs []run) (run, error) {
 	if len(runs) == 1 {
 		return runs[0], nil

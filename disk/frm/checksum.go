@@ -15,8 +15,8 @@ import (
 // checksum, and drops it when rewriting the file. The number in sumName is the format version.
 const sumName = "panda_checksum_1"
 
-// In a table's file, the checksum lies in the padding after the header, within the same disk sector: sumName, the
-// server version that the header had, and a CRC-32 of the file.
+// In a table's file, the checksum lies in the padding after the header, within the same disk sector. It consists of
+// sumName, the server version that was in the header at the time, and a CRC-32 of the file.
 const (
 	sumAt        = 128
 	sumVersionAt = sumAt + len(sumName)
@@ -76,7 +76,8 @@ func sumTable(data []byte) (sum uint32) {
 	return sum
 }
 
-// matchesChecksum also returns true for a table's file that has no checksum.
+// matchesChecksum reports whether a table's file matches its checksum. It also returns true if the file has no
+// checksum.
 func matchesChecksum(data []byte) bool {
 	if !HasChecksum(data) {
 		return true
@@ -86,5 +87,5 @@ func matchesChecksum(data []byte) bool {
 		(version >= serverVersionMin && version <= serverVersionMax || bytes.HasPrefix(data[versionAt:], data[sumVersionAt:sumCRCAt]))
 }
 
-// sumText returns the value of sumName for a text.
+// sumText returns the checksum of a text, in the form that is stored after sumName.
 func sumText(text []byte) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE(text)) }

@@ -31,8 +31,8 @@ func ReadFile(folder dio.FS, name string) ([]byte, error) {
 	return data, err
 }
 
-// ReadTable reads the definition of the table at path, and derives its schema and name from the path. With
-// ErrChecksum, it also returns the definition.
+// ReadTable reads the definition of the table at path, and derives its schema and name from the path. If the error is
+// ErrChecksum, it still returns the definition.
 func ReadTable(folder dio.FS, path string) (*disk.Table, error) {
 	data, err := ReadFile(folder, path+".frm")
 	if err != nil {

@@ -154,7 +154,7 @@ func TestViewText(t *testing.T) {
 		{"latin1", "latin1_swedish_ci", "select '\xe9' AS `\xe9`,_utf8'ż' AS `a`,_latin2'\xb3' AS `b`,_binary'x' AS `c`", "select 'é' AS `é`,_utf8'ż' AS `a`,_latin2 0xB3 AS `b`,_binary'x' AS `c`"},
 		{"utf8", "latin1_swedish_ci", "select 'it\\'s \xe9\\n\\\\' AS `ł'`", "select 'it\\'s é\\n\\\\' AS `ł'`"},
 		{"latin1", "utf8_general_ci", "select 'ł' AS `\xe9`", "select 'ł' AS `é`"},
-		{"gbk", "gbk_chinese_ci", "select '\xd5\\\\\\\\' AS `a`", "select '誠\\\\' AS `a`"}, // its second byte is a backslash, which the server has doubled
+		{"gbk", "gbk_chinese_ci", "select '\xd5\\\\\\\\' AS `a`", "select '誠\\\\' AS `a`"}, // the character's second byte is a backslash, which the server has doubled
 		{"", "", "select 'é'", "select 'é'"},
 	} {
 		v := &View{Query: c.query, ClientCharset: c.client, ConnectionCollation: c.connection}

@@ -29,8 +29,8 @@ const (
 //
 // For each column the caller sets Name, Type, Length (except for ENUM, SET, BLOB and TEXT),
 // Collation, Values, Comment, the Check of AUTO_INCREMENT or TIMESTAMP, and the Flags for signed,
-// ZEROFILL, decimals, NULL and no default. For each index it sets Name, Unique, the Flags for
-// FULLTEXT or SPATIAL, and Parts, each with its Column and, for a prefix, its Length in bytes.
+// ZEROFILL, decimals, NULL and no default. For each index the caller sets Name, Unique, the Flags for
+// FULLTEXT or SPATIAL, and Parts. Each part needs its Column, and a prefix part also needs its Length in bytes.
 func Layout(t *disk.Table, defaults [][]byte) error {
 	t.Options &^= disk.OptionPackRecord
 	if t.RowFormat == disk.RowFormatDynamic {
@@ -165,7 +165,7 @@ func putDefault(t *disk.Table, c *disk.Column, value []byte) {
 	at := t.Defaults[c.Offset : c.Offset+c.Pack]
 	switch {
 	case value == nil && (c.Type == disk.TypeDecimal || c.Type == disk.TypeDateTime2 || c.Type == disk.TypeTime2):
-		at[0] = 0x80 // the sign bit of zero is set
+		at[0] = 0x80 // these types store zero with the sign bit set
 	case c.Type == disk.TypeString && c.Collation != collation.Binary:
 		fill(at[min(len(value), len(at)):], int(c.CharMin))
 	}
@@ -206,7 +206,7 @@ func layoutIndex(t *disk.Table, x *disk.Index) {
 		if c.Nullable() && special == 0 {
 			x.Flags |= disk.IndexNullable
 		}
-		long := c.Flags&disk.FlagBlob != 0 // the bit is shared with a number's decimals, which MySQL ignores here too
+		long := c.Flags&disk.FlagBlob != 0 // a number's decimals use the same bit; MySQL ignores that overlap here too
 		if p.Length >= longKey && (c.Type == disk.TypeString || c.Type == disk.TypeVarChar || long) && t.Options&disk.OptionNoPackKeys == 0 {
 			if i == 0 && long || c.Type == disk.TypeVarChar {
 				x.Flags |= disk.IndexBinary | varLengthKey

@@ -35,7 +35,7 @@ type head struct {
 	nullFieldLast bool
 }
 
-// Parse parses a table definition. Its strings point into `data`.
+// Parse parses a table definition. The strings in the result point into `data`.
 func Parse(data []byte) (*disk.Table, error) {
 	if bytes.HasPrefix(data, []byte(viewMagic)) {
 		return nil, ErrView

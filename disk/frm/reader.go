@@ -19,7 +19,7 @@ func (r *reader) take(n int) []byte {
 	return b
 }
 
-// takeMax is the most zeros that are returned for missing bytes. All fixed-size fields are smaller.
+// takeMax limits how many zeros are returned in place of missing bytes. All fixed-size fields are smaller.
 const takeMax = 1 << 16
 
 func (r *reader) u8() int  { return int(r.take(1)[0]) }

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// ParseSchema parses a db.opt file and returns the database's default collation, or 0 if it names none.
+// ParseSchema parses a db.opt file and returns the database's default collation, or 0 if the file names none.
 func ParseSchema(data []byte) uint16 {
 	for line := range bytes.Lines(data) {
 		if name, ok := strings.CutPrefix(strings.TrimSpace(string(line)), "default-collation="); ok {

@@ -51,7 +51,7 @@ func AppendCheckedUnion(dst []byte, u *Union) []byte {
 
 // ErrNoUnion means that a file written by AppendCheckedUnion has lost its checksum, and was not just edited.
 var ErrNoUnion = fmt.Errorf("%w: the list of tables is empty or garbled; restore the file, or write a line for each table into it, "+
-	"or a line with only # for none", ErrDamaged)
+	"or a line with only # if there are no tables", ErrDamaged)
 
 var tableFileName = regexp.MustCompile(`(^|/)[\w@#$-]+$`)
 

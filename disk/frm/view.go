@@ -62,7 +62,7 @@ func ParseView(data []byte) (*View, error) {
 	return v, nil
 }
 
-// sumView leaves out the definer, which administrators replace with sed.
+// sumView returns the checksum of a view. It leaves out the definer, which administrators replace with sed.
 func sumView(v View) string {
 	v.Definer = Account{}
 	return sumText(AppendView(nil, &v))

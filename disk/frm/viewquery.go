@@ -20,8 +20,8 @@ var (
 )
 
 // Text returns the view's query in UTF-8. MySQL stores names in the client's character set and string literals in the
-// connection's character set. Panda stores names in UTF-8 and literals in the client's character set; in its views,
-// Query equals Body. An introducer overrides the character set of a literal.
+// connection's character set. Panda stores names in UTF-8 and literals in the client's character set; in views that
+// Panda wrote, Query equals Body. An introducer overrides the character set of a literal.
 func (v *View) Text() string {
 	client, connection := collation.DefaultOf(v.ClientCharset), collation.ByName(v.ConnectionCollation)
 	if client == 0 || connection == 0 { // written by a server before 5.1

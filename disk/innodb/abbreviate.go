@@ -89,8 +89,8 @@ func (r *characterRanks) search(character []byte) byte {
 	return byte(2 * at)
 }
 
-// abbreviate returns the ranks of the first eight characters of a text, which is padded with blanks. It stops at the
-// first even rank.
+// abbreviate returns the ranks of the first eight characters of a text, padding a shorter text with blanks. It stops at
+// the first even rank.
 func (r *characterRanks) abbreviate(text []byte) (n uint64) {
 	if text == nil {
 		return 0

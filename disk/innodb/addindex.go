@@ -43,8 +43,8 @@ type newIndex struct {
 const (
 	changeLogBytes = 2 << 20 // a writer sorts this much when the log is full
 
-	// CatchUp ends when the logs have so few entries that the last round hardly delays writers, or after
-	// catchUpRoundsMax rounds.
+	// CatchUp ends after catchUpRoundsMax rounds, or earlier if the logs have so few entries that the last round will
+	// hardly delay writers.
 	lastRoundEntries = 256
 	catchUpRoundsMax = 16
 	fixesPerStep     = 16 // each fix may change a different page
@@ -140,7 +140,7 @@ func (b *IndexBuild) Run() error {
 	return nil
 }
 
-// sortEntries reads all rows of a snapshot.
+// sortEntries reads all rows of a snapshot, and adds their index entries to the sorters.
 func (b *IndexBuild) sortEntries(sorters []*entrySorter) error {
 	t, err := b.begin(disk.RepeatableRead)
 	if err != nil {
@@ -208,7 +208,8 @@ func (b *IndexBuild) CatchUp() error {
 	return nil
 }
 
-// applyLogs replaces the logs with empty ones and applies them. It returns the number of their entries.
+// applyLogs replaces the logs with empty ones, and applies the old logs. It returns the number of entries in the old
+// logs.
 func (b *IndexBuild) applyLogs() (entries int64, err error) {
 	for _, x := range b.indexes {
 		b.mu.Lock()

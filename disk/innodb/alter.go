@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// CanAlterInPlace reports whether a table can get a new definition without a change to its rows. The columns must be
-// stored alike. An index that keeps its name must keep its fields.
+// CanAlterInPlace reports whether a table can get a new definition without a change to its rows. The columns must have
+// the same storage format in both definitions. An index that keeps its name must keep its fields.
 func CanAlterInPlace(opened disk.OpenTable, now *disk.Table) bool {
 	r, ok := opened.(*openTable)
 	if !ok || r.engine.store == nil || r.canWrite() != nil || len(now.Columns) != len(r.table.Columns) || now.RowFormat != r.table.RowFormat {
@@ -81,8 +81,8 @@ func (e *Engine) MatchDefinition(t *disk.Table) error {
 // was built after the snapshot was taken.
 var ErrIndexTooNew = errors.New("the index is newer than the transaction's snapshot")
 
-// replaceState publishes a table's new dictionary entry. Unless r is nil, it creates a state for r, which inherits the
-// AUTO_INCREMENT counter and the old row versions. The latch and mu are held.
+// replaceState publishes a table's new dictionary entry. Unless r is nil, it creates a state for r. That state inherits
+// the AUTO_INCREMENT counter and the old row versions. The latch and mu are held.
 func (e *Engine) replaceState(path string, entry *tableEntry, r *openTable) {
 	old := e.states[path]
 	e.evictTable(path)

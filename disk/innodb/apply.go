@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
 
-// applyRow writes the newest version of a row to the pages, which hold its last committed version.
+// applyRow writes the newest version of a row to the pages. Before the call, the pages hold the row's last committed
+// version.
 func (m *mtr) applyRow(c *mvcc.VersionChain) error {
 	ts := c.EngineTable().(*tableState)
 	if ts.dropped {
@@ -134,7 +135,7 @@ func (m *mtr) findRecord(t *btree, key [][]byte) (place, error) {
 	return at, err
 }
 
-// deleteRecord removes the record with a key from an index.
+// deleteRecord removes the record with the given key from an index.
 func (m *mtr) deleteRecord(t *btree, key [][]byte) error {
 	at, err := m.findRecord(t, key)
 	if err != nil {

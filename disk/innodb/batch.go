@@ -115,8 +115,8 @@ func (c *mvccScan) Split(leaves int) (disk.Cursor, error) {
 	return rest, nil
 }
 
-// hasPassed reports whether the scan continues after a key. Just after a seek, that can be a key of a later leaf than
-// the page cursor's.
+// hasPassed reports whether the scan is already past a key. Just after a seek, that can be true even if the page cursor
+// has not reached the key's leaf yet.
 func (c *mvccScan) hasPassed(key [][]byte) bool {
 	if c.last != nil {
 		return c.index.compareKeys(key, c.last) <= 0
@@ -124,7 +124,7 @@ func (c *mvccScan) hasPassed(key [][]byte) bool {
 	return c.lowOpen && len(c.low) > 0 && c.index.compareKeys(key, c.low) <= 0
 }
 
-// sibling returns a cursor without a position that reads the same columns of the same index.
+// sibling returns an unpositioned cursor that reads the same columns of the same index.
 func (c *cursor) sibling() *cursor {
 	made := newCursor(c.btree, c.layout, len(c.row.Values))
 	if l := c.rowLookup; l != nil {
@@ -154,7 +154,7 @@ func (c *cursor) keyAhead(leaves int) ([][]byte, error) {
 	return c.btree.keyAfter(key, leaves)
 }
 
-// keyAfter examines the node pointers to leaves, and returns the nth of their keys after `key`, or nil.
+// keyAfter examines the node pointers to leaves, and returns the key of the nth pointer after `key`, or nil.
 func (t *btree) keyAfter(key [][]byte, n int) ([][]byte, error) {
 	scratch := make([][]byte, t.keyFieldCount)
 	p, err := t.descend(key, scratch, 1)
@@ -179,7 +179,7 @@ func (t *btree) keyAfter(key [][]byte, n int) ([][]byte, error) {
 		}
 		no, next := p.No, page.Next(p.Data)
 		p.Release()
-		switch n--; { // the countdown also ends a cycle of pages
+		switch n--; { // the countdown also ends the loop if the pages form a cycle
 		case failed != nil:
 			return nil, t.pageError(no, failed)
 		case found != nil || next == page.None || n < -1:

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// A tableModel is the expected contents of a rig's table: k by id.
+// A tableModel is the expected contents of a rig's table. It maps each row's id to the value of its column k.
 type tableModel map[int]int
 
 func paddedValue(id int) string { return fmt.Sprintf("%090d", id) }
@@ -40,7 +40,7 @@ func (m tableModel) scramble(p *player, random *rand.Rand, ids, changes int) {
 	}
 }
 
-// The method `between` returns the rows within bounds of an index, as id and k.
+// The method `between` returns the rows that lie within the given bounds in an index, as pairs of id and k.
 func (m tableModel) between(index, low, high int) (rows [][2]int) {
 	for id, k := range m {
 		if row := [2]int{id, k}; low <= row[index] && row[index] <= high {

@@ -10,8 +10,8 @@ import (
 // blobBytes is the payload of a BLOB page.
 const blobBytes = page.Size - page.DataOffset - page.BlobHead - page.TrailerSize
 
-// storeBlob writes all but the prefix of a value to BLOB pages and returns the prefix followed by a reference to
-// them.
+// storeBlob writes all but the prefix of a value to BLOB pages and returns the prefix followed by a reference to those
+// pages.
 func (m *mtr) storeBlob(t *btree, value []byte) ([]byte, error) {
 	keep := blobPrefixBytes
 	if t.space.Flags&tableDynamic == tableDynamic {

@@ -19,7 +19,7 @@ const (
 // A LogSize is the size of a new redo log.
 type LogSize = redo.Size
 
-// Bootstrap creates the system tablespace and the redo log in a directory that has none, as MySQL does.
+// Bootstrap creates the system tablespace and the redo log in a directory that has neither, as MySQL does.
 func Bootstrap(folder dio.FS, log LogSize) error {
 	if names, err := SystemFiles(folder); err != nil || len(names) > 0 {
 		return err

@@ -147,8 +147,8 @@ func (t *btree) searchPage(p []byte, key, record [][]byte, compact bool) (last i
 // cheaper.
 const equalIntegersMax = 8
 
-// passEqualIntegers completes a search of a COMPACT page that has only compared the first field. ok is false if the
-// caller must do a full search instead.
+// passEqualIntegers completes a search of a COMPACT page after only the first field has been compared. ok is false if
+// the caller must do a full search instead.
 func (t *btree) passEqualIntegers(p []byte, last int, found bool, key, record [][]byte) (_ int, _, ok bool) {
 	for range equalIntegersMax {
 		next, more, err := last, true, error(nil)

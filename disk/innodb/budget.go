@@ -57,7 +57,7 @@ func (b *Budget) share(s *store, most int) int {
 }
 
 // reclaim is called when a store nears its limit of dirty pages. It makes idle stores flush all their dirty pages, and
-// the other stores flush the pages that exceed their shares.
+// makes the other stores flush the pages that exceed their shares.
 func (b *Budget) reclaim() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -75,7 +75,7 @@ func (b *Budget) reclaim() {
 }
 
 // AllowSpilling lets a replicated engine spill large transactions to the pages, as a standalone engine does. A follower
-// enables it, so that it can apply whatever a leader with more memory has committed.
+// enables spilling, so that it can apply whatever a leader with more memory has committed.
 func (e *Engine) AllowSpilling(allowed bool) { e.store.keepsChangesInMemory.Store(!allowed) }
 
 // releaseAll unpins the dirty pages of an engine that is closed.

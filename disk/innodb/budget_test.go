@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/buffer"
 )
 
-// sharingRigs returns engines with wide tables that share the smallest pool.
+// sharingRigs returns engines that have wide tables and share a buffer pool of the minimum size.
 func sharingRigs(t *testing.T, n int, o Options) (rigs []*rig) {
 	pool := buffer.New(0)
 	o.Write, o.Budget = true, &Budget{}

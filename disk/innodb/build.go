@@ -20,12 +20,13 @@ const (
 
 	// builtPageBytes is how much of a page a build fills. A sixteenth stays free for updates, as in MySQL.
 	builtPageBytes = page.Size * 15 / 16
-	// builtPagesPerStep is how many pages one mini-transaction of a build writes. Other writers wait for it.
+	// builtPagesPerStep is how many pages one mini-transaction of a build writes. Other writers wait for that
+	// mini-transaction.
 	builtPagesPerStep = 32
 )
 
-// changePages runs a mini-transaction on pages that no reader can reach. It does not wait for the disk, because the commit
-// that makes them reachable comes later in the redo log.
+// changePages runs a mini-transaction on pages that no reader can reach. It does not wait for the disk, because the
+// commit that makes the pages reachable comes later in the redo log.
 func (s *store) changePages(change func(m *mtr) error) error {
 	if err := s.throttle(); err != nil {
 		return err
@@ -37,7 +38,8 @@ func (s *store) changePages(change func(m *mtr) error) error {
 
 var sortFiles atomic.Uint64
 
-// createSortFile creates a file without a name. It is in the data directory, which must have room for the result anyway.
+// createSortFile creates a file without a name. The file is in the data directory, which must have room for the result
+// anyway.
 func (e *Engine) createSortFile() (extsort.File, error) {
 	name := fmt.Sprintf("panda-sort-%d.new", sortFiles.Add(1)) // disk/datadir removes such a name after a crash
 	f, err := e.disk.Open(name, dio.Create)
@@ -133,7 +135,8 @@ func (b *treeBuilder) pagesPerStep() int {
 	return builtPagesPerStep
 }
 
-// storeBlobs writes a record's off-page values, and returns its fields with references to them.
+// storeBlobs writes a record's off-page values, and returns the record's fields with those values replaced by
+// references.
 func (b *treeBuilder) storeBlobs(fields [][]byte, apart []bool) (stored [][]byte, err error) {
 	stored = slices.Clone(fields)
 	for i := 0; i < len(stored) && err == nil; i++ {
@@ -262,7 +265,7 @@ func (x keyedIndex) uniquePrefix(fields [][]byte) [][]byte {
 	return nil
 }
 
-// duplicateError reports the key of a record.
+// duplicateError returns the duplicate-key error for a record.
 func (x keyedIndex) duplicateError(fields [][]byte) error {
 	e := &DuplicateRowError{disk.DuplicateError{Index: x.number}, make([][]byte, len(x.table.Columns))}
 	for i, value := range fields {
@@ -310,7 +313,8 @@ func (x keyedIndex) eachSorted(sorted *extsort.Sorter, o *disk.TransactionOption
 	}
 }
 
-// buildSecondary fills a secondary index below its root from a sorter, which it closes.
+// buildSecondary builds a secondary index from a sorter's entries, and closes the sorter. It writes all pages except
+// the root.
 func (x keyedIndex) buildSecondary(r *openTable, sorted *extsort.Sorter, o *disk.TransactionOptions) (*treeBuilder, error) {
 	defer sorted.Close()
 	b := newTreeBuilder(r, x.index)

@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// isSameValue reports whether a column stores two values alike. A CHAR value is padded if it comes from a page, but not
-// if it comes from a statement.
+// isSameValue reports whether two values of a column have the same stored form. A CHAR value is padded if it comes from
+// a page, but not if it comes from a statement.
 func isSameValue(c *disk.Column, a, b []byte) bool {
 	return equalValues(a, b) || c.Type == disk.TypeString && equalValues(c.TrimPadding(a), c.TrimPadding(b))
 }

@@ -18,7 +18,7 @@ type Checker struct {
 	system   *checkedSpace
 }
 
-// A checkedSpace is a tablespace with the pages that trees have reached so far.
+// A checkedSpace is a tablespace, together with the set of pages that the tree walks have reached so far.
 type checkedSpace struct {
 	*tablespace.Allocation // nil: its descriptors are unreadable
 	reached                []bool
@@ -38,7 +38,7 @@ func newCheckedSpace(s *tablespace.Space, damaged func(error)) *checkedSpace {
 }
 
 // CheckSystem verifies the system tablespace's lists and dictionary, and the checksums of the pages that belong to no
-// checked table. Call it after the tables.
+// checked table. Call it after checking the tables.
 func (c *Checker) CheckSystem(damaged func(error)) {
 	s := c.engine.system
 	if s == nil {
@@ -237,7 +237,7 @@ func (w *treeCheck) walk(no uint32, level int, least [][]byte) {
 	}
 }
 
-// skip records that pages at or below a level were not checked.
+// skip notes that the pages at or below a level were not checked.
 func (w *treeCheck) skip(level int) {
 	for i := range level + 1 {
 		w.levels[i].known, w.levels[i].gap = false, true
@@ -313,7 +313,7 @@ func (w *treeCheck) checkLive(no uint32, values [][]byte, extern []int) {
 	}
 }
 
-// An entrySum is a checksum of a set of index entries that does not depend on their order.
+// An entrySum is an order-independent checksum of a set of index entries.
 type entrySum struct {
 	count int64
 	sum   uint64

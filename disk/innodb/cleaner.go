@@ -14,8 +14,8 @@ import (
 // full waits for about one round.
 const cleanRoundPages = 4 * page.DoublewritePages
 
-// A cleaner holds the dirty pages, and writes the oldest ones while commits continue. Pages are immutable, so it needs
-// neither store.writing nor the latch.
+// A cleaner holds the dirty pages, and writes the oldest ones while commits continue. Pages are immutable, so the
+// cleaner needs neither store.writing nor the latch.
 type cleaner struct {
 	background
 	eager atomic.Bool // a large transaction is writing, so cleaning starts earlier
@@ -81,8 +81,7 @@ func (s *store) dirtyMax() int {
 	return most
 }
 
-// isDirtierThan reports whether more than the given number of eighths of the redo log, or of the dirty page limit, is
-// in use.
+// isDirtierThan reports whether the used fraction of the redo log, or of the dirty page limit, exceeds eighths/8.
 func (s *store) isDirtierThan(eighths int64) bool {
 	used, _ := s.log.Backlog()
 	return 8*used > eighths*s.log.Usable() || 8*s.cleaner.pinned.Load() > eighths*int64(s.dirtyMax())

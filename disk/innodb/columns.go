@@ -54,7 +54,7 @@ func checkColumns(t *disk.Table, stored []storedColumn) error {
 		return nil
 	}
 	defined := storedColumns(t)
-	if n := len(defined); len(stored) == n+1 && stored[n].name == "FTS_DOC_ID" { // hidden, for a later version's fulltext index
+	if n := len(defined); len(stored) == n+1 && stored[n].name == "FTS_DOC_ID" { // a hidden column that later MySQL versions add for a fulltext index
 		stored = stored[:n]
 	}
 	difference := ""
@@ -77,7 +77,7 @@ func checkColumns(t *disk.Table, stored []storedColumn) error {
 }
 
 // isReordered reports whether two lists of equal length have the same names in different orders. Other differences
-// prove nothing, because MySQL has renamed columns in the .frm file alone.
+// prove nothing, because MySQL may have renamed columns in the .frm file alone.
 func isReordered(a, b []storedColumn) bool {
 	if slices.EqualFunc(a, b, func(x, y storedColumn) bool { return strings.EqualFold(x.name, y.name) }) {
 		return false
@@ -92,8 +92,8 @@ func isReordered(a, b []storedColumn) bool {
 	return slices.Equal(sortedNames(a), sortedNames(b))
 }
 
-// canRead reports whether a definition's column can read the values of a stored one. It ignores attributes that MySQL's
-// versions record differently, and attributes that MySQL can change in the .frm file alone.
+// canRead reports whether a definition's column can read the values of a stored column. It ignores attributes that
+// MySQL's versions record differently, and attributes that MySQL can change in the .frm file alone.
 func (c storedColumn) canRead(stored storedColumn) bool {
 	differing, mysqlType := c.precise^stored.precise, disk.Type(c.precise&typeMask)
 	switch {
@@ -114,7 +114,7 @@ func (c storedColumn) canRead(stored storedColumn) bool {
 }
 
 // format returns the same main type for all types that have the same storage format. It returns 0 for a type of a later
-// version.
+// MySQL version.
 func (c storedColumn) format() uint8 {
 	switch c.kind {
 	case KindVarChar, kindBinary, kindVarText:

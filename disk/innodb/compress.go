@@ -17,8 +17,8 @@ import (
 )
 
 // A table with ROW_FORMAT=COMPRESSED is changed like any other, in uncompressed pages. Before a mini-transaction commits,
-// packPages compresses the index pages that it has changed, and splits those that do not fit. The redo log and the page
-// cleaner then get the compressed images.
+// packPages compresses the index pages that the mini-transaction has changed, and splits those that do not fit. The redo
+// log and the page cleaner then get the compressed images.
 
 // compressedFlags returns the table flags for a definition that asks for compression, or 0.
 func compressedFlags(t *disk.Table) uint32 {
@@ -108,9 +108,9 @@ func (m *mtr) packPages() error {
 	return nil
 }
 
-// packPage compresses a page or splits it. A page whose records are unchanged keeps its compressed stream. Otherwise a
-// page that MySQL has filled might not fit when it is recompressed, and splitting it would change its neighbour in
-// turn.
+// packPage compresses a page or splits it. A page whose records are unchanged keeps its compressed stream. Without that
+// rule, a page that MySQL has filled might not fit when it is recompressed, and splitting it would change its neighbour
+// in turn.
 func (m *mtr) packPage(at tablespace.PageID, d *tablespace.PageCopy) (err error) {
 	if d.Before != nil && page.SameRecords(d.Before.Data, d.Data) {
 		if d.Packed, err = at.Space.ReadPacked(at.No); err == nil {
@@ -246,7 +246,7 @@ func logPage(g *redo.Group, at tablespace.PageID, d *tablespace.PageCopy) {
 		g.Diff(at.Space.ID, at.No, d.Before.Data, d.Data)
 	default:
 		g.InitPage(at.Space.ID, at.No, d.Data)
-		if end := page.Size - page.TrailerSize; at.Space.Compressed == page.Size { // it has no trailer
+		if end := page.Size - page.TrailerSize; at.Space.Compressed == page.Size { // a compressed page has no trailer
 			g.Write(at.Space.ID, at.No, end, d.Data[end:])
 		}
 	}

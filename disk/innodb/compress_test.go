@@ -8,7 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// Descending keys split the first page of each level, whose minimum record keeps the highest key.
+// Inserts in descending key order split the first page of each level. That page's minimum record still has the first
+// key inserted, which is the highest.
 func TestCompressedDescendingInserts(t *testing.T) {
 	const rows, perCommit = 400, 10
 	g := newRig(t)

@@ -29,7 +29,7 @@ func (p *player) total(index int) (rows, sum int, err error) {
 }
 
 // TestSpilledTransfers moves amounts between rows in concurrent transactions of all sizes, some of which deadlock and
-// roll back. Readers with old snapshots, the purge and the page cleaner run at the same time. Every snapshot and every
+// roll back. The purge, the page cleaner and readers with old snapshots run at the same time. Every snapshot and every
 // crash must show the same total.
 func TestSpilledTransfers(t *testing.T) {
 	const accounts, writers, each = 600, 4, 1000

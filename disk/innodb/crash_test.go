@@ -44,7 +44,7 @@ func (w *workload) finish(steps int) error {
 	return errors.Join(w.run(steps), w.closeTables(), w.e.Close())
 }
 
-// callsOf counts the calls of a workload that change the disk.
+// callsOf counts how many of a workload's calls change the disk.
 func callsOf(t *testing.T, seed uint64) (calls int) {
 	w := newWorkload(t, seed)
 	w.onCalls(func(int) error { calls++; return nil })
@@ -152,8 +152,8 @@ func TestCrashDuringDDL(t *testing.T) {
 	}
 }
 
-// TestCrashes crashes one directory repeatedly. Some rounds use delayed syncs, which may lose the last commits but
-// none in between.
+// TestCrashes crashes one directory repeatedly. Some rounds use delayed syncs, which may lose the last commits but never
+// leave a gap in the sequence of commits.
 func TestCrashes(t *testing.T) {
 	seed := 1 + testenv.Seed(t)
 	tears := diotest.Tears(seed)
@@ -237,8 +237,8 @@ func recoverWithServer(t *testing.T, folder dio.FS, options ...string) (s *mysql
 	return s, dir
 }
 
-// TestServerRollsBack crashes the model while it has spilled transactions and undo logs that await purge. Both panda and
-// MySQL must recover the committed rows, and panda must find them again after MySQL has purged.
+// TestServerRollsBack crashes the model while some transactions are spilled and some undo logs await purge. Both panda
+// and MySQL must recover the committed rows, and panda must find them again after MySQL has purged.
 func TestServerRollsBack(t *testing.T) {
 	mysqld.Home(t, "mysql-5.5.9")
 	for i := range uint64(testenv.Scale(1, 24)) {

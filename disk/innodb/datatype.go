@@ -29,8 +29,8 @@ const (
 	typeCollateShift = 16
 )
 
-// ColumnType returns a column's MTYPE and PRTYPE for SYS_COLUMNS. MySQL refuses to open a table if they differ from
-// its .frm file.
+// ColumnType returns a column's MTYPE and PRTYPE for SYS_COLUMNS. MySQL refuses to open a table if these values do not
+// match the table's .frm file.
 func ColumnType(c *disk.Column) (kind, precise uint64) {
 	binary := c.Collation == collation.Binary || !c.Type.IsString() && c.Type != disk.TypeEnum && c.Type != disk.TypeSet
 	text := func(swedish, other, bytes uint64) uint64 {

@@ -33,8 +33,8 @@ const (
 	firstRootPage = 3 // pages of a tablespace before its first root
 )
 
-// tableFlags returns the dictionary flags for a table's row format. A request for compression gives COMPACT; see
-// disk.Details.MayCompress.
+// tableFlags returns the dictionary flags for a table's row format. If the table asks for compression, tableFlags
+// returns the flags of COMPACT; see disk.Details.MayCompress.
 func tableFlags(t *disk.Table) uint32 {
 	switch t.RowFormat {
 	case disk.RowFormatRedundant:
@@ -66,7 +66,7 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 	}
 	made := false
 	err := e.runDDL(func(m *mtr, c *catalog) (func(), error) {
-		if e.dictionaryEntry(t.Path) != nil { // checked under the DDL lock: the file belongs to the existing table
+		if e.dictionaryEntry(t.Path) != nil { // check under the DDL lock, so that an existing table's file is not overwritten
 			return nil, fmt.Errorf("%s: %w", t, errTableExists)
 		}
 		c.MaxSpace = max(c.MaxSpace, e.spaceIDAtOpen) + 1
@@ -275,7 +275,8 @@ func (c *catalog) addKey(t *disk.Table, key int, kind uint32, entry *tableEntry,
 	return c.addIndex(entry, s, t.Indexes[key].Name, kind|unique, fields)
 }
 
-// describeKey returns a secondary index's type in SYS_INDEXES, and POS and COL_NAME of its rows in SYS_FIELDS.
+// describeKey returns a secondary index's type in SYS_INDEXES, and the POS and COL_NAME values of the index's rows in
+// SYS_FIELDS.
 func describeKey(t *disk.Table, key int) (kind uint32, fields [][2][]byte) {
 	x := &t.Indexes[key]
 	if x.Unique {
@@ -309,7 +310,7 @@ func (c *catalog) addIndex(entry *tableEntry, s *tablespace.Space, name string, 
 	return c.enterIndex(entry, indexEntry{id: c.IndexID, name: name, kind: kind, space: s.ID, root: root}, fields)
 }
 
-// enterIndex adds an index whose tree exists to the dictionary and to a table's entry.
+// enterIndex adds an index to the dictionary and to a table's entry. The index's tree must already exist.
 func (c *catalog) enterIndex(entry *tableEntry, x indexEntry, fields [][2][]byte) error {
 	entry.indexes = append(entry.indexes, x)
 	err := c.insertIndex(entry.id, &x, len(fields))
@@ -385,7 +386,7 @@ func (e *Engine) evictTable(path string) {
 	delete(e.states, path)
 }
 
-// evictDroppedTable is evictTable for a table whose rows are gone. Uncommitted changes that reached it through a
+// evictDroppedTable is evictTable for a table whose rows are gone. Uncommitted changes that reached the table through a
 // foreign key are discarded, too. store.writing and mu are held.
 func (e *Engine) evictDroppedTable(path string) {
 	if ts := e.states[path]; ts != nil {

@@ -21,7 +21,7 @@ type tableEntry struct {
 	flags              uint32
 	indexes            []indexEntry
 	columns            []storedColumn    // nil: unknown
-	pendingForeignKeys []disk.ForeignKey // of an ALTER TABLE copy, until it is renamed
+	pendingForeignKeys []disk.ForeignKey // the foreign keys of an ALTER TABLE copy, kept here until the copy is renamed
 	autoIncrement      uint64            // the initial value given at creation; not stored on disk
 	completeFrom       uint64            // older snapshots cannot read the table, because ALTER TABLE copied only the latest rows
 }

@@ -5,8 +5,8 @@
 //
 // # Design
 //
-// The files are MySQL's, but a small transaction works differently. Its changes, the old row versions and all
-// locks are in memory, so it writes no undo log: a rollback drops versions, and recovery only replays redo.
+// The files are MySQL's, but a small transaction works differently. It writes no undo log, because its changes are in
+// memory, as are the old row versions and all locks: a rollback drops versions, and recovery only replays redo.
 //
 //	Transaction.Insert, Update, Delete             Transaction.Scan
 //	(transaction.go, foreign.go)                   (scan.go: mvccScan merges both sources)
@@ -49,7 +49,7 @@
 // versions as committed under the exclusive latch, and syncs the log without a lock.
 //
 // With a disk.CommitLog, the batch's records go to that log before the redo is written, and the redo is
-// synced before the pages are published. The same mini-transaction stores the log's end, and a slave's
+// synced before the pages are published. The same mini-transaction stores the end of the commit log, and a slave's
 // position, in the transaction system page.
 //
 // The page cleaner writes the oldest dirty pages in the background and then advances the checkpoint. Long work runs in
@@ -69,13 +69,15 @@
 //
 // While a table has logged changes that a read view must not see, a scan checks each record's transaction
 // ID and rebuilds older versions (scanundo.go, storedversion.go). A spilled record locks its row implicitly.
-// The purge removes undo logs and delete-marked records once all read views see their commits (purge.go).
+// The purge removes undo logs and delete-marked records once the commits that left them are visible to all read views
+// (purge.go).
 //
 // # Builds and compression
 //
 // New indexes (addindex.go) and loads into empty tables (load.go) are sorted and written bottom up
-// (build.go). Until their root pages or dictionary rows are committed, a record in the dictionary lets recovery free
-// their pages (unfinished.go). The pages of a COMPRESSED table are compressed at each commit (compress.go).
+// (build.go). Until the root pages or dictionary rows of the new trees are committed, a record in the dictionary lets
+// recovery free the trees' pages (unfinished.go). The pages of a COMPRESSED table are compressed at each commit
+// (compress.go).
 //
 // # Dictionary
 //
@@ -97,7 +99,7 @@
 //     the file and the page. No list is followed beyond its maximum length.
 //  4. Pages in the buffer pool are immutable. A mini-transaction replaces a page, and current readers keep
 //     the old one. These readers see the change through the row versions in memory. If those versions lack the change,
-//     a new epoch makes them read the page again.
+//     a new epoch makes the readers fetch the page again.
 //  5. The lock order is store.writing (page changes), store.Latch (versions and locks), Engine.mu (the
 //     set of tables). The page cleaner takes none of them.
 //

@@ -30,7 +30,7 @@ type Engine struct {
 	system   *tablespace.Space // nil: only .ibd files exist
 	tables   dictionary
 
-	lastWrites *tablespace.LastWrites // nil unless it is replicated
+	lastWrites *tablespace.LastWrites // nil unless the engine is replicated
 
 	spaceIDAtOpen uint32 // the highest among the tables; MySQL before 5.5 may not store it in the dictionary header
 
@@ -70,7 +70,7 @@ type Options struct {
 	// Replicated says that the engine will get a disk.ReplicatedLog. A transaction's changes then stay in memory until
 	// its commit.
 	Replicated bool
-	// Budget is shared by all engines of the buffer pool; nil if there is only this one.
+	// Budget is shared by all engines that use the same buffer pool. It is nil if there is only one engine.
 	Budget *Budget
 	// SyncKeepsName says that syncing a new file makes its name durable too, so that its folder need not be synced.
 	SyncKeepsName bool

@@ -22,7 +22,7 @@ var (
 	// ErrUnclean means that MySQL did not shut down cleanly.
 	ErrUnclean = tablespace.ErrUnclean
 
-	// errRowIDTaken means that the dictionary's counter is behind the rows of a table without a primary key.
+	// errRowIDTaken means that the dictionary's row ID counter lags behind the IDs used in a table without a primary key.
 	errRowIDTaken = errors.New("the next row ID is already in use, so ibdata1 is older than the table's rows; put back the latest version of ibdata1, or dump the tables and load them into a new data directory")
 
 	// errCopied prevents writes to a copied file: recovery would apply its redo to the table with the same space

@@ -33,7 +33,8 @@ func (g *rig) fails(name string) {
 	})
 }
 
-// TestPurgeKeepsRowForWaitingWriter ends an old reader, which purges its versions, while a writer waits for the row.
+// TestPurgeKeepsRowForWaitingWriter ends an old reader while a writer waits for a row, so that the row's old versions
+// are purged.
 func TestPurgeKeepsRowForWaitingWriter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newRig(t)
@@ -131,7 +132,7 @@ func TestFailedRollback(t *testing.T) {
 	again.begin(disk.RepeatableRead).sees(1, 0, 1000, all)
 }
 
-// writeDefinition writes the .frm file of the rig's table, which recovery and purge need to open the table.
+// writeDefinition writes the .frm file of the rig's table, without which recovery and purge cannot open the table.
 func (g *rig) writeDefinition() {
 	g.t.Helper()
 	if err := writeDefinition(g.onDisk(), g.r.Table()); err != nil {
@@ -186,7 +187,7 @@ func TestDDLWithUncommittedChanges(t *testing.T) {
 	})
 }
 
-// TestDDLSyncCounts counts the syncs of DDL operations, of which a migration has hundreds.
+// TestDDLSyncCounts counts the syncs of DDL operations, because a migration runs hundreds of such operations.
 func TestDDLSyncCounts(t *testing.T) {
 	g := newRig(t)
 	made := *g.r.Table()

@@ -129,8 +129,8 @@ func (e *Engine) relatedTable(path string) (*tableState, error) {
 // errRedefined means that DDL committed during a foreign key check or cascade.
 var errRedefined = errors.New("the foreign keys have changed")
 
-// followKeys runs a check or a cascade, and retries it after concurrent DDL. It accesses tables without taking metadata
-// locks, so a name may refer to another table by then. Both operations are safe to repeat.
+// followKeys runs a check or a cascade, and retries it after concurrent DDL. It takes no metadata locks, so a name may
+// refer to a different table by the time it is used. Both operations are safe to repeat.
 func (t *Transaction) followKeys(follow func(all *foreignKeyMap) error) error {
 	for !t.skipForeignKeys {
 		all, err := t.engine.foreignKeys()
@@ -218,8 +218,8 @@ func (t *Transaction) tryReferences(ts *tableState, old, now [][]byte) error {
 }
 
 // redoAfterParents undoes the change of a child row, waits for the locks on its parents, and calls `redo` to make the
-// change again. A transaction that has locked a parent often locks its children next, and would deadlock with a child
-// that stayed in the indexes while it waits.
+// change again. A transaction that has locked a parent often locks its children next, and that would deadlock if the
+// child row stayed in the indexes during the wait.
 func (t *Transaction) redoAfterParents(ts *tableState, began disk.Savepoint, old, now [][]byte, redo func() error) error {
 	err := t.Undo(began)
 	if err == nil {
@@ -349,7 +349,7 @@ func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action
 	}
 	for i := 0; i < len(found) && err == nil; i++ {
 		var row *disk.Row
-		if row, err = t.Reread(child, &found[i]); row == nil { // the cascade of an earlier row has deleted it
+		if row, err = t.Reread(child, &found[i]); row == nil { // the cascade of an earlier row has deleted this row
 			continue
 		}
 		if action == "CASCADE" && parent.now == nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestQueue appends rows to a table and deletes the oldest. Their pages must be freed while readers are scanning.
+// TestQueue appends rows to a table and deletes the oldest. The emptied pages must be freed while readers are scanning.
 func TestQueue(t *testing.T) {
 	const length, count, first = 2000, 5000, 1000 // rows at a time, and in total
 	g := newRig(t)

@@ -149,7 +149,8 @@ func (s *store) writeBatch(batch []*commitRequest) {
 //
 //  1. Their changes are applied to copies of the pages. All checks that can reject a commit run in this step.
 //  2. Their records are appended to the commit log.
-//  3. The log's end is stored in the same pages, and the redo group is written. That is the commit point.
+//  3. The commit log's end is stored in the same mini-transaction, and the redo group is written. That is the commit
+//     point.
 //  4. The pages are published first, and then the commit log's records.
 //
 // If the batch has commit log records, the redo is synced before step 4. Otherwise the caller syncs it, and, as in

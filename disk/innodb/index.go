@@ -121,8 +121,8 @@ func clusteredIndex(t *disk.Table) *index {
 	return x
 }
 
-// secondaryIndex returns a secondary index. Its records end with the clustered key's fields that it does not
-// already have.
+// secondaryIndex returns a secondary index. Its records end with those fields of the clustered key that are not already
+// in the index.
 func secondaryIndex(t *disk.Table, key int, clustered *index) *index {
 	x := &index{name: t.Indexes[key].Name, fields: keyFields(t, &t.Indexes[key])}
 	for _, f := range clustered.fields[:clustered.keyFieldCount] {

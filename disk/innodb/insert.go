@@ -253,8 +253,8 @@ func (m *mtr) noteLeafChange(t *btree, no uint32, d *tablespace.PageCopy) error 
 // next insert would have to rebuild the page again.
 const rebuildGainMin = page.Size / 16
 
-// insert adds a record to a page, replacing the one with the same key. If the page must be split, insert returns all its
-// records with the new one in position.
+// insert adds a record to a page, replacing the one with the same key. If the page must be split, insert returns all
+// the page's records in order, including the new one.
 func (t *btree) insert(at place, layout *page.Layout, record page.Record) (records []page.Record, position int, err error) {
 	p, isLeaf := at.page.Data, page.Level(at.page.Data) == 0
 	if at.found && isLeaf {

@@ -53,7 +53,7 @@ func (in *Inspector) nameSystem() {
 
 const (
 	changeBufferIndex = 0xffffffff00000000
-	compactHead       = 5 // header bytes of a COMPACT record, after its lengths
+	compactHead       = 5 // header bytes of a COMPACT record, after the list of field lengths
 )
 
 func (in *Inspector) nameTable() {

@@ -10,8 +10,9 @@ import (
 // A KeyReader reads single rows by their clustered key, without a cursor, a latch or a pin. It belongs to one
 // goroutine.
 //
-// Unless a transaction has spilled to the table, its pages hold exactly the latest committed rows, which is what a new read
-// view sees. The reader then only checks store.publishing, to make sure that no commit replaced pages during its descent.
+// Unless a transaction has spilled to the table, the table's pages hold exactly the latest committed rows, which is what a
+// new read view sees. The reader then only checks store.publishing, to make sure that no commit replaced pages during its
+// descent.
 type KeyReader struct {
 	tree    btree
 	state   *tableState
@@ -25,7 +26,7 @@ type KeyReader struct {
 }
 
 // NewKeyReader returns a reader of some columns, or nil if the table is not InnoDB's or is read-only. Readers that run at
-// the same time should have different numbers.
+// the same time should be given different values of `number`.
 func NewKeyReader(opened disk.OpenTable, columns []bool, number uint64) *KeyReader {
 	r, ok := opened.(*openTable)
 	if !ok || r.engine.store == nil || r.canWrite() != nil {

@@ -21,7 +21,7 @@ type Load struct {
 	state          *tableState
 	skipDuplicates bool
 	sorted         *extsort.Sorter // records of the clustered index
-	fields         [][]byte        // scratch for one of them
+	fields         [][]byte        // scratch space for one record
 	padding        []byte
 	nextID, lastID uint64 // reserved values of DB_ROW_ID
 	id             []byte
@@ -153,7 +153,7 @@ func (d *Load) Finish() (skipped uint64, err error) {
 // Close releases the collected rows. It may follow Finish.
 func (d *Load) Close() { d.sorted.Close() }
 
-// eachRow calls `do` with each row in key order, and with its record.
+// eachRow calls `do` with each row and its record, in key order.
 func (d *Load) eachRow(do func(row *rowImage, fields [][]byte) error) (skipped uint64, err error) {
 	ts := d.state
 	x, row := keyedIndex{ts.clustered, ts.table, ts.indexStates[0].number}, rowImage{values: make([][]byte, len(ts.table.Columns))}
@@ -332,7 +332,7 @@ func (t *Transaction) awaitLoad(ts *tableState, lock disk.LockMode) (err error) 
 }
 
 // predatesLoad reports whether the transaction's consistent reads must find a table empty, because a Load filled it after
-// their snapshot. That saves checking each row's transaction ID, until the transaction changes the table itself.
+// the snapshot was taken. That saves checking each row's transaction ID, until the transaction changes the table itself.
 func (t *Transaction) predatesLoad(ts *tableState) bool {
 	return t.SnapshotPredates(ts.loadedSeq.Load()) && !slices.Contains(t.adoptedLoads, ts)
 }

@@ -52,7 +52,7 @@ func (m *mtr) applyLogged(c *loggedChange) error {
 	return nil
 }
 
-// moveEntry delete-marks a row's entry in a secondary index and adds another. Either may be nil.
+// moveEntry delete-marks a row's entry in a secondary index and adds another. Either `from` or `to` may be nil.
 func (m *mtr) moveEntry(o *indexState, from, to [][]byte) error {
 	if slices.EqualFunc(from, to, equalValues) {
 		return nil
@@ -112,7 +112,8 @@ func (m *mtr) changeClustered(c *loggedChange, now *rowImage, keepsKeys bool) er
 	return m.writeClustered(c, now, at)
 }
 
-// writeClustered completes m.undoRecord for an insert or update, and writes it and the new record.
+// writeClustered completes m.undoRecord for an insert or update, and then writes both the undo record and the new
+// clustered record.
 func (m *mtr) writeClustered(c *loggedChange, now *rowImage, at place) error {
 	l, r, stored := c.table, &m.undoRecord, &m.stored
 	t := &btree{l.clustered, l.space}
@@ -166,7 +167,7 @@ func (ts *tableState) appendIndexed(dst []undo.Field, stored *storedVersion, val
 // appendUndo adds the undo record of a change to the right log, and returns the system fields of the row's new version.
 func (m *mtr) appendUndo(c *loggedChange, r *undo.Record) (trxID uint64, pointer undo.Pointer, err error) {
 	if c.logs == nil {
-		if r.Type == undo.Insert { // a committed insert is never rolled back, and readers need only its ID
+		if r.Type == undo.Insert { // a committed insert is never rolled back, and readers need only its transaction ID
 			return m.trxID, undo.NoHistory, nil
 		}
 		pointer, err = m.appendShared(r)

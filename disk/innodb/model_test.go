@@ -87,7 +87,7 @@ type model struct {
 	committed map[modelKey]modelRow
 	active    []*modelTrx
 	serial    int
-	spilled   int // steps after which the transaction had changes in the pages
+	spilled   int // number of steps that ended with the transaction's changes in the pages
 }
 
 func newModel(t *testing.T, seed uint64) *model {
@@ -407,7 +407,7 @@ func (m *model) step() {
 		x.snapshot = nil
 	}
 	if m.hasRowIDs && n >= 33 && n < 76 && x.snapshot != nil && !maps.Equal(x.snapshot, m.committed) {
-		n = 84 // its snapshot could show two rows with one id, as MySQL's would, which the model cannot express
+		n = 84 // as in MySQL, the snapshot could show two rows with one id; the model cannot express that
 	}
 	switch {
 	case n < 14:

@@ -28,17 +28,17 @@ type mtr struct {
 
 	places []tablespace.PageID
 
-	trx, rollPointer []byte // DB_TRX_ID and DB_ROLL_PTR of the records that it writes without undo
+	trx, rollPointer []byte // DB_TRX_ID and DB_ROLL_PTR of the records that the mtr writes without undo
 
 	// For changes with undo records, their rollback and their purge.
 	horizon       mvcc.Horizon
-	rollsBack     uint64 // the transaction that it rolls back
+	rollsBack     uint64 // the transaction that the mtr rolls back
 	undo          undo.Writer
 	undoRecord    undo.Record
 	batchUndo     batchUndo
 	stored, probe storedVersion
 	systemFields  [trxIDBytes + rollPointerBytes]byte
-	purged        []*tableState // the tables from which it removes records
+	purged        []*tableState // the tables from which the mtr removes records
 	stepsLeft     int           // see isFull
 
 	// The store's previous ID limits, which are restored if the commit fails.
@@ -48,8 +48,8 @@ type mtr struct {
 	delayedSync     bool                // the redo may reach the disk a moment later
 	unsynced        bool                // the caller syncs the redo, if that is necessary
 	compressedTrees []btree             // see noteTree
-	freedIn         []*tablespace.Space // tablespaces in which it frees leaves
-	isDDL           bool                // dictionary trees, whose readers hold no latch, keep all their leaves
+	freedIn         []*tablespace.Space // tablespaces in which the mtr frees leaves
+	isDDL           bool                // the mtr frees no leaves, because readers of the dictionary trees hold no latch
 }
 
 // commit makes the changes durable. For the callback `shown`, see store.commitPages.
@@ -125,7 +125,7 @@ func (m *mtr) newTrxID() (uint64, error) {
 		return id, nil
 	}
 	d, err := m.Modify(s.engine.system, tablespace.TrxSystemPage)
-	if err == nil { // after a restart, IDs continue transactionMargin above the stored one
+	if err == nil { // after a restart, IDs resume at the stored ID plus transactionMargin
 		page.AdvanceNextTransaction(d.Data, id)
 		s.trxIDLimit = id + transactionMargin
 	}

@@ -88,8 +88,8 @@ func TestMoreChangesThanPool(t *testing.T) {
 	}
 }
 
-// TestForgottenReader checks that an abandoned read view does not fill memory with old versions, and still sees
-// its rows.
+// TestForgottenReader checks that an abandoned read view does not fill memory with old versions, and that the view
+// still sees its rows.
 func TestForgottenReader(t *testing.T) {
 	g := newRig(t)
 	g.e.store.MaxBytes = 1 << 20

@@ -105,9 +105,9 @@ func (s *store) purgeInBackground() {
 	}
 }
 
-// A purge processes the undo logs that no read view needs any more. It removes their delete-marked records and old
-// off-page values, and then the logs themselves. Purging a record twice does no harm, so after a restart the purge
-// begins at the start of the oldest log.
+// A purge processes the undo logs that no read view needs any more. It removes the delete-marked records and old
+// off-page values that the logs refer to, and then the logs themselves. Purging a record twice does no harm, so after a
+// restart the purge begins at the start of the oldest log.
 type purge struct {
 	*store
 	tables map[uint64]*tableState // by ID; nil: dropped
@@ -261,7 +261,7 @@ func (m *mtr) isEntryNeeded(o *indexState, row, key [][]byte) (needed bool, err 
 	return needed, err
 }
 
-// stateByID returns the state of the table with an ID, or nil if it has been dropped.
+// stateByID returns the state of the table with the given ID, or nil if the table has been dropped.
 func (e *Engine) stateByID(id uint64) (*tableState, error) {
 	for path := e.pathOfID(id); path != ""; {
 		l, err := e.relatedTable(path)

@@ -37,7 +37,7 @@ func TestCrashWhileRecovering(t *testing.T) {
 	g := newRig(t)
 	g.e.store.stopBackground()
 	table, long := g.widen(), strings.Repeat("x", 5000)
-	for id := range count { // each goes through the log
+	for id := range count { // each insert goes through the redo log
 		x := g.begin(disk.RepeatableRead)
 		x.insert(id, 0, long)
 		x.commit()

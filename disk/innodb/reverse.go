@@ -125,7 +125,7 @@ func (c *reverseScan) UnlockRow() {
 	}
 }
 
-// RereadLocked is never needed, because no row is a semi-consistent read.
+// RereadLocked is never needed, because no row comes from a semi-consistent read.
 func (c *reverseScan) RereadLocked() {}
 
 func (c *reverseScan) Bytes() int64 { return 0 }

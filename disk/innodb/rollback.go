@@ -12,7 +12,7 @@ import (
 )
 
 // A rollback undoes a transaction's changes in the pages, newest first. A change and its undo record disappear in one
-// mini-transaction, so recovery continues where a crash has stopped it.
+// mini-transaction, so recovery can resume a rollback that a crash interrupted.
 type rollback struct {
 	engine *Engine
 	trx    *Transaction // nil: a transaction that recovery has found
@@ -62,7 +62,7 @@ func (r *rollback) run() error {
 	for !r.done {
 		if r.wanted != 0 {
 			ts, err := r.engine.stateByID(r.wanted)
-			if err != nil && !errors.Is(err, fs.ErrNotExist) { // like MySQL, it skips a table whose file is gone
+			if err != nil && !errors.Is(err, fs.ErrNotExist) { // like MySQL, the rollback skips a table whose file is gone
 				return err
 			}
 			r.tables[r.wanted], r.wanted = ts, 0
@@ -162,7 +162,7 @@ func (m *mtr) newestUndo(logs *undo.Logs) (log *undo.Log, p []byte, at undo.Poin
 	return log, p, at, err
 }
 
-// undoChange applies the undo record at a pointer, whose page is p, and leaves the record in m.undoRecord.
+// undoChange applies the undo record at `pointer`, and leaves the record in m.undoRecord. p is the record's page.
 func (m *mtr) undoChange(ts *tableState, p []byte, pointer undo.Pointer) error {
 	t, r := &btree{ts.clustered, ts.space}, &m.undoRecord
 	if err := r.Parse(p, pointer, t.keyFieldCount, len(t.fields)); err != nil {
@@ -212,7 +212,7 @@ func (m *mtr) restoreClustered(t *btree, at place) error {
 		record.MarkDeleted(t.compact)
 	}
 	err := m.put(t, at, t.fieldLayout, record)
-	if err == nil && v.deleted && m.isSeenByAll(v.trxID()) { // purge may already have skipped it
+	if err == nil && v.deleted && m.isSeenByAll(v.trxID()) { // purge may already have skipped this record
 		if at, err = m.locate(t, r.Key); err == nil {
 			err = m.remove(t, at)
 		}
@@ -220,7 +220,7 @@ func (m *mtr) restoreClustered(t *btree, at place) error {
 	return err
 }
 
-// restoreEntry replaces a row's entry in a secondary index with the one that it had before. Either may be nil.
+// restoreEntry replaces a row's entry in a secondary index with the row's previous entry. Either entry may be nil.
 func (m *mtr) restoreEntry(o *indexState, r *undo.Record, newer, older [][]byte) error {
 	if slices.EqualFunc(newer, older, equalValues) {
 		return nil

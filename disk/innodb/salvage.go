@@ -9,7 +9,7 @@ import (
 )
 
 // A salvage lets a scan continue past damaged pages. It follows the leaf list up to the first damaged page. The rest
-// of the list is then unknown, so it visits all unread leaves of the index in file order.
+// of the list is then unknown, so the scan visits all unread leaves of the index in file order.
 type salvage struct {
 	damaged func(error)
 	seen    []uint64 // one bit per page
@@ -54,7 +54,7 @@ func (s *salvage) nextLeaf(t *btree) *buffer.Page {
 		p, err := t.space.Scan(s.next)
 		if err != nil {
 			if s.next > 0 {
-				s.damaged(err) // it may have been a leaf of this index
+				s.damaged(err) // the page may have been a leaf of this index
 			}
 			continue
 		}

@@ -107,7 +107,7 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 	return c, nil
 }
 
-// open fixes the scan's view and starts to read the pages.
+// open sets up the scan's read view and starts to read the pages.
 func (c *mvccScan) open(r *openTable, pages *disk.Scan) error {
 	t := c.t
 	t.store.Latch.RLock()
@@ -419,7 +419,7 @@ func (c *mvccScan) skipSemiConsistent() (insists bool) {
 	return insists
 }
 
-// RereadLocked makes Next wait for the lock of the last row, which was a semi-consistent read.
+// RereadLocked makes Next wait for the lock of the last row, which came from a semi-consistent read.
 func (c *mvccScan) RereadLocked() { c.reread = true }
 
 // UnlockRow releases the last row's lock at the isolation levels that lock only matching rows.

@@ -63,7 +63,7 @@ func (c *mvccScan) yield() error {
 	return c.t.Ended
 }
 
-// readStored reads the row of the record under the page cursor. It returns nil if the scan does not see it.
+// readStored reads the row of the record under the page cursor. It returns nil if the scan does not see the row.
 func (c *mvccScan) readStored() (*candidate, error) {
 	pages := c.pages
 	c.found = candidate{key: c.pendingKey}

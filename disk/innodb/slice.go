@@ -58,7 +58,7 @@ func (s *store) trySlice(do func(m *mtr) (func(), error), steps int) error {
 	return mt.commit(publish)
 }
 
-// isFull counts one step of a slice, and reports whether it must be the last.
+// isFull counts one step of a slice, and reports whether the slice must end after this step.
 func (m *mtr) isFull() bool {
 	m.stepsLeft--
 	return m.stepsLeft <= 0 || len(m.Copies) >= min(slicePages, m.store.groupMax/(2*page.Size))

@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// spillIfLarge moves the transaction's changes to the pages if they take too much memory. ts is the table that it has
-// just changed. A replicated engine keeps the changes in memory until the commit, except for the copy that ALTER TABLE
+// spillIfLarge moves the transaction's changes to the pages if they take too much memory. ts is the table that was just
+// changed. A replicated engine keeps the changes in memory until the commit, except for the copy that ALTER TABLE
 // fills.
 func (t *Transaction) spillIfLarge(ts *tableState) error {
 	if !t.ShouldSpill() || t.load != nil || t.store.keepsChangesInMemory.Load() && !disk.IsAlterCopy(ts.table.Name) {
@@ -55,7 +55,7 @@ func (t *Transaction) spillSlice(m *mtr) (publish func(), err error) {
 	}, nil
 }
 
-// nameIfFull adds the table's name to the error of a full disk.
+// nameIfFull adds the table's name to a disk-full error.
 func (ts *tableState) nameIfFull(err error) error {
 	if errors.Is(err, syscall.ENOSPC) {
 		return &disk.FullError{Table: ts.table.Name, Err: err}

@@ -103,8 +103,8 @@ func (m *mtr) newPage(t *btree, like []byte, level int) (d *tablespace.PageCopy,
 	return d, no, nil
 }
 
-// raiseRoot adds a level to the B-tree by inserting a page below the root, whose page number never changes. The
-// caller writes the child's records.
+// raiseRoot adds a level to the B-tree by inserting a page below the root, because the root's page number never
+// changes. The caller writes the child's records.
 func (m *mtr) raiseRoot(t *btree) (child uint32, err error) {
 	root, err := m.Modify(t.space, t.root)
 	if err != nil {

@@ -28,22 +28,22 @@ type store struct {
 	trxIDLimit   uint64 // lower transaction IDs are covered by the system tablespace
 	rowIDLimit   uint64 // lower row IDs are covered by the dictionary
 	doublewrite  uint32 // first page of the doublewrite buffer
-	groupMax     int    // the most redo of a mini-transaction, in bytes
+	groupMax     int    // the maximum redo size of a mini-transaction, in bytes
 	diffPagesMax int    // pages per commit that are logged as differences
-	extentsMax   int    // extents that a mini-transaction frees
+	extentsMax   int    // how many extents a mini-transaction may free
 	group        redo.Group
 	spareMtr     *mtr        // the last mini-transaction, whose memory the next one uses
 	fatal        error       // a durable commit could not be applied: no more writes
 	onFailure    func(error) // Options.Failed
 
-	rollbackSegment      uint32 // its page
+	rollbackSegment      uint32 // the rollback segment's page number
 	history              undoHistory
 	recovered            []undo.Logs // transactions that Open has yet to roll back
 	keepsChangesInMemory atomic.Bool // see spillIfLarge
 	budget               *Budget     // nil: the engine does not share the buffer pool
 
 	undoLogs     atomic.Int64  // len(history.logs), for Stats
-	publishedLSN atomic.Uint64 // the pages of all groups before it are in the buffer pool
+	publishedLSN atomic.Uint64 // the pages of all groups before this LSN are in the buffer pool
 	publishing   atomic.Uint64 // odd while a commit replaces pages: a sequence lock for readers without the latch
 
 	queue     commitQueue
@@ -109,8 +109,8 @@ var errChanged = errors.New("BUG: innodb: the log has changed since it was recov
 
 var errNoDoublewrite = errors.New("the system tablespace has no doublewrite buffer")
 
-// commitPages logs a mini-transaction's pages and publishes them. It runs the callback `shown` before any reader can
-// see them.
+// commitPages logs a mini-transaction's pages and publishes them. It runs the callback `shown` before any reader can see
+// the pages.
 func (s *store) commitPages(m *mtr, shown func()) (err error) {
 	if s.fatal != nil {
 		return s.fatal
@@ -187,7 +187,7 @@ func (m *mtr) encode(unlinked bool) (places []tablespace.PageID, fits bool) {
 }
 
 // logAhead logs the pages of long values, each in a separate group, when they do not fit in the mini-transaction's
-// group. They remain free pages until that group is logged, so a crash in between changes nothing.
+// group. They remain free pages until the mini-transaction's group is logged, so a crash in between changes nothing.
 func (s *store) logAhead(m *mtr) error {
 	var g redo.Group
 	for _, at := range slices.SortedFunc(maps.Keys(m.Copies), tablespace.ComparePageIDs) {

@@ -18,7 +18,7 @@ const trxIDBytes, rollPointerBytes = 6, 7
 // versions.
 type storedVersion struct {
 	table *tableState
-	pages *tablespace.Writer // nil: it reads the buffer pool, under the latch
+	pages *tablespace.Writer // nil: pages are read from the buffer pool, under the latch
 
 	fields  [][]byte // as they are stored
 	offPage []bool
@@ -78,7 +78,7 @@ func (v *storedVersion) load(p []byte, origin int) (err error) {
 	return nil
 }
 
-// find loads the record with a clustered key, even if it is delete-marked.
+// find loads the record with the given clustered key, even if the record is delete-marked.
 func (v *storedVersion) find(key [][]byte) (found bool, err error) {
 	t := btree{v.table.clustered, v.table.space}
 	for no, level := t.root, -1; ; {
@@ -117,7 +117,8 @@ func (v *storedVersion) readAhead(leaf uint32) {
 	v.lastLeaf = leaf
 }
 
-// toPrevious turns the version into the one before it. The result `exists` is false if the row was inserted.
+// toPrevious turns the version into the one before it. The result `exists` is false if the current version was created
+// by an insert.
 func (v *storedVersion) toPrevious() (exists bool, err error) {
 	if v.pointer().IsInsert() {
 		return false, nil
@@ -171,7 +172,8 @@ func (v *storedVersion) value(field int) (_ []byte, err error) {
 	return v.blobs[field], err
 }
 
-// read stores the columns that the layout `wanted` selects. The layout may belong to any of the table's indexes.
+// read fills `values` with the columns that the layout `wanted` selects. The layout may belong to any of the table's
+// indexes.
 func (v *storedVersion) read(wanted *page.Layout, values [][]byte) (err error) {
 	for _, f := range wanted.Fields[:wanted.Last] {
 		if f.Target >= 0 && err == nil {
@@ -181,8 +183,8 @@ func (v *storedVersion) read(wanted *page.Layout, values [][]byte) (err error) {
 	return err
 }
 
-// keyIn returns the version's key in a secondary index, or nil if it is delete-marked. The values are valid until the
-// version changes.
+// keyIn returns the version's key in a secondary index, or nil if the version is delete-marked. The values are valid
+// until the version changes.
 func (v *storedVersion) keyIn(o *indexState) (key [][]byte, err error) {
 	if v.deleted {
 		return nil, nil
@@ -197,7 +199,7 @@ func (v *storedVersion) keyIn(o *indexState) (key [][]byte, err error) {
 	return o.keyOf(v.table.table, &v.image), nil
 }
 
-// hasEntry reports whether the row exists in this version, and has a key in an index.
+// hasEntry reports whether the row exists in this version, and has the given key in an index.
 func (v *storedVersion) hasEntry(o *indexState, key [][]byte) (bool, error) {
 	if o.position == 0 {
 		return !v.deleted, nil

@@ -17,7 +17,7 @@ import (
 type openTable struct {
 	engine      *Engine
 	table       *disk.Table
-	id          uint64 // in the dictionary; 0: it is not there
+	id          uint64 // the table's ID in the dictionary; 0: the table is not in the dictionary
 	file        string
 	space       *tablespace.Space
 	ownsFile    bool // the table has its own .ibd file

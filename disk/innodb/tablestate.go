@@ -21,7 +21,7 @@ type tableState struct {
 	indexStates    []*indexState  // the clustered index first
 	fieldOf        []int          // by column: the field of the clustered index with its whole value
 	indexedFields  []indexedField // the clustered index's fields for the columns that are in any index
-	hasCollatedKey bool           // different bytes can be equal in one of the indexed columns
+	hasCollatedKey bool           // values with different bytes can compare equal in some indexed column
 	probe          storedVersion  // for lookups under the exclusive latch
 	counter        autoIncrement
 	dropped        bool        // its rows are gone; guarded by store.writing
@@ -91,7 +91,7 @@ func (ts *tableState) indexedLength(column int) (length int) {
 
 // clusteredPositions returns the positions of the clustered key's fields in this index's key.
 func (x *index) clusteredPositions(clustered *index) (places []int) {
-	keys := x.fields[:x.keyFieldCount] // if the key has only a prefix of a column, the whole column follows it
+	keys := x.fields[:x.keyFieldCount] // if the key has only a prefix of a column, the whole column follows the key
 	for _, f := range clustered.fields[:clustered.keyFieldCount] {
 		at := slices.IndexFunc(keys, func(g field) bool { return g.column == f.column && g.prefix == 0 })
 		if at < 0 {
@@ -178,8 +178,8 @@ func (ts *tableState) parseRowID(id []byte) ([][]byte, error) {
 	return key, nil
 }
 
-// findStored returns the key of a stored row that begins with `prefix` and has no newer version in memory, or nil. It
-// also returns an entry that another transaction is removing.
+// findStored returns a stored key that begins with `prefix` and whose row has no newer version in memory. It returns
+// nil if there is none. It also returns an entry that another transaction is removing.
 func (o *indexState) findStored(of *mvcc.Trx, prefix [][]byte) ([][]byte, error) {
 	t := btree{o.index, o.state.space}
 	scratch := make([][]byte, t.keyFieldCount)
@@ -208,8 +208,8 @@ func (o *indexState) findStored(of *mvcc.Trx, prefix [][]byte) ([][]byte, error)
 	return nil, err
 }
 
-// gapStart returns the key of the last row before `key`, or at `key` if `open` is set. A gap lock begins there. It
-// returns nil if there is none.
+// gapStart returns the key of the last row before `key`, or at `key` if `open` is set. A gap lock begins there. The
+// result is nil if there is no such row.
 func (o *indexState) gapStart(key [][]byte, open bool) (last [][]byte, err error) {
 	if len(key) == 0 {
 		return nil, nil

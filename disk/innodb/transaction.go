@@ -23,12 +23,12 @@ type Transaction struct {
 	cascadedTo      []*tableState // the tables that the current statement's cascades have changed
 	cascades        cascadeReport
 	replacing       bool // a row with the same key as the new row will be changed
-	rewrites        int  // how many of its first changes left their rows unchanged
+	rewrites        int  // the number of no-op updates at the start of the transaction
 
 	load         *Load         // a load whose pages the commit makes reachable; nil: none
 	adoptedLoads []*tableState // see predatesLoad
 
-	logs      undo.Logs              // if it has spilled
+	logs      undo.Logs              // set if the transaction has spilled
 	spilledTo map[uint64]*tableState // by table ID
 }
 
@@ -201,7 +201,8 @@ func (t *Transaction) addVersion(ts *tableState, row *rowImage, old *mvcc.Versio
 	return err
 }
 
-// lockDuplicate locks the row that has a new row's key and, in a secondary index, the gap before it.
+// lockDuplicate locks the existing row that has the same key as a new row. In a secondary index, it also locks the gap
+// before the existing row.
 func (t *Transaction) lockDuplicate(o *indexState, key [][]byte) error {
 	if o.position == 0 {
 		t.LockKey(o.Index, key, t.replacing)

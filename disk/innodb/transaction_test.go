@@ -585,7 +585,7 @@ func TestLongRecords(t *testing.T) {
 	}
 }
 
-// A writer must respect a lock on an old index entry that a reader took while the writer was waiting for another lock.
+// A writer must respect a lock that a reader took on an old index entry while the writer was waiting for another lock.
 func TestEntryLockedWhileWriterWaits(t *testing.T) {
 	lockEntry := func(p *player, index int, key []byte) {
 		c, err := p.Scan(p.g.r, &disk.Scan{Index: index, Low: [][]byte{key}, High: [][]byte{key}, Columns: make([]bool, 3)}, disk.LockShared)
@@ -610,7 +610,7 @@ func TestEntryLockedWhileWriterWaits(t *testing.T) {
 			lockEntry(reader, 1, integer(100))
 			blocker.commit()
 			if synctest.Wait(); len(done) > 0 {
-				t.Errorf("%s: it removed a locked entry", c.name)
+				t.Errorf("%s: the writer removed a locked entry", c.name)
 			}
 			reader.commit()
 			writer.must(<-done)

@@ -139,7 +139,7 @@ func (e *Engine) spaceOfUnfinished(x *indexEntry) *tablespace.Space {
 	return nil
 }
 
-// spaceOf returns the tablespace of a table. In a writable engine it stays open until the table is dropped.
+// spaceOf returns the tablespace of a table. In a writable engine the tablespace stays open until the table is dropped.
 func (e *Engine) spaceOf(path string, entry *tableEntry) (*tablespace.Space, error) {
 	if entry.space == 0 {
 		return e.system, nil

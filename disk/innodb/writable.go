@@ -8,7 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// errBufferedChanges protects the pages to which MySQL will apply its change buffer, whatever they contain by then.
+// errBufferedChanges protects the pages that have buffered changes. MySQL will apply those changes no matter what the
+// pages contain by then.
 var errBufferedChanges = fmt.Errorf("the change buffer is not empty; stop MySQL with innodb_fast_shutdown=0 to empty it: %w", disk.ErrReadOnly)
 
 // CheckTruncate returns the reason why a table's pages must not be reused, or nil. It reads no index, so that a damaged

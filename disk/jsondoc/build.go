@@ -56,7 +56,7 @@ func appendCounted(dst, data []byte) []byte {
 // KeyBytesMax is the longest name of a member.
 const KeyBytesMax = math.MaxUint16
 
-// A Member is a member of an object, or an element of an array, which has no Key.
+// A Member is a member of an object, or an element of an array. An element has no Key.
 type Member struct {
 	Key   []byte // at most KeyBytesMax bytes
 	Value Value
@@ -95,7 +95,7 @@ func (v Value) Elements() []Member {
 // sorted and distinct.
 func (v Value) with(members []Member) Value { return build(v.tag&^1, members) }
 
-// containerBytes returns the size of a container's entries with their header, and its whole size.
+// containerBytes returns the size of a container's entries with their header, and the size of the whole container.
 func containerBytes(tag byte, members []Member) (header, size int) {
 	w := Value{tag: tag}.width()
 	header = 2*w + len(members)*(1+w)

@@ -24,6 +24,6 @@
 //
 // # Invariants
 //
-//  1. Every Value is well formed. Open checks stored bytes; the other constructors cannot make a malformed one.
-//  2. Open and Parse refuse more than DepthMax levels. A caller that nests values calls Depth.
+//  1. Every Value is well formed. Open checks stored bytes; the other constructors cannot make a malformed Value.
+//  2. Open and Parse refuse more than DepthMax levels. A caller that nests values must check Depth itself.
 package jsondoc

@@ -34,7 +34,7 @@ type parser struct {
 	stack []Member // the members of the containers that are open
 }
 
-// Parse converts a text in utf8mb4. The result does not point into it.
+// Parse parses JSON text encoded in utf8mb4. The result does not point into the text.
 func Parse(text []byte) (Value, error) {
 	if len(text) >= largeText && !memlimit.Fits(4*int64(len(text))+2*parseExpansion*int64(bytes.Count(text, []byte{','}))) {
 		return Value{}, ErrNoMemory
@@ -161,7 +161,7 @@ func (p *parser) parseObject(depth int) Value {
 	return OfObject(p.pop(start))
 }
 
-// parseString returns the contents of a string, which point into the text unless it has escapes.
+// parseString returns the contents of a string. The result points into the input unless the string has escapes.
 func (p *parser) parseString() (text []byte) {
 	p.at++
 	for from := p.at; p.err == nil; {

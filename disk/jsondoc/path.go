@@ -86,7 +86,7 @@ func (p *parser) parseKey() (key []byte, ok bool) {
 	if n < 0 {
 		n = len(p.text) - p.at
 	}
-	quoted := parser{text: slices.Concat([]byte{'"'}, p.text[p.at:p.at+n], []byte{'"'})} // it may have escapes
+	quoted := parser{text: slices.Concat([]byte{'"'}, p.text[p.at:p.at+n], []byte{'"'})} // the key may have escapes
 	key, p.at = quoted.parseString(), p.at+n
 	return key, quoted.at == len(quoted.text) && isIdentifier(key) && len(key) <= KeyBytesMax
 }

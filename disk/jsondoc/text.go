@@ -42,7 +42,7 @@ func (v Value) AppendUnquoted(dst []byte) []byte {
 
 var doubleColumn = disk.Column{Type: disk.TypeDouble, Flags: disk.FlagDecimals}
 
-// appendZeroSign appends the sign of -0, which a column does not show.
+// appendZeroSign appends the sign of -0, which the formatting of a DOUBLE column omits.
 func appendZeroSign(dst []byte, v Value) []byte {
 	if v.Double() == 0 && v.data[7] != 0 {
 		return append(dst, '-')

@@ -15,7 +15,8 @@ func (m *Table) layout() (text []byte) {
 	return text
 }
 
-// Image returns the rows, in their order, with the AUTO_INCREMENT counter and the limit, for Load in another process.
+// Image serializes the rows in order, with the AUTO_INCREMENT counter and the table's size limit, so that another
+// process can Load them.
 func (m *Table) Image() []byte {
 	m.mu.Lock()
 	defer m.mu.Unlock()

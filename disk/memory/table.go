@@ -19,7 +19,7 @@ type Table struct {
 	keys          []*indexKey
 	indexes       []*Tree[indexEntry] // nil for an unordered index
 	lastRowNumber uint64              // number of the last row
-	freed         []uint64            // numbers of deleted rows, which new rows reuse last in, first out
+	freed         []uint64            // numbers of deleted rows, which new rows reuse in LIFO order
 	autoIncrement uint64              // the last value generated
 	bytes         int64
 	meter         memlimit.Meter
@@ -203,8 +203,8 @@ func (m *Table) replaceRow(id []byte, to [][]byte) (old, now *record, err error)
 	return old, now, nil
 }
 
-// updatedAutoIncrement returns the AUTO_INCREMENT value of an updated row, or 0 if it does not advance the counter.
-// In InnoDB tables only INSERT advances it.
+// updatedAutoIncrement returns the AUTO_INCREMENT value of an updated row, or 0 if updates do not advance the counter.
+// In InnoDB tables only INSERT does.
 func (m *Table) updatedAutoIncrement(r *record) uint64 {
 	if m.definition.Kind() == disk.InnoDB {
 		return 0

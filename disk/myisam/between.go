@@ -29,7 +29,7 @@ func (t *table) RecordsInRange(s *disk.Scan) int64 {
 
 // A sample holds statistics from the first keys of a tree.
 type sample struct {
-	changes uint64 // the store's change count when it was taken
+	changes uint64 // the store's change count when the sample was taken
 	at      time.Time
 	alike   []float64 // indexed by the number of leading columns, minus one
 }
@@ -84,7 +84,7 @@ func (t *tree) count() []float64 {
 	return alike
 }
 
-// walk calls the function `each` for the keys of a subtree, in order, until it returns false.
+// walk calls the function `each` for the keys of a subtree, in order, until `each` returns false.
 func (t *tree) walk(offset int64, level int, each func(key []byte) bool) bool {
 	if offset < 0 || level == keyLevelsMax {
 		return false

@@ -31,7 +31,7 @@ type checkedFile struct {
 	dio.File
 	name       string
 	blockBytes int64
-	start      int64                      // blocks before it are not checked
+	start      int64                      // blocks before this offset are not checked
 	damaged    func(error)                // receives a checksum error, and the block is read anyway; nil: the read fails
 	overwrite  func(from, to int64) error // if not nil, it is called before each write
 
@@ -40,7 +40,7 @@ type checkedFile struct {
 	head    []byte        // a copy of the file's header, which has one checksum
 	learned atomic.Bool   // a read has set a checksum
 	known   atomic.Int64  // the number of blocks that have a checksum
-	digest  atomic.Uint32 // the sum of their digestTerm
+	digest  atomic.Uint32 // the sum of digestTerm over those blocks
 	pending []uint32      // memory for WriteAt
 	block   []byte
 }
@@ -127,7 +127,7 @@ func (f *checkedFile) readBlock(b int64, room []byte) ([]byte, error) {
 	return data, f.verify(b, data)
 }
 
-// verify compares a block with its checksum. If the checksum is unknown, it computes and stores it.
+// verify compares a block with its checksum. If the checksum is unknown, verify computes and stores it.
 func (f *checkedFile) verify(b int64, data []byte) error {
 	have, want := crc32.Checksum(data, castagnoli), atomic.LoadUint32(&f.sums[b])
 	if have == want {

@@ -5,8 +5,8 @@ import (
 	"hash/crc32"
 )
 
-// A CopyCheck compares a table's files with their checksums while they are copied. It takes the contents of the .MYD
-// file, the .MYI file and the checksum file, in that order and in pieces of any size, after Begin.
+// A CopyCheck verifies a table's checksums while its files are copied. After Begin, it takes the contents of the .MYD
+// file, the .MYI file and the checksum file, in that order and in pieces of any size.
 type CopyCheck struct {
 	Path        string
 	data, index blockSums
@@ -73,8 +73,8 @@ func (c *CopyCheck) Sums(p []byte) error {
 	return nil
 }
 
-// firstDifference returns the first block whose known checksum does not match the file, or that the file lacks. It
-// returns -1 if there is none.
+// firstDifference returns the first block that has a known checksum and is either different in the file or missing from
+// it. It returns -1 if there is none.
 func (s *blockSums) firstDifference(file *blockSums, first, blockBytes int64) int64 {
 	for b := first; b < int64(len(s.sums)); b++ {
 		grown := file.size > s.size && (b+1)*blockBytes > s.size

@@ -256,7 +256,7 @@ const (
 	keyRTree   = 2  // the algorithm of spatial keys
 	keyWords   = 4  // the algorithm of FULLTEXT keys
 	boxBytes   = 32 // minimum and maximum of x and y
-	latin1Swap = 7  // the collation that the server writes for these numbers
+	latin1Swap = 7  // the collation that the server writes for the bounding box's coordinates
 )
 
 // planSpatial computes the layout of a spatial key. Its first segment is the column, and the others are the bounding
@@ -276,7 +276,7 @@ func (p *plan) planSpatial(x *disk.Index) {
 // `counts` reports whether key i is the AUTO_INCREMENT key of a column: the first key that begins with the column, or
 // else the first that contains it.
 func (p *plan) counts(i, column int) bool {
-	at := p.t.Columns[column].Offset // a preceding short BIT has the same offset, which MySQL ignores too
+	at := p.t.Columns[column].Offset // a preceding short BIT column has the same offset; MySQL does not tell the two apart either
 	found := slices.IndexFunc(p.t.Indexes, func(x disk.Index) bool { return x.Ordered() && p.t.Columns[x.Parts[0].Column].Offset == at })
 	if found < 0 {
 		found = slices.IndexFunc(p.t.Indexes, func(x disk.Index) bool {

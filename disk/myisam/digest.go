@@ -17,7 +17,8 @@ var noDigest [digestBytes]byte
 // digest.
 func digestTerm(b int64, sum uint32) uint32 { return sum * uint32(2*b+1) }
 
-// tagged returns the value of State.digest for a data file's digest. The tag ties it to this state and to a boot.
+// tagged returns the value of State.digest for a data file's digest. The value includes a tag that ties the digest to
+// this state and to one boot of the host.
 func (s *State) tagged(digest, boot uint32) uint64 {
 	const multiplier = 0x9e3779b97f4a7c15 // any large odd number
 	tag := s.stamp
@@ -28,7 +29,7 @@ func (s *State) tagged(digest, boot uint32) uint64 {
 	return uint64(digest)<<32 | uint64(uint32(tag)|1)
 }
 
-// updateDigest puts the data file's digest into the state, if all its blocks have checksums.
+// updateDigest puts the data file's digest into the state, if all the file's blocks have checksums.
 func (s *store) updateDigest() {
 	state := &s.header.State
 	state.digest = 0
@@ -67,8 +68,8 @@ func (s *store) clearDigest() error {
 	return err
 }
 
-// verifyDigest compares the data file of a table that was not closed with the digest in its header h, if that digest is
-// applicable.
+// verifyDigest checks a table that was not closed properly. It compares the data file with the digest in the header h,
+// if that digest is applicable.
 func (e *Engine) verifyDigest(table string, h *Header) error {
 	want := uint32(h.State.digest >> 32)
 	if e.boot == 0 || !h.unclean() || h.State.digest != h.State.tagged(want, e.boot) {

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// After a kill between statements, any change of the data file is refused until a repair.
+// After a kill between statements, a table whose data file was altered in any way is refused until it is repaired.
 func TestDamageAfterKill(t *testing.T) {
 	running, definition := newMemoryTable(t)
 	r := rand.New(rand.NewPCG(testenv.Seed(t), 8))

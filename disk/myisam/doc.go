@@ -35,13 +35,13 @@
 //	"PCRC" | version 1 (4) | size of the .MYD (8) | size of the .MYI (8) | size of the header (4) | the header
 //	the .MYD's CRCs | the .MYI's CRCs | CRC of all this (4)
 //
-// The checksums apply only while the table's header shows that no other program has written it:
+// The checksums apply only while the table's header shows that no other program has written to the table:
 //
-//   - Its stamp matches the one in the saved copy of the header. The stamp is a random number that is renewed after each
-//     period of writing. MySQL, myisamchk and earlier releases overwrite it whenever they finish a change, and files
+//   - The header's stamp matches the one in the saved copy of the header. The stamp is a random number that is renewed after
+//     each period of writing. MySQL, myisamchk and earlier releases overwrite it whenever they finish a change, and files
 //     from a backup have a different stamp.
-//   - Its flag stateChanged is clear. Those programs set it before they begin a change, so the flag stays set if such a
-//     program crashes.
+//   - The header's flag stateChanged is clear. Those programs set it before they begin a change, so the flag stays set if
+//     such a program crashes.
 //
 // Otherwise the checksums are ignored, as is a checksum file that is missing, damaged or of another version. Blocks
 // then get checksums as they are read or written. Engine.Protect and crash recovery read all blocks.
@@ -50,7 +50,8 @@
 // sets the bit for their region, one of 32 bits in the header, and syncs the header. After a crash, the checksums of the
 // other regions still apply.
 //
-// A digest covers the whole .MYD file of such a table: the sum of its blocks' CRCs, each multiplied by an odd number.
+// A digest covers the whole .MYD file of a table that is marked as open. It is the sum of the blocks' CRCs, each multiplied
+// by an odd number.
 // A statement ends by writing the digest into the header, and the next statement clears the digest before changing a row.
 // Neither write is synced, so a tag ties the digest to the stamp and to dio.Boot. The digest thus applies after a crash of
 // the process between two statements, and not after a power failure. A table has a digest only if all its blocks have
@@ -64,7 +65,7 @@
 //
 // # Invariants
 //
-//  1. Corrupt files never cause a read outside a file or a row longer than its file. They give an
+//  1. Corrupt files never cause a read outside a file, and never yield a row longer than its file. They give an
 //     error with the file name and offset.
 //  2. A block boundary in a .MYD file remains a block boundary forever, so scans stay valid while
 //     rows change.

@@ -62,8 +62,8 @@ func readBlock(w *window, offset int64) (b block, err error) {
 	return b, nil
 }
 
-// gather returns the packed row that begins with block b. A row in one block points into the window; a row that spans
-// several blocks is assembled in a scratch buffer.
+// gather returns the packed row that begins with block b. If the row has only one block, the result points into the
+// window; a row that spans several blocks is assembled in a scratch buffer.
 func gather(w *window, b block, scratch *[]byte) ([]byte, error) {
 	if b.last {
 		return w.at(b.dataAt, b.dataBytes)

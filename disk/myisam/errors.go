@@ -67,7 +67,7 @@ type definitionError struct{ error }
 
 func (e definitionError) Unwrap() []error { return []error{e.error, ErrDefinition} }
 
-// isInData reports whether an error begins with a wrong checksum in a data file.
+// isInData reports whether the first PlaceError in err is a checksum mismatch in a data file.
 func isInData(err error) bool {
 	place, ok := errors.AsType[*PlaceError](err)
 	return ok && errors.Is(place, ErrMismatch) && strings.HasSuffix(place.File, ".MYD")

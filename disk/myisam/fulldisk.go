@@ -24,7 +24,7 @@ func (s *store) undoGrowth(cause error, end int64, taken ...place) error {
 		return cause
 	}
 	reused := slices.DeleteFunc(taken, func(p place) bool { return p.offset >= end })
-	slices.Reverse(reused) // the free list gets its order back
+	slices.Reverse(reused) // restore the order of the free list
 	h.DataBytes, h.Places = end, h.Places-int64(len(taken)-len(reused))
 	if err := errors.Join(s.data.Truncate(end), s.free(reused)); err != nil {
 		return errors.Join(cause, err)

@@ -43,7 +43,7 @@ type State struct {
 	writes      uint32 // writes of the state since the checksums were saved; 0: the table is not in use
 
 	// MySQL keeps these bytes (sec_index_changed and sec_index_used), and never uses them.
-	digest uint64 // of the data file between two statements, and a tag; 0: none
+	digest uint64 // the data file's digest between two statements, combined with a tag; 0: none
 }
 
 func (s *State) appendStamp(dst []byte) []byte {

@@ -36,7 +36,7 @@ type keyReader struct {
 
 func (r *keyReader) fail(offset int64) error { return &PlaceError{r.window.name, offset, ErrDamaged} }
 
-// read reads a page into p, reusing its memory.
+// read reads a page into p, reusing p's memory.
 func (r *keyReader) read(p *keyPage, offset int64) error {
 	head, err := r.window.at(offset, 2)
 	if err != nil {

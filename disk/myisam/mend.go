@@ -49,7 +49,7 @@ func (e *Engine) readAll(t *disk.Table) error {
 // Protect verifies all blocks of an open table, and gives checksums to those that have none.
 func (e *Engine) Protect(t *disk.Table) error {
 	s := e.opened(t.Path)
-	if s == nil { // it is packed, or the directory is read-only
+	if s == nil { // the table is packed, or the directory is read-only
 		return nil
 	}
 	return errors.Join(s.protect(), s.release())
@@ -98,7 +98,7 @@ func (e *Engine) findDamage(t *disk.Table, h *Header) (found error) {
 	if found = e.Mismatch(t); found != nil || h.unclean() || !h.canChange() { // an unclean table here is one whose recovery refused to lose rows
 		return found
 	}
-	_, _ = e.Verify(t, func(err error) { found = cmp.Or(found, err) }) // if Verify cannot open the table, it cannot be copied either
+	_, _ = e.Verify(t, func(err error) { found = cmp.Or(found, err) }) // a table that Verify cannot open cannot be copied either
 	return found
 }
 

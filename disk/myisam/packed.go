@@ -26,12 +26,12 @@ type packing struct {
 type packedColumn struct {
 	kind   ColumnType
 	flags  uint64
-	bits   uint // bits of a length, or the number of bytes that are always zero
+	bits   uint // the width of a length field in bits, or the number of bytes that are always zero
 	length int  // in the server's row
 	codes  *codes
 }
 
-// codes is a Huffman tree. Each bit selects one of two adjacent nodes, which holds a byte value or the distance to the
+// codes is a Huffman tree. Each bit selects one of two adjacent nodes. A node holds a byte value or the distance to the
 // next pair. `quick` is a lookup table with the length and byte of each code of up to 8 bits.
 type codes struct {
 	nodes  []uint16

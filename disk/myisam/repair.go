@@ -15,7 +15,7 @@ import (
 // RepairSuffix is appended to a table's name to name its replacement files.
 const RepairSuffix = "#repaired"
 
-// NeedsRecovery reports whether Open would first read a whole table, because it was not closed properly.
+// NeedsRecovery reports whether Open would first read a whole table, because the table was not closed properly.
 func (e *Engine) NeedsRecovery(t *disk.Table) bool {
 	if !e.write || e.idle(t) != nil {
 		return false
@@ -157,7 +157,7 @@ func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table, enough func
 	if count, err = e.copyRows(source, copied); err == nil && !enough(count) {
 		err = ErrRowsLost
 	}
-	if old := source.(*rows); err == nil && old.guard != nil { // its checksums must not apply to the new data file
+	if old := source.(*rows); err == nil && old.guard != nil { // the old checksums must not apply to the new data file
 		err = e.mark(old.table.Path+".MYI", old.header)
 	}
 	if err != nil {
@@ -201,7 +201,8 @@ func (e *Engine) Optimize(t *disk.Table) error {
 	return e.renameFiles(copied.Path, t.Path)
 }
 
-// isLinked reports whether any of a table's files is a symbolic link, as DATA DIRECTORY and INDEX DIRECTORY create.
+// isLinked reports whether any of a table's files is a symbolic link. DATA DIRECTORY and INDEX DIRECTORY create such
+// links.
 func (e *Engine) isLinked(table string) (bool, error) {
 	files, err := e.disk.List(path.Dir(table))
 	for _, f := range files {

@@ -38,8 +38,8 @@ type Options struct {
 	ForceRepair bool
 	// Unchecked disables checksums. It is for tables that do not outlive the process.
 	Unchecked bool
-	// Boot identifies the boot of the host during which unsynced writes cannot be lost, as dio.Boot does. 0 disables
-	// digests.
+	// Boot identifies the host's current boot, as dio.Boot does. Unsynced writes cannot be lost within one boot. 0
+	// disables digests.
 	Boot uint32
 }
 

@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	perKeyAt         = 32 // after the key map come the times of creation, repair and check, and the row count at that time
+	perKeyAt         = 32 // after the key map come the times of creation, repair and check, and the row count at the last analysis
 	stateNotAnalyzed = 8
 )
 
-// PerKey returns the stored rows per key value, from which SHOW INDEX computes cardinalities.
+// PerKey returns the stored estimate of rows per key value, from which SHOW INDEX computes cardinalities.
 func (r *rows) PerKey(index, columns int) int64 {
 	for i := range index {
 		columns += len(r.header.Keys[i].Segments)

@@ -113,7 +113,7 @@ func (e *Engine) Close() (err error) {
 // a table does.
 func (e *Engine) Sync() error { return e.SyncFolder("") }
 
-// SyncFolder is Sync for the tables whose paths have a prefix.
+// SyncFolder is Sync for the tables whose paths begin with `prefix`.
 func (e *Engine) SyncFolder(prefix string) (err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -130,7 +130,7 @@ func (e *Engine) SyncFolder(prefix string) (err error) {
 	return err
 }
 
-// release drops a reference. The last one closes the files and marks them as closed.
+// release drops a reference. Dropping the last one closes the files and marks them as closed.
 func (s *store) release() error {
 	s.engine.mu.Lock()
 	defer s.engine.mu.Unlock()
@@ -179,7 +179,7 @@ const (
 	stateUnsorted = stateNotAnalyzed | 16
 )
 
-// begin marks the files as open before the first change. A program that finds the mark knows that they may be
+// begin marks the files as open before the first change. A program that finds the mark knows that the files may be
 // inconsistent.
 func (s *store) begin() error {
 	if s.failed != nil {

@@ -73,7 +73,7 @@ func (s *sumFile) restrictTo(h *Header, table string) (valid bool, err error) {
 	}
 	saved, err := ParseHeader(s.header)
 	if err != nil || saved.State.stamp != h.State.stamp || h.State.Changed&stateChanged != 0 || h.Options&optionCompress != 0 {
-		return false, nil // another program has written the table; myisampack sets only its option
+		return false, nil // another program has written the table; myisampack's only trace is optionCompress
 	}
 	differs := func(from, to int) bool {
 		to = min(to, len(h.raw))

@@ -17,7 +17,8 @@ type table struct {
 	counter int // the AUTO_INCREMENT column, if a key begins with it; -1: none
 }
 
-// change returns a writable table for a reference to its store. On failure it releases the reference.
+// change returns a writable table, which takes over the caller's reference to the store s. On failure it releases the
+// reference.
 func (r *rows) change(s *store) (disk.OpenTable, error) {
 	r.header, r.data, r.index = s.header, s.data, s.index
 	if err := r.match(); err != nil {
@@ -182,7 +183,7 @@ type changingCursor struct {
 	changes  uint64 // the store's change count when the cursor last moved
 	rewrites uint64
 	end      int64
-	past     bool    // index scans also skip the rows after that end
+	past     bool    // index scans also skip the rows after the table's initial end
 	keys     *keyWay // nil: rows are read in file order
 	covered  bool    // the key has all wanted columns
 	id       [8]byte

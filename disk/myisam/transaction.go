@@ -53,7 +53,7 @@ func (t *transaction) Insert(r disk.OpenTable, values [][]byte) error {
 	return t.noteChange(o, o.store.insert(o.record(values)))
 }
 
-// noteChange records the result of a change, and returns it.
+// noteChange records and returns the result of a change.
 func (t *transaction) noteChange(o *table, err error) error {
 	if err == nil {
 		t.changes++
@@ -91,7 +91,7 @@ func (t *table) change(row *disk.Row, to *record) error {
 	defer s.mu.Unlock()
 	c := t.newCursor(&disk.Scan{Columns: make([]bool, len(t.table.Columns))}, chunkLookup)
 	c.window.size = s.header.State.DataBytes
-	old, err := c.recordAt(offset) // another session may have changed it
+	old, err := c.recordAt(offset) // another session may have changed the row
 	if err != nil {
 		return err
 	}

@@ -303,7 +303,8 @@ func (t *tree) fixRoot() error {
 	return t.fix(top, 0)
 }
 
-// fix splits the i-th child of a node if it overflows its page, and merges it with a sibling if it is nearly empty.
+// fix rebalances the i-th child of a node. A child that overflows its page is split, and a nearly empty child is merged
+// with a sibling.
 func (t *tree) fix(n *node, i int) error {
 	c, err := t.node(n.children[i])
 	if err != nil {
@@ -542,7 +543,7 @@ func (t *tree) packedSize(last, key []byte) int {
 const keyBytesMax = 1000 + 16*6 + 16 // MI_MAX_KEY_BUFF
 
 // appendPacked appends a key, packed relative to the previous key `last`, which is nil for the first key of a page.
-// keys.go unpacks it.
+// The code that unpacks keys is in keys.go.
 func (t *tree) appendPacked(dst, last, key []byte) []byte {
 	switch {
 	case t.key.Flags&keyBinaryPack != 0:

@@ -64,7 +64,8 @@ type positionCursor struct {
 }
 
 // ScanPositions reads the rows at the positions that the callback `find` returns, in ascending order. `find` runs under
-// the table's lock, and again whenever rows have been changed or deleted. If it fails, all remaining rows are read.
+// the table's lock, and is called again whenever rows have been changed or deleted. If it fails, all remaining rows are
+// read.
 func (t *table) ScanPositions(columns []bool, find func() (positions []int64, ok bool)) (disk.Cursor, error) {
 	c, err := t.scan(&disk.Scan{Index: -1, Columns: columns})
 	if err != nil {

@@ -11,7 +11,8 @@
 //
 // # Invariants
 //
-//  1. A table has every optional interface of its parts' engine, unless the test lists a reason.
+//  1. A table has every optional interface of its parts' engine, unless abilities_test.go lists a reason for omitting
+//     it.
 //  2. A scan opens no cursor on a part that disk.Scan.Parts leaves out, and so takes no lock there.
 //  3. An index scan returns rows in the same order as for an unpartitioned table, unless disk.Scan.AnyOrder is set.
 //  4. A row's ID is its ID within its part, followed by the part's number.

@@ -15,14 +15,14 @@ type Table struct {
 	parts      []disk.OpenTable
 	all        []int                                       // the numbers of all parts
 	union      *frm.Union                                  // nil unless it is a MERGE table
-	openErr    error                                       // the reason why it cannot be used
+	openErr    error                                       // the reason why the table cannot be used
 	route      func(values [][]byte) (part int, err error) // nil if rows cannot be inserted
 	routeFinds func(values [][]byte) bool                  // whether `route` also finds an existing row; may be nil
 	sharedAutoIncrement
 }
 
-// New returns a table with the given partitions, and takes responsibility for closing them. It is read-only until Route
-// is called.
+// New returns a table with the given partitions, and takes responsibility for closing them. The table is read-only
+// until Route is called.
 func New(t *disk.Table, parts []disk.OpenTable) disk.OpenTable {
 	return newTable(t, parts).withAbilities()
 }
@@ -44,7 +44,7 @@ func NewMerge(t *disk.Table, members []disk.OpenTable, union *frm.Union) disk.Op
 }
 
 // NewUnusable returns a table that can be listed, altered and dropped, but whose reads and writes fail with err. The
-// parameter `union` is nil unless it is a MERGE table.
+// parameter `union` is nil except for a MERGE table.
 func NewUnusable(t *disk.Table, union *frm.Union, err error) disk.OpenTable {
 	return &Table{table: t, union: union, openErr: err}
 }
@@ -96,7 +96,8 @@ func (t *Table) Reserve(n int, offset, step uint64) (first uint64, err error) {
 	return first, nil
 }
 
-// ReserveWithin implements disk.GroupAutoIncrementer: a key group continues after its highest value in any part.
+// ReserveWithin implements disk.GroupAutoIncrementer: the numbering of a key group continues after the group's highest
+// value in any part.
 func (t *Table) ReserveWithin(row [][]byte, offset, step uint64) (next uint64, ok bool, err error) {
 	for _, p := range t.parts {
 		g, grouped := p.(disk.GroupAutoIncrementer)

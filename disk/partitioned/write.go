@@ -108,7 +108,7 @@ func (t *Table) InSamePart(old, now [][]byte) bool {
 	return t.union != nil || from == to
 }
 
-// partOfRow returns the part that a row came from, and the row with that part's own ID.
+// partOfRow returns the part that a row came from, and the row with the ID that it has within that part.
 func (t *Table) partOfRow(row *disk.Row) (disk.OpenTable, *disk.Row) {
 	own := *row
 	at := len(row.ID) - tagBytes
@@ -131,8 +131,8 @@ func (t *Table) partFor(values [][]byte) (disk.OpenTable, error) {
 	return t.parts[part], nil
 }
 
-// ownError adds the member of a MERGE table to a duplicate key error. It returns ErrDuplicateInMember if the key exists
-// in the member but not in the MERGE table.
+// ownError annotates a duplicate key error with the MERGE table member in which it occurred. It returns
+// ErrDuplicateInMember if the key exists in the member but not in the MERGE table.
 func (t *Table) ownError(part disk.OpenTable, err error) error {
 	duplicate, ok := errors.AsType[*disk.DuplicateError](err)
 	switch {

@@ -21,7 +21,7 @@ var everyCrash = flag.Bool("every-crash", false, "crash at every disk call with 
 // crashOps is the size of the full workload. The sampled run uses part of it.
 const crashOps = 2000
 
-// history records a client's operations in order, and what it knows about them.
+// history records a client's operations in order, and what the client knows about them.
 type history struct {
 	mu     sync.Mutex
 	states []map[string]string // the state after each operation; states[0] is the initial one

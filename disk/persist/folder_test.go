@@ -85,7 +85,8 @@ func TestMissingWithinASnapshot(t *testing.T) {
 	})
 }
 
-// Without a log, the KEYSPACE file names the newest snapshot within a second of its completion, or after a shutdown.
+// Without a log, the KEYSPACE file names the newest snapshot within a second of the snapshot's completion, or after a
+// shutdown.
 func TestMissingNewestSnapshot(t *testing.T) {
 	for _, closed := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {

@@ -17,10 +17,10 @@ import (
 // wait too. Nothing acknowledged under FsyncAlways is lost. Reads continue, and writes resume as soon as there is
 // space.
 //
-// A snapshot frees space, provided that it fits. It begins at the last group in the log, and the
-// second newest snapshot is deleted to make room for it. While the snapshot is being written, the log takes none of the
-// free space. When the snapshot is complete, the log takes the smallest segment that holds the waiting group. The
-// earlier segments can then be deleted.
+// A snapshot frees space, provided that it fits. The new snapshot begins at the last group in the log. To make room,
+// the second newest snapshot is deleted. While the snapshot is being written, the log takes none of the free space.
+// When the snapshot is complete, the log takes the smallest segment that holds the waiting group. The earlier segments
+// can then be deleted.
 
 const (
 	// retryEvery is how often the writer retries while the disk is full.
@@ -83,7 +83,7 @@ func (f *fullDisk) waits() bool {
 // isFull reports whether a write failed for lack of space. Such a write changes nothing.
 func isFull(err error) bool { return errors.Is(err, effectlog.ErrFull) }
 
-// fullError wraps err in ErrFull if it means that the disk or the quota is full.
+// fullError wraps err in ErrFull if err means that the disk or the quota is full.
 func fullError(err error) error {
 	if !errors.Is(err, ErrFull) && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)) {
 		return fmt.Errorf("%w: %w", ErrFull, err)

@@ -220,7 +220,7 @@ func TestSpaceWanted(t *testing.T) {
 	}
 }
 
-// Once there is space, Close writes the waiting group and the changes after it. A snapshot also writes them before it
+// Once there is space, Close writes the waiting group and the changes after it. They are also written before a snapshot
 // is published.
 func TestCloseOfAFullDisk(t *testing.T) {
 	for _, snapshot := range []bool{false, true} {
@@ -287,7 +287,7 @@ func TestLogFailsInSnapshot(t *testing.T) {
 // removed.
 func TestFullStoreIsRecovered(t *testing.T) {
 	if invariant.On {
-		t.Skip("SKIP: in a race build the store cannot grow beyond its initial limit, which recovery requires when eviction is off")
+		t.Skip("SKIP: in a race build the store cannot grow beyond its initial limit, but recovery needs it to when eviction is off")
 	}
 	for _, snapshot := range []bool{false, true} {
 		disk := diotest.New()

@@ -71,7 +71,7 @@ func (r *rig) reopen(c Config) {
 }
 
 // A start that fails because the disk is still full leaves the folder matching the saved store. A later start keeps all
-// its data.
+// of the store's data.
 func TestHeldRefusedStart(t *testing.T) {
 	for _, room := range []int64{0, 64 << 10, 80 << 10} { // the space may be enough for a segment, but is never enough for a snapshot
 		synctest.Test(t, func(t *testing.T) {

@@ -14,7 +14,8 @@ import (
 type HistoryReader interface {
 	// Snapshot receives some records of the snapshot.
 	Snapshot(records []byte) error
-	// Changes receives whole groups of the log, in order. The time `closed` is zero if an earlier release wrote them.
+	// Changes receives whole groups of the log, in order. The time `closed` is zero if an earlier release wrote the
+	// groups.
 	Changes(closed time.Time, records []byte) error
 }
 
@@ -29,7 +30,7 @@ type History struct {
 var errEnoughRead = errors.New("the rest of the log is not wanted")
 
 // ReadHistory reads the newest snapshot, and the log up to the group that is open now, while the keyspace is in use.
-// It fails if another snapshot replaces them meanwhile. The keyspace must have a log.
+// It fails if another snapshot replaces those files meanwhile. The keyspace must have a log.
 func (k *Keyspace) ReadHistory(r HistoryReader) (h History, err error) {
 	name, _, found, err := snapshot.Newest(k.disk, ".")
 	if err != nil {

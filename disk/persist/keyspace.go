@@ -52,8 +52,8 @@ type Config struct {
 	// snapshots are taken only on request.
 	SnapshotEvery time.Duration
 
-	// Held is the result of Mark at the time when the store passed to Open was saved. Such a store is already complete,
-	// so Open only finds the end of the log. Held is "" for an empty store.
+	// Held is set if Open is given a saved store. It is what Mark returned when that store was saved. Such a store is
+	// already complete, so Open only finds the end of the log. Held is "" for an empty store.
 	Held string
 
 	// FetchTier reads values from the store's tier, and blocks until they arrive. It is nil if there is no tier.
@@ -93,8 +93,8 @@ const (
 	// takes a second or two.
 	snapshotBytesDefault = 256 << 20
 
-	// sequencesAhead bounds the number of a slot's effects that can be lost in a crash after clients have seen their CAS
-	// tokens. It is far more than a slot gets in a second; see raiseBase.
+	// sequencesAhead bounds the number of CAS tokens per slot that clients may have seen for effects that a crash then
+	// loses. It is far more than a slot gets in a second; see raiseBase.
 	sequencesAhead = 1 << 24
 	// sequencesSalvaged replaces sequencesAhead after salvage, when records with sequence numbers may have been lost.
 	sequencesSalvaged = 1 << 36

@@ -11,7 +11,7 @@ import (
 type Loop struct {
 	k      *Keyspace
 	source *effects.Source
-	waits  record.Group // the last group that this turn observed before it was durable
+	waits  record.Group // the last group that this turn observed while the group was not yet durable
 	fulls  atomic.Int64 // how often Full returned true
 	wants  bool         // replies are waiting, and the writer has not been woken yet
 }

@@ -130,17 +130,17 @@ const (
 // store holds changes that the folder lacks.
 const markText = "%d/%d/%t"
 
-// Mark returns a string to save with the store after Close. It states that the store holds everything in the folder
-// and, if Close failed, also the changes that could not be written.
+// Mark returns a string to save with the store after Close. The string states that the store holds everything in the
+// folder and, if Close failed, also the changes that could not be written.
 func (k *Keyspace) Mark() string {
 	return fmt.Sprintf(markText, k.base, k.stream.Open()-1, k.unsaved)
 }
 
-// Keyspace.resume is used instead of Keyspace.recover for a saved store, which is already complete. If it salvages
+// Keyspace.resume is used instead of Keyspace.recover for a saved store, which is already complete. If resume salvages
 // damage, or the store holds changes that the folder lacks, Open takes a snapshot afterwards.
 func (k *Keyspace) resume(base uint64) (*effectlog.Tail, error) {
 	var heldBase, group uint64
-	var end record.Group // last group of the newest snapshot, which a failed start may have taken
+	var end record.Group // last group of the newest snapshot; a failed start may have taken that snapshot
 	if _, err := fmt.Sscanf(k.config.Held, markText, &heldBase, &group, &k.unsaved); err != nil || heldBase != base {
 		return nil, ErrHeld
 	}
@@ -218,7 +218,7 @@ func (k *Keyspace) salvage(damage error) {
 // buffer.
 const gatherBytes = 1 << 20
 
-// players replays groups.
+// The type `players` replays groups.
 type players struct {
 	*effects.Players
 	gathered []byte       // whole groups, except that the last may be incomplete
@@ -254,7 +254,7 @@ func (p *players) play() error {
 	return memoryError(p.Play(records, true))
 }
 
-// memoryError wraps err in ErrMemory if it means that an item does not fit.
+// memoryError wraps err in ErrMemory if err means that an item does not fit.
 func memoryError(err error) error {
 	if errors.Is(err, slab.ErrNoMemory) || errors.Is(err, slab.ErrTooLarge) {
 		return fmt.Errorf("%w: %w", ErrMemory, err)

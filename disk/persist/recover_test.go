@@ -50,8 +50,8 @@ func TestRecoveredIndexFits(t *testing.T) {
 	}
 }
 
-// If a log deletes more than it sets, the trend is not extrapolated. Empty shards get as much index as the others, and
-// no more.
+// If a log deletes more than it sets, the trend is not extrapolated. The index of an empty shard gets the same size as
+// those of the other shards.
 func TestEstimateAfterRemovals(t *testing.T) {
 	const removed = 1 << 20
 	r := open(t, testConfig(diotest.New(), ModeSnapshot, FsyncNo))
@@ -116,7 +116,8 @@ func TestRecoverSmallBeforeLarge(t *testing.T) {
 	}
 }
 
-// With Salvage, a saved store can be resumed from a damaged folder, which then holds all of the store's data.
+// With Salvage, a saved store can be resumed from a damaged folder. Afterwards the folder holds all of the store's
+// data.
 func TestHeldSalvages(t *testing.T) {
 	for _, suffix := range []string{".log", ".snapshot head", ".snapshot trailer"} {
 		disk := diotest.New()

@@ -12,9 +12,9 @@ type RecordWriter interface {
 	AppendPieces(pieces [][]byte, count int) error
 }
 
-// Scan writes a snapshot of a store as records, while clients continue to change it. The store does not have to be
-// persistent. The snapshot is consistent only after all effects have been replayed on top of it, starting from a point
-// before the scan. fetchTier is Config.FetchTier. Scan calls `proceed` between steps, and returns ErrClosed if
+// Scan writes a snapshot of a store as records, while clients continue to change the store. The store does not have to
+// be persistent. The snapshot is consistent only after all effects have been replayed on top of it, starting from a
+// point before the scan. fetchTier is Config.FetchTier. Scan calls `proceed` between steps, and returns ErrClosed if
 // `proceed` returns false.
 func Scan(store *slab.Store, stream *effects.Stream, fetchTier func([]TierFetch), out RecordWriter, proceed func() bool) error {
 	k := &Keyspace{config: Config{Mode: ModeLog, FetchTier: fetchTier}, store: store, stream: stream}

@@ -2,7 +2,7 @@ package persist
 
 import "testing"
 
-// Buffered effects pin large values, so they are limited to a small part of a small store.
+// Buffered effects pin large values, so the buffers are limited to a small part of a small store.
 func TestBufferLimitForSmallStore(t *testing.T) {
 	for _, c := range []struct {
 		limit int64

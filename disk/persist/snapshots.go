@@ -50,8 +50,8 @@ type snapshots struct {
 	took      time.Duration
 	taken     int64
 	failures  int64
-	logBytes  int64  // logWritten when it was taken
-	changed   uint64 // result of changes() when it was taken
+	logBytes  int64  // logWritten when the newest snapshot was taken
+	changed   uint64 // result of changes() when the newest snapshot was taken
 	hasOldLog bool   // a log from ModeLog may remain, which the first snapshot in ModeSnapshot replaces
 }
 
@@ -158,8 +158,8 @@ func (s *snapshots) end() {
 	close(s.done)
 }
 
-// StartSnapshot starts a snapshot now. The result arrives on the channel, which the caller need not read. It returns
-// ErrBusy if a snapshot is running or has been requested. Any goroutine may call it.
+// StartSnapshot starts a snapshot now. The result arrives on the channel, which the caller need not read. StartSnapshot
+// returns ErrBusy if a snapshot is running or has been requested. Any goroutine may call it.
 func (k *Keyspace) StartSnapshot() (<-chan error, error) {
 	s := &k.snapshots
 	s.mu.Lock()

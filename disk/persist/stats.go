@@ -55,7 +55,7 @@ func (k *Keyspace) Stats() Stats {
 	for i := range k.loops {
 		s.Fulls += k.loops[i].fulls.Load()
 	}
-	durable := k.durable.Load() // read before the open group, which is ahead of it
+	durable := k.durable.Load() // loaded first, so that it cannot overtake the open group's number
 	s.UndurableGroups = max(uint64(k.stream.Open())-1, durable) - durable
 	if since := f.undurableNS.Load(); since != 0 {
 		s.UndurableFor = max(time.Since(time.Unix(0, since)), 1)

@@ -91,7 +91,7 @@ func (w *walk) writeTiered() error {
 		w.tiered = left
 	}
 	if len(w.tiered) > 0 {
-		return errMoving // the next snapshot finds them at their new location
+		return errMoving // the next snapshot finds the values at their new locations
 	}
 	return nil
 }

@@ -184,7 +184,7 @@ func (k *Keyspace) append() error {
 	if k.config.Fsync == FsyncAlways {
 		return k.sync()
 	}
-	return k.log.Flush() // so that a crash of the process alone loses nothing
+	return k.log.Flush() // so that nothing is lost if only the process crashes
 }
 
 // markDurable records that a change is durable, along with all earlier changes in its slot.

@@ -17,7 +17,7 @@
 // converts the values according to its own settings when it loads them. A hash whose fields expire is written as Redis
 // 7.4 or as Valkey 9 writes it (fieldexpiry.go), and older versions refuse it.
 //
-// It reads every encoding up to Redis 7.4 and Valkey 9: ziplists, intsets, zipmaps, listpacks, quicklists and
+// The package reads every encoding up to Redis 7.4 and Valkey 9: ziplists, intsets, zipmaps, listpacks, quicklists and
 // the stream formats. In later versions it rejects only the features that it does not know.
 // Module data is skipped and reported.
 //

@@ -223,7 +223,7 @@ func (in *input) text() string {
 	return string(in.value)
 }
 
-// score reads a sorted set's score as text, as Redis wrote it before version 8.
+// score reads a sorted set's score in the text form that Redis used before RDB version 8.
 func (in *input) score() float64 {
 	switch n := in.byte(); n {
 	case 253:

@@ -51,8 +51,8 @@ func (p *packed) intset(b []byte) {
 	}
 }
 
-// next returns the next element, which stays valid during one more call. It returns false at the end, or if the data is
-// damaged.
+// next returns the next element, which stays valid until the call after the next one. It returns false at the end, or
+// if the data is damaged.
 func (p *packed) next() ([]byte, bool) {
 	if p.damaged {
 		return nil, false

@@ -15,7 +15,7 @@ import (
 var ErrBacklog = errors.New("rdb: keys change faster than the dump is written, and there is no memory for their old values")
 
 const (
-	// walkBuckets is the number of hash buckets per step, which hold about 100 keys.
+	// walkBuckets is the number of hash buckets per step. Together they hold about 100 keys.
 	walkBuckets = 16
 	// The old values that writers hand over may use 1/backlogShare of the memory that is available to requests. Concurrent
 	// dumps divide that share equally.
@@ -36,14 +36,14 @@ type Pass struct {
 	copiedBytes []byte
 }
 
-// A copiedString has its name and then its value in Pass.copiedBytes.
+// A copiedString is a string key whose name and value are stored, in that order, in Pass.copiedBytes.
 type copiedString struct {
 	db                    uint16
 	expiresAtMS           int64
 	nameBytes, valueBytes int
 }
 
-// backlog holds the keys that writers have handed over, encoded, until the next step.
+// backlog holds the encoded keys from the time writers hand them over until the next step.
 type backlog struct {
 	mu       sync.Mutex
 	w        Writer

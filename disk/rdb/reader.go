@@ -38,7 +38,7 @@ type Reader struct {
 const (
 	magic       = "REDIS"
 	magicValkey = "VALKEY"
-	headerSize  = len(magic) + 4 // Valkey's version has one digit less
+	headerSize  = len(magic) + 4 // Valkey's header has a longer magic string and one version digit fewer
 )
 
 // IsDump reports whether `head` is the start of a dump file.
@@ -128,7 +128,7 @@ func (r *Reader) Next() bool {
 	return false
 }
 
-// maxIdleS is a hundred years.
+// maxIdleS limits a key's idle time to a hundred years.
 const maxIdleS = 100 * 366 * 86400
 
 func (r *Reader) database(db uint64) {

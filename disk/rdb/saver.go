@@ -123,7 +123,7 @@ const (
 	// walkFor.
 	walkFor = 400 * time.Microsecond
 	restFor = time.Millisecond // the runtime has no shorter sleep
-	// oversleptMax limits how much lost time the dump catches up at once.
+	// oversleptMax limits how much lost time the dump makes up for at once.
 	oversleptMax = 5 * time.Millisecond
 	// busyFor is how long the dump waits for a locked key.
 	busyFor = 20 * time.Microsecond

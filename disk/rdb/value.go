@@ -24,7 +24,7 @@ type target struct {
 	visitTimed func(name, value []byte, atMS int64) // gets the fields of a hash with expiry times; may be nil
 }
 
-// objectType returns the type of container that a kind encodes, or else TypeString.
+// objectType returns the type of container that a kind encodes, or TypeString if the kind is not a container.
 func (k kind) objectType() object.Type {
 	switch k {
 	case kindList, kindListZiplist, kindListZiplists, kindListPacked:
@@ -113,7 +113,7 @@ type decoder struct {
 	parts packed
 }
 
-// put decodes a value into the target key, which must not exist except within Space.Replace.
+// put decodes a value into the target key. The key must not exist, unless put is called within Space.Replace.
 func (d *decoder) put(k kind) error {
 	d.atMS = min(d.atMS, object.EndMaxMS)
 	d.open(k)

@@ -69,7 +69,7 @@ func (w *Writer) Add(v *object.View) {
 	w.buf = w.appendValue(w.buf, v)
 }
 
-// beginKey buffers everything of a key except its value.
+// beginKey buffers all parts of a key except its value.
 func (w *Writer) beginKey(db uint16, expiresAtMS int64, k kind, name []byte) {
 	if int(db) != w.db {
 		w.db = int(db)

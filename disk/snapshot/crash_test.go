@@ -96,8 +96,8 @@ func sameNames(disk dio.FS, last int) error {
 	return nil
 }
 
-// TestEachCallFails fails each disk call in turn. Earlier snapshots must stay intact, the space must be freed, and a
-// crash afterwards must not change the outcome.
+// TestEachCallFails makes each disk call fail in turn. Earlier snapshots must stay intact, the space must be freed, and
+// a crash afterwards must not change the outcome.
 func TestEachCallFails(t *testing.T) {
 	whole := diotest.New()
 	must(t, second(session(whole, 1, 2)))
@@ -124,7 +124,7 @@ func TestEachCallFails(t *testing.T) {
 		disk.Before(nil)
 		last := 2
 		if err == nil || errors.Is(err, ErrNotRemoved) {
-			last = 3 // a failed close or comparison is harmless
+			last = 3 // a failure to close a file or to read the previous snapshot's header is harmless
 		}
 		if err != nil && !errors.Is(err, syscall.EIO) {
 			t.Errorf("%s fails: %v", call, err)

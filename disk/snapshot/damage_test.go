@@ -104,7 +104,7 @@ func TestBitFlips(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range trials {
 		offset, bit := random.Int64N(int64(len(b))), random.IntN(8)
-		if i%2 == 0 { // the trailer is large
+		if i%2 == 0 { // otherwise most flips would hit the large trailer
 			offset = random.Int64N(int64(len(b)) - trailerBytes)
 		}
 		b[offset] ^= 1 << bit
@@ -345,7 +345,7 @@ func TestNewestIsMissing(t *testing.T) {
 	wantIs(t, replay(), effectlog.ErrGap)
 }
 
-// An unreadable sector is reported, and salvage loses only its block.
+// An unreadable sector is reported, and salvage loses only the block that contains it.
 func TestUnreadable(t *testing.T) {
 	b, frames := clean(t, 1, 12)
 	disk := &unreadable{FS: diotest.New()}

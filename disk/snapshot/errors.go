@@ -18,7 +18,7 @@ var (
 	ErrRecords = errors.New("snapshot: an append must have one record, or several of up to 8 MiB in total")
 	// ErrSlots means that Finish did not receive one sequence number for each slot.
 	ErrSlots = errors.New("snapshot: expected the sequence numbers of 16,384 slots")
-	// ErrGroup means that a snapshot begins before the newest one, or ends before it begins.
+	// ErrGroup means that a snapshot's Begin precedes that of the newest snapshot, or that its End precedes its own Begin.
 	ErrGroup = errors.New("snapshot: a group is out of order")
 	// ErrNotRemoved means that the snapshot is published, but an older one could not be removed.
 	ErrNotRemoved = errors.New("snapshot: published, but an older snapshot could not be removed")

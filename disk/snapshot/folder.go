@@ -46,8 +46,8 @@ func published(disk dio.FS, folder string) (serials []uint64, err error) {
 	return serials, nil
 }
 
-// Newest returns the newest published snapshot in folder, as a name for Read. It changes nothing and reads only the
-// header. If the header is damaged, Newest returns the name and a *DamageError.
+// Newest returns the name of the newest published snapshot in folder, for use with Read. It changes nothing and reads
+// only the header. If the header is damaged, Newest returns the name and a *DamageError.
 func Newest(disk dio.FS, folder string) (name string, h Header, found bool, err error) {
 	serials, err := published(disk, folder)
 	if err != nil || len(serials) == 0 {
@@ -63,7 +63,7 @@ func Newest(disk dio.FS, folder string) (name string, h Header, found bool, err 
 	return name, h, true, err
 }
 
-// readHeader reads the header of the file f, using `block`, which is one block long, as its buffer.
+// readHeader reads the header of the file f, using `block` as a buffer. The buffer must be one block long.
 func readHeader(f dio.File, name string, block []byte) (Header, error) {
 	n, err := f.ReadAt(block, 0)
 	if err != nil && err != io.EOF {

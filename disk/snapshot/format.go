@@ -75,7 +75,7 @@ type frame struct {
 	size     uint32 // bytes after the header
 	identity uint64 // the file's identity
 	number   uint64 // 0, 1, 2 ...
-	first    uint64 // records in the frames before it
+	first    uint64 // number of records in earlier frames
 	records  uint32
 	sum      uint32 // CRC-32C of the bytes after the header
 	flags    uint32

@@ -234,7 +234,7 @@ func (r *reader) readEnds() (err error) {
 	return nil
 }
 
-// readTrailer reads the trailer at offset, its position in a complete file.
+// readTrailer reads the trailer at offset, which is where the trailer starts if the file is complete.
 func (r *reader) readTrailer(offset int64) (*Trailer, error) {
 	if r.size%dio.BlockSize != 0 || offset < dio.BlockSize {
 		return nil, fmt.Errorf("%w: the file is truncated", ErrTrailer)
@@ -309,8 +309,8 @@ func (r *reader) take(s *span) error {
 	return s.err
 }
 
-// compare checks the data read against the trailer. If the file has no matching trailer, it substitutes one that
-// describes what was found.
+// compare checks that the trailer matches the data that was read. If the file has no matching trailer, compare
+// substitutes one that describes what was found.
 func (r *reader) compare() error {
 	s := &r.scan
 	if r.trailer == nil || s.known && r.trailer.Identity != s.identity {

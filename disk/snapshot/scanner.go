@@ -25,7 +25,7 @@ type scanner struct {
 	have  int    // bytes of that frame collected so far
 
 	number  uint64 // number of the next frame
-	records uint64 // records before that frame
+	records uint64 // number of records before that frame
 	sum     uint32
 
 	frames, total, bytes uint64 // totals of the frames, records and record bytes found
@@ -242,8 +242,8 @@ func (f *Frame) batch(body []byte, from, to, count, first int) {
 	}
 }
 
-// skip returns the length of the damaged record at the start of src, if that length leads to a valid record or, for the
-// last record, to the end. Otherwise it returns 0.
+// skip returns the length of the damaged record at the start of src, if that length is plausible, and otherwise 0. It
+// is plausible if a valid record follows, or if this is the last record and it ends where src ends.
 func skip(src []byte, last bool) (n int) {
 	if len(src) < 8 {
 		return 0

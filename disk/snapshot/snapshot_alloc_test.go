@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// Appending does not allocate, since it competes with clients for the processor.
+// Appending must not allocate, since it competes with clients for the processor.
 func TestNothingAllocates(t *testing.T) {
 	w, err := Create(diotest.New(), ".", Options{})
 	must(t, err)

@@ -51,7 +51,7 @@ func sequences(seed int) []uint64 {
 	return seqs
 }
 
-// write publishes a snapshot of the seed, with frames of 10 records each.
+// write publishes a snapshot generated from the seed, with frames of 10 records each.
 func write(disk dio.FS, seed, frames int, options Options) error {
 	options.Begin = record.Group(seed * 100)
 	options.CreatedMS = int64(seed) * 1000
@@ -175,7 +175,7 @@ func TestSizes(t *testing.T) {
 	sizes := []int{1, 4000, stageBytes - 2*frameHead, stageBytes - frameHead - 24, stageBytes - frameHead - 23, 100, stageBytes, 5 << 20,
 		spanBytes - 100, 1, 9 << 20, 20, 20, 700_000, 700_000, 12 << 20, 3 << 20}
 	for i := range 30 {
-		sizes = append(sizes, 600_000+10_000*i) // one per frame, which may cross two spans
+		sizes = append(sizes, 600_000+10_000*i) // one record per frame; such a frame may straddle two spans
 	}
 	for i, size := range sizes {
 		r := record.Record{Kind: record.KindSet, Stamp: uint64(i), Value: bytes.Repeat([]byte{byte(i)}, size)}

@@ -204,7 +204,8 @@ func (w *Writer) refuse(want state) error {
 }
 
 // Append copies `count` complete records (see record.Append) into the snapshot. They must total at most 8 MiB, or be a
-// single record. For each MiB it waits for at most one write of 1 MiB, and without direct I/O also for a sync of 8 MiB.
+// single record. For each MiB, Append waits for at most one write of 1 MiB, and without direct I/O also for a sync of 8
+// MiB.
 // After any error other than ErrRecords the file has been removed, and only Abandon may be called.
 func (w *Writer) Append(records []byte, count int) error {
 	w.one[0] = records
@@ -314,7 +315,7 @@ func (w *Writer) handOver() {
 	}
 }
 
-// take waits for a free stage, which takes at most one write.
+// take waits for a free stage. The wait lasts for at most one write.
 func (w *Writer) take() { w.stage = <-w.free }
 
 // Finish appends the trailer and makes the file durable, still under its temporary name. The snapshot must contain no
@@ -364,9 +365,9 @@ func (w *Writer) end() {
 	}
 }
 
-// Publish durably renames the snapshot to its final name, and then removes older snapshots. After ErrNotRemoved the
-// snapshot is published. After any other error it has been removed, although a crash may bring it back intact, and the
-// caller must keep the log.
+// Publish durably renames the snapshot to its final name, and then removes older snapshots. If it returns
+// ErrNotRemoved, the snapshot has still been published. After any other error the snapshot has been removed, although a
+// crash may bring it back intact, and the caller must keep the log.
 func (w *Writer) Publish() error {
 	if err := w.refuse(stateFinished); err != nil {
 		return err

@@ -59,7 +59,7 @@ func (s schemaChange) execAlterTable(q *ast.AlterTable, out Output) error {
 	return out.End(st)
 }
 
-// sortSpecs divides the clauses of the statement by what they change.
+// sortSpecs groups the clauses of the statement by what they change.
 func (p *alterPlan) sortSpecs() error {
 	p.newName = p.statement.Table
 	for _, c := range p.statement.Specs {
@@ -99,7 +99,7 @@ func (p *alterPlan) checkMove() error {
 	if err := s.checkReservedName(p.newName.Name); err != nil {
 		return err
 	}
-	if err := s.checkMergeMove(p.source, schema); err != nil && !p.statement.Options.HasAny() { // options may replace the members
+	if err := s.checkMergeMove(p.source, schema); err != nil && !p.statement.Options.HasAny() { // the statement's options may replace the MERGE table's members
 		return err
 	}
 	if err := s.reserveRenameTarget(p.newName, p.temporary); err != nil {
@@ -111,7 +111,7 @@ func (p *alterPlan) checkMove() error {
 	return nil
 }
 
-// checkReservedName refuses, in a cluster, table names that look like the name of an ALTER TABLE's intermediate table.
+// checkReservedName refuses names that resemble those of ALTER TABLE's intermediate tables, but only in a cluster.
 // Changes to such a table would not be replicated.
 func (s schemaChange) checkReservedName(name string) error {
 	if s.replica != nil && disk.IsAlterCopy(name) {

@@ -30,8 +30,8 @@ func firstAlterLock(q *ast.AlterTable) mdl.Mode {
 	return mdl.SharedNoWrite
 }
 
-// renameInPlaceBytes is the minimum size of a table whose columns are renamed in place. A smaller table is copied, so
-// that the client gets the same row count as from MySQL.
+// renameInPlaceBytes is the size that a table must reach for its columns to be renamed in place. A smaller table is
+// copied, so that the client gets the same row count as from MySQL.
 const renameInPlaceBytes = 1 << 20
 
 // inPlaceAlterer returns the Directory that can alter a permanent table in place, or nil if the table must be copied.

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// A partitionAlterer is a Directory that creates, drops and empties single partitions.
+// A partitionAlterer is a Directory that creates, drops and empties individual partitions.
 type partitionAlterer interface {
 	ChangePartitions(now *disk.Table, details *disk.Details) error
 	TruncatePartitions(t *disk.Table, files []string) error
@@ -103,7 +103,8 @@ func (m *partitionAlter) swap() error {
 	return s.noteStep(step, err)
 }
 
-// keepAutoIncrement restores the table's counter, whose highest value may have been in a partition that is now empty or gone.
+// keepAutoIncrement restores the table's AUTO_INCREMENT counter. The row with the highest value may have been in a
+// partition that is now empty or gone.
 func (m *partitionAlter) keepAutoIncrement() {
 	changed, err := m.session.server.tables.Open(m.source.Schema, m.source.Name) // if this fails, the next statement reports the error
 	if err != nil || m.details.AutoIncrement <= 1 {

@@ -124,8 +124,8 @@ func (p *alterPlan) chooseMethod() (alterMethod, error) {
 	return &copyAlter{alterPlan: p}, nil
 }
 
-// validateAlteredKeys checks the foreign keys from and to a table that is being altered. The parameter `copy` is the
-// name of the intermediate table.
+// validateAlteredKeys checks the outgoing and incoming foreign keys of a table that is being altered. The parameter
+// `copy` is the name of the intermediate table.
 func (s schemaChange) validateAlteredKeys(d *ddl.Builder, old *disk.Table, copy string) (err error) {
 	was, becomes := s.foreignKeyCatalog(old), s.foreignKeyCatalog(&d.Table)
 	if was != nil {

@@ -74,8 +74,8 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 	return errors.Join(s.logEmptiedMemoryTables(o.MemoryImages), g.Configure("log_bin", "ON"))
 }
 
-// OmitBinaryLog replaces OpenBinaryLog for a server without a log. It records the gap, so that if the log is enabled
-// again later, a restore cannot silently skip the gap.
+// OmitBinaryLog is called instead of OpenBinaryLog for a server without a log. It records the gap, so that if the log
+// is enabled again later, a restore cannot silently skip the gap.
 func (s *Server) OmitBinaryLog() error {
 	if commits := s.tables.Dir.Commits(); commits != nil {
 		return binlog.NoteUnlogged(commits)
@@ -95,7 +95,7 @@ func (s *Server) BinaryLog() *binlog.Log {
 type sessionLog struct {
 	*recorder.Recorder
 	statementCatalog
-	text    []byte // of the running statement, unless that belongs to a stored program
+	text    []byte // the running statement's text, unless the statement belongs to a stored program
 	held    heldEnd
 	ddl     *loggedDDL     // the running statement, if it is logged DDL
 	created map[string]int // the order in which temporary tables were created
@@ -114,7 +114,7 @@ func (s *Session) startLogging() {
 	s.txn.SetJournal(l.Recorder)
 }
 
-// close rolls back, and logs the end of the session.
+// close rolls back the transaction, and logs the end of the session.
 func (l *sessionLog) close() {
 	s := l.session
 	l.End(errno.Internal()) // after a panic
@@ -192,7 +192,7 @@ func (l *sessionLog) statement(tree ast.Statement, parameters []values.Value) re
 	return recorder.Statement{Tree: tree, Reusable: s.stmt.astReusable, Text: l.text, Parameters: parameters}
 }
 
-// dispatch is Session.dispatch with the binary log.
+// dispatch is like Session.dispatch, but also writes to the binary log.
 func (l *sessionLog) dispatch(statement ast.Statement, parameters []values.Value, out Output) (err error) {
 	s := l.session
 	if s.calls.inSubStatement() {

@@ -30,7 +30,7 @@ type loggedDDL struct {
 	lock    func() error  // acquires the locks that the statement itself would release too early
 	held    []string      // the locks acquired by the lock callback
 	intent  binlog.Intent
-	unsaved bool // the intent has new objects
+	unsaved bool // objects have been added to the intent since it was last saved
 	tables  bool // the tables that the statement locks exclusively are the objects of the intent
 	late    bool // the intent is saved once, before the first table is dropped, instead of after each lock
 	advice  bool // the statement changes no data
@@ -38,7 +38,7 @@ type loggedDDL struct {
 	steps   []definitionStep // on a replica, the steps that the statement has completed
 }
 
-// execDefinition is execDDL with the binary log, if there is one.
+// execDefinition is like execDDL, but also writes to the binary log, if there is one.
 func (s *Session) execDefinition(statement ast.Statement, parameters []values.Value, out Output) error {
 	if !s.schemaChange().followsClusterRules() || s.client.internal {
 		return s.execAndLogDDL(statement, parameters, out)

@@ -144,7 +144,7 @@ func (s *Server) resolveIntent(in *binlog.Intent, warn func(string)) error {
 		log.ReportLostEvents(errors.New("a crash interrupted a statement that changes several tables, among them " + first.Schema + "." + first.Name))
 		return nil
 	}
-	warn(fmt.Sprintf("a crash interrupted a statement on %s %s.%s after it took effect; it is added to the binary log", first.Kind, first.Schema, first.Name))
+	warn(fmt.Sprintf("a crash interrupted a statement on %s %s.%s after the statement took effect; the statement is added to the binary log", first.Kind, first.Schema, first.Name))
 	return log.Write(&binlog.Group{Head: in.Events, WithEngine: true, Durable: true})
 }
 

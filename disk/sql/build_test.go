@@ -172,7 +172,8 @@ func TestCopyIsNotStarved(t *testing.T) {
 	})
 }
 
-// TestSnapshotOutlastsAddIndex reads old versions from memory, and then from undo records, which a new index lacks.
+// TestSnapshotOutlastsAddIndex reads old versions from memory, and then from undo records. A new index has no undo
+// records.
 func TestSnapshotOutlastsAddIndex(t *testing.T) {
 	h, g := newHouseWithDigits(t)
 	dump := h.guest("test")
@@ -239,7 +240,8 @@ func TestSnapshotOutlastsLargeRollback(t *testing.T) {
 	}
 }
 
-// An index build may look for a row while its change is withdrawn to wait for a parent. It must look again afterwards.
+// An index build may look for a row while the writer has withdrawn its change to that row and is waiting for a parent
+// row. The build must look again afterwards.
 func TestAddIndexWhileChildWaitsForParent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)

@@ -48,7 +48,8 @@ func (h *programHost) withLocals(l *programs.Locals, do func() error) error {
 	return toHandlerError(err, h.calls.inSubStatement())
 }
 
-// RunStatement executes one statement of a program. A result set that it sends is followed by further results.
+// RunStatement executes one statement of a program. Any result set that the statement sends is marked as being followed
+// by further results.
 func (h *programHost) RunStatement(s ast.Statement, l *programs.Locals) error {
 	return h.withLocals(l, func() error {
 		if l.InSubStatement() {

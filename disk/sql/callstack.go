@@ -64,7 +64,7 @@ func (c *callStack) pushRoutine(r *programs.Routine, recursionMax int) error {
 
 func (c *callStack) popRoutine() { c.routines = c.routines[:len(c.routines)-1] }
 
-// subStatementOptions are the session variables that a function or trigger changes only until it ends.
+// subStatementOptions are the session variables that are restored when the function or trigger that changed them ends.
 var subStatementOptions = []string{"foreign_key_checks", "unique_checks", "sql_safe_updates", "sql_notes", "sql_auto_is_null", "sql_warnings",
 	"sql_buffer_result", "sql_quote_show_create", "sql_big_selects", "sql_log_off"}
 

@@ -31,7 +31,7 @@ type Client struct {
 	Compressed      bool // the protocol is compressed
 	Aborted         bool // the connection ended without COM_QUIT, or was killed
 	AccountUser     string
-	AccountHost     string // with AccountUser, the account whose privileges apply: CURRENT_USER()
+	AccountHost     string // together with AccountUser, identifies the account whose privileges apply: CURRENT_USER()
 	AllPrivileges   bool   // accounts are not checked (--skip-grant-tables)
 	OutParameters   bool   // the client accepts the OUT parameters of a prepared CALL as a result set
 	GuardsExplain   bool   // EXPLAIN runs no stored function, since the client explains other users' statements
@@ -86,8 +86,8 @@ func (s *Session) Statistics() string {
 		count(variables.OpenTables), questions/seconds, questions%seconds*1000/seconds)
 }
 
-// Fields answers COM_FIELD_LIST: it sends the columns of a table that match a pattern, with their defaults, and no
-// rows.
+// Fields answers COM_FIELD_LIST: it sends a table's columns whose names match a pattern, with their defaults. It sends
+// no rows.
 func (s *Session) Fields(table, like string, out Output) error {
 	return s.runAsStatement(nil, func() error { return s.listFields(table, like, out) })
 }

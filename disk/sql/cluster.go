@@ -20,7 +20,7 @@ type Placement interface {
 type Cluster interface {
 	// Placement returns the newest Placement that this node knows.
 	Placement() Placement
-	// Shards returns the shard of a database, unless that shard does not exist. For "" it returns all shards.
+	// Shards returns the shard of a database, or nil if that shard does not exist. For "" it returns all shards.
 	Shards(database string) []int
 	// Ask passes a question to a shard. Closing the channel `killed` ends the wait.
 	Ask(shard int, q *Question, killed <-chan struct{}) (*Answer, error)
@@ -49,7 +49,7 @@ func (s *Server) JoinCluster(c Cluster, shard int, node uint32) {
 	s.cluster, s.shard, s.node = c, shard, node
 }
 
-// placement returns nil outside a cluster.
+// placement returns the newest Placement, or nil outside a cluster.
 func (s *Server) placement() Placement {
 	if s.cluster == nil {
 		return nil

@@ -87,10 +87,10 @@ func isUnknownQuestion(err error) bool {
 
 var errOlderShard = errno.New(errno.NotSupportedYet, "reading the definitions of another shard before all nodes are upgraded")
 
-// Placement implements the interface of package infoschema for shards.
+// Placement implements infoschema's shardServer interface.
 func (s infoSchemaHost) Placement() any { return s.server.placement() }
 
-// Gather implements the interface of package infoschema for shards. It fails if a shard is down.
+// Gather implements infoschema's shardServer interface. It fails if a shard is down.
 func (s infoSchemaHost) Gather(q infoschema.Lookup, own func() (infoschema.Rows, error), add func(infoschema.Rows, func(string) bool)) (bool, error) {
 	server := s.server
 	if server.cluster == nil || q.Schema != "" && (server.isVirtual(q.Schema) || server.placement().ShardOf(q.Schema) == server.shard) {

@@ -2,7 +2,8 @@ package sql_test
 
 import "testing"
 
-// TestAutoIncrementAfterRestart checks that InnoDB derives the counter from the highest value of any numeric type.
+// TestAutoIncrementAfterRestart checks that InnoDB derives the counter from the column's highest value, for every
+// numeric type.
 func TestAutoIncrementAfterRestart(t *testing.T) {
 	path := t.TempDir()
 	tables := []struct{ name, kind, highest, want string }{

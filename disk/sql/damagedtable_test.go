@@ -49,7 +49,7 @@ func TestDropDamagedTables(t *testing.T) {
 	}
 }
 
-// storageKinds has the options of a table for each way to store rows.
+// storageKinds holds the table options for each kind of row storage.
 var storageKinds = map[string]string{"inno": "", "isam": "ENGINE=MyISAM", "arch": "ENGINE=ARCHIVE", "text": "ENGINE=CSV", "merged": "ENGINE=MERGE UNION=(member)",
 	"parts": "PARTITION BY HASH (a) PARTITIONS 2", "isamparts": "ENGINE=MyISAM PARTITION BY HASH (a) PARTITIONS 2", "archparts": "ENGINE=ARCHIVE PARTITION BY HASH (a) PARTITIONS 2"}
 
@@ -97,7 +97,7 @@ func TestLostDefinition(t *testing.T) {
 			}
 			g.run("SELECT * FROM new"+name, "a\n7\n")
 		}
-		for _, name := range []string{"isam", "arch", "text", "isamparts"} { // an interrupted CREATE TABLE of an earlier release leaves the same files
+		for _, name := range []string{"isam", "arch", "text", "isamparts"} { // an interrupted CREATE TABLE in an earlier release leaves the same files
 			mustSucceed(t, os.Remove(root+"/test/empty"+name+".frm"))
 			createFilled(g, "empty"+name, storageKinds[name])
 		}
@@ -109,7 +109,7 @@ func TestLostDefinition(t *testing.T) {
 		for name := range storageKinds {
 			g.run("SELECT * FROM "+name, "a\n7\n")
 		}
-		move(root+"/test", away) // while they are open
+		move(root+"/test", away) // while the tables are open
 		for _, name := range []string{"inno", "isam", "parts"} {
 			g.run("DROP TABLE "+name, "")
 			createFilled(g, name, storageKinds[name])

@@ -12,7 +12,7 @@ import (
 // damageLogInterval is the shortest time between two reports of damage, since clients may repeat a statement endlessly.
 const damageLogInterval = 10 * time.Second
 
-// A damageLog reports the statements that fail on a damaged or missing file of a table.
+// A damageLog reports the statements that fail on a damaged or missing table file.
 type damageLog struct {
 	mu   sync.Mutex
 	log  func(cause string) // may be nil

@@ -46,7 +46,7 @@ type dataSnapshotRows struct{ table, visible disk.OpenTable }
 
 // lockData locks the non-transactional tables of the running statement, if they are not locked yet. It is called only
 // when the statement opens such a table, reaches a stored program or runs a derived table, so all other statements
-// avoid the search.
+// avoid the search for such tables.
 func (s *Session) lockData() error {
 	scope, d := &s.stmt.scope, &s.locks.data
 	if scope.dataLocked || scope.tree == nil && scope.expr == nil || s.locks.lockedTables != nil || s.client.internal {
@@ -163,8 +163,8 @@ func (l *tableLocks) acquireData(r *dataRequest) error {
 	return nil
 }
 
-// lockNonTransactional excludes all other statements from a non-transactional table, unless lockData has locked it for
-// writing already.
+// lockNonTransactional excludes all other statements from a non-transactional table, unless lockData has locked the
+// table for writing already.
 func (l *tableLocks) lockNonTransactional(source *planner.Source) error {
 	if source.Table.Transactional() || l.lockedTables != nil {
 		return nil

@@ -92,7 +92,7 @@ func (s schemaChange) execDDL(statement ast.Statement, parameters []values.Value
 	return errno.New(errno.NotSupportedYet, ast.PropertiesOf(statement).Name)
 }
 
-// changePrograms runs the DDL of a routine or an event under the lock of their catalog.
+// changePrograms runs the DDL of a routine or an event while it holds the lock on the catalog of stored programs.
 func changePrograms[T ast.Statement](s *Session, q T, change func(T) error) error {
 	return s.locks.changeCatalog(programsLock, func() error { return change(q) })
 }
@@ -355,7 +355,8 @@ func (s schemaChange) createTable(q *ast.CreateTable, parameters []values.Value,
 	return s.sendInsertResult(i, out)
 }
 
-// checkNewTable checks that a permanent table overwrites no data, and that the foreign keys to and from it are valid.
+// checkNewTable checks that creating a permanent table would overwrite no data, and that the table's incoming and
+// outgoing foreign keys are valid.
 func (s schemaChange) checkNewTable(d *ddl.Builder) error {
 	t := &d.Table
 	err := s.server.tables.CheckNoOrphan(t.Schema, t.Name, t, &d.Details)
@@ -365,7 +366,7 @@ func (s schemaChange) checkNewTable(d *ddl.Builder) error {
 	return err
 }
 
-// findLike returns the table whose definition CREATE TABLE … LIKE copies, and nil for other forms.
+// findLike returns the source table of CREATE TABLE … LIKE, or nil for other forms of CREATE TABLE.
 func (s schemaChange) findLike(q *ast.CreateTable) (*planner.Source, error) {
 	if q.Like == nil {
 		return nil, nil
@@ -623,7 +624,7 @@ func (s schemaChange) dropTables(q *ast.DropTable) error {
 	return nil
 }
 
-// referencingKey returns a foreign key of another table that prevents dropping a table, or nil. Keys of tables in
+// referencingKey returns another table's foreign key that prevents dropping the given table, or nil. Keys of tables in
 // the database that is being dropped do not count.
 func (s schemaChange) referencingKey(source *planner.Source, going string) (*disk.ForeignKeyError, error) {
 	if !s.variables.ForeignKeyChecks {
@@ -638,7 +639,7 @@ func (s schemaChange) referencingKey(source *planner.Source, going string) (*dis
 	return nil, err
 }
 
-// referencingKeys returns the foreign keys of other tables that refer to a table.
+// referencingKeys returns other tables' foreign keys that refer to the given table.
 func (s schemaChange) referencingKeys(source *planner.Source) ([]*disk.ForeignKeyError, error) {
 	r, ok := s.server.tables.Dir.(ddl.ForeignKeyCatalog)
 	if !ok || source.Table == nil || !isInnoDB(source.Table) || s.tempTables[source.Schema+"."+source.Name] == source {
@@ -647,7 +648,8 @@ func (s schemaChange) referencingKeys(source *planner.Source) ([]*disk.ForeignKe
 	return r.ReferencedBy(source.Table)
 }
 
-// foreignKeyCatalog returns a validator for a table's foreign keys, or nil if its engine has no foreign keys.
+// foreignKeyCatalog returns a validator for a table's foreign keys, or nil if the table's engine does not support
+// foreign keys.
 func (s schemaChange) foreignKeyCatalog(t *disk.Table) *ddl.ForeignKeyValidator {
 	r, ok := s.server.tables.Dir.(ddl.ForeignKeyCatalog)
 	if !ok || !isInnoDB(t) {
@@ -790,7 +792,7 @@ func (s schemaChange) renameFiles(source *planner.Source, schema, name string) e
 		return err
 	}
 	s.server.tables.RenameMemoryTable(source.Table, &renamed)
-	s.server.tables.EvictMergeTablesOf(schema, name)                                 // they were opened without this table
+	s.server.tables.EvictMergeTablesOf(schema, name)                                 // cached MERGE tables were opened without this table
 	if err := s.server.tables.Dir.SetTriggers(fileNameOf(source), nil); err != nil { // removes the .TRN file of each trigger
 		return err
 	}

@@ -346,7 +346,7 @@ func TestCardinality(t *testing.T) {
 	g.run(statistics+"table_name='m'", "PRIMARY HASH 1024\nb HASH 512\no BTREE A\n")
 }
 
-// TestMissingEngine checks that an unavailable engine is substituted, as in a MySQL server built without it, so that
+// TestMissingEngine checks that an unavailable engine is substituted, as in a MySQL server built without that engine, so that
 // dumps can be loaded.
 func TestMissingEngine(t *testing.T) {
 	g := newHouse(t).guest("test")

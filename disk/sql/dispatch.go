@@ -63,7 +63,8 @@ func (s *Session) lockAndRun(statement ast.Statement, parameters []values.Value,
 	return err
 }
 
-// dispatch calls the function that executes a statement's type. It first commits, if the statement commits implicitly.
+// dispatch calls the function that executes this type of statement. It first commits, if the statement commits
+// implicitly.
 func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, out Output) error {
 	properties := ast.PropertiesOf(statement)
 	if properties.Has(ast.CommitsImplicitly) {
@@ -193,7 +194,7 @@ func (s *Session) evalExpr(e ast.Expr, parameters []values.Value) (values.Value,
 		return values.Value{}, nil, errno.New(errno.OperandColumns, 1)
 	}
 	var v values.Value
-	err = s.inTransaction(func() error { // it may read tables, and functions may change some
+	err = s.inTransaction(func() error { // the expression may read tables, and stored functions may change tables
 		ctx := s.newEvalContext(p, parameters)
 		if v = compiled.Eval(ctx); ctx.Reserve(len(v.Bytes()), "a variable") {
 			v = v.Clone()

@@ -49,10 +49,11 @@
 //   - Routines, triggers and events: routine.go, trigger.go, event.go and scheduler.go.
 //   - Privilege checks: authorize.go. GRANT and the grant tables: grants.go.
 //   - SHOW: show.go and infoschema.go. SET: set.go.
-//   - In a cluster: the shard of a statement, route.go and routenames.go; the state that follows a session to another
-//     server, image.go; accounts and SET GLOBAL for all shards, shared.go.
-//   - As a replica: leadership, replica.go; the lease in statements, replicasession.go; DDL and system tables on the
-//     leader, replicamarks.go, replicaddl.go and replicanote.go; a follower, replicaapply.go; comparison, replicasum.go.
+//   - In a cluster: the shard of a statement (route.go, routenames.go), the state that follows a session to another
+//     server (image.go), and accounts and SET GLOBAL for all shards (shared.go).
+//   - As a replica: leadership (replica.go), lease checks in statements (replicasession.go), DDL and system tables on
+//     the leader (replicamarks.go, replicaddl.go, replicanote.go), applying the log on a follower (replicaapply.go),
+//     and comparing replicas (replicasum.go).
 //   - Mapping of storage engine errors to MySQL's: errors.go. Panics: recover.go.
 //
 // # Adding an index
@@ -63,7 +64,7 @@
 //     pages bottom up.
 //  3. innodb.IndexBuild.CatchUp compares each logged entry with its committed row, and corrects the tree.
 //  4. Under a short exclusive lock, datadir.Dir.AlterInPlace enters the index into the dictionary and replaces the .frm
-//     file, which is the commit point.
+//     file. That replacement is the commit point.
 //
 // A load into an empty table builds all its trees in the same way (innodb.Load), and its commit writes only their
 // roots.

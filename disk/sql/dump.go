@@ -59,7 +59,7 @@ func (s masterCommands) setCommand(command string) {
 	s.command = command
 }
 
-// InterruptDumps ends the connections that read the binary log, which never become idle. Slaves reconnect.
+// InterruptDumps ends the connections that read the binary log, because they never become idle. Slaves reconnect.
 func (s *Server) InterruptDumps() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -77,8 +77,8 @@ func toMySQLError(err error) *errno.Error {
 }
 
 // toHandlerError maps a storage engine error to the error that handlers of stored programs see. Inside a function or
-// trigger, where `nested` is set, a failure to acquire a lock is not mapped. No handler can then catch it, and it ends
-// the calling statement.
+// trigger, where `nested` is set, a failure to acquire a lock is not mapped. No handler can then catch the failure, so
+// it ends the calling statement.
 func toHandlerError(err error, nested bool) error {
 	if err == nil || nested && (errors.Is(err, disk.ErrDeadlock) || errors.Is(err, disk.ErrLockWaitTimeout) || errors.Is(err, disk.ErrTransactionTooLarge)) {
 		return err

@@ -182,7 +182,7 @@ func (s *Server) LockEvents(change func() error) error {
 	})
 }
 
-// RunEvent runs an event in a new session of its definer.
+// RunEvent runs an event in a new session, as the event's definer.
 func (s *Server) RunEvent(d *programs.EventDefinition, say func(what any)) error {
 	user, from := programs.SplitDefiner(d.Definer)
 	own, err := s.Connect(&Client{ID: s.NextID(), User: user, Host: from, AccountUser: user, AccountHost: from, Schema: d.Schema}, nil)

@@ -14,8 +14,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// The slave thread of the home shard passes the changes of spread databases to a Receiver in each shard, which keeps
-// them in a transaction. A commit goes to those shards first, and then to the home shard with the slave's position.
+// The slave thread of the home shard passes the changes of spread databases to a Receiver in each shard. The Receiver
+// keeps them in a transaction. A commit goes to those shards first, and then to the home shard with the slave's
+// position.
 //
 // Each shard stores, with its commit, the position of the last event that it was given. After any failure the thread
 // resumes at the home shard's position, and skips the events that a shard has already committed.
@@ -116,10 +117,10 @@ func (f *forwarder) ForwardRestart() error {
 		if number == HomeShard {
 			continue
 		}
-		if f.session.applier.Merged() > 0 { // merged groups could not be retried without their tables, so the slave thread must commit them first
+		if f.session.applier.Merged() > 0 { // merged groups could not be retried without their temporary tables, so the slave thread must commit them first
 			return disk.ErrDeadlock
 		}
-		if _, err := f.forward(number, &Delivery{Action: deliverRestart}); err != nil && !errors.Is(err, errNoReceiver) { // such a shard has no temporary tables
+		if _, err := f.forward(number, &Delivery{Action: deliverRestart}); err != nil && !errors.Is(err, errNoReceiver) { // a shard without a Receiver has no temporary tables
 			return err
 		}
 	}
@@ -252,8 +253,8 @@ func (s *forwardedShard) send(d *Delivery) (*Receipt, error) {
 	return s.link.Send(d)
 }
 
-// flush sends the deferred rows. It reports their failure as a lock error, so that the failure is not attributed to the
-// current event.
+// flush sends the deferred rows. If the shard fails to apply them, flush returns a lock error, so that the failure is
+// not attributed to the current event.
 func (s *forwardedShard) flush() error {
 	if len(s.deferred) == 0 {
 		return nil

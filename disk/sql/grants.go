@@ -240,7 +240,7 @@ func (s showStatement) showGrants(q *ast.Show, out Output) error {
 	if a == nil {
 		return errno.New(errno.OptionPreventsStatement, "--skip-grant-tables")
 	}
-	name, host := programs.SplitDefiner(s.evalSession.Account) // in a stored program, its definer
+	name, host := programs.SplitDefiner(s.evalSession.Account) // in a stored program, this is the program's definer
 	if q.Account != nil && !q.Account.Current {
 		own := q.Account.User == name && strings.EqualFold(q.Account.Host, host)
 		name, host = q.Account.User, q.Account.Host

@@ -99,7 +99,7 @@ func (r adminHost) ReclaimSpace(schema, name string) (rewritten bool, err error)
 	if err != nil || r.replica != nil || r.isTemporary(schema, name) || !mayHaveDeletedRows(source) {
 		return false, err
 	}
-	if err = r.txn.Commit(); err != nil { // reading the tables before this one may have begun a transaction
+	if err = r.txn.Commit(); err != nil { // reading the statement's earlier tables may have begun a transaction
 		return false, err
 	}
 	r.releaseTransactionMDL() // two sessions that upgrade their locks would deadlock

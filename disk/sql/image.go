@@ -16,8 +16,8 @@ import (
 	"github.com/pandabeardb/panda/internal/varbin"
 )
 
-// An Image is the state of a session that can follow it to another server: the current database, system and user
-// variables, the results of LAST_INSERT_ID(), FOUND_ROWS() and ROW_COUNT(), warnings, global privileges, and the
+// An Image is the part of a session's state that can be transferred to another server: the current database, system and
+// user variables, the results of LAST_INSERT_ID(), FOUND_ROWS() and ROW_COUNT(), warnings, global privileges, and the
 // statements of PREPARE. It is a set of records, so that a statement sends only the records that it has changed.
 //
 // An encoded image, or a change to an image, is a sequence of keys and values. An empty value removes its record.
@@ -261,7 +261,7 @@ func (r *Route) importStatementRecord(in *varbin.Reader, transaction Transaction
 			rights.Global = global
 		}
 	}
-	ended := wasActive && transaction == NoTransaction // the level and the access mode have ended with the transaction
+	ended := wasActive && transaction == NoTransaction // the isolation level and the access mode applied only to the transaction that has ended
 	if !ended && !s.txn.Active() {                     // an active session has kept its part of a Roaming transaction open
 		if s.txn.SetNextAccess(access); hasLevel {
 			s.txn.SetNextIsolation(level)

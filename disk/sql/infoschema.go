@@ -39,7 +39,7 @@ func (s infoSchemaHost) IsUnlisted(schema string) bool {
 
 func (s infoSchemaHost) SchemaCollation(schema string) (uint16, error) {
 	id, err := s.server.schemaCollation(schema, s.serverCollation())
-	if err != nil { // one database must not hide the others
+	if err != nil { // an error in one database must not hide the others
 		s.warn("Warning", toMySQLError(err))
 	}
 	return id, nil

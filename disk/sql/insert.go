@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// planInsert returns the cached plan of an INSERT, or plans it. Its table is already locked.
+// planInsert returns the cached plan of an INSERT, or builds a new plan. The target table is already locked.
 func (s insertStatement) planInsert(q *ast.Insert, parameters []values.Value) (*dml.Insert, *planner.Source, *planner.Planner, error) {
 	if k, _ := s.lookupPlan(q, parameters); k != nil {
 		return k.insertion.Clone(), k.sources[0], k.planner, nil
@@ -49,7 +49,8 @@ func (s insertStatement) ignoresDelayed() bool {
 	return s.calls.inSubStatement() || s.client.replicator != nil || s.binlog != nil && s.variables.BinaryLog && s.variables.BinlogFormat == variables.FormatStatement
 }
 
-// insertTarget checks the privileges for an INSERT. It rewrites an INSERT into a view as an INSERT into the base table.
+// insertTarget checks the privileges for an INSERT. If the target is a view, it rewrites the statement to use the base
+// table.
 func (s insertStatement) insertTarget(p *planner.Planner, source *planner.Source, q *ast.Insert) (target *planner.InsertTarget, _ *ast.Insert, checks []dml.ViewCondition, err error) {
 	defer func(client planner.PrivilegeChecker) { p.Privileges = client }(p.Privileges)
 	if source.View != nil {

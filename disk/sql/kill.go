@@ -22,7 +22,7 @@ func (s *Server) Interrupt() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, session := range s.sessions {
-		if session.client.replicator == nil { // a slave stops between two groups
+		if session.client.replicator == nil { // a slave stops between two event groups
 			session.Interrupt()
 		}
 	}

@@ -68,8 +68,8 @@ func writeLockMode(statement ast.Statement) mdl.Mode {
 	return mdl.SharedWrite
 }
 
-// lockWriteTargets locks the tables that a statement changes before the statement opens any table. A session that took
-// a read lock first and upgraded it later would deadlock with a waiting ALTER TABLE.
+// lockWriteTargets locks the tables that a statement will change. It runs before the statement opens any table. A
+// session that took a read lock first and upgraded it later would deadlock with a waiting ALTER TABLE.
 func (s *Session) lockWriteTargets(statement ast.Statement) error {
 	if s.locks.lockedTables != nil {
 		return nil
@@ -251,7 +251,7 @@ func (s tableLocking) execUnlockTables() error {
 	return err
 }
 
-// endLockTables commits and releases the tables of LOCK TABLES, if there are any.
+// endLockTables commits the transaction and unlocks the tables, if LOCK TABLES is in effect.
 func (s *Session) endLockTables() error {
 	if s.locks.lockedTables == nil {
 		return nil

@@ -209,7 +209,7 @@ func TestRollbackToSavepointKeepsTablesWithRowLocks(t *testing.T) {
 	})
 }
 
-// A statement that outlasts ROLLBACK TO SAVEPOINT must reach the binary log before any DDL on its tables.
+// A statement that ROLLBACK TO SAVEPOINT does not undo must reach the binary log before any DDL on its tables.
 func TestRollbackToSavepointKeepsTablesOfLoggedStatements(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		folder, h := t.TempDir(), newHouse(t)

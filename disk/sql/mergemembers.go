@@ -9,8 +9,8 @@ import (
 )
 
 // mergeMembers returns the members that a MERGE table would have in the given database. The database matters because
-// the table's file does not qualify members in the same database. mergeMembers fails if the user lacks the required
-// privileges on the members. Tables of other engines have no members.
+// the table's file omits the database name for members that are in the table's own database. mergeMembers fails if the
+// user lacks the required privileges on the members. Tables of other engines have no members.
 func (s schemaChange) mergeMembers(table *planner.Source, schema string) (members []*ast.TableName, insertInto string, err error) {
 	of, ok := table.Rows.(disk.Describer)
 	if !ok || !isMergeTable(table.Table) {
@@ -30,7 +30,7 @@ func (s schemaChange) mergeMembers(table *planner.Source, schema string) (member
 	return members, details.InsertInto, err
 }
 
-// copyMergeMembers gives the definition of CREATE TABLE … LIKE the members of its model.
+// copyMergeMembers copies the members of the source table into the new definition, for CREATE TABLE … LIKE.
 func (s schemaChange) copyMergeMembers(d *ddl.Builder, model *planner.Source) error {
 	members, insertInto, err := s.mergeMembers(model, model.Schema)
 	d.SetMergeTables(members)

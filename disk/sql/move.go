@@ -34,7 +34,7 @@ import (
 // The target's own record says "arriving" until its copy is complete. Only a forced recovery can assign the database to
 // the target in that state, and the target then refuses to serve it.
 
-// sharedMovesFile is the shared file that has the Moves, as JSON.
+// sharedMovesFile is the shared file that stores the Moves as JSON.
 const sharedMovesFile = "moves"
 
 // A MoveState is the progress of a database's move. The values are stored on disk.
@@ -46,7 +46,7 @@ const (
 	MoveSwitched MoveState = "switched"
 	MoveDone     MoveState = "moved"
 	MoveFailed   MoveState = "failed"   // the database stays in the home shard
-	MoveArriving MoveState = "arriving" // in the target
+	MoveArriving MoveState = "arriving" // used only in the target shard
 )
 
 // HasLeft reports whether the home shard must no longer serve the database.

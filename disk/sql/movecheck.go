@@ -42,7 +42,7 @@ type obstacleSearch struct {
 	inMemory memoryUse // of the database that is being searched
 }
 
-// Obstacles returns one reason for each of the given databases that cannot leave the server.
+// Obstacles finds which of the given databases cannot leave the server, and returns one reason for each.
 func (s *Server) Obstacles(databases []string) (map[string]string, error) {
 	o := &obstacleSearch{server: s, moving: map[string]bool{}, found: map[string]string{}}
 	for _, name := range databases {
@@ -95,7 +95,8 @@ func (o *obstacleSearch) checkStatement(kind, schema, name string, statement ast
 	}
 }
 
-// checkProgram skips a program that cannot be parsed, since it cannot run either.
+// checkProgram records the databases that a stored program uses. It skips a program that cannot be parsed, since such a
+// program cannot run either.
 func (o *obstacleSearch) checkProgram(kind, schema, name string, create []byte, mode eval.Mode, client uint16) {
 	dialect := programs.ParserOptions(mode, client)
 	dialect.FoldNames = o.server.options.FoldNames

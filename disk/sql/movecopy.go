@@ -51,7 +51,8 @@ type departure struct {
 	tables, memoryTables []string // the InnoDB tables and the MEMORY tables
 }
 
-// Move copies a waiting database to its shard and switches it. After an error the database may or may not be switched.
+// Move copies a waiting database to its target shard and switches the database over to that shard. After an error the
+// database may or may not be switched.
 func (m *Mover) Move(ctx context.Context, database string) error {
 	return m.withSession(ctx, func(ctx context.Context, s *replicator) (err error) {
 		d := &departure{Mover: m, session: s, database: database, gate: gateKey(database), marker: nameInTableMap(database)}
@@ -229,7 +230,7 @@ func (d *departure) encodeRows(source *planner.Source, emit func(Change) error) 
 	}
 }
 
-// sendChanges sends the spooled changes before a position.
+// sendChanges sends the spooled changes that precede a position.
 func (d *departure) sendChanges(before int64) error {
 	for {
 		changes, err := d.changes.take(before, deliveryBytes)
@@ -242,7 +243,7 @@ func (d *departure) sendChanges(before int64) error {
 	}
 }
 
-// compare fails unless the target has the same rows as this shard, as of one entry.
+// compare fails unless the target has the same rows as this shard, as of the same log entry.
 func (d *departure) compare() error {
 	if err := d.sendChanges(d.changes.position()); err != nil {
 		return err

@@ -31,7 +31,7 @@ type movedDefinition struct {
 	Zone               string
 }
 
-// sendDefinitions creates the database in the target, unless it has been dropped.
+// sendDefinitions creates the database in the target, unless the database has been dropped.
 func (d *departure) sendDefinitions() error {
 	s := d.session.server
 	return d.statement("reading definitions", func() error {
@@ -83,7 +83,8 @@ func (s *Server) programDefinitions(database string) (all []movedDefinition) {
 	return all
 }
 
-// appendTable appends the definitions of a table and its triggers, and notes the table for the copy of the rows.
+// appendTable appends the definitions of a table and its triggers, and adds the table to the list of tables whose rows
+// must be copied.
 func (d *departure) appendTable(all []movedDefinition, source *planner.Source) (_ []movedDefinition, err error) {
 	t := source.Table
 	if isMemoryTable(t) {

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// spoolBytesMax limits the changes that are queued for a move or for the copy of ALTER TABLE, because they share
+	// spoolBytesMax limits the changes that are queued for a move or for a copying ALTER TABLE, because the queue shares
 	// the disk with the tables.
 	spoolBytesMax = 8 << 30
 	spoolHeadSize = 8
@@ -34,7 +34,7 @@ func newSpool(folder string) (*spool, error) {
 	if err != nil {
 		return nil, err
 	}
-	os.Remove(file.Name()) // otherwise the next start removes it, along with all other #sql files
+	os.Remove(file.Name()) // if this fails, the next start removes the file, along with all other #sql files
 	return &spool{file: file}, nil
 }
 

@@ -65,7 +65,7 @@ func (s *Session) endUse(free bool) {
 	}
 }
 
-// findSession returns the ID of a session on this server whose usage matches, or 0.
+// findSession returns the ID of a local session whose usage satisfies the callback, or 0.
 func (m *Mover) findSession(matches func(*Session, *usage) bool) uint64 {
 	for _, s := range slices.Concat(m.replica.sessionsOf(m.leaderTerm), m.replica.sessionsOf(nil)) {
 		u := &s.replica.usage

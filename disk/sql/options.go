@@ -15,7 +15,7 @@ import (
 // Options are the settings of a server that are fixed when it starts.
 type Options struct {
 	FoldNames      bool               // lower_case_table_names=1
-	SafeUserCreate bool               // GRANT creates an account only for a user who may insert into mysql.user
+	SafeUserCreate bool               // GRANT creates an account only if the grantor may insert into mysql.user
 	SysdateIsNow   bool               // SYSDATE() is NOW(), which a slave can repeat
 	Fulltext       *fulltext.Settings // nil: the defaults
 	FlushHosts     func()             // called by FLUSH HOSTS; it may be nil
@@ -36,13 +36,14 @@ func (s *Server) foldName(name string) string {
 	return name
 }
 
-// ReportsLaterVersion selects the definition of information_schema.COLUMNS.
+// ReportsLaterVersion implements infoschema.VersionReporter. Its result selects the definition of
+// information_schema.COLUMNS.
 func (s infoSchemaHost) ReportsLaterVersion() bool { return s.server.variables.ReportsLaterVersion() }
 
 // FoldName implements infoschema.Server.
 func (s infoSchemaHost) FoldName(name string) string { return s.server.foldName(name) }
 
-// programSession is the context in which a stored program is compiled.
+// programSession returns the context in which a stored program is compiled.
 func (s *Server) programSession(mode eval.Mode, client, connection uint16) *eval.Session {
 	known := eval.NewSession(mode, client, connection)
 	known.Version, known.FoldNames, known.Fulltext = s.variables.Version(), s.options.FoldNames, s.options.Fulltext

@@ -24,8 +24,8 @@ const parseCacheMax = 128 // statements per session
 // no buffer.
 func (r *parseCache) releaseLiterals() { clear(r.literals[:cap(r.literals)]) }
 
-// lookupParseCache returns the cached AST of a statement and its literals as parameters, which are valid until
-// releaseLiterals. nil means that the text must be parsed.
+// lookupParseCache returns the cached AST of a statement. It also returns the statement's literals as parameters, which
+// are valid until releaseLiterals. A nil AST means that the text must be parsed.
 func (s *Session) lookupParseCache(text []byte) (q ast.Statement, parameters []values.Value) {
 	r := &s.parseCache
 	defer func() {
@@ -38,7 +38,7 @@ func (s *Session) lookupParseCache(text []byte) (q ast.Statement, parameters []v
 		return nil, nil
 	}
 	if info, _ := collation.Lookup(s.evalSession.Collation); info.CharMin != 1 && len(r.literals) > 0 {
-		return nil, nil // its string literals need conversion
+		return nil, nil // the statement's string literals need conversion
 	}
 	grammar := *s.parserOptions()
 	if r.queries == nil || r.options != grammar || len(r.queries) >= parseCacheMax {

@@ -120,7 +120,7 @@ func (s *Session) lookupPlan(tree any, parameters []values.Value) (*cachedPlan, 
 	if k == nil || !s.canCachePlan(tree) || !k.isValid(s.planDependencies(), parameters, s.stmt.startTime) {
 		return nil, nil
 	}
-	if k.plan == nil { // lockWriteTargets has locked its only table
+	if k.plan == nil { // lockWriteTargets has already locked the statement's only table
 		s.stmt.tablesInUse[k.sources[0]] = true
 		return k, nil
 	}
@@ -158,7 +158,7 @@ func (s *Session) isPlainTable(t *planner.Source) bool {
 	return !s.isTemporary(t.Schema, t.Name) && !isMergeTable(t.Table)
 }
 
-// planSelect returns the cached plan of a query, or plans it.
+// planSelect returns the cached plan of a query, or builds a new plan.
 func (s *Session) planSelect(q *ast.Query, parameters []values.Value) (*planner.Query, *planner.Planner, error) {
 	if k, err := s.lookupPlan(q, parameters); err != nil {
 		return nil, nil, err
@@ -176,7 +176,8 @@ func (s *Session) planSelect(q *ast.Query, parameters []values.Value) (*planner.
 	return plan, p, err
 }
 
-// planUpdateOrDelete returns the cached plan of an UPDATE or DELETE, or plans it. Its tables are already locked.
+// planUpdateOrDelete returns the cached plan of an UPDATE or DELETE, or builds a new plan. The statement's tables are
+// already locked.
 func (s *Session) planUpdateOrDelete(tree ast.Statement, parameters []values.Value, build func(p *planner.Planner) (*planner.ModifyPlan, error)) (*planner.ModifyPlan, *planner.Planner, error) {
 	if k, _ := s.lookupPlan(tree, parameters); k != nil {
 		return k.change, k.planner, nil

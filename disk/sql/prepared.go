@@ -150,7 +150,7 @@ func (p *Prepared) Execute(parameters []values.Value, out Output) error {
 func (p *Prepared) inOwnSchema(do func() error) error {
 	s := p.session
 	if p.schema != s.schema && p.schema != "" {
-		id, _ := s.server.schemaCollation(p.schema, s.serverCollation()) // the statement may not need the database
+		id, _ := s.server.schemaCollation(p.schema, s.serverCollation()) // ignore the error, because the statement might not need the database
 		ofSchema, variable := s.variables.ReplaceSchemaCollation(id)
 		defer func() {
 			if s.variables.RestoreSchemaCollation(ofSchema, variable); s.schema == "" { // the statement may have dropped the database

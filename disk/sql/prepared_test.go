@@ -124,7 +124,7 @@ func TestParameterTypes(t *testing.T) {
 }
 
 // TestYearMergedWithTinyint checks that the result's type holds a year. The binary protocol sends only the bytes of
-// that type, and a UNION stores its rows in it.
+// that type, and a UNION stores its values with that type.
 func TestYearMergedWithTinyint(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (y YEAR, n TINYINT, u TINYINT UNSIGNED) SELECT 2020 y, -1 n, 1 u", "")

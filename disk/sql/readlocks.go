@@ -40,8 +40,8 @@ func readKindOf(statement ast.Statement) readKind {
 	return readsWithLocks
 }
 
-// A lockScope is the client or procedure statement for which the session is taking locks. It includes the statement's
-// functions and triggers.
+// A lockScope is the statement, from a client or a procedure, for which the session is taking locks. It includes the
+// statement's functions and triggers.
 type lockScope struct {
 	tree       ast.Statement // nil for an expression, or for a statement that reads no rows
 	expr       ast.Expr      // an expression of a procedure

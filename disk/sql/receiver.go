@@ -41,9 +41,9 @@ const (
 	deliverChanges                          // apply Changes to the InnoDB tables
 	deliverSum                              // compute the checksum of Table
 	deliverLoad                             // the copy is complete: load the routines and events from their tables
-	deliverRest                             // apply MemoryLimits, Changes to the MEMORY tables, Counters and Events; may be repeated
+	deliverRest                             // apply MemoryLimits, Changes (MEMORY tables only), Counters and Events; may be repeated
 
-	deliverResume   // return the stored position; Position gives the series, and Connection the slave thread
+	deliverResume   // return the stored position; Position gives the series, and Connection identifies the slave thread
 	deliverRows     // apply Rows
 	deliverQuery    // run Query, with File and Position
 	deliverCommit   // commit, and store Position
@@ -330,7 +330,7 @@ func (r *replicator) replaceEvents(d *Delivery) error {
 	})
 }
 
-// applyMoved commits the changes of a delivery that concern its database. If inMemory is set, it applies only the
+// applyMoved commits a delivery's changes to d.Database. If inMemory is set, it applies only the
 // changes of MEMORY tables; otherwise only those of the other tables.
 func (r *replicator) applyMoved(d *Delivery, inMemory bool) error {
 	rows := applier.NewRowApplier(movedRowHost{r.rowHost, d.Database, inMemory}, applier.RowOptions{Variables: defaultSettings()})

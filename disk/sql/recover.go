@@ -69,7 +69,7 @@ var (
 	// sharedState lists the code whose state changes even during a read: the buffer pool, file descriptors and row
 	// locks.
 	sharedState = []string{"disk/buffer.", "disk/dio.", "disk/datadir.(*tableFile)", "disk/innodb/mvcc.(*Trx)", "disk/innodb/mvcc.(*Store)"}
-	// readMethods are the entry points of storagePackages that change nothing and release their latches by defer.
+	// readMethods are the entry points of storagePackages that change nothing and use defer to release their latches.
 	readMethods = []string{"Scan", "Next", "Definition", "View", "Triggers"}
 )
 

@@ -393,7 +393,8 @@ func (h *replayHost) followDefinition(statement ast.Statement, text []byte) erro
 }
 
 // checkRowOrder is called after an ALTER TABLE whose result has depended on the order of the rows. The result is exact
-// only if both the server and the replay have sorted them. Older releases did not record whether the server sorted them.
+// only if both the server and the replay have sorted the rows. Older releases did not record whether the server sorted
+// them.
 func (h *replayHost) checkRowOrder(reason string, sorted bool) error {
 	if !sorted || !h.options.Settings.Complete {
 		h.refusal = h.options.Inexact(reason)

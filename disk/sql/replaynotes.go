@@ -97,8 +97,8 @@ func (s *Server) SyncBinaryLog() error { return s.master.shared.Log.SyncPublishe
 // LastUnloggedChange returns the time of the latest unlogged change. The server must have a log.
 func (s *Server) LastUnloggedChange() time.Time { return s.master.shared.Unlogged.Last() }
 
-// runUnlogged runs DDL that is not logged. It records the unlogged change twice, because a backup may start between the
-// first record and the statement's locks.
+// runUnlogged runs DDL that is not logged. It records the unlogged change twice, because a backup may start after the
+// first record but before the statement takes its locks.
 func (l *sessionLog) runUnlogged(out Output, run func(Output) error) error {
 	if !l.Enabled() {
 		const reason = "a definition or an account" + recorder.WithoutLog

@@ -27,7 +27,7 @@ const (
 	// more headers.
 	replicaRowEventBytes = 8 << 10
 
-	// SharedStateFile is the shared file that has the state of Replica.Share.
+	// SharedStateFile is the shared file that stores the state passed to Replica.Share.
 	SharedStateFile = "shared"
 	sharedSlaveFile = "slave"
 )
@@ -65,7 +65,7 @@ type Consensus interface {
 type ReplicaOptions struct {
 	Folder    dio.FS // of the server's directory
 	Consensus Consensus
-	// Adopt, if set, turns a standalone directory into the first replica. It is the base name of the binary log.
+	// Adopt, if set, turns a standalone directory into the first replica. Its value is the base name of the binary log.
 	Adopt string
 	Warn  func(text string)
 	// Altered is a test hook, called when a follower has copied the rows or built the indexes of ALTER TABLE. It may be
@@ -118,7 +118,7 @@ type leaderTerm struct {
 	stopping sync.WaitGroup // the event scheduler and the slave
 }
 
-// OpenReplica replaces OpenBinaryLog for a directory that was opened with datadir.Options.Replica.
+// OpenReplica is called instead of OpenBinaryLog for a directory that was opened with datadir.Options.Replica.
 func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
 	dir, _ := s.tables.Dir.(*datadir.Dir)
 	commits, ok := s.tables.Dir.Commits().(disk.ReplicatedPipeline)

@@ -21,7 +21,8 @@ import (
 // it applies the entry. This file implements the leader's side.
 
 const (
-	// A leader waits for the followers' work for workWaitMin plus workWaitFactor times the duration of its own work.
+	// A leader waits for the followers to finish. The timeout is workWaitMin plus workWaitFactor times the duration of the
+	// leader's own work.
 	workWaitMin    = time.Minute
 	workWaitFactor = 4
 	// aheadLagMax is the lag at which DDL stops waiting for a follower. ALTER TABLE raises the limit to the duration of
@@ -58,7 +59,7 @@ type alterWork struct {
 type leaderAhead struct {
 	followers Followers // nil if nothing was requested
 	fenced    map[string]bool
-	work      uint64 // the ID of its alterWork; 0: none
+	work      uint64 // the ID of the statement's alterWork; 0: none
 }
 
 // sharedWork records which alterWork requests the leader's statements still need. IDs always increase, even across

@@ -66,8 +66,8 @@ func (r *Replica) openFollower() (*follower, error) {
 	return f, nil
 }
 
-// warnOfDifference warns that a row of an unchecked table differed from the leader's row, at most once a minute for
-// each table. The entry then overwrites the row, so no later comparison could find the difference.
+// warnOfDifference warns, at most once a minute per table, that a row of an unchecked table differed from the leader's
+// row. The entry then overwrites the row, so no later comparison could find the difference.
 func (f *follower) warnOfDifference(t *disk.Table) {
 	name := t.Schema + "." + t.Name
 	if !isCompared(t.Schema, t.Name) || time.Since(f.warned[name]) < time.Minute {
@@ -447,7 +447,7 @@ func (r *Replica) checkBlockers(before map[uint64]int) map[uint64]int {
 		}
 		if now[w.Blocker] = before[w.Blocker] + 1; now[w.Blocker] >= blockedChecksMax {
 			r.warn(fmt.Sprintf("closing connection %d, because its locks keep this replica from applying the log", w.Blocker))
-			if blocker.disconnect != nil { // first, as in endSessions
+			if blocker.disconnect != nil { // disconnect before interrupting, as in endSessions
 				blocker.disconnect()
 			}
 			blocker.Interrupt()

@@ -82,7 +82,7 @@ func (c *copyPatcher) commitBatch(changes []rowChange) error {
 	return c.txn.Commit()
 }
 
-// hasKey reports whether the copy has a primary key that is made of the table's columns.
+// hasKey reports whether the copy has a primary key that consists of columns of the original table.
 func (c *copyPatcher) hasKey() bool {
 	t := c.made.Table
 	return len(t.Indexes) > 0 && t.Indexes[0].Unique &&

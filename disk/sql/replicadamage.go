@@ -45,8 +45,8 @@ func (r *Replica) CheckOpenTables() error {
 	return nil
 }
 
-// checkFilesOf skips names that are not encoded. It also skips ALTER TABLE's intermediate tables, which are created and
-// dropped without a lock.
+// checkFilesOf checks a table's files. It skips tables with unencoded (#mysql50#) names. It also skips ALTER TABLE's
+// intermediate tables, which are created and dropped without a lock.
 func checkFilesOf(dir *datadir.Dir, source *planner.Source) error {
 	if strings.HasPrefix(source.Name, "#") || strings.HasPrefix(source.Schema, "#") {
 		return nil
@@ -62,7 +62,7 @@ func (rs *replicaSession) reportDamage(err error) {
 	switch {
 	case err != nil && rs.dir.OwnsDamage(err):
 		rs.consensus.ReportDamage(err)
-	case unreadable != nil && (err != nil || errors.Is(unreadable, frm.ErrDamaged)): // DROP TABLE IF EXISTS skips a lost definition
+	case unreadable != nil && (err != nil || errors.Is(unreadable, frm.ErrDamaged)): // DROP TABLE IF EXISTS ignores a table whose .frm file is lost
 		rs.consensus.ReportDamage(unreadable)
 	}
 }

@@ -30,8 +30,8 @@ func (s schemaChange) followsClusterRules() bool {
 
 func isMemoryTable(t *disk.Table) bool { return t.RowEngine() == disk.Memory }
 
-// isReplicatedTable reports whether all replicas have a table's rows. That includes MyISAM, which the system tables
-// use.
+// isReplicatedTable reports whether all replicas have a table's rows. They do for MyISAM tables too, such as the system
+// tables.
 func isReplicatedTable(source *planner.Source) bool {
 	engine := source.Table.RowEngine()
 	return (engine == disk.InnoDB || engine == disk.MyISAM) && !recorder.IsLogTable(source.Schema, source.Name)
@@ -230,7 +230,7 @@ func (rs *replicaSession) lockChildren(parents []*ast.TableName, held *[]string)
 // These files may differ between replicas.
 func (r *Replica) strayFiles(schema string) (paths []string) {
 	folder := collation.FileName(schema)
-	files, _ := r.folder.List(folder) // on an error, the removal of the folder reports it
+	files, _ := r.folder.List(folder) // any error is reported when the folder is removed
 	for _, f := range files {
 		if !datadir.IsSchemaFile(f.Name()) {
 			paths = append(paths, folder+"/"+f.Name())
@@ -239,8 +239,8 @@ func (r *Replica) strayFiles(schema string) (paths []string) {
 	return paths
 }
 
-// cascadesLock names a lock that ALTER TABLE holds from the replacement of a table until its entry is committed. Unlike
-// lockParents, it lets the parents be changed during the long part of the work.
+// cascadesLock names a lock that ALTER TABLE takes when it replaces a table, and holds until the statement's entry is
+// committed. Unlike lockParents, it lets the parents be changed during the long part of the work.
 func cascadesLock(t *disk.Table) string { return "cascades to " + t.Path }
 
 // holdCascades is called before ALTER TABLE replaces a definition. At that point no open transaction has cascaded to
@@ -310,9 +310,9 @@ func (s schemaChange) pinAlter(details *disk.Details) {
 	}
 }
 
-// replicaCopyOrder returns the order in which ALTER TABLE must copy rows. Replicas store the rows of a table without a
-// key in different orders. Without a fixed order they would assign different AUTO_INCREMENT values, or keep different
-// duplicates.
+// replicaCopyOrder returns the order in which ALTER TABLE must copy rows. If a table has no key, each replica stores
+// its rows in a different order. Without a fixed order the replicas would assign different AUTO_INCREMENT values, or
+// keep different duplicates.
 func (s schemaChange) replicaCopyOrder(source *planner.Source, d *ddl.Builder, ordered []ast.OrderItem, ignore bool) ([]ast.OrderItem, error) {
 	if !s.followsClusterRules() || s.isTemporary(source.Schema, source.Name) {
 		return ordered, nil

@@ -12,8 +12,9 @@ import (
 const (
 	// fenceWaitMax is how long a fence may wait for readers. It is longer than watchBlockers needs to disconnect them.
 	fenceWaitMax = 2 * blockedChecksMax * blockedCheckInterval
-	// fenceLease is how long the fences last after the most recent one was set. They must expire, because the leader
-	// may be frozen. The leader may also be waiting for a transaction whose client is reading from this replica.
+	// fenceLease is the lifetime of the fences, counted from when the most recent one was set. They must expire, because
+	// the leader may be frozen. The leader may also be waiting for a transaction whose client is reading from this
+	// replica.
 	fenceLease = 3 * time.Second
 	// entryWaitMax is how long prepared work is kept for an entry that the leader may have committed.
 	entryWaitMax = time.Minute

@@ -171,8 +171,8 @@ func (r *Replica) connectForLocks(hangUp func()) (*replicator, error) {
 	return s, err
 }
 
-// receiveLockCall executes a request from leaderLocks, under the leader's lease. A move treats this session like the
-// client's own session.
+// receiveLockCall executes a request from leaderLocks, under the leader's lease. A database move treats this session
+// like the client's own session.
 func (r *replicator) receiveLockCall(d *Delivery, receipt *Receipt) error {
 	locks := &r.server.userLocks
 	defer func() { r.endUse(!locks.Holds(r.client.ID)) }()

@@ -159,7 +159,7 @@ func (rs *replicaSession) failsEverywhere(d *loggedDDL, err error) bool {
 	return rs.note.Catalog || d.compose != nil || rs.log.SendsResults() || !isTemporaryFailure(err) // in the first three cases, only completed work is logged
 }
 
-// endDefinition is called when DDL has ended with err, and still has its locks.
+// endDefinition is called when DDL has ended with err, before its locks are released.
 func (rs *replicaSession) endDefinition(d *loggedDDL, err error) {
 	if rs.note.Catalog {
 		rs.captured.Store(nil)
@@ -262,7 +262,7 @@ func (r *Replica) settleMarks() error {
 // dropCreated undoes CREATE TABLE.
 func (r *Replica) dropCreated(in *binlog.Intent) error {
 	o := in.Objects[0]
-	if o.Digest != "" || r.server.tables.IsOrphan(o.Schema, o.Name) { // CREATE TABLE has refused an orphan's name
+	if o.Digest != "" || r.server.tables.IsOrphan(o.Schema, o.Name) { // if an orphan table has the name, CREATE TABLE has failed
 		return nil
 	}
 	return r.server.RunInternal("SET foreign_key_checks = 0; DROP TABLE IF EXISTS " + frm.QuoteIdentifier(o.Schema) + "." + frm.QuoteIdentifier(o.Name))

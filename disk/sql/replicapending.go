@@ -11,7 +11,8 @@ import (
 // must be scanned once per batch.
 const pendingBatchBytes = 8 << 20
 
-// pendingChanges is the queue of a table's changes that its copy may lack. Full batches wait in a spool.
+// pendingChanges is the queue of a table's changes that its copy may lack. Full batches wait in a spool, in this
+// format:
 //
 //	batch: (before after)...
 //	image: number of values, 0 if there is no such row | (length + 1, or 0 for NULL | bytes)...

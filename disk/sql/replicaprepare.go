@@ -21,7 +21,7 @@ type preparation struct {
 	work    *alterWork
 	ctx     context.Context
 	cancel  context.CancelFunc
-	refresh chan chan struct{} // requests an update of the result; the channel that was sent is closed when that is done
+	refresh chan chan struct{} // requests an update of the result; the sent channel is closed after the update
 	take    chan string        // the sender sends a checksum, and takes over the result if the checksums match
 	ended   chan struct{}      // closed when the session has ended
 	wanted  atomic.Bool        // the entry has arrived, and will take or discard the result
@@ -251,7 +251,7 @@ func (f *follower) takePrepared(steps []definitionStep) (taken *preparation, err
 		return nil, nil
 	}
 	p.wanted.Store(true)
-	if err := f.locks.acquire(step.Schema+"."+step.Name, mdl.SharedRead); err != nil { // the table must stay open for its build
+	if err := f.locks.acquire(step.Schema+"."+step.Name, mdl.SharedRead); err != nil { // the table must stay open for the index build
 		return nil, err
 	}
 	if !p.await(f.evalSession.Killed) && isClosed(f.evalSession.Killed) {

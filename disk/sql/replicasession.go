@@ -279,7 +279,7 @@ func (rs *replicaSession) end(err error) error {
 	rs.reportDamage(err)
 	if rs.leaderTerm == nil {
 		rs.locks.endStatement()
-		if err != nil && rs.doubtful.Load() && toMySQLError(err).Code == errno.QueryInterrupted { // by checkProposed
+		if err != nil && rs.doubtful.Load() && toMySQLError(err).Code == errno.QueryInterrupted { // checkProposed has interrupted the statement
 			return ErrNoMajority
 		}
 		return err

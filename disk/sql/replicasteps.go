@@ -59,7 +59,7 @@ type definitionStep struct {
 	Emptied  []string      `json:",omitempty"` // partitions
 	Copy     *copySettings `json:",omitempty"`
 	Sum      string        `json:",omitempty"` // checksum of the rows in the leader's copy
-	Prepared uint64        `json:",omitempty"` // the ID under which followers were asked to do the work ahead
+	Prepared uint64        `json:",omitempty"` // the ID under which followers were asked to do the work in advance
 }
 
 // copySettings are all the settings that determine how ALTER TABLE converts the old rows. They are logged instead of
@@ -268,8 +268,8 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// dropEmptiedSchema removes a database. Stray files that only this replica has in its folder are moved to the top of
-// the data directory.
+// dropEmptiedSchema removes a database. If the database's folder has stray files that exist only on this replica, they
+// are moved to the top of the data directory.
 func (f *follower) dropEmptiedSchema(schema string) error {
 	if exists, err := f.server.hasSchema(schema); err != nil || !exists {
 		return err

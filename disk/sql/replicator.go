@@ -201,7 +201,7 @@ func (r *replicator) setContext(q *applier.Statement) error {
 	if q.HasLastInsertID {
 		v.LastInsertID = q.LastInsertID
 	}
-	if !r.replaysRC1 { // that release logged the ID even after IS NULL had found its row
+	if !r.replaysRC1 { // release 1.0.0-rc1 logged the ID even after IS NULL had found its row
 		r.generatedInsertID = q.HasLastInsertID && q.Flags2&binlog.OptionAutoIsNull != 0
 	}
 	if q.HasSeeds {
@@ -209,7 +209,7 @@ func (r *replicator) setContext(q *applier.Statement) error {
 	}
 	for i := range q.UserVars {
 		value, t := userVariableOf(&q.UserVars[i])
-		if value.IsNull() { // it would keep the type that another connection's variable had
+		if value.IsNull() { // otherwise the variable would keep its type from another connection
 			delete(r.evalSession.VariableTypes, strings.ToLower(q.UserVars[i].Name))
 		}
 		r.setUserVariable(q.UserVars[i].Name, &value, &t)
@@ -217,7 +217,7 @@ func (r *replicator) setContext(q *applier.Statement) error {
 	v.ForeignKeyChecks, v.UniqueChecks = q.Flags2&binlog.OptionNoForeignKeyChecks == 0, q.Flags2&binlog.OptionRelaxedUniqueChecks == 0
 	v.AutoIsNull, v.ExplicitTimestamps = q.Flags2&binlog.OptionAutoIsNull != 0, q.ExplicitTimestamps
 	return cmp.Or(
-		r.setNumber("sql_mode", uint64(v.Mode), q.SQLMode&math.MaxUint32), // the applier has checked the bits of newer servers
+		r.setNumber("sql_mode", uint64(v.Mode), q.SQLMode&math.MaxUint32), // the applier has checked the high bits, which only newer servers set
 		r.setNumber("auto_increment_increment", v.AutoIncrementStep, uint64(q.AutoIncrementStep)),
 		r.setNumber("auto_increment_offset", v.AutoIncrementOffset, uint64(q.AutoIncrementOffset)),
 		r.setCollations(&q.Query), r.setTimeSettings(&q.Query))

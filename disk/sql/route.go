@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// HomeShard is the shard that has the accounts and every database that is not spread.
+// HomeShard is the shard that holds the accounts and every database that is not spread.
 const HomeShard = 0
 
 // A Router connects a session on a shard's server to the rest of the cluster. Only the session's goroutine calls it.
@@ -38,7 +38,7 @@ type Router interface {
 // A Location identifies the shard of a database.
 type Location struct {
 	Shard  int
-	Spread bool // its name matches a pattern, so it is independent of all other databases
+	Spread bool // the database's name matches a pattern, so it is independent of all other databases
 	Exists bool // the shard exists
 }
 
@@ -59,8 +59,8 @@ type Route struct {
 	names           map[ast.Statement]*statementNames // cached for the ASTs that run repeatedly
 	statementUnit   unit
 	transactionUnit unit
-	snapshot        TransactionState // Snapshot or Roaming during such a transaction; otherwise NoTransaction
-	placement       Placement        // the placement when that snapshot was taken
+	snapshot        TransactionState // the transaction's state if it is Snapshot or Roaming; otherwise NoTransaction
+	placement       Placement        // the placement when the transaction took its snapshot
 	move            Move
 	moved           bool
 
@@ -254,7 +254,7 @@ func (r *Route) unitOf(names *statementNames, parameters []values.Value) (u unit
 	return u, err
 }
 
-// hasWildcard reports whether a condition is a LIKE that names no single database.
+// hasWildcard reports whether a condition is a LIKE that can match more than one database.
 func (r *Route) hasWildcard(conditions []ast.Expr, parameters []values.Value) bool {
 	return slices.ContainsFunc(conditions, func(e ast.Expr) bool {
 		like, ok := e.(*ast.Like)
@@ -335,7 +335,7 @@ func (r *Route) bind(u unit, writes, commits bool) error {
 func (r *Route) shardWithoutNames(names *statementNames, parameters []values.Value) int {
 	s := r.session
 	if len(names.hints) > 0 && !r.inProgram() && r.pinnedBy() == "" && r.transactionState() != InTransaction {
-		if u, err := r.unitOf(&statementNames{conditions: names.hints}, parameters); err == nil && u.Exists { // that shard has the rows
+		if u, err := r.unitOf(&statementNames{conditions: names.hints}, parameters); err == nil && u.Exists { // the hinted shard has the rows
 			return u.Shard
 		}
 	}
@@ -382,7 +382,8 @@ func (r *Route) use(database string) error {
 	return r.place(&ast.Use{Schema: database}, nil, true)
 }
 
-// checkRoutine refuses a routine that the statement reaches without naming its database.
+// checkRoutine refuses a routine of another unit or shard. A statement can reach a routine without naming the routine's
+// database.
 func (r *Route) checkRoutine(database string) error {
 	if r.session.noteUse(database); !r.router.Spreads() {
 		return nil

@@ -220,7 +220,7 @@ func (c *nameCollector) call(f *ast.Call) {
 	}
 }
 
-// comparison records column = value, if catalog tables use that column for a database name.
+// comparison records the condition `column = value` if catalog tables use that column for a database name.
 func (c *nameCollector) comparison(column, value ast.Expr) {
 	if c.comparesDatabase(column, value) {
 		c.conditions = append(c.conditions, value)

@@ -103,7 +103,7 @@ func (s schemaChange) dropRoutine(q *ast.DropRoutine) error {
 }
 
 // newProgramAttributes returns the definer and settings to store with a program that the session creates. The caller
-// adds the collation of its database.
+// adds the collation of the program's database.
 func (s schemaChange) newProgramAttributes() programs.Attributes {
 	now := s.evalSession.Now.Local()
 	return programs.Attributes{

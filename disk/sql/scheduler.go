@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/programs"
 )
 
-// A schedulerHost is the server whose events run.
+// A schedulerHost is the server that the scheduler runs events for.
 type schedulerHost interface {
 	NextID() uint64
 	// StoreEvent runs a statement that changes the table of events.
@@ -50,7 +50,7 @@ func (s *eventScheduler) SetEnabled(on bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if on = on && s.serving; on && s.paused {
-		s.SkipMissed(time.Now().Add(-time.Second)) // an event that the previous statement created still starts
+		s.SkipMissed(time.Now().Add(-time.Second)) // do not skip an event that the previous statement created
 	}
 	s.paused = s.serving && !on
 	switch {

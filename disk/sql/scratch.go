@@ -76,13 +76,13 @@ func (t *tempStorage) create(table *disk.Table, autoIncrement uint64, tempDir st
 	return m, nil
 }
 
-// drop frees the rows of a table, which may be nil.
+// drop frees the rows of a table. source may be nil.
 func (t *tempStorage) drop(source *planner.Source) {
 	t.mu.Lock()
 	delete(t.names, source)
 	t.mu.Unlock()
 	if source != nil && datadir.InScratch(source.Rows) {
-		t.opened().Drop(source.Rows) // after a failure its files stay until the server stops
+		t.opened().Drop(source.Rows) // if Drop fails, the table's files stay until the server stops
 	}
 }
 

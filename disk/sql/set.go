@@ -105,7 +105,7 @@ func (s setStatement) execSet(q *ast.SetStatement, parameters []values.Value) er
 		}
 		checked = append(checked, c)
 	}
-	if s.evalSession.LastInsertSet { // setting a system variable reloads it from the variables
+	if s.evalSession.LastInsertSet { // setting any system variable reloads evalSession.LastInsertID from s.variables
 		s.variables.LastInsertID = s.evalSession.LastInsertID
 	}
 	for i := range q.Items {
@@ -193,7 +193,7 @@ func (s setStatement) systemValue(e ast.Expr, parameters []values.Value) (*value
 	return &v, err
 }
 
-// checkVariable checks a system variable's new value, and that the session's state permits the change.
+// checkVariable checks that a system variable's new value is valid, and that the session's state permits the change.
 func (s setStatement) checkVariable(a *ast.Assignment, v *values.Value) (variables.Change, error) {
 	c, warnings, err := s.variables.Check(a.Group, a.Name, a.Scope, v)
 	for _, warning := range warnings {
@@ -259,7 +259,7 @@ func (s setStatement) setTransaction(a *ast.Assignment) error {
 	return s.setCharacteristic("tx_isolation", a.Scope, stringValue(strings.ReplaceAll(a.Isolation, " ", "-")))
 }
 
-// setCharacteristic sets tx_isolation or tx_read_only; without a scope, for the next transaction only.
+// setCharacteristic sets tx_isolation or tx_read_only. Without a scope, the value applies only to the next transaction.
 func (s setStatement) setCharacteristic(name string, scope ast.Scope, v values.Value) error {
 	c, _, err := s.variables.Check("", name, scope, &v)
 	switch {

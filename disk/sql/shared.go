@@ -33,8 +33,9 @@ type SharedChanges struct {
 // Globals reports whether SET GLOBAL has run.
 func (c *SharedChanges) Globals() bool { return len(c.globals) > 0 }
 
-// Defaults returns the assignments of DEFAULT as ordinary values. They must be shared first: DEFAULT only removes a
-// variable from the shared state, which has no effect on a server that has the value from its options.
+// Defaults returns the DEFAULT assignments, with DEFAULT replaced by its value. They must be shared first: DEFAULT only
+// removes a variable from the shared state, and that removal has no effect on a server that has the value from its
+// options.
 func (c *SharedChanges) Defaults() SharedChanges { return SharedChanges{globals: c.defaults} }
 
 // TakeSharedChanges returns the changes since the last call.

@@ -42,7 +42,7 @@ func TestViewsOfEarlierReleases(t *testing.T) {
 	below.Query, v.Query = "select 1 AS `a`,7 AS ` a`", "select `m`.` a` AS `a` from `test`.`m`"
 	for _, text := range []string{
 		"SELECT a * 11 FROM stored",
-		"CREATE VIEW x AS SELECT 7 AS ` a`; CREATE VIEW y AS SELECT x.` a` AS a FROM x; SELECT a * 11 FROM y", // the form in which a dump contains them
+		"CREATE VIEW x AS SELECT 7 AS ` a`; CREATE VIEW y AS SELECT x.` a` AS a FROM x; SELECT a * 11 FROM y", // the same views, as a dump defines them
 	} {
 		if have := run(text); !strings.HasSuffix(strings.TrimSpace(have), "77") {
 			t.Errorf("%s: %s", text, have)

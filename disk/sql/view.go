@@ -163,7 +163,7 @@ func (s schemaChange) supportsCheckOption(from ast.TableRef) bool {
 // dropViews executes DROP VIEW.
 func (s schemaChange) dropViews(q *ast.DropView) error {
 	missing := ""
-	var notView error // reported after the others are dropped
+	var notView error // reported after the views are dropped
 	for _, n := range q.Views {
 		schema := s.resolveSchema(n.Schema)
 		if err := s.lockViewName(schema, n.Name); err != nil {

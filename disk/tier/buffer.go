@@ -4,8 +4,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// A buffer holds a range of a page that is not on disk yet. Values are copied into it outside the lock, so the buffer
-// is written to disk only when it is closed and no copy is in progress.
+// A buffer holds part of a page until that part is written to disk. Values are copied into the buffer outside the lock,
+// so the buffer is written to disk only when it is closed and no copy is in progress.
 type buffer struct {
 	memory  []byte // the page's bytes from offset `start` onward
 	page    *page

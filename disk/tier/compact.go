@@ -3,7 +3,7 @@ package tier
 import "github.com/pandabeardb/panda/disk/dio"
 
 const (
-	// scanBytes is how much of a page is read at once, in addition to the maximum record size.
+	// scanBytes plus the maximum record size is how much of a page is read at once.
 	scanBytes = 1 << 20
 	// compactTries limits the attempts to compact a page that has read errors. Attempts are retryTicks (one minute)
 	// apart, which is longer than a disconnected disk needs to reconnect.
@@ -11,8 +11,8 @@ const (
 	retryTicks   = 600
 )
 
-// compactor compacts pages according to the policy, until Close. Writes and Tick wake it, and it compacts one page each
-// time, so that it uses only part of the disk's bandwidth.
+// compactor compacts pages according to the policy, until Close. It is woken by writes and by Tick, and it compacts one
+// page each time, so that it uses only part of the disk's bandwidth.
 func (t *Tier) compactor() {
 	c := &compaction{t: t}
 	for range t.wake {
@@ -77,7 +77,7 @@ func (t *Tier) aliveUnder(policy *Policy) int64 {
 	return max(1, int64((1-float64(t.free)/float64(len(t.pages)))*policy.MaxFrag*float64(t.config.PageSize)))
 }
 
-// debtStride is how many pages are counted under the lock at a time: 20 µs.
+// debtStride is how many pages are counted under the lock at a time. Counting that many takes 20 µs.
 const debtStride = 4096
 
 // Debt describes the space that compaction has not reclaimed yet.

@@ -146,7 +146,7 @@ func (t *Tier) restore() error {
 	return nil
 }
 
-// takeKept restores a file's pages from the trailer b, if it matches the mark.
+// takeKept restores a file's pages from the trailer b, if b matches the mark.
 func (t *Tier) takeKept(f *file, b []byte, m *mark) bool {
 	le := binary.LittleEndian
 	end := keptHead + f.count*keptPage

@@ -13,7 +13,7 @@ import (
 )
 
 // A loop's reads complete when it calls Take, exactly once each. The loop also starts the reads that exceed the
-// in-flight limit, and Close has none to wait for.
+// in-flight limit, so Close has no reads to wait for.
 func TestLoopReads(t *testing.T) {
 	disk, err := dio.Folder(t.TempDir())
 	if err != nil {
@@ -160,7 +160,7 @@ func TestLoopsEnd(t *testing.T) {
 			t.Errorf("%d bytes, %v", len(r.Value), err)
 		}
 		r.Release()
-	case <-time.After(10 * time.Second): // it would wait forever
+	case <-time.After(10 * time.Second): // a blocked read would wait forever
 		t.Error("a read after the loops ended did not complete")
 	}
 	if err := tier.Close(); err != nil { // waits for the workers' reads

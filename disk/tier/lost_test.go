@@ -31,7 +31,7 @@ func half(t *testing.T, tier *Tier, o *owner, value string) {
 	tier.settled()
 }
 
-// get reads the value of a key, and retries if it has moved.
+// get reads the value of a key, and retries if the value has moved.
 func (o *owner) get(tier *Tier, key string, size int) (value []byte, err error) {
 	for last := (Ref{}); ; {
 		o.lock.Lock()
@@ -156,7 +156,7 @@ func TestFailedWriteIsDamage(t *testing.T) {
 	if s := tier.Stats(); s.FilesFailed != 1 {
 		t.Fatalf("%+v", s)
 	}
-	if n := kept(t, tier, o, value); n == 0 || n > 3 || len(o.refs) < 6 { // a buffer holds 3, and part of it was written
+	if n := kept(t, tier, o, value); n == 0 || n > 3 || len(o.refs) < 6 { // a buffer holds 3 values, and part of the buffer was written
 		t.Errorf("%d of %d values cannot be read", n, len(o.refs))
 	}
 }
@@ -261,7 +261,7 @@ func TestCompactionTriesAgain(t *testing.T) {
 	}
 }
 
-// compactAll compacts a page, in addition to the tier's own compactor.
+// compactAll compacts a page, while the tier's own compactor may also be running.
 func compactAll(tier *Tier) {
 	(&compaction{t: tier}).next()
 	tier.settled()

@@ -19,7 +19,7 @@ type page struct {
 	objects int64
 	buffers *buffer // buffers not yet written
 	busy    bool    // the compactor is reading the page
-	damaged bool    // the compactor could not read all of it and will not try again
+	damaged bool    // the compactor could not read the whole page and will not try again
 
 	failures uint8  // see failed
 	failedAt uint64 // tick of the last failure
@@ -37,7 +37,7 @@ const (
 	failureTicks = 10
 )
 
-// failed records a read error on the page, and reports whether it may be transient.
+// failed records a read error on the page, and reports whether the error may be transient.
 func (p *page) failed(tick uint64) (passing bool) {
 	if p.failures == 0 || tick-p.failedAt >= failureTicks {
 		p.failures = min(p.failures+1, failuresMax+1)
@@ -216,8 +216,8 @@ func (t *Tier) settle(p *page) {
 	}
 }
 
-// fail stops using a file for new values after a write to the given page has failed. Reads will find that part of the
-// page damaged. fail reports whether this is the file's first failure.
+// fail stops using a file for new values after a write to the given page has failed. Reads of the range that was not
+// written will report damage. fail reports whether this is the file's first failure.
 func (t *Tier) fail(bad *page) (first bool) {
 	f := bad.file
 	first, f.failed = !f.failed, true

@@ -40,7 +40,7 @@ type Read struct {
 	next   *Read
 }
 
-// memory is a read buffer. A value may stay in it while it is being written to a socket.
+// memory is a read buffer. A value may stay in the buffer while the value is being written to a socket.
 type memory struct {
 	bytes []byte
 	class int
@@ -48,7 +48,7 @@ type memory struct {
 	next  *memory
 }
 
-// readers is the Tier's state of reads, guarded by its lock.
+// readers holds the state of the Tier's reads, and is guarded by the Tier's lock.
 type readers struct {
 	all       []*memory           // indexed by id; nil for an unused id
 	ids       []int               // unused ids

@@ -18,14 +18,14 @@ const (
 	Default Bucket = iota
 	Compacted
 	Chunked // large values
-	LowTTL  // values that expire soon, so that their pages empty without compaction
+	LowTTL  // values that expire soon, so that their pages become empty without compaction
 	BucketCount
 )
 
 const (
 	pagesMax = 1 << 20 // 64 TB in pages of 64 MB; 40 bytes of memory each
-	// buffersSpare is the number of write buffers in addition to one per bucket. Two are written while two fill; at 1.3
-	// GB/s, writing two buffers of 4 MB takes 6 ms.
+	// buffersSpare is the number of write buffers in addition to one per bucket. Two buffers are being written while two
+	// others are being filled; at 1.3 GB/s, writing two buffers of 4 MB takes 6 ms.
 	buffersSpare = 4
 	// reserveFrom is the minimum number of pages at which a tier reserves its last free page for compaction, so that it
 	// can reclaim space without evicting values.

@@ -422,7 +422,7 @@ func TestDebt(t *testing.T) {
 	check(dead, 0)
 }
 
-// Values go to their bucket's files if it has any. Otherwise the files fill evenly.
+// Values go to their bucket's files if the bucket has any. Otherwise the files fill evenly.
 func TestFiles(t *testing.T) {
 	tier := open(t, diotest.New(), 4, func(c *Config) {
 		c.Files = append(c.Files,

@@ -129,9 +129,9 @@ func (s *system) openConsole() {
 	}
 }
 
-// findDisk loads drivers until a disk with the boot image appears or the search times out. It continues while the
-// drivers find more devices, because the NoCloud disk may appear later. A machine that booted from a disk never serves
-// clients without that disk, since the clients' data would be lost.
+// findDisk loads drivers until a disk with the boot image appears or the search times out. Even after that disk has
+// appeared, it continues for as long as the drivers find more devices, because the NoCloud disk may appear later. A
+// machine that booted from a disk never serves clients without that disk, since the clients' data would be lost.
 func (s *system) findDisk() {
 	warned := false
 	for began := time.Now(); s.disk == ""; {
@@ -372,7 +372,8 @@ func (s *system) failed(why string) {
 	}
 }
 
-// writing holds a lock per partition, so that one writer cannot remount it read-only while another is writing.
+// writing has one lock for each partition, so that one writer cannot remount a partition read-only while another is
+// writing.
 var writing = map[string]*sync.Mutex{bootFolder: {}, laterFolder: {}}
 
 // writable remounts a read-only partition for writing while the callback runs.

@@ -48,8 +48,8 @@ func TestJournal(t *testing.T) {
 	}
 }
 
-// asNode makes the test binary act as the supervised node. It reports that it is ready, and then sends heartbeats,
-// hangs or exits.
+// asNode makes the test binary act as the supervised node. The binary reports that it is ready, and then sends
+// heartbeats, hangs or exits.
 const asNode = "as-a-node"
 
 func TestMain(m *testing.M) {

@@ -25,5 +25,5 @@
 //  3. Logging never waits for the console or the network.
 //  4. The node runs without root privileges.
 //
-// It requires Linux and UEFI. `make image-test` tests it in a virtual machine.
+// The package requires Linux and UEFI. `make image-test` tests it in a virtual machine.
 package boot

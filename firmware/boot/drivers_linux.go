@@ -65,9 +65,9 @@ func (d *drivers) wanted(device string) (names []string) {
 	return names
 }
 
-// load loads the drivers for the devices that have appeared since the last call. It loads them concurrently, because
-// some wait for their hardware. A new driver may reveal more devices, so the result `found` reports whether to call
-// `load` again.
+// load loads the drivers for the devices that have appeared since the last call. It loads the drivers concurrently,
+// because some wait for their hardware. A new driver may reveal more devices, so the result `found` reports whether to
+// call `load` again.
 // Calls must not overlap.
 func (d *drivers) load() (found bool, err error) {
 	wanted := slices.Clone(d.always)

@@ -46,7 +46,7 @@ func (s *system) onTrial() bool { return s.loader("LoaderBootCountPath") != "" }
 
 // restartOnHang sets whether the kernel restarts the machine when a processor or a task is stuck in the kernel for two
 // minutes. If the running version is on trial, the restart leads to a fallback to the previous version. The restart is
-// off for a version that is marked good, because a failing disk may delay its start for more than two minutes. A kernel
+// off for a version that is marked good, because a failing disk may delay the boot for more than two minutes. A kernel
 // panic always restarts the machine.
 func (s *system) restartOnHang(restart bool) {
 	panics := map[bool]string{true: "1", false: "0"}[restart]

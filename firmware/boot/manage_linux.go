@@ -25,7 +25,8 @@ const (
 	answerTime  = 500 * time.Millisecond // time for the client to read the last reply
 )
 
-// manage runs the SSH server for the configured keys. Without a key it does not start.
+// manage runs the SSH server for clients that have one of the configured keys. If no key is configured, the server does
+// not start.
 func (s *system) manage() {
 	if len(s.settings.Keys) == 0 {
 		s.journal.say("no SSH key is configured; the machine can be managed only through its boot partition")

@@ -100,7 +100,8 @@ func (n *node) start() (*child, error) {
 	return c, nil
 }
 
-// run keeps the program running. It calls the `alive` callback periodically for as long as its loop makes progress.
+// run keeps the program running. It calls the `alive` callback periodically for as long as the supervision loop makes
+// progress.
 func (n *node) run(alive func()) {
 	tick := time.NewTicker(tickTime)
 	defer tick.Stop()

@@ -18,5 +18,5 @@ func openWatchdog() (alive func(), err error) {
 	}
 	// A watchdog that is not configurable has a fixed timeout of half a minute or more.
 	_ = unix.IoctlSetPointerInt(int(f.Fd()), unix.WDIOC_SETTIMEOUT, watchdogTime)
-	return func() { _, _ = f.Write([]byte{0}) }, nil // if it fails, the machine restarts
+	return func() { _, _ = f.Write([]byte{0}) }, nil // if the write fails, the machine restarts
 }

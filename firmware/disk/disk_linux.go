@@ -101,7 +101,7 @@ func await(device string) error {
 	}
 }
 
-// Run runs a program in the image. If it fails, the error includes its output.
+// Run runs one of the boot image's programs. If the program fails, the error includes its output.
 func Run(program string, args ...string) error {
 	out, err := exec.Command("/sbin/"+program, args...).CombinedOutput()
 	if err != nil {
@@ -155,7 +155,7 @@ func grow(device string) error {
 	return Run("resize2fs", device)
 }
 
-// exitCode returns a program's exit code, or 127 if it could not be started.
+// exitCode returns a program's exit code, or 127 if the program could not be started.
 func exitCode(err error) int {
 	var exit *exec.ExitError
 	switch {

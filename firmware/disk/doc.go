@@ -15,13 +15,13 @@
 //
 // # Invariants
 //
-//  1. A partition is formatted only while its name marks it as new (panda-data-new). The steps are
-//     repeated after a power failure, and a damaged partition is never mistaken for an empty one.
+//  1. A partition is formatted only while its name marks it as new (panda-data-new). Formatting is therefore repeated
+//     if a power failure interrupts it, and a damaged partition is never mistaken for an empty one.
 //  2. Writing a new image over the start of the disk keeps the data. If the next boot finds an ext4 file system with
 //     the right label at the data partition's offset, it reuses that file system.
 //  3. A disk with foreign data is refused.
-//  4. Device names are not trusted to be stable between boots. The data is looked for on the disk
-//     that held it.
+//  4. Device names are not trusted to be stable between boots. The data disk is recognized by its data partition, even
+//     if the disk's name has changed.
 //
 // # Limits
 //

@@ -63,7 +63,7 @@ func TestRenamedDisks(t *testing.T) {
 		{map[string][]string{"sda": served, "sdb": data}, "sda", "sdb"},
 		{map[string][]string{"sda": served, "sdb": nil}, "sda", "sdb"},              // the first boot
 		{map[string][]string{"sda": data, "sdb": served}, "sdb", "sda"},             // the two disks have swapped names
-		{map[string][]string{"sda": served, "sdb": nil, "sdc": data}, "sda", "sdc"}, // a new disk has taken its name
+		{map[string][]string{"sda": served, "sdb": nil, "sdc": data}, "sda", "sdc"}, // a new disk has taken the data disk's name
 		{map[string][]string{"sda": served, "sdb": served}, "sda", "sdb"},           // the data disk held an image earlier
 		{map[string][]string{"sdb": nil}, "", "sdb"},                                // network boot
 		{map[string][]string{"sda": served, "sdb": nil, "sdc": data, "sdd": data}, "sda", ""},

@@ -5,9 +5,9 @@
 #   FOLDER/panda.efi       the same system without a disk, for network boot
 #   FOLDER/panda.update    for running machines: panda appliance update
 #
-# They contain Debian's kernel, panda as the init process, and the tools that create and check file systems. The first
+# These files contain Debian's kernel, panda as the init process, and the tools that create and check file systems. The first
 # build downloads Debian's packages into .cache/image. No step needs root or mounts anything.
-# It needs dpkg, apt, binutils, kmod, zstd, xz, dosfstools, mtools and sfdisk.
+# The script needs dpkg, apt, binutils, kmod, zstd, xz, dosfstools, mtools and sfdisk.
 #
 # CMDLINE is appended to the kernel's command line. IMAGE_KEY is the path of the key that signs updates. The key is
 # created if it does not exist, and anyone who has it can update the machines.
@@ -74,7 +74,7 @@ for section in osrel:"$work/osrel" cmdline:"$work/cmdline" linux:"$(ls "$cache/r
 done
 objcopy --preserve-dates "$@" "$stub" "$work/panda.efi"
 
-# One EFI system partition, with 4 MB free for settings. All firmware reads FAT16, which can be smaller than FAT32
+# One EFI system partition, with 4 MB free for settings. Any firmware can read FAT16, which can be smaller than FAT32
 # and has larger clusters, so the system loads faster.
 printf 'timeout 0\neditor no\n' >"$work/loader.conf"
 printf 'title Panda Bear Database\nsort-key panda\nversion 0\nefi /panda/%s.efi\n' "$version" >"$work/entry"

@@ -68,7 +68,7 @@ func TestBuildSparesUsedImage(t *testing.T) {
 }
 
 // Acknowledged writes survive each of ten power failures under load. The data is on a separate disk, whose name changes
-// whenever an empty disk is attached before it.
+// whenever an empty disk precedes it in the device order.
 func TestKilled(t *testing.T) {
 	long(t)
 	t.Parallel()

@@ -69,7 +69,7 @@ func imageFile(t *testing.T) string {
 	return filepath.Join(out, "panda.img")
 }
 
-// newMachine creates a machine whose disk starts with the image.
+// newMachine creates a machine and copies the image to the start of its disk.
 func newMachine(t *testing.T, size int64) *machine {
 	t.Helper()
 	variables := firmware + "VARS_4M.fd"

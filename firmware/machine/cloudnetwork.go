@@ -163,8 +163,9 @@ func (r *networkReader) readRoutes(routes ...cloudRoute) {
 	}
 }
 
-// cardName returns the hardware address, or else the name if it is a kernel name such as eth0. Names that udev assigns,
-// such as enp1s0, do not exist here. For those it returns "", which selects the first card with a link.
+// cardName returns the hardware address if there is one. Otherwise it returns the name, provided that the name is a
+// kernel name such as eth0. Names that udev assigns, such as enp1s0, do not exist here. For such a name, cardName
+// returns "", which selects the first card with a link.
 func cardName(address, name string) string {
 	if address == "" && strings.HasPrefix(name, "eth") {
 		return name

@@ -10,8 +10,8 @@
 //
 // # Invariants
 //
-//  1. An invalid line is reported and skipped, and the others still apply. The machine has no
-//     login, so it must boot with whatever is valid.
+//  1. An invalid line is reported and skipped, and the others still apply. Nobody can log in at the console to fix a
+//     mistake, so the machine must boot with the settings that are valid.
 //  2. The kernel command line overrides the file, which overrides cloud-init. A list is replaced as a whole, except
 //     that SSH keys and `panda serve` settings accumulate.
 //

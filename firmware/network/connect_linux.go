@@ -37,7 +37,7 @@ func Connect(ctx context.Context, s machine.Settings, notify func(text string, t
 	if err != nil {
 		return err
 	}
-	// Without this file, lookups of localhost for ssh -L and for MySQL's host checks would go to a name server.
+	// Without this file, ssh -L and MySQL's host checks would have to ask a name server for the address of localhost.
 	if err := errors.Join(netlink.LinkSetUp(lo), os.WriteFile(hostsFile, []byte("127.0.0.1 localhost\n::1 localhost\n"), 0o644)); err != nil {
 		return err
 	}

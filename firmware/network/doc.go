@@ -6,7 +6,7 @@
 //
 // # Addresses
 //
-// Static addresses are set if the settings have any. Otherwise the package asks by DHCP until it
+// Static addresses are set if the settings have any. Otherwise the package sends DHCP requests until it
 // gets an answer, and renews the lease at half its duration. The kernel takes IPv6 addresses from
 // router advertisements.
 //

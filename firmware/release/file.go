@@ -33,8 +33,8 @@ func Write(w io.Writer, version string, program []byte, key ed25519.PrivateKey) 
 	return err
 }
 
-// File is an update file that is being received. Reading from it returns the program. A truncated or damaged program
-// ends with an error, never with io.EOF.
+// File is an update file that is being received. Reading from it returns the program. If the program is truncated or
+// damaged, reading ends with an error, never with io.EOF.
 type File struct {
 	Version string
 	Size    int64
@@ -44,7 +44,7 @@ type File struct {
 	want    []byte
 }
 
-// Read reads the header of an update file, and rejects it unless one of the keys has signed it.
+// Read reads the header of an update file, and rejects the file unless one of the keys has signed it.
 func Read(r io.Reader, keys []ed25519.PublicKey) (*File, error) {
 	b := bufio.NewReaderSize(r, headerMax)
 	var head []byte

@@ -71,7 +71,7 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-// TestSlots follows a machine through a good update, a bad one, and the next.
+// TestSlots follows a machine through a good update, a bad update, and one more update.
 func TestSlots(t *testing.T) {
 	s := &Slots{Boot: t.TempDir(), Later: t.TempDir(), Running: "1"}
 	if err := write(filepath.Join(s.Boot, entriesFolder, "1.conf"), strings.NewReader("version 0\n")); err != nil {

@@ -132,7 +132,7 @@ func (s *Slots) clear() (number int, err error) {
 	return number + 1, err
 }
 
-// write creates a file atomically: it gets its name only when it is complete.
+// write creates a file atomically: the file gets its final name only when it is complete.
 func write(name string, from io.Reader) error {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return err

@@ -5,7 +5,7 @@
 //
 // # Types
 //
-//   - Machine is the interface of management operations. Each is one client command.
+//   - Machine is the interface of management operations. Each method corresponds to one client command.
 //   - Server accepts connections, authenticates them by key, and runs one command per session.
 //   - Client sends a command. Like ssh, it records machines in a file of known hosts.
 //

@@ -193,8 +193,8 @@ func (m timedChannel) within(do func([]byte) (int, error), b []byte) (n int, err
 	return do(b)
 }
 
-// checkedInput reads a client's input, and distinguishes its end from a broken connection. Both give io.EOF, but only a
-// client that is still connected answers a keepalive request.
+// checkedInput reads a client's input, and distinguishes the end of the input from a broken connection. Both give
+// io.EOF, but only a client that is still connected answers a keepalive request.
 type checkedInput struct{ ssh.Channel }
 
 func (w checkedInput) Read(b []byte) (n int, err error) {

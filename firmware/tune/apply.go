@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 )
 
-// Apply writes the settings that differ from their current values. It first saves the current values for Undo, in the
-// file whose path is `kept`. A second Apply adds to that file, and does not overwrite the values that the first call
-// saved.
+// Apply writes each setting whose desired value differs from its current value. It first saves the current values for
+// Undo, in the file whose path is `kept`. A second Apply adds to that file, and does not overwrite the values that the
+// first call saved.
 func Apply(root, kept string, list []Setting) (changed int, err error) {
 	before, err := readKept(kept)
 	if err != nil {

@@ -12,12 +12,12 @@
 //
 // # Invariants
 //
-//  1. Plan depends only on the Host. It includes a setting only if the host has the file and the
-//     reason fits in one line.
+//  1. Plan depends only on the Host. It includes a setting only if the setting's file exists on the host and the reason
+//     for the setting fits in one line.
 //  2. A limit that is already higher than the desired value is left alone.
 //  3. Apply records the current values before it changes anything. Undo restores those and nothing
 //     else.
 //
-// The tests make plans for six simulated machines of 1 to 128 processors, and compare them with
-// testdata. -rewrite regenerates testdata.
+// The tests make plans for six simulated machines of 1 to 128 processors, and compare the plans with testdata. -rewrite
+// regenerates testdata.
 package tune

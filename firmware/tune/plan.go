@@ -85,8 +85,8 @@ func (p *plan) network() {
 	p.atLeast("proc/sys/fs/nr_open", 1<<20, "allows as many connections as the systemd unit does")
 }
 
-// The method `interrupts` distributes each card's queues over the processors of its NUMA node. If the card has few
-// queues, the method also spreads packet processing over all these processors.
+// The method `interrupts` distributes each card's queues over the processors of the card's NUMA node. If the card has
+// few queues, the method also spreads packet processing over all these processors.
 func (p *plan) interrupts() {
 	for _, i := range p.h.Interfaces {
 		near := p.h.near(i.Node)
@@ -135,7 +135,7 @@ func mask(cpus []int, of int) string {
 	return text
 }
 
-// Loops returns how many event loops panda should run on the host: one for each core that it may use.
+// Loops returns how many event loops panda should run on the host: one for each core that panda may use.
 func (h *Host) Loops() int {
 	n := max(1, h.Cores)
 	if h.LimitCPUs > 0 {

@@ -7,12 +7,12 @@ import (
 	"github.com/pandabeardb/panda/internal/invariant"
 )
 
-// Runs is the number of calls of a measured function per attempt.
+// Runs is how many times each attempt calls the measured function.
 const Runs = 200
 
 // attempts is the number of measurements before a check fails. The runtime and exiting goroutines allocate
-// occasionally, whereas code that allocates does so every time. A garbage collection between attempts gives those
-// goroutines time to exit; the attempts alone may take less than a millisecond.
+// occasionally, whereas an allocation in the measured code shows up in every attempt. A garbage collection between
+// attempts gives those goroutines time to exit; the attempts alone may take less than a millisecond.
 const attempts = 5
 
 // Zero fails t unless f allocates nothing at all.

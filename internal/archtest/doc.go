@@ -16,7 +16,7 @@
 //  4. A file has at most 1,500 lines. This includes tests but not generated files.
 //  5. Only slab, slab/pages, and netio with its subpackages use unsafe.
 //  6. Tests do not call time.Sleep. They use a fake clock, or wait for a condition with a deadline.
-//     A bare <-time.After needs a reason on its line.
+//     A bare <-time.After needs a comment on the same line that gives the reason.
 //  7. No package is named util, common, helpers, types or manager.
 //  8. The top directory has only the entries in topLevel.
 //  9. Build tags name only platforms, race and !race.

@@ -87,8 +87,8 @@ func (t *Tree) Unsafe() (findings []string) {
 	return findings
 }
 
-// SleepingTests finds tests that wait for time to pass: time.Sleep, and a bare receive from time.After that gives no
-// reason on its line. time.After in a select case is a deadline, and is allowed.
+// SleepingTests finds tests that wait for time to pass: time.Sleep, and a bare receive from time.After without an
+// explanatory comment on the same line. time.After in a select case is a deadline, and is allowed.
 func (t *Tree) SleepingTests() (findings []string) {
 	for _, f := range t.files {
 		if !f.test {
@@ -204,8 +204,8 @@ func (t *Tree) BuildTags() (findings []string) {
 	return findings
 }
 
-// UnnamedInterfaces finds type assertions to interface literals in the SQL layer. No implementation can be checked
-// against such an interface, so a renamed method or a wrapper silently turns the assertion off.
+// UnnamedInterfaces finds type assertions to interface literals in the SQL layer. No compile-time check ties an
+// implementation to such an interface, so renaming a method or adding a wrapper makes the assertion fail silently.
 func (t *Tree) UnnamedInterfaces() (findings []string) {
 	for _, f := range t.files {
 		ast.Inspect(f.ast, func(n ast.Node) bool {

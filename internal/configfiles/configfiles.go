@@ -15,8 +15,8 @@ import (
 	"syscall"
 )
 
-// Variable is the environment variable that names the file that Save has written, as "descriptor:PID of the
-// writer".
+// Variable is the environment variable that identifies the file written by Save. Its value is "descriptor:PID", where PID
+// is the writer's process ID.
 const Variable = "PANDA_CONFIG_FILES"
 
 // An entry is a file, a directory or the matches of a pattern.
@@ -31,7 +31,7 @@ var (
 	mu         sync.Mutex
 	remembered = map[string]entry{} // by absolute path
 	started    bool
-	saved      = os.Getenv(Variable) // read early, because the start removes it from the environment
+	saved      = os.Getenv(Variable) // read early, because the startup code removes the variable from the environment
 )
 
 // inherited returns what the previous process has saved.
@@ -122,8 +122,8 @@ func Read(name string, fromDisk func(name string) ([]byte, error)) ([]byte, erro
 	return bytes.Clone(e.Data), err
 }
 
-// ReadCurrent is os.ReadFile for a file that may change at run time, such as a password file. If a restart finds that the
-// file has been moved away, it gets the content that was last read.
+// ReadCurrent is like os.ReadFile, but is meant for a file that may change at run time, such as a password file. If the
+// process has restarted itself and the file has been moved away, ReadCurrent returns the content that was last read.
 func ReadCurrent(name string) ([]byte, error) { return ReadCurrentWith(name, os.ReadFile) }
 
 // ReadCurrentWith is like ReadCurrent, but reads from the disk with the given function.
@@ -136,7 +136,7 @@ func ReadCurrentWith(name string, fromDisk func(name string) ([]byte, error)) ([
 			data, err := fromDisk(name)
 			return entry{Data: data, Target: target}, err
 		})
-		if err != nil || target == "" || target != e.Target { // in a successor, the descriptor may be another file
+		if err != nil || target == "" || target != e.Target { // in a successor process, the descriptor may refer to another file
 			return bytes.Clone(e.Data), err
 		}
 	}
@@ -157,7 +157,7 @@ func ReadCurrentWith(name string, fromDisk func(name string) ([]byte, error)) ([
 
 // List returns the sorted names in a directory.
 func List(name string) ([]string, error) {
-	e, err := lookUp(name+"/\x00list", func() (e entry, err error) { // another caller may try the directory as a file
+	e, err := lookUp(name+"/\x00list", func() (e entry, err error) { // another caller may try to read the same path as a file
 		files, err := os.ReadDir(name)
 		for _, f := range files {
 			e.Names = append(e.Names, f.Name())
@@ -206,7 +206,7 @@ func Save(w io.Writer) error {
 }
 
 // SavedStreams is like Save, but returns only the files that a child cannot read again. It returns nil if there are none.
-// A daemon also gets the content of named pipes, because it is part of the same start.
+// A daemon also gets the content of named pipes, because daemonizing is part of the same startup.
 func SavedStreams(forDaemon bool) ([]byte, error) {
 	mu.Lock()
 	defer mu.Unlock()
@@ -220,5 +220,5 @@ func SavedStreams(forDaemon bool) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// Environment returns the environment entry for a process that inherits the saved files under a descriptor.
+// Environment returns the environment entry for a process that inherits the saved files through the descriptor fd.
 func Environment(fd int) string { return fmt.Sprintf("%s=%d:%d", Variable, fd, os.Getpid()) }

@@ -38,8 +38,8 @@ var plainRenames = map[string]string{
 	"disk/dio/folder.go":          "callers of FS.Rename call SyncFolder, which the crash tests check",
 	"slab/restart.go":             "it syncs the directory itself",
 	"firmware/release/slots.go":   "it syncs the directory itself",
-	"firmware/tune/apply.go":      "the file holds kernel settings, which end with the boot",
-	"appliance/pidfile.go":        "the file ends with the process",
+	"firmware/tune/apply.go":      "the file holds kernel settings, which last only until the next boot",
+	"appliance/pidfile.go":        "the file is needed only while the process runs",
 }
 
 func TestEveryRenameIsDurable(t *testing.T) {

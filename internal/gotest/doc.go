@@ -5,8 +5,8 @@
 //	go run ./internal/gotest -race -timeout 10m ./...
 //
 // Like go test, it prints the output of failed tests and a summary line per package. It adds the
-// skipped tests, which go test shows only with -v. At the end it lists the slowest tests and counts
-// those that belong to another tier. Its exit code reports whether go test succeeded.
+// skipped tests, which go test shows only with -v. At the end it lists the slowest tests and counts the tests that
+// belong to another tier. Its exit code reports whether go test succeeded.
 //
 // # Invariants
 //

@@ -1,4 +1,4 @@
-// Package invariant provides assertions that race builds check and other builds compile away.
+// Package invariant provides assertions that are checked in race builds and compiled away in other builds.
 //
 // It imports nothing, so any package may use it. The tests also run under the race detector, so
 // assertions are exercised without costing anything in production.
@@ -15,7 +15,7 @@
 //
 // # Invariants
 //
-//  1. On is a constant, so an `if invariant.On` block costs nothing when it is false.
+//  1. On is a constant, so an `if invariant.On` block costs nothing when On is false.
 //  2. When On is false, a call of That whose condition has no side effects is inlined and removed.
 //  3. An assertion must not change the program's behavior. Tests pass in both builds.
 package invariant

@@ -88,6 +88,6 @@ const (
 
 var keyspaceLimit atomic.Int64
 
-// SetKeyspaceLimit keeps the garbage small relative to the keyspace's limit, so that the size of the process follows
-// that limit.
+// SetKeyspaceLimit keeps the garbage small relative to the keyspace's limit, so that the process's memory use stays
+// close to that limit.
 func SetKeyspaceLimit(bytes int64) { keyspaceLimit.Store(bytes) }

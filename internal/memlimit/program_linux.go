@@ -7,8 +7,9 @@ import (
 	"syscall"
 )
 
-// ReleaseProgramPages unmaps the resident pages of the executable. Package initialization touches half of its pages,
-// and a server uses few of them again. The pages stay in the page cache, so using one again costs only a minor fault.
+// ReleaseProgramPages unmaps the resident pages of the executable. Package initialization touches half of the
+// executable's pages, and a server uses few of them again. The pages stay in the page cache, so using one again costs
+// only a minor fault.
 func ReleaseProgramPages() {
 	program, err := os.Readlink("/proc/self/exe")
 	if err != nil {
@@ -23,8 +24,7 @@ func ReleaseProgramPages() {
 type mapping struct{ start, end uintptr }
 
 // findCleanMappings returns the unmodified read-only mappings of a file. It omits mappings with relocations or a
-// debugger's breakpoints, because they have anonymous pages, in memory or swapped out, which MADV_DONTNEED would
-// discard.
+// debugger's breakpoints, because MADV_DONTNEED would discard their anonymous pages, whether resident or swapped out.
 func findCleanMappings(smaps, path string) (clean []mapping) {
 	var m mapping
 	isClean := false

@@ -11,8 +11,8 @@ const (
 	// largeMin is the smallest buffer that NoteLarge counts, and releaseMin is the total that justifies a collection.
 	largeMin   = 64 << 10
 	releaseMin = 16 << 20
-	// Memory is released releaseAfterMS after the last large buffer, and again after releaseAgainMS, for buffers that
-	// slow clients were still using.
+	// Memory is released once no large buffer has been noted for releaseAfterMS. A second release follows after
+	// releaseAgainMS, for buffers that slow clients were still using.
 	releaseAfterMS = 1000
 	releaseAgainMS = 10_000
 )
@@ -62,7 +62,7 @@ const trustedBytes, trustFactor = 1 << 20, 16
 
 // NextCapacity returns the next capacity for a buffer. `have` is its current length, and `want` is the announced final
 // length. The last capacity is exactly the final length, and the discarded buffers add up to a fifteenth of that. If a
-// sender stops early, the buffer is at most 16 times as large as the data that it sent.
+// sender stops early, the buffer is at most 16 times as large as the data received.
 func NextCapacity(have, want int) int {
 	for want > trustedBytes && want/trustFactor > have {
 		want /= trustFactor

@@ -17,7 +17,8 @@ const (
 	tries = 1_000
 )
 
-// taken holds this process's port pairs. On Linux, each has a socket that marks it as taken for other processes.
+// taken holds this process's port pairs. On Linux, each pair has a socket that tells other processes that the pair is
+// taken.
 var taken sync.Map
 
 var errNone = errors.New("no two free ports")

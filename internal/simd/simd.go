@@ -114,7 +114,8 @@ func MaxUnpacked(registers, packed []byte) {
 	}
 }
 
-// Pack packs registers into 6 bits each. Each register must be below 64, and their number must be a multiple of 4.
+// Pack packs registers into 6 bits each. Each register must be below 64, and the number of registers must be a multiple
+// of 4.
 func Pack(packed, registers []byte) {
 	packed = packed[:len(registers)/4*3]
 	if n := vectorRegisters(len(registers)); n > 0 {

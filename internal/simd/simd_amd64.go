@@ -7,8 +7,8 @@ const (
 	avx512
 )
 
-// supported returns the levels of this processor, the best first. The AVX-512 level requires VBMI, which excludes early
-// processors that throttle under AVX-512.
+// supported returns the levels of this processor, the best first. The AVX-512 level requires VBMI. This requirement
+// excludes early processors that throttle under AVX-512.
 func supported() []level {
 	switch {
 	case !cpuid.CPU.Supports(cpuid.AVX2, cpuid.CLMUL):

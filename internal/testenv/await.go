@@ -10,9 +10,9 @@ type Failer interface {
 	Fatalf(format string, args ...any)
 }
 
-// Await calls `done` until it returns true, and fails the test if that takes three minutes. The pauses grow with the
-// wait, so a short wait ends promptly and a long one costs little. The failure message includes the results of the
-// `details` functions.
+// Await calls `done` until it returns true, and fails the test if that takes three minutes. The pauses between calls
+// grow longer over time, so a short wait ends promptly and a long one costs little. The failure message includes the
+// results of the `details` functions.
 func Await(t Failer, what string, done func() bool, details ...func() string) {
 	if h, ok := t.(interface{ Helper() }); ok {
 		h.Helper()

@@ -51,8 +51,8 @@ func binary(t testing.TB, built func() (string, error)) string {
 	return path
 }
 
-// build brings .cache/bin/KIND/panda up to date. All test packages share that file. The first package links it while
-// holding a lock. For later packages, the go command finds that the file is already up to date.
+// build brings .cache/bin/KIND/panda up to date. All test packages share that file. The first package builds the binary
+// while holding a lock. For later packages, the go command finds that the file is already up to date.
 func build(kind, cgo string, flags ...string) (string, error) {
 	root, err := findRoot()
 	if err != nil {

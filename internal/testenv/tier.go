@@ -78,7 +78,7 @@ func Seed(t testing.TB) uint64 {
 	return seed
 }
 
-// Within logs how long something took. In the bench tier, it fails the test if that exceeds limit.
+// Within logs how long something took. In the bench tier, it fails the test if the duration exceeds `limit`.
 func Within(t testing.TB, what string, took, limit time.Duration) {
 	t.Helper()
 	if Bench() && took > limit {

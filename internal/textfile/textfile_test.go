@@ -53,7 +53,8 @@ func TestDecodeRefusesDamage(t *testing.T) {
 	}
 }
 
-// TestDecodeLeavesBytes checks that a password in a code page, or a text without line breaks, is unchanged.
+// TestDecodeLeavesBytes checks that a password encoded in a legacy code page, or a text without line breaks, is
+// unchanged.
 func TestDecodeLeavesBytes(t *testing.T) {
 	for _, s := range []string{"", "a", "a\x00b", "u:p\xe4ss\n", "a\rb\nc\n"} {
 		if got, err := Decode([]byte(s)); string(got) != s || err != nil {

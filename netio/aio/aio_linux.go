@@ -46,8 +46,8 @@ type Queue struct {
 	context uintptr
 	notify  int // eventfd
 	depth   int
-	count   int // reads that have no Event yet
-	added   int // reads that Flush has not submitted yet
+	count   int // number of reads that have no Event yet
+	added   int // number of reads that Flush has not submitted yet
 	refused []Event
 	blocks  [addedMax]block
 	list    [addedMax]*block
@@ -123,7 +123,7 @@ func (q *Queue) Flush() {
 	runtime.KeepAlive(q)
 }
 
-// signal writes to the eventfd for a refused read, which the kernel does not announce.
+// signal writes to the eventfd after a refused read, because the kernel does not signal refusals.
 func (q *Queue) signal() {
 	one := uint64(1)
 	_, _ = unix.Write(q.notify, unsafe.Slice((*byte)(unsafe.Pointer(&one)), 8)) // fails only if the counter is full, in which case the eventfd is already readable

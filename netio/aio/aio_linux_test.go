@@ -155,7 +155,7 @@ func TestQueueAllocs(t *testing.T) {
 	})
 }
 
-// A loop calls Take only after the eventfd is signaled, so a read that the kernel refuses must signal it too.
+// A loop calls Take only after the eventfd is signaled, so a read that the kernel refuses must signal the eventfd too.
 func TestRefusalIsAnnounced(t *testing.T) {
 	q := newQueue(t, 1)
 	defer q.Close()

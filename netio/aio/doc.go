@@ -1,7 +1,7 @@
 // Package aio reads files with Linux's native asynchronous I/O. A Queue submits reads to the kernel, and an event loop
 // is notified of their completion while it polls its sockets.
 //
-// disk/dio gives each event loop one Queue. If the kernel refuses a read, disk/dio runs it on a worker.
+// disk/dio gives each event loop one Queue. If the kernel refuses a read, disk/dio runs that read on a worker.
 // The package is below netio because it passes addresses to the kernel, and only slab and netio may
 // use unsafe.
 //
@@ -20,8 +20,8 @@
 //
 //  1. Add and Flush never wait for the disk. With RWF_NOWAIT the kernel refuses a read that would
 //     block, and the Event has EAGAIN.
-//  2. A buffer belongs to the kernel from Flush until its Event. The caller must keep it reachable
-//     and off the stack.
+//  2. A buffer belongs to the kernel from Flush until the read's Event is returned. The caller must keep the buffer
+//     reachable and off the stack.
 //  3. Every Add that returned true produces exactly one Event.
 //
 // # Limits

@@ -13,7 +13,7 @@ type Client struct {
 	session *watched
 
 	in         []byte // sent, not yet read by the loop
-	ended      bool   // CloseWrite was called, so the stream ends after Client.in
+	ended      bool   // CloseWrite was called, so the stream ends after the bytes in Client.in
 	out        []byte // written by the loop, not yet received
 	window     int    // capacity of Client.out in bytes; < 0: unlimited
 	wantWrite  bool

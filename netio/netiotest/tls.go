@@ -13,7 +13,7 @@ import (
 )
 
 // TLSClient is a Client that uses TLS. Its own methods send and receive plaintext. The embedded Client's methods send
-// and receive raw records, and can split them at any byte.
+// and receive raw records, and can split the records at any byte.
 type TLSClient struct {
 	*Client
 

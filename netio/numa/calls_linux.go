@@ -35,7 +35,7 @@ func (p *Plan) PinLoop(loop int) (unpin func()) {
 	}
 }
 
-// PlaceMemory sets the policy of a mapping, for the pages that are not yet in memory.
+// PlaceMemory sets a mapping's NUMA memory policy. The policy applies to the pages that are not yet in memory.
 func (p *Plan) PlaceMemory(mapping []byte) {
 	if p.Reason != "" || len(p.MemoryNodes) == 0 || len(mapping) == 0 {
 		return
@@ -78,8 +78,8 @@ func bindMemory(mapping []byte, policy int, nodes []int) error {
 }
 
 // A seccomp filter may kill the process on a forbidden system call instead of returning an error. The filter in
-// Debian's unit for redis-server does that for both calls above. A process cannot read its own filter, so it starts a
-// copy of the program with probeVariable set. The copy makes the calls and exits before main.
+// Debian's unit for redis-server kills it on either of the two system calls above. A process cannot read its own
+// filter, so it starts a copy of the program with probeVariable set. The copy makes the calls and exits before main.
 const probeVariable = "PANDA_NUMA_PROBE"
 
 func init() {

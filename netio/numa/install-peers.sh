@@ -1,6 +1,6 @@
 #!/bin/sh
 # Installs the dependencies of TestInQEMU: QEMU, and Debian's kernel as .cache/peers/numa-kernel/vmlinuz.
-# It can be run repeatedly, and never fails: it prints what it could not install, and the test is then skipped.
+# The script can be rerun, and never fails: it prints what it could not install, and the test is then skipped.
 set -u
 [ "${PANDA_TEST:-}" = long ] || exit 0
 

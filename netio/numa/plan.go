@@ -30,7 +30,7 @@ type Plan struct {
 	*Topology
 	Reason      string // why placement is off; "" if it is on
 	LoopNodes   []int  // for each loop, the index of its node in Nodes
-	MemoryNodes []int  // node IDs for the arena; several: memory is interleaved; one: that node is preferred; none: no policy is set
+	MemoryNodes []int  // IDs of the nodes that the arena is interleaved over; a single ID names a preferred node, and an empty list sets no policy
 
 	cpuNodes []int // for each processor, the index of its node in Nodes, or -1
 

@@ -25,8 +25,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// TestInQEMU boots Debian's kernel on two NUMA nodes with two processors each. The first process is
-// this test binary, which runs the same test there, against the real panda.
+// TestInQEMU boots Debian's kernel on two NUMA nodes with two processors each. The guest's init process is this test
+// binary, which runs the same test in the guest, against the real panda.
 func TestInQEMU(t *testing.T) {
 	if os.Getpid() == 1 && os.Getenv("guest") == "numa" {
 		checkGuest(t)
@@ -152,7 +152,8 @@ func (g *guestServer) placement() *placementStatus {
 	return status.IO.Placement
 }
 
-// connectFrom opens a loopback connection from the given processor, so that its packets arrive there, and stores 4 MB.
+// connectFrom opens a loopback connection from the given processor, so that the packets arrive on that processor. It
+// then stores 4 MB.
 func (g *guestServer) connectFrom(cpu int) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

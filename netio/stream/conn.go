@@ -79,8 +79,8 @@ func (c *Conn) ReadTimeout(d time.Duration) {
 const lingerTime = 10 * time.Millisecond
 
 // yieldTime is how long a goroutine serves consecutive requests before it yields to the scheduler. Without a yield, the
-// runtime would take the goroutine's processor away after 10 ms, during its next system call. The runtime would then
-// scan for other such goroutines every 20 µs, which adds as much as a seventh to the cost of a commit.
+// runtime would take the goroutine's processor away after 10 ms, during the goroutine's next system call. The runtime
+// would then scan for other such goroutines every 20 µs, which adds as much as a seventh to the cost of a commit.
 const yieldTime = 4 * time.Millisecond
 
 // linger waits briefly for another request, and reports whether one has arrived.

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Passing a request from netpoll's poller to its session's goroutine costs as much as a short request itself. A
+// Passing a request from netpoll's poller to the session's goroutine costs as much as a short request itself. A
 // connection that sends requests back to back is therefore detached from the poller, and its goroutine reads the socket
 // directly until the client is quiet for directWait.
 //
@@ -26,8 +26,8 @@ const directMax = 256
 
 var directs atomic.Int32 // the number of direct connections, across all servers
 
-// directWait is how long a client may be quiet before netpoll gets the connection back. It exceeds the kernel's tick, so
-// that a wait does not reprogram the timer interrupt.
+// directWait is how long a client may be quiet before netpoll gets the connection back. This duration exceeds the
+// kernel's tick, so that a wait does not reprogram the timer interrupt.
 const directWait = 5 * time.Millisecond
 
 // errQuiet means that the client has sent nothing for directWait.
@@ -61,7 +61,7 @@ func (c *Conn) goDirect() bool {
 	return true
 }
 
-// endDirect leaves direct mode. The caller must then attach the socket to the poller again, or close it.
+// endDirect leaves direct mode. The caller must then attach the socket to the poller again, or close the socket.
 func (c *Conn) endDirect() {
 	if !c.direct {
 		return

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestDirect checks that a connection with back-to-back requests is read directly, and returns to the poller when its
-// client pauses or stops reading.
+// TestDirect checks that a connection with back-to-back requests is read directly, and that the connection goes back to
+// the poller when its client pauses or stops reading.
 func TestDirect(t *testing.T) {
 	t.Run("blocking", func(t *testing.T) { testDirect(t, directMax) })
 	t.Run("parked", func(t *testing.T) { testDirect(t, 0) })

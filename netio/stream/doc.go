@@ -1,9 +1,9 @@
 // Package stream provides connections whose sessions may block. Each request runs on its own
-// goroutine, and an idle connection has none.
+// goroutine, and an idle connection has no goroutine.
 //
-// It serves protocols that wait for disks, locks or other nodes, such as wire/mysql, and depends on
-// none of them. Sockets and events come from netpoll, which no other package imports. TLS is
-// crypto/tls on the same sockets.
+// The package serves protocols, such as wire/mysql, that wait for disks, locks or other nodes. It depends on no
+// particular protocol. Sockets and events come from netpoll, which no other package imports. TLS is crypto/tls on the
+// same sockets.
 //
 //	socket readable -> Server.request -> Session.Serve -> Conn.Next … Conn.Send
 //
@@ -14,7 +14,7 @@
 // # Types
 //
 //   - Server holds the listeners and their connections.
-//   - Conn is one connection. Next reads and Send writes, and both block.
+//   - Conn is one connection. Conn.Next reads from it and Conn.Send writes to it; both methods block.
 //   - Session is the protocol's handler for a Conn.
 //
 // # Ownership

@@ -32,9 +32,9 @@ func (l *listener) Fd() int {
 }
 
 // Close replaces netpoll's Close, which closes one descriptor twice and so may close an unrelated file that has just
-// been opened. The descriptor must be closed through netpoll's own os.File, because only that removes it from the
-// runtime's epoll set. If the entry stayed in that set while the socket is still open, the next listener with the same
-// socket and descriptor number would fail.
+// been opened. The descriptor must be closed through netpoll's own os.File, because only closing that file removes the
+// descriptor from the runtime's epoll set. If the entry stayed in that set while the socket is still open, the next
+// listener with the same socket and descriptor number would fail.
 func (l *listener) Close() error {
 	l.closing.Lock()
 	defer l.closing.Unlock()

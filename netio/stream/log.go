@@ -7,13 +7,13 @@ import (
 	"github.com/cloudwego/netpoll"
 )
 
-// netpoll has one logger for the process, which may be replaced only before its pollers run.
+// netpoll has one logger for the whole process. That logger may be replaced only before netpoll's pollers run.
 func init() { netpoll.SetLoggerOutput(pollerLog{}) }
 
 var warn atomic.Pointer[func(message string)]
 
-// OnWarning sets the function that receives socket warnings from all servers, such as a lack of descriptors. Until it
-// is set, warnings are dropped.
+// OnWarning sets the function that receives all servers' socket warnings, for example about a lack of descriptors.
+// Until that function is set, warnings are dropped.
 func OnWarning(f func(message string)) { warn.Store(&f) }
 
 // A pollerLog receives netpoll's log, one line at a time.

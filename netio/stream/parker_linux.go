@@ -11,8 +11,8 @@ import (
 // A parker lets a goroutine wait for a socket in the Go runtime's own poller. The goroutine holds no thread meanwhile,
 // and one thread serves many ready connections in turn without a context switch.
 //
-// The runtime is given an epoll instance that contains only the socket. If it were given the socket itself, it would
-// also watch for writability, and a Unix socket would then wake the runtime each time the client reads a reply.
+// The runtime is given an epoll instance that contains only the socket. If the runtime were given the socket itself, it
+// would also watch for writability, and a Unix socket would then wake the runtime each time the client reads a reply.
 type parker struct {
 	file     *os.File
 	raw      syscall.RawConn

@@ -22,7 +22,8 @@ const (
 	operatorBusy = 2
 )
 
-// operator returns netpoll's FDOperator for the socket and its private state, or nil if they cannot be found.
+// operator returns netpoll's FDOperator for the socket, and that operator's private state. It returns nil if they
+// cannot be found.
 func (c *Conn) operator() (*netpoll.FDOperator, marks) {
 	raw := reflect.ValueOf(c.raw)
 	if raw.Kind() != reflect.Pointer {

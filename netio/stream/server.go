@@ -106,7 +106,7 @@ func (s *Server) prepare(raw netpoll.Connection) context.Context {
 		c.release.Lock()
 		c.released = true
 		c.release.Unlock()
-		go s.closed(c) // closing a session may wait for the disk, and this may be the poller's goroutine
+		go s.closed(c) // closing a session may wait for the disk, and this code may run on the poller's goroutine
 		return nil
 	})
 	return &carrier{context.Background(), c}

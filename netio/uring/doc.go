@@ -1,6 +1,6 @@
 // Package uring makes many non-blocking socket calls in one system call, with Linux's io_uring.
 //
-// Each event loop of netio owns a Ring. It queues receives and sends, and Submit runs them and
+// Each event loop of netio owns a Ring. The loop queues receive and send operations, and Submit runs them and
 // returns their results. The package uses io_uring only as a batch of system calls: readiness still
 // comes from epoll.
 //
@@ -12,8 +12,8 @@
 //  3. An operation that the kernel did not accept has the result EAGAIN, like one whose socket was
 //     not ready. The caller falls back to a plain call in both cases.
 //
-// Open needs Linux 5.18. It tries both operations on a socket pair, in order to detect at startup whether a system call
-// filter or an emulated kernel supports only part of the interface.
+// Open needs Linux 5.18. It tries a send and a receive on a socket pair, in order to detect at startup whether a system
+// call filter or an emulated kernel supports only part of the interface.
 //
-// The layouts are those of include/uapi/linux/io_uring.h.
+// The struct layouts follow include/uapi/linux/io_uring.h.
 package uring

@@ -51,7 +51,8 @@ func config(t *testing.T, s *peer.Server, d time.Duration) Config {
 	}
 }
 
-// TestUnderEviction checks every reply while evictions, rebalancing and limit changes move memory.
+// TestUnderEviction checks every reply while the server evicts items, rebalances memory and adapts to new memory
+// limits.
 func TestUnderEviction(t *testing.T) {
 	s := start(t, peer.Spec{Kind: peer.Panda, Binary: testenv.Binary(t), Threads: 2, MemoryMB: 64})
 	c := config(t, s, lasts(8*time.Second))

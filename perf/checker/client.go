@@ -174,8 +174,8 @@ func (c *client) value(e *entry, flags uint64, value []byte) error {
 	return nil
 }
 
-// hit returns an error if the entry must be absent, and otherwise records the hit. The method `miss` does the same for
-// a miss.
+// hit returns an error if the model says that the key is absent, and otherwise records the hit. The method `miss` does
+// the same for a miss.
 func (c *client) hit(e *entry, at span) error {
 	at, c.judged = c.now(at), e
 	c.counts.Hits++

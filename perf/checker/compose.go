@@ -47,7 +47,8 @@ func (c *client) ask(e *entry, text string, answer func(at span) (string, error)
 	c.batch = append(c.batch, request{text: text, entry: e, key: e.key, answer: answer})
 }
 
-// size draws the size of a value. The distribution changes over time, so that memory has to move between size classes.
+// size returns a random value size. The distribution changes over time, so that memory has to move between size
+// classes.
 func (c *client) size() int {
 	switch phase := c.run.now() / c.run.config.Phase; {
 	case c.random.IntN(400) == 0:

@@ -30,8 +30,9 @@ type Config struct {
 	Seed  uint64
 	Log   io.Writer // occasional progress lines; nil: none
 
-	// Restart shuts a persistent server down cleanly, starts it again, and returns its address. Run calls it Restarts
-	// times, the last time at the end. After each restart all keys are read, and no removed key may have reappeared.
+	// Restart shuts a persistent server down cleanly, starts it again, and returns its address. The Restarts field says
+	// how often Run calls it; the last call comes at the end of the run. After each restart all keys are read, and no
+	// removed key may have reappeared.
 	// nil disables restarts.
 	Restart  func() (address string, err error)
 	Restarts int // default 1

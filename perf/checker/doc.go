@@ -10,7 +10,7 @@
 //   - Wrong is an incorrect reply, with the exchange that led to it.
 //   - client owns keys that no other client writes, and reconnects from time to time.
 //   - entry models one such key, and the type `shared` models a key that all clients write.
-//   - operator is a connection that changes server settings during the run.
+//   - The type `operator` is a connection that changes server settings during the run.
 //
 // A client and its entries belong to one goroutine. Shared keys, flushes and the stop flag use
 // locks or atomics.
@@ -21,8 +21,8 @@
 // (perf/dialogue), so a wrong, torn, mixed or stale value never compares equal.
 //
 // A client knows the values of its own keys. It also knows whether they exist, with three exceptions: near an expiry
-// time, which is known only within bounds; during a flush_all, when both orders are allowed; and under eviction. Once a
-// key has been seen missing, it must stay missing until it is stored again.
+// time, which is known only within bounds; during a flush_all, which may run before or after a concurrent request; and
+// under eviction. Once a key has been seen missing, it must stay missing until it is stored again.
 //
 // For a shared key, the versions of one writer never go backwards. A CAS token identifies one value, and at most one
 // cas with that token may succeed.

@@ -54,7 +54,7 @@ func (k *clock) now() time.Duration { return time.Since(k.start) }
 // A span is the interval from the sending of a request to the arrival of its reply.
 type span struct{ sent, got time.Duration }
 
-// The method `store` records a change that was made during the given span.
+// The method `store` records a change that the server made during the given time span.
 func (e *entry) store(c change, at span, k *clock) {
 	e.present, e.doubtful = true, false
 	e.segments, e.numeric, e.number, e.flags = slices.Clone(c.segments), c.numeric, c.number, c.flags

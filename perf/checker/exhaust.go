@@ -90,7 +90,7 @@ func (c *client) readBack(kept *atomic.Int64) error {
 	return err
 }
 
-// makeRoom deletes half of the values, and stores a new value of the same size after each.
+// makeRoom deletes half of the values, and stores a new value of the same size after each deletion.
 func (c *client) makeRoom(replaced *atomic.Int64) error {
 	before, tried := c.counts.Refused, int64(0)
 	err := c.overAll(func(e *entry) {

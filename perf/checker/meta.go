@@ -141,7 +141,7 @@ func (c *client) metaGet(e *entry) {
 	})
 }
 
-// metaReceive checks a reply's value and its flags s, f, c and k. If `timed` is set, it also checks flag t.
+// metaReceive checks the value and the flags s, f, c and k of a reply. If `timed` is set, it also checks flag t.
 func (c *client) metaReceive(e *entry, length int, flags map[byte]string, at span, timed bool) error {
 	if err := wantFlag(flags, 's', strconv.Itoa(length)); err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// order adds a command and the check of its reply.
+// The method `order` adds a command to the batch, with a function that checks the reply.
 func (o *operator) order(text string, answer func(at span) (string, error)) {
 	o.out = append(append(o.out, text...), '\r', '\n')
 	o.batch = append(o.batch, request{text: text, answer: answer})

@@ -84,8 +84,8 @@ func Run(ctx context.Context, config Config) (*Report, error) {
 	return r.do(ctx)
 }
 
-// The method `do` runs the clients' script together with the probe and the operator. The script runs once. If the
-// server is restarted, the script runs once in each interval between restarts. The report is never nil.
+// The method `do` runs the clients' script together with the probe and the operator. The script runs once or, if the
+// server is restarted, once in each interval between restarts. The report is never nil.
 func (r *run) do(ctx context.Context) (*Report, error) {
 	report := &Report{}
 	defer context.AfterFunc(ctx, func() { r.stopped.Store(true) })()
@@ -209,8 +209,8 @@ func (c *client) interrupt() error {
 	return c.dial()
 }
 
-// abandon sends a batch without waiting for the replies. Its keys are replaced with new ones, because the requests may
-// execute at any later time.
+// abandon sends a batch without waiting for the replies. The batch's keys are replaced with new ones, because the
+// requests may execute at any later time.
 func (c *client) abandon() {
 	c.out, c.batch = c.out[:0], c.batch[:0]
 	for range 1 + c.random.IntN(c.run.config.Depth) {

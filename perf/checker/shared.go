@@ -128,7 +128,7 @@ func (c *client) sharedSwap(*entry) {
 	s.mu.Lock()
 	var token uint64
 	var old dialogue.Part
-	for t, use := range s.tokens { // pick any token, because stale tokens must fail
+	for t, use := range s.tokens { // any token will do: a stale one checks that the cas fails
 		token, old = t, use.segment
 		break
 	}

@@ -87,8 +87,8 @@ func (c *client) exchange(p pipeline) error {
 	return skipReplies(c.readers[0], p.count)
 }
 
-// advance reads each connection's replies to one wave of pipelines, and immediately sends that connection's pipeline of
-// the next wave, so that the server stays busy. Either wave may be empty.
+// advance moves from one wave (a pipeline per connection) to the next. On each connection it reads the replies and
+// immediately sends the next pipeline, so that the server stays busy. Either wave may be empty.
 func (c *client) advance(sent, next []pipeline) error {
 	for i := range max(len(sent), len(next)) {
 		if len(sent) > 0 {

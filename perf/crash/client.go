@@ -49,7 +49,7 @@ func newClient(c *course, id int) *client {
 	return l
 }
 
-// classOf assigns a few keys to each special class, and the rest to the first class.
+// classOf assigns a few keys to each special class, and the rest to the class `plain`.
 func classOf(i int) class {
 	switch i % 16 {
 	case 3, 7:
@@ -116,7 +116,7 @@ func (l *client) hear(r *request) error {
 	return nil
 }
 
-// ask adds a request for an entry. Its reply acknowledges the entry's last change.
+// ask adds a request for an entry. The reply acknowledges the entry's last change.
 func (l *client) ask(e *entry, text string, answer func() error) {
 	l.batch = append(l.batch, request{text, e.changed, answer})
 }
@@ -132,7 +132,7 @@ func (l *client) expect(want string) func() error {
 	}
 }
 
-// The method `classic` reads the reply to a get of one key, which does not include the expiry.
+// The method `classic` reads the reply to a get of one key. That reply does not include the expiry time.
 func (l *client) classic(key string) (f found, err error) {
 	b, err := l.Line()
 	if err != nil || string(b) == "END" {

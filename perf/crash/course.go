@@ -101,7 +101,7 @@ func (c *course) run(ctx context.Context) (err error) {
 	return errors.Join(server.Stop(), context.Cause(ctx))
 }
 
-// launch starts the server and waits until it serves.
+// launch starts the server and waits until it answers requests.
 func (c *course) launch() (err error) {
 	from := time.Now()
 	if c.server, err = peer.Start(c.spec()); err != nil {

@@ -15,10 +15,9 @@
 // # Method
 //
 // A client sends numbered requests for its own keys in batches, so it knows each reply in advance.
-// The server executes and logs a connection's requests in order. After a crash, a client's keys
-// must therefore all be in the state after some number p of its requests. Every value contains the
-// number of the request that wrote it, so each recovered key is consistent with only some values of p. At least one p
-// must be consistent with all keys.
+// The server executes and logs a connection's requests in order. After a crash, a client's keys must therefore reflect
+// exactly its first p requests, for some p. Every value contains the number of the request that wrote it, so each
+// recovered key is consistent with only some values of p. At least one p must be consistent with all keys.
 //
 // Any reply acknowledges the last change to its key, even a reply to another client's read. With fsync=always, p must
 // cover every acknowledged request. With everysec, p must cover every request that was acknowledged at least a second
@@ -27,10 +26,10 @@
 // request, from any client, that was answered before R was sent. A flush_all, which is sent while the clients are idle,
 // is recovered for all clients or for none.
 //
-// TTLs and CAS tokens must be unchanged, and new tokens must exceed all that were seen before. Some keys, called
+// TTLs and CAS tokens must be unchanged, and new tokens must exceed all tokens seen before. Some keys, called
 // mortal, expire during the check: they may be missing, but must not exist past their expiry.
 //
-// Some recoveries are themselves killed, at a random point.
+// Sometimes the server is killed again, at a random point during recovery.
 //
 // # Limits
 //

@@ -15,7 +15,7 @@ var (
 	ErrServer = errors.New("crash: the server failed")
 )
 
-// Wrong describes a recovered state that no crash may produce.
+// Wrong describes a recovered state that should be impossible after a crash.
 type Wrong struct {
 	Round  int
 	Client int

@@ -12,7 +12,7 @@ const (
 	plain  class = iota
 	number       // for arithmetic
 	large        // for values too large to be copied
-	mortal       // these keys are only stored, with a short TTL
+	mortal       // for keys that are stored with a short TTL and never otherwise modified
 )
 
 // An entry is a key and its changes since the last crash.
@@ -144,7 +144,7 @@ func (e *entry) at(number int) *state {
 	return s
 }
 
-// restart makes a state the first of a new history.
+// restart begins a new history of the entry, with s as its initial state.
 func (e *entry) restart(s *state, from int) {
 	e.current, e.changed = s, from
 	e.changes = append(e.changes[:0], change{from, s})

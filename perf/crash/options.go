@@ -20,7 +20,7 @@ type Options struct {
 	Rounds int    // number of crashes; 0: 100
 	Seed   uint64
 	Folder string    // parent of the data directory; empty: the system's temporary directory
-	Flash  bool      // also move values that are idle for a second to flash
+	Flash  bool      // move values to flash once they have been idle for a second
 	Log    io.Writer // progress; nil: none
 
 	// LoadMost is the longest duration of a round's load. 0 means 2.5 s, so that some rounds include a snapshot.

@@ -74,7 +74,8 @@ func (l *client) drawn(e *entry) (s *state, exptime int) {
 	return s, exptime
 }
 
-// The method `expire` picks a random TTL. The possible TTLs are far apart, so that the recovered one can be identified.
+// The method `expire` picks a random TTL. The possible TTLs are far apart, so that they can be told apart after
+// recovery.
 func (l *client) expire(s *state) (exptime int) {
 	s.expiresFrom, s.expiresBy = 0, 0
 	if l.random.IntN(2) == 0 {
@@ -315,7 +316,7 @@ func (l *client) touched(e *entry) (exptime int) {
 	if e.current.present {
 		token := e.current.token
 		e.become(l.next(), &s)
-		// The token may or may not change; both are accepted until it is read.
+		// The token may or may not change; either outcome is accepted the next time the token is read.
 		s.token, s.tokenAbove = 0, min(s.tokenAbove, max(token, 1)-1)
 	}
 	return exptime
@@ -340,7 +341,7 @@ func (l *client) gets(e *entry) { l.read(e, l.write("gets %s", e.key), false) }
 
 func (l *client) metaGet(e *entry) { l.read(e, l.write("mg %s f t c v", e.key), true) }
 
-// read adds the check of a read whose request line is already in the batch.
+// read registers the reply check for a read request that is already in the batch.
 func (l *client) read(e *entry, text string, meta bool) {
 	s := e.current
 	l.ask(e, text, func() error {
@@ -356,7 +357,7 @@ func (l *client) read(e *entry, text string, meta bool) {
 	})
 }
 
-// getOthers reads another client's key, which acknowledges that client's change.
+// getOthers reads another client's key. The reply counts as an acknowledgement of that client's change.
 func (l *client) getOthers(*entry) {
 	other := l.clients[l.random.IntN(len(l.clients))]
 	e := other.entries[l.random.IntN(max(1, len(other.entries)/10))]

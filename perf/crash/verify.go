@@ -77,7 +77,7 @@ func (c *course) least(deadline time.Duration) []int {
 	return least
 }
 
-// count adds a round to the totals. The parameter `acknowledged` is the last number that a reply acknowledged.
+// count adds a round to the totals. The parameter `acknowledged` is the last request number that a reply acknowledged.
 func (c *course) count(k *check, acknowledged int) {
 	l, h := k.client, &k.client.history
 	c.sums.requests += l.asked

@@ -133,8 +133,8 @@ func TestExpiredKeysAreDetected(t *testing.T) {
 	t.Fatal("no expiring key was found")
 }
 
-// TestOrderOfClients checks that prefixes from different points in time are rejected, as is a flush_all that only some
-// clients recovered.
+// TestOrderOfClients checks that prefixes from different points in time are rejected, as is a flush_all that was
+// recovered for only some clients.
 func TestOrderOfClients(t *testing.T) {
 	c, a := scene(t)
 	_, b := scene(t)

@@ -7,9 +7,8 @@
 //
 // # Method
 //
-// Items loads a server without evictions, and divides its total RSS by the number of items that it
-// reports. The RSS of the empty server is stated but not subtracted, because a server may touch
-// memory before using it.
+// The function Items fills a server without causing evictions, and divides the server's total RSS by its reported item
+// count. The RSS of the empty server is stated but not subtracted, because a server may touch memory before using it.
 //
 // Fit stores several times as much data as fits in memory, over several connections. It counts what remains in two
 // ways: from the server's statistics, and by reading all keys back. For mixed sizes it counts the

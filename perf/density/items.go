@@ -18,7 +18,7 @@ const (
 	itemsFull   = 5_000_000
 	itemsQuick  = 500_000
 	itemsMemory = 2048 // MB: more than either server needs
-	// itemsBar is the maximum ratio of RSS per item to memcached's.
+	// itemsBar is the maximum ratio of panda's RSS per item to memcached's.
 	itemsBar = 0.78
 )
 

@@ -21,7 +21,7 @@ const connections = 16
 // stall is how long a server may take for a batch.
 const stall = 30 * time.Second
 
-// The type `mixed` generates keys and values of different sizes from their numbers.
+// The type `mixed` derives a key and a value from an item number. The values vary in size.
 type mixed struct {
 	low, high int // range of value sizes in bytes; the distribution is log-uniform
 	seed      uint64

@@ -18,7 +18,7 @@ const (
 	atOnce = 16 << 10
 )
 
-// ErrFormat means that a reply violates the protocol, regardless of which side closed the connection.
+// ErrFormat means that a reply violates the protocol. A closed connection does not cause this error.
 var ErrFormat = errors.New("malformed reply")
 
 // A Conn is a connection that can be redialed. The zero value is not connected.
@@ -69,7 +69,7 @@ func (c *Conn) Speak(requests []byte, hear func() error) error {
 	return <-written
 }
 
-// AnyLine reads a line without its terminator, which may lack the carriage return.
+// AnyLine reads a line that ends in CRLF or LF, and strips the terminator.
 func (c *Conn) AnyLine() ([]byte, error) {
 	b, err := c.In.ReadSlice('\n')
 	if err != nil {
@@ -78,7 +78,7 @@ func (c *Conn) AnyLine() ([]byte, error) {
 	return bytes.TrimSuffix(b[:len(b)-1], []byte("\r")), nil
 }
 
-// Line reads a line without its terminator. It is valid until the next read.
+// Line reads a line and strips its CRLF. The result is valid until the next read.
 func (c *Conn) Line() ([]byte, error) {
 	b, err := c.In.ReadSlice('\n')
 	if err != nil {

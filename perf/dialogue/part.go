@@ -16,7 +16,8 @@ type Part struct {
 	Length  int
 }
 
-// headMax is the longest header: a key of 60 bytes and four numbers. A shorter part holds a truncated header.
+// headMax is the longest header: a key of 60 bytes and four numbers. If a part is too short for its header, the header
+// is truncated.
 const headMax = 160
 
 func (p Part) sum(key string) uint64 {
@@ -25,8 +26,8 @@ func (p Part) sum(key string) uint64 {
 	return h.Sum64()
 }
 
-// Append appends the part's bytes. The version comes first, so that even short parts contain it. A letter precedes it,
-// because memcached treats a value that begins with a number and a space as numeric.
+// Append appends the part's bytes. The version comes first, so that even short parts contain it. A letter precedes the
+// version, because memcached treats a value that begins with a number and a space as numeric.
 func (p Part) Append(dst []byte, key string) []byte {
 	end := len(dst) + p.Length
 	sum := p.sum(key)
@@ -86,7 +87,7 @@ func Length(parts []Part) (n int) {
 	return n
 }
 
-// Append appends a value of these parts.
+// Append appends the value that consists of the given parts.
 func Append(dst []byte, parts []Part, key string) []byte {
 	for _, p := range parts {
 		dst = p.Append(dst, key)

@@ -23,7 +23,7 @@ type phase struct {
 	unexplained  []probe.Sample // replies that took longer than `late` and cannot be attributed to a busy machine
 }
 
-// add adds the samples in the given time range to the phase.
+// add records in the phase the samples that fall within the given time range.
 func (p *phase) add(server, idle []probe.Sample, from, to time.Duration) {
 	inside := func(all []probe.Sample) (some []probe.Sample) {
 		for _, s := range all {

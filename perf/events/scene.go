@@ -46,7 +46,7 @@ const (
 	smallValue = 10
 	growFrom   = 1_000_000
 	growTo     = 16_000_000
-	growQuick  = 16 // divisor of the size in a quick run
+	growQuick  = 16 // a quick run divides the size by this number
 	expiring   = 1_000_000
 
 	keptItems = 5_000_000
@@ -177,7 +177,7 @@ func (s *stage) store(ctx context.Context, prefix string, size, n int) error {
 	return err
 }
 
-// storeFor stores new items for some seconds.
+// storeFor keeps storing new items for the given number of seconds.
 func (s *stage) storeFor(ctx context.Context, prefix string, size, seconds int) error {
 	_, err := load.Run(ctx, load.Config{
 		Network: s.server.Network, Address: s.server.Address, Connections: 1, Depth: 16,

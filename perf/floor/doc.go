@@ -2,9 +2,9 @@
 // one thread with epoll. Nearly all its CPU time is spent in the kernel. It therefore gives a lower bound: any cost
 // above this floor comes from a real server's own code.
 //
-// perf/peer starts the program. The machine's C compiler builds it on demand with -O2. It is never
+// perf/peer starts the program. The machine's C compiler builds the program on demand with -O2. It is never
 // linked into Go code; a build constraint hides floor.c from cgo.
 //
-// Values have one fixed size of at most 4 KB. Replies contain a key of the load's default shape, so
-// the load must accept any key (Config.AnyKey).
+// Values have one fixed size of at most 4 KB. Replies always contain the same key, in perf/load's default format, so
+// the generator must accept any key (Config.AnyKey).
 package floor

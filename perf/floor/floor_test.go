@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// The floor answers every request of a load, at any depth, and wherever reads split the requests.
+// The floor answers every request of a load, at any pipeline depth, even if a request is split across reads.
 func TestFloorAnswers(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("SKIP: the floor needs epoll")

@@ -102,7 +102,7 @@ type client struct {
 	pending  int // replies that have not been read
 }
 
-// greet completes one exchange, after which the server has placed the connection.
+// greet completes one exchange, after which the server has assigned the connection to a loop.
 func (c *client) greet() error {
 	switch c.protocol {
 	case memcache:

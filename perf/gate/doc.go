@@ -1,4 +1,5 @@
-// Package gate is the benchmark gate: a test that fails when a request does more work than testdata/counts.txt records.
+// Package gate is the benchmark gate: a test that fails when a request does more work than is recorded in
+// testdata/counts.txt.
 // It measures no time, so the result is the same on a busy machine.
 //
 //	make counts                                                             rewrites testdata/counts.txt
@@ -11,19 +12,20 @@
 //   - instructions: counted from the loop's wake-up until it waits again, or for SQL from reading the
 //     statement to sending its result. The column "own" counts only this module's functions.
 //   - allocations, locked instructions and system calls, excluding the wait for the next request.
-//   - shared: the 8-byte words that one connection's request writes and the other connection's request
-//     accesses. Each such word moves a cache line between cores. False sharing is printed too, but
-//     cannot fail the test, because it depends on the allocator.
+//   - shared: the 8-byte words that are written by one connection's request and accessed by the other's. Each such word
+//     moves a cache line between cores. False sharing is printed too, but cannot fail the test, because it depends on
+//     the allocator.
 //
 // # Why it does not fail by chance
 //
-// The server's clock is frozen and its garbage collector is off. It runs baseline amd64 code, whatever
+// The server's clock is frozen and its garbage collector is off. The server runs baseline amd64 code, whatever
 // cpuid reports. The remaining sources of variation, such as hash collisions and sampling, can only
 // add work. So each figure is the minimum observed, and a row that exceeds its limit is
 // measured again in up to three new processes before the test fails.
 //
-// Instructions may exceed the table by 3 %; the other figures may not exceed it. If the Go release differs
-// from the table's, only this module's instructions are compared, and all figures have a tolerance of 10 %.
+// Instruction counts may exceed the recorded values by 3 %; the other figures have no tolerance. If the Go release
+// differs from the one that produced the table, only this module's instructions are compared, and all figures have a
+// tolerance of 10 %.
 // The test fails for a stripped binary, is skipped if ptrace is refused, and exists only for Linux on amd64.
 //
 // The counts do not show cache misses, rare work such as eviction, or the kernel's time. The

@@ -31,7 +31,8 @@ const (
 	tableFile = "testdata/counts.txt"
 	// attempts is the number of processes in which a row must exceed its limits before it fails.
 	attempts = 4
-	// rewriteSamples is the number of measurements per row when the table is rewritten. The table gets their minimum.
+	// rewriteSamples is the number of measurements per row when the table is rewritten. The lowest measurement is
+	// recorded.
 	rewriteSamples = 2
 )
 
@@ -113,7 +114,7 @@ func (r *run) measure(filter string, done func(name string) bool) []row {
 }
 
 // The method `sample` measures each unfinished row once, and replays the finished rows that precede it. After a row
-// fails, it continues with a new server.
+// fails, sampling continues with a new server.
 func (r *run) sample(list []row, open map[string]bool, attempt int) error {
 	for len(open) > 0 {
 		for !open[list[len(list)-1].name] {

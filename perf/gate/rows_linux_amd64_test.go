@@ -36,7 +36,7 @@ var rows = []row{
 	{name: "sql/point-select", protocol: mysql, request: "SELECT c FROM gate.t WHERE id = #"},
 }
 
-// The numbers for # all have four digits. The two loops use table rows that are on different pages.
+// The numbers for # all have four digits. The two loops use SQL table rows that are on different pages.
 const (
 	firstNumber = 1000
 	numberStep  = 500

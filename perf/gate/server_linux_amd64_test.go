@@ -20,7 +20,7 @@ const (
 	warmRounds   = 4 // rounds of all requests, to fill the server's caches and pools
 	skippedTurns = 2 // turns before a connection is traced; by then a MySQL connection reads its socket directly
 
-	// hangLimit ends a server that makes no progress.
+	// hangLimit is the timeout after which a hung server is killed.
 	hangLimit = 2 * time.Minute
 )
 
@@ -105,8 +105,8 @@ func (s *server) close() {
 	os.RemoveAll(s.dir)
 }
 
-// connect opens the connections of all rows. The server assigns each to the loop with the fewest connections, so a
-// protocol's two connections are on different loops.
+// connect opens the connections of all rows. The server assigns each connection to the loop with the fewest
+// connections, so a protocol's two connections are on different loops.
 func (s *server) connect(rows []row) error {
 	for _, r := range rows {
 		for len(s.clients[r.protocol]) < max(r.batch, 2) {
@@ -152,8 +152,8 @@ func (s *server) dial(p *protocol) (net.Conn, error) {
 	}
 }
 
-// shiftSampling sends requests that change nothing. The server measures the duration of one wake-up in 64, and the
-// traced wake-up must not be the timed one in every attempt.
+// shiftSampling sends requests that change nothing. The server times one wake-up in 64. The extra requests shift that
+// cycle, so that not every attempt traces a timed wake-up.
 func (s *server) shiftSampling(attempt int) error {
 	const shift = 7
 	return s.While(func() (err error) {
@@ -232,7 +232,7 @@ func (s *server) traceRow(r *row, clients []*client) (traces []*steps.Trace, err
 		case err != nil:
 			return nil, err
 		case len(t.Calls) == 0:
-			return nil, errors.New("the traced wake-up had another cause than the request")
+			return nil, errors.New("the traced wake-up was not caused by the request")
 		case len(traces) > 0 && traces[0].Receiver == t.Receiver:
 			return nil, errors.New("both connections are on one loop")
 		}

@@ -70,7 +70,7 @@ func newClient(conn net.Conn, size func(uint32) int) *client {
 
 func (c *client) close() { c.conn.Close() }
 
-// The method `batch` stores the keys that the previous batch missed, and then requests keys.
+// The method `batch` stores the keys that the previous batch missed, and then requests the given keys.
 func (c *client) batch(keys []uint32) (Count, error) {
 	if err := c.exchange(keys); err != nil {
 		return Count{}, err

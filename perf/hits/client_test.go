@@ -13,7 +13,7 @@ import (
 // reply.
 type script []struct{ last, reply string }
 
-// play runs a client against a script and returns the requests it sent.
+// play runs a client against a script and returns the requests that the client sent.
 func play(t *testing.T, s script, drive func(c *client)) string {
 	t.Helper()
 	ours, theirs := net.Pipe()

@@ -11,7 +11,7 @@
 // refilled according to its own misses. A key that occurs twice in a batch is requested and counted
 // twice. Every value is verified, and the counts are compared with the server's `stats`.
 //
-// The table runs traces whose footprints are multiples of the default 64 MB of memory. A footprint
+// The rows of the table use traces whose footprints are multiples of the default 64 MB of memory. A footprint
 // is the total size of keys and values, without overhead. The warm-up, which is not counted, fills
 // memory with many keys visited once and then runs the trace.
 //
@@ -28,6 +28,6 @@
 // # Verdict
 //
 // A cell passes if panda's hit ratio is not below the other server's at the printed precision of
-// 0.01 %. Ratios repeat only to about 0.1 %, because memcached moves items between its queues on a
+// 0.01 %. Ratios are reproducible only to about 0.1 %, because memcached moves items between its queues on a
 // background thread.
 package hits

@@ -122,7 +122,7 @@ func TestPhases(t *testing.T) {
 	}
 }
 
-// TestMemcachedAgainstItself runs both parts at a small scale, with memcached on both sides.
+// TestMemcachedAgainstItself runs the traces and the calcification test at a small scale, with memcached on both sides.
 func TestMemcachedAgainstItself(t *testing.T) {
 	testenv.LongOnly(t)
 	if runtime.GOOS != "linux" {

@@ -16,7 +16,7 @@ var sizes = trace.LogUniform{Min: 50, Max: 2000}
 // Row is a trace at one footprint.
 type Row struct {
 	Trace     trace.Trace
-	Footprint float64 // total size of all keys, excluding those of scans, as a multiple of the memory
+	Footprint float64 // total size of all keys, excluding the keys that scans read, as a multiple of the memory
 }
 
 // Name returns the row's name in the table.

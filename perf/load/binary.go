@@ -64,7 +64,8 @@ func (s *stream) noop(now int64) {
 	s.tail++
 }
 
-// binaryReply checks the first reply in b, except for its value, and returns its length, or 0 if b is too short.
+// binaryReply checks the first reply in b, except for its value. It returns the number of bytes consumed, or 0 if b is
+// too short.
 func (s *stream) binaryReply(b []byte, now int64) (n int, err error) {
 	if len(b) < headerLen {
 		return 0, nil

@@ -15,9 +15,9 @@ const (
 	KeysMax = 100_000_000
 	// ConnectionsMax keeps a run below the usual limit of 1,024 descriptors.
 	ConnectionsMax = 1000
-	// DepthMax bounds the requests and keys that a stream remembers.
+	// DepthMax limits the number of pending requests and keys that a stream tracks.
 	DepthMax = 4096
-	// ValueSizeMax limits the memory of request templates. Each stream has one.
+	// ValueSizeMax limits the memory used for requests, since each stream holds a copy of the request template.
 	ValueSizeMax = 8 << 20
 	// DatagramValueMax is the largest value that fits into a datagram with its request, on any network.
 	DatagramValueMax = 1000
@@ -28,7 +28,7 @@ const (
 	OutstandingMax = 1024
 )
 
-// Config describes the requests to send. If a field's comment names a default, the zero value selects it.
+// Config describes the requests to send. If a field's comment names a default, the zero value selects that default.
 type Config struct {
 	Network, Address string      // "tcp", "unix" or "udp"
 	TLS              *tls.Config // nil: plain text
@@ -43,7 +43,7 @@ type Config struct {
 	Meta       bool    // mg and ms instead of get and set
 	Binary     bool    // the binary protocol; pipelines use quiet requests and end with a noop
 	RESP       bool    // redis's protocol: GET and SET
-	SetShare   float64 // share of requests that store; 0 means only GET, and 1 means only SET
+	SetShare   float64 // fraction of requests that are sets; 0 means only GET, and 1 means only SET
 	KeysPerGet int     // keys of one get, default 1
 
 	KeyPrefix  string  // default "key:", then 8 digits

@@ -15,7 +15,7 @@
 //   - stream holds one connection's requests and expected replies. It does no I/O and reads no
 //     clock, so tests drive it with plain bytes and times.
 //   - schedule holds the send times of an open loop.
-//   - conn is a stream's socket, and secure is the in-memory TLS layer between them.
+//   - conn is a stream's socket, and the type `secure` is the in-memory TLS layer between the stream and the socket.
 //   - worker owns the sockets, clock and epoll instance of some of the streams.
 //
 // # Closed and open loop
@@ -29,7 +29,7 @@
 // together and share one write.
 //
 // A binary batch of more than one request uses quiet commands, so only the hits and the final noop
-// are answered. Over UDP each request is one datagram and waits for its reply.
+// are answered. Over UDP each request is one datagram, and a connection waits for each reply before it sends again.
 //
 // # Ownership
 //
@@ -38,9 +38,8 @@
 //
 // # Invariants
 //
-//  1. Every reply is checked against its request. The first wrong reply ends the run with an error
-//     that shows it. A value of 8 bytes or more begins with its key's 8 digits, so another key's
-//     value is detected.
+//  1. Every reply is checked against its request. The first wrong reply ends the run with an error that quotes the
+//     reply. A value of 8 bytes or more begins with its key's 8 digits, so another key's value is detected.
 //  2. Nothing is allocated per request.
 //  3. A run ends after Requests or Duration, or after StallLimit without any reply.
 //

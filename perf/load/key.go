@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/perf/trace"
 )
 
-// zipfDraws is the number of zipf keys that are drawn before a run, because each draw costs two logarithms and an
-// exponential.
+// zipfDraws is the number of precomputed Zipf keys. They are drawn before a run, because each draw costs two logarithms
+// and an exponential.
 const zipfDraws = 1 << 20
 
 // keyTable draws keys from a Zipf distribution. It scatters the hot keys over the key numbers, because adjacent keys

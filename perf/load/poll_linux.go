@@ -11,7 +11,7 @@ import (
 // eventsMax is how many ready sockets one wait reports.
 const eventsMax = 128
 
-// timerID is the id of the poller's own timer among the ids of connections.
+// timerID is the id of the poller's timer. It differs from every connection id.
 const timerID = -1
 
 // poller is an edge-triggered epoll with a nanosecond timer. epoll_wait and Go's timers have only millisecond
@@ -28,7 +28,7 @@ type poller struct {
 // batch is built.
 const sendsMax = 8
 
-// openRing reports whether queueSend may be used.
+// openRing tries to set up io_uring, and reports whether queueSend may be used.
 func (p *poller) openRing() bool {
 	p.ring, _ = uring.Open()
 	return p.ring != nil

@@ -10,7 +10,7 @@ import (
 
 const timerID = -1
 
-// poller is implemented only on Linux, because perf reads its measurements from Linux's /proc.
+// poller is implemented only on Linux, because package perf reads its measurements from Linux's /proc.
 type poller struct{}
 
 func newPoller() (*poller, error) {

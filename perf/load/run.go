@@ -39,8 +39,8 @@ func Run(ctx context.Context, c Config) (*Result, error) {
 	return total(workers, elapsed), nil
 }
 
-// newWorkers creates the workers and connects their streams. After an error it also returns the workers, which the
-// caller must close.
+// newWorkers creates the workers and connects their streams. It returns the workers even after an error, and the caller
+// must close them.
 func newWorkers(c *Config, stop *atomic.Bool) ([]*worker, error) {
 	t := newTemplates(c)
 	var table []uint32

@@ -1,7 +1,7 @@
 package load
 
-// schedule is the plan of an open loop. Request i is due at start + i*interval, or with the first request of its burst,
-// regardless of earlier replies. Times are in nanoseconds.
+// schedule is the plan of an open loop. Request i is due at start + i*interval, regardless of earlier replies. In a
+// burst, all requests share the first one's due time. Times are in nanoseconds.
 type schedule struct {
 	start    int64
 	interval float64
@@ -28,8 +28,8 @@ func quota(count int64, one, of int) int64 {
 	return (count - int64(one) + int64(of) - 1) / int64(of)
 }
 
-// The method `due` returns the scheduled time of the next request. It is computed from the index, not from the previous
-// request, so that rounding errors do not accumulate.
+// The method `due` returns the scheduled time of the next request. The time is computed from the index, not from the
+// previous request, so that rounding errors do not accumulate.
 func (s *schedule) due() int64 {
 	return s.start + int64(float64(s.index-s.index%s.burst)*s.interval)
 }
@@ -39,8 +39,8 @@ func (s *schedule) begins() bool { return s.index%s.burst == 0 }
 
 func (s *schedule) done() bool { return s.index >= s.count }
 
-// issue adds the next request to st if it is due and st has room. Otherwise it returns false, and the request keeps its
-// due time.
+// issue adds the next request to st if the request is due and st has room. Otherwise it returns false, and the request
+// keeps its due time.
 func (s *schedule) issue(st *stream, now int64) bool {
 	due := s.due()
 	if s.done() || due > now || st.full() {

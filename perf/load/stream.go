@@ -104,7 +104,7 @@ func (s *stream) batch(n int, now int64) {
 	s.endBatch(now)
 }
 
-// endBatch ends a quiet batch with a noop, so that it is answered.
+// endBatch ends a quiet batch with a noop, so that the server always sends a reply.
 func (s *stream) endBatch(now int64) {
 	if s.t.quiet {
 		s.noop(now)
@@ -280,12 +280,12 @@ func (s *stream) done(now int64) {
 	s.found = 0
 	s.counts.Requests++
 	if s.latency != nil {
-		// Only a value above latencyMax is refused, and StallLimit is below it.
+		// RecordValue fails only above latencyMax, and StallLimit keeps latencies below that.
 		_ = s.latency.RecordValue(max(now-r.due, 0))
 	}
 }
 
-// The method `refused` counts an error reply, and keeps the text of the first.
+// The method `refused` counts an error reply. It keeps the text of the first such reply.
 func (s *stream) refused(text []byte) {
 	s.counts.Errors++
 	if s.counts.Refusal == "" {

@@ -162,7 +162,7 @@ func TestWrongReplies(t *testing.T) {
 	}
 }
 
-// A large value is checked at the start of every piece.
+// If a large value arrives in pieces, the start of every piece is checked.
 func TestLargeValue(t *testing.T) {
 	const size = 100_000
 	s := newTestStream(t, Config{Depth: 1, ValueSize: size})

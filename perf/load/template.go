@@ -32,7 +32,7 @@ type templates struct {
 	head, tail string
 	end        string // the line that ends a get's reply or reports a miss
 	stored     string
-	// value is a reply's data block with its line end. If it is long enough, it begins with the key's digits.
+	// value is a reply's data block with its line end. If the block is long enough, it begins with the key's digits.
 	value []byte
 }
 
@@ -84,8 +84,8 @@ func newTemplate(verb, prefix string, keys int, tail string, value []byte) templ
 	return t
 }
 
-// valueOf returns a value of the given size, followed by a line terminator. Its letters repeat with a period that does
-// not divide any buffer size, so that a lost or misplaced block is detected.
+// valueOf returns a value of the given size, followed by a line terminator. The value's letters repeat with a period
+// that does not divide any buffer size, so that a lost or misplaced block is detected.
 func valueOf(size int) []byte {
 	v := make([]byte, size, size+2)
 	for i := range v {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// secure is the TLS state of a connection. The handshake uses the socket directly. Afterwards records pass through
-// memory buffers, which the worker's own reads and writes fill and drain.
+// secure is the TLS state of a connection. The handshake uses the socket directly. After that, TLS records pass through
+// memory buffers, and the worker moves them to and from the socket.
 type secure struct {
 	conn   *tls.Conn
 	socket net.Conn // used for the handshake; nil afterwards

@@ -79,7 +79,7 @@ func parseStat(b []byte, field int) (time.Duration, error) {
 }
 
 // CPU returns the CPU time of all threads since the server started, including child processes. Redis forks a child to
-// rewrite its file.
+// rewrite its append-only file.
 func (s *Server) CPU() (time.Duration, error) {
 	own, err := s.times.read(s.proc())
 	if err != nil || s.Spec.Kind != Redis {

@@ -1,8 +1,8 @@
 // Package peer starts real servers, measures their CPU time and memory through /proc, and stops
 // them.
 //
-// perf and the end-to-end tests use it. It can start memcached, Redis, the floor (perf/floor), and
-// panda either in memcached's place or, with persistence, under its own name.
+// perf and the end-to-end tests use it. It can start memcached, Redis, the floor (perf/floor), and panda. panda runs as
+// a drop-in replacement for memcached, or under its own name if it needs persistence.
 //
 // # Types
 //
@@ -15,8 +15,8 @@
 // The package reads the first field of /proc/PID/task/TID/schedstat, a thread's user and system
 // time in nanoseconds; /proc/PID/stat has only hundredths of a second. The kernel updates the field
 // at each tick and when the thread stops running, so read it after the load has ended. A thread's
-// figure disappears when it exits, so Server keeps the last value seen. Processes that Redis forks
-// are included, in hundredths of a second once they have exited.
+// figure disappears when the thread exits, so Server keeps the last value seen. Processes that Redis forks
+// are included; once they have exited, their time has a resolution of 10 ms.
 //
 // # Ownership
 //

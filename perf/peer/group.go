@@ -17,8 +17,8 @@ const (
 	groupEnds = 2 * time.Second
 )
 
-// A memoryGroup is a control group that limits a server's memory together with the page cache of its files, as a
-// machine of that size would.
+// A memoryGroup is a control group that limits a server's memory together with the page cache of its files, to simulate
+// a machine with that much RAM.
 type memoryGroup struct{ path string }
 
 // newMemoryGroup creates a group below this process's group. It returns ErrNoGroup if the system has no control groups
@@ -68,7 +68,7 @@ func memoryGroups(file string) (parent, limit string, err error) {
 	return unified, "memory.max", nil
 }
 
-// add moves a process into the group. Memory that it allocated earlier is not counted.
+// add moves a process into the group. Memory that the process allocated earlier is not counted.
 func (g *memoryGroup) add(pid int) error {
 	return os.WriteFile(filepath.Join(g.path, "cgroup.procs"), strconv.AppendInt(nil, int64(pid), 10), 0)
 }

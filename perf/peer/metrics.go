@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Metrics reads /metrics of a server that serves profiles, and returns the values by name, including labels.
+// Metrics reads /metrics of a server that serves profiles, and returns the values, keyed by metric name and labels.
 func (s *Server) Metrics() (map[string]float64, error) {
 	response, err := http.Get("http://" + s.Pprof + "/metrics")
 	if err != nil {

@@ -17,7 +17,7 @@ type Persist struct {
 // flashFile returns the path of the flash file.
 func (p *Persist) flashFile() string { return p.Folder + ".flash" }
 
-// serveArguments returns the arguments for panda under its own name, which supports persistence.
+// serveArguments returns the arguments for starting panda under its own name, as persistence requires.
 func (s *Spec) serveArguments(address, admin string) []string {
 	a := []string{"serve", "--log-format", "text", "-t", strconv.Itoa(max(s.Threads, 1)),
 		"-m", strconv.Itoa(max(s.MemoryMB, 64)) + "MB", "--admin", admin}

@@ -32,7 +32,8 @@ func TestPersistArguments(t *testing.T) {
 	}
 }
 
-// CPU includes the child process that rewrites Redis's file, both while it runs and after it has exited.
+// CPU includes the child process that rewrites Redis's append-only file, both while the child runs and after it has
+// exited.
 func TestRedisRewriteCounts(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("SKIP: readings need Linux's /proc")

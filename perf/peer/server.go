@@ -25,7 +25,7 @@ const (
 	dialEvery = 5 * time.Millisecond
 	// portAttempts allows retries, because another process may take a free port before the server binds it.
 	portAttempts = 3
-	// logMax is the number of bytes from the end of a server's output that an error quotes.
+	// logMax is the number of trailing bytes of a server's output to include in an error message.
 	logMax = 4 << 10
 )
 
@@ -117,7 +117,8 @@ func (s *Server) enclose() (err error) {
 	return s.group.add(s.PID)
 }
 
-// place chooses the server's addresses, and returns the client address in the form of the server's argument.
+// place chooses the server's addresses. It returns the port or socket path for clients, as a command-line argument for
+// the server.
 func (s *Server) place() (argument string, err error) {
 	if s.Spec.Pprof || s.Spec.Kind == Panda && s.Spec.Persist != nil {
 		port, err := ports.Find()

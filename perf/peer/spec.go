@@ -23,7 +23,7 @@ const (
 // Spec says which server to start.
 type Spec struct {
 	Kind      Kind
-	Binary    string // required for Panda and Floor; for Memcached and Redis, the default is found in PATH
+	Binary    string // required for Panda and Floor; for Memcached and Redis, PATH is searched by default
 	Threads   int    // the -t option; the floor always has one thread
 	MemoryMB  int    // the -m option; the default is 64, as in memcached
 	Unix      bool   // a unix socket instead of a port

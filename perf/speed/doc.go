@@ -9,8 +9,9 @@
 // servers of a protocol run the same load for a fraction of a second, in varying order. A figure is the
 // median of the rounds' ratios, so noise that affects all servers cancels out.
 //
-// The busy rows send the next request as soon as the reply has arrived. The half-load rows send at a fixed
-// rate, which is half of the first peer's rate in the busy row. They measure latency from the scheduled send times.
+// The full-load rows send the next request as soon as the reply has arrived. The half-load rows send at a fixed
+// rate, which is half of the first peer's rate in the full-load row. They measure latency from the scheduled send
+// times.
 //
 // The rows show `panda serve` with its defaults, with io.mode = "epoll" and, at half load, with io.gather_us = 200.
 // The gain from batching depends on the cost of a system call, so the report includes that cost.

@@ -35,7 +35,7 @@ type Options struct {
 	Rows       *regexp.Regexp // nil: all
 	Rounds     int
 	Sample     time.Duration // time for which one server is measured in one round
-	ProfileDir string        // for a CPU profile of panda in each busy row; "": none
+	ProfileDir string        // for a CPU profile of panda in each full-load row; "": none
 }
 
 // workload is the load of a row.
@@ -183,7 +183,7 @@ func measureRow(ctx context.Context, o *Options, name string, w workload, speake
 func (e *endpoint) measure(ctx context.Context, l load.Config) (Sample, error) {
 	l.Network, l.Address, l.RESP, l.KeyCount, l.Saturate = "tcp", e.address, e.resp, keys, true
 	if e.resp {
-		l.KeyPrefix = "str:" // panda's protocols share their keys
+		l.KeyPrefix = "str:" // panda's protocols share one keyspace
 	}
 	before, err := e.CPU()
 	if err != nil {

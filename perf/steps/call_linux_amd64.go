@@ -85,7 +85,7 @@ func (p *Process) runTo(address uint64, cause func() error) (tid int, err error)
 }
 
 // shareCore pins the tracer and a thread to the same core. A step then wakes no other core and is several times faster.
-// It returns a function that undoes the pinning.
+// shareCore returns a function that undoes the pinning.
 func shareCore(tid int) (undo func()) {
 	var all, one unix.CPUSet
 	if unix.SchedGetaffinity(0, &all) != nil {

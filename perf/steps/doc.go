@@ -7,7 +7,7 @@
 // # Types
 //
 //   - Process is a child process under ptrace. Skip and Trace each wait for the next call of a
-//     function, and leave its thread stopped at the return.
+//     function, and leave the calling thread stopped where the function returns.
 //   - Trace is what one call did.
 //   - Line is a cache line that two calls share.
 //

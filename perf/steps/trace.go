@@ -22,7 +22,7 @@ type Trace struct {
 // A lineUse records a call's accesses to a cache line. The masks have one bit per byte.
 type lineUse struct {
 	used, written uint64
-	writer        string // the last function that wrote
+	writer        string // the last function that wrote to the line
 }
 
 func (t *Trace) access(address uint64, size int, writes bool, function string) {
@@ -45,7 +45,7 @@ type Line struct {
 	Words int
 }
 
-// Shared returns the lines that one call writes and the other uses.
+// Shared returns the cache lines that are written by one call and accessed by the other.
 func Shared(a, b *Trace) (shared []Line) {
 	for address, x := range a.lines {
 		y, both := b.lines[address]

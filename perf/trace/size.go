@@ -2,11 +2,11 @@ package trace
 
 import "math"
 
-// LogUniform gives each key a size between Min and Max whose logarithm is uniformly distributed. There are as many
-// values between 50 and 100 bytes as between 1000 and 2000, roughly as in real caches.
+// LogUniform gives each key a value size between Min and Max. The logarithm of the size is uniformly distributed. There
+// are as many values between 50 and 100 bytes as between 1000 and 2000, roughly as in real caches.
 type LogUniform struct{ Min, Max float64 }
 
-// Of returns the size of a key.
+// Of returns the size of a key's value.
 func (l LogUniform) Of(key uint32) int {
 	u := float64(Hash(key)>>11) / (1 << 53)
 	return int(l.Min * math.Exp(u*math.Log(l.Max/l.Min)))

@@ -9,7 +9,7 @@ import (
 // (Hörmann and Derflinger 1996), which takes constant time and needs no table of cumulative weights.
 type Zipf struct {
 	s         float64
-	low, span float64 // start and width of the range of integral values from which Rank draws
+	low, span float64 // start and width of the range from which Rank draws a value of z.integral
 	accept    float64 // a rank within this distance of the drawn value is accepted without a test
 	n         float64
 }

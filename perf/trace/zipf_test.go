@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// The draws have the distribution's frequencies: a chi-square test over the
-// hottest ranks and the rest.
+// A chi-square test checks that the draws follow the distribution. Each of the hottest ranks has its own bin, and the
+// other ranks share one.
 func TestZipfFrequencies(t *testing.T) {
 	const n, draws, bins = 1000, 200_000, 20
 	for _, skew := range []float64{0.5, 0.99, 1, 1.3} {

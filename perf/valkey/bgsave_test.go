@@ -103,7 +103,7 @@ func (x *saver) save(sample func()) {
 	}
 }
 
-// memoryBytes counts each page of the server and its children once.
+// memoryBytes returns the memory use of the server and its children. Shared pages are counted once.
 func (x *saver) memoryBytes() (bytes int64) {
 	pid := x.server.PID
 	children, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%d/children", pid, pid))

@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// startPair starts panda with two event loops, and Valkey.
+// startPair starts Valkey and panda. panda runs two event loops.
 func startPair(t *testing.T, memoryMB int, options ...string) (pair [2]*peer.Server) {
 	for i, spec := range []peer.Spec{
 		{Kind: peer.Panda, Binary: testenv.Binary(t), RESP: true, Threads: 2},
@@ -98,7 +98,7 @@ func (c *client) call(args ...string) string {
 	return string(c.next())
 }
 
-// procBytes reads a line "NAME: 123 kB" of a process's file. It returns 0 for a process that has ended.
+// procBytes reads a line "NAME: 123 kB" from a file in /proc/PID. It returns 0 for a process that has ended.
 func procBytes(pid int, file, name string) int64 {
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file))
 	_, rest, _ := strings.Cut(string(text), "\n"+name+":")

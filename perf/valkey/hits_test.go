@@ -24,11 +24,11 @@ const (
 	// memory holds.
 	warmRounds, countedRounds = 15, 6
 	roundsPerMemory           = 4
-	// Counting restarts with more memory for the smaller server, up to countsMax times, if panda was the larger server
-	// or Valkey was larger by more than gapMaxMB. That gap is one huge page plus marginBytes.
+	// If panda was the larger server, or Valkey was larger by more than gapMaxMB, the smaller server gets more memory and
+	// the counted rounds are repeated, up to countsMax times. That gap is one huge page plus marginBytes.
 	countsMax, gapMaxMB = 6, 2.5
-	// Panda's limit is adjusted settledRounds before the counted rounds. Valkey's limit tracks panda's size during the
-	// first chasedRounds, and again after that adjustment.
+	// Panda's limit is adjusted when settledRounds warm-up rounds remain. Valkey's limit tracks panda's size during the
+	// first chasedRounds rounds, and again after that adjustment.
 	chasedRounds, settledRounds = 4, 4
 )
 
@@ -117,7 +117,7 @@ func (w *workload) request(sides *[2]side, next func() uint32) {
 	}
 }
 
-// Keys from firstFillKey on are requested once, to fill the memory before the trace begins.
+// Keys numbered firstFillKey and up are requested once, to fill the memory before the trace begins.
 const firstFillKey = 1 << 30
 
 func (w *workload) run(sides *[2]side) {
@@ -214,6 +214,6 @@ func report(t *testing.T, policy string, panda, valkey *side) {
 		t.Errorf("%s: panda's hit ratio is below Valkey's", policy)
 	}
 	if panda.meanResidentMB > valkey.meanResidentMB {
-		t.Errorf("%s: panda has had more memory than Valkey", policy)
+		t.Errorf("%s: panda used more memory than Valkey", policy)
 	}
 }

@@ -52,7 +52,7 @@ func (b *Batch) Add(it slab.Item) (size int) {
 // AddPacked adds one part of a container. The part begins at the position `from`, and its size is about `most` bytes.
 // The first part is a KindSet, and later parts carry the same stamp. The result `next` is the position of the following
 // part, or nil after the last. The container may change between parts, provided that all changes since the first part
-// are replayed after them. The shard is locked.
+// are replayed after the last part. The shard is locked.
 func (b *Batch) AddPacked(it slab.Item, stamp uint64, from []byte, most int) (next []byte, size int) {
 	r := &b.record
 	Describe(r, slab.KindSet, stamp, it)
@@ -192,7 +192,7 @@ var kinds = [...]record.Kind{
 	slab.KindPart:   record.KindPart,
 }
 
-// Evicted holds the extra fields of an eviction record, which are present while a reader requests EvictedItems.
+// Evicted holds the extra fields of an eviction record. They are present only while a reader requests EvictedItems.
 type Evicted struct {
 	ValueLen int
 	IdleMS   int64

@@ -28,8 +28,8 @@ func TestBlocksDoNotOverlap(t *testing.T) {
 	}
 }
 
-// TestBlocksOfManyLoops alternates two groups of blocksKept blocks each. No block may be reallocated, and after all are
-// returned the pool keeps only the preallocated ones.
+// TestBlocksOfManyLoops alternates two groups of blocksKept blocks each. No block may be reallocated, and once all blocks
+// have been returned, the pool keeps only the preallocated ones.
 func TestBlocksOfManyLoops(t *testing.T) {
 	p := preparedBlocks()
 	written, open := takeBlocks(p, blocksKept), takeBlocks(p, blocksKept)

@@ -12,10 +12,10 @@
 //   - Stream is the change stream. Attach, Follow and Detach add and remove readers at any time.
 //   - Reader receives groups. Queue is a buffering Reader for consumers that are slower than the
 //     store.
-//   - Source is one event loop's side of the stream, which can keep the changes of a turn in one
+//   - Source is one event loop's side of the stream. A Source can keep the changes of a turn in one
 //     group.
 //   - Batch collects records, from the stream or from a scan of the store.
-//   - Players applies records to another store, or during recovery. Stream.Keep writes the applied records to that
+//   - Players applies records to a store, for replication or recovery. Stream.Keep writes the applied records to that
 //     store's log.
 //
 // # Copying a store
@@ -53,13 +53,13 @@
 // # Why each loop has a buffer
 //
 // With one loop, a buffer and a shared ring both take 0.12 µs per record. With two loops and a
-// writer on two cores, buffers take 0.3 µs and a ring 0.7 µs, because all loops contend for its
-// counter. A buffer can also pin large values instead of copying them, and has no fixed size that
-// must fit every burst. The cost is that a slot's records must be sorted.
+// writer on two cores, buffers take 0.3 µs and a ring 0.7 µs, because all loops contend for the ring's counter. A
+// buffer can also pin large values instead of copying them, and has no fixed size that must fit every burst. The cost
+// is that a slot's records must be sorted.
 //
 // # Slow readers
 //
-// Take must not block, and its bytes are borrowed. The log applies backpressure to the loops through Source.Pending. A
-// full Queue discards its content and reports the loss, and its reader starts over with a scan. The watch command
-// drops lines and counts them.
+// Take must not block, and only borrows the bytes that it receives. The log applies backpressure to the loops through
+// Source.Pending. A full Queue discards its content and reports the loss, and its reader starts over with a scan. The
+// watch command drops lines and counts them.
 package effects

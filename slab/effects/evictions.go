@@ -9,7 +9,8 @@ import (
 
 // Recovery must repeat a replica's evictions. Otherwise the replica could become the owner, miss an evicted key in a
 // flush, and restore that key after a restart. Each eviction is logged through Keep, in order with the replicated
-// changes. Its sequence is the item's plus one, so it removes no later version of the key.
+// changes. The eviction record's sequence number is one more than the item's, so the record removes no later version of
+// the key.
 
 // replicaEvictions holds the records of the evictions since BeginApply.
 type replicaEvictions struct {
@@ -21,8 +22,8 @@ type replicaEvictions struct {
 // evictionsKeptMax bounds the buffer that is kept for reuse.
 const evictionsKeptMax = 1 << 20
 
-// BeginApply is called before replicated records are applied to the store, by one goroutine at a time. An eviction may
-// fall between any two of those records, so it is logged both before and after them.
+// BeginApply is called before replicated records are applied to the store. Only one goroutine at a time may call it. An
+// eviction may fall between any two of those records, so it is logged both before and after them.
 func (s *Stream) BeginApply() {
 	s.evictions.mu.Lock()
 	defer s.evictions.mu.Unlock()

@@ -25,7 +25,7 @@ type follower struct {
 	stream  *effects.Stream
 	queue   *effects.Queue
 	players *effects.Players
-	whole   record.Group // the first group from which commands are complete
+	whole   record.Group // groups after this one contain only complete commands
 	groups  int
 }
 
@@ -74,7 +74,7 @@ func (f *follower) next() {
 	}
 }
 
-// TestFollower checks that a reader that attaches while the store changes can keep a second store equal to it.
+// TestFollower checks that a reader can attach while the store is changing, and then keep an exact copy of the store.
 func TestFollower(t *testing.T) {
 	const loops = 2
 	first := objecttest.Open(t, loops, 8<<20)

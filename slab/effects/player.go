@@ -53,7 +53,7 @@ type player struct {
 // The type `played` is a batch of records to apply.
 type played struct {
 	records []byte
-	sorted  bool // if true, the records must be sorted; if false, each key occurs once and the records are in shard order
+	sorted  bool // if true, the player has to sort the records; if false, each key occurs once and the records are in shard order
 }
 
 // place is a record's offset and its sort key, which is the slot followed by the sequence.
@@ -94,7 +94,7 @@ func (p *Players) End() {
 }
 
 // Play applies complete records and waits until they are done. If the records are effects, pass true for `sorted`. Play
-// then sorts them by sequence within each slot, so they must form whole groups. Pass false for the records of a
+// then sorts them by sequence within each slot, so the records must form whole groups. Pass false for the records of a
 // snapshot, in which each key occurs once. The errors are ErrForeign and those of package slab.
 func (p *Players) Play(records []byte, sorted bool) error {
 	p.clear()
@@ -270,7 +270,7 @@ func evictionsFirst(sorted []place, records []byte) {
 // insertMost is the maximum list length for insertion sort, which is slow on a long list that is completely unsorted.
 const insertMost = 64
 
-// sortShard puts a shard's places in the order of their keys.
+// sortShard puts a shard's places in the order of their sort keys.
 func sortShard(at []place) {
 	if len(at) > insertMost {
 		slices.SortFunc(at, func(a, b place) int { return cmp.Or(cmp.Compare(a.key, b.key), a.at-b.at) }) // keeps the parts of a container in order

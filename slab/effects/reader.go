@@ -9,7 +9,7 @@ import (
 
 // A Reader receives complete groups in order.
 type Reader interface {
-	// Take receives the records of a non-empty group, which may include kinds that the reader did not request. It must
+	// Take receives the records of a non-empty group, which may include kinds that the reader did not request. Take must
 	// copy what it needs and must not block, because the log is written only after Take returns.
 	Take(group record.Group, chunks []record.Chunk)
 }
@@ -52,10 +52,10 @@ func (s *Stream) attach(r Reader, kinds slab.Kinds, settle func()) {
 	}
 	s.updateLoggedKinds(list)
 	settle()
-	s.readers.Store(&list) // r receives every group cut from now on, including its earlier records
+	s.readers.Store(&list) // r receives every group cut from now on, including records that are already in the group
 }
 
-// Detach unsubscribes r. A group that is being delivered may still reach it.
+// Detach unsubscribes r. A group that is being delivered may still reach r.
 func (s *Stream) Detach(r Reader) {
 	s.changing.Lock()
 	defer s.changing.Unlock()
@@ -71,7 +71,7 @@ func (s *Stream) Detach(r Reader) {
 	}
 }
 
-// updateLoggedKinds makes the store log the kinds that the readers and the log need.
+// updateLoggedKinds tells the store which kinds of effects are needed by the readers and the log.
 func (s *Stream) updateLoggedKinds(list []attached) {
 	all := slab.Kinds(0)
 	for _, r := range list {

@@ -92,9 +92,9 @@ func (b *Source) idle() bool {
 	return b.appended == b.read.Load()
 }
 
-// take returns the source's records of a closed group. If the loop is in a turn, the loop hands the records over when
-// the turn ends. `take` never blocks on the lock, because the Mutex could then pass to Cut, and the loop would stall
-// until Cut is scheduled.
+// take returns the records that this source added to a closed group. If the loop is in a turn, the loop hands the
+// records over when the turn ends. `take` never blocks on the lock, because the Mutex could then pass to Cut, and the
+// loop would stall until Cut is scheduled.
 func (b *Source) take(group record.Group, wait *time.Timer) *Batch {
 	b.wanted.Store(uint64(group))
 	for {

@@ -123,7 +123,7 @@ func (*lastEffect) BeginAtomic(uint16, bool) {}
 func (*lastEffect) EndAtomic(uint16)         {}
 func (*lastEffect) AppendFlush([]uint64)     {}
 
-// BenchmarkAppend measures the cost of an effect to its loop.
+// BenchmarkAppend measures the time that a loop spends recording one effect.
 func BenchmarkAppend(b *testing.B) {
 	store := newStore(b, 2)
 	s := New(store, Config{Loops: 2})

@@ -77,7 +77,7 @@ type Slot struct {
 	Group   record.Group // the group of Last
 }
 
-// TrackSlots enables Slot and Stamps. It is called before the loops run.
+// TrackSlots enables the methods Slot and Stamps. It is called before the loops run.
 func (s *Stream) TrackSlots() {
 	if s.slots != nil {
 		return
@@ -137,7 +137,8 @@ const ownRemovals = 1<<slab.KindExpire | 1<<slab.KindEvict | 1<<slab.KindFlush
 
 // Own identifies the slots that this store owns. The other slots are replicas and carry their owner's sequences, which
 // cannot be compared with local ones. An expiry, eviction or flush in such a slot is therefore logged with sequence 0.
-// Replay ignores such a record; evictions.go adds a second one for an eviction. Own is called before the loops run.
+// Replay ignores such a record; evictions.go logs a second, replayable record for each eviction. Own is called before
+// the loops run.
 func (s *Stream) Own(own func(slot uint16) bool) { s.own = own }
 
 // Keep appends records to the log, in call order. The caller has already applied them to the store. Other
@@ -177,8 +178,9 @@ func (s *Stream) openFor(b *Source) record.Group {
 	return b.pinned
 }
 
-// BeginAtomic implements slab.EffectLog. A command normally holds all its shards at its first effect, so it cannot
-// depend on a change in a later group. If the command may lock more shards afterwards, the group is kept open instead.
+// BeginAtomic implements slab.EffectLog. A command has normally locked all its shards before its first effect, so it
+// cannot depend on a change in a later group. If the command may lock more shards afterwards, the group is kept open
+// instead.
 func (s *Stream) BeginAtomic(source uint16, widens bool) {
 	b := &s.sources[source]
 	b.atomic, b.widens = true, widens

@@ -7,9 +7,10 @@ import (
 )
 
 // A change describes the modifications of a container for the log, replicas and snapshots. It consists of the type and
-// the flags, one byte each, followed by steps. For a new container and in a snapshot, the steps build it from scratch.
+// the flags, one byte each, followed by steps. For a new container and in a snapshot, the steps build the container
+// from scratch.
 //
-//	stepPut        entry                      adds or replaces an entry of main, by key or sorted set member
+//	stepPut        entry                      adds or replaces an entry of container.main, by key or sorted set member
 //	stepDrop       key                        removes such an entry
 //	stepPutSide, stepDropSide                 the same for a stream's groups
 //	stepSplice     index, removed, added, elements    replaces a range of a list
@@ -19,7 +20,7 @@ import (
 //	stepExpire     field, time                a hash field's expiry time; 0: none. stepPut keeps it, and stepDrop removes it
 //
 // Numbers are varints, and each string is preceded by its length. All steps except stepSplice and stepWrite are
-// idempotent, so a snapshot can copy a container in parts while it changes.
+// idempotent, so a container may change while a snapshot copies it in parts.
 //
 // A stepSplice with no removed and no added elements is read as the insertion of an empty element: release 0.3.0 wrote
 // it that way for some moves between lists.

@@ -95,7 +95,7 @@ func (c *container) open(kind Type, it slab.Item) {
 	}
 	c.side.inTree = true
 	if !c.linked {
-		c.evictable = false // only the store's policy can evict it
+		c.evictable = false // only the store's eviction policy can evict the container
 		return
 	}
 	c.evictable = it.Evictable()
@@ -208,8 +208,8 @@ func (c *container) create(n int) error {
 	return nil
 }
 
-// newID assigns the id that the container's nodes carry. The id distinguishes them from the nodes of a deleted
-// container with the same key.
+// newID assigns the id that is stored in the container's nodes. The id distinguishes those nodes from the nodes of a
+// deleted container with the same key.
 func (c *container) newID() {
 	if c.id == 0 {
 		c.id = c.s.shared.ids.Add(1)
@@ -326,7 +326,7 @@ func (c *container) label(keyLen, valueLen int) {
 	}
 }
 
-// removeKey removes the entry with a key, and reports whether it was there.
+// removeKey removes the entry with the given key, and reports whether it was there.
 func (c *container) removeKey(key []byte) bool {
 	p, ok := c.main.find(key)
 	if ok {
@@ -372,7 +372,8 @@ func (q *sequence) scan(cursor uint64, count int, f func(p place)) (next uint64)
 	}
 }
 
-// nextOrder returns the starting order of the leaf that follows the path's leaf, or 0 if there is none.
+// nextOrder returns the starting order (see orderOf) of the leaf after the one on the cached path, or 0 if there is
+// none.
 func (q *sequence) nextOrder() uint64 {
 	h := q.c.s.h
 	for level := range h.Level(q.root) {

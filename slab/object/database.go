@@ -18,8 +18,8 @@ func (s *Space) Flush(dbs ...uint16) error {
 	return s.moved(s.held.FlushDatabases(s.nowMS, dbs...))
 }
 
-// FlushInPlace is like Flush, but for a store with replicas, which receive removals but not changes to the database
-// mapping. It removes the keys one by one. The caller has called LockEvery.
+// FlushInPlace is like Flush, but for a store with replicas. Replicas receive key removals, but not changes to the
+// database mapping. FlushInPlace therefore removes the keys one by one. The caller has called LockEvery.
 func (s *Space) FlushInPlace(dbs ...uint16) (err error) {
 	var names [][]byte
 	for _, db := range dbs {

@@ -2,7 +2,7 @@
 // A small container is a sequence of packed entries inside its item. A large one is a counted B-tree whose leaves hold
 // packed entries.
 //
-// The command dispatcher locks and unlocks a command's keys. The handler in between refers to keys
+// The command dispatcher locks and unlocks a command's keys. In between, the command's handler refers to keys
 // by name and never locks:
 //
 //	s.Select(db)
@@ -20,7 +20,7 @@
 //   - Space is one event loop's access to the keys. Shared holds what all Spaces share, including
 //     Rules.
 //   - Hash, Set, SortedSet, List and Stream are open containers. A Read method returns nil for a
-//     missing key, and an Edit method creates it.
+//     missing key, and an Edit method creates the key.
 //   - Group, Consumer and Pending make up a stream's consumer groups.
 //   - String is a string that is being read. Iter and Entries iterate over entries. Info holds what
 //     OBJECT reports.
@@ -49,9 +49,9 @@
 //
 // A Space is for one goroutine. Key names must not change until Unlock. Bytes that a container or a String returns are
 // borrowed. Most point into the key's memory and are valid until the key changes. The results of Take and Pop point
-// into the Space instead. Strings that are too long for one piece of memory are also copied there. These bytes are
-// valid until the next call that returns such a result. A container is open until End or Unlock, or until its key is
-// removed or renamed.
+// into the Space instead. Strings that are too long for one piece of memory are also copied there. Bytes in the Space
+// are valid until the next call that returns such a result. A container is open until End or Unlock, or until its key
+// is removed or renamed.
 //
 // # Invariants
 //

@@ -77,7 +77,7 @@ func (q *sequence) recount(n slab.Node, by int) {
 	}
 }
 
-// handOver reduces the count of the path's leaf by the number of entries that move to a new sibling.
+// handOver subtracts the entries that move to a new sibling from the entry count of the leaf on the cached path.
 func (q *sequence) handOver(count int) {
 	if h := q.c.s.h; h.Level(q.root) > 0 {
 		inner(h.Content(q.path[0].node)).add(q.path[0].i, -count)
@@ -114,7 +114,7 @@ func (q *sequence) alone(r *record) slab.Node {
 	return n
 }
 
-// rebuild replaces a leaf that has no room for an edit with one or two new leaves.
+// rebuild applies an edit that does not fit in its leaf. It replaces the leaf with one or two new ones.
 func (q *sequence) rebuild(p place, old, size int, r *record) error {
 	q.trace(p.node)
 	b, s := q.leafOf(p.node), q.c.s
@@ -244,7 +244,7 @@ func (q *sequence) slack(used int) int {
 }
 
 // The method `leave` replaces p's leaf with n, and frees the old leaf. If the parameter `old` is 0, n has one more
-// entry than the old leaf. Otherwise the entry at p has been replaced in n, and its long strings are freed.
+// entry than the old leaf. Otherwise the entry at p has been replaced in n, and the old entry's long strings are freed.
 func (q *sequence) leave(p place, old int, n slab.Node) {
 	if old > 0 {
 		q.dropLongs(p)

@@ -16,7 +16,7 @@ import (
 //
 // In memory, these fields follow the persisted part of a stream's head:
 //
-//	base    8   the milliseconds of its first entry
+//	base    8   the milliseconds of the stream's first entry
 //	size    2   of the lists
 //	lists       the name lists, each preceded by its length
 const (
@@ -118,8 +118,8 @@ func appendNames(dst, fields []byte) []byte {
 	return dst
 }
 
-// listOf returns the number (from 1) of the stream's list that matches the names in `fields`. It adds a list if there
-// is room, and otherwise returns 0.
+// listOf returns the number (from 1) of the stream's list that matches the names in `fields`. If none matches, listOf
+// adds a list, or returns 0 if there is no room.
 func (c *container) listOf(fields []byte) (list int) {
 	for lists := c.lists(); len(lists) > 0; {
 		list++
@@ -194,7 +194,7 @@ func (c *container) fieldsIn(b []byte) Fields {
 	return f
 }
 
-// idAt returns the ID of entry e in leaf n. If n is 0, e is in the item's leaf or in a buffer of the Space. It reads
+// idAt returns the ID of entry e in leaf n. If n is 0, e is in the item's leaf or in a buffer of the Space. idAt reads
 // only the first piece of a long string.
 func (q *sequence) idAt(n slab.Node, e []byte) ID {
 	size, at := length(e)

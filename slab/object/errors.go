@@ -9,7 +9,8 @@ var (
 	ErrMemory = errors.New("object: out of memory")
 	// ErrTooLong means that a key or string exceeds the store's limit.
 	ErrTooLong = errors.New("object: too long")
-	// ErrOldPeers means that a node of the cluster could not apply the change. See slab.Store.SetOldPeers.
+	// ErrOldPeers means that a node of the cluster runs an older release and would be unable to apply the change. See
+	// slab.Store.SetOldPeers.
 	ErrOldPeers = errors.New("object: a node of the cluster runs an older release")
 	// ErrElsewhere means that a string is on flash and was not loaded before the command ran.
 	ErrElsewhere = errors.New("object: the value is on flash; name its key in the command")

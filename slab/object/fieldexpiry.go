@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// The expiry times of a hash's fields are entries of its second sequence, two for each field:
+// The expiry times of a hash's fields are entries of the hash's second sequence (container.side), two for each field:
 //
 //	key                     value
 //	0, time 8, field                   in the order of expiry
@@ -31,7 +31,8 @@ func (h *Hash) ExpiresAtMS(field []byte) int64 {
 	return (*container)(h).expiryOf(field)
 }
 
-// EarliestExpiryMS returns the earliest expiry time of all fields, including expired ones, or 0 if none has one.
+// EarliestExpiryMS returns the earliest expiry time of all fields, including expired ones, or 0 if no field has an
+// expiry time.
 func (h *Hash) EarliestExpiryMS() int64 {
 	if !h.isTimed() {
 		return 0
@@ -202,8 +203,8 @@ func (c *container) updateEarliest() {
 	}
 }
 
-// widenHash enlarges the header in a hash's item, so that it can refer to a second tree and hold the earliest expiry
-// time.
+// widenHash enlarges the header in a hash's item, so that the header can refer to a second tree and hold the earliest
+// expiry time.
 func (c *container) widenHash() error {
 	size := 0
 	if !c.main.inTree {

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 )
 
-// A stream's consumer groups are entries of its second sequence. Numbers in the keys are big-endian.
+// A stream's consumer groups are entries of its second sequence (container.side). Numbers in the keys are big-endian.
 //
 //	key                            value
 //	'g' name                       number 4, last ID 16, entries read 8     a group
@@ -108,7 +108,7 @@ func (s *Stream) Groups() (list []*Group) {
 	return list
 }
 
-// sideRange returns the range of ranks of the second sequence's keys with a prefix.
+// sideRange returns the range of ranks in the second sequence whose keys have the given prefix.
 func (c *container) sideRange(prefix []byte) (first, end int) {
 	p, _ := c.side.seek(nil, prefix)
 	end = c.side.len()
@@ -149,7 +149,7 @@ func (c *container) dropSide(key []byte) bool {
 	return ok
 }
 
-// dropSides removes the keys of the second sequence with a prefix.
+// dropSides removes all keys with the given prefix from the second sequence.
 func (c *container) dropSides(prefix []byte) {
 	if first, end := c.sideRange(prefix); first < end {
 		c.drop(&c.side, c.side.place(first), end-first)
@@ -260,7 +260,7 @@ func (g *Group) Deliver(c Consumer, p Pending) error {
 	return g.c.setSide(g.c.groupKey(keyOwned, []uint32{g.number, c.number}, id[:]), nil)
 }
 
-// Pending returns the pending entry with an ID, if there is one.
+// Pending returns the pending entry with the given ID, if there is one.
 func (g *Group) Pending(id ID) (Pending, bool) {
 	b := id.bytes()
 	at, ok := g.c.side.seek(nil, g.c.groupKey(keyPending, []uint32{g.number}, b[:]))
@@ -270,7 +270,7 @@ func (g *Group) Pending(id ID) (Pending, bool) {
 	return g.pendingOf(at), true
 }
 
-// LastPending returns the pending entry with the highest ID. The group must have one.
+// LastPending returns the pending entry with the highest ID. The group must have a pending entry.
 func (g *Group) LastPending() Pending {
 	_, end := g.c.sideRange(g.c.groupKey(keyPending, []uint32{g.number}, nil))
 	return g.pendingOf(g.c.side.place(end - 1))
@@ -284,7 +284,7 @@ func (g *Group) pendingOf(p place) Pending {
 	}
 }
 
-// Has reports whether the consumer owns a pending entry.
+// Has reports whether the consumer owns the pending entry p.
 func (c Consumer) Has(p Pending) bool { return c.number == p.consumer }
 
 // Owner returns the consumer that owns a pending entry.

@@ -14,12 +14,12 @@ type Info struct {
 	Type        Type
 	ExpiresAtMS int64 // milliseconds since the epoch; 0: never
 	IdleMS      int64 // time since the last access before this call
-	Frequency   int   // as Redis's LFU counter
+	Frequency   int   // an estimate of Redis's LFU counter
 	Bytes       int   // memory used
 	Evictable   bool
 }
 
-// Info describes a key, or returns false if it does not exist. It does not count as an access.
+// Info describes a key, or returns false if it does not exist. The call does not count as an access.
 func (s *Space) Info(name []byte) (i Info, ok bool) {
 	k := s.closed(name)
 	l, it := s.look(k)
@@ -34,8 +34,8 @@ func (s *Space) Info(name []byte) (i Info, ok bool) {
 	return i, true
 }
 
-// EvictionRank returns a key's rank among the keys that the policy covers. The key with the lowest rank should be
-// evicted first.
+// EvictionRank returns a key's rank among the keys that the eviction policy covers. The key with the lowest rank should
+// be evicted first.
 func (s *Space) EvictionRank(name []byte) int64 {
 	l, it := s.look(s.closed(name))
 	defer l.Settle()
@@ -117,7 +117,7 @@ func (s *Space) Remove(name []byte) bool {
 const EndMaxMS = 1<<48 - 1
 
 // Expire sets a key's expiry time in milliseconds since the epoch, or removes it if atMS is 0. A time in the past
-// removes the key. It returns false if the key does not exist.
+// removes the key. Expire returns false if the key does not exist.
 func (s *Space) Expire(name []byte, atMS int64) (ok bool, err error) {
 	if s.Over(atMS) {
 		return s.Remove(name), nil

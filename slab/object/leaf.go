@@ -29,8 +29,8 @@ func (b leaf) splice(at, old, size, count int) {
 	b.set(b.count()+count, used-old+size)
 }
 
-// An inner node has a record for each child. The record holds the child node, the number of entries below it, and the
-// order of its first entry.
+// An inner node has a record for each child. The record holds the child node, the number of entries below the child,
+// and the order (64-bit sort key) of the child's first entry.
 type inner []byte
 
 const (

@@ -7,9 +7,9 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// A long string is stored in its own tree of nodes, all of which are full except the last. Its leaves have no header,
-// and its inner nodes count bytes instead of entries. The parent of the tree's root is the leaf that holds the string's
-// entry, and that leaf refers to the root.
+// A long string is stored in its own tree of nodes, all of which are full except the last. The tree's leaves have no
+// header, and its inner nodes count bytes instead of entries. The parent of the tree's root is the leaf that holds the
+// string's entry, and that leaf refers to the root.
 
 // piecesMax is the maximum number of children in an inner node of a long string.
 const piecesMax = (slab.MaxContent - slab.ChildrenAt) / slab.ChildSize
@@ -154,7 +154,7 @@ func (q *sequence) dropLongs(p place) {
 }
 
 // makeLeaf creates a leaf of at least `room` bytes from packed entries. The entries refer to their long strings by
-// index into Space.longs. It returns 0 if there is no memory.
+// index into Space.longs. makeLeaf returns 0 if there is no memory.
 func (q *sequence) makeLeaf(entries []byte, count, room int) slab.Node {
 	s, longs := q.c.s, 0
 	if len(s.longs) > 0 {
@@ -181,7 +181,7 @@ func (q *sequence) makeLeaf(entries []byte, count, room int) slab.Node {
 	return n
 }
 
-// eachLong calls f with the reference number of each long string, and returns their count.
+// eachLong calls f with the reference number of each long string, and returns the number of long strings.
 func (q *sequence) eachLong(b []byte, f func(at []byte)) (count int) {
 	for at := 0; at < len(b); {
 		at += q.fixed

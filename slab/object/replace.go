@@ -3,8 +3,8 @@ package object
 import "github.com/pandabeardb/panda/slab"
 
 // Replace gives a key a new value, as if the key had been removed first. The callback `fill` calls SetString, or gets the
-// empty container from the Edit method of its type. It must not use the key in another way. If it fails, the key keeps
-// its old value.
+// empty container from the Edit method for the new type. The callback must not use the key in any other way. If the
+// callback fails, the key keeps its old value.
 func (s *Space) Replace(name []byte, kind Type, fill func() error) error {
 	k := s.closed(name)
 	if kind == TypeString {

@@ -83,8 +83,8 @@ func (q *sequence) appendEntry(dst []byte, p place) []byte {
 	return q.appendRecord(dst, &r)
 }
 
-// appendStream appends a stream's entries, and then its groups. A position is stepPut and an ID, or stepPutSide and a
-// key.
+// appendStream appends a stream's entries, and then its groups. The positions `from` and `next` are encoded as stepPut
+// followed by an ID, or as stepPutSide followed by a key.
 func (c *container) appendStream(dst, from []byte, most int) (packed, next []byte) {
 	start := len(dst)
 	rank := 0

@@ -217,8 +217,8 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// TestReplayEmptyElement checks that an empty element is logged when it moves between lists, and that the form in which
-// release 0.3.0 logged it can be replayed.
+// TestReplayEmptyElement checks that an empty element is logged when it moves between lists, and that release 0.3.0's
+// encoding of that move can be replayed.
 func TestReplayEmptyElement(t *testing.T) {
 	s, log := recorded(t)
 	from, to := []byte("from"), []byte("to")

@@ -5,8 +5,9 @@ import (
 	"math"
 )
 
-// A score precedes its member as eight bytes that sort like the score. A small sorted set stores only the first four,
-// as long as the low 32 bits of all its scores are zero. That is true of all integers up to two million.
+// A score is stored before its member, in an eight-byte encoding that preserves the sort order. A small sorted set
+// stores only the first four, as long as the low 32 bits of all its scores are zero. That is true of all integers up to
+// two million.
 const (
 	scoreSize  = 8
 	shortScore = 4

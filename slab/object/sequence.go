@@ -177,7 +177,7 @@ func (q *sequence) next(p place) place {
 	return after
 }
 
-// previous returns the position before p, which must not be the first.
+// previous returns the position before p. p must not be the first position.
 func (q *sequence) previous(p place) place {
 	n, i := p.node, p.i-1
 	if i < 0 {
@@ -222,7 +222,7 @@ func (q *sequence) beside(n slab.Node, by int) slab.Node {
 	return 0
 }
 
-// find looks up the entry with a key. If there is none, p is a valid insertion point in a hash-ordered sequence.
+// find looks up the entry with the given key. If there is none, p is a valid insertion point in a hash-ordered sequence.
 func (q *sequence) find(key []byte) (p place, ok bool) {
 	if q.inTree {
 		if q.root == 0 {
@@ -262,7 +262,8 @@ func (s *shape) findShort(e []byte, count int, key []byte) (at, i int, ok bool) 
 	}
 }
 
-// lastBytes returns the last two bytes of a key as it is packed, after its length. Keys differ most often at their ends.
+// lastBytes returns the last two bytes of a key's packed form, which is the length followed by the key. Keys differ most
+// often at their ends.
 func lastBytes(key []byte) (last uint16, ok bool) {
 	switch n := len(key); n {
 	case 0:
@@ -316,7 +317,7 @@ func nextCandidatePair(e []byte, at, i int, key []byte) (int, int) {
 	return at, i
 }
 
-// descend returns the leaf that covers an order.
+// descend returns the leaf whose range includes the given order (see orderOf).
 func (q *sequence) descend(order uint64) slab.Node {
 	h, n := q.c.s.h, q.root
 	for level := h.Level(n); level > 0; level-- {
@@ -364,7 +365,7 @@ func (q *sequence) seek(fixed, key []byte) (p place, same bool) {
 	return p, false
 }
 
-// passScores advances p to the first entry of a leaf with at least this score.
+// passScores advances p within a leaf, to the first entry that has at least the given score.
 func (s *shape) passScores(b leaf, p *place, score uint64) {
 	e, at, i := b.entries(), p.at, p.i
 	for count, head := b.count(), s.fixed; i < count && s.scoreBits(e[at:]) < score; i++ {
@@ -416,8 +417,8 @@ func (q *sequence) lowest(n slab.Node) slab.Node {
 	return n
 }
 
-// An Iter iterates over entries. The container must not change during the iteration. The results of its methods are
-// borrowed until the container changes or the keys are unlocked.
+// An Iter iterates over entries. The container must not change during the iteration. The results of the Iter's methods
+// are borrowed until the container changes or the keys are unlocked.
 //
 //	for e := h.All(); e.Next(); {
 //		e.Key(), e.Value()

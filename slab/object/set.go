@@ -56,7 +56,8 @@ func (s *Set) Add(member []byte) (added bool, err error) {
 	return true, nil
 }
 
-// intPlace returns the sorted position of an integer in a set of integers. It compares them without parsing.
+// intPlace returns the sorted position of an integer in a set of integers. It compares the integers without parsing
+// them.
 func (c *container) intPlace(member []byte) (p place) {
 	for e := c.small().entries(); p.at < len(e); p.i++ {
 		other := e[p.at+1:][:e[p.at]]

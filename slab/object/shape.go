@@ -7,7 +7,7 @@ import (
 )
 
 // shape describes the entries of a sequence. An entry has a fixed-size part followed by strings, each preceded by its
-// length as a varint. A string longer than inlineMax is replaced by the number of a reference in its leaf.
+// length as a varint. A string longer than inlineMax is replaced by an index into its leaf's list of references.
 type shape struct {
 	fixed   int // bytes
 	strings int
@@ -119,7 +119,8 @@ func (s *shape) recordSize(r *record) int {
 
 func (r *record) isLong() bool { return len(r.key) > inlineMax || len(r.value) > inlineMax }
 
-// write packs a record into b, which must have room. Its long strings get the reference numbers `first` and `first+1`.
+// write packs a record into b, which must have room. The record's long strings get the reference numbers `first` and
+// `first+1`.
 func (s *shape) write(b []byte, r *record, first int) {
 	at := copy(b[:s.fixed], r.fixed)
 	at, first = writeString(b, at, r.key, first)
@@ -142,7 +143,7 @@ func writeString(b []byte, at int, v []byte, reference int) (end, next int) {
 	return at + copy(b[at:], v), reference
 }
 
-// orderOf returns the 64-bit order that represents a key in inner nodes.
+// orderOf returns a key's order: the 64-bit sort key that represents it in inner nodes.
 func (q *sequence) orderOf(fixed, key []byte) uint64 {
 	switch {
 	case q.order == byHash:

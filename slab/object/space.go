@@ -160,7 +160,8 @@ func (s *Space) LockAll(names [][]byte, nowMS int64) bool {
 	return s.followSelected(s.keepKeys(s.h.LockAll(s.prepareKeys(names, nowMS), &s.held)))
 }
 
-// keepKeys clears the prepared keys unless they were locked, because the caller may reuse the memory of their names.
+// keepKeys clears the prepared keys unless they were locked, because the caller may reuse the buffers that hold the key
+// names.
 func (s *Space) keepKeys(locked bool) bool {
 	if !locked {
 		s.keys = s.keys[:0]
@@ -168,7 +169,7 @@ func (s *Space) keepKeys(locked bool) bool {
 	return locked
 }
 
-// prepareKeys hashes the keys of a command once, for its locks and its look-ups, and prefetches them.
+// prepareKeys hashes and prefetches the keys of a command. The hashes serve both for locking and for look-ups.
 func (s *Space) prepareKeys(names [][]byte, nowMS int64) []slab.Key {
 	s.SetTime(nowMS)
 	s.keys, s.nextKey, s.key = s.keys[:0], 0, &noKey
@@ -185,7 +186,7 @@ func (s *Space) prepareKeys(names [][]byte, nowMS int64) []slab.Key {
 // CPU cache.
 const prefetchedKeys = 128
 
-// LockEvery locks all keys, for commands that name none.
+// LockEvery locks all keys, for commands without key arguments.
 func (s *Space) LockEvery(nowMS int64) bool {
 	s.SetTime(nowMS)
 	return s.followSelected(s.h.LockEvery(&s.held))

@@ -174,7 +174,7 @@ func (s *Stream) Range(rank, count int, back bool) Entries {
 // From iterates over `count` entries, starting with the first entry whose ID is at least id.
 func (s *Stream) From(id ID, count int) Entries { return s.Range(s.RankOf(id), count, false) }
 
-// Entry returns the fields of the entry with an ID.
+// Entry returns the fields of the entry with the given ID.
 func (s *Stream) Entry(id ID) (fields Fields, ok bool) {
 	fixed := id.bytes()
 	p, ok := s.main.seek(fixed[:], nil)
@@ -201,7 +201,7 @@ type Fields struct {
 	rest  []byte
 	names []byte // the remaining names, if they are not in Fields.rest
 	named bool
-	value bool // if the field `named` is set, the next element is a value
+	value bool // the next element is a value; used only if the field `named` is set
 }
 
 // FieldsOf returns the Fields of bytes that AppendField has encoded.

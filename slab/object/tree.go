@@ -2,7 +2,7 @@ package object
 
 import "github.com/pandabeardb/panda/slab"
 
-// childrenMin and childrenMax bound the capacity of an inner node. The largest takes 4 KB.
+// childrenMin and childrenMax bound the capacity of an inner node. The largest inner node takes 4 KB.
 const (
 	childrenMin = 8
 	childrenMax = 168
@@ -271,8 +271,8 @@ func (q *sequence) join(n slab.Node) bool {
 	return true
 }
 
-// unlink removes the path's child at a level, which must have no entries. It also frees inner nodes that become empty,
-// and a root with only one child.
+// unlink removes the child at the given level of the cached path. That child must have no entries. unlink also frees
+// inner nodes that become empty, and a root with only one child.
 func (q *sequence) unlink(level int) {
 	h := q.c.s.h
 	q.leaf = 0

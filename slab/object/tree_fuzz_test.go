@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// FuzzTrees applies changes, three input bytes each, to a hash, a sorted set, a list and a stream, and to a simple
-// model.
+// FuzzTrees decodes every three input bytes as one change. It applies the changes to a hash, a sorted set, a list and a
+// stream, and to a simple model.
 func FuzzTrees(f *testing.F) {
 	f.Add([]byte("\x00\x00\xff\x00\x40\xff\x02\x00\xff\x03\x10\x20\x01\x05\x00\x05\x00\x30\x06\x01\x01\x07\x00\x00"))
 	f.Add([]byte("\x08\x01\xf0\x08\x02\x32\x08\x81\xff\x08\x33\x05\x08\x07\x10\x08\xf0\xff\x08\x01\x10"))

@@ -2,8 +2,8 @@ package object
 
 import "github.com/pandabeardb/panda/slab"
 
-// A View gives read access to a whole key, for serialization. Type determines which of its methods apply. It is valid
-// while the key is locked.
+// A View gives read access to a whole key, for serialization. The field Type determines which of the View's methods
+// apply. A View is valid while the key is locked.
 type View struct {
 	DB          uint16 // the client database
 	Name        []byte
@@ -63,7 +63,7 @@ func (s *Space) View(name []byte) *View {
 	return v
 }
 
-// A Walker visits all keys from one goroutine, which needs no Space.
+// A Walker visits all keys from one goroutine. It needs no Space.
 type Walker struct {
 	h      *slab.Handle
 	shared *Shared
@@ -131,7 +131,8 @@ func (x *Shared) clientDB(stored uint16) uint16 {
 	return stored
 }
 
-// ExpireNew sets the expiry of the containers that are created until End, in milliseconds since the epoch (0 for none).
+// ExpireNew sets the expiry of the containers that are created between this call and End, in milliseconds since the
+// epoch (0 for none).
 func (s *Space) ExpireNew(atMS int64) { s.newExpiresAtMS = atMS }
 
 // SetIdle sets a key's idle time, and reports whether the key exists.

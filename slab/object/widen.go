@@ -30,5 +30,5 @@ func (s *Space) WidenToAll() { s.held.LockRest() }
 // MakeRoomFor frees fragmented memory for the next command under the same locks. The previous command must have ended.
 func (s *Space) MakeRoomFor(args [][]byte) { s.held.MakeRoomFor(args) }
 
-// AllowOverdraft declares that this Space's commands pass slab.Handle.Admit before they run.
+// AllowOverdraft declares that this Space's commands are checked by slab.Handle.Admit before they run.
 func (s *Space) AllowOverdraft() { s.held.AllowOverdraft(s.h) }

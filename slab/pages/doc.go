@@ -2,7 +2,7 @@
 // to it and releases that memory.
 //
 // Reserving a Mapping uses no memory. A range may be accessed after Open has enabled it. The kernel
-// commits memory on first access, or earlier through Populate. Discard releases it, after which the
+// commits memory on first access, or earlier through Populate. Discard releases the memory, after which the
 // range reads as zeros.
 //
 // # Concurrency
@@ -12,5 +12,5 @@
 // In race builds a Mapping is Go memory, so that the race detector sees every access. Allocation
 // then never fails, and Discard zeroes the range.
 //
-// The tests of package slab cover it.
+// The tests of package slab cover this package.
 package pages

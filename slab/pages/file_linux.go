@@ -46,5 +46,5 @@ func (f File) Space() (free, have int64, ok bool) {
 
 // DropRange deallocates n bytes of a memory file, starting at the given offset.
 func DropRange(f *os.File, from, n int64) {
-	_ = unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, from, n) // on failure, closing the file frees them
+	_ = unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, from, n) // on failure, the bytes are freed when the file is closed
 }

@@ -33,7 +33,7 @@ func Populate(b []byte) error {
 	return err
 }
 
-// touch faults in every page without changing its content, because loops may already be using it.
+// touch faults in every page without changing its content, because loops may already be using the memory.
 func touch(b []byte) {
 	for i := 0; i < len(b); i += os.Getpagesize() {
 		atomic.AddUint64((*uint64)(unsafe.Pointer(&b[i])), 0)

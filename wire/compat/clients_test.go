@@ -59,7 +59,7 @@ func TestGomemcache(t *testing.T) {
 	if out, err := run(t, build, clientLimit); err != nil {
 		t.Fatalf("building gomemcache's tests: %v\n%s", err, out)
 	}
-	// test runs a test by appending it to the arguments of a command.
+	// test runs a test by appending the test's command line to the arguments of a command.
 	test := func(t *testing.T, name string, words ...string) error {
 		t.Helper()
 		words = append(words, tests, "-test.v", "-test.run", "^"+name+"$")

@@ -106,8 +106,8 @@ func exchangeDatagram(t *testing.T, c net.Conn, datagram []byte) (replies []stri
 
 var datagramToken = regexp.MustCompile(`(VALUE \S+ \d+ \d+ | c)\d+`)
 
-// maskDatagram removes the CAS tokens from a reply. Their lengths vary, so the test never requests a token for a value
-// that fills a datagram.
+// maskDatagram removes the CAS tokens from a reply. The tokens vary in length, so the test never requests a token for a
+// value that fills a datagram.
 func maskDatagram(b []byte) string {
 	const head, token = 8, 16
 	if len(b) >= head+24 && b[head] == 0x81 {

@@ -24,7 +24,7 @@ func TestDifferential1618(t *testing.T) { differential(t, v1618) }
 func TestDifferential1645(t *testing.T) { differential(t, v1645) }
 
 // differential sends seeded random scripts to memcached and to panda. If their replies differ, it prints the seed and
-// the shortest script found that reproduces the difference.
+// the shortest reproducing script that it could find.
 func differential(t *testing.T, v version) {
 	original := oracle(t, v)
 	ours := subject(t, v)

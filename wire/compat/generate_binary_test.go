@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// A packet is a request of the binary protocol. Its header holds the lengths of its parts, which may be wrong on
-// purpose.
+// A packet is a request of the binary protocol. Its header holds the lengths of its parts, and these lengths may be
+// wrong on purpose.
 type packet struct {
 	opcode             byte
 	extras, key, value string // the key contains placeholders for the key prefix

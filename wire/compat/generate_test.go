@@ -201,7 +201,7 @@ func (g generator) number(good ...string) string {
 		"18446744073709551615", "18446744073709551616", "99999999999999999999999", "-99999999999999999999", "--1", "1e3")
 }
 
-// ttl returns a time to live that does not expire during the test.
+// ttl returns a TTL that does not run out during the test.
 func (g generator) ttl() string {
 	text := g.number("0", "0", "1000", "50000", "-1", "2592000", "2592001", "2000000000")
 	if text == "+1" || text == "007" {

@@ -247,8 +247,8 @@ func TestHostileQuitAfterPipeline(t *testing.T) {
 	}
 }
 
-// TestHostileVanishing resets client connections at the worst moments. All memory that was reserved for them must be
-// freed. Eviction is off, so a leak of their half-sent values would fill the memory.
+// TestHostileVanishing resets client connections at the worst moments. All memory that was reserved for those
+// connections must be freed. Eviction is off, so a leak of their half-sent values would fill the memory.
 func TestHostileVanishing(t *testing.T) {
 	const vanishing = 300
 	s := hostile(t, "-M", "-m", "64")

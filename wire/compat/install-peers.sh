@@ -4,7 +4,7 @@
 # Perl and Ruby, and the applications. Everything that is not a Debian package goes to .cache/peers, which git ignores.
 # A JDK with maven, and node with npm, must already be installed; they are too large for this script to install.
 #
-# It may be run again at any time: anything already installed is left alone. It never fails: anything that could not be
+# The script may be rerun at any time: anything already installed is left alone. It never fails: anything that could not be
 # installed is listed on standard output, and the tests that need it are skipped with a message. It leaves no new
 # service running or enabled, and does not change the system's configuration.
 set -u

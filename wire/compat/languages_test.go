@@ -18,15 +18,15 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// These tests cover clients in other languages. For each client, a program in testdata/clients exercises its typical
-// uses and checks each answer. The program runs against memcached, which validates the program, and against panda. The
-// test reads the items that the program writes, and writes the items that the program reads. For this it uses the
-// protocol (text or binary) that the program does not use.
+// These tests cover clients in other languages. For each client, a program in testdata/clients exercises the client's
+// typical uses and checks each answer. The program runs against both memcached and panda. The run against memcached
+// validates the program itself. The test reads the items that the program writes, and writes the items that the program
+// reads. For this, the test uses the protocol (text or binary) that the program does not use.
 
 // A dialect is a client program and the way it is run.
 type dialect struct {
 	name     string
-	command  func(t *testing.T) []string // returns the command line up to the host and the port
+	command  func(t *testing.T) []string // returns the part of the command line that precedes the host and the port
 	argument string                      // the argument after the host and the port: the protocol
 	datagram bool                        // the client only writes, over UDP
 	flags    uint32                      // client flags of the values that the program and the test exchange
@@ -102,7 +102,8 @@ func TestClientsSASL(t *testing.T) {
 	})
 }
 
-// startSASL starts a server that requires a password. memcached reads it from a SASL database, and panda from a file.
+// startSASL starts a server that requires a password. memcached reads the password from a SASL database, and panda
+// reads it from a file.
 func startSASL(t *testing.T, p program, user, password string) *server {
 	t.Helper()
 	dir := t.TempDir()

@@ -75,7 +75,7 @@ func subject(t testing.TB, v version) program {
 	return program{path: testenv.Binary(t), prefix: []string{"memcached", "--compat=" + string(v)}}
 }
 
-// oracle returns the original memcached of a version. It skips the test if that is not installed.
+// oracle returns the original memcached of a version. It skips the test if that version is not installed.
 func oracle(t testing.TB, v version) program {
 	t.Helper()
 	p, err := findOracle(v)
@@ -129,8 +129,8 @@ func tool(t testing.TB, name string) string {
 	return path
 }
 
-// loopbackUp is a Perl program that enables the loopback interface, which is down in a new network namespace. It then
-// executes the command in its arguments.
+// loopbackUp is a Perl program that enables the loopback interface, which is down in a new network namespace. The
+// program then executes the command in its arguments.
 const loopbackUp = `use Socket; socket(my $s, PF_INET, SOCK_DGRAM, 0) or die $!;
 my ($set, $up, $running) = (0x8914, 0x1, 0x40); # SIOCSIFFLAGS, IFF_UP, IFF_RUNNING
 ioctl($s, $set, pack("a16 s x22", "lo", $up | $running)) or die "lo: $!";

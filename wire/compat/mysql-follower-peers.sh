@@ -3,7 +3,7 @@
 # wire/compat/mysqlslave: MySQL 8.0, Percona Toolkit, mydumper, MariaDB's clients, and
 # libraries for Python and Java. Debian's packages are unpacked and not installed.
 #
-# mysql-peers.sh calls it. It may be run again at any time, and never fails.
+# mysql-peers.sh calls this script, which may be rerun at any time and never fails.
 set -u
 
 cache=$(cd "$(dirname "$0")/../.." && pwd)/.cache/peers

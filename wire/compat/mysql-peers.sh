@@ -1,10 +1,10 @@
 #!/bin/sh
 # Puts a real MySQL 5.5.9 into .cache/peers/mysql-5.5.9. It comes from Maven Central, where it was bundled with MySQL's
 # Java connector. Debian's MariaDB and the MyISAM tools go to .cache/peers/mariadb. They are unpacked and not installed,
-# so that no service runs. MariaDB's own tests include data files of old servers, which go to
+# so that no service runs. MariaDB's own tests include data files of old servers. These files go to
 # .cache/peers/mariadb-test-data.
 #
-# install-peers.sh calls it. It may be run again at any time, and never fails: anything that could not be installed is
+# install-peers.sh calls this script. It is safe to rerun, and never fails: anything that could not be installed is
 # listed on standard output, and the tests that need it are skipped with a message.
 set -u
 
@@ -107,7 +107,7 @@ install_clients() {
 	missing "clients of MySQL" "$(tail -n 1 "$work/log")"
 }
 
-# Frameworks on mysql2, each in a folder of its own.
+# Frameworks that use mysql2, each in a folder of its own.
 install_node() { # name, version
 	framework=$cache/mysql-$1
 	[ -e "$framework/complete" ] && return 0
@@ -119,7 +119,7 @@ install_node() { # name, version
 	missing "$1" "$(tail -n 1 "$work/log")"
 }
 
-# PyMySQL, and frameworks on it. Django 2.0 is the last release that supports MySQL 5.5.
+# PyMySQL, and frameworks that use it. Django 2.0 is the last release that supports MySQL 5.5.
 install_frameworks() {
 	frameworks=$cache/mysql-frameworks
 	[ -e "$frameworks/complete" ] && return 0

@@ -60,8 +60,8 @@ go_cluster() { go_program && go_other cluster; }
 
 go_sentinel() { go_program && go_other sentinel; }
 
-# debian unpacks Debian's packages, and any of their dependencies that the system lacks. PHP and Ruby libraries find
-# each other by their folders, so all of those are unpacked, even if the system has them.
+# The function `debian` unpacks Debian's packages, and their missing dependencies. PHP and Ruby libraries find
+# each other by their folders, so all of those libraries are unpacked, even if the system has them.
 debian() {
 	have debian "$debian_packages $debian_whole" && return
 	(cd "$cache/debian" && { needed && needed -o Dir::State::status=/dev/null | grep -E "$debian_whole"; } | sort -u >names && mkdir -p root && [ -s names ] &&

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Puts Redis 7.0.15's own tests, as Debian's source package has them, into the folder given as the argument, unless they
-# are already there. It also installs the programs that they need. It uses a private sources list, so the system's
+# are already there. It also installs the programs that the tests need. It uses a private sources list, so the system's
 # configuration does not change.
 set -u
 suite=$1

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Installs the later versions that the long tier compares panda with: Redis 7.2, Redis 8.8 and Valkey 9.1 from
 # conda-forge, and Valkey's own tests from Debian's source package. They go to .cache/peers, if they are missing.
-# It never fails: anything that could not be installed is listed, and the tests that need it are skipped with a message.
+# The script never fails: whatever it cannot install is listed, and the tests that need it are skipped with a message.
 set -u
 cache=$(cd "$(dirname "$0")/../.." && pwd)/.cache/peers
 work=$(mktemp -d)

@@ -4,11 +4,11 @@
 #	redis-suite.sh                     # all units of redis-units.txt
 #	redis-suite.sh unit/type/list …    # only the named units
 #
-# It prints one line per unit. It fails if a test that is not in redis-skips.txt fails, if a test listed there passes,
+# It prints one line per unit. It fails if a failing test is not listed in redis-skips.txt, if a test listed there passes,
 # or if fewer tests ran than redis-units.txt says.
 #
 # PANDA names the binary (default: built now), ORIGINAL=1 tests redis-server itself, TAGS are given
-# to the suite (default -slow), LOGS is a folder for its output. Server and tests see no network
+# to the suite (default -slow), LOGS is a folder for the suite's output. Server and tests see no network
 # but loopback. The server has one core, and so one loop: some tests assume that the requests of several clients are
 # answered in the order in which they were sent.
 set -u

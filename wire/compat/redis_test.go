@@ -43,7 +43,7 @@ func TestValkeySuite(t *testing.T) {
 	runRedisScript(t, "valkey-suite.sh")
 }
 
-// quickClients are the programs of the gate. The long tier runs all.
+// quickClients are the client programs that the gate runs. The long tier runs every client program.
 const quickClients = "python"
 
 // TestRedisClients runs programs that use Redis's clients.

@@ -40,8 +40,8 @@ func (m *masker) clone() *masker {
 	return &masker{maps.Clone(m.names), slices.Clone(m.tokens)}
 }
 
-// longPast is greater than any expiry. A larger value is really a negative number of seconds, printed as unsigned. It
-// depends on the time since the server's start.
+// longPast is greater than any expiry. A larger value is really a negative number of seconds, printed as unsigned. Such
+// a value depends on the time since the server's start.
 const longPast = 1<<32 - 1<<24
 
 // approximate marks a number of seconds as inexact.
@@ -192,7 +192,7 @@ func statistic(words []string) []string {
 	return []string{"STAT", name, "_" + end}
 }
 
-// settings are the names of `stats settings`.
+// settings holds the names that `stats settings` reports.
 var settings = func() map[string]bool {
 	m := map[string]bool{}
 	for name := range strings.FieldsSeq(`
@@ -213,8 +213,8 @@ var settings = func() map[string]bool {
 
 var seconds = regexp.MustCompile(`~-?\d+`)
 
-// secondsApart is the allowed difference between two servers' times in seconds. Each server rounds, one has started
-// later, and memcached counts clock ticks, which are late on a busy machine.
+// secondsApart is the allowed difference between two servers' times in seconds. Each server rounds its times, one
+// server started later than the other, and memcached counts clock ticks, which are late on a busy machine.
 const secondsApart = 5
 
 // same reports whether two masked streams of replies are the same.

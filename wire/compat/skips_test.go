@@ -40,7 +40,7 @@ func readSuiteSkips(t *testing.T) (skips []suiteSkip) {
 		case strings.HasPrefix(rest, "because "):
 			skips = append(skips, suiteSkip{name: name})
 		default:
-			t.Fatalf("%s: %q has neither the keyword because nor fails", skipsFile, line)
+			t.Fatalf("%s: %q has neither of the keywords 'because' and 'fails'", skipsFile, line)
 		}
 	}
 	return skips
@@ -79,7 +79,7 @@ func TestSuiteSkips(t *testing.T) {
 	}
 }
 
-// check compares the assertions that failed with the list.
+// check compares the failed assertions against the list.
 func (s *suiteSkip) check(t *testing.T, r *suiteResult) {
 	failed := map[string]bool{}
 	for line := range strings.Lines(r.output) {

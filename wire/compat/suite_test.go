@@ -25,7 +25,7 @@ const (
 type suiteFile struct {
 	name     string
 	standing string // pass or never
-	reason   string // for "never", the reason; for "pass", a skip inside the file that is allowed
+	reason   string // for "never", the reason; for "pass", a skip that the file is allowed to report
 }
 
 // readSuiteList reads testdata/suite.txt.
@@ -111,7 +111,7 @@ func suiteWork(t *testing.T, source string) string {
 	}
 	extra := ""
 	p := subject(t, v1618)
-	if p.original { // a release build of the original refuses this
+	if p.original { // a release build of the original refuses -o relaxed_privileges
 		extra = "set -- $(echo \"$*\" | sed 's/-o relaxed_privileges//')\n"
 	}
 	standIn(t, work, "memcached-debug", p, extra)

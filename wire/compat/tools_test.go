@@ -25,7 +25,7 @@ const toolLimit = 20 * time.Second // for one invocation; most take milliseconds
 // `scripts` is the directory in which Debian's memcached package installs memcached-tool and damemtop.
 const scripts = "/usr/share/memcached/scripts"
 
-// A pair is the two servers that a tool is compared on.
+// A pair holds the two servers against which a tool is run, to compare its output.
 type pair struct {
 	original, subject *server
 	subjectIsOriginal bool // the subject is memcached too, to validate the tests
@@ -40,7 +40,7 @@ func startPair(t *testing.T, args ...string) pair {
 	return p
 }
 
-// toolItems is how many items a pair is filled with: up to 32 KB, a megabyte in all.
+// toolItems is how many items a pair is filled with. Each item has up to 32 KB, and together they take a megabyte.
 const toolItems = 182
 
 // fill stores items of sizes that fall in many of memcached's classes, with and
@@ -257,8 +257,8 @@ func TestDamemtop(t *testing.T) {
 	}
 }
 
-// damemtopConfig shows columns of all kinds: computed, general, and those of both tables of classes. hit_rate is NA,
-// because no gets run meanwhile.
+// damemtopConfig shows columns of all kinds: computed, general, and the per-class columns of `stats items` and `stats
+// slabs`. hit_rate is NA, because no gets run meanwhile.
 const damemtopConfig = `delay: 1
 mode: t
 no_clear: 1
@@ -284,7 +284,7 @@ servers:
 // fillRate matches the fill rate, which is a fraction of the memory and so differs between the servers.
 var fillRate = regexp.MustCompile(`\d+\.\d+%`)
 
-// damemtop returns the table that damemtop shows of a server, without its time.
+// damemtop returns the table that damemtop shows for a server, without the time.
 func damemtop(t *testing.T, script string, perl invocation, s *server) string {
 	t.Helper()
 	home := t.TempDir()
@@ -383,8 +383,8 @@ func TestLibmemcachedTools(t *testing.T) {
 	compare("exit code 1", exact, "memccat", "tool2")
 }
 
-// dumpKeys compares memcdump, which asks for `stats cachedump`. memcached lists only the items that have become cold by
-// then, and panda lists all items.
+// dumpKeys compares the output of memcdump, which asks for `stats cachedump`. memcached lists only the items that have
+// become cold by then, and panda lists all items.
 func (p pair) dumpKeys(t *testing.T) {
 	t.Helper()
 	memcdump := invocation{tool(t, "memcdump"), "--servers=ADDRESS"}
@@ -413,8 +413,8 @@ var classStatistic = regexp.MustCompile(`^\t((?:items:)?(\d+):)?(\w+): (\d+)\n$`
 // classExact lists the statistics of a class that are equal on two servers with the same items.
 var classExact = regexp.MustCompile(`^(number|chunk_size|chunks_per_page|used_chunks|cmd_set|get_hits|delete_hits|evicted\w*|outofmemory|tailrepairs|reclaimed|expired_unfetched|direct_reclaims)$`)
 
-// maskClasses keeps the names of a table of classes, and the numbers in
-// classExact.
+// maskClasses masks a table of per-class statistics. It keeps the names, and the values of the statistics that
+// classExact matches.
 func maskClasses(text string) string {
 	var out strings.Builder
 	for line := range strings.Lines(text) {

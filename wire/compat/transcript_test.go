@@ -38,7 +38,7 @@ type exchange struct {
 	ours  string // panda's reply in that case
 }
 
-// sentinel follows an input whose connection stays open.
+// sentinel is a request that is sent after each input whose connection stays open.
 const sentinel, sentinelReply = "mn\r\n", "MN\r\n"
 
 // transcriptFlags are the command-line flags of a transcript's server.
@@ -145,7 +145,7 @@ func state(t *testing.T, s *server, m *masker, input string) string {
 	defer c.Close()
 	text, ended := []byte(expand(t, m, input)), false
 	var reply []byte
-	if !bytes.HasSuffix(text, []byte("\n")) { // any further input would complete its last line
+	if !bytes.HasSuffix(text, []byte("\n")) { // any further bytes would become part of this input's last line
 		c.Write(text)
 		reply, ended = readUntil(c, nil, textEnd, quiet, nil)
 		text = nil

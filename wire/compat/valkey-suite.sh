@@ -4,7 +4,7 @@
 #	valkey-suite.sh                   # all units of valkey-units.txt
 #	valkey-suite.sh type/list …       # only the named units
 #
-# It prints one line per unit, and a total. It fails if a test that is not in valkey-skips.txt fails, or if fewer tests
+# It prints one line per unit, and a total. It fails if a failing test is not in valkey-skips.txt, or if fewer tests
 # ran than valkey-units.txt says. PANDA names the binary, ORIGINAL=1 tests Valkey itself, and LOGS is a folder for
 # the suite's output. Server and tests see no network but loopback, and the server has one core, as in redis-suite.sh.
 set -u
@@ -17,7 +17,7 @@ trap 'rm -rf "$work"' EXIT
 trap 'exit 1' INT TERM
 
 server="${PANDA:-$here/../../bin/panda} redis-server"
-tags=-ipv6 # panda refuses the CONFIG SET bind of the IPv6 tests, which would end the unit; see valkey-skips.txt
+tags=-ipv6 # panda refuses the IPv6 tests' CONFIG SET bind, and that error would end the unit; see valkey-skips.txt
 [ -z "${ORIGINAL:-}" ] || server=$peers/valkey-9.1/bin/valkey-server tags=
 unshare -n true 2>/dev/null && seal="unshare -n" || seal="unshare -rn"
 

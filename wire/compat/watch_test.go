@@ -20,7 +20,7 @@ import (
 //	= fetchers mutations   what is watched
 //	> set a 0 0 1\r\n1\r\n sent on the persistent connection
 //	+ quit\r\n             sent on a connection of its own, which then ends
-//	< ts=T gid=N type=…    a line, masked: time, number, descriptor, port; an expiry in the past
+//	< ts=T gid=N type=…    a line; its time, number, descriptor, port and any past expiry are masked
 //
 // Where memcached prints uninitialized stack memory (class and descriptor of an item
 // that is too large), that is masked too.
@@ -164,7 +164,7 @@ func maskWatched(line string) string {
 	return watchPast.ReplaceAllString(line, "ttl=PAST")
 }
 
-// skip reads up to a line.
+// skip discards input up to the given line.
 func (c *client) skip(line string) {
 	c.t.Helper()
 	c.SetReadDeadline(time.Now().Add(replyLimit))

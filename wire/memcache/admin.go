@@ -118,7 +118,7 @@ func debugtime(w *worker, _ *session) wire.Next {
 
 func misbehave(w *worker, _ *session) wire.Next { return w.reply(replyError) }
 
-// Clients of early ElastiCache versions get the key discoveryKey instead of sending `config get cluster`.
+// Clients of early ElastiCache versions send a get for discoveryKey instead of `config get cluster`.
 const discoveryKey = "AmazonElastiCache:cluster"
 
 // config answers `config get cluster`, by which clients of ElastiCache find

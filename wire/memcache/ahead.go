@@ -9,7 +9,7 @@ import (
 
 // seenLine locates the line that contains a key of the loop's Ahead.
 type seenLine struct {
-	at  int // capacity of the input slice at the line's start, which identifies the position
+	at  int // the line's position, given as the capacity of the input slice that starts there
 	len int // including the \n; 0 if the key is not the line's first
 }
 

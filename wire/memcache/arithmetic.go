@@ -247,7 +247,7 @@ func (d *delta) compute(w *worker, it slab.Item, found bool) outcome {
 
 // addMoved stores the result in a new item. That is necessary if the result is longer than the old value, or if the old
 // item is large and may be pinned by a reply. addMoved imitates memcached in both cases. A number that grows keeps its
-// old expiry and loses its marks. This is because memcached applies ma's T flag to the replaced item, although its
+// old expiry and loses its marks. This is because memcached applies ma's T flag to the replaced item, although the
 // reply shows the new TTL. A number that does not grow takes the new expiry and keeps its marks, since memcached
 // changes it in place.
 func (w *worker) addMoved(hk *slab.Key, d *delta, l *slab.Locked, it slab.Item) outcome {

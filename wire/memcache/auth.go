@@ -28,8 +28,8 @@ const (
 	mechanismPlain = "PLAIN"
 	mechanismCRAM  = "CRAM-MD5"
 
-	// mechanismMax is the longest mechanism name (MAX_SASL_MECH_LEN). A longer one gets "Invalid arguments", regardless
-	// of the data.
+	// mechanismMax is the maximum length of a mechanism name (MAX_SASL_MECH_LEN). A longer name gets "Invalid arguments",
+	// regardless of the data.
 	mechanismMax = 32
 
 	// saslDataMax is how much of a request's data is kept. Valid credentials never exceed this length.

@@ -7,7 +7,8 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// With -Y, an unauthenticated client of the text protocol may send only a set whose data is its user name and password.
+// With -Y, an unauthenticated client of the text protocol may send only a set command whose data is the client's user
+// name and password.
 // The key, flags and exptime are ignored:
 //
 //	set <key> <flags> <exptime> <length>\r\n

@@ -48,7 +48,7 @@ func TestTokensSplit(t *testing.T) {
 		for _, p := range readTranscript(t, name) {
 			in := expand(t, p.in)
 			if len(in) > 200 {
-				continue // this case waits for a size limit
+				continue // a long input tests a size limit
 			}
 			var bytewise strings.Builder
 			one := r.dial()

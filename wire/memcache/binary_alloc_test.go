@@ -56,8 +56,8 @@ func TestBinaryAllocatesNothing(t *testing.T) {
 	}
 }
 
-// TestBinaryLargeSetCostsNoHeap checks that a 64 MB value goes directly into the store, and that the reply follows its
-// last byte, whichever way that byte is read.
+// TestBinaryLargeSetCostsNoHeap checks that a 64 MB value goes directly into the store, and that the reply follows the
+// value's last byte, whichever way that byte is read.
 func TestBinaryLargeSetCostsNoHeap(t *testing.T) {
 	alloctest.SkipUnderRace(t)
 	const n = 64 << 20

@@ -61,7 +61,7 @@ func benchmarkBinary(b *testing.B, request func(key string) string) {
 	}
 }
 
-// BenchmarkBinaryFeedOne is a turn of a single get.
+// BenchmarkBinaryFeedOne measures a turn that runs a single get.
 func BenchmarkBinaryFeedOne(b *testing.B) {
 	r := newRig(b, Config{})
 	benchFill(b, r.server.Open(0, wire.Peer{FD: 1}))

@@ -28,8 +28,8 @@ var binarySeeds = []string{
 	packetOf(codec.Stat, noExtras, "sizes_enable", "") + packetOf(codec.Stat, noExtras, "sizes", "") + packetOf(codec.SASLList, "\x00", "", ""),
 }
 
-// FuzzBinarySession feeds arbitrary input to a binary connection, once whole and once in pieces of two sizes, with
-// bodies read as netio would. The session must not panic. Its replies must be well formed, equal in both runs, and
+// FuzzBinarySession feeds arbitrary input to a binary connection, once whole and once in pieces of two sizes, and reads
+// bodies as netio would. The session must not panic. Its replies must be well formed and equal in both runs, and must
 // match the requests that an independent parser finds.
 func FuzzBinarySession(f *testing.F) {
 	for _, seed := range binarySeeds {
@@ -53,8 +53,8 @@ func FuzzBinarySession(f *testing.F) {
 	})
 }
 
-// playBinary feeds the input to an empty store, in alternating pieces. It returns the replies with CAS tokens
-// renumbered and the values of statistics removed.
+// playBinary feeds the input to an empty store, in pieces of two alternating sizes. It returns the replies with CAS
+// tokens renumbered and the values of statistics removed.
 func (r *rig) playBinary(t *testing.T, in []byte, first, second int) string {
 	r.t = t
 	r.restart()
@@ -166,7 +166,7 @@ func packetsAsked(in []byte, old bool) (list []askedPacket, closed bool) {
 		}
 		a := askedPacket{opcode: opcode, opaque: binary.BigEndian.Uint32(in[12:])}
 		if opcode == 0x10 && slices.ContainsFunc(list, func(b askedPacket) bool { return b.opcode == opcode && b.opaque == a.opaque }) {
-			a.silent = true // its replies cannot be distinguished from the other request's
+			a.silent = true // the replies to two Stat requests with the same opaque are indistinguishable
 		}
 		in = in[24+extras+key:]
 		shape, known := packetShapes[opcode]

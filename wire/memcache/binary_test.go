@@ -42,7 +42,7 @@ func volatileLine(list string) string {
 	return b.String()
 }
 
-// textOfStats is the list that the text protocol would show.
+// textOfStats converts binary Stat replies to the list that the text protocol would show.
 func textOfStats(t *testing.T, reply string) string {
 	t.Helper()
 	var b strings.Builder
@@ -92,7 +92,7 @@ func TestFirstByte(t *testing.T) {
 	open(ProtocolBinary).want(noop, answer)
 	open(ProtocolBinary).want("version\r\n"+strings.Repeat("x", 15), "<EOF>")
 	open(ProtocolASCII).want("version\r\n", "VERSION 1.6.45\r\n")
-	open(ProtocolASCII).want(noop+"\r\n", replyFormat+replyError) // its opcode is a newline
+	open(ProtocolASCII).want(noop+"\r\n", replyFormat+replyError) // the opcode of noop is the newline byte
 }
 
 // TestBinaryFull checks that output stops at the cap while the client does not read, and continues afterwards.

@@ -19,7 +19,7 @@ import (
 
 // The binary transcripts in testdata are conversations with a real memcached:
 //
-//	server [flag]...           a new server, with these of memcached's flags
+//	server [flag]...           a new server, with the given memcached flags
 //	connect                    a new connection
 //	> 01 key=k ext=00 val=v    a request: an opcode, and the fields that are not the default
 //	> … +                      a request that is sent together with the next

@@ -42,7 +42,7 @@ var packetTable = [...]packetRow{
 	{binary.SASLStep, packetAuthenticate, true, "", "continue authentication (with -S)"},
 }
 
-// packets is packetTable by opcode.
+// packets indexes the rows of packetTable by opcode.
 var packets = newPackets()
 
 type packetEntry struct {

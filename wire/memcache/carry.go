@@ -12,8 +12,8 @@ const (
 	carriedVerbosity = "verbosity"
 )
 
-// RuntimeChanges returns the settings that commands or Carry have changed, to be passed to the new process in an
-// upgrade.
+// RuntimeChanges returns the settings that were changed by commands or by Carry. An upgrade passes them to the new
+// process.
 func (s *Server) RuntimeChanges() map[string]string {
 	changes := map[string]string{}
 	now, configured := reflect.ValueOf(s.knobs.get()), reflect.ValueOf(s.config.Settings)

@@ -115,7 +115,7 @@ func (s *Server) appendSlabStats(w *worker) {
 }
 
 // appendClassChunks appends the chunks that memcached would use. An item larger than the largest chunk takes a chain of
-// them.
+// chunks.
 func (s *Server) appendClassChunks(l *classStats, g *slab.GroupStats, class int) {
 	size := int64(s.classes[class])
 	perPage := max(1, pageBytes/size)
@@ -143,7 +143,7 @@ func (s *Server) appendClassCommands(l *classStats, class int) {
 	l.n("touch_hits", int64(of[touchHits]))
 }
 
-// groupSum is the totals of all classes.
+// groupSum returns the totals of all classes.
 func (s *Server) groupSum() (sum slab.GroupStats) {
 	var groups [slab.MaxGroups]slab.GroupStats
 	for _, g := range s.env.Store.GroupStats(groups[:0]) {

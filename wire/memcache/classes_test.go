@@ -23,7 +23,7 @@ func (p *peer) statOf(command string) map[string]string {
 	return values
 }
 
-// expect compares some values of a statistics command.
+// expect runs a statistics command, and checks the given values in its reply.
 func (p *peer) expect(command string, want ...string) {
 	p.r.t.Helper()
 	values := p.statOf(command)
@@ -127,7 +127,7 @@ func TestStatsSlabsOfChains(t *testing.T) {
 	p.expect("stats items", "items:39:number 1")
 }
 
-// TestClassesWithoutCAS checks that an item's weight is eight bytes less without CAS.
+// TestClassesWithoutCAS checks that an item counts as eight bytes smaller when CAS is disabled.
 func TestClassesWithoutCAS(t *testing.T) {
 	p := newRig(t, Config{CASDisabled: true}).dial()
 	p.want("set a 0 0 2\r\nok\r\n", "STORED\r\n")

@@ -15,7 +15,7 @@ func (s *Server) expiresAtMS(exptime int32, nowMS int64) int64 {
 }
 
 // momentMS converts a client's exptime to a time on the loops' clock. Only absolute times depend on the system clock,
-// and only on its value at startup.
+// and they use only its value at startup.
 func (s *Server) momentMS(seconds, nowMS int64) int64 {
 	switch {
 	case seconds == 0:

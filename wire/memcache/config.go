@@ -7,7 +7,7 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// Compat selects which memcached version's replies to imitate. They changed in 1.6.40, when the text parser was
+// Compat selects which memcached version's replies to imitate. The replies changed in 1.6.40, when the text parser was
 // rewritten.
 type Compat uint8
 
@@ -125,7 +125,7 @@ type Settings struct {
 	SSLSessionCache       bool    // ssl_session_cache
 	SSLKernelTLS          bool    // ssl_kernel_tls
 	SSLMinVersion         string  // ssl_min_version
-	NumNAPIIDs            int     // num_napi_ids; 0 prints (null) or 0, as the version does
+	NumNAPIIDs            int     // num_napi_ids; 0 prints (null) or 0, depending on the version
 	MemoryFile            string  // memory_file; "" prints (null)
 }
 
@@ -179,14 +179,14 @@ type Env struct {
 	// Effects is the store's stream of changes. If it is nil, watchers see no evictions.
 	Effects *effects.Stream
 
-	// Transport returns the network layer's counters. If it is nil, they are all zero.
+	// Transport returns the network layer's counters. If Transport is nil, the counters are all zero.
 	Transport func() wire.Transport
 
 	// Shutdown asks the process to stop, for the shutdown command (-A). It is called on a loop, so it must not block.
 	// If it is nil, the command is refused.
 	Shutdown func(graceful bool)
 
-	// MayControlNode authorizes a command that affects the whole process. If it is nil, all are allowed.
+	// MayControlNode authorizes a command that affects the whole process. If it is nil, all such commands are allowed.
 	MayControlNode func() error
 
 	// ClusterNodes returns "version\nhost|ip|port host|ip|port ..." for `config get cluster` and `get
@@ -215,7 +215,7 @@ type Env struct {
 	// Durable persists a pending flush_all; nil without persistence.
 	Durable *Durability
 
-	// Restored is the result of the previous process's State, after a warm restart.
+	// Restored is set after a warm restart. It holds the fields that State returned in the previous process.
 	Restored []slab.Field
 
 	PID int

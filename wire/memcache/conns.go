@@ -48,7 +48,7 @@ func (s *session) enter(peer wire.Peer, nowMS int64) {
 	s.worker.server.connections.Store(peer.FD, s.conn)
 }
 
-// leave unregisters a session. Its descriptor is still open, so it cannot have been reused.
+// leave unregisters a session. The session's descriptor is still open, so no other connection can have the same number.
 func (s *session) leave() { s.worker.server.connections.Delete(s.conn.peer.FD) }
 
 func statusOf(nowMS int64, st state) uint64 { return uint64(nowMS/1000)<<statusShift | uint64(st) }

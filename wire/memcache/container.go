@@ -15,7 +15,7 @@ import "github.com/pandabeardb/panda/slab"
 // isContainer reports whether an item, which may be nil, is a container.
 func isContainer(it slab.Item) bool { return !it.IsNil() && it.IsObject() }
 
-// refuseContainer returns the outcome of a store command other than set that finds a container.
+// refuseContainer returns the outcome when a store command other than set finds a container.
 func (w *worker) refuseContainer(st *store, it slab.Item) outcome {
 	if st.mode == modeCAS {
 		w.countItem(it, casBadValue)

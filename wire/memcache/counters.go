@@ -35,7 +35,8 @@ const (
 	counterCount
 )
 
-// classCounter identifies a total that is kept for each slab class. The first four count get hits by the item's heat.
+// classCounter identifies a total that is kept for each slab class. The first four counters hold the hits of get
+// commands, one counter for each value of slab.Heat.
 type classCounter uint8
 
 const (

@@ -105,7 +105,7 @@ func (w *worker) crawl(arg []byte) wire.Next {
 
 // classList is the set of slab classes that an `lru_crawler` command visits.
 type classList struct {
-	classes uint64 // bit n: slab class n; bit 0 is set only for all classes
+	classes uint64 // bit n: slab class n; bit 0 is set only by "all" and "hash"
 	hash    bool   // all items, in the order of the index
 }
 

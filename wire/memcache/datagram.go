@@ -11,8 +11,8 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// A request datagram is a frame header followed by one or more requests, whose first byte selects the protocol. Reply
-// datagrams have the same header:
+// A request datagram is a frame header followed by one or more requests. The first byte after the header selects the
+// protocol. Reply datagrams have the same header:
 //
 //	request id    2 bytes, chosen by the client and echoed
 //	sequence      2 bytes, the datagram's number within the reply, from 0; ignored in a request
@@ -148,7 +148,7 @@ func (d *datagrams) answer(nowMS int64) wire.Next {
 	return wire.More
 }
 
-// The method `request` runs one request, or one key of a list.
+// The method `request` runs one request, or handles one key of a multi-key request.
 func (d *datagrams) request() wire.Next {
 	s := &d.session
 	if s.state == stateLine && bytes.IndexByte(d.in, '\n') < 0 {

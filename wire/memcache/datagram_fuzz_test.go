@@ -12,7 +12,7 @@ import (
 	codec "github.com/pandabeardb/panda/wire/memcache/binary"
 )
 
-// correspondent sends datagrams to a rig's server, as netio would drive it.
+// correspondent sends datagrams to a rig's server with the same calls that netio would make.
 type correspondent struct {
 	r         *rig
 	datagrams *datagrams

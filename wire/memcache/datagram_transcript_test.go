@@ -164,7 +164,7 @@ func writeDatagrams(t *testing.T, name string, steps []datagramStep) {
 	}
 }
 
-// datagramOf makes the bytes of a request's line.
+// datagramOf converts a request line of a transcript to a datagram.
 func datagramOf(t *testing.T, line string) []byte {
 	t.Helper()
 	head, rest, _ := strings.Cut(line, " ")

@@ -44,11 +44,11 @@
 //
 //   - The l flag of mg and the la field of `me` count from the last access, as protocol.txt specifies. In memcached,
 //     the LRU state determines whether a read counts as an access, and the first read after a store never counts.
-//   - `stats detail dump` is bounded, and ordered by each prefix's first command.
-//   - Items expire by a clock of milliseconds, not seconds.
+//   - `stats detail dump` is bounded, and lists the prefixes in order of first use.
+//   - Expiry times have a resolution of milliseconds, not seconds.
 //   - Without -R, turns end at different points, so conn_yields differs.
 //   - transcript_test.go lists the deliberate differences in replies, and dump.go, lru.go and
-//     admin.go describe the differences in their own commands.
+//     admin.go describe the differences in the commands that those files implement.
 //
 // # Limits
 //

@@ -74,7 +74,7 @@ func TestDumpAbsent(t *testing.T) {
 	p.want("lru_crawler mgdump all\r\n", "OK\r\nmg b\r\nEN\r\n")
 	p.want("flush_all\r\n", "OK\r\n")
 	p.want("lru_crawler mgdump all\r\n", "OK\r\nEN\r\n")
-	p.want("set c 0 0 1\r\n1\r\nflush_all 1\r\n", "STORED\r\nOK\r\n") // covers this second
+	p.want("set c 0 0 1\r\n1\r\nflush_all 1\r\n", "STORED\r\nOK\r\n") // the flush covers the current second
 	p.want("lru_crawler mgdump all\r\n", "OK\r\nEN\r\n")
 }
 

@@ -89,7 +89,7 @@ func TestIdleTime(t *testing.T) {
 }
 
 // TestFarExpiry checks that the command `me` prints seconds as a signed 32-bit number, although the binary protocol can
-// set more.
+// set a larger value.
 func TestFarExpiry(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r := newRig(t, Config{Compat: compat})
@@ -140,7 +140,7 @@ func TestFlushAll(t *testing.T) {
 	}
 }
 
-// TestFlushAllNextSecond checks that a delay of 1 covers the current second.
+// TestFlushAllNextSecond checks that a flush_all with a delay of 1 covers the current second.
 func TestFlushAllNextSecond(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r := newRig(t, Config{Compat: compat})
@@ -155,7 +155,8 @@ func TestFlushAllNextSecond(t *testing.T) {
 	}
 }
 
-// TestFlushAllBeforeStart checks that a time before the server's start flushes nothing, and cancels a pending flush.
+// TestFlushAllBeforeStart checks that a flush_all with a time before the server's start flushes nothing, and cancels a
+// pending flush.
 func TestFlushAllBeforeStart(t *testing.T) {
 	for _, config := range []Config{{}, {Compat: Compat1618}, {Compat: Compat1618, CASDisabled: true}} {
 		r := newRig(t, config)
@@ -181,7 +182,7 @@ func TestFlushAllWithoutCAS(t *testing.T) {
 	p.want("get a\r\n", "VALUE a 0 1\r\n1\r\nEND\r\n")
 	r.nowMS += 5000
 	p.want("gets a\r\n", "VALUE a 0 1 0\r\n1\r\nEND\r\n")
-	p.want("flush_all 1\r\nget a\r\n", "OK\r\nVALUE a 0 1\r\n1\r\nEND\r\n") // one second later than with tokens
+	p.want("flush_all 1\r\nget a\r\n", "OK\r\nVALUE a 0 1\r\n1\r\nEND\r\n") // one second later than with CAS enabled
 	r.nowMS += 1000
 	p.want("set b 0 0 1\r\n1\r\nget a b\r\n", "STORED\r\nEND\r\n")
 }

@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// extstore changes the flash tier's settings. As in memcached, they are accepted even if there is no tier.
+// extstore changes the flash tier's settings. As in memcached, the changes are accepted even if there is no tier.
 func extstore(w *worker, _ *session) wire.Next {
 	w.noteNoreply()
 	r := &w.request

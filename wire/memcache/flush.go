@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// noFlush is Server.flushSecond when no flush_all is pending.
+// noFlush is the value of Server.flushSecond when no flush_all is pending.
 const noFlush = 0
 
 // flushAll implements flush_all, which invalidates all items now or after a delay. A new flush_all replaces a pending
@@ -78,8 +78,8 @@ func (s *Server) plan(second int64) {
 	s.keepState()
 }
 
-// flushDue reports whether the pending flush covers the current second, during which all items are absent. Once that
-// second has passed, flushDue performs the flush.
+// flushDue reports whether the pending flush covers the current second. During a covered second, all items count as
+// absent. Once that second has passed, flushDue performs the flush.
 func (s *Server) flushDue(nowMS int64) (covered bool) {
 	second := s.flushSecond.Load()
 	switch now := nowMS / 1000; {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// fullRig is a server that may not evict (-M), with an item k and no memory
-// left for another of any size.
+// fullRig returns a server with eviction disabled (-M). The server holds an item k, and has no memory left for another
+// item of any size.
 func fullRig(t *testing.T, before string) (*rig, *peer) {
 	t.Helper()
 	r := newRigOf(t, Config{}, 2<<20, false)

@@ -48,7 +48,7 @@ func (k *knobs) get() Settings {
 }
 
 // evictable reports whether an item with this expiry may be evicted. As in memcached, this is decided when the item is
-// allocated. Neither a touch nor a later change of the setting affects it.
+// allocated. Neither a touch nor a later change of temporary_ttl affects the decision.
 func (w *worker) evictable(expiresAtMS int64) bool {
 	seconds := w.server.knobs.temporary.Load()
 	return seconds == noTemporary || expiresAtMS < w.NowMS || ttlSeconds(expiresAtMS, w.NowMS) > seconds

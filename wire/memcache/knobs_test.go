@@ -56,7 +56,7 @@ func testAdmin(t *testing.T, name string, compat Compat) {
 func TestAdmin1618(t *testing.T) { testAdmin(t, "admin-1.6.18.txt", Compat1618) }
 func TestAdmin1645(t *testing.T) { testAdmin(t, "admin-1.6.45.txt", Compat1645) }
 
-// tickUntilCrawled ticks without advancing the clock until a crawl has finished.
+// tickUntilCrawled runs ticks until a crawl has finished. It does not advance the clock.
 func (r *rig) tickUntilCrawled() {
 	r.t.Helper()
 	for deadline := time.Now().Add(10 * time.Second); r.store.Crawling(); {
@@ -83,7 +83,7 @@ func (r *rig) evictable(key string) bool {
 	return it.Evictable()
 }
 
-// TestTemporary checks that evictability depends on an item's TTL when it is allocated.
+// TestTemporary checks that evictability depends on the TTL that an item has at allocation.
 func TestTemporary(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r := newRig(t, Config{Compat: compat})
@@ -110,7 +110,7 @@ func TestTemporary(t *testing.T) {
 		check("append k 0 0 1\r\n2\r\n", false) // a new item, with five seconds left
 		check("touch k 0\r\n", false)
 		check("incr k 1\r\n", false)   // in place
-		check("incr k 1000\r\n", true) // longer: a new item, that never expires
+		check("incr k 1000\r\n", true) // the longer number needs a new item, which never expires
 		check("replace k 0 9 1\r\n9\r\n", false)
 		check("delete k\r\nms k 1 T30\r\n1\r\n", false)
 		check("delete k\r\nma k N30\r\n", false)
@@ -122,7 +122,8 @@ func TestTemporary(t *testing.T) {
 	}
 }
 
-// TestTemporaryStays checks that with -o temporary_ttl a short-lived item survives filling the cache ten times.
+// TestTemporaryStays checks that with -o temporary_ttl a short-lived item survives while the test fills the cache ten
+// times.
 func TestTemporaryStays(t *testing.T) {
 	set := DefaultSettings()
 	set.TempLRU = true

@@ -75,7 +75,7 @@ func appendState(b []byte, name string, n int64) []byte {
 	return append(strconv.AppendInt(b, n, 10), '\n')
 }
 
-// KeptState decodes the last state passed to SetState into fields for Env.Restored.
+// KeptState takes the last state that was passed to SetState, and decodes it into fields for Env.Restored.
 func KeptState(state []byte) (fields []slab.Field) {
 	for line := range strings.Lines(string(state)) {
 		name, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")

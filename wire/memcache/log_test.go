@@ -233,7 +233,7 @@ var changeRequests = map[string]string{
 	"flush_all": "flush_all\r\n",
 }
 
-// changePackets has the same for the binary protocol, with extras of every length.
+// changePackets has the write requests of the binary protocol, with extras of every length.
 var changePackets = []string{
 	packetOf(binary.Set, storeExtras, "k", "2"),
 	packetOf(binary.Append, noExtras, "k", "2"),

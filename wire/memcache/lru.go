@@ -118,7 +118,7 @@ const (
 	pagesToMove = 2  // a class must have this many pages to be the source of a move
 )
 
-// spareClass is a class other than `target` that can spare a page, or anyClass.
+// spareClass returns a class that can spare a page and is not `target`, or anyClass if there is none.
 func spareClass(pages []int64, target int32) int32 {
 	for class := 1; class < len(pages); class++ {
 		if pages[class] >= pagesToMove && int32(class) != target {
@@ -128,7 +128,7 @@ func spareClass(pages []int64, target int32) int32 {
 	return anyClass
 }
 
-// slabsAutomove sets a level, or one of the settings by name.
+// slabsAutomove sets the automove level, or a named setting: ratio, freeratio or window.
 func (w *worker) slabsAutomove(arg, value []byte) wire.Next {
 	w.noteNoreply()
 	newer := w.dialect == ascii.New

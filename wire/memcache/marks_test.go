@@ -6,11 +6,11 @@ import (
 	"testing"
 )
 
-// marksSizes has the size of a value stored inline and of one stored in pieces. An item's marks must behave the same
-// for both.
+// marksSizes lists two value sizes: one that is stored inline, and one that is stored in pieces. An item's marks must
+// behave the same for both.
 var marksSizes = []int{8, 20_000}
 
-// The function `marked` stores a number of n bytes with all marks set: fetched, stale, token sent and key encoded.
+// The function `marked` stores an n-byte number with all marks set: fetched, stale, token sent and key encoded.
 func marked(t *testing.T, n int) *peer {
 	t.Helper()
 	p := newRig(t, Config{}).dial()

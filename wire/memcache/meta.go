@@ -45,7 +45,7 @@ func (w *worker) metaShape(first int) bool {
 }
 
 // badOpaque returns the index of the first opaque token that exceeds MaxOpaque bytes, searching from the given index.
-// It returns the number of tokens if there is none.
+// If it finds none, it returns the number of tokens.
 func (w *worker) badOpaque(first int) int {
 	r := &w.request
 	if w.flags.Has('O') {

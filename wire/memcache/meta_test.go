@@ -53,7 +53,7 @@ func TestStale(t *testing.T) {
 	r.nowMS += 5_000
 	p.want("ms k 1 I T90 C1\r\nf\r\nmg k t v\r\n", "HD\r\nVA 1 t25 Z X\r\nf\r\n")
 	p.want("ms k 1 T90 C"+tokenOf(t, p, "k")+"\r\ng\r\nmg k t v\r\n", "HD\r\nVA 1 t90\r\ng\r\n")
-	// If the expiry is unchanged, the filled item is stored without being rebuilt.
+	// If the expiry is unchanged, the item that received the data block is stored without being rebuilt.
 	p.want("set j 0 90 1\r\na\r\nms j 1 I T90 C1\r\nb\r\nmg j t v\r\n", "STORED\r\nHD\r\nVA 1 t90 X W\r\nb\r\n")
 }
 

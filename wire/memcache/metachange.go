@@ -99,7 +99,7 @@ func (w *worker) clearValue(hk *slab.Key, l *slab.Locked, it slab.Item) outcome 
 	return w.putEmpty(hk, seen, empty)
 }
 
-// putEmpty stores the empty item if the key still has the version that was seen.
+// putEmpty stores the empty item if the key still has the version in `seen`.
 func (w *worker) putEmpty(hk *slab.Key, seen itemVersion, empty slab.Item) outcome {
 	f := &w.flags
 	empty.SetStale(f.Invalidate)

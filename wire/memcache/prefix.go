@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// `stats detail` tracks at most 65,536 prefixes totaling 4 MB, which take at most 12 MB with their counters. memcached
-// has no limit.
+// `stats detail` tracks at most 65,536 prefixes totaling 4 MB. With their counters, the prefixes take at most 12 MB.
+// memcached has no limit.
 const (
 	prefixesMax     = 1 << 16
 	prefixBytesMax  = 4 << 20
@@ -23,7 +23,7 @@ type prefixStats struct {
 	enabled atomic.Bool
 	mu      sync.Mutex
 	index   map[string]int32
-	counts  []prefixCounts // in the order of their first command
+	counts  []prefixCounts // in order of each prefix's first use
 	bytes   int            // total length of the prefixes
 }
 

@@ -11,8 +11,8 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// TestDumpInTurns checks that a long dump is suspended for other connections and for a full output, without changing
-// its result.
+// TestDumpInTurns checks that a long dump yields to other connections, pauses when the output is full, and still gives
+// the same result.
 func TestDumpInTurns(t *testing.T) {
 	const prefixes = 5000
 	r := newRig(t, Config{StatsDetail: true})

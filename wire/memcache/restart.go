@@ -8,8 +8,8 @@ import (
 )
 
 // Besides the items, a warm restart keeps the same state as in memcached: the start time, a pending flush_all, the
-// number of the last log line, and the reported size of the hash table. Counters and settings changed by commands are
-// reset.
+// number of the last log line, and the reported size of the hash table. The restart resets the counters, and any
+// settings that commands have changed.
 const (
 	stateStarted = "process_started_ms"
 	stateFlush   = "flush_second"
@@ -18,7 +18,7 @@ const (
 	stateHash    = "hashpower"
 )
 
-// RestartSettings returns the settings that a saved store must match, under memcached's names.
+// RestartSettings returns the settings that a saved store must match. The fields use memcached's names.
 func RestartSettings(c Config) []slab.Field {
 	set := &c.Settings
 	return []slab.Field{
@@ -30,7 +30,7 @@ func RestartSettings(c Config) []slab.Field {
 	}
 }
 
-// State returns the value for Env.Restored after a restart. All loops must have stopped.
+// State returns the fields that the next process receives in Env.Restored after a restart. All loops must have stopped.
 func (s *Server) State() []slab.Field {
 	field := func(name string, n int64) slab.Field {
 		return slab.Field{Name: name, Value: strconv.FormatInt(n, 10)}
@@ -77,7 +77,8 @@ const hashPowerFirst = 16
 
 // hashPower emulates hash_power_level: the binary logarithm of the number of buckets that memcached would have for this
 // many items. memcached's table doubles when it has more than 1.5 items per bucket, and never shrinks. The store's own
-// index grows in small steps, at points that depend on its random hash seed; hash_bytes reports its real size.
+// index grows in small steps, at points that depend on its random hash seed; hash_bytes reports the real size of that
+// index.
 func (s *Server) hashPower(items int64) int64 {
 	now := int64(max(hashPowerFirst, s.config.Settings.HashpowerInit))
 	for items > 3<<(now-1) {

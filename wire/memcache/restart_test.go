@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// TestHashPower checks that the level follows the highest item count, and survives a restart.
+// TestHashPower checks that hash_power_level follows the highest item count, and survives a restart.
 func TestHashPower(t *testing.T) {
 	s := newRig(t, Config{}).server
 	level := func(items, want int64) {

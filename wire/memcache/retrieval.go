@@ -253,7 +253,7 @@ func (w *worker) answerSlowPath(hk *slab.Key, l *slab.Locked, it slab.Item, f *b
 	}
 }
 
-// countRead counts a hit, as a touch if the request set a new expiry.
+// countRead counts a hit. The hit counts as a touch if the request set a new expiry.
 func (w *worker) countRead(it slab.Item, touch bool) {
 	if touch {
 		w.countItem(it, touchHits)
@@ -314,7 +314,7 @@ func (w *worker) pinValue(l *slab.Locked, it slab.Item, n int) {
 }
 
 // moreKeys continues a get that was suspended because the output was full, the turn was over or the line was
-// incomplete. Earlier values may already have been sent, so the error for an overlong key follows them.
+// incomplete. Earlier values may already have been sent, so the error for an overlong key is sent after those values.
 func (s *session) moreKeys(in []byte) (n int, p wire.Next) {
 	w := s.worker
 	if s.keys.touch && w.CannotWrite() { // the list of keys is unbounded, so check in every turn

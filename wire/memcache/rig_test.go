@@ -59,7 +59,7 @@ func (r *rig) tick(loop int, nowMS int64) {
 	r.store.Handle(loop).Tick(r.server.Tick(loop, nowMS))
 }
 
-// peer is a connection to a rig's server, as netio would drive it.
+// peer is a connection to a rig's server. It drives the session as netio would.
 type peer struct {
 	r       *rig
 	session wire.Session

@@ -9,8 +9,8 @@ import (
 )
 
 // If Redis's keys require a login and memcache clients have not logged in, memcache clients use a separate database
-// (slab.CacheDB). flush_all then invalidates only their items. It does so with flush marks, which are persisted with
-// the protocol's state.
+// (slab.CacheDB). flush_all then invalidates only the items in that database. The command does so with flush marks,
+// which are persisted with the protocol's state.
 
 const (
 	stateCacheMarks = "cache_marks" // slab.Store.CacheMarks: varints in base64

@@ -104,8 +104,8 @@ func (s *Server) OpenAs(protocol Protocol, loop int, peer wire.Peer) wire.Sessio
 	return c
 }
 
-// Tick does a loop's periodic work, such as a delayed flush_all. It returns the time to use for the store's tick, which
-// debugtime may have moved. Call it on the loop's goroutine, at least once a second.
+// Tick does a loop's periodic work, such as a delayed flush_all. It returns the time to use for the store's tick;
+// debugtime may have shifted that time. Call Tick on the loop's goroutine, at least once a second.
 func (s *Server) Tick(loop int, nowMS int64) (storeMS int64) {
 	now, w := s.now(nowMS), s.workers[loop]
 	w.SeenMS = nowMS
@@ -142,7 +142,7 @@ type worker struct {
 	encoding statEncoding   // for the current stats command
 	scratch  []byte
 
-	lines       [base.AheadMax]seenLine // the lines of the keys in Ahead
+	lines       [base.AheadMax]seenLine // the command lines that contain the keys in Ahead
 	recacheHits uint64                  // hits on the tier, counted for ext_recache_rate
 }
 

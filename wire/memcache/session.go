@@ -19,7 +19,7 @@ const (
 	stateWalk                   // like stateDump, but for a command that scans all items
 	stateWatch                  // anything; a watcher's input is discarded
 	stateToken                  // a line from an unauthenticated client; see authtoken.go
-	stateTokenData              // the data block with its credentials
+	stateTokenData              // the data block with an unauthenticated client's credentials
 	stateFirst                  // the first byte, which selects the protocol
 	statePacket                 // a request of the binary protocol
 	stateLongKey                // the rest of a binary request whose key is too long
@@ -163,8 +163,8 @@ func (s *session) line(in []byte) (n int, p wire.Next) {
 	return n - w.unread, p
 }
 
-// The method `incomplete` handles a line without an ending. As in memcached, more than MaxLine bytes close the
-// connection unless the line is a get, whose keys are processed as they arrive.
+// The method `incomplete` handles a line without an ending. As in memcached, a line of more than MaxLine bytes closes
+// the connection unless the command is a get. The keys of a get are processed as they arrive.
 func (s *session) incomplete(in []byte) (n int, p wire.Next) {
 	if len(in) <= ascii.MaxLine {
 		s.scanned = len(in)

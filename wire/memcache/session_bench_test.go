@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// Benchmarks drive Feed with pipelines of 16 requests over 16,384 keys of 20
-// bytes and values of 100; one operation is one request.
+// Benchmarks drive Feed with pipelines of 16 requests over 16,384 keys. Keys are 20 bytes long, and values are 100
+// bytes long. One operation is one request.
 const (
 	benchKeys  = 1 << 14
 	benchDepth = 16

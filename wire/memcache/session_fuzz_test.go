@@ -77,7 +77,7 @@ func number(t *testing.T, s string) (n int) {
 	return n
 }
 
-// isReply reports whether word can start a reply line. That includes numbers, the replies of incr and decr.
+// isReply reports whether word can start a reply line. A number can do so, because incr and decr reply with numbers.
 func isReply(word string) bool {
 	for _, start := range replyStarts {
 		if word == start {
@@ -135,7 +135,8 @@ func volatile(in []byte) bool {
 	return bytes.Contains(in, []byte("cache_memlimit"))
 }
 
-// play feeds the input to an empty store, in alternating pieces, and returns the replies with tokens renumbered.
+// play feeds the input to an empty store, in pieces of two alternating sizes, and returns the replies with CAS tokens
+// renumbered.
 func (r *rig) play(t *testing.T, in []byte, first, second int) string {
 	r.t = t
 	r.restart()

@@ -124,7 +124,8 @@ func appendTLSSettings(l *statList, set *Settings) {
 	l.s("ssl_min_version", set.SSLMinVersion)
 }
 
-// automoveWindow is the setting, or the version's default.
+// automoveWindow returns slab_automove_window if it is set, and otherwise the default of the imitated memcached
+// version.
 func (s *Server) automoveWindow(set *Settings) int {
 	switch n := set.SlabAutomoveWindow; {
 	case n != 0:

@@ -57,10 +57,10 @@ func (s *Server) class(total int) int {
 	return len(s.classes) - 1
 }
 
-// pageBytes is memcached's slab page.
+// pageBytes is the size of a slab page in memcached.
 const pageBytes = 1 << 20
 
-// Groups returns memcached's slab classes in the form in which the store counts items.
+// Groups returns memcached's slab classes as the size groups that the store uses to count items.
 func Groups(c Config) slab.Groups {
 	set := &c.Settings
 	overhead := headerBytes + keyEndBytes + valueEndBytes

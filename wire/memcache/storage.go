@@ -50,7 +50,7 @@ type store struct {
 	len     int                 // of the value
 	got     int                 // number of bytes received so far, including the two after the value
 	cas     uint64              // 0: no CAS token was given
-	newCAS  uint64              // ms E, 0: the store chooses
+	newCAS  uint64              // the token from the flag E of ms; 0: the store chooses the token
 }
 
 func storeSet(w *worker, s *session) wire.Next     { return w.update(s, modeSet) }
@@ -60,8 +60,8 @@ func storeAppend(w *worker, s *session) wire.Next  { return w.update(s, modeAppe
 func storePrepend(w *worker, s *session) wire.Next { return w.update(s, modePrepend) }
 func storeCAS(w *worker, s *session) wire.Next     { return w.update(s, modeCAS) }
 
-// The method `update` starts a classic store command. If the line is invalid, the new dialect skips the data block if
-// it knows the length, whereas the old one parses the data as commands.
+// The method `update` starts a classic store command. After an invalid line, the new dialect skips the data block if
+// the length is known, whereas the old dialect parses the data as commands.
 func (w *worker) update(s *session, m mode) wire.Next {
 	r := &w.request
 	if w.dialect == ascii.Old {
@@ -136,7 +136,7 @@ func (w *worker) reserve(s *session, key []byte, spec slab.Spec) wire.Next {
 	return s.skipData(spec.ValueLen)
 }
 
-// refusals maps the failures of a text protocol store to their counters.
+// refusals maps each way in which a text store command can fail to its counter.
 var refusals = [...]counter{noMemory: storeNoMemory, tooLarge: storeTooLarge}
 
 // allocate is like reserve, but writes no reply. It returns done, tooLarge or noMemory. If it fails and `replaces` is
@@ -250,7 +250,8 @@ var outcomeReplies = [...]string{
 	tooLarge:  replyTooLarge,
 }
 
-// put stores a filled item according to its mode, or discards it. cas and size describe the stored item.
+// put stores a filled item according to the command's mode, or discards the item. cas and size describe the stored
+// item.
 func (w *worker) put(st *store, hk *slab.Key) (o outcome, cas uint64, size int) {
 	if w.trace.streams&streamMutations == 0 {
 		return w.place(st, hk)

@@ -28,7 +28,7 @@ type row struct {
 	name    string
 	run     func(w *worker, s *session) wire.Next
 	oldMin  int8 // the old dialect's minimum number of tokens, including the command
-	oldMax  int8 // its maximum (0: none); outside these bounds it answers ERROR
+	oldMax  int8 // the old dialect's maximum (0: none); outside these bounds the reply is ERROR
 	newMin  int8 // the new dialect's minimum; below it, "CLIENT_ERROR bad command line format"
 	flags   flag
 	summary string // for the support table
@@ -114,7 +114,7 @@ func (x *nameIndex) slot(name []byte) uint8 {
 	return uint8(h * x.multiplier >> 24)
 }
 
-// lookup finds the row of a command, nil when there is none.
+// lookup returns the row of a command, or nil if there is none.
 func lookup(name []byte) *row {
 	if len(name) < 2 {
 		return nil
@@ -146,7 +146,7 @@ func newShortcuts() (list []shortcut) {
 	return list
 }
 
-// The method `named` finds the command that a line begins with, up to a space.
+// The method `named` finds the command whose name is the part of the line before the first space.
 func (w *worker) named(line []byte) *row {
 	if len(line) >= 4 {
 		v := binary.LittleEndian.Uint32(line)

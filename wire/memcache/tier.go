@@ -82,7 +82,7 @@ func (w *worker) planRefill(l *slab.Locked, it slab.Item, f *base.Fetch) base.Re
 	return w.Plan(it, f, w.recacheHits%uint64(rate) == 0 || l.Recalls(it, w.NowMS))
 }
 
-// refillDone finishes a fetch after its reply. No shard may be locked.
+// refillDone finishes a fetch after the reply has been appended. The caller must hold no shard lock.
 func (w *worker) refillDone(hk *slab.Key, p *base.Refill) {
 	if w.EndFetch(hk, p) {
 		w.count(recacheExtstore)

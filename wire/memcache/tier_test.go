@@ -17,7 +17,7 @@ import (
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
-// tierRig is a rig with a tier whose reads the test can block.
+// tierRig is a rig with a tier in which the test can block disk reads.
 type tierRig struct {
 	*rig
 	tier  *tier.Tier
@@ -111,7 +111,7 @@ func (r *tierRig) out(p *peer) {
 		p.want(fmt.Sprintf("set filler%d 0 0 %d\r\n%s\r\n", i, len(filler), filler), "STORED\r\n")
 		r.tick(0, r.nowMS)
 	}
-	for written := false; !written; { // three fit into a write buffer, so all but the last fillers are on disk
+	for written := false; !written; { // three fillers fit into a write buffer, so all but the last fillers are on disk
 		written = r.onDisk("filler0") && r.onDisk("filler3")
 	}
 }
@@ -136,7 +136,7 @@ func (r *tierRig) onDisk(key string) bool {
 	return true
 }
 
-// await resumes a parked session after each wake-up until it stops waiting, and returns its replies.
+// await resumes a parked session after each wake-up until the session stops waiting, and returns the replies.
 func (p *peer) await(woken chan struct{}) string {
 	reply := ""
 	for !p.closed {
@@ -212,7 +212,7 @@ func TestFlashReplies(t *testing.T) {
 	}
 }
 
-// The same holds in the binary protocol, where the reads of quiet gets overlap.
+// Binary requests for values on flash receive the right replies, and the disk reads for quiet get requests overlap.
 func TestFlashPackets(t *testing.T) {
 	r := newTierRig(t, nil)
 	text := r.dial()
@@ -244,7 +244,7 @@ func TestFlashPackets(t *testing.T) {
 	}
 }
 
-// The reads for a get's keys overlap with each other and with those of the following gets.
+// The disk reads for one get command overlap with each other, and with the reads for later get commands.
 func TestFlashReadsOverlap(t *testing.T) {
 	r := newTierRig(t, nil)
 	p := r.dial()

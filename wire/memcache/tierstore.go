@@ -20,8 +20,8 @@ func (o tierOwner) Moved(head, key []byte, source, target tier.Ref) bool {
 	return o.store.TierMoved(head, key, slab.TierRef(source), slab.TierRef(target))
 }
 
-// UseTier makes a store move values to the tier t according to the settings. If `waits` is set, the store waits for the
-// tier to accept values instead of evicting them. That is meant for restoring a store before any client uses it.
+// UseTier makes a store move values to the tier t according to the settings. If `waits` is set, the store does not
+// evict values, but waits until the tier accepts them. That is meant for restoring a store before any client uses it.
 func UseTier(s *slab.Store, t *tier.Tier, set *Settings, waits bool) {
 	s.UseTier(tierStore{t, waits}, tierRules(set))
 }

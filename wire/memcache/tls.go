@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// Certificates gives sessions access to the certificates of the transport's TLS.
+// Certificates gives sessions access to the transport's TLS certificates.
 type Certificates struct {
 	// Refresh reloads the certificates. It returns "" on success, and otherwise the reply for refresh_certs. It is
 	// called on the loops.

@@ -15,8 +15,8 @@ import (
 
 // The trace is the stream of events that the watch command shows. A session formats its lines into its loop's buffer
 // (tracer). At the end of a turn or on a tick, the loop copies them to the buffer of each watcher, and the watcher's
-// own loop moves them to its output. A watcher that reads too slowly misses lines, and receives a count of the missed
-// lines. It never delays the server.
+// own loop moves them to the watcher's output. A watcher that reads too slowly misses lines, and receives a count of
+// the missed lines. A watcher never delays the server.
 //
 //	find, put, … -> tracer.lines -> deliver -> watcher.lines -> Session.Resume -> Out
 //
@@ -48,8 +48,8 @@ const (
 	traceDeliver = 16 << 10
 	// traceBufferMin is the minimum for worker_logbuf_size. The buffer must hold more than traceDeliver.
 	traceBufferMin = 2 * traceDeliver
-	// Once a watcher has buffered traceWake bytes, its loop is woken without waiting for the next tick. The write is
-	// most of a line's cost, and one write of 64 KiB is cheaper than four of 16 KiB.
+	// Once a watcher has buffered traceWake bytes, its loop is woken without waiting for the next tick. Writing to the
+	// socket accounts for most of a line's cost, and one write of 64 KiB is cheaper than four of 16 KiB.
 	traceWake = 4 * traceDeliver
 	// watcherBufferMin is the minimum for watcher_logbuf_size. The buffer must hold the lines that arrive until the
 	// watcher's loop has woken up.
@@ -133,8 +133,8 @@ func (w *worker) traceTick() {
 	}
 }
 
-// deliver passes all pending lines to the watchers. It wakes a watcher's loop if the watcher has then buffered at least
-// the given number of bytes.
+// deliver passes all pending lines to the watchers. It wakes a watcher's loop if the watcher's buffer then holds at
+// least the given number of bytes.
 func (w *worker) deliver(least int) {
 	t := &w.server.trace
 	w.handOver()

@@ -13,9 +13,9 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// Trace lines match memcached's (logger.c) byte for byte, with one exception. When a store fails because the item is
-// too large or memory is exhausted, the line has a valid class and connection, whereas memcached prints garbage from
-// its stack.
+// Trace lines match memcached's (logger.c) byte for byte, with one exception. When a store command fails because the
+// item is too large or memory is exhausted, the line has a valid class and connection, whereas memcached prints garbage
+// from its stack.
 
 // The names used in trace lines.
 var (
@@ -123,8 +123,8 @@ func (w *worker) traceStore(key []byte, m mode, status string, expiresAtMS int64
 	w.traceWrite(appendSize(b, w.trace.fd, size))
 }
 
-// traceRefused traces a store command whose item could not be allocated. As in memcached, a binary command then has no
-// name, and a binary append or prepend has no line.
+// traceRefused traces a store command whose item could not be allocated. As in memcached, the line for a binary request
+// omits the command name, and a binary append or prepend produces no line.
 func (w *worker) traceRefused(st *store, key []byte, o outcome) {
 	m := st.mode
 	if st.packet {

@@ -118,7 +118,7 @@ func testTranscript(t *testing.T, name string, compat Compat) {
 
 // sweep runs the ticks that a server would run between two clients.
 func (r *rig) sweep() {
-	const enough = 8 // ticks per loop that cover everything a test stores
+	const enough = 8 // ticks per loop; enough to sweep all the items of any test
 	for i := range 2 * enough {
 		r.tick(i%2, r.nowMS)
 	}

@@ -38,7 +38,8 @@ func TestOneRequestPerTurn(t *testing.T) {
 	}
 }
 
-// TestDefaultTurn checks that a turn without -R is limited by keys, regardless of the number of lines, and by bytes.
+// TestDefaultTurn checks that a turn without -R is limited by the number of keys and bytes, regardless of the number of
+// lines.
 func TestDefaultTurn(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()
@@ -63,8 +64,8 @@ func TestDefaultTurn(t *testing.T) {
 	p.want("get"+strings.Repeat(" a", 5000)+"\r\nversion\r\n", strings.Repeat("VALUE a 0 1\r\nx\r\n", 5000)+"END\r\nVERSION 1.6.45\r\n")
 }
 
-// TestTurnCountsWork checks that copies and scans count toward a turn, even with -R, so that no pipeline holds a loop
-// for longer than one turn and one request.
+// TestTurnCountsWork checks that copying and scanning count toward a turn's work limit, even with -R, so that no
+// pipeline holds a loop for longer than one turn plus one request.
 func TestTurnCountsWork(t *testing.T) {
 	const many = 2000
 	for _, perTurn := range []int{0, many} {
@@ -153,7 +154,7 @@ func TestUnboundedGet(t *testing.T) {
 		r := newRig(t, Config{Compat: compat})
 		p := r.dial()
 		p.want("set a 0 0 1\r\nx\r\nset b 0 0 1\r\ny\r\n", "STORED\r\nSTORED\r\n")
-		token := "" // gets shows it
+		token := "" // the CAS token, which the gets command shows
 		if _, err := fmt.Sscanf(p.send("gets a\r\n"), "VALUE a 0 1 %s", &token); err != nil {
 			t.Fatal(err)
 		}

@@ -18,7 +18,7 @@ type itemWalk struct {
 	at    slab.Cursor
 	ended bool // stopped early
 	visit func(*itemWalk, slab.Item) bool
-	more  func(*itemWalk) bool // if not nil, appends one part of the result after the scan; returns false for the last
+	more  func(*itemWalk) bool // if not nil, appends one part of the result after the scan; returns false for the last part
 	end   func(*itemWalk)
 
 	// For cachedump.
@@ -129,7 +129,7 @@ func (w *worker) cachedumpItem(walk *itemWalk, it slab.Item) bool {
 const (
 	sizesStep  = 32   // bytes
 	sizesWork  = 256  // work units charged for listing one block
-	sizesBlock = 1024 // steps per block, which covers 32 KiB of sizes
+	sizesBlock = 1024 // steps per block; a block covers a size range of 32 KiB
 )
 
 // sizeCounts is a histogram of item sizes, in steps of sizesStep. Blocks are allocated on demand, so a large -I costs

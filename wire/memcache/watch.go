@@ -64,8 +64,8 @@ func (w *worker) streamNamed(token []byte) stream {
 	return 0
 }
 
-// The method `pipelined` reports whether an earlier request's reply, even an empty one, is still unsent. The command mn
-// counts as sending the earlier replies.
+// The method `pipelined` reports whether an earlier request's reply, even an empty one, is still unsent. After an mn
+// command, all earlier replies count as sent.
 func (w *worker) pipelined() bool {
 	return w.requests != w.server.turnRequests && w.requests != w.sentAt || w.Start > 0
 }

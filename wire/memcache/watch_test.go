@@ -14,7 +14,7 @@ import (
 
 // The transcripts in wire/compat cover the output of the watch command for a real client's commands.
 
-// watcherOf opens a connection that watches.
+// watcherOf opens a connection that watches the given streams.
 func (r *rig) watcherOf(streams string) *peer {
 	r.t.Helper()
 	p := r.dial()
@@ -87,7 +87,8 @@ func TestWatchersAreCounted(t *testing.T) {
 	}
 }
 
-// TestWatchedStreams checks that a watcher receives only its streams, starting from its watch command.
+// TestWatchedStreams checks that a watcher receives only the streams that it requested, and only lines produced after
+// its watch command.
 func TestWatchedStreams(t *testing.T) {
 	r := newRig(t, Config{})
 	c := r.dial()

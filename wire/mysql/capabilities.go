@@ -3,10 +3,10 @@ package mysql
 // A capability is a protocol feature that a client or server supports.
 type capability uint32
 
-// The names are the protocol's (CLIENT_…).
+// The names follow the protocol's CLIENT_… constants.
 const (
 	capLongPassword    capability = 1 << iota
-	capFoundRows                  // an UPDATE counts rows that were found, not changed
+	capFoundRows                  // an UPDATE reports matched rows instead of changed rows
 	capLongFlag                   // two bytes of column flags
 	capConnectWithDB              // a schema follows the password
 	capNoSchema                   // schema.table.column is not allowed

@@ -82,13 +82,14 @@ func (c *conn) query(p []byte) error {
 		p = p[:len(p)-1]
 	}
 	if c.client.LocalFiles && mayLoadFile(p, c.client.MultiStatements) {
-		p = bytes.Clone(p) // the packets of the file reuse the input buffer
+		p = bytes.Clone(p) // the packets of a LOAD DATA LOCAL file reuse the input buffer
 	}
 	defer c.endReply()
 	return c.session.Run(p, c.beginReply(false))
 }
 
-// mayLoadFile reports whether a query may contain LOAD DATA or LOAD XML. Most are ruled out by their first letter.
+// mayLoadFile reports whether a query may contain LOAD DATA or LOAD XML. Most queries are ruled out by their first
+// letter.
 func mayLoadFile(text []byte, multiStatements bool) bool {
 	const keyword, lowerCase = "infile", 0x20
 	if len(text) < len(keyword) {

@@ -13,9 +13,9 @@
 //
 // # Ownership
 //
-// A command runs on one goroutine, and an idle connection has none. A command's packet points into
+// A command runs on one goroutine, and an idle connection has no goroutine. A command's packet points into
 // the connection's input buffer and is valid until the command ends. Receiving a file reuses that
-// buffer, so a query that may ask for one is copied.
+// buffer, so a query that may ask for a file is copied first.
 //
 // # Invariants
 //

@@ -17,7 +17,7 @@ type MasterSession interface {
 	DumpBinaryLog(request *master.Request, stream master.Stream) error
 }
 
-// The longest strings of COM_REGISTER_SLAVE.
+// The maximum lengths of the strings in COM_REGISTER_SLAVE.
 const (
 	reportHostMax     = 60
 	reportUserMax     = 48
@@ -59,8 +59,8 @@ func unknownError(text string) *errno.Error {
 
 const dumpNonBlock = 1 // BINLOG_DUMP_NON_BLOCK
 
-// binlogDump handles COM_BINLOG_DUMP: position, flags, the slave's server ID, and a file name. The connection ends with
-// the dump.
+// binlogDump handles COM_BINLOG_DUMP: position, flags, the slave's server ID, and a file name. The connection closes
+// when the dump ends.
 func (c *conn) binlogDump(p []byte) error {
 	s, ok := c.session.(MasterSession)
 	if !ok || len(p) < 4+2+4 {
@@ -140,7 +140,7 @@ func (d *dumpStream) Send(event []byte, requestAck bool) error {
 		return err
 	}
 	err := d.flush()
-	d.sequence, d.in.frame = 1, 1 // the acknowledgement is number 0
+	d.sequence, d.in.frame = 1, 1 // the acknowledgement has sequence number 0
 	return err
 }
 

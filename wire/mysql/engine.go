@@ -24,7 +24,7 @@ type Engine interface {
 // A ShardedEngine is an Engine whose accounts may be stored on other nodes. The protocol layer calls LoginTo instead of
 // Login. Before calling Connect, the protocol layer sets Client.Schema to the database that will be selected.
 type ShardedEngine interface {
-	// LoginTo is Login for a client that asks for a database, which may be empty.
+	// LoginTo is Login for a client that asks for a database. The database name may be empty.
 	LoginTo(user, host, ip, schema string) (*accounts.Login, error)
 }
 

@@ -22,7 +22,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// An engine answers the statements that a test gives it.
+// An engine is a fake Engine whose responses are defined by the test.
 type engine struct {
 	recovered func(cause any)
 	logins    map[string]*accounts.Login

@@ -243,7 +243,7 @@ func (c *conn) fulfils(want *accounts.TLSRequirement) bool {
 	if want.Cipher != "" && want.Cipher != cipherName(state.CipherSuite) {
 		return false
 	}
-	if want.Type == "SPECIFIED" && want.Issuer+want.Subject == "" { // a cipher alone needs no certificate
+	if want.Type == "SPECIFIED" && want.Issuer+want.Subject == "" { // REQUIRE CIPHER alone needs no client certificate
 		return true
 	}
 	if len(state.VerifiedChains) == 0 {
@@ -318,7 +318,7 @@ func (c *conn) changeUser(p []byte) error {
 		}
 		c.closeSession()
 	}
-	// The session is reset anyway. The client keeps its previous account, unless it has failed too often.
+	// The session is reset anyway. The client keeps its previous account, unless COM_CHANGE_USER has failed too often.
 	if c.failedChanges++; c.failedChanges >= failedChangesMax || c.connect(before, account) != nil {
 		return deadly(refused)
 	}

@@ -230,7 +230,7 @@ func TestFiles(t *testing.T) {
 	}
 }
 
-// A pacedFile sends a piece whenever the server has handled the one before.
+// A pacedFile sends each piece of a file only after the server has handled the previous piece.
 type pacedFile struct {
 	pieces  int
 	handled chan struct{}

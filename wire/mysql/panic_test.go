@@ -25,7 +25,7 @@ func TestPanicClosesOneConnection(t *testing.T) {
 	if cause := <-causes; cause != "a bug" {
 		t.Errorf("reported: %v", cause)
 	}
-	<-e.session(0).closed // closing the session rolls back and releases its locks
+	<-e.session(0).closed // closing the session rolls back its transaction and releases its locks
 	if _, err := other.ExecContext(t.Context(), "good", nil); err != nil {
 		t.Errorf("another connection: %v", err)
 	}

@@ -78,7 +78,7 @@ func (c *conn) parameters(n int) error {
 	return c.eof(c.settings.Status, 0)
 }
 
-// The method `find` reads a statement ID and looks it up. `command` is the command's name in error messages.
+// The method `find` reads a statement ID and looks up the statement. `command` is the command's name in error messages.
 func (c *conn) find(p []byte, command string) (*statement, []byte, error) {
 	id, rest := number(p, 4)
 	if s := c.statements[uint32(id)]; s != nil {
@@ -122,7 +122,7 @@ func (c *conn) execute(p []byte) error {
 	return nil
 }
 
-// bind reads the parameters: a bitmap of NULLs, their types if they are new, their values.
+// bind reads the parameters: a bitmap of NULLs, the parameter types if the client sends new ones, and the values.
 func (s *statement) bind(p []byte) bool {
 	n := len(s.types)
 	if n == 0 {

@@ -116,8 +116,8 @@ const ofKeys = results.ColumnPrimary | results.ColumnUnique | results.ColumnInde
 // intDigits is the smallest number of digits for which a temporary table stores an integer as BIGINT.
 const intDigits = 10
 
-// The function `stored` returns the description of a column in a cursor's result. It differs from the usual one because
-// MySQL 5.5 stores a cursor's rows in a temporary table without keys.
+// The function `stored` returns the description of a column in a cursor's result. That description differs from the one
+// sent without a cursor, because MySQL 5.5 stores a cursor's rows in a temporary table without keys.
 func stored(c results.Column) results.Column {
 	switch t := &c.Type; {
 	case c.TableOrigin != "":

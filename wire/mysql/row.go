@@ -84,8 +84,8 @@ func (r *result) appendValue(dst []byte, v *values.Value, column int) []byte {
 // nullOffset is the position of the first column's bit in a row's NULL bitmap.
 const nullOffset = 2
 
-// appendBinary appends a row in the binary protocol: a zero byte, a NULL bitmap, and the other values in the encodings
-// of their types.
+// appendBinary appends a row in the binary protocol: a zero byte, a NULL bitmap, and each non-NULL value in the
+// encoding of its type.
 func (r *result) appendBinary(dst []byte, row []values.Value) []byte {
 	dst = append(dst, 0)
 	bitmap := len(dst)

@@ -13,9 +13,9 @@ import (
 // A Config configures a Server.
 type Config struct {
 	Engine Engine
-	// TLS returns the current TLS configuration. If it is nil, TLS is not offered.
+	// TLS returns the current TLS configuration. If the function is nil, TLS is not offered.
 	TLS func() *tls.Config
-	// Host resolves an address to a host name. If it is nil, addresses are not resolved.
+	// Host resolves an address to a host name. If Host is nil, addresses are not resolved.
 	Host func(ip net.IP) string
 	// Account may replace the account that matches a client, or refuse the client by returning nil. The callback is
 	// optional.
@@ -56,7 +56,7 @@ func NewServer(config Config) *Server {
 // OnSocketWarning sets the callback for warnings about the sockets of all servers, such as a lack of descriptors.
 func OnSocketWarning(f func(message string)) { stream.OnWarning(f) }
 
-// Listen serves a listener of TCP or of Unix sockets, until Close.
+// Listen accepts connections from a TCP or Unix socket listener until Close is called.
 func (s *Server) Listen(l net.Listener) error { return s.streams.Listen(l) }
 
 // Descriptors returns the listening sockets.

@@ -82,8 +82,8 @@ func (srv *Server) reportLogin() {
 	srv.env.Logins(srv.users.Logins())
 }
 
-// applyUserChange applies a pending change of the user's rules to the session. The turn during which the rules changed
-// may have blocked or subscribed after usersChanged looked at the session.
+// applyUserChange applies a pending change of the user's rules to the session. If the rules changed in the middle of a
+// turn, the session may have blocked or subscribed after usersChanged examined it.
 func (s *session) applyUserChange() {
 	u := s.newUser.Swap(nil)
 	if u == nil || u == s.user || u.Name != s.user.Name || s.trusted || s.follows {
@@ -99,13 +99,13 @@ func (s *session) applyUserChange() {
 	}
 }
 
-// setUser switches to the current rules of a user. It shows the name before it reads the rules, so that no concurrent
-// change is missed. It returns false if the user has been deleted.
+// setUser switches to the current rules of a user. It publishes the user's name in s.shown before it reads the rules,
+// so that no concurrent change is missed. It returns false if the user has been deleted.
 func (s *session) setUser(u *acl.User) bool {
 	before := s.shown.user.Swap(&u.Name)
 	if u = s.worker.server.users.Find(u.Name); u == nil {
 		s.shown.user.Store(before)
-		s.closing = true // like the user's other clients
+		s.closing = true // every client of a deleted user is disconnected
 		return false
 	}
 	s.user = u

@@ -58,7 +58,7 @@ func TestUserChangesDuringATurn(t *testing.T) {
 	if err := r.server.users.Set("u", []string{"resetkeys", "resetchannels"}); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []*rigClient{reader, subscriber} { // all that usersChanged does if it runs just before these commands
+	for _, c := range []*rigClient{reader, subscriber} { // simulates a call of usersChanged just before the clients blocked and subscribed
 		c.session.(*session).newUser.Store(r.server.users.Find("u"))
 	}
 	r.resume()

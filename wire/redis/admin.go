@@ -65,7 +65,7 @@ func lolwut(c *command.Call) {
 	c.Verbatim("txt", "Redis ver. "+of(c).worker.server.conf.RedisVersion()+"\n")
 }
 
-// noCluster answers on a single node. In a cluster, cluster/forward handles these commands first.
+// noCluster answers cluster commands on a standalone node. In a cluster, cluster/forward handles these commands first.
 func noCluster(c *command.Call) { c.Error("ERR This instance has cluster support disabled") }
 
 func moduleList(c *command.Call) { c.Array(0) }

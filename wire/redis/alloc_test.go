@@ -41,7 +41,7 @@ func TestAllocations(t *testing.T) {
 	}
 }
 
-// TestLongRequestBufferIsReleased checks that an idle client keeps no buffer of its last request.
+// TestLongRequestBufferIsReleased checks that an idle client does not keep the buffer that held its last request.
 func TestLongRequestBufferIsReleased(t *testing.T) {
 	c := newRig(t).dial()
 	for piece := range slices.Chunk(resp.AppendRequest(nil, "set", "key", strings.Repeat("x", 100<<10)), 16<<10) {

@@ -13,7 +13,7 @@ func TestSortReversesAnUnsortedList(t *testing.T) {
 	c.expect("*1 $1 a", "sort", "l", "by", "nosort", "desc", "limit", "0", "1")
 }
 
-// An open hash takes about a kilobyte, and slows down every later lookup.
+// Each hash that SORT leaves open takes about a kilobyte, and slows down every later lookup.
 func TestSortClosesItsHashes(t *testing.T) {
 	c := newRig(t).dial()
 	c.call("eval", "for i = 1, 5000 do redis.call('rpush', 'l', i) redis.call('hset', i, 'f', -i) end", "0")

@@ -96,7 +96,7 @@ func (s *session) localAddress() string {
 // Setting returns the value of a configuration parameter.
 func (s *session) Setting(name string) string { return s.worker.server.conf.Text(name) }
 
-// ReadsAll reports whether the client may run a command regardless of which keys it reads.
+// ReadsAll reports whether the client may run a command regardless of which keys the command reads.
 func (s *session) ReadsAll(row *command.Spec, args [][]byte) bool { return s.user.ReadsAll(row, args) }
 
 // DB returns the database that the client has selected.
@@ -212,7 +212,7 @@ func clientList(c *command.Call) {
 	}
 	var text strings.Builder
 	for _, other := range s.worker.server.clients.all() {
-		if other.killed.Load() && other != s || !f.matches(other, s) { // a killed client stays listed until its loop closes it
+		if other.killed.Load() && other != s || !f.matches(other, s) { // a killed client stays in server.clients until its loop closes it
 			continue
 		}
 		text.WriteString(other.line(c.NowMS, other == s) + "\n")
@@ -406,8 +406,8 @@ func (srv *Server) holds(row *command.Spec, args [][]byte, tx *transaction, nowM
 	return tx == nil && srv.writes(row, args)
 }
 
-// The method `writes` reports whether a request may change data, and so be sent to replicas. Some commands do so
-// without the Write flag, and a script may declare that it does not write.
+// The method `writes` reports whether a request may change data, and may therefore be sent to replicas. Some such
+// commands lack the Write flag, and a script may declare that it does not write.
 func (srv *Server) writes(r *command.Spec, args [][]byte) bool {
 	switch r.Name {
 	case "publish", "spublish", "pfcount":
@@ -445,7 +445,7 @@ func clientPause(c *command.Call) {
 	c.OK()
 }
 
-// endPause ends the pause and resumes the clients that wait for it. Any goroutine may call it.
+// endPause ends the pause and resumes the paused clients. Any goroutine may call it.
 func (srv *Server) endPause() {
 	srv.pause.untilMS.Store(0)
 	for _, s := range srv.clients.all() {

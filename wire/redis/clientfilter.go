@@ -9,7 +9,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// clientFilter selects the clients of CLIENT KILL or CLIENT LIST, by the filters of Redis and of Valkey.
+// clientFilter selects the clients that CLIENT KILL or CLIENT LIST acts on. It supports the filters of both Redis and
+// Valkey.
 type clientFilter struct {
 	tests         map[string]func(*session) bool // by filter name; a repeated filter replaces the earlier one, except that IDs accumulate
 	ids, otherIDs []int64
@@ -66,8 +67,8 @@ func (f *clientFilter) parse(c *command.Call) bool {
 	return true
 }
 
-// parseTest reads a filter whose value starts at argument i, and returns its test and the number of arguments in the
-// value. It returns a nil test after writing an error.
+// parseTest reads a filter whose value starts at argument i, and returns the filter's predicate, `test`, and the number
+// of arguments that the value occupies. It returns a nil test after writing an error.
 func (f *clientFilter) parseTest(c *command.Call, filter string, i int) (test func(*session) bool, values int) {
 	name := strings.TrimPrefix(filter, "not-")
 	srv, value, nowMS := of(c).worker.server, string(c.Args[i]), c.NowMS

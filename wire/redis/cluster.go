@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Cluster describes the node's place in a cluster. Package cluster/forward routes a request by the keys that it names;
-// the checks in this file cover the keys that a command accesses without naming them in the request.
+// Cluster describes the node's place in a cluster. Package cluster/forward routes a request by the keys that the
+// request names; the checks in this file cover the keys that a command accesses without naming them in the request.
 type Cluster interface {
 	// Member reports whether the node belongs to a cluster.
 	Member() bool
@@ -18,21 +18,22 @@ type Cluster interface {
 	Owns(slot uint16) bool
 	// Partial reports whether clients see a single keyspace, part of which is owned by other nodes.
 	Partial() bool
-	// Whole reports whether this node executes all requests of its clients, which then see a single server.
+	// Whole reports whether this node executes all requests of its clients. If so, the clients see a single server.
 	Whole() bool
-	// Replicas returns the Redis addresses of the nodes that replicate all keys of this one.
+	// Replicas returns the Redis addresses of the nodes that replicate all keys of this node.
 	Replicas() []string
-	// OwnSlots returns the slots that the table gives to this node, and whether clients speak Redis Cluster.
+	// OwnSlots returns the slots that the cluster's slot table assigns to this node, and whether clients speak Redis
+	// Cluster.
 	OwnSlots() (owns func(slot uint16) bool, redirects bool)
 	// Confirm returns how many replicas have the changes made so far. It waits briefly for the requested number of
 	// replicas to confirm. The result `lost` is true if a failover may have lost changes that were made shortly before
 	// the given time.
 	Confirm(enough int, since time.Time) (replicas int, lost bool)
-	// ConfirmSynced is like Confirm, but makes the replicas sync their logs and counts those that have the changes on
-	// disk.
+	// ConfirmSynced is like Confirm, but makes the replicas sync their logs and counts the replicas that have the changes
+	// on disk.
 	ConfirmSynced(enough int, since time.Time) (replicas int, lost bool)
-	// ShareDefinitions sends changed users and functions to the live nodes and waits for them. If `save` is set, the
-	// nodes also write their ACL files.
+	// ShareDefinitions sends changed users and functions to the live nodes, and waits for those nodes to respond. If
+	// `save` is set, the nodes also write their ACL files.
 	ShareDefinitions(save bool) error
 	// Publish sends a message to the other nodes' subscribers. It returns false if too many messages are in flight.
 	Publish(loop int, command string, channel, message []byte) bool
@@ -46,7 +47,8 @@ const (
 // isMember reports whether the node belongs to a cluster of any kind.
 func (srv *Server) isMember() bool { return srv.env.Cluster != nil && srv.env.Cluster.Member() }
 
-// InCluster reports whether the node belongs to a cluster that routes requests by key, and has database 0 only.
+// InCluster reports whether the node belongs to a cluster that routes requests by key. Such a cluster has only database
+// 0.
 func (s *session) InCluster() bool {
 	return s.worker.server.isMember() && !s.worker.server.env.Cluster.Whole()
 }
@@ -57,8 +59,8 @@ func (s *session) Abandon() {
 	s.GiveUp()
 }
 
-// ownSlots returns the slots that this node owns. The result `hides` is true if the node hides the keys that it holds
-// only as a replica of other slots.
+// ownSlots returns the slots that this node owns. The result `hides` is true if the node hides the keys of the slots
+// that it only replicates.
 func (w *worker) ownSlots() (owns func(slot uint16) bool, hides bool) {
 	if !w.server.isMember() {
 		return nil, false
@@ -66,7 +68,8 @@ func (w *worker) ownSlots() (owns func(slot uint16) bool, hides bool) {
 	return w.server.env.Cluster.OwnSlots()
 }
 
-// walkSlot calls f with this node's keys of the slot that a CLUSTER subcommand names. It reports false after an error.
+// walkSlot calls f for each local key in the slot given as the argument of a CLUSTER subcommand. It returns false after
+// an error.
 func walkSlot(c *command.Call, invalid string, f func(name []byte)) bool {
 	s := of(c)
 	if !s.InCluster() {

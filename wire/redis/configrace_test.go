@@ -16,7 +16,7 @@ func TestLiftedLimitHasNoEffect(t *testing.T) {
 		c.call("set", "old", "v")
 		c.call("config", "set", "maxmemory", "1000", "maxmemory-policy", policy)
 		limit := r.server.knobs.smallLimit.Load()
-		r.server.conf.Put("maxmemory", "0") // the command CONFIG SET would evict first
+		r.server.conf.Put("maxmemory", "0") // bypass CONFIG SET, which would evict keys before it ran
 		if err := r.server.applySettings(); err != nil {
 			t.Fatal(err)
 		}

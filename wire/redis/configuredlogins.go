@@ -9,7 +9,8 @@ import (
 )
 
 // ConfiguredLogins returns the logins and the UsersWithPassword that a server would have after New, RequirePassword and
-// CarryUsers. The password may be "". It needs no keyspace, so an upgrade can call it while the old process serves.
+// CarryUsers. The password may be "". The function needs no keyspace, so an upgrade can call it while the old process
+// is still serving clients.
 func ConfiguredLogins(settings *conf.Set, password string, changed map[string]string) (acl.Logins, []string, error) {
 	srv := &Server{conf: settings, table: newTable()}
 	for _, step := range []func() error{srv.renameCommands, srv.openUsers, srv.applyPassword} {

@@ -73,8 +73,8 @@ func (s *session) Replica() *replication.State { return s.worker.server.replica 
 // Relay returns the master set by ShowAsReplica, or nil. Package replication calls it.
 func (s *session) Relay() *replication.Relay { return s.relay }
 
-// ShowAsReplica makes the server appear as a replica of the given master to this client, which has connected through
-// another node.
+// ShowAsReplica makes this client see the server as a replica of the given master. It is for clients that have
+// connected through another node.
 func (s *session) ShowAsReplica(host string, port int) {
 	s.relay = &replication.Relay{Host: host, Port: port}
 }
@@ -258,7 +258,7 @@ func reset(c *command.Call) {
 	s.shown.name.Store(nil)
 	s.noEvict.Store(false)
 	s.setNoTouch(false)
-	s.shown.user.Store(nil) // first, see setUser
+	s.shown.user.Store(nil) // this must happen before the rules are read; see setUser
 	s.user = s.worker.server.users.Default()
 	s.authenticated = s.user.Open()
 	s.limits()

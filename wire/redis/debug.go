@@ -57,8 +57,8 @@ func debugLog(c *command.Call) {
 	c.OK()
 }
 
-// debugActiveExpire is DEBUG SET-ACTIVE-EXPIRE. Keys expire on time in any case. If the argument is 0, their events are
-// published only after the next command.
+// debugActiveExpire is DEBUG SET-ACTIVE-EXPIRE. Keys expire on time in any case. If the argument is 0, expiry events
+// are published only after the next command.
 func debugActiveExpire(c *command.Call) {
 	of(c).worker.server.debug.passive.Store(string(c.Args[2]) == "0")
 	c.OK()

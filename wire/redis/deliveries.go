@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// The type `deliveries` tracks the elements that a client has popped until the client is known to have received them.
+// The type `deliveries` tracks a client's popped elements until the client is known to have received them.
 type deliveries struct {
 	to     command.Deliveries
 	client uint64
@@ -201,7 +201,7 @@ func (x *deliveries) noteReplies(out *wire.Out, t *waiter) {
 }
 
 // close puts back the elements whose reply has not been written. The connection's last receipt decides what happens to
-// the others.
+// the elements whose reply has been written.
 func (x *deliveries) close() {
 	x.mu.Lock()
 	defer x.mu.Unlock()

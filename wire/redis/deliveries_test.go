@@ -46,7 +46,8 @@ func (f *fakeDeliveries) Settle(ids []uint64) int {
 	return len(ids)
 }
 
-// Each delivery ends with its own reply, and a request that arrives while the replies are held back settles nothing.
+// The end offset of each delivery is the end of its own reply. A request that arrives while the replies are held back
+// settles nothing.
 func TestDeliveriesOfASession(t *testing.T) {
 	r, f := newRig(t), &fakeDeliveries{isHeld: true}
 	worker, producer := r.dial(), r.dial()
@@ -72,7 +73,7 @@ func TestDeliveriesOfASession(t *testing.T) {
 // or script. Each such delivery ends where the complete reply ends.
 func TestDeliveriesOfTransactionsAndScripts(t *testing.T) {
 	const pops = "multi;lpop q;blpop q 0;"
-	const script = "eval redis.call('lpop','q')redis.call('lpop','q',2)" // one element, and a pack
+	const script = "eval redis.call('lpop','q')redis.call('lpop','q',2)" // one single-element delivery and one packed delivery
 	for requests, tracked := range map[string]int{
 		pops + "llen q;exec": 2, pops + "rpop q;exec": 3, pops + "incr n;exec": 0, pops + "rpoplpush q q;exec": 0, pops + "publish c m;exec": 0,
 		pops + script + " 0;exec": 4, pops + "eval redis.call('incr','n') 0;lpop q;exec": 0, "multi;incr n;" + script + " 0;exec": 0,
@@ -88,7 +89,7 @@ func TestDeliveriesOfTransactionsAndScripts(t *testing.T) {
 			output += len(worker.call(strings.Fields(request)...))
 		}
 		worker.in = resp.AppendRequest(worker.in, strings.Fields(list[len(list)-1])...)
-		output += len(worker.call("ping")) // the first reply, of the last request
+		output += len(worker.call("ping")) // the reply read here belongs to the last request in the list, not to PING
 		if want := slices.Repeat([]uint64{uint64(output)}, tracked); !slices.Equal(f.ends, want) {
 			t.Errorf("%s: the deliveries end at %v, want %v", requests, f.ends, want)
 		}

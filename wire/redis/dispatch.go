@@ -79,7 +79,7 @@ func (s *session) doUnknown(row *command.Spec, args [][]byte) {
 	}
 }
 
-// httpLogEveryMS keeps a web page from filling the log.
+// httpLogEveryMS is the minimum interval between warnings about HTTP requests, so that a web page cannot fill the log.
 const httpLogEveryMS = 60_000
 
 // refuseHTTP closes the connection of an HTTP client without a reply.
@@ -363,7 +363,7 @@ func (w *worker) lockNames() bool {
 	return w.space.LockEvery(w.call.NowMS)
 }
 
-// lockTries is how often lockNames extends its set of keys for blocked clients before it locks all keys.
+// lockTries is how many times lockNames extends its set of keys for blocked clients before it locks all keys.
 const lockTries = 8
 
 // noteRemainingChanges collects invalidations for the changes made since the previous command under the same locks.
@@ -414,7 +414,7 @@ func (w *worker) done(row *command.Spec, args [][]byte, failed bool) {
 		w.advanceTime(now)
 	}
 	if w.call.Waits {
-		return // resumeWaiter counts it
+		return // resumeWaiter counts a blocked command
 	}
 	w.stats.Note(row.ID, took, failed)
 	if failed && !w.call.Counted {

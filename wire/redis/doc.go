@@ -39,11 +39,11 @@
 //
 // # Invariants
 //
-//  1. A session belongs to its event loop's goroutine. If other loops read a field, it is either atomic or guarded by a lock
-//     that its comment names.
+//  1. A session belongs to its event loop's goroutine. If other loops read a field, it is either atomic or guarded by the
+//     lock named in the field's comment.
 //  2. An unused registry costs one atomic load, because its count is checked first.
-//  3. Blocked clients are registered and looked up while the key is locked, so no change can fall
-//     between a client's check of a key and its wait.
+//  3. Blocked clients are registered and looked up while the key is locked, so no change can occur after a client has
+//     checked a key and before the client starts to wait.
 //
 // # Tests
 //

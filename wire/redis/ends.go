@@ -119,7 +119,7 @@ func (w *worker) processEndedKeys() {
 	}
 }
 
-// endWaits ends the blocked XREADGROUP commands of a key that has ended.
+// endWaits unblocks the XREADGROUP commands that are waiting on an expired or evicted key.
 func (w *worker) endWaits(db uint16, name []byte) {
 	for _, t := range w.server.waiters.Of(db, name) {
 		if t.row.Name != "xreadgroup" {

@@ -8,8 +8,8 @@ import (
 )
 
 // TestEvictionIgnoresHashTags fills the memory with keys that share a few hash tags, and so fall into a few shards.
-// Newer keys in the other shards must displace them. Sampling is random and may occasionally evict a new key; the
-// test's margin allows for far more such evictions.
+// Newer keys in the other shards must displace those keys. Sampling is random and may occasionally evict a new key; the
+// test's margin allows for far more such evictions than are expected.
 func TestEvictionIgnoresHashTags(t *testing.T) {
 	skipUnderRaceDetector(t)
 	const oldKeys, newKeys, keptMin = 5000, 200, 190
@@ -42,7 +42,7 @@ func TestEvictionIgnoresHashTags(t *testing.T) {
 }
 
 // One percent of the keys are spread over many shards, and the rest are in one. The test's threshold is 15 standard
-// deviations away.
+// deviations above the expected count.
 func TestRandomKeyIgnoresHashTags(t *testing.T) {
 	c := newRig(t).dial()
 	c.call("debug", "populate", "9900", "{tag}")

@@ -8,8 +8,8 @@ import (
 )
 
 // Commands hide expired hash fields, and the store's sweep reports the hashes that have such fields. Each tick removes
-// some of these fields in the same way as a command, so that the removal reaches the log, replicas and subscribers. A
-// replica leaves this work to the key's master or owner.
+// some of these fields in the same way as a command would, so that the removal reaches the log, replicas and
+// subscribers. A replica leaves this work to the key's master or owner.
 const (
 	expiredFieldsPerLock = 256  // about 0.2 ms
 	expiredFieldsSteps   = 1024 // per tick, for hashes with a few fields each

@@ -75,7 +75,7 @@ func (m hashModel) change(c *rigClient, r *rand.Rand, fields int) {
 	n := r.IntN(fields)
 	field, value, atMS := "f"+strconv.Itoa(n), strconv.Itoa(r.IntN(1000)), c.rig.nowMS+1+r.Int64N(3000)
 	if n == 100 {
-		field += strings.Repeat("x", 9000) // it is stored outside its leaf
+		field += strings.Repeat("x", 9000) // a field this long is stored outside its leaf node
 	}
 	old, exists := m[field]
 	at, count := strconv.FormatInt(atMS, 10), map[bool]string{false: ":0", true: ":1"}
@@ -148,7 +148,7 @@ func TestFieldExpiry(t *testing.T) {
 					t.Fatalf("%d fields, round %d, %s:\nhave %.500s\nwant %.500s", fields, round, name, have, m)
 				}
 			}
-			c.call("hset", "h", "f0", "0") // the next snapshot is later than that flush
+			c.call("hset", "h", "f0", "0") // this write makes the next snapshot newer than the FLUSHALL on the recovered server
 			m["f0"] = modelField{"0", -1}
 		}
 		c.call("del", "h", "renamed", "restored")
@@ -223,7 +223,7 @@ func TestFieldExpiryDoesNotLeak(t *testing.T) {
 	c.expect(usage, "memory", "usage", "h")
 }
 
-// The payloads are those of Redis 8.8, small and large, and of Valkey 9.1.
+// The payloads come from Redis 8.8 (in its encodings for small and large hashes) and from Valkey 9.1.
 func TestPayloadsWithFieldExpiry(t *testing.T) {
 	const small = "a=1@4000000000000 b=2@-1"
 	large := small + " c=" + strings.Repeat("x", 65) + "@4000000000005"

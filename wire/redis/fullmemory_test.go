@@ -101,7 +101,7 @@ func (p *fullPair) compare(requests [][]string) {
 		reply = p.panda.call(args...)
 		refused = refused || strings.HasPrefix(reply, "-") && strings.Contains(reply, "OOM")
 	}
-	refused = refused || len(requests) > 1 && strings.Contains(reply, "\n-OOM") // for a script without flags
+	refused = refused || len(requests) > 1 && strings.Contains(reply, "\n-OOM") // the error for a script without flags is inside the reply to EXEC
 	if took := time.Since(began); took > hangLimit {
 		p.t.Fatalf("%.20q took %v", requests[0], took)
 	}
@@ -199,7 +199,7 @@ func (g bulkyRequests) write() []string {
 var scriptFlags = []string{"none", "", "no-writes", "allow-oom", "allow-stale", "no-writes,allow-oom", "no-writes,allow-stale",
 	"allow-oom,allow-stale", "no-writes,allow-oom,allow-stale"}
 
-// bulkyBody returns a script that stores a lot of data, or only reads if its flags say so.
+// bulkyBody returns a script that stores a lot of data, or a read-only script if the flags forbid writes.
 func bulkyBody(flags string) string {
 	if strings.Contains(flags, "no-writes") {
 		return "return redis.call('llen', ARGV[2] .. 1) + redis.call('dbsize')"
@@ -293,7 +293,7 @@ func TestPoliciesKeepValuableKeys(t *testing.T) {
 	for _, c := range []struct {
 		policy, seconds string // the valuable keys' time to live
 		readsFirst      int
-		readsEvery      int // they are read again after this many other keys
+		readsEvery      int // the valuable keys are read again after this many other keys have been stored
 	}{{"volatile-ttl", "9000000", 0, 0}, {"allkeys-lfu", "9000", 30, 0}, {"volatile-lfu", "9000", 30, 0}, {"allkeys-lru", "9000", 0, 300}, {"volatile-lru", "9000", 0, 300}} {
 		for _, write := range []string{"set", "hset"} {
 			r := newRigOf(t, 12<<20)
@@ -362,7 +362,8 @@ func TestLFUKeepsFrequentlyUsedKeys(t *testing.T) {
 	}
 }
 
-// The script stores 100 MB, which is more than the limit and its reserve, and one of its values exceeds the limit.
+// The script stores 100 MB, which is more than the limit and its reserve, and one of the stored values exceeds the
+// limit by itself.
 func TestScriptOutgrowsTheReserve(t *testing.T) {
 	skipUnderRaceDetector(t)
 	const script = `for i = 1, 9000 do redis.call('set', i, ARGV[1]) end

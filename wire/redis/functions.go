@@ -158,7 +158,7 @@ func (srv *Server) applyLibraries(remove string, flush, replace bool, more ...*s
 	return nil
 }
 
-// LoadFunctions loads the libraries of a dump, replacing those with the same names. Their versions do not change,
+// LoadFunctions loads the libraries of a dump, replacing those with the same names. The library versions do not change,
 // because an old file must not override the libraries that the cluster has loaded in the meantime.
 func (srv *Server) LoadFunctions(texts [][]byte) error {
 	list, err := srv.loadLibraries(texts)

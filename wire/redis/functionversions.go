@@ -32,7 +32,7 @@ type LibraryVersion struct {
 type libraryVersions struct {
 	mu        sync.Mutex // held during every change of Server.libraries
 	byName    map[string]int64
-	changedAt map[string]time.Time // when a client changed it, in this process
+	changedAt map[string]time.Time // when a client of this process last changed each library
 }
 
 // librariesByName returns the current libraries.

@@ -12,7 +12,8 @@ import (
 )
 
 // leftOut lists the commands that depend on Redis's memory layout or connect to other servers. It also has
-// ZREMRANGEBYLEX, which removes different members from a skiplist than from a listpack when their scores differ.
+// ZREMRANGEBYLEX, which removes different members from a skiplist than from a listpack when the members have different
+// scores.
 var leftOut = strings.Fields("zremrangebylex randomkey migrate wait waitaof dump pfdebug pfselftest")
 
 // argument is a part of a command's grammar.
@@ -31,7 +32,7 @@ type verb struct {
 
 type grammar struct {
 	rand     *rand.Rand
-	version  string // later commands and options are left out
+	version  string // commands and options newer than this version are left out
 	verbs    []verb
 	entries  int      // the number of stream entries added
 	payloads []string // results of DUMP

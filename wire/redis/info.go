@@ -20,7 +20,7 @@ import (
 
 // infoWriter collects the lines of INFO.
 type infoWriter struct {
-	relay *replication.Relay // the relay of the client that asks
+	relay *replication.Relay // the relay of the client that sent INFO
 	strings.Builder
 	store *slab.Stats // nil until a section needs the statistics
 }

@@ -55,7 +55,7 @@ func keysOf(c *command.Call) {
 
 func dbSize(c *command.Call) {
 	if _, hides := of(c).worker.ownSlots(); hides {
-		n := int64(0) // a walk under all locks would stop the whole node for each poll
+		n := int64(0) // a walk under all locks would stop the whole node whenever a client polls DBSIZE
 		of(c).worker.walk(func([]byte, object.Type) { n++ })
 		c.Int(n)
 		return
@@ -188,7 +188,7 @@ func okOrFail(c *command.Call, err error) {
 	c.OK()
 }
 
-// flush removes all keys of the given databases, atomically for other clients.
+// flush removes all keys of the given databases. Other clients see the removal as atomic.
 func (w *worker) flush(databases []uint16) error {
 	if !w.locked {
 		w.space.LockEvery(w.call.NowMS)

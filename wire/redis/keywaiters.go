@@ -14,8 +14,8 @@ type waitKey struct {
 }
 
 // keyWaiters holds the blocked commands of each key in order of arrival. A key's waiters are registered and looked up
-// while that key is locked, so no change can come between a client's check of the key and its wait. An atomic count is
-// checked first, so a lookup costs nothing if there are no waiters.
+// while that key is locked, so no change can occur after a client has checked the key and before the client starts to
+// wait. An atomic count is checked first, so a lookup costs nothing if there are no waiters.
 type keyWaiters[T comparable] struct {
 	count   atomic.Int64
 	movers  atomic.Int64 // the waiters that have targets
@@ -118,7 +118,7 @@ func (w *keyWaiters[T]) AppendTargets(list [][]byte) [][]byte {
 	return list
 }
 
-// All returns the keys that have waiters, sorted, so that SWAPDB serves them in a repeatable order.
+// All returns the keys that have waiters, sorted, so that SWAPDB serves the waiters in a repeatable order.
 func (w *keyWaiters[T]) All() (keys []waitKey) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -20,7 +20,7 @@ import (
 type knobs struct {
 	// mu is held while a parameter is read and its cached copy is stored, so that an older value cannot replace a newer
 	// one.
-	// The holder must not wait for a key, because EXEC may run CONFIG SET.
+	// The holder must not wait for a key's lock, because EXEC may run CONFIG SET.
 	mu sync.Mutex
 
 	smallLimit atomic.Pointer[smallLimit] // nil: the store enforces maxmemory
@@ -102,8 +102,8 @@ func (srv *Server) storeKnobs() error {
 	return srv.applyMemory()
 }
 
-// The maps `scopes` and `orders` translate the two parts of a maxmemory-policy name. A missing scope means noeviction,
-// and a missing order means LRU.
+// The maps `scopes` and `orders` translate the two parts of a maxmemory-policy name. A part that is not in `scopes`
+// means noeviction, and a part that is not in `orders` means LRU.
 var (
 	scopes = map[string]slab.Scope{"allkeys": slab.EveryOther, "volatile": slab.OtherExpiring}
 	orders = map[string]slab.Order{"lfu": slab.SeldomFirst, "random": slab.AnyFirst, "ttl": slab.EndingFirst}
@@ -184,7 +184,7 @@ func configGet(c *command.Call) {
 	}
 	match := func(p, name string) bool { return command.Match(p, name, true) }
 	if !slices.ContainsFunc(patterns, func(p string) bool { return strings.ContainsAny(p, `*?[\`) }) {
-		match = func(string, string) bool { return false } // plain names are compared anyway
+		match = func(string, string) bool { return false } // conf.Match compares names without wildcards itself
 	}
 	mark, n := c.Mark(), 0
 	of(c).worker.server.conf.Match(patterns, match, func(name, value string) {

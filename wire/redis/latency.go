@@ -10,7 +10,8 @@ func latencyDoctor(c *command.Call) {
 	srv.latency.Doctor(c, srv.knobs.latencyNS.Load() == never)
 }
 
-// latencyHistogram replies with the distribution of command durations, in buckets of powers of two microseconds.
+// latencyHistogram replies with the distribution of command durations. The bucket bounds, in microseconds, are powers
+// of two.
 func latencyHistogram(c *command.Call) {
 	srv := of(c).worker.server
 	of(c).worker.stats.Publish()

@@ -118,7 +118,8 @@ func TestReportedVersion(t *testing.T) {
 	}
 }
 
-// TestLaterConfigurations reads the files that Redis 8 and Valkey ship, and all their parameters at their defaults.
+// TestLaterConfigurations reads the files that Redis 8 and Valkey ship. It also reads every parameter of those servers,
+// set to its default value.
 func TestLaterConfigurations(t *testing.T) {
 	for peer, file := range map[string][2]string{redistest.Redis8: {redistest.Redis8, "etc/redis.conf"}, redistest.Valkey: {"valkey-tests", "valkey.conf"}} {
 		t.Run(peer, func(t *testing.T) {
@@ -141,7 +142,7 @@ func TestLaterConfigurations(t *testing.T) {
 	}
 }
 
-// The last STORE is the one that is written, so ACLs must check it.
+// If STORE is repeated, the command writes to the last destination key, so ACLs must check that key.
 func TestRepeatedStoreIsChecked(t *testing.T) {
 	c := newRig(t).as72().dial()
 	c.call("geoadd", "app:places", "1", "1", "here")

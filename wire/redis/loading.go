@@ -42,14 +42,14 @@ func (h *LoadingServer) Serve(ln net.Listener) {
 	if !h.own(ln) {
 		return
 	}
-	h.running.Go(func() { // ends with ln
+	h.running.Go(func() { // exits when ln is closed
 		for {
 			conn, err := ln.Accept()
 			if err != nil {
 				return
 			}
 			if h.own(conn) {
-				h.running.Go(func() { h.serveConn(conn) }) // ends with conn
+				h.running.Go(func() { h.serveConn(conn) }) // exits when conn is closed
 			}
 		}
 	})

@@ -56,7 +56,8 @@ type luaVariable struct {
 	fixed bool // a loop's counter, which must not be assigned
 }
 
-// luaGrammar writes random Lua programs. In its templates, $ and a letter stand for a part: see expand.
+// luaGrammar writes random Lua programs. In its templates, a $ followed by a letter is a placeholder for generated
+// code; see expand.
 type luaGrammar struct {
 	*rand.Rand
 	scope   []luaVariable
@@ -310,7 +311,7 @@ func (g *luaGrammar) block() string {
 	return "\n" + text
 }
 
-// value returns an expression that may be stored, so that strings cannot grow without a bound.
+// value returns an expression that is safe to store: it cannot make a string grow without bound.
 func (g *luaGrammar) value(kind luaKind) string {
 	if kind == luaString || kind == luaAny {
 		return "cut(" + g.expression(kind) + ")"

@@ -20,7 +20,7 @@ func TestRandomLua(t *testing.T) {
 
 var luaTokens = regexp.MustCompile(`\w+|\S`)
 
-// TestRandomLuaSyntax damages one token of random programs, and expects the same compiler messages as from Redis.
+// TestRandomLuaSyntax damages one token in each random program, and expects the same compiler messages as from Redis.
 func TestRandomLuaSyntax(t *testing.T) {
 	compareLua(t, testenv.Scale(300, 20_000), func(g *luaGrammar) (script string, args []string) {
 		text := strings.TrimPrefix(g.program(), luaPrelude)
@@ -35,14 +35,14 @@ func TestRandomLuaSyntax(t *testing.T) {
 	})
 }
 
-// compareLua runs generated scripts on both servers. Their first argument names the server.
+// compareLua runs generated scripts on both servers. A script's first argument says which server is running it.
 func compareLua(t *testing.T, count int, generate func(*luaGrammar) (script string, args []string)) {
 	const batch, maxReports = 50, 5
 	original, panda := redistest.Start(t).Dial(), newRig(t).dial()
 	panda.call("config", "set", "busy-reply-threshold", "3600000") // the rig has no loop that could serve others meanwhile
 	first, reports := testenv.Seed(t), 0
 	var summary string
-	defer func() { // last, so that the end of a log is enough to repeat a failure
+	defer func() { // printed last, so that the end of the test log is enough to reproduce a failure
 		if summary != "" {
 			t.Log(summary)
 		}

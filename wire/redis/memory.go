@@ -12,15 +12,15 @@ import (
 )
 
 // Memory is checked once, before a command, transaction or script starts. The request then runs to completion. The
-// store enforces maxmemory in steps of whole runs (slab.Handle.Admit). A limit that is small compared with such a step
-// is enforced here instead. Before each command, the small limit is compared with the bytes that the keys occupy.
+// store enforces maxmemory in steps of whole slab runs (slab.Handle.Admit). A limit that is small compared with such a
+// step is enforced here instead. Before each command, the small limit is compared with the bytes that the keys occupy.
 
 const (
-	// SmallestLimit is the smallest limit that the store is given. If maxmemory is smaller, this package enforces it
+	// SmallestLimit is the smallest limit that the store is given. A smaller maxmemory is enforced by this package
 	// instead.
 	SmallestLimit = 32 << 20
 
-	victims = 10 // keys sampled per eviction; as accurate as Redis's 5 samples with its pool
+	victims = 10 // keys sampled per eviction; as accurate as Redis's 5 samples with its eviction pool
 	// victimsPerPlace limits the samples from one position in the index, because neighbors may share a hash tag and so
 	// be similar.
 	victimsPerPlace = 2
@@ -110,8 +110,8 @@ func (srv *Server) applyMemory() error {
 	return nil
 }
 
-// holdLimit evicts keys until memory use is within the limit or the limit is replaced. It records whether the limit is
-// still exceeded.
+// holdLimit evicts keys until memory use is within the limit, or until the limit is replaced. It records whether the
+// limit is still exceeded.
 func (w *worker) holdLimit(limit *smallLimit) {
 	srv := w.server
 	if srv.pause.active(w.SeenMS) { // the data must not change

@@ -10,7 +10,7 @@ import (
 )
 
 // Subscribers see messages and keyspace events as if one thread had run all commands. Server.messageOrder is the last
-// lock that a command takes; for subscribers, the command takes effect at that moment.
+// lock that a command takes; as subscribers see it, the command takes effect when it acquires that lock.
 //
 //  1. A command sends all its messages under that lock, while its keys are still locked. So every subscriber gets the
 //     same order, and the messages of a transaction or script stay together.
@@ -65,7 +65,7 @@ func (w *worker) changeSubscriptions(change func()) (busy *scriptRun) {
 		}
 	}
 	defer w.unlockMessages(w.lockMessages())
-	w.publishHeld() // these messages were counted for the old subscriptions
+	w.publishHeld() // the recipients of these messages were counted before the change
 	change()
 	return nil
 }
@@ -108,8 +108,8 @@ func (w *worker) publishAll(events []command.Event) {
 	w.publishHeld()
 }
 
-// lockAllIfSubscribed is called by a command that normally reads a whole database without keeping it locked. Otherwise
-// rule 2 could put the events of a later change before the command's reply.
+// lockAllIfSubscribed is called by a command that normally reads a whole database without keeping it locked. Without
+// this call, rule 2 above could put the events of a later change before the command's reply.
 func (s *session) lockAllIfSubscribed() {
 	if s.subs.any() {
 		s.worker.space.WidenToAll()

@@ -7,12 +7,12 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// ownCommands are the administrative commands that do not affect the node's other servers. A container command includes
-// its subcommands. CLUSTER's subcommands change nothing, and the node itself checks the parameters of CONFIG SET.
+// ownCommands are the administrative commands that do not affect the node's other servers. An entry also covers the
+// command's subcommands. CLUSTER's subcommands change nothing, and the node itself checks the parameters of CONFIG SET.
 var ownCommands = strings.Fields(`acl bgrewriteaof bgsave client cluster config failover lastsave latency module monitor pfdebug pfselftest psync
 	replconf replicaof role save slaveof slowlog sync`)
 
-// guardNodeCommands makes each administrative command that is not in ownCommands call Env.MayControlNode first.
+// guardNodeCommands adds an Env.MayControlNode check before each administrative command that is not in ownCommands.
 func guardNodeCommands(t *command.Table) *command.Table {
 	for _, row := range t.Rows() {
 		name, _, _ := strings.Cut(row.Name, "|")

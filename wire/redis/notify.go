@@ -113,7 +113,7 @@ func withNewKeys(events, fresh []command.Event) (all []command.Event) {
 }
 
 // The type `monitors` holds the clients that have run MONITOR. The list is immutable: adding or removing a client
-// replaces it.
+// creates a new list.
 type monitors struct {
 	mu   sync.Mutex
 	list atomic.Pointer[[]*session] // nil if there are no monitors

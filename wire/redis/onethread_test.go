@@ -153,7 +153,7 @@ func (c hidingCluster) OwnSlots() (func(uint16) bool, bool) {
 	return func(slot uint16) bool { c.onKey(slot); return true }, true
 }
 
-// In such a cluster DBSIZE reads every key, so it must not lock the other shards meanwhile.
+// In a hidingCluster, DBSIZE reads every key, so it must not lock the other shards meanwhile.
 func TestClusterDBSizeDoesNotLockAllShards(t *testing.T) {
 	r := newRig(t)
 	c := r.dial()

@@ -10,7 +10,7 @@ import (
 )
 
 // Replies wait in memory until the client reads them. Two limits apply: client-output-buffer-limit
-// to each client, and a budget to all of them together.
+// to each client, and a budget to all clients together.
 
 // outputBudgetDefault is the budget that applies if Env.OutputMemory does not specify a budget.
 const outputBudgetDefault = 1 << 30
@@ -32,7 +32,7 @@ func (srv *Server) applyOutputLimits() {
 	srv.knobs.normal.Store(conf.NewBufferLimit(limits, "normal"))
 	srv.knobs.pubsub.Store(conf.NewBufferLimit(limits, "pubsub"))
 	digits, percent := strings.CutSuffix(srv.conf.Text("maxmemory-clients"), "%")
-	most, _ := strconv.ParseInt(digits, 10, 64) // the configuration has checked it
+	most, _ := strconv.ParseInt(digits, 10, 64) // package conf has validated the value
 	if percent {
 		most *= srv.conf.Int("maxmemory") / 100
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // BenchmarkPipeline measures commands without a socket, in pipelines of 16, with keys and elements drawn at random from
-// 100,000. An operation is one command.
+// 100,000 possible values. An operation is one command.
 func BenchmarkPipeline(b *testing.B) {
 	const depth, keys, inputs = 16, 100_000, 1 << 13
 	for _, command := range []string{

@@ -190,8 +190,9 @@ func publishToReplicas(c *command.Call) {
 	}
 }
 
-// publishToOtherNodes forwards a message published by a script or transaction, since those run on one node only. It
-// returns false after writing an error. All other messages are sent to every node by package cluster/forward.
+// publishToOtherNodes forwards a message published by a script or transaction, since scripts and transactions run on
+// one node only. It returns false after writing an error. All other messages are sent to every node by package
+// cluster/forward.
 func publishToOtherNodes(c *command.Call) bool {
 	w := of(c).worker
 	if w.locked && !w.server.env.Cluster.Publish(w.Index, c.Row.Name, c.Args[1], c.Args[2]) {

@@ -20,7 +20,7 @@ var (
 )
 
 // TestRandom sends random requests to Redis and to panda, and expects the same replies. The syntax of each command
-// comes from its documentation; some requests are deliberately invalid. Some run in transactions or scripts.
+// comes from its documentation; some requests are deliberately invalid. Some requests run in transactions or scripts.
 func TestRandom(t *testing.T) { compareRandomly(t, newPair) }
 
 // TestRandomAsRedis72 is TestRandom for the default version.
@@ -114,8 +114,8 @@ func (p *pair) ask(args []string) {
 	p.replies = append(p.replies, reply)
 }
 
-// compare sends the same requests to Redis. It returns the command's name and a description for the first reply that
-// differs.
+// compare sends the same requests to Redis. For the first reply that differs, it returns the command's name and a
+// description of the difference.
 func (p *pair) compare(requests [][]string) (name, text string) {
 	var history []string
 	var queued [][]string

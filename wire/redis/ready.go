@@ -9,8 +9,8 @@ import (
 // in memory; values stored by memcached clients may be on flash. A request that has to wait for either is postponed, as
 // during CLIENT PAUSE, and retried when its session is resumed.
 
-// recallsMax limits the retries of a request, in addition to one retry per key. Retries are needed because the values
-// that were read from flash for the first keys may be evicted to make room for later ones.
+// recallsMax is the number of retries that a request is allowed beyond one retry per key. Retries are needed because
+// the values that were read from flash for the first keys may be evicted to make room for later ones.
 const recallsMax = 16
 
 const (

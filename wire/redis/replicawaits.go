@@ -41,7 +41,7 @@ func (srv *Server) waitForReplicas(t *waiter) {
 // because each of its polls causes syncs.
 const confirmPause, confirmSyncedPause = 20 * time.Millisecond, 250 * time.Millisecond
 
-// waitForClusterReplicas counts the nodes that have the changes made before a WAIT, until the wait ends.
+// waitForClusterReplicas counts the nodes that have received the changes from before a WAIT, until the wait ends.
 func (srv *Server) waitForClusterReplicas(t *waiter) {
 	confirm, pause := srv.env.Cluster.Confirm, confirmPause
 	if t.row.Name == "waitaof" {

@@ -44,7 +44,7 @@ func (r *scriptRun) lasts() time.Duration {
 }
 
 // setUnless sets a flag unless another is set, and reports whether it did. This ensures that a script is never killed
-// after it has written, and that a killed script never writes.
+// after it has written data, and that a killed script never writes.
 func (r *scriptRun) setUnless(flag, other int64) bool {
 	for {
 		old := r.state.Load()

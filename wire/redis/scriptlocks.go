@@ -71,7 +71,7 @@ func (w *worker) lockConfined() bool {
 	return true
 }
 
-// announceScript publishes to the other loops that this loop is about to run a script.
+// announceScript tells the other loops that this loop is about to run a script.
 func (w *worker) announceScript() {
 	if w.script == nil {
 		w.script = &scriptRun{w: w}

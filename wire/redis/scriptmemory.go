@@ -3,10 +3,10 @@ package redis
 // minScriptBytes is the memory that a script may use on any node, even one that is full of keys.
 const minScriptBytes = 64 << 20
 
-// scriptMemoryLimit returns how much memory this loop's interpreter may use: the node's limit minus the keys and the
-// other loops' interpreters. At least a quarter of the limit is granted, because the keys of a cache always fill the
-// node's memory. Like unread replies, the interpreter lives on Go's heap, and never gets more than the host has free
-// for that heap.
+// scriptMemoryLimit returns how much memory this loop's interpreter may use: the node's limit minus the memory of the
+// keys and of the other loops' interpreters. At least a quarter of the limit is granted, because the keys of a cache
+// always fill the node's memory. Like unread replies, the interpreter lives on Go's heap, and never gets more than the
+// host has free for that heap.
 func (w *worker) scriptMemoryLimit() int64 {
 	srv := w.server
 	stats := srv.counts.store.Load()

@@ -39,7 +39,7 @@ type Env struct {
 	Snapshot     func() (<-chan error, error)       // starts a snapshot of the data folder; nil: there is no data folder
 	SyncLog      func() error                       // returns when all changes so far are on disk; nil: there is no log
 	Shutdown     func(save bool)                    // ends the process
-	Saver        *rdb.Saver                         // writes dump files and has its File set; nil: there is no folder for them
+	Saver        *rdb.Saver                         // writes dump files; Saver.File must be set; nil: there is no folder for dumps
 	Effects      *effects.Stream                    // the store's stream of changes; nil: no replica can be served
 	Follower     replication.Follower               // for REPLICAOF; nil: the server is never a replica
 	Cluster      Cluster                            // nil: the node cannot join a cluster
@@ -56,7 +56,8 @@ type Env struct {
 
 	// KeepFunctions persists the libraries for the next process, in the format of FUNCTION DUMP. It may be nil.
 	KeepFunctions func(dump []byte)
-	// KeepLibraryVersions persists the borrowed map for RestoreLibraryVersions. It may be nil.
+	// KeepLibraryVersions persists the versions for RestoreLibraryVersions, and must not retain the map. The function may
+	// be nil.
 	KeepLibraryVersions func(versions map[string]int64)
 }
 
@@ -135,7 +136,7 @@ func New(env Env) (*Server, error) {
 		s.knobs.mu.Lock()
 		_ = s.applyMemory() // this limit was valid before, so it cannot fail
 		s.knobs.mu.Unlock()
-		if setting != "" { // replicas must resync: if the new master is one of them, both would be emptied
+		if setting != "" { // replicas must resync: otherwise, if the new master is one of them, both servers would be emptied
 			s.replica.Replicas.ForceFullSync()
 			s.closeReplicas("")
 			s.unblockDemoted()
@@ -191,7 +192,7 @@ func (s *Server) Open(loop int, peer wire.Peer) wire.Session {
 	c.denied = !c.protectedModeAdmits(peer)
 	c.limits()
 	s.clients.add(c)
-	c.user = s.users.Default() // a change before the client was listed has not reached it
+	c.user = s.users.Default() // the user may have changed before the client was registered
 	return c
 }
 

@@ -27,7 +27,7 @@ type session struct {
 	authenticated bool
 	follows       bool      // the follower's session, which applies the master's changes
 	trusted       bool      // another node's session, which runs the requests of that node's clients
-	forwardedUser *acl.User // the user of the running forwarded request; nil: it has all rights
+	forwardedUser *acl.User // the user of the running forwarded request; nil: the request has all rights
 	denied        bool      // protected mode: the client gets an error and is closed
 
 	closing       bool // close the connection after writing the reply
@@ -43,14 +43,14 @@ type session struct {
 	replies       replies
 	pushed        []byte // pushes that are sent although replies are off, or before a script's reply
 	preceding     []byte // messages that go before the reply, see messageorder.go
-	deferred      []byte // messages that the client sent to itself, which follow the reply
-	halted        string // the error of a master's command that was lost; no later command runs
+	deferred      []byte // messages that the client sent to itself; they follow the reply
+	halted        string // the error from a command of the master that could not be applied; no later command runs
 	noTouch       bool   // CLIENT NO-TOUCH
 	subs          subscriptions
 	track         trackState
 	monitors      bool
 	syncing       dump.Syncing
-	outputSinceMS int64                        // when its unread replies began to exceed the soft limit
+	outputSinceMS int64                        // when the client's unread replies began to exceed the soft limit
 	background    func(*waiter) (reply []byte) // the rest of the command that has just blocked; it runs on its own goroutine
 	ackRequest    uint64                       // the acknowledgement that the last WAIT requested from the replicas
 
@@ -138,7 +138,7 @@ func (s *session) Feed(in []byte, out *wire.Out) (used int, next wire.Next) {
 	return used, s.rest(out)
 }
 
-// answerNext answers the next request by the general path if it is complete, and returns how much input it has consumed.
+// answerNext answers the next request, if complete, by the general path. It returns the number of input bytes consumed.
 func (s *session) answerNext(in []byte) (n int, err error) {
 	s.worker.query = len(in)
 	args, n, err := s.next(in)
@@ -207,7 +207,7 @@ func (s *session) listens() bool {
 
 // sleep returns the wire.Next value for a session whose command is blocked or postponed.
 func (s *session) sleep(out *wire.Out) wire.Next {
-	if s.fetches.Awaits() || s.waiter != nil && s.waiter.inBackground { // both finish on their own, even if the client has disconnected
+	if s.fetches.Awaits() || s.waiter != nil && s.waiter.inBackground { // fetches and background commands finish on their own, even if the client has disconnected
 		return wire.Wait
 	}
 	if s.postponed != nil {
@@ -288,8 +288,9 @@ func (s *session) Close(why wire.Reason) {
 	s.worker.server.clients.remove(s)
 }
 
-// The method `send` queues an unsolicited message for the client. The first argument is the calling worker, or nil on
-// another goroutine. A client receives a message from itself after its reply, or before the reply in Redis 7.0.
+// The method `send` queues an unsolicited message for the client. The first argument is the calling worker, or nil if
+// the caller is not an event loop. A client receives a message from itself after its reply, or before the reply in
+// Redis 7.0.
 func (s *session) send(from *worker, b []byte) {
 	if from == s.worker && from.current == s {
 		if !from.call.Redis70 {

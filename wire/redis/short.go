@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// The short path runs commands that have one key and never wait (command.Spec.Short). It makes the checks of session.do
-// and worker.run once per batch instead of once per command. It falls back to the general path as soon as
+// The short path runs commands that have one key and never wait (command.Spec.Short). It performs the checks of
+// session.do and worker.run once per batch instead of once per command. It falls back to the general path as soon as
 // anything is unusual: a restricted user, a transaction, a monitor, a busy shard, a full log. Everything that depends
 // on the key, such as WATCH, blocked clients and notifications, still goes through unlock.
 // TestShortPathEqualsGeneralPath compares the two paths.

@@ -55,8 +55,8 @@ func newPathRig(t *testing.T, general bool) pathRig {
 	return r
 }
 
-// observe returns everything that has become visible since the last call, to clients, in the change stream and in the
-// statistics.
+// observe returns everything that has become visible since the last call: in the clients' output, in the change stream
+// and in the statistics.
 func (r pathRig) observe() string {
 	var b bytes.Buffer
 	for i, c := range r.clients {
@@ -119,7 +119,7 @@ func TestShortPathEqualsGeneralPath(t *testing.T) {
 			t.Fatalf("step %d, client %d: %q\nfrom byte %d, short path:\n%.700q\ngeneral path:\n%.700q", step, client, in, from, seen[0][from:], seen[1][from:])
 		}
 	}
-	// Only the general path fills in this field, so the test has compared two paths.
+	// Only the general path fills in the field checked below, which proves that the rigs took different paths.
 	for i, r := range rigs {
 		c := r.dial()
 		c.call("CLIENT", "UNPAUSE")

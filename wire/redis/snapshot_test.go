@@ -121,8 +121,8 @@ func TestDumpsArePointInTimeSnapshots(t *testing.T) {
 	}
 }
 
-// TestDumpsBesideWriters dumps while two loops run transactions, each of which also records its number. Running the
-// recorded transactions in their order on another server must give the dump's state.
+// TestDumpsBesideWriters writes dumps while two loops run transactions. Each transaction also records its own number.
+// Running the recorded transactions in their order on another server must give the dump's state.
 func TestDumpsBesideWriters(t *testing.T) {
 	transaction := func(number int) [][]string {
 		g := bulkyRequests{rand.New(rand.NewPCG(uint64(number), 2)), 1000}

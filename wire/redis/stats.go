@@ -48,7 +48,7 @@ func (srv *Server) resetStats() {
 // serverCounts holds the INFO counters that belong to no other component.
 type serverCounts struct {
 	resetAtMS atomic.Int64
-	opsBase   atomic.Int64 // commandsDone and its time at the last sample
+	opsBase   atomic.Int64 // commandsDone at the last sample; opsAtMS is the time of that sample
 	opsAtMS   atomic.Int64
 	opsRate   atomic.Int64
 	peak      atomic.Int64

@@ -228,8 +228,8 @@ func (w *worker) noteRead(row *command.Spec, args [][]byte) {
 	}
 }
 
-// limitTracking evicts keys from the tracking table when it exceeds tracking-table-max-keys, and sends invalidations
-// for them.
+// limitTracking evicts keys from the tracking table when the table exceeds tracking-table-max-keys, and sends
+// invalidations for those keys.
 func (w *worker) limitTracking() {
 	x, most := w.server.tracking, w.server.knobs.tracked.Load()
 	if most == 0 || x.Size() <= most {
@@ -243,7 +243,7 @@ func (w *worker) limitTracking() {
 }
 
 // The type `stale` is a pending invalidation message: for one key that a client has read, or for all changed keys with a
-// prefix that it tracks.
+// prefix that the client tracks.
 type stale struct {
 	watch  trackedPrefix[int64]
 	prefix bool

@@ -85,7 +85,7 @@ func unwatch(c *command.Call) {
 	c.OK()
 }
 
-// watch records the versions of its keys, which are locked.
+// watch records the versions of the command's keys. Those keys are locked.
 func watch(c *command.Call) {
 	s := of(c)
 	if s.tx != nil {
@@ -134,7 +134,8 @@ func exec(c *command.Call) {
 	w.refusesWrites = w.oom && t.storesLate && !w.server.isNearLimit()
 	for _, q := range t.commands {
 		// A script without flags may run although memory is full, and fails only when it tries to store something. The
-		// transaction follows the same rule as such a script. After its first change, all later changes are admitted.
+		// transaction follows the same rule as such a script. After the transaction's first change, all later changes are
+		// admitted.
 		// If a write is refused before the first change, all later writes are refused too.
 		if w.oom && (len(w.space.Changes()) > 0 || w.made.Load() != made) {
 			w.oom = false
@@ -172,7 +173,7 @@ func exec(c *command.Call) {
 	c.Start, c.MayWait, c.Errors = start, wait, errors // the commands' errors do not count as EXEC's
 }
 
-// lockTransaction locks the keys of all commands, and those that are watched.
+// lockTransaction locks the keys of all queued commands, and the watched keys.
 func (w *worker) lockTransaction(t *transaction, watched []watchedKey) {
 	w.names = w.names[:0]
 	for _, k := range watched {

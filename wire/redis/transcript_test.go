@@ -168,7 +168,7 @@ func checkTranscript(t *testing.T, name, text string) {
 	}
 }
 
-// withoutProse empties the sentences in a RESP2 reply that describes commands.
+// withoutProse clears the descriptive texts in a RESP2 reply that describes commands.
 func withoutProse(reply []byte) []byte {
 	v, _, _ := resp.ParseValue(reply)
 	redistest.BlankProse(v)

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// pipeline sends requests that are separated by semicolons in one turn, and returns the last reply.
+// pipeline sends semicolon-separated requests in one turn, and returns the last reply.
 func (c *rigClient) pipeline(requests string) (last string) {
 	for request := range strings.SplitSeq(requests, ";") {
 		c.in = resp.AppendRequest(c.in, strings.Fields(request)...)
@@ -91,7 +91,7 @@ func TestChangeWhileAnotherLoopTriesTheWaiter(t *testing.T) {
 	reader.expectNext("1-1")
 }
 
-// tryInBackground acts like a loop that tries a blocked command in vain.
+// tryInBackground acts like a loop that retries a blocked command without success.
 func tryInBackground(waits *waiter) {
 	waits.serving.Lock()
 	waits.claimed.Store(true)

@@ -19,7 +19,8 @@ func (srv *Server) usersByName() map[string]string {
 	return lines
 }
 
-// noteUsersInFiles records that the files contain the current users, so that an upgrade reads them from there.
+// noteUsersInFiles records that the files contain the current users, so that an upgrade reads the users from those
+// files.
 func (srv *Server) noteUsersInFiles() { srv.configuredUsers.Store(new(srv.usersByName())) }
 
 // noteUsersRewritten is noteUsersInFiles for CONFIG REWRITE, which cannot change the command line or included files.

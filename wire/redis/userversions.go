@@ -9,7 +9,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// In a cluster, a client's change or deletion of a user is applied on all nodes. For each user, the last change wins.
+// In a cluster, when a client changes or deletes a user, the change is applied on all nodes. For each user, the last
+// change wins.
 // Users that are defined only in a node's files have no version and stay local to that node.
 
 // UserVersion is the information that a node reports to other nodes about one user.

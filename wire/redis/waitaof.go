@@ -71,7 +71,7 @@ func (srv *Server) endIfSynced(t *waiter) bool {
 	return true
 }
 
-// syncedReplicas counts the replicas and cluster nodes that have synced the changes before a WAITAOF.
+// syncedReplicas counts the replicas and cluster nodes that have synced all changes that precede a WAITAOF.
 func (srv *Server) syncedReplicas(t *waiter) int64 {
 	return srv.replica.Replicas.HaveSynced(t.ackRequest) + t.confirmed.Load()
 }

@@ -43,15 +43,16 @@ type waiter struct {
 	synced  atomic.Bool   // of WAITAOF: the log has been synced
 	failed  atomic.Bool   // the reply is an error
 
-	// serving is held around a claim that may be released again. A loop that has changed another of the command's keys
-	// must wait for the outcome, or the command would miss that change. The holder waits for no key.
+	// The mutex `serving` is held while a loop has claimed the waiter and may still release that claim. A loop that has
+	// changed another of the command's keys must wait for the outcome, or the command would miss that change. The mutex's
+	// holder never waits for a key lock.
 	serving sync.Mutex
-	newUser atomic.Pointer[acl.User] // the client's rules, if they have changed since it blocked
+	newUser atomic.Pointer[acl.User] // the client's rules, if they have changed since the command blocked
 
 	inBackground bool // it waits for session.background, not for keys
 }
 
-// wait makes the command that has just run block until one of its keys changes. Those keys are locked.
+// wait blocks the command that has just run, until one of its keys changes. Those keys are locked.
 func (s *session) wait(row *command.Spec, args [][]byte) {
 	w := s.worker
 	t := &waiter{session: s, row: row, args: resp.CloneArgs(args), db: s.db, resp3: s.resp3, untilMS: w.call.UntilMS, sinceMS: w.call.NowMS,
@@ -181,7 +182,7 @@ const errDemoted = "UNBLOCKED force unblock from blocking operation, instance st
 
 // waiterRefusal returns the error if a command has lost the right to run while it was blocked, or else "".
 func (srv *Server) waiterRefusal(t *waiter) string {
-	if srv.replica.Active() && t.row.Flags&command.Write != 0 && srv.knobs.readOnly.Load() { // it blocked during REPLICAOF
+	if srv.replica.Active() && t.row.Flags&command.Write != 0 && srv.knobs.readOnly.Load() { // the command blocked during REPLICAOF
 		return errDemoted
 	}
 	if u := t.newUser.Load(); u != nil {
@@ -193,7 +194,7 @@ func (srv *Server) waiterRefusal(t *waiter) string {
 	return ""
 }
 
-// A servedWaiter has its reply at these offsets of worker.late.
+// A servedWaiter holds a served waiter and the offsets of its reply in worker.late.
 type servedWaiter struct {
 	*waiter
 	start, end int
@@ -257,7 +258,7 @@ func (t *waiter) reply(reply []byte) {
 	s.nudge()
 }
 
-// resumeWaiter ends a blocked command if its reply has arrived, or it has timed out.
+// resumeWaiter ends a blocked command if its reply has arrived or its timeout has passed.
 func (s *session) resumeWaiter() {
 	t, w := s.waiter, s.worker
 	if t == nil {
@@ -335,7 +336,8 @@ func (t *waiter) interrupt(text string) bool {
 	return true
 }
 
-// unblockDemoted ends the blocked commands of a server that has got a new master, so that their clients look for it.
+// unblockDemoted ends the blocked commands of a server that now follows a new master, so that their clients look for
+// that master.
 func (srv *Server) unblockDemoted() {
 	for _, s := range srv.clients.all() {
 		if t := s.shown.waiter.Load(); t != nil && !t.inBackground {
@@ -379,7 +381,7 @@ func (srv *Server) clientDB(stored uint16) uint16 {
 }
 
 // serveDatabases serves the clients that are blocked in databases that have been swapped or flushed. All keys are
-// locked. Within a transaction or script, it leaves them to serveReplaced.
+// locked. Within a transaction or script, it leaves that work to serveReplaced.
 func (w *worker) serveDatabases(databases ...uint16) {
 	if w.locked {
 		w.replaced = append(w.replaced, databases...)

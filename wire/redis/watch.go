@@ -25,7 +25,7 @@ func (srv *Server) newWatchMark(db uint16, name []byte, exists bool) *watchMark 
 	return m
 }
 
-// markWatched sets the marks for a command's changes. Their keys are locked.
+// markWatched sets the marks for a command's changes. The changed keys are locked.
 func (srv *Server) markWatched(changes []object.Change) {
 	mark := func(list *keyWaiters[*watchMark], c *object.Change) {
 		if list.Any() {
@@ -53,8 +53,8 @@ func (w *worker) resolveChanges() {
 	}
 }
 
-// noteSwap fails a transaction if SWAPDB has moved one of its watched keys, even if the key is later moved back. All keys
-// are locked.
+// noteSwap fails a transaction if SWAPDB has moved one of the transaction's watched keys, even if the key is later moved
+// back. All keys are locked.
 func (w *worker) noteSwap(a, b uint16) {
 	srv := w.server
 	srv.swaps[a]++

@@ -35,7 +35,7 @@ func TestWatchSeesRestoredExpiry(t *testing.T) {
 }
 
 // A served client must learn of the push only after the pusher's messages have been sent. Otherwise the served client's
-// own messages could overtake them.
+// own messages could overtake the pusher's.
 func TestServedClientFollowsTheMessages(t *testing.T) {
 	r := newRig(t)
 	worker, pusher, subscriber := r.dial(), r.dial(), r.dial()

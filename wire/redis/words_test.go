@@ -17,7 +17,7 @@ var anyWords = append(strings.Fields(`0 1 2 3 -1 -2 5 a b c s1 l1 h1 z1 t1 x1 g1
 	withcoord withhash any storedist match type db replace absttl idletime freq yes no on off reset id samples idx len minmatchlen overflow sat bit byte`),
 	"", "two words", "\x00\xff", "\r\n", strings.Repeat("y", 300))
 
-// The variable `unasked` lists the commands that close the client, stop the server, or make it wait.
+// The variable `unasked` lists the commands that close the client, stop the server, or cause a wait.
 var unasked = strings.Fields("quit shutdown client|kill client|pause client|reply sync psync debug")
 
 // TestRandomArguments calls all commands with random arguments, including in transactions and from scripts. The server must

@@ -36,7 +36,7 @@ type worker struct {
 	ordersMessages    bool                      // the worker holds Server.messageOrder
 	countsSubscribers bool                      // the worker is counted in Server.subscriptions
 	oom               bool                      // there was no memory when the request began, see admit
-	refusesWrites     bool                      // the running transaction had a script refused for lack of memory before its first change
+	refusesWrites     bool                      // a script was refused for lack of memory before the running transaction's first change
 	locked            bool                      // an enclosing EXEC or script has locked the keys
 	timeUS            int64                     // TIME's result in that EXEC or script; 0: it was not called
 	stale             []stale                   // pending invalidation messages

@@ -2,7 +2,8 @@ package worker
 
 import "github.com/pandabeardb/panda/slab"
 
-// Ahead holds the keys of upcoming requests, so that their memory can be prefetched together before the first one runs.
+// Ahead holds the keys of upcoming requests, so that their memory can be prefetched together before the first request
+// runs.
 // Most of the cost of a pipelined request is waiting for two cache lines, those of its bucket and its item.
 //
 // Ahead is only a hint. A wrong guess, such as a line of a value mistaken for a command, wastes a

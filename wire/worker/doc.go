@@ -2,8 +2,8 @@
 // turn, the log barrier, reads from the flash tier, key prefetching and hot key sampling. A turn is
 // the work that an event loop does for one connection before it moves to the next.
 //
-// The appliance creates one Shared per node. Each protocol takes one Loop from it per event loop,
-// and embeds that in its own worker:
+// The appliance creates one Shared per node. Each protocol gets one Loop per event loop from Shared, and embeds that
+// Loop in its own worker:
 //
 //	memcache.worker -> Loop -> slab.Handle, Log, tier.Tier, hot keys
 //	redis.worker    -> Loop ---^

@@ -191,9 +191,9 @@ func (l *Loop) PutBack(f *Fetch) {
 	x.count++
 }
 
-// Value returns the value of a locked item that is in the tier, valid until EndFetch. ErrAwaited means that the read is
-// pending, and the request must run again once Awaits returns false. After any other error the item is removed as lost,
-// unless the disk error may be transient.
+// Value returns the value of a locked item that is in the tier. The value is valid until EndFetch. ErrAwaited means
+// that the read is pending, and the request must run again once Awaits returns false. After any other error the item is
+// removed as lost, unless the disk error may be transient.
 func (l *Loop) Value(k *slab.Locked, it slab.Item) (*Fetch, error) {
 	x := l.sessionFetches()
 	for {
@@ -278,7 +278,7 @@ type Refill struct {
 }
 
 // Plan prepares a Refill, which moves the value back into memory if `wanted` is set. The item must be locked, and the
-// access not yet recorded.
+// access must not have been recorded yet.
 func (l *Loop) Plan(it slab.Item, f *Fetch, wanted bool) Refill {
 	p := Refill{f: f, value: f.read.Value, version: it.Version(), wanted: wanted}
 	if wanted {

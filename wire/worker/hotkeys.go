@@ -13,7 +13,7 @@ import (
 //
 // Samples go into a space-saving sketch (Metwally et al. 2005) made of sets of eight counters. A key
 // without a counter takes over the smallest counter in its set and inherits that counter's count. The inherited count
-// is the most by which the key can be overestimated. Counters identify keys by hash, and only the highest counters
+// is the most by which the key's count can be too high. Counters identify keys by hash, and only the highest counters
 // (hotNames of them) store the key itself. Counts are halved every ten seconds, so that old activity fades.
 //
 // Sampling costs a request one instruction and a branch. A loop's sketch takes 34 KB, and exists only
@@ -124,7 +124,7 @@ func (h *sketch) note(hash uint64, key []byte) {
 
 func (h *sketch) set(hash uint64) *hotSet { return &h.sets[hash>>(64-hotSetBits)] }
 
-// find returns the counter of a tag. If the tag has none, it returns the counter to take over.
+// find returns the counter of a tag. If the tag has none, find returns the counter to take over.
 func (s *hotSet) find(tag uint32) (way int, found bool) {
 	least := 0
 	for i, t := range &s.tags {

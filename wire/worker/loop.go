@@ -95,7 +95,7 @@ type Loop struct {
 
 	// State of the current turn.
 	Out      *wire.Out
-	NowMS    int64  // the time that its commands see; a protocol may override it after Begin
+	NowMS    int64  // the time that the turn's commands see; a protocol may override it after Begin
 	DB       uint16 // the database that Key and Expect use
 	Strays   bool   // Key also looks for the item in the other database; see slab.Store.CacheDatabase
 	Observes bool   // reads must call Observe

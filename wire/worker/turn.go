@@ -2,7 +2,7 @@ package worker
 
 import "github.com/pandabeardb/panda/wire"
 
-// A turn is one call of a session. It is limited so that a client with an endless pipeline cannot starve the loop's
+// A turn is one call into a session. It is limited so that a client with an endless pipeline cannot starve the loop's
 // other connections.
 //
 // The limit is measured in work units. Each key and each request costs one unit, and so does each block of WorkBytes

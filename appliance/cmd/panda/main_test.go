@@ -20,7 +20,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// deadline limits a script's waits. It allows for a race build that starts on a busy machine.
+// deadline limits a script's waits. It allows for the slow startup of a -race build on a busy machine.
 const deadline = 20 * time.Second
 
 // TestMain lets this test binary act as the programs that the scripts run.

@@ -12,7 +12,7 @@ let range = 3600;
 
 const color = name => getComputedStyle(document.documentElement).getPropertyValue("--" + name).trim();
 
-// rangeButtons choose how many seconds all graphs show.
+// rangeButtons returns the buttons that select the time range of all graphs.
 export function rangeButtons() {
   const buttons = ranges.map(([seconds, label]) => h("button", {
     type: "button", "aria-pressed": seconds === range,

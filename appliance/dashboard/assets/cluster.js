@@ -73,7 +73,7 @@ function nodeCard(n, status) {
 }
 
 // placementBars draws a bar for the slots' owners, and one for each further copy. Slots are scattered over the nodes,
-// so they are sorted by their replicas: below each owner, the bars show the nodes that take over if it fails.
+// so the bars sort the slots by their replicas. Below each owner, the bars show the nodes that take over if that owner fails.
 function placementBars(status, ranges) {
   const groups = [...Map.groupBy(ranges, r => r.nodes.map(id => String(id).padStart(5)).join())].sort(([a], [b]) => a < b ? -1 : 1)
     .map(([, same]) => ({ nodes: same[0].nodes, slots: same.reduce((sum, r) => sum + r.to - r.from + 1, 0) }));

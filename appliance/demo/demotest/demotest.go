@@ -64,7 +64,7 @@ func Start(t testing.TB, args ...string) *Demo {
 	return d
 }
 
-// Find returns the first group of a pattern in the guide.
+// Find returns the first capture group of a pattern that it matches against d.Guide.
 func (d *Demo) Find(t testing.TB, pattern string) string {
 	t.Helper()
 	m := regexp.MustCompile(pattern).FindStringSubmatch(d.Guide)

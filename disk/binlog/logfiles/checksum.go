@@ -16,9 +16,9 @@ import (
 
 const (
 	recordSize      = 8 + 8 + 4 + 4
-	irreversibleBit = 1 << 63 // in a record's end
-	holeBit         = 1 << 62 // also there
-	syncedBit       = 1 << 61 // also there
+	irreversibleBit = 1 << 63 // set in a record's end offset
+	holeBit         = 1 << 62 // set in a record's end offset
+	syncedBit       = 1 << 61 // set in a record's end offset
 	sectorSize      = 512
 
 	// The in-use flag is cleared when a file is closed, so checksums treat it as zero.
@@ -47,7 +47,8 @@ type record struct {
 }
 
 // hasHole reports whether a range of a log overlaps a sector that has only zeros. A power failure leaves such sectors if
-// the disk has stored later writes first. Without a checksum, they cannot be told from zeros that a client has stored.
+// the disk has stored later writes first. Without a checksum, they cannot be distinguished from zeros that a client has
+// stored.
 func hasHole(log io.ReaderAt, start, end int64) (bool, error) {
 	var sector, zeros [sectorSize]byte
 	for at := start - start%sectorSize; at < end; at += sectorSize {
@@ -122,24 +123,24 @@ func parseRecord(b []byte) record {
 
 // A Verifier compares a log file with the checksums that it had when the Verifier was opened.
 type Verifier struct {
-	Skipped bool // Verify has passed bytes before End whose record is missing or damaged
+	Skipped bool // Verify has skipped some bytes before End, because their record is missing or damaged
 
 	log, sums dio.File
 	sumsSize  int64
-	count     int   // of the records
-	end       int64 // of the last record
+	count     int   // number of records
+	end       int64 // end offset of the last record
 	failed    error // the first I/O error
 
 	page      []byte // cached records
-	pageStart int    // the index of the first one
+	pageStart int    // index of the first cached record
 	in        *bufio.Reader
-	inOffset  int64 // where v.in is in the log
+	inOffset  int64 // the position of v.in in the log
 
 	next    int   // the record that Verify examines next
 	reached int64 // Verify has nothing to do before this offset
 }
 
-// OpenVerifier opens a log file and its checksums, which may be missing.
+// OpenVerifier opens a log file and its checksums. The checksums may be missing.
 func OpenVerifier(folder dio.FS, name string) (_ *Verifier, err error) {
 	v := &Verifier{in: bufio.NewReaderSize(nil, readAhead), inOffset: -1}
 	if v.log, err = folder.Open(name, dio.ReadOnly); err != nil {
@@ -149,7 +150,7 @@ func OpenVerifier(folder dio.FS, name string) (_ *Verifier, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return v, nil
 	} else if err != nil {
-		return nil, errors.Join(fmt.Errorf("%w; correct that, or remove this file to use the log unchecked", err), v.log.Close())
+		return nil, errors.Join(fmt.Errorf("%w; fix this error, or remove the checksum file to use the log without verification", err), v.log.Close())
 	}
 	size, err := sums.Size()
 	v.sums, v.sumsSize, v.count, v.failed = sums, size, int(size/recordSize), err
@@ -163,7 +164,7 @@ func OpenVerifier(folder dio.FS, name string) (_ *Verifier, err error) {
 	return v, nil
 }
 
-// NewVerifier returns a Verifier for a file of the index.
+// NewVerifier returns a Verifier for a file that the index lists.
 func (s *Set) NewVerifier(name string) (*Verifier, error) {
 	folder, name, err := s.locateIndexed(name)
 	if err != nil {
@@ -184,7 +185,7 @@ func (v *Verifier) isStale() bool {
 	return true
 }
 
-// record returns the zero record if the i-th one is missing or damaged.
+// record returns the i-th record, or the zero record if that record is missing or damaged.
 func (v *Verifier) record(i int) record {
 	const pageRecords = 256
 	if i < 0 || i >= v.count || v.failed != nil {
@@ -212,7 +213,7 @@ func (v *Verifier) dropAfter(offset int64) (irreversible bool) {
 	return irreversible
 }
 
-// compare returns io.EOF if the log lacks a part of the record's range.
+// compare checks a record's checksum against the log. It returns io.EOF if the log lacks a part of the record's range.
 func (v *Verifier) compare(want record) error {
 	if v.inOffset != want.start {
 		v.in.Reset(io.NewSectionReader(v.log, want.start, v.end-want.start))

@@ -74,7 +74,7 @@ func TestChecksumsCoverEveryPublishedByte(t *testing.T) {
 	flip(t, folder, firstFile, inUseOffset, inUseFlag)
 	wantProtected(t, s, folder)
 
-	for at := range int64(4 * recordSize) { // damaged checksums cause no refusal
+	for at := range int64(4 * recordSize) { // a damaged checksum file must not cause the log to be rejected
 		flip(t, folder, ChecksumPath(firstFile), at, 1)
 		must(t, verifyFrom(t, s, 0))
 		flip(t, folder, ChecksumPath(firstFile), at, 1)
@@ -129,7 +129,7 @@ func TestZerosAreDataIfTheyWereSynced(t *testing.T) {
 		if c.committed {
 			committed = end
 		}
-		s = newSet(t, folder.Crash(diotest.Tears(1)[0])) // it loses all unsynced writes
+		s = newSet(t, folder.Crash(diotest.Tears(1)[0])) // this crash loses all unsynced writes
 		must(t, s.EndChecksumsAt(firstFile, end, committed))
 		if err := verifyFrom(t, s, 0); (err == nil) != c.intact {
 			t.Errorf("%v: %v", c, err)

@@ -17,7 +17,7 @@ type checksumWriter struct {
 	size      int64
 	written   record // the bytes after the last stored record
 	published record // the published part of `written`; empty unless a record could not be stored
-	promised  bool   // a crash may leave a last record that has record.synced
+	promised  bool   // after a crash, the last record on disk may have record.synced set
 	buffer    [recordSize]byte
 }
 
@@ -27,7 +27,7 @@ func (w *checksumWriter) add(events []byte) {
 	}
 }
 
-// publish stores a record for the added bytes. After an error, the next record covers them too.
+// publish stores a record for the added bytes. After an error, the next record covers those bytes too.
 func (w *checksumWriter) publish() (err error) {
 	if w.written.end > w.written.start {
 		w.written.encode(&w.buffer)
@@ -69,7 +69,7 @@ func (s *Set) MarkIrreversible() { s.sums.written.irreversible = true }
 
 // PromiseSyncs declares whether the caller syncs the unpublished events, and all later ones, before their commit.
 // Recovery then knows that zeros in committed events are data. PromiseSyncs reports whether the unpublished events must
-// be synced: an earlier promise holds until its end is durable.
+// be synced: an earlier promise holds until the record that withdraws it is durable.
 func (s *Set) PromiseSyncs(always bool) (mustSync bool) {
 	s.sums.written.synced = always
 	return always || s.sums.promised
@@ -136,7 +136,7 @@ func (s *Set) resumeChecksums(name string, end, committed, synced int64) (w chec
 			w.written.hole, err = hasHole(v.log, max(w.written.start, synced), w.written.end)
 		}
 		if err == nil {
-			w.publish() // a full disk must not prevent the start
+			w.publish() // a full disk must not prevent the server from starting
 		}
 	}
 	if err != nil {

@@ -19,8 +19,9 @@
 // a sector of zeros, which the crash may have left unwritten. A Verifier reports such a range as damaged. The third
 // bit is set by PromiseSyncs.
 //
-// Records are synced only when that bit changes or the file ends, and other servers write none. A missing or damaged
-// record therefore means only that its range cannot be verified. A Verifier checks ranges; a Reader does not.
+// Records are synced only when that bit changes or the file ends, and servers other than panda write no records. A
+// missing or damaged record therefore means only that its range cannot be verified. A Verifier checks ranges; a Reader
+// does not.
 //
 // # Types
 //

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// indexBytesMax is far above the index of any real log: a million files.
+	// indexBytesMax is enough for an index of a million files, far more than any real log has.
 	indexBytesMax = 64 << 20
 	// numberMax is the highest file number (MAX_LOG_UNIQUE_FN_EXT).
 	numberMax = 1<<31 - 1
@@ -23,7 +23,7 @@ const (
 	removalSuffix = ".purge" // a list of files that are being removed
 )
 
-// Folders returns an Options.Folder for the file system, in which relative paths start at a data directory. It
+// Folders returns an Options.Folder for the host's file system. Relative paths are resolved against dataDir. Folders
 // creates no directory.
 func Folders(dataDir string) func(dir string) (dio.FS, error) {
 	return func(dir string) (dio.FS, error) {

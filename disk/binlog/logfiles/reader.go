@@ -40,13 +40,13 @@ var (
 
 // A Reader reads the events of a Set in order, and follows the active file as it grows.
 type Reader struct {
-	SizeMax int // of one event
+	SizeMax int // maximum size of one event
 
 	set        *Set
 	generation int
 	name       string // written under set.mu
 	file       dio.File
-	offset     int64  // of the next event
+	offset     int64  // offset of the next event
 	limit      int64  // the file is known to be readable up to here
 	buffer     []byte // backing array of r.ahead
 	ahead      []byte // bytes already read, starting at r.offset
@@ -170,7 +170,7 @@ func (r *Reader) Next() ([]byte, error) {
 	return event, nil
 }
 
-// fill reads until n bytes from offset on are in memory.
+// fill reads until the n bytes that start at r.offset are in memory.
 func (r *Reader) fill(n int) error {
 	if len(r.ahead) >= n {
 		return nil

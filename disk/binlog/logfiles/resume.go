@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// Resume makes a file of the index the active one, and removes everything after a position in it.
+// Resume reopens a file that the index lists, truncates it at the given position, and makes it the active file.
 func (s *Set) Resume(at disk.LogPosition) error {
 	s.indexMu.Lock()
 	defer s.indexMu.Unlock()

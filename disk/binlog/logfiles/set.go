@@ -61,7 +61,7 @@ type FileInfo struct {
 	Path     string // as in the index
 	Size     int64
 	Modified time.Time
-	Missing  bool // the index lists it, but it does not exist
+	Missing  bool // the index lists the file, but the file does not exist
 }
 
 // Open reads the index, which may be missing, and completes a purge that a crash interrupted. It opens no log file.
@@ -255,7 +255,7 @@ func find(paths []string, name string) int {
 	return -1
 }
 
-// OpenFile opens a file of the index directly, to inspect or repair it.
+// OpenFile gives direct access to a file that the index lists, for inspection or repair.
 func (s *Set) OpenFile(name string, mode dio.Mode) (dio.File, error) {
 	folder, name, err := s.locateIndexed(name)
 	if err != nil {
@@ -264,7 +264,7 @@ func (s *Set) OpenFile(name string, mode dio.Mode) (dio.File, error) {
 	return folder.Open(name, mode)
 }
 
-// locateIndexed is Locate for a file of the index.
+// locateIndexed is like Locate, for a file that the index lists.
 func (s *Set) locateIndexed(name string) (dio.FS, string, error) {
 	paths := s.index()
 	i := find(paths, name)

@@ -9,12 +9,13 @@
 //	ROTATE (artificial)    names the file and the position
 //	FORMAT_DESCRIPTION     without its end position if the dump starts after it
 //	events                 byte for byte as in the file, since slaves count their lengths
-//	HEARTBEAT              while there are none
+//	HEARTBEAT              while there are no events
 //	ROTATE, ROTATE (artificial), FORMAT_DESCRIPTION ...    at the end of a file
 //
 // # Semi-synchronous replication
 //
 // A dump asks a semi-synchronous slave to acknowledge the last event that is ready to be sent. Acknowledgements are
-// cumulative and arrive on another goroutine, so one round trip releases many sessions. A session waits after its
-// commit is visible and its locks are released. After a timeout the master stops waiting until a slave has caught up.
+// cumulative and arrive on another goroutine, so one round trip releases many sessions. A session begins to wait only
+// after its commit is visible and its locks are released. After a timeout, replication is asynchronous until a slave has
+// caught up.
 package master

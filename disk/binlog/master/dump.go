@@ -13,7 +13,7 @@ import (
 // A Request is a COM_BINLOG_DUMP with the state of its session.
 type Request struct {
 	From      disk.LogPosition // an empty file name means the oldest
-	ServerID  uint32           // of the slave
+	ServerID  uint32           // the slave's server ID
 	StopAtEnd bool             // BINLOG_DUMP_NON_BLOCK
 	Heartbeat time.Duration    // 0: none
 	SemiSync  bool             // the slave acknowledges events on request
@@ -177,7 +177,7 @@ func (d *dump) startFile() error {
 	}
 	if h, _ := binlog.ParseHeader(format); h.Type == binlog.FormatEvent {
 		binlog.SetFlags(format, h.Flags&^binlog.FlagInUse)
-		binlog.SetEnd(format, 0)    // so that the slave does not count it
+		binlog.SetEnd(format, 0)    // so that the slave does not advance its position
 		binlog.ClearCreated(format) // so that the slave keeps its temporary tables
 		if err = d.stream.Send(format, false); err != nil {
 			return err
@@ -202,8 +202,8 @@ func (d *dump) send(event []byte) error {
 }
 
 // wantsAck reports whether the slave should acknowledge an event. In the active file, it should acknowledge the event
-// that was last in the log when the dump checked. In older files it should acknowledge every statement and commit,
-// since a session may be waiting for any of them.
+// that was the newest when the dump last checked the log's end. In older files it should acknowledge every statement
+// and commit, since a session may be waiting for any of them.
 func (d *dump) wantsAck(t binlog.EventType, end disk.LogPosition) bool {
 	if d.semiSync == nil || t != binlog.XIDEvent && t != binlog.QueryEvent || !d.semiSync.Enabled() {
 		return false

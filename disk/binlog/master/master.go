@@ -19,7 +19,7 @@ type Master struct {
 	dumps map[uint32]*dump // by the slave's server ID
 }
 
-// A Host is a slave as it has registered itself.
+// A Host holds the details that a slave sent when it registered.
 type Host struct {
 	ServerID, MasterID   uint32
 	Name, User, Password string
@@ -63,7 +63,8 @@ func (m *Master) Slaves() int {
 }
 
 // track registers a dump, and ends any older dump to the same slave, because the slave has abandoned that dump. It
-// returns a function that unregisters the new dump. Server ID 0 denotes a tool, of which there may be many.
+// returns a function that unregisters the new dump. Server ID 0 denotes a tool, and many tools may read the log at
+// once.
 func (m *Master) track(d *dump) (forget func()) {
 	id := d.request.ServerID
 	if id == 0 {

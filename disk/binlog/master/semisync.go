@@ -18,7 +18,7 @@ type SemiSyncSettings struct {
 
 // SemiSyncStatus holds the status variables of semi-synchronous replication.
 type SemiSyncStatus struct {
-	On                           bool // commits wait
+	On                           bool // whether commits currently wait for a slave
 	Clients, Waiting             uint64
 	Acknowledged, Unacknowledged uint64 // commits
 	Fallbacks                    uint64 // how often the master stopped waiting

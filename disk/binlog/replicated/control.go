@@ -100,8 +100,8 @@ func (l *Log) rotateFiles(next *nextFile) error {
 	return l.binlog.MarkClosed(previous)
 }
 
-// purgeFiles removes the files before the named one, stopping at any file that a slave is reading. The file of the
-// checkpoint must stay.
+// purgeFiles removes the files before the named one, stopping at any file that a slave is reading. The file that
+// contains the checkpoint's position must stay.
 func (l *Log) purgeFiles(to string) error {
 	if !slices.ContainsFunc(l.files.List(), func(f logfiles.FileInfo) bool { return f.Name == to }) {
 		return nil
@@ -194,7 +194,8 @@ func (l *Log) WriteShared(term uint64, name string, content []byte) error {
 	}, nil)
 }
 
-// Announce proposes a note, and runs the callback `then` while the tables are exactly as of the note's entry.
+// Announce proposes a note, and runs the callback `then` while the tables reflect the log exactly up to the note's
+// entry.
 func (l *Log) Announce(note []byte, then func()) error {
 	return l.proposeControl(func() (*control, error) { return &control{Note: note}, nil }, then)
 }

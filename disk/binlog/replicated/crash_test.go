@@ -180,7 +180,7 @@ func (r *replica) contents(t *testing.T) map[string]string {
 		check(t, err)
 		files[f.Name] = string(content)
 	}
-	for _, f := range r.files.List() { // each replica divides its files into other ranges
+	for _, f := range r.files.List() { // the checksum ranges differ from replica to replica
 		v, err := r.files.NewVerifier(f.Name)
 		check(t, err)
 		check(t, v.Verify(0, uint64(f.Size)))
@@ -208,7 +208,7 @@ func TestFollowerWritesTheLeadersFiles(t *testing.T) {
 }
 
 // TestCrashAtEveryCall cuts the power of a leader and of a follower before each of their disk calls. After applying the
-// committed entries again, each must have the files of a follower that never crashed.
+// committed entries again, each replica must have the same files as a follower that never crashed.
 func TestCrashAtEveryCall(t *testing.T) {
 	first := newDirectory(t)
 	whole := mustOpen(t, clone(first), 0)

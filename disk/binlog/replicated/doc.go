@@ -11,9 +11,9 @@
 //	kind 2 | offset | source file | source offset | source mark | mark | note | events
 //	kind 3 | offset | source file | source offset | source mark | mark | note | cascades | events
 //
-// Numbers are uvarints, and strings have their length before them. `offset` is where the events belong in the active
+// Numbers are uvarints, and strings have a length prefix. `offset` is where the events belong in the active
 // file. The source fields hold a slave's position, unless the source file is "=". A note carries disk/sql's data for
-// the other replicas when a group changes more than InnoDB rows. Such a group has its own entry.
+// the other replicas when a group changes anything besides InnoDB rows. Such a group has its own entry.
 //
 // An entry of kind 3 has results: the rows that foreign keys have changed (binlog.Cascade), and the files that DDL has
 // stored. The files are in the entry's note. For kind 2, followers repeat cascades and DDL themselves. A leader sends
@@ -29,12 +29,12 @@
 //
 // # Marks
 //
-// DDL and changes of MyISAM tables take effect before they are proposed, or before their index is stored. A Mark
-// announces such work in the State, through a checkpoint. A mark is removed by the entry that names it.
+// DDL and changes of MyISAM tables take effect before they are proposed, or before their index is stored. A checkpoint
+// first stores a Mark in the State to announce such work. A mark is removed by the entry that names it.
 //
 // # Invariants
 //
 //  1. The files, the index and the marks change only in the serial stage of the commit pipeline.
 //  2. State.Index is at most InnoDB's index, and the files are durable up to State.End.
-//  3. After a proposal has failed, nothing is proposed in its term.
+//  3. After a proposal has failed, nothing more is proposed in the same term.
 package replicated

@@ -26,10 +26,10 @@ type Entry struct {
 	Events []byte
 	Source *disk.SourcePosition
 	Note   []byte
-	Mark   uint64 // the ID of the mark that it removes
+	Mark   uint64 // the ID of the mark that the entry removes
 	// HasResults means that the entry has all changed rows. The rows that foreign keys changed are in Cascades.
 	HasResults bool
-	Cascades   []byte // records of binlog.CutCascade
+	Cascades   []byte // cascade records, in the format that binlog.CutCascade reads
 
 	offset  uint64
 	control *control
@@ -46,7 +46,7 @@ type control struct {
 
 // A nextFile starts a file of the binary log.
 type nextFile struct {
-	Last []byte `json:"last,omitempty"` // the event that ends the active file; none: all files are removed
+	Last []byte `json:"last,omitempty"` // the event that ends the active file; if empty, all files are removed
 	Name string `json:"name"`
 	Head []byte `json:"head"`
 }
@@ -62,7 +62,7 @@ func (e *Entry) SharedFile() (name string, content []byte) {
 	return e.control.File, e.control.Content
 }
 
-// appendHeader appends the header of an event entry, which is everything before its cascades and events.
+// appendHeader appends the header of an event entry. The header is everything before the cascades and events.
 func (e *Entry) appendHeader(dst []byte) []byte {
 	source := disk.SourcePosition{LogPosition: disk.LogPosition{File: noSource}}
 	if e.Source != nil {

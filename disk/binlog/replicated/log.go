@@ -55,8 +55,8 @@ type Log struct {
 	stored  uint64 // InnoDB's index when the directory was opened
 
 	term         atomic.Uint64 // 0: the replica does not lead
-	index        atomic.Uint64 // of the last entry that was appended
-	applied      atomic.Uint64 // of the last entry that is visible
+	index        atomic.Uint64 // index of the last entry that was appended
+	applied      atomic.Uint64 // index of the last entry that is visible
 	marks        atomic.Pointer[[]Mark]
 	syncedOffset atomic.Uint64 // offset reached by the last syncAhead
 	broken       atomic.Bool   // true once l.failed is set
@@ -64,10 +64,10 @@ type Log struct {
 	observer     atomic.Pointer[func(*Entry)]
 
 	// Guarded by the pipeline.
-	state     State // as it is stored
+	state     State // the State as it is on disk
 	failed    error // the directory must be opened again
 	source    *disk.SourcePosition
-	groups    []*binlog.Group // of the batch that is not yet published
+	groups    []*binlog.Group // groups of the batch that is not yet published
 	doneMarks []uint64        // IDs of the marks that this batch removes
 	previous  uint64          // the index before that batch
 	proposed  bool            // that batch is the leader's own
@@ -250,7 +250,7 @@ func (l *Log) proposeBatch(records []disk.CommitRecord, source *disk.SourcePosit
 // errSplitsSource makes the engine commit the transactions of a batch one at a time.
 var errSplitsSource = errors.New("a slave's position must be in the entry that has its rows")
 
-// countForEntry returns how many of the first groups share an entry.
+// countForEntry returns how many groups, from the start of the list, go into one entry.
 func countForEntry(groups []*binlog.Group) int {
 	var size int64
 	for i, g := range groups {
@@ -310,7 +310,8 @@ func (l *Log) Observe(observe func(*Entry)) (stop func()) {
 	return func() { l.observer.Store(nil) }
 }
 
-// bufferCascades appends the cascades of an entry's groups, with their size and with offsets in the entry's events.
+// bufferCascades appends the cascades of an entry's groups, preceded by their total size. It makes their offsets
+// relative to the entry's events.
 func (l *Log) bufferCascades(groups []*binlog.Group) error {
 	var size, offset int64
 	for _, g := range groups {
@@ -383,7 +384,7 @@ func (l *Log) Discard() {
 	}
 }
 
-// Abandon implements disk.CommitLog. The batch is committed, and the next opening of the directory applies it.
+// Abandon implements disk.CommitLog. The batch is committed, and is applied when the directory is next opened.
 func (l *Log) Abandon(cause error) {
 	for _, g := range l.groups {
 		g.InDoubt = true

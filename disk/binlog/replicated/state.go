@@ -17,7 +17,7 @@ import (
 
 const (
 	stateVersion = 1
-	// sharedPrefix begins the names of the shared files, each of which an entry replaces as a whole.
+	// sharedPrefix begins the names of the shared files. An entry always replaces such a file as a whole.
 	sharedPrefix = datadir.ReplicaFile + "."
 	newSuffix    = "-new"
 	// RepairFile holds a Repair. It is separate from the State, which may be missing or damaged.
@@ -85,12 +85,12 @@ func ReadState(folder dio.FS) (s State, err error) {
 // A Repair says what must happen before a directory is an ordinary replica again. The zero value means that no repair
 // is needed.
 type Repair struct {
-	Reason   string   `json:"reason,omitempty"`   // why it is unusable
-	Sources  []uint64 `json:"sources,omitempty"`  // the only nodes whose copy may replace it
-	Disputes uint64   `json:"disputes,omitempty"` // the entry that conflicts with its rows; the directory can still be opened
-	Merges   bool     `json:"merges,omitempty"`   // it is usable, and merges conflicting entries
-	Merged   uint64   `json:"merged,omitempty"`   // it is an ordinary replica, and has merged conflicting entries up to this index
-	Forked   bool     `json:"forked,omitempty"`   // it has commits that the leader lacks, so no copy may replace it
+	Reason   string   `json:"reason,omitempty"`   // why the directory is unusable
+	Sources  []uint64 `json:"sources,omitempty"`  // the only nodes whose copy may replace the directory
+	Disputes uint64   `json:"disputes,omitempty"` // the entry that conflicts with the directory's rows; the directory can still be opened
+	Merges   bool     `json:"merges,omitempty"`   // the directory is usable, and merges conflicting entries
+	Merged   uint64   `json:"merged,omitempty"`   // the directory is an ordinary replica, and has merged conflicting entries up to this index
+	Forked   bool     `json:"forked,omitempty"`   // the directory has commits that the leader lacks, so no copy may replace it
 }
 
 // ReadRepair returns a directory's Repair.
@@ -121,8 +121,8 @@ func (s State) Write(folder dio.FS) error {
 	return replaceFile(folder, datadir.ReplicaFile, append(text, '\n'))
 }
 
-// Disown prepares a closed directory for Adopt, and removes the given shared files. If the directory was a replica, it
-// returns the base name of its binary log.
+// Disown prepares a closed directory for Adopt, and removes the given shared files. If the directory was a replica,
+// Disown returns the base name of that replica's binary log.
 func Disown(folder dio.FS, shared ...string) (base string, err error) {
 	former, _ := ReadState(folder) // the State may be missing or damaged
 	names := []string{datadir.ReplicaFile, RepairFile, datadir.LastWritesFile}
@@ -198,8 +198,8 @@ func (l *Log) Checkpoint() (index uint64, err error) {
 	return index, err
 }
 
-// syncAhead flushes most of the active file without pausing commits. It ignores errors, which the checkpoint's own sync
-// reports.
+// syncAhead flushes most of the active file without pausing commits. It ignores errors, because the checkpoint's own
+// sync reports them.
 func (l *Log) syncAhead() {
 	const bytesMin = 1 << 20
 	end := l.files.End()

@@ -29,6 +29,6 @@
 // # Invariants
 //
 //  1. A change is durably reported, or stored as unreported, before the inventory accepts the file's new state.
-//  2. Failing to store the inventory fails no statement. It can only cause a needless report at the next start.
+//  2. No statement fails because the inventory cannot be stored. At worst, there is a needless report at the next start.
 //  3. A report is itself an InnoDB commit. So once there is a Log, InnoDB's writes never wait for Inventory.mu.
 package inventory

@@ -84,7 +84,8 @@ func isInnoDBFile(name string) bool {
 	return path.Ext(name) == ".ibd" && !isIgnored(name)
 }
 
-// definitionOf returns the .frm file of a table's file. For a database and its db.opt, it returns the name itself.
+// definitionOf returns the .frm file of the table that a file belongs to. For a database and its db.opt, it returns the
+// name itself.
 func definitionOf(name string) string {
 	if !strings.Contains(name, "/") || path.Ext(name) == ".opt" {
 		return name

@@ -21,7 +21,7 @@ const (
 	lease = 500 * time.Millisecond
 	// settleAfter is how long a file must be idle before it is synced. Its next change then waits for a sync of the inventory.
 	settleAfter = 5 * time.Second
-	// unsyncedMax is how long the kernel may take to store a file's time by itself.
+	// unsyncedMax is how long the kernel may take to store a file's modification time without an explicit sync.
 	unsyncedMax = time.Minute
 
 	checkEvery     = time.Second
@@ -91,7 +91,7 @@ func New(root string, disk dio.FS, boot uint32, failed func(error)) *Inventory {
 // IsActive reports whether the directory has been backed up.
 func (v *Inventory) IsActive() bool { return v != nil && v.active.Load() }
 
-// Start activates the inventory with the files as they are, unless it is active.
+// Start activates the inventory with the files as they are. It does nothing if the inventory is already active.
 func (v *Inventory) Start() error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -177,7 +177,7 @@ func (v *Inventory) noticeFile(name string, before, now fingerprint) {
 	v.notice("another program has " + verb + " " + name + " in the data directory")
 }
 
-// entry returns the entry of a name, which it adds if necessary. v.mu is held.
+// entry returns the entry for a name, and creates the entry if necessary. v.mu is held.
 func (v *Inventory) entry(name string) *entry {
 	folder := path.Dir(name)
 	e := v.folders[folder][name]
@@ -200,14 +200,14 @@ func (v *Inventory) forgetIfMissing(e *entry) {
 	}
 }
 
-// verify compares a file with its entry, unless the server is changing it. v.mu is held.
+// verify compares a file with its entry, unless the server is changing the file. v.mu is held.
 func (v *Inventory) verify(e *entry) {
 	if e.changing > 0 {
 		return
 	}
 	if now, ok := v.stat(e.name); ok && now != e.fingerprint {
 		v.noticeFile(e.name, e.fingerprint, now)
-		e.fingerprint, e.state = now, recent // needs no sync, since the earlier line would cause another report
+		e.fingerprint, e.state = now, recent // no sync is needed: losing the new line would only repeat the report
 		v.record(e, recent, 0)
 	}
 }
@@ -275,7 +275,7 @@ func (v *Inventory) begin(e *entry, relinks bool) {
 	if v.active.Load() {
 		if v.verify(e); relinks {
 			v.record(e, relinking, 0)
-		} else if e.state == settled { // the sync may take longer than a lease
+		} else if e.state == settled { // sync before taking the lease, which could expire during the sync
 			v.record(e, recent, 0)
 		}
 		if now := time.Now().UnixNano(); !relinks && needsRenewal(e.leaseNS, now) {
@@ -292,7 +292,8 @@ func needsRenewal(leaseNS, nowNS int64) bool {
 	return left < lease/2 || left > 2*lease
 }
 
-// end takes the fingerprint of a file after the last of the server's changes in progress. v.mu is held.
+// end takes the fingerprint of a file once the server has finished all the changes that it was making to the file. v.mu is
+// held.
 func (v *Inventory) end(e *entry) {
 	if e.changing--; e.changing == 0 && v.active.Load() {
 		before := e.timeNS
@@ -414,7 +415,8 @@ func (v *Inventory) settle(idle time.Duration) {
 	}
 }
 
-// sync makes a file or folder durable together with its time, which dio.File.Sync omits. It reports whether it succeeded.
+// sync makes a file or folder durable, including its modification time, which dio.File.Sync does not cover. It reports
+// whether it succeeded.
 func (v *Inventory) sync(name string) bool {
 	f, err := os.Open(v.root + "/" + name)
 	if err != nil {

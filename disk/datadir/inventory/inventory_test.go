@@ -12,14 +12,14 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// A server uses a directory with the table d.t through an Inventory.
+// A server is a fake server that accesses a directory through an Inventory. The directory contains the table d.t.
 type server struct {
 	*Inventory
 	t       *testing.T
 	files   dio.FS
 	reasons []string
 	onNote  func()
-	syncErr error // of the log
+	syncErr error // returned by SyncBinaryLog
 }
 
 func (s *server) SyncBinaryLog() error { return s.syncErr }

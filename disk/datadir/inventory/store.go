@@ -85,7 +85,7 @@ func parseStored(text []byte) (s *stored, ok bool) {
 type store struct {
 	disk          dio.FS
 	isBegun       atomic.Bool  // this process has replaced the file, or has tried to
-	innodbLeaseNS atomic.Int64 // that of head
+	innodbLeaseNS atomic.Int64 // a copy of head.innodbLeaseNS
 
 	// Guarded by Inventory.mu.
 	size, replacedSize int64

@@ -210,7 +210,7 @@ func TestFullDisk(t *testing.T) {
 	must(t, second(open(t, disk, "b", dio.New).WriteAt(make([]byte, 1000), 0)))
 }
 
-// A partial allocation on a full disk stays with the file until it is truncated.
+// A partial allocation on a full disk stays with the file until the file is truncated.
 func TestAllocateOnFullDisk(t *testing.T) {
 	disk := diotest.New()
 	disk.SetSpace(10*dio.BlockSize + 1000)

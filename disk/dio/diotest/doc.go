@@ -1,4 +1,4 @@
-// Package diotest is an in-memory file system for tests, which simulates crashes and injects I/O errors. Tests use it
+// Package diotest is an in-memory file system that simulates crashes and injects I/O errors. Tests use it
 // in place of dio.Folder.
 //
 // # Types
@@ -21,8 +21,8 @@
 //
 // # Concurrency
 //
-// Any goroutine may call any method; one mutex guards all state. Before runs on the caller's
-// goroutine without the mutex.
+// Any goroutine may call any method; one mutex guards all state. The Before hook runs on the caller's goroutine without
+// the mutex.
 //
 // # Invariants
 //

@@ -31,7 +31,8 @@ func New(base dio.FS, readBytes, writeBytes int64) *FS {
 	return &FS{base: base, files: map[string]*file{}, handles: map[*handle]struct{}{}, readLeft: readBytes, writeLeft: writeBytes}
 }
 
-// End closes the files that are still open, and reports whether the FS had behaved as the folder would have.
+// End closes the files that are still open, and reports whether the FS behaved like the real folder, that is, never
+// gave up.
 func (o *FS) End() (conclusive bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

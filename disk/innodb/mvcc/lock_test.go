@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// newOrder returns an index with one field that counts key comparisons.
+// newOrder returns a single-field index that counts key comparisons.
 func newOrder(compared *int) (*Store, *Index) {
 	r := &TableVersions{}
 	return NewStore(), r.AddIndex(1, func(a, b [][]byte) int {

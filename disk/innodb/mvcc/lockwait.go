@@ -127,10 +127,10 @@ func (x *Index) lockedImplicitly(by *Trx, key [][]byte) bool {
 type Insertion struct {
 	Values    [][]byte
 	Keys      [][][]byte    // one per index
-	Old       *VersionChain // the chain that it extends; nil: a new row
+	Old       *VersionChain // the chain that the insertion extends; nil: a new row
 	Replacing bool          // a duplicate row will be changed
-	// FindStored returns the key of a stored row whose key in an index begins with `prefix`, or nil. It ignores rows that
-	// have newer versions. It does find a row that another transaction is deleting.
+	// FindStored returns the key of a stored row whose entry in the given index begins with `prefix`, or nil if there is
+	// none. It ignores rows that have newer versions. It does find a row that another transaction is deleting.
 	FindStored func(order int, prefix [][]byte) (key [][]byte, err error)
 	// LockDuplicate locks the duplicate row with the given key, and possibly the gap before it.
 	LockDuplicate func(order int, key [][]byte) error
@@ -144,7 +144,7 @@ func (t *Trx) InsertVersion(r *TableVersions, c *Insertion) (order int, taken bo
 	changes := t.Changes()
 	if order, taken, err = t.checkInsert(r, c); taken || err != nil {
 		if c.published && t.Ended == nil {
-			t.dequeue() // its request refers to the row
+			t.dequeue() // the transaction's lock request refers to the row
 			t.Undo(changes)
 		}
 		return order, taken, err

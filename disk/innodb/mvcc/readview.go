@@ -76,7 +76,7 @@ func (s *Store) HistoryLength() int { return len(s.history) }
 type ReadView struct {
 	seq         uint64
 	trx         *Trx     // nil: the view of a whole transaction
-	changeLimit int      // own changes that are visible; the reading statement must not see its later ones
+	changeLimit int      // how many of the transaction's changes are visible; a statement must not see its own later changes
 	latest      bool     // sees the latest committed versions
 	dirty       bool     // also sees uncommitted versions
 	locking     bool     // belongs to a locking read
@@ -155,7 +155,7 @@ func (s *Store) purge() {
 		s.history[n].row.purge(oldest)
 		s.historyBytes -= s.history[n].bytes
 	}
-	clear(s.history[:n]) // the array must not keep their rows alive
+	clear(s.history[:n]) // the array must not keep the purged entries' rows alive
 	s.history = s.history[n:]
 }
 

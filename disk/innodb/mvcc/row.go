@@ -42,7 +42,7 @@ func (v *Version) InPages() bool { return v.inPages }
 // Older returns the version that an uncommitted one replaces.
 func (v *Version) Older() *Version { return v.older }
 
-// The method `has` reports whether the row exists in this version and has an index entry.
+// The method `has` reports whether the row exists in this version and has the given index entry.
 func (v *Version) has(x *Index, s *indexEntry) bool { return v.Values != nil && v.entries[x.at] == s }
 
 // An indexEntry is a key that a changed row has or had in an index.
@@ -167,8 +167,8 @@ func (r *VersionChain) setStored(values [][]byte) {
 	r.addEntries(r.newest, len(r.table.versionIndexes), nil)
 }
 
-// entryUse reports whether any version has an index entry, and whether all versions have it. It examines the versions
-// from the newest back to the committed one, because a rollback to a savepoint can restore any of them.
+// entryUse reports whether any version has the given index entry, and whether all versions have it. It examines the
+// versions from the newest back to the committed one, because a rollback to a savepoint can restore any of them.
 func (r *VersionChain) entryUse(x *Index, s *indexEntry) (some, all bool) {
 	all = true
 	for v := r.newest; ; v = v.older {
@@ -188,7 +188,7 @@ const (
 	lockBytes    = 80 + 64  // a record lock or a RangeLock, with its entries in Trx.locks and in its Index
 )
 
-// size returns the memory of a version and its index entries, which it may share with the older version.
+// size returns the memory of a version and its index entries, excluding entries that it shares with the older version.
 func (v *Version) size() int64 {
 	size := versionBytes + valuesSize(v.Values)
 	if len(v.entries) > len(v.fewEntries) {

@@ -8,14 +8,14 @@ import (
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
-// A Snapshot records which transactions had committed at one point in time, by the IDs in their records. It is
+// A Snapshot records which transactions had committed at one point in time. It identifies them by DB_TRX_ID, and is
 // immutable.
 type Snapshot struct {
 	limit  uint64   // this ID and higher ones were not in use
 	active []uint64 // transactions that had spilled and were still active
 }
 
-// Sees reports whether a transaction had committed.
+// Sees reports whether a transaction had committed when the snapshot was taken.
 func (s *Snapshot) Sees(id uint64) bool { return id < s.limit && !slices.Contains(s.active, id) }
 
 // SetIDLimit records that all transaction IDs in the pages are below `limit`. The latch is held.
@@ -53,12 +53,12 @@ func (s *Store) canPurgeUndo() bool { return s.purgeSeq != 0 && s.purgeSeq-1 <= 
 // A storedState says whether a table's pages hold records that some readers must not see.
 type storedState struct {
 	// StoredWriter returns the ID of the active transaction that implicitly locks a row by having changed it in the pages.
-	// For a secondary index, the change must have added or removed the entry. It returns 0 if there is none. The latch is
-	// held exclusively.
+	// For a secondary index, the change must have added or removed the entry. The result is 0 if there is no such
+	// transaction. The latch is held exclusively.
 	StoredWriter func(order int, key [][]byte) uint64
 
 	writers       []*Trx        // the active transactions with changes in the pages
-	loggedSeq     uint64        // the last commit that wrote undo records, or that preceded their rollback
+	loggedSeq     uint64        // the last commit that wrote undo records, or that preceded a rollback of spilled changes
 	undoSeq       atomic.Uint64 // equals loggedSeq, or the maximum value while there are writers
 	firstLoggedID uint64        // records with lower IDs have no undo record that a reader needs; 0: no record has one
 	epoch         uint64
@@ -141,7 +141,8 @@ func (x *Index) StoredHolder(of *Trx, key [][]byte) *Trx {
 // Latest is a sequence number above those of all commits.
 const Latest = math.MaxUint64 - 1
 
-// ViewSeq returns the last commit that the transaction's snapshot sees, or Latest if it has none. It needs no latch.
+// ViewSeq returns the last commit that the transaction's snapshot sees, or Latest if there is no snapshot. It needs no
+// latch.
 func (t *Trx) ViewSeq() uint64 {
 	if t.view == nil {
 		return Latest
@@ -159,7 +160,7 @@ func (t *Trx) spillLimit() int64 {
 	return limit
 }
 
-// ShouldSpill reports whether the transaction's last change has made it too large for memory.
+// ShouldSpill reports whether the last change has made the transaction too large for memory.
 func (t *Trx) ShouldSpill() bool { return t.overfull }
 
 // Spilled returns how many of the transaction's changes are in the pages.
@@ -168,8 +169,8 @@ func (t *Trx) Spilled() int { return t.spilled }
 // Unspilled returns the changes that are in memory, oldest first.
 func (t *Trx) Unspilled() []Change { return t.changes }
 
-// MarkSpilled drops the oldest n changes from memory, after they were written to the pages with undo records and an
-// ID. The latch is held.
+// MarkSpilled drops the oldest n changes from memory, after they were written to the pages with undo records, under the
+// given transaction ID. The latch is held.
 func (t *Trx) MarkSpilled(n int, id uint64) {
 	s := t.store
 	if t.ID == 0 {
@@ -227,7 +228,7 @@ func (t *Trx) MarkRolledBack() {
 	t.store.wakeWaiters()
 }
 
-// leavePages removes the transaction from the writers of the pages. seq is its commit, or 0.
+// leavePages removes the transaction from the writers of the pages. seq is the sequence number of its commit, or 0.
 func (t *Trx) leavePages(seq uint64) {
 	if t.ID == 0 {
 		return

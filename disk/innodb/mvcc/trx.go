@@ -17,7 +17,7 @@ type Trx struct {
 	NoWait bool
 	Probe  Probe // for searches by the transaction's own goroutine
 
-	// ID is the DB_TRX_ID of its records while it has changes in the pages, and otherwise 0.
+	// ID is the DB_TRX_ID of the transaction's records while it has changes in the pages, and otherwise 0.
 	ID uint64
 
 	store        *Store
@@ -25,7 +25,7 @@ type Trx struct {
 	spilled      int              // how many changes are in the pages
 	changes      []Change         // the later changes, which are in memory, oldest first
 	overfull     bool             // see ShouldSpill
-	spilledTo    []*TableVersions // the tables that have its changes in their pages
+	spilledTo    []*TableVersions // the tables whose pages hold the transaction's changes
 	spilledOver  []*VersionChain  // the chains that have this transaction as their spiller, in the order of its changes
 	bytes        int64            // approximate memory of the changes
 	locks        []heldLock
@@ -210,7 +210,7 @@ func (t *Trx) UnpinRow(r *VersionChain) {
 // their implicit locks until the engine has rolled them back and calls MarkRolledBack. The latch is held.
 func (t *Trx) End(why error) {
 	t.Ended = why
-	if t.request != nil { // wake it if another transaction ended it during a lock wait
+	if t.request != nil { // wake t if another transaction ended it during a lock wait
 		t.request.signal()
 		t.dequeue()
 	}

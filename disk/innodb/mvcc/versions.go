@@ -25,7 +25,7 @@ type TableVersions struct {
 	storedState
 }
 
-// An Index holds a table's changed rows and its locks in the order of one of its indexes.
+// An Index holds a table's changed rows and locks, in the order of one of the table's indexes.
 type Index struct {
 	UniqueFields int // leading fields that are unique; 0: none
 
@@ -40,9 +40,9 @@ type Index struct {
 	soleHolder  *Trx // the holder of all range locks; nil: there are several
 }
 
-// AddIndex adds an index, the clustered one first. The parameter `distinct` is the number of leading key fields that
-// are unique, or 0. The function `compare` orders two keys by their common fields. The function `key` builds the index
-// key from a row's values and its clustered key.
+// AddIndex adds an index. The clustered index must be added first. The parameter `distinct` is the number of leading
+// key fields that are unique, or 0. The function `compare` orders two keys by their common fields. The function `key`
+// builds the index key from a row's values and its clustered key.
 func (r *TableVersions) AddIndex(distinct int, compare func(a, b [][]byte) int, key func(values, row [][]byte) [][]byte) *Index {
 	o := &Index{versions: r, at: len(r.versionIndexes), UniqueFields: distinct, compare: compare, key: key}
 	o.changed = memory.NewTree(o.less)
@@ -81,7 +81,8 @@ func (r *TableVersions) HasChain(key [][]byte, p *Probe) bool {
 	return r.HasVersions() && r.versionIndexes[0].changed.Has(p.at(key, 0))
 }
 
-// Overrides reports whether a read view must take a row from its versions, or skip it, instead of reading the pages.
+// Overrides reports whether a read view must use a row's version chain instead of the pages. The chain may also hide
+// the row.
 func (r *TableVersions) Overrides(view *ReadView, key [][]byte, p *Probe) bool {
 	if !r.HasVersions() {
 		return false
@@ -238,9 +239,9 @@ func (x *Index) implicitEntryHolder(of *Trx, key [][]byte) *Trx {
 	return x.StoredHolder(of, key)
 }
 
-// findDuplicate finds a changed row, other than c.Old, whose key begins with `prefix`. If the answer depends on another
-// active transaction, or the insertion needs a lock on a row that one has changed, it returns that transaction
-// instead.
+// findDuplicate finds a changed row, other than c.Old, whose key begins with `prefix`. It returns another active
+// transaction instead if the answer depends on that transaction, or if the insertion must lock a row that the other
+// transaction has changed.
 func (x *Index) findDuplicate(of *Trx, prefix [][]byte, c *Insertion) (by *Trx, found *indexEntry) {
 	if !x.versions.HasVersions() || x.endsBefore(prefix) {
 		return nil, nil

@@ -29,7 +29,7 @@ func Blob(p []byte, offset int) (part []byte, next uint32, err error) {
 	return p[offset+blobHead : offset+blobHead+n], u32(p, offset+4), nil
 }
 
-// DeflatedOffset is the offset in the reference to a compressed value that starts on its own page.
+// DeflatedOffset is the offset that a Reference holds if its value is compressed and starts on its own page.
 const DeflatedOffset = nextOffset
 
 // DeflatedBlob returns one page's part of an off-page value in a compressed table. p has the compressed page
@@ -61,7 +61,7 @@ func ClearReference(b []byte) {
 	clear(b[12:ReferenceLen])
 }
 
-// PutBlob fills a BLOB page with a part of a value, and marks it as the last.
+// PutBlob fills a BLOB page with a part of a value, and marks the page as the value's last.
 func PutBlob(p, part []byte) {
 	PutUint32(p[DataOffset:], uint32(len(part)))
 	SetNextBlob(p, None)

@@ -43,7 +43,7 @@ func (l *Layout) Delete(p []byte, previous, origin int) error {
 	return nil
 }
 
-// balance fixes a directory slot with too few records, by taking one from the next slot or merging with it.
+// balance fixes a directory slot with too few records, by taking a record from the next slot or merging the two slots.
 func (f *recordFormat) balance(p []byte, slot int) {
 	slots := Slots(p)
 	if slot == 0 || slot == slots-1 {
@@ -67,7 +67,7 @@ func (f *recordFormat) balance(p []byte, slot int) {
 	put16(p, slotsOffset, slots-1)
 }
 
-// recordBounds returns the start of a record, including its lengths, and its end.
+// recordBounds returns the start and end of a record, including its list of field lengths.
 func (l *Layout) recordBounds(p []byte, origin int) (start, end int, err error) {
 	if Compact(p) {
 		return l.extent(p, origin)

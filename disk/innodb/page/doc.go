@@ -12,7 +12,7 @@
 //	16     8  LSN of the newest change    16376  old checksum, and the LSN's low half
 //
 // Integers are big endian. An index page (index.go) holds a list of records in key order, from the infimum
-// to the supremum record. The page directory at its end points to every fourth to eighth record.
+// to the supremum record. The directory at the end of the page points to every fourth to eighth record.
 //
 // COMPACT and REDUNDANT records are read in record.go and written in write.go and delete.go. Checksums
 // are in checksum.go, compressed pages in zip.go, off-page columns in blob.go, extents and segments in

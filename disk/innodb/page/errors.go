@@ -3,7 +3,7 @@ package page
 import "errors"
 
 var (
-	// ErrRecord means that a record's lengths extend beyond its page.
+	// ErrRecord means that a record, according to its field lengths, extends beyond its page.
 	ErrRecord = errors.New("a record extends beyond its page")
 	// ErrList means that the record list leaves its page or has a cycle.
 	ErrList = errors.New("the list of records is broken")

@@ -2,7 +2,7 @@ package page
 
 import "encoding/binary"
 
-// An Address is a position in a tablespace (FIL_ADDR). The null address has the Page None.
+// An Address is a position in a tablespace (FIL_ADDR). In the null address, Page is None.
 type Address struct {
 	Page   uint32
 	Offset int

@@ -11,7 +11,7 @@ type Locator struct {
 
 	lengthAt [LocatedMax]int32    // where each record has its next length byte
 	arrays   []*[LocatedMax]int32 // memory for Positions
-	used     int                  // of arrays
+	used     int                  // how many of the arrays are in use
 }
 
 // A FieldLocation says where a field is in each record: at Starts[i] + Offset.
@@ -90,7 +90,7 @@ func (s *Locator) newArray() *[LocatedMax]int32 {
 	return s.arrays[s.used-1]
 }
 
-// measure fills the lengths of a field that is nullable or of variable length, and stores where it ends in each record.
+// measure fills in the lengths of a nullable or variable-length field, and stores where the field ends in each record.
 func (s *Locator) measure(p []byte, f *Field, nullBit int, at *FieldLocation, ends *[LocatedMax]int32) (ok bool) {
 	nullByte, nullMask := int32(extraSize+1+nullBit/8), byte(0)
 	if f.Nullable {

@@ -22,7 +22,7 @@ type Packer struct {
 // zipSpare is the zero that ends the modification log, and one more byte that MySQL requires to be unused.
 const zipSpare = 2
 
-// NeedsRebuild reports whether a page has freed space, which Pack does not support.
+// NeedsRebuild reports whether a page contains freed space. Pack does not support such pages.
 func NeedsRebuild(p []byte) bool {
 	return u16(p, garbageOffset) > 0 || u16(p, freeOffset) > 0 || u16(p, heapOffset)&^compactBit != u16(p, recordsOffset)+2
 }
@@ -107,7 +107,7 @@ func appendZipFields(dst []byte, l *Layout, trx int, node bool) []byte {
 	return dst
 }
 
-// listRecords returns the dense directory, and leaves the records in the walker in heap order.
+// listRecords returns the dense directory, and lists the records in k.walker, in heap order.
 func (k *Packer) listRecords(p []byte) (directory []byte, err error) {
 	u, count := &k.walker, u16(p, recordsOffset)
 	directory = make([]byte, 2*count)

@@ -12,8 +12,8 @@ import (
 //	12 512  the file's name, ended by NUL
 //
 // Three panda-specific words follow MasterPosition, in space that InnoDB does not use: the applier's mark, a copy of
-// the page's transaction ID, and a replica's log index plus one. Every server raises the transaction ID, so if the copy
-// differs from it, the positions are stale.
+// the page's transaction ID, and a replica's log index plus one. Every server raises the transaction ID, so the positions
+// are stale if the copy differs from that ID.
 type PositionField int
 
 const (

@@ -4,7 +4,7 @@ package page
 type Field struct {
 	Fixed    int  // length in bytes; 0: variable
 	Nullable bool // may be NULL
-	Wide     bool // its length may take 2 bytes: longer than 255, or a BLOB
+	Wide     bool // its length may take 2 bytes, because the field can exceed 255 bytes or is a BLOB
 	Target   int  // where Parse puts the value; -1: nowhere
 	Null     int  // bytes that NULL takes in a REDUNDANT record
 }

@@ -49,7 +49,7 @@ func SearchInteger(p []byte, size int, key uint64) (last int, found bool, err er
 	} else {
 		last = infimumCompact
 	}
-	if after := Slot(p, low+1); low > 0 && after > last { // sequentially inserted records are stored between the two
+	if after := Slot(p, low+1); low > 0 && after > last { // sequentially inserted records are stored between `last` and `after`
 		for part := 1; part < slotParts; part++ {
 			prefetch(p, last+(after-last)*part/slotParts)
 		}

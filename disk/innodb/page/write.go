@@ -24,7 +24,7 @@ func put16(p []byte, at, n int) { binary.BigEndian.PutUint16(p[at:], uint16(n)) 
 
 // A recordFormat holds the offsets in which COMPACT and REDUNDANT pages differ.
 type recordFormat struct {
-	head              int // header bytes before a record's origin, excluding its lengths
+	head              int // header bytes before a record's origin, excluding the field lengths
 	infimum, supremum int
 	heap              int
 	bounds            string // the infimum and supremum records: the bytes from indexData to heap
@@ -75,7 +75,7 @@ func (f *recordFormat) setOwned(p []byte, origin, owned int) {
 }
 
 // AppendCompact appends a COMPACT leaf record: a header of `extra` bytes, and then the values; nil is NULL. The slice
-// `apart` marks the values that end in a Reference and may be nil.
+// `apart` marks the values that end in a Reference; the slice may be nil.
 func (l *Layout) AppendCompact(dst []byte, values [][]byte, apart []bool) (_ []byte, extra int) {
 	var few [8]byte // enough for most records
 	var some [32]byte
@@ -104,7 +104,7 @@ func (l *Layout) AppendCompact(dst []byte, values [][]byte, apart []bool) (_ []b
 		}
 	}
 	extra = len(lengths) + len(nulls) + extraSize
-	for i := len(lengths) - 1; i >= 0; i-- { // both are stored backwards from the header
+	for i := len(lengths) - 1; i >= 0; i-- { // the lengths and the NULL bitmap are stored backwards from the header
 		dst = append(dst, lengths[i])
 	}
 	for i := len(nulls) - 1; i >= 0; i-- {
@@ -251,7 +251,7 @@ func (f *recordFormat) own(p []byte, origin int) {
 
 // A Record is a record copied out of a page.
 type Record struct {
-	Bytes []byte // the whole record, starting with its lengths
+	Bytes []byte // the whole record, starting with its field lengths
 	Extra int    // bytes before its origin
 }
 
@@ -279,7 +279,8 @@ func redundantExtent(p []byte, origin int) (start, end int, err error) {
 	return start, end, nil
 }
 
-// extent returns the start of a COMPACT record, including its lengths, and its end. l has all fields of the index.
+// extent returns the start and end of a COMPACT record, including its list of field lengths. l has all fields of the
+// index.
 func (l *Layout) extent(p []byte, origin int) (start, end int, err error) {
 	nulls := origin - extraSize - 1
 	lengths := nulls - l.NullBytes

@@ -163,7 +163,8 @@ func (u *Unpacker) read(from []byte) (n int, err error) {
 	return n, err
 }
 
-// parseFields parses the field lengths, of one or two bytes each, and the final number.
+// parseFields parses the field lengths, of one or two bytes each. A final number gives the position of DB_TRX_ID or, in
+// a non-leaf page, the count of nullable fields.
 func (u *Unpacker) parseFields(info []byte) bool {
 	u.fields, u.trx, u.nulls = u.fields[:0], -1, 0
 	last := 0
@@ -258,7 +259,7 @@ func (u *Unpacker) measurePlaced(origin int) bool {
 	return u.measure(origin, u.extra[:n])
 }
 
-// The method `gaps` calls the callback with each of the measured record's pieces that is stored in the stream or the
+// The method `gaps` calls the callback with those pieces of the measured record that are stored in the stream or the
 // log.
 func (u *Unpacker) gaps(origin int, part func(from, to int) bool) bool {
 	at, trx := origin, u.trx >= 0

@@ -101,7 +101,7 @@ func (g *Group) Len() int { return len(g.records) }
 // Reset empties the group and keeps its memory.
 func (g *Group) Reset() { g.records = g.records[:0] }
 
-// finish returns the complete group in its log format. It is valid until the next call of any method.
+// finish returns the complete group in its log format. The result is valid until the next call of any method.
 func (g *Group) finish() ([]byte, error) {
 	if len(g.records) >= GroupMax {
 		return nil, ErrGroupTooLarge

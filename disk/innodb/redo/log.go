@@ -148,8 +148,8 @@ func (l *Log) HasRoom(g *Group) bool {
 	return used+int64(g.Len()+1)*page.LogBlock/page.LogBlockData+2*page.LogBlock <= l.Usable()
 }
 
-// Append writes a group without syncing it, and returns its end LSN, which its pages must carry. Only one goroutine at
-// a time may call it. After a write error the log accepts nothing more.
+// Append writes a group without syncing it, and returns its end LSN, which the changed pages must carry. Only one
+// goroutine at a time may call it. After a write error the log accepts nothing more.
 func (l *Log) Append(g *Group) (end uint64, err error) {
 	data, err := g.finish()
 	if err != nil {

@@ -23,7 +23,7 @@ const (
 	packedFixedBytes              = 4 + siblingsBytes
 )
 
-// PackedPage logs the whole image of a compressed index page, which is newly allocated if `fresh` is set.
+// PackedPage logs the whole image of a compressed index page. `fresh` says that the page is newly allocated.
 func (g *Group) PackedPage(space, no uint32, z []byte, fresh bool) {
 	if fresh {
 		g.records = appendNumber(appendNumber(append(g.records, kindNew), space), no)

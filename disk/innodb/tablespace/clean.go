@@ -98,7 +98,7 @@ func hasRedoAfter(folder dio.FS, c page.Checkpoint) (bool, error) {
 }
 
 // checkTransactions looks for transactions that are neither committed nor rolled back. Prepared XA transactions can
-// survive a clean shutdown. It also fails if a page that it reads has an LSN above `newest`.
+// survive a clean shutdown. The check also fails if a page that it reads has an LSN above `newest`.
 func (s *Space) checkTransactions(newest uint64, canRollBack func([]byte) bool) error {
 	get := func(no uint32) (*buffer.Page, error) {
 		p, err := s.Get(no)

@@ -58,8 +58,8 @@ func (j *Files) openMode() dio.Mode {
 	return dio.Direct
 }
 
-// bytesFor returns the size of a file with the given number of pages. MySQL rounds the size of a larger file down to
-// whole megabytes, and extents of compressed pages may end within a megabyte.
+// bytesFor returns the size of a file with the given number of pages. A compressed file above 1 MB is rounded up to
+// whole megabytes, because its extents may end within a megabyte, and MySQL would round the size down.
 func (j *Files) bytesFor(pages uint32) int64 {
 	const megabyte = 1 << 20
 	size := max(int64(pages)*int64(j.PageSize()), fileBytesMin)

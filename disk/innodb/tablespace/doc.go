@@ -19,7 +19,7 @@
 //
 // Earlier versions wrote a large commit through a file of its own, which RecoverLarge
 // completes or discards (largecommit.go). Space.CheckClean detects an unclean shutdown (clean.go).
-// In a replica, FindOutdated detects a table's file that was replaced by an older version (lastwrites.go).
+// In a replica, FindOutdated detects a table's file that was replaced by an older copy (lastwrites.go).
 //
 // # Invariants
 //

@@ -2,7 +2,8 @@ package tablespace
 
 import "github.com/pandabeardb/panda/disk/innodb/page"
 
-// FreeBelowRoot frees all pages of a B-tree's segments except its root, which must not point to any of them.
+// FreeBelowRoot frees all pages of a B-tree's segments except the root. The root must not point to any of the freed
+// pages.
 func (a *Allocator) FreeBelowRoot(root uint32) error {
 	d, err := a.W.Modify(a.Space, root)
 	if err != nil {

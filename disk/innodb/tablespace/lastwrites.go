@@ -14,11 +14,12 @@ import (
 )
 
 // An older version of a table's file has valid checksums, so it can be detected only with information stored elsewhere.
-// LastWritesFile has one slot for each table file, which records the newest durable page of that file:
+// LastWritesFile has one slot for each table file. The slot records the newest durable page of that file:
 //
 //	space ID u32 | page number u32 | LSN u64 | CRC-32 of those
 //
-// A slot may be outdated or invalid, which only weakens the check. It is therefore written unsynced, and failures are ignored.
+// A slot may be outdated or invalid, which only weakens the check. Slots are therefore written without a sync, and failures
+// are ignored.
 const (
 	LastWritesFile = "panda-replica-pages"
 

@@ -181,8 +181,8 @@ func (r *recovery) repairTornPages() error {
 	return nil
 }
 
-// readOrRepair reads a page. A torn page is first restored on disk from the doublewrite buffer, whose copy may be
-// gone by the next crash. The old contents of a fresh page do not matter.
+// readOrRepair reads a page. A torn page is first restored on disk from the doublewrite buffer, because the buffer's copy
+// may be gone by the next crash. The old contents of a fresh page do not matter.
 func (r *recovery) readOrRepair(files *Files, space, no uint32, fresh bool) (data []byte, err error) {
 	p := dio.Aligned(files.PageSize())
 	n, err := files.ReadVec([][]byte{p}, int64(no)*int64(len(p)))
@@ -246,7 +246,7 @@ func (r *recovery) space(id uint32) (*Files, error) {
 			if err != nil {
 				return nil, err
 			}
-			if _, err = j.ReadVec([][]byte{p}, 0); errors.Is(err, io.EOF) || err == nil && page.Space(p) == 0 { // the crash interrupted its creation
+			if _, err = j.ReadVec([][]byte{p}, 0); errors.Is(err, io.EOF) || err == nil && page.Space(p) == 0 { // the crash interrupted the file's creation
 				if err = j.Close(); err == nil {
 					continue
 				}

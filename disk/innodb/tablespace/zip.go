@@ -115,7 +115,7 @@ type packedPages struct {
 }
 
 // PublishImage returns the image of a committed page of a compressed table, or nil for an uncompressed table. The
-// page's LSN is set. The caller passes the image to Flushed after writing it.
+// page's LSN must already be set. The caller passes the image to Flushed after writing it.
 func (s *Space) PublishImage(no uint32, d *PageCopy) []byte {
 	if s.Compressed == 0 {
 		return nil
@@ -134,7 +134,7 @@ func (s *Space) PublishImage(no uint32, d *PageCopy) []byte {
 	return image
 }
 
-// Flushed reports that an image is in the file.
+// Flushed records that an image has been written to the file.
 func (s *Space) Flushed(no uint32, image []byte) {
 	s.packed.mu.Lock()
 	defer s.packed.mu.Unlock()

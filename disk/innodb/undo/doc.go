@@ -1,8 +1,8 @@
 // Package undo writes and reads InnoDB's undo logs, in a format from which MySQL 5.5 can roll back and purge.
 //
 // disk/innodb appends a Record for each row that it changes in the pages before the commit, and for each committed
-// change whose old version does not fit in memory (record.go). A Writer changes logs within a mini-transaction, so they
-// are as durable as the rows (log.go). Recover finds the logs after a restart (recover.go).
+// change whose old version does not fit in memory (record.go). A Writer changes logs within a mini-transaction, so the
+// logs are as durable as the rows (log.go). Recover finds the logs after a restart (recover.go).
 //
 // # Layout
 //
@@ -19,7 +19,7 @@
 //
 // # Invariants
 //
-//  1. A segment holds one log. Small commits share a log, which is on the history list from its beginning.
+//  1. A segment holds one log. Small commits share a log, which is put on the history list when it is created.
 //  2. Record numbers increase within a log, and across the two logs of a transaction.
 //  3. Only the first page of a log can be empty.
 //

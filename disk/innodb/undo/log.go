@@ -57,7 +57,7 @@ func put16(p []byte, at, n int)     { binary.BigEndian.PutUint16(p[at:], uint16(
 func get64(p []byte, at int) uint64 { return binary.BigEndian.Uint64(p[at:]) }
 
 // A Log describes an undo log. The zero value means no log. A mini-transaction works on a copy, which takes effect only
-// if it commits.
+// if the mini-transaction commits.
 type Log struct {
 	first, last uint32
 	slot        int // in the rollback segment; -1: the log is on the history list
@@ -272,7 +272,7 @@ func (w *Writer) Free(l Log) error {
 func (l *Log) Start() Pointer { return newPointer(false, l.first, 0) }
 
 // Seek returns the position of the first record at or after the position `from`. p is the page that contains `from`. If
-// that page has no further record, it returns a position in the next page to seek from, and `found` is false. At the
+// that page has no further record, Seek returns a position in the next page to seek from, and `found` is false. At the
 // end of the log it returns 0.
 func Seek(p []byte, from Pointer) (at Pointer, found bool) {
 	offset := from.offset()

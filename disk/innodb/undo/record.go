@@ -252,8 +252,8 @@ func (r *Record) parseHead(p []byte, at Pointer) decoder {
 	return d
 }
 
-// Parse parses the record at a pointer, for a clustered index with the given numbers of key fields and fields. The
-// values point into the record's page p.
+// Parse parses the record at a pointer, for a clustered index with the given number of key fields and total number of
+// fields. The values point into the record's page p.
 func (r *Record) Parse(p []byte, at Pointer, keyFields, fields int) error {
 	d := r.parseHead(p, at)
 	r.Key, r.Changed, r.Indexed = r.parsedKey[:0], r.Changed[:0], r.Indexed[:0]

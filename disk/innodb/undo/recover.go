@@ -20,7 +20,7 @@ type Found struct {
 	History  []Log  // to be purged, oldest first
 }
 
-// IsOurs reports whether this package wrote the only log of a segment, whose first page is p.
+// IsOurs reports whether a segment has a single log that this package wrote. p is the segment's first page.
 func IsOurs(p []byte) bool {
 	return page.TypeOf(p) == page.TypeUndo && get16(p, segmentLastLog) == logHeader && get16(p, logNext) == 0 && get64(p, logMark) == get64(p, logTrxID)^mark
 }

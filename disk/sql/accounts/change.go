@@ -22,7 +22,7 @@ type Grantor struct {
 	Schema       string // the current database; may be empty
 	NoAutoCreate bool   // sql_mode has NO_AUTO_CREATE_USER
 	OldPasswords bool
-	SafeCreate   bool // --safe-user-create: CREATE USER alone does not let GRANT create an account
+	SafeCreate   bool // --safe-user-create: the CREATE USER privilege alone does not let GRANT create an account
 	// Columns returns the columns of a table, and whether it exists.
 	Columns       func(schema, table string) (names []string, exists bool)
 	RoutineExists func(schema, name string, function bool) bool
@@ -76,8 +76,8 @@ func (f *failures) err() error {
 	return errno.New(errno.CannotUser, f.operation, strings.Join(f.accounts, ","))
 }
 
-// Create returns the changes for CREATE USER. They must be applied even if there is an error, as for the other
-// account statements.
+// Create returns the changes for CREATE USER. As with the other account statements, the changes must be applied even if
+// there is an error.
 func (a *Accounts) Create(s *ast.CreateUser, by *Grantor) (changes []Change, err error) {
 	failed := failures{operation: "CREATE USER"}
 	for i := range s.Users {
@@ -150,7 +150,7 @@ func (a *Accounts) Drop(s *ast.DropUser, by *Grantor) (changes []Change, err err
 	return changes, failed.err()
 }
 
-// Rename returns the changes for RENAME USER. Each pair sees the result of the previous ones.
+// Rename returns the changes for RENAME USER. Each rename sees the result of the previous ones.
 func (a *Accounts) Rename(s *ast.RenameUser, by *Grantor) (changes []Change, err error) {
 	failed := failures{operation: "RENAME USER"}
 	renamed := map[[2]string][]Change{}

@@ -3,7 +3,7 @@
 // Package sql loads the tables of the mysql schema into Accounts, an immutable snapshot (load.go).
 // wire/mysql obtains a Login from it to verify a client's password (password.go). A SecurityContext
 // (securitycontext.go) gives one connection's Privileges on the server, a database, a table, a column
-// or a routine. Package privilege decides which of them a statement requires.
+// or a routine. Package privilege decides which privileges a statement requires.
 //
 // GRANT, REVOKE, CREATE USER and the like (grant.go, change.go) do not modify the snapshot. They return
 // row Changes, which package sql writes to the grant tables before it loads a new snapshot.

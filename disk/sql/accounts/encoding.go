@@ -8,7 +8,8 @@ type coder struct {
 	in  *varbin.Reader // nil when encoding
 }
 
-// AppendEncoded appends the snapshot for Decode. The shards of a cluster get their accounts this way.
+// AppendEncoded appends the snapshot to dst in the form that Decode reads. The shards of a cluster get their accounts
+// this way.
 func (a *Accounts) AppendEncoded(dst []byte) []byte {
 	c := coder{out: dst}
 	c.accounts(a)

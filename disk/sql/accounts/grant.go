@@ -202,7 +202,7 @@ func (a *Accounts) checkGrantProxy(g *Grantor, as, from string) error {
 	return errno.New(errno.AccessDeniedNoPasswordError, r.loginName, r.clientHost)
 }
 
-// grantUser changes the account's row in mysql.user: GRANT may create it, and set its password and options.
+// grantUser changes the account's row in mysql.user: GRANT may create the account, and set its password and options.
 func (a *Accounts) grantUser(s *ast.Grant, by *Grantor, u *ast.User, name, host string) ([]Change, error) {
 	old := a.findUser(name, host)
 	if s.Revoke && old == nil {

@@ -7,7 +7,7 @@ type Identity struct {
 	Global                    Privileges
 }
 
-// Identity returns nil for a context that allows everything. r may be nil.
+// Identity returns the context's identity, or nil for a context that allows everything. r may be nil.
 func (r *SecurityContext) Identity() *Identity {
 	if r == nil || r.unrestricted {
 		return nil

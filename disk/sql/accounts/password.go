@@ -15,7 +15,7 @@ const (
 	oldHashLength    = 16
 )
 
-// Hash implements PASSWORD(), whose result mysql.user stores. An empty password stays empty.
+// Hash implements PASSWORD(), whose result is stored in mysql.user. An empty password stays empty.
 func Hash(password []byte) string {
 	if len(password) == 0 {
 		return ""
@@ -37,8 +37,8 @@ func OldHash(password []byte) string {
 // HasOldPassword reports whether the account has a hash from before MySQL 4.1.
 func (l *Login) HasOldPassword() bool { return len(l.Password) == oldHashLength }
 
-// CheckScramble reports whether a client's reply to the challenge `scramble` proves that it knows the password. The
-// reply, token, must be SHA1(password) xor SHA1(scramble, SHA1(SHA1(password))).
+// CheckScramble reports whether a client's reply to the challenge `scramble` proves that the client knows the password.
+// The reply, token, must be SHA1(password) xor SHA1(scramble, SHA1(SHA1(password))).
 func (l *Login) CheckScramble(scramble, token []byte) bool {
 	if l.Password == "" || len(token) == 0 {
 		return l.Password == "" && len(token) == 0

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// matchWildcard reports whether a string matches a pattern with % and _, which a backslash escapes.
+// matchWildcard reports whether a string matches a pattern with the wildcards % and _. A backslash escapes a wildcard.
 func matchWildcard(text, pattern string) bool { return matchElements(text, pattern, false) }
 
 // coversPattern reports whether pattern matches every name that the second pattern, `narrower`, matches. A wildcard in

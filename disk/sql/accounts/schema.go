@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// schemaSQL defines the tables of the mysql schema, as SHOW CREATE TABLE prints them in MySQL 5.5.9. The log
-// tables use MyISAM here, which MySQL allows too.
+// schemaSQL defines the tables of the mysql schema, as SHOW CREATE TABLE prints them in MySQL 5.5.9. The log tables use
+// MyISAM here; MySQL also allows that engine for them.
 //
 //go:embed schema.sql
 var schemaSQL string

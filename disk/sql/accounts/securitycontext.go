@@ -260,7 +260,7 @@ func (r *SecurityContext) RequireAnyColumn(want Privileges, schema, table string
 	return r.DeniedTable((want &^ some).String(), table)
 }
 
-// RequireRoutine returns an error if one of the privileges is missing on a routine. The error names only one.
+// RequireRoutine returns an error if one of the privileges is missing on a routine. The error names only one privilege.
 func (r *SecurityContext) RequireRoutine(want Privileges, schema, name string, function bool) error {
 	missing := want &^ r.OnRoutine(schema, name, function)
 	for _, one := range []Privileges{Execute, AlterRoutine, GrantOption} {

@@ -53,7 +53,7 @@ func grantOptionClause(p Privileges) string {
 	return ""
 }
 
-// formatPrivileges lists privileges for SHOW GRANTS; the full set is ALL PRIVILEGES.
+// formatPrivileges lists privileges for SHOW GRANTS; the full set is shown as ALL PRIVILEGES.
 func formatPrivileges(p, all Privileges) string {
 	p &^= GrantOption
 	if p == 0 {
@@ -71,7 +71,7 @@ func formatPrivileges(p, all Privileges) string {
 	return strings.Join(names, ", ")
 }
 
-// formatPrivileges lists the privileges of a table grant, with the columns of column privileges.
+// formatPrivileges lists the privileges of a table grant. Each column privilege is followed by its columns.
 func (t *objectGrant) formatPrivileges() string {
 	if t.access&^GrantOption == TablePrivileges&^GrantOption {
 		return "ALL PRIVILEGES"

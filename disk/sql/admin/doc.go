@@ -1,7 +1,7 @@
 // Package admin implements the statements that read tables directly, row by row: table
 // maintenance, HANDLER and HELP.
 //
-// The sessions of package sql call it, and implement Session, through which it opens and scans
+// The sessions of package sql call this package. They implement Session, through which the package opens and scans
 // tables.
 //
 //   - maintenance.go: CHECK, ANALYZE, OPTIMIZE, REPAIR and CHECKSUM TABLE

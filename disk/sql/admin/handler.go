@@ -19,7 +19,7 @@ type Handler struct {
 	source *planner.Source
 	index  int       // the index that orders rows; -1 for table order
 	last   *disk.Row // the last row read, which may have been deleted since; nil if there is none
-	end    int       // 1 or -1 once a READ has run off that end of the index
+	end    int       // 1 once a READ has run off the end of the index; -1 once it has run off the start
 }
 
 const unpositioned = -2 // Handler.index when the handler has no position
@@ -98,7 +98,7 @@ func (r *handlerRead) evalLimit(l *planner.Limit) (left, skip int64) {
 // errEnough ends a scan early.
 var errEnough = errors.New("no more rows are needed")
 
-// direction returns 1 if the READ follows the index, and -1 if it goes backwards.
+// direction returns 1 if the READ moves forwards through the index, and -1 if it goes backwards.
 func (r *handlerRead) direction() int {
 	if q := r.q; q.Move == "prev" || q.Move == "last" || q.Move == "" && (q.Op == ast.OpLess || q.Op == ast.OpLessOrEqual) {
 		return -1

@@ -87,8 +87,8 @@ func (w *indexWalk) scanFrom(row *disk.Row) *disk.Scan {
 	return scan
 }
 
-// inStorageOrder implements the method `after` for a table without a clustered key. If row IDs do not ascend, it counts
-// the rows instead.
+// inStorageOrder implements the method `after` for a table without a clustered key. If row IDs do not ascend, it
+// identifies rows by their position in the scan instead.
 func (w *indexWalk) inStorageOrder(last *disk.Row, each func(*disk.Row) error) error {
 	t, scan := w.source.Table, &disk.Scan{Index: -1, WithIDs: true}
 	ascending := slices.Contains([]disk.EngineKind{disk.InnoDB, disk.MyISAM, disk.Memory}, t.Kind())

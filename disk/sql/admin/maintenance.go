@@ -78,7 +78,7 @@ func hasPartitions(s Session, schema, table string, names []string) (bool, error
 		return true, nil
 	}
 	source, err := s.Find(schema, table)
-	if err != nil || source.View != nil { // the operation itself reports these
+	if err != nil || source.View != nil { // the operation itself reports these cases
 		return true, nil
 	}
 	return partitions.HasAll(source.Table, names)

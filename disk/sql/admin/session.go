@@ -14,7 +14,7 @@ type Session interface {
 	// ScanTable calls the callback for every row of a scan, and stops if the callback returns an error. A row is valid
 	// only during the callback.
 	ScanTable(source *planner.Source, scan *disk.Scan, each func(*disk.Row) error) error
-	// ScanIndexes is like ScanTable for whole indexes, where -1 means storage order. All scans see the same rows, even
+	// ScanIndexes is like ScanTable for whole indexes. Index -1 means storage order. All scans see the same rows, even
 	// if other sessions write.
 	ScanIndexes(source *planner.Source, indexes []int, each func(index int, row *disk.Row) error) error
 	Planner(parameters []values.Value) *planner.Planner
@@ -22,7 +22,7 @@ type Session interface {
 	Warn(level string, e *errno.Error)
 	// CheckView returns the reasons why a view cannot be read, or nil.
 	CheckView(view *planner.Source) []string
-	// SaveStatistics writes the samples of all tables to disk.
+	// SaveStatistics writes the sampled statistics of all tables to disk.
 	SaveStatistics() error
 	// NullsEqual reports whether index statistics treat all NULLs as equal.
 	NullsEqual() bool

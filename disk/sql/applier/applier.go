@@ -99,16 +99,16 @@ func (a *Applier) Merged() int { return a.merged }
 // MustCommit reports whether the caller has to call Commit before it applies the next group.
 func (a *Applier) MustCommit() bool { return a.mustCommit }
 
-// Interrupt makes the current group fail with ErrInterrupted, unless it is irreversible. If it returns true, the caller
-// may kill the session's statement. Any goroutine may call it.
+// Interrupt makes the current group fail with ErrInterrupted, unless the group is irreversible. If Interrupt returns
+// true, the caller may kill the session's statement. Any goroutine may call Interrupt.
 func (a *Applier) Interrupt() bool {
 	return a.state.CompareAndSwap(groupReversible, groupInterrupted) || a.interrupted()
 }
 
 func (a *Applier) interrupted() bool { return a.state.Load() == groupInterrupted }
 
-// Apply applies one event, which has no checksum. After an error the caller must call Abort. The error wraps
-// binlog.ErrCorrupt if the event cannot be read, and otherwise an *errno.Error, unless it is ErrInterrupted.
+// Apply applies one event, which must not include a checksum. After an error the caller must call Abort. If the event
+// cannot be read, the error wraps binlog.ErrCorrupt. Any other error is ErrInterrupted or wraps an *errno.Error.
 func (a *Applier) Apply(event []byte) error {
 	h, err := binlog.ParseHeader(event)
 	if err != nil {
@@ -128,7 +128,7 @@ func (a *Applier) Apply(event []byte) error {
 	default:
 		err = a.applyCounted(h, event)
 	}
-	if a.interrupted() { // a killed statement may have succeeded with another result
+	if a.interrupted() { // a killed statement may have succeeded with a different result
 		return ErrInterrupted
 	}
 	if err == nil && !a.InGroup() {
@@ -213,7 +213,7 @@ func (a *Applier) applyRows(h binlog.Header, event []byte, skip bool) (err error
 }
 
 // applyFormat handles the beginning of a file. A master that was restarted has lost its temporary tables, and has
-// rolled back a transaction whose end it did not write.
+// rolled back any transaction whose end it did not write.
 func (a *Applier) applyFormat(event []byte) error {
 	f, err := binlog.ParseFormat(event)
 	if err != nil || f.Created == 0 {

@@ -8,7 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 )
 
-// A Conflict is a logged change that does not fit the rows of its table. Its rows are borrowed.
+// A Conflict is a logged change that is inconsistent with the rows of its table. The row slices in a Conflict are
+// borrowed.
 type Conflict struct {
 	Table *disk.Table
 	Form  disk.Form
@@ -62,8 +63,8 @@ func (w *rowWriter) applyChecked(events []rowEvent, images []byte) error {
 
 func isSameValue(a, b []byte) bool { return (a == nil) == (b == nil) && slices.Equal(a, b) }
 
-// The method `displacing` calls the callback `write` to store a row. While that fails with a duplicate key, it reports
-// the conflict, deletes the other row and retries.
+// The method `displacing` calls the callback `write` to store a row. Each time the write fails with a duplicate key,
+// the method reports the conflict, deletes the other row and retries.
 func (w *rowWriter) displacing(c Conflict, row [][]byte, write func() error) error {
 	for {
 		err := write()

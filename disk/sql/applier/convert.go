@@ -73,7 +73,7 @@ func familyOf(t disk.Type) disk.Type {
 	return 0
 }
 
-// compareCapacity returns a positive number if converting between two types of a family can lose something.
+// compareCapacity returns a positive number if converting between two types of a family can lose data.
 func compareCapacity(from, to binlog.ColumnType) int {
 	switch {
 	case from.Type == disk.TypeDecimal && to.Type == disk.TypeDecimal:
@@ -96,8 +96,8 @@ func capacity(t binlog.ColumnType) int {
 	return t.Length
 }
 
-// appendConverted appends a value of the master's type as a value of column c. A value that does not fit is truncated
-// or clamped.
+// appendConverted converts a value from the master's type to the type of column c, and appends it to dst. A value that
+// does not fit is truncated or clamped.
 func appendConverted(dst []byte, from binlog.ColumnType, value []byte, c *disk.Column, form disk.Form) ([]byte, error) {
 	source := from.Column()
 	switch from.Type {

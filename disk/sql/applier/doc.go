@@ -7,7 +7,7 @@
 //     their logged context, and commits the log position together with the rows.
 //   - RowApplier applies table maps and row events. The BINLOG statement uses it without an Applier.
 //   - Filter holds the replicate-* rules, and ErrorSet is slave_skip_errors.
-//   - Host and RowHost are the session, which package sql provides. In a cluster the host is also a
+//   - Host and RowHost are interfaces to the session, which package sql provides. In a cluster the host is also a
 //     Forwarder, which passes the changes of spread databases to their shards.
 //
 // # Invariants
@@ -19,8 +19,8 @@
 //     if that is harmless. Otherwise it stops and reports the group.
 //  3. A row is found by a unique key, else by another index, else by one scan for all rows of its
 //     statement.
-//  4. Where DDL of a newer master is known to give other rows here, the applier corrects them or stops (newer.go,
-//     newercheck.go).
+//  4. If a newer master's DDL is known to produce different rows on this server, the applier corrects the rows or stops
+//     (newer.go, newercheck.go).
 //
 // An Applier belongs to one goroutine; only Interrupt may be called by others.
 package applier

@@ -17,7 +17,7 @@ var ErrInterrupted = errors.New("the applier was stopped")
 // A Failure is an event that could not be applied.
 type Failure struct {
 	Cause *errno.Error // the error that a client would have received
-	Text  string       // with the event's description, for SHOW SLAVE STATUS
+	Text  string       // the error message and a description of the event, for SHOW SLAVE STATUS
 }
 
 func (f *Failure) Error() string { return f.Text }

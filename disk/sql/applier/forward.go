@@ -28,7 +28,7 @@ type ForwardedRows struct {
 	SkipErrors ErrorSet
 }
 
-// Apply applies the events in the shard that has their tables.
+// Apply applies the events in the shard that holds the affected tables.
 func (f *ForwardedRows) Apply(host RowHost, o RowOptions) error {
 	o.Filter, o.SkipErrors = Filter{Rewrites: f.Rewrites}, f.SkipErrors
 	return NewRowApplier(host, o).ApplyAll(f.Events, nil)
@@ -59,8 +59,8 @@ type outgoingRows struct {
 	mapped []*mappedTable // tables whose maps are among the events
 }
 
-// locate finds the shard of a table that has passed the filters. If the table is in another shard, it keeps the table
-// map event for forwarding.
+// locate finds the shard of a table that has passed the filters. If the table is in another shard, locate keeps the
+// table map event for forwarding.
 func (r *RowApplier) locate(m *mappedTable, event []byte) (err error) {
 	if m.elsewhere = false; r.forwarder == nil || m.filtered {
 		return nil
@@ -71,7 +71,7 @@ func (r *RowApplier) locate(m *mappedTable, event []byte) (err error) {
 	return err
 }
 
-// collect adds a row event to those for its table's shard.
+// collect adds a row event to the events that wait to be sent to its table's shard.
 func (r *RowApplier) collect(m *mappedTable, event []byte) error {
 	i := slices.IndexFunc(r.outgoing, func(o outgoingRows) bool { return o.shard == m.shard })
 	if i < 0 {

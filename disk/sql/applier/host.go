@@ -18,13 +18,13 @@ var ErrSkipTable = errors.New("the table is not replicated")
 // A RowHost is the session in which row events are applied.
 type RowHost interface {
 	Txn() *txn.Txn
-	// RunRows runs the callback as one statement. h and flags are those of its first row event.
+	// RunRows runs the callback as one statement. h and flags come from the statement's first row event.
 	RunRows(h binlog.Header, flags uint16, do func() error) error
 	// OpenForRows locks and opens a permanent base table for writing.
 	OpenForRows(schema, name string) (*planner.Source, error)
 	// RowChanged counts and logs a change. The row `before` is nil for an insert, and the row `after` is nil for a delete.
 	RowChanged(table *planner.Source, before, after [][]byte) error
-	// MySQLError maps an error of a storage engine.
+	// MySQLError converts a storage engine's error to a MySQL error.
 	MySQLError(err error) *errno.Error
 }
 
@@ -50,7 +50,7 @@ type Host interface {
 type Statement struct {
 	binlog.Query
 	Header      binlog.Header
-	FromMariaDB bool // its group began with a GTID of MariaDB
+	FromMariaDB bool // its group began with a MariaDB GTID
 
 	InsertID        uint64
 	LastInsertID    uint64

@@ -14,8 +14,8 @@ import (
 // a time.
 const loadFilesMax = 16
 
-// loadFiles holds the input of LOAD DATA statements, which precedes them in the log. The files have no name, so a crash
-// leaves none behind.
+// loadFiles holds the input of LOAD DATA statements. In the log, the input precedes its statement. The files have no
+// name, so a crash leaves none behind.
 type loadFiles struct {
 	dir   string
 	files map[[2]uint32]*os.File // by server ID and file ID

@@ -13,10 +13,11 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// DDL is logged as text in every format, and some DDL gives other rows on a newer master than in MySQL 5.5. The applier
-// corrects the rows or stops. It does not run the DDL by the master's rules, because our own log could not record them.
+// DDL is logged as text in every format, and some DDL produces different rows on a newer master than in MySQL 5.5. The
+// applier corrects the rows or stops. It does not run the DDL by the master's rules, because our own log could not record
+// those rules.
 
-// A newerAlter is a newer master's ALTER TABLE, in the shard that has its table.
+// A newerAlter is a newer master's ALTER TABLE, as it runs in the shard that holds the table.
 type newerAlter struct {
 	*ast.AlterTable
 	host  Host
@@ -62,7 +63,7 @@ func RunForwarded(host Host, q *Statement) error {
 		return err
 	}
 	err := n.check()
-	if err == nil && q.addsAutomaticTimestamp(n.AlterTable) { // the shard stores its position with the DDL, so it could not resume a fill
+	if err == nil && q.addsAutomaticTimestamp(n.AlterTable) { // the shard stores its position with the DDL, so it could not resume filling the column
 		err = n.inspect(func(source *planner.Source) error {
 			return n.refuseUnlessEmpty(source, "adding a TIMESTAMP with the master's time to a spread database")
 		})
@@ -82,7 +83,7 @@ func (a *Applier) isLocal(name *ast.TableName) (bool, error) {
 	return !elsewhere, err
 }
 
-// withTable opens a table for one statement. It does nothing unless that is a permanent table with rows of its own.
+// withTable opens a table for one statement. It does nothing unless the table is permanent and has rows of its own.
 func (n newerAlter) withTable(name *ast.TableName, open func(schema, name string) (*planner.Source, error), do func(*planner.Source) error) error {
 	schema := cmp.Or(name.Schema, n.query.Schema)
 	if n.host.HasTemporaryTable(n.query, schema, name.Name) {
@@ -132,8 +133,8 @@ func (s *Statement) describeFill() string {
 	return fmt.Sprintf("the update of the new TIMESTAMP column to FROM_UNIXTIME(%d)", s.Header.Timestamp)
 }
 
-// fillTimestamps stores the statement's time in the automatic TIMESTAMP columns that it has added. MySQL 5.5 leaves
-// them zero or NULL.
+// fillTimestamps stores the statement's time in the automatic TIMESTAMP columns that the statement has added. MySQL 5.5
+// leaves them zero or NULL.
 func (n newerAlter) fillTimestamps() error {
 	name, now := n.Table, time.Unix(int64(n.query.Header.Timestamp), 0)
 	for _, s := range n.Specs {

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// check fails if the statement would leave other rows than it has on the master.
+// check fails if the statement would produce different rows here than on the master.
 func (n newerAlter) check() (err error) {
 	for i := 0; i < len(n.Specs) && err == nil; i++ {
 		switch s := &n.Specs[i]; {
@@ -33,8 +33,8 @@ func (n newerAlter) refuseUnlessEmpty(source *planner.Source, what string) error
 	return n.eachRow(source, disk.LockNone, func(*disk.Row) error { return errno.New(errno.NotSupportedYet, what) })
 }
 
-// checkPlacement fails if the master has the rows in other partitions. KEY hashes the stored bytes, and newer servers
-// store times in another format.
+// checkPlacement fails if the master assigns the rows to different partitions. KEY hashes the stored bytes, and newer
+// servers store times in another format.
 func (n newerAlter) checkPlacement(source *planner.Source) error {
 	t := source.Table
 	if len(t.Partitions) == 0 {
@@ -52,7 +52,7 @@ func (n newerAlter) checkPlacement(source *planner.Source) error {
 	if !found {
 		return nil
 	}
-	return n.refuseUnlessEmpty(source, "truncating a KEY partition that has other rows on the master")
+	return n.refuseUnlessEmpty(source, "truncating a KEY partition that has different rows on the master")
 }
 
 func hasOldTimeFormat(t disk.Type) bool {
@@ -115,7 +115,7 @@ func roundsUp(text []byte, digits int) bool {
 }
 
 // hasInlineCascade reports whether a column's definition has a REFERENCES clause that changes rows. MySQL ignores the
-// clause. MariaDB creates a foreign key in InnoDB, and does not log the rows that it changes.
+// clause. MariaDB creates a foreign key in InnoDB, and does not log the rows that the key's cascades change.
 func hasInlineCascade(statement ast.Statement) bool {
 	changesRows := func(action string) bool { return action == "CASCADE" || action == "SET NULL" }
 	cascades := func(c ast.ColumnDefinition) bool {

@@ -111,9 +111,9 @@ type outcome struct {
 	filtered  bool
 	refusal   error
 	tolerated []errno.Code
-	deferred  *ast.AlterTable // it has not run, and is left to runAlter
-	inspected bool            // runAlter runs it
-	done      bool            // it has taken effect, now or before a crash
+	deferred  *ast.AlterTable // the statement has not run, and is left to runAlter
+	inspected bool            // runAlter is running the statement
+	done      bool            // the statement has taken effect, now or before a crash
 }
 
 // interruptions are the errors with which a statement stops at an arbitrary row.
@@ -125,7 +125,8 @@ var alreadyDone = []errno.Code{errno.DbCreateExists, errno.DbDropExists, errno.T
 	errno.SpAlreadyExists, errno.SpDoesNotExist, errno.TrgAlreadyExists, errno.TrgDoesNotExist, errno.EventAlreadyExists, errno.EventDoesNotExist,
 	errno.CannotUser, errno.NonexistingGrant, errno.NonexistingTableGrant}
 
-// admit decides whether a parsed statement runs, and prepares for one that cannot be rolled back.
+// admit decides whether a parsed statement runs, and makes the necessary preparations if the statement cannot be rolled
+// back.
 func (a *Applier) admit(statement ast.Statement) (bool, error) {
 	q := &a.query
 	if !a.options.Filter.passesStatement(statement, q) {
@@ -233,7 +234,8 @@ func (a *Applier) beforeDDL(statement ast.Statement) error {
 	return a.BeforeWrite(true)
 }
 
-// isRepeatable reports whether running DDL a second time either changes nothing or fails with one of alreadyDone.
+// isRepeatable reports whether running DDL a second time either changes nothing or fails with one of the errors in
+// alreadyDone.
 func isRepeatable(statement ast.Statement) bool {
 	switch q := statement.(type) {
 	case *ast.CreateTable:

@@ -15,7 +15,7 @@ const (
 	pendingBytesMax = 16 << 20
 	// pendingBytesKept is the size of the largest buffer that is kept for the next statement.
 	pendingBytesKept = 256 << 10
-	// tableMapsMax bounds the tables of one statement, including those of its triggers.
+	// tableMapsMax limits the number of tables in one statement, including those of its triggers.
 	tableMapsMax = 4096
 )
 
@@ -35,7 +35,7 @@ type RowOptions struct {
 	Conflict func(Conflict) error
 }
 
-// A RowApplier collects the table maps and row events of a statement, and applies them at its end.
+// A RowApplier collects the table maps and row events of a statement, and applies them when the statement ends.
 type RowApplier struct {
 	host    RowHost
 	options RowOptions
@@ -43,14 +43,14 @@ type RowApplier struct {
 
 	maps    []*mappedTable // table maps of the current statement; elements beyond the length are reused
 	pending []rowEvent
-	images  []byte // the memory of pending
+	images  []byte // backing memory for the pending events
 	writer  rowWriter
 
 	forwarder Forwarder // nil unless the applier's host is a shard
 	outgoing  []outgoingRows
 }
 
-// A mappedTable is a table map after the filters.
+// A mappedTable is a table map to which the filters have been applied.
 type mappedTable struct {
 	binlog.TableMap
 	filtered bool
@@ -235,7 +235,7 @@ func (r *RowApplier) skips(err error) bool {
 	return r.applier.skips(code)
 }
 
-// handlerErrors holds the names that MySQL's engines have for the failures of a row.
+// handlerErrors holds the names that MySQL's engines use for row-level errors.
 var handlerErrors = map[errno.Code]string{
 	errno.DupEntry: "HA_ERR_FOUND_DUPP_KEY", errno.KeyNotFound: "HA_ERR_KEY_NOT_FOUND", errno.NoReferencedRow2: "HA_ERR_NO_REFERENCED_ROW",
 	errno.RowIsReferenced2: "HA_ERR_ROW_IS_REFERENCED", errno.LockWaitTimeout: "HA_ERR_LOCK_WAIT_TIMEOUT", errno.LockDeadlock: "HA_ERR_LOCK_DEADLOCK",

@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 )
 
-// wastedReadsMin limits the non-matching rows that a statement reads through a non-unique index of a small table.
+// wastedReadsMin limits the number of non-matching rows that a statement reads through a non-unique index of a small
+// table.
 // Beyond the limit, the statement switches to a single table scan.
 const wastedReadsMin = 1000
 
@@ -19,8 +20,8 @@ var keySeed = maphash.MakeSeed()
 // A search holds what one statement has learned about a table's rows, if no unique key identifies them.
 type search struct {
 	wastedReads int64
-	lookups     map[uint64]int64    // by the hash of a non-unique key
-	present     binlog.Bitmap       // the columns from which the keys of the wanted map were built
+	lookups     map[uint64]int64    // lookup counts, by the hash of a non-unique key
+	present     binlog.Bitmap       // the columns from which the keys of the map `wanted` were built
 	wanted      map[string]*matches // by encoded before image; nil until the table is scanned
 }
 
@@ -31,8 +32,9 @@ type matches struct {
 	written bool // the statement has written such a row since the scan
 }
 
-// findRow finds and locks the row of the current before image, which was read from the beginning of the slice `images`.
-// It returns nil if there is none.
+// findRow finds and locks the row that matches the current before image. That image was read from the beginning of the
+// slice `images`.
+// The result is nil if no row matches.
 func (w *rowWriter) findRow(events []rowEvent, images []byte) (*disk.Row, error) {
 	present := events[0].Before
 	index, unique := w.chooseIndex(present)

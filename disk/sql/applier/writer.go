@@ -214,7 +214,7 @@ func (w *rowWriter) insertAfter(e *rowEvent) error {
 	return w.describeDuplicate(w.insert(w.after), w.after)
 }
 
-// completeAfter gives the after image defaults for the columns that it lacks.
+// completeAfter fills in defaults for the columns that are missing from the after image.
 func (w *rowWriter) completeAfter(e *rowEvent) error {
 	for i := range w.table.Columns {
 		c := &w.table.Columns[i]
@@ -235,7 +235,7 @@ func (w *rowWriter) completeAfter(e *rowEvent) error {
 	return nil
 }
 
-// applyAutoIncrement moves the table's counter past the master's value, or generates one if the master has none.
+// applyAutoIncrement moves the table's counter past the master's value, or generates a value if the master logged none.
 func (w *rowWriter) applyAutoIncrement(column int, logged bool) error {
 	c := &w.table.Columns[column]
 	counter, ok := w.source.Rows.(disk.AutoIncrementer)
@@ -313,7 +313,7 @@ func (w *rowWriter) update(old *disk.Row, row [][]byte) error {
 }
 
 func (w *rowWriter) delete(old *disk.Row) error {
-	if err := w.txn.Delete(w.source.Rows, old); errors.Is(err, disk.ErrNoRow) { // a cascade has deleted it since the scan
+	if err := w.txn.Delete(w.source.Rows, old); errors.Is(err, disk.ErrNoRow) { // a cascade has deleted the row since the scan
 		return errno.New(errno.KeyNotFound, w.table.Name)
 	} else if err != nil {
 		return err

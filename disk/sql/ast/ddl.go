@@ -8,7 +8,7 @@ type (
 		Collation   string
 	}
 	AlterSchema struct {
-		Name               string // "": the current one
+		Name               string // "" means the current database
 		Charset, Collation string
 		UpgradeName        bool // UPGRADE DATA DIRECTORY NAME
 	}
@@ -110,7 +110,7 @@ type ForeignKey struct {
 }
 
 // TableOptions holds the options after the column list. For options whose value may be empty, the field Given records
-// by lower-case name that they were specified.
+// which ones were specified, using their lower-case names.
 type TableOptions struct {
 	Engine             string
 	Charset, Collation string
@@ -139,7 +139,7 @@ type Partitioning struct {
 
 type Partition struct {
 	Name     string
-	LessThan []Expr // a Literal DEFAULT is MAXVALUE
+	LessThan []Expr // MAXVALUE is stored as a DEFAULT literal
 	In       [][]Expr
 	Options  TableOptions
 	Sub      []Partition
@@ -152,7 +152,7 @@ const (
 	AddColumn    AlterKind = iota
 	ChangeColumn           // CHANGE and MODIFY: Name is the old name
 	DropColumn
-	SetDefault // of Name, to Column.Default; nil: DROP DEFAULT
+	SetDefault // sets the default of column Name to Column.Default; nil means DROP DEFAULT
 	AddKey
 	DropKey // Name; PRIMARY for the primary key
 	AddForeignKey
@@ -180,7 +180,7 @@ type AlterSpec struct {
 	Foreign   ForeignKey
 	Table     *TableName
 	Order     []OrderItem
-	Names     []string // of partitions; none: all
+	Names     []string // partition names; empty means all partitions
 	Count     int
 	Partition *Partitioning
 	Options   []string // of CHECK and REPAIR PARTITION, as in Admin
@@ -192,5 +192,6 @@ func (o *TableOptions) HasAny() bool {
 		len(o.Text)+len(o.Number)+len(o.Given) > 0
 }
 
-// StatisticsOptions are table options of MySQL 5.6 that its dumps contain. TableOptions only lists them as Given.
+// StatisticsOptions are table options that appear in dumps from MySQL 5.6. TableOptions records only their presence, in
+// Given.
 var StatisticsOptions = []string{"stats_persistent", "stats_auto_recalc", "stats_sample_pages"}

@@ -13,7 +13,8 @@ type DerivedTableUse struct {
 // HasDerivedTables reports whether a query or any of its subqueries has a derived table.
 func HasDerivedTables(q *Query) bool { return len(CollectDerivedTables(nil, q, nil)) > 0 }
 
-// AsQuery collects the tables and expressions of a DML statement into a query, so that it can be traversed like one.
+// AsQuery collects the tables and expressions of a DML statement into a query, so that the statement can be traversed
+// like a query.
 func AsQuery(tree Statement) *Query {
 	parts := &Select{}
 	add := func(e Expr) { parts.Items = append(parts.Items, SelectItem{Expr: e}) }
@@ -48,7 +49,7 @@ func AsQuery(tree Statement) *Query {
 }
 
 // CollectDerivedTables appends all derived tables of a query, including nested ones. If the parameter `named` is not
-// nil, it also collects the named tables.
+// nil, the tables that the query refers to by name are appended to it.
 func CollectDerivedTables(all []DerivedTableUse, q *Query, named *[]*TableName) []DerivedTableUse {
 	if q == nil {
 		return all

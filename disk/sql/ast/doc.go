@@ -1,12 +1,13 @@
-// Package ast defines the abstract syntax tree (AST) of SQL statements, and traversals and rewrites of
-// it.
+// Package ast defines the abstract syntax tree (AST) of SQL statements, and functions that traverse and rewrite the
+// tree.
 //
 // A tree records what was written: names are not resolved and nothing is evaluated. Package parser
 // builds trees, planner and expressions resolve and compile them, and deparse turns them back into
 // SQL.
 //
 // Statements are built from Query, TableRef and Expr nodes. PropertiesOf says what the server must know
-// about a statement before it runs it: whether it commits, may be prepared, may be part of a trigger, and so on.
+// about a statement before running it: whether the statement commits, may be prepared, may be part of a trigger, and so
+// on.
 //
 // # Files
 //

@@ -102,7 +102,7 @@ type (
 		Op   Op
 		X, Y Expr
 	}
-	// A Quantified is x > ANY (SELECT …), or ALL.
+	// A Quantified is x > ANY (SELECT …), or the same with ALL.
 	Quantified struct {
 		Op    Op
 		All   bool
@@ -145,7 +145,7 @@ type (
 		Unit          Unit     // of extract, timestampadd, timestampdiff
 		Using         string   // the character set of char(… USING …) and convert(… USING …)
 		Text          string   // the name as it was written
-		Stored        bool     // set by name resolution if it calls a stored function
+		Stored        bool     // set by name resolution if the callee is a stored function
 		KeepsFraction bool     // in a view: its result has fractional seconds, so it is not the same as a CAST
 		ArgTexts      []string // source of the compared arguments, for warnings
 	}
@@ -166,7 +166,7 @@ type (
 	Cast struct {
 		X    Expr
 		Type DataType
-		Name string // its text, if it is the argument of a function
+		Name string // the expression's text, if the expression is a function argument
 	}
 	Collate struct {
 		X    Expr

@@ -1,7 +1,7 @@
 package ast
 
-// The types in this file stand for keywords. The zero value of each means that none was written, and String returns
-// the keywords.
+// The types in this file stand for keywords. The zero value of each means that no keyword was written, and String
+// returns the keywords.
 
 // Named returns the constant of type T whose String method returns the given keywords.
 func Named[T interface {
@@ -215,7 +215,7 @@ func (k Verb) String() string { return keywordsOf(k, verbKeywords) }
 type GrantObject uint8
 
 const (
-	GrantOnAny GrantObject = iota // the name decides
+	GrantOnAny GrantObject = iota // no type is given, so it follows from the object's name
 	GrantOnTable
 	GrantOnFunction
 	GrantOnProcedure

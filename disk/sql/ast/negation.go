@@ -47,7 +47,8 @@ func notOperand(x Expr) Expr {
 	return nil
 }
 
-// negateWithoutNot returns the negation of a result of PushDownNot, or nil if it cannot be written without NOT.
+// negateWithoutNot negates x, which is a result of PushDownNot. It returns nil if the negation cannot be written
+// without NOT.
 func negateWithoutNot(x Expr, where bool) Expr {
 	switch x := x.(type) {
 	case *Binary:

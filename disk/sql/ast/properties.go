@@ -19,7 +19,7 @@ func (p *Properties) Has(any Property) bool { return p.flags&any != 0 }
 type Property uint32
 
 const (
-	CommitsImplicitly      Property = 1 << iota // the open transaction is committed before it runs
+	CommitsImplicitly      Property = 1 << iota // the open transaction is committed before the statement runs
 	EndsTransaction                             // it commits or rolls back by itself
 	WritesRows                                  // INSERT, REPLACE, UPDATE, DELETE and LOAD DATA
 	Defines                                     // DDL and account management

@@ -151,8 +151,8 @@ type (
 	Handler struct {
 		Table       *TableName
 		Open, Close bool
-		Index       string // "": in the order of the rows
-		Move        string // first, next, prev, last; "": Op and Key
+		Index       string // "" means that rows are read in table order
+		Move        string // first, next, prev, last; "" means that Op and Key apply
 		Op          Op
 		Key         []Expr
 		Where       Expr

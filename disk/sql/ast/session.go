@@ -135,7 +135,7 @@ type (
 		All        bool
 		Kind       GrantObject
 		Schema     string // "*": all
-		Name       string // "*": all of the schema
+		Name       string // "*": all objects in the schema
 		Users      []User
 		Option     bool // WITH GRANT OPTION, or REVOKE GRANT OPTION
 		Limits     map[string]uint64

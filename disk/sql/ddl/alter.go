@@ -33,7 +33,7 @@ func (d *Builder) Alter(changes []ast.AlterSpec, options *ast.TableOptions) erro
 		})
 	}
 	// The specifications take effect together, whatever their order: DROP, CHANGE and ALTER name the columns of the
-	// old table, while AFTER and new keys name those of the new one.
+	// old table, while AFTER and new keys refer to the columns of the new table.
 	old := disk.Table{Name: d.Table.Name, Columns: slices.Clone(d.Table.Columns)}
 	renameColumn := func(c *ast.AlterSpec) error { return d.renameColumn(&old, c) }
 	alterColumn := func(c *ast.AlterSpec) error { return d.alterColumn(&old, c) }

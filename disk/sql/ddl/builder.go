@@ -25,10 +25,10 @@ type Defaults struct {
 	LargePrefix          bool // innodb_large_prefix
 	// LikeRC1 selects the rules of release 1.0.0-rc1, for a statement that must have the same result as in that release.
 	LikeRC1 bool
-	// EvalDefault evaluates a column's default in disk.FormRow. nil means NULL.
+	// EvalDefault evaluates a column's default and returns it in the disk.FormRow format. nil means NULL.
 	EvalDefault func(e ast.Expr, c *disk.Column) ([]byte, error)
-	// ConvertString converts a string of the statement to a collation's character set. It is nil if no conversion is
-	// needed.
+	// ConvertString converts a string literal from the statement to a collation's character set. It is nil if no
+	// conversion is needed.
 	ConvertString func(text []byte, collation uint16) []byte
 	Warn          func(level string, e *errno.Error) // level is Note or Warning
 }

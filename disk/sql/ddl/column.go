@@ -55,7 +55,7 @@ var geometries = []string{"geometry", "point", "linestring", "polygon", "multipo
 
 const (
 	columnsMax      = 4096
-	commentMax      = 1024 // characters, of a column or an index
+	commentMax      = 1024 // characters in the comment of a column or an index
 	tableCommentMax = 2048
 	nameMax         = 64  // characters
 	charMax         = 255 // characters of CHAR
@@ -107,9 +107,9 @@ func (d *Builder) remapKeyColumns(to func(int) int) {
 	}
 }
 
-// AddQueryColumn appends a column of CREATE TABLE … SELECT. If a declared column has the same name, that column moves
-// to the position instead. The parameter `given` is the number of query columns added so far. A column that comes from
-// a table inherits the source column's comment, and also its default if `plain` is set.
+// AddQueryColumn appends a column of CREATE TABLE … SELECT. If a declared column has the same name, that column is
+// moved to the new position instead. The parameter `given` is the number of query columns added so far. A column that
+// comes from a table inherits the source column's comment, and also its default if `plain` is set.
 func (d *Builder) AddQueryColumn(c disk.Column, given int, from *disk.Table, column int, plain bool) error {
 	var value []byte
 	if from != nil {
@@ -277,8 +277,8 @@ func (d *Builder) hasOtherTimestamp() bool {
 	return false
 }
 
-// promoteFirstTimestamp makes the table's first TIMESTAMP automatic, if the statement has defined it without DEFAULT
-// and ON UPDATE.
+// promoteFirstTimestamp makes the table's first TIMESTAMP automatic, if the statement has defined it with neither
+// DEFAULT nor ON UPDATE.
 func (d *Builder) promoteFirstTimestamp() {
 	columns := d.Table.Columns
 	first := slices.IndexFunc(columns, func(c disk.Column) bool { return c.Type.IsTimestamp() })
@@ -470,7 +470,7 @@ func repeatedLater(values [][]byte, compare collation.Compare) []bool {
 
 // setEnumValues sets the members of an ENUM or SET, without trailing spaces.
 func (d *Builder) setEnumValues(c *disk.Column, t *ast.DataType) error {
-	if len(t.Values) > math.MaxUint16 { // a row stores the number of its value in two bytes
+	if len(t.Values) > math.MaxUint16 { // a row stores the member's index in two bytes
 		return errno.New(errno.TooBigSet, c.Name)
 	}
 	info, _ := collation.Lookup(c.Collation)

@@ -13,6 +13,6 @@
 //   - foreignkey.go: validation of foreign keys against other tables
 //   - engine.go, rowformat.go: restrictions of the storage engines
 //
-// A definition is the one that MySQL 5.5.9 builds from the same statement, so that the .frm files
+// Each definition matches the one that MySQL 5.5.9 builds from the same statement, so that the .frm files
 // are identical byte for byte.
 package ddl

@@ -23,7 +23,7 @@ func (d *Builder) checkCSV() error {
 	return nil
 }
 
-// CheckEngineSupport rejects columns of a finished definition that its engine cannot store.
+// CheckEngineSupport rejects a finished definition if the table's engine cannot store one of the columns.
 func CheckEngineSupport(t *disk.Table) error {
 	if err := checkArchiveIndexes(t); err != nil {
 		return err

@@ -13,7 +13,7 @@ import (
 
 // A ForeignKeyCatalog answers questions about the foreign keys of a data directory.
 type ForeignKeyCatalog interface {
-	// ReferencedBy returns the foreign keys of other tables that name a table.
+	// ReferencedBy returns other tables' foreign keys that refer to t.
 	ReferencedBy(t *disk.Table) ([]*disk.ForeignKeyError, error)
 	// CanReference reports whether a table can have a foreign key to parent.
 	CanReference(t, parent *disk.Table, key *disk.ForeignKey) bool
@@ -178,8 +178,8 @@ func brokenForeignKeyError(d *Builder, old *disk.Table, columns []string, copied
 	return errno.New(errno.ErrorOnRename, fmt.Sprintf("./%s/%s", d.Table.Schema, copied), "./"+old.Path, CannotAddConstraint)
 }
 
-// MarkUnchangedForeignKeys marks a foreign key of the old table if ALTER TABLE cannot change its values. Existing
-// orphan rows then do not make the statement fail.
+// MarkUnchangedForeignKeys marks a foreign key of the old table as unchanged if ALTER TABLE cannot change the values in
+// the key's columns. Existing orphan rows then do not make the statement fail.
 func (d *Builder) MarkUnchangedForeignKeys(old *disk.Table) {
 	changes := func(name string) bool {
 		now, before := d.Table.Column(name), old.Column(name)

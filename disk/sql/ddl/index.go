@@ -284,7 +284,8 @@ func (d *Builder) setKeyPacking(x *disk.Index, at int, c *disk.Column) {
 	}
 }
 
-// foreignKeysMax is far above the 64 indexes that a table's foreign keys share.
+// foreignKeysMax limits the number of foreign keys per table. It is far above the limit of 64 indexes, because foreign
+// keys can share an index.
 const foreignKeysMax = 1024
 
 // foreignKeyNameBytesMax limits the names of a foreign key and of its referenced columns, so that they fit in a record

@@ -2,9 +2,8 @@
 // in SHOW CREATE VIEW and after EXPLAIN EXTENDED.
 //
 // To store a view, the caller first resolves its query, so that every column is qualified and every *
-// is expanded. AppendQuery (query.go) then produces the SQL for the .frm file. Options holds the
-// settings that affect the output besides the AST. Expressions are written in expression.go and
-// call.go.
+// is expanded. AppendQuery (query.go) then produces the SQL for the .frm file. Options holds the settings that affect
+// the output. Expressions are written in expression.go and call.go.
 //
 // Restyle (showcreate.go) adapts the output of SHOW CREATE TABLE to sql_mode, and StripSchema removes
 // the current database from qualified names.

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 )
 
-// Options holds the settings that affect the output besides the AST.
+// Options holds the settings that affect the output.
 type Options struct {
 	Charset   string // of the connection; written in CAST(x AS CHAR)
 	ReadsJSON bool   // the query reads a JSON column
@@ -48,7 +48,7 @@ func (w *deparser) writeList(list []ast.Expr) {
 	}
 }
 
-// writeInfix writes operands with an operator between, in parentheses.
+// writeInfix writes "x op y", enclosed in parentheses.
 func (w *deparser) writeInfix(x ast.Expr, op string, y ast.Expr) {
 	w.write("(")
 	w.writeOperand(x)

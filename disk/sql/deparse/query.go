@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 )
 
-// AppendQuery appends a query whose columns are resolved: each has its table, and no star
+// AppendQuery appends a query whose columns are resolved: each column is qualified with its table, and no star
 // is left.
 func AppendQuery(dst []byte, q *ast.Query, f *Options) []byte {
 	w := deparser{text: dst, f: f, usesJSON: f.ReadsJSON}

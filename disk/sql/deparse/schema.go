@@ -8,10 +8,11 @@ import (
 )
 
 // StripSchema removes a view's database from the table and column names in its CREATE VIEW statement. If the view's
-// query q also reads another database, only the view's own name is shortened, because the others could become ambiguous.
+// query q also reads another database, only the view's own name is shortened, because the other names could become
+// ambiguous.
 func StripSchema(text []byte, schema string, q *ast.Query) (short []byte) {
 	prefix := append(frm.Identifier(nil, schema), '.')
-	readsOther, aliased := false, map[string]bool{} // the columns of a table whose alias equals the database's name
+	readsOther, aliased := false, map[string]bool{} // `aliased` holds the columns of a table whose alias equals the database's name
 	ast.Inspect(q, func(node any) bool {
 		switch n := node.(type) {
 		case *ast.TableName:

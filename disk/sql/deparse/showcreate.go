@@ -13,7 +13,7 @@ type Style struct {
 	DoubleQuotes                                 bool // around names
 	OmitQuotes                                   bool // quote only the identifiers that need it
 	NoTableOptions, NoKeyOptions, NoFieldOptions bool
-	MySQL40, HeapName                            bool // MySQL40: TYPE, and no character sets; HeapName: MEMORY is written as HEAP
+	MySQL40, HeapName                            bool // MySQL40: ENGINE is written as TYPE, and character sets are omitted; HeapName: MEMORY is written as HEAP
 }
 
 var (
@@ -35,7 +35,7 @@ func toMySQL40(create []byte, heap bool) []byte {
 	return slices.Concat(create[:end], []byte(" TYPE="+engine), m[2], create[end+len(m[0]):])
 }
 
-// partitionOption matches an option of a partition, or captures quoted text, which could resemble one.
+// partitionOption matches an option of a partition, or captures quoted text, which could look like such an option.
 var partitionOption = regexp.MustCompile(` (?:ENGINE|M(?:AX|IN)_ROWS|COMMENT|TABLESPACE|NODEGROUP|(?:DATA|INDEX) DIRECTORY) = (?:\w+|` +
 	stringPattern + `)|(` + stringPattern + "|`[^`]*`)")
 

@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// CopyRows inserts a table's rows into its new definition, for ALTER TABLE. origin maps each new column to its old
-// column, or to -1.
+// CopyRows copies a table's rows into a table that has the new definition, for ALTER TABLE. origin maps each new column
+// to its old column, or to -1.
 func (w *Writer) CopyRows(from *planner.Source, rows disk.Cursor, origin []int) (copied uint64, err error) {
 	w.copying = true
 	w.AllowBulkLoad()
@@ -210,8 +210,8 @@ func (c foundCursor) Next() (*disk.Row, error) {
 }
 
 // isLaterAutomatic reports whether a column has a CURRENT_TIMESTAMP default that MySQL 5.5 does not allow. Adding such
-// a column gives existing rows the current time, as in 5.7. Adding the single automatic TIMESTAMP that 5.5 allows gives
-// them zero.
+// a column gives existing rows the current time, as in 5.7. Adding the single automatic TIMESTAMP that 5.5 allows sets
+// it to zero in those rows.
 func isLaterAutomatic(t *disk.Table, at int) bool {
 	for i := range t.Columns {
 		if c := &t.Columns[i]; i != at && (c.DefaultsToNow() || c.UpdatesToNow()) {

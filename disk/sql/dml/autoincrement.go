@@ -15,8 +15,8 @@ import (
 )
 
 // lockAutoIncrement takes InnoDB's AUTO-INC lock until the statement ends, if the current row needs a value and the
-// number of rows is unknown. The values are then consecutive, as innodb_autoinc_lock_mode = 1 promises and the binary log
-// needs.
+// number of rows is unknown. The values are then consecutive, as innodb_autoinc_lock_mode = 1 promises and as the
+// binary log requires.
 func (i *Insert) lockAutoIncrement() (err error) {
 	if i.expectedRows > 0 || i.autoColumn < 0 || i.holdsAutoIncrementLock {
 		return nil
@@ -141,8 +141,8 @@ func (w *Writer) takeInsertID(counter disk.AutoIncrementer) (n uint64) {
 	return n
 }
 
-// countsPerGroup reports whether the AUTO_INCREMENT column is not the first part of any MyISAM key. Each value of the
-// preceding key parts then has its own sequence.
+// countsPerGroup reports whether the AUTO_INCREMENT column of a MyISAM table is not the first part of any key. Each
+// value of the preceding key parts then has its own sequence.
 func (w *Writer) countsPerGroup() bool {
 	return !slices.ContainsFunc(w.table.Indexes, func(x disk.Index) bool { return x.Parts[0].Column == w.autoColumn })
 }
@@ -156,7 +156,7 @@ func (w *Writer) advanceAutoIncrement(count uint64) {
 	r.next += distance
 }
 
-// skipReserved discards the reserved values up to n, which a row has supplied explicitly.
+// skipReserved discards the reserved values up to n, where n is a value that a row has supplied explicitly.
 func (w *Writer) skipReserved(n uint64) {
 	if r, step := &w.reserved, w.Variables.AutoIncrementStep; r.left > 0 && r.next <= n {
 		w.advanceAutoIncrement(min((n-r.next)/step, r.left-1) + 1)

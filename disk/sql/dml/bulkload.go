@@ -19,7 +19,8 @@ type bulkLoad struct {
 	load        *datadir.Load // nil: not begun
 }
 
-// AllowBulkLoad declares that the statement does not read the table, and that the transaction commits right after it.
+// AllowBulkLoad declares that the statement does not read the table, and that the transaction commits right after the
+// statement.
 // The check for duplicate keys may then be deferred until after the last row.
 func (w *Writer) AllowBulkLoad() {
 	w.bulk.allowed = w.transactional && !w.HasTriggers && (!w.ignore || w.canSkipDuplicatesLate())

@@ -14,7 +14,7 @@ type ChangeLog interface {
 	LogsText() bool
 }
 
-// logChange reports a row to the ChangeLog, unless writing it has failed.
+// logChange reports a row to the ChangeLog, unless the row could not be written.
 func (w *Writer) logChange(err error, before, after [][]byte) error {
 	if err != nil || w.Log == nil || w.copying {
 		return err

@@ -98,8 +98,8 @@ func (d *Delete) deleteFound(rows *executor.FoundRows) error {
 	return d.retry(refused, len(d.Tables)-1)
 }
 
-// deleteFrom deletes the found rows of one table. If the parameter `again` is not nil, it receives the rows for the
-// other tables.
+// deleteFrom deletes the found rows of one table. If the parameter `again` is not nil, the found rows of the other
+// tables are added to it.
 func (d *Delete) deleteFrom(table int, rows, again, refused *executor.FoundRows) error {
 	firstAlias := slices.IndexFunc(d.Tables, func(t *planner.Table) bool { return t.Source == d.Tables[table].Source })
 	for {
@@ -124,7 +124,7 @@ func (d *Delete) deleteFrom(table int, rows, again, refused *executor.FoundRows)
 	}
 }
 
-// deleteOrPostpone deletes a row. If a foreign key prevents the deletion and `refused` is not nil, it adds the row to
+// deleteOrPostpone deletes a row. If a foreign key prevents the deletion and `refused` is not nil, the row is added to
 // `refused`.
 func (d *Delete) deleteOrPostpone(table int, row *disk.Row, refused *executor.FoundRows) error {
 	w := d.Writers[table]
@@ -159,7 +159,7 @@ func (d *Delete) retry(rows *executor.FoundRows, tries int) error {
 }
 
 // tableOrder returns the positions of the tables in the order of FROM. However, a child table precedes its parent if
-// its foreign key would prevent deletions from the parent. In MySQL the order depends on the plan.
+// the child's foreign key would prevent deletions from the parent. In MySQL the order depends on the plan.
 func (d *Delete) tableOrder() (order []int, err error) {
 	left, keys := make([]int, len(d.Tables)), make([][]disk.ForeignKey, len(d.Tables))
 	for i, t := range d.Tables {

@@ -7,14 +7,14 @@
 // # Types
 //
 //   - Statement holds the counters and the strict mode state of the running statement.
-//   - Writer (writer.go) converts values to a table's columns and applies defaults and
+//   - Writer (writer.go) converts values to the types of a table's columns and applies defaults and
 //     AUTO_INCREMENT (autoincrement.go). Its methods `insert`, `update` and `remove` are the only ones that change
 //     rows.
 //   - Insert (insert.go) handles duplicate keys: IGNORE, REPLACE and ON DUPLICATE KEY UPDATE.
 //   - Update (update.go, scanupdate.go, multiupdate.go), Delete (delete.go) and LoadData (loaddata.go)
 //     execute their statements.
 //
-// view.go rewrites inserts into views, and safeupdates.go enforces sql_safe_updates.
+// view.go rewrites INSERT statements that target views, and safeupdates.go enforces sql_safe_updates.
 //
 // # Invariants
 //

@@ -24,7 +24,7 @@ type Insert struct {
 
 	statement     *ast.Insert
 	columns       []int  // the target column of each value
-	assigned      []bool // columns that the statement gives a value
+	assigned      []bool // columns to which the statement assigns a value
 	rows          [][]eval.Expression
 	query         *planner.Query // for INSERT … SELECT, instead of rows
 	valuesReadRow bool           // an expression of VALUES may read the columns of the new row
@@ -45,7 +45,8 @@ type assignment struct {
 	value  eval.Expression // nil means DEFAULT
 }
 
-// NewInsert plans an INSERT. The parameter `checks` holds the conditions of the views that it inserts through.
+// NewInsert plans an INSERT. The parameter `checks` holds the conditions of the views through which the statement
+// inserts.
 func NewInsert(p *planner.Planner, target *planner.InsertTarget, q *ast.Insert, checks []ViewCondition) (i *Insert, err error) {
 	i = &Insert{statement: q, target: target}
 	if len(checks) > 0 {
@@ -303,8 +304,8 @@ func (i *Insert) evalValue(e eval.Expression, row [][]byte) values.Value {
 	return e.Eval(i.ctx)
 }
 
-// insertSelect inserts the rows of a query. If the query reads the target table, its rows are buffered first so that
-// it does not see the new ones.
+// insertSelect inserts the rows of a query. If the query reads the target table, the result is buffered first, so that
+// the query does not see the inserted rows.
 func (i *Insert) insertSelect(query *planner.Query) error {
 	if i.readsTarget || query.Selects[0].Carried != nil {
 		return i.insertBuffered(query)
@@ -361,7 +362,7 @@ func (i *Insert) insertBuffered(query *planner.Query) error {
 }
 
 // roundedItems lists the items whose hidden digits are dropped because the query reads the target table. MySQL passes
-// them through a temporary table, so a MySQL slave stores a quotient with its displayed scale.
+// these items through a temporary table, so a MySQL slave stores a quotient with its displayed scale.
 func (i *Insert) roundedItems(query *planner.Query) (items []int) {
 	for item, c := range query.Columns {
 		if i.readsTarget && c.Type.Class() == values.ClassDecimal && query.BuffersItem(item) {
@@ -378,7 +379,7 @@ func (i *Insert) storeQueryValue(query *planner.Query, item int, v values.Value)
 	}
 	t, at := query.Columns[item].Type, i.columns[item]
 	v = i.ctx.ParseDateResult(v, t)
-	if v.Kind == values.Date && t.IsTemporal() && query.Columns[item].Table == nil { // a value with a name is converted through its text, as a column is
+	if v.Kind == values.Date && t.IsTemporal() && query.Columns[item].Table == nil { // a value whose type has a Name is converted through its text, as a column is
 		computed := *t
 		if computed.Name = ""; i.readsTarget {
 			computed.Name = query.Columns[item].Name
@@ -416,7 +417,7 @@ func (i *Insert) defaultValue(at int) ([]byte, error) {
 	return i.explicitDefault(at)
 }
 
-// writeRow inserts a row with its triggers, and handles a duplicate key as the statement specifies.
+// writeRow inserts a row, fires the triggers, and handles a duplicate key as the statement specifies.
 func (i *Insert) writeRow(row [][]byte) error {
 	if i.StrictError != nil {
 		return i.StrictError
@@ -572,7 +573,7 @@ func (i *Insert) updateDuplicate(conflict *disk.DuplicateError, row [][]byte) er
 	if i.autoColumn >= 0 {
 		v := values.FromColumn(&i.table.Columns[i.autoColumn], i.form, changed[i.autoColumn], i.EvalSession.Zone)
 		if i.LastExplicitID = v.Uint(); v.Kind == values.Uint || v.Int() > 0 {
-			if counter, ok := i.Source.Rows.(disk.AutoIncrementer); ok { // a slave continues after the new value, too
+			if counter, ok := i.Source.Rows.(disk.AutoIncrementer); ok { // a slave also advances its counter past the new value
 				counter.AdvancePast(v.Uint())
 			}
 		}

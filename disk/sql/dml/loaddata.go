@@ -173,7 +173,7 @@ func (l *LoadData) readXML(r io.Reader) error {
 	}
 }
 
-// widths returns the field widths of a file without terminators, which are the columns' display widths.
+// widths returns the field widths of a file without terminators. These widths are the columns' display widths.
 func (l *LoadData) widths() (widths []int) {
 	for _, p := range l.fields {
 		t := values.TypeOf(&l.table.Columns[p.column])

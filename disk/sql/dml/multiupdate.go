@@ -132,7 +132,7 @@ func (j *joinedUpdate) assignRow() error {
 		case err != nil:
 		case added:
 			err = j.assignNew(t, row.Clone(nil))
-		case t != j.first: // the values are discarded, but may warn or fail
+		case t != j.first: // the values are discarded, but computing them may raise a warning or an error
 			_, err = j.evalNewRow(t, row, false)
 		}
 		if err != nil {

@@ -32,8 +32,8 @@ func (s *Statement) CheckSafeUpdates(find func(schema, name string) (*planner.So
 	return nil
 }
 
-// checkViewLimit enforces updatable_views_with_limit. It warns about or rejects a LIMIT on a view that lacks a key
-// of its table, because the rows changed may not be those that the user saw.
+// checkViewLimit enforces updatable_views_with_limit. It warns about or rejects a LIMIT on a view that includes no key
+// of its base table, because the rows changed may not be those that the user saw.
 func (s *Statement) checkViewLimit(find func(schema, name string) (*planner.Source, error), schema string, plan *planner.ModifyPlan, from ast.TableRef, what string) error {
 	name, ok := from.(*ast.TableName)
 	if !ok {

@@ -62,7 +62,7 @@ func (s *Statement) RecordWarning(level string, e *errno.Error) {
 	}
 }
 
-// applyStrictError fails a statement that raised a warning in strict mode, even if no row was to change.
+// applyStrictError fails a statement that raised a warning in strict mode, even if no row would have changed.
 func (s *Statement) applyStrictError(err *error) {
 	if *err == nil && s.StrictError != nil {
 		*err = s.StrictError

@@ -8,7 +8,7 @@ import (
 
 // A transaction sees the rows that it has written, even if they are newer than its snapshot. InnoDB also writes a row whose
 // values stay the same, unless the server has compared the old and new values first. Applications notice the difference
-// when two sessions make the same change, and the second one reads the row again.
+// when two sessions make the same change, and the second session reads the row again.
 
 // rewrite writes a new version of an unchanged row in this transaction, if a snapshot could hide the row. Nothing is logged
 // or counted.

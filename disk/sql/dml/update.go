@@ -22,7 +22,7 @@ type Update struct {
 	ctx         *eval.Context
 	plan        *planner.ModifyPlan
 	targets     []updateTarget
-	buffersRows bool                     // all rows of a single table are found before any is assigned
+	buffersRows bool                     // all rows of a single table are found before any assignment is evaluated
 	updatedRows map[rowIdentity][][]byte // current values of updated rows; nil unless a table has several aliases
 
 	// Inline storage for the first elements of targets and of their assignments. Most statements need no more.
@@ -157,8 +157,8 @@ func (u *Update) evalNewRow(t *updateTarget, row *disk.Row, inOrder bool) (*disk
 }
 
 // assign evaluates assignments and stores their values in an existing row. As in MySQL, if a column rejects its value,
-// later expressions are still evaluated for their side effects, such as LAST_INSERT_ID(id). They are skipped if they
-// may run a stored function.
+// later expressions are still evaluated for their side effects, such as LAST_INSERT_ID(id). However, the later expressions
+// are skipped if they may run a stored function.
 func (w *Writer) assign(row [][]byte, sets []assignment) (refused error) {
 	for _, set := range sets {
 		var value []byte
@@ -193,7 +193,7 @@ func (u *Update) mergeEarlierChanges(w *Writer, row, changed *disk.Row, sets []a
 		now = &disk.Row{Form: row.Form, Values: known, ID: row.ID}
 	}
 	now, err := w.reread(now)
-	if now == nil { // a cascade has changed its primary key
+	if now == nil { // a cascade has changed the row's primary key
 		return nil, cmp.Or(err, error(errno.New(errno.KeyNotFound, w.Source.Name)))
 	}
 	if now != row {

@@ -31,8 +31,8 @@ func (c *ViewCondition) shows(column string) bool {
 	return false
 }
 
-// ResolveViewInsert rewrites an INSERT into a view as an INSERT into the view's base table. The callback `find` looks
-// that table up.
+// ResolveViewInsert rewrites an INSERT that targets a view, so that it targets the view's base table. The callback
+// `find` looks that table up.
 // Afterwards the planner checks the privileges of the view's definer.
 func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), p *planner.Planner, source *planner.Source, q *ast.Insert) (*planner.Source, *ast.Insert, []ViewCondition, error) {
 	top := source // only this view's CHECK OPTION applies

@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// insertBaseTable returns the table that receives an INSERT into a view: its only table, or the table of a join that
-// has all the named columns.
+// insertBaseTable returns the table that receives an INSERT into a view. This is the view's only table or, for a join,
+// the table that has all the named columns.
 func insertBaseTable(source *planner.Source, q *ast.Insert) (*ast.TableName, error) {
 	v := source.View
 	refused := errno.New(errno.NonInsertableTable, source.Name, "INSERT")
@@ -58,7 +58,7 @@ func insertBaseTable(source *planner.Source, q *ast.Insert) (*ast.TableName, err
 
 func aliasOf(t *ast.TableName) string { return cmp.Or(t.Alias, t.Name) }
 
-// innerJoinTables returns the tables of a tree of inner joins, or nil if it has an outer join or a derived table.
+// innerJoinTables returns the tables of a tree of inner joins, or nil if the tree has an outer join or a derived table.
 func innerJoinTables(all []*ast.TableName, from ast.TableRef) []*ast.TableName {
 	switch r := from.(type) {
 	case *ast.TableName:

@@ -80,7 +80,7 @@ func (w *Writer) fireTriggers(when, event string, old, changed [][]byte) error {
 	return w.FireTriggers(w, when, event, old, changed)
 }
 
-// fireBefore runs the BEFORE trigger of an INSERT or UPDATE, which may change the row. The trigger sees 0 for an
+// fireBefore runs the BEFORE trigger of an INSERT or UPDATE. The trigger may change the row. It sees 0 for an
 // AUTO_INCREMENT value that is still to be generated.
 func (w *Writer) fireBefore(event string, old, row [][]byte) error {
 	if !w.HasTriggers {
@@ -268,7 +268,7 @@ func (w *Writer) rowNumber() int {
 	return w.Row
 }
 
-// checkOmittedColumns reports the columns without a default that the statement does not assign.
+// checkOmittedColumns reports the columns that have no default and are not assigned by the statement.
 func (w *Writer) checkOmittedColumns(named []bool) error {
 	strict := !w.ignore && w.EvalSession.Mode&(eval.ModeStrictAllTables|eval.ModeStrictTransTables) != 0
 	for i := range w.table.Columns {
@@ -293,7 +293,7 @@ func (w *Writer) explicitDefault(at int) ([]byte, error) {
 }
 
 // checkHasDefault raises a warning, or an error in strict mode, if a column has no default. If a view is given, the
-// message names the view, since it may hide the column.
+// message names the view, since the view may hide the column.
 func (w *Writer) checkHasDefault(c *disk.Column, view *planner.Source, strict bool) error {
 	if c.Flags&disk.FlagNoDefault == 0 || c.Type == disk.TypeEnum {
 		return nil

@@ -240,7 +240,7 @@ var (
 	_ Wrapper = (*charsetConversion)(nil)
 )
 
-// Narrowed returns an expression whose strings can be read as numbers. Those of a wide character set such as ucs2
+// Narrowed returns an expression whose strings can be read as numbers. Strings in a wide character set such as ucs2
 // are converted to UTF-8.
 func Narrowed(e Expression) Expression {
 	t := e.Type()

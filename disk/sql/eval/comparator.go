@@ -63,7 +63,7 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 		return Comparator{Mode: AsJSON}, nil
 	}
 	if a, b := (*x).Type(), (*y).Type(); a.Column == disk.TypeYear && b.Column == disk.TypeYear && min(a.Length, b.Length) == 2 {
-		*x, *y = yearStart{*x}, yearStart{*y} // YEAR(2) is compared with its century
+		*x, *y = yearStart{*x}, yearStart{*y} // a YEAR(2) is compared as a four-digit year
 	}
 	if (*y).Type().HasDate() {
 		*x = Narrowed(*x)

@@ -31,7 +31,7 @@ func CacheConstant(s *Session, e *Expression) {
 	}
 	switch x := (*e).(type) {
 	case *Literal:
-		if x.text != "" { // it was computed
+		if x.text != "" { // the literal is the result of constant folding
 			l := *x
 			l.text = "<cache>(" + l.text + ")"
 			*e = &l
@@ -144,8 +144,8 @@ func convertBetweenBound(s *Session, column, constant *Expression) {
 }
 
 // convertConstant converts a constant to the type of the integer or temporal column that it is compared with, if no
-// information is lost. The comparison is then numeric and can use an index. If `rounds` is set, a BIGINT takes any
-// string that equals an integer, and a YEAR may round the constant.
+// information is lost. The comparison is then numeric and can use an index. If `rounds` is set, any string that equals
+// an integer is converted for a BIGINT column, and the constant may be rounded for a YEAR column.
 func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	c, ok := (*column).(*Column)
 	if !ok {

@@ -11,7 +11,7 @@ import (
 )
 
 // comparesDateAsString reports whether a merged date, such as the result of IF or COALESCE, is compared as a string.
-// That happens when it is converted to the character set of the other operand.
+// That happens when the date is converted to the character set of the other operand.
 func comparesDateAsString(date, text *values.Type) bool {
 	if !date.Merged || !date.HasDate() || text.Class() != values.ClassString || text.IsTemporal() || text.Coercibility >= date.Coercibility {
 		return false
@@ -106,7 +106,7 @@ func WarnIfNotDate(s *Session, x, pattern Expression) {
 	}
 }
 
-// dateAsNumber converts a string constant to a date column's type, where both are compared as numbers.
+// dateAsNumber converts a string constant to a date column's type, for cases in which the two are compared as numbers.
 func dateAsNumber(s *Session, column Expression, constant *Expression) {
 	c, ok := column.(*Column)
 	if !ok || !c.typ.HasDate() || (*constant).Type().Class() != values.ClassString || (*constant).Type().IsTemporal() {
@@ -137,7 +137,8 @@ func WarnInvalidDateBound(s *Session, x, column Expression) {
 	}
 }
 
-// canCompareAsDate reports whether a string can be compared with a date as a date. A constant must be a valid date.
+// canCompareAsDate reports whether a string can be treated as a date when it is compared with one. A constant must be a
+// valid date.
 func canCompareAsDate(s *Session, e, date Expression) bool {
 	if k, ok := e.(*Cached); ok {
 		e = k.X
@@ -167,7 +168,7 @@ func canCompareAsDate(s *Session, e, date Expression) bool {
 	return false
 }
 
-// timeAsString turns a constant TIME that is compared with a date into a string. Only non-constant times are
+// timeAsString converts a constant TIME to a string if it is compared with a date. Only non-constant times are
 // compared by their digits.
 func timeAsString(s *Session, e, date *Expression) {
 	if (*e).Type().Column != disk.TypeTime || !(*date).Type().HasDate() || (*e).Type().Fraction+(*date).Type().Fraction > 0 {
@@ -243,7 +244,8 @@ func dateName(t *values.Type) string {
 	return "datetime"
 }
 
-// ConvertForOutput converts a value to the form sent to clients, for a type that NeedsOutputConversion.
+// ConvertForOutput converts a value to the form sent to clients, for a type whose NeedsOutputConversion method returns
+// true.
 func (ctx *Context) ConvertForOutput(v values.Value, t *values.Type) values.Value {
 	if t.HasDate() {
 		return ctx.dateForOutput(v, t)

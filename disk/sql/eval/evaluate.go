@@ -40,7 +40,7 @@ func (ctx *Context) WarnTruncated(what string, v *values.Value) {
 	ctx.Warn(errno.TruncatedWrongValue, what, v.WarningText())
 }
 
-// WarnTruncatedInteger is WarnTruncated for integers, whose message ends at the first NUL.
+// WarnTruncatedInteger is WarnTruncated for integers. The value in its message ends at the first NUL.
 func (ctx *Context) WarnTruncatedInteger(v *values.Value) {
 	if v.IsJSON() {
 		ctx.WarnTruncated("INTEGER", v)
@@ -453,8 +453,8 @@ func (ctx *Context) toTime(e Expression, v values.Value) (m values.Temporal, kin
 	return m, kind, kind != values.Null
 }
 
-// temporalWarningText shortens a string for a warning about a date or time. Like a C string, it ends at the first
-// NUL.
+// temporalWarningText shortens a string for a warning about a date or time. Like a C string, the result ends at the
+// first NUL.
 func temporalWarningText(text []byte) string {
 	text, _, _ = bytes.Cut(text, []byte{0})
 	return string(text[:min(len(text), 128)])

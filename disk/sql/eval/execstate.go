@@ -11,7 +11,7 @@ import (
 type ExecState struct {
 	Reader         Reader
 	DerivedRows    []any                // rows of derived tables, by the table's number
-	SubqueryRows   []any                // rows of subqueries that do not change, by the subquery's number
+	SubqueryRows   []any                // rows of subqueries whose results do not change, by the subquery's number
 	EnterOuterRows func() (back func()) // installs the outer rows for the next subquery; nil: use the current ones
 	Reads          *HandlerStats
 
@@ -49,8 +49,8 @@ type HandlerStats struct {
 	First, Last, Key, Next, Prev, RndNext uint32
 	InnodbRows, OtherRows                 uint32 // rows found by the reads
 	SortRows, Sorts                       uint32
-	SortFiles, TableFiles                 uint32 // temporary files, of sorts and of everything else
-	Point                                 bool   // the statement was a point select that found its row, and nothing else
+	SortFiles, TableFiles                 uint32 // temporary files used for sorting and for other purposes, respectively
+	Point                                 bool   // the statement was a point select that found its row and did no other work
 	Plans                                 PlanUsage
 }
 

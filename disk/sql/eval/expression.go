@@ -117,7 +117,7 @@ type Session struct {
 	// MasterWait is MASTER_POS_WAIT(); ok is false when no replication runs.
 	MasterWait       func(file string, position, seconds int64) (events int64, ok bool)
 	DeferredWarnings []*errno.Error // raised after the whole condition is compiled
-	CachesConstants  bool           // a condition is being compiled, whose constant parts are evaluated once
+	CachesConstants  bool           // a condition is being compiled, and its constant parts are evaluated once
 	// Warn raises a warning. level is Note, Warning or Error.
 	Warn func(level string, e *errno.Error)
 }

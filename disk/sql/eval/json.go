@@ -28,7 +28,7 @@ func (ctx *Context) EvalJSON(e Expression) (doc jsondoc.Value, ok bool) {
 	return v.ToJSON(e.Type()), !v.IsNull()
 }
 
-// JSONOperand returns the expression that replaces e when it is converted to JSON, which is usually e itself.
+// JSONOperand returns the expression that replaces e in a conversion to JSON. The result is usually e itself.
 func JSONOperand(e Expression) Expression {
 	if l, ok := e.(*Literal); ok && l.InJSON != nil {
 		return l.InJSON

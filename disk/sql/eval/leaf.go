@@ -11,8 +11,8 @@ type Column struct {
 	Row, Column   int
 	Name          string // as printed in errors; "": built from Schema and Table
 	Schema        string
-	Table         string // its alias
-	IsRangeKey    bool   // used in a condition and first in an index, so MySQL 5.5 evaluates constants compared with it twice
+	Table         string // the table's alias
+	IsRangeKey    bool   // the column is used in a condition and comes first in an index, so MySQL 5.5 evaluates constants compared with it twice
 	OfView        bool   // it is a column of a merged view
 	Definition    *disk.Column
 	form          disk.Form
@@ -22,7 +22,7 @@ type Column struct {
 	typ           values.Type
 }
 
-// NewColumn returns an expression that reads a column of a table's current row, stored in the given form.
+// NewColumn returns an expression that reads a column of a table's current row. The row is stored in the given form.
 func NewColumn(row, column int, c *disk.Column, form disk.Form) *Column {
 	number := c.Type.IsInteger() && c.Type != disk.TypeYear
 	made := &Column{Row: row, Column: column, Definition: c, form: form, isInteger: number, typ: values.TypeOf(c)}
@@ -86,7 +86,7 @@ func padToFullLength(c *disk.Column, value []byte) []byte {
 	return padded
 }
 
-// columnAsDouble reads an integer or string column as a double without building a Value, because joins need it for
+// columnAsDouble reads an integer or string column as a double without building a Value, because joins do this for
 // every pair of rows. ok is false for other expressions, for NULL, and if the conversion would truncate.
 func columnAsDouble(ctx *Context, e Expression) (x float64, ok bool) {
 	c, ok := e.(*Column)
@@ -179,7 +179,7 @@ func NewAggregateRef(number int, t *values.Type, of Printer) Expression {
 	return &AggregateRef{Number: number, typ: t, of: of}
 }
 
-// SetName names the MIN or MAX of merged dates, for warnings.
+// SetName sets the name that warnings use for the MIN or MAX of merged dates (results of IF or COALESCE, for example).
 func (r *AggregateRef) SetName(name string) {
 	if r.typ.Merged && r.typ.Class() == values.ClassString {
 		r.typ.Name = name

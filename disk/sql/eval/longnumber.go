@@ -44,7 +44,7 @@ func plainNumber(l *Literal) []byte {
 	return text
 }
 
-// readAsDecimal converts a quoted number that is compared with a long DECIMAL.
+// readAsDecimal converts a quoted number to a DECIMAL if it is compared with a long DECIMAL.
 func readAsDecimal(beside Expression, constant *Expression) {
 	l, ok := (*constant).(*Literal)
 	if !ok || !isLongDecimal(beside.Type()) || IsConstant(beside) || plainNumber(l) == nil {

@@ -50,7 +50,8 @@ type ByteClasses struct {
 // seekBytes is the size of the blocks in which Seek searches for one byte of a class and then the other.
 const seekBytes = 64
 
-// Seek returns the next offset of a byte in the class whose first byte is `first`, or len(text).
+// Seek returns the offset of the next byte that belongs to a class, or len(text) if there is none. The class is
+// identified by its first byte, `first`.
 func (c *ByteClasses) Seek(text []byte, from int, first byte) int {
 	if c.more[first] {
 		for from < len(text) && c.First[text[from]] != first {

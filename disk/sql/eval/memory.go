@@ -32,7 +32,7 @@ func (ctx *Context) Alloc(n int) []byte {
 // Mark is a position in the arena.
 type Mark struct{ chunk, bytes, decimals int }
 
-// Mark returns the current position of the arena. A row loop releases to it after each row.
+// Mark returns the current position of the arena. A row loop passes the mark to Release after each row.
 func (ctx *Context) Mark() Mark {
 	return Mark{ctx.memory.chunk, len(ctx.memory.bytes), len(ctx.memory.decimals)}
 }

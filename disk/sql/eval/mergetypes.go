@@ -26,7 +26,7 @@ func MergeTypes(a, b disk.Type) disk.Type {
 	if a.IsBlob() || b.IsBlob() {
 		return mergeBlobs(a, b)
 	}
-	if a == disk.TypeYear && b == disk.TypeTiny || a == disk.TypeTiny && b == disk.TypeYear { // neither holds the other
+	if a == disk.TypeYear && b == disk.TypeTiny || a == disk.TypeTiny && b == disk.TypeYear { // neither type can hold all values of the other
 		return disk.TypeShort
 	}
 	if integerRank[a] > 0 && integerRank[b] > 0 {

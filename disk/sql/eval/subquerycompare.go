@@ -60,8 +60,8 @@ func newSubqueryComparison(column, value Expression, sign int) *subqueryComparis
 	return l
 }
 
-// ConvertsAtRunTime reports whether a temporal column is compared with a value of another type that is the same in all
-// rows, but unknown to the planner. A date needs no conversion to be compared with a string.
+// ConvertsAtRunTime reports whether a temporal column is compared with a value that has another type, is the same for
+// all rows, and is unknown to the planner. A date needs no conversion to be compared with a string.
 func ConvertsAtRunTime(column, value Expression) bool {
 	c, ok := column.(*Column)
 	t := value.Type()

@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// TempTableKey is a grouping key stored in a temporary table, whose column converts it.
+// TempTableKey is a grouping key stored in a temporary table. Storing the key converts it to the type of that table's
+// column.
 type TempTableKey struct {
 	Expression
 	Column *disk.Column
@@ -56,7 +57,7 @@ func (ctx *Context) StoreInTempColumn(v values.Value, t *values.Type, c *disk.Co
 }
 
 // EncodeTempValue converts a value to the storage format of a temporary table's column. The length of such a column
-// is an estimate, so a string or floating-point number that exceeds it is kept whole.
+// is an estimate, so a string or floating-point number that exceeds the estimate is kept whole.
 func (ctx *Context) EncodeTempValue(v *values.Value, t *values.Type, c *disk.Column) ([]byte, error) {
 	stored, problem, err := values.Store(nil, v, t, c, disk.FormIndex, ctx.Session.StoreOptions())
 	if problem.Code != 0 && (c.Type == disk.TypeVarChar || c.Type == disk.TypeString || c.Type == disk.TypeDouble) {

@@ -22,7 +22,8 @@ type Wrapper interface {
 
 // Traits of the tree. Wrappers pass them on.
 type (
-	// A Parent has operands. It must list every expression that it evaluates, or it may be taken for a constant.
+	// A Parent has operands. It must list every expression that it evaluates, or the Parent may be mistaken for a
+	// constant.
 	Parent interface{ Operands() []Expression }
 
 	// A Printer writes itself as SQL. GROUP BY and ORDER BY recognize a select item by that text.
@@ -52,12 +53,13 @@ type (
 		EvalAsString(ctx *Context) (text []byte, ok, is bool)
 	}
 
-	// A DocumentEvaluator computes a JSON document without its text. Its boolean results are those of StringEvaluator.
+	// A DocumentEvaluator computes a JSON document without producing the document's text. Its boolean results mean the
+	// same as those of StringEvaluator.
 	DocumentEvaluator interface {
 		EvalDocument(ctx *Context) (doc jsondoc.Value, ok, is bool)
 	}
 
-	// A Dynamic expression is a user variable, whose value can be of another class than its type.
+	// A Dynamic expression is a user variable, whose value can belong to a different class than its type indicates.
 	Dynamic interface {
 		NumericEvaluator
 		Dynamic()
@@ -76,9 +78,9 @@ type (
 
 	// A DateProducer may return a date that is not parsed again.
 	DateProducer interface {
-		// SkipsDateCheck reports whether its date may have zero parts in any sql_mode.
+		// SkipsDateCheck reports whether the returned date may have zero parts in any sql_mode.
 		SkipsDateCheck() bool
-		// ParsesDate reports whether it is STR_TO_DATE, whose result may be February 31 or lack its day.
+		// ParsesDate reports whether the expression is STR_TO_DATE, whose result may be February 31 or lack its day.
 		ParsesDate() bool
 	}
 )
@@ -129,7 +131,7 @@ type PlannedSubquery interface {
 	Constant() *Literal
 	// Computed returns the name of a computed result column, or "" for a table column.
 	Computed(column int) string
-	// Unread reports whether its minimum or maximum is found without reading a row.
+	// Unread reports whether the subquery's minimum or maximum is found without reading a row.
 	Unread() bool
 	ReadsUserVariables() bool
 }

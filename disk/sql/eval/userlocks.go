@@ -10,7 +10,7 @@ import (
 // NamedLocks is one session's interface to the locks of GET_LOCK.
 type NamedLocks interface {
 	// TryAcquire tries to acquire a lock for a connection. If the lock is held, the channel `wait` is closed when a
-	// retry may succeed. While the locks are unreachable, it keeps trying until the deadline.
+	// retry may succeed. While the locks are unreachable, TryAcquire keeps trying until the deadline.
 	TryAcquire(name string, connection uint64, deadline time.Time) (ok bool, wait <-chan struct{})
 	// Release releases the lock of a connection.
 	Release(connection uint64)
@@ -23,7 +23,7 @@ type NamedLocks interface {
 // UserLocks holds the named locks of GET_LOCK. A connection holds at most one.
 type UserLocks struct {
 	mu       sync.Mutex
-	holders  map[string]uint64 // a connection's number
+	holders  map[string]uint64 // the ID of the connection that holds each lock
 	names    map[uint64]string
 	released chan struct{} // closed when a lock is released
 }

@@ -1,7 +1,7 @@
 package eval
 
 // Volatility describes when the value of an expression can change. The levels are ordered, and an expression has the
-// highest level of its nodes.
+// highest level of any of its nodes.
 type Volatility uint8
 
 const (

@@ -30,7 +30,7 @@ func MatchesGroupKey(item, key Expression) bool {
 	return item == key || Format(item) == Format(key) && sameDetails(item, key)
 }
 
-// sameDetails compares what the printed text of two expressions omits.
+// sameDetails compares the details of two expressions that do not appear in their printed text.
 func sameDetails(a, b Expression) bool {
 	switch a := a.(type) {
 	case nil:

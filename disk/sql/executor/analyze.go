@@ -66,8 +66,8 @@ func (c *counter) countRow() {
 	}
 }
 
-// Analyze runs a query, discards its rows, and returns its operator tree with the estimated and the real rows. ctx must
-// have the Profile.
+// Analyze runs a query, discards its rows, and returns its operator tree with the estimated and actual row counts.
+// ctx.Profile must be set to this Profile.
 func (p *Profile) Analyze(ctx *eval.Context, q *planner.Query) string {
 	Run(ctx, q, func([]values.Value) bool { return true })
 	w := treeWriter{Profile: p}

@@ -167,7 +167,7 @@ func (sc *scanner) newBatchScan(c disk.Cursor, s *disk.Scan, form disk.Form) *ve
 	return vector.NewScan(sc.ctx, c, table)
 }
 
-// readBatches is readRange for the rows of a vector.Scan. It adds their number to *reads.
+// readBatches is readRange for the rows of a vector.Scan. It adds the number of rows to *reads.
 func (sc *scanner) readBatches(batches *vector.Scan, reads *uint32) bool {
 	defer batches.Close()
 	if r := sc.batch.groupsFor; r != nil {
@@ -198,7 +198,7 @@ func (sc *scanner) readBatches(batches *vector.Scan, reads *uint32) bool {
 	}
 }
 
-// accumulate adds the current row to a group, or all the rows that it represents.
+// accumulate adds the current row to a group. If the row represents several rows, all of them are added.
 func (g *aggregator) accumulate(into *group) {
 	if g.batches != nil && g.batches.GroupRows() > 0 {
 		into.rows += int(g.batches.GroupRows())

@@ -34,8 +34,8 @@ const (
 
 const killCheckRows = 256 // rows between checks for KILL
 
-// compile returns a function that runs an operator and calls the consumer `next` for each of its rows. Both functions
-// return false when no more rows are needed, or after an error.
+// compile returns a function that runs an operator and calls the consumer `next` for each of the operator's rows. Both
+// functions return false when no more rows are needed, or after an error.
 func (p *pipeline) compile(op planner.Operator, next func() bool) func() bool {
 	if c := counterOf(p.ctx, op); c != nil {
 		return c.measureRuns(p.compileOperator(op, c.measureRows(next)))

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A Cursor holds a copy of a query's rows, in memory and then in a temporary file.
+// A Cursor holds a copy of a query's rows. Rows that do not fit in memory go to a temporary file.
 type Cursor struct {
 	rows    *spill.Buffer
 	reader  *spill.Reader // nil before the first Next
@@ -43,7 +43,7 @@ func (c *Cursor) Types() []*values.Type { return c.types }
 func (c *Cursor) Len() int              { return c.rows.Len() }
 func (c *Cursor) Close()                { c.rows.Close() }
 
-// Next returns the next row, which is valid until the next call, or nil.
+// Next returns the next row, or nil at the end. The row is valid until the next call.
 func (c *Cursor) Next() (row []values.Value, err error) {
 	if c.reader == nil {
 		if c.reader, err = c.rows.NewReader(); err != nil {

@@ -53,7 +53,7 @@ func (s *distinctSet) releaseBlock(b *spill.Block) { b.Release(0, (s.rows.Len()+
 // extra values that the callback `more` supplied.
 func (s *distinctSet) add(ctx *eval.Context, row []values.Value, more func() []values.Value) bool {
 	space := spillSpace(ctx)
-	full := s.spilled != nil || s.bytes > space.Memory // the limit can rise, but a row must not be in both places
+	full := s.spilled != nil || s.bytes > space.Memory // the limit can rise, but a row must not be both in memory and spilled
 	if s.lastWasDuplicate || full {
 		if s.lastWasDuplicate = s.rows.Has(row); s.lastWasDuplicate {
 			return false

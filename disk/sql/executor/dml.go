@@ -63,7 +63,7 @@ func (r *FoundRows) keep(ctx *eval.Context, rows savedRows, bytes int) error {
 	return r.rest.Add(0, rows...)
 }
 
-// Next returns one row of each table, or nil at the end. They are valid until the next call.
+// Next returns one row of each table, or nil at the end. The rows are valid until the next call.
 func (r *FoundRows) Next() (rows []*disk.Row, err error) {
 	if len(r.first) > 0 {
 		rows, r.first = r.first[0], r.first[1:]
@@ -157,8 +157,8 @@ func ScanForDelete(ctx *eval.Context, s *planner.Select, used uint64, each func(
 	return ctx.Err
 }
 
-// RestoreCarriedRows makes the table rows carried in a result row current. The parameter `own` provides the memory for
-// them.
+// RestoreCarriedRows takes the table rows that a result row carries, and makes them the current rows. The parameter
+// `own` provides the memory for them.
 func RestoreCarriedRows(ctx *eval.Context, q *planner.Query, row []values.Value, own []disk.Row) {
 	unpackRows(row[len(q.Columns):], ctx, q.Selects[0].Carried, own)
 }

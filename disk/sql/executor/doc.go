@@ -25,9 +25,8 @@
 //	 v
 //	LimitRows, then the caller   query.go
 //
-// A pipeline (compile.go) holds the operators that produce joined rows, and a selectRun (query.go)
-// those above them. union.go combines the SELECTs of a UNION. dml.go finds the rows for UPDATE and
-// DELETE.
+// A pipeline (compile.go) holds the operators that produce joined rows, and a selectRun (query.go) holds the operators
+// above them. union.go combines the SELECTs of a UNION. dml.go finds the rows for UPDATE and DELETE.
 //
 // A sort under a LIMIT keeps only the top rows. An aggregator streams groups when the rows arrive in
 // group order, and otherwise finds them in a groupTable (grouptable.go). If the keys are columns, the groupTable hashes
@@ -38,8 +37,8 @@
 //
 // A scan begins row by row. Once a scan without locks has proved to be long, batch.go hands its cursor
 // to package vector, which evaluates conditions on column vectors and may use idle cores. If the scan
-// feeds an aggregator directly, it returns partial groups, which the aggregator merges. A hash join can
-// pass its integer keys to the scan that probes it, which then skips rows without a match.
+// feeds an aggregator directly, the scan returns partial groups, which the aggregator merges. A hash join can
+// pass its integer keys to its probe-side scan, which then skips rows without a match.
 //
 // # Subqueries
 //

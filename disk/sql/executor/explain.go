@@ -28,7 +28,7 @@ type explainRow struct {
 
 // Explain returns the rows of EXPLAIN for a plan. ctx is used to read const tables; if it is nil, nothing is evaluated.
 // The flag `extended` adds the column "filtered". The callback `parts` returns the names of the partitions that a scan reads; if it is
-// nil, that column is omitted.
+// nil, the column "partitions" is omitted.
 func Explain(ctx *eval.Context, plan *planner.Query, extended bool, parts func(*planner.Scan) string) (rows [][]values.Value) {
 	e := &explainer{frame: ctx, partitionNames: parts, explained: map[*planner.Query]bool{}}
 	e.explainQuery(plan, "SIMPLE", "PRIMARY")
@@ -50,7 +50,7 @@ func Explain(ctx *eval.Context, plan *planner.Query, extended bool, parts func(*
 	return rows
 }
 
-// explainOrder sorts the UNION RESULT row, whose id is 0, last.
+// explainOrder returns the sort key for an id. The UNION RESULT row, whose id is 0, sorts last.
 func explainOrder(id int) int {
 	if id == 0 {
 		return 1 << 30
@@ -145,8 +145,8 @@ func (e *explainer) explainSelect(s *planner.Select, kind string, alone bool) {
 	e.explainSubqueries(s.OutputExpressions())
 }
 
-// impossibleReason returns the message for a SELECT that is known to be empty before its non-const tables are read,
-// or "".
+// impossibleReason returns the message for a SELECT that is known to be empty before its non-const tables are read. It returns "" for
+// any other SELECT.
 func (e *explainer) impossibleReason(s *planner.Select, alone bool) string {
 	const late = "Impossible WHERE noticed after reading const tables"
 	switch {

@@ -110,7 +110,7 @@ func compareValues(a, b *values.Value, texts collation.Compare) int {
 	return values.Compare(a, b, texts)
 }
 
-// A sorter implements ORDER BY (filesort). It stores each row after its sort keys until the input ends.
+// A sorter implements ORDER BY (filesort). It buffers each row, prefixed with its sort keys, until the input ends.
 type sorter struct {
 	orders    []planner.SortKey
 	rowsAdded int

@@ -28,10 +28,10 @@ type aggregator struct {
 		accumulators slab[expressions.Accumulator]
 		rows         slab[byte]
 	}
-	packed        []byte       // scratch for a first row
+	packed        []byte       // scratch buffer for packing a group's first row
 	firstRow      unpackedRows // first row of the current group, or of lastRegular for a super-aggregate
 	bytes         int
-	implicit      *group         // the single group without GROUP BY; nil before the first row
+	implicit      *group         // the only group of a query without GROUP BY; nil before the first row
 	streaming     *group         // the open group when rows arrive in group order
 	current       *group         // the group loaded into the context
 	lastRegular   *group         // the last regular group; super-aggregate rows take their other columns from its first row
@@ -113,8 +113,8 @@ func (g *aggregator) switchToLastRow() (back func()) {
 	}
 }
 
-// evalEarlyItems evaluates the items without aggregates, for a group's first row or for every row, since they may
-// raise warnings. Group keys are not evaluated again.
+// evalEarlyItems evaluates the items that contain no aggregate, because they may raise warnings. It does so for a group's
+// first row or for every row. Group keys are not evaluated again.
 func (g *aggregator) evalEarlyItems(one *group) {
 	if g.s.EarlyItems == nil || one.earlyValues != nil && !g.s.EarlyPerRow {
 		return
@@ -163,7 +163,8 @@ func (g *aggregator) findByKeys(level int) *group {
 	if found := g.table.find(&g.probe); found != nil {
 		return found
 	}
-	// The memory limit can rise during the query, but a group that may have spilled rows must not be created in memory.
+	// The memory limit can rise during the query, but a group whose rows may already have been spilled must not be created in
+	// memory.
 	if space := spillSpace(g.ctx); (g.spilled != nil || g.bytes > space.Memory) && level == len(g.s.Group) && g.maySpill() {
 		if g.spilled == nil {
 			g.spilled = &spilledGroups{aggregator: g, rows: spill.NewBuffer(space, g.key.compare)}

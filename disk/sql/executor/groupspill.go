@@ -19,7 +19,8 @@ type spilledGroups struct {
 	next      *group         // nil after the last group
 }
 
-// add spills the current joined row. Its keys precede it, and the items that are evaluated for every row follow it.
+// add spills the current joined row. It writes the keys, then the row, and then the items that are evaluated for every
+// row.
 func (l *spilledGroups) add() {
 	l.scratch = packRows(append(l.scratch[:0], l.probe.keys...), l.ctx, l.s.Tables)
 	if l.s.EarlyPerRow {
@@ -57,7 +58,8 @@ func bytesOrNull(b []byte) values.Value {
 	return values.OfString(b)
 }
 
-// unpackRows makes the rows encoded by packRows current. The parameter `own` is reusable memory for them.
+// unpackRows decodes the output of packRows, and makes those rows current. The parameter `own` is reusable memory for
+// them.
 func unpackRows(line []values.Value, ctx *eval.Context, tables []*planner.Table, own []disk.Row) {
 	for at, t := range tables {
 		if line[0].IsNull() {
@@ -119,7 +121,7 @@ func (l *spilledGroups) advance() {
 	}
 }
 
-// beginGroup creates the group of the lookahead row, which must be current.
+// beginGroup creates the group of the lookahead row. That row must be the current row.
 func (l *spilledGroups) beginGroup() {
 	copy(l.probe.keys, l.lookahead)
 	l.next = l.newGroup(len(l.s.Group))

@@ -12,8 +12,9 @@ import (
 )
 
 // A groupTable finds the groups of an aggregator by their keys. If all keys are columns, it hashes them so that equal
-// values collide, and sorts the groups once at the end. Other expressions can yield equal values of different kinds,
-// which only a comparison detects. Their groups are kept in a B-tree, with a hash index on the bytes of their keys.
+// values get the same hash, and sorts the groups once at the end. Other expressions can yield equal values of different
+// kinds, and only a comparison can detect that they are equal. Groups with such keys are kept in a B-tree, with a hash
+// index on the bytes of their keys.
 type groupTable struct {
 	compare func(a, b *group) int
 	all     []*group // in order of creation
@@ -27,7 +28,7 @@ type groupTable struct {
 	rawKey   []byte
 }
 
-// Limits of byRawKey: its entries, and the length of a key.
+// Limits of byRawKey: the number of entries, and the length of a key.
 const rawKeysMax, rawKeyBytesMax = 1 << 16, 256
 
 func newGroupTable(keys []planner.SortKey, compare func(a, b *group) int) *groupTable {

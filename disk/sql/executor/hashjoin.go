@@ -23,7 +23,7 @@ type hashLookup struct {
 	columns  []int   // the columns stored in the hash table
 	entry    []byte
 	row      disk.Row
-	keys     []*keyCollector // for the scans that filter by them
+	keys     []*keyCollector // for the scans that filter by these keys
 }
 
 func (p *pipeline) compileHashLookup(op *planner.HashLookup, next func() bool) func() bool {
@@ -93,7 +93,7 @@ func (h *hashLookup) build() bool {
 	return h.ctx.Err == nil
 }
 
-// onBuildRow stores a row of the build side, or passes it on while there is no table.
+// onBuildRow stores a row of the build side, or passes it on while there is no hash table.
 func (h *hashLookup) onBuildRow() bool {
 	if !h.building {
 		return h.emit()

@@ -46,8 +46,9 @@ func RunAssigning(ctx *eval.Context, q *planner.Query, assign Assigner, each fun
 	})
 }
 
-// lateItems returns the items that are evaluated only after the earlier ones have been assigned. As in MySQL, these combine a
-// variable with the aggregates of the current group. A plain local variable is read at that time, too.
+// lateItems returns the items that are evaluated only after the earlier ones have been assigned. As in MySQL, the late
+// items are those that combine a variable with the aggregates of the current group. A plain local variable is read at that
+// time, too.
 func (r *selectRun) lateItems() (late []int) {
 	if r.sortOp != nil || r.distinctOp != nil || r.s.Rollup || len(r.s.HavingItems) > 0 {
 		return nil

@@ -61,7 +61,7 @@ func (b *joinBuffer) add() bool {
 	return b.bytes < joinBufferBytes || b.flush()
 }
 
-// flush joins the buffered rows. It leaves the last of them current, as it was when it was added.
+// flush joins the buffered rows. Afterwards, the last buffered row is the current row again.
 func (b *joinBuffer) flush() bool {
 	if len(b.rows) == 0 {
 		return true

@@ -15,10 +15,12 @@ type lastResult struct {
 	row            []values.Value // nil: none is known
 }
 
-// outerBytesMax is the size of the outer rows above which copying them might cost more than the subquery.
+// outerBytesMax limits the size of the cached outer rows. Copying larger rows might cost more than running the
+// subquery.
 const outerBytesMax = 1024
 
-// repeatsResult reports whether a subquery has one row that depends only on the rows of its outer tables.
+// repeatsResult reports whether a subquery returns a single row, and that row depends only on the rows of its outer
+// tables.
 func (s *subquery) repeatsResult() bool {
 	q, first := s.query, s.query.Selects[0]
 	return q.Union == nil && first.Grouped && len(first.Group) == 0 && !first.ExistsOnly && !q.Volatile && !q.HasOuterAggregates

@@ -284,9 +284,9 @@ func (r *selectRun) runGrouped() {
 	r.groups.emitAll(r.emitRow)
 }
 
-// The function `reassigning` wraps the row callback so that it repeats the select list's assignments when a row is
-// sent, if the groups were computed earlier. So after GROUP BY … ORDER BY … LIMIT 1, a variable has the value of the
-// returned row.
+// The function `reassigning` wraps the row callback if the groups are computed before they are sent. The wrapper
+// repeats the select list's assignments when a row is sent. So after GROUP BY … ORDER BY … LIMIT 1, a variable has the
+// value of the returned row.
 func reassigning(ctx *eval.Context, s *planner.Select, each func([]values.Value) bool) func([]values.Value) bool {
 	if s.Reassigns == nil || s.ExistsOnly {
 		return each
@@ -439,7 +439,7 @@ func (r *selectRun) evalItems() {
 	}
 }
 
-// evalItem evaluates one select item, truncated as its temporary table column would do.
+// evalItem evaluates one select item, and truncates the value as the item's temporary table column would.
 func (r *selectRun) evalItem(i int) values.Value {
 	e := r.s.Items[i].Expr
 	var v values.Value

@@ -95,7 +95,8 @@ type cachedResult struct {
 	arena []byte
 }
 
-// Run passes every row to the callback. An uncorrelated subquery is executed only once if its rows fit in memory.
+// Run passes every row to the callback. If the rows of an uncorrelated subquery fit in memory, the subquery is executed
+// just once.
 func (s *subquery) Run(ctx *eval.Context, each func([]values.Value) bool) {
 	if ctx.EnterOuterRows != nil {
 		defer ctx.EnterOuterRows()()
@@ -160,7 +161,7 @@ func (s *subquery) Probe(ctx *eval.Context, key []values.Value, count int, each 
 	return true
 }
 
-// NewHashTable returns a table for the subquery's rows, which ReleaseDerivedTables closes.
+// NewHashTable returns a table for the subquery's rows. ReleaseDerivedTables closes the table.
 func (s *subquery) NewHashTable(ctx *eval.Context) *spill.HashTable {
 	t := spill.NewHashTable(spillSpace(ctx))
 	ctx.Files = append(ctx.Files, t)

@@ -143,7 +143,7 @@ func unionBranchColumns(s *planner.Select) []planner.Column {
 	columns := make([]planner.Column, len(s.Items))
 	for i := range s.Items {
 		columns[i].Type = s.Items[i].Expr.Type()
-		if s.Distinct && columns[i].Type.Merged { // DISTINCT has already stored it in a temporary column
+		if s.Distinct && columns[i].Type.Merged { // DISTINCT has already stored the value in a temporary column
 			t := *columns[i].Type
 			t.Merged, t.Textual, columns[i].Type = false, false, &t
 		} else if (s.Distinct || s.UsesTempTable) && columns[i].Type.Column == disk.TypeTime {

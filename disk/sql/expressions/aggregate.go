@@ -59,8 +59,8 @@ type aggregate struct {
 func (a *aggregate) Type() *values.Type { return &a.typ }
 func (a *aggregate) New() Accumulator   { return a.newAccumulator(a) }
 
-// MinMaxArgument returns the argument of MIN or MAX. It returns nil for other aggregates, and if the order differs
-// from index order, as for the strings of ENUM and SET.
+// MinMaxArgument returns the argument of MIN or MAX. It returns nil for other aggregates, and also if the aggregate
+// orders values differently from an index. ENUM and SET values, for example, are compared as strings.
 func (a *aggregate) MinMaxArgument() (of eval.Expression, highest bool) {
 	if a.sign == 0 || a.args[0].Type().Column == disk.TypeEnum || a.args[0].Type().Column == disk.TypeSet {
 		return nil, false
@@ -68,7 +68,7 @@ func (a *aggregate) MinMaxArgument() (of eval.Expression, highest bool) {
 	return a.args[0], a.sign > 0
 }
 
-// CountsAll reports whether the aggregate is COUNT(*) or counts a non-nullable value, which MySQL 5.5 treats alike.
+// CountsAll reports whether the aggregate is COUNT(*) or counts a non-nullable value. MySQL 5.5 treats the two alike.
 func (a *aggregate) CountsAll() bool { return a.countsAll }
 
 // IsMean reports whether the aggregate is AVG or a variance, whose state MySQL 5.5 stores as bytes.
@@ -144,7 +144,7 @@ func isEnumOfView(e eval.Expression) bool {
 }
 
 type countAccumulator struct {
-	args []eval.Expression // none: all rows
+	args []eval.Expression // empty if all rows are counted
 	n    int64
 }
 
@@ -299,7 +299,7 @@ func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 }
 
 // MarkUngrouped tells an aggregate that its SELECT has no GROUP BY. The MIN or MAX of an ENUM or SET is then a plain
-// string; in groups it keeps its number, as it does in MySQL's temporary table.
+// string; with GROUP BY, the value keeps its number, as it does in MySQL's temporary table.
 func MarkUngrouped(of Aggregate) {
 	if a, ok := of.(*aggregate); ok {
 		a.ungrouped = true

@@ -218,7 +218,7 @@ func (a *Arithmetic) evalIntDiv(ctx *eval.Context) values.Value {
 	if y.IsZero() {
 		return ctx.DivisionByZero()
 	}
-	x, _ = x.Divide(&y, 0) // an overflow exceeds the integers too
+	x, _ = x.Divide(&y, 0) // a quotient that overflows DECIMAL is outside the integer range too
 	if !ctx.Session.RoundsQuotients {
 		x = x.Truncate(0)
 	}

@@ -41,8 +41,8 @@ const (
 	NoPartial        PartialKind = iota
 	PartialCount                 // Partial.Count: the number of rows in which the argument, if any, is not NULL
 	PartialExactSum              // Partial.Count and Partial.Sum
-	PartialDoubleSum             // Partial.Addends, because the rounding of a sum depends on their order
-	PartialMin                   // the row with the lowest value, which is passed to Accumulator.Add
+	PartialDoubleSum             // Partial.Addends, because the rounding of a sum depends on the order of the addends
+	PartialMin                   // the row with the lowest value; that row is passed to Accumulator.Add
 	PartialMax
 )
 
@@ -53,7 +53,8 @@ type Partial struct {
 	Addends []float64
 }
 
-// PartialKindOf returns how an aggregate can be computed in parts, and its argument, which is nil for COUNT(*).
+// PartialKindOf returns how an aggregate can be computed in parts. It also returns the aggregate's argument, which is
+// nil for COUNT(*).
 func PartialKindOf(of Aggregate) (kind PartialKind, argument eval.Expression) {
 	a, ok := of.(*aggregate)
 	if !ok || len(a.args) > 1 {

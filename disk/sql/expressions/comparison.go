@@ -117,7 +117,7 @@ func SplitRowEquality(condition eval.Expression) (pairs []eval.Expression) {
 func (c *Comparison) Operands() []eval.Expression { return []eval.Expression{c.X, c.Y} }
 func (c *Comparison) Type() *values.Type          { return c.typ }
 
-// Hasher returns a hash function under which equal operands have the same hash, if there is one.
+// Hasher returns a hash function under which equal operands have the same hash, if such a function exists.
 func (c *Comparison) Hasher() (eval.Hasher, bool) { return c.comparator.Hasher(c.X, c.Y) }
 
 // ComparedOperands returns the operands, which may be rows. If the result is NULL, then one of them is NULL.

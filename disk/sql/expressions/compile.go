@@ -27,8 +27,8 @@ func CompileCondition(e ast.Expr, s eval.Scope) (eval.Expression, error) {
 	return compileCondition(e, s, true)
 }
 
-// CompileDMLCondition is CompileCondition for the WHERE clause of a single-table UPDATE or DELETE, which evaluates
-// constants for each row.
+// CompileDMLCondition is CompileCondition for the WHERE clause of a single-table UPDATE or DELETE. Such a clause
+// evaluates its constants for each row.
 func CompileDMLCondition(e ast.Expr, s eval.Scope) (eval.Expression, error) {
 	return compileCondition(e, s, false)
 }
@@ -280,7 +280,7 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 	return nil, errno.New(errno.NotSupportedYet, fmt.Sprintf("%T", e)[len("*ast."):])
 }
 
-// compileScalars is compileAll for operands that may not be rows.
+// compileScalars is compileAll for operands that must not be rows.
 func (c *compiler) compileScalars(operands ...ast.Expr) ([]eval.Expression, error) {
 	args, err := c.compileAll(operands...)
 	if err == nil && slices.ContainsFunc(args, func(x eval.Expression) bool { return eval.ColumnCount(x) != 1 }) {
@@ -289,7 +289,7 @@ func (c *compiler) compileScalars(operands ...ast.Expr) ([]eval.Expression, erro
 	return args, err
 }
 
-// compileScalar compiles an operand that may not be a row.
+// compileScalar compiles an operand that must not be a row.
 func (c *compiler) compileScalar(e ast.Expr) (eval.Expression, error) {
 	defer c.dropDeferredWarnings(len(c.session.DeferredWarnings))
 	x, err := c.compile(e)
@@ -660,7 +660,7 @@ func (c *compiler) checkCaseCollation(e *ast.Case) error {
 	return err
 }
 
-// compileCase compiles CASE, and CASE x WHEN y as CASE WHEN x IN (y).
+// compileCase compiles CASE. It treats CASE x WHEN y as CASE WHEN x IN (y).
 func (c *compiler) compileCase(e *ast.Case) (eval.Expression, error) {
 	if err := c.checkCaseCollation(e); err != nil {
 		return nil, err

@@ -164,7 +164,7 @@ func (c *concatAccumulator) Add(ctx *eval.Context) {
 	}
 }
 
-// order returns the order of ORDER BY.
+// order returns the row order that ORDER BY specifies.
 func (c *concatAccumulator) order(ctx *eval.Context) rowOrder {
 	return func(a, b []values.Value) int {
 		for i, descending := range c.of.descending {

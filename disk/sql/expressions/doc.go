@@ -4,7 +4,7 @@
 // The planner calls Compile or CompileCondition with an eval.Scope that resolves names. Compilation
 // infers types, aggregates collations and arranges for constants to be evaluated once. The executor
 // then evaluates the resulting eval.Expression against the rows in an eval.Context. Calls of built-in
-// functions are compiled by package functions.
+// functions are compiled by the package `functions`.
 //
 // # Files
 //

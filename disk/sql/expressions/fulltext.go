@@ -37,7 +37,8 @@ type Match struct {
 // matchDigits is the display length of a MATCH result.
 const matchDigits = 23
 
-// searchStringMax bounds a search string, and with it the number of words times their depth in parentheses.
+// searchStringMax limits the length of a search string. That also limits the product of the word count and the nesting
+// depth of parentheses.
 const searchStringMax = 64 << 10
 
 // fulltextQuery is a parsed search in boolean or natural language mode.

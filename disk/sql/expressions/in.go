@@ -22,7 +22,7 @@ type In struct {
 	typ             *values.Type
 	date            *values.Type      // if not nil, all elements are compared as dates of this type
 	sameMode        bool              // all elements use the same comparison mode
-	compareStrings  collation.Compare // for all strings; nil if there is at most one
+	compareStrings  collation.Compare // for all strings; nil if there is at most one string
 	useBinarySearch bool              // the constants are sorted once per statement
 }
 
@@ -422,7 +422,8 @@ func (in *rowIn) evalItem(ctx *eval.Context, row, column int) values.Value {
 	return v
 }
 
-// rowInState holds the values of the left row and, if the list is constant, those of all its rows in sequence.
+// rowInState holds the values of the left row and, if the list is constant, the values of all the list's rows in
+// sequence.
 type rowInState struct {
 	left, list       []values.Value
 	item             values.Value

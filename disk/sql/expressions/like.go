@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// Like is x LIKE pattern. PlainPrefix returns the part that an index range can use.
+// Like is x LIKE pattern. PlainPrefix returns the part of the pattern that an index range can use.
 type Like struct {
 	X, Pattern eval.Expression
 	Not        bool
@@ -251,7 +251,7 @@ func (l *Like) SameOptions(other eval.Expression) bool {
 	return ok && l.Not == o.Not && string(l.escape) == string(o.escape)
 }
 
-// LikeMatcher returns a function that tests strings in a collation against a LIKE pattern.
+// LikeMatcher returns a function that tests strings against a LIKE pattern, using the given collation.
 func LikeMatcher(id uint16, pattern []byte) func(text []byte) bool {
 	info, _ := collation.Lookup(id)
 	m := eval.NewMatcher(info)

@@ -45,7 +45,7 @@ func (c *compiler) compileChain(e *ast.Binary) (eval.Expression, error) {
 	return join(items...), nil
 }
 
-// cacheCondition prepares a constant operand of AND or OR. It is evaluated once per statement.
+// cacheCondition prepares a constant operand of AND or OR. The operand is evaluated once per statement.
 func (c *compiler) cacheCondition(e eval.Expression) eval.Expression {
 	eval.CacheConstant(c.session, &e)
 	return e
@@ -63,7 +63,8 @@ type orIndex struct {
 	others   []int            // branches without such an equality
 }
 
-// newOrIndex indexes an OR by the column that distinguishes its branches best. It returns nil if there is none.
+// newOrIndex indexes an OR by the column that distinguishes its branches best. It returns nil if there is no suitable
+// column.
 func newOrIndex(ctx *eval.Context, o *Or) (best *orIndex) {
 	if ctx.Session.Limits.Unoptimized || eval.IsVolatile(o) {
 		return nil

@@ -14,8 +14,8 @@ type parameterScope interface {
 }
 
 // bindParameters compiles parameters as literals until the returned function is called. Functions need this, because
-// the value of a constant argument can decide their type (ROUND, STR_TO_DATE) or their use of an index (LIKE). The plan
-// is then valid for one execution only.
+// the value of a constant argument can determine a function's result type (ROUND, STR_TO_DATE) or its use of an index
+// (LIKE). The plan is then valid for one execution only.
 func (c *compiler) bindParameters() (end func()) {
 	before := c.binds
 	c.binds = true

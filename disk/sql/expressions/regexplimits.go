@@ -27,7 +27,7 @@ const (
 type compiledRegexp struct {
 	*regexp.Regexp
 	size  int
-	words *wordBytes // nil unless the pattern needs the markers of words
+	words *wordBytes // nil unless the pattern needs word boundary markers
 }
 
 func (r *compiledRegexp) match(ctx *eval.Context, text []byte) bool {

@@ -9,7 +9,7 @@ import (
 )
 
 // Go's \b knows only ASCII, and cannot tell the start of a word from its end. So a pattern with [[:<:]] or [[:>:]] is
-// matched against a text with a marker at each word boundary, and all the pattern's other atoms skip a marker.
+// matched against text that has a marker at each word boundary. All other atoms in the pattern skip over these markers.
 const (
 	wordStart  = '\ue000'
 	wordEnd    = '\ue001'

@@ -50,7 +50,7 @@ func newRowBuffer(args []eval.Expression, distinct int) *rowBuffer {
 
 const (
 	compactMin         = 64
-	bufferedValueBytes = 64   // a value with its share of the row
+	bufferedValueBytes = 64   // size of a value, including its share of the row's overhead
 	smallBufferBytes   = 1024 // a smaller buffer is not worth spilling
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// Sums and products of money columns rarely overflow 64 bits. They are first tried as scaled integers, with
+// Sums and products of money columns rarely overflow 64 bits. They are first computed with scaled integers, with
 // values.Decimal as the fallback. The attempt has no side effects.
 
 // scaledDepthMax limits the nesting of operators in an attempt, because each level retries after a failure.

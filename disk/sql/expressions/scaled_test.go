@@ -11,7 +11,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// TestScaledEqualsDecimal computes with random DECIMAL columns in both ways. The results must have the same digits and scale.
+// TestScaledEqualsDecimal evaluates arithmetic on random DECIMAL columns, both as scaled integers and as Decimals. The
+// results must have the same digits and scale.
 func TestScaledEqualsDecimal(t *testing.T) {
 	random := rand.New(rand.NewPCG(testenv.Seed(t), 1))
 	ctx := &eval.Context{Session: eval.NewSession(0, 8, 8), Rows: []*disk.Row{{Values: make([][]byte, 2)}}}

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// An indexedSubquery is the subquery of an IN predicate that may be able to find its rows through an index.
+// An indexedSubquery is an IN subquery that may be able to find its rows through an index.
 type indexedSubquery interface {
 	// PlanProbe plans the search for rows that equal values of these types.
 	PlanProbe(left []*values.Type)
@@ -16,7 +16,7 @@ type indexedSubquery interface {
 	// `count` is the number of earlier probes. Probe returns false, and does nothing, if there is no index or if reading
 	// all rows once has become cheaper.
 	Probe(ctx *eval.Context, key []values.Value, count int, each func(row []values.Value) bool) bool
-	// NewHashTable returns a table that is closed with the statement.
+	// NewHashTable returns a hash table that is closed when the statement ends.
 	NewHashTable(ctx *eval.Context) *spill.HashTable
 }
 

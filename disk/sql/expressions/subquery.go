@@ -56,7 +56,7 @@ func newExists(q eval.Subquery) eval.Expression {
 	return &SubqueryExpr{Subquery: q, kind: subqueryExists, typ: eval.Boolean}
 }
 
-// newQuantified is x op ANY (query), or ALL. x IN (query) is = ANY.
+// newQuantified compiles "x op ANY (query)" or "x op ALL (query)". IN is treated as "= ANY".
 func newQuantified(s *eval.Session, op ast.Op, all, not bool, x eval.Expression, q eval.Subquery) (eval.Expression, error) {
 	types := q.Types()
 	if len(types) != eval.ColumnCount(x) {
@@ -113,8 +113,8 @@ func newQuantified(s *eval.Session, op ast.Op, all, not bool, x eval.Expression,
 	return query, err
 }
 
-// readTimes converts the constant strings on the left to times where the subquery selects a TIME column, as a
-// comparison with that column does. '09:00' then finds 09:00:00.
+// readTimes converts a constant string in the left operand to a time if the matching column of the subquery is a TIME
+// column. A direct comparison with that column does the same. '09:00' then finds 09:00:00.
 func (q *SubqueryExpr) readTimes() {
 	left := []eval.Expression{q.x}
 	row, several := q.x.(*eval.Row)
@@ -213,7 +213,7 @@ func (q *SubqueryExpr) isMembershipTest() bool {
 // IsInSubquery reports whether the predicate searches for a matching row, as IN and NOT IN do.
 func (q *SubqueryExpr) IsInSubquery() bool { return q.x != nil && q.isMembershipTest() }
 
-// nameDateCells names the dates that a subquery computes, for the warnings of comparisons with them.
+// nameDateCells gives names to a subquery's computed date columns. Comparisons use these names in their warnings.
 func nameDateCells(s eval.Subquery, q *SubqueryExpr, cells []eval.Expression) {
 	for i, e := range cells {
 		if cell := e.(*eval.Cell); q.isMembershipTest() && cell.Of.HasDate() && cell.Of.Name == "" {
@@ -236,7 +236,8 @@ var negatedInequalities = map[ast.Op]ast.Op{
 	ast.OpLess: ast.OpGreaterOrEqual, ast.OpLessOrEqual: ast.OpGreater, ast.OpGreater: ast.OpLessOrEqual, ast.OpGreaterOrEqual: ast.OpLess,
 }
 
-// Volatility returns the level of the subquery's own expressions. Outer references are reported by the method Tables.
+// Volatility returns the volatility of the subquery's own expressions. Outer references are reported by the method
+// Tables.
 func (q *SubqueryExpr) Volatility() eval.Volatility {
 	if q.Subquery.Volatile() {
 		return eval.Volatile

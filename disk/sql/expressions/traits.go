@@ -20,7 +20,7 @@ type QueryScope interface {
 	// are being compiled.
 	MayCount() bool
 	Counting(on bool) (before bool)
-	// HasFunction reports whether the current database has a stored function.
+	// HasFunction reports whether the current database has a stored function with the given name.
 	HasFunction(name string) bool
 	// ViewDefiner returns the account of the innermost SQL SECURITY DEFINER view, or "".
 	ViewDefiner() string

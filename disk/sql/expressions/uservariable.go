@@ -100,13 +100,13 @@ func (u *UserVariable) Dynamic() {}
 // currentType formats a number with its own digits, instead of a fixed scale.
 var currentType = values.Type{Column: disk.TypeDouble, Decimals: values.NotFixedDecimals, VariableScale: true}
 
-// EvalAsString is the current value as a string, whatever type the variable had at first.
+// EvalAsString returns the current value as a string, whatever type the variable had at first.
 func (u *UserVariable) EvalAsString(ctx *eval.Context) (text []byte, ok, is bool) {
 	v, _ := u.EvalNumber(ctx, values.ClassString)
 	return v.Bytes(), !v.IsNull(), true
 }
 
-// An Assignment is @name := value, and gives the value.
+// An Assignment is the expression @name := value. It evaluates to the assigned value.
 type Assignment struct {
 	Name string
 	X    eval.Expression

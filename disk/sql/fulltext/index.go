@@ -121,7 +121,7 @@ func (n *NaturalQuery) Candidates(x *Index) (rows []int64, ok bool) {
 	return sortedSet(rows), true
 }
 
-// Candidates returns the rows that can match, in order. If the query has required words, these are the rows that
+// Candidates returns, in order, the rows that can match. If the query has required words, these are the rows that
 // contain all of them; otherwise they are the rows that contain any word. ok is false if the index is not usable.
 func (b *BooleanQuery) Candidates(x *Index) (rows []int64, ok bool) {
 	x.mu.RLock()

@@ -41,8 +41,8 @@ type Call struct {
 	state any // set by `prepare` for use by `run`, and immutable afterwards
 }
 
-// IntegerColumnType returns the type that a table column gets for an integer IFNULL, even if the arguments differ in
-// signedness.
+// IntegerColumnType returns the type that a table column gets when it is created from an integer IFNULL, even if the
+// arguments differ in signedness.
 func (c *Call) IntegerColumnType() (disk.Type, bool) {
 	if c.name != "ifnull" {
 		return 0, false
@@ -120,8 +120,8 @@ func (c *Call) Eval(ctx *eval.Context) values.Value {
 // PassesArgument reports whether the result is one of the arguments, and thus warns if it is not numeric.
 func (c *Call) PassesArgument() bool { return c.flags&flagPassesArgument != 0 }
 
-// SetName names a CAST in the select list, for warnings. A DATE gets no name, since it would then be converted to a
-// TIME in the same way as a column.
+// SetName names a CAST in the select list, for warnings. A CAST to DATE gets no name, because a named DATE would be
+// converted to a TIME in the same way as a column.
 func (c *Call) SetName(name string) {
 	if c.name == "cast" && c.typ.Column != disk.TypeDate {
 		c.typ.Name = name
@@ -131,7 +131,7 @@ func (c *Call) SetName(name string) {
 // Exists reports whether a built-in function of MySQL 5.5 has the given lower-case name.
 func Exists(name string) bool { return builtins[name] != nil && !IsLater(name) }
 
-// IsLater reports whether a built-in function that MySQL 5.5 lacks has the given lower-case name.
+// IsLater reports whether the given lower-case name belongs to a built-in function that was added after MySQL 5.5.
 func IsLater(name string) bool { return builtins[name] != nil && builtins[name].flags&flagLater != 0 }
 
 // NewByName compiles a call of the built-in function with the given name.
@@ -200,7 +200,7 @@ func (c *Call) setStringTypeBytes(bytes int, won eval.Derivation) {
 	c.typ.Column = eval.StringTypeFor(bytes)
 }
 
-// connectionDerivation returns the derivation of strings that functions generate, which have the connection's
+// connectionDerivation returns the derivation of strings that functions generate. These strings have the connection's
 // collation.
 func connectionDerivation(s *eval.Session) eval.Derivation {
 	info, _ := collation.Lookup(s.Collation)

@@ -15,7 +15,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// Cast is CAST(x AS type): a call of a function with the type's name.
+// Cast compiles CAST(x AS type) as a call of a function with the type's name.
 func Cast(s *eval.Session, x eval.Expression, to *ast.DataType) (eval.Expression, error) {
 	c := &Call{builtin: &builtin{name: "cast"}, Args: []eval.Expression{x}}
 	c.typ = eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, x.Type().Nullable)
@@ -286,7 +286,7 @@ func convertUsing(c *Call, ctx *eval.Context) values.Value {
 	return wellFormedPart(ctx, text, valid)
 }
 
-// ConvertUsing is CONVERT(x USING charset), and CHAR(… USING charset).
+// ConvertUsing compiles CONVERT(x USING charset), and CHAR(… USING charset).
 func ConvertUsing(s *eval.Session, e *ast.Call, args []eval.Expression) (eval.Expression, error) {
 	id := collation.DefaultOf(e.Using)
 	if id == 0 {
@@ -312,7 +312,7 @@ func ConvertUsing(s *eval.Session, e *ast.Call, args []eval.Expression) (eval.Ex
 	return c, nil
 }
 
-// Collate is x COLLATE name.
+// Collate compiles "x COLLATE name".
 func Collate(x eval.Expression, name string) (eval.Expression, error) {
 	from := eval.DerivationOf(x.Type()).Info
 	id := collation.ByName(name)

@@ -235,7 +235,7 @@ func (c *Call) fromASCII(ctx *eval.Context, text []byte) []byte {
 	return text
 }
 
-// evalASCII evaluates an argument whose ASCII characters are parsed.
+// evalASCII evaluates a string argument in a form that the caller can parse as ASCII.
 func (c *Call) evalASCII(ctx *eval.Context, i int) ([]byte, bool) {
 	text, ok := c.evalString(ctx, i)
 	return values.Narrow(text, c.argType(i)), ok

@@ -91,7 +91,7 @@ func prepareIf(c *Call, s *eval.Session) error {
 		if yes.Column == disk.TypeYear { // a YEAR becomes a plain integer
 			c.typ.Column = disk.TypeShort
 		}
-		if yes.Values != nil { // a table stores it as a string
+		if yes.Values != nil { // a table stores an ENUM or SET result as a string
 			c.typ.Column, c.typ.Values = disk.TypeVarChar, nil
 		}
 		c.typ.Decimals, c.typ.Float32 = decimals, false
@@ -246,7 +246,7 @@ func isNull(c *Call, ctx *eval.Context) values.Value {
 // greatestState holds the comparator of GREATEST or LEAST.
 type greatestState struct {
 	eval.Comparator
-	date *values.Type // for AsDates: the type for which strings are parsed
+	date *values.Type // for AsDates: strings are parsed as this type
 }
 
 // prepareGreatestOrLeast chooses one comparison mode for all arguments of GREATEST or LEAST.
@@ -786,8 +786,8 @@ func (c *Call) evalChosen(ctx *eval.Context, arg eval.Expression) values.Value {
 	return ctx.ConvertValue(c.evalResult(ctx, arg), c.typeAsResult(arg), &c.typ)
 }
 
-// typeAsResult returns the type of an argument that EvalFor has read in the class of the result. A user variable that
-// was an integer at compile time may now have decimals.
+// typeAsResult returns the type of an argument after EvalFor has evaluated it in the result's class. A user variable
+// that was an integer at compile time may now have decimals.
 func (c *Call) typeAsResult(arg eval.Expression) *values.Type {
 	if eval.IsDynamic(arg) && c.typ.Class() == values.ClassDecimal {
 		return &anyDecimal

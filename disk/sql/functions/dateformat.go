@@ -243,7 +243,7 @@ func (c *Call) formatTemporal(ctx *eval.Context, t formatter) values.Value {
 	}
 	t.Names = namesOf(ctx)
 	inUTF8 := t.Names != locale.English() || collation.IsWide(c.typ.Collation)
-	if id := c.argType(1).Collation; inUTF8 && !collation.IsWide(id) { // evalASCII has converted a wide format
+	if id := c.argType(1).Collation; inUTF8 && !collation.IsWide(id) { // evalASCII has already converted a format that was in a wide character set
 		format = collation.CharsetOf(id).AppendUTF8(ctx.Buffer(len(format)), format)
 	}
 	text, ok := t.appendFormat(ctx.Buffer(int(min(c.typ.Length, 1<<10))), format)
@@ -256,7 +256,7 @@ func (c *Call) formatTemporal(ctx *eval.Context, t formatter) values.Value {
 	return values.OfString(text)
 }
 
-// formatType returns the result type of STR_TO_DATE for a format, which is DATE, TIME or DATETIME.
+// formatType returns the result type of STR_TO_DATE for a format. The type is DATE, TIME or DATETIME.
 func formatType(format []byte) disk.Type {
 	const dates, clocks = "MVUXYWabcjmvuxyw", "HISThiklrsf"
 	date, clock := false, false

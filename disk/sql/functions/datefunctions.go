@@ -276,7 +276,7 @@ func prepareTemporal(column disk.Type, nullable bool) func(*Call, *eval.Session)
 
 const (
 	microsDigits = 6
-	timeLength   = 23 // of a time with microseconds, as the server counts it
+	timeLength   = 23 // length that MySQL reports for a time with microseconds
 )
 
 // prepareCast returns the prepare function of DATE() or TIME(), which are casts.
@@ -418,7 +418,7 @@ func timeFromMicros(ctx *eval.Context, n int64) values.Value {
 	return values.OfTime(&m)
 }
 
-// evalTimeOperand evaluates an argument as a time to add or subtract. The time of a DATE column retains its day.
+// evalTimeOperand evaluates an argument as a time to add or subtract. A DATE column that is cast to TIME keeps its day.
 func (c *Call) evalTimeOperand(ctx *eval.Context, i int) (m values.Temporal, kind values.Kind, ok bool) {
 	m, kind, ok = ctx.EvalTimeKind(c.Args[i])
 	of, is := c.Args[i].(*Call)

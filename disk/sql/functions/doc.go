@@ -44,6 +44,6 @@
 // # Invariants
 //
 //  1. A Call is immutable once its prepare function has run. State for one execution belongs in the eval.Context.
-//  2. Result types, values and warnings are those of MySQL 5.5.9, except for its bugs that later
+//  2. Result types, values and warnings are those of MySQL 5.5.9, except for bugs that later
 //     releases have corrected.
 package functions

@@ -14,7 +14,7 @@ import (
 
 // A function with an argument of type DATETIME(n), TIMESTAMP(n) or TIME(n) follows MySQL 5.7, which derives the
 // result's fractional digits from those of the arguments. The same applies if an argument is the text of a JSON value.
-// Call.Eval converts the result to that type.
+// Call.Eval converts the result to the derived type.
 
 // requestedFraction returns the argument of NOW(n). MySQL 5.5 accepts and ignores any expression there, so anything
 // but a literal from 1 to 6 gives 0.
@@ -70,7 +70,7 @@ func (c *Call) inheritFraction(s *eval.Session) {
 		case first.IsTemporal():
 			c.typ.SetFraction(resultColumn(first.HasDate()), max(first.Fraction, fractionOf(s, c.Args[1])))
 		default:
-			c.typ.Decimals = digits // of the string in numeric context
+			c.typ.Decimals = digits // the decimals that the string has in numeric context
 		}
 	}
 }
@@ -153,7 +153,7 @@ func resultColumn(hasDate bool) disk.Type {
 // fractionOf returns the fractional digits that an argument has when it is read as a time.
 func fractionOf(s *eval.Session, e eval.Expression) uint8 {
 	t := e.Type()
-	if t.IsTemporal() || t.WholeSeconds || t.Merged && t.Class() == values.ClassString && t.Coercibility == values.CoercibilityNumeric { // the last case is a choice among dates, as by IF
+	if t.IsTemporal() || t.WholeSeconds || t.Merged && t.Class() == values.ClassString && t.Coercibility == values.CoercibilityNumeric { // the last case is a function such as IF that chooses among dates
 		return t.Fraction
 	}
 	if t.Class() == values.ClassString {
@@ -187,7 +187,7 @@ func (c *Call) mergeFractions(types []*values.Type) bool {
 	return digits > 0
 }
 
-// newFractionalCast compiles a CAST to DATETIME or TIME that rounds.
+// newFractionalCast compiles a CAST to DATETIME or TIME. The cast rounds the fractional seconds.
 func newFractionalCast(c *Call, to *ast.DataType) (eval.Expression, error) {
 	if to.Length > disk.FractionMax {
 		return nil, errno.New(errno.TooBigPrecision, to.Length, "CAST", disk.FractionMax)
@@ -205,8 +205,8 @@ func castFractional(c *Call, ctx *eval.Context) values.Value {
 	return ctx.ToFractional(&v, c.typ.TemporalKind(), c.typ.Fraction)
 }
 
-// AsNumber converts a fractional time to the DECIMAL that represents it in arithmetic, and lets ADDTIME of a string
-// show whatever fraction it has. It returns other expressions unchanged.
+// AsNumber converts a fractional time to the DECIMAL that represents it in arithmetic. For ADDTIME of a string, it
+// marks the number of decimals as not fixed. It returns other expressions unchanged.
 func AsNumber(e eval.Expression) eval.Expression {
 	t := e.Type()
 	if c, ok := e.(*Call); ok && c.addsTimeToString() {

@@ -22,8 +22,8 @@ const (
 	yearsMax        = 10000
 )
 
-// unitParts holds the size of each part of the compound units, which are written as one string, most significant
-// part first.
+// unitParts holds the size of each part of the compound units. An amount in such a unit is written as one string, most
+// significant part first.
 var unitParts = map[ast.Unit][]int64{
 	ast.UnitSecondMicrosecond: {microsPerSecond, 1},
 	ast.UnitMinuteMicrosecond: {60 * microsPerSecond, microsPerSecond, 1},
@@ -173,7 +173,7 @@ func (s *intervalValue) addTo(m *values.Temporal, sign int64) (ok bool) {
 	return true
 }
 
-// Interval is x + INTERVAL amount unit.
+// Interval compiles "x + INTERVAL amount unit".
 func Interval(s *eval.Session, x, amount eval.Expression, unit ast.Unit, subtract bool) (eval.Expression, error) {
 	c := &Call{builtin: &builtin{name: "date_add_interval", run: addInterval}, Args: []eval.Expression{x, amount}, Unit: unit, state: subtract}
 	c.typ = eval.NumberType(disk.TypeDateTime, dateTimeLength, values.NotFixedDecimals, true)
@@ -194,7 +194,7 @@ func Interval(s *eval.Session, x, amount eval.Expression, unit ast.Unit, subtrac
 	return c, nil
 }
 
-const dateTimeLength = 29 // of a date with its time and microseconds, as the server counts it
+const dateTimeLength = 29 // length that MySQL reports for a DATETIME with microseconds
 
 func addInterval(c *Call, ctx *eval.Context) values.Value {
 	if c.typ.Column == disk.TypeTime {
@@ -212,7 +212,7 @@ func addInterval(c *Call, ctx *eval.Context) values.Value {
 	if c.state.(bool) {
 		sign = -1
 	}
-	if (c.Unit == ast.UnitDay || c.Unit == ast.UnitWeek) && m.Month > 0 && m.Day > values.DaysInMonth(m.Year, m.Month) { // even 0 days turn February 31 into a day of March
+	if (c.Unit == ast.UnitDay || c.Unit == ast.UnitWeek) && m.Month > 0 && m.Day > values.DaysInMonth(m.Year, m.Month) { // even adding 0 days turns February 31 into a day of March
 		m.SetDays(m.DayNumber())
 	}
 	if !s.addTo(&m, sign) {

@@ -194,7 +194,8 @@ func (c *Call) evalPath(ctx *eval.Context, i int, wildcards bool) (path jsondoc.
 	return path, true
 }
 
-// lookup returns the part of a document at the path in the i-th argument, or all of it if there is no such argument.
+// lookup returns the part of a document at the path in the i-th argument, or the whole document if there is no such
+// argument.
 func (c *Call) lookup(ctx *eval.Context, doc jsondoc.Value, i int) (_ jsondoc.Value, ok bool) {
 	if i >= len(c.Args) {
 		return doc, true

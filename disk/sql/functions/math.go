@@ -175,7 +175,7 @@ func prepareRound(c *Call, s *eval.Session) error {
 			c.typ.VariableScale = eval.IsInvariant(c.Args[1]) // a value that is the same in all rows determines the scale as a constant would
 			const quotientScaleMin = 4
 			scale := int(t.Decimals)
-			if _, column := c.Args[0].(*eval.Column); c.typ.VariableScale && !column && scale >= quotientScaleMin { // it may be a quotient, whose hidden digits fill a group of nine
+			if _, column := c.Args[0].(*eval.Column); c.typ.VariableScale && !column && scale >= quotientScaleMin { // the argument may be a quotient, whose internal scale is rounded up to a multiple of nine
 				scale = min((scale+8)/9*9, values.ScaleMax)
 			}
 			if whole := t.Precision() - int(t.Decimals) + 1; scale > int(t.Decimals) || whole+scale > c.typ.Precision() {

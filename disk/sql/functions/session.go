@@ -151,7 +151,8 @@ func uuidShort(_ *Call, ctx *eval.Context) values.Value {
 }
 
 // nextOfNode advances the counter of UUID_SHORT() in a cluster, whose nodes have one server_id and may have started in
-// the same second. The low bits name the node. The others follow the clock, so values also grow when the leader changes.
+// the same second. The low bits name the node. The other bits follow the clock, so values also grow when the leader
+// changes.
 func nextOfNode(counter *atomic.Uint64, node uint32, now time.Time) uint64 {
 	const step = 64 // leaves 262,144 values per second before the counter runs ahead of the clock
 	clock := uint64(uint32(now.Unix()))<<24 + uint64(now.Nanosecond())<<24/1e9

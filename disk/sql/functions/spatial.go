@@ -265,7 +265,7 @@ func geometryDouble(low, high geometry.Kind, of func(*geometry.Geometry) float64
 	}
 }
 
-// geometryAccessor returns a function that derives one geometry from another. n is the second argument.
+// geometryAccessor returns a function that derives one geometry from another. n is the SQL function's second argument.
 func geometryAccessor(of func(g *geometry.Geometry, n int64) *geometry.Geometry) func(*Call, *eval.Context) values.Value {
 	return func(c *Call, ctx *eval.Context) values.Value {
 		g, srid := c.evalGeometry(ctx, 0)

@@ -132,7 +132,8 @@ func concatWS(c *Call, ctx *eval.Context) values.Value {
 func lower(c *Call, ctx *eval.Context) values.Value { return changeCase(c, ctx, false) }
 func upper(c *Call, ctx *eval.Context) values.Value { return changeCase(c, ctx, true) }
 
-// changeCase converts each character whose counterpart in the other case exists in its collation.
+// changeCase converts a string to upper or lower case. A character is unchanged if the collation has no counterpart for
+// it.
 func changeCase(c *Call, ctx *eval.Context, upper bool) values.Value {
 	text, ok := c.evalString(ctx, 0)
 	if !ok {
@@ -575,7 +576,7 @@ func replace(c *Call, ctx *eval.Context) values.Value {
 	return values.OfString(append(replaced, text...))
 }
 
-// indexAligned returns the first occurrence of a substring that starts at a character boundary, or -1.
+// indexAligned returns the first character boundary at which a substring occurs, or -1.
 func indexAligned(m *eval.Matcher, text, what []byte) int {
 	for at := 0; ; {
 		found := bytes.Index(text[at:], what)

@@ -316,7 +316,8 @@ func conv(c *Call, ctx *eval.Context) values.Value {
 	return c.convertBase(ctx, &v, ctx.ToString(&v, c.argType(0)), int(from), int(to))
 }
 
-// convertBase parses the longest prefix in one base and formats it in another. A negative base means signed.
+// convertBase parses the longest valid prefix of text as a number in one base, and formats the number in another. A
+// negative base means signed.
 func (c *Call) convertBase(ctx *eval.Context, v *values.Value, text []byte, from, to int) values.Value {
 	if len(text) == 0 {
 		return values.Value{}

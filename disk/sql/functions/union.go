@@ -12,7 +12,7 @@ import (
 func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 	if len(types) > 2 {
 		united, err := UnionType(s, types[:2])
-		longest := uint32(0) // of the dates and times so far
+		longest := uint32(0) // maximum length of the dates and times so far
 		for i := 0; i < len(types) && err == nil; i++ {
 			if i >= 2 {
 				if united.Column == disk.TypeDate { // keep the longer length, in case strings follow
@@ -85,7 +85,7 @@ func isUnsignedUnion(types []*values.Type) bool {
 	return types[0].Unsigned
 }
 
-// enumWithNull returns the type of an ENUM or SET that is merged with NULL, and so keeps its type.
+// enumWithNull returns the result type of merging an ENUM or SET with NULL. The result remains an ENUM or SET.
 func enumWithNull(types []*values.Type) (*values.Type, bool) {
 	for i, t := range types {
 		if len(types) == 2 && (t.Column == disk.TypeEnum || t.Column == disk.TypeSet) && isNullLiteral(types[1-i]) {
@@ -145,7 +145,7 @@ func (c *Call) mergeUnionDoubles(types []*values.Type) {
 	}
 	for _, t := range types {
 		length := int(t.Length)
-		if t.Class() == values.ClassInt && t.Digits > 0 { // as it was written
+		if t.Class() == values.ClassInt && t.Digits > 0 { // use the number of digits in the literal
 			length = int(t.Digits)
 		}
 		whole = max(whole, length-int(t.Decimals))

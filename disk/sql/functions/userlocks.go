@@ -15,7 +15,7 @@ var lockFunctions = []builtin{
 	{"is_used_lock", 1, 1, returnsNullableInt(10), isUsedLock, flagVolatile},
 }
 
-var standaloneLocks eval.UserLocks // of sessions that belong to no server
+var standaloneLocks eval.UserLocks // the locks of sessions that belong to no server
 
 // evalLockName returns the session's locks and the first argument. ok is false if the result is NULL or an error.
 func evalLockName(c *Call, ctx *eval.Context) (locks eval.NamedLocks, name []byte, ok bool) {

@@ -142,8 +142,8 @@ func fillTables(w *filler) error {
 	})
 }
 
-// fileTimes returns when a table was created and when its rows last changed. The second time is known only for MyISAM,
-// from its data file.
+// fileTimes returns when a table was created and when its rows last changed. The time of the last change is known only
+// for MyISAM, from its data file.
 func (w *filler) fileTimes(dir string, t *disk.Table) (made, changed any) {
 	at := func(extension string) any {
 		file, err := os.Stat(filepath.Join(dir, t.Path+extension))

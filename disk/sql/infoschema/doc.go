@@ -1,8 +1,8 @@
 // Package infoschema implements information_schema, and the SHOW statements that are queries on it.
 //
-// Package sql resolves these tables beside those of the data directory, and implements Server. A Server supplies the
-// tables' data and omits any object that the client may not see. Tables holds the definitions. Rows are generated on
-// every scan by the functions in fillFuncs (fill.go, catalog.go, programs.go).
+// Package sql resolves these tables in addition to those of the data directory, and implements Server. A Server
+// supplies the tables' data and omits any object that the client may not see. The type Tables holds the definitions.
+// Rows are generated on every scan by the functions in fillFuncs (fill.go, catalog.go, programs.go).
 //
 // Tables that describe databases or tables have a hidden index on their name columns. The optimizer
 // pushes equality conditions down to that index, so a query about one database or one table opens no others.

@@ -17,7 +17,7 @@ type InnoDB struct {
 	Transactions []Transaction
 	Deadlock     *disk.Deadlock // the last one, or nil
 	Stats        disk.EngineStats
-	Started      time.Time // of the server
+	Started      time.Time // when the server started
 }
 
 // A Transaction describes an open transaction and its session.

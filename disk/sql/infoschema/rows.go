@@ -117,7 +117,7 @@ func (r *generatedTable) Scan(s *disk.Scan) (disk.Cursor, error) {
 	q, all := Lookup{Table: r.table.Name}, memory.New(&disk.Table{Columns: r.table.Columns}, false)
 	if s.Index >= 0 {
 		for i := 0; i < len(s.Low) && i < len(s.High) && string(s.Low[i]) == string(s.High[i]); i++ {
-			if len(s.Low[i]) == 0 { // no object has an empty name, but a Lookup would match all
+			if len(s.Low[i]) == 0 { // no object has an empty name, but in a Lookup an empty name would match all objects
 				return all.Scan(&disk.Scan{Index: -1})
 			}
 			if i == 0 {
@@ -143,8 +143,8 @@ func (r *generatedTable) Scan(s *disk.Scan) (disk.Cursor, error) {
 	return all.Scan(&disk.Scan{Index: -1})
 }
 
-// spellings returns the databases that a name may stand for. As in MySQL, a name in a list ignores case. A database of
-// another shard is found only as written or in lower case, so that the query does not depend on all shards.
+// spellings returns the databases that a name may stand for. As in MySQL, a name in an IN list is case-insensitive. A
+// database of another shard is found only as written or in lower case, so that the query does not depend on all shards.
 func (r *generatedTable) spellings(schema string, inList bool) ([]string, error) {
 	if !inList || schema == "" || strings.EqualFold(schema, Schema) {
 		return []string{schema}, nil

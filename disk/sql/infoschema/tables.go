@@ -96,7 +96,8 @@ func addLaterColumns(d *ddl.Builder) error {
 	return nil
 }
 
-// laterDefinition returns COLUMNS without hidden columns, and with room in EXTRA for CURRENT_TIMESTAMP(n).
+// laterDefinition returns the definition of COLUMNS with all its columns visible, and with room in EXTRA for
+// CURRENT_TIMESTAMP(n).
 func laterDefinition(t *disk.Table, given *ddl.Defaults) (*disk.Table, error) {
 	d := ddl.BuilderFrom(t, nil, given)
 	for i := range d.Table.Columns {

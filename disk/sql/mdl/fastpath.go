@@ -13,11 +13,12 @@ import (
 // the request in Manager.strong, and then moves the owners' records into Manager.granted.
 
 const (
-	privateLocksMax  = 16   // of one owner; they are searched one by one
+	privateLocksMax  = 16   // per owner; private locks are searched linearly
 	strongPartitions = 1024 // keys share the counters of Manager.strong by their hash
 )
 
-// privateLocks is the part of an Owner that the fast path uses. An owner's locks are either all here or all tickets.
+// privateLocks is the part of an Owner that the fast path uses. An owner's locks are either all stored here or all
+// stored as tickets.
 type privateLocks struct {
 	mu         sync.Mutex // locked after Manager.mu
 	registered bool

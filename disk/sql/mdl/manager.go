@@ -45,7 +45,7 @@ var conflicts = [Exclusive + 1]uint16{
 type Owner struct {
 	TransactionLocks []string // released when the transaction ends
 	StatementLocks   []string // released when the statement ends
-	DataLocks        []string // of keys with DataPrefix; released after each statement, even one of a procedure
+	DataLocks        []string // locks on keys with DataPrefix; released after each statement, even inside a procedure
 	// WaitLimit returns the lock wait timeout and a channel that ends the wait early.
 	WaitLimit func() (atMost time.Duration, killed <-chan struct{})
 	// Yields means that the owner can release its data locks and retry. It is the preferred deadlock victim.
@@ -92,7 +92,7 @@ type Manager struct {
 	owners           map[*Owner]struct{} // those that may have private locks
 	granted          map[string][]ticket
 	spare            []ticket       // reused for the next key's tickets
-	pendingExclusive map[string]int // exclusive requests by key; owners without any lock queue after them
+	pendingExclusive map[string]int // exclusive requests by key; owners that hold no lock wait behind these requests
 	requests         map[*Owner]request
 	changed          chan struct{} // closed when a lock is released
 
@@ -390,9 +390,9 @@ func (l *Manager) queuesBehindFence(h *Owner, table string) bool {
 	return false
 }
 
-// queuesBehindCopy reports whether a new writer must wait behind an ALTER TABLE. Otherwise, overlapping writers would
-// starve the ALTER TABLE. This cannot deadlock: the writer has only read this table so far, so no session is waiting
-// for it.
+// queuesBehindCopy reports whether a new writer must wait behind an ALTER TABLE. Without this rule, overlapping writers
+// would starve the ALTER TABLE. This cannot deadlock: so far the writer has at most read this table and has used no
+// other, so no session is waiting for it.
 func (l *Manager) queuesBehindCopy(h *Owner, table string) bool {
 	for other, want := range l.requests {
 		if other != h && want.table == table && want.mode == SharedNoWrite && want.sequence > 0 {
@@ -402,8 +402,9 @@ func (l *Manager) queuesBehindCopy(h *Owner, table string) bool {
 	return false
 }
 
-// queuesBehindGlobalRead reports whether a new writer must wait behind FLUSH TABLES WITH READ LOCK, which overlapping
-// writers would starve. A writer that holds a lock continues, because a running statement may be waiting for it.
+// queuesBehindGlobalRead reports whether a new writer must wait behind FLUSH TABLES WITH READ LOCK. Without this rule,
+// overlapping writers would starve the FLUSH. A writer that holds a lock continues, because a running statement may be
+// waiting for it.
 func (l *Manager) queuesBehindGlobalRead(h *Owner) bool {
 	for _, want := range l.requests {
 		if want.table == GlobalKey && want.mode == ReadOnly {

@@ -7,9 +7,9 @@
 // reads tokens from package lexer. Options carries the session settings that affect the syntax.
 //
 // statement.go dispatches on the first keyword and parses the DML statements. select.go and from.go
-// parse queries and joins. operators.go parses expressions by precedence climbing, operands.go their
-// operands, and functions.go the functions with a syntax of their own. create.go, alter.go and
-// types.go parse DDL; programs.go and compound.go parse views and stored programs.
+// parse queries and joins. operators.go parses expressions by precedence climbing, operands.go parses their operands,
+// and functions.go parses the functions with a syntax of their own. create.go, alter.go and types.go parse DDL;
+// programs.go and compound.go parse views and stored programs.
 //
 // To add a statement, define its node in package ast and register its method in statementParsers. The
 // parser maintains two invariants:

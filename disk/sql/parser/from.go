@@ -48,7 +48,7 @@ func (p *parser) checkDerivedAlias(t ast.TableRef) {
 	p.FailWithCode(errno.DerivedMustHaveAlias)
 }
 
-// parseODBCJoin reads {oj a LEFT JOIN b ON …} of ODBC, or a join.
+// parseODBCJoin reads an ordinary join, or the ODBC form {oj a LEFT JOIN b ON …}.
 func (p *parser) parseODBCJoin() ast.TableRef {
 	if !p.Accept('{') {
 		return p.parseJoins(p.parseTableFactor())

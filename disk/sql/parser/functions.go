@@ -21,7 +21,7 @@ func init() {
 	}
 }
 
-// parseKeywordOperand parses an operand that begins with a keyword, which may be a constant, a function call or a
+// parseKeywordOperand parses an operand that begins with a keyword. The operand may be a constant, a function call or a
 // name.
 func (p *parser) parseKeywordOperand(k lexer.Kind) ast.Expr {
 	switch k {
@@ -231,7 +231,7 @@ func (p *parser) parseExtract(text string) ast.Expr {
 	return call
 }
 
-// parseGetFormat parses GET_FORMAT. Its first argument becomes the string date, time or datetime.
+// parseGetFormat parses GET_FORMAT. Its first argument becomes the string "date", "time" or "datetime".
 func (p *parser) parseGetFormat(text string) ast.Expr {
 	of := []byte(strings.Replace(p.ExpectPhrase("date|time|datetime|timestamp"), "timestamp", "datetime", 1))
 	p.Expect(',')

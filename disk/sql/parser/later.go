@@ -8,7 +8,7 @@ import (
 
 // This file parses syntax of MySQL 5.6 and 5.7. All of it is an error in 5.5, and its words are not keywords.
 
-// acceptWord consumes an identifier that spells a lower-case word.
+// acceptWord consumes an identifier that matches `word`, ignoring case. The argument must be in lower case.
 func (p *parser) acceptWord(word string) bool {
 	if !p.Is(lexer.Identifier) || lexer.Lower(p.TokenString()) != word {
 		return false

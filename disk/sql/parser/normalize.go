@@ -158,7 +158,7 @@ func (r *normalizer) scanWord() bool {
 		return false
 	case r.insert == beforeValues && isKeyword(word, "values"):
 		r.inWhere, r.afterIn = true, true
-	case isKeyword(word, "select"): // the text of a subquery may be a column's name
+	case isKeyword(word, "select"): // the text of a subquery may become the name of a result column
 		return false
 	case isKeyword(word, "where"):
 		r.inWhere, r.inSet = true, false

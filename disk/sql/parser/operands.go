@@ -171,7 +171,7 @@ func (p *parser) parseNameOperand() ast.Expr {
 		if call.Args = append(call.Args, p.parseExpr()); compares {
 			call.ArgTexts = append(call.ArgTexts, p.SourceSince(start))
 		}
-		if call.Name == "nullif" && len(call.Args) == 1 { // it is evaluated twice
+		if call.Name == "nullif" && len(call.Args) == 1 { // the first argument is evaluated twice
 			p.CountRepeated(p.TokenCount() - size)
 		}
 		if c, ok := call.Args[len(call.Args)-1].(*ast.Cast); ok {

@@ -40,7 +40,8 @@ func (p *parser) parseLogical(lowest int) ast.Expr {
 	}
 }
 
-// logicOperator returns the logical operator for a token and its precedence, which is 0 for other tokens.
+// logicOperator returns a token's logical operator and the operator's precedence. The precedence is 0 if the token is
+// not such an operator.
 func logicOperator(k lexer.Kind) (op ast.Op, level int) {
 	switch k {
 	case lexer.Or, lexer.OrSign:
@@ -195,7 +196,7 @@ func (p *parser) parsePredicate() ast.Expr {
 		l := &ast.Like{X: x, Not: not, Pattern: p.parseConcat()}
 		if p.Accept(lexer.Escape) {
 			l.Escape = p.parseConcat()
-		} else if p.storedView { // the reader's NO_BACKSLASH_ESCAPES does not apply
+		} else if p.storedView { // a stored view ignores the session's NO_BACKSLASH_ESCAPES
 			l.Escape = &ast.Literal{Kind: ast.LiteralString, Charset: "latin1", Text: []byte{'\\'}}
 		}
 		return l
@@ -235,8 +236,8 @@ func (p *parser) parseParenExprsOrEmpty() (list []ast.Expr) {
 	return list
 }
 
-// arithmeticOperator returns the arithmetic or bit operator for a token and its precedence, which is 0 for other
-// tokens.
+// arithmeticOperator returns a token's arithmetic or bit operator and the operator's precedence. The precedence is 0 if
+// the token is not such an operator.
 func arithmeticOperator(k lexer.Kind) (op ast.Op, level int) {
 	switch k {
 	case '|':

@@ -28,7 +28,7 @@ type Options struct {
 	// FoldNames converts the names of databases and tables to lower case.
 	FoldNames bool
 	// StoredView keeps the leading spaces of aliases. Release 1.0.0-rc1 stored those spaces, and other views may refer
-	// to such aliases. It also gives each LIKE an explicit escape character.
+	// to such aliases. StoredView also gives each LIKE an explicit escape character.
 	StoredView bool
 	// Sources, unless it is nil, receives the text of the statements in stored programs.
 	Sources *Sources

@@ -260,8 +260,8 @@ func (p *parser) parseAlterPartition(a *ast.AlterTable) bool {
 	return true
 }
 
-// StripQualifiers removes the table and database names from the text of a valid expression. It quotes the names that
-// remain of them, because a name that follows a dot may look like a keyword or a number.
+// StripQualifiers removes the table and database names from the text of a valid expression. It quotes the column names
+// that lose a qualifier, because a name that follows a dot may look like a keyword or a number.
 func StripQualifiers(text string, o *Options) string {
 	short, copied, nameAt, afterDot := "", 0, 0, false
 	Tokens([]byte(text), o, func(kind lexer.Kind, from, to int) { // the text has been parsed, so this cannot fail

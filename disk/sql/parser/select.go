@@ -164,8 +164,8 @@ func (p *parser) parseNestedUnions(q *ast.Query) {
 	attachOrderLimit(q)
 }
 
-// parseSelectBody parses the part after the keyword SELECT. The ORDER BY of a later UNION member applies to the
-// whole UNION.
+// parseSelectBody parses the part after the keyword SELECT. In a UNION member other than the first, ORDER BY applies to
+// the whole UNION.
 func (p *parser) parseSelectBody(at selectContext, later bool) *ast.Select {
 	s := p.newSelect()
 	p.parseSelectOptions(s, at)

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
 
-// numberOptions are options of tables whose value is a number.
+// numberOptions are the table options that take a number.
 var numberOptions = map[lexer.Kind]string{
 	lexer.MaxRows: "max_rows", lexer.MinRows: "min_rows", lexer.AvgRowLength: "avg_row_length", lexer.PackKeys: "pack_keys",
 	lexer.Checksum: "checksum", lexer.TableChecksum: "checksum", lexer.DelayKeyWrite: "delay_key_write", lexer.KeyBlockSize: "key_block_size",

@@ -146,7 +146,8 @@ func (d *Definition) checkNewPartitions(added []ast.Partition, otherwise errno.C
 // boundLength returns the number of values in a bound of a RANGE or LIST partition.
 func (d *Definition) boundLength() int { return max(len(d.Columns), 1) }
 
-// nameSubpartitions gives default names to the unnamed subpartitions, if any subpartition has a name.
+// nameSubpartitions gives default names to the unnamed subpartitions, provided that at least one subpartition has a
+// name.
 func (d *Definition) nameSubpartitions() {
 	subs := 0
 	for i := range d.Partitions {

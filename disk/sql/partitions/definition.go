@@ -43,8 +43,8 @@ func New(by *ast.Partitioning, engine string) *Definition {
 	return d
 }
 
-// functionText returns a partitioning expression as written, except that its names do not depend on ANSI_QUOTES or
-// on the table's name.
+// functionText returns a partitioning expression as written, except that column names are rewritten so that they do not
+// depend on ANSI_QUOTES or on the table's name.
 func functionText(by *ast.Partitioning) string {
 	text := by.Text
 	ast.Walk(by.Expr, func(e ast.Expr) bool {
@@ -70,7 +70,7 @@ func FromTable(t *disk.Table) (*Definition, error) {
 		if l, ok := node.(*ast.Literal); ok && l.Kind == ast.LiteralString && l.Charset == "" {
 			l.Charset = "utf8"
 		}
-		if c, ok := node.(*ast.Column); ok { // earlier releases stored qualifiers, which may name the table as it was called then
+		if c, ok := node.(*ast.Column); ok { // earlier releases stored qualifiers, which may contain an old name of the table
 			c.Schema, c.Table = "", ""
 		}
 		return true

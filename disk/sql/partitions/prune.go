@@ -273,7 +273,7 @@ const (
 	years
 )
 
-// resolutionOf returns how a partitioning function grows with its only column.
+// resolutionOf returns the resolution of a partitioning function that reads a single column.
 func resolutionOf(function ast.Expr, c *disk.Column) resolution {
 	switch e := function.(type) {
 	case *ast.Column:
@@ -297,9 +297,9 @@ func resolutionOf(function ast.Expr, c *disk.Column) resolution {
 	return notMonotonic
 }
 
-// markByFunction marks the partitions of RANGE or LIST by a monotonic function of the bounded column. Like MySQL, it
-// assumes that a year begins on January 1 and that a month ends on its last day. If the session allows invalid dates,
-// it also covers dates such as February 30.
+// markByFunction marks the matching RANGE or LIST partitions when the partitioning function is monotonic in the bounded
+// column. Like MySQL, it assumes that a year begins on January 1 and that a month ends on its last day. If the session
+// allows invalid dates, it also covers dates such as February 30.
 func (p *pruner) markByFunction(ctx *eval.Context, s *scheme, b *box, mode eval.Mode, found []bool) bool {
 	if s.function == nil || s.Kind == ast.ByHash {
 		return false

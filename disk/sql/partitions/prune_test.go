@@ -88,7 +88,7 @@ func (g generator) condition(depth int) string {
 	return column + g.pick(" = ", " = ", " <=> ", " <> ", " < ", " <= ", " > ", " >= ") + g.pick(all...)
 }
 
-// statement returns a statement on the table {t}, whose result has a defined order.
+// statement returns a statement on the table {t}. The statement's result has a defined order.
 func (g generator) statement() string {
 	where, direction := " WHERE "+g.condition(2), g.pick("", " DESC")
 	return g.pick(
@@ -160,7 +160,7 @@ func TestScanComparesIntegersWithTheirSign(t *testing.T) {
 	}
 }
 
-// answer returns the rows or the affected rows of a statement, or its error.
+// answer returns a statement's result rows, its affected-row count or its error.
 func answer(c *mysqld.Conn, statement string) string {
 	a, err := c.Ask(statement)
 	return fmt.Sprintf("%q %d %v", a.Rows, a.Affected, err)

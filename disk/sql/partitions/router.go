@@ -27,7 +27,7 @@ type Router struct {
 	contexts  sync.Pool
 }
 
-// formOnlyTable is a table without rows that reports only a storage format.
+// formOnlyTable is a stub table. It has no rows and reports only a storage format.
 type formOnlyTable struct {
 	disk.OpenTable
 	form disk.Form

@@ -137,7 +137,7 @@ func Detach(d *ddl.Builder) (*Definition, error) {
 // Attach adds partitioning to a finished table definition. The bounds are evaluated in the client's time zone and
 // character set.
 func Attach(d *ddl.Builder, parts *Definition, client *eval.Session) error {
-	if d.IsLikeRC1() { // that release accepted both
+	if d.IsLikeRC1() { // release 1.0.0-rc1 accepted session-dependent expressions and unique keys on a prefix
 		parts.sessionDependent, parts.hadUniquePrefix = true, true
 	}
 	if err := parts.CheckFunctions(&d.Table); err != nil {

@@ -59,7 +59,7 @@ func (a *AccessPath) dependencies() (tables TableSet) {
 type relation struct {
 	*Table
 	predicates []*predicate // the predicates that read the table
-	neighbors  TableSet     // the other tables that they read
+	neighbors  TableSet     // the other tables that those predicates read
 	paths      map[TableSet][]AccessPath
 	filtered   float64 // cached by filteredRows
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
-// Cacheable reports whether the plan of an UPDATE or DELETE may enter the plan cache. It must have a single table
+// Cacheable reports whether the plan of an UPDATE or DELETE may enter the plan cache. The plan must have a single table
 // and meet the conditions of Query.Cacheable.
 func (c *ModifyPlan) Cacheable() bool {
 	values := &Select{nest: c.Select.nest, Tables: c.Select.Tables}
@@ -22,8 +22,8 @@ func (c *ModifyPlan) Cacheable() bool {
 	return len(c.Select.Tables) == 1 && len(c.Checks) == 0 && (&Query{Selects: []*Select{values}}).steady(false)
 }
 
-// Cacheable reports whether a plan may enter the plan cache: it has no subquery, no assignment to a user variable,
-// and no UNION column whose length depends on a parameter.
+// Cacheable reports whether a plan may enter the plan cache. The plan must have no subquery, no assignment to a user
+// variable, and no UNION column whose length depends on a parameter.
 func (q *Query) Cacheable() bool { return q.steady(true) }
 
 func (q *Query) steady(itemsAreColumns bool) bool {

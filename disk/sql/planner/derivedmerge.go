@@ -11,7 +11,8 @@ import (
 )
 
 // A simple derived table is merged into the query around it, so that conditions reach its indexes and nothing is
-// materialized. Its Table remains for names and column types, and its own tables take its place in the join.
+// materialized. The Table that represents it is kept for names and column types, but the join reads the underlying
+// tables directly.
 
 const (
 	// mergeCostMin is the minimum cost at which a derived table is worth merging. Materializing a smaller one is just
@@ -108,7 +109,7 @@ func (t *Table) canMerge() bool {
 		}
 		typ := e.Type()
 		if subqueryCost(e) > 0 || typ.IsTemporal() || typ.Merged && typ.Class() == values.ClassString || typ.Zerofill || typ.Column == disk.TypeBit || typ.Column == disk.TypeNull {
-			return false // these are converted in special ways when they are stored
+			return false // materialization would convert such values in special ways
 		}
 	}
 	return true

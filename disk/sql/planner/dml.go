@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
-// An InsertTarget is the table into which a statement inserts. Its expressions see the row built so far, and
-// VALUES(column) sees the row that could not be inserted.
+// An InsertTarget is the table into which a statement inserts. The statement's expressions see the row built so far,
+// and VALUES(column) sees the row that could not be inserted.
 type InsertTarget struct {
 	Table  *Table
 	Values *Table
@@ -68,7 +68,7 @@ func (t *InsertTarget) AddQueryTables(q *Query) {
 }
 
 // CarryRowsFor makes a query append the rows of its tables to each result row, if an expression that is evaluated
-// afterwards reads them.
+// afterwards reads those tables.
 func (q *Query) CarryRowsFor(e eval.Expression) {
 	reads, _ := tablesRead(e)
 	s := q.Selects[0]
@@ -82,8 +82,8 @@ func (q *Query) CarryRowsFor(e eval.Expression) {
 // ShowToSubqueries lets subqueries of later expressions see the target's columns.
 func (t *InsertTarget) ShowToSubqueries() { t.scope.hiddenFromSubqueries = false }
 
-// Values compiles VALUES(column), which is NULL outside ON DUPLICATE KEY UPDATE, and in a subquery whose own table has
-// the column.
+// Values compiles VALUES(column). The result is NULL outside ON DUPLICATE KEY UPDATE. It is also NULL in a subquery
+// whose own table has the column.
 func (s *scope) Values(c *ast.Column) (eval.Expression, error) {
 	if s.valuesTable == nil {
 		if own, _, _ := s.findColumn(c); own != nil || s.outer == nil {

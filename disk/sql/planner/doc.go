@@ -54,7 +54,7 @@
 // # Access paths and join order
 //
 // A keyExtractor finds the sargable conditions, and package keyrange turns them into index ranges.
-// Rows are estimated by index dives, and otherwise on the sample of package statistics. A
+// Row counts are estimated by index dives, or else from a sample taken by package statistics. A
 // joinSearch puts const tables first and searches the other orders by branch and bound. An
 // orderSearch then tries the plans that begin with a table in a useful order, since a LIMIT may need
 // only their first rows. A plan is not cached if it could be much slower with other parameter values.

@@ -201,7 +201,8 @@ func (t *Table) rowsPerKey(index, parts int) float64 {
 // divesMax limits the index dives for one access path. The remaining ranges are assumed to be of similar size.
 const divesMax = 16
 
-// estimateKey sets the rows that an access path reads and the key parts that it uses, and returns its number of ranges.
+// estimateKey sets an access path's row estimate and the number of key parts that the path uses. It returns the number
+// of ranges.
 func (t *Table) estimateKey(a *AccessPath) (ranges float64) {
 	p, equal := t.planner, len(a.Equal)
 	if a.Rows, a.UsedParts = 1, equal; a.UniqueLookup {
@@ -266,7 +267,7 @@ func (t *Table) guessRange(a *AccessPath, c *keyrange.Condition, all bool) (rows
 	return rows, ranges
 }
 
-// rowsInRanges estimates the rows in ranges of an index, by index dives where the engine has them.
+// rowsInRanges estimates the rows in ranges of an index, by index dives if the engine supports them.
 func (t *Table) rowsInRanges(a *AccessPath, all []keyrange.Range) float64 {
 	engine, dives := t.Source.Rows.(disk.RangeEstimator)
 	x, rows, asked := &t.Table.Indexes[a.Index], 0.0, min(len(all), divesMax)

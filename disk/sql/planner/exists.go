@@ -69,7 +69,8 @@ func (p *Planner) planColumnValues(of *Select, column *eval.Column) eval.Subquer
 	return p.NewSubquery(q)
 }
 
-// keysCost returns the cost of running a subquery for its values, unless the statement needs all those values anyway.
+// keysCost returns the cost of running a subquery to obtain its values. It returns 0 if the statement needs all those
+// values anyway.
 func (q *Query) keysCost() float64 {
 	if q.Probe == nil && !q.onlyForKeys {
 		return 0

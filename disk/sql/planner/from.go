@@ -138,7 +138,7 @@ func (s *scope) resolveTableName(r *ast.TableName, in *joinNest) (fromNames, err
 	switch {
 	case source.View == nil:
 		t, err = p.newTable(&Table{Alias: alias, Source: source, Table: source.Table, hints: hints, view: p.view})
-	case source.View.Mergeable() && !s.rollsUpComputedColumn(source.View): // ROLLUP sets only columns to NULL
+	case source.View.Mergeable() && !s.rollsUpComputedColumn(source.View): // ROLLUP can set only real columns to NULL, not computed ones
 		shown, err := s.mergeView(source, alias, in)
 		if err == nil {
 			s.tables[len(s.tables)-1].HasAlias = r.Alias != ""
@@ -246,7 +246,7 @@ func (s *scope) resolveJoin(j *ast.Join, in *joinNest) (fromNames, error) {
 	}
 	on := j.On
 	if s.planner.QualifyNames && s.planner.viewDepth == 0 && (j.Natural || len(j.Using) > 0) {
-		if j.Natural, j.Using, on = false, nil, nil; j.On == nil && j.Outer { // no column is common, but the stored text needs a condition
+		if j.Natural, j.Using, on = false, nil, nil; j.On == nil && j.Outer { // the tables have no common column, but the stored text needs a condition
 			j.On = &ast.Literal{Kind: ast.LiteralInteger, Text: []byte("1")}
 		}
 	}

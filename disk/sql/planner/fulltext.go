@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/fulltext"
 )
 
-// Library returns a function that scans a table with a FULLTEXT index on exactly these columns. A search in boolean
-// mode needs neither the index nor the scan.
+// Library returns a function that scans a table. The table must have a FULLTEXT index on exactly these columns. A
+// search in boolean mode needs neither the index nor the scan.
 func (s *scope) Library(columns []*eval.Column, boolean bool) (scan func(ctx *eval.Context, each func(*disk.Row)) error, err error) {
 	t := s.planner.byNumber[columns[0].Row]
 	if t.Table != nil && t.Source != nil && (t.Table.Kind() == disk.InnoDB || t.Table.Kind() == disk.Memory || t.Table.Kind() == disk.CSV || t.Table.Kind() == disk.Archive) {
@@ -153,7 +153,8 @@ func (s *Select) orderByRelevance(conditions []conjunct) {
 	}
 }
 
-// searchOf returns the MATCH of a condition of the form MATCH or MATCH > constant; otherwise nil.
+// searchOf returns the MATCH of a condition of the form "MATCH" or "MATCH > constant". For other conditions it returns
+// nil.
 func searchOf(e eval.Expression) *expressions.Match {
 	switch e := e.(type) {
 	case *expressions.Match:

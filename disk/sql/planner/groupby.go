@@ -60,7 +60,7 @@ func (q *Query) IsRollupKey(i int) bool {
 	return slices.ContainsFunc(q.Selects[0].Group, func(o SortKey) bool { return o.Item == i })
 }
 
-// linkGroupKeysToItems finds the select item for each GROUP BY key, so that ROLLUP can set it to NULL.
+// linkGroupKeysToItems finds the select item for each GROUP BY key, so that ROLLUP can set that item to NULL.
 func (s *Select) linkGroupKeysToItems() {
 	for i := range s.Group {
 		if o := &s.Group[i]; o.Item < 0 {
@@ -82,7 +82,7 @@ func (s *Select) IgnoresRowOrder() bool {
 			return false
 		}
 	}
-	for i := range s.Items { // any other column shows the first row of its group
+	for i := range s.Items { // a column that is not a group key takes its value from the group's first row
 		if reads, _ := tablesRead(s.Items[i].Expr); !reads.Empty() && !slices.ContainsFunc(s.Group, func(k SortKey) bool { return k.Item == i }) {
 			return false
 		}

@@ -61,12 +61,12 @@ func (s *scope) resolveInHaving(c *ast.Column) (eval.Expression, error) {
 // selected nor grouped, because earlier releases let CREATE VIEW store such references.
 func (s *scope) inStoredView() bool { return s.planner.viewDepth > 0 }
 
-// isGroupKey reports whether GROUP BY has a column.
+// isGroupKey reports whether GROUP BY contains the given column.
 func (s *scope) isGroupKey(t *Table, column int) bool {
 	return slices.ContainsFunc(s.sel.Group, func(o SortKey) bool { return t.isColumn(o.Expr, column) })
 }
 
-// isSelected reports whether the select list has a column.
+// isSelected reports whether the select list contains the given column.
 func (s *scope) isSelected(t *Table, column int) bool {
 	return slices.ContainsFunc(s.items, func(i Item) bool { return t.isColumn(i.Expr, column) })
 }
@@ -109,7 +109,8 @@ func (s *scope) resolveItemName(c *ast.Column, from *scope, inAggregate bool) (e
 	return e, nil
 }
 
-// findAlias returns the item with a name, or -1. Computed items take precedence over columns.
+// findAlias returns the index of the select item with the given name, or -1. Computed items take precedence over
+// columns.
 func (s *scope) findAlias(name string) int {
 	found := -1
 	for i := range s.items {

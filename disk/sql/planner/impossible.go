@@ -118,7 +118,7 @@ func isEmptyBetween(s *eval.Session, b *expressions.Between) bool {
 	return known && too && values.Compare(&low, &high, collation.Comparer(c.Definition.Collation)) > 0
 }
 
-// constantAsColumn converts a constant to a column's type, if an index on the column can be searched for it.
+// constantAsColumn converts a constant to a column's type, if an index on the column can be searched for that constant.
 func constantAsColumn(s *eval.Session, c *eval.Column, constant eval.Expression) (v values.Value, ok bool) {
 	if v, ok = eval.ConstantValue(s, constant); !ok || v.IsNull() || !comparesInIndexOrder(c.Definition, constant.Type(), false) {
 		return v, false

@@ -68,7 +68,7 @@ func (t *Table) PrimaryKeyColumns() []int {
 }
 
 // extendedParts returns the parts by which an index orders its entries. In InnoDB they end with the primary key. The
-// result `unique` reports that no two rows have the same values in them.
+// result `unique` reports that no two rows have the same values in these parts.
 func (t *Table) extendedParts(x *disk.Index) (parts []disk.KeyPart, unique bool) {
 	primary := t.primaryKey()
 	if !t.isClustered() || primary == nil || primary == x || slices.ContainsFunc(primary.Parts, func(p disk.KeyPart) bool { return p.Prefix }) {

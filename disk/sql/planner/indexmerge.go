@@ -11,8 +11,8 @@ import (
 const (
 	// mergeSetupCost is the fixed cost of an index merge.
 	mergeSetupCost = 60.0
-	// mergeChoicesMax limits how many branches of an OR get their index by cost. Later branches use the first index
-	// that fits.
+	// mergeChoicesMax limits how many branches of an OR have their index chosen by cost. Later branches use the first
+	// index that fits.
 	mergeChoicesMax = 32
 )
 

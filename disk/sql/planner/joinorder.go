@@ -51,7 +51,7 @@ type joinStep struct {
 type joinSearch struct {
 	*joinNest
 	fixed      TableSet // tables whose row is the same throughout one run of the join
-	uncertain  bool     // a table is const by its row count, which may change before the plan runs
+	uncertain  bool     // some table is treated as const because of its row count, which may change before the plan runs
 	detailed   bool     // estimates are needed even for a single table
 	runs       float64  // how often the join runs
 	straight   bool     // the tables are joined in the order written
@@ -250,8 +250,8 @@ func (s *joinSearch) chooseMethod(step *joinStep, available TableSet, rows float
 	}
 }
 
-// changesBetweenRuns reports whether a bound is a value that differs from one run of a subquery to the next, although
-// it reads no table.
+// changesBetweenRuns reports whether the path has a bound that reads no table but still differs from one run of a
+// subquery to the next.
 func (a *AccessPath) changesBetweenRuns() (changes bool) {
 	check := func(c *keyrange.Condition) {
 		changes = changes || c.Value != nil && !expressions.IsPlainConstant(c.Value) && !newPredicate(c.Value, TableSet{}).stable
@@ -265,7 +265,8 @@ func (a *AccessPath) changesBetweenRuns() (changes bool) {
 	return changes
 }
 
-// equiJoin returns the two sides of an equality between this table alone and some of the tables in the set `available`.
+// equiJoin returns the two sides of an equality in which one side reads only this table and the other reads tables in
+// the set `available`.
 func (r *relation) equiJoin(c *predicate, available TableSet) (own, other eval.Expression) {
 	equal, ok := c.expr.(*expressions.Comparison)
 	if !ok || equal.Op != ast.OpEqual || !c.stable {

@@ -12,7 +12,7 @@ const (
 	sortedColumnsMax = 4096  // with DISTINCT or GROUP BY, or in a derived table: as many as a table may have
 	keysMax          = 1024  // of GROUP BY or ORDER BY
 	rollupKeysMax    = 255
-	groupPairsMax    = 1 << 19 // columns times keys of GROUP BY
+	groupPairsMax    = 1 << 19 // number of columns multiplied by number of GROUP BY keys
 	aggregatesMax    = 8192
 
 	// tablesMax limits the tables of one statement, including those of its subqueries and views.

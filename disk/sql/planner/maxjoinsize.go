@@ -26,7 +26,7 @@ func (s *Select) checkMaxJoinSize(most float64) error {
 			continue
 		}
 		a, before := &t.Access, rows
-		if a.UniqueLookup && len(s.join.steps) == 1 { // that row is read before the query is planned
+		if a.UniqueLookup && len(s.join.steps) == 1 { // MySQL reads the single row before it plans the query
 			return nil
 		}
 		once, found := a.Rows, a.Rows

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// An extreme is the path that finds the MIN or MAX of a column in its first row.
+// An extreme is an access path whose first row holds the MIN or MAX of a column.
 type extreme struct {
 	column   *eval.Column
 	relation *relation
@@ -61,7 +61,7 @@ func (t *Table) exactRows() int64 {
 }
 
 // planExtremes checks whether the SELECT needs only MIN and MAX of indexed columns, and whether finding one row for
-// each is cheaper than its join.
+// each is cheaper than running the join.
 func (s *Select) planExtremes(search *joinSearch) bool {
 	if len(s.Tables) != 1 || len(search.candidates) != 1 || s.readsFirstRow() || s.anyExpression(volatileOrAssigns) {
 		return false
@@ -127,7 +127,7 @@ func (s *scope) prepareUngroupedAggregates() {
 	s.roundFloatBounds()
 }
 
-// roundFloatBounds follows MySQL where it finds the MIN or MAX of a FLOAT column by a search in an index: the bound is
+// roundFloatBounds imitates MySQL's index search for the MIN or MAX of a FLOAT column. The bound is
 // rounded to a FLOAT, so that MAX(f) … WHERE f <= 0.6158 finds the row that was stored as 0.6158.
 func (s *scope) roundFloatBounds() {
 	sel := s.sel

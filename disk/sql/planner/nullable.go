@@ -65,7 +65,7 @@ func (n *nullExtended) Eval(ctx *eval.Context) values.Value {
 }
 
 // groupingMakesNull reports whether an item can be NULL, whatever its type says, in a row that grouping creates: a
-// summary row of ROLLUP, or the only row of aggregates over no rows.
+// summary row of ROLLUP, or the single row that an aggregate query returns for empty input.
 func (s *Select) groupingMakesNull(item int) bool {
 	if !s.Rollup && (!s.Grouped || len(s.Group) > 0) {
 		return false

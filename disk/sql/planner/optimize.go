@@ -7,7 +7,7 @@ import (
 )
 
 // optimize is the optimizer's entry point for one SELECT, UPDATE or DELETE. It chooses the join order, the access
-// paths and the way in which rows get their order. buildOperators turns those choices into a tree.
+// paths and the method of ordering the rows. buildOperators turns those choices into a tree.
 func (p *Planner) optimize(s *Select, correlated bool) {
 	n, off := s.nest, p.Session.Limits.Unoptimized
 	if !off {

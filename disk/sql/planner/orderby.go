@@ -27,7 +27,8 @@ type orderSearch struct {
 	ordered    bool // the chosen plan returns rows in the order of `keys`
 }
 
-// planOrder replaces the SELECT's join by a cheaper one for its GROUP BY, DISTINCT, ORDER BY and LIMIT.
+// planOrder replaces the SELECT's join plan if another is cheaper once GROUP BY, DISTINCT, ORDER BY and LIMIT are taken
+// into account.
 func (s *Select) planOrder(search *joinSearch) {
 	if s.Grouped && len(s.Group) == 0 && (s.planExtremes(search) || s.looseColumns() == nil) || search.uncertain {
 		return
@@ -162,7 +163,7 @@ func (o *orderSearch) neededShare() float64 {
 	return min(o.top/rows, 1)
 }
 
-// tryFirst costs the plans that begin with an element.
+// tryFirst estimates the cost of the plans that begin with an element.
 func (o *orderSearch) tryFirst(e *joinElement, usable bool) {
 	s, r := o.sel, e.relation
 	plain := o.costStep(e, o.fixed)
@@ -232,8 +233,8 @@ func (o *orderSearch) indexOrderPath(r *relation, index int, cheapest *AccessPat
 	return a, true
 }
 
-// tryPath costs the plan that begins with a path. Unless mayReadAll is set, the plan qualifies only if a LIMIT ends it
-// early.
+// tryPath estimates the cost of the plan that begins with a path. Unless mayReadAll is set, the plan qualifies only if
+// a LIMIT ends it early.
 func (o *orderSearch) tryPath(step joinStep, a *AccessPath, ordered, mayReadAll bool) {
 	share := o.neededShare()
 	if share == 1 && !mayReadAll {
@@ -250,7 +251,7 @@ func (o *orderSearch) tryPath(step joinStep, a *AccessPath, ordered, mayReadAll 
 	o.consider(&step, ordered, 0)
 }
 
-// tryLoose costs a loose index scan.
+// tryLoose estimates the cost of a loose index scan.
 func (o *orderSearch) tryLoose(step joinStep, a *AccessPath, loose *LooseScan, ordered bool) {
 	r, extra := step.relation, 0.0
 	groups := max(a.Rows/r.rowsPerKey(a.Index, loose.Parts), 1)
@@ -328,7 +329,7 @@ func (t *Table) indexProvidesOrder(index, constant int, columns []int) bool {
 }
 
 // canSortDrivingTable reports whether ORDER BY depends only on the driving table, which is then sorted before
-// anything else is evaluated. The idioms with user variables rely on that.
+// anything else is evaluated. Common queries that assign user variables rely on that.
 func (s *Select) canSortDrivingTable() bool {
 	if s.join == nil || len(s.Order) == 0 || s.OrderedByIndex || s.Grouped || s.Distinct {
 		return false

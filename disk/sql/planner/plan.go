@@ -48,7 +48,7 @@ func (s *Source) IsDisabled(x *disk.Index) bool {
 type View struct {
 	Query   *ast.Query
 	Columns []string
-	Schema  string // default database for its names
+	Schema  string // default database for the names in the view's query
 	Check   string // WITH CHECK OPTION: CASCADED, LOCAL
 
 	Definition *frm.View
@@ -150,7 +150,7 @@ type choices struct {
 	StreamsGroups     bool      // rows arrive in group order, so a group is complete when the next begins
 	OrderedByIndex    bool      // rows already arrive in ORDER BY order
 	SortsDrivingTable bool      // the driving table is sorted by ORDER BY before the join
-	OptimizedAway     bool      // row counts or the ends of indexes give the result
+	OptimizedAway     bool      // the result comes from row counts, or from the first or last entries of indexes
 	ImpossibleWhere   bool      // the conditions reject every possible row, so none is read
 	finalized         bool      // ImpossibleWhere has been computed
 	hasWhere          bool      // the statement has a WHERE clause

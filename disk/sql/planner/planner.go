@@ -520,7 +520,7 @@ func (s *scope) resolveSortKeys(keys []ast.OrderItem, c clause) (orders []SortKe
 }
 
 // findSortItem returns the select item that a name in ORDER BY or GROUP BY refers to, or -1. GROUP BY prefers a
-// table column, unless several tables have the name. A stored program's variable hides both.
+// table column, unless several tables have the name. A stored program's variable hides both the item and the column.
 func (s *scope) findSortItem(c *ast.Column, in clause) (int, error) {
 	if c.Table != "" || s.planner.Variable != nil && s.planner.Variable(c.Name) != nil {
 		return -1, nil

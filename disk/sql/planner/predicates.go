@@ -241,7 +241,7 @@ func equalColumns(e eval.Expression) (x, y *eval.Column) {
 	return nil, nil
 }
 
-// constantOf finds an equality of one of the columns with a constant of its own kind.
+// constantOf finds a predicate that equates one of the columns with a constant of a matching type.
 func constantOf(class []*eval.Column, predicates []*predicate) (column *eval.Column, constant eval.Expression) {
 	for _, p := range predicates {
 		for _, column := range class {

@@ -59,7 +59,7 @@ func (r *relation) pruning(a *AccessPath, available TableSet) *Pruning {
 	if !r.isStored() || r.Source.Partitioner == nil || r.planner.Session.Limits.Unoptimized {
 		return nil
 	}
-	conditions := a.Equal // a unique key's equalities decide the partition, and the executor caches the row by them alone
+	conditions := a.Equal // a unique key's equalities decide the partition, and the executor caches the row by those equalities alone
 	if !a.UniqueLookup {
 		x := keyExtractor{table: r.Table, available: available, forPruning: true}
 		conditions = nil
@@ -113,7 +113,7 @@ func (t *Table) scannedRows() float64 {
 	return max(float64(rows), 1)
 }
 
-// seekCost returns the cost of positioning a scan in an index, which is done in every partition that it reads.
+// seekCost returns the cost of positioning a scan in an index. The scan seeks once in every partition that it reads.
 func (t *Table) seekCost(a *AccessPath) float64 {
 	switch {
 	case t.Source.Partitioner == nil || a.UniqueLookup || slices.ContainsFunc(a.Equal, func(c keyrange.Condition) bool { return t.prunesBy(c.Column) }):

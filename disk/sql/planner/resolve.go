@@ -36,7 +36,7 @@ type scope struct {
 	visible              []visibleColumn // set if USING or NATURAL merges columns; nil means all columns of `tables`
 	pendingOn            []func() error  // run by compileOnClauses
 	items                []Item
-	viewOrder            []SortKey // ORDER BY of the views that were merged into it
+	viewOrder            []SortKey // ORDER BY of the views that were merged into this SELECT
 	sel                  *Select
 	valuesTable          *Table           // read by VALUES(column)
 	reads                TableSet         // tables referred to since the set was last cleared
@@ -254,7 +254,7 @@ func (s *scope) findColumnAmong(c *ast.Column, accept func(t *Table, column int)
 		if i < 0 && strings.EqualFold(c.Name, "_rowid") {
 			i = rowIDColumn(t.Table)
 		}
-		if i < 0 && t.Source != nil && t.Source.View != nil { // a dump of 1.0.0-rc1 may name an alias with its leading spaces
+		if i < 0 && t.Source != nil && t.Source.View != nil { // in a dump from 1.0.0-rc1, a reference to an alias may include the alias's leading spaces
 			i = t.Table.Column(strings.TrimLeft(c.Name, " "))
 		}
 		if i < 0 || accept != nil && !accept(t, i) {
@@ -276,8 +276,8 @@ func (t *Table) matchesName(schema, name string) bool {
 	return schema == "" || t.Source != nil && strings.EqualFold(t.Source.Schema, schema)
 }
 
-// The method Sought is like Subquery, for the subquery of an IN predicate. MySQL 5.5 turns its select list into
-// conditions, whose constants are evaluated once.
+// The method Sought is like Subquery, for the subquery of an IN predicate. MySQL 5.5 turns the subquery's select list
+// into conditions, whose constants are evaluated once.
 func (s *scope) Sought(q *ast.Query) (eval.Subquery, error) {
 	defer func(before *ast.Query) { s.planner.inSubquery = before }(s.planner.inSubquery)
 	s.planner.inSubquery = q
@@ -401,7 +401,7 @@ func (s *scope) NoteFraction(c *ast.Call) {
 // KeepsFractions reports whether time functions keep fractional seconds, as in MySQL 5.7.
 func (s *scope) KeepsFractions() bool { return s.planner.KeepsFractions }
 
-// HasFunction reports whether the current database has a stored function.
+// HasFunction reports whether the current database has a stored function with the given name.
 func (s *scope) HasFunction(name string) bool {
 	c, ok := s.planner.Catalog.(FunctionCatalog)
 	return ok && c.HasFunction(s.planner.Schema, name)
@@ -416,7 +416,7 @@ func (s *scope) Function(c *ast.Call, args []eval.Expression) (eval.Expression, 
 	if s.planner.Function == nil {
 		return nil, errno.New(errno.SpDoesNotExist, "FUNCTION", c.Name)
 	}
-	if s.planner.viewDepth > 0 && c.Schema == "" { // a view's functions are those of its database
+	if s.planner.viewDepth > 0 && c.Schema == "" { // in a view, an unqualified function name refers to the view's database
 		named := *c
 		named.Schema, c = s.planner.Schema, &named
 	}

@@ -22,7 +22,7 @@ func resultColumns(s *Select) []Column {
 		}
 		if c, ok := item.Expr.(*eval.Column); ok {
 			columns[i].Table, columns[i].Column = s.tableByNumber(c.Row), c.Column
-			if of := columns[i].Table; of != nil && of.Derived != nil && of.Derived.Union == nil && c.Type().Column.IsBlob() { // report the derived column's length; functions assume a longer one
+			if of := columns[i].Table; of != nil && of.Derived != nil && of.Derived.Union == nil && c.Type().Column.IsBlob() { // report the derived column's length; functions that read the column assume a greater length
 				t := *c.Type()
 				t.InheritLength(of.Derived.Columns[c.Column].Type)
 				columns[i].Type = &t
@@ -120,7 +120,7 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 		}
 	default:
 		c.Collation = collation.Binary
-		if t.Column == disk.TypeDecimal && t.Decimals > values.ScaleMax { // a literal or a product has more digits than a column
+		if t.Column == disk.TypeDecimal && t.Decimals > values.ScaleMax { // a literal or a product can have more decimals than a column allows
 			whole, fitted := min(max(t.Precision()-int(t.Decimals), 0), values.PrecisionMax), *t
 			if t.Precision() >= values.PrecisionMax { // the precision was capped, which also shortened the integer part
 				whole = max(whole, values.PrecisionMax-values.ScaleMax)
@@ -359,7 +359,7 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 			return err
 		}
 	}
-	plan.Union = &disk.Table{} // its columns are the union's types
+	plan.Union = &disk.Table{} // its columns have the types of the UNION's result
 	plan.Union = plan.tempTableDefinition("union")
 	t, err := p.newTable(&Table{Table: plan.Union})
 	if err != nil {

@@ -308,8 +308,8 @@ func binaryCollationWins(a, b uint16) bool {
 // A plannedSubquery is a subquery that this package has planned.
 type plannedSubquery interface{ Plan() *Query }
 
-// tablesRead returns the tables that a value depends on. ok is false if their rows do not determine it: it is
-// volatile, or has an aggregate.
+// tablesRead returns the tables that a value depends on. ok is false if the rows of those tables do not determine the
+// value, because it is volatile or contains an aggregate.
 func tablesRead(e eval.Expression) (reads TableSet, ok bool) {
 	ok = true
 	eval.Walk(e, func(e eval.Expression) bool {

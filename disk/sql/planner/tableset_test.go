@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestTableSet compares all sets of some numbers, and their complements, with bit masks.
+// TestTableSet checks TableSet against bit masks, for every subset of a few numbers and for its complement.
 func TestTableSet(t *testing.T) {
 	numbers := []int{256, 0, tablesMax - 1, 63, 64, 255}
 	const others, all = 1 << 6, 1<<7 - 1 // the bit `others` stands for every number that is not listed

@@ -28,7 +28,7 @@ func (s *Select) NeedsTempTable() bool {
 	case s.Rollup || slices.ContainsFunc(s.Aggregates, func(a Aggregate) bool { return expressions.BuffersRows(a.Aggregate) }):
 		return len(s.Group) > 0 && (s.Distinct && (s.Rollup || !s.selectsAllGroupKeys()) || s.sortsAfterJoin(s.Group) || len(s.Order) > 0 && !s.orderIsGroupPrefix()) // otherwise the rows are sorted and aggregated group by group
 	case s.Distinct && len(s.Aggregates) > 0 && !s.selectsAllGroupKeys():
-		return true // it removes duplicates from the finished groups
+		return true // the temporary table removes duplicates from the finished groups
 	case len(s.Group) > 0:
 		return (len(s.Aggregates) > 0 || !s.coversUniqueKey(groupColumns(s.Group))) && !s.groupsByIndex()
 	case s.Distinct:
@@ -55,8 +55,8 @@ func (s *Select) finalize() {
 	}
 }
 
-// planItemEvaluation finds the volatile items of a group. MySQL 5.5 evaluates them when a row arrives, which the idioms
-// with user variables rely on.
+// planItemEvaluation finds the volatile items of a group. MySQL 5.5 evaluates them when a row arrives. Common queries
+// that assign user variables rely on that.
 func (s *Select) planItemEvaluation() {
 	if !s.Grouped {
 		return
@@ -105,7 +105,7 @@ func (q *Query) planTempColumns() {
 			continue
 		}
 		c, t := q.TempColumn(i), e.Type()
-		quotient := t.Class() == values.ClassDecimal && !t.VariableScale && t.Decimals < values.ScaleMax && len(s.Group) > 0 && q.IsGroupKey(i) // HAVING sees it rounded
+		quotient := t.Class() == values.ClassDecimal && !t.VariableScale && t.Decimals < values.ScaleMax && len(s.Group) > 0 && q.IsGroupKey(i) // HAVING sees the rounded quotient
 		if c == nil || !bits && !quotient && !t.IsTemporal() && !(t.Class() == values.ClassString && !c.Type.IsBlob()) {
 			continue
 		}
@@ -121,8 +121,8 @@ func (q *Query) planTempColumns() {
 	}
 }
 
-// sortsDistinctBits reports whether an item is a BIT column by which a DISTINCT is ordered. MySQL's temporary table
-// stores it as an integer, and the client receives the integer. A column that equals a constant is not sorted.
+// sortsDistinctBits reports whether an item is a BIT column in the ORDER BY of a SELECT DISTINCT. MySQL's temporary
+// table stores it as an integer, and the client receives the integer. A column that equals a constant is not sorted.
 func (s *Select) sortsDistinctBits(item int) bool {
 	c, ok := s.Items[item].Expr.(*eval.Column)
 	return ok && c.Definition.Type == disk.TypeBit && s.distinctAsGroupBy() &&
@@ -148,7 +148,7 @@ func (s *Select) groupsAreSingleRows() bool {
 	return len(s.Group) > 0 && len(s.Aggregates) == 0 && !s.Rollup && s.coversUniqueKey(groupColumns(s.Group))
 }
 
-// groupKeys returns the keys of GROUP BY, or those of a DISTINCT that is converted to it.
+// groupKeys returns the keys of GROUP BY, or those of a DISTINCT that is converted to GROUP BY.
 func (s *Select) groupKeys() (keys []SortKey) {
 	if s.Grouped || !s.distinctAsGroupBy() {
 		return s.Group
@@ -232,8 +232,8 @@ func (s *Select) AlwaysSingleRow() bool {
 }
 
 // BuffersItem reports whether MySQL 5.5 stores a select item in the temporary table that buffers a result, whatever its
-// plan. It needs no such table if all tables are const tables. It computes an expression over aggregates after reading
-// that table, and in some plans also an average or an expression under ROLLUP.
+// plan. MySQL needs no such table if all tables are const tables. It computes an expression over aggregates after
+// reading that table, and in some plans also an average or an expression under ROLLUP.
 func (q *Query) BuffersItem(i int) bool {
 	s := q.Selects[0]
 	e := s.Items[i].Expr
@@ -462,7 +462,8 @@ func (q *Query) EvaluatedBeforeMetadata(i int) bool {
 	return !s.Impossible() && !s.allTablesConst() && slices.ContainsFunc(s.Order, func(o SortKey) bool { return o.Item == i })
 }
 
-// IsGroupedColumn reports whether result column i comes from a group, of GROUP BY or of a converted DISTINCT.
+// IsGroupedColumn reports whether result column i comes from a group. Groups are formed by GROUP BY, or by a DISTINCT
+// that is converted to GROUP BY.
 func (q *Query) IsGroupedColumn(i int) bool {
 	if q.Union != nil {
 		return false

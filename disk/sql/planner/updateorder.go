@@ -159,7 +159,7 @@ func (t *Table) bestLookup(equal, null []*eval.Column) joinStart {
 }
 
 // UpdatedDuringJoin returns the table that a multi-table UPDATE writes before the others, or nil. The result `visible`
-// reports that later assignments see its new values.
+// reports that later assignments see that table's new values.
 func (c *ModifyPlan) UpdatedDuringJoin() (t *Table, visible bool) {
 	if len(c.starts) == 0 {
 		return nil, false

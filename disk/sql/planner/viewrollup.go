@@ -76,7 +76,8 @@ func (s *scope) rollupColumnsBelow(v *View) []string {
 	return columnNames(keys)
 }
 
-// columnNames returns the names of the columns in expressions, or nil if a subquery, asterisk or parameter hides some.
+// columnNames returns the names of the columns in expressions, or nil if a subquery, asterisk or parameter leaves some
+// of the names unknown.
 func columnNames(all []ast.Expr) []string {
 	names, known := []string{}, true
 	for _, e := range all {

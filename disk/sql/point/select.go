@@ -73,7 +73,7 @@ func hasOnlyWhere(s *ast.Select) bool {
 		})
 }
 
-// bindKey reports whether a condition consists only of one equality with a parameter for each primary key column.
+// bindKey reports whether a condition equates each primary key column with one parameter, and contains nothing else.
 func (s *Select) bindKey(table *disk.Table, where ast.Expr) bool {
 	at := table.Index("PRIMARY")
 	if at < 0 {

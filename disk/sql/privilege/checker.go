@@ -60,8 +60,8 @@ func (g *Checker) TablePrivileges(source *planner.Source) (use planner.Privilege
 	return use
 }
 
-// CheckColumn returns an error if a column may not be accessed in this way; an empty name means any column. Under a
-// view, the error says only that the view cannot be used.
+// CheckColumn returns an error if a column may not be accessed in this way; an empty name means any column. If the
+// column is accessed through a view, the error says only that the view cannot be used.
 func (g *Checker) CheckColumn(source *planner.Source, name string, use planner.Privilege) error {
 	want := privilegesFor(use)
 	all, have := g.OnTable(source.Schema, source.Name)

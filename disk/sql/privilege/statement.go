@@ -321,7 +321,7 @@ func (g *Checker) checkCreateView(q *ast.CreateView) error {
 	})
 }
 
-// checkExplain requires, for each view, SHOW VIEW or SELECT on its underlying tables.
+// checkExplain requires, for each view, either SHOW VIEW on the view or SELECT on its underlying tables.
 func (g *Checker) checkExplain(q *ast.Explain) error {
 	if err := g.checkSelect(q.Query); err != nil {
 		return err

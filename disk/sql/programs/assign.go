@@ -49,7 +49,7 @@ func needsHost(node any) bool {
 	return false
 }
 
-// A localResolver resolves the names in a program's expression, which can only be local variables.
+// A localResolver resolves the names in a program's expression. These names can refer only to local variables.
 type localResolver struct {
 	program *Program
 	scope   *scope
@@ -145,7 +145,8 @@ func (a *assignment) exec(r *frame) flow {
 
 // refuseNull handles NULL in a NOT NULL column of NEW. If the trigger has a handler for the error, refuseNull returns
 // the error and stores the column's zero value, as MySQL 5.5 does. Without a handler, the trigger may still replace the
-// NULL, as in 5.7. A later handler cannot turn that pending NULL into zero. A TIMESTAMP takes the current time instead.
+// NULL, as in 5.7. A later handler cannot turn that pending NULL into zero. In a TIMESTAMP column, NULL becomes the
+// current time.
 func (r *frame) refuseNull(v *variable, wasNull bool) error {
 	c := &v.column
 	if !r.values[v.slot].IsNull() || c.Nullable() || c.Check == disk.CheckAutoIncrement {
@@ -261,7 +262,7 @@ func readsEarlierTarget(items []ast.SelectItem, targets []assignTarget) (reads b
 				case *ast.UserVariable:
 					return strings.EqualFold(e.Name, t.user)
 				}
-				return t.local == nil && ast.SubqueryOf(e) != nil // a function in it may read the user variable
+				return t.local == nil && ast.SubqueryOf(e) != nil // a function in the subquery may read the user variable
 			})
 		})
 	}

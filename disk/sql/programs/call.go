@@ -129,7 +129,7 @@ func (p *Program) Fire(h Host, form disk.Form, old, changed [][]byte) error {
 			continue
 		}
 		options := s.StoreOptions()
-		options.DateMode = values.AllowInvalid // the date was checked when it was assigned, or is the row's own
+		options.DateMode = values.AllowInvalid // the date was checked when it was assigned, or was already in the row
 		stored, _, err := values.Store(nil, x, &v.Type, &v.column, form, options)
 		if err != nil {
 			return err
@@ -275,7 +275,7 @@ func (p *Program) NewCall(args []eval.Expression, run Evaluator) (eval.Expressio
 		return nil, errno.New(errno.OperandColumns, 1)
 	}
 	typ := p.Returns.Type
-	if typ.Coercibility == values.CoercibilityImplicit { // like a literal, the result takes the collation of a column
+	if typ.Coercibility == values.CoercibilityImplicit { // like a literal, the result takes the collation of any column that it is combined with
 		typ.Coercibility = values.CoercibilityCoercible
 	}
 	return &functionCall{p, args, run, typ}, nil

@@ -124,7 +124,8 @@ func timeOf(m *values.Temporal, zone *time.Location) time.Time {
 // intervalMax is the largest interval_value that mysql.event can hold.
 const intervalMax = 0x7fffffff
 
-// evalInterval returns the length of an interval in its unit's smallest part, by adding it to a fixed date.
+// evalInterval returns the length of an interval, counted in the smallest part of its unit. It measures the interval by
+// adding it to a fixed date.
 func evalInterval(h Host, e ast.Expr, unit ast.Unit) (int, error) {
 	if strings.Contains(unitNames[unit], "MICROSECOND") {
 		return 0, errno.New(errno.NotSupportedYet, "MICROSECOND")

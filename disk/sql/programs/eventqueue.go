@@ -90,7 +90,7 @@ func (e *EventQueue) List() (all []*EventDefinition) {
 	return all
 }
 
-// nextDue returns the next execution time, including the current second, or zero if there is none. A one-time event
+// nextDue returns the first execution time at or after the current second, or zero if there is none. A one-time event
 // that was missed is due at once.
 func (d *EventDefinition) nextDue(now time.Time) time.Time {
 	if d.Status != "ENABLED" {

@@ -15,7 +15,7 @@ type EventName struct {
 // slave set them without logging the change. The times are Unix seconds.
 type EventState struct {
 	EventName
-	Modified   int64  `json:"modified"`           // of the definition to which the state belongs
+	Modified   int64  `json:"modified"`           // modification time of the definition to which the state belongs
 	Executed   int64  `json:"executed,omitempty"` // 0: never
 	Status     string `json:"status"`
 	Originator uint32 `json:"originator"`

@@ -36,7 +36,7 @@ type Host interface {
 // Rows is the buffered result of a query.
 type Rows interface {
 	Types() []*values.Type
-	// Next returns the next row, which is valid until the following call, or nil at the end.
+	// Next returns the next row, or nil at the end. The row is valid until the following call.
 	Next() ([]values.Value, error)
 	// RoundDecimals makes Next round computed DECIMALs to their scale.
 	RoundDecimals()

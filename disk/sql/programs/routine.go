@@ -117,7 +117,7 @@ func (r *Routine) Program(s func() *eval.Session) (*Program, error) {
 	return r.program, r.err
 }
 
-// storedMode formats a mode for mysql.proc and mysql.event, whose SET spells one member differently.
+// storedMode formats a mode for mysql.proc and mysql.event, whose sql_mode column spells one SET member differently.
 func storedMode(m eval.Mode) string {
 	return strings.Replace(variables.FormatMode(m), "ALLOW_INVALID_DATES", "INVALID_DATES", 1)
 }

@@ -33,7 +33,7 @@ func (r *Routines) Get(schema, name string, function bool) *Routine {
 	return nil
 }
 
-// isSameName compares names as the keys of mysql.proc and mysql.event do, which ignore case and accents.
+// isSameName compares names ignoring case and accents, as the keys of mysql.proc and mysql.event do.
 func isSameName(a, b string) bool { return nameOrder()([]byte(a), []byte(b)) == 0 }
 
 var nameOrder = sync.OnceValue(func() collation.Compare { return collation.Comparer(collation.ByName("utf8_general_ci")) })

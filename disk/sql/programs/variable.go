@@ -53,7 +53,7 @@ func (v *variable) convert(s *eval.Session, from *values.Value, t *values.Type) 
 		return values.Value{}, nil
 	}
 	copiesYear := t.Column == disk.TypeYear && v.column.Type == disk.TypeYear
-	if (t.Column == disk.TypeBit || t.Zerofill && t.Class() == values.ClassInt) && v.column.Type != disk.TypeBit && !copiesYear { // it is assigned as a number
+	if (t.Column == disk.TypeBit || t.Zerofill && t.Class() == values.ClassInt) && v.column.Type != disk.TypeBit && !copiesYear { // the value is assigned as a number
 		n, plain := from.AsInteger(), eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, true)
 		plain.Unsigned = true
 		from, t = &n, &plain
@@ -152,7 +152,8 @@ func (s *scope) findLabel(label string) *scope {
 type Locals struct {
 	Values []values.Value // by slot, for the evaluation context
 	Source *parser.Source // of the statement, in a procedure or an event
-	// SingleRow is set for SELECT … INTO. A second row ends the query, and the changes of its functions are rolled back.
+	// SingleRow is set for SELECT … INTO. A second row ends the query, and changes made by the query's functions are
+	// rolled back.
 	SingleRow bool
 	// Assign is set for a SELECT … INTO whose select list reads its own targets. It receives each value before the next
 	// one is evaluated.
@@ -169,7 +170,7 @@ func NewLocals(keepsFractions bool) *Locals {
 	return &Locals{scope: &scope{variables: map[string]*variable{}}, keepsFractions: keepsFractions}
 }
 
-// Declare adds a read-only variable to the result of NewLocals, unless it has one of that name.
+// Declare adds a read-only variable to a scope from NewLocals, unless the name is already declared.
 func (l *Locals) Declare(name string, v values.Value, t values.Type) {
 	if l.scope.findVariable(name) == nil {
 		l.scope.variables[strings.ToLower(name)] = &variable{Name: name, Type: t, slot: len(l.Values)}

@@ -13,8 +13,9 @@ import (
 )
 
 // The logged text has literals in place of parameters, variables and arguments. A literal may not behave like the
-// value that it replaces: a DATE plus 0 is 20200102, but '2020-01-02' plus 0 is 2020. Such a statement is preceded by a
-// user variable event with the typed values, which a restore uses instead of the literals. Slaves ignore the event.
+// value that it replaces: a DATE plus 0 is 20200102, but '2020-01-02' plus 0 is 2020. A statement with such a literal
+// is preceded by a user variable event with the typed values, which a restore uses instead of the literals. Slaves
+// ignore the event.
 //
 // The event's value is in varbin's encoding: a flag for Bindings.KeepsFractions, and then for each literal
 //
@@ -70,7 +71,8 @@ func convertsLikeLiteral(v *values.Value, t *values.Type) bool {
 	return v.IsNull() || hasLiteral(t) && !v.IsTemporal() && !v.IsEnum() // a hexadecimal literal is also a number, like an ENUM
 }
 
-// appendBindings appends the event for the edits that applyEdits has made to a text, if a restore needs it.
+// appendBindings appends the bindings event if a restore needs one. The event describes the edits that applyEdits has
+// made to a text.
 func appendBindings(dst []byte, h binlog.Header, keepsFractions bool, text []byte, edits []edit) []byte {
 	if !keepsFractions && !slices.ContainsFunc(edits, func(e edit) bool { return e.binding != nil }) {
 		return dst

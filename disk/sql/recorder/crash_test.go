@@ -53,8 +53,8 @@ func TestPowerFailureInLargeTransactions(t *testing.T) {
 	}, 0, 37)
 }
 
-// failPower runs the steps with simulated power failures. The parameter `failures` is the number of disk calls that the
-// gate tier tests. The long tier tests one call in every longStride.
+// failPower runs the steps with simulated power failures. In the gate tier, `failures` is the number of disk calls at
+// which the power fails. In the long tier, the power fails at one call in every longStride.
 func failPower(t *testing.T, steps []string, failures, longStride int) {
 	base := diotest.New()
 	if err := start(t, base).close(); err != nil {

@@ -31,7 +31,7 @@ type Definition struct {
 // SetGenerated replaces the text with a table's definition in UTF-8, as SHOW CREATE TABLE prints it.
 func (d *Definition) SetGenerated(text []byte) { d.Text, d.UsesZone, d.generated = text, true, true }
 
-// adaptToGenerated removes the session settings that would change or refuse such a definition.
+// adaptToGenerated removes the session settings that would make a generated definition fail or change its meaning.
 func adaptToGenerated(q *binlog.Query) {
 	charset := eval.CollationInfo(q.ClientCharset).Charset
 	isUTF8 := strings.HasPrefix(charset, "utf8") && charset == eval.CollationInfo(q.ConnectionCollation).Charset

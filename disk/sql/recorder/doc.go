@@ -4,7 +4,7 @@
 // Recorder, package dml reports rows and AUTO_INCREMENT values, and package txn reports commits, rollbacks and
 // savepoints.
 //
-// A TableFinder (finder.go) gives the session the same list of tables that step 1 below derives, for its table locks.
+// A TableFinder (finder.go) tells the session which tables to lock; it finds the same tables as step 1 below.
 //
 // # A statement
 //
@@ -33,7 +33,7 @@
 //     disk.CommitLog. binlog.Log.Append writes them with one sync. This interface is all that InnoDB knows of the log.
 //  3. The log's new end is stored in the batch's redo group, whose sync is the commit point. There is no prepare phase:
 //     recovery cuts the log back to the stored end.
-//  4. binlog.Log.Publish shows the batch to the slaves, which master.Master.Dump serves from the files. A
+//  4. binlog.Log.Publish makes the batch visible to the slaves, and master.Master.Dump sends it from the files. A
 //     semi-synchronous client then waits in master.SemiSync.Wait.
 //
 // DDL is logged after it has been executed. A binlog.Intent, saved beforehand, lets recovery log a statement that a

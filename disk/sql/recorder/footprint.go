@@ -135,7 +135,7 @@ func (f *footprint) firstVisit(tree any, c changes) bool {
 
 func (f *footprint) addProgram(body ast.Statement, schema string) {
 	if body != nil && f.firstVisit(body, 0) {
-		f.traits |= usesZone // its variables may be TIMESTAMPs
+		f.traits |= usesZone // the program's variables may be TIMESTAMPs
 		f.pending = append(f.pending, pendingSummary{f.summaries.of(body, false), schema, true})
 	}
 }

@@ -46,7 +46,7 @@ func TestLogTruncatedAfterAKillGetsIncident(t *testing.T) {
 	start(t, killAndTruncate(t, folder, 10)).expectIncidents(t, 1)
 }
 
-// The stored position reveals a truncation even without the checksums, also after an earlier incident.
+// The stored position reveals a truncation even without the checksums. An earlier incident does not change that.
 func TestSyncStoresTheEndAfterAnIncident(t *testing.T) {
 	folder := diotest.New()
 	s := start(t, folder)

@@ -47,7 +47,8 @@ type Host interface {
 	ParserOptions() *parser.Options
 	Warn(level string, e *errno.Error)
 	ClientError(err error) *errno.Error
-	// DefinitionOf returns CREATE TABLE for the new table of CREATE TABLE … SELECT, in UTF-8, and Definition.NewRules.
+	// DefinitionOf returns CREATE TABLE for the new table of CREATE TABLE … SELECT, in UTF-8. It also returns the value
+	// for Definition.NewRules.
 	DefinitionOf(source *planner.Source) (text []byte, newRules bool)
 	// Annotate adds metadata for the other replicas to a group of a replicated log.
 	Annotate(g *binlog.Group, kind GroupKind)

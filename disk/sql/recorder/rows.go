@@ -13,7 +13,7 @@ type stream struct {
 	cache    binlog.Cache
 	cascades binlog.Cache // only in a replicated log
 	streamState
-	mapped []*planner.Source // the tables of the statement's table maps
+	mapped []*planner.Source // the tables for which the statement has logged a table map
 	patch  []byte
 }
 

@@ -44,7 +44,7 @@ func open(folder *diotest.FS, settings ...string) (*server, error) {
 	return &server{s, dir}, s.OpenBinaryLog(sql.BinaryLogOptions{Files: files, RowEventBytes: 1024, Warn: func(string) {}})
 }
 
-// start starts a server that has the database test.
+// start starts a server that has the database `test`.
 func start(t testing.TB, folder *diotest.FS, settings ...string) *server {
 	t.Helper()
 	s, err := open(folder, settings...)
@@ -82,7 +82,7 @@ func must(t testing.TB, c *sql.Session, text string) {
 	}
 }
 
-// verifyLog requires right checksums for the whole binary log.
+// verifyLog checks that the whole binary log has correct checksums.
 func (s *server) verifyLog() error {
 	const rotateBytes = uint64(binlog.HeaderSize + 8 + len("log.000001")) // a crash during a rotation leaves this event unchecked
 	files := s.BinaryLog().Files().List()
@@ -145,7 +145,7 @@ func (s *server) eachEvent(each func(h binlog.Header, event []byte) error) error
 
 var errIncident = errors.New("the log has an incident")
 
-// replay returns the content that the binary log gives a new server.
+// replay returns the content of a new server after it has replayed the binary log.
 func (s *server) replay(t testing.TB) (string, error) {
 	t.Helper()
 	directory := sqltest.New()
@@ -171,7 +171,7 @@ func (s *server) replay(t testing.TB) (string, error) {
 	return content(t, other), errors.Join(err, replayer.Close())
 }
 
-// content returns the databases, and the tables of test with their columns and rows.
+// content returns the databases, and the tables of the database `test` with their columns and rows.
 func content(t testing.TB, s *sql.Server) string {
 	t.Helper()
 	c := connect(t, s, "test")

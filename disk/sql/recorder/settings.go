@@ -22,7 +22,7 @@ const (
 	largestPacket              = 1 << 30 // max_allowed_packet is listed only if a result has exceeded it
 )
 
-// unusualSettings returns the list for a statement that is logged as text.
+// unusualSettings returns the value of settingsVariable for a statement that is logged as text.
 func (r *Recorder) unusualSettings(t traits, create *ast.CreateTable) (list []byte) {
 	limits := &r.variables.Limits
 	if t&usesGroupConcat != 0 && limits.GroupConcatMaxLen != usualGroupConcatMaxLen {
@@ -53,7 +53,8 @@ func appendSettings(dst []byte, h binlog.Header, list []byte) []byte {
 var usualSettings = map[string]string{"group_concat_max_len": fmt.Sprint(usualGroupConcatMaxLen), "div_precision_increment": fmt.Sprint(usualDivPrecisionIncrement),
 	"default_week_format": "0", "old_passwords": "OFF", "sql_auto_is_null": "OFF", "default_storage_engine": "", "max_allowed_packet": fmt.Sprint(largestPacket)}
 
-// LoggedSettings returns the values of those variables for a statement with these user variables. engine is Server.Engine.
+// LoggedSettings returns the settings under which a statement ran, given its logged user variables. engine is
+// Server.Engine.
 func LoggedSettings(variables []binlog.UserVar, engine string) map[string]string {
 	settings := maps.Clone(usualSettings)
 	settings["default_storage_engine"] = engine

@@ -181,7 +181,7 @@ func (r *Recorder) noteContext() {
 	u, f := &r.unit, &r.footprint
 	u.text, u.began, u.header, u.query, u.lastInsertID = true, time.Now(), r.header(), r.query(nil), r.session.LastInsertID
 	u.query.UpdatedTables = f.updatedTables
-	if r.variables.AutoIsNull { // on a slave, the option and a logged LAST_INSERT_ID together make IS NULL find that row
+	if r.variables.AutoIsNull { // on a slave, the option and a logged LAST_INSERT_ID together make IS NULL find the row with that ID
 		if r.host.FindsLastInsert() {
 			f.traits |= usesLastInsertID
 		} else if f.traits&usesLastInsertID != 0 {
@@ -341,7 +341,7 @@ func (r *Recorder) Run(nested bool, do func() error) error {
 		return err
 	case u.active:
 		err = r.finish(err, mark)
-	case err != nil: // the statement has failed after the functions that it called
+	case err != nil: // the statement failed, but its function calls may already be logged
 		r.undoCalls(mark)
 	}
 	return cmp.Or(err, r.flushStatement())

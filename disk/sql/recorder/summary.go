@@ -473,8 +473,8 @@ func isCall(e ast.Expr) bool {
 	return ok
 }
 
-// addLoadSets omits the variables that each line of the file assigns. Their earlier values do not matter, and a slave of
-// MySQL 8.0 would read the fields in the character set of such a value.
+// addLoadSets adds the SET clause of LOAD DATA, but omits the user variables that each line of the file assigns. Their
+// earlier values do not matter, and a MySQL 8.0 slave would read the fields in the character set of such a value.
 func (s *summary) addLoadSets(q *ast.LoadData) {
 	s.addSets(q.Set)
 	for _, field := range q.Fields {

@@ -124,7 +124,7 @@ func (r *Recorder) findEdits(s *Statement, of *summary) (text []byte, edits []ed
 // limitTokens are the tokens that continue a LIMIT clause.
 var limitTokens = []lexer.Kind{lexer.Placeholder, ',', lexer.Offset, lexer.IntegerLiteral, lexer.LongLiteral, lexer.UnsignedLiteral}
 
-// losesTypes reports whether a statement may have another result once literals have replaced its variables and
+// losesTypes reports whether a statement may have a different result once literals have replaced its variables and
 // parameters.
 func losesTypes(s *Statement, of *summary) bool {
 	if s.Source == nil {
@@ -244,7 +244,8 @@ func (r *Recorder) appendParameter(dst []byte, v *values.Value) []byte {
 }
 
 // appendTemporal appends a date or time parameter. A string column drops the fraction of such a value but not of a
-// string, so a function restores the type. CAST would round the fraction away in MySQL 5.7.
+// string, so the literal is wrapped in a function call that restores the type. CAST would round the fraction away in MySQL
+// 5.7.
 func (r *Recorder) appendTemporal(dst []byte, v *values.Value) []byte {
 	switch m := v.AsTemporal(); {
 	case m.Micros != 0 && v.Kind == values.Time:

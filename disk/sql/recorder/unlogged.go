@@ -12,7 +12,7 @@ import (
 // WithoutLog is appended to an object's name to form the reason passed to Unlogged.Note.
 const WithoutLog = " was changed without the binary log, as with sql_log_bin = 0"
 
-// Unlogged tracks the changes that the log lacks: those of sessions with sql_log_bin = 0, of repairs and of other
+// Unlogged tracks the changes that the log lacks: those made by sessions with sql_log_bin = 0, by repairs and by other
 // programs. MySQL logs nothing for them, but a restore must not silently miss them. The first such change after a backup
 // is therefore reported. A server without backups logs only what MySQL logs.
 type Unlogged struct {

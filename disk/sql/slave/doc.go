@@ -3,13 +3,13 @@
 //
 //	master ── receiver (I/O thread) ── relay log ── SQL thread ── disk/sql/applier ── tables
 //
-// Package sql executes the replication statements through a Slave and provides its sessions. appliance/mysqld provides
-// the connection to the master.
+// Package sql executes the replication statements through a Slave and provides the Slave's sessions. appliance/mysqld
+// provides the connection to the master.
 //
 // # Files
 //
 // master.info (the connection, and how far the log was received), relay-log.info (how far it was
-// applied), the relay logs and their index are those of MySQL 5.5. Either server can continue with
+// applied), the relay logs and their index have the formats of MySQL 5.5. Either server can continue with
 // the files of the other after a clean stop.
 //
 // # Crash safety
@@ -30,9 +30,9 @@
 //  2. The SQL thread passes them to applier.Applier.Apply. A statement runs through sql.replicator.RunQuery with its
 //     logged context. Row events are collected until their statement ends, and applier.rowWriter.applyChange writes
 //     them straight to the txn.Txn.
-//  3. slave.sqlThread.betweenGroups commits, or lets the next transaction join while there is a backlog. The master's
-//     position is stored in the same redo group, so the commit need not wait for a sync: events lost in a crash are
-//     fetched again.
+//  3. slave.sqlThread.betweenGroups commits, or lets the next transaction join the same commit while there is a
+//     backlog. The master's position is stored in the same redo group, so the commit need not wait for a sync: events
+//     lost in a crash are fetched again.
 //
 // In a cluster, sql.forwarder passes the events of spread databases to a sql.Receiver in their shard. Those shards
 // commit first, each with the position of its last event, so that they can skip the events that the slave repeats after

@@ -184,7 +184,7 @@ func (s *Slave) saveInfo() error {
 	return s.writeInfo(s.options.RelayInfo, formatLines(s.relay.pathOf(p.relay.File), p.relay.Offset, p.master.File, p.master.Offset))
 }
 
-// storePosition stores the applied position in InnoDB, which marks the files as unreliable.
+// storePosition stores the applied position in InnoDB. A stored position marks the files as unreliable.
 func (s *Slave) storePosition() error {
 	s.mu.Lock()
 	p := s.applied.master

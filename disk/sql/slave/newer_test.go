@@ -103,7 +103,7 @@ func TestAlterOfNewerMaster(t *testing.T) {
 	}
 }
 
-// finish runs the slave to the end of the log, and returns the error at which it stops instead.
+// finish runs the slave to the end of the log. If an error stops the slave earlier, finish returns that error.
 func (n *node) finish() string {
 	n.run("START SLAVE")
 	n.slave.WaitFor(disk.LogPosition{File: logName, Offset: n.log.end}, hangLimit, nil)

@@ -146,7 +146,7 @@ func (r *relayLog) reset() error {
 	return r.rotateLocked()
 }
 
-// purgeBefore removes the files that precede the named file, which is being applied.
+// purgeBefore removes the files that precede the named file. That file is the one being applied.
 func (r *relayLog) purgeBefore(name string) error {
 	if r.variables.Number("relay_log_space_limit") == 0 { // MySQL keeps the previous file too
 		files := r.files.List()

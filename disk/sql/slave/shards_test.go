@@ -82,7 +82,7 @@ func (c *twoShards) OpenLink(ctx context.Context, _ int, p sql.Purpose) (sql.Lin
 	return &link{cluster: c, purpose: p, receiver: r}, err
 }
 
-// A link does not notify its Receiver when it is closed, as in a network partition.
+// A link closes without notifying its Receiver, as in a network partition.
 type link struct {
 	cluster  *twoShards
 	purpose  sql.Purpose
@@ -198,9 +198,9 @@ func (c *twoShards) isLastCommit(d *sql.Delivery) bool {
 	return d.Query == nil && d.Position.Offset == offsets[len(offsets)-1]
 }
 
-// In this test the slave's commit in shard 1 is delayed, and its part in the home shard is rolled back. The commit
-// arrives after a move has already asked for the position of shard 1. That shard must still apply the change to the
-// moving database.
+// In this test the slave's commit in shard 1 is delayed, and the transaction's part in the home shard is rolled back.
+// The commit arrives after a move has already asked for the position of shard 1. That shard must still apply the change
+// to the moving database.
 func TestMoveDoesNotMissDelayedCommit(t *testing.T) {
 	for _, name := range []string{"same leader", "next leader"} {
 		t.Run(name, func(t *testing.T) {
@@ -223,7 +223,7 @@ func TestMoveDoesNotMissDelayedCommit(t *testing.T) {
 					return nil, sql.ErrLinkLost
 				}
 				receipt, err := r.Send(d)
-				if d.Counters != nil { // the switch
+				if d.Counters != nil { // this delivery is the move's switchover
 					if asked++; asked == 1 {
 						(*delayed.Load())()
 					} else {

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// If its backlog is at least mergeBacklogMin, a slave commits many groups at once: up to mergeBytesMax of events, for
+	// A slave whose backlog is at least mergeBacklogMin commits many groups at once: up to mergeBytesMax of events, for
 	// up to mergeTimeMax. These limits bound the commit's memory use and the time that clients wait for its locks.
 	mergeBacklogMin = 16 << 10
 	mergeBytesMax   = 256 << 10
@@ -99,7 +99,7 @@ func (t *sqlThread) warnOrderDependent(q *applier.Statement) {
 	}
 	t.lastWarning = time.Now()
 	t.options.Log.Warn("[mysql] Slave SQL: a statement depends on the order in which rows are read, so its result may differ from the master's; "+
-		"compare its table, and set binlog_format=ROW on the master", "database", q.Schema, "statement", fmt.Sprintf("%.200s", q.Text))
+		"compare the affected table with the master's, and set binlog_format=ROW on the master", "database", q.Schema, "statement", fmt.Sprintf("%.200s", q.Text))
 }
 
 // interruptOnStop waits for a request to stop the thread, and then ends the current group as soon as the group can be

@@ -20,7 +20,7 @@ type Directory struct {
 	triggers map[string][]frm.Trigger
 }
 
-// New returns a Directory with one empty database, test.
+// New returns a Directory with one empty database, named `test`.
 func New() *Directory {
 	return &Directory{schemas: map[string]uint16{"test": 8}, tables: map[string]*memory.Table{}, views: map[string]*frm.View{}, triggers: map[string][]frm.Trigger{}}
 }

@@ -75,7 +75,7 @@ func Run(s *sql.Session, text string) string {
 	return o.String()
 }
 
-// Connect opens a server on an empty Directory, and a session in its database test.
+// Connect opens a server on an empty Directory, and a session in the database `test`.
 func Connect() (*sql.Session, error) {
 	server, err := sql.Open(New())
 	if err != nil {

@@ -55,7 +55,7 @@ func (t *Cache) ResolveName(schema, name string) (datadir.Name, error) {
 	if known != nil {
 		return datadir.Name{Schema: known.Schema, Table: known.Name, Path: path}, nil
 	}
-	if busy != nil { // DDL is still changing its files
+	if busy != nil { // DDL is still changing the table's files
 		<-busy
 		return t.ResolveName(schema, name)
 	}
@@ -302,7 +302,7 @@ func (t *Cache) redefine(schema, name, path string, do func() error) error {
 	t.redefining[path] = done
 	recovered := t.recovering[path]
 	t.mu.Unlock()
-	if recovered != nil { // a reader without a lock, such as information_schema, is recovering it
+	if recovered != nil { // a reader without a lock, such as information_schema, is recovering the table
 		<-recovered
 	}
 	t.Evict(schema, name)

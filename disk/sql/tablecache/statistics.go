@@ -14,7 +14,7 @@ type statisticsDirectory interface {
 	WriteStatistics(data []byte) error
 }
 
-// keptStatistics connects the samples of a Cache's tables to their file.
+// keptStatistics holds the sampled statistics of a Cache's tables, and tracks the file that stores them.
 type keptStatistics struct {
 	statistics.Store
 	saving sync.Mutex

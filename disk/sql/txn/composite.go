@@ -179,7 +179,7 @@ func (t *composite) LockTable(r disk.OpenTable, exclusive bool) error {
 	return err
 }
 
-// notBegun is the directory's part of a savepoint taken before its transaction began.
+// notBegun is the directory's part of a savepoint taken before the directory's transaction began.
 const notBegun = disk.Savepoint(-1)
 
 // rollbackTo implements ROLLBACK TO SAVEPOINT. If the directory's transaction began after the savepoint, that transaction

@@ -10,7 +10,7 @@
 //	RunStatement   under autocommit, commits or aborts at the end of the statement
 //	Commit         the implicit commit, as before DDL or after SET autocommit = 1
 //	Abort          discards the work but stays in the transaction: a deadlock, DDL that cleans up
-//	Rollback       Abort, and leaves the transaction: failed DDL, a panic
+//	Rollback       like Abort, but leaves the transaction: failed DDL, a panic
 //	End            the COMMIT and ROLLBACK statements, with AND CHAIN
 //	ExecXA         XA COMMIT and XA ROLLBACK
 //	Close          the connection ends

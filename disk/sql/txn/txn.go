@@ -48,7 +48,7 @@ type savepoint struct {
 	at     disk.Savepoint
 	logged any // the Journal's state
 
-	tableLocks, diskWrites, lockingScans int // the counts when it was set
+	tableLocks, diskWrites, lockingScans int // the counts when the savepoint was set
 }
 
 // New returns the Txn of a new session.
@@ -176,7 +176,7 @@ func (t *Txn) Begin(consistentSnapshot bool) (err error) {
 	} else {
 		t.access = ast.ReadWrite
 	}
-	if consistentSnapshot { // InnoDB joins the transaction now at every isolation level, so ROLLBACK TO an early savepoint keeps its locks
+	if consistentSnapshot { // InnoDB joins the transaction now at every isolation level, so ROLLBACK TO an early savepoint keeps InnoDB's locks
 		t.consistentSnapshot = t.Isolation() >= disk.RepeatableRead
 		_, err = t.transactionFor(nil)
 	}
@@ -349,7 +349,7 @@ func (t *Txn) RollbackToSavepoint(name string) error {
 }
 
 // OnlyReadSince reports whether the transaction has neither written nor locked a row since a savepoint. It also returns
-// the savepoint's number of metadata locks.
+// the number of metadata locks that were held at the savepoint.
 func (t *Txn) OnlyReadSince(name string) (tableLocks int, ok bool) {
 	i, err := t.findSavepoint(name)
 	if err != nil || t.irreversible || t.Isolation() == disk.Serializable {

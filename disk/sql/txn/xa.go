@@ -93,7 +93,7 @@ func (b *xaBranch) noteRollback(cause error) {
 	}
 }
 
-// refuseFailedBranch executes a statement other than XA ROLLBACK for a branch that the engine has rolled back.
+// refuseFailedBranch refuses an XA statement other than XA ROLLBACK on a branch that the engine has rolled back.
 func (t *Txn) refuseFailedBranch(action ast.XAAction) error {
 	refusal := errno.New(t.xa.failure)
 	if action != ast.XACommit {

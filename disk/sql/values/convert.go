@@ -192,7 +192,7 @@ func (v *Value) ToDecimal() (d Decimal, lost Truncated) {
 func (v *Value) Text(dst []byte) []byte { return AppendText(dst, v, nil) }
 
 // AppendText appends a value as the text protocol sends it. Numbers get the decimals of their type, strings stay in
-// their type's character set, and a date of type DATETIME gets a time. t may be nil.
+// their type's character set, and a date gets a time part if t is DATETIME. t may be nil.
 func AppendText(dst []byte, v *Value, t *Type) []byte {
 	start := len(dst)
 	switch v.Kind {

@@ -98,8 +98,8 @@ func (d *Decimal) rescale(scale int, round bool) Decimal {
 	return e
 }
 
-// ParseDecimal parses the longest numeric prefix, including an exponent, and returns its length, which is 0 if there
-// is none. The result `lost` reports overflow.
+// ParseDecimal parses the longest numeric prefix, including an exponent. The result n is the length of that prefix, or
+// 0 if there is no number. The result `lost` reports overflow.
 func ParseDecimal(text []byte) (d Decimal, n int, lost bool) {
 	s := scanNumber(text)
 	if s.end == 0 {

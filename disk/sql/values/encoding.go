@@ -22,7 +22,7 @@ func (v *Value) AppendHashKey(dst []byte) []byte {
 	return binary.LittleEndian.AppendUint64(dst, v.bits)
 }
 
-// Flags in the first byte of an encoded value, which also holds its Kind.
+// Flags in the first byte of an encoded value. That byte also holds the value's Kind.
 const (
 	encodedKindMask  = 0x0f
 	encodedEnum      = 0x10

@@ -181,7 +181,7 @@ func (v *Value) ToFractionalDateTime(rules DateMode) (m Temporal, kind Kind, fla
 	return m, kind, flaw
 }
 
-// ToFractionalTime is ToTime by the same rules. The result has no date, and is zero unless ok.
+// ToFractionalTime is ToTime by MySQL 5.7's rules. The result has no date, and is zero unless ok.
 func (v *Value) ToFractionalTime() (m Temporal, flaw TimeWarning, ok bool) {
 	if v.Kind == Date {
 		return m, TimeOK, true

@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// DecodeInteger decodes a stored integer into 64 bits, extending the sign unless it is unsigned.
+// DecodeInteger decodes a stored integer into 64 bits, extending the sign unless the integer is unsigned.
 func DecodeInteger(form disk.Form, value []byte, unsigned bool) uint64 {
 	switch {
 	case form == disk.FormRow && len(value) == 4:

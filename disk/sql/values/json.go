@@ -40,7 +40,7 @@ func (v *Value) ownedBytes() []byte {
 	return v.text
 }
 
-// jsonScalar returns a document's value in numeric and temporal context. Anything but a scalar stays a non-numeric
+// jsonScalar returns a document's value in numeric and temporal context. An array or an object stays a non-numeric
 // string.
 func (v *Value) jsonScalar() Value {
 	switch doc := v.JSON(); doc.Kind() {
@@ -69,7 +69,8 @@ func (v *Value) jsonScalar() Value {
 	return OfString(v.text)
 }
 
-// jsonToTime is ToTime for a document. Only a date, a time or a number is a time; a JSON string must be unquoted first.
+// jsonToTime is ToTime for a document. Only a date, a time or a number converts to a time; a JSON string must be
+// unquoted first.
 func (v *Value) jsonToTime() (m Temporal, kind Kind, flaw TimeWarning) {
 	switch x := v.jsonScalar(); {
 	case x.Kind == Date:

@@ -31,7 +31,7 @@ func fillFields(v reflect.Value, next *uint64) {
 	}
 }
 
-// A field that is added to Type must also be added to its message.
+// A field that is added to Type must also be encoded by Type.AppendMessage.
 func TestMessageKeepsEveryField(t *testing.T) {
 	type message interface {
 		AppendMessage([]byte) []byte

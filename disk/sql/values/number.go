@@ -153,7 +153,7 @@ func integerEnd(text []byte) int {
 	return end
 }
 
-const maxIntDigits = 19 // the number of digits that always fit in an int64
+const maxIntDigits = 19 // the number of digits that always fit in a uint64
 
 // CastInteger is ToInteger for CAST, which also treats trailing spaces as truncation.
 func (v *Value) CastInteger() (n uint64, unsigned bool, lost Truncated) {

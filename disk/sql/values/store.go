@@ -215,7 +215,7 @@ func incorrectInteger(v *Value, t *Type) StoreWarning {
 
 func toDouble(v *Value, c *disk.Column) (x float64, problem StoreWarning) {
 	x, lost := v.ToDouble()
-	if v.Kind == String && !v.isEnum { // trailing spaces count too
+	if v.Kind == String && !v.isEnum { // trailing spaces also count as truncation
 		lost = lost || len(v.text) == 0 || scanNumber(v.text).end != len(v.text)
 	}
 	if lost {
@@ -265,7 +265,7 @@ func toDecimal(v *Value, c *disk.Column) (d Decimal, problem StoreWarning) {
 	} else {
 		d, lost = v.ToDecimal()
 	}
-	if d.Negative && d.IsZero() { // a remainder; an index would not find it under 0
+	if d.Negative && d.IsZero() { // a remainder can be -0, which an index lookup of 0 would miss
 		d.Negative = false
 	}
 	if c.Unsigned() && d.Negative {
@@ -497,7 +497,7 @@ func storeString(dst []byte, v *Value, t *Type, c *disk.Column) (value []byte, p
 		if uint64(len(text)) > uint64(most.Length) {
 			kept = text[:most.Length]
 			if valid := WellFormedLen(kept, c.Collation); valid < len(kept) && c.IsText() { // a character would be cut
-				if kept = kept[:valid]; len(text) == len(v.text) { // after a character set conversion, it is reported only as too long
+				if kept = kept[:valid]; len(text) == len(v.text) { // after a character set conversion, the string is reported only as too long
 					problem = incorrectValue("string", nil)
 					problem.Text = escapeBytes(text[valid:], badBytesMax)
 				}

@@ -236,8 +236,8 @@ func (v *Value) ToTime() (m Temporal, kind Kind, flaw TimeWarning) {
 	return TimeOfNumber(v.Int())
 }
 
-// Unix returns the seconds since 1970, interpreting the value in zone. The result `gap` reports that the time is
-// skipped when daylight saving time begins.
+// Unix returns the seconds since 1970, interpreting the value in zone. The result `gap` reports that the time falls in
+// the interval skipped at the start of daylight saving time.
 func (m *Temporal) Unix(zone *time.Location) (seconds int64, gap bool) {
 	t := time.Date(m.Year, time.Month(m.Month), m.Day, m.Hour, m.Minute, m.Second, 0, zone)
 	back := TemporalOf(t)

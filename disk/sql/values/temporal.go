@@ -163,12 +163,12 @@ func Weekday(dayNumber int, sundayFirst bool) int {
 
 // Mode bits of Week. In the argument of WEEK(), the last bit is inverted when weeks begin on Sunday.
 const (
-	WeekMonday = 1 // the first day of a week
+	WeekMonday = 1 // weeks begin on Monday
 	WeekYear   = 2 // days before the year's first week belong to the last week of the previous year
 	WeekFull   = 4 // the first week is the first one that begins in the year, instead of the first one with four days in the year
 )
 
-// WeekMode turns the argument of WEEK() into those bits.
+// WeekMode turns the argument of WEEK() into the mode bits of Week.
 func WeekMode(argument int) int {
 	mode := argument & 7
 	if mode&WeekMonday == 0 {
@@ -177,7 +177,7 @@ func WeekMode(argument int) int {
 	return mode
 }
 
-// Week is the number of the date's week, and the year that it belongs to.
+// Week returns the number of the date's week, and the year that the week belongs to.
 func (m *Temporal) Week(mode int) (week, year int) {
 	number, year := m.DayNumber(), m.Year
 	start := firstWeek(year, mode)

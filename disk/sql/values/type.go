@@ -19,7 +19,7 @@ type Type struct {
 	Textual          bool      // a TIME that is compared with dates as a string, not by its digits
 	WholeSeconds     bool      // a string that is the MIN or MAX of dates or times without a fraction
 	HoursMayOverflow bool      // a DATETIME whose hour may exceed 23; clients then receive zeros
-	VariableScale    bool      // DECIMAL values keep their own scale (Value.SetDisplayScale), as from IF
+	VariableScale    bool      // DECIMAL values keep their own scale (Value.SetDisplayScale), as in the result of IF
 	Unsigned         bool
 	Nullable         bool
 	Zerofill         bool
@@ -75,7 +75,7 @@ func (t *Type) NeedsOutputConversion() bool {
 	return t.HoursMayOverflow && t.HasDate() || t.Textual && (t.HasDate() || t.Column.IsInteger() && (t.Class() == ClassDecimal || t.Class() == ClassDouble))
 }
 
-// Zero returns the value of a column that was never set, which is NULL if the type is nullable.
+// Zero returns the value of a column that was never set. That value is NULL if the type is nullable.
 func (t *Type) Zero() Value {
 	switch class := t.Class(); {
 	case t.Nullable:

@@ -98,7 +98,7 @@ func (v Value) WithWarning() Value {
 }
 
 // WithIgnoredSuffix marks a VARCHAR value for which MySQL 5.5 ignores exactly this many bytes after a number,
-// because it counts the length bytes twice.
+// because MySQL counts the length bytes twice.
 func (v Value) WithIgnoredSuffix(bytes uint8) Value {
 	if v.Kind == String {
 		v.detail = bytes
@@ -121,7 +121,7 @@ func (v *Value) Padded() []byte {
 	return text
 }
 
-// WithCharset records the collation of a column's string, so that warnings can convert it. 0 means UTF-8.
+// WithCharset records the collation of a column's string, so that warnings can convert the string. 0 means UTF-8.
 func (v Value) WithCharset(charset uint16) Value {
 	v.charset = charset
 	return v
@@ -151,7 +151,7 @@ func (v *Value) WarningText() string {
 		return Printable(b)
 	case v.charset != 0:
 		text, _ = ConvertCharset(nil, text, v.charset, warningCollation)
-	default: // like a C string, it ends at the first NUL
+	default: // like a C string, the text ends at the first NUL
 		text, _, _ = bytes.Cut(text, []byte{0})
 	}
 	return Printable(text)

@@ -13,7 +13,7 @@ func TestARepeatedHourMeansItsFirstOccurrence(t *testing.T) {
 			t.Errorf("%s, %v: %d, wanted %d", name, m, have, want)
 		}
 	}
-	const berlin, newYork = 1635642000, 1636264800 // the clocks went back
+	const berlin, newYork = 1635642000, 1636264800 // the instants at which the clocks went back
 	check("europe/berlin", Temporal{Year: 2021, Month: 10, Day: 31, Hour: 2}, berlin-3600)
 	check("Europe/Berlin", Temporal{Year: 2021, Month: 10, Day: 31, Hour: 2, Minute: 59, Second: 59}, berlin-1)
 	check("Europe/Berlin", Temporal{Year: 2021, Month: 10, Day: 31, Hour: 3}, berlin+3600)

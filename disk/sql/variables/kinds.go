@@ -18,7 +18,7 @@ type (
 	boolKind struct{ loose bool }
 	// A secondsKind is a number of seconds with a fraction.
 	secondsKind struct{ high float64 }
-	// A stringKind is a string. Its field says whether the string may be empty.
+	// A stringKind is a string. The field `empty` says whether the string may be empty.
 	stringKind struct{ empty bool }
 	// An enumKind accepts a name or its number.
 	enumKind []string

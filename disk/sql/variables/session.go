@@ -12,7 +12,7 @@ import (
 )
 
 // A Session holds a connection's system variables. Statements read the exported fields directly. Only SET may change
-// them, except for the last group.
+// them, except for the last group of fields.
 type Session struct {
 	global    *Global
 	base      []setting  // the global values when the session began

@@ -23,7 +23,7 @@ type Status struct {
 const stripeCount = 64
 
 // pointReads is a hidden counter of point selects that found their row. It counts as one increment of each counter in
-// includesPointReads, which saves the fastest statement two atomic additions.
+// includesPointReads, which saves two atomic additions per point select.
 const pointReads = counterCount
 
 func includesPointReads(c Counter) bool {
@@ -154,7 +154,7 @@ func (k *SessionStatus) Reset() {
 	k.Publish()
 	clear(k.counts[:])
 	for _, c := range [...]Counter{BinlogCacheUse, BinlogCacheDiskUse, BinlogStmtCacheUse, BinlogStmtCacheDiskUse} {
-		k.stripe.counts[c].Add(-k.server.Count(c)) // the stripes add up to zero
+		k.stripe.counts[c].Add(-k.server.Count(c)) // this makes the stripes add up to zero
 	}
 }
 

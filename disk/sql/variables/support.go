@@ -59,7 +59,7 @@ var Support = support.Lists{
 		{Note: "hints for MySQL's optimizer", Names: `engine_condition_pushdown innodb_stats_on_metadata innodb_stats_sample_pages max_seeks_for_key
 			myisam_stats_method old optimizer_prune_level optimizer_search_depth optimizer_switch`},
 		{Note: "INSERT DELAYED is a plain INSERT", Names: `delayed_insert_limit delayed_insert_timeout delayed_queue_size max_delayed_threads max_insert_delayed_threads`},
-		{Note: "readers of MyISAM and MEMORY wait for any number of writers", Names: `max_write_lock_count`},
+		{Note: "there is no limit on how many writers may go ahead of a waiting reader of a MyISAM or MEMORY table", Names: `max_write_lock_count`},
 		{Note: "tuning of InnoDB's internals", Names: `innodb_adaptive_flushing innodb_adaptive_hash_index innodb_additional_mem_pool_size
 			innodb_autoextend_increment innodb_buffer_pool_instances innodb_change_buffering innodb_commit_concurrency innodb_concurrency_tickets
 			innodb_flush_method innodb_io_capacity innodb_log_buffer_size innodb_max_dirty_pages_pct innodb_max_purge_lag innodb_mirrored_log_groups

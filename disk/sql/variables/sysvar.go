@@ -111,7 +111,7 @@ func Exists(name string) bool {
 	return err == nil
 }
 
-// parse reads a value as SHOW VARIABLES prints it.
+// parse reads a value in the format of SHOW VARIABLES.
 func (r *sysVar) parse(printed string) (setting, error) {
 	if printed == null {
 		return setting{text: null}, nil

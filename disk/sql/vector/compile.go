@@ -31,7 +31,7 @@ func newCompiler(ctx *eval.Context, table *Table) *compiler {
 	return c
 }
 
-// hasRoom counts a kernel, and reports whether it is within kernelsMax.
+// hasRoom counts a kernel, and reports whether the count is within kernelsMax.
 func (c *compiler) hasRoom() bool {
 	c.kernels++
 	return c.kernels <= kernelsMax
@@ -357,7 +357,7 @@ func (c *compiler) text(e eval.Expression) *text {
 	return nil
 }
 
-// substring compiles LEFT or SUBSTRING of a column with positive constants.
+// substring compiles LEFT or SUBSTRING of a column, if the other arguments are positive constants.
 func (c *compiler) substring(e *functions.Call) *text {
 	const lengthMax = math.MaxInt32
 	bounds := []int{1, lengthMax}

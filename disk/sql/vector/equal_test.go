@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// A column has common values, and rare ones at the limits of its type, which make kernels decline the batch.
+// A column has common values, and rare ones at the limits of its type. The rare values make kernels decline the batch.
 type column struct{ name, definition, common, rare string }
 
 var (
@@ -68,7 +68,7 @@ func (g generator) row(id int) string {
 
 func (g generator) column(of []column) column { return of[g.IntN(len(of))] }
 
-// operand returns a column or a constant of a family.
+// operand returns a column or a constant from the given family of columns.
 func (g generator) operand(of []column) string {
 	if g.IntN(3) == 0 {
 		return g.column(of).name

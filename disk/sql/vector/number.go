@@ -136,7 +136,7 @@ func (a *arithmetic) divide(f *frame, rows selection, x, y *[disk.BatchRows]int6
 // A choice is IF or CASE. It evaluates each result only for the rows that choose it.
 type choice struct {
 	conditions   []predicate
-	results      []numberKernel // one more than conditions
+	results      []numberKernel // one per condition, plus one for ELSE
 	unsigned     bool
 	open, chosen [disk.BatchRows]uint8
 	null         [disk.BatchRows]bool

@@ -70,7 +70,7 @@ func (w *worker) help() {
 }
 
 // The method `wait` waits for a helper. If the helper panicked, `wait` raises the panic again in the statement's
-// goroutine, which ends the connection.
+// goroutine. The panic then ends the connection.
 func (w *worker) wait() {
 	<-w.finished
 	if w.finished = nil; w.panicked != nil {

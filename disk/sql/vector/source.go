@@ -4,7 +4,7 @@ import "github.com/pandabeardb/panda/disk"
 
 const (
 	// copiedRowsMin is how many rows are copied after a disk.BatchCursor declines a batch. The source then requests a
-	// batch again. The number doubles each time the cursor declines.
+	// batch again. The number of copied rows doubles each time the cursor declines.
 	copiedRowsMin = 16
 	// copiedBytesMax limits a batch of copied rows, so that only a few large values are held at a time.
 	copiedBytesMax = 64 << 10

@@ -8,7 +8,7 @@ const (
 	// storeBytesMax limits a worker's memory for rows and groups. At the limit, the worker stops until they are
 	// consumed.
 	storeBytesMax = 1 << 20
-	// batchesPerTurn is how many batches a worker reads between two checks for KILL, and for idle cores.
+	// batchesPerTurn is how many batches a worker reads before the next check for KILL and for idle cores.
 	batchesPerTurn = 64
 )
 

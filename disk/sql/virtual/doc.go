@@ -1,7 +1,7 @@
 // Package virtual presents data from outside the data directory as read-only SQL tables.
 //
 // appliance/keytables uses it to expose a node's cache items and Redis keys. A Schema is a database of
-// such tables, which package sql attaches unless a real database has the same name. A Table has a CREATE TABLE
+// such tables. Package sql attaches the Schema unless a real database has the same name. A Table has a CREATE TABLE
 // definition and a function that returns a Reader, which produces rows in batches. An equality condition
 // on the first column is passed to that function as a key.
 //

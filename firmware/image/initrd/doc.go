@@ -3,7 +3,7 @@
 //
 //	initrd -root FOLDER -panda FILE -version 0.3.0 -keys FILE -out FILE DRIVER…
 //
-// FOLDER holds unpacked Debian packages. Each DRIVER is a module of their kernel, and is included
+// FOLDER holds unpacked Debian packages. Each DRIVER is a module of the kernel in those packages, and is included
 // with its dependencies. A driver prefixed with + is loaded on every machine, and the others only
 // if their hardware is present. The command appends a checksum of the whole content to the version,
 // and prints the result.

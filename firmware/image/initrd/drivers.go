@@ -103,7 +103,7 @@ func (k *kernel) add(a *archive, module string, list *string) error {
 }
 
 // stripped returns a module without its debug information and signature. The kernel takes longer to check those parts
-// than to load the rest of the module, and the version's own signature already covers the modules.
+// than to load the rest of the module, and the signature of the whole update already covers the modules.
 func stripped(module []byte) ([]byte, error) {
 	folder, err := os.MkdirTemp("", "driver")
 	if err != nil {

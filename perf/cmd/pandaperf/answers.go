@@ -54,7 +54,7 @@ func soak(ctx context.Context, s *settings) (bool, error) {
 	return s.check(s.spec(soakMB), soakFull, func(c checker.Config) (fmt.Stringer, error) { return soakOf(ctx, s, c) })
 }
 
-// soakOf runs the soak with a configuration.
+// soakOf runs the soak test with the given configuration.
 func soakOf(ctx context.Context, s *settings, c checker.Config) (fmt.Stringer, error) {
 	c.Evicts, c.LimitMoves, c.FlushEvery = true, true, 17*time.Second
 	report, err := checker.Run(ctx, c)
@@ -64,7 +64,7 @@ func soakOf(ctx context.Context, s *settings, c checker.Config) (fmt.Stringer, e
 	return report, err
 }
 
-// exhaust checks a server that must not evict while its memory is exhausted.
+// exhaust fills the memory of a server that has eviction disabled, and checks its replies.
 func exhaust(ctx context.Context, s *settings) (bool, error) {
 	spec := s.spec(64)
 	spec.Extra = append(spec.Extra, "-M")
@@ -130,7 +130,7 @@ const soakAfter = 1 << 20
 // soakFlashMB is smaller than the stored data, so that pages are dropped and compacted.
 const soakFlashMB = 256
 
-// soaksThatKeep runs the soak on a persistent server with little memory, and restarts it occasionally.
+// soaksThatKeep runs the soak on a persistent server with little memory, and restarts the server occasionally.
 func soaksThatKeep(ctx context.Context, s *settings) (held bool, err error) {
 	for _, fsync := range s.fsyncs() {
 		fmt.Fprintf(s.log, "soak: fsync=%s\n", fsync)

@@ -3,8 +3,8 @@
 // selects the check:
 //
 //	pandaperf peers     common requests against memcached, Valkey and Redis, with a chart  (perf/speed)
-//	pandaperf compare   CPU per request and tail latency, against memcached and the floor  (perf)
-//	pandaperf durable   the cost of durability, against none and against Redis
+//	pandaperf compare   CPU per request and tail latency, against memcached and a minimal server (perf)
+//	pandaperf durable   the cost of durability, against no persistence and against Redis
 //	pandaperf tier      values on flash, against memcached's extstore
 //	pandaperf redis     CPU, requests per second and bytes per item, against Redis
 //	pandaperf commands  CPU of every command family and bytes per key, against Valkey  (perf/commands)

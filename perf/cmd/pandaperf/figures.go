@@ -27,7 +27,7 @@ func (s *settings) options() *perf.Options {
 	return o
 }
 
-// compare measures speed against memcached and the floor, or against another build.
+// compare measures speed against memcached and the minimal server (perf/floor), or against another build.
 func compare(ctx context.Context, s *settings) (bool, error) {
 	o := s.options()
 	switch s.against {

@@ -33,7 +33,7 @@ func TestUsage(t *testing.T) {
 	}
 }
 
-// TestNothingToMeasure uses an expression that matches no row. It must be rejected before a server starts.
+// TestNothingToMeasure uses an expression that matches no row. The expression must be rejected before a server starts.
 func TestNothingToMeasure(t *testing.T) {
 	for name, want := range map[string]error{"compare": perf.ErrOptions, "durable": perf.ErrOptions, "tier": perf.ErrOptions, "redis": perf.ErrOptions, "hits": hits.ErrOptions} {
 		if _, err := run(t.Context(), []string{name, "-subject", "memcached", "-rows", "no such row", "-latency=false"}, io.Discard, io.Discard); !errors.Is(err, want) {

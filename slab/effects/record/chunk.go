@@ -2,7 +2,8 @@ package record
 
 import "iter"
 
-// A Chunk holds complete records, whose bytes may be split into pieces. It has up to 8 MiB, or a single larger record.
+// A Chunk holds complete records, whose bytes may be split into pieces. A Chunk holds up to 8 MiB of records, or a
+// single larger record.
 // Only a record's value may span pieces.
 type Chunk struct {
 	Pieces  [][]byte
@@ -42,7 +43,7 @@ func (e *Entry) Bytes(scratch []byte) []byte {
 	return scratch
 }
 
-// All yields the chunk's records in order. Each Entry is valid until the next.
+// All yields the chunk's records in order. Each Entry is valid until the next one is yielded.
 func (c *Chunk) All() iter.Seq[*Entry] {
 	return func(yield func(*Entry) bool) {
 		var e Entry

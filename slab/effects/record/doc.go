@@ -1,4 +1,5 @@
-// Package record defines the binary encoding of an effect, which the log, snapshots and cluster replication share.
+// Package record defines the binary encoding of an effect. The log, snapshots and cluster replication all use this
+// encoding.
 //
 // slab/effects creates records, and disk/effectlog and disk/snapshot store them in files. The
 // package imports no other package of this module, so a tool can read those files without a store.
@@ -6,8 +7,8 @@
 // # Types
 //
 //   - Record is one effect: the state after a change. Append and Parse encode and decode it.
-//   - Chunk holds complete records, possibly in several pieces of memory. Entry is one of them.
-//   - Group numbers a set of effects that is applied atomically.
+//   - Chunk holds complete records, possibly in several pieces of memory. Entry is one record of a Chunk.
+//   - Group is the number of a set of effects that is applied atomically.
 //
 // # Format
 //

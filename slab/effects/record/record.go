@@ -40,7 +40,8 @@ const (
 	kindEnd     Kind = 13 // the first number that this version does not know
 )
 
-// HasMarks reports whether a record concerns the slots of the marks in its value, instead of one key.
+// HasMarks reports whether a record of this kind applies to whole slots rather than to one key. The marks in its value
+// identify the slots.
 func (k Kind) HasMarks() bool { return k == KindFlushAll || k == KindDiscard }
 
 // Type identifies the encoding of a value.
@@ -52,7 +53,7 @@ const (
 	typeEnd    Type = 2
 )
 
-// Group numbers a set of effects that are logged and delivered together. The numbers only increase.
+// Group is the number of a set of effects that are logged and delivered together. The numbers only increase.
 type Group uint64
 
 // A Record is one effect. It holds the resulting state, never the client's request. Optional fields that are zero take
@@ -105,7 +106,7 @@ func Append(dst []byte, r *Record) []byte {
 }
 
 // AppendHead appends r without its value, which will have valueLen bytes. The caller must append the value and then
-// call Seal. It panics for keys above 512 MB and values above 3 GiB, which could not be read back.
+// call Seal. AppendHead panics for keys above 512 MB and values above 3 GiB, which could not be read back.
 func AppendHead(dst []byte, r *Record, valueLen int) []byte {
 	return append(AppendFields(dst, r, len(r.Key), valueLen), r.Key...)
 }
@@ -162,7 +163,7 @@ func Seal(head []byte, pieces ...[]byte) {
 	binary.LittleEndian.PutUint32(head, sum)
 }
 
-// Peek returns the kind, stamp and length of the record at the start of src, which must have been checked.
+// Peek returns the kind, stamp and length of the record at the start of src. The record must have passed Check.
 func Peek(src []byte) (kind Kind, stamp uint64, n int) {
 	_ = src[Head-1]
 	return Kind(src[8]), binary.LittleEndian.Uint64(src[16:]), int(binary.LittleEndian.Uint32(src[4:]))

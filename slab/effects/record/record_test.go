@@ -34,7 +34,7 @@ func sample(group, i int) Record {
 	return r
 }
 
-// typical returns a set of a 16-byte key and a 64-byte value.
+// typical returns a KindSet record with a 16-byte key and a 64-byte value.
 func typical() Record {
 	return Record{Kind: KindSet, Stamp: 77<<14 | 5, ExpiryMS: 1_800_000_000_000, Flags: 1,
 		Key: []byte("key:000000000001"), Value: make([]byte, 64)}
@@ -212,7 +212,7 @@ func BenchmarkParseChecked(b *testing.B) {
 	}
 }
 
-// TestChunk checks that records are the same however their values are split into pieces.
+// TestChunk checks that records are the same no matter how their values are split into pieces.
 func TestChunk(t *testing.T) {
 	var want []Record
 	var chunk Chunk

@@ -188,7 +188,7 @@ func (n *Node) change(s *object.Space, r *rand.Rand, key []byte) {
 	n.must(err)
 }
 
-// Text renders a key's type, expiry and content, or returns "" if it does not exist.
+// Text renders a key's type, expiry and content, or returns "" if the key does not exist.
 func (n *Node) Text(key []byte) string {
 	s := n.Spaces[0]
 	s.Lock(key, NowMS)

@@ -38,7 +38,7 @@ func (n *node) must(statements string) {
 	}
 }
 
-// create gives a new node its password and its definitions.
+// create gives a new node its password and its schema.
 func (n *node) create() {
 	_, err := n.ask("root", "", "UPDATE mysql.user SET password = PASSWORD('"+password+"'); FLUSH PRIVILEGES")
 	must(n.t, err)

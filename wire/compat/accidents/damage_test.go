@@ -96,7 +96,8 @@ func isTried(combination string) bool {
 	return !repeatedFiles.MatchString(file) && !unusedFiles.MatchString(file) && !isNew.MatchString(combination) && (testenv.Long() || gateSample.MatchString(combination))
 }
 
-// clusterSites is the number of sites that share the trials of a cluster's state. Their nodes mostly wait for elections.
+// clusterSites is the number of sites among which the trials of one cluster state are divided. The sites' nodes mostly
+// wait for elections.
 const clusterSites = 12
 
 // TestDamagedFiles is described in the package comment.

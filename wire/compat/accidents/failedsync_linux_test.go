@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
-// failSyncs makes each of the node's later syncs of a file fail.
+// failSyncs injects an error into every later attempt of the node to sync the file.
 func (n *node) failSyncs(file string) {
 	c := exec.Command("strace", "-f", "-o", "/dev/null", "-p", fmt.Sprint(n.process.Pid), "-P", n.path(file), "-e", "inject=fsync,fdatasync:error=EIO")
 	messages, err := c.StderrPipe()

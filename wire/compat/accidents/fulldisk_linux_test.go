@@ -43,8 +43,8 @@ func (s *site) fillDisk() {
 	}
 }
 
-// A node whose disk is full starts, answers as before, lets its operator purge the binary log, and then accepts writes
-// again.
+// Even on a full disk, a node starts, answers as before, lets its operator purge the binary log, and then accepts
+// writes again.
 func TestStartOnAFullDisk(t *testing.T) {
 	if !inOwnMounts(t) {
 		return

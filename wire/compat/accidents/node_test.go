@@ -87,7 +87,7 @@ func (s *site) run(args ...string) {
 	}
 }
 
-// A node is a running panda serve.
+// A node is a running `panda serve` process.
 type node struct {
 	*site
 	process     *os.Process

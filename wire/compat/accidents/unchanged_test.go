@@ -12,7 +12,8 @@ import (
 	"testing"
 )
 
-// A cluster's node whose replica is damaged goes on running without MySQL, so its intact parts write their files.
+// A cluster's node whose replica is damaged goes on running without MySQL, so its intact components still write to
+// their files.
 var (
 	// transientFiles may be created or removed by a running node.
 	transientFiles = regexp.MustCompile(`(^|/)(panda-in-use|panda-reserve|panda-statistics)$`)

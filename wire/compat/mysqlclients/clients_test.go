@@ -146,7 +146,7 @@ func compare(t *testing.T, want, got []string) {
 	}
 }
 
-// talk runs a client against a socket or a port, and returns its lines.
+// talk runs a client against a socket or a port, and returns the client's output lines.
 func talk(t *testing.T, home string, command []string, server string) []string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), clientMax)

@@ -24,7 +24,7 @@ var clientTestFailures = map[string]string{
 // clientTestFailuresInCluster are the tests that fail only in a cluster.
 var clientTestFailuresInCluster = map[string]string{"test_bug1500": "it creates a FULLTEXT key"}
 
-// TestClientTest runs MariaDB's mysql_client_test, each test by name, on MySQL 5.5.9 and on panda.
+// TestClientTest runs each test of MariaDB's mysql_client_test separately, on MySQL 5.5.9 and on panda.
 func TestClientTest(t *testing.T) {
 	testenv.LongOnly(t)
 	program := filepath.Join(mysqld.Home(t, "mariadb-client-test"), "usr", "bin", "mariadb-client-test")

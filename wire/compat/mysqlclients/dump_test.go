@@ -51,7 +51,7 @@ func dump(t *testing.T, socket string) string {
 	return dir
 }
 
-// files returns the files of a dump, except the one that records its time.
+// files returns the files of a dump, except the one that records the time of the dump.
 func files(t *testing.T, dir string) (names []string) {
 	found, err := filepath.Glob(filepath.Join(dir, "shop*"))
 	if err != nil || len(found) < 10 {

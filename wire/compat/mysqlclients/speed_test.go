@@ -17,7 +17,7 @@ import (
 type speedRow struct {
 	name    string
 	bar     float64 // the maximum ratio of panda's CPU time to MySQL's
-	rounds  int     // requests of one measurement
+	rounds  int     // number of requests per measurement
 	request func(n int) []string
 }
 

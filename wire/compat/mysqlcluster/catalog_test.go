@@ -13,8 +13,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// While databases move, every listing shows each database once, and their tables can serve as templates for tables in
-// another shard.
+// While databases move, every listing shows each database once, and the moving databases' tables can serve as templates
+// for tables in another shard.
 func TestCatalogCoversAllShards(t *testing.T) {
 	c := Start(t, Options{})
 	const tenants = 8

@@ -10,14 +10,14 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// Patience is how long a test waits for something that must happen. It only catches hangs.
+// Patience is how long a test waits for something that must happen. Its only purpose is to catch hangs.
 const Patience = 3 * time.Minute
 
 // Options describe the nodes of a Cluster.
 type Options struct {
 	Nodes int                       // 0: three
 	Args  func(number int) []string // further arguments of panda serve, for the nodes 1, 2, ...
-	Env   func(number int) []string // further variables of its environment
+	Env   func(number int) []string // further environment variables for each node
 
 	Binary string // "": the one under test
 	Disks  bool   // each node keeps the cluster's files on a Disk

@@ -206,7 +206,7 @@ func (r *registers) check(t *testing.T) {
 	}
 	for key, history := range r.history {
 		// Drop each write whose outcome is unknown, unless a client has read its value. A dropped write counts as not having
-		// happened. Keeping it would double the search.
+		// happened. Keeping it would double the checker's search space.
 		seen := map[any]bool{}
 		for _, o := range history {
 			seen[o.Output] = true

@@ -16,8 +16,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// galeraSettings hold the table in memory and sync every commit on every node. Unlike a shard, Galera writes no
-// binary log here.
+// galeraSettings make Galera keep the table in memory and sync every commit on every node. Unlike a shard, Galera
+// writes no binary log here.
 var galeraSettings = []string{"--innodb-buffer-pool-size=128M", "--innodb-flush-log-at-trx-commit=1", "--wsrep-slave-threads=4"}
 
 func middle(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }

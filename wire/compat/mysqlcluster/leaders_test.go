@@ -45,7 +45,7 @@ func TestBalanceWaitsForMemoryTables(t *testing.T) {
 	if got := inAll("SELECT COUNT(*) FROM %s.m"); got != "11111" {
 		t.Errorf("the numbers of rows are %s", got)
 	}
-	if text := absent.Order("status"); !strings.Contains(text, "a change of leader would empty its MEMORY tables") {
+	if text := absent.Order("status"); !strings.Contains(text, "a change of leader would empty the shard's MEMORY tables") {
 		t.Error(text)
 	}
 	inAll("DELETE FROM %s.m")
@@ -79,7 +79,7 @@ func TestBalanceSkipsADamagedReplica(t *testing.T) {
 			if _, err := Text(conn, "SELECT * FROM "+name+".t"); err != nil {
 				failed++
 			}
-			conn.Close() // a handover that fails is repeated after 30 s, and max_connections would not last that long
+			conn.Close() // a failed handover is retried after 30 s; by then, unclosed connections would exceed max_connections
 		}
 		return failed
 	}

@@ -44,7 +44,7 @@ func mustRun(t *testing.T, conn *mysqld.Conn, statements string) string {
 	return text
 }
 
-// inBackground runs a command, and returns the function that waits for its success.
+// inBackground runs a command, and returns a function that waits for the command to succeed.
 func inBackground(t *testing.T, n *Node, args ...string) (wait func()) {
 	done := make(chan error, 1)
 	go func() {
@@ -131,7 +131,7 @@ func TestMoveWaitsForItsUsers(t *testing.T) {
 			t.Fatalf("after %s:\n%s", session[0], n.Order("status"))
 		}
 		dump := n.Connect()
-		mustRun(t, dump, "USE first; START TRANSACTION WITH CONSISTENT SNAPSHOT") // in the target, which lacks some rows
+		mustRun(t, dump, "USE first; START TRANSACTION WITH CONSISTENT SNAPSHOT") // the snapshot is taken in the target shard, which still lacks some rows
 		mustRun(t, conn, strings.ReplaceAll(session[1], "DB", name))
 		wait()
 		expect(t, n, "SELECT SUM(id) FROM "+name+".t", "3")

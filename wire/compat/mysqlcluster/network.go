@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// insideNetwork is set in the environment of a test binary that Main has started again.
+// insideNetwork is set in the environment of a test binary that Main has re-executed.
 const insideNetwork = "PANDA_INSIDE_NETWORK"
 
 // Main is the TestMain of a package that uses a Network. Except in the default tier (`make test`), it runs the tests in
@@ -105,7 +105,7 @@ func (n *Network) Command(host int, program string, args ...string) *exec.Cmd {
 	return exec.Command("ip", append([]string{"netns", "exec", n.namespace(host), program}, args...)...)
 }
 
-// Drop silently loses all packets from one host to another, until Heal. That stalls TCP in both directions.
+// Drop silently discards all packets from one host to another, until Heal. That stalls TCP in both directions.
 func (n *Network) Drop(from, to int) {
 	n.t.Helper()
 	const unusedMAC = "02:00:00:00:00:ff"

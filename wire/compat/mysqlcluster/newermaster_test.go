@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// The slave's correction of a newer master's ALTER TABLE must reach all replicas.
+// The slave corrects the result of a newer master's ALTER TABLE. That correction must reach all replicas.
 func TestAddedTimestampOfNewerMaster(t *testing.T) {
 	testenv.LongOnly(t)
 	c := Start(t, Options{})

@@ -32,7 +32,7 @@ const (
 // logTailSize is how much of each node's log a failed test prints.
 const logTailSize = 6000
 
-// A Node is one panda serve. Dial and Running are safe for concurrent use.
+// A Node is one `panda serve` process. Dial and Running are safe for concurrent use.
 type Node struct {
 	Number int    // the number of its host
 	Dir    string // holds "own" (the data directory from before the cluster) and "cluster"
@@ -178,7 +178,7 @@ func (n *Node) Log() string {
 	return string(text)
 }
 
-// TryOrder runs panda cluster with arguments on the node's host, and returns its standard output.
+// TryOrder runs `panda cluster` with the given arguments on the node's host, and returns the command's standard output.
 func (n *Node) TryOrder(args ...string) (string, error) {
 	var stdout, stderr bytes.Buffer
 	cmd := n.cluster.Command(n.Number, n.Binary, append([]string{"cluster", "--at", n.localAddress(adminPort)}, args...)...)

@@ -20,7 +20,7 @@ func refuses(t *testing.T, n *Node, text string, args ...string) {
 	}
 }
 
-// runPanda runs a command other than panda cluster on a node's host.
+// runPanda runs a command other than `panda cluster` on a node's host.
 func runPanda(t *testing.T, n *Node, args ...string) string {
 	t.Helper()
 	out, err := n.cluster.Command(n.Number, n.Binary, args...).CombinedOutput()
@@ -113,7 +113,7 @@ func TestOnlyTheOwnerAdmitsNodes(t *testing.T) {
 	n.Start()
 	n.Connect()
 	program, err := os.ReadFile(n.Binary)
-	shared := filepath.Join("/run", "panda") // where another user can execute it
+	shared := filepath.Join("/run", "panda") // another user can execute the binary here
 	if err != nil || os.WriteFile(shared, program, 0o755) != nil {
 		t.Fatal("the binary cannot be copied", err)
 	}
@@ -144,7 +144,7 @@ func TestOnlyTheOwnerAdmitsNodes(t *testing.T) {
 	}
 }
 
-// withTenants starts a cluster with one row in the home shard and in each of two spread shards.
+// withTenants starts a cluster with one row in the home shard and one in each of two spread shards.
 func withTenants(t *testing.T, o Options) *Cluster {
 	c := Start(t, o)
 	first := c.Nodes[0]
@@ -158,7 +158,7 @@ func withTenants(t *testing.T, o Options) *Cluster {
 	return c
 }
 
-// expectTenants checks the rows of withTenants, and that each shard accepts writes.
+// expectTenants checks that the rows inserted by withTenants exist, and that each shard accepts writes.
 func expectTenants(t *testing.T, n *Node) {
 	t.Helper()
 	persist(t, n, "REPLACE own.t SELECT * FROM own.t")

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// releases has the commits of the earlier releases that tests run.
+// releases maps each earlier release that the tests use to its commit.
 var releases = map[string]string{"0.3.0": "a3e61cbd", "1.0.0-rc1": "e8571ba0"}
 
 // FetchReleases downloads the modules of the releases, because the tests cannot download them from inside their network

@@ -171,7 +171,7 @@ func TestClusterFollowsRealMasterThroughFailovers(t *testing.T) {
 	}
 }
 
-// PANDA_TEST_SCALE=0.1 copies a tenth of the gigabyte.
+// The test copies a gigabyte, or a tenth of that with PANDA_TEST_SCALE=0.1.
 func TestWipedNodeIsCopiedUnderLoad(t *testing.T) {
 	c := Start(t, Options{})
 	wiped, leader := c.Follower(), c.Leader(0)

@@ -13,7 +13,8 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
-// expectText checks the rows of statements, or "error N", or "closed" for a broken connection.
+// expectText runs statements and compares the result with `want`, which holds the rows, "error N", or "closed" for a
+// broken connection.
 func expectText(t *testing.T, conn *mysqld.Conn, statements, want string) {
 	t.Helper()
 	conn.Within(Patience)

@@ -19,8 +19,8 @@ func inRacks(nodes int, racks string) Options {
 	return Options{Nodes: nodes, Args: func(number int) []string { return []string{"--set", "cluster.rack=" + racks[number-1:number]} }}
 }
 
-// awaitBalance waits until every shard has settled and is led by its first target. It returns how many replicas each
-// node has, and how many shards it leads, by id.
+// awaitBalance waits until every shard has settled and is led by the first node in its Target list. It returns how many
+// replicas each node has, and how many shards it leads, by id.
 func awaitBalance(t *testing.T, c *Cluster) (s Status, replicas, leaders map[int]int) {
 	t.Helper()
 	testenv.Await(t, "the leaders to spread", func() bool {

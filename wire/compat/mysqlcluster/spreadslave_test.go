@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	masterHost    = 254 // the test's own
+	masterHost    = 254 // the host that the test itself runs on
 	masterTenants = 4
 )
 
@@ -173,7 +173,7 @@ func TestSlaveForwardsEveryKindOfEvent(t *testing.T) {
 	awaitMaster(t, c, master)
 	checkEqualsMaster(t, c, master)
 
-	for range 2 { // the second time, the shard has stored the same position of another log
+	for range 2 { // in the second round, the shard has already stored the same position, but for another log
 		n.Must("STOP SLAVE; RESET SLAVE")
 		serverText(t, master, "RESET MASTER; UPDATE tenant_1.counter SET n = n + 1")
 		n.Must(followMaster, c.IP(masterHost))
@@ -305,7 +305,8 @@ func TestImportNamesChangedEngines(t *testing.T) {
 	}
 }
 
-// TestSlaveCatchesUpAcrossShards compares the times for one backlog, without and with spread databases.
+// TestSlaveCatchesUpAcrossShards compares how long the slave takes to apply the same backlog without and with spread
+// databases.
 func TestSlaveCatchesUpAcrossShards(t *testing.T) {
 	c := Start(t, Options{})
 	master, n := startMaster(t, c), c.Nodes[0]

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// A cluster's upgrade changes the leader, which empties MEMORY tables.
+// A cluster's upgrade changes the leader, and that change empties MEMORY tables.
 func TestUpgradeAsksBeforeItEmptiesMemoryTables(t *testing.T) {
 	testenv.LongOnly(t)
 	for name, binary := range map[string]string{"current": testenv.Binary(t), "1.0.0-rc1": BuildRelease(t, "1.0.0-rc1")} {

@@ -1,6 +1,6 @@
 // Package mysqld starts servers for tests: a real MySQL 5.5.9, or panda behind the same interface.
 //
-// Tests of SQL and of MySQL's file formats import it; the product never does. mysql-peers.sh
+// Tests of SQL and of MySQL's file formats import this package; the product never does. mysql-peers.sh
 // installs the server.
 //
 // # Types

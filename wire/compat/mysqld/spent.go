@@ -15,7 +15,7 @@ func Spent(t testing.TB, pid int, do func()) time.Duration {
 	return processorTime(t, pid) - before
 }
 
-// processorTime reads the CPU clock of a process, which includes the threads that have ended.
+// processorTime reads the CPU clock of a process. The clock includes the time of threads that have ended.
 func processorTime(t testing.TB, pid int) time.Duration {
 	const schedulerClock = 2 // CPUCLOCK_SCHED, in the encoding of Linux's clock_getcpuclockid
 	var now unix.Timespec

@@ -57,7 +57,7 @@ func TestCheckFindsPlantedFaults(t *testing.T) {
 		t.Fatal(findings)
 	}
 
-	runHalf := func(x *transaction) { // it commits after the first statement of its second step
+	runHalf := func(x *transaction) { // the transaction commits after the first statement of its second step
 		x.actions = append(x.actions[:3:3], action{call: call{"commit"}})
 		run(x)
 	}

@@ -20,7 +20,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// A call is a verb and its arguments. A program reads it as a line with tabs, and prints "ok" or an error's code and text.
+// A call is a verb and its arguments. A program reads it as a tab-separated line, and prints "ok" or an error's code and
+// text.
 //
 //	take HOST              return the connection to its pool, and take a connection to HOST with autocommit on
 //	use DATABASE           select a database
@@ -35,7 +36,7 @@ type driver struct {
 	do   func(call) *failure
 }
 
-// A failure is an error as the application sees it. Its code is 0 unless the server has sent it.
+// A failure is an error as the application sees it. Its code is 0 unless the error came from the server.
 type failure struct {
 	code int
 	text string

@@ -29,8 +29,8 @@ type form struct {
 	makes, takes string
 	// The field `fails` is the error that the first statement must get. The transaction continues.
 	fails int
-	// cleanup is the statement that frees the session after an error. A form with a cleanup statement pins its session
-	// to a shard.
+	// cleanup is the statement that releases the session's locks or temporary table after an error. A form with a cleanup
+	// statement pins its session to a shard.
 	cleanup string
 }
 
@@ -97,7 +97,7 @@ func sumOfRepeated(number, count int) int {
 const insertJournal = "INSERT @@.journal (step, n, token) VALUES ({s}, {m}, UUID())"
 
 // transfer surrounds the other forms of a transaction. Its first statement runs before them, and its other statements
-// after them.
+// run after them.
 var transfer = &form{name: "transfer", statements: []string{
 	"UPDATE @@.accounts SET n = n - {m} WHERE id = {a}", "UPDATE @@.accounts SET n = n + {m} WHERE id = {b}", insertJournal},
 	effect: func(v variables) []change { return append(transferred(v), journaled(v)...) }}
@@ -185,7 +185,7 @@ func dropped(kind string) func(variables) []change {
 	return func(v variables) []change { return []change{adds(kind, v.o, -1, 0)} }
 }
 
-// rareForms are expensive. The value of a table in "tables" is the number of its rows.
+// rareForms are expensive. In the facts named "tables", each table's value is its row count.
 var rareForms = []*form{
 	definition("ALTER TABLE of a parent", "ALTER TABLE @@.orders ADD c{s} INT DEFAULT {m} AFTER id", "column of orders", "", created("columns")),
 	definition("DROP COLUMN of a parent", "ALTER TABLE @@.orders DROP c{o}", "", "column of orders", dropped("columns")),

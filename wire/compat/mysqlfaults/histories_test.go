@@ -203,13 +203,14 @@ func (r *trial) cause(f fault, victim *node) {
 	r.caused[f.name]++
 }
 
-// moveDuringFault causes a fault while a shop is being copied, or as soon as it has been switched.
+// moveDuringFault causes a fault while a shop is being copied, or as soon as the shop has been switched to its new
+// shard.
 func (r *trial) moveDuringFault(s *shop) {
 	f, home, through := r.amidMoves.draw(r.random), r.c.Leader(0), r.anyNode()
 	victim := []*node{home, r.anyNode()}[r.random.IntN(2)]
 	ended := make(chan error, 1)
 	go func() {
-		_, err := through.TryOrder("spread", s.name, "--shards", "2") // the fault may end it
+		_, err := through.TryOrder("spread", s.name, "--shards", "2") // the fault may abort the command
 		ended <- err
 	}()
 	awaitChange := func(from string, limit time.Duration) {
@@ -244,8 +245,8 @@ func moveState(n *node, s *shop) string {
 	return ""
 }
 
-// The method `move` repeats the move command as an operator would, since faults can make it fail. DDL restarts a copy,
-// so after a failure the clients stop sending DDL.
+// The method `move` repeats the move command as an operator would, since faults can make it fail. DDL makes the move
+// start copying again, so after a failure the clients stop sending DDL.
 func (r *trial) move(s *shop) {
 	defer r.withoutDDL.Store(false)
 	testenv.Await(r.t, "the move of "+s.name, func() bool {

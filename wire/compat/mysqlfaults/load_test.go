@@ -28,7 +28,8 @@ const (
 // faults and moves. The code 0 means a broken connection.
 var expectedErrors = []int{0, 1053, 1205, 1213, 1297, 1317, 1412}
 
-// A load is one client for each driver, and a reader at each port. They use all nodes, and the shops that are open.
+// A load consists of one client for each driver, and a reader at each port. The clients and readers use all nodes, and
+// the shops that are open.
 type load struct {
 	t       *testing.T
 	c       *cluster

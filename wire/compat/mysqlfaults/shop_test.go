@@ -132,7 +132,8 @@ func (s *shop) read(conn *mysqld.Conn) (facts, error) {
 	return all, conn.Each("COMMIT", nil)
 }
 
-// ownEffect is a transaction's effect without the accounts, which all transactions change.
+// ownEffect is a transaction's effect on everything but the accounts. The accounts are left out because all
+// transactions change them.
 func (x *transaction) ownEffect() facts {
 	own := facts{}
 	own.add(1, slices.DeleteFunc(x.effect(), func(c change) bool { return c.table == "accounts" })...)

@@ -26,7 +26,7 @@ type step struct {
 	variables
 }
 
-// An action is a call, and the error that the application ignores.
+// An action is a call, together with an error code that the application ignores for that call.
 type action struct {
 	call
 	ignores int
@@ -40,7 +40,7 @@ type transaction struct {
 	actions  []action
 	decisive int    // the action that commits; -1: the application rolls back
 	cleanup  []call // after an error
-	pins     bool   // its session cannot change its shard, so it selects the database first
+	pins     bool   // the session cannot change shards, so the transaction selects the database first
 
 	driver, host string
 	began, ended time.Time

@@ -328,7 +328,7 @@ func TestEditedCSV(t *testing.T) {
 	s.write("text.CSV", append(s.read("text.CSV"), "4,more\n"...))
 	s.want("flush tables; select count(*) from empty join text", "12;")
 	s.Must("check table text")
-	s.edit("text.CSV", "more", "less") // under the open table
+	s.edit("text.CSV", "more", "less") // while the table is open
 	s.want("select * from text", "REPAIR TABLE")
 	s.want("update text set id = 9", "REPAIR TABLE")
 	s.want("flush tables; check table text", "Corrupt")
@@ -347,7 +347,7 @@ func TestEditedCSV(t *testing.T) {
 	s.want("repair table mysql.general_log", "used as it is")
 	s.want("select count(*) from mysql.general_log where argument like 'flush%still logged%'", "1;")
 
-	s.Must("insert into text values (1, '')") // a whole table is copied over one in use
+	s.Must("insert into text values (1, '')") // a whole table overwrites a table that is in use
 	s.write("text.CSV", s.read("empty.CSV"))
 	s.write("text.CSM", s.read("empty.CSM"))
 	s.want("flush tables; select count(*) from text", "3;")

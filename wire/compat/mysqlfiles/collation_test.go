@@ -69,8 +69,8 @@ func TestCollations(t *testing.T) {
 	}
 }
 
-// letterPairs returns all two-character texts from @ to DEL, each paired with the next in order. In some languages, two
-// letters sort as one.
+// letterPairs returns all texts of two characters in the range @ to DEL. Each text is paired with the next one in sort
+// order. In some languages, two letters sort as one.
 func letterPairs(info *collation.Info, compare collation.Compare) (pairs [][2][]byte) {
 	charset := collation.CharsetOf(info.ID)
 	if info.CharMax == 1 || !charset.Known() {

@@ -19,7 +19,7 @@ type answer struct {
 	rows  [][][]byte
 
 	from  int    // position in the index of the row whose key is searched for
-	parts int    // how many columns of the key
+	parts int    // number of key columns used in the search
 	how   string // ">=", ">" or "="; "": the whole index
 }
 

@@ -137,7 +137,7 @@ func moveAndEmpty(t *testing.T, d *datadir.Dir) {
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		for _, name := range []string{"gone", "back"} { // its pages are used again
+		for _, name := range []string{"gone", "back"} { // a dropped table's pages are reused
 			made := *table
 			made.Schema, made.Name = "e", name
 			if err := d.Create(&made, nil); err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// TestDocuments compares the manual's list of collations with the one that TestCollations proves. -rewrite regenerates
-// it.
+// TestDocuments compares the manual's list of collations with the collations that TestCollations verifies. The flag
+// -rewrite regenerates the manual's list.
 func TestDocuments(t *testing.T) {
 	manual := filepath.Join("..", "..", "..", "docs", "mysql-files.md")
 	text, err := os.ReadFile(manual)

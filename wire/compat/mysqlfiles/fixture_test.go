@@ -33,7 +33,7 @@ var fixtures = []string{
 	"mypacked " + fixtureColumns + "engine=myisam",
 }
 
-var rewrite = flag.Bool("rewrite", false, "write disk/disktest/testdata and the manual's list of collations again")
+var rewrite = flag.Bool("rewrite", false, "regenerate disk/disktest/testdata and the manual's list of collations")
 
 // TestFixture regenerates disk/disktest's data directory on request.
 func TestFixture(t *testing.T) {
@@ -69,7 +69,7 @@ func TestFixture(t *testing.T) {
 	}
 	s.Must("create table merged (id int not null, k smallint, v varchar(30) character set utf8, c char(60) not null, n decimal(9,2), l mediumtext, key id (id)) engine=merge union=(mydynamic,mykeys)")
 	s.Must("create view seen as select id from compact; create trigger t after insert on compact for each row set @a = 1")
-	s.Stop() // purges nothing, and may leave changes in the buffer
+	s.Stop() // purges nothing, and may leave changes in the change buffer
 	s = mysqld.Start(t, dir, options...)
 	s.Must("set names utf8; use f")
 	var rows bytes.Buffer

@@ -42,7 +42,8 @@ var scripts = []string{
 	"αβγδεζηθΑΒΓΔ", "日本語漢字かなカナ", "中文数据库", "한국어", "אבגד", "😀🐼", " ",
 }
 
-// texts returns a text of up to `width` characters from one or two scripts. Its length is often 0, 1 or the full width.
+// texts returns a text of up to `width` characters from one or two writing systems. The text's length is often 0, 1 or
+// the full width.
 func (g *generator) texts(width int) string {
 	n := pick(g, 0, 1, 2, g.IntN(10), g.IntN(width+1), width, width-1)
 	if width > 300 && g.chance(80) {
@@ -67,7 +68,7 @@ var limits = []int{0, 1, 126, 127, 128, 254, 255, 256, 767, 768, 769, 787, 788, 
 func (g *generator) binary(room int) string {
 	n := g.IntN(30)
 	if g.chance(30) {
-		n = limits[min(g.IntN(len(limits)), g.IntN(len(limits)))] // the lower ones more often
+		n = limits[min(g.IntN(len(limits)), g.IntN(len(limits)))] // favours the lower limits
 	}
 	b := make([]byte, min(n, room))
 	for i := range b {
@@ -253,7 +254,7 @@ var innodbFormats = []string{
 
 var myisamFormats = []string{"", "checksum=1", "pack_keys=1", "pack_keys=0", "row_format=fixed", "row_format=dynamic", "row_format=dynamic checksum=1 pack_keys=1"}
 
-// table makes a definition; the server may refuse it, when a row or a key is too long.
+// table generates a table definition. The server may refuse the definition if a row or a key is too long.
 func (g *generator) table(name, engine string) tableText {
 	t := tableText{name: name}
 	for i := range 1 + g.IntN(12) {

@@ -44,8 +44,9 @@ type tableCopy struct {
 	rows  map[int]int
 }
 
-// TestGoodTablesAreServed lets MySQL, its tools, an earlier release and this build take turns on a directory. They
-// crash, and tables are copied and restored. This build must always start and give the right rows.
+// TestGoodTablesAreServed lets MySQL, its tools, an earlier release and this build take turns on a directory. The
+// servers are sometimes killed, and tables are copied and restored. This build must always start and give the right
+// rows.
 func TestGoodTablesAreServed(t *testing.T) {
 	testenv.LongOnly(t)
 	seed := testenv.Seed(t)
@@ -169,7 +170,7 @@ func (l *life) maintain(schema, table string) {
 	}
 }
 
-// files returns the paths of a table's files that match a pattern after its name.
+// files returns the paths of the files whose names consist of the table's name and a suffix that matches the pattern.
 func (l *life) files(schema, table, pattern string) []string {
 	paths, err := filepath.Glob(filepath.Join(l.Dir, schema, table+pattern))
 	l.must(err)
@@ -209,7 +210,8 @@ func (l *life) save(schema, table string) {
 	l.copies[table] = saved
 }
 
-// restore puts a copy over a table of either database, as cp or rsync would. This build may still have the table open.
+// restore overwrites a table in either database with a saved copy, as cp or rsync would. This build may still have the
+// table open.
 func (l *life) restore(schema, table string) {
 	saved, ok := l.copies[table]
 	if !ok {

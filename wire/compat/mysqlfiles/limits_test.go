@@ -16,7 +16,7 @@ import (
 // longest is the size of the longest value that is compared. 5.5.9 sends at most 64 MB here.
 const longest = 20 << 20
 
-// TestLimits reads very long values, a table without rows, and one with many.
+// TestLimits reads very long values, an empty table, and a table with many rows.
 func TestLimits(t *testing.T) {
 	many := 1 << 14
 	if testenv.Long() {

@@ -63,7 +63,7 @@ func TestMyISAM(t *testing.T) {
 // countsBit is myisamchk's message for a table in which MySQL mistakes a BIT column for the AUTO_INCREMENT column.
 var countsBit = []byte("warning: Found row where the auto_increment column has the value 0")
 
-// checkMyISAM checks the tables with MySQL and myisamchk, and compares their rows.
+// checkMyISAM checks the tables with MySQL and myisamchk, and compares the tables' rows.
 func checkMyISAM(t *testing.T, dir string, tables []tableText, written map[string][]string) {
 	tool := filepath.Join(mysqld.Home(t, "mariadb"), "usr", "bin", "myisamchk")
 	s := mysqld.Start(t, dir)

@@ -79,8 +79,8 @@ func TestSpeed(t *testing.T) {
 	coldScan(t, copied, r.Bytes())
 }
 
-// measureLookups looks up random rows by their primary key. Most of the time is spent waiting for memory, which other
-// processes also use. The median of several rounds is therefore more reliable than their sum.
+// measureLookups looks up random rows by their primary key. Most of the time is spent on memory accesses, which other
+// processes can slow down. The median of several rounds is therefore more reliable than their sum.
 func measureLookups(t *testing.T, r disk.OpenTable, rows int) {
 	const rounds, lookups = 21, 20000
 	random := rand.New(rand.NewPCG(1, 1))

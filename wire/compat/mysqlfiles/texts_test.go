@@ -49,7 +49,7 @@ func TestRandomTexts(t *testing.T) {
 	t.Logf("%d collations order %d pairs of texts as the server does", proved, count)
 }
 
-// orders are what STRCMP returns.
+// orders lists the possible results of STRCMP.
 var orders = [...]string{"-1", "0", "1"}
 
 // storePairs returns the pairs as the server has stored them. The server truncates a text at an invalid character.

@@ -71,7 +71,7 @@ func fillMany(t *testing.T, dir string, clean bool) {
 	}
 	order, step := r.Perm(manyRows), rowsTransaction
 	if clean {
-		step = manyRows // longer than a group of the log
+		step = manyRows // one transaction, too large for a single group of the log
 	}
 	for i := 0; i < manyRows; i += step {
 		tx, err := d.Begin(disk.TransactionOptions{})

@@ -4,8 +4,8 @@
 //
 // Each result must equal that of 5.5.9, and also panda's result with panda_optimizer=OFF. For 99 of 100
 // queries panda may read at most twice the rows that 5.5.9 reads, plus 10 (Handler_read_…). Under
-// PANDA_TEST=bench no query may take more than five times the processor time.
+// PANDA_TEST=bench no query may take more than five times as much processor time as on 5.5.9.
 //
-// The gate checks the results of a few queries on small tables; the bound on rows needs 1,000 queries.
-// PANDA_TEST=long runs 5,000 on 100,000 rows. The flags -rows and -queries choose other sizes.
+// The gate checks the results of a few queries on small tables; the bound on rows is checked only in runs of at least
+// 1,000 queries. PANDA_TEST=long runs 5,000 queries on 100,000 rows. The flags -rows and -queries choose other sizes.
 package mysqlplans

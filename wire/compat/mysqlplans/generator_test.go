@@ -84,7 +84,7 @@ func (s *shop) list(n int, value func() int) string {
 
 func (s *shop) oneOf(choices ...func() string) string { return choices[s.IntN(len(choices))]() }
 
-// narrowOrders returns an indexed condition on the table `orders o`. It matches at most a few hundred rows.
+// narrowOrders returns an indexed condition on the table `orders o`. The condition matches at most a few hundred rows.
 func (s *shop) narrowOrders() string {
 	n, f := s.order(), fmt.Sprintf
 	return s.pick(

@@ -83,7 +83,7 @@ func TestEverydayQueries(t *testing.T) {
 			wasteful++
 			t.Logf("reads %d rows, 5.5.9 %d: %s", have.reads, want.reads, query)
 		}
-		for try := 0; try < 3 && have.time > 5*(want.time+timeFloor); try++ { // a garbage collection or a sample may have run
+		for try := 0; try < 3 && have.time > 5*(want.time+timeFloor); try++ { // garbage collection or statistics sampling may have slowed the query
 			have.time = min(have.time, measure(t, ours, query).time)
 		}
 		if have.time > 5*(want.time+timeFloor) {

@@ -64,7 +64,7 @@ func TestEventsMatchMySQL(t *testing.T) {
 			if strings.HasPrefix(line, "XA COMMIT") { // panda's recovery needs the XID event
 				want = strings.Replace(want, "Query COMMIT", "Xid COMMIT /* # */", 1)
 			}
-			if format == "MIXED" && strings.HasPrefix(line, "CALL fill(") { // the text would turn its DATE variable into a string
+			if format == "MIXED" && strings.HasPrefix(line, "CALL fill(") { // logging the statement as text would turn the procedure's DATE variable into a string
 				want = "Query BEGIN\nTable_map # (test.i)\nWrite_rows # flags: STMT_END_F\nXid COMMIT /* # */\n"
 			}
 			if format == "STATEMENT" && strings.HasPrefix(line, "CALL fill(") { // panda also logs that variable's type

@@ -23,7 +23,8 @@ type dump struct {
 	t *testing.T
 }
 
-// requestDump sends COM_BINLOG_DUMP after a statement, which may be empty. Server ID 0 stops at the end of the log.
+// requestDump sends COM_BINLOG_DUMP after a statement, which may be empty. With server ID 0, the dump stops at the end
+// of the log.
 func (n *node) requestDump(user, setup string, serverID uint32, file string, offset uint32) *dump {
 	n.t.Helper()
 	c, err := n.As(user)
@@ -159,7 +160,7 @@ func TestDumpThreads(t *testing.T) {
 		t.Errorf("the older dump of the same slave ends with %q", rest)
 	}
 
-	// The second slave stops reading. It delays no commit, and keeps its file from being purged.
+	// The second slave stops reading. It delays no commit, but prevents the log file that it is reading from being purged.
 	n.Must("INSERT INTO test.t VALUES (REPEAT('x', 17000000)); FLUSH LOGS; INSERT INTO test.t VALUES ('y'); PURGE BINARY LOGS TO 'log.000002'")
 	if logs := n.Query("SHOW BINARY LOGS"); len(logs) != 2 {
 		t.Errorf("%d files are left", len(logs))

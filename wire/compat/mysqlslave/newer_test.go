@@ -36,7 +36,8 @@ func TestMySQL57Master(t *testing.T) {
 	slave.await("the refusal of JSON", func() bool { return strings.Contains(slave.status()["Last_SQL_Error"], "from type 'json'") })
 }
 
-// The slave's own log must have the comments that it ran and the timestamps that it filled in, even at the second try.
+// The slave's own log must have the versioned comments that the slave executed and the timestamps that it filled in,
+// even if the statement succeeds only on the second try.
 func TestChainBelowNewerMaster(t *testing.T) {
 	testenv.LongOnly(t)
 	master := startIn(t, mysqld.StartMySQL57, t.TempDir(), 1, "--log-bin=master-bin", "--binlog-format=ROW")
@@ -46,7 +47,7 @@ func TestChainBelowNewerMaster(t *testing.T) {
 	last.follow(middle, "")
 	master.Must("CREATE DATABASE w; CREATE TABLE w.t (a INT); INSERT w.t VALUES (1)")
 	middle.catchUp(master)
-	middle.Must("INSERT w.t VALUES (2)") // its timestamp will be a duplicate
+	middle.Must("INSERT w.t VALUES (2)") // this row's timestamp will be a duplicate
 	master.Must("SET timestamp = 1300000000; ALTER TABLE w.t ADD b TIMESTAMP NULL DEFAULT NOW() UNIQUE /*!50600 , ADD c INT DEFAULT 4 */")
 	middle.await("the fill to fail", func() bool { return strings.Contains(middle.status()["Last_SQL_Error"], "FROM_UNIXTIME(1300000000)") })
 	middle.Must("STOP SLAVE; DELETE FROM w.t WHERE a = 2; START SLAVE")
@@ -55,8 +56,8 @@ func TestChainBelowNewerMaster(t *testing.T) {
 	last.expect("SELECT UNIX_TIMESTAMP(b), c FROM w.t", "1300000000 4")
 }
 
-// followNewer runs the workload with full and minimal row images, and then leaves the slave stopped at a row that it
-// cannot store.
+// followNewer runs the workload with full and minimal row images, and then leaves the slave stopped at a row that the
+// slave cannot store.
 func followNewer(t *testing.T, master, slave *node) {
 	createSchema(master)
 	for i, image := range []string{"FULL", "MINIMAL", "NOBLOB"} {
@@ -64,7 +65,7 @@ func followNewer(t *testing.T, master, slave *node) {
 		write(t, master, testenv.Seed(t)+uint64(i), 60, mix{myisam: true, temporary: true}, nil)
 		slave.catchUp(master)
 		slave.compare(master, "w")
-		slave.Must("STOP SLAVE; START SLAVE") // within a file
+		slave.Must("STOP SLAVE; START SLAVE") // resumes in the middle of a log file
 		slave.awaitStatus("Slave_IO_Running", "Yes")
 	}
 	master.Must(`SET explicit_defaults_for_timestamp = 1; CREATE TABLE w.stamped (id INT PRIMARY KEY, deleted TIMESTAMP, seen TIMESTAMP);

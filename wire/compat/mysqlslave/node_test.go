@@ -12,10 +12,10 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// hangLimit only catches hangs.
+// hangLimit is a timeout whose only purpose is to catch hangs.
 const hangLimit = 3 * time.Minute
 
-// A program starts a kind of server.
+// A program is a function that starts one kind of server.
 type program func(t testing.TB, dir string, options ...string) *mysqld.Server
 
 var programs = map[string]program{"panda": mysqld.StartPanda, "mysql": mysqld.Start}

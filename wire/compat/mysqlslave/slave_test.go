@@ -69,7 +69,7 @@ func TestOperations(t *testing.T) {
 	// Filters and skipped errors.
 	slave.Must("CREATE TABLE d.twice (a INT)")
 	master.Must(`CREATE TABLE twice (a INT); CREATE TABLE tmp1 (a INT); CREATE DATABASE secret; CREATE TABLE secret.tmp (a INT); CREATE DATABASE old`)
-	if status := slave.awaitStatus("Slave_SQL_Running", "No"); status["Last_SQL_Errno"] != "1049" { // its default database is not the ignored one
+	if status := slave.awaitStatus("Slave_SQL_Running", "No"); status["Last_SQL_Errno"] != "1049" { // the statement's default database is not the ignored one
 		t.Fatal(status)
 	}
 	slave.Must("SET GLOBAL sql_slave_skip_counter = 1; START SLAVE")
@@ -78,7 +78,8 @@ func TestOperations(t *testing.T) {
 	slave.catchUp(master)
 	slave.expect("SHOW TABLES FROM d; SELECT * FROM d.moved", "moved\nt\ntwice\n1")
 
-	// A conflict stops the slave before the whole transaction, and IDEMPOTENT mode overrides the conflict.
+	// A conflict stops the slave before any part of the transaction is applied, and IDEMPOTENT mode overrides the
+	// conflict.
 	slave.Must("INSERT INTO d.t VALUES (2, 0)")
 	master.Must("BEGIN; INSERT INTO t VALUES (1, 1); INSERT INTO t VALUES (2, 2); COMMIT")
 	if status := slave.awaitStatus("Slave_SQL_Running", "No"); status["Last_SQL_Errno"] != "1062" || !strings.Contains(status["Last_SQL_Error"], "HA_ERR_FOUND_DUPP_KEY") {
@@ -119,7 +120,7 @@ func TestOperations(t *testing.T) {
 	slave.Must("STOP SLAVE")
 	master.Must("FLUSH LOGS")
 	file, _ = master.end()
-	master.await("the purge", func() bool { // the old dump thread may still have the file
+	master.await("the purge", func() bool { // the old dump thread may still have the file open
 		master.Must("PURGE BINARY LOGS TO '%s'", file)
 		return len(master.Query("SHOW BINARY LOGS")) == 1
 	})

@@ -162,8 +162,8 @@ func nextStatements(r *rand.Rand, writer int, m mix, loadFile string) string {
 // altered.
 var conflicts = []int{1205, 1213, 1146, 1060, 1091, 1062, 1452, 1054, 1136}
 
-// The helper `write` runs concurrent writers until each has taken its steps, or the master has gone. Once a third of
-// the steps are taken, it calls the function `meanwhile`.
+// The helper `write` runs concurrent writers until each has completed its steps, or the master has been killed. Once a
+// third of the steps are taken, it calls the function `meanwhile`.
 func write(t *testing.T, master *node, seed uint64, steps int, m mix, meanwhile func()) {
 	const writers = 4
 	loadFile := filepath.Join(t.TempDir(), "rows.csv")

@@ -33,7 +33,7 @@ func TestPlanReuse(t *testing.T) {
 	wrong := 0
 	same := func(text, again string) bool {
 		a, b := ours.ask(t, "/**/"+text, ""), ours.ask(t, again, "")
-		a.warnings, b.warnings = sorted(a.warnings), sorted(b.warnings) // other values may lead to another index
+		a.warnings, b.warnings = sorted(a.warnings), sorted(b.warnings) // other values may make the planner choose another index
 		kind, want, have := a.apart(&b, strings.Contains(text, " order by 1"))
 		if kind == "" {
 			return true

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestUnparsableView checks that a view whose stored query cannot be parsed can be dropped or replaced.
+// TestUnparsableView checks that a view can be dropped or replaced even if its stored query cannot be parsed.
 func TestUnparsableView(t *testing.T) {
 	dir := t.TempDir()
 	s := mysqld.StartPanda(t, dir)

@@ -14,8 +14,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestCommits measures panda beside MySQL, both syncing every commit: single-row commits from one client
-// and from 16, and loading a table.
+// TestCommits compares the speed of panda and MySQL when both sync every commit. It measures single-row commits from
+// one client and from 16 clients, and the loading of a table.
 func TestCommits(t *testing.T) {
 	testenv.BenchOnly(t)
 	commits := testenv.Scale(0, 2000)

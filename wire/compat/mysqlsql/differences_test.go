@@ -28,8 +28,8 @@ func isGateRun() bool {
 	return testenv.Scale(0, 1) == 0 && os.Getenv("PANDA_TEST_SEED")+os.Getenv("PANDA_TEST_SCALE") == ""
 }
 
-// check compares the gate's differences with testdata/differences/NAME.txt, whose lines are a name and a cause. There
-// is no such list for another seed or size. In that case, up to perThousand cases in 1,000 may differ.
+// check compares the gate's differences with testdata/differences/NAME.txt, in which each line holds a name and a
+// cause. There is no such list for another seed or size. In that case, up to perThousand cases in 1,000 may differ.
 func (d differences) check(t *testing.T, name string, cases, perThousand int) {
 	if !isGateRun() {
 		for _, one := range d {

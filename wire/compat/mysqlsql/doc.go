@@ -4,14 +4,14 @@
 //
 // # What is tested
 //
-//   - Recorded scripts of everyday idioms (see wire/compat/sqlscript). Scripts on a single topic are in the
-//     package that implements it.
+//   - Recorded scripts of everyday idioms (see wire/compat/sqlscript). Scripts on a single topic are in the package
+//     that implements that topic.
 //   - Single expressions, listed in testdata/expressions.txt or random: value, type, length,
-//     decimals, flags, warnings and errors. The listed ones also run without a server, against
+//     decimals, flags, warnings and errors. The listed expressions also run without a server, against
 //     recorded answers.
-//   - Random statements: rows, columns, errors, warnings and the resulting table. Statements that
-//     differ are reduced, so that they can be grouped by cause. Only rows, effects and error codes can fail
-//     the test, and testdata/differences lists the known differences for the default seed.
+//   - Random statements: rows, columns, errors, warnings and the resulting table. Statements whose results differ are
+//     minimized, so that they can be grouped by cause. Only rows, effects and error codes can fail the test, and
+//     testdata/differences lists the known differences for the default seed.
 //   - Conversions from every column type to every other, by ALTER TABLE and INSERT ... SELECT.
 //   - MATCH ... AGAINST on random text.
 //   - A data directory used alternately by panda and MySQL, and upgraded by MariaDB.

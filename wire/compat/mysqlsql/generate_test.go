@@ -83,7 +83,7 @@ func kindOfDifference(want, have *reply) string {
 }
 
 // TestRandomExpressions compares random expressions over columns and constants of all types. With the
-// gate's seed, exactly those listed in testdata/differences/expressions.txt give a wrong result.
+// gate's seed, exactly the expressions listed in testdata/differences/expressions.txt give a wrong result.
 func TestRandomExpressions(t *testing.T) {
 	s := mysqld.Start(t, mysqld.NewDir(t), "--max-allowed-packet=1M")
 	from := tableOf(t, s)

@@ -7,13 +7,13 @@ import (
 )
 
 // A node is a part of a statement, and consists of texts and other nodes. The generator keeps the tree and not only its
-// text, so that a statement that differs can be reduced.
+// text, so that a statement can be reduced if the servers' results for it differ.
 type node struct {
-	class  byte // the class of the holes that it may fill
+	class  byte // the class of the placeholders that the node may fill
 	pieces []any
-	gone   bool // the node has been removed, if it is optional
+	gone   bool // the node is optional and has been removed
 
-	aggregates bool // it must stay: a bare column in its place would have no defined value
+	aggregates bool // the node must stay: a bare column in its place would have no defined value
 }
 
 func (n *node) write(b *strings.Builder) {
@@ -109,11 +109,11 @@ type field struct {
 	class byte
 }
 
-// A generator makes statements. Fields of inner queries come last.
+// A generator makes statements. In its list `fields`, the columns of inner queries come last.
 type generator struct {
 	*rand.Rand
 	fields [][]field
-	depth  int // of queries within queries
+	depth  int // nesting depth of subqueries
 }
 
 func (g *generator) oneOf(all []string) string { return all[g.IntN(len(all))] }

@@ -24,7 +24,7 @@ var handed = []string{
 }
 
 // TestAlternatingWithMySQL lets panda and MySQL take turns on one data directory. A second directory, which only MySQL writes, gets
-// the same statements. After each turn both have the same rows, and CHECK TABLE finds no damage. Finally MariaDB
+// the same statements. After each turn, both directories have the same rows, and CHECK TABLE finds no damage. Finally MariaDB
 // upgrades the shared directory.
 func TestAlternatingWithMySQL(t *testing.T) {
 	t.Parallel()

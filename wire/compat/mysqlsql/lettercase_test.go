@@ -22,8 +22,8 @@ func TestLetterCase(t *testing.T) {
 			letters = append(letters, string(r))
 		}
 	}
-	// Three cases are excluded. Panda lacks the table of one collation, and MySQL 5.5.9 damages the string in another. In
-	// swe7, letters take the place of some ASCII characters, and panda converts them like those characters.
+	// Three cases are excluded. Panda lacks the case mapping of one collation, and MySQL 5.5.9 damages the string in
+	// another. In swe7, letters take the place of some ASCII characters, and panda converts them like those characters.
 	which := "collation_name NOT IN ('binary', 'latin2_czech_cs', 'ucs2_sinhala_ci') AND character_set_name <> 'swe7'"
 	which += fmt.Sprintf(" AND (is_default = 'Yes' OR collation_name LIKE '%%turkish%%' OR %d)", testenv.Scale(0, 1))
 	for _, row := range original.Query("SELECT character_set_name, collation_name FROM information_schema.collations WHERE " + which) {

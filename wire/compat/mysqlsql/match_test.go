@@ -25,7 +25,7 @@ func text(r *rand.Rand, most int) string {
 	return strings.ReplaceAll(strings.Join(words, []string{" ", ", ", "-", " ("}[r.IntN(4)]), "'", "''")
 }
 
-// booleanQuestion returns a boolean-mode search, with operators before words, parentheses and phrases.
+// booleanQuestion returns a boolean-mode search that uses prefix operators, parentheses and phrases.
 func booleanQuestion(r *rand.Rand, depth int) string {
 	var b strings.Builder
 	for range 1 + r.IntN(4) {

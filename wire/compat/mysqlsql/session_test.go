@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// startWithUser starts panda with the database d, and an account app that has all privileges but SUPER.
+// startWithUser starts panda with the database d, and an account named app that has all privileges but SUPER.
 func startWithUser(t *testing.T) (server *mysqld.Server, app *mysqld.Conn) {
 	server = mysqld.StartPanda(t, mysqld.NewDir(t), "--innodb-flush-log-at-trx-commit=0")
 	server.Must("CREATE DATABASE d; USE d; CREATE TABLE t (a INT); GRANT ALL ON *.* TO app@localhost WITH GRANT OPTION; REVOKE SUPER ON *.* FROM app@localhost")

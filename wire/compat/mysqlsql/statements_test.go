@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// A relation is a table that statements read and change. A column's name shows its class: n and a digit for numbers, s
-// and a letter for strings, and d and a letter for dates. The column id is a number.
+// A relation is a table that statements read and change. The first letter of a column's name shows its class: n for
+// numbers, s for strings, and d for dates. The column id is a number.
 type relation struct {
 	name, engine string
 	columns      []string // names and types
@@ -30,7 +30,8 @@ func (r *relation) fields(alias string) (all []field) {
 	return all
 }
 
-// contents holds values for columns, by the first letters of their names. Other columns get values by their class.
+// contents holds values for columns, keyed by the first letters of the column names. Other columns get values by their
+// class.
 var contents = map[string][]string{
 	"id": {"1"}, "n2": {"0", "1", "7", "65535", "12345678"}, "n5": {"b'1000001'", "0", "7", "1023"}, "n7": {"2010", "1999", "0", "2011"}, "n8": {"0", "5", "99999", "12"},
 	"n4": {"-3", "0", "5", "127", "12"}, "n": {"-5", "0", "1", "2", "3", "7", "12.25", "100", "-0.5", "1234.567"}, "s3": {"'a'", "'b'", "'ccc'"}, "s4": {"'x'", "'x,z'", "''", "'y'"},
@@ -74,7 +75,7 @@ func preparation(seed uint64) []string {
 	return all
 }
 
-// source adds a table, or a query, to the fields that can be named, and returns its FROM item.
+// source returns a FROM item for a table or a subquery, and adds the item's columns to the fields that can be named.
 func (g *generator) source(alias string) *node {
 	if g.depth < 2 && g.IntN(10) == 0 {
 		outer := g.fields

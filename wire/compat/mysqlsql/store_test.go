@@ -93,7 +93,7 @@ func inserted(t *testing.T, s *mysqld.Server, literal string, c *disk.Column) *r
 	return r
 }
 
-// TestStore inserts literals into columns of all types, in strict mode and without.
+// TestStore inserts literals into columns of all types, with and without strict mode.
 func TestStore(t *testing.T) {
 	s := mysqld.Start(t, mysqld.NewDir(t))
 	from := tableOf(t, s)

@@ -26,7 +26,7 @@ var sessionValues = map[byte][]string{
 	moment:     lines("@d1|@d1|@d2|if(sysdate()>'2000-01-01','2010-11-12','1999-12-31')"),
 }
 
-// idioms are statements that assign variables or draw numbers row by row. They use the same placeholders as
+// idioms are statements that assign variables or generate random numbers row by row. They use the same placeholders as
 // `productions`, and also these: T, a table; K, a column of T; C, a numeric column outside T's key; O, a total order;
 // W, an optional WHERE; L, an optional LIMIT.
 var idioms = lines(`
@@ -103,7 +103,8 @@ func (g *generator) idiom() *statement {
 	return s
 }
 
-// correlated is a subquery that is joined to a column of the query around it; nil if there is no such query.
+// correlated returns a subquery that is joined to a column of the enclosing query, or nil if there is no enclosing
+// query.
 func (g *generator) correlated(class byte) *node {
 	if len(g.fields) == 0 {
 		return nil

@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	inputFile   = flag.String("file", "", "a file for TestExpressions or TestWritten to read in place of testdata's")
+	inputFile   = flag.String("file", "", "a file for TestExpressions or TestWritten to read instead of the file in testdata")
 	reduceCount = flag.Int("reduce", 0, "how many differing statements TestStatements shrinks")
 )
 
@@ -62,7 +62,7 @@ type outcome struct {
 	message  string
 	columns  []string // names
 	types    []string
-	origins  []string // the tables and columns that they come from, with their keys
+	origins  []string // the tables and columns that the result columns come from, with their keys
 	rows     []string
 	warnings []string
 	warned   int      // the number of warnings; only the first ones are shown
@@ -337,9 +337,9 @@ func TestWritten(t *testing.T) {
 // The pattern `changed` matches a statement that changes a table, and captures the table.
 var changed = regexp.MustCompile(`^(?:insert|update|replace|delete|create table)\b.*?\b(t[1-4]|made)\b`)
 
-// TestStatements compares whole random statements. With the gate's seed, exactly those listed in
+// TestStatements compares whole random statements. With the gate's seed, exactly the statements listed in
 // testdata/differences/statements.txt give a wrong result; with another seed, at most 15 in 1,000 may differ from all of
-// MySQL 5.5.9, 5.7 and 8.0. docs/differences.md lists the kinds.
+// MySQL 5.5.9, 5.7 and 8.0. docs/differences.md lists the kinds of difference.
 func TestStatements(t *testing.T) {
 	t.Parallel()
 	count, seed := testenv.Scale(3000, 50000), testenv.Seed(t)

@@ -54,8 +54,8 @@ const definitionFiles = `alter_table auto_increment create ctype_many ctype_ucs 
 	partition_datatype partition_innodb partition_mgm partition_range partition_truncate rename temp_table timezone2 trigger truncate
 	type_bit type_blob type_enum type_float type_newdecimal type_timestamp view innodb.innodb innodb.innodb-index innodb.innodb_mysql`
 
-// TestReplicasOfDefinitions compares the replicas again and again while those files run, since each file drops its
-// tables.
+// TestReplicasOfDefinitions compares the replicas again and again while the definitionFiles run, since each file drops
+// its tables.
 func TestReplicasOfDefinitions(t *testing.T) {
 	suite := openSuite(t)
 	t.Setenv("PANDA_TEST_BINARY", suite.panda)

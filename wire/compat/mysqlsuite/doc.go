@@ -12,7 +12,7 @@
 //     5.5.9 servers pass, with panda as master, as slave and as both. ../mysql-replication-skips.txt
 //     names those that fail, with the reason.
 //   - TestStatements runs the files that testdata/statements.txt selects, and continues after a difference.
-//   - TestStatementsKeepReplicasEqual sends their recordings through a cluster, and compares its replicas.
+//   - TestStatementsKeepReplicasEqual sends the recordings of those files through a cluster, and compares the replicas.
 //
 // # Statement by statement
 //
@@ -20,7 +20,8 @@
 // (language_test.go) sends the file's statements to MySQL 5.5.9, and reads the tables that each write may have changed
 // (record_test.go). MySQL 5.7, with the defaults of 5.5, then runs the same steps. These two servers are called the
 // originals. A statement is left out if either original does not answer it. The recordings contain MySQL's statements,
-// so they stay outside the repository. Delete them after a change to the interpreter or to the servers' options.
+// so they stay outside the repository. Delete the recordings after a change to the interpreter or to the servers'
+// options.
 //
 // Each recording is replayed on a new panda. Where the originals agree, panda must agree with them (judge_test.go).
 // The comparison covers whether a statement fails, its rows and column names, the affected rows, the insert id, and
@@ -31,9 +32,10 @@
 //   - listed: testdata/exceptions.txt lists the statement's position, with a reason. A listed statement that no longer
 //     differs fails the test.
 //   - consequence: panda returns an error for a statement that uses a table, routine or variable which an earlier
-//     difference has changed. If panda answers such a statement differently without an error, it must be listed.
-//   - undecided: the originals disagree, or the statement reads the real clock or a connection ID, and panda agrees
-//     with neither.
+//     difference has changed. If panda answers such a statement differently without an error, the statement must be
+//     listed.
+//   - undecided: panda agrees with neither original, but the originals disagree with each other, or the statement reads
+//     the real clock or a connection ID.
 //   - later: panda refuses a statement as 5.7 does, and 5.5.9 accepts it.
 //
 // A table that differs is reported again whenever the difference changes. If only panda accepts a CREATE or LOCK TABLES,
@@ -45,5 +47,6 @@
 //   - -formats=one runs each replication test in one binlog format, not in all that it supports.
 //   - -results names a directory that receives the output and the server logs of failed tests, or a
 //     report of each file's differences with the statements and the answers.
-//   - -recordings names the directory of the recordings; -record-only and -replay-only run one half of TestStatements.
+//   - -recordings names the directory of the recordings; -record-only and -replay-only each run one half of
+//     TestStatements.
 package mysqlsuite

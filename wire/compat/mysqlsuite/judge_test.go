@@ -192,7 +192,7 @@ var constantAssignment = regexp.MustCompile(`^\s*set\s+(@\w+)\s*:?=[^@(]*$`)
 // A finding is a step at which panda's answer matches neither original.
 type finding struct {
 	step       step
-	statement  string // for a table, the write before it
+	statement  string // if the step reads a table's contents, this is the preceding write
 	respect    string
 	class      string // see the package comment
 	have       *answer
@@ -243,7 +243,7 @@ var (
 )
 
 // undo reverts a CREATE or LOCK TABLES that only panda has accepted, so that the following statements can be compared.
-// It reports whether it did.
+// It reports whether it reverted the statement.
 func undo(play func(step) *answer, st step, refusal *answer) bool {
 	switch m := creation.FindStringSubmatch(st.Text); {
 	case m != nil && !strings.Contains(refusal.Message, "already exists"):
@@ -307,7 +307,7 @@ func (r *recording) replay(play func(step) *answer) (findings []*finding, compar
 			return append(findings, f), compared
 		case consequence && f.have.Code != 0:
 			f.class = "consequence"
-		case consequence && st.Action == "query": // it must be listed, even if the originals disagree
+		case consequence && st.Action == "query": // the statement must be listed as an exception, even if the originals disagree
 		case !agreed || unrepeatable.MatchString(statement):
 			f.class = "undecided"
 		}

@@ -28,14 +28,14 @@ type interpreter struct {
 	sent      map[string]step
 	sendNext  bool
 	skipNext  bool // the next statement only tests for a feature
-	disabled  bool // by disable_parsing
+	disabled  bool // set by disable_parsing
 	ended     bool
 	depth     int
 }
 
 // A source is a test file that is being read.
 type source struct {
-	prefix  string // of its statements' places: empty for the main file
+	prefix  string // prefix of step.Place for this file's statements; empty for the main file
 	text    string
 	at      int
 	line    int

@@ -11,7 +11,7 @@ import (
 // optionGroups are the sections of an option file, with each line as NAME or NAME=VALUE.
 type optionGroups map[string][]string
 
-// read adds a file and those that it includes.
+// read adds the options from a file and from the files that it includes.
 func (g optionGroups) read(t *testing.T, s *suite, file string) {
 	group := ""
 	for line := range strings.Lines(readText(t, file)) {

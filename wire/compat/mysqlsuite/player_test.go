@@ -22,7 +22,7 @@ import (
 
 const (
 	null = "\x00NULL"
-	// keptBytesMax is the size of a result above which only its digest is kept.
+	// keptBytesMax is the size of the largest result that is kept whole. For a larger result, only a digest is kept.
 	keptBytesMax = 256 << 10
 	// vardir is MYSQLTEST_VARDIR, relative to the data directory so that a recording suits any server.
 	vardir = "../.."

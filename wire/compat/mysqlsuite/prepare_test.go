@@ -43,7 +43,7 @@ var (
 // copyFrom copies the tests. It replaces the names of errors, because MariaDB numbers them differently. It also
 // replaces the commands that wait for a slave, because MariaDB's mysqltest sends them in a form that 5.5 refuses.
 func (s *suite) copyFrom(t *testing.T, from string) {
-	numbers := map[string]string{ // names that were spelled otherwise
+	numbers := map[string]string{ // error names that codes_gen.go lacks or spells differently
 		"ER_CANT_CHANGE_TX_ISOLATION": "1568", "ER_KEY_COLUMN_DOES_NOT_EXITS": "1072", "ER_FOREIGN_DUPLICATE_KEY": "1557",
 		"ER_DROP_PARTITION_NON_EXISTENT": "1507", "ER_KEY_DOES_NOT_EXITS": "1176", "ER_MULTI_UPDATE_KEY_CONFLICT": "1706",
 	}
@@ -64,7 +64,7 @@ func (s *suite) copyFrom(t *testing.T, from string) {
 				return errorName.ReplaceAllStringFunc(line, func(name string) string { return cmp.Or(numbers[name], name) })
 			})
 			text = syncLine.ReplaceAllStringFunc(text, spellOutSync)
-			text = strings.Replace(text, "--replace_regex $_slave_field_result_replace", "", 1) // MariaDB's mysqltest crashes on it
+			text = strings.Replace(text, "--replace_regex $_slave_field_result_replace", "", 1) // MariaDB's mysqltest crashes on this command
 		}
 		return os.WriteFile(to, []byte(text), 0o644)
 	}))

@@ -215,7 +215,7 @@ func tableWord(table string) string {
 	return strings.ToLower(strings.Trim(table[strings.LastIndexByte(table, '.')+1:], "`"))
 }
 
-// baseTables lists the tables of the test's databases from their files, which takes no lock.
+// baseTables lists the tables of the test's databases by reading their files, so that no lock is taken.
 func (s *player) baseTables() (tables []string) {
 	databases, _ := os.ReadDir(s.data)
 	for _, database := range databases {

@@ -30,7 +30,7 @@ func TestEarlierDifferenceExcusesOnlyErrors(t *testing.T) {
 	add(query("INSERT INTO t VALUES (3)"), ok, ok)
 	add(table, rows("1", "2", "3"), rows("2"), "new table")
 	add(query("CREATE TABLE u (a INT)"), refused, ok, "new succeeds")
-	answers = append(answers, ok) // to the DROP TABLE that reverts it
+	answers = append(answers, ok) // the answer to the DROP TABLE that reverts the CREATE
 	add(query("CREATE TABLE u (b INT)"), ok, refused, "new fails")
 
 	findings, _ := r.replay(func(step) (a *answer) {

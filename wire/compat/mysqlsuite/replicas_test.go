@@ -151,8 +151,8 @@ func (c *comparedCluster) play(t *testing.T, r *recording) {
 	}
 }
 
-// compare compares tables across the replicas. It skips a table that the leader cannot read, because it is gone, locked
-// or in memory.
+// compare compares tables across the replicas. It skips a table that the leader cannot read, such as a dropped, locked or
+// in-memory table.
 func (c *comparedCluster) compare(t *testing.T, place string, tables []string) {
 	for _, table := range tables {
 		var want string

@@ -30,7 +30,7 @@ type pairing struct {
 }
 
 // TestReplication runs the rpl and binlog tests that real 5.5.9 servers pass. The binlog tests have no slave, and run
-// only in the pairing "both". A known failure is listed as NAME, NAME.FORMAT, or either with the prefix "PAIRING/".
+// only in the pairing "both". A known failure is listed as NAME or NAME.FORMAT, optionally with the prefix "PAIRING/".
 func TestReplication(t *testing.T) {
 	s := &replicationSuite{suite: openSuite(t), real: mysqld.Home(t, "mysql-5.5.9")}
 	s.makeTemplate(t)
@@ -192,7 +192,8 @@ func (s *replicationSuite) run(t *testing.T, p pairing, name, format string) str
 	return r.compare(p.name+"."+name+"."+format, resolve("@mysqld.1.socket"), test, result)
 }
 
-// serverCommand makes a server's data directory, and returns the command that starts it, without the test's options.
+// serverCommand makes a server's data directory, and returns the command that starts the server, without the test's
+// options.
 func (s *replicationSuite) serverCommand(r *run, n int, isPanda bool) []string {
 	data := fmt.Sprintf("%s/mysqld.%d/data", r.vardir, n)
 	must(r.t, os.CopyFS(data, os.DirFS(s.template)))

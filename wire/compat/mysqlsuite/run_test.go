@@ -22,7 +22,7 @@ var (
 	limit   = flag.Duration("limit", 10*time.Minute, "time after which one of MySQL's tests counts as hanging")
 )
 
-// pollEvery is how often a run looks for a server's socket, or for a test's request to restart it.
+// pollEvery is how often a run looks for a server's socket, or for a test's request to restart the server.
 const pollEvery = 20 * time.Millisecond
 
 // A run is the execution of one of MySQL's tests: its directories, environment and servers.

@@ -2,8 +2,8 @@
 //
 // # Tests
 //
-//   - TestSQLInputs, TestRedisInputs: deep, long and huge requests for every parser, under a cap on memory. Each gets
-//     an answer or an error, and the process keeps running.
+//   - TestSQLInputs, TestRedisInputs: deep, long and huge requests for every parser, under a cap on memory. Each
+//     request gets an answer or an error, and the process keeps running.
 //   - TestMemoryRunsOut: transactions, tables and variables that outgrow the cap get an error.
 //   - TestMoreTablesThanDescriptors: idle table files are closed.
 //   - TestStress: DDL, DML, GRANT, FLUSH and KILL from many connections against a race build. Afterwards

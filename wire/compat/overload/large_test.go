@@ -96,8 +96,8 @@ func dumpBesideWriters(t *testing.T, s *mysqld.Server, rows int) {
 	s.Must("COMMIT")
 }
 
-// TestLargeTransactions loads, changes, indexes and dumps a table of four times the process's memory. Meanwhile, every
-// INSERT into another table must take less than a second.
+// TestLargeTransactions loads, changes, indexes and dumps a table that is four times as large as the process's memory.
+// Meanwhile, every INSERT into another table must take less than a second.
 func TestLargeTransactions(t *testing.T) {
 	testenv.BenchOnly(t)
 	const capMB = 512

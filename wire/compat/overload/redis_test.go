@@ -30,7 +30,7 @@ func request(args ...string) string {
 	return b.String()
 }
 
-// restore is a RESTORE of a value of some type.
+// restore returns a RESTORE command for a value of the given type.
 func restore(kind byte, value ...string) string {
 	payload := []byte(string(kind) + strings.Join(value, "") + "\x0a\x00")
 	sum := ^crc64.Update(math.MaxUint64, crc64.MakeTable(0x95ac9329ac4bc9b5), payload)
@@ -47,7 +47,7 @@ func compressed(n int) string {
 
 var repeat = strings.Repeat
 
-// redisInputs make requests of size n.
+// redisInputs lists functions that build requests of size n.
 var redisInputs = []struct {
 	name string
 	make func(n int) string

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// hangAfter only catches hangs.
+// hangAfter is a timeout whose only purpose is to catch hangs.
 const hangAfter = 3 * time.Minute
 
 // capMemory limits the heap of the servers that the test starts, as a cgroup of capMB megabytes would.
@@ -26,7 +26,7 @@ func capMemory(t *testing.T, capMB int) {
 	t.Setenv("GOMEMLIMIT", fmt.Sprint((capMB-programMB)*9/10, "MiB"))
 }
 
-// measure runs a request, and checks the process's peak memory. The long tier also checks its processor time.
+// measure runs a request, and checks the process's peak memory. The long tier also checks the request's processor time.
 func measure(t *testing.T, pid, capMB int, request func()) {
 	t.Helper()
 	os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0) // resets the peak, if the kernel supports that

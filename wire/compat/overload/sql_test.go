@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// A shape makes a statement of any size: each «text» in it is repeated n times, with its number in place of #. {N} is
-// replaced by n itself.
+// A shape makes a statement of any size: each «text» in it is repeated n times, with the number of the repetition in
+// place of #. {N} is replaced by n itself.
 type shape struct {
 	name, text string
 	// The field `works` is the size up to which the statement must succeed, because real programs generate statements

@@ -27,9 +27,9 @@ const (
 type stress struct {
 	t           *testing.T
 	server      *mysqld.Server
-	connections [stressWorkers]atomic.Int64 // their IDs, for KILL
+	connections [stressWorkers]atomic.Int64 // the workers' connection IDs, for KILL
 	ledger      sync.Map                    // maps the ID of each answered INSERT to whether it succeeded
-	findings    sync.Map                    // reported ones, by kind
+	findings    sync.Map                    // the findings already reported, by kind
 
 	mu      sync.Mutex
 	answers map[int]int // by error code

@@ -7,8 +7,8 @@
 // with several keys, scripts, transactions with WATCH, blocking reads, PUBLISH and changes of subscriptions
 // (requests_test.go). They use RESP3, so each client receives one sequence of replies, messages and keyspace events.
 // Another client takes dumps in three ways: by BGSAVE, as redis-cli --rdb does, and as a replica does. A real Redis
-// loads each dump, and its content counts as that request's reply. A real replica attaches in the middle of the
-// history, and must have the final state.
+// loads each dump, and the loaded content counts as the reply to the request for the dump. A real replica attaches in
+// the middle of the history, and must have the final state.
 //
 // # The check
 //
@@ -21,7 +21,7 @@
 //
 // # Limits
 //
-// In a third of the histories keys expire. The model lets such a key vanish between any two requests, for all clients
+// Keys expire in a third of the histories. The model lets such a key vanish between any two requests, for all clients
 // at once, but not within a script or transaction. It does not check the expiry time. Those histories have no keyspace
 // events, WATCH, KEYS or DBSIZE, which depend on when an expired key is removed. No key is evicted, and a subscribed
 // client does not block.

@@ -37,7 +37,7 @@ type state struct {
 	expires    [keyCount]expiry
 	hasBallast bool
 	clients    [clientMax]clientState
-	blocked    string // the numbers of the blocked clients, in their order
+	blocked    string // the numbers of the blocked clients, in the order in which they blocked
 }
 
 // An expiry says when a key expires.
@@ -52,7 +52,7 @@ const (
 type clientState struct {
 	requests, frames int32
 	watched          uint32 // a bit for each key
-	db, subscribed   uint8  // a bit for each entry of `channels`
+	db, subscribed   uint8  // `subscribed` has a bit for each entry of `channels`
 	dirty            bool
 }
 
@@ -62,7 +62,7 @@ type step struct {
 	history  *history
 	current  int
 	db       int
-	deferred []string // messages to the current client, which follow its reply
+	deferred []string // messages that the current client receives after its reply
 	ready    []int    // keys that blocked clients may be served from
 	wrong    string   // the first frame that differs
 }

@@ -168,7 +168,7 @@ func (c *connection) readContent() string {
 	return list(parts...)
 }
 
-// stage holds the server under test, a Redis that loads its dumps, and a Redis that is its replica.
+// stage holds the server under test, a Redis that loads that server's dumps, and a Redis that replicates that server.
 type stage struct {
 	server, loader, replica *peer.Server
 	flushes                 []string // see mix.flush
@@ -239,7 +239,7 @@ func (x *stage) record(seed uint64) (*history, error) {
 	})
 	writing.Wait()
 	dumping.Wait()
-	for i, c := range connections { // for the last messages
+	for i, c := range connections { // receive the last messages
 		x.exchange(c, &h.clients[i], []request{{args: []string{"ping"}, reply: "PONG"}})
 	}
 	x.noteContent(dumper, x.clock.Add(1), x.clock.Add(1), control)

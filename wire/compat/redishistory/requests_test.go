@@ -55,7 +55,8 @@ x xrange K - +
 	}
 )
 
-// largeElement is sent as its character repeated largeBytes times, so that containers outgrow their items.
+// largeElement is a character that is repeated largeBytes times when it is sent, so that containers outgrow their
+// items.
 const (
 	largeElement = "W"
 	largeBytes   = 5000

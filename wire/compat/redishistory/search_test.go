@@ -22,7 +22,7 @@ type clientHistory struct {
 
 type request struct {
 	args   []string
-	inner  []request // of EXEC or a script
+	inner  []request // the commands inside an EXEC or a script
 	reply  string    // set for a request that changes nothing and always has the same reply
 	sentAt int64
 }
@@ -33,7 +33,7 @@ type frame struct {
 	receivedAt int64
 }
 
-// search is a depth-first search for an order of the requests, which visits each state once.
+// search is a depth-first search for an order of the requests. It visits each state once.
 type search struct {
 	history *history
 	seed    maphash.Seed

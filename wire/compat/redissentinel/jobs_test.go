@@ -25,8 +25,8 @@ const recoveryMax = 6 * time.Minute
 // A queue is a running job queue.
 type queue struct {
 	name, dir string
-	jobs      int // in all
-	wanted    int // so far
+	jobs      int // total number of jobs
+	wanted    int // number of jobs requested so far
 }
 
 func (c *cluster) startQueues(jobs int) (queues []*queue) {
@@ -67,7 +67,7 @@ func (q *queue) missing() (jobs []string, repeated int) {
 	return slices.DeleteFunc(sent, func(job string) bool { return done[job] }), repeated
 }
 
-// awaitWork waits until each queue has enqueued everything so far, and its workers have run a further job.
+// awaitWork waits until each queue has enqueued all jobs requested so far, and its workers have run a further job.
 func awaitWork(t *testing.T, queues []*queue) {
 	t.Helper()
 	var before []int
@@ -189,7 +189,7 @@ func TestNoJobIsLost(t *testing.T) {
 	t.Logf("%d faults, %d failovers", rounds, failovers)
 }
 
-// The libraries are connected to a node that survives, and that node forwards their connections to the owner.
+// The libraries are connected to a node that stays up, and that node forwards their connections to the owner.
 func TestJobsThroughAnotherNode(t *testing.T) {
 	c := startCluster(t, true)
 	c.env = append(c.env, "SERVER="+c.Nodes[2].Address(redisPort))

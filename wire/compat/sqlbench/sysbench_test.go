@@ -18,7 +18,7 @@ var workloadPattern = flag.String("workloads", "", "TestSysbench runs only the w
 // A workload is one of sysbench's OLTP scripts.
 type workload struct {
 	script string
-	events int     // transactions of one measurement
+	events int     // number of transactions per measurement
 	goal   float64 // the target, as a fraction of MySQL's CPU time
 }
 

@@ -21,7 +21,7 @@ var (
 	scale        = flag.Float64("scale", 0.1, "scale factor for TestTPCH; 1 gives six million line items")
 	queryPattern = flag.String("queries", "", "TestTPCH runs only the queries whose names (Q01 to Q22) match this pattern")
 	keptData     = flag.String("data", "", "TestTPCH keeps the loaded data directories below this directory, and uses them again")
-	rounds       = flag.Int("rounds", 3, "measurements of each query or workload")
+	rounds       = flag.Int("rounds", 3, "number of measurements of each query or workload")
 )
 
 // meanMax and queryMax limit the ratio of panda's CPU time to MariaDB's, for the geometric mean and for a single query.

@@ -18,16 +18,16 @@
 //	other> SELECT nonsense
 //	error 1054
 //
-// A statement starts with "> ", and continues on lines that start with ">" and two or more spaces. It may have
+// A statement starts with "> ", and continues on lines that start with ">" and two or more spaces. A statement may have
 // one prefix:
 //
 //   - sorted> compares the rows in any order.
 //   - plan> compares only EXPLAIN's select type, table, partitions, access type and key.
 //   - columns> compares the metadata of the result's columns instead of its rows.
 //   - other> uses a second connection.
-//   - as NAME> uses a connection of that user, who needs no password. It has no current database at first.
+//   - as NAME> uses a connection of that user, who needs no password. The connection has no current database at first.
 //
-// Each script starts with new connections and an empty current database, test. The scripts of a package share a
+// Each script starts with new connections and an empty current database named test. The scripts of a package share a
 // server, so they undo their global changes.
 //
 // # Recording

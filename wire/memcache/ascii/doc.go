@@ -1,7 +1,7 @@
 // Package ascii is the codec of memcached's text and meta protocols: lines, tokens, numbers, meta
 // flags and the parts of replies.
 //
-// The sessions of wire/memcache call it. It imports no other package of this module, keeps no state
+// The sessions of wire/memcache call this package. It imports no other package of this module, keeps no state
 // between calls, does no I/O and does not allocate.
 //
 // # Types

@@ -10,8 +10,8 @@ const (
 	floatTiny   = 0x1p-1022 // C's strtod reports a range error for smaller values
 )
 
-// Float64 imitates memcached's safe_strtod: C's strtod, which must stop at the end of the token. The new dialect
-// accepts at most 31 bytes.
+// Float64 imitates memcached's safe_strtod, which calls C's strtod and requires it to consume the whole token. The new
+// dialect accepts at most 31 bytes.
 func (d Dialect) Float64(b []byte) (float64, bool) {
 	if d == New && len(b) > FloatLenMax {
 		return 0, false

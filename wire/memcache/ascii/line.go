@@ -57,7 +57,7 @@ func spaces(x uint64) uint64 {
 	return ^(x&lowBits + lowBits | x | lowBits)
 }
 
-// Parse splits `line` into tokens, which borrow from it.
+// Parse splits `line` into tokens that borrow the line's memory.
 func (r *Request) Parse(line []byte) {
 	r.line = line
 	n, start, i := 0, 0, 0

@@ -4,12 +4,12 @@ import "math"
 
 // The old dialect parses numbers with memcached's wrappers of C's strtoul family, such as safe_strtoul. They accept
 // leading white space, a sign and digits, followed by white space, a NUL or the end. All numbers are parsed as 64 bits,
-// and 32-bit ones are truncated without a check. A negative unsigned number becomes its two's complement. It is
+// and 32-bit numbers are then truncated without a check. A negative unsigned number becomes its two's complement. It is
 // rejected only if the result has the top bit set and the text has a '-'. In the old dialect the '-' may be anywhere in
 // the text; in the new one it must precede the digits.
 //
-// The new dialect accepts only digits, with a '-' before signed numbers, in at most 11 or 22 bytes,
-// and checks the range. An empty string of digits is 0.
+// The new dialect accepts only digits, and a leading '-' for signed numbers. It allows at most 11 bytes for a 32-bit
+// number and 22 for a 64-bit number, and checks the range. An empty string of digits is 0.
 
 const (
 	strictLen32 = 11 // MCMC_TOKTO32_MAX

@@ -128,7 +128,7 @@ func TestNewNumbers(t *testing.T) {
 func checkNew(t *testing.T, in, name string, wantOK bool, want uint64) func(uint64, bool) {
 	t.Helper()
 	if in == "" || in == "-" && name[0] == 'I' {
-		wantOK, want = true, 0 // no digits make 0
+		wantOK, want = true, 0 // a string without digits is parsed as 0
 	}
 	return func(got uint64, ok bool) {
 		t.Helper()

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// request builds a request with the given lengths, whose extras and key are ascending bytes.
+// request builds a request with the given lengths. The extras and the key consist of ascending bytes.
 func request(o Opcode, extras, key, value int) []byte {
 	body := extras + key + value
 	b := []byte{

@@ -3,8 +3,8 @@ package binary
 // Opcode identifies the command in a header.
 type Opcode uint8
 
-// The opcodes that memcached implements. Its header file also defines range opcodes (30 to 3c), which it does not
-// implement.
+// The opcodes that memcached implements. The range opcodes (30 to 3c) are defined in memcached's header file, but are
+// not implemented.
 const (
 	Get        Opcode = 0x00
 	Set        Opcode = 0x01
@@ -109,7 +109,7 @@ var commands = [256]Command{
 // Command describes an opcode.
 func (o Opcode) Command() *Command { return &commands[o] }
 
-// Fits reports whether the lengths in a consistent request are valid for the command.
+// Fits reports whether a request's lengths are valid for the command. The request must already have passed Consistent.
 func (c *Command) Fits(r *Request) bool {
 	if r.ExtrasLen != c.extras && (r.ExtrasLen != 0 || !c.noExtras) {
 		return false

@@ -7,8 +7,8 @@ import (
 	"io"
 )
 
-// frameHead is the size of a frame's header: its length, its number, and its length before compression, which is 0 if
-// the frame is not compressed.
+// frameHead is the size of a frame's header, which holds the payload's length, the sequence number, and the length
+// before compression. The last field is 0 if the frame is not compressed.
 const frameHead = 7
 
 // frames is the stream of a connection with CLIENT_COMPRESS. The client's own packets are short, so it sends them

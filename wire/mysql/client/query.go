@@ -14,7 +14,7 @@ type Column struct {
 
 const (
 	binaryCharset = 63
-	columnsMax    = 1 << 20 // far above any result of MySQL
+	columnsMax    = 1 << 20 // far more columns than any MySQL result set has
 )
 
 // Numeric reports whether the column's values are numbers.

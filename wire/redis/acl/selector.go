@@ -234,7 +234,7 @@ func (s *selector) commandRules(t *command.Table) string {
 	return out + s.singles(t, &said)
 }
 
-// singles returns rules for the commands in which s differs from the rules written so far.
+// singles returns rules for the commands on which s and the rules written so far disagree.
 func (s *selector) singles(t *command.Table, said *selector) (out string) {
 	var each func(r *command.Spec)
 	each = func(r *command.Spec) {
@@ -312,7 +312,7 @@ func (s *selector) text(t *command.Table) string {
 type refusal struct {
 	reason Reason
 	object string
-	at     int // the object's position in the request
+	at     int // the denied argument's position in the request
 }
 
 // The method `check` reports whether the selector allows a request, and if not, why.
@@ -357,7 +357,8 @@ func (s *selector) keyOK(key string, access command.Access) bool {
 	return false
 }
 
-// channelOK reports whether a channel or pattern is allowed. A pattern must equal a rule's pattern literally.
+// channelOK reports whether a channel or pattern is allowed. A subscription pattern is allowed only if it is identical
+// to a rule's pattern.
 func (s *selector) channelOK(name string, pattern bool) bool {
 	return slices.ContainsFunc(s.channels, func(c string) bool {
 		return pattern && c == name || !pattern && command.Match(c, name, false)

@@ -218,7 +218,7 @@ func (u *User) Check(r *command.Spec, args [][]byte, keys []command.KeyRef) (why
 	return why, object
 }
 
-// ReadsAll reports whether the user may run a command regardless of which keys it reads.
+// ReadsAll reports whether the user may run a command regardless of which keys the command reads.
 func (u *User) ReadsAll(r *command.Spec, args [][]byte) bool {
 	return u.free || slices.ContainsFunc(u.selectors, func(s selector) bool {
 		return (s.commands[r.ID] || s.firstArgOK(r, args)) &&

@@ -72,7 +72,7 @@ func (x *Users) All() (list []*User) {
 type Logins struct {
 	PrivateKeys bool // the default user needs a password, or may not read and write every key
 	PublicKeys  bool // the client can read or change some keys
-	Open        bool // the client can stop the server, or grant that right
+	Open        bool // the client can stop the server, or give itself the right to do so
 }
 
 // Logins reports what the current users allow without a password.
@@ -146,7 +146,7 @@ func (x *Users) changed(u *User, rules []string) (*User, error) {
 var savedSelector = regexp.MustCompile(`^\(([~%]\S* )*(&\*|resetchannels( &\S*)*) [+-]@all( [+-]\S+)*\)$`)
 
 // savedSelectorLen returns how many words at the start of the rules form a saved selector, or 1 if they form none. In
-// such a selector, a pattern that ends with a parenthesis does not close it.
+// such a selector, a pattern that ends with a parenthesis does not close the selector.
 func savedSelectorLen(rules []string) int {
 	n := 1
 	for n < len(rules) && !strings.HasPrefix(rules[n], "(") {

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// Files reads the manifest of Redis 7's append-only files, and returns their names in the order in
+// Files reads a Redis 7 manifest, and returns the names of the append-only files in the order in
 // which they are to be loaded.
 func Files(manifest []byte) (names []string, err error) {
 	for line := range bytes.Lines(manifest) {
@@ -32,7 +32,7 @@ func Files(manifest []byte) (names []string, err error) {
 		switch {
 		case name == "" || strings.Contains(name, "/") || kind == "":
 			return nil, fmt.Errorf("%w: %.100q in the manifest", ErrDamaged, line)
-		case kind != "h": // type h is superseded
+		case kind != "h": // type h marks a superseded file
 			names = append(names, name)
 		}
 	}

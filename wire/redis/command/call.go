@@ -15,7 +15,7 @@ type Call struct {
 
 	Args  [][]byte      // the request's arguments, borrowed; Args[0] is the command's name
 	Row   *Spec         // the running command
-	Space *object.Space // the command's keys, locked, in its database
+	Space *object.Space // the command's locked keys in the selected database
 	NowMS int64         // the time of the command: milliseconds since the epoch
 
 	// Ready is the key whose change has woken a blocked command, or nil on the first run. See Skips.
@@ -185,7 +185,7 @@ func (c *Call) IsReplayed() bool {
 // DB returns the client's selected database.
 func (c *Call) DB() uint16 { return c.Session.(interface{ DB() uint16 }).DB() }
 
-// ReadsAll reports whether the client may run the command regardless of which keys it reads.
+// ReadsAll reports whether the client may run the command regardless of which keys the command reads.
 func (c *Call) ReadsAll() bool {
 	return c.Session.(interface {
 		ReadsAll(row *Spec, args [][]byte) bool

@@ -7,7 +7,8 @@ type clusterSession interface {
 	HasPartialKeyspace() bool
 }
 
-// InCluster reports whether the node belongs to a cluster that routes requests by key, and has database 0 only.
+// InCluster reports whether the node belongs to a cluster that routes requests by key. Such a cluster has only database
+// 0.
 func (c *Call) InCluster() bool {
 	s, ok := c.Session.(clusterSession)
 	return ok && s.InCluster()

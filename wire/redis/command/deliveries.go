@@ -7,7 +7,8 @@ import (
 	"strconv"
 )
 
-// Deliveries keeps popped elements from being lost between the owner of a cluster's keys and a client; see cluster/replica.
+// Deliveries keeps popped elements from being lost on their way from the cluster node that owns the key to the client; see
+// cluster/replica.
 type Deliveries interface {
 	// Deliver records a popped element. `client` identifies the connection in the cluster, and `source` is a Source
 	// value. The element is within the first endBytes bytes of the session's output. afterPause means that the
@@ -96,8 +97,8 @@ func unpack(pack []byte) (elements [][]byte) {
 	}
 }
 
-// PutBack returns the request that puts back elements, which are given in reverse order of delivery. A member that has
-// been added again in the meantime keeps its new score.
+// PutBack returns a request that puts the elements back. The caller passes them in reverse order of delivery. A member
+// that has been added again in the meantime keeps its new score.
 func (s Source) PutBack(key []byte, elements [][]byte) (args [][]byte) {
 	if s&packed != 0 {
 		var all [][]byte

@@ -51,7 +51,7 @@
 // # Testing a command
 //
 // Write requests into the family's file, such as wire/redis/testdata/lists.txt, one per line. This
-// command records the replies of Redis 7.0.15 below them:
+// command records the reply of Redis 7.0.15 below each request:
 //
 //	go test ./wire/redis -run Transcripts/lists -rewrite
 //

@@ -24,7 +24,7 @@ const (
 	PubSub                            // a Pub/Sub command
 	NoScript                          // refused in scripts
 	Blocking                          // may block
-	Loading                           // allowed while data is loaded
+	Loading                           // allowed while the server is loading data
 	Stale                             // allowed on a replica that has lost its master
 	SkipMonitor                       // not shown to MONITOR
 	SkipSlowLog                       // not kept in the slow log

@@ -134,7 +134,7 @@ func equalFold(word []byte, keyword string) bool {
 	return true
 }
 
-// keysOfSet finds the key of SET, which also reads the old value if it has GET or a comparison.
+// keysOfSet finds the key of SET. With the GET option or a comparison, SET also reads the old value.
 func keysOfSet(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	access := Overwrites | Updates
 	for i := 3; i < len(args); i++ {
@@ -154,7 +154,7 @@ func keysOfDeleteIf(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	return append(dst, KeyRef{1, access}), len(args) > 1
 }
 
-// keysOfBitfield finds the key of BITFIELD, which is read-only if all operations are GET.
+// keysOfBitfield finds the key of BITFIELD. The access is read-only if all operations are GET.
 func keysOfBitfield(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	access := Reads | GetsData
 	for i := 2; i < len(args); {
@@ -228,7 +228,7 @@ func keysOfReadGroup(r *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	return spec.appendKeys(dst, args)
 }
 
-// keysOfMigrate finds the keys of MIGRATE, which follow KEYS if the key argument is empty.
+// keysOfMigrate finds the keys of MIGRATE. If the key argument is empty, the keys follow the keyword KEYS.
 func keysOfMigrate(r *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	access := r.Keys[0].Access
 	if len(args) > 3 && len(args[3]) > 0 {

@@ -93,7 +93,8 @@ var laterOptions = map[string]argument{
 
 var onAllNodes = []string{"request_policy:all_nodes", "response_policy:all_succeeded"}
 
-// scriptableSince72 are the blocking commands that scripts may call since Redis 7.2. They do not block there.
+// scriptableSince72 are the blocking commands that scripts may call since Redis 7.2. Inside a script, these commands do
+// not block.
 var scriptableSince72 = strings.Fields("blpop brpop blmove brpoplpush bzpopmin bzpopmax wait")
 
 // IsScriptableSince72 reports whether Redis 7.0 refuses the command in scripts, whereas 7.2 allows it.

@@ -42,8 +42,8 @@ func (c *Call) CountArg(arg int, least int64, text string) (n int, ok bool) {
 	return int(min(v, math.MaxInt)), true
 }
 
-// PopArgs parses the key count at arg and the keys. It also returns the index of the next argument, which selects the
-// end to pop from. It returns false after writing an error.
+// PopArgs parses the key count at index arg, and the keys that follow the count. It also returns the index of the next
+// argument, which selects the end to pop from. It returns false after writing an error.
 func (c *Call) PopArgs(arg int) (keys [][]byte, where int, ok bool) {
 	n, ok := c.CountArg(arg, 1, "ERR numkeys should be greater than 0")
 	if !ok {

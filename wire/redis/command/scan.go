@@ -84,7 +84,7 @@ func (c *Call) ScanReply(cursor uint64, run func(o *ScanOptions) (next uint64, v
 	c.insertCursor(start, next)
 }
 
-// insertCursor inserts the header and the cursor of a scan's reply before its values.
+// insertCursor inserts the header and the cursor of a scan's reply before the values that have already been written.
 func (c *Call) insertCursor(mark int, next uint64) {
 	end := len(c.Buf)
 	c.Array(2)

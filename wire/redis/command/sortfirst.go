@@ -5,7 +5,7 @@ import (
 	"sort"
 )
 
-// insertedMax is the longest prefix that SortFirst keeps in order by insertion.
+// insertedMax is the largest n for which SortFirst uses an insertion sort.
 const insertedMax = 64
 
 // SortFirst returns the n smallest items, sorted stably. If n is small, that is faster than sorting all items. It

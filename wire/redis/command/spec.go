@@ -27,7 +27,7 @@ type Spec struct {
 	Pops              bool // it removes elements, which then exist only in its reply
 	Scripts           bool // it is a variant of EVAL or FCALL, whose keys are not known in advance
 	ReadsFirst        bool // it writes, but its source keys count as hits or misses, as in a read
-	Short             bool // its only key is Args[1], it never blocks, and it needs only that key's lock from the dispatcher
+	Short             bool // its only key is Args[1], it never blocks, and the dispatcher only has to lock that key
 	ConstantTime      bool // its duration hardly depends on the value
 
 	subcommands map[string]*Spec // nil unless the command has subcommands

@@ -23,7 +23,7 @@ func NewBufferLimit(text, class string) *BufferLimit {
 		if words[i] == class {
 			var n [3]int64
 			for j := range n {
-				n[j], _ = resp.ParseInt([]byte(words[i+1+j])) // the configuration has checked it
+				n[j], _ = resp.ParseInt([]byte(words[i+1+j])) // checkBufferLimits has validated the number
 			}
 			l := &BufferLimit{hard: n[0], soft: n[1], softMS: n[2] * 1000, Least: math.MaxInt64}
 			for _, bytes := range n[:2] {

@@ -25,7 +25,7 @@ func (s *Set) noteOverride(name string) {
 func (s *Set) HasOutsideUsers() bool { return s.overrides["requirepass"] || s.overrides["user"] }
 
 // Uncertain stands for a configured value that differs between the rewritten file and another source, either of which
-// may win. It equals no real value, so the current one is always carried.
+// may win. It equals no real value, so an upgrade always passes the current value to the new process.
 const Uncertain = "\x00uncertain"
 
 // noteRewritten removes a parameter from RuntimeChanges if the next start will read it from the file.

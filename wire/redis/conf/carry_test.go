@@ -7,7 +7,7 @@ import (
 )
 
 // If a password is saved to the file and later changed there, an upgrade must not keep the old password. An upgrade
-// must keep a promotion to master, because the command line still names the master.
+// must keep a promotion to master, because the command line still names the former master.
 func TestRewriteEndsRuntimeChanges(t *testing.T) {
 	s := New()
 	s.File = filepath.Join(t.TempDir(), "redis.conf")

@@ -11,8 +11,8 @@ var laterRows = []row{
 	{name: "set-max-listpack-value", kind: memory, initial: "64"},
 }
 
-// laterHidden are the parameters of versions after 7.2, and panda's own. CONFIG GET shows them only when given their
-// full name.
+// laterHidden lists the parameters that were added after Redis 7.2, and panda's own parameters. CONFIG GET shows them
+// only when given their full name.
 var laterHidden = []row{
 	{name: "panda-admin", fixed: true},
 	{name: "panda-dump-format", kind: word, initial: "redis", words: []string{"redis", "valkey"}},

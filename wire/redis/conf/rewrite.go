@@ -98,8 +98,9 @@ func (s *Set) Rewrite(users []string) error {
 	return nil
 }
 
-// textForRestart returns the file for a restart after a failed upgrade. It omits edits on disk, which may cause that
-// failure. The current values come last, so that they override included files.
+// textForRestart returns the configuration text for a restart after a failed upgrade. It ignores any edits that were made
+// to the file on disk, because those edits may be the cause of the failure. The current values come last, so that they
+// override included files.
 func (s *Set) textForRestart(users []string) string {
 	lines := []string{strings.TrimSpace(s.Rewritten(plain(configfiles.Remembered(s.File)), users))}
 	s.mu.Lock()
@@ -108,7 +109,7 @@ func (s *Set) textForRestart(users []string) string {
 		if !s.given[i] || all[i].same != "" {
 			continue
 		}
-		if all[i].name == "save" { // its lines accumulate
+		if all[i].name == "save" { // save lines accumulate, so cancel the earlier ones first
 			lines = append(lines, `save ""`)
 		}
 		lines = append(lines, s.lines(i, all[i].name)...)

@@ -76,10 +76,11 @@ type Set struct {
 	File       string      // the file that was read and that Rewrite writes; may be ""
 	Directives []Directive // from the file and the command line, in order
 	SkippedDir bool        // a file sets dir, which was ignored because of Beside
-	Beside     bool        // the server runs under panda serve, whose settings locate the files, so `dir` is ignored
+	Beside     bool        // the server runs under panda serve, whose settings determine where the files are stored, so `dir` is ignored
 
 	// InForce maps a parameter's value to the effective one, where the node's own settings take precedence. CONFIG GET
-	// and INFO show its result, but CONFIG REWRITE does not write that result. InForce must not call methods of the Set.
+	// and INFO show the result of InForce, but CONFIG REWRITE does not write that result. InForce must not call methods of
+	// the Set.
 	// If InForce is nil, every value takes effect as it is.
 	InForce func(name, value string) string
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// parse validates and normalizes a value, which is one argument of CONFIG SET or the arguments of a line.
+// parse validates and normalizes a value, which is one argument of CONFIG SET or all the arguments of a line in a
+// configuration file.
 func (r *row) parse(args []string) (string, error) {
 	switch r.kind {
 	case list:

@@ -51,7 +51,7 @@ func saveInBackground(c *command.Call) {
 	if s == nil {
 		return
 	}
-	now, reply := !c.Space.HoldsLocks(), "Background saving scheduled" // it starts after the transaction
+	now, reply := !c.Space.HoldsLocks(), "Background saving scheduled" // a scheduled save starts after the transaction
 	if now {
 		c.Space.LockEvery(c.NowMS)
 		defer c.Space.Unlock()

@@ -10,6 +10,6 @@
 // # Invariants
 //
 //  1. RESTORE validates the whole payload before it removes the key's old value.
-//  2. Every dump is a point-in-time snapshot (rdb.Pass). SAVE holds all keys throughout. BGSAVE and SYNC lock them
-//     only to begin.
+//  2. Every dump is a point-in-time snapshot (rdb.Pass). SAVE keeps all keys locked throughout. BGSAVE and SYNC lock
+//     all keys only at the start of the dump.
 package dump

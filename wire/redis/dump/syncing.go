@@ -20,7 +20,7 @@ type Syncing struct {
 	functions      bool      // the client wants only the function libraries
 	dumpOnly       bool      // the client wants no changes after the dump
 	marks          bool      // the client accepts an end mark instead of a length
-	hasFieldExpiry bool      // it has announced a version with hash field expiry
+	hasFieldExpiry bool      // the client has announced a version with hash field expiry
 	port           string    // the replica's listening port
 	address        string    // the replica's host, if it has announced one
 	pass           *rdb.Pass // nil: no dump is being sent
@@ -43,12 +43,12 @@ const (
 
 	// dumpAhead is the approximate number of bytes of a dump that are buffered for the client.
 	dumpAhead = 512 << 10
-	// wholeDumpMax limits a dump for a client that needs its length in advance.
+	// wholeDumpMax limits the size of a dump if the client must be told that size in advance.
 	wholeDumpMax = 256 << 20
 
 	// retryAfterMS is how long changes wait while a script runs.
 	retryAfterMS = 10
-	// busyTries is how often one turn may find a key locked before the dump pauses.
+	// busyTries is how many times one turn may find a key locked before the dump pauses.
 	busyTries = 1000
 )
 

@@ -9,7 +9,7 @@ const (
 	earthRadius = 6372797.560856 // meters
 	maxLat      = 85.05112878    // the edge of the square map; points closer to a pole have no cell
 	maxLon      = 180
-	steps       = 26 // how often each axis is halved
+	steps       = 26 // how many times each axis is halved
 )
 
 // valid reports whether a point is on the map.

@@ -8,9 +8,9 @@
 //
 //	… lon lat lon lat      52 bits
 //
-// A coarser cell is therefore a range of scores. A search reads the cell of its center and the
-// eight neighboring cells. It visits them in the same order as Redis, because that determines the
-// order of unsorted replies.
+// A coarser cell is therefore a range of scores. A search reads the cell that contains the center of the search area,
+// and the eight neighboring cells. It visits them in the same order as Redis, because that determines the order of
+// unsorted replies.
 //
 // wire/redis/testdata/geo.txt holds the replies of Redis that the tests expect.
 package geo

@@ -57,7 +57,7 @@ func (a *area) bounds() (b box) {
 // mapSide is half the map's side at the equator, in meters.
 const mapSide = 20037726.37
 
-// step returns how often the map can be halved so that a cell and its neighbors still cover the area.
+// step returns how many times the map can be halved while a cell and its neighbors still cover the area.
 func (a *area) step() uint {
 	reach := a.radius
 	if a.isBox {

@@ -51,7 +51,7 @@ func getAll(c *command.Call) {
 func fields(c *command.Call) { each(c, (*object.Iter).Key) }
 func values(c *command.Call) { each(c, (*object.Iter).Value) }
 
-// The function `each` replies with either the field or the value of every entry. The given function selects which.
+// The function `each` replies with either the field or the value of every entry. The callback `of` makes that choice.
 func each(c *command.Call, of func(*object.Iter) []byte) {
 	h, ok := read(c)
 	switch {

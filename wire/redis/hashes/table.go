@@ -58,7 +58,7 @@ func edit(c *command.Call) (h *object.Hash, ok bool) {
 			if h.HasExpired() {
 				c.Notify(command.ClassGeneric, "del", c.Args[1])
 			}
-			c.Space.Remove(c.Args[1]) // new fields start a new key, without the old one's expiry
+			c.Space.Remove(c.Args[1]) // the new fields go into a new key, which does not inherit the old key's expiry
 		}
 		h, err = c.Space.EditHash(c.Args[1])
 	}

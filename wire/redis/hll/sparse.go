@@ -49,8 +49,8 @@ func isCovered(runs []byte, updates []update) bool {
 	return true
 }
 
-// appendUpdated appends a sparse value with the updates. It returns false if the runs are damaged, or if the result
-// would exceed the given length or cannot use the sparse encoding.
+// appendUpdated appends the sparse value that results from applying the updates to the runs. It returns false if the
+// runs are damaged, or if the result would exceed the given length or cannot use the sparse encoding.
 func appendUpdated(dst, runs []byte, updates []update, most int) ([]byte, bool) {
 	w, at := runWriter{b: head(dst, sparse)}, 0
 	for len(runs) > 0 {

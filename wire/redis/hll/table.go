@@ -56,7 +56,8 @@ func storeOutdated(c *command.Call, key, b []byte, oldCount uint64) error {
 	return c.Space.SetString(key, b, object.KeepTTL)
 }
 
-// store writes the registers to a key. It uses the sparse encoding if sparseToo is set and they fit.
+// store writes the registers to a key. It uses the sparse encoding if sparseToo is set and the registers fit that
+// encoding.
 func (r *registers) store(c *command.Call, key []byte, sparseToo bool, oldCount uint64) error {
 	b, ok := c.Scratch(denseSize)[:0], false
 	if sparseToo {
@@ -170,7 +171,7 @@ func countAll(c *command.Call) {
 	c.Int(int64(r.estimate()))
 }
 
-// countOne replies with the cached count, after computing and storing it if it is outdated.
+// countOne replies with the cached count. An outdated count is first recomputed and stored.
 func countOne(c *command.Call) {
 	key := c.Args[1]
 	b, ok := read(c, key)

@@ -1,7 +1,7 @@
 // Package keys implements the Redis commands that apply to keys of any type.
 //
 // wire/redis adds them to its command table. KEYS, SCAN and FLUSHALL are in wire/redis instead,
-// because they reach keys that the request does not name and take their own locks.
+// because they reach keys that the request does not name, and because they take their own locks.
 //
 //	keys.go    DEL, EXISTS, TOUCH, TYPE, RENAME, COPY, MOVE, OBJECT
 //	expire.go  EXPIRE and its variants, TTL, PERSIST

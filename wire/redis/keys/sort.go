@@ -194,7 +194,7 @@ func (o *sortOptions) compare(a, b *sortItem) int {
 	return n
 }
 
-// bounds returns the range of n items that LIMIT selects.
+// bounds returns the range that LIMIT selects from n items.
 func (o *sortOptions) bounds(n int) (from, end int) {
 	if !o.limited {
 		return 0, n

@@ -3,13 +3,13 @@ package lua
 // These methods are for use in a Native. Arguments are numbered from 1. The Check methods raise Lua's usual error for a
 // bad argument.
 
-// ArgCount returns the number of arguments, together with the values that the Native has pushed.
+// ArgCount returns the number of arguments plus the number of values that the Native has pushed.
 func (s *State) ArgCount() int { return s.top - s.base }
 
 // Args returns all arguments. The slice is valid until the next Push or Call.
 func (s *State) Args() []Value { return s.stack[s.base:s.top] }
 
-// Arg returns argument n, or nil if there are fewer.
+// Arg returns argument n, or nil if there are fewer than n arguments.
 func (s *State) Arg(n int) Value {
 	if i := s.base + n - 1; i < s.top {
 		return s.stack[i]
@@ -36,7 +36,7 @@ func (s *State) CheckAny(n int) Value {
 	return s.Arg(n)
 }
 
-// CheckNumber returns argument n, which must be a number or a string that converts to one.
+// CheckNumber returns argument n, which must be a number or a string that can be converted to a number.
 func (s *State) CheckNumber(n int) float64 {
 	v := s.Arg(n)
 	if v.IsNumber() {
@@ -92,7 +92,7 @@ func (s *State) CheckFunction(n int) Value {
 	return s.Arg(n)
 }
 
-// ToNumber converts a number, or a string that is a numeral.
+// ToNumber returns the numeric value of v, if v is a number or a numeric string.
 func (s *State) ToNumber(v Value) (f float64, ok bool) {
 	if v.IsString() {
 		return parseNumber(s.Bytes(v))

@@ -80,7 +80,8 @@ func (s *State) raiseAt(err Value, level int) {
 	s.Raise(err)
 }
 
-// Pcall is Lua's pcall, for a program that wraps it. It leaves its results in place of its arguments.
+// Pcall implements Lua's pcall, and is exported so that a host program can wrap it. It leaves its results in place of
+// its arguments.
 func Pcall(s *State) int {
 	s.CheckAny(1)
 	s.Push(Nil)
@@ -100,7 +101,7 @@ func baseXpcall(s *State) int {
 }
 
 // baseCollectGarbage implements collectgarbage. Scripts cannot stop or tune the collector, because the memory limit
-// depends on it. The options that would do so only return the values of Lua 5.1's initial state.
+// depends on it. The options for stopping and tuning merely return the values of Lua 5.1's initial state.
 func baseCollectGarbage(s *State) int {
 	option := []byte("collect")
 	if s.Arg(1) != Nil {

@@ -23,7 +23,7 @@ type thread struct {
 	stack  []Value
 	frames []frame
 	open   []*upvalue // ordered by slot
-	top    int        // the first free slot; in a Lua function, valid only after a variable number of values
+	top    int        // the first free slot; in a Lua function, valid only after an instruction that produces a variable number of values
 	base   int        // the first argument of the running Native
 }
 
@@ -113,8 +113,8 @@ func (s *State) exceeds(n, limit int) bool {
 	return n >= limit && (!s.inHandler || n >= limit+handlerMargin)
 }
 
-// Call calls the function that was pushed before the given number of arguments, and replaces them all by its
-// results. The collector may run.
+// Call calls a function. The caller first pushes the function, and then `args` arguments. Call replaces the function
+// and the arguments with the results. The collector may run.
 func (s *State) Call(args, results int) {
 	if s.exceeds(s.depth+1, maxDepth) {
 		s.runtimeError("C stack overflow")
@@ -139,8 +139,8 @@ func (s *State) call1(function Value, args ...Value) Value {
 	return s.Pop()
 }
 
-// beginCall calls the value in a slot with the arguments up to the top. For a Lua function it only pushes the frame,
-// and for a Native it runs the whole call. It returns false if the Native has yielded.
+// beginCall calls the value in a stack slot. The arguments are the values above that slot. For a Lua function it only
+// pushes the frame, and for a Native it runs the whole call. It returns false if the Native has yielded.
 func (s *State) beginCall(slot, wanted int) bool {
 	c := s.callee(slot)
 	if c.native == nil {
@@ -245,7 +245,7 @@ func (s *State) leave(first, n int) {
 func (s *State) tailCall(slot int) bool {
 	c := s.callee(slot)
 	if c.native != nil {
-		return s.callNative(c, slot, AllResults) // the next instruction returns its results
+		return s.callNative(c, slot, AllResults) // the next instruction returns the Native's results
 	}
 	old := *s.frame()
 	s.closeUpvalues(old.base)

@@ -61,7 +61,7 @@ const (
 	opLessEqualConstant    //
 	opGreaterConstant      //
 	opGreaterEqualConstant //
-	opTest                 // jump if R[b] is true == (c != 0)
+	opTest                 // jump if (R[b] is true) == (c != 0)
 	opTestSet              // likewise, and R[a] = R[b] before the jump
 
 	opForPrepare // R[a] -= R[a+2]; jump
@@ -71,7 +71,7 @@ const (
 	opCall     // R[a], ..., R[a+c-2] = R[a](R[a+1], ..., R[a+b-1]); b = 0: up to the top; c = 0: all results
 	opTailCall // likewise, in place of the running function
 	opReturn   // return R[a], ..., R[a+b-2]; b = 0: up to the top
-	opVararg   // R[a], ..., R[a+c-2] = ...; c = 0: all of them
+	opVararg   // R[a], ..., R[a+c-2] = ...; c = 0: all extra arguments
 	opClosure  // R[a] = a closure of nested function x
 	opClose    // close the upvalues of R[a] and above
 )
@@ -79,7 +79,7 @@ const (
 // Chunk is compiled source text. It never changes, so any number of States may load it.
 type Chunk struct {
 	main    *prototype
-	texts   []string // names and string constants; a string in an instruction is an index into them
+	texts   []string // names and string constants; an instruction refers to a string by its index in this list
 	source  string   // as given to Compile
 	display string   // the source as error messages show it
 	bytes   int      // the size of a loaded copy
@@ -124,8 +124,8 @@ const (
 
 var variableKinds = [...]string{"", "local", "global", "upvalue", "field", "method"}
 
-// operandName records the variable in a register at one instruction. It is kept for the operands of instructions that
-// can fail.
+// operandName records which variable a register holds at one instruction. It is kept for the operands of instructions
+// that can fail.
 type operandName struct {
 	pc       int32
 	register uint8

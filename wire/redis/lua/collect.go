@@ -52,7 +52,7 @@ func (s *State) Collect() {
 	s.tables.sweep(s, (*State).releaseTable)
 	s.strings.sweep(s, (*State).releaseString)
 
-	// A sweep also visits free slots, so their number lengthens the interval between collections.
+	// A sweep also visits free slots, so the interval between collections grows with the number of slots.
 	slots := len(s.strings.states) + len(s.tables.states) + len(s.closures.states) + len(s.upvalues.states)
 	growth := max(minGrowthBytes, s.usedBytes, 8*slots)
 	if s.limitBytes > GuaranteedBytes || s.usedBytes > GuaranteedBytes/2 {

@@ -3,9 +3,9 @@ package lua
 // coroutine is a value of type thread. Lua 5.1 cannot yield across a Native, so a suspended coroutine has nothing
 // on Go's stack: `resume` calls `execute`, and a yield makes `execute` return.
 type coroutine struct {
-	thread             // while it runs, State.thread is the valid copy
-	resumer *coroutine // nil unless it is running or normal
-	depth   int        // State.depth when it was resumed; it may yield only at that depth
+	thread             // while the coroutine runs, State.thread is the valid copy
+	resumer *coroutine // nil unless this coroutine's status is "running" or "normal"
+	depth   int        // State.depth when the coroutine was resumed; it may yield only at that depth
 	handle  uint32
 	status  status
 }
@@ -50,8 +50,8 @@ func (s *State) switchTo(co *coroutine) {
 	s.current, s.thread, co.status = co, co.thread, statusRunning
 }
 
-// resume runs a coroutine with the given number of arguments from the top of the stack. It replaces them by the
-// values that the coroutine yields or returns, or by its error.
+// resume runs a coroutine with the given number of arguments from the top of the stack. It replaces the arguments with
+// the values that the coroutine yields or returns, or with the coroutine's error.
 func (s *State) resume(co *coroutine, args int) (results int, ok bool) {
 	s.top -= args
 	if co.status != statusSuspended {

@@ -25,8 +25,8 @@
 // # Invariants
 //
 //  1. The collector runs only between instructions, when a Native returns, and in Collect, Trim and Shrink. Go code
-//     may therefore hold Values in variables until it calls into Lua. Across such a call they must be on the stack,
-//     reachable from it, or pinned.
+//     may therefore hold Values in variables until it calls into Lua. During such a call, the Values must be on the
+//     stack, reachable from the stack, or pinned.
 //  2. Strings are interned: equal strings have equal Values.
 //  3. A Lua error is a Go panic, which ProtectedCall and Protect recover. Any method that allocates may raise one.
 //  4. If a Lua program controls the length of a loop, the loop counts its steps, so that Config.Poll can end it.
@@ -46,5 +46,6 @@
 // # Tests
 //
 // testdata/*.lua are programs that check themselves; Lua 5.1 in C passes them too. FuzzCompile and FuzzPattern fuzz
-// the compiler and the matcher. TestRandomLua in wire/redis compares random programs with Redis.
+// the compiler and the matcher. TestRandomLua in wire/redis runs random programs on this interpreter and on Redis, and
+// compares the results.
 package lua

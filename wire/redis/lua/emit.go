@@ -117,7 +117,8 @@ func (f *emitter) reserve(n int) int {
 	return f.free - n
 }
 
-// releaseRegister frees a register unless a variable lives in it. Temporaries form a stack, so only their number matters.
+// releaseRegister frees a register unless a variable lives in it. Temporaries form a stack, so only the count of
+// temporaries matters, not which one is freed.
 func (f *emitter) releaseRegister(register int) {
 	if register >= f.active {
 		f.free--
@@ -183,7 +184,8 @@ func (f *emitter) needsBoolean(list jumpList) bool {
 	return false
 }
 
-// setResults makes a call or "..." yield n values, or all of them, from the next free register on.
+// setResults makes a call or "..." produce n values, or all its values if n is AllResults. The values start at the next
+// free register.
 func (f *emitter) setResults(e *operand, n int) {
 	i := &f.code[e.index]
 	i.c = uint8(n + 1)
@@ -292,7 +294,7 @@ func (f *emitter) toAnyRegister(e *operand) int {
 	return e.index
 }
 
-// resolve emits the code for e's pending jumps and variable read.
+// resolve emits the code for e's pending jumps, and for any pending read of a variable.
 func (f *emitter) resolve(e *operand) {
 	if e.hasJumps() {
 		f.toAnyRegister(e)

@@ -11,7 +11,7 @@ func (s *State) Raise(err Value) {
 	panic(unwinding{})
 }
 
-// Errorf raises an error from a Native, with the position of its caller. It does not return.
+// Errorf raises an error from a Native, with the source position of the Native's caller. Errorf does not return.
 func (s *State) Errorf(format string, args ...any) {
 	s.Raise(s.NewString(s.where(1) + fmt.Sprintf(format, args...)))
 }
@@ -33,7 +33,7 @@ func (s *State) frameAt(level int) (f *frame, exists bool) {
 
 func (f *frame) line() int { return int(f.closure.function.lines[max(f.pc-1, 0)]) }
 
-// The method `where` returns "chunk:line: " for the Lua function at a level, and otherwise "".
+// The method `where` returns "chunk:line: " for the function at a stack level, or "" if that level has no Lua function.
 func (s *State) where(level int) string {
 	f, _ := s.frameAt(level)
 	if f == nil || f.closure.function == nil {
@@ -93,8 +93,8 @@ func (s *State) orderError(a, b Value) {
 	s.runtimeError(fmt.Sprintf("attempt to compare %s with %s", a.Type(), b.Type()))
 }
 
-// ArgError raises the error for a Native's bad argument n. The message uses the name by which the Native was called. It
-// does not return.
+// ArgError raises the error for a Native's bad argument n. The message uses the name by which the Native was called.
+// ArgError does not return.
 func (s *State) ArgError(n int, reason string) {
 	kind, name := variableNone, ""
 	if caller, _ := s.frameAt(1); caller != nil && caller.closure.function != nil && caller.pc > 0 {

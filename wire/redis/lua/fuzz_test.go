@@ -59,11 +59,11 @@ func emptyBytes() int {
 	return n
 }
 
-// regularPattern matches the patterns that mean the same as a regular expression, once "-" is written "*?".
+// regularPattern matches the Lua patterns that become equivalent regular expressions when "-" is replaced by "*?".
 var regularPattern = regexp.MustCompile(`^\^?(([a-z.]|\[\^?[a-z]+\])[-*+?]?)*\$?$`)
 
-// FuzzPattern gives any pattern to all four functions. They must agree with each other, and with package regexp
-// where the notations are the same.
+// FuzzPattern passes arbitrary patterns to string.find, match, gmatch and gsub. They must agree with each other, and
+// with package regexp where the notations are the same.
 func FuzzPattern(f *testing.F) {
 	for _, seed := range [][2]string{
 		{"hello world", "(%w+) ()(%w-)$"}, {"f(a(b))c", "%b()%f[%a]"}, {"abab", "^(a.)%1"}, {"a]-", "[]%a-]*[^%s%]]?"}, {"aab", "a-[^c]+b?"}, {"", "(("}, {"x", "[a-"},

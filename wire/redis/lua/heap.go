@@ -111,7 +111,7 @@ func (x *slots[T]) trim() {
 // poolBytes is how much memory a pool keeps for each size. Larger slices and surplus slices are left to Go's collector.
 const poolBytes = 256 << 10
 
-// pool keeps slices for reuse, by their capacities, which are powers of two.
+// pool keeps slices for reuse, grouped by capacity. The capacities are powers of two.
 type pool[T any] struct {
 	free      [19][][]T
 	itemBytes int
@@ -176,8 +176,8 @@ func (s *State) checkLimit(bytes int) {
 	}
 }
 
-// CheckLength raises the memory error unless there is room to build a string of n bytes: in a buffer, and as the
-// string itself.
+// CheckLength raises the memory error unless there is room to build a string of n bytes. The room must cover both the
+// buffer and the finished string.
 func (s *State) CheckLength(n int) {
 	if n > MaxStringBytes {
 		s.Raise(s.names[nameNoMemory])

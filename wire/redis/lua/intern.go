@@ -13,7 +13,7 @@ type stringObject struct {
 
 const minBuckets = 1 << 12
 
-// NewBytes returns the string that consists of b, which it copies.
+// NewBytes returns a Lua string that holds a copy of b.
 func (s *State) NewBytes(b []byte) Value {
 	hash := uint32(maphash.Bytes(s.seed, b))
 	for o := s.buckets[int(hash)&(len(s.buckets)-1)]; o != nil; o = o.next {

@@ -59,7 +59,7 @@ func (k tokenKind) String() string {
 
 type token struct {
 	kind  tokenKind
-	value Value  // a number, or for a name or a string its index in lexer.texts, tagged as a string
+	value Value  // for a number, its value; for a name or a string, its index in lexer.texts, tagged as a string
 	text  string // the source of a number, a name or a string, as error messages quote it
 }
 

@@ -191,7 +191,7 @@ const workload = `
 	for word in ("a b c"):gmatch("%a") do sum = sum + #string.format("%5.2f %s", sum, word:gsub(".", "%0%0")) end
 	return sum + select("#", pcall(fib, 2))`
 
-// load returns a function that calls a text.
+// load returns a function that runs the given Lua source.
 func load(t testing.TB, text string) func() {
 	s := NewState(Config{})
 	chunk, err := Compile(text, "=test")

@@ -3,7 +3,7 @@ package lua
 import "bytes"
 
 // These are the complete operators, with coercions and metamethods (manual, section 2.8). A parameter named `register`
-// gives an operand's register in the running function, so that an error can name its variable.
+// gives an operand's register in the running function, so that an error can name the variable in that register.
 
 // maxIndexChain is the maximum length of a chain of __index or __newindex tables.
 const maxIndexChain = 100

@@ -61,7 +61,8 @@ func Compile(text, source string) (chunk *Chunk, err error) {
 	return chunk, nil
 }
 
-// displayName shortens a source name to a width. Lua 5.1 has one width for syntax errors and another for the rest.
+// displayName shortens a source name to the given width. Lua 5.1 uses one width in syntax errors and another in all
+// other messages.
 func displayName(source string, width int) string {
 	if strings.HasPrefix(source, "@") || strings.HasPrefix(source, "=") {
 		return source[1:min(len(source), 1+width)]

@@ -2,8 +2,9 @@ package lua
 
 import "math"
 
-// Go's Pow, Exp, Log and Log10 may be off in the last digits, which programs notice: Log10(1000) is below 3. These
-// versions calculate with some 70 bits and round once, so they are correctly rounded for all but very few arguments.
+// Go's Pow, Exp, Log and Log10 may be off in the last digits, which programs notice: Log10(1000) is below 3. The
+// replacements in this file calculate with about 70 bits and round once, so their results are correctly rounded for all
+// but very few arguments.
 
 // wide is the unevaluated sum of two floats. The field `low` is smaller than the last digit of `high`.
 type wide struct{ high, low float64 }
@@ -52,7 +53,8 @@ var roots = func() (table [steps]wide) {
 	return table
 }()
 
-// logarithms[i] is the logarithm of i/steps, from 0.7 to 1.5: 2 atanh((x-1)/(x+1)), by its series.
+// logarithms[i] is the logarithm of x = i/steps, for x from 0.7 to 1.5. It is computed from the series for 2
+// atanh((x-1)/(x+1)).
 var logarithms = func() (table [steps * 3 / 2]wide) {
 	for i := steps * 7 / 10; i < len(table); i++ {
 		x, sum := wide{high: float64(i - steps)}.div(wide{high: float64(i + steps)}), wide{}

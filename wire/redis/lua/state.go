@@ -12,7 +12,7 @@ type Config struct {
 	Poll func() error
 
 	// MemoryLimit returns how many bytes the State may use. It is called only when the State needs more than
-	// GuaranteedBytes and more than the last result of MemoryLimit. If it is nil, the limit is 1 GiB.
+	// GuaranteedBytes and more than the last result of MemoryLimit. If the function is nil, the limit is 1 GiB.
 	MemoryLimit func() int
 }
 
@@ -40,7 +40,7 @@ type State struct {
 	typeNames   [len(typeNames)]Value
 	thrown      Value // the error that is being raised
 	interrupted bool  // the error being raised comes from Poll
-	inHandler   bool  // an error handler is running, and may exceed the limits of depth a little
+	inHandler   bool  // an error handler is running, and may exceed the call depth limits slightly
 	depth       int   // the nesting depth of calls from Go into Lua
 	random      uint64
 }

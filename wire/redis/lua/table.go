@@ -224,8 +224,8 @@ func (s *State) insert(t *Table, key, value Value) {
 	}
 }
 
-// claimNode links a node into the chain of `key`, and returns it; nil if the hash part is full. A node that occupies
-// the start of that chain but belongs to another chain is moved away (Brent's variation).
+// claimNode links a node into the chain of `key`, and returns the node, or nil if the hash part is full. A node that
+// occupies the start of that chain but belongs to another chain is moved away (Brent's variation).
 func (s *State) claimNode(t *Table, key Value) *node {
 	if len(t.nodes) == 0 {
 		return nil
@@ -257,8 +257,8 @@ func (s *State) claimNode(t *Table, key Value) *node {
 	return head
 }
 
-// rehash resizes a full table for its entries and one new key. The array's length becomes the largest power of two for
-// which more than half of the slots would be used.
+// rehash resizes a full table to fit its entries and one new key. The array's length becomes the largest power of two
+// for which more than half of the slots would be used.
 func (s *State) rehash(t *Table, newKey Value) {
 	var counts [maxArrayBits + 1]int // counts[b] is the number of keys above 2^(b-1), up to 2^b
 	entries, integers := 1, 0
@@ -361,8 +361,8 @@ func (t *Table) hashedLen() int {
 	return low
 }
 
-// Next returns the first entry at or after a position, and the position after it. A traversal begins at position 0,
-// and has ended when key is nil.
+// Next returns the first entry at or after a position, and the position after that entry. A traversal begins at
+// position 0, and has ended when key is nil.
 func (t *Table) Next(position int) (key, value Value, next int) {
 	for ; position < len(t.array); position++ {
 		if v := t.array[position]; v != Nil {

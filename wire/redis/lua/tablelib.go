@@ -159,7 +159,7 @@ func (q sorter) sort(low, high int) {
 		}
 		middle := (low + high) / 2
 		if q.less(q.t.GetInt(middle), q.t.GetInt(low)) {
-			q.swap(middle, low) // in a table with holes, the order of the two stores decides the length
+			q.swap(middle, low) // in a table with holes, the order of the two assignments determines the table's length
 		} else {
 			q.order(middle, high)
 		}
@@ -180,7 +180,7 @@ func (q sorter) sort(low, high int) {
 // partition moves the element at the index `middle` to its final position, and returns that position.
 func (q sorter) partition(low, middle, high int) int {
 	pivot := q.t.GetInt(middle)
-	q.s.Push(pivot) // the comparison may remove it from the table
+	q.s.Push(pivot) // the comparison may remove the pivot from the table
 	q.swap(middle, high-1)
 	i, j := low, high-1
 	for {

@@ -25,7 +25,8 @@ func (c *Chunk) Trace(config *Tracing) (calls []TracedCall, ok bool) {
 	return trace(config, c, c.main, kindOther)
 }
 
-// Tracer returns Chunk.Trace for a function whose first parameter is the list. The result does not refer to the State.
+// Tracer returns a Go function that works like Chunk.Trace, but analyzes the Lua function v. The first parameter of v
+// is the list. The returned function does not refer to the State.
 func (s *State) Tracer(v Value) func(*Tracing) ([]TracedCall, bool) {
 	f := s.closure(v).function
 	if f == nil || len(f.captures) > 0 || f.params == 0 && f.isVararg {

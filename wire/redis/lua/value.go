@@ -17,7 +17,7 @@ const (
 
 const (
 	tagUserdata = 1 + iota
-	tagDeadKey  // the key of a deleted table entry, after the collector has freed it
+	tagDeadKey  // the key of a deleted table entry, after the collector has freed the key's object
 	tagString
 	tagTable
 	tagFunction
@@ -60,7 +60,8 @@ func (v Value) Type() Type {
 	return typeOfTag[v>>32]
 }
 
-// Number returns f as a Value. A NaN keeps its sign and loses its payload, which could imitate a handle.
+// Number returns f as a Value. A NaN keeps its sign and loses its payload, because the payload could be mistaken for a
+// handle.
 func Number(f float64) Value {
 	if f != f {
 		const sign, quietNaN = 1 << 63, 0x7ff8 << 48

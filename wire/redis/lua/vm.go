@@ -424,8 +424,8 @@ func (s *State) loadVarargs(f *frame, slot, wanted int) {
 	clear(target[copy(target, s.varargs(f)):])
 }
 
-// iterate runs one iteration of a generic `for` loop. If the generator is Lua's `next`, it keeps the position of the
-// traversal in R[a+3].
+// iterate runs one iteration of a generic `for` loop. If the generator is Lua's `next`, iterate keeps the position of
+// the traversal in R[a+3].
 func (s *State) iterate(f *frame, i *instruction, r *[window]Value) {
 	s.spend(1)
 	kind, t := iteratorKind(0), s.Table(r[i.a+1])

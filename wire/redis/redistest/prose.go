@@ -2,8 +2,8 @@ package redistest
 
 import "github.com/pandabeardb/panda/wire/redis/resp"
 
-// BlankProse empties the sentences in a reply of COMMAND DOCS or COMMAND INFO, in either protocol
-// version. Panda has its own sentences, so only the remaining structure is recorded and compared.
+// BlankProse clears the descriptive texts in a reply to COMMAND DOCS or COMMAND INFO, in either protocol
+// version. Panda has its own texts, so only the remaining structure is recorded and compared.
 func BlankProse(v resp.Value) {
 	for i, part := range v.Values {
 		BlankProse(part)

@@ -9,7 +9,7 @@
 //
 // An effect describes a key after a change, not the request that caused it. The stream therefore contains
 // every change, including those of memcache clients and of expiry, and its commands are deterministic.
-// A group of effects is sent as one transaction, except for keys that are sent whole, which follow it.
+// A group of effects is sent as one transaction. Keys that are sent whole follow that transaction.
 //
 // Some changes depend on what the replica already holds, such as an insertion into the middle of a list. The
 // translator (translator.go) tracks the parts of the replica's state that it needs. For such a change, and for a key

@@ -42,7 +42,7 @@ type Feed struct {
 	group   record.Group // the last group that was sent
 	order   []placed     // the records of a group, sorted
 
-	replaced []int // the client databases that were flushed during the dump by a change of the table
+	replaced []int // the client databases that a change of the database table flushed during the dump
 
 	queuedMu sync.Mutex
 	queued   []byte // commands from QueueCommand; guarded by queuedMu

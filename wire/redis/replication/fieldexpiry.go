@@ -31,7 +31,7 @@ func (f *Feed) AnnounceFieldExpiry() { f.isAnnounced = true }
 // not support it.
 func (f *Feed) OnDoubtfulFieldExpiry(warn func()) { f.warn = warn }
 
-// expireField sets or, with 0, removes a field's expiry time.
+// expireField sets a field's expiry time, or removes it if atMS is 0.
 func (t *translator) expireField(db int, name, field []byte, atMS int64) {
 	if t.isAnnounced {
 		t.writeFieldExpiry(db, name, field, atMS)
@@ -59,7 +59,7 @@ func (t *translator) writeFieldExpiry(db int, name, field []byte, atMS int64) {
 	}
 }
 
-// writeDeferred writes the times that have waited for the end of the transaction.
+// writeDeferred writes the expiry times that were deferred until the end of the transaction.
 func (t *translator) writeDeferred() {
 	for k, fields := range t.deferred {
 		for field, atMS := range fields {
@@ -69,8 +69,8 @@ func (t *translator) writeDeferred() {
 	t.deferred = nil
 }
 
-// sendTimedHash sends a whole hash with expiring fields as commands, because Redis and Valkey reject each other's
-// RESTORE payloads for such a hash.
+// sendTimedHash uses ordinary commands to send a whole hash that has expiring fields, because Redis and Valkey reject
+// each other's RESTORE payloads for such a hash.
 func (t *translator) sendTimedHash(db int, name []byte, v *object.View) {
 	t.begin()
 	defer t.end()

@@ -35,7 +35,7 @@ func (c *Replica) Wake() {
 	}
 }
 
-// SetWake sets the function that wakes the replica's session, or nil if there is no session.
+// SetWake sets the function that wakes the replica's session. f is nil if there is no session.
 func (c *Replica) SetWake(f func()) {
 	if f == nil {
 		c.wake.Store(nil)
@@ -214,7 +214,8 @@ func (x *Replicas) Offset() int64 {
 	return x.offset()
 }
 
-// QueueCommand queues a command that is not a change of a key for all replicas, including those that may resume.
+// QueueCommand queues a command for all replicas, including those that may resume. It is for commands that do not
+// change a key.
 func (x *Replicas) QueueCommand(words ...string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

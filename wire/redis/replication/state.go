@@ -32,7 +32,7 @@ type FollowerStatus struct {
 type State struct {
 	// InOneOwnerCluster reports whether REPLICAOF must be refused. It may be nil.
 	InOneOwnerCluster func() bool
-	// ClusterReplicas returns the addresses of a cluster's nodes that are shown as replicas. It may be nil.
+	// ClusterReplicas returns the addresses of the cluster nodes that are shown as replicas. It may be nil.
 	ClusterReplicas func() []string
 
 	Replicas Replicas // replicas of this server

@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// streamHeld tracks a replica's state of a stream. Changes identify groups and consumers by number, but commands need
-// their names.
+// streamHeld tracks the state of a stream on the replica. Changes identify groups and consumers by number, but commands
+// need their names.
 type streamHeld struct {
 	last, maxDeleted object.ID
 	added            uint64
@@ -22,7 +22,7 @@ type consumer struct {
 	name  string
 }
 
-// newStreamHeld returns the state of s, which is nil for a stream that does not exist yet.
+// newStreamHeld returns the state of s. The argument is nil for a stream that does not exist yet.
 func newStreamHeld(s *object.Stream) *streamHeld {
 	h := &streamHeld{groups: map[uint32]string{}, consumers: map[uint32]consumer{}}
 	if s == nil {

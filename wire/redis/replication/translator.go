@@ -27,7 +27,7 @@ type translator struct {
 	fieldExpiry
 }
 
-// The type `held` tracks the replica's state of a key.
+// The type `held` tracks the state of a key on the replica.
 type held struct {
 	stamp  uint64       // the replica has the changes up to this stamp
 	group  record.Group // the latest group that contains any of those changes
@@ -50,7 +50,7 @@ func (t *translator) clientDB(stored uint16) (db int, ok bool) {
 	return int(stored), int(stored) >= len(t.databases) && stored < object.DatabasesMax
 }
 
-// The function `hold` returns the replica's state of a key that is sent whole.
+// The function `hold` returns the state that a key has on the replica after being sent whole.
 func hold(v *object.View, group record.Group) *held {
 	h := &held{stamp: v.Stamp(), group: group}
 	switch v.Type {
@@ -284,7 +284,7 @@ func (t *translator) step(db int, kind object.Type, name []byte, h *held, s *obj
 	return true
 }
 
-// splice writes a change of a list at one of its ends, or of one element.
+// splice writes a list change that affects one end of the list or a single element.
 func (t *translator) splice(db int, name []byte, h *held, s *object.Step) bool {
 	added := len(s.Elements)
 	switch {

@@ -1,7 +1,8 @@
 package resp
 
 const (
-	// BatchMax limits the requests in a Batch. Each needs two cache lines, and a core has 10 to 20 fill buffers.
+	// BatchMax limits the number of requests in a Batch. Each request needs two cache lines, and a core has 10 to 20 fill
+	// buffers.
 	BatchMax = 16
 
 	batchBytes = 4 << 10 // how much of the input Fill examines

@@ -14,9 +14,9 @@
 //
 // # Invariants
 //
-//  1. Parse consumes a whole request, or nothing, or the start of a long request, which it then
-//     stores itself. Input longer than 16 KiB is therefore never rescanned, and a bulk string of
-//     512 MB is held in memory only once.
+//  1. Parse consumes a whole request, or nothing, or the start of a long request. The Request stores that partial
+//     input. Input longer than 16 KiB is therefore never rescanned, and a bulk string of 512 MB is held in memory only
+//     once.
 //  2. Memory grows with the bytes received, not with the declared length.
 //  3. The result does not depend on how the input is split into reads.
 //

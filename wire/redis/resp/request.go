@@ -17,7 +17,7 @@ const (
 	argBytes   = 32       // the memory overhead of each argument
 	argsKept   = 256      // the largest argument list that a client keeps, so that an MGET of 100 keys allocates nothing
 
-	plainArgsMax = 10       // the arguments that an unauthenticated client may send
+	plainArgsMax = 10       // the number of arguments that an unauthenticated client may send
 	plainBulkMax = 16 << 10 // the longest argument of an unauthenticated client
 )
 

@@ -64,7 +64,7 @@ func requests(in []byte, part int, b *Batch) (all []string) {
 	}
 }
 
-// FuzzValue parses replies. Each must be complete or need more bytes, and must be written back as it was read.
+// FuzzValue checks that ParseValue returns a valid length, and reports every proper prefix of a reply as incomplete.
 func FuzzValue(f *testing.F) {
 	f.Add([]byte("*2\r\n$1\r\na\r\n:12\r\n"))
 	f.Add([]byte("%1\r\n+a\r\n~2\r\n,1.5\r\n_\r\n"))

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestLongRequestInParts checks that a request of many short arguments, which arrives in parts, is not copied for each
-// part.
+// TestLongRequestInParts checks that a request with many short arguments is not copied each time another part of it
+// arrives.
 func TestLongRequestInParts(t *testing.T) {
 	args := []string{"sadd", "s"}
 	for i := range 100_000 {

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
-// A Writer appends replies to Buf. It converts the types that RESP2 lacks as Redis does: a map becomes an array of
+// A Writer appends replies to Buf. Like Redis, it converts the types that RESP2 lacks: a map becomes an array of
 // twice the length, a double becomes a bulk string, and true becomes 1.
 type Writer struct {
 	Buf     []byte
@@ -56,7 +56,7 @@ func (w *Writer) Simple(text string) {
 }
 
 // Error writes an error, which consists of an uppercase code, a blank and a message, such as "ERR syntax error". It
-// removes trailing line ends and replaces the others with blanks.
+// removes trailing line ends and replaces any other line ends with blanks.
 func (w *Writer) Error(text string) {
 	w.Errors++
 	text = strings.TrimRight(text, "\r\n")
@@ -165,7 +165,8 @@ func (w *Writer) BulkInt(n int64) {
 	w.Bulk(strconv.AppendInt(b[:0], n, 10))
 }
 
-// BulkHeader begins a bulk string of n bytes, which the caller appends to Buf. A dump is not followed by a line end.
+// BulkHeader begins a bulk string of n bytes, which the caller appends to Buf. If the string is a dump, no line end
+// follows it.
 func (w *Writer) BulkHeader(n int) { w.header('$', n) }
 
 // Null writes a null bulk string.
@@ -249,7 +250,7 @@ func (w *Writer) BulkDouble(v float64) {
 	w.Bulk(w.appendDouble(b[:0], v))
 }
 
-// AppendDouble appends a number as C's %.17g writes it, infinities as inf and -inf.
+// AppendDouble appends a number as C's %.17g writes it. Infinities are written as inf and -inf.
 func AppendDouble(dst []byte, v float64) []byte {
 	switch {
 	case math.IsInf(v, 1):

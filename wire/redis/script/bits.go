@@ -24,7 +24,7 @@ var bitExports = []lua.Export{
 }
 
 // bitsArg rounds an argument and reduces it modulo 2^32. For numbers below 2^51, the addition leaves the result in the
-// low bits of the mantissa. For larger numbers it gives the same results as Redis.
+// low bits of the mantissa. For larger numbers, bitsArg gives the same results as Redis.
 func bitsArg(s *lua.State, n int) uint32 {
 	return uint32(math.Float64bits(s.CheckNumber(n) + (1<<52 + 1<<51)))
 }

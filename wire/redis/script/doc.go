@@ -18,7 +18,7 @@
 //
 //  1. The globals and all libraries are read-only (sandbox.go), so no script can affect another.
 //  2. A command's arguments are copies of Lua's strings, and stay valid as long as Host.Borrows returns true.
-//  3. A command writes its reply after the client's pending output, where reply.go decodes and removes it.
+//  3. A command writes its reply after the client's pending output, where reply.go decodes and removes the reply.
 //
 // # Tests
 //

@@ -164,7 +164,7 @@ func (r *jsonReader) scanString() token {
 	return r.bad(len(r.text), "unexpected end of string")
 }
 
-// unescape reads the escape at the start of text, and returns its length; 0 if it is invalid.
+// unescape reads the escape at the start of text, and returns its length, or 0 if the escape is invalid.
 func unescape(text []byte) (c rune, n int) {
 	if len(text) > 1 {
 		if i := strings.IndexByte(jsonEscapes, text[1]); i >= 0 {

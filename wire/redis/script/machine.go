@@ -58,7 +58,7 @@ const (
 	nameArgv
 	nameErr
 	nameOK
-	nameCounted // marks the error of a command, which the server has already counted
+	nameCounted // marks a command error that the server has already counted
 	nameDouble
 	nameMap
 	nameSet

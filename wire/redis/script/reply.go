@@ -8,7 +8,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/lua"
 )
 
-// readReply converts the reply at the start of b, which a command of this server has written, and returns the rest.
+// readReply converts the reply at the start of b, and returns the rest of b. The reply comes from one of this server's
+// commands.
 func (m *Machine) readReply(b []byte) (v lua.Value, rest []byte) {
 	s := m.s
 	switch kind := b[0]; kind {
@@ -72,7 +73,7 @@ func (m *Machine) readLine(kind byte, line []byte) lua.Value {
 	return lua.Nil
 }
 
-// readUnordered reads a map, a set, or attributes together with the reply that they precede.
+// readUnordered reads a map, a set, or a reply that is preceded by attributes.
 func (m *Machine) readUnordered(b []byte) (v lua.Value, rest []byte) {
 	n, rest := readInteger(b)
 	t := m.s.NewTable(0, 0)

@@ -37,7 +37,7 @@ var commands = map[string]row{
 	"unsubscribe":  {0, many, func(s *session, args []string) { s.unsubscribe(0, "unsubscribe", args) }},
 	"punsubscribe": {0, many, func(s *session, args []string) { s.unsubscribe(1, "punsubscribe", args) }},
 
-	// No command shows a client's name or library, so they are not stored.
+	// No command shows a client's name or library, so neither is stored.
 	"client setname": {1, 1, func(s *session, _ []string) { s.reply.OK() }},
 	"client setinfo": {2, 2, func(s *session, _ []string) { s.reply.OK() }},
 	"client id":      {0, 0, func(s *session, _ []string) { s.reply.Int(int64(s.id)) }},

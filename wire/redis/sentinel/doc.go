@@ -1,6 +1,7 @@
 // Package sentinel implements the part of Redis Sentinel's protocol that clients use to find their master.
 //
-// The appliance gives it a separate listener and a View of a one-owner cluster. The owner is presented as the master.
+// The appliance gives this package a separate listener and a View of a one-owner cluster. The owner is presented as the
+// master.
 // The package decides nothing: the cluster's voters do the failover.
 //
 // A session belongs to its event loop. A session with subscriptions is parked. It announces +switch-master when it sees

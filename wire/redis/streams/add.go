@@ -118,7 +118,7 @@ func parseNewID(text []byte) (id object.ID, givenSeq, ok bool) {
 	return id, true, ok
 }
 
-// next returns the ID of a new entry. ok is false if it would not be greater than the last ID.
+// next returns the ID of a new entry. ok is false if that ID would not be greater than the last ID.
 func (a *addition) next(last object.ID, nowMS int64) (id object.ID, ok bool) {
 	switch {
 	case !a.givenMS:
@@ -272,8 +272,8 @@ func (t *trimming) trim(c *command.Call, s *object.Stream, added []byte) (n int)
 	return n
 }
 
-// entryBytes estimates the size of an entry in a Redis node, which stores the names of fields only once. The sample is
-// the entry that was just added, or else the oldest one.
+// entryBytes estimates the size of an entry in a Redis stream node, which stores the names of fields only once. The
+// sample is the entry that was just added, or else the oldest one.
 func entryBytes(s *object.Stream, added []byte) int {
 	const entryOverhead, valueOverhead = 8, 2
 	fields, size := object.FieldsOf(added), entryOverhead

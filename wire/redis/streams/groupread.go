@@ -102,7 +102,7 @@ func (r *reading) repeat(c *command.Call, s *object.Stream, g *object.Group, to 
 	c.Array(len(list))
 	for _, p := range list {
 		fields, ok := s.Entry(p.ID)
-		if !ok { // it was deleted
+		if !ok { // the entry was deleted
 			c.Array(2)
 			writeID(c, p.ID)
 			c.NullArray()

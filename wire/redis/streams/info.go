@@ -63,7 +63,7 @@ func showStream(c *command.Call) {
 	showAll(c, s, int(count))
 }
 
-// nodeEntries is the number of entries in one of Redis's nodes. XINFO derives its node counts from it.
+// nodeEntries is the number of entries in one of Redis's stream nodes. XINFO derives its node counts from it.
 const nodeEntries = 100
 
 func showHead(c *command.Call, s *object.Stream) {

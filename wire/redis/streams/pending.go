@@ -226,7 +226,7 @@ func claim(c *command.Call) {
 	for _, id := range ids {
 		p, was := g.Pending(id)
 		if _, ok := s.Entry(id); !ok {
-			if was { // it was deleted
+			if was { // the entry was deleted
 				g.Acknowledge(id)
 			}
 			continue

@@ -97,7 +97,7 @@ func combineSources(op simd.Op, result []byte, offset int, sources []object.Stri
 	}
 }
 
-// stepBytes is how much of the result the operations with intermediate values compute at a time.
+// stepBytes is the number of result bytes computed at a time by operations that need intermediate values.
 const stepBytes = 4 << 10
 
 // firstAndOthers is DIFF, DIFF1 or ANDOR: the AND of the first source with the OR of the others, where one of these two

@@ -32,7 +32,7 @@ func digestOf(v object.String) (text [digestLen]byte) {
 	return text
 }
 
-// equals compares a string with b without copying it.
+// equals compares a string with b without copying the string.
 func equals(v object.String, b []byte) bool {
 	if v.Len() != len(b) {
 		return false
@@ -47,8 +47,8 @@ func equals(v object.String, b []byte) bool {
 	return true
 }
 
-// The function `compare` reports whether a key satisfies IFEQ, IFNE, IFDEQ or IFDNE. ok is false after it has written
-// an error.
+// The function `compare` reports whether a key satisfies IFEQ, IFNE, IFDEQ or IFDNE. ok is false if an error has been
+// written.
 func compare(c *command.Call, key []byte, how option, with []byte) (holds, ok bool) {
 	v, exists, err := c.Space.String(key)
 	same := false

@@ -23,7 +23,7 @@ func reply(c *command.Call, key []byte) bool {
 	return true
 }
 
-// writeString copies a string into the reply only once, even if it is stored in pieces.
+// writeString copies a string into the reply only once, even if the string is stored in pieces.
 func writeString(c *command.Call, v object.String) {
 	if b := v.Piece(0); len(b) == v.Len() {
 		c.Bulk(b)

@@ -92,7 +92,7 @@ func (o *conditions) run(c *command.Call, pairs [][]byte) {
 	for i := 0; i < len(pairs); i += 2 {
 		score, _ := resp.ParseFloat(pairs[i])
 		old, there := 0.0, false
-		if *o != (conditions{}) || score == 0 { // only options and a zero score need the old score, because Update treats 0 and -0 as different
+		if *o != (conditions{}) || score == 0 { // the old score is needed only with options, or for a zero score (Update distinguishes 0 from -0)
 			old, there = z.Score(pairs[i+1])
 		}
 		if o.increases && there && !o.ifNew {

@@ -129,8 +129,8 @@ func (b *bounds) rank(z *object.SortedSet, at *bound, after bool) int {
 	return z.RankOfMember(at.member, after)
 }
 
-// hasScores reports whether the members have different scores. In that case they are not in lexicographic order, and
-// the result of a lexicographic range depends on the direction of Redis's search.
+// hasScores reports whether the members have different scores. In that case the members are not in lexicographic order,
+// and the result of a lexicographic range depends on the direction of Redis's search.
 func hasScores(z *object.SortedSet) bool {
 	if z.Len() == 0 {
 		return false

@@ -37,7 +37,8 @@ func newInput(r io.Reader, charset uint16) input {
 	return in
 }
 
-// multibyteCharset returns a collation's character set if the later bytes of its characters can look like ASCII, or nil.
+// multibyteCharset returns a collation's character set if the later bytes of its characters can look like ASCII.
+// Otherwise it returns nil.
 func multibyteCharset(id uint16) *collation.Charset {
 	if info, _ := collation.Lookup(id); info.CharMax > 1 && !strings.HasPrefix(info.Charset, "utf8") {
 		return collation.CharsetOf(id)

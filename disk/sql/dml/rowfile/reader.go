@@ -87,7 +87,7 @@ func (r *Reader) skipRest() (skipped bool) {
 }
 
 // acceptEnd consumes the end of a line, the file or a field. The line's terminator is tried first, because
-// it may start with the field's.
+// it may start with the field's terminator.
 func (r *Reader) acceptEnd() bool {
 	r.lineEnded = r.atEnd() || r.accept(r.lineEnd)
 	return r.lineEnded || r.accept(r.fieldEnd)

@@ -12,7 +12,7 @@ import (
 // A Writer writes rows. Write errors are reported by Flush.
 type Writer struct {
 	*Format
-	Ambiguous bool // a value contains the first byte of a terminator, which could not be escaped
+	Ambiguous bool // a value contains the first byte of a terminator, and that byte could not be escaped
 	w         *bufio.Writer
 	multibyte *collation.Charset // of the current value; see multibyteCharset
 	raw       bool               // INTO DUMPFILE: no separators or escapes
@@ -111,7 +111,8 @@ func (w *Writer) writeField(text []byte, null, isText bool) {
 	}
 }
 
-// changesIfEscaped reports whether a byte means another one after the escape character, as n does.
+// changesIfEscaped reports whether a byte changes its meaning when it follows the escape character, as the n in \n
+// does.
 func changesIfEscaped(b byte) bool { return bytes.IndexByte([]byte("0bnrtZN"), b) >= 0 }
 
 // needsEscape reports whether a byte would be misread without an escape.

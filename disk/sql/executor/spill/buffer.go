@@ -30,7 +30,8 @@ func NewSpace(dir string, memory int) Space {
 	return Space{Dir: dir, Memory: memory}
 }
 
-// A Buffer stores rows in memory and spills them to a temporary file. With an order, it is an external merge sort.
+// A Buffer stores rows in memory and spills them to a temporary file. If it is given a sort order, it performs an
+// external merge sort.
 type Buffer struct {
 	space    Space
 	order    func(a, b []values.Value) int

@@ -24,7 +24,7 @@ type Chunk struct{ offset, size int64 }
 
 const chunkHeadBytes = 16 // a chunk starts with the position of the preceding Chunk
 
-// Append adds n rows to the list that ends with the chunk `last`, and returns its new end.
+// Append adds n rows to the list that ends with the chunk `last`, and returns the list's new last chunk.
 func (c *Chains) Append(last Chunk, n int, row func(i int) []values.Value) (_ Chunk, err error) {
 	if c.file == nil {
 		if c.file, err = c.Space.createFile(); err != nil {

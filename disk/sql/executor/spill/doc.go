@@ -5,13 +5,13 @@
 // do not fit in memory.
 //
 // A Space gives the memory budget and the directory for files. A Buffer accepts rows and can then
-// be read any number of times, each through a Reader. A HashTable stores the build side of a hash
-// join, or the rows of an IN subquery. A RowQueue stores the rows that an UPDATE or DELETE has found, and a Set
+// be read any number of times, each time through a Reader. A HashTable stores the build side of a hash
+// join, or the rows of an IN subquery. A RowQueue stores the rows that an UPDATE or DELETE has found, and a Set stores
 // their IDs. Chains stores the input of DISTINCT aggregates and GROUP_CONCAT.
 //
 // # The file
 //
-// Whenever the memory is full, its rows are sorted and appended to the file as a run. A Reader
+// Whenever the memory is full, the rows in memory are sorted and appended to the file as a run. A Reader
 // merges the runs and the rows still in memory. The file is unlinked when it is created, so it
 // disappears when it is closed or the process ends.
 //

@@ -13,10 +13,10 @@ import (
 )
 
 // A HashTable stores byte strings by a hash, for hash joins and the result sets of IN subqueries. It is filled,
-// sealed, and then searched. Entries of one hash are returned in insertion order.
+// sealed, and then searched. Entries with the same hash are returned in insertion order.
 //
-// When its memory is full, the entries are sorted by hash into a file, and only the first hash of each block stays in
-// memory. A search then reads one block, so the rows that probe the table keep their order.
+// When the table's memory is full, the entries are sorted by hash into a file, and only the first hash of each block
+// stays in memory. A search then reads one block, so the rows that probe the table keep their order.
 type HashTable struct {
 	space   Space
 	data    []byte

@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// Tables of DES. Bits are counted from the highest, which is 1.
+// Tables of DES. Bits are numbered from 1, starting at the most significant bit.
 var (
 	desKeyFirst = [56]byte{
 		57, 49, 41, 33, 25, 17, 9, 1, 58, 50, 42, 34, 26, 18, 10, 2, 59, 51, 43, 35, 27, 19, 11, 3, 60, 52, 44, 36,
@@ -35,7 +35,7 @@ var (
 	}
 )
 
-// permute selects bits from a number that is `size` bits wide, in the order of a table.
+// permute selects bits from a number that is `size` bits wide, in the order in which `table` lists them.
 func permute(n uint64, size int, table []byte) (made uint64) {
 	for _, at := range table {
 		made = made<<1 | n>>(size-int(at))&1

@@ -14,7 +14,7 @@ func Password(text []byte) string {
 	return fmt.Sprintf("*%X", sha1.Sum(once[:]))
 }
 
-// oldHash is the hash from before 4.1. Blanks do not count.
+// oldHash computes the password hash used before MySQL 4.1. It ignores blanks.
 func oldHash(text []byte) (a, b uint32) {
 	x, add, y := uint64(1345345333), uint64(7), uint64(0x12345671)
 	for _, c := range text {

@@ -20,7 +20,7 @@ var names = [...]string{"", "POINT", "LINESTRING", "POLYGON", "MULTIPOINT", "MUL
 // Name returns the WKT name of the kind, in upper case.
 func (k Kind) Name() string { return names[k] }
 
-// partKind returns the kind of a geometry's parts, or 0 if it consists of points or of arbitrary geometries.
+// partKind returns the kind of a geometry's parts, or 0 if the geometry consists of points or of arbitrary geometries.
 func (k Kind) partKind() Kind {
 	switch k {
 	case KindPolygon:
@@ -104,7 +104,8 @@ func (g *Geometry) Length() (length float64) {
 	return length
 }
 
-// ringAreaAndCentroid returns the area of a ring, signed by its orientation, and its centroid.
+// ringAreaAndCentroid returns the area and the centroid of a ring. The sign of the area depends on the ring's
+// orientation.
 func (g *Geometry) ringAreaAndCentroid(origin Point) (area float64, centre Point) {
 	for i := 1; i < len(g.Points); i++ {
 		a, b := g.Points[i-1], g.Points[i]

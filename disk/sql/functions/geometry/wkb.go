@@ -9,7 +9,7 @@ const (
 	littleEndian = 1
 	headBytes    = 5 // byte order and kind
 	pointBytes   = 16
-	depthMax     = 64 // of collections within collections
+	depthMax     = 64 // maximum nesting of collections
 )
 
 // Decode decodes a column value, which is an SRID followed by WKB.
@@ -83,7 +83,7 @@ func readPoints(b []byte, n int, order binary.ByteOrder) (points []Point, rest [
 	return points, b, true
 }
 
-// Append appends a column's value.
+// Append appends the geometry as a column value: the SRID followed by WKB.
 func (g *Geometry) Append(dst []byte, srid uint32) []byte {
 	return g.AppendWKB(binary.LittleEndian.AppendUint32(dst, srid))
 }

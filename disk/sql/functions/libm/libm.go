@@ -71,7 +71,7 @@ func Log(x float64) float64 {
 	return log(x).value()
 }
 
-// Parts of the logarithm with base 10: 1/ln 10, and log10 2 in two numbers.
+// Constants for the base-10 logarithm: 1/ln(10), and log10(2) as the sum of two numbers.
 const (
 	overLn10    = 4.34294481903251816668e-01
 	log10Of2    = 3.01029995663611771306e-01

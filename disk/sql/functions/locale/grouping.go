@@ -49,7 +49,7 @@ var numberFormats = []struct {
 }
 
 // LookupNumberFormat returns the number format of a locale, whose name is case-insensitive. For an unknown locale it
-// returns that of English, and ok is false.
+// returns the English format, and ok is false.
 func LookupNumberFormat(name string) (g NumberFormat, ok bool) {
 	if len(name) != len("en_US") {
 		return numberFormats[0].NumberFormat, false

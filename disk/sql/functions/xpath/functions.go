@@ -71,7 +71,7 @@ func rounded(how func(float64) float64) func(*context, []value) value {
 	return func(c *context, args []value) value { return ofNumber(how(args[0].asNumber(c))) }
 }
 
-// substring counts as SQL's SUBSTRING does: a negative position is relative to the end.
+// substring counts positions as SQL's SUBSTRING does: a negative position is relative to the end.
 func substring(c *context, args []value) value {
 	text, start := []byte(args[0].asString(c)), args[1].asPosition(c)
 	if start < 0 {

@@ -191,7 +191,7 @@ func constant(v value) expression { return func(*context) value { return v } }
 func rootNode(*context) value      { return value{nodes: []int{0}} }
 func contextNode(c *context) value { return value{nodes: []int{c.node}} }
 
-// parsePath reads a location, or a literal, a call or something in parentheses.
+// parsePath parses a location path, a literal, a call or a parenthesized expression.
 func (p *parser) parsePath() (expression, bool) {
 	switch {
 	case p.token == "":
@@ -235,7 +235,7 @@ func (p *parser) parsePath() (expression, bool) {
 	return p.parseSteps(contextNode, first)
 }
 
-// parseVariable reads $name, a variable of a stored program, or $@name, a user variable.
+// parseVariable parses $name (a variable of a stored program) or $@name (a user variable).
 func (p *parser) parseVariable() (expression, bool) {
 	p.next()
 	at, _ := p.accept("@")

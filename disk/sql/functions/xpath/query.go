@@ -100,7 +100,7 @@ func ancestors(d *Document, from int) (found []int) {
 	return found
 }
 
-// The method `between` returns the nodes of a kind with an index in [first, end). It never includes the root.
+// The method `between` returns the nodes of kind k whose index is in [first, end). It never includes the root.
 func (d *Document) between(k nodeKind, first, end int) (found []int) {
 	for n := max(first, 1); n < end && d.spend(1); n++ {
 		if d.nodes[n].kind == k {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// value is the result of an expression, which is a node set, a number, a string, a boolean or NULL.
+// value is the result of an expression: a node set, a number, a string, a boolean or NULL.
 type value struct {
 	kind    valueKind
 	nodes   []int
@@ -27,7 +27,7 @@ const (
 
 var null = value{kind: nullValue}
 
-// ofNumber returns NULL for the result of a division by zero.
+// ofNumber converts a number to a value. NaN and infinity, as from a division by zero, become NULL.
 func ofNumber(x float64) value {
 	if math.IsNaN(x) || math.IsInf(x, 0) {
 		return null

@@ -379,7 +379,7 @@ func (l *lexer) scanOperator(t *Token, c byte) {
 	l.at += n
 	l.emit(t, k)
 	if c == ',' {
-		t.near = l.at // MySQL starts the excerpt here too
+		t.near = l.at // as in MySQL, the "near" excerpt of a syntax error starts after the comma
 	}
 }
 

@@ -84,8 +84,8 @@ func (r *Scanner) BeginChain() (outer int) {
 // EndChain ends the subtree that BeginChain started.
 func (r *Scanner) EndChain(outer int) { r.chain = max(r.chain, outer) }
 
-// CountChainLink counts an operator that a loop has added above a subtree. The parameter `start` is the TokenCount at
-// which the subtree began.
+// CountChainLink counts an operator that a parser loop has added above a subtree. The parameter `start` is the
+// TokenCount at which the subtree began.
 func (r *Scanner) CountChainLink(start int) {
 	if r.chain++; r.chain > chainMax {
 		panic(parseAbort{errno.TooDeep("an expression or a join has more than %d operators in a row", chainMax)})

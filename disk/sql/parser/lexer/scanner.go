@@ -235,7 +235,7 @@ func (r *Scanner) ParseParenList(item func()) {
 	r.Expect(')')
 }
 
-// ParseParenListOrEmpty parses a list in parentheses that may be empty.
+// ParseParenListOrEmpty parses a possibly empty list in parentheses.
 func (r *Scanner) ParseParenListOrEmpty(item func()) {
 	r.Expect('(')
 	if !r.Is(')') {

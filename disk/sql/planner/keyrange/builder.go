@@ -109,7 +109,7 @@ func (b *Builder) evaluate(c *Condition) (v values.Value, known bool) {
 	return c.Value.Eval(b.ctx), true
 }
 
-// encode is Part.encode into the builder's memory.
+// encode is like Part.encode, but writes to the builder's memory.
 func (b *Builder) encode(p *Part, v *values.Value, t *values.Type) ([]byte, fit) {
 	const reserve, chunkMax = 32, 64 << 10
 	if cap(b.memory)-len(b.memory) < reserve+len(v.Bytes()) {
@@ -120,7 +120,7 @@ func (b *Builder) encode(p *Part, v *values.Value, t *values.Type) ([]byte, fit)
 	return slices.Clip(stored), fit
 }
 
-// setOf evaluates a condition to a set of the part b.first.
+// setOf evaluates a condition to a set of values of the key part b.first.
 func (b *Builder) setOf(c *Condition) set {
 	switch c.Op {
 	case And:
@@ -151,7 +151,7 @@ func (b *Builder) setOf(c *Condition) set {
 	return nil
 }
 
-// intersectAll intersects by halves, so that a long NOT IN list takes n log n steps.
+// intersectAll intersects the conditions by divide and conquer, so that a long NOT IN list takes n log n steps.
 func (b *Builder) intersectAll(items []Condition) set {
 	if len(items) == 1 {
 		return b.setOf(&items[0])

@@ -20,7 +20,7 @@
 // # Invariants
 //
 //  1. The ranges contain every row that satisfies the condition, and may contain others. A value
-//     that the column cannot represent, a prefix index or an exhausted budget only widen them.
+//     that the column cannot represent, a prefix index or an exhausted budget can only widen the ranges.
 //  2. The ranges are disjoint and in index order, so no row is read twice.
 //  3. A Builder that is reused makes no allocation for conditions of a similar size.
 package keyrange

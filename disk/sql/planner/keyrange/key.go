@@ -166,7 +166,7 @@ func (p *Part) encode(dst []byte, v *values.Value, t *values.Type, zone *time.Lo
 		return stored, unordered
 	case problem.Code == 0 && p.represents(stored, v, zone):
 		return stored, exact
-	case c.Type == disk.TypeYear && v.Int() > 0 && v.Int() < 100: // only a constant is compared with its century added
+	case c.Type == disk.TypeYear && v.Int() > 0 && v.Int() < 100: // a comparison adds the century to a two-digit year only if that year is a constant
 		return stored, unordered
 	}
 	return stored, nearest

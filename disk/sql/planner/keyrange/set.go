@@ -116,7 +116,7 @@ func (b *Builder) intersect(part int, x, y set) set {
 	return b.finish(mark)
 }
 
-// unite returns the union of the intervals that were pushed since `mark`, in any order.
+// unite returns the union of the intervals that were pushed since `mark`. They need not be sorted.
 func (b *Builder) unite(part, mark int) set {
 	p, all := &b.key.Parts[part], b.finish(mark)
 	slices.SortFunc(all, func(x, y interval) int { return p.compareCuts(&x.low, &y.low) })

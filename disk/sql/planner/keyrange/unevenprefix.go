@@ -7,9 +7,9 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// A prefix index cuts values after a number of characters. In an uneven collation, equal strings can have different
-// numbers of characters, as 'Strauß' and 'Strauss' do. A value and a bound may then be cut at different places, so that
-// the cut value is outside the cut bound although the whole value is inside.
+// A prefix index truncates values after a number of characters. In an uneven collation, equal strings can have
+// different numbers of characters, as 'Strauß' and 'Strauss' do. A value and a bound may then be truncated at different
+// places, so that the truncated value is outside the truncated bound although the whole value is inside.
 
 // lengthRatioMax is the assumed limit on the ratio between the lengths of two equal strings. A ligature equals up to
 // three letters, and a letter can have two combining accents.

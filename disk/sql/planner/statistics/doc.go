@@ -1,8 +1,8 @@
 // Package statistics keeps a sample of each table's rows for the optimizer.
 //
-// Package planner evaluates a query's conditions on the Sample to estimate their selectivity, which
-// covers correlated columns and LIKE as well as equalities. The planner also uses the Sample to estimate a column's
-// number of distinct values. Index ranges are estimated by the engines (disk.RangeEstimator).
+// Package planner evaluates a query's conditions on the Sample to estimate their selectivity. This method covers
+// correlated columns and LIKE as well as equalities. The planner also uses the Sample to estimate a column's number of
+// distinct values. Index ranges are estimated by the engines (disk.RangeEstimator).
 //
 // A Table belongs to an open table and is shared by all sessions. It takes its sample on first use
 // and keeps it until ANALYZE TABLE, or until a tenth of the rows has changed.

@@ -28,7 +28,7 @@ type Store struct {
 	tables map[string]*entry // by the table's path
 }
 
-// An entry is a table that is open, or one that was loaded and has not been opened since.
+// An entry is a table that is open, or a table whose sample was loaded but which has not been opened yet.
 type entry struct {
 	path               string
 	definition         uint64 // see hashDefinition
@@ -118,8 +118,8 @@ func (s *Store) Encode() []byte {
 	return binary.LittleEndian.AppendUint32(file, crc32.ChecksumIEEE(file))
 }
 
-// IsKept reports whether a Store keeps the sample of a table with the given number of rows. The sample of a smaller
-// table is the whole table.
+// IsKept reports whether a Store keeps the sample of a table with the given number of rows. It does not if the table is
+// so small that the sample contains all its rows.
 func IsKept(tableRows float64) bool { return tableRows > sampleRows }
 
 // Load adds the samples from the contents of a statistics file, for those tables that still exist. It ignores a file

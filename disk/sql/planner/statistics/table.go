@@ -46,7 +46,7 @@ func (t *Table) CountChange() {
 // Reset drops the sample, as ANALYZE TABLE does.
 func (t *Table) Reset() { t.sample.Store(nil) }
 
-// Sample returns the current sample of a table with about the given number of rows. It has no rows if the table
+// Sample returns the current sample of a table with about the given number of rows. The sample is empty if the table
 // cannot be read.
 func (t *Table) Sample(table disk.OpenTable, rows float64) *Sample {
 	s := t.sample.Load()
