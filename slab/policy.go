@@ -75,7 +75,7 @@ func (s *Store) outlived(v *victim, it Item) bool {
 }
 
 // isLow reports whether n is among the lowest 1/share of recent values. It estimates that quantile by raising a
-// threshold one step for each higher value, and lowering it share-1 steps for each other value.
+// threshold one step for each value above it, and lowering it share-1 steps for each value at or below it.
 func (v *victim) isLow(n, share uint64) bool {
 	const steps, least, most = 64, 64, 1 << 50
 	v.low = min(max(v.low, least), most)

@@ -33,7 +33,7 @@ This can happen if a cluster has MEMORY tables, or if the old or new program is 
 or earlier. Those releases show their settings only to a client that has logged in, so if
 MySQL's root has a password, pass --mysql-password-file.
 
-An upgrade also needs --allow-loss if the config files no longer have a login that the node has.
+An upgrade also needs --allow-loss if the new configuration drops a login that the node now requires.
 
 panda mysqld cannot be upgraded in this way: install the new binary, and restart the server.
 

@@ -220,7 +220,7 @@ func (t *Tree) UnnamedInterfaces() (findings []string) {
 	return findings
 }
 
-// MethodCount reports a type of the package in `dir` if the type has more than `limit` methods.
+// MethodCount reports the named type if it has more than `limit` methods. `dir` is the folder of its package.
 func (t *Tree) MethodCount(dir, name string, limit int) (findings []string) {
 	count := 0
 	for _, f := range t.files {

@@ -14,7 +14,7 @@ import (
 //	fields      if the names match one of the stream's lists, only the values, the last without its length;
 //	            otherwise alternating names and values
 //
-// In memory, these fields follow the persisted part of a stream's head:
+// In memory, a stream's head has three more fields after its persisted part:
 //
 //	base    8   the milliseconds of the stream's first entry
 //	size    2   of the lists

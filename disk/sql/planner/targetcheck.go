@@ -23,7 +23,7 @@ type viewReference struct {
 }
 
 // planBuffered plans a derived table or a view that is not merged. Its rows are complete before the statement's first
-// change, so the statement may change the tables that subqueries inside the derived table or view read.
+// change, so the statement may change any table that is read by a subquery inside the derived table or view.
 func (p *Planner) planBuffered(q *ast.Query) (*Query, error) {
 	first := len(p.subqueryTables)
 	planned, err := p.planQuery(q, nil)

@@ -8,7 +8,7 @@
 //
 //   - Record is one effect: the state after a change. Append and Parse encode and decode it.
 //   - Chunk holds complete records, possibly in several pieces of memory. Entry is one record of a Chunk.
-//   - Group is the number of a set of effects that is applied atomically.
+//   - Group identifies a set of effects that is applied atomically.
 //
 // # Format
 //

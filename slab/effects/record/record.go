@@ -53,7 +53,7 @@ const (
 	typeEnd    Type = 2
 )
 
-// Group is the number of a set of effects that are logged and delivered together. The numbers only increase.
+// Group is a number that identifies a set of effects that are logged and delivered together. The numbers only increase.
 type Group uint64
 
 // A Record is one effect. It holds the resulting state, never the client's request. Optional fields that are zero take
