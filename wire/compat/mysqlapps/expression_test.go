@@ -214,6 +214,9 @@ func (g *generator) apply(s *scope, f *builtin, depth int) *node {
 		default:
 			n = g.expression(s, o.class, depth-1)
 		}
+		if f.texts[i] == "REPEAT(LEFT(" && hasSealed(n) { // MySQL's REPEAT would overwrite the cached result of a subquery
+			n = g.leaf(s, o.class)
+		}
 		parts = append(parts, f.texts[i], n)
 	}
 	n := typed(f.class, append(parts, f.texts[len(f.operands)])...)

@@ -499,7 +499,7 @@ func (g *generator) alteration(t *table) *node {
 		changed.columnType, _ = pickIf(g, slices.Concat(columnTypes, laterTypes), func(other columnType) bool {
 			return other.class == c.class && other.unsigned == c.unsigned && other.long == c.long && other.bits == c.bits && (other.sql == c.sql || other.values == nil && c.values == nil)
 		})
-		changed.notNull = c.notNull != g.chance(25) && !c.class.later()
+		changed.notNull = c.notNull != g.chance(25) && !c.class.later() && (c.notNull || t.triggers == 0) // a trigger may assign NULL
 		return seq("MODIFY ", g.columnDefinition(&changed))
 	case p < 85 && ok && !c.long:
 		return seq("ALTER ", c.name, " SET DEFAULT ", g.valueOf(c))

@@ -44,9 +44,6 @@ var rules = []rule{
 	{"a row lacks a default and has an invalid value: panda reports the default, like 5.5.9", func(f *finding) bool {
 		return f.reference.name == "5.7" && (f.got.code == 1364 || f.got.code == 1423) && slices.Contains([]int{1048, 1265, 1406}, f.want.code) && sameState(f.got, f.want)
 	}},
-	{"an upsert through a join view reads the other table: panda refuses it with another code", func(f *finding) bool {
-		return f.got.code == 1054 && (f.want.code == 1393 || f.want.code == 1423) && f.mentions(`INSERT[^;]* INTO v[^;]* ON DUPLICATE`) && sameState(f.got, f.want)
-	}},
 	{"a statement has two errors, and panda reports the ONLY_FULL_GROUP_BY violation", func(f *finding) bool {
 		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1140, 1146, 1250, 1356, 1395, 1463, 1267, 1270, 1271}, f.want.code) && sameState(f.got, f.want)
 	}},
@@ -62,9 +59,6 @@ var rules = []rule{
 	}},
 	{"if a SELECT supplies all ids to a table with triggers, MySQL reports the insert id 0, and panda the last id", func(f *finding) bool {
 		return f.difference == "insert id" && f.want.insertID == 0 && f.says(`\(id\b[^()]*\) SELECT |INTO v\d+ [^()]*\([^()]*\) SELECT `) && f.mentions(`TRIGGER|\bf\d+\(`)
-	}},
-	{"MySQL stores 0 or '' if an OUT parameter returns NULL to a NOT NULL column of NEW, even in strict mode", func(f *finding) bool {
-		return f.got.code == 1048 && f.earlier(`^CREATE TRIGGER \w+ BEFORE .*CALL p\d+\(([^;]*, )?NEW\.`+quotedName.FindStringSubmatch(f.got.text[0])[1]+`[,)]`)
 	}},
 	{"MySQL refuses a UNION of two collations; panda coerces the collation of an ENUM, MIN or MAX", func(f *finding) bool {
 		return f.refusedWith(1271, `'UNION'`) && f.mentions(`(M(IN|AX)\((a\d+\.)?[sn]\w+\)| ENUM\()`)

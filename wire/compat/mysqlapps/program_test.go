@@ -271,6 +271,8 @@ func (g *generator) assignment(p *program) *node {
 	e := g.expression(g.programScope(p), v.class, 2)
 	if v.class == word {
 		e = seq("LEFT(", e, ", 30)")
+	} else if v.qualifier != "" {
+		e = convertedFor(v.column, e)
 	}
 	switch {
 	case v.qualifier != "" && g.strict: // 5.5.9 lets a trigger truncate a value despite strict mode
@@ -452,7 +454,8 @@ func (g *generator) call(s *scope, p *program) *node {
 		if r.modes[i] == "OUT " || r.modes[i] == "INOUT " {
 			a = seq("@out_", classes[parameter.class].prefix)
 			if p != nil {
-				if v, ok := pickIf(g, p.assignable, func(r reference) bool { return r.class == parameter.class && !r.bits }); ok {
+				// For a NULL result, MySQL would store zero in a NOT NULL column of NEW, even in strict mode.
+				if v, ok := pickIf(g, p.assignable, func(r reference) bool { return r.class == parameter.class && !r.bits && !r.notNull }); ok {
 					a = seq(assignee(v))
 				}
 			}

@@ -117,11 +117,8 @@ var shrunkRules = []rule{
 	{"MySQL reports the id of a row that INSERT IGNORE has skipped for a CHECK OPTION", func(f *finding) bool {
 		return f.difference == "insert id" && f.says(`^INSERT IGNORE INTO v`) && f.agreesAfter(` WITH \w* ?CHECK OPTION`, ``)
 	}},
-	{"MySQL copies a number between columns without checking its sign", func(f *finding) bool {
-		return f.got.code == 1264 && f.want.code == 0 && (f.says(`^ALTER .* UNSIGNED`) && f.earlier(`\(-0\.`) || f.says(`SET [\w.]+ = [a-z][\w.]+$`) && f.earlier(`(?i)unsigned`))
-	}},
-	{"MySQL does not round a value that it copies from a FLOAT to a FLOAT(m,d)", func(f *finding) bool {
-		return f.earlier(`FLOAT\(7,2\)`) && f.agreesAfter(`0\.6158`, `0.62`) && f.earlier(`^(INSERT|REPLACE) .*\) SELECT |^UPDATE .*r\d = [\w.]*r\d`)
+	{"MySQL's ALTER rounds a small negative fraction to an unsigned 0, even in strict mode", func(f *finding) bool {
+		return f.got.code == 1264 && f.want.code == 0 && f.says(`^ALTER .* UNSIGNED`) && f.earlier(`\(-0\.`)
 	}},
 	{"a DELETE's own ON DELETE SET NULL changes the rows that MySQL has yet to read", func(f *finding) bool {
 		return f.got.code == 0 && f.want.code == 0 && f.says(`^DELETE .* WHERE .*ref\d`) && f.refersToItself(`ON DELETE SET NULL`) &&
@@ -137,9 +134,6 @@ var shrunkRules = []rule{
 	}},
 	{"under SQL_BUFFER_RESULT, MySQL sorts a view's rounded DECIMAL in the wrong order", func(f *finding) bool {
 		return f.difference == "rows" && f.got.rows == f.want.rows && len(f.got.without(f.want.reply)) == 0 && f.says(`SQL_BUFFER_RESULT`) && f.earlier(`VIEW .*ROUND\(`)
-	}},
-	{"MySQL's REPEAT overwrites the cached result of a subquery", func(f *finding) bool {
-		return f.mentions(`REPEAT\(LEFT\(\(SELECT `) && f.got.code == f.want.code && f.got.rows == f.want.rows && f.got.affected <= f.want.affected
 	}},
 	{"MySQL compares two constants by their collation if both must equal one binary column", func(f *finding) bool {
 		return f.difference == "rows" && f.says(`x\w+ = '[aA] ?' AND \S*x\w+ = '[aA] ?'`)

@@ -111,7 +111,16 @@ func (g *generator) newValue(s *scope, c *column, computed int) *node {
 	case c.long && c.class != document:
 		return seq("LEFT(", g.expression(s, c.class, 2), ", 40)")
 	}
-	return g.expression(s, c.class, pick(g, 1, 1, 2))
+	return convertedFor(c, g.expression(s, c.class, pick(g, 1, 1, 2)))
+}
+
+// convertedFor returns an expression to store in a column. MySQL copies the bytes of a plain column of the same size,
+// without checking the sign or rounding to FLOAT(m,d). An addition forces the conversion.
+func convertedFor(c *column, e *node) *node {
+	if e.column != nil && (c.class == integer && e.unsigned != c.unsigned || c.class == double && strings.Contains(c.sql, ",") && e.column.sql != c.sql) {
+		return typed(c.class, "(", e, " + 0)").seal()
+	}
+	return e
 }
 
 // insertVerb returns the start of an INSERT or REPLACE, and whether ON DUPLICATE KEY UPDATE follows.
@@ -126,6 +135,9 @@ func (g *generator) insertVerb(target *relation) (verb string, upsert bool) {
 // onDuplicate returns an ON DUPLICATE KEY UPDATE clause, whose expressions may also read the columns in `selected`.
 func (g *generator) onDuplicate(target *relation, inserted []*column, selected []reference) *node {
 	s := &scope{references: append(target.references(target.name), selected...), outer: g.outermost(), loops: smallRows, qualify: true}
+	if target.joinView { // reading the other table is an error, which would often be the statement's second one
+		s.references = slices.DeleteFunc(s.references, func(r reference) bool { return r.qualifier == target.name && r.origin == nil })
+	}
 	for _, c := range inserted {
 		if c.class == document { // in 5.7, an assignment to the column overwrites its VALUES()
 			continue
@@ -210,7 +222,7 @@ func (g *generator) insertSelect(s *statement, target *relation) {
 		}
 	}
 	for _, c := range columns {
-		e := g.expression(q.scope, c.class, pick(g, 0, 0, 1))
+		e := convertedFor(c, g.expression(q.scope, c.class, pick(g, 0, 0, 1)))
 		if c.idsMax > 0 {
 			e = typed(integer, "1 + ABS(", e, " % ", c.idsMax, ")").seal()
 		}
