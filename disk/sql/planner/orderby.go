@@ -58,6 +58,7 @@ func (s *Select) planOrder(search *joinSearch) {
 		}
 	}
 	s.join = o.chosen
+	s.fixedGroupKeys = o.anyOrder && len(s.Group) > 0
 	s.StreamsGroups = o.ordered && len(s.Group) > 0
 	s.OrderedByIndex = o.ordered && o.sorts && len(s.Order) > 0
 	s.join.stopsEarly = o.top > 0 && o.ordered && o.sorts

@@ -114,6 +114,7 @@ type Select struct {
 	nest             *joinNest
 	straight         bool            // STRAIGHT_JOIN
 	nested           bool            // a subquery or a derived table
+	fixedGroupKeys   bool            // the GROUP BY keys are the same in all rows
 	modifies         bool            // the search of an UPDATE or DELETE
 	keepsOuterOrder  bool            // the join must not reorder the rows of its first table
 	rowGoal          float64         // rows that the consumer needs without a LIMIT; 0: all

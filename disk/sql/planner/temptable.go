@@ -241,9 +241,16 @@ func (q *Query) BuffersItem(i int) bool {
 		return false
 	}
 	if q.aggregate(i) != nil {
-		return !q.IsMean(i)
+		return !q.IsMean(i) && !s.isConstAggregate(e.(*eval.AggregateRef))
 	}
 	return !s.Rollup && !hasAggregate(e)
+}
+
+// isConstAggregate reports whether an aggregate reads only constants and has at most one group. MySQL does not buffer it.
+func (s *Select) isConstAggregate(r *eval.AggregateRef) bool {
+	varies := func(e eval.Expression) bool { return !eval.IsInvariant(e) }
+	return (len(s.Group) == 0 || s.fixedGroupKeys) &&
+		slices.ContainsFunc(s.Aggregates, func(a Aggregate) bool { return a.Number == r.Number && !slices.ContainsFunc(a.args, varies) })
 }
 
 // allTablesConst reports whether all tables are const tables.
