@@ -66,13 +66,13 @@ func (im *importer) checkFilters(ctx context.Context, progress *state) error {
 		}
 		for _, name := range tables {
 			switch isCopy, follows := slices.Contains(progress.databases, db), filter.PassesRows(db, name); {
-			case isCopy && !follows && progress.phase == phaseFollowing:
-				if !im.selected.skips(db + "." + name) {
+			case progress.phase == phaseFollowing: // replication may have created more databases
+				if !follows && im.selected.includes(db) && !im.selected.skips(db+"."+name) {
 					return im.refuseFilteredCopy(progress, db+"."+name)
 				}
 			case isCopy && !follows:
 				return fmt.Errorf("the target's replicate-* options would drop the changes of %s.%s; correct them, and run the import again", db, name)
-			case !isCopy && follows && progress.phase == phaseCopied: // later, replication may have created the database
+			case !isCopy && follows:
 				return fmt.Errorf("database %s was left out, but the source's changes would reach the target's own tables in it; "+
 					"restart the target with replicate-wild-ignore-table=%[1]s.%%, and run the import again", db)
 			}

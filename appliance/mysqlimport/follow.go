@@ -102,7 +102,7 @@ func (im *importer) follow(ctx context.Context, s *state) error {
 	im.source.close() // the source may restart while the target follows it
 	im.noteInexactLogging(s)
 	if err := im.startSlave(context.WithoutCancel(ctx), s); err != nil {
-		return fmt.Errorf("the copy is complete, but replication did not start: %w", err)
+		return fmt.Errorf("the copy is complete, but the import cannot continue: %w", err)
 	}
 	im.noteLeftOut()
 	im.progress.LagSeconds.Store(-1)

@@ -74,6 +74,10 @@ func (s *selection) skips(name string) bool {
 	return found
 }
 
+func (s *selection) includes(database string) bool {
+	return (s.database == "" || s.database == database) && !s.skips(database)
+}
+
 // checkUsed returns an error if a name to skip matched nothing, which suggests a typo.
 func (s *selection) checkUsed() error {
 	for _, name := range s.skipped {
@@ -99,7 +103,7 @@ func (s *server) readSchema(selected *selection) (*schema, error) {
 	sc := &schema{}
 	for _, r := range list {
 		name := r["name"]
-		if s.isSystemDatabase(name) || selected.database != "" && name != selected.database || selected.skips(name) {
+		if s.isSystemDatabase(name) || !selected.includes(name) {
 			continue
 		}
 		sc.databases = append(sc.databases, database{name, oldCharsetName(r["c"])})

@@ -62,7 +62,7 @@ func (im *importer) compareBeforeSwitch(ctx context.Context, s *state, source *s
 	switch differences := slices.Sorted(slices.Values(v.comparison.Differences)); {
 	case len(differences) > 0:
 		return fmt.Errorf("%s: replication has run with %s, and these tables differ:\n  %s\n"+
-			"Give the source binlog_format=ROW with full row images, and copy again with --overwrite. Or accept the differences with --no-verify",
+			"Copy again with --overwrite, using full row logging and no filters for these tables. Or accept the differences with --no-verify",
 			noSwitchOver, setting, strings.Join(differences, "\n  "))
 	case err != nil && ctx.Err() != nil:
 		return fmt.Errorf("%s: comparing the tables blocked the writers for %s and did not finish; "+

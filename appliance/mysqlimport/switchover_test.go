@@ -52,14 +52,19 @@ func TestMinimalRowImagesAreCompared(t *testing.T) {
 func TestFilterAddedWhileFollowing(t *testing.T) {
 	testenv.LongOnly(t)
 	p := pairWith(t, mysqld.Start(t, mysqld.NewDir(t), append(masterOptions(t), "--binlog-format=ROW")...))
-	p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.t (n INT)")
 	p.config.Once = false
+	catchUp := func() {
+		at := p.source.Query("SHOW MASTER STATUS")[0]
+		p.target.Must("DO MASTER_POS_WAIT('%s', %s, 60)", at[0], at[1])
+	}
 	restart := func(options ...string) {
 		p.target.Stop()
 		p.target = mysqld.StartPanda(t, p.target.Dir, append(options, "--server-id=2")...)
 		p.config.Target.Address = p.target.Socket()
 	}
 	switchOver := p.start(p.config, Following)
+	p.source.Must("CREATE DATABASE shop; CREATE TABLE shop.t (n INT)")
+	catchUp()
 	restart("--replicate-wild-ignore-table=shop.t%")
 	p.source.Must("INSERT INTO shop.t VALUES (1)")
 	if r, _ := switchOver(); r.Switched {
@@ -68,8 +73,7 @@ func TestFilterAddedWhileFollowing(t *testing.T) {
 	if _, err := Run(t.Context(), p.config, new(Progress)); err == nil || !strings.Contains(err.Error(), "drop the changes of shop.t") {
 		t.Fatalf("got %v", err)
 	}
-	at := p.source.Query("SHOW MASTER STATUS")[0]
-	p.target.Must("DO MASTER_POS_WAIT('%s', %s, 60)", at[0], at[1])
+	catchUp()
 	restart()
 	p.wantNoSwitch(p.start(p.config, Following), "the target's filter", "1 rows on the source, 0 on the target")
 }
