@@ -207,7 +207,7 @@ func (v *logSurvey) unsampled() []Gap {
 		if first > last || v.entries[last].at.Sub(known) <= unsampledMax || !isUnsure(v.entries[first:last+1], t) {
 			return ""
 		}
-		return "the archive has no commit times; this happens during the first copy of the tables, after a crash, or while the archive cannot be written" + needsInexact
+		return "the archive has no commit times; this happens, for example, during the first copy of the tables, after a crash, or while the archive cannot be written" + needsInexact
 	})
 }
 

@@ -41,8 +41,9 @@ type round struct {
 	from   [route.Slots]uint64 // the owner's sequence for each slot
 }
 
-// errStaleRound means that another owner, or a later attempt, is syncing this node.
-var errStaleRound = errors.New("the sync was superseded by a newer one")
+// errStaleRound means that another owner, or a later attempt, is syncing this node. Its text is a reply that other
+// nodes compare, so it must not change.
+var errStaleRound = errors.New("a copy that was given up")
 
 // newRound returns a round number that exceeds all earlier round numbers of this node and of previous owners. It uses
 // the state's epoch, because a restart of the owner may leave the table as it is.

@@ -14,7 +14,7 @@ import (
 // Answers to a frame.
 const (
 	replyApplied  = "ok"
-	replyRejected = "ok, but for changes of slots that are this node's by now" // those changes are lost
+	replyRejected = "ok, but for changes of slots that are this node's by now" // changes to slots that this node now owns were dropped
 	replyLagging  = "this node has not received the sender's slot table, or its disk is full"
 )
 

@@ -101,9 +101,9 @@ func (s *Session) execCommitOrRollback(q *ast.EndTransaction) error {
 
 // rollbackToSavepoint executes ROLLBACK TO SAVEPOINT. It also releases the tables that were first read after the
 // savepoint, so that mysqldump --single-transaction does not block DDL on the tables that it has finished. Row locks
-// outlast the rollback, so the tables stay locked if the transaction may have locked rows in them. They also stay
-// locked if the transaction has events for the binary log, such as CREATE TEMPORARY TABLE ... LIKE, because those
-// events must be logged before any DDL on their tables.
+// outlast the rollback, so the tables stay locked if the transaction may have locked any row since the savepoint. They
+// also stay locked if the transaction has events for the binary log, such as CREATE TEMPORARY TABLE ... LIKE, because
+// those events must be logged before any DDL on their tables.
 func (s *Session) rollbackToSavepoint(name string) error {
 	count, onlyRead := s.txn.OnlyReadSince(name)
 	err := s.txn.RollbackToSavepoint(name)

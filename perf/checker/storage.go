@@ -166,7 +166,7 @@ func (c *client) join(e *entry, verb string, before bool) {
 			return nil
 		case notStored:
 			if !c.run.config.Evicts || c.run.config.Original || c.run.config.Flash {
-				return nil // memcached also sends this reply if an allocation fails; see the package comment
+				return nil // the server may also send this reply if an allocation fails; see the package comment
 			}
 			return c.miss(e, at)
 		}

@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -65,9 +64,6 @@ var clusterLibrary = strings.NewReplacer(
 	"sub mem_move_time {", "sub mem_move_time { select undef, undef, undef, $_[1]; } sub mem_move_clock {",
 )
 
-// clusterSlow lists the files that only the long tier runs.
-var clusterSlow = []string{"binary", "chunked-items", "expirations", "flush-all", "getset", "issue_41", "metaget"}
-
 // TestClusterSuite runs memcached's own tests.
 func TestClusterSuite(t *testing.T) {
 	testenv.LongOnly(t)
@@ -90,9 +86,6 @@ func TestClusterSuite(t *testing.T) {
 	nodes, _ := startNodes(t)
 	for i, name := range strings.Fields(clusterFiles) {
 		t.Run(name, func(t *testing.T) {
-			if slices.Contains(clusterSlow, name) {
-				testenv.LongOnly(t)
-			}
 			c := nodes[0].client(t)
 			c.send("flush_all\r\n")
 			c.expect("OK\r\n")

@@ -21,7 +21,7 @@
 // install-peers.sh installs the originals and clients, either as Debian packages or in .cache/peers. A test whose peer
 // is missing is skipped, and prints the reason.
 //
-//   - PANDA_TEST=long runs all units of Redis's suite, all clients, and all of the memcached test files that apply to a
+//   - PANDA_TEST=long runs all units of Redis's suite and all clients, and runs memcached's test files against a
 //     cluster. It also runs memcached's files that need not pass, and prints their results.
 //   - PANDA_COMPAT_BINARY and PANDA_COMPAT_BINARY_1645 name a memcached to test in place of panda's
 //     1.6.18 or 1.6.45 mode. Such a run validates the tests themselves. If only one variable is set, the tests of

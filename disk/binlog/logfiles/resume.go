@@ -8,7 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// Resume reopens a file that the index lists, truncates it at the given position, and makes it the active file.
+// Resume reopens a file that the index lists, truncates it at the given position, and makes it the active file. It
+// removes all later files.
 func (s *Set) Resume(at disk.LogPosition) error {
 	s.indexMu.Lock()
 	defer s.indexMu.Unlock()

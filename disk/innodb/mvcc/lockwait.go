@@ -129,7 +129,7 @@ type Insertion struct {
 	Keys      [][][]byte    // one per index
 	Old       *VersionChain // the chain that the insertion extends; nil: a new row
 	Replacing bool          // a duplicate row will be changed
-	// FindStored returns the key of a stored row whose entry in the given index begins with `prefix`, or nil if there is
+	// FindStored returns a stored key of the given index that begins with `prefix`, or nil if there is
 	// none. It ignores rows that have newer versions. It does find a row that another transaction is deleting.
 	FindStored func(order int, prefix [][]byte) (key [][]byte, err error)
 	// LockDuplicate locks the duplicate row with the given key, and possibly the gap before it.

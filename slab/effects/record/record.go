@@ -163,7 +163,7 @@ func Seal(head []byte, pieces ...[]byte) {
 	binary.LittleEndian.PutUint32(head, sum)
 }
 
-// Peek returns the kind, stamp and length of the record at the start of src. The record must have passed Check.
+// Peek returns the kind, stamp and length of the record at the start of src. The record must be known to be valid.
 func Peek(src []byte) (kind Kind, stamp uint64, n int) {
 	_ = src[Head-1]
 	return Kind(src[8]), binary.LittleEndian.Uint64(src[16:]), int(binary.LittleEndian.Uint32(src[4:]))

@@ -1,0 +1,18 @@
+package member
+
+import "testing"
+
+// Nodes of different releases compare these replies as text, so they must never be reworded.
+func TestRepliesKeepTheirText(t *testing.T) {
+	for got, want := range map[string]string{
+		errUnconfirmed.Error():      "the voter could not confirm that its state is current",
+		errUnknownOperation.Error(): "no such order",
+		errNoSuchNode.Error():       "there is no such node",
+		ErrUnknownQuery.Error():     "its version is too old for this",
+		errSilent.Error():           "it does not answer",
+	} {
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
