@@ -182,7 +182,7 @@ var handledConditions = []string{"SQLEXCEPTION", "SQLEXCEPTION", "NOT FOUND", "S
 
 // handlers returns the handlers of a block. Panda chooses among them as 5.5.9 does, but hides a handled warning from
 // callers as 5.7 does. One original must be able to judge a statement, so the choice may differ from 5.7's only in an
-// isolated procedure. There, SQLWARNING may follow NOT FOUND, and a handler may raise a condition that another handler
+// isolated procedure. There, SQLWARNING may compete with NOT FOUND, and a handler may raise a condition that another handler
 // of its block catches.
 func (g *generator) handlers(outer *program, mustContinue bool) (all []*node) {
 	p := *outer
@@ -197,7 +197,7 @@ func (g *generator) handlers(outer *program, mustContinue bool) (all []*node) {
 		if mustContinue {
 			kind = "CONTINUE"
 		}
-		competes := condition == "SQLWARNING" && used["NOT FOUND"] || condition == "NOT FOUND" && used["SQLWARNING"] && g.nestedHandlers
+		competes := condition == "SQLWARNING" && used["NOT FOUND"] || condition == "NOT FOUND" && used["SQLWARNING"]
 		if !used[condition] && (p.isolated || !competes) {
 			if used[condition] = true; g.chance(30) && (condition == "1062" || strings.HasPrefix(condition, "SQLSTATE")) {
 				name := fmt.Sprint("named", len(all))
