@@ -168,10 +168,14 @@ func (f *finding) originalAgreesAfter(pattern, replacement string) bool {
 
 var trailingZeros = regexp.MustCompile(`\.0*$|(\.\d*[1-9])0*$`)
 
+// differsInTrailingZeros applies to a query's rows, and to the variables or the new table that receive them.
 func differsInTrailingZeros(f *finding) bool {
-	return f.difference == "rows" && f.mentions(`GREATEST|LEAST|CASE|IF\(|COALESCE|(ROUND|TRUNCATE)\(.*, \(SELECT \d\)`) && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
-		return f.mentions(`\bd[_\d]`) && trailingZeros.ReplaceAllString(got, "$1") == trailingZeros.ReplaceAllString(want, "$1")
-	})
+	sameNumber := func(got, want string) bool {
+		return trailingZeros.ReplaceAllString(got, "$1") == trailingZeros.ReplaceAllString(want, "$1")
+	}
+	return f.mentions(`GREATEST|LEAST|CASE|IF\(|COALESCE|(ROUND|TRUNCATE)\(.*, \(SELECT \d\)`) && f.mentions(`\bd[_\d]`) &&
+		(f.difference == "rows" && differsOnlyIn(f.got.reply, f.want.reply, sameNumber) ||
+			f.says(`^SELECT .* INTO @|^CREATE (TEMPORARY )?TABLE side `) && f.stateDiffersOnlyIn(sameNumber))
 }
 
 // stateDiffersOnlyIn applies differsOnlyIn to each table and to the variables.

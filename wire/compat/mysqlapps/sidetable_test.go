@@ -111,7 +111,8 @@ func (g *generator) addAndDropColumn(t *table) {
 	c.name, c.stamped = "added", false
 	g.run(t.bit, "ALTER TABLE ", t.name, " ADD ", g.columnDefinition(c), pick(g, "", " FIRST", " AFTER id"))
 	if source, ok := pickIf(g, t.columns, func(other *column) bool { return other.class == c.class }); ok && g.updatesInAnyOrder(&t.relation) {
-		g.emit(&statement{node: seq("UPDATE ", t.name, " SET added = ", source.name), writes: t.bit, counted: true, anyError: true})
+		value := convertedFor(c, &node{text: source.name, column: source, unsigned: source.unsigned})
+		g.emit(&statement{node: seq("UPDATE ", t.name, " SET added = ", value), writes: t.bit, counted: true, anyError: true})
 		if c.class <= decimal {
 			g.run(t.bit, "ALTER TABLE ", t.name, " MODIFY added ", pick(g, "VARCHAR(30)", "DECIMAL(30,1)", "DOUBLE", "BIGINT", "TEXT"))
 		}
