@@ -443,7 +443,7 @@ func signalWhileNobodyServes(t *testing.T, node *running, signal syscall.Signal,
 		switch {
 		case strings.HasPrefix(text, "transferring the memory"):
 			node.Process.Signal(signal)
-		case strings.HasPrefix(text, signalName(signal)+" waits"):
+		case strings.HasPrefix(text, signalName(signal)+" is deferred"):
 			if err := os.WriteFile(seen, nil, 0o600); err != nil {
 				t.Error(err)
 			}
