@@ -78,7 +78,7 @@ func (f *finding) hasTwoCauses() bool {
 	}
 	first := func(confirms bool) bool { return isolates(f.reference, f.witness, f.testimony, confirms) }
 	second := func(confirms bool) bool { return isolates(f.witness, f.reference, f.want, confirms) }
-	return f.witness != nil &&
+	return f.witness != nil && !same(f.want, f.testimony) &&
 		(f.testimony.code == f.got.code && first(true) && second(false) || f.want.code == f.got.code && second(true) && first(false))
 }
 

@@ -265,7 +265,7 @@ func (g *generator) step() {
 	case p < 982 && g.later:
 		g.storeComputedTimes()
 	case p < 982:
-		pick(g, g.exhaustIDs, g.convertColumn, g.convertColumn, g.storeLongValues, g.sumQuotients, g.tryVariables, g.lookUpLongKeys, g.carryColumn, g.carryColumn,
+		pick(g, g.exhaustIDs, g.convertColumn, g.convertColumn, g.storeLongValues, g.sumQuotients, g.tryVariables, g.lookUpLongKeys, g.failingFunction, g.carryColumn, g.carryColumn,
 			g.cutConcatenation, g.checksumTable)()
 	case p < 983:
 		g.serveTenants()

@@ -104,6 +104,18 @@ var misplacedStatements = []string{"COMMIT", "SELECT 1", "RETURN 1", "LEAVE abse
 	"BEGIN DECLARE v INT; CREATE VIEW inner_one AS SELECT v; END", "DO (SELECT 1 FROM t0 LIMIT absent)", "twice: BEGIN twice: BEGIN END; END", "BEGIN DECLARE password INT; SET password = 'a'; END",
 	"BEGIN DECLARE c CONDITION FOR 1062; DECLARE c CONDITION FOR 1048; END", "BEGIN DECLARE c CURSOR FOR SELECT 1; DECLARE c CURSOR FOR SELECT 2; END", "SET @i = OLD.id", "SET @i = NEW.id"}
 
+// failingFunction defines a function with a mistake that only a call reveals, and calls it with right and wrong arguments.
+func (g *generator) failingFunction() {
+	g.run(0, "CREATE FUNCTION failing(n INT) RETURNS INT ", pick(g, "", "NOT "), "DETERMINISTIC BEGIN ",
+		"DECLARE message TEXT DEFAULT REPEAT('x', ", pick(g, "10", "300"), "); IF n = 1 THEN RETURN 1; END IF; ",
+		pick(g, "", "SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = message; ", "SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = n; "), "END")
+	g.emit(&statement{node: seq("SHOW CREATE FUNCTION failing"), readOnly: true, advisory: true})
+	for range 3 {
+		g.read("SELECT failing(", pick(g, "0", "0", "1", "5000", "", "1, 2", "(1, 2)"), ") AS n")
+	}
+	g.run(0, "DROP FUNCTION failing")
+}
+
 // faultyProgram defines a copy of an object with a mistake.
 func (g *generator) faultyProgram() {
 	o := pick(g, g.objects...)

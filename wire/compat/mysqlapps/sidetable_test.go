@@ -171,7 +171,7 @@ func (g *generator) carryColumn() {
 			g.run(0, fmt.Sprintf(pick(g, "SELECT %s INTO @carried FROM side", "SET @carried = (SELECT %s FROM side)", "DO (SELECT @carried := %s FROM side)"), e))
 			g.read("SELECT ", fmt.Sprintf(use, "@carried"), " AS x")
 		default:
-			g.read("SELECT ", fmt.Sprintf(use, "x"), " AS x FROM (SELECT ", e, " AS x FROM side", g.maybe(25, " UNION SELECT c FROM side"), ") d")
+			g.read("SELECT ", fmt.Sprintf(use, "x"), " AS x FROM (", g.maybe(15, "SELECT NULL AS x UNION "), "SELECT ", e, " AS x FROM side", g.maybe(25, " UNION SELECT c FROM side"), ") d")
 		}
 	}
 	g.run(0, "DROP FUNCTION carried")
