@@ -202,6 +202,11 @@ func (n *Node) hasReleased(ctx context.Context, m *topology.Member) (all bool) {
 
 // reconcileVoters changes the set of voters when needed.
 func (n *Node) reconcileVoters(l *topology.Log) {
+	// SetVoters returns before the node's state shows the change. Raft would drop a repeated proposal, and the leader
+	// would handle no failures while it waits for that proposal.
+	if !slices.Equal(n.State().Voters, l.State().Voters) {
+		return
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), rpcTimeout)
 	defer cancel()
 	add, remove := nextVoters(n.State(), n.Self(), n.downtime)
