@@ -62,10 +62,10 @@ func TestFixedApplications(t *testing.T) {
 	if err != nil && !*rewrite {
 		t.Fatal(err)
 	}
-	list := "# MySQL 5.7 explains these differences from 5.5.9: SEED:STEP, a digest of the statement and of panda's outcome, the difference, and the statement's start.\n"
+	list := "# MySQL 5.7 or a named rule explains these differences from 5.5.9: SEED:STEP, a digest of the statement and of panda's outcome, the difference, and the statement's start.\n"
 	for seed := range uint64(fixedApplications) {
 		v := b.judge(generate(seed, false))
-		for _, f := range v.disputed {
+		for _, f := range slices.Concat(v.disputed, v.findings) { // a finding fails the test unless its shrunk script is known
 			list += disputedLine(seed, f)
 		}
 		b.report(t, seed, slices.DeleteFunc(v.findings, func(f *finding) bool {
@@ -73,7 +73,7 @@ func TestFixedApplications(t *testing.T) {
 			return !*rewrite && f.reference == b.original && known
 		}))
 	}
-	if *rewrite {
+	if *rewrite && !t.Failed() {
 		if err := os.WriteFile(disputedFile, []byte(list), 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -394,7 +394,7 @@ func TestDamagedArchive(t *testing.T) {
 	s = s.restart(mysqld.StartPanda)
 	s.want("select sum(length(v)) from big", "1800000;")
 	s.want("select count(*) from open", "REPAIR TABLE")
-	s.want("repair table open", "the 3 that remain")
+	s.want("repair table open", "the 3 remaining rows")
 	s.want("insert into open values (5, ''); select sum(id) from open", "11;")
 	s.want("insert into closed values (4, '')", "truncated")
 	whole[len(whole)-8]++ // the stream's checksum
