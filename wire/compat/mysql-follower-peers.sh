@@ -1,6 +1,6 @@
 #!/bin/sh
 # Puts programs that read a master's binary log into .cache/peers, for the long tier of
-# wire/compat/mysqlslave: MySQL 8.0, Percona Toolkit, mydumper, MariaDB's clients, and
+# wire/compat/mysqlslave: MySQL 8.0 and 8.4, Percona Toolkit, mydumper, MariaDB's clients, and
 # libraries for Python and Java. Debian's packages are unpacked and not installed.
 #
 # mysql-peers.sh calls this script, which may be rerun at any time and never fails.
@@ -26,6 +26,10 @@ mysql80_client() {
 	micromamba create -q -y -p "$home" -c conda-forge 'mysql-client=8.0'
 }
 
+mysql84() {
+	micromamba create -q -y -p "$home" -c conda-forge 'mysql-server=8.4' 'mysql-client=8.4'
+}
+
 tools() {
 	mkdir -p "$home" "$work/debs" && cd "$work/debs" &&
 		apt-get -q download percona-toolkit libdbi-perl libdbd-mysql-perl libterm-readkey-perl libmariadb3 mariadb-client mariadb-client-core \
@@ -46,6 +50,7 @@ java_library() {
 
 install mysql-8.0 "MySQL 8.0" mysql80
 install mysql-8.0-client "MySQL 8.0's clients" mysql80_client
+install mysql-8.4 "MySQL 8.4" mysql84
 install mysql-tools "Percona Toolkit, mydumper, MariaDB's clients" tools
 install mysql-replication-python "python-mysql-replication" python_library
 install mysql-replication-java "mysql-binlog-connector-java" java_library
