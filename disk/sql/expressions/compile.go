@@ -405,6 +405,8 @@ func (c *compiler) compileQuantified(op ast.Op, all, not bool, x ast.Expr, q *as
 	plan := c.scope.Subquery
 	if s, ok := c.scope.(QueryScope); ok && (op == ast.OpEqual && !all || op == ast.OpNotEqual && all) {
 		plan = s.Sought
+	} else if ok {
+		plan = s.ComparedSubquery
 	}
 	query, err := plan(q)
 	if err != nil {

@@ -9,9 +9,10 @@ import (
 // QueryScope.
 type QueryScope interface {
 	eval.Scope
-	// ExistsSubquery plans the subquery of EXISTS, and Sought plans that of IN.
+	// ExistsSubquery plans the subquery of EXISTS, Sought that of IN, and ComparedSubquery that of ANY or ALL.
 	ExistsSubquery(q *ast.Query) (eval.Subquery, error)
 	Sought(q *ast.Query) (eval.Subquery, error)
+	ComparedSubquery(q *ast.Query) (eval.Subquery, error)
 	// Default returns the value of DEFAULT(column).
 	Default(c *eval.Column) (eval.Expression, error)
 	// MayAssign reports whether the statement can change a user variable while it runs.

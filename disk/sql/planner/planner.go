@@ -66,6 +66,7 @@ type Planner struct {
 	denied                     error
 	assigned                   assignments
 	inSubquery                 *ast.Query  // the subquery of the IN predicate being planned
+	comparedSubquery           *ast.Query  // the subquery of the IN, ANY or ALL predicate being planned
 	ignoresStar                *ast.Select // the subquery of the EXISTS being planned, if the values of its * are unused
 	forUpdate                  []*Source   // the tables of SELECTs with FOR UPDATE
 }

@@ -281,6 +281,13 @@ func (t *Table) matchesName(schema, name string) bool {
 func (s *scope) Sought(q *ast.Query) (eval.Subquery, error) {
 	defer func(before *ast.Query) { s.planner.inSubquery = before }(s.planner.inSubquery)
 	s.planner.inSubquery = q
+	return s.ComparedSubquery(q)
+}
+
+// ComparedSubquery is like Subquery, for the subquery of ANY or ALL.
+func (s *scope) ComparedSubquery(q *ast.Query) (eval.Subquery, error) {
+	defer func(before *ast.Query) { s.planner.comparedSubquery = before }(s.planner.comparedSubquery)
+	s.planner.comparedSubquery = q
 	return s.Subquery(q)
 }
 

@@ -358,8 +358,8 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 		if plan.Columns[i].Type, err = functions.UnionType(p.Session, types); err != nil {
 			return err
 		}
-		if p.inSubquery == q {
-			widenForSigns(plan.Columns[i].Type, types)
+		if p.comparedSubquery == q {
+			keepMemberValues(plan.Columns[i].Type, types)
 		}
 	}
 	plan.Union = &disk.Table{} // its columns have the types of the UNION's result
@@ -379,26 +379,6 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 	}
 	plan.Limit, err = s.compileLimit(q.Limit)
 	return err
-}
-
-// widenForSigns makes a UNION's column hold both signed and unsigned members. A UNION normally clips them to the sign of
-// its first member, but IN compares with each member's own value.
-func widenForSigns(t *values.Type, members []*values.Type) {
-	if !slices.ContainsFunc(members, func(m *values.Type) bool { return m.Unsigned != t.Unsigned && m.Column != disk.TypeNull }) {
-		return
-	}
-	const bigintDigits = 20
-	switch {
-	case t.Column.IsInteger():
-		t.Column, t.Unsigned, t.Zerofill = disk.TypeLongLong, false, false
-		if slices.ContainsFunc(members, func(m *values.Type) bool { return m.Unsigned && m.Column == disk.TypeLongLong }) {
-			t.Column = disk.TypeDecimal
-		}
-		t.ResetClass()
-		t.SetPrecision(bigintDigits, 0)
-	case t.Class() == values.ClassDouble:
-		t.Unsigned, t.Zerofill = false, false
-	}
 }
 
 // MinMaxColumn returns the table column of which result column i is the MIN or MAX, or nil.
