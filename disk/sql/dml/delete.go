@@ -47,7 +47,7 @@ func (d *Delete) Run() error {
 
 func (d *Delete) deleteDuringScan() error {
 	ctx := d.Context
-	return executor.ScanForDelete(ctx, d.Plan.Select, d.Deleted, func() bool {
+	return executor.ScanForDelete(ctx, d.Plan.Select, d.Deleted, d.Writers[0].reread, func() bool {
 		if err := d.deleteRow(d.Writers[0], ctx.Rows[d.Tables[0].Number].Clone(nil)); err != nil {
 			ctx.Fail(err)
 		}

@@ -178,6 +178,15 @@ func (sc *scanner) readRange(s *disk.Scan) bool {
 
 // deliver makes a row current, and calls `next` if the row satisfies the filter. unlocker may be nil.
 func (sc *scanner) deliver(row *disk.Row, unlocker disk.RowUnlocker) (more bool) {
+	if sc.reread != nil {
+		var err error
+		if row, err = sc.reread(row); err != nil {
+			sc.ctx.Fail(err)
+		}
+		if row == nil {
+			return err == nil
+		}
+	}
 	return sc.deliverFiltered(row, sc.op.Filter, unlocker)
 }
 
