@@ -89,7 +89,7 @@ const (
 
 // directoryOptions returns how the data directory is opened.
 func (c *Config) directoryOptions() datadir.Options {
-	o := datadir.Options{PoolBytes: c.number("innodb_buffer_pool_size"), Write: true}
+	o := datadir.Options{PoolBytes: c.number("innodb_buffer_pool_size"), Write: true, Personality: c.personality}
 	recovery, _ := c.text("myisam_recover_options")
 	o.ForceMyISAMRepair = strings.Contains(strings.ToUpper(recovery), "FORCE")
 	o.LogFiles = int(min(max(c.number("innodb_log_files_in_group"), logFilesMin), logFilesMax))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/optionfile"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 	"github.com/pandabeardb/panda/internal/support"
 )
@@ -53,6 +54,7 @@ type Config struct {
 
 	given          map[string]optionfile.Option // the last occurrence of each option, by its full name
 	maxima         []optionfile.Option          // --maximum-name
+	personality    personality.Personality
 	slave          slaveConfig
 	binlog         binaryLogConfig
 	socketOptional bool    // failing to bind Socket is only a warning
@@ -204,6 +206,10 @@ func (c *Config) apply(o optionfile.Option) error {
 	switch e := supportByName[o.Name]; {
 	case o.Name == "init_file" && !o.Given: // the file may be the one that sets the passwords
 		return errors.New("it requires an argument")
+	case o.Name == "panda_mysql_version":
+		var err error
+		c.personality, err = personality.Parse(o.Value)
+		return err
 	case special:
 		return set(c, o.Value)
 	case variables.Exists(o.Name) && !variables.IsOption(o.Name):

@@ -22,6 +22,7 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/innodb"
 	"github.com/pandabeardb/panda/disk/myisam"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
@@ -86,6 +87,8 @@ type Options struct {
 	Budget *Budget
 	// Inventory enables an inventory.Inventory if the directory is on a real disk. It needs Write.
 	Inventory bool
+	// Personality is given to a new directory.
+	Personality personality.Personality
 
 	scratch bool // the files are discarded when the process exits
 	dryRun  bool

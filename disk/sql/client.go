@@ -99,7 +99,7 @@ func (s *Session) listFields(table, like string, out Output) error {
 		}
 	}
 	table = s.server.foldName(table)
-	parsed, _, err := parser.Parse([]byte("SELECT * FROM "+frm.QuoteIdentifier(table)), &parser.Options{Charset: utf8ID, Version: versionID})
+	parsed, _, err := parser.Parse([]byte("SELECT * FROM "+frm.QuoteIdentifier(table)), &parser.Options{Charset: utf8ID})
 	if err != nil {
 		return err
 	}

@@ -297,7 +297,7 @@ func (s *Session) restorePrepared(in *varbin.Reader) (p *Prepared, err error) {
 	in.Text(&p.schema)
 	p.text = bytes.Clone(in.Bytes())
 	options := programs.ParserOptions(p.dialect.mode, p.dialect.charset)
-	options.FoldNames = s.evalSession.FoldNames
+	options.Personality, options.FoldNames = s.evalSession.Personality, s.evalSession.FoldNames
 	if p.tree, _, err = parser.Parse(p.text, options); err != nil {
 		return nil, err
 	}

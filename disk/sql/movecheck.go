@@ -99,7 +99,7 @@ func (o *obstacleSearch) checkStatement(kind, schema, name string, statement ast
 // program cannot run either.
 func (o *obstacleSearch) checkProgram(kind, schema, name string, create []byte, mode eval.Mode, client uint16) {
 	dialect := programs.ParserOptions(mode, client)
-	dialect.FoldNames = o.server.options.FoldNames
+	dialect.Personality, dialect.FoldNames = o.server.Personality(), o.server.options.FoldNames
 	statement, _, err := parser.Parse(create, dialect)
 	if err != nil {
 		return

@@ -47,7 +47,7 @@ func (s infoSchemaHost) FoldName(name string) string { return s.server.foldName(
 func (s *Server) programSession(mode eval.Mode, client, connection uint16) *eval.Session {
 	known := eval.NewSession(mode, client, connection)
 	known.Version, known.FoldNames, known.Fulltext = s.variables.Version(), s.options.FoldNames, s.options.Fulltext
-	known.SysdateIsNow = s.options.SysdateIsNow
+	known.Personality, known.SysdateIsNow = s.Personality(), s.options.SysdateIsNow
 	return known
 }
 

@@ -103,7 +103,7 @@ func (s *Server) readSystemTable(table, query string, each func(row []values.Val
 		return nil
 	}
 	return s.withInternalSession(func(own *Session) error {
-		q, _, err := parser.Parse([]byte(query), &parser.Options{Charset: utf8ID, Version: versionID})
+		q, _, err := parser.Parse([]byte(query), &parser.Options{Charset: utf8ID})
 		if err != nil {
 			return err
 		}

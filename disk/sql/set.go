@@ -52,7 +52,7 @@ func (s *Session) syncEvalSession() {
 // parserOptions returns the options for parsing the session's statements.
 func (s *Session) parserOptions() *parser.Options {
 	o := programs.ParserOptions(s.variables.Mode, s.variables.Client)
-	o.FoldNames = s.evalSession.FoldNames
+	o.Personality, o.FoldNames = s.evalSession.Personality, s.evalSession.FoldNames
 	return o
 }
 

@@ -66,7 +66,7 @@ func (s *Session) compileTrigger(t frm.Trigger, source *planner.Source) (*trigge
 	client, connection := collation.DefaultOf(t.ClientCharset), collation.ByName(t.ConnectionCollation)
 	known := s.server.programSession(eval.Mode(t.SQLMode), client, connection)
 	dialect := programs.ParserOptions(known.Mode, client)
-	dialect.FoldNames = known.FoldNames
+	dialect.Personality, dialect.FoldNames = known.Personality, known.FoldNames
 	statement, _, err := parser.Parse([]byte(t.Create), dialect)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/fulltext"
@@ -80,6 +81,7 @@ type Subquery interface {
 // Session is the part of a connection's state that expressions can use. Its callbacks may be nil, in which case the
 // functions that need them report their own failure.
 type Session struct {
+	Personality           personality.Personality
 	Mode                  Mode
 	Zone                  *time.Location
 	Now                   time.Time // when the statement began

@@ -147,7 +147,7 @@ func (s ShowQuery) Build(q *ast.Show, schema string, foldNames bool) (*ast.Query
 		title += " (" + string(q.Like) + ")"
 	}
 	text := strings.NewReplacer("?schema", quoteString(schema), "?name", quoteString(q.Name), "?title", frm.QuoteIdentifier(title)).Replace(s.query)
-	statement, _, err := parser.Parse([]byte(text), &parser.Options{Charset: collation.ByName("utf8_general_ci"), Version: versionID})
+	statement, _, err := parser.Parse([]byte(text), &parser.Options{Charset: collation.ByName("utf8_general_ci")})
 	if err != nil {
 		return nil, err
 	}

@@ -29,8 +29,6 @@ type Tables struct {
 	laterColumns *disk.Table // COLUMNS, for a server that reports a version after 5.5
 }
 
-const versionID = 50509 // the MySQL version that versioned comments are compared with
-
 // New parses the recorded table definitions.
 func New(server Server) (*Tables, error) {
 	text, err := recorded.ReadFile("recorded/tables.sql")
@@ -42,7 +40,7 @@ func New(server Server) (*Tables, error) {
 	t := &Tables{server: server, tables: map[string]*disk.Table{}}
 	given := &ddl.Defaults{Engine: "MEMORY", Collation: utf8, EvalDefault: defaultValue, Warn: func(string, *errno.Error) {}}
 	for len(strings.TrimSpace(string(text))) > 0 {
-		statement, rest, err := parser.Parse(text, &parser.Options{Charset: utf8, Version: versionID})
+		statement, rest, err := parser.Parse(text, &parser.Options{Charset: utf8})
 		if err != nil {
 			return nil, err
 		}

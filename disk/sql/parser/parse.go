@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"sync"
 
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
@@ -15,8 +16,8 @@ type Options struct {
 	MaxDB                                                                                      bool // TIMESTAMP is DATETIME
 	// Charset is the collation of the client's text. Names become UTF-8. In gbk, sjis, big5
 	// and cp932 the second byte of a character may be a backslash.
-	Charset uint16
-	Version int // for version comments; 0 means 50509
+	Charset     uint16
+	Personality personality.Personality
 	// Program means that the text is the body of a stored program. Compound statements are then allowed, and variables
 	// may appear in LIMIT and INTO.
 	Program bool
@@ -93,6 +94,7 @@ func CountParameters(s ast.Statement) (n int) {
 // parser is a recursive-descent parser for one statement.
 type parser struct {
 	lexer.Scanner
+	personality     personality.Personality
 	realAsFloat     bool
 	storedView      bool
 	likeMaxDB       bool
@@ -111,16 +113,12 @@ type parser struct {
 // parserPool holds unused parsers.
 var parserPool = sync.Pool{New: func() any { return new(parser) }}
 
-const defaultVersion = 50509
-
 func newParser(text []byte, o *Options) *parser {
 	p := parserPool.Get().(*parser)
 	p.realAsFloat, p.likeMaxDB, p.storedView, p.arena = o.RealAsFloat, o.MaxDB, o.StoredView, &nodeArena{}
 	d := lexer.Dialect{AnsiQuotes: o.AnsiQuotes, PipesAsConcat: o.PipesAsConcat, NoBackslashEscapes: o.NoBackslashEscapes,
-		IgnoreSpace: o.IgnoreSpace, HighNotPrecedence: o.HighNotPrecedence, Charset: o.Charset, Version: o.Version, NoPlaceholders: o.NoPlaceholders}
-	if d.Version == 0 {
-		d.Version = defaultVersion
-	}
+		IgnoreSpace: o.IgnoreSpace, HighNotPrecedence: o.HighNotPrecedence, Charset: o.Charset, Version: o.Personality.VersionID(), NoPlaceholders: o.NoPlaceholders}
+	p.personality = o.Personality
 	if o.Program {
 		p.programDepth = 1
 	}

@@ -32,7 +32,8 @@ type reorganizedRange struct {
 	last bool // no partition follows it
 }
 
-var parserOptions = &parser.Options{Charset: collation.ByName("utf8_general_ci"), Version: 50509}
+// parserOptions are the same in every personality, so that a stored clause never changes its meaning.
+var parserOptions = &parser.Options{Charset: collation.ByName("utf8_general_ci")}
 
 // New returns the Definition for a parsed clause.
 func New(by *ast.Partitioning, engine string) *Definition {

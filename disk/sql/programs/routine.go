@@ -106,7 +106,7 @@ func (r *Routine) Program(s func() *eval.Session) (*Program, error) {
 	r.once.Do(func() {
 		o, session := r.parserOptions(), s()
 		settings := &Settings{Schema: r.Schema, Collation: r.SchemaCollation, Session: session}
-		o.FoldNames, o.Sources = session.FoldNames, &settings.Sources
+		o.Personality, o.FoldNames, o.Sources = session.Personality, session.FoldNames, &settings.Sources
 		statement, _, err := parser.Parse([]byte(r.createStatement("", r.quoteName(r.Name), r.Parameters, ToClient(r.Body, r.Client))), o)
 		if err != nil {
 			r.err = err

@@ -162,7 +162,7 @@ func (s *Session) check(i index, isGlobal bool, v *values.Value) (value setting,
 		}
 		return value, warnings, err
 	case isGlobal:
-		return defaultSettings[aliasTargets[i]], nil, nil
+		return s.global.defaults[aliasTargets[i]], nil, nil
 	case r.flags&hasGlobal == 0 && getters[i] != nil && r.name != "timestamp" && r.name != "pseudo_thread_id":
 		return value, nil, errno.New(errno.NoDefault, r.name)
 	case r.flags&hasGlobal == 0, r.name == "foreign_key_checks", r.name == "unique_checks": // for the last two, DEFAULT also means off

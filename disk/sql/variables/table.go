@@ -209,6 +209,7 @@ var sysVars = []sysVar{
 	{"optimizer_search_depth", bothScopes, integerKind{0, 63, 1}, "62"},
 	{"optimizer_switch", bothScopes, flagSetKind{"index_merge", "index_merge_union", "index_merge_sort_union", "index_merge_intersection", "engine_condition_pushdown"}, "index_merge=on,index_merge_union=on,index_merge_sort_union=on,index_merge_intersection=on,engine_condition_pushdown=on"},
 	{"panda_optimizer", bothScopes, boolKind{}, "ON"},
+	{"panda_mysql_version", hasGlobal | readOnly | unlisted, stringKind{}, "5.5"},
 	{"panda_reported_version", hasGlobal | readOnly | unlisted, versionKind{}, Version},
 	{"panda_stale_reads", bothScopes | unlisted, boolKind{}, "OFF"},
 	{"performance_schema", hasGlobal | readOnly, boolKind{}, "OFF"},

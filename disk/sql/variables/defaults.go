@@ -1,0 +1,47 @@
+package variables
+
+import (
+	"slices"
+
+	"github.com/pandabeardb/panda/disk/personality"
+)
+
+// changedDefaults has the defaults of each personality that differ from those in sysVars.
+var changedDefaults = [personality.Count]map[string]string{
+	personality.MySQL84: {
+		"character_set_client":            "utf8mb4",
+		"character_set_results":           "utf8mb4",
+		"collation_connection":            "utf8mb4_0900_ai_ci",
+		"collation_database":              "utf8mb4_0900_ai_ci",
+		"collation_server":                "utf8mb4_0900_ai_ci",
+		"binlog_format":                   "ROW",
+		"explicit_defaults_for_timestamp": "ON",
+		"innodb_file_format":              "Barracuda",
+		"innodb_file_per_table":           "ON",
+		"innodb_large_prefix":             "ON",
+		"innodb_strict_mode":              "ON",
+		"max_allowed_packet":              "67108864",
+		"max_error_count":                 "1024",
+		"panda_mysql_version":             personality.MySQL84.String(),
+		"sql_mode":                        "ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION",
+		"version":                         personality.MySQL84.Version() + "-panda",
+	},
+}
+
+// defaultsOf returns the default settings of a personality.
+func defaultsOf(p personality.Personality) []setting {
+	all := slices.Clone(defaultSettings)
+	for name, text := range changedDefaults[p] {
+		i, err := lookupIndex(name)
+		if err == nil {
+			all[aliasTargets[i]], err = sysVars[i].parse(text)
+		}
+		if err != nil {
+			panic("BUG: " + name + ": " + err.Error())
+		}
+	}
+	return all
+}
+
+// Personality returns the MySQL release that the server behaves like.
+func (g *Global) Personality() personality.Personality { return g.personality }
