@@ -46,3 +46,15 @@ func fitsChild(c *disk.Column, value []byte) bool {
 	}
 	return len(collation.CharsetOf(c.Collation).Prefix(value, c.Length)) == len(value)
 }
+
+// unpaddedColumns is columnsOf for a search in a related table. In a NO PAD collation, the padding of a CHAR would not
+// match a VARCHAR.
+func unpaddedColumns(t *disk.Table, row [][]byte, columns []int) [][]byte {
+	picked := columnsOf(row, columns)
+	for i, at := range columns {
+		if c := &t.Columns[at]; c.Type == disk.TypeString && collation.IsNoPad(c.Collation) {
+			picked[i] = c.TrimPadding(picked[i])
+		}
+	}
+	return picked
+}

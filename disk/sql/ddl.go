@@ -98,7 +98,7 @@ func changePrograms[T ast.Statement](s *Session, q T, change func(T) error) erro
 }
 
 func (s schemaChange) createSchema(q *ast.CreateSchema, out Output) error {
-	id, err := ddl.ResolveCollation(q.Charset, q.Collation, s.serverCollation())
+	id, err := ddl.ResolveCollation(s.evalSession.Personality, q.Charset, q.Collation, s.serverCollation())
 	if err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func (s schemaChange) alterSchema(q *ast.AlterSchema, out Output) error {
 	if exists, err := s.server.hasSchema(name); err != nil || !exists {
 		return firstError(err, errno.New(errno.BadDbError, name))
 	}
-	id, err := ddl.ResolveCollation(q.Charset, q.Collation, s.serverCollation())
+	id, err := ddl.ResolveCollation(s.evalSession.Personality, q.Charset, q.Collation, s.serverCollation())
 	if err == nil {
 		err = s.putSchema(name, id)
 	}
@@ -258,7 +258,8 @@ func (s schemaChange) tableDefaults(schema string) (*ddl.Defaults, error) {
 		s.binlog.ddl.NewRules = !likeRC1
 	}
 	return &ddl.Defaults{
-		Schema: s.schema, Engine: s.variables.Engine, Collation: id, ConvertString: s.evalSession.FromClientCharset, Strict: s.isStrict(), EvalDefault: s.evalDefault,
+		Personality: s.evalSession.Personality,
+		Schema:      s.schema, Engine: s.variables.Engine, Collation: id, ConvertString: s.evalSession.FromClientCharset, Strict: s.isStrict(), EvalDefault: s.evalDefault,
 		NoEngineSubstitution: s.evalSession.Mode&eval.ModeNoEngineSubstitution != 0,
 		LargePrefix:          s.server.variables.Number("innodb_large_prefix") != 0,
 		ExplicitTimestamps:   s.variables.ExplicitTimestamps,

@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -15,10 +16,11 @@ import (
 
 // Defaults supplies the settings that a statement does not specify.
 type Defaults struct {
-	Schema    string // the current database
-	Engine    string
-	Collation uint16
-	Strict    bool
+	Personality personality.Personality
+	Schema      string // the current database
+	Engine      string
+	Collation   uint16
+	Strict      bool
 	// NoEngineSubstitution makes an unknown engine an error, instead of using the default engine.
 	NoEngineSubstitution bool
 	ExplicitTimestamps   bool // a TIMESTAMP is nullable and has no default, like other columns
@@ -180,7 +182,7 @@ func (d *Builder) ApplyOptions(o *ast.TableOptions) error {
 		d.context.Warn("Warning", errno.New(errno.WarnUsingOtherHandler, t.Engine, t.Name))
 	}
 	if o.Charset != "" || o.Collation != "" || o.Given["charset"] || o.Given["collate"] { // DEFAULT means the database's collation
-		id, err := ResolveCollation(o.Charset, o.Collation, d.context.Collation)
+		id, err := ResolveCollation(d.context.Personality, o.Charset, o.Collation, d.context.Collation)
 		if err != nil {
 			return err
 		}
@@ -343,20 +345,20 @@ func convertMembers(c *disk.Column, id uint16) error {
 }
 
 // ResolveCollation returns the collation that a character set name and a collation name select.
-func ResolveCollation(charset, name string, otherwise uint16) (uint16, error) {
+func ResolveCollation(p personality.Personality, charset, name string, otherwise uint16) (uint16, error) {
 	id := otherwise
 	if strings.EqualFold(charset, "default") {
 		charset = ""
 	}
 	if charset != "" {
-		if id = collation.DefaultOf(charset); id == 0 {
+		if id = collation.DefaultFor(p, charset); id == 0 {
 			return 0, errno.New(errno.UnknownCharacterSet, charset)
 		}
 	}
 	if name == "" || strings.EqualFold(name, "default") {
 		return id, nil
 	}
-	named := collation.ByName(name)
+	named := collation.Resolve(p, name)
 	if named == 0 {
 		return 0, errno.New(errno.UnknownCollation, name)
 	}

@@ -395,7 +395,7 @@ func (d *Builder) setStringType(c *disk.Column, t *ast.DataType) error {
 		if t.National {
 			charset = "utf8"
 		}
-		id, err := ResolveCollation(charset, t.Collation, d.Table.Collation)
+		id, err := ResolveCollation(d.context.Personality, charset, t.Collation, d.Table.Collation)
 		if err != nil {
 			return err
 		}
@@ -534,7 +534,7 @@ func FormatType(t *ast.DataType, given *Defaults) string {
 	if c.IsText() {
 		info, _ := collation.Lookup(c.Collation)
 		text += " CHARSET " + info.Charset
-		if !info.Default {
+		if c.Collation != collation.DefaultFor(given.Personality, info.Charset) {
 			text += " COLLATE " + info.Name
 		}
 	}

@@ -260,7 +260,7 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 		if err != nil {
 			return nil, err
 		}
-		return functions.Collate(x, e.Name)
+		return functions.Collate(c.session, x, e.Name)
 	case *ast.Interval:
 		args, err := c.compileScalars(e.X, e.Amount)
 		if err != nil {
@@ -521,7 +521,7 @@ func (c *compiler) compileLiteral(e *ast.Literal) (eval.Expression, error) {
 		id = collation.DefaultOf("utf8")
 	}
 	if e.Charset != "" {
-		if id = collation.DefaultOf(e.Charset); id == 0 {
+		if id = collation.DefaultFor(c.session.Personality, e.Charset); id == 0 {
 			return nil, errno.New(errno.UnknownCharacterSet, e.Charset)
 		}
 	}
@@ -609,7 +609,7 @@ func (c *compiler) compileFloatLiteral(text []byte) (eval.Expression, error) {
 func (c *compiler) compileBinaryLiteral(e *ast.Literal) (eval.Expression, error) {
 	l := stringLiteral(e.Text, collation.Binary)
 	if e.Charset != "" {
-		id := collation.DefaultOf(e.Charset)
+		id := collation.DefaultFor(c.session.Personality, e.Charset)
 		if id == 0 {
 			return nil, errno.New(errno.UnknownCharacterSet, e.Charset)
 		}

@@ -205,7 +205,7 @@ func newStringCast(s *eval.Session, c *Call, to *ast.DataType) (eval.Expression,
 	case to.National:
 		info, _ = collation.Lookup(collation.DefaultOf("utf8"))
 	case to.Charset != "":
-		id := collation.DefaultOf(to.Charset)
+		id := collation.DefaultFor(s.Personality, to.Charset)
 		if id == 0 {
 			return nil, errno.New(errno.UnknownCharacterSet, to.Charset)
 		}
@@ -288,7 +288,7 @@ func convertUsing(c *Call, ctx *eval.Context) values.Value {
 
 // ConvertUsing compiles CONVERT(x USING charset), and CHAR(… USING charset).
 func ConvertUsing(s *eval.Session, e *ast.Call, args []eval.Expression) (eval.Expression, error) {
-	id := collation.DefaultOf(e.Using)
+	id := collation.DefaultFor(s.Personality, e.Using)
 	if id == 0 {
 		return nil, errno.New(errno.UnknownCharacterSet, e.Using)
 	}
@@ -313,9 +313,9 @@ func ConvertUsing(s *eval.Session, e *ast.Call, args []eval.Expression) (eval.Ex
 }
 
 // Collate compiles "x COLLATE name".
-func Collate(x eval.Expression, name string) (eval.Expression, error) {
+func Collate(s *eval.Session, x eval.Expression, name string) (eval.Expression, error) {
 	from := eval.DerivationOf(x.Type()).Info
-	id := collation.ByName(name)
+	id := collation.Resolve(s.Personality, name)
 	if strings.EqualFold(name, "binary") && from.ID != collation.Binary {
 		id = collation.ByName(from.Charset + "_bin")
 	}

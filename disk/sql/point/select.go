@@ -1,6 +1,7 @@
 package point
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -152,6 +153,9 @@ func (p *keyPart) encode(v *values.Value, session *eval.Session) []byte {
 	if !isInteger(p.column) {
 		if info, _ := collation.Lookup(session.Collation); !v.IsASCII() || v.IsBinary() || info.CharMin != 1 || info.ID == collation.Binary || info.Charset == "swe7" {
 			return nil
+		}
+		if p.column.Type == disk.TypeString && collation.IsNoPad(p.column.Collation) && bytes.HasSuffix(v.Bytes(), []byte{' '}) {
+			return nil // the index would ignore the space
 		}
 		return v.Bytes()
 	}

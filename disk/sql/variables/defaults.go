@@ -3,6 +3,7 @@ package variables
 import (
 	"slices"
 
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/personality"
 )
 
@@ -35,6 +36,9 @@ func defaultsOf(p personality.Personality) []setting {
 		i, err := lookupIndex(name)
 		if err == nil {
 			all[aliasTargets[i]], err = sysVars[i].parse(text)
+		}
+		if _, ok := sysVars[i].kind.(charsetKind); ok {
+			all[aliasTargets[i]].number = uint64(collation.DefaultFor(p, text))
 		}
 		if err != nil {
 			panic("BUG: " + name + ": " + err.Error())

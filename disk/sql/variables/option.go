@@ -16,6 +16,9 @@ func (g *Global) Configure(name, option string) error {
 		return err
 	}
 	s, err := sysVars[i].parseOption(option)
+	if v := values.OfString([]byte(option)); err == nil {
+		s, err = g.resolveCollation(&sysVars[i], s, &v)
+	}
 	if err == nil {
 		g.set(i, s)
 	}

@@ -179,7 +179,10 @@ func (s *Session) checkKind(i index, isGlobal bool, v *values.Value) (value sett
 	if k, ok := r.kind.(flagSetKind); ok && !isGlobal {
 		return k.checkWithDefaults(r, v, s.global.get(i).number)
 	}
-	return r.kind.check(r, v)
+	if value, cut, err = r.kind.check(r, v); err == nil {
+		value, err = s.global.resolveCollation(r, value, v)
+	}
+	return value, cut, err
 }
 
 // legacySearchDepth is the optimizer_search_depth that selects the search of MySQL 5.0.
@@ -249,7 +252,7 @@ func (s *Session) SetNames(charset string, collation uint16) error {
 // SetHandshakeCollation applies the collation that a new client requested. If that collation is unknown, or is the
 // server's default for clients, the server's settings are kept.
 func (s *Session) SetHandshakeCollation(id uint16) {
-	if _, known := collation.Lookup(id); !known || s.get(indexes["character_set_client"]).number == uint64(id) {
+	if !collation.Exists(s.global.personality, id) || s.get(indexes["character_set_client"]).number == uint64(id) {
 		return
 	}
 	for _, name := range []string{"character_set_client", "character_set_results", "collation_connection"} {
