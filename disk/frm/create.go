@@ -243,6 +243,22 @@ func AppendType(dst []byte, c *disk.Column) []byte {
 	return dst
 }
 
+// AppendPlainType is like AppendType, but omits the display widths that MySQL 8.4 omits.
+func AppendPlainType(dst []byte, c *disk.Column) []byte {
+	isBoolean := c.Type == disk.TypeTiny && c.Length == 1 && !c.Unsigned()
+	switch {
+	case c.Type == disk.TypeYear:
+		return append(dst, "year"...)
+	case c.Type == disk.TypeGeometry && int(c.Geometry) == len(geometryNames)-1:
+		return append(dst, "geomcollection"...)
+	case !c.Type.IsInteger() || c.Zerofill() || isBoolean:
+		return AppendType(dst, c)
+	case c.Unsigned():
+		return append(append(dst, typeNames[c.Type]...), " unsigned"...)
+	}
+	return append(dst, typeNames[c.Type]...)
+}
+
 func appendSizes(dst []byte, sizes ...int) []byte {
 	separator := byte('(')
 	for _, n := range sizes {
