@@ -27,6 +27,7 @@ type Select struct {
 	Group         []OrderItem
 	Rollup        bool
 	Having        Expr
+	Windows       []*Window // the WINDOW clause
 	Order         []OrderItem
 	Limit         *Limit
 	Procedure     *Call // PROCEDURE ANALYSE(…)

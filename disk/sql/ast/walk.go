@@ -40,6 +40,12 @@ func Walk(e Expr, visit func(Expr) bool) {
 		each(e.Remove, e.X)
 	case *Aggregate:
 		each(e.Args...)
+	case *WindowCall:
+		if each(e.Args...); e.Window != nil {
+			each(e.Window)
+		}
+	case *Window:
+		e.walk(visit)
 	case *Cast:
 		each(e.X)
 	case *Collate:

@@ -29,6 +29,8 @@ func (w *deparser) writeCall(e ast.Expr) {
 		w.writeFunction(e)
 	case *ast.Aggregate:
 		w.writeAggregate(e)
+	case *ast.WindowCall:
+		w.writeWindowCall(e)
 	case *ast.Cast:
 		w.write("cast(")
 		w.writeExpr(e.X)
@@ -64,6 +66,8 @@ func takesJSON(e ast.Expr) bool {
 	case *ast.Call:
 		return strings.HasPrefix(e.Name, "json_")
 	case *ast.Aggregate:
+		return strings.HasPrefix(e.Name, "json_")
+	case *ast.WindowCall:
 		return strings.HasPrefix(e.Name, "json_")
 	case *ast.Cast:
 		return e.Type.Name == "json"

@@ -82,6 +82,7 @@ func (w *deparser) writeSelect(s *ast.Select) {
 	w.writeOrder(" group by ", s.Group, s.Items)
 	w.write(either(s.Rollup, " with rollup", ""))
 	w.writeCondition(" having ", s.Having)
+	w.writeWindowClause(s.Windows)
 	w.writeOrder(" order by ", s.Order, s.Items)
 	w.writeLimit(s.Limit)
 }

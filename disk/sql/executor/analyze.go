@@ -108,7 +108,8 @@ func (w *treeWriter) writeQuery(q *planner.Query, depth int) {
 
 func (w *treeWriter) writeOperator(s *planner.Select, op planner.Operator, depth int) {
 	text, conditions := w.describeOperator(s, op), planner.ConditionsOf(op)
-	if _, projects := op.(*planner.Project); projects {
+	_, windows := op.(*planner.Window)
+	if _, projects := op.(*planner.Project); windows || projects && s.Windows == nil {
 		conditions = s.Having
 	}
 	if len(conditions) > 0 {
@@ -193,6 +194,8 @@ func (w *treeWriter) describeOperator(s *planner.Select, op planner.Operator) st
 			return "Stream aggregate by " + w.formatKeys(s.Group)
 		}
 		return "Hash aggregate by " + w.formatKeys(s.Group)
+	case *planner.Window:
+		return w.describeWindows(s.Windows)
 	case *planner.Distinct:
 		return "Distinct"
 	case *planner.Sort:

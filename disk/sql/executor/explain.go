@@ -213,6 +213,10 @@ func (e *explainer) explainOperators(s *planner.Select, kind string) {
 		case *planner.Group:
 			hashes := !op.Streaming && len(s.Group) > 0
 			temporary, sorts = temporary || hashes, sorts || hashes && !s.GroupsInArrivalOrder
+		case *planner.Window:
+			for _, pass := range s.Windows {
+				sorts = sorts || pass.Sorts
+			}
 		case *planner.Distinct:
 			temporary = temporary || s.UsesTempTable
 		case *planner.Sort:

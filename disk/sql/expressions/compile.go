@@ -123,6 +123,11 @@ func (c *compiler) compile(e ast.Expr) (eval.Expression, error) {
 	if !c.session.Memory.Add(nodeBytes) {
 		return nil, errno.NoMemory("a statement of this size")
 	}
+	if s, ok := c.scope.(QueryScope); ok {
+		if x, err := s.Substitute(e); x != nil || err != nil {
+			return x, err
+		}
+	}
 	switch e := e.(type) {
 	case *ast.Literal:
 		return c.compileLiteral(e)
@@ -267,6 +272,11 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 			return nil, err
 		}
 		return c.keepFraction(functions.Interval(c.session, args[0], args[1], e.Unit, e.Subtract))
+	case *ast.WindowCall:
+		if s, ok := c.scope.(QueryScope); ok {
+			return s.WindowFunction(e, func() ([]eval.Expression, error) { return c.compileScalars(e.Args...) })
+		}
+		return nil, errno.New(errno.WindowInvalidWindowFuncUse, e.Name)
 	case *ast.Match:
 		return c.compileMatch(e)
 	case *ast.DefaultOf:

@@ -21,6 +21,10 @@ type QueryScope interface {
 	// are being compiled.
 	MayCount() bool
 	Counting(on bool) (before bool)
+	// WindowFunction registers a window function, and returns an expression that reads its result.
+	WindowFunction(c *ast.WindowCall, compileArgs func() ([]eval.Expression, error)) (eval.Expression, error)
+	// Substitute returns the compiled form of an expression whose meaning depends on ROLLUP, or nil.
+	Substitute(e ast.Expr) (eval.Expression, error)
 	// HasFunction reports whether the current database has a stored function with the given name.
 	HasFunction(name string) bool
 	// ViewDefiner returns the account of the innermost SQL SECURITY DEFINER view, or "".

@@ -74,7 +74,7 @@ func (c *Call) argType(i int) *values.Type                         { return c.Ar
 func (c *Call) argLength(i int) int                                { return c.Args[i].Type().CharLength() }
 func (c *Call) evalString(ctx *eval.Context, i int) ([]byte, bool) { return ctx.EvalString(c.Args[i]) }
 
-var builtins = indexByName(controlFunctions, mathFunctions, stringFunctions, searchFunctions, dateFunctions, clockFunctions,
+var builtins = indexByName(controlFunctions, groupingFunctions, mathFunctions, stringFunctions, searchFunctions, dateFunctions, clockFunctions,
 	cryptoFunctions, sessionFunctions, lockFunctions, xmlFunctions, spatialFunctions, jsonFunctions)
 
 func indexByName(families ...[]builtin) map[string]*builtin {

@@ -171,7 +171,7 @@ func (p *parser) parseTableFactor() ast.TableRef {
 	p.Expect(')')
 	if ok && d.Alias == "" {
 		d.Alias = p.parseTableAlias()
-	} else if p.AcceptOne(lexer.As, '=') != 0 || lexer.IsIdentifier(p.Tok.Kind) {
+	} else if p.AcceptOne(lexer.As, '=') != 0 || lexer.IsIdentifier(p.Tok.Kind) && !p.atWindowClause() {
 		p.Fail()
 	}
 	return t
@@ -179,7 +179,7 @@ func (p *parser) parseTableFactor() ast.TableRef {
 
 // parseTableAlias reads [AS] name. It returns "" if there is no alias.
 func (p *parser) parseTableAlias() string {
-	if p.AcceptOne(lexer.As, '=') == 0 && !lexer.IsIdentifier(p.Tok.Kind) {
+	if p.AcceptOne(lexer.As, '=') == 0 && (!lexer.IsIdentifier(p.Tok.Kind) || p.atWindowClause()) {
 		return ""
 	}
 	return p.ParseIdentifier()

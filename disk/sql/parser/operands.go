@@ -48,7 +48,7 @@ func (p *parser) parsePrimary() ast.Expr {
 	if !lexer.IsKeyword(k) {
 		p.Fail()
 	}
-	return p.parseKeywordOperand(k)
+	return p.parseAggregateOver(p.parseKeywordOperand(k))
 }
 
 // parseStringLiteral parses a string literal. Adjacent strings are concatenated.
@@ -163,7 +163,7 @@ func (p *parser) parseNameOperand() ast.Expr {
 	p.Next()
 	call := &ast.Call{Name: lexer.Lower(text), Text: text}
 	if n := jsonAggregates[call.Name]; n > 0 {
-		return &ast.Aggregate{Name: call.Name, Args: p.parseArguments(lexer.KeywordFunction{MinArgs: n, MaxArgs: n})}
+		return p.parseAggregateOver(&ast.Aggregate{Name: call.Name, Args: p.parseArguments(lexer.KeywordFunction{MinArgs: n, MaxArgs: n})})
 	}
 	aliased, compares := false, call.Name == "greatest" || call.Name == "least" || call.Name == "nullif"
 	p.ParseParenListOrEmpty(func() {
@@ -185,7 +185,7 @@ func (p *parser) parseNameOperand() ast.Expr {
 	if aliased { // only loadable functions accept named arguments
 		p.FailWithCode(errno.WrongParametersToNativeFct, text)
 	}
-	return call
+	return p.parseCallOver(call)
 }
 
 // parseColumn parses a column name, or a call of a stored function that is qualified by its schema.

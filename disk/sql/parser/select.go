@@ -180,6 +180,7 @@ func (p *parser) parseSelectBody(at selectContext, later bool) *ast.Select {
 			s.Into = p.parseInto()
 		}
 	case s.Into == nil:
+		p.parseWindowClause(s)
 		if at == contextTop && p.Is(lexer.Order) {
 			s.Order = p.parseOrderBy()
 		}
@@ -283,7 +284,7 @@ func (p *parser) parseSelectItem(start int) ast.SelectItem {
 	i := ast.SelectItem{Expr: x, Text: p.resultColumnName(x, start)}
 	if p.Accept(lexer.As) {
 		i.Alias, i.HasAlias = p.parseAlias(), true
-	} else if lexer.IsIdentifier(p.Tok.Kind) || p.Is(lexer.StringLiteral) {
+	} else if lexer.IsIdentifier(p.Tok.Kind) && !p.atWindowClause() || p.Is(lexer.StringLiteral) {
 		i.Alias, i.HasAlias = p.parseAlias(), true
 	}
 	return i
@@ -369,19 +370,15 @@ func (p *parser) parseFrom(s *ast.Select, later bool) {
 	}
 	if p.Accept(lexer.Group) {
 		p.Expect(lexer.By)
-		s.Group = p.parseOrderItems()
-		if p.Accept(lexer.WithRollup) {
-			s.Rollup = true
-		} else if p.Is(lexer.WithCube) {
-			p.FailWithCode(errno.NotSupportedYet, "CUBE")
-		}
+		p.parseGroupKeys(s)
 	}
 	if p.Accept(lexer.Having) {
 		s.Having = p.parseExpr()
 	}
+	p.parseWindowClause(s)
 	if p.Accept(lexer.Order) {
 		p.Expect(lexer.By)
-		if s.Rollup && !later {
+		if s.Rollup && !later && !p.personality.SubstitutesRollupKeys() {
 			p.FailWithCode(errno.WrongUsage, "CUBE/ROLLUP", "ORDER BY")
 		}
 		s.Order = p.parseOrderItems()
@@ -392,6 +389,20 @@ func (p *parser) parseFrom(s *ast.Select, later bool) {
 		s.Procedure = &ast.Call{Text: p.ParseIdentifier()}
 		s.Procedure.Name = lexer.Lower(s.Procedure.Text)
 		s.Procedure.Args = p.parseParenExprsOrEmpty()
+	}
+}
+
+// parseGroupKeys parses the list of GROUP BY, with either form of ROLLUP.
+func (p *parser) parseGroupKeys(s *ast.Select) {
+	if s.Rollup = p.Is(lexer.Rollup) && p.Peek() == '('; s.Rollup {
+		p.Expect(lexer.Rollup, '(')
+		s.Group = p.parseOrderItems()
+		p.Expect(')')
+		return
+	}
+	s.Group = p.parseOrderItems()
+	if s.Rollup = p.Accept(lexer.WithRollup); !s.Rollup && p.Is(lexer.WithCube) {
+		p.FailWithCode(errno.NotSupportedYet, "CUBE")
 	}
 }
 

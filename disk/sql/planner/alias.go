@@ -23,6 +23,9 @@ func (s *scope) resolveOuterAlias(c *ast.Column) (eval.Expression, error) {
 	}
 	s.noteItemReference(c, at)
 	item := &s.sel.Items[at]
+	if err := s.checkWindowAlias(item, nil); err != nil {
+		return nil, err
+	}
 	if hasAggregate(item.Expr) {
 		return nil, errno.New(errno.IllegalReference, name, "reference to group function")
 	}

@@ -332,7 +332,7 @@ func (t *Table) indexProvidesOrder(index, constant int, columns []int) bool {
 // canSortDrivingTable reports whether ORDER BY depends only on the driving table, which is then sorted before
 // anything else is evaluated. Common queries that assign user variables rely on that.
 func (s *Select) canSortDrivingTable() bool {
-	if s.join == nil || len(s.Order) == 0 || s.OrderedByIndex || s.Grouped || s.Distinct {
+	if s.join == nil || len(s.Order) == 0 || s.OrderedByIndex || s.Grouped || s.Distinct || s.Windows != nil {
 		return false
 	}
 	at := s.join.drivingStep()

@@ -12,6 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/planner/statistics"
 	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/disk/sql/window"
 )
 
 // A Source is a table or a view, as returned by a Catalog.
@@ -105,8 +106,9 @@ type Select struct {
 	Distinct      bool
 	Order         []SortKey
 	Limit         *Limit
-	CalcFoundRows bool // SQL_CALC_FOUND_ROWS
-	ExistsOnly    bool // under EXISTS: the select list is not evaluated
+	CalcFoundRows bool           // SQL_CALC_FOUND_ROWS
+	ExistsOnly    bool           // under EXISTS: the select list is not evaluated
+	Windows       []*window.Pass // computed after HAVING; nil without window functions
 	Grouping
 	Evaluation
 	choices
@@ -131,6 +133,9 @@ type Grouping struct {
 	Aggregates           []Aggregate
 	Having               []eval.Expression
 	HavingItems          []HavingItem // items that HAVING refers to
+	// RollupSlots are the elements of eval.Context.Aggregates that receive each key of a group, and then the number of keys
+	// that the group does not summarize. It is nil unless the keys are substituted; see rollup.go.
+	RollupSlots []int
 }
 
 // Evaluation says when the select list is evaluated and how its values are stored, where results depend on that.

@@ -67,6 +67,7 @@ type Planner struct {
 	assigned                   assignments
 	inSubquery                 *ast.Query  // the subquery of the IN predicate being planned
 	comparedSubquery           *ast.Query  // the subquery of the IN, ANY or ALL predicate being planned
+	existsSubquery             *ast.Query  // the subquery of the EXISTS being planned
 	ignoresStar                *ast.Select // the subquery of the EXISTS being planned, if the values of its * are unused
 	forUpdate                  []*Source   // the tables of SELECTs with FOR UPDATE
 }
@@ -151,6 +152,9 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 			if sel.Order, err = last.resolveSortKeys(q.Order, clauseOrder); err != nil {
 				return nil, err
 			}
+			if err = last.planWindows(q.Selects[0].Windows); err != nil {
+				return nil, err
+			}
 		}
 		if q.Limit != nil {
 			if sel.Limit, err = last.compileLimit(q.Limit); err != nil {
@@ -179,6 +183,9 @@ func (p *Planner) optimizeSelect(s *Select, q *Query) error {
 	}
 	if s.Distinct && !s.Grouped && s.coversUniqueKey(s.itemColumns()) {
 		s.Distinct = false
+	}
+	if s.Windows != nil {
+		defer s.hideOutputClauses()()
 	}
 	if p.optimize(s, !q.OuterTables.Empty()); p.Explain {
 		return nil
@@ -275,6 +282,9 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 		items = []ast.SelectItem{{Expr: &ast.Literal{Kind: ast.LiteralNull}, Text: "NULL"}}
 	}
 	s.mergesRows = q.Distinct || len(q.Group) > 0
+	if err := s.resolveRollupKeys(q); err != nil {
+		return nil, nil, err
+	}
 	if err := s.compileSelectList(items, compile); err != nil {
 		return nil, nil, err
 	}
@@ -292,11 +302,9 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 		return nil, nil, err
 	}
 	sel.Tables, sel.namedTables = s.baseTables, s.tables
-	s.prepareUngroupedAggregates()
-	if sel.Rollup {
-		sel.linkGroupKeysToItems()
+	if err := s.finishGrouping(q); err != nil {
+		return nil, nil, err
 	}
-	sel.Grouped = len(sel.Group) > 0 || len(sel.Aggregates) > 0
 	if sel.GroupsInArrivalOrder = len(q.Order) > 0 && !q.Rollup; len(q.Order) == 1 && isNullLiteral(q.Order[0].Expr) {
 		sel.Order = nil
 	}
@@ -320,18 +328,23 @@ func isNullLiteral(e ast.Expr) bool {
 	return ok && l.Kind == ast.LiteralNull
 }
 
-// resolveTrailingClauses compiles ORDER BY, GROUP BY, HAVING and LIMIT, in that order, as MySQL 5.5 does.
+// resolveTrailingClauses compiles ORDER BY, GROUP BY, HAVING, the windows and LIMIT, in the order of MySQL 5.5.
 func (s *scope) resolveTrailingClauses(q *ast.Select) (err error) {
 	if s.sel.Order, err = s.resolveSortKeys(q.Order, clauseOrder); err != nil {
 		return err
 	}
-	if s.sel.Group, err = s.resolveSortKeys(q.Group, clauseGroup); err != nil {
-		return err
+	if s.rollupKeys == nil {
+		if s.sel.Group, err = s.resolveSortKeys(q.Group, clauseGroup); err != nil {
+			return err
+		}
 	}
 	if q.Having != nil {
 		if err := s.compileHaving(q.Having); err != nil {
 			return err
 		}
+	}
+	if err := s.planWindows(q.Windows); err != nil {
+		return err
 	}
 	if !s.sel.Rollup { // constants do not affect the order
 		s.sel.Order = slices.DeleteFunc(s.sel.Order, func(o SortKey) bool { return eval.IsConstant(o.Expr) })
@@ -415,7 +428,7 @@ func (s *scope) expandStar(star *ast.Star) error {
 	if star.Table == "" && s.visible != nil {
 		for _, v := range s.visible {
 			if !v.table.Table.Columns[v.column].Hidden {
-				s.sel.Items = append(s.sel.Items, Item{s.columnRef(v.table, v.column), v.name})
+				s.sel.Items = append(s.sel.Items, Item{s.rolledUp(s.columnRef(v.table, v.column)), v.name})
 			}
 		}
 		return nil
@@ -428,7 +441,7 @@ func (s *scope) expandStar(star *ast.Star) error {
 		found = true
 		for i := range t.Table.Columns {
 			if !t.Table.Columns[i].Hidden {
-				s.sel.Items = append(s.sel.Items, Item{s.columnRef(t, i), t.Table.Columns[i].Name})
+				s.sel.Items = append(s.sel.Items, Item{s.rolledUp(s.columnRef(t, i)), t.Table.Columns[i].Name})
 			}
 		}
 	}
@@ -503,7 +516,7 @@ func (s *scope) resolveSortKeys(keys []ast.OrderItem, c clause) (orders []SortKe
 			}
 		}
 		if o.Item >= 0 {
-			if o.Expr = s.items[o.Item].Expr; c == clauseGroup && hasAggregate(o.Expr) {
+			if o.Expr = s.items[o.Item].Expr; c == clauseGroup && (hasAggregate(o.Expr) || s.hasWindowFunction(o.Expr)) {
 				return nil, errno.New(errno.WrongGroupField, s.items[o.Item].Name)
 			}
 		} else if o.Expr, err = expressions.Compile(k.Expr, s); err != nil {

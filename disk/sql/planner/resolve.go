@@ -24,6 +24,9 @@ const (
 	clauseGroup  clause = "group statement"
 	clauseHaving clause = "having clause"
 	clauseOrder  clause = "order clause"
+
+	clausePartition   clause = "window partition by"
+	clauseWindowOrder clause = "window order by"
 )
 
 // A scope performs name resolution for one SELECT.
@@ -49,6 +52,8 @@ type scope struct {
 	rollup               bool             // the SELECT has WITH ROLLUP, or is a view merged into such a SELECT
 	mergesRows           bool             // the SELECT has DISTINCT or GROUP BY
 	rollupColumns        []string         // see rollupColumnsOf
+	rollupKeys           []*rollupKey     // see resolveRollupKeys
+	windows              *windowState     // nil without windows
 	mergedIntoSubquery   bool             // it belongs to a view that is merged into a subquery
 	aggregatesOuterAlias bool             // the aggregate being compiled names an outer select item, and so stays in this SELECT
 	hasOuterAggregates   bool             // it contains an aggregate of an outer query
@@ -106,6 +111,9 @@ func (s *scope) Column(c *ast.Column) (eval.Expression, error) {
 			return nil, err
 		}
 		if e != nil {
+			if !inAggregate {
+				e = at.rolledUp(e)
+			}
 			s.noteOuterReference(at, e)
 			return e, nil
 		}
@@ -130,7 +138,7 @@ func (s *scope) noteOuterReference(owner *scope, e eval.Expression) {
 	for at := s; at != owner; at = at.outer {
 		at.reads = at.reads.Union(reads)
 		at.readsVolatileItem = at.readsVolatileItem || saved
-		at.hasOuterAggregates = at.hasOuterAggregates || hasAggregate(e)
+		at.hasOuterAggregates = at.hasOuterAggregates || hasAggregate(e) || owner.rollupKeys != nil && contains[*rollupKey](e)
 	}
 }
 
@@ -159,7 +167,7 @@ func (s *scope) resolveLocal(c *ast.Column, from *scope, inAggregate bool) (eval
 	case t != nil || err != nil:
 		return s.resolvedColumn(c, t, column, err)
 	case c.Table != "":
-	case s.clause == clauseHaving || s.clause == clauseOrder || s.clause == clauseGroup:
+	case s.clause == clauseHaving || s.clause == clauseOrder || s.clause == clauseGroup || s.inWindowKeys():
 		return s.resolveItemName(c, from, inAggregate)
 	case from != s && s.clause == clauseFields && s.list != nil:
 		from.aggregatesOuterAlias = from.inAggregate
@@ -295,6 +303,8 @@ func (s *scope) ComparedSubquery(q *ast.Query) (eval.Subquery, error) {
 // column privilege, unless another clause can refer to the select list.
 func (s *scope) ExistsSubquery(q *ast.Query) (eval.Subquery, error) {
 	defer func(before *ast.Select) { s.planner.ignoresStar = before }(s.planner.ignoresStar)
+	defer func(before *ast.Query) { s.planner.existsSubquery = before }(s.planner.existsSubquery)
+	s.planner.existsSubquery = q
 	if sel := q.Selects[0]; len(q.Selects) == 1 && !sel.Distinct && sel.Having == nil && len(sel.Group)+len(sel.Order)+len(q.Order) == 0 {
 		s.planner.ignoresStar = sel
 	}
@@ -314,10 +324,15 @@ func (s *scope) Subquery(q *ast.Query) (eval.Subquery, error) {
 	return s.planner.NewSubquery(plan), nil
 }
 
+// aboveGrouping reports whether the current clause is evaluated after rows have been grouped.
+func (s *scope) aboveGrouping() bool {
+	return s.clause == clauseFields || s.clause == clauseHaving || s.clause == clauseOrder || s.inWindowKeys()
+}
+
 // MayCount reports whether an aggregate is allowed here, in this SELECT or an enclosing one.
 func (s *scope) MayCount() bool {
 	for at := s; at != nil; at = at.outer {
-		if at.clause == clauseFields || at.clause == clauseHaving || at.clause == clauseOrder {
+		if at.aboveGrouping() {
 			return true
 		}
 	}
@@ -332,7 +347,7 @@ func (s *scope) Aggregate(a *ast.Aggregate, args []eval.Expression) (eval.Expres
 		owner = s.aggregateScope(args)
 	}
 	s.aggregatesOuterAlias = false
-	if owner.sel == nil || owner.writes || owner.clause != clauseFields && owner.clause != clauseHaving && owner.clause != clauseOrder {
+	if owner.sel == nil || owner.writes || !owner.aboveGrouping() {
 		return nil, errno.New(errno.InvalidGroupFuncUse)
 	}
 	if len(owner.sel.Aggregates) == aggregatesMax || len(args) > sortedColumnsMax {
@@ -389,7 +404,7 @@ func (s *scope) aggregateScope(args []eval.Expression) *scope {
 	}
 	for at := s; at != nil && !reads.Empty(); at = at.outer {
 		if at.ownTables().Intersects(reads) {
-			if at.sel != nil && (!at.writes || at == s) && (at.clause == clauseFields || at.clause == clauseHaving || at.clause == clauseOrder) {
+			if at.sel != nil && (!at.writes || at == s) && at.aboveGrouping() {
 				return at
 			}
 			break

@@ -101,7 +101,7 @@ func (v *View) Mergeable() bool {
 		return false
 	}
 	s := v.Query.Selects[0]
-	if s.Distinct || s.From == nil || len(s.Group) > 0 || s.Having != nil || s.Limit != nil || v.Query.Limit != nil {
+	if s.Distinct || s.From == nil || len(s.Group) > 0 || s.Having != nil || s.HasWindows() || s.Limit != nil || v.Query.Limit != nil {
 		return false
 	}
 	for _, item := range s.Items {
@@ -237,7 +237,7 @@ func (s *scope) compileViewColumns(t *Table, items []ast.SelectItem) error {
 // observable.
 func (s *scope) inheritViewOrder(limited bool) {
 	sel := s.sel
-	if sel.Rollup || len(sel.Aggregates) > 0 && len(sel.Group) == 0 || s.outer != nil && !limited {
+	if sel.Rollup || sel.Windows != nil || len(sel.Aggregates) > 0 && len(sel.Group) == 0 || s.outer != nil && !limited {
 		return
 	}
 	for _, o := range s.viewOrder {

@@ -114,7 +114,7 @@ func (s *Select) scheduleVolatile() {
 			s.Reassigns = append(s.Reassigns, i)
 		}
 	}
-	s.ItemsFirst = len(s.Having) > 0 && s.hasVolatileItems() &&
+	s.ItemsFirst = s.Windows == nil && len(s.Having) > 0 && s.hasVolatileItems() &&
 		(buffered || slices.ContainsFunc(s.HavingItems, func(k HavingItem) bool { return volatileOrAssigns(s.Items[k.Item].Expr) }))
 }
 

@@ -349,6 +349,9 @@ func (s *summary) addQueryWith(q *ast.Query, use func(*ast.TableName) tableUse) 
 		s.addFrom(part.From, use)
 		s.addClauses(part.Where, part.Group, nil)
 		s.addClauses(part.Having, part.Order, part.Limit)
+		for _, w := range part.Windows {
+			s.addExprs(w)
+		}
 	}
 	s.addClauses(nil, q.Order, q.Limit)
 }
@@ -423,6 +426,8 @@ func (s *summary) addNode(e ast.Expr) bool {
 		}
 	case *ast.Call:
 		s.addCall(e)
+	case *ast.WindowCall: // depends on the order of peers
+		s.traits |= needsRows | usesDivision
 	case *ast.Aggregate:
 		if e.Name == "group_concat" { // depends on the row order and on group_concat_max_len
 			s.traits |= needsRows | usesGroupConcat
