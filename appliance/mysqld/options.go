@@ -68,16 +68,13 @@ func (c *Config) clone() *Config {
 	return &own
 }
 
-// groups are the option file groups that the server reads.
-var groups = []string{"mysqld", "server", "mysqld-5.5", "panda"}
-
 // Read parses mysqld's command line and its option files.
 func Read(args []string) (*Config, *config.Exit) {
 	c := &Config{Port: 3306, Socket: "/tmp/mysql.sock", Resolves: true, given: map[string]optionfile.Option{}}
 	if c.askedForText(args) {
 		return c, nil
 	}
-	given, rest, err := optionfile.Read(args, groups)
+	given, rest, err := c.readOptions(args)
 	isPrint := func(o optionfile.Option) bool { return o.Name == "print_defaults" }
 	if err == nil && slices.ContainsFunc(given, isPrint) { // init scripts use this to find the data directory
 		c.Defaults = []string{}
@@ -110,11 +107,14 @@ func Read(args []string) (*Config, *config.Exit) {
 // askedForText looks for --help and --version on the command line. These work even if the option files have errors,
 // unless --verbose requests the options' values.
 func (c *Config) askedForText(args []string) bool {
-	given, _, _ := optionfile.Read(append([]string{"--no-defaults"}, slices.DeleteFunc(slices.Clone(args), optionfile.ChoosesFiles)...), groups)
+	given, _, _ := optionfile.Read(append([]string{"--no-defaults"}, slices.DeleteFunc(slices.Clone(args), optionfile.ChoosesFiles)...), c.groups())
 	for _, o := range given {
 		c.HelpWanted = c.HelpWanted || o.Name == "help"
 		c.Version = c.Version || o.Name == "version"
 		c.Verbose = c.Verbose || o.Name == "verbose"
+		if o.Name == personalityOption {
+			c.setPersonality(o.Value) // an invalid name leaves the default
+		}
 	}
 	return c.HelpWanted && !c.Verbose || c.Version
 }
@@ -126,7 +126,10 @@ func (c *Config) take(o optionfile.Option) error {
 	if _, variable, ok := strings.Cut(name, "."); ok && strings.HasPrefix(variable, "key_") { // of a named key cache
 		name = variable
 	}
-	full, prefix, err := resolve(name)
+	full, prefix, err := resolve(olderName(name))
+	if loose && isNewerOption(full) && !c.personality.HasNewerVariables() {
+		full = ""
+	}
 	if full == "" {
 		if err == nil {
 			err = fmt.Errorf("unknown option '%s'", dashed(written))
@@ -178,7 +181,7 @@ func find(name string) (string, error) {
 	}
 	var meant []string
 	for n := range supportByName {
-		if strings.HasPrefix(n, name) {
+		if strings.HasPrefix(n, name) && !isNewerOption(n) {
 			meant = append(meant, n)
 		}
 	}
@@ -206,10 +209,6 @@ func (c *Config) apply(o optionfile.Option) error {
 	switch e := supportByName[o.Name]; {
 	case o.Name == "init_file" && !o.Given: // the file may be the one that sets the passwords
 		return errors.New("it requires an argument")
-	case o.Name == "panda_mysql_version":
-		var err error
-		c.personality, err = personality.Parse(o.Value)
-		return err
 	case special:
 		return set(c, o.Value)
 	case variables.Exists(o.Name) && !variables.IsOption(o.Name):
@@ -220,6 +219,9 @@ func (c *Config) apply(o optionfile.Option) error {
 			return fmt.Errorf("it is not supported: %s", e.Note)
 		}
 		c.warn("%s: %s is not supported: %s", o.Where, dashed(o.Name), e.Note)
+		if variables.IsNewer(o.Name) { // it goes on showing the value that applies
+			return nil
+		}
 	}
 	if variables.Exists(o.Name) && !supportByName[o.Name].Refused {
 		return c.variable(o.Name, value)

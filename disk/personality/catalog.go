@@ -10,8 +10,8 @@ func (p Personality) HasDictionaryCatalog() bool { return p == MySQL84 }
 // HasVariableTables reports whether performance_schema lists the system and status variables.
 func (p Personality) HasVariableTables() bool { return p == MySQL84 }
 
-// HasLegacySQLModes reports whether sql_mode has NO_AUTO_CREATE_USER and the modes that imitate other databases.
-func (p Personality) HasLegacySQLModes() bool { return p == MySQL55 }
+// HasNewerVariables reports whether the system variables have the names and accept the values of MySQL 8.4.
+func (p Personality) HasNewerVariables() bool { return p == MySQL84 }
 
 // ShownCharset returns the name under which a character set or collation is shown. MySQL 8.4 calls utf8 utf8mb3.
 func (p Personality) ShownCharset(name string) string {

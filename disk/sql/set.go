@@ -290,7 +290,7 @@ func (s setStatement) applyVariable(c *variables.Change, scope ast.Scope, toDefa
 	name, isGlobal := c.Name(), scope == ast.ScopeGlobal
 	switch {
 	case name == "read_only" && c.Number() != 0:
-		if err := s.awaitWriters(); err != nil {
+		if err := s.awaitWriters(c.WrittenName()); err != nil {
 			return err
 		}
 	case name == "tx_isolation" && !isGlobal:

@@ -34,6 +34,9 @@ func (s showStatement) execShow(q *ast.Show, parameters []values.Value, out Outp
 	if !mayUseTables(q.Where) { // reading a definition must not block DDL until the transaction ends
 		defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks))
 	}
+	if s.hasAddedColumns(q) {
+		out = replicationOutput{out, q}
+	}
 	if handled, err := s.masterCommands().showMaster(q, parameters, out); handled {
 		return err
 	}
@@ -100,6 +103,9 @@ func (s showStatement) showColumns(q *ast.Show) (columns []Column, err error) {
 		}
 		return err
 	})
+	if s.hasAddedColumns(q) {
+		columns = withAddedColumns(q, columns)
+	}
 	return columns, err
 }
 

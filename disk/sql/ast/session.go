@@ -78,6 +78,7 @@ type (
 		Types        []string // of SHOW PROFILE
 		Query        int
 		IfNotExists  bool // of SHOW CREATE DATABASE
+		ReplicaTerms bool // the statement is in the vocabulary of REPLICA and SOURCE
 	}
 
 	// Describe is DESC table [column].

@@ -257,7 +257,11 @@ func (p *parser) parseEventOptions(e *ast.CreateEvent) {
 		e.RenameTo = &ast.TableName{}
 		e.RenameTo.Schema, e.RenameTo.Name = p.parseRoutineName()
 	}
-	e.Status = lexer.Upper(p.AcceptPhrase("enable|disable|disable on slave"))
+	if e.Status = lexer.Upper(p.AcceptPhrase("enable|disable")); e.Status == "DISABLE" && p.Accept(lexer.On) {
+		if e.Status = "DISABLE ON SLAVE"; !p.acceptReplica() {
+			p.Fail()
+		}
+	}
 	if p.Accept(lexer.Comment) {
 		e.Comment = p.ParseStringBytes()
 	}

@@ -55,6 +55,9 @@ var showSynonyms = map[string]string{
 // parseShow reads any SHOW.
 func (p *parser) parseShow() ast.Statement {
 	p.Next()
+	if s := p.acceptShowReplica(); s != nil {
+		return s
+	}
 	s := &ast.Show{Full: p.Accept(lexer.Full), Scope: scopes[p.Tok.Kind]}
 	phrases := showPhrases
 	if s.Full {

@@ -13,7 +13,7 @@ func (p *parser) parseBegin() ast.Statement {
 
 // parseStart reads START TRANSACTION and START SLAVE.
 func (p *parser) parseStart() ast.Statement {
-	if p.Peek() == lexer.Slave {
+	if p.Peek() != lexer.Transaction {
 		return p.parseReplication()
 	}
 	p.Expect(lexer.Start, lexer.Transaction)

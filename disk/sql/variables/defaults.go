@@ -26,16 +26,35 @@ var changedDefaults = [personality.Count]map[string]string{
 		"panda_mysql_version":             personality.MySQL84.String(),
 		"sql_mode":                        "ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION",
 		"version":                         personality.MySQL84.Version() + "-panda",
+
+		"innodb_version":           personality.MySQL84.Version(),
+		"back_log":                 "151",
+		"character_set_system":     "utf8mb3",
+		"event_scheduler":          "ON",
+		"expire_logs_days":         "30",
+		"have_query_cache":         "NO",
+		"have_symlink":             "DISABLED",
+		"innodb_open_files":        "4000",
+		"innodb_stats_on_metadata": "OFF",
+		"local_infile":             "OFF",
+		"log_slave_updates":        "ON",
+		"max_connect_errors":       "100",
+		"optimizer_switch":         "default,batched_key_access=off,use_invisible_indexes=off,subquery_to_derived=off,hypergraph_optimizer=off",
+		"server_id":                "1",
+		"slave_net_timeout":        "60",
+		"sync_binlog":              "1",
+		"table_definition_cache":   "2000",
+		"table_open_cache":         "4000",
 	},
 }
 
-// defaultsOf returns the default settings of a personality.
-func defaultsOf(p personality.Personality) []setting {
-	all := slices.Clone(defaultSettings)
+// loadDefaults computes the default settings of the personality.
+func (g *Global) loadDefaults() {
+	p, all := g.personality, slices.Clone(defaultSettings)
 	for name, text := range changedDefaults[p] {
 		i, err := lookupIndex(name)
 		if err == nil {
-			all[aliasTargets[i]], err = sysVars[i].parse(text)
+			all[aliasTargets[i]], err = sysVars[i].withKind(g.kindOf(i)).parse(text)
 		}
 		if _, ok := sysVars[i].kind.(charsetKind); ok {
 			all[aliasTargets[i]].number = uint64(collation.DefaultFor(p, text))
@@ -44,7 +63,7 @@ func defaultsOf(p personality.Personality) []setting {
 			panic("BUG: " + name + ": " + err.Error())
 		}
 	}
-	return all
+	g.defaults = all
 }
 
 // Personality returns the MySQL release that the server behaves like.

@@ -31,8 +31,9 @@ func NewGlobal(changed func(name string)) *Global { return NewGlobalFor(personal
 // NewGlobalFor returns the default values. The callback `changed`, which may be nil, is called with a variable's name
 // after its global value is set, possibly by several goroutines at once.
 func NewGlobalFor(p personality.Personality, changed func(name string)) *Global {
-	g := &Global{personality: p, defaults: defaultsOf(p), onChange: changed, isSet: make([]atomic.Bool, len(sysVars)), maxima: map[index]uint64{}}
+	g := &Global{personality: p, onChange: changed, isSet: make([]atomic.Bool, len(sysVars)), maxima: map[index]uint64{}}
 	g.keyCaches.byName = map[string]map[index]setting{}
+	g.loadDefaults()
 	first := g.defaults
 	g.settings.Store(&first)
 	fields := &Session{global: g, base: first}
@@ -80,7 +81,7 @@ func (g *Global) Number(name string) uint64 { return g.get(indexes[name]).number
 // Text returns a value as SHOW VARIABLES prints it. The variable must exist.
 func (g *Global) Text(name string) string {
 	i := indexes[name]
-	return sysVars[i].kind.format(g.get(i))
+	return g.kindOf(i).format(g.get(i))
 }
 
 // LogsToTable reports whether the server is writing to the log table general_log or slow_log.

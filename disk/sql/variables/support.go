@@ -94,10 +94,10 @@ var Support = support.Lists{
 		{Note: "invalid table options cause warnings, never errors", Names: `innodb_strict_mode=OFF`},
 		{Note: "CREATE TABLE does not look for leftover MyISAM files that have no table definition", Names: `keep_files_on_create=OFF`},
 		{Note: "error messages are in English", Names: `lc_messages=en_US|en_GB`},
-		{Note: "there are no performance_schema tables", Names: `performance_schema=OFF`},
+		{Note: "performance_schema has no instruments", Names: `performance_schema=OFF`},
 		{Note: "use `panda export` to read damaged tables", Names: `innodb_force_recovery=0`, Refused: true},
 	},
-}
+}.Join(newerSupport)
 
 // The constant `descriptive` lists the purely informational variables.
 const descriptive = `character_set_system error_count external_user gtid_mode have_compress have_crypt have_csv have_dynamic_loading have_geometry have_innodb
@@ -105,13 +105,16 @@ const descriptive = `character_set_system error_count external_user gtid_mode ha
 	large_files_support large_page_size license locked_in_memory lower_case_file_system protocol_version proxy_user system_time_zone version
 	version_comment version_compile_machine version_compile_os warning_count`
 
+// newerDescriptive lists the purely informational ones among newerVars.
+const newerDescriptive = ` gtid_executed have_statement_timeout server_uuid`
+
 var supportByName = Support.Index()
 
 // IsOption reports whether an option may set a variable. The variable must have a global value, and must not be purely
 // informational.
 func IsOption(name string) bool {
 	i, ok := indexes[name]
-	return ok && sysVars[i].flags&hasGlobal != 0 && !slices.Contains(strings.Fields(descriptive), name)
+	return ok && sysVars[i].flags&hasGlobal != 0 && !slices.Contains(strings.Fields(descriptive+newerDescriptive), name)
 }
 
 // unsupportedWarning returns the warning for a SET whose value will have no effect, or nil.

@@ -1,8 +1,13 @@
 package variables
 
-// sysVars defines the variables of MySQL 5.5.9 in the order of SHOW VARIABLES: name, scope, kind and default. The
+import "slices"
+
+// sysVars defines all variables.
+var sysVars = slices.Concat(commonVars, newerVars)
+
+// commonVars defines the variables that every personality has, mostly those of MySQL 5.5.9: name, scope, kind and default. The
 // ranges are those that MySQL enforces.
-var sysVars = []sysVar{
+var commonVars = []sysVar{
 	{"auto_increment_increment", bothScopes, integerKind{1, 65535, 1}, "1"},
 	{"auto_increment_offset", bothScopes, integerKind{1, 65535, 1}, "1"},
 	{"autocommit", bothScopes, boolKind{}, "ON"},
@@ -248,7 +253,7 @@ var sysVars = []sysVar{
 	{"rand_seed2", hasSession, integerKind{0, unlimited, 1}, "0"},
 	{"range_alloc_block_size", bothScopes, integerKind{4096, unlimited, 1024}, "4096"},
 	{"read_buffer_size", bothScopes, integerKind{8192, 2147479552, 4096}, "131072"},
-	{"read_only", hasGlobal, boolKind{}, "OFF"},
+	{"read_only", hasGlobal, readOnlyKind{}, "OFF"},
 	{"read_rnd_buffer_size", bothScopes, integerKind{1, 2147483647, 1}, "262144"},
 	{"relay_log", hasGlobal | readOnly, stringKind{}, null},
 	{"relay_log_index", hasGlobal | readOnly, stringKind{}, null},
