@@ -87,6 +87,12 @@ func (w *deparser) writeFunction(c *ast.Call) {
 	}
 	args := c.Args
 	switch c.Name {
+	case ast.MemberOf:
+		w.writeMemberOf(c)
+		return
+	case ast.JSONValueWithClauses:
+		w.writeJSONValue(c)
+		return
 	case "date", "time":
 		if c.Name == "time" && c.KeepsFraction {
 			break
@@ -206,7 +212,7 @@ func (w *deparser) castType(t *ast.DataType) string {
 			charset = w.f.Charset
 		}
 		return "char" + length + " charset " + charset
-	case "datetime", "time":
+	case "datetime", "time", "float":
 		return t.Name + length
 	case "decimal":
 		digits := t.Length

@@ -353,6 +353,9 @@ func (ctx *Context) EvalDate(e Expression, rules values.DateMode) (m values.Temp
 // EvalDateKind is like EvalDate, but also reports whether there is a time. Numeric columns are parsed as strings,
 // and other numbers as integers, with NULL as 0.
 func (ctx *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Temporal, kind values.Kind, ok bool) {
+	if ctx.Session.Personality.RoundsFractions() {
+		return ctx.toExactDate(ctx.EvalForParsing(e), rules)
+	}
 	_, column := e.(*Column)
 	if r, ok := e.(*AggregateRef); ok && r.InTempTable {
 		column = true
@@ -429,6 +432,9 @@ func (ctx *Context) EvalTimeKind(e Expression) (m values.Temporal, kind values.K
 func (ctx *Context) toTime(e Expression, v values.Value) (m values.Temporal, kind values.Kind, ok bool) {
 	if v.IsNull() {
 		return m, values.Null, false
+	}
+	if ctx.Session.Personality.RoundsFractions() {
+		return ctx.toExactTime(v)
 	}
 	if t := e.Type(); t.Column == disk.TypeDate {
 		v = values.RestoreTemporal(v, t)

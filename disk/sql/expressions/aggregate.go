@@ -94,7 +94,7 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 		return newGroupConcat(s, tree, args)
 	}
 	if tree.Name == "sum" || tree.Name == "avg" {
-		args = []eval.Expression{functions.AsNumber(args[0])}
+		args = []eval.Expression{functions.AsNumber(s, args[0])}
 	}
 	if (tree.Name == "min" || tree.Name == "max") && isEnumOfView(args[0]) { // the result is a plain string
 		text, err := functions.NewByName(s, "concat", args[0])
@@ -263,7 +263,7 @@ func (s *doubleSum) Result(*eval.Context) values.Value {
 func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 	t := a.args[0].Type()
 	a.typ, a.sign = *t, sign
-	if a.typ.Boolean = false; t.Fraction > 0 || t.Column == disk.TypeJSON { // none of 5.5's conversions apply
+	if a.typ.Boolean = false; t.Fraction > 0 || t.Column == disk.TypeJSON || t.IsTemporal() && s.Personality.RoundsFractions() { // none of 5.5's conversions apply
 		a.typ.Nullable, a.typ.Name = true, ""
 		how := eval.ComparatorFor(t)
 		if t.Column == disk.TypeJSON {

@@ -335,6 +335,9 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 	if err != nil {
 		return nil, err
 	}
+	if functions.HasOwnSyntax(e) {
+		return functions.New(c.session, e, args)
+	}
 	if e.Using != "" {
 		return functions.ConvertUsing(c.session, e, args)
 	}
@@ -389,7 +392,7 @@ type fractionScope interface{ KeepsFractions() bool }
 
 func (c *compiler) keepsFractions() bool {
 	s, ok := c.scope.(fractionScope)
-	return c.castsToFraction || ok && s.KeepsFractions()
+	return c.castsToFraction || c.session.Personality.RoundsFractions() || ok && s.KeepsFractions()
 }
 
 // keepFraction makes a time function keep fractional seconds if the statement works with them.
@@ -401,10 +404,10 @@ func (c *compiler) keepFraction(call eval.Expression, err error) (eval.Expressio
 }
 
 // isLaterBuiltin reports whether a call names a built-in function that MySQL 5.5 lacks. It returns false if a stored
-// function has the same name.
+// function has the same name and the personality lacks the built-in one.
 func (c *compiler) isLaterBuiltin(e *ast.Call) bool {
 	s, ok := c.scope.(QueryScope)
-	return functions.IsLater(e.Name) && !(ok && s.HasFunction(e.Name))
+	return functions.IsLater(e.Name) && (c.session.Personality.HasRevisedFunctions() || !(ok && s.HasFunction(e.Name)))
 }
 
 func (c *compiler) compileQuantified(op ast.Op, all, not bool, x ast.Expr, q *ast.Query) (eval.Expression, error) {
@@ -441,7 +444,7 @@ func (c *compiler) compileUnary(e *ast.Unary) (eval.Expression, error) {
 	case ast.OpNot:
 		return &Not{eval.Narrowed(x), eval.ConditionType(x)}, nil
 	case ast.OpNegate:
-		n := newNegation(c.session, functions.AsNumber(x))
+		n := newNegation(c.session, functions.AsNumber(c.session, x))
 		if l, ok := x.(*eval.Literal); ok && l.Value.Kind != values.String {
 			if folded := eval.FoldConstant(c.session, n); folded != nil {
 				return folded, nil
@@ -449,6 +452,9 @@ func (c *compiler) compileUnary(e *ast.Unary) (eval.Expression, error) {
 		}
 		return n, nil
 	case ast.OpBitInvert:
+		if onBytes := functions.ByteOperation(c.session, e.Op, x); onBytes != nil {
+			return onBytes, nil
+		}
 		return newBitOperation(e.Op, x, nil), nil
 	case ast.OpBinary:
 		return functions.Cast(c.session, x, &ast.DataType{Name: "binary", Length: -1, Decimals: -1})
@@ -481,8 +487,14 @@ func (c *compiler) compileBinary(e *ast.Binary) (eval.Expression, error) {
 	case ast.OpXor:
 		return &Xor{eval.Narrowed(x), eval.Narrowed(y), eval.ConditionType(x, y)}, nil
 	case ast.OpBitOr, ast.OpBitAnd, ast.OpBitXor, ast.OpShiftLeft, ast.OpShiftRight:
+		if onBytes := functions.ByteOperation(c.session, e.Op, x, y); onBytes != nil {
+			return onBytes, nil
+		}
 		return newBitOperation(e.Op, x, y), nil
 	case ast.OpRegexp:
+		if c.session.Personality.HasICUPatterns() {
+			return functions.NewByName(c.session, "regexp_like", x, y)
+		}
 		return newRegexp(c.session, x, y)
 	case ast.OpSoundsLike:
 		if x, err = functions.NewByName(c.session, "soundex", x); err != nil {
@@ -540,6 +552,9 @@ func (c *compiler) compileLiteral(e *ast.Literal) (eval.Expression, error) {
 	}
 	l := stringLiteral(c.session.FromClientCharset(e.Text, id), id)
 	if e.Temporal != 0 {
+		if c.session.Personality.RoundsFractions() {
+			return functions.TemporalLiteral(c.session, l, e.Temporal)
+		}
 		l.InJSON = temporalLiteral(l.Value, e.Temporal)
 	}
 	return l, nil

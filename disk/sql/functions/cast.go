@@ -19,6 +19,9 @@ import (
 func Cast(s *eval.Session, x eval.Expression, to *ast.DataType) (eval.Expression, error) {
 	c := &Call{builtin: &builtin{name: "cast"}, Args: []eval.Expression{x}}
 	c.typ = eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, x.Type().Nullable)
+	if column, ok := temporalCasts[to.Name]; ok && s.Personality.RoundsFractions() {
+		return newTemporalCast(c, column, to.Length)
+	}
 	if (to.Name == "datetime" || to.Name == "time") && (to.Length >= 0 || x.Type().Fraction > 0 || isUnquotedJSON(x)) {
 		return newFractionalCast(c, to)
 	}
@@ -34,6 +37,11 @@ func Cast(s *eval.Session, x eval.Expression, to *ast.DataType) (eval.Expression
 		c.run, c.typ.Unsigned = castUnsigned, true
 		c.typ.Length = uint32(min(x.Type().CharLength(), values.PrecisionMax+2))
 		c.typ.Digits = uint8(x.Type().Precision())
+	case "float", "double":
+		return newFloatCast(c, to)
+	case "year":
+		c.run, c.typ = castYear, eval.NumberType(disk.TypeYear, len("2155"), 0, true)
+		c.typ.Unsigned = true
 	case "decimal":
 		return newDecimalCast(c, to)
 	case "date":
@@ -66,7 +74,7 @@ func (c *Call) ParsesDate() bool { return c.name == "str_to_date" }
 
 // evalForIntegerCast evaluates the argument of a cast to an integer.
 func (c *Call) evalForIntegerCast(ctx *eval.Context) values.Value {
-	if d, ok := c.Args[0].(*Call); ok && d.typ.Fraction == 0 && (d.ParsesDate() || d.choosesAmongDates()) {
+	if d, ok := c.Args[0].(*Call); ok && d.typ.Fraction == 0 && !d.isExactTime && (d.ParsesDate() || d.choosesAmongDates()) {
 		v, _ := d.EvalNumber(ctx, values.ClassInt)
 		return v
 	}
@@ -111,7 +119,7 @@ func castUnsigned(c *Call, ctx *eval.Context) values.Value {
 	case values.DecimalKind:
 		d := v.Decimal()
 		n, _, lost := d.ToInteger()
-		if d.Negative && n != 0 {
+		if d.Negative && n != 0 && !ctx.Session.Personality.HasRevisedFunctions() {
 			n, lost = 0, true
 		}
 		if lost {

@@ -1,13 +1,12 @@
 package functions
 
 import (
-	"github.com/pandabeardb/panda/disk/sql/eval"
-	"math"
 	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -111,7 +110,7 @@ func unixTimestamp(c *Call, ctx *eval.Context) values.Value {
 			}
 		}
 	}
-	if seconds < 0 || seconds > math.MaxInt32 {
+	if seconds < 0 || seconds > unixSecondsMax(ctx) {
 		seconds, m.Micros = 0, 0
 	}
 	return c.secondsResult(ctx, seconds, m.Micros)
@@ -143,7 +142,7 @@ func fromUnixtime(c *Call, ctx *eval.Context) values.Value {
 		return fromFractionalUnixtime(c, ctx)
 	}
 	seconds, ok := ctx.EvalInt(c.Args[0])
-	if !ok || seconds < 0 || seconds > math.MaxInt32 {
+	if !ok || seconds < 0 || seconds > unixSecondsMax(ctx) {
 		return values.Value{}
 	}
 	v := temporalValue(time.Unix(seconds, 0).In(ctx.Session.Zone), values.DateTime, 0)
@@ -178,7 +177,7 @@ func convertZone(c *Call, ctx *eval.Context) values.Value {
 		return values.Value{}
 	}
 	seconds, _ := m.Unix(source)
-	if seconds > 0 && seconds <= math.MaxInt32 {
+	if seconds > 0 && seconds <= unixSecondsMax(ctx) {
 		return values.OfClock(time.Unix(seconds, int64(m.Micros)*1000).In(target), values.DateTime, c.typ.Fraction)
 	}
 	return values.OfDateTime(&m)

@@ -336,7 +336,7 @@ func makeDate(c *Call, ctx *eval.Context) values.Value {
 }
 
 func makeTime(c *Call, ctx *eval.Context) values.Value {
-	if c.typ.Fraction > 0 {
+	if c.typ.Fraction > 0 || c.isExactTime {
 		return fractionalTime(c, ctx)
 	}
 	hour, ok := c.evalCount(ctx, 0)
@@ -359,7 +359,7 @@ func clampTime(ctx *eval.Context, m *values.Temporal, text func() []byte) {
 }
 
 func secToTime(c *Call, ctx *eval.Context) values.Value {
-	if c.typ.Fraction > 0 {
+	if c.typ.Fraction > 0 || c.isExactTime {
 		return fractionalTime(c, ctx)
 	}
 	seconds, unsigned, ok := ctx.EvalInteger(c.Args[0])
@@ -434,7 +434,7 @@ func (c *Call) evalTimeOperand(ctx *eval.Context, i int) (m values.Temporal, kin
 }
 
 func timeDiff(c *Call, ctx *eval.Context) values.Value {
-	if c.typ.Fraction > 0 {
+	if c.typ.Fraction > 0 || c.isExactTime {
 		return fractionalTimeDiff(c, ctx)
 	}
 	a, kind, ok := c.evalTimeOperand(ctx, 0)
@@ -468,7 +468,7 @@ func addTime(c *Call, ctx *eval.Context, sign int64) values.Value {
 	var a values.Temporal
 	var ok bool
 	kind := values.DateTime
-	if c.typ.Fraction > 0 {
+	if c.typ.Fraction > 0 || c.isExactTime {
 		return addFractionalTime(c, ctx, sign)
 	}
 	if c.name == "timestamp" {
@@ -589,6 +589,7 @@ func timestampAdd(c *Call, ctx *eval.Context) values.Value {
 func prepareDays(c *Call, s *eval.Session) error {
 	x, err := Interval(s, c.Args[0], c.Args[1], ast.UnitDay, c.name == "subdate")
 	c.typ, c.state, c.Unit = *x.Type(), c.name == "subdate", ast.UnitDay
+	c.setRun(x.(*Call).run)
 	return err
 }
 

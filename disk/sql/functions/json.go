@@ -15,7 +15,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// jsonFunctions lists the JSON functions of MySQL 5.7.
+// jsonFunctions lists the JSON functions of MySQL 5.7 and 8.
 var jsonFunctions = []builtin{
 	{"json_array", 0, variadic, prepareJSON(jsonArray), runJSON, flagLater},
 	{"json_object", 0, variadic, preparePairs(0, jsonObject), runJSON, flagLater},
@@ -31,6 +31,9 @@ var jsonFunctions = []builtin{
 	{"json_merge", 2, variadic, prepareJSON(jsonMerge), runJSON, flagLater},
 	{"json_merge_preserve", 2, variadic, prepareJSON(jsonMerge), runJSON, flagLater},
 	{"json_merge_patch", 2, variadic, prepareJSON(jsonMergePatch), runJSON, flagLater},
+	{"json_value", 2, 2, prepareJSONValue, jsonValue, flagLater | flagPassesArgument},
+	{"json_overlaps", 2, 2, prepareJSONTest, jsonOverlaps, flagLater},
+	{"json_storage_free", 1, 1, prepareJSONInteger, jsonMeasure(func(jsondoc.Value) int { return 0 }), flagLater}, // an update rewrites the whole document
 	{"json_valid", 1, 1, prepareJSONTest, jsonValid, flagLater},
 	{"json_contains", 2, 3, prepareJSONTest, jsonContains, flagLater},
 	{"json_contains_path", 3, variadic, prepareJSONTest, jsonContainsPath, flagLater},
@@ -47,8 +50,9 @@ var jsonFunctions = []builtin{
 type documentFunc func(c *Call, ctx *eval.Context) (doc jsondoc.Value, ok bool)
 
 type jsonState struct {
-	compute documentFunc         // nil if the result is not a document
-	paths   map[int]jsondoc.Path // the literal arguments that are valid paths
+	returning *Call                // the CAST to the result type of JSON_VALUE
+	compute   documentFunc         // nil if the result is not a document
+	paths     map[int]jsondoc.Path // the literal arguments that are valid paths
 }
 
 // prepareJSONArguments parses the literal paths once. An invalid one is reported when it is evaluated.
@@ -144,7 +148,7 @@ func (c *Call) evalUTF8(ctx *eval.Context, i int) (text []byte, ok bool) {
 
 // parseArgument parses the text of the i-th argument.
 func (c *Call) parseArgument(ctx *eval.Context, i int, text []byte) (doc jsondoc.Value, ok bool) {
-	doc, err := jsondoc.Parse(text)
+	doc, err := jsondoc.ParseKeeping(text, ctx.Session.Personality.KeepsLastJSONKey())
 	if syntax, is := errors.AsType[*jsondoc.SyntaxError](err); is {
 		ctx.Fail(errno.New(errno.InvalidJSONTextInParam, i+1, strings.Replace(c.name, "cast", "cast_as_json", 1), syntax.Problem, syntax.Offset))
 	} else if err != nil {
@@ -188,7 +192,7 @@ func (c *Call) evalPath(ctx *eval.Context, i int, wildcards bool) (path jsondoc.
 		ctx.Fail(errno.New(errno.InvalidJSONPathWildcard))
 		return nil, false
 	}
-	if c.name == "json_keys" || c.name == "json_search" {
+	if (c.name == "json_keys" || c.name == "json_search") && !ctx.Session.Personality.HasRevisedFunctions() {
 		path = path.WithoutWrapping()
 	}
 	return path, true
@@ -266,7 +270,7 @@ func jsonObject(c *Call, ctx *eval.Context) (doc jsondoc.Value, ok bool) {
 			return doc, false
 		}
 	}
-	return checkDepth(ctx, jsondoc.OfObject(members))
+	return checkDepth(ctx, jsondoc.OfObjectKeeping(members, ctx.Session.Personality.KeepsLastJSONKey()))
 }
 
 func jsonExtract(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {

@@ -40,7 +40,7 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 		places[i] = i
 	}
 	err := c.mergeArgs(s, false, places...)
-	if err == nil && c.mergeFractions(types) {
+	if err == nil && (s.Personality.RoundsFractions() && c.mergeTemporals(types) || c.mergeFractions(types)) {
 		return &c.typ, nil
 	}
 	c.typ.ResetClass()

@@ -171,6 +171,9 @@ func (p *parser) parseNameOperand() ast.Expr {
 		if call.Args = append(call.Args, p.parseExpr()); compares {
 			call.ArgTexts = append(call.ArgTexts, p.SourceSince(start))
 		}
+		if call.Name == "json_value" && len(call.Args) == 2 && !p.IsOneOf(',', ')') {
+			p.parseJSONValueClauses(call)
+		}
 		if call.Name == "nullif" && len(call.Args) == 1 { // the first argument is evaluated twice
 			p.CountRepeated(p.TokenCount() - size)
 		}

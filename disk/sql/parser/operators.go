@@ -177,6 +177,8 @@ func (p *parser) parsePredicate() ast.Expr {
 		if !p.IsOneOf(lexer.In, lexer.Between, lexer.Like, lexer.Regexp) {
 			p.Fail()
 		}
+	case lexer.Identifier:
+		return p.parseMemberOf(x)
 	case lexer.Sounds:
 		p.Next()
 		p.Expect(lexer.Like)

@@ -223,6 +223,20 @@ func (p *parser) parseCastType() ast.DataType {
 		if t.Name = lexer.Lower(p.TakeString()); t.Name != "date" {
 			t.Length = p.parseFraction()
 		}
+	case lexer.Float:
+		p.Next()
+		t.Name = "float"
+		p.parseLength(&t, false)
+	case lexer.Double:
+		p.Next()
+		t.Name = "double"
+		p.Accept(lexer.Precision)
+	case lexer.Real:
+		p.Next()
+		t.Name = lexer.Either(p.realAsFloat, "float", "double")
+	case lexer.Year:
+		p.Next()
+		t.Name = "year"
 	case lexer.Decimal:
 		p.Next()
 		t.Name = "decimal"

@@ -157,7 +157,7 @@ func JSONError(err error) *errno.Error {
 }
 
 // storeJSON parses a string and appends the resulting document. Invalid JSON is an error in every sql_mode.
-func storeJSON(dst []byte, v *Value, t *Type, c *disk.Column) ([]byte, error) {
+func storeJSON(dst []byte, v *Value, t *Type, c *disk.Column, lastKey bool) ([]byte, error) {
 	switch {
 	case v.isJSON:
 		return v.JSON().AppendBinary(dst), nil
@@ -166,7 +166,7 @@ func storeJSON(dst []byte, v *Value, t *Type, c *disk.Column) ([]byte, error) {
 	case t.Collation == collation.Binary:
 		return nil, errno.New(errno.InvalidJSONCharset, "binary")
 	}
-	doc, err := jsondoc.Parse(v.UTF8(t))
+	doc, err := jsondoc.ParseKeeping(v.UTF8(t), lastKey)
 	if syntax, ok := errors.AsType[*jsondoc.SyntaxError](err); ok {
 		return nil, errno.New(errno.InvalidJSONText, syntax.Problem, syntax.Offset, c.Name)
 	}

@@ -10,14 +10,16 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/jsondoc"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
 // StoreOptions holds the session settings that affect how values are stored.
 type StoreOptions struct {
-	Zone     *time.Location
-	DateMode DateMode   // NoZeroDate, NoZeroParts, AllowInvalid, as sql_mode has them
-	Now      *time.Time // the statement's start, which supplies the date for a TIME(n); nil outside a statement
+	Personality personality.Personality
+	Zone        *time.Location
+	DateMode    DateMode   // NoZeroDate, NoZeroParts, AllowInvalid, as sql_mode has them
+	Now         *time.Time // the statement's start, which supplies the date for a TIME(n); nil outside a statement
 
 	secondPass bool // the value is from the second pass through a repeated hour
 }
@@ -53,6 +55,10 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		scalar := v.jsonScalar()
 		v = &scalar
 	}
+	if o.Personality.RoundsFractions() && (v.IsTemporal() || isTemporalType(c.Type.WholeSeconds())) {
+		rounded := v.roundedFor(c, &o)
+		v, o.secondPass = &rounded, o.secondPass || rounded.IsSecondOccurrence()
+	}
 	if v.Kind == String && c.Type == disk.TypeDecimal {
 		restored := RestoreTemporal(*v, t)
 		v = &restored
@@ -71,7 +77,7 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		value, problem = storeFractional(dst, v, t, c, o)
 		return value, problem, nil
 	case c.Type == disk.TypeJSON:
-		value, err = storeJSON(dst, v, t, c)
+		value, err = storeJSON(dst, v, t, c, o.Personality.KeepsLastJSONKey())
 		return value, problem, err
 	case v.fraction > 0 || v.isJSON:
 		converted := v.forOlderColumn(c)

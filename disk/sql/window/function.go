@@ -84,7 +84,7 @@ func (f *Function) prepareAggregate(s *eval.Session) (err error) {
 	var cells []eval.Expression
 	for i, arg := range f.Args {
 		if f.Name == "sum" || f.Name == "avg" {
-			arg = functions.AsNumber(arg)
+			arg = functions.AsNumber(s, arg)
 		}
 		if extreme || arg.Type().Class() == values.ClassDecimal {
 			arg = newStored(arg)
