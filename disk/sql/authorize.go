@@ -33,7 +33,7 @@ func (s *Session) privilegeChecker() *privilege.Checker {
 		if before := s.privileges.checker; before != nil {
 			r = before.WithAccounts(a)
 		}
-		s.privileges = privilegeCache{snapshot: a, limits: r.Limits(), checker: &privilege.Checker{SecurityContext: r, ViewQuery: s.viewQuery}}
+		s.privileges = privilegeCache{snapshot: a, limits: r.Limits(), checker: &privilege.Checker{Personality: s.server.Personality(), SecurityContext: r, ViewQuery: s.viewQuery}}
 	}
 	s.privileges.checker.Schema = s.schema
 	return s.privileges.checker
@@ -110,7 +110,7 @@ func (s *Session) runAsDefiner(definer string, may func(r *accounts.SecurityCont
 		return err
 	}
 	before, known, account := s.calls.definer, s.privileges, s.evalSession.Account
-	s.calls.definer, s.privileges, s.evalSession.Account = d, privilegeCache{checker: &privilege.Checker{SecurityContext: r}}, definer
+	s.calls.definer, s.privileges, s.evalSession.Account = d, privilegeCache{checker: &privilege.Checker{Personality: s.server.Personality(), SecurityContext: r}}, definer
 	defer func() { s.calls.definer, s.privileges, s.evalSession.Account = before, known, account }()
 	return do()
 }

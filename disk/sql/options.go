@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/fulltext"
+	"github.com/pandabeardb/panda/disk/sql/infoschema"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/results"
 )
@@ -25,6 +26,9 @@ type Options struct {
 func (s *Server) Configure(o Options) {
 	s.options = o
 	s.viewDialect.FoldNames = o.FoldNames
+	if o.FoldNames {
+		s.infoSchema = infoschema.New(s.Personality(), true)
+	}
 }
 
 // foldName converts a database or table name to the form that the server stores. It is for names that did not pass

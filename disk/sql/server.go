@@ -99,10 +99,7 @@ func Open(dir tablecache.Directory) (*Server, error) {
 			s.OnSetGlobal(name)
 		}
 	})
-	var err error
-	if s.infoSchema, err = infoschema.New(nil); err != nil {
-		return nil, err
-	}
+	s.infoSchema = infoschema.New(s.Personality(), false)
 	s.programsErr = s.loadCatalogs()
 	return s, nil
 }

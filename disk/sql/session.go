@@ -419,6 +419,9 @@ func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error)
 		}
 		return nil, errno.New(errno.UnknownTable, name, infoschema.Schema)
 	}
+	if s.server.isPerformanceSchema(schema) {
+		return s.openPerformanceTable(name)
+	}
 	if f := s.server.virtualSchema; f != nil && schema == f.Name {
 		if t := f.Find(name); t != nil {
 			return t, nil

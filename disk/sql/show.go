@@ -131,7 +131,7 @@ func (s showStatement) asQuery(q *ast.Show, found infoschema.ShowQuery, use func
 			return err
 		}
 	}
-	query, err := found.Build(q, schema, s.evalSession.FoldNames)
+	query, err := found.Build(q, schema, s.evalSession.Personality, s.evalSession.FoldNames)
 	if err != nil {
 		return err
 	}
@@ -276,14 +276,17 @@ func (s showStatement) showCreateSchema(q *ast.Show, out Output) error {
 		return err
 	}
 	info, _ := collation.Lookup(id)
-	begin := "CREATE DATABASE "
+	p, begin := s.evalSession.Personality, "CREATE DATABASE "
 	if q.IfNotExists {
 		begin += "/*!32312 IF NOT EXISTS*/ "
 	}
 	style := deparse.Style{DoubleQuotes: s.showCreateStyle().DoubleQuotes, OmitQuotes: !s.variables.QuoteShowCreate}
-	created := append(deparse.Restyle(frm.Identifier([]byte(begin), q.Name), style), " /*!40100 DEFAULT CHARACTER SET "+info.Charset...)
-	if !info.Default {
-		created = append(created, " COLLATE "+info.Name...)
+	created := append(deparse.Restyle(frm.Identifier([]byte(begin), q.Name), style), " /*!40100 DEFAULT CHARACTER SET "+p.ShownCharset(info.Charset)...)
+	if !info.Default || id != collation.DefaultFor(p, info.Charset) {
+		created = append(created, " COLLATE "+p.ShownCharset(info.Name)...)
+	}
+	if p.HasDictionaryCatalog() {
+		created = append(created, " */ /*!80016 DEFAULT ENCRYPTION='N'"...)
 	}
 	return s.sendRows(out, []Column{results.StringColumn("Database", 64), results.StringColumn("Create Database", 1024)},
 		[]values.Value{stringValue(q.Name), values.OfString(append(created, " */"...))})

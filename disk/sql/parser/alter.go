@@ -44,7 +44,10 @@ func (p *parser) parseAlterSchema() ast.Statement {
 			return s
 		}
 	}
-	if p.parseSchemaOptions(&s.Charset, &s.Collation) == 0 {
+	if from := p.Tok.From; p.parseSchemaOptions(&s.Charset, &s.Collation) == 0 {
+		if p.Tok.From != from {
+			p.FailWithCode(errno.NotSupportedYet, "ENCRYPTION")
+		}
 		p.Fail()
 	}
 	return s

@@ -1,6 +1,8 @@
 package parser
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
@@ -37,11 +39,23 @@ func (p *parser) parseCreateSchema() ast.Statement {
 	return s
 }
 
-// parseSchemaOptions parses the character set and collation options and returns how many it found.
+// parseSchemaOptions parses the options of a database, and returns how many of them name a character set or collation.
 func (p *parser) parseSchemaOptions(charset, collation *string) (n int) {
 	o := ast.TableOptions{}
-	for ; p.IsOneOf(lexer.Default, lexer.Char, lexer.Charset, lexer.Collate); n++ {
-		p.parseCharsetOption(&o)
+	for p.IsOneOf(lexer.Default, lexer.Char, lexer.Charset, lexer.Collate, lexer.Read) || p.term() == "encryption" {
+		switch {
+		case p.Is(lexer.Read):
+			p.FailWithCode(errno.NotSupportedYet, "READ ONLY for a database")
+		case p.term() == "encryption", p.Is(lexer.Default) && !slices.Contains([]lexer.Kind{lexer.Char, lexer.Charset, lexer.Collate}, p.Peek()):
+			p.Accept(lexer.Default)
+			p.expectTerm("encryption")
+			if p.AcceptEqual(); lexer.Upper(p.ParseString()) != "N" {
+				p.FailWithCode(errno.NotSupportedYet, "ENCRYPTION")
+			}
+		default:
+			p.parseCharsetOption(&o)
+			n++
+		}
 	}
 	*charset, *collation = o.Charset, o.Collation
 	return n

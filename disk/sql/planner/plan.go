@@ -22,6 +22,7 @@ type Source struct {
 	Rows         disk.OpenTable
 	View         *View    // nil for a table; a view has no Rows
 	Members      []string // of a MERGE table: the qualified names of its underlying tables
+	NamesResults bool     // result columns are spelled as in Table, not as in the query
 	Statistics   statistics.Table
 	DisabledKeys []string     // the names of the indexes that cannot be scanned; see disk.KeyDisabler
 	Partitioner  Partitioner  // nil unless scans can skip partitions

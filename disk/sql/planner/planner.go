@@ -381,7 +381,7 @@ func (s *scope) compileSelectList(items []ast.SelectItem, compile func(ast.Expr,
 		}
 		name := item.Alias
 		if !item.HasAlias {
-			name = defaultItemName(&item)
+			name = s.itemName(&item, e)
 		}
 		if c, ok := e.(eval.Nameable); ok {
 			c.SetName(name)
