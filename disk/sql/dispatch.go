@@ -172,6 +172,9 @@ func (s *Session) sendOK(err error, out Output) error {
 // execDo evaluates expressions for their side effects.
 func (s *Session) execDo(exprs []ast.Expr, parameters []values.Value) error {
 	for _, e := range exprs {
+		if ast.HasWindowCall(e) { // a window needs the row of a SELECT
+			e = &ast.Subquery{Query: ast.AsQuery(&ast.Do{Exprs: []ast.Expr{e}})}
+		}
 		if _, _, err := s.evalExpr(e, parameters); err != nil {
 			return err
 		}

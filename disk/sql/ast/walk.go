@@ -59,3 +59,12 @@ func Walk(e Expr, visit func(Expr) bool) {
 		each(e.Items...)
 	}
 }
+
+// Contains reports whether an expression has a matching node outside subqueries.
+func Contains(e Expr, match func(Expr) bool) (found bool) {
+	Walk(e, func(e Expr) bool {
+		found = found || match(e)
+		return !found
+	})
+	return found
+}

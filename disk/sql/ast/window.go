@@ -56,24 +56,19 @@ func (w *Window) walk(visit func(Expr) bool) {
 
 // HasWindows reports whether a SELECT itself has a window function or a WINDOW clause.
 func (s *Select) HasWindows() bool {
-	return s.Windows != nil || s.OutputContains(func(e Expr) bool {
-		_, ok := e.(*WindowCall)
-		return ok
-	})
+	return s.Windows != nil || s.OutputContains(isWindowCall)
+}
+
+// HasWindowCall reports whether an expression has a window function outside subqueries.
+func HasWindowCall(e Expr) bool { return Contains(e, isWindowCall) }
+
+func isWindowCall(e Expr) bool {
+	_, ok := e.(*WindowCall)
+	return ok
 }
 
 // OutputContains reports whether the select list, HAVING or ORDER BY has a matching node outside subqueries.
-func (s *Select) OutputContains(match func(Expr) bool) (found bool) {
-	visit := func(e Expr) bool {
-		found = found || match(e)
-		return !found
-	}
-	for i := range s.Items {
-		Walk(s.Items[i].Expr, visit)
-	}
-	for i := range s.Order {
-		Walk(s.Order[i].Expr, visit)
-	}
-	Walk(s.Having, visit)
-	return found
+func (s *Select) OutputContains(match func(Expr) bool) bool {
+	return slices.ContainsFunc(s.Items, func(i SelectItem) bool { return Contains(i.Expr, match) }) || Contains(s.Having, match) ||
+		slices.ContainsFunc(s.Order, func(o OrderItem) bool { return Contains(o.Expr, match) })
 }

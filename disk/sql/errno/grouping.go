@@ -6,6 +6,7 @@ import "maps"
 const (
 	AggregateOrderNonAggQuery             Code = 3029
 	FieldInOrderNotSelect                 Code = 3065
+	AggregateInOrderNotSelect             Code = 3066
 	WrongFieldWithGroupV2                 Code = 3087
 	MixOfGroupFuncAndFieldsV2             Code = 3088
 	WindowNoSuchWindow                    Code = 3579
@@ -35,6 +36,7 @@ func init() {
 	maps.Copy(laterMessages, map[Code]struct{ state, text string }{
 		AggregateOrderNonAggQuery:             {"HY000", "Expression #%u of ORDER BY contains aggregate function and applies to the result of a non-aggregated query"},
 		FieldInOrderNotSelect:                 {"HY000", "Expression #%u of ORDER BY clause is not in SELECT list, references column '%-.192s' which is not in SELECT list; this is incompatible with %s"},
+		AggregateInOrderNotSelect:             {"HY000", "Expression #%u of ORDER BY clause is not in SELECT list, contains aggregate function; this is incompatible with %s"},
 		WrongFieldWithGroupV2:                 {"HY000", "Expression #%u of %s is not in GROUP BY clause and contains nonaggregated column '%-.192s' which is not functionally dependent on columns in GROUP BY clause; this is incompatible with sql_mode=only_full_group_by"},
 		MixOfGroupFuncAndFieldsV2:             {"HY000", "In aggregated query without GROUP BY, expression #%u of %s contains nonaggregated column '%-.192s'; this is incompatible with sql_mode=only_full_group_by"},
 		WindowNoSuchWindow:                    {"HY000", "Window name '%s' is not defined."},

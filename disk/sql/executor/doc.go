@@ -17,6 +17,9 @@
 //	Group                        group.go, groupspill.go  --+
 //	 |                                                      |
 //	 v                                                      |
+//	Window                       window.go, package window -+
+//	 |                                                      |
+//	 v                                                      |
 //	Project                      query.go                   +--> package spill
 //	 |  rows of values                                      |    (temporary files)
 //	 v                                                      |

@@ -214,9 +214,7 @@ func (e *explainer) explainOperators(s *planner.Select, kind string) {
 			hashes := !op.Streaming && len(s.Group) > 0
 			temporary, sorts = temporary || hashes, sorts || hashes && !s.GroupsInArrivalOrder
 		case *planner.Window:
-			for _, pass := range s.Windows {
-				sorts = sorts || pass.Sorts
-			}
+			sorts = sorts || s.SortsForWindows()
 		case *planner.Distinct:
 			temporary = temporary || s.UsesTempTable
 		case *planner.Sort:

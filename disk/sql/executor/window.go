@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -67,7 +68,7 @@ func (w *treeWriter) describeWindows(passes []*window.Pass) string {
 		for _, f := range p.Functions {
 			names = append(names, f.Name)
 		}
-		text := strings.Join(names, ", ")
+		text := cmp.Or(strings.Join(names, ", "), "input")
 		if p.Sorts {
 			var keys []planner.SortKey
 			for _, k := range p.Keys {

@@ -19,6 +19,7 @@ type dependence struct {
 	own      TableSet
 	rows     TableSet                 // tables whose whole row is determined
 	columns  map[[2]int]bool          // by table and column
+	notNull  map[[2]int]bool          // determined columns that are NULL only where an outer join has found no row
 	computed map[eval.Expression]bool // items, and columns of merged views
 	// anchored are the tables for which it is determined whether an outer join has found a row.
 	anchored TableSet
@@ -29,7 +30,8 @@ type dependence struct {
 }
 
 func newDependence(sel *Select) *dependence {
-	return &dependence{sel: sel, own: sel.nest.tables(), columns: map[[2]int]bool{}, computed: map[eval.Expression]bool{}, derived: map[*Table]*dependence{}}
+	return &dependence{sel: sel, own: sel.nest.tables(), columns: map[[2]int]bool{}, notNull: map[[2]int]bool{},
+		computed: map[eval.Expression]bool{}, derived: map[*Table]*dependence{}}
 }
 
 func (d *dependence) has(table, column int) bool {
@@ -168,21 +170,19 @@ func (d *dependence) followEquality(source, target eval.Expression, tables Table
 		return
 	}
 	d.add(target)
-	if c, ok := target.(*eval.Column); ok {
-		d.addTable(&d.anchored, c.Row)
-	}
 }
 
 // followKeys adds a table's row if a unique key without NULLs is determined.
 func (d *dependence) followKeys(t *Table) {
 	for i := range t.Table.Columns {
-		if d.has(t.Number, i) && !t.Table.Columns[i].Nullable() {
+		if at := [2]int{t.Number, i}; d.has(t.Number, i) && (d.notNull[at] || !t.Table.Columns[i].Nullable() || d.sel.nest.rejectsNull(t.Number, i)) {
+			d.notNull[at] = true
 			d.addTable(&d.anchored, t.Number)
 		}
 	}
 	for i := range t.Table.Indexes {
 		if x := &t.Table.Indexes[i]; x.Unique && !slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool {
-			return t.Table.Columns[p.Column].Nullable() || !d.has(t.Number, p.Column)
+			return !d.notNull[[2]int{t.Number, p.Column}]
 		}) {
 			d.addTable(&d.rows, t.Number)
 		}
@@ -207,6 +207,9 @@ func (d *dependence) followDerived(t *Table, alwaysPresent bool) {
 	for i, item := range sel.Items {
 		if d.has(t.Number, i) {
 			inner.add(item.Expr)
+		}
+		if c, ok := item.Expr.(*eval.Column); ok && d.notNull[[2]int{t.Number, i}] {
+			inner.notNull[[2]int{c.Row, c.Column}] = true
 		}
 	}
 	inner.complete()

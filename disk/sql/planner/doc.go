@@ -33,11 +33,11 @@
 //
 // A Query has one Select for each SELECT of a UNION, and each Select has a tree:
 //
-//	LimitRows - Sort - Distinct - Project - Group      each only if needed
-//	                                          |
-//	                                      NestedLoop
-//	                                      /        \
-//	                                   Scan      HashLookup - Scan
+//	LimitRows - Sort - Distinct - Project - Window - Group      each only if needed
+//	                                                   |
+//	                                               NestedLoop
+//	                                               /        \
+//	                                            Scan      HashLookup - Scan
 //
 // Joins are left-deep. A hash join is a NestedLoop whose inner side is a HashLookup, so it keeps the
 // order of its outer rows and serves outer joins and subqueries alike.
@@ -50,6 +50,9 @@
 // the query that uses it where possible, and is otherwise planned as a derived table. having.go
 // decides between aliases and columns, and nullable.go determines which values can become NULL through outer joins and
 // grouping.
+//
+// window.go resolves windows, and rollup.go the keys of ROLLUP and GROUPING. fullgroupby.go enforces MySQL 8.4's
+// ONLY_FULL_GROUP_BY with the functional dependences that dependence.go finds.
 //
 // # Access paths and join order
 //

@@ -6,6 +6,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
 // This file has MySQL 8.4's rules for ONLY_FULL_GROUP_BY. Those of 5.5 are in groupby.go.
@@ -20,7 +21,7 @@ type dependenceCheck struct {
 func newDependenceCheck(sel *Select, keys []SortKey, expands bool) *dependenceCheck {
 	c := &dependenceCheck{dependence: newDependence(sel), expands: expands}
 	for _, key := range keys {
-		c.add(key.Expr)
+		c.add(withoutRollup(key.Expr))
 		c.keys = append(c.keys, key.Expr)
 	}
 	return c
@@ -34,7 +35,7 @@ func (c *dependenceCheck) offender(e eval.Expression) *eval.Column {
 	}
 	text := eval.Format(e)
 	for _, key := range c.keys {
-		if reads, _ := tablesRead(key); reads.Has(column.Row) && eval.Format(key) == text {
+		if reads, _ := tablesRead(key); reads.Has(column.Row) && eval.Format(key) == text && !contains[*expressions.SubqueryExpr](key) {
 			return nil
 		}
 	}
@@ -47,13 +48,13 @@ func (c *dependenceCheck) offender(e eval.Expression) *eval.Column {
 }
 
 // checkDependence rejects the values that are ambiguous after GROUP BY or DISTINCT.
-func (s *scope) checkDependence() error {
+func (s *scope) checkDependence(q *ast.Select) error {
 	sel := s.sel
 	if !s.Session().Personality.KnowsFunctionalDependence() || s.Session().Mode&eval.ModeOnlyFullGroupBy == 0 || s.planner.QualifyNames {
 		return nil
 	}
 	order := sel.Order
-	if sel.nested && sel.Limit == nil || sel.Grouped && len(sel.Group) == 0 { // the order has no effect
+	if (sel.nested || q.Parenthesized) && sel.Limit == nil || sel.Grouped && len(sel.Group) == 0 { // the order has no effect
 		order = nil
 	}
 	if sel.Grouped {
@@ -69,8 +70,27 @@ func (s *scope) checkDependence() error {
 		if column := selected.offender(key.Expr); column != nil {
 			return errno.New(errno.FieldInOrderNotSelect, i+1, s.fullName(column), "DISTINCT")
 		}
+		if !sel.selectsAllGroupKeys() && !s.hasWindowFunction(key.Expr) && s.hasUnselectedAggregate(key.Expr) {
+			return errno.New(errno.AggregateInOrderNotSelect, i+1, "DISTINCT")
+		}
 	}
 	return nil
+}
+
+func (s *scope) hasUnselectedAggregate(e eval.Expression) (found bool) {
+	eval.Walk(e, func(e eval.Expression) bool {
+		if found || !hasAggregate(e) || isAnyValue(e) {
+			return false
+		}
+		text := eval.Format(e)
+		if slices.ContainsFunc(s.items, func(i Item) bool { return eval.Format(i.Expr) == text }) {
+			return false
+		}
+		r, ok := e.(*eval.AggregateRef)
+		found = ok && s.ownsAggregate(r.Number)
+		return true
+	})
+	return found
 }
 
 func (s *scope) checkGroupedClauses(order []SortKey) (err error) {
@@ -127,10 +147,17 @@ func (s *scope) fullName(c *eval.Column) string {
 	return qualifiedName(&ast.Column{Schema: c.Schema, Table: c.Table, Name: c.Definition.Name})
 }
 
-// checkOrderAggregates rejects a SELECT that only its ORDER BY would turn into an aggregate query.
-func (s *scope) checkOrderAggregates() error {
+// checkAggregatePlaces rejects an aggregate that an alias has brought into GROUP BY, and a SELECT that only its
+// ORDER BY would turn into an aggregate query.
+func (s *scope) checkAggregatePlaces() error {
 	sel := s.sel
-	if len(sel.Aggregates) == 0 || len(sel.Group) > 0 || !s.Session().Personality.KnowsFunctionalDependence() || slices.ContainsFunc(sel.Having, hasAggregate) ||
+	if !s.Session().Personality.KnowsFunctionalDependence() && sel.RollupSlots == nil {
+		return nil
+	}
+	if slices.ContainsFunc(sel.Group, func(k SortKey) bool { return k.Item < 0 && contains[*eval.AggregateRef](k.Expr) }) {
+		return errno.New(errno.WrongGroupField, "???")
+	}
+	if len(sel.Aggregates) == 0 || len(sel.Group) > 0 || s.windows != nil || slices.ContainsFunc(sel.Having, hasAggregate) ||
 		slices.ContainsFunc(sel.Items, func(i Item) bool { return hasAggregate(i.Expr) }) {
 		return nil
 	}

@@ -18,10 +18,10 @@ func (s *scope) finishGrouping(q *ast.Select) error {
 		sel.linkGroupKeysToItems()
 	}
 	sel.Grouped = len(sel.Group) > 0 || len(sel.Aggregates) > 0
-	if err := s.checkOrderAggregates(); err != nil {
+	if err := s.checkAggregatePlaces(); err != nil {
 		return err
 	}
-	return s.checkDependence()
+	return s.checkDependence(q)
 }
 
 // requiresGroupedColumns reports whether ONLY_FULL_GROUP_BY applies with the rules of MySQL 5.5.

@@ -185,6 +185,9 @@ func (p *Planner) optimizeSelect(s *Select, q *Query) error {
 		s.Distinct = false
 	}
 	if s.Windows != nil {
+		if err := s.sortBeforeWindows(p.Session); err != nil {
+			return err
+		}
 		defer s.hideOutputClauses()()
 	}
 	if p.optimize(s, !q.OuterTables.Empty()); p.Explain {

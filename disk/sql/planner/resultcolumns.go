@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/functions"
 	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/disk/sql/window"
 	"slices"
 )
 
@@ -168,6 +169,10 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 		t.Column, t.Collation, t.LengthInBytes = disk.TypeVarChar, latin1, false
 	}
 	switch e := q.Selects[0].Items[i].Expr.(type) {
+	case *rollupKey, *window.Function, *functions.Call:
+		if _, call := e.(*functions.Call); (t.Float32 || t.Column == disk.TypeBit) && (!call || isAnyValue(e)) { // they pass a column's values on
+			return ColumnForType(c.Name, &t)
+		}
 	case eval.Declared:
 		return ColumnForType(c.Name, &t)
 	case *eval.Variable:

@@ -82,6 +82,9 @@ func (s *scope) resolveRollupKeys(q *ast.Select) (err error) {
 		return nil
 	}
 	sel := s.sel
+	if slices.ContainsFunc(q.Group, func(key ast.OrderItem) bool { return ast.Contains(key.Expr, s.isGroupingCall) }) {
+		return errno.New(errno.WrongGroupField, "GROUPING function")
+	}
 	trees, err := s.compileGroupedItems(q)
 	if err != nil {
 		return err
@@ -112,7 +115,7 @@ func (s *scope) compileGroupedItems(q *ast.Select) (trees []ast.Expr, err error)
 	for _, item := range q.Items {
 		if _, star := item.Expr.(*ast.Star); !star && !s.mayGroupBy(q, &item, len(trees)+1) {
 			item = ast.SelectItem{Expr: &ast.Literal{Kind: ast.LiteralNull}}
-		} else if (&ast.Select{Items: []ast.SelectItem{item}}).OutputContains(s.isGroupingCall) {
+		} else if ast.Contains(item.Expr, s.isGroupingCall) {
 			return nil, errno.New(errno.WrongGroupField, "GROUPING function")
 		}
 		if err := s.compileSelectList([]ast.SelectItem{item}, expressions.Compile); err != nil {
@@ -156,12 +159,17 @@ func (s *scope) Substitute(e ast.Expr) (eval.Expression, error) {
 	if s.isGroupingCall(e) {
 		return s.compileGrouping(e.(*ast.Call))
 	}
-	if _, column := e.(*ast.Column); column { // see rolledUp
+	for _, k := range s.rollupKeys {
+		if k.tree == e { // the item that GROUP BY refers to
+			return k, nil
+		}
+	}
+	switch e.(type) {
+	case *ast.Literal, *ast.Column: // for columns, see rolledUp
 		return nil, nil
 	}
-	_, literal := e.(*ast.Literal)
 	for _, k := range s.rollupKeys {
-		if k.tree == e || !literal && ast.Equal(k.tree, e, s.sameLeaf) {
+		if ast.Equal(k.tree, e, s.sameLeaf) {
 			if s.planner.QualifyNames && s.planner.viewDepth == 0 { // compiling qualifies the names for a view's text
 				defer s.Counting(s.Counting(true))
 				_, err := expressions.Compile(e, s)

@@ -237,7 +237,7 @@ func (s *scope) compileViewColumns(t *Table, items []ast.SelectItem) error {
 // observable.
 func (s *scope) inheritViewOrder(limited bool) {
 	sel := s.sel
-	if sel.Rollup || sel.Windows != nil || len(sel.Aggregates) > 0 && len(sel.Group) == 0 || s.outer != nil && !limited {
+	if sel.Rollup || sel.SortsForWindows() || len(sel.Aggregates) > 0 && len(sel.Group) == 0 || s.outer != nil && !limited {
 		return
 	}
 	for _, o := range s.viewOrder {

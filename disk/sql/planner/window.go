@@ -269,6 +269,29 @@ func (s *scope) checkWindowAlias(item *Item, from *scope) error {
 	return nil
 }
 
+// SortsForWindows reports whether the window functions change the order of the rows.
+func (s *Select) SortsForWindows() bool {
+	return slices.ContainsFunc(s.Windows, func(p *window.Pass) bool { return p.Sorts })
+}
+
+// sortBeforeWindows lets windows without keys see the rows in the order of ORDER BY. SQL does not promise that, but
+// applications number their results with ROW_NUMBER() OVER (), which works in MySQL.
+func (s *Select) sortBeforeWindows(session *eval.Session) error {
+	if len(s.Order) == 0 || s.Grouped || s.Distinct || s.SortsForWindows() || !slices.ContainsFunc(s.Windows[0].Functions, (*window.Function).SeesOrderOfPeers) {
+		return nil
+	}
+	var keys []window.Key
+	for _, k := range s.Order {
+		if volatileOrAssigns(k.Expr) || contains[*window.Function](k.Expr) {
+			return nil
+		}
+		keys = append(keys, window.Key{Expr: k.Expr, Descending: k.Descending})
+	}
+	sort, err := window.NewSortPass(session, keys)
+	s.Windows = slices.Insert(s.Windows, 0, sort)
+	return err
+}
+
 // hideOutputClauses hides DISTINCT, ORDER BY and LIMIT from the optimizer until the returned function is called.
 // Window functions need all joined rows, and return them in another order.
 func (s *Select) hideOutputClauses() (restore func()) {

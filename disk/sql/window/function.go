@@ -112,6 +112,11 @@ func (f *Function) Volatility() eval.Volatility            { return eval.PerRow 
 func (f *Function) Eval(ctx *eval.Context) values.Value    { return ctx.Aggregates[f.slot] }
 func (f *Function) SameOptions(other eval.Expression) bool { return other == f }
 
+// SeesOrderOfPeers reports whether the result may depend on the order of rows with equal keys.
+func (f *Function) SeesOrderOfPeers() bool {
+	return f.aggregate == nil || f.Window.Rows || f.typ.Column == disk.TypeJSON
+}
+
 // Operands returns everything that the result depends on.
 func (f *Function) Operands() []eval.Expression {
 	all := slices.Clone(f.Args)

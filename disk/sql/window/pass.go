@@ -37,6 +37,12 @@ func Plan(s *eval.Session, all []*Function) (passes []*Pass, err error) {
 	return passes, nil
 }
 
+// NewSortPass returns a Pass that only sorts the rows.
+func NewSortPass(s *eval.Session, keys []Key) (*Pass, error) {
+	p := &Pass{Keys: keys, Sorts: true, partitionKeys: len(keys)}
+	return p, p.compile(s)
+}
+
 // addToPass adds a function to the pass with its keys. A new pass goes next to one with which it can share a sort.
 func addToPass(passes []*Pass, f *Function) []*Pass {
 	keys, at := f.Window.Keys(), len(passes)
