@@ -1,5 +1,10 @@
 package disk
 
+import (
+	"slices"
+	"strings"
+)
+
 // A Generation says how a column uses its Expression.
 type Generation uint8
 
@@ -27,6 +32,31 @@ func (c *CheckConstraint) NameIn(table string) string {
 		return table + c.Name
 	}
 	return c.Name
+}
+
+// Check returns the position of the named CHECK constraint, or -1.
+func (t *Table) Check(name string) int {
+	return slices.IndexFunc(t.Checks, func(c CheckConstraint) bool { return strings.EqualFold(c.NameIn(t.Name), name) })
+}
+
+// ChecksByName returns the CHECK constraints in the order of their current names.
+func (t *Table) ChecksByName() []CheckConstraint {
+	return slices.SortedFunc(slices.Values(t.Checks), func(a, b CheckConstraint) int {
+		return strings.Compare(strings.ToLower(a.NameIn(t.Name)), strings.ToLower(b.NameIn(t.Name)))
+	})
+}
+
+// OwnerOf returns a column's name for messages. For a Functional column it is that of the key, or "" if there is none.
+func (t *Table) OwnerOf(column int) string {
+	if !t.Columns[column].Functional {
+		return t.Columns[column].Name
+	}
+	for _, x := range t.Indexes {
+		if slices.ContainsFunc(x.Parts, func(p KeyPart) bool { return p.Column == column }) {
+			return x.Name
+		}
+	}
+	return ""
 }
 
 // HasExpressions reports whether writing a row may evaluate an expression of the definition.

@@ -13,7 +13,7 @@ import (
 // the same storage format in both definitions. An index that keeps its name must keep its fields.
 func CanAlterInPlace(opened disk.OpenTable, now *disk.Table) bool {
 	r, ok := opened.(*openTable)
-	if !ok || r.engine.store == nil || r.canWrite() != nil || len(now.Columns) != len(r.table.Columns) || now.RowFormat != r.table.RowFormat {
+	if !ok || r.engine.store == nil || r.canWrite() != nil || len(now.Columns) != len(r.table.Columns) || now.StoredRowFormat() != r.table.StoredRowFormat() {
 		return false
 	}
 	for i := range now.Columns {
@@ -144,11 +144,16 @@ func (c *catalog) renameColumns(t *disk.Table, entry *tableEntry) (renamed bool,
 	if err == nil && len(rows) != len(t.Columns) {
 		err = fmt.Errorf("%s: %w: the dictionary's table of that name has %d columns", t, ErrNotInDictionary, len(rows))
 	}
+	var renames disk.Renames
 	for i := 0; i < len(rows) && err == nil; i++ {
 		if v := rows[i]; string(v[nameField]) != t.Columns[i].Name {
+			renames.Add(string(v[nameField]), t.Columns[i].Name)
 			v[nameField], renamed = []byte(t.Columns[i].Name), true
 			err = c.insert(systemColumns, c.Columns, slices.Delete(v, systemColumns.unique, nameField)...) // replaces the row
 		}
+	}
+	for side := childSide; side <= parentSide && err == nil; side++ {
+		err = c.renameKeyColumns(t.Path, side, renames)
 	}
 	return renamed, err
 }

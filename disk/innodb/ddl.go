@@ -36,7 +36,7 @@ const (
 // tableFlags returns the dictionary flags for a table's row format. If the table asks for compression, tableFlags
 // returns the flags of COMPACT; see disk.Details.MayCompress.
 func tableFlags(t *disk.Table) uint32 {
-	switch t.RowFormat {
+	switch t.StoredRowFormat() {
 	case disk.RowFormatRedundant:
 		return 0
 	case disk.RowFormatDynamic:
@@ -79,6 +79,7 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 		entry := &tableEntry{id: c.TableID, space: s.ID, flags: flags}
 		if d != nil {
 			entry.autoIncrement, entry.pendingForeignKeys = d.AutoIncrement, slices.Clone(d.ForeignKeys)
+			entry.pendingRenames = d.RenamedColumns
 		}
 		if err = c.createTable(t, entry, s); err == nil && !disk.IsAlterCopy(t.Name) {
 			err = c.addForeignKeys(t.Path, entry.pendingForeignKeys)
@@ -526,7 +527,7 @@ func (e *Engine) rename(t, to *disk.Table, gone *tableEntry) error {
 			e.evictTable(t.Path)
 			e.evictDroppedTable(to.Path)
 			e.tables[to.Path] = entry
-			entry.pendingForeignKeys = nil
+			entry.pendingForeignKeys, entry.pendingRenames = nil, nil
 			if old != nil && renamed != nil {
 				e.inheritState(old, renamed)
 			}
@@ -559,7 +560,9 @@ func (c *catalog) rename(from string, to *disk.Table, entry *tableEntry) error {
 		err = c.renameForeignKeys(from, to.Path)
 	}
 	if err == nil && !disk.IsAlterCopy(to.Name) {
-		err = c.addForeignKeys(to.Path, entry.pendingForeignKeys)
+		if err = c.addForeignKeys(to.Path, entry.pendingForeignKeys); err == nil {
+			err = c.renameKeyColumns(to.Path, parentSide, entry.pendingRenames)
+		}
 	}
 	return err
 }

@@ -19,8 +19,20 @@ func (p Personality) ValidatesDefinitionsStrictly() bool { return p == MySQL84 }
 // TracksForeignKeys reports whether foreign keys follow renamed columns, and have an error code for each fault.
 func (p Personality) TracksForeignKeys() bool { return p == MySQL84 }
 
-// QualifiesKeysInErrors reports whether the error for a duplicate names the key's table.
-func (p Personality) QualifiesKeysInErrors() bool { return p == MySQL84 }
+// ShownKey returns the name of a key in the error for a duplicate.
+func (p Personality) ShownKey(table, key string) string {
+	if p == MySQL84 {
+		return table + "." + key
+	}
+	return key
+}
+
+// DropsTablesTogether reports whether DROP TABLE drops no table unless it can drop all.
+func (p Personality) DropsTablesTogether() bool { return p == MySQL84 }
+
+// AltersOnline reports whether ALTER TABLE answers like online DDL: it renames columns in place, and reports affected
+// rows only if it converts values.
+func (p Personality) AltersOnline() bool { return p == MySQL84 }
 
 // WarnsOfIgnoredRows reports whether IGNORE raises a warning for each duplicate, and also skips rows that violate a
 // foreign key.

@@ -9,7 +9,6 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
-	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -153,7 +152,7 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 			d.InsertID = s.variables.InsertID
 		}
 		d.UsesMicroseconds = slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool {
-			return strings.Contains(c.Column.Type.Name, "time") && c.Column.Type.Length > 0
+			return strings.Contains(c.Column.Type.Name, "time") && c.Column.Type.Length > 0 || c.Column.DefaultExpr != nil
 		})
 		if d.tables, d.UsesZone = true, true; slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool {
 			return c.Kind == ast.ChangePartitions && c.Operation == ast.PartitionTruncate
@@ -383,7 +382,8 @@ func (l *sessionLog) DefinitionOf(source *planner.Source) (text []byte, newRules
 // statement omits the engine or the character set, the result omits it too.
 func (l *sessionLog) createText(q *ast.CreateTable, t *disk.Table, details *disk.Details) []byte {
 	s := l.session
-	text := string(frm.AppendExactCreate(nil, frm.InZone(t, s.evalSession.Zone), details))
+	format := frm.Format{Personality: s.evalSession.Personality, Exact: true}
+	text := string(format.AppendCreate(nil, frm.InZone(t, s.evalSession.Zone), details))
 	columns, options, _ := strings.Cut(strings.TrimPrefix(text, "CREATE TABLE "+frm.QuoteIdentifier(t.Name)), "\n) ENGINE=")
 	engine := options[:strings.IndexAny(options+" ", " \n")]
 	if q.Options.Engine == "" && sameName(engine, s.variables.Engine) {
@@ -392,12 +392,8 @@ func (l *sessionLog) createText(q *ast.CreateTable, t *disk.Table, details *disk
 		options = " ENGINE=" + options
 	}
 	id, err := s.server.schemaCollation(s.resolveSchema(q.Table.Schema), s.serverCollation())
-	if info, _ := collation.Lookup(id); err == nil && id == t.Collation && q.Options.Charset+q.Options.Collation == "" {
-		clause := " DEFAULT CHARSET=" + info.Charset
-		if !info.Default {
-			clause += " COLLATE=" + info.Name
-		}
-		options = strings.Replace(options, clause, "", 1)
+	if err == nil && id == t.Collation && q.Options.Charset+q.Options.Collation == "" {
+		options = strings.Replace(options, format.CharsetOptions(id), "", 1)
 	}
 	head := "CREATE TABLE "
 	if q.IfNotExists {

@@ -20,6 +20,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor"
+	"github.com/pandabeardb/panda/disk/sql/infoschema"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/parser"
 	"github.com/pandabeardb/panda/disk/sql/partitions"
@@ -263,6 +264,7 @@ func (s schemaChange) tableDefaults(schema string) (*ddl.Defaults, error) {
 		NoEngineSubstitution: s.evalSession.Mode&eval.ModeNoEngineSubstitution != 0,
 		LargePrefix:          s.server.variables.Number("innodb_large_prefix") != 0,
 		ExplicitTimestamps:   s.variables.ExplicitTimestamps,
+		Session:              &s.evalSession,
 		LikeRC1:              likeRC1,
 		Warn:                 s.warn,
 	}, err
@@ -333,7 +335,7 @@ func (s schemaChange) createTable(q *ast.CreateTable, parameters []values.Value,
 			return err
 		}
 	}
-	if warning := ddl.LaterFeatureWarning(&d.Table); warning != nil && !q.Temporary {
+	if warning := ddl.LaterFeatureWarning(&d.Table); warning != nil && !q.Temporary && s.evalSession.Personality.WarnsOfLaterFeatures() {
 		s.warn("Warning", warning)
 	}
 	if query == nil && !q.Temporary && isInnoDB(&d.Table) { // the table is opened on first use
@@ -360,7 +362,7 @@ func (s schemaChange) createTable(q *ast.CreateTable, parameters []values.Value,
 // outgoing foreign keys are valid.
 func (s schemaChange) checkNewTable(d *ddl.Builder) error {
 	t := &d.Table
-	err := s.server.tables.CheckNoOrphan(t.Schema, t.Name, t, &d.Details)
+	err := firstError(s.server.tables.CheckNoOrphan(t.Schema, t.Name, t, &d.Details), s.checkConstraintNames(d))
 	if r := s.foreignKeyCatalog(t); r != nil && err == nil {
 		err = firstError(r.ValidateNew(d, t.Name), r.ValidateAsParent(t, ddl.CannotAddForeignKey(t.Schema, t.Name)))
 	}
@@ -451,6 +453,10 @@ func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *
 	if model != nil {
 		d = ddl.BuilderFrom(model.Table, nil, given)
 		d.Table.Schema, d.Table.Name = schema, q.Table.Name
+		d.RenumberChecks()
+		for i := 0; i < len(d.Table.Columns) && model.Schema == infoschema.Schema && !q.Temporary; i++ {
+			d.Table.Columns[i].Hidden = false
+		}
 		if err := s.copyMergeMembers(d, model); err != nil {
 			return nil, nil, nil, err
 		}
@@ -514,7 +520,7 @@ func (s schemaChange) createInDirectory(d *ddl.Builder) error {
 	if err := ddl.CheckEngineSupport(&t); err != nil {
 		return err
 	}
-	d.Details.MayCompress = s.server.variables.Text("innodb_file_format") == "Barracuda"
+	d.Details.MayCompress = s.server.variables.Text("innodb_file_format") == "Barracuda" || t.DynamicByDefault
 	for _, n := range ddl.RowFormatWarnings(&t, d.Details.MayCompress) {
 		s.warn("Warning", n)
 	}
@@ -579,6 +585,12 @@ func (s schemaChange) dropTables(q *ast.DropTable) error {
 			return err
 		}
 	}
+	together := s.evalSession.Personality.DropsTablesTogether() && !q.Temporary
+	if together {
+		if err := s.checkDropAll(q); err != nil {
+			return err
+		}
+	}
 	var missing []string
 	var referenced error
 	for _, t := range q.Tables {
@@ -592,7 +604,7 @@ func (s schemaChange) dropTables(q *ast.DropTable) error {
 			continue
 		}
 		source, err := s.lockForRemoval(schema, t.Name)
-		if err == nil && source.View == nil {
+		if err == nil && source.View == nil && !together {
 			var by *disk.ForeignKeyError
 			if by, err = s.referencingKey(source, ""); err == nil && by != nil {
 				referenced = errno.New(errno.RowIsReferenced) // the other tables are still dropped

@@ -166,7 +166,7 @@ func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]str
 			}
 		}
 		if added != nil || q.Ignore || slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool {
-			return c.Kind == ast.DropForeignKey || c.Kind == ast.RenameTo || c.Column.AutoIncrement // a cascaded delete would leave a gap in the AUTO_INCREMENT values
+			return c.Kind == ast.DropForeignKey || c.Kind == ast.DropConstraint || c.Kind == ast.RenameTo || c.Column.AutoIncrement // a cascaded delete would leave a gap in the AUTO_INCREMENT values
 		}) {
 			return rs.lockParents([]*ast.TableName{q.Table}, added, held)
 		}

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -232,8 +233,9 @@ func (s showStatement) showCreateTable(q *ast.Show, out Output) error {
 	shown := frm.InZone(source.Table, s.evalSession.Zone)
 	if source.Schema == infoschema.Schema {
 		shown.Indexes = nil // these indexes only speed up lookups by name; MySQL shows none
+		shown.Columns = slices.DeleteFunc(slices.Clone(shown.Columns), func(c disk.Column) bool { return c.Hidden })
 	}
-	created := frm.AppendCreate(nil, shown, details)
+	created := frm.Format{Personality: s.evalSession.Personality}.AppendCreate(nil, shown, details)
 	if source.Schema == infoschema.Schema || s.tempTables[source.Schema+"."+source.Name] == source {
 		created = append([]byte("CREATE TEMPORARY"), created[len("CREATE"):]...)
 	}

@@ -117,6 +117,8 @@ type (
 		Rows                                                [][]Expr // VALUES, or SET
 		Query                                               *Query   // in place of Rows
 		Update                                              []Set    // ON DUPLICATE KEY UPDATE
+		RowAlias                                            string   // AS name: the new row, in Update
+		RowAliasColumns                                     []string
 	}
 	Update struct {
 		Ignore, LowPriority bool

@@ -10,7 +10,9 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/computed"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -27,6 +29,8 @@ type Defaults struct {
 	LargePrefix          bool // innodb_large_prefix
 	// LikeRC1 selects the rules of release 1.0.0-rc1, for a statement that must have the same result as in that release.
 	LikeRC1 bool
+	// Session has the settings with which expressions were written. It may be nil if there are none.
+	Session *eval.Session
 	// EvalDefault evaluates a column's default and returns it in the disk.FormRow format. nil means NULL.
 	EvalDefault func(e ast.Expr, c *disk.Column) ([]byte, error)
 	// ConvertString converts a string literal from the statement to a collation's character set. It is nil if no
@@ -41,6 +45,8 @@ type Builder struct {
 	Details disk.Details
 	Origin  []int // for each column, its position in the old table, or -1 if it is new
 
+	NewCheckNames []string // the names that the statement has chosen for CHECK constraints
+
 	defaults                 [][]byte
 	implicitlyNullable       []bool // columns not declared NOT NULL
 	replacedColumn           int    // position plus 1 of the column being replaced, or 0
@@ -53,6 +59,10 @@ type Builder struct {
 
 	redefined       []string // the columns that ALTER TABLE drops or defines again
 	plainTimestamps []string // see promoteFirstTimestamp
+
+	droppedForeignKeys []string
+	declared           map[string]ast.Expr // see declare
+	trees              computed.Trees
 }
 
 // IsLikeRC1 returns Defaults.LikeRC1.
@@ -82,7 +92,7 @@ func BuilderFrom(t *disk.Table, details *disk.Details, given *Defaults) *Builder
 	if details != nil {
 		d.Details = *details
 	}
-	d.Table.Columns, d.Table.Indexes = slices.Clone(t.Columns), slices.Clone(t.Indexes)
+	d.Table.Columns, d.Table.Indexes, d.Table.Checks = slices.Clone(t.Columns), slices.Clone(t.Indexes), slices.Clone(t.Checks)
 	for i := range d.Table.Indexes {
 		d.Table.Indexes[i].Parts = declaredKeyParts(t, t.Indexes[i].Parts)
 	}
@@ -127,7 +137,7 @@ func (d *Builder) CreateColumns(c *ast.CreateTable) error {
 	return nil
 }
 
-// CreateKeys applies the key definitions, which may name columns that a query has added.
+// CreateKeys applies the keys and constraints, which may name columns that a query has added.
 func (d *Builder) CreateKeys(c *ast.CreateTable) error {
 	var own []ast.Key
 	for i := range c.Columns {
@@ -149,7 +159,7 @@ func (d *Builder) CreateKeys(c *ast.CreateTable) error {
 			return err
 		}
 	}
-	return nil
+	return d.addChecks(new(int), c.Checks...)
 }
 
 // inlineKeys returns the keys declared in a column's definition.
@@ -304,7 +314,7 @@ func (d *Builder) convertCharset(id uint16) error {
 				return err
 			}
 		}
-		c.Collation = id
+		c.Collation, c.ExplicitCollation = id, false
 		switch {
 		case c.Type.IsBlob():
 			if info.CharMax > old.CharMax {
@@ -376,6 +386,12 @@ func (d *Builder) Finish() error {
 	if len(t.Columns) == 0 {
 		return errno.New(errno.TableMustHaveColumns)
 	}
+	if !slices.ContainsFunc(t.Columns, func(c disk.Column) bool { return !c.Hidden }) {
+		return errno.New(errno.NoVisibleColumn)
+	}
+	if err := d.finishExpressions(); err != nil {
+		return err
+	}
 	d.promoteFirstTimestamp()
 	t.Options &^= disk.OptionPackRecord
 	for i := range t.Columns {
@@ -403,7 +419,7 @@ func (d *Builder) Finish() error {
 	if err := d.finishKeys(); err != nil {
 		return err
 	}
-	if err := d.checkAutoIncrement(); err != nil {
+	if err := cmp.Or(d.checkKeyAttributes(), d.checkAutoIncrement()); err != nil {
 		return err
 	}
 	if err := frm.Layout(t, d.defaults); err != nil || !d.warnsOfLaterFeatures {

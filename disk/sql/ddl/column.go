@@ -114,9 +114,13 @@ func (d *Builder) AddQueryColumn(c disk.Column, given int, from *disk.Table, col
 	var value []byte
 	if from != nil {
 		origin := &from.Columns[column]
-		c.Comment = origin.Comment
+		c.Comment, c.ExplicitCollation = origin.Comment, origin.ExplicitCollation
 		c.Flags |= origin.Flags & disk.FlagNoDefault
 		switch {
+		case origin.IsGenerated() && !c.Nullable():
+			c.Flags |= disk.FlagNoDefault
+		case plain && origin.Generation == disk.GeneratedDefault:
+			c.Generation, c.Expression = origin.Generation, origin.Expression
 		case plain && from.Defaults != nil:
 			value = inheritedDefault(from, origin)
 		case plain && c.Nullable() && !c.Type.IsBlob(): // an outer join may have made a derived table's column nullable
@@ -130,6 +134,9 @@ func (d *Builder) AddQueryColumn(c disk.Column, given int, from *disk.Table, col
 			return errno.New(errno.DupFieldname, c.Name)
 		}
 		column, value, loose := d.Table.Columns[at], d.defaults[at], d.implicitlyNullable[at]
+		if column.IsGenerated() {
+			return errno.New(errno.ValueForGenerated, c.Name, d.Table.Name)
+		}
 		if len(column.Comment) == 0 {
 			column.Comment = c.Comment
 		}
@@ -153,7 +160,7 @@ func inheritedDefault(t *disk.Table, c *disk.Column) []byte {
 
 // buildColumn builds a column and its default from a definition.
 func (d *Builder) buildColumn(def *ast.ColumnDefinition) (*disk.Column, []byte, error) {
-	c := &disk.Column{Name: def.Name, Comment: def.Comment, Collation: collation.Binary}
+	c := &disk.Column{Name: def.Name, Comment: def.Comment, Hidden: def.Invisible, Collation: collation.Binary}
 	switch of := def.QualifiedName; {
 	case of == nil || of.Table == "":
 	case of.Schema != "" && of.Schema != d.Table.Schema:
@@ -173,6 +180,9 @@ func (d *Builder) buildColumn(def *ast.ColumnDefinition) (*disk.Column, []byte, 
 	}
 	if !def.NotNull && ((!c.Type.IsTimestamp() || d.context.ExplicitTimestamps) && !def.AutoIncrement || def.Null) {
 		c.Flags |= disk.FlagNullable
+	}
+	if def.Generated != nil {
+		return c, nil, d.setGeneration(c, def)
 	}
 	if def.AutoIncrement {
 		if !c.Type.IsInteger() && c.Type != disk.TypeFloat && c.Type != disk.TypeDouble {
@@ -228,6 +238,11 @@ func (d *Builder) setDefault(c *disk.Column, def *ast.ColumnDefinition) ([]byte,
 		c.Check = disk.CheckTimestampUpdate
 	}
 	switch {
+	case def.DefaultExpr != nil && def.AutoIncrement:
+		return nil, errno.New(errno.InvalidDefault, c.Name)
+	case def.DefaultExpr != nil:
+		c.Generation, c.Expression = disk.GeneratedDefault, d.declare(def.DefaultExpr)
+		return nil, nil
 	case def.Default == nil && c.Type.IsTimestamp() && !c.Nullable() && !d.context.ExplicitTimestamps:
 		switch {
 		case def.OnUpdateNow:
@@ -404,6 +419,7 @@ func (d *Builder) setStringType(c *disk.Column, t *ast.DataType) error {
 			id = collation.ByName(info.Charset + "_bin")
 		}
 		c.Collation = id
+		c.ExplicitCollation = (charset != "" || t.Collation != "" || t.Binary) && d.context.Personality.ShowsDictionaryDefinitions()
 	}
 	info, _ := collation.Lookup(c.Collation)
 	switch {
@@ -515,7 +531,7 @@ func (d *Builder) setEnumValues(c *disk.Column, t *ast.DataType) error {
 // CopyColumn adds a column of another table, with its default but without AUTO_INCREMENT.
 func (d *Builder) CopyColumn(t *disk.Table, column int, name string) {
 	c := t.Columns[column]
-	c.Name = name
+	c.Name, c.Hidden, c.Generation, c.Expression = name, false, disk.NotGenerated, ""
 	if c.Check == disk.CheckAutoIncrement {
 		c.Check = disk.CheckNone
 	}

@@ -113,10 +113,12 @@ func (p *parser) parseCreateSelect(t *ast.CreateTable) {
 func (p *parser) parseTableElements(t *ast.CreateTable) {
 	p.ParseList(func() {
 		if p.isKeyDefinition() {
-			p.parseKeyDefinition(&t.Keys, &t.Foreign)
+			p.parseKeyDefinition(&t.Keys, &t.Foreign, &t.Checks)
 			return
 		}
-		t.Columns = append(t.Columns, p.parseColumnDefinition())
+		c := p.parseColumnDefinition()
+		t.Checks, c.Checks = append(t.Checks, c.Checks...), nil
+		t.Columns = append(t.Columns, c)
 	})
 }
 
@@ -146,7 +148,7 @@ func (p *parser) parseColumnDefinition() ast.ColumnDefinition {
 		c.References = &ast.ForeignKey{}
 		p.parseReferences(c.References)
 	case p.Is(lexer.Check):
-		p.parseCheck()
+		p.parseCheck(&c.Checks, "", c.Name)
 	}
 	return c
 }
@@ -157,7 +159,8 @@ func (p *parser) parseColumnTypeAndAttributes(c *ast.ColumnDefinition) {
 		c.NotNull, c.AutoIncrement, c.Unique = true, true, true
 	}
 	c.Type = p.parseDataType()
-	for p.parseColumnAttribute(c) {
+	p.parseGeneration(c)
+	for p.parseColumnAttribute(c) || p.acceptColumnConstraint(c) {
 	}
 }
 
@@ -170,7 +173,9 @@ func (p *parser) parseColumnAttribute(c *ast.ColumnDefinition) bool {
 	case "null", "not null":
 		c.Null, c.NotNull = attribute == "null", attribute != "null"
 	case "default":
-		if c.DefaultFraction = 0; p.Is(lexer.Now) {
+		if c.Default, c.DefaultExpr, c.DefaultFraction = nil, nil, 0; p.Is('(') {
+			c.DefaultExpr = p.parseParenExpr()
+		} else if p.Is(lexer.Now) {
 			c.Default = &ast.Call{Name: "now", Text: p.TakeString()}
 			c.DefaultFraction = p.parseNowFraction()
 		} else {
@@ -225,15 +230,8 @@ func (p *parser) parseConstant() ast.Expr {
 	return x
 }
 
-func (p *parser) parseCheck() {
-	p.Expect(lexer.Check, '(')
-	p.parseExpr()
-	p.Expect(')')
-}
-
-// parseKeyDefinition parses an index, a foreign key or a CHECK constraint. Like MySQL 5.5, it discards CHECK
-// constraints.
-func (p *parser) parseKeyDefinition(keys *[]ast.Key, foreign *[]ast.ForeignKey) {
+// parseKeyDefinition parses an index, a foreign key or a CHECK constraint.
+func (p *parser) parseKeyDefinition(keys *[]ast.Key, foreign *[]ast.ForeignKey, checks *[]ast.Check) {
 	constraint := ""
 	if p.Accept(lexer.Constraint) {
 		if lexer.IsIdentifier(p.Tok.Kind) || p.Is('.') {
@@ -246,7 +244,7 @@ func (p *parser) parseKeyDefinition(keys *[]ast.Key, foreign *[]ast.ForeignKey) 
 	k := ast.Key{Name: constraint}
 	switch p.Tok.Kind {
 	case lexer.Check:
-		p.parseCheck()
+		p.parseCheck(checks, constraint, "")
 		return
 	case lexer.Foreign:
 		p.Next()
@@ -281,9 +279,10 @@ func (p *parser) parseKeyPartsAndOptions(k *ast.Key) {
 	if plain && p.IsOneOf(lexer.Using, lexer.Type) {
 		k.Algorithm = p.parseIndexAlgorithm()
 	}
-	p.ParseParenList(func() { k.Parts = append(k.Parts, p.parseKeyPart()) })
+	p.ParseParenList(func() { k.Parts = append(k.Parts, p.parseIndexPart()) })
 	for {
 		switch {
+		case p.acceptVisibility(&k.Invisible):
 		case p.Accept(lexer.KeyBlockSize):
 			p.AcceptOne('=', lexer.Assign)
 			k.BlockSize = int(p.ParseNumber())
@@ -362,5 +361,5 @@ func (p *parser) parseCreateIndex() ast.Statement {
 	}
 	p.parseKeyPartsAndOptions(&k)
 	a.Specs = []ast.AlterSpec{{Kind: ast.AddKey, Key: k}}
-	return a
+	return p.parseIndexMethod(a)
 }

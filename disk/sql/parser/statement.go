@@ -78,6 +78,11 @@ func (p *parser) parseInsert() ast.Statement {
 		p.parseInsertColumns(s)
 		p.parseInsertRows(s)
 	}
+	if !s.Replace && s.Query == nil && p.Accept(lexer.As) {
+		if s.RowAlias = p.ParseIdentifier(); p.Is('(') {
+			s.RowAliasColumns = p.ParseParenIdentifiers()
+		}
+	}
 	if !s.Replace && p.Accept(lexer.On) {
 		p.Expect(lexer.Duplicate, lexer.Key, lexer.Update)
 		s.Update = p.parseAssignments()

@@ -94,7 +94,7 @@ func resolveIndexHints(t *disk.Table, alias string, hints []ast.IndexHint) (whol
 		h.Names = nil
 		for _, name := range slices.Backward(names) { // the error reports the last unknown name
 			at := t.IndexByPrefix(name)
-			if at < 0 {
+			if at < 0 || t.Indexes[at].Invisible {
 				return nil, errno.New(errno.KeyDoesNotExists, name, alias)
 			}
 			h.Names = append(h.Names, t.Indexes[at].Name)
@@ -330,7 +330,7 @@ func (s *scope) joinColumns(j *ast.Join, left, right fromNames, in *joinNest) (f
 	if j.Natural {
 		names = nil
 		for _, v := range written.visible {
-			if i, _ := findVisible(next.visible, v.name); i >= 0 {
+			if i, _ := findVisible(next.visible, v.name); i >= 0 && !v.isInvisible() && !next.visible[i].isInvisible() {
 				names = append(names, v.name)
 			}
 		}
@@ -368,6 +368,9 @@ func (s *scope) joinColumns(j *ast.Join, left, right fromNames, in *joinNest) (f
 	shown.visible = append(shown.visible, withoutColumns(next.visible, commonRight)...)
 	return shown, nil
 }
+
+// isInvisible reports whether * and NATURAL JOIN skip the column.
+func (v visibleColumn) isInvisible() bool { return v.table.Table.Columns[v.column].Hidden }
 
 // andColumnsEqual appends the equality of two columns to an ON condition in the AST.
 func andColumnsEqual(on ast.Expr, x, y visibleColumn) ast.Expr {
@@ -426,6 +429,9 @@ func (s *scope) compileCondition(e ast.Expr, c clause, in *joinNest) error {
 		before := s.reads
 		s.reads = TableSet{}
 		made, err := compile(part, s)
+		if err == nil {
+			made, err = s.useFunctionalKeys(part, made)
+		}
 		if err == nil {
 			made = expressions.SimplifyOr(s.Session(), made)
 			if is, alone := e.(*ast.Is); alone && s.clause == clauseWhere {

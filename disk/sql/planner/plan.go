@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/computed"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/planner/statistics"
@@ -24,10 +25,11 @@ type Source struct {
 	Members      []string // of a MERGE table: the qualified names of its underlying tables
 	NamesResults bool     // result columns are spelled as in Table, not as in the query
 	Statistics   statistics.Table
-	DisabledKeys []string     // the names of the indexes that cannot be scanned; see disk.KeyDisabler
-	Partitioner  Partitioner  // nil unless scans can skip partitions
-	Triggers     atomic.Value // cache owned by the code that fires triggers
-	wordIndexes  sync.Map     // see scope.WordIndex, by the number of the FULLTEXT index
+	DisabledKeys []string       // the names of the indexes that cannot be scanned; see disk.KeyDisabler
+	Partitioner  Partitioner    // nil unless scans can skip partitions
+	Triggers     atomic.Value   // cache owned by the code that fires triggers
+	Expressions  computed.Trees // of the definition
+	wordIndexes  sync.Map       // see scope.WordIndex, by the number of the FULLTEXT index
 }
 
 // SharesRows reports whether two tables are the same, or overlap because one is a MERGE table. Either may be nil.

@@ -77,6 +77,9 @@ func (s *scope) Default(c *eval.Column) (eval.Expression, error) {
 		return nil, errno.New(errno.NoDefaultForField, c.Definition.Name)
 	}
 	origin := &t.Columns[column]
+	if origin.Generation == disk.GeneratedDefault {
+		return nil, errno.New(errno.DefaultOfExpression)
+	}
 	typ := values.TypeOf(origin)
 	typ.Nullable = typ.Nullable || !plain
 	v := typ.Zero()
@@ -265,7 +268,7 @@ func (s *scope) findColumnAmong(c *ast.Column, accept func(t *Table, column int)
 		if i < 0 && t.Source != nil && t.Source.View != nil { // in a dump from 1.0.0-rc1, a reference to an alias may include the alias's leading spaces
 			i = t.Table.Column(strings.TrimLeft(c.Name, " "))
 		}
-		if i < 0 || accept != nil && !accept(t, i) {
+		if i < 0 || t.Table.Columns[i].Functional || accept != nil && !accept(t, i) {
 			continue
 		}
 		if found != nil {
