@@ -3,6 +3,7 @@ package collation
 import (
 	"bytes"
 	"cmp"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"unicode/utf8"
@@ -112,4 +113,25 @@ func StoredComparer(id uint16, padded bool) Compare {
 		return compare
 	}
 	return func(a, b []byte) int { return compare(bytes.TrimRight(a, " "), bytes.TrimRight(b, " ")) }
+}
+
+// Abbreviator returns a function that maps the strings of Unicode900 to numbers, so that a smaller number means a smaller
+// string. Each byte is the rank of a weight. The weights of ASCII have odd ranks. Any other weight has the even rank
+// between its neighbours, and ends the number.
+func Abbreviator() func(text []byte) uint64 {
+	u := uca900Of(Unicode900)
+	sorted := slices.Compact(slices.Sorted(slices.Values(u.ascii[:])))
+	return func(text []byte) (n uint64) {
+		buffer := weightBuffers.Get().(*[]byte)
+		defer weightBuffers.Put(buffer)
+		*buffer = u.known.WeightString((*buffer)[:0], text, 0)
+		for w, shift := *buffer, 56; len(w) >= 2 && shift >= 0; w, shift = w[2:], shift-8 {
+			at, found := slices.BinarySearch(sorted, uint16(w[0])<<8|uint16(w[1]))
+			if !found {
+				return n | uint64(2*at)<<shift
+			}
+			n |= uint64(2*at+1) << shift
+		}
+		return n
+	}
 }

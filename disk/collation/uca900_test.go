@@ -23,6 +23,7 @@ func TestUnicode900FollowsWeights(t *testing.T) {
 		}
 		return text
 	}
+	abbreviate := Abbreviator()
 	for _, info := range table[Unicode900:] {
 		if info.Name == "" {
 			continue
@@ -35,6 +36,9 @@ func TestUnicode900FollowsWeights(t *testing.T) {
 			common := extend(nil)
 			a, b := extend(common), extend(common)
 			want := bytes.Compare(known.WeightString(nil, a, 0), known.WeightString(nil, b, 0))
+			if info.ID == Unicode900 && abbreviate(a) < abbreviate(b) && want >= 0 {
+				t.Fatalf("%q is abbreviated below %q", a, b)
+			}
 			if got := cmp.Compare(compare(a, b), 0); got != want || want == 0 && hash(a) != hash(b) {
 				t.Fatalf("%s: %q and %q compare as %d, want %d; hashes %x and %x", info.Name, a, b, got, want, hash(a), hash(b))
 			}

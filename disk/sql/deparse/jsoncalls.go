@@ -1,6 +1,8 @@
 package deparse
 
 import (
+	"strings"
+
 	"github.com/pandabeardb/panda/disk/sql/ast"
 )
 
@@ -16,7 +18,11 @@ func (w *deparser) writeJSONValue(c *ast.Call) {
 	w.write("json_value(")
 	w.writeList(c.Args[:ast.JSONValueReturning])
 	if cast, ok := c.Args[ast.JSONValueReturning].(*ast.Cast); ok {
-		w.write(" returning ", w.castType(&cast.Type))
+		name := w.castType(&cast.Type)
+		if cast.Type.Collation != "" { // it follows from the absence of a character set
+			name, _, _ = strings.Cut(name, " charset")
+		}
+		w.write(" returning ", name)
 	}
 	is := func(i int, kind ast.LiteralKind) bool {
 		l, ok := c.Args[i].(*ast.Literal)

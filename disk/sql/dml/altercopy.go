@@ -116,7 +116,7 @@ func isNoPartitionError(err error) bool {
 // convertColumn converts the value of an old column to the type of the new one.
 func (w *Writer) convertColumn(from *planner.Source, old, now int, row *disk.Row) ([]byte, error) {
 	c := &from.Table.Columns[old]
-	v := values.FromColumn(c, row.Form, row.Values[old], w.EvalSession.Zone)
+	v := w.EvalSession.FromColumn(c, row.Form, row.Values[old])
 	t := values.TypeOf(c)
 	switch to := w.table.Columns[now].Type; {
 	case v.IsNull():

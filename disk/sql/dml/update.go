@@ -84,7 +84,9 @@ func (u *Update) Run() (err error) {
 		return u.runRowByRow(t)
 	}
 	u.buffersRows = true
-	u.StrictWriter = nil // the search phase evaluates expressions as a SELECT does
+	if !w.EvalSession.Personality.RejectsInvalidValues() {
+		u.StrictWriter = nil // the search phase evaluates expressions as a SELECT does
+	}
 	rows := executor.CollectRows(u.ctx, u.plan.Select, u.plan.Select.Tables)
 	defer rows.Close()
 	u.StrictWriter = w

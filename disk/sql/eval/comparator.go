@@ -74,7 +74,7 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	yearAsDate(y, x)
 	bindParameter(s, x, y)
 	bindParameter(s, y, x)
-	if err = cmp.Or(checkDateConstant(s, *x, *y), checkDateConstant(s, *y, *x)); err != nil {
+	if err := cmp.Or(checkDateConstant(s, *x, *y), checkDateConstant(s, *y, *x)); err != nil && name != "IN" {
 		return c, err
 	}
 	timeAsString(s, x, y)
@@ -147,6 +147,9 @@ func (c Comparator) asStrings(s *Session, name string, x, y *Expression) (Compar
 // determine one common mode.
 func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (below, above Comparator, err error) {
 	bindBetweenParameters(s, x, low, high)
+	if err = cmp.Or(checkDateConstant(s, *x, *low), checkDateConstant(s, *x, *high)); err != nil {
+		return below, above, err
+	}
 	if (*x).Type().HasDate() || !(*low).Type().HasDate() && !(*high).Type().HasDate() { // otherwise a TIME is treated as a date
 		numbers := [...]bool{(*low).Type().Class() != values.ClassString, (*high).Type().Class() != values.ClassString}
 		convertBetweenBound(s, x, low)

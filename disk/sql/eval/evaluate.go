@@ -211,7 +211,7 @@ func (ctx *Context) stringToDecimal(v *values.Value, e Expression) values.Decima
 	_, column := e.(*Column)
 	column = column && !e.Type().Column.IsBlob()
 	if !lost {
-		if column && !v.IsEnum() && !values.IsNumeric(v.Bytes()) {
+		if (column || ctx.Session.Personality.RejectsInvalidValues()) && !v.IsEnum() && !values.IsNumeric(v.Bytes()) {
 			ctx.WarnTruncated("DECIMAL", v)
 		}
 		return d

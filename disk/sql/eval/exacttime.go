@@ -1,9 +1,11 @@
 package eval
 
 import (
+	"bytes"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/jsondoc"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -13,7 +15,7 @@ import (
 
 // toExactDate converts a value to a date. A TIME counts from the beginning of today.
 func (ctx *Context) toExactDate(v values.Value, rules values.DateMode) (m values.Temporal, kind values.Kind, ok bool) {
-	switch v = v.ResolveOffset(ctx.Session.Zone); v.Kind {
+	switch v = ctx.temporalOperand(&v); v.Kind {
 	case values.Null:
 		return m, values.Null, false
 	case values.Time:
@@ -31,7 +33,7 @@ func (ctx *Context) toExactDate(v values.Value, rules values.DateMode) (m values
 
 // toExactTime converts a value to a time. The result keeps the date of a value that has one.
 func (ctx *Context) toExactTime(v values.Value) (m values.Temporal, kind values.Kind, ok bool) {
-	if v = v.ResolveOffset(ctx.Session.Zone); v.IsNull() || v.IsTemporal() {
+	if v = ctx.temporalOperand(&v); v.IsNull() || v.IsTemporal() {
 		return v.AsTemporal(), v.Kind, !v.IsNull()
 	}
 	if _, kind, _ = v.ToTime(); kind == values.DateTime {
@@ -60,10 +62,10 @@ func (ctx *Context) ToTemporal(v values.Value, t *values.Type) values.Value {
 	return values.OfDate(&m)
 }
 
-// checkDateConstant refuses a string constant that is compared with a date but is not one.
+// checkDateConstant refuses a string literal that is compared with a date but is not one.
 func checkDateConstant(s *Session, date, e Expression) error {
 	l, literal := e.(*Literal)
-	if !literal || l.Value.Kind != values.String || !date.Type().HasDate() || !s.Personality.RejectsInvalidValues() {
+	if !literal || l.IsParameter || l.Value.Kind != values.String || !date.Type().HasDate() || !s.Personality.RejectsInvalidValues() {
 		return nil
 	}
 	if _, kind, _ := l.Value.ToDateTime(values.AllowZeroParts | s.dateMode()); kind == values.Date || kind == values.DateTime {
@@ -74,4 +76,18 @@ func checkDateConstant(s *Session, date, e Expression) error {
 		name = "TIMESTAMP"
 	}
 	return errno.New(errno.WrongValue, name, l.Value.Bytes())
+}
+
+// temporalOperand unquotes a JSON string, and resolves a time zone offset.
+func (ctx *Context) temporalOperand(v *values.Value) values.Value {
+	if v.IsJSON() && v.JSON().Kind() == jsondoc.String {
+		text := values.OfString(v.JSON().Bytes())
+		return text.ResolveOffset(ctx.Session.Zone)
+	}
+	return v.ResolveOffset(ctx.Session.Zone)
+}
+
+// isNoTime reports whether a flawed conversion to a time gives NULL: that of a number, or of a text without any time.
+func (ctx *Context) isNoTime(v *values.Value, m *values.Temporal) bool {
+	return ctx.Session.Personality.RoundsFractions() && (v.Kind != values.String || !m.HasTime() && !bytes.ContainsRune(v.Bytes(), '0'))
 }

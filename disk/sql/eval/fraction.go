@@ -10,7 +10,7 @@ import (
 // An invalid value gives NULL and a warning.
 func (ctx *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8) values.Value {
 	if v.Kind == values.String && ctx.Session.Personality.RoundsFractions() {
-		local := v.ResolveOffset(ctx.Session.Zone)
+		local := ctx.temporalOperand(v)
 		v = &local
 	}
 	switch {
@@ -25,7 +25,7 @@ func (ctx *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8
 		if !ok || flaw != values.TimeOK {
 			ctx.Warn(errno.TruncatedWrongValue, "time", temporalWarningText(v.Text(nil)))
 		}
-		if !ok {
+		if !ok || flaw != values.TimeOK && ctx.isNoTime(v, &m) {
 			return values.Value{}
 		}
 		return values.OfFractional(kind, m, digits)
@@ -44,7 +44,7 @@ func (ctx *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8
 // fractionalForComparison is like dateForComparison, but takes fractional seconds into account.
 func (ctx *Context) fractionalForComparison(v *values.Value, other *values.Type) values.Value {
 	if v.Kind == values.String && ctx.Session.Personality.RoundsFractions() {
-		local := v.ResolveOffset(ctx.Session.Zone)
+		local := ctx.temporalOperand(v)
 		v = &local
 	}
 	if v.Kind == values.DateTime {

@@ -95,7 +95,7 @@ func convertUnionRow(ctx *eval.Context, q *planner.Query, row []values.Value, co
 		if stored[n] == nil {
 			continue
 		}
-		common[n] = values.FromColumn(&q.Union.Columns[n], disk.FormIndex, stored[n], ctx.Session.Zone)
+		common[n] = ctx.Session.FromColumn(&q.Union.Columns[n], disk.FormIndex, stored[n])
 		if c := &q.Union.Columns[n]; c.Type == disk.TypeString && c.Collation == collation.Binary { // shorter values are padded with zero bytes
 			common[n] = values.OfString(append(slices.Clone(stored[n]), make([]byte, max(c.Length-len(stored[n]), 0))...))
 		}

@@ -199,7 +199,7 @@ func (a *Arithmetic) evalDecimal(ctx *eval.Context) values.Value {
 		if x, ok = x.Modulo(&y); !ok {
 			return ctx.DivisionByZero()
 		}
-		if a.Type().Decimals == 0 && x.IsZero() { // not -0
+		if x.IsZero() && (a.Type().Decimals == 0 || ctx.Session.Personality.HasRevisedFunctions()) { // not -0
 			x = values.DecimalOfInt(0)
 		}
 	}

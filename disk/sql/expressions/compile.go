@@ -353,6 +353,9 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 		return newArithmetic(c.session, ast.OpModulo, args[0], args[1])
 	}
 	if e.Schema != "" || !functions.Exists(e.Name) && !c.isLaterBuiltin(e) {
+		if s, ok := c.scope.(QueryScope); ok && e.Schema == "" && functions.IsUnsupported(c.session, e.Name) && !s.HasFunction(e.Name) {
+			return nil, errno.New(errno.NotSupportedYet, "the function "+e.Text)
+		}
 		return c.scope.Function(e, args)
 	}
 	if e.Name == "timestampadd" && (e.Unit == ast.UnitSecond || e.Unit == ast.UnitMicrosecond) && c.keepsFractions() {

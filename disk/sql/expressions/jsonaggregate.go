@@ -44,5 +44,5 @@ func (a *jsonAccumulator) Result(ctx *eval.Context) values.Value {
 	if doc.Depth() > jsondoc.DepthMax {
 		ctx.Fail(errno.New(errno.JSONDocumentTooDeep))
 	}
-	return values.OfJSON(nil, doc)
+	return ctx.Session.OfJSON(nil, doc)
 }

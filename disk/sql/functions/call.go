@@ -186,6 +186,9 @@ func New(s *eval.Session, written *ast.Call, args []eval.Expression) (eval.Expre
 		}
 		c.typ.Nullable = c.typ.Nullable || arg.Type().Nullable
 	}
+	if err := c.reviseArguments(s); err != nil {
+		return nil, err
+	}
 	if err := row.prepare(c, s); err != nil {
 		return c, err
 	}

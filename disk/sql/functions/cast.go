@@ -33,10 +33,12 @@ func Cast(s *eval.Session, x eval.Expression, to *ast.DataType) (eval.Expression
 		c.run = castSigned
 		c.typ.Digits = uint8(min(x.Type().Precision(), x.Type().CharLength()))
 		c.typ.Length = uint32(x.Type().CharLength())
+		c.widenIntegerCast(s)
 	case "unsigned":
 		c.run, c.typ.Unsigned = castUnsigned, true
 		c.typ.Length = uint32(min(x.Type().CharLength(), values.PrecisionMax+2))
 		c.typ.Digits = uint8(x.Type().Precision())
+		c.widenIntegerCast(s)
 	case "float", "double":
 		return newFloatCast(c, to)
 	case "year":
@@ -74,7 +76,7 @@ func (c *Call) ParsesDate() bool { return c.name == "str_to_date" }
 
 // evalForIntegerCast evaluates the argument of a cast to an integer.
 func (c *Call) evalForIntegerCast(ctx *eval.Context) values.Value {
-	if d, ok := c.Args[0].(*Call); ok && d.typ.Fraction == 0 && !d.isExactTime && (d.ParsesDate() || d.choosesAmongDates()) {
+	if d, ok := c.Args[0].(*Call); ok && d.typ.Fraction == 0 && !d.isExactTime && (d.ParsesDate() || d.choosesAmongDates() || d.isExtremeDate()) {
 		v, _ := d.EvalNumber(ctx, values.ClassInt)
 		return v
 	}
@@ -219,6 +221,11 @@ func newStringCast(s *eval.Session, c *Call, to *ast.DataType) (eval.Expression,
 		}
 		info, _ = collation.Lookup(id)
 	}
+	if to.Collation != "" {
+		info = eval.CollationInfo(collation.Resolve(s.Personality, to.Collation))
+	} else if to.Binary && info != binaryInfo && s.Personality.HasRevisedFunctions() {
+		info = eval.CollationInfo(collation.ByName(info.Charset + "_bin"))
+	}
 	length := to.Length
 	if length < 0 {
 		length = x.CharLength()
@@ -230,6 +237,9 @@ func newStringCast(s *eval.Session, c *Call, to *ast.DataType) (eval.Expression,
 	}
 	c.setStringType(length, eval.Derivation{Info: info, Coercibility: values.CoercibilityImplicit, ASCII: false})
 	c.run, c.state = castString, to.Length
+	if isBinaryString(x) && info != binaryInfo && s.Personality.RejectsInvalidValues() {
+		c.run, c.typ.Nullable = convertUsing, true
+	}
 	return c, nil
 }
 

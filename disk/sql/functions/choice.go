@@ -1,6 +1,9 @@
 package functions
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -26,6 +29,9 @@ func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
 	case class == values.ClassDouble:
 		c.typ.Float32 = c.typ.Column == disk.TypeFloat
 	case class == values.ClassString:
+		if slices.ContainsFunc(types, func(t *values.Type) bool { return t.Class() == values.ClassDouble }) && c.typ.CharLength() < eval.DoubleLength {
+			c.setStringType(eval.DoubleLength, eval.DerivationOf(&c.typ))
+		}
 		if c.typ.Coercibility == values.CoercibilityNumeric {
 			c.setStringType(c.typ.CharLength(), connectionDerivation(s))
 		}
@@ -83,7 +89,7 @@ func (c *Call) reviseExtreme(s *eval.Session) error {
 		digits = max(digits, fractionOf(s, arg))
 	}
 	for _, arg := range c.Args {
-		if t := arg.Type(); t.HasDate() && !c.typ.IsTemporal() && how.as.Column != disk.TypeDateTime {
+		if t := arg.Type(); t.HasDate() && !c.typ.IsTemporal() && (!how.as.HasDate() || how.as.Column == disk.TypeDate) {
 			how.as = values.TemporalType(t.Column, digits, true)
 			c.setStringType(max(c.typ.CharLength(), int(how.as.Length)), eval.DerivationOf(&c.typ))
 		}
@@ -127,4 +133,24 @@ func extreme(c *Call, ctx *eval.Context) (best values.Value) {
 		return best
 	}
 	return values.OfString(c.fromASCII(ctx, ctx.ToString(&best, nil)))
+}
+
+// isExtremeDate reports whether the call is a revised GREATEST or LEAST that compares dates.
+func (c *Call) isExtremeDate() bool {
+	how, ok := c.state.(*extremeState)
+	return ok && how.Mode == eval.AsDates
+}
+
+// reviseUnion makes a numeric UNION column hold both signed and unsigned members.
+func (c *Call) reviseUnion(types []*values.Type) {
+	signed := slices.ContainsFunc(types, func(t *values.Type) bool { return !t.Unsigned && !isNullLiteral(t) })
+	c.typ.Unsigned = !signed
+	if !signed || !c.typ.Column.IsInteger() || !slices.ContainsFunc(types, func(t *values.Type) bool { return t.Unsigned && t.Column == c.typ.Column }) {
+		return
+	}
+	if c.typ.Column == disk.TypeLongLong {
+		c.typ = eval.NumberType(disk.TypeDecimal, eval.IntDigits, 0, c.typ.Nullable)
+	} else {
+		c.typ.Column, c.typ.Length = cmp.Or(widerInteger[c.typ.Column], disk.TypeLong), c.typ.Length+1
+	}
 }

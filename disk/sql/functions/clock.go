@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -43,6 +44,11 @@ func prepareNow(column disk.Type) func(*Call, *eval.Session) error {
 			c.typ.Length = 8
 		default:
 			c.typ.Length = 19
+		}
+		if len(c.Args) > 0 && s.Personality.RoundsFractions() {
+			if n, _ := constantInt(s, c.Args[0]); n > disk.FractionMax {
+				return errno.New(errno.TooBigPrecision, n, c.name, disk.FractionMax)
+			}
 		}
 		if digits := c.requestedFraction(); digits > 0 {
 			c.typ.SetFraction(column, digits)
@@ -171,8 +177,8 @@ func convertZone(c *Call, ctx *eval.Context) values.Value {
 		}
 		return values.Value{}
 	}
-	source, _, ok := values.ParseTimeZone(string(from))
-	target, _, also := values.ParseTimeZone(string(to))
+	source, _, ok := values.ParseTimeZoneFor(ctx.Session.Personality, string(from))
+	target, _, also := values.ParseTimeZoneFor(ctx.Session.Personality, string(to))
 	if !ok || !also {
 		return values.Value{}
 	}

@@ -367,6 +367,8 @@ func (c *Call) EvalNumber(ctx *eval.Context, in values.Class) (v values.Value, o
 		return v, true
 	}
 	switch {
+	case c.isExtremeDate():
+		return values.RestoreTemporal(c.Eval(ctx), &c.state.(*extremeState).as), true
 	case c.name == "monthname": // this works even for a date without a month
 		m, ok := ctx.EvalDate(c.Args[0], values.AllowZeroParts)
 		if !ok {

@@ -309,7 +309,11 @@ func fromDays(c *Call, ctx *eval.Context) values.Value {
 }
 
 func lastDay(c *Call, ctx *eval.Context) values.Value {
-	m, ok := ctx.EvalDate(c.Args[0], 0)
+	rules := values.DateMode(0)
+	if c.isExactTime {
+		rules = anyDate
+	}
+	m, ok := ctx.EvalDate(c.Args[0], rules)
 	if !ok || m.Month == 0 {
 		return values.Value{}
 	}
@@ -608,12 +612,20 @@ func fullYear(year uint64) uint64 {
 	return year
 }
 
+// checkPeriod fails the statement if a revised function gets a period without a valid month.
+func (c *Call) checkPeriod(ctx *eval.Context, period int64) {
+	if month := period % 100; (month < 1 || month > 12) && ctx.Session.Personality.HasRevisedFunctions() {
+		ctx.Fail(errno.New(errno.WrongArguments, c.name))
+	}
+}
+
 func periodAdd(c *Call, ctx *eval.Context) values.Value {
 	period, ok := ctx.EvalInt(c.Args[0])
 	months, also := ctx.EvalInt(c.Args[1])
 	if !ok || !also {
 		return values.Value{}
 	}
+	c.checkPeriod(ctx, period)
 	if period == 0 {
 		return values.OfInt(0)
 	}
@@ -630,5 +642,7 @@ func periodDiff(c *Call, ctx *eval.Context) values.Value {
 	if !ok || !also {
 		return values.Value{}
 	}
+	c.checkPeriod(ctx, a)
+	c.checkPeriod(ctx, b)
 	return values.OfInt(int64(periodMonths(uint64(a))) - int64(periodMonths(uint64(b))))
 }

@@ -128,7 +128,7 @@ func runJSON(c *Call, ctx *eval.Context) values.Value {
 	if !ok {
 		return values.Value{}
 	}
-	return values.OfJSON(ctx.Buffer(3*doc.Size()), doc)
+	return ctx.Session.OfJSON(ctx.Buffer(3*doc.Size()), doc)
 }
 
 // isText reports whether an argument's type may hold the text of a document.
@@ -229,7 +229,7 @@ func checkDepth(ctx *eval.Context, doc jsondoc.Value) (_ jsondoc.Value, ok bool)
 }
 
 func castJSON(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
-	if t := eval.JSONOperand(c.Args[0]).Type(); isText(t) && t.Collation != collation.Binary {
+	if t := eval.JSONOperand(c.Args[0]).Type(); isText(t) && t.Collation != collation.Binary && !(t.Values != nil && ctx.Session.Personality.HasRevisedFunctions()) {
 		return c.evalDocument(ctx, 0)
 	}
 	return ctx.EvalJSON(c.Args[0])
@@ -422,6 +422,10 @@ func jsonEdit(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
 			return doc, false
 		case c.name == "json_array_append":
 			doc = doc.Append(path, value)
+		case c.name == "json_insert" && ctx.Session.Personality.HasRevisedFunctions(): // its path also wraps scalars, like that of JSON_SET
+			if _, exists := doc.Lookup(path); !exists {
+				doc = doc.Set(path, value, true, true)
+			}
 		case c.name != "json_array_insert":
 			doc = doc.Set(path, value, c.name != "json_replace", c.name != "json_insert")
 		case path.EndsInCell():
@@ -553,7 +557,9 @@ func jsonType(c *Call, ctx *eval.Context) values.Value {
 
 func jsonPretty(c *Call, ctx *eval.Context) values.Value {
 	if doc, ok := c.evalDocument(ctx, 0); ok && c.hasRoom(ctx, doc.Size()*doc.Depth()) {
-		return values.OfString(doc.AppendPretty(ctx.Buffer(2 * doc.Size())))
+		style := ctx.Session.JSONStyle()
+		style.Pretty = true
+		return values.OfString(doc.AppendStyled(ctx.Buffer(2*doc.Size()), style))
 	}
 	return values.Value{}
 }
@@ -589,5 +595,5 @@ func jsonUnquote(c *Call, ctx *eval.Context) values.Value {
 	if !ok {
 		return values.Value{}
 	}
-	return values.OfString(doc.AppendUnquoted(ctx.Buffer(2 * doc.Size())))
+	return values.OfString(ctx.Session.AppendUnquoted(ctx.Buffer(2*doc.Size()), doc))
 }

@@ -1,6 +1,7 @@
 package functions
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -71,8 +72,9 @@ func prepareJSONValue(c *Call, s *eval.Session) error {
 		c.typ.Length, c.typ.Digits = eval.IntDigits, 0
 	}
 	for i := ast.JSONValueOnEmpty + 1; i < len(c.Args); i += 2 {
-		if _, err := c.convertReturned(&eval.Context{Session: s}, c.Args[i]); err != nil {
-			return err
+		ctx := eval.Context{Session: s}
+		if _, err := c.convertReturned(&ctx, c.Args[i]); err != nil || ctx.Err != nil {
+			return cmp.Or(ctx.Err, err)
 		}
 	}
 	return nil
@@ -96,13 +98,13 @@ func jsonValue(c *Call, ctx *eval.Context) values.Value {
 	case len(found) > 1:
 		return c.respond(ctx, ast.JSONValueOnError, errno.New(errno.MultipleJSONValues, "json_value"))
 	case c.typ.Column == disk.TypeJSON:
-		return values.OfJSON(nil, found[0])
+		return ctx.Session.OfJSON(nil, found[0])
 	case found[0].Kind() == jsondoc.Null:
 		return values.Value{}
 	}
-	v, t := values.OfJSON(nil, found[0]), values.JSONType(false)
+	v, t := ctx.Session.OfJSON(nil, found[0]), values.JSONType(false)
 	if found[0].Kind() == jsondoc.String || c.typ.Class() == values.ClassString {
-		v, t.Column = values.OfString(found[0].AppendUnquoted([]byte{})), disk.TypeLongBlob
+		v, t.Column = values.OfString(ctx.Session.AppendUnquoted([]byte{}, found[0])), disk.TypeLongBlob
 	}
 	v, err := c.convertReturned(ctx, eval.NewLiteral(v, t))
 	if err != nil {
@@ -121,6 +123,9 @@ func (c *Call) convertReturned(ctx *eval.Context, e eval.Expression) (v values.V
 	if c.typ.Class() != values.ClassString {
 		x, _ := ctx.EvalDouble(e)
 		failed = failed || c.typ.Column == disk.TypeLongLong && math.Abs(x-v.Double()) > 1 // the cast has wrapped around
+	}
+	if m := v.AsTemporal(); v.IsTemporal() && v.Kind != values.Time {
+		failed = failed || !m.Valid(values.AllowZeroParts)
 	}
 	if failed {
 		return v, errno.New(errno.DataOutOfRange, strings.ToUpper(castName(&cast)), "json_value")

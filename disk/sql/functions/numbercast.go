@@ -66,3 +66,10 @@ func castYear(c *Call, ctx *eval.Context) values.Value {
 	}
 	return values.OfUint(year)
 }
+
+// widenIntegerCast gives a revised CAST AS SIGNED or UNSIGNED the length of any BIGINT.
+func (c *Call) widenIntegerCast(s *eval.Session) {
+	if s.Personality.HasRevisedFunctions() {
+		c.typ.Length, c.typ.Digits = eval.IntDigits, 0
+	}
+}

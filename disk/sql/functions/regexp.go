@@ -25,7 +25,7 @@ func prepareRegexp(c *Call, s *eval.Session) error {
 	texts := slices.Clone(c.Args[:c.min]) // the arguments themselves stay in their character sets
 	for _, other := range texts[1:] {
 		t, u := c.argType(0), other.Type()
-		if max(t.Coercibility, u.Coercibility) < values.CoercibilityNumeric && isBinaryString(t) != isBinaryString(u) {
+		if max(t.Coercibility, u.Coercibility) < values.CoercibilityNumeric && isBinaryString(t) != isBinaryString(u) && !eval.IsDynamic(c.Args[0]) && !eval.IsDynamic(other) {
 			return errno.New(errno.CharacterSetMismatch, collationOf(t).Name, collationOf(u).Name, c.name)
 		}
 	}

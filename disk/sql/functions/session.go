@@ -33,6 +33,7 @@ var sessionFunctions = []builtin{
 	{"load_file", 1, 1, prepareLoadFile, loadFile, flagVolatile},
 	{"inet_aton", 1, 1, prepareINetNumber, inetAton, 0},
 	{"inet_ntoa", 1, 1, prepareINetText, inetNtoa, 0},
+	{"source_pos_wait", 2, 3, returnsNullableInt(21), masterPosWait, flagVolatile | flagLater},
 	{"master_pos_wait", 2, 3, returnsNullableInt(21), masterPosWait, flagVolatile},
 }
 

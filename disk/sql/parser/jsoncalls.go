@@ -27,12 +27,16 @@ func (p *parser) parseJSONValueClauses(call *ast.Call) {
 		call.Args = append(call.Args, &ast.Literal{Kind: ast.LiteralNull})
 	}
 	if p.acceptWord("returning") {
-		call.Args[ast.JSONValueReturning] = &ast.Cast{X: call.Args[ast.JSONValueReturning], Type: p.parseCastType()}
+		t := p.parseCastType()
+		if t.Name == "char" && t.Charset == "" {
+			t.Charset, t.Collation = "utf8mb4", "utf8mb4_0900_bin"
+		}
+		call.Args[ast.JSONValueReturning] = &ast.Cast{X: call.Args[ast.JSONValueReturning], Type: t}
 	}
 	for at := 0; !p.Is(')'); {
 		fails, value := ast.LiteralFalse, ast.Expr(&ast.Literal{Kind: ast.LiteralNull})
 		switch {
-		case p.acceptWord("error"):
+		case p.Accept(lexer.Error):
 			fails = ast.LiteralTrue
 		case p.Accept(lexer.Default):
 			value = p.parseJSONValueDefault()
@@ -42,7 +46,7 @@ func (p *parser) parseJSONValueClauses(call *ast.Call) {
 		switch p.Expect(lexer.On); {
 		case at < ast.JSONValueOnEmpty && p.acceptWord("empty"):
 			at = ast.JSONValueOnEmpty
-		case at < ast.JSONValueOnError && p.acceptWord("error"):
+		case at < ast.JSONValueOnError && p.Accept(lexer.Error):
 			at = ast.JSONValueOnError
 		default:
 			p.Fail()

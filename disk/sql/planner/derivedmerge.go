@@ -191,7 +191,7 @@ func (v *storedValue) Eval(ctx *eval.Context) values.Value {
 		d.Decode(v.column.Definition, stored)
 		return ctx.NewDecimal(d)
 	}
-	return values.FromColumn(v.column.Definition, disk.FormIndex, stored, ctx.Session.Zone)
+	return ctx.Session.FromColumn(v.column.Definition, disk.FormIndex, stored)
 }
 
 var _ eval.Wrapper = (*storedValue)(nil)

@@ -94,7 +94,7 @@ func (v *variable) decode(form disk.Form, bytes []byte, s *eval.Session) values.
 		d.Decode(&v.column, bytes)
 		return values.OfDecimal(&d)
 	}
-	read := values.FromColumn(&v.column, form, bytes, s.Zone)
+	read := s.FromColumn(&v.column, form, bytes)
 	return read.Clone()
 }
 

@@ -45,7 +45,7 @@ var unsafeReasons = [...]errno.Code{errno.BinlogUnsafeLimit, errno.BinlogUnsafeS
 
 var functionTraits = func() map[string]traits {
 	all := map[string]traits{"rand": usesRand, "connection_id": usesThread, "last_insert_id": usesLastInsertID, "week": usesWeek, "password": usesPassword,
-		"extract": usesWeek, "random_bytes": unrepeatable | unsafeSystemFunction, "sysdate": usesSysdate}
+		"extract": usesWeek, "random_bytes": unrepeatable | unsafeSystemFunction, "source_pos_wait": unrepeatable | unsafeSystemFunction, "sysdate": usesSysdate}
 	for _, name := range strings.Fields(`current_user found_rows get_lock is_free_lock is_used_lock load_file master_pos_wait release_lock row_count
 		session_user system_user user uuid uuid_short`) {
 		all[name] |= unrepeatable

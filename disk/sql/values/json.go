@@ -19,10 +19,15 @@ func JSONType(nullable bool) Type {
 // distinguish a date from a string, or a DECIMAL from a DOUBLE. The binary form therefore follows the text in the same
 // buffer, beyond the slice's length, and Value.bits holds its size. buffer may be nil.
 func OfJSON(buffer []byte, doc jsondoc.Value) Value {
+	return OfStyledJSON(buffer, doc, jsondoc.Style{})
+}
+
+// OfStyledJSON is OfJSON with a style for the text.
+func OfStyledJSON(buffer []byte, doc jsondoc.Value, style jsondoc.Style) Value {
 	if buffer == nil {
 		buffer = make([]byte, 0, 3*doc.Size())
 	}
-	text := doc.AppendText(buffer)
+	text := doc.AppendStyled(buffer, style)
 	return Value{Kind: String, isJSON: true, bits: uint64(doc.Size()), text: doc.AppendBinary(text)[:len(text)]}
 }
 

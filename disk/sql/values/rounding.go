@@ -77,6 +77,8 @@ func (v *Value) roundedFor(c *disk.Column, o *StoreOptions) Value {
 		}
 	case x.Kind == Time && o.Now != nil:
 		return OfFractional(DateTime, x.AsTemporal().OnDateOf(*o.Now), digits)
+	case x.IsTemporal() && to == disk.TypeDate:
+		return x.RoundToSeconds()
 	case x.IsTemporal():
 		return x
 	case x.Kind == String && bytes.IndexByte(x.text, '.') < 0:

@@ -97,6 +97,10 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		n, problem := toInteger(v, t, c)
 		return form.AppendInt(dst, int64(n), c.ValueBytes(), !c.Unsigned()), problem, nil
 	case disk.TypeFloat, disk.TypeDouble:
+		if v.Kind == String && !v.isEnum && o.Personality.RejectsInvalidValues() { // trailing spaces are valid there
+			trimmed := OfString(TrimSpaces(v.text, latin1))
+			v = &trimmed
+		}
 		x, problem := toDouble(v, c)
 		if math.IsNaN(x) { // only a bound parameter can be NaN
 			return nil, outOfRange(), nil
@@ -532,6 +536,9 @@ func WellFormedLen(text []byte, id uint16) int {
 	info, _ := collation.Lookup(id)
 	if info.CharMax == 1 {
 		return len(text)
+	}
+	if collation.IsNoPad(id) { // these collations cannot compare surrogates
+		return validUTF8Len(text)
 	}
 	charset := collation.CharsetOf(id)
 	if charset.Formed(text) {

@@ -17,7 +17,7 @@ func (g *Global) Configure(name, option string) error {
 	}
 	s, err := sysVars[i].withKind(g.kindOf(i)).parseOption(option)
 	if v := values.OfString([]byte(option)); err == nil {
-		s, err = g.resolveCollation(&sysVars[i], s, &v)
+		s, err = g.adaptToPersonality(&sysVars[i], s, &v)
 	}
 	if err == nil {
 		g.set(i, s)

@@ -183,7 +183,7 @@ func (s *Session) checkKind(i index, isGlobal bool, v *values.Value) (value sett
 		return k.checkWithDefaults(r, v, s.global.get(i).number&(1<<len(k)-1))
 	}
 	if value, cut, err = s.global.kindOf(i).check(r, v); err == nil {
-		value, err = s.global.resolveCollation(r, value, v)
+		value, err = s.global.adaptToPersonality(r, value, v)
 	}
 	return value, cut, err
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// resolveCollation adapts the setting of a character set or a collation to the personality. v is the value that gave the
+// adaptToPersonality adapts the setting of a character set, a collation or a time zone. v is the value that gave the
 // setting. Other settings are returned unchanged.
-func (g *Global) resolveCollation(r *sysVar, s setting, v *values.Value) (setting, error) {
+func (g *Global) adaptToPersonality(r *sysVar, s setting, v *values.Value) (setting, error) {
 	id, unknown := uint16(s.number), errno.UnknownCollation
 	switch r.kind.(type) {
 	case charsetKind:
@@ -19,6 +19,11 @@ func (g *Global) resolveCollation(r *sysVar, s setting, v *values.Value) (settin
 		if v.Kind == values.String {
 			id = collation.Resolve(g.personality, string(v.Bytes()))
 		}
+case timeZoneKind:
+if _, _, ok := values.ParseTimeZoneFor(g.personality, s.text); !ok {
+return s, errno.New(errno.UnknownTimeZone, formatValue(v))
+}
+return s, nil
 	default:
 		return s, nil
 	}
