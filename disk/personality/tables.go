@@ -41,8 +41,12 @@ func (p Personality) WarnsOfIgnoredRows() bool { return p == MySQL84 }
 // ChecksNullAfterTriggers reports whether a BEFORE trigger may supply the value of a NOT NULL column.
 func (p Personality) ChecksNullAfterTriggers() bool { return p == MySQL84 }
 
-// FillsAddedTimestamps reports whether existing rows get the current time in every new column with that default.
+// FillsAddedTimestamps reports whether existing rows get the current time in every new column with that default,
+// and in place of NULL in a TIMESTAMP that becomes NOT NULL.
 func (p Personality) FillsAddedTimestamps() bool { return p == MySQL84 }
 
 // WarnsOfLaterFeatures reports whether DDL warns of a table that MySQL 5.5 cannot open.
 func (p Personality) WarnsOfLaterFeatures() bool { return p == MySQL55 }
+
+// ZeroDatesNeedStrictMode reports whether DDL accepts zero dates despite NO_ZERO_DATE, unless the mode is also strict.
+func (p Personality) ZeroDatesNeedStrictMode() bool { return p == MySQL84 }

@@ -276,7 +276,11 @@ func (s schemaChange) evalDefault(e ast.Expr, c *disk.Column) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	value, problem, err := values.Store(nil, &v, t, c, disk.FormRow, s.storeOptions())
+	options := s.storeOptions()
+	if !s.isStrict() && s.evalSession.Personality.ZeroDatesNeedStrictMode() {
+		options.DateMode &^= values.NoZeroDate | values.NoZeroParts
+	}
+	value, problem, err := values.Store(nil, &v, t, c, disk.FormRow, options)
 	if err == nil && problem.Code == errno.WarnDataOutOfRange && c.Type == disk.TypeDecimal && v.Kind == values.String { // MySQL 5.5.9 clamps the value
 		s.warn("Warning", problem.Error(c.Name, 1, false))
 		return value, nil
@@ -522,7 +526,9 @@ func (s schemaChange) createInDirectory(d *ddl.Builder) error {
 	}
 	d.Details.MayCompress = s.server.variables.Text("innodb_file_format") == "Barracuda" || t.DynamicByDefault
 	for _, n := range ddl.RowFormatWarnings(&t, d.Details.MayCompress) {
-		s.warn("Warning", n)
+		if s.warn("Warning", n); s.variables.StrictInnoDB && s.evalSession.Personality.ValidatesDefinitionsStrictly() {
+			return errno.New(errno.IllegalHa, t.Name)
+		}
 	}
 	defer s.server.tables.EvictMergeTablesOf(t.Schema, t.Name) // cached MERGE tables were opened without the new table
 	return s.noteDefinition(stepCreate, &t, &d.Details, s.server.tables.Dir.Create(&t, &d.Details))

@@ -358,7 +358,7 @@ func (d *Builder) changeColumn(at int, c *ast.AlterSpec) error {
 	d.removeColumn(at)
 	d.Table.Columns = slices.Insert(d.Table.Columns, to, *column)
 	d.defaults = slices.Insert(d.defaults, to, value)
-	d.implicitlyNullable = slices.Insert(d.implicitlyNullable, to, !c.Column.NotNull)
+	d.implicitlyNullable = slices.Insert(d.implicitlyNullable, to, d.isImplicitlyNullable(&c.Column))
 	d.Origin = slices.Insert(d.Origin, to, origin)
 	d.remapKeyColumns(func(i int) int {
 		switch {

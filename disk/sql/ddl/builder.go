@@ -77,7 +77,8 @@ var engineNames = map[string]string{
 // CanonicalEngineName returns MySQL's spelling of an engine's name, or "" if tables cannot use the engine.
 func CanonicalEngineName(name string) string { return engineNames[strings.ToUpper(name)] }
 
-const mysqlVersionID = 50509 // recorded in .frm files
+// mysqlVersionID is recorded in .frm files, whose format is that of 5.5 under every personality.
+var mysqlVersionID = uint32(personality.MySQL55.VersionID())
 
 // NewBuilder starts the definition of a new table.
 func NewBuilder(schema, name string, given *Defaults) *Builder {
@@ -314,7 +315,7 @@ func (d *Builder) convertCharset(id uint16) error {
 				return err
 			}
 		}
-		c.Collation, c.ExplicitCollation = id, false
+		c.Collation = id
 		switch {
 		case c.Type.IsBlob():
 			if info.CharMax > old.CharMax {

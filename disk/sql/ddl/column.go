@@ -86,7 +86,7 @@ func (d *Builder) AddColumn(def *ast.ColumnDefinition, at int) error {
 	}
 	d.Table.Columns = slices.Insert(d.Table.Columns, at, *c)
 	d.defaults = slices.Insert(d.defaults, at, value)
-	d.implicitlyNullable = slices.Insert(d.implicitlyNullable, at, !def.NotNull)
+	d.implicitlyNullable = slices.Insert(d.implicitlyNullable, at, d.isImplicitlyNullable(def))
 	d.Origin = slices.Insert(d.Origin, at, -1)
 	d.remapKeyColumns(func(i int) int {
 		if i >= at {
@@ -95,6 +95,11 @@ func (d *Builder) AddColumn(def *ast.ColumnDefinition, at int) error {
 		return i
 	})
 	return nil
+}
+
+// isImplicitlyNullable reports whether a primary key may make a column NOT NULL.
+func (d *Builder) isImplicitlyNullable(def *ast.ColumnDefinition) bool {
+	return !def.NotNull && !(def.Null && d.context.Personality.ValidatesDefinitionsStrictly())
 }
 
 // remapKeyColumns updates the column numbers of all key parts.
@@ -334,6 +339,9 @@ func (d *Builder) setType(c *disk.Column, t *ast.DataType) error {
 		return nil
 	case c.Type == disk.TypeYear:
 		c.Flags |= disk.FlagNumber | disk.FlagZerofill
+		if c.Length != 4 && d.context.Personality.ValidatesDefinitionsStrictly() {
+			return errno.New(errno.InvalidYearLength)
+		}
 		if c.Length != 2 {
 			c.Length = 4
 		}
@@ -419,7 +427,7 @@ func (d *Builder) setStringType(c *disk.Column, t *ast.DataType) error {
 			id = collation.ByName(info.Charset + "_bin")
 		}
 		c.Collation = id
-		c.ExplicitCollation = (charset != "" || t.Collation != "" || t.Binary) && d.context.Personality.ShowsDictionaryDefinitions()
+		c.ExplicitCollation = (charset != "" || t.Collation != "") && d.context.Personality.ShowsDictionaryDefinitions()
 	}
 	info, _ := collation.Lookup(c.Collation)
 	switch {
@@ -547,6 +555,9 @@ func FormatType(t *ast.DataType, given *Defaults) string {
 	}
 	c := &d.Table.Columns[0]
 	text := string(frm.AppendType(nil, c))
+	if given.Personality.ShowsDictionaryDefinitions() {
+		text = string(frm.AppendPlainType(nil, c))
+	}
 	if c.IsText() {
 		info, _ := collation.Lookup(c.Collation)
 		text += " CHARSET " + info.Charset

@@ -157,6 +157,7 @@ func (d *Builder) finishExpressions() error {
 		if c.Generation == disk.NotGenerated {
 			continue
 		}
+		d.warnOfTimeZone(c)
 		t, err := d.finishExpression(&c.Expression, usageOf(c), d.Table.OwnerOf(i), i)
 		if err == nil && c.Functional {
 			err = d.setFunctionalType(c, t)

@@ -27,6 +27,23 @@ func (d *Builder) setGeneration(c *disk.Column, def *ast.ColumnDefinition) error
 	return nil
 }
 
+// warnOfTimeZone warns of a new VIRTUAL column that depends on the time zone. MySQL computes it in the zone of each
+// reader, but here it is stored.
+func (d *Builder) warnOfTimeZone(c *disk.Column) {
+	e := d.declared[c.Expression]
+	if e == nil || c.Generation != disk.GeneratedVirtual || c.Functional {
+		return
+	}
+	readsInstant := ast.Find(e, func(f *ast.Call) bool { return f.Name == "from_unixtime" }) || ast.Find(e, func(base *ast.Column) bool {
+		at := d.Table.Column(base.Name)
+		return at >= 0 && d.Table.Columns[at].Type.IsTimestamp()
+	})
+	if readsInstant != (c.Type.IsTimestamp() || ast.Find(e, func(f *ast.Call) bool { return f.Name == "unix_timestamp" })) {
+		d.context.Warn("Warning", &errno.Error{Code: errno.UnknownError, State: errno.State(errno.UnknownError),
+			Text: "Virtual column '" + c.Name + "' is computed in the time zone of the session that writes the row"})
+	}
+}
+
 // checkKeyAttributes rejects what the kind of a key excludes: virtual columns, expressions and invisibility.
 func (d *Builder) checkKeyAttributes() error {
 	t := &d.Table

@@ -15,6 +15,7 @@ import (
 
 const (
 	primaryKeyName    = "PRIMARY"
+	usingHash         = 3 // a value of disk.Index.Algorithm
 	keysMax           = 64
 	partsMax          = 16
 	algorithmOf       = "BTREE"
@@ -85,7 +86,7 @@ func (d *Builder) addKey(k *ast.Key, flags uint16) error {
 	case "BTREE":
 		x.Algorithm = 1
 	case "HASH":
-		x.Algorithm = 3
+		x.Algorithm = usingHash
 	}
 	if k.Fulltext {
 		x.Flags |= disk.IndexFulltext
@@ -160,6 +161,9 @@ func (d *Builder) finishKeys() error {
 	for i := range t.Indexes {
 		x := &t.Indexes[i]
 		x.Flags &^= disk.IndexNullable
+		if x.Algorithm == usingHash && t.Kind() != disk.Memory && d.context.Personality.ShowsDictionaryDefinitions() {
+			x.Algorithm = 0 // the engine builds a B-tree
+		}
 		switch {
 		case x.Ordered() || t.Kind() != disk.InnoDB && t.Kind() != disk.Memory:
 		case x.Flags&disk.IndexFulltext != 0:

@@ -85,12 +85,21 @@ var definitionNames = map[string]string{
 	"lower": "lower", "lcase": "lower", "upper": "upper", "ucase": "upper", "space": "space", "time": "time", "timestamp": "timestamp",
 }
 
+// definitionExpansions has the text before and after the only argument of a function that abbreviates another call.
+var definitionExpansions = map[string][2]string{
+	"bin": {"conv(", ",10,2)"}, "oct": {"conv(", ",10,8)"}, "weekofyear": {"week(", ",3)"}, "yearweek": {"yearweek(", ",0)"},
+}
+
 func (w *deparser) writeDefinitionCall(c *ast.Call) bool {
 	switch name := definitionNames[c.Name]; {
 	case c.Schema != "":
 		return false
 	case c.Name == "isnull" && len(c.Args) == 1:
 		w.writeExpr(&ast.Is{X: c.Args[0], What: ast.LiteralNull})
+	case len(c.Args) == 1 && definitionExpansions[c.Name] != [2]string{}:
+		w.write(definitionExpansions[c.Name][0])
+		w.writeExpr(c.Args[0])
+		w.write(definitionExpansions[c.Name][1])
 	case name != "":
 		w.write(name)
 		w.writeArguments(c.Args)

@@ -163,7 +163,7 @@ func onlyShortens(from, to *disk.Column) bool {
 
 // checkAddedDates returns an error if the existing rows would get a zero date that NO_ZERO_DATE forbids.
 func (w *Writer) checkAddedDates(origin []int) error {
-	if w.EvalSession.Mode&eval.ModeNoZeroDate == 0 {
+	if w.EvalSession.Mode&eval.ModeNoZeroDate == 0 || !w.isStrict() && w.EvalSession.Personality.ZeroDatesNeedStrictMode() {
 		return nil
 	}
 	for i, at := range origin {

@@ -6,6 +6,7 @@ import "maps"
 const (
 	UnknownAlterAlgorithm    Code = 1800
 	UnknownAlterLock         Code = 1801
+	InvalidYearLength        Code = 1818
 	FkCannotOpenParent       Code = 1824
 	FkDupName                Code = 1826
 	FkColumnCannotDrop       Code = 1828
@@ -72,6 +73,7 @@ func init() { maps.Copy(laterMessages, definitionMessages) }
 var definitionMessages = map[Code]struct{ state, text string }{
 	UnknownAlterAlgorithm:    {"HY000", "Unknown ALGORITHM '%s'"},
 	UnknownAlterLock:         {"HY000", "Unknown LOCK type '%s'"},
+	InvalidYearLength:        {"HY000", "Invalid display width. Use YEAR instead."},
 	FkCannotOpenParent:       {"HY000", "Failed to open the referenced table '%s'"},
 	FkDupName:                {"HY000", "Duplicate foreign key constraint name '%s'"},
 	FkColumnCannotDrop:       {"HY000", "Cannot drop column '%-.192s': needed in a foreign key constraint '%-.192s'"},

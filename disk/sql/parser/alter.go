@@ -100,6 +100,9 @@ func (p *parser) parseAlterSpec(a *ast.AlterTable) {
 	case lexer.Rename:
 		p.Next()
 		a.Specs = append(a.Specs, p.parseAlterRename())
+	case lexer.With: // generated columns are always validated
+		p.Next()
+		p.expectTerm("validation")
 	case lexer.Algorithm, lexer.Lock:
 		p.acceptAlterMethod(a)
 	case lexer.Convert:
@@ -128,6 +131,9 @@ func (p *parser) parseAlterSpec(a *ast.AlterTable) {
 		})
 		a.Specs = append(a.Specs, c)
 	default:
+		if p.acceptWord("without") {
+			p.FailWithCode(errno.NotSupportedYet, "WITHOUT VALIDATION")
+		}
 		if !p.isTableOption() {
 			p.Fail()
 		}

@@ -1,6 +1,9 @@
 package parser
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
@@ -63,9 +66,7 @@ func (p *parser) parseGeneration(c *ast.ColumnDefinition) {
 
 // acceptColumnConstraint parses an optional CHECK constraint or visibility among a column's attributes.
 func (p *parser) acceptColumnConstraint(c *ast.ColumnDefinition) bool {
-	if p.acceptWord("srid") {
-		p.FailWithCode(errno.NotSupportedYet, "the SRID of a column")
-	}
+	p.refuseAttribute()
 	if !p.IsOneOf(lexer.Constraint, lexer.Check) || !p.personality.EnforcesChecks() {
 		return p.acceptVisibility(&c.Invisible)
 	}
@@ -74,6 +75,27 @@ func (p *parser) acceptColumnConstraint(c *ast.ColumnDefinition) bool {
 		name = p.ParseIdentifier()
 	}
 	p.parseCheck(&c.Checks, name, c.Name)
+	return true
+}
+
+var unsupportedAttributes = strings.Fields(`autoextend_size column_format compression engine_attribute secondary_engine
+	secondary_engine_attribute srid`)
+
+// refuseAttribute fails at an attribute of a column, key or table that panda lacks.
+func (p *parser) refuseAttribute() {
+	if word := p.term(); slices.Contains(unsupportedAttributes, word) {
+		p.FailWithCode(errno.NotSupportedYet, lexer.Upper(word))
+	}
+}
+
+// acceptEncryption parses the optional table option ENCRYPTION, which must be off.
+func (p *parser) acceptEncryption() bool {
+	if !p.acceptWord("encryption") {
+		return false
+	}
+	if p.AcceptEqual(); lexer.Upper(p.ParseString()) != "N" {
+		p.FailWithCode(errno.NotSupportedYet, "ENCRYPTION")
+	}
 	return true
 }
 

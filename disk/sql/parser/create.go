@@ -294,6 +294,7 @@ func (p *parser) parseKeyPartsAndOptions(k *ast.Key) {
 			p.Expect(lexer.Parser)
 			k.Parser = p.ParseIdentifier()
 		default:
+			p.refuseAttribute()
 			return
 		}
 	}
