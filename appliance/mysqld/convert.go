@@ -15,12 +15,11 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/variables"
-	"github.com/pandabeardb/panda/internal/support"
 )
 
 // generalChanges describes what a conversion does to every directory.
 const generalChanges = `Rows, indexes and table definitions are not rewritten. These things change:
-  MySQL 5.5 refuses the directory, and earlier releases of panda must not open it. The way back is a dump.
+  MySQL 5.5 and earlier releases of panda refuse the directory. The way back is a dump.
   An earlier backup restores as 5.5. Take a new one, and do not replay later binary logs onto an earlier one.
   Fractions of seconds are rounded, REGEXP uses ICU's patterns, and the last of two equal JSON keys wins.
   GET_LOCK no longer releases the session's other lock.
@@ -95,7 +94,7 @@ func printList(out io.Writer, title string, lines []string) {
 func changedDefaults(from, to personality.Personality) (lines []string) {
 	before := variables.NewGlobalFor(from, nil)
 	variables.NewGlobalFor(to, nil).NewSession(0).Each(ast.ScopeGlobal, func(name, value string) {
-		hasEffect := variables.IsOption(name) && supportByName[name].Class == support.Working
+		hasEffect := variables.IsOption(name) && variables.HasEffect(name)
 		if old := before.Text(name); old != value && hasEffect && olderName(name) == name && !strings.HasPrefix(name, "panda_") {
 			lines = append(lines, fmt.Sprintf("%s: %q becomes %q", name, old, value))
 		}

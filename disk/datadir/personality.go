@@ -61,8 +61,8 @@ func (d *Dir) checkPersonality() error {
 	return fmt.Errorf("the data directory is for MySQL %s, but the settings ask for %s; remove that setting, or %s", d.personality, want, advice)
 }
 
-// markPersonality marks the system tablespace of a directory that has a PersonalityFile. The mark keeps MySQL 5.5 out,
-// and reveals the loss of that file.
+// markPersonality marks the system tablespace of a directory that has a PersonalityFile. The mark keeps MySQL 5.5 and
+// earlier releases out, and reveals the loss of that file.
 func (d *Dir) markPersonality() error {
 	e, err := d.innodb()
 	if err != nil {

@@ -28,7 +28,7 @@ func (e *Engine) HasOwnFormat() (bool, error) {
 	return binary.BigEndian.Uint64(p.Data[formatTagOffset:]) == formatTagBase+ownFormat, nil
 }
 
-// MarkOwnFormat makes MySQL refuse the system tablespace.
+// MarkOwnFormat makes MySQL and earlier releases of panda refuse the system tablespace.
 func (e *Engine) MarkOwnFormat() error {
 	if e.store == nil {
 		return nil
@@ -45,5 +45,6 @@ func (e *Engine) MarkOwnFormat() error {
 		return err
 	}
 	binary.BigEndian.PutUint64(p.Data[formatTagOffset:], formatTagBase+ownFormat)
+	page.FenceOlderReleases(p.Data)
 	return m.commit(func() {})
 }

@@ -20,3 +20,6 @@ func (p Personality) ShownCharset(name string) string {
 	}
 	return name
 }
+
+// HasSixDigitVersions reports whether the version in a comment may have six digits.
+func (p Personality) HasSixDigitVersions() bool { return p == MySQL84 }

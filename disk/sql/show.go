@@ -113,6 +113,10 @@ func (s showStatement) showColumns(q *ast.Show) (columns []Column, err error) {
 // asQuery calls the callback with the query that is equivalent to a SHOW.
 func (s showStatement) asQuery(q *ast.Show, found infoschema.ShowQuery, use func(*ast.Query) error) error {
 	schema := s.resolveSchema(q.Schema)
+	if sameName(schema, infoschema.Schema) && s.evalSession.Personality.HasDictionaryCatalog() { // the catalog compares names exactly
+		spelled := *q
+		q, schema, spelled.Name = &spelled, infoschema.Schema, strings.ToUpper(q.Name)
+	}
 	if found.NeedsSchema() {
 		if schema == "" {
 			return errno.New(errno.NoDbError)

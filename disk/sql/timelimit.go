@@ -1,9 +1,7 @@
 package sql
 
 import (
-	"bytes"
-	"regexp"
-	"strconv"
+	"cmp"
 	"strings"
 	"time"
 
@@ -12,35 +10,28 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// timeLimitHint matches the optimizer hint that overrides max_execution_time. Other comments may precede the statement.
-var timeLimitHint = regexp.MustCompile(`(?i)^(?:[\s(]|/\*[^*]*\*/)*select\s*/\*\+[^*]*\bmax_execution_time\s*\(\s*(\d{1,10})\s*\)`)
-
 // timeLimit returns how long a client's statement may run, or 0 if there is no limit. Only a SELECT has one.
-func (s *Session) timeLimit(statement ast.Statement, text []byte) time.Duration {
-	if !s.evalSession.Personality.HasNewerVariables() || s.client.AllPrivileges || s.client.replicator != nil {
-		return 0
-	}
+func (s *Session) timeLimit(statement ast.Statement, text []byte) (time.Duration, error) {
 	if q, ok := statement.(*ast.Execute); ok {
 		if p := s.prepared[strings.ToLower(q.Name)]; p != nil {
 			statement, text = p.tree, p.text
 		}
 	}
-	if _, reads := statement.(*ast.SelectStatement); !reads {
-		return 0
+	hinted, err := readHints(text)
+	if _, reads := statement.(*ast.SelectStatement); !reads || s.client.AllPrivileges { // the server's own queries have no limit
+		return 0, err
 	}
-	milliseconds := s.variables.MaxExecutionTime
-	if bytes.Contains(text, []byte("/*+")) {
-		if hint := timeLimitHint.FindSubmatch(text); hint != nil {
-			if n, _ := strconv.ParseUint(string(hint[1]), 10, 32); n != 0 {
-				milliseconds = n
-			}
-		}
-	}
-	return time.Duration(milliseconds) * time.Millisecond
+	return time.Duration(cmp.Or(hinted, s.variables.MaxExecutionTime)) * time.Millisecond, err
 }
 
-// runWithin is authorizeAndRun with a time limit. A limit of 0 means none.
-func (s *Session) runWithin(limit time.Duration, statement ast.Statement, parameters []values.Value, out Output) error {
+// runWithTimeLimit is authorizeAndRun under max_execution_time.
+func (s *Session) runWithTimeLimit(statement ast.Statement, text []byte, parameters []values.Value, out Output) (err error) {
+	var limit time.Duration
+	if s.evalSession.Personality.HasNewerVariables() {
+		if limit, err = s.timeLimit(statement, text); err != nil {
+			return err
+		}
+	}
 	if limit == 0 {
 		return s.authorizeAndRun(statement, parameters, out)
 	}
@@ -55,7 +46,7 @@ func (s *Session) runWithin(limit time.Duration, statement ast.Statement, parame
 			<-interrupted // it must not hit the next statement
 		}
 	}()
-	err := s.authorizeAndRun(statement, parameters, &limitedOutput{out, s, expired})
+	err = s.authorizeAndRun(statement, parameters, &limitedOutput{out, s, expired})
 	if err != nil && isClosed(expired) && toMySQLError(err).Code == errno.QueryInterrupted {
 		return errno.New(errno.QueryTimeout)
 	}

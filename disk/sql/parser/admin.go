@@ -97,6 +97,9 @@ func (p *parser) parseFlush() ast.Statement {
 		if p.Accept(lexer.With) {
 			p.Expect(lexer.Read, lexer.Lock)
 			f.ReadLock = true
+		} else if p.Accept(lexer.For) {
+			p.expectTerm("export")
+			p.FailWithCode(errno.NotSupportedYet, "FLUSH TABLES FOR EXPORT")
 		}
 		return f
 	}

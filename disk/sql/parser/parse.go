@@ -117,7 +117,8 @@ func newParser(text []byte, o *Options) *parser {
 	p := parserPool.Get().(*parser)
 	p.realAsFloat, p.likeMaxDB, p.storedView, p.arena = o.RealAsFloat, o.MaxDB, o.StoredView, &nodeArena{}
 	d := lexer.Dialect{AnsiQuotes: o.AnsiQuotes, PipesAsConcat: o.PipesAsConcat, NoBackslashEscapes: o.NoBackslashEscapes,
-		IgnoreSpace: o.IgnoreSpace, HighNotPrecedence: o.HighNotPrecedence, Charset: o.Charset, Version: o.Personality.VersionID(), NoPlaceholders: o.NoPlaceholders}
+		IgnoreSpace: o.IgnoreSpace, HighNotPrecedence: o.HighNotPrecedence, Charset: o.Charset, Version: o.Personality.VersionID(),
+		SixDigitVersions: o.Personality.HasSixDigitVersions(), NoPlaceholders: o.NoPlaceholders}
 	p.personality = o.Personality
 	if o.Program {
 		p.programDepth = 1

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
 
@@ -54,6 +55,10 @@ func (p *parser) parseSetItem() ast.Assignment {
 			return p.parseSetIsolation(scope)
 		}
 		return p.parseSetVariable(scope)
+	case lexer.Identifier:
+		if word := p.term(); word == "persist" || word == "persist_only" {
+			p.FailWithCode(errno.NotSupportedYet, "SET PERSIST")
+		}
 	case lexer.OneShot:
 		p.Next()
 		return p.parseSetItem()

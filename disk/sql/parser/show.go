@@ -55,6 +55,9 @@ var showSynonyms = map[string]string{
 // parseShow reads any SHOW.
 func (p *parser) parseShow() ast.Statement {
 	p.Next()
+	if p.Is(lexer.Extended) {
+		p.FailWithCode(errno.NotSupportedYet, "SHOW EXTENDED")
+	}
 	if s := p.acceptShowReplica(); s != nil {
 		return s
 	}

@@ -391,6 +391,12 @@ func (p *parser) parseHandlerMove(s *ast.Handler) {
 func (p *parser) parseDescribe() ast.Statement {
 	p.Next()
 	e := &ast.Explain{}
+	if p.Peek() == '=' && p.acceptTerm("format") {
+		p.Next()
+		if format := lexer.Upper(p.ParseIdentifierOrString()); format != "TRADITIONAL" {
+			p.FailWithCode(errno.NotSupportedYet, "EXPLAIN FORMAT="+format)
+		}
+	}
 	if next := p.Peek(); next == lexer.Select || next == '(' {
 		e.Extended, e.Partitions, e.Analyze = p.Is(lexer.Extended), p.Is(lexer.Partitions), p.Is(lexer.Analyze)
 		if e.Extended || e.Partitions || e.Analyze {

@@ -2,6 +2,7 @@ package variables
 
 import (
 	"math"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -45,6 +46,9 @@ func (s *Session) Set(name string, scope ast.Scope, v *values.Value) (warnings [
 func (s *Session) Check(keyCache, name string, scope ast.Scope, v *values.Value) (c Change, warnings []*errno.Error, err error) {
 	if c.index, err = s.global.lookup(name); err != nil {
 		return c, nil, err
+	}
+	if (strings.EqualFold(keyCache, "persist") || strings.EqualFold(keyCache, "persist_only")) && s.global.personality.HasNewerVariables() {
+		return c, nil, errno.New(errno.NotSupportedYet, "SET PERSIST")
 	}
 	r := &sysVars[c.index]
 	if c.keyCache, err = r.resolveKeyCache(keyCache); err != nil {

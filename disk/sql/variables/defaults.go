@@ -44,6 +44,7 @@ var changedDefaults = [personality.Count]map[string]string{
 		"slave_net_timeout":        "60",
 		"sync_binlog":              "1",
 		"table_definition_cache":   "2000",
+		"tls_version":              "TLSv1.2,TLSv1.3",
 		"table_open_cache":         "4000",
 	},
 }

@@ -166,7 +166,7 @@ func (s *Session) check(i index, isGlobal bool, v *values.Value) (value setting,
 		return s.global.defaults[aliasTargets[i]], nil, nil
 	case r.flags&hasGlobal == 0 && getters[i] != nil && r.name != "timestamp" && r.name != "pseudo_thread_id":
 		return value, nil, errno.New(errno.NoDefault, r.name)
-	case r.flags&hasGlobal == 0, !s.global.personality.HasNewerVariables() && (r.name == "foreign_key_checks" || r.name == "unique_checks"): // DEFAULT means off
+	case r.flags&hasGlobal == 0, r.name == "foreign_key_checks", r.name == "unique_checks": // for the last two, DEFAULT also means off
 		return setting{}, nil, nil
 	case s.schemaCollation != 0 && (r.name == "character_set_database" || r.name == "collation_database"):
 		return setting{number: uint64(s.schemaCollation)}, nil, nil

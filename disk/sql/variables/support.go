@@ -13,7 +13,7 @@ var Support = support.Lists{
 	Working: []support.Group{
 		{Note: "access", Names: `automatic_sp_privileges init_connect init_file local_infile max_connect_errors max_connections max_user_connections
 			old_passwords read_only secure_auth secure_file_priv skip_name_resolve skip_networking skip_show_database
-			ssl_ca ssl_capath ssl_cert ssl_cipher ssl_key`},
+			ssl_ca ssl_capath ssl_cert ssl_cipher ssl_key tls_version`},
 		{Note: "connections", Names: `connect_timeout interactive_timeout max_allowed_packet max_prepared_stmt_count net_read_timeout net_write_timeout
 			port socket wait_timeout`},
 		{Note: "character sets, names and time", Names: `character_set_client character_set_connection character_set_database character_set_filesystem character_set_results
@@ -116,6 +116,9 @@ func IsOption(name string) bool {
 	i, ok := indexes[name]
 	return ok && sysVars[i].flags&hasGlobal != 0 && !slices.Contains(strings.Fields(descriptive+newerDescriptive), name)
 }
+
+// HasEffect reports whether a variable changes what this server does.
+func HasEffect(name string) bool { return supportByName[name].Class == support.Working }
 
 // unsupportedWarning returns the warning for a SET whose value will have no effect, or nil.
 func unsupportedWarning(r *sysVar, value setting) *errno.Error {

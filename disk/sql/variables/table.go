@@ -328,6 +328,7 @@ var commonVars = []sysVar{
 	{"time_zone", bothScopes, timeZoneKind{}, "SYSTEM"},
 	{"timed_mutexes", hasGlobal, boolKind{}, "OFF"},
 	{"timestamp", hasSession, integerKind{0, unlimited, 1}, "0"},
+	{"tls_version", hasGlobal | readOnly | unlisted, setKind{nonEmpty: true, names: []string{"TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"}}, "TLSv1,TLSv1.1,TLSv1.2,TLSv1.3"},
 	{"tmp_table_size", bothScopes, integerKind{1024, unlimited, 1}, "16777216"},
 	{"tmpdir", hasGlobal | readOnly, stringKind{}, "/tmp"},
 	{"transaction_alloc_block_size", bothScopes, integerKind{1024, unlimited, 1024}, "8192"},
