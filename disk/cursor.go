@@ -90,8 +90,11 @@ type Scan struct {
 	Low, High         [][]byte
 	LowOpen, HighOpen bool // the bound itself is excluded
 
-	Reverse bool // read the index in descending order; only for a ReverseScanner
-	WithIDs bool // makes InnoDB set Row.ID in consistent reads, too
+	Reverse bool       // read the index in descending order; only for a ReverseScanner
+	WithIDs bool       // makes InnoDB set Row.ID in consistent reads, too
+	Wait    WaitPolicy // for row locks
+	// Search lets a WordIndexer skip the rows without certain words, and return the others in any order. Index is -1.
+	Search *WordSearch
 	// FromID is the ID of a row, which may have been deleted. A scan in storage order may skip the rows before that row.
 	FromID []byte
 

@@ -182,7 +182,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	files.Resume()
 	d.innodb = sync.OnceValues(func() (*innodb.Engine, error) {
 		e, err := innodb.Open(innodbFolder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, SyncKeepsName: d.syncKeepsName, Replicated: o.Replica, Budget: shared,
-			LogSize: d.logSize(), Failed: o.Failed, NoPageCleaner: path == "", ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
+			Personality: d.personality, LogSize: d.logSize(), Failed: o.Failed, NoPageCleaner: path == "", ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
 		if err == nil && o.Write {
 			err = errors.Join(d.recoverDDL(e), d.settleAll(e))
 		}

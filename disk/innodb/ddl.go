@@ -106,6 +106,9 @@ func (e *Engine) runDDL(do func(m *mtr, c *catalog) (func(), error), files ...fu
 	}
 	e.store.writing.Lock()
 	defer e.store.writing.Unlock()
+	if err := e.store.storeCounters(0); err != nil { // the DDL may evict their tables
+		return err
+	}
 	mt, err := e.store.startMtr()
 	if err != nil {
 		return err
@@ -193,7 +196,14 @@ func (c *catalog) createTable(t *disk.Table, entry *tableEntry, s *tablespace.Sp
 	if err := c.addTable(t, entry); err != nil {
 		return err
 	}
-	return c.addIndexes(t, entry, s)
+	if err := c.addIndexes(t, entry, s); err != nil || entry.autoIncrement <= 1 || !c.m.store.engine.personality.StoresAutoIncrement() {
+		return err
+	}
+	root, err := c.m.Modify(s, entry.indexes[0].root)
+	if err == nil {
+		page.SetRootCounter(root.Data, entry.autoIncrement-1)
+	}
+	return err
 }
 
 // addName adds a table's name and ID to the dictionary.

@@ -41,6 +41,7 @@
 // A consistent read takes no locks. It walks the B-tree (btree.go, cursor.go), and for a row with
 // versions in memory it returns the version that its read view sees. A locking read sees the latest committed
 // rows and takes record locks; at REPEATABLE READ and above, it takes next-key and gap locks, too (scan.go).
+// With a disk.WaitPolicy it fails at a locked row, or skips it (waitpolicy.go).
 //
 // # Commit and checkpoints
 //
@@ -88,7 +89,7 @@
 // or MySQL refuses the table (datatype.go).
 //
 // Entries that MySQL left in the change buffer are merged while reading (ibuf.go). The optimizer's row
-// estimates are in estimate.go, and the AUTO_INCREMENT counter is in autoincrement.go.
+// estimates are in estimate.go, and the AUTO_INCREMENT counter is in autoincrement.go and storedcounter.go.
 //
 // # Invariants
 //

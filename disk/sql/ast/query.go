@@ -32,9 +32,10 @@ type Select struct {
 	Limit         *Limit
 	Procedure     *Call // PROCEDURE ANALYSE(…)
 	Into          *Into
-	ForUpdate     bool
-	ShareMode     bool
-	Parenthesized bool // written in parentheses, so Order and Limit are its own
+	ForUpdate     bool            // a locking clause is FOR UPDATE
+	ShareMode     bool            // a locking clause is FOR SHARE or LOCK IN SHARE MODE
+	Locking       []LockingClause // nil for a single clause without options
+	Parenthesized bool            // written in parentheses, so Order and Limit are its own
 }
 
 // SelectItem is an element of the select list.

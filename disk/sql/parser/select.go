@@ -79,6 +79,7 @@ func (p *parser) parseUnions(q *ast.Query) {
 	}
 	if q.Selects[len(q.Selects)-1].Parenthesized {
 		p.parseGlobalOrderLimit(q)
+		p.parseLockingClauses(q.Selects[len(q.Selects)-1])
 	}
 	attachOrderLimit(q)
 }
@@ -186,13 +187,8 @@ func (p *parser) parseSelectBody(at selectContext, later bool) *ast.Select {
 		}
 		s.Limit = p.parseLimit()
 	}
-	switch {
-	case p.Accept(lexer.For):
-		p.Expect(lexer.Update)
-		s.ForUpdate = true
-	case p.Accept(lexer.Lock):
-		p.Expect(lexer.In, lexer.Share, lexer.Mode)
-		s.ShareMode = true
+	if p.parseLockingClauses(s) && at == contextTop && s.Into == nil && p.Is(lexer.Into) {
+		s.Into = p.parseInto()
 	}
 	return s
 }

@@ -4,12 +4,17 @@ import (
 	"math"
 	"slices"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 )
 
 // skewShare is the fraction of non-matching rows that a scan under LIMIT is assumed to read before its first match.
 // Matching rows are rarely spread evenly.
 const skewShare = 0.005
+
+// queueShareMax limits the share of a job queue that a LIMIT is assumed to need. A short queue may grow while its plan is cached,
+// and a sort would lock all of it.
+const queueShareMax = 0.9
 
 // An orderSearch looks for a first table that lets the join avoid a sort, avoid hashing its groups, or stop after that
 // table's first rows.
@@ -238,11 +243,17 @@ func (o *orderSearch) indexOrderPath(r *relation, index int, cheapest *AccessPat
 // a LIMIT ends it early.
 func (o *orderSearch) tryPath(step joinStep, a *AccessPath, ordered, mayReadAll bool) {
 	share := o.neededShare()
+	if step.table.Wait != disk.WaitForLock && o.top > 0 && o.sorts {
+		share = min(share, queueShareMax)
+	}
 	if share == 1 && !mayReadAll {
 		return
 	}
 	perRow := min(step.table.rowCost(a.Index), a.cost/max(a.Rows, 1))
 	read := min(a.Rows, max(a.Rows*share, 1)+skewShare*max(a.Rows-step.fanout, 0))
+	if step.table.Wait != disk.WaitForLock && share < 1 {
+		read = min(read, a.Rows*queueShareMax)
+	}
 	if a.IndexMerge != nil && len(o.keys) > 0 {
 		read = a.Rows
 	}

@@ -207,6 +207,7 @@ type Table struct {
 	Used            []bool         // columns that are read
 	Access          AccessPath
 	Lock            disk.LockMode
+	Wait            disk.WaitPolicy
 	MaybeNull       bool // its row may be NULL-complemented
 	OuterJoined     bool // written on the inner side of an outer join, even if that join was simplified
 	hints           []ast.IndexHint

@@ -120,11 +120,8 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 		if len(plan.Selects) > 0 && len(sel.Items) != len(plan.Selects[0].Items) {
 			return nil, errno.New(errno.WrongNumberOfColumnsInSelect)
 		}
-		for _, t := range sel.Tables {
-			t.Lock = p.lockMode(s, t)
-			if s.ForUpdate && t.Source != nil {
-				p.forUpdate = append(p.forUpdate, t.Source)
-			}
+		if err = p.assignLocks(s, sel.Tables); err != nil {
+			return nil, err
 		}
 		plan.Selects = append(plan.Selects, sel)
 		plan.addOuterReferences(sc)
@@ -208,17 +205,6 @@ func (s *Select) planOutput() {
 		(&Query{Selects: []*Select{s}, Columns: resultColumns(s)}).planTempColumns()
 	}
 	s.buildOperators()
-}
-
-// lockMode returns the row lock of a SELECT: that of its locking clause, or else that of the enclosing statement.
-func (p *Planner) lockMode(s *ast.Select, t *Table) disk.LockMode {
-	switch {
-	case s.ForUpdate, p.LocksExclusively != nil && t.Source != nil && p.LocksExclusively(t):
-		return disk.LockExclusive
-	case s.ShareMode:
-		return disk.LockShared
-	}
-	return p.Lock
 }
 
 // ownTables returns the tables of the scope's SELECT.

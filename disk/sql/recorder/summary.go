@@ -21,6 +21,8 @@ const (
 	unsafeSystemFunction
 	unsafeAfterTransactional
 	unsafeMixedEngines
+	unsafeSkipLocked
+	unsafeNoWait
 
 	needsRows // MIXED logs rows, although MySQL 5.5 has no warning for it
 	usesRand
@@ -41,7 +43,8 @@ const (
 )
 
 var unsafeReasons = [...]errno.Code{errno.BinlogUnsafeLimit, errno.BinlogUnsafeSystemTable, errno.BinlogUnsafeAutoincColumns,
-	errno.BinlogUnsafeSystemVariable, errno.BinlogUnsafeSystemFunction, errno.BinlogUnsafeNontransAfterTrans, errno.BinlogUnsafeMixedStatement}
+	errno.BinlogUnsafeSystemVariable, errno.BinlogUnsafeSystemFunction, errno.BinlogUnsafeNontransAfterTrans, errno.BinlogUnsafeMixedStatement,
+	errno.BinlogUnsafeSkipLocked, errno.BinlogUnsafeNowait}
 
 var functionTraits = func() map[string]traits {
 	all := map[string]traits{"rand": usesRand, "connection_id": usesThread, "last_insert_id": usesLastInsertID, "week": usesWeek, "password": usesPassword,
@@ -342,6 +345,13 @@ func (s *summary) addQueryWith(q *ast.Query, use func(*ast.TableName) tableUse) 
 	for _, part := range q.Selects {
 		for i := range part.Items {
 			s.addExprs(part.Items[i].Expr)
+		}
+		for _, c := range part.Locking {
+			if c.SkipLocked {
+				s.traits |= unsafeSkipLocked | unrepeatable
+			} else if c.NoWait {
+				s.traits |= unsafeNoWait
+			}
 		}
 		if selectsUngroupedColumn(part) {
 			s.traits |= needsRows

@@ -1,0 +1,21 @@
+package disk
+
+// A Word is a search term for a FULLTEXT index, in the collation of the indexed columns.
+type Word struct {
+	Text   []byte
+	Prefix bool // it stands for all words that begin with Text
+}
+
+// A WordSearch selects the rows that a FULLTEXT index lists under any of some words.
+type WordSearch struct {
+	Index int
+	Words []Word
+}
+
+// A WordIndexer is an OpenTable that stores its FULLTEXT indexes and supports Scan.Search.
+type WordIndexer interface {
+	// CountWords returns the number of rows in the table, and the number of committed index entries for each word.
+	CountWords(s *WordSearch) (rows int64, entries []int64, err error)
+	// CheckWords returns an error unless the FULLTEXT indexes match the rows.
+	CheckWords() error
+}
