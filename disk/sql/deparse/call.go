@@ -211,7 +211,7 @@ func (w *deparser) castType(t *ast.DataType) string {
 		if charset == "" {
 			charset = w.f.Charset
 		}
-		return "char" + length + " charset " + charset
+		return "char" + length + " charset " + charset + either(t.Binary, " binary", "")
 	case "datetime", "time", "float":
 		return t.Name + length
 	case "decimal":

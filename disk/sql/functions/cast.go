@@ -223,7 +223,7 @@ func newStringCast(s *eval.Session, c *Call, to *ast.DataType) (eval.Expression,
 	}
 	if to.Collation != "" {
 		info = eval.CollationInfo(collation.Resolve(s.Personality, to.Collation))
-	} else if to.Binary && info != binaryInfo && s.Personality.HasRevisedFunctions() {
+	} else if to.Binary && info != binaryInfo {
 		info = eval.CollationInfo(collation.ByName(info.Charset + "_bin"))
 	}
 	length := to.Length

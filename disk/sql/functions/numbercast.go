@@ -73,3 +73,9 @@ func (c *Call) widenIntegerCast(s *eval.Session) {
 		c.typ.Length, c.typ.Digits = eval.IntDigits, 0
 	}
 }
+
+// ReturnsFloat reports whether an expression is a call whose result stays a FLOAT in a table.
+func ReturnsFloat(e eval.Expression) bool {
+	c, ok := e.(*Call)
+	return ok && c.typ.Float32 && c.name != "name_const"
+}

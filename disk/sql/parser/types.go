@@ -211,6 +211,7 @@ func (p *parser) parseCastType() ast.DataType {
 		t.Name = "char"
 		p.parseLength(&t, false)
 		p.parseTypeCharset(&t)
+		t.Binary = t.Binary && p.personality.HasRevisedFunctions() // MySQL 5.5 ignores it in a cast
 	case lexer.Nchar:
 		p.Next()
 		t.Name, t.National, t.Charset = "char", true, "utf8"

@@ -201,6 +201,7 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 		}
 	case class == values.ClassDouble && t.Column != disk.TypeFloat && t.Column != disk.TypeDouble:
 		t.Column, t.Decimals, t.Length = disk.TypeDouble, notFixed, doubleDigits
+	case functions.ReturnsFloat(q.Selects[0].Items[i].Expr):
 	case class == values.ClassDouble:
 		t.Column, t.Unsigned = disk.TypeDouble, false
 	}
