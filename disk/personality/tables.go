@@ -41,8 +41,7 @@ func (p Personality) WarnsOfIgnoredRows() bool { return p == MySQL84 }
 // ChecksNullAfterTriggers reports whether a BEFORE trigger may supply the value of a NOT NULL column.
 func (p Personality) ChecksNullAfterTriggers() bool { return p == MySQL84 }
 
-// FillsAddedTimestamps reports whether existing rows get the current time in every new column with that default,
-// and in place of NULL in a TIMESTAMP that becomes NOT NULL.
+// FillsAddedTimestamps reports whether existing rows get the current time in every new column with that default.
 func (p Personality) FillsAddedTimestamps() bool { return p == MySQL84 }
 
 // WarnsOfLaterFeatures reports whether DDL warns of a table that MySQL 5.5 cannot open.

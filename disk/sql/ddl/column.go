@@ -190,7 +190,8 @@ func (d *Builder) buildColumn(def *ast.ColumnDefinition) (*disk.Column, []byte, 
 		return c, nil, d.setGeneration(c, def)
 	}
 	if def.AutoIncrement {
-		if !c.Type.IsInteger() && c.Type != disk.TypeFloat && c.Type != disk.TypeDouble {
+		isFloat := c.Type == disk.TypeFloat || c.Type == disk.TypeDouble
+		if !c.Type.IsInteger() && (!isFloat || d.context.Personality.ValidatesDefinitionsStrictly()) {
 			return nil, nil, errno.New(errno.WrongFieldSpec, def.Name)
 		}
 		c.Check = disk.CheckAutoIncrement
