@@ -62,6 +62,8 @@ var newerOptions = support.Lists{
 		{Note: "MySQL 8.4: panda does not bind memory to NUMA nodes, and needs no upgrade step", Names: `innodb_numa_interleave upgrade`},
 	},
 	Unsupported: []support.Group{
+		{Note: "MySQL 8.4: both password plugins are always available, and the default is fixed", Names: `mysql_native_password=ON authentication_policy=*,,
+			default_authentication_plugin=caching_sha2_password`},
 		{Note: "MySQL 8.4: there is no X Protocol", Names: `mysqlx=OFF`},
 		{Note: "MySQL 8.4: panda initializes a new data directory automatically", Names: `initialize initialize_insecure`, Refused: true},
 	},

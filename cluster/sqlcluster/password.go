@@ -4,6 +4,8 @@ import (
 	"crypto/rand"
 	"crypto/sha1"
 	"fmt"
+
+	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
 // resetRoot gives root all privileges and a new password, for connections from a node's own host. This grants the
@@ -17,11 +19,18 @@ func (n *Node) resetRoot() (note string, err error) {
 	password := rand.Text()
 	once := sha1.Sum([]byte(password))
 	hash := fmt.Sprintf("'*%X'", sha1.Sum(once[:]))
-	var statements []string
+	var statements, separate []string
 	for _, host := range []string{"localhost", "127.0.0.1", "::1"} {
 		statements = append(statements, "GRANT ALL ON *.* TO root@'"+host+"' IDENTIFIED BY PASSWORD "+hash+" WITH GRANT OPTION")
+		root := "root@'" + host + "'"
+		identified := root + " IDENTIFIED WITH mysql_native_password AS " + hash
+		separate = append(separate, "CREATE USER IF NOT EXISTS "+identified, "ALTER USER "+identified+" ACCOUNT UNLOCK", "GRANT ALL ON *.* TO "+root+" WITH GRANT OPTION")
 	}
-	if err := t.front.WriteGrants(statements); err != nil {
+	err = t.front.WriteGrants(statements)
+	if e, ok := err.(*errno.Error); ok && e.Code == errno.ParseError { // the GRANT of MySQL 8 sets no password
+		err = t.front.WriteGrants(separate)
+	}
+	if err != nil {
 		return "", err
 	}
 	return "On each node's own host, root's password is now " + password, nil

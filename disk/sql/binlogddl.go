@@ -10,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
@@ -53,6 +54,10 @@ func (s *Session) execDefinition(statement ast.Statement, parameters []values.Va
 }
 
 func (s *Session) execAndLogDDL(statement ast.Statement, parameters []values.Value, out Output) error {
+	statement, err := s.accountChange().withCredentials(statement)
+	if err != nil {
+		return err
+	}
 	l := s.binlog
 	if l == nil {
 		return s.schemaChange().execDDL(statement, parameters, out)
@@ -109,7 +114,7 @@ func (l *sessionLog) checkCreator(statement ast.Statement) error {
 	default:
 		return nil
 	}
-	if !s.HasSuper() {
+	if r := s.securityContext(); r != nil && r.RequireGlobalOr(accounts.Super, accounts.SetAnyDefiner) != nil {
 		return errno.New(errno.BinlogCreateRoutineNeedSuper)
 	}
 	return nil
@@ -182,7 +187,10 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 		l.describeSchema(d, s.resolveSchema(q.Name), mdl.SharedNoWrite)
 	case *ast.DropSchema:
 		l.describeDropSchema(d, q.Name)
-	case *ast.Grant, *ast.CreateUser, *ast.DropUser, *ast.RenameUser:
+	case *ast.CreateUser:
+		d.Text = l.userText(q, d.Text)
+		l.describeCatalog(d, accountsLock, "", binlog.ObjectState{Kind: objectAccounts})
+	case *ast.Grant, *ast.DropUser, *ast.RenameUser:
 		l.describeCatalog(d, accountsLock, "", binlog.ObjectState{Kind: objectAccounts})
 	case *ast.Flush:
 		if q.Local || q.ReadLock || slices.Contains(q.What, ast.FlushSlave) {
@@ -285,7 +293,7 @@ func (l *sessionLog) describeProgram(d *loggedDDL, statement ast.Statement) (_ *
 		routine(q.Schema, q.Name, q.Function)
 		warnings, count := s.stmt.warnings, s.dmlState.WarningCount
 		if made, err := s.schemaChange().defineRoutine(q); err == nil { // if this fails, the statement fails too
-			d.Text = made.LoggedCreate(q.Schema != "")
+			d.Text = made.LoggedCreate(q.Schema != "", q.IfNotExists)
 		}
 		s.stmt.warnings, s.dmlState.WarningCount = warnings, count
 	case *ast.AlterRoutine:

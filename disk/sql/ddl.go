@@ -66,7 +66,7 @@ func (s schemaChange) execDDL(statement ast.Statement, parameters []values.Value
 	case *ast.Grant:
 		return s.sendOK(s.accountChange().execGrant(q), out)
 	case *ast.CreateUser:
-		return s.sendOK(changeAccounts(s.Session, q, accounts.Insert, (*accounts.Accounts).Create), out)
+		return s.sendOK(s.accountChange().execCreateUser(q), out)
 	case *ast.DropUser:
 		return s.sendOK(changeAccounts(s.Session, q, accounts.Delete, (*accounts.Accounts).Drop), out)
 	case *ast.RenameUser:

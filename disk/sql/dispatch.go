@@ -108,8 +108,8 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 		return s.execXA(q, out)
 	case *ast.CallProcedure:
 		return s.execCall(q, parameters, out)
-	case *ast.Signal:
-		return s.sendOK(s.withOwnConditions(false, func() error { return programs.ExecSignal(s.newProgramHost(out), q) }), out)
+	case *ast.Signal, *ast.GetDiagnostics:
+		return s.sendOK(s.withOwnConditions(false, func() error { return programs.ExecAlone(s.newProgramHost(out), q) }), out)
 	case *ast.Explain:
 		return s.showStatement().execExplain(q, parameters, out)
 	case *ast.Help:

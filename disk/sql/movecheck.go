@@ -62,7 +62,7 @@ func (s *Server) Obstacles(databases []string) (map[string]string, error) {
 		}
 	}
 	for _, r := range s.routines.List() {
-		o.checkProgram(r.Kind(), r.Schema, r.Name, r.LoggedCreate(false), r.Mode, r.Client)
+		o.checkProgram(r.Kind(), r.Schema, r.Name, r.LoggedCreate(false, false), r.Mode, r.Client)
 	}
 	for _, d := range s.events.List() {
 		o.checkProgram("EVENT", d.Schema, d.Name, []byte(programs.ToClient(d.ShowCreate(), d.Client)), d.Mode, d.Client)

@@ -71,7 +71,7 @@ func (s *Server) programDefinitions(database string) (all []movedDefinition) {
 	for _, r := range s.routines.List() {
 		if r.Schema == database {
 			all = append(all, movedDefinition{Program: binlog.ObjectState{Kind: programs.KindOf(r.Function), Schema: database, Name: r.Name}, Row: r.ReplaceSQL(),
-				Text: r.LoggedCreate(false), Mode: r.Mode, Client: r.Client, Connection: r.Connection})
+				Text: r.LoggedCreate(false, false), Mode: r.Mode, Client: r.Client, Connection: r.Connection})
 		}
 	}
 	for _, e := range s.events.List() {

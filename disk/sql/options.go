@@ -55,10 +55,10 @@ func (s *Server) programSession(mode eval.Mode, client, connection uint16) *eval
 	return known
 }
 
-// HasSuper reports whether the client has the SUPER privilege.
+// HasSuper reports whether the client has SUPER, or CONNECTION_ADMIN in its place.
 func (s *Session) HasSuper() bool {
 	r := s.securityContext()
-	return r == nil || r.RequireGlobal(accounts.Super) == nil
+	return r == nil || r.Global&accounts.Super != 0 || r.Has(accounts.ConnectionAdmin)
 }
 
 // RunInitConnect runs the statements of init_connect for a client without SUPER.

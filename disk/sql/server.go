@@ -172,6 +172,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 		BooleanSyntax: func() string { return s.variables.Text("ft_boolean_syntax") },
 	}
 	session.calls.warn = session.evalSession.Warn
+	session.evalSession.CurrentRole = func() string { return session.securityContext().CurrentRole() }
 	session.syncEvalSession()
 	session.locks.counters = session.counters
 	session.locks.owner.QueuesForWrites = !c.AllPrivileges

@@ -328,7 +328,7 @@ func (s *Session) recordError(err error) error {
 		s.server.damage.note(err, e)
 		s.stmt.warnings.AddError(e, s.variables.MaxErrorCount)
 		err, s.evalSession.RowCount = e, -1
-	} else if s.stmt.usedTable {
+	} else if s.stmt.usedTable || s.evalSession.Personality.StacksDiagnostics() {
 		s.stmt.warnings.ClearEarlier()
 	}
 	s.stmt.publishWarningCounts(s.variables)

@@ -162,6 +162,7 @@ func (s setStatement) checkAssignment(a *ast.Assignment, parameters []values.Val
 	case ast.AssignCharset: // literals get the collation of the database
 		c.client, err = s.variables.CheckNames(a)
 		c.connection = s.variables.Database
+	case ast.AssignRole: // the only item of its statement
 	case ast.AssignPassword:
 		if c.value, _, err = s.evalExpr(a.Value, nil); err == nil {
 			err = s.checkSetPassword(a.Account, string(c.value.Text(nil)))
@@ -235,6 +236,8 @@ func (s setStatement) assign(a *ast.Assignment, c *checkedAssignment) error {
 		err := s.variables.SetNames(info.Charset, c.connection)
 		s.syncEvalSession()
 		return err
+	case ast.AssignRole:
+		return s.setRole(a.Roles)
 	case ast.AssignPassword:
 		return s.setPassword(a.Account, string(c.value.Text(nil)))
 	case ast.AssignIsolation:

@@ -66,6 +66,8 @@ func (s showStatement) execShow(q *ast.Show, parameters []values.Value, out Outp
 		return s.slaveCommands().showRelayLogEvents(q, parameters, out)
 	case ast.ShowSlaveStatus:
 		return s.slaveCommands().showSlaveStatus(out)
+	case ast.ShowCreateUser:
+		return s.showCreateUser(q, out)
 	case ast.ShowGrants:
 		return s.showGrants(q, out)
 	case ast.ShowProfiles:

@@ -117,6 +117,7 @@ type Session struct {
 	FoldNames             bool               // lower_case_table_names=1
 	Killed                <-chan struct{}
 	UserLocks             NamedLocks               // of GET_LOCK
+	CurrentRole           func() string            // nil outside a server
 	LoadFile              func(name string) []byte // implements LOAD_FILE(); returns nil if the file is missing or may not be read
 	// MasterWait is MASTER_POS_WAIT(); ok is false when no replication runs.
 	MasterWait       func(file string, position, seconds int64) (events int64, ok bool)

@@ -81,9 +81,13 @@ func fillTriggers(w *filler) error {
 		slices.SortStableFunc(all, func(a, b Trigger) int { // in storage order: INSERT, UPDATE, DELETE; then BEFORE, AFTER
 			return cmp.Or(cmp.Compare(strings.Index("IUD", a.Event[:1]), strings.Index("IUD", b.Event[:1])), -cmp.Compare(a.Timing, b.Timing))
 		})
+		order := map[string]int{}
 		for i := 0; i < len(all) && err == nil; i++ {
 			t := &all[i]
-			err = w.addRow(catalogName, s.Schema, t.Name, t.Event, catalogName, s.Schema, s.Name, 0, null, t.Body, "ROW", t.Timing, null, null, "OLD", "NEW", null,
+			if w.isDictionary() {
+				order[t.Timing+t.Event]++
+			}
+			err = w.addRow(catalogName, s.Schema, t.Name, t.Event, catalogName, s.Schema, s.Name, order[t.Timing+t.Event], null, t.Body, "ROW", t.Timing, null, null, "OLD", "NEW", null,
 				t.Mode, t.Definer, t.Client, t.Connection, t.Database)
 		}
 		return err

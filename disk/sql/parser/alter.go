@@ -18,6 +18,8 @@ func (p *parser) parseAlter() ast.Statement {
 		return a
 	case lexer.Database:
 		return p.parseAlterSchema()
+	case lexer.User:
+		return p.parseCreateUser(true)
 	case lexer.Procedure, lexer.Function:
 		r := &ast.AlterRoutine{Function: p.Is(lexer.Function)}
 		p.Next()
@@ -260,6 +262,9 @@ func (p *parser) parseDrop() ast.Statement {
 	if p.IsOneOf(lexer.Tablespace, lexer.Logfile) {
 		return p.parseTablespace(ast.VerbDrop)
 	}
+	if p.acceptBareWord("role") {
+		return &ast.DropUser{Role: true, IfExists: p.AcceptIfExists(), Users: p.parseRoles()}
+	}
 	k := p.AcceptOne(lexer.Table, lexer.Tables, lexer.View, lexer.Database, lexer.Index, lexer.User, lexer.Prepare, lexer.Server,
 		lexer.Procedure, lexer.Function, lexer.Trigger, lexer.Event)
 	switch k {
@@ -282,7 +287,7 @@ func (p *parser) parseDrop() ast.Statement {
 		p.Expect(lexer.On)
 		return p.parseIndexMethod(&ast.AlterTable{Table: p.parseTableName(), Specs: []ast.AlterSpec{c}, Index: true})
 	case lexer.User:
-		s := &ast.DropUser{}
+		s := &ast.DropUser{IfExists: p.AcceptIfExists()}
 		p.ParseList(func() { s.Users = append(s.Users, p.parseAccount()) })
 		return s
 	case lexer.Prepare:

@@ -20,13 +20,15 @@ func (p *parser) parseCreate() ast.Statement {
 	case lexer.Database:
 		return p.parseCreateSchema()
 	case lexer.User:
-		p.Next()
-		return &ast.CreateUser{Users: p.parseUsers()}
+		return p.parseCreateUser(false)
 	case lexer.Server:
 		p.Next()
 		return p.parseServer(ast.VerbCreate)
 	case lexer.Tablespace, lexer.Logfile:
 		return p.parseTablespace(ast.VerbCreate)
+	}
+	if p.acceptBareWord("role") {
+		return p.parseCreateRole()
 	}
 	return p.parseCreateWithDefiner(start)
 }

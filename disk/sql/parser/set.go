@@ -12,6 +12,9 @@ import (
 // parseSet reads SET and all of its assignments.
 func (p *parser) parseSet() ast.Statement {
 	p.Next()
+	if s := p.parseSetForAccount(); s != nil {
+		return s
+	}
 	p.Accept(lexer.Option)
 	s := &ast.SetStatement{OneShot: p.Is(lexer.OneShot)}
 	var scope ast.Scope // GLOBAL or SESSION also applies to the following names, except in a stored program
@@ -149,6 +152,9 @@ func (p *parser) parseSetNames() ast.Assignment {
 }
 
 func (p *parser) parseSetPassword() ast.Assignment {
+	if p.personality.SetsClearPasswords() { // it is then a statement of its own
+		p.Fail()
+	}
 	p.Next()
 	a := ast.Assignment{Kind: ast.AssignPassword}
 	if p.Accept(lexer.For) {

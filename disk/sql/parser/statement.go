@@ -37,6 +37,9 @@ func (p *parser) parseStatement() ast.Statement {
 		return p.parseSelectStatement()
 	}
 	read := statementParsers[p.Tok.Kind]
+	if read == nil && p.atGetDiagnostics() {
+		return p.parseGetDiagnostics()
+	}
 	if read == nil {
 		p.Fail()
 	}

@@ -72,10 +72,13 @@ func (r *Routine) ShowCreate() string {
 }
 
 // LoggedCreate returns the statement for the binary log, in the creator's character set.
-func (r *Routine) LoggedCreate(qualified bool) []byte {
+func (r *Routine) LoggedCreate(qualified, ifNotExists bool) []byte {
 	name := r.quoteName(r.Name)
 	if qualified {
 		name = r.quoteName(r.Schema) + "." + name
+	}
+	if ifNotExists {
+		name = "IF NOT EXISTS " + name
 	}
 	return []byte(ToClient(r.createStatement("DEFINER="+r.formatDefiner()+" ", name, FromClient(r.Parameters, r.Client), r.Body), r.Client))
 }

@@ -49,11 +49,13 @@ var unsafeReasons = [...]errno.Code{errno.BinlogUnsafeLimit, errno.BinlogUnsafeS
 var functionTraits = func() map[string]traits {
 	all := map[string]traits{"rand": usesRand, "connection_id": usesThread, "last_insert_id": usesLastInsertID, "week": usesWeek, "password": usesPassword,
 		"extract": usesWeek, "random_bytes": unrepeatable | unsafeSystemFunction, "source_pos_wait": unrepeatable | unsafeSystemFunction, "sysdate": usesSysdate}
-	for _, name := range strings.Fields(`current_user found_rows get_lock is_free_lock is_used_lock load_file master_pos_wait release_lock row_count
+	for _, name := range strings.Fields(`current_role release_all_locks
+		current_user found_rows get_lock is_free_lock is_used_lock load_file master_pos_wait release_lock row_count
 		session_user system_user user uuid uuid_short`) {
 		all[name] |= unrepeatable
 	}
-	for _, name := range strings.Fields(`current_user found_rows get_lock is_free_lock is_used_lock load_file master_pos_wait rand release_lock
+	for _, name := range strings.Fields(`current_role release_all_locks
+		current_user found_rows get_lock is_free_lock is_used_lock load_file master_pos_wait rand release_lock
 		row_count session_user sleep sysdate system_user user uuid uuid_short version`) {
 		all[name] |= unsafeSystemFunction
 	}
@@ -186,6 +188,8 @@ func (s *summary) addProgramStatement(statement ast.Statement) {
 		s.addStatements(q.Body)
 	case *ast.Return:
 		s.addExprs(q.Value)
+	case *ast.GetDiagnostics:
+		s.addExprs(q.Condition, &ast.Call{Name: "row_count"}) // a slave may have other diagnostics
 	case *ast.Signal:
 		for _, e := range q.Items {
 			s.addExprs(e)

@@ -12,6 +12,7 @@ import (
 var Support = support.Lists{
 	Working: []support.Group{
 		{Note: "access", Names: `automatic_sp_privileges init_connect init_file local_infile max_connect_errors max_connections max_user_connections
+			activate_all_roles_on_login auto_generate_certs print_identified_with_as_hex
 			old_passwords read_only secure_auth secure_file_priv skip_name_resolve skip_networking skip_show_database
 			ssl_ca ssl_capath ssl_cert ssl_cipher ssl_key tls_version`},
 		{Note: "connections", Names: `connect_timeout interactive_timeout max_allowed_packet max_prepared_stmt_count net_read_timeout net_write_timeout

@@ -8,6 +8,8 @@ var sysVars = slices.Concat(commonVars, newerVars)
 // commonVars defines the variables that every personality has, mostly those of MySQL 5.5.9: name, scope, kind and default. The
 // ranges are those that MySQL enforces.
 var commonVars = []sysVar{
+	{"activate_all_roles_on_login", hasGlobal | unlisted, boolKind{}, "OFF"},
+	{"auto_generate_certs", hasGlobal | readOnly | unlisted, boolKind{}, "ON"},
 	{"auto_increment_increment", bothScopes, integerKind{1, 65535, 1}, "1"},
 	{"auto_increment_offset", bothScopes, integerKind{1, 65535, 1}, "1"},
 	{"autocommit", bothScopes, boolKind{}, "ON"},
@@ -237,6 +239,7 @@ var commonVars = []sysVar{
 	{"plugin_dir", hasGlobal | readOnly, stringKind{}, "/usr/lib/mysql/plugin"},
 	{"port", hasGlobal | readOnly, integerKind{0, unlimited, 1}, "3306"},
 	{"preload_buffer_size", bothScopes, integerKind{1024, 1073741824, 1}, "32768"},
+	{"print_identified_with_as_hex", bothScopes | unlisted, boolKind{}, "OFF"},
 	{"profiling", bothScopes, boolKind{}, "OFF"},
 	{"profiling_history_size", bothScopes, integerKind{0, 100, 1}, "15"},
 	{"protocol_version", hasGlobal | readOnly, integerKind{0, unlimited, 1}, "10"},
