@@ -139,6 +139,8 @@ func (d *dependence) followNest(n *joinNest, nullable, outerJoined bool) {
 		}
 		if d.followKeys(e.table); e.table.Derived != nil {
 			d.followDerived(e.table, !nullable && !outerJoined)
+		} else {
+			d.followGenerated(e.table)
 		}
 	}
 }
@@ -187,6 +189,31 @@ func (d *dependence) followKeys(t *Table) {
 			d.addTable(&d.rows, t.Number)
 		}
 	}
+}
+
+// followGenerated adds the generated columns whose base columns are determined.
+func (d *dependence) followGenerated(t *Table) {
+	for i := range t.Table.Columns {
+		c := &t.Table.Columns[i]
+		if !c.IsGenerated() || d.has(t.Number, i) {
+			continue
+		}
+		tree, err := t.Source.Expressions.Get(c.Expression, t.planner.Session.Personality)
+		if err != nil || ast.Find(tree, func(base *ast.Column) bool { return !d.has(t.Number, t.Table.Column(base.Name)) }) {
+			continue
+		}
+		if !t.MaybeNull && !d.nullable || d.anchored.Has(t.Number) || t.propagatesNull(tree) {
+			d.addColumn(t.Number, i)
+		}
+	}
+}
+
+// propagatesNull reports whether an expression over a table is NULL if all its columns are.
+func (t *Table) propagatesNull(tree ast.Expr) bool {
+	unchecked := *t // the statement does not read these columns
+	unchecked.checker, unchecked.Used = nil, make([]bool, len(t.Used))
+	e, err := expressions.Compile(tree, &scope{planner: t.planner, clause: clauseFields, tables: []*Table{&unchecked}})
+	return err == nil && nullPropagatingTables(e).Has(t.Number)
 }
 
 // followDerived adds the columns of a derived table that depend on its determined columns.

@@ -48,7 +48,7 @@ func sortKeyOfValue(e *stored, descending bool) sortKey {
 	return k
 }
 
-// appendValue appends the encoding of a value of the key.
+// appendValue appends the encoding of a value of the key. Short encodings let Pass.abbreviate cover more keys.
 func (k *sortKey) appendValue(dst []byte, v *values.Value) []byte {
 	start := len(dst)
 	switch {
@@ -59,8 +59,10 @@ func (k *sortKey) appendValue(dst []byte, v *values.Value) []byte {
 	case k.compareText != nil:
 		dst = append(append(dst, keyNotNull), v.Bytes()...)
 	case v.Kind == values.DecimalKind:
-		d := v.Decimal()
-		dst = d.AppendSortKey(dst, int(k.expr.Type().Decimals))
+		dst = appendDecimal(dst, v.Decimal(), k.expr.Type().Decimals)
+	case v.Kind == values.Date:
+		m := v.AsTemporal()
+		dst = appendInteger(dst, uint64(m.Year<<9|m.Month<<5|m.Day), false)
 	case v.Kind == values.Double:
 		dst = appendInteger(dst, math.Float64bits(math.Abs(v.Double())), v.Double() < 0)
 	case (v.Kind == values.Int || v.IsTemporal()) && int64(v.Uint64()) < 0:
@@ -72,6 +74,18 @@ func (k *sortKey) appendValue(dst []byte, v *values.Value) []byte {
 		invert(dst[start:])
 	}
 	return dst
+}
+
+// appendDecimal appends a number that has been rounded to the given scale. Only large numbers need the long form.
+func appendDecimal(dst []byte, d values.Decimal, scale uint8) []byte {
+	const belowIntegers, aboveIntegers = 0x01, 0xfe
+	switch n, fits := d.Scaled(); {
+	case fits:
+		return appendInteger(dst, uint64(max(n, -n)), n < 0)
+	case d.Negative && !d.IsZero():
+		return d.AppendSortKey(append(dst, belowIntegers), int(scale))
+	}
+	return d.AppendSortKey(append(dst, aboveIntegers), int(scale))
 }
 
 // appendInteger appends a byte with the sign and the length, and then the significant bytes.
