@@ -1,5 +1,15 @@
 package disk
 
+import "slices"
+
+// Fulltext reports whether the index is a FULLTEXT index.
+func (x *Index) Fulltext() bool { return x.Flags&IndexFulltext != 0 }
+
+// HasFulltext reports whether the table has a FULLTEXT index.
+func (t *Table) HasFulltext() bool {
+	return slices.ContainsFunc(t.Indexes, func(x Index) bool { return x.Fulltext() })
+}
+
 // A Word is a search term for a FULLTEXT index, in the collation of the indexed columns.
 type Word struct {
 	Text   []byte
@@ -15,7 +25,7 @@ type WordSearch struct {
 // A WordIndexer is an OpenTable that stores its FULLTEXT indexes and supports Scan.Search.
 type WordIndexer interface {
 	// CountWords returns the number of rows in the table, and the number of committed index entries for each word.
-	CountWords(s *WordSearch) (rows int64, entries []int64, err error)
+	CountWords(s *WordSearch, killed <-chan struct{}) (rows int64, entries []int64, err error)
 	// CheckWords returns an error unless the FULLTEXT indexes match the rows.
 	CheckWords() error
 }

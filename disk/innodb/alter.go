@@ -30,7 +30,7 @@ func CanAlterInPlace(opened disk.OpenTable, now *disk.Table) bool {
 			return !x.Ordered() || checkOrder(now, &x) != nil
 		}
 		old := &r.table.Indexes[at]
-		return old.Name != x.Name || old.Unique != x.Unique || !x.Ordered() || !slices.EqualFunc(old.Parts, x.Parts, func(a, b disk.KeyPart) bool {
+		return old.Name != x.Name || old.Unique != x.Unique || old.Ordered() != x.Ordered() || !slices.Equal(old.Parser, x.Parser) || !slices.EqualFunc(old.Parts, x.Parts, func(a, b disk.KeyPart) bool {
 			return a.Column == b.Column && a.Length == b.Length && a.Prefix == b.Prefix
 		})
 	})
@@ -128,6 +128,11 @@ func (e *Engine) inheritState(old *tableState, r *openTable) {
 	ts := e.stateOfLocked(r)
 	ts.counter = old.counter
 	ts.loadedSeq.Store(old.loadedSeq.Load())
+	for _, w := range ts.wordIndexes {
+		if was := old.withID(w.id); was != nil {
+			w.state().Adopt(&was.TableVersions)
+		}
+	}
 	loggedSeq := ts.Adopt(&old.TableVersions)
 	for _, o := range ts.indexStates {
 		o.completeFrom = max(o.completeFrom, loggedSeq)

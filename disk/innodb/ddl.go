@@ -25,6 +25,7 @@ var (
 const (
 	indexClustered = 1
 	indexUnique    = 2
+	indexWords     = 1 << 16 // a wordIndex; no release of MySQL uses this bit
 
 	tableCompact       = 1
 	tableDynamic       = 0x21 // also the tablespace's flags
@@ -60,7 +61,7 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 		flags = cmp.Or(compressedFlags(t), flags)
 	}
 	for i := range t.Indexes {
-		if !t.Indexes[i].Ordered() {
+		if x := &t.Indexes[i]; !x.Ordered() && !(x.Fulltext() && e.personality.HasInnoDBFulltext()) {
 			return fmt.Errorf("%s: key %s: %w", t, t.Indexes[i].Name, errUnsupportedKey)
 		}
 	}
@@ -270,7 +271,9 @@ func (c *catalog) addIndexes(t *disk.Table, entry *tableEntry, s *tablespace.Spa
 		rows := clusteredIndex(t)
 		for _, made := range entry.indexes {
 			x := rows
-			if made.kind&indexClustered == 0 {
+			if made.kind&indexWords != 0 {
+				x = clusteredIndex(wordTable(t, &t.Indexes[t.Index(made.name)]))
+			} else if made.kind&indexClustered == 0 {
 				x = secondaryIndex(t, t.Index(made.name), rows)
 			}
 			x.id, x.root, x.compact = made.id, made.root, true
@@ -292,6 +295,8 @@ func describeKey(t *disk.Table, key int) (kind uint32, fields [][2][]byte) {
 	x := &t.Indexes[key]
 	if x.Unique {
 		kind = indexUnique
+	} else if x.Fulltext() {
+		kind = indexWords
 	}
 	prefixes := false
 	for _, p := range x.Parts {
@@ -391,7 +396,7 @@ func (c *catalog) dropAll(path string, entry *tableEntry) error {
 // evictTable drops a table's state from memory. mu is held.
 func (e *Engine) evictTable(path string) {
 	if ts := e.states[path]; ts != nil {
-		ts.evicted.Store(true)
+		ts.markEvicted()
 	}
 	delete(e.tables, path)
 	delete(e.states, path)
@@ -402,6 +407,9 @@ func (e *Engine) evictTable(path string) {
 func (e *Engine) evictDroppedTable(path string) {
 	if ts := e.states[path]; ts != nil {
 		ts.dropped = true
+		for _, w := range ts.wordIndexes {
+			w.state().dropped = true
+		}
 	}
 	e.evictTable(path)
 }

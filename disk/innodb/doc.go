@@ -80,6 +80,13 @@
 // recovery free the trees' pages (unfinished.go). The pages of a COMPRESSED table are compressed at each commit
 // (compress.go).
 //
+// # FULLTEXT indexes
+//
+// A FULLTEXT index is a hidden table of (word, row ID) in the file of the indexed table (wordindex.go). Insert, Update and
+// Delete change it in the same transaction, so versions, spills, rollback, purge and recovery treat it like any table. A
+// search sorts the IDs under some words and looks up their rows (wordsearch.go); the caller ranks them. This is not
+// MySQL's format, so only a directory that MySQL refuses can have such an index.
+//
 // # Dictionary
 //
 // SYS_TABLES and SYS_INDEXES give each table's tablespace and root pages (dictionary.go). DDL changes

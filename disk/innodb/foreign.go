@@ -120,7 +120,7 @@ func (e *Engine) relatedTable(path string) (*tableState, error) {
 	defer e.mu.Unlock()
 	if e.tables[path] != entry { // the table was redefined meanwhile
 		ts = newTableState(r)
-		ts.evicted.Store(true)
+		ts.markEvicted()
 		return ts, nil
 	}
 	return e.stateOfLocked(r), nil

@@ -51,7 +51,7 @@ var inserted, notInserted = []byte{1}, []byte{}
 // With skipDuplicates, the first row with each primary key is kept. The table must then have no other unique key.
 func (t *Transaction) BeginLoad(opened disk.OpenTable, skipDuplicates bool) (*Load, error) {
 	ts, err := t.writableState(opened)
-	if err != nil {
+	if err != nil || ts.wordIndexes != nil {
 		return nil, err
 	}
 	keys, err := t.engine.foreignKeys()

@@ -70,6 +70,9 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 	if lock == disk.LockNone && t.Options.Isolation == disk.Serializable && !t.Options.ReadOnly {
 		lock = disk.LockShared
 	}
+	if s.Search != nil {
+		return t.search(r, s, lock)
+	}
 	if err := t.awaitLoad(ts, lock, s.Wait); err == mvcc.ErrWouldWait && s.Wait != disk.WaitForLock {
 		return scanOfLockedTable(s.Wait)
 	} else if err != nil {

@@ -121,6 +121,9 @@ func (t *Transaction) Insert(opened disk.OpenTable, values [][]byte) error {
 				return err
 			})
 		}
+		if err == nil {
+			err = t.indexWords(ts, at)
+		}
 		err = t.finishChange(ts, at, err)
 	}
 	return err
@@ -247,6 +250,9 @@ func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]by
 			})
 		}
 		if err == nil {
+			err = t.indexWords(ts, at)
+		}
+		if err == nil {
 			err = t.cascade(ts, old, now.values)
 		}
 		if err = t.finishChange(ts, at, err); err == nil {
@@ -341,7 +347,10 @@ func (t *Transaction) Delete(opened disk.OpenTable, row *disk.Row) error {
 	at := t.Savepoint()
 	if err = t.remove(ts, row); err == nil {
 		ts.noteRowChange(row, nil)
-		err = t.finishChange(ts, at, t.cascade(ts, row.Values, nil))
+		if err = t.indexWords(ts, at); err == nil {
+			err = t.cascade(ts, row.Values, nil)
+		}
+		err = t.finishChange(ts, at, err)
 	}
 	return err
 }

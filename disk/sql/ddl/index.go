@@ -165,7 +165,13 @@ func (d *Builder) finishKeys() error {
 			x.Algorithm = 0 // the engine builds a B-tree
 		}
 		switch {
+		case len(x.Parser) > 0 && t.Kind() == disk.MyISAM && d.context.Personality.HasInnoDBFulltext():
+			return errno.New(errno.NotSupportedYet, "WITH PARSER in MyISAM")
 		case x.Ordered() || t.Kind() != disk.InnoDB && t.Kind() != disk.Memory:
+		case x.Fulltext() && t.Kind() == disk.InnoDB && d.context.Personality.HasInnoDBFulltext():
+			if err := checkInnoDBFulltext(t, x); err != nil {
+				return err
+			}
 		case x.Flags&disk.IndexFulltext != 0:
 			return errno.New(errno.TableCantHandleFt)
 		default:

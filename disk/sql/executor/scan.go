@@ -230,7 +230,11 @@ func (sc *scanner) open(s *disk.Scan) (disk.Cursor, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m := sc.op.Access.Search; m != nil {
+	if m := sc.op.Access.Search; m != nil && m.Stored != nil {
+		if s.Search = m.WordSearch(sc.ctx); sc.ctx.Err != nil {
+			return nil, sc.ctx.Err
+		}
+	} else if m != nil {
 		if find := m.Finder(sc.ctx); find != nil {
 			return source.(positionScanner).ScanPositions(s.Columns, find)
 		}

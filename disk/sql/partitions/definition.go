@@ -156,6 +156,9 @@ func (d *Definition) FileSuffixes() (files []string) {
 
 // Apply validates the partitioning and stores it in a table definition, with the bounds that p has evaluated.
 func (d *Definition) Apply(t *disk.Table, details *disk.Details, p *Router) error {
+	if t.Transactional() && t.HasFulltext() {
+		return errno.New(errno.TableCantHandleFt)
+	}
 	if err := d.validate(t, details, p); err != nil {
 		return err
 	}

@@ -50,6 +50,32 @@ func (s *scope) Library(columns []*eval.Column, boolean bool) (scan func(ctx *ev
 	}, nil
 }
 
+// StoredIndex returns the FULLTEXT index on exactly these columns of an InnoDB table, which needs one in every mode.
+func (s *scope) StoredIndex(columns []*eval.Column) (*expressions.StoredIndex, error) {
+	t := s.planner.byNumber[columns[0].Row]
+	if !t.isStored() || !s.Session().Personality.HasInnoDBFulltext() {
+		return nil, nil
+	}
+	if _, ok := t.Source.Rows.(disk.WordIndexer); !ok {
+		return nil, nil
+	}
+	if slices.ContainsFunc(columns, func(c *eval.Column) bool { return c.Row != t.Number }) {
+		return nil, errno.New(errno.WrongArguments, "MATCH")
+	}
+	x := &expressions.StoredIndex{Table: t.Source.Rows, Index: t.FulltextIndex(columns)}
+	if x.Index < 0 || t.Table.Indexes[x.Index].Invisible {
+		return nil, errno.New(errno.FtMatchingKeyNotFound)
+	}
+	for _, p := range t.Table.Indexes[x.Index].Parts {
+		at := slices.IndexFunc(columns, func(c *eval.Column) bool { return c.Column == p.Column })
+		if at < 0 { // the MATCH repeats another column
+			return nil, errno.New(errno.FtMatchingKeyNotFound)
+		}
+		x.Columns = append(x.Columns, columns[at])
+	}
+	return x, nil
+}
+
 // A watchedTable is a table that reports its rows and their changes, so that its words can be indexed.
 type watchedTable interface {
 	Watch(columns []bool, notify func(position int64, row *disk.Row, added bool)) error
@@ -141,12 +167,13 @@ func isFulltextIndexOn(t *disk.Table, x *disk.Index, columns []*eval.Column) boo
 }
 
 // orderByRelevance sorts the rows of a natural language search without ORDER BY, the most relevant first.
+// InnoDB does that in boolean mode, too.
 func (s *Select) orderByRelevance(conditions []conjunct) {
 	if s.Grouped || len(s.Order) > 0 {
 		return
 	}
 	for _, c := range conditions {
-		if m := searchOf(c.expr); m != nil && !m.Boolean {
+		if m := searchOf(c.expr); m != nil && (!m.Boolean || m.Stored != nil) {
 			s.Order = []SortKey{{Expr: m, Item: -1, Descending: true}}
 			return
 		}
