@@ -108,7 +108,9 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 		return s.execXA(q, out)
 	case *ast.CallProcedure:
 		return s.execCall(q, parameters, out)
-	case *ast.Signal, *ast.GetDiagnostics:
+	case *ast.GetDiagnostics:
+		return s.execGetDiagnostics(q, out)
+	case *ast.Signal:
 		return s.sendOK(s.withOwnConditions(false, func() error { return programs.ExecAlone(s.newProgramHost(out), q) }), out)
 	case *ast.Explain:
 		return s.showStatement().execExplain(q, parameters, out)
@@ -166,6 +168,16 @@ func (s *Session) sendOK(err error, out Output) error {
 		return err
 	}
 	s.evalSession.RowCount = 0
+	return out.End(s.okStatus())
+}
+
+// execGetDiagnostics keeps ROW_COUNT(), and reports only the conditions that it adds.
+func (s *Session) execGetDiagnostics(q *ast.GetDiagnostics, out Output) error {
+	earlier := len(s.stmt.warnings.Conditions)
+	if err := s.withOwnConditions(false, func() error { return programs.ExecAlone(s.newProgramHost(out), q) }); err != nil {
+		return err
+	}
+	s.dmlState.WarningCount = max(s.dmlState.WarningCount-earlier, 0)
 	return out.End(s.okStatus())
 }
 

@@ -73,10 +73,14 @@ func (l *sessionLog) userText(q *ast.CreateUser, written []byte) []byte {
 		switch {
 		case u.Stored != nil && (u.Password != nil || u.Auth != nil):
 			text = fmt.Appendf(text, " IDENTIFIED WITH '%s' AS %s", u.Stored.Plugin, l.Quote(u.Stored.Hash))
+		case u.Auth != nil:
+			text = fmt.Appendf(text, " IDENTIFIED WITH %s AS %s", l.Quote(u.Plugin), l.Quote(string(u.Auth)))
 		case u.Plugin != "":
 			text = fmt.Appendf(text, " IDENTIFIED WITH %s", l.Quote(u.Plugin))
 		case u.Hashed:
 			text = fmt.Appendf(text, " IDENTIFIED BY PASSWORD %s", l.Quote(string(u.Password)))
+		case u.Password != nil:
+			text = fmt.Appendf(text, " IDENTIFIED BY PASSWORD '%s'", accounts.Hash(u.Password))
 		}
 		users = append(users, text)
 	}

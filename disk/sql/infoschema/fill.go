@@ -68,6 +68,9 @@ func (w *filler) addRecorded(rows [][]string) error {
 // fillPlugins lists the built-in plugins, and then the installed ones.
 func fillPlugins(w *filler) error {
 	err := w.addRecorded(recordedRows("plugins"))
+	if err == nil && w.isDictionary() {
+		err = w.addRow("caching_sha2_password", "1.0", "ACTIVE", "AUTHENTICATION", "1.0", nil, nil, "Panda Bear Database", "Login with salted SHA-256 hashes", "Apache-2.0", "FORCE")
+	}
 	if s, ok := w.server.(PluginLister); ok {
 		s.Plugins(func(name, library string) {
 			if err == nil {

@@ -45,6 +45,7 @@ func (p *parser) parseCreateUser(alter bool) ast.Statement {
 	s := &ast.CreateUser{Alter: alter, IfClause: alter && p.AcceptIfExists() || !alter && p.AcceptIfNotExists()}
 	if alter && p.Is(lexer.User) && p.Peek() == '(' {
 		p.Expect(lexer.User, '(', ')')
+		p.refuseClause(p.programDepth > 0, "ALTER USER USER() in a stored program")
 		s.Users = []ast.User{p.parseIdentified(ast.Account{Current: true})}
 		p.refuseSecondPassword()
 		return s
@@ -57,6 +58,9 @@ func (p *parser) parseCreateUser(alter bool) ast.Statement {
 	if p.Accept(lexer.Default) {
 		p.expectBareWord("role")
 		if alter {
+			if u := &s.Users[0]; len(s.Users) > 1 || u.Plugin != "" || u.Password != nil {
+				p.Fail()
+			}
 			s.DefaultRoles = p.parseRoleSet()
 			return s
 		}

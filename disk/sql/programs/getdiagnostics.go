@@ -48,7 +48,6 @@ func (g *getDiagnostics) exec(r *frame) flow {
 		}
 		r.host.Session().Warn(failure.Level, failure.Error) // the statement itself succeeds
 	}
-	r.host.Session().RowCount = 0
 	return r.finishStep(nil)
 }
 
@@ -75,8 +74,9 @@ func (g *getDiagnostics) assign(r *frame, conditions []Condition, rows int64) er
 		case "mysql_errno":
 			v = values.OfInt(int64(chosen.Code))
 		default:
-			text := chosen.textItem(item)
-			v, t = values.OfString([]byte(text)), values.Type{Column: disk.TypeVarString, Length: uint32(4 * len(text)), Collation: collation.DefaultOf("utf8mb4")}
+			utf8ID := collation.DefaultOf("utf8")
+			text, _ := values.ConvertCharset(nil, []byte(chosen.textItem(item)), collation.DefaultOf("utf8mb4"), utf8ID)
+			v, t = values.OfString(text), values.Type{Column: disk.TypeVarString, Length: uint32(3 * len(text)), Collation: utf8ID}
 		}
 		if err := g.targets[i].assign(r.host, r.values, &v, &t); err != nil {
 			return err
