@@ -1,6 +1,7 @@
 package innodb
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
@@ -57,4 +58,18 @@ func unpaddedColumns(t *disk.Table, row [][]byte, columns []int) [][]byte {
 		}
 	}
 	return picked
+}
+
+// endsInUnstorableSpace reports whether a value with a trailing space is sought in a CHAR of a NO PAD collation. No row
+// equals such a value, although the index would ignore the space.
+func endsInUnstorableSpace(t *disk.Table, columns []int, sought [][]byte) bool {
+	for i, at := range columns {
+		if at < 0 || i >= len(sought) { // scanMatching reports a key that does not fit the table
+			return false
+		}
+		if c := &t.Columns[at]; c.Type == disk.TypeString && collation.IsNoPad(c.Collation) && bytes.HasSuffix(sought[i], []byte{' '}) {
+			return true
+		}
+	}
+	return false
 }

@@ -264,6 +264,9 @@ func (t *Transaction) checkParents(all *foreignKeyMap, ts *tableState, old, now 
 }
 
 func (t *Transaction) existsMatching(r *openTable, columns []int, values [][]byte, lock disk.LockMode) (bool, error) {
+	if endsInUnstorableSpace(r.table, columns, values) {
+		return false, nil
+	}
 	c, err := t.scanMatching(r, columns, values, lock)
 	if err != nil {
 		return false, err
@@ -449,6 +452,9 @@ func (t *Transaction) Reread(opened disk.OpenTable, row *disk.Row) (*disk.Row, e
 
 // lockMatching locks and copies the rows whose columns equal the given values.
 func (t *Transaction) lockMatching(r *openTable, columns []int, values [][]byte) (found []disk.Row, err error) {
+	if endsInUnstorableSpace(r.table, columns, values) {
+		return nil, nil
+	}
 	c, err := t.scanMatching(r, columns, values, disk.LockExclusive)
 	if err != nil {
 		return nil, err

@@ -198,6 +198,9 @@ func (p *parser) parseCast(string) ast.Expr {
 	}
 	p.Expect(lexer.As)
 	c.Type = p.parseCastType()
+	if p.acceptWord("array") {
+		p.FailWithCode(errno.NotSupportedYet, "CAST to an ARRAY, and multi-valued indexes")
+	}
 	return c
 }
 

@@ -6,6 +6,7 @@ import (
 	"math"
 	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -132,7 +133,27 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		return nil, problem, errno.New(errno.NotSupportedYet, fmt.Sprintf("writing column %s, whose type is not a MySQL 5.5 type", c.Name))
 	}
 	value, problem = storeString(dst, v, t, c)
+	if o.Personality.RejectsInvalidValues() && problem.Code == 0 {
+		problem = replaceNonASCII(value[len(dst):], c)
+	}
 	return value, problem, nil
+}
+
+// replaceNonASCII replaces the bytes that a column in the character set ascii cannot hold.
+func replaceNonASCII(text []byte, c *disk.Column) (problem StoreWarning) {
+	if info, _ := collation.Lookup(c.Collation); info.Charset != "ascii" {
+		return problem
+	}
+	for i, b := range text {
+		if b >= utf8.RuneSelf {
+			if problem.Code == 0 {
+				problem = incorrectValue("string", nil)
+				problem.Text = escapeBytes(text[i:], badBytesMax)
+			}
+			text[i] = '?'
+		}
+	}
+	return problem
 }
 
 // readsASCII reports whether a column of the given type parses a string as a number or a date.
