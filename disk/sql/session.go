@@ -347,7 +347,8 @@ func (s *Session) newEvalContext(p *planner.Planner, parameters []values.Value) 
 }
 
 func (s *Session) newPlanner(parameters []values.Value) *planner.Planner {
-	p := &planner.Planner{Catalog: s, Session: &s.evalSession, Schema: s.schema, Parameters: parameters, NewSubquery: executor.NewSubquery, SystemVariable: s.systemVariable, Function: s.resolveFunctionUnchecked}
+	p := &planner.Planner{Catalog: s, Session: &s.evalSession, Schema: s.schema, Parameters: parameters, NewSubquery: executor.NewSubquery,
+		DefineTable: defineResultTable, SystemVariable: s.systemVariable, Function: s.resolveFunctionUnchecked}
 	if s.variables.AutoIsNull && s.generatedInsertID {
 		p.AutoIsNull, p.LastInsertID = &s.generatedInsertID, s.evalSession.LastInsertID
 	}

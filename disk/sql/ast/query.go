@@ -3,10 +3,13 @@ package ast
 // A Statement is one statement as it was written. Each type that implements it has a row in the table of properties.
 type Statement interface{ properties() *Properties }
 
-// A Query is a SELECT, or a UNION of several SELECTs.
+// A Query is a SELECT, or a set operation on several SELECTs.
 type Query struct {
-	Selects []*Select
-	All     []bool // whether UNION ALL precedes Selects[i]; All[0] is unused
+	With     []*DerivedTable // the definitions of its common table expressions
+	Operator SetOperator
+	Standard bool // parsed in the standard grammar, so derived tables and ON clauses see enclosing queries
+	Selects  []*Select
+	All      []bool // whether ALL precedes Selects[i]; All[0] is unused
 	// Order and Limit apply to the whole UNION, if there are several SELECTs.
 	Order []OrderItem
 	Limit *Limit
@@ -81,8 +84,13 @@ type (
 	}
 	// DerivedTable is a subquery in a FROM clause.
 	DerivedTable struct {
-		Query *Query
-		Alias string
+		Query     *Query
+		Alias     string
+		Columns   []string     // replace the names of the query's columns
+		Common    *CommonTable // set for a common table expression
+		JSON      *JSONRows    // set for JSON_TABLE; Query then selects the document
+		Lateral   bool
+		IsOperand bool // see Select.Operand
 	}
 	// Join joins two table references. A RIGHT JOIN is stored as a LEFT JOIN with its sides exchanged. Swapped records
 	// this, because SELECT * lists columns in the written order.
@@ -122,6 +130,7 @@ type (
 		RowAliasColumns                                     []string
 	}
 	Update struct {
+		With                []*DerivedTable
 		Ignore, LowPriority bool
 		From                TableRef
 		Set                 []Set
@@ -131,6 +140,7 @@ type (
 	}
 	// Delete deletes from Tables. MultiTable is set if it names several tables or has a USING clause.
 	Delete struct {
+		With                       []*DerivedTable
 		Ignore, Quick, LowPriority bool
 		MultiTable                 bool
 		Tables                     []*TableName

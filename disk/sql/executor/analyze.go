@@ -125,7 +125,7 @@ func (w *treeWriter) writeOperator(s *planner.Select, op planner.Operator, depth
 	for _, input := range op.Inputs() {
 		w.writeOperator(s, input, depth+1)
 	}
-	if scan, ok := op.(*planner.Scan); ok && scan.Table.Derived != nil {
+	if scan, ok := op.(*planner.Scan); ok && scan.Table.Derived != nil && scan.Table.Refill != planner.RefillPerRound {
 		w.line(depth+1, "Materialize")
 		w.writeQuery(scan.Table.Derived, depth+2)
 	}

@@ -30,6 +30,7 @@ func growTo[T any](s []T, n int) []T {
 
 // Run executes a query and passes every result row to the callback, until the callback returns false.
 func Run(ctx *eval.Context, q *planner.Query, each func([]values.Value) bool) {
+	discardDependents(ctx, q)
 	if q.Union != nil {
 		runUnion(ctx, q, each)
 		return

@@ -318,6 +318,12 @@ func openTable(ctx *eval.Context, t *planner.Table) (disk.OpenTable, error) {
 	if t.Materialized != nil {
 		return t.Materialized, nil
 	}
+	if t.SharesRowsOf != nil {
+		t = t.SharesRowsOf
+	}
+	if t.Refill == planner.RefillPerScan {
+		discardRows(ctx, t.Number)
+	}
 	if d, ok := ctx.DerivedRows[t.Number].(*derivedTable); ok {
 		return d, nil
 	}

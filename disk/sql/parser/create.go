@@ -76,7 +76,7 @@ func (p *parser) parseCreateTable() ast.Statement {
 		return t
 	}
 	if p.Is('(') {
-		if p.Peek() == lexer.Select {
+		if p.opensSourceQuery() {
 			t.Query = p.parseSourceQuery()
 			return t
 		}
@@ -106,7 +106,7 @@ func (p *parser) parseCreateSelect(t *ast.CreateTable) {
 		t.Replace = true
 	}
 	as := p.Accept(lexer.As)
-	if as || t.Ignore || t.Replace || p.Is(lexer.Select) || p.Is('(') {
+	if as || t.Ignore || t.Replace || p.atQuery() || p.Is('(') {
 		t.Query = p.parseSourceQuery()
 	}
 }

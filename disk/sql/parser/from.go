@@ -146,40 +146,59 @@ func (p *parser) parseTableFactor() ast.TableRef {
 	if p.Is(lexer.Select) {
 		p.rejectInView(errno.ViewSelectDerived)
 	}
+	if p.atUnquoted("json_table") && p.Peek() == '(' {
+		return p.parseJSONTable()
+	}
+	if p.atUnquoted("lateral") && p.Peek() == '(' {
+		p.Next()
+		p.usesAddition = true
+		return p.parseDerivedAlias(&ast.DerivedTable{Query: p.parseSubquery(), Lateral: true})
+	}
 	if !p.Is('(') {
 		t := p.parseTableName()
 		t.Alias = p.parseTableAlias()
 		t.Hints = p.parseIndexHints()
-		return t
+		return p.resolveCommonTable(t)
 	}
 	p.Enter()
 	defer p.Leave()
 	p.Next()
-	if p.Is(lexer.Select) {
-		p.rejectInView(errno.ViewSelectDerived)
+	if p.atQuery() {
+		if p.usesAddition = p.usesAddition || p.standard && p.inView; !p.standard {
+			p.rejectInView(errno.ViewSelectDerived)
+		}
 		d := &ast.DerivedTable{Query: p.parseNestedQuery(contextDerived)}
 		p.Expect(')')
-		d.Alias = p.parseTableAlias()
-		return d
+		return p.parseDerivedAlias(d)
 	}
 	t := p.parseTableRefList()
 	d, ok := t.(*ast.DerivedTable)
-	if ok && d.Alias == "" { // ((SELECT …) UNION …) alias
+	if ok && d.Alias == "" && p.standard {
+		d.Query = p.continueQuery(parenthesized(d.Query), contextDerived)
+	} else if ok && d.Alias == "" { // ((SELECT …) UNION …) alias
 		d.Query.Selects[0].Parenthesized = true
 		p.parseNestedUnions(d.Query)
 	}
 	p.Expect(')')
 	if ok && d.Alias == "" {
-		d.Alias = p.parseTableAlias()
-	} else if p.AcceptOne(lexer.As, '=') != 0 || lexer.IsIdentifier(p.Tok.Kind) && !p.atWindowClause() {
+		p.parseDerivedAlias(d)
+	} else if p.AcceptOne(lexer.As, '=') != 0 || p.atImplicitAlias() {
 		p.Fail()
 	}
 	return t
 }
 
+// parseDerivedAlias reads the alias of a derived table and its column list.
+func (p *parser) parseDerivedAlias(d *ast.DerivedTable) ast.TableRef {
+	if d.Alias = p.parseTableAlias(); d.Alias != "" && p.standard && p.Is('(') {
+		d.Columns, p.usesAddition = p.ParseParenIdentifiers(), true
+	}
+	return d
+}
+
 // parseTableAlias reads [AS] name. It returns "" if there is no alias.
 func (p *parser) parseTableAlias() string {
-	if p.AcceptOne(lexer.As, '=') == 0 && (!lexer.IsIdentifier(p.Tok.Kind) || p.atWindowClause()) {
+	if p.AcceptOne(lexer.As, '=') == 0 && !p.atImplicitAlias() {
 		return ""
 	}
 	return p.ParseIdentifier()

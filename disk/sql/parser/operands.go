@@ -81,11 +81,11 @@ func (p *parser) parseStringLiteral() ast.Expr {
 
 // parseParenthesis reads (SELECT …), (x) and (x, y).
 func (p *parser) parseParenthesis() ast.Expr {
-	if p.Peek() == lexer.Select {
+	if p.precedesQuery() {
 		return &ast.Subquery{Query: p.parseSubquery()}
 	}
 	p.Next()
-	x := p.parseExpr()
+	x := p.parseExprOrQuery()
 	if !p.Is(',') {
 		p.Expect(')')
 		return x

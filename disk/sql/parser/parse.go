@@ -39,9 +39,16 @@ type Options struct {
 // that is only whitespace yields errno.EmptyQuery, whereas a comment alone is a statement. Strings in the AST may point
 // into `text`.
 func Parse(text []byte, o *Options) (s ast.Statement, rest []byte, err error) {
+	return parseInEitherGrammar(text, o)
+}
+
+// parseInGrammar is one attempt of Parse. It updates g even if it fails.
+func parseInGrammar(text []byte, o *Options, g *grammar) (s ast.Statement, rest []byte, err error) {
 	text = bytes.TrimRight(bytes.TrimLeft(text, lexer.Whitespace), lexer.Whitespace+";") // MySQL also trims before it counts lines
 	p := newParser(text, o)
 	defer p.release(&err)
+	p.grammar = *g
+	defer func() { *g = p.grammar }()
 	if p.Is(lexer.EOF) {
 		if len(text) > 0 {
 			return &ast.Comment{}, nil, nil
@@ -94,6 +101,9 @@ func CountParameters(s ast.Statement) (n int) {
 // parser is a recursive-descent parser for one statement.
 type parser struct {
 	lexer.Scanner
+	grammar
+	commonTables    []*commonTable // innermost last
+	foldsNames      bool
 	personality     personality.Personality
 	realAsFloat     bool
 	storedView      bool
@@ -119,7 +129,7 @@ func newParser(text []byte, o *Options) *parser {
 	d := lexer.Dialect{AnsiQuotes: o.AnsiQuotes, PipesAsConcat: o.PipesAsConcat, NoBackslashEscapes: o.NoBackslashEscapes,
 		IgnoreSpace: o.IgnoreSpace, HighNotPrecedence: o.HighNotPrecedence, Charset: o.Charset, Version: o.Personality.VersionID(),
 		SixDigitVersions: o.Personality.HasSixDigitVersions(), NoPlaceholders: o.NoPlaceholders}
-	p.personality = o.Personality
+	p.personality, p.foldsNames = o.Personality, o.FoldNames
 	if o.Program {
 		p.programDepth = 1
 	}

@@ -23,6 +23,9 @@ const (
 
 // parseQuery reads a whole query at the top of a statement.
 func (p *parser) parseQuery() *ast.Query {
+	if p.standard {
+		return p.parseQueryExpression(contextTop)
+	}
 	q := p.newQuery()
 	p.parseUnionMember(q, contextTop)
 	p.parseUnions(q)
@@ -31,6 +34,9 @@ func (p *parser) parseQuery() *ast.Query {
 
 // parseSourceQuery reads the query of CREATE … SELECT and INSERT … SELECT.
 func (p *parser) parseSourceQuery() *ast.Query {
+	if p.standard {
+		return p.parseQueryExpression(contextSource)
+	}
 	q := &ast.Query{}
 	braced := p.Accept('(')
 	p.Expect(lexer.Select)
@@ -140,10 +146,13 @@ func (p *parser) parseNestedQuery(at selectContext) *ast.Query {
 	if p.queryDepth++; p.queryDepth > queryDepthMax {
 		p.FailWithCode(errno.TooHighLevelOfNestingForSelect)
 	}
+	defer func() { p.queryDepth-- }()
+	if p.standard {
+		return p.parseQueryExpression(at)
+	}
 	q := &ast.Query{}
 	p.parseUnionMember(q, at)
 	p.parseNestedUnions(q)
-	p.queryDepth--
 	return q
 }
 
@@ -280,7 +289,7 @@ func (p *parser) parseSelectItem(start int) ast.SelectItem {
 	i := ast.SelectItem{Expr: x, Text: p.resultColumnName(x, start)}
 	if p.Accept(lexer.As) {
 		i.Alias, i.HasAlias = p.parseAlias(), true
-	} else if lexer.IsIdentifier(p.Tok.Kind) && !p.atWindowClause() || p.Is(lexer.StringLiteral) {
+	} else if p.atImplicitAlias() || p.Is(lexer.StringLiteral) {
 		i.Alias, i.HasAlias = p.parseAlias(), true
 	}
 	return i
@@ -361,17 +370,7 @@ func (p *parser) parseFrom(s *ast.Select, later bool) {
 		return
 	}
 	s.From = p.parseTableRefs()
-	if p.Accept(lexer.Where) {
-		s.Where = p.parseExpr()
-	}
-	if p.Accept(lexer.Group) {
-		p.Expect(lexer.By)
-		p.parseGroupKeys(s)
-	}
-	if p.Accept(lexer.Having) {
-		s.Having = p.parseExpr()
-	}
-	p.parseWindowClause(s)
+	p.parseRowClauses(s)
 	if p.Accept(lexer.Order) {
 		p.Expect(lexer.By)
 		if s.Rollup && !later && !p.personality.SubstitutesRollupKeys() {
@@ -386,6 +385,21 @@ func (p *parser) parseFrom(s *ast.Select, later bool) {
 		s.Procedure.Name = lexer.Lower(s.Procedure.Text)
 		s.Procedure.Args = p.parseParenExprsOrEmpty()
 	}
+}
+
+// parseRowClauses parses WHERE, GROUP BY, HAVING and WINDOW.
+func (p *parser) parseRowClauses(s *ast.Select) {
+	if p.Accept(lexer.Where) {
+		s.Where = p.parseExpr()
+	}
+	if p.Accept(lexer.Group) {
+		p.Expect(lexer.By)
+		p.parseGroupKeys(s)
+	}
+	if p.Accept(lexer.Having) {
+		s.Having = p.parseExpr()
+	}
+	p.parseWindowClause(s)
 }
 
 // parseGroupKeys parses the list of GROUP BY, with either form of ROLLUP.

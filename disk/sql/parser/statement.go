@@ -33,7 +33,10 @@ func init() {
 
 // parseStatement parses any statement that a client may send.
 func (p *parser) parseStatement() ast.Statement {
-	if p.Is(lexer.Select) {
+	if p.standard && p.Is(lexer.With) {
+		return p.parseWithStatement()
+	}
+	if p.atQuery() {
 		return p.parseSelectStatement()
 	}
 	read := statementParsers[p.Tok.Kind]
@@ -94,7 +97,7 @@ func (p *parser) parseInsert() ast.Statement {
 }
 
 func (p *parser) parseInsertColumns(s *ast.Insert) {
-	if !p.Is('(') || p.Peek() == lexer.Select {
+	if !p.Is('(') || p.opensSourceQuery() {
 		return
 	}
 	p.ParseParenListOrEmpty(func() { s.Columns = append(s.Columns, p.parseInsertColumn()) })
@@ -117,14 +120,17 @@ func (p *parser) parseInsertColumn() *ast.Column {
 
 func (p *parser) parseInsertRows(s *ast.Insert) {
 	if p.AcceptOne(lexer.Values, lexer.Value) == 0 {
-		if !p.Is(lexer.Select) && !p.Is('(') {
+		if !p.atQuery() && !p.Is('(') {
 			p.Fail()
 		}
 		s.Query = p.parseSourceQuery()
 		return
 	}
-	width := len(s.Columns)
+	width, explicit := len(s.Columns), p.Is(lexer.Row)
 	p.LongList(func() {
+		if explicit {
+			p.Expect(lexer.Row)
+		}
 		row := make([]ast.Expr, 0, width)
 		p.ParseParenListOrEmpty(func() { row = append(row, p.parseExprOrDefault()) })
 		width = len(row)
@@ -224,7 +230,10 @@ func (p *parser) parseDeleteFrom(s *ast.Delete) {
 		p.Expect(lexer.Using)
 		s.From = p.parseTableRefs()
 	} else {
-		s.From = s.Tables[0]
+		if s.From = s.Tables[0]; p.standard && !p.Is('=') {
+			s.Tables[0].Alias = p.parseTableAlias()
+			p.usesAddition = p.usesAddition || s.Tables[0].Alias != "" && p.IsOneOf(lexer.EOF, ';', lexer.Where, lexer.Order, lexer.Limit)
+		}
 	}
 	if p.Accept(lexer.Where) {
 		s.Where = p.parseExpr()
@@ -400,13 +409,13 @@ func (p *parser) parseDescribe() ast.Statement {
 			p.FailWithCode(errno.NotSupportedYet, "EXPLAIN FORMAT="+format)
 		}
 	}
-	if next := p.Peek(); next == lexer.Select || next == '(' {
+	if p.precedesQuery() || p.Peek() == '(' {
 		e.Extended, e.Partitions, e.Analyze = p.Is(lexer.Extended), p.Is(lexer.Partitions), p.Is(lexer.Analyze)
 		if e.Extended || e.Partitions || e.Analyze {
 			p.Next()
 		}
 	}
-	if p.Is(lexer.Select) || p.Is('(') {
+	if p.atQuery() || p.Is('(') {
 		e.Query = p.parseQuery()
 		return e
 	}

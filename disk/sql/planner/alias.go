@@ -57,7 +57,7 @@ func (s *scope) noteItemReference(c *ast.Column, item int) {
 // NameViewColumns renames the items of a planned view definition according to the view's column list, and makes the
 // references to these items use the new names.
 func (p *Planner) NameViewColumns(q *ast.Query, names []string) {
-	items := q.Selects[0].Items
+	items := q.FirstSelect().Items
 	for i, name := range names {
 		items[i].Alias, items[i].HasAlias = name, true
 	}

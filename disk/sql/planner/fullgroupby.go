@@ -170,7 +170,9 @@ func (s *scope) checkAggregatePlaces() error {
 // dropRedundantGrouping removes a GROUP BY that only removes duplicates from the subquery of IN, ANY, ALL or EXISTS.
 func (s *scope) dropRedundantGrouping(q *ast.Select) {
 	sel, p := s.sel, s.planner
-	belongsTo := func(of *ast.Query) bool { return of != nil && slices.Contains(of.Selects, q) }
+	belongsTo := func(of *ast.Query) bool {
+		return of != nil && of.Operator == ast.Union && slices.Contains(of.Selects, q)
+	}
 	if s.Session().Personality.DropsSubqueryGrouping() && (belongsTo(p.comparedSubquery) || belongsTo(p.existsSubquery)) &&
 		len(sel.Aggregates)+len(sel.Having)+len(sel.Windows) == 0 && !sel.Rollup && (sel.Limit == nil || sel.Limit.Offset == nil) {
 		sel.Group = nil

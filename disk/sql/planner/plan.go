@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/computed"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
+	"github.com/pandabeardb/panda/disk/sql/functions"
 	"github.com/pandabeardb/panda/disk/sql/planner/statistics"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/disk/sql/window"
@@ -67,9 +68,15 @@ type Catalog interface {
 
 // A Query is the plan of a query expression.
 type Query struct {
-	Columns []Column
-	Selects []*Select
-	All     []bool // UNION ALL before Selects[i]
+	Columns  []Column
+	Selects  []*Select
+	All      []bool // ALL before Selects[i]
+	Operator ast.SetOperator
+	// Recursion or JSON, if set, computes the rows of a derived table in place of Selects.
+	Recursion *Recursion
+	JSON      *functions.JSONTable
+	// Dependents are the derived tables defined in this query that read an enclosing one. Each run fills them again.
+	Dependents []*Table
 	// Union defines the temporary table for the rows of a UNION. Order reads its rows at index Number of
 	// eval.Context.Rows.
 	Union  *disk.Table
@@ -204,7 +211,9 @@ type Table struct {
 	Table           *disk.Table
 	Derived         *Query         // the query of a derived table
 	Materialized    disk.OpenTable // the rows of Derived, if it has been executed
-	Used            []bool         // columns that are read
+	Refill          Refill
+	SharesRowsOf    *Table // an earlier reference to the same common table expression, or nil
+	Used            []bool // columns that are read
 	Access          AccessPath
 	Lock            disk.LockMode
 	Wait            disk.WaitPolicy

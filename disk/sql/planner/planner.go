@@ -38,6 +38,8 @@ type Planner struct {
 	NewSubquery func(q *Query) eval.Subquery
 	// Materialize executes a derived table. If it is nil, the table is executed when its rows are first needed.
 	Materialize func(q *Query, t *disk.Table) (disk.OpenTable, error)
+	// DefineTable builds a table from column definitions, for JSON_TABLE.
+	DefineTable func(s *eval.Session, name string, columns []ast.ColumnDefinition) (*disk.Table, error)
 	// Variable looks up a variable of a stored program. It is nil outside stored programs.
 	Variable       func(name string) eval.Expression
 	VariableValues []values.Value // the current values of those variables
@@ -47,7 +49,10 @@ type Planner struct {
 	tables, groups, subqueries int
 	ranges                     keyrange.Builder // for estimates
 	estimation                 *eval.Context
-	depth                      int // nesting depth of the queries being planned
+	depth                      int            // nesting depth of the queries being planned
+	site                       definitionSite // the query being planned
+	commonTables               map[commonTableKey]*definitionSite
+	recursive                  *Query // the recursion whose steps are being planned
 	nestedSearches             int
 	usesViews                  bool
 	viewsHaveJSON              bool // a column of a merged view is JSON
@@ -105,7 +110,8 @@ func procedureError(c *ast.Call) error {
 }
 
 func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error) {
-	plan = &Query{All: q.All}
+	plan = &Query{All: q.All, Operator: q.Operator}
+	defer p.leaveQuery(p.enterQuery(q, plan, outer))
 	p.depth++
 	defer func() { p.depth-- }()
 	var last *scope
@@ -128,7 +134,7 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 		last = sc
 	}
 	plan.Columns = resultColumns(plan.Selects[0])
-	if len(plan.Selects) > 1 || len(q.Order) > 0 && plan.Selects[0].Limit != nil { // the second case is (SELECT … LIMIT n) ORDER BY …
+	if len(plan.Selects) > 1 || len(q.Order) > 0 && plan.Selects[0].Limit != nil || q.Selects[0].Operand() != nil { // the second case is (SELECT … LIMIT n) ORDER BY …
 		for _, s := range plan.Selects {
 			if s.Limit == nil { // without LIMIT, only the outer ORDER BY matters
 				s.Order = nil
@@ -259,7 +265,7 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 			s.visible, sel.coalescedColumns = side.visible, side.visible
 		}
 	}
-	if p.QualifyNames && p.viewDepth == 0 {
+	if p.QualifyNames && p.viewDepth == 0 && q.Operand() == nil {
 		q.Items = s.expandStarsInAST(q.Items)
 	}
 	compile := expressions.Compile

@@ -20,6 +20,7 @@ type clause string
 const (
 	clauseFields clause = "field list"
 	clauseWhere  clause = "where clause"
+	clauseFrom   clause = "from clause"
 	clauseOn     clause = "on clause"
 	clauseGroup  clause = "group statement"
 	clauseHaving clause = "having clause"
@@ -120,11 +121,11 @@ func (s *scope) Column(c *ast.Column) (eval.Expression, error) {
 			s.noteOuterReference(at, e)
 			return e, nil
 		}
-		if at.clause == clauseOn && at == s { // an ON clause cannot refer to enclosing queries
+		if at.clause == clauseOn && at == s && !s.planner.site.standard && !s.inStoredView() { // in MySQL 5.5 an ON clause cannot refer to enclosing queries
 			break
 		}
 	}
-	if c.Table != "" && len(s.tables) == 0 {
+	if c.Table != "" && len(s.tables) == 0 && !(s.planner.site.standard && s.outer != nil) {
 		return nil, errno.New(errno.UnknownTable, c.Table, string(s.clause))
 	}
 	return nil, errno.New(errno.BadFieldError, qualifiedName(c), string(s.clause))

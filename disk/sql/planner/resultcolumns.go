@@ -375,7 +375,7 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 		return err
 	}
 	plan.Number = t.Number
-	s := &scope{planner: p, outer: outer, tables: []*Table{t}, baseTables: []*Table{t}, list: q.Selects[0].Items}
+	s := &scope{planner: p, outer: outer, tables: []*Table{t}, baseTables: []*Table{t}, list: q.FirstSelect().Items}
 	for i := range plan.Columns {
 		s.items = append(s.items, Item{s.columnRef(t, i), plan.Columns[i].Name})
 	}

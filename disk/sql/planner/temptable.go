@@ -277,7 +277,7 @@ func (s *Select) joinsNonConstTables() bool {
 // isConst reports whether the table has at most one row by its exact count, or is read by a unique lookup on
 // constants.
 func (t *Table) isConst() bool {
-	if t.notConst {
+	if t.notConst || t.Refill != RefillNever {
 		return false
 	}
 	if t.Materialized != nil {

@@ -55,7 +55,7 @@ func (s *Select) anyExpression(test func(eval.Expression) bool) bool {
 
 // isVolatile reports whether the result of a query must not be reused.
 func (q *Query) isVolatile() bool {
-	return slices.ContainsFunc(q.Selects, func(s *Select) bool { return s.anyExpression(volatileOrAssigns) }) ||
+	return slices.ContainsFunc(q.Selects, func(s *Select) bool { return s.anyExpression(volatileOrAssigns) }) || q.refillsVolatile() ||
 		slices.ContainsFunc(q.Order, func(o SortKey) bool { return volatileOrAssigns(o.Expr) })
 }
 

@@ -331,6 +331,8 @@ func (s *summary) addFrom(from ast.TableRef, use func(*ast.TableName) tableUse) 
 		s.tables = append(s.tables, use(t))
 	case *ast.DerivedTable:
 		s.addQuery(t.Query)
+	case *ast.RecursiveTable: // the log does not carry cte_max_recursion_depth
+		s.traits |= needsRows
 	case *ast.Join:
 		first, second := writtenOrder(t)
 		s.addFrom(first, use)

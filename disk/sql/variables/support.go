@@ -20,7 +20,7 @@ var Support = support.Lists{
 		{Note: "character sets, names and time", Names: `character_set_client character_set_connection character_set_database character_set_filesystem character_set_results
 			character_set_server collation_connection collation_database collation_server default_week_format lc_time_names
 			lower_case_table_names time_zone timestamp`},
-		{Note: "statements", Names: `auto_increment_increment auto_increment_offset default_storage_engine div_precision_increment event_scheduler
+		{Note: "statements", Names: `auto_increment_increment auto_increment_offset cte_max_recursion_depth default_storage_engine div_precision_increment event_scheduler
 			explicit_defaults_for_timestamp foreign_key_checks group_concat_max_len identity insert_id last_insert_id max_error_count max_heap_table_size max_join_size max_sp_recursion_depth
 			profiling profiling_history_size rand_seed1 rand_seed2 server_id sql_auto_is_null sql_big_selects sql_max_join_size sql_mode sql_notes
 			sql_quote_show_create sql_safe_updates sql_select_limit sql_warnings storage_engine updatable_views_with_limit`},

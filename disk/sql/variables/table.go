@@ -38,6 +38,7 @@ var commonVars = []sysVar{
 	{"completion_type", bothScopes, enumKind{"NO_CHAIN", "CHAIN", "RELEASE"}, "NO_CHAIN"},
 	{"concurrent_insert", hasGlobal, enumKind{"NEVER", "AUTO", "ALWAYS"}, "AUTO"},
 	{"connect_timeout", hasGlobal, integerKind{2, 31536000, 1}, "10"},
+	{"cte_max_recursion_depth", bothScopes | unlisted, integerKind{0, 1<<32 - 1, 1}, "1000"},
 	{"datadir", hasGlobal | readOnly, stringKind{}, "/var/lib/mysql/"},
 	{"date_format", hasGlobal | readOnly, stringKind{}, "%Y-%m-%d"},
 	{"datetime_format", hasGlobal | readOnly, stringKind{}, "%Y-%m-%d %H:%i:%s"},
