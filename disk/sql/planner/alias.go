@@ -2,11 +2,13 @@ package planner
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -51,6 +53,18 @@ type itemReference struct {
 func (s *scope) noteItemReference(c *ast.Column, item int) {
 	if p := s.planner; p.QualifyNames && p.viewDepth == 0 && item < len(s.list) {
 		p.itemReferences = append(p.itemReferences, itemReference{c, &s.list[item]})
+	}
+}
+
+// keepItemIdentity makes a key of a view's GROUP BY or ORDER BY refer to its select item by position, where necessary.
+// The stored text replaces an alias by a copy of the item, which ROLLUP and ONLY_FULL_GROUP_BY may not recognize.
+func (s *scope) keepItemIdentity(written *ast.OrderItem, key SortKey) {
+	if p := s.planner; !p.QualifyNames || p.viewDepth > 0 || key.Item < 0 || s.sel == nil {
+		return
+	}
+	if s.sel.RollupSlots != nil || s.hasWindowFunction(key.Expr) ||
+		s.Session().Personality.KnowsFunctionalDependence() && contains[*expressions.SubqueryExpr](key.Expr) {
+		written.Expr = &ast.Literal{Kind: ast.LiteralInteger, Text: []byte(strconv.Itoa(key.Item + 1))}
 	}
 }
 

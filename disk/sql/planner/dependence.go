@@ -16,6 +16,7 @@ import (
 // in the given values also agree in these.
 type dependence struct {
 	sel      *Select
+	nest     *joinNest // see withSemiJoins; set by complete
 	own      TableSet
 	rows     TableSet                 // tables whose whole row is determined
 	columns  map[[2]int]bool          // by table and column
@@ -113,10 +114,37 @@ func (d *dependence) determines(e eval.Expression) bool {
 
 // complete adds everything that follows from keys, equalities and the queries of derived tables.
 func (d *dependence) complete() {
+	if d.nest == nil {
+		d.nest = d.sel.nest.withSemiJoins()
+	}
+	defer func(own TableSet) { d.own = own }(d.own)
+	d.own = d.own.Union(d.nest.tables())
 	for before := -1; before != d.size; {
 		before = d.size
-		d.followNest(d.sel.nest, d.nullable, false)
+		d.followNest(d.nest, d.nullable, false)
 	}
+}
+
+// withSemiJoins returns a copy of a nest that also joins the tables of its IN and EXISTS conditions.
+func (n *joinNest) withSemiJoins() *joinNest {
+	joined := &joinNest{elements: slices.Clone(n.elements), conditions: slices.Clone(n.conditions)}
+	for i := 0; i < len(joined.conditions); i++ {
+		e, ok := joined.conditions[i].expr.(*expressions.SubqueryExpr)
+		if !ok {
+			continue
+		}
+		q := planOf(e.Subquery)
+		left, required := e.RequiresRow()
+		if !required || q == nil || q.Union != nil || q.Selects[0].Grouped {
+			continue
+		}
+		inner := q.Selects[0]
+		joined.elements, joined.conditions = append(joined.elements, inner.nest.elements...), append(joined.conditions, inner.nest.conditions...)
+		for column, x := range left {
+			joined.conditions = append(joined.conditions, conjunct{expr: &expressions.Comparison{Op: ast.OpEqual, X: x, Y: inner.Items[column].Expr}})
+		}
+	}
+	return joined
 }
 
 // followNest applies the conditions and tables of a nest. The parameter `nullable` is set if an enclosing outer join
@@ -177,7 +205,7 @@ func (d *dependence) followEquality(source, target eval.Expression, tables Table
 // followKeys adds a table's row if a unique key without NULLs is determined.
 func (d *dependence) followKeys(t *Table) {
 	for i := range t.Table.Columns {
-		if at := [2]int{t.Number, i}; d.has(t.Number, i) && (d.notNull[at] || !t.Table.Columns[i].Nullable() || d.sel.nest.rejectsNull(t.Number, i)) {
+		if at := [2]int{t.Number, i}; d.has(t.Number, i) && (d.notNull[at] || !t.Table.Columns[i].Nullable() || d.nest.rejectsNull(t.Number, i)) {
 			d.notNull[at] = true
 			d.addTable(&d.anchored, t.Number)
 		}

@@ -523,6 +523,7 @@ func (s *scope) resolveSortKeys(keys []ast.OrderItem, c clause) (orders []SortKe
 				o.Expr = s.items[o.Item].Expr
 			}
 		}
+		s.keepItemIdentity(&keys[len(orders)], o)
 		orders = append(orders, o)
 	}
 	return orders, nil

@@ -89,12 +89,12 @@ func (s *scope) resolveRollupKeys(q *ast.Select) (err error) {
 	if err != nil {
 		return err
 	}
-	if sel.Group, err = s.resolveSortKeys(q.Group, clauseGroup); err != nil {
-		return err
-	}
-	for range len(sel.Group) + 1 {
+	for range len(q.Group) + 1 {
 		sel.RollupSlots = append(sel.RollupSlots, s.planner.groups)
 		s.planner.groups++
+	}
+	if sel.Group, err = s.resolveSortKeys(q.Group, clauseGroup); err != nil {
+		return err
 	}
 	for i, key := range sel.Group {
 		k := &rollupKey{writtenKey{q.Group[i].Expr, key.Expr}, i, sel.RollupSlots[i], *key.Expr.Type()}
