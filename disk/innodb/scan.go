@@ -63,6 +63,9 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 	if !ok || t.store == nil || r.canWrite() != nil {
 		return opened.Scan(s)
 	}
+	if len(s.Turns) > 0 {
+		return &turningScan{t: t, table: r, rest: *s, lock: lock, group: noRows{}}, nil
+	}
 	if s.Reverse {
 		return t.scanInReverse(r, s, lock), nil
 	}

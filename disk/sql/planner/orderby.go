@@ -204,6 +204,9 @@ func (o *orderSearch) tryFirst(e *joinElement, usable bool) {
 		}
 		inOrder := usable && (len(o.keys) == 0 || columns != nil && o.providesOrder(r.Table, &a, columns, descending))
 		a.Reverse = inOrder && descending
+		if a.Turns = o.mixedOrderTurns(r.Table, &a); a.Turns != nil {
+			inOrder, a.Reverse = true, o.keys[0].Descending
+		}
 		if loose := s.looseScan(r, &a); loose != nil {
 			o.tryLoose(plain, &a, loose, inOrder)
 		}
