@@ -4,6 +4,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/executor"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/programs"
 	"github.com/pandabeardb/panda/disk/sql/results"
@@ -211,6 +212,7 @@ func (s *Session) evalExpr(e ast.Expr, parameters []values.Value) (values.Value,
 	var v values.Value
 	err = s.inTransaction(func() error { // the expression may read tables, and stored functions may change tables
 		ctx := s.newEvalContext(p, parameters)
+		defer executor.ReleaseDerivedTables(ctx)
 		if v = compiled.Eval(ctx); ctx.Reserve(len(v.Bytes()), "a variable") {
 			v = v.Clone()
 		}

@@ -81,7 +81,7 @@ func (r *recursion) encode(row []values.Value, member *planner.Query) (err error
 	for i := range row {
 		c := &r.query.Union.Columns[i]
 		stored, problem, err := values.Store(r.stored[i][:0], &row[i], member.Columns[i].Type, c, disk.FormIndex, r.ctx.Session.StoreOptions())
-		switch r.stored[i] = stored; {
+		switch r.stored[i] = values.PadBinary(c, stored); {
 		case err != nil:
 			return err
 		case problem.Code == 0 || problem.Note:

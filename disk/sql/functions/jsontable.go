@@ -1,9 +1,12 @@
 package functions
 
 import (
+	"bytes"
 	"errors"
+	"regexp"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/jsondoc"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -153,25 +156,40 @@ func (c *jsonColumn) value(ctx *eval.Context, doc jsondoc.Value, ordinal int) ([
 	return stored, err
 }
 
+// numberSyntaxes describes the strings that a numeric column accepts.
+var numberSyntaxes = map[values.Class]struct {
+	name    string
+	pattern *regexp.Regexp
+}{
+	values.ClassInt:     {"INTEGER", regexp.MustCompile(`^\s*[-+]?\d+$`)},
+	values.ClassDecimal: {"DECIMAL", regexp.MustCompile(`^\s*[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?\s*$`)},
+	values.ClassDouble:  {"DOUBLE", regexp.MustCompile(`^\s*[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)},
+}
+
 // convert stores a JSON value in the column. Any loss other than rounding is an error.
 func (c *jsonColumn) convert(ctx *eval.Context, doc jsondoc.Value) ([]byte, error) {
 	to := values.TypeOf(c.stored)
 	v, t := ctx.Session.OfJSON(nil, doc), values.JSONType(false)
 	switch {
+	case doc.Kind() == jsondoc.Null:
+		return nil, nil
 	case to.Column == disk.TypeJSON:
 	case doc.IsContainer():
 		return nil, errno.New(errno.WrongJSONTableValue, c.Name)
-	case doc.Kind() == jsondoc.Null:
-		return nil, nil
-	case to.Class() == values.ClassString || to.IsTemporal():
+	case to.IsTemporal(): // the Z of ISO 8601 is ignored
+		v, t.Column = values.OfString(bytes.TrimSuffix(ctx.Session.AppendUnquoted([]byte{}, doc), []byte("Z"))), disk.TypeLongBlob
+	case to.Class() == values.ClassString && doc.Kind() == jsondoc.Opaque:
+		v, t.Column, t.Collation = values.OfString(doc.Bytes()), disk.TypeLongBlob, collation.Binary
+	case to.Class() == values.ClassString:
 		v, t.Column = values.OfString(ctx.Session.AppendUnquoted([]byte{}, doc)), disk.TypeLongBlob
+	case doc.Kind() == jsondoc.String || doc.Kind() > jsondoc.Bool:
+		if syntax := numberSyntaxes[to.Class()]; doc.Kind() != jsondoc.String || !syntax.pattern.Match(doc.Bytes()) {
+			return nil, errno.New(errno.InvalidJSONValueForCast, syntax.name, c.Name, 1)
+		}
 	}
 	stored, problem, err := values.Store(nil, &v, &t, c.stored, disk.FormIndex, ctx.Session.StoreOptions())
-	switch {
-	case err != nil || problem.Code == 0 || problem.Note:
-		return stored, err
-	case problem.Code == errno.InvalidJSONValueForCast:
-		return nil, problem.Error(c.Name, 1, true)
+	if err != nil || problem.Code == 0 || problem.Note {
+		return values.PadBinary(c.stored, stored), err
 	}
 	return nil, errno.New(errno.JSONTableValueOutOfRange, c.Name)
 }

@@ -76,6 +76,12 @@
 // Second, after enough probes, the subquery's rows go into a hash table. Third, the subquery's values can become index
 // ranges of the outer table. A correlated subquery without an index hashes its table.
 //
+// # Derived tables
+//
+// Common table expressions, nested operands of set operations and JSON_TABLE are all derived tables. derivedscope.go
+// plans them during name resolution. One that reads outer rows has a Refill, and is never hashed or treated as const.
+// recursion.go and jsontable.go plan the two kinds that compute their rows in another way.
+//
 // # Invariants
 //
 //  1. An AccessPath may return rows that do not match, but never omits one that does. The
