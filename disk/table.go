@@ -305,6 +305,7 @@ type Index struct {
 	Parts        []KeyPart
 	Length       int // key length in the server's buffers
 	Parser       []byte
+	Words        WordRules // for a FULLTEXT index of InnoDB
 	Comment      []byte
 }
 

@@ -10,6 +10,16 @@ func (t *Table) HasFulltext() bool {
 	return slices.ContainsFunc(t.Indexes, func(x Index) bool { return x.Fulltext() })
 }
 
+// WordRules say which words a FULLTEXT index has. An index keeps the rules that it was created with.
+type WordRules struct {
+	LengthMin, LengthMax uint8 // in characters
+	NgramLength          uint8
+	SkipsStopwords       bool
+}
+
+// DefaultWordRules are MySQL's defaults. They also stand in for zero WordRules.
+var DefaultWordRules = WordRules{LengthMin: 3, LengthMax: 84, NgramLength: 2, SkipsStopwords: true}
+
 // A Word is a search term for a FULLTEXT index, in the collation of the indexed columns.
 type Word struct {
 	Text   []byte

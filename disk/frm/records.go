@@ -35,6 +35,7 @@ const (
 	tagExplicitCollation
 	tagInvisibleKey
 	tagDescendingPart // number: the part
+	tagWordRules      // text: the three lengths; number: 1 if stop words are skipped
 )
 
 func oneIf(yes bool) int {
@@ -61,6 +62,9 @@ func recordsOf(t *disk.Table) (records []record) {
 	}
 	for i, x := range t.Indexes {
 		add(x.Invisible, record{tag: tagInvisibleKey, position: i})
+		if w := x.Words; w != (disk.WordRules{}) && t.Transactional() {
+			records = append(records, record{tagWordRules, i, oneIf(w.SkipsStopwords), string([]byte{w.LengthMin, w.LengthMax, w.NgramLength})})
+		}
 		for j, p := range x.Parts {
 			add(p.Descending, record{tagDescendingPart, i, j, ""})
 		}
@@ -123,6 +127,8 @@ func (r *record) apply(t *disk.Table) bool {
 		t.Columns[i].Hidden, t.Columns[i].Functional = true, r.number == 1
 	case r.tag == tagExplicitCollation && isColumn:
 		t.Columns[i].ExplicitCollation = true
+	case r.tag == tagWordRules && isKey && isFlag && len(r.text) == 3 && r.text[2] > 0:
+		t.Indexes[i].Words = disk.WordRules{LengthMin: r.text[0], LengthMax: r.text[1], NgramLength: r.text[2], SkipsStopwords: r.number == 1}
 	case r.tag == tagInvisibleKey && isKey:
 		t.Indexes[i].Invisible = true
 	case r.tag == tagDescendingPart && isKey && r.number < len(t.Indexes[i].Parts):

@@ -30,7 +30,8 @@ func CanAlterInPlace(opened disk.OpenTable, now *disk.Table) bool {
 			return !x.Ordered() || checkOrder(now, &x) != nil
 		}
 		old := &r.table.Indexes[at]
-		return old.Name != x.Name || old.Unique != x.Unique || old.Ordered() != x.Ordered() || !slices.Equal(old.Parser, x.Parser) || !slices.EqualFunc(old.Parts, x.Parts, func(a, b disk.KeyPart) bool {
+		return old.Name != x.Name || old.Unique != x.Unique || old.Ordered() != x.Ordered() || old.Words != x.Words ||
+			!slices.Equal(old.Parser, x.Parser) || !slices.EqualFunc(old.Parts, x.Parts, func(a, b disk.KeyPart) bool {
 			return a.Column == b.Column && a.Length == b.Length && a.Prefix == b.Prefix
 		})
 	})

@@ -264,6 +264,7 @@ func (s schemaChange) tableDefaults(schema string) (*ddl.Defaults, error) {
 		NoEngineSubstitution: s.evalSession.Mode&eval.ModeNoEngineSubstitution != 0,
 		LargePrefix:          s.server.variables.Number("innodb_large_prefix") != 0,
 		ExplicitTimestamps:   s.variables.ExplicitTimestamps,
+		WordRules:            s.wordRules(),
 		Session:              &s.evalSession,
 		LikeRC1:              likeRC1,
 		Warn:                 s.warn,

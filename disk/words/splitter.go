@@ -1,6 +1,7 @@
 package words
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"strings"
@@ -10,9 +11,9 @@ import (
 )
 
 const (
-	// LengthMin and LengthMax limit the characters of an indexed word.
-	LengthMin, LengthMax = 3, 84
-	// NgramParser is the parser that indexes every pair of adjacent characters.
+	// LengthMax is the highest value of disk.WordRules.LengthMax.
+	LengthMax = 84
+	// NgramParser is the parser that indexes every run of disk.WordRules.NgramLength characters.
 	NgramParser = "ngram"
 )
 
@@ -21,12 +22,13 @@ type Splitter struct {
 	Alphabet
 	Compare collation.Compare
 	Ngrams  bool
+	Rules   disk.WordRules
 }
 
 // NewSplitter returns the Splitter for a table's FULLTEXT index.
 func NewSplitter(t *disk.Table, x *disk.Index) *Splitter {
 	id := t.Columns[x.Parts[0].Column].Collation
-	return &Splitter{NewAlphabet(id), collation.Comparer(id), strings.EqualFold(string(x.Parser), NgramParser)}
+	return &Splitter{NewAlphabet(id), collation.Comparer(id), strings.EqualFold(string(x.Parser), NgramParser), cmp.Or(x.Words, disk.DefaultWordRules)}
 }
 
 // Split yields each word of a text, and whether the index has that word.
@@ -46,7 +48,7 @@ func (s *Splitter) splitWords(text []byte, yield func([]byte, bool) bool) {
 		size := len(word)
 		if letters == 0 {
 			size, _ = s.FirstChar(text)
-		} else if !yield(word, letters >= LengthMin && letters <= LengthMax && !isStopword(word)) {
+		} else if !yield(word, letters >= int(s.Rules.LengthMin) && letters <= int(s.Rules.LengthMax) && !(s.Rules.SkipsStopwords && isStopword(word))) {
 			return
 		}
 		text = text[size:]
@@ -55,18 +57,31 @@ func (s *Splitter) splitWords(text []byte, yield func([]byte, bool) bool) {
 
 // splitNgrams treats every character of several bytes as a letter.
 func (s *Splitter) splitNgrams(text []byte, yield func([]byte, bool) bool) {
-	for at, previous := 0, 0; at < len(text); {
-		size, letter := s.FirstChar(text[at:])
-		if at += size; !letter && size == 1 {
-			previous = 0
-			continue
+	for start, end, letters := 0, 0, uint8(0); end < len(text); {
+		size, letter := s.FirstChar(text[end:])
+		if end += size; !letter && size == 1 {
+			start, letters = end, 0
+		} else if letters++; letters == s.Rules.NgramLength {
+			if ngram := text[start:end]; !yield(ngram, !s.Rules.SkipsStopwords || !s.containsStopword(ngram)) {
+				return
+			}
+			size, _ = s.FirstChar(text[start:])
+			start, letters = start+size, letters-1
 		}
-		pair := text[at-size-previous : at]
-		if previous > 0 && !yield(pair, !isStopword(pair) && !isStopword(pair[:previous]) && !isStopword(pair[previous:])) {
-			return
-		}
-		previous = size
 	}
+}
+
+func (s *Splitter) containsStopword(ngram []byte) bool {
+	for len(ngram) > 0 {
+		for last := range ngram {
+			if isStopword(ngram[:last+1]) {
+				return true
+			}
+		}
+		size, _ := s.FirstChar(ngram)
+		ngram = ngram[size:]
+	}
+	return false
 }
 
 // isStopword reports whether a word is in InnoDB's default list. Case does not count, but accents do.

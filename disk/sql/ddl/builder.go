@@ -25,8 +25,9 @@ type Defaults struct {
 	Strict      bool
 	// NoEngineSubstitution makes an unknown engine an error, instead of using the default engine.
 	NoEngineSubstitution bool
-	ExplicitTimestamps   bool // a TIMESTAMP is nullable and has no default, like other columns
-	LargePrefix          bool // innodb_large_prefix
+	ExplicitTimestamps   bool           // a TIMESTAMP is nullable and has no default, like other columns
+	WordRules            disk.WordRules // for new FULLTEXT indexes of InnoDB
+	LargePrefix          bool           // innodb_large_prefix
 	// LikeRC1 selects the rules of release 1.0.0-rc1, for a statement that must have the same result as in that release.
 	LikeRC1 bool
 	// Session has the settings with which expressions were written. It may be nil if there are none.

@@ -169,6 +169,7 @@ func (d *Builder) finishKeys() error {
 			return errno.New(errno.NotSupportedYet, "WITH PARSER in MyISAM")
 		case x.Ordered() || t.Kind() != disk.InnoDB && t.Kind() != disk.Memory:
 		case x.Fulltext() && t.Kind() == disk.InnoDB && d.context.Personality.HasInnoDBFulltext():
+			x.Words = cmp.Or(x.Words, d.context.WordRules)
 			if err := checkInnoDBFulltext(t, x); err != nil {
 				return err
 			}

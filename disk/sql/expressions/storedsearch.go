@@ -68,8 +68,8 @@ func (x *StoredIndex) expand(ctx *eval.Context, q *fulltext.InnoDBQuery) (err er
 		if err != nil || row == nil {
 			return err
 		}
-		for i, column := range x.Columns {
-			texts[i] = row.Values[column.Column]
+		for i, p := range x.Table.Table().Indexes[x.Index].Parts {
+			texts[i] = row.Values[p.Column]
 		}
 		if q.Relevance(texts) != 0 && !meter.Add(q.Expand(texts)) {
 			return errno.TooComplex("the words of the query expansion do not fit in memory")

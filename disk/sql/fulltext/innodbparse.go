@@ -165,10 +165,10 @@ func (p *searchParser) ngramClauses(operator byte, text []byte, prefix bool) (cl
 	for q := p.query; len(text) > 0; operator = 0 {
 		word, letters := q.splitter.LeadingWord(text)
 		size := len(word)
-		switch letters {
-		case 0:
+		switch {
+		case letters == 0:
 			size, _ = q.splitter.FirstChar(text)
-		case 1:
+		case letters < int(q.splitter.Rules.NgramLength):
 			c := q.wordClause(operator, word)
 			c.terms[0].prefix, clauses = prefix && size == len(text), append(clauses, c)
 		default:

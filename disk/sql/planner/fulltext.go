@@ -52,10 +52,16 @@ func (s *scope) Library(columns []*eval.Column, boolean bool) (scan func(ctx *ev
 
 // StoredIndex returns the FULLTEXT index on exactly these columns of an InnoDB table, which needs one in every mode.
 func (s *scope) StoredIndex(columns []*eval.Column) (*expressions.StoredIndex, error) {
-	t := s.planner.byNumber[columns[0].Row]
-	if !t.isStored() || !s.Session().Personality.HasInnoDBFulltext() {
+	if !s.Session().Personality.HasInnoDBFulltext() {
 		return nil, nil
 	}
+	written, columns := columns, slices.Clone(columns)
+	for i, c := range written {
+		if columns[i] = s.planner.storedColumnOf(c); columns[i] == nil {
+			return nil, errno.New(errno.TableCantHandleFt)
+		}
+	}
+	t := s.planner.byNumber[columns[0].Row]
 	if _, ok := t.Source.Rows.(disk.WordIndexer); !ok {
 		return nil, nil
 	}
@@ -71,9 +77,24 @@ func (s *scope) StoredIndex(columns []*eval.Column) (*expressions.StoredIndex, e
 		if at < 0 { // the MATCH repeats another column
 			return nil, errno.New(errno.FtMatchingKeyNotFound)
 		}
-		x.Columns = append(x.Columns, columns[at])
+		x.Columns = append(x.Columns, written[at])
 	}
 	return x, nil
+}
+
+// storedColumnOf follows a column through derived tables to a stored table. It returns nil if it has no single such origin.
+func (p *Planner) storedColumnOf(c *eval.Column) *eval.Column {
+	for c != nil {
+		t := p.byNumber[c.Row]
+		if t.Derived == nil && t.isStored() {
+			return c
+		}
+		if t.Derived == nil || len(t.Derived.Selects) != 1 || c.Column >= len(t.Derived.Selects[0].Items) {
+			break
+		}
+		c, _ = t.Derived.Selects[0].Items[c.Column].Expr.(*eval.Column)
+	}
+	return nil
 }
 
 // A watchedTable is a table that reports its rows and their changes, so that its words can be indexed.

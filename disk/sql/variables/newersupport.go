@@ -5,6 +5,8 @@ import "github.com/pandabeardb/panda/internal/support"
 // newerSupport says what each of newerVars does. SET refuses an unsupported value.
 var newerSupport = support.Lists{
 	Working: []support.Group{
+		{Note: "MySQL 8.4: a FULLTEXT index of InnoDB keeps the values that it was created with", Names: `
+			innodb_ft_enable_stopword innodb_ft_max_token_size innodb_ft_min_token_size ngram_token_size`},
 		{Note: "MySQL 8.4: limits, logs and identity", Names: `
 			binlog_expire_logs_seconds innodb_redo_log_capacity max_execution_time super_read_only have_statement_timeout server_uuid
 			gtid_executed`},
@@ -54,9 +56,8 @@ var newerSupport = support.Lists{
 			innodb_default_row_format=dynamic innodb_page_size=16384 optimizer_trace=enabled=off,one_line=off|enabled=off
 			require_row_format=OFF resultset_metadata=FULL show_create_table_verbosity=OFF sql_generate_invisible_primary_key=OFF
 			sql_require_primary_key=OFF terminology_use_previous=NONE|BEFORE_8_0_26|BEFORE_8_2_0`},
-		{Note: "MySQL 8.4: InnoDB's FULLTEXT indexes have the default token sizes and stop words", Names: `
-			innodb_ft_enable_stopword=ON innodb_ft_max_token_size=84 innodb_ft_min_token_size=3 innodb_ft_server_stopword_table=
-			innodb_ft_user_stopword_table= ngram_token_size=2`, Refused: true},
+		{Note: "MySQL 8.4: InnoDB's FULLTEXT indexes have one list of stop words", Names: `
+			innodb_ft_server_stopword_table= innodb_ft_user_stopword_table=`, Refused: true},
 		{Note: "MySQL 8.4: panda does not encrypt its files", Names: `
 			binlog_encryption=OFF default_table_encryption=OFF innodb_redo_log_encrypt=OFF innodb_undo_log_encrypt=OFF`, Refused: true},
 		{Note: "MySQL 8.4: this restriction is not implemented", Names: `
