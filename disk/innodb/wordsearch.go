@@ -2,6 +2,7 @@ package innodb
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/extsort"
@@ -100,7 +101,12 @@ func (t *Transaction) search(r *openTable, s *disk.Scan, lock disk.LockMode) (_ 
 		return nil, err
 	}
 	c := &wordScan{t: t, table: t.engine.stateOf(r), lock: min(lock, disk.LockExclusive),
-		lookup: disk.Scan{Index: -1, Columns: s.Columns, WithIDs: s.WithIDs, Wait: s.Wait}}
+		lookup: disk.Scan{Index: -1, Columns: slices.Clone(s.Columns), WithIDs: s.WithIDs, Wait: s.Wait}}
+	for _, f := range r.clustered.fields[:r.clustered.keyFieldCount] {
+		if s.Columns != nil && f.column >= 0 {
+			c.lookup.Columns[f.column] = true // for hasLastID
+		}
+	}
 	if c.rows, err = t.Scan(r, &c.lookup, c.lock); err != nil {
 		return nil, err
 	}
@@ -115,8 +121,13 @@ func (t *Transaction) search(r *openTable, s *disk.Scan, lock disk.LockMode) (_ 
 	}
 	if lock == disk.LockNone {
 		err = collect(t)
-	} else if err = t.engine.withReader(disk.ReadCommitted, t.Options.Killed, collect); err == nil {
-		err = t.engine.withReader(disk.ReadUncommitted, t.Options.Killed, collect) // its own rows, and those to wait for
+	} else {
+		err = t.engine.withReader(disk.ReadCommitted, t.Options.Killed, collect)
+	}
+	// A locking read must find the rows to wait for. And a row that the transaction has changed may have words that are
+	// newer than its snapshot.
+	if err == nil && (lock != disk.LockNone || t.Changes() > 0) {
+		err = t.engine.withReader(disk.ReadUncommitted, t.Options.Killed, collect)
 	}
 	if err != nil {
 		c.Close()
@@ -145,9 +156,9 @@ func (c *wordScan) Next() (*disk.Row, error) {
 	}
 }
 
-// hasLastID is false for a locked row that was found under the old spelling of its key. The new spelling finds it again.
+// hasLastID is false for a row that was found under the old spelling of its key. The new spelling finds it again.
 func (c *wordScan) hasLastID(row *disk.Row) bool {
-	if c.lock == disk.LockNone || !c.table.hasCollatedKey {
+	if !c.table.hasCollatedKey {
 		return true
 	}
 	return bytes.Equal(c.table.documentID(row.Values, c.lookup.Low), c.lastID)
@@ -159,12 +170,11 @@ func (c *wordScan) seek(id []byte) error {
 	if err != nil {
 		return err
 	}
-	if c.lock == disk.LockNone {
+	if c.lookup.Low, c.lookup.High = key, key; c.lock == disk.LockNone {
 		_, err = c.rows.(disk.Seeker).Seek(key, key)
 		return err
 	}
 	c.rows.Close()
-	c.lookup.Low, c.lookup.High, c.lookup.Columns = key, key, nil
 	rows, err := c.t.Scan(c.table.openTable, &c.lookup, c.lock)
 	if err == nil {
 		c.rows = rows
