@@ -4,8 +4,6 @@ import (
 	"crypto/rand"
 	"crypto/sha1"
 	"fmt"
-
-	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
 // resetRoot gives root all privileges and a new password, for connections from a node's own host. This grants the
@@ -16,21 +14,24 @@ func (n *Node) resetRoot() (note string, err error) {
 	if t == nil {
 		return "", errOutside
 	}
+	directory, err := n.replicaOptions(t.view.Load().state.MySQL)
+	if err != nil {
+		return "", err
+	}
 	password := rand.Text()
 	once := sha1.Sum([]byte(password))
 	hash := fmt.Sprintf("'*%X'", sha1.Sum(once[:]))
-	var statements, separate []string
+	var statements []string
 	for _, host := range []string{"localhost", "127.0.0.1", "::1"} {
-		statements = append(statements, "GRANT ALL ON *.* TO root@'"+host+"' IDENTIFIED BY PASSWORD "+hash+" WITH GRANT OPTION")
 		root := "root@'" + host + "'"
+		if directory.Personality.GrantCreatesUsers() {
+			statements = append(statements, "GRANT ALL ON *.* TO "+root+" IDENTIFIED BY PASSWORD "+hash+" WITH GRANT OPTION")
+			continue
+		}
 		identified := root + " IDENTIFIED WITH mysql_native_password AS " + hash
-		separate = append(separate, "CREATE USER IF NOT EXISTS "+identified, "ALTER USER "+identified+" ACCOUNT UNLOCK", "GRANT ALL ON *.* TO "+root+" WITH GRANT OPTION")
+		statements = append(statements, "CREATE USER IF NOT EXISTS "+identified, "ALTER USER "+identified+" ACCOUNT UNLOCK", "GRANT ALL ON *.* TO "+root+" WITH GRANT OPTION")
 	}
-	err = t.front.WriteGrants(statements)
-	if e, ok := err.(*errno.Error); ok && e.Code == errno.ParseError { // the GRANT of MySQL 8 sets no password
-		err = t.front.WriteGrants(separate)
-	}
-	if err != nil {
+	if err := t.front.WriteGrants(statements); err != nil {
 		return "", err
 	}
 	return "On each node's own host, root's password is now " + password, nil

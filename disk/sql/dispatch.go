@@ -110,7 +110,7 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 	case *ast.CallProcedure:
 		return s.execCall(q, parameters, out)
 	case *ast.GetDiagnostics:
-		return s.execGetDiagnostics(q, out)
+		return s.showStatement().execGetDiagnostics(q, out)
 	case *ast.Signal:
 		return s.sendOK(s.withOwnConditions(false, func() error { return programs.ExecAlone(s.newProgramHost(out), q) }), out)
 	case *ast.Explain:
@@ -173,7 +173,7 @@ func (s *Session) sendOK(err error, out Output) error {
 }
 
 // execGetDiagnostics keeps ROW_COUNT(), and reports only the conditions that it adds.
-func (s *Session) execGetDiagnostics(q *ast.GetDiagnostics, out Output) error {
+func (s showStatement) execGetDiagnostics(q *ast.GetDiagnostics, out Output) error {
 	earlier := len(s.stmt.warnings.Conditions)
 	if err := s.withOwnConditions(false, func() error { return programs.ExecAlone(s.newProgramHost(out), q) }); err != nil {
 		return err
