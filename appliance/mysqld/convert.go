@@ -22,6 +22,7 @@ const generalChanges = `Rows, indexes and table definitions are not rewritten. T
   MySQL 5.5 and earlier releases of panda refuse the directory. The way back is a dump.
   An earlier backup restores as 5.5. Take a new one, and do not replay later binary logs onto an earlier one.
   Fractions of seconds are rounded, REGEXP uses ICU's patterns, and the last of two equal JSON keys wins.
+  The next start gives the grant tables the layout of 8.4. GRANT no longer creates accounts.
   GET_LOCK no longer releases the session's other lock.
   NULL in a TIMESTAMP NOT NULL column is an error, and no longer means the current time.
   New CHECK constraints are enforced. Those written earlier were not stored.

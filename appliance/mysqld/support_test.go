@@ -80,6 +80,9 @@ func TestUnsupportedOptionsAreReportedByName(t *testing.T) {
 		case exit == nil && (len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], dashed(e.Name)+" is ")):
 			t.Errorf("%s=%s: warnings %q", e.Name, value, c.Warnings)
 		}
+		if variables.Exists(e.Name) && !variables.IsOption(e.Name) { // only SET can change it
+			continue
+		}
 		for _, honoured := range e.Values {
 			if c, exit := Read([]string{"--no-defaults", dashed(e.Name) + "=" + honoured}); exit != nil || len(c.Warnings) > 0 {
 				t.Errorf("%s=%s is reported: %v %v", e.Name, honoured, exit, c)

@@ -14,7 +14,7 @@ func (s *Server) isPerformanceSchema(schema string) bool {
 	return schema == infoschema.PerformanceSchema && s.Personality().HasVariableTables()
 }
 
-func (s *Session) openPerformanceTable(name string) (*planner.Source, error) {
+func (s infoSchemaHost) openPerformanceTable(name string) (*planner.Source, error) {
 	if t := s.infoSchema().FindPerformanceTable(name); t != nil {
 		return t, nil
 	}

@@ -1,15 +1,21 @@
 package sql
 
 import (
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/tablecache"
 )
 
+// A personalityHolder is a directory that stores its personality.
+type personalityHolder interface {
+	Personality() personality.Personality
+}
+
+var _ personalityHolder = (*datadir.Dir)(nil)
+
 // personalityOf returns the personality of a directory. One that cannot store it has the default.
 func personalityOf(dir tablecache.Directory) (p personality.Personality) {
-	if d, ok := dir.(interface {
-		Personality() personality.Personality
-	}); ok {
+	if d, ok := dir.(personalityHolder); ok {
 		p = d.Personality()
 	}
 	return p

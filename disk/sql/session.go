@@ -258,7 +258,7 @@ func (s *Session) runStatement(statement ast.Statement, text []byte, parameters 
 	}
 	s.profiles.EndStage("starting")
 	if err == nil {
-		err = s.runWithTimeLimit(statement, text, parameters, out)
+		err = limitedStatement{s}.runWithTimeLimit(statement, text, parameters, out)
 	}
 	s.profiles.EndStage("executing")
 	if s.variables.OneShot {
@@ -421,7 +421,7 @@ func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error)
 		return nil, errno.New(errno.UnknownTable, name, infoschema.Schema)
 	}
 	if s.server.isPerformanceSchema(schema) {
-		return s.openPerformanceTable(name)
+		return infoSchemaHost{s}.openPerformanceTable(name)
 	}
 	if f := s.server.virtualSchema; f != nil && schema == f.Name {
 		if t := f.Find(name); t != nil {

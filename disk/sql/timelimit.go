@@ -10,8 +10,11 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
+// A limitedStatement runs a client's statement under max_execution_time.
+type limitedStatement struct{ *Session }
+
 // timeLimit returns how long a client's statement may run, or 0 if there is no limit. Only a SELECT has one.
-func (s *Session) timeLimit(statement ast.Statement, text []byte) (time.Duration, error) {
+func (s limitedStatement) timeLimit(statement ast.Statement, text []byte) (time.Duration, error) {
 	if q, ok := statement.(*ast.Execute); ok {
 		if p := s.prepared[strings.ToLower(q.Name)]; p != nil {
 			statement, text = p.tree, p.text
@@ -25,7 +28,7 @@ func (s *Session) timeLimit(statement ast.Statement, text []byte) (time.Duration
 }
 
 // runWithTimeLimit is authorizeAndRun under max_execution_time.
-func (s *Session) runWithTimeLimit(statement ast.Statement, text []byte, parameters []values.Value, out Output) (err error) {
+func (s limitedStatement) runWithTimeLimit(statement ast.Statement, text []byte, parameters []values.Value, out Output) (err error) {
 	var limit time.Duration
 	if s.evalSession.Personality.HasNewerVariables() {
 		if limit, err = s.timeLimit(statement, text); err != nil {
@@ -46,7 +49,7 @@ func (s *Session) runWithTimeLimit(statement ast.Statement, text []byte, paramet
 			<-interrupted // it must not hit the next statement
 		}
 	}()
-	err = s.authorizeAndRun(statement, parameters, &limitedOutput{out, s, expired})
+	err = s.authorizeAndRun(statement, parameters, &limitedOutput{out, s.Session, expired})
 	if err != nil && isClosed(expired) && toMySQLError(err).Code == errno.QueryInterrupted {
 		return errno.New(errno.QueryTimeout)
 	}

@@ -43,6 +43,10 @@ const (
 // parseDataType parses a type. SERIAL also implies column attributes, which the caller adds.
 func (p *parser) parseDataType() ast.DataType {
 	t := ast.DataType{Length: -1, Decimals: -1}
+	if p.acceptWord("geomcollection") {
+		t.Name = "geometrycollection"
+		return t
+	}
 	if simple, ok := simpleTypes[p.Tok.Kind]; ok {
 		p.parseSimpleType(&t, simple.name, simple.shape)
 		return t
