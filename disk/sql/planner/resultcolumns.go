@@ -366,6 +366,8 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 		}
 		if p.comparedSubquery == q {
 			keepMemberValues(plan.Columns[i].Type, types)
+		} else if q.Standard && !p.Session.Personality.NestsQueryExpressions() { // no client of 5.5 expects clipped values here
+			widenForSigns(plan.Columns[i].Type, types)
 		}
 	}
 	plan.Union = &disk.Table{} // its columns have the types of the UNION's result
