@@ -26,7 +26,8 @@ type Word struct {
 	Prefix bool // it stands for all words that begin with Text
 }
 
-// A WordSearch selects the rows that a FULLTEXT index lists under any of some words.
+// A WordSearch selects the rows that a FULLTEXT index lists under any of some words. A transaction that has
+// changed rows, or that locks them, may get other rows as well.
 type WordSearch struct {
 	Index int
 	Words []Word

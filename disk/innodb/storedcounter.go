@@ -113,6 +113,8 @@ func (s *store) storeCounters(left int) (err error) {
 	return err
 }
 
+var _ disk.CounterFollower = (*openTable)(nil)
+
 // FollowCounter is AdvancePast for a partition whose table stores its counter in another partition.
 func (r *openTable) FollowCounter(number uint64) {
 	s := r.engine.store

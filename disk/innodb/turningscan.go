@@ -5,6 +5,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 )
 
+var _ disk.TurningScanner = (*openTable)(nil)
+
 // ScansWithTurns marks the table as a disk.TurningScanner.
 func (r *openTable) ScansWithTurns() bool { return r.engine.store != nil && r.canWrite() == nil }
 

@@ -60,6 +60,8 @@ func (e *Engine) withReader(level disk.Isolation, killed func() <-chan struct{},
 	return read(t)
 }
 
+var _ disk.WordIndexer = (*openTable)(nil)
+
 // CountWords implements disk.WordIndexer.
 func (r *openTable) CountWords(s *disk.WordSearch, killed <-chan struct{}) (rows int64, entries []int64, err error) {
 	w, err := r.sharedWordIndex(s.Index)
