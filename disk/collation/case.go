@@ -70,10 +70,7 @@ func isCasePair(id uint16, a, b rune) bool {
 	if min(a, b) < 0x80 {
 		return true
 	}
-	if IsNoPad(id) {
-		id = Unicode900
-	}
-	if id == Unicode520 || id == Unicode900 {
+	if id == Unicode520 {
 		return Comparer(id)([]byte(string(a)), []byte(string(b))) == 0
 	}
 	weights := generalWeights()

@@ -50,9 +50,6 @@ func (d *Dir) initialize() error {
 		return ErrNoInnoDB
 	}
 	if isNew {
-		if err := d.recordPersonality(d.o.Personality); err != nil {
-			return err
-		}
 		if err := d.touch(InitializeFile); err != nil {
 			return err
 		}

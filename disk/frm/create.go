@@ -3,54 +3,53 @@ package frm
 import (
 	"bytes"
 	"encoding/hex"
-	"fmt"
 	"math"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
-	"github.com/pandabeardb/panda/disk/personality"
 )
 
 // AppendCreate appends a table's SHOW CREATE TABLE text, as in MySQL 5.5, in UTF-8. `more` holds the engine's details
 // that no .frm file stores, and may be nil. TIMESTAMP defaults are in UTC; see InZone.
 func AppendCreate(dst []byte, t *disk.Table, more *disk.Details) []byte {
-	return Format{}.AppendCreate(dst, t, more)
+	return appendCreate(dst, t, more, false)
 }
 
-// A Format says how definitions are printed.
-type Format struct {
-	personality.Personality
-	Exact bool // the default of a FLOAT is not rounded to six digits
+// AppendExactCreate is like AppendCreate, but does not round the default of a FLOAT to six digits.
+func AppendExactCreate(dst []byte, t *disk.Table, more *disk.Details) []byte {
+	return appendCreate(dst, t, more, true)
 }
 
-// AppendCreate is like the function AppendCreate, in this format.
-func (f Format) AppendCreate(dst []byte, t *disk.Table, more *disk.Details) []byte {
+func appendCreate(dst []byte, t *disk.Table, more *disk.Details, exact bool) []byte {
 	dst = append(Identifier(append(dst, "CREATE TABLE "...), t.Name), " (\n"...)
 	timestamp := timestampColumn(t)
 	for i := range t.Columns {
-		if t.Columns[i].Functional {
+		if t.Columns[i].Hidden {
 			continue
 		}
 		if i > 0 {
 			dst = append(dst, ",\n"...)
 		}
-		dst = f.appendColumn(append(dst, "  "...), t, i, i == timestamp || t.Columns[i].DefaultsToNow() || t.Columns[i].UpdatesToNow())
+		dst = appendColumn(append(dst, "  "...), t, i, i == timestamp || t.Columns[i].DefaultsToNow() || t.Columns[i].UpdatesToNow(), exact)
 	}
 	for i := range t.Indexes {
 		block := int(t.Indexes[i].KeyBlockSize)
 		if more != nil && i < len(more.KeyBlocks) {
 			block = more.KeyBlocks[i]
 		}
-		dst = f.appendIndex(append(dst, ",\n  "...), t, &t.Indexes[i], block)
+		dst = appendIndex(append(dst, ",\n  "...), t, &t.Indexes[i], block)
 	}
-	dst = f.appendConstraints(dst, t, more)
-	dst = f.appendOptions(append(dst, "\n)"...), t, more)
+	if more != nil {
+		for i := range more.ForeignKeys {
+			dst = appendForeignKey(append(dst, ",\n  "...), t, &more.ForeignKeys[i])
+		}
+	}
+	dst = appendOptions(append(dst, "\n)"...), t, more)
 	if len(t.Partitions) > 0 && !t.AutoPartitioned {
 		dst = appendPartitions(dst, t)
 	}
@@ -99,32 +98,30 @@ func timestampColumn(t *disk.Table) int {
 	return -1
 }
 
-func (f Format) appendColumn(dst []byte, t *disk.Table, i int, timestamp bool) []byte {
+func appendColumn(dst []byte, t *disk.Table, i int, timestamp, exact bool) []byte {
 	c := &t.Columns[i]
-	if dst = append(Identifier(dst, c.Name), ' '); f.ShowsDictionaryDefinitions() {
-		dst = AppendPlainType(dst, c)
-	} else {
-		dst = AppendType(dst, c)
-	}
+	dst = AppendType(append(Identifier(dst, c.Name), ' '), c)
 	if c.IsText() || c.Type == disk.TypeEnum || c.Type == disk.TypeSet {
-		dst = f.appendCollation(dst, t, c)
+		info, _ := collation.Lookup(c.Collation)
+		if c.Collation != t.Collation {
+			dst = append(append(dst, " CHARACTER SET "...), info.Charset...)
+		}
+		if !info.Default {
+			dst = append(append(dst, " COLLATE "...), info.Name...)
+		}
 	}
-	dst = appendGeneration(dst, c)
 	switch {
 	case !c.Nullable():
 		dst = append(dst, " NOT NULL"...)
 	case c.Type.IsTimestamp():
 		dst = append(dst, " NULL"...)
 	}
-	dst = f.appendDefault(dst, t, c, timestamp)
+	dst = appendDefault(dst, t, c, timestamp, exact)
 	if timestamp && c.Check != disk.CheckTimestampInsert {
 		dst = AppendNow(append(dst, " ON UPDATE "...), c)
 	}
 	if c.Check == disk.CheckAutoIncrement {
 		dst = append(dst, " AUTO_INCREMENT"...)
-	}
-	if c.Hidden {
-		dst = f.appendVersioned(dst, 80023, "INVISIBLE")
 	}
 	if len(c.Comment) > 0 {
 		dst = appendText(append(dst, " COMMENT "...), c.Comment)
@@ -164,14 +161,11 @@ func InZone(t *disk.Table, zone *time.Location) *disk.Table {
 	return &shown
 }
 
-func (f Format) appendDefault(dst []byte, t *disk.Table, c *disk.Column, timestamp bool) []byte {
-	if c.Generation == disk.GeneratedDefault {
-		return fmt.Appendf(dst, " DEFAULT (%s)", c.Expression)
-	}
+func appendDefault(dst []byte, t *disk.Table, c *disk.Column, timestamp, exact bool) []byte {
 	if c.Type.IsBlob() && c.Type != disk.TypeGeometry && c.Type != disk.TypeJSON || c.Check == disk.CheckAutoIncrement {
 		return dst
 	}
-	if c.Flags&disk.FlagNoDefault != 0 || c.IsGenerated() {
+	if c.Flags&disk.FlagNoDefault != 0 {
 		return dst
 	}
 	if timestamp && c.Check != disk.CheckTimestampUpdate {
@@ -188,7 +182,7 @@ func (f Format) appendDefault(dst []byte, t *disk.Table, c *disk.Column, timesta
 		return append(strconv.AppendUint(dst, disk.FormIndex.Uint(value), 2), '\'')
 	}
 	text := c.AppendText(nil, value, disk.FormRow)
-	if f.Exact && c.Type == disk.TypeFloat {
+	if exact && c.Type == disk.TypeFloat {
 		stored := math.Float32frombits(uint32(disk.FormRow.Uint(value)))
 		if shown, _ := strconv.ParseFloat(string(text), 64); float32(shown) != stored {
 			text = strconv.AppendFloat(nil, float64(stored), 'g', -1, 64)
@@ -196,9 +190,6 @@ func (f Format) appendDefault(dst []byte, t *disk.Table, c *disk.Column, timesta
 	}
 	if c.IsText() {
 		text = collation.CharsetOf(c.Collation).AppendUTF8(nil, text)
-	}
-	if f.ShowsDictionaryDefinitions() && !utf8.Valid(text) {
-		return fmt.Appendf(dst, " DEFAULT 0x%X", text)
 	}
 	return appendText(append(dst, " DEFAULT "...), text)
 }
@@ -250,22 +241,6 @@ func AppendType(dst []byte, c *disk.Column) []byte {
 		dst = append(dst, " zerofill"...)
 	}
 	return dst
-}
-
-// AppendPlainType is like AppendType, but omits the display widths that MySQL 8.4 omits.
-func AppendPlainType(dst []byte, c *disk.Column) []byte {
-	isBoolean := c.Type == disk.TypeTiny && c.Length == 1 && !c.Unsigned()
-	switch {
-	case c.Type == disk.TypeYear:
-		return append(dst, "year"...)
-	case c.Type == disk.TypeGeometry && int(c.Geometry) == len(geometryNames)-1:
-		return append(dst, "geomcollection"...)
-	case !c.Type.IsInteger() || c.Zerofill() || isBoolean:
-		return AppendType(dst, c)
-	case c.Unsigned():
-		return append(append(dst, typeNames[c.Type]...), " unsigned"...)
-	}
-	return append(dst, typeNames[c.Type]...)
 }
 
 func appendSizes(dst []byte, sizes ...int) []byte {
@@ -323,7 +298,7 @@ const (
 	usingHash  = 3
 )
 
-func (f Format) appendIndex(dst []byte, t *disk.Table, x *disk.Index, block int) []byte {
+func appendIndex(dst []byte, t *disk.Table, x *disk.Index, block int) []byte {
 	switch {
 	case x.Primary():
 		dst = append(dst, "PRIMARY KEY"...)
@@ -342,17 +317,10 @@ func (f Format) appendIndex(dst []byte, t *disk.Table, x *disk.Index, block int)
 			dst = append(dst, ',')
 		}
 		c := &t.Columns[p.Column]
-		if c.Functional {
-			dst = fmt.Appendf(dst, "(%s)", c.Expression)
-		} else {
-			dst = Identifier(dst, c.Name)
-		}
+		dst = Identifier(dst, c.Name)
 		if p.Prefix {
 			info, _ := collation.Lookup(c.Collation)
 			dst = appendSizes(dst, p.Length/info.CharMax)
-		}
-		if p.Descending {
-			dst = append(dst, " DESC"...)
 		}
 	}
 	dst = append(dst, ')')
@@ -369,9 +337,6 @@ func (f Format) appendIndex(dst []byte, t *disk.Table, x *disk.Index, block int)
 	}
 	if len(x.Comment) > 0 {
 		dst = appendText(append(dst, " COMMENT "...), x.Comment)
-	}
-	if x.Invisible {
-		dst = f.appendVersioned(dst, 80000, "INVISIBLE")
 	}
 	if len(x.Parser) > 0 {
 		dst = append(Identifier(append(dst, " /*!50100 WITH PARSER "...), string(x.Parser)), " */ "...)
@@ -407,7 +372,7 @@ func appendForeignKey(dst []byte, t *disk.Table, f *disk.ForeignKey) []byte {
 // shownEngines lists the engines that SHOW CREATE TABLE spells differently from the .frm file.
 var shownEngines = map[string]string{"MRG_MYISAM": "MRG_MyISAM"}
 
-func (f Format) appendOptions(dst []byte, t *disk.Table, more *disk.Details) []byte {
+func appendOptions(dst []byte, t *disk.Table, more *disk.Details) []byte {
 	engine := t.Engine
 	if len(t.Partitions) > 0 {
 		engine = disk.EngineName(t.PartitionsEngine)
@@ -424,7 +389,12 @@ func (f Format) appendOptions(dst []byte, t *disk.Table, more *disk.Details) []b
 	if more != nil && more.AutoIncrement > 1 && (t.Kind() == disk.MyISAM || slices.ContainsFunc(t.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })) {
 		number(" AUTO_INCREMENT=", more.AutoIncrement)
 	}
-	dst = append(dst, f.CharsetOptions(t.Collation)...)
+	if info, ok := collation.Lookup(t.Collation); ok {
+		dst = append(append(dst, " DEFAULT CHARSET="...), info.Charset...)
+		if !info.Default {
+			dst = append(append(dst, " COLLATE="...), info.Name...)
+		}
+	}
 	number(" MIN_ROWS=", uint64(t.MinRows))
 	number(" MAX_ROWS=", uint64(t.MaxRows))
 	number(" AVG_ROW_LENGTH=", uint64(t.AvgRowLength))

@@ -54,8 +54,7 @@ type store struct {
 
 	// The Store's latch guards row versions and locks, and is held exclusively while new pages replace old ones.
 	*mvcc.Store
-	nextRowID     uint64        // for tables without a primary key
-	movedCounters []*tableState // the tables whose AUTO_INCREMENT counter is ahead of the stored one
+	nextRowID uint64 // for tables without a primary key
 }
 
 // How far IDs may run ahead of the stored ones. MySQL skips the same amount at startup.
@@ -287,7 +286,7 @@ func (s *store) close() error {
 	if s.fatal != nil { // skip the checkpoint, which would make recovery miss the last commit
 		return errors.Join(s.fatal, s.log.Close())
 	}
-	err := errors.Join(s.storeCounters(0), s.checkpoint())
+	err := s.checkpoint()
 	if err == nil {
 		err = tablespace.MarkClean(s.engine.system.Files, s.log.LSN())
 	}

@@ -45,11 +45,7 @@ func (r *openTable) checkWritable() error {
 		if x != nil {
 			x.compact = compact
 		}
-		if w := r.wordIndexNamed(r.table.Indexes[i].Name); w != nil {
-			if err := w.canWrite(); err != nil {
-				return err
-			}
-		} else if x == nil {
+		if x == nil {
 			return fmt.Errorf("%s: key %s: %w", r.table, r.table.Indexes[i].Name, disk.ErrReadOnly)
 		}
 		if err := checkOrder(r.table, &r.table.Indexes[i]); err != nil {

@@ -2,6 +2,7 @@ package jsondoc
 
 import (
 	"bytes"
+	"math"
 	"slices"
 	"strconv"
 	"unicode"
@@ -14,14 +15,13 @@ const (
 	legCell                       // [n]
 	legAnyMember                  // .*
 	legAnyCell                    // [*]
-	legRange                      // [m to n]
 	legDescendants                // **
 )
 
 type leg struct {
 	kind       legKind
 	key        []byte
-	index, end cell
+	index      int
 	arraysOnly bool // [0] does not select a non-array value
 }
 
@@ -53,8 +53,14 @@ func (p *parser) parseLeg() (l leg, ok bool) {
 	case p.accept('['):
 		if p.peek(); p.accept('*') {
 			l.kind = legAnyCell
-		} else if l, ok = p.parseCells(); !ok {
-			return l, false
+		} else {
+			start := p.at
+			p.acceptDigits()
+			n, err := strconv.ParseUint(string(p.text[start:p.at]), 10, 32)
+			if err != nil {
+				return l, false
+			}
+			l.kind, l.index = legCell, int(min(n, math.MaxInt32))
 		}
 		ok = p.peek() == ']'
 		p.at = min(p.at+1, len(p.text))
@@ -120,10 +126,9 @@ func (v Value) step(l leg) (child Value, position int, found bool) {
 	case l.kind == legMember && kind == Object:
 		position, found = v.Find(l.key)
 	case l.kind == legCell && kind == Array:
-		position = l.index.in(v.Len())
-		found = position >= 0 && position < v.Len()
+		position, found = l.index, l.index < v.Len()
 	default:
-		return v, -1, l.kind == legCell && l.index.offset == 0 && !l.arraysOnly
+		return v, -1, l.kind == legCell && l.index == 0 && !l.arraysOnly
 	}
 	if found {
 		child = v.At(position)
@@ -174,14 +179,6 @@ func (v Value) follow(l leg, add func(Value) bool) {
 	case l.kind <= legCell:
 		if child, _, found := v.step(l); found {
 			add(child)
-		}
-	case l.kind == legRange && kind == Array:
-		for i := max(l.index.in(v.Len()), 0); i <= min(l.end.in(v.Len()), v.Len()-1); i++ {
-			add(v.At(i))
-		}
-	case l.kind == legRange:
-		if l.index.in(1) <= 0 && l.end.in(1) >= 0 && !l.arraysOnly {
-			add(v)
 		}
 	case l.kind == legDescendants:
 		for i, isNew := 0, add(v); isNew && v.IsContainer() && i < v.Len(); i++ {

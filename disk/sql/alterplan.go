@@ -1,7 +1,6 @@
 package sql
 
 import (
-	"cmp"
 	"errors"
 
 	"github.com/pandabeardb/panda/disk"
@@ -53,21 +52,17 @@ func runAlter(m alterMethod) error {
 	return err
 }
 
-// run alters the table, and returns the number of rows that MySQL reports as copied.
+// run alters the table, and returns the number of rows that MySQL 5.5 reports as copied.
 func (p *alterPlan) run() (copied uint64, err error) {
 	if err := p.define(); err != nil {
-		return 0, err
-	}
-	if err := p.checkAlgorithm(); err != nil {
 		return 0, err
 	}
 	m, err := p.chooseMethod()
 	if err == nil {
 		err = runAlter(m)
 	}
-	if c, ok := m.(*copyAlter); ok && err == nil {
-		p.warnOfCopy(c.copied)
-		copied = c.reportedRows()
+	if c, ok := m.(*copyAlter); ok && (!c.unchecked || p.temporary && p.moves()) {
+		copied = c.copied
 	}
 	return copied, err
 }
@@ -107,9 +102,6 @@ func (p *alterPlan) define() error {
 		err = partitions.Attach(d, parts, &s.evalSession)
 	}
 	p.definition, p.name, p.copyName = d, d.Table.Name, s.copyName()
-	if err == nil && !p.temporary {
-		err = cmp.Or(p.checkRepeatableDefaults(), s.checkConstraintNames(d), p.lockChildrenOfRenamed())
-	}
 	if err != nil || p.temporary || details == nil {
 		return err
 	}
@@ -119,7 +111,7 @@ func (p *alterPlan) define() error {
 // chooseMethod returns the cheapest method that can make the change.
 func (p *alterPlan) chooseMethod() (alterMethod, error) {
 	switch {
-	case p.temporary || p.order != nil || p.statement.Algorithm == ast.AlgorithmCopy:
+	case p.temporary || p.order != nil:
 	case p.partitionOp != nil:
 		if m, err := p.byPartition(); m != nil || err != nil {
 			return m, err

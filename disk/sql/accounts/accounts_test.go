@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser"
@@ -73,7 +72,7 @@ type replay struct {
 }
 
 func (r *replay) run(t *testing.T, text string) (lines []string, err error) {
-	a, err := Load(r.store, r.known, personality.MySQL55)
+	a, err := Load(r.store, r.known)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +165,7 @@ func TestGrants(t *testing.T) {
 func TestGrantOrder(t *testing.T) {
 	s := root()
 	s.apply([]Change{{"user", accountKey("b", "localhost"), map[string]string{}}})
-	known, err := Load(s, nil, personality.MySQL55)
+	known, err := Load(s, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,7 +180,7 @@ func TestGrantOrder(t *testing.T) {
 		{known, "d1.t1 d2.zz d1.t9 d1.t8 d2.t1 d1.t2 d1.a1 d1.long_table_name d2.long_table_name"},
 		{nil, "d1.t2 d2.zz d2.t1 d1.t8 d1.long_table_name d1.t1 d1.a1 d1.t9 d2.long_table_name"},
 	} {
-		a, err := Load(s, before.Accounts, personality.MySQL55)
+		a, err := Load(s, before.Accounts)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -227,7 +226,7 @@ func TestRights(t *testing.T) {
 		{"tables_priv", map[string]string{"Host": "%", "User": "a", "Db": "test", "Table_name": "t"}, map[string]string{"Table_priv": "Insert", "Column_priv": "Select"}},
 		{"columns_priv", map[string]string{"Host": "%", "User": "a", "Db": "test", "Table_name": "t", "Column_name": "x"}, map[string]string{"Column_priv": "Select"}},
 	})
-	a, err := Load(s, nil, personality.MySQL55)
+	a, err := Load(s, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -255,7 +254,7 @@ func TestRights(t *testing.T) {
 }
 
 func TestNewSchema(t *testing.T) {
-	statements := BootstrapSQL(personality.MySQL55)
+	statements := BootstrapSQL()
 	if len(statements) != 24+4 {
 		t.Fatal(len(statements))
 	}

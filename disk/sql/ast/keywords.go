@@ -40,7 +40,6 @@ const (
 	ShowCreateProcedure
 	ShowCreateTable
 	ShowCreateTrigger
-	ShowCreateUser
 	ShowCreateView
 	ShowDatabases
 	ShowEngineLogs
@@ -86,7 +85,7 @@ var showKindKeywords = []string{
 	ShowProcedureStatus: "procedure status", ShowProcesslist: "processlist", ShowProfile: "profile", ShowProfiles: "profiles",
 	ShowRelaylogEvents: "relaylog events", ShowSlaveHosts: "slave hosts", ShowSlaveStatus: "slave status", ShowStatus: "status",
 	ShowTableStatus: "table status", ShowTables: "tables", ShowTriggers: "triggers", ShowVariables: "variables",
-	ShowWarnings: "warnings", ShowCreateUser: "create user",
+	ShowWarnings: "warnings",
 }
 
 func (k ShowKind) String() string { return keywordsOf(k, showKindKeywords) }

@@ -3,13 +3,10 @@ package ast
 // A Statement is one statement as it was written. Each type that implements it has a row in the table of properties.
 type Statement interface{ properties() *Properties }
 
-// A Query is a SELECT, or a set operation on several SELECTs.
+// A Query is a SELECT, or a UNION of several SELECTs.
 type Query struct {
-	With     []*DerivedTable // the definitions of its common table expressions
-	Operator SetOperator
-	Standard bool // parsed in the standard grammar, so derived tables and ON clauses see enclosing queries
-	Selects  []*Select
-	All      []bool // whether ALL precedes Selects[i]; All[0] is unused
+	Selects []*Select
+	All     []bool // whether UNION ALL precedes Selects[i]; All[0] is unused
 	// Order and Limit apply to the whole UNION, if there are several SELECTs.
 	Order []OrderItem
 	Limit *Limit
@@ -30,15 +27,13 @@ type Select struct {
 	Group         []OrderItem
 	Rollup        bool
 	Having        Expr
-	Windows       []*Window // the WINDOW clause
 	Order         []OrderItem
 	Limit         *Limit
 	Procedure     *Call // PROCEDURE ANALYSE(…)
 	Into          *Into
-	ForUpdate     bool            // a locking clause is FOR UPDATE
-	ShareMode     bool            // a locking clause is FOR SHARE or LOCK IN SHARE MODE
-	Locking       []LockingClause // nil for a single clause without options
-	Parenthesized bool            // written in parentheses, so Order and Limit are its own
+	ForUpdate     bool
+	ShareMode     bool
+	Parenthesized bool // written in parentheses, so Order and Limit are its own
 }
 
 // SelectItem is an element of the select list.
@@ -84,13 +79,8 @@ type (
 	}
 	// DerivedTable is a subquery in a FROM clause.
 	DerivedTable struct {
-		Query     *Query
-		Alias     string
-		Columns   []string     // replace the names of the query's columns
-		Common    *CommonTable // set for a common table expression
-		JSON      *JSONRows    // set for JSON_TABLE; Query then selects the document
-		Lateral   bool
-		IsOperand bool // see Select.Operand
+		Query *Query
+		Alias string
 	}
 	// Join joins two table references. A RIGHT JOIN is stored as a LEFT JOIN with its sides exchanged. Swapped records
 	// this, because SELECT * lists columns in the written order.
@@ -126,11 +116,8 @@ type (
 		Rows                                                [][]Expr // VALUES, or SET
 		Query                                               *Query   // in place of Rows
 		Update                                              []Set    // ON DUPLICATE KEY UPDATE
-		RowAlias                                            string   // AS name: the new row, in Update
-		RowAliasColumns                                     []string
 	}
 	Update struct {
-		With                []*DerivedTable
 		Ignore, LowPriority bool
 		From                TableRef
 		Set                 []Set
@@ -140,7 +127,6 @@ type (
 	}
 	// Delete deletes from Tables. MultiTable is set if it names several tables or has a USING clause.
 	Delete struct {
-		With                       []*DerivedTable
 		Ignore, Quick, LowPriority bool
 		MultiTable                 bool
 		Tables                     []*TableName

@@ -30,24 +30,17 @@ func (w *deparser) writeSubquery(q *ast.Query) {
 }
 
 func (w *deparser) writeQuery(q *ast.Query) {
-	w.writeWith(q)
 	distinct := 0 // position of the last UNION without ALL; all earlier UNIONs are written without ALL too
 	for i := range q.Selects {
-		if i > 0 && !q.All[i] && q.Operator == ast.Union {
+		if i > 0 && !q.All[i] {
 			distinct = i
 		}
 	}
 	for i, s := range q.Selects {
 		if i > 0 {
-			w.write(" ", q.Operator.String(), either(i > distinct && q.All[i], " all ", " "))
+			w.write(either(i > distinct, " union all ", " union "))
 		}
-		if nested := s.Operand(); nested != nil {
-			w.write("(")
-			w.writeQuery(nested)
-			w.write(")")
-			continue
-		}
-		braced := s.Parenthesized && (w.depth == 0 || q.Standard || i > 0 || len(q.Selects) == 1 && (q.Order != nil || q.Limit != nil))
+		braced := s.Parenthesized && (w.depth == 0 || i > 0 || len(q.Selects) == 1 && (q.Order != nil || q.Limit != nil))
 		w.write(either(braced, "(", ""))
 		w.writeSelect(s)
 		w.write(either(braced, ")", ""))
@@ -89,7 +82,6 @@ func (w *deparser) writeSelect(s *ast.Select) {
 	w.writeOrder(" group by ", s.Group, s.Items)
 	w.write(either(s.Rollup, " with rollup", ""))
 	w.writeCondition(" having ", s.Having)
-	w.writeWindowClause(s.Windows)
 	w.writeOrder(" order by ", s.Order, s.Items)
 	w.writeLimit(s.Limit)
 }
@@ -183,14 +175,18 @@ func (w *deparser) writeTableRef(t ast.TableRef) {
 			w.writeIdentifier(t.Schema)
 			w.write(".")
 		}
-		w.writeAliased(t.Name, t.Alias)
+		w.writeIdentifier(t.Name)
+		if t.Alias != "" && t.Alias != t.Name {
+			w.write(" ")
+			w.writeIdentifier(t.Alias)
+		}
 		for _, h := range t.Hints {
 			w.writeIndexHint(&h)
 		}
 	case *ast.DerivedTable:
-		w.writeDerived(t)
-	case *ast.RecursiveTable:
-		w.writeAliased(t.Name, t.Alias)
+		w.writeSubquery(t.Query)
+		w.write(" ")
+		w.writeIdentifier(t.Alias)
 	case *ast.Join:
 		w.write("(")
 		w.writeTableRef(t.Left)

@@ -108,8 +108,7 @@ func (w *treeWriter) writeQuery(q *planner.Query, depth int) {
 
 func (w *treeWriter) writeOperator(s *planner.Select, op planner.Operator, depth int) {
 	text, conditions := w.describeOperator(s, op), planner.ConditionsOf(op)
-	_, windows := op.(*planner.Window)
-	if _, projects := op.(*planner.Project); windows || projects && s.Windows == nil {
+	if _, projects := op.(*planner.Project); projects {
 		conditions = s.Having
 	}
 	if len(conditions) > 0 {
@@ -125,7 +124,7 @@ func (w *treeWriter) writeOperator(s *planner.Select, op planner.Operator, depth
 	for _, input := range op.Inputs() {
 		w.writeOperator(s, input, depth+1)
 	}
-	if scan, ok := op.(*planner.Scan); ok && scan.Table.Derived != nil && scan.Table.Refill != planner.RefillPerRound {
+	if scan, ok := op.(*planner.Scan); ok && scan.Table.Derived != nil {
 		w.line(depth+1, "Materialize")
 		w.writeQuery(scan.Table.Derived, depth+2)
 	}
@@ -194,8 +193,6 @@ func (w *treeWriter) describeOperator(s *planner.Select, op planner.Operator) st
 			return "Stream aggregate by " + w.formatKeys(s.Group)
 		}
 		return "Hash aggregate by " + w.formatKeys(s.Group)
-	case *planner.Window:
-		return w.describeWindows(s.Windows)
 	case *planner.Distinct:
 		return "Distinct"
 	case *planner.Sort:

@@ -35,14 +35,13 @@ func (a *jsonAccumulator) Result(ctx *eval.Context) values.Value {
 	if len(a.members) == 0 {
 		return values.Value{}
 	}
-	var doc jsondoc.Value
+	build := jsondoc.OfArray
 	if len(a.args) == 2 {
-		doc = jsondoc.OfObjectKeeping(slices.Clone(a.members), ctx.Session.Personality.KeepsLastJSONKey())
-	} else {
-		doc = jsondoc.OfArray(a.members)
+		build = jsondoc.OfObject
 	}
+	doc := build(slices.Clone(a.members))
 	if doc.Depth() > jsondoc.DepthMax {
 		ctx.Fail(errno.New(errno.JSONDocumentTooDeep))
 	}
-	return ctx.Session.OfJSON(nil, doc)
+	return values.OfJSON(nil, doc)
 }

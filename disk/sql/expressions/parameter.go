@@ -42,9 +42,7 @@ func (c *compiler) compileParameter(e *ast.Parameter) (eval.Expression, error) {
 	c.session.PlanTimeValues++
 	bound := value.Clone()
 	if bound.Kind == values.String {
-		l := stringLiteral(bound.Bytes(), t.Collation)
-		l.IsParameter = !c.session.LiteralsAreParameters
-		return l, nil
+		return stringLiteral(bound.Bytes(), t.Collation), nil
 	}
 	return eval.NewLiteral(bound, t), nil
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/frm"
-	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/parser"
 )
@@ -139,10 +138,7 @@ func (s ShowQuery) NeedsSchema() bool { return strings.Contains(s.query, "?schem
 func (s ShowQuery) NeedsTable() bool { return strings.Contains(s.query, "?name") }
 
 // Build returns the AST of the query, with the statement's LIKE and WHERE applied.
-func (s ShowQuery) Build(q *ast.Show, schema string, p personality.Personality, foldNames bool) (*ast.Query, error) {
-	if p.HasDictionaryCatalog() {
-		s.query = dictionaryShows.Replace(s.query)
-	}
+func (s ShowQuery) Build(q *ast.Show, schema string, foldNames bool) (*ast.Query, error) {
 	title := "Tables_in_" + schema
 	if q.What == ast.ShowDatabases {
 		title = "Database"
@@ -151,7 +147,7 @@ func (s ShowQuery) Build(q *ast.Show, schema string, p personality.Personality, 
 		title += " (" + string(q.Like) + ")"
 	}
 	text := strings.NewReplacer("?schema", quoteString(schema), "?name", quoteString(q.Name), "?title", frm.QuoteIdentifier(title)).Replace(s.query)
-	statement, _, err := parser.Parse([]byte(text), &parser.Options{Charset: collation.ByName("utf8_general_ci")})
+	statement, _, err := parser.Parse([]byte(text), &parser.Options{Charset: collation.ByName("utf8_general_ci"), Version: versionID})
 	if err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
-	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
 
@@ -97,9 +96,6 @@ func (p *parser) parseFlush() ast.Statement {
 		if p.Accept(lexer.With) {
 			p.Expect(lexer.Read, lexer.Lock)
 			f.ReadLock = true
-		} else if p.Accept(lexer.For) {
-			p.expectTerm("export")
-			p.FailWithCode(errno.NotSupportedYet, "FLUSH TABLES FOR EXPORT")
 		}
 		return f
 	}
@@ -114,7 +110,7 @@ func (p *parser) parseReset() ast.Statement {
 	p.Next()
 	r := &ast.Reset{}
 	p.ParseList(func() {
-		r.What = append(r.What, p.parseResetOption())
+		r.What = append(r.What, ast.Named[ast.ResetOption](p.ExpectPhrase("slave|slave all|master|query cache")))
 	})
 	return r
 }
@@ -143,11 +139,7 @@ func (p *parser) parseHelp() ast.Statement {
 // parseReplication parses START SLAVE and STOP SLAVE, and the forms SLAVE START and SLAVE STOP.
 func (p *parser) parseReplication() ast.Statement {
 	r := &ast.Replication{Action: ast.StopSlave}
-	verb := p.ExpectPhrase("start|stop|slave start|slave stop")
-	if !strings.HasPrefix(verb, "slave") && !p.acceptReplica() {
-		p.Fail()
-	}
-	if strings.HasSuffix(verb, "start") {
+	if strings.Contains(p.ExpectPhrase("start slave|stop slave|slave start|slave stop"), "start") {
 		r.Action = ast.StartSlave
 	}
 	for more := true; more; more = p.Accept(',') {
@@ -159,7 +151,6 @@ func (p *parser) parseReplication() ast.Statement {
 		r.Options = map[string]ast.Expr{}
 		p.ParseList(func() { p.parseMasterOption(r, masterPositionOptions) })
 	}
-	p.parseChannel()
 	return r
 }
 
@@ -170,21 +161,14 @@ const (
 )
 
 func (p *parser) parseChangeMaster() ast.Statement {
-	if p.Expect(lexer.Change); !p.Accept(lexer.Master) {
-		if p.Expect(lexer.Replication); p.acceptTerm("filter") {
-			p.FailWithCode(errno.NotSupportedYet, "CHANGE REPLICATION FILTER")
-		}
-		p.Expect(lexer.Source)
-	}
-	p.Expect(lexer.To)
+	p.Expect(lexer.Change, lexer.Master, lexer.To)
 	r := &ast.Replication{Action: ast.ChangeMaster, Options: map[string]ast.Expr{}}
 	p.ParseList(func() { p.parseMasterOption(r, masterPositionOptions+masterStringOptions+masterOtherOptions) })
-	p.parseChannel()
 	return r
 }
 
 func (p *parser) parseMasterOption(r *ast.Replication, options string) {
-	name := p.parseMasterOptionName(options)
+	name := p.ExpectPhrase(options)
 	p.Expect('=')
 	switch {
 	case strings.HasSuffix(name, "_file"), strings.Contains(masterStringOptions+"|", "|"+name+"|"):

@@ -48,7 +48,7 @@ func (p *parser) parsePrimary() ast.Expr {
 	if !lexer.IsKeyword(k) {
 		p.Fail()
 	}
-	return p.parseAggregateOver(p.parseKeywordOperand(k))
+	return p.parseKeywordOperand(k)
 }
 
 // parseStringLiteral parses a string literal. Adjacent strings are concatenated.
@@ -81,11 +81,11 @@ func (p *parser) parseStringLiteral() ast.Expr {
 
 // parseParenthesis reads (SELECT …), (x) and (x, y).
 func (p *parser) parseParenthesis() ast.Expr {
-	if p.precedesQuery() {
+	if p.Peek() == lexer.Select {
 		return &ast.Subquery{Query: p.parseSubquery()}
 	}
 	p.Next()
-	x := p.parseExprOrQuery()
+	x := p.parseExpr()
 	if !p.Is(',') {
 		p.Expect(')')
 		return x
@@ -163,16 +163,13 @@ func (p *parser) parseNameOperand() ast.Expr {
 	p.Next()
 	call := &ast.Call{Name: lexer.Lower(text), Text: text}
 	if n := jsonAggregates[call.Name]; n > 0 {
-		return p.parseAggregateOver(&ast.Aggregate{Name: call.Name, Args: p.parseArguments(lexer.KeywordFunction{MinArgs: n, MaxArgs: n})})
+		return &ast.Aggregate{Name: call.Name, Args: p.parseArguments(lexer.KeywordFunction{MinArgs: n, MaxArgs: n})}
 	}
 	aliased, compares := false, call.Name == "greatest" || call.Name == "least" || call.Name == "nullif"
 	p.ParseParenListOrEmpty(func() {
 		start, size := p.Tok.From, p.TokenCount()
 		if call.Args = append(call.Args, p.parseExpr()); compares {
 			call.ArgTexts = append(call.ArgTexts, p.SourceSince(start))
-		}
-		if call.Name == "json_value" && len(call.Args) == 2 && !p.IsOneOf(',', ')') {
-			p.parseJSONValueClauses(call)
 		}
 		if call.Name == "nullif" && len(call.Args) == 1 { // the first argument is evaluated twice
 			p.CountRepeated(p.TokenCount() - size)
@@ -188,7 +185,7 @@ func (p *parser) parseNameOperand() ast.Expr {
 	if aliased { // only loadable functions accept named arguments
 		p.FailWithCode(errno.WrongParametersToNativeFct, text)
 	}
-	return p.parseCallOver(call)
+	return call
 }
 
 // parseColumn parses a column name, or a call of a stored function that is qualified by its schema.

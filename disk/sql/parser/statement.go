@@ -33,16 +33,10 @@ func init() {
 
 // parseStatement parses any statement that a client may send.
 func (p *parser) parseStatement() ast.Statement {
-	if p.standard && p.Is(lexer.With) {
-		return p.parseWithStatement()
-	}
-	if p.atQuery() {
+	if p.Is(lexer.Select) {
 		return p.parseSelectStatement()
 	}
 	read := statementParsers[p.Tok.Kind]
-	if read == nil && p.atGetDiagnostics() {
-		return p.parseGetDiagnostics()
-	}
 	if read == nil {
 		p.Fail()
 	}
@@ -84,11 +78,6 @@ func (p *parser) parseInsert() ast.Statement {
 		p.parseInsertColumns(s)
 		p.parseInsertRows(s)
 	}
-	if !s.Replace && s.Query == nil && p.Accept(lexer.As) {
-		if s.RowAlias = p.ParseIdentifier(); p.Is('(') {
-			s.RowAliasColumns = p.ParseParenIdentifiers()
-		}
-	}
 	if !s.Replace && p.Accept(lexer.On) {
 		p.Expect(lexer.Duplicate, lexer.Key, lexer.Update)
 		s.Update = p.parseAssignments()
@@ -97,7 +86,7 @@ func (p *parser) parseInsert() ast.Statement {
 }
 
 func (p *parser) parseInsertColumns(s *ast.Insert) {
-	if !p.Is('(') || p.opensSourceQuery() {
+	if !p.Is('(') || p.Peek() == lexer.Select {
 		return
 	}
 	p.ParseParenListOrEmpty(func() { s.Columns = append(s.Columns, p.parseInsertColumn()) })
@@ -120,17 +109,14 @@ func (p *parser) parseInsertColumn() *ast.Column {
 
 func (p *parser) parseInsertRows(s *ast.Insert) {
 	if p.AcceptOne(lexer.Values, lexer.Value) == 0 {
-		if !p.atQuery() && !p.Is('(') {
+		if !p.Is(lexer.Select) && !p.Is('(') {
 			p.Fail()
 		}
 		s.Query = p.parseSourceQuery()
 		return
 	}
-	width, explicit := len(s.Columns), p.Is(lexer.Row)
+	width := len(s.Columns)
 	p.LongList(func() {
-		if explicit {
-			p.Expect(lexer.Row)
-		}
 		row := make([]ast.Expr, 0, width)
 		p.ParseParenListOrEmpty(func() { row = append(row, p.parseExprOrDefault()) })
 		width = len(row)
@@ -230,10 +216,7 @@ func (p *parser) parseDeleteFrom(s *ast.Delete) {
 		p.Expect(lexer.Using)
 		s.From = p.parseTableRefs()
 	} else {
-		if s.From = s.Tables[0]; p.standard && !p.Is('=') {
-			s.Tables[0].Alias = p.parseTableAlias()
-			p.usesAddition = p.usesAddition || s.Tables[0].Alias != "" && p.IsOneOf(lexer.EOF, ';', lexer.Where, lexer.Order, lexer.Limit)
-		}
+		s.From = s.Tables[0]
 	}
 	if p.Accept(lexer.Where) {
 		s.Where = p.parseExpr()
@@ -403,19 +386,13 @@ func (p *parser) parseHandlerMove(s *ast.Handler) {
 func (p *parser) parseDescribe() ast.Statement {
 	p.Next()
 	e := &ast.Explain{}
-	if p.Peek() == '=' && p.acceptTerm("format") {
-		p.Next()
-		if format := lexer.Upper(p.ParseIdentifierOrString()); format != "TRADITIONAL" {
-			p.FailWithCode(errno.NotSupportedYet, "EXPLAIN FORMAT="+format)
-		}
-	}
-	if p.precedesQuery() || p.Peek() == '(' {
+	if next := p.Peek(); next == lexer.Select || next == '(' {
 		e.Extended, e.Partitions, e.Analyze = p.Is(lexer.Extended), p.Is(lexer.Partitions), p.Is(lexer.Analyze)
 		if e.Extended || e.Partitions || e.Analyze {
 			p.Next()
 		}
 	}
-	if p.atQuery() || p.Is('(') {
+	if p.Is(lexer.Select) || p.Is('(') {
 		e.Query = p.parseQuery()
 		return e
 	}

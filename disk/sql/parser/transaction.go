@@ -2,7 +2,6 @@ package parser
 
 import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
-	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
 
@@ -14,7 +13,7 @@ func (p *parser) parseBegin() ast.Statement {
 
 // parseStart reads START TRANSACTION and START SLAVE.
 func (p *parser) parseStart() ast.Statement {
-	if p.Peek() != lexer.Transaction {
+	if p.Peek() == lexer.Slave {
 		return p.parseReplication()
 	}
 	p.Expect(lexer.Start, lexer.Transaction)
@@ -88,9 +87,6 @@ func (p *parser) parseXA() ast.Statement {
 
 func (p *parser) parseLockTables() ast.Statement {
 	p.Next()
-	if p.acceptWord("instance") {
-		p.FailWithCode(errno.NotSupportedYet, "LOCK INSTANCE")
-	}
 	p.ExpectPhrase("table|tables")
 	p.rejectInProgram("LOCK")
 	s := &ast.LockTables{}

@@ -23,9 +23,7 @@ func (p *Planner) optimize(s *Select, correlated bool) {
 	}
 	n.analyze(p)
 	runs := 1.0
-	if n.startWithWorkingTable() {
-		runs, s.straight = subqueryRuns, false
-	} else if correlated {
+	if correlated {
 		runs = subqueryRuns
 	}
 	search := n.newSearch(n.tables().Complement(), runs, s.straight || off)

@@ -3,7 +3,6 @@ package privilege
 import (
 	"strings"
 
-	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -13,8 +12,7 @@ import (
 // A Checker checks the privileges of one security context in the current database.
 type Checker struct {
 	*accounts.SecurityContext
-	Schema      string
-	Personality personality.Personality
+	Schema string
 	// ViewQuery returns the query of a view, or nil if the name is not a view.
 	ViewQuery func(schema, name string) *ast.Query
 
@@ -45,7 +43,7 @@ const fullAccess = planner.Read | planner.Insert | planner.Update | planner.Dele
 // needsNoPrivileges reports whether a table is open to all users. A temporary table is not exempt: it needs the
 // privileges for its name.
 func (g *Checker) needsNoPrivileges(schema, _ string) bool {
-	return strings.EqualFold(schema, infoSchemaName) || schema == "performance_schema" && g.Personality.HasVariableTables()
+	return strings.EqualFold(schema, infoSchemaName)
 }
 
 // TablePrivileges returns the access that is allowed to all columns of a table.
@@ -113,7 +111,7 @@ func (g *Checker) ForView(view *planner.Source) (planner.PrivilegeChecker, error
 
 // CheckSchemaAccess returns an error unless some privilege is held in a database.
 func (g *Checker) CheckSchemaAccess(schema string) error {
-	if g.needsNoPrivileges(schema, "") || g.CanUseSchema(schema) {
+	if strings.EqualFold(schema, infoSchemaName) || g.CanUseSchema(schema) {
 		return nil
 	}
 	return g.DeniedSchema(schema)

@@ -19,15 +19,10 @@ func JSONType(nullable bool) Type {
 // distinguish a date from a string, or a DECIMAL from a DOUBLE. The binary form therefore follows the text in the same
 // buffer, beyond the slice's length, and Value.bits holds its size. buffer may be nil.
 func OfJSON(buffer []byte, doc jsondoc.Value) Value {
-	return OfStyledJSON(buffer, doc, jsondoc.Style{})
-}
-
-// OfStyledJSON is OfJSON with a style for the text.
-func OfStyledJSON(buffer []byte, doc jsondoc.Value, style jsondoc.Style) Value {
 	if buffer == nil {
 		buffer = make([]byte, 0, 3*doc.Size())
 	}
-	text := doc.AppendStyled(buffer, style)
+	text := doc.AppendText(buffer)
 	return Value{Kind: String, isJSON: true, bits: uint64(doc.Size()), text: doc.AppendBinary(text)[:len(text)]}
 }
 
@@ -162,7 +157,7 @@ func JSONError(err error) *errno.Error {
 }
 
 // storeJSON parses a string and appends the resulting document. Invalid JSON is an error in every sql_mode.
-func storeJSON(dst []byte, v *Value, t *Type, c *disk.Column, lastKey bool) ([]byte, error) {
+func storeJSON(dst []byte, v *Value, t *Type, c *disk.Column) ([]byte, error) {
 	switch {
 	case v.isJSON:
 		return v.JSON().AppendBinary(dst), nil
@@ -171,7 +166,7 @@ func storeJSON(dst []byte, v *Value, t *Type, c *disk.Column, lastKey bool) ([]b
 	case t.Collation == collation.Binary:
 		return nil, errno.New(errno.InvalidJSONCharset, "binary")
 	}
-	doc, err := jsondoc.ParseKeeping(v.UTF8(t), lastKey)
+	doc, err := jsondoc.Parse(v.UTF8(t))
 	if syntax, ok := errors.AsType[*jsondoc.SyntaxError](err); ok {
 		return nil, errno.New(errno.InvalidJSONText, syntax.Problem, syntax.Offset, c.Name)
 	}

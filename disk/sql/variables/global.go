@@ -5,15 +5,10 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-
-	"github.com/pandabeardb/panda/disk/personality"
 )
 
 // Global holds the global values of the system variables. New sessions start with them.
 type Global struct {
-	personality personality.Personality
-	defaults    []setting
-
 	mu       sync.Mutex // serializes writers
 	settings atomic.Pointer[[]setting]
 	template atomic.Pointer[Session] // copied for each new session
@@ -25,16 +20,12 @@ type Global struct {
 	keyCaches keyCaches
 }
 
-// NewGlobal is NewGlobalFor with the personality of MySQL 5.5.
-func NewGlobal(changed func(name string)) *Global { return NewGlobalFor(personality.MySQL55, changed) }
-
-// NewGlobalFor returns the default values. The callback `changed`, which may be nil, is called with a variable's name
+// NewGlobal returns the default values. The callback `changed`, which may be nil, is called with a variable's name
 // after its global value is set, possibly by several goroutines at once.
-func NewGlobalFor(p personality.Personality, changed func(name string)) *Global {
-	g := &Global{personality: p, onChange: changed, isSet: make([]atomic.Bool, len(sysVars)), maxima: map[index]uint64{}}
+func NewGlobal(changed func(name string)) *Global {
+	g := &Global{onChange: changed, isSet: make([]atomic.Bool, len(sysVars)), maxima: map[index]uint64{}}
 	g.keyCaches.byName = map[string]map[index]setting{}
-	g.loadDefaults()
-	first := g.defaults
+	first := slices.Clone(defaultSettings)
 	g.settings.Store(&first)
 	fields := &Session{global: g, base: first}
 	for i := range sysVars {
@@ -81,7 +72,7 @@ func (g *Global) Number(name string) uint64 { return g.get(indexes[name]).number
 // Text returns a value as SHOW VARIABLES prints it. The variable must exist.
 func (g *Global) Text(name string) string {
 	i := indexes[name]
-	return g.kindOf(i).format(g.get(i))
+	return sysVars[i].kind.format(g.get(i))
 }
 
 // LogsToTable reports whether the server is writing to the log table general_log or slow_log.

@@ -15,10 +15,7 @@ func (g *Global) Configure(name, option string) error {
 	if err != nil {
 		return err
 	}
-	s, err := sysVars[i].withKind(g.kindOf(i)).parseOption(option)
-	if v := values.OfString([]byte(option)); err == nil {
-		s, err = g.adaptToPersonality(&sysVars[i], s, &v)
-	}
+	s, err := sysVars[i].parseOption(option)
 	if err == nil {
 		g.set(i, s)
 	}
@@ -31,16 +28,11 @@ func Normalize(name, option string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	r := &sysVars[i]
-	s, err := r.parseOption(option)
-	if k := newerKinds[r.name]; err != nil && k != nil { // Configure decides whether the personality has the value
-		r = r.withKind(k)
-		s, err = r.parseOption(option)
-	}
+	s, err := sysVars[i].parseOption(option)
 	if err != nil {
 		return "", err
 	}
-	return r.kind.format(s), nil
+	return sysVars[i].kind.format(s), nil
 }
 
 // IsText reports whether a variable accepts any string, such as a file name.
@@ -91,13 +83,16 @@ func IsSettable(name string) bool {
 // IsBoolean reports whether the variable is a switch.
 func IsBoolean(name string) bool {
 	i, known := indexes[name]
-	return known && isSwitch(sysVars[i].kind)
+	if known {
+		_, known = sysVars[i].kind.(boolKind)
+	}
+	return known
 }
 
 func (r *sysVar) parseOption(option string) (setting, error) {
 	v := values.OfString([]byte(option))
 	switch r.kind.(type) {
-	case integerKind, retentionKind:
+	case integerKind:
 		n, err := parseSize(option)
 		if err != nil {
 			return setting{}, fmt.Errorf("%s: %q is not a number", r.name, option)
@@ -109,10 +104,10 @@ func (r *sysVar) parseOption(option string) (setting, error) {
 			return setting{}, fmt.Errorf("%s: %q is not a number", r.name, option)
 		}
 		v = values.OfDouble(x)
-	case boolKind, readOnlyKind, superReadOnlyKind, enumKind:
+	case boolKind, enumKind:
 		if n, err := parseUint(option); err == nil {
 			v = values.OfUint(n)
-		} else if isSwitch(r.kind) && (strings.EqualFold(option, "true") || strings.EqualFold(option, "false")) {
+		} else if _, ok := r.kind.(boolKind); ok && (strings.EqualFold(option, "true") || strings.EqualFold(option, "false")) {
 			v = values.OfBool(strings.EqualFold(option, "true"))
 		}
 	case stringKind:
