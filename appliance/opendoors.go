@@ -61,7 +61,7 @@ func (n *Node) openDoors() []status.Problem {
 		others := slices.DeleteFunc(slices.Clone(accounts), func(a string) bool { return strings.HasPrefix(a, "root@") })
 		l.add(all, "mysql_grants", "Remove skip-grant-tables, and restart the node.", "MySQL checks no logins or privileges")
 		l.add(len(others) < len(accounts), "mysql_root", secureAdvice, "MySQL's root has no password")
-		l.add(len(others) > 0, "mysql_accounts", "SELECT User, Host FROM mysql.user WHERE Password = '' lists them.", "Some of MySQL's other accounts have no password")
+		l.add(len(others) > 0, "mysql_accounts", "SELECT User, Host FROM mysql.user WHERE Password = '' lists them (MySQL 8.4: authentication_string = '').", "Some of MySQL's other accounts have no password")
 		l.add(n.logins.strangerHadMySQL.Load() && len(accounts) == 0, "mysql_strangers", "Check MySQL's accounts, and restart the node.",
 			"Since the node started, another user has been able to administer MySQL without a password")
 		l.add(beyondLoopback(mysql.Addrs()) && !mysql.OffersTLS(), "mysql_tls", secureAdvice, "MySQL serves other hosts without TLS")

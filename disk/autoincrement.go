@@ -2,6 +2,9 @@ package disk
 
 import "math"
 
+// A CounterFollower is an AutoIncrementer that can advance its counter without storing it.
+type CounterFollower interface{ FollowCounter(number uint64) }
+
 // CounterValue returns the AUTO_INCREMENT number that a value of the column uses up. It is 0 for NULL and for a negative
 // value.
 func (c *Column) CounterValue(value []byte, form Form) uint64 {

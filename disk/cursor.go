@@ -90,8 +90,14 @@ type Scan struct {
 	Low, High         [][]byte
 	LowOpen, HighOpen bool // the bound itself is excluded
 
-	Reverse bool // read the index in descending order; only for a ReverseScanner
-	WithIDs bool // makes InnoDB set Row.ID in consistent reads, too
+	Reverse bool       // read the index in descending order; only for a ReverseScanner
+	WithIDs bool       // makes InnoDB set Row.ID in consistent reads, too
+	Wait    WaitPolicy // for row locks
+	// Turns lists the index columns, in ascending order, at which the direction changes. It needs a TurningScanner,
+	// SkipLocked, and bounds that end before the first turn.
+	Turns []int
+	// Search lets a WordIndexer skip the rows without certain words, and return the others in any order. Index is -1.
+	Search *WordSearch
 	// FromID is the ID of a row, which may have been deleted. A scan in storage order may skip the rows before that row.
 	FromID []byte
 
@@ -169,6 +175,9 @@ type RangeEstimator interface {
 
 // A ReverseScanner is an OpenTable that supports Scan.Reverse.
 type ReverseScanner interface{ ScansInReverse() }
+
+// A TurningScanner is an OpenTable that reports whether it supports Scan.Turns.
+type TurningScanner interface{ ScansWithTurns() bool }
 
 // A Sampler is an OpenTable that can return rows from all over the table without reading all of it.
 type Sampler interface {

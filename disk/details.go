@@ -5,16 +5,17 @@ type Details struct {
 	// MayCompress lets InnoDB honour ROW_FORMAT=COMPRESSED and KEY_BLOCK_SIZE, as with innodb_file_format=Barracuda.
 	MayCompress bool
 
-	AutoIncrement uint64 // the next value; 0: unknown
-	ForeignKeys   []ForeignKey
-	KeyBlocks     []int    // the block size of each index, if it is configurable
-	Options       string   // CREATE TABLE options, such as UNION=(…)
-	Union         []string // a MERGE table's children: file names in its directory, or ./database/table
-	InsertInto    string   // INSERT_METHOD: FIRST, LAST or ""
-	Partitions    []string // the suffixes after #P# in the partitions' file names
-	IndexBytes    int64    // MyISAM only, like the following fields
-	FreeBytes     int64    // free space in the data file
-	BytesMax      int64    // maximum size of the data file
+	AutoIncrement  uint64 // the next value; 0: unknown
+	ForeignKeys    []ForeignKey
+	RenamedColumns Renames  // of ALTER TABLE's copy; the foreign keys that refer to the old table follow them
+	KeyBlocks      []int    // the block size of each index, if it is configurable
+	Options        string   // CREATE TABLE options, such as UNION=(…)
+	Union          []string // a MERGE table's children: file names in its directory, or ./database/table
+	InsertInto     string   // INSERT_METHOD: FIRST, LAST or ""
+	Partitions     []string // the suffixes after #P# in the partitions' file names
+	IndexBytes     int64    // MyISAM only, like the following fields
+	FreeBytes      int64    // free space in the data file
+	BytesMax       int64    // maximum size of the data file
 }
 
 // A ForeignKey is a constraint of a Table.
@@ -24,6 +25,8 @@ type ForeignKey struct {
 	Schema, Table      string
 	References         []string
 	OnDelete, OnUpdate string // CASCADE, SET NULL, NO ACTION; "": RESTRICT
+	// KeepsRestrict makes the engine store a declared RESTRICT, which MySQL 8.4 shows.
+	KeepsRestrict bool `json:",omitempty"`
 	// Unchanged is set in ALTER TABLE's copy of a table if the foreign key's columns have the same values as in the old
 	// table. The copied rows are then not checked against the key. The flag is not stored.
 	Unchanged bool `json:"-"`

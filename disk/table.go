@@ -16,6 +16,7 @@ type Table struct {
 
 	Columns []Column
 	Indexes []Index
+	Checks  []CheckConstraint // in the order of their names
 
 	Collation uint16 // the columns' default
 	Comment   []byte // UTF-8, like the comments of columns and indexes
@@ -27,6 +28,8 @@ type Table struct {
 	MinRows      uint32
 	KeyBlockSize uint16
 	Connection   []byte // FEDERATED's connection string
+
+	DynamicByDefault bool // see StoredRowFormat
 
 	Partitions       []byte // the PARTITION BY clause; empty: not partitioned
 	PartitionsEngine uint8  // the legacy number of the partitions' engine
@@ -77,7 +80,12 @@ type Column struct {
 	Values     [][]byte // the members of an ENUM or SET, in the column's character set
 	IntervalNo int      // position of Values among the .frm file's value lists, from 1
 	Comment    []byte
-	Hidden     bool // only a query that names the column sees it; no .frm file stores this
+
+	Expression        string // in UTF-8, as SHOW CREATE TABLE prints it
+	Generation        Generation
+	Hidden            bool // INVISIBLE: only a statement that names the column sees it
+	Functional        bool // it is Hidden, and holds the value of a functional key part; such columns come last
+	ExplicitCollation bool // the definition names a character set or collation
 
 	Offset  int // in the server's row
 	Pack    int // bytes in the server's row
@@ -290,12 +298,14 @@ func (c *Column) putOddBits(row []byte, odd byte) {
 type Index struct {
 	Name         string
 	Unique       bool
+	Invisible    bool   // queries do not use it
 	Flags        uint16 // HA_… flags: packing and key type
 	Algorithm    uint8  // 1: explicit USING BTREE, 3: HASH
 	KeyBlockSize uint16
 	Parts        []KeyPart
 	Length       int // key length in the server's buffers
 	Parser       []byte
+	Words        WordRules // for a FULLTEXT index of InnoDB
 	Comment      []byte
 }
 
@@ -338,6 +348,8 @@ type KeyPart struct {
 	Flags  uint8  // key_part_flag
 	Offset int    // of the column in the server's row
 	Type   uint16 // the column's flags
+
+	Descending bool // as declared; every index is stored in ascending order
 }
 
 // Column returns the position of the named column, or -1. It compares names as MySQL does.

@@ -44,6 +44,9 @@ func newColumnWriters(t *disk.Table) []columnWriter {
 	writers := make([]columnWriter, len(t.Columns))
 	for i := range writers {
 		c := &t.Columns[i]
+		if c.Functional { // such columns come last
+			return writers[:i]
+		}
 		writers[i] = columnWriter{column: c, kind: kindOf(c), charset: collation.CharsetOf(c.Collation)}
 	}
 	return writers
@@ -208,6 +211,10 @@ func (f *sqlFormat) row(dst []byte, r *disk.Row) []byte {
 		dst = append(dst, separator)
 		separator = ','
 		value := r.Values[i]
+		if f.columns[i].column.IsGenerated() {
+			dst = append(dst, "DEFAULT"...)
+			continue
+		}
 		if value == nil {
 			dst = append(dst, "NULL"...)
 			continue

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -64,10 +65,25 @@ func (e *exporter) sqlTable(out *exportStream, t *exportTable, rows disk.OpenTab
 		}
 	}
 	out.WriteByte('\n')
-	out.Write(frm.AppendCreate(nil, t.table, details))
+	out.Write(frm.Format{Personality: e.dir.Personality()}.AppendCreate(nil, t.table, details))
 	out.WriteString(";\n")
-	insert := append(frm.Identifier([]byte("INSERT INTO "), t.table.Name), " VALUES\n"...)
+	insert := append(frm.Identifier([]byte("INSERT INTO "), t.table.Name), insertColumns(t.table)+" VALUES\n"...)
 	return &sqlFormat{columns: newColumnWriters(t.table), insert: insert}, nil
+}
+
+// insertColumns returns the column list of an INSERT, which only a table with invisible columns needs.
+func insertColumns(t *disk.Table) string {
+	var names []string
+	needed := false
+	for _, c := range t.Columns {
+		if !c.Functional {
+			names, needed = append(names, frm.QuoteIdentifier(c.Name)), needed || c.Hidden
+		}
+	}
+	if !needed {
+		return ""
+	}
+	return " (" + strings.Join(names, ",") + ")"
 }
 
 // triggers writes a table's triggers. They follow its rows, so that loading the rows does not fire them.

@@ -8,5 +8,5 @@ import (
 
 // mysqlCommands returns the commands that read or serve MySQL's files.
 func mysqlCommands(code *int, stderr io.Writer) []*cobra.Command {
-	return []*cobra.Command{newExport(code, stderr), newCheck(code, stderr), newMySQLD(), newSQL(code, stderr)}
+	return []*cobra.Command{newExport(code, stderr), newCheck(code, stderr), newConvert(code, stderr), newMySQLD(), newSQL(code, stderr)}
 }

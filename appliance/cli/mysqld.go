@@ -53,7 +53,7 @@ func mysqlServer(_ string, args []string, stdout, stderr io.Writer) int {
 		io.WriteString(stdout, mysqldHelp)
 		return config.ExitOK
 	case c.Version:
-		fmt.Fprintf(stdout, "mysqld  Ver %s (panda %s)\n", mysqld.Version, version())
+		fmt.Fprintf(stdout, "mysqld  Ver %s (panda %s)\n", c.ServerVersion(), version())
 		return config.ExitOK
 	}
 	return appliance.RunMySQL(c, version(), stderr)

@@ -6,6 +6,8 @@ import (
 	"net"
 	"strconv"
 	"strings"
+
+	"github.com/pandabeardb/panda/disk/personality"
 )
 
 // MySQL holds the settings of the MySQL server.
@@ -14,6 +16,7 @@ type MySQL struct {
 	DataDir   string   // "": MySQL is not served, or the default within the data folder is not set yet
 	Socket    string   // "": the one that File names, if any
 	Addresses []string // host:port
+	Version   string   // the personality; "": that of the data directory
 	File      string   // a my.cnf
 	ServerID  uint32   // 0: as File says
 	BinaryLog bool     // write a binary log even if File does not enable it
@@ -42,9 +45,18 @@ var mysqlSettings = []setting{
 		reason: "tables are always stored on disk, and a plain cache needs no disk",
 		set:    func(p *parser, v value) error { p.c.MySQL.Enabled = v.truth; return nil }},
 	{name: "mysql.datadir", kind: text, initial: "", flag: "mysql-datadir", zero: "the subdirectory mysql of persist.folder, if mysql.enabled is true",
-		help:   "The MySQL 5.5 data directory to serve. An empty or missing directory is initialized.",
+		help:   "The data directory to serve, from panda or MySQL 5.5. An empty or missing directory is initialized.",
 		reason: "existing tables are opened only on request",
 		set:    func(p *parser, v value) error { p.c.MySQL.DataDir = v.text; return nil }},
+	{name: "mysql.version", kind: text, initial: "", flag: "mysql-version", zero: "that of the data directory or the cluster, or 5.5 for a new directory",
+		help:   "The MySQL version to behave like: 5.5 or 8.4. A new data directory stores it. A directory of the other version is refused; see panda convert.",
+		reason: "existing programs depend on the behavior of 5.5",
+		set: func(p *parser, v value) (err error) {
+			if p.c.MySQL.Version = v.text; v.text != "" {
+				_, err = personality.Parse(v.text)
+			}
+			return err
+		}},
 	{name: "mysql.listen", kind: list, initial: "localhost", flag: "mysql-listen",
 		help:   "Addresses for MySQL: host, host:port, [v6]:port; \"*\" is all. The default port is 3306.",
 		reason: "loopback only, as for memcache.listen",

@@ -67,7 +67,7 @@ func TestEverySettingIsApplied(t *testing.T) {
 		"log.level": "debug", "log.format": "text", "admin.address": "[::1]:0", "admin.data_pages": "false", "admin.password_file": "p",
 		"redis.password_file": "p", "redis.tls": "true", "mysql.tls": "true", "secure.required": "true",
 		"mysql.root_login": "socket", "mysql.root_password_file": "p", "admin.cluster_commands": "owner",
-		"redis.listen": "*", "redis.config": "r", "redis.share_keys": "off", "mysql.datadir": "m", "mysql.listen": "*", "mysql.enabled": "true", "mysql.socket": "s", "mysql.config": "c",
+		"redis.listen": "*", "redis.config": "r", "redis.share_keys": "off", "mysql.version": "8.4", "mysql.datadir": "m", "mysql.listen": "*", "mysql.enabled": "true", "mysql.socket": "s", "mysql.config": "c",
 		"archive.folder": "a", "archive.backup_every": "1h", "archive.keep": "2d",
 		"mysql.binary_log": "true", "mysql.server_id": "2",
 		"cluster.listen": "h:1", "cluster.dir": "d", "cluster.host": "h", "cluster.rack": "r", "cluster.data_center": "d", "cluster.tls": "on", "cluster.level": "quorum",

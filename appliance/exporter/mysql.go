@@ -1,6 +1,7 @@
 package exporter
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/pandabeardb/panda/appliance/mysqld"
@@ -29,7 +30,7 @@ func (t *Text) MySQL(s *mysqld.State, variables mysqld.Fields) {
 	t.one("mysql_up", gauge, mysqlUpHelp, 1)
 	t.one("mysql_version_info", gauge, "The MySQL server's version.", 1,
 		"innodb_version", variables.Text("innodb_version"), "version", variables.Text("version"), "version_comment", variables.Text("version_comment"))
-	t.one("mysql_transaction_isolation", gauge, "The default isolation level.", 1, "level", variables.Text("tx_isolation"))
+	t.one("mysql_transaction_isolation", gauge, "The default isolation level.", 1, "level", cmp.Or(variables.Text("tx_isolation"), variables.Text("transaction_isolation")))
 	t.mysqlStatus(s.Status)
 	for _, f := range variables {
 		if v, ok := number(f.Value); ok && !failsLint[f.Name] {

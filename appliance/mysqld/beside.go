@@ -21,7 +21,11 @@ func ReadBeside(m *config.MySQL) (*Config, error) {
 	if m.File != "" {
 		file = "--defaults-file=" + m.File
 	}
-	c, exit := Read([]string{file, "--datadir=" + m.DataDir})
+	args := []string{file, "--datadir=" + m.DataDir}
+	if m.Version != "" {
+		args = append(args, dashed(personalityOption)+"="+m.Version)
+	}
+	c, exit := Read(args)
 	if exit != nil {
 		reason, _, _ := strings.Cut(strings.TrimPrefix(exit.Stderr, "panda mysqld: "), "\n")
 		return nil, errors.New("mysql.config: " + reason)

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/optionfile"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/sql"
@@ -169,8 +170,8 @@ func (c *Config) applyReplicationSettings(m *config.MySQL) (err error) {
 	}
 	c.binlog.enabled, c.binlog.name = true, "mysql-bin"
 	for _, d := range servedDefaults {
-		if _, given := c.text(d[0]); !given {
-			err = errors.Join(err, c.variable(d[0], d[1]))
+		if _, given := c.text(d[0]); !given { // it comes first, so that an option with another name for the variable overrides it
+			c.Variables = slices.Insert(c.Variables, 0, optionfile.Option{Name: d[0], Value: d[1], Given: true})
 		}
 	}
 	return err

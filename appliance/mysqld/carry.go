@@ -139,7 +139,7 @@ func (s *Service) HoldSlave(patience time.Duration) (release func()) {
 // EachSettableVariable calls f for each global variable that clients can set, with the value that the options give it.
 // isConfigured means that the options name the variable or change it from its default.
 func (c *Config) EachSettableVariable(f func(name, value string, isConfigured bool)) error {
-	g, defaults := variables.NewGlobal(nil), map[string]string{}
+	g, defaults := c.defaultVariables(), map[string]string{}
 	g.NewSession(0).Each(ast.ScopeGlobal, func(name, value string) { defaults[name] = value })
 	if err := c.clone().configure(g); err != nil {
 		return err

@@ -1,6 +1,7 @@
 package mysqld
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -89,11 +90,12 @@ const (
 
 // directoryOptions returns how the data directory is opened.
 func (c *Config) directoryOptions() datadir.Options {
-	o := datadir.Options{PoolBytes: c.number("innodb_buffer_pool_size"), Write: true}
+	o := datadir.Options{PoolBytes: c.number("innodb_buffer_pool_size"), Write: true, Personality: c.personality}
+	_, o.RequirePersonality = c.given[personalityOption]
 	recovery, _ := c.text("myisam_recover_options")
 	o.ForceMyISAMRepair = strings.Contains(strings.ToUpper(recovery), "FORCE")
 	o.LogFiles = int(min(max(c.number("innodb_log_files_in_group"), logFilesMin), logFilesMax))
-	if bytes := c.number("innodb_log_file_size"); bytes > 0 {
+	if bytes := cmp.Or(c.number("innodb_redo_log_capacity")/int64(o.LogFiles), c.number("innodb_log_file_size")); bytes > 0 {
 		o.LogFileBytes = max(min(bytes, logBytesMax/int64(o.LogFiles))/logUnitBytes, 1) * logUnitBytes
 	}
 	return o
@@ -117,8 +119,8 @@ func (c *Config) describeDirectory(dir *datadir.Dir, g *variables.Global) error 
 		}
 		logBytes = info.Size()
 	}
-	var err error
-	for name, have := range map[string]int64{"innodb_log_file_size": logBytes, "innodb_log_files_in_group": logFiles} {
+	err := describeIdentity(dir, g)
+	for name, have := range map[string]int64{"innodb_log_file_size": logBytes, "innodb_log_files_in_group": logFiles, "innodb_redo_log_capacity": logFiles * logBytes} {
 		if want := c.number(name); want != 0 && want != have && logFiles > 0 {
 			c.warn("%s=%d is ignored: the redo log has %d files of %d bytes; to change that, stop the server cleanly and remove ib_logfile*", dashed(name), want, logFiles, logBytes)
 		}

@@ -15,5 +15,5 @@
 // # Invariants
 //
 //  1. Every option is on one of the lists in Support. An unsupported option is reported by name.
-//  2. Read and ReadBeside open neither the data directory nor a socket.
+//  2. Read and ReadBeside open no socket, and read only the personality from the data directory.
 package mysqld

@@ -75,13 +75,13 @@ func (c *Config) CheckInitFile() error {
 
 // checkInitSyntax stops after a statement that may change the SQL mode or the character set.
 func (c *Config) checkInitSyntax(whole []byte) (err error) {
-	g := variables.NewGlobal(nil)
+	g := c.defaultVariables()
 	if err := c.clone().configure(g); err != nil {
 		return err
 	}
 	session := g.NewSession(0)
 	dialect := programs.ParserOptions(session.Mode, session.Client)
-	dialect.NoPlaceholders = true
+	dialect.NoPlaceholders, dialect.Personality = true, c.personality
 	for text := whole; err == nil && !parser.IsBlank(text); {
 		text = bytes.TrimLeft(text, " \t\r\n")
 		statement, rest, failure := parser.Parse(text, dialect)

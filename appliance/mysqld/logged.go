@@ -125,7 +125,7 @@ func (e *Engine) logged(inner *sql.Session, c *sql.Client) *session {
 // log writes a command into the general log, if the session has not turned that off.
 func (s *session) log(command, text string) {
 	if s.engine.logs.General() && s.Variables().Text("sql_log_off") != "ON" {
-		s.engine.logs.Command(&s.known, command, text, s.charset())
+		s.engine.logs.Command(&s.known, command, s.WithoutPasswords(text), s.charset())
 	}
 }
 
@@ -157,7 +157,7 @@ func (s *session) timed(text string, out results.Output, run func(results.Output
 	if took := time.Since(began); s.isSlow(took) {
 		s.engine.Status().Add(variables.SlowQueries, 1)
 		schema, examined := s.LastStatement()
-		s.engine.logs.Statement(&s.known, &querylog.Statement{Began: began, Took: took, Sent: c.rows, Examined: int64(examined), Schema: schema, Text: text, Charset: s.charset()})
+		s.engine.logs.Statement(&s.known, &querylog.Statement{Began: began, Took: took, Sent: c.rows, Examined: int64(examined), Schema: schema, Text: s.WithoutPasswords(text), Charset: s.charset()})
 	}
 	return err
 }

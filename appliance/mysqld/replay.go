@@ -17,7 +17,7 @@ import (
 // Replay opens a data directory without listening on any port, and calls `apply` to replay binary log events into it.
 func Replay(dataDir string, o sql.ReplayOptions, apply func(*sql.Replayer) error) (err error) {
 	o.Settings.DefaultEngine = cmp.Or(o.Settings.DefaultEngine, "InnoDB")
-	options := []string{"--no-defaults", "--datadir=" + dataDir, "--skip-networking", "--max-allowed-packet=1G", "--innodb-flush-log-at-trx-commit=2"}
+	options := []string{"--no-defaults", "--datadir=" + dataDir, "--skip-networking", "--event-scheduler=OFF", "--max-allowed-packet=1G", "--innodb-flush-log-at-trx-commit=2"}
 	if o.Settings.FoldsNames {
 		options = append(options, "--lower-case-table-names=1")
 	}

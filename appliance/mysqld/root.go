@@ -18,6 +18,7 @@ import (
 type rootGuard struct {
 	bySocket bool   // only the system's root may use them
 	hash     string // hash of the password that they need; "": none
+	sha2Hash string // the same for caching_sha2_password
 
 	onOpenLogin func(from mysql.Socket) // may be nil
 }
@@ -52,7 +53,7 @@ func (g *rootGuard) read(m *config.MySQL) error {
 	if err != nil {
 		return fmt.Errorf("mysql.root_password_file: %w", err)
 	}
-	g.hash = accounts.Hash([]byte(password))
+	g.hash, g.sha2Hash = accounts.Hash([]byte(password)), accounts.SHA2Hash([]byte(password))
 	return nil
 }
 
@@ -70,7 +71,9 @@ func (g rootGuard) account(found *accounts.Login, from mysql.Socket) *accounts.L
 	case found.User != "root" || found.SkipGrants || found.NeedsCredentials():
 	case g.hash != "":
 		found = new(*found)
-		found.Password = g.hash
+		if found.Password = g.hash; found.Plugin == accounts.SHA2Plugin {
+			found.Password = g.sha2Hash
+		}
 	case g.bySocket && (from.LocalAddr().Network() != "unix" || from.PeerUser() != 0):
 		return nil
 	}
@@ -93,7 +96,11 @@ func (g rootGuard) storePassword(e *Engine) error {
 	if g.hash == "" || !slices.ContainsFunc(e.Unprotected(), isRoot) {
 		return nil
 	}
-	err := e.runAlone([]byte("SET sql_log_bin = 0; UPDATE mysql.user SET Password = '" + g.hash + "' WHERE User = 'root' AND Password = ''; FLUSH PRIVILEGES"))
+	update := "Password = '" + g.hash + "' WHERE Password = ''"
+	if e.Personality().HasRoles() {
+		update = fmt.Sprintf("authentication_string = IF(plugin = '%s', '%s', '%s') WHERE IFNULL(authentication_string, '') = ''", accounts.SHA2Plugin, g.sha2Hash, g.hash)
+	}
+	err := e.runAlone([]byte("SET sql_log_bin = 0; UPDATE mysql.user SET " + update + " AND User = 'root'; FLUSH PRIVILEGES"))
 	if err != nil {
 		return fmt.Errorf("mysql.root_password_file: %w", err)
 	}

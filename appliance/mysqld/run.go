@@ -77,7 +77,7 @@ func (c *Config) Run(log *slog.Logger, signals chan os.Signal, attach func(*Serv
 		defer os.Remove(c.PIDFile)
 	}
 	detach := attach(s)
-	log.Info("ready for connections", "version", Version, "datadir", filepath.Clean(c.DataDir))
+	log.Info("ready for connections", "version", c.ServerVersion(), "datadir", filepath.Clean(c.DataDir))
 	log.Info("stopping", "reason", (<-signals).String())
 	detach()
 	return s.Close()

@@ -193,6 +193,7 @@ func (m *Server) openLogs(dir string) error {
 
 // protocol adds TLS and host name lookup to a listener's settings.
 func (c *Config) protocol(settings mysql.Config, names *resolver, encryption *tls.Config, log *slog.Logger) mysql.Config {
+	settings.NoSelfSigned = c.isUnset("ssl")
 	if settings.Host = hostOf; c.Resolves {
 		settings.Host = names.host
 	}

@@ -55,8 +55,9 @@ var setters = map[string]func(c *Config, value string) error{
 		}
 		return c.variable("log_warnings", v)
 	},
-	"panda_admin": func(c *Config, v string) error { c.Admin = v; return nil },
-	"plugin_load": (*Config).loadPlugins,
+	"panda_admin":     func(c *Config, v string) error { c.Admin = v; return nil },
+	personalityOption: (*Config).setPersonality,
+	"plugin_load":     (*Config).loadPlugins,
 	"port": func(c *Config, v string) error {
 		n, err := strconv.ParseUint(v, 10, 16)
 		c.Port = int(n)
@@ -172,6 +173,10 @@ func (c *Config) configure(g *variables.Global) error {
 		if v.Name == "character_set_server" || v.Name == "collation_server" {
 			continue
 		}
+		if !g.Has(v.Name) {
+			c.warn("%s is ignored: the data directory is for MySQL %s", dashed(v.Name), g.Personality())
+			continue
+		}
 		if err := g.Configure(v.Name, v.Value); err != nil {
 			return err
 		}
@@ -186,6 +191,8 @@ func (c *Config) configure(g *variables.Global) error {
 	err := errors.Join(g.Configure("hostname", host), g.Configure("system_time_zone", zone))
 	if c.OpenToAll { // without the grant tables, a definer's privileges are unknown
 		err = errors.Join(err, g.Configure("event_scheduler", "DISABLED"))
+	} else if !g.IsSet("event_scheduler") && g.Text("event_scheduler") == "ON" { // only setting the variable starts the scheduler
+		err = errors.Join(err, g.Configure("event_scheduler", "ON"))
 	}
 	return err
 }

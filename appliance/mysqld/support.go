@@ -1,12 +1,14 @@
 package mysqld
 
 import (
+	"strings"
+
 	"github.com/pandabeardb/panda/disk/sql/variables"
 	"github.com/pandabeardb/panda/internal/support"
 )
 
 // Support says what each option and each system variable of mysqld does.
-var Support = variables.Support.Join(support.Lists{
+var Support = variables.Support.Join(newerOptions).Join(support.Lists{
 	Working: []support.Group{
 		{Note: "startup options without a variable", Names: `ansi bind_address character_set_client_handshake console core_file default_time_zone help
 			log_slow_admin_statements safe_user_create skip_grant_tables skip_host_cache ssl sysdate_is_now table_cache user`},
@@ -52,3 +54,34 @@ var Support = variables.Support.Join(support.Lists{
 })
 
 var supportByName = Support.Index()
+
+// newerOptions are the options of MySQL 8.4 that have no variable here.
+var newerOptions = support.Lists{
+	NoEffect: []support.Group{
+		{Note: "MySQL 8.4: as in MySQL, these need `mysqlx` or `performance_schema`", Names: `mysqlx_bind_address mysqlx_port mysqlx_socket performance_schema_instrument`},
+		{Note: "MySQL 8.4: panda does not bind memory to NUMA nodes, and needs no upgrade step", Names: `innodb_numa_interleave upgrade`},
+	},
+	Unsupported: []support.Group{
+		{Note: "MySQL 8.4: both password plugins are always available, and the default is fixed", Names: `mysql_native_password=ON authentication_policy=*,,
+			default_authentication_plugin=caching_sha2_password`},
+		{Note: "MySQL 8.4: there is no X Protocol", Names: `mysqlx=OFF`},
+		{Note: "MySQL 8.4: panda initializes a new data directory automatically", Names: `initialize initialize_insecure`, Refused: true},
+	},
+}
+
+var newerOptionsByName = newerOptions.Index()
+
+// isNewerOption reports whether an option came after MySQL 5.5. Such an option cannot be abbreviated.
+func isNewerOption(name string) bool {
+	_, listed := newerOptionsByName[name]
+	return listed || variables.IsNewer(name)
+}
+
+// olderName translates an option's name from the vocabulary of REPLICA and SOURCE, if MySQL 5.5 has that option.
+func olderName(name string) string {
+	older := strings.Trim(strings.NewReplacer("_replica_", "_slave_", "_source_", "_master_").Replace("_"+name+"_"), "_")
+	if full, _, _ := resolve(older); full == "" || isNewerOption(full) {
+		return name
+	}
+	return older
+}

@@ -26,7 +26,7 @@ func TestEveryOptionIsOnOneList(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, listed, _ := strings.Cut(strings.ReplaceAll(string(text), "-", "_"), "\n")
-	if err := Support.Check(slices.Concat(strings.Fields(listed), strings.Fields(otherOptions), variables.Names(), slices.Collect(maps.Keys(setters)))); err != nil {
+	if err := Support.Check(slices.Concat(strings.Fields(listed), strings.Fields(otherOptions), variables.Names(), slices.Collect(maps.Keys(newerOptionsByName)), slices.Collect(maps.Keys(setters)))); err != nil {
 		t.Error(err)
 	}
 }
@@ -37,7 +37,7 @@ func TestWorkingOptionsAreRead(t *testing.T) {
 	for _, pattern := range []string{"*.go", "../../disk/sql/*.go", "../../disk/sql/*/*.go"} {
 		files, _ := filepath.Glob(pattern)
 		for _, name := range files {
-			if strings.HasSuffix(name, "_test.go") || strings.HasSuffix(name, "variables/table.go") {
+			if strings.HasSuffix(name, "_test.go") || strings.HasSuffix(name, "variables/table.go") || strings.HasSuffix(name, "variables/newertable.go") {
 				continue
 			}
 			text, err := os.ReadFile(name)
@@ -79,6 +79,9 @@ func TestUnsupportedOptionsAreReportedByName(t *testing.T) {
 			t.Errorf("%s: %s", e.Name, exit.Stderr)
 		case exit == nil && (len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], dashed(e.Name)+" is ")):
 			t.Errorf("%s=%s: warnings %q", e.Name, value, c.Warnings)
+		}
+		if variables.Exists(e.Name) && !variables.IsOption(e.Name) { // only SET can change it
+			continue
 		}
 		for _, honoured := range e.Values {
 			if c, exit := Read([]string{"--no-defaults", dashed(e.Name) + "=" + honoured}); exit != nil || len(c.Warnings) > 0 {

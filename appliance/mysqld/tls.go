@@ -6,11 +6,14 @@ import (
 	"crypto/x509"
 	"fmt"
 	"path/filepath"
+	"strings"
 
 	"github.com/pandabeardb/panda/appliance/ciphers"
 	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/internal/configfiles"
 )
+
+var tlsVersions = map[string]uint16{"TLSv1": tls.VersionTLS10, "TLSv1.1": tls.VersionTLS11, "TLSv1.2": tls.VersionTLS12, "TLSv1.3": tls.VersionTLS13}
 
 // loadTLS reads the files that the ssl options name. It returns nil if TLS is not offered.
 func (c *Config) loadTLS() (*tls.Config, error) {
@@ -29,7 +32,9 @@ func (c *Config) loadTLS() (*tls.Config, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ssl_cert, ssl_key: %w", err)
 	}
-	settings := &tls.Config{Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS10} // the version that MySQL 5.5 clients use
+	settings := &tls.Config{Certificates: []tls.Certificate{own}}
+	versions := strings.Split(cmp.Or(option("tls_version"), c.defaultVariables().Text("tls_version")), ",") // in ascending order
+	settings.MinVersion, settings.MaxVersion = tlsVersions[versions[0]], tlsVersions[versions[len(versions)-1]]
 	if list := option("ssl_cipher"); list != "" {
 		if settings.CipherSuites = ciphers.ParseCipherList(list); settings.CipherSuites == nil {
 			c.warn("--ssl-cipher=%s is not supported: none of these ciphers is available, so the default ones are offered", list)

@@ -11,7 +11,7 @@ import (
 // VariableTable returns the table that --verbose adds to --help: the variables' values after reading the options, in
 // mysqld's format, which scripts parse.
 func (c *Config) VariableTable() (string, error) {
-	g := variables.NewGlobal(nil)
+	g := c.defaultVariables()
 	if err := c.configure(g); err != nil {
 		return "", err
 	}

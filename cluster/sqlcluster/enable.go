@@ -169,6 +169,9 @@ func (n *Node) offerTables(ctx context.Context, s *topology.State, o *Order) (no
 	m := n.member.Load()
 	change := &topology.MySQLChange{Enable: &topology.Enabling{Enlisting: n.enlisting(m.Self(), d), Replicas: replicasDefault, Trusted: o.Trust, Former: former}}
 	if former == nil {
+		if change.Enable.Version, err = n.ownVersion(); err != nil {
+			return "", err
+		}
 		if change.Enable.Restored, err = n.restoredLayout(); err != nil {
 			return "", err
 		}

@@ -169,7 +169,7 @@ func (t *membership) isEmpty() bool {
 func (n *Node) enlisting(self route.NodeID, d *disk) topology.Enlisting {
 	return topology.Enlisting{
 		Node:      topology.MySQLNode{ID: self, Disk: d.ID, Leaders: n.config.Leaders},
-		FoldNames: n.server.Options().FoldNames, Groups: slices.Sorted(maps.Keys(d.folders())),
+		FoldNames: n.server.Options().FoldNames, Groups: slices.Sorted(maps.Keys(d.folders())), Versions: n.servedVersions(),
 	}
 }
 

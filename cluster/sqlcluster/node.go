@@ -196,7 +196,7 @@ func (n *Node) refuseClients() error {
 // remember stores the information that a later cluster needs in order to take over this cluster's shards. The caller
 // holds n.changing.
 func (n *Node) remember(m *topology.MySQL) error {
-	known := &topology.MySQL{SpreadShards: m.SpreadShards, FoldNames: m.FoldNames, Patterns: m.Patterns, AtHome: m.AtHome}
+	known := &topology.MySQL{SpreadShards: m.SpreadShards, FoldNames: m.FoldNames, Patterns: m.Patterns, AtHome: m.AtHome, Version: m.Version}
 	for _, s := range m.Shards {
 		known.Shards = append(known.Shards, topology.Shard{Number: s.Number, Group: s.Group, Former: s.Former, Ready: s.Ready, Bootstrap: s.Bootstrap})
 	}

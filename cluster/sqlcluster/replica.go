@@ -39,11 +39,18 @@ func (r *replica) ReadBarrier(ctx context.Context) error { return r.CatchUp(ctx)
 func (t *membership) openReplica(number int, group uint64, host *consensus.Host, self route.NodeID, changed func()) (r *replica, err error) {
 	r = &replica{number: number, group: group, opened: time.Now()}
 	options := t.node.server.Options()
+	directory, err := t.node.replicaOptions(t.view.Load().state.MySQL)
+	if err != nil {
+		return nil, err
+	}
 	r.Shard, err = sqlshard.Open(sqlshard.Options{
 		Folder: t.disk.folder(number, group), Host: host, Group: consensus.GroupID(group), First: t.disk.firstReplica(group), Self: self,
-		Dial: t.member.DialService, Hints: t.hintLimits, Directory: options.Directory, BinlogName: options.BinlogName, Changed: changed, Log: t.node.config.Log.With("shard", number),
+		Dial: t.member.DialService, Hints: t.hintLimits, Directory: directory, BinlogName: options.BinlogName, Changed: changed, Log: t.node.config.Log.With("shard", number),
 		AllReadResults: t.member.AllReadResults,
 		Assemble: func(dir *datadir.Dir) (*sql.Server, func(), error) {
+			if err := checkPersonality(dir, directory.Personality); err != nil {
+				return nil, nil, err
+			}
 			e, release, err := t.node.server.Assemble(number, dir)
 			if err != nil {
 				return nil, nil, err

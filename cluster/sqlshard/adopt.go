@@ -17,7 +17,7 @@ type Problem struct {
 }
 
 // catalogTables are the system tables that the server writes itself, outside of transactions.
-var catalogTables = []string{"user", "db", "host", "tables_priv", "columns_priv", "procs_priv", "proxies_priv", "proc", "event", "plugin"}
+var catalogTables = []string{"user", "db", "host", "tables_priv", "columns_priv", "procs_priv", "proxies_priv", "role_edges", "default_roles", "global_grants", "proc", "event", "plugin"}
 
 // Unreplicable lists the tables in a directory that a cluster cannot replicate. It may be called while a server is
 // running on the directory.

@@ -29,6 +29,7 @@ type MySQLChange struct {
 // Enabling is the change that makes MySQL a part of the cluster, with one node's tables as the home shard.
 type Enabling struct {
 	Enlisting
+	Version  string         `json:"version,omitempty"` // of the node's tables; see MySQL.VersionName
 	Replicas int            `json:"replicas"`
 	Trusted  []route.NodeID `json:"trusted"`  // the other nodes that have ever joined
 	Former   *MySQL         `json:"former"`   // configuration of a cluster that the node has abandoned; the new cluster takes over that cluster's shards
@@ -39,7 +40,8 @@ type Enabling struct {
 type Enlisting struct {
 	Node      MySQLNode `json:"node"`
 	FoldNames bool      `json:"fold_names"`
-	Groups    []uint64  `json:"groups"` // the groups of which the node has a replica
+	Groups    []uint64  `json:"groups"`             // the groups of which the node has a replica
+	Versions  []string  `json:"versions,omitempty"` // the MySQL versions that the node can serve
 }
 
 // Spreading is the change that adds a pattern.
@@ -141,10 +143,10 @@ func (s *State) enableMySQL(e *Enabling) error {
 		return err
 	}
 	s.Tokens = nil // any local user may have requested these tokens
-	s.MySQL = &MySQL{Replicas: e.Replicas, SpreadShards: spreadShardsDefault, FoldNames: e.FoldNames}
+	s.MySQL = &MySQL{Replicas: e.Replicas, SpreadShards: spreadShardsDefault, FoldNames: e.FoldNames, Version: e.Version}
 	if f := e.Former; f != nil {
 		m := s.MySQL
-		m.SpreadShards, m.FoldNames, m.Patterns, m.AtHome = f.SpreadShards, f.FoldNames, f.Patterns, f.AtHome
+		m.SpreadShards, m.FoldNames, m.Patterns, m.AtHome, m.Version = f.SpreadShards, f.FoldNames, f.Patterns, f.AtHome, f.Version
 		for _, shard := range f.Shards {
 			switch {
 			case shard.Ready:
@@ -194,6 +196,9 @@ func (s *State) enlist(e *Enlisting) error {
 	m := s.MySQL
 	if s.Member(e.Node.ID) == nil {
 		return fmt.Errorf("node %d is not a member", e.Node.ID)
+	}
+	if err := m.CheckVersion(e.Versions); err != nil {
+		return err
 	}
 	if e.FoldNames != m.FoldNames {
 		return errors.New("this node's lower_case_table_names differs from the cluster's; change it in mysql.config and restart the node")

@@ -28,6 +28,8 @@ type MySQL struct {
 	SpreadShards int  `json:"spread_shards"` // number of spread shards; they are numbered from 1
 	FoldNames    bool `json:"fold_names"`    // lower_case_table_names
 
+	Version string `json:"version,omitempty"` // see VersionName
+
 	Patterns []string `json:"patterns"` // LIKE patterns of the databases that are spread
 	AtHome   []string `json:"at_home"`  // sorted: databases that match a pattern, but have not been moved out of the home shard
 

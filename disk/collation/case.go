@@ -70,7 +70,10 @@ func isCasePair(id uint16, a, b rune) bool {
 	if min(a, b) < 0x80 {
 		return true
 	}
-	if id == Unicode520 {
+	if IsNoPad(id) {
+		id = Unicode900
+	}
+	if id == Unicode520 || id == Unicode900 {
 		return Comparer(id)([]byte(string(a)), []byte(string(b))) == 0
 	}
 	weights := generalWeights()

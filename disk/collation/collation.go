@@ -7,7 +7,7 @@ type Info struct {
 	ID               uint16
 	Name, Charset    string
 	CharMin, CharMax int  // minimum and maximum bytes per character
-	Default          bool // the default collation of its character set
+	Default          bool // the default collation of its character set in MySQL 5.5; see DefaultFor
 }
 
 // Binary is the collation of binary strings.
@@ -16,7 +16,7 @@ const Binary = 63
 // UTF8MB4Binary is utf8mb4_bin, the collation of JSON's text.
 const UTF8MB4Binary = 46
 
-// Unicode520 is utf8mb4_unicode_520_ci of MySQL 5.6, the only collation here that MySQL 5.5 lacks.
+// Unicode520 is utf8mb4_unicode_520_ci of MySQL 5.6.
 const Unicode520 = 246
 
 // substitutes maps the collations that appear in dumps of MySQL 8 and MariaDB to the nearest collation of MySQL 5.7.
@@ -37,7 +37,7 @@ func Lookup(id uint16) (info *Info, ok bool) {
 // IsWide reports whether a collation's character set takes several bytes even for ASCII, as ucs2 does.
 func IsWide(id uint16) bool { return int(id) < len(table) && table[id].CharMin > 1 }
 
-// ByName returns a collation's number, or 0 if the name is unknown.
+// ByName returns a collation's number, or 0 if the name is unknown. It is for stored names; see Resolve.
 func ByName(name string) uint16 {
 	name = resolveAlias(name)
 	for i := range table {
@@ -57,7 +57,7 @@ func resolveAlias(name string) string {
 	return name
 }
 
-// DefaultOf returns the default collation of a character set, or 0 if the name is unknown.
+// DefaultOf returns the default collation of a character set in MySQL 5.5, or 0 if the name is unknown.
 func DefaultOf(charset string) uint16 {
 	charset = resolveAlias(charset)
 	for i := range table {

@@ -11,7 +11,7 @@ import (
 )
 
 // A Compare orders two strings of one collation as MySQL does in indexes: the shorter is compared as if padded with
-// spaces. It does not allocate.
+// spaces, unless IsNoPad. It does not allocate.
 type Compare func(a, b []byte) int
 
 var comparers sync.Map // by number
@@ -45,8 +45,10 @@ func newComparer(id uint16) Compare {
 	switch {
 	case !ok:
 		return nil
-	case id == Binary:
+	case id == Binary, IsNoPad(id) && info.BinaryOrder():
 		return bytes.Compare
+	case IsNoPad(id):
+		return uca900Of(id).compare
 	case info.BinaryOrder() && decode != nil && !strings.HasPrefix(info.Charset, "utf8"):
 		return wideBinary(decode)
 	case info.BinaryOrder():

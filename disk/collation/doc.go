@@ -1,8 +1,8 @@
-// Package collation compares strings as MySQL 5.5's collations do, and converts them to UTF-8.
+// Package collation compares strings as MySQL's collations do, and converts them to UTF-8.
 //
 // Storage engines call Comparer to order their keys, disk/frm calls Lookup for character widths,
-// and code that prints strings uses a Charset. The tables come from vitess, which no other package
-// imports; the comparison code is our own.
+// and code that prints strings uses a Charset. The tables come from vitess, which also
+// compares non-ASCII text in the 0900 collations.
 //
 // # Types
 //
@@ -12,7 +12,9 @@
 //
 // # Invariants
 //
-//  1. In every collation except binary, the shorter string is compared as if padded with spaces
-//     (PAD SPACE).
+//  1. In every collation except binary and the 0900 collations (IsNoPad), the shorter string is compared
+//     as if padded with spaces (PAD SPACE). Engines pad CHAR values, so they use StoredComparer.
 //  2. Comparison does not allocate.
+//  3. Numbers and stored names mean the same in every personality. Names from users go through
+//     Resolve and DefaultFor.
 package collation

@@ -32,6 +32,10 @@ func (h *Hash) Text(id uint16, text []byte) (ok bool) {
 	if !known {
 		return false
 	}
+	if IsNoPad(id) && !info.BinaryOrder() {
+		h.value = uca900Of(id).hash(h.value^fnvOffset, text)
+		return true
+	}
 	if id != Binary {
 		text = bytes.TrimRight(text, " ")
 	}

@@ -45,6 +45,9 @@ func newHasher(id uint16) Hasher {
 			same[i] = byte(i)
 		}
 		return byteHasher(same)
+	case IsNoPad(id):
+		u := uca900Of(id)
+		return func(text []byte) uint64 { return u.hash(fnvOffset, text) }
 	case id == latin1German2, info.Charset == "big5", info.Charset == "gbk", known == nil:
 		return nil
 	case info.CharMax == 1 || byteWise[info.Charset]:

@@ -22,6 +22,8 @@ func findLast(id uint16) []byte {
 	switch {
 	case !ok || !Ordered(id):
 		return nil
+	case isUntailored900(id):
+		return []byte("\ufffd")
 	case info.CharMax > 1:
 		// Other collations have contractions, such as the Czech "ch", which sort apart from their first letter.
 		if !strings.HasPrefix(info.Charset, "utf8") || !strings.HasSuffix(info.Name, "_general_ci") && !strings.HasSuffix(info.Name, "_unicode_ci") && !info.BinaryOrder() {

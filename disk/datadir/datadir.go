@@ -22,6 +22,7 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/innodb"
 	"github.com/pandabeardb/panda/disk/myisam"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
@@ -31,6 +32,7 @@ type Dir struct {
 	disk         dio.FS
 	pool         *buffer.Pool
 	o            Options
+	personality  personality.Personality
 	running      error // set if a running server has locked the directory
 	singleSchema bool  // the tables are in the directory itself
 
@@ -86,6 +88,10 @@ type Options struct {
 	Budget *Budget
 	// Inventory enables an inventory.Inventory if the directory is on a real disk. It needs Write.
 	Inventory bool
+	// Personality is given to a new directory.
+	Personality personality.Personality
+	// RequirePersonality refuses an existing directory that has another personality.
+	RequirePersonality bool
 
 	scratch bool // the files are discarded when the process exits
 	dryRun  bool
@@ -150,6 +156,9 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	if o.Write && !o.Replica && d.exists(ReplicaFile) {
 		return nil, ErrReplica
 	}
+	if d.personality, err = parsePersonality(d.readFile(PersonalityFile)); err != nil {
+		return nil, err
+	}
 	var shared *innodb.Budget
 	if o.Budget != nil {
 		d.pool, shared = o.Budget.pool, &o.Budget.engines
@@ -159,6 +168,9 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	d.singleSchema = len(names) > 0 && !d.exists("mysql/db.frm") // a full data directory has no tables at its top level
 	if o.Write && !d.singleSchema {
 		err = d.initialize()
+	}
+	if err == nil {
+		err = d.checkPersonality()
 	}
 	if err == nil && path != "" {
 		err = d.lockAll()
@@ -170,7 +182,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	files.Resume()
 	d.innodb = sync.OnceValues(func() (*innodb.Engine, error) {
 		e, err := innodb.Open(innodbFolder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, SyncKeepsName: d.syncKeepsName, Replicated: o.Replica, Budget: shared,
-			LogSize: d.logSize(), Failed: o.Failed, NoPageCleaner: path == "", ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
+			Personality: d.personality, LogSize: d.logSize(), Failed: o.Failed, NoPageCleaner: path == "", ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
 		if err == nil && o.Write {
 			err = errors.Join(d.recoverDDL(e), d.settleAll(e))
 		}
@@ -180,7 +192,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	d.archive, d.csv = archive.New(folder, o.Write, d.boot()), csv.New(folder, o.Write, d.boot(), o.Damaged)
 	if o.Write { // crash recovery finishes before any table is opened
 		if _, err = d.innodb(); err == nil {
-			err = errors.Join(d.recoverPartitionDDL(), d.recoverExchange(), d.removeLeftovers())
+			err = errors.Join(d.recoverPartitionDDL(), d.recoverExchange(), d.removeLeftovers(), d.markPersonality())
 		}
 		if err != nil {
 			d.unlock()

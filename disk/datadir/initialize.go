@@ -50,6 +50,9 @@ func (d *Dir) initialize() error {
 		return ErrNoInnoDB
 	}
 	if isNew {
+		if err := d.recordPersonality(d.o.Personality); err != nil {
+			return err
+		}
 		if err := d.touch(InitializeFile); err != nil {
 			return err
 		}

@@ -97,7 +97,7 @@ func (f *snapshotFile) rank() int {
 
 // The files that make up the tables. The directory may also contain logs, sockets and replication files.
 var (
-	topLevelFiles = regexp.MustCompile(`^(ibdata\d+|ib_logfile\d+|panda-(commit|definition|exchange|initialize)|mysql_upgrade_info)$`)
+	topLevelFiles = regexp.MustCompile(`^(ibdata\d+|ib_logfile\d+|panda-(commit|definition|exchange|initialize|mysql-version)|mysql_upgrade_info)$`)
 	logFiles      = regexp.MustCompile(`\.(\d{6,}|index)$`)
 )
 

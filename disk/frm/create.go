@@ -3,53 +3,54 @@ package frm
 import (
 	"bytes"
 	"encoding/hex"
+	"fmt"
 	"math"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/personality"
 )
 
 // AppendCreate appends a table's SHOW CREATE TABLE text, as in MySQL 5.5, in UTF-8. `more` holds the engine's details
 // that no .frm file stores, and may be nil. TIMESTAMP defaults are in UTC; see InZone.
 func AppendCreate(dst []byte, t *disk.Table, more *disk.Details) []byte {
-	return appendCreate(dst, t, more, false)
+	return Format{}.AppendCreate(dst, t, more)
 }
 
-// AppendExactCreate is like AppendCreate, but does not round the default of a FLOAT to six digits.
-func AppendExactCreate(dst []byte, t *disk.Table, more *disk.Details) []byte {
-	return appendCreate(dst, t, more, true)
+// A Format says how definitions are printed.
+type Format struct {
+	personality.Personality
+	Exact bool // the default of a FLOAT is not rounded to six digits
 }
 
-func appendCreate(dst []byte, t *disk.Table, more *disk.Details, exact bool) []byte {
+// AppendCreate is like the function AppendCreate, in this format.
+func (f Format) AppendCreate(dst []byte, t *disk.Table, more *disk.Details) []byte {
 	dst = append(Identifier(append(dst, "CREATE TABLE "...), t.Name), " (\n"...)
 	timestamp := timestampColumn(t)
 	for i := range t.Columns {
-		if t.Columns[i].Hidden {
+		if t.Columns[i].Functional {
 			continue
 		}
 		if i > 0 {
 			dst = append(dst, ",\n"...)
 		}
-		dst = appendColumn(append(dst, "  "...), t, i, i == timestamp || t.Columns[i].DefaultsToNow() || t.Columns[i].UpdatesToNow(), exact)
+		dst = f.appendColumn(append(dst, "  "...), t, i, i == timestamp || t.Columns[i].DefaultsToNow() || t.Columns[i].UpdatesToNow())
 	}
 	for i := range t.Indexes {
 		block := int(t.Indexes[i].KeyBlockSize)
 		if more != nil && i < len(more.KeyBlocks) {
 			block = more.KeyBlocks[i]
 		}
-		dst = appendIndex(append(dst, ",\n  "...), t, &t.Indexes[i], block)
+		dst = f.appendIndex(append(dst, ",\n  "...), t, &t.Indexes[i], block)
 	}
-	if more != nil {
-		for i := range more.ForeignKeys {
-			dst = appendForeignKey(append(dst, ",\n  "...), t, &more.ForeignKeys[i])
-		}
-	}
-	dst = appendOptions(append(dst, "\n)"...), t, more)
+	dst = f.appendConstraints(dst, t, more)
+	dst = f.appendOptions(append(dst, "\n)"...), t, more)
 	if len(t.Partitions) > 0 && !t.AutoPartitioned {
 		dst = appendPartitions(dst, t)
 	}
@@ -98,30 +99,32 @@ func timestampColumn(t *disk.Table) int {
 	return -1
 }
 
-func appendColumn(dst []byte, t *disk.Table, i int, timestamp, exact bool) []byte {
+func (f Format) appendColumn(dst []byte, t *disk.Table, i int, timestamp bool) []byte {
 	c := &t.Columns[i]
-	dst = AppendType(append(Identifier(dst, c.Name), ' '), c)
-	if c.IsText() || c.Type == disk.TypeEnum || c.Type == disk.TypeSet {
-		info, _ := collation.Lookup(c.Collation)
-		if c.Collation != t.Collation {
-			dst = append(append(dst, " CHARACTER SET "...), info.Charset...)
-		}
-		if !info.Default {
-			dst = append(append(dst, " COLLATE "...), info.Name...)
-		}
+	if dst = append(Identifier(dst, c.Name), ' '); f.ShowsDictionaryDefinitions() {
+		dst = AppendPlainType(dst, c)
+	} else {
+		dst = AppendType(dst, c)
 	}
+	if c.IsText() || c.Type == disk.TypeEnum || c.Type == disk.TypeSet {
+		dst = f.appendCollation(dst, t, c)
+	}
+	dst = appendGeneration(dst, c)
 	switch {
 	case !c.Nullable():
 		dst = append(dst, " NOT NULL"...)
 	case c.Type.IsTimestamp():
 		dst = append(dst, " NULL"...)
 	}
-	dst = appendDefault(dst, t, c, timestamp, exact)
+	dst = f.appendDefault(dst, t, c, timestamp)
 	if timestamp && c.Check != disk.CheckTimestampInsert {
 		dst = AppendNow(append(dst, " ON UPDATE "...), c)
 	}
 	if c.Check == disk.CheckAutoIncrement {
 		dst = append(dst, " AUTO_INCREMENT"...)
+	}
+	if c.Hidden {
+		dst = f.appendVersioned(dst, 80023, "INVISIBLE")
 	}
 	if len(c.Comment) > 0 {
 		dst = appendText(append(dst, " COMMENT "...), c.Comment)
@@ -161,11 +164,14 @@ func InZone(t *disk.Table, zone *time.Location) *disk.Table {
 	return &shown
 }
 
-func appendDefault(dst []byte, t *disk.Table, c *disk.Column, timestamp, exact bool) []byte {
+func (f Format) appendDefault(dst []byte, t *disk.Table, c *disk.Column, timestamp bool) []byte {
+	if c.Generation == disk.GeneratedDefault {
+		return fmt.Appendf(dst, " DEFAULT (%s)", c.Expression)
+	}
 	if c.Type.IsBlob() && c.Type != disk.TypeGeometry && c.Type != disk.TypeJSON || c.Check == disk.CheckAutoIncrement {
 		return dst
 	}
-	if c.Flags&disk.FlagNoDefault != 0 {
+	if c.Flags&disk.FlagNoDefault != 0 || c.IsGenerated() {
 		return dst
 	}
 	if timestamp && c.Check != disk.CheckTimestampUpdate {
@@ -182,7 +188,7 @@ func appendDefault(dst []byte, t *disk.Table, c *disk.Column, timestamp, exact b
 		return append(strconv.AppendUint(dst, disk.FormIndex.Uint(value), 2), '\'')
 	}
 	text := c.AppendText(nil, value, disk.FormRow)
-	if exact && c.Type == disk.TypeFloat {
+	if f.Exact && c.Type == disk.TypeFloat {
 		stored := math.Float32frombits(uint32(disk.FormRow.Uint(value)))
 		if shown, _ := strconv.ParseFloat(string(text), 64); float32(shown) != stored {
 			text = strconv.AppendFloat(nil, float64(stored), 'g', -1, 64)
@@ -190,6 +196,9 @@ func appendDefault(dst []byte, t *disk.Table, c *disk.Column, timestamp, exact b
 	}
 	if c.IsText() {
 		text = collation.CharsetOf(c.Collation).AppendUTF8(nil, text)
+	}
+	if f.ShowsDictionaryDefinitions() && !utf8.Valid(text) {
+		return fmt.Appendf(dst, " DEFAULT 0x%X", text)
 	}
 	return appendText(append(dst, " DEFAULT "...), text)
 }
@@ -241,6 +250,22 @@ func AppendType(dst []byte, c *disk.Column) []byte {
 		dst = append(dst, " zerofill"...)
 	}
 	return dst
+}
+
+// AppendPlainType is like AppendType, but omits the display widths that MySQL 8.4 omits.
+func AppendPlainType(dst []byte, c *disk.Column) []byte {
+	isBoolean := c.Type == disk.TypeTiny && c.Length == 1 && !c.Unsigned()
+	switch {
+	case c.Type == disk.TypeYear:
+		return append(dst, "year"...)
+	case c.Type == disk.TypeGeometry && int(c.Geometry) == len(geometryNames)-1:
+		return append(dst, "geomcollection"...)
+	case !c.Type.IsInteger() || c.Zerofill() || isBoolean:
+		return AppendType(dst, c)
+	case c.Unsigned():
+		return append(append(dst, typeNames[c.Type]...), " unsigned"...)
+	}
+	return append(dst, typeNames[c.Type]...)
 }
 
 func appendSizes(dst []byte, sizes ...int) []byte {
@@ -298,7 +323,7 @@ const (
 	usingHash  = 3
 )
 
-func appendIndex(dst []byte, t *disk.Table, x *disk.Index, block int) []byte {
+func (f Format) appendIndex(dst []byte, t *disk.Table, x *disk.Index, block int) []byte {
 	switch {
 	case x.Primary():
 		dst = append(dst, "PRIMARY KEY"...)
@@ -317,10 +342,17 @@ func appendIndex(dst []byte, t *disk.Table, x *disk.Index, block int) []byte {
 			dst = append(dst, ',')
 		}
 		c := &t.Columns[p.Column]
-		dst = Identifier(dst, c.Name)
+		if c.Functional {
+			dst = fmt.Appendf(dst, "(%s)", c.Expression)
+		} else {
+			dst = Identifier(dst, c.Name)
+		}
 		if p.Prefix {
 			info, _ := collation.Lookup(c.Collation)
 			dst = appendSizes(dst, p.Length/info.CharMax)
+		}
+		if p.Descending {
+			dst = append(dst, " DESC"...)
 		}
 	}
 	dst = append(dst, ')')
@@ -337,6 +369,9 @@ func appendIndex(dst []byte, t *disk.Table, x *disk.Index, block int) []byte {
 	}
 	if len(x.Comment) > 0 {
 		dst = appendText(append(dst, " COMMENT "...), x.Comment)
+	}
+	if x.Invisible {
+		dst = f.appendVersioned(dst, 80000, "INVISIBLE")
 	}
 	if len(x.Parser) > 0 {
 		dst = append(Identifier(append(dst, " /*!50100 WITH PARSER "...), string(x.Parser)), " */ "...)
@@ -372,7 +407,7 @@ func appendForeignKey(dst []byte, t *disk.Table, f *disk.ForeignKey) []byte {
 // shownEngines lists the engines that SHOW CREATE TABLE spells differently from the .frm file.
 var shownEngines = map[string]string{"MRG_MYISAM": "MRG_MyISAM"}
 
-func appendOptions(dst []byte, t *disk.Table, more *disk.Details) []byte {
+func (f Format) appendOptions(dst []byte, t *disk.Table, more *disk.Details) []byte {
 	engine := t.Engine
 	if len(t.Partitions) > 0 {
 		engine = disk.EngineName(t.PartitionsEngine)
@@ -389,12 +424,7 @@ func appendOptions(dst []byte, t *disk.Table, more *disk.Details) []byte {
 	if more != nil && more.AutoIncrement > 1 && (t.Kind() == disk.MyISAM || slices.ContainsFunc(t.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })) {
 		number(" AUTO_INCREMENT=", more.AutoIncrement)
 	}
-	if info, ok := collation.Lookup(t.Collation); ok {
-		dst = append(append(dst, " DEFAULT CHARSET="...), info.Charset...)
-		if !info.Default {
-			dst = append(append(dst, " COLLATE="...), info.Name...)
-		}
-	}
+	dst = append(dst, f.CharsetOptions(t.Collation)...)
 	number(" MIN_ROWS=", uint64(t.MinRows))
 	number(" MAX_ROWS=", uint64(t.MaxRows))
 	number(" AVG_ROW_LENGTH=", uint64(t.AvgRowLength))

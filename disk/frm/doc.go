@@ -16,6 +16,11 @@
 //	form   288 bytes: the number of columns and the lengths of their sections
 //	       screens (obsolete)
 //	       17 bytes per column, names, ENUM and SET values, comments
+//	end    only in version 2 (records.go): records of tag (1), number (1), position (4), length (4) and text;
+//	       then their total length (4) and a CRC-32 (4)
+//
+// The records hold what MySQL 5.5 lacks, such as CHECK constraints and generated columns. A file with an unknown
+// version or record is refused.
 //
 // # Limits
 //

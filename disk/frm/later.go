@@ -14,6 +14,9 @@ const ShortKeyPartBytesMax = 767
 // LaterFeatures lists the features of later MySQL versions that a table uses, one phrase for each column or key. MySQL
 // 5.5 can open the table only if the list is empty; for long keys, 5.5.14 with innodb_large_prefix is enough.
 func LaterFeatures(t *disk.Table) (features []string) {
+	if NeedsOwnFormat(t) {
+		features = append(features, "its definition has features of MySQL 8, in a format that only panda reads")
+	}
 	automatic := false
 	for i := range t.Columns {
 		c := &t.Columns[i]

@@ -17,6 +17,7 @@ const (
 	versionOldColumns  = 2 // relative to FRM_VER; earlier versions have 11 bytes per column
 	versionBase        = 6 // FRM_VER
 	versionTrueVarchar = 10
+	versionMariaDB     = 11
 	keyInfoExtended    = 0x80
 	fieldNumberMask    = 0x3fff
 	formComment        = 47
@@ -40,8 +41,11 @@ func Parse(data []byte) (*disk.Table, error) {
 	if bytes.HasPrefix(data, []byte(viewMagic)) {
 		return nil, ErrView
 	}
-	if len(data) < headSize+7 || data[0] != 0xfe || data[1] != 1 || data[2] < versionBase {
+	if len(data) < headSize+7 || data[0] != 0xfe || data[1] != 1 {
 		return nil, ErrFormat
+	}
+	if v := data[2]; v != versionRecords && (v < versionBase || v > versionMariaDB) {
+		return nil, fmt.Errorf("%w: version %d is unknown; a later release may have written it", ErrFormat, v)
 	}
 	t := &disk.Table{}
 	h := parseHead(data, t)
@@ -69,12 +73,18 @@ func Parse(data []byte) (*disk.Table, error) {
 	if t.Engine == "" {
 		t.Engine = disk.EngineName(h.engine)
 	}
-	return t, parseColumns(data, form, &h, t)
+	if err := parseColumns(data, form, &h, t); err != nil || data[2] != versionRecords {
+		return t, err
+	}
+	return t, parseRecords(data, t)
 }
 
 func parseHead(data []byte, t *disk.Table) head {
 	u16, u32 := binary.LittleEndian.Uint16, binary.LittleEndian.Uint32
 	h := head{version: int(data[2]) - versionBase, engine: data[3], keyOffset: int(u16(data[6:])), keyBytes: int(u16(data[28:]))}
+	if data[2] == versionRecords {
+		h.version = versionTrueVarchar - versionBase
+	}
 	keyLength := int(u16(data[14:]))
 	if keyLength == 0xffff {
 		keyLength = int(u32(data[47:]))

@@ -71,6 +71,13 @@ func Append(dst []byte, t *disk.Table) ([]byte, error) {
 	dst = append(append(dst, t.Defaults...), extra...)
 	pad(formAt)
 	dst = append(dst, form...)
+	if NeedsOwnFormat(t) {
+		dst[start+2] = versionRecords
+		dst = appendRecords(dst, recordsOf(t))
+	}
+	if len(dst)-start > fileMax {
+		return dst[:start], ErrTooMany
+	}
 	if _, err := Parse(dst[start:]); err != nil {
 		return dst[:start], fmt.Errorf("%s cannot be stored: %w", t, err)
 	}

@@ -22,6 +22,15 @@ func abbreviatorFor(t *disk.Table, x *index) func(key [][]byte) uint64 {
 		return func(key [][]byte) uint64 { return leadingBytes(key[:bytewise]) }
 	}
 	if c := &t.Columns[x.fields[0].column]; c.Type.IsString() && c.IsText() {
+		if c.Collation == collation.Unicode900 {
+			abbreviate := collation.Abbreviator()
+			return func(key [][]byte) uint64 {
+				if c.Type == disk.TypeString {
+					return abbreviate(c.TrimPadding(key[0]))
+				}
+				return abbreviate(key[0])
+			}
+		}
 		if r := newCharacterRanks(c.Collation); r != nil {
 			return func(key [][]byte) uint64 { return r.abbreviate(key[0]) }
 		}

@@ -13,7 +13,7 @@ import (
 // the same storage format in both definitions. An index that keeps its name must keep its fields.
 func CanAlterInPlace(opened disk.OpenTable, now *disk.Table) bool {
 	r, ok := opened.(*openTable)
-	if !ok || r.engine.store == nil || r.canWrite() != nil || len(now.Columns) != len(r.table.Columns) || now.RowFormat != r.table.RowFormat {
+	if !ok || r.engine.store == nil || r.canWrite() != nil || len(now.Columns) != len(r.table.Columns) || now.StoredRowFormat() != r.table.StoredRowFormat() {
 		return false
 	}
 	for i := range now.Columns {
@@ -30,7 +30,8 @@ func CanAlterInPlace(opened disk.OpenTable, now *disk.Table) bool {
 			return !x.Ordered() || checkOrder(now, &x) != nil
 		}
 		old := &r.table.Indexes[at]
-		return old.Name != x.Name || old.Unique != x.Unique || !x.Ordered() || !slices.EqualFunc(old.Parts, x.Parts, func(a, b disk.KeyPart) bool {
+		return old.Name != x.Name || old.Unique != x.Unique || old.Ordered() != x.Ordered() || old.Words != x.Words ||
+			!slices.Equal(old.Parser, x.Parser) || !slices.EqualFunc(old.Parts, x.Parts, func(a, b disk.KeyPart) bool {
 			return a.Column == b.Column && a.Length == b.Length && a.Prefix == b.Prefix
 		})
 	})
@@ -128,6 +129,11 @@ func (e *Engine) inheritState(old *tableState, r *openTable) {
 	ts := e.stateOfLocked(r)
 	ts.counter = old.counter
 	ts.loadedSeq.Store(old.loadedSeq.Load())
+	for _, w := range ts.wordIndexes {
+		if was := old.withID(w.id); was != nil {
+			w.state().Adopt(&was.TableVersions)
+		}
+	}
 	loggedSeq := ts.Adopt(&old.TableVersions)
 	for _, o := range ts.indexStates {
 		o.completeFrom = max(o.completeFrom, loggedSeq)
@@ -144,11 +150,16 @@ func (c *catalog) renameColumns(t *disk.Table, entry *tableEntry) (renamed bool,
 	if err == nil && len(rows) != len(t.Columns) {
 		err = fmt.Errorf("%s: %w: the dictionary's table of that name has %d columns", t, ErrNotInDictionary, len(rows))
 	}
+	var renames disk.Renames
 	for i := 0; i < len(rows) && err == nil; i++ {
 		if v := rows[i]; string(v[nameField]) != t.Columns[i].Name {
+			renames.Add(string(v[nameField]), t.Columns[i].Name)
 			v[nameField], renamed = []byte(t.Columns[i].Name), true
 			err = c.insert(systemColumns, c.Columns, slices.Delete(v, systemColumns.unique, nameField)...) // replaces the row
 		}
+	}
+	for side := childSide; side <= parentSide && err == nil; side++ {
+		err = c.renameKeyColumns(t.Path, side, renames)
 	}
 	return renamed, err
 }

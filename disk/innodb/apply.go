@@ -53,7 +53,7 @@ func (m *mtr) applyRow(c *mvcc.VersionChain) error {
 			return err
 		}
 	}
-	return nil
+	return m.countRow(ts, old != nil, now != nil)
 }
 
 // needsUndo reports whether committing a row must write an undo record, instead of keeping the old version in memory.

@@ -29,7 +29,7 @@ func (ts *tableState) reserve(n int, offset, step uint64) (first uint64, err err
 		return 0, err
 	}
 	first = disk.NextAutoIncrement(ts.counter.next-1, offset, step)
-	ts.counter.next = disk.AutoIncrementAfter(first, n, offset, step)
+	ts.setCounter(disk.AutoIncrementAfter(first, n, offset, step))
 	return first, nil
 }
 
@@ -48,7 +48,7 @@ func (r *openTable) AdvancePast(number uint64) {
 // advancePast is like AdvancePast, but the caller holds the latch.
 func (ts *tableState) advancePast(number uint64) {
 	if ts.initAutoIncrement() == nil && number >= ts.counter.next {
-		ts.counter.next = max(number+1, number) // the largest value means that the counter is exhausted
+		ts.setCounter(max(number+1, number)) // the largest value means that the counter is exhausted
 	}
 }
 
@@ -59,7 +59,7 @@ func (ts *tableState) initAutoIncrement() error {
 	}
 	n, err := ts.openTable.storedAutoIncrement()
 	if err == nil {
-		ts.counter.next = max(n, ts.counter.least, 1)
+		ts.setCounter(max(n, ts.counter.least, 1))
 	}
 	return err
 }
@@ -80,7 +80,7 @@ func (e *Engine) nextAutoIncrement(path string, stored uint64) uint64 {
 	return max(ts.counter.next, ts.counter.least, stored)
 }
 
-// AutoIncrements returns the in-memory AUTO_INCREMENT counters by table path. The files do not store them. No statement
+// AutoIncrements returns the in-memory AUTO_INCREMENT counters by table path. MySQL 5.5's files lack them. No statement
 // may be running; the engine may already be closed.
 func (e *Engine) AutoIncrements() map[string]uint64 {
 	e.mu.Lock()
@@ -142,6 +142,7 @@ func (t *Transaction) withAutoIncrement(opened disk.OpenTable, do func(*tableSta
 	if err = t.AwaitAutoIncrement(&ts.TableVersions); err != nil {
 		return err
 	}
+	t.movedCounter = true
 	return do(ts)
 }
 
@@ -154,6 +155,7 @@ func (t *Transaction) LockAutoIncrement(opened disk.OpenTable) (acquired bool, e
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
 	defer t.EndWait()
+	t.movedCounter = true
 	return t.Trx.LockAutoIncrement(&ts.TableVersions)
 }
 

@@ -1,6 +1,7 @@
 package innodb
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
@@ -45,4 +46,30 @@ func fitsChild(c *disk.Column, value []byte) bool {
 		value = c.TrimPadding(value)
 	}
 	return len(collation.CharsetOf(c.Collation).Prefix(value, c.Length)) == len(value)
+}
+
+// unpaddedColumns is columnsOf for a search in a related table. In a NO PAD collation, the padding of a CHAR would not
+// match a VARCHAR.
+func unpaddedColumns(t *disk.Table, row [][]byte, columns []int) [][]byte {
+	picked := columnsOf(row, columns)
+	for i, at := range columns {
+		if c := &t.Columns[at]; c.Type == disk.TypeString && collation.IsNoPad(c.Collation) {
+			picked[i] = c.TrimPadding(picked[i])
+		}
+	}
+	return picked
+}
+
+// endsInUnstorableSpace reports whether a value with a trailing space is sought in a CHAR of a NO PAD collation. No row
+// equals such a value, although the index would ignore the space.
+func endsInUnstorableSpace(t *disk.Table, columns []int, sought [][]byte) bool {
+	for i, at := range columns {
+		if at < 0 || i >= len(sought) { // scanMatching reports a key that does not fit the table
+			return false
+		}
+		if c := &t.Columns[at]; c.Type == disk.TypeString && collation.IsNoPad(c.Collation) && bytes.HasSuffix(sought[i], []byte{' '}) {
+			return true
+		}
+	}
+	return false
 }

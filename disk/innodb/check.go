@@ -125,7 +125,13 @@ func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64, er
 		c.checkTree(btree{x, r.space}, space, unique, report)
 		secondary = append(secondary, x)
 	}
+	for _, w := range r.wordIndexes {
+		c.checkTree(btree{w.clustered, r.space}, space, 0, report)
+	}
 	if intact {
+		if err := r.CheckWords(); err != nil {
+			damaged(err)
+		}
 		if err := r.compareIndexes(secondary, damaged); err != nil {
 			damaged(err)
 		}

@@ -30,7 +30,7 @@ func ColumnComparer(c *disk.Column) func(a, b []byte) int {
 		}
 	}
 	if c.Type.IsString() && c.IsText() {
-		return collation.Comparer(c.Collation)
+		return collation.StoredComparer(c.Collation, c.Type == disk.TypeString)
 	}
 	return bytes.Compare
 }

@@ -149,6 +149,26 @@ func (c *catalog) addForeignKeys(path string, keys []disk.ForeignKey) error {
 	return nil
 }
 
+// The positions in a pair of constraint.columns.
+const childSide, parentSide = 0, 1
+
+// renameKeyColumns renames a table's columns in the foreign keys that have the table on the given side.
+func (c *catalog) renameKeyColumns(path string, side int, renames disk.Renames) error {
+	if len(renames) == 0 {
+		return nil
+	}
+	taken, err := c.removeConstraints(path, side == parentSide)
+	for _, k := range taken {
+		for i := range k.columns {
+			k.columns[i][side] = []byte(renames.NewName(string(k.columns[i][side])))
+		}
+		if err == nil {
+			err = c.addConstraint(k)
+		}
+	}
+	return err
+}
+
 // generatedKeyInfix separates the table name from the number in a generated foreign key name.
 const generatedKeyInfix = "_ibfk_"
 

@@ -25,6 +25,7 @@ var (
 const (
 	indexClustered = 1
 	indexUnique    = 2
+	indexWords     = 1 << 16 // a wordIndex; no release of MySQL uses this bit
 
 	tableCompact       = 1
 	tableDynamic       = 0x21 // also the tablespace's flags
@@ -36,7 +37,7 @@ const (
 // tableFlags returns the dictionary flags for a table's row format. If the table asks for compression, tableFlags
 // returns the flags of COMPACT; see disk.Details.MayCompress.
 func tableFlags(t *disk.Table) uint32 {
-	switch t.RowFormat {
+	switch t.StoredRowFormat() {
 	case disk.RowFormatRedundant:
 		return 0
 	case disk.RowFormatDynamic:
@@ -60,7 +61,7 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 		flags = cmp.Or(compressedFlags(t), flags)
 	}
 	for i := range t.Indexes {
-		if !t.Indexes[i].Ordered() {
+		if x := &t.Indexes[i]; !x.Ordered() && !(x.Fulltext() && e.personality.HasInnoDBFulltext()) {
 			return fmt.Errorf("%s: key %s: %w", t, t.Indexes[i].Name, errUnsupportedKey)
 		}
 	}
@@ -79,6 +80,7 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 		entry := &tableEntry{id: c.TableID, space: s.ID, flags: flags}
 		if d != nil {
 			entry.autoIncrement, entry.pendingForeignKeys = d.AutoIncrement, slices.Clone(d.ForeignKeys)
+			entry.pendingRenames = d.RenamedColumns
 		}
 		if err = c.createTable(t, entry, s); err == nil && !disk.IsAlterCopy(t.Name) {
 			err = c.addForeignKeys(t.Path, entry.pendingForeignKeys)
@@ -105,6 +107,9 @@ func (e *Engine) runDDL(do func(m *mtr, c *catalog) (func(), error), files ...fu
 	}
 	e.store.writing.Lock()
 	defer e.store.writing.Unlock()
+	if err := e.store.storeCounters(0); err != nil { // the DDL may evict their tables
+		return err
+	}
 	mt, err := e.store.startMtr()
 	if err != nil {
 		return err
@@ -192,7 +197,14 @@ func (c *catalog) createTable(t *disk.Table, entry *tableEntry, s *tablespace.Sp
 	if err := c.addTable(t, entry); err != nil {
 		return err
 	}
-	return c.addIndexes(t, entry, s)
+	if err := c.addIndexes(t, entry, s); err != nil || entry.autoIncrement <= 1 || !c.m.store.engine.personality.StoresAutoIncrement() {
+		return err
+	}
+	root, err := c.m.Modify(s, entry.indexes[0].root)
+	if err == nil {
+		page.SetRootCounter(root.Data, entry.autoIncrement-1)
+	}
+	return err
 }
 
 // addName adds a table's name and ID to the dictionary.
@@ -259,7 +271,9 @@ func (c *catalog) addIndexes(t *disk.Table, entry *tableEntry, s *tablespace.Spa
 		rows := clusteredIndex(t)
 		for _, made := range entry.indexes {
 			x := rows
-			if made.kind&indexClustered == 0 {
+			if made.kind&indexWords != 0 {
+				x = clusteredIndex(wordTable(t, &t.Indexes[t.Index(made.name)]))
+			} else if made.kind&indexClustered == 0 {
 				x = secondaryIndex(t, t.Index(made.name), rows)
 			}
 			x.id, x.root, x.compact = made.id, made.root, true
@@ -281,6 +295,8 @@ func describeKey(t *disk.Table, key int) (kind uint32, fields [][2][]byte) {
 	x := &t.Indexes[key]
 	if x.Unique {
 		kind = indexUnique
+	} else if x.Fulltext() {
+		kind = indexWords
 	}
 	prefixes := false
 	for _, p := range x.Parts {
@@ -380,7 +396,7 @@ func (c *catalog) dropAll(path string, entry *tableEntry) error {
 // evictTable drops a table's state from memory. mu is held.
 func (e *Engine) evictTable(path string) {
 	if ts := e.states[path]; ts != nil {
-		ts.evicted.Store(true)
+		ts.markEvicted()
 	}
 	delete(e.tables, path)
 	delete(e.states, path)
@@ -391,6 +407,9 @@ func (e *Engine) evictTable(path string) {
 func (e *Engine) evictDroppedTable(path string) {
 	if ts := e.states[path]; ts != nil {
 		ts.dropped = true
+		for _, w := range ts.wordIndexes {
+			w.state().dropped = true
+		}
 	}
 	e.evictTable(path)
 }
@@ -526,7 +545,7 @@ func (e *Engine) rename(t, to *disk.Table, gone *tableEntry) error {
 			e.evictTable(t.Path)
 			e.evictDroppedTable(to.Path)
 			e.tables[to.Path] = entry
-			entry.pendingForeignKeys = nil
+			entry.pendingForeignKeys, entry.pendingRenames = nil, nil
 			if old != nil && renamed != nil {
 				e.inheritState(old, renamed)
 			}
@@ -559,7 +578,9 @@ func (c *catalog) rename(from string, to *disk.Table, entry *tableEntry) error {
 		err = c.renameForeignKeys(from, to.Path)
 	}
 	if err == nil && !disk.IsAlterCopy(to.Name) {
-		err = c.addForeignKeys(to.Path, entry.pendingForeignKeys)
+		if err = c.addForeignKeys(to.Path, entry.pendingForeignKeys); err == nil {
+			err = c.renameKeyColumns(to.Path, parentSide, entry.pendingRenames)
+		}
 	}
 	return err
 }

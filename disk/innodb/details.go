@@ -28,7 +28,7 @@ func (r *openTable) Details() (*disk.Details, error) {
 	return d, nil
 }
 
-// storedAutoIncrement returns the highest stored value plus one, as MySQL 5.5 computes it when it opens a table. It
+// storedAutoIncrement returns one more than the highest value in the rows and in the stored counter. It
 // returns 0 if the table has no AUTO_INCREMENT column.
 func (r *openTable) storedAutoIncrement() (uint64, error) {
 	for i, x := range r.indexes {
@@ -36,10 +36,14 @@ func (r *openTable) storedAutoIncrement() (uint64, error) {
 			continue
 		}
 		last, err := r.lastKeyValue(x)
-		if err != nil || last == nil {
+		given := uint64(0)
+		if err == nil && r.engine.personality.StoresAutoIncrement() {
+			given, err = r.rootCounter()
+		}
+		if err != nil || last == nil && given == 0 {
 			return 0, err
 		}
-		highest := r.table.Columns[r.table.Indexes[i].Parts[0].Column].CounterValue(last, disk.FormIndex)
+		highest := max(given, r.table.Columns[r.table.Indexes[i].Parts[0].Column].CounterValue(last, disk.FormIndex))
 		return max(highest+1, highest), nil // the largest value means that the counter is exhausted
 	}
 	return 0, nil

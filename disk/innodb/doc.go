@@ -41,6 +41,7 @@
 // A consistent read takes no locks. It walks the B-tree (btree.go, cursor.go), and for a row with
 // versions in memory it returns the version that its read view sees. A locking read sees the latest committed
 // rows and takes record locks; at REPEATABLE READ and above, it takes next-key and gap locks, too (scan.go).
+// With a disk.WaitPolicy it fails at a locked row, or skips it (waitpolicy.go).
 //
 // # Commit and checkpoints
 //
@@ -79,6 +80,13 @@
 // recovery free the trees' pages (unfinished.go). The pages of a COMPRESSED table are compressed at each commit
 // (compress.go).
 //
+// # FULLTEXT indexes
+//
+// A FULLTEXT index is a hidden table of (word, row ID) in the file of the indexed table (wordindex.go). Insert, Update and
+// Delete change it in the same transaction, so versions, spills, rollback, purge and recovery treat it like any table. A
+// search sorts the IDs under some words and looks up their rows (wordsearch.go); the caller ranks them. This is not
+// MySQL's format, so only a directory that MySQL refuses can have such an index.
+//
 // # Dictionary
 //
 // SYS_TABLES and SYS_INDEXES give each table's tablespace and root pages (dictionary.go). DDL changes
@@ -88,7 +96,7 @@
 // or MySQL refuses the table (datatype.go).
 //
 // Entries that MySQL left in the change buffer are merged while reading (ibuf.go). The optimizer's row
-// estimates are in estimate.go, and the AUTO_INCREMENT counter is in autoincrement.go.
+// estimates are in estimate.go, and the AUTO_INCREMENT counter is in autoincrement.go and storedcounter.go.
 //
 // # Invariants
 //

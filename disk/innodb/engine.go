@@ -20,6 +20,7 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 	"github.com/pandabeardb/panda/disk/innodb/undo"
+	"github.com/pandabeardb/panda/disk/personality"
 )
 
 // An Engine reads and writes the InnoDB tables of a data directory.
@@ -40,6 +41,7 @@ type Engine struct {
 	foreignKeyCache atomic.Pointer[foreignKeyMap] // nil: must be read again
 
 	syncKeepsName bool
+	personality   personality.Personality
 
 	mode  dio.Mode
 	store *store       // nil: read-only
@@ -80,6 +82,8 @@ type Options struct {
 	Failed func(error)
 	// NoPageCleaner leaves the writing of dirty pages to the transactions, which makes a simulated disk deterministic.
 	NoPageCleaner bool
+	// Personality is that of the data directory.
+	Personality personality.Personality
 }
 
 var systemFile = regexp.MustCompile(`(?i)^ibdata(\d+)$`)
@@ -102,7 +106,7 @@ func Open(folder dio.FS, pool *buffer.Pool, o Options) (e *Engine, err error) {
 }
 
 func open(folder dio.FS, pool *buffer.Pool, o Options, writes *tablespace.LastWrites) (*Engine, error) {
-	e := &Engine{disk: folder, pool: pool, onDamage: o.Damaged, syncKeepsName: o.SyncKeepsName, mode: dio.ReadOnly, spaces: map[string]*sharedSpace{}, states: map[string]*tableState{}, foreignKeyOrder: map[string]int{}}
+	e := &Engine{disk: folder, pool: pool, personality: o.Personality, onDamage: o.Damaged, syncKeepsName: o.SyncKeepsName, mode: dio.ReadOnly, spaces: map[string]*sharedSpace{}, states: map[string]*tableState{}, foreignKeyOrder: map[string]int{}}
 	if o.Write {
 		e.mode = 0
 	}

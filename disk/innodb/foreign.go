@@ -120,7 +120,7 @@ func (e *Engine) relatedTable(path string) (*tableState, error) {
 	defer e.mu.Unlock()
 	if e.tables[path] != entry { // the table was redefined meanwhile
 		ts = newTableState(r)
-		ts.evicted.Store(true)
+		ts.markEvicted()
 		return ts, nil
 	}
 	return e.stateOfLocked(r), nil
@@ -240,7 +240,7 @@ func (t *Transaction) checkParents(all *foreignKeyMap, ts *tableState, old, now 
 			continue
 		}
 		columns := ColumnPositions(ts.table, key.Columns)
-		values := columnsOf(now, columns)
+		values := unpaddedColumns(ts.table, now, columns)
 		if hasNull(values) || old != nil && keepsValues(ts.table, columns, old, now) {
 			continue
 		}
@@ -264,6 +264,9 @@ func (t *Transaction) checkParents(all *foreignKeyMap, ts *tableState, old, now 
 }
 
 func (t *Transaction) existsMatching(r *openTable, columns []int, values [][]byte, lock disk.LockMode) (bool, error) {
+	if endsInUnstorableSpace(r.table, columns, values) {
+		return false, nil
+	}
 	c, err := t.scanMatching(r, columns, values, lock)
 	if err != nil {
 		return false, err
@@ -281,7 +284,7 @@ func (t *Transaction) cascade(ts *tableState, old, now [][]byte) error {
 func (t *Transaction) cascadeToChildren(all *foreignKeyMap, ts *tableState, old, now [][]byte) error {
 	for _, by := range all.byParent[ts.table.Path] {
 		columns := ColumnPositions(ts.table, by.key.References)
-		values := columnsOf(old, columns)
+		values := unpaddedColumns(ts.table, old, columns)
 		if columns == nil || hasNull(values) || now != nil && keepsValues(ts.table, columns, old, now) {
 			continue
 		}
@@ -289,7 +292,7 @@ func (t *Transaction) cascadeToChildren(all *foreignKeyMap, ts *tableState, old,
 		if now != nil {
 			action = by.key.OnUpdate
 		}
-		if now == nil && by.table == ts.table.Path && !modifiesChildren(action) && slices.EqualFunc(columnsOf(old, ColumnPositions(ts.table, by.key.Columns)), values, equalValues) {
+		if now == nil && by.table == ts.table.Path && !modifiesChildren(action) && slices.EqualFunc(unpaddedColumns(ts.table, old, ColumnPositions(ts.table, by.key.Columns)), values, equalValues) {
 			return &disk.ForeignKeyError{Schema: ts.table.Schema, Table: ts.table.Name, Key: by.key, Parent: true} // the row is its own child
 		}
 		child, err := t.openRelated(all, by.table, modifiesChildren(action))
@@ -327,7 +330,7 @@ const cascadeMax = 15
 
 func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action string, parent parentChange) error {
 	refused := &disk.ForeignKeyError{Schema: child.table.Schema, Table: child.table.Name, Key: *key, Parent: true}
-	columns, old := ColumnPositions(child.table, key.Columns), columnsOf(parent.old, parent.columns)
+	columns, old := ColumnPositions(child.table, key.Columns), unpaddedColumns(parent.table, parent.old, parent.columns)
 	if !modifiesChildren(action) {
 		found, err := t.existsMatching(child, columns, old, disk.LockShared)
 		if err == nil && found {
@@ -449,6 +452,9 @@ func (t *Transaction) Reread(opened disk.OpenTable, row *disk.Row) (*disk.Row, e
 
 // lockMatching locks and copies the rows whose columns equal the given values.
 func (t *Transaction) lockMatching(r *openTable, columns []int, values [][]byte) (found []disk.Row, err error) {
+	if endsInUnstorableSpace(r.table, columns, values) {
+		return nil, nil
+	}
 	c, err := t.scanMatching(r, columns, values, disk.LockExclusive)
 	if err != nil {
 		return nil, err

@@ -156,6 +156,9 @@ func (s *store) writeBatch(batch []*commitRequest) {
 // If the batch has commit log records, the redo is synced before step 4. Otherwise the caller syncs it, and, as in
 // MySQL, other transactions can see a commit a moment before it is durable.
 func (s *store) commitBatch(batch []*commitRequest) error {
+	if err := s.storeCounters(countersPerMtr); err != nil {
+		return err
+	}
 	if s.replicatedLog != nil {
 		return s.commitReplicated(batch)
 	}
@@ -225,6 +228,7 @@ func (m *mtr) applyBatch(batch []*commitRequest) error {
 			}
 		}
 	}
+	m.writeCounters()
 	if err := m.packPages(); err != nil {
 		return err
 	}

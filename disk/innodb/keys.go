@@ -123,7 +123,11 @@ var referentialActions = []struct {
 }{
 	{1 << 24, false, "CASCADE"}, {2 << 24, false, "SET NULL"}, {16 << 24, false, "NO ACTION"},
 	{4 << 24, true, "CASCADE"}, {8 << 24, true, "SET NULL"}, {32 << 24, true, "NO ACTION"},
+	{restrictOnDelete, false, "RESTRICT"}, {restrictOnUpdate, true, "RESTRICT"},
 }
+
+// MySQL does not use these bits; see disk.ForeignKey.KeepsRestrict.
+const restrictOnDelete, restrictOnUpdate = 64 << 24, 128 << 24
 
 // EncodeActions returns SYS_FOREIGN.N_COLS for a foreign key: its number of columns and its referential actions.
 func EncodeActions(f *disk.ForeignKey) uint64 {
@@ -133,11 +137,15 @@ func EncodeActions(f *disk.ForeignKey) uint64 {
 			stored |= a.bit
 		}
 	}
+	if !f.KeepsRestrict {
+		stored &^= restrictOnDelete | restrictOnUpdate
+	}
 	return stored
 }
 
 // DecodeActions sets a foreign key's referential actions from SYS_FOREIGN.N_COLS.
 func DecodeActions(f *disk.ForeignKey, stored uint64) {
+	f.KeepsRestrict = stored&(restrictOnDelete|restrictOnUpdate) != 0
 	for _, a := range referentialActions {
 		switch {
 		case stored&a.bit == 0:

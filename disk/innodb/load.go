@@ -51,7 +51,7 @@ var inserted, notInserted = []byte{1}, []byte{}
 // With skipDuplicates, the first row with each primary key is kept. The table must then have no other unique key.
 func (t *Transaction) BeginLoad(opened disk.OpenTable, skipDuplicates bool) (*Load, error) {
 	ts, err := t.writableState(opened)
-	if err != nil {
+	if err != nil || ts.wordIndexes != nil {
 		return nil, err
 	}
 	keys, err := t.engine.foreignKeys()
@@ -324,9 +324,12 @@ func (t *Transaction) discardLoad() {
 }
 
 // awaitLoad makes a locking read wait for the rows that a Load is about to commit.
-func (t *Transaction) awaitLoad(ts *tableState, lock disk.LockMode) (err error) {
+func (t *Transaction) awaitLoad(ts *tableState, lock disk.LockMode, wait disk.WaitPolicy) (err error) {
 	if lock != disk.LockNone && ts.loading.Load() {
+		before := t.NoWait
+		t.NoWait = before || wait != disk.WaitForLock
 		_, err = t.acquireTableLock(ts, false, lock != disk.LockShared)
+		t.NoWait = before
 	}
 	return err
 }

@@ -33,6 +33,9 @@ func (m *mtr) applyLogged(c *loggedChange) error {
 			return err
 		}
 	}
+	if err := m.countRow(l, c.old != nil, c.now != nil); err != nil {
+		return err
+	}
 	keepsKeys := c.old != nil && c.now != nil && l.hasSameKeys(c.old, c.now)
 	if err := m.changeClustered(c, &now, keepsKeys); err != nil || keepsKeys {
 		return err

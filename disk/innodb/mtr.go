@@ -26,7 +26,8 @@ type mtr struct {
 	old     [][]byte // the fields of a record that is replaced
 	padding []byte   // the padded values of the row being applied
 
-	places []tablespace.PageID
+	places   []tablespace.PageID
+	counters []movedCounter
 
 	trx, rollPointer []byte // DB_TRX_ID and DB_ROLL_PTR of the records that the mtr writes without undo
 
@@ -61,6 +62,7 @@ func (m *mtr) commit(shown func()) error {
 		for _, s := range m.freedIn {
 			s.FreedLeaves.Add(1)
 		}
+		m.publishCounters()
 		shown()
 	})
 	if m.committed = err == nil; m.committed {
@@ -85,6 +87,8 @@ func (m *mtr) Drop() {
 	m.compressedTrees = nil
 	clear(m.values)
 	clear(m.old)
+	clear(m.counters)
+	m.counters = m.counters[:0]
 	m.batchUndo, m.purged, m.undoRecord.Key = batchUndo{}, nil, nil
 	clear(m.stored.blobs)
 	clear(m.probe.blobs)

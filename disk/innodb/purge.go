@@ -265,7 +265,7 @@ func (m *mtr) isEntryNeeded(o *indexState, row, key [][]byte) (needed bool, err 
 func (e *Engine) stateByID(id uint64) (*tableState, error) {
 	for path := e.pathOfID(id); path != ""; {
 		l, err := e.relatedTable(path)
-		if l != nil && l.id == id {
+		if l = l.withID(id); l != nil {
 			return l, nil
 		}
 		now := e.pathOfID(id)
@@ -281,7 +281,7 @@ func (e *Engine) pathOfID(id uint64) string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for path, entry := range e.tables {
-		if entry.id == id {
+		if entry.id == id || id&wordTableFlag != 0 && entry.hasIndex(id&^wordTableFlag) {
 			return path
 		}
 	}

@@ -176,6 +176,7 @@ func (m *mtr) undoChange(ts *tableState, p []byte, pointer undo.Pointer) error {
 	if err == nil && (!at.found || v.pointer() != pointer) {
 		err = t.pageError(at.no, fmt.Errorf("%w: a row does not match its undo record", ErrCorruptIndex))
 	}
+	existed := !v.deleted
 	var newer, older [][][]byte
 	if err == nil && !r.KeepsKeys {
 		newer, err = v.secondaryKeys()
@@ -189,6 +190,9 @@ func (m *mtr) undoChange(ts *tableState, p []byte, pointer undo.Pointer) error {
 		if err = m.restoreClustered(t, at); err == nil && !r.KeepsKeys {
 			older, err = v.secondaryKeys()
 		}
+	}
+	if err == nil {
+		err = m.countRow(ts, existed, r.Type != undo.Insert && !v.deleted)
 	}
 	for i := 1; i < len(newer) && err == nil; i++ {
 		err = m.restoreEntry(ts.indexStates[i], r, newer[i], older[i])

@@ -13,18 +13,22 @@ type mvccScan struct {
 	pages             *cursor
 	view              mvcc.ReadView // prevents the purge of versions that are newer than the cursor's pages
 	lock              disk.LockMode
+	wait              disk.WaitPolicy
 	low               [][]byte
 	lowOpen           bool
 	high              [][]byte
 	highOpen          bool     // the row at `high` is excluded
 	uniqueLookup      bool     // at most one row matches
 	equality          bool     // both bounds are equal: the following row is not examined
+	staysInRange      bool     // the row after the range is not locked
+	complete          bool     // the row at the upper bound has been returned, and no other row can have its key
 	withIDs           bool     // even a consistent read sets Row.ID
 	covered           bool     // a covering index: clustered records are not locked
 	locks             [2]int   // the transaction's lock count before and after it locked the last row
 	semiConsistentKey [][]byte // key of the last semi-consistent read
 	reread            bool     // that row must be read again with a lock
 	rangeLock         *mvcc.RangeLock
+	lockedKey         [][]byte // the last row that SKIP LOCKED has left out
 
 	last       [][]byte  // key of the row returned last; nil: see onPage
 	lastBuf    keyCopy   // storage for last
@@ -59,6 +63,9 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 	if !ok || t.store == nil || r.canWrite() != nil {
 		return opened.Scan(s)
 	}
+	if len(s.Turns) > 0 {
+		return &turningScan{t: t, table: r, rest: *s, lock: lock, group: noRows{}}, nil
+	}
 	if s.Reverse {
 		return t.scanInReverse(r, s, lock), nil
 	}
@@ -66,7 +73,12 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 	if lock == disk.LockNone && t.Options.Isolation == disk.Serializable && !t.Options.ReadOnly {
 		lock = disk.LockShared
 	}
-	if err := t.awaitLoad(ts, lock); err != nil {
+	if s.Search != nil {
+		return t.search(r, s, lock)
+	}
+	if err := t.awaitLoad(ts, lock, s.Wait); err == mvcc.ErrWouldWait && s.Wait != disk.WaitForLock {
+		return scanOfLockedTable(s.Wait)
+	} else if err != nil {
 		return nil, err
 	}
 	c := &mvccScan{t: t, index: ts.indexStates[0], lock: lock, low: s.Low, lowOpen: s.LowOpen, high: s.High, highOpen: s.HighOpen}
@@ -96,6 +108,7 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 		if lock != disk.LockShared { // a writer needs all columns
 			pages.Columns = nil
 		}
+		c.wait, c.staysInRange = s.Wait, s.Wait != disk.WaitForLock || !t.engine.personality.LocksRowAfterRange()
 		c.covered = lock == disk.LockShared && c.index.position > 0 && c.index.covers(r.table, s.Columns)
 		c.equality = len(c.low) > 0 && len(c.high) == len(c.low) && !c.lowOpen && !c.highOpen && c.index.compareKeys(c.low, c.high) == 0
 		c.uniqueLookup = c.equality && len(c.low) == c.index.UniqueFields && !hasNull(c.low)
@@ -330,7 +343,7 @@ func (c *mvccScan) nextLocked() (*disk.Row, error) {
 	exclusive := c.lock != disk.LockShared
 	insists := c.skipSemiConsistent()
 	for {
-		if err := t.Ended; err != nil || c.uniqueLookup && c.emitted {
+		if err := t.Ended; err != nil || c.uniqueLookup && c.emitted || c.complete {
 			return nil, err
 		}
 		found, err := c.nextCandidate()
@@ -338,7 +351,7 @@ func (c *mvccScan) nextLocked() (*disk.Row, error) {
 			return nil, err
 		}
 		end := found == nil || c.pastEnd(found.key)
-		if found == nil || end && (c.equality || found.gap) {
+		if found == nil || end && (c.equality || c.staysInRange || found.gap) {
 			return nil, c.lockLastGap(found)
 		}
 		rowKey := found.key
@@ -350,10 +363,18 @@ func (c *mvccScan) nextLocked() (*disk.Row, error) {
 		if c.covered {
 			wanted = nil
 		}
-		if c.lock == disk.LockUpdate && !insists && !c.usesGapLocks() && !c.uniqueLookup && !end && o.position == 0 && t.WouldBlock(o.Index, found.key) {
+		if c.lock == disk.LockUpdate && !insists && !c.usesGapLocks() && !c.uniqueLookup && !end && o.position == 0 && !t.CanLock(o.Index, found.key, found.key, true) {
 			if row := c.readSemiConsistent(found); row != nil {
 				return row, nil
 			}
+			continue
+		}
+		if c.wait != disk.WaitForLock && !t.CanLock(o.Index, found.key, wanted, exclusive) {
+			if c.wait == disk.NoWait {
+				return nil, disk.ErrRowLocked
+			}
+			c.complete = c.uniqueLookup || c.endsAtRow(found.key)
+			c.skipLocked(found.key)
 			continue
 		}
 		c.locks[0] = t.LockCount()
@@ -381,7 +402,7 @@ func (c *mvccScan) nextLocked() (*disk.Row, error) {
 		if end {
 			return nil, nil
 		}
-		c.id = appendRowID(c.id[:0], rowKey)
+		c.id, c.complete = appendRowID(c.id[:0], rowKey), c.staysInRange && c.endsAtRow(found.key)
 		row := c.emit(found)
 		row.ID = c.id
 		return row, nil
@@ -409,14 +430,19 @@ func (c *mvccScan) readSemiConsistent(found *candidate) *disk.Row {
 // skipSemiConsistent moves past the last semi-consistent row, unless it must be read again.
 func (c *mvccScan) skipSemiConsistent() (insists bool) {
 	if c.semiConsistentKey != nil && !c.reread {
-		if c.pending != nil && c.index.compareKeys(c.semiConsistentKey, c.pendingKey) == 0 {
-			c.pending = nil
-		}
-		c.savePosition(c.semiConsistentKey)
-		c.onPage = false
+		c.passKey(c.semiConsistentKey)
 	}
 	insists, c.semiConsistentKey, c.reread = c.reread, nil, false
 	return insists
+}
+
+// passKey moves past a candidate without returning it.
+func (c *mvccScan) passKey(key [][]byte) {
+	if c.pending != nil && c.index.compareKeys(key, c.pendingKey) == 0 {
+		c.pending = nil
+	}
+	c.savePosition(key)
+	c.onPage = false
 }
 
 // RereadLocked makes Next wait for the lock of the last row, which came from a semi-consistent read.
@@ -461,14 +487,21 @@ func (c *mvccScan) startsAtRow(key [][]byte) bool {
 	return !c.emitted && !c.lowOpen && c.index.position == 0 && len(c.low) == len(key) && c.index.compareKeys(key, c.low) == 0
 }
 
-// beginRangeLock starts a range lock after the row that precedes the scan's first row.
-func (c *mvccScan) beginRangeLock() error {
+// endsAtRow reports whether a row's primary key equals the scan's upper bound.
+func (c *mvccScan) endsAtRow(key [][]byte) bool {
+	return c.index.position == 0 && len(c.high) == len(key) && c.index.compareKeys(key, c.high) == 0
+}
+
+// beginRangeLock starts a range lock after the last skipped row, or else after the row that precedes the scan's first row.
+func (c *mvccScan) beginRangeLock() (err error) {
 	if c.rangeLock != nil && !c.rangeLock.Merged() {
 		return nil
 	}
-	from, err := c.index.gapStart(c.low, c.lowOpen)
-	if err != nil {
-		return err
+	from := c.lockedKey
+	if from == nil {
+		if from, err = c.index.gapStart(c.low, c.lowOpen); err != nil {
+			return err
+		}
 	}
 	c.rangeLock = c.t.LockRange(c.index.Index, from, c.lock != disk.LockShared)
 	return nil

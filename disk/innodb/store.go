@@ -54,7 +54,8 @@ type store struct {
 
 	// The Store's latch guards row versions and locks, and is held exclusively while new pages replace old ones.
 	*mvcc.Store
-	nextRowID uint64 // for tables without a primary key
+	nextRowID     uint64        // for tables without a primary key
+	movedCounters []*tableState // the tables whose AUTO_INCREMENT counter is ahead of the stored one
 }
 
 // How far IDs may run ahead of the stored ones. MySQL skips the same amount at startup.
@@ -286,7 +287,7 @@ func (s *store) close() error {
 	if s.fatal != nil { // skip the checkpoint, which would make recovery miss the last commit
 		return errors.Join(s.fatal, s.log.Close())
 	}
-	err := s.checkpoint()
+	err := errors.Join(s.storeCounters(0), s.checkpoint())
 	if err == nil {
 		err = tablespace.MarkClean(s.engine.system.Files, s.log.LSN())
 	}

@@ -22,7 +22,8 @@ type openTable struct {
 	space       *tablespace.Space
 	ownsFile    bool // the table has its own .ibd file
 	clustered   *index
-	indexes     []*index // one per index of the definition; nil: unreadable
+	indexes     []*index // one per index of the definition; nil: unreadable or FULLTEXT
+	wordIndexes []*wordIndex
 	canWrite    func() error
 	cachedState atomic.Pointer[tableState] // the result of Engine.stateOf
 }
@@ -68,7 +69,7 @@ func (r *openTable) open(entry *tableEntry) error {
 		}
 		x.id, x.root = entry.indexes[at].id, entry.indexes[at].root
 	}
-	return nil
+	return r.openWordIndexes(entry)
 }
 
 // findRoots searches the table's own file for root pages, when there is no dictionary. The first belongs to the
@@ -185,6 +186,9 @@ func (r *openTable) IndexBytes() (total int64) {
 		if x != nil && x != r.clustered {
 			total += r.leafBytes(x)
 		}
+	}
+	for _, w := range r.wordIndexes {
+		total += w.Bytes()
 	}
 	return total
 }

@@ -44,9 +44,12 @@ func newTableState(r *openTable) *tableState {
 	ts.EngineTable = ts
 	ts.addIndex(r.clustered, ClusteredKey(r.table))
 	for i, x := range r.indexes {
-		if x != r.clustered {
+		if x != nil && x != r.clustered {
 			ts.addIndex(x, i)
 		}
+	}
+	for _, w := range r.wordIndexes {
+		w.cachedState.Store(newTableState(w.openTable))
 	}
 	ts.StoredWriter, ts.fieldOf = ts.storedWriter, make([]int, len(r.table.Columns))
 	for i, f := range r.clustered.fields {

@@ -23,6 +23,7 @@ type Transaction struct {
 	cascadedTo      []*tableState // the tables that the current statement's cascades have changed
 	cascades        cascadeReport
 	replacing       bool // a row with the same key as the new row will be changed
+	movedCounter    bool // the transaction may have moved an AUTO_INCREMENT counter
 	rewrites        int  // the number of no-op updates at the start of the transaction
 
 	load         *Load         // a load whose pages the commit makes reachable; nil: none
@@ -119,6 +120,9 @@ func (t *Transaction) Insert(opened disk.OpenTable, values [][]byte) error {
 				}
 				return err
 			})
+		}
+		if err == nil {
+			err = t.indexWords(ts, at)
 		}
 		err = t.finishChange(ts, at, err)
 	}
@@ -246,9 +250,14 @@ func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]by
 			})
 		}
 		if err == nil {
+			err = t.indexWords(ts, at)
+		}
+		if err == nil {
 			err = t.cascade(ts, old, now.values)
 		}
-		err = t.finishChange(ts, at, err)
+		if err = t.finishChange(ts, at, err); err == nil {
+			t.passUpdatedValue(ts, old, now.values)
+		}
 	}
 	return err
 }
@@ -338,7 +347,10 @@ func (t *Transaction) Delete(opened disk.OpenTable, row *disk.Row) error {
 	at := t.Savepoint()
 	if err = t.remove(ts, row); err == nil {
 		ts.noteRowChange(row, nil)
-		err = t.finishChange(ts, at, t.cascade(ts, row.Values, nil))
+		if err = t.indexWords(ts, at); err == nil {
+			err = t.cascade(ts, row.Values, nil)
+		}
+		err = t.finishChange(ts, at, err)
 	}
 	return err
 }
@@ -421,6 +433,7 @@ func (t *Transaction) Rollback() error {
 		t.store.Latch.Lock()
 		t.End(errEnded)
 		t.store.Latch.Unlock()
+		t.storeUnusedValues()
 	}
 	if t.ID == 0 {
 		return nil

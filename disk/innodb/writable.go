@@ -45,7 +45,11 @@ func (r *openTable) checkWritable() error {
 		if x != nil {
 			x.compact = compact
 		}
-		if x == nil {
+		if w := r.wordIndexNamed(r.table.Indexes[i].Name); w != nil {
+			if err := w.canWrite(); err != nil {
+				return err
+			}
+		} else if x == nil {
 			return fmt.Errorf("%s: key %s: %w", r.table, r.table.Indexes[i].Name, disk.ErrReadOnly)
 		}
 		if err := checkOrder(r.table, &r.table.Indexes[i]); err != nil {

@@ -142,3 +142,11 @@ func build(tag byte, members []Member) Value {
 	}
 	return Value{tag, data}
 }
+
+// OfObjectKeeping is like OfObject. If lastKey is set, the last member with a key wins, as in MySQL 8.
+func OfObjectKeeping(members []Member, lastKey bool) Value {
+	if lastKey {
+		slices.Reverse(members)
+	}
+	return OfObject(members)
+}

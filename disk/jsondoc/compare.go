@@ -101,3 +101,19 @@ func (v Value) containsAll(wanted []Member) bool {
 	}
 	return true
 }
+
+// Overlaps implements JSON_OVERLAPS.
+func Overlaps(a, b Value) bool {
+	if a.Kind() == Object && b.Kind() == Object {
+		return slices.ContainsFunc(a.Members(), func(m Member) bool {
+			at, found := b.Find(m.Key)
+			return found && Compare(m.Value, b.At(at)) == 0
+		})
+	}
+	sorted, byValue := b.Elements(), func(m, n Member) int { return Compare(m.Value, n.Value) }
+	slices.SortFunc(sorted, byValue)
+	return slices.ContainsFunc(a.Elements(), func(m Member) bool {
+		_, found := slices.BinarySearchFunc(sorted, m, byValue)
+		return found
+	})
+}

@@ -38,6 +38,8 @@ func (v Value) Set(path Path, to Value, insert, replace bool) Value {
 	}
 	return v.edit(toParent, func(parent Value) Value {
 		switch {
+		case last.kind == legCell && last.index.fromEnd:
+			return OfArray(slices.Insert(parent.Elements(), 0, Member{Value: to}))
 		case last.kind == legCell:
 			return OfArray(append(parent.Elements(), Member{Value: to}))
 		case parent.Kind() == Object:
@@ -69,7 +71,7 @@ func (v Value) Insert(path Path, element Value) Value {
 		if parent.Kind() != Array {
 			return parent
 		}
-		return OfArray(slices.Insert(parent.Members(), min(path[len(path)-1].index, parent.Len()), Member{Value: element}))
+		return OfArray(slices.Insert(parent.Members(), min(max(path[len(path)-1].index.in(parent.Len()), 0), parent.Len()), Member{Value: element}))
 	})
 }
 

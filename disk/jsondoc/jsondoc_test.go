@@ -91,7 +91,7 @@ func FuzzParse(f *testing.F) {
 			t.Fatal("accepted")
 		}
 		stored, err := Open(v.AppendBinary(nil))
-		if err != nil || Compare(stored, mustParse(t, string(v.AppendPretty(nil)))) != 0 || !v.Contains(v) {
+		if err != nil || Compare(stored, mustParse(t, string(v.AppendStyled(nil, Style{Pretty: true})))) != 0 || !v.Contains(v) {
 			t.Fatalf("%s: %v", v.AppendText(nil), err)
 		}
 		if path, err := ParsePath(pathText); err == nil && len(v.Select(path)) == 1 && !path.HasWildcard() {

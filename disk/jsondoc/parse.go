@@ -28,18 +28,22 @@ const largeText = 1 << 20
 // A parser parses JSON text. encoding/json is unsuitable, because errors must have MySQL's texts and offsets, and
 // integers must keep their type.
 type parser struct {
-	text  []byte
-	at    int
-	err   error
-	stack []Member // the members of the containers that are open
+	text    []byte
+	at      int
+	err     error
+	lastKey bool     // see OfObjectKeeping
+	stack   []Member // the members of the containers that are open
 }
 
 // Parse parses JSON text encoded in utf8mb4. The result does not point into the text.
-func Parse(text []byte) (Value, error) {
+func Parse(text []byte) (Value, error) { return ParseKeeping(text, false) }
+
+// ParseKeeping is like Parse, and treats repeated keys as OfObjectKeeping does.
+func ParseKeeping(text []byte, lastKey bool) (Value, error) {
 	if len(text) >= largeText && !memlimit.Fits(4*int64(len(text))+2*parseExpansion*int64(bytes.Count(text, []byte{','}))) {
 		return Value{}, ErrNoMemory
 	}
-	p := parser{text: text}
+	p := parser{text: text, lastKey: lastKey}
 	if p.peek() == 0 {
 		return Value{}, &SyntaxError{"The document is empty.", p.at}
 	}
@@ -158,7 +162,7 @@ func (p *parser) parseObject(depth int) Value {
 		p.fail("Missing a comma or '}' after an object member.")
 		return Value{}
 	}
-	return OfObject(p.pop(start))
+	return OfObjectKeeping(p.pop(start), p.lastKey)
 }
 
 // parseString returns the contents of a string. The result points into the input unless the string has escapes.

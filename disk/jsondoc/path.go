@@ -2,7 +2,6 @@ package jsondoc
 
 import (
 	"bytes"
-	"math"
 	"slices"
 	"strconv"
 	"unicode"
@@ -15,13 +14,14 @@ const (
 	legCell                       // [n]
 	legAnyMember                  // .*
 	legAnyCell                    // [*]
+	legRange                      // [m to n]
 	legDescendants                // **
 )
 
 type leg struct {
 	kind       legKind
 	key        []byte
-	index      int
+	index, end cell
 	arraysOnly bool // [0] does not select a non-array value
 }
 
@@ -53,14 +53,8 @@ func (p *parser) parseLeg() (l leg, ok bool) {
 	case p.accept('['):
 		if p.peek(); p.accept('*') {
 			l.kind = legAnyCell
-		} else {
-			start := p.at
-			p.acceptDigits()
-			n, err := strconv.ParseUint(string(p.text[start:p.at]), 10, 32)
-			if err != nil {
-				return l, false
-			}
-			l.kind, l.index = legCell, int(min(n, math.MaxInt32))
+		} else if l, ok = p.parseCells(); !ok {
+			return l, false
 		}
 		ok = p.peek() == ']'
 		p.at = min(p.at+1, len(p.text))
@@ -126,9 +120,10 @@ func (v Value) step(l leg) (child Value, position int, found bool) {
 	case l.kind == legMember && kind == Object:
 		position, found = v.Find(l.key)
 	case l.kind == legCell && kind == Array:
-		position, found = l.index, l.index < v.Len()
+		position = l.index.in(v.Len())
+		found = position >= 0 && position < v.Len()
 	default:
-		return v, -1, l.kind == legCell && l.index == 0 && !l.arraysOnly
+		return v, -1, l.kind == legCell && l.index.offset == 0 && !l.arraysOnly
 	}
 	if found {
 		child = v.At(position)
@@ -179,6 +174,14 @@ func (v Value) follow(l leg, add func(Value) bool) {
 	case l.kind <= legCell:
 		if child, _, found := v.step(l); found {
 			add(child)
+		}
+	case l.kind == legRange && kind == Array:
+		for i := max(l.index.in(v.Len()), 0); i <= min(l.end.in(v.Len()), v.Len()-1); i++ {
+			add(v.At(i))
+		}
+	case l.kind == legRange:
+		if l.index.in(1) <= 0 && l.end.in(1) >= 0 && !l.arraysOnly {
+			add(v)
 		}
 	case l.kind == legDescendants:
 		for i, isNew := 0, add(v); isNew && v.IsContainer() && i < v.Len(); i++ {

@@ -1,6 +1,7 @@
 package jsondoc
 
 import (
+	"bytes"
 	"encoding/base64"
 	"fmt"
 	"strconv"
@@ -10,10 +11,25 @@ import (
 )
 
 // AppendText appends the text that MySQL 5.7 sends for the value.
-func (v Value) AppendText(dst []byte) []byte { return v.appendText(dst, -1) }
+func (v Value) AppendText(dst []byte) []byte { return v.appendText(dst, -1, false) }
 
-// AppendPretty appends the text with each member on a line of its own.
-func (v Value) AppendPretty(dst []byte) []byte { return v.appendText(dst, 0) }
+// A Style selects a form of a value's text.
+type Style struct {
+	Pretty    bool // each member is on a line of its own
+	Unquoted  bool // as in AppendUnquoted
+	PointZero bool // a whole DOUBLE ends in .0, as in MySQL 8
+}
+
+// AppendStyled appends the text in a style.
+func (v Value) AppendStyled(dst []byte, s Style) []byte {
+	switch {
+	case s.Unquoted && !v.IsContainer() && v.Kind() != Double:
+		return v.AppendUnquoted(dst)
+	case s.Pretty:
+		return v.appendText(dst, 0, s.PointZero)
+	}
+	return v.appendText(dst, -1, s.PointZero)
+}
 
 // AppendUnquoted appends the text, without the quotes and escapes of a scalar.
 func (v Value) AppendUnquoted(dst []byte) []byte {
@@ -76,13 +92,19 @@ func (v Value) appendTemporal(dst []byte) []byte {
 }
 
 // appendText indents by `level`, unless it is negative.
-func (v Value) appendText(dst []byte, level int) []byte {
+func (v Value) appendText(dst []byte, level int, pointZero bool) []byte {
 	kind := v.Kind()
 	switch kind {
 	case String:
 		return AppendQuoted(dst, v.Bytes())
 	case Date, Time, DateTime, Opaque:
 		return AppendQuoted(dst, v.AppendUnquoted(nil))
+	case Double:
+		start := len(dst)
+		if dst = v.AppendUnquoted(dst); pointZero && !bytes.ContainsAny(dst[start:], ".e") {
+			dst = append(dst, ".0"...)
+		}
+		return dst
 	case Array, Object:
 	default:
 		return v.AppendUnquoted(dst)
@@ -104,7 +126,7 @@ func (v Value) appendText(dst []byte, level int) []byte {
 		if dst = appendIndent(dst, inner); kind == Object {
 			dst = append(AppendQuoted(dst, v.Key(i)), ": "...)
 		}
-		dst = v.At(i).appendText(dst, inner)
+		dst = v.At(i).appendText(dst, inner, pointZero)
 	}
 	if v.Len() > 0 {
 		dst = appendIndent(dst, level)

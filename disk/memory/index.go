@@ -18,7 +18,7 @@ func compareFuncFor(c *disk.Column) compareFunc {
 	case c.Type == disk.TypeDouble:
 		return func(a, b []byte) int { return compareNumbers(decodeDouble(a), decodeDouble(b)) }
 	case c.Type.IsString() && c.IsText():
-		return compareFunc(collation.Comparer(c.Collation))
+		return compareFunc(collation.StoredComparer(c.Collation, c.Type == disk.TypeString))
 	}
 	return bytes.Compare
 }

@@ -55,7 +55,7 @@ func (s *Segment) comparer() comparer {
 	switch s.Type {
 	case segmentText, segmentVarText1, segmentVarText2:
 		if s.Collation != collation.Binary {
-			return comparer(collation.Comparer(s.Collation))
+			return comparer(collation.StoredComparer(s.Collation, s.Type == segmentText))
 		}
 	case segmentShort, segmentLong, segmentLongLong, segmentInt24, segmentInt8:
 		return signed

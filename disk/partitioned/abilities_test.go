@@ -18,6 +18,9 @@ import (
 // lacking lists the optional interfaces that a partitioned table or cursor does not implement, each with the reason.
 var lacking = map[string]string{
 	"MyISAM table: Appender":             "no statement can hide its new rows in several files at once, so inserts wait for readers",
+	"InnoDB table: TurningScanner":       "the merge of the partitions compares all columns in one direction",
+	"InnoDB table: WordIndexer":          "a partitioned table cannot have a FULLTEXT index",
+	"InnoDB table: CounterFollower":      "it is never a part of another table",
 	"InnoDB table scan: Seeker":          "only scans of an index are restarted",
 	"InnoDB index scan: BatchCursor":     "a batch is one page, and the rows of several partitions interleave",
 	"InnoDB index scan: Splitter":        "the order of the partitions' rows is only known while they are merged",

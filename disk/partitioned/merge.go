@@ -78,7 +78,7 @@ func keyPartComparer(c *disk.Column, p *disk.KeyPart, form disk.Form) func(a, b 
 		id := uint16(collation.Binary)
 		if c.IsText() {
 			id = c.Collation
-			compare = collation.Comparer(id)
+			compare = collation.StoredComparer(id, c.Type == disk.TypeString)
 		}
 		if !p.Prefix {
 			return compare

@@ -123,8 +123,10 @@ func (t *Table) AdvancePast(number uint64) {
 
 // advanceParts raises the counter of each part, because MySQL derives the table's counter from the parts' counters.
 func (t *Table) advanceParts(number uint64) {
-	for _, p := range t.parts {
-		if c, ok := p.(disk.AutoIncrementer); ok {
+	for i, p := range t.parts {
+		if c, ok := p.(disk.CounterFollower); ok && i > 0 { // a commit need not write to every part
+			c.FollowCounter(number)
+		} else if c, ok := p.(disk.AutoIncrementer); ok {
 			c.AdvancePast(number)
 		}
 	}

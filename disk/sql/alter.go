@@ -38,7 +38,7 @@ func (s schemaChange) execAlterTable(q *ast.AlterTable, out Output) error {
 		}
 	}
 	var copied uint64
-	redefines := len(p.changes) > 0 || p.enablesKeys || len(p.order) > 0 || op != nil || q.Options.HasAny() || p.moves() && p.temporary
+	redefines := len(p.changes) > 0 || q.Algorithm == ast.AlgorithmCopy || p.enablesKeys || len(p.order) > 0 || op != nil || q.Options.HasAny() || p.moves() && p.temporary
 	if redefines {
 		if copied, err = p.run(); err != nil {
 			return err

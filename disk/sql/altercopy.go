@@ -32,7 +32,7 @@ type copyAlter struct {
 
 func (c *copyAlter) build() (err error) {
 	s, source, d, q := c.session, c.source, c.definition, c.statement
-	if !c.temporary && firstAlterLock(q) != mdl.SharedNoWrite {
+	if !c.temporary && firstAlterLock(q) == mdl.Upgradable {
 		if err = s.excludeWriters(source, d); err != nil {
 			return err
 		}
@@ -63,7 +63,7 @@ func (c *copyAlter) build() (err error) {
 // fill copies the rows.
 func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 	s, source, d, q, op := c.session, c.source, c.definition, c.statement, c.partitionOp
-	c.unchecked = op != nil && partitions.IsInPlaceAlter(op) || op == nil && order == nil && !d.AddsNotNull(source.Table) &&
+	c.unchecked = op != nil && partitions.IsInPlaceAlter(op) || op == nil && order == nil && !d.AddsNotNull(source.Table) && !slices.Contains(d.Origin, -1) &&
 		ddl.IsInPlaceAlter(ddl.EffectiveChanges(c.changes, source.Table, &d.Table), &q.Options, source.Table.Transactional())
 	if c.unchecked || op != nil && op.Partition == nil && len(c.changes) == 0 { // moving rows between partitions changes no value
 		defer func(mode eval.Mode) { s.evalSession.Mode = mode }(s.evalSession.Mode)
@@ -91,6 +91,18 @@ func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 		}
 	}
 	return c.noted.finish()
+}
+
+// reportedRows returns the number of copied rows, or 0 if MySQL makes the change without a copy.
+func (c *copyAlter) reportedRows() uint64 {
+	copies := !c.unchecked || c.temporary && c.moves()
+	if c.session.evalSession.Personality.AltersOnline() && !c.temporary && isInnoDB(c.source.Table) && isInnoDB(&c.definition.Table) {
+		copies = c.definition.ChangesColumnType(c.source.Table)
+	}
+	if copies || c.statement.Algorithm == ast.AlgorithmCopy {
+		return c.copied
+	}
+	return 0
 }
 
 // convertsValues reports whether a column has changed in any way other than becoming longer.

@@ -24,7 +24,10 @@ type inPlaceAlterer interface {
 // firstAlterLock returns the lock with which an ALTER TABLE begins. A statement that only adds and drops indexes allows
 // concurrent writes, unless it turns out to need a copy.
 func firstAlterLock(q *ast.AlterTable) mdl.Mode {
-	if len(q.Specs) > 0 && !q.Options.HasAny() && !slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind != ast.AddKey && c.Kind != ast.DropKey }) {
+	if q.Lock == ast.AlterLockExclusive {
+		return mdl.Exclusive
+	}
+	if q.Lock != ast.AlterLockShared && len(q.Specs) > 0 && !q.Options.HasAny() && !slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind != ast.AddKey && c.Kind != ast.DropKey }) {
 		return mdl.Upgradable
 	}
 	return mdl.SharedNoWrite
@@ -42,7 +45,7 @@ func (p *alterPlan) inPlaceAlterer() inPlaceAlterer {
 		return nil
 	}
 	old := *source.Table
-	if source.Rows.Bytes() >= renameInPlaceBytes {
+	if source.Rows.Bytes() >= renameInPlaceBytes || p.session.evalSession.Personality.AltersOnline() {
 		old.Columns = slices.Clone(old.Columns)
 		changes = ddl.WithoutRenames(changes, &old, &d.Table)
 	}
@@ -95,7 +98,8 @@ func (m *inPlaceAlter) describeDuplicate(err error) error {
 		return err
 	}
 	x := &m.now.Indexes[duplicate.Index]
-	return errno.New(errno.DupEntry, values.AppendKey(nil, m.now, x, disk.FormIndex, duplicate.Values, m.session.evalSession.Zone), x.Name)
+	name := m.session.evalSession.Personality.ShownKey(m.source.Name, x.Name)
+	return errno.New(errno.DupEntry, values.AppendKey(nil, m.now, x, disk.FormIndex, duplicate.Values, m.session.evalSession.Zone), name)
 }
 
 // beginIndexBuild starts building the new indexes. It returns nil if the new definition, `now`, adds no index.

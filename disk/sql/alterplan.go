@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/pandabeardb/panda/disk"
@@ -52,17 +53,21 @@ func runAlter(m alterMethod) error {
 	return err
 }
 
-// run alters the table, and returns the number of rows that MySQL 5.5 reports as copied.
+// run alters the table, and returns the number of rows that MySQL reports as copied.
 func (p *alterPlan) run() (copied uint64, err error) {
 	if err := p.define(); err != nil {
+		return 0, err
+	}
+	if err := p.checkAlgorithm(); err != nil {
 		return 0, err
 	}
 	m, err := p.chooseMethod()
 	if err == nil {
 		err = runAlter(m)
 	}
-	if c, ok := m.(*copyAlter); ok && (!c.unchecked || p.temporary && p.moves()) {
-		copied = c.copied
+	if c, ok := m.(*copyAlter); ok && err == nil {
+		p.warnOfCopy(c.copied)
+		copied = c.reportedRows()
 	}
 	return copied, err
 }
@@ -102,6 +107,9 @@ func (p *alterPlan) define() error {
 		err = partitions.Attach(d, parts, &s.evalSession)
 	}
 	p.definition, p.name, p.copyName = d, d.Table.Name, s.copyName()
+	if err == nil && !p.temporary {
+		err = cmp.Or(p.checkRepeatableDefaults(), s.checkConstraintNames(d), p.lockChildrenOfRenamed())
+	}
 	if err != nil || p.temporary || details == nil {
 		return err
 	}
@@ -111,7 +119,7 @@ func (p *alterPlan) define() error {
 // chooseMethod returns the cheapest method that can make the change.
 func (p *alterPlan) chooseMethod() (alterMethod, error) {
 	switch {
-	case p.temporary || p.order != nil:
+	case p.temporary || p.order != nil || p.statement.Algorithm == ast.AlgorithmCopy:
 	case p.partitionOp != nil:
 		if m, err := p.byPartition(); m != nil || err != nil {
 			return m, err

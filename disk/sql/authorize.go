@@ -32,8 +32,10 @@ func (s *Session) privilegeChecker() *privilege.Checker {
 		r := a.NewSecurityContext(login, s.client.User, s.client.Host, s.client.IP)
 		if before := s.privileges.checker; before != nil {
 			r = before.WithAccounts(a)
+		} else if s.server.variables.Number("activate_all_roles_on_login") != 0 {
+			r.ActivateAllRoles()
 		}
-		s.privileges = privilegeCache{snapshot: a, limits: r.Limits(), checker: &privilege.Checker{SecurityContext: r, ViewQuery: s.viewQuery}}
+		s.privileges = privilegeCache{snapshot: a, limits: r.Limits(), checker: &privilege.Checker{Personality: s.server.Personality(), SecurityContext: r, ViewQuery: s.viewQuery}}
 	}
 	s.privileges.checker.Schema = s.schema
 	return s.privileges.checker
@@ -58,6 +60,11 @@ func (s *Session) securityContext() *accounts.SecurityContext {
 
 // authorize checks that the session may run a statement. A query with a cached plan has been checked already.
 func (s *Session) authorize(statement ast.Statement) error {
+	if s.client.PasswordExpired {
+		if err := s.accountChange().checkExpiry(statement); err != nil {
+			return err
+		}
+	}
 	if err := privilege.CheckLogTables(statement, s.schema, s.server.variables.LogsToTable); err != nil && s.client.ID != 0 {
 		return err
 	}
@@ -110,7 +117,7 @@ func (s *Session) runAsDefiner(definer string, may func(r *accounts.SecurityCont
 		return err
 	}
 	before, known, account := s.calls.definer, s.privileges, s.evalSession.Account
-	s.calls.definer, s.privileges, s.evalSession.Account = d, privilegeCache{checker: &privilege.Checker{SecurityContext: r}}, definer
+	s.calls.definer, s.privileges, s.evalSession.Account = d, privilegeCache{checker: &privilege.Checker{Personality: s.server.Personality(), SecurityContext: r}}, definer
 	defer func() { s.calls.definer, s.privileges, s.evalSession.Account = before, known, account }()
 	return do()
 }
@@ -122,8 +129,8 @@ func currentAccount(s *Session) frm.Account {
 
 // checkDefiner requires SUPER for a definer other than the client itself.
 func (s *Session) checkDefiner(d frm.Account) error {
-	if r := s.securityContext(); r != nil && !r.IsAccount(d.User, d.Host) {
-		return r.RequireGlobal(accounts.Super)
+	if r := s.securityContext(); r != nil {
+		return r.CheckDefiner(d.User, d.Host)
 	}
 	return nil
 }

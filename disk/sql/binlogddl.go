@@ -9,8 +9,8 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
-	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
@@ -54,6 +54,10 @@ func (s *Session) execDefinition(statement ast.Statement, parameters []values.Va
 }
 
 func (s *Session) execAndLogDDL(statement ast.Statement, parameters []values.Value, out Output) error {
+	statement, err := s.accountChange().withCredentials(statement)
+	if err != nil {
+		return err
+	}
 	l := s.binlog
 	if l == nil {
 		return s.schemaChange().execDDL(statement, parameters, out)
@@ -110,7 +114,7 @@ func (l *sessionLog) checkCreator(statement ast.Statement) error {
 	default:
 		return nil
 	}
-	if !s.HasSuper() {
+	if r := s.securityContext(); r != nil && r.RequireGlobalOr(accounts.Super, accounts.SetAnyDefiner) != nil {
 		return errno.New(errno.BinlogCreateRoutineNeedSuper)
 	}
 	return nil
@@ -153,7 +157,7 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 			d.InsertID = s.variables.InsertID
 		}
 		d.UsesMicroseconds = slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool {
-			return strings.Contains(c.Column.Type.Name, "time") && c.Column.Type.Length > 0
+			return strings.Contains(c.Column.Type.Name, "time") && c.Column.Type.Length > 0 || c.Column.DefaultExpr != nil
 		})
 		if d.tables, d.UsesZone = true, true; slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool {
 			return c.Kind == ast.ChangePartitions && c.Operation == ast.PartitionTruncate
@@ -183,7 +187,10 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 		l.describeSchema(d, s.resolveSchema(q.Name), mdl.SharedNoWrite)
 	case *ast.DropSchema:
 		l.describeDropSchema(d, q.Name)
-	case *ast.Grant, *ast.CreateUser, *ast.DropUser, *ast.RenameUser:
+	case *ast.CreateUser:
+		d.Text = l.userText(q, d.Text)
+		l.describeCatalog(d, accountsLock, "", binlog.ObjectState{Kind: objectAccounts})
+	case *ast.Grant, *ast.DropUser, *ast.RenameUser:
 		l.describeCatalog(d, accountsLock, "", binlog.ObjectState{Kind: objectAccounts})
 	case *ast.Flush:
 		if q.Local || q.ReadLock || slices.Contains(q.What, ast.FlushSlave) {
@@ -286,7 +293,7 @@ func (l *sessionLog) describeProgram(d *loggedDDL, statement ast.Statement) (_ *
 		routine(q.Schema, q.Name, q.Function)
 		warnings, count := s.stmt.warnings, s.dmlState.WarningCount
 		if made, err := s.schemaChange().defineRoutine(q); err == nil { // if this fails, the statement fails too
-			d.Text = made.LoggedCreate(q.Schema != "")
+			d.Text = made.LoggedCreate(q.Schema != "", q.IfNotExists)
 		}
 		s.stmt.warnings, s.dmlState.WarningCount = warnings, count
 	case *ast.AlterRoutine:
@@ -383,7 +390,8 @@ func (l *sessionLog) DefinitionOf(source *planner.Source) (text []byte, newRules
 // statement omits the engine or the character set, the result omits it too.
 func (l *sessionLog) createText(q *ast.CreateTable, t *disk.Table, details *disk.Details) []byte {
 	s := l.session
-	text := string(frm.AppendExactCreate(nil, frm.InZone(t, s.evalSession.Zone), details))
+	format := frm.Format{Personality: s.evalSession.Personality, Exact: true}
+	text := string(format.AppendCreate(nil, frm.InZone(t, s.evalSession.Zone), details))
 	columns, options, _ := strings.Cut(strings.TrimPrefix(text, "CREATE TABLE "+frm.QuoteIdentifier(t.Name)), "\n) ENGINE=")
 	engine := options[:strings.IndexAny(options+" ", " \n")]
 	if q.Options.Engine == "" && sameName(engine, s.variables.Engine) {
@@ -392,12 +400,8 @@ func (l *sessionLog) createText(q *ast.CreateTable, t *disk.Table, details *disk
 		options = " ENGINE=" + options
 	}
 	id, err := s.server.schemaCollation(s.resolveSchema(q.Table.Schema), s.serverCollation())
-	if info, _ := collation.Lookup(id); err == nil && id == t.Collation && q.Options.Charset+q.Options.Collation == "" {
-		clause := " DEFAULT CHARSET=" + info.Charset
-		if !info.Default {
-			clause += " COLLATE=" + info.Name
-		}
-		options = strings.Replace(options, clause, "", 1)
+	if err == nil && id == t.Collation && q.Options.Charset+q.Options.Collation == "" {
+		options = strings.Replace(options, format.CharsetOptions(id), "", 1)
 	}
 	head := "CREATE TABLE "
 	if q.IfNotExists {

@@ -91,7 +91,7 @@ func (s *Server) describeTable(w io.Writer, schema, name string) (exists bool) {
 
 func (s *Server) describeAccounts(w io.Writer) {
 	s.withInternalSession(func(own *Session) error {
-		for _, table := range []string{"user", "db", "tables_priv", "columns_priv", "procs_priv", "proxies_priv"} {
+		for _, table := range []string{"user", "db", "tables_priv", "columns_priv", "procs_priv", "proxies_priv", "role_edges", "default_roles", "global_grants"} {
 			grantTableReader{own}.Rows(table, func(_ []string, row []values.Value) error {
 				for i := range row {
 					w.Write(append(row[i].Text(nil), 0))

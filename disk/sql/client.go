@@ -36,6 +36,8 @@ type Client struct {
 	OutParameters   bool   // the client accepts the OUT parameters of a prepared CALL as a result set
 	GuardsExplain   bool   // EXPLAIN runs no stored function, since the client explains other users' statements
 	ReadOnly        bool   // on a replica: the session changes nothing, and so need not run on the leader
+	PasswordExpired bool   // the client must set a new password first
+	IsReset         bool   // the session replaces one that COM_RESET_CONNECTION has ended
 	follower        bool   // the session applies a cluster's log
 	internal        bool   // the session belongs to the server itself
 
@@ -99,7 +101,7 @@ func (s *Session) listFields(table, like string, out Output) error {
 		}
 	}
 	table = s.server.foldName(table)
-	parsed, _, err := parser.Parse([]byte("SELECT * FROM "+frm.QuoteIdentifier(table)), &parser.Options{Charset: utf8ID, Version: versionID})
+	parsed, _, err := parser.Parse([]byte("SELECT * FROM "+frm.QuoteIdentifier(table)), &parser.Options{Charset: utf8ID})
 	if err != nil {
 		return err
 	}
@@ -150,7 +152,7 @@ func likePattern(like string) []byte {
 // MayShutDown returns an error unless the client has the SHUTDOWN privilege.
 func (s *Session) MayShutDown() error {
 	if r := s.securityContext(); r != nil {
-		return s.recordError(r.RequireGlobal(accounts.Shutdown))
+		return s.recordError(firstError(s.accountChange().checkExpiry(nil), r.RequireGlobal(accounts.Shutdown)))
 	}
 	return nil
 }

@@ -58,7 +58,7 @@ func (s *Session) assume(id *accounts.Identity) {
 	c := s.client
 	c.AllPrivileges, c.AccountUser, c.AccountHost, c.User, c.Host, c.IP = false, id.User, id.Host, id.LoginName, id.ClientHost, id.IP
 	if rights := s.securityContext(); rights != nil {
-		rights.Global = id.Global
+		rights.RestoreSessionState(id.Global, id.Roles)
 	}
 }
 

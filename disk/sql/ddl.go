@@ -20,6 +20,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor"
+	"github.com/pandabeardb/panda/disk/sql/infoschema"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/parser"
 	"github.com/pandabeardb/panda/disk/sql/partitions"
@@ -65,7 +66,7 @@ func (s schemaChange) execDDL(statement ast.Statement, parameters []values.Value
 	case *ast.Grant:
 		return s.sendOK(s.accountChange().execGrant(q), out)
 	case *ast.CreateUser:
-		return s.sendOK(changeAccounts(s.Session, q, accounts.Insert, (*accounts.Accounts).Create), out)
+		return s.sendOK(s.accountChange().execCreateUser(q), out)
 	case *ast.DropUser:
 		return s.sendOK(changeAccounts(s.Session, q, accounts.Delete, (*accounts.Accounts).Drop), out)
 	case *ast.RenameUser:
@@ -98,7 +99,7 @@ func changePrograms[T ast.Statement](s *Session, q T, change func(T) error) erro
 }
 
 func (s schemaChange) createSchema(q *ast.CreateSchema, out Output) error {
-	id, err := ddl.ResolveCollation(q.Charset, q.Collation, s.serverCollation())
+	id, err := ddl.ResolveCollation(s.evalSession.Personality, q.Charset, q.Collation, s.serverCollation())
 	if err != nil {
 		return err
 	}
@@ -145,7 +146,7 @@ func (s schemaChange) alterSchema(q *ast.AlterSchema, out Output) error {
 	if exists, err := s.server.hasSchema(name); err != nil || !exists {
 		return firstError(err, errno.New(errno.BadDbError, name))
 	}
-	id, err := ddl.ResolveCollation(q.Charset, q.Collation, s.serverCollation())
+	id, err := ddl.ResolveCollation(s.evalSession.Personality, q.Charset, q.Collation, s.serverCollation())
 	if err == nil {
 		err = s.putSchema(name, id)
 	}
@@ -258,10 +259,13 @@ func (s schemaChange) tableDefaults(schema string) (*ddl.Defaults, error) {
 		s.binlog.ddl.NewRules = !likeRC1
 	}
 	return &ddl.Defaults{
-		Schema: s.schema, Engine: s.variables.Engine, Collation: id, ConvertString: s.evalSession.FromClientCharset, Strict: s.isStrict(), EvalDefault: s.evalDefault,
+		Personality: s.evalSession.Personality,
+		Schema:      s.schema, Engine: s.variables.Engine, Collation: id, ConvertString: s.evalSession.FromClientCharset, Strict: s.isStrict(), EvalDefault: s.evalDefault,
 		NoEngineSubstitution: s.evalSession.Mode&eval.ModeNoEngineSubstitution != 0,
 		LargePrefix:          s.server.variables.Number("innodb_large_prefix") != 0,
 		ExplicitTimestamps:   s.variables.ExplicitTimestamps,
+		WordRules:            s.wordRules(),
+		Session:              &s.evalSession,
 		LikeRC1:              likeRC1,
 		Warn:                 s.warn,
 	}, err
@@ -273,7 +277,11 @@ func (s schemaChange) evalDefault(e ast.Expr, c *disk.Column) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	value, problem, err := values.Store(nil, &v, t, c, disk.FormRow, s.storeOptions())
+	options := s.storeOptions()
+	if !s.isStrict() && s.evalSession.Personality.ZeroDatesNeedStrictMode() {
+		options.DateMode &^= values.NoZeroDate | values.NoZeroParts
+	}
+	value, problem, err := values.Store(nil, &v, t, c, disk.FormRow, options)
 	if err == nil && problem.Code == errno.WarnDataOutOfRange && c.Type == disk.TypeDecimal && v.Kind == values.String { // MySQL 5.5.9 clamps the value
 		s.warn("Warning", problem.Error(c.Name, 1, false))
 		return value, nil
@@ -332,7 +340,7 @@ func (s schemaChange) createTable(q *ast.CreateTable, parameters []values.Value,
 			return err
 		}
 	}
-	if warning := ddl.LaterFeatureWarning(&d.Table); warning != nil && !q.Temporary {
+	if warning := ddl.LaterFeatureWarning(&d.Table); warning != nil && !q.Temporary && s.evalSession.Personality.WarnsOfLaterFeatures() {
 		s.warn("Warning", warning)
 	}
 	if query == nil && !q.Temporary && isInnoDB(&d.Table) { // the table is opened on first use
@@ -359,7 +367,7 @@ func (s schemaChange) createTable(q *ast.CreateTable, parameters []values.Value,
 // outgoing foreign keys are valid.
 func (s schemaChange) checkNewTable(d *ddl.Builder) error {
 	t := &d.Table
-	err := s.server.tables.CheckNoOrphan(t.Schema, t.Name, t, &d.Details)
+	err := firstError(s.server.tables.CheckNoOrphan(t.Schema, t.Name, t, &d.Details), s.checkConstraintNames(d))
 	if r := s.foreignKeyCatalog(t); r != nil && err == nil {
 		err = firstError(r.ValidateNew(d, t.Name), r.ValidateAsParent(t, ddl.CannotAddForeignKey(t.Schema, t.Name)))
 	}
@@ -450,6 +458,10 @@ func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *
 	if model != nil {
 		d = ddl.BuilderFrom(model.Table, nil, given)
 		d.Table.Schema, d.Table.Name = schema, q.Table.Name
+		d.RenumberChecks()
+		for i := 0; i < len(d.Table.Columns) && model.Schema == infoschema.Schema && !q.Temporary; i++ {
+			d.Table.Columns[i].Hidden = false
+		}
 		if err := s.copyMergeMembers(d, model); err != nil {
 			return nil, nil, nil, err
 		}
@@ -513,9 +525,11 @@ func (s schemaChange) createInDirectory(d *ddl.Builder) error {
 	if err := ddl.CheckEngineSupport(&t); err != nil {
 		return err
 	}
-	d.Details.MayCompress = s.server.variables.Text("innodb_file_format") == "Barracuda"
+	d.Details.MayCompress = s.server.variables.Text("innodb_file_format") == "Barracuda" || t.DynamicByDefault
 	for _, n := range ddl.RowFormatWarnings(&t, d.Details.MayCompress) {
-		s.warn("Warning", n)
+		if s.warn("Warning", n); s.variables.StrictInnoDB && s.evalSession.Personality.ValidatesDefinitionsStrictly() {
+			return errno.New(errno.IllegalHa, t.Name)
+		}
 	}
 	defer s.server.tables.EvictMergeTablesOf(t.Schema, t.Name) // cached MERGE tables were opened without the new table
 	return s.noteDefinition(stepCreate, &t, &d.Details, s.server.tables.Dir.Create(&t, &d.Details))
@@ -578,6 +592,12 @@ func (s schemaChange) dropTables(q *ast.DropTable) error {
 			return err
 		}
 	}
+	together := s.evalSession.Personality.DropsTablesTogether() && !q.Temporary
+	if together {
+		if err := s.checkDropAll(q); err != nil {
+			return err
+		}
+	}
 	var missing []string
 	var referenced error
 	for _, t := range q.Tables {
@@ -591,7 +611,7 @@ func (s schemaChange) dropTables(q *ast.DropTable) error {
 			continue
 		}
 		source, err := s.lockForRemoval(schema, t.Name)
-		if err == nil && source.View == nil {
+		if err == nil && source.View == nil && !together {
 			var by *disk.ForeignKeyError
 			if by, err = s.referencingKey(source, ""); err == nil && by != nil {
 				referenced = errno.New(errno.RowIsReferenced) // the other tables are still dropped

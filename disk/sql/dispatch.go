@@ -4,6 +4,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/executor"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/programs"
 	"github.com/pandabeardb/panda/disk/sql/results"
@@ -108,8 +109,10 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 		return s.execXA(q, out)
 	case *ast.CallProcedure:
 		return s.execCall(q, parameters, out)
+	case *ast.GetDiagnostics:
+		return s.showStatement().execGetDiagnostics(q, out)
 	case *ast.Signal:
-		return s.sendOK(s.withOwnConditions(false, func() error { return programs.ExecSignal(s.newProgramHost(out), q) }), out)
+		return s.sendOK(s.withOwnConditions(false, func() error { return programs.ExecAlone(s.newProgramHost(out), q) }), out)
 	case *ast.Explain:
 		return s.showStatement().execExplain(q, parameters, out)
 	case *ast.Help:
@@ -169,9 +172,22 @@ func (s *Session) sendOK(err error, out Output) error {
 	return out.End(s.okStatus())
 }
 
+// execGetDiagnostics keeps ROW_COUNT(), and reports only the conditions that it adds.
+func (s showStatement) execGetDiagnostics(q *ast.GetDiagnostics, out Output) error {
+	earlier := len(s.stmt.warnings.Conditions)
+	if err := s.withOwnConditions(false, func() error { return programs.ExecAlone(s.newProgramHost(out), q) }); err != nil {
+		return err
+	}
+	s.dmlState.WarningCount = max(s.dmlState.WarningCount-earlier, 0)
+	return out.End(s.okStatus())
+}
+
 // execDo evaluates expressions for their side effects.
 func (s *Session) execDo(exprs []ast.Expr, parameters []values.Value) error {
 	for _, e := range exprs {
+		if ast.HasWindowCall(e) { // a window needs the row of a SELECT
+			e = &ast.Subquery{Query: ast.AsQuery(&ast.Do{Exprs: []ast.Expr{e}})}
+		}
 		if _, _, err := s.evalExpr(e, parameters); err != nil {
 			return err
 		}
@@ -196,6 +212,7 @@ func (s *Session) evalExpr(e ast.Expr, parameters []values.Value) (values.Value,
 	var v values.Value
 	err = s.inTransaction(func() error { // the expression may read tables, and stored functions may change tables
 		ctx := s.newEvalContext(p, parameters)
+		defer executor.ReleaseDerivedTables(ctx)
 		if v = compiled.Eval(ctx); ctx.Reserve(len(v.Bytes()), "a variable") {
 			v = v.Clone()
 		}

@@ -30,7 +30,7 @@ func (s *Session) RegisterSlave(h master.Host) error {
 func (s *Session) DumpBinaryLog(request *master.Request, stream master.Stream) error {
 	return s.runAsStatement([]byte(dumpCommand), func() error {
 		if r := s.securityContext(); r != nil {
-			if err := r.RequireGlobal(accounts.ReplicationSlave); err != nil {
+			if err := firstError(s.accountChange().checkExpiry(nil), r.RequireGlobal(accounts.ReplicationSlave)); err != nil {
 				return err
 			}
 		}

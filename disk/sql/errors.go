@@ -40,6 +40,8 @@ func toMySQLError(err error) *errno.Error {
 		return errno.New(errno.NotSupportedYet, table+" in InnoDB in a cluster; convert it to MyISAM")
 	case errors.Is(err, disk.ErrLockWaitTimeout):
 		return errno.New(errno.LockWaitTimeout)
+	case errors.Is(err, disk.ErrRowLocked):
+		return errno.New(errno.LockNowait)
 	case errors.Is(err, disk.ErrDeadlock):
 		return errno.New(errno.LockDeadlock)
 	case errors.Is(err, disk.ErrTransactionTooLarge):

@@ -2,6 +2,7 @@ package sql
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"sync/atomic"
 
@@ -34,6 +35,11 @@ func (s *Server) OpenAccounts(create bool) error {
 			return err
 		}
 	}
+	if s.Personality().HasRoles() {
+		if err := s.withInternalSession(upgradeGrantTables); err != nil {
+			return err
+		}
+	}
 	return errors.Join(s.loadAccounts(nil), s.programsErr)
 }
 
@@ -49,7 +55,7 @@ func createMissingAccounts(own *Session) error {
 
 func createSystemSchema(own *Session) error {
 	statements := append([]string{"CREATE DATABASE IF NOT EXISTS performance_schema CHARACTER SET utf8",
-		"CREATE DATABASE IF NOT EXISTS mysql", "USE mysql"}, accounts.BootstrapSQL()...)
+		"CREATE DATABASE IF NOT EXISTS mysql", "USE mysql"}, accounts.BootstrapSQL(own.server.Personality())...)
 	for _, text := range statements {
 		if err := own.Run([]byte(text), results.Discard{}); err != nil {
 			return err
@@ -60,7 +66,7 @@ func createSystemSchema(own *Session) error {
 
 func (s *Server) loadAccounts(before *accounts.Accounts) error {
 	return s.withInternalSession(func(own *Session) error {
-		a, err := accounts.Load(grantTableReader{own}, before)
+		a, err := accounts.Load(grantTableReader{own}, before, s.Personality())
 		if err == nil {
 			s.storeAccounts(a)
 		}
@@ -99,7 +105,7 @@ type grantTableReader struct{ *Session }
 func (t grantTableReader) Rows(table string, each func(names []string, row []values.Value) error) error {
 	var c results.Collector
 	err := t.Run([]byte("SELECT * FROM mysql.`"+table+"`"), &c)
-	if errno.IsNoSuchTable(err) && (table == "host" || table == "procs_priv" || table == "proxies_priv") {
+	if errno.IsNoSuchTable(err) && (table == "host" || table == "procs_priv" || table == "proxies_priv" || slices.Contains(accounts.RoleTables, table)) {
 		return nil // other versions of MySQL lack this table
 	}
 	for _, row := range c.Rows {
@@ -117,7 +123,7 @@ func changeAccounts[T ast.Statement](s *Session, q T, needs accounts.Privileges,
 		return err
 	}
 	return s.accountChange().changeGrantTables(func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error) {
-		if err := by.Context.RequireGlobal(accounts.CreateUser); err != nil && by.Context.OnSchema(mysqlSchema)&needs != needs {
+		if err := by.CheckStatement(q, needs); err != nil {
 			return nil, err
 		}
 		return change(a, q, by)
@@ -187,12 +193,15 @@ func (s accountChange) writeGrantTables(change func(a *accounts.Accounts, by *ac
 	}
 	changes, failed := change(a, &accounts.Grantor{
 		Context: rights, Schema: s.schema, NoAutoCreate: s.evalSession.Mode&eval.ModeNoAutoCreateUser != 0, OldPasswords: s.variables.OldPasswords,
-		SafeCreate: s.server.options.SafeUserCreate, Columns: s.columnNames,
+		SafeCreate: s.server.options.SafeUserCreate, Columns: s.columnNames, Now: s.evalSession.Now, Warn: s.warn,
 		RoutineExists: func(schema, name string, function bool) bool {
 			_, exists, _ := s.showStatement().describeElsewhere(Object{Database: schema, Name: name, Routine: true, Function: function})
 			return exists || s.server.routines.Get(schema, name, function) != nil
 		},
 	})
+	if failed != nil && s.server.Personality().ChangesAccountsAtomically() {
+		return failed
+	}
 	if s.server.copiesGrants() {
 		s.forwardGrants(changes)
 	} else if len(changes) > 0 {
@@ -234,6 +243,17 @@ func (s accountChange) columnNames(schema, table string) (names []string, exists
 	return names, true
 }
 
+func (s showStatement) grantLines(a *accounts.Accounts, q *ast.Show, name, host string) ([]string, error) {
+	if !s.server.Personality().HasRoles() {
+		return a.ShowGrants(name, host)
+	}
+	var active []accounts.Name
+	if r := s.securityContext(); r != nil && (q.Account == nil || q.Account.Current) {
+		_, active = r.SessionState()
+	}
+	return a.ShowGrantsUsing(accounts.NewName(name, host), q.Using, active)
+}
+
 // showGrants executes SHOW GRANTS.
 func (s showStatement) showGrants(q *ast.Show, out Output) error {
 	a := s.server.accounts.Load()
@@ -250,7 +270,7 @@ func (s showStatement) showGrants(q *ast.Show, out Output) error {
 			}
 		}
 	}
-	lines, err := a.ShowGrants(name, host)
+	lines, err := s.grantLines(a, q, name, host)
 	if err != nil {
 		return err
 	}

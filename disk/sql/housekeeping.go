@@ -38,7 +38,7 @@ func IsHousekeeping(text []byte) bool {
 		})
 	case *ast.SelectStatement:
 		s := q.Query.Selects[0]
-		return len(q.Query.Selects) == 1 && s.From == nil && s.Where == nil && s.Having == nil && s.Into == nil && len(s.Group)+len(s.Order) == 0 &&
+		return len(q.Query.Selects) == 1 && s.From == nil && s.Where == nil && s.Having == nil && s.Windows == nil && s.Into == nil && len(s.Group)+len(s.Order) == 0 &&
 			!slices.ContainsFunc(s.Items, func(i ast.SelectItem) bool { return mayReachTables(i.Expr) })
 	}
 	return false

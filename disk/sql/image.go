@@ -2,6 +2,7 @@ package sql
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -171,9 +172,10 @@ func (r *Route) AppendChanges(dst []byte) []byte {
 func (r *Route) appendStatementRecord(dst []byte) []byte {
 	s := r.session
 	var global accounts.Privileges
+	var roles []accounts.Name
 	rights := s.securityContext()
 	if rights != nil {
-		global = rights.Global
+		global, roles = rights.SessionState()
 	}
 	level, hasLevel := s.txn.NextIsolation()
 	dst = varbin.AppendFlags(varbin.AppendBytes(dst, s.schema), rights != nil, hasLevel, s.generatedInsertID, s.txn.Active())
@@ -182,6 +184,9 @@ func (r *Route) appendStatementRecord(dst []byte) []byte {
 		uint64(s.variables.Microseconds), uint64(len(s.stmt.warnings.Conditions)))
 	for _, c := range s.stmt.warnings.Conditions {
 		dst = varbin.AppendBytes(varbin.AppendBytes(varbin.AppendBytes(varbin.AppendUints(dst, uint64(c.Code)), c.State), c.Text), c.Level)
+	}
+	for _, role := range roles {
+		dst = varbin.AppendBytes(varbin.AppendBytes(dst, role.User), role.Host)
 	}
 	return dst
 }
@@ -256,11 +261,6 @@ func (r *Route) importStatementRecord(in *varbin.Reader, transaction Transaction
 	s.variables.ImportStatementFields(in)
 	global, level, access := accounts.Privileges(in.Uint()), disk.Isolation(in.Uint()), ast.AccessMode(in.Uint())
 	s.variables.Microseconds = uint32(in.Uint())
-	if rights := s.securityContext(); rights != nil {
-		if rights.SetSchema(s.schema); hasRights { // as on a single server, the privileges date from the login
-			rights.Global = global
-		}
-	}
 	ended := wasActive && transaction == NoTransaction // the isolation level and the access mode applied only to the transaction that has ended
 	if !ended && !s.txn.Active() {                     // an active session has kept its part of a Roaming transaction open
 		if s.txn.SetNextAccess(access); hasLevel {
@@ -276,6 +276,18 @@ func (r *Route) importStatementRecord(in *varbin.Reader, transaction Transaction
 		in.Text(&e.Text)
 		in.Text(&level)
 		s.stmt.warnings.Add(level, e, count)
+	}
+	var roles []accounts.Name
+	for in.More() && in.Err() == nil {
+		roles = append(roles, accounts.Name{User: string(in.Bytes()), Host: string(in.Bytes())})
+	}
+	if rights := s.securityContext(); rights != nil {
+		if _, before := rights.SessionState(); !slices.Equal(before, roles) {
+			clear(s.plans.entries)
+		}
+		if rights.SetSchema(s.schema); hasRights { // as on a single server, the privileges date from the login
+			rights.RestoreSessionState(global, roles)
+		}
 	}
 }
 
@@ -297,7 +309,7 @@ func (s *Session) restorePrepared(in *varbin.Reader) (p *Prepared, err error) {
 	in.Text(&p.schema)
 	p.text = bytes.Clone(in.Bytes())
 	options := programs.ParserOptions(p.dialect.mode, p.dialect.charset)
-	options.FoldNames = s.evalSession.FoldNames
+	options.Personality, options.FoldNames = s.evalSession.Personality, s.evalSession.FoldNames
 	if p.tree, _, err = parser.Parse(p.text, options); err != nil {
 		return nil, err
 	}

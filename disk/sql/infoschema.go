@@ -22,10 +22,13 @@ func (s infoSchemaHost) Schemas() ([]string, error) {
 	if f := s.server.virtualSchema; f != nil {
 		names = append(names, f.Name)
 	}
+	if s.server.Personality().HasVariableTables() {
+		names = append(names, infoschema.PerformanceSchema)
+	}
 	all, err := s.server.tables.Dir.Schemas()
 	r := s.securityContext()
 	for _, schema := range all {
-		if (r == nil || r.CanSeeSchema(schema.Name)) && (s.route == nil || s.route.owns(schema.Name)) {
+		if (r == nil || r.CanSeeSchema(schema.Name)) && (s.route == nil || s.route.owns(schema.Name)) && !s.server.isPerformanceSchema(schema.Name) {
 			names = append(names, schema.Name)
 		}
 	}
@@ -48,6 +51,9 @@ func (s infoSchemaHost) SchemaCollation(schema string) (uint16, error) {
 func (s infoSchemaHost) Tables(schema string) ([]string, error) {
 	if schema == infoschema.Schema {
 		return s.server.infoSchema.Names(), nil
+	}
+	if s.server.isPerformanceSchema(schema) {
+		return s.server.infoSchema.PerformanceNames(), nil
 	}
 	if s.IsUnlisted(schema) {
 		return s.server.virtualSchema.Names(), nil

@@ -44,7 +44,10 @@ func (s *Session) execKill(q *ast.Kill, parameters []values.Value) error {
 	if other == nil {
 		return errno.New(errno.NoSuchThread, id)
 	}
-	if r := s.securityContext(); r != nil && r.Global&accounts.Super == 0 && (other.client.replicator != nil || other.client.AccountUser != currentAccount(s).User) {
+	if !s.HasSuper() && (other.client.replicator != nil || other.client.AccountUser != currentAccount(s).User) {
+		return errno.New(errno.KillDeniedError, id)
+	}
+	if r := s.securityContext(); r != nil && other.client.replicator == nil && r.CheckSystemUsers(accounts.NewName(other.client.AccountUser, other.client.AccountHost)) != nil {
 		return errno.New(errno.KillDeniedError, id)
 	}
 	if other.client.replicator == nil || q.Query {

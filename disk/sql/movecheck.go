@@ -62,7 +62,7 @@ func (s *Server) Obstacles(databases []string) (map[string]string, error) {
 		}
 	}
 	for _, r := range s.routines.List() {
-		o.checkProgram(r.Kind(), r.Schema, r.Name, r.LoggedCreate(false), r.Mode, r.Client)
+		o.checkProgram(r.Kind(), r.Schema, r.Name, r.LoggedCreate(false, false), r.Mode, r.Client)
 	}
 	for _, d := range s.events.List() {
 		o.checkProgram("EVENT", d.Schema, d.Name, []byte(programs.ToClient(d.ShowCreate(), d.Client)), d.Mode, d.Client)
@@ -99,7 +99,7 @@ func (o *obstacleSearch) checkStatement(kind, schema, name string, statement ast
 // program cannot run either.
 func (o *obstacleSearch) checkProgram(kind, schema, name string, create []byte, mode eval.Mode, client uint16) {
 	dialect := programs.ParserOptions(mode, client)
-	dialect.FoldNames = o.server.options.FoldNames
+	dialect.Personality, dialect.FoldNames = o.server.Personality(), o.server.options.FoldNames
 	statement, _, err := parser.Parse(create, dialect)
 	if err != nil {
 		return

@@ -71,7 +71,7 @@ func (s *Server) programDefinitions(database string) (all []movedDefinition) {
 	for _, r := range s.routines.List() {
 		if r.Schema == database {
 			all = append(all, movedDefinition{Program: binlog.ObjectState{Kind: programs.KindOf(r.Function), Schema: database, Name: r.Name}, Row: r.ReplaceSQL(),
-				Text: r.LoggedCreate(false), Mode: r.Mode, Client: r.Client, Connection: r.Connection})
+				Text: r.LoggedCreate(false, false), Mode: r.Mode, Client: r.Client, Connection: r.Connection})
 		}
 	}
 	for _, e := range s.events.List() {
@@ -110,7 +110,7 @@ func (d *departure) appendTable(all []movedDefinition, source *planner.Source) (
 	if step.File, err = frm.Append(nil, t); err != nil {
 		return nil, err
 	}
-	all = append(all, movedDefinition{Step: step, Text: frm.AppendCreate(nil, frm.InZone(t, time.UTC), details)})
+	all = append(all, movedDefinition{Step: step, Text: frm.Format{Personality: d.session.evalSession.Personality}.AppendCreate(nil, frm.InZone(t, time.UTC), details)})
 	triggers, err := d.session.server.tables.Dir.Triggers(fileNameOf(source))
 	for i, trigger := range triggers {
 		step := definitionStep{Action: stepPutTriggers, Schema: d.database, Name: source.Name, File: frm.AppendTriggers(nil, triggers[:i+1])}

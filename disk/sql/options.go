@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/fulltext"
+	"github.com/pandabeardb/panda/disk/sql/infoschema"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/results"
 )
@@ -25,6 +26,9 @@ type Options struct {
 func (s *Server) Configure(o Options) {
 	s.options = o
 	s.viewDialect.FoldNames = o.FoldNames
+	if o.FoldNames {
+		s.infoSchema = infoschema.New(s.Personality(), true)
+	}
 }
 
 // foldName converts a database or table name to the form that the server stores. It is for names that did not pass
@@ -47,14 +51,14 @@ func (s infoSchemaHost) FoldName(name string) string { return s.server.foldName(
 func (s *Server) programSession(mode eval.Mode, client, connection uint16) *eval.Session {
 	known := eval.NewSession(mode, client, connection)
 	known.Version, known.FoldNames, known.Fulltext = s.variables.Version(), s.options.FoldNames, s.options.Fulltext
-	known.SysdateIsNow = s.options.SysdateIsNow
+	known.Personality, known.SysdateIsNow = s.Personality(), s.options.SysdateIsNow
 	return known
 }
 
-// HasSuper reports whether the client has the SUPER privilege.
+// HasSuper reports whether the client has SUPER, or CONNECTION_ADMIN in its place.
 func (s *Session) HasSuper() bool {
 	r := s.securityContext()
-	return r == nil || r.RequireGlobal(accounts.Super) == nil
+	return r == nil || r.Global&accounts.Super != 0 || r.Has(accounts.ConnectionAdmin)
 }
 
 // RunInitConnect runs the statements of init_connect for a client without SUPER.

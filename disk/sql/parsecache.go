@@ -71,9 +71,9 @@ func parseNormalized(text []byte, options *parser.Options) ast.Statement {
 
 // runCached executes a statement from the parse cache.
 func (s *Session) runCached(q ast.Statement, text []byte, parameters []values.Value, out Output) error {
-	s.stmt.astReusable = true
+	s.stmt.astReusable, s.evalSession.LiteralsAreParameters = true, true
 	defer func() {
-		s.stmt.astReusable = false
+		s.stmt.astReusable, s.evalSession.LiteralsAreParameters = false, false
 		s.parseCache.releaseLiterals()
 	}()
 	return s.runStatement(q, text, parameters, out)

@@ -103,7 +103,7 @@ func (s *Server) readSystemTable(table, query string, each func(row []values.Val
 		return nil
 	}
 	return s.withInternalSession(func(own *Session) error {
-		q, _, err := parser.Parse([]byte(query), &parser.Options{Charset: utf8ID, Version: versionID})
+		q, _, err := parser.Parse([]byte(query), &parser.Options{Charset: utf8ID})
 		if err != nil {
 			return err
 		}
@@ -128,5 +128,5 @@ func (s *Server) readSystemTable(table, query string, each func(row []values.Val
 
 // formatReturnType formats a type as SHOW CREATE FUNCTION prints it after RETURNS.
 func (s *Session) formatReturnType(t *ast.DataType, defaultCollation uint16) string {
-	return ddl.FormatType(t, &ddl.Defaults{Engine: "MEMORY", Collation: defaultCollation, ConvertString: s.evalSession.FromClientCharset, Warn: s.warn})
+	return ddl.FormatType(t, &ddl.Defaults{Personality: s.evalSession.Personality, Engine: "MEMORY", Collation: defaultCollation, ConvertString: s.evalSession.FromClientCharset, Warn: s.warn})
 }

@@ -9,9 +9,15 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/privilege"
 )
 
-// checkWritable fails if read_only is on and the session lacks SUPER.
+// checkWritable fails if read_only is on and the session lacks SUPER, or if super_read_only is on.
 func (s *Session) checkWritable() error {
-	if !s.onlyReads() && (s.server.variables.Number("read_only") == 0 || s.HasSuper()) {
+	switch g := s.server.variables; {
+	case s.onlyReads():
+	case g.Number("read_only") == 0:
+		return nil
+	case g.Text("super_read_only") == "ON" && !s.client.AllPrivileges && s.client.replicator == nil:
+		return errno.New(errno.OptionPreventsStatement, "--super-read-only")
+	case s.HasSuper():
 		return nil
 	}
 	return errno.New(errno.OptionPreventsStatement, "--read-only")
@@ -70,10 +76,10 @@ func (s *Session) writesPermanentData(statement ast.Statement) bool {
 	return ast.PropertiesOf(statement).Has(ast.ChangesData)
 }
 
-// awaitWriters is called before read_only is turned on. It waits until other sessions have unlocked their tables and
-// finished their write statements.
-func (s *Session) awaitWriters() error {
-	if s.server.variables.Number("read_only") != 0 {
+// awaitWriters is called before read_only or super_read_only is turned on. It waits until other sessions have unlocked
+// their tables and finished their write statements.
+func (s *Session) awaitWriters(variable string) error {
+	if s.server.variables.Text(variable) == "ON" {
 		return nil
 	}
 	return s.locks.acquireGlobalRead(&s.locks.owner.StatementLocks)

@@ -50,9 +50,11 @@ const (
 	deliverRollback // roll back the transaction
 	deliverRestart  // drop the temporary tables
 
-	deliverLock   // try to acquire Lock for Connection
-	deliverUnlock // release the lock of Connection
-	deliverHolder // return the holder of Lock
+	deliverLock       // try to acquire Lock for Connection
+	deliverUnlock     // release all locks of Connection
+	deliverHolder     // return the holder of Lock
+	deliverUnlockOnce // undo one acquisition of Lock
+	deliverAwait      // Connection waits for Lock
 )
 
 // A Delivery is a request to a Receiver. It is encoded with gob.
@@ -88,6 +90,7 @@ type Receipt struct {
 	Grants       []string         // statements that the home shard must run on the grant tables
 	Held         bool             // the named lock was acquired, or has a Holder
 	Holder       uint64
+	Deadlock     bool
 }
 
 // A Receiver is a session on a shard's leader that works for another server. It is safe for concurrent use.

@@ -62,6 +62,11 @@ func (s *Server) replaySettings(log *recorder.Server) ReplaySettings {
 	for _, name := range replayVariables {
 		r.Variables[name] = s.variables.Text(name)
 	}
+	if s.Personality().HasInnoDBFulltext() {
+		for _, name := range wordRuleVariables {
+			r.Variables[name] = s.variables.Text(name)
+		}
+	}
 	if own := s.options.Fulltext.OrDefault(); !reflect.DeepEqual(own, (*fulltext.Settings)(nil).OrDefault()) {
 		r.Fulltext = &own
 	}

@@ -373,5 +373,5 @@ func (r *Replica) applyShared(state []byte) error {
 func (s *Server) binaryLogSettings() binlog.LogSettings {
 	g := s.variables
 	return binlog.LogSettings{ServerID: uint32(g.Number("server_id")), FileBytes: int64(g.Number("max_binlog_size")), SyncEvery: g.Number("sync_binlog"),
-		Retention: time.Duration(g.Number("expire_logs_days")) * 24 * time.Hour}
+		Retention: g.BinlogRetention()}
 }

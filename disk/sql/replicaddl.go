@@ -48,7 +48,7 @@ func checkReplicatedRows(source *planner.Source) error {
 
 // catalogTables are the system tables that the server writes itself. Those writes bypass the replication log, so the
 // tables cannot use InnoDB, which refuses unlogged writes on a replica.
-var catalogTables = []string{"user", "db", "tables_priv", "columns_priv", "procs_priv", "proxies_priv", "proc", "event", "plugin"}
+var catalogTables = []string{"user", "db", "tables_priv", "columns_priv", "procs_priv", "proxies_priv", "role_edges", "default_roles", "global_grants", "proc", "event", "plugin"}
 
 // replicaEngine returns the engine that a cluster uses for a permanent table in place of the requested engine.
 func (s schemaChange) replicaEngine(engine, schema, table string) (string, error) {
@@ -166,7 +166,7 @@ func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]str
 			}
 		}
 		if added != nil || q.Ignore || slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool {
-			return c.Kind == ast.DropForeignKey || c.Kind == ast.RenameTo || c.Column.AutoIncrement // a cascaded delete would leave a gap in the AUTO_INCREMENT values
+			return c.Kind == ast.DropForeignKey || c.Kind == ast.DropConstraint || c.Kind == ast.RenameTo || c.Column.AutoIncrement // a cascaded delete would leave a gap in the AUTO_INCREMENT values
 		}) {
 			return rs.lockParents([]*ast.TableName{q.Table}, added, held)
 		}

@@ -22,12 +22,13 @@ type leaderLocks struct {
 	link    Link            // nil between statements, unless the session holds a lock
 	linked  context.Context // context of the link
 	sever   context.CancelFunc
-	holds   bool
+	count   int   // acquisitions that are not released
 	failure error // error of the running statement; ErrNotLeader is permanent, and means that the lock is lost
 }
 
 func (l *leaderLocks) TryAcquire(name string, _ uint64, deadline time.Time) (ok bool, wait <-chan struct{}) {
-	if l.holds = l.call(deliverLock, name, deadline).Held; l.holds {
+	if l.call(deliverLock, name, deadline).Held {
+		l.count++
 		return true, nil
 	}
 	later := make(chan struct{})
@@ -35,11 +36,25 @@ func (l *leaderLocks) TryAcquire(name string, _ uint64, deadline time.Time) (ok 
 	return false, later
 }
 
-func (l *leaderLocks) Release(uint64) {
-	if l.holds {
-		l.call(deliverUnlock, "", time.Time{})
-		l.holds = l.failure != nil
+func (l *leaderLocks) Await(name string, _ uint64) (deadlock bool) {
+	return l.count > 0 && l.call(deliverAwait, name, time.Time{}).Deadlock
+}
+
+func (l *leaderLocks) ReleaseOnce(name string, connection uint64) {
+	if l.count <= 1 { // a leader of an earlier release knows only this request
+		l.Release(connection)
+	} else if l.call(deliverUnlockOnce, name, time.Time{}); l.failure == nil {
+		l.count--
 	}
+}
+
+func (l *leaderLocks) Release(uint64) (count int) {
+	if count = l.count; count > 0 {
+		if l.call(deliverUnlock, "", time.Time{}); l.failure == nil {
+			l.count = 0
+		}
+	}
+	return count
 }
 
 func (l *leaderLocks) Holder(name string) (connection uint64, held bool) {
@@ -52,7 +67,7 @@ func (l *leaderLocks) Failure() error { return l.failure }
 // confirm fails if the session has lost its lock. The node that holds the client's connection then closes that
 // connection.
 func (l *leaderLocks) confirm() error {
-	if l.holds {
+	if l.count > 0 {
 		l.call(deliverHolder, "", time.Time{})
 	}
 	return l.failure
@@ -66,7 +81,7 @@ func (l *leaderLocks) call(action deliveryAction, name string, deadline time.Tim
 	const attemptsMax = 2
 	s := l.session
 	d := &Delivery{Action: action, Database: s.schema, Lock: name, Connection: s.client.ID}
-	killed, holds, hasLeader := s.evalSession.Killed, l.holds, s.replica.consensus.HasLeader
+	killed, holds, hasLeader := s.evalSession.Killed, l.count > 0, s.replica.consensus.HasLeader
 	givesUp := func() bool { // giving up releases the lock, which is lost anyway without a leader
 		return isClosed(killed) && (!holds || !hasLeader()) || !deadline.IsZero() && time.Now().After(deadline) && !hasLeader()
 	}
@@ -76,7 +91,7 @@ func (l *leaderLocks) call(action deliveryAction, name string, deadline time.Tim
 			return r
 		}
 		switch l.close(); {
-		case l.holds:
+		case l.count > 0:
 			l.failure = ErrNotLeader
 		case isClosed(killed):
 			l.failure = errno.New(errno.QueryInterrupted)
@@ -129,7 +144,7 @@ func callsOnlyLocks(statement ast.Statement) bool {
 }
 
 func (l *leaderLocks) endStatement() {
-	if !l.holds {
+	if l.count == 0 {
 		l.close()
 		l.failure = nil
 	}
@@ -148,7 +163,7 @@ func (l *leaderLocks) close() {
 // holdsNamedLock reports whether the session holds a lock of GET_LOCK.
 func (s *Session) holdsNamedLock() bool {
 	if s.onlyReads() {
-		return s.replica.locks.holds
+		return s.replica.locks.count > 0
 	}
 	return s.server.userLocks.Holds(s.client.ID)
 }
@@ -186,6 +201,10 @@ func (r *replicator) receiveLockCall(d *Delivery, receipt *Receipt) error {
 		switch d.Action {
 		case deliverLock:
 			receipt.Held, _ = locks.TryAcquireFor(d.Lock, r.client.ID, d.Connection)
+		case deliverAwait:
+			receipt.Deadlock = locks.Await(d.Lock, r.client.ID)
+		case deliverUnlockOnce:
+			locks.ReleaseOnce(d.Lock, r.client.ID)
 		case deliverUnlock:
 			locks.Release(r.client.ID)
 		default:

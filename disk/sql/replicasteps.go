@@ -51,10 +51,11 @@ type definitionStep struct {
 	Collation        uint16 `json:",omitempty"` // of a database
 
 	// Properties that a .frm file does not store.
-	AutoIncrement uint64            `json:",omitempty"`
-	MayCompress   bool              `json:",omitempty"`
-	ForeignKeys   []disk.ForeignKey `json:",omitempty"`
-	Partitions    []string          `json:",omitempty"`
+	AutoIncrement  uint64            `json:",omitempty"`
+	MayCompress    bool              `json:",omitempty"`
+	ForeignKeys    []disk.ForeignKey `json:",omitempty"`
+	RenamedColumns disk.Renames      `json:",omitempty"`
+	Partitions     []string          `json:",omitempty"`
 
 	Emptied  []string      `json:",omitempty"` // partitions
 	Copy     *copySettings `json:",omitempty"`
@@ -112,6 +113,7 @@ func definitionOf(action string, t *disk.Table, details *disk.Details) (step def
 	step = definitionStep{Action: action, Schema: t.Schema, Name: t.Name}
 	if d := details; d != nil {
 		step.AutoIncrement, step.MayCompress, step.ForeignKeys, step.Partitions = d.AutoIncrement, d.MayCompress, d.ForeignKeys, d.Partitions
+		step.RenamedColumns = d.RenamedColumns
 	}
 	step.File, err = frm.Append(nil, t)
 	return step, err
@@ -315,7 +317,8 @@ func (step *definitionStep) table() (*disk.Table, error) {
 }
 
 func (step *definitionStep) details() *disk.Details {
-	return &disk.Details{AutoIncrement: step.AutoIncrement, MayCompress: step.MayCompress, ForeignKeys: step.ForeignKeys, Partitions: step.Partitions}
+	return &disk.Details{AutoIncrement: step.AutoIncrement, MayCompress: step.MayCompress, ForeignKeys: step.ForeignKeys, Partitions: step.Partitions,
+		RenamedColumns: step.RenamedColumns}
 }
 
 func (f *follower) createStored(step *definitionStep) error {

@@ -208,7 +208,7 @@ func (r *replicator) setContext(q *applier.Statement) error {
 		r.evalSession.Random = cipher.NewRandom(uint32(q.Seeds[0]), uint32(q.Seeds[1]))
 	}
 	for i := range q.UserVars {
-		value, t := userVariableOf(&q.UserVars[i])
+		value, t := r.userVariableOf(&q.UserVars[i])
 		if value.IsNull() { // otherwise the variable would keep its type from another connection
 			delete(r.evalSession.VariableTypes, strings.ToLower(q.UserVars[i].Name))
 		}
@@ -270,10 +270,10 @@ func (r *replicator) setNumber(name string, have, want uint64) error {
 
 // knownCollation maps a collation of a newer server to a known one of the same character set. It returns other IDs
 // unchanged.
-func knownCollation(id uint16) uint16 {
+func (r *replicator) knownCollation(id uint16) uint16 {
 	const mariaNoPad, binary0900 = 1024, 309
-	switch _, known := collation.Lookup(id); {
-	case known:
+	switch {
+	case collation.Exists(r.evalSession.Personality, id):
 	case id == binary0900:
 		return collation.ByName("utf8mb4_bin")
 	case id == 246, id == 247, id >= 255 && id <= 323, id >= 608 && id <= 610, id >= 2304 && id < 2560:
@@ -290,16 +290,16 @@ func (r *replicator) setCollations(q *binlog.Query) (err error) {
 	v := r.variables
 	if q.ClientCharset != 0 {
 		if q.ClientCharset != r.clientAsked || v.Client != r.clientID {
-			if err = r.setNumber("character_set_client", 0, uint64(knownCollation(q.ClientCharset))); err != nil {
+			if err = r.setNumber("character_set_client", 0, uint64(r.knownCollation(q.ClientCharset))); err != nil {
 				return err
 			}
 			r.clientAsked, r.clientID = q.ClientCharset, v.Client
 		}
-		err = cmp.Or(r.setNumber("collation_connection", uint64(v.Connection), uint64(knownCollation(q.ConnectionCollation))),
-			r.setNumber("collation_server", uint64(v.Server), uint64(knownCollation(q.ServerCollation))))
+		err = cmp.Or(r.setNumber("collation_connection", uint64(v.Connection), uint64(r.knownCollation(q.ConnectionCollation))),
+			r.setNumber("collation_server", uint64(v.Server), uint64(r.knownCollation(q.ServerCollation))))
 	}
 	if q.SchemaCollation != 0 {
-		return cmp.Or(err, r.setNumber("collation_database", uint64(v.Database), uint64(knownCollation(q.SchemaCollation))))
+		return cmp.Or(err, r.setNumber("collation_database", uint64(v.Database), uint64(r.knownCollation(q.SchemaCollation))))
 	}
 	id, known := r.schemaCollations[r.schema]
 	if !known && r.schema != "" {
@@ -328,7 +328,7 @@ func (r *replicator) setTimeSettings(q *binlog.Query) error {
 }
 
 // userVariableOf returns the value and type of a logged user variable.
-func userVariableOf(v *binlog.UserVar) (values.Value, values.Type) {
+func (r *replicator) userVariableOf(v *binlog.UserVar) (values.Value, values.Type) {
 	t := values.Type{Collation: collation.Binary, Coercibility: values.CoercibilityImplicit, Nullable: true}
 	switch {
 	case v.Null:
@@ -350,8 +350,8 @@ func userVariableOf(v *binlog.UserVar) (values.Value, values.Type) {
 		return values.OfDecimal(&d), t
 	}
 	t.Column, t.Length, t.Decimals = disk.TypeVarString, uint32(len(v.Value)), values.NotFixedDecimals
-	if _, ok := collation.Lookup(knownCollation(uint16(v.Collation))); ok {
-		t.Collation = knownCollation(uint16(v.Collation))
+	if _, ok := collation.Lookup(r.knownCollation(uint16(v.Collation))); ok {
+		t.Collation = r.knownCollation(uint16(v.Collation))
 	}
 	return values.OfString(v.Value), t
 }

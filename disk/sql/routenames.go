@@ -211,7 +211,7 @@ func (c *nameCollector) call(f *ast.Call) {
 	switch {
 	case f.Schema != "":
 		c.add(f.Schema)
-	case f.Name == "get_lock", f.Name == "release_lock", f.Name == "is_free_lock", f.Name == "is_used_lock":
+	case f.Name == "get_lock", f.Name == "release_lock", f.Name == "release_all_locks", f.Name == "is_free_lock", f.Name == "is_used_lock":
 		c.affinity = needsDefault
 	case f.Name == "master_pos_wait":
 		c.needsHome = true

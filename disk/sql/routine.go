@@ -44,7 +44,7 @@ func (s schemaChange) createRoutine(q *ast.CreateRoutine) error {
 		return firstError(err, errno.New(errno.BadDbError, schema))
 	}
 	if s.server.routines.Get(schema, q.Name, q.Function) != nil {
-		return errno.New(errno.SpAlreadyExists, programs.KindOf(q.Function), q.Name)
+		return s.noteOrError(q.IfNotExists, errno.New(errno.SpAlreadyExists, programs.KindOf(q.Function), q.Name))
 	}
 	made, err := s.defineRoutine(q)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/applier"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/txn"
@@ -131,3 +132,6 @@ func decodeBase64Pieces(text []byte) (decoded []byte, err error) {
 	}
 	return decoded, nil
 }
+
+// EvalSession implements applier.RowHost.
+func (s rowHost) EvalSession() *eval.Session { return &s.evalSession }

@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/memory"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
@@ -101,6 +102,9 @@ func (t *tempStorage) close() {
 
 // createTempTable gives the session an empty temporary table, in place of any with the same name.
 func (s schemaChange) createTempTable(t *disk.Table, autoIncrement uint64) (*planner.Source, error) {
+	if t.Transactional() && t.HasFulltext() {
+		return nil, errno.New(errno.InnodbNoFtTempTable)
+	}
 	rows, err := s.server.tempStorage.create(t, autoIncrement, s.evalSession.TempDir)
 	if err != nil {
 		return nil, err

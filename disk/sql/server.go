@@ -27,8 +27,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/virtual"
 )
 
-const versionID = 50509 // the MySQL version that versioned comments are compared with
-
 // A Server holds a data directory and the state that its sessions share.
 type Server struct {
 	OnSetGlobal func(variable string) // called for each variable that SET GLOBAL changes; may be nil
@@ -74,7 +72,7 @@ type Server struct {
 
 // Open returns a Server for a data directory that was opened for writing.
 func Open(dir tablecache.Directory) (*Server, error) {
-	views := &parser.Options{Charset: utf8ID, Version: versionID, StoredView: true}
+	views := &parser.Options{Charset: utf8ID, Personality: personalityOf(dir), StoredView: true}
 	s := &Server{tables: tablecache.New(dir, views), viewDialect: views, started: time.Now(), sessions: map[uint64]*Session{}, status: variables.NewStatus(), locks: mdl.New()}
 	s.events.Holds = s.holdsEvents
 	s.tables.OnOpen = func(opened *planner.Source) {
@@ -91,7 +89,7 @@ func Open(dir tablecache.Directory) (*Server, error) {
 	}
 	s.status.SetFunc(variables.PreparedStmtCount, func() uint64 { return uint64(s.preparedCount.Load()) })
 	s.status.SetFunc(variables.ThreadsRunning, s.threadsRunning)
-	s.variables = variables.NewGlobal(func(name string) {
+	s.variables = variables.NewGlobalFor(views.Personality, func(name string) {
 		if name == "event_scheduler" {
 			s.applyEventScheduler()
 		}
@@ -101,10 +99,7 @@ func Open(dir tablecache.Directory) (*Server, error) {
 			s.OnSetGlobal(name)
 		}
 	})
-	var err error
-	if s.infoSchema, err = infoschema.New(nil); err != nil {
-		return nil, err
-	}
+	s.infoSchema = infoschema.New(s.Personality(), false)
 	s.programsErr = s.loadCatalogs()
 	return s, nil
 }
@@ -165,6 +160,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 		session.variables.SetHandshakeCollation(c.Collation)
 	}
 	session.evalSession = eval.Session{
+		Personality:  s.Personality(),
 		ConnectionID: c.ID,
 		Node:         s.node,
 		Random:       cipher.NewConnectionRandom(),
@@ -176,6 +172,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 		BooleanSyntax: func() string { return s.variables.Text("ft_boolean_syntax") },
 	}
 	session.calls.warn = session.evalSession.Warn
+	session.evalSession.CurrentRole = func() string { return session.securityContext().CurrentRole() }
 	session.syncEvalSession()
 	session.locks.counters = session.counters
 	session.locks.owner.QueuesForWrites = !c.AllPrivileges

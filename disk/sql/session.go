@@ -258,7 +258,7 @@ func (s *Session) runStatement(statement ast.Statement, text []byte, parameters 
 	}
 	s.profiles.EndStage("starting")
 	if err == nil {
-		err = s.authorizeAndRun(statement, parameters, out)
+		err = limitedStatement{s}.runWithTimeLimit(statement, text, parameters, out)
 	}
 	s.profiles.EndStage("executing")
 	if s.variables.OneShot {
@@ -328,7 +328,7 @@ func (s *Session) recordError(err error) error {
 		s.server.damage.note(err, e)
 		s.stmt.warnings.AddError(e, s.variables.MaxErrorCount)
 		err, s.evalSession.RowCount = e, -1
-	} else if s.stmt.usedTable {
+	} else if s.stmt.usedTable || s.evalSession.Personality.StacksDiagnostics() {
 		s.stmt.warnings.ClearEarlier()
 	}
 	s.stmt.publishWarningCounts(s.variables)
@@ -347,7 +347,8 @@ func (s *Session) newEvalContext(p *planner.Planner, parameters []values.Value) 
 }
 
 func (s *Session) newPlanner(parameters []values.Value) *planner.Planner {
-	p := &planner.Planner{Catalog: s, Session: &s.evalSession, Schema: s.schema, Parameters: parameters, NewSubquery: executor.NewSubquery, SystemVariable: s.systemVariable, Function: s.resolveFunctionUnchecked}
+	p := &planner.Planner{Catalog: s, Session: &s.evalSession, Schema: s.schema, Parameters: parameters, NewSubquery: executor.NewSubquery,
+		DefineTable: defineResultTable, SystemVariable: s.systemVariable, Function: s.resolveFunctionUnchecked}
 	if s.variables.AutoIsNull && s.generatedInsertID {
 		p.AutoIsNull, p.LastInsertID = &s.generatedInsertID, s.evalSession.LastInsertID
 	}
@@ -357,6 +358,7 @@ func (s *Session) newPlanner(parameters []values.Value) *planner.Planner {
 	if s.calls.locals != nil {
 		p.Variable, p.VariableValues = s.calls.locals.Variable, s.calls.locals.Values
 	}
+	s.evalSession.ComparesFractions = s.server.variables.ReportsLaterVersion()
 	p.KeepsFractions = s.calls.locals != nil && s.calls.locals.KeepsFractions() || s.server.variables.ReportsLaterVersion()
 	s.addReadLocks(p)
 	s.addPrivilegeChecks(p)
@@ -417,6 +419,9 @@ func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error)
 			return t, nil
 		}
 		return nil, errno.New(errno.UnknownTable, name, infoschema.Schema)
+	}
+	if s.server.isPerformanceSchema(schema) {
+		return infoSchemaHost{s}.openPerformanceTable(name)
 	}
 	if f := s.server.virtualSchema; f != nil && schema == f.Name {
 		if t := f.Find(name); t != nil {

@@ -52,7 +52,7 @@ func (s *Session) syncEvalSession() {
 // parserOptions returns the options for parsing the session's statements.
 func (s *Session) parserOptions() *parser.Options {
 	o := programs.ParserOptions(s.variables.Mode, s.variables.Client)
-	o.FoldNames = s.evalSession.FoldNames
+	o.Personality, o.FoldNames = s.evalSession.Personality, s.evalSession.FoldNames
 	return o
 }
 
@@ -162,6 +162,7 @@ func (s setStatement) checkAssignment(a *ast.Assignment, parameters []values.Val
 	case ast.AssignCharset: // literals get the collation of the database
 		c.client, err = s.variables.CheckNames(a)
 		c.connection = s.variables.Database
+	case ast.AssignRole: // the only item of its statement
 	case ast.AssignPassword:
 		if c.value, _, err = s.evalExpr(a.Value, nil); err == nil {
 			err = s.checkSetPassword(a.Account, string(c.value.Text(nil)))
@@ -235,6 +236,8 @@ func (s setStatement) assign(a *ast.Assignment, c *checkedAssignment) error {
 		err := s.variables.SetNames(info.Charset, c.connection)
 		s.syncEvalSession()
 		return err
+	case ast.AssignRole:
+		return s.setRole(a.Roles)
 	case ast.AssignPassword:
 		return s.setPassword(a.Account, string(c.value.Text(nil)))
 	case ast.AssignIsolation:
@@ -290,7 +293,7 @@ func (s setStatement) applyVariable(c *variables.Change, scope ast.Scope, toDefa
 	name, isGlobal := c.Name(), scope == ast.ScopeGlobal
 	switch {
 	case name == "read_only" && c.Number() != 0:
-		if err := s.awaitWriters(); err != nil {
+		if err := s.awaitWriters(c.WrittenName()); err != nil {
 			return err
 		}
 	case name == "tx_isolation" && !isGlobal:

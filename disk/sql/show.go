@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -34,6 +35,9 @@ func (s showStatement) execShow(q *ast.Show, parameters []values.Value, out Outp
 	if !mayUseTables(q.Where) { // reading a definition must not block DDL until the transaction ends
 		defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks))
 	}
+	if s.hasAddedColumns(q) {
+		out = replicationOutput{out, q}
+	}
 	if handled, err := s.masterCommands().showMaster(q, parameters, out); handled {
 		return err
 	}
@@ -62,6 +66,8 @@ func (s showStatement) execShow(q *ast.Show, parameters []values.Value, out Outp
 		return s.slaveCommands().showRelayLogEvents(q, parameters, out)
 	case ast.ShowSlaveStatus:
 		return s.slaveCommands().showSlaveStatus(out)
+	case ast.ShowCreateUser:
+		return s.showCreateUser(q, out)
 	case ast.ShowGrants:
 		return s.showGrants(q, out)
 	case ast.ShowProfiles:
@@ -100,12 +106,19 @@ func (s showStatement) showColumns(q *ast.Show) (columns []Column, err error) {
 		}
 		return err
 	})
+	if s.hasAddedColumns(q) {
+		columns = withAddedColumns(q, columns)
+	}
 	return columns, err
 }
 
 // asQuery calls the callback with the query that is equivalent to a SHOW.
 func (s showStatement) asQuery(q *ast.Show, found infoschema.ShowQuery, use func(*ast.Query) error) error {
 	schema := s.resolveSchema(q.Schema)
+	if sameName(schema, infoschema.Schema) && s.evalSession.Personality.HasDictionaryCatalog() { // the catalog compares names exactly
+		spelled := *q
+		q, schema, spelled.Name = &spelled, infoschema.Schema, strings.ToUpper(q.Name)
+	}
 	if found.NeedsSchema() {
 		if schema == "" {
 			return errno.New(errno.NoDbError)
@@ -125,7 +138,7 @@ func (s showStatement) asQuery(q *ast.Show, found infoschema.ShowQuery, use func
 			return err
 		}
 	}
-	query, err := found.Build(q, schema, s.evalSession.FoldNames)
+	query, err := found.Build(q, schema, s.evalSession.Personality, s.evalSession.FoldNames)
 	if err != nil {
 		return err
 	}
@@ -226,8 +239,9 @@ func (s showStatement) showCreateTable(q *ast.Show, out Output) error {
 	shown := frm.InZone(source.Table, s.evalSession.Zone)
 	if source.Schema == infoschema.Schema {
 		shown.Indexes = nil // these indexes only speed up lookups by name; MySQL shows none
+		shown.Columns = slices.DeleteFunc(slices.Clone(shown.Columns), func(c disk.Column) bool { return c.Hidden })
 	}
-	created := frm.AppendCreate(nil, shown, details)
+	created := frm.Format{Personality: s.evalSession.Personality}.AppendCreate(nil, shown, details)
 	if source.Schema == infoschema.Schema || s.tempTables[source.Schema+"."+source.Name] == source {
 		created = append([]byte("CREATE TEMPORARY"), created[len("CREATE"):]...)
 	}
@@ -270,14 +284,17 @@ func (s showStatement) showCreateSchema(q *ast.Show, out Output) error {
 		return err
 	}
 	info, _ := collation.Lookup(id)
-	begin := "CREATE DATABASE "
+	p, begin := s.evalSession.Personality, "CREATE DATABASE "
 	if q.IfNotExists {
 		begin += "/*!32312 IF NOT EXISTS*/ "
 	}
 	style := deparse.Style{DoubleQuotes: s.showCreateStyle().DoubleQuotes, OmitQuotes: !s.variables.QuoteShowCreate}
-	created := append(deparse.Restyle(frm.Identifier([]byte(begin), q.Name), style), " /*!40100 DEFAULT CHARACTER SET "+info.Charset...)
-	if !info.Default {
-		created = append(created, " COLLATE "+info.Name...)
+	created := append(deparse.Restyle(frm.Identifier([]byte(begin), q.Name), style), " /*!40100 DEFAULT CHARACTER SET "+p.ShownCharset(info.Charset)...)
+	if !info.Default || id != collation.DefaultFor(p, info.Charset) {
+		created = append(created, " COLLATE "+p.ShownCharset(info.Name)...)
+	}
+	if p.HasDictionaryCatalog() {
+		created = append(created, " */ /*!80016 DEFAULT ENCRYPTION='N'"...)
 	}
 	return s.sendRows(out, []Column{results.StringColumn("Database", 64), results.StringColumn("Create Database", 1024)},
 		[]values.Value{stringValue(q.Name), values.OfString(append(created, " */"...))})

@@ -66,7 +66,7 @@ func (s *Session) compileTrigger(t frm.Trigger, source *planner.Source) (*trigge
 	client, connection := collation.DefaultOf(t.ClientCharset), collation.ByName(t.ConnectionCollation)
 	known := s.server.programSession(eval.Mode(t.SQLMode), client, connection)
 	dialect := programs.ParserOptions(known.Mode, client)
-	dialect.FoldNames = known.FoldNames
+	dialect.Personality, dialect.FoldNames = known.Personality, known.FoldNames
 	statement, _, err := parser.Parse([]byte(t.Create), dialect)
 	if err != nil {
 		return nil, err
@@ -142,7 +142,10 @@ func (s schemaChange) createTrigger(q *ast.CreateTrigger) error {
 	}
 	var all []frm.Trigger
 	for _, t := range there {
-		if t.timing == q.Time && t.event == q.Event {
+		if q.IfNotExists && sameName(t.name, q.Name) {
+			return s.noteOrError(true, errno.New(errno.TrgExistsOnTable, q.Name, source.Schema, source.Name))
+		}
+		if t.timing == q.Time && t.event == q.Event && !s.server.Personality().OrdersTriggers() {
 			return errno.New(errno.NotSupportedYet, "multiple triggers with the same action time and event for one table")
 		}
 		all = append(all, t.Trigger)
@@ -151,8 +154,17 @@ func (s schemaChange) createTrigger(q *ast.CreateTrigger) error {
 		return err
 	}
 	if found, _, err := s.findTrigger(schema, q.Name); err != nil || found != nil {
+		if err == nil && q.IfNotExists {
+			err = errno.New(errno.TrgExistsOnOtherTable, schema, q.Name)
+		}
 		return firstError(err, errno.New(errno.TrgAlreadyExists))
 	}
+	at, err := triggerPosition(there, q)
+	if err != nil {
+		return err
+	}
+	q = new(*q)
+	q.TextFromTrigger = q.StoredText
 	client, _ := collation.Lookup(s.variables.Client)
 	connection, _ := collation.Lookup(s.variables.Connection)
 	id, err := s.server.schemaCollation(schema, s.serverCollation())
@@ -173,7 +185,21 @@ func (s schemaChange) createTrigger(q *ast.CreateTrigger) error {
 	if err != nil {
 		return err
 	}
-	return s.setTriggers(source, append(all, stored))
+	return s.setTriggers(source, slices.Insert(all, at, stored))
+}
+
+// triggerPosition returns the place of a new trigger among those of its table, which fire in their stored order.
+func triggerPosition(there []*trigger, q *ast.CreateTrigger) (int, error) {
+	at := slices.IndexFunc(there, func(t *trigger) bool { return t.timing == q.Time && t.event == q.Event && sameName(t.name, q.Neighbor) })
+	switch {
+	case q.Neighbor == "":
+		return len(there), nil
+	case at < 0:
+		return 0, errno.New(errno.ReferencedTrgDoesNotExist, q.Neighbor)
+	case q.Precedes:
+		return at, nil
+	}
+	return at + 1, nil
 }
 
 func (s schemaChange) setTriggers(source *planner.Source, all []frm.Trigger) error {
@@ -259,8 +285,12 @@ func (s showStatement) showCreateTrigger(q *ast.Show, out Output) error {
 	}
 	columns := []Column{results.StringColumn("Trigger", 64), results.StringColumn("sql_mode", 256), results.StringColumn("SQL Original Statement", 1024),
 		results.StringColumn("character_set_client", 32), results.StringColumn("collation_connection", 32), results.StringColumn("Database Collation", 32)}
-	return s.sendRows(out, columns, []values.Value{stringValue(t.name), stringValue(variables.FormatMode(eval.Mode(t.SQLMode))), stringValue(t.text()), stringValue(t.ClientCharset),
-		stringValue(t.ConnectionCollation), stringValue(t.SchemaCollation)})
+	row := []values.Value{stringValue(t.name), stringValue(variables.FormatMode(eval.Mode(t.SQLMode))), stringValue(t.text()), stringValue(t.ClientCharset),
+		stringValue(t.ConnectionCollation), stringValue(t.SchemaCollation)}
+	if s.server.Personality().HasDictionaryCatalog() { // the time is not stored
+		columns, row = append(columns, results.StringColumn("Created", 22)), append(row, values.Value{})
+	}
+	return s.sendRows(out, columns, row)
 }
 
 // Triggers returns the triggers of a table, if the session may see them.

@@ -71,10 +71,10 @@ func (s schemaChange) createView(q *ast.CreateView) error {
 		return errno.New(errno.ViewWrongList)
 	}
 	p.NameViewColumns(q.Query, q.Columns)
-	if slices.ContainsFunc(q.Query.Selects[0].Items, func(i ast.SelectItem) bool { return i.HasAlias && i.Alias == "" }) {
+	if slices.ContainsFunc(q.Query.FirstSelect().Items, func(i ast.SelectItem) bool { return i.HasAlias && i.Alias == "" }) {
 		return errno.New(errno.WrongColumnName, "")
 	}
-	if err := ddl.CheckUniqueNames(deparse.ColumnNames(q.Query.Selects[0].Items)); err != nil {
+	if err := ddl.CheckUniqueNames(deparse.ColumnNames(q.Query.FirstSelect().Items)); err != nil {
 		return err
 	}
 	v := s.buildViewDefinition(q, p.ReadsJSON())

@@ -20,9 +20,9 @@ func (s *Server) Attach(f *virtual.Schema) error {
 	return err
 }
 
-// isVirtual reports whether a database has no files: information_schema, or the attached one.
+// isVirtual reports whether a database has no files: information_schema, performance_schema, or the attached one.
 func (s *Server) isVirtual(schema string) bool {
-	return strings.EqualFold(schema, infoschema.Schema) || s.virtualSchema != nil && schema == s.virtualSchema.Name
+	return strings.EqualFold(schema, infoschema.Schema) || s.isPerformanceSchema(schema) || s.virtualSchema != nil && schema == s.virtualSchema.Name
 }
 
 // checkVirtualWrite refuses to change, define or lock anything in a virtual database, regardless of privileges.
@@ -35,6 +35,10 @@ func (s *Session) checkVirtualWrite(statement ast.Statement) error {
 		return nil
 	}
 	switch q := statement.(type) {
+	case *ast.CreateSchema:
+		if s.client.internal { // the first start creates the folder performance_schema
+			return nil
+		}
 	case *ast.AlterSchema:
 		schema = s.resolveSchema(schema)
 	case *ast.Grant: // REVOKE may still remove privileges granted under an earlier release

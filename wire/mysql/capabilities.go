@@ -26,7 +26,8 @@ const (
 	capPSMultiResults             // a prepared statement may have several results
 	capPluginAuth                 // authentication plugins are named
 
-	capRemember capability = 1 << 31 // has no effect, but MySQL sends it
+	capExpiredPasswords capability = 1 << 22 // the client can log in to replace an expired password
+	capRemember         capability = 1 << 31 // has no effect, but MySQL sends it
 
 	// `offered` is the set of capabilities that MySQL 5.5 offers. capSSL is added if TLS is configured.
 	offered = (capPluginAuth<<1-1)&^capSSL | capRemember

@@ -17,6 +17,8 @@
 // the connection's input buffer and is valid until the command ends. Receiving a file reuses that
 // buffer, so a query that may ask for a file is copied first.
 //
+// The Greeting may select caching_sha2_password (sha2.go), and TLS with a self-signed certificate (certificate.go).
+//
 // # Invariants
 //
 //  1. Replies sent before successful authentication reveal nothing about accounts.

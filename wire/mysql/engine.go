@@ -33,11 +33,13 @@ type Pinger interface{ Ping() error }
 
 // A Greeting holds the server's side of the handshake.
 type Greeting struct {
-	ID        uint64 // CONNECTION_ID()
-	Version   string
-	Collation uint16        // of character_set_server
-	Timeout   time.Duration // connect_timeout
-	Secure    bool          // secure_auth: passwords from before 4.1 are refused
+	ID         uint64 // CONNECTION_ID()
+	Version    string
+	Collation  uint16        // of character_set_server
+	Timeout    time.Duration // connect_timeout
+	Secure     bool          // secure_auth: passwords from before 4.1 are refused
+	SHA2       bool          // the default plugin is caching_sha2_password
+	SelfSigned bool          // without a configured certificate, TLS uses a generated one
 }
 
 // A Session belongs to one connection. Except for Interrupt, its methods are called by one goroutine at a time, though

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/rand"
 	"encoding/binary"
+	"time"
 
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
@@ -15,7 +16,7 @@ const (
 	protocolVersion = 10
 	scrambleSize    = 20
 	loginMax        = 1 << 20 // size limit of a login packet
-	nativePassword  = "mysql_native_password"
+	nativePassword  = accounts.NativePlugin
 	oldPassword     = "mysql_old_password"
 )
 
@@ -31,10 +32,21 @@ func newScramble() []byte {
 }
 
 func (c *conn) offered() capability {
-	if c.server.TLS != nil && c.server.TLS() != nil {
-		return offered | capSSL
+	caps := offered
+	if c.tlsConfig() != nil {
+		caps |= capSSL
 	}
-	return offered
+	if c.greeting.SHA2 {
+		caps |= capExpiredPasswords
+	}
+	return caps
+}
+
+func (c *conn) defaultPlugin() string {
+	if c.greeting.SHA2 {
+		return accounts.SHA2Plugin
+	}
+	return nativePassword
 }
 
 func (c *conn) greet() {
@@ -47,7 +59,7 @@ func (c *conn) greet() {
 	c.out = binary.LittleEndian.AppendUint16(c.out, uint16(results.StatusAutocommit))
 	c.out = append(c.out, byte(caps>>16), byte(caps>>24), scrambleSize+1)
 	c.out = append(append(append(c.out, make([]byte, 10)...), c.scramble[8:]...), 0)
-	c.out = append(append(c.out, nativePassword...), 0)
+	c.out = append(append(c.out, c.defaultPlugin()...), 0)
 	c.end(start)
 }
 
@@ -56,6 +68,7 @@ type credentials struct {
 	user, schema, plugin string
 	token                []byte
 	collation            uint16
+	isReset              bool // they repeat the current login, for COM_RESET_CONNECTION
 }
 
 // login handles the client's response to the greeting.
@@ -66,7 +79,7 @@ func (c *conn) login() error {
 	}
 	if len(answer) >= 4 && c.offered().has(capSSL) && capability(binary.LittleEndian.Uint32(answer)).has(capSSL) {
 		c.stream.Release()
-		if err := c.stream.StartTLS(c.server.TLS()); err != nil {
+		if err := c.stream.StartTLS(c.tlsConfig()); err != nil {
 			return err
 		}
 		if answer, err = c.read(loginMax); err != nil {
@@ -158,32 +171,43 @@ func (c *conn) authenticate(who credentials) (*accounts.Login, error) {
 	}
 	if login == nil { // the exchange continues anyway, so that the client cannot detect unknown accounts
 		login = &accounts.Login{Password: "none"}
+		if c.greeting.SHA2 {
+			login.Plugin, login.Password = accounts.SHA2Plugin, decoyHash()
+		}
 	}
 	if login.SkipGrants {
 		return login, nil
 	}
-	used := "YES"
-	if len(who.token) == 0 {
-		used = "NO"
-	}
-	denied := errno.New(errno.AccessDeniedError, who.user, c.peer.host, used)
-	if login.HasOldPassword() {
-		return login, c.authenticateOld(who, login, denied)
-	}
-	if login.Plugin != "" && login.Plugin != nativePassword {
-		return nil, errno.New(errno.PluginIsNotLoaded, login.Plugin)
-	}
-	if who.plugin != "" && who.plugin != nativePassword {
-		token, err := c.ask(nativePassword)
-		if err != nil {
-			return nil, err
+	switch ok, err := c.verify(&who, login); {
+	case err != nil:
+		return nil, err
+	case !ok || !c.fulfils(&login.TLS):
+		used := "YES"
+		if len(who.token) == 0 {
+			used = "NO"
 		}
-		who.token = token
-	}
-	if !login.CheckScramble(c.scramble, who.token) || !c.fulfils(&login.TLS) {
-		return nil, denied
+		return nil, errno.New(errno.AccessDeniedError, who.user, c.peer.host, used)
+	case login.Locked:
+		return nil, errno.New(errno.AccountHasBeenLocked, who.user, c.peer.host)
+	case login.HasExpired(time.Now()) && !c.capabilities.has(capExpiredPasswords):
+		return nil, errno.New(errno.MustChangePasswordLogin)
 	}
 	return login, nil
+}
+
+// verify checks the password by the account's plugin. It updates the client's token.
+func (c *conn) verify(who *credentials, login *accounts.Login) (ok bool, err error) {
+	switch {
+	case login.Plugin == accounts.SHA2Plugin && c.greeting.SHA2:
+		return c.verifySHA2(who, login)
+	case login.HasOldPassword():
+		return c.verifyOld(who, login)
+	case login.Plugin != "" && login.Plugin != nativePassword:
+		return false, errno.New(errno.PluginIsNotLoaded, login.Plugin)
+	case who.plugin != "" && who.plugin != nativePassword, c.greeting.SHA2 && c.capabilities.has(capPluginAuth):
+		who.token, err = c.ask(nativePassword)
+	}
+	return err == nil && login.CheckScramble(c.scramble, who.token), err
 }
 
 func (c *conn) findAccount(who credentials) (*accounts.Login, error) {
@@ -193,21 +217,15 @@ func (c *conn) findAccount(who credentials) (*accounts.Login, error) {
 	return c.server.Engine.Login(who.user, c.peer.host, c.peer.ip), nil
 }
 
-func (c *conn) authenticateOld(who credentials, login *accounts.Login, denied *errno.Error) error {
+func (c *conn) verifyOld(who *credentials, login *accounts.Login) (ok bool, err error) {
 	if c.greeting.Secure {
-		return errno.New(errno.ServerIsInSecureAuthMode, who.user, c.peer.host)
+		return false, errno.New(errno.ServerIsInSecureAuthMode, who.user, c.peer.host)
 	}
 	token := who.token
 	if c.capabilities.has(capSecure) {
-		var err error
-		if token, err = c.ask(oldPassword); err != nil {
-			return err
-		}
+		token, err = c.ask(oldPassword)
 	}
-	if !login.CheckOldScramble(c.scramble, token) || !c.fulfils(&login.TLS) {
-		return denied
-	}
-	return nil
+	return err == nil && login.CheckOldScramble(c.scramble, token), err
 }
 
 // The method `ask` requests authentication with another plugin. A client without plugin support can only switch to the
@@ -268,6 +286,8 @@ func (c *conn) connect(who credentials, login *accounts.Login) error {
 		AccountUser:     login.User,
 		AccountHost:     login.Host,
 		AllPrivileges:   login.SkipGrants,
+		PasswordExpired: login.HasExpired(time.Now()),
+		IsReset:         who.isReset,
 	}
 	if _, sharded := c.server.Engine.(ShardedEngine); sharded {
 		c.client.Schema = who.schema
@@ -301,7 +321,9 @@ func (c *conn) changeUser(p []byte) error {
 	}
 	who.token = bytes.Clone(who.token)
 	who.plugin, _, _ = terminated(p)
-	if c.capabilities.has(capPluginAuth) {
+	if c.greeting.SHA2 {
+		who.plugin = "" // the account's plugin sends a new scramble
+	} else if c.capabilities.has(capPluginAuth) {
 		who.plugin = "" // forces a new scramble, as in MySQL 5.5
 		token, err := c.ask(nativePassword)
 		if err != nil {
@@ -323,6 +345,19 @@ func (c *conn) changeUser(p []byte) error {
 		return deadly(refused)
 	}
 	return refused
+}
+
+// reset handles COM_RESET_CONNECTION. The client gets a new session with the same account and database.
+func (c *conn) reset([]byte) error {
+	who := credentials{user: c.client.User, schema: c.session.Schema(), collation: c.client.Collation, isReset: true}
+	multiStatements := c.client.MultiStatements
+	c.closeSession()
+	err := c.connect(who, c.account)
+	if e, ok := err.(*errno.Error); err != nil && (!ok || c.session == nil || e.Code != errno.BadDbError) { // the database may be gone
+		return deadly(err)
+	}
+	c.client.MultiStatements = multiStatements
+	return c.done()
 }
 
 // failedChangesMax is how many COM_CHANGE_USER commands may fail before the connection ends.

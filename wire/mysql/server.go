@@ -13,8 +13,10 @@ import (
 // A Config configures a Server.
 type Config struct {
 	Engine Engine
-	// TLS returns the current TLS configuration. If the function is nil, TLS is not offered.
+	// TLS returns the current TLS configuration. If the function is nil, TLS depends on Greeting.SelfSigned.
 	TLS func() *tls.Config
+	// NoSelfSigned overrides Greeting.SelfSigned.
+	NoSelfSigned bool
 	// Host resolves an address to a host name. If Host is nil, addresses are not resolved.
 	Host func(ip net.IP) string
 	// Account may replace the account that matches a client, or refuse the client by returning nil. The callback is
@@ -42,6 +44,7 @@ type Server struct {
 	Config
 	streams *stream.Server
 	open    atomic.Int64
+	digests digestCache
 }
 
 // NewServer makes a server without listeners.

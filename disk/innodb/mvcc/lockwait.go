@@ -81,9 +81,9 @@ func (t *Trx) WaitForRow(x *Index, key, row [][]byte, exclusive bool) (now bool,
 		eachBlocker: func(each func(*Trx) bool) bool { return t.eachBlocker(x, key, row, exclusive, each) }})
 }
 
-// WouldBlock reports whether locking a row would have to wait.
-func (t *Trx) WouldBlock(rows *Index, key [][]byte) bool {
-	return !t.eachBlocker(rows, key, key, true, stopAtFirst)
+// CanLock reports whether WaitForRow would return without waiting.
+func (t *Trx) CanLock(x *Index, key, row [][]byte, exclusive bool) bool {
+	return t.eachBlocker(x, key, row, exclusive, stopAtFirst)
 }
 
 // eachBlocker visits every transaction that prevents locking a row. It stops when the callback returns false.

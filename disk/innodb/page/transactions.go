@@ -15,11 +15,22 @@ const (
 	UndoPrepared = 5
 )
 
+// unreadableSegment is a page number beyond the end of any system tablespace.
+const unreadableSegment = None - 1
+
+// FenceOlderReleases makes the last slot for a rollback segment point to no page. Releases of panda that do not check
+// the file format tag then fail to open the tablespace. Panda itself uses only the first rollback segment.
+func FenceOlderReleases(p []byte) {
+	slot := p[trxSegments+8*(trxSegmentsMax-1):]
+	PutUint32(slot, 0)
+	PutUint32(slot[4:], unreadableSegment)
+}
+
 // RollbackSegments returns the header pages of the rollback segments.
 func RollbackSegments(p []byte) (pages []uint32) {
 	for i := range trxSegmentsMax {
 		at := trxSegments + 8*i
-		if space, no := u32(p, at), u32(p, at+4); space == 0 && no != None && no != 0 {
+		if space, no := u32(p, at), u32(p, at+4); space == 0 && no != None && no != 0 && no != unreadableSegment {
 			pages = append(pages, no)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser"
@@ -72,7 +73,7 @@ type replay struct {
 }
 
 func (r *replay) run(t *testing.T, text string) (lines []string, err error) {
-	a, err := Load(r.store, r.known)
+	a, err := Load(r.store, r.known, personality.MySQL55)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -165,7 +166,7 @@ func TestGrants(t *testing.T) {
 func TestGrantOrder(t *testing.T) {
 	s := root()
 	s.apply([]Change{{"user", accountKey("b", "localhost"), map[string]string{}}})
-	known, err := Load(s, nil)
+	known, err := Load(s, nil, personality.MySQL55)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -180,7 +181,7 @@ func TestGrantOrder(t *testing.T) {
 		{known, "d1.t1 d2.zz d1.t9 d1.t8 d2.t1 d1.t2 d1.a1 d1.long_table_name d2.long_table_name"},
 		{nil, "d1.t2 d2.zz d2.t1 d1.t8 d1.long_table_name d1.t1 d1.a1 d1.t9 d2.long_table_name"},
 	} {
-		a, err := Load(s, before.Accounts)
+		a, err := Load(s, before.Accounts, personality.MySQL55)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -226,7 +227,7 @@ func TestRights(t *testing.T) {
 		{"tables_priv", map[string]string{"Host": "%", "User": "a", "Db": "test", "Table_name": "t"}, map[string]string{"Table_priv": "Insert", "Column_priv": "Select"}},
 		{"columns_priv", map[string]string{"Host": "%", "User": "a", "Db": "test", "Table_name": "t", "Column_name": "x"}, map[string]string{"Column_priv": "Select"}},
 	})
-	a, err := Load(s, nil)
+	a, err := Load(s, nil, personality.MySQL55)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -254,7 +255,7 @@ func TestRights(t *testing.T) {
 }
 
 func TestNewSchema(t *testing.T) {
-	statements := BootstrapSQL()
+	statements := BootstrapSQL(personality.MySQL55)
 	if len(statements) != 24+4 {
 		t.Fatal(len(statements))
 	}

@@ -3,6 +3,7 @@ package accounts
 import (
 	"maps"
 	"strings"
+	"time"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -22,6 +23,8 @@ type Grantor struct {
 	Schema       string // the current database; may be empty
 	NoAutoCreate bool   // sql_mode has NO_AUTO_CREATE_USER
 	OldPasswords bool
+	Now          time.Time
+	Warn         func(level string, e *errno.Error)
 	SafeCreate   bool // --safe-user-create: the CREATE USER privilege alone does not let GRANT create an account
 	// Columns returns the columns of a table, and whether it exists.
 	Columns       func(schema, table string) (names []string, exists bool)
@@ -33,7 +36,8 @@ func (g *Grantor) resolveAccount(a ast.Account) (name, host string) {
 	if a.Current {
 		return g.Context.name, g.Context.host
 	}
-	return strings.TrimRight(a.User, " "), strings.ToLower(strings.TrimRight(a.Host, " "))
+	n := NewName(a.User, a.Host)
+	return n.User, n.Host
 }
 
 func (g *Grantor) String() string { return g.Context.name + "@" + g.Context.host }
@@ -76,29 +80,9 @@ func (f *failures) err() error {
 	return errno.New(errno.CannotUser, f.operation, strings.Join(f.accounts, ","))
 }
 
-// Create returns the changes for CREATE USER. As with the other account statements, the changes must be applied even if
-// there is an error.
-func (a *Accounts) Create(s *ast.CreateUser, by *Grantor) (changes []Change, err error) {
-	failed := failures{operation: "CREATE USER"}
-	for i := range s.Users {
-		u := &s.Users[i]
-		name, host := by.resolveAccount(u.Account)
-		set, err := by.authColumns(u)
-		if err != nil {
-			return changes, err
-		}
-		if a.accountRows(name, host) != nil || isChangedBy(changes, name, host) { // a new account must not inherit the grants of a deleted one
-			failed.add(name, host)
-			continue
-		}
-		changes = append(changes, Change{"user", accountKey(name, host), set})
-	}
-	return changes, failed.err()
-}
-
 func isChangedBy(changes []Change, name, host string) bool {
 	for _, c := range changes {
-		if c.Key["User"] == name && c.Key["Host"] == host {
+		if c.Table != "default_roles" && c.Key["User"] == name && c.Key["Host"] == host {
 			return true
 		}
 	}
@@ -136,14 +120,21 @@ func isHash(text string) bool {
 
 // Drop returns the changes for DROP USER, which removes an account and all its grants.
 func (a *Accounts) Drop(s *ast.DropUser, by *Grantor) (changes []Change, err error) {
-	failed := failures{operation: "DROP USER"}
+	failed := failures{operation: "DROP " + userOrRole(s.Role)}
 	for _, account := range s.Users {
 		name, host := by.resolveAccount(account)
 		own := a.accountRows(name, host)
-		if own == nil || isChangedBy(changes, name, host) {
+		if missing := own == nil || isChangedBy(changes, name, host); missing && s.IfExists {
+			by.Warn("Note", errno.New(errno.UserDoesNotExist, Name{name, host}.literal()))
+		} else if missing {
 			failed.add(name, host)
 		}
-		for _, row := range own {
+		if u := a.findUser(name, host); s.Role && u != nil && !u.Locked { // the DROP ROLE privilege does not cover users
+			if err := by.Context.RequireGlobal(CreateUser); err != nil {
+				return nil, err
+			}
+		}
+		for _, row := range append(own, a.memberRows(NewName(name, host))...) {
 			changes = append(changes, Change{row.Table, row.Key, nil})
 		}
 	}
@@ -168,8 +159,14 @@ func (a *Accounts) Rename(s *ast.RenameUser, by *Grantor) (changes []Change, err
 			failed.add(name, host)
 			continue
 		}
-		to := accountKey(newName, newHost)
+		if a.memberRows(NewName(name, host)) != nil {
+			return nil, errno.New(errno.RenameRole)
+		}
 		for _, row := range own {
+			to := accountKey(newName, newHost)
+			if row.Table == "role_edges" {
+				to = map[string]string{"TO_USER": newName, "TO_HOST": newHost}
+			}
 			changes = append(changes, Change{row.Table, maps.Clone(row.Key), to})
 			maps.Copy(row.Key, to)
 		}
@@ -209,7 +206,12 @@ func (a *Accounts) accountRows(name, host string) (rows []Change) {
 			rows = append(rows, Change{Table: "proxies_priv", Key: p.key()})
 		}
 	}
-	return rows
+	for _, g := range a.dynamic {
+		if own(g.to.User, g.to.Host) {
+			rows = append(rows, Change{Table: "global_grants", Key: g.key()})
+		}
+	}
+	return append(rows, a.membershipRows(func(m membership) bool { return own(m.member.User, m.member.Host) })...)
 }
 
 func (s *schemaGrant) key() map[string]string {
@@ -251,4 +253,26 @@ func (a *Accounts) SetPassword(account *ast.Account, hash string, by *Grantor) (
 		return nil, errno.New(errno.PasswordNoMatch)
 	}
 	return []Change{{"user", accountKey(name, u.Host), map[string]string{"Password": hash}}}, nil
+}
+
+// CheckStatement checks what all account statements require. If `needs` is not 0, that is CREATE USER, or else those
+// privileges on the mysql database. Only a system user may name another.
+func (g *Grantor) CheckStatement(statement ast.Statement, needs Privileges) error {
+	r, enough := g.Context, CreateUser
+	if s, ok := statement.(*ast.CreateUser); ok && s.Role {
+		enough |= CreateRole
+	} else if s, ok := statement.(*ast.DropUser); ok && s.Role {
+		enough |= DropRole
+	}
+	err := r.RequireAnyGlobal(enough)
+	if r.OnSchema("mysql")&needs == needs {
+		err = nil
+	}
+	ast.Inspect(statement, func(node any) bool {
+		if account, ok := node.(*ast.Account); ok && err == nil {
+			err = r.CheckSystemUsers(g.nameOf(*account))
+		}
+		return true
+	})
+	return err
 }

@@ -9,6 +9,10 @@
 // row Changes, which package sql writes to the grant tables before it loads a new snapshot.
 // A UsageTracker (limits.go) enforces the resource limits of accounts.
 //
+// The grant tables of MySQL 8 (upgrade.go) add locked and expired accounts (users.go), caching_sha2_password (sha2.go),
+// dynamic privileges (dynamic.go) and roles (roles.go). A SecurityContext resolves its roles again for each new snapshot
+// (activeroles.go), so a revocation reaches open sessions.
+//
 // # Invariants
 //
 //  1. If several accounts match a client, this package chooses the same one as MySQL 5.5.9.

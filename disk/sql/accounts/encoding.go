@@ -16,7 +16,7 @@ func (a *Accounts) AppendEncoded(dst []byte) []byte {
 	return c.out
 }
 
-// Decode reads a snapshot.
+// Decode reads a snapshot, which must end the input.
 func Decode(r *varbin.Reader) *Accounts {
 	a := &Accounts{}
 	(&coder{in: r}).accounts(a)
@@ -41,6 +41,30 @@ func (c *coder) accounts(a *Accounts) {
 	codeList(c, &a.proxies, func(g *proxyGrant) {
 		c.texts(&g.host, &g.user, &g.proxiedHost, &g.proxiedUser)
 		c.flag(&g.withGrant)
+	})
+	if a.personality.HasRoles() || c.in != nil && c.in.More() { // earlier releases end here
+		c.roles(a)
+	}
+}
+
+func (c *coder) roles(a *Accounts) {
+	codeNumbers(c, &a.personality)
+	for i := range a.users {
+		u := &a.users[i]
+		c.flag(&u.Locked)
+		c.flag(&u.Expired)
+		c.flag(&u.HasLifetime)
+		codeNumbers(c, &u.LifetimeDays, &u.PasswordChanged)
+	}
+	for _, list := range []*[]membership{&a.memberships, &a.defaultRoles} {
+		codeList(c, list, func(m *membership) {
+			c.texts(&m.role.User, &m.role.Host, &m.member.User, &m.member.Host)
+			c.flag(&m.admin)
+		})
+	}
+	codeList(c, &a.dynamic, func(g *dynamicGrant) {
+		c.texts(&g.to.User, &g.to.Host, &g.privilege)
+		c.flag(&g.grantable)
 	})
 }
 
@@ -72,7 +96,7 @@ func (c *coder) flag(field *bool) {
 	}
 }
 
-func codeNumbers[T ~uint32 | ~uint64](c *coder, fields ...*T) {
+func codeNumbers[T ~uint8 | ~uint32 | ~uint64](c *coder, fields ...*T) {
 	for _, field := range fields {
 		if c.in != nil {
 			*field = T(c.in.Uint())

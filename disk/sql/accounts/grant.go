@@ -1,7 +1,6 @@
 package accounts
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -14,7 +13,14 @@ import (
 // belong to the accounts that did not fail. A MySQL slave changes those accounts too.
 func (a *Accounts) Grant(s *ast.Grant, by *Grantor) (changes []Change, err error) {
 	var one func(name, host string) ([]Change, error)
+	if s.IgnoreUnknown {
+		s = a.withoutUnknownUsers(s, by)
+	}
 	switch {
+	case s.Roles != nil:
+		return a.grantRoles(s, by)
+	case s.Dynamic != nil && s.Schema != "*":
+		return nil, errno.New(errno.IllegalPrivilegeLevel, s.Dynamic[0])
 	case s.Proxy != nil:
 		if err := a.checkGrantProxy(by, s.Proxy.User, strings.ToLower(s.Proxy.Host)); err != nil && !s.Proxy.Current {
 			return nil, err
@@ -37,6 +43,10 @@ func (a *Accounts) Grant(s *ast.Grant, by *Grantor) (changes []Change, err error
 		if failed == nil {
 			changes = append(changes, more...)
 			more, failed = one(name, host)
+			if missing, ok := failed.(*errno.Error); ok && s.IfExists {
+				by.Warn("Warning", missing)
+				continue
+			}
 		}
 		if failed == nil {
 			changes = append(changes, more...)
@@ -45,6 +55,19 @@ func (a *Accounts) Grant(s *ast.Grant, by *Grantor) (changes []Change, err error
 		}
 	}
 	return changes, err
+}
+
+func (a *Accounts) withoutUnknownUsers(s *ast.Grant, by *Grantor) *ast.Grant {
+	known := *s
+	known.Users = nil
+	for _, u := range s.Users {
+		if a.find(by.nameOf(u.Account)) != nil {
+			known.Users = append(known.Users, u)
+		} else {
+			by.Warn("Warning", errno.New(errno.UserDoesNotExist, u.Account.User))
+		}
+	}
+	return &known
 }
 
 // resolveGrantLevel determines the level of a grant, checks that it is allowed, and returns the function that
@@ -61,7 +84,7 @@ func (a *Accounts) resolveGrantLevel(s *ast.Grant, by *Grantor) (func(name, host
 	case s.Name == "*" && s.Kind.IsRoutine():
 		return nil, errno.New(errno.IllegalGrantForTable)
 	case schema == "*":
-		return func(string, string) ([]Change, error) { return nil, nil }, a.checkGrantor(by, s, allPrivileges, "")
+		return func(name, host string) ([]Change, error) { return a.grantDynamic(s, NewName(name, host)), nil }, a.checkGlobalGrant(s, by)
 	case s.Name == "*":
 		wanted := requestedPrivileges(s, schemaPrivileges)
 		if wanted&^schemaPrivileges != 0 {
@@ -211,6 +234,9 @@ func (a *Accounts) grantUser(s *ast.Grant, by *Grantor, u *ast.User, name, host 
 	if s.Revoke && s.Schema != "*" {
 		return nil, nil
 	}
+	if old == nil && !a.personality.GrantCreatesUsers() {
+		return nil, errno.New(errno.CantCreateUserWithGrant)
+	}
 	if u.Plugin != "" && old != nil {
 		return nil, errno.New(errno.GrantPluginUserExists, name)
 	}
@@ -224,21 +250,13 @@ func (a *Accounts) grantUser(s *ast.Grant, by *Grantor, u *ast.User, name, host 
 	if err != nil {
 		return nil, err
 	}
-	if s.Schema == "*" && s.Proxy == nil {
-		setPrivilegeColumns(set, requestedPrivileges(s, allPrivileges), s.Revoke)
+	if s.Schema == "*" && s.Proxy == nil && !grantsOnlyDynamic(s) {
+		setPrivilegeColumns(set, requestedPrivileges(s, a.globalPrivileges()), s.Revoke)
 	}
 	if s.Proxy != nil && s.Option {
 		set["Grant_priv"] = "Y"
 	}
-	for _, limit := range resourceLimits {
-		if n, ok := s.Limits[limit.name]; ok {
-			set[limit.column] = fmt.Sprint(n)
-		}
-	}
-	if kind := s.TLS.Kind; kind != ast.TLSUnchanged {
-		set["ssl_type"] = map[ast.TLSKind]string{ast.TLSSSL: "ANY", ast.TLSX509: "X509", ast.TLSSpecified: "SPECIFIED"}[kind]
-		set["ssl_cipher"], set["x509_issuer"], set["x509_subject"] = s.TLS.Cipher, s.TLS.Issuer, s.TLS.Subject
-	}
+	setOptionColumns(set, s.Limits, s.TLS)
 	if old != nil {
 		host = old.Host
 		if len(set) == 0 {
@@ -391,7 +409,7 @@ func (a *Accounts) grantProxy(s *ast.Grant, by *Grantor, name, host string) ([]C
 	return nil, errno.New(errno.NonexistingGrant, name, host)
 }
 
-// revokeAll implements REVOKE ALL PRIVILEGES, GRANT OPTION, which leaves only the account itself.
+// revokeAll implements REVOKE ALL PRIVILEGES, GRANT OPTION, which leaves only the account and its roles.
 func (a *Accounts) revokeAll(s *ast.Grant, by *Grantor) (changes []Change, err error) {
 	for i := range s.Users {
 		name, host := by.resolveAccount(s.Users[i].Account)
@@ -401,9 +419,12 @@ func (a *Accounts) revokeAll(s *ast.Grant, by *Grantor) (changes []Change, err e
 			continue
 		}
 		for _, row := range a.accountRows(name, host) {
+			if row.Table == "role_edges" || row.Table == "default_roles" {
+				continue
+			}
 			if row.Table == "user" {
 				row.Set = map[string]string{}
-				setPrivilegeColumns(row.Set, allPrivileges, true)
+				setPrivilegeColumns(row.Set, a.globalPrivileges(), true)
 			}
 			changes = append(changes, row)
 		}

@@ -4,7 +4,8 @@ package accounts
 type Identity struct {
 	User, Host                string // the account
 	LoginName, ClientHost, IP string
-	Global                    Privileges
+	Global                    Privileges // without those of the roles
+	Roles                     []Name
 }
 
 // Identity returns the context's identity, or nil for a context that allows everything. r may be nil.
@@ -12,5 +13,5 @@ func (r *SecurityContext) Identity() *Identity {
 	if r == nil || r.unrestricted {
 		return nil
 	}
-	return &Identity{r.name, r.host, r.loginName, r.clientHost, r.ip, r.Global}
+	return &Identity{r.name, r.host, r.loginName, r.clientHost, r.ip, r.ownGlobal, r.activeRoles}
 }

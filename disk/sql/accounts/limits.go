@@ -34,7 +34,7 @@ func (r *SecurityContext) Limits() *Login { return r.accounts.Account(r.name, r.
 
 // Connect counts a connection or refuses it. openMax is max_user_connections, which applies to accounts without
 // their own limit; 0 means unlimited. If no limit applies, the connection is not counted and the result is nil.
-func (u *UsageTracker) Connect(l *Login, openMax uint32, now time.Time) (*Usage, error) {
+func (u *UsageTracker) Connect(l *Login, openMax uint32, isReset bool, now time.Time) (*Usage, error) {
 	if openMax|l.UserConnectionsMax|l.ConnectionsMax|l.QuestionsMax|l.UpdatesMax == 0 {
 		return nil, nil
 	}
@@ -53,6 +53,9 @@ func (u *UsageTracker) Connect(l *Login, openMax uint32, now time.Time) (*Usage,
 	defer one.mu.Unlock()
 	one.resetIfHourPassed(now)
 	switch {
+	case isReset: // the connection was admitted before
+		one.openConnections++
+		return one, nil
 	case l.UserConnectionsMax == 0 && openMax > 0 && one.openConnections >= openMax:
 		return nil, errno.New(errno.TooManyUserConnections, l.User)
 	case l.UserConnectionsMax > 0 && one.openConnections >= l.UserConnectionsMax:

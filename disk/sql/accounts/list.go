@@ -34,6 +34,11 @@ func (r *SecurityContext) ListGrants(kind string) (all []GrantRow) {
 	case "USER":
 		for _, u := range a.users {
 			add(u.User, u.Host, GrantRow{}, u.access, u.access)
+			for _, g := range a.dynamic {
+				if g.to == NewName(u.User, u.Host) && (r.IsAccount(u.User, u.Host) || r.OnSchema("mysql")&Select != 0) {
+					all = append(all, GrantRow{Grantee: g.to.literal(), Privilege: g.privilege, Grantable: g.grantable})
+				}
+			}
 		}
 	case "SCHEMA":
 		for _, s := range a.schemas {

@@ -5,8 +5,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -27,6 +29,10 @@ type Accounts struct {
 	routines  []objectGrant
 	proxies   []proxyGrant
 	loadOrder map[string]int // order in which table and routine grants were first seen
+
+	personality               personality.Personality
+	memberships, defaultRoles []membership
+	dynamic                   []dynamicGrant
 }
 
 type userRow struct {
@@ -66,6 +72,8 @@ func (r record) number(name string) uint32 {
 	n, _ := strconv.ParseUint(r[name], 10, 32)
 	return uint32(n)
 }
+
+func (r record) name(prefix string) Name { return NewName(r[prefix+"USER"], r[prefix+"HOST"]) }
 
 // lockedHash matches no password.
 var lockedHash = "*" + strings.Repeat("F", nativeHashLength-1)
@@ -109,8 +117,8 @@ func eachRecord(s Source, table string, each func(r record)) error {
 
 // Load reads the grant tables. The parameter `before` is the snapshot that preceded an account management statement, or
 // nil for a full reload as by FLUSH PRIVILEGES.
-func Load(s Source, before *Accounts) (*Accounts, error) {
-	a := &Accounts{loadOrder: map[string]int{}}
+func Load(s Source, before *Accounts, p personality.Personality) (*Accounts, error) {
+	a := &Accounts{loadOrder: map[string]int{}, personality: p}
 	routines := map[string][]objectGrant{}
 	readers := []struct {
 		table string
@@ -132,8 +140,20 @@ func Load(s Source, before *Accounts) (*Accounts, error) {
 		{"proxies_priv", func(r record) {
 			a.proxies = append(a.proxies, proxyGrant{r["Host"], r["User"], r["Proxied_host"], r["Proxied_user"], r["With_grant"] != "0"})
 		}},
+		{"role_edges", func(r record) {
+			a.memberships = append(a.memberships, membership{r.name("FROM_"), r.name("TO_"), r["WITH_ADMIN_OPTION"] == "Y"})
+		}},
+		{"default_roles", func(r record) {
+			a.defaultRoles = append(a.defaultRoles, membership{role: r.name("DEFAULT_ROLE_"), member: r.name("")})
+		}},
+		{"global_grants", func(r record) {
+			a.dynamic = append(a.dynamic, dynamicGrant{r.name(""), strings.ToUpper(r["PRIV"]), r["WITH_GRANT_OPTION"] == "Y"})
+		}},
 	}
 	for _, t := range readers {
+		if !p.HasRoles() && slices.Contains(RoleTables, t.table) {
+			continue
+		}
 		if err := eachRecord(s, t.table, t.read); err != nil {
 			return nil, err
 		}
@@ -166,7 +186,22 @@ func (a *Accounts) readUser(r record) {
 		TLS:          TLSRequirement{r["ssl_type"], r["ssl_cipher"], r["x509_issuer"], r["x509_subject"]},
 		QuestionsMax: r.number("max_questions"), UpdatesMax: r.number("max_updates"),
 		ConnectionsMax: r.number("max_connections"), UserConnectionsMax: r.number("max_user_connections"),
-	}, r.access()})
+	}, r.access() & a.globalPrivileges()})
+	if _, hasState := r["account_locked"]; hasState && a.personality.HasRoles() {
+		r.readState(&a.users[len(a.users)-1].Login)
+	}
+}
+
+// readState reads the columns that MySQL 8 has in mysql.user. A dump of that table may bring partial revokes or further
+// authentication factors. They are not enforced, so such an account counts as locked.
+func (r record) readState(l *Login) {
+	attributes := r["User_attributes"]
+	l.Password, l.Expired = cmp.Or(r["Password"], l.AuthString), r["password_expired"] == "Y"
+	l.Locked = r["account_locked"] == "Y" || strings.Contains(attributes, `"Restrictions"`) || strings.Contains(attributes, `"multi_factor_authentication"`)
+	l.HasLifetime, l.LifetimeDays = r[lifetimeColumn] != "", r.number(lifetimeColumn)
+	if changed, err := time.ParseInLocation(time.DateTime, r[passwordChangedColumn], time.Local); err == nil {
+		l.PasswordChanged = uint32(changed.Unix())
+	}
 }
 
 // readColumn adds a column privilege to its table grant, which must have been read already.

@@ -1,6 +1,9 @@
 package accounts
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // The constant `administrative` holds the global privileges that let an account stop the server, or read or change the
 // grant tables.
@@ -9,8 +12,11 @@ const administrative = Select | Insert | Update | Delete | Drop | Alter | Trigge
 
 // NeedsCredentials reports whether a client must present credentials to use the account.
 func (l *Login) NeedsCredentials() bool {
-	byPassword := l.Plugin == "" || l.Plugin == "mysql_native_password" || l.Plugin == "mysql_old_password"
-	return l.Password != "" || !byPassword || l.TLS.Type == "X509" || l.TLS.Type == "SPECIFIED"
+	return l.Password != "" || l.Locked || !l.usesPassword() || l.TLS.Type == "X509" || l.TLS.Type == "SPECIFIED"
+}
+
+func (l *Login) usesPassword() bool {
+	return l.Plugin == "" || l.Plugin == NativePlugin || l.Plugin == SHA2Plugin || l.Plugin == "mysql_old_password"
 }
 
 // Logins has two results: `login` is true if some account needs credentials, and `open` is true if a privileged account
@@ -21,9 +27,12 @@ func (a *Accounts) Logins(schemas []string, guarded string) (login, open bool) {
 	for i := range a.users {
 		u := &a.users[i]
 		if u.NeedsCredentials() || guarded != "" && u.User == guarded {
-			login = true
-		} else {
-			open = open || u.access&administrative != 0 || slices.ContainsFunc(schemas, func(s string) bool { return a.isGranted(u.User, s) })
+			login = login || !u.Locked
+			continue
+		}
+		for _, n := range a.withInherited([]Name{{u.User, strings.ToLower(u.Host)}}) {
+			open = open || (u.access|a.find(n).access)&administrative != 0 || slices.ContainsFunc(schemas, func(s string) bool { return a.isGranted(n.User, s) }) ||
+				slices.ContainsFunc(a.dynamic, func(g dynamicGrant) bool { return g.to == n })
 		}
 	}
 	return login, open

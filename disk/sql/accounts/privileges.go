@@ -36,8 +36,10 @@ const (
 	Event
 	Trigger
 	CreateTablespace
+	CreateRole
+	DropRole
 
-	allPrivileges     = CreateTablespace<<1 - 1
+	allPrivileges     = CreateTablespace<<1 - 1 // of MySQL 5.5
 	columnPrivileges  = Select | Insert | Update | References
 	TablePrivileges   = columnPrivileges | Delete | Create | Drop | GrantOption | Index | Alter | CreateView | ShowView | Trigger
 	routinePrivileges = Execute | AlterRoutine | GrantOption
@@ -76,6 +78,16 @@ var privilegeNames = []struct{ name, column, member string }{
 	{"EVENT", "Event_priv", ""},
 	{"TRIGGER", "Trigger_priv", "Trigger"},
 	{"CREATE TABLESPACE", "Create_tablespace_priv", ""},
+	{"CREATE ROLE", "Create_role_priv", ""},
+	{"DROP ROLE", "Drop_role_priv", ""},
+}
+
+// globalPrivileges returns the static privileges that mysql.user can hold.
+func (a *Accounts) globalPrivileges() Privileges {
+	if a.personality.HasRoles() {
+		return allPrivileges | CreateRole | DropRole
+	}
+	return allPrivileges
 }
 
 // privilegeByName returns the privilege that a statement names. USAGE is the empty set.

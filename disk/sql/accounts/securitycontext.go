@@ -17,17 +17,23 @@ type SecurityContext struct {
 	clientHost, ip      string // where the client connects from
 	loginName           string // may differ from name, because an anonymous account matches any user
 	unrestricted        bool
-	hasPassword         bool // the account has a password
-	Global              Privileges
+	hasPassword         bool       // the account has a password
+	Global              Privileges // including those of the roles
+
+	ownGlobal    Privileges
+	activeRoles  []Name
+	roles        []Name // the active roles, and those that they inherit
+	activatesAll bool   // definers use all their roles, not only the default ones
 }
 
 // NewSecurityContext returns the privileges of a client that has logged in to an account from a host.
 func (a *Accounts) NewSecurityContext(l *Login, login, host, ip string) *SecurityContext {
 	r := &SecurityContext{accounts: a, name: l.User, host: l.Host, clientHost: host, ip: ip, loginName: login}
 	if l.SkipGrants {
-		r.unrestricted, r.Global = true, allPrivileges
+		r.unrestricted, r.Global = true, a.globalPrivileges()
 	} else if u := a.findUser(l.User, l.Host); u != nil {
-		r.Global, r.hasPassword = u.access, u.Password != ""
+		r.hasPassword = u.Password != ""
+		r.RestoreSessionState(u.access, rolesOf(r.account(), a.defaultRoles))
 	}
 	return r
 }
@@ -36,6 +42,7 @@ func (a *Accounts) NewSecurityContext(l *Login, login, host, ip string) *Securit
 func (r *SecurityContext) WithAccounts(a *Accounts) *SecurityContext {
 	now := *r
 	now.accounts = a
+	now.activate(r.activeRoles)
 	return &now
 }
 
@@ -54,7 +61,11 @@ func (r *SecurityContext) ForDefiner(name, host string) *SecurityContext {
 	if u == nil {
 		return nil
 	}
-	return r.accounts.NewSecurityContext(&u.Login, name, host, "")
+	definer := r.accounts.NewSecurityContext(&u.Login, name, host, "")
+	if r.activatesAll {
+		definer.ActivateAllRoles()
+	}
+	return definer
 }
 
 // Account returns the account as user@host.
@@ -116,8 +127,8 @@ func (r *SecurityContext) lookupSchema(schema string) Privileges {
 	return r.lookupMatching(schema, matchWildcard)
 }
 
-// lookupMatching returns the privileges of the first database grant whose pattern matches schema.
-func (r *SecurityContext) lookupMatching(schema string, matches func(schema, pattern string) bool) Privileges {
+// lookupOwn returns the privileges of the first database grant whose pattern matches schema.
+func (r *SecurityContext) lookupOwn(schema string, matches func(schema, pattern string) bool) Privileges {
 	if r.unrestricted || r.Global&schemaPrivileges == schemaPrivileges {
 		return r.Global
 	}
@@ -144,7 +155,7 @@ func (r *SecurityContext) findTableGrant(schema, name string) *objectGrant {
 	return r.findObjectGrant(r.accounts.tables, schema, false, func(table string) bool { return table == name })
 }
 
-// findObjectGrant returns the grant for a table or routine. The most specific host wins.
+// findObjectGrant returns the grant for a table or routine. The most specific host wins, and the roles add theirs.
 func (r *SecurityContext) findObjectGrant(of []objectGrant, schema string, function bool, called func(name string) bool) *objectGrant {
 	var best *objectGrant
 	for i := range of {
@@ -154,6 +165,11 @@ func (r *SecurityContext) findObjectGrant(of []objectGrant, schema string, funct
 		}
 		if best == nil || specificity(o.host) > specificity(best.host) {
 			best = o
+		}
+	}
+	for i := 0; len(r.roles) > 0 && i < len(of); i++ {
+		if o := &of[i]; o.schema == schema && called(o.name) && o.function == function && r.hasRole(o.user, o.host) {
+			best = best.united(o)
 		}
 	}
 	return best
@@ -219,7 +235,7 @@ func (r *SecurityContext) CanUseSchema(schema string) bool {
 
 func (r *SecurityContext) hasGrantIn(of []objectGrant, schema string) bool {
 	for i := range of {
-		if of[i].user == r.name && of[i].schema == schema && matchHost(r.clientHost, r.ip, of[i].host) {
+		if o := &of[i]; o.schema == schema && (o.user == r.name && matchHost(r.clientHost, r.ip, o.host) || r.hasRole(o.user, o.host)) {
 			return true
 		}
 	}

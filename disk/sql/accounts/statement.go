@@ -20,18 +20,37 @@ func (c *Change) SQL() string {
 	}
 	all := maps.Clone(c.Key)
 	maps.Copy(all, c.Set)
-	text := "INSERT INTO " + table + " SET " + joinAssignments(all, ", ")
-	if len(c.Set) > 0 {
-		text += " ON DUPLICATE KEY UPDATE " + joinAssignments(c.Set, ", ")
+	update := c.Set
+	if len(update) == 0 { // an existing row stays as it is
+		update = c.Key
 	}
-	return text
+	return "INSERT INTO " + table + " SET " + joinAssignments(all, ", ") + " ON DUPLICATE KEY UPDATE " + joinAssignments(update, ", ")
 }
 
 func joinAssignments(of map[string]string, between string) string {
 	var parts []string
-	quoted := strings.NewReplacer(`\`, `\\`, `'`, `''`)
 	for _, name := range slices.Sorted(maps.Keys(of)) {
-		parts = append(parts, "`"+name+"` = '"+quoted.Replace(of[name])+"'")
+		parts = append(parts, "`"+name+"` = "+columnValue(name, of[name]))
 	}
 	return strings.Join(parts, between)
 }
+
+// The columns of mysql.user whose values in a Change are not their text.
+const (
+	passwordChangedColumn = "password_last_changed" // Unix time
+	lifetimeColumn        = "password_lifetime"     // negative: NULL
+)
+
+func columnValue(column, value string) string {
+	switch {
+	case column == passwordChangedColumn:
+		return "FROM_UNIXTIME(" + value + ")"
+	case column == lifetimeColumn && value[0] == '-':
+		return "NULL"
+	}
+	return quote(value)
+}
+
+var escapes = strings.NewReplacer(`\`, `\\`, `'`, `''`, "\n", `\n`, "\r", `\r`, "\x1a", `\Z`)
+
+func quote(text string) string { return "'" + escapes.Replace(text) + "'" }

@@ -31,6 +31,9 @@ func checkTable(s Session, source *planner.Source) (lines []string) {
 			lines = append(lines, fmt.Sprintf("Warning: Index '%s' contains %d entries, should be %d.", t.Indexes[i].Name, entries[i], rows))
 		}
 	}
+	if indexer, ok := source.Rows.(disk.WordIndexer); ok && err == nil {
+		err = indexer.CheckWords()
+	}
 	if err == nil && lines == nil { // damaged files must not get checksums
 		err = s.Protect(source)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/txn"
 )
@@ -18,6 +19,7 @@ var ErrSkipTable = errors.New("the table is not replicated")
 // A RowHost is the session in which row events are applied.
 type RowHost interface {
 	Txn() *txn.Txn
+	EvalSession() *eval.Session
 	// RunRows runs the callback as one statement. h and flags come from the statement's first row event.
 	RunRows(h binlog.Header, flags uint16, do func() error) error
 	// OpenForRows locks and opens a permanent base table for writing.

@@ -249,8 +249,10 @@ func isRepeatable(statement ast.Statement) bool {
 			switch c.Kind {
 			case ast.AddKey:
 				return c.Key.Name == "" && !c.Key.Primary
-			case ast.ChangeColumn:
-				return c.Column.Unique || len(q.Specs) > 1 && !strings.EqualFold(c.Name, c.Column.Name)
+			case ast.AddCheck, ast.DropCheck, ast.DropConstraint:
+				return true
+			case ast.ChangeColumn, ast.RenameColumn:
+				return c.Column.Unique || len(c.Column.Checks) > 0 || len(q.Specs) > 1 && !strings.EqualFold(c.Name, c.Column.Name)
 			}
 			return c.Kind == ast.AddForeignKey || c.Kind == ast.DropForeignKey || c.Kind == ast.ChangePartitions
 		})

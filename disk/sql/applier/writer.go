@@ -7,6 +7,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/sql/computed"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/txn"
@@ -39,6 +40,9 @@ type target struct {
 	repeats  bool // the changes to this table may have been applied before a crash
 	checked  bool // RowOptions.Checks
 	search
+
+	hasExpressions bool
+	evaluator      *computed.Evaluator // see computeMissing
 }
 
 func (w *rowWriter) begin(r *RowApplier) {
@@ -60,6 +64,7 @@ func (w *rowWriter) open(m *mappedTable) error {
 	}
 	t := target{mapped: m, source: source, table: source.Table, form: source.Rows.Form(), shared: min(len(m.Columns), len(source.Table.Columns))}
 	t.repeats = w.applier != nil && w.applier.inDoubt() && !t.table.Transactional()
+	t.hasExpressions = t.table.HasExpressions()
 	t.checked = w.options.Checks != nil && w.options.Checks(t.table)
 	if t.converts, err = checkColumns(m, t.table, w.options.Variables.Number("slave_type_conversions")); err != nil {
 		return err
@@ -193,6 +198,9 @@ func (w *rowWriter) applyChange(events []rowEvent, images []byte) error {
 			w.changed[i] = w.after[i]
 		}
 	}
+	if err = w.computeMissing(e, w.changed, false); err != nil {
+		return err
+	}
 	w.noteWritten(w.changed)
 	err = w.update(row, w.changed)
 	if w.repeats && errors.Is(err, disk.ErrDuplicate) {
@@ -231,8 +239,9 @@ func (w *rowWriter) completeAfter(e *rowEvent) error {
 			w.after[i] = w.appendDefault([]byte{}, c)
 		}
 	}
+	err := w.computeMissing(e, w.after, true)
 	w.noteWritten(w.after)
-	return nil
+	return err
 }
 
 // applyAutoIncrement moves the table's counter past the master's value, or generates a value if the master logged none.

@@ -24,6 +24,7 @@ type (
 		Columns                []ColumnDefinition
 		Keys                   []Key
 		Foreign                []ForeignKey
+		Checks                 []Check // including those of the columns
 		Options                TableOptions
 		Partition              *Partitioning
 		Query                  *Query // CREATE TABLE … SELECT
@@ -41,6 +42,8 @@ type (
 		Specs   []AlterSpec
 		Options TableOptions
 		Index   bool // it was written as CREATE INDEX or DROP INDEX
+
+		Algorithm, Lock string // "" means DEFAULT
 	}
 
 	CreateView struct {
@@ -80,12 +83,37 @@ type ColumnDefinition struct {
 	Unique                            bool
 	Comment                           []byte
 	References                        *ForeignKey // 5.5 parses and ignores it
+
+	DefaultExpr Expr // DEFAULT (expression), in place of Default
+	Generated   Expr // AS (expression)
+	Stored      bool // the generated column is not VIRTUAL
+	Invisible   bool
+	Checks      []Check // only in ALTER TABLE
 }
+
+// A Check is a CHECK constraint.
+type Check struct {
+	Name        string
+	Column      string // the column in whose definition it stands, or ""
+	Expr        Expr
+	NotEnforced bool
+}
+
+// The values of AlterTable.Algorithm and AlterTable.Lock.
+const (
+	AlgorithmInstant   = "INSTANT"
+	AlgorithmInPlace   = "INPLACE"
+	AlgorithmCopy      = "COPY"
+	AlterLockNone      = "NONE"
+	AlterLockShared    = "SHARED"
+	AlterLockExclusive = "EXCLUSIVE"
+)
 
 // Key is an index definition in CREATE TABLE.
 type Key struct {
 	Name                               string
 	Primary, Unique, Fulltext, Spatial bool
+	Invisible                          bool
 	Parts                              []KeyPart
 	Algorithm                          string // BTREE, HASH, RTREE
 	BlockSize                          int
@@ -95,7 +123,8 @@ type Key struct {
 
 type KeyPart struct {
 	Column     string
-	Length     int // of a prefix, in characters; 0: all
+	Expr       Expr // in place of Column
+	Length     int  // of a prefix, in characters; 0: all
 	Descending bool
 }
 
@@ -164,8 +193,16 @@ const (
 	DiscardTablespace
 	ImportTablespace
 	ForceRebuild
-	ChangePartitions // Operation says how
-	RenameKey        // Name becomes Key.Name
+	ChangePartitions    // Operation says how
+	RenameKey           // Name becomes Key.Name
+	RenameColumn        // Name becomes Column.Name
+	SetColumnVisibility // of column Name, to Column.Invisible
+	SetKeyVisibility    // of key Name, to Key.Invisible
+	AddCheck
+	DropCheck
+	AlterCheck     // sets the enforcement of constraint Name to that of Check
+	DropConstraint // a unique key, a foreign key or a CHECK constraint
+	AlterConstraint
 )
 
 // AlterSpec is one clause of ALTER TABLE.
@@ -178,6 +215,7 @@ type AlterSpec struct {
 	After     string
 	Key       Key
 	Foreign   ForeignKey
+	Check     Check
 	Table     *TableName
 	Order     []OrderItem
 	Names     []string // partition names; empty means all partitions

@@ -88,6 +88,9 @@ func CollectDerivedTables(all []DerivedTableUse, q *Query, named *[]*TableName) 
 		}
 		look(s.Where)
 		look(s.Having)
+		for _, w := range s.Windows {
+			look(w)
+		}
 		orders(s.Group)
 		orders(s.Order)
 	}
@@ -125,6 +128,9 @@ func WalkQuery(q *Query, visit func(Expr)) {
 		}
 		look(s.Where)
 		look(s.Having)
+		for _, w := range s.Windows {
+			look(w)
+		}
 		for _, key := range slices.Concat(s.Group, s.Order) {
 			look(key.Expr)
 		}

@@ -12,6 +12,7 @@
 // # Files
 //
 //   - query.go: SELECT, UNION, joins and the DML statements.
+//   - queryexpression.go, jsontable.go: set operations, common table expressions and JSON_TABLE.
 //   - expression.go: expressions and data types.
 //   - ddl.go: CREATE, ALTER and DROP for schemas, tables and views.
 //   - program.go: stored routines, triggers, events and compound statements.

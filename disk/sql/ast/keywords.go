@@ -40,6 +40,7 @@ const (
 	ShowCreateProcedure
 	ShowCreateTable
 	ShowCreateTrigger
+	ShowCreateUser
 	ShowCreateView
 	ShowDatabases
 	ShowEngineLogs
@@ -85,7 +86,7 @@ var showKindKeywords = []string{
 	ShowProcedureStatus: "procedure status", ShowProcesslist: "processlist", ShowProfile: "profile", ShowProfiles: "profiles",
 	ShowRelaylogEvents: "relaylog events", ShowSlaveHosts: "slave hosts", ShowSlaveStatus: "slave status", ShowStatus: "status",
 	ShowTableStatus: "table status", ShowTables: "tables", ShowTriggers: "triggers", ShowVariables: "variables",
-	ShowWarnings: "warnings",
+	ShowWarnings: "warnings", ShowCreateUser: "create user",
 }
 
 func (k ShowKind) String() string { return keywordsOf(k, showKindKeywords) }

@@ -3,6 +3,7 @@ package ast
 type (
 	// A CreateRoutine is CREATE PROCEDURE or FUNCTION.
 	CreateRoutine struct {
+		IfNotExists  bool
 		Function     bool
 		Definer      *Account
 		Schema, Name string
@@ -51,6 +52,10 @@ type (
 		Text            string // of the whole statement, as it was written
 		TextFromTrigger string // the statement from the keyword TRIGGER on
 		BodyText        string // of the body, as it was written
+		StoredText      string // TextFromTrigger without IF NOT EXISTS, FOLLOWS and PRECEDES
+		IfNotExists     bool
+		Neighbor        string // the trigger that FOLLOWS or PRECEDES names
+		Precedes        bool
 	}
 	DropTrigger struct {
 		IfExists     bool

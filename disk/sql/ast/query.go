@@ -3,10 +3,13 @@ package ast
 // A Statement is one statement as it was written. Each type that implements it has a row in the table of properties.
 type Statement interface{ properties() *Properties }
 
-// A Query is a SELECT, or a UNION of several SELECTs.
+// A Query is a SELECT, or a set operation on several SELECTs.
 type Query struct {
-	Selects []*Select
-	All     []bool // whether UNION ALL precedes Selects[i]; All[0] is unused
+	With     []*DerivedTable // the definitions of its common table expressions
+	Operator SetOperator
+	Standard bool // parsed in the standard grammar, so derived tables and ON clauses see enclosing queries
+	Selects  []*Select
+	All      []bool // whether ALL precedes Selects[i]; All[0] is unused
 	// Order and Limit apply to the whole UNION, if there are several SELECTs.
 	Order []OrderItem
 	Limit *Limit
@@ -27,13 +30,15 @@ type Select struct {
 	Group         []OrderItem
 	Rollup        bool
 	Having        Expr
+	Windows       []*Window // the WINDOW clause
 	Order         []OrderItem
 	Limit         *Limit
 	Procedure     *Call // PROCEDURE ANALYSE(…)
 	Into          *Into
-	ForUpdate     bool
-	ShareMode     bool
-	Parenthesized bool // written in parentheses, so Order and Limit are its own
+	ForUpdate     bool            // a locking clause is FOR UPDATE
+	ShareMode     bool            // a locking clause is FOR SHARE or LOCK IN SHARE MODE
+	Locking       []LockingClause // nil for a single clause without options
+	Parenthesized bool            // written in parentheses, so Order and Limit are its own
 }
 
 // SelectItem is an element of the select list.
@@ -79,8 +84,13 @@ type (
 	}
 	// DerivedTable is a subquery in a FROM clause.
 	DerivedTable struct {
-		Query *Query
-		Alias string
+		Query     *Query
+		Alias     string
+		Columns   []string     // replace the names of the query's columns
+		Common    *CommonTable // set for a common table expression
+		JSON      *JSONRows    // set for JSON_TABLE; Query then selects the document
+		Lateral   bool
+		IsOperand bool // see Select.Operand
 	}
 	// Join joins two table references. A RIGHT JOIN is stored as a LEFT JOIN with its sides exchanged. Swapped records
 	// this, because SELECT * lists columns in the written order.
@@ -116,8 +126,11 @@ type (
 		Rows                                                [][]Expr // VALUES, or SET
 		Query                                               *Query   // in place of Rows
 		Update                                              []Set    // ON DUPLICATE KEY UPDATE
+		RowAlias                                            string   // AS name: the new row, in Update
+		RowAliasColumns                                     []string
 	}
 	Update struct {
+		With                []*DerivedTable
 		Ignore, LowPriority bool
 		From                TableRef
 		Set                 []Set
@@ -127,6 +140,7 @@ type (
 	}
 	// Delete deletes from Tables. MultiTable is set if it names several tables or has a USING clause.
 	Delete struct {
+		With                       []*DerivedTable
 		Ignore, Quick, LowPriority bool
 		MultiTable                 bool
 		Tables                     []*TableName

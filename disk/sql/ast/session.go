@@ -25,6 +25,7 @@ type (
 		Value              Expr // nil: DEFAULT
 		Charset, Collation string
 		Account            *Account
+		Roles              *RoleSet
 		Isolation          string // READ UNCOMMITTED …; "": unchanged
 		Access             AccessMode
 	}
@@ -72,12 +73,14 @@ type (
 		Where        Expr
 		Limit        *Limit
 		Account      *Account
-		Count        bool // SHOW COUNT(*) WARNINGS
+		Using        []Account // the roles of SHOW GRANTS
+		Count        bool      // SHOW COUNT(*) WARNINGS
 		File         string
 		Position     uint64
 		Types        []string // of SHOW PROFILE
 		Query        int
 		IfNotExists  bool // of SHOW CREATE DATABASE
+		ReplicaTerms bool // the statement is in the vocabulary of REPLICA and SOURCE
 	}
 
 	// Describe is DESC table [column].
@@ -141,6 +144,10 @@ type (
 		Limits     map[string]uint64
 		TLS        TLSRequirement
 		Proxy      *Account
+
+		Roles                   []Account // granted instead of privileges; Option is then WITH ADMIN OPTION
+		Dynamic                 []string  // dynamic privileges, in upper case
+		IfExists, IgnoreUnknown bool      // REVOKE IF EXISTS … IGNORE UNKNOWN USER
 	}
 	Privilege struct {
 		Name    string // in lower case
@@ -152,13 +159,13 @@ type (
 		Hashed   bool   // IDENTIFIED BY PASSWORD
 		Plugin   string
 		Auth     []byte
+		Stored   *Credential // set in the copy that is executed
 	}
 	TLSRequirement struct {
 		Kind                    TLSKind
 		Cipher, Issuer, Subject string
 	}
-	CreateUser struct{ Users []User }
-	DropUser   struct{ Users []Account }
+
 	RenameUser struct{ Pairs [][2]Account }
 
 	// Replication is CHANGE MASTER, START SLAVE or STOP SLAVE.
@@ -194,6 +201,7 @@ const (
 	AssignPassword                        // SET PASSWORD FOR Account = Value
 	AssignIsolation                       // SET TRANSACTION ISOLATION LEVEL
 	AssignNew                             // SET NEW.column in a trigger: Name
+	AssignRole                            // SET ROLE Roles
 )
 
 // An AccessMode says whether a transaction may change data.

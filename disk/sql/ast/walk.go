@@ -40,6 +40,12 @@ func Walk(e Expr, visit func(Expr) bool) {
 		each(e.Remove, e.X)
 	case *Aggregate:
 		each(e.Args...)
+	case *WindowCall:
+		if each(e.Args...); e.Window != nil {
+			each(e.Window)
+		}
+	case *Window:
+		e.walk(visit)
 	case *Cast:
 		each(e.X)
 	case *Collate:
@@ -52,4 +58,13 @@ func Walk(e Expr, visit func(Expr) bool) {
 	case *Row:
 		each(e.Items...)
 	}
+}
+
+// Contains reports whether an expression has a matching node outside subqueries.
+func Contains(e Expr, match func(Expr) bool) (found bool) {
+	Walk(e, func(e Expr) bool {
+		found = found || match(e)
+		return !found
+	})
+	return found
 }

@@ -1,6 +1,7 @@
 package ddl
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -10,9 +11,10 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// Alter applies the ALTER TABLE specifications that change the definition. The caller handles the others.
+// Alter applies the ALTER TABLE specifications that change the definition. The caller handles the others. A
+// specification that names a constraint gets the kind for that constraint.
 func (d *Builder) Alter(changes []ast.AlterSpec, options *ast.TableOptions) error {
-	d.warnsOfLaterFeatures = !d.hadLaterFeatures
+	d.warnsOfLaterFeatures = !d.hadLaterFeatures && d.context.Personality.WarnsOfLaterFeatures()
 	for i := range changes {
 		if c := &changes[i]; c.Kind == ast.DropColumn || c.Kind == ast.ChangeColumn {
 			d.redefined = append(d.redefined, c.Name)
@@ -37,7 +39,7 @@ func (d *Builder) Alter(changes []ast.AlterSpec, options *ast.TableOptions) erro
 	old := disk.Table{Name: d.Table.Name, Columns: slices.Clone(d.Table.Columns)}
 	renameColumn := func(c *ast.AlterSpec) error { return d.renameColumn(&old, c) }
 	alterColumn := func(c *ast.AlterSpec) error { return d.alterColumn(&old, c) }
-	if err := applyPasses(changes, d.dropKeys, d.renameKey); err != nil {
+	if err := applyPasses(changes, d.resolveConstraint, d.dropKeys, d.dropCheck, d.setKeyVisibility, d.renameKey); err != nil {
 		return err
 	}
 	oldKeys := slices.Clone(d.Table.Indexes)
@@ -48,7 +50,7 @@ func (d *Builder) Alter(changes []ast.AlterSpec, options *ast.TableOptions) erro
 		return err
 	}
 	d.restoreKeyParts(&old, oldKeys)
-	if err := applyPasses(changes, d.addKeys); err != nil {
+	if err := d.alterConstraints(&old, changes); err != nil {
 		return err
 	}
 	if len(d.Table.Columns) == 0 {
@@ -59,6 +61,33 @@ func (d *Builder) Alter(changes []ast.AlterSpec, options *ast.TableOptions) erro
 	if !keepsCounter && options.AutoIncrement == 0 { // a new AUTO_INCREMENT column counts from 1
 		d.Details.AutoIncrement = 0
 	}
+	return nil
+}
+
+// alterConstraints adapts the remaining constraints to the new columns, and adds the new keys and constraints.
+func (d *Builder) alterConstraints(old *disk.Table, changes []ast.AlterSpec) error {
+	err := d.checkDependencies(old)
+	if err == nil && d.context.Personality.TracksForeignKeys() {
+		err = d.followColumns(old)
+	}
+	if err == nil {
+		err = applyPasses(changes, d.addKeys)
+	}
+	if err == nil {
+		err = d.alterChecks(changes)
+	}
+	return err
+}
+
+func (d *Builder) setKeyVisibility(c *ast.AlterSpec) error {
+	if c.Kind != ast.SetKeyVisibility {
+		return nil
+	}
+	at := d.Table.Index(c.Name)
+	if at < 0 {
+		return errno.New(errno.KeyDoesNotExists, c.Name, d.Table.Name)
+	}
+	d.Table.Indexes[at].Invisible = c.Key.Invisible
 	return nil
 }
 
@@ -135,6 +164,9 @@ func (d *Builder) dropKeys(c *ast.AlterSpec) error {
 		}
 		d.Table.Indexes = slices.Delete(d.Table.Indexes, at, at+1)
 	case ast.DropForeignKey:
+		if d.context.Personality.TracksForeignKeys() && d.Table.Kind() == disk.InnoDB {
+			return d.dropTrackedForeignKey(c.Name)
+		}
 		before := len(d.Details.ForeignKeys)
 		d.Details.ForeignKeys = slices.DeleteFunc(slices.Clone(d.Details.ForeignKeys), func(f disk.ForeignKey) bool { return f.Name == c.Name })
 		d.droppedUnknownForeignKey = d.droppedUnknownForeignKey || len(d.Details.ForeignKeys) == before
@@ -163,7 +195,7 @@ func (d *Builder) renameKey(c *ast.AlterSpec) error {
 
 // findOldColumn returns the current position of the column that had the given name in the old table.
 func (d *Builder) findOldColumn(old *disk.Table, name string) (int, error) {
-	if origin := old.Column(name); origin >= 0 {
+	if origin := old.Column(name); origin >= 0 && !old.Columns[origin].Functional {
 		if at := slices.Index(d.Origin, origin); at >= 0 {
 			return at, nil
 		}
@@ -173,7 +205,7 @@ func (d *Builder) findOldColumn(old *disk.Table, name string) (int, error) {
 
 // renameColumn applies only the new name of CHANGE. Names may collide until all columns have been renamed.
 func (d *Builder) renameColumn(old *disk.Table, c *ast.AlterSpec) error {
-	if c.Kind != ast.ChangeColumn {
+	if c.Kind != ast.ChangeColumn && c.Kind != ast.RenameColumn {
 		return nil
 	}
 	at, err := d.findOldColumn(old, c.Name)
@@ -186,18 +218,24 @@ func (d *Builder) renameColumn(old *disk.Table, c *ast.AlterSpec) error {
 func (d *Builder) alterColumn(old *disk.Table, c *ast.AlterSpec) error {
 	switch c.Kind {
 	case ast.AddColumn:
-		to, err := d.columnPosition(c, len(d.Table.Columns))
+		to, err := d.columnPosition(c, d.declaredColumnCount())
 		if err != nil {
 			return err
 		}
 		return d.AddColumn(&c.Column, to)
-	case ast.ChangeColumn, ast.SetDefault:
+	case ast.ChangeColumn, ast.SetDefault, ast.RenameColumn, ast.SetColumnVisibility:
 		at, err := d.findOldColumn(old, c.Name)
 		if err != nil {
 			return err
 		}
-		if c.Kind == ast.SetDefault {
+		switch c.Kind {
+		case ast.SetDefault:
 			return d.alterDefault(at, c)
+		case ast.RenameColumn:
+			return cmp.Or(checkColumnName(c.Column.Name), d.checkNameIsFree(at, c.Column.Name))
+		case ast.SetColumnVisibility:
+			d.Table.Columns[at].Hidden = c.Column.Invisible
+			return nil
 		}
 		return d.changeColumn(at, c)
 	}
@@ -213,7 +251,7 @@ func (d *Builder) columnPosition(c *ast.AlterSpec, otherwise int) (int, error) {
 		return otherwise, nil
 	}
 	at := d.Table.Column(c.After)
-	if at < 0 {
+	if at < 0 || d.Table.Columns[at].Functional {
 		return 0, errno.New(errno.BadFieldError, c.After, d.Table.Name)
 	}
 	return at + 1, nil
@@ -227,6 +265,11 @@ func (d *Builder) dropColumn(c *ast.AlterSpec) error {
 	if at < 0 { // the statement names it twice
 		return errno.New(errno.CantDropFieldOrKey, c.Name)
 	}
+	d.dropColumnAt(at)
+	return nil
+}
+
+func (d *Builder) dropColumnAt(at int) {
 	d.removeColumn(at)
 	for i := len(d.Table.Indexes) - 1; i >= 0; i-- { // remove the column from its keys, and drop keys that become empty
 		x := &d.Table.Indexes[i]
@@ -241,7 +284,6 @@ func (d *Builder) dropColumn(c *ast.AlterSpec) error {
 		}
 		return i
 	})
-	return nil
 }
 
 func (d *Builder) removeColumn(at int) {
@@ -253,14 +295,19 @@ func (d *Builder) removeColumn(at int) {
 
 func (d *Builder) alterDefault(at int, c *ast.AlterSpec) error {
 	column := &d.Table.Columns[at]
+	if column.IsGenerated() {
+		return errno.New(errno.WrongUsage, "DEFAULT", "generated column")
+	}
+	column.Generation, column.Expression = disk.NotGenerated, ""
 	column.Flags &^= disk.FlagNoDefault
-	if column.DefaultsToNow() && column.Type != disk.TypeTimestamp { // in 5.5, a TIMESTAMP keeps CURRENT_TIMESTAMP
+	keepsNow := column.Type == disk.TypeTimestamp && c.Column.DefaultExpr == nil && !d.context.Personality.ValidatesDefinitionsStrictly()
+	if column.DefaultsToNow() && !keepsNow { // in 5.5, a TIMESTAMP keeps CURRENT_TIMESTAMP
 		updates := column.UpdatesToNow()
 		if column.Check = disk.CheckNone; updates {
 			column.Check = disk.CheckTimestampUpdate
 		}
 	}
-	if c.Column.Default == nil {
+	if c.Column.Default == nil && c.Column.DefaultExpr == nil {
 		column.Flags |= disk.FlagNoDefault
 		d.defaults[at] = nil
 		return nil
@@ -270,12 +317,20 @@ func (d *Builder) alterDefault(at int, c *ast.AlterSpec) error {
 	return err
 }
 
+// checkNameIsFree fails if a column other than the given one has a name.
+func (d *Builder) checkNameIsFree(at int, name string) error {
+	for i := range d.Table.Columns {
+		if i != at && strings.EqualFold(d.Table.Columns[i].Name, name) {
+			return errno.New(errno.DupFieldname, name)
+		}
+	}
+	return nil
+}
+
 // changeColumn replaces the definition of a column, and moves it if requested.
 func (d *Builder) changeColumn(at int, c *ast.AlterSpec) error {
-	for i := range d.Table.Columns {
-		if i != at && strings.EqualFold(d.Table.Columns[i].Name, c.Column.Name) {
-			return errno.New(errno.DupFieldname, c.Column.Name)
-		}
+	if err := d.checkNameIsFree(at, c.Column.Name); err != nil {
+		return err
 	}
 	origin := d.Origin[at]
 	d.replacedColumn = at + 1
@@ -283,6 +338,9 @@ func (d *Builder) changeColumn(at int, c *ast.AlterSpec) error {
 	d.replacedColumn = 0
 	if err != nil {
 		return err
+	}
+	if (column.Generation == disk.GeneratedVirtual) != (d.Table.Columns[at].Generation == disk.GeneratedVirtual) {
+		return errno.New(errno.UnsupportedOnGenerated, "Changing the STORED status")
 	}
 	to := at
 	if c.First || c.After != "" {
@@ -300,7 +358,7 @@ func (d *Builder) changeColumn(at int, c *ast.AlterSpec) error {
 	d.removeColumn(at)
 	d.Table.Columns = slices.Insert(d.Table.Columns, to, *column)
 	d.defaults = slices.Insert(d.defaults, to, value)
-	d.implicitlyNullable = slices.Insert(d.implicitlyNullable, to, !c.Column.NotNull)
+	d.implicitlyNullable = slices.Insert(d.implicitlyNullable, to, d.isImplicitlyNullable(&c.Column))
 	d.Origin = slices.Insert(d.Origin, to, origin)
 	d.remapKeyColumns(func(i int) int {
 		switch {

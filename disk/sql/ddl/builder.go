@@ -8,23 +8,30 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/computed"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // Defaults supplies the settings that a statement does not specify.
 type Defaults struct {
-	Schema    string // the current database
-	Engine    string
-	Collation uint16
-	Strict    bool
+	Personality personality.Personality
+	Schema      string // the current database
+	Engine      string
+	Collation   uint16
+	Strict      bool
 	// NoEngineSubstitution makes an unknown engine an error, instead of using the default engine.
 	NoEngineSubstitution bool
-	ExplicitTimestamps   bool // a TIMESTAMP is nullable and has no default, like other columns
-	LargePrefix          bool // innodb_large_prefix
+	ExplicitTimestamps   bool           // a TIMESTAMP is nullable and has no default, like other columns
+	WordRules            disk.WordRules // for new FULLTEXT indexes of InnoDB
+	LargePrefix          bool           // innodb_large_prefix
 	// LikeRC1 selects the rules of release 1.0.0-rc1, for a statement that must have the same result as in that release.
 	LikeRC1 bool
+	// Session has the settings with which expressions were written. It may be nil if there are none.
+	Session *eval.Session
 	// EvalDefault evaluates a column's default and returns it in the disk.FormRow format. nil means NULL.
 	EvalDefault func(e ast.Expr, c *disk.Column) ([]byte, error)
 	// ConvertString converts a string literal from the statement to a collation's character set. It is nil if no
@@ -39,6 +46,8 @@ type Builder struct {
 	Details disk.Details
 	Origin  []int // for each column, its position in the old table, or -1 if it is new
 
+	NewCheckNames []string // the names that the statement has chosen for CHECK constraints
+
 	defaults                 [][]byte
 	implicitlyNullable       []bool // columns not declared NOT NULL
 	replacedColumn           int    // position plus 1 of the column being replaced, or 0
@@ -51,6 +60,10 @@ type Builder struct {
 
 	redefined       []string // the columns that ALTER TABLE drops or defines again
 	plainTimestamps []string // see promoteFirstTimestamp
+
+	droppedForeignKeys []string
+	declared           map[string]ast.Expr // see declare
+	trees              computed.Trees
 }
 
 // IsLikeRC1 returns Defaults.LikeRC1.
@@ -65,7 +78,8 @@ var engineNames = map[string]string{
 // CanonicalEngineName returns MySQL's spelling of an engine's name, or "" if tables cannot use the engine.
 func CanonicalEngineName(name string) string { return engineNames[strings.ToUpper(name)] }
 
-const mysqlVersionID = 50509 // recorded in .frm files
+// mysqlVersionID is recorded in .frm files, whose format is that of 5.5 under every personality.
+var mysqlVersionID = uint32(personality.MySQL55.VersionID())
 
 // NewBuilder starts the definition of a new table.
 func NewBuilder(schema, name string, given *Defaults) *Builder {
@@ -80,7 +94,7 @@ func BuilderFrom(t *disk.Table, details *disk.Details, given *Defaults) *Builder
 	if details != nil {
 		d.Details = *details
 	}
-	d.Table.Columns, d.Table.Indexes = slices.Clone(t.Columns), slices.Clone(t.Indexes)
+	d.Table.Columns, d.Table.Indexes, d.Table.Checks = slices.Clone(t.Columns), slices.Clone(t.Indexes), slices.Clone(t.Checks)
 	for i := range d.Table.Indexes {
 		d.Table.Indexes[i].Parts = declaredKeyParts(t, t.Indexes[i].Parts)
 	}
@@ -125,7 +139,7 @@ func (d *Builder) CreateColumns(c *ast.CreateTable) error {
 	return nil
 }
 
-// CreateKeys applies the key definitions, which may name columns that a query has added.
+// CreateKeys applies the keys and constraints, which may name columns that a query has added.
 func (d *Builder) CreateKeys(c *ast.CreateTable) error {
 	var own []ast.Key
 	for i := range c.Columns {
@@ -147,7 +161,7 @@ func (d *Builder) CreateKeys(c *ast.CreateTable) error {
 			return err
 		}
 	}
-	return nil
+	return d.addChecks(new(int), c.Checks...)
 }
 
 // inlineKeys returns the keys declared in a column's definition.
@@ -180,7 +194,7 @@ func (d *Builder) ApplyOptions(o *ast.TableOptions) error {
 		d.context.Warn("Warning", errno.New(errno.WarnUsingOtherHandler, t.Engine, t.Name))
 	}
 	if o.Charset != "" || o.Collation != "" || o.Given["charset"] || o.Given["collate"] { // DEFAULT means the database's collation
-		id, err := ResolveCollation(o.Charset, o.Collation, d.context.Collation)
+		id, err := ResolveCollation(d.context.Personality, o.Charset, o.Collation, d.context.Collation)
 		if err != nil {
 			return err
 		}
@@ -343,20 +357,20 @@ func convertMembers(c *disk.Column, id uint16) error {
 }
 
 // ResolveCollation returns the collation that a character set name and a collation name select.
-func ResolveCollation(charset, name string, otherwise uint16) (uint16, error) {
+func ResolveCollation(p personality.Personality, charset, name string, otherwise uint16) (uint16, error) {
 	id := otherwise
 	if strings.EqualFold(charset, "default") {
 		charset = ""
 	}
 	if charset != "" {
-		if id = collation.DefaultOf(charset); id == 0 {
+		if id = collation.DefaultFor(p, charset); id == 0 {
 			return 0, errno.New(errno.UnknownCharacterSet, charset)
 		}
 	}
 	if name == "" || strings.EqualFold(name, "default") {
 		return id, nil
 	}
-	named := collation.ByName(name)
+	named := collation.Resolve(p, name)
 	if named == 0 {
 		return 0, errno.New(errno.UnknownCollation, name)
 	}
@@ -373,6 +387,12 @@ func (d *Builder) Finish() error {
 	t := &d.Table
 	if len(t.Columns) == 0 {
 		return errno.New(errno.TableMustHaveColumns)
+	}
+	if !slices.ContainsFunc(t.Columns, func(c disk.Column) bool { return !c.Hidden }) {
+		return errno.New(errno.NoVisibleColumn)
+	}
+	if err := d.finishExpressions(); err != nil {
+		return err
 	}
 	d.promoteFirstTimestamp()
 	t.Options &^= disk.OptionPackRecord
@@ -401,7 +421,7 @@ func (d *Builder) Finish() error {
 	if err := d.finishKeys(); err != nil {
 		return err
 	}
-	if err := d.checkAutoIncrement(); err != nil {
+	if err := cmp.Or(d.checkKeyAttributes(), d.checkAutoIncrement()); err != nil {
 		return err
 	}
 	if err := frm.Layout(t, d.defaults); err != nil || !d.warnsOfLaterFeatures {

@@ -86,7 +86,7 @@ func (d *Builder) AddColumn(def *ast.ColumnDefinition, at int) error {
 	}
 	d.Table.Columns = slices.Insert(d.Table.Columns, at, *c)
 	d.defaults = slices.Insert(d.defaults, at, value)
-	d.implicitlyNullable = slices.Insert(d.implicitlyNullable, at, !def.NotNull)
+	d.implicitlyNullable = slices.Insert(d.implicitlyNullable, at, d.isImplicitlyNullable(def))
 	d.Origin = slices.Insert(d.Origin, at, -1)
 	d.remapKeyColumns(func(i int) int {
 		if i >= at {
@@ -95,6 +95,11 @@ func (d *Builder) AddColumn(def *ast.ColumnDefinition, at int) error {
 		return i
 	})
 	return nil
+}
+
+// isImplicitlyNullable reports whether a primary key may make a column NOT NULL.
+func (d *Builder) isImplicitlyNullable(def *ast.ColumnDefinition) bool {
+	return !def.NotNull && !(def.Null && d.context.Personality.ValidatesDefinitionsStrictly())
 }
 
 // remapKeyColumns updates the column numbers of all key parts.
@@ -114,9 +119,13 @@ func (d *Builder) AddQueryColumn(c disk.Column, given int, from *disk.Table, col
 	var value []byte
 	if from != nil {
 		origin := &from.Columns[column]
-		c.Comment = origin.Comment
+		c.Comment, c.ExplicitCollation = origin.Comment, origin.ExplicitCollation
 		c.Flags |= origin.Flags & disk.FlagNoDefault
 		switch {
+		case origin.IsGenerated() && !c.Nullable():
+			c.Flags |= disk.FlagNoDefault
+		case plain && origin.Generation == disk.GeneratedDefault:
+			c.Generation, c.Expression = origin.Generation, origin.Expression
 		case plain && from.Defaults != nil:
 			value = inheritedDefault(from, origin)
 		case plain && c.Nullable() && !c.Type.IsBlob(): // an outer join may have made a derived table's column nullable
@@ -130,6 +139,9 @@ func (d *Builder) AddQueryColumn(c disk.Column, given int, from *disk.Table, col
 			return errno.New(errno.DupFieldname, c.Name)
 		}
 		column, value, loose := d.Table.Columns[at], d.defaults[at], d.implicitlyNullable[at]
+		if column.IsGenerated() {
+			return errno.New(errno.ValueForGenerated, c.Name, d.Table.Name)
+		}
 		if len(column.Comment) == 0 {
 			column.Comment = c.Comment
 		}
@@ -153,7 +165,7 @@ func inheritedDefault(t *disk.Table, c *disk.Column) []byte {
 
 // buildColumn builds a column and its default from a definition.
 func (d *Builder) buildColumn(def *ast.ColumnDefinition) (*disk.Column, []byte, error) {
-	c := &disk.Column{Name: def.Name, Comment: def.Comment, Collation: collation.Binary}
+	c := &disk.Column{Name: def.Name, Comment: def.Comment, Hidden: def.Invisible, Collation: collation.Binary}
 	switch of := def.QualifiedName; {
 	case of == nil || of.Table == "":
 	case of.Schema != "" && of.Schema != d.Table.Schema:
@@ -174,8 +186,12 @@ func (d *Builder) buildColumn(def *ast.ColumnDefinition) (*disk.Column, []byte, 
 	if !def.NotNull && ((!c.Type.IsTimestamp() || d.context.ExplicitTimestamps) && !def.AutoIncrement || def.Null) {
 		c.Flags |= disk.FlagNullable
 	}
+	if def.Generated != nil {
+		return c, nil, d.setGeneration(c, def)
+	}
 	if def.AutoIncrement {
-		if !c.Type.IsInteger() && c.Type != disk.TypeFloat && c.Type != disk.TypeDouble {
+		isFloat := c.Type == disk.TypeFloat || c.Type == disk.TypeDouble
+		if !c.Type.IsInteger() && (!isFloat || d.context.Personality.ValidatesDefinitionsStrictly()) {
 			return nil, nil, errno.New(errno.WrongFieldSpec, def.Name)
 		}
 		c.Check = disk.CheckAutoIncrement
@@ -228,6 +244,11 @@ func (d *Builder) setDefault(c *disk.Column, def *ast.ColumnDefinition) ([]byte,
 		c.Check = disk.CheckTimestampUpdate
 	}
 	switch {
+	case def.DefaultExpr != nil && def.AutoIncrement:
+		return nil, errno.New(errno.InvalidDefault, c.Name)
+	case def.DefaultExpr != nil:
+		c.Generation, c.Expression = disk.GeneratedDefault, d.declare(def.DefaultExpr)
+		return nil, nil
 	case def.Default == nil && c.Type.IsTimestamp() && !c.Nullable() && !d.context.ExplicitTimestamps:
 		switch {
 		case def.OnUpdateNow:
@@ -319,6 +340,9 @@ func (d *Builder) setType(c *disk.Column, t *ast.DataType) error {
 		return nil
 	case c.Type == disk.TypeYear:
 		c.Flags |= disk.FlagNumber | disk.FlagZerofill
+		if c.Length != 4 && d.context.Personality.ValidatesDefinitionsStrictly() {
+			return errno.New(errno.InvalidYearLength)
+		}
 		if c.Length != 2 {
 			c.Length = 4
 		}
@@ -395,7 +419,7 @@ func (d *Builder) setStringType(c *disk.Column, t *ast.DataType) error {
 		if t.National {
 			charset = "utf8"
 		}
-		id, err := ResolveCollation(charset, t.Collation, d.Table.Collation)
+		id, err := ResolveCollation(d.context.Personality, charset, t.Collation, d.Table.Collation)
 		if err != nil {
 			return err
 		}
@@ -404,6 +428,7 @@ func (d *Builder) setStringType(c *disk.Column, t *ast.DataType) error {
 			id = collation.ByName(info.Charset + "_bin")
 		}
 		c.Collation = id
+		c.ExplicitCollation = (charset != "" || t.Collation != "") && d.context.Personality.ShowsDictionaryDefinitions()
 	}
 	info, _ := collation.Lookup(c.Collation)
 	switch {
@@ -515,7 +540,7 @@ func (d *Builder) setEnumValues(c *disk.Column, t *ast.DataType) error {
 // CopyColumn adds a column of another table, with its default but without AUTO_INCREMENT.
 func (d *Builder) CopyColumn(t *disk.Table, column int, name string) {
 	c := t.Columns[column]
-	c.Name = name
+	c.Name, c.Hidden, c.Generation, c.Expression = name, false, disk.NotGenerated, ""
 	if c.Check == disk.CheckAutoIncrement {
 		c.Check = disk.CheckNone
 	}
@@ -531,10 +556,13 @@ func FormatType(t *ast.DataType, given *Defaults) string {
 	}
 	c := &d.Table.Columns[0]
 	text := string(frm.AppendType(nil, c))
+	if given.Personality.ShowsDictionaryDefinitions() {
+		text = string(frm.AppendPlainType(nil, c))
+	}
 	if c.IsText() {
 		info, _ := collation.Lookup(c.Collation)
 		text += " CHARSET " + info.Charset
-		if !info.Default {
+		if c.Collation != collation.DefaultFor(given.Personality, info.Charset) {
 			text += " COLLATE " + info.Name
 		}
 	}

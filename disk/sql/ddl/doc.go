@@ -10,9 +10,10 @@
 //   - index.go: indexes, their limits and their order
 //   - alter.go: the specifications of ALTER TABLE
 //   - inplace.go: which changes MySQL makes without copying rows
-//   - foreignkey.go: validation of foreign keys against other tables
+//   - foreignkey.go: validation of foreign keys against other tables; foreignkeychange.go: the rules of MySQL 8.4
+//   - expression.go: validation of the expressions of check.go, generated.go and functional.go
 //   - engine.go, rowformat.go: restrictions of the storage engines
 //
-// Each definition matches the one that MySQL 5.5.9 builds from the same statement, so that the .frm files
-// are identical byte for byte.
+// Under the 5.5 personality, each definition matches the one that MySQL 5.5.9 builds from the same statement, so that
+// the .frm files are identical byte for byte.
 package ddl

@@ -43,6 +43,9 @@ func CannotAddForeignKey(schema, table string) error {
 // ValidateNew checks that a table can be created with its new foreign keys. `name` is the name under which the table is
 // being created.
 func (r *ForeignKeyValidator) ValidateNew(d *Builder, name string) error {
+	if d.context.Personality.TracksForeignKeys() {
+		return r.validateTrackedNew(d)
+	}
 	for i := range d.newForeignKeys {
 		key := &d.Details.ForeignKeys[i]
 		parent, err := r.parent(&d.Table, key)
@@ -93,6 +96,9 @@ func (r *ForeignKeyValidator) parent(t *disk.Table, key *disk.ForeignKey) (*disk
 // ValidateExisting checks that an altered table still supports its existing foreign keys and those that refer to it.
 // The parameter `copied` is the name of its temporary copy.
 func (r *ForeignKeyValidator) ValidateExisting(d *Builder, old *disk.Table, copied string) error {
+	if d.context.Personality.TracksForeignKeys() {
+		return r.validateTracked(d, old)
+	}
 	innodb := d.Table.Kind() == disk.InnoDB
 	if !innodb && len(d.Details.ForeignKeys) > 0 {
 		return errno.New(errno.RowIsReferenced)
@@ -183,7 +189,10 @@ func brokenForeignKeyError(d *Builder, old *disk.Table, columns []string, copied
 func (d *Builder) MarkUnchangedForeignKeys(old *disk.Table) {
 	changes := func(name string) bool {
 		now, before := d.Table.Column(name), old.Column(name)
-		if now < 0 || before < 0 || d.Origin[now] != before {
+		if now >= 0 && len(d.Details.RenamedColumns) > 0 {
+			before = d.Origin[now]
+		}
+		if now < 0 || before < 0 || d.Origin[now] != before || d.Table.Columns[now].IsGenerated() {
 			return true
 		}
 		a, b := &d.Table.Columns[now], &old.Columns[before]

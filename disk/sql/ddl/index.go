@@ -15,6 +15,7 @@ import (
 
 const (
 	primaryKeyName    = "PRIMARY"
+	usingHash         = 3 // a value of disk.Index.Algorithm
 	keysMax           = 64
 	partsMax          = 16
 	algorithmOf       = "BTREE"
@@ -38,6 +39,11 @@ func (d *Builder) keyLengthLimits() (key, part int) {
 // Otherwise long keys are cut to a prefix, as in 5.5.
 func (d *Builder) chooseKeyLimit() {
 	t := &d.Table
+	t.DynamicByDefault = t.Kind() == disk.InnoDB && d.context.Personality.DefaultsToDynamicRows()
+	if t.DynamicByDefault {
+		d.longKeyParts = t.RowFormat == disk.RowFormatDefault || t.RowFormat == disk.RowFormatDynamic || t.RowFormat == disk.RowFormatCompressed
+		return
+	}
 	if !d.context.LargePrefix || t.Kind() != disk.InnoDB {
 		return
 	}
@@ -66,7 +72,7 @@ func (d *Builder) AddKey(k *ast.Key) error { return d.addKey(k, 0) }
 // addKey adds an index with flags. An index generated for a foreign key is dropped when another index can serve that
 // key.
 func (d *Builder) addKey(k *ast.Key, flags uint16) error {
-	x := disk.Index{Name: k.Name, Unique: k.Primary || k.Unique, KeyBlockSize: uint16(k.BlockSize), Flags: flags}
+	x := disk.Index{Name: k.Name, Unique: k.Primary || k.Unique, KeyBlockSize: uint16(k.BlockSize), Flags: flags, Invisible: k.Invisible}
 	switch {
 	case k.Primary:
 		if d.Table.Index(primaryKeyName) >= 0 {
@@ -80,7 +86,7 @@ func (d *Builder) addKey(k *ast.Key, flags uint16) error {
 	case "BTREE":
 		x.Algorithm = 1
 	case "HASH":
-		x.Algorithm = 3
+		x.Algorithm = usingHash
 	}
 	if k.Fulltext {
 		x.Flags |= disk.IndexFulltext
@@ -99,6 +105,7 @@ func (d *Builder) addKey(k *ast.Key, flags uint16) error {
 		if err := d.addPart(&x, &p); err != nil {
 			return err
 		}
+		x.Parts[len(x.Parts)-1].Descending = p.Descending && d.context.Personality.KeepsDescendingKeys()
 	}
 	d.Table.Indexes = slices.DeleteFunc(d.Table.Indexes, func(y disk.Index) bool { return y.Flags&disk.IndexGenerated != 0 && hasKeyPrefix(&x, &y) })
 	if flags&disk.IndexGenerated != 0 && slices.ContainsFunc(d.Table.Indexes, func(y disk.Index) bool { return hasKeyPrefix(&y, &x) }) {
@@ -107,7 +114,9 @@ func (d *Builder) addKey(k *ast.Key, flags uint16) error {
 	if x.Name != "" && d.Table.Index(x.Name) >= 0 {
 		return errno.New(errno.DupKeyname, x.Name)
 	}
-	if x.Name == "" {
+	if x.Name == "" && slices.ContainsFunc(k.Parts, func(p ast.KeyPart) bool { return p.Expr != nil }) {
+		x.Name = d.uniqueIndexName("functional_index")
+	} else if x.Name == "" {
 		x.Name = d.uniqueIndexName(d.Table.Columns[x.Parts[0].Column].Name)
 	}
 	var err error
@@ -131,8 +140,11 @@ func (d *Builder) uniqueIndexName(column string) string {
 }
 
 func (d *Builder) addPart(x *disk.Index, p *ast.KeyPart) error {
+	if p.Expr != nil {
+		return d.addFunctionalPart(x, p.Expr)
+	}
 	at := d.Table.Column(p.Column)
-	if at < 0 {
+	if at < 0 || d.Table.Columns[at].Functional {
 		return errno.New(errno.KeyColumnDoesNotExist, p.Column)
 	}
 	if slices.ContainsFunc(x.Parts, func(q disk.KeyPart) bool { return q.Column == at }) {
@@ -149,8 +161,18 @@ func (d *Builder) finishKeys() error {
 	for i := range t.Indexes {
 		x := &t.Indexes[i]
 		x.Flags &^= disk.IndexNullable
+		if x.Algorithm == usingHash && t.Kind() != disk.Memory && d.context.Personality.ShowsDictionaryDefinitions() {
+			x.Algorithm = 0 // the engine builds a B-tree
+		}
 		switch {
+		case len(x.Parser) > 0 && t.Kind() == disk.MyISAM && d.context.Personality.HasInnoDBFulltext():
+			return errno.New(errno.NotSupportedYet, "WITH PARSER in MyISAM")
 		case x.Ordered() || t.Kind() != disk.InnoDB && t.Kind() != disk.Memory:
+		case x.Fulltext() && t.Kind() == disk.InnoDB && d.context.Personality.HasInnoDBFulltext():
+			x.Words = cmp.Or(x.Words, d.context.WordRules)
+			if err := checkInnoDBFulltext(t, x); err != nil {
+				return err
+			}
 		case x.Flags&disk.IndexFulltext != 0:
 			return errno.New(errno.TableCantHandleFt)
 		default:
@@ -163,6 +185,9 @@ func (d *Builder) finishKeys() error {
 					return errno.New(errno.PrimaryCantHaveNull)
 				}
 				c.Flags &^= disk.FlagNullable
+				if d.defaults[x.Parts[j].Column] == nil && c.Generation == disk.NotGenerated && c.Check != disk.CheckAutoIncrement && !c.DefaultsToNow() && d.context.Personality.ValidatesDefinitionsStrictly() {
+					c.Flags |= disk.FlagNoDefault
+				}
 			}
 			if err := d.finishPart(x, j); err != nil {
 				return err
@@ -261,7 +286,7 @@ func (d *Builder) finishPart(x *disk.Index, at int) error {
 		p.Prefix = false
 	}
 	if _, most := d.keyLengthLimits(); p.Length > most {
-		if x.Unique {
+		if x.Unique || c.Functional || d.context.Strict && d.context.Personality.ValidatesDefinitionsStrictly() {
 			return errno.New(errno.TooLongKey, most)
 		}
 		d.context.Warn("Warning", errno.New(errno.TooLongKey, most))
@@ -297,6 +322,9 @@ const foreignKeyNameBytesMax = 255
 func (d *Builder) AddForeignKey(f *ast.ForeignKey) error {
 	made := disk.ForeignKey{Name: f.Name, Columns: f.Columns, Table: f.Table.Name, Schema: f.Table.Schema, References: f.References,
 		OnDelete: f.OnDelete, OnUpdate: f.OnUpdate}
+	if made.KeepsRestrict = d.context.Personality.ShowsDictionaryDefinitions(); made.KeepsRestrict { // NO ACTION is the default
+		made.OnDelete, made.OnUpdate = strings.TrimPrefix(f.OnDelete, "NO ACTION"), strings.TrimPrefix(f.OnUpdate, "NO ACTION")
+	}
 	if made.Schema == "" {
 		made.Schema = d.Table.Schema
 	}

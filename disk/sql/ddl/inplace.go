@@ -17,6 +17,9 @@ func EffectiveChanges(changes []ast.AlterSpec, old, now *disk.Table) []ast.Alter
 			return false
 		}
 		a, b := &old.Columns[at], &now.Columns[at]
+		if len(c.Column.Checks) > 0 || b.IsGenerated() && (!a.IsGenerated() || a.Expression != b.Expression) {
+			return false
+		}
 		more := len(b.Values) >= len(a.Values) && slices.EqualFunc(a.Values, b.Values[:len(a.Values)], bytes.Equal)
 		named := strings.EqualFold(a.Name, b.Name) || old.Kind() == disk.MyISAM
 		return named && a.Type == b.Type && a.Collation == b.Collation && a.Pack == b.Pack && a.Check == b.Check &&
@@ -34,8 +37,10 @@ func IsInPlaceAlter(changes []ast.AlterSpec, o *ast.TableOptions, isInnoDB bool)
 	}
 	return !slices.ContainsFunc(changes, func(c ast.AlterSpec) bool {
 		switch c.Kind {
-		case ast.SetDefault:
+		case ast.SetDefault, ast.RenameColumn, ast.SetColumnVisibility, ast.SetKeyVisibility, ast.DropCheck:
 			return false
+		case ast.AddCheck, ast.AlterCheck:
+			return !c.Check.NotEnforced
 		case ast.AddKey:
 			return !isInnoDB
 		case ast.DropKey:
@@ -53,6 +58,20 @@ func (d *Builder) AddsNotNull(old *disk.Table) bool {
 	}
 	for i, from := range d.Origin {
 		if from >= 0 && old.Columns[from].Nullable() && !d.Table.Columns[i].Nullable() {
+			return true
+		}
+	}
+	return false
+}
+
+// ChangesColumnType reports whether a stored column gets another type, or becomes shorter.
+func (d *Builder) ChangesColumnType(old *disk.Table) bool {
+	for i, from := range d.Origin {
+		if from < 0 || old.Columns[from].Generation == disk.GeneratedVirtual {
+			continue
+		}
+		a, b := &old.Columns[from], &d.Table.Columns[i]
+		if a.Type != b.Type || b.Pack < a.Pack || a.Type.IsInteger() && a.Unsigned() != b.Unsigned() {
 			return true
 		}
 	}

@@ -14,10 +14,14 @@ func LaterFeatureWarning(t *disk.Table) *errno.Error {
 	if len(features) == 0 {
 		return nil
 	}
+	needed := "MySQL 5.7"
+	if frm.NeedsOwnFormat(t) {
+		needed = "panda"
+	}
 	const listedMax = 3
 	if len(features) > listedMax {
 		features = append(features[:listedMax], "and more")
 	}
 	return &errno.Error{Code: errno.UnknownError, State: errno.State(errno.UnknownError),
-		Text: "MySQL 5.5 cannot open table '" + t.Name + "', which needs MySQL 5.7: " + strings.Join(features, "; ")}
+		Text: "MySQL 5.5 cannot open table '" + t.Name + "', which needs " + needed + ": " + strings.Join(features, "; ")}
 }

@@ -29,6 +29,8 @@ func (w *deparser) writeCall(e ast.Expr) {
 		w.writeFunction(e)
 	case *ast.Aggregate:
 		w.writeAggregate(e)
+	case *ast.WindowCall:
+		w.writeWindowCall(e)
 	case *ast.Cast:
 		w.write("cast(")
 		w.writeExpr(e.X)
@@ -65,6 +67,8 @@ func takesJSON(e ast.Expr) bool {
 		return strings.HasPrefix(e.Name, "json_")
 	case *ast.Aggregate:
 		return strings.HasPrefix(e.Name, "json_")
+	case *ast.WindowCall:
+		return strings.HasPrefix(e.Name, "json_")
 	case *ast.Cast:
 		return e.Type.Name == "json"
 	}
@@ -83,6 +87,12 @@ func (w *deparser) writeFunction(c *ast.Call) {
 	}
 	args := c.Args
 	switch c.Name {
+	case ast.MemberOf:
+		w.writeMemberOf(c)
+		return
+	case ast.JSONValueWithClauses:
+		w.writeJSONValue(c)
+		return
 	case "date", "time":
 		if c.Name == "time" && c.KeepsFraction {
 			break
@@ -201,8 +211,8 @@ func (w *deparser) castType(t *ast.DataType) string {
 		if charset == "" {
 			charset = w.f.Charset
 		}
-		return "char" + length + " charset " + charset
-	case "datetime", "time":
+		return "char" + length + " charset " + charset + either(t.Binary, " binary", "")
+	case "datetime", "time", "float":
 		return t.Name + length
 	case "decimal":
 		digits := t.Length

@@ -5,6 +5,8 @@
 // is expanded. AppendQuery (query.go) then produces the SQL for the .frm file. Options holds the settings that affect
 // the output. Expressions are written in expression.go and call.go.
 //
+// AppendDefinition (definition.go) writes the expressions of table definitions, as MySQL 8.4 does.
+//
 // Restyle (showcreate.go) adapts the output of SHOW CREATE TABLE to sql_mode, and StripSchema removes
 // the current database from qualified names.
 //

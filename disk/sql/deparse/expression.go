@@ -12,6 +12,8 @@ type Options struct {
 	Charset   string // of the connection; written in CAST(x AS CHAR)
 	ReadsJSON bool   // the query reads a JSON column
 	WeekMode  int    // default_week_format; written in WEEK(x)
+
+	RegexpAsCall bool // a table definition has REGEXP_LIKE(x, y) for x REGEXP y
 }
 
 // operators holds the spelling of each infix operator in MySQL's output.
@@ -24,11 +26,12 @@ var operators = map[ast.Op]string{
 }
 
 type deparser struct {
-	text        []byte
-	f           *Options
-	inCondition bool // in a condition, where NOT NOT x is x
-	usesJSON    bool // the query has JSON values, for which TRUE is not 1
-	depth       int  // query nesting depth
+	inDefinition bool // see AppendDefinition
+	text         []byte
+	f            *Options
+	inCondition  bool // in a condition, where NOT NOT x is x
+	usesJSON     bool // the query has JSON values, for which TRUE is not 1
+	depth        int  // query nesting depth
 }
 
 func (w *deparser) write(texts ...string) {
@@ -68,7 +71,10 @@ func (w *deparser) writeOperand(e ast.Expr) {
 }
 
 func (w *deparser) writeExpr(e ast.Expr) {
-	switch e := ast.PushDownNot(e, w.inCondition).(type) {
+	if e = ast.PushDownNot(e, w.inCondition); w.inDefinition && w.writeInDefinition(e) {
+		return
+	}
+	switch e := e.(type) {
 	case *ast.Literal:
 		w.writeLiteral(e)
 	case *ast.Column:

@@ -30,17 +30,24 @@ func (w *deparser) writeSubquery(q *ast.Query) {
 }
 
 func (w *deparser) writeQuery(q *ast.Query) {
+	w.writeWith(q)
 	distinct := 0 // position of the last UNION without ALL; all earlier UNIONs are written without ALL too
 	for i := range q.Selects {
-		if i > 0 && !q.All[i] {
+		if i > 0 && !q.All[i] && q.Operator == ast.Union {
 			distinct = i
 		}
 	}
 	for i, s := range q.Selects {
 		if i > 0 {
-			w.write(either(i > distinct, " union all ", " union "))
+			w.write(" ", q.Operator.String(), either(i > distinct && q.All[i], " all ", " "))
 		}
-		braced := s.Parenthesized && (w.depth == 0 || i > 0 || len(q.Selects) == 1 && (q.Order != nil || q.Limit != nil))
+		if nested := s.Operand(); nested != nil {
+			w.write("(")
+			w.writeQuery(nested)
+			w.write(")")
+			continue
+		}
+		braced := s.Parenthesized && (w.depth == 0 || q.Standard || i > 0 || len(q.Selects) == 1 && (q.Order != nil || q.Limit != nil))
 		w.write(either(braced, "(", ""))
 		w.writeSelect(s)
 		w.write(either(braced, ")", ""))
@@ -82,6 +89,7 @@ func (w *deparser) writeSelect(s *ast.Select) {
 	w.writeOrder(" group by ", s.Group, s.Items)
 	w.write(either(s.Rollup, " with rollup", ""))
 	w.writeCondition(" having ", s.Having)
+	w.writeWindowClause(s.Windows)
 	w.writeOrder(" order by ", s.Order, s.Items)
 	w.writeLimit(s.Limit)
 }
@@ -175,18 +183,14 @@ func (w *deparser) writeTableRef(t ast.TableRef) {
 			w.writeIdentifier(t.Schema)
 			w.write(".")
 		}
-		w.writeIdentifier(t.Name)
-		if t.Alias != "" && t.Alias != t.Name {
-			w.write(" ")
-			w.writeIdentifier(t.Alias)
-		}
+		w.writeAliased(t.Name, t.Alias)
 		for _, h := range t.Hints {
 			w.writeIndexHint(&h)
 		}
 	case *ast.DerivedTable:
-		w.writeSubquery(t.Query)
-		w.write(" ")
-		w.writeIdentifier(t.Alias)
+		w.writeDerived(t)
+	case *ast.RecursiveTable:
+		w.writeAliased(t.Name, t.Alias)
 	case *ast.Join:
 		w.write("(")
 		w.writeTableRef(t.Left)

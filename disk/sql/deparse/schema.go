@@ -17,6 +17,8 @@ func StripSchema(text []byte, schema string, q *ast.Query) (short []byte) {
 		switch n := node.(type) {
 		case *ast.TableName:
 			readsOther = readsOther || n.Schema != "" && n.Schema != schema
+		case *ast.CommonTable: // it would hide an unqualified table of the same name
+			aliased[frm.QuoteIdentifier(n.Name)] = true
 		case *ast.Column:
 			if n.Schema == "" && n.Table == schema {
 				aliased[frm.QuoteIdentifier(n.Name)] = true

@@ -30,12 +30,14 @@ func (w *Writer) CopyRow(from *planner.Source, row *disk.Row, origin []int) erro
 }
 
 func (w *Writer) copyRows(from *planner.Source, next func() (*disk.Row, error), origin []int) (copied uint64, err error) {
-	w.MultiRow, w.Inserting, w.copying = true, true, true
+	w.MultiRow, w.Inserting, w.copying, w.name = true, true, true, from.Name
 	w.AssignsAutoIncrement = w.autoColumn >= 0 && origin[w.autoColumn] >= 0
 	w.keepZeroID = w.AssignsAutoIncrement && from.Table.Columns[origin[w.autoColumn]].Check == disk.CheckAutoIncrement
 	named := make([]bool, len(w.table.Columns))
 	for i := range named {
-		named[i] = origin[i] >= 0 || !isLaterAutomatic(w.table, i) // a named column does not get the current time
+		c := &w.table.Columns[i]
+		getsNow := isLaterAutomatic(w.table, i) || c.DefaultsToNow() && w.EvalSession.Personality.FillsAddedTimestamps()
+		named[i] = origin[i] >= 0 || !getsNow && c.Generation != disk.GeneratedDefault // the default of a named column is not computed
 	}
 	defer w.bulk.close()
 	same := w.unchangedColumns(from, origin)
@@ -59,9 +61,12 @@ func (w *Writer) copyRows(from *planner.Source, next func() (*disk.Row, error), 
 		for i := 0; i < len(made) && err == nil; i++ {
 			if same[i] && row.Form == w.form {
 				made[i] = row.Values[origin[i]]
-			} else if origin[i] >= 0 {
+			} else if origin[i] >= 0 && !w.table.Columns[i].IsGenerated() {
 				made[i], err = w.convertColumn(from, origin[i], i, row)
 			}
+		}
+		if err == nil && w.hasExpressions {
+			err = w.completeCopy(made, named)
 		}
 		if err == nil {
 			err = w.passExplicitID(w.assignAutoIncrement(made), false)
@@ -111,7 +116,7 @@ func isNoPartitionError(err error) bool {
 // convertColumn converts the value of an old column to the type of the new one.
 func (w *Writer) convertColumn(from *planner.Source, old, now int, row *disk.Row) ([]byte, error) {
 	c := &from.Table.Columns[old]
-	v := values.FromColumn(c, row.Form, row.Values[old], w.EvalSession.Zone)
+	v := w.EvalSession.FromColumn(c, row.Form, row.Values[old])
 	t := values.TypeOf(c)
 	switch to := w.table.Columns[now].Type; {
 	case v.IsNull():
@@ -158,7 +163,7 @@ func onlyShortens(from, to *disk.Column) bool {
 
 // checkAddedDates returns an error if the existing rows would get a zero date that NO_ZERO_DATE forbids.
 func (w *Writer) checkAddedDates(origin []int) error {
-	if w.EvalSession.Mode&eval.ModeNoZeroDate == 0 {
+	if w.EvalSession.Mode&eval.ModeNoZeroDate == 0 || !w.isStrict() && w.EvalSession.Personality.ZeroDatesNeedStrictMode() {
 		return nil
 	}
 	for i, at := range origin {

@@ -31,8 +31,12 @@ type Delete struct {
 
 // Run deletes the matching rows. If a cascade removes a row after it was found, that row does not count towards LIMIT,
 // so Run repeats the search.
-func (d *Delete) Run() error {
-	err := d.findAndDelete()
+func (d *Delete) Run() (err error) {
+	if w := d.Writers[0]; w.EvalSession.Personality.RejectsInvalidValues() {
+		w.StrictWriter = w
+		defer w.applyStrictError(&err)
+	}
+	err = d.findAndDelete()
 	for before := uint64(0); err == nil && d.Plan.Select.Limit != nil && d.vanished && !d.refused && d.Deleted > before; {
 		d.vanished, before = false, d.Deleted
 		err = d.deleteDuringScan()
@@ -47,7 +51,7 @@ func (d *Delete) Run() error {
 
 func (d *Delete) deleteDuringScan() error {
 	ctx := d.Context
-	return executor.ScanForDelete(ctx, d.Plan.Select, d.Deleted, func() bool {
+	return executor.ScanForDelete(ctx, d.Plan.Select, d.Deleted, d.Writers[0].reread, func() bool {
 		if err := d.deleteRow(d.Writers[0], ctx.Rows[d.Tables[0].Number].Clone(nil)); err != nil {
 			ctx.Fail(err)
 		}
@@ -64,6 +68,9 @@ func (d *Delete) findAndDelete() error {
 	}
 	rows := executor.CollectRows(ctx, sel, d.Tables)
 	defer rows.Close()
+	if err := d.Writers[0].StrictError; err != nil {
+		return err
+	}
 	searchErr := ctx.Err
 	if searchErr != nil && !failsAtRow(searchErr) {
 		return searchErr

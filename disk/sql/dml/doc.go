@@ -16,6 +16,9 @@
 //
 // view.go rewrites INSERT statements that target views, and safeupdates.go enforces sql_safe_updates.
 //
+// A row gets its expression defaults, passes the BEFORE triggers, gets its generated columns, and must then satisfy the
+// CHECK constraints (computed.go).
+//
 // # Invariants
 //
 //  1. A value that does not fit its column is an error if sql_mode is strict, and otherwise a

@@ -69,7 +69,10 @@ func NewInsert(p *planner.Planner, target *planner.InsertTarget, q *ast.Insert, 
 	if len(q.Columns) == 0 && len(q.Rows) > 0 && len(q.Rows[0]) == 0 { // VALUES ()
 		clear(i.assigned)
 	}
-	if err = i.compile(p, target); err == nil && i.query == nil {
+	if err = i.compile(p, target); err == nil {
+		err = i.checkGeneratedTargets()
+	}
+	if err == nil && i.query == nil {
 		err = p.CheckTargetNotInSubquery(target.Table, "INSERT")
 	}
 	return i, err
@@ -182,7 +185,7 @@ func (i *Insert) Info(ofOne bool) string {
 	return fmt.Sprintf("Records: %d  Duplicates: %d  Warnings: %d", i.Records, i.Duplicates, i.WarningCount)
 }
 
-// resolveColumnList resolves the column list of an INSERT. An empty list means all columns.
+// resolveColumnList resolves the column list of an INSERT. An empty list means all visible columns.
 func resolveColumnList(t *disk.Table, names []*ast.Column) (columns []int, given []bool, err error) {
 	given = make([]bool, len(t.Columns))
 	for _, n := range names {
@@ -197,7 +200,9 @@ func resolveColumnList(t *disk.Table, names []*ast.Column) (columns []int, given
 	}
 	if len(names) == 0 {
 		for at := range t.Columns {
-			columns, given[at] = append(columns, at), true
+			if !t.Columns[at].Hidden {
+				columns, given[at] = append(columns, at), true
+			}
 		}
 	}
 	return columns, given, nil
@@ -233,6 +238,11 @@ func (i *Insert) compile(p *planner.Planner, target *planner.InsertTarget) (err 
 		i.rows = append(i.rows, compiled)
 	}
 	target.RequirePrivilege(planner.Read)
+	if q.RowAlias != "" {
+		if err = target.AddRowAlias(q.RowAlias, q.RowAliasColumns, i.columns); err != nil {
+			return err
+		}
+	}
 	if i.updates, err = compileAssignments(target, q.Update); err != nil || i.query == nil {
 		return err
 	}
@@ -414,7 +424,27 @@ func (i *Insert) defaultValue(at int) ([]byte, error) {
 	if at == i.autoColumn {
 		return nil, nil
 	}
-	return i.explicitDefault(at)
+	return i.explicitDefault(at, i.row.Values)
+}
+
+// completeRow evaluates the table's expressions and BEFORE triggers, and reports whether the row may be inserted.
+func (i *Insert) completeRow(row [][]byte) (ok bool, err error) {
+	if err = i.computeDefaults(row, i.assigned); err == nil {
+		err = i.fireBefore("INSERT", nil, row, i.assigned)
+	}
+	if err == nil {
+		err = i.generate(row)
+	}
+	if err != nil {
+		return false, err
+	}
+	if refused := i.checkNewRow(row); refused != nil {
+		return false, i.skipIfIgnoring(refused)
+	}
+	if ok, err = i.satisfiesChecks(row); !ok {
+		i.Duplicates++
+	}
+	return ok, err
 }
 
 // writeRow inserts a row, fires the triggers, and handles a duplicate key as the statement specifies.
@@ -422,11 +452,8 @@ func (i *Insert) writeRow(row [][]byte) error {
 	if i.StrictError != nil {
 		return i.StrictError
 	}
-	if err := i.fireBefore("INSERT", nil, row); err != nil {
+	if ok, err := i.completeRow(row); !ok {
 		return err
-	}
-	if err := i.checkNewRow(row); err != nil {
-		return i.skipIfIgnoring(err)
 	}
 	if err := i.lockAutoIncrement(); err != nil {
 		return err
@@ -443,7 +470,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 		err = i.passExplicitID(err, i.transactional && (i.statement.Replace || i.rows == nil)) // as InnoDB does for INSERT … SELECT and LOAD DATA
 		var duplicate *disk.DuplicateError
 		switch {
-		case i.ignore && isNoPartitionError(err):
+		case i.ignore && (isNoPartitionError(err) || i.skipsOrphan(err)):
 			i.Duplicates++
 			return nil
 		case err == nil:
@@ -489,6 +516,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 			i.restoreAutoIncrement()
 			i.LastExplicitID = cmp.Or(i.generatedID, i.LastExplicitID) // the statement reports the id of its last row, stored or not
 			i.Duplicates++
+			i.warnOfDuplicate(duplicate, row)
 			return nil
 		default:
 			return i.duplicateKeyError(duplicate, row)
@@ -553,16 +581,24 @@ func (i *Insert) updateDuplicate(conflict *disk.DuplicateError, row [][]byte) er
 		}
 		return nil
 	}
+	if ok, err := i.satisfiesChecks(changed); !ok {
+		return err
+	}
 	i.Copied += 2
 	err = i.update(other, changed)
 	var duplicate *disk.DuplicateError
 	if errors.As(err, &duplicate) {
 		if i.ignore {
+			i.warnOfDuplicate(duplicate, changed)
 			i.Copied -= 2
 			i.Duplicates++
 			return nil
 		}
 		return i.duplicateKeyError(duplicate, changed)
+	}
+	if i.ignore && i.skipsOrphan(err) {
+		i.Copied -= 2
+		return nil
 	}
 	if !i.ignore { // with IGNORE, only skipped rows count as duplicates
 		i.Duplicates++

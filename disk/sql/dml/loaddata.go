@@ -49,7 +49,9 @@ func AsInsert(q *ast.LoadData, shown []disk.Column) *ast.Insert {
 func fieldsOf(q *ast.LoadData, shown []disk.Column) []ast.Expr {
 	fields := q.Fields
 	for i := 0; len(q.Fields) == 0 && i < len(shown); i++ {
-		fields = append(fields, &ast.Column{Name: shown[i].Name})
+		if !shown[i].Hidden {
+			fields = append(fields, &ast.Column{Name: shown[i].Name})
+		}
 	}
 	return fields
 }
@@ -99,6 +101,9 @@ func (l *LoadData) compileSets(known *eval.Session, columns []int) error {
 	l.target.ShowToSubqueries()
 	for i, set := range l.load.Set {
 		value, err := l.target.CompileValue(set.Value)
+		if err == nil && value != nil {
+			err = l.target.Table.CheckAssignable(columns[i])
+		}
 		if err != nil {
 			return err
 		}
@@ -203,6 +208,7 @@ func (l *LoadData) insertRow(fields []rowfile.Field, surplus bool) (err error) {
 			l.EvalSession.SetVariable(p.name, v, &t)
 		case i >= len(fields):
 			made[p.column] = l.missingField(p.column)
+		case l.table.Columns[p.column].IsGenerated(): // the field is skipped
 		case v.IsNull():
 			made[p.column] = l.nullField(p.column)
 		default:
@@ -252,6 +258,8 @@ func (l *LoadData) nullField(column int) []byte {
 		return nil
 	case l.takesNowForNull(c):
 		return l.currentTimestamp(c)
+	case l.defersNulls:
+		return nil
 	default:
 		l.Warn("Warning", errno.New(errno.WarnNullToNotnull, c.Name, l.Statement.Row))
 		return l.implicitDefault(c)

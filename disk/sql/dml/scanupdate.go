@@ -65,7 +65,7 @@ func (w *Writer) mayMoveInScan(t *planner.Table) bool {
 	}
 	return slices.ContainsFunc(order, func(at int) bool {
 		c := &w.table.Columns[at]
-		assignable := c.UpdatesToNow()
+		assignable := c.UpdatesToNow() || c.IsGenerated()
 		if !assignable && w.HasTriggers {
 			_, assignable = w.TriggerUses(w.Source, c.Name)
 		}

@@ -84,7 +84,9 @@ func (u *Update) Run() (err error) {
 		return u.runRowByRow(t)
 	}
 	u.buffersRows = true
-	u.StrictWriter = nil // the search phase evaluates expressions as a SELECT does
+	if !w.EvalSession.Personality.RejectsInvalidValues() {
+		u.StrictWriter = nil // the search phase evaluates expressions as a SELECT does
+	}
 	rows := executor.CollectRows(u.ctx, u.plan.Select, u.plan.Select.Tables)
 	defer rows.Close()
 	u.StrictWriter = w
@@ -164,7 +166,7 @@ func (w *Writer) assign(row [][]byte, sets []assignment) (refused error) {
 		var value []byte
 		var err error
 		if set.value == nil {
-			value, err = w.explicitDefault(set.column)
+			value, err = w.explicitDefault(set.column, row)
 		} else if v := set.value.Eval(w.ctx); w.ctx.Err != nil {
 			return cmp.Or(refused, w.ctx.Err)
 		} else if w.StrictError != nil {
@@ -238,6 +240,9 @@ func (u *Update) writeRow(t *updateTarget, row *disk.Row, changed [][]byte) erro
 		}
 		return refused
 	}
+	if ok, err := w.satisfiesChecks(changed); !ok {
+		return err
+	}
 	err := w.update(row, changed)
 	if err != nil {
 		var duplicate *disk.DuplicateError
@@ -246,9 +251,10 @@ func (u *Update) writeRow(t *updateTarget, row *disk.Row, changed [][]byte) erro
 			if !w.ignore {
 				return sqlErr
 			}
+			w.warnOfDuplicate(duplicate, changed)
 			return nil
 		}
-		if w.ignore && isNoPartitionError(err) {
+		if w.ignore && (isNoPartitionError(err) || w.skipsOrphan(err)) {
 			return nil
 		}
 		return err
@@ -273,17 +279,18 @@ func (u *Update) checkViewOptions(t *planner.Table) *errno.Error {
 	return nil
 }
 
-// beforeUpdate fires the BEFORE UPDATE triggers, and then sets the automatic timestamp, overriding any value that they
-// assigned. The result `done` reports that the row is unchanged.
+// beforeUpdate fires the BEFORE UPDATE triggers, and then sets the automatic timestamp and the generated columns,
+// overriding any value that they assigned. The result `done` reports that the row is unchanged.
 func (w *Writer) beforeUpdate(old, changed [][]byte, sets []assignment) (done bool, err error) {
 	if w.HasTriggers {
-		if err := w.fireBefore("UPDATE", old, changed); err != nil {
+		if err := w.fireBefore("UPDATE", old, changed, nil); err != nil {
 			return false, err
 		}
+		w.restoreGenerated(old, changed)
 	}
 	if w.rowsEqual(old, changed) {
 		return true, nil
 	}
 	w.setOnUpdateTimestamp(old, changed, sets)
-	return false, nil
+	return false, w.generate(changed)
 }

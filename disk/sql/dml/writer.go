@@ -8,7 +8,9 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/jsondoc"
+	"github.com/pandabeardb/panda/disk/sql/computed"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -45,11 +47,18 @@ type Writer struct {
 	keepZeroID       bool            // 0 is an ordinary AUTO_INCREMENT value, because rows are being copied
 	view             *planner.Source // the view that rows are inserted through, or nil
 	bulk             bulkLoad
+
+	name           string              // of the table, or of the one that ALTER TABLE copies
+	evaluator      *computed.Evaluator // see expressions
+	hasExpressions bool
+	defersNulls    bool // see resolveNulls
 }
 
 // NewWriter returns a Writer for a table that the session has locked.
 func NewWriter(s *Statement, ctx *eval.Context, source *planner.Source, ignore, triggered bool) *Writer {
 	w := &Writer{Statement: s, Source: source, HasTriggers: triggered, ctx: ctx, table: source.Table, form: source.Rows.Form(), transactional: source.Table.Transactional(), ignore: ignore, autoColumn: -1}
+	w.name, w.hasExpressions = source.Name, w.table.HasExpressions()
+	w.defersNulls = triggered && s.EvalSession.Personality.ChecksNullAfterTriggers()
 	ctx.IgnoreErrors = ctx.IgnoreErrors || ignore
 	for i := range w.table.Columns {
 		if w.table.Columns[i].Check == disk.CheckAutoIncrement {
@@ -81,11 +90,12 @@ func (w *Writer) fireTriggers(when, event string, old, changed [][]byte) error {
 }
 
 // fireBefore runs the BEFORE trigger of an INSERT or UPDATE. The trigger may change the row. It sees 0 for an
-// AUTO_INCREMENT value that is still to be generated.
-func (w *Writer) fireBefore(event string, old, row [][]byte) error {
+// AUTO_INCREMENT value that is still to be generated. `assigned` marks the columns that an INSERT supplies.
+func (w *Writer) fireBefore(event string, old, row [][]byte, assigned []bool) error {
 	if !w.HasTriggers {
 		return nil
 	}
+	w.previewGenerated(row, 0, len(row))
 	var zero []byte
 	if w.autoColumn >= 0 && row[w.autoColumn] == nil && old == nil {
 		zero = w.implicitDefault(&w.table.Columns[w.autoColumn])
@@ -97,9 +107,12 @@ func (w *Writer) fireBefore(event string, old, row [][]byte) error {
 	if zero != nil && bytes.Equal(row[w.autoColumn], zero) {
 		row[w.autoColumn] = nil
 	}
+	if w.defersNulls {
+		return w.resolveNulls(row, assigned)
+	}
 	for i := range row {
 		switch c := &w.table.Columns[i]; {
-		case row[i] != nil || c.Nullable() || i == w.autoColumn && old == nil:
+		case row[i] != nil || c.Nullable() || c.IsGenerated() || i == w.autoColumn && old == nil:
 		case w.takesNowForNull(c):
 			row[i] = w.currentTimestamp(c)
 		default:
@@ -225,6 +238,8 @@ func (w *Writer) convertNull(column int) ([]byte, error) {
 		return nil, nil
 	case w.takesNowForNull(c):
 		return w.currentTimestamp(c), nil
+	case w.defersNulls && !c.IsGenerated():
+		return nil, nil
 	case w.hasSpatialIndex(c) && (w.MultiRow && !w.isStrict() || w.ignore):
 		return nil, errno.New(errno.CantCreateGeometryObject)
 	case w.StrictError != nil: // the cause of the NULL, such as a division by zero
@@ -235,6 +250,9 @@ func (w *Writer) convertNull(column int) ([]byte, error) {
 	case w.ignore:
 		w.warnTruncated("Error", errno.New(errno.BadNullError, c.Name))
 		return w.implicitDefault(c), nil
+	}
+	if w.copying && w.EvalSession.Personality.AltersOnline() {
+		return nil, errno.New(errno.InvalidUseOfNull)
 	}
 	if w.copying {
 		return nil, errno.New(errno.WarnDataTruncated, c.Name, w.rowNumber())
@@ -273,7 +291,7 @@ func (w *Writer) checkOmittedColumns(named []bool) error {
 	strict := !w.ignore && w.EvalSession.Mode&(eval.ModeStrictAllTables|eval.ModeStrictTransTables) != 0
 	for i := range w.table.Columns {
 		c := &w.table.Columns[i]
-		if named[i] || i == w.autoColumn || c.Check == disk.CheckTimestampInsert || c.Check == disk.CheckTimestampAlways {
+		if named[i] || i == w.autoColumn || c.DefaultsToNow() || w.defersNulls && lacksDefault(c) {
 			continue
 		}
 		if err := w.checkHasDefault(c, w.view, strict); err != nil {
@@ -284,8 +302,14 @@ func (w *Writer) checkOmittedColumns(named []bool) error {
 }
 
 // explicitDefault returns the value that the keyword DEFAULT assigns to a column.
-func (w *Writer) explicitDefault(at int) ([]byte, error) {
+func (w *Writer) explicitDefault(at int, row [][]byte) ([]byte, error) {
 	c := &w.table.Columns[at]
+	if c.IsGenerated() {
+		return row[at], nil
+	}
+	if c.Generation == disk.GeneratedDefault {
+		return w.computeColumn(at, row)
+	}
 	if c.Check == disk.CheckTimestampInsert || c.Check == disk.CheckTimestampAlways {
 		return w.currentTimestamp(c), nil
 	}
@@ -331,6 +355,8 @@ func (w *Writer) appendDefaultRow(row [][]byte, given []bool) [][]byte {
 		case i == w.autoColumn:
 			row[i] = nil
 		case given[i]: // until the column is assigned, expressions see its default
+		case w.defersNulls && lacksDefault(c):
+			row[i] = nil
 		case c.Check == disk.CheckTimestampInsert || c.Check == disk.CheckTimestampAlways:
 			row[i] = w.currentTimestamp(c)
 		}
@@ -341,7 +367,28 @@ func (w *Writer) appendDefaultRow(row [][]byte, given []bool) [][]byte {
 // duplicateKeyError returns ER_DUP_ENTRY with the conflicting key.
 func (w *Writer) duplicateKeyError(d *disk.DuplicateError, row [][]byte) *errno.Error {
 	x := &w.table.Indexes[d.Index]
-	return errno.New(errno.DupEntry, values.AppendKey(nil, w.table, x, w.form, row, w.EvalSession.Zone), x.Name)
+	return errno.New(errno.DupEntry, values.AppendKey(nil, w.table, x, w.form, row, w.EvalSession.Zone), w.EvalSession.Personality.ShownKey(w.name, x.Name))
+}
+
+// skipsOrphan reports whether err is the violation of a foreign key that IGNORE skips. If so, it raises a warning.
+func (w *Writer) skipsOrphan(err error) bool {
+	refused, ok := errors.AsType[*disk.ForeignKeyError](err)
+	if !ok || !w.EvalSession.Personality.WarnsOfIgnoredRows() {
+		return false
+	}
+	code := errno.NoReferencedRow2
+	if refused.Parent {
+		code = errno.RowIsReferenced2
+	}
+	w.Warn("Warning", errno.New(code, frm.ConstraintText(refused, false)))
+	return true
+}
+
+// warnOfDuplicate reports a row that IGNORE skips, if the personality does so.
+func (w *Writer) warnOfDuplicate(d *disk.DuplicateError, row [][]byte) {
+	if w.EvalSession.Personality.WarnsOfIgnoredRows() {
+		w.Warn("Warning", w.duplicateKeyError(d, row))
+	}
 }
 
 // findDuplicate finds and locks the row that has the same key in an index.

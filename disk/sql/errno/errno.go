@@ -16,6 +16,7 @@ type Error struct {
 	Code  Code
 	State string // SQLSTATE
 	Text  string
+	Items *[10]string // the other information items of SIGNAL, for GET DIAGNOSTICS; nil for the server's own errors
 }
 
 func (e *Error) Error() string { return e.Text }

@@ -16,6 +16,7 @@ const (
 	JSONVacuousPath                  Code = 3153
 	JSONBadOneOrAllArg               Code = 3154
 	InvalidJSONValueForCast          Code = 3156
+	QueryTimeout                     Code = 3024
 	JSONDocumentTooDeep              Code = 3157
 	JSONDocumentNullKey              Code = 3158
 	InvalidJSONPathArrayCell         Code = 3165
@@ -36,6 +37,7 @@ var laterMessages = map[Code]struct{ state, text string }{
 	JSONVacuousPath:                  {"42000", "The path expression '$' is not allowed in this context."},
 	JSONBadOneOrAllArg:               {"42000", "The oneOrAll argument to %s may take these values: 'one' or 'all'."},
 	InvalidJSONValueForCast:          {"22018", "Invalid JSON value for CAST to %s from column %s at row %ld"},
+	QueryTimeout:                     {"HY000", "Query execution was interrupted, maximum statement execution time exceeded"},
 	JSONDocumentTooDeep:              {"22032", "The JSON document exceeds the maximum depth."},
 	JSONDocumentNullKey:              {"22032", "JSON documents may not contain NULL member names."},
 	InvalidJSONPathArrayCell:         {"42000", "A path expression is not a path to a cell in an array."},

@@ -249,3 +249,12 @@ func Narrowed(e Expression) Expression {
 	}
 	return NewCharsetConversion(e, collation.DefaultOf("utf8mb4"))
 }
+
+// WithoutCharsetConversion returns the operand of an implicit conversion to another character set, and any other
+// expression unchanged.
+func WithoutCharsetConversion(e Expression) Expression {
+	if c, ok := e.(*charsetConversion); ok {
+		return c.x
+	}
+	return e
+}

@@ -74,6 +74,9 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	yearAsDate(y, x)
 	bindParameter(s, x, y)
 	bindParameter(s, y, x)
+	if err := cmp.Or(checkDateConstant(s, *x, *y), checkDateConstant(s, *y, *x)); err != nil && name != "IN" {
+		return c, err
+	}
 	timeAsString(s, x, y)
 	timeAsString(s, y, x)
 	convertConstant(s, x, y, rounds)
@@ -90,7 +93,7 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 		c.subqueryConstant = cmp.Or(newSubqueryComparison(*x, *y, 1), newSubqueryComparison(*y, *x, -1))
 	}
 	switch {
-	case a.Fraction+b.Fraction > 0 && a.IsTemporal() && b.IsTemporal() && a.HasDate() != b.HasDate():
+	case (a.Fraction+b.Fraction > 0 || s.Personality.RoundsFractions()) && a.IsTemporal() && b.IsTemporal() && a.HasDate() != b.HasDate():
 		c.Mode = AsDates
 	case a.Fraction > 0 && (l == values.ClassInt || l == values.ClassDecimal), b.Fraction > 0 && (k == values.ClassInt || k == values.ClassDecimal):
 		c.Mode = AsDecimals // a double has too few digits
@@ -144,6 +147,9 @@ func (c Comparator) asStrings(s *Session, name string, x, y *Expression) (Compar
 // determine one common mode.
 func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (below, above Comparator, err error) {
 	bindBetweenParameters(s, x, low, high)
+	if err = cmp.Or(checkDateConstant(s, *x, *low), checkDateConstant(s, *x, *high)); err != nil {
+		return below, above, err
+	}
 	if (*x).Type().HasDate() || !(*low).Type().HasDate() && !(*high).Type().HasDate() { // otherwise a TIME is treated as a date
 		numbers := [...]bool{(*low).Type().Class() != values.ClassString, (*high).Type().Class() != values.ClassString}
 		convertBetweenBound(s, x, low)

@@ -163,8 +163,8 @@ func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	if c.typ.HasDate() && class == values.ClassString || class == values.ClassInt && c.Definition.Type.IsInteger() && (c.Definition.Type != disk.TypeYear && (l == *constant || c.Definition.Type != disk.TypeLongLong) || !rounds) {
 		return
 	}
-	value, problem, err := values.Store(nil, &l.Value, &l.typ, c.Definition, disk.FormRow, values.StoreOptions{Zone: s.Zone, DateMode: values.AllowInvalid}) // accept 20240231, which is used as the end of a month
-	cut := problem.Code == errno.WarnDataTruncated && c.Definition.Type.IsInteger() ||                                                                       // '12x' converts to 12
+	value, problem, err := values.Store(nil, &l.Value, &l.typ, c.Definition, disk.FormRow, values.StoreOptions{Personality: s.Personality, Zone: s.Zone, DateMode: values.AllowInvalid}) // accept 20240231, which is used as the end of a month
+	cut := problem.Code == errno.WarnDataTruncated && c.Definition.Type.IsInteger() ||                                                                                                   // '12x' converts to 12
 		problem.Code == errno.TruncatedWrongValueForField && c.Definition.Type == disk.TypeLongLong && rounds // 'x' converts to 0
 	if problem.Code != 0 && !cut || err != nil {
 		if c.typ.IsTemporal() && s.Warn != nil {

@@ -60,7 +60,7 @@ func (t *timeOfString) Eval(ctx *Context) values.Value {
 		return v
 	}
 	m, _, _ := v.ToFractionalTime()
-	if t.typ.Fraction > 0 {
+	if t.typ.Fraction > 0 || ctx.Session.Personality.RoundsFractions() {
 		return values.OfTime(&m).WithFraction(disk.FractionMax)
 	}
 	m.Micros = 0
@@ -171,7 +171,7 @@ func canCompareAsDate(s *Session, e, date Expression) bool {
 // timeAsString converts a constant TIME to a string if it is compared with a date. Only non-constant times are
 // compared by their digits.
 func timeAsString(s *Session, e, date *Expression) {
-	if (*e).Type().Column != disk.TypeTime || !(*date).Type().HasDate() || (*e).Type().Fraction+(*date).Type().Fraction > 0 {
+	if (*e).Type().Column != disk.TypeTime || !(*date).Type().HasDate() || (*e).Type().Fraction+(*date).Type().Fraction > 0 || s.Personality.RoundsFractions() {
 		return
 	}
 	if v, known := ConstantNonNull(s, *e); known && v.Kind == values.Time {
@@ -187,7 +187,7 @@ func timeAsString(s *Session, e, date *Expression) {
 // dateForComparison converts a value to a DATETIME for a comparison. `own` is the value's type, and `other` is that of
 // the other operand. An invalid string counts as zero and raises a warning.
 func (ctx *Context) dateForComparison(v *values.Value, own, other *values.Type) values.Value {
-	if v.Fraction()|own.Fraction|other.Fraction != 0 {
+	if v.Fraction()|own.Fraction|other.Fraction != 0 || v.Kind != values.DateTime && v.Kind != values.Date && ctx.Session.Personality.RoundsFractions() {
 		return ctx.fractionalForComparison(v, other)
 	}
 	if v.Kind == values.DateTime || v.Kind == values.Date {
@@ -215,6 +215,9 @@ func (ctx *Context) dateForComparison(v *values.Value, own, other *values.Type) 
 		m, flaw = values.Temporal{}, values.TimeTruncated
 	} else if !m.Valid(values.AllowZeroParts | values.AllowInvalid | ctx.Session.dateMode()) { // a table may still contain such a date
 		flaw = values.TimeTruncated
+	}
+	if m.Micros != 0 && flaw == values.TimeOK && ctx.Session.ComparesFractions {
+		return values.OfDateTime(&m).WithFraction(disk.FractionMax)
 	}
 	m.Micros = 0
 	if flaw != values.TimeOK {

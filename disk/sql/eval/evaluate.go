@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/jsondoc"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -211,7 +212,7 @@ func (ctx *Context) stringToDecimal(v *values.Value, e Expression) values.Decima
 	_, column := e.(*Column)
 	column = column && !e.Type().Column.IsBlob()
 	if !lost {
-		if column && !v.IsEnum() && !values.IsNumeric(v.Bytes()) {
+		if (column || ctx.Session.Personality.RejectsInvalidValues()) && !v.IsEnum() && !values.IsNumeric(v.Bytes()) {
 			ctx.WarnTruncated("DECIMAL", v)
 		}
 		return d
@@ -315,6 +316,9 @@ func (ctx *Context) EvalStringValue(e Expression) values.Value {
 // IsTrue is like the function IsTrue, but warns about a string that is not numeric.
 func (ctx *Context) IsTrue(v *values.Value) bool {
 	if v.Kind == values.String {
+		if v.IsJSON() && ctx.Session.Personality.HasRevisedFunctions() { // even JSON's false differs from 0
+			return jsondoc.Compare(v.JSON(), jsondoc.OfInteger(0, false)) != 0
+		}
 		return ctx.ToDouble(v) != 0
 	}
 	return IsTrue(v)
@@ -353,6 +357,9 @@ func (ctx *Context) EvalDate(e Expression, rules values.DateMode) (m values.Temp
 // EvalDateKind is like EvalDate, but also reports whether there is a time. Numeric columns are parsed as strings,
 // and other numbers as integers, with NULL as 0.
 func (ctx *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Temporal, kind values.Kind, ok bool) {
+	if ctx.Session.Personality.RoundsFractions() {
+		return ctx.toExactDate(ctx.EvalForParsing(e), rules)
+	}
 	_, column := e.(*Column)
 	if r, ok := e.(*AggregateRef); ok && r.InTempTable {
 		column = true
@@ -429,6 +436,9 @@ func (ctx *Context) EvalTimeKind(e Expression) (m values.Temporal, kind values.K
 func (ctx *Context) toTime(e Expression, v values.Value) (m values.Temporal, kind values.Kind, ok bool) {
 	if v.IsNull() {
 		return m, values.Null, false
+	}
+	if ctx.Session.Personality.RoundsFractions() {
+		return ctx.toExactTime(v)
 	}
 	if t := e.Type(); t.Column == disk.TypeDate {
 		v = values.RestoreTemporal(v, t)

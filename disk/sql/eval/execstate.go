@@ -38,7 +38,7 @@ func (s *Session) FromClientCharset(text []byte, id uint16) []byte {
 
 // StoreOptions returns the session's settings for storing values in columns.
 func (s *Session) StoreOptions() values.StoreOptions {
-	return values.StoreOptions{Zone: s.Zone, DateMode: s.dateMode(), Now: &s.Now}
+	return values.StoreOptions{Personality: s.Personality, Zone: s.Zone, DateMode: s.dateMode(), Now: &s.Now}
 }
 
 // A Holder keeps resources from one run of a subquery to the next.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/fulltext"
@@ -80,6 +81,7 @@ type Subquery interface {
 // Session is the part of a connection's state that expressions can use. Its callbacks may be nil, in which case the
 // functions that need them report their own failure.
 type Session struct {
+	Personality           personality.Personality
 	Mode                  Mode
 	Zone                  *time.Location
 	Now                   time.Time // when the statement began
@@ -108,11 +110,14 @@ type Session struct {
 	BooleanSyntax         func() string      // ft_boolean_syntax; nil: the default
 	Fulltext              *fulltext.Settings // nil: the defaults
 	ExceededPacket        bool               // a function has returned NULL because of max_allowed_packet; the binary log clears this flag
+	ComparesFractions     bool               // a string keeps its fractional seconds when it is compared with a date; see panda_reported_version
+	LiteralsAreParameters bool               // the parse cache has replaced the literals of the statement
 	RoundsQuotients       bool               // DIV rounds, as in MySQL 5.5.9, because existing rows were partitioned that way
 	ExplicitTimestamps    bool               // explicit_defaults_for_timestamp
 	FoldNames             bool               // lower_case_table_names=1
 	Killed                <-chan struct{}
 	UserLocks             NamedLocks               // of GET_LOCK
+	CurrentRole           func() string            // nil outside a server
 	LoadFile              func(name string) []byte // implements LOAD_FILE(); returns nil if the file is missing or may not be read
 	// MasterWait is MASTER_POS_WAIT(); ok is false when no replication runs.
 	MasterWait       func(file string, position, seconds int64) (events int64, ok bool)

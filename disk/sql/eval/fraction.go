@@ -9,6 +9,10 @@ import (
 // ToFractional converts a value to a DateTime or Time with the given number of fractional digits, by MySQL 5.7's rules.
 // An invalid value gives NULL and a warning.
 func (ctx *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8) values.Value {
+	if v.Kind == values.String && ctx.Session.Personality.RoundsFractions() {
+		local := ctx.temporalOperand(v)
+		v = &local
+	}
 	switch {
 	case v.IsNull():
 		return *v
@@ -21,7 +25,7 @@ func (ctx *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8
 		if !ok || flaw != values.TimeOK {
 			ctx.Warn(errno.TruncatedWrongValue, "time", temporalWarningText(v.Text(nil)))
 		}
-		if !ok {
+		if !ok || flaw != values.TimeOK && ctx.isNoTime(v, &m) {
 			return values.Value{}
 		}
 		return values.OfFractional(kind, m, digits)
@@ -39,6 +43,10 @@ func (ctx *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8
 
 // fractionalForComparison is like dateForComparison, but takes fractional seconds into account.
 func (ctx *Context) fractionalForComparison(v *values.Value, other *values.Type) values.Value {
+	if v.Kind == values.String && ctx.Session.Personality.RoundsFractions() {
+		local := ctx.temporalOperand(v)
+		v = &local
+	}
 	if v.Kind == values.DateTime {
 		return v.WithFraction(disk.FractionMax)
 	}

@@ -48,3 +48,29 @@ func compareJSON(ctx *Context, x, y Expression) (order int, null bool) {
 	}
 	return jsondoc.Compare(a, b), false
 }
+
+// JSONStyle returns the style in which the session prints documents.
+func (s *Session) JSONStyle() jsondoc.Style {
+	return jsondoc.Style{PointZero: s.Personality.HasRevisedFunctions()}
+}
+
+// AppendUnquoted appends a document as JSON_UNQUOTE prints it.
+func (s *Session) AppendUnquoted(dst []byte, doc jsondoc.Value) []byte {
+	style := s.JSONStyle()
+	style.Unquoted = true
+	return doc.AppendStyled(dst, style)
+}
+
+// OfJSON is values.OfJSON in the session's style.
+func (s *Session) OfJSON(buffer []byte, doc jsondoc.Value) values.Value {
+	return values.OfStyledJSON(buffer, doc, s.JSONStyle())
+}
+
+// FromColumn is values.FromColumn with the session's time zone and JSON style.
+func (s *Session) FromColumn(c *disk.Column, form disk.Form, stored []byte) values.Value {
+	if c.Type == disk.TypeJSON && stored != nil {
+		doc, _ := jsondoc.Open(stored) // a damaged document reads as null; JSON functions report it
+		return s.OfJSON(nil, doc)
+	}
+	return values.FromColumn(c, form, stored, s.Zone)
+}

@@ -69,6 +69,9 @@ func (c *Column) Eval(ctx *Context) values.Value {
 		value = padToFullLength(c.Definition, value)
 		return values.OfString(value).WithCharset(c.charset)
 	}
+	if c.Definition.Type == disk.TypeJSON {
+		return ctx.Session.FromColumn(c.Definition, c.form, value)
+	}
 	return values.FromColumn(c.Definition, c.form, value, ctx.Session.Zone).WithCharset(c.charset).WithIgnoredSuffix(c.ignoredSuffix)
 }
 
@@ -111,9 +114,10 @@ func columnAsDouble(ctx *Context, e Expression) (x float64, ok bool) {
 
 // A Literal is a constant.
 type Literal struct {
-	Value values.Value
-	typ   values.Type
-	text  string // as printed in errors, if that differs from the value
+	IsParameter bool // the value of a ? that the client wrote
+	Value       values.Value
+	typ         values.Type
+	text        string // as printed in errors, if that differs from the value
 
 	source string // a float literal as the client wrote it
 

@@ -34,7 +34,7 @@ func (m *Matcher) Equal(a, b []byte) bool {
 // them apart.
 func (m *Matcher) MatchesInPattern(a, b []byte) bool {
 	supplementary := len(a) == 4 && (m.Info.Charset == "utf8mb4" || m.Info.Charset == "utf16" || m.Info.Charset == "utf32" && a[1] != 0)
-	if supplementary && m.Info.ID != collation.Unicode520 && !strings.HasSuffix(m.Info.Name, "_general_ci") {
+	if supplementary && m.Info.ID != collation.Unicode520 && !collation.IsNoPad(m.Info.ID) && !strings.HasSuffix(m.Info.Name, "_general_ci") {
 		return bytes.Equal(a, b)
 	}
 	return m.Equal(a, b)

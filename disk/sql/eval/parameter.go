@@ -74,7 +74,7 @@ func InlineParameter(s *Session, constant *Expression) {
 	if p, ok := (*constant).(*Parameter); ok && p.value != nil && !p.value.IsNull() {
 		s.PlanTimeValues++
 		v := p.read(p.value)
-		*constant = &Literal{Value: v.Clone(), typ: p.typ}
+		*constant = &Literal{Value: v.Clone(), typ: p.typ, IsParameter: !s.LiteralsAreParameters}
 	}
 }
 

@@ -53,7 +53,7 @@ func (ctx *Context) StoreInTempColumn(v values.Value, t *values.Type, c *disk.Co
 	if stored == nil {
 		return values.Value{}
 	}
-	return values.FromColumn(c, disk.FormIndex, stored, ctx.Session.Zone)
+	return ctx.Session.FromColumn(c, disk.FormIndex, stored)
 }
 
 // EncodeTempValue converts a value to the storage format of a temporary table's column. The length of such a column

@@ -108,7 +108,8 @@ func (w *treeWriter) writeQuery(q *planner.Query, depth int) {
 
 func (w *treeWriter) writeOperator(s *planner.Select, op planner.Operator, depth int) {
 	text, conditions := w.describeOperator(s, op), planner.ConditionsOf(op)
-	if _, projects := op.(*planner.Project); projects {
+	_, windows := op.(*planner.Window)
+	if _, projects := op.(*planner.Project); windows || projects && s.Windows == nil {
 		conditions = s.Having
 	}
 	if len(conditions) > 0 {
@@ -124,7 +125,7 @@ func (w *treeWriter) writeOperator(s *planner.Select, op planner.Operator, depth
 	for _, input := range op.Inputs() {
 		w.writeOperator(s, input, depth+1)
 	}
-	if scan, ok := op.(*planner.Scan); ok && scan.Table.Derived != nil {
+	if scan, ok := op.(*planner.Scan); ok && scan.Table.Derived != nil && scan.Table.Refill != planner.RefillPerRound {
 		w.line(depth+1, "Materialize")
 		w.writeQuery(scan.Table.Derived, depth+2)
 	}
@@ -193,6 +194,8 @@ func (w *treeWriter) describeOperator(s *planner.Select, op planner.Operator) st
 			return "Stream aggregate by " + w.formatKeys(s.Group)
 		}
 		return "Hash aggregate by " + w.formatKeys(s.Group)
+	case *planner.Window:
+		return w.describeWindows(s.Windows)
 	case *planner.Distinct:
 		return "Distinct"
 	case *planner.Sort:

@@ -18,6 +18,7 @@ type pipeline struct {
 	rowsRead  int           // determines when to check for KILL
 	holders   []eval.Holder // operators that keep something from one run to the next
 	held      bool          // the pipeline is listed in the context's Held
+	reread    rereader      // set only by ScanForDelete
 
 	constTables []*planner.Table // see Scan.Kept
 	constRows   savedRows        // the rows of constTables in this run; nil unless all were found

@@ -14,6 +14,7 @@ import (
 type derivedTable struct {
 	table *disk.Table
 	rows  *spill.Buffer
+	entry []values.Value // the row being added
 }
 
 // Materialize executes a query into a temporary table.
@@ -28,28 +29,60 @@ func Materialize(ctx *eval.Context, q *planner.Query, t *disk.Table) (disk.OpenT
 
 // materializeRows executes a query and stores its rows.
 func materializeRows(ctx *eval.Context, q *planner.Query, t *disk.Table) *derivedTable {
-	d := &derivedTable{t, spill.NewBuffer(spillSpace(ctx), nil)}
-	kept := make([]values.Value, len(t.Columns))
-	Run(ctx, q, func(row []values.Value) bool {
-		stored, err := EncodeTempRow(ctx, t, row, q.Columns)
-		for i, v := range stored {
-			kept[i] = values.Value{}
-			if row[i].Kind == values.Double && t.Columns[i].Type == disk.TypeDouble { // the value is not rounded to its displayed digits
-				v = disk.FormRow.AppendInt(v[:0], int64(math.Float64bits(row[i].Double())), 8, false)
+	d := newDerivedTable(ctx, t)
+	switch {
+	case q.Recursion != nil:
+		runRecursion(ctx, q, d)
+	case q.JSON != nil:
+		q.JSON.Run(ctx, func(row [][]byte) { d.add(ctx, row) })
+	default:
+		Run(ctx, q, func(row []values.Value) bool {
+			stored, err := EncodeTempRow(ctx, t, row, q.Columns)
+			if err != nil {
+				ctx.Fail(err)
+				return false
 			}
-			if v != nil {
-				kept[i] = values.OfString(v)
+			for i, v := range stored {
+				if row[i].Kind == values.Double && t.Columns[i].Type == disk.TypeDouble { // the value is not rounded to its displayed digits
+					stored[i] = disk.FormRow.AppendInt(v[:0], int64(math.Float64bits(row[i].Double())), 8, false)
+				}
 			}
-		}
-		if err == nil {
-			err = d.rows.Add(kept)
-		}
-		if err != nil {
-			ctx.Fail(err)
-		}
-		return err == nil
-	})
+			return d.add(ctx, stored)
+		})
+	}
 	return d
+}
+
+func newDerivedTable(ctx *eval.Context, t *disk.Table) *derivedTable {
+	return &derivedTable{t, spill.NewBuffer(spillSpace(ctx), nil), make([]values.Value, len(t.Columns))}
+}
+
+// add stores a copy of an encoded row, or fails the statement.
+func (d *derivedTable) add(ctx *eval.Context, stored [][]byte) bool {
+	for i, v := range stored {
+		if d.entry[i] = (values.Value{}); v != nil {
+			d.entry[i] = values.OfString(v)
+		}
+	}
+	err := d.rows.Add(d.entry)
+	if err != nil {
+		ctx.Fail(err)
+	}
+	return err == nil
+}
+
+// discardDependents frees the derived tables that an earlier run of a query filled for other outer rows.
+func discardDependents(ctx *eval.Context, q *planner.Query) {
+	for _, t := range q.Dependents {
+		discardRows(ctx, t.Number)
+	}
+}
+
+func discardRows(ctx *eval.Context, table int) {
+	if d, ok := ctx.DerivedRows[table].(*derivedTable); ok {
+		d.Close()
+		ctx.DerivedRows[table] = nil
+	}
 }
 
 func (d *derivedTable) Table() *disk.Table { return d.table }
@@ -95,10 +128,7 @@ func ReleaseDerivedTables(ctx *eval.Context) {
 		file.Close()
 	}
 	ctx.Files = nil
-	for i, t := range ctx.DerivedRows {
-		if d, ok := t.(*derivedTable); ok {
-			d.Close()
-			ctx.DerivedRows[i] = nil
-		}
+	for i := range ctx.DerivedRows {
+		discardRows(ctx, i)
 	}
 }

@@ -69,6 +69,11 @@ func (s *distinctSet) add(ctx *eval.Context, row []values.Value, more func() []v
 		}
 		return false
 	}
+	return s.insert(row)
+}
+
+// insert adds a row in memory, and reports whether it is new.
+func (s *distinctSet) insert(row []values.Value) bool {
 	if cap(s.rowArena)-len(s.rowArena) < len(row) {
 		s.rowArena = make([]values.Value, 0, len(row)*min(s.rows.Len()+1, rowsPerAllocation))
 	}
@@ -93,6 +98,11 @@ const (
 	rowsPerAllocation = 32 // rows whose memory is allocated together
 )
 
+// bySequenceNumber orders rows by their last value.
+func bySequenceNumber(a, b []values.Value) int {
+	return cmp.Compare(a[len(a)-1].Uint64(), b[len(b)-1].Uint64())
+}
+
 // eachSpilled passes every distinct spilled row, with its extra values, to the callback. The rows keep the order in
 // which they were added.
 func (s *distinctSet) eachSpilled(ctx *eval.Context, each func(row, more []values.Value) bool) {
@@ -100,9 +110,7 @@ func (s *distinctSet) eachSpilled(ctx *eval.Context, each func(row, more []value
 		return
 	}
 	defer s.spilled.Close()
-	unique := spill.NewBuffer(spillSpace(ctx), func(a, b []values.Value) int {
-		return cmp.Compare(a[len(a)-1].Uint64(), b[len(b)-1].Uint64())
-	})
+	unique := spill.NewBuffer(spillSpace(ctx), bySequenceNumber)
 	defer unique.Close()
 	n := len(s.key.collations)
 	var last []values.Value

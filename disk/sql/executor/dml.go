@@ -100,6 +100,10 @@ func CollectRows(ctx *eval.Context, s *planner.Select, tables []*planner.Table) 
 func search(ctx *eval.Context, s *planner.Select, l limiter, how rowNumbering, each func() bool) {
 	r := beginRun(ctx, s)
 	defer r.finish()
+	r.search(l, how, each)
+}
+
+func (r *selectRun) search(l limiter, how rowNumbering, each func() bool) {
 	r.numbering, r.top, r.limit, r.onRow = how, l.rowsNeeded(), l, each
 	r.source()
 }
@@ -146,13 +150,23 @@ func ScanForUpdate(ctx *eval.Context, s *planner.Select, each func() bool) (look
 	return true, ctx.Err
 }
 
+// A rereader returns a row as the statement's own cascades have left it, or nil if they have deleted it. A cursor reads
+// ahead, so its rows can be older.
+type rereader func(*disk.Row) (*disk.Row, error)
+
 // ScanForDelete calls the callback for every row that a single-table DELETE matches. The parameter `used` is the part
 // of the LIMIT that the statement has already consumed.
-func ScanForDelete(ctx *eval.Context, s *planner.Select, used uint64, each func() bool) error {
+func ScanForDelete(ctx *eval.Context, s *planner.Select, used uint64, reread rereader, each func() bool) error {
 	defer ReleaseDerivedTables(ctx)
 	l := newLimiter(ctx, s.Limit, false)
 	if l.count -= int64(used); shouldSearch(ctx, s, &l) {
-		search(ctx, s, l, numberNone, each)
+		r := beginRun(ctx, s)
+		defer func() {
+			r.reread = nil
+			r.finish()
+		}()
+		r.reread = reread
+		r.search(l, numberNone, each)
 	}
 	return ctx.Err
 }

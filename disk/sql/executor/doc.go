@@ -17,6 +17,9 @@
 //	Group                        group.go, groupspill.go  --+
 //	 |                                                      |
 //	 v                                                      |
+//	Window                       window.go, package window -+
+//	 |                                                      |
+//	 v                                                      |
 //	Project                      query.go                   +--> package spill
 //	 |  rows of values                                      |    (temporary files)
 //	 v                                                      |
@@ -62,4 +65,9 @@
 //  1. Every error goes to eval.Context.Fail, and ends the query at the next row.
 //  2. Groups are returned in the order of their keys, unless ORDER BY asks for another order. Sorts are
 //     stable, and all joins but BlockJoin keep the order of their outer rows.
+//
+// # Set operations and recursion
+//
+// setoperation.go computes INTERSECT and EXCEPT by an external sort. recursion.go runs a recursive common table
+// expression in rounds, and seenrows.go removes its duplicates. All of them spill to files.
 package executor

@@ -100,21 +100,22 @@ type explainer struct {
 
 func (e *explainer) explainQuery(q *planner.Query, alone, first string) {
 	var ids []string
+	operator := strings.ToUpper(q.Operator.String())
 	for i, sel := range q.Selects {
 		kind := alone
 		switch {
 		case i > 0 && strings.HasPrefix(alone, "DEPENDENT"):
-			kind = "DEPENDENT UNION"
+			kind = "DEPENDENT " + operator
 		case i > 0:
-			kind = "UNION"
+			kind = operator
 		case len(q.Selects) > 1 && alone == "SIMPLE":
 			kind = first
 		}
 		ids = append(ids, fmt.Sprint(sel.Number))
 		e.explainSelect(sel, kind, q.OuterTables.Empty())
 	}
-	if q.Union != nil {
-		l := explainRow{selectType: "UNION RESULT", table: "<union" + strings.Join(ids, ",") + ">", accessType: "ALL", rows: -1}
+	if q.Union != nil && q.JSON == nil {
+		l := explainRow{selectType: operator + " RESULT", table: "<" + q.Operator.String() + strings.Join(ids, ",") + ">", accessType: "ALL", rows: -1}
 		if len(q.Order) > 0 {
 			l.extra = []string{"Using filesort"}
 		}
@@ -137,7 +138,7 @@ func (e *explainer) explainSelect(s *planner.Select, kind string, alone bool) {
 		e.explainOperators(s, kind)
 	}
 	planner.WalkOperators(s.Root, func(op planner.Operator) {
-		if scan, ok := op.(*planner.Scan); ok && scan.Table.Derived != nil {
+		if scan, ok := op.(*planner.Scan); ok && scan.Table.Derived != nil && scan.Table.Refill != planner.RefillPerRound {
 			e.explainNested(scan.Table.Derived, "DERIVED")
 		}
 		e.explainSubqueries(planner.ConditionsOf(op))
@@ -213,6 +214,8 @@ func (e *explainer) explainOperators(s *planner.Select, kind string) {
 		case *planner.Group:
 			hashes := !op.Streaming && len(s.Group) > 0
 			temporary, sorts = temporary || hashes, sorts || hashes && !s.GroupsInArrivalOrder
+		case *planner.Window:
+			sorts = sorts || s.SortsForWindows()
 		case *planner.Distinct:
 			temporary = temporary || s.UsesTempTable
 		case *planner.Sort:

@@ -240,7 +240,9 @@ func (g *aggregator) emit(one *group, result func() bool) bool {
 		g.firstRow.unpack(one.firstRow, g.s.Tables)
 	}
 	g.firstRow.restore(g.ctx, g.s.Tables)
-	g.level, g.current = one.level, one
+	if g.level, g.current = one.level, one; g.s.RollupSlots != nil {
+		g.loadRollupKeys(one)
+	}
 	for i, c := range one.accumulators {
 		g.ctx.Aggregates[g.s.Aggregates[i].Number] = c.Result(g.ctx)
 	}
@@ -254,6 +256,18 @@ func (g *aggregator) emit(one *group, result func() bool) bool {
 		return g.emitRollup(one, result)
 	}
 	return result()
+}
+
+// loadRollupKeys sets the values that planner.Grouping.RollupSlots describes.
+func (g *aggregator) loadRollupKeys(one *group) {
+	slots := g.s.RollupSlots
+	for i, key := range one.keys {
+		if i >= one.level {
+			key = values.Value{}
+		}
+		g.ctx.Aggregates[slots[i]] = key
+	}
+	g.ctx.Aggregates[slots[len(one.keys)]] = values.OfInt(int64(one.level))
 }
 
 // firstRowNumber returns the number of a group's first row, for warnings. With GROUP BY it counts the sorted rows.

@@ -30,6 +30,7 @@ func growTo[T any](s []T, n int) []T {
 
 // Run executes a query and passes every result row to the callback, until the callback returns false.
 func Run(ctx *eval.Context, q *planner.Query, each func([]values.Value) bool) {
+	discardDependents(ctx, q)
 	if q.Union != nil {
 		runUnion(ctx, q, each)
 		return
@@ -67,7 +68,7 @@ func StreamsRows(q *planner.Query) bool {
 // streamsItems reports whether the select list is evaluated on the rows of the tables, in the order of the result.
 func streamsItems(q *planner.Query) bool {
 	s := q.Selects[0]
-	return q.Union == nil && !s.Grouped && !s.Distinct && !s.UsesTempTable && (len(s.Order) == 0 || s.OrderedByIndex || s.SortsDrivingTable)
+	return q.Union == nil && !s.Grouped && s.Windows == nil && !s.Distinct && !s.UsesTempTable && (len(s.Order) == 0 || s.OrderedByIndex || s.SortsDrivingTable)
 }
 
 // Send is like Run, for sending rows to a client. The parameter `otherwise` lists the columns to convert to their
@@ -98,7 +99,7 @@ type selectRun struct {
 	group      *planner.Group
 	distinctOp *planner.Distinct
 	sortOp     *planner.Sort
-	counters   struct{ group, project, distinct, sort, limit *counter }
+	counters   struct{ group, window, project, distinct, sort, limit *counter }
 
 	execution
 }
@@ -113,6 +114,7 @@ type execution struct {
 	distinct   *distinctSet
 	sort       *sorter
 	groups     *aggregator
+	windows    *windowBuffer
 	rowsSent   int  // rows returned from the temporary table
 	inSubquery bool // the enclosing expression keeps values in the context's memory, which must not be released
 	streaming  bool // rows are returned while the join is running
@@ -155,6 +157,9 @@ func (r *selectRun) compileOutput(op planner.Operator, next func() bool) {
 	case *planner.Project:
 		r.counters.project = counterOf(r.ctx, op)
 		r.compileOutput(op.Input, r.emitRow)
+	case *planner.Window:
+		r.counters.window = counterOf(r.ctx, op)
+		r.compileOutput(op.Input, next)
 	case *planner.Group:
 		r.group, r.counters.group = op, counterOf(r.ctx, op)
 		r.compileOutput(op.Input, r.accumulate)
@@ -205,7 +210,7 @@ func (r *selectRun) execute(inner bool, store func(int, values.Value), each func
 
 // recordTime adds one run to the counters of the operators above the pipeline, which work together.
 func (r *selectRun) recordTime(start time.Time) {
-	for _, c := range [...]*counter{r.counters.group, r.counters.project, r.counters.distinct, r.counters.sort, r.counters.limit} {
+	for _, c := range [...]*counter{r.counters.group, r.counters.window, r.counters.project, r.counters.distinct, r.counters.sort, r.counters.limit} {
 		if c != nil {
 			c.runs, c.time = c.runs+1, c.time+time.Since(start)
 		}
@@ -223,12 +228,19 @@ func (r *selectRun) run() {
 		r.sort = newSorter(ctx, r.sortOp.Keys, r.top)
 		defer r.sort.rows.Close()
 	}
+	if s.Windows != nil {
+		r.windows = r.newWindowBuffer()
+		defer r.windows.passes.Close()
+	}
 	if r.group != nil {
 		r.runGrouped()
 	} else {
 		r.streaming = true
 		r.readRows()
 		r.streaming = false
+	}
+	if r.windows != nil {
+		r.windows.finish()
 	}
 	if r.distinct != nil {
 		r.distinct.eachSpilled(ctx, r.emitSpilled)
@@ -319,24 +331,46 @@ func itemTypes(s *planner.Select) []*values.Type {
 // emitRow builds a result row from the current joined row or group, and passes it through HAVING, DISTINCT and ORDER
 // BY.
 func (r *selectRun) emitRow() bool {
-	r.counters.group.countRow()
+	if r.counters.group.countRow(); r.windows != nil {
+		return r.windows.add()
+	}
 	if !r.inSubquery {
 		mark := r.ctx.Mark()
 		defer r.ctx.Release(mark)
 	}
-	if r.distinct == nil && r.sort == nil && len(r.s.Having) == 0 && (r.limit.seen < r.limit.offset || r.limit.onlyCounts() && !r.s.UsesTempTable) { // the row is not returned
-		r.counters.project.countRow()
-		r.limit.seen++
-		return true
+	if len(r.s.Having) == 0 {
+		return r.skipsRow() || r.project()
 	}
 	if r.s.ItemsFirst {
 		r.evalItems()
 	}
+	if !r.satisfiesHaving() {
+		return r.ctx.Err == nil
+	}
+	return r.project()
+}
+
+// skipsRow counts the current row and returns true if LIMIT is certain to exclude it.
+func (r *selectRun) skipsRow() bool {
+	skips := r.distinct == nil && r.sort == nil && (r.limit.seen < r.limit.offset || r.limit.onlyCounts() && !r.s.UsesTempTable)
+	if skips {
+		r.counters.project.countRow()
+		r.limit.seen++
+	}
+	return skips
+}
+
+func (r *selectRun) satisfiesHaving() bool {
 	for _, k := range r.s.HavingItems {
 		r.ctx.Aggregates[k.Number] = r.havingValue(k.Item)
 	}
-	if !allTrue(r.ctx, r.s.Having) {
-		return r.ctx.Err == nil
+	return allTrue(r.ctx, r.s.Having)
+}
+
+// project evaluates the select list, and passes the row through DISTINCT, ORDER BY and LIMIT.
+func (r *selectRun) project() bool {
+	if r.ctx.Err != nil {
+		return false
 	}
 	if r.counters.project.countRow(); r.s.ExistsOnly && r.distinct == nil {
 		return r.send(r.row)
@@ -347,7 +381,7 @@ func (r *selectRun) emitRow() bool {
 	for _, k := range r.s.HavingItems {
 		r.row[k.Item] = r.ctx.Aggregates[k.Number]
 	}
-	if r.s.Rollup {
+	if r.s.Rollup && r.s.RollupSlots == nil {
 		for i := range r.row {
 			if v, ok := r.rollupKey(i); ok {
 				r.row[i] = v
@@ -363,7 +397,7 @@ func (r *selectRun) emitRow() bool {
 	for i := 0; r.distinct != nil && i < len(r.row); i++ {
 		if m := r.row[i].AsTemporal(); r.row[i].IsTemporal() && m.Micros != 0 && !r.s.Items[i].Expr.Type().Merged && !eval.IsConstant(r.s.Items[i].Expr) {
 			r.row[i] = truncateToSeconds(r.row[i])
-		} else if r.row[i].Kind == values.DecimalKind && r.s.UsesTempTable && !eval.IsConstant(r.s.Items[i].Expr) {
+		} else if r.row[i].Kind == values.DecimalKind && (r.s.UsesTempTable || r.s.UnknownToMySQL55()) && !eval.IsConstant(r.s.Items[i].Expr) {
 			r.row[i] = r.ctx.RoundToScale(r.row[i], r.s.Items[i].Expr)
 		}
 	}
@@ -425,7 +459,7 @@ func (r *selectRun) evalItems() {
 			r.ctx.RowNumber = r.rowsSent + 1
 		}
 	}
-	if r.s.Rollup && r.groups.level < len(r.s.Group) && !r.s.UsesTempTable {
+	if r.s.Rollup && r.s.RollupSlots == nil && r.groups.level < len(r.s.Group) && !r.s.UsesTempTable {
 		r.evalRollupItems()
 		return
 	}

@@ -127,7 +127,7 @@ func (sc *scanner) prune() bool {
 func (sc *scanner) scanOf(r *keyrange.Range) *disk.Scan {
 	a, t := &sc.op.Access, sc.op.Table
 	sc.scan = disk.Scan{Index: a.Index, Columns: t.Used, Low: r.Low, High: r.High, LowOpen: r.LowOpen, HighOpen: r.HighOpen, Reverse: a.Reverse, AnyOrder: sc.batch.anyOrder,
-		OfRange: a.Range != nil}
+		OfRange: a.Range != nil, Wait: t.Wait, Turns: a.Turns}
 	if sc.pruner != nil {
 		sc.scan.Parts = sc.pruner.parts
 	}
@@ -178,6 +178,15 @@ func (sc *scanner) readRange(s *disk.Scan) bool {
 
 // deliver makes a row current, and calls `next` if the row satisfies the filter. unlocker may be nil.
 func (sc *scanner) deliver(row *disk.Row, unlocker disk.RowUnlocker) (more bool) {
+	if sc.reread != nil {
+		var err error
+		if row, err = sc.reread(row); err != nil {
+			sc.ctx.Fail(err)
+		}
+		if row == nil {
+			return err == nil
+		}
+	}
 	return sc.deliverFiltered(row, sc.op.Filter, unlocker)
 }
 
@@ -221,7 +230,11 @@ func (sc *scanner) open(s *disk.Scan) (disk.Cursor, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m := sc.op.Access.Search; m != nil {
+	if m := sc.op.Access.Search; m != nil && m.Stored != nil {
+		if s.Search = m.WordSearch(sc.ctx); sc.ctx.Err != nil {
+			return nil, sc.ctx.Err
+		}
+	} else if m != nil {
 		if find := m.Finder(sc.ctx); find != nil {
 			return source.(positionScanner).ScanPositions(s.Columns, find)
 		}
@@ -304,6 +317,12 @@ func openTable(ctx *eval.Context, t *planner.Table) (disk.OpenTable, error) {
 	}
 	if t.Materialized != nil {
 		return t.Materialized, nil
+	}
+	if t.SharesRowsOf != nil {
+		t = t.SharesRowsOf
+	}
+	if t.Refill == planner.RefillPerScan {
+		discardRows(ctx, t.Number)
 	}
 	if d, ok := ctx.DerivedRows[t.Number].(*derivedTable); ok {
 		return d, nil

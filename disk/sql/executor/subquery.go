@@ -118,7 +118,7 @@ func (s *subquery) Run(ctx *eval.Context, each func([]values.Value) bool) {
 func (s *subquery) runAndCache(ctx *eval.Context, each func([]values.Value) bool) {
 	k, bytes, most := &cachedResult{}, 0, spillSpace(ctx).Memory
 	wanted, complete := true, true
-	finishes := s.isGrouped() && !s.query.Selects[0].ExistsOnly // most of its work is done before the first row
+	finishes := (s.isGrouped() || s.query.Selects[0].Windows != nil) && !s.query.Selects[0].ExistsOnly // most of its work is done before the first row
 	Run(ctx, s.query, func(row []values.Value) bool {
 		if bytes <= most {
 			copied := make([]values.Value, len(row))

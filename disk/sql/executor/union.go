@@ -5,12 +5,13 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// runUnion executes a UNION. It converts rows to the common column types and removes duplicates, except where UNION
+// runUnion executes a set operation. It converts rows to the common column types and removes duplicates, except where
 // ALL keeps them.
 func runUnion(ctx *eval.Context, q *planner.Query, each func([]values.Value) bool) {
 	limit := newLimiter(ctx, q.Limit, q.Selects[0].CalcFoundRows)
@@ -40,6 +41,11 @@ func runUnion(ctx *eval.Context, q *planner.Query, each func([]values.Value) boo
 		}
 		return more
 	}
+	var counted *setOperation
+	if q.Operator != ast.Union {
+		counted = newSetOperation(ctx, q, &seen.key)
+		defer counted.rows.Close()
+	}
 	for i := 0; i < len(q.Selects) && more && ctx.Err == nil; i++ {
 		columns, wholes := unionBranchColumns(q.Selects[i]), bitwiseCopiedItems(q.Selects[i], q.Union)
 		runSelect(ctx, q.Selects[i], q.IsSubquery, nil, func(row []values.Value) bool {
@@ -53,6 +59,9 @@ func runUnion(ctx *eval.Context, q *planner.Query, each func([]values.Value) boo
 				ctx.Fail(err)
 				return false
 			}
+			if counted != nil {
+				return counted.add(ctx, i, common, keys())
+			}
 			if i <= last && last > 0 && !seen.add(ctx, common, keys) {
 				return ctx.Err == nil
 			}
@@ -61,6 +70,9 @@ func runUnion(ctx *eval.Context, q *planner.Query, each func([]values.Value) boo
 		if i == last {
 			seen.eachSpilled(ctx, pass)
 		}
+	}
+	if counted != nil && ctx.Err == nil {
+		counted.finish(ctx, pass)
 	}
 	if sort != nil && ctx.Err == nil {
 		sort.each(ctx, out)
@@ -95,7 +107,7 @@ func convertUnionRow(ctx *eval.Context, q *planner.Query, row []values.Value, co
 		if stored[n] == nil {
 			continue
 		}
-		common[n] = values.FromColumn(&q.Union.Columns[n], disk.FormIndex, stored[n], ctx.Session.Zone)
+		common[n] = ctx.Session.FromColumn(&q.Union.Columns[n], disk.FormIndex, stored[n])
 		if c := &q.Union.Columns[n]; c.Type == disk.TypeString && c.Collation == collation.Binary { // shorter values are padded with zero bytes
 			common[n] = values.OfString(append(slices.Clone(stored[n]), make([]byte, max(c.Length-len(stored[n]), 0))...))
 		}

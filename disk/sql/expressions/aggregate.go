@@ -94,7 +94,7 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 		return newGroupConcat(s, tree, args)
 	}
 	if tree.Name == "sum" || tree.Name == "avg" {
-		args = []eval.Expression{functions.AsNumber(args[0])}
+		args = []eval.Expression{functions.AsNumber(s, args[0])}
 	}
 	if (tree.Name == "min" || tree.Name == "max") && isEnumOfView(args[0]) { // the result is a plain string
 		text, err := functions.NewByName(s, "concat", args[0])
@@ -104,7 +104,10 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 		args = []eval.Expression{text}
 	}
 	a := &aggregate{args: args, extraScale: s.Limits.DivPrecisionIncrement, typ: eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, false)}
-	a.typ.Coercibility = values.CoercibilityCoercible // in string context it is a binary string
+	isRevised := s.Personality.HasRevisedFunctions()
+	if !isRevised {
+		a.typ.Coercibility = values.CoercibilityCoercible // in string context it is a binary string
+	}
 	switch tree.Name {
 	case "count":
 		a.countsAll = len(args) == 0 || len(args) == 1 && !tree.Distinct && !args[0].Type().Nullable
@@ -121,10 +124,16 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 	case "std", "stddev_samp", "variance", "var_samp":
 		a.isMean = true
 		a.prepareVariance(tree.Name)
+		if isRevised {
+			a.typ.Length, a.typ.Decimals = eval.DoubleLength, values.NotFixedDecimals
+		}
 	case "json_arrayagg", "json_objectagg":
 		a.typ = values.JSONType(true)
 		a.newAccumulator = func(a *aggregate) Accumulator { return &jsonAccumulator{args: a.args} }
 	case "bit_and", "bit_or", "bit_xor":
+		if functions.IsByteString(s, args[0]) {
+			return a, a.prepareByteAggregate(bitAggregateOps[tree.Name])
+		}
 		a.typ.Unsigned = true
 		name := tree.Name
 		a.newAccumulator = func(a *aggregate) Accumulator { return newBitAggregate(name, a.args[0]) }
@@ -263,7 +272,7 @@ func (s *doubleSum) Result(*eval.Context) values.Value {
 func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 	t := a.args[0].Type()
 	a.typ, a.sign = *t, sign
-	if a.typ.Boolean = false; t.Fraction > 0 || t.Column == disk.TypeJSON { // none of 5.5's conversions apply
+	if a.typ.Boolean = false; t.Fraction > 0 || t.Column == disk.TypeJSON || t.IsTemporal() && s.Personality.RoundsFractions() { // none of 5.5's conversions apply
 		a.typ.Nullable, a.typ.Name = true, ""
 		how := eval.ComparatorFor(t)
 		if t.Column == disk.TypeJSON {
@@ -277,6 +286,7 @@ func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 	switch t.Class() {
 	case values.ClassDouble:
 		a.typ.Length = uint32(eval.DoubleWidth(a.typ.Decimals))
+		a.typ.Float32 = t.Float32 && s.Personality.HasRevisedFunctions()
 	case values.ClassInt:
 		a.typ.Length = intLength
 	case values.ClassString:

@@ -35,7 +35,7 @@ func newArithmetic(s *eval.Session, op ast.Op, x, y eval.Expression) (eval.Expre
 	if eval.ColumnCount(x) != 1 || eval.ColumnCount(y) != 1 {
 		return nil, errno.New(errno.OperandColumns, 1)
 	}
-	x, y = functions.AsNumber(x), functions.AsNumber(y)
+	x, y = functions.AsNumber(s, x), functions.AsNumber(s, y)
 	a := &Arithmetic{Op: op, X: x, Y: y, extraScale: s.Limits.DivPrecisionIncrement}
 	t, u := x.Type(), y.Type()
 	a.typ = eval.NumberType(disk.TypeLongLong, 0, 0, t.Nullable || u.Nullable)
@@ -199,7 +199,7 @@ func (a *Arithmetic) evalDecimal(ctx *eval.Context) values.Value {
 		if x, ok = x.Modulo(&y); !ok {
 			return ctx.DivisionByZero()
 		}
-		if a.Type().Decimals == 0 && x.IsZero() { // not -0
+		if x.IsZero() && (a.Type().Decimals == 0 || ctx.Session.Personality.HasRevisedFunctions()) { // not -0
 			x = values.DecimalOfInt(0)
 		}
 	}

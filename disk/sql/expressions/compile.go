@@ -123,6 +123,11 @@ func (c *compiler) compile(e ast.Expr) (eval.Expression, error) {
 	if !c.session.Memory.Add(nodeBytes) {
 		return nil, errno.NoMemory("a statement of this size")
 	}
+	if s, ok := c.scope.(QueryScope); ok {
+		if x, err := s.Substitute(e); x != nil || err != nil {
+			return x, err
+		}
+	}
 	switch e := e.(type) {
 	case *ast.Literal:
 		return c.compileLiteral(e)
@@ -260,13 +265,18 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 		if err != nil {
 			return nil, err
 		}
-		return functions.Collate(x, e.Name)
+		return functions.Collate(c.session, x, e.Name)
 	case *ast.Interval:
 		args, err := c.compileScalars(e.X, e.Amount)
 		if err != nil {
 			return nil, err
 		}
 		return c.keepFraction(functions.Interval(c.session, args[0], args[1], e.Unit, e.Subtract))
+	case *ast.WindowCall:
+		if s, ok := c.scope.(QueryScope); ok {
+			return s.WindowFunction(e, func() ([]eval.Expression, error) { return c.compileScalars(e.Args...) })
+		}
+		return nil, errno.New(errno.WindowInvalidWindowFuncUse, e.Name)
 	case *ast.Match:
 		return c.compileMatch(e)
 	case *ast.DefaultOf:
@@ -325,6 +335,9 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 	if err != nil {
 		return nil, err
 	}
+	if functions.HasOwnSyntax(e) {
+		return functions.New(c.session, e, args)
+	}
 	if e.Using != "" {
 		return functions.ConvertUsing(c.session, e, args)
 	}
@@ -340,6 +353,9 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 		return newArithmetic(c.session, ast.OpModulo, args[0], args[1])
 	}
 	if e.Schema != "" || !functions.Exists(e.Name) && !c.isLaterBuiltin(e) {
+		if s, ok := c.scope.(QueryScope); ok && e.Schema == "" && functions.IsUnsupported(c.session, e.Name) && !s.HasFunction(e.Name) {
+			return nil, errno.New(errno.NotSupportedYet, "the function "+e.Text)
+		}
 		return c.scope.Function(e, args)
 	}
 	if e.Name == "timestampadd" && (e.Unit == ast.UnitSecond || e.Unit == ast.UnitMicrosecond) && c.keepsFractions() {
@@ -379,7 +395,7 @@ type fractionScope interface{ KeepsFractions() bool }
 
 func (c *compiler) keepsFractions() bool {
 	s, ok := c.scope.(fractionScope)
-	return c.castsToFraction || ok && s.KeepsFractions()
+	return c.castsToFraction || c.session.Personality.RoundsFractions() || ok && s.KeepsFractions()
 }
 
 // keepFraction makes a time function keep fractional seconds if the statement works with them.
@@ -391,10 +407,10 @@ func (c *compiler) keepFraction(call eval.Expression, err error) (eval.Expressio
 }
 
 // isLaterBuiltin reports whether a call names a built-in function that MySQL 5.5 lacks. It returns false if a stored
-// function has the same name.
+// function has the same name and the personality lacks the built-in one.
 func (c *compiler) isLaterBuiltin(e *ast.Call) bool {
 	s, ok := c.scope.(QueryScope)
-	return functions.IsLater(e.Name) && !(ok && s.HasFunction(e.Name))
+	return functions.IsLater(e.Name) && (c.session.Personality.HasRevisedFunctions() || !(ok && s.HasFunction(e.Name)))
 }
 
 func (c *compiler) compileQuantified(op ast.Op, all, not bool, x ast.Expr, q *ast.Query) (eval.Expression, error) {
@@ -405,6 +421,8 @@ func (c *compiler) compileQuantified(op ast.Op, all, not bool, x ast.Expr, q *as
 	plan := c.scope.Subquery
 	if s, ok := c.scope.(QueryScope); ok && (op == ast.OpEqual && !all || op == ast.OpNotEqual && all) {
 		plan = s.Sought
+	} else if ok {
+		plan = s.ComparedSubquery
 	}
 	query, err := plan(q)
 	if err != nil {
@@ -429,7 +447,7 @@ func (c *compiler) compileUnary(e *ast.Unary) (eval.Expression, error) {
 	case ast.OpNot:
 		return &Not{eval.Narrowed(x), eval.ConditionType(x)}, nil
 	case ast.OpNegate:
-		n := newNegation(c.session, functions.AsNumber(x))
+		n := newNegation(c.session, functions.AsNumber(c.session, x))
 		if l, ok := x.(*eval.Literal); ok && l.Value.Kind != values.String {
 			if folded := eval.FoldConstant(c.session, n); folded != nil {
 				return folded, nil
@@ -437,6 +455,9 @@ func (c *compiler) compileUnary(e *ast.Unary) (eval.Expression, error) {
 		}
 		return n, nil
 	case ast.OpBitInvert:
+		if onBytes := functions.ByteOperation(c.session, e.Op, x); onBytes != nil {
+			return onBytes, nil
+		}
 		return newBitOperation(e.Op, x, nil), nil
 	case ast.OpBinary:
 		return functions.Cast(c.session, x, &ast.DataType{Name: "binary", Length: -1, Decimals: -1})
@@ -469,8 +490,14 @@ func (c *compiler) compileBinary(e *ast.Binary) (eval.Expression, error) {
 	case ast.OpXor:
 		return &Xor{eval.Narrowed(x), eval.Narrowed(y), eval.ConditionType(x, y)}, nil
 	case ast.OpBitOr, ast.OpBitAnd, ast.OpBitXor, ast.OpShiftLeft, ast.OpShiftRight:
+		if onBytes := functions.ByteOperation(c.session, e.Op, x, y); onBytes != nil {
+			return onBytes, nil
+		}
 		return newBitOperation(e.Op, x, y), nil
 	case ast.OpRegexp:
+		if c.session.Personality.HasICUPatterns() {
+			return functions.NewByName(c.session, "regexp_like", x, y)
+		}
 		return newRegexp(c.session, x, y)
 	case ast.OpSoundsLike:
 		if x, err = functions.NewByName(c.session, "soundex", x); err != nil {
@@ -519,7 +546,7 @@ func (c *compiler) compileLiteral(e *ast.Literal) (eval.Expression, error) {
 		id = collation.DefaultOf("utf8")
 	}
 	if e.Charset != "" {
-		if id = collation.DefaultOf(e.Charset); id == 0 {
+		if id = collation.DefaultFor(c.session.Personality, e.Charset); id == 0 {
 			return nil, errno.New(errno.UnknownCharacterSet, e.Charset)
 		}
 	}
@@ -528,6 +555,9 @@ func (c *compiler) compileLiteral(e *ast.Literal) (eval.Expression, error) {
 	}
 	l := stringLiteral(c.session.FromClientCharset(e.Text, id), id)
 	if e.Temporal != 0 {
+		if c.session.Personality.RoundsFractions() {
+			return functions.TemporalLiteral(c.session, l, e.Temporal)
+		}
 		l.InJSON = temporalLiteral(l.Value, e.Temporal)
 	}
 	return l, nil
@@ -607,7 +637,7 @@ func (c *compiler) compileFloatLiteral(text []byte) (eval.Expression, error) {
 func (c *compiler) compileBinaryLiteral(e *ast.Literal) (eval.Expression, error) {
 	l := stringLiteral(e.Text, collation.Binary)
 	if e.Charset != "" {
-		id := collation.DefaultOf(e.Charset)
+		id := collation.DefaultFor(c.session.Personality, e.Charset)
 		if id == 0 {
 			return nil, errno.New(errno.UnknownCharacterSet, e.Charset)
 		}

@@ -21,6 +21,8 @@ type FulltextScope interface {
 	// WordIndex returns a function that provides the word index of the columns, or nil if they have no index. That
 	// function returns nil if the index cannot be built.
 	WordIndex(columns []*eval.Column) func() *fulltext.Index
+	// StoredIndex returns the index of the columns, or nil if their table is not a disk.WordIndexer.
+	StoredIndex(columns []*eval.Column) (*StoredIndex, error)
 }
 
 // A Match is MATCH ... AGAINST.
@@ -28,7 +30,8 @@ type Match struct {
 	Columns []*eval.Column
 	Against eval.Expression
 	Boolean bool
-	Expands bool // WITH QUERY EXPANSION
+	Expands bool         // WITH QUERY EXPANSION
+	Stored  *StoredIndex // nil unless the table is in InnoDB
 	scan    func(ctx *eval.Context, each func(*disk.Row)) error
 	index   func() *fulltext.Index // nil: there is none
 	typ     values.Type
@@ -44,13 +47,18 @@ const searchStringMax = 64 << 10
 // fulltextQuery is a parsed search in boolean or natural language mode.
 type fulltextQuery interface {
 	Relevance(texts [][]byte) float32
+}
+
+// A positionFinder is a fulltextQuery for an index in memory.
+type positionFinder interface {
 	Candidates(x *fulltext.Index) (rows []int64, ok bool)
 }
 
 // matchState is a search together with a buffer for the strings of a row. It is stored in the Context.
 type matchState struct {
 	fulltextQuery
-	texts [][]byte
+	texts  [][]byte
+	search *disk.WordSearch // see Match.WordSearch
 }
 
 func (c *compiler) compileMatch(e *ast.Match) (eval.Expression, error) {
@@ -72,6 +80,9 @@ func (c *compiler) compileMatch(e *ast.Match) (eval.Expression, error) {
 	library, ok := c.scope.(FulltextScope)
 	switch {
 	case ok:
+		if m.Stored, err = library.StoredIndex(m.Columns); m.Stored != nil || err != nil {
+			return m, err
+		}
 		m.scan, err = library.Library(m.Columns, e.Boolean)
 		m.index = library.WordIndex(m.Columns)
 	case !e.Boolean:
@@ -110,8 +121,11 @@ func (m *Match) Print(b *strings.Builder) {
 }
 
 func (m *Match) Eval(ctx *eval.Context) values.Value {
-	a := m.state(ctx)
-	return values.OfDouble(float64(a.Relevance(a.readColumns(ctx, m.Columns))))
+	a, columns := m.state(ctx), m.Columns
+	if m.Stored != nil {
+		columns = m.Stored.Columns
+	}
+	return values.OfDouble(float64(a.Relevance(a.readColumns(ctx, columns))))
 }
 
 func (m *Match) state(ctx *eval.Context) *matchState {
@@ -124,7 +138,7 @@ func (m *Match) state(ctx *eval.Context) *matchState {
 }
 
 // IsIndexed reports whether an index can find the matching rows.
-func (m *Match) IsIndexed() bool { return m.index != nil }
+func (m *Match) IsIndexed() bool { return m.index != nil || m.Stored != nil }
 
 // Finder returns a function that lists the positions of the rows that can match, or nil if the index cannot be built.
 func (m *Match) Finder(ctx *eval.Context) func() (positions []int64, ok bool) {
@@ -132,7 +146,7 @@ func (m *Match) Finder(ctx *eval.Context) func() (positions []int64, ok bool) {
 	if x == nil {
 		return nil
 	}
-	return func() ([]int64, bool) { return a.Candidates(x) }
+	return func() ([]int64, bool) { return a.fulltextQuery.(positionFinder).Candidates(x) }
 }
 
 // EvalNumber returns 1 for any relevance above 0 where an integer is required, as in a condition.
@@ -152,6 +166,9 @@ func (m *Match) prepareSearch(ctx *eval.Context) *matchState {
 	if len(text) > searchStringMax {
 		ctx.Fail(errno.TooComplex("the search string of MATCH has more than %d bytes", searchStringMax))
 		text = nil
+	}
+	if m.Stored != nil {
+		return m.prepareStoredSearch(ctx, text)
 	}
 	splitter := fulltext.NewTokenizer(id, ctx.Session.Fulltext)
 	if m.Boolean {

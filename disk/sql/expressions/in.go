@@ -30,6 +30,9 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 	if eval.ColumnCount(x) > 1 {
 		return newRowIn(s, x, list, not)
 	}
+	if s.Personality.HasRevisedFunctions() && (isJSON(x) || slices.ContainsFunc(list, isJSON)) { // they are compared as JSON, not as text
+		return expandToOr(s, x, list, not)
+	}
 	in := &In{X: x, List: list, Not: not, typ: eval.ConditionType(append([]eval.Expression{x}, list...)...)}
 	if err := in.aggregateCollations(s, " IN "); err != nil {
 		return nil, err
@@ -149,7 +152,7 @@ func (in *In) addComparator(s *eval.Session, i int, unrounded bool) error {
 	switch {
 	case c.Mode == eval.AsInts && in.X.Type().Class() == values.ClassString: // the left operand stays a string here too
 		c.Mode = eval.AsDoubles
-	case c.Mode == eval.AsDates && in.X.Type().Fraction > 0:
+	case c.Mode == eval.AsDates && in.X.Type().Fraction > 0, c.Mode == eval.AsDates && in.X.Type().HasDate() && s.Personality.RoundsFractions():
 	case c.Mode == eval.AsDates && in.X.Type().Class() != values.ClassString: // a number among dates
 		c.Mode = eval.AsDoubles
 	case c.Mode == eval.AsDates:
@@ -504,3 +507,7 @@ var (
 	_ eval.NullPropagator = (*In)(nil)
 	_ eval.Parent         = (*rowIn)(nil)
 )
+
+func isJSON(e eval.Expression) bool {
+	return eval.ColumnCount(e) == 1 && e.Type().Column == disk.TypeJSON
+}

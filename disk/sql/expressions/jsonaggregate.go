@@ -35,13 +35,14 @@ func (a *jsonAccumulator) Result(ctx *eval.Context) values.Value {
 	if len(a.members) == 0 {
 		return values.Value{}
 	}
-	build := jsondoc.OfArray
+	var doc jsondoc.Value
 	if len(a.args) == 2 {
-		build = jsondoc.OfObject
+		doc = jsondoc.OfObjectKeeping(slices.Clone(a.members), ctx.Session.Personality.KeepsLastJSONKey())
+	} else {
+		doc = jsondoc.OfArray(a.members)
 	}
-	doc := build(slices.Clone(a.members))
 	if doc.Depth() > jsondoc.DepthMax {
 		ctx.Fail(errno.New(errno.JSONDocumentTooDeep))
 	}
-	return values.OfJSON(nil, doc)
+	return ctx.Session.OfJSON(nil, doc)
 }

@@ -42,7 +42,9 @@ func (c *compiler) compileParameter(e *ast.Parameter) (eval.Expression, error) {
 	c.session.PlanTimeValues++
 	bound := value.Clone()
 	if bound.Kind == values.String {
-		return stringLiteral(bound.Bytes(), t.Collation), nil
+		l := stringLiteral(bound.Bytes(), t.Collation)
+		l.IsParameter = !c.session.LiteralsAreParameters
+		return l, nil
 	}
 	return eval.NewLiteral(bound, t), nil
 }

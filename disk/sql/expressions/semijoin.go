@@ -3,6 +3,7 @@ package expressions
 import (
 	"bytes"
 
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor/spill"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -66,6 +67,20 @@ func (q *SubqueryExpr) planSemiJoin(s *eval.Session) {
 		rows.PlanProbe(types)
 	}
 	q.semiJoin = j
+}
+
+// RequiresRow reports whether the predicate is EXISTS or IN. It also returns the values that the row must equal.
+func (q *SubqueryExpr) RequiresRow() (left []eval.Expression, ok bool) {
+	if q.not || q.kind != subqueryAny || q.op != ast.OpEqual {
+		return nil, q.kind == subqueryExists && !q.not
+	}
+	if eval.ColumnCount(q.x) > 1 {
+		return eval.RowOf(q.x).Items, true
+	}
+	if q.cachedLeft != nil {
+		return q.cachedLeft.Operands(), true
+	}
+	return q.Operands(), true
 }
 
 // InOperand returns the left operand of "x IN (subquery)" if the subquery's rows are the same throughout the statement,

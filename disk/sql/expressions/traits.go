@@ -9,9 +9,10 @@ import (
 // QueryScope.
 type QueryScope interface {
 	eval.Scope
-	// ExistsSubquery plans the subquery of EXISTS, and Sought plans that of IN.
+	// ExistsSubquery plans the subquery of EXISTS, Sought that of IN, and ComparedSubquery that of ANY or ALL.
 	ExistsSubquery(q *ast.Query) (eval.Subquery, error)
 	Sought(q *ast.Query) (eval.Subquery, error)
+	ComparedSubquery(q *ast.Query) (eval.Subquery, error)
 	// Default returns the value of DEFAULT(column).
 	Default(c *eval.Column) (eval.Expression, error)
 	// MayAssign reports whether the statement can change a user variable while it runs.
@@ -20,6 +21,10 @@ type QueryScope interface {
 	// are being compiled.
 	MayCount() bool
 	Counting(on bool) (before bool)
+	// WindowFunction registers a window function, and returns an expression that reads its result.
+	WindowFunction(c *ast.WindowCall, compileArgs func() ([]eval.Expression, error)) (eval.Expression, error)
+	// Substitute returns the compiled form of an expression whose meaning depends on ROLLUP, or nil.
+	Substitute(e ast.Expr) (eval.Expression, error)
 	// HasFunction reports whether the current database has a stored function with the given name.
 	HasFunction(name string) bool
 	// ViewDefiner returns the account of the innermost SQL SECURITY DEFINER view, or "".

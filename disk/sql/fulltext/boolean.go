@@ -71,7 +71,7 @@ func ParseBooleanQuery(s *Tokenizer, question []byte, signs string) *BooleanQuer
 	r := &booleanParser{BooleanQuery: b, current: b.root, previous: ' ', operators: signs}
 	r.resetOperators()
 	for len(question) > 0 {
-		size, letter := s.firstChar(question)
+		size, letter := s.FirstChar(question)
 		if letter {
 			question = question[r.parseTerm(question):]
 			continue
@@ -159,7 +159,7 @@ func (r *booleanParser) weight() float32 {
 
 // parseTerm parses a word and returns its length in bytes.
 func (r *booleanParser) parseTerm(text []byte) int {
-	word, letters := r.leadingWord(text)
+	word, letters := r.LeadingWord(text)
 	size := len(word)
 	prefix := size < len(text) && r.operatorFor(text[size]) == '*'
 	if prefix {

@@ -8,11 +8,12 @@
 //   - BooleanQuery is a search IN BOOLEAN MODE, with its operators. It needs no index.
 //   - NaturalQuery is a search in natural language mode. It must count the words of all rows before
 //     it can score one.
+//   - InnoDBQuery is a search of an InnoDB table in either mode. Package words splits its text, and the engine stores its index.
 //
 // # Invariants
 //
 //  1. Words, weights and the order in which they are summed are those of MyISAM in MySQL 5.5.9, so
-//     that the scores are identical.
+//     that the scores are identical. An InnoDBQuery follows MySQL 8.4.
 //  2. A query holds state for the current row and must be used by one goroutine at a time.
 //
 // An Index lists the rows that contain each word, so that a search reads only candidate rows. The Index lives in

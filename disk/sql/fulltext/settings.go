@@ -2,6 +2,8 @@ package fulltext
 
 import (
 	"strings"
+
+	"github.com/pandabeardb/panda/disk/words"
 )
 
 // Settings are the server's options for full-text search.
@@ -21,9 +23,9 @@ func (s *Settings) OrDefault() Settings {
 
 // ParseStopwords reads the text of an ft_stopword_file, in which anything but letters, digits and _ separates words.
 func ParseStopwords(text string) map[string]bool {
-	words := map[string]bool{}
-	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return !isWordRune(r) }) {
-		words[strings.ToLower(word)] = true
+	all := map[string]bool{}
+	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return !words.IsWordRune(r) }) {
+		all[strings.ToLower(word)] = true
 	}
-	return words
+	return all
 }

@@ -4,16 +4,15 @@ import (
 	"bytes"
 	"slices"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/words"
 )
 
 // A Tokenizer splits strings of one collation into words.
 type Tokenizer struct {
-	info     *collation.Info
-	charset  *collation.Charset
+	words.Alphabet
 	compare  collation.Compare
 	settings Settings
 	last     []byte // a character that sorts after all letters; nil if the collation has no expansions, such as ß = ss
@@ -22,7 +21,7 @@ type Tokenizer struct {
 // NewTokenizer returns a Tokenizer for a collation. settings may be nil.
 func NewTokenizer(id uint16, settings *Settings) *Tokenizer {
 	info, _ := collation.Lookup(id)
-	s := &Tokenizer{info: info, charset: collation.CharsetOf(id), compare: collation.Comparer(id), settings: settings.OrDefault()}
+	s := &Tokenizer{Alphabet: words.NewAlphabet(id), compare: collation.Comparer(id), settings: settings.OrDefault()}
 	switch {
 	case info.Name == "latin1_german2_ci":
 		s.last = []byte("\xfe") // þ
@@ -32,49 +31,12 @@ func NewTokenizer(id uint16, settings *Settings) *Tokenizer {
 	return s
 }
 
-// firstChar returns the size of a string's first character, and whether it can be part of a word.
-func (s *Tokenizer) firstChar(text []byte) (size int, letter bool) {
-	if c := text[0]; c < utf8.RuneSelf && s.info.CharMin == 1 {
-		return 1, c == '_' || c >= '0' && c <= '9' || c|' ' >= 'a' && c|' ' <= 'z'
-	}
-	if s.info.ID == collation.Binary {
-		return 1, false
-	}
-	size = max(len(s.charset.Prefix(text, s.info.CharMax)), 1)
-	var room [utf8.UTFMax]byte
-	r, _ := utf8.DecodeRune(s.charset.AppendUTF8(room[:0], text[:size]))
-	if s.info.CharMax == 1 && (r == 'ª' || r == 'º' || r == 'µ' || unicode.Is(unicode.No, r)) {
-		return size, false
-	}
-	return size, isWordRune(r)
-}
-
-// isWordRune reports whether a character can be part of a word. That includes marks, such as the vowels of Indic
-// scripts and combining accents. MySQL recognizes no letters beyond U+FFFF.
-func isWordRune(r rune) bool {
-	return r == '_' || r < utf8.RuneError && (unicode.IsLetter(r) || unicode.IsMark(r) || unicode.IsNumber(r))
-}
-
-// leadingWord returns the word at the start of a string, and its length in characters.
-func (s *Tokenizer) leadingWord(text []byte) (word []byte, letters int) {
-	end := 0
-	for end < len(text) {
-		size, letter := s.firstChar(text[end:])
-		if !letter {
-			break
-		}
-		end += size
-		letters++
-	}
-	return text[:end], letters
-}
-
 // nextWord returns the next word of a string, and whether it is indexed.
 func (s *Tokenizer) nextWord(text []byte) (word, rest []byte, counts bool) {
 	for len(text) > 0 {
-		size, letter := s.firstChar(text)
+		size, letter := s.FirstChar(text)
 		if letter {
-			word, letters := s.leadingWord(text)
+			word, letters := s.LeadingWord(text)
 			return word, text[len(word):], s.isIndexed(word, letters)
 		}
 		text = text[size:]
@@ -87,7 +49,7 @@ func (s *Tokenizer) isIndexed(word []byte, letters int) bool {
 		return false
 	}
 	var room [64]byte
-	return !s.settings.Stopwords[string(bytes.ToLower(s.charset.AppendUTF8(room[:0], word)))]
+	return !s.settings.Stopwords[string(bytes.ToLower(s.Charset.AppendUTF8(room[:0], word)))]
 }
 
 // matches reports whether a word equals the search word or, if prefix is set, begins with it.
@@ -97,9 +59,9 @@ func (s *Tokenizer) matches(word, sought []byte, prefix bool) bool {
 	}
 	end := 0
 	for rest := sought; len(rest) > 0 && end < len(word); {
-		size, _ := s.firstChar(rest)
+		size, _ := s.FirstChar(rest)
 		rest = rest[size:]
-		size, _ = s.firstChar(word[end:])
+		size, _ = s.FirstChar(word[end:])
 		end += size
 	}
 	return s.compare(word[:end], sought) == 0 || s.sortsWithin(word, sought)

@@ -35,10 +35,11 @@ const (
 // A Call is a function with its arguments.
 type Call struct {
 	*builtin
-	Args  []eval.Expression
-	Unit  ast.Unit
-	typ   values.Type
-	state any // set by `prepare` for use by `run`, and immutable afterwards
+	Args        []eval.Expression
+	Unit        ast.Unit
+	typ         values.Type
+	isExactTime bool // see setTemporalType
+	state       any  // set by `prepare` for use by `run`, and immutable afterwards
 }
 
 // IntegerColumnType returns the type that a table column gets when it is created from an integer IFNULL, even if the
@@ -74,8 +75,9 @@ func (c *Call) argType(i int) *values.Type                         { return c.Ar
 func (c *Call) argLength(i int) int                                { return c.Args[i].Type().CharLength() }
 func (c *Call) evalString(ctx *eval.Context, i int) ([]byte, bool) { return ctx.EvalString(c.Args[i]) }
 
-var builtins = indexByName(controlFunctions, mathFunctions, stringFunctions, searchFunctions, dateFunctions, clockFunctions,
-	cryptoFunctions, sessionFunctions, lockFunctions, xmlFunctions, spatialFunctions, jsonFunctions)
+var builtins = indexByName(controlFunctions, groupingFunctions, mathFunctions, stringFunctions, searchFunctions, dateFunctions, clockFunctions,
+	cryptoFunctions, sessionFunctions, lockFunctions, xmlFunctions, spatialFunctions, jsonFunctions,
+	regexpFunctions, encodingFunctions, standardSpatialFunctions)
 
 func indexByName(families ...[]builtin) map[string]*builtin {
 	table := map[string]*builtin{}
@@ -105,6 +107,9 @@ func (c *Call) SharedInSubquery() bool {
 
 func (c *Call) Eval(ctx *eval.Context) values.Value {
 	v := c.run(c, ctx)
+	if c.isExactTime {
+		return ctx.ToTemporal(v, &c.typ)
+	}
 	if c.typ.Fraction > 0 && v.Fraction() != c.typ.Fraction {
 		return ctx.ToFractional(&v, c.typ.TemporalKind(), c.typ.Fraction)
 	}
@@ -161,6 +166,9 @@ func (c *Call) NullDependencies() (from, others []eval.Expression) {
 // New compiles a call of a built-in function whose arguments are already compiled.
 func New(s *eval.Session, written *ast.Call, args []eval.Expression) (eval.Expression, error) {
 	row := builtins[written.Name]
+	if HasOwnSyntax(written) {
+		row = jsonSyntaxes[written.Name]
+	}
 	if row == nil {
 		return nil, errno.New(errno.SpDoesNotExist, "FUNCTION", written.Text)
 	}
@@ -178,11 +186,14 @@ func New(s *eval.Session, written *ast.Call, args []eval.Expression) (eval.Expre
 		}
 		c.typ.Nullable = c.typ.Nullable || arg.Type().Nullable
 	}
+	if err := c.reviseArguments(s); err != nil {
+		return nil, err
+	}
 	if err := row.prepare(c, s); err != nil {
 		return c, err
 	}
 	c.inheritFraction(s)
-	return c, nil
+	return c, c.revise(s)
 }
 
 // The following are the building blocks of prepare functions.
@@ -334,6 +345,11 @@ func castName(c *Call) string {
 			return "unsigned"
 		}
 		return "signed"
+	case values.ClassDouble:
+		if c.typ.Float32 {
+			return "float"
+		}
+		return "double"
 	case values.ClassDecimal:
 		return fmt.Sprintf("decimal(%d,%d)", c.typ.Precision(), c.typ.Decimals)
 	}

@@ -19,6 +19,9 @@ import (
 func Cast(s *eval.Session, x eval.Expression, to *ast.DataType) (eval.Expression, error) {
 	c := &Call{builtin: &builtin{name: "cast"}, Args: []eval.Expression{x}}
 	c.typ = eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, x.Type().Nullable)
+	if column, ok := temporalCasts[to.Name]; ok && s.Personality.RoundsFractions() {
+		return newTemporalCast(c, column, to.Length)
+	}
 	if (to.Name == "datetime" || to.Name == "time") && (to.Length >= 0 || x.Type().Fraction > 0 || isUnquotedJSON(x)) {
 		return newFractionalCast(c, to)
 	}
@@ -30,10 +33,17 @@ func Cast(s *eval.Session, x eval.Expression, to *ast.DataType) (eval.Expression
 		c.run = castSigned
 		c.typ.Digits = uint8(min(x.Type().Precision(), x.Type().CharLength()))
 		c.typ.Length = uint32(x.Type().CharLength())
+		c.widenIntegerCast(s)
 	case "unsigned":
 		c.run, c.typ.Unsigned = castUnsigned, true
 		c.typ.Length = uint32(min(x.Type().CharLength(), values.PrecisionMax+2))
 		c.typ.Digits = uint8(x.Type().Precision())
+		c.widenIntegerCast(s)
+	case "float", "double":
+		return newFloatCast(c, to)
+	case "year":
+		c.run, c.typ = castYear, eval.NumberType(disk.TypeYear, len("2155"), 0, true)
+		c.typ.Unsigned = true
 	case "decimal":
 		return newDecimalCast(c, to)
 	case "date":
@@ -66,7 +76,7 @@ func (c *Call) ParsesDate() bool { return c.name == "str_to_date" }
 
 // evalForIntegerCast evaluates the argument of a cast to an integer.
 func (c *Call) evalForIntegerCast(ctx *eval.Context) values.Value {
-	if d, ok := c.Args[0].(*Call); ok && d.typ.Fraction == 0 && (d.ParsesDate() || d.choosesAmongDates()) {
+	if d, ok := c.Args[0].(*Call); ok && d.typ.Fraction == 0 && !d.isExactTime && (d.ParsesDate() || d.choosesAmongDates() || d.isExtremeDate()) {
 		v, _ := d.EvalNumber(ctx, values.ClassInt)
 		return v
 	}
@@ -111,7 +121,7 @@ func castUnsigned(c *Call, ctx *eval.Context) values.Value {
 	case values.DecimalKind:
 		d := v.Decimal()
 		n, _, lost := d.ToInteger()
-		if d.Negative && n != 0 {
+		if d.Negative && n != 0 && !ctx.Session.Personality.HasRevisedFunctions() {
 			n, lost = 0, true
 		}
 		if lost {
@@ -205,11 +215,16 @@ func newStringCast(s *eval.Session, c *Call, to *ast.DataType) (eval.Expression,
 	case to.National:
 		info, _ = collation.Lookup(collation.DefaultOf("utf8"))
 	case to.Charset != "":
-		id := collation.DefaultOf(to.Charset)
+		id := collation.DefaultFor(s.Personality, to.Charset)
 		if id == 0 {
 			return nil, errno.New(errno.UnknownCharacterSet, to.Charset)
 		}
 		info, _ = collation.Lookup(id)
+	}
+	if to.Collation != "" {
+		info = eval.CollationInfo(collation.Resolve(s.Personality, to.Collation))
+	} else if to.Binary && info != binaryInfo {
+		info = eval.CollationInfo(collation.ByName(info.Charset + "_bin"))
 	}
 	length := to.Length
 	if length < 0 {
@@ -222,6 +237,9 @@ func newStringCast(s *eval.Session, c *Call, to *ast.DataType) (eval.Expression,
 	}
 	c.setStringType(length, eval.Derivation{Info: info, Coercibility: values.CoercibilityImplicit, ASCII: false})
 	c.run, c.state = castString, to.Length
+	if isBinaryString(x) && info != binaryInfo && s.Personality.RejectsInvalidValues() {
+		c.run, c.typ.Nullable = convertUsing, true
+	}
 	return c, nil
 }
 
@@ -288,7 +306,7 @@ func convertUsing(c *Call, ctx *eval.Context) values.Value {
 
 // ConvertUsing compiles CONVERT(x USING charset), and CHAR(… USING charset).
 func ConvertUsing(s *eval.Session, e *ast.Call, args []eval.Expression) (eval.Expression, error) {
-	id := collation.DefaultOf(e.Using)
+	id := collation.DefaultFor(s.Personality, e.Using)
 	if id == 0 {
 		return nil, errno.New(errno.UnknownCharacterSet, e.Using)
 	}
@@ -313,9 +331,9 @@ func ConvertUsing(s *eval.Session, e *ast.Call, args []eval.Expression) (eval.Ex
 }
 
 // Collate compiles "x COLLATE name".
-func Collate(x eval.Expression, name string) (eval.Expression, error) {
+func Collate(s *eval.Session, x eval.Expression, name string) (eval.Expression, error) {
 	from := eval.DerivationOf(x.Type()).Info
-	id := collation.ByName(name)
+	id := collation.Resolve(s.Personality, name)
 	if strings.EqualFold(name, "binary") && from.ID != collation.Binary {
 		id = collation.ByName(from.Charset + "_bin")
 	}

@@ -1,13 +1,13 @@
 package functions
 
 import (
-	"github.com/pandabeardb/panda/disk/sql/eval"
-	"math"
 	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -44,6 +44,11 @@ func prepareNow(column disk.Type) func(*Call, *eval.Session) error {
 			c.typ.Length = 8
 		default:
 			c.typ.Length = 19
+		}
+		if len(c.Args) > 0 && s.Personality.RoundsFractions() {
+			if n, _ := constantInt(s, c.Args[0]); n > disk.FractionMax {
+				return errno.New(errno.TooBigPrecision, n, c.name, disk.FractionMax)
+			}
 		}
 		if digits := c.requestedFraction(); digits > 0 {
 			c.typ.SetFraction(column, digits)
@@ -111,7 +116,7 @@ func unixTimestamp(c *Call, ctx *eval.Context) values.Value {
 			}
 		}
 	}
-	if seconds < 0 || seconds > math.MaxInt32 {
+	if seconds < 0 || seconds > unixSecondsMax(ctx) {
 		seconds, m.Micros = 0, 0
 	}
 	return c.secondsResult(ctx, seconds, m.Micros)
@@ -143,7 +148,7 @@ func fromUnixtime(c *Call, ctx *eval.Context) values.Value {
 		return fromFractionalUnixtime(c, ctx)
 	}
 	seconds, ok := ctx.EvalInt(c.Args[0])
-	if !ok || seconds < 0 || seconds > math.MaxInt32 {
+	if !ok || seconds < 0 || seconds > unixSecondsMax(ctx) {
 		return values.Value{}
 	}
 	v := temporalValue(time.Unix(seconds, 0).In(ctx.Session.Zone), values.DateTime, 0)
@@ -172,13 +177,13 @@ func convertZone(c *Call, ctx *eval.Context) values.Value {
 		}
 		return values.Value{}
 	}
-	source, _, ok := values.ParseTimeZone(string(from))
-	target, _, also := values.ParseTimeZone(string(to))
+	source, _, ok := values.ParseTimeZoneFor(ctx.Session.Personality, string(from))
+	target, _, also := values.ParseTimeZoneFor(ctx.Session.Personality, string(to))
 	if !ok || !also {
 		return values.Value{}
 	}
 	seconds, _ := m.Unix(source)
-	if seconds > 0 && seconds <= math.MaxInt32 {
+	if seconds > 0 && seconds <= unixSecondsMax(ctx) {
 		return values.OfClock(time.Unix(seconds, int64(m.Micros)*1000).In(target), values.DateTime, c.typ.Fraction)
 	}
 	return values.OfDateTime(&m)

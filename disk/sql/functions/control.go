@@ -225,7 +225,7 @@ func coalesce(c *Call, ctx *eval.Context) values.Value {
 	for _, arg := range c.Args {
 		if v := c.evalResult(ctx, arg); !v.IsNull() {
 			instant := arg.Type().Column == disk.TypeTimestamp && c.typ.HasDate() // a string would be ambiguous in the hour that repeats when DST ends
-			if v.IsTemporal() && c.typ.Fraction == 0 && !instant {
+			if v.IsTemporal() && c.typ.Fraction == 0 && !instant && !c.isExactTime {
 				return values.OfString(ctx.ToString(&v, arg.Type()))
 			}
 			return ctx.ConvertValue(v, c.typeAsResult(arg), &c.typ)
@@ -357,7 +357,7 @@ func (c *Call) choosesAmongDates() bool {
 // EvalNumber evaluates functions that behave differently in numeric context. GREATEST and LEAST compare all their
 // arguments in the class `in`. If they compare dates and `in` is ClassString, the result is the date.
 func (c *Call) EvalNumber(ctx *eval.Context, in values.Class) (v values.Value, ok bool) {
-	if c.typ.Fraction > 0 {
+	if c.typ.Fraction > 0 || c.isExactTime {
 		return v, false
 	}
 	if c.hoursMayOverflow() && in != values.ClassInt {
@@ -367,6 +367,8 @@ func (c *Call) EvalNumber(ctx *eval.Context, in values.Class) (v values.Value, o
 		return v, true
 	}
 	switch {
+	case c.isExtremeDate():
+		return values.RestoreTemporal(c.Eval(ctx), &c.state.(*extremeState).as), true
 	case c.name == "monthname": // this works even for a date without a month
 		m, ok := ctx.EvalDate(c.Args[0], values.AllowZeroParts)
 		if !ok {
@@ -652,6 +654,13 @@ func NewCase(s *eval.Session, args []eval.Expression, chosen func(ctx *eval.Cont
 		c.typ.Nullable = c.typ.Nullable || arg.Type().Nullable
 	}
 	err := c.mergeArgs(s, false, results...)
+	if s.Personality.HasRevisedFunctions() {
+		candidates := make([]eval.Expression, len(results))
+		for i, at := range results {
+			candidates[i] = args[at]
+		}
+		defer c.reviseChoice(s, candidates)
+	}
 	if c.mergeFractions(types) {
 		return c, err
 	}

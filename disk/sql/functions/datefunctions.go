@@ -309,7 +309,11 @@ func fromDays(c *Call, ctx *eval.Context) values.Value {
 }
 
 func lastDay(c *Call, ctx *eval.Context) values.Value {
-	m, ok := ctx.EvalDate(c.Args[0], 0)
+	rules := values.DateMode(0)
+	if c.isExactTime {
+		rules = anyDate
+	}
+	m, ok := ctx.EvalDate(c.Args[0], rules)
 	if !ok || m.Month == 0 {
 		return values.Value{}
 	}
@@ -336,7 +340,7 @@ func makeDate(c *Call, ctx *eval.Context) values.Value {
 }
 
 func makeTime(c *Call, ctx *eval.Context) values.Value {
-	if c.typ.Fraction > 0 {
+	if c.typ.Fraction > 0 || c.isExactTime {
 		return fractionalTime(c, ctx)
 	}
 	hour, ok := c.evalCount(ctx, 0)
@@ -359,7 +363,7 @@ func clampTime(ctx *eval.Context, m *values.Temporal, text func() []byte) {
 }
 
 func secToTime(c *Call, ctx *eval.Context) values.Value {
-	if c.typ.Fraction > 0 {
+	if c.typ.Fraction > 0 || c.isExactTime {
 		return fractionalTime(c, ctx)
 	}
 	seconds, unsigned, ok := ctx.EvalInteger(c.Args[0])
@@ -434,7 +438,7 @@ func (c *Call) evalTimeOperand(ctx *eval.Context, i int) (m values.Temporal, kin
 }
 
 func timeDiff(c *Call, ctx *eval.Context) values.Value {
-	if c.typ.Fraction > 0 {
+	if c.typ.Fraction > 0 || c.isExactTime {
 		return fractionalTimeDiff(c, ctx)
 	}
 	a, kind, ok := c.evalTimeOperand(ctx, 0)
@@ -468,7 +472,7 @@ func addTime(c *Call, ctx *eval.Context, sign int64) values.Value {
 	var a values.Temporal
 	var ok bool
 	kind := values.DateTime
-	if c.typ.Fraction > 0 {
+	if c.typ.Fraction > 0 || c.isExactTime {
 		return addFractionalTime(c, ctx, sign)
 	}
 	if c.name == "timestamp" {
@@ -589,6 +593,7 @@ func timestampAdd(c *Call, ctx *eval.Context) values.Value {
 func prepareDays(c *Call, s *eval.Session) error {
 	x, err := Interval(s, c.Args[0], c.Args[1], ast.UnitDay, c.name == "subdate")
 	c.typ, c.state, c.Unit = *x.Type(), c.name == "subdate", ast.UnitDay
+	c.setRun(x.(*Call).run)
 	return err
 }
 
@@ -607,12 +612,20 @@ func fullYear(year uint64) uint64 {
 	return year
 }
 
+// checkPeriod fails the statement if a revised function gets a period without a valid month.
+func (c *Call) checkPeriod(ctx *eval.Context, period int64) {
+	if month := period % 100; (month < 1 || month > 12) && ctx.Session.Personality.HasRevisedFunctions() {
+		ctx.Fail(errno.New(errno.WrongArguments, c.name))
+	}
+}
+
 func periodAdd(c *Call, ctx *eval.Context) values.Value {
 	period, ok := ctx.EvalInt(c.Args[0])
 	months, also := ctx.EvalInt(c.Args[1])
 	if !ok || !also {
 		return values.Value{}
 	}
+	c.checkPeriod(ctx, period)
 	if period == 0 {
 		return values.OfInt(0)
 	}
@@ -629,5 +642,7 @@ func periodDiff(c *Call, ctx *eval.Context) values.Value {
 	if !ok || !also {
 		return values.Value{}
 	}
+	c.checkPeriod(ctx, a)
+	c.checkPeriod(ctx, b)
 	return values.OfInt(int64(periodMonths(uint64(a))) - int64(periodMonths(uint64(b))))
 }

@@ -1,4 +1,4 @@
-// Package functions implements the built-in SQL functions of MySQL 5.5.
+// Package functions implements the built-in SQL functions of MySQL 5.5 and 8.4.
 //
 // Each family of functions has a table with one builtin row per name. Package expressions compiles an
 // ordinary call with New, which looks up the row and returns a Call. Functions with a syntax of their
@@ -8,6 +8,9 @@
 // The families are in strings.go, stringsearch.go, math.go, control.go, datefunctions.go, clock.go,
 // crypto.go, session.go, userlocks.go, xml.go and spatial.go. The subpackages cipher, geometry, libm,
 // locale and xpath hold algorithms that do not depend on SQL.
+//
+// The families in json.go, regexp.go (with the subpackage icu), encodings.go and spatialstandard.go came
+// after 5.5. Where 8.4 has changed an older function, revised.go adjusts the compiled call.
 //
 // # How to add a SQL function
 //
@@ -45,5 +48,5 @@
 //
 //  1. A Call is immutable once its prepare function has run. State for one execution belongs in the eval.Context.
 //  2. Result types, values and warnings are those of MySQL 5.5.9, except for bugs that later
-//     releases have corrected.
+//     releases have corrected. In a personality with revised functions, they are those of MySQL 8.4.
 package functions

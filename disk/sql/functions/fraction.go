@@ -2,7 +2,6 @@ package functions
 
 import (
 	"bytes"
-	"math"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
@@ -85,7 +84,7 @@ func isUnquotedJSON(e eval.Expression) bool {
 // drops them. KeepFraction leaves other expressions unchanged.
 func KeepFraction(s *eval.Session, e eval.Expression) {
 	c, ok := e.(*Call)
-	if !ok || c.typ.Fraction > 0 || len(c.Args) == 0 {
+	if !ok || c.typ.Fraction > 0 || len(c.Args) == 0 || s.Personality.RoundsFractions() {
 		return
 	}
 	column, digits, last := disk.TypeDateTime, uint8(0), c.Args[len(c.Args)-1]
@@ -205,14 +204,14 @@ func castFractional(c *Call, ctx *eval.Context) values.Value {
 	return ctx.ToFractional(&v, c.typ.TemporalKind(), c.typ.Fraction)
 }
 
-// AsNumber converts a fractional time to the DECIMAL that represents it in arithmetic. For ADDTIME of a string, it
+// AsNumber converts a time by the rules of fractional seconds to the number that represents it in arithmetic. For ADDTIME of a string, it
 // marks the number of decimals as not fixed. It returns other expressions unchanged.
-func AsNumber(e eval.Expression) eval.Expression {
+func AsNumber(s *eval.Session, e eval.Expression) eval.Expression {
 	t := e.Type()
 	if c, ok := e.(*Call); ok && c.addsTimeToString() {
 		t.Decimals = values.NotFixedDecimals
 	}
-	if t.Fraction == 0 {
+	if t.Fraction == 0 && !(t.IsTemporal() && s.Personality.RoundsFractions()) {
 		return e
 	}
 	digits := len("YYYYMMDDhhmmss")
@@ -222,6 +221,9 @@ func AsNumber(e eval.Expression) eval.Expression {
 	c := &Call{builtin: &builtin{name: "cast", run: castDecimal}, Args: []eval.Expression{e}, state: digits + int(t.Fraction)}
 	c.typ = eval.NumberType(disk.TypeDecimal, 0, 0, t.Nullable)
 	c.typ.SetPrecision(digits+int(t.Fraction), t.Fraction)
+	if t.Fraction == 0 {
+		c.run, c.typ.Column = castSigned, disk.TypeLongLong
+	}
 	return c
 }
 
@@ -247,7 +249,7 @@ func evalMicros(ctx *eval.Context, e eval.Expression) (micros int64, ok bool) {
 
 func fromFractionalUnixtime(c *Call, ctx *eval.Context) values.Value {
 	micros, ok := evalMicros(ctx, c.Args[0])
-	if !ok || micros < 0 || micros/microsPerSecond > math.MaxInt32 {
+	if !ok || micros < 0 || micros/microsPerSecond > unixSecondsMax(ctx) {
 		return values.Value{}
 	}
 	return values.OfClock(time.UnixMicro(micros).In(ctx.Session.Zone), values.DateTime, c.typ.Fraction)
@@ -291,7 +293,7 @@ func addIntervalToString(c *Call, ctx *eval.Context) values.Value {
 // evalAmount evaluates the amount of an INTERVAL. Seconds keep their fraction only if they are added to a fractional
 // time.
 func (c *Call) evalAmount(ctx *eval.Context) (s intervalValue, ok bool) {
-	if c.typ.Fraction == 0 || c.Unit != ast.UnitSecond {
+	if c.Unit != ast.UnitSecond || c.typ.Fraction == 0 && (c.typ.IsTemporal() || !ctx.Session.Personality.RoundsFractions()) {
 		return evalInterval(ctx, c.Args[1], c.Unit)
 	}
 	micros, ok := evalMicros(ctx, c.Args[1])

@@ -191,7 +191,7 @@ func Interval(s *eval.Session, x, amount eval.Expression, unit ast.Unit, subtrac
 		c.typ.Column = disk.TypeString
 	}
 	c.inheritIntervalFraction()
-	return c, nil
+	return c, c.revise(s)
 }
 
 const dateTimeLength = 29 // length that MySQL reports for a DATETIME with microseconds

@@ -15,7 +15,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// jsonFunctions lists the JSON functions of MySQL 5.7.
+// jsonFunctions lists the JSON functions of MySQL 5.7 and 8.
 var jsonFunctions = []builtin{
 	{"json_array", 0, variadic, prepareJSON(jsonArray), runJSON, flagLater},
 	{"json_object", 0, variadic, preparePairs(0, jsonObject), runJSON, flagLater},
@@ -31,6 +31,9 @@ var jsonFunctions = []builtin{
 	{"json_merge", 2, variadic, prepareJSON(jsonMerge), runJSON, flagLater},
 	{"json_merge_preserve", 2, variadic, prepareJSON(jsonMerge), runJSON, flagLater},
 	{"json_merge_patch", 2, variadic, prepareJSON(jsonMergePatch), runJSON, flagLater},
+	{"json_value", 2, 2, prepareJSONValue, jsonValue, flagLater | flagPassesArgument},
+	{"json_overlaps", 2, 2, prepareJSONTest, jsonOverlaps, flagLater},
+	{"json_storage_free", 1, 1, prepareJSONInteger, jsonMeasure(func(jsondoc.Value) int { return 0 }), flagLater}, // an update rewrites the whole document
 	{"json_valid", 1, 1, prepareJSONTest, jsonValid, flagLater},
 	{"json_contains", 2, 3, prepareJSONTest, jsonContains, flagLater},
 	{"json_contains_path", 3, variadic, prepareJSONTest, jsonContainsPath, flagLater},
@@ -47,8 +50,9 @@ var jsonFunctions = []builtin{
 type documentFunc func(c *Call, ctx *eval.Context) (doc jsondoc.Value, ok bool)
 
 type jsonState struct {
-	compute documentFunc         // nil if the result is not a document
-	paths   map[int]jsondoc.Path // the literal arguments that are valid paths
+	returning *Call                // the CAST to the result type of JSON_VALUE
+	compute   documentFunc         // nil if the result is not a document
+	paths     map[int]jsondoc.Path // the literal arguments that are valid paths
 }
 
 // prepareJSONArguments parses the literal paths once. An invalid one is reported when it is evaluated.
@@ -124,7 +128,7 @@ func runJSON(c *Call, ctx *eval.Context) values.Value {
 	if !ok {
 		return values.Value{}
 	}
-	return values.OfJSON(ctx.Buffer(3*doc.Size()), doc)
+	return ctx.Session.OfJSON(ctx.Buffer(3*doc.Size()), doc)
 }
 
 // isText reports whether an argument's type may hold the text of a document.
@@ -144,7 +148,7 @@ func (c *Call) evalUTF8(ctx *eval.Context, i int) (text []byte, ok bool) {
 
 // parseArgument parses the text of the i-th argument.
 func (c *Call) parseArgument(ctx *eval.Context, i int, text []byte) (doc jsondoc.Value, ok bool) {
-	doc, err := jsondoc.Parse(text)
+	doc, err := jsondoc.ParseKeeping(text, ctx.Session.Personality.KeepsLastJSONKey())
 	if syntax, is := errors.AsType[*jsondoc.SyntaxError](err); is {
 		ctx.Fail(errno.New(errno.InvalidJSONTextInParam, i+1, strings.Replace(c.name, "cast", "cast_as_json", 1), syntax.Problem, syntax.Offset))
 	} else if err != nil {
@@ -188,7 +192,7 @@ func (c *Call) evalPath(ctx *eval.Context, i int, wildcards bool) (path jsondoc.
 		ctx.Fail(errno.New(errno.InvalidJSONPathWildcard))
 		return nil, false
 	}
-	if c.name == "json_keys" || c.name == "json_search" {
+	if (c.name == "json_keys" || c.name == "json_search") && !ctx.Session.Personality.HasRevisedFunctions() {
 		path = path.WithoutWrapping()
 	}
 	return path, true
@@ -225,7 +229,7 @@ func checkDepth(ctx *eval.Context, doc jsondoc.Value) (_ jsondoc.Value, ok bool)
 }
 
 func castJSON(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
-	if t := eval.JSONOperand(c.Args[0]).Type(); isText(t) && t.Collation != collation.Binary {
+	if t := eval.JSONOperand(c.Args[0]).Type(); isText(t) && t.Collation != collation.Binary && !(t.Values != nil && ctx.Session.Personality.HasRevisedFunctions()) {
 		return c.evalDocument(ctx, 0)
 	}
 	return ctx.EvalJSON(c.Args[0])
@@ -266,7 +270,7 @@ func jsonObject(c *Call, ctx *eval.Context) (doc jsondoc.Value, ok bool) {
 			return doc, false
 		}
 	}
-	return checkDepth(ctx, jsondoc.OfObject(members))
+	return checkDepth(ctx, jsondoc.OfObjectKeeping(members, ctx.Session.Personality.KeepsLastJSONKey()))
 }
 
 func jsonExtract(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
@@ -418,6 +422,10 @@ func jsonEdit(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
 			return doc, false
 		case c.name == "json_array_append":
 			doc = doc.Append(path, value)
+		case c.name == "json_insert" && ctx.Session.Personality.HasRevisedFunctions(): // its path also wraps scalars, like that of JSON_SET
+			if _, exists := doc.Lookup(path); !exists {
+				doc = doc.Set(path, value, true, true)
+			}
 		case c.name != "json_array_insert":
 			doc = doc.Set(path, value, c.name != "json_replace", c.name != "json_insert")
 		case path.EndsInCell():
@@ -549,7 +557,9 @@ func jsonType(c *Call, ctx *eval.Context) values.Value {
 
 func jsonPretty(c *Call, ctx *eval.Context) values.Value {
 	if doc, ok := c.evalDocument(ctx, 0); ok && c.hasRoom(ctx, doc.Size()*doc.Depth()) {
-		return values.OfString(doc.AppendPretty(ctx.Buffer(2 * doc.Size())))
+		style := ctx.Session.JSONStyle()
+		style.Pretty = true
+		return values.OfString(doc.AppendStyled(ctx.Buffer(2*doc.Size()), style))
 	}
 	return values.Value{}
 }
@@ -585,5 +595,5 @@ func jsonUnquote(c *Call, ctx *eval.Context) values.Value {
 	if !ok {
 		return values.Value{}
 	}
-	return values.OfString(doc.AppendUnquoted(ctx.Buffer(2 * doc.Size())))
+	return values.OfString(ctx.Session.AppendUnquoted(ctx.Buffer(2*doc.Size()), doc))
 }

@@ -1,8 +1,6 @@
 package functions
 
 import (
-	"github.com/pandabeardb/panda/disk/sql/eval"
-	"github.com/pandabeardb/panda/disk/sql/functions/libm"
 	"hash/crc32"
 	"math"
 	"math/bits"
@@ -10,7 +8,10 @@ import (
 	"sync"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/functions/cipher"
+	"github.com/pandabeardb/panda/disk/sql/functions/libm"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -310,7 +311,7 @@ func logarithm(of func(float64) float64) func(*Call, *eval.Context) values.Value
 			return values.Value{}
 		}
 		if x <= 0 {
-			return ctx.DivisionByZero()
+			return invalidLogarithm(ctx)
 		}
 		return values.OfDouble(of(x))
 	}
@@ -322,7 +323,7 @@ func log(c *Call, ctx *eval.Context) values.Value {
 		return values.Value{}
 	}
 	if x <= 0 {
-		return ctx.DivisionByZero()
+		return invalidLogarithm(ctx)
 	}
 	if len(c.Args) == 1 {
 		return values.OfDouble(libm.Log(x))
@@ -332,7 +333,7 @@ func log(c *Call, ctx *eval.Context) values.Value {
 		return values.Value{}
 	}
 	if y <= 0 || x == 1 {
-		return ctx.DivisionByZero()
+		return invalidLogarithm(ctx)
 	}
 	return values.OfDouble(libm.Log(y) / libm.Log(x))
 }
@@ -395,4 +396,12 @@ func crc(c *Call, ctx *eval.Context) values.Value {
 		return values.Value{}
 	}
 	return values.OfUint(uint64(crc32.ChecksumIEEE(text)))
+}
+
+func invalidLogarithm(ctx *eval.Context) values.Value {
+	if !ctx.Session.Personality.HasRevisedFunctions() {
+		return ctx.DivisionByZero()
+	}
+	ctx.Warn(errno.InvalidArgumentForLogarithm)
+	return values.Value{}
 }

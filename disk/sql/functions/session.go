@@ -22,6 +22,7 @@ var sessionFunctions = []builtin{
 	{"user", 0, 0, prepareUser, func(c *Call, ctx *eval.Context) values.Value { return c.asciiResult(ctx, ctx.Session.User) }, 0},
 	{"session_user", 0, 0, prepareUser, func(c *Call, ctx *eval.Context) values.Value { return c.asciiResult(ctx, ctx.Session.User) }, 0},
 	{"system_user", 0, 0, prepareUser, func(c *Call, ctx *eval.Context) values.Value { return c.asciiResult(ctx, ctx.Session.User) }, 0},
+	{"current_role", 0, 0, prepareRole, currentRole, flagVolatile | flagLater},
 	{"current_user", 0, 0, prepareUser, func(c *Call, ctx *eval.Context) values.Value { return c.asciiResult(ctx, ctx.Session.Account) }, 0},
 	{"last_insert_id", 0, 1, prepareLastInsert, lastInsert, flagVolatile},
 	{"found_rows", 0, 0, returnsInt(21), func(_ *Call, ctx *eval.Context) values.Value { return values.OfInt(ctx.Session.FoundRows) }, 0},
@@ -33,6 +34,7 @@ var sessionFunctions = []builtin{
 	{"load_file", 1, 1, prepareLoadFile, loadFile, flagVolatile},
 	{"inet_aton", 1, 1, prepareINetNumber, inetAton, 0},
 	{"inet_ntoa", 1, 1, prepareINetText, inetNtoa, 0},
+	{"source_pos_wait", 2, 3, returnsNullableInt(21), masterPosWait, flagVolatile | flagLater},
 	{"master_pos_wait", 2, 3, returnsNullableInt(21), masterPosWait, flagVolatile},
 }
 
@@ -296,4 +298,16 @@ func masterPosWait(c *Call, ctx *eval.Context) values.Value {
 		}
 	}
 	return values.Value{}
+}
+
+func prepareRole(c *Call, _ *eval.Session) error {
+	c.setStringType(1<<24, systemDerivation())
+	return nil
+}
+
+func currentRole(c *Call, ctx *eval.Context) values.Value {
+	if ctx.Session.CurrentRole == nil {
+		return values.Value{}
+	}
+	return c.asciiResult(ctx, ctx.Session.CurrentRole())
 }

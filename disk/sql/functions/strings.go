@@ -474,6 +474,9 @@ func pad(c *Call, ctx *eval.Context, before bool) values.Value {
 		return values.Value{}
 	}
 	each := values.CharLength(with, id)
+	if each == 0 && ctx.Session.Personality.HasRevisedFunctions() {
+		return values.OfString([]byte{})
+	}
 	if each == 0 {
 		return values.Value{}
 	}
@@ -555,14 +558,14 @@ func replace(c *Call, ctx *eval.Context) values.Value {
 	}
 	info := eval.CollationInfo(c.typ.Collation)
 	found := bytes.Contains(text, from)
-	if len(from) == 0 || !found && (info.CharMax == 1 || strings.HasSuffix(info.Name, "_bin")) {
+	if (len(from) == 0 || !found && (info.CharMax == 1 || strings.HasSuffix(info.Name, "_bin"))) && !ctx.Session.Personality.HasRevisedFunctions() {
 		return values.OfString(text)
 	}
 	to, ok := c.evalString(ctx, 2)
 	if !ok {
 		return values.Value{}
 	}
-	if !found {
+	if !found || len(from) == 0 {
 		return values.OfString(text)
 	}
 	m := eval.NewMatcher(info)
@@ -608,7 +611,7 @@ func insert(c *Call, ctx *eval.Context) values.Value {
 		return values.Value{}
 	}
 	id := c.typ.Collation
-	if start < 1 || start-1 > int64(values.CharLength(text, id)) {
+	if start < 1 || start-1 > int64(values.CharLength(text, id)) || start > int64(len(text)) && ctx.Session.Personality.HasRevisedFunctions() {
 		return values.OfString(text)
 	}
 	if length < 0 || length > int64(len(text)) {

@@ -106,7 +106,9 @@ func locate(c *Call, ctx *eval.Context) values.Value {
 	what, ok := c.evalString(ctx, 0)
 	start := int64(1)
 	if len(c.Args) > 2 {
-		start, _ = ctx.EvalInt(c.Args[2])
+		var given bool
+		start, given = ctx.EvalInt(c.Args[2])
+		ok = ok && (given || !ctx.Session.Personality.HasRevisedFunctions())
 	}
 	if !ok || !also {
 		return values.Value{}
@@ -226,7 +228,7 @@ func hex(c *Call, ctx *eval.Context) values.Value {
 	}
 	if c.argType(0).Class() != values.ClassString {
 		n := v.Uint()
-		if v.Kind == values.Double || v.Kind == values.DecimalKind {
+		if (v.Kind == values.Double || v.Kind == values.DecimalKind) && !ctx.Session.Personality.HasRevisedFunctions() {
 			if x := v.Double(); x <= -1<<63 || x >= 1<<64 {
 				n = 1<<64 - 1
 			} else if x >= 1<<63 {
@@ -468,11 +470,11 @@ func prepareSystemString(c *Call, _ *eval.Session) error {
 }
 
 func charsetName(c *Call, ctx *eval.Context) values.Value {
-	return c.asciiResult(ctx, collationOf(c.argType(0)).Charset)
+	return c.asciiResult(ctx, ctx.Session.Personality.ShownCharset(collationOf(c.argType(0)).Charset))
 }
 
 func collationName(c *Call, ctx *eval.Context) values.Value {
-	return c.asciiResult(ctx, collationOf(c.argType(0)).Name)
+	return c.asciiResult(ctx, ctx.Session.Personality.ShownCharset(collationOf(c.argType(0)).Name))
 }
 
 func collationOf(t *values.Type) *collation.Info { return eval.CollationInfo(t.Collation) }

@@ -40,7 +40,7 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 		places[i] = i
 	}
 	err := c.mergeArgs(s, false, places...)
-	if err == nil && c.mergeFractions(types) {
+	if err == nil && (s.Personality.RoundsFractions() && c.mergeTemporals(types) || c.mergeFractions(types)) {
 		return &c.typ, nil
 	}
 	c.typ.ResetClass()
@@ -72,6 +72,9 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 		if c.typ.Column == disk.TypeYear && (c.typ.Length > 4 || isNullLiteral(types[0])) {
 			c.typ.Length = 4
 		}
+	}
+	if s.Personality.HasRevisedFunctions() && c.typ.Class() != values.ClassString {
+		c.reviseUnion(types)
 	}
 	return &c.typ, err
 }

@@ -2,7 +2,10 @@ package functions
 
 import (
 	"time"
+	"unicode/utf8"
 
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -11,19 +14,39 @@ import (
 var lockFunctions = []builtin{
 	{"get_lock", 2, 2, returnsNullableInt(1), getLock, flagVolatile},
 	{"release_lock", 1, 1, returnsNullableInt(1), releaseLock, flagVolatile},
+	{"release_all_locks", 0, 0, returnsNullableInt(21), releaseAllLocks, flagVolatile | flagLater},
 	{"is_free_lock", 1, 1, returnsNullableInt(1), isFreeLock, flagVolatile},
 	{"is_used_lock", 1, 1, returnsNullableInt(10), isUsedLock, flagVolatile},
 }
 
 var standaloneLocks eval.UserLocks // the locks of sessions that belong to no server
 
+func sessionLocks(ctx *eval.Context) eval.NamedLocks {
+	if ctx.Session.UserLocks == nil {
+		return &standaloneLocks
+	}
+	return ctx.Session.UserLocks
+}
+
 // evalLockName returns the session's locks and the first argument. ok is false if the result is NULL or an error.
 func evalLockName(c *Call, ctx *eval.Context) (locks eval.NamedLocks, name []byte, ok bool) {
-	if locks = ctx.Session.UserLocks; locks == nil {
-		locks = &standaloneLocks
+	const nameMax = 64
+	locks = sessionLocks(ctx)
+	if name, ok = c.evalString(ctx, 0); !ctx.Session.Personality.CountsNamedLocks() {
+		return locks, name, ok && len(name) > 0
 	}
-	name, ok = c.evalString(ctx, 0)
-	return locks, name, ok && len(name) > 0
+	if from := c.Args[0].Type().Collation; ok && from != collation.Binary && from != 0 {
+		name, _ = values.ConvertCharset(nil, name, from, collation.DefaultOf("utf8mb4"))
+	}
+	switch {
+	case !ok:
+		ctx.Fail(errno.New(errno.UserLockWrongName, "NULL"))
+	case len(name) == 0:
+		ctx.Fail(errno.New(errno.UserLockWrongName, ""))
+	case utf8.RuneCount(name) > nameMax:
+		ctx.Fail(errno.New(errno.UserLockOverlongName, name, nameMax))
+	}
+	return locks, name, ctx.Err == nil
 }
 
 // checkLocks fails the statement if the locks could not be reached.
@@ -42,7 +65,11 @@ func getLock(c *Call, ctx *eval.Context) values.Value {
 		return values.Value{}
 	}
 	me := ctx.Session.ConnectionID
-	locks.Release(me)
+	if !ctx.Session.Personality.CountsNamedLocks() {
+		locks.Release(me)
+	} else if !ctx.Reserve(len(name), "a named lock") {
+		return values.Value{}
+	}
 	const longest = 365 * 24 * 3600
 	if seconds < 0 {
 		seconds = longest
@@ -60,6 +87,11 @@ func getLock(c *Call, ctx *eval.Context) values.Value {
 			return values.OfInt(0)
 		}
 		if timer == nil {
+			if locks.Await(string(name), me) {
+				ctx.Fail(errno.New(errno.UserLockDeadlock))
+				return values.Value{}
+			}
+			defer locks.Await("", me)
 			timer = time.NewTimer(time.Until(deadline))
 			defer timer.Stop()
 			defer beginWait(ctx, "User lock")()
@@ -86,10 +118,19 @@ func releaseLock(c *Call, ctx *eval.Context) values.Value {
 	if holder != ctx.Session.ConnectionID {
 		return values.OfInt(0)
 	}
-	if locks.Release(holder); !checkLocks(locks, ctx) {
+	if locks.ReleaseOnce(string(name), holder); !checkLocks(locks, ctx) {
 		return values.Value{}
 	}
 	return values.OfInt(1)
+}
+
+func releaseAllLocks(_ *Call, ctx *eval.Context) values.Value {
+	locks := sessionLocks(ctx)
+	count := locks.Release(ctx.Session.ConnectionID)
+	if !checkLocks(locks, ctx) {
+		return values.Value{}
+	}
+	return values.OfInt(int64(count))
 }
 
 func isFreeLock(c *Call, ctx *eval.Context) values.Value {

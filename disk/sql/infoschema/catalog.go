@@ -45,7 +45,7 @@ func fillSchemata(w *filler) error {
 	}
 	for i := 0; i < len(all) && err == nil; i++ {
 		info, _ := collation.Lookup(all[i].Collation)
-		err = w.addRow(catalogName, all[i].Name, info.Charset, info.Name, null)
+		err = w.addRow(catalogName, all[i].Name, info.Charset, info.Name, null, "NO")
 	}
 	return err
 }
@@ -103,7 +103,7 @@ func fillTables(w *filler) error {
 		if s.Schema == Schema {
 			kind = "SYSTEM VIEW"
 		}
-		format := rowFormats[t.RowFormat]
+		format := rowFormats[t.StoredRowFormat()]
 		switch {
 		case format != "":
 		case t.RowEngine() == disk.InnoDB && isCompressed(s.Rows):
@@ -196,7 +196,7 @@ func fillColumns(w *filler) error {
 			return nil
 		}
 		for i := range s.Table.Columns {
-			if s.Table.Columns[i].Hidden {
+			if !isListedColumn(s, &s.Table.Columns[i]) {
 				continue
 			}
 			if err := w.addColumn(s, i); err != nil {
@@ -217,30 +217,20 @@ func (w *filler) addColumn(s *planner.Source, i int) error {
 	if c.Type.IsTimestamp() {
 		shown = frm.InZone(t, w.server.Zone())
 	}
-	extra := ""
-	switch c.Check {
-	case disk.CheckAutoIncrement:
-		extra = "auto_increment"
-	case disk.CheckTimestampUpdate, disk.CheckTimestampAlways:
-		extra = "on update " + string(frm.AppendNow(nil, c))
-	}
 	rights := "select"
-	if s.Schema != Schema {
+	if _, generated := s.Rows.(*generatedTable); !generated {
 		if rights = w.server.ColumnPrivileges(s, c.Name); rights == "" {
 			return nil
 		}
 	}
-	cells := append([]any{catalogName, s.Schema, s.Name, c.Name, i + 1, formatDefault(shown, c), nullable}, typeCells(c)...)
-	var fraction any
-	if typ := values.TypeOf(c); typ.IsTemporal() && typ.Column != disk.TypeDate {
-		fraction = c.Fraction()
-	}
-	return w.addRow(append(cells, columnKey(s, i), uncut(extra), rights, c.Comment, fraction, "")...)
+	cells := append([]any{catalogName, s.Schema, s.Name, c.Name, i + 1, w.columnDefault(shown, c), nullable}, w.typeCells(c)...)
+	generation := either(c.IsGenerated(), escapeExpression(c.Expression), "")
+	return w.addRow(append(cells, columnKey(s, i), uncut(w.columnExtra(c)), rights, c.Comment, datetimePrecision(c), generation)...)
 }
 
 // typeCells returns the cells that describe a type, from DATA_TYPE to COLUMN_TYPE.
-func typeCells(c *disk.Column) []any {
-	full := string(frm.AppendType(nil, c))
+func (w *filler) typeCells(c *disk.Column) []any {
+	full := w.typeName(c)
 	kind, _, _ := strings.Cut(full, "(")
 	kind, _, _ = strings.Cut(kind, " ")
 	var characters, bytes, precision, scale, charset, name any
@@ -365,8 +355,15 @@ func fillStatistics(w *filler) error {
 			if c.Nullable() {
 				nullable = "YES"
 			}
-			err := w.addRow(catalogName, s.Schema, s.Name, unique, s.Schema, x.Name, n+1, c.Name, order, cardinality(s, x, n+1), part, null,
-				nullable, kind, state, x.Comment)
+			name, expression, order := any(c.Name), null, order
+			if c.Functional && w.isDictionary() {
+				name, expression = null, escapeExpression(c.Expression)
+			}
+			if p.Descending {
+				order = "D"
+			}
+			err := w.addRow(catalogName, s.Schema, s.Name, unique, s.Schema, x.Name, n+1, name, order, cardinality(s, x, n+1), part, null,
+				nullable, kind, state, x.Comment, either(x.Invisible, "NO", "YES"), expression)
 			if err != nil {
 				return err
 			}
@@ -426,17 +423,20 @@ func (w *filler) eachIndex(each func(s *planner.Source, x *disk.Index) error) er
 func fillConstraints(w *filler) error {
 	return w.eachConstraint(func(s *planner.Source, x *disk.Index) error {
 		if x.Primary() {
-			return w.addRow(catalogName, s.Schema, x.Name, s.Schema, s.Name, "PRIMARY KEY")
+			return w.addRow(catalogName, s.Schema, x.Name, s.Schema, s.Name, "PRIMARY KEY", "YES")
 		}
-		return w.addRow(catalogName, s.Schema, x.Name, s.Schema, s.Name, "UNIQUE")
+		return w.addRow(catalogName, s.Schema, x.Name, s.Schema, s.Name, "UNIQUE", "YES")
 	}, func(s *planner.Source, f *disk.ForeignKey) error {
-		return w.addRow(catalogName, s.Schema, f.Name, s.Schema, s.Name, "FOREIGN KEY")
+		return w.addRow(catalogName, s.Schema, f.Name, s.Schema, s.Name, "FOREIGN KEY", "YES")
+	}, func(s *planner.Source, c *disk.CheckConstraint) error {
+		return w.addRow(catalogName, s.Schema, c.NameIn(s.Name), s.Schema, s.Name, "CHECK", either(c.NotEnforced, "NO", "YES"))
 	})
 }
 
-// eachConstraint calls the callback `unique` for every unique key of the requested tables, and `foreign` for every
-// foreign key.
-func (w *filler) eachConstraint(unique func(s *planner.Source, x *disk.Index) error, foreign func(s *planner.Source, f *disk.ForeignKey) error) error {
+// eachConstraint calls the callback `unique` for every unique key of the requested tables, `foreign` for every
+// foreign key, and `check`, unless it is nil, for every CHECK constraint.
+func (w *filler) eachConstraint(unique func(s *planner.Source, x *disk.Index) error, foreign func(s *planner.Source, f *disk.ForeignKey) error,
+	check func(s *planner.Source, c *disk.CheckConstraint) error) error {
 	return w.eachTable(func(s *planner.Source) error {
 		if s.View != nil || s.Schema == Schema {
 			return nil
@@ -448,7 +448,11 @@ func (w *filler) eachConstraint(unique func(s *planner.Source, x *disk.Index) er
 				}
 			}
 		}
-		return eachForeignKeyOf(s, foreign)
+		err := eachForeignKeyOf(s, foreign)
+		for i := 0; i < len(s.Table.Checks) && check != nil && err == nil; i++ {
+			err = check(s, &s.Table.Checks[i])
+		}
+		return err
 	})
 }
 
@@ -477,6 +481,9 @@ func eachForeignKeyOf(s *planner.Source, each func(s *planner.Source, f *disk.Fo
 func fillKeyColumnUsage(w *filler) error {
 	return w.eachConstraint(func(s *planner.Source, x *disk.Index) error {
 		for n, p := range x.Parts {
+			if s.Table.Columns[p.Column].Functional {
+				continue
+			}
 			if err := w.addRow(catalogName, s.Schema, x.Name, catalogName, s.Schema, s.Name, s.Table.Columns[p.Column].Name, n+1, null, null, null, null); err != nil {
 				return err
 			}
@@ -489,13 +496,13 @@ func fillKeyColumnUsage(w *filler) error {
 			}
 		}
 		return nil
-	})
+	}, nil)
 }
 
 func fillReferentialConstraints(w *filler) error {
 	rule := func(said string) string {
 		if said == "" {
-			return "RESTRICT"
+			return either(w.isDictionary(), "NO ACTION", "RESTRICT")
 		}
 		return said
 	}

@@ -13,5 +13,6 @@
 // stages of a session's recent statements while profiling is ON, for SHOW PROFILES and PROFILING.
 //
 // The directory recorded/ holds the table definitions and the rows of the constant tables, such as
-// COLLATIONS. They follow MySQL 5.5.9.
+// COLLATIONS. They follow MySQL 5.5.9. Its folder 8.4 has what differs under that personality (dictionary.go),
+// and the few tables of performance_schema (performance.go). One fill function serves both personalities.
 package infoschema

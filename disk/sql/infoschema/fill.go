@@ -2,11 +2,11 @@ package infoschema
 
 import "strings"
 
-// fillFuncs maps each table to the function that generates its rows. Other tables are empty.
+// fillFuncs maps each table's name, in upper case, to the function that generates its rows. Other tables are empty.
 var fillFuncs = map[string]func(w *filler) error{
-	"CHARACTER_SETS":                        func(w *filler) error { return w.addRecorded("character_sets") },
-	"COLLATIONS":                            func(w *filler) error { return w.addRecorded("collations") },
-	"COLLATION_CHARACTER_SET_APPLICABILITY": fillApplicability,
+	"CHARACTER_SETS":                        func(w *filler) error { return w.addRecorded(w.constantRows("character_sets")) },
+	"COLLATIONS":                            fillCollations,
+	"COLLATION_CHARACTER_SET_APPLICABILITY": fillCollations,
 	"ENGINES":                               fillEngines,
 	"PLUGINS":                               fillPlugins,
 	"SCHEMATA":                              fillSchemata,
@@ -35,22 +35,23 @@ var fillFuncs = map[string]func(w *filler) error{
 	"SESSION_VARIABLES":                     func(w *filler) error { return w.addVariables(w.server.Variables, false) },
 	"GLOBAL_STATUS":                         func(w *filler) error { return w.addVariables(w.server.Status, true) },
 	"SESSION_STATUS":                        func(w *filler) error { return w.addVariables(w.server.Status, false) },
+	"CHECK_CONSTRAINTS":                     fillCheckConstraints,
+	"KEYWORDS":                              fillKeywords,
+	"ST_GEOMETRY_COLUMNS":                   fillGeometryColumns,
+	"VIEW_TABLE_USAGE":                      fillViewTableUsage,
+	"USER_VARIABLES_BY_THREAD":              fillUserVariables,
 }
 
 // recordedRows returns the recorded rows of a constant table.
 func recordedRows(name string) (rows [][]string) {
-	data, err := recorded.ReadFile("recorded/" + name + ".txt")
-	if err != nil {
-		panic("BUG: information: " + err.Error())
-	}
-	for line := range strings.Lines(string(data)) {
+	for line := range strings.Lines(string(recordedFile(name + ".txt"))) {
 		rows = append(rows, strings.Split(strings.TrimSuffix(line, "\n"), "\t"))
 	}
 	return rows
 }
 
-func (w *filler) addRecorded(name string) error {
-	for _, line := range recordedRows(name) {
+func (w *filler) addRecorded(rows [][]string) error {
+	for _, line := range rows {
 		cells := make([]any, len(line))
 		for i, text := range line {
 			if text != "NULL" {
@@ -66,7 +67,10 @@ func (w *filler) addRecorded(name string) error {
 
 // fillPlugins lists the built-in plugins, and then the installed ones.
 func fillPlugins(w *filler) error {
-	err := w.addRecorded("plugins")
+	err := w.addRecorded(recordedRows("plugins"))
+	if err == nil && w.isDictionary() {
+		err = w.addRow("caching_sha2_password", "1.0", "ACTIVE", "AUTHENTICATION", "1.0", nil, nil, "Panda Bear Database", "Login with salted SHA-256 hashes", "Apache-2.0", "FORCE")
+	}
 	if s, ok := w.server.(PluginLister); ok {
 		s.Plugins(func(name, library string) {
 			if err == nil {
@@ -77,19 +81,10 @@ func fillPlugins(w *filler) error {
 	return err
 }
 
-func fillApplicability(w *filler) error {
-	for _, line := range recordedRows("collations") {
-		if err := w.addRow(line[0], line[1]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func (w *filler) addVariables(from func(bool, func(name, value string)), global bool) (err error) {
 	from(global, func(name, value string) {
 		if err == nil {
-			if !w.server.InShow() {
+			if !w.server.InShow() && w.table.Schema == Schema {
 				name = strings.ToUpper(name)
 			}
 			err = w.addRow(name, value)
@@ -110,7 +105,7 @@ func fillProcessList(w *filler) error {
 		if p.Info != "" {
 			info = p.Info
 		}
-		if err := w.addRow(p.ID, p.User, p.Host, schema, p.Command, int64(secondsSince(p.Since)), state, info); err != nil {
+		if err := w.addRow(p.ID, p.User, p.Host, schema, p.Command, int64(secondsSince(p.Since)), state, info, "PRIMARY"); err != nil {
 			return err
 		}
 	}

@@ -24,19 +24,23 @@ func fillRoutines(w *filler) error {
 		}
 		returns := []any{"", null, null, null, null, null, null, null}
 		if r.Returns != nil {
-			returns = typeCells(r.Returns)
+			returns = w.typeCells(r.Returns)
 		}
 		data := r.Data
 		if data == "" {
 			data = "CONTAINS SQL"
+		}
+		language := null
+		if w.isDictionary() {
+			language = "SQL"
 		}
 		var body any = r.Body
 		if r.BodyHidden {
 			body = null
 		}
 		cells := append([]any{r.Name, catalogName, r.Schema, r.Name, r.Kind}, returns...)
-		err := w.addRow(append(cells, "SQL", body, null, null, "SQL", either(r.Deterministic, "YES", "NO"), data, null,
-			either(r.Security == "INVOKER", "INVOKER", "DEFINER"), r.Created, r.Modified, r.Mode, r.Comment, r.Definer, r.Client, r.Connection, r.Database)...)
+		err := w.addRow(append(cells, "SQL", body, null, language, "SQL", either(r.Deterministic, "YES", "NO"), data, null,
+			either(r.Security == "INVOKER", "INVOKER", "DEFINER"), r.Created, r.Modified, r.Mode, r.Comment, r.Definer, r.Client, r.Connection, r.Database, datetimePrecision(r.Returns))...)
 		if err != nil {
 			return err
 		}
@@ -51,8 +55,8 @@ func fillParameters(w *filler) error {
 			continue
 		}
 		add := func(position int, mode, name any, c *disk.Column) error {
-			cells := append([]any{catalogName, r.Schema, r.Name, position, mode, name}, typeCells(c)...)
-			return w.addRow(append(cells, r.Kind)...)
+			cells := append([]any{catalogName, r.Schema, r.Name, position, mode, name}, w.typeCells(c)...)
+			return w.addRow(append(cells, r.Kind, datetimePrecision(c))...)
 		}
 		if r.Returns != nil {
 			if err := add(0, null, null, r.Returns); err != nil {
@@ -77,9 +81,13 @@ func fillTriggers(w *filler) error {
 		slices.SortStableFunc(all, func(a, b Trigger) int { // in storage order: INSERT, UPDATE, DELETE; then BEFORE, AFTER
 			return cmp.Or(cmp.Compare(strings.Index("IUD", a.Event[:1]), strings.Index("IUD", b.Event[:1])), -cmp.Compare(a.Timing, b.Timing))
 		})
+		order := map[string]int{}
 		for i := 0; i < len(all) && err == nil; i++ {
 			t := &all[i]
-			err = w.addRow(catalogName, s.Schema, t.Name, t.Event, catalogName, s.Schema, s.Name, 0, null, t.Body, "ROW", t.Timing, null, null, "OLD", "NEW", null,
+			if w.isDictionary() {
+				order[t.Timing+t.Event]++
+			}
+			err = w.addRow(catalogName, s.Schema, t.Name, t.Event, catalogName, s.Schema, s.Name, order[t.Timing+t.Event], null, t.Body, "ROW", t.Timing, null, null, "OLD", "NEW", null,
 				t.Mode, t.Definer, t.Client, t.Connection, t.Database)
 		}
 		return err
@@ -96,6 +104,9 @@ func fillEvents(w *filler) error {
 	for _, e := range w.server.Events() {
 		if w.schema != "" && !strings.EqualFold(w.schema, e.Schema) || w.name != "" && !strings.EqualFold(w.name, e.Name) {
 			continue
+		}
+		if e.Status == "SLAVESIDE_DISABLED" && w.isDictionary() {
+			e.Status = "REPLICA_SIDE_DISABLED"
 		}
 		kind, every, unit := "ONE TIME", null, null
 		if e.Every != "" {

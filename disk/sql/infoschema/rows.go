@@ -30,6 +30,8 @@ type Server interface {
 	// Variables and Status call the callback for every name and value.
 	Variables(global bool, each func(name, value string))
 	Status(global bool, each func(name, value string))
+	// UserVariables calls the callback for every user variable of the session. A nil value is NULL.
+	UserVariables(each func(connection uint64, name string, value []byte))
 	Processes() []Process
 	Routines() []Routine
 	Triggers(s *planner.Source) ([]Trigger, error)
@@ -99,6 +101,7 @@ type Process struct {
 
 // A generatedTable is a table whose rows are generated when it is scanned.
 type generatedTable struct {
+	*catalog
 	table  *disk.Table
 	server Server
 }
@@ -127,7 +130,7 @@ func (r *generatedTable) Scan(s *disk.Scan) (disk.Cursor, error) {
 			}
 		}
 	}
-	schemas, err := r.spellings(q.Schema, s.OfRange)
+	schemas, err := r.spellings(q.Schema, s.OfRange && s.Index >= 0)
 	if err != nil {
 		return nil, err
 	}
@@ -143,10 +146,11 @@ func (r *generatedTable) Scan(s *disk.Scan) (disk.Cursor, error) {
 	return all.Scan(&disk.Scan{Index: -1})
 }
 
-// spellings returns the databases that a name may stand for. As in MySQL, a name in an IN list is case-insensitive. A
-// database of another shard is found only as written or in lower case, so that the query does not depend on all shards.
+// spellings returns the databases that a name may stand for. As in MySQL, a name in an IN list is case-insensitive
+// unless the column has a binary collation.
+// A database of another shard is found only as written or in lower case, so that the query does not depend on all shards.
 func (r *generatedTable) spellings(schema string, inList bool) ([]string, error) {
-	if !inList || schema == "" || strings.EqualFold(schema, Schema) {
+	if !inList || r.table.Columns[r.table.Indexes[0].Parts[0].Column].Collation != utf8 || schema == "" || strings.EqualFold(schema, Schema) {
 		return []string{schema}, nil
 	}
 	local, err := r.server.Schemas()
@@ -162,11 +166,11 @@ func (r *generatedTable) spellings(schema string, inList bool) ([]string, error)
 
 // fill generates the rows of the local server.
 func (r *generatedTable) fill(q Lookup) (Rows, error) {
-	fill := fillFuncs[r.table.Name]
+	fill := fillFuncs[strings.ToUpper(r.table.Name)]
 	if fill == nil {
 		return nil, nil
 	}
-	w := &filler{server: r.server, table: r.table, schema: q.Schema, name: q.Name}
+	w := &filler{catalog: r.catalog, server: r.server, table: r.table, schema: q.Schema, name: q.Name}
 	err := fill(w)
 	return w.rows, err
 }
@@ -174,6 +178,7 @@ func (r *generatedTable) fill(q Lookup) (Rows, error) {
 // A filler generates the rows of one table. The fields `schema` and `name` restrict it to one database and table; empty
 // means all.
 type filler struct {
+	*catalog
 	server       Server
 	table        *disk.Table
 	rows         Rows
@@ -187,8 +192,9 @@ var null any
 // An uncut is a cell value that is not truncated to the column length declared by MySQL 5.5.
 type uncut string
 
-// addRow adds a row. Omitted columns get their defaults.
+// addRow adds a row. Omitted columns get their defaults, and cells beyond the last column are ignored.
 func (w *filler) addRow(cells ...any) error {
+	cells = w.arrange(cells)
 	row := make([][]byte, len(w.table.Columns))
 	for i := range w.table.Columns {
 		c := &w.table.Columns[i]

@@ -27,13 +27,13 @@ type Lookup struct{ Table, Schema, Name string }
 // tablesOfObjects lists the tables that describe the contents of databases. The first column of their index names the
 // database.
 var tablesOfObjects = []string{"TABLES", "COLUMNS", "STATISTICS", "VIEWS", "TRIGGERS", "ROUTINES", "PARAMETERS", "EVENTS", "PARTITIONS",
-	"KEY_COLUMN_USAGE", "TABLE_CONSTRAINTS", "REFERENTIAL_CONSTRAINTS"}
+	"KEY_COLUMN_USAGE", "TABLE_CONSTRAINTS", "REFERENTIAL_CONSTRAINTS", "CHECK_CONSTRAINTS", "ST_GEOMETRY_COLUMNS", "VIEW_TABLE_USAGE"}
 
 var errOtherColumns = errors.New("another shard has different columns in information_schema")
 
 // Fill answers the Lookup of another shard.
 func (t *Tables) Fill(q Lookup) (Rows, error) {
-	if !slices.Contains(tablesOfObjects, q.Table) {
+	if !slices.Contains(tablesOfObjects, q.Table) || t.tables[q.Table] == nil {
 		return nil, errOtherColumns
 	}
 	return t.Find(q.Table).Rows.(*generatedTable).fill(q)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/parser"
 )
@@ -138,7 +139,10 @@ func (s ShowQuery) NeedsSchema() bool { return strings.Contains(s.query, "?schem
 func (s ShowQuery) NeedsTable() bool { return strings.Contains(s.query, "?name") }
 
 // Build returns the AST of the query, with the statement's LIKE and WHERE applied.
-func (s ShowQuery) Build(q *ast.Show, schema string, foldNames bool) (*ast.Query, error) {
+func (s ShowQuery) Build(q *ast.Show, schema string, p personality.Personality, foldNames bool) (*ast.Query, error) {
+	if p.HasDictionaryCatalog() {
+		s.query = dictionaryShows.Replace(s.query)
+	}
 	title := "Tables_in_" + schema
 	if q.What == ast.ShowDatabases {
 		title = "Database"
@@ -147,7 +151,7 @@ func (s ShowQuery) Build(q *ast.Show, schema string, foldNames bool) (*ast.Query
 		title += " (" + string(q.Like) + ")"
 	}
 	text := strings.NewReplacer("?schema", quoteString(schema), "?name", quoteString(q.Name), "?title", frm.QuoteIdentifier(title)).Replace(s.query)
-	statement, _, err := parser.Parse([]byte(text), &parser.Options{Charset: collation.ByName("utf8_general_ci"), Version: versionID})
+	statement, _, err := parser.Parse([]byte(text), &parser.Options{Charset: collation.ByName("utf8_general_ci")})
 	if err != nil {
 		return nil, err
 	}

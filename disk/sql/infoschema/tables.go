@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/ddl"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -20,34 +21,75 @@ var recorded embed.FS
 // Schema is the database's name.
 const Schema = "information_schema"
 
-// Tables holds the definitions of the information_schema tables.
+// Tables are the information_schema tables, as one Server fills them.
 type Tables struct {
+	*catalog
 	server Server
-	tables map[string]*disk.Table // by upper-case name
-	names  []string
-
-	laterColumns *disk.Table // COLUMNS, for a server that reports a version after 5.5
 }
 
-const versionID = 50509 // the MySQL version that versioned comments are compared with
+// A catalog holds the table definitions of one personality.
+type catalog struct {
+	personality personality.Personality
+	tables      map[string]*disk.Table // by upper-case name
+	names       []string
+	layouts     map[*disk.Table]layout // of the definitions that differ from MySQL 5.5's
+	performance []*disk.Table          // the tables of PerformanceSchema
 
-// New parses the recorded table definitions.
-func New(server Server) (*Tables, error) {
-	text, err := recorded.ReadFile("recorded/tables.sql")
-	if err != nil {
-		return nil, err
+	laterColumns *disk.Table // COLUMNS, if panda_reported_version is after 5.5
+}
+
+// New parses the recorded table definitions. foldNames is lower_case_table_names=1.
+func New(p personality.Personality, foldNames bool) *Tables {
+	c := &catalog{personality: p, tables: map[string]*disk.Table{}}
+	err := c.load()
+	if err == nil && p.HasDictionaryCatalog() {
+		err = c.loadDictionary(foldNames)
 	}
-	text = append(text, columnStatistics...)
-	utf8 := collation.ByName("utf8_general_ci")
-	t := &Tables{server: server, tables: map[string]*disk.Table{}}
-	given := &ddl.Defaults{Engine: "MEMORY", Collation: utf8, EvalDefault: defaultValue, Warn: func(string, *errno.Error) {}}
-	for len(strings.TrimSpace(string(text))) > 0 {
-		statement, rest, err := parser.Parse(text, &parser.Options{Charset: utf8, Version: versionID})
+	if err == nil && p.HasVariableTables() {
+		err = c.loadPerformanceSchema()
+	}
+	if err != nil {
+		panic("BUG: information: " + err.Error())
+	}
+	return &Tables{catalog: c}
+}
+
+// load adds the definitions of MySQL 5.5.
+func (c *catalog) load() error {
+	tables, err := parseDefinitions(Schema, append(recordedFile("tables.sql"), columnStatistics...))
+	if err != nil {
+		return err
+	}
+	for _, t := range tables {
+		if c.tables[t.Name] = t; t.Name != "COLUMN_STATISTICS" {
+			c.names = append(c.names, t.Name)
+		}
+	}
+	c.laterColumns, err = laterDefinition(c.tables["COLUMNS"])
+	return err
+}
+
+func recordedFile(name string) []byte {
+	data, err := recorded.ReadFile("recorded/" + name)
+	if err != nil {
+		panic("BUG: information: " + err.Error())
+	}
+	return data
+}
+
+func tableDefaults() *ddl.Defaults {
+	return &ddl.Defaults{Engine: "MEMORY", Collation: utf8, EvalDefault: defaultValue, Warn: func(string, *errno.Error) {}}
+}
+
+// parseDefinitions parses a list of CREATE TABLE statements.
+func parseDefinitions(schema string, text []byte) (tables []*disk.Table, err error) {
+	for !parser.IsBlank(text) {
+		statement, rest, err := parser.Parse(text, &parser.Options{Charset: utf8})
 		if err != nil {
 			return nil, err
 		}
 		create := statement.(*ast.CreateTable)
-		d := ddl.NewBuilder(Schema, create.Table.Name, given)
+		d := ddl.NewBuilder(schema, create.Table.Name, tableDefaults())
 		if err := d.Create(create); err != nil {
 			return nil, err
 		}
@@ -61,17 +103,9 @@ func New(server Server) (*Tables, error) {
 		if err := d.Finish(); err != nil {
 			return nil, err
 		}
-		if t.tables[create.Table.Name] = &d.Table; create.Table.Name == "COLUMNS" {
-			if t.laterColumns, err = laterDefinition(&d.Table, given); err != nil {
-				return nil, err
-			}
-		}
-		if create.Table.Name != "COLUMN_STATISTICS" {
-			t.names = append(t.names, create.Table.Name)
-		}
-		text = rest
+		tables, text = append(tables, &d.Table), rest
 	}
-	return t, nil
+	return tables, nil
 }
 
 // columnStatistics is a MySQL 8 table that the mysqldump of MySQL 8 reads. It is always empty, and not listed.
@@ -80,7 +114,7 @@ const columnStatistics = "CREATE TABLE COLUMN_STATISTICS (SCHEMA_NAME varchar(64
 
 // addLaterColumns adds the columns of MySQL 5.7 that dump tools and frameworks ask for.
 func addLaterColumns(d *ddl.Builder) error {
-	if d.Table.Name != "COLUMNS" {
+	if d.Table.Name != "COLUMNS" || d.Table.Column("DATETIME_PRECISION") >= 0 {
 		return nil
 	}
 	for _, c := range []ast.ColumnDefinition{
@@ -98,8 +132,8 @@ func addLaterColumns(d *ddl.Builder) error {
 
 // laterDefinition returns the definition of COLUMNS with all its columns visible, and with room in EXTRA for
 // CURRENT_TIMESTAMP(n).
-func laterDefinition(t *disk.Table, given *ddl.Defaults) (*disk.Table, error) {
-	d := ddl.BuilderFrom(t, nil, given)
+func laterDefinition(t *disk.Table) (*disk.Table, error) {
+	d := ddl.BuilderFrom(t, nil, tableDefaults())
 	for i := range d.Table.Columns {
 		d.Table.Columns[i].Hidden = false
 	}
@@ -119,7 +153,7 @@ func defaultValue(e ast.Expr, c *disk.Column) ([]byte, error) {
 
 // lookupColumns lists the pairs of columns that select a database and a table in it.
 var lookupColumns = [][2]string{
-	{"TABLE_SCHEMA", "TABLE_NAME"}, {"TRIGGER_SCHEMA", "EVENT_OBJECT_TABLE"}, {"CONSTRAINT_SCHEMA", "TABLE_NAME"},
+	{"VIEW_SCHEMA", "VIEW_NAME"}, {"TABLE_SCHEMA", "TABLE_NAME"}, {"TRIGGER_SCHEMA", "EVENT_OBJECT_TABLE"}, {"CONSTRAINT_SCHEMA", "TABLE_NAME"},
 	{"ROUTINE_SCHEMA", "ROUTINE_NAME"}, {"EVENT_SCHEMA", "EVENT_NAME"}, {"SPECIFIC_SCHEMA", "SPECIFIC_NAME"}, {"SCHEMA_NAME", ""},
 }
 
@@ -146,10 +180,15 @@ func (t *Tables) Find(name string) *planner.Source {
 	if found == nil {
 		return nil
 	}
-	if s, ok := t.server.(VersionReporter); ok && found.Name == "COLUMNS" && s.ReportsLaterVersion() {
+	if s, ok := t.server.(VersionReporter); ok && found.Name == "COLUMNS" && t.laterColumns != nil && s.ReportsLaterVersion() {
 		found = t.laterColumns
 	}
-	return &planner.Source{Schema: Schema, Name: found.Name, Table: found, Rows: &generatedTable{table: found, server: t.server}}
+	return t.source(found)
+}
+
+func (t *Tables) source(table *disk.Table) *planner.Source {
+	return &planner.Source{Schema: table.Schema, Name: table.Name, Table: table, NamesResults: t.layouts[table].isView,
+		Rows: &generatedTable{catalog: t.catalog, table: table, server: t.server}}
 }
 
 // Names returns the names of all tables.
@@ -157,7 +196,7 @@ func (t *Tables) Names() []string { return t.names }
 
 // WithServer returns the same tables, filled from another session's view of the server.
 func (t *Tables) WithServer(server Server) *Tables {
-	return &Tables{server: server, tables: t.tables, names: t.names, laterColumns: t.laterColumns}
+	return &Tables{t.catalog, server}
 }
 
 // A VersionReporter is a Server that may present itself as a MySQL version later than 5.5.

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
 
@@ -96,6 +97,9 @@ func (p *parser) parseFlush() ast.Statement {
 		if p.Accept(lexer.With) {
 			p.Expect(lexer.Read, lexer.Lock)
 			f.ReadLock = true
+		} else if p.Accept(lexer.For) {
+			p.expectTerm("export")
+			p.FailWithCode(errno.NotSupportedYet, "FLUSH TABLES FOR EXPORT")
 		}
 		return f
 	}
@@ -110,7 +114,7 @@ func (p *parser) parseReset() ast.Statement {
 	p.Next()
 	r := &ast.Reset{}
 	p.ParseList(func() {
-		r.What = append(r.What, ast.Named[ast.ResetOption](p.ExpectPhrase("slave|slave all|master|query cache")))
+		r.What = append(r.What, p.parseResetOption())
 	})
 	return r
 }
@@ -139,7 +143,11 @@ func (p *parser) parseHelp() ast.Statement {
 // parseReplication parses START SLAVE and STOP SLAVE, and the forms SLAVE START and SLAVE STOP.
 func (p *parser) parseReplication() ast.Statement {
 	r := &ast.Replication{Action: ast.StopSlave}
-	if strings.Contains(p.ExpectPhrase("start slave|stop slave|slave start|slave stop"), "start") {
+	verb := p.ExpectPhrase("start|stop|slave start|slave stop")
+	if !strings.HasPrefix(verb, "slave") && !p.acceptReplica() {
+		p.Fail()
+	}
+	if strings.HasSuffix(verb, "start") {
 		r.Action = ast.StartSlave
 	}
 	for more := true; more; more = p.Accept(',') {
@@ -151,6 +159,7 @@ func (p *parser) parseReplication() ast.Statement {
 		r.Options = map[string]ast.Expr{}
 		p.ParseList(func() { p.parseMasterOption(r, masterPositionOptions) })
 	}
+	p.parseChannel()
 	return r
 }
 
@@ -161,14 +170,21 @@ const (
 )
 
 func (p *parser) parseChangeMaster() ast.Statement {
-	p.Expect(lexer.Change, lexer.Master, lexer.To)
+	if p.Expect(lexer.Change); !p.Accept(lexer.Master) {
+		if p.Expect(lexer.Replication); p.acceptTerm("filter") {
+			p.FailWithCode(errno.NotSupportedYet, "CHANGE REPLICATION FILTER")
+		}
+		p.Expect(lexer.Source)
+	}
+	p.Expect(lexer.To)
 	r := &ast.Replication{Action: ast.ChangeMaster, Options: map[string]ast.Expr{}}
 	p.ParseList(func() { p.parseMasterOption(r, masterPositionOptions+masterStringOptions+masterOtherOptions) })
+	p.parseChannel()
 	return r
 }
 
 func (p *parser) parseMasterOption(r *ast.Replication, options string) {
-	name := p.ExpectPhrase(options)
+	name := p.parseMasterOptionName(options)
 	p.Expect('=')
 	switch {
 	case strings.HasSuffix(name, "_file"), strings.Contains(masterStringOptions+"|", "|"+name+"|"):

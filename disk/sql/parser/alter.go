@@ -18,6 +18,8 @@ func (p *parser) parseAlter() ast.Statement {
 		return a
 	case lexer.Database:
 		return p.parseAlterSchema()
+	case lexer.User:
+		return p.parseCreateUser(true)
 	case lexer.Procedure, lexer.Function:
 		r := &ast.AlterRoutine{Function: p.Is(lexer.Function)}
 		p.Next()
@@ -44,7 +46,10 @@ func (p *parser) parseAlterSchema() ast.Statement {
 			return s
 		}
 	}
-	if p.parseSchemaOptions(&s.Charset, &s.Collation) == 0 {
+	if from := p.Tok.From; p.parseSchemaOptions(&s.Charset, &s.Collation) == 0 {
+		if p.Tok.From != from {
+			p.FailWithCode(errno.NotSupportedYet, "ENCRYPTION")
+		}
 		p.Fail()
 	}
 	return s
@@ -57,6 +62,8 @@ func isOptionValue(next lexer.Kind) bool {
 
 // parseAlterSpecs parses the clauses of ALTER TABLE.
 func (p *parser) parseAlterSpecs(a *ast.AlterTable) {
+	for p.acceptAlterMethod(a) && p.Accept(',') { // these clauses may precede an operation on partitions
+	}
 	if p.Is(lexer.EOF) || p.Is(';') || p.parseAlterPartition(a) {
 		return
 	}
@@ -91,26 +98,15 @@ func (p *parser) parseAlterSpec(a *ast.AlterTable) {
 		a.Specs = append(a.Specs, ast.AlterSpec{Kind: kinds[p.ExpectPhrase("disable keys|enable keys")]})
 	case lexer.Alter:
 		p.Next()
-		p.Accept(lexer.Column)
-		c := ast.AlterSpec{Kind: ast.SetDefault, Name: p.parseFieldName()}
-		if p.Accept(lexer.Drop) {
-			p.Expect(lexer.Default)
-		} else {
-			p.Expect(lexer.Set, lexer.Default)
-			c.Column.Default = p.parseConstant()
-		}
-		a.Specs = append(a.Specs, c)
+		a.Specs = append(a.Specs, p.parseAlterAttribute())
 	case lexer.Rename:
-		if p.Next(); p.IsOneOf(lexer.Index, lexer.Key) && lexer.IsIdentifier(p.Peek()) {
-			p.Next()
-			c := ast.AlterSpec{Kind: ast.RenameKey, Name: p.ParseIdentifier()}
-			p.Expect(lexer.To)
-			c.Key.Name = p.checkName(p.ParseIdentifier(), errno.WrongNameForIndex)
-			a.Specs = append(a.Specs, c)
-			return
-		}
-		p.AcceptOne(lexer.To, '=', lexer.As)
-		a.Specs = append(a.Specs, ast.AlterSpec{Kind: ast.RenameTo, Table: p.parseTableName()})
+		p.Next()
+		a.Specs = append(a.Specs, p.parseAlterRename())
+	case lexer.With: // generated columns are always validated
+		p.Next()
+		p.expectTerm("validation")
+	case lexer.Algorithm, lexer.Lock:
+		p.acceptAlterMethod(a)
 	case lexer.Convert:
 		p.Next()
 		p.Expect(lexer.To)
@@ -137,6 +133,9 @@ func (p *parser) parseAlterSpec(a *ast.AlterTable) {
 		})
 		a.Specs = append(a.Specs, c)
 	default:
+		if p.acceptWord("without") {
+			p.FailWithCode(errno.NotSupportedYet, "WITHOUT VALIDATION")
+		}
 		if !p.isTableOption() {
 			p.Fail()
 		}
@@ -170,7 +169,11 @@ func (p *parser) parseAlterAdd(a *ast.AlterTable) {
 func (p *parser) parseAddKeys(a *ast.AlterTable) {
 	var keys []ast.Key
 	var foreign []ast.ForeignKey
-	p.parseKeyDefinition(&keys, &foreign)
+	var checks []ast.Check
+	p.parseKeyDefinition(&keys, &foreign, &checks)
+	for _, c := range checks {
+		a.Specs = append(a.Specs, ast.AlterSpec{Kind: ast.AddCheck, Check: c})
+	}
 	for _, k := range keys {
 		a.Specs = append(a.Specs, ast.AlterSpec{Kind: ast.AddKey, Key: k})
 	}
@@ -203,7 +206,11 @@ func (p *parser) parseChangeColumn(a *ast.AlterTable) {
 
 func (p *parser) parseAlterDrop(a *ast.AlterTable) {
 	c := ast.AlterSpec{Kind: ast.DropColumn}
-	switch p.AcceptOne(lexer.Foreign, lexer.Primary, lexer.Key, lexer.Index) {
+	switch p.AcceptOne(lexer.Foreign, lexer.Primary, lexer.Key, lexer.Index, lexer.Check, lexer.Constraint) {
+	case lexer.Check:
+		c.Kind, c.Name = ast.DropCheck, p.ParseIdentifier()
+	case lexer.Constraint:
+		c.Kind, c.Name = ast.DropConstraint, p.ParseIdentifier()
 	case lexer.Foreign:
 		p.Expect(lexer.Key)
 		c.Kind = ast.DropForeignKey
@@ -255,6 +262,9 @@ func (p *parser) parseDrop() ast.Statement {
 	if p.IsOneOf(lexer.Tablespace, lexer.Logfile) {
 		return p.parseTablespace(ast.VerbDrop)
 	}
+	if p.acceptBareWord("role") {
+		return &ast.DropUser{Role: true, IfExists: p.AcceptIfExists(), Users: p.parseRoles()}
+	}
 	k := p.AcceptOne(lexer.Table, lexer.Tables, lexer.View, lexer.Database, lexer.Index, lexer.User, lexer.Prepare, lexer.Server,
 		lexer.Procedure, lexer.Function, lexer.Trigger, lexer.Event)
 	switch k {
@@ -275,9 +285,9 @@ func (p *parser) parseDrop() ast.Statement {
 	case lexer.Index:
 		c := ast.AlterSpec{Kind: ast.DropKey, Name: p.ParseIdentifier()}
 		p.Expect(lexer.On)
-		return &ast.AlterTable{Table: p.parseTableName(), Specs: []ast.AlterSpec{c}, Index: true}
+		return p.parseIndexMethod(&ast.AlterTable{Table: p.parseTableName(), Specs: []ast.AlterSpec{c}, Index: true})
 	case lexer.User:
-		s := &ast.DropUser{}
+		s := &ast.DropUser{IfExists: p.AcceptIfExists()}
 		p.ParseList(func() { s.Users = append(s.Users, p.parseAccount()) })
 		return s
 	case lexer.Prepare:

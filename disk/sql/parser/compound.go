@@ -10,7 +10,7 @@ import (
 func (p *parser) parseProgramStatement() ast.Statement {
 	p.Enter()
 	defer p.Leave()
-	if lexer.IsLabel(p.Tok.Kind) { // no statement begins with such a word
+	if lexer.IsLabel(p.Tok.Kind) && !p.atGetDiagnostics() { // no other statement begins with such a word
 		return p.parseLabeled()
 	}
 	switch p.Tok.Kind {

@@ -1,6 +1,8 @@
 package parser
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
@@ -18,13 +20,15 @@ func (p *parser) parseCreate() ast.Statement {
 	case lexer.Database:
 		return p.parseCreateSchema()
 	case lexer.User:
-		p.Next()
-		return &ast.CreateUser{Users: p.parseUsers()}
+		return p.parseCreateUser(false)
 	case lexer.Server:
 		p.Next()
 		return p.parseServer(ast.VerbCreate)
 	case lexer.Tablespace, lexer.Logfile:
 		return p.parseTablespace(ast.VerbCreate)
+	}
+	if p.acceptBareWord("role") {
+		return p.parseCreateRole()
 	}
 	return p.parseCreateWithDefiner(start)
 }
@@ -37,11 +41,23 @@ func (p *parser) parseCreateSchema() ast.Statement {
 	return s
 }
 
-// parseSchemaOptions parses the character set and collation options and returns how many it found.
+// parseSchemaOptions parses the options of a database, and returns how many of them name a character set or collation.
 func (p *parser) parseSchemaOptions(charset, collation *string) (n int) {
 	o := ast.TableOptions{}
-	for ; p.IsOneOf(lexer.Default, lexer.Char, lexer.Charset, lexer.Collate); n++ {
-		p.parseCharsetOption(&o)
+	for p.IsOneOf(lexer.Default, lexer.Char, lexer.Charset, lexer.Collate, lexer.Read) || p.term() == "encryption" {
+		switch {
+		case p.Is(lexer.Read):
+			p.FailWithCode(errno.NotSupportedYet, "READ ONLY for a database")
+		case p.term() == "encryption", p.Is(lexer.Default) && !slices.Contains([]lexer.Kind{lexer.Char, lexer.Charset, lexer.Collate}, p.Peek()):
+			p.Accept(lexer.Default)
+			p.expectTerm("encryption")
+			if p.AcceptEqual(); lexer.Upper(p.ParseString()) != "N" {
+				p.FailWithCode(errno.NotSupportedYet, "ENCRYPTION")
+			}
+		default:
+			p.parseCharsetOption(&o)
+			n++
+		}
 	}
 	*charset, *collation = o.Charset, o.Collation
 	return n
@@ -60,7 +76,7 @@ func (p *parser) parseCreateTable() ast.Statement {
 		return t
 	}
 	if p.Is('(') {
-		if p.Peek() == lexer.Select {
+		if p.opensSourceQuery() {
 			t.Query = p.parseSourceQuery()
 			return t
 		}
@@ -90,7 +106,7 @@ func (p *parser) parseCreateSelect(t *ast.CreateTable) {
 		t.Replace = true
 	}
 	as := p.Accept(lexer.As)
-	if as || t.Ignore || t.Replace || p.Is(lexer.Select) || p.Is('(') {
+	if as || t.Ignore || t.Replace || p.atQuery() || p.Is('(') {
 		t.Query = p.parseSourceQuery()
 	}
 }
@@ -99,10 +115,12 @@ func (p *parser) parseCreateSelect(t *ast.CreateTable) {
 func (p *parser) parseTableElements(t *ast.CreateTable) {
 	p.ParseList(func() {
 		if p.isKeyDefinition() {
-			p.parseKeyDefinition(&t.Keys, &t.Foreign)
+			p.parseKeyDefinition(&t.Keys, &t.Foreign, &t.Checks)
 			return
 		}
-		t.Columns = append(t.Columns, p.parseColumnDefinition())
+		c := p.parseColumnDefinition()
+		t.Checks, c.Checks = append(t.Checks, c.Checks...), nil
+		t.Columns = append(t.Columns, c)
 	})
 }
 
@@ -132,7 +150,7 @@ func (p *parser) parseColumnDefinition() ast.ColumnDefinition {
 		c.References = &ast.ForeignKey{}
 		p.parseReferences(c.References)
 	case p.Is(lexer.Check):
-		p.parseCheck()
+		p.parseCheck(&c.Checks, "", c.Name)
 	}
 	return c
 }
@@ -143,7 +161,8 @@ func (p *parser) parseColumnTypeAndAttributes(c *ast.ColumnDefinition) {
 		c.NotNull, c.AutoIncrement, c.Unique = true, true, true
 	}
 	c.Type = p.parseDataType()
-	for p.parseColumnAttribute(c) {
+	p.parseGeneration(c)
+	for p.parseColumnAttribute(c) || p.acceptColumnConstraint(c) {
 	}
 }
 
@@ -156,7 +175,9 @@ func (p *parser) parseColumnAttribute(c *ast.ColumnDefinition) bool {
 	case "null", "not null":
 		c.Null, c.NotNull = attribute == "null", attribute != "null"
 	case "default":
-		if c.DefaultFraction = 0; p.Is(lexer.Now) {
+		if c.Default, c.DefaultExpr, c.DefaultFraction = nil, nil, 0; p.Is('(') {
+			c.DefaultExpr = p.parseParenExpr()
+		} else if p.Is(lexer.Now) {
 			c.Default = &ast.Call{Name: "now", Text: p.TakeString()}
 			c.DefaultFraction = p.parseNowFraction()
 		} else {
@@ -211,15 +232,8 @@ func (p *parser) parseConstant() ast.Expr {
 	return x
 }
 
-func (p *parser) parseCheck() {
-	p.Expect(lexer.Check, '(')
-	p.parseExpr()
-	p.Expect(')')
-}
-
-// parseKeyDefinition parses an index, a foreign key or a CHECK constraint. Like MySQL 5.5, it discards CHECK
-// constraints.
-func (p *parser) parseKeyDefinition(keys *[]ast.Key, foreign *[]ast.ForeignKey) {
+// parseKeyDefinition parses an index, a foreign key or a CHECK constraint.
+func (p *parser) parseKeyDefinition(keys *[]ast.Key, foreign *[]ast.ForeignKey, checks *[]ast.Check) {
 	constraint := ""
 	if p.Accept(lexer.Constraint) {
 		if lexer.IsIdentifier(p.Tok.Kind) || p.Is('.') {
@@ -232,7 +246,7 @@ func (p *parser) parseKeyDefinition(keys *[]ast.Key, foreign *[]ast.ForeignKey) 
 	k := ast.Key{Name: constraint}
 	switch p.Tok.Kind {
 	case lexer.Check:
-		p.parseCheck()
+		p.parseCheck(checks, constraint, "")
 		return
 	case lexer.Foreign:
 		p.Next()
@@ -267,9 +281,10 @@ func (p *parser) parseKeyPartsAndOptions(k *ast.Key) {
 	if plain && p.IsOneOf(lexer.Using, lexer.Type) {
 		k.Algorithm = p.parseIndexAlgorithm()
 	}
-	p.ParseParenList(func() { k.Parts = append(k.Parts, p.parseKeyPart()) })
+	p.ParseParenList(func() { k.Parts = append(k.Parts, p.parseIndexPart()) })
 	for {
 		switch {
+		case p.acceptVisibility(&k.Invisible):
 		case p.Accept(lexer.KeyBlockSize):
 			p.AcceptOne('=', lexer.Assign)
 			k.BlockSize = int(p.ParseNumber())
@@ -281,6 +296,7 @@ func (p *parser) parseKeyPartsAndOptions(k *ast.Key) {
 			p.Expect(lexer.Parser)
 			k.Parser = p.ParseIdentifier()
 		default:
+			p.refuseAttribute()
 			return
 		}
 	}
@@ -348,5 +364,5 @@ func (p *parser) parseCreateIndex() ast.Statement {
 	}
 	p.parseKeyPartsAndOptions(&k)
 	a.Specs = []ast.AlterSpec{{Kind: ast.AddKey, Key: k}}
-	return a
+	return p.parseIndexMethod(a)
 }

@@ -14,7 +14,7 @@
 // To add a statement, define its node in package ast and register its method in statementParsers. The
 // parser maintains two invariants:
 //
-//  1. No name is resolved. The AST records what was written.
+//  1. Only the names of common table expressions are resolved. The AST records what was written.
 //  2. A syntax error is the same as MySQL's, including the "near" excerpt and the line number. A
 //     method therefore consumes a token only if the grammar of 5.5 can continue with it.
 //
@@ -37,4 +37,9 @@
 //  2. It rejects statements that would need a real parse: those with a comment, a subquery or a
 //     backslash, and multiple statements.
 //  3. It allocates only to grow the caller's slices.
+//
+// # Query expressions
+//
+// grammar.go chooses between the query grammar of MySQL 5.5 and the standard one in queryexpression.go. with.go replaces
+// the names of common table expressions with derived tables.
 package parser

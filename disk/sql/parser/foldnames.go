@@ -33,6 +33,8 @@ func foldOwnNames(node any) {
 		n.Name, n.Alias = strings.ToLower(n.Name), strings.ToLower(n.Alias)
 	case *ast.DerivedTable:
 		n.Alias = strings.ToLower(n.Alias)
+	case *ast.Insert:
+		n.RowAlias = strings.ToLower(n.RowAlias)
 	case *ast.CreateSchema:
 		n.Name = strings.ToLower(n.Name)
 	case *ast.AlterSchema:

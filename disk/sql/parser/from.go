@@ -61,6 +61,7 @@ func (p *parser) parseODBCJoin() ast.TableRef {
 
 // parseJoins reads the joins that follow a table.
 func (p *parser) parseJoins(left ast.TableRef) ast.TableRef {
+	var chain []*ast.Join // from the first join without a condition on
 	for p.IsOneOf(lexer.Join, lexer.Inner, lexer.Cross, lexer.StraightJoin, lexer.Natural, lexer.Left, lexer.Right) {
 		j := &ast.Join{Left: left}
 		switch p.Tok.Kind {
@@ -79,10 +80,34 @@ func (p *parser) parseJoins(left ast.TableRef) ast.TableRef {
 		}
 		p.checkDerivedAlias(j.Left)
 		p.checkDerivedAlias(j.Right)
-		left = j
+		if left = j; p.standard && (chain != nil || lacksCondition(j)) {
+			chain = p.parseLateConditions(append(chain, j))
+			left = chain[len(chain)-1]
+		}
 		p.CountChainLink(p.TokenCount())
 	}
 	return left
+}
+
+func lacksCondition(j *ast.Join) bool { return j.On == nil && j.Using == nil && !j.Natural }
+
+// parseLateConditions parses the second ON of "a JOIN b JOIN c ON … ON …". It belongs to the last join without a
+// condition, and the later joins of the chain become the right side of that join.
+func (p *parser) parseLateConditions(chain []*ast.Join) []*ast.Join {
+	for i := len(chain) - 2; i >= 0 && (p.Is(lexer.Using) || p.Is(lexer.On) && p.Peek() != lexer.Duplicate); i-- {
+		j, next := chain[i], chain[i+1]
+		if !lacksCondition(j) {
+			continue
+		}
+		if next.Swapped {
+			next.Right = j.Right
+		} else {
+			next.Left = j.Right
+		}
+		j.Right, chain = chain[len(chain)-1], chain[:i+1]
+		p.parseJoinCondition(j)
+	}
+	return chain
 }
 
 func (p *parser) parseInnerJoin(j *ast.Join) {
@@ -97,6 +122,10 @@ func (p *parser) parseInnerJoin(j *ast.Join) {
 		j.Right = inner
 		p.CountChainLink(p.TokenCount())
 	}
+	p.parseJoinCondition(j)
+}
+
+func (p *parser) parseJoinCondition(j *ast.Join) {
 	switch {
 	case p.Accept(lexer.On):
 		j.On = p.parseExpr()
@@ -146,40 +175,59 @@ func (p *parser) parseTableFactor() ast.TableRef {
 	if p.Is(lexer.Select) {
 		p.rejectInView(errno.ViewSelectDerived)
 	}
+	if p.atUnquoted("json_table") && p.Peek() == '(' {
+		return p.parseJSONTable()
+	}
+	if p.atUnquoted("lateral") && p.Peek() == '(' {
+		p.Next()
+		p.usesAddition = true
+		return p.parseDerivedAlias(&ast.DerivedTable{Query: p.parseSubquery(), Lateral: true})
+	}
 	if !p.Is('(') {
 		t := p.parseTableName()
 		t.Alias = p.parseTableAlias()
 		t.Hints = p.parseIndexHints()
-		return t
+		return p.resolveCommonTable(t)
 	}
 	p.Enter()
 	defer p.Leave()
 	p.Next()
-	if p.Is(lexer.Select) {
-		p.rejectInView(errno.ViewSelectDerived)
+	if p.atQuery() {
+		if p.usesAddition = p.usesAddition || p.standard && p.inView; !p.standard {
+			p.rejectInView(errno.ViewSelectDerived)
+		}
 		d := &ast.DerivedTable{Query: p.parseNestedQuery(contextDerived)}
 		p.Expect(')')
-		d.Alias = p.parseTableAlias()
-		return d
+		return p.parseDerivedAlias(d)
 	}
 	t := p.parseTableRefList()
 	d, ok := t.(*ast.DerivedTable)
-	if ok && d.Alias == "" { // ((SELECT …) UNION …) alias
+	if ok && d.Alias == "" && p.standard {
+		d.Query = p.continueQuery(parenthesized(d.Query), contextDerived)
+	} else if ok && d.Alias == "" { // ((SELECT …) UNION …) alias
 		d.Query.Selects[0].Parenthesized = true
 		p.parseNestedUnions(d.Query)
 	}
 	p.Expect(')')
 	if ok && d.Alias == "" {
-		d.Alias = p.parseTableAlias()
-	} else if p.AcceptOne(lexer.As, '=') != 0 || lexer.IsIdentifier(p.Tok.Kind) {
+		p.parseDerivedAlias(d)
+	} else if p.AcceptOne(lexer.As, '=') != 0 || p.atImplicitAlias() {
 		p.Fail()
 	}
 	return t
 }
 
+// parseDerivedAlias reads the alias of a derived table and its column list.
+func (p *parser) parseDerivedAlias(d *ast.DerivedTable) ast.TableRef {
+	if d.Alias = p.parseTableAlias(); d.Alias != "" && p.standard && p.Is('(') {
+		d.Columns, p.usesAddition = p.ParseParenIdentifiers(), true
+	}
+	return d
+}
+
 // parseTableAlias reads [AS] name. It returns "" if there is no alias.
 func (p *parser) parseTableAlias() string {
-	if p.AcceptOne(lexer.As, '=') == 0 && !lexer.IsIdentifier(p.Tok.Kind) {
+	if p.AcceptOne(lexer.As, '=') == 0 && !p.atImplicitAlias() {
 		return ""
 	}
 	return p.ParseIdentifier()

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
 
@@ -192,8 +193,14 @@ func (p *parser) parseCharCall(text string) ast.Expr {
 
 func (p *parser) parseCast(string) ast.Expr {
 	c := &ast.Cast{X: p.parseExpr()}
+	if p.Is(lexer.At) {
+		p.FailWithCode(errno.NotSupportedYet, "CAST with AT TIME ZONE")
+	}
 	p.Expect(lexer.As)
 	c.Type = p.parseCastType()
+	if p.acceptWord("array") {
+		p.FailWithCode(errno.NotSupportedYet, "CAST to an ARRAY, and multi-valued indexes")
+	}
 	return c
 }
 

@@ -16,6 +16,16 @@ const privileges = "select|insert|update|references|delete|usage|index|alter|cre
 func (p *parser) parseGrant() ast.Statement {
 	g := &ast.Grant{Revoke: p.Is(lexer.Revoke)}
 	p.Next()
+	g.IfExists = g.Revoke && p.AcceptIfExists()
+	if p.parseGrantBody(g); g.Revoke && p.Accept(lexer.Ignore) {
+		p.Expect(lexer.Unknown, lexer.User)
+		g.IgnoreUnknown = true
+	}
+	p.refuseClause(!g.Revoke && p.Is(lexer.As), "GRANT ... AS")
+	return g
+}
+
+func (p *parser) parseGrantBody(g *ast.Grant) {
 	to := lexer.To
 	if g.Revoke {
 		to = lexer.From
@@ -31,7 +41,7 @@ func (p *parser) parseGrant() ast.Statement {
 			p.Expect(lexer.Grant, lexer.Option)
 			g.Option = true
 		}
-		return g
+		return
 	case p.Accept(lexer.All):
 		g.All = true
 		p.Accept(lexer.Privileges)
@@ -39,27 +49,42 @@ func (p *parser) parseGrant() ast.Statement {
 			p.Expect(lexer.Grant, lexer.Option, lexer.From)
 			g.Option = true
 			g.Users = p.parseUsers()
-			return g
+			return
 		}
 	default:
 		p.ParseList(func() { p.parsePrivilege(g) })
+		if p.Is(to) {
+			p.parseRoleGrantees(g)
+			return
+		}
+		p.takeDynamicPrivileges(g)
 	}
 	p.Expect(lexer.On)
 	p.parseGrantObject(g)
 	p.Expect(to)
 	g.Users = p.parseUsers()
-	if !g.Revoke {
+	if !g.Revoke && p.personality.GrantCreatesUsers() {
 		p.parseGrantOptions(g)
+	} else if !g.Revoke && p.Accept(lexer.With) {
+		p.Expect(lexer.Grant, lexer.Option)
+		g.Option = true
 	}
 	if hasColumns(g) && g.Kind.IsRoutine() {
 		p.Fail()
 	}
-	return g
 }
 
 func (p *parser) parsePrivilege(g *ast.Grant) {
+	if p.personality.HasRoles() && !p.atPrivilege() {
+		g.Roles = append(g.Roles, p.parseRole())
+		return
+	}
 	pr := ast.Privilege{Name: p.ExpectPhrase(privileges)}
 	switch pr.Name {
+	case "create", "drop":
+		if p.personality.HasRoles() && p.acceptBareWord("role") {
+			pr.Name += " role"
+		}
 	case "grant option":
 		g.Option = true
 		return
@@ -105,7 +130,7 @@ func (p *parser) parseUsers() (users []ast.User) {
 // parseUser parses an account and its authentication clause.
 func (p *parser) parseUser() ast.User {
 	u := ast.User{Account: p.parseAccount()}
-	if !p.Accept(lexer.Identified) {
+	if !p.personality.GrantCreatesUsers() || !p.Accept(lexer.Identified) {
 		return u
 	}
 	if p.Accept(lexer.With) {

@@ -48,7 +48,7 @@ func (p *parser) parsePrimary() ast.Expr {
 	if !lexer.IsKeyword(k) {
 		p.Fail()
 	}
-	return p.parseKeywordOperand(k)
+	return p.parseAggregateOver(p.parseKeywordOperand(k))
 }
 
 // parseStringLiteral parses a string literal. Adjacent strings are concatenated.
@@ -81,11 +81,11 @@ func (p *parser) parseStringLiteral() ast.Expr {
 
 // parseParenthesis reads (SELECT …), (x) and (x, y).
 func (p *parser) parseParenthesis() ast.Expr {
-	if p.Peek() == lexer.Select {
+	if p.precedesQuery() {
 		return &ast.Subquery{Query: p.parseSubquery()}
 	}
 	p.Next()
-	x := p.parseExpr()
+	x := p.parseExprOrQuery()
 	if !p.Is(',') {
 		p.Expect(')')
 		return x
@@ -163,13 +163,16 @@ func (p *parser) parseNameOperand() ast.Expr {
 	p.Next()
 	call := &ast.Call{Name: lexer.Lower(text), Text: text}
 	if n := jsonAggregates[call.Name]; n > 0 {
-		return &ast.Aggregate{Name: call.Name, Args: p.parseArguments(lexer.KeywordFunction{MinArgs: n, MaxArgs: n})}
+		return p.parseAggregateOver(&ast.Aggregate{Name: call.Name, Args: p.parseArguments(lexer.KeywordFunction{MinArgs: n, MaxArgs: n})})
 	}
 	aliased, compares := false, call.Name == "greatest" || call.Name == "least" || call.Name == "nullif"
 	p.ParseParenListOrEmpty(func() {
 		start, size := p.Tok.From, p.TokenCount()
 		if call.Args = append(call.Args, p.parseExpr()); compares {
 			call.ArgTexts = append(call.ArgTexts, p.SourceSince(start))
+		}
+		if call.Name == "json_value" && len(call.Args) == 2 && !p.IsOneOf(',', ')') {
+			p.parseJSONValueClauses(call)
 		}
 		if call.Name == "nullif" && len(call.Args) == 1 { // the first argument is evaluated twice
 			p.CountRepeated(p.TokenCount() - size)
@@ -185,7 +188,7 @@ func (p *parser) parseNameOperand() ast.Expr {
 	if aliased { // only loadable functions accept named arguments
 		p.FailWithCode(errno.WrongParametersToNativeFct, text)
 	}
-	return call
+	return p.parseCallOver(call)
 }
 
 // parseColumn parses a column name, or a call of a stored function that is qualified by its schema.

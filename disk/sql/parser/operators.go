@@ -153,13 +153,12 @@ func (p *parser) parseIsTest(x ast.Expr) (_ ast.Expr, null bool) {
 func (p *parser) parseQuantified(op ast.Op, x ast.Expr) ast.Expr {
 	q := &ast.Quantified{Op: op, All: p.Is(lexer.All), X: x}
 	p.Next()
-	q.Query = p.parseSubqueryWithoutLimit()
+	q.Query = p.rejectLimit(p.parseSubquery())
 	return q
 }
 
-// parseSubqueryWithoutLimit parses a subquery in which LIMIT is not allowed.
-func (p *parser) parseSubqueryWithoutLimit() *ast.Query {
-	q := p.parseSubquery()
+// rejectLimit checks a subquery in which LIMIT is not allowed.
+func (p *parser) rejectLimit(q *ast.Query) *ast.Query {
 	if q.Limit != nil || slices.ContainsFunc(q.Selects, func(s *ast.Select) bool { return s.Limit != nil }) {
 		p.FailWithCode(errno.NotSupportedYet, "LIMIT & IN/ALL/ANY/SOME subquery")
 	}
@@ -177,6 +176,8 @@ func (p *parser) parsePredicate() ast.Expr {
 		if !p.IsOneOf(lexer.In, lexer.Between, lexer.Like, lexer.Regexp) {
 			p.Fail()
 		}
+	case lexer.Identifier:
+		return p.parseMemberOf(x)
 	case lexer.Sounds:
 		p.Next()
 		p.Expect(lexer.Like)
@@ -211,8 +212,12 @@ func (p *parser) parsePredicate() ast.Expr {
 
 func (p *parser) parseIn(x ast.Expr, not bool) ast.Expr {
 	in := &ast.In{X: x, Not: not}
-	if p.Is('(') && p.Peek() == lexer.Select {
-		in.Query = p.parseSubqueryWithoutLimit()
+	if p.Is('(') && p.precedesQuery() {
+		in.Query = p.rejectLimit(p.parseSubquery())
+		return in
+	}
+	if p.standard && p.Peek() == '(' {
+		p.parseInQueryOrList(in)
 		return in
 	}
 	in.List = p.parseParenExprs()
@@ -294,7 +299,7 @@ func (p *parser) parseArithmetic(lowest int) ast.Expr {
 // operand.
 func (p *parser) parseInterval() (call, amount ast.Expr, unit ast.Unit) {
 	p.Next()
-	if p.Is('(') && p.Peek() != lexer.Select {
+	if p.Is('(') && !p.precedesQuery() {
 		p.Next()
 		x := p.parseExpr()
 		if p.Accept(',') {

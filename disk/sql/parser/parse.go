@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"sync"
 
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
@@ -15,8 +16,8 @@ type Options struct {
 	MaxDB                                                                                      bool // TIMESTAMP is DATETIME
 	// Charset is the collation of the client's text. Names become UTF-8. In gbk, sjis, big5
 	// and cp932 the second byte of a character may be a backslash.
-	Charset uint16
-	Version int // for version comments; 0 means 50509
+	Charset     uint16
+	Personality personality.Personality
 	// Program means that the text is the body of a stored program. Compound statements are then allowed, and variables
 	// may appear in LIMIT and INTO.
 	Program bool
@@ -38,9 +39,16 @@ type Options struct {
 // that is only whitespace yields errno.EmptyQuery, whereas a comment alone is a statement. Strings in the AST may point
 // into `text`.
 func Parse(text []byte, o *Options) (s ast.Statement, rest []byte, err error) {
+	return parseInEitherGrammar(text, o)
+}
+
+// parseInGrammar is one attempt of Parse. It updates g even if it fails.
+func parseInGrammar(text []byte, o *Options, g *grammar) (s ast.Statement, rest []byte, err error) {
 	text = bytes.TrimRight(bytes.TrimLeft(text, lexer.Whitespace), lexer.Whitespace+";") // MySQL also trims before it counts lines
 	p := newParser(text, o)
 	defer p.release(&err)
+	p.grammar = *g
+	defer func() { *g = p.grammar }()
 	if p.Is(lexer.EOF) {
 		if len(text) > 0 {
 			return &ast.Comment{}, nil, nil
@@ -93,6 +101,10 @@ func CountParameters(s ast.Statement) (n int) {
 // parser is a recursive-descent parser for one statement.
 type parser struct {
 	lexer.Scanner
+	grammar
+	commonTables    []*commonTable // innermost last
+	foldsNames      bool
+	personality     personality.Personality
 	realAsFloat     bool
 	storedView      bool
 	likeMaxDB       bool
@@ -111,16 +123,13 @@ type parser struct {
 // parserPool holds unused parsers.
 var parserPool = sync.Pool{New: func() any { return new(parser) }}
 
-const defaultVersion = 50509
-
 func newParser(text []byte, o *Options) *parser {
 	p := parserPool.Get().(*parser)
 	p.realAsFloat, p.likeMaxDB, p.storedView, p.arena = o.RealAsFloat, o.MaxDB, o.StoredView, &nodeArena{}
 	d := lexer.Dialect{AnsiQuotes: o.AnsiQuotes, PipesAsConcat: o.PipesAsConcat, NoBackslashEscapes: o.NoBackslashEscapes,
-		IgnoreSpace: o.IgnoreSpace, HighNotPrecedence: o.HighNotPrecedence, Charset: o.Charset, Version: o.Version, NoPlaceholders: o.NoPlaceholders}
-	if d.Version == 0 {
-		d.Version = defaultVersion
-	}
+		IgnoreSpace: o.IgnoreSpace, HighNotPrecedence: o.HighNotPrecedence, Charset: o.Charset, Version: o.Personality.VersionID(),
+		SixDigitVersions: o.Personality.HasSixDigitVersions(), NoPlaceholders: o.NoPlaceholders}
+	p.personality, p.foldsNames = o.Personality, o.FoldNames
 	if o.Program {
 		p.programDepth = 1
 	}

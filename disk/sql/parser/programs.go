@@ -114,7 +114,8 @@ func (p *parser) parseLoadableFunction(f *ast.LoadableFunction) ast.Statement {
 func (p *parser) parseCreateTrigger(definer *ast.Account, start int) ast.Statement {
 	rest := p.Tok.From
 	p.Next()
-	t := &ast.CreateTrigger{Definer: definer}
+	t := &ast.CreateTrigger{Definer: definer, IfNotExists: p.AcceptIfNotExists()}
+	name := p.Tok.From
 	t.Schema, t.Name = p.parseRoutineName()
 	t.Time = lexer.Upper(p.ExpectPhrase("before|after"))
 	t.Event = lexer.Upper(p.ExpectPhrase("insert|update|delete"))
@@ -123,10 +124,18 @@ func (p *parser) parseCreateTrigger(definer *ast.Account, start int) ast.Stateme
 	t.Table = p.parseTableName()
 	t.TableAt[1] = p.PrevEnd
 	p.Expect(lexer.For, lexer.Each, lexer.Row)
+	head := "TRIGGER " + p.SourceSince(name)
+	if (p.atBareWord("follows") || p.atBareWord("precedes")) && p.Peek() != ':' {
+		t.Precedes = lexer.Lower(p.TakeString()) == "precedes"
+		t.Neighbor = p.checkName(p.ParseIdentifierOrString(), errno.ReferencedTrgDoesNotExist)
+	}
 	p.inTrigger = true
 	t.Body, t.BodyText = p.parseProgramBody()
 	p.inTrigger = false
 	t.Text, t.TextFromTrigger = p.SourceSince(start), p.SourceSince(rest)
+	if t.StoredText = t.TextFromTrigger; t.IfNotExists || t.Neighbor != "" {
+		t.StoredText = head + " " + t.BodyText
+	}
 	return t
 }
 
@@ -142,6 +151,7 @@ func (p *parser) parseProgramBody() (ast.Statement, string) {
 func (p *parser) parseCreateRoutine(definer *ast.Account) ast.Statement {
 	r := &ast.CreateRoutine{Definer: definer, Function: p.Is(lexer.Function)}
 	p.Next()
+	r.IfNotExists = p.AcceptIfNotExists()
 	r.Schema, r.Name = p.parseRoutineName()
 	if r.Function && definer == nil && r.Schema == "" && p.Is(lexer.Returns) {
 		return p.parseLoadableFunction(&ast.LoadableFunction{Name: r.Name})
@@ -257,7 +267,11 @@ func (p *parser) parseEventOptions(e *ast.CreateEvent) {
 		e.RenameTo = &ast.TableName{}
 		e.RenameTo.Schema, e.RenameTo.Name = p.parseRoutineName()
 	}
-	e.Status = lexer.Upper(p.AcceptPhrase("enable|disable|disable on slave"))
+	if e.Status = lexer.Upper(p.AcceptPhrase("enable|disable")); e.Status == "DISABLE" && p.Accept(lexer.On) {
+		if e.Status = "DISABLE ON SLAVE"; !p.acceptReplica() {
+			p.Fail()
+		}
+	}
 	if p.Accept(lexer.Comment) {
 		e.Comment = p.ParseStringBytes()
 	}

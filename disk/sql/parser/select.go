@@ -23,6 +23,9 @@ const (
 
 // parseQuery reads a whole query at the top of a statement.
 func (p *parser) parseQuery() *ast.Query {
+	if p.standard {
+		return p.parseQueryExpression(contextTop)
+	}
 	q := p.newQuery()
 	p.parseUnionMember(q, contextTop)
 	p.parseUnions(q)
@@ -31,6 +34,9 @@ func (p *parser) parseQuery() *ast.Query {
 
 // parseSourceQuery reads the query of CREATE … SELECT and INSERT … SELECT.
 func (p *parser) parseSourceQuery() *ast.Query {
+	if p.standard {
+		return p.parseQueryExpression(contextSource)
+	}
 	q := &ast.Query{}
 	braced := p.Accept('(')
 	p.Expect(lexer.Select)
@@ -79,6 +85,7 @@ func (p *parser) parseUnions(q *ast.Query) {
 	}
 	if q.Selects[len(q.Selects)-1].Parenthesized {
 		p.parseGlobalOrderLimit(q)
+		p.parseLockingClauses(q.Selects[len(q.Selects)-1])
 	}
 	attachOrderLimit(q)
 }
@@ -139,10 +146,13 @@ func (p *parser) parseNestedQuery(at selectContext) *ast.Query {
 	if p.queryDepth++; p.queryDepth > queryDepthMax {
 		p.FailWithCode(errno.TooHighLevelOfNestingForSelect)
 	}
+	defer func() { p.queryDepth-- }()
+	if p.standard {
+		return p.parseQueryExpression(at)
+	}
 	q := &ast.Query{}
 	p.parseUnionMember(q, at)
 	p.parseNestedUnions(q)
-	p.queryDepth--
 	return q
 }
 
@@ -180,18 +190,14 @@ func (p *parser) parseSelectBody(at selectContext, later bool) *ast.Select {
 			s.Into = p.parseInto()
 		}
 	case s.Into == nil:
+		p.parseWindowClause(s)
 		if at == contextTop && p.Is(lexer.Order) {
 			s.Order = p.parseOrderBy()
 		}
 		s.Limit = p.parseLimit()
 	}
-	switch {
-	case p.Accept(lexer.For):
-		p.Expect(lexer.Update)
-		s.ForUpdate = true
-	case p.Accept(lexer.Lock):
-		p.Expect(lexer.In, lexer.Share, lexer.Mode)
-		s.ShareMode = true
+	if p.parseLockingClauses(s) && at == contextTop && s.Into == nil && p.Is(lexer.Into) {
+		s.Into = p.parseInto()
 	}
 	return s
 }
@@ -283,7 +289,7 @@ func (p *parser) parseSelectItem(start int) ast.SelectItem {
 	i := ast.SelectItem{Expr: x, Text: p.resultColumnName(x, start)}
 	if p.Accept(lexer.As) {
 		i.Alias, i.HasAlias = p.parseAlias(), true
-	} else if lexer.IsIdentifier(p.Tok.Kind) || p.Is(lexer.StringLiteral) {
+	} else if p.atImplicitAlias() || p.Is(lexer.StringLiteral) {
 		i.Alias, i.HasAlias = p.parseAlias(), true
 	}
 	return i
@@ -364,24 +370,10 @@ func (p *parser) parseFrom(s *ast.Select, later bool) {
 		return
 	}
 	s.From = p.parseTableRefs()
-	if p.Accept(lexer.Where) {
-		s.Where = p.parseExpr()
-	}
-	if p.Accept(lexer.Group) {
-		p.Expect(lexer.By)
-		s.Group = p.parseOrderItems()
-		if p.Accept(lexer.WithRollup) {
-			s.Rollup = true
-		} else if p.Is(lexer.WithCube) {
-			p.FailWithCode(errno.NotSupportedYet, "CUBE")
-		}
-	}
-	if p.Accept(lexer.Having) {
-		s.Having = p.parseExpr()
-	}
+	p.parseRowClauses(s)
 	if p.Accept(lexer.Order) {
 		p.Expect(lexer.By)
-		if s.Rollup && !later {
+		if s.Rollup && !later && !p.personality.SubstitutesRollupKeys() {
 			p.FailWithCode(errno.WrongUsage, "CUBE/ROLLUP", "ORDER BY")
 		}
 		s.Order = p.parseOrderItems()
@@ -392,6 +384,35 @@ func (p *parser) parseFrom(s *ast.Select, later bool) {
 		s.Procedure = &ast.Call{Text: p.ParseIdentifier()}
 		s.Procedure.Name = lexer.Lower(s.Procedure.Text)
 		s.Procedure.Args = p.parseParenExprsOrEmpty()
+	}
+}
+
+// parseRowClauses parses WHERE, GROUP BY, HAVING and WINDOW.
+func (p *parser) parseRowClauses(s *ast.Select) {
+	if p.Accept(lexer.Where) {
+		s.Where = p.parseExpr()
+	}
+	if p.Accept(lexer.Group) {
+		p.Expect(lexer.By)
+		p.parseGroupKeys(s)
+	}
+	if p.Accept(lexer.Having) {
+		s.Having = p.parseExpr()
+	}
+	p.parseWindowClause(s)
+}
+
+// parseGroupKeys parses the list of GROUP BY, with either form of ROLLUP.
+func (p *parser) parseGroupKeys(s *ast.Select) {
+	if s.Rollup = p.Is(lexer.Rollup) && p.Peek() == '('; s.Rollup {
+		p.Expect(lexer.Rollup, '(')
+		s.Group = p.parseOrderItems()
+		p.Expect(')')
+		return
+	}
+	s.Group = p.parseOrderItems()
+	if s.Rollup = p.Accept(lexer.WithRollup); !s.Rollup && p.Is(lexer.WithCube) {
+		p.FailWithCode(errno.NotSupportedYet, "CUBE")
 	}
 }
 

@@ -5,12 +5,16 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
 
 // parseSet reads SET and all of its assignments.
 func (p *parser) parseSet() ast.Statement {
 	p.Next()
+	if s := p.parseSetForAccount(); s != nil {
+		return s
+	}
 	p.Accept(lexer.Option)
 	s := &ast.SetStatement{OneShot: p.Is(lexer.OneShot)}
 	var scope ast.Scope // GLOBAL or SESSION also applies to the following names, except in a stored program
@@ -54,6 +58,10 @@ func (p *parser) parseSetItem() ast.Assignment {
 			return p.parseSetIsolation(scope)
 		}
 		return p.parseSetVariable(scope)
+	case lexer.Identifier:
+		if word := p.term(); word == "persist" || word == "persist_only" {
+			p.FailWithCode(errno.NotSupportedYet, "SET PERSIST")
+		}
 	case lexer.OneShot:
 		p.Next()
 		return p.parseSetItem()
@@ -144,6 +152,9 @@ func (p *parser) parseSetNames() ast.Assignment {
 }
 
 func (p *parser) parseSetPassword() ast.Assignment {
+	if p.personality.SetsClearPasswords() { // it is then a statement of its own
+		p.Fail()
+	}
 	p.Next()
 	a := ast.Assignment{Kind: ast.AssignPassword}
 	if p.Accept(lexer.For) {

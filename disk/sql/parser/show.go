@@ -31,7 +31,7 @@ var showSyntax = map[string]showPart{
 	"status": showLike, "variables": showLike, "collation": showLike, "charset": showLike, "character set": showLike,
 	"procedure status": showLike, "function status": showLike, "procedure code": showNamed, "function code": showNamed,
 	"create table": showNamed, "create view": showNamed, "create procedure": showNamed, "create function": showNamed,
-	"create trigger": showNamed, "create event": showNamed, "create database": 0,
+	"create trigger": showNamed, "create event": showNamed, "create database": 0, "create user": 0,
 	"master logs": 0, "binary logs": 0, "master status": 0, "slave status": 0, "slave hosts": 0,
 	"binlog events": showEvents | showLimit, "relaylog events": showEvents | showLimit,
 	"engines": 0, "storage engines": 0, "engine": 0, "plugins": 0, "authors": 0, "contributors": 0, "privileges": 0,
@@ -55,6 +55,12 @@ var showSynonyms = map[string]string{
 // parseShow reads any SHOW.
 func (p *parser) parseShow() ast.Statement {
 	p.Next()
+	if p.Is(lexer.Extended) {
+		p.FailWithCode(errno.NotSupportedYet, "SHOW EXTENDED")
+	}
+	if s := p.acceptShowReplica(); s != nil {
+		return s
+	}
 	s := &ast.Show{Full: p.Accept(lexer.Full), Scope: scopes[p.Tok.Kind]}
 	phrases := showPhrases
 	if s.Full {
@@ -88,7 +94,12 @@ func (p *parser) parseShowSpecial(s *ast.Show, keywords string) string {
 		if p.Accept(lexer.For) {
 			a := p.parseAccount()
 			s.Account = &a
+			if p.Accept(lexer.Using) {
+				s.Using = p.parseRoles()
+			}
 		}
+	case "create user":
+		s.Account = new(p.parseAccount())
 	case "profile":
 		const types = "cpu|memory|block io|context switches|page faults|ipc|swaps|source|all"
 		if first := p.AcceptPhrase(types); first != "" {
@@ -151,7 +162,11 @@ func (p *parser) parseAccount() ast.Account {
 	if p.Accept('@') {
 		a.Host = p.ParseIdentifierOrString()
 	}
-	p.CheckLength(a.User, "user name", 16)
+	most := 16
+	if p.personality.HasRoles() {
+		most = 32
+	}
+	p.CheckLength(a.User, "user name", most)
 	p.CheckLength(a.Host, "host name", 60)
 	return a
 }

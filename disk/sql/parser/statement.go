@@ -33,10 +33,16 @@ func init() {
 
 // parseStatement parses any statement that a client may send.
 func (p *parser) parseStatement() ast.Statement {
-	if p.Is(lexer.Select) {
+	if p.standard && p.Is(lexer.With) {
+		return p.parseWithStatement()
+	}
+	if p.atQuery() {
 		return p.parseSelectStatement()
 	}
 	read := statementParsers[p.Tok.Kind]
+	if read == nil && p.atGetDiagnostics() {
+		return p.parseGetDiagnostics()
+	}
 	if read == nil {
 		p.Fail()
 	}
@@ -78,6 +84,11 @@ func (p *parser) parseInsert() ast.Statement {
 		p.parseInsertColumns(s)
 		p.parseInsertRows(s)
 	}
+	if !s.Replace && s.Query == nil && p.Accept(lexer.As) {
+		if s.RowAlias = p.ParseIdentifier(); p.Is('(') {
+			s.RowAliasColumns = p.ParseParenIdentifiers()
+		}
+	}
 	if !s.Replace && p.Accept(lexer.On) {
 		p.Expect(lexer.Duplicate, lexer.Key, lexer.Update)
 		s.Update = p.parseAssignments()
@@ -86,7 +97,7 @@ func (p *parser) parseInsert() ast.Statement {
 }
 
 func (p *parser) parseInsertColumns(s *ast.Insert) {
-	if !p.Is('(') || p.Peek() == lexer.Select {
+	if !p.Is('(') || p.opensSourceQuery() {
 		return
 	}
 	p.ParseParenListOrEmpty(func() { s.Columns = append(s.Columns, p.parseInsertColumn()) })
@@ -109,14 +120,17 @@ func (p *parser) parseInsertColumn() *ast.Column {
 
 func (p *parser) parseInsertRows(s *ast.Insert) {
 	if p.AcceptOne(lexer.Values, lexer.Value) == 0 {
-		if !p.Is(lexer.Select) && !p.Is('(') {
+		if !p.atQuery() && !p.Is('(') {
 			p.Fail()
 		}
 		s.Query = p.parseSourceQuery()
 		return
 	}
-	width := len(s.Columns)
+	width, explicit := len(s.Columns), p.Is(lexer.Row)
 	p.LongList(func() {
+		if explicit {
+			p.Expect(lexer.Row)
+		}
 		row := make([]ast.Expr, 0, width)
 		p.ParseParenListOrEmpty(func() { row = append(row, p.parseExprOrDefault()) })
 		width = len(row)
@@ -216,7 +230,10 @@ func (p *parser) parseDeleteFrom(s *ast.Delete) {
 		p.Expect(lexer.Using)
 		s.From = p.parseTableRefs()
 	} else {
-		s.From = s.Tables[0]
+		if s.From = s.Tables[0]; p.standard && !p.Is('=') {
+			s.Tables[0].Alias = p.parseTableAlias()
+			p.usesAddition = p.usesAddition || s.Tables[0].Alias != "" && p.IsOneOf(lexer.EOF, ';', lexer.Where, lexer.Order, lexer.Limit)
+		}
 	}
 	if p.Accept(lexer.Where) {
 		s.Where = p.parseExpr()
@@ -386,13 +403,19 @@ func (p *parser) parseHandlerMove(s *ast.Handler) {
 func (p *parser) parseDescribe() ast.Statement {
 	p.Next()
 	e := &ast.Explain{}
-	if next := p.Peek(); next == lexer.Select || next == '(' {
+	if p.Peek() == '=' && p.acceptTerm("format") {
+		p.Next()
+		if format := lexer.Upper(p.ParseIdentifierOrString()); format != "TRADITIONAL" {
+			p.FailWithCode(errno.NotSupportedYet, "EXPLAIN FORMAT="+format)
+		}
+	}
+	if p.precedesQuery() || p.Peek() == '(' {
 		e.Extended, e.Partitions, e.Analyze = p.Is(lexer.Extended), p.Is(lexer.Partitions), p.Is(lexer.Analyze)
 		if e.Extended || e.Partitions || e.Analyze {
 			p.Next()
 		}
 	}
-	if p.Is(lexer.Select) || p.Is('(') {
+	if p.atQuery() || p.Is('(') {
 		e.Query = p.parseQuery()
 		return e
 	}

@@ -17,7 +17,8 @@ var numberOptions = map[lexer.Kind]string{
 
 // isTableOption reports whether a table option begins at the current token.
 func (p *parser) isTableOption() bool {
-	return p.isStatisticsOption() || numberOptions[p.Tok.Kind] != "" || p.IsOneOf(lexer.Engine, lexer.Password, lexer.Comment, lexer.RowFormat, lexer.Union, lexer.Default, lexer.Char,
+	p.refuseAttribute()
+	return p.isStatisticsOption() || p.term() == "encryption" || numberOptions[p.Tok.Kind] != "" || p.IsOneOf(lexer.Engine, lexer.Password, lexer.Comment, lexer.RowFormat, lexer.Union, lexer.Default, lexer.Char,
 		lexer.Charset, lexer.Collate, lexer.InsertMethod, lexer.Data, lexer.Index, lexer.Tablespace, lexer.Storage, lexer.Connection)
 }
 
@@ -39,6 +40,9 @@ func markOptionGiven(o *ast.TableOptions, name string) {
 }
 
 func (p *parser) parseTableOption(o *ast.TableOptions) {
+	if p.acceptEncryption() {
+		return
+	}
 	k := p.Tok.Kind
 	if name := numberOptions[k]; name != "" {
 		p.Next()

@@ -2,6 +2,7 @@ package parser
 
 import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
 
@@ -13,7 +14,7 @@ func (p *parser) parseBegin() ast.Statement {
 
 // parseStart reads START TRANSACTION and START SLAVE.
 func (p *parser) parseStart() ast.Statement {
-	if p.Peek() == lexer.Slave {
+	if p.Peek() != lexer.Transaction {
 		return p.parseReplication()
 	}
 	p.Expect(lexer.Start, lexer.Transaction)
@@ -87,6 +88,9 @@ func (p *parser) parseXA() ast.Statement {
 
 func (p *parser) parseLockTables() ast.Statement {
 	p.Next()
+	if p.acceptWord("instance") {
+		p.FailWithCode(errno.NotSupportedYet, "LOCK INSTANCE")
+	}
 	p.ExpectPhrase("table|tables")
 	p.rejectInProgram("LOCK")
 	s := &ast.LockTables{}

@@ -43,6 +43,10 @@ const (
 // parseDataType parses a type. SERIAL also implies column attributes, which the caller adds.
 func (p *parser) parseDataType() ast.DataType {
 	t := ast.DataType{Length: -1, Decimals: -1}
+	if p.acceptWord("geomcollection") {
+		t.Name = "geometrycollection"
+		return t
+	}
 	if simple, ok := simpleTypes[p.Tok.Kind]; ok {
 		p.parseSimpleType(&t, simple.name, simple.shape)
 		return t
@@ -211,6 +215,7 @@ func (p *parser) parseCastType() ast.DataType {
 		t.Name = "char"
 		p.parseLength(&t, false)
 		p.parseTypeCharset(&t)
+		t.Binary = t.Binary && p.personality.HasRevisedFunctions() // MySQL 5.5 ignores it in a cast
 	case lexer.Nchar:
 		p.Next()
 		t.Name, t.National, t.Charset = "char", true, "utf8"
@@ -223,6 +228,20 @@ func (p *parser) parseCastType() ast.DataType {
 		if t.Name = lexer.Lower(p.TakeString()); t.Name != "date" {
 			t.Length = p.parseFraction()
 		}
+	case lexer.Float:
+		p.Next()
+		t.Name = "float"
+		p.parseLength(&t, false)
+	case lexer.Double:
+		p.Next()
+		t.Name = "double"
+		p.Accept(lexer.Precision)
+	case lexer.Real:
+		p.Next()
+		t.Name = lexer.Either(p.realAsFloat, "float", "double")
+	case lexer.Year:
+		p.Next()
+		t.Name = "year"
 	case lexer.Decimal:
 		p.Next()
 		t.Name = "decimal"

@@ -32,7 +32,8 @@ type reorganizedRange struct {
 	last bool // no partition follows it
 }
 
-var parserOptions = &parser.Options{Charset: collation.ByName("utf8_general_ci"), Version: 50509}
+// parserOptions are the same in every personality, so that a stored clause never changes its meaning.
+var parserOptions = &parser.Options{Charset: collation.ByName("utf8_general_ci")}
 
 // New returns the Definition for a parsed clause.
 func New(by *ast.Partitioning, engine string) *Definition {
@@ -155,6 +156,9 @@ func (d *Definition) FileSuffixes() (files []string) {
 
 // Apply validates the partitioning and stores it in a table definition, with the bounds that p has evaluated.
 func (d *Definition) Apply(t *disk.Table, details *disk.Details, p *Router) error {
+	if t.Transactional() && t.HasFulltext() {
+		return errno.New(errno.TableCantHandleFt)
+	}
 	if err := d.validate(t, details, p); err != nil {
 		return err
 	}

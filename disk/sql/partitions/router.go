@@ -360,6 +360,8 @@ func (p *Router) keyHash(r *scheme, row [][]byte) uint32 {
 		switch {
 		case stored == nil:
 			hash.Null()
+		case c.Type == disk.TypeString && collation.IsNoPad(c.Collation):
+			hash.Text(c.Collation, c.TrimPadding(stored))
 		case c.Type.IsString():
 			hash.Text(c.Collation, stored)
 		case c.Type.IsFractional():

@@ -18,6 +18,7 @@ type AccessPath struct {
 	UniqueLookup bool               // Equal identifies at most one row
 	IndexMerge   []MergeBranch      // branches that together find all rows; Index is then -1
 	Search       *expressions.Match // a FULLTEXT search finds the rows; Index is then -1
+	Turns        []int              // see disk.Scan
 	UsedParts    int                // number of index parts that the longest range uses
 	PossibleKeys []int              // indexes that the conditions could use
 	Rows         float64            // estimated rows read in one run

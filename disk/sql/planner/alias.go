@@ -2,11 +2,13 @@ package planner
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -23,6 +25,9 @@ func (s *scope) resolveOuterAlias(c *ast.Column) (eval.Expression, error) {
 	}
 	s.noteItemReference(c, at)
 	item := &s.sel.Items[at]
+	if err := s.checkWindowAlias(item, nil); err != nil {
+		return nil, err
+	}
 	if hasAggregate(item.Expr) {
 		return nil, errno.New(errno.IllegalReference, name, "reference to group function")
 	}
@@ -51,10 +56,22 @@ func (s *scope) noteItemReference(c *ast.Column, item int) {
 	}
 }
 
+// keepItemIdentity makes a key of a view's GROUP BY or ORDER BY refer to its select item by position, where necessary.
+// The stored text replaces an alias by a copy of the item, which ROLLUP and ONLY_FULL_GROUP_BY may not recognize.
+func (s *scope) keepItemIdentity(written *ast.OrderItem, key SortKey) {
+	if p := s.planner; !p.QualifyNames || p.viewDepth > 0 || key.Item < 0 || s.sel == nil {
+		return
+	}
+	if s.sel.RollupSlots != nil || s.hasWindowFunction(key.Expr) ||
+		s.Session().Personality.KnowsFunctionalDependence() && contains[*expressions.SubqueryExpr](key.Expr) {
+		written.Expr = &ast.Literal{Kind: ast.LiteralInteger, Text: []byte(strconv.Itoa(key.Item + 1))}
+	}
+}
+
 // NameViewColumns renames the items of a planned view definition according to the view's column list, and makes the
 // references to these items use the new names.
 func (p *Planner) NameViewColumns(q *ast.Query, names []string) {
-	items := q.Selects[0].Items
+	items := q.FirstSelect().Items
 	for i, name := range names {
 		items[i].Alias, items[i].HasAlias = name, true
 	}

@@ -51,6 +51,13 @@ func (p *Planner) materializeAll(q *ast.Query) error {
 	if err := p.checkTablesExist(named); err != nil { // open all tables first, so that the statement reads nothing while it may still wait for a lock
 		return err
 	}
+	if all[0].Query.Query.Standard { // see planInPlace
+		if len(named) > mergeTablesMax {
+			p.mergeable = nil
+		}
+		p.materialized = map[*ast.DerivedTable]*Table{}
+		return nil
+	}
 	slices.SortStableFunc(all, func(a, b ast.DerivedTableUse) int { return cmp.Compare(b.SelectNumber, a.SelectNumber) })
 	p.materialized = map[*ast.DerivedTable]*Table{}
 	declare := p.declaredVariables()
@@ -58,7 +65,7 @@ func (p *Planner) materializeAll(q *ast.Query) error {
 		before := p.Session.LastRowNumber
 		p.Session.LastRowNumber = 0 // 5.5 resolves all derived tables before it runs the first
 		restore := declare()
-		t, err := p.planDerivedTable(d.Query)
+		t, err := p.planDerivedTable(d.Query, nil)
 		restore()
 		p.Session.LastRowNumber = before
 		if err != nil {
@@ -93,8 +100,8 @@ func (p *Planner) declaredVariables() (declare func() (restore func())) {
 
 // Close releases the rows of materialized derived tables.
 func (p *Planner) Close() {
-	for _, t := range p.materialized {
-		if c, ok := t.Materialized.(io.Closer); ok {
+	for _, t := range p.byNumber {
+		if c, ok := t.Materialized.(io.Closer); ok && t.SharesRowsOf == nil {
 			c.Close()
 		}
 	}

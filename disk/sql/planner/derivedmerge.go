@@ -98,7 +98,7 @@ func aggregatesInSubquery(s *ast.Select) (found bool) {
 // merging.
 func (t *Table) canMerge() bool {
 	q, s := t.Derived, t.Derived.Selects[0]
-	if q.Union != nil || s.join == nil || s.Grouped || s.Distinct || s.straight || s.Limit != nil || len(s.Order)+len(s.Having) > 0 || q.cost() < mergeCostMin ||
+	if q.Union != nil || s.join == nil || s.Grouped || s.Windows != nil || s.Distinct || s.straight || s.Limit != nil || len(s.Order)+len(s.Having) > 0 || q.cost() < mergeCostMin ||
 		s.anyExpression(volatileOrAssigns) || slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.Lock != disk.LockNone }) {
 		return false
 	}
@@ -151,6 +151,7 @@ func (t *Table) mergedColumn(stored *eval.Column) eval.Expression {
 
 // isColumn reports whether an expression is a column of the table.
 func (t *Table) isColumn(e eval.Expression, column int) bool {
+	e = withoutRollup(e)
 	if t.mergedColumns != nil {
 		return e == t.mergedColumns[column]
 	}
@@ -190,7 +191,7 @@ func (v *storedValue) Eval(ctx *eval.Context) values.Value {
 		d.Decode(v.column.Definition, stored)
 		return ctx.NewDecimal(d)
 	}
-	return values.FromColumn(v.column.Definition, disk.FormIndex, stored, ctx.Session.Zone)
+	return ctx.Session.FromColumn(v.column.Definition, disk.FormIndex, stored)
 }
 
 var _ eval.Wrapper = (*storedValue)(nil)

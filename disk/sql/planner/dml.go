@@ -171,6 +171,9 @@ func (p *Planner) planModify(from ast.TableRef, where ast.Expr, sets []ast.Set, 
 	s.clause = clauseFields
 	for i := range sets {
 		if l, ok := sets[i].Value.(*ast.Literal); !ok || l.Kind != ast.LiteralDefault {
+			if err = c.Assignments[i].Table.CheckAssignable(c.Assignments[i].Column); err != nil {
+				return nil, err
+			}
 			if c.Assignments[i].Value, err = expressions.Compile(sets[i].Value, s); err != nil {
 				return nil, err
 			}
@@ -207,9 +210,11 @@ func (p *Planner) planModify(from ast.TableRef, where ast.Expr, sets []ast.Set, 
 	return c, nil
 }
 
-// assignsAny reports whether the statement assigns any of the given columns of a table.
+// assignsAny reports whether the statement assigns any of the given columns of a table. Every assignment may
+// change a generated column.
 func (c *ModifyPlan) assignsAny(t *Table, columns []int) bool {
-	return slices.ContainsFunc(c.Assignments, func(s Assignment) bool { return s.Table == t && slices.Contains(columns, s.Column) })
+	generated := slices.ContainsFunc(columns, func(at int) bool { return t.Table.Columns[at].IsGenerated() })
+	return slices.ContainsFunc(c.Assignments, func(s Assignment) bool { return s.Table == t && (generated || slices.Contains(columns, s.Column)) })
 }
 
 // resolveAssignments resolves the columns on the left side of SET.

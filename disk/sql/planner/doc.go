@@ -33,11 +33,11 @@
 //
 // A Query has one Select for each SELECT of a UNION, and each Select has a tree:
 //
-//	LimitRows - Sort - Distinct - Project - Group      each only if needed
-//	                                          |
-//	                                      NestedLoop
-//	                                      /        \
-//	                                   Scan      HashLookup - Scan
+//	LimitRows - Sort - Distinct - Project - Window - Group      each only if needed
+//	                                                   |
+//	                                               NestedLoop
+//	                                               /        \
+//	                                            Scan      HashLookup - Scan
 //
 // Joins are left-deep. A hash join is a NestedLoop whose inner side is a HashLookup, so it keeps the
 // order of its outer rows and serves outer joins and subqueries alike.
@@ -50,6 +50,9 @@
 // the query that uses it where possible, and is otherwise planned as a derived table. having.go
 // decides between aliases and columns, and nullable.go determines which values can become NULL through outer joins and
 // grouping.
+//
+// window.go resolves windows, and rollup.go the keys of ROLLUP and GROUPING. fullgroupby.go enforces MySQL 8.4's
+// ONLY_FULL_GROUP_BY with the functional dependences that dependence.go finds.
 //
 // # Access paths and join order
 //
@@ -72,6 +75,12 @@
 // IN and NOT IN become semi-joins and anti-joins in three ways. First, a Probe can look up each value in an index.
 // Second, after enough probes, the subquery's rows go into a hash table. Third, the subquery's values can become index
 // ranges of the outer table. A correlated subquery without an index hashes its table.
+//
+// # Derived tables
+//
+// Common table expressions, nested operands of set operations and JSON_TABLE are all derived tables. derivedscope.go
+// plans them during name resolution. One that reads outer rows has a Refill, and is never hashed or treated as const.
+// recursion.go and jsontable.go plan the two kinds that compute their rows in another way.
 //
 // # Invariants
 //

@@ -26,7 +26,7 @@ func (n *joinNest) deriveSubqueryKeys(p *Planner, e eval.Expression) {
 		return
 	}
 	s := q.Selects[0]
-	if s.join == nil || s.Grouped || s.hasOuterJoin() || slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.Lock != disk.LockNone }) {
+	if s.join == nil || s.Grouped || s.hasOuterJoin() || slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.Lock != disk.LockNone || t.Refill != RefillNever }) {
 		return
 	}
 	own := s.nest.tables()

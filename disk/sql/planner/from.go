@@ -53,38 +53,13 @@ func (s *scope) resolveFrom(ref ast.TableRef, in *joinNest) (fromNames, error) {
 	case *ast.TableName:
 		return s.resolveTableName(r, in)
 	case *ast.DerivedTable:
-		t := s.planner.materialized[r]
-		if t == nil {
-			var err error
-			if t, err = s.planner.planDerivedTable(r); err != nil {
-				return fromNames{}, err
-			}
-		}
-		if t.mergedColumns != nil {
-			return s.mergeDerived(t, in)
-		}
-		return s.addTable(t, in)
+		return s.resolveDerived(r, in)
+	case *ast.RecursiveTable:
+		return s.resolveRecursive(r, in)
 	case *ast.Join:
 		return s.resolveJoin(r, in)
 	}
 	return fromNames{}, errno.New(errno.NotSupportedYet, "this kind of table")
-}
-
-// planDerivedTable plans a subquery in FROM.
-func (p *Planner) planDerivedTable(r *ast.DerivedTable) (*Table, error) {
-	q, err := p.planBuffered(r.Query)
-	if err != nil {
-		return nil, err
-	}
-	if len(q.Columns) > sortedColumnsMax {
-		return nil, errno.New(errno.TooManyFields)
-	}
-	for i := range q.Columns {
-		if slices.ContainsFunc(q.Columns[:i], func(c Column) bool { return sameName(c.Name, q.Columns[i].Name) }) {
-			return nil, errno.New(errno.DupFieldname, q.Columns[i].Name)
-		}
-	}
-	return p.newTable(&Table{Alias: r.Alias, Derived: q, Table: q.tempTableDefinition(r.Alias)})
 }
 
 // resolveIndexHints expands the index names in hints to full names. t is nil for a view, which has no indexes.
@@ -94,7 +69,7 @@ func resolveIndexHints(t *disk.Table, alias string, hints []ast.IndexHint) (whol
 		h.Names = nil
 		for _, name := range slices.Backward(names) { // the error reports the last unknown name
 			at := t.IndexByPrefix(name)
-			if at < 0 {
+			if at < 0 || t.Indexes[at].Invisible {
 				return nil, errno.New(errno.KeyDoesNotExists, name, alias)
 			}
 			h.Names = append(h.Names, t.Indexes[at].Name)
@@ -194,6 +169,9 @@ func (s *scope) addTable(t *Table, in *joinNest) (fromNames, error) {
 	s.tables, s.baseTables = append(s.tables, t), append(s.baseTables, t)
 	e := joinElement{table: t}
 	e.tables.Add(t.Number)
+	if t.Refill == RefillPerScan {
+		e.dependsOn = t.Derived.OuterTables
+	}
 	in.elements = append(in.elements, e)
 	return t.exposedNames(), nil
 }
@@ -263,6 +241,7 @@ func (s *scope) resolveJoin(j *ast.Join, in *joinNest) (fromNames, error) {
 				all.visible = shown.visible
 			}
 			err := all.compileCondition(on, clauseOn, right)
+			s.hasOuterAggregates, s.readsVolatileItem = s.hasOuterAggregates || all.hasOuterAggregates, s.readsVolatileItem || all.readsVolatileItem
 			if s.reads = s.reads.Union(all.reads); err != nil {
 				return err
 			}
@@ -330,7 +309,7 @@ func (s *scope) joinColumns(j *ast.Join, left, right fromNames, in *joinNest) (f
 	if j.Natural {
 		names = nil
 		for _, v := range written.visible {
-			if i, _ := findVisible(next.visible, v.name); i >= 0 {
+			if i, _ := findVisible(next.visible, v.name); i >= 0 && !v.isInvisible() && !next.visible[i].isInvisible() {
 				names = append(names, v.name)
 			}
 		}
@@ -368,6 +347,9 @@ func (s *scope) joinColumns(j *ast.Join, left, right fromNames, in *joinNest) (f
 	shown.visible = append(shown.visible, withoutColumns(next.visible, commonRight)...)
 	return shown, nil
 }
+
+// isInvisible reports whether * and NATURAL JOIN skip the column.
+func (v visibleColumn) isInvisible() bool { return v.table.Table.Columns[v.column].Hidden }
 
 // andColumnsEqual appends the equality of two columns to an ON condition in the AST.
 func andColumnsEqual(on ast.Expr, x, y visibleColumn) ast.Expr {
@@ -426,6 +408,9 @@ func (s *scope) compileCondition(e ast.Expr, c clause, in *joinNest) error {
 		before := s.reads
 		s.reads = TableSet{}
 		made, err := compile(part, s)
+		if err == nil {
+			made, err = s.useFunctionalKeys(part, made)
+		}
 		if err == nil {
 			made = expressions.SimplifyOr(s.Session(), made)
 			if is, alone := e.(*ast.Is); alone && s.clause == clauseWhere {
@@ -535,7 +520,7 @@ func (s *scope) rewriteAutoIsNull(made eval.Expression, e *ast.Is) (eval.Express
 func (p *Planner) planViewAsDerived(source *Source, alias string) (t *Table, err error) {
 	var q *Query
 	err = p.insideView(source, func() error {
-		q, err = p.planBuffered(source.View.Query)
+		q, err = p.planBuffered(source.View.Query, nil)
 		return err
 	})
 	if err != nil {

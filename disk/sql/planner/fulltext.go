@@ -50,6 +50,53 @@ func (s *scope) Library(columns []*eval.Column, boolean bool) (scan func(ctx *ev
 	}, nil
 }
 
+// StoredIndex returns the FULLTEXT index on exactly these columns of an InnoDB table, which needs one in every mode.
+func (s *scope) StoredIndex(columns []*eval.Column) (*expressions.StoredIndex, error) {
+	if !s.Session().Personality.HasInnoDBFulltext() {
+		return nil, nil
+	}
+	written, columns := columns, slices.Clone(columns)
+	for i, c := range written {
+		if columns[i] = s.planner.storedColumnOf(c); columns[i] == nil {
+			return nil, errno.New(errno.TableCantHandleFt)
+		}
+	}
+	t := s.planner.byNumber[columns[0].Row]
+	if _, ok := t.Source.Rows.(disk.WordIndexer); !ok {
+		return nil, nil
+	}
+	if slices.ContainsFunc(columns, func(c *eval.Column) bool { return c.Row != t.Number }) {
+		return nil, errno.New(errno.WrongArguments, "MATCH")
+	}
+	x := &expressions.StoredIndex{Table: t.Source.Rows, Index: t.FulltextIndex(columns)}
+	if x.Index < 0 || t.Table.Indexes[x.Index].Invisible {
+		return nil, errno.New(errno.FtMatchingKeyNotFound)
+	}
+	for _, p := range t.Table.Indexes[x.Index].Parts {
+		at := slices.IndexFunc(columns, func(c *eval.Column) bool { return c.Column == p.Column })
+		if at < 0 { // the MATCH repeats another column
+			return nil, errno.New(errno.FtMatchingKeyNotFound)
+		}
+		x.Columns = append(x.Columns, written[at])
+	}
+	return x, nil
+}
+
+// storedColumnOf follows a column through derived tables to a stored table. It returns nil if it has no single such origin.
+func (p *Planner) storedColumnOf(c *eval.Column) *eval.Column {
+	for c != nil {
+		t := p.byNumber[c.Row]
+		if t.Derived == nil && t.isStored() {
+			return c
+		}
+		if t.Derived == nil || len(t.Derived.Selects) != 1 || c.Column >= len(t.Derived.Selects[0].Items) {
+			break
+		}
+		c, _ = t.Derived.Selects[0].Items[c.Column].Expr.(*eval.Column)
+	}
+	return nil
+}
+
 // A watchedTable is a table that reports its rows and their changes, so that its words can be indexed.
 type watchedTable interface {
 	Watch(columns []bool, notify func(position int64, row *disk.Row, added bool)) error
@@ -141,12 +188,13 @@ func isFulltextIndexOn(t *disk.Table, x *disk.Index, columns []*eval.Column) boo
 }
 
 // orderByRelevance sorts the rows of a natural language search without ORDER BY, the most relevant first.
+// InnoDB does that in boolean mode, too.
 func (s *Select) orderByRelevance(conditions []conjunct) {
 	if s.Grouped || len(s.Order) > 0 {
 		return
 	}
 	for _, c := range conditions {
-		if m := searchOf(c.expr); m != nil && !m.Boolean {
+		if m := searchOf(c.expr); m != nil && (!m.Boolean || m.Stored != nil) {
 			s.Order = []SortKey{{Expr: m, Item: -1, Descending: true}}
 			return
 		}

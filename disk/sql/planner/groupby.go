@@ -3,14 +3,35 @@ package planner
 import (
 	"slices"
 
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
-// checkFullGroupBy enforces ONLY_FULL_GROUP_BY: it rejects columns that have no single value within a group.
+// finishGrouping completes the grouping of a SELECT whose names are resolved.
+func (s *scope) finishGrouping(q *ast.Select) error {
+	sel := s.sel
+	s.prepareUngroupedAggregates()
+	s.dropRedundantGrouping(q)
+	if sel.Rollup && sel.RollupSlots == nil {
+		sel.linkGroupKeysToItems()
+	}
+	sel.Grouped = len(sel.Group) > 0 || len(sel.Aggregates) > 0
+	if err := s.checkAggregatePlaces(); err != nil {
+		return err
+	}
+	return s.checkDependence(q)
+}
+
+// requiresGroupedColumns reports whether ONLY_FULL_GROUP_BY applies with the rules of MySQL 5.5.
+func (s *scope) requiresGroupedColumns() bool {
+	return s.Session().Mode&eval.ModeOnlyFullGroupBy != 0 && !s.Session().Personality.KnowsFunctionalDependence()
+}
+
+// checkFullGroupBy enforces those rules: it rejects columns that have no single value within a group.
 func (s *scope) checkFullGroupBy(sel *Select) error {
-	if !sel.Grouped || s.Session().Mode&eval.ModeOnlyFullGroupBy == 0 {
+	if !sel.Grouped || !s.requiresGroupedColumns() {
 		return nil
 	}
 	for i := range sel.Items {
@@ -36,7 +57,7 @@ func (s *scope) checkGrouped(sel *Select, e eval.Expression) (err error) {
 		}
 		c, ok := e.(*eval.Column)
 		if !ok || err != nil || !own.Has(c.Row) {
-			return err == nil
+			return err == nil && !isAnyValue(e)
 		}
 		for _, o := range sel.Group {
 			if k, ok := o.Expr.(*eval.Column); ok && k.Row == c.Row && k.Column == c.Column {

@@ -26,7 +26,7 @@ func (s *scope) compileHaving(having ast.Expr) error {
 // resolveInHaving resolves a name in HAVING, outside aggregates and subqueries. It tries the GROUP BY columns, then the
 // names of select items, and then the selected columns that have an alias. It returns nil if nothing matches.
 func (s *scope) resolveInHaving(c *ast.Column) (eval.Expression, error) {
-	fullGroupBy := s.Session().Mode&eval.ModeOnlyFullGroupBy != 0
+	fullGroupBy := s.requiresGroupedColumns()
 	i := -1
 	if c.Table == "" {
 		i = s.findAlias(c.Name)
@@ -46,7 +46,7 @@ func (s *scope) resolveInHaving(c *ast.Column) (eval.Expression, error) {
 			return nil, errno.New(errno.NonGroupingFieldUsed, c.Name, "HAVING")
 		}
 		s.noteItemReference(c, i)
-		return s.havingItemRef(i), nil
+		return s.havingItemRef(i), s.checkWindowAlias(&s.items[i], s)
 	}
 	if t, column, err = s.findColumnAmong(c, s.isSelected); t != nil && c.Table != "" && fullGroupBy {
 		return nil, errno.New(errno.NonGroupingFieldUsed, c.Name, "HAVING")
@@ -74,7 +74,8 @@ func (s *scope) isSelected(t *Table, column int) bool {
 // havingItemRef returns a reference to an item's stored value, so that HAVING does not evaluate the item again.
 func (s *scope) havingItemRef(item int) eval.Expression {
 	e := s.items[item].Expr
-	if _, ok := e.(*eval.Column); ok {
+	switch e.(type) {
+	case *eval.Column, *rollupKey:
 		return e
 	}
 	for _, k := range s.sel.HavingItems {
@@ -98,7 +99,15 @@ func (s *scope) resolveItemName(c *ast.Column, from *scope, inAggregate bool) (e
 	if s.isAmbiguousItem(i) {
 		return nil, errno.New(errno.NonUniqError, c.Name, string(s.clause))
 	}
+	if err := s.checkWindowAlias(&s.items[i], from); err != nil {
+		return nil, err
+	}
 	e := s.items[i].Expr
+	if s.inAggregate && s.rollupKeys != nil { // an aggregate reads rows, not groups
+		if e = withoutRollup(e); contains[*rollupKey](e) {
+			return nil, errno.New(errno.NotSupportedYet, "an alias of an expression over ROLLUP keys inside an aggregate")
+		}
+	}
 	if from != s && from.clause != clauseHaving && hasAggregate(e) {
 		return nil, errno.New(errno.IllegalReference, s.items[i].Name, "reference to group function")
 	}
@@ -117,7 +126,7 @@ func (s *scope) findAlias(name string) int {
 		if !strings.EqualFold(s.items[i].Name, name) {
 			continue
 		}
-		if _, column := s.items[i].Expr.(*eval.Column); !column {
+		if _, column := withoutRollup(s.items[i].Expr).(*eval.Column); !column {
 			return i
 		}
 		if found < 0 {
@@ -129,8 +138,8 @@ func (s *scope) findAlias(name string) int {
 
 // isAmbiguousItem reports whether a different item has the same name as a column item.
 func (s *scope) isAmbiguousItem(item int) bool {
-	c, column := s.items[item].Expr.(*eval.Column)
+	c, column := withoutRollup(s.items[item].Expr).(*eval.Column)
 	return column && slices.ContainsFunc(s.items, func(i Item) bool {
-		return strings.EqualFold(i.Name, s.items[item].Name) && !sameColumn(i.Expr, c)
+		return strings.EqualFold(i.Name, s.items[item].Name) && !sameColumn(withoutRollup(i.Expr), c)
 	})
 }

@@ -115,7 +115,8 @@ func isEmptyBetween(s *eval.Session, b *expressions.Between) bool {
 	}
 	low, known := constantAsColumn(s, c, b.Low)
 	high, too := constantAsColumn(s, c, b.High)
-	return known && too && values.Compare(&low, &high, collation.Comparer(c.Definition.Collation)) > 0
+	isTrimmed := c.Definition.Type == disk.TypeString && collation.IsNoPad(c.Definition.Collation) // that can reverse the bounds
+	return known && too && !isTrimmed && values.Compare(&low, &high, collation.Comparer(c.Definition.Collation)) > 0
 }
 
 // constantAsColumn converts a constant to a column's type, if an index on the column can be searched for that constant.

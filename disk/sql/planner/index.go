@@ -101,7 +101,7 @@ func (t *Table) keyParts(x *disk.Index) []keyrange.Part {
 }
 
 // hintsAllow reports whether USE, FORCE and IGNORE INDEX permit an index for a purpose: "join", "order by" or
-// "group by". A disabled index is never permitted.
+// "group by". A disabled or invisible index is never permitted.
 func (t *Table) hintsAllow(x *disk.Index, purpose string) bool {
 	listed, used := false, false
 	for _, h := range t.hints {
@@ -114,7 +114,7 @@ func (t *Table) hintsAllow(x *disk.Index, purpose string) bool {
 		}
 		listed, used = listed || !h.Ignore, used || !h.Ignore && named
 	}
-	return (used || !listed) && !t.Source.IsDisabled(x)
+	return (used || !listed) && !x.Invisible && !t.Source.IsDisabled(x)
 }
 
 // canSearch reports whether the optimizer may find rows through an index.

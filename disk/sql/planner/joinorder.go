@@ -191,6 +191,9 @@ func (s *joinSearch) costStep(e *joinElement, available TableSet) joinStep {
 	if len(s.elements) > 1 || s.runs > 1 || s.detailed {
 		step.fanout = min(step.fanout, r.joinedRows(available))
 	}
+	if r.Refill == RefillPerScan {
+		step.cost += rows * r.Derived.cost()
+	}
 	if rows > 1 || len(s.current.steps) > s.current.constCount {
 		s.chooseMethod(&step, available, rows)
 	}
@@ -221,7 +224,7 @@ func (s *joinSearch) costOuterJoin(e *joinElement, available TableSet, rows floa
 // chooseMethod replaces a nested loop by a block nested loop or a hash join if that is cheaper.
 func (s *joinSearch) chooseMethod(step *joinStep, available TableSet, rows float64) {
 	r, lookup := step.relation, step.access
-	if r.planner.Session.Limits.Unoptimized {
+	if r.planner.Session.Limits.Unoptimized || r.Refill != RefillNever { // a hash table outlives the run that built it
 		return
 	}
 	if lookup.dependencies().Intersects(available.Without(s.fixed)) || lookup.Restricted() && len(s.current.steps) == s.current.constCount {

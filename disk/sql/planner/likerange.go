@@ -38,6 +38,9 @@ func (x *keyExtractor) appendLike(found []keyrange.Condition, e *expressions.Lik
 	if c.Definition.Type.IsBlob() {
 		width = keyBytesMax
 	}
+	if collation.IsNoPad(id) { // a bound that the column has to cut gives no range
+		width = len(prefix) + (width/info.CharMax-utf8.RuneCount(prefix))*len(collation.Last(id))
+	}
 	filled := func(with []byte) eval.Expression {
 		text := bytes.Clone(prefix)
 		for len(with) > 0 && len(text)+len(with) <= width {
@@ -46,7 +49,7 @@ func (x *keyExtractor) appendLike(found []keyrange.Condition, e *expressions.Lik
 		return eval.NewLiteral(values.OfString(text), values.TypeOf(c.Definition))
 	}
 	var first, last []byte
-	if id != collation.Binary { // a string is compared as if padded with spaces, and some characters sort before a space
+	if id != collation.Binary && !collation.IsNoPad(id) { // a string is compared as if padded with spaces, and some characters sort before a space
 		first = collation.First(id)
 	}
 	appendBound := func(op keyrange.Op, fill []byte) {

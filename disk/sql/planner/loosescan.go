@@ -11,7 +11,7 @@ import (
 // looseColumns returns the columns for a loose index scan: apart from MIN and MAX, the SELECT needs only one row for
 // each combination of their values. It returns nil if the SELECT needs other rows too.
 func (s *Select) looseColumns() (columns []*eval.Column) {
-	if len(s.Tables) != 1 || s.Tables[0].Lock != disk.LockNone || s.Rollup || !s.Grouped && !s.Distinct || s.anyExpression(volatileOrAssigns) {
+	if len(s.Tables) != 1 || s.Tables[0].Lock != disk.LockNone || s.Rollup || s.Windows != nil || !s.Grouped && !s.Distinct || s.anyExpression(volatileOrAssigns) {
 		return nil
 	}
 	keys := s.Group

@@ -149,7 +149,10 @@ type Group struct {
 	Streaming bool
 }
 
-// A Project evaluates HAVING and the select list.
+// A Window evaluates HAVING, and computes the window functions over the remaining rows or groups.
+type Window struct{ unary }
+
+// A Project evaluates HAVING, unless a Window has done so, and the select list.
 type Project struct{ unary }
 
 // A Distinct removes duplicate rows.

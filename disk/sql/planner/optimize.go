@@ -23,7 +23,9 @@ func (p *Planner) optimize(s *Select, correlated bool) {
 	}
 	n.analyze(p)
 	runs := 1.0
-	if correlated {
+	if n.startWithWorkingTable() {
+		runs, s.straight = subqueryRuns, false
+	} else if correlated {
 		runs = subqueryRuns
 	}
 	search := n.newSearch(n.tables().Complement(), runs, s.straight || off)

@@ -4,12 +4,17 @@ import (
 	"math"
 	"slices"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 )
 
 // skewShare is the fraction of non-matching rows that a scan under LIMIT is assumed to read before its first match.
 // Matching rows are rarely spread evenly.
 const skewShare = 0.005
+
+// queueShareMax limits the share of a job queue that a LIMIT is assumed to need. A short queue may grow while its plan is cached,
+// and a sort would lock all of it.
+const queueShareMax = 0.9
 
 // An orderSearch looks for a first table that lets the join avoid a sort, avoid hashing its groups, or stop after that
 // table's first rows.
@@ -199,6 +204,9 @@ func (o *orderSearch) tryFirst(e *joinElement, usable bool) {
 		}
 		inOrder := usable && (len(o.keys) == 0 || columns != nil && o.providesOrder(r.Table, &a, columns, descending))
 		a.Reverse = inOrder && descending
+		if a.Turns = o.mixedOrderTurns(r.Table, &a); a.Turns != nil {
+			inOrder, a.Reverse = true, o.keys[0].Descending
+		}
 		if loose := s.looseScan(r, &a); loose != nil {
 			o.tryLoose(plain, &a, loose, inOrder)
 		}
@@ -238,11 +246,17 @@ func (o *orderSearch) indexOrderPath(r *relation, index int, cheapest *AccessPat
 // a LIMIT ends it early.
 func (o *orderSearch) tryPath(step joinStep, a *AccessPath, ordered, mayReadAll bool) {
 	share := o.neededShare()
+	if step.table.Wait != disk.WaitForLock && o.top > 0 && o.sorts {
+		share = min(share, queueShareMax)
+	}
 	if share == 1 && !mayReadAll {
 		return
 	}
 	perRow := min(step.table.rowCost(a.Index), a.cost/max(a.Rows, 1))
 	read := min(a.Rows, max(a.Rows*share, 1)+skewShare*max(a.Rows-step.fanout, 0))
+	if step.table.Wait != disk.WaitForLock && share < 1 {
+		read = min(read, a.Rows*queueShareMax)
+	}
 	if a.IndexMerge != nil && len(o.keys) > 0 {
 		read = a.Rows
 	}
@@ -332,7 +346,7 @@ func (t *Table) indexProvidesOrder(index, constant int, columns []int) bool {
 // canSortDrivingTable reports whether ORDER BY depends only on the driving table, which is then sorted before
 // anything else is evaluated. Common queries that assign user variables rely on that.
 func (s *Select) canSortDrivingTable() bool {
-	if s.join == nil || len(s.Order) == 0 || s.OrderedByIndex || s.Grouped || s.Distinct {
+	if s.join == nil || len(s.Order) == 0 || s.OrderedByIndex || s.Grouped || s.Distinct || s.Windows != nil {
 		return false
 	}
 	at := s.join.drivingStep()

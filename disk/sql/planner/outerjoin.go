@@ -11,70 +11,92 @@ import (
 // An outer join becomes an inner join if a condition rejects its NULL-complemented rows. The functions below list the
 // expressions that are known to do so. Any other expression leaves the join as it is, which costs only time.
 
-// nullRejectedTables returns the tables whose NULL-complemented row makes a condition false or unknown.
-func nullRejectedTables(e eval.Expression) TableSet {
+// A nullAnalysis follows NULLs through expressions: those of whole rows, or those of one column.
+type nullAnalysis struct {
+	oneColumn     bool
+	table, column int
+}
+
+func nullRejectedTables(e eval.Expression) TableSet    { return nullAnalysis{}.rejected(e) }
+func nullPropagatingTables(e eval.Expression) TableSet { return nullAnalysis{}.propagating(e) }
+
+// rejectsNull reports whether the conditions of a nest, or of a nest inside it, remove the rows of a table in which a
+// column is NULL.
+func (n *joinNest) rejectsNull(table, column int) bool {
+	of := nullAnalysis{true, table, column}
+	return n.tables().Has(table) && (slices.ContainsFunc(n.conditions, func(c conjunct) bool { return !of.rejected(c.expr).Empty() }) ||
+		slices.ContainsFunc(n.elements, func(e joinElement) bool { return e.table == nil && e.outerJoined.rejectsNull(table, column) }))
+}
+
+// rejected returns the tables whose NULL-complemented row makes a condition false or unknown.
+func (n nullAnalysis) rejected(e eval.Expression) TableSet {
 	switch e := e.(type) {
 	case *expressions.Comparison:
 		if e.Op == ast.OpEqual {
-			return unionTables(e.Operands(), neverEqualTables)
+			return unionTables(e.Operands(), n.neverEqual)
 		}
 	case *expressions.Between:
 		if !e.Not {
-			return unionTables(e.Operands(), nullPropagatingTables)
+			return unionTables(e.Operands(), n.propagating)
 		}
 	case *expressions.SubqueryExpr:
 		if e.JoinKind() == "semi-join" {
-			return neverEqualTables(e.Operands()[0])
+			return n.neverEqual(e.Operands()[0])
 		}
 	case *expressions.In:
 		if e.Not {
-			return unionTables(e.Operands(), nullPropagatingTables)
+			return unionTables(e.Operands(), n.propagating)
 		}
 	case *expressions.Is:
 		if (e.What == ast.LiteralNull) == e.Not { // IS NOT NULL, IS TRUE or IS FALSE
-			return nullPropagatingTables(e.X)
+			return n.propagating(e.X)
 		}
 	case *expressions.And:
-		return unionTables(e.Items, nullRejectedTables)
+		return unionTables(e.Items, n.rejected)
 	case *expressions.Or:
-		return intersectTables(e.Items, nullRejectedTables)
+		return intersectTables(e.Items, n.rejected)
 	}
 	if left, _ := expressions.RowInList(e); left != nil {
-		return neverEqualTables(left)
+		return n.neverEqual(left)
 	}
-	return nullPropagatingTables(e)
+	return n.propagating(e)
 }
 
-// neverEqualTables returns the tables whose NULL-complemented row makes a value NULL, or puts a NULL into a row value.
-func neverEqualTables(e eval.Expression) TableSet {
+// neverEqual returns the tables whose NULL-complemented row makes a value NULL, or puts a NULL into a row value.
+func (n nullAnalysis) neverEqual(e eval.Expression) TableSet {
 	if row, ok := e.(*eval.Row); ok {
-		return unionTables(row.Operands(), neverEqualTables)
+		return unionTables(row.Operands(), n.neverEqual)
 	}
-	return nullPropagatingTables(e)
+	return n.propagating(e)
 }
 
-// nullPropagatingTables returns the tables whose NULL-complemented row makes a value NULL.
-func nullPropagatingTables(e eval.Expression) (tables TableSet) {
+// propagating returns the tables whose NULL-complemented row makes a value NULL.
+func (n nullAnalysis) propagating(e eval.Expression) (tables TableSet) {
 	all := eval.Operands(e)
 	switch e := e.(type) {
 	case *eval.Column:
-		tables.Add(e.Row)
+		if !n.oneColumn || e.Row == n.table && e.Column == n.column {
+			tables.Add(e.Row)
+		}
 	case *nullExtended:
+		if n.oneColumn {
+			return n.propagating(e.of)
+		}
 		tables.Add(e.table)
 	case *expressions.Comparison:
 		if e.Op != ast.OpNullSafeEqual {
-			return unionTables(all, nullPropagatingTables)
+			return unionTables(all, n.propagating)
 		}
 	case *expressions.Arithmetic, *expressions.Negation, *expressions.BitOperation, *expressions.Not, *expressions.Xor,
 		*expressions.Like, *expressions.Regexp:
-		return unionTables(all, nullPropagatingTables)
+		return unionTables(all, n.propagating)
 	case *expressions.And, *expressions.Or:
-		return intersectTables(all, nullPropagatingTables)
+		return intersectTables(all, n.propagating)
 	case *expressions.Between:
-		return nullPropagatingTables(e.X).Union(intersectTables(all[1:], nullPropagatingTables))
+		return n.propagating(e.X).Union(intersectTables(all[1:], n.propagating))
 	case eval.NullPropagator:
 		from, others := e.NullDependencies()
-		return intersectTables(from, nullPropagatingTables).Union(unionTables(others, nullPropagatingTables))
+		return intersectTables(from, n.propagating).Union(unionTables(others, n.propagating))
 	}
 	return tables
 }

@@ -8,10 +8,13 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/computed"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
+	"github.com/pandabeardb/panda/disk/sql/functions"
 	"github.com/pandabeardb/panda/disk/sql/planner/statistics"
 	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/disk/sql/window"
 )
 
 // A Source is a table or a view, as returned by a Catalog.
@@ -21,11 +24,13 @@ type Source struct {
 	Rows         disk.OpenTable
 	View         *View    // nil for a table; a view has no Rows
 	Members      []string // of a MERGE table: the qualified names of its underlying tables
+	NamesResults bool     // result columns are spelled as in Table, not as in the query
 	Statistics   statistics.Table
-	DisabledKeys []string     // the names of the indexes that cannot be scanned; see disk.KeyDisabler
-	Partitioner  Partitioner  // nil unless scans can skip partitions
-	Triggers     atomic.Value // cache owned by the code that fires triggers
-	wordIndexes  sync.Map     // see scope.WordIndex, by the number of the FULLTEXT index
+	DisabledKeys []string       // the names of the indexes that cannot be scanned; see disk.KeyDisabler
+	Partitioner  Partitioner    // nil unless scans can skip partitions
+	Triggers     atomic.Value   // cache owned by the code that fires triggers
+	Expressions  computed.Trees // of the definition
+	wordIndexes  sync.Map       // see scope.WordIndex, by the number of the FULLTEXT index
 }
 
 // SharesRows reports whether two tables are the same, or overlap because one is a MERGE table. Either may be nil.
@@ -63,9 +68,15 @@ type Catalog interface {
 
 // A Query is the plan of a query expression.
 type Query struct {
-	Columns []Column
-	Selects []*Select
-	All     []bool // UNION ALL before Selects[i]
+	Columns  []Column
+	Selects  []*Select
+	All      []bool // ALL before Selects[i]
+	Operator ast.SetOperator
+	// Recursion or JSON, if set, computes the rows of a derived table in place of Selects.
+	Recursion *Recursion
+	JSON      *functions.JSONTable
+	// Dependents are the derived tables defined in this query that read an enclosing one. Each run fills them again.
+	Dependents []*Table
 	// Union defines the temporary table for the rows of a UNION. Order reads its rows at index Number of
 	// eval.Context.Rows.
 	Union  *disk.Table
@@ -105,8 +116,9 @@ type Select struct {
 	Distinct      bool
 	Order         []SortKey
 	Limit         *Limit
-	CalcFoundRows bool // SQL_CALC_FOUND_ROWS
-	ExistsOnly    bool // under EXISTS: the select list is not evaluated
+	CalcFoundRows bool           // SQL_CALC_FOUND_ROWS
+	ExistsOnly    bool           // under EXISTS: the select list is not evaluated
+	Windows       []*window.Pass // computed after HAVING; nil without window functions
 	Grouping
 	Evaluation
 	choices
@@ -131,6 +143,9 @@ type Grouping struct {
 	Aggregates           []Aggregate
 	Having               []eval.Expression
 	HavingItems          []HavingItem // items that HAVING refers to
+	// RollupSlots are the elements of eval.Context.Aggregates that receive each key of a group, and then the number of keys
+	// that the group does not summarize. It is nil unless the keys are substituted; see rollup.go.
+	RollupSlots []int
 }
 
 // Evaluation says when the select list is evaluated and how its values are stored, where results depend on that.
@@ -196,9 +211,12 @@ type Table struct {
 	Table           *disk.Table
 	Derived         *Query         // the query of a derived table
 	Materialized    disk.OpenTable // the rows of Derived, if it has been executed
-	Used            []bool         // columns that are read
+	Refill          Refill
+	SharesRowsOf    *Table // an earlier reference to the same common table expression, or nil
+	Used            []bool // columns that are read
 	Access          AccessPath
 	Lock            disk.LockMode
+	Wait            disk.WaitPolicy
 	MaybeNull       bool // its row may be NULL-complemented
 	OuterJoined     bool // written on the inner side of an outer join, even if that join was simplified
 	hints           []ast.IndexHint

@@ -38,6 +38,8 @@ type Planner struct {
 	NewSubquery func(q *Query) eval.Subquery
 	// Materialize executes a derived table. If it is nil, the table is executed when its rows are first needed.
 	Materialize func(q *Query, t *disk.Table) (disk.OpenTable, error)
+	// DefineTable builds a table from column definitions, for JSON_TABLE.
+	DefineTable func(s *eval.Session, name string, columns []ast.ColumnDefinition) (*disk.Table, error)
 	// Variable looks up a variable of a stored program. It is nil outside stored programs.
 	Variable       func(name string) eval.Expression
 	VariableValues []values.Value // the current values of those variables
@@ -47,7 +49,10 @@ type Planner struct {
 	tables, groups, subqueries int
 	ranges                     keyrange.Builder // for estimates
 	estimation                 *eval.Context
-	depth                      int // nesting depth of the queries being planned
+	depth                      int            // nesting depth of the queries being planned
+	site                       definitionSite // the query being planned
+	commonTables               map[commonTableKey]*definitionSite
+	recursive                  *Query // the recursion whose steps are being planned
 	nestedSearches             int
 	usesViews                  bool
 	viewsHaveJSON              bool // a column of a merged view is JSON
@@ -66,6 +71,8 @@ type Planner struct {
 	denied                     error
 	assigned                   assignments
 	inSubquery                 *ast.Query  // the subquery of the IN predicate being planned
+	comparedSubquery           *ast.Query  // the subquery of the IN, ANY or ALL predicate being planned
+	existsSubquery             *ast.Query  // the subquery of the EXISTS being planned
 	ignoresStar                *ast.Select // the subquery of the EXISTS being planned, if the values of its * are unused
 	forUpdate                  []*Source   // the tables of SELECTs with FOR UPDATE
 }
@@ -103,7 +110,8 @@ func procedureError(c *ast.Call) error {
 }
 
 func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error) {
-	plan = &Query{All: q.All}
+	plan = &Query{All: q.All, Operator: q.Operator}
+	defer p.leaveQuery(p.enterQuery(q, plan, outer))
 	p.depth++
 	defer func() { p.depth-- }()
 	var last *scope
@@ -118,18 +126,15 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 		if len(plan.Selects) > 0 && len(sel.Items) != len(plan.Selects[0].Items) {
 			return nil, errno.New(errno.WrongNumberOfColumnsInSelect)
 		}
-		for _, t := range sel.Tables {
-			t.Lock = p.lockMode(s, t)
-			if s.ForUpdate && t.Source != nil {
-				p.forUpdate = append(p.forUpdate, t.Source)
-			}
+		if err = p.assignLocks(s, sel.Tables); err != nil {
+			return nil, err
 		}
 		plan.Selects = append(plan.Selects, sel)
 		plan.addOuterReferences(sc)
 		last = sc
 	}
 	plan.Columns = resultColumns(plan.Selects[0])
-	if len(plan.Selects) > 1 || len(q.Order) > 0 && plan.Selects[0].Limit != nil { // the second case is (SELECT … LIMIT n) ORDER BY …
+	if len(plan.Selects) > 1 || len(q.Order) > 0 && plan.Selects[0].Limit != nil || q.Selects[0].Operand() != nil { // the second case is (SELECT … LIMIT n) ORDER BY …
 		for _, s := range plan.Selects {
 			if s.Limit == nil { // without LIMIT, only the outer ORDER BY matters
 				s.Order = nil
@@ -148,6 +153,9 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 		sel := plan.Selects[0]
 		if len(q.Order) > 0 {
 			if sel.Order, err = last.resolveSortKeys(q.Order, clauseOrder); err != nil {
+				return nil, err
+			}
+			if err = last.planWindows(q.Selects[0].Windows); err != nil {
 				return nil, err
 			}
 		}
@@ -179,6 +187,12 @@ func (p *Planner) optimizeSelect(s *Select, q *Query) error {
 	if s.Distinct && !s.Grouped && s.coversUniqueKey(s.itemColumns()) {
 		s.Distinct = false
 	}
+	if s.Windows != nil {
+		if err := s.sortBeforeWindows(p.Session); err != nil {
+			return err
+		}
+		defer s.hideOutputClauses()()
+	}
 	if p.optimize(s, !q.OuterTables.Empty()); p.Explain {
 		return nil
 	}
@@ -197,17 +211,6 @@ func (s *Select) planOutput() {
 		(&Query{Selects: []*Select{s}, Columns: resultColumns(s)}).planTempColumns()
 	}
 	s.buildOperators()
-}
-
-// lockMode returns the row lock of a SELECT: that of its locking clause, or else that of the enclosing statement.
-func (p *Planner) lockMode(s *ast.Select, t *Table) disk.LockMode {
-	switch {
-	case s.ForUpdate, p.LocksExclusively != nil && t.Source != nil && p.LocksExclusively(t):
-		return disk.LockExclusive
-	case s.ShareMode:
-		return disk.LockShared
-	}
-	return p.Lock
 }
 
 // ownTables returns the tables of the scope's SELECT.
@@ -262,7 +265,7 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 			s.visible, sel.coalescedColumns = side.visible, side.visible
 		}
 	}
-	if p.QualifyNames && p.viewDepth == 0 {
+	if p.QualifyNames && p.viewDepth == 0 && q.Operand() == nil {
 		q.Items = s.expandStarsInAST(q.Items)
 	}
 	compile := expressions.Compile
@@ -274,6 +277,9 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 		items = []ast.SelectItem{{Expr: &ast.Literal{Kind: ast.LiteralNull}, Text: "NULL"}}
 	}
 	s.mergesRows = q.Distinct || len(q.Group) > 0
+	if err := s.resolveRollupKeys(q); err != nil {
+		return nil, nil, err
+	}
 	if err := s.compileSelectList(items, compile); err != nil {
 		return nil, nil, err
 	}
@@ -291,11 +297,9 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 		return nil, nil, err
 	}
 	sel.Tables, sel.namedTables = s.baseTables, s.tables
-	s.prepareUngroupedAggregates()
-	if sel.Rollup {
-		sel.linkGroupKeysToItems()
+	if err := s.finishGrouping(q); err != nil {
+		return nil, nil, err
 	}
-	sel.Grouped = len(sel.Group) > 0 || len(sel.Aggregates) > 0
 	if sel.GroupsInArrivalOrder = len(q.Order) > 0 && !q.Rollup; len(q.Order) == 1 && isNullLiteral(q.Order[0].Expr) {
 		sel.Order = nil
 	}
@@ -319,18 +323,23 @@ func isNullLiteral(e ast.Expr) bool {
 	return ok && l.Kind == ast.LiteralNull
 }
 
-// resolveTrailingClauses compiles ORDER BY, GROUP BY, HAVING and LIMIT, in that order, as MySQL 5.5 does.
+// resolveTrailingClauses compiles ORDER BY, GROUP BY, HAVING, the windows and LIMIT, in the order of MySQL 5.5.
 func (s *scope) resolveTrailingClauses(q *ast.Select) (err error) {
 	if s.sel.Order, err = s.resolveSortKeys(q.Order, clauseOrder); err != nil {
 		return err
 	}
-	if s.sel.Group, err = s.resolveSortKeys(q.Group, clauseGroup); err != nil {
-		return err
+	if s.rollupKeys == nil {
+		if s.sel.Group, err = s.resolveSortKeys(q.Group, clauseGroup); err != nil {
+			return err
+		}
 	}
 	if q.Having != nil {
 		if err := s.compileHaving(q.Having); err != nil {
 			return err
 		}
+	}
+	if err := s.planWindows(q.Windows); err != nil {
+		return err
 	}
 	if !s.sel.Rollup { // constants do not affect the order
 		s.sel.Order = slices.DeleteFunc(s.sel.Order, func(o SortKey) bool { return eval.IsConstant(o.Expr) })
@@ -367,7 +376,7 @@ func (s *scope) compileSelectList(items []ast.SelectItem, compile func(ast.Expr,
 		}
 		name := item.Alias
 		if !item.HasAlias {
-			name = defaultItemName(&item)
+			name = s.itemName(&item, e)
 		}
 		if c, ok := e.(eval.Nameable); ok {
 			c.SetName(name)
@@ -414,7 +423,7 @@ func (s *scope) expandStar(star *ast.Star) error {
 	if star.Table == "" && s.visible != nil {
 		for _, v := range s.visible {
 			if !v.table.Table.Columns[v.column].Hidden {
-				s.sel.Items = append(s.sel.Items, Item{s.columnRef(v.table, v.column), v.name})
+				s.sel.Items = append(s.sel.Items, Item{s.rolledUp(s.columnRef(v.table, v.column)), v.name})
 			}
 		}
 		return nil
@@ -427,7 +436,7 @@ func (s *scope) expandStar(star *ast.Star) error {
 		found = true
 		for i := range t.Table.Columns {
 			if !t.Table.Columns[i].Hidden {
-				s.sel.Items = append(s.sel.Items, Item{s.columnRef(t, i), t.Table.Columns[i].Name})
+				s.sel.Items = append(s.sel.Items, Item{s.rolledUp(s.columnRef(t, i)), t.Table.Columns[i].Name})
 			}
 		}
 	}
@@ -502,7 +511,7 @@ func (s *scope) resolveSortKeys(keys []ast.OrderItem, c clause) (orders []SortKe
 			}
 		}
 		if o.Item >= 0 {
-			if o.Expr = s.items[o.Item].Expr; c == clauseGroup && hasAggregate(o.Expr) {
+			if o.Expr = s.items[o.Item].Expr; c == clauseGroup && (hasAggregate(o.Expr) || s.hasWindowFunction(o.Expr)) {
 				return nil, errno.New(errno.WrongGroupField, s.items[o.Item].Name)
 			}
 		} else if o.Expr, err = expressions.Compile(k.Expr, s); err != nil {
@@ -514,6 +523,7 @@ func (s *scope) resolveSortKeys(keys []ast.OrderItem, c clause) (orders []SortKe
 				o.Expr = s.items[o.Item].Expr
 			}
 		}
+		s.keepItemIdentity(&keys[len(orders)], o)
 		orders = append(orders, o)
 	}
 	return orders, nil

@@ -130,7 +130,7 @@ func CheckColumnPrivileges(g PrivilegeChecker, source *Source, all []disk.Column
 				}
 			}
 		}
-		if len(names) == 0 {
+		if len(names) == 0 && !all[i].Hidden {
 			if err := g.CheckColumn(source, all[i].Name, use|Star); err != nil {
 				return err
 			}

@@ -34,7 +34,7 @@ func (v *probeValue) Eval(ctx *eval.Context) values.Value { return ctx.Aggregate
 // PlanProbe sets q.Probe if an index can find the rows that equal values of the given types.
 func (q *Query) PlanProbe(left []*values.Type) {
 	s := q.Selects[0]
-	if q.Union != nil || q.HasOuterAggregates || s.join == nil || s.Grouped || s.Limit != nil || len(s.Having) > 0 {
+	if q.Union != nil || q.Dependents != nil || q.HasOuterAggregates || s.join == nil || s.Grouped || s.Windows != nil || s.Limit != nil || len(s.Having) > 0 {
 		return
 	}
 	p, nest, probe := s.Tables[0].planner, *s.nest, &Probe{Limit: math.MaxInt}

@@ -20,10 +20,14 @@ type clause string
 const (
 	clauseFields clause = "field list"
 	clauseWhere  clause = "where clause"
+	clauseFrom   clause = "from clause"
 	clauseOn     clause = "on clause"
 	clauseGroup  clause = "group statement"
 	clauseHaving clause = "having clause"
 	clauseOrder  clause = "order clause"
+
+	clausePartition   clause = "window partition by"
+	clauseWindowOrder clause = "window order by"
 )
 
 // A scope performs name resolution for one SELECT.
@@ -49,6 +53,8 @@ type scope struct {
 	rollup               bool             // the SELECT has WITH ROLLUP, or is a view merged into such a SELECT
 	mergesRows           bool             // the SELECT has DISTINCT or GROUP BY
 	rollupColumns        []string         // see rollupColumnsOf
+	rollupKeys           []*rollupKey     // see resolveRollupKeys
+	windows              *windowState     // nil without windows
 	mergedIntoSubquery   bool             // it belongs to a view that is merged into a subquery
 	aggregatesOuterAlias bool             // the aggregate being compiled names an outer select item, and so stays in this SELECT
 	hasOuterAggregates   bool             // it contains an aggregate of an outer query
@@ -72,6 +78,9 @@ func (s *scope) Default(c *eval.Column) (eval.Expression, error) {
 		return nil, errno.New(errno.NoDefaultForField, c.Definition.Name)
 	}
 	origin := &t.Columns[column]
+	if origin.Generation == disk.GeneratedDefault {
+		return nil, errno.New(errno.DefaultOfExpression)
+	}
 	typ := values.TypeOf(origin)
 	typ.Nullable = typ.Nullable || !plain
 	v := typ.Zero()
@@ -106,14 +115,17 @@ func (s *scope) Column(c *ast.Column) (eval.Expression, error) {
 			return nil, err
 		}
 		if e != nil {
+			if !inAggregate {
+				e = at.rolledUp(e)
+			}
 			s.noteOuterReference(at, e)
 			return e, nil
 		}
-		if at.clause == clauseOn && at == s { // an ON clause cannot refer to enclosing queries
+		if at.clause == clauseOn && at == s && !s.planner.site.standard && !s.inStoredView() { // in MySQL 5.5 an ON clause cannot refer to enclosing queries
 			break
 		}
 	}
-	if c.Table != "" && len(s.tables) == 0 {
+	if c.Table != "" && len(s.tables) == 0 && !(s.planner.site.standard && s.outer != nil) {
 		return nil, errno.New(errno.UnknownTable, c.Table, string(s.clause))
 	}
 	return nil, errno.New(errno.BadFieldError, qualifiedName(c), string(s.clause))
@@ -130,7 +142,7 @@ func (s *scope) noteOuterReference(owner *scope, e eval.Expression) {
 	for at := s; at != owner; at = at.outer {
 		at.reads = at.reads.Union(reads)
 		at.readsVolatileItem = at.readsVolatileItem || saved
-		at.hasOuterAggregates = at.hasOuterAggregates || hasAggregate(e)
+		at.hasOuterAggregates = at.hasOuterAggregates || hasAggregate(e) || owner.rollupKeys != nil && contains[*rollupKey](e)
 	}
 }
 
@@ -159,7 +171,7 @@ func (s *scope) resolveLocal(c *ast.Column, from *scope, inAggregate bool) (eval
 	case t != nil || err != nil:
 		return s.resolvedColumn(c, t, column, err)
 	case c.Table != "":
-	case s.clause == clauseHaving || s.clause == clauseOrder || s.clause == clauseGroup:
+	case s.clause == clauseHaving || s.clause == clauseOrder || s.clause == clauseGroup || s.inWindowKeys():
 		return s.resolveItemName(c, from, inAggregate)
 	case from != s && s.clause == clauseFields && s.list != nil:
 		from.aggregatesOuterAlias = from.inAggregate
@@ -257,7 +269,7 @@ func (s *scope) findColumnAmong(c *ast.Column, accept func(t *Table, column int)
 		if i < 0 && t.Source != nil && t.Source.View != nil { // in a dump from 1.0.0-rc1, a reference to an alias may include the alias's leading spaces
 			i = t.Table.Column(strings.TrimLeft(c.Name, " "))
 		}
-		if i < 0 || accept != nil && !accept(t, i) {
+		if i < 0 || t.Table.Columns[i].Functional || accept != nil && !accept(t, i) {
 			continue
 		}
 		if found != nil {
@@ -281,6 +293,13 @@ func (t *Table) matchesName(schema, name string) bool {
 func (s *scope) Sought(q *ast.Query) (eval.Subquery, error) {
 	defer func(before *ast.Query) { s.planner.inSubquery = before }(s.planner.inSubquery)
 	s.planner.inSubquery = q
+	return s.ComparedSubquery(q)
+}
+
+// ComparedSubquery is like Subquery, for the subquery of ANY or ALL.
+func (s *scope) ComparedSubquery(q *ast.Query) (eval.Subquery, error) {
+	defer func(before *ast.Query) { s.planner.comparedSubquery = before }(s.planner.comparedSubquery)
+	s.planner.comparedSubquery = q
 	return s.Subquery(q)
 }
 
@@ -288,6 +307,8 @@ func (s *scope) Sought(q *ast.Query) (eval.Subquery, error) {
 // column privilege, unless another clause can refer to the select list.
 func (s *scope) ExistsSubquery(q *ast.Query) (eval.Subquery, error) {
 	defer func(before *ast.Select) { s.planner.ignoresStar = before }(s.planner.ignoresStar)
+	defer func(before *ast.Query) { s.planner.existsSubquery = before }(s.planner.existsSubquery)
+	s.planner.existsSubquery = q
 	if sel := q.Selects[0]; len(q.Selects) == 1 && !sel.Distinct && sel.Having == nil && len(sel.Group)+len(sel.Order)+len(q.Order) == 0 {
 		s.planner.ignoresStar = sel
 	}
@@ -307,10 +328,15 @@ func (s *scope) Subquery(q *ast.Query) (eval.Subquery, error) {
 	return s.planner.NewSubquery(plan), nil
 }
 
+// aboveGrouping reports whether the current clause is evaluated after rows have been grouped.
+func (s *scope) aboveGrouping() bool {
+	return s.clause == clauseFields || s.clause == clauseHaving || s.clause == clauseOrder || s.inWindowKeys()
+}
+
 // MayCount reports whether an aggregate is allowed here, in this SELECT or an enclosing one.
 func (s *scope) MayCount() bool {
 	for at := s; at != nil; at = at.outer {
-		if at.clause == clauseFields || at.clause == clauseHaving || at.clause == clauseOrder {
+		if at.aboveGrouping() {
 			return true
 		}
 	}
@@ -325,7 +351,7 @@ func (s *scope) Aggregate(a *ast.Aggregate, args []eval.Expression) (eval.Expres
 		owner = s.aggregateScope(args)
 	}
 	s.aggregatesOuterAlias = false
-	if owner.sel == nil || owner.writes || owner.clause != clauseFields && owner.clause != clauseHaving && owner.clause != clauseOrder {
+	if owner.sel == nil || owner.writes || !owner.aboveGrouping() {
 		return nil, errno.New(errno.InvalidGroupFuncUse)
 	}
 	if len(owner.sel.Aggregates) == aggregatesMax || len(args) > sortedColumnsMax {
@@ -382,7 +408,7 @@ func (s *scope) aggregateScope(args []eval.Expression) *scope {
 	}
 	for at := s; at != nil && !reads.Empty(); at = at.outer {
 		if at.ownTables().Intersects(reads) {
-			if at.sel != nil && (!at.writes || at == s) && (at.clause == clauseFields || at.clause == clauseHaving || at.clause == clauseOrder) {
+			if at.sel != nil && (!at.writes || at == s) && at.aboveGrouping() {
 				return at
 			}
 			break

@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/functions"
 	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/disk/sql/window"
 	"slices"
 )
 
@@ -168,6 +169,10 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 		t.Column, t.Collation, t.LengthInBytes = disk.TypeVarChar, latin1, false
 	}
 	switch e := q.Selects[0].Items[i].Expr.(type) {
+	case *rollupKey, *window.Function, *functions.Call:
+		if _, call := e.(*functions.Call); (t.Float32 || t.Column == disk.TypeBit) && (!call || isAnyValue(e)) { // they pass a column's values on
+			return ColumnForType(c.Name, &t)
+		}
 	case eval.Declared:
 		return ColumnForType(c.Name, &t)
 	case *eval.Variable:
@@ -196,6 +201,7 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 		}
 	case class == values.ClassDouble && t.Column != disk.TypeFloat && t.Column != disk.TypeDouble:
 		t.Column, t.Decimals, t.Length = disk.TypeDouble, notFixed, doubleDigits
+	case functions.ReturnsFloat(q.Selects[0].Items[i].Expr):
 	case class == values.ClassDouble:
 		t.Column, t.Unsigned = disk.TypeDouble, false
 	}
@@ -358,7 +364,9 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 		if plan.Columns[i].Type, err = functions.UnionType(p.Session, types); err != nil {
 			return err
 		}
-		if p.inSubquery == q {
+		if p.comparedSubquery == q {
+			keepMemberValues(plan.Columns[i].Type, types)
+		} else if q.Standard && !p.Session.Personality.NestsQueryExpressions() { // no client of 5.5 expects clipped values here
 			widenForSigns(plan.Columns[i].Type, types)
 		}
 	}
@@ -369,7 +377,7 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 		return err
 	}
 	plan.Number = t.Number
-	s := &scope{planner: p, outer: outer, tables: []*Table{t}, baseTables: []*Table{t}, list: q.Selects[0].Items}
+	s := &scope{planner: p, outer: outer, tables: []*Table{t}, baseTables: []*Table{t}, list: q.FirstSelect().Items}
 	for i := range plan.Columns {
 		s.items = append(s.items, Item{s.columnRef(t, i), plan.Columns[i].Name})
 	}
@@ -379,26 +387,6 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 	}
 	plan.Limit, err = s.compileLimit(q.Limit)
 	return err
-}
-
-// widenForSigns makes a UNION's column hold both signed and unsigned members. A UNION normally clips them to the sign of
-// its first member, but IN compares with each member's own value.
-func widenForSigns(t *values.Type, members []*values.Type) {
-	if !slices.ContainsFunc(members, func(m *values.Type) bool { return m.Unsigned != t.Unsigned && m.Column != disk.TypeNull }) {
-		return
-	}
-	const bigintDigits = 20
-	switch {
-	case t.Column.IsInteger():
-		t.Column, t.Unsigned, t.Zerofill = disk.TypeLongLong, false, false
-		if slices.ContainsFunc(members, func(m *values.Type) bool { return m.Unsigned && m.Column == disk.TypeLongLong }) {
-			t.Column = disk.TypeDecimal
-		}
-		t.ResetClass()
-		t.SetPrecision(bigintDigits, 0)
-	case t.Class() == values.ClassDouble:
-		t.Unsigned, t.Zerofill = false, false
-	}
 }
 
 // MinMaxColumn returns the table column of which result column i is the MIN or MAX, or nil.

@@ -279,7 +279,7 @@ func comparesInIndexOrder(c *disk.Column, t *values.Type, equality bool) bool {
 	case c.Type.IsString():
 		return text && (t.Collation == c.Collation || t.Coercibility >= values.CoercibilitySystem ||
 			t.Coercibility == values.CoercibilityImplicit && (c.Collation == collation.Binary || binaryCollationWins(c.Collation, t.Collation)) ||
-			equality && (t.Collation == collation.Binary || binaryCollationWins(t.Collation, c.Collation)))
+			equality && (t.Collation == collation.Binary || binaryCollationWins(t.Collation, c.Collation) && (!collation.IsNoPad(c.Collation) || collation.IsNoPad(t.Collation))))
 	case c.Type == disk.TypeTime:
 		return equality || t.Class() == values.ClassInt || t.Column == disk.TypeTime && !t.Textual && !t.Merged
 	case isTwoDigitYear(c):
@@ -302,7 +302,7 @@ func isTwoDigitYear(c *disk.Column) bool { return c.Type == disk.TypeYear && c.L
 func binaryCollationWins(a, b uint16) bool {
 	x, ok := collation.Lookup(a)
 	y, also := collation.Lookup(b)
-	return ok && also && x.Charset == y.Charset && strings.HasSuffix(x.Name, "_bin")
+	return ok && also && x.Charset == y.Charset && strings.HasSuffix(x.Name, "_bin") && (!collation.IsNoPad(b) || !y.BinaryOrder())
 }
 
 // A plannedSubquery is a subquery that this package has planned.

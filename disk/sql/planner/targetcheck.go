@@ -23,11 +23,12 @@ type viewReference struct {
 }
 
 // planBuffered plans a derived table or a view that is not merged. Its rows are complete before the statement's first
-// change, so the statement may change any table that is read by a subquery inside the derived table or view.
-func (p *Planner) planBuffered(q *ast.Query) (*Query, error) {
+// change, so the statement may change any table that is read by a subquery inside the derived table or view. That
+// does not hold if it refers to the scope `outer`.
+func (p *Planner) planBuffered(q *ast.Query, outer *scope) (*Query, error) {
 	first := len(p.subqueryTables)
-	planned, err := p.planQuery(q, nil)
-	for i := first; i < len(p.subqueryTables); i++ {
+	planned, err := p.planQuery(q, outer)
+	for i := first; i < len(p.subqueryTables) && err == nil && !planned.isCorrelated(); i++ {
 		p.subqueryTables[i].buffered = true
 	}
 	return planned, err

@@ -15,7 +15,7 @@ import (
 // DISTINCT, or to sort by more than the first table. That changes the column types sent to clients and appears in
 // EXPLAIN.
 func (s *Select) NeedsTempTable() bool {
-	if s.join == nil || s.allTablesConst() || s.Limit.isZero() || s.Impossible() {
+	if s.join == nil || s.UnknownToMySQL55() || s.allTablesConst() || s.Limit.isZero() || s.Impossible() {
 		return false
 	}
 	switch {
@@ -36,6 +36,9 @@ func (s *Select) NeedsTempTable() bool {
 	}
 	return !s.OrderedByIndex && s.sortsAfterJoin(s.Order) && (len(s.join.steps) > 1 || slices.ContainsFunc(s.Order, func(o SortKey) bool { return eval.IsVolatile(o.Expr) }))
 }
+
+// UnknownToMySQL55 reports whether the SELECT has operators for which MySQL 5.5's temporary tables are no model.
+func (s *Select) UnknownToMySQL55() bool { return s.Windows != nil || s.RollupSlots != nil }
 
 // needsTempTableCached is NeedsTempTable for callers that ask once per column. For DISTINCT the answer requires
 // examining all columns, so the result of finalize is used.
@@ -274,7 +277,7 @@ func (s *Select) joinsNonConstTables() bool {
 // isConst reports whether the table has at most one row by its exact count, or is read by a unique lookup on
 // constants.
 func (t *Table) isConst() bool {
-	if t.notConst {
+	if t.notConst || t.Refill != RefillNever {
 		return false
 	}
 	if t.Materialized != nil {

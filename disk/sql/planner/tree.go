@@ -17,6 +17,9 @@ func (s *Select) buildOperators() {
 	for range s.Having {
 		rows *= rangeSelectivity
 	}
+	if s.Windows != nil {
+		op = &Window{over(op, rows)}
+	}
 	op = &Project{over(op, rows)}
 	if s.Distinct {
 		rows = s.estimateGroups(s.distinctKeys(), rows)

@@ -97,11 +97,11 @@ func CheckOptionApplies(named, view *Source) bool {
 
 // Mergeable reports whether the view can use the MERGE algorithm, in which its tables take its place.
 func (v *View) Mergeable() bool {
-	if len(v.Query.Selects) > 1 || v.Definition != nil && v.Definition.Algorithm == 1 {
+	if len(v.Query.Selects) > 1 || v.Query.With != nil || v.Definition != nil && v.Definition.Algorithm == 1 {
 		return false
 	}
 	s := v.Query.Selects[0]
-	if s.Distinct || s.From == nil || len(s.Group) > 0 || s.Having != nil || s.Limit != nil || v.Query.Limit != nil {
+	if _, derived := s.From.(*ast.DerivedTable); derived || s.Distinct || s.From == nil || len(s.Group) > 0 || s.Having != nil || s.HasWindows() || s.Limit != nil || v.Query.Limit != nil {
 		return false
 	}
 	for _, item := range s.Items {
@@ -237,7 +237,7 @@ func (s *scope) compileViewColumns(t *Table, items []ast.SelectItem) error {
 // observable.
 func (s *scope) inheritViewOrder(limited bool) {
 	sel := s.sel
-	if sel.Rollup || len(sel.Aggregates) > 0 && len(sel.Group) == 0 || s.outer != nil && !limited {
+	if sel.Rollup || sel.SortsForWindows() || len(sel.Aggregates) > 0 && len(sel.Group) == 0 || s.outer != nil && !limited {
 		return
 	}
 	for _, o := range s.viewOrder {
@@ -253,7 +253,7 @@ func (t *Table) BaseColumn(column int) (table *Table, at int, ok bool) {
 		return t, column, t.Derived == nil
 	}
 	c, ok := functions.WithoutCollate(t.mergedView.columns[column]).(*eval.Column)
-	if !ok {
+	if !ok || t.planner.byNumber[c.Row].Derived != nil {
 		return nil, 0, false
 	}
 	return t.planner.byNumber[c.Row], c.Column, true

@@ -24,6 +24,9 @@ func RewriteViewInsert(q *ast.Insert, names map[string]string, order []*ast.Colu
 		if !ok {
 			return nil, errno.New(errno.BadFieldError, c.Name, "field list")
 		}
+		if q.RowAlias != "" && q.RowAliasColumns == nil {
+			made.RowAliasColumns = append(made.RowAliasColumns, c.Name)
+		}
 		made.Columns = append(made.Columns, &ast.Column{Name: name})
 	}
 	made.Update = nil

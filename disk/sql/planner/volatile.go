@@ -55,7 +55,7 @@ func (s *Select) anyExpression(test func(eval.Expression) bool) bool {
 
 // isVolatile reports whether the result of a query must not be reused.
 func (q *Query) isVolatile() bool {
-	return slices.ContainsFunc(q.Selects, func(s *Select) bool { return s.anyExpression(volatileOrAssigns) }) ||
+	return slices.ContainsFunc(q.Selects, func(s *Select) bool { return s.anyExpression(volatileOrAssigns) }) || q.refillsVolatile() ||
 		slices.ContainsFunc(q.Order, func(o SortKey) bool { return volatileOrAssigns(o.Expr) })
 }
 
@@ -114,7 +114,7 @@ func (s *Select) scheduleVolatile() {
 			s.Reassigns = append(s.Reassigns, i)
 		}
 	}
-	s.ItemsFirst = len(s.Having) > 0 && s.hasVolatileItems() &&
+	s.ItemsFirst = s.Windows == nil && len(s.Having) > 0 && s.hasVolatileItems() &&
 		(buffered || slices.ContainsFunc(s.HavingItems, func(k HavingItem) bool { return volatileOrAssigns(s.Items[k.Item].Expr) }))
 }
 

@@ -1,6 +1,7 @@
 package point
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -64,7 +65,7 @@ func Compile(q *ast.Query, plan *planner.Query, source *planner.Source, session 
 // hasOnlyWhere reports whether a SELECT reads columns of one table, and has no clause but WHERE and LIMIT.
 func hasOnlyWhere(s *ast.Select) bool {
 	table, ok := s.From.(*ast.TableName)
-	return ok && table.Hints == nil && s.Group == nil && s.Having == nil && s.Order == nil && s.Procedure == nil && s.Into == nil &&
+	return ok && table.Hints == nil && s.Group == nil && s.Having == nil && s.Windows == nil && s.Order == nil && s.Procedure == nil && s.Into == nil &&
 		!s.Distinct && !s.BufferResult && !s.CalcFoundRows && !s.ForUpdate && !s.ShareMode &&
 		!slices.ContainsFunc(s.Items, func(item ast.SelectItem) bool {
 			_, column := item.Expr.(*ast.Column)
@@ -152,6 +153,9 @@ func (p *keyPart) encode(v *values.Value, session *eval.Session) []byte {
 	if !isInteger(p.column) {
 		if info, _ := collation.Lookup(session.Collation); !v.IsASCII() || v.IsBinary() || info.CharMin != 1 || info.ID == collation.Binary || info.Charset == "swe7" {
 			return nil
+		}
+		if p.column.Type == disk.TypeString && collation.IsNoPad(p.column.Collation) && bytes.HasSuffix(v.Bytes(), []byte{' '}) {
+			return nil // the index would ignore the space
 		}
 		return v.Bytes()
 	}

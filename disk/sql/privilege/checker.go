@@ -3,6 +3,7 @@ package privilege
 import (
 	"strings"
 
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -12,7 +13,8 @@ import (
 // A Checker checks the privileges of one security context in the current database.
 type Checker struct {
 	*accounts.SecurityContext
-	Schema string
+	Schema      string
+	Personality personality.Personality
 	// ViewQuery returns the query of a view, or nil if the name is not a view.
 	ViewQuery func(schema, name string) *ast.Query
 
@@ -43,7 +45,7 @@ const fullAccess = planner.Read | planner.Insert | planner.Update | planner.Dele
 // needsNoPrivileges reports whether a table is open to all users. A temporary table is not exempt: it needs the
 // privileges for its name.
 func (g *Checker) needsNoPrivileges(schema, _ string) bool {
-	return strings.EqualFold(schema, infoSchemaName)
+	return strings.EqualFold(schema, infoSchemaName) || schema == "performance_schema" && g.Personality.HasVariableTables()
 }
 
 // TablePrivileges returns the access that is allowed to all columns of a table.
@@ -111,7 +113,7 @@ func (g *Checker) ForView(view *planner.Source) (planner.PrivilegeChecker, error
 
 // CheckSchemaAccess returns an error unless some privilege is held in a database.
 func (g *Checker) CheckSchemaAccess(schema string) error {
-	if strings.EqualFold(schema, infoSchemaName) || g.CanUseSchema(schema) {
+	if g.needsNoPrivileges(schema, "") || g.CanUseSchema(schema) {
 		return nil
 	}
 	return g.DeniedSchema(schema)

@@ -26,7 +26,7 @@ func Definer(r *programs.Routine) (definer string, may func(*accounts.SecurityCo
 
 // CanSeeRoutine reports whether a routine is visible, and whether its body is visible too.
 func CanSeeRoutine(by *accounts.SecurityContext, r *programs.Routine) (visible, whole bool) {
-	if by == nil || by.RequireTable(accounts.Select, "mysql", "proc") == nil || r.Definer == by.Account() {
+	if by == nil || by.RequireTable(accounts.Select, "mysql", "proc") == nil || r.Definer == by.Account() || by.Has(accounts.ShowRoutine) {
 		return true, true
 	}
 	return by.OnRoutine(r.Schema, r.Name, r.Function)&(accounts.Execute|accounts.AlterRoutine|accounts.CreateRoutine) != 0, false

@@ -139,18 +139,29 @@ func (g *Checker) checkAdministrative(statement ast.Statement) error {
 			}
 		}
 	case *ast.Flush:
-		if err := g.RequireGlobal(accounts.Reload); err != nil || !q.ReadLock {
-			return err
+		for _, what := range q.What {
+			if err := g.RequireGlobalOr(accounts.Reload, flushPrivileges[what]...); err != nil {
+				return err
+			}
+		}
+		if !q.ReadLock {
+			return nil
 		}
 		return g.checkLockTables(q.Tables...)
 	case *ast.Reset:
 		return g.RequireGlobal(accounts.Reload)
 	case *ast.Replication:
-		if q.Action != ast.ChangeMaster && g.Global&accounts.Super == 0 {
+		if q.Action != ast.ChangeMaster && g.Global&accounts.Super == 0 && !g.Has(accounts.ReplicationSlaveAdmin) {
 			return g.Denied()
 		}
-		return g.RequireGlobal(accounts.Super)
-	case *ast.Purge, *ast.Server, *ast.Binlog:
+		return g.RequireGlobalOr(accounts.Super, accounts.ReplicationSlaveAdmin)
+	case *ast.Purge, *ast.Binlog:
+		return g.RequireGlobalOr(accounts.Super, accounts.BinlogAdmin)
+	case *ast.XA:
+		if q.Action == ast.XARecover {
+			return g.RequireDynamic(accounts.XARecoverAdmin)
+		}
+	case *ast.Server:
 		return g.RequireGlobal(accounts.Super)
 	case *ast.Tablespace:
 		return g.RequireGlobal(accounts.CreateTablespace)
@@ -163,13 +174,20 @@ func (g *Checker) checkAdministrative(statement ast.Statement) error {
 	case *ast.LoadableFunction:
 		return g.RequireSchema(accounts.Insert, "mysql")
 	case *ast.SetStatement:
-		for i := range q.Items {
-			if a := &q.Items[i]; a.Scope == ast.ScopeGlobal || a.Kind == ast.AssignSystem && superOnlyVariables[a.Name] {
-				return g.RequireGlobal(accounts.Super)
-			}
+		if slices.ContainsFunc(q.Items, func(a ast.Assignment) bool { return a.Scope == ast.ScopeGlobal }) {
+			return g.RequireGlobalOr(accounts.Super, accounts.SystemVariablesAdmin)
+		}
+		if slices.ContainsFunc(q.Items, func(a ast.Assignment) bool { return a.Kind == ast.AssignSystem && superOnlyVariables[a.Name] }) {
+			return g.RequireGlobalOr(accounts.Super, accounts.SystemVariablesAdmin, accounts.SessionVariablesAdmin)
 		}
 	}
 	return nil
+}
+
+// flushPrivileges can take the place of RELOAD.
+var flushPrivileges = map[ast.FlushOption][]string{
+	ast.FlushTables: {accounts.FlushTables}, ast.FlushStatus: {accounts.FlushStatus},
+	ast.FlushPrivileges: {accounts.FlushPrivileges}, ast.FlushUserResources: {accounts.FlushUserResources},
 }
 
 // superOnlyVariables require SUPER even for the session's own value.
@@ -223,10 +241,10 @@ func (g *Checker) requireOnAnyColumn(want accounts.Privileges, tables ...*ast.Ta
 
 // checkDefiner requires SUPER for a definer other than the current user.
 func (g *Checker) checkDefiner(definer *ast.Account) error {
-	if definer == nil || definer.Current || g.IsAccount(definer.User, definer.Host) {
+	if definer == nil || definer.Current {
 		return nil
 	}
-	return g.RequireGlobal(accounts.Super)
+	return g.CheckDefiner(definer.User, definer.Host)
 }
 
 // checkDelete requires DELETE, and SELECT as well for a multi-table DELETE.

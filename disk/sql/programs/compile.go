@@ -100,6 +100,8 @@ func (c *compiler) compileStatement(s ast.Statement) (step, error) {
 		return &returnStep{c.compileExpr(s.Value)}, nil
 	case *ast.SetStatement:
 		return c.compileSet(s)
+	case *ast.GetDiagnostics:
+		return c.compileGetDiagnostics(s)
 	case *ast.Signal:
 		return c.compileSignal(s)
 	case *ast.CallProcedure:

@@ -29,7 +29,7 @@ func ParserOptions(m eval.Mode, charset uint16) *parser.Options {
 		AnsiQuotes: m&eval.ModeAnsiQuotes != 0, PipesAsConcat: m&eval.ModePipesAsConcat != 0,
 		NoBackslashEscapes: m&eval.ModeNoBackslashEscapes != 0, IgnoreSpace: m&eval.ModeIgnoreSpace != 0,
 		HighNotPrecedence: m&eval.ModeHighNotPrecedence != 0, RealAsFloat: m&eval.ModeRealAsFloat != 0,
-		MaxDB: m&eval.ModeMaxDB != 0, Version: versionID, Charset: charset,
+		MaxDB: m&eval.ModeMaxDB != 0, Charset: charset,
 	}
 }
 
@@ -40,8 +40,6 @@ func (c *Attributes) Collations() (client, connection, schemas string) {
 	z, _ := collation.Lookup(c.SchemaCollation)
 	return x.Charset, y.Name, z.Name
 }
-
-const versionID = 50509 // the MySQL version that versioned comments are compared with
 
 // quoteName quotes an identifier according to the program's sql_mode.
 func (c *Attributes) quoteName(name string) string {

@@ -92,3 +92,15 @@ func (a *DiagnosticsArea) settle() {
 		a.Conditions[i].pending = false
 	}
 }
+
+// remove takes handled conditions out of the area.
+func (a *DiagnosticsArea) remove(handled ...Condition) {
+	rest := DiagnosticsArea{current: true, Changed: true}
+	for _, c := range a.Conditions {
+		if !slices.ContainsFunc(handled, func(h Condition) bool { return h.Error == c.Error }) {
+			rest.add(c, len(a.Conditions))
+		}
+	}
+	rest.current = a.current
+	*a = rest
+}

@@ -18,6 +18,9 @@
 // except after a successful trigger. The caller's handlers see an error that ended the program, and any unhandled
 // warnings from the program's last step. Everything else is only listed by SHOW WARNINGS.
 //
+// GET DIAGNOSTICS (getdiagnostics.go) reads the conditions. The personality decides how long they last, and which
+// handler catches them.
+//
 // # Invariants
 //
 //  1. An expression without subqueries, stored functions, user variables or system variables is compiled

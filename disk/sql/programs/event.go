@@ -297,7 +297,7 @@ func (d *EventDefinition) formatInterval() string {
 // Compile compiles the event's body.
 func (d *EventDefinition) Compile(s *Settings) (*Program, error) {
 	o := d.parserOptions()
-	o.Program, o.FoldNames, o.Sources = true, s.Session.FoldNames, &s.Sources
+	o.Program, o.Personality, o.FoldNames, o.Sources = true, s.Session.Personality, s.Session.FoldNames, &s.Sources
 	body, _, err := parser.Parse([]byte(ToClient(d.Body, d.Client)), o)
 	if err != nil {
 		return nil, err

@@ -82,12 +82,18 @@ func matchCondition(c *ast.Condition, raised *Condition) int {
 }
 
 // findHandler returns the most specific active handler for a condition. If several are equally specific, it returns the
-// innermost. A handler does not catch conditions raised while it runs.
+// innermost. A handler does not catch conditions raised while it runs. With stacked diagnostics, the innermost block that
+// has a matching handler wins, and a handler's conditions go only to the blocks around its own.
 func (r *frame) findHandler(raised *Condition) (found *handler) {
 	best := matchesNothing
 	for i := len(r.handlers) - 1; i >= 0; i-- {
 		h := r.handlers[i]
-		if slices.ContainsFunc(r.activeHandlers, func(running activeHandler) bool { return running.handler == h }) {
+		if r.stacks && found != nil && h.scope != found.scope {
+			break
+		}
+		if slices.ContainsFunc(r.activeHandlers, func(running activeHandler) bool {
+			return running.handler == h || r.stacks && running.hidden[0] <= i && i < running.hidden[1]
+		}) {
 			continue
 		}
 		for n := range h.conditions {
@@ -110,10 +116,13 @@ func (r *frame) finishStep(err error) flow {
 func (r *frame) handleConditions(err error) (out flow, caught bool) {
 	var active activeHandler
 	if err == nil {
+		if r.stacks {
+			r.host.Diagnostics().ClearEarlier()
+		}
 		active = r.catchWarnings(r.host.EndStep(nil))
 	} else if raised, catchable := conditionOf(err); catchable {
 		r.host.EndStep(raised.Error)
-		if active = (activeHandler{r.findHandler(&raised), raised}); active.handler != nil {
+		if active = (activeHandler{handler: r.findHandler(&raised), condition: raised}); active.handler != nil {
 			err = r.host.EndResult()
 		}
 	}
@@ -125,9 +134,14 @@ func (r *frame) handleConditions(err error) (out flow, caught bool) {
 		return flowNext, false
 	}
 	r.host.Diagnostics().settle()
+	active.stacked, active.rowCount = *r.host.Diagnostics(), r.host.Session().RowCount
+	active.hidden = [2]int{slices.IndexFunc(r.handlers, func(h *handler) bool { return h.scope == active.scope }), len(r.handlers)}
 	r.activeHandlers = append(r.activeHandlers, active)
 	out = active.body.exec(r)
 	r.activeHandlers = r.activeHandlers[:len(r.activeHandlers)-1]
+	if r.stacks && out != flowError {
+		r.host.Diagnostics().remove(active.stacked.Conditions...)
+	}
 	if out == flowNext && active.exit {
 		r.target = active.scope
 		return flowLeave, true
@@ -139,7 +153,7 @@ func (r *frame) handleConditions(err error) (out flow, caught bool) {
 func (r *frame) catchWarnings(raised []Condition) activeHandler {
 	for i := len(raised) - 1; i >= 0; i-- {
 		if h := r.findHandler(&raised[i]); h != nil && raised[i].pending {
-			return activeHandler{h, raised[i]}
+			return activeHandler{handler: h, condition: raised[i]}
 		}
 	}
 	return activeHandler{}
@@ -170,10 +184,10 @@ func (c *compiler) compileSignal(s *ast.Signal) (step, error) {
 	return made, nil
 }
 
-// ExecSignal executes a SIGNAL or RESIGNAL that a client sent outside a program.
-func ExecSignal(h Host, s *ast.Signal) error {
+// ExecAlone executes a SIGNAL, RESIGNAL or GET DIAGNOSTICS that a client sent outside a program.
+func ExecAlone(h Host, s ast.Statement) error {
 	c := &compiler{program: &Program{}, settings: &Settings{Session: h.Session()}, scope: &scope{}}
-	made, err := c.compileSignal(s)
+	made, err := c.compileStatement(s)
 	if err != nil {
 		return err
 	}
@@ -189,13 +203,17 @@ var signalItems = [...]string{
 }
 
 func (s *signal) exec(r *frame) flow {
-	raised := Condition{Level: "Error", Error: &errno.Error{}}
+	raised := Condition{Level: "Error", Error: &errno.Error{Items: new([10]string)}}
 	if s.isResignal {
 		if len(r.activeHandlers) == 0 {
 			return r.finishStep(errno.New(errno.ResignalWithoutActiveHandler))
 		}
 		original := r.activeHandlers[len(r.activeHandlers)-1].condition
 		copied := *original.Error
+		copied.Items = new([10]string)
+		for i := range copied.Items {
+			copied.Items[i] = original.textItem(signalItems[i])
+		}
 		raised = Condition{Level: original.Level, Error: &copied}
 	}
 	if s.condition != nil {
@@ -205,7 +223,13 @@ func (s *signal) exec(r *frame) flow {
 		return r.finishStep(err)
 	}
 	if s.isResignal {
-		r.host.Diagnostics().resume()
+		area, active := r.host.Diagnostics(), &r.activeHandlers[len(r.activeHandlers)-1]
+		if r.stacks {
+			if *area = active.stacked.Nested(); s.condition == nil {
+				area.remove(active.condition)
+			}
+		}
+		area.resume()
 	}
 	if raised.Level != "Error" {
 		r.host.Session().RowCount = 0
@@ -232,7 +256,7 @@ func (c *Condition) setSQLState(state string, again bool) {
 
 // setItems applies the SET clause of the statement.
 func (s *signal) setItems(r *frame, raised *errno.Error) error {
-	for _, name := range signalItems {
+	for i, name := range signalItems {
 		v := s.items[name]
 		if v == nil {
 			continue
@@ -268,6 +292,8 @@ func (s *signal) setItems(r *frame, raised *errno.Error) error {
 				return errno.New(errno.WrongValueForVar, "MYSQL_ERRNO", x.Text(nil))
 			}
 			raised.Code = errno.Code(n)
+		default:
+			raised.Items[i] = string(text)
 		}
 	}
 	return nil

@@ -72,10 +72,13 @@ func (r *Routine) ShowCreate() string {
 }
 
 // LoggedCreate returns the statement for the binary log, in the creator's character set.
-func (r *Routine) LoggedCreate(qualified bool) []byte {
+func (r *Routine) LoggedCreate(qualified, ifNotExists bool) []byte {
 	name := r.quoteName(r.Name)
 	if qualified {
 		name = r.quoteName(r.Schema) + "." + name
+	}
+	if ifNotExists {
+		name = "IF NOT EXISTS " + name
 	}
 	return []byte(ToClient(r.createStatement("DEFINER="+r.formatDefiner()+" ", name, FromClient(r.Parameters, r.Client), r.Body), r.Client))
 }
@@ -106,7 +109,7 @@ func (r *Routine) Program(s func() *eval.Session) (*Program, error) {
 	r.once.Do(func() {
 		o, session := r.parserOptions(), s()
 		settings := &Settings{Schema: r.Schema, Collation: r.SchemaCollation, Session: session}
-		o.FoldNames, o.Sources = session.FoldNames, &settings.Sources
+		o.Personality, o.FoldNames, o.Sources = session.Personality, session.FoldNames, &settings.Sources
 		statement, _, err := parser.Parse([]byte(r.createStatement("", r.quoteName(r.Name), r.Parameters, ToClient(r.Body, r.Client))), o)
 		if err != nil {
 			r.err = err

@@ -36,6 +36,7 @@ type frame struct {
 	target         *scope
 	result         values.Value
 	returned       bool // RETURN was reached, even if a handler has caught its error
+	stacks         bool // see Personality.StacksDiagnostics
 	err            error
 }
 
@@ -43,10 +44,13 @@ type frame struct {
 type activeHandler struct {
 	*handler
 	condition Condition
+	stacked   DiagnosticsArea // as it was when the handler began
+	rowCount  int64
+	hidden    [2]int // the range of frame.handlers that its own block and the blocks within declare
 }
 
 func (p *Program) newFrame(h Host) *frame {
-	return &frame{host: h, program: p, values: make([]values.Value, len(p.variables))}
+	return &frame{host: h, program: p, values: make([]values.Value, len(p.variables)), stacks: h.Session().Personality.StacksDiagnostics()}
 }
 
 // execBody executes the program's body.
@@ -100,6 +104,9 @@ func (p *sqlStep) exec(r *frame) flow {
 	}
 	l := r.locals(p.scope)
 	l.Source = p.source
+	if r.stacks && ast.PropertiesOf(p.statement).Has(ast.ShowsWarnings) {
+		r.host.Diagnostics().resume()
+	}
 	return r.finishStep(r.host.RunStatement(p.statement, l))
 }
 

@@ -27,7 +27,7 @@ type variable struct {
 }
 
 func newVariable(name string, t *ast.DataType, s *Settings) (*variable, error) {
-	d := ddl.NewBuilder("", "", &ddl.Defaults{Collation: s.Collation, ConvertString: s.Session.FromClientCharset, Warn: func(string, *errno.Error) {}})
+	d := ddl.NewBuilder("", "", &ddl.Defaults{Personality: s.Session.Personality, Collation: s.Collation, ConvertString: s.Session.FromClientCharset, Warn: func(string, *errno.Error) {}})
 	if err := d.AddColumn(&ast.ColumnDefinition{Name: name, Type: *t}, 0); err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func (v *variable) decode(form disk.Form, bytes []byte, s *eval.Session) values.
 		d.Decode(&v.column, bytes)
 		return values.OfDecimal(&d)
 	}
-	read := values.FromColumn(&v.column, form, bytes, s.Zone)
+	read := s.FromColumn(&v.column, form, bytes)
 	return read.Clone()
 }
 

@@ -250,6 +250,9 @@ func (f *footprint) addTable(source *planner.Source, kind TableKind, use *tableU
 			f.traits |= needsRows
 		}
 	}
+	if use.changes != 0 && t.HasExpressions() {
+		f.traits |= traitsOfExpressions(source)
+	}
 	if use.upserts && countUniqueKeys(t) > 1 { // different servers may find different conflicts first
 		f.traits |= needsRows
 	}
@@ -258,6 +261,17 @@ func (f *footprint) addTable(source *planner.Source, kind TableKind, use *tableU
 	} else {
 		f.tables = append(f.tables, table{source, kind, use.changes})
 	}
+}
+
+// traitsOfExpressions returns the traits that a table's definition adds to the statements that change it.
+func traitsOfExpressions(source *planner.Source) traits {
+	found := usesZone | usesMicroseconds
+	for i := range source.Table.Columns {
+		if c := &source.Table.Columns[i]; c.Generation == disk.GeneratedDefault && !source.Expressions.IsRepeatable(c.Expression) {
+			found |= unsafeSystemFunction | unrepeatable | usesRand | usesThread
+		}
+	}
+	return found
 }
 
 func countUniqueKeys(t *disk.Table) (n int) {

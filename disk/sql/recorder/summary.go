@@ -21,6 +21,8 @@ const (
 	unsafeSystemFunction
 	unsafeAfterTransactional
 	unsafeMixedEngines
+	unsafeSkipLocked
+	unsafeNoWait
 
 	needsRows // MIXED logs rows, although MySQL 5.5 has no warning for it
 	usesRand
@@ -41,16 +43,19 @@ const (
 )
 
 var unsafeReasons = [...]errno.Code{errno.BinlogUnsafeLimit, errno.BinlogUnsafeSystemTable, errno.BinlogUnsafeAutoincColumns,
-	errno.BinlogUnsafeSystemVariable, errno.BinlogUnsafeSystemFunction, errno.BinlogUnsafeNontransAfterTrans, errno.BinlogUnsafeMixedStatement}
+	errno.BinlogUnsafeSystemVariable, errno.BinlogUnsafeSystemFunction, errno.BinlogUnsafeNontransAfterTrans, errno.BinlogUnsafeMixedStatement,
+	errno.BinlogUnsafeSkipLocked, errno.BinlogUnsafeNowait}
 
 var functionTraits = func() map[string]traits {
 	all := map[string]traits{"rand": usesRand, "connection_id": usesThread, "last_insert_id": usesLastInsertID, "week": usesWeek, "password": usesPassword,
-		"extract": usesWeek, "sysdate": usesSysdate}
-	for _, name := range strings.Fields(`current_user found_rows get_lock is_free_lock is_used_lock load_file master_pos_wait release_lock row_count
+		"extract": usesWeek, "random_bytes": unrepeatable | unsafeSystemFunction, "source_pos_wait": unrepeatable | unsafeSystemFunction, "sysdate": usesSysdate}
+	for _, name := range strings.Fields(`current_role release_all_locks
+		current_user found_rows get_lock is_free_lock is_used_lock load_file master_pos_wait release_lock row_count
 		session_user system_user user uuid uuid_short`) {
 		all[name] |= unrepeatable
 	}
-	for _, name := range strings.Fields(`current_user found_rows get_lock is_free_lock is_used_lock load_file master_pos_wait rand release_lock
+	for _, name := range strings.Fields(`current_role release_all_locks
+		current_user found_rows get_lock is_free_lock is_used_lock load_file master_pos_wait rand release_lock
 		row_count session_user sleep sysdate system_user user uuid uuid_short version`) {
 		all[name] |= unsafeSystemFunction
 	}
@@ -183,6 +188,8 @@ func (s *summary) addProgramStatement(statement ast.Statement) {
 		s.addStatements(q.Body)
 	case *ast.Return:
 		s.addExprs(q.Value)
+	case *ast.GetDiagnostics:
+		s.addExprs(q.Condition, &ast.Call{Name: "row_count"}) // a slave may have other diagnostics
 	case *ast.Signal:
 		for _, e := range q.Items {
 			s.addExprs(e)
@@ -324,6 +331,8 @@ func (s *summary) addFrom(from ast.TableRef, use func(*ast.TableName) tableUse) 
 		s.tables = append(s.tables, use(t))
 	case *ast.DerivedTable:
 		s.addQuery(t.Query)
+	case *ast.RecursiveTable: // the log does not carry cte_max_recursion_depth
+		s.traits |= needsRows
 	case *ast.Join:
 		first, second := writtenOrder(t)
 		s.addFrom(first, use)
@@ -343,12 +352,22 @@ func (s *summary) addQueryWith(q *ast.Query, use func(*ast.TableName) tableUse) 
 		for i := range part.Items {
 			s.addExprs(part.Items[i].Expr)
 		}
+		for _, c := range part.Locking {
+			if c.SkipLocked {
+				s.traits |= unsafeSkipLocked | unrepeatable
+			} else if c.NoWait {
+				s.traits |= unsafeNoWait
+			}
+		}
 		if selectsUngroupedColumn(part) {
 			s.traits |= needsRows
 		}
 		s.addFrom(part.From, use)
 		s.addClauses(part.Where, part.Group, nil)
 		s.addClauses(part.Having, part.Order, part.Limit)
+		for _, w := range part.Windows {
+			s.addExprs(w)
+		}
 	}
 	s.addClauses(nil, q.Order, q.Limit)
 }
@@ -423,6 +442,8 @@ func (s *summary) addNode(e ast.Expr) bool {
 		}
 	case *ast.Call:
 		s.addCall(e)
+	case *ast.WindowCall: // depends on the order of peers
+		s.traits |= needsRows | usesDivision
 	case *ast.Aggregate:
 		if e.Name == "group_concat" { // depends on the row order and on group_concat_max_len
 			s.traits |= needsRows | usesGroupConcat

@@ -132,3 +132,16 @@ func Align(text []byte, id uint16) []byte {
 	}
 	return append(make([]byte, info.CharMin-len(text)%info.CharMin), text...)
 }
+
+func validUTF8Len(text []byte) (n int) {
+	if utf8.Valid(text) {
+		return len(text)
+	}
+	for {
+		r, size := utf8.DecodeRune(text[n:])
+		if r == utf8.RuneError && size <= 1 {
+			return n
+		}
+		n += size
+	}
+}

@@ -10,7 +10,8 @@
 //   - Decimal (decimal.go, division.go): exact DECIMAL arithmetic.
 //   - Temporal (temporal.go, temporalparse.go): DATE, TIME and DATETIME, and the calendar.
 //
-// fraction.go adds the fractional seconds of MySQL 5.6, and json.go the JSON type of 5.7.
+// fraction.go adds the fractional seconds of MySQL 5.6, and json.go the JSON type of 5.7. rounding.go has the
+// rules by which MySQL 8.4 stores dates and times.
 //
 // convert.go has the implicit conversions and Compare. FromColumn (column.go) decodes a stored column.
 // Store (store.go) converts a value for a column and returns the StoreWarning that strict mode turns

@@ -19,10 +19,15 @@ func JSONType(nullable bool) Type {
 // distinguish a date from a string, or a DECIMAL from a DOUBLE. The binary form therefore follows the text in the same
 // buffer, beyond the slice's length, and Value.bits holds its size. buffer may be nil.
 func OfJSON(buffer []byte, doc jsondoc.Value) Value {
+	return OfStyledJSON(buffer, doc, jsondoc.Style{})
+}
+
+// OfStyledJSON is OfJSON with a style for the text.
+func OfStyledJSON(buffer []byte, doc jsondoc.Value, style jsondoc.Style) Value {
 	if buffer == nil {
 		buffer = make([]byte, 0, 3*doc.Size())
 	}
-	text := doc.AppendText(buffer)
+	text := doc.AppendStyled(buffer, style)
 	return Value{Kind: String, isJSON: true, bits: uint64(doc.Size()), text: doc.AppendBinary(text)[:len(text)]}
 }
 
@@ -157,7 +162,7 @@ func JSONError(err error) *errno.Error {
 }
 
 // storeJSON parses a string and appends the resulting document. Invalid JSON is an error in every sql_mode.
-func storeJSON(dst []byte, v *Value, t *Type, c *disk.Column) ([]byte, error) {
+func storeJSON(dst []byte, v *Value, t *Type, c *disk.Column, lastKey bool) ([]byte, error) {
 	switch {
 	case v.isJSON:
 		return v.JSON().AppendBinary(dst), nil
@@ -166,7 +171,7 @@ func storeJSON(dst []byte, v *Value, t *Type, c *disk.Column) ([]byte, error) {
 	case t.Collation == collation.Binary:
 		return nil, errno.New(errno.InvalidJSONCharset, "binary")
 	}
-	doc, err := jsondoc.Parse(v.UTF8(t))
+	doc, err := jsondoc.ParseKeeping(v.UTF8(t), lastKey)
 	if syntax, ok := errors.AsType[*jsondoc.SyntaxError](err); ok {
 		return nil, errno.New(errno.InvalidJSONText, syntax.Problem, syntax.Offset, c.Name)
 	}

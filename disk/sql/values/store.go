@@ -6,18 +6,21 @@ import (
 	"math"
 	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/jsondoc"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
 // StoreOptions holds the session settings that affect how values are stored.
 type StoreOptions struct {
-	Zone     *time.Location
-	DateMode DateMode   // NoZeroDate, NoZeroParts, AllowInvalid, as sql_mode has them
-	Now      *time.Time // the statement's start, which supplies the date for a TIME(n); nil outside a statement
+	Personality personality.Personality
+	Zone        *time.Location
+	DateMode    DateMode   // NoZeroDate, NoZeroParts, AllowInvalid, as sql_mode has them
+	Now         *time.Time // the statement's start, which supplies the date for a TIME(n); nil outside a statement
 
 	secondPass bool // the value is from the second pass through a repeated hour
 }
@@ -53,6 +56,10 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		scalar := v.jsonScalar()
 		v = &scalar
 	}
+	if o.Personality.RoundsFractions() && (v.IsTemporal() || isTemporalType(c.Type.WholeSeconds())) {
+		rounded := v.roundedFor(c, &o)
+		v, o.secondPass = &rounded, o.secondPass || rounded.IsSecondOccurrence()
+	}
 	if v.Kind == String && c.Type == disk.TypeDecimal {
 		restored := RestoreTemporal(*v, t)
 		v = &restored
@@ -71,7 +78,7 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		value, problem = storeFractional(dst, v, t, c, o)
 		return value, problem, nil
 	case c.Type == disk.TypeJSON:
-		value, err = storeJSON(dst, v, t, c)
+		value, err = storeJSON(dst, v, t, c, o.Personality.KeepsLastJSONKey())
 		return value, problem, err
 	case v.fraction > 0 || v.isJSON:
 		converted := v.forOlderColumn(c)
@@ -91,6 +98,10 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		n, problem := toInteger(v, t, c)
 		return form.AppendInt(dst, int64(n), c.ValueBytes(), !c.Unsigned()), problem, nil
 	case disk.TypeFloat, disk.TypeDouble:
+		if v.Kind == String && !v.isEnum && o.Personality.RejectsInvalidValues() { // trailing spaces are valid there
+			trimmed := OfString(TrimSpaces(v.text, latin1))
+			v = &trimmed
+		}
 		x, problem := toDouble(v, c)
 		if math.IsNaN(x) { // only a bound parameter can be NaN
 			return nil, outOfRange(), nil
@@ -122,7 +133,27 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		return nil, problem, errno.New(errno.NotSupportedYet, fmt.Sprintf("writing column %s, whose type is not a MySQL 5.5 type", c.Name))
 	}
 	value, problem = storeString(dst, v, t, c)
+	if o.Personality.RejectsInvalidValues() && problem.Code == 0 {
+		problem = replaceNonASCII(value[len(dst):], c)
+	}
 	return value, problem, nil
+}
+
+// replaceNonASCII replaces the bytes that a column in the character set ascii cannot hold.
+func replaceNonASCII(text []byte, c *disk.Column) (problem StoreWarning) {
+	if info, _ := collation.Lookup(c.Collation); info.Charset != "ascii" {
+		return problem
+	}
+	for i, b := range text {
+		if b >= utf8.RuneSelf {
+			if problem.Code == 0 {
+				problem = incorrectValue("string", nil)
+				problem.Text = escapeBytes(text[i:], badBytesMax)
+			}
+			text[i] = '?'
+		}
+	}
+	return problem
 }
 
 // readsASCII reports whether a column of the given type parses a string as a number or a date.
@@ -526,6 +557,9 @@ func WellFormedLen(text []byte, id uint16) int {
 	info, _ := collation.Lookup(id)
 	if info.CharMax == 1 {
 		return len(text)
+	}
+	if collation.IsNoPad(id) { // these collations cannot compare surrogates
+		return validUTF8Len(text)
 	}
 	charset := collation.CharsetOf(id)
 	if charset.Formed(text) {

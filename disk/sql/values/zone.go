@@ -8,9 +8,11 @@ import (
 	"sync"
 	"time"
 	_ "time/tzdata" // the host may lack a time zone database
+
+	"github.com/pandabeardb/panda/disk/personality"
 )
 
-// The range of a time zone's offset, in minutes.
+// The range of a time zone's offset, in minutes. MySQL 8 allows one more hour on each side.
 const (
 	zoneOffsetMin = -(12*60 + 59)
 	zoneOffsetMax = 13 * 60
@@ -20,7 +22,17 @@ const (
 const zonePartsMax = 4
 
 // ParseTimeZone accepts SYSTEM, an offset such as +01:30, or a zone name. It also returns the canonical spelling.
-func ParseTimeZone(name string) (*time.Location, string, bool) {
+func ParseTimeZone(name string) (*time.Location, string, bool) { return parseTimeZone(name, 60) }
+
+// ParseTimeZoneFor is like ParseTimeZone, but accepts only the offsets that a personality allows.
+func ParseTimeZoneFor(p personality.Personality, name string) (*time.Location, string, bool) {
+	if p.HasRevisedFunctions() {
+		return ParseTimeZone(name)
+	}
+	return parseTimeZone(name, 0)
+}
+
+func parseTimeZone(name string, extraMinutes int) (*time.Location, string, bool) {
 	if strings.EqualFold(name, "SYSTEM") {
 		return time.Local, "SYSTEM", true
 	}
@@ -38,7 +50,7 @@ func ParseTimeZone(name string) (*time.Location, string, bool) {
 	if name[0] == '-' {
 		offset = -offset
 	}
-	if !found || err != nil || err2 != nil || m >= 60 || offset < zoneOffsetMin || offset > zoneOffsetMax {
+	if !found || err != nil || err2 != nil || m >= 60 || offset < zoneOffsetMin-extraMinutes || offset > zoneOffsetMax+extraMinutes {
 		return nil, "", false
 	}
 	name = fmt.Sprintf("%c%02d:%02d", name[0], h, m)

@@ -2,6 +2,7 @@ package variables
 
 import (
 	"math"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -20,6 +21,9 @@ type Change struct {
 
 // Name returns the variable's name. For an alias, it returns the target's name.
 func (c *Change) Name() string { return sysVars[aliasTargets[c.index]].name }
+
+// WrittenName is like Name, but does not resolve an alias.
+func (c *Change) WrittenName() string { return sysVars[c.index].name }
 
 // Number returns the new value of an integer variable, the position of an enumerated one, or 0 or 1 for a boolean.
 func (c *Change) Number() uint64 { return c.value.number }
@@ -40,8 +44,11 @@ func (s *Session) Set(name string, scope ast.Scope, v *values.Value) (warnings [
 // Warnings report an adjusted value, or a deprecated name or value. The caller has checked the privilege to set global
 // values.
 func (s *Session) Check(keyCache, name string, scope ast.Scope, v *values.Value) (c Change, warnings []*errno.Error, err error) {
-	if c.index, err = lookupIndex(name); err != nil {
+	if c.index, err = s.global.lookup(name); err != nil {
 		return c, nil, err
+	}
+	if (strings.EqualFold(keyCache, "persist") || strings.EqualFold(keyCache, "persist_only")) && s.global.personality.HasNewerVariables() {
+		return c, nil, errno.New(errno.NotSupportedYet, "SET PERSIST")
 	}
 	r := &sysVars[c.index]
 	if c.keyCache, err = r.resolveKeyCache(keyCache); err != nil {
@@ -72,7 +79,9 @@ func (s *Session) Check(keyCache, name string, scope ast.Scope, v *values.Value)
 	case c.dropsKeyCache():
 		return c, warnings, errno.New(errno.WarnCantDropDefaultKeycache)
 	}
-	if warning := unsupportedWarning(r, c.value); warning != nil {
+	if warning := unsupportedWarning(r, c.value); warning != nil && r.flags&newer != 0 {
+		return c, nil, warning
+	} else if warning != nil {
 		warnings = append(warnings, warning)
 	}
 	if instead, old := deprecatedNames[r.name]; old {

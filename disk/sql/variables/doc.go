@@ -1,4 +1,4 @@
-// Package variables implements the system variables and status variables of MySQL 5.5.
+// Package variables implements the system variables and status variables of MySQL.
 //
 // Package sql has one Global for the server and one Session per connection. SET, SHOW VARIABLES and
 // @@name access variables by name. Statements read the frequently used ones from plain fields of Session,
@@ -9,6 +9,9 @@
 // formats values (kinds.go, lookupkinds.go, mode.go). support.go says which variables have an effect
 // in this server, and option.go sets them from options. SET first checks all its assignments, and then
 // applies them (change.go).
+//
+// The personality of MySQL 8.4 has other defaults (defaults.go), more variables (newertable.go), and lists
+// other names (visibility.go).
 //
 // Status and SessionStatus (status.go) hold the counters of SHOW STATUS, which counters.go lists.
 //

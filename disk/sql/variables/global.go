@@ -5,10 +5,15 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"github.com/pandabeardb/panda/disk/personality"
 )
 
 // Global holds the global values of the system variables. New sessions start with them.
 type Global struct {
+	personality personality.Personality
+	defaults    []setting
+
 	mu       sync.Mutex // serializes writers
 	settings atomic.Pointer[[]setting]
 	template atomic.Pointer[Session] // copied for each new session
@@ -20,12 +25,16 @@ type Global struct {
 	keyCaches keyCaches
 }
 
-// NewGlobal returns the default values. The callback `changed`, which may be nil, is called with a variable's name
+// NewGlobal is NewGlobalFor with the personality of MySQL 5.5.
+func NewGlobal(changed func(name string)) *Global { return NewGlobalFor(personality.MySQL55, changed) }
+
+// NewGlobalFor returns the default values. The callback `changed`, which may be nil, is called with a variable's name
 // after its global value is set, possibly by several goroutines at once.
-func NewGlobal(changed func(name string)) *Global {
-	g := &Global{onChange: changed, isSet: make([]atomic.Bool, len(sysVars)), maxima: map[index]uint64{}}
+func NewGlobalFor(p personality.Personality, changed func(name string)) *Global {
+	g := &Global{personality: p, onChange: changed, isSet: make([]atomic.Bool, len(sysVars)), maxima: map[index]uint64{}}
 	g.keyCaches.byName = map[string]map[index]setting{}
-	first := slices.Clone(defaultSettings)
+	g.loadDefaults()
+	first := g.defaults
 	g.settings.Store(&first)
 	fields := &Session{global: g, base: first}
 	for i := range sysVars {
@@ -72,7 +81,7 @@ func (g *Global) Number(name string) uint64 { return g.get(indexes[name]).number
 // Text returns a value as SHOW VARIABLES prints it. The variable must exist.
 func (g *Global) Text(name string) string {
 	i := indexes[name]
-	return sysVars[i].kind.format(g.get(i))
+	return g.kindOf(i).format(g.get(i))
 }
 
 // LogsToTable reports whether the server is writing to the log table general_log or slow_log.

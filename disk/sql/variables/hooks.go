@@ -147,6 +147,7 @@ var fieldHooks = map[string]hook{
 	"interactive_timeout":                     durationHook(func(s *Session) *time.Duration { return &s.InteractiveTimeout }),
 	"net_read_timeout":                        durationHook(func(s *Session) *time.Duration { return &s.NetReadTimeout }),
 	"net_write_timeout":                       durationHook(func(s *Session) *time.Duration { return &s.NetWriteTimeout }),
+	"max_execution_time":                      uint64Hook(func(s *Session) *uint64 { return &s.MaxExecutionTime }),
 	"long_query_time": func(s *Session, v setting) {
 		s.LongQueryTime = time.Duration(math.Float64frombits(v.number) * float64(time.Second))
 	},

@@ -111,5 +111,5 @@ func (g *Global) Assign(a Assignment) {
 
 // AssignDefault does what SET GLOBAL name = DEFAULT does.
 func (g *Global) AssignDefault(name string) {
-	g.Assign(Assignment{name, defaultSettings[indexes[name]]})
+	g.Assign(Assignment{name, g.defaults[indexes[name]]})
 }

@@ -15,7 +15,10 @@ func (g *Global) Configure(name, option string) error {
 	if err != nil {
 		return err
 	}
-	s, err := sysVars[i].parseOption(option)
+	s, err := sysVars[i].withKind(g.kindOf(i)).parseOption(option)
+	if v := values.OfString([]byte(option)); err == nil {
+		s, err = g.adaptToPersonality(&sysVars[i], s, &v)
+	}
 	if err == nil {
 		g.set(i, s)
 	}
@@ -28,11 +31,16 @@ func Normalize(name, option string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	s, err := sysVars[i].parseOption(option)
+	r := &sysVars[i]
+	s, err := r.parseOption(option)
+	if k := newerKinds[r.name]; err != nil && k != nil { // Configure decides whether the personality has the value
+		r = r.withKind(k)
+		s, err = r.parseOption(option)
+	}
 	if err != nil {
 		return "", err
 	}
-	return sysVars[i].kind.format(s), nil
+	return r.kind.format(s), nil
 }
 
 // IsText reports whether a variable accepts any string, such as a file name.
@@ -83,16 +91,13 @@ func IsSettable(name string) bool {
 // IsBoolean reports whether the variable is a switch.
 func IsBoolean(name string) bool {
 	i, known := indexes[name]
-	if known {
-		_, known = sysVars[i].kind.(boolKind)
-	}
-	return known
+	return known && isSwitch(sysVars[i].kind)
 }
 
 func (r *sysVar) parseOption(option string) (setting, error) {
 	v := values.OfString([]byte(option))
 	switch r.kind.(type) {
-	case integerKind:
+	case integerKind, retentionKind:
 		n, err := parseSize(option)
 		if err != nil {
 			return setting{}, fmt.Errorf("%s: %q is not a number", r.name, option)
@@ -104,10 +109,10 @@ func (r *sysVar) parseOption(option string) (setting, error) {
 			return setting{}, fmt.Errorf("%s: %q is not a number", r.name, option)
 		}
 		v = values.OfDouble(x)
-	case boolKind, enumKind:
+	case boolKind, readOnlyKind, superReadOnlyKind, enumKind:
 		if n, err := parseUint(option); err == nil {
 			v = values.OfUint(n)
-		} else if _, ok := r.kind.(boolKind); ok && (strings.EqualFold(option, "true") || strings.EqualFold(option, "false")) {
+		} else if isSwitch(r.kind) && (strings.EqualFold(option, "true") || strings.EqualFold(option, "false")) {
 			v = values.OfBool(strings.EqualFold(option, "true"))
 		}
 	case stringKind:

@@ -60,14 +60,6 @@ func (g *Global) IsActive(plugin string) bool {
 	return g.IsInstalled(plugin) || g.Number(plugin+"_enabled") != 0
 }
 
-// isListed reports whether SHOW VARIABLES has a variable.
-func (g *Global) isListed(r *sysVar) bool {
-	if r.flags&later != 0 {
-		return g.ReportsLaterVersion()
-	}
-	return r.flags&unlisted == 0 || pluginOf(r.name) != "" && g.IsActive(pluginOf(r.name))
-}
-
 // AddPluginStatus adds status variables that SHOW STATUS lists before Rpl_status. It must be called before the server
 // accepts clients.
 func (st *Status) AddPluginStatus(each func(f func(name, value string))) {

@@ -48,6 +48,7 @@ type Session struct {
 	RowLockWait, TableLockWait                                       time.Duration // innodb_lock_wait_timeout, lock_wait_timeout
 	WaitTimeout, InteractiveTimeout, NetReadTimeout, NetWriteTimeout time.Duration
 	LongQueryTime                                                    time.Duration
+	MaxExecutionTime                                                 uint64 // in milliseconds
 
 	// Statements also set this field and those below.
 	LastInsertID, InsertID   uint64
@@ -106,7 +107,7 @@ func (s *Session) put(i index, value setting) {
 
 // Get returns @@name, @@session.name or @@global.name.
 func (s *Session) Get(name string, scope ast.Scope) (values.Value, error) {
-	i, err := lookupIndex(name)
+	i, err := s.global.lookup(name)
 	if err != nil {
 		return values.Value{}, err
 	}
@@ -116,9 +117,9 @@ func (s *Session) Get(name string, scope ast.Scope) (values.Value, error) {
 	case err != nil:
 		return values.Value{}, err
 	case isGlobal:
-		return r.kind.value(s.global.get(i)), nil
+		return s.global.shownValue(i, s.global.get(i)), nil
 	}
-	return r.kind.value(s.get(i)), nil
+	return s.global.shownValue(i, s.get(i)), nil
 }
 
 // DefersLogFlush reports whether commits return without waiting for the disk: innodb_flush_log_at_trx_commit is 0 or
@@ -128,7 +129,7 @@ func (s *Session) DefersLogFlush() bool { return s.global.get(flushLogAtCommitIn
 // Text returns the session value as SHOW VARIABLES prints it. The variable must exist.
 func (s *Session) Text(name string) string {
 	i := indexes[name]
-	return sysVars[i].kind.format(s.get(i))
+	return s.global.kindOf(i).format(s.get(i))
 }
 
 func (s *Session) check(i index, isGlobal bool, v *values.Value) (value setting, warnings []*errno.Error, err error) {
@@ -161,8 +162,8 @@ func (s *Session) check(i index, isGlobal bool, v *values.Value) (value setting,
 			err = wrongValue(r, formatValue(v))
 		}
 		return value, warnings, err
-	case isGlobal:
-		return defaultSettings[aliasTargets[i]], nil, nil
+	case isGlobal, r.flags&(newer|hasGlobal) == newer:
+		return s.global.defaults[aliasTargets[i]], nil, nil
 	case r.flags&hasGlobal == 0 && getters[i] != nil && r.name != "timestamp" && r.name != "pseudo_thread_id":
 		return value, nil, errno.New(errno.NoDefault, r.name)
 	case r.flags&hasGlobal == 0, r.name == "foreign_key_checks", r.name == "unique_checks": // for the last two, DEFAULT also means off
@@ -176,10 +177,15 @@ func (s *Session) check(i index, isGlobal bool, v *values.Value) (value setting,
 // checkKind validates a value by the variable's kind. In a session's list of flags, "default" means the global value.
 func (s *Session) checkKind(i index, isGlobal bool, v *values.Value) (value setting, cut bool, err error) {
 	r := &sysVars[i]
-	if k, ok := r.kind.(flagSetKind); ok && !isGlobal {
-		return k.checkWithDefaults(r, v, s.global.get(i).number)
+	if k, ok := s.global.kindOf(i).(flagSetKind); ok && isGlobal {
+		return k.checkWithDefaults(r, v, s.global.defaults[i].number&(1<<len(k)-1))
+	} else if ok {
+		return k.checkWithDefaults(r, v, s.global.get(i).number&(1<<len(k)-1))
 	}
-	return r.kind.check(r, v)
+	if value, cut, err = s.global.kindOf(i).check(r, v); err == nil {
+		value, err = s.global.adaptToPersonality(r, value, v)
+	}
+	return value, cut, err
 }
 
 // legacySearchDepth is the optimizer_search_depth that selects the search of MySQL 5.0.
@@ -219,14 +225,14 @@ func deprecationWarning(name, instead string) *errno.Error {
 
 // Each calls f for each row of SHOW VARIABLES, in order.
 func (s *Session) Each(scope ast.Scope, f func(name, value string)) {
-	for i := range sysVars {
+	for _, i := range listOrder() {
 		r := &sysVars[i]
 		switch {
 		case !s.global.isListed(r):
 		case scope != ast.ScopeGlobal && r.flags&hasSession != 0:
-			f(r.name, r.kind.format(s.get(index(i))))
+			f(r.name, s.global.shownText(i, s.get(i)))
 		case r.flags&hasGlobal != 0:
-			f(r.name, r.kind.format(s.global.get(index(i))))
+			f(r.name, s.global.shownText(i, s.global.get(i)))
 		}
 	}
 }
@@ -249,7 +255,7 @@ func (s *Session) SetNames(charset string, collation uint16) error {
 // SetHandshakeCollation applies the collation that a new client requested. If that collation is unknown, or is the
 // server's default for clients, the server's settings are kept.
 func (s *Session) SetHandshakeCollation(id uint16) {
-	if _, known := collation.Lookup(id); !known || s.get(indexes["character_set_client"]).number == uint64(id) {
+	if !collation.Exists(s.global.personality, id) || s.get(indexes["character_set_client"]).number == uint64(id) {
 		return
 	}
 	for _, name := range []string{"character_set_client", "character_set_results", "collation_connection"} {

@@ -11,7 +11,7 @@ import (
 func (s *Session) CheckNames(a *ast.Assignment) (uint16, error) {
 	id := uint16(s.global.Number("character_set_client")) // DEFAULT
 	if a.Charset != "" {
-		id = collation.DefaultOf(a.Charset)
+		id = collation.DefaultFor(s.global.personality, a.Charset)
 	}
 	x, known := collation.Lookup(id)
 	if !known || id == 0 {
@@ -21,7 +21,7 @@ func (s *Session) CheckNames(a *ast.Assignment) (uint16, error) {
 	if _, _, err := s.Check("", "character_set_client", ast.ScopeSession, &name); err != nil || a.Collation == "" {
 		return id, err
 	}
-	named := collation.ByName(a.Collation)
+	named := collation.Resolve(s.global.personality, a.Collation)
 	if named == 0 {
 		return 0, errno.New(errno.UnknownCollation, a.Collation)
 	}

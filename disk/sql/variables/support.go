@@ -12,14 +12,15 @@ import (
 var Support = support.Lists{
 	Working: []support.Group{
 		{Note: "access", Names: `automatic_sp_privileges init_connect init_file local_infile max_connect_errors max_connections max_user_connections
+			activate_all_roles_on_login auto_generate_certs print_identified_with_as_hex
 			old_passwords read_only secure_auth secure_file_priv skip_name_resolve skip_networking skip_show_database
-			ssl_ca ssl_capath ssl_cert ssl_cipher ssl_key`},
+			ssl_ca ssl_capath ssl_cert ssl_cipher ssl_key tls_version`},
 		{Note: "connections", Names: `connect_timeout interactive_timeout max_allowed_packet max_prepared_stmt_count net_read_timeout net_write_timeout
 			port socket wait_timeout`},
 		{Note: "character sets, names and time", Names: `character_set_client character_set_connection character_set_database character_set_filesystem character_set_results
 			character_set_server collation_connection collation_database collation_server default_week_format lc_time_names
 			lower_case_table_names time_zone timestamp`},
-		{Note: "statements", Names: `auto_increment_increment auto_increment_offset default_storage_engine div_precision_increment event_scheduler
+		{Note: "statements", Names: `auto_increment_increment auto_increment_offset cte_max_recursion_depth default_storage_engine div_precision_increment event_scheduler
 			explicit_defaults_for_timestamp foreign_key_checks group_concat_max_len identity insert_id last_insert_id max_error_count max_heap_table_size max_join_size max_sp_recursion_depth
 			profiling profiling_history_size rand_seed1 rand_seed2 server_id sql_auto_is_null sql_big_selects sql_max_join_size sql_mode sql_notes
 			sql_quote_show_create sql_safe_updates sql_select_limit sql_warnings storage_engine updatable_views_with_limit`},
@@ -28,6 +29,7 @@ var Support = support.Lists{
 		{Note: "table locks of MyISAM and MEMORY; `concurrent_insert = ALWAYS` acts as `AUTO`", Names: `concurrent_insert low_priority_updates sql_low_priority_updates`},
 		{Note: "when OFF, each column of an InnoDB key is limited to 767 bytes", Names: `innodb_large_prefix`},
 		{Note: "with FORCE, the automatic repair of a MyISAM table may drop damaged rows", Names: `myisam_recover_options`},
+		{Note: "panda's own: the MySQL release that a new data directory behaves like, 5.5 or 8.4", Names: `panda_mysql_version`},
 		{Note: "panda's own: the version that is reported to clients, such as 5.7.44", Names: `panda_reported_version`},
 		{Note: "replication as a slave", Names: `init_slave max_relay_log_size relay_log relay_log_index relay_log_info_file relay_log_purge relay_log_recovery
 			relay_log_space_limit report_host report_password report_port report_user slave_compressed_protocol slave_exec_mode slave_load_tmpdir
@@ -93,10 +95,10 @@ var Support = support.Lists{
 		{Note: "invalid table options cause warnings, never errors", Names: `innodb_strict_mode=OFF`},
 		{Note: "CREATE TABLE does not look for leftover MyISAM files that have no table definition", Names: `keep_files_on_create=OFF`},
 		{Note: "error messages are in English", Names: `lc_messages=en_US|en_GB`},
-		{Note: "there are no performance_schema tables", Names: `performance_schema=OFF`},
+		{Note: "performance_schema has no instruments", Names: `performance_schema=OFF`},
 		{Note: "use `panda export` to read damaged tables", Names: `innodb_force_recovery=0`, Refused: true},
 	},
-}
+}.Join(newerSupport)
 
 // The constant `descriptive` lists the purely informational variables.
 const descriptive = `character_set_system error_count external_user gtid_mode have_compress have_crypt have_csv have_dynamic_loading have_geometry have_innodb
@@ -104,14 +106,20 @@ const descriptive = `character_set_system error_count external_user gtid_mode ha
 	large_files_support large_page_size license locked_in_memory lower_case_file_system protocol_version proxy_user system_time_zone version
 	version_comment version_compile_machine version_compile_os warning_count`
 
+// newerDescriptive lists the purely informational ones among newerVars.
+const newerDescriptive = ` gtid_executed have_statement_timeout server_uuid`
+
 var supportByName = Support.Index()
 
 // IsOption reports whether an option may set a variable. The variable must have a global value, and must not be purely
 // informational.
 func IsOption(name string) bool {
 	i, ok := indexes[name]
-	return ok && sysVars[i].flags&hasGlobal != 0 && !slices.Contains(strings.Fields(descriptive), name)
+	return ok && sysVars[i].flags&hasGlobal != 0 && !slices.Contains(strings.Fields(descriptive+newerDescriptive), name)
 }
+
+// HasEffect reports whether a variable changes what this server does.
+func HasEffect(name string) bool { return supportByName[name].Class == support.Working }
 
 // unsupportedWarning returns the warning for a SET whose value will have no effect, or nil.
 func unsupportedWarning(r *sysVar, value setting) *errno.Error {

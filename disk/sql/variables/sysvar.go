@@ -24,8 +24,9 @@ const (
 	hasSession               // each connection has its own value
 	readOnly                 // cannot be set at run time
 	sessionReadOnly          // has a session value, which SET SESSION may not change
-	unlisted                 // MySQL 5.5 lacks it, or has it in a plugin: SHOW VARIABLES omits it
+	unlisted                 // MySQL 5.5 lacks it, or has it in a plugin: its SHOW VARIABLES omits it
 	later                    // MySQL 5.7 has it: SHOW VARIABLES lists it if the server reports a version after 5.5
+	newer                    // only the personality of MySQL 8.4 has it
 	bothScopes      = hasGlobal | hasSession
 )
 
@@ -65,6 +66,20 @@ var aliases = map[string]string{
 	"transaction_isolation":      "tx_isolation",
 	"transaction_read_only":      "tx_read_only",
 	"panda_reported_version":     "version",
+
+	"binlog_expire_logs_seconds":  "expire_logs_days",
+	"super_read_only":             "read_only",
+	"init_replica":                "init_slave",
+	"log_replica_updates":         "log_slave_updates",
+	"replica_compressed_protocol": "slave_compressed_protocol",
+	"replica_exec_mode":           "slave_exec_mode",
+	"replica_load_tmpdir":         "slave_load_tmpdir",
+	"replica_net_timeout":         "slave_net_timeout",
+	"replica_skip_errors":         "slave_skip_errors",
+	"replica_transaction_retries": "slave_transaction_retries",
+	"replica_type_conversions":    "slave_type_conversions",
+	"sql_replica_skip_counter":    "sql_slave_skip_counter",
+	"sync_source_info":            "sync_master_info",
 }
 
 // An index is a variable's position in sysVars. An alias's setting is stored at the index of its target.
@@ -118,7 +133,7 @@ func (r *sysVar) parse(printed string) (setting, error) {
 	}
 	v := values.OfString([]byte(printed))
 	switch r.kind.(type) {
-	case integerKind:
+	case integerKind, retentionKind:
 		n, err := parseUint(printed)
 		if err != nil {
 			return setting{}, err

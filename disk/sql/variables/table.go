@@ -1,8 +1,15 @@
 package variables
 
-// sysVars defines the variables of MySQL 5.5.9 in the order of SHOW VARIABLES: name, scope, kind and default. The
+import "slices"
+
+// sysVars defines all variables.
+var sysVars = slices.Concat(commonVars, newerVars)
+
+// commonVars defines the variables that every personality has, mostly those of MySQL 5.5.9: name, scope, kind and default. The
 // ranges are those that MySQL enforces.
-var sysVars = []sysVar{
+var commonVars = []sysVar{
+	{"activate_all_roles_on_login", hasGlobal | unlisted, boolKind{}, "OFF"},
+	{"auto_generate_certs", hasGlobal | readOnly | unlisted, boolKind{}, "ON"},
 	{"auto_increment_increment", bothScopes, integerKind{1, 65535, 1}, "1"},
 	{"auto_increment_offset", bothScopes, integerKind{1, 65535, 1}, "1"},
 	{"autocommit", bothScopes, boolKind{}, "ON"},
@@ -31,6 +38,7 @@ var sysVars = []sysVar{
 	{"completion_type", bothScopes, enumKind{"NO_CHAIN", "CHAIN", "RELEASE"}, "NO_CHAIN"},
 	{"concurrent_insert", hasGlobal, enumKind{"NEVER", "AUTO", "ALWAYS"}, "AUTO"},
 	{"connect_timeout", hasGlobal, integerKind{2, 31536000, 1}, "10"},
+	{"cte_max_recursion_depth", bothScopes | unlisted, integerKind{0, 1<<32 - 1, 1}, "1000"},
 	{"datadir", hasGlobal | readOnly, stringKind{}, "/var/lib/mysql/"},
 	{"date_format", hasGlobal | readOnly, stringKind{}, "%Y-%m-%d"},
 	{"datetime_format", hasGlobal | readOnly, stringKind{}, "%Y-%m-%d %H:%i:%s"},
@@ -209,6 +217,7 @@ var sysVars = []sysVar{
 	{"optimizer_search_depth", bothScopes, integerKind{0, 63, 1}, "62"},
 	{"optimizer_switch", bothScopes, flagSetKind{"index_merge", "index_merge_union", "index_merge_sort_union", "index_merge_intersection", "engine_condition_pushdown"}, "index_merge=on,index_merge_union=on,index_merge_sort_union=on,index_merge_intersection=on,engine_condition_pushdown=on"},
 	{"panda_optimizer", bothScopes, boolKind{}, "ON"},
+	{"panda_mysql_version", hasGlobal | readOnly | unlisted, stringKind{}, "5.5"},
 	{"panda_reported_version", hasGlobal | readOnly | unlisted, versionKind{}, Version},
 	{"panda_stale_reads", bothScopes | unlisted, boolKind{}, "OFF"},
 	{"performance_schema", hasGlobal | readOnly, boolKind{}, "OFF"},
@@ -231,6 +240,7 @@ var sysVars = []sysVar{
 	{"plugin_dir", hasGlobal | readOnly, stringKind{}, "/usr/lib/mysql/plugin"},
 	{"port", hasGlobal | readOnly, integerKind{0, unlimited, 1}, "3306"},
 	{"preload_buffer_size", bothScopes, integerKind{1024, 1073741824, 1}, "32768"},
+	{"print_identified_with_as_hex", bothScopes | unlisted, boolKind{}, "OFF"},
 	{"profiling", bothScopes, boolKind{}, "OFF"},
 	{"profiling_history_size", bothScopes, integerKind{0, 100, 1}, "15"},
 	{"protocol_version", hasGlobal | readOnly, integerKind{0, unlimited, 1}, "10"},
@@ -247,7 +257,7 @@ var sysVars = []sysVar{
 	{"rand_seed2", hasSession, integerKind{0, unlimited, 1}, "0"},
 	{"range_alloc_block_size", bothScopes, integerKind{4096, unlimited, 1024}, "4096"},
 	{"read_buffer_size", bothScopes, integerKind{8192, 2147479552, 4096}, "131072"},
-	{"read_only", hasGlobal, boolKind{}, "OFF"},
+	{"read_only", hasGlobal, readOnlyKind{}, "OFF"},
 	{"read_rnd_buffer_size", bothScopes, integerKind{1, 2147483647, 1}, "262144"},
 	{"relay_log", hasGlobal | readOnly, stringKind{}, null},
 	{"relay_log_index", hasGlobal | readOnly, stringKind{}, null},
@@ -322,6 +332,7 @@ var sysVars = []sysVar{
 	{"time_zone", bothScopes, timeZoneKind{}, "SYSTEM"},
 	{"timed_mutexes", hasGlobal, boolKind{}, "OFF"},
 	{"timestamp", hasSession, integerKind{0, unlimited, 1}, "0"},
+	{"tls_version", hasGlobal | readOnly | unlisted, setKind{nonEmpty: true, names: []string{"TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"}}, "TLSv1,TLSv1.1,TLSv1.2,TLSv1.3"},
 	{"tmp_table_size", bothScopes, integerKind{1024, unlimited, 1}, "16777216"},
 	{"tmpdir", hasGlobal | readOnly, stringKind{}, "/tmp"},
 	{"transaction_alloc_block_size", bothScopes, integerKind{1024, unlimited, 1024}, "8192"},

@@ -27,15 +27,13 @@ type Schema struct {
 	names   []string
 }
 
-const versionID = 50509 // the MySQL version that the definitions are written for
-
 // New parses the table definitions and returns their Schema.
 func New(name string, tables ...Table) (*Schema, error) {
 	s := &Schema{Name: name, sources: map[string]*planner.Source{}}
 	utf8 := collation.ByName("utf8_general_ci")
 	given := &ddl.Defaults{Engine: "MEMORY", Collation: utf8, Warn: func(string, *errno.Error) {}}
 	for _, t := range tables {
-		statement, _, err := parser.Parse([]byte(t.Definition), &parser.Options{Charset: utf8, Version: versionID})
+		statement, _, err := parser.Parse([]byte(t.Definition), &parser.Options{Charset: utf8})
 		if err != nil {
 			return nil, err
 		}

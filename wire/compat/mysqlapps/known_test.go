@@ -107,9 +107,9 @@ var rules = []rule{
 	{"MD5() or TIME_FORMAT() in a view uses the reading session's character set in MySQL, and the creating session's in panda", func(f *finding) bool {
 		return f.got.code == 1267 && f.want.code == 0 && f.earlier(`^CREATE .*VIEW .*(MD5|TIME_FORMAT)\(`) && f.earlier(`^SET NAMES latin1`)
 	}},
-	{"in a multi-table UPDATE, MySQL stores zero for the DEFAULT of a column with DEFAULT CURRENT_TIMESTAMP", func(f *finding) bool {
+	{"in a multi-table UPDATE, MySQL stores zero or NULL for the DEFAULT of a column with DEFAULT CURRENT_TIMESTAMP", func(f *finding) bool {
 		return f.says(`^UPDATE .*(JOIN|, ).* SET .*dt\d+ = DEFAULT`) && f.earlier(`DEFAULT CURRENT_TIMESTAMP`) &&
-			f.stateDiffersOnlyIn(func(_, want string) bool { return want == "0000-00-00 00:00:00" })
+			f.stateDiffersOnlyIn(func(_, want string) bool { return want == "0000-00-00 00:00:00" || want == "NULL" })
 	}},
 	{"MySQL does not find a key of GROUP BY in the WHERE clause of a subquery in HAVING", func(f *finding) bool {
 		return f.refusedWith(1054, `\ba\d+\.\w+' in 'where clause'`) && f.mentions(`GROUP BY .*\.`+f.refusedName()+`\b.* HAVING .*\(SELECT .* WHERE .*\.`+f.refusedName()+`\b`)

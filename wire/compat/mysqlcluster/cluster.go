@@ -53,6 +53,7 @@ func Start(t testing.TB, o Options) *Cluster {
 	for range o.Nodes {
 		c.Add().Start()
 	}
+	c.Nodes[0].Must("/*!80000 CREATE USER root@'%%' */")
 	c.Nodes[0].Must("GRANT ALL ON *.* TO root@'%%' WITH GRANT OPTION")
 	c.Nodes[0].Order("init", "--mysql")
 	for _, n := range c.Nodes[1:] {

@@ -98,6 +98,14 @@ func StartMySQL80(t testing.TB, dir string, options ...string) *Server {
 	return startNewer(t, Home(t, "mysql-8.0"), dir, []string{"--loose-mysqlx=OFF", "--default-authentication-plugin=mysql_native_password"}, options)
 }
 
+// StartMySQL84 is StartMySQL57 for MySQL 8.4, with grant tables. It sets the character set that Oracle's builds have by
+// default; conda-forge's build has utf8mb3.
+func StartMySQL84(t testing.TB, dir string, options ...string) *Server {
+	t.Helper()
+	always := []string{"--loose-mysqlx=OFF", "--character-set-server=utf8mb4", "--collation-server=utf8mb4_0900_ai_ci"}
+	return startNewer(t, Home(t, "mysql-8.4"), dir, always, append([]string{"--skip-grant-tables=0"}, options...))
+}
+
 func startNewer(t testing.TB, home, dir string, always, options []string) *Server {
 	t.Helper()
 	program := filepath.Join(home, "bin", "mysqld")

@@ -35,4 +35,5 @@
 // Write the statements without answers and run go test -run TestScripts/TOPIC -rewrite in the package. That
 // needs MySQL 5.5.9, which `make peers` installs. Scripts named later-*.txt are recorded from MySQL 5.7.
 // Scripts named corrected-*.txt cover bugs that both 5.5.9 and 5.7 have, and are recorded from MySQL 8.0.
+// Scripts named mysql8-*.txt run under the 8.4 personality, and are recorded from MySQL 8.4.
 package sqlscript

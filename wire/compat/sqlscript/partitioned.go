@@ -33,7 +33,7 @@ func RunPartitioned(t *testing.T, different map[string]string) {
 		return s.prefix != "plan" && s.prefix != "columns" && !strings.HasPrefix(s.statement, "SHOW CREATE TABLE") &&
 			!slices.ContainsFunc(slices.Collect(maps.Keys(different)), func(part string) bool { return strings.Contains(s.statement, part) })
 	}
-	for _, file := range files {
+	for _, file := range slices.DeleteFunc(files, isFor84) {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) { runAdapted(t, socket, file, adapt) })
 	}
 	if partitioned == 0 {

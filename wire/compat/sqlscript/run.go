@@ -21,9 +21,17 @@ func Run(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no scripts: %v", err)
 	}
-	socket := StartServer(t)
+	socket, socket84 := StartServer(t), ""
+	owner := t
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
+			if isFor84(file) {
+				if socket84 == "" {
+					socket84 = startServer84(owner)
+				}
+				runFile(t, socket84, file)
+				return
+			}
 			prefix, _, _ := strings.Cut(filepath.Base(file), "-")
 			if start := newerJudges[prefix]; *Rewrite && start != nil {
 				runFile(t, start(t, t.TempDir(), "--sql-mode=", "--character-set-server=latin1", "--collation-server=latin1_swedish_ci").Socket(), file)
@@ -37,15 +45,30 @@ func Run(t *testing.T) {
 // newerJudges maps the prefix of a script's name to the server that records the script.
 var newerJudges = map[string]func(testing.TB, string, ...string) *mysqld.Server{"later": mysqld.StartMySQL57, "corrected": mysqld.StartMySQL80}
 
+func isFor84(file string) bool { return strings.HasPrefix(filepath.Base(file), "mysql8-") }
+
+const noSync = "--innodb-flush-log-at-trx-commit=0"
+
 // StartServer starts panda in this process, or MySQL for -rewrite, and returns its socket.
 func StartServer(t *testing.T) string {
-	const noSync = "--innodb-flush-log-at-trx-commit=0"
 	if *Rewrite {
 		return mysqld.Start(t, mysqld.NewDir(t), "--skip-grant-tables=0", noSync).Socket()
 	}
+	return startPanda(t)
+}
+
+// startServer84 is like StartServer, for the 8.4 personality and MySQL 8.4.
+func startServer84(t *testing.T) string {
+	if *Rewrite {
+		return mysqld.StartMySQL84(t, t.TempDir(), "--skip-log-bin", noSync).Socket()
+	}
+	return startPanda(t, "--panda-mysql-version=8.4")
+}
+
+func startPanda(t *testing.T, options ...string) string {
 	socket := filepath.Join(t.TempDir(), "socket")
-	config, exit := panda.Read([]string{"--no-defaults", "--datadir=" + t.TempDir(), "--tmpdir=" + t.TempDir(), "--socket=" + socket,
-		"--skip-networking", "--max-allowed-packet=64M", noSync})
+	config, exit := panda.Read(append([]string{"--no-defaults", "--datadir=" + t.TempDir(), "--tmpdir=" + t.TempDir(), "--socket=" + socket,
+		"--skip-networking", "--max-allowed-packet=64M", noSync}, options...))
 	if exit != nil {
 		t.Fatal(exit)
 	}
@@ -75,6 +98,9 @@ func runAdapted(t *testing.T, socket, file string, adapt func(c *mysqld.Conn, s 
 		c, err := mysqld.Dial(socket, user)
 		if err == nil {
 			t.Cleanup(func() { c.Close() })
+			if isFor84(file) {
+				setup = "SET NAMES utf8mb4; " + setup
+			}
 			err = c.Each(setup, nil)
 		}
 		if err != nil {

@@ -155,11 +155,13 @@ func (c *Conn) handshake(o Options) error {
 	p, err = c.Receive()
 	if err == nil && p[0] == isEOF { // the server requests another plugin, or sends a new scramble
 		name, rest, _ := bytes.Cut(p[1:], []byte{0})
-		if string(name) != native {
-			return fmt.Errorf("the account requires the authentication plugin %q, which this client does not support", name)
-		}
-		if err = c.Reply(prove(password, bytes.TrimSuffix(rest, []byte{0}))); err == nil {
-			_, err = c.Receive()
+		switch scramble = bytes.Clone(bytes.TrimSuffix(rest, []byte{0})); string(name) {
+		case native:
+			_, err = c.exchange(prove(password, scramble))
+		case cachingSHA2:
+			err = c.authenticateSHA2(o, scramble)
+		default:
+			err = fmt.Errorf("the account requires the authentication plugin %q, which this client does not support", name)
 		}
 	}
 	if err != nil {

@@ -7,7 +7,8 @@
 // A Space gives the memory budget and the directory for files. A Buffer accepts rows and can then
 // be read any number of times, each time through a Reader. A HashTable stores the build side of a hash
 // join, or the rows of an IN subquery. A RowQueue stores the rows that an UPDATE or DELETE has found, and a Set stores
-// their IDs. Chains stores the input of DISTINCT aggregates and GROUP_CONCAT.
+// their IDs. Chains stores the input of DISTINCT aggregates and GROUP_CONCAT. Window functions sort with a Sorter, and
+// keep a partition in a List.
 //
 // # The file
 //

@@ -61,7 +61,7 @@ func (r *Scanner) TokenCount() int { return r.tokens + r.repeated }
 // CountRepeated counts tokens that will be compiled or evaluated once more.
 func (r *Scanner) CountRepeated(tokens int) {
 	if r.repeated += tokens; r.repeated > repeatedMax+r.tokens {
-		panic(parseAbort{errno.TooDeep("the operands of CASE or NULLIF are too large or too deeply nested")})
+		panic(parseAbort{errno.TooDeep("common table expressions or the operands of CASE or NULLIF are too large or too deeply nested")})
 	}
 }
 

@@ -145,13 +145,16 @@ func (l *lexer) skipComment() bool {
 	for ; digits < 5 && isDigit(l.peek(digits)); digits++ {
 		version = version*10 + int(l.peek(digits)-'0')
 	}
-	if digits == 5 && version > l.dialect.Version {
+	if digits == 5 && l.dialect.SixDigitVersions && isDigit(l.peek(5)) && isWhitespace(l.peek(6)) {
+		version, digits = version*10+int(l.peek(5)-'0'), 6
+	}
+	if digits >= 5 && version > l.dialect.Version {
 		ended := l.skipCommentText(1)
 		l.commentRanges = append(l.commentRanges, [2]int{start, l.at})
 		return ended
 	}
-	if digits == 5 {
-		l.at += 5
+	if digits >= 5 {
+		l.at += digits
 	}
 	l.inVersionComment = true
 	l.commentRanges = append(l.commentRanges, [2]int{start, l.at})

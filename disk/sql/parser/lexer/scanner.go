@@ -13,7 +13,8 @@ type Dialect struct {
 	AnsiQuotes, PipesAsConcat, NoBackslashEscapes, IgnoreSpace, HighNotPrecedence bool
 	Charset                                                                       uint16 // a collation's number
 	Version                                                                       int    // for version comments
-	NoPlaceholders                                                                bool   // the statement is not being prepared, so ? is an error
+	SixDigitVersions                                                              bool
+	NoPlaceholders                                                                bool // the statement is not being prepared, so ? is an error
 }
 
 // Scanner is the parser's view of the token stream. It holds the current token and at most one token of lookahead.

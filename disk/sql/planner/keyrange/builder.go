@@ -111,6 +111,11 @@ func (b *Builder) evaluate(c *Condition) (v values.Value, known bool) {
 
 // encode is like Part.encode, but writes to the builder's memory.
 func (b *Builder) encode(p *Part, v *values.Value, t *values.Type) ([]byte, fit) {
+	if s := b.ctx.Session; s.Personality.RoundsFractions() && hasDate(p.Definition.Type) {
+		if *v = v.ResolveOffset(s.Zone); v.Kind == values.Time {
+			return nil, unknown
+		}
+	}
 	const reserve, chunkMax = 32, 64 << 10
 	if cap(b.memory)-len(b.memory) < reserve+len(v.Bytes()) {
 		b.memory = make([]byte, 0, max(min(2*cap(b.memory), chunkMax), 2*reserve+len(v.Bytes())))

@@ -92,7 +92,7 @@ func NewPart(t *disk.Table, k disk.KeyPart, form disk.Form) Part {
 	}
 	switch {
 	case c.Type.IsString() && c.IsText():
-		p.compare, p.uneven = collation.Comparer(c.Collation), k.Prefix && isUneven(c.Collation)
+		p.compare, p.uneven = collation.StoredComparer(c.Collation, c.Type == disk.TypeString), k.Prefix && isUneven(c.Collation)
 	case c.Type == disk.TypeFloat:
 		p.compare = compareFloats
 	case c.Type == disk.TypeDouble:
@@ -156,6 +156,11 @@ func (p *Part) encode(dst []byte, v *values.Value, t *values.Type, zone *time.Lo
 		return stored, unordered // a string that is not a date can equal the zero date
 	case problem.Code == errno.WarnDataOutOfRange && c.Type.IsInteger():
 		return stored, outOfRange
+	case p.losesOrder(stored, v, problem.Code != 0):
+		if p.Prefix > 0 {
+			stored = collation.CharsetOf(c.Collation).Prefix(stored, p.Prefix)
+		}
+		return stored, unordered
 	case p.Prefix > 0:
 		id := uint16(collation.Binary)
 		if c.IsText() {

@@ -21,7 +21,7 @@ func isUneven(id uint16) bool {
 	if !ok {
 		return false
 	}
-	if strings.Contains(info.Name, "czech") || strings.Contains(info.Name, "thai") {
+	if strings.Contains(info.Name, "czech") || strings.Contains(info.Name, "thai") || collation.IsNoPad(id) && !info.BinaryOrder() {
 		return true
 	}
 	charset := collation.CharsetOf(id)
@@ -36,6 +36,8 @@ func (b *Builder) widen(p *Part, stored []byte, isUpper bool) ([]byte, bool) {
 	id := p.Definition.Collation
 	short := collation.CharsetOf(id).Prefix(stored, p.Prefix/lengthRatioMax)
 	switch {
+	case collation.IsNoPad(id) && id != collation.Unicode900: // a later letter can outweigh an accent, or end a contraction
+		return stored, false
 	case len(short) == len(stored):
 		return stored, true
 	case !isUpper:

@@ -1,0 +1,94 @@
+package mysqld
+
+import (
+	"bytes"
+	"crypto/tls"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/personality"
+	"github.com/pandabeardb/panda/wire/mysql/client"
+)
+
+// remoteConn makes the client treat a Unix socket as insecure, so that it encrypts the password with RSA.
+type remoteConn struct{ net.Conn }
+
+func (remoteConn) LocalAddr() net.Addr { return &net.TCPAddr{} }
+
+// logIn expects an error code, or 0 for success.
+func (s *testServer) logIn(o client.Options, want int) *client.Conn {
+	s.t.Helper()
+	socket, err := net.Dial("unix", s.config.Socket)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	s.t.Cleanup(func() { socket.Close() })
+	o.Timeout, o.Collation = time.Minute, latin1
+	c, err := client.LoginWith(remoteConn{socket}, o)
+	if refused, _ := err.(*client.Error); (err == nil) != (want == 0) || err != nil && (refused == nil || refused.Code != want) {
+		s.t.Fatalf("%s with %q: %v; want %d", o.User, o.Password, err, want)
+	}
+	return c
+}
+
+func TestSHA2Logins(t *testing.T) {
+	dir := t.TempDir()
+	s := startWith(t, "--no-defaults", "--datadir="+dir, "--panda-mysql-version=8.4", "--log-bin=bin", "--server-id=1", "--general-log", "--general-log-file=general")
+	s.expect("root", "CREATE USER ann IDENTIFIED BY 'clear1', old IDENTIFIED WITH mysql_native_password BY 'clear1'; CREATE ROLE r", "")
+	for range 2 { // the second round finds the digest in the cache
+		for _, user := range []string{"ann", "old"} {
+			s.logIn(client.Options{User: user}, 1045)
+			s.logIn(client.Options{User: user, Password: "wrong"}, 1045)
+			s.logIn(client.Options{User: user, Password: "clear1"}, 0)
+		}
+	}
+	s.logIn(client.Options{User: "nobody", Password: "clear1"}, 1045)
+	s.logIn(client.Options{User: "r"}, 3118)
+	s.expect("root", `PREPARE s FROM "SET PASSWORD FOR ann = 'clear2'"; EXECUTE s; ALTER USER ann REQUIRE SSL`, "")
+	secure := &tls.Config{InsecureSkipVerify: true}
+	s.logIn(client.Options{User: "ann", Password: "clear1", TLS: secure}, 1045)
+	s.logIn(client.Options{User: "ann", Password: "clear2", TLS: secure}, 0)
+	s.logIn(client.Options{User: "ann", Password: "clear2"}, 1045)
+	s.expect("root", "SET timestamp = 1000000000; ALTER USER old IDENTIFIED BY 'clear3' PASSWORD EXPIRE INTERVAL 9 DAY", "")
+	s.logIn(client.Options{User: "old", Password: "clear3"}, 1862)
+	for _, clause := range []string{"IDENTIFIED BY RANDOM PASSWORD", "PASSWORD HISTORY 3", "FAILED_LOGIN_ATTEMPTS 3", "IDENTIFIED BY 'clear4' RETAIN CURRENT PASSWORD"} {
+		s.expect("root", "ALTER USER ann "+clause, "E1235")
+	}
+	for _, log := range []string{"general", "bin.000001"} {
+		if text, err := os.ReadFile(filepath.Join(dir, log)); !bytes.Contains(text, []byte("IDENTIFIED")) || bytes.Contains(text, []byte("clear")) {
+			t.Errorf("%s: %v: %q", log, err, text)
+		}
+	}
+}
+
+func TestConvertKeepsAccounts(t *testing.T) {
+	s := start(t)
+	s.expect("root", "CREATE USER IF NOT EXISTS ann@localhost; ALTER USER ann@localhost IDENTIFIED BY 'one'; GRANT SELECT ON d.* TO ann@localhost", "")
+	s.expect("root", "ALTER USER ann@localhost ACCOUNT LOCK", "E1235")
+	s.close()
+	if err := Convert(s.config.DataDir, personality.MySQL84, true, io.Discard); err != nil {
+		t.Fatal(err)
+	}
+	s = startWith(t, "--no-defaults", "--datadir="+s.config.DataDir)
+	s.logIn(client.Options{User: "ann"}, 1045)
+	s.logIn(client.Options{User: "ann", Password: "one", Schema: "d"}, 0)
+	s.expect("root", "CREATE ROLE r; GRANT r TO ann@localhost", "")
+}
+
+func TestResetConnection(t *testing.T) {
+	const query, reset = "\x03", "\x1f"
+	s := start(t)
+	s.expect("root", "CREATE TABLE d.t (n INT) ENGINE=InnoDB; GRANT ALL ON d.* TO ann@localhost WITH MAX_CONNECTIONS_PER_HOUR 1", "")
+	c := s.logIn(client.Options{User: "ann", Schema: "d"}, 0)
+	for _, command := range []string{query + "SET @a = GET_LOCK('l', 0), autocommit = 0", query + "INSERT t VALUES (1)", reset, query + "INSERT t VALUES (IFNULL(@a, 7))"} {
+		sent := c.Send([]byte(command))
+		if _, err := c.Receive(); sent != nil || err != nil {
+			t.Fatalf("%q: %v, %v", command, sent, err)
+		}
+	}
+	s.expect("root", "SELECT n, IS_FREE_LOCK('l') FROM d.t", "7 1")
+}

@@ -1,0 +1,76 @@
+package mysqld
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/personality"
+)
+
+func expectRefusedStart(t *testing.T, dir, reason string, options ...string) {
+	t.Helper()
+	c, exit := Read(append([]string{"--no-defaults", "--datadir=" + dir, "--skip-networking", "--socket="}, options...))
+	if exit != nil {
+		t.Fatal(exit.Stderr)
+	}
+	server, err := Open(c, func() {})
+	if err == nil {
+		server.Close()
+	}
+	if err == nil || !strings.Contains(err.Error(), reason) {
+		t.Errorf("%v; want %q", err, reason)
+	}
+}
+
+func TestDirectoryKeepsItsPersonality(t *testing.T) {
+	dir, file := t.TempDir(), filepath.Join(t.TempDir(), "my.cnf")
+	s := startWith(t, "--no-defaults", "--datadir="+dir, "--panda-mysql-version=8.4")
+	id := s.ask("root", "SELECT @@server_uuid")
+	s.close()
+	if err := os.WriteFile(file, []byte("[mysqld-8.4]\nreplica_net_timeout=7\n[mysqld-5.5]\nslave_net_timeout=8\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	s = startWith(t, "--defaults-file="+file, "--datadir="+dir)
+	s.expect("root", "SELECT @@panda_mysql_version, @@slave_net_timeout, @@server_uuid", "8.4 7 "+id)
+	for _, refused := range []string{"SET PERSIST max_connections = 9", "SET @@persist.key_buffer_size = 9000", "SET GLOBAL offline_mode = ON",
+		"SELECT /*+ SET_VAR(sql_mode = '') */ 1", "CREATE DATABASE e ENCRYPTION 'Y'", "STOP REPLICA FOR CHANNEL 'c'", "LOCK INSTANCE FOR BACKUP"} {
+		s.expect("root", refused, "E1235")
+	}
+	s.close()
+
+	expectRefusedStart(t, dir, "is for MySQL 8.4", "--panda-mysql-version=5.5")
+	record := filepath.Join(dir, datadir.PersonalityFile)
+	if err := os.Truncate(record, 0); err != nil {
+		t.Fatal(err)
+	}
+	expectRefusedStart(t, dir, "is damaged")
+	if err := os.Remove(record); err != nil {
+		t.Fatal(err)
+	}
+	expectRefusedStart(t, dir, "is missing")
+}
+
+func TestConvert(t *testing.T) {
+	s := start(t)
+	dir := s.config.DataDir
+	s.expect("root", "SELECT @@server_uuid", "E1193")
+	s.expect("root", "CREATE TABLE d.t (n INT, a TIMESTAMP, b TIMESTAMP); INSERT d.t (n) VALUES (5); SET sql_mode = TRADITIONAL; CREATE PROCEDURE d.p() SELECT n FROM t", "")
+	s.close()
+	for _, apply := range []bool{false, true} {
+		expectRefusedStart(t, dir, "panda convert", "--panda-mysql-version=8.4")
+		var out strings.Builder
+		if err := Convert(dir, personality.MySQL84, apply, &out); err != nil {
+			t.Fatal(err)
+		}
+		for _, line := range []string{"d.t.b", "procedure d.p", `character_set_server: "latin1" becomes "utf8mb4"`} {
+			if !strings.Contains(out.String(), line) {
+				t.Errorf("%q is missing from:\n%s", line, &out)
+			}
+		}
+	}
+	s = startWith(t, "--no-defaults", "--datadir="+dir)
+	s.expect("app", "SELECT variable_value FROM performance_schema.global_variables WHERE variable_name = 'panda_mysql_version'; CALL d.p()", "8.4 5")
+}

@@ -1,0 +1,33 @@
+package personality
+
+// HasRoles reports whether the grant tables have the layout of MySQL 8. It holds roles, dynamic privileges, locked and
+// expired accounts, longer user names and the hashes of caching_sha2_password.
+func (p Personality) HasRoles() bool { return p == MySQL84 }
+
+// DefaultsToSHA2 reports whether the handshake and new accounts use caching_sha2_password.
+func (p Personality) DefaultsToSHA2() bool { return p == MySQL84 }
+
+// GeneratesCertificate reports whether a server without a certificate offers TLS with a self-signed one.
+func (p Personality) GeneratesCertificate() bool { return p == MySQL84 }
+
+// GrantCreatesUsers reports whether GRANT creates accounts, and sets their passwords and options.
+func (p Personality) GrantCreatesUsers() bool { return p == MySQL55 }
+
+// ChangesAccountsAtomically reports whether a statement that fails for one account changes none.
+func (p Personality) ChangesAccountsAtomically() bool { return p == MySQL84 }
+
+// SetsClearPasswords reports whether SET PASSWORD takes a password, rather than its hash.
+func (p Personality) SetsClearPasswords() bool { return p == MySQL84 }
+
+// HidesPasswords reports whether passwords are removed from statements before they are logged.
+func (p Personality) HidesPasswords() bool { return p == MySQL84 }
+
+// CountsNamedLocks reports whether GET_LOCK keeps the session's other locks, and counts repeated calls.
+func (p Personality) CountsNamedLocks() bool { return p == MySQL84 }
+
+// OrdersTriggers reports whether a table may have several triggers for one timing and event.
+func (p Personality) OrdersTriggers() bool { return p == MySQL84 }
+
+// StacksDiagnostics reports whether conditions follow the SQL standard: each statement clears them, the innermost
+// block's handler catches them, and a handler that ends removes them.
+func (p Personality) StacksDiagnostics() bool { return p == MySQL84 }

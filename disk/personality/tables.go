@@ -1,0 +1,51 @@
+package personality
+
+// EnforcesChecks reports whether a plain CHECK constraint is kept. MySQL 5.5 parses and discards it.
+func (p Personality) EnforcesChecks() bool { return p == MySQL84 }
+
+// KeepsDescendingKeys reports whether a definition keeps the DESC of a key part.
+func (p Personality) KeepsDescendingKeys() bool { return p == MySQL84 }
+
+// DefaultsToDynamicRows reports whether an InnoDB table without ROW_FORMAT is DYNAMIC, with key parts of 3072 bytes.
+func (p Personality) DefaultsToDynamicRows() bool { return p == MySQL84 }
+
+// ShowsDictionaryDefinitions reports whether definitions are printed as MySQL's data dictionary has them: without
+// display widths, with the collations that were declared, and with constraints in the order of their names.
+func (p Personality) ShowsDictionaryDefinitions() bool { return p == MySQL84 }
+
+// ValidatesDefinitionsStrictly reports whether DDL refuses what MySQL 5.5 adjusts, such as a key that is too long.
+func (p Personality) ValidatesDefinitionsStrictly() bool { return p == MySQL84 }
+
+// TracksForeignKeys reports whether foreign keys follow renamed columns, and have an error code for each fault.
+func (p Personality) TracksForeignKeys() bool { return p == MySQL84 }
+
+// ShownKey returns the name of a key in the error for a duplicate.
+func (p Personality) ShownKey(table, key string) string {
+	if p == MySQL84 {
+		return table + "." + key
+	}
+	return key
+}
+
+// DropsTablesTogether reports whether DROP TABLE drops no table unless it can drop all.
+func (p Personality) DropsTablesTogether() bool { return p == MySQL84 }
+
+// AltersOnline reports whether ALTER TABLE answers like online DDL: it renames columns in place, and reports affected
+// rows only if it converts values.
+func (p Personality) AltersOnline() bool { return p == MySQL84 }
+
+// WarnsOfIgnoredRows reports whether IGNORE raises a warning for each duplicate, and also skips rows that violate a
+// foreign key.
+func (p Personality) WarnsOfIgnoredRows() bool { return p == MySQL84 }
+
+// ChecksNullAfterTriggers reports whether a BEFORE trigger may supply the value of a NOT NULL column.
+func (p Personality) ChecksNullAfterTriggers() bool { return p == MySQL84 }
+
+// FillsAddedTimestamps reports whether existing rows get the current time in every new column with that default.
+func (p Personality) FillsAddedTimestamps() bool { return p == MySQL84 }
+
+// WarnsOfLaterFeatures reports whether DDL warns of a table that MySQL 5.5 cannot open.
+func (p Personality) WarnsOfLaterFeatures() bool { return p == MySQL55 }
+
+// ZeroDatesNeedStrictMode reports whether DDL accepts zero dates despite NO_ZERO_DATE, unless the mode is also strict.
+func (p Personality) ZeroDatesNeedStrictMode() bool { return p == MySQL84 }

@@ -1,0 +1,23 @@
+package personality
+
+// HasUnicode900 reports whether the 0900 collations exist, with utf8mb4_0900_ai_ci as the default of utf8mb4.
+func (p Personality) HasUnicode900() bool { return p == MySQL84 }
+
+// RoundsFractions reports whether all dates and times follow the rules that came with fractional seconds: functions keep
+// fractions, columns round them, and a time is not converted through its text.
+func (p Personality) RoundsFractions() bool { return p == MySQL84 }
+
+// RejectsInvalidValues reports whether strings that are not dates, numbers or well-formed text give the errors of MySQL 8.
+func (p Personality) RejectsInvalidValues() bool { return p == MySQL84 }
+
+// KeepsLastJSONKey reports whether the last of two members with the same key wins, rather than the first.
+func (p Personality) KeepsLastJSONKey() bool { return p == MySQL84 }
+
+// HasICUPatterns reports whether REGEXP matches characters with ICU's syntax, rather than bytes with that of POSIX.
+func (p Personality) HasICUPatterns() bool { return p == MySQL84 }
+
+// HasRevisedFunctions reports whether the built-in functions are those of MySQL 8, with their results and result types.
+func (p Personality) HasRevisedFunctions() bool { return p == MySQL84 }
+
+// HasBinaryBitOperations reports whether bit operations on binary strings work on bytes, rather than on numbers.
+func (p Personality) HasBinaryBitOperations() bool { return p == MySQL84 }

@@ -1,0 +1,93 @@
+package eval
+
+import (
+	"bytes"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/jsondoc"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// The conversions in this file replace those of MySQL 5.5 in a personality that rounds fractions. They depend only on the
+// value, and not on the kind of expression that produced it.
+
+// toExactDate converts a value to a date. A TIME counts from the beginning of today.
+func (ctx *Context) toExactDate(v values.Value, rules values.DateMode) (m values.Temporal, kind values.Kind, ok bool) {
+	switch v = ctx.temporalOperand(&v); v.Kind {
+	case values.Null:
+		return m, values.Null, false
+	case values.Time:
+		return v.AsTemporal().OnDateOf(ctx.Session.Now), values.DateTime, true
+	case values.Date, values.DateTime:
+		m = v.AsTemporal()
+		return m, v.Kind, m.Valid(rules | values.AllowInvalid)
+	}
+	m, kind, flaw := v.ToFractionalDateTime(rules | ctx.Session.dateMode()&^values.NoZeroParts)
+	if ok = kind == values.Date || kind == values.DateTime; !ok || flaw != values.TimeOK {
+		ctx.warnInvalidDate(&v, kind)
+	}
+	return m, kind, ok
+}
+
+// toExactTime converts a value to a time. The result keeps the date of a value that has one.
+func (ctx *Context) toExactTime(v values.Value) (m values.Temporal, kind values.Kind, ok bool) {
+	if v = ctx.temporalOperand(&v); v.IsNull() || v.IsTemporal() {
+		return v.AsTemporal(), v.Kind, !v.IsNull()
+	}
+	if _, kind, _ = v.ToTime(); kind == values.DateTime {
+		return ctx.toExactDate(v, values.AllowZeroParts)
+	}
+	v = ctx.ToFractional(&v, values.Time, disk.FractionMax)
+	return v.AsTemporal(), v.Kind, !v.IsNull()
+}
+
+// ToTemporal converts a value to a temporal type. An invalid value gives NULL and a warning.
+func (ctx *Context) ToTemporal(v values.Value, t *values.Type) values.Value {
+	kind := t.TemporalKind()
+	switch {
+	case v.IsNull(), v.Kind == values.Date && kind == values.Date:
+		return v
+	case v.Kind == values.Date && kind == values.DateTime:
+		return values.OfFractional(kind, v.AsTemporal(), t.Fraction)
+	case kind != values.Date:
+		return ctx.ToFractional(&v, kind, t.Fraction)
+	}
+	m, _, ok := ctx.toExactDate(v, values.AllowZeroParts|ctx.Session.dateMode())
+	if !ok {
+		return values.Value{}
+	}
+	m = m.DateOnly()
+	return values.OfDate(&m)
+}
+
+// checkDateConstant refuses a string literal that is compared with a date but is not one.
+func checkDateConstant(s *Session, date, e Expression) error {
+	l, literal := e.(*Literal)
+	if !literal || l.IsParameter || l.Value.Kind != values.String || !date.Type().HasDate() || !s.Personality.RejectsInvalidValues() {
+		return nil
+	}
+	if _, kind, _ := l.Value.ToDateTime(values.AllowZeroParts | s.dateMode()); kind == values.Date || kind == values.DateTime {
+		return nil
+	}
+	name := strings.ToUpper(dateName(date.Type()))
+	if date.Type().Column == disk.TypeTimestamp {
+		name = "TIMESTAMP"
+	}
+	return errno.New(errno.WrongValue, name, l.Value.Bytes())
+}
+
+// temporalOperand unquotes a JSON string, and resolves a time zone offset.
+func (ctx *Context) temporalOperand(v *values.Value) values.Value {
+	if v.IsJSON() && v.JSON().Kind() == jsondoc.String {
+		text := values.OfString(v.JSON().Bytes())
+		return text.ResolveOffset(ctx.Session.Zone)
+	}
+	return v.ResolveOffset(ctx.Session.Zone)
+}
+
+// isNoTime reports whether a flawed conversion to a time gives NULL: that of a number, or of a text without any time.
+func (ctx *Context) isNoTime(v *values.Value, m *values.Temporal) bool {
+	return ctx.Session.Personality.RoundsFractions() && (v.Kind != values.String || !m.HasTime() && !bytes.ContainsRune(v.Bytes(), '0'))
+}

@@ -1,0 +1,156 @@
+package functions
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// reviseChoice sets the type of a function whose result is one of the candidates. A NULL literal does not affect it.
+func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
+	var types []*values.Type
+	for _, e := range candidates {
+		if !isNullLiteral(e.Type()) {
+			types = append(types, e.Type())
+		}
+	}
+	if len(types) == 0 || c.mergeTemporals(types) {
+		return
+	}
+	whole, signed, unsigned := 0, false, false
+	for _, t := range types {
+		whole = max(whole, t.Precision()-int(t.Decimals))
+		signed, unsigned = signed || !t.Unsigned, unsigned || t.Unsigned && t.Column == disk.TypeLongLong
+	}
+	switch class := c.typ.Class(); {
+	case class == values.ClassDouble:
+		c.typ.Float32 = c.typ.Column == disk.TypeFloat
+	case class == values.ClassString:
+		if slices.ContainsFunc(types, func(t *values.Type) bool { return t.Class() == values.ClassDouble }) && c.typ.CharLength() < eval.DoubleLength {
+			c.setStringType(eval.DoubleLength, eval.DerivationOf(&c.typ))
+		}
+		if c.typ.Coercibility == values.CoercibilityNumeric {
+			c.setStringType(c.typ.CharLength(), connectionDerivation(s))
+		}
+	case !c.typ.Column.IsInteger():
+	case signed && unsigned:
+		c.typ = eval.NumberType(disk.TypeDecimal, 0, 0, c.typ.Nullable)
+		c.typ.SetPrecision(whole, 0)
+	default:
+		if c.typ.Unsigned = !signed; unsigned {
+			c.typ.Column = disk.TypeLongLong
+		}
+		c.typ.ResetClass()
+	}
+}
+
+// mergeTemporals makes the result a date or time if all types are temporal or NULL.
+func (c *Call) mergeTemporals(types []*values.Type) bool {
+	column, digits := disk.TypeNull, uint8(0)
+	for _, t := range types {
+		switch {
+		case isNullLiteral(t):
+		case !t.IsTemporal():
+			return false
+		case column == disk.TypeNull || column == t.Column:
+			column = t.Column
+		default:
+			column = disk.TypeDateTime
+		}
+		digits = max(digits, t.Fraction)
+	}
+	if column != disk.TypeNull {
+		c.setTemporalType(column, digits)
+	}
+	return column != disk.TypeNull
+}
+
+// extremeState says how a revised GREATEST or LEAST compares its arguments.
+type extremeState struct {
+	eval.Comparator
+	as values.Type
+}
+
+// reviseExtreme gives GREATEST or LEAST the type of COALESCE. The arguments are compared in that type, or as dates if one
+// of them is a date.
+func (c *Call) reviseExtreme(s *eval.Session) error {
+	if err := prepareCoalesce(c, s); err != nil {
+		return err
+	}
+	c.reviseChoice(s, c.Args)
+	if c.typ.Column == disk.TypeJSON {
+		c.typ.Column = disk.TypeLongBlob
+	}
+	how, digits := &extremeState{as: c.typ}, uint8(0)
+	for _, arg := range c.Args {
+		digits = max(digits, fractionOf(s, arg))
+	}
+	for _, arg := range c.Args {
+		if t := arg.Type(); t.HasDate() && !c.typ.IsTemporal() && (!how.as.HasDate() || how.as.Column == disk.TypeDate) {
+			how.as = values.TemporalType(t.Column, digits, true)
+			c.setStringType(max(c.typ.CharLength(), int(how.as.Length)), eval.DerivationOf(&c.typ))
+		}
+	}
+	how.Comparator = eval.ComparatorFor(&how.as)
+	c.state = how
+	c.setRun(extreme)
+	return nil
+}
+
+func extreme(c *Call, ctx *eval.Context) (best values.Value) {
+	how := c.state.(*extremeState)
+	for i, arg := range c.Args {
+		v := ctx.EvalFor(arg, how.as.Class())
+		switch {
+		case v.IsNull():
+			return v
+		case how.Mode == eval.AsDates:
+			v = ctx.AsDate(v, arg.Type(), &how.as)
+		case how.Mode == eval.AsStrings:
+			v = values.OfString(ctx.ToString(&v, arg.Type()))
+		default:
+			v = ctx.ConvertValue(v, c.typeAsResult(arg), &how.as)
+		}
+		if i == 0 {
+			best = v
+		} else if order := how.CompareValues(ctx, &v, &best, &how.as, &how.as) * c.sign(); order > 0 || order == 0 && c.sign() > 0 {
+			best = v
+		}
+	}
+	if how.Mode != eval.AsDates {
+		return best
+	}
+	if m := best.AsTemporal(); how.as.Column == disk.TypeDate {
+		m = m.DateOnly()
+		best = values.OfDate(&m)
+	} else {
+		best = best.Rounded(how.as.Fraction)
+	}
+	if c.typ.IsTemporal() {
+		return best
+	}
+	return values.OfString(c.fromASCII(ctx, ctx.ToString(&best, nil)))
+}
+
+// isExtremeDate reports whether the call is a revised GREATEST or LEAST that compares dates.
+func (c *Call) isExtremeDate() bool {
+	how, ok := c.state.(*extremeState)
+	return ok && how.Mode == eval.AsDates
+}
+
+// reviseUnion makes a numeric UNION column hold both signed and unsigned members.
+func (c *Call) reviseUnion(types []*values.Type) {
+	signed := slices.ContainsFunc(types, func(t *values.Type) bool { return !t.Unsigned && !isNullLiteral(t) })
+	c.typ.Unsigned = !signed
+	if !signed || !c.typ.Column.IsInteger() || !slices.ContainsFunc(types, func(t *values.Type) bool { return t.Unsigned && t.Column == c.typ.Column }) {
+		return
+	}
+	if c.typ.Column == disk.TypeLongLong {
+		c.typ = eval.NumberType(disk.TypeDecimal, eval.IntDigits, 0, c.typ.Nullable)
+	} else {
+		c.typ.Column, c.typ.Length = cmp.Or(widerInteger[c.typ.Column], disk.TypeLong), c.typ.Length+1
+	}
+}

@@ -1,0 +1,26 @@
+package functions
+
+import (
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+var groupingFunctions = []builtin{
+	{"any_value", 1, 1, prepareAnyValue, anyValue, flagLater | flagPassesArgument},
+	{"grouping", 1, variadic, rejectGrouping, nil, flagLater},
+}
+
+func prepareAnyValue(c *Call, _ *eval.Session) error {
+	c.typ = *c.argType(0)
+	if c.typ.Zerofill = false; c.typ.Values != nil {
+		c.typ.Column, c.typ.Values = disk.TypeVarString, nil
+	}
+	return nil
+}
+
+func anyValue(c *Call, ctx *eval.Context) values.Value { return c.Args[0].Eval(ctx) }
+
+// rejectGrouping is reached only by a misplaced GROUPING. The planner compiles the valid calls.
+func rejectGrouping(*Call, *eval.Session) error { return errno.New(errno.InvalidGroupFuncUse) }

@@ -1,0 +1,175 @@
+package icu
+
+import (
+	"bytes"
+	"reflect"
+	"slices"
+	"strconv"
+	"unicode/utf8"
+
+	"vitess.io/vitess/go/mysql/icuregex"
+
+	"github.com/pandabeardb/panda/disk/sql/errno"
+)
+
+const (
+	patternBytesMax = 64 << 10
+	stackWordsMax   = 1 << 20 // 8 MB
+)
+
+// Flags are the options of a pattern.
+type Flags = icuregex.RegexpFlag
+
+// ParseFlags parses the match type argument of the REGEXP_ functions.
+func ParseFlags(letters []byte, ignoreCase bool) (flags Flags, ok bool) {
+	for _, letter := range letters {
+		switch letter {
+		case 'c', 'i':
+			ignoreCase = letter == 'i'
+		case 'm':
+			flags |= icuregex.Multiline
+		case 'n':
+			flags |= icuregex.DotAll
+		case 'u':
+			flags |= icuregex.UnixLines
+		default:
+			return 0, false
+		}
+	}
+	if ignoreCase {
+		flags |= icuregex.CaseInsensitive
+	}
+	return flags, true
+}
+
+// A Matcher finds the matches of one pattern in a subject.
+type Matcher struct {
+	pattern string
+	flags   Flags
+	engine  *icuregex.Matcher
+	subject []rune
+}
+
+// Compile compiles a pattern.
+func Compile(pattern []byte, flags Flags) (m *Matcher, err error) {
+	defer convertError(&err)
+	switch {
+	case len(pattern) == 0:
+		return nil, errno.New(errno.RegexpIllegalArgument)
+	case len(pattern) > patternBytesMax:
+		return nil, errno.New(errno.RegexpPatternTooBig)
+	}
+	compiled, err := icuregex.Compile(bytes.Runes(pattern), flags)
+	if err != nil {
+		return nil, err
+	}
+	m = &Matcher{pattern: string(pattern), flags: flags, engine: icuregex.NewMatcher(compiled)}
+	// The engine has a limit for its stack but no way to set it. Without it, a pattern with many groups can take gigabytes.
+	limit := reflect.ValueOf(m.engine).Elem().FieldByName("stack").FieldByName("stackLimit")
+	reflect.NewAt(limit.Type(), limit.Addr().UnsafePointer()).Elem().SetInt(stackWordsMax)
+	return m, nil
+}
+
+// IsFor reports whether Compile made the matcher from these arguments.
+func (m *Matcher) IsFor(pattern []byte, flags Flags) bool {
+	return m.pattern == string(pattern) && m.flags == flags
+}
+
+// Reset begins the search in a new subject.
+func (m *Matcher) Reset(subject []byte) {
+	m.subject = slices.Grow(m.subject[:0], len(subject))
+	for len(subject) > 0 {
+		r, n := utf8.DecodeRune(subject)
+		m.subject, subject = append(m.subject, r), subject[n:]
+	}
+	m.engine.Reset(m.subject)
+}
+
+// DropPrefix removes the first n characters of the subject.
+func (m *Matcher) DropPrefix(n int) {
+	m.subject = slices.Delete(m.subject, 0, n)
+	m.engine.Reset(m.subject)
+}
+
+// Len returns the length of the subject.
+func (m *Matcher) Len() int { return len(m.subject) }
+
+// Next finds the next match. The first match in a subject begins at or after `start`.
+func (m *Matcher) Next(start int) (found bool, err error) {
+	defer convertError(&err)
+	if start == 0 || m.engine.Start() >= 0 {
+		return m.engine.Find()
+	}
+	for ; start <= m.Len() && !found && err == nil; start++ {
+		err = m.engine.MatchAt(start, false)
+		found = m.engine.Start() >= 0
+	}
+	return found, err
+}
+
+// Bounds returns the position of the current match.
+func (m *Matcher) Bounds() (from, to int) { return m.engine.Start(), m.engine.End() }
+
+// AppendSubject appends a part of the subject.
+func (m *Matcher) AppendSubject(dst []byte, from, to int) []byte {
+	for _, r := range m.subject[from:to] {
+		dst = utf8.AppendRune(dst, r)
+	}
+	return dst
+}
+
+// AppendReplacement appends the replacement of the current match, in which $n is a group and a backslash quotes the next
+// character. It fails when dst grows beyond bytesMax.
+func (m *Matcher) AppendReplacement(dst, text []byte, bytesMax int) (_ []byte, err error) {
+	for len(text) > 0 && err == nil {
+		switch text[0] {
+		case '\\':
+			dst, text = appendEscaped(dst, text)
+		case '$':
+			dst, text, err = m.appendGroup(dst, text[1:])
+		default:
+			dst, text = append(dst, text[0]), text[1:]
+		}
+		if len(dst) > bytesMax {
+			err = errno.New(errno.RegexpBufferOverflow)
+		}
+	}
+	return dst, err
+}
+
+func appendEscaped(dst, text []byte) (_, rest []byte) {
+	if len(text) == 1 {
+		return dst, nil
+	}
+	if text[1] == 'u' || text[1] == 'U' {
+		head := string(text[:min(len(text), len(`\U00000000`))])
+		if r, _, tail, err := strconv.UnquoteChar(head, 0); err == nil {
+			return utf8.AppendRune(dst, r), text[len(head)-len(tail):]
+		}
+	}
+	return append(dst, text[1]), text[2:]
+}
+
+// appendGroup appends the group whose number starts the text. The number has as many digits as still name a group.
+func (m *Matcher) appendGroup(dst, text []byte) (_, rest []byte, err error) {
+	group, digits := 0, 0
+	for ; digits < len(text) && text[digits] >= '0' && text[digits] <= '9'; digits++ {
+		next := group*10 + int(text[digits]-'0')
+		if next > m.engine.GroupCount() {
+			if digits == 0 {
+				return nil, nil, errno.New(errno.RegexpIndexOutOfBounds)
+			}
+			break
+		}
+		group = next
+	}
+	switch from := m.engine.StartForGroup(group); {
+	case len(text) > 0 && text[0] == '{':
+		err = errno.New(errno.NotSupportedYet, "a named group in the replacement of REGEXP_REPLACE")
+	case digits == 0:
+		err = errno.New(errno.RegexpInvalidCaptureGroupName)
+	case from >= 0:
+		dst = m.AppendSubject(dst, from, m.engine.EndForGroup(group))
+	}
+	return dst, text[digits:], err
+}

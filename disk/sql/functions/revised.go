@@ -1,0 +1,135 @@
+package functions
+
+import (
+	"math"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// The prepare functions of the tables give the results of MySQL 5.5. In a personality with revised functions, revise then
+// replaces the result type, and sometimes the run function, of each function whose meaning has changed.
+
+func (c *Call) revise(s *eval.Session) error {
+	if !s.Personality.HasRevisedFunctions() {
+		return nil
+	}
+	switch c.name {
+	case "if":
+		c.reviseChoice(s, c.Args[1:])
+	case "ifnull", "coalesce":
+		c.reviseChoice(s, c.Args)
+	case "greatest", "least":
+		return c.reviseExtreme(s)
+	case "round", "truncate", "ceil", "ceiling", "floor":
+		c.reviseRounding()
+	case "bit_count":
+		if IsByteString(s, c.Args[0]) {
+			c.setRun(countBitsOfBytes)
+		}
+	case "nullif":
+		c.typ.Boolean = false
+		if c.argType(0).Float32 {
+			c.typ.Column, c.typ.Float32 = disk.TypeFloat, true
+		}
+	case "abs":
+		c.typ.Decimals = numericDecimals(c.argType(0))
+	case "hex":
+		if c.argType(0).Class() != values.ClassString {
+			c.setStringType(len("FFFFFFFFFFFFFFFF"), connectionDerivation(s))
+		}
+	case "quote":
+		if c.typ.Collation == collation.Binary || c.typ.Coercibility >= values.CoercibilityNumeric {
+			c.setStringType(max(c.typ.CharLength(), len("NULL")), connectionDerivation(s))
+		} else {
+			c.setStringType(max(2*c.argLength(0)+2, len("NULL")), eval.DerivationOf(&c.typ))
+		}
+	case "to_days", "to_seconds", "datediff", "extract", "hour", "period_add", "period_diff": // the lengths of 5.5 are too short
+		c.typ.Length = eval.IntDigits
+	case "unhex", "inet_aton":
+		c.warnOfNullResult()
+	case "last_insert_id":
+		c.typ.Unsigned = true
+	default:
+		c.reviseTemporal(s)
+	}
+	if t := &c.typ; t.LengthInBytes && t.ByteLength() > math.MaxUint16 && t.CharLength() <= math.MaxUint16 { // a temporary table must not use TEXT
+		c.setStringType(math.MaxUint16+1, eval.DerivationOf(t))
+	}
+	return nil
+}
+
+// setRun replaces the run function of this call only.
+func (c *Call) setRun(run func(*Call, *eval.Context) values.Value) {
+	own := *c.builtin
+	own.run, c.builtin = run, &own
+}
+
+// reviseRounding keeps an integer an integer, and a DOUBLE without fixed decimals.
+func (c *Call) reviseRounding() {
+	switch t := c.argType(0); {
+	case t.Class() == values.ClassInt:
+		c.typ = eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, c.typ.Nullable)
+		c.typ.Unsigned = t.Unsigned
+	case t.Class() == values.ClassDecimal && c.name != "round" && c.name != "truncate":
+		digits := t.Precision() - int(t.Decimals) + 1
+		if c.typ.Column = disk.TypeLongLong; digits >= len("9223372036854775807") {
+			c.typ.Column = disk.TypeDecimal
+		}
+		c.typ.SetPrecision(min(digits, values.PrecisionMax), 0)
+	case c.typ.Column == disk.TypeDouble:
+		c.typ.Length, c.typ.Decimals = eval.DoubleLength, values.NotFixedDecimals
+	case c.typ.Column == disk.TypeDecimal && c.typ.Decimals > t.Decimals && !c.typ.VariableScale:
+		c.typ.SetPrecision(t.Precision(), t.Decimals)
+	}
+}
+
+// subjectsAndTexts lists, for some string functions, the argument whose collation applies and then the other strings.
+var subjectsAndTexts = map[string][]int{
+	"locate": {1, 0}, "position": {1, 0}, "instr": {0, 1}, "replace": {0, 1, 2}, "substring_index": {0, 1}, "lpad": {0, 2}, "rpad": {0, 2}, "insert": {0, 3},
+}
+
+// reviseArguments runs before the prepare function.
+func (c *Call) reviseArguments(s *eval.Session) (err error) {
+	if !s.Personality.HasRevisedFunctions() {
+		return nil
+	}
+	if c.name == "json_length" && len(c.Args) == 2 { // the path may have wildcards
+		part, err := NewByName(s, "json_extract", c.Args...)
+		c.Args = []eval.Expression{part}
+		return err
+	}
+	texts := subjectsAndTexts[c.name]
+	if texts == nil {
+		return nil
+	}
+	subject := eval.DerivationOf(c.argType(texts[0]))
+	if subject.Coercibility >= values.CoercibilityNumeric {
+		subject = connectionDerivation(s)
+	}
+	for _, i := range texts[1:] {
+		t := c.argType(i)
+		isLossless := t.Collation == collation.Binary || subject.Info.Charset == "utf8mb4" || subject.Info.Charset == collationOf(t).Charset
+		if t.Coercibility < values.CoercibilityNumeric && t.Collation != subject.Info.ID && isLossless {
+			c.Args[i] = eval.NewCharsetConversion(c.Args[i], subject.Info.ID)
+		}
+	}
+	return nil
+}
+
+// warnOfNullResult makes the function warn when it cannot convert its string argument.
+func (c *Call) warnOfNullResult() {
+	run := c.run
+	c.typ.Nullable = true
+	c.setRun(func(c *Call, ctx *eval.Context) values.Value {
+		v := run(c, ctx)
+		if v.IsNull() && isRepeatable(c.Args[0]) {
+			if text, ok := c.evalString(ctx, 0); ok {
+				ctx.AddWarning("Warning", c.wrongString(text))
+			}
+		}
+		return v
+	})
+}

@@ -1,0 +1,51 @@
+package parser
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
+)
+
+var (
+	mayHavePassword = regexp.MustCompile(`(?i)identified|password`)
+	setsPassword    = regexp.MustCompile(`(?i)identified\s+(by|with)|set\s+password|(master|source)_password`)
+)
+
+// HidePasswords replaces the passwords in statements with <secret>. The text need not be valid. A string that holds such
+// a statement, as for PREPARE, is hidden together with the statement's later strings.
+func HidePasswords(text string, o *Options) string {
+	if !mayHavePassword.MatchString(text) {
+		return text
+	}
+	var shown strings.Builder
+	var previous lexer.Kind
+	var copied int
+	var sensitive, quoted bool
+	_, err := Tokens([]byte(text), o, func(kind lexer.Kind, from, to int) {
+		if kind == lexer.Illegal {
+			to = len(text)
+		}
+		switch kind {
+		case ';':
+			sensitive, quoted = false, false
+		case lexer.Identified:
+			sensitive = true
+		case lexer.Password:
+			sensitive = sensitive || previous == lexer.Set
+		case lexer.StringLiteral, lexer.HexLiteral, lexer.Illegal:
+			quoted = quoted || setsPassword.MatchString(text[from:to])
+			if quoted || sensitive && previous != ',' && previous != '@' && previous != lexer.For && previous != lexer.With {
+				shown.WriteString(text[copied:from] + "<secret>")
+				copied = to
+			}
+		default:
+			sensitive = sensitive || setsPassword.MatchString(text[from:to])
+		}
+		previous = kind
+	})
+	if err != nil {
+		return shown.String() + "<secret>"
+	}
+	return shown.String() + text[copied:]
+}

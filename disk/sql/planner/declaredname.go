@@ -1,0 +1,19 @@
+package planner
+
+import (
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+)
+
+// itemName names an item that has no alias, and was resolved to e.
+func (s *scope) itemName(item *ast.SelectItem, e eval.Expression) string {
+	_, isName := item.Expr.(*ast.Column)
+	if c, ok := e.(*eval.Column); ok && isName && !c.OfView {
+		for _, t := range s.tables {
+			if t.Number == c.Row && t.Source != nil && t.Source.NamesResults {
+				return c.Definition.Name
+			}
+		}
+	}
+	return defaultItemName(item)
+}

@@ -1,0 +1,100 @@
+package planner
+
+import (
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+)
+
+// assignLocks sets the row locks of a SELECT's tables: those of its locking clauses, or else those of the enclosing
+// statement.
+func (p *Planner) assignLocks(s *ast.Select, tables []*Table) error {
+	clauses, err := p.resolveLockingClauses(s.Locking, tables)
+	if err != nil {
+		return err
+	}
+	for _, t := range tables {
+		c, locked := clauses[t]
+		if s.Locking == nil {
+			c.Exclusive, locked = s.ForUpdate, s.ForUpdate || s.ShareMode
+		}
+		switch {
+		case c.Exclusive, p.LocksExclusively != nil && t.Source != nil && p.LocksExclusively(t):
+			t.Lock = disk.LockExclusive
+		case locked:
+			t.Lock = disk.LockShared
+		default:
+			t.Lock = p.Lock
+		}
+		if c.NoWait {
+			t.Wait = disk.NoWait
+		} else if c.SkipLocked {
+			t.Wait = disk.SkipLocked
+		}
+		if c.Exclusive && t.Source != nil {
+			p.forUpdate = append(p.forUpdate, t.Source)
+		}
+	}
+	return nil
+}
+
+// resolveLockingClauses returns the clause of each table that has one.
+func (p *Planner) resolveLockingClauses(clauses []ast.LockingClause, tables []*Table) (map[*Table]ast.LockingClause, error) {
+	if clauses == nil {
+		return nil, nil
+	}
+	byTable := map[*Table]ast.LockingClause{}
+	for _, c := range clauses {
+		for i := 0; c.Of == nil && i < len(tables); i++ {
+			if _, taken := byTable[tables[i]]; taken && tables[i].Source != nil {
+				return nil, errno.New(errno.DuplicateTableLock, tables[i].lockedName().Alias)
+			}
+			byTable[tables[i]] = c
+		}
+		for _, name := range c.Of {
+			named := p.tablesNamed(name, tables)
+			if named == nil {
+				return nil, errno.New(errno.UnresolvedTableLock, quoteLockedName(name))
+			}
+			for _, t := range named {
+				if _, taken := byTable[t]; taken || t.Source == nil && t.view == nil { // MySQL has this error for a derived table, too
+					return nil, errno.New(errno.DuplicateTableLock, quoteLockedName(name))
+				}
+				byTable[t] = c
+			}
+		}
+	}
+	return byTable, nil
+}
+
+// tablesNamed returns the table with a name, or all tables of the merged view with that name.
+func (p *Planner) tablesNamed(name ast.LockedName, tables []*Table) (named []*Table) {
+	same := func(a, b string) bool { return a == b || p.Session.FoldNames && strings.EqualFold(a, b) }
+	for _, t := range tables {
+		if own := t.lockedName(); same(own.Alias, name.Alias) && (name.Schema == "" || same(own.Schema, name.Schema)) {
+			named, name.Schema = append(named, t), own.Schema
+		}
+	}
+	return named
+}
+
+// lockedName returns the name by which a locking clause refers to the table.
+func (t *Table) lockedName() ast.LockedName {
+	switch {
+	case t.view != nil:
+		return ast.LockedName{Schema: t.view.source.Schema, Alias: t.view.alias}
+	case t.Source != nil:
+		return ast.LockedName{Schema: t.Source.Schema, Alias: t.Alias}
+	}
+	return ast.LockedName{Alias: t.Alias}
+}
+
+func quoteLockedName(n ast.LockedName) string {
+	if n.Schema == "" {
+		return frm.QuoteIdentifier(n.Alias)
+	}
+	return frm.QuoteIdentifier(n.Schema) + "." + frm.QuoteIdentifier(n.Alias)
+}

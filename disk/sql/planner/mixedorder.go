@@ -1,0 +1,31 @@
+package planner
+
+import (
+	"slices"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+)
+
+// mixedOrderTurns returns the disk.Scan.Turns with which a path provides an order such as "priority DESC, id", or nil. Only
+// SKIP LOCKED uses that, because a sort would lock the whole queue.
+func (o *orderSearch) mixedOrderTurns(t *Table, a *AccessPath) (turns []int) {
+	rows, ok := t.Source.Rows.(disk.TurningScanner)
+	if !ok || t.Wait != disk.SkipLocked || o.top == 0 || o.sel.Grouped || o.sel.Distinct || a.Range != nil || !rows.ScansWithTurns() {
+		return nil
+	}
+	parts, _ := t.extendedParts(&t.Table.Indexes[a.Index])
+	if len(a.Equal)+len(o.keys) > len(parts) || slices.ContainsFunc(parts, func(p disk.KeyPart) bool { return p.Prefix }) {
+		return nil
+	}
+	for i, k := range o.keys {
+		at := len(a.Equal) + i
+		if c, ok := k.Expr.(*eval.Column); !ok || c.Row != t.Number || c.Column != parts[at].Column {
+			return nil
+		}
+		if i > 0 && k.Descending != o.keys[i-1].Descending {
+			turns = append(turns, at)
+		}
+	}
+	return turns
+}

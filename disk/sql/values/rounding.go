@@ -1,0 +1,97 @@
+package values
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
+)
+
+// TemporalType returns the type DATE, or a DATETIME, TIMESTAMP or TIME with the given number of fractional digits.
+func TemporalType(column disk.Type, digits uint8, nullable bool) Type {
+	t := Type{Column: column, Length: temporalLength(column), Nullable: nullable, Collation: collation.Binary, Coercibility: CoercibilityNumeric}
+	if digits > 0 && column != disk.TypeDate {
+		t.SetFraction(column, digits)
+	}
+	return t
+}
+
+// ResolveOffset converts a string such as '2024-05-06 10:00:00+02:00' to the DateTime of that instant in a time zone. It
+// returns any other value unchanged.
+func (v *Value) ResolveOffset(zone *time.Location) Value {
+	const offsetMinutesMax = 14 * 60
+	at := len(v.text) - len("+00:00")
+	if v.Kind != String || at < len("YYMMDDhhmmss") {
+		return *v
+	}
+	o := v.text[at:]
+	if o[0] != '+' && o[0] != '-' || o[3] != ':' || !isDigit(v.text[at-1]) {
+		return *v
+	}
+	hours, colon := scanInt(o, 1)
+	minutes, end := scanInt(o, 4)
+	offset := hours*60 + minutes
+	if colon != 3 || end != len(o) || minutes > 59 || offset > offsetMinutesMax || o[0] == '-' && offset == 0 {
+		return *v
+	}
+	local := OfString(v.text[:at])
+	m, kind, flaw := local.ToFractionalDateTime(NoZeroDate)
+	if kind != DateTime || flaw != TimeOK {
+		return *v
+	}
+	if o[0] == '-' {
+		offset = -offset
+	}
+	seconds, _ := m.Unix(time.UTC)
+	moved := ofInstant(seconds-int64(offset)*60, m.Micros, zone)
+	if m = moved.AsTemporal(); !m.inRange() || m.Negative {
+		return *v
+	}
+	return moved.WithFraction(disk.FractionMax)
+}
+
+// roundedFor prepares a value for a column in a personality that rounds fractions. A valid date or time becomes a value
+// of the column's kind. An invalid one is returned unchanged, so that Store reports it.
+func (v *Value) roundedFor(c *disk.Column, o *StoreOptions) Value {
+	to, x := c.Type.WholeSeconds(), *v
+	switch {
+	case to == disk.TypeYear && x.Kind == Time && o.Now != nil:
+		return OfInt(int64(o.Now.Year()))
+	case to == disk.TypeYear && x.IsTemporal():
+		return OfInt(int64(x.AsTemporal().Year))
+	case !isTemporalType(to):
+		if x.IsTemporal() && x.fraction == 0 && readsASCII(to) {
+			return x.AsInteger()
+		}
+		return x
+	case x.isJSON:
+		x = x.jsonScalar()
+	}
+	x = x.ResolveOffset(o.Zone)
+	digits := uint8(c.Fraction())
+	switch {
+	case to == disk.TypeTime:
+		if m, flaw, ok := x.ToFractionalTime(); ok && flaw == TimeOK {
+			return OfFractional(Time, m, digits)
+		}
+	case x.Kind == Time && o.Now != nil:
+		return OfFractional(DateTime, x.AsTemporal().OnDateOf(*o.Now), digits)
+	case x.IsTemporal() && to == disk.TypeDate:
+		return x.RoundToSeconds()
+	case x.IsTemporal():
+		return x
+	case x.Kind == String && bytes.IndexByte(x.text, '.') < 0:
+	default:
+		if m, kind, flaw := x.ToFractionalDateTime(AllowZeroParts | o.DateMode); kind == DateTime && flaw == TimeOK {
+			if !m.Round(kind, int(digits)) {
+				m.Year = yearBeyondRange
+				return OfString(m.AppendText(nil, kind))
+			}
+			return OfFractional(kind, m, digits)
+		}
+	}
+	return *v
+}
+
+const yearBeyondRange = 10000

@@ -1,0 +1,57 @@
+package words
+
+import (
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/pandabeardb/panda/disk/collation"
+)
+
+// An Alphabet classifies the characters of a collation.
+type Alphabet struct {
+	Info    *collation.Info
+	Charset *collation.Charset
+}
+
+// NewAlphabet returns the Alphabet of a collation.
+func NewAlphabet(id uint16) Alphabet {
+	info, _ := collation.Lookup(id)
+	return Alphabet{info, collation.CharsetOf(id)}
+}
+
+// FirstChar returns the size of a string's first character, and whether it can be part of a word.
+func (a *Alphabet) FirstChar(text []byte) (size int, letter bool) {
+	if c := text[0]; c < utf8.RuneSelf && a.Info.CharMin == 1 {
+		return 1, c == '_' || c >= '0' && c <= '9' || c|' ' >= 'a' && c|' ' <= 'z'
+	}
+	if a.Info.ID == collation.Binary {
+		return 1, false
+	}
+	size = max(len(a.Charset.Prefix(text, a.Info.CharMax)), 1)
+	var room [utf8.UTFMax]byte
+	r, _ := utf8.DecodeRune(a.Charset.AppendUTF8(room[:0], text[:size]))
+	if a.Info.CharMax == 1 && (r == 'ª' || r == 'º' || r == 'µ' || unicode.Is(unicode.No, r)) {
+		return size, false
+	}
+	return size, IsWordRune(r)
+}
+
+// IsWordRune reports whether a character can be part of a word. That includes marks, such as the vowels of Indic
+// scripts and combining accents. MySQL recognizes no letters beyond U+FFFF.
+func IsWordRune(r rune) bool {
+	return r == '_' || r < utf8.RuneError && (unicode.IsLetter(r) || unicode.IsMark(r) || unicode.IsNumber(r))
+}
+
+// LeadingWord returns the word at the start of a string, and its length in characters.
+func (a *Alphabet) LeadingWord(text []byte) (word []byte, letters int) {
+	end := 0
+	for end < len(text) {
+		size, letter := a.FirstChar(text[end:])
+		if !letter {
+			break
+		}
+		end += size
+		letters++
+	}
+	return text[:end], letters
+}
