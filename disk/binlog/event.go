@@ -169,12 +169,17 @@ func appendShortString(dst []byte, s string) []byte {
 	return append(append(dst, byte(len(s))), s...)
 }
 
-// appendPacked appends a length-encoded integer below 65536.
+// appendPacked appends a length-encoded integer.
 func appendPacked(dst []byte, n int) []byte {
-	if n < 251 {
+	switch {
+	case n < 251:
 		return append(dst, byte(n))
+	case n < 1<<16:
+		return append16(append(dst, 252), uint16(n))
+	case n < 1<<24:
+		return appendUint(append(dst, 253), uint64(n), 3)
 	}
-	return append16(append(dst, 252), uint16(n))
+	return append64(append(dst, 254), uint64(n))
 }
 
 // A decoder reads the fields of an event. After the first read past the end, all reads return zeros.
