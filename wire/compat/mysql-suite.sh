@@ -2,6 +2,7 @@
 # Runs MySQL 5.5's own tests on panda: mysql-suite.sh FOLDER [pattern of names [flags of the test]]
 # FOLDER is the folder mysql-test of MySQL 5.5's source. PANDA may name a binary that is built already. The flags are
 # those of wire/compat/mysqlsuite; -test.run=TestSuite or -test.run=TestReplication/master selects a part.
+# With the folder of MySQL 8.0.40, pass -test.run=TestMySQL8Statements.
 # The clients are Debian's MariaDB programs, unpacked and not installed. Servers and tests have no network access.
 set -eu
 

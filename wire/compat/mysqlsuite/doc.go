@@ -1,4 +1,4 @@
-// Package mysqlsuite contains only tests. They run MySQL 5.5's own test suite against panda, with MariaDB's mysqltest
+// Package mysqlsuite contains only tests. They run MySQL's own test suite against panda, with MariaDB's mysqltest
 // or statement by statement. The suite comes with MySQL's source and is not part of this repository.
 // wire/compat/mysql-suite.sh sets up the environment and seals the run off from all networks.
 //
@@ -12,6 +12,7 @@
 //     5.5.9 servers pass, with panda as master, as slave and as both. ../mysql-replication-skips.txt
 //     names those that fail, with the reason.
 //   - TestStatements runs the files that testdata/statements.txt selects, and continues after a difference.
+//   - TestMySQL8Statements does the same with MySQL 8's files in testdata/mysql8/files.txt, under the 8.4 personality.
 //   - TestStatementsKeepReplicasEqual sends the recordings of those files through a cluster, and compares the replicas.
 //
 // # Statement by statement
@@ -41,9 +42,17 @@
 // A table that differs is reported again whenever the difference changes. If only panda accepts a CREATE or LOCK TABLES,
 // the replay reverts it, so that the following statements remain comparable.
 //
+// # MySQL 8
+//
+// TestMySQL8Statements runs if the folder is the mysql-test of MySQL 8.0.40, to which the listed positions refer. Its only
+// original is MySQL 8.4. Each topic has its own exceptions, in testdata/mysql8/TOPIC.txt. They must list every silent
+// difference: another result, or a success where MySQL fails. A statement that only panda refuses is not silent, and
+// has the class "refused". testdata/mysql8/refused.txt lists those by error, so that a new refusal fails the test too.
+//
 // # Flags
 //
-//   - -rewrite runs all rpl and binlog tests on real servers and records which of them pass.
+//   - -rewrite runs all rpl and binlog tests on real servers and records which of them pass. With
+//     TestMySQL8Statements, it rewrites refused.txt.
 //   - -formats=one runs each replication test in one binlog format, not in all that it supports.
 //   - -results names a directory that receives the output and the server logs of failed tests, or a
 //     report of each file's differences with the statements and the answers.

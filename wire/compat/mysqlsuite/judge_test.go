@@ -20,7 +20,7 @@ var (
 	// describesServer matches the statements whose rows are about the server's plans, counters, files and messages.
 	describesServer = regexp.MustCompile(`(?is)^[\s(]*(explain|help|desc(ribe)?\s+(extended|select)|show\s+(\w+\s+)?` +
 		`(status|variables|processlist|engines?|plugins|privileges|warnings|errors|profiles?|logs|open|binlog|count))\b|` +
-		`information_schema\W+(\w+_(status|variables)|processlist|engines|plugins|profiling|innodb_\w+)|@@(\w+\.)?(warning|error)_count`)
+		`performance_schema\W+\w+_status|information_schema\W+(\w+_(status|variables)|processlist|engines|plugins|profiling|innodb_\w+)|@@(\w+\.)?(warning|error)_count`)
 	// The pattern `unrepeatable` matches the statements on which two servers can agree only by chance.
 	unrepeatable = regexp.MustCompile(`(?i)\b(sysdate|uuid_short|connection_id|utc_time\w*)\s*\(\s*\)`)
 	countsRows   = regexp.MustCompile(`(?is)^\s*(insert|replace|update|delete|load|call|execute|create\s.*\bselect)\b`)
@@ -61,7 +61,7 @@ func differ(st step, a, b *answer) string {
 		if !slices.EqualFunc(sortedRows(a.Rows), sortedRows(b.Rows), slices.Equal) {
 			return "rows"
 		}
-		if !sameOrder(st.Text, a, b) {
+		if !st.AnyOrder && !sameOrder(st.Text, a, b) {
 			return "order"
 		}
 	}
@@ -83,13 +83,19 @@ var (
 	sortKey     = regexp.MustCompile(`(?s)^\s*(?:\w+\.)*(.*?)(?:\s+(?:asc|desc))?\s*$`)
 )
 
-// sameOrder reports whether two permutations of the same rows agree as far as the statement fixes their order. If a
-// sort key is not among the columns, ties cannot be detected, so the order must match exactly.
-func sameOrder(statement string, a, b *answer) bool {
+// outerText returns a statement in lower case, without the contents of its strings and parentheses.
+func outerText(statement string) string {
 	text := literal.ReplaceAllString(strings.ToLower(strings.ReplaceAll(statement, "`", "")), "''")
 	for parentheses.MatchString(text) {
 		text = parentheses.ReplaceAllString(text, "[]")
 	}
+	return text
+}
+
+// sameOrder reports whether two permutations of the same rows agree as far as the statement fixes their order. If a
+// sort key is not among the columns, ties cannot be detected, so the order must match exactly.
+func sameOrder(statement string, a, b *answer) bool {
+	text := outerText(statement)
 	m := orderClause.FindStringSubmatch(text)
 	if m == nil || strings.Contains(m[1], "union") || strings.TrimSpace(m[1]) == "null" || strings.Contains(text, "union") && !strings.Contains(text, "order") {
 		return true
@@ -197,13 +203,17 @@ type finding struct {
 	class      string // see the package comment
 	have       *answer
 	old, newer *answer
+	inherited  bool // the step uses an object that an earlier difference has changed
 }
 
 func (f *finding) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "== %s %s: %s %s\n%.3000s\n", f.class, f.step.Place, f.respect, f.step.Name, f.statement)
-	fmt.Fprintf(&b, "  panda: %s\n  5.5.9: %s\n", describe(f.have, f.old, f.respect), describe(f.old, f.have, f.respect))
-	if f.class == "undecided" {
+	fmt.Fprintf(&b, "  panda: %s\n  MySQL: %s\n", describe(f.have, f.old, f.respect), describe(f.old, f.have, f.respect))
+	if f.inherited {
+		b.WriteString("  (after an earlier difference)\n")
+	}
+	if f.class == "undecided" && f.old != f.newer {
 		fmt.Fprintf(&b, "  5.7:   %s\n", describe(f.newer, f.have, f.respect))
 	}
 	return b.String()
@@ -279,7 +289,7 @@ func (r *recording) replay(play func(step) *answer) (findings []*finding, compar
 		f := &finding{step: st, have: play(st).hideStatistics(st), old: old.hideStatistics(st), newer: newer.hideStatistics(st), class: "new"}
 		if f.respect = differ(st, f.have, old); f.respect != "" && old != newer && differ(st, f.have, newer) == "" {
 			if f.have.Code != 0 && st.Action == "query" {
-				findings = append(findings, &finding{st, st.Text, f.respect, "later", f.have, f.old, f.newer})
+				findings = append(findings, &finding{st, st.Text, f.respect, "later", f.have, f.old, f.newer, false})
 			}
 			f.respect = ""
 		}
@@ -300,7 +310,7 @@ func (r *recording) replay(play func(step) *answer) (findings []*finding, compar
 		if agreed && st.Action == "query" {
 			compared++
 		}
-		switch f.statement = statement; {
+		switch f.statement, f.inherited = statement, consequence; {
 		case f.respect == "":
 			continue
 		case f.have.Code == noAnswer:

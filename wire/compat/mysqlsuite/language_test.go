@@ -27,6 +27,7 @@ type interpreter struct {
 	current   string         // name of the current connection
 	sent      map[string]step
 	sendNext  bool
+	sortNext  bool // the test declares that the next result has no fixed order
 	skipNext  bool // the next statement only tests for a feature
 	disabled  bool // set by disable_parsing
 	ended     bool
@@ -36,6 +37,7 @@ type interpreter struct {
 // A source is a test file that is being read.
 type source struct {
 	prefix  string // prefix of step.Place for this file's statements; empty for the main file
+	dir     string
 	text    string
 	at      int
 	line    int
@@ -132,7 +134,7 @@ func (in *interpreter) runFile(path string) {
 	if err != nil || in.depth == includesMax {
 		return
 	}
-	s := &source{text: string(text), line: 1}
+	s := &source{dir: filepath.Dir(path), text: string(text), line: 1}
 	if in.depth > 0 {
 		s.prefix = strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)) + ":"
 	}
@@ -161,7 +163,7 @@ func (in *interpreter) runFile(path string) {
 			blocks, iterations = append(blocks, b), 0
 		case name == "delimiter":
 			in.delimiter = argument
-		case name == "enable_parsing" || name == "disable_parsing":
+		case name == "enable_parsing" || name == "disable_parsing" || name == "enable_testcase" || name == "disable_testcase":
 			in.disabled = name[0] == 'd'
 		case name == "perl" || name == "write_file" || name == "append_file":
 			in.hereDocument(s, name, strings.Fields(in.expand(argument)), top.active && !in.disabled)
@@ -185,8 +187,8 @@ func (in *interpreter) hereDocument(s *source, name string, arguments []string, 
 }
 
 var (
-	ignoredCommand = regexp.MustCompile(`^((en|dis)able_\w+|echo|error|execw?|exec_in_background|system|(real_)?sleep|replace_(result|column|regex)|` +
-		`(sorted|lowercase)_result|(vertical|horizontal)_results|die|ping|chmod|(copy|move|cat)_file|file_exists|(list|diff)_files\w*|` +
+	ignoredCommand = regexp.MustCompile(`^((en|dis)able_\w+|echo|error|execw?|exec_in_background|system|(real_)?sleep|replace_(result|column|regex|numeric_round)|` +
+		`(partially_sorted|lowercase)_result|skip_if_hypergraph|assert|(vertical|horizontal)_results|die|ping|chmod|(copy|move|cat)_file|file_exists|(list|diff)_files\w*|` +
 		`remove_files_wildcard|(mk|rm)dir|shutdown_server|send_quit|result_format|(start|end)_timer|sync_\w+|save_master_pos)$`)
 	// waitingInclude matches the included files that wait for other sessions or restart the server.
 	waitingInclude = regexp.MustCompile(`wait_|count_sessions|restart_|show_binlog|/have_|/not_|check_events_off`)
@@ -207,7 +209,11 @@ func (in *interpreter) execute(s *source, name, argument string) bool {
 		in.variables[variable] = strconv.Itoa(n + map[string]int{"inc": 1, "dec": -1}[name])
 	case "source":
 		if file := strings.Trim(in.expand(argument), `"; `); !waitingInclude.MatchString(file) {
-			in.runFile(filepath.Join(in.dir, strings.TrimPrefix(file, in.dir)))
+			path := filepath.Join(in.dir, strings.TrimPrefix(file, in.dir))
+			if _, err := os.Stat(path); err != nil {
+				path = filepath.Join(s.dir, file)
+			}
+			in.runFile(path)
 		}
 	case "eval":
 		in.query(s, in.expand(argument))
@@ -241,6 +247,8 @@ func (in *interpreter) execute(s *source, name, argument string) bool {
 		in.emit(s, step{Action: name, Name: in.expand(argument)})
 	case "character_set":
 		in.wide = leadBytes[argument]
+	case "sorted_result":
+		in.sortNext = true
 	case "require":
 		in.skipNext = true
 	case "skip", "exit":
@@ -279,7 +287,7 @@ func (in *interpreter) run(st step) *answer {
 }
 
 func (in *interpreter) query(s *source, text string) {
-	st := step{Action: "query", Place: s.place(), Conn: in.current, Text: text}
+	st := step{Action: "query", Place: s.place(), Conn: in.current, Text: text, AnyOrder: in.sortNext}
 	switch {
 	case in.skipNext:
 	case in.sendNext:
@@ -287,7 +295,7 @@ func (in *interpreter) query(s *source, text string) {
 	default:
 		in.run(st)
 	}
-	in.skipNext, in.sendNext = false, false
+	in.skipNext, in.sendNext, in.sortNext = false, false, false
 }
 
 var reference = regexp.MustCompile(`\\[\\$"]|\$\{\w+\}|\$\w+`)

@@ -42,6 +42,7 @@ type step struct {
 	Name     string // a user, a file or a table
 	Password string
 	Text     string // a statement, a database, or a file's contents
+	AnyOrder bool   // the order of the rows is not compared
 }
 
 // An answer is a server's response to a step. The rows of several results follow each other.
@@ -96,50 +97,85 @@ func digest(rows [][]string) [][]string {
 	return [][]string{{fmt.Sprintf("%d rows with the digest %.8x", len(rows), hash.Sum(nil))}}
 }
 
-// A product is one of the three servers.
+// A dialect holds what the harness must do differently for MySQL 5.5 and MySQL 8.
+type dialect struct {
+	options      []string                 // of every server
+	collation    byte                     // of the connections
+	isolation    string                   // the variable for the isolation level
+	cleanUp      string                   // removes the databases and accounts that the tests do not expect
+	functions    string                   // lists the stored functions
+	tableOf      func(file string) string // the base table that a file of a database belongs to, or ""
+	groupsSorted bool                     // GROUP BY implies ORDER BY
+}
+
+var dialect55 = &dialect{
+	options:   slices.Concat(suiteOptions, statementOptions, []string{"--max-allowed-packet=1M"}),
+	collation: 8, // latin1_swedish_ci
+	isolation: "tx_isolation",
+	cleanUp:   "DROP DATABASE IF EXISTS sys; DELETE FROM mysql.user WHERE user <> 'root' OR host <> 'localhost'; DELETE FROM mysql.db; DELETE FROM mysql.tables_priv;",
+	functions: "SELECT LOWER(name) FROM mysql.proc WHERE type = 'FUNCTION'",
+	tableOf: func(file string) string {
+		if table, ok := strings.CutSuffix(filepath.Base(file), ".frm"); ok {
+			if text, _ := os.ReadFile(file); len(text) > 0 && text[0] != 'T' { // TYPE=VIEW
+				return table
+			}
+		}
+		return ""
+	},
+	groupsSorted: true,
+}
+
+// A product is panda or one of the originals.
 type product struct {
+	*dialect
 	name     string
 	command  []string
 	template string // a data directory with the objects that the tests expect
 }
 
 var statementOptions = []string{"--skip-networking", "--innodb-flush-log-at-trx-commit=0", "--innodb-lock-wait-timeout=1", "--lock-wait-timeout=1",
-	"--innodb-buffer-pool-size=32M", "--innodb-log-file-size=5M", "--max-allowed-packet=1M"}
+	"--innodb-buffer-pool-size=32M", "--innodb-log-file-size=5M"}
 
 func panda(t *testing.T, binary string) *product {
-	return newProduct(t, "panda", t.TempDir(), binary, "mysqld", "--no-defaults")
+	return newProduct(t, dialect55, "panda", t.TempDir(), binary, "mysqld", "--no-defaults")
 }
 
 func mysql55(t *testing.T) *product {
 	home := mysqld.Home(t, "mysql-5.5.9")
 	share := filepath.Join(home, "share", "share")
-	return newProduct(t, "5.5.9", mysqld.NewDir(t), filepath.Join(home, "mysqld"), "--no-defaults", "--basedir="+share, "--lc-messages-dir="+share,
+	return newProduct(t, dialect55, "5.5.9", mysqld.NewDir(t), filepath.Join(home, "mysqld"), "--no-defaults", "--basedir="+share, "--lc-messages-dir="+share,
 		"--character-sets-dir="+filepath.Join(share, "charsets"), "--skip-sync-frm", "--skip-stack-trace", "--innodb-use-native-aio=0")
 }
 
 // mysql57 has the defaults of MySQL 5.5.
 func mysql57(t *testing.T) *product {
-	home, dir := mysqld.Home(t, "mysql-5.7"), t.TempDir()
+	home := mysqld.Home(t, "mysql-5.7")
 	command := []string{filepath.Join(home, "bin", "mysqld"), "--no-defaults", "--lc-messages-dir=" + filepath.Join(home, "share", "mysql"),
 		"--character-sets-dir=" + filepath.Join(home, "share", "mysql", "charsets"), "--sql-mode=", "--show-compatibility-56", "--secure-file-priv=",
 		"--performance-schema=0", "--innodb-strict-mode=0", "--innodb-large-prefix=0", "--innodb-default-row-format=compact", "--innodb-file-per-table=0",
 		"--innodb-stats-persistent=0", "--innodb-doublewrite=0", "--innodb-use-native-aio=0", "--innodb-buffer-pool-load-at-startup=0", "--skip-ssl",
 		"--internal-tmp-disk-storage-engine=MyISAM", "--optimizer-switch=derived_merge=off", "--skip-sync-frm", "--skip-stack-trace"}
+	return newProduct(t, dialect55, "5.7", initializeDir(t, command), command...)
+}
+
+// initializeDir returns a new data directory of MySQL 5.7 or later.
+func initializeDir(t *testing.T, command []string) string {
+	dir := t.TempDir()
 	initialize := exec.Command(command[0], slices.Concat(command[1:], statementOptions, []string{"--user=root", "--datadir=" + dir, "--initialize-insecure"})...)
 	if out, err := initialize.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	return newProduct(t, "5.7", dir, command...)
+	return dir
 }
 
-func newProduct(t *testing.T, name, dir string, command ...string) *product {
-	p := &product{name: name, command: slices.Concat(command, suiteOptions, statementOptions), template: dir}
+func newProduct(t *testing.T, d *dialect, name, dir string, command ...string) *product {
+	p := &product{dialect: d, name: name, command: slices.Concat(command, d.options), template: dir}
 	s := p.start(t, "", nil)
 	defer s.stop()
 	grant := "('%%', '%s', '', 'Y','Y','Y','Y','Y','Y','N','Y','Y','Y','Y','Y','Y','Y','Y','N','N','Y','Y')"
 	zones := readText(t, filepath.Join(mysqld.Home(t, "mariadb"), "usr/share/mysql/mysql_test_data_timezone.sql"))
-	if a := s.ask(observer, "USE mysql;"+zones+"CREATE DATABASE IF NOT EXISTS test; DROP DATABASE IF EXISTS sys; DELETE FROM mysql.user WHERE user <> 'root' OR host <> 'localhost';"+
-		"DELETE FROM mysql.db; DELETE FROM mysql.tables_priv; INSERT INTO mysql.db VALUES "+fmt.Sprintf(grant+","+grant, "test", `test\\_%`)); a.Code != 0 {
+	if a := s.ask(observer, "USE mysql;"+zones+"CREATE DATABASE IF NOT EXISTS test;"+d.cleanUp+
+		"INSERT INTO mysql.db VALUES "+fmt.Sprintf(grant+","+grant, "test", `test\\_%`)); a.Code != 0 {
 		t.Fatalf("%s: %s", name, a.Message)
 	}
 	must(t, s.process.Process.Signal(syscall.SIGTERM))
@@ -153,6 +189,7 @@ func newProduct(t *testing.T, name, dir string, command ...string) *product {
 
 // A player is a running server with the connections of a test file.
 type player struct {
+	*dialect
 	home, data string
 	options    []string
 	process    *exec.Cmd
@@ -170,7 +207,7 @@ type connection struct {
 func (p *product) start(t *testing.T, tests string, options []string) *player {
 	home, err := os.MkdirTemp("", "statements")
 	must(t, err)
-	s := &player{home: home, data: filepath.Join(home, "mysqld.1", "data"), options: options, exited: make(chan struct{}),
+	s := &player{dialect: p.dialect, home: home, data: filepath.Join(home, "mysqld.1", "data"), options: options, exited: make(chan struct{}),
 		conns: map[string]*connection{}, patience: 3 * time.Minute}
 	must(t, os.CopyFS(s.data, os.DirFS(p.template)))
 	must(t, os.Mkdir(filepath.Join(home, "tmp"), 0o755))
@@ -250,15 +287,14 @@ func (s *player) connect(st step) *answer {
 	if err != nil {
 		return failure(err)
 	}
-	const latin1 = 8
 	database := strings.TrimPrefix(cmp.Or(st.Text, "test"), "*NO-ONE*")
-	c, err := client.Login(socket, cmp.Or(st.Name, "root"), st.Password, database, latin1, s.patience)
+	c, err := client.Login(socket, cmp.Or(st.Name, "root"), st.Password, database, s.collation, s.patience)
 	if err != nil {
 		return failure(err)
 	}
 	s.conns[st.Conn] = &connection{c, socket}
 	if st.Conn == observer {
-		return s.ask(observer, "SET character_set_results = binary, character_set_client = utf8, sql_mode = '', time_zone = '+00:00', tx_isolation = 'READ-UNCOMMITTED'")
+		return s.ask(observer, "SET character_set_results = binary, character_set_client = utf8, sql_mode = '', time_zone = '+00:00', "+s.isolation+" = 'READ-UNCOMMITTED'")
 	}
 	return s.ask(st.Conn, fixedTime)
 }

@@ -29,7 +29,7 @@ const (
 type recording struct {
 	Options []string
 	Steps   []step
-	Old     []answer       // of MySQL 5.5.9
+	Old     []answer       // of MySQL 5.5.9, or of MySQL 8.4 for its own files
 	New     map[int]answer // MySQL 5.7's answers, where they differ
 }
 
@@ -89,7 +89,7 @@ func (o *original) discard() {
 	}
 }
 
-var changesServer = regexp.MustCompile(`(?i)\b(global|grant|revoke|(create|rename|drop)\s+(user|server)|password|mysql|outfile|dumpfile|xa|event|install|keycache\w*)\b`)
+var changesServer = regexp.MustCompile(`(?i)\b(global|grant|revoke|(create|rename|drop)\s+(user|role|server|tablespace)|password|mysql|outfile|dumpfile|xa|event|install|keycache\w*)\b`)
 
 // reset prepares the server for the next file.
 func (o *original) reset(steps []step) {
@@ -105,7 +105,7 @@ func (o *original) reset(steps []step) {
 	}
 	statements := "SET foreign_key_checks = 0;"
 	for _, row := range s.ask(observer, "SHOW DATABASES").Rows {
-		if row[0] != "mysql" && !strings.HasSuffix(row[0], "_schema") {
+		if !isSystemDatabase(row[0]) {
 			statements += "DROP DATABASE " + quote(row[0]) + ";"
 		}
 	}
@@ -114,9 +114,13 @@ func (o *original) reset(steps []step) {
 	}
 }
 
+func isSystemDatabase(name string) bool {
+	return name == "mysql" || name == "sys" || name == "information_schema" || name == "performance_schema"
+}
+
 func quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
 
-// A recorder runs a test file on MySQL 5.5.9, and adds steps that read the tables after each write.
+// A recorder runs a test file on an original, and adds steps that read the tables after each write.
 type recorder struct {
 	recording
 	server     *player
@@ -132,9 +136,10 @@ var (
 	sleepCall  = regexp.MustCompile(`(?i)\bsleep\s*\(\s*[\d.]+\s*\)`)
 	lockCall   = regexp.MustCompile(`(?i)\b(get_lock\s*\([^,()]*,)\s*\d+\s*\)`)
 	resetsTime = regexp.MustCompile(`(?i)^set\s+(@@|session\s+|@@session\.)?timestamp\s*=\s*(0|default)\s*$`)
-	// notSent matches the statements that concern the test runner, other sessions' IDs, other hosts, or the timeouts
-	// that bound a run.
-	notSent = regexp.MustCompile(`(?i)^\s*(kill|shutdown|change\s+master|(start|stop)\s+slave|(un)?install)\b|\bmtr\.|debug_sync|` +
+	// notSent matches the statements that concern the test runner, other sessions' IDs, other hosts, the optimizer's
+	// internals, or the timeouts that bound a run.
+	notSent = regexp.MustCompile(`(?i)^\s*(kill|shutdown|restart|clone|change\s+(master|replication)|(start|stop)\s+(slave|replica)|(un)?install)\b|\bmtr\.|debug_sync|` +
+		`optimizer_trace|^\s*explain\s+(format|analyze)|` +
 		`^set\b.*(lock_wait_timeout|event_scheduler|\bdebug\b|\bwait_timeout)|engine\s*=?\s*['"]?federated`)
 	addsIndirection = regexp.MustCompile(`(?is)^\s*(create|alter)\b.*\b(view|trigger|procedure|function|references|union)\b`)
 	locksTables     = regexp.MustCompile(`(?i)\block\s+table|\bflush\s+table.*lock`)
@@ -144,6 +149,7 @@ var (
 	definesOnly   = regexp.MustCompile(`(?i)^\s*(create|alter|rename|optimize|repair)\b`)
 	namesNoTable  = regexp.MustCompile(`(?i)^\s*(execute|rollback|xa)\b`)
 	identifier    = regexp.MustCompile(`@?[\w$]+`)
+	orderBy       = regexp.MustCompile(`\border\s+by\b`)
 	plainName     = regexp.MustCompile(`^\w+$`)
 )
 
@@ -154,6 +160,7 @@ func (r *recorder) do(st step) *answer {
 		}
 		st.Text = lockCall.ReplaceAllString(sleepCall.ReplaceAllString(st.Text, "sleep(0)"), "$1 0)")
 		st.Text = strings.ReplaceAll(resetsTime.ReplaceAllString(st.Text, fixedTime), r.server.home, vardir)
+		st.AnyOrder = !r.server.groupsSorted && (st.AnyOrder || !orderBy.MatchString(outerText(st.Text)))
 		r.statements++
 	}
 	a := r.add(st)
@@ -204,7 +211,7 @@ func (r *recorder) readTables(st step) {
 }
 
 func (r *recorder) callsFunction(words []string) bool {
-	return r.indirect && slices.ContainsFunc(r.server.ask(observer, "SELECT LOWER(name) FROM mysql.proc WHERE type = 'FUNCTION'").Rows,
+	return r.indirect && slices.ContainsFunc(r.server.ask(observer, r.server.functions).Rows,
 		func(row []string) bool { return slices.Contains(words, row[0]) })
 }
 
@@ -220,24 +227,21 @@ func (s *player) baseTables() (tables []string) {
 	databases, _ := os.ReadDir(s.data)
 	for _, database := range databases {
 		name := database.Name()
-		if !database.IsDir() || name == "mysql" || name == "performance_schema" || !plainName.MatchString(name) {
+		if !database.IsDir() || isSystemDatabase(name) || !plainName.MatchString(name) {
 			continue
 		}
 		files, _ := os.ReadDir(filepath.Join(s.data, name))
 		for _, file := range files {
-			table, isDefinition := strings.CutSuffix(file.Name(), ".frm")
-			if !isDefinition || !plainName.MatchString(table) {
-				continue
-			}
-			if text, _ := os.ReadFile(filepath.Join(s.data, name, file.Name())); len(text) > 0 && text[0] != 'T' { // TYPE=VIEW
+			if table := s.tableOf(filepath.Join(s.data, name, file.Name())); plainName.MatchString(table) {
 				tables = append(tables, quote(name)+"."+quote(table))
 			}
 		}
 	}
-	return tables
+	return slices.Compact(tables)
 }
 
-// The helper `record` runs a test file on both originals. A statement that one of them does not answer is left out.
+// The helper `record` runs a test file on the originals; `newer` may be nil. A statement that one of them does not
+// answer is left out.
 func record(t *testing.T, s *suite, name string, old, newer *original) *recording {
 	omitted := map[string]bool{}
 	for attempt := 1; ; attempt++ {
@@ -253,7 +257,9 @@ func record(t *testing.T, s *suite, name string, old, newer *original) *recordin
 		} else {
 			r.Steps = r.Steps[:len(r.Steps)-1]
 		}
-		if answered := r.playNewer(newer.open(t, s.dir, r.Options)); answered == len(r.Steps) {
+		if newer == nil {
+			t.Logf("%s: %d statements", name, r.statements)
+		} else if answered := r.playNewer(newer.open(t, s.dir, r.Options)); answered == len(r.Steps) {
 			newer.reset(r.Steps)
 		} else if newer.discard(); attempt < attemptsMax {
 			omitted[r.Steps[answered].Place] = true

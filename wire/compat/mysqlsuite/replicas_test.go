@@ -78,7 +78,7 @@ func startComparedCluster(t *testing.T, tests string, totals map[string]int) *co
 	}
 	home := leader.ShardsDir() // the vardir of the statements that load files
 	must(t, errors.Join(os.Symlink(node.Socket(), home+"/socket"), os.Symlink(tests+"/std_data", home+"/std_data"), os.Mkdir(home+"/tmp", 0o755)))
-	c.settled, c.player = c.Status(), &player{home: home, data: data[0], conns: map[string]*connection{}, patience: mysqlcluster.Patience}
+	c.settled, c.player = c.Status(), &player{dialect: dialect55, home: home, data: data[0], conns: map[string]*connection{}, patience: mysqlcluster.Patience}
 	for _, n := range append([]*mysqlcluster.Node{leader}, c.Others(leader)...) {
 		conn, err := n.Dial(mysqlcluster.ReadPort)
 		must(t, err)

@@ -27,18 +27,24 @@ func TestStatements(t *testing.T) {
 	if s.dir == "" || s.panda == "" {
 		t.Skip("MYSQL_TESTS names no folder with MySQL's own tests: see wire/compat/mysql-suite.sh")
 	}
-	must(t, os.MkdirAll(*recordings, 0o755))
 	names := s.statementFiles(t)
 	if !*replayOnly {
-		recordMissing(t, s, names)
+		recordMissing(t, s, *recordings, names, mysql55, mysql57)
 	}
 	if *recordOnly {
 		return
 	}
-	exceptions, product := readExceptions(t), panda(t, s.panda)
+	exceptions := readExceptions(t, "testdata/exceptions.txt")
+	replayAll(t, s, *recordings, names, panda(t, s.panda), func(t *testing.T, name string, findings []*finding, totals map[string]int) {
+		judgeFindings(t, name, findings, exceptions[name], totals)
+	})
+}
+
+// replayAll plays each recording on a new server, and passes the differences to `judge`.
+func replayAll(t *testing.T, s *suite, dir string, names []string, product *product, judge func(*testing.T, string, []*finding, map[string]int)) {
 	totals := map[string]int{}
 	for _, name := range names {
-		r := loadRecording(t, filepath.Join(*recordings, name))
+		r := loadRecording(t, filepath.Join(dir, name))
 		if r == nil {
 			continue
 		}
@@ -51,21 +57,25 @@ func TestStatements(t *testing.T) {
 			}
 			totals["files"]++
 			totals["statements compared"] += compared
-			judgeFindings(t, name, findings, exceptions[name], totals)
+			judge(t, name, findings, totals)
 		})
 	}
 	t.Log(totals)
 }
 
-func recordMissing(t *testing.T, s *suite, names []string) {
+// recordMissing records the files that have no recording in `dir`, on one or two originals.
+func recordMissing(t *testing.T, s *suite, dir string, names []string, products ...func(*testing.T) *product) {
+	must(t, os.MkdirAll(dir, 0o755))
 	originals := sync.OnceValues(func() (old, newer *original) {
-		old, newer = &original{product: mysql55(t)}, &original{product: mysql57(t)}
-		t.Cleanup(old.discard)
-		t.Cleanup(newer.discard)
-		return old, newer
+		var both [2]*original
+		for i, product := range products {
+			both[i] = &original{product: product(t)}
+			t.Cleanup(both[i].discard)
+		}
+		return both[0], both[1]
 	})
 	for _, name := range names {
-		file := filepath.Join(*recordings, name)
+		file := filepath.Join(dir, name)
 		if _, err := os.Stat(file); err != nil {
 			old, newer := originals()
 			t.Run("record/"+name, func(t *testing.T) { record(t, s, name, old, newer).save(t, file) })
@@ -116,9 +126,9 @@ const (
 
 // readExceptions returns the listed places of each test. In the file, each reason is on an unindented line. Each
 // indented line below it gives a test's name, followed by places in that test.
-func readExceptions(t *testing.T) map[string]map[string]bool {
+func readExceptions(t *testing.T, file string) map[string]map[string]bool {
 	exceptions, reason := map[string]map[string]bool{}, ""
-	for line := range strings.Lines(readText(t, "testdata/exceptions.txt")) {
+	for line := range strings.Lines(readText(t, file)) {
 		switch fields := strings.Fields(line); {
 		case len(fields) == 0 || line[0] == '#':
 			reason = ""
@@ -175,9 +185,9 @@ func (s *suite) statementFiles(t *testing.T) (names []string) {
 }
 
 var sharedOption = regexp.MustCompile(`(?i)^--(default.storage.engine|character.set.server|collation.server|lower.case.table.names=[01]|sql.mode|` +
-	`innodb.file.per.table|innodb.autoinc.lock.mode|sysdate.is.now|tmp.table.size|max.heap.table.size)`)
+	`innodb.file.per.table|innodb.autoinc.lock.mode|sysdate.is.now|tmp.table.size|max.heap.table.size|activate.all.roles|explicit.defaults)`)
 
-// serverOptions returns a test's options, but only if they affect answers and all three servers support them.
+// serverOptions returns a test's options, but only if they affect answers and all servers support them.
 func (s *suite) serverOptions(name string) (options []string) {
 	name, variant := strings.CutSuffix(name, onInnoDB)
 	test, _ := s.files(name)
@@ -186,6 +196,9 @@ func (s *suite) serverOptions(name string) (options []string) {
 		if sharedOption.MatchString(option) && !strings.EqualFold(option, "--default-storage-engine=MyISAM") {
 			options = append(options, option)
 		}
+	}
+	if source, _ := os.ReadFile(test); strings.Contains(string(source), "force_myisam_default.inc") {
+		options = append(options, "--default-storage-engine=MyISAM")
 	}
 	if variant {
 		options = append(options, "--default-storage-engine=InnoDB")
