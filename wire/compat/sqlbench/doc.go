@@ -5,10 +5,11 @@
 //
 // # Tests
 //
-// Both comparisons run with PANDA_TEST=bench. Each alternates between the servers, and reports the ratio of the
+// The comparisons run with PANDA_TEST=bench. Each alternates between the servers, and reports the ratio of the
 // processor time that the server processes take.
 //
 //   - TestTPCH runs the queries beside MariaDB 10.11, and fails if a result differs. -scale sets the size of the data,
 //     -queries selects queries, and -data keeps the loaded data directories for the next run.
+//   - TestReports does the same for the reports of reports.go, beside MySQL 8.4 and with its default collation.
 //   - TestSysbench runs sysbench, which must be on PATH, beside MySQL 5.5.9. -workloads selects workloads.
 package sqlbench

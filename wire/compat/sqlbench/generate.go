@@ -83,7 +83,7 @@ func Load(scale float64, exec func(statement string) error) error {
 	g := &generator{Rand: rand.New(rand.NewPCG(1, 1)), exec: exec, pending: map[string]*insert{},
 		suppliers: count(suppliersPerScale), customers: count(customersPerScale), parts: count(partsPerScale), orders: count(ordersPerScale)}
 	for _, create := range Schema {
-		g.run(create + " ENGINE=InnoDB CHARSET=latin1")
+		g.run(create + " ENGINE=InnoDB")
 	}
 	g.addPlaces()
 	g.addCompanies()
