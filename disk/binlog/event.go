@@ -58,6 +58,14 @@ const (
 	AnonymousGTIDEvent EventType = 34
 	PreviousGTIDsEvent EventType = 35
 
+	// Events of MySQL 5.7 and 8.
+	TransactionContextEvent EventType = 36 // of Group Replication, like the next one
+	ViewChangeEvent         EventType = 37
+	XAPrepareEvent          EventType = 38
+	PartialUpdateRowsEvent  EventType = 39
+	PayloadEvent            EventType = 40
+	TaggedGTIDEvent         EventType = 42
+
 	// Events of MariaDB.
 	AnnotateRowsEvent EventType = 160
 	CheckpointEvent   EventType = 161
@@ -73,8 +81,9 @@ var eventTypeNames = map[EventType]string{
 	22: "Delete_rows_event_old", WriteRowsEvent: "Write_rows", UpdateRowsEvent: "Update_rows", DeleteRowsEvent: "Delete_rows",
 	IncidentEvent: "Incident", HeartbeatEvent: "Heartbeat", IgnorableEvent: "Ignorable", RowsQueryEvent: "Rows_query",
 	WriteRowsV2Event: "Write_rows", UpdateRowsV2Event: "Update_rows", DeleteRowsV2Event: "Delete_rows", GTIDEvent: "Gtid",
-	AnonymousGTIDEvent: "Anonymous_Gtid", PreviousGTIDsEvent: "Previous_gtids", 38: "XA_prepare", 39: "Update_rows_partial",
-	40: "Transaction_payload", AnnotateRowsEvent: "Annotate_rows", CheckpointEvent: "Binlog_checkpoint", MariaGTIDEvent: "Gtid",
+	AnonymousGTIDEvent: "Anonymous_Gtid", PreviousGTIDsEvent: "Previous_gtids", XAPrepareEvent: "XA_prepare", PartialUpdateRowsEvent: "Update_rows_partial",
+	PayloadEvent: "Transaction_payload", TransactionContextEvent: "Transaction_context", ViewChangeEvent: "View_change", TaggedGTIDEvent: "Gtid_tagged",
+	AnnotateRowsEvent: "Annotate_rows", CheckpointEvent: "Binlog_checkpoint", MariaGTIDEvent: "Gtid",
 	GTIDListEvent: "Gtid_list", 164: "Start_encryption", 165: "Query_compressed", 166: "Write_rows_compressed_v1",
 	167: "Update_rows_compressed_v1", 168: "Delete_rows_compressed_v1",
 }
@@ -89,7 +98,7 @@ func (t EventType) String() string {
 
 // IsRows reports whether events of the type contain row images.
 func (t EventType) IsRows() bool {
-	return t >= WriteRowsEvent && t <= DeleteRowsEvent || t >= WriteRowsV2Event && t <= DeleteRowsV2Event
+	return t >= WriteRowsEvent && t <= DeleteRowsEvent || t >= WriteRowsV2Event && t <= DeleteRowsV2Event || t == PartialUpdateRowsEvent
 }
 
 // Flags of a Header.
@@ -219,7 +228,7 @@ func (d *decoder) uint32() uint32 { return uint32(d.uint(4)) }
 // prefixed reads a string whose length prefix takes `width` bytes.
 func (d *decoder) prefixed(width int) []byte { return d.bytes(int(d.uint(width))) }
 
-// packed reads a length-encoded integer of up to three bytes.
+// packed reads a length-encoded integer of up to EventSizeMax.
 func (d *decoder) packed() int {
 	switch first := d.uint8(); {
 	case first < 251:
@@ -228,6 +237,10 @@ func (d *decoder) packed() int {
 		return int(d.uint(2))
 	case first == 253:
 		return int(d.uint(3))
+	case first == 254:
+		if n := d.uint(8); n <= EventSizeMax {
+			return int(n)
+		}
 	}
 	d.bytes(-1)
 	return 0

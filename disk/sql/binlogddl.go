@@ -78,7 +78,7 @@ func (s *Session) execAndLogDDL(statement ast.Statement, parameters []values.Val
 	case *ast.DropTable:
 		return l.dropTables(q, out, run)
 	case *ast.CreateTable:
-		if q.Query != nil || q.Temporary {
+		if q.Query != nil || q.StartsTransaction || q.Temporary {
 			return l.createTable(q, parameters, out, run)
 		}
 	}
@@ -518,7 +518,7 @@ func (l *sessionLog) createTable(q *ast.CreateTable, parameters []values.Value, 
 	if q.Temporary {
 		l.noteCreated(key)
 	}
-	if q.Query != nil {
+	if q.Query != nil || q.StartsTransaction {
 		d := &loggedDDL{create: q, tables: !q.Temporary, intent: binlog.Intent{Connection: s.client.ID, Remedy: remedyDrop}}
 		held := &heldEnd{Output: out}
 		err := l.withIntent(d, func() error {

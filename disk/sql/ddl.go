@@ -343,6 +343,9 @@ func (s schemaChange) createTable(q *ast.CreateTable, parameters []values.Value,
 	if warning := ddl.LaterFeatureWarning(&d.Table); warning != nil && !q.Temporary && s.evalSession.Personality.WarnsOfLaterFeatures() {
 		s.warn("Warning", warning)
 	}
+	if q.StartsTransaction && !s.client.follower { // a follower applies the rows by itself
+		return s.sendOK(s.createWithRows(d), out)
+	}
 	if query == nil && !q.Temporary && isInnoDB(&d.Table) { // the table is opened on first use
 		return s.sendOK(s.createInDirectory(d), out)
 	}

@@ -29,6 +29,7 @@ type (
 		Partition              *Partitioning
 		Query                  *Query // CREATE TABLE … SELECT
 		Ignore, Replace        bool   // how to handle duplicate keys in the query's rows
+		StartsTransaction      bool   // the form in which MySQL 8 logs CREATE TABLE … SELECT; row events follow
 	}
 	DropTable struct {
 		Temporary, IfExists bool

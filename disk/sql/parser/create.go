@@ -89,11 +89,17 @@ func (p *parser) parseCreateTable() ast.Statement {
 		p.parseTableElements(t)
 		p.Expect(')')
 	}
-	p.parseTableOptions(&t.Options)
+	if p.parseTableOptions(&t.Options); !t.Temporary && p.Accept(lexer.Start) {
+		p.Expect(lexer.Transaction)
+		t.StartsTransaction = true
+		p.parseTableOptions(&t.Options)
+	}
 	if p.Is(lexer.Partition) {
 		t.Partition = p.parsePartitioning()
 	}
-	p.parseCreateSelect(t)
+	if !t.StartsTransaction {
+		p.parseCreateSelect(t)
+	}
 	return t
 }
 
