@@ -33,6 +33,8 @@ func (s *Statement) explainable() string {
 				tables = end
 			}
 		case depth > 0 || where >= 0:
+		case verb == "WITH" && token == "SELECT":
+			verb = token
 		case verb == "UPDATE" && set < 0 && (token == "LOW_PRIORITY" || token == "IGNORE"):
 			tables = end
 		case verb == "UPDATE" && token == "SET" && set < 0:
@@ -48,7 +50,7 @@ func (s *Statement) explainable() string {
 		where = len(text)
 	}
 	switch {
-	case verb == "SELECT":
+	case verb == "SELECT", verb == "TABLE":
 		return text
 	case verb == "UPDATE" && set > 0:
 		return "SELECT * FROM" + text[tables:set] + " " + text[where:]

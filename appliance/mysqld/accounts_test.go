@@ -35,9 +35,22 @@ func (s *testServer) logIn(o client.Options, want int) *client.Conn {
 	return c
 }
 
+const comQuery, comReset = "\x03", "\x1f"
+
+// sendAll sends commands whose answer must be OK.
+func sendAll(t *testing.T, c *client.Conn, commands ...string) {
+	t.Helper()
+	for _, command := range commands {
+		sent := c.Send([]byte(command))
+		if _, err := c.Receive(); sent != nil || err != nil {
+			t.Fatalf("%q: %v, %v", command, sent, err)
+		}
+	}
+}
+
 func TestSHA2Logins(t *testing.T) {
 	dir := t.TempDir()
-	s := startWith(t, "--no-defaults", "--datadir="+dir, "--panda-mysql-version=8.4", "--log-bin=bin", "--server-id=1", "--general-log", "--general-log-file=general")
+	s := startWith(t, "--no-defaults", "--datadir="+dir, "--panda-mysql-version=8.4", "--log-bin=bin", "--server-id=1", "--tls-version=TLSv1.2", "--general-log", "--general-log-file=general")
 	s.expect("root", "CREATE USER ann IDENTIFIED BY 'clear1', old IDENTIFIED WITH mysql_native_password BY 'clear1'; CREATE ROLE r", "")
 	for range 2 { // the second round finds the digest in the cache
 		for _, user := range []string{"ann", "old"} {
@@ -51,7 +64,10 @@ func TestSHA2Logins(t *testing.T) {
 	s.expect("root", `PREPARE s FROM "SET PASSWORD FOR ann = 'clear2'"; EXECUTE s; ALTER USER ann REQUIRE SSL`, "")
 	secure := &tls.Config{InsecureSkipVerify: true}
 	s.logIn(client.Options{User: "ann", Password: "clear1", TLS: secure}, 1045)
-	s.logIn(client.Options{User: "ann", Password: "clear2", TLS: secure}, 0)
+	c := s.logIn(client.Options{User: "ann", Password: "clear2", TLS: secure}, 0)
+	s.expect("root", "CREATE DATABASE e; CREATE TABLE e.t (v TEXT); GRANT INSERT ON e.* TO r; GRANT r TO ann", "")
+	sendAll(t, c, comQuery+"SET ROLE r", comReset, comQuery+"INSERT e.t SELECT variable_value FROM performance_schema.session_status WHERE variable_name = 'Ssl_version'")
+	s.expect("root", "TABLE e.t", "TLSv1.2")
 	s.logIn(client.Options{User: "ann", Password: "clear2"}, 1045)
 	s.expect("root", "SET timestamp = 1000000000; ALTER USER old IDENTIFIED BY 'clear3' PASSWORD EXPIRE INTERVAL 9 DAY", "")
 	s.logIn(client.Options{User: "old", Password: "clear3"}, 1862)
@@ -80,15 +96,9 @@ func TestConvertKeepsAccounts(t *testing.T) {
 }
 
 func TestResetConnection(t *testing.T) {
-	const query, reset = "\x03", "\x1f"
 	s := start(t)
 	s.expect("root", "CREATE TABLE d.t (n INT) ENGINE=InnoDB; GRANT ALL ON d.* TO ann@localhost WITH MAX_CONNECTIONS_PER_HOUR 1", "")
 	c := s.logIn(client.Options{User: "ann", Schema: "d"}, 0)
-	for _, command := range []string{query + "SET @a = GET_LOCK('l', 0), autocommit = 0", query + "INSERT t VALUES (1)", reset, query + "INSERT t VALUES (IFNULL(@a, 7))"} {
-		sent := c.Send([]byte(command))
-		if _, err := c.Receive(); sent != nil || err != nil {
-			t.Fatalf("%q: %v, %v", command, sent, err)
-		}
-	}
+	sendAll(t, c, comQuery+"SET @a = GET_LOCK('l', 0), autocommit = 0", comQuery+"INSERT t VALUES (1)", comReset, comQuery+"INSERT t VALUES (IFNULL(@a, 7))")
 	s.expect("root", "SELECT n, IS_FREE_LOCK('l') FROM d.t", "7 1")
 }

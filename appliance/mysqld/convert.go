@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/datadir"
@@ -23,6 +24,7 @@ const generalChanges = `Rows, indexes and table definitions are not rewritten. T
   An earlier backup restores as 5.5. Take a new one, and do not replay later binary logs onto an earlier one.
   Fractions of seconds are rounded, REGEXP uses ICU's patterns, and the last of two equal JSON keys wins.
   The next start gives the grant tables the layout of 8.4. GRANT no longer creates accounts.
+  FOR UPDATE needs UPDATE, DELETE or LOCK TABLES, and a new foreign key needs REFERENCES.
   GET_LOCK no longer releases the session's other lock.
   NULL in a TIMESTAMP NOT NULL column is an error, and no longer means the current time.
   New CHECK constraints are enforced. Those written earlier were not stored.
@@ -50,6 +52,8 @@ var affectedObjects = []struct{ title, query string }{
 	{"These use patterns, named locks or utf8mb4, whose default collation changes",
 		`SELECT name FROM ` + storedCode + ` WHERE body REGEXP 'regexp|rlike|get_lock|utf8mb4' UNION SELECT ` +
 			`CONCAT(LOWER(ROUTINE_TYPE), ' ', SPECIFIC_SCHEMA, '.', SPECIFIC_NAME) FROM PARAMETERS WHERE COLLATION_NAME = 'utf8mb4_general_ci'`},
+	{"These may use password syntax or functions that 8.4 lacks",
+		`SELECT name FROM ` + storedCode + ` WHERE body REGEXP 'identified|set[[:space:]]+password|[[:<:]]((old_)?password|(des_)?(en|de)crypt|encode|decode)[(]'`},
 	{"These keep an sql_mode that 8.4 lacks; a dump of them does not load until they are created again",
 		`SELECT name FROM ` + storedCode + ` WHERE mode REGEXP '` + strings.ReplaceAll(variables.FormatMode(variables.LegacyModes), ",", "|") + `'`},
 }
@@ -57,8 +61,12 @@ var affectedObjects = []struct{ title, query string }{
 // Convert lists what changes if a stopped server's directory gets another personality. With `apply`, it then converts
 // the directory.
 func Convert(path string, to personality.Personality, apply bool, out io.Writer) (err error) {
-	if _, err := os.Stat(filepath.Join(path, "ibdata1")); err != nil { // opening would initialize the directory
+	info, err := os.Stat(filepath.Join(path, "ibdata1"))
+	if err != nil { // opening would initialize the directory
 		return fmt.Errorf("%s is not a MySQL data directory: %w", path, err)
+	}
+	if owner := info.Sys().(*syscall.Stat_t).Uid; int(owner) != os.Geteuid() { // the server could not read the new files
+		return fmt.Errorf("run this command as the owner of the data files, with sudo -u '#%d'", owner)
 	}
 	dir, err := datadir.Open(path, datadir.Options{Write: true})
 	if err != nil {

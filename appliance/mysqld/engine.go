@@ -58,6 +58,7 @@ func (e *Engine) Greet(host, ip string, open int) (mysql.Greeting, error) {
 		ID: e.NextID(), Version: v.Version(), Collation: uint16(v.Number("character_set_server")),
 		Timeout: seconds(v.Number("connect_timeout")), Secure: v.Number("secure_auth") != 0,
 		SHA2: v.Personality().DefaultsToSHA2(), SelfSigned: v.Personality().GeneratesCertificate() && v.Number("auto_generate_certs") != 0,
+		RequiresTLS: v.Number("require_secure_transport") != 0,
 	}, nil
 }
 
@@ -100,6 +101,8 @@ type session struct {
 
 	excluded bool // from the statistics by fingerprint
 }
+
+var _ mysql.LoginKeeper = (*session)(nil)
 
 func (s *session) Settings() mysql.Settings {
 	v := s.Variables()

@@ -32,7 +32,7 @@ func (e *Engine) openLogs(dir string) error {
 	}
 	program, _ := os.Executable()
 	e.logs.Head = fmt.Sprintf("%s, Version: %s. started with:\nTcp port: %s  Unix socket: %s\nTime                 Id Command    Argument\n",
-		program, sql.Version, v.Text("port"), v.Text("socket"))
+		program, v.Personality().Version()+"-panda", v.Text("port"), v.Text("socket"))
 	configured := []string{v.Text("general_log_file"), v.Text("slow_query_log_file")}
 	resolve := func(name string) (string, error) {
 		isClients := !slices.Contains(configured, name)

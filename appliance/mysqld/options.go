@@ -214,6 +214,7 @@ func (c *Config) apply(o optionfile.Option) error {
 	case variables.Exists(o.Name) && !variables.IsOption(o.Name):
 		c.warn("%s: %s is ignored: this variable cannot be set by an option", o.Where, dashed(o.Name))
 		return nil
+	case variables.WorksOnlyUnder(c.personality, o.Name):
 	case e.Class == support.Unsupported && e.Reported(normalize(o.Name, value)) && !(e.Refused && e.Values == nil && isOff(value)):
 		if e.Refused {
 			return fmt.Errorf("it is not supported: %s", e.Note)

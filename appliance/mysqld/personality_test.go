@@ -35,8 +35,8 @@ func TestDirectoryKeepsItsPersonality(t *testing.T) {
 	}
 	s = startWith(t, "--defaults-file="+file, "--datadir="+dir)
 	s.expect("root", "SELECT @@panda_mysql_version, @@slave_net_timeout, @@server_uuid", "8.4 7 "+id)
-	for _, refused := range []string{"SET PERSIST max_connections = 9", "SET @@persist.key_buffer_size = 9000", "SET GLOBAL offline_mode = ON",
-		"SELECT /*+ SET_VAR(sql_mode = '') */ 1", "CREATE DATABASE e ENCRYPTION 'Y'", "STOP REPLICA FOR CHANNEL 'c'", "LOCK INSTANCE FOR BACKUP"} {
+	for _, refused := range []string{"SET optimizer_switch = 'use_invisible_indexes=on'", "SET GLOBAL offline_mode = ON",
+		"DO (SELECT /*+ SET_VAR(sql_mode = '') */ 1)", "CREATE DATABASE e ENCRYPTION 'Y'", "STOP REPLICA FOR CHANNEL 'c'", "LOCK INSTANCE FOR BACKUP"} {
 		s.expect("root", refused, "E1235")
 	}
 	s.close()
@@ -57,6 +57,7 @@ func TestConvert(t *testing.T) {
 	s := start(t)
 	dir := s.config.DataDir
 	s.expect("root", "SELECT @@server_uuid", "E1193")
+	s.expect("root", "SELECT COUNT(*) FROM information_schema.COLUMNS NATURAL JOIN (SELECT 9 DATETIME_PRECISION) p WHERE TABLE_NAME = 'db'", "0")
 	s.expect("root", "CREATE TABLE d.t (n INT, a TIMESTAMP, b TIMESTAMP); INSERT d.t (n) VALUES (5); SET sql_mode = TRADITIONAL; CREATE PROCEDURE d.p() SELECT n FROM t", "")
 	s.close()
 	for _, apply := range []bool{false, true} {
@@ -73,4 +74,28 @@ func TestConvert(t *testing.T) {
 	}
 	s = startWith(t, "--no-defaults", "--datadir="+dir)
 	s.expect("app", "SELECT variable_value FROM performance_schema.global_variables WHERE variable_name = 'panda_mysql_version'; CALL d.p()", "8.4 5")
+}
+
+func TestSetPersist(t *testing.T) {
+	options := []string{"--no-defaults", "--datadir=" + t.TempDir(), "--panda-mysql-version=8.4", "--max-connections=50", "--log-bin=bin"}
+	const show = "SELECT @@max_connections, @@server_id, @@time_zone, @@read_only, @@div_precision_increment"
+	s := startWith(t, options...)
+	s.expect("root", "SET PERSIST max_connections = 60, server_id = 7, div_precision_increment = 2; SET @@persist_only.time_zone = '+02:00', PERSIST_ONLY super_read_only = ON", "")
+	s.expect("root", show, "60 7 SYSTEM 0 2")
+	s.expect("root", "RESET PERSIST div_precision_increment; SELECT COUNT(*) FROM performance_schema.persisted_variables", "4")
+	s.expect("root", "RESET PERSIST div_precision_increment", "E3615")
+	s.expect("root", "SET PERSIST_ONLY init_file = 'f'", "E1238")
+	s.close()
+	s = startWith(t, append(options, "--skip-grant-tables")...)
+	s.expect("root", show, "60 7 +02:00 1 4")
+	s.expect("root", "CREATE DATABASE e", "E1290")
+	s.expect("root", "SELECT /*+ MAX_EXECUTION_TIME(1) */ SLEEP(60)", "1")
+	s.close()
+	s = startWith(t, append(options, "--persisted-globals-load=OFF")...)
+	s.expect("root", show, "50 1 SYSTEM 0 4")
+	s.close()
+	if err := os.Chmod(filepath.Join(s.config.DataDir, persistedFile), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	expectRefusedStart(t, s.config.DataDir, "every user may write")
 }

@@ -82,7 +82,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 		e.NoteNextUnloggedChange()
 	}
 	m.dir.Inventory().Report(e)
-	if err := m.openLogs(c.DataDir); err != nil {
+	if err := errors.Join(m.openLogs(c.DataDir), c.applyPersisted(v, e.Persisted, true)); err != nil {
 		return m, err
 	}
 	if err := m.openSlave(c, log); err != nil {
@@ -134,7 +134,10 @@ func (m *Server) assemble(c *Config, others *virtual.Schema, log *slog.Logger, s
 	}
 	m.engine = newEngine(c, tables, log, stop)
 	v := tables.Variables()
-	if err := errors.Join(c.configure(v), c.describeDirectory(m.dir, v)); err != nil {
+	if tables.Persisted, err = c.readPersisted(m.dir); err != nil {
+		return err
+	}
+	if err := errors.Join(c.configure(v), c.applyPersisted(v, tables.Persisted, false), c.describeDirectory(m.dir, v)); err != nil {
 		return err
 	}
 	tables.Configure(sql.Options{
@@ -193,7 +196,7 @@ func (m *Server) openLogs(dir string) error {
 
 // protocol adds TLS and host name lookup to a listener's settings.
 func (c *Config) protocol(settings mysql.Config, names *resolver, encryption *tls.Config, log *slog.Logger) mysql.Config {
-	settings.NoSelfSigned = c.isUnset("ssl")
+	settings.SelfSigned = c.selfSignedTLS(log)
 	if settings.Host = hostOf; c.Resolves {
 		settings.Host = names.host
 	}

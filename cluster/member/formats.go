@@ -1,5 +1,12 @@
 package member
 
+import (
+	"errors"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/topology"
+)
+
 // keyspaceFormat is the highest level of keyspace records that this release can apply. Each node gossips its level.
 // 1: hash fields that expire, and keys of more than 16,000 bytes.
 // 2: popped members of sets and sorted sets, and packs of popped elements. A failover puts both back.
@@ -32,14 +39,20 @@ func (n *Node) hasPeersBelow(format int) bool {
 }
 
 // entryFormat is the highest level of MySQL shard entries that this release can apply. Each node gossips its level.
-// 1: entries with results.
-const entryFormat = 1
+const entryFormat = formatVersions
+
+const (
+	formatResults  = 1 // entries with results
+	formatVersions = 2 // topology.MySQL.Version, which an older voter would drop from the state
+)
 
 // AllReadResults reports whether every member is known to support MySQL shard entries that contain results.
-func (n *Node) AllReadResults() bool {
+func (n *Node) AllReadResults() bool { return n.allRead(formatResults) }
+
+func (n *Node) allRead(format int) bool {
 	peers := n.Peers()
 	for _, m := range n.State().Members {
-		if m.ID != n.Self() && peers[int(m.ID)].State.Entries < entryFormat {
+		if m.ID != n.Self() && peers[int(m.ID)].State.Entries < format {
 			return false
 		}
 	}
@@ -55,4 +68,27 @@ func (n *Node) WatchResults(has func() bool) { n.hasResults.Store(&has) }
 func (n *Node) needsResults() bool {
 	has := n.hasResults.Load()
 	return n.State().MySQL != nil && (n.AllReadResults() || has != nil && *has != nil && (*has)())
+}
+
+// canServe reports whether a node with the given entryFormat may become a member.
+func (n *Node) canServe(format int) bool {
+	if m := n.State().MySQL; m != nil && m.Version != "" {
+		return format >= formatVersions
+	}
+	return format >= formatResults || !n.needsResults()
+}
+
+// checkVersionSupport refuses to enable a MySQL version that some member may not know. Any member can become a voter.
+func (n *Node) checkVersionSupport(e *topology.Enabling) error {
+	if e == nil || e.Version == "" && (e.Former == nil || e.Former.Version == "") {
+		return nil
+	}
+	const attempts, pause = 30, 100 * time.Millisecond // a new member's level takes a moment to arrive
+	for range attempts {
+		if n.allRead(formatVersions) {
+			return nil
+		}
+		time.Sleep(pause)
+	}
+	return errors.New("a member is down, or runs a version of panda that serves only MySQL 5.5; start or upgrade all nodes first")
 }

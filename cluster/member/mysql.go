@@ -18,6 +18,9 @@ var (
 // ChangeMySQL makes the voters apply a change to the cluster's MySQL configuration. On success, State includes the
 // change.
 func (n *Node) ChangeMySQL(ctx context.Context, c *topology.MySQLChange) error {
+	if err := n.checkVersionSupport(c.Enable); err != nil {
+		return err
+	}
 	var epoch uint64
 	if err := n.runCommand(ctx, "mysql", c, &epoch); err != nil {
 		if err.Error() == errUnknownOperation.Error() {

@@ -507,7 +507,7 @@ func handleAdmit(n *Node, ctx context.Context, args json.RawMessage) (any, error
 	if a.For != 0 && n.State().Member(a.For) != nil && !n.isDead(ctx, a.For) {
 		return nil, errStillAlive
 	}
-	if a.Entries < entryFormat && n.needsResults() {
+	if !n.canServe(a.Entries) {
 		return nil, errors.New("the new node's version of panda cannot apply this cluster's MySQL changes; upgrade it first")
 	}
 	var id route.NodeID

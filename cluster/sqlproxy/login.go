@@ -168,3 +168,7 @@ func (f *Front) Exclude(connection uint64) {
 		s.console.Store(true)
 	}
 }
+
+var _ mysql.LoginKeeper = (*session)(nil)
+
+func (s *session) LoginState() sql.LoginState { return s.image.LoginState() }

@@ -125,7 +125,7 @@ func (h *hosted) Kill(k sql.Kill) error {
 		if other.key.id != k.ID {
 			continue
 		}
-		if !k.Super && k.AccountUser != other.client.AccountUser {
+		if !k.MayEnd(&other.client) {
 			return errno.New(errno.KillDeniedError, k.ID)
 		}
 		if other.interrupt(); !k.Query {
@@ -145,7 +145,7 @@ func (f *Front) kill(k sql.Kill) error {
 	switch {
 	case s == nil:
 		return errno.New(errno.NoSuchThread, k.ID)
-	case !k.Super && k.AccountUser != s.client.AccountUser:
+	case !k.MayEnd(&s.client):
 		return errno.New(errno.KillDeniedError, k.ID)
 	case !k.Query:
 		s.hangUp()

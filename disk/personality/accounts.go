@@ -31,3 +31,7 @@ func (p Personality) OrdersTriggers() bool { return p == MySQL84 }
 // StacksDiagnostics reports whether conditions follow the SQL standard: each statement clears them, the innermost
 // block's handler catches them, and a handler that ends removes them.
 func (p Personality) StacksDiagnostics() bool { return p == MySQL84 }
+
+// HasRevisedPrivileges reports whether FOR UPDATE and foreign keys need privileges of their own, and a session's temporary
+// tables need none.
+func (p Personality) HasRevisedPrivileges() bool { return p == MySQL84 }

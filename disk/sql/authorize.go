@@ -35,7 +35,7 @@ func (s *Session) privilegeChecker() *privilege.Checker {
 		} else if s.server.variables.Number("activate_all_roles_on_login") != 0 {
 			r.ActivateAllRoles()
 		}
-		s.privileges = privilegeCache{snapshot: a, limits: r.Limits(), checker: &privilege.Checker{Personality: s.server.Personality(), SecurityContext: r, ViewQuery: s.viewQuery}}
+		s.privileges = privilegeCache{snapshot: a, limits: r.Limits(), checker: &privilege.Checker{Personality: s.server.Personality(), SecurityContext: r, ViewQuery: s.viewQuery, IsTemporary: s.isTemporary}}
 	}
 	s.privileges.checker.Schema = s.schema
 	return s.privileges.checker

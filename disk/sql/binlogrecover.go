@@ -9,6 +9,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -155,7 +156,8 @@ func (s *Server) repeatStatement(in *binlog.Intent) error {
 		return err
 	}
 	return s.withInternalSession(func(own *Session) error {
-		settings := fmt.Sprintf("SET foreign_key_checks = %t, sql_mode = %d, character_set_client = %d", q.Flags2&binlog.OptionNoForeignKeyChecks == 0, q.SQLMode, q.ClientCharset)
+		client, _ := collation.Lookup(q.ClientCharset) // by name, because an internal session lacks the 0900 collations
+		settings := fmt.Sprintf("SET foreign_key_checks = %t, sql_mode = %d, character_set_client = '%s'", q.Flags2&binlog.OptionNoForeignKeyChecks == 0, q.SQLMode, client.Charset)
 		if err := own.Run([]byte(settings), results.Discard{}); err != nil {
 			return err
 		}

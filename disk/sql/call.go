@@ -108,6 +108,9 @@ func (h *programHost) EvalExpr(e ast.Expr, l *programs.Locals) (v values.Value, 
 func (h *programHost) OpenCursor(q *ast.Query, l *programs.Locals) (rows programs.Rows, err error) {
 	err = h.withLocals(l, func() error {
 		defer h.leaveScope(h.enterScope(&ast.SelectStatement{Query: q}, nil))
+		if q.Hints != nil {
+			defer h.setStatement().applyHints(q.Hints)()
+		}
 		rows, err = h.materializeQuery(q)
 		return err
 	})

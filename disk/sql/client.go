@@ -38,8 +38,12 @@ type Client struct {
 	ReadOnly        bool   // on a replica: the session changes nothing, and so need not run on the leader
 	PasswordExpired bool   // the client must set a new password first
 	IsReset         bool   // the session replaces one that COM_RESET_CONNECTION has ended
+	LoggedIn        bool   // the client came through the protocol
 	follower        bool   // the session applies a cluster's log
 	internal        bool   // the session belongs to the server itself
+
+	Inherited             LoginState // from the connection's previous session
+	TLSVersion, TLSCipher string
 
 	replicator   *replicator    // not nil for a session that applies a binary log
 	binlogFormat *binlog.Format // from the last BINLOG statement that had one
@@ -156,3 +160,6 @@ func (s *Session) MayShutDown() error {
 	}
 	return nil
 }
+
+// worksForServer reports whether the session does the server's own work, such as replication or a backup.
+func (c *Client) worksForServer() bool { return c.AllPrivileges && !c.LoggedIn }

@@ -36,6 +36,9 @@ func (s *Server) OpenAccounts(create bool) error {
 		}
 	}
 	if s.Personality().HasRoles() {
+		if _, err := s.parseMandatoryRoles(s.variables.Text(mandatoryRoles)); err != nil {
+			return err
+		}
 		if err := s.withInternalSession(upgradeGrantTables); err != nil {
 			return err
 		}
@@ -247,11 +250,11 @@ func (s showStatement) grantLines(a *accounts.Accounts, q *ast.Show, name, host 
 	if !s.server.Personality().HasRoles() {
 		return a.ShowGrants(name, host)
 	}
-	var active []accounts.Name
-	if r := s.securityContext(); r != nil && (q.Account == nil || q.Account.Current) {
-		_, active = r.SessionState()
+	var own *accounts.SecurityContext
+	if q.Account == nil || q.Account.Current {
+		own = s.securityContext()
 	}
-	return a.ShowGrantsUsing(accounts.NewName(name, host), q.Using, active)
+	return a.ShowGrantsUsing(accounts.NewName(name, host), q.Using, own)
 }
 
 // showGrants executes SHOW GRANTS.

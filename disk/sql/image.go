@@ -2,7 +2,6 @@ package sql
 
 import (
 	"bytes"
-	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -28,6 +27,7 @@ type Image map[string]*[]byte
 const (
 	recordStatement = 's' // the state that any statement may change
 	recordVariables = 'v'
+	recordLogin     = 'l' // the LoginState
 	recordRandom    = 'r' // the state of RAND(), which a replayed binary log sets
 	recordUser      = 'u' // followed by the name of a user variable
 	recordPrepared  = 'p' // followed by the name of a prepared statement
@@ -106,6 +106,7 @@ func (r *Route) transactionState() TransactionState {
 // An imageTracker finds the records that have changed since the last call of AppendChanges.
 type imageTracker struct {
 	statement        []byte // the last value of recordStatement
+	login            []byte // the last value of recordLogin
 	variablesVersion uint64 // the last version seen, plus 1
 	random           cipher.Random
 	prepared         map[string]struct{}
@@ -133,6 +134,10 @@ func (r *Route) AppendChanges(dst []byte) []byte {
 	if t.scratch = r.appendStatementRecord(t.scratch[:0]); !bytes.Equal(t.scratch, t.statement) {
 		t.statement = append(t.statement[:0], t.scratch...)
 		dst = appendRecord(dst, recordStatement, "", t.statement)
+	}
+	if t.scratch = s.accountChange().appendLoginState(t.scratch[:0]); !bytes.Equal(t.scratch, t.login) {
+		t.login = append(t.login[:0], t.scratch...)
+		dst = appendRecord(dst, recordLogin, "", t.login)
 	}
 	if version := s.variables.Version() + 1; version != t.variablesVersion {
 		t.scratch, t.variablesVersion = s.variables.AppendImage(t.scratch[:0]), version
@@ -172,10 +177,9 @@ func (r *Route) AppendChanges(dst []byte) []byte {
 func (r *Route) appendStatementRecord(dst []byte) []byte {
 	s := r.session
 	var global accounts.Privileges
-	var roles []accounts.Name
 	rights := s.securityContext()
 	if rights != nil {
-		global, roles = rights.SessionState()
+		global, _ = rights.SessionState()
 	}
 	level, hasLevel := s.txn.NextIsolation()
 	dst = varbin.AppendFlags(varbin.AppendBytes(dst, s.schema), rights != nil, hasLevel, s.generatedInsertID, s.txn.Active())
@@ -184,9 +188,6 @@ func (r *Route) appendStatementRecord(dst []byte) []byte {
 		uint64(s.variables.Microseconds), uint64(len(s.stmt.warnings.Conditions)))
 	for _, c := range s.stmt.warnings.Conditions {
 		dst = varbin.AppendBytes(varbin.AppendBytes(varbin.AppendBytes(varbin.AppendUints(dst, uint64(c.Code)), c.State), c.Text), c.Level)
-	}
-	for _, role := range roles {
-		dst = varbin.AppendBytes(varbin.AppendBytes(dst, role.User), role.Host)
 	}
 	return dst
 }
@@ -210,7 +211,7 @@ func (r *Route) Import(image []byte, transaction TransactionState) error {
 	}
 	s.syncEvalSession()
 	s.setProcessInfo(nil)
-	r.image.statement, r.image.variablesVersion = nil, 0
+	r.image.statement, r.image.login, r.image.variablesVersion = nil, nil, 0
 	clear(s.evalSession.ChangedVariables)
 	clear(r.image.prepared)
 	if transaction == Roaming {
@@ -231,6 +232,8 @@ func (r *Route) importRecord(kind byte, name string, in *varbin.Reader, transact
 	switch kind {
 	case recordStatement:
 		r.importStatementRecord(in, transaction)
+	case recordLogin:
+		s.accountChange().restoreLoginState(in)
 	case recordVariables:
 		s.variables.ImportImage(in)
 	case recordRandom:
@@ -277,14 +280,8 @@ func (r *Route) importStatementRecord(in *varbin.Reader, transaction Transaction
 		in.Text(&level)
 		s.stmt.warnings.Add(level, e, count)
 	}
-	var roles []accounts.Name
-	for in.More() && in.Err() == nil {
-		roles = append(roles, accounts.Name{User: string(in.Bytes()), Host: string(in.Bytes())})
-	}
 	if rights := s.securityContext(); rights != nil {
-		if _, before := rights.SessionState(); !slices.Equal(before, roles) {
-			clear(s.plans.entries)
-		}
+		_, roles := rights.SessionState()
 		if rights.SetSchema(s.schema); hasRights { // as on a single server, the privileges date from the login
 			rights.RestoreSessionState(global, roles)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/infoschema"
+	"github.com/pandabeardb/panda/disk/sql/parser"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
@@ -103,7 +104,13 @@ func (s infoSchemaHost) Variables(global bool, each func(name, value string)) {
 	s.variables.Each(variableScope(global), each)
 }
 func (s infoSchemaHost) Status(global bool, each func(name, value string)) {
-	s.counters.Each(variableScope(global), each)
+	s.counters.Each(variableScope(global), func(name, value string) {
+		if name == "Table_locks_immediate" && s.evalSession.Personality.HasNewerVariables() { // the next in order
+			each("Ssl_cipher", s.client.TLSCipher)
+			each("Ssl_version", s.client.TLSVersion)
+		}
+		each(name, value)
+	})
 }
 
 func variableScope(global bool) ast.Scope {
@@ -183,6 +190,9 @@ func (s *Session) processListEntry() infoschema.Process {
 	if len(s.processInfo.query) > 0 {
 		p.Command, p.Info = s.command, strings.ToValidUTF8(strings.TrimRight(string(s.processInfo.query), "; \t\r\n"), "?")
 		p.State = cmp.Or(s.locks.manager.WaitState(&s.locks.owner), s.processInfo.waitState, infoschema.ProcessState(p.Info))
+		if release := s.server.Personality(); release.HidesPasswords() {
+			p.Info = parser.HidePasswords(p.Info, &parser.Options{Charset: utf8ID, Personality: release})
+		}
 		if s.command == dumpCommand {
 			p.Info = ""
 		}

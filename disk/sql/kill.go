@@ -1,6 +1,8 @@
 package sql
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -28,6 +30,23 @@ func (s *Server) Interrupt() {
 	}
 }
 
+// A Kill is a KILL statement, with the information needed to check its privileges.
+type Kill struct {
+	ID          uint64
+	Query       bool   // KILL QUERY
+	AccountUser string // the account that sent the KILL
+	Super       bool
+	Protected   []accounts.Name // by SYSTEM_USER
+}
+
+// MayEnd reports whether the sender has the privileges to kill a client.
+func (k *Kill) MayEnd(c *Client) bool {
+	if c.replicator != nil {
+		return k.Super
+	}
+	return (k.Super || k.AccountUser == c.AccountUser) && !slices.Contains(k.Protected, accounts.NewName(c.AccountUser, c.AccountHost))
+}
+
 // execKill executes KILL.
 func (s *Session) execKill(q *ast.Kill, parameters []values.Value) error {
 	v, _, err := s.evalExpr(q.ID, parameters)
@@ -35,8 +54,12 @@ func (s *Session) execKill(q *ast.Kill, parameters []values.Value) error {
 		return err
 	}
 	id := v.Uint()
+	k := Kill{ID: id, Query: q.Query, AccountUser: currentAccount(s).User, Super: s.HasSuper()}
+	if r := s.securityContext(); r != nil {
+		k.Protected = r.ProtectedAccounts()
+	}
 	if s.route != nil && id > InternalIDMax {
-		return s.route.kill(id, q.Query)
+		return s.route.router.Kill(k)
 	}
 	s.server.mu.Lock()
 	other := s.server.sessions[id]
@@ -44,10 +67,7 @@ func (s *Session) execKill(q *ast.Kill, parameters []values.Value) error {
 	if other == nil {
 		return errno.New(errno.NoSuchThread, id)
 	}
-	if !s.HasSuper() && (other.client.replicator != nil || other.client.AccountUser != currentAccount(s).User) {
-		return errno.New(errno.KillDeniedError, id)
-	}
-	if r := s.securityContext(); r != nil && other.client.replicator == nil && r.CheckSystemUsers(accounts.NewName(other.client.AccountUser, other.client.AccountHost)) != nil {
+	if !k.MayEnd(other.client) {
 		return errno.New(errno.KillDeniedError, id)
 	}
 	if other.client.replicator == nil || q.Query {

@@ -15,7 +15,7 @@ func (s *Session) checkWritable() error {
 	case s.onlyReads():
 	case g.Number("read_only") == 0:
 		return nil
-	case g.Text("super_read_only") == "ON" && !s.client.AllPrivileges && s.client.replicator == nil:
+	case g.Text("super_read_only") == "ON" && !s.client.worksForServer():
 		return errno.New(errno.OptionPreventsStatement, "--super-read-only")
 	case s.HasSuper():
 		return nil

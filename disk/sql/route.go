@@ -418,20 +418,6 @@ func (r *Route) pinnedBy() string {
 // InternalIDMax bounds the connection IDs that a server in a cluster gives its own sessions. Clients get higher ones.
 const InternalIDMax = 1<<21 - 1
 
-// A Kill is a KILL statement, with the information needed to check its privileges.
-type Kill struct {
-	ID          uint64
-	Query       bool   // KILL QUERY
-	AccountUser string // the account that sent the KILL
-	Super       bool
-}
-
-// The method `kill` forwards a KILL that targets a client's connection.
-func (r *Route) kill(id uint64, query bool) error {
-	s := r.session
-	return r.router.Kill(Kill{ID: id, Query: query, AccountUser: currentAccount(s).User, Super: s.HasSuper()})
-}
-
 // Processes returns the connections of the cluster's clients on this server.
 func (s *Server) Processes() (all []infoschema.Process) {
 	s.mu.Lock()

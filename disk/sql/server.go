@@ -25,6 +25,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 	"github.com/pandabeardb/panda/disk/sql/virtual"
+	"github.com/pandabeardb/panda/internal/varbin"
 )
 
 // A Server holds a data directory and the state that its sessions share.
@@ -35,6 +36,8 @@ type Server struct {
 	MayWriteAnywhere func() error
 	// CheckLogFile is called before SET GLOBAL changes the file of a query log; may be nil.
 	CheckLogFile func(variable, file string) error
+	// Persisted stores the values of SET PERSIST. It is nil in a cluster, which stores those of SET GLOBAL.
+	Persisted *variables.Persisted
 
 	tables      *tablecache.Cache
 	infoSchema  *infoschema.Tables
@@ -92,6 +95,9 @@ func Open(dir tablecache.Directory) (*Server, error) {
 	s.variables = variables.NewGlobalFor(views.Personality, func(name string) {
 		if name == "event_scheduler" {
 			s.applyEventScheduler()
+		}
+		if name == mandatoryRoles {
+			s.applyMandatoryRoles()
 		}
 		s.applyMasterVariable(name)
 		s.noteReplayVariable(name)
@@ -189,6 +195,9 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 	if session.usage, err = s.countConnection(c, session.variables); err != nil {
 		session.leaveReplica()
 		return nil, err
+	}
+	if c.Inherited != "" {
+		session.accountChange().restoreLoginState(new(varbin.NewReader([]byte(c.Inherited))))
 	}
 	if c.Schema != "" {
 		if err := session.Use(c.Schema); err != nil {

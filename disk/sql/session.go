@@ -258,7 +258,7 @@ func (s *Session) runStatement(statement ast.Statement, text []byte, parameters 
 	}
 	s.profiles.EndStage("starting")
 	if err == nil {
-		err = limitedStatement{s}.runWithTimeLimit(statement, text, parameters, out)
+		err = limitedStatement{s}.runWithTimeLimit(statement, parameters, out)
 	}
 	s.profiles.EndStage("executing")
 	if s.variables.OneShot {

@@ -162,7 +162,7 @@ func (s setStatement) checkAssignment(a *ast.Assignment, parameters []values.Val
 	case ast.AssignCharset: // literals get the collation of the database
 		c.client, err = s.variables.CheckNames(a)
 		c.connection = s.variables.Database
-	case ast.AssignRole: // the only item of its statement
+	case ast.AssignRole, ast.AssignResetPersist: // the only item of its statement
 	case ast.AssignPassword:
 		if c.value, _, err = s.evalExpr(a.Value, nil); err == nil {
 			err = s.checkSetPassword(a.Account, string(c.value.Text(nil)))
@@ -203,7 +203,12 @@ func (s setStatement) checkVariable(a *ast.Assignment, v *values.Value) (variabl
 	if err != nil {
 		return c, err
 	}
+	if err := s.checkPersist(a, &c); err != nil {
+		return c, err
+	}
 	switch name := c.Name(); {
+	case name == mandatoryRoles:
+		return c, s.checkMandatoryRoles(c.Text())
 	case name == "read_only" && (s.locks.lockedTables != nil || s.txn.Active()):
 		return c, errno.New(errno.LockOrActiveTransaction)
 	case name == "autocommit" && a.Scope != ast.ScopeGlobal && c.Number() != 0 && !s.variables.Autocommit: // enabling autocommit commits the transaction
@@ -236,12 +241,17 @@ func (s setStatement) assign(a *ast.Assignment, c *checkedAssignment) error {
 		err := s.variables.SetNames(info.Charset, c.connection)
 		s.syncEvalSession()
 		return err
+	case ast.AssignResetPersist:
+		return s.resetPersist(a)
 	case ast.AssignRole:
 		return s.setRole(a.Roles)
 	case ast.AssignPassword:
 		return s.setPassword(a.Account, string(c.value.Text(nil)))
 	case ast.AssignIsolation:
 		return s.setTransaction(a)
+	}
+	if a.Persistence != ast.Transient {
+		return s.persist(a, &c.change)
 	}
 	if isForNextTransaction(a, &c.change) {
 		return s.setNextTransaction(&c.change)
@@ -309,7 +319,7 @@ func (s setStatement) applyVariable(c *variables.Change, scope ast.Scope, toDefa
 	}
 	s.slaveCommands().applySlaveVariable(name, scope)
 	if s.route != nil && isGlobal && !c.IsOfNamedKeyCache() {
-		s.route.noteGlobal(name, toDefault)
+		s.route.noteGlobal(name, toDefault && c.WrittenName() != "super_read_only") // read_only keeps its value
 	}
 	if s.variables.Autocommit && !before {
 		err = s.txn.Commit()

@@ -122,7 +122,7 @@ func (s *Server) ApplyShared(state []byte) error {
 	before := s.shared.globals
 	s.shared.encoded, s.shared.globals, s.shared.copiesGrants = slices.Clone(state), globals, copiesGrants
 	if copiesGrants {
-		s.accounts.Store(copied)
+		s.publishAccounts(copied)
 	}
 	s.shared.mu.Unlock()
 	for name := range before {
@@ -144,7 +144,7 @@ func (s *Server) storeAccounts(a *accounts.Accounts) {
 	s.shared.mu.Lock()
 	defer s.shared.mu.Unlock()
 	if !s.shared.copiesGrants {
-		s.accounts.Store(a)
+		s.publishAccounts(a)
 	}
 }
 

@@ -1,39 +1,45 @@
 package sql
 
 import (
-	"cmp"
+	"math"
 	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/values"
+	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
 // A limitedStatement runs a client's statement under max_execution_time.
 type limitedStatement struct{ *Session }
 
 // timeLimit returns how long a client's statement may run, or 0 if there is no limit. Only a SELECT has one.
-func (s limitedStatement) timeLimit(statement ast.Statement, text []byte) (time.Duration, error) {
+func (s limitedStatement) timeLimit(statement ast.Statement) time.Duration {
 	if q, ok := statement.(*ast.Execute); ok {
 		if p := s.prepared[strings.ToLower(q.Name)]; p != nil {
-			statement, text = p.tree, p.text
+			statement = p.tree
 		}
 	}
-	hinted, err := readHints(text)
-	if _, reads := statement.(*ast.SelectStatement); !reads || s.client.AllPrivileges { // the server's own queries have no limit
-		return 0, err
+	q, reads := statement.(*ast.SelectStatement)
+	if !reads || s.client.worksForServer() {
+		return 0
 	}
-	return time.Duration(cmp.Or(hinted, s.variables.MaxExecutionTime)) * time.Millisecond, err
+	milliseconds := s.variables.MaxExecutionTime
+	for _, h := range q.Query.Hints {
+		if v := variables.HintValue(h); h.Name == "max_execution_time" && v.Kind == values.Uint {
+			milliseconds = min(v.Uint(), math.MaxUint32)
+			break
+		}
+	}
+	return time.Duration(milliseconds) * time.Millisecond
 }
 
 // runWithTimeLimit is authorizeAndRun under max_execution_time.
-func (s limitedStatement) runWithTimeLimit(statement ast.Statement, text []byte, parameters []values.Value, out Output) (err error) {
+func (s limitedStatement) runWithTimeLimit(statement ast.Statement, parameters []values.Value, out Output) (err error) {
 	var limit time.Duration
 	if s.evalSession.Personality.HasNewerVariables() {
-		if limit, err = s.timeLimit(statement, text); err != nil {
-			return err
-		}
+		limit = s.timeLimit(statement)
 	}
 	if limit == 0 {
 		return s.authorizeAndRun(statement, parameters, out)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
@@ -46,7 +45,11 @@ func (s accountChange) withCredentials(statement ast.Statement) (ast.Statement, 
 
 func (s accountChange) execCreateUser(q *ast.CreateUser) error {
 	if q.Alter {
-		return changeAccounts(s.Session, q, 0, (*accounts.Accounts).Alter)
+		err := changeAccounts(s.Session, q, 0, (*accounts.Accounts).Alter)
+		if err == nil && !q.Expire { // checkExpiry admits only a change of the client's own password
+			s.client.PasswordExpired = false
+		}
+		return err
 	}
 	return changeAccounts(s.Session, q, accounts.Insert, (*accounts.Accounts).Create)
 }
@@ -95,15 +98,14 @@ func (s *Session) WithoutPasswords(text string) string {
 	return parser.HidePasswords(text, s.parserOptions())
 }
 
-// checkExpiry confines a client that logged in with an expired password, until the account has a new one. The statement
+// checkExpiry confines a client that logged in with an expired password, until it sets a new one. The statement
 // is nil for other commands.
 func (s accountChange) checkExpiry(statement ast.Statement) error {
 	if !s.client.PasswordExpired {
 		return nil
 	}
 	r := s.securityContext()
-	if r == nil || r.Limits() != nil && !r.Limits().HasExpired(time.Now()) {
-		s.client.PasswordExpired = false
+	if r == nil {
 		return nil
 	}
 	switch q := statement.(type) {

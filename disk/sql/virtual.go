@@ -39,6 +39,12 @@ func (s *Session) checkVirtualWrite(statement ast.Statement) error {
 		if s.client.internal { // the first start creates the folder performance_schema
 			return nil
 		}
+	case *ast.AlterTable:
+		for _, c := range q.Specs {
+			if c.Kind == ast.RenameTo && s.server.isPerformanceSchema(s.resolveSchema(c.Table.Schema)) { // a converted directory has that folder
+				schema = infoschema.PerformanceSchema
+			}
+		}
 	case *ast.AlterSchema:
 		schema = s.resolveSchema(schema)
 	case *ast.Grant: // REVOKE may still remove privileges granted under an earlier release

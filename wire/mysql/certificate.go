@@ -1,15 +1,9 @@
 package mysql
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
 	"crypto/x509/pkix"
 	"strings"
-	"sync"
-	"time"
 )
 
 // attributes holds the abbreviations of the attributes in a certificate's distinguished names.
@@ -50,24 +44,13 @@ func (c *conn) tlsConfig() (settings *tls.Config) {
 	if c.server.TLS != nil {
 		settings = c.server.TLS()
 	}
-	if settings == nil && c.greeting.SelfSigned && !c.server.NoSelfSigned {
-		return selfSigned()
+	if settings == nil && c.greeting.SelfSigned && c.server.SelfSigned != nil {
+		return c.server.SelfSigned()
 	}
 	return settings
 }
 
-// selfSigned has a certificate that lasts as long as the process, or is nil if none can be made. Without TLS, the default
-// settings of many clients refuse caching_sha2_password.
-var selfSigned = sync.OnceValue(func() *tls.Config {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil
-	}
-	now := time.Now()
-	template := &x509.Certificate{Subject: pkix.Name{CommonName: "panda self-signed"}, NotBefore: now.AddDate(0, 0, -1), NotAfter: now.AddDate(10, 0, 0)}
-	signed, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		return nil
-	}
-	return &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{signed}, PrivateKey: key}}}
-})
+// isSecure reports whether the connection uses TLS or a Unix socket.
+func (c *conn) isSecure() bool {
+	return c.stream.TLS() != nil || c.stream.LocalAddr().Network() == "unix"
+}

@@ -28,18 +28,22 @@ type ShardedEngine interface {
 	LoginTo(user, host, ip, schema string) (*accounts.Login, error)
 }
 
+// A LoginKeeper is a Session that passes its sql.LoginState to the connection's next session.
+type LoginKeeper interface{ LoginState() sql.LoginState }
+
 // A Pinger is a Session that checks on COM_PING whether it is still usable.
 type Pinger interface{ Ping() error }
 
 // A Greeting holds the server's side of the handshake.
 type Greeting struct {
-	ID         uint64 // CONNECTION_ID()
-	Version    string
-	Collation  uint16        // of character_set_server
-	Timeout    time.Duration // connect_timeout
-	Secure     bool          // secure_auth: passwords from before 4.1 are refused
-	SHA2       bool          // the default plugin is caching_sha2_password
-	SelfSigned bool          // without a configured certificate, TLS uses a generated one
+	ID          uint64 // CONNECTION_ID()
+	Version     string
+	Collation   uint16        // of character_set_server
+	Timeout     time.Duration // connect_timeout
+	Secure      bool          // secure_auth: passwords from before 4.1 are refused
+	SHA2        bool          // the default plugin is caching_sha2_password
+	SelfSigned  bool          // without a configured certificate, TLS uses a generated one
+	RequiresTLS bool          // require_secure_transport
 }
 
 // A Session belongs to one connection. Except for Interrupt, its methods are called by one goroutine at a time, though

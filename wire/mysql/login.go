@@ -3,7 +3,9 @@ package mysql
 import (
 	"bytes"
 	"crypto/rand"
+	"crypto/tls"
 	"encoding/binary"
+	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/disk/sql"
@@ -69,6 +71,16 @@ type credentials struct {
 	token                []byte
 	collation            uint16
 	isReset              bool // they repeat the current login, for COM_RESET_CONNECTION
+	inherited            sql.LoginState
+}
+
+// currentLogin returns the credentials for a session that replaces the current one.
+func (c *conn) currentLogin() credentials {
+	who := credentials{user: c.client.User, schema: c.session.Schema(), collation: c.client.Collation}
+	if s, ok := c.session.(LoginKeeper); ok {
+		who.inherited = s.LoginState()
+	}
+	return who
 }
 
 // login handles the client's response to the greeting.
@@ -90,6 +102,9 @@ func (c *conn) login() error {
 	if !ok {
 		c.capabilities |= capProtocol41 // so that the error includes its SQLSTATE
 		return fatal{errno.New(errno.HandshakeError)}
+	}
+	if c.greeting.RequiresTLS && !c.isSecure() {
+		return fatal{errno.New(errno.SecureTransportRequired)}
 	}
 	login, err := c.authenticate(who)
 	if err == nil {
@@ -288,6 +303,11 @@ func (c *conn) connect(who credentials, login *accounts.Login) error {
 		AllPrivileges:   login.SkipGrants,
 		PasswordExpired: login.HasExpired(time.Now()),
 		IsReset:         who.isReset,
+		Inherited:       who.inherited,
+		LoggedIn:        true,
+	}
+	if state := c.stream.TLS(); state != nil {
+		c.client.TLSVersion, c.client.TLSCipher = strings.Replace(tls.VersionName(state.Version), " ", "v", 1), cipherName(state.CipherSuite)
 	}
 	if _, sharded := c.server.Engine.(ShardedEngine); sharded {
 		c.client.Schema = who.schema
@@ -331,7 +351,7 @@ func (c *conn) changeUser(p []byte) error {
 		}
 		who.token = token
 	}
-	before, account := credentials{user: c.client.User, schema: c.session.Schema(), collation: c.client.Collation}, c.account
+	before, account := c.currentLogin(), c.account
 	c.closeSession()
 	login, refused := c.authenticate(who)
 	if refused == nil {
@@ -347,9 +367,10 @@ func (c *conn) changeUser(p []byte) error {
 	return refused
 }
 
-// reset handles COM_RESET_CONNECTION. The client gets a new session with the same account and database.
+// reset handles COM_RESET_CONNECTION. The client gets a new session with the same account, roles and database.
 func (c *conn) reset([]byte) error {
-	who := credentials{user: c.client.User, schema: c.session.Schema(), collation: c.client.Collation, isReset: true}
+	who := c.currentLogin()
+	who.isReset = true
 	multiStatements := c.client.MultiStatements
 	c.closeSession()
 	err := c.connect(who, c.account)

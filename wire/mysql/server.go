@@ -15,8 +15,8 @@ type Config struct {
 	Engine Engine
 	// TLS returns the current TLS configuration. If the function is nil, TLS depends on Greeting.SelfSigned.
 	TLS func() *tls.Config
-	// NoSelfSigned overrides Greeting.SelfSigned.
-	NoSelfSigned bool
+	// SelfSigned returns the configuration for Greeting.SelfSigned. The function and its result may be nil.
+	SelfSigned func() *tls.Config
 	// Host resolves an address to a host name. If Host is nil, addresses are not resolved.
 	Host func(ip net.IP) string
 	// Account may replace the account that matches a client, or refuse the client by returning nil. The callback is

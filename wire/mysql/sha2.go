@@ -105,7 +105,7 @@ func (c *conn) exchange(data ...byte) ([]byte, error) {
 func (c *conn) askPassword() ([]byte, error) {
 	reply, err := c.exchange(passwordNeeded)
 	wantsKey := len(reply) == 1 && reply[0] == publicKeyRequest
-	if err != nil || !wantsKey && (c.stream.TLS() != nil || c.stream.LocalAddr().Network() == "unix") {
+	if err != nil || !wantsKey && c.isSecure() {
 		return bytes.TrimSuffix(reply, []byte{0}), err
 	}
 	key, err := exchangeKey()

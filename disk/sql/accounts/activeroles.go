@@ -19,7 +19,7 @@ func (r *SecurityContext) SetRole(set *ast.RoleSet) error {
 // ActivateAllRoles implements activate_all_roles_on_login, for this context and those of definers.
 func (r *SecurityContext) ActivateAllRoles() {
 	r.activatesAll = true
-	r.activate(rolesOf(r.account(), r.accounts.memberships))
+	r.activate(r.accounts.availableRoles(r.account()))
 }
 
 // activate replaces the active roles, omitting those that are no longer granted.
@@ -28,7 +28,7 @@ func (r *SecurityContext) activate(roles []Name) {
 		return
 	}
 	a := r.accounts
-	r.activeRoles = slices.DeleteFunc(rolesOf(r.account(), a.memberships), func(n Name) bool { return !slices.Contains(roles, n) })
+	r.activeRoles = slices.DeleteFunc(a.availableRoles(r.account()), func(n Name) bool { return !slices.Contains(roles, n) })
 	r.roles, r.Global = a.withInherited(r.activeRoles), r.ownGlobal
 	for _, role := range r.roles {
 		r.Global |= a.find(role).access

@@ -2,6 +2,7 @@ package accounts
 
 import (
 	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -123,6 +124,9 @@ func (a *Accounts) Drop(s *ast.DropUser, by *Grantor) (changes []Change, err err
 	failed := failures{operation: "DROP " + userOrRole(s.Role)}
 	for _, account := range s.Users {
 		name, host := by.resolveAccount(account)
+		if n := NewName(name, host); slices.Contains(a.mandatory, n) {
+			return nil, errno.New(errno.MandatoryRole, n)
+		}
 		own := a.accountRows(name, host)
 		if missing := own == nil || isChangedBy(changes, name, host); missing && s.IfExists {
 			by.Warn("Note", errno.New(errno.UserDoesNotExist, Name{name, host}.literal()))
@@ -161,6 +165,11 @@ func (a *Accounts) Rename(s *ast.RenameUser, by *Grantor) (changes []Change, err
 		}
 		if a.memberRows(NewName(name, host)) != nil {
 			return nil, errno.New(errno.RenameRole)
+		}
+		if slices.Contains(a.mandatory, NewName(newName, newHost)) { // everybody would get the account's privileges
+			if err := by.Context.checkRoleAdmin(NewName(name, host)); err != nil {
+				return nil, err
+			}
 		}
 		for _, row := range own {
 			to := accountKey(newName, newHost)

@@ -80,10 +80,35 @@ func (r *SecurityContext) RequireDynamic(privilege string) error {
 
 // CheckSystemUsers requires SYSTEM_USER if one of the accounts has that privilege.
 func (r *SecurityContext) CheckSystemUsers(names ...Name) error {
-	if slices.ContainsFunc(r.accounts.dynamic, func(g dynamicGrant) bool { return g.privilege == SystemUser && slices.Contains(names, g.to) }) {
+	if r.accounts.hasSystemUser(names) {
 		return r.RequireDynamic(SystemUser)
 	}
 	return nil
+}
+
+func (a *Accounts) hasSystemUser(names []Name) bool {
+	return slices.ContainsFunc(a.dynamic, func(g dynamicGrant) bool { return g.privilege == SystemUser && slices.Contains(names, g.to) })
+}
+
+// ProtectedAccounts returns the other accounts whose connections the context may not kill, because they or their roles
+// have SYSTEM_USER.
+func (r *SecurityContext) ProtectedAccounts() (all []Name) {
+	if r.Has(SystemUser) {
+		return nil
+	}
+	for _, g := range r.accounts.dynamic {
+		if g.privilege == SystemUser {
+			all = append(all, g.to)
+		}
+	}
+	for i := 0; i < len(all); i++ {
+		for _, m := range r.accounts.memberships {
+			if m.role == all[i] && !slices.Contains(all, m.member) {
+				all = append(all, m.member)
+			}
+		}
+	}
+	return slices.DeleteFunc(all, func(n Name) bool { return n == r.account() })
 }
 
 // CheckDefiner checks the privilege to name an account as the definer of a view or stored program.

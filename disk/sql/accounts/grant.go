@@ -13,6 +13,9 @@ import (
 // belong to the accounts that did not fail. A MySQL slave changes those accounts too.
 func (a *Accounts) Grant(s *ast.Grant, by *Grantor) (changes []Change, err error) {
 	var one func(name, host string) ([]Change, error)
+	if err := a.checkGrantToMandatory(s, by); err != nil {
+		return nil, err
+	}
 	if s.IgnoreUnknown {
 		s = a.withoutUnknownUsers(s, by)
 	}

@@ -33,6 +33,7 @@ type Accounts struct {
 	personality               personality.Personality
 	memberships, defaultRoles []membership
 	dynamic                   []dynamicGrant
+	mandatory                 []Name // mandatory_roles
 }
 
 type userRow struct {

@@ -30,7 +30,7 @@ func (a *Accounts) Logins(schemas []string, guarded string) (login, open bool) {
 			login = login || !u.Locked
 			continue
 		}
-		for _, n := range a.withInherited([]Name{{u.User, strings.ToLower(u.Host)}}) {
+		for _, n := range a.withInherited(append(a.mandatoryRoles(), Name{u.User, strings.ToLower(u.Host)})) {
 			open = open || (u.access|a.find(n).access)&administrative != 0 || slices.ContainsFunc(schemas, func(s string) bool { return a.isGranted(n.User, s) }) ||
 				slices.ContainsFunc(a.dynamic, func(g dynamicGrant) bool { return g.to == n })
 		}

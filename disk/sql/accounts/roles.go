@@ -62,7 +62,7 @@ func (a *Accounts) memberRows(role Name) []Change {
 
 // selectRoles returns the roles of an account that a clause selects.
 func (a *Accounts) selectRoles(member Name, set *ast.RoleSet) (named []Name, err error) {
-	granted := rolesOf(member, a.memberships)
+	granted := a.availableRoles(member)
 	for _, role := range set.Roles {
 		n := nameOf(role, member)
 		if !set.All && !slices.Contains(granted, n) {
@@ -129,6 +129,11 @@ func (a *Accounts) grantRoles(s *ast.Grant, by *Grantor) (changes []Change, err 
 				by.Warn("Warning", errno.New(errno.UnknownAuthID, m.role))
 			case a.find(m.role) == nil || m.role.User == "":
 				return nil, errno.New(errno.UnknownAuthID, m.role)
+			case s.Revoke && slices.Contains(a.mandatory, m.role):
+				if !s.IfExists {
+					return nil, errno.New(errno.MandatoryRole, m.role)
+				}
+				by.Warn("Warning", errno.New(errno.MandatoryRole, m.role))
 			case s.Revoke:
 				changes = append(changes, a.membershipRows(func(old membership) bool { return old.role == m.role && old.member == m.member })...)
 			case slices.Contains(a.withInherited([]Name{m.role}), m.member):

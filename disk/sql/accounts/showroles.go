@@ -11,10 +11,14 @@ import (
 )
 
 // ShowGrantsUsing is ShowGrants for grant tables with roles. The privileges of the given roles, or else of the active
-// ones, are shown as the account's own.
-func (a *Accounts) ShowGrantsUsing(n Name, using []ast.Account, active []Name) (lines []string, err error) {
+// ones, are shown as the account's own. The parameter `own` is nil, unless the statement names no other account.
+func (a *Accounts) ShowGrantsUsing(n Name, using []ast.Account, own *SecurityContext) (lines []string, err error) {
 	if a.find(n) == nil {
 		return nil, errno.New(errno.NonexistingGrant, n.User, n.Host)
+	}
+	var active, mandatory []Name
+	if own != nil {
+		active, mandatory = own.activeRoles, a.mandatoryRoles()
 	}
 	if using != nil {
 		if active, err = a.selectRoles(n, &ast.RoleSet{Roles: using}); err != nil {
@@ -32,8 +36,8 @@ func (a *Accounts) ShowGrantsUsing(n Name, using []ast.Account, active []Name) (
 			g.add("PROXY", Name{p.proxiedUser, p.proxiedHost}.String(), p.withGrant)
 		}
 	}
-	g.addRoles(false, "")
-	g.addRoles(true, " WITH ADMIN OPTION")
+	g.addRoles(mandatory, false, "")
+	g.addRoles(nil, true, " WITH ADMIN OPTION")
 	return g.lines, nil
 }
 
@@ -108,14 +112,13 @@ func (g *grantList) addObjects(all []objectGrant, kind string, function bool) {
 	}
 }
 
-func (g *grantList) addRoles(admin bool, clause string) {
-	var roles []Name
+func (g *grantList) addRoles(roles []Name, admin bool, clause string) {
 	for _, m := range g.accounts.memberships {
 		if m.admin == admin && (m.member == g.to || admin && slices.Contains(g.holders, m.member)) {
 			roles = append(roles, m.role)
 		}
 	}
-	if roles != nil {
+	if len(roles) > 0 {
 		g.lines = append(g.lines, "GRANT "+joinNames(roles)+" TO "+g.to.String()+clause)
 	}
 }

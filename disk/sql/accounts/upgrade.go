@@ -19,7 +19,7 @@ const (
 // UpgradeSQL returns the statements that give the grant tables the layout of MySQL 8, or nil if they have it. The
 // argument lists the columns of mysql.user. Password is dropped last, so an interrupted upgrade is resumed.
 func UpgradeSQL(columns []string) []string {
-	if !slices.Contains(columns, "Password") {
+	if !slices.Contains(columns, "Password") && slices.Contains(columns, "Create_role_priv") {
 		return nil
 	}
 	const options = ") ENGINE=MyISAM DEFAULT CHARSET=utf8 COLLATE=utf8_bin"
@@ -40,6 +40,7 @@ func UpgradeSQL(columns []string) []string {
 	)
 	alter := "ALTER TABLE user MODIFY User" + userType
 	for _, column := range []string{
+		"Password char(41) CHARACTER SET latin1 COLLATE latin1_bin", // NULL: a dump of MySQL 5.7 has replaced the table
 		"plugin char(64) COLLATE utf8_bin NOT NULL DEFAULT ''", "authentication_string text COLLATE utf8_bin", "password_expired" + flagType,
 		passwordChangedColumn + " timestamp NULL", lifetimeColumn + " smallint unsigned", "account_locked" + flagType,
 		"Create_role_priv" + flagType, "Drop_role_priv" + flagType, "Password_reuse_history smallint unsigned",
@@ -51,7 +52,7 @@ func UpgradeSQL(columns []string) []string {
 	}
 	return append(statements, alter,
 		"UPDATE user SET authentication_string = Password, plugin = IF(Password = '', '"+SHA2Plugin+"', '"+NativePlugin+"')"+
-			" WHERE plugin IN ('', 'mysql_old_password', '"+NativePlugin+"')",
+			" WHERE Password IS NOT NULL AND plugin IN ('', 'mysql_old_password', '"+NativePlugin+"')",
 		"UPDATE user SET Create_role_priv = Create_user_priv, Drop_role_priv = Create_user_priv",
 		"REPLACE INTO global_grants SELECT User, Host, name, Grant_priv FROM user, (SELECT '"+strings.Join(dynamicPrivileges, "' name UNION ALL SELECT '")+
 			"') p WHERE Super_priv = 'Y' ORDER BY 1, 2, 3",

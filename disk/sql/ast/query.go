@@ -5,6 +5,7 @@ type Statement interface{ properties() *Properties }
 
 // A Query is a SELECT, or a set operation on several SELECTs.
 type Query struct {
+	Hints    []VariableHint  // of the whole statement; see HintsOf
 	With     []*DerivedTable // the definitions of its common table expressions
 	Operator SetOperator
 	Standard bool // parsed in the standard grammar, so derived tables and ON clauses see enclosing queries
@@ -120,6 +121,7 @@ type (
 	SelectStatement struct{ Query *Query }
 	// An Insert is INSERT or REPLACE.
 	Insert struct {
+		Hints                                               []VariableHint
 		Replace, Ignore, Delayed, LowPriority, HighPriority bool
 		Table                                               *TableName
 		Columns                                             []*Column
@@ -130,6 +132,7 @@ type (
 		RowAliasColumns                                     []string
 	}
 	Update struct {
+		Hints               []VariableHint
 		With                []*DerivedTable
 		Ignore, LowPriority bool
 		From                TableRef
@@ -140,6 +143,7 @@ type (
 	}
 	// Delete deletes from Tables. MultiTable is set if it names several tables or has a USING clause.
 	Delete struct {
+		Hints                      []VariableHint
 		With                       []*DerivedTable
 		Ignore, Quick, LowPriority bool
 		MultiTable                 bool

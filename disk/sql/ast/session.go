@@ -20,12 +20,14 @@ type (
 	Assignment struct {
 		Kind               AssignmentKind
 		Scope              Scope
-		Unscoped           bool // @@name without GLOBAL or SESSION; Scope is ScopeSession
+		Persistence        Persistence // unless it is Transient, Scope is ScopeGlobal
+		Unscoped           bool        // @@name without GLOBAL or SESSION; Scope is ScopeSession
 		Group, Name        string
 		Value              Expr // nil: DEFAULT
 		Charset, Collation string
 		Account            *Account
 		Roles              *RoleSet
+		IfExists           bool
 		Isolation          string // READ UNCOMMITTED …; "": unchanged
 		Access             AccessMode
 	}
@@ -194,14 +196,24 @@ type (
 type AssignmentKind uint8
 
 const (
-	AssignSystem    AssignmentKind = iota // Scope, Group, Name, Value; also a program's own variable
-	AssignUser                            // @Name
-	AssignNames                           // SET NAMES Charset COLLATE Collation; empty: DEFAULT
-	AssignCharset                         // SET CHARACTER SET
-	AssignPassword                        // SET PASSWORD FOR Account = Value
-	AssignIsolation                       // SET TRANSACTION ISOLATION LEVEL
-	AssignNew                             // SET NEW.column in a trigger: Name
-	AssignRole                            // SET ROLE Roles
+	AssignSystem       AssignmentKind = iota // Scope, Group, Name, Value; also a program's own variable
+	AssignUser                               // @Name
+	AssignNames                              // SET NAMES Charset COLLATE Collation; empty: DEFAULT
+	AssignCharset                            // SET CHARACTER SET
+	AssignPassword                           // SET PASSWORD FOR Account = Value
+	AssignIsolation                          // SET TRANSACTION ISOLATION LEVEL
+	AssignNew                                // SET NEW.column in a trigger: Name
+	AssignRole                               // SET ROLE Roles
+	AssignResetPersist                       // RESET PERSIST [IF EXISTS] [Name]; Scope is ScopeGlobal
+)
+
+// A Persistence says whether an assignment outlasts a restart.
+type Persistence uint8
+
+const (
+	Transient Persistence = iota
+	Persist
+	PersistOnly // the running server keeps its value
 )
 
 // An AccessMode says whether a transaction may change data.

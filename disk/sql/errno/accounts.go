@@ -2,7 +2,7 @@ package errno
 
 import "maps"
 
-// Codes of MySQL 8.4 for accounts, named locks, triggers and GET DIAGNOSTICS.
+// Codes of MySQL 8.4 for accounts, variables, named locks, triggers and GET DIAGNOSTICS.
 const (
 	InvalidConditionNumber    Code = 1758
 	NotValidPassword          Code = 1819
@@ -24,6 +24,14 @@ const (
 	TrgExistsOnTable          Code = 4099
 	TrgExistsOnOtherTable     Code = 4100
 	UserLockOverlongName      Code = 4163
+	ConflictingHint           Code = 3126
+	UnresolvedHintName        Code = 3128
+	SecureTransportRequired   Code = 3159
+	VariableNotPersisted      Code = 3615
+	MandatoryRole             Code = 3628
+	NotHintUpdatable          Code = 3637
+	SystemUserAsMandatoryRole Code = 3880
+	SystemUserToMandatoryRole Code = 3897
 )
 
 func init() {
@@ -48,5 +56,13 @@ func init() {
 		TrgExistsOnTable:          {"HY000", "Trigger '%-.192s' already exists on the table '%-.192s'.'%-.192s'."},
 		TrgExistsOnOtherTable:     {"HY000", "Trigger '%-.192s'.'%-.192s' already exists on a different table. The 'IF NOT EXISTS' clause is only supported for triggers associated with the same table."},
 		UserLockOverlongName:      {"42000", "User-level lock name '%-.192s' should not exceed %d characters."},
+		ConflictingHint:           {"HY000", "Hint %s is ignored as conflicting/duplicated"},
+		UnresolvedHintName:        {"HY000", "Unresolved name '%s' for %s hint"},
+		SecureTransportRequired:   {"HY000", "Connections using insecure transport are prohibited while --require_secure_transport=ON."},
+		VariableNotPersisted:      {"HY000", "Variable %s does not exist in persisted config file"},
+		MandatoryRole:             {"HY000", "The role %s is a mandatory role and can't be revoked or dropped. The restriction can be lifted by excluding the role identifier from the global variable mandatory_roles."},
+		NotHintUpdatable:          {"HY000", "Variable '%s' cannot be set using SET_VAR hint."},
+		SystemUserAsMandatoryRole: {"HY000", "Cannot set mandatory_roles: AuthId %s has 'SYSTEM_USER' privilege."},
+		SystemUserToMandatoryRole: {"HY000", "AuthId %s is set as mandatory_roles. Cannot grant the 'SYSTEM_USER' privilege."},
 	})
 }

@@ -141,3 +141,12 @@ func fillViewTableUsage(w *filler) error {
 		return err
 	})
 }
+
+func fillRoles(w *filler) error {
+	for _, row := range w.server.RoleRows(w.table.Name) {
+		if err := w.addRow(row...); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -40,6 +40,13 @@ var fillFuncs = map[string]func(w *filler) error{
 	"ST_GEOMETRY_COLUMNS":                   fillGeometryColumns,
 	"VIEW_TABLE_USAGE":                      fillViewTableUsage,
 	"USER_VARIABLES_BY_THREAD":              fillUserVariables,
+	"PERSISTED_VARIABLES":                   fillPersistedVariables,
+	"ADMINISTRABLE_ROLE_AUTHORIZATIONS":     fillRoles,
+	"APPLICABLE_ROLES":                      fillRoles,
+	"ENABLED_ROLES":                         fillRoles,
+	"ROLE_COLUMN_GRANTS":                    fillRoles,
+	"ROLE_ROUTINE_GRANTS":                   fillRoles,
+	"ROLE_TABLE_GRANTS":                     fillRoles,
 }
 
 // recordedRows returns the recorded rows of a constant table.

@@ -47,3 +47,7 @@ func fillUserVariables(w *filler) (err error) {
 	})
 	return err
 }
+
+func fillPersistedVariables(w *filler) error {
+	return w.addVariables(func(_ bool, each func(name, value string)) { w.server.PersistedVariables(each) }, true)
+}

@@ -112,6 +112,9 @@ func (p *parser) parseFlush() ast.Statement {
 
 func (p *parser) parseReset() ast.Statement {
 	p.Next()
+	if p.acceptTerm("persist") {
+		return p.parseResetPersist()
+	}
 	r := &ast.Reset{}
 	p.ParseList(func() {
 		r.What = append(r.What, p.parseResetOption())

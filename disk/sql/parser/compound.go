@@ -132,7 +132,9 @@ func (p *parser) parseDeclare() ast.Statement {
 		return &ast.DeclareCondition{Name: names[0], Condition: p.parseErrorCondition()}
 	case p.Accept(lexer.Cursor):
 		p.Expect(lexer.For)
+		from := p.Tok.From
 		c := &ast.DeclareCursor{Name: names[0], Query: p.parseQuery()}
+		p.takeHints(from, &c.Query.Hints)
 		if c.Query.Selects[len(c.Query.Selects)-1].Into != nil {
 			p.FailWithCode(errno.SpBadCursorSelect)
 		}

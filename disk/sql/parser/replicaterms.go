@@ -79,8 +79,6 @@ func (p *parser) parseResetOption() ast.ResetOption {
 			p.FailWithCode(errno.NotSupportedYet, "RESET BINARY LOGS AND GTIDS TO")
 		}
 		return ast.ResetMaster
-	case p.acceptTerm("persist"):
-		p.FailWithCode(errno.NotSupportedYet, "RESET PERSIST")
 	}
 	return ast.Named[ast.ResetOption](p.ExpectPhrase("master|query cache"))
 }

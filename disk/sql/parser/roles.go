@@ -5,6 +5,17 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
 
+// ParseRoles parses a list of roles, which may be empty.
+func ParseRoles(text []byte, o *Options) (roles []ast.Account, err error) {
+	p := newParser(text, o)
+	defer p.release(&err)
+	if !p.Is(lexer.EOF) {
+		roles = p.parseRoles()
+	}
+	p.Expect(lexer.EOF)
+	return roles, nil
+}
+
 func (p *parser) parseRoles() (roles []ast.Account) {
 	p.requireRoleTables("roles")
 	p.ParseList(func() { roles = append(roles, p.parseRole()) })

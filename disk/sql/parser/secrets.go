@@ -7,32 +7,31 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
 
-var (
-	mayHavePassword = regexp.MustCompile(`(?i)identified|password`)
-	setsPassword    = regexp.MustCompile(`(?i)identified\s+(by|with)|set\s+password|(master|source)_password`)
-)
+var setsPassword = regexp.MustCompile(`(?i)identified\s+(by|with)|set\s+password|(master|source)_password`)
 
 // HidePasswords replaces the passwords in statements with <secret>. The text need not be valid. A string that holds such
 // a statement, as for PREPARE, is hidden together with the statement's later strings.
 func HidePasswords(text string, o *Options) string {
-	if !mayHavePassword.MatchString(text) {
+	if lower := strings.ToLower(text); !strings.Contains(lower, "identified") && !strings.Contains(lower, "password") {
 		return text
 	}
 	var shown strings.Builder
 	var previous lexer.Kind
 	var copied int
-	var sensitive, quoted bool
+	var sensitive, quoted, starts bool
 	_, err := Tokens([]byte(text), o, func(kind lexer.Kind, from, to int) {
 		if kind == lexer.Illegal {
 			to = len(text)
 		}
 		switch kind {
 		case ';':
-			sensitive, quoted = false, false
+			sensitive, quoted, starts = false, false, false
+		case lexer.Start: // START REPLICA
+			starts = true
 		case lexer.Identified:
 			sensitive = true
 		case lexer.Password:
-			sensitive = sensitive || previous == lexer.Set
+			sensitive = sensitive || starts || previous == lexer.Set
 		case lexer.StringLiteral, lexer.HexLiteral, lexer.Illegal:
 			quoted = quoted || setsPassword.MatchString(text[from:to])
 			if quoted || sensitive && previous != ',' && previous != '@' && previous != lexer.For && previous != lexer.With {

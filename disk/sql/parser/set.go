@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
-	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
 
@@ -18,13 +17,14 @@ func (p *parser) parseSet() ast.Statement {
 	p.Accept(lexer.Option)
 	s := &ast.SetStatement{OneShot: p.Is(lexer.OneShot)}
 	var scope ast.Scope // GLOBAL or SESSION also applies to the following names, except in a stored program
+	var persistence ast.Persistence
 	p.ParseList(func() {
-		keyword := scopes[p.Tok.Kind]
+		keyword, isWord := scopes[p.Tok.Kind], !p.Is('@')
 		a := p.parseSetItem()
-		if keyword != ast.ScopeDefault {
-			scope = keyword
+		if keyword != ast.ScopeDefault || isWord && a.Persistence != ast.Transient {
+			scope, persistence = a.Scope, a.Persistence
 		} else if a.Kind == ast.AssignSystem && a.Scope == ast.ScopeDefault && p.programDepth == 0 {
-			a.Scope = scope
+			a.Scope, a.Persistence = scope, persistence
 		}
 		s.Items = append(s.Items, a)
 	})
@@ -59,8 +59,9 @@ func (p *parser) parseSetItem() ast.Assignment {
 		}
 		return p.parseSetVariable(scope)
 	case lexer.Identifier:
-		if word := p.term(); word == "persist" || word == "persist_only" {
-			p.FailWithCode(errno.NotSupportedYet, "SET PERSIST")
+		if persistence := persistences[p.term()]; persistence != ast.Transient {
+			p.Next()
+			return p.parseSetPersist(persistence)
 		}
 	case lexer.OneShot:
 		p.Next()
@@ -134,6 +135,12 @@ func (p *parser) parseSetAtVariable() ast.Assignment {
 		p.ExpectEqual()
 		a.Value = p.parseExpr()
 		return a
+	}
+	if p.personality.HasNewerVariables() && p.Peek() == '.' {
+		if persistence := persistences[p.term()]; persistence != ast.Transient {
+			p.Expect(lexer.Identifier, '.')
+			return p.parseSetPersist(persistence)
+		}
 	}
 	scope := p.parseVariableScope()
 	a := p.parseSetVariable(cmp.Or(scope, ast.ScopeSession))

@@ -33,6 +33,15 @@ func init() {
 
 // parseStatement parses any statement that a client may send.
 func (p *parser) parseStatement() ast.Statement {
+	from := p.Tok.From
+	s := p.parseByFirstToken()
+	if p.HasHints() {
+		p.takeHints(from, ast.HintsOf(s))
+	}
+	return s
+}
+
+func (p *parser) parseByFirstToken() ast.Statement {
 	if p.standard && p.Is(lexer.With) {
 		return p.parseWithStatement()
 	}

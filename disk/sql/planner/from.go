@@ -348,8 +348,15 @@ func (s *scope) joinColumns(j *ast.Join, left, right fromNames, in *joinNest) (f
 	return shown, nil
 }
 
-// isInvisible reports whether * and NATURAL JOIN skip the column.
-func (v visibleColumn) isInvisible() bool { return v.table.Table.Columns[v.column].Hidden }
+// isInvisible reports whether NATURAL JOIN skips the column. Only * skips the hidden columns of a virtual table.
+func (v visibleColumn) isInvisible() bool {
+	if source := v.table.Source; source != nil {
+		if _, virtual := source.Rows.(disk.VirtualTable); virtual {
+			return false
+		}
+	}
+	return v.table.Table.Columns[v.column].Hidden
+}
 
 // andColumnsEqual appends the equality of two columns to an ON condition in the AST.
 func andColumnsEqual(on ast.Expr, x, y visibleColumn) ast.Expr {

@@ -35,6 +35,9 @@ func (p *Planner) assignLocks(s *ast.Select, tables []*Table) error {
 			t.Wait = disk.SkipLocked
 		}
 		if c.Exclusive && t.Source != nil {
+			if err := p.checkLockPrivilege(t); err != nil {
+				return err
+			}
 			p.forUpdate = append(p.forUpdate, t.Source)
 		}
 	}

@@ -25,6 +25,8 @@ type PrivilegeChecker interface {
 	TablePrivileges(source *Source) Privilege
 	// CheckColumn returns an error if a privilege is missing for a column. An empty name means any column.
 	CheckColumn(source *Source, name string, use Privilege) error
+	// CheckLock returns an error if a table or view may not be read with FOR UPDATE.
+	CheckLock(source *Source) error
 	// ForView returns the checker for the tables that a view reads.
 	ForView(view *Source) (PrivilegeChecker, error)
 }
@@ -137,4 +139,15 @@ func CheckColumnPrivileges(g PrivilegeChecker, source *Source, all []disk.Column
 		}
 	}
 	return nil
+}
+
+// checkLockPrivilege checks FOR UPDATE of a table, or of the view through which the statement names it.
+func (p *Planner) checkLockPrivilege(t *Table) error {
+	switch {
+	case p.Privileges == nil:
+		return nil
+	case t.view != nil:
+		return p.Privileges.CheckLock(t.view.source)
+	}
+	return p.Privileges.CheckLock(t.Source)
 }

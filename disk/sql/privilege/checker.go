@@ -1,6 +1,7 @@
 package privilege
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/personality"
@@ -17,6 +18,8 @@ type Checker struct {
 	Personality personality.Personality
 	// ViewQuery returns the query of a view, or nil if the name is not a view.
 	ViewQuery func(schema, name string) *ast.Query
+	// IsTemporary reports whether a name is a temporary table of the session.
+	IsTemporary func(schema, name string) bool
 
 	outerView *planner.Source // the outermost view through which the tables are accessed
 }
@@ -42,15 +45,40 @@ func privilegesFor(use planner.Privilege) (p accounts.Privileges) {
 // fullAccess is the access to tables that need no privileges.
 const fullAccess = planner.Read | planner.Insert | planner.Update | planner.Delete
 
-// needsNoPrivileges reports whether a table is open to all users. A temporary table is not exempt: it needs the
-// privileges for its name.
+// needsNoPrivileges reports whether a table is open to all users.
 func (g *Checker) needsNoPrivileges(schema, _ string) bool {
 	return strings.EqualFold(schema, infoSchemaName) || schema == "performance_schema" && g.Personality.HasVariableTables()
 }
 
+// ownsTable reports whether a name needs no privileges, because it is a temporary table. It is only for statements in
+// which such a table hides the permanent one.
+func (g *Checker) ownsTable(schema, name string) bool {
+	return g.Personality.HasRevisedPrivileges() && g.IsTemporary(g.resolveSchema(schema), name)
+}
+
+// withoutOwn omits the tables that ownsTable reports.
+func (g *Checker) withoutOwn(tables ...*ast.TableName) []*ast.TableName {
+	owns := func(t *ast.TableName) bool { return g.ownsTable(t.Schema, t.Name) }
+	if !slices.ContainsFunc(tables, owns) {
+		return tables
+	}
+	return slices.DeleteFunc(slices.Clone(tables), owns)
+}
+
+// CheckLock checks that a table or view may be read with FOR UPDATE.
+func (g *Checker) CheckLock(source *planner.Source) error {
+	if !g.Personality.HasRevisedPrivileges() || g.outerView != nil || g.TablePrivileges(source) == fullAccess {
+		return nil
+	}
+	if _, some := g.OnTable(source.Schema, source.Name); some&(accounts.Update|accounts.Delete|accounts.LockTables) == 0 {
+		return g.DeniedTable("SELECT with locking clause", source.Name)
+	}
+	return nil
+}
+
 // TablePrivileges returns the access that is allowed to all columns of a table.
 func (g *Checker) TablePrivileges(source *planner.Source) (use planner.Privilege) {
-	if g.needsNoPrivileges(source.Schema, source.Name) {
+	if g.needsNoPrivileges(source.Schema, source.Name) || g.outerView == nil && g.ownsTable(source.Schema, source.Name) {
 		return fullAccess
 	}
 	all, _ := g.OnTable(source.Schema, source.Name)

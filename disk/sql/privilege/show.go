@@ -48,7 +48,7 @@ func (g *Checker) checkShow(q *ast.Show) error {
 // checkDescribe requires SELECT on the database, or any privilege on the table itself.
 func (g *Checker) checkDescribe(t *ast.TableName) error {
 	schema := g.resolveSchema(t.Schema)
-	if g.needsNoPrivileges(schema, t.Name) || g.CanDescribe(schema, t.Name) {
+	if g.needsNoPrivileges(schema, t.Name) || g.ownsTable(schema, t.Name) || g.CanDescribe(schema, t.Name) {
 		return nil
 	}
 	return g.DeniedTable("SELECT", t.Name)
@@ -58,7 +58,7 @@ func (g *Checker) checkDescribe(t *ast.TableName) error {
 // checks SELECT first.
 func (g *Checker) checkShowCreate(q *ast.Show) error {
 	schema := g.resolveSchema(q.Schema)
-	if g.needsNoPrivileges(schema, q.Name) {
+	if g.needsNoPrivileges(schema, q.Name) || q.What == ast.ShowCreateTable && g.ownsTable(schema, q.Name) {
 		return nil
 	}
 	if q.What == ast.ShowCreateView {

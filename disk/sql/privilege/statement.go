@@ -1,7 +1,9 @@
 package privilege
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -14,6 +16,9 @@ func (g *Checker) CheckStatement(statement ast.Statement) error {
 	switch q := statement.(type) {
 	case *ast.SelectStatement:
 		if into := q.Query.Selects[len(q.Query.Selects)-1].Into; into != nil && into.Outfile+into.Dumpfile != "" && g.Global&accounts.File == 0 {
+			if g.Personality.HasRevisedPrivileges() {
+				return g.RequireGlobal(accounts.File)
+			}
 			return g.Denied()
 		}
 		return g.checkSelect(q.Query)
@@ -84,11 +89,11 @@ func (g *Checker) checkDDL(statement ast.Statement) error {
 		if q.Temporary {
 			return nil
 		}
-		return g.requireOnTables(accounts.Drop, q.Tables...)
+		return g.requireOnTables(accounts.Drop, g.withoutOwn(q.Tables...)...)
 	case *ast.AlterTable:
 		return g.checkAlterTable(q)
 	case *ast.Truncate:
-		return g.requireOnTables(accounts.Drop, q.Table)
+		return g.requireOnTables(accounts.Drop, g.withoutOwn(q.Table)...)
 	case *ast.RenameTable:
 		for _, pair := range q.Pairs {
 			if err := g.checkRename(pair[0], pair[1]); err != nil {
@@ -134,7 +139,7 @@ func (g *Checker) checkAdministrative(statement ast.Statement) error {
 	switch q := statement.(type) {
 	case *ast.LockTables:
 		for i := range q.Tables {
-			if err := g.checkLockTables(q.Tables[i].Table); err != nil {
+			if err := g.checkLockTables(g.withoutOwn(q.Tables[i].Table)...); err != nil {
 				return err
 			}
 		}
@@ -177,7 +182,9 @@ func (g *Checker) checkAdministrative(statement ast.Statement) error {
 		if slices.ContainsFunc(q.Items, func(a ast.Assignment) bool { return a.Scope == ast.ScopeGlobal }) {
 			return g.RequireGlobalOr(accounts.Super, accounts.SystemVariablesAdmin)
 		}
-		if slices.ContainsFunc(q.Items, func(a ast.Assignment) bool { return a.Kind == ast.AssignSystem && superOnlyVariables[a.Name] }) {
+		if slices.ContainsFunc(q.Items, func(a ast.Assignment) bool {
+			return a.Kind == ast.AssignSystem && superOnlyVariables[strings.ToLower(a.Name)]
+		}) {
 			return g.RequireGlobalOr(accounts.Super, accounts.SystemVariablesAdmin, accounts.SessionVariablesAdmin)
 		}
 	}
@@ -229,7 +236,7 @@ func (g *Checker) requireOnTables(want accounts.Privileges, tables ...*ast.Table
 func (g *Checker) requireOnAnyColumn(want accounts.Privileges, tables ...*ast.TableName) error {
 	for _, t := range tables {
 		schema := g.resolveSchema(t.Schema)
-		if g.needsNoPrivileges(schema, t.Name) {
+		if g.needsNoPrivileges(schema, t.Name) || g.ownsTable(schema, t.Name) {
 			continue
 		}
 		if err := g.RequireAnyColumn(want, schema, t.Name); err != nil {
@@ -250,9 +257,9 @@ func (g *Checker) checkDefiner(definer *ast.Account) error {
 // checkDelete requires DELETE, and SELECT as well for a multi-table DELETE.
 func (g *Checker) checkDelete(q *ast.Delete) error {
 	if !q.MultiTable {
-		return g.requireOnTables(accounts.Delete, q.Tables...)
+		return g.requireOnTables(accounts.Delete, g.withoutOwn(q.Tables...)...)
 	}
-	if err := g.requireOnTables(accounts.Delete, resolveAliases(q.Tables, q.From)...); err != nil {
+	if err := g.requireOnTables(accounts.Delete, g.withoutOwn(resolveAliases(q.Tables, q.From)...)...); err != nil {
 		return err
 	}
 	return g.checkSelectFrom(q.From)
@@ -283,22 +290,39 @@ func (g *Checker) checkCreateTable(q *ast.CreateTable) error {
 	if err := g.CheckMergeMembers(q.Options.Union); err != nil {
 		return err
 	}
+	for i := range q.Foreign {
+		if err := g.checkReferences(q.Table, &q.Foreign[i]); err != nil {
+			return err
+		}
+	}
 	if q.Like != nil {
-		return g.requireOnTables(accounts.Select, q.Like)
+		return g.requireOnTables(accounts.Select, g.withoutOwn(q.Like)...)
 	}
 	return g.checkSelect(q.Query)
 }
 
+// checkReferences checks the privilege for a foreign key, which reveals the parent's values and blocks its changes.
+func (g *Checker) checkReferences(child *ast.TableName, key *ast.ForeignKey) error {
+	if !g.Personality.HasRevisedPrivileges() {
+		return nil
+	}
+	return g.RequireTable(accounts.References, cmp.Or(key.Table.Schema, child.Schema, g.Schema), key.Table.Name)
+}
+
 func (g *Checker) checkAlterTable(q *ast.AlterTable) error {
 	if q.Index {
-		return g.requireOnTables(accounts.Index, q.Table)
+		return g.requireOnTables(accounts.Index, g.withoutOwn(q.Table)...)
 	}
-	if err := g.requireOnTables(accounts.Alter, q.Table); err != nil {
+	if err := g.requireOnTables(accounts.Alter, g.withoutOwn(q.Table)...); err != nil {
 		return err
 	}
 	for i := range q.Specs {
 		var err error
 		switch c := &q.Specs[i]; {
+		case c.Kind == ast.AddForeignKey:
+			err = g.checkReferences(q.Table, &c.Foreign)
+		case c.Kind == ast.RenameTo && g.ownsTable(q.Table.Schema, q.Table.Name):
+			err = g.RequireTable(accounts.Create|accounts.Insert, g.resolveSchema(c.Table.Schema), c.Table.Name)
 		case c.Kind == ast.RenameTo:
 			err = g.checkRename(q.Table, c.Table)
 		case c.Kind == ast.ChangePartitions && (c.Operation == ast.PartitionDrop || c.Operation == ast.PartitionTruncate):
@@ -344,7 +368,9 @@ func (g *Checker) checkExplain(q *ast.Explain) error {
 	if err := g.checkSelect(q.Query); err != nil {
 		return err
 	}
-	isUnreadable := func(t *ast.TableName) bool { return g.requireOnAnyColumn(accounts.Select, t) != nil }
+	isUnreadable := func(t *ast.TableName) bool {
+		return g.ownsTable(t.Schema, t.Name) || g.requireOnAnyColumn(accounts.Select, t) != nil
+	}
 	hidesTables := func(t *ast.TableName) bool {
 		schema := g.resolveSchema(t.Schema)
 		all, _ := g.OnTable(schema, t.Name)

@@ -2,7 +2,6 @@ package variables
 
 import (
 	"math"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -28,6 +27,9 @@ func (c *Change) WrittenName() string { return sysVars[c.index].name }
 // Number returns the new value of an integer variable, the position of an enumerated one, or 0 or 1 for a boolean.
 func (c *Change) Number() uint64 { return c.value.number }
 
+// Text returns the new value of a string variable.
+func (c *Change) Text() string { return c.value.text }
+
 // IsOfNamedKeyCache reports whether the change concerns a key cache other than the default one.
 func (c *Change) IsOfNamedKeyCache() bool { return c.keyCache != "" }
 
@@ -46,9 +48,6 @@ func (s *Session) Set(name string, scope ast.Scope, v *values.Value) (warnings [
 func (s *Session) Check(keyCache, name string, scope ast.Scope, v *values.Value) (c Change, warnings []*errno.Error, err error) {
 	if c.index, err = s.global.lookup(name); err != nil {
 		return c, nil, err
-	}
-	if (strings.EqualFold(keyCache, "persist") || strings.EqualFold(keyCache, "persist_only")) && s.global.personality.HasNewerVariables() {
-		return c, nil, errno.New(errno.NotSupportedYet, "SET PERSIST")
 	}
 	r := &sysVars[c.index]
 	if c.keyCache, err = r.resolveKeyCache(keyCache); err != nil {
@@ -79,7 +78,10 @@ func (s *Session) Check(keyCache, name string, scope ast.Scope, v *values.Value)
 	case c.dropsKeyCache():
 		return c, warnings, errno.New(errno.WarnCantDropDefaultKeycache)
 	}
-	if warning := unsupportedWarning(r, c.value); warning != nil && r.flags&newer != 0 {
+	if err := s.global.checkOptimizerSwitch(c.index, c.value); err != nil {
+		return c, nil, err
+	}
+	if warning := s.global.unsupportedWarning(r, c.value); warning != nil && r.flags&newer != 0 {
 		return c, nil, warning
 	} else if warning != nil {
 		warnings = append(warnings, warning)

@@ -1,6 +1,7 @@
 package variables
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/pandabeardb/panda/internal/varbin"
@@ -70,6 +71,8 @@ func (s *Session) ImportStatementFields(r *varbin.Reader) {
 func replacing(i index, value setting) setting {
 	if _, merges := sysVars[i].kind.(flagSetKind); merges {
 		value.number |= ^value.number << offFlagsShift
+	} else if _, merges := sysVars[i].kind.(readOnlyKind); merges && value.number != 0 {
+		value.text = cmp.Or(value.text, "OFF")
 	}
 	return value
 }

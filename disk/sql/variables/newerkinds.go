@@ -30,6 +30,17 @@ func (g *Global) kindOf(i index) kind {
 	return sysVars[i].kind
 }
 
+// checkOptimizerSwitch refuses the flags that would do more than tune the choice of a plan.
+func (g *Global) checkOptimizerSwitch(i index, s setting) error {
+	flags, _ := g.kindOf(i).(flagSetKind)
+	for at, name := range flags {
+		if s.number>>at&1 != 0 && (name == "use_invisible_indexes" || name == "hypergraph_optimizer") {
+			return errno.New(errno.NotSupportedYet, name+"=on")
+		}
+	}
+	return nil
+}
+
 // withKind returns a copy of a definition with another kind.
 func (r sysVar) withKind(k kind) *sysVar {
 	r.kind = k

@@ -10,6 +10,7 @@ var newerSupport = support.Lists{
 		{Note: "MySQL 8.4: limits, logs and identity", Names: `
 			binlog_expire_logs_seconds innodb_redo_log_capacity max_execution_time super_read_only have_statement_timeout server_uuid
 			gtid_executed`},
+		{Note: "MySQL 8.4: access and SET PERSIST", Names: `mandatory_roles persisted_globals_load require_secure_transport`},
 		{Note: "MySQL 8.4: the newer names of replication variables", Names: `
 			init_replica log_replica_updates replica_compressed_protocol replica_exec_mode replica_load_tmpdir replica_net_timeout
 			replica_skip_errors replica_transaction_retries replica_type_conversions sql_replica_skip_counter`},
@@ -38,7 +39,7 @@ var newerSupport = support.Lists{
 			replica_preserve_commit_order slave_parallel_type slave_parallel_workers slave_preserve_commit_order sync_source_info`},
 		{Note: "MySQL 8.4: the output of mysqlbinlog and mysqldump sets them", Names: `
 			immediate_server_version original_commit_timestamp original_server_version pseudo_replica_mode pseudo_slave_mode
-			show_create_table_skip_secondary_engine show_gipk_in_create_table_and_information_schema use_secondary_engine`},
+			show_create_table_skip_secondary_engine show_gipk_in_create_table_and_information_schema`},
 		{Note: "MySQL 8.4: as in MySQL, these need session tracking, which the server does not offer to clients", Names: `
 			session_track_gtids session_track_schema session_track_state_change session_track_system_variables session_track_transaction_info`},
 	},
@@ -55,13 +56,13 @@ var newerSupport = support.Lists{
 			disabled_storage_engines= explain_format=TRADITIONAL innodb_deadlock_detect=ON innodb_dedicated_server=OFF
 			innodb_default_row_format=dynamic innodb_page_size=16384 optimizer_trace=enabled=off,one_line=off|enabled=off
 			require_row_format=OFF resultset_metadata=FULL show_create_table_verbosity=OFF sql_generate_invisible_primary_key=OFF
-			sql_require_primary_key=OFF terminology_use_previous=NONE|BEFORE_8_0_26|BEFORE_8_2_0`},
+			sql_require_primary_key=OFF terminology_use_previous=NONE|BEFORE_8_0_26|BEFORE_8_2_0 use_secondary_engine=ON|OFF`},
 		{Note: "MySQL 8.4: InnoDB's FULLTEXT indexes have one list of stop words", Names: `
 			innodb_ft_server_stopword_table= innodb_ft_user_stopword_table=`, Refused: true},
 		{Note: "MySQL 8.4: panda does not encrypt its files", Names: `
 			binlog_encryption=OFF default_table_encryption=OFF innodb_redo_log_encrypt=OFF innodb_undo_log_encrypt=OFF`, Refused: true},
 		{Note: "MySQL 8.4: this restriction is not implemented", Names: `
 			default_password_lifetime=0 innodb_read_only=OFF offline_mode=OFF partial_revokes=OFF password_history=0
-			password_require_current=OFF password_reuse_interval=0 require_secure_transport=OFF`, Refused: true},
+			password_require_current=OFF password_reuse_interval=0`, Refused: true},
 	},
 }

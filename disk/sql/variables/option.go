@@ -1,6 +1,7 @@
 package variables
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -19,7 +20,7 @@ func (g *Global) Configure(name, option string) error {
 	if v := values.OfString([]byte(option)); err == nil {
 		s, err = g.adaptToPersonality(&sysVars[i], s, &v)
 	}
-	if err == nil {
+	if err = cmp.Or(err, g.checkOptimizerSwitch(i, s)); err == nil {
 		g.set(i, s)
 	}
 	return err

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/internal/support"
 )
@@ -122,10 +123,15 @@ func IsOption(name string) bool {
 func HasEffect(name string) bool { return supportByName[name].Class == support.Working }
 
 // unsupportedWarning returns the warning for a SET whose value will have no effect, or nil.
-func unsupportedWarning(r *sysVar, value setting) *errno.Error {
+func (g *Global) unsupportedWarning(r *sysVar, value setting) *errno.Error {
 	e := supportByName[r.name]
-	if e.Class != support.Unsupported || !e.Reported(r.kind.format(value)) {
+	if e.Class != support.Unsupported || !e.Reported(r.kind.format(value)) || WorksOnlyUnder(g.personality, r.name) {
 		return nil
 	}
 	return &errno.Error{Code: errno.NotSupportedYet, State: errno.State(errno.NotSupportedYet), Text: "'" + r.name + "' is not supported: " + e.Note}
+}
+
+// WorksOnlyUnder reports whether the personality implements a variable that Support lists as unsupported.
+func WorksOnlyUnder(p personality.Personality, name string) bool {
+	return name == "innodb_strict_mode" && p.ValidatesDefinitionsStrictly()
 }

@@ -43,9 +43,18 @@ func TestRolesAndLocksInACluster(t *testing.T) {
 				t.Fatal(sent, err)
 			}
 			ask(conn, "SELECT @a IS NULL", "1")
-			ask(conn, "SELECT id FROM shop.t", "ERROR 1142")
+			ask(conn, "SELECT id FROM shop.t", "7")
+			ask(conn, "SET ROLE NONE; SELECT id FROM shop.t", "ERROR 1142")
 		}
 	}
+	first.Must("CREATE ROLE killer; GRANT CONNECTION_ADMIN ON *.* TO killer; SET PERSIST mandatory_roles = 'killer'")
+	admin, err := mysqld.DialWithPassword(first.Socket(), "root", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer admin.Close()
+	id, _ := Text(admin, "SELECT CONNECTION_ID()")
+	ask(logIn(c.Nodes[2], Port), "SET ROLE killer; KILL "+id, "ERROR 1095")
 	first.Stop()
 	n := c.Nodes[1]
 	persist(t, n, "SET DEFAULT ROLE r TO ann")

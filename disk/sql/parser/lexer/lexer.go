@@ -10,6 +10,7 @@ type lexer struct {
 	state            lexState
 	inVersionComment bool     // inside /*! … */
 	commentRanges    [][2]int // offsets of /*!50000 and */ markers, and of skipped version comments
+	hints            []int    // offsets of the comments that begin with /*+
 	charset          *charsetInfo
 	dialect          Dialect
 }

@@ -136,6 +136,9 @@ func (l *lexer) skipWhitespace() (start int, ok bool) {
 // skipComment skips a comment, or only the opening marker of a version comment that applies to this server version.
 func (l *lexer) skipComment() bool {
 	if l.peek(2) != '!' {
+		if l.peek(2) == '+' {
+			l.hints = append(l.hints, l.at)
+		}
 		l.at += 2
 		return l.skipCommentText(0)
 	}

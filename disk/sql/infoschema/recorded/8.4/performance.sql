@@ -6,6 +6,10 @@ CREATE TABLE `global_variables` (
   `VARIABLE_NAME` varchar(64) NOT NULL,
   `VARIABLE_VALUE` varchar(1024)
 ) ENGINE=MyISAM;
+CREATE TABLE `persisted_variables` (
+  `VARIABLE_NAME` varchar(64) NOT NULL,
+  `VARIABLE_VALUE` varchar(1024)
+) ENGINE=MyISAM;
 CREATE TABLE `processlist` (
   `ID` bigint unsigned NOT NULL,
   `USER` varchar(32),

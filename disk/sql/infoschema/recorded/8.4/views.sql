@@ -301,3 +301,68 @@ CREATE TABLE `VIEW_TABLE_USAGE` (
   `TABLE_SCHEMA` varchar(64) COLLATE utf8_bin NOT NULL,
   `TABLE_NAME` varchar(64) COLLATE utf8_bin NOT NULL
 ) ENGINE=MyISAM;
+CREATE TABLE `ADMINISTRABLE_ROLE_AUTHORIZATIONS` (
+  `USER` varchar(97),
+  `HOST` varchar(256),
+  `GRANTEE` varchar(97),
+  `GRANTEE_HOST` varchar(256),
+  `ROLE_NAME` varchar(255),
+  `ROLE_HOST` varchar(256),
+  `IS_GRANTABLE` varchar(3) NOT NULL,
+  `IS_DEFAULT` varchar(3),
+  `IS_MANDATORY` varchar(3) NOT NULL
+) ENGINE=MyISAM;
+CREATE TABLE `APPLICABLE_ROLES` (
+  `USER` varchar(97),
+  `HOST` varchar(256),
+  `GRANTEE` varchar(97),
+  `GRANTEE_HOST` varchar(256),
+  `ROLE_NAME` varchar(255),
+  `ROLE_HOST` varchar(256),
+  `IS_GRANTABLE` varchar(3) NOT NULL,
+  `IS_DEFAULT` varchar(3),
+  `IS_MANDATORY` varchar(3) NOT NULL
+) ENGINE=MyISAM;
+CREATE TABLE `ENABLED_ROLES` (
+  `ROLE_NAME` varchar(255),
+  `ROLE_HOST` varchar(255),
+  `IS_DEFAULT` varchar(3),
+  `IS_MANDATORY` varchar(3) NOT NULL
+) ENGINE=MyISAM;
+CREATE TABLE `ROLE_COLUMN_GRANTS` (
+  `GRANTOR` varchar(97),
+  `GRANTOR_HOST` varchar(256),
+  `GRANTEE` char(32) COLLATE utf8_bin NOT NULL,
+  `GRANTEE_HOST` char(255) NOT NULL,
+  `TABLE_CATALOG` varchar(3) NOT NULL,
+  `TABLE_SCHEMA` char(64) COLLATE utf8_bin NOT NULL,
+  `TABLE_NAME` char(64) COLLATE utf8_bin NOT NULL,
+  `COLUMN_NAME` char(64) COLLATE utf8_bin NOT NULL,
+  `PRIVILEGE_TYPE` set('Select','Insert','Update','References') NOT NULL,
+  `IS_GRANTABLE` varchar(3) NOT NULL
+) ENGINE=MyISAM;
+CREATE TABLE `ROLE_ROUTINE_GRANTS` (
+  `GRANTOR` varchar(97),
+  `GRANTOR_HOST` varchar(256),
+  `GRANTEE` char(32) COLLATE utf8_bin NOT NULL,
+  `GRANTEE_HOST` char(255) NOT NULL,
+  `SPECIFIC_CATALOG` varchar(3) NOT NULL,
+  `SPECIFIC_SCHEMA` char(64) COLLATE utf8_bin NOT NULL,
+  `SPECIFIC_NAME` char(64) NOT NULL,
+  `ROUTINE_CATALOG` varchar(3) NOT NULL,
+  `ROUTINE_SCHEMA` char(64) COLLATE utf8_bin NOT NULL,
+  `ROUTINE_NAME` char(64) NOT NULL,
+  `PRIVILEGE_TYPE` set('Execute','Alter Routine','Grant') NOT NULL,
+  `IS_GRANTABLE` varchar(3) NOT NULL
+) ENGINE=MyISAM;
+CREATE TABLE `ROLE_TABLE_GRANTS` (
+  `GRANTOR` varchar(97),
+  `GRANTOR_HOST` varchar(256),
+  `GRANTEE` char(32) COLLATE utf8_bin NOT NULL,
+  `GRANTEE_HOST` char(255) NOT NULL,
+  `TABLE_CATALOG` varchar(3) NOT NULL,
+  `TABLE_SCHEMA` char(64) COLLATE utf8_bin NOT NULL,
+  `TABLE_NAME` char(64) COLLATE utf8_bin NOT NULL,
+  `PRIVILEGE_TYPE` set('Select','Insert','Update','Delete','Create','Drop','Grant','References','Index','Alter','Create View','Show view','Trigger') NOT NULL,
+  `IS_GRANTABLE` varchar(3) NOT NULL
+) ENGINE=MyISAM;
