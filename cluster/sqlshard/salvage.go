@@ -22,13 +22,19 @@ func WriteUnapplied(w io.Writer, folder string, applied uint64) (count int, err 
 		return 0, err
 	}
 	buffered := bufio.NewWriter(w)
-	buffered.Write(replicated.FileStart(sql.Version+"-log", time.Now())) // Flush reports a failure
+	start := func(first []byte) {
+		if count == 0 {
+			buffered.Write(replicated.FileStart(sql.Version+"-log", time.Now(), first)) // Flush reports a failure
+		}
+	}
 	err = consensus.ReadLog(log, applied, func(c consensus.Entry) {
 		if e, err := replicated.ParseEntry(c.Index, c.Data); err == nil && len(e.Events) > 0 {
+			start(e.Events)
 			buffered.Write(e.Events)
 			count++
 		}
 	})
+	start(nil)
 	return count, errors.Join(err, buffered.Flush())
 }
 

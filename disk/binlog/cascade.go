@@ -20,17 +20,17 @@ type Cascade struct {
 
 // AppendCascade appends one record of at most about `size` bytes. The record holds the first change, and the following
 // changes of the same table and kind. AppendCascade returns the remaining changes.
-func AppendCascade(dst []byte, offset int64, changes []disk.CascadedChange, size int) (_ []byte, rest []disk.CascadedChange) {
+func (d Dialect) AppendCascade(dst []byte, offset int64, changes []disk.CascadedChange, size int) (_ []byte, rest []disk.CascadedChange) {
 	t, deletes, h := changes[0].Table, changes[0].After == nil, Header{Type: UpdateRowsEvent}
 	if deletes {
 		h.Type = DeleteRowsEvent
 	}
-	dst = AppendTableMap(binary.LittleEndian.AppendUint32(dst, uint32(offset)), h, 0, t)
+	dst = d.AppendTableMap(binary.LittleEndian.AppendUint32(dst, uint32(offset)), h, 0, t)
 	start := len(dst)
-	dst = AppendRowsHeader(dst, h, 0, 0, len(t.Columns))
+	dst = d.AppendRowsHeader(dst, h, 0, 0, len(d.Columns(t)))
 	for rest = changes; len(rest) > 0 && rest[0].Table == t && (rest[0].After == nil) == deletes && len(dst)-start < size; rest = rest[1:] {
-		if dst = AppendRow(dst, t, disk.FormIndex, rest[0].Before); !deletes {
-			dst = AppendRow(dst, t, disk.FormIndex, rest[0].After)
+		if dst = d.AppendRow(dst, t, disk.FormIndex, rest[0].Before); !deletes {
+			dst = d.AppendRow(dst, t, disk.FormIndex, rest[0].After)
 		}
 	}
 	return endEvent(dst, start), rest

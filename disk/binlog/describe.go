@@ -66,6 +66,14 @@ func describe(h Header, event []byte) (string, error) {
 	case IncidentEvent:
 		message, err := ParseIncident(event)
 		return strings.TrimSuffix("#1 (LOST_EVENTS): "+message, ": "), err
+	case AnonymousGTIDEvent:
+		return "SET @@SESSION.GTID_NEXT= 'ANONYMOUS'", nil
+	case GTIDEvent:
+		g, err := ParseGTID(event)
+		return "SET @@SESSION.GTID_NEXT= '" + g.ID.String() + "'", err
+	case PreviousGTIDsEvent:
+		s, err := ParsePreviousGTIDs(event)
+		return s.String(), err
 	case TableMapEvent:
 		var m TableMap
 		err := m.Parse(event)

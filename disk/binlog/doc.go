@@ -1,4 +1,4 @@
-// Package binlog reads and writes MySQL 5.5's binary log: its events, and the files that hold them. A relay log has the
+// Package binlog reads and writes MySQL's binary log: its events, and the files that hold them. A relay log has the
 // same format.
 //
 // # Events
@@ -15,7 +15,7 @@
 // A TableMap describes a table's columns to the row events that follow it. A row image is a NULL bitmap followed by the
 // non-NULL values in disk.FormRow. Strings have a length prefix.
 //
-// The encoders write 5.5's format only. The decoders also read the events that MySQL 5.6 to 8.0 and
+// The encoders write the formats of 5.5 and 8.4 (Dialect). The decoders also read the events that MySQL 5.6 to 8.0 and
 // MariaDB write in ROW format, once Format.StripChecksum has removed their checksums.
 //
 // # The log
@@ -29,4 +29,11 @@
 // committed, and ends the file with a rotate event. If the log lacks committed changes, OpenLog writes an
 // incident, which stops slaves. DDL cannot be rolled back, so an Intent is stored before each DDL statement, and
 // ResolveIntents lets the server log the statement after a crash.
+//
+// # GTIDs
+//
+// In 8.4's format, Log.Number puts a GTID event before each group, and Publish adds its ID to the History. At a start,
+// the executed IDs are the union of the last file's Previous_gtids, that file's committed groups, and the GTIDStore.
+// They therefore agree with the tables whenever the log does. The store is written only while commits are paused and
+// durable: when a file begins, at a stop, and for gtid_purged.
 package binlog

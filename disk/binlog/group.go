@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 )
 
@@ -25,16 +26,24 @@ type Group struct {
 	Cascades *Cache // records whose offsets are in Body; may be nil
 	// Source is a slave's position, which Log.Write stores with the group.
 	Source *disk.SourcePosition
+	// GTID is an ID that the session owns. If it is zero, gtid_mode decides whether the group gets a new one.
+	GTID gtid.ID
 
 	// Set by the log.
 	End       disk.LogPosition
 	Published bool
 	InDoubt   bool // the group is not published, but other replicas may commit it
+
+	preface     [gtidEventSizeMax]byte // the GTID event
+	prefaceSize int
 }
+
+// BodyOffset returns the size of the events before Body.
+func (g *Group) BodyOffset() int { return g.prefaceSize + len(g.Head) }
 
 // Len returns the size of the events.
 func (g *Group) Len() int64 {
-	n := int64(len(g.Head) + len(g.Tail))
+	n := int64(g.BodyOffset() + len(g.Tail))
 	if g.Body != nil {
 		n += g.Body.Len()
 	}
@@ -54,6 +63,11 @@ func (g *Group) Placed(end disk.LogPosition) { g.End = end }
 
 // WriteTo copies the events to w. Their end positions are not set yet.
 func (g *Group) WriteTo(w io.Writer) (int64, error) {
+	if g.prefaceSize > 0 {
+		if _, err := w.Write(g.preface[:g.prefaceSize]); err != nil {
+			return 0, err
+		}
+	}
 	head, err := w.Write(g.Head)
 	var body int64
 	if err == nil && g.Body != nil {
@@ -63,7 +77,7 @@ func (g *Group) WriteTo(w io.Writer) (int64, error) {
 	if err == nil {
 		tail, err = w.Write(g.Tail)
 	}
-	return int64(head) + body + int64(tail), err
+	return int64(g.prefaceSize+head) + body + int64(tail), err
 }
 
 // placerBytes is how many bytes a placer buffers for one write.
@@ -74,10 +88,17 @@ type placer struct {
 	files  *logfiles.Set
 	buffer []byte
 	next   int64 // the file offset of the first event whose end position is not set
+	sums   checksummer
 }
 
-func (p *placer) reset() {
+// begin returns the writer for the next events.
+func (p *placer) begin(checksum bool) io.Writer {
 	p.buffer, p.next = p.buffer[:0], p.files.Written()
+	if !checksum {
+		return p
+	}
+	p.sums = checksummer{to: p, offset: uint32(p.next)}
+	return &p.sums
 }
 
 // end returns the offset after the last byte.

@@ -10,6 +10,7 @@ const (
 	gtidMayHaveStatements = 1 // FLAG_MAY_HAVE_SBR
 	gtidLogicalClock      = 2 // LOGICAL_TIMESTAMP_TYPECODE
 	gtidTimeSize          = 7
+	gtidEventSizeMax      = HeaderSize + 1 + 16 + 8 + 1 + 8 + 8 + gtidTimeSize + 9 + 4
 )
 
 // A GTID is the event that precedes each group in the logs of MySQL 5.7 and later.
@@ -73,3 +74,6 @@ func ParsePreviousGTIDs(event []byte) (gtid.Set, error) {
 	}
 	return s, err
 }
+
+// IsGTID reports whether ParseGTID reads events of the type.
+func (t EventType) IsGTID() bool { return t == GTIDEvent || t == AnonymousGTIDEvent }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 	"github.com/pandabeardb/panda/disk/dio"
 )
@@ -25,6 +26,7 @@ type Intent struct {
 	Events     []byte           // the group to log if the statement took effect
 	Remedy     string           // what to do if the statement took effect; the caller defines the values
 	Objects    []ObjectState
+	GTID       gtid.ID `json:",omitzero"` // as in Group
 
 	saved bool
 }
@@ -148,7 +150,7 @@ func (l *Log) ResolveIntents(resolve func(*Intent) error) error {
 // isSettled reports whether an intent needs no recovery. That is the case if its statement is in the log, if that part
 // of the log was purged, or if another server has used the directory since.
 func (l *Log) isSettled(in *Intent) (bool, error) {
-	r, err := l.files.NewReader(path.Base(in.Start.File), logfiles.FirstOffset)
+	r, err := NewReader(l.files, path.Base(in.Start.File))
 	if errors.Is(err, logfiles.ErrNotInIndex) || errors.Is(err, fs.ErrNotExist) {
 		return true, nil
 	}

@@ -1,8 +1,10 @@
 package binlog
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"path"
 	"strings"
@@ -11,8 +13,10 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/personality"
 )
 
 // LogOptions configure a Log.
@@ -26,6 +30,9 @@ type LogOptions struct {
 	// Archived keeps expired files at startup, because the archiver has not yet had a chance to protect the files that
 	// it still needs.
 	Archived bool
+
+	Personality personality.Personality
+	History     *History // nil: a new one
 }
 
 // LogSettings are the system variables that a Log follows.
@@ -34,6 +41,11 @@ type LogSettings struct {
 	FileBytes int64         // max_binlog_size
 	SyncEvery uint64        // sync_binlog: groups between two syncs; 0: never
 	Retention time.Duration // expire_logs_days; 0: for ever
+
+	// These settings apply only to the format of 8.4.
+	Checksum     bool // binlog_checksum, for the next file
+	AssignsGTIDs bool
+	Source       gtid.UUID // server_uuid
 }
 
 // A WriteError means that events could not be written to the log.
@@ -55,6 +67,7 @@ type Log struct {
 	// Guarded by the pipeline.
 	origin       Origin // the Origin to record in the next file
 	placer       placer
+	numbering    numbering
 	batch        []*Group
 	unsynced     uint64    // number of groups written since the last sync
 	appended     time.Time // when the last batch was appended
@@ -80,10 +93,13 @@ func OpenLog(o LogOptions) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &Log{options: o, files: files, placer: placer{files: files}}
+	l := newLog(o, files)
 	err = o.Commits.Pause(func(store func(disk.LogPosition) error) error {
 		before := files.List()
 		crashed, incident, err := l.recover()
+		if err == nil {
+			err = l.recoverGTIDs()
+		}
 		if err != nil {
 			return err
 		}
@@ -112,6 +128,13 @@ func OpenLog(o LogOptions) (*Log, error) {
 	return l, nil
 }
 
+func newLog(o LogOptions, files *logfiles.Set) *Log {
+	if o.History == nil {
+		o.History = &History{}
+	}
+	return &Log{options: o, files: files, placer: placer{files: files}}
+}
+
 // Files returns the files, for reading.
 func (l *Log) Files() *logfiles.Set { return l.files }
 
@@ -123,12 +146,14 @@ func (l *Log) Header() Header {
 // startFile creates the next file and stores its position. If `first` is set, the file signals a restart, so slaves
 // drop their temporary tables. A non-empty incident stops the slaves.
 func (l *Log) startFile(first bool, incident string, store func(disk.LogPosition) error) error {
-	head := l.FileHead(first)
-	if at := len(head); incident != "" {
-		head = AppendIncident(head, l.Header(), incident)
-		SetEnd(head[at:], uint32(len(Magic)+len(head)))
+	head, before := l.FileHead(first, l.LoggedGTIDs()), l.numbering
+	l.BeginFile(head)
+	head, err := AppendPlaced(head, l.incidentEvents(incident), uint64(len(Magic)+len(head)), l.HasChecksums())
+	if err == nil {
+		err = l.files.Create(head)
 	}
-	if err := l.files.Create(head); err != nil {
+	if l.EndNumbering(err == nil); err != nil {
+		l.numbering = before
 		return err
 	}
 	l.full.Store(false)
@@ -136,6 +161,7 @@ func (l *Log) startFile(first bool, incident string, store func(disk.LogPosition
 	if err := l.storeEnd(store); err != nil { // without the stored position, recovery could not tell which groups of this file are committed
 		l.failed = err
 	}
+	l.storeGTIDs()
 	return l.failed
 }
 
@@ -183,7 +209,7 @@ const lostEventsMessage = "error writing to the binary log"
 // ReportLostEvents records that an irreversible change was not logged. As soon as the log can be written
 // again, it writes an incident, which stops its slaves.
 func (l *Log) ReportLostEvents(cause error) {
-	if l.sequencer != nil && l.Write(&Group{Head: AppendIncident(nil, l.Header(), lostEventsMessage)}) != nil {
+	if l.sequencer != nil && l.Write(l.incident(lostEventsMessage)) != nil {
 		return // this replica is no longer the leader, so the change is discarded when the term ends
 	}
 	l.options.Warn(fmt.Sprintf("a change could not be written to the binary log, so slaves will stop with an incident: %v", cause))
@@ -209,9 +235,9 @@ func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err err
 		return end, &WriteError{end.File, l.failed}
 	}
 	settings := l.options.Settings()
-	l.placer.reset()
+	w := l.placer.begin(l.HasChecksums())
 	if l.withIncident = l.lostEvents.Swap(false); l.withIncident {
-		_, err = l.placer.Write(AppendIncident(nil, l.Header(), lostEventsMessage))
+		err = l.writeRecord(w, l.incident(lostEventsMessage), &settings)
 	}
 	l.unsynced += uint64(len(records))
 	sync := l.files.PromiseSyncs(settings.SyncEvery == 1) || settings.SyncEvery > 0 && l.unsynced >= settings.SyncEvery
@@ -220,7 +246,7 @@ func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err err
 			if r.Atomic() != last || err != nil {
 				continue
 			}
-			if _, err = r.WriteTo(&l.placer); !r.Atomic() {
+			if err = l.writeRecord(w, r, &settings); !r.Atomic() {
 				l.files.MarkIrreversible()
 			}
 			end.Offset = uint64(l.placer.end())
@@ -248,12 +274,32 @@ func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err err
 	return end, nil
 }
 
+// writeRecord numbers a record and writes its events.
+func (l *Log) writeRecord(w io.Writer, r disk.CommitRecord, settings *LogSettings) (err error) {
+	if g, ok := r.(*Group); ok {
+		_, err = l.Number(g, settings)
+	}
+	if err == nil {
+		_, err = r.WriteTo(w)
+	}
+	return err
+}
+
+// incidentEvents numbers an incident and returns its events, or nothing if the message is empty.
+func (l *Log) incidentEvents(message string) []byte {
+	var events bytes.Buffer
+	if message != "" {
+		l.writeRecord(&events, l.incident(message), &LogSettings{}) // cannot fail: the group is in memory and needs no new number
+	}
+	return events.Bytes()
+}
+
 // Publish implements disk.CommitLog.
 func (l *Log) Publish() {
 	for _, g := range l.batch {
 		g.Published = true
 	}
-	l.endBatch()
+	l.endBatch(true)
 	l.files.Publish()
 }
 
@@ -262,7 +308,7 @@ func (l *Log) Discard() {
 	if l.withIncident {
 		l.lostEvents.Store(true)
 	}
-	l.endBatch()
+	l.endBatch(false)
 	if err := l.files.Discard(); err != nil {
 		l.Abandon(err)
 	}
@@ -270,12 +316,13 @@ func (l *Log) Discard() {
 
 // Abandon implements disk.CommitLog.
 func (l *Log) Abandon(cause error) {
-	l.endBatch()
+	l.endBatch(false)
 	l.failed = cause
 	l.options.Warn(fmt.Sprintf("the binary log cannot be written, and changes that need logging are refused until a restart: %v", cause))
 }
 
-func (l *Log) endBatch() {
+func (l *Log) endBatch(published bool) {
+	l.EndNumbering(published)
 	clear(l.batch)
 	l.batch, l.withIncident = l.batch[:0], false
 }
@@ -345,13 +392,18 @@ func (l *Log) rotate(ifFull bool) error {
 	return err
 }
 
-// writeLast writes the event that ends a file, and syncs the file.
-func (l *Log) writeLast(event []byte) error {
-	l.placer.reset()
-	if _, err := l.placer.Write(event); err != nil {
+// WriteEvents appends whole events to the active file, with their end positions and checksums. The caller is in the
+// pipeline.
+func (l *Log) WriteEvents(events []byte) error {
+	if _, err := l.placer.begin(l.HasChecksums()).Write(events); err != nil {
 		return err
 	}
-	if err := l.placer.flush(); err != nil {
+	return l.placer.flush()
+}
+
+// writeLast writes the event that ends a file, and syncs the file.
+func (l *Log) writeLast(event []byte) error {
+	if err := l.WriteEvents(event); err != nil {
 		return err
 	}
 	l.unsynced = 0
@@ -367,6 +419,9 @@ func (l *Log) Reset() error {
 		if l.failed != nil {
 			return l.failed
 		}
+		if err := l.History().Add(gtid.Set{}); err != nil { // after a crash, either all IDs are executed or none
+			return err
+		}
 		if err := store(disk.LogPosition{}); err != nil { // the new file may get the same name as the file in the stored position
 			return err
 		}
@@ -378,7 +433,11 @@ func (l *Log) Reset() error {
 			return err
 		}
 		l.lostEvents.Store(false)
-		if failed := l.startFile(true, "", store); failed != nil {
+		failed := l.History().Reset()
+		if failed == nil {
+			failed = l.startFile(true, "", store)
+		}
+		if failed != nil {
 			l.Abandon(failed)
 			return failed
 		}
@@ -431,12 +490,13 @@ func (l *Log) Close() error {
 		l.failed = fs.ErrClosed
 		var last []byte
 		if l.lostEvents.Load() {
-			last = AppendIncident(last, l.Header(), lostEventsMessage)
+			last = l.incidentEvents(lostEventsMessage)
 		}
 		if err := l.writeLast(AppendStop(last, l.Header())); err != nil {
 			return err
 		}
-		l.files.Publish()
+		l.Publish()
+		l.storeGTIDs()
 		return errors.Join(l.files.Close(), l.MarkClosed(l.files.End().File)) // a closed file has durable checksums
 	})
 	return errors.Join(err, l.files.Close())

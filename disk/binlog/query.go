@@ -32,6 +32,10 @@ const (
 	statusMicroseconds
 
 	statusExplicitTimestamps = 16 // since 5.7
+	statusDDLXID             = 17 // since 8.0, like the next three
+	statusUTF8MB4Collation   = 18
+	statusRequirePrimaryKey  = 19
+	statusEncryptsTables     = 20
 	statusMariaMicroseconds  = 128
 	statusMariaXID           = 129
 	statusMariaAlterPhase    = 130
@@ -59,6 +63,8 @@ type Query struct {
 	InvokerUser, InvokerHost                            string // CURRENT_USER(), if the statement refers to it
 	Microseconds                                        uint32 // fraction of the statement's start time, if the statement can use fractional seconds
 	ExplicitTimestamps                                  bool   // explicit_defaults_for_timestamp
+	UTF8MB4Collation                                    uint16 // default_collation_for_utf8mb4; 0: the server is older than 8.0
+	RequirePrimaryKey, EncryptsTables                   bool   // sql_require_primary_key and default_table_encryption; Append ignores these
 	Newer                                               bool   // the event has a status variable that only MySQL 5.6 and later write; Append ignores this
 	UncommittedAlter                                    bool   // MariaDB has begun or rolled back this ALTER TABLE (binlog_alter_two_phase); Append ignores this
 }
@@ -140,6 +146,11 @@ func (q *Query) appendStatus(dst []byte) []byte {
 	}
 	if q.ExplicitTimestamps {
 		dst = append(dst, statusExplicitTimestamps, 1)
+	} else if q.UTF8MB4Collation != 0 {
+		dst = append(dst, statusExplicitTimestamps, 0)
+	}
+	if q.UTF8MB4Collation != 0 {
+		dst = append16(append(dst, statusUTF8MB4Collation), q.UTF8MB4Collation)
 	}
 	return dst
 }
@@ -175,6 +186,7 @@ func (q *Query) parse(event []byte, t EventType) (l Load, err error) {
 // parseStatus reads the status variables up to the first unknown one, whose size cannot be known. Newer servers
 // write their additional variables last.
 func (q *Query) parseStatus(d *decoder) {
+	saysTimestamps := false
 	for len(d.rest) > 0 {
 		switch d.uint8() {
 		case statusFlags2:
@@ -209,10 +221,16 @@ func (q *Query) parseStatus(d *decoder) {
 				d.bytes(bytes.IndexByte(d.rest, 0) + 1)
 			}
 		case statusExplicitTimestamps:
-			q.ExplicitTimestamps = d.uint8() != 0
+			q.ExplicitTimestamps, saysTimestamps = d.uint8() != 0, true
+		case statusUTF8MB4Collation: // MySQL 8 logs explicit_defaults_for_timestamp, whose default is ON, only where it matters
+			q.UTF8MB4Collation, q.ExplicitTimestamps = d.uint16(), q.ExplicitTimestamps || !saysTimestamps
+		case statusRequirePrimaryKey:
+			q.RequirePrimaryKey = d.uint8() != 0
+		case statusEncryptsTables:
+			q.EncryptsTables = d.uint8() != 0
 		case statusMicroseconds, statusMariaMicroseconds:
 			q.Microseconds = uint32(d.uint(3) % 1e6)
-		case statusMariaXID:
+		case statusMariaXID, statusDDLXID:
 			d.bytes(8)
 		case statusMariaAlterPhase:
 			const start, commit, rollback = 2, 4, 8

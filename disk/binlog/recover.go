@@ -27,7 +27,7 @@ func (l *Log) recover() (crashed disk.LogPosition, incident string, err error) {
 		return crashed, "", nil
 	}
 	last := files[len(files)-1]
-	r, err := l.files.NewReader(last.Name, logfiles.FirstOffset)
+	r, err := NewReader(l.files, last.Name)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, logfiles.ErrBadMagic) {
 		l.options.Warn(fmt.Sprintf("the last binary log in the index, %s, cannot be read: %v", last.Path, err))
 		return crashed, "", nil
@@ -37,6 +37,7 @@ func (l *Log) recover() (crashed disk.LogPosition, incident string, err error) {
 	}
 	defer r.Close()
 	format, err := r.Next()
+	l.numbering.checksum = r.format.Checksum
 	if isDamage(err) || err == nil && format[FlagsOffset]&FlagInUse == 0 {
 		return crashed, "", nil
 	}
@@ -122,7 +123,7 @@ func (l *Log) appendTo(name string, event []byte) error {
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}
-	SetEnd(event, uint32(size)+uint32(len(event)))
+	event, _ = AppendPlaced(nil, event, uint64(size), l.HasChecksums()) // the event is whole
 	if _, err = f.WriteAt(event, size); err != nil {
 		return errors.Join(err, f.Truncate(size), f.Close())
 	}
@@ -131,13 +132,14 @@ func (l *Log) appendTo(name string, event []byte) error {
 
 // isDamage reports whether a reader's error is due to the content of its file.
 func isDamage(err error) bool {
-	return errors.Is(err, io.EOF) || errors.Is(err, logfiles.ErrTruncated) || errors.Is(err, logfiles.ErrBogus) || errors.Is(err, logfiles.ErrTooLarge)
+	return errors.Is(err, io.EOF) || errors.Is(err, ErrCorrupt) ||
+		errors.Is(err, logfiles.ErrTruncated) || errors.Is(err, logfiles.ErrBogus) || errors.Is(err, logfiles.ErrTooLarge)
 }
 
 // scanTail reads a file up to its first damaged event, and decides which groups to keep. Beyond the offset `committed`,
 // it keeps groups only up to the first one whose commit point is in InnoDB. If ddlPending is set, every statement
 // outside a transaction counts as such a group.
-func scanTail(r *logfiles.Reader, committed uint64, ddlPending bool) (s tailScan, err error) {
+func scanTail(r *Reader, committed uint64, ddlPending bool) (s tailScan, err error) {
 	s.keep = r.Position().Offset
 	s.reached = s.keep
 	var q Query
@@ -164,7 +166,7 @@ func scanTail(r *logfiles.Reader, committed uint64, ddlPending bool) (s tailScan
 			inTransaction, atomic = false, true
 		case h.Type == RotateEvent: // the next file was never created
 			return s, nil
-		case h.Type == IncidentEvent || h.Type == StopEvent:
+		case h.Type == IncidentEvent || h.Type == StopEvent || h.Type == PreviousGTIDsEvent:
 		case h.Type != QueryEvent:
 			continue
 		case q.IsBegin():

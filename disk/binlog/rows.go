@@ -46,16 +46,9 @@ type Rows struct {
 	Images        []byte
 }
 
-// AppendRowsHeader begins an event of type h.Type with full images. The caller adds the images with AppendRow, and then
-// calls SetSize.
+// AppendRowsHeader begins an event in the Dialect of 5.5.
 func AppendRowsHeader(dst []byte, h Header, tableID uint64, flags uint16, columns int) []byte {
-	start := len(dst)
-	dst = append16(appendUint(appendHeader(dst, h, h.Type), tableID, tableIDSize), flags)
-	dst = appendFullBitmap(appendPacked(dst, columns), columns)
-	if h.Type == UpdateRowsEvent {
-		dst = appendFullBitmap(dst, columns)
-	}
-	return endEvent(dst, start)
+	return Dialect{}.AppendRowsHeader(dst, h, tableID, flags, columns)
 }
 
 // AddRowsFlags sets flags in an event that AppendRowsHeader began.
@@ -63,17 +56,9 @@ func AddRowsFlags(event []byte, flags uint16) {
 	binary.LittleEndian.PutUint16(event[rowsFlagsOffset:], binary.LittleEndian.Uint16(event[rowsFlagsOffset:])|flags)
 }
 
-// AppendRow appends the image of a row of t. The values are passed in the given form.
+// AppendRow appends a row image in the Dialect of 5.5.
 func AppendRow(dst []byte, t *disk.Table, form disk.Form, values [][]byte) []byte {
-	nulls := len(dst)
-	dst = appendFullBitmap(dst, len(t.Columns))
-	for i := range t.Columns {
-		if values[i] != nil {
-			dst[nulls+i/8] &^= 1 << (i % 8)
-			dst = AppendValue(dst, &t.Columns[i], form, values[i])
-		}
-	}
-	return dst
+	return Dialect{}.AppendRow(dst, t, form, values)
 }
 
 // AppendValue appends a non-NULL value in the encoding of a row image. Equal values get equal bytes.

@@ -1,6 +1,7 @@
 package binlog
 
 import (
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 )
 
@@ -11,12 +12,15 @@ type Sequencer interface {
 	Rotate(ifFull bool) error
 	Reset() error
 	Purge(keep func(logfiles.FileInfo) bool) ([]logfiles.FileInfo, error)
+	AddPurged(choose func() (gtid.Set, error)) error
 	Close() error
 }
 
 // NewSharedLog returns a Log whose files a Sequencer has opened.
 func NewSharedLog(o LogOptions, files *logfiles.Set, s Sequencer) *Log {
-	return &Log{options: o, files: files, sequencer: s}
+	l := newLog(o, files)
+	l.sequencer = s
+	return l
 }
 
 // BeginTerm advances table IDs and XIDs so that they differ from those of earlier leaders, since readers cache table
@@ -29,15 +33,21 @@ func (l *Log) BeginTerm(term uint64) {
 	l.tableIDs, l.lastTableID = nil, term<<tableIDBits
 }
 
-// FileHead returns the event that begins a new file. If `first` is set, the event signals that all earlier sessions
+// FileHead returns the events that begin a new file. If `first` is set, they signal that all earlier sessions
 // have ended.
-func (l *Log) FileHead(first bool) []byte {
+func (l *Log) FileHead(first bool, previous gtid.Set) []byte {
 	h := l.Header()
 	created := uint32(0)
 	if first {
 		created = h.Timestamp
 	}
 	h.Flags = FlagInUse
+	if l.IsNewer() {
+		checksum := l.options.Settings().Checksum
+		head := AppendNewerFormat(nil, h, l.origin.appendTo(l.options.Version), created, checksum)
+		head, _ = AppendPlaced(head, AppendPreviousGTIDs(nil, h, previous), uint64(len(Magic)+len(head)), checksum) // the event is whole
+		return head
+	}
 	head := AppendFormat(nil, h, l.origin.appendTo(l.options.Version), created)
 	SetEnd(head, uint32(len(Magic)+len(head)))
 	return head

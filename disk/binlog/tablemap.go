@@ -152,30 +152,38 @@ func parseColumnType(code byte, d *decoder) ColumnType {
 	return t
 }
 
-// AppendTableMap appends the description of a table.
+// AppendTableMap appends the description of a table in the Dialect of 5.5.
 func AppendTableMap(dst []byte, h Header, tableID uint64, t *disk.Table) []byte {
-	start := len(dst)
+	return Dialect{}.AppendTableMap(dst, h, tableID, t)
+}
+
+// AppendTableMap appends the description of a table.
+func (d Dialect) AppendTableMap(dst []byte, h Header, tableID uint64, t *disk.Table) []byte {
+	start, columns := len(dst), d.Columns(t)
 	dst = append16(appendUint(appendHeader(dst, h, TableMapEvent), tableID, tableIDSize), tableMapBitsExact)
 	dst = append(appendShortString(append(appendShortString(dst, t.Schema), 0), t.Name), 0)
-	dst = appendPacked(dst, len(t.Columns))
+	dst = appendPacked(dst, len(columns))
 	metadataSize := 0
-	for i := range t.Columns {
+	for i := range columns {
 		var metadata [2]byte
-		c := TypeOf(&t.Columns[i])
+		c := d.typeOf(&columns[i])
 		dst = append(dst, c.code())
 		metadataSize += len(c.appendMetadata(metadata[:0]))
 	}
 	dst = appendPacked(dst, metadataSize)
-	for i := range t.Columns {
-		dst = TypeOf(&t.Columns[i]).appendMetadata(dst)
+	for i := range columns {
+		dst = d.typeOf(&columns[i]).appendMetadata(dst)
 	}
-	for i := range t.Columns {
+	for i := range columns {
 		if i%8 == 0 {
 			dst = append(dst, 0)
 		}
-		if t.Columns[i].Nullable() {
+		if columns[i].Nullable() {
 			dst[len(dst)-1] |= 1 << (i % 8)
 		}
+	}
+	if d.Newer {
+		dst = d.appendOptional(dst, t)
 	}
 	return endEvent(dst, start)
 }

@@ -12,6 +12,8 @@
 //	HEARTBEAT              while there are no events
 //	ROTATE, ROTATE (artificial), FORMAT_DESCRIPTION ...    at the end of a file
 //
+// COM_BINLOG_DUMP_GTID starts at the beginning of a file, and gets one heartbeat in place of the groups that the slave has.
+//
 // # Semi-synchronous replication
 //
 // A dump asks a semi-synchronous slave to acknowledge the last event that is ready to be sent. Acknowledgements are

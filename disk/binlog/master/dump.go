@@ -7,16 +7,23 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 )
 
-// A Request is a COM_BINLOG_DUMP with the state of its session.
+// A Request is a COM_BINLOG_DUMP or COM_BINLOG_DUMP_GTID with the state of its session.
 type Request struct {
 	From      disk.LogPosition // an empty file name means the oldest
 	ServerID  uint32           // the slave's server ID
 	StopAtEnd bool             // BINLOG_DUMP_NON_BLOCK
 	Heartbeat time.Duration    // 0: none
 	SemiSync  bool             // the slave acknowledges events on request
+
+	Executed *gtid.Set // the transactions that the slave has; if not nil, it replaces From
+	Source   gtid.UUID // the master's server_uuid
+	// KnowsChecksums says that the slave has set @source_binlog_checksum. Checksum says that the value is CRC32, so that
+	// the slave expects a checksum even before the first format description.
+	KnowsChecksums, Checksum bool
 
 	Killed     <-chan struct{}
 	Disconnect func()             // closes the connection; any goroutine may call it
@@ -52,6 +59,7 @@ const (
 	errBogus      FatalError = "bogus data in log event"
 	errTruncated  FatalError = "binlog truncated in the middle of event"
 	errTooLarge   FatalError = "log event entry exceeded max_allowed_packet; Increase max_allowed_packet on master"
+	errChecksums  FatalError = "Replica can not handle replication events with the checksum that source is configured to log"
 	errRead       FatalError = "I/O error reading log event"
 )
 
@@ -89,6 +97,8 @@ type dump struct {
 	semiSync *SemiSync        // nil: the slave is asynchronous
 	ackAt    disk.LogPosition // the next event to be acknowledged ends here or later; zero: not chosen yet
 	scratch  []byte
+	format   binlog.Format // the last one sent
+	autoPosition
 }
 
 // Dump sends events until the request is served, the dump is interrupted, or an error occurs.
@@ -96,9 +106,15 @@ func (m *Master) Dump(r *Request, stream Stream) error {
 	if m.log == nil {
 		return ErrNoLog
 	}
-	d := &dump{request: r, log: m.log, stream: stream}
+	d := &dump{request: r, log: m.log, stream: stream, format: binlog.Format{Checksum: r.Checksum}}
 	defer m.track(d)()
 	var err error
+	if r.Executed != nil {
+		r.From.Offset = logfiles.FirstOffset
+		if r.From.File, err = d.firstFile(); err != nil {
+			return err
+		}
+	}
 	if d.reader, err = m.log.Files().NewReader(r.From.File, logfiles.FirstOffset); err != nil {
 		return fatalError(err, errCannotOpen)
 	}
@@ -152,6 +168,9 @@ func (d *dump) run() error {
 }
 
 func (d *dump) nextFile() error {
+	if err := d.reportSkipped(d.reader.Position()); err != nil {
+		return err
+	}
 	if err := d.reader.NextFile(); errors.Is(err, logfiles.ErrNotInIndex) {
 		return errNoNextLog
 	} else if err != nil {
@@ -164,7 +183,7 @@ func (d *dump) nextFile() error {
 func (d *dump) startFile() error {
 	at := d.reader.Position()
 	d.scratch = binlog.AppendRotate(d.scratch[:0], binlog.Header{ServerID: d.log.Header().ServerID, Flags: binlog.FlagArtificial}, at.File, at.Offset)
-	if err := d.stream.Send(d.scratch, false); err != nil || at.Offset == logfiles.FirstOffset {
+	if err := d.sendScratch(); err != nil || at.Offset == logfiles.FirstOffset {
 		return err
 	}
 	var format []byte
@@ -176,10 +195,8 @@ func (d *dump) startFile() error {
 		return fatalError(err, errRead)
 	}
 	if h, _ := binlog.ParseHeader(format); h.Type == binlog.FormatEvent {
-		binlog.SetFlags(format, h.Flags&^binlog.FlagInUse)
-		binlog.SetEnd(format, 0)    // so that the slave does not advance its position
-		binlog.ClearCreated(format) // so that the slave keeps its temporary tables
-		if err = d.stream.Send(format, false); err != nil {
+		binlog.SetEnd(format, 0) // so that the slave does not advance its position
+		if err = d.sendFormat(format, true); err != nil {
 			return err
 		}
 	}
@@ -195,10 +212,49 @@ func (d *dump) send(event []byte) error {
 	if err != nil || h.End != uint32(end.Offset) { // the dump did not start at an event, or the file is damaged
 		return errBogus
 	}
+	if has := d.request.Executed; has != nil {
+		if skip, err := d.skips(&h, event, has); err != nil || skip {
+			d.unreported = true
+			return err
+		}
+		if err := d.reportSkipped(disk.LogPosition{File: end.File, Offset: end.Offset - uint64(h.Size)}); err != nil {
+			return err
+		}
+	}
 	if h.Type == binlog.FormatEvent {
-		binlog.SetFlags(event, h.Flags&^binlog.FlagInUse)
+		return d.sendFormat(event, d.resumed)
 	}
 	return d.stream.Send(event, d.wantsAck(h.Type, end))
+}
+
+// sendFormat sends a format description. A slave that has `resumed` in this file must keep its temporary tables.
+func (d *dump) sendFormat(event []byte, resumed bool) (err error) {
+	event[binlog.FlagsOffset] &^= binlog.FlagInUse
+	if d.format, err = binlog.ParseFormat(event); err != nil {
+		return errBogus
+	}
+	if d.format.Checksum && !d.request.KnowsChecksums {
+		return errChecksums
+	}
+	if d.resumed = false; resumed {
+		if binlog.ClearCreated(event); d.format.Checksum {
+			binlog.UpdateChecksum(event)
+		}
+	}
+	return d.stream.Send(event, false)
+}
+
+// sendScratch sends an event that is in no file.
+func (d *dump) sendScratch() error {
+	if d.format.Checksum {
+		d.scratch = binlog.AddChecksum(d.scratch)
+	}
+	return d.stream.Send(d.scratch, false)
+}
+
+func (d *dump) sendHeartbeat(at disk.LogPosition) error {
+	d.scratch = binlog.AppendHeartbeat(d.scratch[:0], binlog.Header{ServerID: d.log.Header().ServerID, End: uint32(at.Offset)}, at.File)
+	return d.sendScratch()
 }
 
 // wantsAck reports whether the slave should acknowledge an event. In the active file, it should acknowledge the event
@@ -223,7 +279,7 @@ func (d *dump) wantsAck(t binlog.EventType, end disk.LogPosition) bool {
 
 // waitForEvents returns when the log has grown, and sends heartbeats until then.
 func (d *dump) waitForEvents() error {
-	if err := d.stream.Flush(); err != nil {
+	if err := errors.Join(d.reportSkipped(d.reader.Position()), d.stream.Flush()); err != nil {
 		return err
 	}
 	d.request.SetState(stateIdle)
@@ -244,9 +300,7 @@ func (d *dump) waitForEvents() error {
 			return ErrInterrupted
 		case <-beat:
 		}
-		at := d.reader.Position()
-		d.scratch = binlog.AppendHeartbeat(d.scratch[:0], binlog.Header{ServerID: d.log.Header().ServerID, End: uint32(at.Offset)}, at.File)
-		if err := errors.Join(d.stream.Send(d.scratch, false), d.stream.Flush()); err != nil {
+		if err := errors.Join(d.sendHeartbeat(d.reader.Position()), d.stream.Flush()); err != nil {
 			return err
 		}
 	}

@@ -23,6 +23,7 @@ type Master struct {
 type Host struct {
 	ServerID, MasterID   uint32
 	Name, User, Password string
+	UUID                 string
 	Port                 uint16
 	Connection           uint64
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 )
 
@@ -62,6 +63,10 @@ func (l *Log) applyControl(index uint64, c *control, store func(disk.LogPosition
 	case resets:
 	case c.Next != nil:
 		err = l.rotateFiles(c.Next)
+	case c.Purged != nil:
+		p := l.binlog.Progress()
+		p.Stored = p.Stored.Union(*c.Purged)
+		l.binlog.Resume(p)
 	case c.PurgeTo != "":
 		err = l.purgeFiles(c.PurgeTo)
 	case c.File != "" && !l.HasRows(index):
@@ -87,7 +92,7 @@ func (l *Log) applyControl(index uint64, c *control, store func(disk.LogPosition
 
 func (l *Log) rotateFiles(next *nextFile) error {
 	previous := l.files.End().File
-	err := l.files.Write(next.Last)
+	err := l.writeEvents(next.Last)
 	if err == nil {
 		err = l.files.Sync()
 	}
@@ -97,6 +102,7 @@ func (l *Log) rotateFiles(next *nextFile) error {
 	if err != nil {
 		return err
 	}
+	l.binlog.BeginFile(next.Head)
 	return l.binlog.MarkClosed(previous)
 }
 
@@ -128,6 +134,8 @@ func (l *Log) restartFiles(name string, head []byte) error {
 	if err := l.files.Reset(); err != nil {
 		return err
 	}
+	l.binlog.Resume(&binlog.Progress{})
+	l.binlog.BeginFile(head)
 	if err := l.files.CreateNamed(name, head); err != nil {
 		return err
 	}
@@ -151,7 +159,7 @@ func (l *Log) Rotate(ifFull bool) error {
 			return nil, err
 		}
 		last := binlog.AppendRotate(nil, l.binlog.Header(), name, logfiles.FirstOffset)
-		return &control{Next: &nextFile{Last: last, Name: name, Head: l.binlog.FileHead(false)}}, binlog.PlaceEvents(last, uint64(l.files.Written()))
+		return &control{Next: &nextFile{Last: last, Name: name, Head: l.binlog.FileHead(false, l.binlog.LoggedGTIDs())}}, binlog.PlaceEvents(last, uint64(l.files.Written()))
 	}, nil)
 	if err == nil && settings.Retention > 0 {
 		if _, failed := l.binlog.PurgeBefore(time.Now().Add(-settings.Retention)); failed != nil {
@@ -164,7 +172,7 @@ func (l *Log) Rotate(ifFull bool) error {
 // Reset implements binlog.Sequencer.
 func (l *Log) Reset() error {
 	return l.proposeControl(func() (*control, error) {
-		return &control{Next: &nextFile{Name: l.state.Base + ".000001", Head: l.binlog.FileHead(true)}}, nil
+		return &control{Next: &nextFile{Name: l.state.Base + ".000001", Head: l.binlog.FileHead(true, gtid.Set{})}}, nil
 	}, nil)
 }
 
@@ -182,6 +190,14 @@ func (l *Log) Purge(keep func(logfiles.FileInfo) bool) (purged []logfiles.FileIn
 		return &control{PurgeTo: files[n].Name}, nil
 	}, nil)
 	return purged, err
+}
+
+// AddPurged implements binlog.Sequencer.
+func (l *Log) AddPurged(choose func() (gtid.Set, error)) error {
+	return l.proposeControl(func() (*control, error) {
+		more, err := choose()
+		return &control{Purged: &more}, err
+	}, nil)
 }
 
 // WriteShared replaces a shared file on all replicas. `term` is the term in which the caller made the decision.

@@ -15,6 +15,8 @@
 // file. The source fields hold a slave's position, unless the source file is "=". A note carries disk/sql's data for
 // the other replicas when a group changes anything besides InnoDB rows. Such a group has its own entry.
 //
+// The leader adds the GTID events. Entries have no event checksums; each replica adds them when it writes its file.
+//
 // An entry of kind 3 has results: the rows that foreign keys have changed (binlog.Cascade), and the files that DDL has
 // stored. The files are in the entry's note. For kind 2, followers repeat cascades and DDL themselves. A leader sends
 // kind 2 only while a node may run release 1.0.0-rc1.

@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 )
 
 const (
@@ -39,7 +40,8 @@ type Entry struct {
 type control struct {
 	Next    *nextFile `json:"next,omitempty"`
 	PurgeTo string    `json:"purge_to,omitempty"`
-	File    string    `json:"file,omitempty"` // the name of a shared file
+	Purged  *gtid.Set `json:"gtid_purged,omitempty"` // added to the executed GTIDs
+	File    string    `json:"file,omitempty"`        // the name of a shared file
 	Content []byte    `json:"content,omitempty"`
 	Note    []byte    `json:"note,omitempty"`
 }

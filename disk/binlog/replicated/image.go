@@ -37,6 +37,7 @@ func (l *Log) TakeImage(during func() error) (*Image, error) {
 			return ErrMarked
 		}
 		im.State = l.state
+		im.State.GTIDs = l.binlog.Progress()
 		im.State.Index, im.State.End, im.State.Marks, im.State.Results = l.Index(), l.files.End(), nil, l.results.Load()
 		if err := errors.Join(l.addBinaryLog(im), l.addSharedFiles(im)); err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/personality"
 )
 
 const (
@@ -42,9 +43,11 @@ type Options struct {
 	// AllReadResults reports whether all present and future replicas can apply entries that have results.
 	AllReadResults func() bool
 
-	Version  string
-	Settings func() binlog.LogSettings
-	Warn     func(text string)
+	Personality personality.Personality
+	History     *binlog.History
+	Version     string
+	Settings    func() binlog.LogSettings
+	Warn        func(text string)
 }
 
 // A Log is one replica's binary log. It implements disk.ReplicatedLog and binlog.Sequencer.
@@ -72,11 +75,13 @@ type Log struct {
 	previous  uint64          // the index before that batch
 	proposed  bool            // that batch is the leader's own
 	buffer    bytes.Buffer
+	placed    []byte // events as the file has them
 }
 
 func (o *Options) binlogOptions(base string) binlog.LogOptions {
 	files := logfiles.Options{Base: "./" + base, Index: "./" + base + ".index", Checksums: true, Folder: func(string) (dio.FS, error) { return o.Folder, nil }}
-	return binlog.LogOptions{Files: files, Commits: o.Commits, Version: o.Version, Settings: o.Settings, Warn: o.Warn}
+	return binlog.LogOptions{Files: files, Commits: o.Commits, Version: o.Version, Settings: o.Settings, Warn: o.Warn,
+		Personality: o.Personality, History: o.History}
 }
 
 // Adopt makes a directory the first replica, at index 0. It continues the binary log that is named by s.Base.
@@ -85,7 +90,7 @@ func Adopt(o Options, s State) error {
 	if err != nil {
 		return err
 	}
-	s.End = old.Files().End()
+	s.End, s.GTIDs = old.Files().End(), old.Progress()
 	if err = old.Files().Close(); err != nil {
 		return err
 	}
@@ -114,6 +119,7 @@ func Open(o Options, s State) (*Log, error) {
 	}
 	l := &Log{options: o, files: files, state: s, stored: stored}
 	l.binlog = binlog.NewSharedLog(options, files, l)
+	l.binlog.Resume(s.GTIDs)
 	l.index.Store(s.Index)
 	l.applied.Store(s.Index)
 	l.marks.Store(&s.Marks)
@@ -211,8 +217,8 @@ func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err err
 	if l.proposed {
 		err = l.proposeBatch(records, source)
 	}
-	if l.buffer.Cap() > bufferBytesKept {
-		l.buffer = bytes.Buffer{}
+	if max(l.buffer.Cap(), cap(l.placed)) > bufferBytesKept {
+		l.buffer, l.placed = bytes.Buffer{}, nil
 	}
 	if err != nil {
 		l.Discard()
@@ -263,13 +269,17 @@ func countForEntry(groups []*binlog.Group) int {
 
 func (l *Log) proposeEntry(groups []*binlog.Group, source *disk.SourcePosition) (err error) {
 	e := Entry{offset: uint64(l.files.Written()), Source: source, HasResults: l.SendsResults()}
-	size := 0
+	size, file, settings := 0, l.files.End().File, l.options.Settings()
 	for _, g := range groups {
-		e.Note, e.Mark, size = g.Note, g.Mark, size+int(g.Len())
+		n, err := l.binlog.Number(g, &settings)
+		if err != nil {
+			return &binlog.WriteError{File: file, Err: err}
+		}
+		e.Note, e.Mark, size = g.Note, g.Mark, size+int(n)
+		g.Placed(disk.LogPosition{File: file, Offset: e.offset + uint64(size)})
 	}
 	l.buffer.Reset()
 	l.buffer.Write(e.appendHeader(l.buffer.AvailableBuffer()))
-	file := l.files.End().File
 	if e.HasResults {
 		if err := l.bufferCascades(groups); err != nil {
 			return &binlog.WriteError{File: file, Err: err}
@@ -281,14 +291,13 @@ func (l *Log) proposeEntry(groups []*binlog.Group, source *disk.SourcePosition) 
 		if _, err := g.WriteTo(&l.buffer); err != nil {
 			return &binlog.WriteError{File: file, Err: err}
 		}
-		g.Placed(disk.LogPosition{File: file, Offset: e.offset + uint64(l.buffer.Len()-start)})
 	}
 	e.Events = l.buffer.Bytes()[start:]
 	if err = binlog.PlaceEvents(e.Events, e.offset); err != nil {
 		return err
 	}
 	if len(e.Events) > 0 { // write before proposing, so that a full disk fails the commit; readers see nothing before Publish
-		if err = l.files.Write(e.Events); err != nil {
+		if err = l.writeEvents(e.Events); err != nil {
 			return &binlog.WriteError{File: file, Err: err}
 		}
 	}
@@ -323,7 +332,7 @@ func (l *Log) bufferCascades(groups []*binlog.Group) error {
 			if _, err := g.Cascades.WriteTo(&l.buffer); err != nil {
 				return err
 			}
-			if err := binlog.ShiftCascades(l.buffer.Bytes()[start:], int(offset)+len(g.Head)); err != nil {
+			if err := binlog.ShiftCascades(l.buffer.Bytes()[start:], int(offset)+g.BodyOffset()); err != nil {
 				return err
 			}
 		}
@@ -342,22 +351,37 @@ func (l *Log) noteAppended(e *Entry) {
 }
 
 // writeEntries appends the events of committed entries with one write.
-func (l *Log) writeEntries(entries []Entry) error {
-	l.buffer.Reset()
+func (l *Log) writeEntries(entries []Entry) (err error) {
+	l.placed = l.placed[:0]
 	for i := range entries {
 		e := &entries[i]
-		if at := uint64(l.files.Written()) + uint64(l.buffer.Len()); e.offset != at {
+		if at := uint64(l.files.Written()) + uint64(len(l.placed)); e.offset != at {
 			return fmt.Errorf("%w: entry %d belongs at offset %d of the binary log, which ends at %d", ErrDiverged, e.Index, e.offset, at)
 		}
-		if l.noteAppended(e); len(entries) == 1 && len(e.Events) > 0 {
-			return l.files.Write(e.Events)
+		if err = l.binlog.NoteNumbered(e.Events); err != nil {
+			return err
 		}
-		l.buffer.Write(e.Events)
+		if l.noteAppended(e); len(entries) == 1 && len(e.Events) > 0 {
+			return l.writeEvents(e.Events)
+		}
+		if !l.binlog.HasChecksums() {
+			l.placed = append(l.placed, e.Events...)
+		} else if l.placed, err = binlog.AppendPlaced(l.placed, e.Events, e.offset, true); err != nil {
+			return err
+		}
 	}
-	if l.buffer.Len() == 0 {
+	if len(l.placed) == 0 {
 		return nil
 	}
-	return l.files.Write(l.buffer.Bytes())
+	return l.files.Write(l.placed)
+}
+
+// writeEvents appends an entry's events to the active file, and adds their checksums if the file has any.
+func (l *Log) writeEvents(events []byte) error {
+	if l.binlog.HasChecksums() {
+		return l.binlog.WriteEvents(events)
+	}
+	return l.files.Write(events)
 }
 
 // Publish implements disk.CommitLog.
@@ -368,7 +392,7 @@ func (l *Log) Publish() {
 	for _, id := range l.doneMarks {
 		l.forgetMark(id)
 	}
-	l.endBatch()
+	l.endBatch(true)
 	l.applied.Store(l.Index())
 	if l.files.Publish(); l.proposed {
 		l.options.Proposer.Published(l.Index())
@@ -377,7 +401,7 @@ func (l *Log) Publish() {
 
 // Discard implements disk.CommitLog.
 func (l *Log) Discard() {
-	l.endBatch()
+	l.endBatch(false)
 	l.index.Store(l.previous)
 	if err := l.files.Discard(); err != nil {
 		l.fail(err)
@@ -393,7 +417,8 @@ func (l *Log) Abandon(cause error) {
 	l.fail(cause)
 }
 
-func (l *Log) endBatch() {
+func (l *Log) endBatch(published bool) {
+	l.binlog.EndNumbering(published)
 	clear(l.groups)
 	l.groups, l.doneMarks = l.groups[:0], l.doneMarks[:0]
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/personality"
 )
 
 const (
@@ -38,9 +39,10 @@ type State struct {
 	Unusable string `json:"unusable,omitempty"`
 
 	// These fields are fixed when the first replica is created.
-	Base      string `json:"binlog"`
-	ServerID  uint32 `json:"server_id"`
-	FoldNames bool   `json:"lower_case_table_names"`
+	Base       string `json:"binlog"`
+	ServerID   uint32 `json:"server_id"`
+	ServerUUID string `json:"server_uuid,omitempty"`
+	FoldNames  bool   `json:"lower_case_table_names"`
 
 	// Results says that the log has entries with results, which release 1.0.0-rc1 cannot apply.
 	Results bool `json:"results,omitempty"`
@@ -49,7 +51,8 @@ type State struct {
 
 	Index uint64           `json:"index"`
 	End   disk.LogPosition `json:"end"`
-	Head  []byte           `json:"head,omitempty"` // during RESET MASTER: the only event of the only file
+	GTIDs *binlog.Progress `json:"gtids,omitempty"` // at End
+	Head  []byte           `json:"head,omitempty"`  // during RESET MASTER: the events of the only file
 	Marks []Mark           `json:"marks,omitempty"`
 }
 
@@ -125,6 +128,11 @@ func (s State) Write(folder dio.FS) error {
 // Disown returns the base name of that replica's binary log.
 func Disown(folder dio.FS, shared ...string) (base string, err error) {
 	former, _ := ReadState(folder) // the State may be missing or damaged
+	if p := former.GTIDs; p != nil {
+		if err := replaceFile(folder, datadir.GTIDFile, []byte(p.Stored.Union(p.Logged).String())); err != nil {
+			return "", err
+		}
+	}
 	names := []string{datadir.ReplicaFile, RepairFile, datadir.LastWritesFile}
 	for _, name := range shared {
 		names = append(names, sharedPrefix+name)
@@ -145,8 +153,12 @@ func (l *Log) Condemn(reason string) error {
 	})
 }
 
-// FileStart returns the bytes that precede the events in a file of the binary log.
-func FileStart(version string, now time.Time) []byte {
+// FileStart returns the bytes that must precede the events of entries in a file of the binary log. `first` is the first of
+// those events, or nil. `version` is for the format of 5.5.
+func FileStart(version string, now time.Time, first []byte) []byte {
+	if h, err := binlog.ParseHeader(first); err == nil && h.Type.IsGTID() {
+		return binlog.AppendNewerFormat([]byte(binlog.Magic), binlog.Header{Timestamp: uint32(now.Unix())}, personality.MySQL84.Version()+"-panda", 0, false)
+	}
 	start := binlog.AppendFormat([]byte(binlog.Magic), binlog.Header{Timestamp: uint32(now.Unix())}, version, 0)
 	binlog.SetEnd(start[len(binlog.Magic):], uint32(len(start)))
 	return start
@@ -229,7 +241,7 @@ func (l *Log) checkpoint() error {
 	}
 	s := l.state
 	s.Index, s.End, s.Head, s.Marks = l.Index(), l.files.End(), nil, l.Marks()
-	s.Results = l.results.Load()
+	s.Results, s.GTIDs = l.results.Load(), l.binlog.Progress()
 	err := s.Write(l.options.Folder)
 	if err == nil {
 		l.state = s

@@ -1,0 +1,123 @@
+package binlog
+
+import (
+	"errors"
+	"io/fs"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
+	"github.com/pandabeardb/panda/disk/binlog/logfiles"
+)
+
+// History returns the server's GTIDs.
+func (l *Log) History() *History { return l.options.History }
+
+// LoggedGTIDs returns the IDs that the files have, or had before a purge.
+func (l *Log) LoggedGTIDs() gtid.Set {
+	logged, _ := l.History().sets()
+	return logged
+}
+
+// PreviousGTIDs returns the IDs that were logged before a file. It fails for a file in 5.5's format.
+func (l *Log) PreviousGTIDs(name string) (gtid.Set, error) {
+	r, err := NewReader(l.files, name)
+	if err != nil {
+		return gtid.Set{}, err
+	}
+	defer r.Close()
+	return r.previousGTIDs()
+}
+
+// previousGTIDs reads the first two events.
+func (r *Reader) previousGTIDs() (none gtid.Set, err error) {
+	if _, err = r.Next(); err != nil {
+		return none, err
+	}
+	event, err := r.Next()
+	if err != nil {
+		return none, err
+	}
+	if TypeOfEvent(event) != PreviousGTIDsEvent {
+		return none, ErrCorrupt
+	}
+	return ParsePreviousGTIDs(event)
+}
+
+// PurgedGTIDs returns gtid_purged: the executed IDs that are in none of the files.
+func (l *Log) PurgedGTIDs() gtid.Set {
+	logged, stored := l.History().sets()
+	executed := logged.Union(stored)
+	if executed.IsEmpty() {
+		return executed
+	}
+	for _, f := range l.files.List() {
+		if previous, err := l.PreviousGTIDs(f.Name); err == nil {
+			return executed.Subtract(logged.Subtract(previous))
+		}
+	}
+	return executed
+}
+
+// AddPurged durably marks IDs as executed without logging them. The callback chooses them between two commits.
+func (l *Log) AddPurged(choose func() (gtid.Set, error)) error {
+	if l.sequencer != nil {
+		return l.sequencer.AddPurged(choose)
+	}
+	return l.options.Commits.Pause(func(func(disk.LogPosition) error) error {
+		more, err := choose()
+		if err != nil {
+			return err
+		}
+		return l.History().Add(more)
+	})
+}
+
+// recoverGTIDs reads the logged IDs from the last file, which has only committed groups by now. IDs that damage hides
+// count as purged, because the store got them when the file was closed.
+func (l *Log) recoverGTIDs() error {
+	files := l.files.List()
+	if !l.IsNewer() || len(files) == 0 {
+		return nil
+	}
+	r, err := NewReader(l.files, files[len(files)-1].Name)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, logfiles.ErrBadMagic) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer r.Close()
+	previous, err := r.previousGTIDs()
+	logged := gtid.Accumulate(previous)
+	for err == nil {
+		var event []byte
+		if event, err = r.Next(); err == nil && TypeOfEvent(event) == GTIDEvent {
+			var g GTID
+			if g, err = ParseGTID(event); err == nil {
+				logged.Add(g.ID)
+			}
+		}
+	}
+	if !isDamage(err) {
+		return err
+	}
+	_, stored := l.History().sets()
+	l.History().replace(logged.Set(), stored)
+	return nil
+}
+
+// storeGTIDs copies the logged IDs to the store, so that they outlast the files. The pipeline is paused.
+func (l *Log) storeGTIDs() {
+	if err := l.History().Add(gtid.Set{}); err != nil {
+		l.options.Warn(err.Error())
+	}
+}
+
+// incident returns a group that stops slaves. Its GTID has a source of its own: a slave may have received transactions
+// that the log has lost, and would skip a group that gets one of their numbers.
+func (l *Log) incident(message string) *Group {
+	g := &Group{Head: AppendIncident(nil, l.Header(), message)}
+	if l.options.Settings().AssignsGTIDs {
+		g.GTID = gtid.ID{Source: gtid.NewUUID(), Number: 1}
+	}
+	return g
+}

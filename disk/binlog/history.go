@@ -1,0 +1,209 @@
+package binlog
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
+)
+
+// A GTIDStore keeps a set of GTIDs in the data directory, like MySQL's table gtid_executed.
+type GTIDStore interface {
+	ReadGTIDs() ([]byte, error)
+	WriteGTIDs(text []byte) error
+}
+
+// A History knows which GTIDs a server has executed, and which are in use by running transactions. It is safe for
+// concurrent use. The zero value is empty and has no store.
+type History struct {
+	store  GTIDStore
+	saving sync.Mutex // taken before mu
+
+	mu      sync.Mutex
+	logged  gtid.Accumulator // the IDs that the log has, or had before a purge
+	stored  gtid.Set         // the other executed IDs, and some of the logged ones
+	pending []gtid.ID        // of the batch that is not yet published
+	owned   map[gtid.ID]bool
+	next    gtid.ID       // no lower number of this source is free; zero: unknown
+	changed chan struct{} // closed at the next change; nil: no waiters
+}
+
+// Load reads the stored set. It must be called before the other methods.
+func (h *History) Load(store GTIDStore) error {
+	text, err := store.ReadGTIDs()
+	if h.store = store; err == nil {
+		err = h.stored.UnmarshalText(text)
+	}
+	return err
+}
+
+// Executed returns gtid_executed.
+func (h *History) Executed() gtid.Set {
+	logged, stored := h.sets()
+	return logged.Union(stored)
+}
+
+func (h *History) sets() (logged, stored gtid.Set) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.logged.Set(), h.stored
+}
+
+func (h *History) replace(logged, stored gtid.Set) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.logged, h.stored, h.next = gtid.Accumulate(logged), stored, gtid.ID{}
+	h.wake()
+}
+
+// Changed returns a channel that is closed when Executed may have changed.
+func (h *History) Changed() <-chan struct{} {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.watch()
+}
+
+func (h *History) watch() <-chan struct{} {
+	if h.changed == nil {
+		h.changed = make(chan struct{})
+	}
+	return h.changed
+}
+
+func (h *History) wake() {
+	if h.changed != nil {
+		close(h.changed)
+		h.changed = nil
+	}
+}
+
+func (h *History) has(id gtid.ID) bool { return h.logged.Has(id) || h.stored.Has(id) }
+
+// Own reserves an ID until Release, unless the ID is executed. It waits while another transaction has the ID.
+func (h *History) Own(id gtid.ID, killed <-chan struct{}) (executed bool, err error) {
+	for {
+		executed, busy := h.tryOwn(id)
+		if busy == nil {
+			return executed, nil
+		}
+		select {
+		case <-busy:
+		case <-killed:
+			return false, disk.ErrKilled
+		}
+	}
+}
+
+func (h *History) tryOwn(id gtid.ID) (executed bool, busy <-chan struct{}) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	switch {
+	case h.has(id):
+		return true, nil
+	case h.owned[id] || slices.Contains(h.pending, id):
+		return false, h.watch()
+	case h.owned == nil:
+		h.owned = map[gtid.ID]bool{}
+	}
+	h.owned[id] = true
+	return false, nil
+}
+
+// Release ends a reservation, whether or not the ID was logged.
+func (h *History) Release(id gtid.ID) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if delete(h.owned, id); id.Source == h.next.Source {
+		h.next = gtid.ID{}
+	}
+	h.wake()
+}
+
+// Owned returns the reserved IDs.
+func (h *History) Owned() (all gtid.Set) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for id := range h.owned {
+		all = all.With(id)
+	}
+	return all
+}
+
+var errGTIDsExhausted = errors.New("the GTIDs of this server_uuid are used up")
+
+// assign adds the lowest free ID of a source to the batch.
+func (h *History) assign(source gtid.UUID) (id gtid.ID, err error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if id = h.next; id.IsZero() || id.Source != source {
+		id = gtid.ID{Source: source, Number: 1}
+	}
+	for h.has(id) || h.owned[id] || slices.Contains(h.pending, id) {
+		id.Number++
+		id = h.stored.NextFree(h.logged.Set().NextFree(id))
+	}
+	if id.Number > gtid.NumberMax {
+		return id, errGTIDsExhausted
+	}
+	h.pending, h.next = append(h.pending, id), gtid.ID{Source: source, Number: id.Number + 1}
+	return id, nil
+}
+
+// note adds an ID, which may be zero, to the batch.
+func (h *History) note(id gtid.ID) {
+	if !id.IsZero() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.pending = append(h.pending, id)
+	}
+}
+
+// endBatch marks the batch's IDs as executed, or frees them.
+func (h *History) endBatch(published bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, id := range h.pending {
+		if published {
+			h.logged.Add(id)
+		} else {
+			h.next = gtid.ID{}
+		}
+	}
+	h.pending = h.pending[:0]
+	h.wake()
+}
+
+// Add durably stores the executed IDs together with further ones. A server with a log calls Log.AddPurged instead.
+func (h *History) Add(more gtid.Set) error {
+	h.saving.Lock()
+	defer h.saving.Unlock()
+	logged, stored := h.sets()
+	if all := stored.Union(logged).Union(more); !stored.Contains(all) {
+		return h.save(logged, all)
+	}
+	return nil
+}
+
+// Reset durably forgets all IDs. A server with a log calls Log.Reset instead.
+func (h *History) Reset() error {
+	h.saving.Lock()
+	defer h.saving.Unlock()
+	if h.Executed().IsEmpty() {
+		return nil
+	}
+	return h.save(gtid.Set{}, gtid.Set{})
+}
+
+// save replaces both sets. No batch is being committed.
+func (h *History) save(logged, stored gtid.Set) error {
+	if h.store != nil {
+		if err := h.store.WriteGTIDs([]byte(stored.String())); err != nil {
+			return fmt.Errorf("gtid_executed cannot be stored: %w", err)
+		}
+	}
+	h.replace(logged, stored)
+	return nil
+}
