@@ -15,9 +15,12 @@ import (
 	"github.com/pandabeardb/panda/appliance/mysqld"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/internal/durable"
 )
 
 // rotationSecondsMax is the longest time between a rotate event and the start of the next file, unless the server
@@ -67,6 +70,9 @@ type logPlayer struct {
 	digest     string // the digest of the backup's settings; SET GLOBAL may have changed them since the first file began
 	replayer   *sql.Replayer
 	event      []byte
+	format     binlog.Format // of the current file
+	current    gtid.ID       // of the current transaction
+	executed   gtid.Accumulator
 	sums       *logfiles.Verifier // of the current file
 	unverified bool               // a file without checksums has been reported
 
@@ -93,7 +99,7 @@ func (r *restorer) replay(s *ShardTables, log *shardLog, clustered bool) error {
 		}
 	}
 	r.progress.begin("replaying the binary log", total)
-	l := &logPlayer{restorer: r, log: log, sealed: s.Settings.Complete, digest: s.Settings.Digest(), applied: log.from}
+	l := &logPlayer{restorer: r, log: log, sealed: s.Settings.Complete, digest: s.Settings.Digest(), applied: log.from, executed: gtid.Accumulate(s.GTIDs)}
 	ordered := false
 	options := sql.ReplayOptions{Settings: s.Settings, Replica: clustered, HadRows: s.HadRows, Temporary: s.TemporaryTables, Inexact: r.inexact, OrderDependent: func(text []byte) {
 		if !ordered {
@@ -119,7 +125,18 @@ func (r *restorer) replay(s *ShardTables, log *shardLog, clustered bool) error {
 	if s.Shard == topology.HomeShard {
 		r.Replayed.Position = l.applied
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return r.storeGTIDs(s, l.executed.Set())
+}
+
+// storeGTIDs gives a restored shard its gtid_executed.
+func (r *restorer) storeGTIDs(s *ShardTables, executed gtid.Set) error {
+	if executed.IsEmpty() {
+		return nil
+	}
+	return durable.WriteFile(filepath.Join(r.staging, folderOfShard(s.Shard), datadir.GTIDFile), []byte(executed.String()), fileMode)
 }
 
 func (l *logPlayer) playFiles() error {
@@ -165,10 +182,11 @@ func (l *logPlayer) openChecksums(name string) error {
 	return err
 }
 
-// verify compares the event at a position with the server's checksums. An archive has its own checksums instead.
+// verify compares the event at a position with the server's checksums, and removes the event's own. An archive has
+// its own checksums instead of the server's file of them.
 func (l *logPlayer) verify(h *binlog.Header, at mysqld.Position) error {
 	err := l.sums.Verify(at.Offset, at.Offset+uint64(h.Size))
-	unchecked := !l.log.archived && isChange(h) && (l.sums.Skipped || at.Offset >= l.sums.End() && !l.sums.HasGrown())
+	unchecked := !l.log.archived && !l.format.Checksum && isChange(h) && (l.sums.Skipped || at.Offset >= l.sums.End() && !l.sums.HasGrown())
 	if unchecked && err == nil {
 		err = l.sums.VerifyTail(at.Offset, at.Offset+uint64(h.Size))
 	}
@@ -176,6 +194,11 @@ func (l *logPlayer) verify(h *binlog.Header, at mysqld.Position) error {
 		l.unverified = true
 		l.warn(fmt.Sprintf("%s is missing or incomplete, so damage to the events in %s may go unnoticed", logfiles.ChecksumPath(at.File), at.File))
 	}
+	if err == nil && h.Type != binlog.FormatEvent && !l.format.IsIntact(l.event) {
+		err = fmt.Errorf("the event at offset %d: %w", at.Offset, logfiles.ErrChecksum)
+	}
+	l.event = l.format.Trim(l.event)
+	binlog.SetSize(l.event)
 	if errors.Is(err, logfiles.ErrChecksum) {
 		return l.inexact(err.Error())
 	}
@@ -211,6 +234,7 @@ func (l *logPlayer) checkEnd(torn, isLast bool) error {
 // checkStart checks that a file with this format description continues from the last event of the previous file.
 func (l *logPlayer) checkStart(h *binlog.Header) error {
 	format, err := binlog.ParseFormat(l.event)
+	l.format = format
 	switch waited := int64(h.Timestamp) - int64(l.last.Timestamp); {
 	case err != nil || l.reached.File == "":
 		l.origin = format.Origin
@@ -358,7 +382,7 @@ func readEvent(in *bufio.Reader, at uint64, event *[]byte) (h binlog.Header, err
 
 // isChange reports whether an event belongs to a transaction or a statement.
 func isChange(h *binlog.Header) bool {
-	return !slices.Contains([]binlog.EventType{binlog.FormatEvent, binlog.RotateEvent, binlog.StopEvent, binlog.IncidentEvent}, h.Type)
+	return !slices.Contains([]binlog.EventType{binlog.FormatEvent, binlog.PreviousGTIDsEvent, binlog.RotateEvent, binlog.StopEvent, binlog.IncidentEvent}, h.Type)
 }
 
 // play applies l.event, which ends at the given position, unless the event is past the stop time or position.
@@ -384,9 +408,14 @@ func (l *logPlayer) play(h *binlog.Header, end mysqld.Position) (err error) {
 		l.unsure = false
 	}
 	switch h.Type {
+	case binlog.GTIDEvent, binlog.AnonymousGTIDEvent:
+		g, err := binlog.ParseGTID(l.event)
+		l.current = g.ID
+		return err
 	case binlog.RotateEvent:
 		l.next, _, err = binlog.ParseRotate(l.event)
 	case binlog.IncidentEvent:
+		l.executed.Add(l.current)
 		message, _ := binlog.ParseIncident(l.event) // the message is optional
 		return l.inexact("the server has noted a gap in its log: " + message)
 	}
@@ -397,6 +426,7 @@ func (l *logPlayer) play(h *binlog.Header, end mysqld.Position) (err error) {
 		return err
 	}
 	l.applied = end
+	l.executed.Add(l.current)
 	l.Replayed.Transactions++
 	l.Replayed.Last = later(l.Replayed.Last, l.eventTime)
 	return nil

@@ -182,6 +182,8 @@ func (r *restorer) restoreShards(b *Backup, logs map[int]*shardLog) error {
 		err := r.restoreTables(b, s)
 		if err == nil && logs != nil {
 			err = r.replay(s, logs[s.Shard], b.Tables.Replica)
+		} else if err == nil {
+			err = r.storeGTIDs(s, s.GTIDs)
 		}
 		if err != nil {
 			return s.wrap(err)

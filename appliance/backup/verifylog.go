@@ -51,6 +51,7 @@ type shardSurvey struct {
 	from     mysqld.Position // of the backup
 	read     mysqld.Position
 	settings string // the digest of the backup's settings
+	format   binlog.Format
 	file     *os.File
 	in       *bufio.Reader
 }
@@ -130,6 +131,10 @@ func (v *logSurvey) readExtent(f extent) (err error) {
 		} else if err != nil {
 			return err
 		}
+		if h.Type == binlog.FormatEvent {
+			s.format, _ = binlog.ParseFormat(v.event) // a replay reports damage
+		}
+		v.event = s.format.Trim(v.event)
 		if s.read.Offset += uint64(h.Size); isAfter(s.read, s.from) {
 			v.examine(f.Shard, &h)
 		}

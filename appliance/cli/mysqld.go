@@ -36,9 +36,10 @@ An unsupported option is either logged or refused; see docs/options.md.
 // mysqlServer runs panda as mysqld.
 func mysqlServer(_ string, args []string, stdout, stderr io.Writer) int {
 	c, exit := mysqld.Read(args)
-	switch {
-	case exit != nil:
+	if exit != nil {
 		return finish(exit, stdout, stderr)
+	}
+	switch c.UseDefaultLog(); {
 	case c.Defaults != nil:
 		fmt.Fprintf(stdout, "mysqld would have been started with the following arguments:\n%s \n", strings.Join(c.Defaults, " "))
 		return config.ExitOK

@@ -33,6 +33,7 @@ type binaryLogConfig struct {
 
 const (
 	rowEventBytesDefault = 1024
+	newerRowEventBytes   = 8192
 	rowEventBytesUnit    = 256
 )
 
@@ -45,6 +46,13 @@ func (c *Config) setLogBin(value string) error {
 		c.binlog.name = ""
 	}
 	return nil
+}
+
+// UseDefaultLog turns the binary log on if the personality's mysqld does so and no option says otherwise.
+func (c *Config) UseDefaultLog() {
+	if _, given := c.given["log_bin"]; !given && c.personality.LogsByDefault() {
+		c.binlog.enabled, c.binlog.name = true, "binlog"
+	}
 }
 
 func (c *Config) setRowEventBytes(value string) error {
@@ -126,6 +134,9 @@ func (m *Server) openBinaryLog(c *Config, log *slog.Logger) (err error) {
 	options := sql.BinaryLogOptions{
 		Files: files, Filter: filter, RowEventBytes: cmp.Or(c.binlog.rowEventBytes, rowEventBytesDefault), ShowPasswords: c.isSet("show_slave_auth_info"),
 		Archived: c.binlog.archived, CountStatements: m.dir.Inventory().CountStatements, Warn: func(text string) { log.Warn("[mysql] " + text) },
+	}
+	if c.binlog.rowEventBytes == 0 && tables.Personality().WritesNewerLog() {
+		options.RowEventBytes = newerRowEventBytes
 	}
 	if c.InitFile == "" { // an init file expects empty tables, on slaves too
 		options.MemoryImages = c.MemoryImages

@@ -28,6 +28,7 @@ const generalChanges = `Rows, indexes and table definitions are not rewritten. T
   GET_LOCK no longer releases the session's other lock.
   NULL in a TIMESTAMP NOT NULL column is an error, and no longer means the current time.
   New CHECK constraints are enforced. Those written earlier were not stored.
+  panda mysqld writes a binary log unless it has skip-log-bin. New log files have 8.4's format, which slaves of 5.5 cannot read.
   Versioned comments up to 8.4 are executed. information_schema and SHOW have the columns of 8.4.
 `
 

@@ -211,7 +211,7 @@ func (c *Config) apply(o optionfile.Option) error {
 		return errors.New("it requires an argument")
 	case special:
 		return set(c, o.Value)
-	case variables.Exists(o.Name) && !variables.IsOption(o.Name):
+	case variables.Exists(o.Name) && !variables.IsOption(o.Name), variables.IsFixedUnder(c.personality, o.Name):
 		c.warn("%s: %s is ignored: this variable cannot be set by an option", o.Where, dashed(o.Name))
 		return nil
 	case variables.WorksOnlyUnder(c.personality, o.Name):

@@ -74,7 +74,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 		return m, err
 	}
 	e, v := m.engine, m.engine.Variables()
-	m.assignCarried(c.Carried, sql.IsReplayVariable, &m.changed) // the log's first file records these variables
+	m.assignCarried(c.Carried, sql.AffectsLogStart, &m.changed)
 	if err := m.openBinaryLog(c, log); err != nil {
 		return m, err
 	}

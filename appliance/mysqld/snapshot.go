@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -53,6 +54,7 @@ type SnapshotState struct {
 	BinlogDir  string             `json:"binlog_dir,omitempty"`
 	BinlogMark string             `json:"binlog_mark,omitempty"` // see MarkOfLog
 	Master     *Position          `json:"master,omitempty"`      // how far a slave had applied its master's log; nil if the server is not a slave
+	GTIDs      gtid.Set           `json:"gtid_executed,omitzero"`
 	Settings   sql.ReplaySettings `json:"settings"`
 
 	// The following fields are set only if Settings.Complete is true.
@@ -119,6 +121,11 @@ func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {
 	err = errors.Join(session.Run([]byte("SHOW MASTER STATUS"), &master), session.Run([]byte("SHOW SLAVE STATUS"), &slave))
 	s.Binlog, s.Master = master.position("File", "Position"), slave.position("Relay_Master_Log_File", "Exec_Master_Log_Pos")
 	s.Settings, s.MemoryTables, s.Replica = m.engine.ReplaySettings(), m.engine.FilledMemoryTables(), m.sharers.Load() > 0
+	if s.Binlog == nil {
+		s.GTIDs = m.engine.ExecutedGTIDs()
+	} else {
+		err = errors.Join(err, s.GTIDs.UnmarshalText([]byte(master.values["Executed_Gtid_Set"])))
+	}
 	s.UnloggedSlave = s.Master != nil && !s.Replica && !s.Settings.SlaveUpdates
 	if err != nil || s.Binlog == nil {
 		return s, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/binlog/master"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -116,7 +117,10 @@ func appendRequest(dst []byte, q *request) []byte {
 		dst = varbin.AppendBytes(varbin.AppendBytes(varbin.AppendBytes(dst, h.Name), h.User), h.Password)
 	case opDump:
 		d := q.dump
-		dst = varbin.AppendFlags(varbin.AppendBytes(varbin.AppendUints(dst, uint64(d.ServerID), d.From.Offset), d.From.File), d.StopAtEnd)
+		dst = varbin.AppendFlags(varbin.AppendBytes(varbin.AppendUints(dst, uint64(d.ServerID), d.From.Offset), d.From.File), d.StopAtEnd, d.Executed != nil)
+		if d.Executed != nil {
+			dst = varbin.AppendBytes(dst, d.Executed.Encode())
+		}
 	}
 	return dst
 }
@@ -133,7 +137,11 @@ func decodeRequest(r *varbin.Reader, q *request) {
 	case opDump:
 		d := &master.Request{ServerID: uint32(r.Uint())}
 		d.From.Offset, d.From.File, q.dump = r.Uint(), string(r.Bytes()), d
-		r.Flags(&d.StopAtEnd)
+		var byGTIDs bool
+		if r.Flags(&d.StopAtEnd, &byGTIDs); byGTIDs {
+			executed, _ := gtid.Decode(r.Bytes()) // the other node has decoded it before
+			d.Executed = &executed
+		}
 	}
 }
 

@@ -1,6 +1,8 @@
 package binlog
 
 import (
+	"strings"
+
 	"github.com/pandabeardb/panda/disk"
 )
 
@@ -9,15 +11,30 @@ type Dialect struct {
 	// Newer selects the layout of MySQL 8.4. It omits the columns of functional keys, and has the temporal types of 5.6.
 	Newer        bool
 	FullMetadata bool // binlog_row_metadata
+	// Shared keeps the columns of functional keys if one may depend on the session's time zone. The other replicas of a
+	// cluster could not compute it.
+	Shared bool
 }
 
 // Columns returns the columns of a table that are logged.
 func (d Dialect) Columns(t *disk.Table) []disk.Column {
 	n := len(t.Columns)
 	for d.Newer && t.Columns[n-1].Functional {
-		n--
+		if n--; d.Shared && usesZone(t, t.Columns[n].Expression) {
+			return t.Columns
+		}
 	}
 	return t.Columns[:n]
+}
+
+// usesZone reports whether an expression of a table's definition may convert between UTC and the session's time zone.
+func usesZone(t *disk.Table, expression string) bool {
+	for i := range t.Columns {
+		if c := &t.Columns[i]; c.Type.IsTimestamp() && (strings.Contains(expression, "`"+c.Name+"`") || strings.Contains(c.Name, "`")) {
+			return true
+		}
+	}
+	return strings.Contains(expression, "from_unixtime(") || strings.Contains(expression, "unix_timestamp(")
 }
 
 // loggedType returns the type in which the values of a stored type are logged.

@@ -12,6 +12,21 @@ import (
 // History returns the server's GTIDs.
 func (l *Log) History() *History { return l.options.History }
 
+// End returns the published end of the log, and the IDs that are executed at exactly that position.
+func (l *Log) End() (disk.LogPosition, gtid.Set) {
+	l.publishing.Lock()
+	defer l.publishing.Unlock()
+	return l.files.End(), l.History().Executed()
+}
+
+// PublishEvents makes the batch's events and GTIDs visible. The caller is in the pipeline.
+func (l *Log) PublishEvents() {
+	l.publishing.Lock()
+	defer l.publishing.Unlock()
+	l.EndNumbering(true)
+	l.files.Publish()
+}
+
 // LoggedGTIDs returns the IDs that the files have, or had before a purge.
 func (l *Log) LoggedGTIDs() gtid.Set {
 	logged, _ := l.History().sets()

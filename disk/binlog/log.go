@@ -74,6 +74,7 @@ type Log struct {
 	withIncident bool      // the batch starts with an incident
 	failed       error     // nothing more may be written until recovery
 
+	publishing sync.Mutex  // keeps the end and the executed GTIDs consistent
 	lostEvents atomic.Bool // the next batch must report an incident
 	full       atomic.Bool // the active file has reached its size limit
 	isClosed   atomic.Bool // the pipeline may be closed too
@@ -299,8 +300,8 @@ func (l *Log) Publish() {
 	for _, g := range l.batch {
 		g.Published = true
 	}
-	l.endBatch(true)
-	l.files.Publish()
+	l.endBatch()
+	l.PublishEvents()
 }
 
 // Discard implements disk.CommitLog.
@@ -308,7 +309,8 @@ func (l *Log) Discard() {
 	if l.withIncident {
 		l.lostEvents.Store(true)
 	}
-	l.endBatch(false)
+	l.endBatch()
+	l.EndNumbering(false)
 	if err := l.files.Discard(); err != nil {
 		l.Abandon(err)
 	}
@@ -316,13 +318,13 @@ func (l *Log) Discard() {
 
 // Abandon implements disk.CommitLog.
 func (l *Log) Abandon(cause error) {
-	l.endBatch(false)
+	l.endBatch()
+	l.EndNumbering(false)
 	l.failed = cause
 	l.options.Warn(fmt.Sprintf("the binary log cannot be written, and changes that need logging are refused until a restart: %v", cause))
 }
 
-func (l *Log) endBatch(published bool) {
-	l.EndNumbering(published)
+func (l *Log) endBatch() {
 	clear(l.batch)
 	l.batch, l.withIncident = l.batch[:0], false
 }

@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk/binlog/gtid"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/personality"
 )
 
 // A numbering is the state with which a Log gives each group its GTID event. The pipeline guards it.
@@ -41,6 +43,16 @@ func (s *shape) Write(events []byte) (n int, err error) {
 
 // IsNewer reports whether the log has the events of MySQL 8.4.
 func (l *Log) IsNewer() bool { return l.options.Personality.WritesNewerLog() }
+
+// UTF8MB4Collation returns the value for the field of Query.
+func (l *Log) UTF8MB4Collation() uint16 {
+	if !l.IsNewer() {
+		return 0
+	}
+	return newerUTF8MB4
+}
+
+var newerUTF8MB4 = collation.DefaultFor(personality.MySQL84, "utf8mb4")
 
 // HasChecksums reports whether the events of the active file have checksums. The caller is in the pipeline.
 func (l *Log) HasChecksums() bool { return l.numbering.checksum }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 	"github.com/pandabeardb/panda/disk/binlog/master"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -37,6 +38,7 @@ type BinaryLogOptions struct {
 type masterState struct {
 	master.Master
 	shared        *recorder.Server // nil: there is no binary log
+	history       binlog.History
 	showPasswords bool
 	lacksServerID bool // server_id was 0 at the start, and has not been set since
 }
@@ -48,6 +50,9 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 	if commits == nil {
 		return errors.New("the binary log needs InnoDB's system tablespace")
 	}
+	if err := s.checkGTIDOptions(true); err != nil {
+		return err
+	}
 	g := s.variables
 	if s.master.lacksServerID = g.Number("server_id") == 0; s.master.lacksServerID {
 		o.Warn("log-bin is set without server-id: changes are logged with server ID 1, and slaves are refused until server_id is set")
@@ -58,8 +63,8 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 	}
 	shared := &recorder.Server{Variables: g, Filter: o.Filter, Engine: g.Text("default_storage_engine"), RowEventBytes: o.RowEventBytes, Warn: o.Warn,
 		CountStatements: o.CountStatements}
-	log, err := binlog.OpenLog(binlog.LogOptions{Files: o.Files, Commits: commits, Version: Version + "-log", Warn: o.Warn, Settings: s.binaryLogSettings,
-		Archived: o.Archived, Digest: s.replaySettings(shared).Digest()})
+	log, err := binlog.OpenLog(binlog.LogOptions{Files: o.Files, Commits: commits, Version: s.logVersion(), Warn: o.Warn, Settings: s.binaryLogSettings,
+		Personality: s.Personality(), History: &s.master.history, Archived: o.Archived, Digest: s.replaySettings(shared).Digest()})
 	if err != nil {
 		return err
 	}
@@ -77,10 +82,22 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 // OmitBinaryLog is called instead of OpenBinaryLog for a server without a log. It records the gap, so that if the log
 // is enabled again later, a restore cannot silently skip the gap.
 func (s *Server) OmitBinaryLog() error {
+	if err := s.checkGTIDOptions(false); err != nil {
+		return err
+	}
 	if commits := s.tables.Dir.Commits(); commits != nil {
 		return binlog.NoteUnlogged(commits)
 	}
 	return nil
+}
+
+// logVersion returns the version for format descriptions. Readers choose the layout by it, so it ignores
+// panda_reported_version.
+func (s *Server) logVersion() string {
+	if p := s.Personality(); p.WritesNewerLog() {
+		return p.Version() + "-panda-log"
+	}
+	return Version + "-log"
 }
 
 // BinaryLog returns the binary log, or nil.
@@ -101,6 +118,9 @@ type sessionLog struct {
 	created map[string]int // the order in which temporary tables were created
 
 	loggedTemporary bool // slaves may have one of the session's temporary tables
+
+	owned     gtid.ID // from ownGTID to endGTID
+	skipsGTID bool    // gtid_next is an executed GTID, whose transaction has not ended
 }
 
 // startLogging gives a new session its Recorder, if there is a binary log.
@@ -119,6 +139,7 @@ func (l *sessionLog) close() {
 	s := l.session
 	l.End(errno.Internal()) // after a panic
 	s.txn.Rollback()
+	s.endGTID(false)
 	if l.HasTemporaryTables() {
 		l.logDroppedTemporaryTables()
 	}

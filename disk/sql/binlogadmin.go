@@ -41,7 +41,7 @@ func (s masterCommands) execFlushLogs(q *ast.Flush, out Output) error {
 	return s.schemaChange().execDDL(&rest, nil, out)
 }
 
-// execReset executes RESET on a server that has a binary log.
+// execReset executes RESET on a server that has a binary log or GTIDs.
 func (s masterCommands) execReset(q *ast.Reset, out Output) error {
 	rest := &ast.Reset{What: slices.DeleteFunc(slices.Clone(q.What), func(what ast.ResetOption) bool { return what == ast.ResetMaster })}
 	if len(rest.What) < len(q.What) {
@@ -53,6 +53,9 @@ func (s masterCommands) execReset(q *ast.Reset, out Output) error {
 }
 
 func (s *Server) resetMaster() error {
+	if s.master.shared == nil {
+		return s.master.history.Reset()
+	}
 	defer s.master.SemiSync.ForgetPositions()
 	return s.master.shared.Log.Reset()
 }
@@ -101,13 +104,7 @@ func (s masterCommands) showMaster(q *ast.Show, parameters []values.Value, out O
 	case shared == nil:
 		return false, nil
 	case q.What == ast.ShowMasterStatus:
-		end := shared.Log.Files().End()
-		if s.onlyReads() && s.locks.lockedTables != nil {
-			end = s.replica.pinnedAt
-		}
-		columns := []Column{results.StringColumn("File", 512), unsignedColumn("Position", 20), results.StringColumn("Binlog_Do_DB", 255), results.StringColumn("Binlog_Ignore_DB", 255)}
-		return true, s.sendRows(out, columns, []values.Value{stringValue(end.File), values.OfUint(end.Offset),
-			stringValue(strings.Join(shared.Filter.Do, ",")), stringValue(strings.Join(shared.Filter.Ignore, ","))})
+		return true, s.showMasterStatus(out)
 	case q.What == ast.ShowMasterLogs:
 		var rows [][]values.Value
 		for _, f := range shared.Log.Files().List() {
@@ -118,6 +115,21 @@ func (s masterCommands) showMaster(q *ast.Show, parameters []values.Value, out O
 		return true, s.showLogEvents(shared.Log.Files(), q, parameters, out)
 	}
 	return false, nil
+}
+
+func (s masterCommands) showMasterStatus(out Output) error {
+	shared := s.server.master.shared
+	end, executed := shared.Log.End()
+	if s.onlyReads() && s.locks.lockedTables != nil {
+		end, executed = s.replica.pinnedAt, s.replica.pinnedGTIDs
+	}
+	columns := []Column{results.StringColumn("File", 512), unsignedColumn("Position", 20), results.StringColumn("Binlog_Do_DB", 255), results.StringColumn("Binlog_Ignore_DB", 255)}
+	row := []values.Value{stringValue(end.File), values.OfUint(end.Offset), stringValue(strings.Join(shared.Filter.Do, ",")), stringValue(strings.Join(shared.Filter.Ignore, ","))}
+	if added, ok := out.(replicationOutput); ok {
+		text := executed.String()
+		out, columns, row = added.Output, append(columns, results.StringColumn("Executed_Gtid_Set", len(text))), append(row, stringValue(text))
+	}
+	return s.sendRows(out, columns, row)
 }
 
 // unsignedColumn returns an INT UNSIGNED column, or a BIGINT UNSIGNED column if the width exceeds ten digits.
@@ -135,11 +147,18 @@ func (s masterCommands) showSlaveHosts(out Output) error {
 	if secrets {
 		columns = slices.Insert(columns, 2, results.StringColumn("User", 20), results.StringColumn("Password", 20))
 	}
+	added, withUUID := out.(replicationOutput)
+	if withUUID {
+		out, columns = added.Output, withAddedColumns(added.show, columns)
+	}
 	var rows [][]values.Value
 	for _, h := range s.server.master.Hosts() {
 		row := []values.Value{values.OfUint(uint64(h.ServerID)), stringValue(h.Name), values.OfUint(uint64(h.Port)), values.OfUint(uint64(h.MasterID))}
 		if secrets {
 			row = slices.Insert(row, 2, stringValue(h.User), stringValue(h.Password))
+		}
+		if withUUID {
+			row = append(row, stringValue(h.UUID))
 		}
 		rows = append(rows, row)
 	}
@@ -158,7 +177,7 @@ func (s masterCommands) showLogEvents(files *logfiles.Set, q *ast.Show, paramete
 	if err != nil {
 		return err
 	}
-	r, err := files.NewReader(q.File, logfiles.FirstOffset)
+	r, err := binlog.NewReader(files, q.File)
 	switch {
 	case errors.Is(err, logfiles.ErrNotInIndex):
 		return fail("Could not find target log")

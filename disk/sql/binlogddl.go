@@ -59,18 +59,19 @@ func (s *Session) execAndLogDDL(statement ast.Statement, parameters []values.Val
 		return err
 	}
 	l := s.binlog
+	if q, ok := statement.(*ast.Reset); ok && (l != nil || s.server.BinaryLog() == nil && s.server.Personality().WritesNewerLog()) {
+		return s.masterCommands().execReset(q, out)
+	}
 	if l == nil {
 		return s.schemaChange().execDDL(statement, parameters, out)
 	}
-	if err := l.checkCreator(statement); err != nil {
+	if err := cmp.Or(l.checkCreator(statement), l.checkTemporary(statement)); err != nil {
 		return err
 	}
 	run := func(out Output) error { return s.schemaChange().execDDL(statement, parameters, out) }
 	switch q := statement.(type) {
 	case *ast.Purge:
 		return s.sendOK(s.masterCommands().execPurge(q, parameters), out)
-	case *ast.Reset:
-		return s.masterCommands().execReset(q, out)
 	case *ast.Flush:
 		if slices.ContainsFunc(q.What, affectsBinaryLog) {
 			return s.masterCommands().execFlushLogs(q, out)
@@ -87,6 +88,15 @@ func (s *Session) execAndLogDDL(statement ast.Statement, parameters []values.Val
 		return err
 	}
 	return l.runLogged(d, out, run)
+}
+
+// checkTemporary applies enforce_gtid_consistency to CREATE and DROP TEMPORARY TABLE.
+func (l *sessionLog) checkTemporary(statement ast.Statement) error {
+	create, _ := statement.(*ast.CreateTable)
+	if drop, _ := statement.(*ast.DropTable); create != nil && create.Temporary || drop != nil && drop.Temporary {
+		return l.CheckTemporaryDefinition(l.session.calls.inSubStatement())
+	}
+	return nil
 }
 
 // checkCreator refuses a stored program that could make slaves diverge from the master. Slaves run such programs with
@@ -495,6 +505,7 @@ func (s *Session) saveIntent() error {
 		d.Text = d.compose()
 	}
 	in := &d.intent
+	in.GTID = s.binlog.GTID
 	if in.Start, in.Thread, d.unsaved = log.Files().End(), uint32(s.variables.ThreadID), false; d.create == nil {
 		in.Text, in.Events = d.Text, s.binlog.Event(&d.Definition)
 	}
@@ -593,7 +604,7 @@ func (l *sessionLog) dropTables(q *ast.DropTable, out Output, run func(Output) e
 					names = append(names, l.QualifiedName(t))
 				}
 			}
-			if len(names) == 0 || s.replica != nil { // a cluster's slaves never have temporary tables
+			if len(names) == 0 || !l.mayHaveLoggedTemporary() {
 				continue
 			}
 			d := &recorder.Definition{Text: l.toClient(verb + strings.Join(names, ",") + generatedSuffix), UsesTemporary: true}
@@ -615,6 +626,13 @@ func (l *sessionLog) dropTables(q *ast.DropTable, out Output, run func(Output) e
 	d := &loggedDDL{tables: true, late: true, intent: binlog.Intent{Connection: s.client.ID, Remedy: remedyFinish}}
 	d.Text, d.Began = l.toClient("DROP TABLE "+ifExists[q.IfExists]+strings.Join(permanent, ",")+generatedSuffix), s.stmt.startTime
 	return l.runLogged(d, out, drop)
+}
+
+// mayHaveLoggedTemporary reports whether slaves must be told to drop the session's temporary tables. A cluster's slaves
+// never have any. MySQL 5.5 always tells them.
+func (l *sessionLog) mayHaveLoggedTemporary() bool {
+	s := l.session
+	return s.replica == nil && (l.loggedTemporary || !s.server.BinaryLog().IsNewer())
 }
 
 // logDroppedTemporaryTables logs that all temporary tables are dropped, with one statement for each thread and
@@ -663,7 +681,8 @@ func (s *Server) logOwnStatement(schema, text string) error {
 	if shared == nil || !shared.Filter.Admits(schema) {
 		return nil
 	}
-	q := binlog.Query{Schema: schema, Text: []byte(text), ClientCharset: utf8ID, ConnectionCollation: utf8ID, ServerCollation: uint16(s.variables.Number("collation_server"))}
+	q := binlog.Query{Schema: schema, Text: []byte(text), ClientCharset: utf8ID, ConnectionCollation: utf8ID, ServerCollation: uint16(s.variables.Number("collation_server")),
+		UTF8MB4Collation: shared.Log.UTF8MB4Collation()}
 	return shared.Log.Write(&binlog.Group{Head: binlog.AppendQuery(nil, shared.Log.Header(), &q)})
 }
 

@@ -146,7 +146,7 @@ func (s *Server) resolveIntent(in *binlog.Intent, warn func(string)) error {
 		return nil
 	}
 	warn(fmt.Sprintf("a crash interrupted a statement on %s %s.%s after the statement took effect; the statement is added to the binary log", first.Kind, first.Schema, first.Name))
-	return log.Write(&binlog.Group{Head: in.Events, WithEngine: true, Durable: true})
+	return log.Write(&binlog.Group{Head: in.Events, GTID: in.GTID, WithEngine: true, Durable: true})
 }
 
 // repeatStatement runs the statement of an intent without logging it.

@@ -67,7 +67,11 @@ func (s *Server) loadMemoryImage(schema, name string, image []byte, logged bool)
 }
 
 func (s *Server) logEmptied(schema, name string) error {
-	return s.logOwnStatement(schema, "DELETE FROM "+frm.QuoteIdentifier(schema)+"."+frm.QuoteIdentifier(name))
+	verb := "DELETE FROM "
+	if s.Personality().WritesNewerLog() { // in that format, only DDL stands outside a transaction
+		verb = "TRUNCATE TABLE "
+	}
+	return s.logOwnStatement(schema, verb+frm.QuoteIdentifier(schema)+"."+frm.QuoteIdentifier(name))
 }
 
 // logEmptiedMemoryTables tells slaves that the restart has emptied the MEMORY tables, except those that have an image.

@@ -37,10 +37,11 @@ func (s *Server) noteReplayVariable(name string) {
 // ReplayNote returns the reason if an event marks the log as insufficient for an exact replay. Otherwise it returns "".
 func ReplayNote(h binlog.Header, event []byte) string {
 	var q binlog.Query
-	if h.Type != binlog.QueryEvent || !bytes.HasSuffix(event, []byte(" */")) || q.Parse(event) != nil || !bytes.HasPrefix(q.Text, []byte(replayNote)) {
+	if h.Type != binlog.QueryEvent || q.Parse(event) != nil || !bytes.HasPrefix(q.Text, []byte(replayNote)) {
 		return ""
 	}
-	return strings.TrimSuffix(string(q.Text[len(replayNote):]), " */")
+	note, _, _ := strings.Cut(string(q.Text[len(replayNote):]), " */") // a checksum may follow
+	return note
 }
 
 // MayBeInexact reports whether a Replayer may refuse an event, depending on the tables. It returns true for a row
@@ -108,5 +109,7 @@ func (l *sessionLog) runUnlogged(out Output, run func(Output) error) error {
 	return run(out)
 }
 
-// IsReplayVariable reports whether a global variable is among the ReplaySettings.
-func IsReplayVariable(name string) bool { return slices.Contains(replayVariables, name) }
+// AffectsLogStart reports whether a global variable must have its value before the log's first file is written.
+func AffectsLogStart(name string) bool {
+	return slices.Contains(replayVariables, name) || name == "gtid_mode" || name == "enforce_gtid_consistency" || name == "binlog_checksum"
+}

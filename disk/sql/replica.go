@@ -12,6 +12,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/dio"
@@ -127,7 +128,7 @@ func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
 	}
 	r, g := &Replica{server: s, dir: dir, folder: o.Folder, consensus: o.Consensus, warn: o.Warn, altered: o.Altered}, s.variables
 	options := replicated.Options{Folder: o.Folder, Commits: commits, Proposer: o.Consensus, Deposed: r.resign, AllReadResults: o.Consensus.AllReadResults,
-		Version: Version + "-log", Settings: s.binaryLogSettings, Warn: o.Warn}
+		Personality: s.Personality(), History: &s.master.history, Version: s.logVersion(), Settings: s.binaryLogSettings, Warn: o.Warn}
 	state, err := r.readState(options, o.Adopt)
 	if err != nil {
 		return nil, err
@@ -143,7 +144,7 @@ func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
 	for name, value := range map[string]string{"server_id": strconv.Itoa(int(state.ServerID)), "log_bin": "ON", "sql_log_bin": "ON", "binlog_format": "ROW", "log_slave_updates": "ON"} {
 		err = errors.Join(err, g.Configure(name, value))
 	}
-	if err != nil {
+	if err = errors.Join(err, g.Configure("server_uuid", state.ServerUUID), s.checkGTIDOptions(true)); err != nil {
 		return nil, err
 	}
 	if r.log, err = replicated.Open(options, state); err != nil {
@@ -180,7 +181,11 @@ func (r *Replica) readState(o replicated.Options, adopt string) (replicated.Stat
 	if err := errors.Join(g.Configure("server_id", strconv.Itoa(int(id))), r.dir.SyncMyISAM()); err != nil {
 		return state, err
 	}
-	if err := replicated.Adopt(o, replicated.State{Base: adopt, ServerID: id, FoldNames: r.server.options.FoldNames}); err != nil {
+	state = replicated.State{Base: adopt, ServerID: id, FoldNames: r.server.options.FoldNames}
+	if o.Personality.WritesNewerLog() { // a new UUID, because the directory may lack the last commits of a former cluster
+		state.ServerUUID = gtid.NewUUID().String()
+	}
+	if err := replicated.Adopt(o, state); err != nil {
 		return state, err
 	}
 	return replicated.ReadState(o.Folder)
@@ -372,6 +377,11 @@ func (r *Replica) applyShared(state []byte) error {
 // binaryLogSettings returns the variables that control the binary log.
 func (s *Server) binaryLogSettings() binlog.LogSettings {
 	g := s.variables
-	return binlog.LogSettings{ServerID: uint32(g.Number("server_id")), FileBytes: int64(g.Number("max_binlog_size")), SyncEvery: g.Number("sync_binlog"),
+	settings := binlog.LogSettings{ServerID: uint32(g.Number("server_id")), FileBytes: int64(g.Number("max_binlog_size")), SyncEvery: g.Number("sync_binlog"),
 		Retention: g.BinlogRetention()}
+	if s.Personality().WritesNewerLog() {
+		settings.Checksum, settings.AssignsGTIDs = g.Number("binlog_checksum") != 0, s.gtidMode().AssignsIDs()
+		settings.Source, _ = gtid.ParseUUID(g.Text("server_uuid")) // it was checked when it was read
+	}
+	return settings
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -53,8 +54,9 @@ type replicaSession struct {
 	usage      usage
 
 	// For read-only sessions.
-	locks    leaderLocks
-	pinnedAt disk.LogPosition // the end of the binary log when the session ran LOCK TABLES
+	locks       leaderLocks
+	pinnedAt    disk.LogPosition // the end of the binary log when the session ran LOCK TABLES
+	pinnedGTIDs gtid.Set         // gtid_executed at that time
 
 	depth          int  // of nested calls of the method `begin`
 	wasTransaction bool // a transaction was open when the statement began
@@ -327,7 +329,7 @@ func (rs *replicaSession) recheckSchema(name string) (bool, error) {
 // further changes to the tables or to the binary log position.
 func (rs *replicaSession) pinTables() error {
 	return rs.dir.Commits().Pause(func(func(disk.LogPosition) error) error {
-		rs.pinnedAt = rs.log.Binlog().Files().End()
+		rs.pinnedAt, rs.pinnedGTIDs = rs.log.Binlog().Files().End(), rs.server.ExecutedGTIDs()
 		return rs.session.txn.Pin()
 	})
 }

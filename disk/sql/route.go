@@ -407,6 +407,8 @@ func (r *Route) pinnedBy() string {
 		return "locked tables"
 	case len(s.handlers) > 0:
 		return "an open HANDLER"
+	case s.binlog.ownsGTID() || s.binlog != nil && s.binlog.skipsGTID:
+		return "a GTID in gtid_next"
 	case s.txn.InXA():
 		return "an XA transaction"
 	case s.holdsNamedLock():

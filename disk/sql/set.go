@@ -221,7 +221,7 @@ func (s setStatement) checkVariable(a *ast.Assignment, v *values.Value) (variabl
 	if name := c.Name(); err == nil && (name == "general_log_file" || name == "slow_query_log_file") && v != nil && s.server.CheckLogFile != nil {
 		err = s.server.CheckLogFile(name, string(v.Text(nil)))
 	}
-	return c, cmp.Or(err, s.slaveCommands().checkSlaveVariable(c.Name(), a.Scope), s.checkLoggingVariable(&c, a.Scope))
+	return c, cmp.Or(err, s.slaveCommands().checkSlaveVariable(c.Name(), a.Scope), s.checkLoggingVariable(&c, a.Scope), s.checkGTIDVariable(&c))
 }
 
 // isForNextTransaction reports whether an assignment means SET TRANSACTION, as @@tx_isolation and @@tx_read_only
@@ -306,6 +306,12 @@ func (s setStatement) applyVariable(c *variables.Change, scope ast.Scope, toDefa
 		if err := s.awaitWriters(c.WrittenName()); err != nil {
 			return err
 		}
+	case name == "gtid_purged":
+		return s.server.setPurgedGTIDs(c.Text())
+	case name == "gtid_next":
+		if err := s.setNextGTID(c.Text()); err != nil {
+			return err
+		}
 	case name == "tx_isolation" && !isGlobal:
 		s.txn.ClearNextIsolation()
 	case name == "tx_read_only" && !isGlobal:
@@ -323,6 +329,9 @@ func (s setStatement) applyVariable(c *variables.Change, scope ast.Scope, toDefa
 	}
 	if s.variables.Autocommit && !before {
 		err = s.txn.Commit()
+	}
+	if log := s.server.BinaryLog(); log != nil && log.IsNewer() && (name == "gtid_mode" || name == "binlog_checksum") {
+		err = log.Rotate()
 	}
 	now := s.evalSession.Now
 	if s.syncEvalSession(); s.calls.inSubStatement() && s.variables.Timestamp == 0 { // the current time must not advance within the calling statement

@@ -34,6 +34,7 @@ var commands = [256]func(c *conn, p []byte) error{
 	0x1a: (*conn).resetStatement, // COM_STMT_RESET
 	0x1b: (*conn).option,         // COM_SET_OPTION
 	0x1c: (*conn).fetch,          // COM_STMT_FETCH
+	0x1e: (*conn).binlogDumpGTID, // COM_BINLOG_DUMP_GTID
 	0x1f: (*conn).reset,          // COM_RESET_CONNECTION
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/binlog/master"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
@@ -69,6 +70,28 @@ func (c *conn) binlogDump(p []byte) error {
 	r := &master.Request{ServerID: binary.LittleEndian.Uint32(p[6:])}
 	r.From.Offset, r.StopAtEnd = uint64(binary.LittleEndian.Uint32(p)), p[4]&dumpNonBlock != 0 || r.ServerID == 0 // mysqlbinlog requests a non-blocking dump by sending server ID 0
 	r.From.File, _, _ = terminated(p[10:])
+	return c.dump(s, r)
+}
+
+// binlogDumpGTID handles COM_BINLOG_DUMP_GTID: flags, the slave's server ID, a file name and a position that nothing
+// uses, and the slave's GTIDs.
+func (c *conn) binlogDumpGTID(p []byte) error {
+	s, ok := c.session.(MasterSession)
+	if !ok || len(p) < 2+4+4 {
+		return c.unknown(p)
+	}
+	start := 2 + 4 + 4 + int64(binary.LittleEndian.Uint32(p[6:])) + 8 + 4
+	executed, err := gtid.Decode(p[min(start, int64(len(p))):])
+	if err != nil {
+		const code = errno.MasterFatalErrorReadingBinlog
+		return &errno.Error{Code: code, State: errno.State(code), Text: "The replica's GTID set cannot be read: " + err.Error()}
+	}
+	r := &master.Request{ServerID: binary.LittleEndian.Uint32(p[2:]), Executed: &executed}
+	r.StopAtEnd = p[0]&dumpNonBlock != 0 || r.ServerID == 0
+	return c.dump(s, r)
+}
+
+func (c *conn) dump(s MasterSession, r *master.Request) error {
 	d := &dumpStream{conn: c}
 	err := s.DumpBinaryLog(r, d)
 	var refused *errno.Error

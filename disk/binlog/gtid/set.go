@@ -138,6 +138,9 @@ func decodeSpans(b []byte) (spans []span, err error) {
 // IsEmpty reports whether the set has no ID.
 func (s Set) IsEmpty() bool { return s.ranges.Empty() }
 
+// IsZero is IsEmpty, for the JSON option omitzero.
+func (s Set) IsZero() bool { return s.IsEmpty() }
+
 // Has reports whether the set has an ID.
 func (s Set) Has(id ID) bool {
 	return s.ranges.ContainsGTID(replication.Mysql56GTID{Server: id.Source, Sequence: id.Number})

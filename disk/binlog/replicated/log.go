@@ -392,16 +392,17 @@ func (l *Log) Publish() {
 	for _, id := range l.doneMarks {
 		l.forgetMark(id)
 	}
-	l.endBatch(true)
+	l.endBatch()
 	l.applied.Store(l.Index())
-	if l.files.Publish(); l.proposed {
+	if l.binlog.PublishEvents(); l.proposed {
 		l.options.Proposer.Published(l.Index())
 	}
 }
 
 // Discard implements disk.CommitLog.
 func (l *Log) Discard() {
-	l.endBatch(false)
+	l.endBatch()
+	l.binlog.EndNumbering(false)
 	l.index.Store(l.previous)
 	if err := l.files.Discard(); err != nil {
 		l.fail(err)
@@ -417,8 +418,7 @@ func (l *Log) Abandon(cause error) {
 	l.fail(cause)
 }
 
-func (l *Log) endBatch(published bool) {
-	l.binlog.EndNumbering(published)
+func (l *Log) endBatch() {
 	clear(l.groups)
 	l.groups, l.doneMarks = l.groups[:0], l.doneMarks[:0]
 }

@@ -23,7 +23,7 @@ var dependences = func() map[string]Dependence {
 		OnClock:   `curdate current_date current_time current_timestamp curtime localtime localtimestamp now utc_date utc_time utc_timestamp`,
 		OnSession: `connection_id current_user database rand random_bytes schema session_user sysdate system_user user uuid uuid_short`,
 		OnServer: `benchmark current_role des_decrypt des_encrypt encrypt found_rows get_lock is_free_lock is_used_lock last_insert_id load_file
-			master_pos_wait password release_all_locks release_lock row_count sleep source_pos_wait version`,
+			master_pos_wait password release_all_locks release_lock row_count sleep source_pos_wait version wait_for_executed_gtid_set`,
 	} {
 		for name := range strings.FieldsSeq(names) {
 			all[name] = on

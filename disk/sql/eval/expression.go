@@ -119,6 +119,8 @@ type Session struct {
 	UserLocks             NamedLocks               // of GET_LOCK
 	CurrentRole           func() string            // nil outside a server
 	LoadFile              func(name string) []byte // implements LOAD_FILE(); returns nil if the file is missing or may not be read
+	// GTIDWait is WAIT_FOR_EXECUTED_GTID_SET().
+	GTIDWait func(set string, timeout time.Duration) (timedOut bool, err error)
 	// MasterWait is MASTER_POS_WAIT(); ok is false when no replication runs.
 	MasterWait       func(file string, position, seconds int64) (events int64, ok bool)
 	DeferredWarnings []*errno.Error // raised after the whole condition is compiled

@@ -76,7 +76,7 @@ func (c *Call) argLength(i int) int                                { return c.Ar
 func (c *Call) evalString(ctx *eval.Context, i int) ([]byte, bool) { return ctx.EvalString(c.Args[i]) }
 
 var builtins = indexByName(controlFunctions, groupingFunctions, mathFunctions, stringFunctions, searchFunctions, dateFunctions, clockFunctions,
-	cryptoFunctions, sessionFunctions, lockFunctions, xmlFunctions, spatialFunctions, jsonFunctions,
+	cryptoFunctions, sessionFunctions, gtidFunctions, lockFunctions, xmlFunctions, spatialFunctions, jsonFunctions,
 	regexpFunctions, encodingFunctions, standardSpatialFunctions)
 
 func indexByName(families ...[]builtin) map[string]*builtin {

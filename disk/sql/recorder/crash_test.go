@@ -63,23 +63,8 @@ func failPower(t *testing.T, steps []string, failures, longStride int) {
 	tears := diotest.Tears(testenv.Seed(t))
 	for f, format := range []string{"STATEMENT", "ROW"} {
 		settings := []string{"binlog_format", format, "max_binlog_size", "4096"}
-		// runUntil returns the disk after the given call has failed, and the number of acknowledged steps.
-		runUntil := func(call int, each func(*server)) (folder *diotest.FS, done int) {
-			folder = base.Crash(tears[0])
-			folder.StopAt(call)
-			s, err := open(folder, settings...)
-			if err != nil {
-				return folder, 0
-			}
-			c, err := tryConnect(s.Server, "test")
-			for each(s); err == nil && done < len(steps) && run(c, steps[done]) == nil; each(s) {
-				done++
-			}
-			if done == len(steps) {
-				c.Close()
-				s.close()
-			}
-			return folder, done
+		runUntil := func(call int, each func(*server)) (*diotest.FS, int) {
+			return runSteps(base.Crash(tears[0]), settings, steps, call, each)
 		}
 		var states []string
 		if _, done := runUntil(0, func(s *server) { states = append(states, content(t, s.Server)) }); done < len(steps) {
@@ -102,6 +87,24 @@ func failPower(t *testing.T, steps []string, failures, longStride int) {
 			}
 		}
 	}
+}
+
+// runSteps returns the disk after the given call has failed, and the number of acknowledged steps.
+func runSteps(folder *diotest.FS, settings, steps []string, call int, each func(*server)) (_ *diotest.FS, done int) {
+	folder.StopAt(call)
+	s, err := open(folder, settings...)
+	if err != nil {
+		return folder, 0
+	}
+	c, err := tryConnect(s.Server, "test")
+	for each(s); err == nil && done < len(steps) && run(c, steps[done]) == nil; each(s) {
+		done++
+	}
+	if done == len(steps) {
+		c.Close()
+		s.close()
+	}
+	return folder, done
 }
 
 // Without syncs, a power failure loses the end of the log. Slaves must then stop instead of silently missing those

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -74,6 +75,8 @@ const ReplicatedBytesMax = 256 << 20
 type Recorder struct {
 	// Origin is the server ID of the events; 0 means this server's ID. A slave's applier sets it.
 	Origin uint32
+	// GTID is for the next group, and is cleared when that is logged. Zero leaves the choice to the log.
+	GTID gtid.ID
 	// Proposed is set when a group has entered the log or may have done so. Lost is set when a change that cannot be
 	// rolled back was not logged. The Host clears both.
 	Proposed, Lost bool
@@ -159,6 +162,7 @@ func (r *Recorder) query(text []byte) binlog.Query {
 		AutoIncrementStep: uint16(v.AutoIncrementStep), AutoIncrementOffset: uint16(v.AutoIncrementOffset),
 		ClientCharset: v.Client, ConnectionCollation: v.Connection, ServerCollation: v.Server,
 		TimeNames: v.TimeNamesNumber(), SchemaCollation: v.OverriddenSchemaCollation(), ExplicitTimestamps: v.ExplicitTimestamps,
+		UTF8MB4Collation: r.server.Log.UTF8MB4Collation(),
 	}
 	if v.AutoIsNull {
 		q.Flags2 |= binlog.OptionAutoIsNull
@@ -199,9 +203,10 @@ func (r *Recorder) frame(s *stream, end []byte) *binlog.Group {
 
 // write logs a group that is not part of a commit.
 func (r *Recorder) write(g *binlog.Group) error {
+	g.GTID = r.GTID
 	err := r.server.Log.Write(g)
 	if r.Proposed = r.Proposed || g.Published || g.InDoubt; err == nil {
-		r.written = g.End
+		r.notePublished(g)
 	}
 	return err
 }
@@ -226,7 +231,7 @@ func (r *Recorder) Record() disk.CommitRecord {
 		r.noteUnloggedTable(r.pending.unlogged)
 	}
 	switch {
-	case r.transaction.cache.Len() == 0:
+	case r.transaction.cache.Len() == 0 && (r.GTID.IsZero() || r.pending.unlogged == nil): // unlogged rows commit with their GTID
 		return nil
 	case r.pending.unframed:
 		r.group = binlog.Group{Head: r.group.Head[:0], Body: &r.transaction.cache, Tail: r.group.Tail[:0], WithEngine: r.pending.createsTable}
@@ -238,6 +243,7 @@ func (r *Recorder) Record() disk.CommitRecord {
 	if r.group.Durable = r.pending.createsTable; r.pending.createsTable {
 		r.annotated(&r.group, GroupCreatesTable)
 	}
+	r.group.GTID = r.GTID
 	return &r.group
 }
 
@@ -248,8 +254,8 @@ func (r *Recorder) Committed() {
 		r.RollBack()
 		return
 	}
-	if r.transaction.cache.Len() > 0 {
-		r.written = r.group.End
+	if r.group.Published {
+		r.notePublished(&r.group)
 	}
 	r.endTransaction()
 }

@@ -135,7 +135,7 @@ func TestReplayOfAClusterSubstitutesInnoDB(t *testing.T) {
 		t.Fatal(err)
 	}
 	h := binlog.Header{ServerID: 1, Flags: binlog.FlagNewRules}
-	err = replayer.Apply(s.BinaryLog().FileHead(false))
+	err = replayer.Apply(s.BinaryLog().FileHead(false, s.BinaryLog().LoggedGTIDs()))
 	for _, text := range []string{"CREATE TABLE a (n INT) ENGINE MyISAM", "CREATE TABLE b LIKE model", "CREATE TABLE c (n INT)", "ALTER TABLE c ENGINE ARCHIVE"} {
 		err = errors.Join(err, replayer.Apply(binlog.AppendQuery(nil, h, &binlog.Query{Schema: "test", Text: []byte(text)})))
 	}
@@ -184,7 +184,7 @@ func replayAcrossUpgrade(t *testing.T, o sql.ReplayOptions) {
 	if o.Replica { // the upgrade ends here
 		h.Flags = binlog.FlagNewRules
 	} else {
-		events = append(events, s.BinaryLog().FileHead(false))
+		events = append(events, s.BinaryLog().FileHead(false, s.BinaryLog().LoggedGTIDs()))
 	}
 	for _, event := range append(events, query("ALTER TABLE t MODIFY a TIMESTAMP"), query("INSERT INTO t (id, z) VALUES (1, 8)")) {
 		if err := replayer.Apply(event); err != nil {

@@ -13,8 +13,9 @@ type stream struct {
 	cache    binlog.Cache
 	cascades binlog.Cache // only in a replicated log
 	streamState
-	mapped []*planner.Source // the tables for which the statement has logged a table map
-	patch  []byte
+	mapped  []*planner.Source // the tables for which the statement has logged a table map
+	patch   []byte
+	dialect binlog.Dialect
 }
 
 // A streamState describes the last rows event, which is completed when the next one begins or the statement ends.
@@ -56,7 +57,7 @@ func (s *stream) closeRows(more uint16) error {
 		return nil
 	}
 	const fixedPart = binlog.HeaderSize + 8 // up to the flags
-	s.patch = binlog.AppendRowsHeader(s.patch[:0], s.header, s.id, s.flags|more, 0)
+	s.patch = s.dialect.AppendRowsHeader(s.patch[:0], s.header, s.id, s.flags|more, 0)
 	binlog.SetLength(s.patch, uint32(s.cache.Len()-s.start))
 	s.source = nil
 	return s.cache.Patch(s.start, s.patch[:fixedPart])
@@ -85,12 +86,12 @@ func (r *Recorder) addRow(s *stream, source *planner.Source, before, after [][]b
 	}
 	kind, images := binlog.UpdateRowsEvent, r.scratch[:0]
 	if before != nil {
-		images = binlog.AppendRow(images, source.Table, source.Rows.Form(), before)
+		images = s.dialect.AppendRow(images, source.Table, source.Rows.Form(), before)
 	} else {
 		kind = binlog.WriteRowsEvent
 	}
 	if after != nil {
-		images = binlog.AppendRow(images, source.Table, source.Rows.Form(), after)
+		images = s.dialect.AppendRow(images, source.Table, source.Rows.Form(), after)
 	} else {
 		kind = binlog.DeleteRowsEvent
 	}
@@ -105,7 +106,7 @@ func (r *Recorder) addRow(s *stream, source *planner.Source, before, after [][]b
 		}
 		s.streamState = streamState{source: source, start: s.cache.Len(), header: r.header(), flags: flags, id: r.server.Log.TableID(source.Table)}
 		s.header.Type = kind
-		r.scratch = binlog.AppendRowsHeader(images, s.header, s.id, flags, len(source.Table.Columns))
+		r.scratch = s.dialect.AppendRowsHeader(images, s.header, s.id, flags, len(s.dialect.Columns(source.Table)))
 		if err := s.cache.Append(r.scratch[len(images):]); err != nil {
 			return err
 		}
@@ -128,7 +129,7 @@ func (r *Recorder) addCascades(s *stream, changes []disk.CascadedChange) error {
 		if len(changes) == 0 {
 			return nil
 		}
-		r.scratch, changes = binlog.AppendCascade(r.scratch[:0], s.cache.Len(), changes, cascadeBytes)
+		r.scratch, changes = s.dialect.AppendCascade(r.scratch[:0], s.cache.Len(), changes, cascadeBytes)
 		if err := s.cascades.Append(r.scratch); err != nil {
 			return err
 		}
@@ -165,8 +166,11 @@ func (r *Recorder) mapTables(s *stream, source *planner.Source) error {
 		s.mapped = append(s.mapped, source)
 	}
 	r.scratch = r.scratch[:0]
+	if r.server.Log.IsNewer() {
+		s.dialect = binlog.Dialect{Newer: true, Shared: r.server.Replicated, FullMetadata: r.server.Variables.Number("binlog_row_metadata") != 0}
+	}
 	for _, t := range s.mapped {
-		r.scratch = binlog.AppendTableMap(r.scratch, r.header(), r.server.Log.TableID(t.Table), t.Table)
+		r.scratch = s.dialect.AppendTableMap(r.scratch, r.header(), r.server.Log.TableID(t.Table), t.Table)
 	}
 	return s.cache.Append(r.scratch)
 }

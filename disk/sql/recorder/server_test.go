@@ -3,6 +3,7 @@ package recorder_test
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"strings"
 	"testing"
@@ -84,7 +85,10 @@ func must(t testing.TB, c *sql.Session, text string) {
 
 // verifyLog checks that the whole binary log has correct checksums.
 func (s *server) verifyLog() error {
-	const rotateBytes = uint64(binlog.HeaderSize + 8 + len("log.000001")) // a crash during a rotation leaves this event unchecked
+	rotateBytes := uint64(binlog.HeaderSize + 8 + len("log.000001")) // a crash during a rotation leaves this event unchecked
+	if s.BinaryLog().IsNewer() {
+		rotateBytes += crc32.Size
+	}
 	files := s.BinaryLog().Files().List()
 	for i, f := range files {
 		v, err := s.BinaryLog().Files().NewVerifier(f.Name)
@@ -116,7 +120,7 @@ func (s *server) eachEvent(each func(h binlog.Header, event []byte) error) error
 	if err := s.verifyLog(); err != nil {
 		return err
 	}
-	r, err := s.BinaryLog().Files().NewReader("", logfiles.FirstOffset)
+	r, err := binlog.NewReader(s.BinaryLog().Files(), "")
 	if err != nil {
 		return err
 	}

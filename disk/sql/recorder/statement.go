@@ -162,8 +162,8 @@ func (r *Recorder) begin(root *summary, create *ast.CreateTable, more traits) er
 		f.traits |= needsRows
 	}
 	u.rows = r.LogsRowsOnly() || r.variables.BinlogFormat == variables.FormatMixed && (f.traits&(unsafe|needsRows) != 0 || r.variables.OverridesUnloggedSettings())
-	if u.rows || !r.server.Filter.Admits(r.session.Schema) {
-		return nil
+	if err := r.checkEngines(); err != nil || u.rows || !r.server.Filter.Admits(r.session.Schema) {
+		return err
 	}
 	if weak && f.access&writesInnoDB != 0 {
 		return errRowsOnlyEngine()
@@ -260,6 +260,9 @@ func (r *Recorder) Opened(source *planner.Source, nested bool) error {
 	if u.changedTransactional = u.changedTransactional || transactional; u.create.Temporary {
 		return nil
 	}
+	if err := r.checkCreated(source); err != nil {
+		return err
+	}
 	u.created = source
 	if !u.rows || !r.server.Filter.Admits(source.Schema) {
 		return nil
@@ -269,6 +272,9 @@ func (r *Recorder) Opened(source *planner.Source, nested bool) error {
 		return r.cacheError(&r.transaction, err)
 	}
 	text, newRules := r.host.DefinitionOf(source)
+	if transactional && r.server.Log.IsNewer() {
+		text = withStartTransaction(text)
+	}
 	h, q := r.header(), r.query(text)
 	if newRules {
 		h.Flags = binlog.FlagNewRules

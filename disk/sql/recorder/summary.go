@@ -48,7 +48,8 @@ var unsafeReasons = [...]errno.Code{errno.BinlogUnsafeLimit, errno.BinlogUnsafeS
 
 var functionTraits = func() map[string]traits {
 	all := map[string]traits{"rand": usesRand, "connection_id": usesThread, "last_insert_id": usesLastInsertID, "week": usesWeek, "password": usesPassword,
-		"extract": usesWeek, "random_bytes": unrepeatable | unsafeSystemFunction, "source_pos_wait": unrepeatable | unsafeSystemFunction, "sysdate": usesSysdate}
+		"extract": usesWeek, "random_bytes": unrepeatable | unsafeSystemFunction, "source_pos_wait": unrepeatable | unsafeSystemFunction, "sysdate": usesSysdate,
+		"wait_for_executed_gtid_set": unrepeatable | unsafeSystemFunction}
 	for _, name := range strings.Fields(`current_role release_all_locks
 		current_user found_rows get_lock is_free_lock is_used_lock load_file master_pos_wait release_lock row_count
 		session_user system_user user uuid uuid_short`) {
@@ -231,6 +232,9 @@ func (s *summary) addCreateTable(q *ast.CreateTable) {
 		c := &q.Columns[i]
 		if ordered = ordered || c.AutoIncrement; c.Type.Name == "timestamp" || c.Type.Name == "datetime" && isCall(c.Default) {
 			s.traits |= usesZone
+		}
+		if c.DefaultExpr != nil && q.Query != nil {
+			s.addExprs(c.DefaultExpr)
 		}
 		if c.DefaultFraction > 0 || c.Type.Name == "timestamp" && c.Type.Length > 0 {
 			s.traits |= usesMicroseconds
@@ -447,6 +451,9 @@ func (s *summary) addNode(e ast.Expr) bool {
 	case *ast.Aggregate:
 		if e.Name == "group_concat" { // depends on the row order and on group_concat_max_len
 			s.traits |= needsRows | usesGroupConcat
+		}
+		if strings.HasPrefix(e.Name, "json_") { // depends on the row order
+			s.traits |= needsRows
 		}
 		s.traits |= usesDivision // AVG and similar aggregates
 		s.addClauses(nil, e.Order, nil)

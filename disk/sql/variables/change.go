@@ -58,6 +58,9 @@ func (s *Session) Check(keyCache, name string, scope ast.Scope, v *values.Value)
 		c.value.number, c.microseconds = micros/1e6, uint32(micros%1e6)
 		return c, nil, nil
 	}
+	if IsFixedUnder(s.global.personality, r.name) {
+		return c, nil, errno.New(errno.IncorrectGlobalLocalVar, r.name, "read only")
+	}
 	if c.isGlobal, err = r.resolveScope(scope, false); err == nil {
 		err = r.checkSettable(c.isGlobal, scope)
 	}

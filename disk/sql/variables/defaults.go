@@ -15,6 +15,7 @@ var changedDefaults = [personality.Count]map[string]string{
 		"collation_connection":            "utf8mb4_0900_ai_ci",
 		"collation_database":              "utf8mb4_0900_ai_ci",
 		"collation_server":                "utf8mb4_0900_ai_ci",
+		"binlog_checksum":                 "CRC32",
 		"binlog_format":                   "ROW",
 		"explicit_defaults_for_timestamp": "ON",
 		"innodb_file_format":              "Barracuda",

@@ -21,6 +21,7 @@ type Global struct {
 	isSet    []atomic.Bool    // by index: set by an option or by SET GLOBAL
 	maxima   map[index]uint64 // --maximum-name
 
+	computed  map[index]func() string
 	installed sync.Map // whether a plugin is installed, by its name
 	keyCaches keyCaches
 }

@@ -121,6 +121,7 @@ var fieldHooks = map[string]hook{
 		s.OldPasswords = v.number != 0
 		s.Limits.OldPasswords = s.OldPasswords
 	},
+	"gtid_next":     setNextGTID,
 	"sql_log_bin":   boolHook(func(s *Session) *bool { return &s.BinaryLog }),
 	"binlog_format": func(s *Session, v setting) { s.BinlogFormat = uint8(v.number) },
 	"binlog_direct_non_transactional_updates": boolHook(func(s *Session) *bool { return &s.BinlogDirect }),

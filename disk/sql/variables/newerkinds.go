@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -12,7 +13,9 @@ import (
 
 // newerKinds has the variables that accept other values under the personality of MySQL 8.4.
 var newerKinds = map[string]kind{
-	"sql_mode": newerModeKind{},
+	"binlog_checksum": enumKind{"NONE", "CRC32"},
+	"gtid_mode":       enumKind(gtid.ModeNames),
+	"sql_mode":        newerModeKind{},
 	"optimizer_switch": flagSetKind(strings.Fields(`index_merge index_merge_union index_merge_sort_union index_merge_intersection
 		engine_condition_pushdown index_condition_pushdown mrr mrr_cost_based block_nested_loop batched_key_access materialization
 		semijoin loosescan firstmatch duplicateweedout subquery_materialization_cost_based use_index_extensions condition_fanout_filter

@@ -9,7 +9,7 @@ var newerSupport = support.Lists{
 			innodb_ft_enable_stopword innodb_ft_max_token_size innodb_ft_min_token_size ngram_token_size`},
 		{Note: "MySQL 8.4: limits, logs and identity", Names: `
 			binlog_expire_logs_seconds innodb_redo_log_capacity max_execution_time super_read_only have_statement_timeout server_uuid
-			gtid_executed`},
+			binlog_row_metadata enforce_gtid_consistency gtid_executed gtid_next gtid_owned gtid_purged`},
 		{Note: "MySQL 8.4: access and SET PERSIST", Names: `mandatory_roles persisted_globals_load require_secure_transport`},
 		{Note: "MySQL 8.4: the newer names of replication variables", Names: `
 			init_replica log_replica_updates replica_compressed_protocol replica_exec_mode replica_load_tmpdir replica_net_timeout
@@ -47,10 +47,8 @@ var newerSupport = support.Lists{
 		{Note: "MySQL 8.4: the logs have one format and level of detail", Names: `
 			log_error_suppression_list= log_error_verbosity=2 log_slow_extra=OFF log_timestamps=UTC`},
 		{Note: "MySQL 8.4: the binary log has one format", Names: `
-			binlog_expire_logs_auto_purge=ON binlog_row_metadata=MINIMAL binlog_row_value_options= binlog_rows_query_log_events=OFF
+			binlog_expire_logs_auto_purge=ON binlog_row_value_options= binlog_rows_query_log_events=OFF
 			binlog_transaction_compression=OFF`},
-		{Note: "MySQL 8.4: there are no GTIDs", Names: `
-			enforce_gtid_consistency=OFF gtid_next=AUTOMATIC|ANONYMOUS gtid_purged=`},
 		{Note: "MySQL 8.4: only the default is implemented", Names: `
 			block_encryption_mode=aes-128-ecb default_collation_for_utf8mb4=utf8mb4_0900_ai_ci default_tmp_storage_engine=InnoDB
 			disabled_storage_engines= explain_format=TRADITIONAL innodb_deadlock_detect=ON innodb_dedicated_server=OFF

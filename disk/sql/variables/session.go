@@ -32,10 +32,11 @@ type Session struct {
 	Notes, QuoteShowCreate, Profiling                                bool
 	SQLWarnings, UpdatableViewsWithLimit                             bool // sql_warnings; updatable_views_with_limit
 	StrictInnoDB, OldPasswords, BinaryLog                            bool
-	ReadOnly                                                         bool // tx_read_only
-	ExplicitTimestamps                                               bool // explicit_defaults_for_timestamp
-	BinlogDirect                                                     bool // binlog_direct_non_transactional_updates
-	StaleReads                                                       bool // panda_stale_reads
+	ReadOnly                                                         bool   // tx_read_only
+	ExplicitTimestamps                                               bool   // explicit_defaults_for_timestamp
+	BinlogDirect                                                     bool   // binlog_direct_non_transactional_updates
+	StaleReads                                                       bool   // panda_stale_reads
+	NextGTID                                                         string // gtid_next, if that is a GTID
 	BinlogFormat                                                     uint8
 	Engine, TimeNames                                                string
 	SelectLimit, MaxJoinSize                                         uint64 // sql_select_limit, max_join_size

@@ -35,6 +35,7 @@ var Support = support.Lists{
 		{Note: "replication as a slave", Names: `init_slave max_relay_log_size relay_log relay_log_index relay_log_info_file relay_log_purge relay_log_recovery
 			relay_log_space_limit report_host report_password report_port report_user slave_compressed_protocol slave_exec_mode slave_load_tmpdir
 			slave_net_timeout slave_skip_errors slave_transaction_retries slave_type_conversions sql_slave_skip_counter`},
+		{Note: "MySQL 8.4: [GTIDs and checksums](replication.md#with-mysql-84); under 5.5 they are off", Names: `binlog_checksum gtid_mode`},
 		{Note: "the binary log", Names: `binlog_cache_size binlog_direct_non_transactional_updates binlog_format
 			binlog_stmt_cache_size expire_logs_days log_bin log_bin_trust_function_creators log_slave_updates max_binlog_cache_size max_binlog_size
 			max_binlog_stmt_cache_size pseudo_thread_id sql_log_bin sync_binlog`},
@@ -56,7 +57,7 @@ var Support = support.Lists{
 			multi_range_count net_buffer_length net_retry_count preload_buffer_size query_alloc_block_size query_prealloc_size range_alloc_block_size
 			read_buffer_size read_rnd_buffer_size sql_big_tables sql_buffer_result table_definition_cache tmp_table_size
 			transaction_alloc_block_size transaction_prealloc_size`},
-		{Note: "their values are fixed; they exist because tools that read the binary log query them", Names: `binlog_checksum binlog_row_image`},
+		{Note: "its value is fixed; it exists because tools that read the binary log query it", Names: `binlog_row_image`},
 		{Note: "panda caches plans, not results", Names: `query_cache_limit query_cache_min_res_unit query_cache_size query_cache_type query_cache_wlock_invalidate`},
 		{Note: "connections are goroutines", Names: `slow_launch_time thread_cache_size thread_concurrency thread_handling thread_stack timed_mutexes`},
 		{Note: "hints for MySQL's optimizer", Names: `engine_condition_pushdown innodb_stats_on_metadata innodb_stats_sample_pages max_seeks_for_key
@@ -102,13 +103,13 @@ var Support = support.Lists{
 }.Join(newerSupport)
 
 // The constant `descriptive` lists the purely informational variables.
-const descriptive = `character_set_system error_count external_user gtid_mode have_compress have_crypt have_csv have_dynamic_loading have_geometry have_innodb
+const descriptive = `character_set_system error_count external_user have_compress have_crypt have_csv have_dynamic_loading have_geometry have_innodb
 	have_ndbcluster have_openssl have_partitioning have_profiling have_query_cache have_rtree_keys have_ssl have_symlink hostname innodb_version
 	large_files_support large_page_size license locked_in_memory lower_case_file_system protocol_version proxy_user system_time_zone version
 	version_comment version_compile_machine version_compile_os warning_count`
 
 // newerDescriptive lists the purely informational ones among newerVars.
-const newerDescriptive = ` gtid_executed have_statement_timeout server_uuid`
+const newerDescriptive = ` gtid_executed gtid_owned gtid_purged have_statement_timeout server_uuid`
 
 var supportByName = Support.Index()
 

@@ -66,7 +66,7 @@ var commonVars = []sysVar{
 	{"general_log", hasGlobal, boolKind{}, "OFF"},
 	{"general_log_file", hasGlobal, stringKind{}, ""},
 	{"group_concat_max_len", bothScopes, integerKind{4, unlimited, 1}, "1024"},
-	{"gtid_mode", hasGlobal | readOnly | later, stringKind{}, "OFF"},
+	{"gtid_mode", hasGlobal | later, stringKind{}, "OFF"},
 	{"have_compress", hasGlobal | readOnly, stringKind{}, "YES"},
 	{"have_crypt", hasGlobal | readOnly, stringKind{}, "YES"},
 	{"have_csv", hasGlobal | readOnly, stringKind{}, "YES"},

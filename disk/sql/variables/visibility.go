@@ -66,6 +66,9 @@ func (g *Global) isListed(r *sysVar) bool {
 
 // shownText returns a setting as SHOW VARIABLES prints it.
 func (g *Global) shownText(i index, s setting) string {
+	if value := g.computed[i]; value != nil {
+		return value()
+	}
 	text := g.kindOf(i).format(s)
 	if namesCharset(i) {
 		return g.personality.ShownCharset(text)
@@ -75,7 +78,7 @@ func (g *Global) shownText(i index, s setting) string {
 
 // shownValue returns a setting as the value of @@name.
 func (g *Global) shownValue(i index, s setting) values.Value {
-	if namesCharset(i) && s.number != 0 {
+	if namesCharset(i) && s.number != 0 || g.computed[i] != nil {
 		return values.OfString([]byte(g.shownText(i, s)))
 	}
 	return g.kindOf(i).value(s)

@@ -28,7 +28,7 @@ func newPair(t *testing.T) *pair {
 	const noSync = "--innodb-flush-log-at-trx-commit=0"
 	p := &pair{Rand: rand.New(rand.NewPCG(testenv.Seed(t), 0)), t: t}
 	p.mysql = mysqld.StartMySQL84(t, t.TempDir(), "--skip-log-bin", noSync)
-	p.panda = mysqld.StartPanda(t, t.TempDir(), "--panda-mysql-version=8.4", noSync)
+	p.panda = mysqld.StartPanda(t, t.TempDir(), "--panda-mysql-version=8.4", "--skip-log-bin", noSync)
 	p.must("SET NAMES utf8mb4; CREATE DATABASE app; USE app")
 	t.Cleanup(func() {
 		t.Logf("compared %d statements, of which MySQL refused %d", p.statements, p.failed)

@@ -57,7 +57,7 @@ func TestMySQL8Statements(t *testing.T) {
 		return
 	}
 	refused := readRefusals(t)
-	product := newProduct(t, dialect8, "panda", t.TempDir(), s.panda, "mysqld", "--no-defaults", "--panda-mysql-version=8.4")
+	product := newProduct(t, dialect8, "panda", t.TempDir(), s.panda, "mysqld", "--no-defaults", "--panda-mysql-version=8.4", "--skip-log-bin")
 	replayAll(t, s, dir, names, product, func(t *testing.T, name string, findings []*finding, totals map[string]int) {
 		have := markRefusals(name, findings, exceptions[name])
 		if *rewrite {

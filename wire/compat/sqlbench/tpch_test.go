@@ -60,7 +60,7 @@ func TestTPCH(t *testing.T) {
 
 func TestReports(t *testing.T) {
 	testenv.BenchOnly(t)
-	ours := startLoaded(t, "panda-8.4", "utf8mb4", mysqld.StartPanda, "--panda-mysql-version=8.4")
+	ours := startLoaded(t, "panda-8.4", "utf8mb4", mysqld.StartPanda, "--panda-mysql-version=8.4", "--skip-log-bin")
 	theirs := startLoaded(t, "mysql-8.4", "utf8mb4", mysqld.StartMySQL84, "--skip-log-bin")
 	ours.Must("SET NAMES utf8mb4")
 	theirs.Must("SET NAMES utf8mb4")

@@ -1,0 +1,137 @@
+package sql
+
+import (
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
+	"github.com/pandabeardb/panda/disk/sql/functions"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// ownGTID reserves a GTID for the session's next logged group, unless the GTID is executed. If it is not, endGTID must
+// follow. gtid_mode is not OFF.
+func (s *Session) ownGTID(id gtid.ID) (executed bool, err error) {
+	l := s.binlog
+	if l == nil { // the read port of a cluster
+		return false, errno.New(errno.OptionPreventsStatement, "--read-only")
+	}
+	s.endGTID(false)
+	if executed, err = s.server.master.history.Own(id, s.evalSession.Killed); err == nil && !executed {
+		l.owned, l.GTID = id, id
+	}
+	return executed, err
+}
+
+// endGTID releases the session's GTID, if it has one. A transaction that has committed without logging anything is
+// logged as an empty one.
+func (s *Session) endGTID(committed bool) (err error) {
+	l := s.binlog
+	if !l.ownsGTID() {
+		return nil
+	}
+	if committed && !l.GTID.IsZero() {
+		err = l.WriteEmpty()
+	}
+	s.server.master.history.Release(l.owned)
+	l.owned, l.GTID = gtid.ID{}, gtid.ID{}
+	return err
+}
+
+// ownsGTID may be called on nil.
+func (l *sessionLog) ownsGTID() bool { return l != nil && !l.owned.IsZero() }
+
+// parseNextGTID checks a value for gtid_next. The result is zero for AUTOMATIC and ANONYMOUS.
+func (s setStatement) parseNextGTID(text string) (id gtid.ID, err error) {
+	switch mode := s.server.gtidMode(); {
+	case s.binlog.ownsGTID():
+		return id, errno.New(errno.GtidNextWhileOwning, s.binlog.owned.String())
+	case text == "ANONYMOUS" && mode == gtid.On:
+		return id, errno.New(errno.GtidNextAnonymousInModeOn)
+	case text == "ANONYMOUS" && mode == gtid.OnPermissive:
+		return id, errno.New(errno.NotSupportedYet, "gtid_next = ANONYMOUS while gtid_mode is ON_PERMISSIVE")
+	case text == "ANONYMOUS" || text == "AUTOMATIC":
+		return id, nil
+	}
+	if id, err = gtid.ParseID(text); err == nil && s.server.gtidMode() == gtid.Off {
+		return id, errno.New(errno.GtidNextNeedsGtidMode)
+	}
+	return id, functions.GTIDError(err, errno.MalformedGtid, text)
+}
+
+// setNextGTID is called before gtid_next gets a new value.
+func (s setStatement) setNextGTID(text string) error {
+	id, err := s.parseNextGTID(text)
+	executed := false
+	if err == nil && !id.IsZero() {
+		executed, err = s.ownGTID(id)
+	}
+	if err == nil && s.binlog != nil {
+		s.binlog.skipsGTID = executed
+	}
+	return err
+}
+
+// runWithGTID is like lockAndRun, while gtid_next is a GTID. One transaction gets that GTID, or is skipped if the GTID
+// is executed. Later ones are refused.
+func (l *sessionLog) runWithGTID(statement ast.Statement, parameters []values.Value, out Output) error {
+	s, active := l.session, l.ownsGTID() || l.skipsGTID
+	end, ends := statement.(*ast.EndTransaction)
+	ends = ends && end.To == ""
+	_, begins := statement.(*ast.Begin)
+	commits := ast.PropertiesOf(statement).Has(ast.CommitsImplicitly) && !startsTransaction(statement)
+	switch {
+	case s.calls.inSubStatement(), isOutsideTransactions(statement), ends && !active:
+		return s.lockAndRun(statement, parameters, out)
+	case !active:
+		return errno.New(errno.GtidNextUsed, s.variables.NextGTID)
+	case (commits || begins) && s.txn.InProgress():
+		return errno.New(errno.ImplicitCommitWithGtidNext)
+	}
+	var err error
+	held := &heldEnd{Output: out}
+	switch _, xa := statement.(*ast.XA); {
+	case xa:
+		return errno.New(errno.NotSupportedYet, "XA while gtid_next is a GTID")
+	case l.skipsGTID && !begins && !ends:
+		err = s.sendOK(nil, held)
+	case startsTransaction(statement): // the table is logged at once, so the GTID must wait for the rows
+		l.GTID = gtid.ID{}
+		err = s.lockAndRun(statement, parameters, held)
+		l.GTID = l.owned
+	default:
+		err = s.lockAndRun(statement, parameters, held)
+	}
+	lost := err != nil && toMySQLError(err).Code == errno.LockDeadlock // a later COMMIT must not mark the GTID as executed
+	if ends || lost || commits && !begins || !l.InMultiStatementTransaction() {
+		err, l.skipsGTID = firstError(err, s.endGTID(err == nil && !(ends && end.Rollback))), false
+	}
+	if err != nil {
+		return err
+	}
+	return held.release()
+}
+
+func startsTransaction(statement ast.Statement) bool {
+	q, ok := statement.(*ast.CreateTable)
+	return ok && q.StartsTransaction
+}
+
+// isOutsideTransactions reports whether a statement can change nothing that is logged, except through statements that
+// it runs in turn.
+func isOutsideTransactions(statement ast.Statement) bool {
+	switch statement.(type) {
+	case *ast.Use, *ast.Prepare, *ast.Execute, *ast.Deallocate, *ast.CallProcedure, *ast.Describe, *ast.Explain:
+		return true
+	case *ast.SetStatement, *ast.SelectStatement, *ast.Show, *ast.Do:
+	default:
+		return false
+	}
+	callsRoutine := false
+	ast.Inspect(statement, func(node any) bool {
+		c, ok := node.(*ast.Call)
+		callsRoutine = callsRoutine || ok && (c.Schema != "" || !expressions.IsBuiltin(c.Name))
+		return !callsRoutine
+	})
+	return !callsRoutine
+}

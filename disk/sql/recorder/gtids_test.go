@@ -1,0 +1,108 @@
+package recorder_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/personality"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+const ownUUID, otherUUID = "11111111-1111-1111-1111-111111111111", "22222222-2222-2222-2222-222222222222"
+
+var withGTIDs = []string{"gtid_mode", "ON", "enforce_gtid_consistency", "ON", "server_uuid", ownUUID, "max_binlog_size", "4096"}
+
+// newerFolder returns a directory of MySQL 8.4 whose first transaction has created the database `test`.
+func newerFolder(t *testing.T) *diotest.FS {
+	folder := diotest.New()
+	dir, err := datadir.OpenFolder(folder, datadir.Options{Write: true, PoolBytes: 8 << 20, LogFileBytes: 1 << 20, Personality: personality.MySQL84})
+	if err == nil {
+		err = errors.Join(dir.AccountsCreated(), dir.Close(), start(t, folder, withGTIDs...).close())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return folder
+}
+
+// checkGTIDs checks that each executed GTID is either purged or in the log exactly once.
+func (s *server) checkGTIDs() error {
+	seen := s.BinaryLog().PurgedGTIDs()
+	err := s.eachEvent(func(h binlog.Header, event []byte) error {
+		if !h.Type.IsGTID() {
+			return nil
+		}
+		g, err := binlog.ParseGTID(event)
+		if err != nil || g.ID.IsZero() || seen.Has(g.ID) {
+			return fmt.Errorf("the log has the GTID %s after %s: %v", g.ID, seen, err)
+		}
+		seen = seen.With(g.ID)
+		return nil
+	})
+	if err == nil && seen.String() != s.ExecutedGTIDs().String() {
+		err = fmt.Errorf("%s is logged or purged, but %s is executed", seen, s.ExecutedGTIDs())
+	}
+	return err
+}
+
+// After a power failure at any disk call, gtid_executed belongs to exactly the transactions that the tables have.
+func TestGTIDsSurvivePowerFailure(t *testing.T) {
+	testenv.LongOnly(t)
+	as := func(n int, text string) string {
+		return fmt.Sprintf("SET gtid_next = '%s:%d'; %s; SET gtid_next = AUTOMATIC", otherUUID, n, text)
+	}
+	steps := slices.Concat(crashSteps[:3], crashSteps[4:], []string{as(1, "ALTER TABLE a ADD z INT"), as(2, "BEGIN; COMMIT"),
+		as(3, "SET sql_log_bin = 0; UPDATE a SET z = 1; SET sql_log_bin = 1"), "SET GLOBAL gtid_purged = '+" + otherUUID + ":7-9'",
+		"PURGE BINARY LOGS TO 'log.000003'", "UPDATE a SET z = 2", "RESET BINARY LOGS AND GTIDS", "UPDATE a SET z = 3"})
+	base, tears := newerFolder(t), diotest.Tears(testenv.Seed(t))
+	state := func(s *server) string { return s.ExecutedGTIDs().String() + "\n" + content(t, s.Server) }
+	runUntil := func(call int, each func(*server)) (*diotest.FS, int) {
+		return runSteps(base.Crash(tears[0]), withGTIDs, steps, call, each)
+	}
+	var states []string
+	if _, done := runUntil(0, func(s *server) { states = append(states, state(s)) }); done < len(steps) {
+		t.Fatalf("%s fails", steps[done])
+	}
+	whole, _ := runUntil(0, func(*server) {})
+	t.Logf("%d calls", whole.Calls())
+	for call := 1; call <= whole.Calls(); call++ {
+		folder, done := runUntil(call, func(*server) {})
+		s, err := open(folder.Crash(tears[call%len(tears)]), withGTIDs...)
+		if err != nil {
+			t.Fatalf("call %d, after %d steps: %v", call, done, err)
+		}
+		if err, have := s.checkGTIDs(), state(s); err != nil || !slices.Contains(states[done:min(done+2, len(states))], have) {
+			t.Errorf("call %d, after %d steps: %v\n%.300s", call, done, err, have)
+		}
+	}
+}
+
+// A failed commit leaves no gap. If the log loses a commit, the incident has a GTID that no slave can have.
+func TestGTIDsAfterFailures(t *testing.T) {
+	folder := newerFolder(t)
+	s := start(t, folder, append(withGTIDs, "sync_binlog", "0")...)
+	c := connect(t, s.Server, "test")
+	must(t, c, "CREATE TABLE a (id INT, n INT)")
+	repair := failLog(folder)
+	expectError(t, run(c, "INSERT INTO a VALUES (1, 1)"), errno.ErrorOnWrite)
+	repair()
+	must(t, c, "INSERT INTO a VALUES (2, 2)")
+	sent, _ := gtid.Parse(ownUUID + ":1-4")
+	if err := s.checkGTIDs(); err != nil || s.ExecutedGTIDs().String() != sent.String() {
+		t.Fatal(s.ExecutedGTIDs(), err)
+	}
+	s, err := open(folder.Crash(diotest.Tears(1)[0]), withGTIDs...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := s.checkGTIDs(); err != nil || sent.Contains(s.ExecutedGTIDs()) {
+		t.Fatal(s.ExecutedGTIDs(), err)
+	}
+}
