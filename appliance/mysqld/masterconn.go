@@ -37,7 +37,13 @@ type masterDialer struct {
 func (d masterDialer) dial(ctx context.Context, m slave.Master) (slave.Conn, error) {
 	idle := seconds(d.variables.Number("slave_net_timeout"))
 	o := client.Options{User: m.User, Password: m.Password, Collation: latin1, Timeout: min(idle, masterLoginLimit),
-		Compress: d.variables.Number("slave_compressed_protocol") != 0, PacketMax: binlog.EventSizeMax + 3}
+		Compress: d.variables.Number("slave_compressed_protocol") != 0, PacketMax: binlog.EventSizeMax + 3, NoKeyRequest: !m.GetPublicKey}
+	if m.PublicKeyPath != "" {
+		var err error
+		if o.PublicKey, err = os.ReadFile(d.resolve(m.PublicKeyPath)); err != nil {
+			return nil, err
+		}
+	}
 	if m.SSL {
 		var err error
 		if o.TLS, err = d.tlsConfig(m); err != nil {
@@ -57,15 +63,16 @@ func (d masterDialer) dial(ctx context.Context, m slave.Master) (slave.Conn, err
 	return c, nil
 }
 
+func (d masterDialer) resolve(name string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(d.dataDir, name)
+}
+
 // tlsConfig builds the TLS configuration from MASTER_SSL_*. As in MySQL, the slave verifies the master's certificate if
 // a CA is given. With MASTER_SSL_VERIFY_SERVER_CERT it also verifies the master's name.
 func (d masterDialer) tlsConfig(m slave.Master) (*tls.Config, error) {
-	resolve := func(name string) string {
-		if filepath.IsAbs(name) {
-			return name
-		}
-		return filepath.Join(d.dataDir, name)
-	}
 	settings := &tls.Config{ServerName: m.Host, MinVersion: tls.VersionTLS10, InsecureSkipVerify: true, CipherSuites: ciphers.ParseCipherList(m.Cipher)}
 	if m.Cipher == "" { // RSA is the only key exchange that both 5.5 and Go support
 		for _, suite := range append(tls.CipherSuites(), tls.InsecureCipherSuites()...) {
@@ -77,7 +84,7 @@ func (d masterDialer) tlsConfig(m slave.Master) (*tls.Config, error) {
 		return nil, fmt.Errorf("none of the ciphers %s is supported", m.Cipher)
 	}
 	if m.Cert != "" || m.Key != "" {
-		own, err := credentials.LoadKeyPair(resolve(cmp.Or(m.Cert, m.Key)), resolve(cmp.Or(m.Key, m.Cert)))
+		own, err := credentials.LoadKeyPair(d.resolve(cmp.Or(m.Cert, m.Key)), d.resolve(cmp.Or(m.Key, m.Cert)))
 		if err != nil {
 			return nil, err
 		}
@@ -86,9 +93,9 @@ func (d masterDialer) tlsConfig(m slave.Master) (*tls.Config, error) {
 	var authorities *x509.CertPool // nil: the system's
 	if m.CA != "" || m.CAPath != "" {
 		authorities = x509.NewCertPool()
-		found := m.CAPath != "" && appendFolder(authorities, resolve(m.CAPath))
+		found := m.CAPath != "" && appendFolder(authorities, d.resolve(m.CAPath))
 		if m.CA != "" {
-			text, err := os.ReadFile(resolve(m.CA))
+			text, err := os.ReadFile(d.resolve(m.CA))
 			if err != nil {
 				return nil, err
 			}
@@ -165,6 +172,9 @@ func serverError(err error) error {
 	}
 	if e := (*client.Error)(nil); errors.As(err, &e) {
 		return &errno.Error{Code: errno.Code(e.Code), State: e.State, Text: e.Text}
+	}
+	if errors.Is(err, client.ErrNoPublicKey) {
+		return &errno.Error{Code: 2061, Text: err.Error() + "; set SOURCE_SSL=1, SOURCE_PUBLIC_KEY_PATH or GET_SOURCE_PUBLIC_KEY=1"} // CR_AUTH_PLUGIN_ERR
 	}
 	if errors.Is(err, client.ErrPacketTooLarge) {
 		return errno.New(errno.NetPacketTooLarge)

@@ -44,6 +44,7 @@ type Rows struct {
 	// row, a write has only the after image, and a delete has only the before image.
 	Before, After Bitmap
 	Images        []byte
+	Partial       bool // see TableMap.ReadPartialColumns
 }
 
 // AppendRowsHeader begins an event in the Dialect of 5.5.
@@ -121,7 +122,9 @@ func (r *Rows) Parse(event []byte) error {
 	d := decodeBody(event)
 	*r = Rows{Type: h.Type, TableID: d.uint(tableIDSize), Flags: d.uint16()}
 	if h.Type >= WriteRowsV2Event {
-		r.Type -= WriteRowsV2Event - WriteRowsEvent
+		if r.Type -= WriteRowsV2Event - WriteRowsEvent; h.Type == PartialUpdateRowsEvent {
+			r.Type, r.Partial = UpdateRowsEvent, true
+		}
 		d.bytes(int(d.uint16()) - 2) // extra data; its size includes the size field
 	}
 	r.Columns = d.packed()

@@ -7,9 +7,10 @@ import (
 )
 
 const (
-	tableIDSize       = 6
-	tableMapBitsExact = 1    // TM_BIT_LEN_EXACT_F
-	columnsMax        = 4096 // maximum number of columns in a table
+	tableIDSize          = 6
+	tableMapBitsExact    = 1    // TM_BIT_LEN_EXACT_F
+	tableMapGeneratedKey = 4    // TM_GENERATED_INVISIBLE_PK_F
+	columnsMax           = 4096 // maximum number of columns in a table
 
 )
 
@@ -18,6 +19,7 @@ type TableMap struct {
 	ID           uint64
 	Schema, Name string
 	Columns      []ColumnType
+	GeneratedKey bool // the first column is an invisible primary key that MySQL 8 has generated
 }
 
 // A ColumnType is what a table map says about a column. It has no name, character set or sign.
@@ -192,7 +194,7 @@ func (d Dialect) AppendTableMap(dst []byte, h Header, tableID uint64, t *disk.Ta
 func (m *TableMap) Parse(event []byte) error {
 	d := decodeBody(event)
 	m.ID = d.uint(tableIDSize)
-	d.uint16()
+	m.GeneratedKey = d.uint16()&tableMapGeneratedKey != 0
 	setString(&m.Schema, d.prefixed(1))
 	d.uint8()
 	setString(&m.Name, d.prefixed(1))

@@ -10,7 +10,7 @@ import (
 )
 
 // replicaTerms translates column names into the vocabulary of MySQL 8.
-var replicaTerms = strings.NewReplacer("Master", "Source", "Slave", "Replica", "_id", "_Id")
+var replicaTerms = strings.NewReplacer("Master", "Source", "master", "Source", "Slave", "Replica", "_id", "_Id")
 
 // An addedColumn is a column that MySQL 8.4 has added to a SHOW about replication, with its value for a server that does
 // not use the feature.
@@ -20,16 +20,12 @@ type addedColumn struct {
 }
 
 var addedColumns = func() map[ast.ShowKind][]addedColumn {
-	empty, zero := values.OfString([]byte{}), values.OfUint(0)
+	empty := values.OfString([]byte{})
 	return map[ast.ShowKind][]addedColumn{
 		ast.ShowMasterStatus: {{"Executed_Gtid_Set", empty}},
 		ast.ShowMasterLogs:   {{"Encrypted", stringValue("No")}},
 		ast.ShowSlaveHosts:   {{"Slave_UUID", empty}},
-		ast.ShowSlaveStatus: {{"Master_UUID", empty}, {"Master_Info_File", empty}, {"SQL_Delay", zero}, {name: "SQL_Remaining_Delay"},
-			{"Slave_SQL_Running_State", empty}, {name: "Master_Retry_Count"}, {"Master_Bind", empty}, {"Last_IO_Error_Timestamp", empty},
-			{"Last_SQL_Error_Timestamp", empty}, {"Master_SSL_Crl", empty}, {"Master_SSL_Crlpath", empty}, {"Retrieved_Gtid_Set", empty},
-			{"Executed_Gtid_Set", empty}, {"Auto_Position", zero}, {"Replicate_Rewrite_DB", empty}, {"Channel_Name", empty},
-			{"Master_TLS_Version", empty}, {"Master_public_key_path", empty}, {"Get_Master_public_key", zero}, {"Network_Namespace", empty}},
+		ast.ShowSlaveStatus:  {}, // see slave.Slave.LaterStatus
 	}
 }()
 

@@ -75,7 +75,7 @@ func (s *Session) execBinlog(q *ast.Binlog) error {
 	if err != nil {
 		return err
 	}
-	rows := applier.NewRowApplier(rowHost{s}, applier.RowOptions{Variables: s.server.variables, FoldNames: s.server.options.FoldNames})
+	rows := applier.NewRowApplier(rowHost{s}, applier.RowOptions{Variables: s.server.variables, FoldNames: s.server.options.FoldNames, Foreign: true})
 	for len(events) > 0 && err == nil {
 		h, failed := binlog.ParseHeader(events)
 		if failed != nil || int(h.Size) > len(events) {

@@ -65,7 +65,7 @@ func (s showStatement) execShow(q *ast.Show, parameters []values.Value, out Outp
 	case ast.ShowRelaylogEvents:
 		return s.slaveCommands().showRelayLogEvents(q, parameters, out)
 	case ast.ShowSlaveStatus:
-		return s.slaveCommands().showSlaveStatus(out)
+		return s.slaveCommands().showSlaveStatus(out, s.hasAddedColumns(q))
 	case ast.ShowCreateUser:
 		return s.showCreateUser(q, out)
 	case ast.ShowGrants:

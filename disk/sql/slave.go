@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -28,6 +29,8 @@ func (s *Server) OpenSlave(o slave.Options) *slave.Slave {
 	}
 	connections := &replicatedConnections{}
 	o.Variables, o.FoldNames, o.DropTemporaryTables = s.variables, s.options.FoldNames, connections.clear
+	o.GTIDMode, o.ExecutedGTIDs = s.gtidMode, s.ExecutedGTIDs
+	o.Spreads = func() bool { return s.cluster != nil && s.placement().HasPatterns() }
 	o.Connect = func(kill func(), state func() string) (slave.Session, error) {
 		return s.newReplicator(connections, kill, state)
 	}
@@ -97,8 +100,12 @@ func (s slaveCommands) flushRelayLog(q *ast.Flush) error {
 }
 
 // showSlaveStatus executes SHOW SLAVE STATUS.
-func (s slaveCommands) showSlaveStatus(out Output) error {
-	fields, configured := cmp.Or(s.server.slave, &slave.Slave{}).Status()
+func (s slaveCommands) showSlaveStatus(out Output, laterColumns bool) error {
+	state := cmp.Or(s.server.slave, &slave.Slave{})
+	fields, configured := state.Status()
+	if laterColumns {
+		fields = append(fields, state.LaterStatus(s.server.ExecutedGTIDs())...)
+	}
 	var columns []Column
 	var row []values.Value
 	for _, f := range fields {
@@ -109,7 +116,7 @@ func (s slaveCommands) showSlaveStatus(out Output) error {
 		case uint64:
 			v = values.OfUint(value)
 		}
-		if f.Name == "Seconds_Behind_Master" {
+		if f.Name == "Seconds_Behind_Master" || f.Name == "SQL_Remaining_Delay" {
 			c.Flags &^= results.ColumnNotNull
 		}
 		columns, row = append(columns, c), append(row, v)
@@ -167,3 +174,9 @@ func (r *replicator) describeSlaveThread(p *infoschema.Process) {
 		}
 	}
 }
+
+// These methods implement applier.GTIDHost.
+
+func (r *replicator) KeepsGTIDs() bool                 { return r.server.gtidMode() != gtid.Off }
+func (r *replicator) OwnGTID(id gtid.ID) (bool, error) { return r.ownGTID(id) }
+func (r *replicator) EndGTID(committed bool) error     { return r.endGTID(committed) }

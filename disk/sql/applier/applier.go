@@ -8,6 +8,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -31,6 +32,8 @@ type Options struct {
 	Committed func()
 	// Forwarder is set to the host if some of the host's databases are in other shards. Otherwise it is nil.
 	Forwarder Forwarder
+	// GTIDs is set to the host of a slave. If it is nil, GTIDs are ignored.
+	GTIDs GTIDHost
 	// OrderDependent is called for a statement whose result may differ from the master's if the query plans differ. It
 	// may be nil.
 	OrderDependent func(*Statement)
@@ -50,7 +53,14 @@ type Applier struct {
 	rows    RowApplier
 	query   Statement
 	loads   loadFiles
+	held    heldEvents
+	payload binlog.PayloadReader
 	outcome outcome
+
+	announced bool    // the current group began with a GTID event
+	owned     gtid.ID // the GTID that the next commit carries
+	executed  bool    // the server has executed the current group's GTID, so the group is skipped up to its boundary
+	boundary  binlog.Boundary
 
 	committed disk.LogPosition
 	applied   disk.LogPosition // the end of the last complete group
@@ -75,7 +85,7 @@ func New(host Host, o Options) *Applier {
 	at := o.Start.LogPosition
 	a := &Applier{host: host, options: o, committed: at, applied: at, next: at, doubt: o.Start.Mark, loads: loadFiles{dir: o.LoadDir}}
 	a.rows = RowApplier{host: host, options: o.RowOptions, applier: a, forwarder: o.Forwarder}
-	a.query.Admit = a.admit
+	a.query.Admit, a.query.Personality = a.admit, o.Variables.Personality()
 	return a
 }
 
@@ -121,9 +131,10 @@ func (a *Applier) Apply(event []byte) error {
 	case binlog.FormatEvent:
 		err = a.applyFormat(event)
 	case binlog.RotateEvent:
-		a.next.File, a.next.Offset, err = binlog.ParseRotate(event)
-		a.mustCommit = a.mustCommit || !a.InGroup()
-	case binlog.StopEvent, binlog.HeartbeatEvent, binlog.IgnorableEvent, binlog.RowsQueryEvent, binlog.GTIDEvent, binlog.AnonymousGTIDEvent,
+		err = a.applyRotate(event)
+	case binlog.GTIDEvent, binlog.AnonymousGTIDEvent, binlog.TaggedGTIDEvent:
+		err = a.applyGTID(h, event)
+	case binlog.StopEvent, binlog.HeartbeatEvent, binlog.IgnorableEvent, binlog.RowsQueryEvent, binlog.TransactionContextEvent, binlog.ViewChangeEvent,
 		binlog.PreviousGTIDsEvent, binlog.AnnotateRowsEvent, binlog.CheckpointEvent, binlog.GTIDListEvent:
 	default:
 		err = a.applyCounted(h, event)
@@ -139,6 +150,10 @@ func (a *Applier) Apply(event []byte) error {
 
 // applyCounted applies or skips an event that sql_slave_skip_counter counts. Skipping stops only at the end of a group.
 func (a *Applier) applyCounted(h binlog.Header, event []byte) error {
+	if a.executed {
+		a.inStatement = !a.boundary.IsEnd(event)
+		return nil
+	}
 	skip := a.options.Skip > 0
 	err := a.applyChange(h, event, skip)
 	if skip && err == nil && (a.options.Skip > 1 || !a.InGroup()) {
@@ -149,7 +164,10 @@ func (a *Applier) applyCounted(h binlog.Header, event []byte) error {
 }
 
 func (a *Applier) applyChange(h binlog.Header, event []byte, skip bool) error {
-	if h.Type.IsRows() || h.Type == binlog.TableMapEvent {
+	switch {
+	case a.held.isActive():
+		return a.hold(h, event)
+	case h.Type.IsRows() || h.Type == binlog.TableMapEvent:
 		return a.applyRows(h, event, skip)
 	}
 	if err := a.rows.Flush(); err != nil {
@@ -162,6 +180,10 @@ func (a *Applier) applyChange(h binlog.Header, event []byte, skip bool) error {
 		_, err := binlog.ParseXID(event)
 		a.inTransaction, a.inStatement = false, false
 		return err
+	case binlog.PayloadEvent:
+		return a.applyPayload(h, event, skip)
+	case binlog.XAPrepareEvent: // its XA START was skipped, or the master is MariaDB
+		a.inTransaction, a.inStatement = false, false
 	case binlog.MariaGTIDEvent:
 		a.query.FromMariaDB = true
 		if begins, err := binlog.ParseMariaGTID(event); err != nil || !begins {
@@ -212,6 +234,34 @@ func (a *Applier) applyRows(h binlog.Header, event []byte, skip bool) (err error
 	return err
 }
 
+// applyPayload applies a compressed transaction.
+func (a *Applier) applyPayload(outer binlog.Header, event []byte, skip bool) error {
+	return a.payload.Read(event, func(event []byte) error {
+		binlog.SetEnd(event, outer.End)
+		switch h, _ := binlog.ParseHeader(event); { // Read has checked it
+		case a.interrupted():
+			return ErrInterrupted
+		case h.Type == binlog.PayloadEvent || !a.InGroup():
+			return fmt.Errorf("%w: a compressed transaction is not a single group", binlog.ErrCorrupt)
+		case h.Type != binlog.RowsQueryEvent:
+			return a.applyChange(h, event, skip)
+		}
+		return nil
+	})
+}
+
+// applyRotate follows the master to another position. No group continues at the beginning of a file.
+func (a *Applier) applyRotate(event []byte) (err error) {
+	if a.next.File, a.next.Offset, err = binlog.ParseRotate(event); err == nil && a.announced && a.next.Offset == uint64(len(binlog.Magic)) {
+		if a.Irreversible() {
+			a.doubt = max(a.doubt, a.applied.Offset+1)
+		}
+		err = a.abandonGroup()
+	}
+	a.mustCommit = a.mustCommit || !a.InGroup()
+	return err
+}
+
 // applyFormat handles the beginning of a file. A master that was restarted has lost its temporary tables, and has
 // rolled back any transaction whose end it did not write.
 func (a *Applier) applyFormat(event []byte) error {
@@ -219,11 +269,9 @@ func (a *Applier) applyFormat(event []byte) error {
 	if err != nil || f.Created == 0 {
 		return err
 	}
-	if err := a.mayUndoAlone(); err != nil {
+	if err := a.abandonGroup(); err != nil {
 		return err
 	}
-	a.undoGroup()
-	a.forgetGroup()
 	if a.options.Forwarder != nil {
 		if err := a.options.Forwarder.ForwardRestart(); err != nil {
 			cause := a.host.MySQLError(err)
@@ -293,13 +341,15 @@ func (a *Applier) forgetGroup() {
 	a.query.clearContext()
 	a.rows.reset()
 	a.loads.close()
+	a.held.close()
+	a.announced, a.executed = false, false
 }
 
 func (a *Applier) endGroup() {
 	if a.next.File != a.applied.File || a.next.Offset >= a.doubt {
 		a.doubt = 0
 	}
-	a.mustCommit = a.mustCommit || a.next.File != a.applied.File || a.Irreversible()
+	a.mustCommit = a.mustCommit || a.next.File != a.applied.File || a.Irreversible() || !a.owned.IsZero()
 	a.applied, a.marked = a.next, false
 	a.merged++
 	a.forgetGroup()
@@ -361,6 +411,9 @@ func (a *Applier) commit(mark uint64) error {
 		stored = &p
 	}
 	err := a.host.Commit(stored, !a.ranDDL) // if a crash loses the commit, it loses the position too, so the events are fetched again
+	if err == nil && a.merged > 0 {         // a group with a GTID is never merged with others, so it is complete
+		err = a.endGTID(true)
+	}
 	a.merged, a.mustCommit, a.ranDDL, a.started = 0, false, false, false
 	if err != nil {
 		a.applied = a.committed
@@ -385,6 +438,7 @@ func (a *Applier) Abort(cause error) (err error) {
 	}
 	a.undoGroup()
 	a.forgetGroup()
+	defer func() { err = errors.Join(err, a.endGTID(false)) }()
 	if a.merged > 0 {
 		err = a.Commit()
 	} else if a.options.StoresPosition { // remove the group's mark, because a group that is known to have failed is not in doubt

@@ -9,9 +9,10 @@ import (
 )
 
 // These patterns match the start of a versioned comment that a master has executed. In its log, a master disables the
-// comments that it has not executed. The comments of MySQL 8.0 hold options that change no rows.
+// comments that it has not executed. The personality 5.5 skips those of MySQL 8, whose options change no rows.
 var (
 	mysqlComment   = regexp.MustCompile(`/\*!50(5[1-9]|[67]\d)\d` + onlyHints)
+	laterComment   = regexp.MustCompile(`/\*!(80[4-9]\d\d|9\d{4})` + onlyHints)
 	mariaDBComment = regexp.MustCompile(`/\*(M!(\d{5,6})?|!(\d{6}|50(5[1-9]|6\d)\d))` + onlyHints)
 )
 
@@ -31,6 +32,8 @@ func (s *Statement) ExecutedText(dialect func() *parser.Options) ([]byte, error)
 	marker := mysqlComment
 	if s.FromMariaDB {
 		marker = mariaDBComment
+	} else if s.Personality.FollowsMySQL8() {
+		marker = laterComment
 	}
 	if !s.fromNewerMaster() || !marker.Match(s.Text) {
 		return s.Text, nil

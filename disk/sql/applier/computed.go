@@ -7,20 +7,30 @@ import (
 )
 
 // computeMissing evaluates the generated columns that an image lacks, and for a new row also the expression defaults.
-// MySQL does not log the values of functional key parts.
+// MySQL does not log the values of functional key parts. For a foreign row, it then evaluates the CHECK constraints.
 func (w *rowWriter) computeMissing(e *rowEvent, row [][]byte, isNew bool) (err error) {
 	for i := 0; w.hasExpressions && i < len(row) && err == nil; i++ {
 		c := &w.table.Columns[i]
 		if w.has(e.After, i) || !c.IsGenerated() && !(isNew && c.Generation == disk.GeneratedDefault) {
 			continue
 		}
-		if w.evaluator == nil {
-			session := w.host.EvalSession()
-			w.evaluator = computed.NewEvaluator(w.table, w.form, &w.source.Expressions, session)
-		}
-		if row[i], err = w.evaluator.Stored(i, row); err == nil && row[i] == nil && !c.Nullable() {
+		if row[i], err = w.expressions().Stored(i, row); err == nil && row[i] == nil && !c.Nullable() {
 			err = errno.New(errno.BadNullError, c.Name)
 		}
 	}
+	if err != nil || !w.options.Foreign || len(w.table.Checks) == 0 {
+		return err
+	}
+	violated, err := w.expressions().Violation(row)
+	if violated != nil {
+		return errno.New(errno.CheckViolated, violated.NameIn(w.table.Name))
+	}
 	return err
+}
+
+func (w *rowWriter) expressions() *computed.Evaluator {
+	if w.evaluator == nil {
+		w.evaluator = computed.NewEvaluator(w.table, w.form, &w.source.Expressions, w.host.EvalSession())
+	}
+	return w.evaluator
 }

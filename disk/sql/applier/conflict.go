@@ -57,6 +57,9 @@ func (w *rowWriter) applyChecked(events []rowEvent, images []byte) error {
 			w.changed[i] = w.after[i]
 		}
 	}
+	if err := w.computeMissing(e, w.changed, false); err != nil {
+		return err
+	}
 	w.noteWritten(w.changed)
 	return w.displacing(c, w.changed, func() error { return w.update(row, w.changed) })
 }

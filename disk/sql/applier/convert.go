@@ -45,6 +45,16 @@ func checkColumns(m *mappedTable, t *disk.Table, allowed uint64) (converts bool,
 	return converts, nil
 }
 
+// checkGeneratedKey fails if only one server has given a table an invisible primary key. That key is the first column, so
+// all values would be stored in the wrong columns.
+func checkGeneratedKey(m *mappedTable, t *disk.Table) error {
+	first := &t.Columns[0]
+	if has := first.Name == "my_row_id"; m.GeneratedKey && !has || has && !m.GeneratedKey && first.Hidden && len(m.Columns) < len(t.Columns) && !t.Columns[len(m.Columns)].Functional {
+		return errno.New(errno.NotSupportedYet, "a generated primary key that only one server has in "+t.String())
+	}
+	return nil
+}
+
 func isConvertible(from, to binlog.ColumnType, allowed uint64) bool {
 	if old, ok := wholeSeconds[from.Type]; ok {
 		return old == to.Type && from.Scale == 0

@@ -20,7 +20,8 @@
 //  3. A row is found by a unique key, else by another index, else by one scan for all rows of its
 //     statement.
 //  4. If a newer master's DDL is known to produce different rows on this server, the applier corrects the rows or stops
-//     (newer.go, newercheck.go).
+//     (newer.go, newercheck.go). The personality 8.4 rewrites the DDL of an older master (translate.go).
+//  5. A group whose GTID the server keeps has a commit of its own, and is skipped if it arrives again.
 //
 // An Applier belongs to one goroutine; only Interrupt may be called by others.
 package applier

@@ -30,7 +30,7 @@ type ForwardedRows struct {
 
 // Apply applies the events in the shard that holds the affected tables.
 func (f *ForwardedRows) Apply(host RowHost, o RowOptions) error {
-	o.Filter, o.SkipErrors = Filter{Rewrites: f.Rewrites}, f.SkipErrors
+	o.Filter, o.SkipErrors, o.Foreign = Filter{Rewrites: f.Rewrites}, f.SkipErrors, true
 	return NewRowApplier(host, o).ApplyAll(f.Events, nil)
 }
 

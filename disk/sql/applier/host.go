@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -52,7 +53,9 @@ type Host interface {
 type Statement struct {
 	binlog.Query
 	Header      binlog.Header
-	FromMariaDB bool // its group began with a MariaDB GTID
+	FromMariaDB bool                    // its group began with a MariaDB GTID
+	From55      bool                    // the master has the rules of MySQL 5.5, and this server has not
+	Personality personality.Personality // of this server
 
 	InsertID        uint64
 	LastInsertID    uint64
@@ -60,7 +63,7 @@ type Statement struct {
 	Seeds           [2]uint64
 	HasSeeds        bool
 	UserVars        []binlog.UserVar
-	LoadFile        io.Reader            // the input of LOAD DATA
+	LoadFile        io.Reader            // the input of LOAD DATA, or the row events of CREATE TABLE … START TRANSACTION
 	End             *disk.SourcePosition // the position after the statement; set if Admit decides that the host must store this position
 
 	// Admit is called with the parsed statement, which runs only if Admit returns true.
@@ -68,6 +71,11 @@ type Statement struct {
 }
 
 func (s *Statement) fromNewerMaster() bool { return s.Newer || s.FromMariaDB }
+
+// needsInspection reports whether ALTER TABLE may give other rows here than on the master.
+func (s *Statement) needsInspection() bool { return s.fromNewerMaster() || s.From55 }
+
+func admitAll(ast.Statement) (bool, error) { return true, nil }
 
 // clearContext clears the context that applied only to the last statement.
 func (s *Statement) clearContext() {

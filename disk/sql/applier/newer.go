@@ -53,7 +53,7 @@ func (a *Applier) runAlter(alter *ast.AlterTable) error {
 func RunForwarded(host Host, q *Statement) error {
 	n := newerAlter{host: host, query: q}
 	q.Admit = func(statement ast.Statement) (bool, error) {
-		if alter, ok := statement.(*ast.AlterTable); ok && q.fromNewerMaster() && n.AlterTable == nil {
+		if alter, ok := statement.(*ast.AlterTable); ok && q.needsInspection() && n.AlterTable == nil {
 			n.AlterTable = alter
 			return false, nil
 		}
@@ -118,10 +118,15 @@ func (n newerAlter) eachRow(source *planner.Source, lock disk.LockMode, do func(
 	}
 }
 
-// addsAutomaticTimestamp reports whether a newer master's statement adds a TIMESTAMP that may default to the current time.
+// addsAutomaticTimestamp reports whether a statement adds a TIMESTAMP to which only the master gives the current time.
 func (s *Statement) addsAutomaticTimestamp(statement ast.Statement) bool {
 	alter, ok := statement.(*ast.AlterTable)
-	return ok && s.fromNewerMaster() && slices.ContainsFunc(alter.Specs, func(spec ast.AlterSpec) bool {
+	return ok && s.fromNewerMaster() && !s.Personality.FillsAddedTimestamps() && s.mayAddCurrentTime(alter)
+}
+
+// mayAddCurrentTime reports whether a statement adds a TIMESTAMP that may default to the current time.
+func (s *Statement) mayAddCurrentTime(alter *ast.AlterTable) bool {
+	return slices.ContainsFunc(alter.Specs, func(spec ast.AlterSpec) bool {
 		c := &spec.Column
 		_, now := c.Default.(*ast.Call)
 		implied := c.Default == nil && !c.Null && !s.ExplicitTimestamps

@@ -14,11 +14,16 @@ import (
 
 // check fails if the statement would produce different rows here than on the master.
 func (n newerAlter) check() (err error) {
+	if n.query.From55 && n.query.mayAddCurrentTime(n.AlterTable) {
+		err = n.inspect(func(source *planner.Source) error {
+			return n.refuseUnlessEmpty(source, "adding a TIMESTAMP that is zero in the master's existing rows")
+		})
+	}
 	for i := 0; i < len(n.Specs) && err == nil; i++ {
 		switch s := &n.Specs[i]; {
 		case s.Kind == ast.ChangeColumn:
 			err = n.inspect(func(source *planner.Source) error { return n.checkConversion(source, s) })
-		case s.Kind == ast.ChangePartitions && s.Operation == ast.PartitionTruncate && len(s.Names) > 0:
+		case s.Kind == ast.ChangePartitions && s.Operation == ast.PartitionTruncate && len(s.Names) > 0 && !n.query.From55:
 			err = n.inspect(n.checkPlacement)
 		}
 	}
@@ -65,7 +70,8 @@ func (n newerAlter) checkConversion(source *planner.Source, s *ast.AlterSpec) er
 		return nil
 	}
 	from, to := &source.Table.Columns[i], &s.Column
-	kindDiffers, roundingDiffers := changesKind(from.Type, to.Type.Name), n.roundsDifferently(from, &to.Type)
+	kindDiffers := changesKind(from.Type, to.Type.Name) && n.query.fromNewerMaster() != n.query.Personality.RoundsFractions()
+	roundingDiffers := n.roundsDifferently(from, &to.Type)
 	// MariaDB replaces NULL by the current time even with explicit_defaults_for_timestamp.
 	nullDiffers := n.query.FromMariaDB && n.query.ExplicitTimestamps && from.Nullable() && to.NotNull && to.Type.Name == "timestamp"
 	if !kindDiffers && !roundingDiffers && !nullDiffers {
@@ -97,14 +103,15 @@ func changesKind(from disk.Type, to string) bool {
 }
 
 // roundsDifferently reports whether only one of the two servers rounds the fractional seconds that a conversion drops.
-// MySQL rounds and MariaDB truncates. We round if one of the types has fractional seconds.
+// MySQL rounds and MariaDB truncates. The personality 5.5 rounds if one of the types has fractional seconds.
 func (n newerAlter) roundsDifferently(from *disk.Column, to *ast.DataType) bool {
 	if strings.HasSuffix(to.Name, "int") {
 		return from.Type.IsFractional() && n.query.FromMariaDB
 	}
 	dropsDigits := from.Type.IsString() || familyOf(from.Type) == disk.TypeDouble || from.Fraction() > max(to.Length, 0)
-	weRound := from.Type.IsFractional() || to.Length > 0
-	return (to.Name == "datetime" || to.Name == "timestamp" || to.Name == "time") && dropsDigits && weRound == n.query.FromMariaDB
+	fractional := from.Type.IsFractional() || to.Length > 0
+	weRound, masterRounds := fractional || n.query.Personality.RoundsFractions(), !n.query.FromMariaDB && (fractional || !n.query.From55)
+	return (to.Name == "datetime" || to.Name == "timestamp" || to.Name == "time") && dropsDigits && weRound != masterRounds
 }
 
 // roundsUp reports whether rounding a time to the given fractional digits differs from truncating it.

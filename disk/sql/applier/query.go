@@ -30,7 +30,10 @@ func (a *Applier) applyQuery(h binlog.Header, event []byte, skip bool) (err erro
 	}
 	defer q.clearContext()
 	a.inStatement = false
-	switch {
+	switch verb, xid := q.XA(); {
+	case verb != "" && !q.FromMariaDB:
+		q.Text = nil
+		return a.applyXA(h, verb, xid, skip)
 	case q.IsCommit():
 		a.inTransaction = false
 		return nil
@@ -43,7 +46,7 @@ func (a *Applier) applyQuery(h binlog.Header, event []byte, skip bool) (err erro
 	if q.Schema = a.options.Filter.rewrite(q.Schema); a.options.FoldNames {
 		q.Schema = strings.ToLower(q.Schema)
 	}
-	if !a.options.Filter.passesSchema(q.Schema) && !bytes.HasPrefix(q.Text, []byte("SAVEPOINT")) && !bytes.HasPrefix(q.Text, []byte("ROLLBACK TO")) {
+	if !a.options.Filter.passesSchema(q.Schema) && !isAboutSavepoint(q.Text) {
 		return nil
 	}
 	if h.Type == binlog.ExecuteLoadEvent {
@@ -52,7 +55,14 @@ func (a *Applier) applyQuery(h binlog.Header, event []byte, skip bool) (err erro
 		}
 		defer a.loads.remove(h.ServerID, load.FileID)
 	}
+	if runs, err := a.translate(); !runs {
+		return err
+	}
 	return a.runQuery(false)
+}
+
+func isAboutSavepoint(text []byte) bool {
+	return bytes.HasPrefix(text, []byte("SAVEPOINT")) || bytes.HasPrefix(text, []byte("ROLLBACK TO"))
 }
 
 // rollBackAsLogged ends a group that the master rolled back after it had changed non-transactional tables.
@@ -79,7 +89,7 @@ func (a *Applier) runQuery(inspected bool) error {
 	if err != nil {
 		actual = a.host.MySQLError(err)
 	}
-	a.outcome.done = err == nil || slices.Contains(a.outcome.tolerated, actual.Code)
+	a.outcome.code, a.outcome.done = actual.Code, err == nil || slices.Contains(a.outcome.tolerated, actual.Code)
 	switch {
 	case a.outcome.deferred != nil:
 		return a.runAlter(a.outcome.deferred)
@@ -110,6 +120,7 @@ func (a *Applier) queryFailure(err error) error {
 type outcome struct {
 	filtered  bool
 	refusal   error
+	code      errno.Code // of the statement's error on this server
 	tolerated []errno.Code
 	deferred  *ast.AlterTable // the statement has not run, and is left to runAlter
 	inspected bool            // runAlter is running the statement
@@ -156,7 +167,7 @@ func (a *Applier) admit(statement ast.Statement) (bool, error) {
 			return true, nil
 		}
 	case *ast.AlterTable:
-		if q.fromNewerMaster() && !a.outcome.inspected {
+		if q.needsInspection() && !a.outcome.inspected {
 			a.outcome.deferred = s
 			return false, nil
 		}
@@ -165,6 +176,11 @@ func (a *Applier) admit(statement ast.Statement) (bool, error) {
 	case *ast.CreateTable:
 		if s.Temporary {
 			return true, a.beforeTemporaryDDL()
+		}
+		if s.StartsTransaction && a.inTransaction { // createWithRows will run it
+			a.held.create = new(*q)
+			a.held.create.Text = bytes.Clone(q.Text)
+			return false, nil
 		}
 	case *ast.DropTable:
 		if s.Temporary { // the table may be missing after a restart or a skipped statement
@@ -226,6 +242,8 @@ func (a *Applier) beforeDDL(statement ast.Statement) error {
 	mark := max(a.next.Offset, a.doubt)
 	if a.ranDDL = true; a.options.AtomicDDL && !a.inTransaction && !a.inDoubt() && !a.query.addsAutomaticTimestamp(statement) {
 		mark, a.query.End = 0, &disk.SourcePosition{LogPosition: a.next}
+	} else if a.held.create != nil && a.options.StoresPosition {
+		a.query.End = &disk.SourcePosition{LogPosition: a.next}
 	}
 	if err := a.commit(mark); err != nil {
 		return err

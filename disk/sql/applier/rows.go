@@ -25,6 +25,9 @@ type RowOptions struct {
 	Filter     Filter
 	SkipErrors ErrorSet
 	FoldNames  bool // lower_case_table_names=1
+	// Foreign says that another server wrote the events, whose version and tables may differ from ours. It is not set
+	// for a restore or for the followers of a cluster.
+	Foreign bool
 	// Differs is called for a row that matches a before image in its key but not in its other values. The change is
 	// applied anyway. Differs may be nil.
 	Differs func(*disk.Table)

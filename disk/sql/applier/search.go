@@ -102,7 +102,7 @@ func (w *rowWriter) chooseIndex(present binlog.Bitmap) (index int, unique bool) 
 	candidates := buffer[:0]
 	for i := range w.table.Indexes {
 		x := &w.table.Indexes[i]
-		if !x.Ordered() || w.source.IsDisabled(x) || slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return !w.has(present, p.Column) }) {
+		if !x.Ordered() || w.source.IsDisabled(x) || slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return !w.identifies(present, p.Column) }) {
 			continue
 		}
 		if x.Unique && !slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return w.before[p.Column] == nil }) {
@@ -168,14 +168,22 @@ func (w *rowWriter) lookUp(index int, image [][]byte, compared binlog.Bitmap) (_
 	}
 }
 
+// identifies reports whether a column of the before image helps to find the row. MySQL computes a virtual column anew for
+// each image, so its value may differ from the one that is stored here.
+func (w *rowWriter) identifies(present binlog.Bitmap, column int) bool {
+	return w.has(present, column) && !(w.options.Foreign && w.table.Columns[column].Generation == disk.GeneratedVirtual)
+}
+
 // encode writes the present columns of a row to *buffer, such that equal rows get equal bytes.
 func (w *rowWriter) encode(buffer *[]byte, row [][]byte, present binlog.Bitmap) []byte {
 	b := (*buffer)[:0]
 	for i := range w.shared {
 		switch {
-		case !present.Has(i):
+		case !w.identifies(present, i):
 		case row[i] == nil:
 			b = append(b, 0)
+		case w.options.Foreign && w.table.Columns[i].Type == disk.TypeJSON:
+			b = appendDocumentKey(append(b, 1), row[i])
 		default:
 			b = binlog.AppendValue(append(b, 1), &w.table.Columns[i], w.form, row[i])
 		}

@@ -25,6 +25,7 @@ type rowWriter struct {
 
 	raw, before, after, changed [][]byte // raw has one value per master column; the others have one per local column
 	memory                      []byte   // backing memory for the before and after rows
+	partial                     []int    // the columns of the after row that hold lists of JSON changes
 	key                         [][]byte
 	encoded, other              []byte
 }
@@ -63,6 +64,12 @@ func (w *rowWriter) open(m *mappedTable) error {
 		return err
 	}
 	t := target{mapped: m, source: source, table: source.Table, form: source.Rows.Form(), shared: min(len(m.Columns), len(source.Table.Columns))}
+	for w.options.Foreign && t.table.Columns[t.shared-1].Functional { // the master has further columns
+		t.shared--
+	}
+	if err := checkGeneratedKey(m, t.table); err != nil {
+		return err
+	}
 	t.repeats = w.applier != nil && w.applier.inDoubt() && !t.table.Transactional()
 	t.hasExpressions = t.table.HasExpressions()
 	t.checked = w.options.Checks != nil && w.options.Checks(t.table)
@@ -79,6 +86,9 @@ func (w *rowWriter) applyEvent(events []rowEvent) error {
 	e := &events[0]
 	if w.repeats && w.table.KeyIndex() < 0 {
 		return w.applier.refuseInDoubt("a change of the table " + w.table.String() + ", which has no primary key")
+	}
+	if w.repeats && e.Partial {
+		return w.applier.refuseInDoubt("a partial JSON update of the table " + w.table.String())
 	}
 	for images := e.Images; ; {
 		rest, err := w.readChange(e, images)
@@ -110,6 +120,9 @@ func (w *rowWriter) readChange(e *rowEvent, images []byte) (rest []byte, err err
 	w.memory, rest = w.memory[:0], images
 	if e.Type != binlog.WriteRowsEvent {
 		w.before, rest, err = w.readImage(w.before, rest, e.Before)
+	}
+	if w.partial = w.partial[:0]; e.Partial && err == nil {
+		w.partial, rest, err = w.mapped.ReadPartialColumns(w.partial, rest)
 	}
 	if e.Type != binlog.DeleteRowsEvent && err == nil {
 		w.after, rest, err = w.readImage(w.after, rest, e.After)
@@ -191,6 +204,9 @@ func (w *rowWriter) applyChange(events []rowEvent, images []byte) error {
 		return errno.New(errno.KeyNotFound, w.table.Name)
 	case e.Type == binlog.DeleteRowsEvent:
 		return w.delete(row)
+	}
+	if err := w.completeDocuments(row.Values); err != nil {
+		return err
 	}
 	w.changed = append(w.changed[:0], row.Values...)
 	for i := range w.shared {

@@ -160,7 +160,7 @@ func (p *parser) parseReplication() ast.Statement {
 	}
 	if r.Action == ast.StartSlave && p.Accept(lexer.Until) {
 		r.Options = map[string]ast.Expr{}
-		p.ParseList(func() { p.parseMasterOption(r, masterPositionOptions) })
+		p.ParseList(func() { p.parseMasterOption(r, masterPositionOptions+"|sql_before_gtids|sql_after_gtids") })
 	}
 	p.parseChannel()
 	return r
@@ -168,8 +168,9 @@ func (p *parser) parseReplication() ast.Statement {
 
 const (
 	masterPositionOptions = "master_log_file|relay_log_file|master_log_pos|relay_log_pos"
-	masterStringOptions   = "|master_host|master_user|master_password|master_ssl_ca|master_ssl_capath|master_ssl_cert|master_ssl_cipher|master_ssl_key"
-	masterOtherOptions    = "|master_port|master_connect_retry|master_ssl|master_ssl_verify_server_cert|master_heartbeat_period|ignore_server_ids"
+	masterStringOptions   = "|master_host|master_user|master_password|master_ssl_ca|master_ssl_capath|master_ssl_cert|master_ssl_cipher|master_ssl_key|master_public_key_path"
+	masterOtherOptions    = "|master_port|master_connect_retry|master_ssl|master_ssl_verify_server_cert|master_heartbeat_period|ignore_server_ids" +
+		"|master_auto_position|master_delay|master_retry_count|get_master_public_key"
 )
 
 func (p *parser) parseChangeMaster() ast.Statement {
@@ -190,7 +191,7 @@ func (p *parser) parseMasterOption(r *ast.Replication, options string) {
 	name := p.parseMasterOptionName(options)
 	p.Expect('=')
 	switch {
-	case strings.HasSuffix(name, "_file"), strings.Contains(masterStringOptions+"|", "|"+name+"|"):
+	case strings.HasSuffix(name, "_file"), strings.HasSuffix(name, "_gtids"), strings.Contains(masterStringOptions+"|", "|"+name+"|"):
 		r.Options[name] = &ast.Literal{Kind: ast.LiteralString, Text: p.ParseStringBytes()}
 	case name == "ignore_server_ids":
 		row := &ast.Row{}

@@ -84,10 +84,10 @@ func (p *parser) parseResetOption() ast.ResetOption {
 }
 
 // unsupportedMasterOptions are the options of CHANGE MASTER and START SLAVE UNTIL that are refused by name.
-const unsupportedMasterOptions = "master_auto_position|master_bind|master_delay|master_retry_count|master_ssl_crl|master_ssl_crlpath|" +
-	"master_tls_version|master_tls_ciphersuites|master_public_key_path|get_master_public_key|master_compression_algorithms|" +
+const unsupportedMasterOptions = "master_bind|master_ssl_crl|master_ssl_crlpath|" +
+	"master_tls_version|master_tls_ciphersuites|master_compression_algorithms|" +
 	"master_zstd_compression_level|master_connection_auto_failover|network_namespace|privilege_checks_user|require_row_format|" +
-	"require_table_primary_key_check|assign_gtids_to_anonymous_transactions|gtid_only|sql_before_gtids|sql_after_gtids|sql_after_mts_gaps"
+	"require_table_primary_key_check|assign_gtids_to_anonymous_transactions|gtid_only|sql_after_mts_gaps"
 
 // parseMasterOptionName reads one of the options in either vocabulary, and returns its name with MASTER.
 func (p *parser) parseMasterOptionName(options string) string {

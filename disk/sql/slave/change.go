@@ -83,6 +83,9 @@ func (s *Slave) ChangeMaster(o Settings) (warnings []*errno.Error, err error) {
 	if err := s.applySettings(&master, o); err != nil {
 		return nil, err
 	}
+	if err := s.applyLaterSettings(&master.LaterSettings, o); err != nil {
+		return nil, err
+	}
 	if master.Heartbeat, warnings, err = s.heartbeatOf(o); err != nil {
 		return nil, err
 	}
@@ -149,7 +152,8 @@ func (s *Slave) movePosition(o Settings) (at progress, err error) {
 
 func (s *Slave) applySettings(m *Master, o Settings) error {
 	for name, field := range map[string]*string{"master_host": &m.Host, "master_user": &m.User, "master_password": &m.Password, "master_ssl_ca": &m.CA,
-		"master_ssl_capath": &m.CAPath, "master_ssl_cert": &m.Cert, "master_ssl_cipher": &m.Cipher, "master_ssl_key": &m.Key, "master_log_file": new(string)} {
+		"master_ssl_capath": &m.CAPath, "master_ssl_cert": &m.Cert, "master_ssl_cipher": &m.Cipher, "master_ssl_key": &m.Key,
+		"master_public_key_path": &m.PublicKeyPath, "master_log_file": new(string)} {
 		if !o.hasAny(name) {
 			continue
 		}
@@ -158,7 +162,8 @@ func (s *Slave) applySettings(m *Master, o Settings) error {
 			return errno.New(errno.WrongArguments, strings.ToUpper(name))
 		}
 	}
-	for name, field := range map[string]*bool{"master_ssl": &m.SSL, "master_ssl_verify_server_cert": &m.VerifyServerCert} {
+	for name, field := range map[string]*bool{"master_ssl": &m.SSL, "master_ssl_verify_server_cert": &m.VerifyServerCert,
+		"master_auto_position": &m.AutoPosition, "get_master_public_key": &m.GetPublicKey} {
 		if o.hasAny(name) {
 			*field = o.number(name) != 0
 		}
@@ -181,6 +186,27 @@ func (s *Slave) applySettings(m *Master, o Settings) error {
 	m.IgnoreServerIDs = slices.Compact(m.IgnoreServerIDs)
 	return nil
 }
+
+func (s *Slave) applyLaterSettings(m *LaterSettings, o Settings) error {
+	if o.hasAny("master_host", "master_port") {
+		m.PinnedUUID = ""
+	}
+	if o.hasAny("master_retry_count") {
+		m.RetryCount = new(o.number("master_retry_count"))
+	}
+	if o.hasAny("master_delay") {
+		if m.DelaySeconds = o.number("master_delay"); m.DelaySeconds > math.MaxInt32 {
+			return errno.New(errno.WrongArguments, "SOURCE_DELAY")
+		}
+	}
+	if m.AutoPosition {
+		return s.checkAutoPosition(o)
+	}
+	return nil
+}
+
+// retryCount returns how often the receiver tries to connect, or 0 for no limit.
+func (s *Slave) retryCount(m *Master) uint64 { return *cmp.Or(m.RetryCount, &s.options.RetryCount) }
 
 func (s *Slave) heartbeatOf(o Settings) (period time.Duration, warnings []*errno.Error, err error) {
 	if !o.hasAny("master_heartbeat_period") {

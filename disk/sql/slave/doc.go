@@ -19,6 +19,9 @@
 // overrides the files, and the relay log is fetched again. When both threads have stopped, the files are
 // synced and the stored position is cleared.
 //
+// With MASTER_AUTO_POSITION the master chooses the position, from the GTIDs that are executed or in the relay log. A
+// group that a lost connection has cut off is rolled back, and arrives again.
+//
 // # Locks
 //
 // Slave.control serializes the statements that start, stop or reconfigure the slave. relayLog.mu is held

@@ -9,6 +9,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -26,12 +27,14 @@ type dump struct {
 	ignoredIDs   []uint32
 	newer        bool // the master is newer than 5.5, and may leave events out of the stream
 	acknowledges bool // replication is semi-synchronous
+	autoPosition bool
 	streamed     bool
 	format       binlog.Format
 
 	position disk.LogPosition // after the last event
 	batch    []byte           // events that are not in the relay log yet
 	xidEnd   int              // end of the last XID event in the batch
+	complete []gtid.ID        // of the groups that end in the batch
 	ignored  bool             // the last event is not in the batch, so the SQL thread would not learn the position
 	ack      []byte           // to be sent once the batch is written
 }
@@ -109,7 +112,8 @@ func (d *dump) queue(event []byte) error {
 	if d.ignored = own || h.Type != binlog.FormatEvent && slices.Contains(d.ignoredIDs, h.ServerID); d.ignored {
 		return nil
 	}
-	if d.batch = append(d.batch, event...); h.Type == binlog.XIDEvent {
+	d.trackGTID(h, event)
+	if d.batch = append(d.batch, event...); h.Type == binlog.XIDEvent || h.Type == binlog.PayloadEvent {
 		d.xidEnd = len(d.batch)
 	}
 	return nil
@@ -146,12 +150,18 @@ func (d *dump) queueRotate(event []byte) error {
 	if err := d.relay.rotate(); err != nil {
 		return writeFailure(err)
 	}
+	if offset == firstOffset {
+		d.arriving = arrivingGroup{}
+	}
 	d.batch, d.position = append(d.batch, event...), disk.LogPosition{File: file, Offset: offset}
 	return nil
 }
 
 func (d *dump) checkHeartbeat(h binlog.Header, file string) error {
 	d.update(func() { d.heartbeats++ })
+	if d.autoPosition && file == d.position.File && uint64(h.End) > d.position.Offset { // the master has skipped transactions that we have
+		d.position.Offset, d.ignored = uint64(h.End), true
+	}
 	if d.newer || file == d.position.File && h.End <= uint32(d.position.Offset) {
 		return nil
 	}
@@ -174,9 +184,15 @@ func (d *dump) flush() error {
 		}
 		if err != nil {
 			d.update(func() { d.master.received = before })
-			d.ack = nil
+			d.ack, d.arriving = nil, arrivingGroup{}
 			return writeFailure(err)
 		}
+		d.mu.Lock()
+		for _, id := range d.complete {
+			d.retrieved.Add(id)
+		}
+		d.mu.Unlock()
+		d.complete = d.complete[:0]
 	}
 	if len(d.ack) == 0 {
 		return nil

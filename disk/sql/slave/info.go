@@ -1,6 +1,7 @@
 package slave
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/sql/applier"
 	"github.com/pandabeardb/panda/internal/textfile"
@@ -32,6 +34,18 @@ type Master struct {
 
 	SSL, VerifyServerCert         bool
 	CA, CAPath, Cert, Cipher, Key string
+
+	LaterSettings
+}
+
+// LaterSettings are those that MySQL 5.5 lacks. If any is set, master.info has one more line, which holds them as JSON.
+type LaterSettings struct {
+	AutoPosition  bool
+	PinnedUUID    string // see pinMaster
+	GetPublicKey  bool
+	PublicKeyPath string
+	DelaySeconds  uint64
+	RetryCount    *uint64 // nil: Options.RetryCount
 }
 
 // masterInfo is the content of master.info.
@@ -46,8 +60,13 @@ func (m *masterInfo) format() string {
 		ids += " " + strconv.FormatUint(uint64(id), 10)
 	}
 	flag := map[bool]int{true: 1}
-	return formatLines(masterInfoLines, m.received.File, m.received.Offset, m.Host, m.User, m.Password, m.Port, m.ConnectRetry, flag[m.SSL],
-		m.CA, m.CAPath, m.Cert, m.Cipher, m.Key, flag[m.VerifyServerCert], fmt.Sprintf("%.3f", m.Heartbeat.Seconds()), "", ids)
+	count, later := masterInfoLines, ""
+	if m.LaterSettings != (LaterSettings{}) {
+		text, _ := json.Marshal(m.LaterSettings) // cannot fail
+		count, later = count+1, string(text)+"\n"
+	}
+	return formatLines(count, m.received.File, m.received.Offset, m.Host, m.User, m.Password, m.Port, m.ConnectRetry, flag[m.SSL],
+		m.CA, m.CAPath, m.Cert, m.Cipher, m.Key, flag[m.VerifyServerCert], fmt.Sprintf("%.3f", m.Heartbeat.Seconds()), "", ids) + later
 }
 
 func formatLines(lines ...any) string {
@@ -78,6 +97,9 @@ func (m *masterInfo) parse(lines []string) error {
 	if count > 15 {
 		period, failed := time.ParseDuration(lines[15] + "s")
 		m.Heartbeat, err = period, errors.Join(err, failed)
+	}
+	if count == masterInfoLines+1 {
+		err = errors.Join(err, json.Unmarshal([]byte(lines[min(count, len(lines))-1]), &m.LaterSettings))
 	}
 	if count > 17 {
 		for i, id := range strings.Fields(lines[17]) {
@@ -263,7 +285,7 @@ func (s *Slave) discardRelayLog() error {
 		return err
 	}
 	s.mu.Lock()
-	if s.applied.master.Offset != 0 {
+	if s.retrieved = (gtid.Accumulator{}); s.applied.master.Offset != 0 {
 		s.master.received = s.applied.master.LogPosition
 	}
 	s.applied.relay = disk.LogPosition{File: s.relay.files.End().File, Offset: firstOffset}

@@ -9,10 +9,14 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 )
 
 // Until is the condition of START SLAVE UNTIL. The zero value means no condition.
-type Until struct{ master, relay disk.LogPosition }
+type Until struct {
+	master, relay           disk.LogPosition
+	beforeGTIDs, afterGTIDs string
+}
 
 // UntilOf returns the condition that the options of START SLAVE give.
 func UntilOf(o Settings) Until {
@@ -22,26 +26,33 @@ func UntilOf(o Settings) Until {
 		}
 		return p
 	}
-	return Until{master: position("master"), relay: position("relay")}
+	return Until{master: position("master"), relay: position("relay"), beforeGTIDs: o.text("sql_before_gtids"), afterGTIDs: o.text("sql_after_gtids")}
 }
 
-const untilFormat = "%q %d %q %d"
+const untilFormat = "%q %d %q %d %q %q"
 
 // Encode returns the text for DecodeUntil.
 func (u Until) Encode() string {
-	return fmt.Sprintf(untilFormat, u.master.File, u.master.Offset, u.relay.File, u.relay.Offset)
+	return fmt.Sprintf(untilFormat, u.master.File, u.master.Offset, u.relay.File, u.relay.Offset, u.beforeGTIDs, u.afterGTIDs)
 }
 
 // DecodeUntil reads the result of Until.Encode.
 func DecodeUntil(text string) (u Until, err error) {
-	_, err = fmt.Sscanf(text, untilFormat, &u.master.File, &u.master.Offset, &u.relay.File, &u.relay.Offset)
+	text += ` "" ""` // earlier releases have no GTIDs
+	_, err = fmt.Sscanf(text, untilFormat, &u.master.File, &u.master.Offset, &u.relay.File, &u.relay.Offset, &u.beforeGTIDs, &u.afterGTIDs)
 	return u, err
 }
 
 func (u Until) target() disk.LogPosition { return cmp.Or(u.master, u.relay) }
 
-// valid reports whether the condition is absent, or is one complete position.
+func (u Until) gtids() string { return cmp.Or(u.beforeGTIDs, u.afterGTIDs) }
+
+// valid reports whether the condition is absent, or is one complete position or one set of GTIDs.
 func (u Until) valid() bool {
+	if set := u.gtids(); set != "" {
+		_, err := gtid.Parse(set)
+		return err == nil && (u == Until{beforeGTIDs: set} || u == Until{afterGTIDs: set})
+	}
 	_, _, numbered := splitLogName(u.target().File)
 	return u == Until{} || numbered && u.target().Offset != 0 && (u.master == disk.LogPosition{} || u.relay == disk.LogPosition{})
 }
@@ -53,7 +64,7 @@ func (u Until) reached(p progress) (reached, comparable bool) {
 	if u.master.File != "" {
 		at = p.master.LogPosition
 	}
-	if u == (Until{}) || at.File == "" {
+	if u.target().File == "" || at.File == "" {
 		return false, true
 	}
 	order, comparable := comparePositions(at, u.target())

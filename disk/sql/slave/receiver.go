@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -74,9 +75,9 @@ func (s *Slave) receive(ctx context.Context, _ Session) *errno.Error {
 		e := &errno.Error{Code: errorCannotConnect}
 		if errors.As(err, &e); e.Code != errno.SlaveMasterComFailure {
 			e = &errno.Error{Code: e.Code, Text: fmt.Sprintf("error %s to master '%s@%s:%d' - retry-time: %d  retries: %d  message: %v",
-				verb, m.User, m.Host, m.Port, m.ConnectRetry, s.options.RetryCount, err)}
+				verb, m.User, m.Host, m.Port, m.ConnectRetry, s.retryCount(&m), err)}
 		}
-		if failures++; failures == s.options.RetryCount {
+		if failures++; failures == s.retryCount(&m) {
 			return e
 		}
 		s.report(&s.io, e)
@@ -92,8 +93,11 @@ func (s *Slave) connectAndReceive(ctx context.Context, m Master) (streamed bool,
 		return false, err
 	}
 	defer c.Close()
-	d := &dump{Slave: s, conn: c, ignoredIDs: m.IgnoreServerIDs, position: s.master.received}
+	d := &dump{Slave: s, conn: c, ignoredIDs: m.IgnoreServerIDs, position: s.master.received, autoPosition: m.AutoPosition}
 	if err := d.request(m); err != nil {
+		return false, err
+	}
+	if err := d.pinMaster(ctx); err != nil {
 		return false, err
 	}
 	s.options.Log.Info("[mysql] Slave I/O: connected to the master", "host", m.Host, "port", m.Port, "file", d.position.File, "position", d.position.Offset)
@@ -125,8 +129,14 @@ func (d *dump) request(m Master) error {
 		setup = append(setup, "SET @master_binlog_checksum= 'NONE', @source_binlog_checksum= 'NONE', @mariadb_slave_capability= 4")
 	}
 	v := d.options.Variables
+	if d.masterUUID != "" && v.Text("server_uuid") != "" {
+		setup = append(setup, fmt.Sprintf("SET @slave_uuid= '%s', @replica_uuid= '%[1]s'", v.Text("server_uuid")))
+	}
 	if v.Number("rpl_semi_sync_slave_enabled") != 0 {
 		row, err := d.conn.Query("SHOW VARIABLES LIKE 'rpl_semi_sync_master_enabled'")
+		if row == nil && err == nil && d.newer {
+			row, err = d.conn.Query("SHOW VARIABLES LIKE 'rpl_semi_sync_source_enabled'")
+		}
 		if err != nil {
 			return err
 		}
@@ -143,6 +153,9 @@ func (d *dump) request(m Master) error {
 	}
 	if err := d.register(); err != nil {
 		return err
+	}
+	if d.autoPosition {
+		return d.requestByGTIDs()
 	}
 	p := binary.LittleEndian.AppendUint32([]byte{comBinlogDump}, uint32(d.position.Offset))
 	p = binary.LittleEndian.AppendUint32(append(p, 0, 0), uint32(v.Number("server_id")))
@@ -176,7 +189,41 @@ func (d *dump) checkMaster() error {
 			"these ids must be different for replication to work (or the --replicate-same-server-id option must be used on slave but this "+
 			"does not always make sense; please check the manual before using it).")
 	}
-	return nil
+	return d.checkLaterMaster(major, minor)
+}
+
+// adviceFor8 is for a slave with the personality 5.5.
+const adviceFor8 = "the master is MySQL 8, but this data directory behaves like MySQL 5.5, which has other collations, constraints and accounts. " +
+	"Use a new directory with --panda-mysql-version=8.4, or convert this one with panda convert"
+
+// checkLaterMaster queries the master's UUID. The personality 5.5 follows MySQL 8.0 with a warning, and no later version.
+func (d *dump) checkLaterMaster(major, minor int) (err error) {
+	var uuid, of8 string
+	if d.newer {
+		uuid, err = d.variable("server_uuid")
+	}
+	if major >= 8 && err == nil && !d.options.Variables.Personality().FollowsMySQL8() {
+		of8, err = d.variable("default_collation_for_utf8mb4") // MariaDB and panda_reported_version have such version numbers too
+	}
+	d.update(func() { d.masterUUID = uuid })
+	switch {
+	case of8 != "" && (major > 8 || minor >= 4):
+		return fatalError{errno.New(errno.SlaveFatalError, adviceFor8)}
+	case of8 != "":
+		d.options.Log.Warn("[mysql] Slave I/O: " + adviceFor8)
+	case uuid != "" && uuid == d.options.Variables.Text("server_uuid") && d.options.GTIDMode() != gtid.Off:
+		return fatalError{errno.New(errno.SlaveFatalError, "source and replica have the same server_uuid, so their GTIDs would collide")}
+	}
+	return err
+}
+
+// variable returns the value of one of the master's variables, or "" if it has no such variable.
+func (d *dump) variable(name string) (string, error) {
+	row, err := d.conn.Query("SHOW GLOBAL VARIABLES LIKE '" + name + "'")
+	if len(row) < 2 {
+		return "", err
+	}
+	return row[1], err
 }
 
 // register sends the master this slave's details for SHOW SLAVE HOSTS.

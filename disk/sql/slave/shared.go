@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 )
 
 // In a cluster only the leader is a slave. The cluster's log replicates the applied position and a sharedState. The
@@ -69,7 +70,7 @@ func (s *Slave) Suspend() {
 	}
 	s.update(func() {
 		s.relay, s.master, s.applied, s.until, s.io.err, s.sql.err = nil, s.defaultMaster(), progress{}, Until{}, nil, nil
-		s.refused = false
+		s.refused, s.retrieved = false, gtid.Accumulator{}
 	})
 	s.options.DropTemporaryTables()
 }

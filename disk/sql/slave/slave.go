@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/sql/applier"
@@ -36,6 +37,11 @@ type Options struct {
 	Variables *variables.Global
 	Commits   disk.CommitPipeline
 	FoldNames bool
+
+	GTIDMode      func() gtid.Mode
+	ExecutedGTIDs func() gtid.Set
+	// Spreads reports whether databases may be in other shards.
+	Spreads func() bool
 	// Replicated says that the directory belongs to a cluster. The slave then does nothing until Resume.
 	Replicated bool
 	// DropTemporaryTables is called by RESET SLAVE.
@@ -48,6 +54,7 @@ type Options struct {
 // A Session is the SQL session of a slave thread.
 type Session interface {
 	applier.Host
+	applier.GTIDHost
 	// Attach connects the session to an applier. The session takes over the temporary tables of the previous session,
 	// and runs init_slave.
 	Attach(a *applier.Applier) error
@@ -85,6 +92,11 @@ type Slave struct {
 	starved   bool   // the SQL thread waits for the receiver
 	inGroup   bool   // the SQL thread waits in the middle of a group
 
+	masterUUID string
+	retrieved  gtid.Accumulator // the complete groups that have been written to the relay log
+	arriving   arrivingGroup    // belongs to the receiver
+	delayEnd   time.Time        // when the SQL thread will apply the group that it delays
+
 	heartbeats, retries uint64
 
 	held, applying atomic.Bool // held: see Hold; applying: the SQL thread is within a group
@@ -92,10 +104,11 @@ type Slave struct {
 
 // A thread is the receiver or the SQL thread.
 type thread struct {
-	stop  context.CancelFunc // nil unless the thread is running
-	done  chan struct{}
-	state string
-	err   *errno.Error // Last_IO_Error or Last_SQL_Error
+	stop     context.CancelFunc // nil unless the thread is running
+	done     chan struct{}
+	state    string
+	err      *errno.Error // Last_IO_Error or Last_SQL_Error
+	failedAt time.Time
 
 	stopped bool // stopped by STOP SLAVE since it last started
 }
@@ -162,7 +175,7 @@ func (s *Slave) Start(which Threads, until Until) (notes []*errno.Error, err err
 		return nil, errno.New(errno.MasterInfo)
 	case s.master.Host == "" || s.options.Variables.Number("server_id") == 0:
 		return nil, errno.New(errno.BadSlave)
-	case which.SQL && !until.valid():
+	case which.SQL && (!until.valid() || until.gtids() != "" && s.options.GTIDMode() == gtid.Off):
 		return nil, errno.New(errno.BadSlaveUntilCond)
 	case until != Until{} && !which.SQL:
 		notes = append(notes, errno.New(errno.UntilCondIgnored))
@@ -249,7 +262,7 @@ func (s *Slave) report(t *thread, err *errno.Error) {
 		name = "Slave I/O: "
 	}
 	s.options.Log.Error("[mysql] "+name+err.Text, "code", int(err.Code))
-	s.update(func() { t.err = err })
+	s.update(func() { t.err, t.failedAt = err, time.Now() })
 }
 
 // update changes the state and wakes the waiters.
@@ -363,7 +376,7 @@ func (s *Slave) Reset(all bool) error {
 		}
 		s.master.received = disk.LogPosition{Offset: firstOffset}
 		s.applied, s.until, s.skip, s.io.err, s.sql.err, s.masterID = progress{}, Until{}, 0, nil, nil, 0
-		if s.relay != nil {
+		if s.retrieved, s.master.PinnedUUID = (gtid.Accumulator{}), ""; s.relay != nil {
 			s.applied.relay = disk.LogPosition{File: s.relay.files.End().File, Offset: firstOffset}
 		}
 	})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 	"github.com/pandabeardb/panda/disk/sql/applier"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -28,6 +29,7 @@ const (
 	retryPauseMax     = 5 * time.Second
 
 	stateReading  = "Reading event from the relay log"
+	stateDelaying = "Waiting until MASTER_DELAY seconds after master executed event"
 	stateCaughtUp = "Slave has read all relay log; waiting for the slave I/O thread to update it"
 )
 
@@ -42,6 +44,8 @@ type sqlThread struct {
 	boundary disk.LogPosition // the end of the last complete group in the relay log
 	purged   string           // the files before this one have been removed
 	time     uint32           // the published Slave.eventTime
+
+	untilGTIDs gtid.Set
 
 	mergeStart  time.Time
 	mergeBytes  int
@@ -58,10 +62,11 @@ func (s *Slave) applyRelayLog(ctx context.Context, session Session) *errno.Error
 	o := &s.options
 	s.mu.Lock()
 	t.applier = applier.New(session, applier.Options{
-		RowOptions: applier.RowOptions{Variables: o.Variables, Filter: o.Filter, SkipErrors: o.SkipErrors, FoldNames: o.FoldNames},
+		RowOptions: applier.RowOptions{Variables: o.Variables, Filter: o.Filter, SkipErrors: o.SkipErrors, FoldNames: o.FoldNames, Foreign: true},
 		Start:      s.applied.master, StoresPosition: true, AtomicDDL: o.Replicated, Skip: s.skip, LoadDir: o.Variables.Text("slave_load_tmpdir"), Committed: t.publish,
-		Logged: o.Variables.Number("log_slave_updates") != 0, OrderDependent: t.warnOrderDependent, Forwarder: session.Forwarder(),
+		Logged: o.Variables.Number("log_slave_updates") != 0, OrderDependent: t.warnOrderDependent, Forwarder: session.Forwarder(), GTIDs: session,
 	})
+	t.untilGTIDs, _ = gtid.Parse(s.until.gtids()) // Start has checked it
 	s.mu.Unlock()
 	ended := make(chan struct{})
 	defer close(ended)
@@ -165,7 +170,9 @@ func (t *sqlThread) run(ctx context.Context) (err error) {
 		}
 		event, err := t.nextEvent(ctx)
 		if err == nil && !t.applier.InGroup() {
-			err = t.beginGroup(ctx)
+			if err = t.delay(ctx, event); err == nil {
+				err = t.beginGroup(ctx)
+			}
 		}
 		if err == nil {
 			err = t.apply(event)
@@ -199,7 +206,38 @@ func (t *sqlThread) betweenGroups(ctx context.Context) (stop error) {
 	default:
 		t.merging = true
 	}
+	if stop == nil && t.passedUntilGTIDs() {
+		return errUntil
+	}
 	return stop
+}
+
+// delay waits until the group that an event begins is as old as MASTER_DELAY.
+func (t *sqlThread) delay(ctx context.Context, event []byte) error {
+	if t.master.DelaySeconds == 0 { // the setting changes only while no thread runs
+		return nil
+	}
+	h, err := binlog.ParseHeader(event)
+	if err != nil || h.Type == binlog.FormatEvent || h.Type == binlog.RotateEvent || h.Type == binlog.PreviousGTIDsEvent {
+		return err
+	}
+	t.mu.Lock()
+	end := time.Unix(int64(h.Timestamp)+t.clockSkew+int64(t.master.DelaySeconds), 0)
+	t.mu.Unlock()
+	if time.Until(end) <= 0 {
+		return nil
+	}
+	if t.applier.Merged() > 0 {
+		if err := t.applier.Commit(); err != nil {
+			return err
+		}
+	}
+	t.update(func() { t.sql.state, t.delayEnd, t.eventTime = stateDelaying, end, h.Timestamp })
+	defer t.update(func() { t.sql.state = stateReading })
+	if !sleep(ctx, time.Until(end)) {
+		return applier.ErrInterrupted
+	}
+	return nil
 }
 
 // mayMerge reports whether the commit can wait for the next group.
@@ -276,7 +314,7 @@ func (t *sqlThread) apply(event []byte) error {
 	if h.Flags&binlog.FlagRelayLog != 0 || own && (!t.options.SameServerID || h.Type == binlog.StopEvent) { // these events describe the relay log itself
 		return nil
 	}
-	if t.beginsAfterUntil(h) {
+	if t.beginsAfterUntil(h) || t.beginsUntilGTID(h, event) {
 		return errUntil
 	}
 	if h.Timestamp != t.time && h.Timestamp != 0 && h.Type != binlog.FormatEvent && h.Type != binlog.RotateEvent {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -27,10 +28,15 @@ func (s *Slave) Status() (row []Field, configured bool) {
 		receiving = "Connecting"
 	}
 	condition := "None"
-	if s.until.master.File != "" {
+	switch u := s.until; {
+	case u.master.File != "":
 		condition = "Master"
-	} else if s.until.relay.File != "" {
+	case u.relay.File != "":
 		condition = "Relay"
+	case u.beforeGTIDs != "":
+		condition = "SQL_BEFORE_GTIDS"
+	case u.afterGTIDs != "":
+		condition = "SQL_AFTER_GTIDS"
 	}
 	var space uint64
 	if s.relay != nil {
@@ -59,6 +65,36 @@ func (s *Slave) Status() (row []Field, configured bool) {
 		{"Last_IO_Errno", uint64(ioError.Code)}, {"Last_IO_Error", ioError.Text}, {"Last_SQL_Errno", uint64(sqlError.Code)}, {"Last_SQL_Error", sqlError.Text},
 		{"Replicate_Ignore_Server_Ids", strings.Join(ignored, ", ")}, {"Master_Server_Id", uint64(s.masterID)},
 	}, m.Host != ""
+}
+
+// LaterStatus returns the columns that MySQL 8.4 adds to Status. The empty ones belong to options that CHANGE MASTER refuses.
+func (s *Slave) LaterStatus(executed gtid.Set) []Field {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	m, flag := &s.master.Master, map[bool]uint64{true: 1}
+	var remaining any
+	if s.sql.state == stateDelaying {
+		remaining = uint64(max(s.delayEnd.Unix()-time.Now().Unix(), 0))
+	}
+	var rewrites []string
+	for _, r := range s.options.Filter.Rewrites {
+		rewrites = append(rewrites, "("+r[0]+","+r[1]+")")
+	}
+	return []Field{
+		{"Master_UUID", s.masterUUID}, {"Master_Info_File", s.options.MasterInfo}, {"SQL_Delay", m.DelaySeconds}, {"SQL_Remaining_Delay", remaining},
+		{"Slave_SQL_Running_State", s.sql.state}, {"Master_Retry_Count", s.retryCount(m)}, {"Master_Bind", ""},
+		{"Last_IO_Error_Timestamp", s.io.errorTime()}, {"Last_SQL_Error_Timestamp", s.sql.errorTime()}, {"Master_SSL_Crl", ""}, {"Master_SSL_Crlpath", ""},
+		{"Retrieved_Gtid_Set", s.retrieved.Set().String()}, {"Executed_Gtid_Set", executed.String()}, {"Auto_Position", flag[m.AutoPosition]},
+		{"Replicate_Rewrite_DB", strings.Join(rewrites, ",")}, {"Channel_Name", ""}, {"Master_TLS_Version", ""},
+		{"Master_public_key_path", m.PublicKeyPath}, {"Get_master_public_key", flag[m.GetPublicKey]}, {"Network_Namespace", ""},
+	}
+}
+
+func (t *thread) errorTime() string {
+	if t.err == nil {
+		return ""
+	}
+	return t.failedAt.Format("060102 15:04:05")
 }
 
 // lag returns Seconds_Behind_Master. The caller holds mu.

@@ -110,7 +110,11 @@ func (n *node) awaitStatus(column, value string) map[string]string {
 // end returns the end of the node's binary log.
 func (n *node) end() (file, offset string) {
 	n.t.Helper()
-	row := n.Query("SHOW MASTER STATUS")[0]
+	statement := "SHOW MASTER STATUS"
+	if strings.HasPrefix(n.text("SELECT @@version"), "8.4") {
+		statement = "SHOW BINARY LOG STATUS"
+	}
+	row := n.Query(statement)[0]
 	return string(row[0]), string(row[1])
 }
 

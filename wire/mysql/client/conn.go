@@ -60,6 +60,10 @@ type Options struct {
 	TLS                    *tls.Config   // if not nil, the login fails unless the connection is encrypted
 	Compress               bool          // use compression if the server offers it
 	PacketMax              int           // 0: no limit
+	// Without TLS, caching_sha2_password encrypts the password with PublicKey, which is in PEM format. If that is nil, the
+	// client asks the server for its key, unless NoKeyRequest is set.
+	PublicKey    []byte
+	NoKeyRequest bool
 }
 
 // A Conn is a connection.
@@ -166,6 +170,9 @@ func (c *Conn) handshake(o Options) error {
 	}
 	if err != nil {
 		return err
+	}
+	if c.buf[0] != isOK {
+		return errors.New("the account requires a further step of authentication, which this client does not support")
 	}
 	if flags&compressed != 0 {
 		c.frames = &frames{in: c.in, out: c.conn}

@@ -10,6 +10,6 @@
 //
 // # Limits
 //
-// The client authenticates with mysql_native_password. It never sends a local file, even if the
+// The client authenticates with mysql_native_password or caching_sha2_password. It never sends a local file, even if the
 // server requests one.
 package client

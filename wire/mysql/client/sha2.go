@@ -8,9 +8,15 @@ import (
 	"crypto/subtle"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 )
 
 const cachingSHA2 = "caching_sha2_password"
+
+// ErrNoPublicKey reports a login that Options.NoKeyRequest has prevented.
+var ErrNoPublicKey = errors.New("caching_sha2_password needs TLS or the server's public key")
+
+var errBadKey = errors.New("the server's public key is not an RSA key in PEM format")
 
 // The messages of caching_sha2_password.
 const (
@@ -40,7 +46,7 @@ func (c *Conn) authenticateSHA2(o Options, scramble []byte) error {
 	}
 	password := []byte(o.Password + "\x00")
 	if o.TLS == nil && c.conn.LocalAddr().Network() != "unix" {
-		if password, err = c.encrypt(password, scramble); err != nil {
+		if password, err = c.encrypt(o, password, scramble); err != nil {
 			return err
 		}
 	}
@@ -55,21 +61,26 @@ func (c *Conn) exchange(packet []byte) ([]byte, error) {
 	return c.Receive()
 }
 
-// encrypt encrypts the password with the key that the server sends. That defeats eavesdroppers; only TLS can also
-// authenticate the server.
-func (c *Conn) encrypt(password, scramble []byte) ([]byte, error) {
-	p, err := c.exchange([]byte{publicKeyRequest})
-	if err != nil {
-		return nil, err
+// encrypt encrypts the password with the server's key. A key that the server sends defeats eavesdroppers, but not an impostor.
+func (c *Conn) encrypt(o Options, password, scramble []byte) ([]byte, error) {
+	if o.PublicKey == nil {
+		if o.NoKeyRequest {
+			return nil, ErrNoPublicKey
+		}
+		p, err := c.exchange([]byte{publicKeyRequest})
+		if err != nil {
+			return nil, err
+		}
+		o.PublicKey = p[1:]
 	}
-	block, _ := pem.Decode(p[1:])
+	block, _ := pem.Decode(o.PublicKey)
 	if block == nil {
-		return nil, ErrProtocol
+		return nil, errBadKey
 	}
 	parsed, _ := x509.ParsePKIXPublicKey(block.Bytes)
 	key, ok := parsed.(*rsa.PublicKey)
 	if !ok {
-		return nil, ErrProtocol
+		return nil, errBadKey
 	}
 	for i := range password {
 		password[i] ^= scramble[i%len(scramble)]

@@ -1,0 +1,7 @@
+package personality
+
+// TranslatesMasterDDL reports whether a slave rewrites DDL that would mean something else than it did on the master.
+func (p Personality) TranslatesMasterDDL() bool { return p == MySQL84 }
+
+// FollowsMySQL8 reports whether the definitions and accounts of a MySQL 8 master keep their meaning.
+func (p Personality) FollowsMySQL8() bool { return p == MySQL84 }

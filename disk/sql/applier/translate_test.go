@@ -1,0 +1,32 @@
+package applier
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/personality"
+)
+
+func TestTranslateForOlderMaster(t *testing.T) {
+	check := func(text, want string) {
+		t.Helper()
+		a := &Applier{options: Options{RowOptions: RowOptions{Foreign: true}}}
+		a.query.Personality, a.query.Text = personality.MySQL84, []byte(text)
+		_, err := a.translate()
+		if got := strings.Join(strings.Fields(string(a.query.Text)), " "); err != nil || got != strings.ReplaceAll(want, "+", " COLLATE utf8mb4_general_ci") {
+			t.Errorf("%s\nbecomes %s, %v", text, got, err)
+		}
+	}
+	check("CREATE TABLE t (CHECK (1), CHECK (2), a INT CHECK (a IN (1, 2)), b INT, CONSTRAINT c CHECK (b))", "CREATE TABLE t ( a INT , b INT )")
+	check("ALTER TABLE t ADD CONSTRAINT CHECK (a), COMMENT 'CHECK (', ADD CHECK (b), LOCK=NONE", "ALTER TABLE t COMMENT 'CHECK (' , LOCK=DEFAULT")
+	check("SET PASSWORD FOR 'u'@'h'='*1'", "ALTER USER 'u'@'h' IDENTIFIED WITH mysql_native_password AS '*1'")
+	check("CREATE USER u IDENTIFIED BY PASSWORD '*1'", "CREATE USER u IDENTIFIED WITH mysql_native_password AS '*1'")
+	for _, want := range []string{
+		"CREATE DATABASE d /*!40100 DEFAULT CHARACTER SET utf8mb4+ */",
+		"CREATE TABLE t (a TEXT CHARSET 'utf8mb4'+, b CHAR(1) CHARSET utf8mb4 NOT NULL COLLATE utf8mb4_bin, c TEXT CHARSET utf8mb4 BINARY) CHARSET=utf8mb4+",
+		"CREATE TABLE t (a TEXT AS (CAST(b AS CHAR CHARSET utf8mb4))) CHARSET utf8mb4, COLLATE utf8mb4_bin",
+		"ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4+, CHANGE algorithm instant INT",
+	} {
+		check(strings.ReplaceAll(want, "+", ""), want)
+	}
+}
