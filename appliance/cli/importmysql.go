@@ -118,9 +118,7 @@ func (m *mysqlImport) run(ctx context.Context, stdout, stderr io.Writer) int {
 		return importFailure(err, stderr)
 	case r.Switched:
 		fmt.Fprintf(stdout, "switched over: the target has the source's changes up to %s, and no longer follows the source\n", r.Position)
-		if at := r.TargetPosition; at.File != "" {
-			fmt.Fprintf(stdout, "to allow switching back, the source can follow the target from MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d\n", at.File, at.Offset)
-		}
+		printWayBack(&r, stdout)
 	case r.Position.File != "":
 		fmt.Fprintf(stdout, "the copy corresponds to the source's binlog position %s\n", r.Position)
 	case r.Databases+r.Accounts == 0:
@@ -130,6 +128,19 @@ func (m *mysqlImport) run(ctx context.Context, stdout, stderr io.Writer) int {
 		return exitPartly
 	}
 	return config.ExitOK
+}
+
+func printWayBack(r *mysqlimport.Result, stdout io.Writer) {
+	term := "MASTER"
+	if r.SourceIs8 {
+		term = "SOURCE"
+	}
+	if at := r.TargetPosition; at.File != "" {
+		fmt.Fprintf(stdout, "to allow switching back, the source can follow the target from %s_LOG_FILE='%s', %[1]s_LOG_POS=%[3]d\n", term, at.File, at.Offset)
+	}
+	if r.TargetGTIDs != "" && r.SourceIs8 {
+		fmt.Fprintf(stdout, "before it follows with SOURCE_AUTO_POSITION=1, the source must skip the copy: SET GLOBAL gtid_purged='+%s'\n", r.TargetGTIDs)
+	}
 }
 
 func mysqlImportState(p *mysqlimport.Progress) progressState {

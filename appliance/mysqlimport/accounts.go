@@ -2,6 +2,7 @@ package mysqlimport
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -13,7 +14,7 @@ import (
 var grantTables = []string{"user", "db", "tables_priv", "columns_priv", "procs_priv", "proxies_priv"}
 
 // internalUsers are accounts that newer servers create for their own features.
-var internalUsers = []string{"mysql.sys", "mysql.session", "mariadb.sys"}
+var internalUsers = []string{"mysql.sys", "mysql.session", "mysql.infoschema", "mariadb.sys"}
 
 // lockedHash is a hash that matches no password. MySQL 5.5 has no other way to lock an account.
 var lockedHash = "*" + strings.Repeat("F", 40)
@@ -30,9 +31,18 @@ func parseAccountName(text string) accountName {
 func (n accountName) String() string { return n.user + "@" + n.host }
 func (n accountName) quoted() string { return quoteString(n.user) + "@" + quoteString(n.host) }
 
-// isTooLong reports whether the grant tables of MySQL 5.5 would truncate the name.
-func (n accountName) isTooLong() bool {
-	return utf8.RuneCountInString(n.user) > 16 || utf8.RuneCountInString(n.host) > 60
+// isTooLong reports whether the target's grant tables would truncate the name.
+func (n accountName) isTooLong(for8 bool) bool {
+	return utf8.RuneCountInString(n.user) > userLengthMax[for8] || utf8.RuneCountInString(n.host) > 60
+}
+
+// userLengthMax depends on whether the target has the personality 8.4.
+var userLengthMax = map[bool]int{false: 16, true: 32}
+
+// deleteFrom returns the statement that deletes the account's rows from a grant table.
+func (n accountName) deleteFrom(table string) string {
+	user, host := ownerColumns(table)
+	return "DELETE FROM mysql." + table + " WHERE " + user + " = " + quoteString(n.user) + " AND " + host + " = " + quoteString(n.host)
 }
 
 // An account holds the grant table rows of one user and host. It may have no row in mysql.user.
@@ -41,19 +51,22 @@ type account struct {
 	rows    map[string][]record // by grant table
 	isRole  bool
 	locked  bool   // it cannot log in with a password
-	refusal string // why MySQL 5.5 cannot represent it, or ""
+	refusal string // why the target cannot represent it, or ""
+
+	needsDynamic bool // see grantDynamic
 }
 
-// readAccounts reads the selected accounts, in MySQL 5.5's form.
+// readAccounts reads the selected accounts, in the target's form.
 func (s *server) readAccounts(selected *selection) ([]*account, error) {
 	byName := map[accountName]*account{}
-	for _, table := range grantTables {
+	for _, table := range s.grantTables() {
 		rows, err := s.records("SELECT * FROM mysql." + table)
 		if err != nil && !hasCode(err, codeNoSuchTable) {
 			return nil, err
 		}
+		user, host := ownerColumns(table)
 		for _, r := range rows {
-			name := accountName{r["user"], r["host"]}
+			name := accountName{r[user], r[host]}
 			if byName[name] == nil {
 				byName[name] = &account{accountName: name, rows: map[string][]record{}}
 			}
@@ -67,13 +80,32 @@ func (s *server) readAccounts(selected *selection) ([]*account, error) {
 	}
 	var list []*account
 	for _, a := range byName {
-		a.translate()
-		if !selected.skips(a.String()) && !a.isRole && !slices.Contains(internalUsers, a.user) && a.isOfDatabase(selected.database) {
-			list = append(list, a)
+		s.translateAccount(a)
+		all := a.withRoles(byName)
+		if selected.skips(a.String()) || a.isRole || slices.Contains(internalUsers, a.user) ||
+			!slices.ContainsFunc(all, func(a *account) bool { return a.isOfDatabase(selected.database) }) {
+			continue
 		}
+		for _, role := range all {
+			if selected.skips(role.String()) {
+				a.refusal = "it has the role " + role.String() + ", which is left out"
+			}
+		}
+		list = append(list, all...)
 	}
 	slices.SortFunc(list, func(a, b *account) int { return cmp.Compare(a.String(), b.String()) })
-	return list, nil
+	return slices.Compact(list), nil
+}
+
+func (s *server) translateAccount(a *account) {
+	if s.is8 {
+		a.adaptFrom8(s.variables["partial_revokes"] == "ON")
+	} else if a.translate(); s.forTarget8 {
+		a.upgrade()
+	}
+	if a.isTooLong(s.forTarget8) {
+		a.refusal = fmt.Sprintf("a user name may have %d characters, and a host name 60", userLengthMax[s.forTarget8])
+	}
 }
 
 // readMariaDBAccounts adds what MariaDB's mysql.user does not show.
@@ -116,9 +148,6 @@ func (a *account) translate() {
 		}
 		r["password"], r["plugin"], r["authentication_string"] = hash, "", ""
 	}
-	if a.isTooLong() {
-		a.refusal = "a user name may have 16 characters, and a host name 60"
-	}
 	if a.isRole && a.user == "PUBLIC" && a.hasPrivilegesBeyondTest() {
 		a.isRole, a.refusal = false, "every account has the privileges of this role; grant them directly"
 	}
@@ -142,7 +171,7 @@ func (a *account) hasPrivilegesBeyondTest() bool {
 }
 
 func (a *account) hasPassword() bool {
-	return len(a.rows["user"]) > 0 && a.rows["user"][0]["password"] != ""
+	return len(a.rows["user"]) > 0 && a.rows["user"][0]["password"]+a.rows["user"][0]["authentication_string"] != ""
 }
 
 // isOfDatabase reports whether the account has privileges on the named database. An empty name matches all accounts.
@@ -167,9 +196,9 @@ func matchesGrant(pattern, name string) bool {
 
 // dropAccounts deletes all rows of the accounts.
 func dropAccounts(c *conn, names []accountName) error {
-	for _, table := range grantTables {
+	for _, table := range c.grantTables() {
 		for _, n := range names {
-			err := c.exec("DELETE FROM mysql." + table + " WHERE User = " + quoteString(n.user) + " AND Host = " + quoteString(n.host))
+			err := c.exec(n.deleteFrom(table))
 			if err != nil && !hasCode(err, codeNoSuchTable) {
 				return err
 			}
@@ -178,12 +207,12 @@ func dropAccounts(c *conn, names []accountName) error {
 	return c.exec("FLUSH PRIVILEGES")
 }
 
-// createAccounts writes the accounts, replacing any of the same names. Privileges that MySQL 5.5 lacks are left out.
+// createAccounts writes the accounts, replacing any of the same names. Privileges that the target lacks are left out.
 func createAccounts(c *conn, accounts []*account) error {
 	if err := c.exec("SET sql_mode = ''"); err != nil {
 		return err
 	}
-	for _, table := range grantTables {
+	for _, table := range c.grantTables() {
 		columns, err := c.column("SHOW COLUMNS FROM mysql." + table)
 		if hasCode(err, codeNoSuchTable) && table == "proxies_priv" {
 			continue
@@ -191,11 +220,14 @@ func createAccounts(c *conn, accounts []*account) error {
 			return err
 		}
 		for _, a := range accounts {
-			statements := "DELETE FROM mysql." + table + " WHERE User = " + quoteString(a.user) + " AND Host = " + quoteString(a.host)
+			statements := a.deleteFrom(table)
 			for _, r := range a.rows[table] {
-				statements += "; INSERT INTO mysql." + table + " SET " + assignments(r, columns)
+				statements += "; REPLACE INTO mysql." + table + " SET " + assignments(r, columns)
 			}
-			if err := c.exec(statements); err != nil {
+			if err = c.exec(statements); err == nil && table == "global_grants" && a.needsDynamic {
+				err = a.grantDynamic(c)
+			}
+			if err != nil {
 				return err
 			}
 		}

@@ -45,6 +45,7 @@ type conn struct {
 	socket net.Conn
 	side   string // "source" or "target", for errors
 	unbind func() bool
+	is8    bool // the server is MySQL 8, or panda with the personality 8.4
 }
 
 func dial(ctx context.Context, side string, e *Endpoint) (*conn, error) {
@@ -68,7 +69,24 @@ func dial(ctx context.Context, side string, e *Endpoint) (*conn, error) {
 		c.close()
 		return nil, err
 	}
+	if c.is8 = c.exec("DO @@default_collation_for_utf8mb4") == nil; c.is8 {
+		c.exec("SET show_gipk_in_create_table_and_information_schema = ON") // unknown to the servers that generate no keys
+	}
 	return c, nil
+}
+
+// The vocabularies of replication. MySQL 8.4 has only the new one.
+var (
+	newTerms       = strings.NewReplacer("SHOW MASTER", "SHOW BINARY LOG", "SLAVE", "REPLICA", "MASTER", "SOURCE")
+	oldColumnNames = strings.NewReplacer("source", "master", "replica_", "slave_")
+)
+
+// inOwnTerms translates a replication statement without values for the server.
+func (c *conn) inOwnTerms(statement string) string {
+	if v := c.client.Version; c.is8 && !strings.HasPrefix(v, "8.0.") && !strings.HasPrefix(v, "8.1.") {
+		return newTerms.Replace(statement)
+	}
+	return statement
 }
 
 // IsAccessDenied reports whether a server refused the user or the password.

@@ -14,6 +14,7 @@ type copyJob struct {
 	accounts []*account
 	shares   []*share
 	position Position
+	gtids    string
 }
 
 // run creates all objects and copies their rows. There is one writer for each share, and `abort` closes them all.
@@ -80,6 +81,7 @@ func (j *copyJob) readBack(s *share, writer *conn, sums []checksum) error {
 		}
 		if sum != sums[i] {
 			return fmt.Errorf("%s: the copy on the target differs from the source (%s); the table may hold invalid characters or ENUM members that utf8 cannot represent, "+
+				"a generated column may have other values in panda, "+
 				"or a client may have written to the target", t, describeDifference(sums[i], sum))
 		}
 	}

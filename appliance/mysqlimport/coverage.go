@@ -18,7 +18,7 @@ func splitList(list string) []string {
 
 // checkLogged fails if the source's binary log leaves out the changes of a table.
 func (im *importer) checkLogged(tables []*table) error {
-	master, err := im.source.record("SHOW MASTER STATUS")
+	master, err := im.source.record(im.source.inOwnTerms("SHOW MASTER STATUS"))
 	do, ignore := master["binlog_do_db"], master["binlog_ignore_db"]
 	if err != nil || do+ignore == "" {
 		return err

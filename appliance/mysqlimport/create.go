@@ -35,6 +35,11 @@ func (c *creator) createTables() error {
 	if err := c.conn.exec("SET foreign_key_checks = 0, max_heap_table_size = 1 << 40, sql_mode = " + quoteString(mode)); err != nil {
 		return err
 	}
+	if c.conn.is8 {
+		if err := c.conn.exec("SET explicit_defaults_for_timestamp = 1, sql_generate_invisible_primary_key = 0, sql_require_primary_key = 0"); err != nil {
+			return err
+		}
+	}
 	for _, d := range c.schema.databases {
 		if err := c.check("database "+d.name, c.conn.exec("CREATE DATABASE "+quoteName(d.name)+" COLLATE "+d.collation)); err != nil {
 			return err

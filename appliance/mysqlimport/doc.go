@@ -1,4 +1,4 @@
-// Package mysqlimport moves a running MySQL 5.5, MySQL 5.7 or MariaDB server to panda. It copies the
+// Package mysqlimport moves a running MySQL 5.5 to 8.4 or MariaDB server to panda. It copies the
 // schema, the accounts and the rows of one snapshot, makes the target a slave of the source, and
 // ends replication when the operator switches over.
 //
@@ -18,7 +18,7 @@
 //
 // # Invariants
 //
-//  1. Rows, accounts and the binlog position are from the same point in time, taken under the source's global
+//  1. Rows, accounts, GTIDs and the binlog position are from the same point in time, taken under the source's global
 //     read lock. Metadata locks keep each table's definition until its rows are read.
 //  2. Every table is read back from the target, and its checksum must equal that of the source's rows.
 //  3. The database panda_import on the target lists what an unfinished import has created. Nothing

@@ -25,8 +25,11 @@ type slaveStatus record
 
 // slaveStatus returns the row of SHOW SLAVE STATUS, or nil if the server is not a slave.
 func (c *conn) slaveStatus() (slaveStatus, error) {
-	r, err := c.record("SHOW SLAVE STATUS")
-	if r["master_log_file"] == "" && r["slave_io_running"] == "No" { // RESET SLAVE keeps the master's address in 5.5
+	r, err := c.record(c.inOwnTerms("SHOW SLAVE STATUS"))
+	for name, value := range r {
+		r[oldColumnNames.Replace(name)] = value
+	}
+	if r["master_log_file"] == "" && r["auto_position"] != "1" && r["slave_io_running"] == "No" { // RESET SLAVE keeps the master's address in 5.5
 		return nil, err
 	}
 	return slaveStatus(r), err
@@ -63,7 +66,7 @@ func (im *importer) checkReplication() error {
 		return errors.New("the source has no binary log; restart it with log-bin and a server-id")
 	case v["server_id"] == "0":
 		return errors.New("the source has no server_id, and accepts no slaves")
-	case im.source.isNewer() && v["binlog_format"] != "ROW":
+	case (im.source.isNewer() || im.target.is8) && v["binlog_format"] != "ROW":
 		return fmt.Errorf("the source's binlog_format is %s; run SET GLOBAL binlog_format = 'ROW' there, and let its clients reconnect", v["binlog_format"])
 	case v["skip_networking"] == "ON":
 		return errors.New("the source has skip-networking, and a slave connects through TCP")
@@ -134,14 +137,19 @@ func (im *importer) startSlave(ctx context.Context, s *state) error {
 			ca, _ = filepath.Abs(ca) // cannot fail: the file was read, so there is a working directory
 		}
 		change += ", MASTER_SSL = 1, MASTER_SSL_CA = " + quoteString(ca)
+	} else if im.source.is8 { // as the import's own connections do
+		change += ", GET_MASTER_PUBLIC_KEY = 1"
 	}
 	if s.phase == phaseCopied {
 		host, port := "127.0.0.1", im.source.variables["port"]
 		if source.Network == "tcp" {
 			host, port, _ = net.SplitHostPort(source.Address) // ParseEndpoint has joined them
 		}
-		change += fmt.Sprintf(", MASTER_HOST = %s, MASTER_PORT = %s, MASTER_CONNECT_RETRY = 2, IGNORE_SERVER_IDS = (), MASTER_LOG_FILE = %s, MASTER_LOG_POS = %d",
-			quoteString(host), port, quoteString(s.position.File), s.position.Offset)
+		position, err := im.positionOptions(s)
+		if err != nil {
+			return err
+		}
+		change += fmt.Sprintf(", MASTER_HOST = %s, MASTER_PORT = %s, MASTER_CONNECT_RETRY = 2, IGNORE_SERVER_IDS = (), %s", quoteString(host), port, position)
 	}
 	if err := im.target.exec(change); err != nil {
 		return err

@@ -76,7 +76,9 @@ func (im *importer) rehearse(ctx context.Context, sc *schema, accounts []*accoun
 			refuse(p.String(), "it calls "+name+"(), which panda does not have")
 		}
 	}
-	accounts = slices.DeleteFunc(slices.Clone(accounts), (*account).isTooLong)
+	accounts = slices.DeleteFunc(slices.Clone(accounts), func(a *account) bool {
+		return a.isTooLong(scratch.is8) || scratch.is8 && a.accountName == accountName{"root", "localhost"} // the connection needs its privileges
+	})
 	if err := createAccounts(scratch, accounts); err != nil { // a view needs the definers of the views that it reads
 		return err
 	}
@@ -119,7 +121,7 @@ func checkCreated(c *conn, t *table) (difference string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if difference = compareColumns(t.columns, columns); difference != "" || !t.hasRows() {
+	if difference = c.compareColumns(t.columns, columns); difference != "" || !t.hasRows() {
 		return difference, nil
 	}
 	if err := c.exec("INSERT IGNORE INTO " + t.quoted() + " VALUES ()"); hasCode(err, codeReadOnlyTable) {
@@ -128,13 +130,14 @@ func checkCreated(c *conn, t *table) (difference string, err error) {
 	return "", nil // a row of defaults may fail for many harmless reasons
 }
 
-func compareColumns(source, target []column) string {
+// compareColumns compares the source's columns with those that were read through c.
+func (c *conn) compareColumns(source, target []column) string {
 	if len(source) != len(target) {
 		return fmt.Sprintf("it has %d columns on the source and %d in panda", len(source), len(target))
 	}
-	for i, c := range source {
-		if c != target[i] {
-			return fmt.Sprintf("a column is %q on the source and %q in panda", c, target[i])
+	for i, want := range source {
+		if want != target[i] && !(c.is8 && want.asShownBy8() == target[i].asShownBy8()) {
+			return fmt.Sprintf("a column is %q on the source and %q in panda", want, target[i])
 		}
 	}
 	return ""
@@ -155,8 +158,12 @@ func (im *importer) startScratch(ctx context.Context) (c *conn, stop func(), err
 	if err := os.Mkdir(data, 0o700); err != nil {
 		return nil, nil, err
 	}
+	version := "5.5"
+	if im.target.is8 {
+		version = "8.4"
+	}
 	options, exit := mysqld.Read([]string{"--no-defaults", "--datadir=" + data, "--socket=" + socket, "--skip-networking", "--max-allowed-packet=1G",
-		"--innodb-flush-log-at-trx-commit=2", "--innodb-buffer-pool-size=32M",
+		"--innodb-flush-log-at-trx-commit=2", "--innodb-buffer-pool-size=32M", "--skip-log-bin", "--panda-mysql-version=" + version,
 		"--lower-case-table-names=" + cmp.Or(im.target.variables["lower_case_table_names"], "0")})
 	if exit != nil {
 		return nil, nil, errors.New(strings.TrimSpace(exit.Stderr))

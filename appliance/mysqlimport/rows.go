@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -28,6 +29,8 @@ func (c column) String() string {
 	return strings.Join(strings.Fields(strings.Join([]string{c.name, c.sqlType, c.collation, null, c.extra}, " ")), " ")
 }
 
+func (c column) isGenerated() bool { return strings.Contains(c.extra, " generated") }
+
 // An encoding is how a column's values are transferred without loss.
 type encoding uint8
 
@@ -38,6 +41,7 @@ const (
 	asOrdinal                  // the number of an ENUM or SET, since '' is both a possible member and the error value
 	asJSON                     // as text, because a binary string is not a valid JSON document
 	asFullYear                 // a YEAR(2) with the century that it stores but does not print
+	asDefault                  // not at all, because the target generates the value
 )
 
 func (c column) encoding() encoding {
@@ -146,12 +150,18 @@ func copyRows(source, target *conn, t *table, counted func(bytes int)) (sum chec
 		}
 	}
 	query, encodings := t.selectRows()
+	names, written := make([]string, len(t.columns)), slices.Clone(encodings)
+	for i, c := range t.columns {
+		if names[i] = quoteName(c.name); c.isGenerated() {
+			written[i] = asDefault
+		}
+	}
 	err = source.each(query, func(_ []client.Column, values [][]byte) error {
 		if statement == nil {
-			statement = fmt.Appendf(make([]byte, 0, insertBytes+insertBytes/8), "INSERT INTO %s VALUES ", t.quoted())
+			statement = fmt.Appendf(make([]byte, 0, insertBytes+insertBytes/8), "INSERT INTO %s (%s) VALUES ", t.quoted(), strings.Join(names, ","))
 		}
 		before := len(statement)
-		statement = appendRow(statement, values[:len(encodings)], encodings)
+		statement = appendRow(statement, values[:len(written)], written)
 		sum.add(values, encodings)
 		counted(len(statement) - before)
 		if len(statement) < insertBytes {
@@ -175,12 +185,14 @@ func appendRow(dst []byte, values [][]byte, encodings []encoding) []byte {
 	dst = append(dst, '(')
 	for i, v := range values {
 		switch {
+		case encodings[i] == asDefault:
+			dst = append(dst, "DEFAULT"...)
 		case v == nil:
 			dst = append(dst, "NULL"...)
 		case encodings[i] == asBytes:
 			dst = appendString(append(dst, "_binary"...), v)
 		case encodings[i] == asJSON:
-			dst = appendString(append(dst, "_utf8mb4"...), v)
+			dst = appendJSON(dst, v)
 		case encodings[i] == asFloat || encodings[i] == asFullYear || !isNumber(v):
 			dst = appendString(dst, v)
 		default:

@@ -63,8 +63,10 @@ type Result struct {
 	Rows                                  int64
 	Position                              Position // the position up to which the target has the source's changes
 	TargetPosition                        Position // of the target's own binary log at the switch-over, if that log covers all databases
-	Switched                              bool     // the target has stopped following the source
-	Unconfirmed                           bool     // the source did not answer at the switch-over
+	TargetGTIDs                           string   // the transactions that only the target had then, if both servers have GTIDs
+	SourceIs8                             bool
+	Switched                              bool // the target has stopped following the source
+	Unconfirmed                           bool // the source did not answer at the switch-over
 }
 
 type importer struct {
@@ -101,6 +103,7 @@ func (im *importer) connect(ctx context.Context) (err error) {
 	if im.target, err = connect(context.WithoutCancel(ctx), "target", &im.config.Target); err != nil {
 		return err
 	}
+	im.source.forTarget8 = im.target.is8
 	return cmp.Or(checkDistinct(im.source, im.target), im.source.checkVersion())
 }
 
@@ -157,15 +160,22 @@ func (im *importer) sourceName() string {
 // readPrivileges are the privileges that the source's account needs to see everything and to take a snapshot.
 var readPrivileges = []string{"SELECT", "RELOAD", "LOCK TABLES", "SHOW VIEW", "TRIGGER", "EVENT", "REPLICATION CLIENT"}
 
+// writePrivileges are those that the account of a target with the personality 8.4 needs. There, SHOW GRANTS does not say ALL.
+var writePrivileges = []string{"SELECT", "INSERT", "UPDATE", "DELETE", "CREATE", "DROP", "ALTER", "REFERENCES", "RELOAD", "SUPER", "EXECUTE",
+	"CREATE VIEW", "CREATE ROUTINE", "EVENT", "TRIGGER"}
+
 func (im *importer) checkServers() error {
-	needed := readPrivileges
+	needed, onTarget := readPrivileges, []string{"ALL PRIVILEGES"}
+	if im.target.is8 {
+		onTarget = writePrivileges
+	}
 	if !im.config.Once {
 		needed = append(slices.Clone(needed), "REPLICATION SLAVE")
 	}
 	if im.target.isNewer() && !im.target.isPanda {
 		return fmt.Errorf("the target is not panda: it has version %s", im.target.variables["version"])
 	}
-	if err := errors.Join(im.source.checkPrivileges(needed...), im.target.checkPrivileges("ALL PRIVILEGES")); err != nil {
+	if err := errors.Join(im.source.checkPrivileges(needed...), im.target.checkPrivileges(onTarget...)); err != nil {
 		return err
 	}
 	const folding = "lower_case_table_names"
@@ -189,6 +199,7 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 		if err := im.checkReplication(); err != nil {
 			return nil, fmt.Errorf("%w; --once copies without following", err)
 		}
+		im.noteGTIDModes()
 	}
 	checked, err := im.checkContent(ctx, earlier)
 	if err != nil {
@@ -223,14 +234,21 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 	}
 	im.result = Result{Databases: len(job.schema.databases), Tables: len(job.schema.tables), Programs: len(job.schema.programs),
 		Accounts: len(job.accounts), Rows: im.progress.Rows.Load(), Position: s.position}
-	if list := differingVariables(im.source, im.target, behaviourVariables); len(list) > 0 {
-		im.config.Note("these settings of the source differ on the target, and are not copied: " + strings.Join(list, " "))
-	}
-	if im.config.Once {
+	if im.noteSettings(); im.config.Once {
 		return s, removeState(im.target.conn)
 	}
 	s.phase = phaseCopied
 	return s, im.writeState(s)
+}
+
+func (im *importer) noteSettings() {
+	list := differingVariables(im.source, im.target, behaviourVariables)
+	if im.target.is8 {
+		list = append(list, differingVariables(im.source, im.target, behaviourVariablesOf8)...)
+	}
+	if len(list) > 0 {
+		im.config.Note("these settings of the source differ on the target, and are not copied: " + strings.Join(list, " "))
+	}
 }
 
 // checkContent reads the source's schema. It fails if the import would overwrite data on the target, or if panda cannot
@@ -333,8 +351,10 @@ func (im *importer) beginCopy(ctx context.Context, checked *schema, shares []*sh
 	}
 	job := &copyJob{importer: im, shares: shares}
 	var err error
-	job.position, err = im.source.takeSnapshot(shares, func() (err error) {
-		job.accounts, err = im.source.readAccounts(im.selected)
+	job.position, err = im.takeCompleteSnapshot(shares, func() (err error) {
+		if job.gtids, err = im.source.executedGTIDs(); err == nil {
+			job.accounts, err = im.source.readAccounts(im.selected)
+		}
 		return err
 	})
 	if err != nil {
@@ -384,11 +404,11 @@ func (im *importer) clearTarget(job *copyJob, earlier *state, isSlave bool) (*st
 		}
 	}
 	s := &state{source: im.sourceName(), phase: phaseCopying, position: job.position, databases: job.schema.databaseNames(), accounts: added,
-		doubt: im.source.inexactLogging()}
+		gtids: job.gtids, doubt: im.source.inexactLogging()}
 	if err := im.writeState(s); err != nil {
 		return nil, err
 	}
-	return s, dropDatabases(target, s.databases)
+	return s, cmp.Or(dropDatabases(target, s.databases), im.forgetPending())
 }
 
 // undo removes an incomplete copy, and tells the operator in which state the target is.

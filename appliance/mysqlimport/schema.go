@@ -170,13 +170,14 @@ func (c *conn) listObjects(db string, selected *selection) (list []objectName, e
 	if err != nil {
 		return nil, err
 	}
+	slices.SortStableFunc(triggers, func(a, b record) int { return cmp.Compare(a["table"], b["table"]) })
 	for _, r := range triggers {
 		if !selected.skips(db + "." + r["table"]) {
 			add("TRIGGER", r["trigger"])
 		}
 	}
-	for _, query := range []string{"SELECT type, name FROM mysql.proc", "SELECT 'EVENT' AS type, name FROM mysql.event"} {
-		stored, err := c.records(query + " WHERE db = " + quoteString(db))
+	for _, query := range []string{"SELECT type, name" + c.storedRows("PROCEDURE", db), "SELECT 'EVENT' AS type, name" + c.storedRows("EVENT", db)} {
+		stored, err := c.records(query)
 		if err != nil && !hasCode(err, codeNoSuchTable) {
 			return nil, err
 		}
@@ -184,7 +185,12 @@ func (c *conn) listObjects(db string, selected *selection) (list []objectName, e
 			add(r["type"], r["name"])
 		}
 	}
-	slices.SortFunc(list, func(a, b objectName) int { return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.name, b.name)) })
+	slices.SortStableFunc(list, func(a, b objectName) int {
+		if a.kind == "TRIGGER" && b.kind == "TRIGGER" { // they fire in the order of their creation
+			return 0
+		}
+		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.name, b.name))
+	})
 	return list, nil
 }
 
@@ -199,10 +205,14 @@ func (s *server) readTable(sc *schema, n objectName, status record) error {
 	if t.columns, err = s.readColumns(n); err != nil {
 		return err
 	}
-	if s.isNewer() {
-		for _, reason := range t.translate() {
-			sc.refuse(n, reason)
-		}
+	var reasons []string
+	if s.forTarget8 {
+		reasons = t.translateFor8(s.is8)
+	} else if s.isNewer() {
+		reasons = t.translate()
+	}
+	for _, reason := range reasons {
+		sc.refuse(n, reason)
 	}
 	sc.tables = append(sc.tables, t)
 	return nil
@@ -230,9 +240,12 @@ func (s *server) readProgram(sc *schema, n objectName) error {
 		sqlMode: r["sql_mode"], timeZone: cmp.Or(r["time_zone"], "+00:00"), clientCharset: oldCharsetName(r["character_set_client"]),
 		connectionCollation: oldCharsetName(r["collation_connection"]), databaseCollation: oldCharsetName(r["database collation"]),
 	}
+	if s.forTarget8 && !s.is8 {
+		p.sqlMode = modeFor8(p.sqlMode)
+	}
 	sc.programs = append(sc.programs, p)
 	if n.kind == "EVENT" { // CREATE EVENT drops or disables an event whose time has passed, even if it has not run
-		p.timestamp, err = s.value("UNIX_TIMESTAMP(created)" + p.storedRow() + " AND (execute_at IS NOT NULL OR ends < UTC_TIMESTAMP())")
+		p.timestamp, err = s.value("UNIX_TIMESTAMP(created)" + s.storedRow(p) + " AND (execute_at IS NOT NULL OR ends < UTC_TIMESTAMP())")
 		if err != nil {
 			return err
 		}
@@ -240,13 +253,30 @@ func (s *server) readProgram(sc *schema, n objectName) error {
 	return s.convertHeader(p)
 }
 
-// storedRow returns the FROM and WHERE clauses that select the row of a routine or event.
-func (p *program) storedRow() string {
-	where := " WHERE db = " + quoteString(p.database) + " AND name = " + quoteString(p.name)
-	if p.kind == "EVENT" {
-		return " FROM mysql.event" + where
+// storedRows returns the FROM and WHERE clauses that select a database's events, or else its routines. MySQL 8 shows an
+// event's end in the event's time zone, which is at most 14 hours ahead of UTC.
+func (c *conn) storedRows(kind, db string) string {
+	from := "mysql.proc"
+	switch {
+	case c.is8 && kind == "EVENT":
+		from = "(SELECT BINARY event_schema db, event_name name, event_comment comment, definer, created, execute_at, ends - INTERVAL 14 HOUR ends " +
+			"FROM information_schema.events WHERE event_schema = " + quoteString(db) + ") e"
+	case c.is8:
+		from = "(SELECT BINARY routine_schema db, routine_name name, routine_comment comment, definer, routine_type type, dtd_identifier result " +
+			"FROM information_schema.routines WHERE routine_schema = " + quoteString(db) + ") r"
+	case kind == "EVENT":
+		from = "mysql.event"
 	}
-	return " FROM mysql.proc" + where + " AND type = " + quoteString(p.kind)
+	return " FROM " + from + " WHERE db = " + quoteString(db)
+}
+
+// storedRow is storedRows for one routine or event.
+func (c *conn) storedRow(p *program) string {
+	clauses := c.storedRows(p.kind, p.database) + " AND name = " + quoteString(p.name)
+	if p.kind == "EVENT" {
+		return clauses
+	}
+	return clauses + " AND type = " + quoteString(p.kind)
 }
 
 // convertHeader converts a routine's or event's header to the character set of its body. SHOW CREATE uses UTF-8 for
@@ -255,9 +285,12 @@ func (c *conn) convertHeader(p *program) error {
 	if isASCII(p.create) || p.kind == "VIEW" || p.kind == "TRIGGER" || strings.HasPrefix(p.clientCharset, "utf8") || p.clientCharset == "binary" {
 		return nil
 	}
-	r, err := c.record("SELECT *" + p.storedRow())
+	r, err := c.record("SELECT *" + c.storedRow(p))
 	if err != nil {
 		return err
+	}
+	if c.is8 {
+		return c.convertHeaderParts(p, r)
 	}
 	header, found := strings.CutSuffix(p.create, r["body"])
 	if !found || r == nil {
@@ -272,6 +305,27 @@ func (c *conn) convertHeader(p *program) error {
 		p.create = header[:start] + converted + r["body"]
 	}
 	return err
+}
+
+var nonASCII = regexp.MustCompile(`[^\x00-\x7f]+`)
+
+// convertHeaderParts is convertHeader for MySQL 8, which does not show where the body begins.
+func (c *conn) convertHeaderParts(p *program, r record) error {
+	parts, done, rest := r["result"]+" "+r["comment"], "", p.create
+	if p.kind == "EVENT" {
+		parts = r["definer"] + " " + p.name + parts
+	}
+	for _, text := range nonASCII.FindAllString(parts, -1) {
+		converted, err := c.value("CONVERT(" + quoteString(text) + " USING " + p.clientCharset + ")")
+		if err != nil {
+			return err
+		}
+		if before, after, found := strings.Cut(rest, text); found {
+			done, rest = done+before+converted, after
+		}
+	}
+	p.create = done + rest
+	return nil
 }
 
 var autoIncrementOption = regexp.MustCompile(` AUTO_INCREMENT=\d+`)

@@ -1,6 +1,7 @@
 package mysqlimport
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -13,10 +14,11 @@ import (
 // A server is one side of an import: a control connection, and the global variables at its start.
 type server struct {
 	*conn
-	endpoint  *Endpoint
-	variables map[string]string
-	isPanda   bool   // whichever version it reports
-	zoneProbe string // two times in the system time zone, whose name is ambiguous
+	endpoint   *Endpoint
+	variables  map[string]string
+	isPanda    bool   // whichever version it reports
+	forTarget8 bool   // definitions and accounts are read for a target with the personality 8.4
+	zoneProbe  string // two times in the system time zone, whose name is ambiguous
 }
 
 func connect(ctx context.Context, side string, e *Endpoint) (*server, error) {
@@ -33,6 +35,8 @@ func connect(ctx context.Context, side string, e *Endpoint) (*server, error) {
 	for _, r := range list {
 		s.variables[r["variable_name"]] = r["value"]
 	}
+	s.variables["tx_isolation"] = cmp.Or(s.variables["tx_isolation"], s.variables["transaction_isolation"])
+	s.forTarget8 = c.is8
 	s.isPanda = strings.Contains(s.variables["version"], "panda") || c.exec("DO @@panda_reported_version") == nil
 	s.zoneProbe, err = c.value(fmt.Sprintf("CONCAT(CONVERT_TZ('%d-01-15', '+00:00', 'SYSTEM'), CONVERT_TZ('%[1]d-07-15', '+00:00', 'SYSTEM'))", time.Now().Year()))
 	if err != nil {
@@ -51,10 +55,14 @@ func (s *server) isNewer() bool {
 
 func (s *server) checkVersion() error {
 	v := s.variables["version"]
-	if s.isMariaDB() || strings.HasPrefix(v, "5.5.") || strings.HasPrefix(v, "5.6.") || strings.HasPrefix(v, "5.7.") {
+	if s.is8 && !s.forTarget8 {
+		return fmt.Errorf("the %s has version %s, but the target behaves like MySQL 5.5, which has other collations, constraints and accounts. "+
+			"Start the target on a new directory with --mysql-version 8.4 (for panda mysqld: --panda-mysql-version=8.4), or convert its directory with panda convert", s.side, v)
+	}
+	if s.is8 && strings.HasPrefix(v, "8.") || s.isMariaDB() || strings.HasPrefix(v, "5.5.") || strings.HasPrefix(v, "5.6.") || strings.HasPrefix(v, "5.7.") {
 		return nil
 	}
-	return fmt.Errorf("the %s has version %s; MySQL 5.5 to 5.7 and MariaDB can be imported", s.side, v)
+	return fmt.Errorf("the %s has version %s; MySQL 5.5 to 8.4 and MariaDB can be imported", s.side, v)
 }
 
 // checkPrivileges refuses an account that lacks global privileges. A server would silently hide objects from such an
@@ -144,12 +152,20 @@ var unloggedVariables = []string{"system_time_zone", "group_concat_max_len", "di
 var behaviourVariables = append([]string{"sql_mode", "time_zone", "collation_server", "tx_isolation", "event_scheduler", "max_allowed_packet",
 	"auto_increment_increment", "auto_increment_offset", "default_storage_engine", "ft_min_word_len"}, unloggedVariables...)
 
+// behaviourVariablesOf8 are compared in addition if the target has the personality 8.4.
+var behaviourVariablesOf8 = []string{"explicit_defaults_for_timestamp", "default_collation_for_utf8mb4", "innodb_ft_min_token_size", "innodb_ft_enable_stopword",
+	"innodb_ft_server_stopword_table", "mandatory_roles", "activate_all_roles_on_login", "partial_revokes", "default_password_lifetime",
+	"require_secure_transport", "sql_generate_invisible_primary_key", "sql_require_primary_key"}
+
 func differingVariables(source, target *server, names []string) (list []string) {
 	for _, name := range names {
 		want, ok := source.variables[name]
-		differs := ok && want != target.variables[name]
+		differs := ok && oldCharsetName(want) != oldCharsetName(target.variables[name])
 		if name == "system_time_zone" {
 			differs = source.variables["time_zone"] == "SYSTEM" && source.zoneProbe != target.zoneProbe
+		}
+		if name == "tx_isolation" && target.is8 {
+			name = "transaction_isolation"
 		}
 		if differs {
 			list = append(list, name+"="+quoteString(want))

@@ -32,7 +32,7 @@ func (p Position) compare(q Position) int {
 }
 
 func (c *conn) masterPosition() (Position, error) {
-	r, err := c.record("SHOW MASTER STATUS")
+	r, err := c.record(c.inOwnTerms("SHOW MASTER STATUS"))
 	return parsePosition(r["file"], r["position"]), err
 }
 

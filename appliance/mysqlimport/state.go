@@ -22,6 +22,7 @@ type state struct {
 	source    string
 	phase     string
 	position  Position
+	gtids     string // the source's gtid_executed at that position
 	databases []string
 	accounts  []accountName
 
@@ -47,6 +48,8 @@ func readState(c *conn) (*state, error) {
 			s.position.File = value
 		case "binlog offset":
 			s.position.Offset = parsePosition("", value).Offset
+		case "gtids":
+			s.gtids = value
 		case "doubt":
 			s.doubt = value
 		case "database":
@@ -75,6 +78,7 @@ func (s *state) write(c *conn) error {
 	add("phase", s.phase)
 	add("binlog file", s.position.File)
 	add("binlog offset", strconv.FormatUint(s.position.Offset, 10))
+	add("gtids", s.gtids)
 	add("doubt", s.doubt)
 	for _, name := range s.databases {
 		add("database", name)
@@ -84,7 +88,7 @@ func (s *state) write(c *conn) error {
 	}
 	const table = stateDatabase + ".state"
 	return c.exec("CREATE DATABASE IF NOT EXISTS " + stateDatabase + "; CREATE TABLE IF NOT EXISTS " + table +
-		" (name VARCHAR(16) NOT NULL, value VARCHAR(512) NOT NULL) ENGINE=InnoDB CHARSET=utf8 COMMENT='an unfinished panda import'; " +
+		" (name VARCHAR(16) NOT NULL, value MEDIUMTEXT NOT NULL) ENGINE=InnoDB CHARSET=utf8 COMMENT='an unfinished panda import'; " +
 		"BEGIN; DELETE FROM " + table + "; INSERT INTO " + table + " VALUES " + strings.Join(rows, ", ") + "; COMMIT")
 }
 

@@ -24,6 +24,7 @@ func (im *importer) switchOver(ctx context.Context, s *state) error {
 		return im.switchWithoutSource(ctx, s, err)
 	}
 	defer source.close()
+	source.forTarget8 = im.target.is8
 	at, err := im.catchUp(ctx, source)
 	if err != nil {
 		return err
@@ -101,7 +102,7 @@ func (im *importer) switchWithoutSource(ctx context.Context, s *state, cause err
 // endReplication stops the slave permanently. If the argument `source` is not nil, each event gets the status that it
 // has on the source.
 func (im *importer) endReplication(at Position, source *server) (err error) {
-	if err := im.confirmLock(); err != nil {
+	if err := cmp.Or(im.confirmLock(), im.checkNonePending()); err != nil {
 		return err
 	}
 	if source != nil {
@@ -124,8 +125,9 @@ func (im *importer) endReplication(at Position, source *server) (err error) {
 		im.config.Note(fmt.Sprintf("switching back will not be possible, because the source cannot follow the target: %v", err))
 		return nil
 	}
-	im.result.TargetPosition = own
-	return nil
+	im.result.TargetPosition, im.result.SourceIs8 = own, im.source.is8
+	im.result.TargetGTIDs, err = im.ownGTIDs(source)
+	return err
 }
 
 // checkOneLog fails if a database of the target is spread, and so is missing from the home shard's binary log. Each shard
@@ -149,13 +151,13 @@ func (im *importer) checkOneLog() error {
 // enableEvents enables the disabled events by recreating them. ALTER EVENT would replace their definers and modes.
 func (im *importer) enableEvents(source *server) error {
 	events, err := im.target.records("SELECT e.EVENT_SCHEMA AS db, e.EVENT_NAME AS name, s.DEFAULT_COLLATION_NAME AS c FROM information_schema.EVENTS e " +
-		"JOIN information_schema.SCHEMATA s ON BINARY s.SCHEMA_NAME = BINARY e.EVENT_SCHEMA WHERE e.STATUS = 'SLAVESIDE_DISABLED'")
+		"JOIN information_schema.SCHEMATA s ON BINARY s.SCHEMA_NAME = BINARY e.EVENT_SCHEMA WHERE e.STATUS LIKE '%SIDE_DISABLED'")
 	if err != nil {
 		return err
 	}
 	for _, r := range events {
 		n := objectName{"EVENT", r["db"], r["name"]}
-		sc := &schema{databases: []database{{n.database, r["c"]}}}
+		sc := &schema{databases: []database{{n.database, oldCharsetName(r["c"])}}}
 		const noSuchEvent = 1539
 		if err := source.readProgram(sc, n); hasCode(err, noSuchEvent) {
 			continue // the event did not come from the source

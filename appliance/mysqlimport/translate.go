@@ -2,7 +2,10 @@ package mysqlimport
 
 import (
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
 // The patterns apply to statements after maskQuoted has blanked their quoted parts.
@@ -46,6 +49,39 @@ func (t *table) translate() (reasons []string) {
 	})
 	t.create = replaceUnquoted(t.create, storageOptions, "")
 	return reasons
+}
+
+var (
+	utf8mb4Clause  = regexp.MustCompile(`( CHARACTER SET | DEFAULT CHARSET=)utf8mb4( COLLATE)?`)
+	mariaDBComment = regexp.MustCompile(`/\*(M!\d*|!\d{6}) [^*]*\*/`)
+	displayWidth   = regexp.MustCompile(`^(\w*int)\(\d+\)( unsigned)?$|^(year)\(4\)$`)
+)
+
+// translateFor8 is like `translate`, for the personality 8.4. Before MySQL 8, utf8mb4 had another default collation.
+func (t *table) translateFor8(from8 bool) (reasons []string) {
+	if at := mariaDBComment.FindStringIndex(maskQuoted(t.create)); at != nil {
+		reasons = append(reasons, "it uses a feature of MariaDB: "+t.create[at[0]:at[1]])
+	}
+	t.create = editUnquoted(replaceUnquoted(t.create, storageOptions, ""), utf8mb4Clause, func(match string) string {
+		if from8 || strings.HasSuffix(match, "COLLATE") {
+			return match
+		}
+		return match + " COLLATE utf8mb4_general_ci"
+	})
+	return reasons
+}
+
+// asShownBy8 removes what MySQL 8 and older servers show differently for the same column.
+func (c column) asShownBy8() column {
+	c.sqlType = strings.Replace(displayWidth.ReplaceAllString(c.sqlType, "$1$2$3"), "geometrycollection", "geomcollection", 1)
+	c.extra = strings.TrimSpace(strings.TrimPrefix(c.extra, "default_generated"))
+	return c
+}
+
+// modeFor8 removes the modes that MySQL 8 lacks. A stored sql_mode also lists the parts of each combined mode.
+func modeFor8(mode string) string {
+	legacy := splitList(variables.FormatMode(variables.LegacyModes))
+	return strings.Join(slices.DeleteFunc(splitList(mode), func(name string) bool { return name == "ANSI" || slices.Contains(legacy, name) }), ",")
 }
 
 func replaceUnquoted(statement string, pattern *regexp.Regexp, with string) string {

@@ -46,7 +46,7 @@ func TestTranslateAccount(t *testing.T) {
 		{record{"user": "PUBLIC", "is_role": "Y", "select_priv": "Y"}, "", true},
 	} {
 		a := &account{accountName: accountName{user: c.row["user"]}, rows: map[string][]record{"user": {c.row}}}
-		if a.translate(); c.row["password"] != c.want || (a.refusal != "") != c.refused {
+		if new(server{conn: &conn{}}).translateAccount(a); c.row["password"] != c.want || (a.refusal != "") != c.refused {
 			t.Errorf("got %v, %q; want %s", c.row, a.refusal, c.want)
 		}
 	}

@@ -61,7 +61,9 @@ func (v *verifier) run(ctx context.Context) (err error) {
 		return err
 	}
 	if follows {
-		defer func() { err = cmp.Or(err, v.target.exec("STOP SLAVE SQL_THREAD; START SLAVE SQL_THREAD")) }()
+		defer func() {
+			err = cmp.Or(err, v.target.exec(v.target.inOwnTerms("STOP SLAVE SQL_THREAD; START SLAVE SQL_THREAD")))
+		}()
 		if err := v.align(ctx, shares); err != nil {
 			return err
 		}
@@ -91,13 +93,13 @@ func (v *verifier) align(ctx context.Context, shares []*share) error {
 	// Let the target catch up first, because the snapshot locks the non-transactional tables.
 	at, err := v.catchUp(ctx, v.source)
 	if err == nil {
-		err = v.target.exec("STOP SLAVE SQL_THREAD")
+		err = v.target.exec(v.target.inOwnTerms("STOP SLAVE SQL_THREAD"))
 	}
 	if err == nil {
 		at, err = v.source.takeSnapshot(shares, func() error { return nil })
 	}
 	if err == nil {
-		err = v.target.exec(fmt.Sprintf("START SLAVE SQL_THREAD UNTIL MASTER_LOG_FILE = %s, MASTER_LOG_POS = %d", quoteString(at.File), at.Offset))
+		err = v.target.exec(fmt.Sprintf(v.target.inOwnTerms("START SLAVE SQL_THREAD UNTIL MASTER_LOG_FILE = %s, MASTER_LOG_POS = %d"), quoteString(at.File), at.Offset))
 	}
 	if err == nil {
 		v.comparison.Position, err = v.target.awaitPosition(ctx, at)
@@ -163,7 +165,7 @@ func (v *verifier) compareTable(source, target *conn, t *table, pace *pacer) err
 	} else if err != nil {
 		return err
 	}
-	if difference := compareColumns(t.columns, columns); difference != "" {
+	if difference := target.compareColumns(t.columns, columns); difference != "" {
 		v.differs(t, difference)
 		return nil
 	}

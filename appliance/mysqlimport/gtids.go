@@ -1,0 +1,54 @@
+package mysqlimport
+
+import (
+	"fmt"
+	"strings"
+)
+
+func (s *server) hasGTIDs() bool { return s.variables["gtid_mode"] == "ON" }
+
+// executedGTIDs returns "" unless the server has GTIDs.
+func (s *server) executedGTIDs() (string, error) {
+	if !s.hasGTIDs() {
+		return "", nil
+	}
+	return s.value("@@global.gtid_executed")
+}
+
+// positionOptions returns the options of CHANGE MASTER that continue after the copy. If both servers have GTIDs, it
+// first tells the target which transactions the copy contains.
+func (im *importer) positionOptions(s *state) (string, error) {
+	if s.gtids == "" || !im.target.hasGTIDs() {
+		options := fmt.Sprintf("MASTER_LOG_FILE = %s, MASTER_LOG_POS = %d", quoteString(s.position.File), s.position.Offset)
+		if im.target.is8 {
+			options += ", MASTER_AUTO_POSITION = 0"
+		}
+		return options, nil
+	}
+	missing, err := im.target.value("GTID_SUBTRACT(" + quoteString(s.gtids) + ", @@global.gtid_executed)")
+	if err == nil && missing != "" {
+		err = im.target.exec("SET GLOBAL gtid_purged = " + quoteString("+"+missing))
+	}
+	return "MASTER_AUTO_POSITION = 1", err
+}
+
+// noteGTIDModes warns of settings that would keep the source from following the target later.
+func (im *importer) noteGTIDModes() {
+	if from, to := im.source.variables["gtid_mode"], im.target.variables["gtid_mode"]; im.source.is8 && from != to {
+		im.config.Note("gtid_mode is " + from + " on the source and " + to + " on the target, so the target follows by file and position; " +
+			"give the target the source's gtid_mode if you want to be able to switch back")
+	}
+}
+
+// ownGTIDs returns the transactions that only the target has at the switch-over, such as those of the copy.
+func (im *importer) ownGTIDs(source *server) (string, error) {
+	if source == nil || !source.hasGTIDs() || !im.target.hasGTIDs() {
+		return "", nil
+	}
+	executed, err := source.executedGTIDs()
+	if err != nil {
+		return "", err
+	}
+	own, err := im.target.value("GTID_SUBTRACT(@@global.gtid_executed, " + quoteString(executed) + ")")
+	return strings.ReplaceAll(own, "\n", ""), err
+}

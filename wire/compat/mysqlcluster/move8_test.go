@@ -1,0 +1,178 @@
+package mysqlcluster
+
+import (
+	"bufio"
+	"bytes"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
+)
+
+// startWithSource8 starts a cluster with the personality 8.4, and MySQL 8.4. Both have GTIDs.
+func startWithSource8(t *testing.T) (*Cluster, *mysqld.Server) {
+	testenv.LongOnly(t)
+	options := filepath.Join(t.TempDir(), "my.cnf")
+	if err := os.WriteFile(options, []byte("[mysqld]\nlog-bin\ngtid-mode=ON\nenforce-gtid-consistency=ON\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c := Start(t, Options{Args: func(int) []string { return []string{"--mysql-version", "8.4", "--mysql-config", options} }})
+	source := mysqld.StartMySQL84(t, t.TempDir(), "--skip-networking=0", "--bind-address="+c.IP(masterHost), fmt.Sprint("--port=", Port), "--skip-name-resolve",
+		"--server-id=77", "--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--innodb-flush-log-at-trx-commit=0", "--sync-binlog=0")
+	source.Must("CREATE USER mover IDENTIFIED BY 'secret'; GRANT ALL ON *.* TO mover")
+	return c, source
+}
+
+// awaitGTIDs waits until a replica has the transactions of its source. The functions run a query on each.
+func awaitGTIDs(t *testing.T, source, replica func(string) string) {
+	t.Helper()
+	question := "SELECT GTID_SUBSET('" + source("SELECT @@gtid_executed") + "', @@gtid_executed)"
+	testenv.Await(t, "the source's transactions", func() bool { return replica(question) == "1" }, func() string { return replica("SHOW REPLICA STATUS") })
+}
+
+// A wagtail is a Wagtail project in a folder. Its programs run without a network.
+type wagtail struct {
+	t   *testing.T
+	dir string
+}
+
+func (s wagtail) command(program, script string, args ...string) *exec.Cmd {
+	script, _ = filepath.Abs(script)
+	cmd := exec.CommandContext(s.t.Context(), "unshare", append([]string{"-n", program, script}, args...)...)
+	cmd.Dir, cmd.Env = s.dir, append(os.Environ(), "PATH="+filepath.Join(mysqld.Home(s.t, "django-5.2"), "bin")+":"+os.Getenv("PATH"))
+	return cmd
+}
+
+// editDuring edits pages through a socket before, while and after the callback runs.
+func (s wagtail) editDuring(socket string, round uint64, meanwhile func()) {
+	var messages bytes.Buffer
+	cmd := s.command("python", "testdata/wagtail_edit.py", fmt.Sprint(testenv.Seed(s.t)+round), socket)
+	cmd.Stderr = &messages
+	input, _ := cmd.StdinPipe()
+	output, _ := cmd.StdoutPipe()
+	if err := cmd.Start(); err != nil {
+		s.t.Fatal(err)
+	}
+	lines, edits := bufio.NewScanner(output), 0
+	for ; lines.Scan(); edits++ {
+		if edits == 3 {
+			meanwhile()
+		} else if edits == 15 {
+			input.Close()
+		}
+	}
+	if err := cmd.Wait(); err != nil {
+		s.t.Fatalf("%v\n%s", err, &messages)
+	}
+	s.t.Logf("Wagtail made %d edits", edits)
+}
+
+// importUntil starts panda import, and returns once the cluster follows. The returned function switches over.
+func importUntil(t *testing.T, c *Cluster, n *Node, from, to string) (switchOver func() string) {
+	cmd := c.Command(n.Number, n.Binary, "import", "--from", from, "--to", to)
+	output, _ := cmd.StdoutPipe()
+	cmd.Stderr = cmd.Stdout
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { cmd.Process.Kill() })
+	var printed bytes.Buffer
+	for lines := bufio.NewScanner(io.TeeReader(output, &printed)); !strings.Contains(lines.Text(), "the copy is complete, and"); {
+		if !lines.Scan() {
+			t.Fatalf("the import ended: %s", &printed)
+		}
+	}
+	return func() string {
+		cmd.Process.Signal(os.Interrupt)
+		io.Copy(&printed, output)
+		if err := cmd.Wait(); err != nil {
+			t.Fatalf("%v: %s", err, &printed)
+		}
+		return printed.String()
+	}
+}
+
+// TestWagtailMovesInAndBack moves a site that is being edited from MySQL 8.4 into a cluster, whose leader is killed
+// meanwhile, and then back.
+func TestWagtailMovesInAndBack(t *testing.T) {
+	c, source := startWithSource8(t)
+	source.Must("CREATE DATABASE app")
+	s, n := wagtail{t, t.TempDir()}, c.Follower()
+	if out, err := s.command("sh", "../mysql8/testdata/project.sh", "wagtail", source.Socket()).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	onMySQL, onPanda := func(q string) string { return serverText(t, source, q) }, func(q string) string { return n.Query("%s", q) }
+	mysql, panda := fmt.Sprintf("mysql://mover:secret@%s:%d", c.IP(masterHost), Port), "mysql://root@"+n.Address(Port)
+	verify := func(from, to string) { t.Log(runPanda(t, n, "import", "--verify", "--from", from+"/app", "--to", to)) }
+
+	var switchOver func() string
+	s.editDuring(source.Socket(), 0, func() {
+		switchOver = importUntil(t, c, n, mysql, panda)
+		leader := c.Leader(0)
+		leader.Kill()
+		c.Leader(0)
+		leader.Start()
+		c.AwaitSettled()
+		verify(mysql, panda)
+	})
+	printed := switchOver()
+	t.Log(printed)
+	verify(mysql, panda)
+
+	source.Must("%s; SET GLOBAL super_read_only = 1; CHANGE REPLICATION SOURCE TO SOURCE_HOST='%s', SOURCE_USER='mover', SOURCE_PASSWORD='secret', "+
+		"GET_SOURCE_PUBLIC_KEY=1, SOURCE_AUTO_POSITION=1; START REPLICA", regexp.MustCompile(`SET GLOBAL gtid_purged.*`).FindString(printed), c.IP(n.Number))
+	s.editDuring(n.Socket(), 1, func() {
+		n.Must("ALTER TABLE app.home_homepage ADD note JSON DEFAULT (JSON_ARRAY()); CREATE TABLE app.titles SELECT title FROM app.wagtailcore_page")
+		awaitGTIDs(t, onPanda, onMySQL)
+		verify(panda, mysql)
+	})
+	awaitGTIDs(t, onPanda, onMySQL)
+	source.Must("STOP REPLICA; RESET REPLICA ALL; SET GLOBAL read_only = 0")
+	verify(panda, mysql)
+	if err := c.CheckReplicas(Status{}); err != nil {
+		t.Error(err)
+	}
+	s.editDuring(source.Socket(), 2, func() {})
+}
+
+// The groups that only MySQL 8 logs are applied once in each shard, although leaders are killed.
+func TestSpreadReplicaOfMySQL8(t *testing.T) {
+	c, source := startWithSource8(t)
+	n, databases := c.Nodes[0], []string{"own", "tenant_0", "tenant_1"}
+	n.Order("spread", "tenant%", "--shards", "2")
+	n.Must("CHANGE REPLICATION SOURCE TO SOURCE_HOST='%s', SOURCE_USER='mover', SOURCE_PASSWORD='secret', SOURCE_SSL=1, SOURCE_AUTO_POSITION=1; START REPLICA", c.IP(masterHost))
+	for _, name := range databases {
+		source.Must("CREATE DATABASE %s; CREATE TABLE %[1]s.trail (n INT, KEY ((n + 1))); CREATE TABLE %[1]s.list (id INT PRIMARY KEY) SELECT 1 id, JSON_ARRAY(REPEAT('x', 99)) j", name)
+	}
+	catchUp := func() {
+		awaitGTIDs(t, func(q string) string { return serverText(t, source, q) }, func(q string) string { return n.Query("%s", q) })
+	}
+	catchUp()
+	awaitBalance(t, c)
+	for round := range 3 {
+		source.Must("SET binlog_row_value_options = PARTIAL_JSON; XA START 'x'; INSERT own.trail VALUES (-1); INSERT tenant_1.trail VALUES (-1); XA END 'x'; XA PREPARE 'x'")
+		for i := range 45 {
+			source.Must("USE %s; SET binlog_transaction_compression = %d; BEGIN; INSERT trail VALUES (%d); UPDATE tenant_0.list SET j = JSON_SET(j, '$[999]', %[3]d); COMMIT", databases[i%3], i%2, i)
+			if i%10 == 0 {
+				source.Must("CREATE TABLE copy_%d_%d SELECT * FROM list", round, i)
+			}
+		}
+		leader := c.Leader(round % 2)
+		leader.Kill()
+		source.Must("XA COMMIT 'x'")
+		leader.Start()
+		c.AwaitSettled()
+		catchUp()
+	}
+	runPanda(t, n, "import", "--verify", "--from", fmt.Sprintf("mysql://mover:secret@%s:%d", c.IP(masterHost), Port), "--to", "mysql://root@"+n.Address(Port))
+	if err := c.CheckReplicas(Status{}); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,31 @@
+"""Edits pages until its input ends, and prints a line for each edit. Arguments: a seed, and MySQL's socket."""
+import os
+import random
+import select
+import sys
+
+import django
+from django.conf import settings
+
+sys.path.insert(0, ".")
+os.environ["DJANGO_SETTINGS_MODULE"] = "project.settings.dev"
+settings.DATABASES["default"]["HOST"] = sys.argv[2]
+django.setup()
+
+from home.models import HomePage
+from wagtail.models import Page
+
+random.seed(sys.argv[1])
+while not select.select([sys.stdin], [], [], 0.2)[0]:
+    word = "word%x" % random.getrandbits(40)
+    pages = list(HomePage.objects.order_by("id"))
+    page = random.choice(pages)
+    if len(pages) > 8 and page.is_leaf():
+        page.delete()
+    else:
+        if random.random() < 0.6:
+            page = page.add_child(instance=HomePage(title="New", slug=word))
+        page.title = f"Bambus 🐼 {word}"
+        page.save_revision().publish()
+        assert [found.id for found in Page.objects.search(word)] == [page.id]
+    print(word, flush=True)
