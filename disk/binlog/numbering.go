@@ -141,3 +141,15 @@ func (l *Log) Resume(p *Progress) {
 		l.numbering = numbering{checksum: p.Checksum, published: p.Sequence, sequence: p.Sequence, lastCommitted: p.Sequence}
 	}
 }
+
+// AppendComment appends a group whose statement is only a comment. MySQL 8.4 records the GTID of such a group only if
+// the group is a transaction.
+func (l *Log) AppendComment(dst []byte, h Header, q Query) []byte {
+	if !l.IsNewer() {
+		return AppendQuery(dst, h, &q)
+	}
+	for _, q.Text = range [][]byte{[]byte("BEGIN"), q.Text, []byte("COMMIT")} {
+		dst = AppendQuery(dst, h, &q)
+	}
+	return dst
+}

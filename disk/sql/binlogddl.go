@@ -247,7 +247,7 @@ func (l *sessionLog) describeDropSchema(d *loggedDDL, name string) {
 	}
 	d.compose = func() []byte {
 		if s := l.session.server; s.moves.state(name) == MoveSwitched { // slaves keep their copy
-			d.Failure = nil
+			d.Failure, d.IsComment = nil, true
 			return fmt.Appendf(nil, "/* This database has moved to shard %d, whose binary log has its further changes. */", s.shardOf(name))
 		}
 		if d.Failure == nil {
@@ -683,6 +683,9 @@ func (s *Server) logOwnStatement(schema, text string) error {
 	}
 	q := binlog.Query{Schema: schema, Text: []byte(text), ClientCharset: utf8ID, ConnectionCollation: utf8ID, ServerCollation: uint16(s.variables.Number("collation_server")),
 		UTF8MB4Collation: shared.Log.UTF8MB4Collation()}
+	if strings.HasPrefix(text, replayNote) {
+		return shared.Log.Write(&binlog.Group{Head: shared.Log.AppendComment(nil, shared.Log.Header(), q)})
+	}
 	return shared.Log.Write(&binlog.Group{Head: binlog.AppendQuery(nil, shared.Log.Header(), &q)})
 }
 

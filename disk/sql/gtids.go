@@ -90,7 +90,9 @@ func (s *Server) checkGTIDMode(to gtid.Mode) error {
 func (s *Server) newlyPurged(value string) (gtid.Set, error) {
 	text, adds := strings.CutPrefix(strings.TrimSpace(value), "+")
 	more, err := gtid.Parse(text)
-	if err != nil {
+	if errors.Is(err, gtid.ErrMalformed) {
+		return more, errno.New(errno.WrongValueForVar, "gtid_purged", value)
+	} else if err != nil {
 		return more, functions.GTIDError(err, errno.MalformedGtidSet, value)
 	}
 	if !adds {

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Puts programs that read a master's binary log into .cache/peers, for the long tier of
 # wire/compat/mysqlslave: MySQL 8.0 and 8.4, Percona Toolkit, mydumper, MariaDB's clients,
-# gh-ost, Debezium, and libraries for Python and Java.
+# Debezium, and libraries for Python and Java.
 # Debian's packages are unpacked and not installed.
 # It also installs the applications of wire/compat/mysql8.
 #
@@ -65,10 +65,6 @@ debezium() {
 	mvn -q -B -f "$work/pom.xml" org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies "-DoutputDirectory=$home"
 }
 
-ghost() {
-	(cd "$work" && GOFLAGS='' GOBIN=$home go install github.com/github/gh-ost/go/cmd/gh-ost@v1.1.7)
-}
-
 install mysql-8.0 "MySQL 8.0" mysql80
 install mysql-8.0-client "MySQL 8.0's clients" mysql80_client
 install mysql-8.4 "MySQL 8.4" mysql84
@@ -77,5 +73,4 @@ install mysql-tools "Percona Toolkit, mydumper, MariaDB's clients" tools
 install mysql-replication-python "python-mysql-replication" python_library
 install mysql-replication-java "mysql-binlog-connector-java" java_library
 install debezium "Debezium" debezium
-install gh-ost "gh-ost" ghost
 exit 0

@@ -19,6 +19,7 @@ type Definition struct {
 	InvokerUser, InvokerHost string
 	UsesZone                 bool
 	UsesMicroseconds         bool
+	IsComment                bool
 	UsesTemporary            bool
 	NewRules                 bool          // see binlog.FlagNewRules
 	InsertID                 uint64        // the insert_id from which ALTER TABLE numbers rows, or 0
@@ -79,6 +80,9 @@ func (r *Recorder) Event(d *Definition) []byte {
 	}
 	if d.generated {
 		adaptToGenerated(&q)
+	}
+	if d.IsComment {
+		return r.server.Log.AppendComment(nil, h, q)
 	}
 	return binlog.AppendQuery(r.definitionContext(d), h, &q)
 }

@@ -112,7 +112,7 @@ type summary struct {
 	tables    []tableUse
 	routines  []routineUse
 	variables []string             // user variables that it reads, in lower case
-	names     map[*ast.Column]bool // names that may be a program's variables, mapped to true if used in LIMIT; nil if not collected
+	names     map[*ast.Column]bool // names that may be a program's variables, mapped to true by markNumbers; nil if not collected
 }
 
 func (s *summary) reset() {
@@ -412,7 +412,12 @@ func (s *summary) addClauses(condition ast.Expr, order []ast.OrderItem, limit *a
 		return
 	}
 	s.traits |= unsafeLimit
-	for _, e := range [...]ast.Expr{limit.Offset, limit.Count} {
+	s.markNumbers(limit.Offset, limit.Count)
+}
+
+// markNumbers notes the places where the grammar takes a variable or a plain number, but no expression.
+func (s *summary) markNumbers(all ...ast.Expr) {
+	for _, e := range all {
 		if c, ok := e.(*ast.Column); ok && s.names != nil {
 			s.names[c] = true
 		}
@@ -433,7 +438,8 @@ func (s *summary) addNode(e ast.Expr) bool {
 	switch e := e.(type) {
 	case *ast.Column:
 		if s.names != nil && e.Table == "" {
-			s.names[e] = false
+			takesNumber := s.names[e] // a window call has marked it
+			s.names[e] = takesNumber
 		}
 	case *ast.UserVariable:
 		s.variables = append(s.variables, strings.ToLower(e.Name))
@@ -448,6 +454,11 @@ func (s *summary) addNode(e ast.Expr) bool {
 		s.addCall(e)
 	case *ast.WindowCall: // depends on the order of peers
 		s.traits |= needsRows | usesDivision
+		if e.Name == "ntile" {
+			s.markNumbers(e.Args...)
+		} else if (e.Name == "lead" || e.Name == "lag") && len(e.Args) > 1 {
+			s.markNumbers(e.Args[1])
+		}
 	case *ast.Aggregate:
 		if e.Name == "group_concat" { // depends on the row order and on group_concat_max_len
 			s.traits |= needsRows | usesGroupConcat

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -43,7 +44,7 @@ func (n *node) reach(source *node) {
 	file, offset := source.end()
 	n.await("the source's position", func() bool {
 		if failure := n.text(replicaErrors); failure != "" {
-			n.t.Fatalf("%s\n%s", failure, n.Log())
+			n.t.Fatal(failure)
 		}
 		return n.text(fmt.Sprintf("SELECT SOURCE_POS_WAIT('%s', %s, 1) >= 0", file, offset)) == "1"
 	})
@@ -223,7 +224,10 @@ func TestConvertedLog(t *testing.T) {
 // gh-ost changes a table under load. A twin table, which gets the same writes, shows whether any was lost.
 func TestGhost(t *testing.T) {
 	testenv.LongOnly(t)
-	ghost := filepath.Join(mysqld.Home(t, "gh-ost"), "gh-ost")
+	ghost, err := exec.LookPath("gh-ost")
+	if err != nil {
+		t.Skip("needs gh-ost in PATH")
+	}
 	source, replica := startSource(t, 1, gtidOptions...), startRealReplica(t, gtidOptions...)
 	replica.followSource(source, ", SOURCE_AUTO_POSITION=1")
 	source.Must(`CREATE DATABASE w; USE w;

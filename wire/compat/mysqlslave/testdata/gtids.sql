@@ -30,7 +30,6 @@ SET gtid_next = ANONYMOUS
 SET gtid_next = 'OTHER:0'
 SET gtid_next = 'OWN:5'
 SET gtid_next = 'OWN:6'
-SELECT WAIT_FOR_EXECUTED_GTID_SET('OWN:5', 1)
 INSERT INTO t VALUES (2)
 INSERT INTO t VALUES (3)
 SET gtid_next = 'OWN:5'
@@ -43,6 +42,7 @@ ROLLBACK
 SET gtid_next = 'OTHER:1'
 INSERT INTO t VALUES (1)
 SET gtid_next = 'OTHER:2'
+SELECT WAIT_FOR_EXECUTED_GTID_SET('OTHER:2', 1)
 BEGIN
 COMMIT
 SET gtid_next = 'OTHER:3'
