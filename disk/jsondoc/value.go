@@ -237,6 +237,11 @@ func (v Value) TypeName() string {
 	return kindNames[v.Kind()]
 }
 
+// IsTimestamp reports whether the value is a DateTime that was made from a TIMESTAMP.
+func (v Value) IsTimestamp() bool {
+	return v.Kind() == DateTime && disk.Type(v.data[0]) == disk.TypeTimestamp
+}
+
 // IsContainer reports whether the value is an array or an object.
 func (v Value) IsContainer() bool { return v.data != nil && v.tag <= tagLargeArray }
 

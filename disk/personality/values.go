@@ -21,3 +21,9 @@ func (p Personality) HasRevisedFunctions() bool { return p == MySQL84 }
 
 // HasBinaryBitOperations reports whether bit operations on binary strings work on bytes, rather than on numbers.
 func (p Personality) HasBinaryBitOperations() bool { return p == MySQL84 }
+
+// DerivesParameterTypes reports whether a ? takes its type from its context, rather than only from its value.
+func (p Personality) DerivesParameterTypes() bool { return p == MySQL84 }
+
+// ComparesJSONByValue reports whether IN and DISTINCT compare documents as = does, rather than their text.
+func (p Personality) ComparesJSONByValue() bool { return p == MySQL84 }

@@ -210,7 +210,8 @@ func (l *sessionLog) statement(tree ast.Statement, parameters []values.Value) re
 	if locals := s.calls.locals; locals != nil && locals.Source != nil {
 		return recorder.Statement{Tree: tree, Source: locals.Source, Locals: locals}
 	}
-	return recorder.Statement{Tree: tree, Reusable: s.stmt.astReusable, Text: l.text, Parameters: parameters}
+	return recorder.Statement{Tree: tree, Reusable: s.stmt.astReusable, Text: l.text, Parameters: parameters,
+		DerivesTypes: s.evalSession.Personality.DerivesParameterTypes()}
 }
 
 // dispatch is like Session.dispatch, but also writes to the binary log.

@@ -77,12 +77,12 @@ const planTTL = time.Second
 type parameterKind struct {
 	kind                   values.Kind
 	integer, binary, ascii bool  // for a string: whether it spells an integer, has no character set, and is ASCII
-	digits, scale          uint8 // of a decimal
+	digits, scale          uint8 // of a decimal; a time has only a scale
 }
 
 func parameterKindOf(v *values.Value) parameterKind {
 	_, integer := values.ParseCanonicalInteger(v)
-	kind := parameterKind{kind: v.Kind, integer: integer, binary: v.IsBinary(), ascii: v.IsASCII()}
+	kind := parameterKind{kind: v.Kind, integer: integer, binary: v.IsBinary(), ascii: v.IsASCII(), scale: v.Fraction()}
 	if v.Kind == values.DecimalKind {
 		d := v.Decimal()
 		kind.digits, kind.scale = d.IntDigits, d.Scale

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strings"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -162,10 +163,12 @@ func (p *Prepared) inOwnSchema(do func() error) error {
 }
 
 // convertParameter converts a string from the given collation to the connection's character set, in the same way as a
-// literal.
+// literal. It also marks the microseconds of a time as significant, if the personality keeps them.
 func (s *Session) convertParameter(v values.Value, from uint16) values.Value {
 	to := s.variables.Connection
 	switch {
+	case v.IsTemporal() && v.AsTemporal().Micros != 0 && s.evalSession.Personality.RoundsFractions():
+		return v.WithFraction(disk.FractionMax)
 	case v.Kind != values.String || v.IsBinary():
 		return v
 	case from == collation.Binary:

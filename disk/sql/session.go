@@ -358,7 +358,6 @@ func (s *Session) newPlanner(parameters []values.Value) *planner.Planner {
 	if s.calls.locals != nil {
 		p.Variable, p.VariableValues = s.calls.locals.Variable, s.calls.locals.Values
 	}
-	s.evalSession.ComparesFractions = s.server.variables.ReportsLaterVersion()
 	p.KeepsFractions = s.calls.locals != nil && s.calls.locals.KeepsFractions() || s.server.variables.ReportsLaterVersion()
 	s.addReadLocks(p)
 	s.addPrivilegeChecks(p)

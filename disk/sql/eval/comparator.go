@@ -74,8 +74,10 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	yearAsDate(y, x)
 	bindParameter(s, x, y)
 	bindParameter(s, y, x)
-	if err := cmp.Or(checkDateConstant(s, *x, *y), checkDateConstant(s, *y, *x)); err != nil && name != "IN" {
-		return c, err
+	if name != "IN" {
+		if err := cmp.Or(checkDateConstant(s, *x, y), checkDateConstant(s, *y, x)); err != nil {
+			return c, err
+		}
 	}
 	timeAsString(s, x, y)
 	timeAsString(s, y, x)
@@ -94,7 +96,9 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	}
 	switch {
 	case (a.Fraction+b.Fraction > 0 || s.Personality.RoundsFractions()) && a.IsTemporal() && b.IsTemporal() && a.HasDate() != b.HasDate():
-		c.Mode = AsDates
+		if c.Mode = AsDates; s.Personality.RoundsFractions() {
+			*x, *y = withDate(*x), withDate(*y)
+		}
 	case a.Fraction > 0 && (l == values.ClassInt || l == values.ClassDecimal), b.Fraction > 0 && (k == values.ClassInt || k == values.ClassDecimal):
 		c.Mode = AsDecimals // a double has too few digits
 	case comparesDateAsString(a, b), comparesDateAsString(b, a):
@@ -147,7 +151,7 @@ func (c Comparator) asStrings(s *Session, name string, x, y *Expression) (Compar
 // determine one common mode.
 func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (below, above Comparator, err error) {
 	bindBetweenParameters(s, x, low, high)
-	if err = cmp.Or(checkDateConstant(s, *x, *low), checkDateConstant(s, *x, *high)); err != nil {
+	if err = cmp.Or(checkDateConstant(s, *x, low), checkDateConstant(s, *x, high)); err != nil {
 		return below, above, err
 	}
 	if (*x).Type().HasDate() || !(*low).Type().HasDate() && !(*high).Type().HasDate() { // otherwise a TIME is treated as a date

@@ -216,9 +216,6 @@ func (ctx *Context) dateForComparison(v *values.Value, own, other *values.Type) 
 	} else if !m.Valid(values.AllowZeroParts | values.AllowInvalid | ctx.Session.dateMode()) { // a table may still contain such a date
 		flaw = values.TimeTruncated
 	}
-	if m.Micros != 0 && flaw == values.TimeOK && ctx.Session.ComparesFractions {
-		return values.OfDateTime(&m).WithFraction(disk.FractionMax)
-	}
 	m.Micros = 0
 	if flaw != values.TimeOK {
 		ctx.AddWarning("Warning", invalidDateWarning(other, temporalWarningText(v.Text(nil)), ctx.rowNumber()))

@@ -169,7 +169,10 @@ func (ctx *Context) ToInteger(v *values.Value, e Expression) (n uint64, unsigned
 				return 1 << 63, false
 			}
 			ctx.WarnTruncatedInteger(v)
-		default: // MySQL returns the processor's result for an out-of-range conversion
+		default: // MySQL 5.5 returns the processor's result for an out-of-range conversion
+			if ctx.Session.Personality.RejectsInvalidValues() {
+				ctx.OutOfRange("BIGINT", e)
+			}
 			return 1 << 63, false
 		}
 	}

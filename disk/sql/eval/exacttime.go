@@ -62,13 +62,20 @@ func (ctx *Context) ToTemporal(v values.Value, t *values.Type) values.Value {
 	return values.OfDate(&m)
 }
 
-// checkDateConstant refuses a string literal that is compared with a date but is not one.
-func checkDateConstant(s *Session, date, e Expression) error {
-	l, literal := e.(*Literal)
-	if !literal || l.IsParameter || l.Value.Kind != values.String || !date.Type().HasDate() || !s.Personality.RejectsInvalidValues() {
+// checkDateConstant refuses a string literal that is compared with a date but is not one. Such a parameter becomes NULL.
+func checkDateConstant(s *Session, date Expression, e *Expression) error {
+	l, literal := (*e).(*Literal)
+	if !literal || l.Value.Kind != values.String || !date.Type().HasDate() || !s.Personality.RejectsInvalidValues() {
 		return nil
 	}
-	if _, kind, _ := l.Value.ToDateTime(values.AllowZeroParts | s.dateMode()); kind == values.Date || kind == values.DateTime {
+	v := l.Value.ResolveOffset(s.Zone)
+	if l.IsParameter {
+		if !v.IsDate() && !canCompareAsDate(s, l, date) { // the second call raises the warning
+			*e = Null()
+		}
+		return nil
+	}
+	if _, kind, _ := v.ToDateTime(values.AllowZeroParts | s.dateMode()); kind == values.Date || kind == values.DateTime {
 		return nil
 	}
 	name := strings.ToUpper(dateName(date.Type()))
@@ -90,4 +97,25 @@ func (ctx *Context) temporalOperand(v *values.Value) values.Value {
 // isNoTime reports whether a flawed conversion to a time gives NULL: that of a number, or of a text without any time.
 func (ctx *Context) isNoTime(v *values.Value, m *values.Temporal) bool {
 	return ctx.Session.Personality.RoundsFractions() && (v.Kind != values.String || !m.HasTime() && !bytes.ContainsRune(v.Bytes(), '0'))
+}
+
+// timeOfToday is a TIME that is compared with a date. The conversion is explicit, so that no index is searched for a
+// value of the other kind.
+type timeOfToday struct{ Expression }
+
+var exactDateTime = values.TemporalType(disk.TypeDateTime, disk.FractionMax, true)
+
+func withDate(e Expression) Expression {
+	if e.Type().HasDate() {
+		return e
+	}
+	return timeOfToday{e}
+}
+
+func (t timeOfToday) Operands() []Expression   { return []Expression{t.Expression} }
+func (t timeOfToday) Type() *values.Type       { return &exactDateTime }
+func (t timeOfToday) Print(b *strings.Builder) { Print(b, t.Expression) }
+
+func (t timeOfToday) Eval(ctx *Context) values.Value {
+	return ctx.ToTemporal(values.RestoreTemporal(t.Expression.Eval(ctx), t.Expression.Type()), &exactDateTime)
 }

@@ -110,7 +110,6 @@ type Session struct {
 	BooleanSyntax         func() string      // ft_boolean_syntax; nil: the default
 	Fulltext              *fulltext.Settings // nil: the defaults
 	ExceededPacket        bool               // a function has returned NULL because of max_allowed_packet; the binary log clears this flag
-	ComparesFractions     bool               // a string keeps its fractional seconds when it is compared with a date; see panda_reported_version
 	LiteralsAreParameters bool               // the parse cache has replaced the literals of the statement
 	RoundsQuotients       bool               // DIV rounds, as in MySQL 5.5.9, because existing rows were partitioned that way
 	ExplicitTimestamps    bool               // explicit_defaults_for_timestamp

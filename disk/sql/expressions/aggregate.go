@@ -128,7 +128,7 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 			a.typ.Length, a.typ.Decimals = eval.DoubleLength, values.NotFixedDecimals
 		}
 	case "json_arrayagg", "json_objectagg":
-		a.typ = values.JSONType(true)
+		a.typ, args[len(args)-1] = values.JSONType(true), functions.AsJSONValue(s, args[len(args)-1])
 		a.newAccumulator = func(a *aggregate) Accumulator { return &jsonAccumulator{args: a.args} }
 	case "bit_and", "bit_or", "bit_xor":
 		if functions.IsByteString(s, args[0]) {

@@ -36,6 +36,7 @@ func newArithmetic(s *eval.Session, op ast.Op, x, y eval.Expression) (eval.Expre
 		return nil, errno.New(errno.OperandColumns, 1)
 	}
 	x, y = functions.AsNumber(s, x), functions.AsNumber(s, y)
+	eval.DeriveParameters(s, &x, &y)
 	a := &Arithmetic{Op: op, X: x, Y: y, extraScale: s.Limits.DivPrecisionIncrement}
 	t, u := x.Type(), y.Type()
 	a.typ = eval.NumberType(disk.TypeLongLong, 0, 0, t.Nullable || u.Nullable)
@@ -43,7 +44,9 @@ func newArithmetic(s *eval.Session, op ast.Op, x, y eval.Expression) (eval.Expre
 	decimals := max(t.Decimals, u.Decimals)
 	switch {
 	case op == ast.OpIntegerDivide:
-		a.setIntDivType(t, u)
+		if a.setIntDivType(t, u); s.Personality.HasRevisedFunctions() { // a divisor below 1 adds digits
+			a.typ.SetPrecision(min(t.Precision()+int(u.Decimals), eval.IntDigits-1), 0)
+		}
 		return a, nil
 	case a.class == values.ClassDouble:
 		a.setDoubleType(t, u, decimals)

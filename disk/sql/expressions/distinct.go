@@ -164,9 +164,15 @@ func (c *concatAccumulator) Add(ctx *eval.Context) {
 	}
 }
 
-// order returns the row order that ORDER BY specifies.
+// order returns the row order that ORDER BY specifies. Without it, MySQL 8 sorts DISTINCT values, and programs rely on that.
 func (c *concatAccumulator) order(ctx *eval.Context) rowOrder {
+	byValue := c.of.distinct && len(c.of.descending) == 0 && ctx.Session.Personality.HasRevisedFunctions()
 	return func(a, b []values.Value) int {
+		for i := 0; byValue && i < c.of.valueCount; i++ {
+			if order := c.compareValue(ctx, a, b, i); order != 0 {
+				return order
+			}
+		}
 		for i, descending := range c.of.descending {
 			if order := c.compareValue(ctx, a, b, c.of.valueCount+i); order != 0 {
 				if descending {

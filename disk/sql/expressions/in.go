@@ -30,7 +30,7 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 	if eval.ColumnCount(x) > 1 {
 		return newRowIn(s, x, list, not)
 	}
-	if s.Personality.HasRevisedFunctions() && (isJSON(x) || slices.ContainsFunc(list, isJSON)) { // they are compared as JSON, not as text
+	if s.Personality.ComparesJSONByValue() && (isJSON(x) || slices.ContainsFunc(list, isJSON)) {
 		return expandToOr(s, x, list, not)
 	}
 	in := &In{X: x, List: list, Not: not, typ: eval.ConditionType(append([]eval.Expression{x}, list...)...)}

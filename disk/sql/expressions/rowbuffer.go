@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/jsondoc"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor/spill"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -174,6 +175,8 @@ func (k *rowBuffer) compareValue(ctx *eval.Context, a, b []values.Value, i int) 
 		return -1
 	case y.IsNull():
 		return 1
+	case x.IsJSON() && y.IsJSON() && k.args[i].Type().Column == disk.TypeJSON && ctx.Session.Personality.ComparesJSONByValue():
+		return jsondoc.Compare(x.JSON(), y.JSON())
 	case x.IsEnum() && y.IsEnum() && k.args[i].Type().SortsByNumber(): // a subquery gives only the text of an ENUM or SET
 		return cmp.Compare(x.Uint(), y.Uint())
 	}

@@ -41,7 +41,7 @@ func newScalarSubquery(s *eval.Session, q eval.Subquery) *SubqueryExpr {
 	}
 	types := q.Types()
 	query := &SubqueryExpr{Subquery: q, typ: *types[0]}
-	query.typ.Nullable, query.typ.Float32, query.typ.Zerofill = true, false, false
+	query.typ.Nullable, query.typ.Float32, query.typ.Zerofill = true, query.typ.Float32 && s.Personality.HasRevisedFunctions(), false
 	if query.typ.IsTemporal() {
 		query.typ.Collation = s.Collation
 	}
@@ -292,7 +292,10 @@ func (q *SubqueryExpr) scalarValue(ctx *eval.Context, column int) (only values.V
 			q.reportTooManyRows(ctx)
 			return false
 		}
-		if only = row[column]; only.Kind == values.String && q.Subquery.Types()[column].Column == disk.TypeBit {
+		only = row[column]
+		if isBit := only.Kind == values.String && q.Subquery.Types()[column].Column == disk.TypeBit; (isBit || only.IsJSON()) && ctx.Session.Personality.HasRevisedFunctions() {
+			only = only.Clone()
+		} else if isBit {
 			only = only.AsInteger()
 		} else if only.Kind == values.String {
 			only = values.OfString(ctx.CopyBytes(only.Bytes())).WithoutWarning() // an ENUM or SET loses its number

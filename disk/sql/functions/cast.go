@@ -27,7 +27,7 @@ func Cast(s *eval.Session, x eval.Expression, to *ast.DataType) (eval.Expression
 	}
 	switch to.Name {
 	case "json":
-		c.run = runJSON
+		c.run, c.Args[0] = runJSON, AsJSONValue(s, x)
 		return c, prepareJSON(castJSON)(c, s)
 	case "signed", "bigint":
 		c.run = castSigned
@@ -341,6 +341,11 @@ func Collate(s *eval.Session, x eval.Expression, name string) (eval.Expression, 
 		return nil, errno.New(errno.UnknownCollation, name)
 	}
 	info, _ := collation.Lookup(id)
+	if x.Type().Coercibility >= values.CoercibilityNumeric && s.Personality.HasRevisedFunctions() { // a number, a date or NULL suits any character set
+		text := &Call{builtin: &builtin{name: "convert", run: castString}, Args: []eval.Expression{x}, state: -1, typ: values.Type{Nullable: x.Type().Nullable}}
+		text.setStringType(x.Type().CharLength(), eval.Derivation{Info: info})
+		x, from = text, info
+	}
 	if info.Charset != from.Charset {
 		return nil, errno.New(errno.CollationCharsetMismatch, name, from.Charset)
 	}

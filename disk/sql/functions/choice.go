@@ -35,6 +35,8 @@ func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
 		if c.typ.Coercibility == values.CoercibilityNumeric {
 			c.setStringType(c.typ.CharLength(), connectionDerivation(s))
 		}
+	case c.typ.Column == disk.TypeDecimal && whole > c.typ.Precision()-int(c.typ.Decimals):
+		c.typ.SetPrecision(min(whole+int(c.typ.Decimals), values.PrecisionMax), c.typ.Decimals)
 	case !c.typ.Column.IsInteger():
 	case signed && unsigned:
 		c.typ = eval.NumberType(disk.TypeDecimal, 0, 0, c.typ.Nullable)
@@ -43,7 +45,36 @@ func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
 		if c.typ.Unsigned = !signed; unsigned {
 			c.typ.Column = disk.TypeLongLong
 		}
-		c.typ.ResetClass()
+		if c.typ.ResetClass(); whole > c.typ.Precision() {
+			c.typ.Digits = 0
+			c.typ.SetPrecision(whole, 0)
+		}
+	}
+}
+
+// UnifyResults converts the arguments among which a revised function chooses its result: every step-th one from `first`
+// on, and the last. Beside numbers, parameters and BIT values become numbers. The other arguments are conditions. They
+// read a document as a number, so that JSON's false is false, unlike in WHERE.
+func UnifyResults(s *eval.Session, args []eval.Expression, first, step int) {
+	if !s.Personality.HasRevisedFunctions() {
+		return
+	}
+	var results []*eval.Expression
+	hasNumber := false
+	for i := range args {
+		if t := args[i].Type(); i >= first && (i-first)%step == 0 || i == len(args)-1 {
+			results, hasNumber = append(results, &args[i]), hasNumber || t.Class() != values.ClassString && t.Column != disk.TypeBit
+		} else if t.Column == disk.TypeJSON {
+			number := eval.NumberType(disk.TypeDouble, eval.DoubleLength, values.NotFixedDecimals, true)
+			args[i] = &Call{builtin: &builtin{name: "cast", run: castFloat}, Args: []eval.Expression{args[i]}, typ: number}
+		}
+	}
+	eval.DeriveParameters(s, results...)
+	for _, e := range results {
+		if t := (*e).Type(); hasNumber && t.Column == disk.TypeBit {
+			c := &Call{builtin: &builtin{name: "cast", run: castUnsigned}, Args: []eval.Expression{*e}, typ: eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, t.Nullable)}
+			c.typ.Unsigned, *e = true, c
+		}
 	}
 }
 

@@ -244,6 +244,12 @@ func evalMicros(ctx *eval.Context, e eval.Expression) (micros int64, ok bool) {
 	d, ok := ctx.EvalDecimal(e)
 	d, _ = d.Multiply(&million)
 	n, unsigned, lost := d.ToInteger()
+	if (unsigned || lost) && ctx.Session.Personality.HasRevisedFunctions() { // beyond any date or time, and safe from overflow
+		if d.Negative {
+			return -1 << 62, ok
+		}
+		return 1 << 62, ok
+	}
 	return int64(n), ok && !unsigned && !lost
 }
 
@@ -326,6 +332,8 @@ func addIntervalToTime(c *Call, ctx *eval.Context) values.Value {
 func (c *Call) evalAsMicros(ctx *eval.Context, i int) (micros int64, hasDate, ok bool) {
 	v, kind := c.Args[i].Eval(ctx), values.Time
 	if _, found, _ := v.ToTime(); v.Kind == values.Date || found == values.DateTime {
+		kind = values.DateTime
+	} else if c.isExactTime && c.name == "timediff" && c.argType(1-i).Column == disk.TypeDate && v.IsDate() { // beside a DATE, a string is read as one
 		kind = values.DateTime
 	}
 	v = ctx.ToFractional(&v, kind, disk.FractionMax)

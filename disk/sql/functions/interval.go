@@ -50,6 +50,9 @@ func evalInterval(ctx *eval.Context, e eval.Expression, unit ast.Unit) (s interv
 		if !ok {
 			return s, false
 		}
+		if unitMicros[unit] == 0 {
+			n = limitAmount(ctx, n)
+		}
 		switch unit {
 		case ast.UnitYear:
 			s.months, s.inYears = 12*n, true
@@ -84,7 +87,7 @@ func evalInterval(ctx *eval.Context, e eval.Expression, unit ast.Unit) (s interv
 			n = -n
 		}
 		if !s.hasTime {
-			s.months += n * parts[i]
+			s.months += limitAmount(ctx, n) * parts[i]
 			continue
 		}
 		perDay := microsPerDay / parts[i]
@@ -92,6 +95,14 @@ func evalInterval(ctx *eval.Context, e eval.Expression, unit ast.Unit) (s interv
 		s.micros += n % perDay * parts[i]
 	}
 	return s, true
+}
+
+// limitAmount keeps a number of days or larger units from overflowing into a valid amount, which it does in MySQL 5.5.
+func limitAmount(ctx *eval.Context, n int64) int64 {
+	if ctx.Session.Personality.HasRevisedFunctions() {
+		return min(max(n, -1<<40), 1<<40)
+	}
+	return n
 }
 
 // parseIntervalParts parses `count` numbers. If there are fewer, the leading ones are zero; if there are more, ok is

@@ -550,6 +550,9 @@ func jsonMeasure(measure func(jsondoc.Value) int) func(*Call, *eval.Context) val
 
 func jsonType(c *Call, ctx *eval.Context) values.Value {
 	if doc, ok := c.evalDocument(ctx, 0); ok {
+		if doc.IsTimestamp() && ctx.Session.Personality.HasRevisedFunctions() {
+			return c.asciiResult(ctx, "TIMESTAMP")
+		}
 		return c.asciiResult(ctx, doc.TypeName())
 	}
 	return values.Value{}

@@ -80,11 +80,30 @@ func prepareJSONValue(c *Call, s *eval.Session) error {
 	return nil
 }
 
+// evalValueDocument is like evalDocument, but returns a syntax error in the text, to which ON ERROR applies.
+func (c *Call) evalValueDocument(ctx *eval.Context) (doc jsondoc.Value, ok bool, invalid *errno.Error) {
+	if t := c.argType(0); t.Column == disk.TypeJSON || !isText(t) {
+		doc, ok = c.evalDocument(ctx, 0)
+		return doc, ok, nil
+	}
+	text, ok := c.evalUTF8(ctx, 0)
+	if !ok {
+		return doc, false, nil
+	}
+	doc, err := jsondoc.ParseKeeping(text, ctx.Session.Personality.KeepsLastJSONKey())
+	if syntax, is := errors.AsType[*jsondoc.SyntaxError](err); is {
+		return doc, false, errno.New(errno.InvalidJSONTextInParam, 1, "json_value", syntax.Problem, syntax.Offset)
+	}
+	if err != nil {
+		ctx.Fail(values.JSONError(err))
+	}
+	return doc, err == nil, nil
+}
+
 func jsonValue(c *Call, ctx *eval.Context) values.Value {
-	doc, ok := c.evalDocument(ctx, 0)
-	if invalid, is := errors.AsType[*errno.Error](ctx.Err); is && invalid.Code == errno.InvalidJSONTextInParam && c.argType(0).Column != disk.TypeJSON {
-		ctx.Err = nil
-		ctx.AddWarning("Warning", invalid)
+	doc, ok, invalid := c.evalValueDocument(ctx)
+	if invalid != nil {
+		ctx.AddWarning("Note", invalid) // strict mode must not fail the statement
 		return c.respond(ctx, ast.JSONValueOnError, invalid)
 	}
 	path, also := c.evalPath(ctx, 1, true)
@@ -123,6 +142,11 @@ func (c *Call) convertReturned(ctx *eval.Context, e eval.Expression) (v values.V
 	if c.typ.Class() != values.ClassString {
 		x, _ := ctx.EvalDouble(e)
 		failed = failed || c.typ.Column == disk.TypeLongLong && math.Abs(x-v.Double()) > 1 // the cast has wrapped around
+	}
+	if from := e.Type().Collation; v.Kind == values.String && from != collation.Binary && c.typ.Collation != collation.Binary && collationOf(&c.typ).Charset != "utf8mb4" {
+		text, _ := ctx.EvalString(e)
+		_, exact := values.ConvertCharset(nil, text, from, c.typ.Collation)
+		failed = failed || !exact
 	}
 	if m := v.AsTemporal(); v.IsTemporal() && v.Kind != values.Time {
 		failed = failed || !m.Valid(values.AllowZeroParts)

@@ -240,6 +240,11 @@ func round(c *Call, ctx *eval.Context, truncate bool) values.Value {
 	} else {
 		d = d.Round(to)
 	}
+	if c.typ.Column == disk.TypeLongLong && ctx.Session.Personality.HasRevisedFunctions() {
+		if _, unsigned, lost := d.ToInteger(); lost || unsigned && !c.typ.Unsigned {
+			return ctx.OutOfRange("BIGINT", c)
+		}
+	}
 	if v = ctx.NewDecimal(d); c.typ.VariableScale {
 		v.SetDisplayScale(uint8(max(to, 0)))
 		return v

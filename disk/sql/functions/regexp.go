@@ -25,7 +25,7 @@ func prepareRegexp(c *Call, s *eval.Session) error {
 	texts := slices.Clone(c.Args[:c.min]) // the arguments themselves stay in their character sets
 	for _, other := range texts[1:] {
 		t, u := c.argType(0), other.Type()
-		if max(t.Coercibility, u.Coercibility) < values.CoercibilityNumeric && isBinaryString(t) != isBinaryString(u) && !eval.IsDynamic(c.Args[0]) && !eval.IsDynamic(other) {
+		if max(t.Coercibility, u.Coercibility) < values.CoercibilityNumeric && isBinaryString(t) != isBinaryString(u) && !isUntyped(c.Args[0]) && !isUntyped(other) {
 			return errno.New(errno.CharacterSetMismatch, collationOf(t).Name, collationOf(u).Name, c.name)
 		}
 	}
@@ -44,6 +44,13 @@ func prepareRegexp(c *Call, s *eval.Session) error {
 		c.setLongStringType(eval.BlobLength, won)
 	}
 	return err
+}
+
+// isUntyped reports whether an argument is a parameter or a user variable, which suits both text and binary strings.
+func isUntyped(e eval.Expression) bool {
+	l, literal := e.(*eval.Literal)
+	_, parameter := e.(*eval.Parameter)
+	return parameter || literal && l.IsParameter || eval.IsDynamic(e)
 }
 
 // patternCollation returns the collation by which a string is decoded. Each byte of a binary string is a character.
@@ -71,6 +78,9 @@ func (c *Call) unicodeResult(ctx *eval.Context, text []byte) values.Value {
 	return values.OfString(ctx.ConvertCharset(text, collation.UTF8MB4Binary, patternCollation(&c.typ)))
 }
 
+// smallStackBytes is MySQL's regexp_stack_limit. A pattern that can need more must find room for its worst case.
+const smallStackBytes = 8000000
+
 // evalMatcher evaluates the pattern, the match type and the subject. It returns nil for NULL and after an error.
 func (c *Call) evalMatcher(ctx *eval.Context) *icu.Matcher {
 	var options []byte
@@ -91,6 +101,9 @@ func (c *Call) evalMatcher(ctx *eval.Context) *icu.Matcher {
 		var err error
 		if m, err = icu.Compile(pattern, flags); err != nil {
 			ctx.Fail(err)
+			return nil
+		}
+		if m.StackBytesMax() > smallStackBytes && !ctx.Reserve(m.StackBytesMax(), "a regular expression") {
 			return nil
 		}
 		ctx.SetState(c, m)

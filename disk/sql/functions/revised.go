@@ -2,6 +2,8 @@ package functions
 
 import (
 	"math"
+	"slices"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -55,10 +57,42 @@ func (c *Call) revise(s *eval.Session) error {
 	default:
 		c.reviseTemporal(s)
 	}
+	if t := &c.typ; t.Column == disk.TypeLongLong && !t.Unsigned && !t.Boolean && t.Digits == 0 && t.Length < eval.IntDigits && !c.PassesArgument() {
+		t.Digits = uint8(t.Length) // the lengths of 5.5 have no room for a sign, so a DECIMAL derived from one would lose a digit
+	}
+	c.warnAsNumber()
 	if t := &c.typ; t.LengthInBytes && t.ByteLength() > math.MaxUint16 && t.CharLength() <= math.MaxUint16 { // a temporary table must not use TEXT
 		c.setStringType(math.MaxUint16+1, eval.DerivationOf(t))
 	}
 	return nil
+}
+
+// IsRemoved reports whether a built-in function of MySQL 5.5 is missing from the personality's release. It still works
+// here, but must not silently hide a stored function of that name.
+func IsRemoved(s *eval.Session, name string) bool {
+	if !s.Personality.HasRevisedFunctions() {
+		return false
+	}
+	switch name {
+	case "encode", "decode", "encrypt", "des_encrypt", "des_decrypt", "password", "old_password":
+		return true
+	case "point", "linestring", "polygon", "multipoint", "multilinestring", "multipolygon", "geometrycollection":
+		return false
+	}
+	return !strings.HasPrefix(name, "mbr") && slices.ContainsFunc(spatialFunctions, func(b builtin) bool { return b.name == name })
+}
+
+// warnAsNumber makes a string result raise a warning, and thus an error in strict mode, if it is read as a number but is
+// not one.
+func (c *Call) warnAsNumber() {
+	switch c.name {
+	case "date_add_interval", "adddate", "subdate", "timestampadd", "addtime", "subtime", "regexp_substr", "regexp_replace", "elt":
+	default:
+		if isText(&c.typ) {
+			c.setRun(c.run)
+			c.flags |= flagPassesArgument
+		}
+	}
 }
 
 // setRun replaces the run function of this call only.
@@ -100,6 +134,21 @@ func (c *Call) reviseArguments(s *eval.Session) (err error) {
 		part, err := NewByName(s, "json_extract", c.Args...)
 		c.Args = []eval.Expression{part}
 		return err
+	}
+	switch c.name {
+	case "if":
+		UnifyResults(s, c.Args, 1, 1)
+	case "ifnull", "coalesce", "greatest", "least":
+		UnifyResults(s, c.Args, 0, 1)
+	case "round", "truncate":
+		exact := eval.Expression(eval.NewLiteral(values.OfInt(0), eval.Boolean))
+		eval.DeriveParameters(s, &c.Args[0], &exact)
+	case "json_array", "json_object", "json_set", "json_insert", "json_replace", "json_array_append", "json_array_insert":
+		for i := range c.Args {
+			if c.name == "json_array" || i > 0 && (len(c.Args)-i)%2 == 1 {
+				c.Args[i] = AsJSONValue(s, c.Args[i])
+			}
+		}
 	}
 	texts := subjectsAndTexts[c.name]
 	if texts == nil {

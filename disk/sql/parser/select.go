@@ -346,7 +346,9 @@ func (p *parser) resultColumnName(x ast.Expr, start int) string {
 		case ast.LiteralInteger, ast.LiteralDecimal, ast.LiteralFloat:
 			return string(x.Text)
 		case ast.LiteralString, ast.LiteralNational:
-			return p.ColumnLabel(p.firstStringPart)
+			if x.Temporal == 0 || !p.personality.RoundsFractions() {
+				return p.ColumnLabel(p.firstStringPart)
+			}
 		}
 	case *ast.Parameter:
 		return "?"

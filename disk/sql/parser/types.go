@@ -216,8 +216,11 @@ func (p *parser) parseCastType() ast.DataType {
 		p.parseLength(&t, false)
 		p.parseTypeCharset(&t)
 		t.Binary = t.Binary && p.personality.HasRevisedFunctions() // MySQL 5.5 ignores it in a cast
-	case lexer.Nchar:
-		p.Next()
+	case lexer.Nchar, lexer.National:
+		if !p.Accept(lexer.Nchar) {
+			p.Next()
+			p.Expect(lexer.Char)
+		}
 		t.Name, t.National, t.Charset = "char", true, "utf8"
 		p.parseLength(&t, false)
 	case lexer.Signed, lexer.Unsigned:

@@ -19,10 +19,11 @@ import (
 
 // A Statement is a statement with the information needed to log its text.
 type Statement struct {
-	Tree       ast.Statement
-	Reusable   bool   // the AST may run again
-	Text       []byte // in the client's character set
-	Parameters []values.Value
+	Tree         ast.Statement
+	Reusable     bool   // the AST may run again
+	Text         []byte // in the client's character set
+	Parameters   []values.Value
+	DerivesTypes bool // a string parameter may act as an exact number
 
 	// For a statement of a procedure or an event.
 	Source *parser.Source

@@ -1,6 +1,7 @@
 package values
 
 import (
+	"bytes"
 	"errors"
 	"math"
 
@@ -72,6 +73,33 @@ func (v *Value) jsonScalar() Value {
 		return OfTemporal(kind, &m).WithFraction(disk.FractionMax)
 	}
 	return OfString(v.text)
+}
+
+// jsonSuits reports whether MySQL 8 converts a document's kind to a column type. It converts neither between numbers and
+// times, nor between dates and times of day, nor from a string with a fraction to an integer.
+func (v *Value) jsonSuits(to disk.Type) bool {
+	switch x := v.jsonScalar(); {
+	case !readsASCII(to):
+		return true
+	case x.Kind == String:
+		return !to.IsInteger() || !IsNumeric(x.text) || bytes.IndexByte(x.text, '.') < 0
+	case x.IsTemporal():
+		return isTemporalType(to) && (x.Kind == Time) == (to == disk.TypeTime)
+	}
+	return !isTemporalType(to)
+}
+
+func unsuitedJSON(to disk.Type) StoreWarning {
+	name := "DOUBLE"
+	switch {
+	case isTemporalType(to):
+		name = "DATE/TIME/DATETIME/TIMESTAMP"
+	case to.IsInteger():
+		name = "INTEGER"
+	case to == disk.TypeDecimal:
+		name = "DECIMAL"
+	}
+	return StoreWarning{Code: errno.InvalidJSONValueForCast, TypeName: name}
 }
 
 // jsonToTime is ToTime for a document. Only a date, a time or a number converts to a time; a JSON string must be

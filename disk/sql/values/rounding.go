@@ -18,9 +18,13 @@ func TemporalType(column disk.Type, digits uint8, nullable bool) Type {
 }
 
 // ResolveOffset converts a string such as '2024-05-06 10:00:00+02:00' to the DateTime of that instant in a time zone. It
-// returns any other value unchanged.
+// returns any other value unchanged, except that it removes trailing spaces.
 func (v *Value) ResolveOffset(zone *time.Location) Value {
 	const offsetMinutesMax = 14 * 60
+	if trimmed := bytes.TrimRight(v.text, " "); len(trimmed) < len(v.text) && !v.isEnum {
+		plain := OfString(trimmed)
+		return plain.ResolveOffset(zone)
+	}
 	at := len(v.text) - len("+00:00")
 	if v.Kind != String || at < len("YYMMDDhhmmss") {
 		return *v
@@ -57,7 +61,7 @@ func (v *Value) roundedFor(c *disk.Column, o *StoreOptions) Value {
 	to, x := c.Type.WholeSeconds(), *v
 	switch {
 	case to == disk.TypeYear && x.Kind == Time && o.Now != nil:
-		return OfInt(int64(o.Now.Year()))
+		return OfInt(int64(x.AsTemporal().OnDateOf(*o.Now).Year))
 	case to == disk.TypeYear && x.IsTemporal():
 		return OfInt(int64(x.AsTemporal().Year))
 	case !isTemporalType(to):

@@ -49,6 +49,11 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		narrow, in := OfString(Narrow(v.text, t)), *t
 		v, t, in.Collation = &narrow, &in, collation.UTF8MB4Binary
 	}
+	if v.isJSON && o.Personality.RejectsInvalidValues() && !v.jsonSuits(c.Type.WholeSeconds()) {
+		zero := OfInt(0)
+		value, _, err = Store(dst, &zero, t, c, form, o)
+		return value, unsuitedJSON(c.Type.WholeSeconds()), err
+	}
 	if v.isJSON && isTemporalType(c.Type.WholeSeconds()) {
 		if kind := v.JSON().Kind(); kind == jsondoc.Null || kind == jsondoc.Array || kind == jsondoc.Object {
 			return nil, temporalWarning(errno.WarnDataTruncated, "datetime", v, t), nil

@@ -191,7 +191,7 @@ var (
 		`(partially_sorted|lowercase)_result|skip_if_hypergraph|assert|(vertical|horizontal)_results|die|ping|chmod|(copy|move|cat)_file|file_exists|(list|diff)_files\w*|` +
 		`remove_files_wildcard|(mk|rm)dir|shutdown_server|send_quit|result_format|(start|end)_timer|sync_\w+|save_master_pos)$`)
 	// waitingInclude matches the included files that wait for other sessions or restart the server.
-	waitingInclude = regexp.MustCompile(`wait_|count_sessions|restart_|show_binlog|/have_|/not_|check_events_off`)
+	waitingInclude = regexp.MustCompile(`(\b|_)wait_|count_sessions|restart_|show_binlog|/have_|/not_|check_events_off`)
 	leadBytes      = map[string]*regexp.Regexp{"sjis": shiftJIS, "cp932": shiftJIS, "gbk": chinese, "big5": chinese}
 	shiftJIS       = regexp.MustCompile(`^[89ef]`)
 	chinese        = regexp.MustCompile(`^[89a-f]`)

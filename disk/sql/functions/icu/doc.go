@@ -7,6 +7,6 @@
 //
 // # Limits
 //
-// The engine backtracks. The steps for one subject and the size of the stack are limited, as by the defaults of
-// MySQL's regexp_time_limit and regexp_stack_limit.
+// The engine backtracks. It has a fixed limit of steps, which applies to the attempt at one position; a search resets the
+// engine a limited number of times. That limit and the size of a pattern's frames bound the stack.
 package icu

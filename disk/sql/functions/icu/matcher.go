@@ -2,7 +2,7 @@ package icu
 
 import (
 	"bytes"
-	"reflect"
+	"errors"
 	"slices"
 	"strconv"
 	"unicode/utf8"
@@ -14,7 +14,14 @@ import (
 
 const (
 	patternBytesMax = 64 << 10
-	stackWordsMax   = 1 << 20 // 8 MB
+	// engineSteps is the engine's fixed limit between two resets. A step pushes at most one frame onto its stack.
+	engineSteps = 30000
+	// restartsMax is how often a search may reset the engine to go on. MySQL allows 320,000 steps, but skips more positions.
+	restartsMax = 32
+	// frameWordsMax limits the stack to 240 MB. It allows about 300 capturing groups.
+	frameWordsMax = 1000
+	// With more than largeFrameWords, copying the frames is too slow for a search to go on after engineSteps.
+	largeFrameWords = 200
 )
 
 // Flags are the options of a pattern.
@@ -44,10 +51,13 @@ func ParseFlags(letters []byte, ignoreCase bool) (flags Flags, ok bool) {
 
 // A Matcher finds the matches of one pattern in a subject.
 type Matcher struct {
-	pattern string
-	flags   Flags
-	engine  *icuregex.Matcher
-	subject []rune
+	pattern    string
+	flags      Flags
+	engine     *icuregex.Matcher
+	subject    []rune
+	frameWords int // an upper bound
+	next       int // where the search goes on
+	restarts   int
 }
 
 // Compile compiles a pattern.
@@ -64,11 +74,23 @@ func Compile(pattern []byte, flags Flags) (m *Matcher, err error) {
 		return nil, err
 	}
 	m = &Matcher{pattern: string(pattern), flags: flags, engine: icuregex.NewMatcher(compiled)}
-	// The engine has a limit for its stack but no way to set it. Without it, a pattern with many groups can take gigabytes.
-	limit := reflect.ValueOf(m.engine).Elem().FieldByName("stack").FieldByName("stackLimit")
-	reflect.NewAt(limit.Type(), limit.Addr().UnsafePointer()).Elem().SetInt(stackWordsMax)
+	m.frameWords = 2 + 3*m.engine.GroupCount()
+	for _, c := range pattern {
+		switch c {
+		case '*', '+':
+			m.frameWords++
+		case '{':
+			m.frameWords += 2
+		}
+	}
+	if m.frameWords > frameWordsMax {
+		return nil, errno.New(errno.RegexpPatternTooBig)
+	}
 	return m, nil
 }
+
+// StackBytesMax returns the size to which the stack can grow.
+func (m *Matcher) StackBytesMax() int { return 8 * m.frameWords * engineSteps }
 
 // IsFor reports whether Compile made the matcher from these arguments.
 func (m *Matcher) IsFor(pattern []byte, flags Flags) bool {
@@ -77,7 +99,7 @@ func (m *Matcher) IsFor(pattern []byte, flags Flags) bool {
 
 // Reset begins the search in a new subject.
 func (m *Matcher) Reset(subject []byte) {
-	m.subject = slices.Grow(m.subject[:0], len(subject))
+	m.subject, m.next, m.restarts = slices.Grow(m.subject[:0], len(subject)), 0, 0
 	for len(subject) > 0 {
 		r, n := utf8.DecodeRune(subject)
 		m.subject, subject = append(m.subject, r), subject[n:]
@@ -97,14 +119,49 @@ func (m *Matcher) Len() int { return len(m.subject) }
 // Next finds the next match. The first match in a subject begins at or after `start`.
 func (m *Matcher) Next(start int) (found bool, err error) {
 	defer convertError(&err)
-	if start == 0 || m.engine.Start() >= 0 {
-		return m.engine.Find()
+	m.next = max(m.next, start)
+	canFind := m.next == 0 || m.engine.Start() >= 0 // Find continues after the last match
+	if canFind {
+		found, err = m.engine.Find()
 	}
-	for ; start <= m.Len() && !found && err == nil; start++ {
-		err = m.engine.MatchAt(start, false)
-		found = m.engine.Start() >= 0
+	if isTimeout(err) && m.frameWords > largeFrameWords {
+		return false, errno.New(errno.RegexpStackOverflow)
+	}
+	if !canFind || m.restart(err) {
+		found, err = m.tryEachPosition()
+	}
+	if found {
+		m.next = max(m.engine.End(), m.engine.Start()+1)
 	}
 	return found, err
+}
+
+// tryEachPosition is a slower search, which can begin anywhere and survives a reset of the engine.
+func (m *Matcher) tryEachPosition() (found bool, err error) {
+	for ; m.next <= m.Len(); m.next++ {
+		if err = m.engine.MatchAt(m.next, false); m.restart(err) {
+			err = m.engine.MatchAt(m.next, false)
+		}
+		if err != nil || m.engine.Start() >= 0 {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// restart resets the engine if it has run out of steps and the search may go on.
+func (m *Matcher) restart(err error) bool {
+	if !isTimeout(err) || m.restarts == restartsMax {
+		return false
+	}
+	m.restarts++
+	m.engine.Reset(m.subject)
+	return true
+}
+
+func isTimeout(err error) bool {
+	e, ok := errors.AsType[*icuregex.MatchError](err)
+	return ok && e.Code == icuregex.TimeOut
 }
 
 // Bounds returns the position of the current match.
