@@ -102,6 +102,11 @@ func (o *sqlOptions) run(where string, in io.Reader, out, stderr io.Writer) erro
 		return err
 	}
 	defer conn.Close()
+	if !strings.HasPrefix(conn.Version, "5.") { // the handshake's collation is no longer the default of utf8mb4
+		if err := conn.Run([]byte("SET NAMES utf8mb4"), nothing{}); err != nil {
+			return err
+		}
+	}
 	shell := sqlshell.New(conn, out, o.format)
 	shell.Warnings = stderr
 	switch {

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk/personality"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
@@ -101,4 +103,27 @@ func TestResetConnection(t *testing.T) {
 	c := s.logIn(client.Options{User: "ann", Schema: "d"}, 0)
 	sendAll(t, c, comQuery+"SET @a = GET_LOCK('l', 0), autocommit = 0", comQuery+"INSERT t VALUES (1)", comReset, comQuery+"INSERT t VALUES (IFNULL(@a, 7))")
 	s.expect("root", "SELECT n, IS_FREE_LOCK('l') FROM d.t", "7 1")
+}
+
+// Only the client's own change of an expired password frees its session, and the sessions that follow a reset.
+func TestExpiredPassword(t *testing.T) {
+	s := startWith(t, "--no-defaults", "--datadir="+t.TempDir(), "--panda-mysql-version=8.4", "--skip-log-bin")
+	s.expect("root", "CREATE USER ann; CREATE USER bob", "")
+	s.expect("bob", "RESET PERSIST", "E1227")
+	var state sql.LoginState
+	for _, step := range []struct {
+		statement string
+		confined  bool
+	}{{"DO 1", true}, {"SET PASSWORD FOR bob = 'x'", true}, {"SET PASSWORD = 'x'", false}, {"DO 1", false}} {
+		e := s.server.engine.Server
+		session, err := e.Connect(&sql.Client{ID: e.NextID(), AccountUser: "ann", AccountHost: "%", PasswordExpired: true, Inherited: state}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := session.Run([]byte(step.statement), nowhere{}); hasCode(err, errno.MustChangePassword) != step.confined {
+			t.Errorf("%s: %v", step.statement, err)
+		}
+		state = session.LoginState()
+		session.Close()
+	}
 }

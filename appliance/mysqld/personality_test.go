@@ -78,7 +78,7 @@ func TestConvert(t *testing.T) {
 
 func TestSetPersist(t *testing.T) {
 	options := []string{"--no-defaults", "--datadir=" + t.TempDir(), "--panda-mysql-version=8.4", "--max-connections=50", "--log-bin=bin"}
-	const show = "SELECT @@max_connections, @@server_id, @@time_zone, @@read_only, @@div_precision_increment"
+	const show = "SELECT @@max_connections, @@server_id, @@global.time_zone, @@read_only, @@global.div_precision_increment"
 	s := startWith(t, options...)
 	s.expect("root", "SET PERSIST max_connections = 60, server_id = 7, div_precision_increment = 2; SET @@persist_only.time_zone = '+02:00', PERSIST_ONLY super_read_only = ON", "")
 	s.expect("root", show, "60 7 SYSTEM 0 2")

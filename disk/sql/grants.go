@@ -9,6 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/deparse"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/programs"
@@ -254,7 +255,11 @@ func (s showStatement) grantLines(a *accounts.Accounts, q *ast.Show, name, host 
 	if q.Account == nil || q.Account.Current {
 		own = s.securityContext()
 	}
-	return a.ShowGrantsUsing(accounts.NewName(name, host), q.Using, own)
+	lines, err := a.ShowGrantsUsing(accounts.NewName(name, host), q.Using, own)
+	for i := range lines {
+		lines[i] = string(deparse.Restyle([]byte(lines[i]), deparse.Style{DoubleQuotes: s.showCreateStyle().DoubleQuotes}))
+	}
+	return lines, err
 }
 
 // showGrants executes SHOW GRANTS.

@@ -162,8 +162,8 @@ func (s showStatement) showCreateRoutine(q *ast.Show, function bool, out Output)
 	}
 	columns := []Column{results.StringColumn(title, 64), results.StringColumn("sql_mode", 256), results.StringColumn("Create "+title, 1024), results.StringColumn("character_set_client", 32),
 		results.StringColumn("collation_connection", 32), results.StringColumn("Database Collation", 32)}
-	return s.sendRows(out, columns, []values.Value{stringValue(r.Name), stringValue(variables.FormatMode(r.Mode)), created, stringValue(client),
-		stringValue(connection), stringValue(database)})
+	return s.sendRows(out, columns, []values.Value{stringValue(r.Name), stringValue(variables.FormatMode(r.Mode)), created, s.charsetValue(client),
+		s.charsetValue(connection), s.charsetValue(database)})
 }
 
 // Routines returns the routines that the session may see.

@@ -269,7 +269,7 @@ func (s showStatement) showCreateView(source *planner.Source, out Output) error 
 	if _, err := s.describeView(source); err != nil {
 		infoSchemaHost(s).WarnInvalidView(source)
 	}
-	return s.sendRows(out, columns, []values.Value{stringValue(source.Name), values.OfString(created), stringValue(v.ClientCharset), stringValue(v.ConnectionCollation)})
+	return s.sendRows(out, columns, []values.Value{stringValue(source.Name), values.OfString(created), s.charsetValue(v.ClientCharset), s.charsetValue(v.ConnectionCollation)})
 }
 
 func (s showStatement) showCreateSchema(q *ast.Show, out Output) error {
@@ -378,4 +378,9 @@ func rowMatches(columns []Column, row []values.Value, where ast.Expr) ast.Expr {
 	from := &ast.DerivedTable{Query: &ast.Query{Selects: []*ast.Select{inner}, All: []bool{false}}, Alias: "shown"}
 	outer := &ast.Select{Items: []ast.SelectItem{{Expr: &ast.Star{}}}, From: from, Where: where}
 	return &ast.Exists{Query: &ast.Query{Selects: []*ast.Select{outer}, All: []bool{false}}}
+}
+
+// charsetValue returns the cell for the name of a character set or a collation.
+func (s showStatement) charsetValue(name string) values.Value {
+	return stringValue(s.evalSession.Personality.ShownCharset(name))
 }

@@ -1,7 +1,9 @@
 package sql
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -107,7 +109,9 @@ func (s dmlHost) FireTriggers(w *dml.Writer, when, event string, old, changed []
 		if t.timing != when || t.event != event {
 			continue
 		}
-		may := func(r *accounts.SecurityContext) error { return privilege.CheckTrigger(r, w.Source, t.program) }
+		may := func(r *accounts.SecurityContext) error {
+			return privilege.CheckTrigger(r, w.Source, t.program, func(a programs.Argument) bool { return s.server.isOutput(w.Source.Schema, a) })
+		}
 		err := s.runAsDefiner(t.Definer, may, func() error {
 			return s.withSavepointLevel(w.Source.Schema, t.context, func() error {
 				return s.withOwnConditions(true, func() error {
@@ -164,7 +168,9 @@ func (s schemaChange) createTrigger(q *ast.CreateTrigger) error {
 		return err
 	}
 	q = new(*q)
-	q.TextFromTrigger = q.StoredText
+	if q.TextFromTrigger = q.StoredText; s.server.Personality().HasDictionaryCatalog() { // a dump must load into a database of another name
+		q.TextFromTrigger = fmt.Sprintf("TRIGGER %s %s %s ON %s FOR EACH ROW %s", frm.QuoteIdentifier(q.Name), q.Time, q.Event, frm.QuoteIdentifier(source.Name), q.BodyText)
+	}
 	client, _ := collation.Lookup(s.variables.Client)
 	connection, _ := collation.Lookup(s.variables.Connection)
 	id, err := s.server.schemaCollation(schema, s.serverCollation())
@@ -186,6 +192,16 @@ func (s schemaChange) createTrigger(q *ast.CreateTrigger) error {
 		return err
 	}
 	return s.setTriggers(source, slices.Insert(all, at, stored))
+}
+
+// isOutput reports whether a trigger in a database needs UPDATE for the column that it passes as an argument.
+func (s *Server) isOutput(schema string, a programs.Argument) bool {
+	r := s.routines.Get(cmp.Or(a.Call.Schema, schema), a.Call.Name, false)
+	if r == nil || !s.Personality().HasRevisedPrivileges() {
+		return false
+	}
+	p, err := r.Program(func() *eval.Session { return s.programSession(r.Mode, r.Client, r.Connection) })
+	return err == nil && a.Index < len(p.Parameters) && p.Parameters[a.Index].Mode != "IN"
 }
 
 // triggerPosition returns the place of a new trigger among those of its table, which fire in their stored order.
@@ -285,8 +301,8 @@ func (s showStatement) showCreateTrigger(q *ast.Show, out Output) error {
 	}
 	columns := []Column{results.StringColumn("Trigger", 64), results.StringColumn("sql_mode", 256), results.StringColumn("SQL Original Statement", 1024),
 		results.StringColumn("character_set_client", 32), results.StringColumn("collation_connection", 32), results.StringColumn("Database Collation", 32)}
-	row := []values.Value{stringValue(t.name), stringValue(variables.FormatMode(eval.Mode(t.SQLMode))), stringValue(t.text()), stringValue(t.ClientCharset),
-		stringValue(t.ConnectionCollation), stringValue(t.SchemaCollation)}
+	row := []values.Value{stringValue(t.name), stringValue(variables.FormatMode(eval.Mode(t.SQLMode))), stringValue(t.text()), s.charsetValue(t.ClientCharset),
+		s.charsetValue(t.ConnectionCollation), s.charsetValue(t.SchemaCollation)}
 	if s.server.Personality().HasDictionaryCatalog() { // the time is not stored
 		columns, row = append(columns, results.StringColumn("Created", 22)), append(row, values.Value{})
 	}

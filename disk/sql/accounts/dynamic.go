@@ -53,7 +53,7 @@ func (g dynamicGrant) key() map[string]string {
 func (r *SecurityContext) Has(privilege string) bool { return r.hasDynamic(privilege, false) }
 
 func (r *SecurityContext) hasDynamic(privilege string, toGrant bool) bool {
-	return r.unrestricted || slices.ContainsFunc(r.accounts.dynamic, func(g dynamicGrant) bool {
+	return r.unrestricted || r.wasSystemUser && privilege == SystemUser && !toGrant || slices.ContainsFunc(r.accounts.dynamic, func(g dynamicGrant) bool {
 		return g.privilege == privilege && (g.grantable || !toGrant) && r.actsAs(g.to)
 	})
 }
@@ -144,7 +144,10 @@ func (a *Accounts) checkGlobalGrant(s *ast.Grant, by *Grantor) error {
 	}
 	for _, privilege := range requestedDynamic(s) {
 		if !slices.Contains(dynamicPrivileges, privilege) {
-			return errno.New(errno.SyntaxError)
+			if !s.Revoke {
+				return errno.New(errno.SyntaxError)
+			}
+			by.Warn("Warning", errno.New(errno.UnregisteredPrivilege, privilege)) // a dump may have brought it
 		}
 		if r := by.Context; !r.hasDynamic(privilege, true) && r.RequireGlobal(Super|GrantOption) != nil {
 			return errno.New(errno.SpecificAccessDeniedError, "GRANT OPTION")
@@ -159,7 +162,9 @@ func (a *Accounts) grantDynamic(s *ast.Grant, to Name) (changes []Change) {
 		return nil
 	}
 	for _, g := range a.dynamic {
-		if s.Revoke && s.Option && g.to == to {
+		if s.Revoke && s.All && g.to == to {
+			changes = append(changes, Change{"global_grants", g.key(), nil})
+		} else if s.Revoke && s.Option && g.to == to {
 			changes = append(changes, Change{"global_grants", g.key(), map[string]string{"WITH_GRANT_OPTION": "N"}})
 		}
 	}

@@ -20,10 +20,11 @@ type SecurityContext struct {
 	hasPassword         bool       // the account has a password
 	Global              Privileges // including those of the roles
 
-	ownGlobal    Privileges
-	activeRoles  []Name
-	roles        []Name // the active roles, and those that they inherit
-	activatesAll bool   // definers use all their roles, not only the default ones
+	ownGlobal     Privileges
+	activeRoles   []Name
+	roles         []Name // the active roles, and those that they inherit
+	activatesAll  bool   // definers use all their roles, not only the default ones
+	wasSystemUser bool   // before the account was renamed or dropped
 }
 
 // NewSecurityContext returns the privileges of a client that has logged in to an account from a host.
@@ -42,6 +43,7 @@ func (a *Accounts) NewSecurityContext(l *Login, login, host, ip string) *Securit
 func (r *SecurityContext) WithAccounts(a *Accounts) *SecurityContext {
 	now := *r
 	now.accounts = a
+	now.wasSystemUser = a.find(r.account()) == nil && r.Has(SystemUser)
 	now.activate(r.activeRoles)
 	return &now
 }

@@ -30,6 +30,12 @@ func UpgradeSQL(columns []string) []string {
 			", PRIMARY KEY (HOST, USER, DEFAULT_ROLE_HOST, DEFAULT_ROLE_USER)"+options,
 		"CREATE TABLE IF NOT EXISTS global_grants (USER"+userType+", HOST"+hostType+", PRIV char(32) CHARACTER SET utf8 NOT NULL DEFAULT ''"+
 			", WITH_GRANT_OPTION"+flagType+", PRIMARY KEY (USER, HOST, PRIV)"+options,
+		// A full dump of MySQL 8 fills these two without creating them. The server does not use them.
+		"CREATE TABLE IF NOT EXISTS innodb_table_stats (database_name varchar(64), table_name varchar(199), last_update timestamp NULL"+
+			", n_rows bigint unsigned, clustered_index_size bigint unsigned, sum_of_other_index_sizes bigint unsigned"+options,
+		"CREATE TABLE IF NOT EXISTS innodb_index_stats (database_name varchar(64), table_name varchar(199), index_name varchar(64), last_update timestamp NULL"+
+			", stat_name varchar(64), stat_value bigint unsigned, sample_size bigint unsigned, stat_description varchar(1024)"+options,
+		"ALTER DATABASE mysql CHARACTER SET utf8mb4",
 		"ALTER TABLE db MODIFY User"+userType,
 		"ALTER TABLE columns_priv MODIFY User"+userType,
 		"ALTER TABLE tables_priv MODIFY User"+userType+", MODIFY Grantor"+accountType,
@@ -56,5 +62,5 @@ func UpgradeSQL(columns []string) []string {
 		"UPDATE user SET Create_role_priv = Create_user_priv, Drop_role_priv = Create_user_priv",
 		"REPLACE INTO global_grants SELECT User, Host, name, Grant_priv FROM user, (SELECT '"+strings.Join(dynamicPrivileges, "' name UNION ALL SELECT '")+
 			"') p WHERE Super_priv = 'Y' ORDER BY 1, 2, 3",
-		"ALTER TABLE user DROP Password, ALTER plugin SET DEFAULT '"+SHA2Plugin+"'")
+		"ALTER TABLE user DROP Password, MODIFY authentication_string text COLLATE utf8_bin, ALTER plugin SET DEFAULT '"+SHA2Plugin+"'")
 }

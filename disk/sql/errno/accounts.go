@@ -32,6 +32,7 @@ const (
 	NotHintUpdatable          Code = 3637
 	SystemUserAsMandatoryRole Code = 3880
 	SystemUserToMandatoryRole Code = 3897
+	UnregisteredPrivilege     Code = 3929
 )
 
 func init() {
@@ -64,5 +65,6 @@ func init() {
 		NotHintUpdatable:          {"HY000", "Variable '%s' cannot be set using SET_VAR hint."},
 		SystemUserAsMandatoryRole: {"HY000", "Cannot set mandatory_roles: AuthId %s has 'SYSTEM_USER' privilege."},
 		SystemUserToMandatoryRole: {"HY000", "AuthId %s is set as mandatory_roles. Cannot grant the 'SYSTEM_USER' privilege."},
+		UnregisteredPrivilege:     {"HY000", "Dynamic privilege '%s' is not registered with the server."},
 	})
 }

@@ -241,17 +241,20 @@ func (c *Call) aggregateCollations(s *eval.Session, first, end int) (eval.Deriva
 
 // returnsInt returns a prepare function for an integer result of the given display length.
 func returnsInt(length int) func(*Call, *eval.Session) error {
-	return func(c *Call, _ *eval.Session) error {
-		c.typ.Length = uint32(length)
+	return func(c *Call, s *eval.Session) error {
+		const smallMax = 7 // such a length leaves no room for a sign
+		if c.typ.Length = uint32(length); length <= smallMax && s.Personality.HasRevisedFunctions() {
+			c.typ.Digits = uint8(length)
+		}
 		return nil
 	}
 }
 
 // returnsNullableInt is like returnsInt for a result that may be NULL even if no argument is NULL.
 func returnsNullableInt(length int) func(*Call, *eval.Session) error {
-	return func(c *Call, _ *eval.Session) error {
-		c.typ.Length, c.typ.Nullable = uint32(length), true
-		return nil
+	return func(c *Call, s *eval.Session) error {
+		c.typ.Nullable = true
+		return returnsInt(length)(c, s)
 	}
 }
 

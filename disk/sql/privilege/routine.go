@@ -34,11 +34,11 @@ func CanSeeRoutine(by *accounts.SecurityContext, r *programs.Routine) (visible, 
 
 // CheckTrigger checks that a trigger's definer has TRIGGER on the table, and may read and set the columns that the
 // trigger uses.
-func CheckTrigger(by *accounts.SecurityContext, of *planner.Source, trigger *programs.Program) error {
+func CheckTrigger(by *accounts.SecurityContext, of *planner.Source, trigger *programs.Program, isOutput func(programs.Argument) bool) error {
 	if err := by.RequireTable(accounts.Trigger, of.Schema, of.Name); err != nil {
 		return err
 	}
-	return trigger.EachTriggerColumn(func(name string, set bool) error {
+	return trigger.EachTriggerColumn(isOutput, func(name string, set bool) error {
 		need := accounts.Select
 		if set {
 			need = accounts.Update

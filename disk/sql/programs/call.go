@@ -69,7 +69,7 @@ func (l *Locals) outTarget(e ast.Expr) *assignTarget {
 	case *ast.UserVariable:
 		return &assignTarget{user: e.Name}
 	case *ast.Column:
-		if v := l.scope.findVariable(e.Name); v != nil && e.Table == "" && (v.passed || l.frame.program.rowColumns[strings.ToLower(v.Name)] != v) {
+		if v := l.scope.findVariable(e.Name); v != nil && e.Table == "" && (v.passed != nil || l.frame.program.rowColumns[strings.ToLower(v.Name)] != v) {
 			return &assignTarget{local: v}
 		}
 	}
@@ -119,7 +119,7 @@ func (p *Program) Fire(h Host, form disk.Form, old, changed [][]byte) error {
 		return err
 	}
 	for _, v := range p.rowColumns {
-		if !v.isAssigned && !v.passed {
+		if !v.isAssigned && v.passed == nil {
 			continue
 		}
 		x := &r.values[v.slot]
@@ -139,11 +139,18 @@ func (p *Program) Fire(h Host, form disk.Form, old, changed [][]byte) error {
 	return nil
 }
 
+// An Argument is a position in the list of a CALL.
+type Argument struct {
+	Call  *ast.CallProcedure
+	Index int
+}
+
 // EachTriggerColumn calls the callback for every column that a trigger reads, and then for every column that it sets.
-func (p *Program) EachTriggerColumn(each func(name string, set bool) error) error {
+// That includes the arguments that isOutput reports.
+func (p *Program) EachTriggerColumn(isOutput func(Argument) bool, each func(name string, set bool) error) error {
 	for _, set := range []bool{false, true} {
 		for _, v := range p.variables {
-			if p.rowColumns[strings.ToLower(v.Name)] != v || set && !v.isAssigned || !set && !v.isRead {
+			if p.rowColumns[strings.ToLower(v.Name)] != v || set && !v.isAssigned && !slices.ContainsFunc(v.passed, isOutput) || !set && !v.isRead {
 				continue
 			}
 			if err := each(v.column.Name, set); err != nil {
@@ -229,11 +236,11 @@ func (c *compiler) declareRowColumn(row, name string) error {
 }
 
 // notePassed records the columns of the new row that a BEFORE trigger passes to a procedure.
-func (c *compiler) notePassed(args []ast.Expr) {
-	for _, arg := range args {
+func (c *compiler) notePassed(call *ast.CallProcedure) {
+	for i, arg := range call.Args {
 		if column, ok := arg.(*ast.Column); ok && c.isBeforeTrigger && strings.HasPrefix(column.Name, "NEW.") {
 			if v := c.program.rowColumns[strings.ToLower(column.Name)]; v != nil {
-				v.passed = true
+				v.passed = append(v.passed, Argument{call, i})
 			}
 		}
 	}

@@ -105,7 +105,7 @@ func (c *compiler) compileStatement(s ast.Statement) (step, error) {
 	case *ast.Signal:
 		return c.compileSignal(s)
 	case *ast.CallProcedure:
-		c.notePassed(s.Args)
+		c.notePassed(s)
 	case *ast.OpenCursor, *ast.CloseCursor, *ast.Fetch:
 		return c.compileCursorStatement(s)
 	case *ast.SelectStatement:

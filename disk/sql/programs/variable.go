@@ -22,7 +22,7 @@ type variable struct {
 	initial    *expression // its declared DEFAULT, or nil
 	slot       int         // index among the variables of the evaluation context
 	isAssigned bool        // a trigger sets this column of the new row
-	passed     bool        // a BEFORE trigger passes this column to a procedure, which may set it
+	passed     []Argument  // where a BEFORE trigger passes this column to a procedure, which may set it
 	isRead     bool        // a trigger reads this column of a row
 }
 

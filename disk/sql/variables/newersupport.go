@@ -25,14 +25,19 @@ var newerSupport = support.Lists{
 			innodb_io_capacity_max innodb_log_checksums innodb_log_compressed_pages innodb_log_write_ahead_size innodb_log_writer_threads
 			innodb_lru_scan_depth innodb_max_dirty_pages_pct_lwm innodb_max_purge_lag_delay innodb_max_undo_log_size
 			innodb_online_alter_log_max_size innodb_page_cleaners innodb_parallel_read_threads innodb_sort_buffer_size innodb_sync_array_size
-			innodb_temp_data_file_path innodb_undo_log_truncate innodb_undo_tablespaces innodb_use_fdatasync`},
+			innodb_temp_data_file_path innodb_undo_log_truncate innodb_undo_tablespaces innodb_use_fdatasync
+			innodb_fsync_threshold innodb_idle_flush_pct innodb_purge_rseg_truncate_frequency`},
 		{Note: "MySQL 8.4: panda keeps its own statistics, and information_schema is always current", Names: `
 			eq_range_index_dive_limit histogram_generation_max_mem_size information_schema_stats_expiry innodb_stats_auto_recalc
-			innodb_stats_persistent innodb_stats_persistent_sample_pages innodb_stats_transient_sample_pages range_optimizer_max_mem_size`},
+			innodb_stats_persistent innodb_stats_persistent_sample_pages innodb_stats_transient_sample_pages range_optimizer_max_mem_size
+			innodb_stats_include_delete_marked`},
 		{Note: "MySQL 8.4: panda either lacks these buffers and caches, or chooses their sizes itself", Names: `
 			host_cache_size internal_tmp_mem_storage_engine max_digest_length schema_definition_cache select_into_buffer_size
 			set_operations_buffer_size stored_program_definition_cache table_open_cache_instances tablespace_definition_cache
-			temptable_max_mmap temptable_max_ram temptable_use_mmap`},
+			temptable_max_mmap temptable_max_ram temptable_use_mmap
+			ssl_session_cache_timeout`},
+		{Note: "MySQL 8.4: windows are always exact, and there is no optimizer trace", Names: `
+			windowing_use_high_precision optimizer_trace_max_mem_size`},
 		{Note: "MySQL 8.4: tuning of MySQL's replication; panda always commits in the order of the log", Names: `
 			binlog_group_commit_sync_delay binlog_group_commit_sync_no_delay_count binlog_order_commits
 			binlog_transaction_dependency_history_size replica_parallel_type replica_parallel_workers replica_pending_jobs_size_max
@@ -45,7 +50,9 @@ var newerSupport = support.Lists{
 	},
 	Unsupported: []support.Group{
 		{Note: "MySQL 8.4: the logs have one format and level of detail", Names: `
-			log_error_suppression_list= log_error_verbosity=2 log_slow_extra=OFF log_timestamps=UTC`},
+			log_error_suppression_list= log_error_verbosity=2 log_slow_extra=OFF log_timestamps=UTC
+			innodb_monitor_enable= innodb_status_output=OFF innodb_status_output_locks=OFF log_raw=OFF
+			log_throttle_queries_not_using_indexes=0`},
 		{Note: "MySQL 8.4: the binary log has one format", Names: `
 			binlog_expire_logs_auto_purge=ON binlog_row_value_options= binlog_rows_query_log_events=OFF
 			binlog_transaction_compression=OFF`},
@@ -54,13 +61,16 @@ var newerSupport = support.Lists{
 			disabled_storage_engines= explain_format=TRADITIONAL innodb_deadlock_detect=ON innodb_dedicated_server=OFF
 			innodb_default_row_format=dynamic innodb_page_size=16384 optimizer_trace=enabled=off,one_line=off|enabled=off
 			require_row_format=OFF resultset_metadata=FULL show_create_table_verbosity=OFF sql_generate_invisible_primary_key=OFF
-			sql_require_primary_key=OFF terminology_use_previous=NONE|BEFORE_8_0_26|BEFORE_8_2_0 use_secondary_engine=ON|OFF`},
+			sql_require_primary_key=OFF terminology_use_previous=NONE|BEFORE_8_0_26|BEFORE_8_2_0 use_secondary_engine=ON|OFF
+			admin_address= admin_port=33062 check_proxy_users=OFF disconnect_on_expired_password=ON end_markers_in_json=OFF innodb_tmpdir=
+			tls_ciphersuites=`},
 		{Note: "MySQL 8.4: InnoDB's FULLTEXT indexes have one list of stop words", Names: `
 			innodb_ft_server_stopword_table= innodb_ft_user_stopword_table=`, Refused: true},
 		{Note: "MySQL 8.4: panda does not encrypt its files", Names: `
 			binlog_encryption=OFF default_table_encryption=OFF innodb_redo_log_encrypt=OFF innodb_undo_log_encrypt=OFF`, Refused: true},
 		{Note: "MySQL 8.4: this restriction is not implemented", Names: `
 			default_password_lifetime=0 innodb_read_only=OFF offline_mode=OFF partial_revokes=OFF password_history=0
-			password_require_current=OFF password_reuse_interval=0`, Refused: true},
+			password_require_current=OFF password_reuse_interval=0
+			ssl_crl= ssl_crlpath=`, Refused: true},
 	},
 }

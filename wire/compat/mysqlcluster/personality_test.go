@@ -1,6 +1,9 @@
 package mysqlcluster
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/testenv"
@@ -28,4 +31,48 @@ func TestClusterHasOnePersonality(t *testing.T) {
 		expect(t, n, "SELECT constraint_name FROM information_schema.check_constraints", "t_chk_1")
 		expect(t, n, "SELECT variable_value FROM performance_schema.global_variables WHERE variable_name = 'panda_mysql_version'", "8.4")
 	}
+}
+
+// The new kinds of objects survive a move to another shard, a failover and a restore.
+func TestOperatingMySQL84(t *testing.T) {
+	testenv.LongOnly(t)
+	file := func(name string) string {
+		text, err := os.ReadFile("../mysql8/testdata/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	c := Start(t, Options{Loopback: true, Args: func(int) []string { return []string{"--mysql-version", "8.4"} }})
+	first, second := c.Nodes[0], c.Nodes[1]
+	runPanda(t, first, "sql", first.Socket(), "-e", file("features.sql"))
+	read := "SET NAMES utf8mb4; " + file("features_read.sql")
+	want := first.Query("%s", read)
+	expect(t, first, "SELECT COLLATION(icon) FROM shop.ranked LIMIT 1", "utf8mb4_0900_ai_ci")
+	checkReplicasEqual(t, c, read)
+	first.Order("spread", "shop", "--shards", "1")
+	c.AwaitSettled()
+	if !hasFile(second, 1, "shop/item.frm") {
+		t.Fatal("the database has not moved")
+	}
+	expect(t, second, read, want)
+	second.Must("INSERT shop.item (price, title) VALUES (2, 'more bamboo'); DELETE FROM shop.maker WHERE name = 'a '")
+	expect(t, second, "SELECT id, gross FROM shop.item WHERE MATCH (title) AGAINST ('more shoots')", "4 8.40")
+	checkReplicasEqual(t, c, read)
+	first.Order("slots", "--check")
+	want = first.Query("%s", read)
+	leader := c.Leader(1)
+	leader.Kill()
+	survivor := c.Others(leader)[0]
+	persist(t, survivor, "DELETE FROM shop.part WHERE n = 9")
+	expect(t, survivor, read, want)
+	backup, folder := filepath.Join(t.TempDir(), "backup"), filepath.Join(t.TempDir(), "restored")
+	runPanda(t, survivor, "backup", backup, "--only", "tables", "--pid", fmt.Sprint(survivor.Pid()))
+	Kill(c.Running()...)
+
+	n := New(t, Options{Loopback: true, Args: func(int) []string { return []string{"--mysql-datadir", filepath.Join(folder, "mysql")} }}).Add()
+	runPanda(t, n, "restore", backup, "--data", folder, "--only", "tables")
+	n.Start()
+	n.Order("init", "--mysql")
+	expect(t, n, read, want)
 }

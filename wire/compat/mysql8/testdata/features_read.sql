@@ -1,0 +1,15 @@
+USE shop;
+SELECT *, tagged(name), older(old), COLLATION(older(old)) FROM maker ORDER BY name;
+SELECT id, maker, price, title, doc, HEX(token), secret, gross, k FROM item ORDER BY id;
+SELECT id FROM item WHERE MATCH (title) AGAINST ('+bamboo -red' IN BOOLEAN MODE);
+SELECT * FROM note WHERE MATCH (body) AGAINST ('竹子');
+SELECT * FROM part ORDER BY n;
+SELECT * FROM ranked ORDER BY id;
+SELECT * FROM counted ORDER BY n;
+SELECT * FROM spread ORDER BY id;
+CALL top();
+SELECT trigger_name, action_order FROM information_schema.triggers WHERE trigger_schema = 'shop' ORDER BY 1;
+SELECT table_name, column_name, column_type, collation_name, extra FROM information_schema.columns WHERE table_schema = 'shop' AND table_name IN ('maker', 'item') ORDER BY 1, 2;
+SHOW CREATE TABLE item;
+SHOW CREATE TABLE note;
+SHOW CREATE EVENT nightly;
