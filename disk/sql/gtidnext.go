@@ -4,7 +4,6 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
-	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/functions"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -81,7 +80,7 @@ func (l *sessionLog) runWithGTID(statement ast.Statement, parameters []values.Va
 	_, begins := statement.(*ast.Begin)
 	commits := ast.PropertiesOf(statement).Has(ast.CommitsImplicitly) && !startsTransaction(statement)
 	switch {
-	case s.calls.inSubStatement(), isOutsideTransactions(statement), ends && !active:
+	case s.calls.inSubStatement(), l.isOutsideTransactions(statement), ends && !active:
 		return s.lockAndRun(statement, parameters, out)
 	case !active:
 		return errno.New(errno.GtidNextUsed, s.variables.NextGTID)
@@ -119,7 +118,7 @@ func startsTransaction(statement ast.Statement) bool {
 
 // isOutsideTransactions reports whether a statement can change nothing that is logged, except through statements that
 // it runs in turn.
-func isOutsideTransactions(statement ast.Statement) bool {
+func (l *sessionLog) isOutsideTransactions(statement ast.Statement) bool {
 	switch statement.(type) {
 	case *ast.Use, *ast.Prepare, *ast.Execute, *ast.Deallocate, *ast.CallProcedure, *ast.Describe, *ast.Explain:
 		return true
@@ -130,7 +129,7 @@ func isOutsideTransactions(statement ast.Statement) bool {
 	callsRoutine := false
 	ast.Inspect(statement, func(node any) bool {
 		c, ok := node.(*ast.Call)
-		callsRoutine = callsRoutine || ok && (c.Schema != "" || !expressions.IsBuiltin(c.Name))
+		callsRoutine = callsRoutine || ok && l.session.server.routines.Get(l.session.resolveSchema(c.Schema), c.Name, true) != nil
 		return !callsRoutine
 	})
 	return !callsRoutine

@@ -76,6 +76,14 @@ func (c *Conn) endDirect() {
 	}
 }
 
+// Duplex must be called before one goroutine reads while another sends. Direct mode is for a single goroutine.
+func (c *Conn) Duplex() {
+	if c.direct {
+		c.endDirect()
+		c.attach()
+	}
+}
+
 // receive waits for input, for about directWait.
 func (c *Conn) receive(p []byte, now time.Time) (int, error) {
 	if directs.Load() > c.blockingMax {

@@ -286,3 +286,17 @@ func TestSemiSyncMaster(t *testing.T) {
 		})
 	}
 }
+
+// A dump that directly follows other requests must survive a full socket buffer.
+func TestDumpToSlowReader(t *testing.T) {
+	testenv.LongOnly(t)
+	n := start(t, mysqld.StartPanda, 1, "--log-bin=log", "--binlog-format=ROW")
+	n.Must("CREATE TABLE test.t SELECT REPEAT('x', 900000) AS a")
+	for range 20 {
+		d := n.requestDump("root", "DO 1", 0, "", 4)
+		n.Must("DO SLEEP(0.03)")
+		if outline := d.outline(); !strings.HasSuffix(outline, "end") {
+			t.Fatal(outline)
+		}
+	}
+}

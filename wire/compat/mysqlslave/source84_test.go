@@ -242,6 +242,7 @@ func TestGhost(t *testing.T) {
 	stop := source.keepWriting(both(upsert), both(upsert), both(upsert+"; DELETE FROM %[1]s WHERE id = @id"))
 	for round := range 3 {
 		output(t, command(t, ghost, "--host=127.0.0.1", "--port="+source.port, "--user=root", "--database=w", "--table=t", fmt.Sprintf("--alter=ADD c%d INT DEFAULT 5", round),
+			fmt.Sprint("--gtid=", round == 1), "--throttle-additional-flag-file=",
 			"--allow-on-master", "--chunk-size=100", "--ok-to-drop-table", "--default-retries=3", "--serve-socket-file="+source.Socket()+".ghost", "--execute"))
 	}
 	stop()

@@ -30,6 +30,8 @@ SET gtid_next = ANONYMOUS
 SET gtid_next = 'OTHER:0'
 SET gtid_next = 'OWN:5'
 SET gtid_next = 'OWN:6'
+ROLLBACK
+SET gtid_next = 'OWN:5'
 INSERT INTO t VALUES (2)
 INSERT INTO t VALUES (3)
 SET gtid_next = 'OWN:5'
@@ -43,6 +45,9 @@ SET gtid_next = 'OTHER:1'
 INSERT INTO t VALUES (1)
 SET gtid_next = 'OTHER:2'
 SELECT WAIT_FOR_EXECUTED_GTID_SET('OTHER:2', 1)
+ROLLBACK
+SET gtid_next = 'OTHER:2'
+SELECT GTID_SUBSET('', '')
 BEGIN
 COMMIT
 SET gtid_next = 'OTHER:3'
