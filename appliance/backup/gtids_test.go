@@ -17,7 +17,7 @@ func TestRestoreKeepsGTIDs(t *testing.T) {
 	root := t.TempDir()
 	at := func(name string) string { return filepath.Join(root, name) }
 	must(t, os.WriteFile(at("my.cnf"), []byte("[mysqld]\ngtid_mode=ON\nenforce_gtid_consistency=ON\n"), 0o600))
-	n := startNode(t, "--data", at("data"), "--mysql", "--mysql-version", "8.4", "--mysql-config", at("my.cnf"), "--archive", at("archive"))
+	n := startNode(t, "--data", at("data"), "--mysql", "--mysql-version", "8.4", "--set", "mysql.config="+at("my.cnf"), "--archive", at("archive"))
 	c := n.dialSQL()
 	const state = "SELECT @@gtid_executed, GROUP_CONCAT(n, at ORDER BY n) FROM d.t WHERE n + 1 > 0"
 	step := func(statements string) string {

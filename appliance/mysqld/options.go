@@ -283,6 +283,11 @@ func (c *Config) variable(name, value string) error {
 	if _, err := variables.Normalize(name, value); err != nil {
 		return err
 	}
+	if name == "binlog_checksum" { // its values depend on the personality
+		if err := c.defaultVariables().Configure(name, value); err != nil {
+			return err
+		}
+	}
 	c.Variables = append(c.Variables, optionfile.Option{Name: name, Value: value, Given: true})
 	return nil
 }

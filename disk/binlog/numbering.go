@@ -148,6 +148,7 @@ func (l *Log) AppendComment(dst []byte, h Header, q Query) []byte {
 	if !l.IsNewer() {
 		return AppendQuery(dst, h, &q)
 	}
+	q.ExplicitTimestamps, q.BeginsGroup = true, false
 	for _, q.Text = range [][]byte{[]byte("BEGIN"), q.Text, []byte("COMMIT")} {
 		dst = AppendQuery(dst, h, &q)
 	}

@@ -67,6 +67,9 @@ type Query struct {
 	RequirePrimaryKey, EncryptsTables                   bool   // sql_require_primary_key and default_table_encryption; Append ignores these
 	Newer                                               bool   // the event has a status variable that only MySQL 5.6 and later write; Append ignores this
 	UncommittedAlter                                    bool   // MariaDB has begun or rolled back this ALTER TABLE (binlog_alter_two_phase); Append ignores this
+	// BeginsGroup makes Append write ExplicitTimestamps even if it has the default of MySQL 8. mysqlbinlog prints a SET for
+	// it, which MySQL refuses within a transaction.
+	BeginsGroup bool
 }
 
 // IsBegin reports whether the statement begins a group of events.
@@ -144,9 +147,9 @@ func (q *Query) appendStatus(dst []byte) []byte {
 	if q.Microseconds != 0 {
 		dst = appendUint(append(dst, statusMicroseconds), uint64(q.Microseconds), 3)
 	}
-	if q.ExplicitTimestamps {
+	if q.ExplicitTimestamps && (q.BeginsGroup || q.UTF8MB4Collation == 0) {
 		dst = append(dst, statusExplicitTimestamps, 1)
-	} else if q.UTF8MB4Collation != 0 {
+	} else if !q.ExplicitTimestamps && q.UTF8MB4Collation != 0 {
 		dst = append(dst, statusExplicitTimestamps, 0)
 	}
 	if q.UTF8MB4Collation != 0 {

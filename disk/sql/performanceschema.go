@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/infoschema"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -30,4 +31,36 @@ func (s infoSchemaHost) UserVariables(each func(connection uint64, name string, 
 		}
 		each(s.client.ID, name, text)
 	}
+}
+
+// MetadataLocks implements infoschema.Server, for the visible connections of this server.
+func (s infoSchemaHost) MetadataLocks() (all []infoschema.MetadataLock) {
+	rights := s.securityContext()
+	for _, p := range s.ownProcesses() {
+		s.server.mu.Lock()
+		other := s.server.sessions[p.ID]
+		s.server.mu.Unlock()
+		if other == nil {
+			continue
+		}
+		for _, l := range s.server.locks.LocksOf(&other.locks.owner) {
+			schema, table, ok := s.server.lockedTable(l.Key)
+			if ok && (rights == nil || rights.Global&accounts.Process != 0 || rights.RequireTable(accounts.Select, schema, table) == nil) {
+				all = append(all, infoschema.MetadataLock{Connection: p.ID, Schema: schema, Table: table, Mode: l.Mode.String(), Pending: l.Pending})
+			}
+		}
+	}
+	return all
+}
+
+// lockedTable is the reverse of tableLocks.keyOf. ok is false for the key of any other lock.
+func (s *Server) lockedTable(key string) (schema, table string, ok bool) {
+	for i, c := range key {
+		if c == '.' {
+			if exists, _ := s.hasSchema(key[:i]); exists {
+				return key[:i], key[i+1:], true
+			}
+		}
+	}
+	return "", "", false
 }

@@ -124,9 +124,7 @@ const (
 func (d *dumpStream) Start(acknowledged func(disk.LogPosition)) <-chan struct{} {
 	d.semiSync = acknowledged != nil
 	d.in.release()
-	if s, ok := any(d.stream).(interface{ Duplex() }); ok {
-		s.Duplex()
-	}
+	d.stream.Duplex()
 	d.stream.ReadTimeout(0)
 	closed := make(chan struct{})
 	in := input{stream: d.stream, compressed: d.compressed}

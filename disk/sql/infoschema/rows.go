@@ -32,6 +32,7 @@ type Server interface {
 	Status(global bool, each func(name, value string))
 	// UserVariables calls the callback for every user variable of the session. A nil value is NULL.
 	UserVariables(each func(connection uint64, name string, value []byte))
+	MetadataLocks() []MetadataLock
 	PersistedVariables(each func(name, value string))
 	// RoleRows returns the rows of a table about the session's roles.
 	RoleRows(table string) [][]any

@@ -13,7 +13,7 @@
 //
 // # Invariants
 //
-//  1. A pending Exclusive request blocks new shared requests, but only from owners that hold no
+//  1. A pending Exclusive request blocks new shared requests, but while it must still wait, only from owners that hold no
 //     transaction lock yet. A pending SharedNoWrite request or global read lock likewise blocks new writers.
 //  2. Deadlock detection follows the wait-for graph. The request that closes a cycle fails, unless another owner in the
 //     cycle has Yields set.

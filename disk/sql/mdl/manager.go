@@ -366,7 +366,7 @@ func (l *Manager) canGrant(h *Owner, table string, mode Mode) bool {
 		return l.pendingExclusive[table] == 0 || len(h.DataLocks) > 0 || h.Priority == HighPriority
 	}
 	if mode != Exclusive {
-		return l.pendingExclusive[table] == 0 || len(h.TransactionLocks) > 0
+		return l.pendingExclusive[table] == 0 || len(h.TransactionLocks) > 0 && !l.isPromised(table)
 	}
 	mine, waits := l.requests[h]
 	for other, want := range l.requests { // an earlier request that can now be granted is about to take the lock
@@ -375,6 +375,17 @@ func (l *Manager) canGrant(h *Owner, table string, mode Mode) bool {
 		}
 	}
 	return true
+}
+
+// isPromised reports whether a waiting Exclusive request can be granted now. No shared request may overtake it: gh-ost
+// queues RENAME TABLE behind LOCK TABLES, and a write between the two would stay in the old table.
+func (l *Manager) isPromised(table string) bool {
+	for other, want := range l.requests {
+		if want.table == table && want.mode == Exclusive && !other.Fence && l.canGrant(other, table, Exclusive) {
+			return true
+		}
+	}
+	return false
 }
 
 // queuesBehindFence reports whether a Fenced owner must let a waiting Fence go first.

@@ -91,3 +91,22 @@ func TestWritersQueueBehindGlobalRead(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// A transaction that has locked another table must not slip in between UNLOCK TABLES and a waiting RENAME TABLE.
+func TestWriterDoesNotOvertakeExclusive(t *testing.T) {
+	l, locker, renamer, writer := New(), holder(), holder(), holder()
+	l.Acquire(writer, "other", SharedWrite, &writer.TransactionLocks)
+	l.Acquire(locker, "t", Exclusive, &locker.TransactionLocks)
+	renamed := false
+	go func() {
+		renamed = l.Acquire(renamer, "t", Exclusive, &renamer.TransactionLocks) == nil
+		l.Release(renamer, &renamer.TransactionLocks)
+	}()
+	for l.WaitState(renamer) == "" {
+		runtime.Gosched()
+	}
+	l.Release(locker, &locker.TransactionLocks)
+	if err := l.Acquire(writer, "t", SharedWrite, &writer.TransactionLocks); err != nil || !renamed {
+		t.Fatal("the writer went first", err)
+	}
+}

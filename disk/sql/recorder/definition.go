@@ -54,6 +54,7 @@ func (r *Recorder) Admits(d *Definition) bool {
 func (r *Recorder) Event(d *Definition) []byte {
 	h, q := r.header(), r.query(d.Text)
 	q.InvokerUser, q.InvokerHost = d.InvokerUser, d.InvokerHost
+	q.BeginsGroup = !d.UsesTemporary || !r.unit.active && !r.host.InMultiStatementTransaction()
 	if d.Charset != 0 {
 		q.ClientCharset = d.Charset
 	}

@@ -186,6 +186,9 @@ var (
 func (r *Recorder) appendControl(dst, text []byte) []byte {
 	h, q := r.header(), r.query(text)
 	h.Flags = binlog.FlagSuppressUse
+	if q.BeginsGroup = q.IsBegin(); !q.BeginsGroup && q.UTF8MB4Collation != 0 {
+		q.ExplicitTimestamps = true // which is not written
+	}
 	return binlog.AppendQuery(dst, h, &q)
 }
 

@@ -452,7 +452,7 @@ func (r *Recorder) finishText(failure error) error {
 	}
 	s := u.stream
 	unframed := u.create != nil && (!u.create.Temporary || !r.host.InMultiStatementTransaction())
-	if unframed {
+	if u.query.BeginsGroup = unframed; unframed {
 		s = &r.transaction
 	} else if s == nil {
 		s = r.unitStream()

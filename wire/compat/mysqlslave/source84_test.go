@@ -236,7 +236,7 @@ func TestGhost(t *testing.T) {
 		CREATE TABLE twin LIKE t; INSERT INTO twin (id) SELECT id FROM t`)
 	both := func(statement string) string {
 		return "SET NAMES utf8mb4, @id = FLOOR(RAND() * 1000), @at = NOW(); SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; " +
-			fmt.Sprintf(statement, "w.t") + "; " + fmt.Sprintf(statement, "w.twin") + "; COMMIT; DO SLEEP(0.02)"
+			fmt.Sprintf(statement, "w.twin") + "; " + fmt.Sprintf(statement, "w.t") + "; COMMIT; DO SLEEP(0.02)"
 	}
 	const upsert = "INSERT INTO %s (id) VALUES (@id) ON DUPLICATE KEY UPDATE n = n + 1, at = @at, j = JSON_OBJECT('n', n), s = 'é🐼'"
 	stop := source.keepWriting(both(upsert), both(upsert), both(upsert+"; DELETE FROM %[1]s WHERE id = @id"))
