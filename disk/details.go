@@ -4,6 +4,9 @@ package disk
 type Details struct {
 	// MayCompress lets InnoDB honour ROW_FORMAT=COMPRESSED and KEY_BLOCK_SIZE, as with innodb_file_format=Barracuda.
 	MayCompress bool
+	// Lags marks a copy that ALTER TABLE fills while the original changes. Its foreign keys have no effect until it replaces
+	// the original.
+	Lags bool
 
 	AutoIncrement  uint64 // the next value; 0: unknown
 	ForeignKeys    []ForeignKey

@@ -352,10 +352,10 @@ type KeyPart struct {
 	Descending bool // as declared; every index is stored in ascending order
 }
 
-// Column returns the position of the named column, or -1. It compares names as MySQL does.
+// Column returns the position of the named column, or -1. It compares names as MySQL does, and finds no Functional column.
 func (t *Table) Column(name string) int {
 	for i := range t.Columns {
-		if bytes.EqualFold([]byte(t.Columns[i].Name), []byte(name)) {
+		if bytes.EqualFold([]byte(t.Columns[i].Name), []byte(name)) && !t.Columns[i].Functional {
 			return i
 		}
 	}

@@ -76,3 +76,15 @@ func (t *Table) StoredRowFormat() RowFormat {
 	}
 	return t.RowFormat
 }
+
+// A Generator evaluates expressions for an engine, when a foreign key's cascade changes a row.
+type Generator interface {
+	// Regenerate updates the generated columns of the row `now`. Both rows are in FormIndex.
+	Regenerate(t *Table, old, now [][]byte) error
+}
+
+// IsMultiValued reports whether the column stands for a key part of the form CAST(… AS type ARRAY). It has the type of the
+// elements, and is always NULL: the elements are validated, but not indexed.
+func (c *Column) IsMultiValued() bool {
+	return c.Functional && strings.HasSuffix(c.Expression, " array)")
+}

@@ -73,6 +73,7 @@ type TransactionOptions struct {
 	Started time.Time
 	// ReportsCascades makes a CascadeReporter keep the changes of its cascades.
 	ReportsCascades bool
+	Generator       Generator // may be nil
 }
 
 // A DuplicateError reports a duplicate value in a unique key.

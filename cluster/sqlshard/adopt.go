@@ -38,7 +38,7 @@ func Unreplicable(dir *datadir.Dir) (problems []Problem, err error) {
 		if len(t.Partitions) > 0 {
 			engine = disk.EngineName(t.PartitionsEngine)
 		}
-		if remedy := remedyFor(t); remedy != "" {
+		if remedy := remedyFor(t, dir.Personality().HasInnoDBFulltext()); remedy != "" {
 			problems = append(problems, Problem{n.String(), engine, remedy})
 		}
 	}
@@ -46,7 +46,7 @@ func Unreplicable(dir *datadir.Dir) (problems []Problem, err error) {
 }
 
 // remedyFor returns the statement or advice that makes a table replicable, or "" if it already is.
-func remedyFor(t *disk.Table) string {
+func remedyFor(t *disk.Table, keepsFulltext bool) string {
 	engine := t.RowEngine()
 	alter := "ALTER TABLE " + frm.QuoteIdentifier(t.Schema) + "." + frm.QuoteIdentifier(t.Name) + " "
 	switch system := t.Schema == "mysql"; {
@@ -58,7 +58,7 @@ func remedyFor(t *disk.Table) string {
 		return "replace it by a partitioned table or a view"
 	}
 	for i := range t.Indexes {
-		if !t.Indexes[i].Ordered() { // InnoDB has no FULLTEXT and SPATIAL keys
+		if x := &t.Indexes[i]; !x.Ordered() && !(x.Fulltext() && keepsFulltext) { // InnoDB has no such key
 			alter += "DROP KEY " + frm.QuoteIdentifier(t.Indexes[i].Name) + ", "
 		}
 	}

@@ -8,6 +8,7 @@ import (
 // InnoDB's bulk operations, for the SQL server.
 type (
 	Load              = innodb.Load
+	ChangeLog         = innodb.ChangeLog
 	IndexBuild        = innodb.IndexBuild
 	DuplicateRowError = innodb.DuplicateRowError
 )
@@ -31,4 +32,9 @@ func (d *Dir) CanAlterInPlace(r disk.OpenTable, now *disk.Table) bool {
 // BeginIndexBuild is innodb.BeginIndexBuild.
 func (d *Dir) BeginIndexBuild(r disk.OpenTable, now *disk.Table, o disk.TransactionOptions) *IndexBuild {
 	return innodb.BeginIndexBuild(r, now, o)
+}
+
+// BeginChangeLog is innodb.BeginChangeLog.
+func BeginChangeLog(r disk.OpenTable, o disk.TransactionOptions) (*ChangeLog, error) {
+	return innodb.BeginChangeLog(r, o)
 }

@@ -77,11 +77,15 @@ func BeginIndexBuild(opened disk.OpenTable, now *disk.Table, o disk.TransactionO
 	return b
 }
 
-// noteChange logs a row change for a running IndexBuild. The transaction must have locked the row. `old` is nil for an
+// noteChange logs a row change for an IndexBuild or a ChangeLog. The transaction must have locked the row. `old` is nil for an
 // insert, and `now` is nil for a delete. `id` is the row's DB_ROW_ID, if it has one.
 func (ts *tableState) noteChange(old, now [][]byte, id []byte) {
 	if b := ts.build.Load(); b != nil {
 		b.logChange(old, now, id)
+	}
+	if l := ts.changeLog.Load(); l != nil {
+		l.addRow(old)
+		l.addRow(now)
 	}
 }
 

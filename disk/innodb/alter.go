@@ -158,7 +158,7 @@ func (c *catalog) renameColumns(t *disk.Table, entry *tableEntry) (renamed bool,
 			err = c.insert(systemColumns, c.Columns, slices.Delete(v, systemColumns.unique, nameField)...) // replaces the row
 		}
 	}
-	for side := childSide; side <= parentSide && err == nil; side++ {
+	for side := childSide; side <= parentSide && err == nil && c.m.store.engine.personality.TracksForeignKeys(); side++ {
 		err = c.renameKeyColumns(t.Path, side, renames)
 	}
 	return renamed, err

@@ -2,6 +2,7 @@ package innodb
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
@@ -72,4 +73,15 @@ func endsInUnstorableSpace(t *disk.Table, columns []int, sought [][]byte) bool {
 		}
 	}
 	return false
+}
+
+// regenerate updates the generated columns of a row that a cascade changes.
+func (t *Transaction) regenerate(table *disk.Table, old, now [][]byte) error {
+	switch {
+	case !slices.ContainsFunc(table.Columns, func(c disk.Column) bool { return c.IsGenerated() }):
+		return nil
+	case t.Options.Generator == nil:
+		return fmt.Errorf("%s: %w: only the SQL server can compute its generated columns", table, disk.ErrReadOnly)
+	}
+	return t.Options.Generator.Regenerate(table, old, now)
 }

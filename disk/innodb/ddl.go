@@ -80,7 +80,7 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 		entry := &tableEntry{id: c.TableID, space: s.ID, flags: flags}
 		if d != nil {
 			entry.autoIncrement, entry.pendingForeignKeys = d.AutoIncrement, slices.Clone(d.ForeignKeys)
-			entry.pendingRenames = d.RenamedColumns
+			entry.pendingRenames, entry.lags = d.RenamedColumns, d.Lags
 		}
 		if err = c.createTable(t, entry, s); err == nil && !disk.IsAlterCopy(t.Name) {
 			err = c.addForeignKeys(t.Path, entry.pendingForeignKeys)

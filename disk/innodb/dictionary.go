@@ -22,6 +22,7 @@ type tableEntry struct {
 	indexes            []indexEntry
 	columns            []storedColumn    // nil: unknown
 	pendingForeignKeys []disk.ForeignKey // the foreign keys of an ALTER TABLE copy, kept here until the copy is renamed
+	lags               bool              // see disk.Details.Lags
 	pendingRenames     disk.Renames      // see disk.Details.RenamedColumns
 	autoIncrement      uint64            // the initial value given at creation; not stored in the dictionary
 	completeFrom       uint64            // older snapshots cannot read the table, because ALTER TABLE copied only the latest rows

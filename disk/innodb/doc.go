@@ -78,7 +78,7 @@
 // New indexes (addindex.go) and loads into empty tables (load.go) are sorted and written bottom up
 // (build.go). Until the root pages or dictionary rows of the new trees are committed, a record in the dictionary lets
 // recovery free the trees' pages (unfinished.go). The pages of a COMPRESSED table are compressed at each commit
-// (compress.go).
+// (compress.go). While ALTER TABLE copies a table online, a ChangeLog names the rows that change (changelog.go).
 //
 // # FULLTEXT indexes
 //

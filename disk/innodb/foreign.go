@@ -50,7 +50,9 @@ func (e *Engine) foreignKeys() (*foreignKeyMap, error) {
 	// LockForDDL.
 	for path, entry := range e.tables {
 		for _, key := range entry.pendingForeignKeys {
-			all = append(all, reference{path, key})
+			if !entry.lags {
+				all = append(all, reference{path, key})
+			}
 		}
 	}
 	e.mu.Unlock()
@@ -369,7 +371,9 @@ func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action
 				}
 			}
 		}
-		err = t.changeChild(child, row, changed)
+		if err = t.regenerate(child.table, row.Values, changed); err == nil {
+			err = t.changeChild(child, row, changed)
+		}
 	}
 	return err
 }

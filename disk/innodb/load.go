@@ -27,12 +27,14 @@ type Load struct {
 	id             []byte
 	trxID          uint64         // DB_TRX_ID of the rows, until the load ends
 	trees          []*treeBuilder // nil until the first page is written
-	built          bool           // the trees lack only their roots
+	words          wordLoad
+	built          bool // the trees lack only their roots
 }
 
 // The type `builds` is the part of a tableState that is used by bulk loads and index builds.
 type builds struct {
 	build     atomic.Pointer[IndexBuild]
+	changeLog atomic.Pointer[ChangeLog]
 	loading   atomic.Bool   // a Load may have locked the table
 	loadedSeq atomic.Uint64 // the commit of the last Load; earlier snapshots see no row
 }
@@ -51,7 +53,7 @@ var inserted, notInserted = []byte{1}, []byte{}
 // With skipDuplicates, the first row with each primary key is kept. The table must then have no other unique key.
 func (t *Transaction) BeginLoad(opened disk.OpenTable, skipDuplicates bool) (*Load, error) {
 	ts, err := t.writableState(opened)
-	if err != nil || ts.wordIndexes != nil {
+	if err != nil {
 		return nil, err
 	}
 	keys, err := t.engine.foreignKeys()
@@ -64,13 +66,16 @@ func (t *Transaction) BeginLoad(opened disk.OpenTable, skipDuplicates bool) (*Lo
 	t.store.Latch.RLock()
 	rows, empty := t.ChangedRows(), ts.hasNoRecords()
 	var first []*rowImage
+	entries := 0 // in FULLTEXT indexes
 	for _, row := range rows {
 		if values := row.Newest().Values; row.EngineTable() == ts && values != nil {
 			first = append(first, ts.makeRow(values, row.Key))
+		} else if values != nil && ts.owns(row.EngineTable()) {
+			entries++
 		}
 	}
 	t.store.Latch.RUnlock()
-	if !empty || len(first) != t.Changes() {
+	if !empty || len(first)+entries != t.Changes() {
 		return nil, nil
 	}
 	d := &Load{t: t, state: ts, skipDuplicates: skipDuplicates, sorted: t.engine.newSorter(ts.table, ts.clustered, sortBytes), fields: make([][]byte, len(ts.clustered.fields))}
@@ -88,7 +93,7 @@ func (t *Transaction) BeginLoad(opened disk.OpenTable, skipDuplicates bool) (*Lo
 
 // hasNoRecords reports whether all roots are empty. The latch is held.
 func (ts *tableState) hasNoRecords() bool {
-	return !slices.ContainsFunc(ts.indexStates, func(o *indexState) bool {
+	return !slices.ContainsFunc(ts.allTrees(), func(o *indexState) bool {
 		p, err := ts.space.Get(o.root)
 		if err != nil {
 			return true // an ordinary insert reports the error
@@ -136,7 +141,7 @@ func (d *Load) Finish() (skipped uint64, err error) {
 		return 0, t.Ended
 	}
 	t.store.Latch.Lock()
-	alone := l.build.Load() == nil && l.hasNoRecords() && t.LockWholeTable(&l.TableVersions)
+	alone := l.build.Load() == nil && l.changeLog.Load() == nil && l.hasNoRecords() && t.LockWholeTable(&l.TableVersions, l.wordVersions())
 	if alone {
 		l.loading.Store(true)
 	}
@@ -214,10 +219,14 @@ func (d *Load) buildTrees() (skipped uint64, err error) {
 		defer s.Close()
 		sorters = append(sorters, s)
 	}
+	d.words.begin(ts)
+	defer d.words.close()
 	at, rollPointer := ts.clustered.keyFieldCount, encodeUint(noHistory, 7)
 	skipped, err = d.eachRow(func(row *rowImage, fields [][]byte) (err error) {
 		fields[at], fields[at+1] = trx, rollPointer
-		err = rows.add(fields)
+		if err = rows.add(fields); err == nil {
+			err = d.words.addRow(row.values, fields)
+		}
 		for i := 0; i < len(sorters) && err == nil; i++ {
 			err = sorters[i].addRow(row)
 		}
@@ -231,6 +240,11 @@ func (d *Load) buildTrees() (skipped uint64, err error) {
 		tree, err = sorters[i].buildSecondary(ts.openTable, sorters[i].Sorter, &d.t.Options)
 		d.trees = append(d.trees, tree)
 	}
+	for i := 0; i < len(ts.wordIndexes) && err == nil; i++ {
+		var tree *treeBuilder
+		tree, err = d.words.build(i, trx, rollPointer, &d.t.Options)
+		d.trees = append(d.trees, tree)
+	}
 	return skipped, err
 }
 
@@ -242,7 +256,7 @@ func (d *Load) beginBuild() (trx []byte, err error) {
 		d.t.store.MarkActive(d.trxID)
 		d.t.store.Latch.Unlock()
 		err := d.freePages(c) // left by an earlier load whose commit failed
-		for _, o := range d.state.indexStates {
+		for _, o := range d.state.allTrees() {
 			if err == nil {
 				err = c.addUnfinished(unfinishedLoad, d.state.space.ID, o.index)
 			}
@@ -253,7 +267,7 @@ func (d *Load) beginBuild() (trx []byte, err error) {
 }
 
 func (d *Load) freePages(c *catalog) (err error) {
-	for _, o := range d.state.indexStates {
+	for _, o := range d.state.allTrees() {
 		if err == nil {
 			err = c.discardUnfinished(unfinishedLoad, d.state.space, o.id, o.root)
 		}
@@ -263,7 +277,7 @@ func (d *Load) freePages(c *catalog) (err error) {
 
 // covers reports whether the Load's trees already contain the changed rows of a table, so that the commit must skip
 // them. d may be nil.
-func (d *Load) covers(table any) bool { return d != nil && table == any(d.state) }
+func (d *Load) covers(table any) bool { return d != nil && d.state.owns(table) }
 
 var errLoadFailed = errors.New("BUG: innodb: attempt to commit a failed load")
 
@@ -284,6 +298,9 @@ func (d *Load) writeRoots(m *mtr) error {
 			_, err = c.removeUnfinished(tree.tree.id)
 		}
 	}
+	if err == nil {
+		err = d.words.writeCounts(m)
+	}
 	if m.isDDL = false; err == nil && d.state.clustered.fields[0].column == columnRowID {
 		err = m.persistRowID(encodeUint(d.rowIDBound(), 6))
 	}
@@ -300,7 +317,9 @@ func (d *Load) rowIDBound() uint64 {
 // publish must be called after the commit. d may be nil. The latch is held.
 func (d *Load) publish() {
 	if d != nil {
-		d.t.store.MarkLoaded(&d.state.TableVersions, d.trxID)
+		for _, versions := range append(d.state.wordVersions(), &d.state.TableVersions) {
+			d.t.store.MarkLoaded(versions, d.trxID)
+		}
 		d.trxID = 0
 		d.state.loadedSeq.Store(d.t.store.Seq())
 		d.state.loading.Store(false)

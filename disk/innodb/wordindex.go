@@ -95,6 +95,25 @@ func (ts *tableState) withID(id uint64) *tableState {
 	return nil
 }
 
+// owns reports whether the table of a row version is this table or one of its hidden tables.
+func (ts *tableState) owns(table any) bool { return table == any(ts.withID(table.(*tableState).id)) }
+
+// allTrees returns the table's indexes, including the FULLTEXT ones.
+func (ts *tableState) allTrees() []*indexState {
+	all := slices.Clip(ts.indexStates)
+	for _, w := range ts.wordIndexes {
+		all = append(all, w.state().indexStates[0])
+	}
+	return all
+}
+
+func (ts *tableState) wordVersions() (all []*mvcc.TableVersions) {
+	for _, w := range ts.wordIndexes {
+		all = append(all, &w.state().TableVersions)
+	}
+	return all
+}
+
 // markEvicted sets the flag `evicted` of the table and of its hidden tables.
 func (ts *tableState) markEvicted() {
 	ts.evicted.Store(true)

@@ -30,8 +30,8 @@ func (p Personality) ShownKey(table, key string) string {
 // DropsTablesTogether reports whether DROP TABLE drops no table unless it can drop all.
 func (p Personality) DropsTablesTogether() bool { return p == MySQL84 }
 
-// AltersOnline reports whether ALTER TABLE answers like online DDL: it renames columns in place, and reports affected
-// rows only if it converts values.
+// AltersOnline reports whether ALTER TABLE answers like online DDL: it admits writers, renames columns in place, does
+// not validate unchanged values, and reports affected rows only where MySQL copies them.
 func (p Personality) AltersOnline() bool { return p == MySQL84 }
 
 // WarnsOfIgnoredRows reports whether IGNORE raises a warning for each duplicate, and also skips rows that violate a
@@ -49,3 +49,6 @@ func (p Personality) WarnsOfLaterFeatures() bool { return p == MySQL55 }
 
 // ZeroDatesNeedStrictMode reports whether DDL accepts zero dates despite NO_ZERO_DATE, unless the mode is also strict.
 func (p Personality) ZeroDatesNeedStrictMode() bool { return p == MySQL84 }
+
+// StampsBeforeTriggers reports whether a BEFORE trigger sees, and may replace, the value of ON UPDATE CURRENT_TIMESTAMP.
+func (p Personality) StampsBeforeTriggers() bool { return p == MySQL84 }

@@ -13,7 +13,7 @@ import (
 func (s schemaChange) execAlterTable(q *ast.AlterTable, out Output) error {
 	schema := s.resolveSchema(q.Table.Schema)
 	s.closeHandlers(schema, q.Table.Name)
-	source, err := s.lockAndFind(schema, q.Table.Name, firstAlterLock(q))
+	source, err := s.lockAndFind(schema, q.Table.Name, s.firstAlterLock(q))
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/ddl"
 	"github.com/pandabeardb/panda/disk/sql/dml"
@@ -23,20 +24,42 @@ import (
 // table with it.
 type copyAlter struct {
 	*alterPlan
-	made      *planner.Source // the new table; nil before it is created and after swap has installed it
-	noted     *notedCopy      // nil outside a cluster
+	made      *planner.Source    // the new table; nil before it is created and after swap has installed it
+	noted     *notedCopy         // nil outside a cluster
+	log       *datadir.ChangeLog // nil unless the copy is online
+	mode      eval.Mode          // with which the rows are converted
 	copied    uint64
 	sorted    bool // replicaCopyOrder determines the order of the rows
 	unchecked bool // MySQL 5.5 would leave the rows in place, and so not check their values
 }
 
 func (c *copyAlter) build() (err error) {
-	s, source, d, q := c.session, c.source, c.definition, c.statement
-	if !c.temporary && firstAlterLock(q) == mdl.Upgradable {
-		if err = s.excludeWriters(source, d); err != nil {
-			return err
+	if s := c.session; !c.temporary && s.firstAlterLock(c.statement) == mdl.Upgradable {
+		if err = s.acquireMDL(c.source.Schema, c.source.Name, c.source.Name, mdl.SharedNoWrite); err == nil {
+			err = c.rereadCounter()
 		}
 	}
+	if err != nil {
+		return err
+	}
+	return c.createAndFill()
+}
+
+// rereadCounter accounts for the AUTO_INCREMENT values that writers have used since the definition was read.
+func (c *copyAlter) rereadCounter() error {
+	describer, ok := c.source.Rows.(disk.Describer)
+	if !ok || c.statement.Options.Given["auto_increment"] {
+		return nil
+	}
+	details, err := describer.Details()
+	if d := &c.definition.Details; err == nil {
+		d.AutoIncrement = max(d.AutoIncrement, details.AutoIncrement)
+	}
+	return err
+}
+
+func (c *copyAlter) createAndFill() (err error) {
+	s, source, d, q := c.session, c.source, c.definition, c.statement
 	order := c.order
 	if len(order) > 0 && isInnoDB(&d.Table) && ddl.HasNotNullUniqueKey(&d.Table) {
 		s.warn("Warning", &errno.Error{Code: errno.UnknownError, State: "HY000",
@@ -63,15 +86,16 @@ func (c *copyAlter) build() (err error) {
 // fill copies the rows.
 func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 	s, source, d, q, op := c.session, c.source, c.definition, c.statement, c.partitionOp
-	c.unchecked = op != nil && partitions.IsInPlaceAlter(op) || op == nil && order == nil && !d.AddsNotNull(source.Table) && !slices.Contains(d.Origin, -1) &&
+	c.unchecked = op != nil && partitions.IsInPlaceAlter(op) || op == nil && order == nil && !d.AddsNotNull(source.Table) && !slices.Contains(d.Origin, -1) && !d.Recomputes(source.Table) &&
 		ddl.IsInPlaceAlter(ddl.EffectiveChanges(c.changes, source.Table, &d.Table), &q.Options, source.Table.Transactional())
 	if c.unchecked || op != nil && op.Partition == nil && len(c.changes) == 0 { // moving rows between partitions changes no value
 		defer func(mode eval.Mode) { s.evalSession.Mode = mode }(s.evalSession.Mode)
 		s.evalSession.Mode = s.evalSession.Mode&^eval.ModesOfValues | eval.ModeInvalidDates
 	}
 	ignore := q.Ignore || op != nil && op.Operation == ast.PartitionReorganize // rows that fit no partition are dropped
+	c.mode = s.evalSession.Mode
 	c.noted = s.noteCopy(source, c.made, d.Origin, order, c.lost, ignore)
-	if c.copied, err = s.copyRows(source, c.made, d, order, c.lost, ignore); err != nil {
+	if c.copied, err = s.copyRows(source, c.made, d, c.log, order, c.lost, ignore); err != nil {
 		return err
 	}
 	if s.dmlState.Dropped > 0 && s.variables.ForeignKeyChecks && dmlHost(s).IsReferenced(source) { // the duplicates that IGNORE drops may have children
@@ -97,7 +121,7 @@ func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 func (c *copyAlter) reportedRows() uint64 {
 	copies := !c.unchecked || c.temporary && c.moves()
 	if c.session.evalSession.Personality.AltersOnline() && !c.temporary && isInnoDB(c.source.Table) && isInnoDB(&c.definition.Table) {
-		copies = c.definition.ChangesColumnType(c.source.Table)
+		copies, _ = c.copiesInMySQL()
 	}
 	if copies || c.statement.Algorithm == ast.AlgorithmCopy {
 		return c.copied
@@ -226,13 +250,13 @@ type tableReplacer interface {
 	Replace(old, by *disk.Table) error
 }
 
-// copyRows copies all rows, converting the values of columns whose type has changed.
-func (s schemaChange) copyRows(from, to *planner.Source, d *ddl.Builder, ordered []ast.OrderItem, lost []int, ignore bool) (copied uint64, err error) {
+// copyRows copies all rows, converting the values of columns whose type has changed. log may be nil.
+func (s schemaChange) copyRows(from, to *planner.Source, d *ddl.Builder, log *datadir.ChangeLog, ordered []ast.OrderItem, lost []int, ignore bool) (copied uint64, err error) {
 	w, err := s.openWriter(s.newEvalContext(s.newPlanner(nil), nil), to, to.Name, mdl.SharedWrite, ignore)
 	if err != nil {
 		return 0, err
 	}
-	c, err := s.scanForCopy(from, ordered)
+	c, err := s.scanForCopy(from, log, ordered)
 	if err != nil {
 		return 0, err
 	}
@@ -247,7 +271,10 @@ func (s schemaChange) copyRows(from, to *planner.Source, d *ddl.Builder, ordered
 }
 
 // scanForCopy returns all rows of a table, in the order of ALTER TABLE … ORDER BY if there is one.
-func (s schemaChange) scanForCopy(from *planner.Source, ordered []ast.OrderItem) (disk.Cursor, error) {
+func (s schemaChange) scanForCopy(from *planner.Source, log *datadir.ChangeLog, ordered []ast.OrderItem) (disk.Cursor, error) {
+	if log != nil {
+		return log.Snapshot()
+	}
 	if len(ordered) == 0 {
 		lock := disk.LockShared
 		if r := s.client.replicator; r != nil && r.ahead { // the row locks of this copy must not block the replication log

@@ -6,7 +6,6 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/datadir"
-	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/ddl"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
@@ -21,18 +20,6 @@ type inPlaceAlterer interface {
 	AlterInPlace(old, now *disk.Table, build *datadir.IndexBuild) error
 }
 
-// firstAlterLock returns the lock with which an ALTER TABLE begins. A statement that only adds and drops indexes allows
-// concurrent writes, unless it turns out to need a copy.
-func firstAlterLock(q *ast.AlterTable) mdl.Mode {
-	if q.Lock == ast.AlterLockExclusive {
-		return mdl.Exclusive
-	}
-	if q.Lock != ast.AlterLockShared && len(q.Specs) > 0 && !q.Options.HasAny() && !slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind != ast.AddKey && c.Kind != ast.DropKey }) {
-		return mdl.Upgradable
-	}
-	return mdl.SharedNoWrite
-}
-
 // renameInPlaceBytes is the size that a table must reach for its columns to be renamed in place. A smaller table is
 // copied, so that the client gets the same row count as from MySQL.
 const renameInPlaceBytes = 1 << 20
@@ -41,7 +28,7 @@ const renameInPlaceBytes = 1 << 20
 func (p *alterPlan) inPlaceAlterer() inPlaceAlterer {
 	source, d, changes, q := p.source, p.definition, p.changes, p.statement
 	dir, ok := p.session.server.tables.Dir.(inPlaceAlterer)
-	if !ok || !isInnoDB(source.Table) || q.Ignore || !d.KeepsColumnOrder() {
+	if !ok || !isInnoDB(source.Table) || q.Ignore || !d.KeepsColumnOrder() || d.Recomputes(source.Table) {
 		return nil
 	}
 	old := *source.Table
@@ -131,15 +118,20 @@ func (s schemaChange) buildIndexes(source *planner.Source, build *datadir.IndexB
 }
 
 func (s schemaChange) runIndexBuild(source *planner.Source, build *datadir.IndexBuild) error {
-	err := s.waitForHolders(source, mdl.SharedNoWrite) // the earlier changes of open transactions are not in the build's log
-	if err == nil {
-		err = s.withoutCascades(func() error { return nil }, source)
-	}
+	err := s.waitForWriters(source)
 	if err == nil {
 		err = build.Run()
 		s.reportAltered()
 	}
 	return err
+}
+
+// waitForWriters waits for the open transactions that have changed a table, since a new log lacks those changes.
+func (s schemaChange) waitForWriters(source *planner.Source) error {
+	if err := s.waitForHolders(source, mdl.SharedNoWrite); err != nil {
+		return err
+	}
+	return s.withoutCascades(func() error { return nil }, source)
 }
 
 func (s schemaChange) waitForHolders(source *planner.Source, mode mdl.Mode) error {
@@ -161,21 +153,4 @@ func (s schemaChange) finishInPlace(dir inPlaceAlterer, source *planner.Source, 
 		}
 		return s.noteStep(*step, err)
 	}, source)
-}
-
-// excludeWriters prepares to copy a table that was locked only for an index build. Writers may have used AUTO_INCREMENT
-// values since the definition was read.
-func (s schemaChange) excludeWriters(source *planner.Source, d *ddl.Builder) error {
-	if err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.SharedNoWrite); err != nil {
-		return err
-	}
-	describer, ok := source.Rows.(disk.Describer)
-	if !ok {
-		return nil
-	}
-	details, err := describer.Details()
-	if err == nil {
-		d.Details.AutoIncrement = max(d.Details.AutoIncrement, details.AutoIncrement)
-	}
-	return err
 }

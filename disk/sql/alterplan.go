@@ -65,8 +65,7 @@ func (p *alterPlan) run() (copied uint64, err error) {
 	if err == nil {
 		err = runAlter(m)
 	}
-	if c, ok := m.(*copyAlter); ok && err == nil {
-		p.warnOfCopy(c.copied)
+	if c, ok := m.(*copyAlter); ok {
 		copied = c.reportedRows()
 	}
 	return copied, err
@@ -110,6 +109,9 @@ func (p *alterPlan) define() error {
 	if err == nil && !p.temporary {
 		err = cmp.Or(p.checkRepeatableDefaults(), s.checkConstraintNames(d), p.lockChildrenOfRenamed())
 	}
+	if err == nil && !p.temporary && p.moves() {
+		err = s.checkMovedConstraints(&d.Table, s.resolveSchema(p.newName.Schema), p.newName.Name)
+	}
 	if err != nil || p.temporary || details == nil {
 		return err
 	}
@@ -129,7 +131,7 @@ func (p *alterPlan) chooseMethod() (alterMethod, error) {
 			return &inPlaceAlter{session: p.session, dir: dir, source: p.source, now: &p.definition.Table}, nil
 		}
 	}
-	return &copyAlter{alterPlan: p}, nil
+	return p.chooseCopy()
 }
 
 // validateAlteredKeys checks the outgoing and incoming foreign keys of a table that is being altered. The parameter

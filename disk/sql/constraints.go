@@ -3,6 +3,7 @@ package sql
 import (
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/datadir"
@@ -16,19 +17,23 @@ import (
 
 // checkConstraintNames rejects a new CHECK constraint whose name another table of the database uses.
 func (s schemaChange) checkConstraintNames(d *ddl.Builder) error {
-	if len(d.NewCheckNames) == 0 {
+	return s.checkNamesAreFree(d.Table.Schema, &d.Table, d.NewCheckNames)
+}
+
+func (s schemaChange) checkNamesAreFree(schema string, owner *disk.Table, names []string) error {
+	if len(names) == 0 {
 		return nil
 	}
-	tables, err := s.server.tables.Names(d.Table.Schema)
+	tables, err := s.server.tables.Names(schema)
 	for _, table := range tables {
-		if table == d.Table.Name || disk.IsAlterCopy(table) {
+		if table == owner.Name && schema == owner.Schema || disk.IsAlterCopy(table) {
 			continue
 		}
-		other, err := s.server.tables.Dir.Definition(datadir.Name{Schema: d.Table.Schema, Table: table, Path: datadir.PathOf(d.Table.Schema, table)})
+		other, err := s.server.tables.Dir.Definition(datadir.Name{Schema: schema, Table: table, Path: datadir.PathOf(schema, table)})
 		if err != nil { // a view, or a table that is damaged or was just dropped
 			continue
 		}
-		for _, name := range d.NewCheckNames {
+		for _, name := range names {
 			if other.Check(name) >= 0 {
 				return errno.New(errno.CheckDupName, name)
 			}
@@ -99,4 +104,24 @@ func (s schemaChange) checkChildrenAmong(parent *planner.Source, dropped []*ast.
 		}
 	}
 	return err
+}
+
+// Regenerate implements disk.Generator.
+func (s txnHost) Regenerate(t *disk.Table, old, now [][]byte) error {
+	return s.dmlState.Regenerate(t, old, now)
+}
+
+// checkMovedConstraints validates the names that a table's CHECK constraints get when the table is renamed.
+func (s schemaChange) checkMovedConstraints(t *disk.Table, schema, name string) error {
+	var names []string
+	for _, c := range t.Checks {
+		const nameMax = 64
+		if c.AfterTable && utf8.RuneCountInString(c.NameIn(name)) > nameMax {
+			return errno.New(errno.TooLongIdent, c.NameIn(name))
+		}
+		if c.AfterTable || schema != t.Schema {
+			names = append(names, c.NameIn(name))
+		}
+	}
+	return s.checkNamesAreFree(schema, t, names)
 }

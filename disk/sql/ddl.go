@@ -682,7 +682,10 @@ func (s schemaChange) foreignKeyCatalog(t *disk.Table) *ddl.ForeignKeyValidator 
 	if s.locks.lockedTables != nil { // LOCK TABLES need not name the related tables, whose rows are not read
 		find = s.server.tables.Open
 	}
-	return &ddl.ForeignKeyValidator{ForeignKeyCatalog: r, ChecksEnabled: s.variables.ForeignKeyChecks, Find: func(schema, name string) (*disk.Table, error) {
+	// Dumps, imports and masters may have older keys, which must still load.
+	unique := s.evalSession.Personality.TracksForeignKeys() && s.variables.ForeignKeyChecks && s.client.replicator == nil &&
+		s.variables.Text("restrict_fk_on_non_standard_key") == "ON"
+	return &ddl.ForeignKeyValidator{ForeignKeyCatalog: r, NeedsUniqueKey: unique, ChecksEnabled: s.variables.ForeignKeyChecks, Find: func(schema, name string) (*disk.Table, error) {
 		source, err := find(schema, name)
 		if err != nil && errno.IsNoSuchTable(err) || err == nil && (source.View != nil || !isInnoDB(source.Table)) {
 			return nil, nil
@@ -776,7 +779,7 @@ func (s schemaChange) renameTable(from, to *ast.TableName, restores bool) error 
 	if len(triggers) > 0 && renamed.Schema != source.Schema {
 		return errno.New(errno.TrgInWrongSchema)
 	}
-	if err := s.checkMergeMove(source, renamed.Schema); err != nil && !restores {
+	if err := firstError(s.checkMergeMove(source, renamed.Schema), s.checkMovedConstraints(source.Table, renamed.Schema, to.Name)); err != nil && !restores {
 		return err
 	}
 	if r := s.foreignKeyCatalog(source.Table); r != nil {

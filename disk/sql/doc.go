@@ -45,7 +45,8 @@
 //   - Metadata locks: locks.go. The row locks of reads: readlocks.go. Table locks of MyISAM and MEMORY: datalocks.go.
 //     The global read lock: flush.go.
 //   - CREATE, DROP and RENAME: ddl.go. Views: view.go.
-//   - ALTER TABLE: alter.go. Its alterPlan chooses one of alterinplace.go, alterpartitions.go and altercopy.go.
+//   - ALTER TABLE: alter.go. Its alterPlan chooses one of alterinplace.go, alterpartitions.go, alteronline.go and
+//     altercopy.go.
 //   - Routines, triggers and events: routine.go, trigger.go, event.go and scheduler.go.
 //   - Privilege checks: authorize.go. GRANT and the grant tables: grants.go.
 //   - SHOW: show.go and infoschema.go. SET: set.go.

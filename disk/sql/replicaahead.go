@@ -187,8 +187,9 @@ type notedCopy struct {
 	at      int          // the number of earlier steps
 	await   func() error // nil: followers do not copy ahead
 
-	summed   bool   // followers copy the rows, and compare their checksum with the leader's
-	cascaded uint64 // Replica.copyCascades before the rows were copied
+	sum      *rowSum // of the copy, once it is filled
+	summed   bool    // followers copy the rows, and compare their checksum with the leader's
+	cascaded uint64  // Replica.copyCascades before the rows were copied
 }
 
 // share asks the followers to start their copy. It is called before the rows are copied.
@@ -207,7 +208,7 @@ func (c *notedCopy) finish() error {
 		return nil
 	}
 	sum, err := c.session.schemaChange().sumCopy(c.made)
-	if c.step.Sum = sum.String(); err != nil || c.await == nil {
+	if c.sum, c.step.Sum = sum, sum.String(); err != nil || c.await == nil {
 		return err
 	}
 	return c.await()

@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// While ALTER TABLE copies a table, foreign key cascades from other sessions can still change the table's rows. The
-// leader's engine changes the copy too. A follower receives only the changes to the original table, so it must repeat
+// While ALTER TABLE copies a table, cascades can still change its rows, and so can any statement during an onlineCopy. The
+// leader changes the copy too. A follower receives only the changes to the original table, so it must repeat
 // them in its prepared copy.
 
 var errCannotFollow = errors.New("the table's changes cannot be applied to its copy")
@@ -204,14 +204,5 @@ func (c *copyPatcher) find(image *disk.Row) (*disk.Row, error) {
 		}
 		key = append(key, part)
 	}
-	rows, err := c.txn.Scan(c.made.Rows, &disk.Scan{Index: 0, Low: key, High: key}, disk.LockExclusive)
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	row, err := rows.Next()
-	if row == nil {
-		return nil, err
-	}
-	return row.Clone(nil), nil
+	return c.schemaChange().lockCopiedRow(c.made, key)
 }

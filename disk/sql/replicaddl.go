@@ -326,6 +326,9 @@ func (s schemaChange) replicaCopyOrder(source *planner.Source, d *ddl.Builder, o
 	}
 	var byValue, byBytes []string // values can be equal in a collation and still differ in their bytes
 	for i := range source.Table.Columns {
+		if source.Table.Columns[i].Functional {
+			continue
+		}
 		name := frm.QuoteIdentifier(source.Table.Columns[i].Name)
 		byValue, byBytes = append(byValue, name), append(byBytes, "MD5("+name+")")
 	}

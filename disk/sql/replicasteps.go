@@ -422,7 +422,7 @@ func (f *follower) copyAsLeader(old, made *planner.Source, c *copySettings) (sum
 	}
 	d := &ddl.Builder{Table: *made.Table, Origin: c.Origin}
 	if ordered, err = f.schemaChange().replicaCopyOrder(old, d, ordered, c.Ignore); err == nil {
-		_, err = f.schemaChange().copyRows(old, made, d, ordered, c.LostPartitions, c.Ignore)
+		_, err = f.schemaChange().copyRows(old, made, d, nil, ordered, c.LostPartitions, c.Ignore)
 	}
 	if err != nil {
 		return nil, err

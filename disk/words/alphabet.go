@@ -19,10 +19,17 @@ func NewAlphabet(id uint16) Alphabet {
 	return Alphabet{info, collation.CharsetOf(id)}
 }
 
+var asciiLetters = func() (letters [256]bool) {
+	for r := range rune(utf8.RuneSelf) {
+		letters[r] = IsWordRune(r)
+	}
+	return letters
+}()
+
 // FirstChar returns the size of a string's first character, and whether it can be part of a word.
 func (a *Alphabet) FirstChar(text []byte) (size int, letter bool) {
 	if c := text[0]; c < utf8.RuneSelf && a.Info.CharMin == 1 {
-		return 1, c == '_' || c >= '0' && c <= '9' || c|' ' >= 'a' && c|' ' <= 'z'
+		return 1, asciiLetters[c]
 	}
 	if a.Info.ID == collation.Binary {
 		return 1, false
@@ -45,6 +52,14 @@ func IsWordRune(r rune) bool {
 // LeadingWord returns the word at the start of a string, and its length in characters.
 func (a *Alphabet) LeadingWord(text []byte) (word []byte, letters int) {
 	end := 0
+	if a.Info.CharMin == 1 {
+		for end < len(text) && asciiLetters[text[end]] {
+			end++
+		}
+		if letters = end; end < len(text) && text[end] < utf8.RuneSelf {
+			return text[:end], letters
+		}
+	}
 	for end < len(text) {
 		size, letter := a.FirstChar(text[end:])
 		if !letter {

@@ -102,7 +102,14 @@ func isStopword(word []byte) bool {
 }
 
 // Distinct returns the indexed words of some texts, in order and without duplicates. They point into the texts.
-func (s *Splitter) Distinct(texts [][]byte) (all [][]byte) {
+func (s *Splitter) Distinct(texts [][]byte) [][]byte {
+	all := s.Spellings(texts)
+	slices.SortFunc(all, s.Compare)
+	return slices.CompactFunc(all, func(a, b []byte) bool { return s.Compare(a, b) == 0 })
+}
+
+// Spellings is like Distinct, but does not sort the words, and keeps those that differ in their bytes.
+func (s *Splitter) Spellings(texts [][]byte) (all [][]byte) {
 	seen := map[string]bool{}
 	for _, text := range texts {
 		for word, indexed := range s.Split(text) {
@@ -111,8 +118,7 @@ func (s *Splitter) Distinct(texts [][]byte) (all [][]byte) {
 			}
 		}
 	}
-	slices.SortFunc(all, s.Compare)
-	return slices.CompactFunc(all, func(a, b []byte) bool { return s.Compare(a, b) == 0 })
+	return all
 }
 
 // A Prefix matches the words that begin with a text.

@@ -30,8 +30,13 @@ func (t *Trx) SnapshotPredates(seq uint64) bool { return t.view != nil && t.view
 
 // LockWholeTable tries to lock a table and all its gaps exclusively. It succeeds if no other transaction has a lock in
 // the table, and the only versions are rows that this transaction has inserted. It never waits. The latch is held.
-func (t *Trx) LockWholeTable(r *TableVersions) bool {
-	if t.ID != 0 || r.changed.Load() != int64(len(t.changes)) || r.pending.Load() != int64(len(t.changes)) || !r.eachTableConflict(tableLock{t, true, true}, stopAtFirst) {
+// The hidden tables hold the table's FULLTEXT indexes.
+func (t *Trx) LockWholeTable(r *TableVersions, hidden []*TableVersions) bool {
+	changed, pending := r.changed.Load(), r.pending.Load()
+	for _, h := range hidden {
+		changed, pending = changed+h.changed.Load(), pending+h.pending.Load()
+	}
+	if t.ID != 0 || changed != int64(len(t.changes)) || pending != changed || !r.eachTableConflict(tableLock{t, true, true}, stopAtFirst) {
 		return false
 	}
 	for _, o := range r.versionIndexes {

@@ -164,9 +164,10 @@ type (
 	}
 	// A Cast is CAST(x AS type) and CONVERT(x, type).
 	Cast struct {
-		X    Expr
-		Type DataType
-		Name string // the expression's text, if the expression is a function argument
+		X     Expr
+		Type  DataType
+		Array bool   // AS type ARRAY, which is valid only as a whole key part
+		Name  string // the expression's text, if the expression is a function argument
 	}
 	Collate struct {
 		X    Expr

@@ -1,6 +1,8 @@
 package computed
 
 import (
+	"bytes"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -39,8 +41,11 @@ func NewEvaluator(t *disk.Table, form disk.Form, trees *Trees, caller *eval.Sess
 	return e
 }
 
-// Compile compiles an expression over the table's columns.
+// Compile compiles an expression over the table's columns. For a multi-valued key part, the result is the JSON array.
 func (e *Evaluator) Compile(tree ast.Expr) (eval.Expression, error) {
+	if c, ok := tree.(*ast.Cast); ok && c.Array {
+		tree = &ast.Cast{X: c.X, Type: ast.DataType{Name: "json", Length: -1, Decimals: -1}}
+	}
 	return expressions.Compile(tree, &e.scope)
 }
 
@@ -56,11 +61,37 @@ func (e *Evaluator) Stored(at int, row [][]byte) ([]byte, error) {
 	defer func() { e.session.Warn = e.caller.Warn }()
 	c := &e.scope.table.Columns[at]
 	v, t, err := e.Column(at, row)
-	if err != nil || v.IsNull() {
+	if err != nil || v.IsNull() || c.IsMultiValued() {
 		return nil, err
 	}
 	value, _, err := values.Store(nil, &v, t, c, e.row.Form, e.session.StoreOptions())
 	return values.PadBinary(c, value), err
+}
+
+// Update computes the generated columns that read a column in which two versions of a row differ.
+func (e *Evaluator) Update(old, now [][]byte) error {
+	t := e.scope.table
+	differs := func(base *ast.Column) bool {
+		at := t.Column(base.Name)
+		return at < 0 || (old[at] == nil) != (now[at] == nil) || !bytes.Equal(old[at], now[at])
+	}
+	for i := range t.Columns {
+		c := &t.Columns[i]
+		if !c.IsGenerated() {
+			continue
+		}
+		tree, err := e.trees.Get(c.Expression, e.session.Personality)
+		if err == nil && ast.Find(tree, differs) {
+			now[i], err = e.Stored(i, now)
+		}
+		if err != nil {
+			return err
+		}
+		if now[i] == nil && !c.Nullable() {
+			return errno.New(errno.BadNullError, c.Name)
+		}
+	}
+	return nil
 }
 
 // Violation returns the first enforced constraint that is false for a row, or nil.

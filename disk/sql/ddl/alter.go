@@ -195,7 +195,7 @@ func (d *Builder) renameKey(c *ast.AlterSpec) error {
 
 // findOldColumn returns the current position of the column that had the given name in the old table.
 func (d *Builder) findOldColumn(old *disk.Table, name string) (int, error) {
-	if origin := old.Column(name); origin >= 0 && !old.Columns[origin].Functional {
+	if origin := old.Column(name); origin >= 0 {
 		if at := slices.Index(d.Origin, origin); at >= 0 {
 			return at, nil
 		}
@@ -251,7 +251,7 @@ func (d *Builder) columnPosition(c *ast.AlterSpec, otherwise int) (int, error) {
 		return otherwise, nil
 	}
 	at := d.Table.Column(c.After)
-	if at < 0 || d.Table.Columns[at].Functional {
+	if at < 0 {
 		return 0, errno.New(errno.BadFieldError, c.After, d.Table.Name)
 	}
 	return at + 1, nil

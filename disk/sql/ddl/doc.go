@@ -9,7 +9,7 @@
 //   - column.go: data types, lengths and default values
 //   - index.go: indexes, their limits and their order
 //   - alter.go: the specifications of ALTER TABLE
-//   - inplace.go: which changes MySQL makes without copying rows
+//   - inplace.go, online.go: which changes MySQL makes without copying rows
 //   - foreignkey.go: validation of foreign keys against other tables; foreignkeychange.go: the rules of MySQL 8.4
 //   - expression.go: validation of the expressions of check.go, generated.go and functional.go
 //   - engine.go, rowformat.go: restrictions of the storage engines

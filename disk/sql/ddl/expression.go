@@ -58,6 +58,10 @@ func (u *usage) checkOperations(e ast.Expr, owner string) (err error) {
 			if computed.DependenceOf(node) > u.permits {
 				err = errno.New(u.function, owner, node.Name)
 			}
+		case *ast.Cast:
+			if node.Array && u != &inKey {
+				err = errno.MisplacedArrayCast()
+			}
 		case *ast.ValuesOf:
 			err = errno.New(u.function, owner, "values")
 		case *ast.DefaultOf:
@@ -138,7 +142,7 @@ func (d *Builder) checkReferences(e ast.Expr, u *usage, owner string, position i
 			return errno.New(errno.BadFieldError, c.Table+"."+c.Name, cmp.Or(u.clause, "check constraint "+owner+" expression"))
 		case at < 0 && u == &inCheck:
 			return errno.New(errno.CheckUnknownColumn, owner, c.Name)
-		case at < 0 || t.Columns[at].Functional:
+		case at < 0:
 			return errno.New(errno.BadFieldError, c.Name, u.clause)
 		case t.Columns[at].Check == disk.CheckAutoIncrement:
 			return errno.New(u.autoIncrement, owner)
@@ -160,7 +164,7 @@ func (d *Builder) finishExpressions() error {
 		d.warnOfTimeZone(c)
 		t, err := d.finishExpression(&c.Expression, usageOf(c), d.Table.OwnerOf(i), i)
 		if err == nil && c.Functional {
-			err = d.setFunctionalType(c, t)
+			err = cmp.Or(d.checkNameIsFree(i, c.Name), d.setFunctionalType(c, t))
 		}
 		if err != nil {
 			return err

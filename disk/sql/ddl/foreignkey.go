@@ -24,8 +24,9 @@ type ForeignKeyCatalog interface {
 // A ForeignKeyValidator checks definitions against foreign keys and the tables that they connect.
 type ForeignKeyValidator struct {
 	ForeignKeyCatalog
-	Find          func(schema, name string) (*disk.Table, error) // returns nil if InnoDB has no such table
-	ChecksEnabled bool                                           // foreign_key_checks
+	Find           func(schema, name string) (*disk.Table, error) // returns nil if InnoDB has no such table
+	ChecksEnabled  bool                                           // foreign_key_checks
+	NeedsUniqueKey bool                                           // restrict_fk_on_non_standard_key
 }
 
 // Handler error numbers, which appear in error messages.
@@ -192,7 +193,7 @@ func (d *Builder) MarkUnchangedForeignKeys(old *disk.Table) {
 		if now >= 0 && len(d.Details.RenamedColumns) > 0 {
 			before = d.Origin[now]
 		}
-		if now < 0 || before < 0 || d.Origin[now] != before || d.Table.Columns[now].IsGenerated() {
+		if now < 0 || before < 0 || d.Origin[now] != before || d.Table.Columns[now].IsGenerated() && !d.keptColumns(old)[now] {
 			return true
 		}
 		a, b := &d.Table.Columns[now], &old.Columns[before]

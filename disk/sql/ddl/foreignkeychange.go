@@ -92,6 +92,11 @@ func (r *ForeignKeyValidator) validateTrackedNew(d *Builder) error {
 		if parent != nil && !r.CanReference(&d.Table, parent, &key) {
 			return r.describeMismatch(&d.Table, parent, &key, nil)
 		}
+		if parent != nil && r.NeedsUniqueKey && !slices.ContainsFunc(parent.Indexes, func(x disk.Index) bool {
+			return x.Unique && len(x.Parts) == len(key.References) && indexBeginsWith(parent, &x, key.References)
+		}) {
+			return errno.New(errno.FkNoParentKey, key.Name, parent.Name)
+		}
 		taken, err := r.HasForeignKey(d.Table.Schema, key.Name)
 		if err != nil {
 			return err

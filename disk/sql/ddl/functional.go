@@ -23,7 +23,7 @@ func (d *Builder) addFunctionalPart(x *disk.Index, e ast.Expr) error {
 		return errno.New(errno.FunctionalOnColumn)
 	}
 	def := ast.ColumnDefinition{Type: ast.DataType{Name: "bigint", Length: -1}, Generated: e, Invisible: true} // setFunctionalType sets the real type
-	for n := 1; def.Name == "" || d.Table.Column(def.Name) >= 0; n++ {
+	for n := 1; def.Name == "" || d.checkNameIsFree(-1, def.Name) != nil; n++ {
 		def.Name = "!hidden!" + strconv.Itoa(n)
 	}
 	at := len(d.Table.Columns)
@@ -54,6 +54,9 @@ func (d *Builder) dropUnusedFunctionalColumns() {
 
 // setFunctionalType gives the column of a functional key part a type that holds every value of its expression.
 func (d *Builder) setFunctionalType(c *disk.Column, of *values.Type) error {
+	if c.IsMultiValued() {
+		return d.setElementType(c)
+	}
 	info, _ := collation.Lookup(of.Collation)
 	t := ast.DataType{Length: -1, Decimals: -1}
 	switch class := of.Class(); {

@@ -53,6 +53,12 @@ func (d *Builder) checkKeyAttributes() error {
 		}
 		for _, p := range x.Parts {
 			switch {
+			case p.Descending && !x.Ordered():
+				return errno.New(errno.WrongUsage, "spatial/fulltext/hash index", "explicit index order")
+			case t.Columns[p.Column].IsMultiValued():
+				if err := checkMultiValuedPart(t, &x, p); err != nil {
+					return err
+				}
 			case t.Columns[p.Column].Generation != disk.GeneratedVirtual:
 			case x.Primary():
 				return errno.New(errno.UnsupportedOnGenerated, "Defining a virtual generated column as primary key")
@@ -109,8 +115,8 @@ func (d *Builder) readsOtherColumn(text, column string) bool {
 	return slices.ContainsFunc(d.columnsIn(text), func(name string) bool { return !strings.EqualFold(name, column) })
 }
 
-// checkReferentialActions rejects foreign keys that change a column which an expression reads or computes. The engine
-// makes such changes, and it evaluates no expressions.
+// checkReferentialActions rejects foreign keys that change a generated column, or a column that a STORED column or a CHECK
+// constraint reads.
 func (d *Builder) checkReferentialActions() error {
 	for i := range d.Details.ForeignKeys {
 		for _, column := range d.Details.ForeignKeys[i].Columns {
@@ -139,8 +145,6 @@ func (d *Builder) checkReferringColumn(key int, name string) error {
 		case !hasName(d.columnsIn(c.Expression), name):
 		case c.Generation == disk.GeneratedStored && (action != "" || f.OnDelete == "CASCADE"):
 			return errno.New(errno.CannotAddForeign)
-		case action != "":
-			return errno.New(errno.NotSupportedYet, action+" on a column that a virtual column or functional index reads")
 		}
 	}
 	for _, c := range t.Checks {

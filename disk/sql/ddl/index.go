@@ -144,7 +144,7 @@ func (d *Builder) addPart(x *disk.Index, p *ast.KeyPart) error {
 		return d.addFunctionalPart(x, p.Expr)
 	}
 	at := d.Table.Column(p.Column)
-	if at < 0 || d.Table.Columns[at].Functional {
+	if at < 0 {
 		return errno.New(errno.KeyColumnDoesNotExist, p.Column)
 	}
 	if slices.ContainsFunc(x.Parts, func(q disk.KeyPart) bool { return q.Column == at }) {
@@ -208,8 +208,10 @@ func (d *Builder) finishKeys() error {
 		}
 	}
 	rank := func(x *disk.Index) int {
-		partly := 0 // keys on column prefixes sort after the others
-		if slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return p.Prefix }) {
+		partly := 0 // keys on column prefixes sort after the others, and so do virtual candidates for the primary key
+		if slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool {
+			return p.Prefix || x.Flags&disk.IndexNullable == 0 && t.Columns[p.Column].Generation == disk.GeneratedVirtual
+		}) {
 			partly = 1
 		}
 		switch {

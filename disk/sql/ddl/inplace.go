@@ -64,20 +64,6 @@ func (d *Builder) AddsNotNull(old *disk.Table) bool {
 	return false
 }
 
-// ChangesColumnType reports whether a stored column gets another type, or becomes shorter.
-func (d *Builder) ChangesColumnType(old *disk.Table) bool {
-	for i, from := range d.Origin {
-		if from < 0 || old.Columns[from].Generation == disk.GeneratedVirtual {
-			continue
-		}
-		a, b := &old.Columns[from], &d.Table.Columns[i]
-		if a.Type != b.Type || b.Pack < a.Pack || a.Type.IsInteger() && a.Unsigned() != b.Unsigned() {
-			return true
-		}
-	}
-	return false
-}
-
 // KeepsColumnOrder reports whether each column has the same position as in the old table.
 func (d *Builder) KeepsColumnOrder() bool {
 	for i, from := range d.Origin {

@@ -40,6 +40,12 @@ func (w *deparser) writeInDefinition(e ast.Expr) bool {
 		return w.writeDefinitionBinary(e)
 	case *ast.Call:
 		return w.writeDefinitionCall(e)
+	case *ast.Cast:
+		if !e.Array {
+			return false
+		}
+		element, _, _ := strings.Cut(w.castType(&e.Type), " charset ")
+		w.writeCastAs(e.X, strings.NewReplacer("char", e.Type.Name, ",", ", ").Replace(element)+" array")
 	default:
 		return false
 	}
@@ -119,7 +125,8 @@ func asCondition(e ast.Expr) ast.Expr {
 }
 
 var booleanFunctions = strings.Fields(`is_ipv4 is_ipv4_compat is_ipv4_mapped is_ipv6 is_uuid isnull json_contains json_contains_path
-	json_overlaps json_schema_valid json_valid regexp_like strcmp`)
+	json_overlaps json_schema_valid json_valid regexp_like strcmp st_contains st_crosses st_disjoint st_equals st_intersects
+	st_isclosed st_isempty st_issimple st_isvalid st_overlaps st_touches st_within`)
 
 // IsCondition reports whether MySQL 8.4 gives an expression the boolean type.
 func IsCondition(e ast.Expr) bool {

@@ -66,7 +66,7 @@ func (w *Writer) copyRows(from *planner.Source, next func() (*disk.Row, error), 
 			}
 		}
 		if err == nil && w.hasExpressions {
-			err = w.completeCopy(made, named)
+			err = w.completeCopy(made, named, same)
 		}
 		if err == nil {
 			err = w.passExplicitID(w.assignAutoIncrement(made), false)
@@ -93,14 +93,19 @@ func (w *Writer) copyRows(from *planner.Source, next func() (*disk.Row, error), 
 }
 
 // unchangedColumns marks the new columns of an InnoDB table whose values can be copied byte for byte. Date columns are
-// excluded, because the SQL mode may reject a stored date.
+// excluded under 5.5, whose SQL mode may reject a stored date.
 func (w *Writer) unchangedColumns(from *planner.Source, origin []int) []bool {
-	same := make([]bool, len(origin))
+	p := w.EvalSession.Personality
+	same, kept := make([]bool, len(origin)), w.Source.Expressions.KeptColumns(from.Table, w.table, origin, p)
 	for i, at := range origin {
 		if at < 0 || !w.transactional || !from.Table.Transactional() {
 			continue
 		}
 		a, b := &from.Table.Columns[at], &w.table.Columns[i]
+		if b.IsGenerated() || p.AltersOnline() {
+			same[i] = kept[i]
+			continue
+		}
 		plain := a.Type.IsInteger() || a.Type.IsBlob() || a.Type == disk.TypeVarChar || a.Type == disk.TypeString || a.Type == disk.TypeDecimal
 		same[i] = plain && a.Type == b.Type && a.Length == b.Length && a.Pack == b.Pack && a.Collation == b.Collation && (a.Flags^b.Flags)&^disk.FlagNoDefault == 0
 	}

@@ -12,6 +12,9 @@ import (
 // A statement tries to switch to a bulk load after this many rows or bytes. Smaller statements would not benefit.
 const bulkLoadRows, bulkLoadBytes = 500, 128 << 10
 
+// With a FULLTEXT index it switches earlier, before the entries for the words make the transaction spill.
+const bulkLoadTextBytes = 4 << 10
+
 // A bulkLoad is the state of a Writer whose rows may fill an empty InnoDB table bottom up.
 type bulkLoad struct {
 	allowed     bool
@@ -54,7 +57,7 @@ func (w *Writer) insertInBulk(r disk.OpenTable, values [][]byte) (err error) {
 	for _, v := range values {
 		b.bytes += len(v)
 	}
-	if b.rows++; b.rows >= bulkLoadRows || b.bytes >= bulkLoadBytes {
+	if b.rows++; b.rows >= bulkLoadRows || b.bytes >= bulkLoadBytes || b.bytes >= bulkLoadTextBytes && w.table.HasFulltext() {
 		b.load, err = w.Transaction.BeginLoad(r, w.ignore)
 		b.allowed = b.load != nil
 	}

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/jsondoc"
 	"github.com/pandabeardb/panda/disk/sql/computed"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -20,7 +22,10 @@ func (w *Writer) expressions() *computed.Evaluator {
 // computeColumn evaluates a column's expression for a row, and converts the result like an assigned value.
 func (w *Writer) computeColumn(at int, row [][]byte) ([]byte, error) {
 	v, t, err := w.expressions().Column(at, row)
-	if w.applyStrictError(&err); w.table.Columns[at].Functional {
+	if w.applyStrictError(&err); err == nil && !v.IsNull() && w.table.Columns[at].IsMultiValued() {
+		return nil, w.checkElements(at, v.ToJSON(t))
+	}
+	if w.table.Columns[at].Functional {
 		return w.convertKeyPart(at, &v, t, err)
 	}
 	if err != nil {
@@ -48,6 +53,40 @@ func (w *Writer) convertKeyPart(at int, v *values.Value, t *values.Type, err err
 		return nil, errno.New(errno.FunctionalOutOfRange, w.table.OwnerOf(at), w.rowNumber())
 	}
 	return nil, errno.New(errno.FunctionalTooLong, w.table.OwnerOf(at))
+}
+
+// checkElements returns an error unless each element of an array fits a multi-valued key part. A scalar counts as one element.
+func (w *Writer) checkElements(at int, array jsondoc.Value) error {
+	if array.Kind() == jsondoc.Object {
+		return errno.New(errno.NotSupportedYet, "CAST-ing JSON OBJECT type to array")
+	}
+	c, key := &w.table.Columns[at], w.table.OwnerOf(at)
+	for _, m := range array.Elements() {
+		v, t := values.OfString(w.EvalSession.AppendUnquoted([]byte{}, m.Value)), values.Type{Column: disk.TypeVarString, Collation: collation.UTF8MB4Binary}
+		isNumber := c.Type.IsInteger() || c.Type == disk.TypeDecimal
+		switch kind := m.Value.Kind(); {
+		case m.Value.IsContainer():
+			return errno.New(errno.FunctionalNotScalar, key)
+		case isNumber && kind == jsondoc.Bool:
+			continue
+		case kind == jsondoc.Null, isNumber && !values.IsNumeric(v.Bytes()):
+			return errno.New(errno.FunctionalInvalidJSON, key)
+		}
+		if _, err := w.convertKeyPart(at, &v, &t, nil); err != nil && !isNumber && !c.Type.IsString() {
+			return errno.New(errno.FunctionalTruncated, key, w.rowNumber())
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Regenerate implements disk.Generator.
+func (s *Statement) Regenerate(t *disk.Table, old, now [][]byte) error {
+	if s.cascadeTrees == nil {
+		s.cascadeTrees = new(computed.Trees)
+	}
+	return computed.NewEvaluator(t, disk.FormIndex, s.cascadeTrees, s.EvalSession).Update(old, now)
 }
 
 // computeDefaults evaluates the expression defaults of a new row's columns that are not assigned.
@@ -109,13 +148,15 @@ func (w *Writer) satisfiesChecks(row [][]byte) (bool, error) {
 	return false, nil
 }
 
-// completeCopy evaluates the table's expressions for a row that ALTER TABLE copies.
-func (w *Writer) completeCopy(row [][]byte, assigned []bool) error {
+// completeCopy evaluates the table's expressions for a row that ALTER TABLE copies, except for the kept columns.
+func (w *Writer) completeCopy(row [][]byte, assigned, kept []bool) error {
 	defer func(before *Writer) { w.StrictWriter = before }(w.StrictWriter)
 	w.StrictWriter = w
-	err := w.computeDefaults(row, assigned)
-	if err == nil {
-		err = w.generate(row)
+	var err error
+	for at := 0; at < len(row) && err == nil; at++ { // an expression reads only the computed columns before it
+		if c := &w.table.Columns[at]; c.IsGenerated() && !kept[at] || c.Generation == disk.GeneratedDefault && !assigned[at] {
+			row[at], err = w.computeColumn(at, row)
+		}
 	}
 	if err == nil {
 		_, err = w.satisfiesChecks(row)

@@ -1,6 +1,7 @@
 package dml
 
 import (
+	"github.com/pandabeardb/panda/disk/sql/computed"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -47,8 +48,9 @@ type Progress struct {
 	MultiRow        bool   // the statement has several rows
 	LastExplicitID  uint64 // the last AUTO_INCREMENT value that a row supplied itself
 
-	StrictWriter *Writer      // of an INSERT or UPDATE whose warnings are errors in strict mode
-	StrictError  *errno.Error // the first such warning
+	cascadeTrees *computed.Trees // see Regenerate
+	StrictWriter *Writer         // of an INSERT or UPDATE whose warnings are errors in strict mode
+	StrictError  *errno.Error    // the first such warning
 }
 
 // Begin resets the state of the previous statement.

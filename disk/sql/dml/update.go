@@ -279,9 +279,13 @@ func (u *Update) checkViewOptions(t *planner.Table) *errno.Error {
 	return nil
 }
 
-// beforeUpdate fires the BEFORE UPDATE triggers, and then sets the automatic timestamp and the generated columns,
-// overriding any value that they assigned. The result `done` reports that the row is unchanged.
+// beforeUpdate fires the BEFORE UPDATE triggers, and sets the automatic timestamp and the generated columns.
+// The result `done` reports that the row is unchanged.
 func (w *Writer) beforeUpdate(old, changed [][]byte, sets []assignment) (done bool, err error) {
+	stampsFirst := w.HasTriggers && w.EvalSession.Personality.StampsBeforeTriggers()
+	if stampsFirst && !w.rowsEqual(old, changed) {
+		w.setOnUpdateTimestamp(old, changed, sets)
+	}
 	if w.HasTriggers {
 		if err := w.fireBefore("UPDATE", old, changed, nil); err != nil {
 			return false, err
@@ -291,6 +295,8 @@ func (w *Writer) beforeUpdate(old, changed [][]byte, sets []assignment) (done bo
 	if w.rowsEqual(old, changed) {
 		return true, nil
 	}
-	w.setOnUpdateTimestamp(old, changed, sets)
+	if !stampsFirst {
+		w.setOnUpdateTimestamp(old, changed, sets)
+	}
 	return false, w.generate(changed)
 }

@@ -166,6 +166,9 @@ func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	value, problem, err := values.Store(nil, &l.Value, &l.typ, c.Definition, disk.FormRow, values.StoreOptions{Personality: s.Personality, Zone: s.Zone, DateMode: values.AllowInvalid}) // accept 20240231, which is used as the end of a month
 	cut := problem.Code == errno.WarnDataTruncated && c.Definition.Type.IsInteger() ||                                                                                                   // '12x' converts to 12
 		problem.Code == errno.TruncatedWrongValueForField && c.Definition.Type == disk.TypeLongLong && rounds // 'x' converts to 0
+	if cut && c.Definition.Type == disk.TypeLongLong && s.Personality.RejectsInvalidValues() { // the comparison warns of such a string
+		return
+	}
 	if problem.Code != 0 && !cut || err != nil {
 		if c.typ.IsTemporal() && s.Warn != nil {
 			s.Warn("Warning", problem.Error(c.Definition.Name, max(s.LastRowNumber, 1), true))

@@ -106,6 +106,7 @@ func (sc *scanner) buildRanges() []keyrange.Range {
 		return wholeTable
 	}
 	mark := sc.ctx.Mark()
+	sc.builder.WarnsOfText = sc.op.Table.Lock != disk.LockNone && sc.ctx.Session.Personality.RejectsInvalidValues() // strict mode fails a write
 	ranges := sc.builder.Build(sc.ctx, &sc.op.Access.Key)
 	if sc.ctx.Release(mark); sc.ctx.Err != nil {
 		return nil

@@ -247,6 +247,9 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 		}
 		return functions.Trim(c.session, args, e.Leading, e.Trailing)
 	case *ast.Cast:
+		if e.Array {
+			return nil, errno.MisplacedArrayCast()
+		}
 		if !c.castsToFraction && e.Type.Length > 0 && (e.Type.Name == "datetime" || e.Type.Name == "time") {
 			c.castsToFraction = true
 			defer func() { c.castsToFraction = false }()

@@ -18,6 +18,8 @@ type InnoDBQuery struct {
 	prefixes []*searchWord   // those that are used as a prefix
 	added    map[string]bool // see Expand
 
+	initials words.Initials // of the words
+
 	// The state for the current row.
 	texts   [][]byte
 	present []*searchWord
@@ -93,6 +95,7 @@ func (q *InnoDBQuery) Weigh(count WordCounter) error {
 		}
 		total += entries[i]
 		t.word, t.entries, w.weight = w, entries[i], wordWeight(rows, total)
+		q.initials.Add(q.splitter, t.text)
 	}
 	return nil
 }
@@ -145,6 +148,7 @@ func (q *InnoDBQuery) WeighExpansion(count WordCounter) error {
 	}
 	for i, word := range sought {
 		q.words = append(q.words, &searchWord{text: word.Text, weight: wordWeight(rows, entries[i]), expanded: true})
+		q.initials.Add(q.splitter, word.Text)
 	}
 	slices.SortFunc(q.words, func(a, b *searchWord) int { return q.splitter.Compare(a.text, b.text) })
 	q.added = nil

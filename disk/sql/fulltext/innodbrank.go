@@ -31,7 +31,7 @@ func (q *InnoDBQuery) Relevance(texts [][]byte) float32 {
 func (q *InnoDBQuery) countWords() {
 	for _, text := range q.texts {
 		for word, indexed := range q.splitter.Split(text) {
-			if !indexed {
+			if !indexed || !q.initials.Admit(word) {
 				continue
 			}
 			equal := q.find(word)

@@ -198,8 +198,8 @@ func (p *parser) parseCast(string) ast.Expr {
 	}
 	p.Expect(lexer.As)
 	c.Type = p.parseCastType()
-	if p.acceptWord("array") {
-		p.FailWithCode(errno.NotSupportedYet, "CAST to an ARRAY, and multi-valued indexes")
+	if c.Array = p.acceptWord("array"); c.Array && c.Type.Name == "char" && (c.Type.Charset != "" || c.Type.Binary) {
+		p.FailWithCode(errno.NotSupportedYet, "specifying charset for multi-valued index")
 	}
 	return c
 }

@@ -175,7 +175,10 @@ func (x *keyExtractor) appendLeaf(found []keyrange.Condition, column eval.Expres
 			return found
 		}
 	}
-	return append(found, keyrange.Condition{Op: op, Column: c.Column, Value: eval.WithoutWarning(value)})
+	if !x.table.planner.Session.Personality.RejectsInvalidValues() {
+		value = eval.WithoutWarning(value)
+	}
+	return append(found, keyrange.Condition{Op: op, Column: c.Column, Value: value})
 }
 
 func (x *keyExtractor) appendComparison(found []keyrange.Condition, op ast.Op, left, right eval.Expression) []keyrange.Condition {

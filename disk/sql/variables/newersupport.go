@@ -7,6 +7,7 @@ var newerSupport = support.Lists{
 	Working: []support.Group{
 		{Note: "MySQL 8.4: a FULLTEXT index of InnoDB keeps the values that it was created with", Names: `
 			innodb_ft_enable_stopword innodb_ft_max_token_size innodb_ft_min_token_size ngram_token_size`},
+		{Note: "MySQL 8.4: applies only while foreign_key_checks is on", Names: `restrict_fk_on_non_standard_key`},
 		{Note: "MySQL 8.4: limits, logs and identity", Names: `
 			binlog_expire_logs_seconds innodb_redo_log_capacity max_execution_time super_read_only have_statement_timeout server_uuid
 			binlog_row_metadata enforce_gtid_consistency gtid_executed gtid_next gtid_owned gtid_purged`},

@@ -141,6 +141,7 @@ var newerVars = []sysVar{
 	{"replica_type_conversions", hasGlobal | newer, setKind{names: []string{"ALL_LOSSY", "ALL_NON_LOSSY"}}, ""},
 	{"require_row_format", hasSession | newer, boolKind{}, "OFF"},
 	{"require_secure_transport", hasGlobal | newer, boolKind{}, "OFF"},
+	{"restrict_fk_on_non_standard_key", bothScopes | newer, boolKind{}, "ON"},
 	{"resultset_metadata", hasSession | newer, stringKind{empty: true}, "FULL"},
 	{"schema_definition_cache", hasGlobal | newer, integerKind{256, 524288, 1}, "256"},
 	{"select_into_buffer_size", bothScopes | newer, integerKind{8192, 2147479552, 1}, "131072"},

@@ -31,15 +31,22 @@ type site struct {
 
 // eachSite runs a test on panda without and with the binary log.
 func eachSite(t *testing.T, test func(t *testing.T, s site)) {
-	seed, start := testenv.Seed(t), mysqld.StartPanda
+	start := mysqld.StartPanda
 	if *onMySQL {
 		start = mysqld.Start
 	}
-	t.Run("plain", func(t *testing.T) { test(t, site{Server: start(t, mysqld.NewDir(t), quickly...), seed: seed}) })
+	eachSiteOf(t, func(t *testing.T, options ...string) *mysqld.Server {
+		return start(t, mysqld.NewDir(t), slices.Concat(quickly, options)...)
+	}, test)
+}
+
+func eachSiteOf(t *testing.T, start func(t *testing.T, options ...string) *mysqld.Server, test func(t *testing.T, s site)) {
+	seed := testenv.Seed(t)
+	t.Run("plain", func(t *testing.T) { test(t, site{Server: start(t), seed: seed}) })
 	t.Run("logged", func(t *testing.T) {
 		port := ports.Free(t)
 		listens := []string{"--skip-networking=0", "--bind-address=127.0.0.1", "--port=" + port, "--skip-name-resolve", "--skip-grant-tables"}
-		s := site{start(t, mysqld.NewDir(t), slices.Concat(quickly, withBinaryLog, listens)...), start(t, mysqld.NewDir(t), append([]string{"--server-id=2", "--relay-log=relay"}, quickly...)...), seed}
+		s := site{start(t, slices.Concat(withBinaryLog, listens)...), start(t, "--server-id=2", "--relay-log=relay"), seed}
 		s.slave.Must("change master to master_host = '127.0.0.1', master_port = %s, master_user = 'root'; start slave", port)
 		test(t, s)
 	})

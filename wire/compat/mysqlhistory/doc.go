@@ -32,11 +32,17 @@
 //   - applications_test.go has guards in triggers and functions, a job queue, AUTO_INCREMENT, transactions that do not
 //     fit in memory, and snapshots that are older than DDL.
 //
+// # MySQL 8.4
+//
+// mysql8_test.go repeats the schedules and the random histories under the 8.4 personality, with its locking clauses and
+// definitions. MySQL 8.4 judges the schedules.
+//
 // # Flags
 //
 // Sizes and seeds come from internal/testenv. In addition:
 //
 //   - -schema N repeats only one schema of TestSchedules or TestRandomHistories.
+//   - -schemas N is the number of schemas in the tests of MySQL 8.4.
 //   - -strict TEXT also shrinks and prints the harmless differences whose verdict contains the text.
 //   - -mysql runs the histories on MySQL, to check the invariants themselves.
 package mysqlhistory

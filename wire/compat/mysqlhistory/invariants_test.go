@@ -13,35 +13,37 @@ import (
 var onMySQL = flag.Bool("mysql", false, "the histories run on MySQL instead of panda, to check their invariants")
 
 // refusals are the errors that a random statement may have.
-var refusals = []int{errDeadlock, errTimeout, 1032, 1062, 1093, 1305, 1442, 1451, 1452, 1644}
+var refusals = []int{errDeadlock, errTimeout, 1032, 1062, 1093, 1305, 1442, 1451, 1452, 1644, 3572, 3819}
 
 // TestRandomHistories runs the statements of the schedules from several clients at once. Whatever their order, keys
 // stay unique, no row loses its parent, indexes agree with rows, and a slave gets the same tables.
 func TestRandomHistories(t *testing.T) {
 	t.Parallel()
-	eachSite(t, func(t *testing.T, s site) {
-		for n := 0; n < testenv.Scale(4, 300) && !t.Failed(); n++ {
-			if *onlySchema >= 0 && *onlySchema != n {
-				continue
-			}
-			g := newGenerator(s.seed, uint64(1000+n))
-			g.mixesEngines = n%4 == 3
-			g.newSchema()
-			s.must(t, g.create()+"; "+g.load())
-			settings := "set binlog_format = " + pick(g, "row", "mixed") + "; set session transaction isolation level " + levels[n/2%len(levels)]
-			s.runClients(t, settings, func(c *client) {
-				c.generator = newGenerator(s.seed, uint64(1000*n+c.number))
-				c.schema, c.selectsCall = g.schema, true
-				c.runRandomStatements(!g.mixesEngines)
-			})
-			for _, table := range g.tables {
-				s.checkTable(t, table)
-			}
-			if t.Failed() {
-				t.Logf("schema %d, %s\n%s", n, settings, strings.Join(g.definitions, ";\n"))
-			}
+	eachSite(t, func(t *testing.T, s site) { s.runRandomHistories(t, testenv.Scale(4, 300), false) })
+}
+
+func (s site) runRandomHistories(t *testing.T, schemas int, mysql8 bool) {
+	for n := 0; n < schemas && !t.Failed(); n++ {
+		if *onlySchema >= 0 && *onlySchema != n {
+			continue
 		}
-	})
+		g := newGenerator(s.seed, uint64(1000+n))
+		g.mixesEngines, g.mysql8 = n%4 == 3, mysql8
+		g.newSchema()
+		s.must(t, g.create()+"; "+g.load())
+		settings := "set binlog_format = " + pick(g, "row", "mixed") + "; set session transaction isolation level " + levels[n/2%len(levels)]
+		s.runClients(t, settings, func(c *client) {
+			c.generator = newGenerator(s.seed, uint64(1000*n+c.number))
+			c.schema, c.selectsCall, c.mysql8 = g.schema, true, mysql8
+			c.runRandomStatements(!g.mixesEngines)
+		})
+		for _, table := range g.tables {
+			s.checkTable(t, table)
+		}
+		if t.Failed() {
+			t.Logf("schema %d, %s\n%s", n, settings, strings.Join(g.definitions, ";\n"))
+		}
+	}
 }
 
 // runRandomStatements uses transactions only if all tables are transactional. Otherwise sessions could wait for each
@@ -87,6 +89,7 @@ func (s site) checkTable(t *testing.T, table *table) {
 			t.Errorf("%s has %s, and its index %s has %s", table.name, want, index, have)
 		}
 	}
+	s.checkExpressions(t, table)
 	if checked := s.text(t, "check table "+table.name); !strings.HasSuffix(checked, "OK)") && table.engine != "MEMORY" {
 		t.Error(checked)
 	}

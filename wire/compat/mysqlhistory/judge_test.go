@@ -23,6 +23,7 @@ const (
 	needlessWait  verdict = "MySQL waits needlessly"
 	partialWork   verdict = "a blocked statement has made changes that cannot be rolled back"
 	stuck         verdict = "locks of different kinds block each other"
+	otherLocks    verdict = "NOWAIT or SKIP LOCKED shows a harmless difference in the locks"
 	mysqlVaries   verdict = "MySQL varies"
 
 	otherResult verdict = "A RESULT DIFFERS"
@@ -39,7 +40,7 @@ const (
 
 // violations are the errors that end a statement at a row. If a statement has several, it is undefined which one is
 // reported.
-var violations = []string{"error 1062", tableInUse, "error 1451", "error 1452", "error 1557", "error 1644"}
+var violations = []string{"error 1062", tableInUse, "error 1451", "error 1452", "error 1557", "error 1644", "error 3819"}
 
 func (o outcome) equals(other outcome) bool {
 	return slices.EqualFunc(o[:], other[:], sameResult)
@@ -235,7 +236,7 @@ func (g *stage) commitAll() (killed bool) {
 
 func (c *comparison) readTables(g *stage) (all []string) {
 	for _, t := range c.schema.tables {
-		all = append(all, rowsText(g.Query("select * from "+t.name+" use index () order by 1, 2, 3, 4, 5")))
+		all = append(all, rowsText(g.Query("select * from "+t.name+" use index () order by 1, 2, 3, 4, 5"))+g.searchAll(t))
 	}
 	return all
 }
@@ -255,6 +256,8 @@ func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
 	switch {
 	case want[session] == tableInUse:
 		return onlyRefused
+	case waitPolicy.MatchString(p.steps[len(p.steps)-1].text) && session == p.steps[len(p.steps)-1].session:
+		return c.judgeWaitPolicy(p, want[session], have[session])
 	case have[session] == waits:
 		return c.judgeOwnOrder(p, extraWait)
 	case want[session] != waits && session != p.steps[len(p.steps)-1].session && p.isWeak(session):
@@ -499,6 +502,8 @@ func (c *comparison) replay(on *stage, session int, parts ...schedule) (done *ef
 	return done
 }
 
+var lockingEnd = regexp.MustCompile(`(for update|for share|share mode)( of \w+| nowait| skip locked)*$`)
+
 func locksItsReads(statement string) bool {
-	return !strings.HasPrefix(statement, "select") || strings.HasSuffix(statement, "for update") || strings.HasSuffix(statement, "share mode")
+	return !strings.HasPrefix(statement, "select") || lockingEnd.MatchString(statement)
 }

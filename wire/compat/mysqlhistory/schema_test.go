@@ -19,15 +19,16 @@ const (
 // A table has the integer columns id, k, u, p and v. id and k have indexes, u may be unique, p may refer to the id of a
 // parent, and v has no index. Each table has a view that shows all its rows, named like the table with the prefix v.
 type table struct {
-	name          string
-	number        int
-	engine        string
-	partitioned   bool
-	primaryKey    bool // otherwise ids may repeat
-	autoIncrement bool
-	unique        bool
-	parent        *table
-	triggers      []string // their events
+	name                string
+	number              int
+	engine              string
+	partitioned         bool
+	primaryKey          bool // otherwise ids may repeat
+	autoIncrement       bool
+	unique              bool
+	generated, fulltext bool // see addExpressions
+	parent              *table
+	triggers            []string // their events
 }
 
 // A schema is a random database with its stored programs.
@@ -41,6 +42,7 @@ type schema struct {
 type generator struct {
 	*rand.Rand
 	*schema
+	mysql8       bool // use the features of mysql8_test.go
 	compared     bool // the results must equal MySQL's, so the statements avoid its faults
 	mixesEngines bool // some tables are not transactional
 	// selectsCall lets plain SELECTs call functions. With statement-based logging, MySQL 5.5 takes locks for a
@@ -128,6 +130,9 @@ func (g *generator) addTable(number int) {
 		if t.parent = parent; parent != t { // MySQL refuses to cascade an update to its own table
 			text += " on update " + pick(g, actions...)
 		}
+	}
+	if g.mysql8 {
+		text += g.addExpressions(t)
 	}
 	options := "engine=" + t.engine
 	if t.partitioned {

@@ -61,7 +61,11 @@ type pair [2]*stage
 
 func startPair(t *testing.T, options ...string) pair {
 	options = append(options, quickly...)
-	stages := pair{{Server: mysqld.Start(t, mysqld.NewDir(t), options...), original: true}, {Server: mysqld.StartPanda(t, mysqld.NewDir(t), options...)}}
+	return newPair(t, mysqld.Start(t, mysqld.NewDir(t), options...), mysqld.StartPanda(t, mysqld.NewDir(t), options...))
+}
+
+func newPair(t *testing.T, original, panda *mysqld.Server) pair {
+	stages := pair{{Server: original, original: true}, {Server: panda}}
 	for _, g := range stages {
 		g.t, g.ended = t, make(chan step, sessionCount)
 		t.Cleanup(g.disconnect)
@@ -149,7 +153,7 @@ func (g *stage) settle(got outcome) outcome {
 		case <-time.After(pause):
 			switch pause = min(pause+pause/4, 20*time.Millisecond); {
 			case time.Now().After(deadline):
-				g.fail("a statement neither ends nor waits: %q", g.Query("show full processlist"))
+				g.fail("a statement neither ends nor waits: %q\n%s", g.Query("show full processlist"), g.Query("show engine innodb status"))
 			case !isAsleep(g.Pid()):
 			case g.waiterCount() == g.busyCount():
 				confirmed++

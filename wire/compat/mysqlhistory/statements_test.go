@@ -94,6 +94,9 @@ func (g *generator) access(t *table, alias string, in scope) (hint, condition st
 	if t.primaryKey {
 		index = "primary"
 	}
+	if t.fulltext && !g.compared && g.oneIn(3) {
+		return "", g.search(alias)
+	}
 	switch n := g.IntN(12); {
 	case n < 4:
 		condition = "@.id = " + g.keyOrValue(in)
@@ -160,6 +163,9 @@ func (g *generator) lockingClause(n int) string {
 	if !g.oneIn(n) {
 		return ""
 	}
+	if g.mysql8 {
+		return pick(g, " for update", " for share")
+	}
 	return pick(g, " for update", " lock in share mode")
 }
 
@@ -203,6 +209,9 @@ func (g *generator) insert(t *table, rows string, values ...string) string {
 	case 1:
 		return "insert ignore" + into
 	case 2, 3:
+		if g.mysql8 && strings.HasPrefix(rows, "values") {
+			return fmt.Sprintf("insert%s as n on duplicate key update %s.v = (%[2]s.v + n.%s) %% 50", into, t.name, pick(g, "v", "k"))
+		}
 		return fmt.Sprintf("insert%s on duplicate key update %s.v = (%[2]s.v + %s) %% 50", into, t.name, pick(g, append(values, "1", "values(v)")...))
 	default:
 		return "insert" + into
@@ -338,6 +347,9 @@ func (g *generator) statement(focus []*table) string {
 	in := scope{readable: g.tables, writable: focus, functions: routineCount}
 	if len(focus) > 2 {
 		in.readable = focus
+	}
+	if g.mysql8 && g.oneIn(3) {
+		return pick(g, g.queryWithoutWait, g.queryWithoutWait, g.partlyLockedJoin, g.writeWithCTE)(pick(g, focus...), in)
 	}
 	switch n := g.IntN(20); {
 	case n < 5:

@@ -31,6 +31,8 @@ type Builder struct {
 	// Known reports whether a value can be evaluated now. A comparison with an unknown value does not restrict the
 	// ranges. If Known is nil, all values are evaluated and subqueries are run.
 	Known func(eval.Expression) bool
+	// WarnsOfText raises the warning of a comparison between a number and a parameter such as 'x', even if no row is read.
+	WarnsOfText bool
 
 	ctx       *eval.Context
 	key       *Key
@@ -50,7 +52,7 @@ func (b *Builder) Build(ctx *eval.Context, k *Key) []Range {
 	b.intervals, b.memory, b.prefix, b.bounds, b.ranges = b.intervals[:0], b.memory[:0], b.prefix[:0], b.bounds[:0], b.ranges[:0]
 	for i := range k.Equal {
 		c := &k.Equal[i]
-		v, known := b.evaluate(c)
+		v, known := b.evaluate(&k.Parts[i], c)
 		if known && v.IsNull() {
 			if c.Op != NullSafeEqual || !k.Parts[i].Definition.Nullable() {
 				return nil
@@ -102,11 +104,15 @@ func (b *Builder) Trim() {
 	}
 }
 
-func (b *Builder) evaluate(c *Condition) (v values.Value, known bool) {
+func (b *Builder) evaluate(p *Part, c *Condition) (v values.Value, known bool) {
 	if b.Known != nil && !b.Known(c.Value) {
 		return v, false
 	}
-	return c.Value.Eval(b.ctx), true
+	v = c.Value.Eval(b.ctx)
+	if b.WarnsOfText && v.Kind == values.String && p.Definition.Type.IsInteger() && !values.IsNumeric(v.Bytes()) && eval.IsInvariant(c.Value) {
+		b.ctx.EvalDouble(c.Value)
+	}
+	return v, true
 }
 
 // encode is like Part.encode, but writes to the builder's memory.
@@ -175,7 +181,7 @@ func (b *Builder) comparisonSet(part int, c *Condition) set {
 	case InSubquery:
 		return b.subquerySet(part, c.Subquery)
 	}
-	v, known := b.evaluate(c)
+	v, known := b.evaluate(p, c)
 	if !known || !b.pushComparison(p, c.Op, &v, c.Value.Type(), p.uneven && !c.OfLike) {
 		return nil
 	}

@@ -1,0 +1,73 @@
+package ddl
+
+import (
+	"slices"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+)
+
+// CopiesInMySQL reports whether MySQL 8.4 needs ALGORITHM=COPY for the changes. It gives a reason only for some of them.
+func (d *Builder) CopiesInMySQL(old *disk.Table, changes []ast.AlterSpec, checksForeignKeys bool) (copies bool, reason string) {
+	switch {
+	case d.changesColumnType(old):
+		return true, "Cannot change column type INPLACE"
+	case d.newForeignKeys > 0 && checksForeignKeys:
+		return true, "Adding foreign keys needs foreign_key_checks=OFF"
+	case old.Index(primaryKeyName) >= 0 && d.Table.KeyIndex() < 0:
+		return true, "Dropping a primary key is not allowed without also adding a new primary key"
+	}
+	kept := d.keptColumns(old)
+	for i, c := range d.Table.Columns {
+		if d.Origin[i] < 0 {
+			copies = copies || c.Generation == disk.GeneratedStored || c.Generation == disk.GeneratedDefault
+		} else {
+			copies = copies || c.IsGenerated() && !c.Functional && !kept[i]
+		}
+	}
+	isEnforced := func(c ast.Check) bool { return !c.NotEnforced }
+	return copies || slices.ContainsFunc(changes, func(c ast.AlterSpec) bool {
+		return (c.Kind == ast.AddCheck || c.Kind == ast.AlterCheck) && isEnforced(c.Check) || slices.ContainsFunc(c.Column.Checks, isEnforced)
+	}), ""
+}
+
+// changesColumnType reports whether a stored column gets another type, or becomes shorter.
+func (d *Builder) changesColumnType(old *disk.Table) bool {
+	for i, from := range d.Origin {
+		if from < 0 || old.Columns[from].Generation == disk.GeneratedVirtual {
+			continue
+		}
+		a, b := &old.Columns[from], &d.Table.Columns[i]
+		if a.Type != b.Type || b.Pack < a.Pack || a.Type.IsInteger() && a.Unsigned() != b.Unsigned() {
+			return true
+		}
+	}
+	return false
+}
+
+func (d *Builder) keptColumns(old *disk.Table) []bool {
+	return d.trees.KeptColumns(old, &d.Table, d.Origin, d.context.Personality)
+}
+
+// Recomputes reports whether a generated column may get other values than it has in the old table.
+func (d *Builder) Recomputes(old *disk.Table) bool {
+	for i, kept := range d.keptColumns(old) {
+		if !kept && d.Table.Columns[i].IsGenerated() {
+			return true
+		}
+	}
+	return false
+}
+
+// KeepsRowIdentity reports whether each row keeps its primary key, and none gets a new AUTO_INCREMENT value.
+func (d *Builder) KeepsRowIdentity(old *disk.Table) bool {
+	for i, from := range d.Origin {
+		if d.Table.Columns[i].Check == disk.CheckAutoIncrement && (from < 0 || old.Columns[from].Check != disk.CheckAutoIncrement || old.Columns[from].Nullable()) {
+			return false
+		}
+	}
+	kept := d.keptColumns(old)
+	return old.KeyIndex() == 0 && d.Table.KeyIndex() == 0 && slices.EqualFunc(old.Indexes[0].Parts, d.Table.Indexes[0].Parts, func(a, b disk.KeyPart) bool {
+		return d.Origin[b.Column] == a.Column && kept[b.Column] && !a.Prefix && !b.Prefix
+	})
+}
