@@ -30,6 +30,7 @@ const (
 	flagVolatile       = 1       // the result differs between calls, or there is a side effect
 	flagPassesArgument = 2       // the result is one of the arguments, and raises the same warning if it is not numeric
 	flagLater          = 4       // MySQL 5.5 lacks it, so a stored function of the same name takes precedence
+	flagWarnsAsNumber  = 8       // see warnAsNumber
 )
 
 // A Call is a function with its arguments.
@@ -116,7 +117,7 @@ func (c *Call) Eval(ctx *eval.Context) values.Value {
 	if v.Kind == values.String && len(v.Bytes()) > largeResult && !c.checkResultSize(ctx, len(v.Bytes())) {
 		return values.Value{}
 	}
-	if c.flags&flagPassesArgument == 0 && v.Kind == values.String && !v.IsJSON() {
+	if c.flags&(flagPassesArgument|flagWarnsAsNumber) == 0 && v.Kind == values.String && !v.IsJSON() {
 		return v.WithoutWarning()
 	}
 	return v

@@ -90,7 +90,7 @@ func (c *Call) warnAsNumber() {
 	default:
 		if isText(&c.typ) {
 			c.setRun(c.run)
-			c.flags |= flagPassesArgument
+			c.flags |= flagWarnsAsNumber
 		}
 	}
 }

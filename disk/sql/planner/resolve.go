@@ -499,6 +499,9 @@ func (s *scope) parameterType(v *values.Value) values.Type {
 		return number
 	case values.Date, values.DateTime, values.Time:
 		kinds := map[values.Kind]disk.Type{values.Date: disk.TypeDate, values.DateTime: disk.TypeDateTime, values.Time: disk.TypeTime}
+		if v.Fraction() > 0 {
+			return values.TemporalType(kinds[v.Kind], v.Fraction(), false)
+		}
 		return values.Type{Column: kinds[v.Kind], Length: 19, Collation: collation.Binary, Coercibility: values.CoercibilityNumeric}
 	}
 	text := values.Type{Column: disk.TypeVarString, Length: uint32(len(v.Bytes())), Decimals: values.NotFixedDecimals, Collation: s.Session().Collation, Coercibility: values.CoercibilityCoercible, ASCII: v.IsASCII()}
