@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -79,7 +80,7 @@ func (s *Server) describeTable(w io.Writer, schema, name string) (exists bool) {
 	var keys disk.Details
 	if d, ok := source.Rows.(disk.Describer); ok && isInnoDB(source.Table) {
 		if details, err := d.Details(); err == nil {
-			keys.ForeignKeys = details.ForeignKeys
+			keys.ForeignKeys = s.inLastingOrder(details.ForeignKeys)
 		}
 	}
 	w.Write(frm.AppendCreate(nil, source.Table, &keys))
@@ -88,6 +89,16 @@ func (s *Server) describeTable(w io.Writer, schema, name string) (exists bool) {
 		io.WriteString(w, t.Create)
 	}
 	return true
+}
+
+// inLastingOrder sorts foreign keys as InnoDB's dictionary does. The engine lists them in the order of their creation, but
+// only until a restart. Release 1.0.0-rc1 does not sort, so a cluster begins to once all its nodes are upgraded.
+func (s *Server) inLastingOrder(keys []disk.ForeignKey) []disk.ForeignKey {
+	if r := s.replica; r != nil && r.log != nil && !r.log.HasResults() && !s.Personality().IsRecorded() {
+		return keys
+	}
+	compare := collation.Comparer(collation.DefaultOf("latin1"))
+	return slices.SortedFunc(slices.Values(keys), func(a, b disk.ForeignKey) int { return compare([]byte(a.Name), []byte(b.Name)) })
 }
 
 func (s *Server) describeAccounts(w io.Writer) {
