@@ -88,3 +88,16 @@ type Generator interface {
 func (c *Column) IsMultiValued() bool {
 	return c.Functional && strings.HasSuffix(c.Expression, " array)")
 }
+
+// GeneratedKeyColumn is the column that MySQL 8 adds under sql_generate_invisible_primary_key.
+const GeneratedKeyColumn = "my_row_id"
+
+// HasGeneratedKey reports whether the table begins with that column. MySQL recognizes it by its form, whoever declared it.
+func (t *Table) HasGeneratedKey() bool {
+	if len(t.Columns) == 0 || !t.Columns[0].Hidden || len(t.Indexes) == 0 || len(t.Partitions) > 0 || t.Kind() != InnoDB {
+		return false
+	}
+	c, key := &t.Columns[0], &t.Indexes[0]
+	return strings.EqualFold(c.Name, GeneratedKeyColumn) && c.Type == TypeLongLong && c.Unsigned() && c.Check == CheckAutoIncrement &&
+		key.Primary() && len(key.Parts) == 1 && key.Parts[0].Column == 0
+}

@@ -86,7 +86,8 @@ func importFrom8(p *pair, gtids ...string) {
 	p.same("SELECT GTID_SUBTRACT(@@gtid_executed, '"+result.TargetGTIDs+"')", "SELECT * FROM shop.ranked ORDER BY id", "SELECT shop.greeting('you'), shop.latin()",
 		"INSERT shop.numbered VALUES (9); SELECT my_row_id, a FROM shop.numbered",
 		"INSERT shop.item (name) VALUES ('d'); INSERT IGNORE shop.item (name) VALUES ('ü'); SELECT name, loud, mood, sign, raw, rate * 1e0, sold, about FROM shop.item ORDER BY name",
-		"SELECT name FROM shop.item WHERE MATCH (about) AGAINST ('bamboo')", "SHOW GRANTS FOR mover", "SHOW GRANTS FOR staff", "SHOW CREATE USER a_clerk_with_a_long_name",
+		"SELECT name FROM shop.item WHERE MATCH (about) AGAINST ('bamboo')", "SHOW GRANTS FOR mover", "SHOW GRANTS FOR staff",
+		"SELECT * FROM mysql.user WHERE user LIKE 'a_clerk%'",
 		"SELECT status, event_comment, event_definition FROM information_schema.events",
 		"SELECT routine_comment FROM information_schema.routines WHERE routine_name = 'latin'")
 	p.wantReader("a_clerk_with_a_long_name", "secret")

@@ -1,6 +1,7 @@
 package binlog
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -25,6 +26,16 @@ func (d Dialect) Columns(t *disk.Table) []disk.Column {
 		}
 	}
 	return t.Columns[:n]
+}
+
+// NeedsZone reports whether a slave needs the session's time zone to check the rows of a table or to compute their keys.
+func (d Dialect) NeedsZone(t *disk.Table) bool {
+	for i := 0; d.Newer && i < len(t.Columns); i++ {
+		if c := &t.Columns[i]; c.IsGenerated() && usesZone(t, c.Expression) {
+			return true
+		}
+	}
+	return d.Newer && slices.ContainsFunc(t.Checks, func(c disk.CheckConstraint) bool { return usesZone(t, c.Expression) })
 }
 
 // usesZone reports whether an expression of a table's definition may convert between UTC and the session's time zone.

@@ -161,8 +161,11 @@ func AppendTableMap(dst []byte, h Header, tableID uint64, t *disk.Table) []byte 
 
 // AppendTableMap appends the description of a table.
 func (d Dialect) AppendTableMap(dst []byte, h Header, tableID uint64, t *disk.Table) []byte {
-	start, columns := len(dst), d.Columns(t)
-	dst = append16(appendUint(appendHeader(dst, h, TableMapEvent), tableID, tableIDSize), tableMapBitsExact)
+	start, columns, flags := len(dst), d.Columns(t), uint16(tableMapBitsExact)
+	if d.Newer && t.HasGeneratedKey() { // without the flag, a MySQL replica stores each value one column further
+		flags |= tableMapGeneratedKey
+	}
+	dst = append16(appendUint(appendHeader(dst, h, TableMapEvent), tableID, tableIDSize), flags)
 	dst = append(appendShortString(append(appendShortString(dst, t.Schema), 0), t.Name), 0)
 	dst = appendPacked(dst, len(columns))
 	metadataSize := 0

@@ -312,14 +312,22 @@ func (r *replicator) setCollations(q *binlog.Query) (err error) {
 	return err
 }
 
+func (r *replicator) SetTimeZone(name string) error {
+	if name == "" || name == r.zoneName && r.variables.Zone == r.zone {
+		return nil
+	}
+	value := stringValue(name)
+	_, err := r.variables.Set("time_zone", ast.ScopeSession, &value)
+	if err == nil {
+		r.zoneName, r.zone, r.evalSession.Zone = name, r.variables.Zone, r.variables.Zone
+	}
+	return err
+}
+
 func (r *replicator) setTimeSettings(q *binlog.Query) error {
 	r.variables.Microseconds = q.Microseconds
-	if q.TimeZone != "" && (q.TimeZone != r.zoneName || r.variables.Zone != r.zone) {
-		name := stringValue(q.TimeZone)
-		if _, err := r.variables.Set("time_zone", ast.ScopeSession, &name); err != nil {
-			return err
-		}
-		r.zoneName, r.zone = q.TimeZone, r.variables.Zone
+	if err := r.SetTimeZone(q.TimeZone); err != nil {
+		return err
 	}
 	if q.TimeNames == 0 && r.variables.TimeNames == "en_US" {
 		return nil

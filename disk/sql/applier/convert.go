@@ -48,8 +48,8 @@ func checkColumns(m *mappedTable, t *disk.Table, allowed uint64) (converts bool,
 // checkGeneratedKey fails if only one server has given a table an invisible primary key. That key is the first column, so
 // all values would be stored in the wrong columns.
 func checkGeneratedKey(m *mappedTable, t *disk.Table) error {
-	first := &t.Columns[0]
-	if has := first.Name == "my_row_id"; m.GeneratedKey && !has || has && !m.GeneratedKey && first.Hidden && len(m.Columns) < len(t.Columns) && !t.Columns[len(m.Columns)].Functional {
+	hasMore := len(m.Columns) < len(t.Columns) && !t.Columns[len(m.Columns)].Functional
+	if m.GeneratedKey && t.Column(disk.GeneratedKeyColumn) != 0 || !m.GeneratedKey && hasMore && t.HasGeneratedKey() {
 		return errno.New(errno.NotSupportedYet, "a generated primary key that only one server has in "+t.String())
 	}
 	return nil

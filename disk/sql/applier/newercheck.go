@@ -72,8 +72,9 @@ func (n newerAlter) checkConversion(source *planner.Source, s *ast.AlterSpec) er
 	from, to := &source.Table.Columns[i], &s.Column
 	kindDiffers := changesKind(from.Type, to.Type.Name) && n.query.fromNewerMaster() != n.query.Personality.RoundsFractions()
 	roundingDiffers := n.roundsDifferently(from, &to.Type)
-	// MariaDB replaces NULL by the current time even with explicit_defaults_for_timestamp.
-	nullDiffers := n.query.FromMariaDB && n.query.ExplicitTimestamps && from.Nullable() && to.NotNull && to.Type.Name == "timestamp"
+	// MariaDB and MySQL 8 replace NULL by the current time even with explicit_defaults_for_timestamp.
+	masterFills := n.query.FromMariaDB || n.query.UTF8MB4Collation != 0 && !n.query.Personality.FillsAddedTimestamps()
+	nullDiffers := masterFills && n.query.ExplicitTimestamps && from.Nullable() && to.NotNull && to.Type.Name == "timestamp"
 	if !kindDiffers && !roundingDiffers && !nullDiffers {
 		return nil
 	}

@@ -245,6 +245,8 @@ func (d *Builder) alterColumn(old *disk.Table, c *ast.AlterSpec) error {
 // columnPosition returns the position that FIRST or AFTER gives a column.
 func (d *Builder) columnPosition(c *ast.AlterSpec, otherwise int) (int, error) {
 	switch {
+	case c.First && d.Table.HasGeneratedKey() && d.Table.Column(c.Column.Name) != 0: // that key stays first
+		return 1, nil
 	case c.First:
 		return 0, nil
 	case c.After == "":

@@ -496,5 +496,5 @@ func (w *Writer) countWrite(err error, all, innodb variables.Counter) error {
 
 // takesNowForNull reports whether a NOT NULL column stores the current time in place of NULL.
 func (w *Writer) takesNowForNull(c *disk.Column) bool {
-	return c.Type.IsTimestamp() && !w.Variables.ExplicitTimestamps
+	return c.Type.IsTimestamp() && (!w.Variables.ExplicitTimestamps || w.copying && !w.isStrict() && w.EvalSession.Personality.FillsAddedTimestamps())
 }

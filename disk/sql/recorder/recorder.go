@@ -113,6 +113,7 @@ type pendingTransaction struct {
 	lastCall                int64 // the end of the last successful function call that changed InnoDB
 	unframed                bool  // the cache has one statement that needs no BEGIN
 	createsTable            bool
+	zone                    string          // for BEGIN; see binlog.Dialect.NeedsZone
 	unlogged                *planner.Source // a table of InnoDB that was written with sql_log_bin = 0
 }
 
@@ -185,7 +186,7 @@ var (
 // appendControl appends a statement that controls a transaction.
 func (r *Recorder) appendControl(dst, text []byte) []byte {
 	h, q := r.header(), r.query(text)
-	h.Flags = binlog.FlagSuppressUse
+	h.Flags, q.TimeZone = binlog.FlagSuppressUse, r.pending.zone
 	if q.BeginsGroup = q.IsBegin(); !q.BeginsGroup && q.UTF8MB4Collation != 0 {
 		q.ExplicitTimestamps = true // which is not written
 	}

@@ -171,6 +171,9 @@ func (r *Recorder) mapTables(s *stream, source *planner.Source) error {
 	}
 	for _, t := range s.mapped {
 		r.scratch = s.dialect.AppendTableMap(r.scratch, r.header(), r.server.Log.TableID(t.Table), t.Table)
+		if r.pending.zone == "" && s.dialect.NeedsZone(t.Table) {
+			r.pending.zone = r.variables.Text("time_zone")
+		}
 	}
 	return s.cache.Append(r.scratch)
 }

@@ -20,10 +20,10 @@ import (
 func startWithSource8(t *testing.T) (*Cluster, *mysqld.Server) {
 	testenv.LongOnly(t)
 	options := filepath.Join(t.TempDir(), "my.cnf")
-	if err := os.WriteFile(options, []byte("[mysqld]\nlog-bin\ngtid-mode=ON\nenforce-gtid-consistency=ON\n"), 0o600); err != nil {
+	if err := os.WriteFile(options, []byte("[mysqld]\nlog-bin=binlog\ngtid-mode=ON\nenforce-gtid-consistency=ON\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := Start(t, Options{Args: func(int) []string { return []string{"--mysql-version", "8.4", "--mysql-config", options} }})
+	c := Start(t, Options{Args: func(int) []string { return []string{"--mysql-version", "8.4", "--set", "mysql.config=" + options} }})
 	source := mysqld.StartMySQL84(t, t.TempDir(), "--skip-networking=0", "--bind-address="+c.IP(masterHost), fmt.Sprint("--port=", Port), "--skip-name-resolve",
 		"--server-id=77", "--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--innodb-flush-log-at-trx-commit=0", "--sync-binlog=0")
 	source.Must("CREATE USER mover IDENTIFIED BY 'secret'; GRANT ALL ON *.* TO mover")
@@ -108,18 +108,20 @@ func TestWagtailMovesInAndBack(t *testing.T) {
 	if out, err := s.command("sh", "../mysql8/testdata/project.sh", "wagtail", source.Socket()).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
+	source.Must("SET sql_generate_invisible_primary_key = 1; CREATE TABLE app.visits (page BIGINT, n BIGINT)")
 	onMySQL, onPanda := func(q string) string { return serverText(t, source, q) }, func(q string) string { return n.Query("%s", q) }
 	mysql, panda := fmt.Sprintf("mysql://mover:secret@%s:%d", c.IP(masterHost), Port), "mysql://root@"+n.Address(Port)
 	verify := func(from, to string) { t.Log(runPanda(t, n, "import", "--verify", "--from", from+"/app", "--to", to)) }
 
 	var switchOver func() string
+	var settled Status
 	s.editDuring(source.Socket(), 0, func() {
 		switchOver = importUntil(t, c, n, mysql, panda)
 		leader := c.Leader(0)
 		leader.Kill()
 		c.Leader(0)
 		leader.Start()
-		c.AwaitSettled()
+		settled = c.AwaitSettled()
 		verify(mysql, panda)
 	})
 	printed := switchOver()
@@ -130,13 +132,14 @@ func TestWagtailMovesInAndBack(t *testing.T) {
 		"GET_SOURCE_PUBLIC_KEY=1, SOURCE_AUTO_POSITION=1; START REPLICA", regexp.MustCompile(`SET GLOBAL gtid_purged.*`).FindString(printed), c.IP(n.Number))
 	s.editDuring(n.Socket(), 1, func() {
 		n.Must("ALTER TABLE app.home_homepage ADD note JSON DEFAULT (JSON_ARRAY()); CREATE TABLE app.titles SELECT title FROM app.wagtailcore_page")
+		n.Must("INSERT app.visits VALUES (7, 8)")
 		awaitGTIDs(t, onPanda, onMySQL)
 		verify(panda, mysql)
 	})
 	awaitGTIDs(t, onPanda, onMySQL)
 	source.Must("STOP REPLICA; RESET REPLICA ALL; SET GLOBAL read_only = 0")
 	verify(panda, mysql)
-	if err := c.CheckReplicas(Status{}); err != nil {
+	if err := c.CheckReplicas(settled); err != nil {
 		t.Error(err)
 	}
 	s.editDuring(source.Socket(), 2, func() {})
@@ -156,6 +159,7 @@ func TestSpreadReplicaOfMySQL8(t *testing.T) {
 	}
 	catchUp()
 	awaitBalance(t, c)
+	var settled Status
 	for round := range 3 {
 		source.Must("SET binlog_row_value_options = PARTIAL_JSON; XA START 'x'; INSERT own.trail VALUES (-1); INSERT tenant_1.trail VALUES (-1); XA END 'x'; XA PREPARE 'x'")
 		for i := range 45 {
@@ -168,11 +172,11 @@ func TestSpreadReplicaOfMySQL8(t *testing.T) {
 		leader.Kill()
 		source.Must("XA COMMIT 'x'")
 		leader.Start()
-		c.AwaitSettled()
+		settled = c.AwaitSettled()
 		catchUp()
 	}
 	runPanda(t, n, "import", "--verify", "--from", fmt.Sprintf("mysql://mover:secret@%s:%d", c.IP(masterHost), Port), "--to", "mysql://root@"+n.Address(Port))
-	if err := c.CheckReplicas(Status{}); err != nil {
+	if err := c.CheckReplicas(settled); err != nil {
 		t.Error(err)
 	}
 }

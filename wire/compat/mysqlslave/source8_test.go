@@ -56,7 +56,10 @@ const schemaOf8 = `CREATE PROCEDURE deposit(who INT, amount INT) UPDATE account 
 	CREATE TABLE unkeyed (id INT, other JSON, j JSON, label TEXT AS (j ->> '$.name'));
 	CREATE TABLE padded (s VARCHAR(5) PRIMARY KEY, words TEXT, FULLTEXT (words)); INSERT padded VALUES ('a', 'bamboo'), ('a ', 'leaves');
 	CREATE TABLE branches (n INT, filler MEDIUMTEXT);
-	SET sql_generate_invisible_primary_key = 1; CREATE TABLE numbered (a INT); SET sql_generate_invisible_primary_key = 0`
+	SET sql_generate_invisible_primary_key = 1; CREATE TABLE numbered (a INT); SET sql_generate_invisible_primary_key = 0;
+	CREATE TABLE widened LIKE numbered; ALTER TABLE widened ADD b BIGINT FIRST, MODIFY a BIGINT FIRST; INSERT widened VALUES (2, 3);
+	CREATE TABLE filled (at TIMESTAMP); INSERT filled VALUES (NULL); ALTER TABLE filled MODIFY at TIMESTAMP NOT NULL;
+	CREATE TABLE local (at TIMESTAMP CHECK (HOUR(at) = 2)); SET time_zone = '+05:00'; INSERT local VALUES ('2020-01-02 02:00'); SET time_zone = DEFAULT`
 
 // A writer8 makes the statements that only MySQL 8 logs.
 type writer8 struct {
@@ -92,7 +95,7 @@ func (w *writer8) next() string {
 	case 9:
 		return fmt.Sprintf("DROP TABLE IF EXISTS copy%d; CREATE TABLE copy%[1]d %s SELECT id, a, s FROM derived WHERE id > %d; %[4]s", n%3,
 			oneOf("", "(KEY ((a + 1))) ENGINE=InnoDB COMMENT 'c'", "PARTITION BY HASH (id) PARTITIONS 2")(r), n,
-			fmt.Sprintf(oneOf("ALTER TABLE copy%d ADD b TIMESTAMP DEFAULT NOW()", "ALTER TABLE copy%d ADD v INT AS (a + 1), ALGORITHM=INSTANT", "ANALYZE TABLE copy%d UPDATE HISTOGRAM ON a")(r), n%3))
+			fmt.Sprintf(oneOf("ALTER TABLE copy%d ADD b TIMESTAMP DEFAULT NOW()", "ALTER TABLE copy%d ADD v INT AS (a + 1)", "ANALYZE TABLE copy%d UPDATE HISTOGRAM ON a")(r), n%3))
 	case 10, 11:
 		xid := fmt.Sprintf("'x%d', 'b'", w.step)
 		text := fmt.Sprintf("XA START %s; INSERT branches VALUES (%d, ''); SAVEPOINT s; INSERT branches VALUES (0, ''); XA END %[1]s; ", xid, w.step)
@@ -198,7 +201,8 @@ func TestOperatingReplicaOf8(t *testing.T) {
 	source.Must(`CREATE DATABASE secret; CREATE DATABASE d; USE d; CREATE TABLE t (id INT PRIMARY KEY, j JSON); CREATE ROLE reader; GRANT SELECT ON d.* TO reader;
 		CREATE USER repl IDENTIFIED BY 'first' DEFAULT ROLE reader; SET PASSWORD FOR repl = 'second'; GRANT REPLICATION SLAVE, BACKUP_ADMIN ON *.* TO repl;
 		CREATE EVENT e ON SCHEDULE EVERY 1 DAY DISABLE DO DELETE FROM t; CREATE VIEW v AS WITH c AS (SELECT id FROM t) SELECT * FROM c;
-		SET default_collation_for_utf8mb4 = utf8mb4_general_ci, explicit_defaults_for_timestamp = 0; CREATE TABLE old (s TEXT, at TIMESTAMP) CHARSET utf8mb4`)
+		SET default_collation_for_utf8mb4 = utf8mb4_general_ci, explicit_defaults_for_timestamp = 0; CREATE TABLE old (s TEXT, at TIMESTAMP) CHARSET utf8mb4;
+		ALTER TABLE old ADD size INT AS (LENGTH(s)), ALGORITHM=INSTANT`)
 
 	t.Log("the personality 5.5 gets advice")
 	older := start(t, mysqld.StartPanda, 3)
@@ -219,7 +223,7 @@ func TestOperatingReplicaOf8(t *testing.T) {
 		replica.Must("CHANGE REPLICATION SOURCE TO %s; START REPLICA", way)
 		replica.catchUp(source)
 	}
-	for _, query := range []string{"SHOW GRANTS FOR repl USING reader", "SHOW CREATE USER repl", "SHOW FULL COLUMNS FROM d.old", "SELECT @@gtid_executed"} {
+	for _, query := range []string{"SHOW GRANTS FOR repl USING reader", "SELECT plugin, authentication_string FROM mysql.user WHERE user = 'repl'", "SHOW FULL COLUMNS FROM d.old", "SELECT @@gtid_executed"} {
 		replica.expect(query, source.text(query))
 	}
 	replica.expectLogin("repl", "second", true)
