@@ -361,6 +361,9 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 		}
 		return c.scope.Function(e, args)
 	}
+	if s, ok := c.scope.(QueryScope); ok && functions.IsRemoved(c.session, e.Name) && s.HasFunction(e.Name) {
+		return nil, errno.New(errno.NotSupportedYet, "calling the stored function "+e.Text+" without the name of its database")
+	}
 	if e.Name == "timestampadd" && (e.Unit == ast.UnitSecond || e.Unit == ast.UnitMicrosecond) && c.keepsFractions() {
 		return c.keepFraction(functions.Interval(c.session, args[1], args[0], e.Unit, false))
 	}
@@ -727,6 +730,7 @@ func (c *compiler) compileCase(e *ast.Case) (eval.Expression, error) {
 		}
 		args = append(args, otherwise)
 	}
+	functions.UnifyResults(c.session, args, 1, 2)
 	c.cacheConstantList(args)
 	return functions.NewCase(c.session, args, whens.selector())
 }
