@@ -24,8 +24,9 @@ func TestSchedulesOfMySQL8(t *testing.T) {
 	testenv.LongOnly(t)
 	t.Parallel()
 	original := mysqld.StartMySQL84(t, t.TempDir(), append([]string{"--skip-log-bin", "--innodb-autoinc-lock-mode=1", "--innodb-log-writer-threads=OFF",
-		"--performance-schema=OFF", "--innodb-stats-persistent=OFF"}, quickly84...)...)
+		"--innodb-stats-persistent=OFF"}, quickly84...)...)
 	c, seed := &comparison{stages: newPair(t, original, startPanda84(t, "--skip-log-bin")), verdicts: map[verdict]int{}}, testenv.Seed(t)
+	c.stages[0].mysql8 = true
 	for n := 0; n < *schemaCount && c.failures < failuresMax; n++ {
 		if g := newGenerator(seed, uint64(n)); *onlySchema < 0 || *onlySchema == n {
 			g.mysql8 = true

@@ -99,7 +99,7 @@ func (g *generator) addTable(number int) {
 		t.autoIncrement = false
 	}
 	t.triggers = slices.DeleteFunc([]string{"insert", "update", "delete"}, func(string) bool { return !g.oneIn(5) })
-	t.partitioned = t.engine != "MEMORY" && g.oneIn(7)
+	t.partitioned = t.engine != "MEMORY" && g.oneIn(7) && (t.engine == innoDB || !g.mysql8)
 	if t.partitioned && g.compared { // a trigger would show that MySQL reads one partition after the other
 		t.triggers = slices.DeleteFunc(t.triggers, func(event string) bool { return event != "insert" })
 	}

@@ -50,6 +50,7 @@ type stage struct {
 	*mysqld.Server
 	t        *testing.T
 	original bool
+	mysql8   bool
 	sessions [sessionCount]*mysqld.Conn
 	ids      [sessionCount]string
 	busy     [sessionCount]bool
@@ -189,7 +190,10 @@ func (g *stage) waiterCount() (n int) {
 	}
 	if g.original { // its counter leaves out the AUTO-INC lock and table locks
 		_, transactions, _ := bytes.Cut(g.Query("show engine innodb status")[0][2], []byte("LIST OF TRANSACTIONS"))
-		return n + bytes.Count(transactions, []byte("\nLOCK WAIT "))
+		if !g.mysql8 {
+			return n + bytes.Count(transactions, []byte("\nLOCK WAIT "))
+		}
+		n += bytes.Count(transactions, []byte("GRANTED:\nTABLE LOCK ")) // this list lacks the writers that have not written yet
 	}
 	rows, _ := strconv.Atoi(string(g.Query("show global status like 'Innodb_row_lock_current_waits'")[0][1]))
 	return n + rows
