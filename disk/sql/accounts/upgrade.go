@@ -62,5 +62,5 @@ func UpgradeSQL(columns []string) []string {
 		"UPDATE user SET Create_role_priv = Create_user_priv, Drop_role_priv = Create_user_priv",
 		"REPLACE INTO global_grants SELECT User, Host, name, Grant_priv FROM user, (SELECT '"+strings.Join(dynamicPrivileges, "' name UNION ALL SELECT '")+
 			"') p WHERE Super_priv = 'Y' ORDER BY 1, 2, 3",
-		"ALTER TABLE user DROP Password, MODIFY authentication_string text COLLATE utf8_bin, ALTER plugin SET DEFAULT '"+SHA2Plugin+"'")
+		"ALTER TABLE user DROP Password, ALTER plugin SET DEFAULT '"+SHA2Plugin+"'")
 }

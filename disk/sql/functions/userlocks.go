@@ -1,6 +1,7 @@
 package functions
 
 import (
+	"bytes"
 	"time"
 	"unicode/utf8"
 
@@ -41,8 +42,8 @@ func evalLockName(c *Call, ctx *eval.Context) (locks eval.NamedLocks, name []byt
 	switch {
 	case !ok:
 		ctx.Fail(errno.New(errno.UserLockWrongName, "NULL"))
-	case len(name) == 0:
-		ctx.Fail(errno.New(errno.UserLockWrongName, ""))
+	case len(name) == 0 || !utf8.Valid(name):
+		ctx.Fail(errno.New(errno.UserLockWrongName, bytes.ToValidUTF8(name, []byte("?"))))
 	case utf8.RuneCount(name) > nameMax:
 		ctx.Fail(errno.New(errno.UserLockOverlongName, name, nameMax))
 	}

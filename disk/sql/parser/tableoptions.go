@@ -72,6 +72,7 @@ func (p *parser) parseTableOption(o *ast.TableOptions) {
 		if o.Text == nil {
 			o.Text = map[string]string{}
 		}
+		p.AcceptEqual()
 		o.Text[option] = p.ParseIdentifier()
 	case lexer.Engine:
 		p.AcceptEqual()
