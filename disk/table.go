@@ -77,6 +77,8 @@ type Column struct {
 	Collation  uint16 // string types only
 	CharMin    uint8  // minimum bytes per character
 	Geometry   uint8
+	HasSRID    bool // its geometries must be in one spatial reference system
+	SRID       uint32
 	Values     [][]byte // the members of an ENUM or SET, in the column's character set
 	IntervalNo int      // position of Values among the .frm file's value lists, from 1
 	Comment    []byte

@@ -58,7 +58,7 @@ func remedyFor(t *disk.Table, keepsFulltext bool) string {
 		return "replace it by a partitioned table or a view"
 	}
 	for i := range t.Indexes {
-		if x := &t.Indexes[i]; !x.Ordered() && !(x.Fulltext() && keepsFulltext) { // InnoDB has no such key
+		if !t.Indexes[i].Ordered() && !keepsFulltext { // InnoDB then has neither FULLTEXT nor SPATIAL keys
 			alter += "DROP KEY " + frm.QuoteIdentifier(t.Indexes[i].Name) + ", "
 		}
 	}

@@ -116,6 +116,9 @@ func (f Format) appendColumn(dst []byte, t *disk.Table, i int, timestamp bool) [
 	case c.Type.IsTimestamp():
 		dst = append(dst, " NULL"...)
 	}
+	if c.HasSRID {
+		dst = f.appendVersioned(dst, 80003, fmt.Sprint("SRID ", c.SRID))
+	}
 	dst = f.appendDefault(dst, t, c, timestamp)
 	if timestamp && c.Check != disk.CheckTimestampInsert {
 		dst = AppendNow(append(dst, " ON UPDATE "...), c)

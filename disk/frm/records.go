@@ -36,6 +36,7 @@ const (
 	tagInvisibleKey
 	tagDescendingPart // number: the part
 	tagWordRules      // text: the three lengths; number: 1 if stop words are skipped
+	tagSRID           // text: 4 bytes
 )
 
 func oneIf(yes bool) int {
@@ -58,6 +59,7 @@ func recordsOf(t *disk.Table) (records []record) {
 	for i, c := range t.Columns {
 		add(c.Generation != disk.NotGenerated, record{tagExpression, i, int(c.Generation), c.Expression})
 		add(c.Hidden, record{tagHiddenColumn, i, oneIf(c.Functional), ""})
+		add(c.HasSRID, record{tagSRID, i, 0, string(u32(nil, int(c.SRID)))})
 		add(c.ExplicitCollation, record{tag: tagExplicitCollation, position: i})
 	}
 	for i, x := range t.Indexes {
@@ -80,7 +82,7 @@ func NeedsOwnFormat(t *disk.Table) bool {
 	}
 	return len(recordsOf(t)) > 0 || is0900(t.Collation) ||
 		slices.ContainsFunc(t.Columns, func(c disk.Column) bool { return is0900(c.Collation) }) ||
-		t.Transactional() && slices.ContainsFunc(t.Indexes, func(x disk.Index) bool { return x.Flags&disk.IndexFulltext != 0 })
+		t.Transactional() && slices.ContainsFunc(t.Indexes, func(x disk.Index) bool { return !x.Ordered() })
 }
 
 func appendRecords(dst []byte, records []record) []byte {
@@ -129,6 +131,8 @@ func (r *record) apply(t *disk.Table) bool {
 		t.Columns[i].ExplicitCollation = true
 	case r.tag == tagWordRules && isKey && isFlag && len(r.text) == 3 && r.text[2] > 0:
 		t.Indexes[i].Words = disk.WordRules{LengthMin: r.text[0], LengthMax: r.text[1], NgramLength: r.text[2], SkipsStopwords: r.number == 1}
+	case r.tag == tagSRID && isColumn && len(r.text) == 4:
+		t.Columns[i].HasSRID, t.Columns[i].SRID = true, binary.LittleEndian.Uint32([]byte(r.text))
 	case r.tag == tagInvisibleKey && isKey:
 		t.Indexes[i].Invisible = true
 	case r.tag == tagDescendingPart && isKey && r.number < len(t.Indexes[i].Parts):

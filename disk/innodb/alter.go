@@ -17,7 +17,7 @@ func CanAlterInPlace(opened disk.OpenTable, now *disk.Table) bool {
 		return false
 	}
 	for i := range now.Columns {
-		if describeColumn(&now.Columns[i]) != describeColumn(&r.table.Columns[i]) {
+		if describeColumn(&now.Columns[i]) != describeColumn(&r.table.Columns[i]) || !now.Columns[i].SameGeometry(&r.table.Columns[i]) {
 			return false
 		}
 	}

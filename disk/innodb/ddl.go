@@ -61,7 +61,8 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 		flags = cmp.Or(compressedFlags(t), flags)
 	}
 	for i := range t.Indexes {
-		if x := &t.Indexes[i]; !x.Ordered() && !(x.Fulltext() && e.personality.HasInnoDBFulltext()) {
+		if x := &t.Indexes[i]; x.Fulltext() && !e.personality.HasInnoDBFulltext() ||
+			x.Flags&disk.IndexSpatial != 0 && !e.personality.HasStandardGeometry() { // a SPATIAL key gets a tree that stays empty
 			return fmt.Errorf("%s: key %s: %w", t, t.Indexes[i].Name, errUnsupportedKey)
 		}
 	}

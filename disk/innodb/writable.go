@@ -49,7 +49,7 @@ func (r *openTable) checkWritable() error {
 			if err := w.canWrite(); err != nil {
 				return err
 			}
-		} else if x == nil {
+		} else if x == nil && r.table.Indexes[i].Flags&disk.IndexSpatial == 0 { // a SPATIAL key has no entries
 			return fmt.Errorf("%s: key %s: %w", r.table, r.table.Indexes[i].Name, disk.ErrReadOnly)
 		}
 		if err := checkOrder(r.table, &r.table.Indexes[i]); err != nil {

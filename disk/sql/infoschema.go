@@ -152,7 +152,7 @@ func (s infoSchemaHost) ownProcesses() (all []infoschema.Process) {
 // ColumnPrivileges returns the session's privileges on a column.
 func (s infoSchemaHost) ColumnPrivileges(source *planner.Source, column string) string {
 	r := s.securityContext()
-	if r == nil || s.isTemporary(source.Schema, source.Name) {
+	if r == nil || source == s.TemporaryTable(source.Schema, source.Name) {
 		return "select,insert,update,references"
 	}
 	return r.FormatColumnPrivileges(source.Schema, source.Name, column)

@@ -89,6 +89,8 @@ type ColumnDefinition struct {
 	Generated   Expr // AS (expression)
 	Stored      bool // the generated column is not VIRTUAL
 	Invisible   bool
+	HasSRID     bool
+	SRID        uint64
 	Checks      []Check // only in ALTER TABLE
 }
 

@@ -34,7 +34,7 @@ func (t *Trees) KeptColumns(old, now *disk.Table, origin []int, p personality.Pe
 // holdsSameValues reports whether each value of one column has the same bytes and meaning in another.
 func holdsSameValues(a, b *disk.Column) bool {
 	sameSize := a.Pack == b.Pack && (a.Length == b.Length || len(a.Values) > 0 || a.Type.IsInteger() && !a.Zerofill())
-	return a.Type == b.Type && a.Collation == b.Collation && a.Geometry == b.Geometry && (a.Flags^b.Flags)&^(disk.FlagNoDefault|disk.FlagNullable) == 0 &&
+	return a.Type == b.Type && a.Collation == b.Collation && a.SameGeometry(b) && (a.Flags^b.Flags)&^(disk.FlagNoDefault|disk.FlagNullable) == 0 &&
 		(b.Nullable() || !a.Nullable()) && (sameSize || a.Type == disk.TypeVarChar && b.Length > a.Length) &&
 		len(b.Values) >= len(a.Values) && slices.EqualFunc(a.Values, b.Values[:len(a.Values)], bytes.Equal)
 }

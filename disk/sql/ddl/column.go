@@ -179,6 +179,9 @@ func (d *Builder) buildColumn(def *ast.ColumnDefinition) (*disk.Column, []byte, 
 	if err := d.setType(c, &def.Type); err != nil {
 		return nil, nil, err
 	}
+	if err := setSRID(c, def); err != nil {
+		return nil, nil, err
+	}
 	var err error
 	if c.Comment, err = d.checkComment(def.Comment, errno.TooLongFieldComment, def.Name, commentMax); err != nil {
 		return nil, nil, err
@@ -198,6 +201,17 @@ func (d *Builder) buildColumn(def *ast.ColumnDefinition) (*disk.Column, []byte, 
 	}
 	value, err := d.setDefault(c, def)
 	return c, value, err
+}
+
+func setSRID(c *disk.Column, def *ast.ColumnDefinition) error {
+	if def.HasSRID && c.Type != disk.TypeGeometry {
+		return errno.New(errno.WrongUsage, "SRID", "non-geometry column")
+	}
+	if _, known := disk.ReferenceSystemName(def.SRID); !known {
+		return errno.New(errno.NotSupportedYet, "an SRID other than 0, 3857 and 4326")
+	}
+	c.HasSRID, c.SRID = def.HasSRID, uint32(def.SRID)
+	return nil
 }
 
 // checkComment truncates a comment that is too long, or rejects it in strict mode.

@@ -175,7 +175,7 @@ func (d *Builder) finishKeys() error {
 			}
 		case x.Flags&disk.IndexFulltext != 0:
 			return errno.New(errno.TableCantHandleFt)
-		default:
+		case t.Kind() != disk.InnoDB || !d.context.Personality.HasStandardGeometry():
 			return errno.New(errno.TableCantHandleSpkeys)
 		}
 		for j := range x.Parts {

@@ -38,7 +38,7 @@ func (d *Builder) changesColumnType(old *disk.Table) bool {
 			continue
 		}
 		a, b := &old.Columns[from], &d.Table.Columns[i]
-		if a.Type != b.Type || b.Pack < a.Pack || a.Type.IsInteger() && a.Unsigned() != b.Unsigned() {
+		if a.Type != b.Type || !a.SameGeometry(b) || b.Pack < a.Pack || a.Type.IsInteger() && a.Unsigned() != b.Unsigned() {
 			return true
 		}
 	}

@@ -48,6 +48,9 @@ func (w *deparser) writeQuery(q *ast.Query) {
 			continue
 		}
 		braced := s.Parenthesized && (w.depth == 0 || q.Standard || i > 0 || len(q.Selects) == 1 && (q.Order != nil || q.Limit != nil))
+		if q.Standard && w.depth == 0 && len(q.Selects) == 1 && q.Order == nil && q.Limit == nil {
+			braced = false
+		}
 		w.write(either(braced, "(", ""))
 		w.writeSelect(s)
 		w.write(either(braced, ")", ""))

@@ -107,7 +107,8 @@ func (w *Writer) unchangedColumns(from *planner.Source, origin []int) []bool {
 			continue
 		}
 		plain := a.Type.IsInteger() || a.Type.IsBlob() || a.Type == disk.TypeVarChar || a.Type == disk.TypeString || a.Type == disk.TypeDecimal
-		same[i] = plain && a.Type == b.Type && a.Length == b.Length && a.Pack == b.Pack && a.Collation == b.Collation && (a.Flags^b.Flags)&^disk.FlagNoDefault == 0
+		same[i] = plain && a.Type == b.Type && a.Length == b.Length && a.Pack == b.Pack && a.SameGeometry(b) &&
+			a.Collation == b.Collation && (a.Flags^b.Flags)&^disk.FlagNoDefault == 0
 	}
 	return same
 }

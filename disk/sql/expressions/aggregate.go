@@ -272,7 +272,8 @@ func (s *doubleSum) Result(*eval.Context) values.Value {
 func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 	t := a.args[0].Type()
 	a.typ, a.sign = *t, sign
-	if a.typ.Boolean = false; t.Fraction > 0 || t.Column == disk.TypeJSON || t.IsTemporal() && s.Personality.RoundsFractions() { // none of 5.5's conversions apply
+	keepsBits := t.Column == disk.TypeBit && s.Personality.KeepsBitValues()
+	if a.typ.Boolean = false; keepsBits || t.Fraction > 0 || t.Column == disk.TypeJSON || t.IsTemporal() && s.Personality.RoundsFractions() { // none of 5.5's conversions apply
 		a.typ.Nullable, a.typ.Name = true, ""
 		how := eval.ComparatorFor(t)
 		if t.Column == disk.TypeJSON {
@@ -339,7 +340,7 @@ func (b *minMaxAccumulator) Add(ctx *eval.Context) {
 	if v.IsNull() {
 		return
 	}
-	if b.comparator.Mode == eval.AsInts && v.Kind == values.String { // BIT
+	if b.comparator.Mode == eval.AsInts && v.Kind == values.String && !(b.arg.Type().Column == disk.TypeBit && ctx.Session.Personality.KeepsBitValues()) { // BIT
 		v = v.AsInteger()
 	}
 	t := b.arg.Type()

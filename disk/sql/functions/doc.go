@@ -9,8 +9,9 @@
 // crypto.go, session.go, userlocks.go, xml.go and spatial.go. The subpackages cipher, geometry, libm,
 // locale and xpath hold algorithms that do not depend on SQL.
 //
-// The families in json.go, regexp.go (with the subpackage icu), encodings.go and spatialstandard.go came
-// after 5.5. Where 8.4 has changed an older function, revised.go adjusts the compiled call.
+// The families in json.go, regexp.go (with the subpackage icu), encodings.go and spatialstandard.go
+// (with spatialformats.go and spatialmeasures.go) came after 5.5.
+// Where 8.4 has changed an older function, revised.go adjusts the compiled call.
 //
 // # How to add a SQL function
 //

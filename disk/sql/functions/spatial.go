@@ -93,7 +93,7 @@ func geometryReaders() (list []builtin) {
 func geometryRelations() (list []builtin) {
 	add := func(names string, holds func(a, b geometry.MBR) bool) {
 		for _, name := range strings.Fields(names) {
-			list = append(list, builtin{name, 2, 2, returnsNullableInt(21), spatialRelation(holds), 0})
+			list = append(list, builtin{name, 2, 2, prepareRelation, spatialRelation(holds), 0})
 		}
 	}
 	add("contains mbrcontains", func(a, b geometry.MBR) bool { return b.Within(a) })
@@ -136,6 +136,12 @@ const geometryExpansion = 8
 
 // evalGeometry evaluates an argument as a geometry, and returns nil if it is not one.
 func (c *Call) evalGeometry(ctx *eval.Context, i int) (*geometry.Geometry, uint32) {
+	if c.flags&flagLater != 0 { // see renamedAccessors
+		if s, ok := c.evalShape(ctx, i); ok {
+			return s.Geometry, s.srid
+		}
+		return nil, 0
+	}
 	text, _ := c.evalString(ctx, i)
 	return readGeometry(ctx, text)
 }
@@ -198,7 +204,11 @@ func asWKT(c *Call, ctx *eval.Context) values.Value {
 	if g == nil {
 		return values.Value{}
 	}
-	text := g.AppendWKT(nil, func(dst []byte, x float64) []byte { return values.AppendDouble(dst, x, values.NotFixedDecimals) })
+	return c.wktResult(ctx, g, false)
+}
+
+func (c *Call) wktResult(ctx *eval.Context, g *geometry.Geometry, isStandard bool) values.Value {
+	text := g.AppendWKT(nil, isStandard, func(dst []byte, x float64) []byte { return values.AppendDouble(dst, x, values.NotFixedDecimals) })
 	return values.OfString(c.fromASCII(ctx, text))
 }
 
@@ -292,6 +302,7 @@ func makePoint(c *Call, ctx *eval.Context) values.Value {
 func geometryConstructor(kind geometry.Kind) func(*Call, *eval.Context) values.Value {
 	return func(c *Call, ctx *eval.Context) values.Value {
 		list, size := make([]geometry.Geometry, len(c.Args)), 0
+		isStandard := ctx.Session.Personality.HasStandardGeometry()
 		for i := range c.Args {
 			text, _ := c.evalString(ctx, i)
 			if size += len(text); size > resultMax(ctx) && !c.fitsPacket(ctx, size) {
@@ -304,7 +315,9 @@ func geometryConstructor(kind geometry.Kind) func(*Call, *eval.Context) values.V
 			list[i] = *g
 		}
 		g, ok := geometry.Compose(kind, list)
-		if !ok {
+		if isStandard && !require(ctx, g != nil && g.IsWellFormed(), errno.GISInvalidData, c.name) {
+			return values.Value{}
+		} else if !isStandard && !ok {
 			ctx.Fail(errno.New(errno.CantCreateGeometryObject))
 			return values.Value{}
 		}

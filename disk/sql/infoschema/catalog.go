@@ -225,7 +225,7 @@ func (w *filler) addColumn(s *planner.Source, i int) error {
 	}
 	cells := append([]any{catalogName, s.Schema, s.Name, c.Name, i + 1, w.columnDefault(shown, c), nullable}, w.typeCells(c)...)
 	generation := either(c.IsGenerated(), escapeExpression(c.Expression), "")
-	return w.addRow(append(cells, columnKey(s, i), uncut(w.columnExtra(c)), rights, c.Comment, datetimePrecision(c), generation)...)
+	return w.addRow(append(cells, columnKey(s, i), uncut(w.columnExtra(c)), rights, c.Comment, datetimePrecision(c), generation, either[any](c.HasSRID, int64(c.SRID), nil))...)
 }
 
 // typeCells returns the cells that describe a type, from DATA_TYPE to COLUMN_TYPE.

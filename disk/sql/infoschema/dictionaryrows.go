@@ -117,7 +117,8 @@ func fillGeometryColumns(w *filler) error {
 	return w.eachTable(func(s *planner.Source) (err error) {
 		for i := 0; s.Table != nil && i < len(s.Table.Columns) && err == nil; i++ {
 			if c := &s.Table.Columns[i]; c.Type == disk.TypeGeometry && w.server.ColumnPrivileges(s, c.Name) != "" {
-				err = w.addRow(catalogName, s.Schema, s.Name, c.Name, null, null, w.typeName(c))
+				system, _ := disk.ReferenceSystemName(uint64(c.SRID))
+				err = w.addRow(catalogName, s.Schema, s.Name, c.Name, either[any](c.HasSRID, system, nil), either[any](c.HasSRID, int64(c.SRID), nil), w.typeName(c))
 			}
 		}
 		return err

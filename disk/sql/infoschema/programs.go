@@ -10,11 +10,21 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-func either(condition bool, yes, no string) string {
+func either[T any](condition bool, yes, no T) T {
 	if condition {
 		return yes
 	}
 	return no
+}
+
+// parameterCells is typeCells for a routine. In the data dictionary, each of its types with a precision has a scale.
+func (w *filler) parameterCells(c *disk.Column) []any {
+	const precision, scale = 3, 4
+	cells := w.typeCells(c)
+	if cells[precision] != nil && cells[scale] == nil && w.personality.HasDictionaryCatalog() {
+		cells[scale] = 0
+	}
+	return cells
 }
 
 func fillRoutines(w *filler) error {
@@ -24,7 +34,7 @@ func fillRoutines(w *filler) error {
 		}
 		returns := []any{"", null, null, null, null, null, null, null}
 		if r.Returns != nil {
-			returns = w.typeCells(r.Returns)
+			returns = w.parameterCells(r.Returns)
 		}
 		data := r.Data
 		if data == "" {
@@ -55,7 +65,7 @@ func fillParameters(w *filler) error {
 			continue
 		}
 		add := func(position int, mode, name any, c *disk.Column) error {
-			cells := append([]any{catalogName, r.Schema, r.Name, position, mode, name}, w.typeCells(c)...)
+			cells := append([]any{catalogName, r.Schema, r.Name, position, mode, name}, w.parameterCells(c)...)
 			return w.addRow(append(cells, r.Kind, datetimePrecision(c))...)
 		}
 		if r.Returns != nil {

@@ -64,9 +64,13 @@ func (p *parser) parseGeneration(c *ast.ColumnDefinition) {
 	}
 }
 
-// acceptColumnConstraint parses an optional CHECK constraint or visibility among a column's attributes.
+// acceptColumnConstraint parses an optional CHECK constraint, SRID or visibility among a column's attributes.
 func (p *parser) acceptColumnConstraint(c *ast.ColumnDefinition) bool {
 	p.refuseAttribute()
+	if p.acceptWord("srid") {
+		c.HasSRID, c.SRID = true, p.ParseInteger()
+		return true
+	}
 	if !p.IsOneOf(lexer.Constraint, lexer.Check) || !p.personality.EnforcesChecks() {
 		return p.acceptVisibility(&c.Invisible)
 	}
@@ -79,7 +83,7 @@ func (p *parser) acceptColumnConstraint(c *ast.ColumnDefinition) bool {
 }
 
 var unsupportedAttributes = strings.Fields(`autoextend_size column_format compression engine_attribute secondary_engine
-	secondary_engine_attribute srid`)
+	secondary_engine_attribute`)
 
 // refuseAttribute fails at an attribute of a column, key or table that panda lacks.
 func (p *parser) refuseAttribute() {

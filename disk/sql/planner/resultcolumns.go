@@ -361,6 +361,7 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 				types[n] = &t
 			}
 		}
+		functions.BitsAsNumbers(p.Session, types)
 		if plan.Columns[i].Type, err = functions.UnionType(p.Session, types); err != nil {
 			return err
 		}

@@ -76,9 +76,12 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		dated := OfFractional(DateTime, v.AsTemporal().OnDateOf(*o.Now), v.fraction)
 		v = &dated
 	}
+	if c.Type == disk.TypeGeometry {
+		if err := checkGeometry(v, t, c, o.Personality.HasStandardGeometry()); err != nil {
+			return nil, problem, err
+		}
+	}
 	switch {
-	case c.Type == disk.TypeGeometry && t.Column != disk.TypeGeometry && !isGeometry(v):
-		return nil, problem, errno.New(errno.CantCreateGeometryObject)
 	case c.Type.IsFractional():
 		value, problem = storeFractional(dst, v, t, c, o)
 		return value, problem, nil
@@ -164,17 +167,6 @@ func replaceNonASCII(text []byte, c *disk.Column) (problem StoreWarning) {
 // readsASCII reports whether a column of the given type parses a string as a number or a date.
 func readsASCII(t disk.Type) bool {
 	return !t.IsString() && t != disk.TypeEnum && t != disk.TypeSet && t != disk.TypeBit && t != disk.TypeJSON
-}
-
-// isGeometry reports whether a value is empty or starts like a stored geometry: an SRID, a byte order, a type from
-// POINT to GEOMETRYCOLLECTION, and at least a count.
-func isGeometry(v *Value) bool {
-	const typeAt, shortest, collection = 5, 13, 7
-	if v.Kind != String || len(v.text) < shortest {
-		return v.Kind == String && len(v.text) == 0
-	}
-	kind := disk.FormRow.Uint(v.text[typeAt : typeAt+4])
-	return kind >= 1 && kind <= collection
 }
 
 // integerRange returns the minimum and maximum of an integer column.

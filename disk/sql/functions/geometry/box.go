@@ -52,3 +52,9 @@ func (b MBR) Overlaps(c MBR) bool {
 
 // extents reports whether the rectangle has a width and a height.
 func (b MBR) extents() [2]bool { return [2]bool{b.Low.X < b.High.X, b.Low.Y < b.High.Y} }
+
+// SharesInterior reports whether the interiors of two rectangles meet. Either may be a line or a point.
+func (b MBR) SharesInterior(c MBR) bool {
+	meet := func(low, high, from, to float64) bool { return low < to && from < high || low == from && high == to }
+	return meet(b.Low.X, b.High.X, c.Low.X, c.High.X) && meet(b.Low.Y, b.High.Y, c.Low.Y, c.High.Y)
+}

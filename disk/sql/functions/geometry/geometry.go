@@ -20,8 +20,8 @@ var names = [...]string{"", "POINT", "LINESTRING", "POLYGON", "MULTIPOINT", "MUL
 // Name returns the WKT name of the kind, in upper case.
 func (k Kind) Name() string { return names[k] }
 
-// partKind returns the kind of a geometry's parts, or 0 if the geometry consists of points or of arbitrary geometries.
-func (k Kind) partKind() Kind {
+// PartKind returns the kind of a geometry's parts, or 0 if the geometry consists of points or of arbitrary geometries.
+func (k Kind) PartKind() Kind {
 	switch k {
 	case KindPolygon:
 		return KindLineString
@@ -52,7 +52,7 @@ func Compose(kind Kind, parts []Geometry) (g *Geometry, ok bool) {
 			g.Points = append(g.Points, p.Points[0])
 			continue
 		}
-		if want := kind.partKind(); want != 0 && p.Kind != want || kind == KindPolygon && !p.isRing() {
+		if want := kind.PartKind(); want != 0 && p.Kind != want || kind == KindPolygon && !p.isRing() {
 			return nil, false
 		}
 		g.Parts = append(g.Parts, p)

@@ -63,7 +63,7 @@ func readWKB(b []byte, depth int) (g *Geometry, rest []byte, ok bool) {
 		} else {
 			part, b, ok = readWKB(b, depth+1)
 		}
-		if !ok || g.Kind.partKind() != 0 && part.Kind != g.Kind.partKind() {
+		if !ok || g.Kind.PartKind() != 0 && part.Kind != g.Kind.PartKind() {
 			return nil, nil, false
 		}
 		g.Parts = append(g.Parts, *part)

@@ -6,13 +6,22 @@ import (
 )
 
 // ParseWKT parses WKT such as POINT(1 2). ok is false if it is invalid.
-func ParseWKT(text string) (g *Geometry, ok bool) {
-	r := wktParser{text}
+func ParseWKT(text string) (g *Geometry, ok bool) { return (&wktParser{rest: text}).parse() }
+
+// ParseStandardWKT is ParseWKT, but also accepts empty collections and the name GEOMCOLLECTION.
+func ParseStandardWKT(text string) (g *Geometry, ok bool) {
+	return (&wktParser{rest: strings.ToUpper(text), isStandard: true}).parse()
+}
+
+func (r *wktParser) parse() (g *Geometry, ok bool) {
 	g, ok = r.parseGeometry(0)
 	return g, ok && r.peek() == 0
 }
 
-type wktParser struct{ rest string }
+type wktParser struct {
+	rest       string
+	isStandard bool
+}
 
 // peek returns the next character that is not white space, or 0 at the end.
 func (r *wktParser) peek() byte {
@@ -39,12 +48,27 @@ func (r *wktParser) parseGeometry(depth int) (*Geometry, bool) {
 	}
 	name := strings.ToUpper(r.rest[:end])
 	r.rest = r.rest[end:]
+	if r.isStandard && (name == "GEOMCOLLECTION" || name == names[KindCollection]) {
+		if name = names[KindCollection]; r.acceptEmpty() {
+			return &Geometry{Kind: KindCollection}, depth <= depthMax
+		}
+	}
 	for kind := KindPoint; kind <= KindCollection; kind++ {
 		if names[kind] == name && depth <= depthMax {
 			return r.parseBody(kind, depth)
 		}
 	}
 	return nil, false
+}
+
+func (r *wktParser) acceptEmpty() (found bool) {
+	r.peek()
+	before := r.rest
+	if r.accept('(') && r.accept(')') {
+		return true
+	}
+	r.rest, found = strings.CutPrefix(before, "EMPTY")
+	return found
 }
 
 // parseList parses a comma-separated list in parentheses.
@@ -87,7 +111,7 @@ func (r *wktParser) parseBody(kind Kind, depth int) (*Geometry, bool) {
 			y, also := r.parseNumber()
 			part, ok = &Geometry{Kind: KindPoint, Points: []Point{{x, y}}}, has && also
 		default:
-			part, ok = r.parseBody(kind.partKind(), depth+1)
+			part, ok = r.parseBody(kind.PartKind(), depth+1)
 		}
 		if ok {
 			g.Parts = append(g.Parts, *part)
@@ -109,12 +133,16 @@ func (r *wktParser) parseNumber() (float64, bool) {
 	return x, err == nil
 }
 
-// AppendWKT appends the geometry as WKT. The callback `number` formats a coordinate.
-func (g *Geometry) AppendWKT(dst []byte, number func(dst []byte, x float64) []byte) []byte {
-	return g.appendBody(append(dst, names[g.Kind]...), number)
+// AppendWKT appends the geometry as WKT. The callback `number` formats a coordinate. The standard form has
+// parentheses around each point of a MULTIPOINT.
+func (g *Geometry) AppendWKT(dst []byte, isStandard bool, number func(dst []byte, x float64) []byte) []byte {
+	return g.appendBody(append(dst, names[g.Kind]...), isStandard, number)
 }
 
-func (g *Geometry) appendBody(dst []byte, number func(dst []byte, x float64) []byte) []byte {
+func (g *Geometry) appendBody(dst []byte, isStandard bool, number func(dst []byte, x float64) []byte) []byte {
+	if isStandard && len(g.Points)+len(g.Parts) == 0 {
+		return append(dst, " EMPTY"...)
+	}
 	dst = append(dst, '(')
 	for i, p := range g.Points {
 		if i > 0 {
@@ -126,13 +154,13 @@ func (g *Geometry) appendBody(dst []byte, number func(dst []byte, x float64) []b
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		switch part := &g.Parts[i]; g.Kind {
-		case KindCollection:
-			dst = part.AppendWKT(dst, number)
-		case KindMultiPoint:
+		switch part := &g.Parts[i]; {
+		case g.Kind == KindCollection:
+			dst = part.AppendWKT(dst, isStandard, number)
+		case g.Kind == KindMultiPoint && !isStandard:
 			dst = number(append(number(dst, part.Points[0].X), ' '), part.Points[0].Y)
 		default:
-			dst = part.appendBody(dst, number)
+			dst = part.appendBody(dst, isStandard, number)
 		}
 	}
 	return append(dst, ')')

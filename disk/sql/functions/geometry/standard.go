@@ -1,0 +1,111 @@
+package geometry
+
+import (
+	"math"
+	"slices"
+)
+
+// IsWellFormed reports whether all coordinates are finite, lines have two points, and rings are closed and have four.
+// Only a collection may be empty.
+func (g *Geometry) IsWellFormed() bool {
+	for i := range g.Parts {
+		if p := &g.Parts[i]; !p.IsWellFormed() || g.Kind == KindPolygon && (len(p.Points) < 4 || !p.IsClosed()) {
+			return false
+		}
+	}
+	isFinite := !slices.ContainsFunc(g.Points, func(p Point) bool { return !(max(math.Abs(p.X), math.Abs(p.Y)) <= math.MaxFloat64) })
+	return isFinite && (g.Kind == KindPoint || g.Kind == KindCollection || len(g.Points) > 1 || len(g.Parts) > 0)
+}
+
+// IsEmpty reports whether the geometry has no point.
+func (g *Geometry) IsEmpty() bool {
+	return len(g.Points) == 0 && !slices.ContainsFunc(g.Parts, func(p Geometry) bool { return !p.IsEmpty() })
+}
+
+// Transform replaces every point.
+func (g *Geometry) Transform(to func(Point) Point) {
+	for i, p := range g.Points {
+		g.Points[i] = to(p)
+	}
+	for i := range g.Parts {
+		g.Parts[i].Transform(to)
+	}
+}
+
+// SwapAxes exchanges X and Y.
+func (g *Geometry) SwapAxes() { g.Transform(func(p Point) Point { return Point{p.Y, p.X} }) }
+
+// Envelope returns the bounding rectangle as a polygon, or as a line or point if it has no area.
+func (g *Geometry) Envelope() *Geometry {
+	switch b := g.MBR(); {
+	case g.IsEmpty():
+		return &Geometry{Kind: KindCollection}
+	case b.Low == b.High:
+		return &Geometry{Kind: KindPoint, Points: []Point{b.Low}}
+	case b.extents() != [2]bool{true, true}:
+		return &Geometry{Kind: KindLineString, Points: []Point{b.Low, b.High}}
+	default:
+		return b.Polygon()
+	}
+}
+
+// eachSegment visits the segments of all lines and rings. A single point is a segment without length.
+func (g *Geometry) eachSegment(visit func(a, b Point)) {
+	if g.Kind == KindPoint {
+		visit(g.Points[0], g.Points[0])
+	}
+	for i := 1; i < len(g.Points); i++ {
+		visit(g.Points[i-1], g.Points[i])
+	}
+	for i := range g.Parts {
+		g.Parts[i].eachSegment(visit)
+	}
+}
+
+// A Location is the position of a point relative to a geometry.
+type Location int
+
+const (
+	Exterior Location = iota
+	Boundary
+	Interior
+)
+
+// Locate finds a point's position in the plane. The geometry must not be a KindCollection.
+func (g *Geometry) Locate(p Point) Location {
+	var onSegment, isEnd, isEnclosed bool
+	g.eachSegment(func(a, b Point) {
+		side := float64((b.X-a.X)*(p.Y-a.Y)) - float64((b.Y-a.Y)*(p.X-a.X))
+		onSegment = onSegment || side == 0 && min(a.X, b.X) <= p.X && p.X <= max(a.X, b.X) && min(a.Y, b.Y) <= p.Y && p.Y <= max(a.Y, b.Y)
+		isEnd = isEnd != ((a == p) != (b == p))                      // an odd number of segments end here
+		if (a.Y > p.Y) != (b.Y > p.Y) && (side > 0) == (b.Y > a.Y) { // a ray to the right crosses the segment
+			isEnclosed = !isEnclosed
+		}
+	})
+	switch isSurface := g.Dimension() == 2; {
+	case isEnd, onSegment && isSurface:
+		return Boundary
+	case onSegment, isEnclosed && isSurface:
+		return Interior
+	}
+	return Exterior
+}
+
+// DistanceTo returns the shortest distance to a point in the plane. The geometry must not be a KindCollection.
+func (g *Geometry) DistanceTo(p Point) float64 {
+	if g.Locate(p) != Exterior {
+		return 0
+	}
+	least := math.Inf(1)
+	g.eachSegment(func(a, b Point) {
+		x, y := b.X-a.X, b.Y-a.Y
+		if along := ((p.X-a.X)*x + (p.Y-a.Y)*y) / (x*x + y*y); along >= 1 {
+			a = b
+		} else if along > 0 {
+			a = Point{a.X + along*x, a.Y + along*y}
+		}
+		x, y = p.X-a.X, p.Y-a.Y
+		least = min(least, float64(x*x)+float64(y*y))
+	})
+	return math.Sqrt(least)
+}
