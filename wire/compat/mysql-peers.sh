@@ -175,4 +175,5 @@ install_wordpress
 install_mysql57
 install_galera
 "$(dirname "$0")/mysql-follower-peers.sh"
+"$(dirname "$0")/mysql-app-peers.sh"
 exit 0

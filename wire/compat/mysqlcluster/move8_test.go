@@ -105,7 +105,7 @@ func TestWagtailMovesInAndBack(t *testing.T) {
 	c, source := startWithSource8(t)
 	source.Must("CREATE DATABASE app")
 	s, n := wagtail{t, t.TempDir()}, c.Follower()
-	if out, err := s.command("sh", "../mysql8/testdata/project.sh", "wagtail", source.Socket()).CombinedOutput(); err != nil {
+	if out, err := s.command("sh", "testdata/wagtail_start.sh", source.Socket()).CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	source.Must("SET sql_generate_invisible_primary_key = 1; CREATE TABLE app.visits (page BIGINT, n BIGINT)")

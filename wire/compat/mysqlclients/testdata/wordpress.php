@@ -1,17 +1,18 @@
 <?php
 // Installs Debian's WordPress on a MySQL server, runs typical site operations, and prints the results.
-// WORDPRESS is the folder that the package was unpacked in.
+// WORDPRESS is the folder that the package was unpacked in. Arguments: a socket; or an address, database, user and password.
 error_reporting(E_ALL & ~E_DEPRECATED);
 $_SERVER += ['HTTP_HOST' => 'blog.test', 'SERVER_PROTOCOL' => 'HTTP/1.1', 'REQUEST_METHOD' => 'GET', 'REQUEST_URI' => '/'];
-$db = new mysqli(null, 'root', '', '', 0, $argv[1]);
-$db->query('CREATE DATABASE wp CHARACTER SET utf8');
+if ($argc == 2) {
+    (new mysqli(null, 'root', '', '', 0, $argv[1]))->query('CREATE DATABASE wp CHARACTER SET utf8');
+}
+array_map('define', ['DB_HOST', 'DB_NAME', 'DB_USER', 'DB_PASSWORD'], $argc == 2 ? ["localhost:$argv[1]", 'wp', 'root', ''] : array_slice($argv, 1));
 define('WP_INSTALLING', true);
 function wp_new_blog_notification() {}
 function wp_mail() { return true; }
 define('ABSPATH', getenv('WORDPRESS') . '/usr/share/wordpress/');
 define('WP_CONTENT_DIR', getenv('WORDPRESS') . '/var/lib/wordpress/wp-content');
-const DB_NAME = 'wp', DB_USER = 'root', DB_PASSWORD = '', DB_CHARSET = 'utf8', DB_COLLATE = '', SAVEQUERIES = true, WP_DEBUG = true, DISABLE_WP_CRON = true, WP_HTTP_BLOCK_EXTERNAL = true;
-define('DB_HOST', "localhost:$argv[1]");
+const DB_CHARSET = 'utf8', DB_COLLATE = '', SAVEQUERIES = true, WP_DEBUG = true, DISABLE_WP_CRON = true, WP_HTTP_BLOCK_EXTERNAL = true;
 foreach (['AUTH', 'SECURE_AUTH', 'LOGGED_IN', 'NONCE'] as $name) {
     define($name . '_KEY', $name);
     define($name . '_SALT', $name);

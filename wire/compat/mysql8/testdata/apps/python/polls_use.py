@@ -1,9 +1,11 @@
 """Uses the polls through the admin pages and the ORM, and prints the results."""
+from datetime import timedelta
+
 from django.contrib import admin
 from django.contrib.auth.models import User
 from django.db import DatabaseError, transaction
-from django.db.models import Count, F, Sum, Window
-from django.db.models.functions import Rank
+from django.db.models import Avg, Count, F, Max, OuterRef, Prefetch, Q, Subquery, Sum, Window
+from django.db.models.functions import JSONObject, Rank, TruncMonth
 from django.test import Client
 from polls.models import Answer, Poll
 
@@ -34,3 +36,14 @@ for row in Poll(title="BEST BEAR 🐼"), Poll(title="x" * 121), Answer(poll_id=1
         row.save()
     except DatabaseError as error:
         print(type(error).__name__, error.args[0])
+
+Answer.objects.bulk_update([Answer(id=n, votes=n + 20) for n in (2, 3)], ["votes"])
+print(Answer.objects.aggregate(Avg("votes"), Max("points"), many=Count("id", filter=Q(votes__gt=3))))
+print([[a.id for a in poll.top] for poll in Poll.objects.order_by("id").prefetch_related(
+    Prefetch("answer_set", Answer.objects.order_by("-votes", "id")[:2], to_attr="top"))])
+print(list(Poll.objects.order_by("id").values_list(
+    TruncMonth("opened"), F("opened") + timedelta(days=1, microseconds=5), "options__tags__0", JSONObject(t="title"),
+    Subquery(Answer.objects.filter(poll=OuterRef("id")).order_by("-votes").values("votes")[:1]))))
+print(sorted(Answer.objects.values_list("votes").difference(Answer.objects.filter(poll=1).values_list("votes"))))
+assert Poll.objects.explain() and Poll.objects.explain(format="json") and Poll.objects.explain(analyze=True)
+print(Poll.objects.get(id=2).delete())
