@@ -24,9 +24,11 @@ func TestRestoreKeepsGTIDs(t *testing.T) {
 		must(t, c.Each(statements, nil))
 		return query(t, c, state)
 	}
-	first := step("CREATE DATABASE d; USE d; CREATE TABLE t (n INT, at DATETIME DEFAULT NOW(), KEY ((n + 1))); INSERT INTO t (n) VALUES (1)")
+	first := step("CREATE DATABASE d; USE d; CREATE TABLE t (n INT, at DATETIME DEFAULT NOW(), KEY ((n + 1))); INSERT INTO t (n) VALUES (1);" +
+		"CREATE TABLE days (at TIMESTAMP, UNIQUE ((DATE(at))))")
 	n.awaitArchived(time.Now())
 	panda(t, 0, "backup", at("backup"), "--pid", n.id)
+	step("SET time_zone = '+09:00'; INSERT INTO days VALUES ('2020-01-01 23:00'), ('2020-01-02 01:00'); SET time_zone = DEFAULT") // one day in UTC
 	second := step("UPDATE t SET n = 2; FLUSH LOGS; CREATE TABLE u SELECT n FROM t; SET binlog_format = STATEMENT; INSERT INTO t (n) SELECT n + 1 FROM u")
 	accident := time.Now().Add(time.Hour)
 	last := step(fmt.Sprintf("BEGIN; INSERT INTO t (n) VALUES (4); SET timestamp = %d; DELETE FROM t WHERE n < 3; COMMIT", accident.Unix()))

@@ -32,6 +32,18 @@ func (im *importer) positionOptions(s *state) (string, error) {
 	return "MASTER_AUTO_POSITION = 1", err
 }
 
+// checkGTIDs fails before the copy if the target would refuse the source's GTIDs after it, as it does tagged ones.
+func (im *importer) checkGTIDs() error {
+	executed, err := im.source.executedGTIDs()
+	if err != nil || executed == "" || !im.target.hasGTIDs() {
+		return err
+	}
+	if _, err = im.target.value("GTID_SUBSET(" + quoteString(executed) + ", '')"); err != nil {
+		return fmt.Errorf("%w; with gtid_mode=OFF the target follows by file and position", err)
+	}
+	return nil
+}
+
 // noteGTIDModes warns of settings that would keep the source from following the target later.
 func (im *importer) noteGTIDModes() {
 	if from, to := im.source.variables["gtid_mode"], im.target.variables["gtid_mode"]; im.source.is8 && from != to {

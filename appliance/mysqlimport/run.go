@@ -199,6 +199,9 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 		if err := im.checkReplication(); err != nil {
 			return nil, fmt.Errorf("%w; --once copies without following", err)
 		}
+		if err := im.checkGTIDs(); err != nil {
+			return nil, err
+		}
 		im.noteGTIDModes()
 	}
 	checked, err := im.checkContent(ctx, earlier)

@@ -242,6 +242,14 @@ func (h *replayHost) RunQuery(q *applier.Statement) error {
 	return h.runLogged(q, bound)
 }
 
+func (h *replayHost) SetTimeZone(name string) error {
+	if !sameName(name, "SYSTEM") {
+		return h.replicator.SetTimeZone(name)
+	}
+	h.variables.Zone, h.evalSession.Zone = h.systemZone, h.systemZone
+	return nil
+}
+
 func (h *replayHost) applySettings(settings map[string]string) error {
 	if maps.Equal(settings, h.settings) {
 		return nil

@@ -167,6 +167,9 @@ func (a *Accounts) userColumns(s *ast.CreateUser, u *ast.User, old *userRow, by 
 	if setOptionColumns(set, s.Limits, s.TLS); !a.personality.HasRoles() {
 		return set, nil
 	}
+	if _, given := set["authentication_string"]; old == nil && !given { // audits look for an empty string, not for NULL
+		set["authentication_string"] = ""
+	}
 	if old == nil || u.Stored != nil || s.Lifetime != nil && old.PasswordChanged == 0 {
 		set[passwordChangedColumn] = fmt.Sprint(by.Now.Unix())
 	}

@@ -25,7 +25,7 @@ func (a *Applier) applyQuery(h binlog.Header, event []byte, skip bool) (err erro
 		return err
 	}
 	if q.IsBegin() {
-		if q.Text = nil; a.options.Foreign && q.UTF8MB4Collation != 0 {
+		if q.Text = nil; q.UTF8MB4Collation != 0 {
 			a.host.SetTimeZone(q.TimeZone) // an unknown zone is no error, because hardly any row needs it
 		}
 		return a.beginTransaction()
