@@ -34,7 +34,7 @@ func TestRestoreKeepsGTIDs(t *testing.T) {
 	last := step(fmt.Sprintf("BEGIN; INSERT INTO t (n) VALUES (4); SET timestamp = %d; DELETE FROM t WHERE n < 3; COMMIT", accident.Unix()))
 	n.awaitArchived(time.Now())
 	panda(t, 0, "backup", "--verify", at("archive"))
-	for want, args := range map[string][]string{first: {at("backup")}, second: {at("backup"), "--until", accident.Format(time.DateTime)}, last: {at("archive")}} {
+	for want, args := range map[string][]string{first: {at("backup")}, second: {at("backup"), "--until", accident.Format(time.DateTime)}, last: {at("archive"), "--until", "end"}} {
 		dir := t.TempDir()
 		panda(t, 0, append([]string{"restore", "--mysql-datadir", dir}, args...)...)
 		restored := mysqld.StartPanda(t, dir)

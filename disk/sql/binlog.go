@@ -139,7 +139,7 @@ func (l *sessionLog) close() {
 	s := l.session
 	l.End(errno.Internal()) // after a panic
 	s.txn.Rollback()
-	s.endGTID(false)
+	l.endGTID(false)
 	if l.HasTemporaryTables() {
 		l.logDroppedTemporaryTables()
 	}

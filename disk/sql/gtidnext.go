@@ -10,12 +10,12 @@ import (
 
 // ownGTID reserves a GTID for the session's next logged group, unless the GTID is executed. If it is not, endGTID must
 // follow. gtid_mode is not OFF.
-func (s *Session) ownGTID(id gtid.ID) (executed bool, err error) {
-	l := s.binlog
+func (l *sessionLog) ownGTID(id gtid.ID) (executed bool, err error) {
 	if l == nil { // the read port of a cluster
 		return false, errno.New(errno.OptionPreventsStatement, "--read-only")
 	}
-	s.endGTID(false)
+	s := l.session
+	l.endGTID(false)
 	if executed, err = s.server.master.history.Own(id, s.evalSession.Killed); err == nil && !executed {
 		l.owned, l.GTID = id, id
 	}
@@ -24,15 +24,14 @@ func (s *Session) ownGTID(id gtid.ID) (executed bool, err error) {
 
 // endGTID releases the session's GTID, if it has one. A transaction that has committed without logging anything is
 // logged as an empty one.
-func (s *Session) endGTID(committed bool) (err error) {
-	l := s.binlog
+func (l *sessionLog) endGTID(committed bool) (err error) {
 	if !l.ownsGTID() {
 		return nil
 	}
 	if committed && !l.GTID.IsZero() {
 		err = l.WriteEmpty()
 	}
-	s.server.master.history.Release(l.owned)
+	l.session.server.master.history.Release(l.owned)
 	l.owned, l.GTID = gtid.ID{}, gtid.ID{}
 	return err
 }
@@ -63,7 +62,7 @@ func (s setStatement) setNextGTID(text string) error {
 	id, err := s.parseNextGTID(text)
 	executed := false
 	if err == nil && !id.IsZero() {
-		executed, err = s.ownGTID(id)
+		executed, err = s.binlog.ownGTID(id)
 	}
 	if err == nil && s.binlog != nil {
 		s.binlog.skipsGTID = executed
@@ -103,7 +102,7 @@ func (l *sessionLog) runWithGTID(statement ast.Statement, parameters []values.Va
 	}
 	lost := err != nil && toMySQLError(err).Code == errno.LockDeadlock // a later COMMIT must not mark the GTID as executed
 	if ends || lost || commits && !begins || !l.InMultiStatementTransaction() {
-		err, l.skipsGTID = firstError(err, s.endGTID(err == nil && !(ends && end.Rollback))), false
+		err, l.skipsGTID = firstError(err, l.endGTID(err == nil && !(ends && end.Rollback))), false
 	}
 	if err != nil {
 		return err
@@ -120,7 +119,7 @@ func startsTransaction(statement ast.Statement) bool {
 // it runs in turn.
 func (l *sessionLog) isOutsideTransactions(statement ast.Statement) bool {
 	switch statement.(type) {
-	case *ast.Use, *ast.Prepare, *ast.Execute, *ast.Deallocate, *ast.CallProcedure, *ast.Describe, *ast.Explain:
+	case *ast.Comment, *ast.Use, *ast.Prepare, *ast.Execute, *ast.Deallocate, *ast.CallProcedure, *ast.Describe, *ast.Explain:
 		return true
 	case *ast.SetStatement, *ast.SelectStatement, *ast.Show, *ast.Do:
 	default:

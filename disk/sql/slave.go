@@ -178,5 +178,5 @@ func (r *replicator) describeSlaveThread(p *infoschema.Process) {
 // These methods implement applier.GTIDHost.
 
 func (r *replicator) KeepsGTIDs() bool                 { return r.server.gtidMode() != gtid.Off }
-func (r *replicator) OwnGTID(id gtid.ID) (bool, error) { return r.ownGTID(id) }
-func (r *replicator) EndGTID(committed bool) error     { return r.endGTID(committed) }
+func (r *replicator) OwnGTID(id gtid.ID) (bool, error) { return r.binlog.ownGTID(id) }
+func (r *replicator) EndGTID(committed bool) error     { return r.binlog.endGTID(committed) }

@@ -17,7 +17,7 @@ import (
 
 const ownUUID, otherUUID = "11111111-1111-1111-1111-111111111111", "22222222-2222-2222-2222-222222222222"
 
-var withGTIDs = []string{"gtid_mode", "ON", "enforce_gtid_consistency", "ON", "server_uuid", ownUUID, "max_binlog_size", "4096"}
+var withGTIDs = []string{"gtid_mode", "ON", "enforce_gtid_consistency", "ON", "server_uuid", ownUUID, "max_binlog_size", "4096", "expire_logs_days", "0"}
 
 // newerFolder returns a directory of MySQL 8.4 whose first transaction has created the database `test`.
 func newerFolder(t *testing.T) *diotest.FS {

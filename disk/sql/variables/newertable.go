@@ -17,7 +17,7 @@ var newerVars = []sysVar{
 	{"binlog_transaction_dependency_history_size", hasGlobal | newer, integerKind{1, 1000000, 1}, "25000"},
 	{"block_encryption_mode", bothScopes | newer, stringKind{empty: true}, "aes-128-ecb"},
 	{"check_proxy_users", hasGlobal | newer, boolKind{}, "OFF"},
-	{"default_collation_for_utf8mb4", bothScopes | newer, stringKind{empty: true}, "utf8mb4_0900_ai_ci"},
+	{"default_collation_for_utf8mb4", bothScopes | newer, collationKind{}, "utf8mb4_0900_ai_ci"},
 	{"default_password_lifetime", hasGlobal | newer, integerKind{0, 65535, 1}, "0"},
 	{"default_table_encryption", bothScopes | newer, boolKind{}, "OFF"},
 	{"default_tmp_storage_engine", bothScopes | newer, stringKind{empty: true}, "InnoDB"},

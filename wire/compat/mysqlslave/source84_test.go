@@ -123,10 +123,10 @@ func TestMySQL84Binlog(t *testing.T) {
 	write(t, source, testenv.Seed(t), 20, mix{myisam: true, temporary: true}, nil)
 	schemas := []string{"w", source.useFeatures("ROW"), source.useFeatures("STATEMENT")}
 	files, _ := filepath.Glob(filepath.Join(source.Dir, "binlog.0*"))
-	for _, target := range []*node{startRealReplica(t, gtidOptions...), startSource(t, 3, gtidOptions...)} {
+	for i, target := range []*node{startRealReplica(t, gtidOptions...), startSource(t, 3, gtidOptions...)} {
 		for _, from := range [][]string{{"--read-from-remote-source=BINLOG-DUMP-GTIDS", "--to-last-log", "binlog.000001"}, files} {
 			target.client84("mysql", source.client84("mysqlbinlog", "", append(from, "--verify-binlog-checksum")...), "--binary-mode",
-				"--skip-comments") // MySQL refuses a comment after CREATE TABLE … START TRANSACTION, in its own log too
+				fmt.Sprint("--comments=", i)) // MySQL refuses a comment after CREATE TABLE … START TRANSACTION, in its own log too
 			for _, schema := range schemas {
 				target.compare(source, schema)
 			}
