@@ -37,7 +37,7 @@ var applications = []application{
 	{"typeorm", "apps-node", ""},
 	{"sequelize", "apps-node", ""},
 	{"mikroorm", "apps-node", ""},
-	{"ghost", "apps-ghost", ""},
+	{"ghost", "apps-ghost", "milestones sessions.session_* settings.value users.password"},
 	{"hibernate", "apps-java", ""},
 	{"flyway", "apps-java", "flyway_schema_history.execution_time"},
 	{"liquibase", "apps-java", "DATABASECHANGELOG.DEPLOYMENT_ID"},

@@ -10,7 +10,7 @@ fs.writeFileSync('config.production.json', JSON.stringify({
   privacy: { useTinfoil: true }, security: { staffDeviceVerification: false },
   database: { client: 'mysql', connection: { host: '127.0.0.1', port: +process.env.PORT, user: 'app', password: 'secret', database: 'app' } },
 }));
-const server = require('child_process').spawn('node', [home], { env: { ...process.env, NODE_ENV: 'production' }, stdio: [0, 2, 2] });
+const server = require('child_process').spawn('node', ['current/index.js'], { env: { ...process.env, NODE_ENV: 'production' }, stdio: [0, 2, 2] });
 process.on('exit', () => server.kill('SIGKILL'));
 server.on('exit', () => process.exit(1));
 
