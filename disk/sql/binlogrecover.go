@@ -14,6 +14,8 @@ import (
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/parser"
+	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 	"github.com/pandabeardb/panda/disk/sql/programs"
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -172,7 +174,20 @@ func (s *Server) repeatStatement(in *binlog.Intent) error {
 		if err := own.Run([]byte(settings), results.Discard{}); err != nil {
 			return err
 		}
-		own.schema = q.Schema
+		if own.schema = q.Schema; in.Remedy == remedyFinish && s.Personality().DropsTablesTogether() {
+			q.Text = withIfExists(q.Text, own.parserOptions())
+		}
 		return own.Run(q.Text, results.Discard{})
 	})
+}
+
+// withIfExists adds IF EXISTS to a DROP that lacks it, so that an object which is already gone does not save the others.
+func withIfExists(drop []byte, o *parser.Options) []byte {
+	tokens, result := 0, drop
+	parser.Tokens(slices.Clone(drop), o, func(kind lexer.Kind, from, _ int) { // the statement was parsed before
+		if tokens++; tokens == 3 && kind != lexer.If {
+			result = slices.Concat(drop[:from], []byte(" IF EXISTS "), drop[from:])
+		}
+	})
+	return result
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -58,7 +59,7 @@ func TestGTIDsSurvivePowerFailure(t *testing.T) {
 	as := func(n int, text string) string {
 		return fmt.Sprintf("SET gtid_next = '%s:%d'; %s; SET gtid_next = AUTOMATIC", otherUUID, n, text)
 	}
-	steps := slices.Concat(crashSteps[:3], crashSteps[4:], []string{as(1, "ALTER TABLE a ADD z INT"), as(2, "BEGIN; COMMIT"),
+	steps := slices.Concat(crashSteps[:3], crashSteps[4:], []string{"CREATE VIEW x AS SELECT 1, 2", "drop view w, x", as(1, "ALTER TABLE a ADD z INT"), as(2, "BEGIN; COMMIT"),
 		as(3, "SET sql_log_bin = 0; UPDATE a SET z = 1; SET sql_log_bin = 1"), "SET GLOBAL gtid_purged = '+" + otherUUID + ":7-9'",
 		"PURGE BINARY LOGS TO 'log.000003'", "UPDATE a SET z = 2", "RESET BINARY LOGS AND GTIDS", "UPDATE a SET z = 3"})
 	base, tears := newerFolder(t), diotest.Tears(testenv.Seed(t))
@@ -79,7 +80,7 @@ func TestGTIDsSurvivePowerFailure(t *testing.T) {
 			t.Fatalf("call %d, after %d steps: %v", call, done, err)
 		}
 		if err, have := s.checkGTIDs(), state(s); err != nil || !slices.Contains(states[done:min(done+2, len(states))], have) {
-			t.Errorf("call %d, after %d steps: %v\n%.300s", call, done, err, have)
+			t.Errorf("call %d, after %d steps: %v\n%q", call, done, err, strings.ReplaceAll(have, "newnew", ""))
 		}
 	}
 }
