@@ -39,7 +39,10 @@ func (d *Builder) Alter(changes []ast.AlterSpec, options *ast.TableOptions) erro
 	old := disk.Table{Name: d.Table.Name, Columns: slices.Clone(d.Table.Columns)}
 	renameColumn := func(c *ast.AlterSpec) error { return d.renameColumn(&old, c) }
 	alterColumn := func(c *ast.AlterSpec) error { return d.alterColumn(&old, c) }
-	if err := applyPasses(changes, d.resolveConstraint, d.dropKeys, d.dropCheck, d.setKeyVisibility, d.renameKey); err != nil {
+	if err := applyPasses(changes, d.resolveConstraint, d.dropKeys, d.dropCheck, d.setKeyVisibility); err != nil {
+		return err
+	}
+	if err := d.renameKeys(changes); err != nil {
 		return err
 	}
 	oldKeys := slices.Clone(d.Table.Indexes)
@@ -417,4 +420,19 @@ func HasNotNullUniqueKey(t *disk.Table) bool {
 func StoresRowsInFiles(t *disk.Table) bool {
 	return t.Kind() == disk.InnoDB || t.Kind() == disk.MyISAM || isCSV(t) ||
 		t.Kind() == disk.Archive || len(t.Partitions) > 0
+}
+
+// renameKeys applies RENAME KEY. Under 8.4 each clause names a key of the old table, so two keys can swap their names.
+func (d *Builder) renameKeys(changes []ast.AlterSpec) error {
+	changes = slices.Clone(changes)
+	for i := range changes {
+		if c := &changes[i]; c.Kind == ast.RenameKey && d.context.Personality.AltersOnline() {
+			aside := ast.AlterSpec{Kind: ast.RenameKey, Name: c.Name, Key: ast.Key{Name: c.Name + "\x00"}} // no key has such a name
+			if err := d.renameKey(&aside); err != nil {
+				return err
+			}
+			c.Name = aside.Key.Name
+		}
+	}
+	return applyPasses(changes, d.renameKey)
 }

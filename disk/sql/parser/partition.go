@@ -217,6 +217,9 @@ func (p *parser) parseAlterPartition(a *ast.AlterTable) bool {
 		a.Specs = append(a.Specs, c)
 		return true
 	}
+	if p.personality.AltersOnline() && p.acceptWord("exchange") {
+		p.FailWithCode(errno.NotSupportedYet, "EXCHANGE PARTITION")
+	}
 	if p.Accept(lexer.Remove) {
 		p.Expect(lexer.Partitioning)
 		a.Specs = append(a.Specs, ast.AlterSpec{Kind: ast.ChangePartitions, Operation: ast.PartitionRemove})

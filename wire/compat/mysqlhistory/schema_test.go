@@ -155,7 +155,8 @@ func (g *generator) addTrigger(t *table, event string) {
 	}
 	in := scope{readable: g.tables, writable: g.tables[t.number+1:], values: []string{row + ".k", row + ".v", row + ".p"}, functions: routineCount, inProgram: true}
 	body := g.programBody(in, 1+g.IntN(2))
-	if timing == "before" && row == "new" && g.oneIn(2) {
+	// MySQL 8.4 reports an upsert whose change a trigger undoes as an insert.
+	if timing == "before" && row == "new" && g.oneIn(2) && !(g.mysql8 && g.compared && event == "update") {
 		body += " set new.v = " + g.integer(in.with("x")) + ";"
 	}
 	g.define("create trigger %s_%s %s %[2]s on %[1]s for each row begin declare x int default 0; if @loading is null then %[4]s end if; end", t.name, event, timing, body)
