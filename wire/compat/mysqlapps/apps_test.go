@@ -98,7 +98,19 @@ func disputedLine(seed uint64, f *finding) string {
 
 func TestNewApplications(t *testing.T) {
 	testenv.LongOnly(t)
-	b := newBench(t, true)
+	search(t, newBench(t, true), 1_000_000)
+}
+
+// generate returns an application that the bench can judge.
+func (b *bench) generate(seed uint64) application {
+	if b.mysql8 {
+		return generateForMySQL8(seed)
+	}
+	return generate(seed, true)
+}
+
+// search compares applications from new seeds.
+func search(t *testing.T, b *bench, statements int) {
 	if *only != "" {
 		for _, name := range strings.Fields(*only) {
 			shrinkNamed(t, b, name)
@@ -107,14 +119,14 @@ func TestNewApplications(t *testing.T) {
 	}
 	count := *statementCount
 	if count == 0 {
-		count = testenv.Scale(0, 1_000_000)
+		count = testenv.Scale(0, statements)
 	}
 	var judged, failed, findings int
 	explained := map[string]int{}
 	start, first := time.Now(), testenv.Seed(t)
 	seed := first
 	for ; judged < count && (*timeMax == 0 || time.Since(start) < *timeMax); seed++ {
-		v := b.judge(generate(seed, true))
+		v := b.judge(b.generate(seed))
 		for _, reason := range b.report(t, seed, v.findings) {
 			explained[reason]++
 			findings--
@@ -136,7 +148,7 @@ func shrinkNamed(t *testing.T, b *bench, name string) {
 	if _, err := fmt.Sscanf(name, "%d:%d", &seed, &step); err != nil {
 		t.Fatalf("%s: %v", name, err)
 	}
-	app := generate(seed, true)
+	app := b.generate(seed)
 	app.script = history(app.script, step)
 	v := b.judge(app)
 	for _, f := range v.disputed {

@@ -117,7 +117,8 @@ func (d *dumper) table(name, copyName string) []*statement {
 	head, body, _ := strings.Cut(strings.Replace(shown[0][1], "`"+name+"`", copyName, 1), "(\n")
 	body, options, _ := strings.Cut(body, "\n)")
 	var definitions, rows []*node
-	for i, line := range strings.Split(body, ",\n") {
+	lines := strings.Split(body, ",\n")
+	for i, line := range lines {
 		text := needlessInDefinition.ReplaceAllString(strings.TrimSpace(line), "")
 		if strings.HasPrefix(line, "  `") {
 			definitions = append(definitions, tagged(fmt.Sprint(copyName, ".", i), text))
@@ -128,6 +129,9 @@ func (d *dumper) table(name, copyName string) []*statement {
 	for _, row := range d.query("SELECT * FROM " + name) {
 		var values []*node
 		for i, v := range row {
+			if strings.Contains(lines[i], " GENERATED ALWAYS ") {
+				v = "DEFAULT"
+			}
 			values = append(values, tagged(fmt.Sprint(copyName, ".", i), v))
 		}
 		rows = append(rows, opt("(", commas(values), ")"))
@@ -156,7 +160,7 @@ func (d *dumper) variables() *statement {
 }
 
 var (
-	optimizable = regexp.MustCompile(`ALGORITHM=MERGE |, KEY \w+ \((\w+(\(\d+\))?,?)+\)| (USE|FORCE|IGNORE) INDEX[A-Z ]* \(\w+\)`)
+	optimizable = regexp.MustCompile(`ALGORITHM=MERGE |, KEY \w+ \((\w+(\(\d+\)| DESC)?,?)+\)| (USE|FORCE|IGNORE) INDEX[A-Z ]* \(\w+\)`)
 	// constraint matches the parts of a table's definition that only writes need.
 	constraint = regexp.MustCompile(`, (PRIMARY KEY|UNIQUE KEY \w+) \((\w+(\(\d+\))?,?)+\)|, FOREIGN KEY \(\w+\) REFERENCES \w+ \(\w+\)[A-Z ]*| AUTO_INCREMENT(=\d+)?|/\*!5.*`)
 )
@@ -164,7 +168,8 @@ var (
 // withoutOptimizations returns an equivalent of a restated script. When MySQL 5.7 runs it, it merges no view or derived
 // table, rewrites no subquery, and has only the indexes that a write needs.
 func withoutOptimizations(script []*statement) []*statement {
-	plain := []*statement{{node: seq("SET optimizer_switch = 'derived_merge=off,semijoin=off,materialization=off,block_nested_loop=off,index_condition_pushdown=off'")}}
+	plain := []*statement{{node: seq("SET optimizer_switch = 'derived_merge=off,semijoin=off,materialization=off,block_nested_loop=off,index_condition_pushdown=off'")},
+		{node: seq("/*!80022 SET optimizer_switch = 'derived_condition_pushdown=off,skip_scan=off,hash_set_operations=off' */")}}
 	for _, s := range script {
 		changed := *s
 		text := optimizable.ReplaceAllString(s.String(), "")

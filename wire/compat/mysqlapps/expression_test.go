@@ -184,7 +184,7 @@ func (g *generator) conditional(s *scope, c class, depth int) *node {
 func (g *generator) builtin(s *scope, c class, depth int) *node {
 	for range 4 {
 		f, ok := pickIf(g, builtins[c], func(f *builtin) bool {
-			return (!f.warns || !g.quiet) && (!f.later || g.later) && (!g.inView || !f.unprintable())
+			return (!f.warns || !g.quiet) && (!f.later || g.later) && (!f.mysql8 || g.mysql8) && (!g.inView || !f.unprintable())
 		})
 		if !ok {
 			return nil

@@ -24,6 +24,7 @@ type generator struct {
 	abroad    bool     // the current database is `away`
 	skipsIDs  bool     // auto_increment_increment is 2
 	repeated  []*statement
+	common    []*relation // the common table expressions that are in scope
 	objects   []object
 
 	// These accumulate over a statement or a stored program.
@@ -48,6 +49,7 @@ type profile struct {
 	nestedHandlers bool
 	large          bool // a table has thousands of rows
 	later          bool // it uses features of MySQL 5.7
+	mysql8         bool // it is written for the 8.4 personality
 	twoDatabases   bool
 	collation      string
 	otherEngine    string
@@ -139,6 +141,10 @@ type application struct {
 
 // generate returns the application of a seed. Only if mayBeLater is set can it use features of MySQL 5.7.
 func generate(seed uint64, mayBeLater bool) application {
+	return newGenerator(seed, mayBeLater).application()
+}
+
+func newGenerator(seed uint64, mayBeLater bool) *generator {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), charset: "utf8"}
 	g.profile = profile{strict: g.chance(45), zeroDates: g.chance(25), zeroIDs: g.chance(25), atomicPrograms: g.chance(60), large: g.chance(8), later: g.chance(10) && mayBeLater,
 		collation: pick(g, "utf8_general_ci", "utf8_general_ci", "utf8_unicode_ci", "utf8_bin"), otherEngine: pick(g, "InnoDB", "MyISAM", "MyISAM", "MEMORY")}
@@ -152,6 +158,16 @@ func generate(seed uint64, mayBeLater bool) application {
 	for range pick(g, 3, 6, 20) {
 		g.types = append(g.types, pick(g, columnTypes...))
 	}
+	return g
+}
+
+// mainCharset returns the character set of the application's collation.
+func (p *profile) mainCharset() string {
+	charset, _, _ := strings.Cut(p.collation, "_")
+	return charset
+}
+
+func (g *generator) application() application {
 	g.createSchema()
 	steps := 400
 	if g.large {
@@ -171,7 +187,7 @@ func generate(seed uint64, mayBeLater bool) application {
 }
 
 func (g *generator) createSchema() {
-	g.run(0, "SET NAMES utf8 COLLATE ", g.collation)
+	g.run(0, "SET NAMES ", g.mainCharset(), " COLLATE ", g.collation)
 	g.run(0, "SET @s = 'ab'") // in that collation
 	g.run(0, "SET time_zone = '", pick(g, timeZones...), "'")
 	if g.twoDatabases {
@@ -228,6 +244,8 @@ func (g *generator) step() {
 		g.useDatabase()
 	}
 	switch p := g.IntN(1000); {
+	case p < 15 && g.mysql8:
+		g.emitRepeatable(g.byIndexedExpression())
 	case p < 70:
 		g.emitRepeatable(g.indexedQuery())
 	case p < 90:
@@ -324,6 +342,9 @@ func (g *generator) setSQLMode() {
 			modes[0] = strings.Replace(modes[0], "TRANS", "ALL", 1)
 		}
 	}
+	if g.strict && g.mysql8 {
+		modes = append(modes, "NO_ZERO_IN_DATE,NO_ZERO_DATE")
+	}
 	if g.chance(40) {
 		modes = append(modes, pick(g, "ANSI_QUOTES", "PIPES_AS_CONCAT", "NO_UNSIGNED_SUBTRACTION", "IGNORE_SPACE", "REAL_AS_FLOAT"))
 	}
@@ -346,7 +367,7 @@ func (g *generator) changeSetting() {
 		g.run(0, "SET time_zone = '", pick(g, timeZones...), "'")
 	case 2:
 		g.charset = pick(g, "utf8", "utf8", "latin1", "utf8mb4")
-		g.run(0, "SET NAMES ", g.charset, map[string]string{"utf8": " COLLATE " + g.collation}[g.charset])
+		g.run(0, "SET NAMES ", g.charset, map[string]string{g.mainCharset(): " COLLATE " + g.collation}[g.charset])
 	case 3:
 		g.run(0, "SET timestamp = ", 1577836800+g.IntN(100)*40_000)
 	case 5:
@@ -486,6 +507,8 @@ func (g *generator) maintain() {
 func (g *generator) alteration(t *table) *node {
 	c, ok := pickIf(g, t.columns, func(c *column) bool { return !c.keyed && c.idsMax == 0 && !c.searchable && !c.stamped })
 	switch p := g.IntN(100); {
+	case p < 15 && g.mysql8 && ok:
+		return g.mysql8Alteration(t, c)
 	case p < 35:
 		if t.extraIndex = !t.extraIndex; !t.extraIndex {
 			return seq("DROP INDEX kx")

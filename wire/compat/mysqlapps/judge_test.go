@@ -19,6 +19,7 @@ type bench struct {
 	newest   *path   // MySQL 8.0, used only to check whether MySQL has corrected an answer; nil if only 5.5.9 judges
 	fork     *path   // MariaDB, used only if 5.5.9 and 5.7 disagree; nil if only 5.5.9 judges
 	scratch  map[*server]*path
+	mysql8   bool // panda has the 8.4 personality, and both `original` and `second` are MySQL 8.4
 }
 
 func newBench(t *testing.T, withSecond bool) *bench {
@@ -207,7 +208,7 @@ func (t *trial) decide(f *finding) {
 // The reasons that MySQL 5.7 gives for a difference.
 const (
 	secondAgrees       = "MySQL 5.7 gives panda's answer"
-	optimizerErrs      = "MySQL 5.7 gives panda's answer once its optimizations are off"
+	optimizerErrs      = "MySQL gives panda's answer once its optimizations are off"
 	laterCorrected     = "MySQL 8.0 gives panda's answer"
 	firstWavers        = "MySQL 5.5.9 gives panda's answer on a dump without indexes"
 	routineKeepsState  = "MySQL gives panda's answer once it has compiled its routines again"
@@ -223,7 +224,7 @@ const replacesHiddenRow = 3059 // an error of MySQL 5.7
 
 // askSecond returns how other servers explain a difference from the judge, or "".
 func (t *trial) askSecond(f *finding) string {
-	if t.later && !t.testsLaterFeature(f.last()) {
+	if t.later && !t.mysql8 && !t.testsLaterFeature(f.last()) {
 		return undecided
 	}
 	disputed := false // the originals disagree
@@ -266,6 +267,9 @@ func (t *trial) askOnDump(f *finding) string {
 	plain := rewriteTexts(withoutOptimizations(f.restated), wrapNullTolerant)
 	if f.isAnswerOf(f.lastOutcome(second, plain, false)) {
 		return optimizerErrs
+	}
+	if t.mysql8 {
+		return ""
 	}
 	if !t.later && f.isAnswerOf(f.lastOutcome(t.scratch[t.original.server], plain, false)) {
 		return firstWavers

@@ -103,7 +103,10 @@ var rules = []rule{
 		return f.reference.name == "5.7" && slices.Contains([]int{1267, 1270, 1271}, f.got.code) && f.mentions(`MD5\(`) && f.earlier(`latin1`)
 	}},
 	{"5.7 allows several triggers for one event, so it refuses a duplicate trigger because of its name", func(f *finding) bool { return f.got.code == 1235 && f.want.code == 1359 }},
-	{"5.7 refuses a REPLACE that deletes a row outside its view", func(f *finding) bool { return f.want.code == replacesHiddenRow }},
+	{"5.7 refuses a REPLACE that deletes a row outside its view", func(f *finding) bool { return f.want.code == replacesHiddenRow && f.reference.name != "8.4" }},
+	{"MySQL 8 refuses JSON_TABLE in some locking reads and joins", func(f *finding) bool {
+		return (f.refusedWith(3569, ``) || f.refusedWith(1210, `JSON_TABLE`)) && f.mentions(`JSON_TABLE`)
+	}},
 	{"MD5() or TIME_FORMAT() in a view uses the reading session's character set in MySQL, and the creating session's in panda", func(f *finding) bool {
 		return f.got.code == 1267 && f.want.code == 0 && f.earlier(`^CREATE .*VIEW .*(MD5|TIME_FORMAT)\(`) && f.earlier(`^SET NAMES latin1`)
 	}},

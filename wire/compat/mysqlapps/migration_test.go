@@ -35,7 +35,7 @@ func (g *generator) migrate() {
 	case p < 47 && (kind == "FUNCTION" || kind == "PROCEDURE"):
 		g.run(0, "ALTER ", o.name, pick(g, " COMMENT 'changed'", " SQL SECURITY INVOKER", " READS SQL DATA"))
 		g.catalog("ROUTINES", "ROUTINE_SCHEMA", "ROUTINE_NAME, ROUTINE_TYPE, DATA_TYPE, SQL_DATA_ACCESS, SECURITY_TYPE, ROUTINE_COMMENT")
-	case p < 52 && (kind == "FUNCTION" || kind == "PROCEDURE"): // as after a restore of the database mysql
+	case p < 52 && !g.mysql8 && (kind == "FUNCTION" || kind == "PROCEDURE"): // as after a restore of the database mysql
 		g.run(0, "UPDATE mysql.proc SET comment = 'restored' WHERE db = DATABASE() AND name = '", name, "'")
 		g.catalog("ROUTINES", "ROUTINE_SCHEMA", "ROUTINE_NAME, ROUTINE_TYPE, DATA_TYPE, IS_DETERMINISTIC, ROUTINE_COMMENT")
 	case p < 55:

@@ -164,7 +164,7 @@ func (p *path) send(s *statement, r *reply) {
 	}
 	located := p.follow(text)
 	switch {
-	case p.method == prepared && hasPrefix(text, "SELECT", "(", "INSERT", "REPLACE", "UPDATE", "DELETE", "CALL", "SET @"):
+	case p.method == prepared && hasPrefix(text, "SELECT", "WITH", "(", "INSERT", "REPLACE", "UPDATE", "DELETE", "CALL", "SET @"):
 		var b strings.Builder
 		var literals []string
 		s.write(&b, &literals)
@@ -182,7 +182,7 @@ func (p *path) send(s *statement, r *reply) {
 			p.conn.execute(id, literals, r, s.ordered, s.readOnly && s.step%3 == 0 && !choosesDecimal.MatchString(text))
 		}
 		return
-	case p.method == cached && (s.readOnly || s.counted && located == text) && hasPrefix(text, "SELECT", "INSERT", "UPDATE", "DELETE"):
+	case p.method == cached && (s.readOnly || s.counted && located == text) && hasPrefix(text, "SELECT", "WITH", "INSERT", "UPDATE", "DELETE"):
 		// The cache notes a statement's shape even if its tables do not exist.
 		p.conn.send(comInitDB, "empty", nil, false)
 		p.conn.send(comQuery, p.encode(located), nil, false)

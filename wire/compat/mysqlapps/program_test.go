@@ -46,7 +46,7 @@ func (g *generator) variableClass() class {
 
 func (g *generator) variableType(c class) string {
 	if c == word {
-		return "VARCHAR(2000) CHARSET utf8 COLLATE " + g.collation
+		return "VARCHAR(2000) CHARSET " + g.mainCharset() + " COLLATE " + g.collation
 	}
 	return classes[c].variable
 }
@@ -111,8 +111,12 @@ func (g *generator) createRoutine() {
 }
 
 func (g *generator) createTriggers(t *table) {
-	for _, i := range g.Perm(6)[:1+g.IntN(3)] {
-		timing, event := []string{"BEFORE", "AFTER"}[i%2], []string{"INSERT", "UPDATE", "DELETE"}[i/2]
+	kinds := g.Perm(6)[:1+g.IntN(3)]
+	if g.mysql8 && kinds[0] < 4 { // a second trigger for the same event
+		kinds = append(kinds, kinds[0]+6)
+	}
+	for _, i := range kinds {
+		timing, event := []string{"BEFORE", "AFTER"}[i%2], []string{"INSERT", "UPDATE", "DELETE"}[i%6/2]
 		if g.nestedHandlers && timing == "BEFORE" && event != "DELETE" {
 			continue
 		}

@@ -87,6 +87,9 @@ func (g *generator) readable(rowsMax int) *relation {
 	fits := func(r *relation) bool {
 		return r.reads&(g.changing|g.unreadable|g.reads&g.hidden) == 0 && max(r.rows, r.work/4) <= rowsMax
 	}
+	if r, ok := pickIf(g, g.common, fits); ok && g.chance(60) {
+		return r
+	}
 	if r, ok := pickIf(g, g.relations, func(r *relation) bool { return fits(r) && r.rows > 100 }); ok && g.chance(50) {
 		return r
 	}
@@ -115,7 +118,7 @@ func (g *generator) tableFactor(loops, depth int) from {
 		if g.inView || nested {
 			s.relation, n = g.digits, seq("digits AS ", s.alias)
 		}
-	case depth > 0 && !g.inView && g.often("derived table", 12):
+	case depth > 0 && (!g.inView || g.mysql8) && g.often("derived table", 12):
 		saved := g.context
 		g.workMax /= loops
 		g.variables = g.localVariables()
@@ -194,6 +197,9 @@ func (g *generator) fromWhere(outer *scope, depth int) (from, *scope) {
 		tables = pick(g, 1, 1, 1, 2)
 	}
 	f := g.joined(outer, outer.loops, tables, depth)
+	if g.mysql8 && depth > 0 && g.often("lateral", 5) {
+		f = g.joinLateral(f, outer, depth)
+	}
 	var conditions []*node
 	if outer.loops*f.rows*smallRows <= g.workMax && g.chance(8) {
 		more := g.tableFactor(outer.loops*f.rows, depth)
@@ -224,6 +230,13 @@ func (g *generator) fromWhere(outer *scope, depth int) (from, *scope) {
 
 // query returns a SELECT or a UNION.
 func (g *generator) query(outer *scope, want shape) query {
+	if g.mysql8 && want.depth > 0 && g.often("with", 8) {
+		return g.withCommonTables(outer, want)
+	}
+	return g.queryBody(outer, want)
+}
+
+func (g *generator) queryBody(outer *scope, want shape) query {
 	if !want.single && !want.plain && !want.noUnion && want.into == nil && (g.chance(8) || want.top && g.often("union", 0)) {
 		return g.union(outer, want)
 	}
@@ -242,6 +255,9 @@ func (g *generator) union(outer *scope, want shape) query {
 			next.node = seq("(", next.node, ")")
 		}
 		if i > 0 {
+			if g.mysql8 && g.chance(35) {
+				all = pick(g, " INTERSECT ", " EXCEPT ", " EXCEPT ALL ", " INTERSECT ALL ")
+			}
 			parts = append(parts, opt(all, next.node))
 			all = pick(g, all, all, " UNION ", " UNION ALL ")
 			q.rows += next.rows
@@ -401,7 +417,11 @@ func (g *generator) groupBy(s *selection) *node {
 		}
 		key := g.name(rows, r, true)
 		s.keys = append(s.keys, r)
-		keys = append(keys, seq(key.text, pick(g, "", "", "", "", "", " DESC")))
+		direction := pick(g, "", "", "", "", "", " DESC")
+		if g.mysql8 {
+			direction = ""
+		}
+		keys = append(keys, seq(key.text, direction))
 		if r.class.exact() && !r.bits {
 			s.scope.references = append(s.scope.references, r)
 			if s.want.classes == nil && g.chance(80) {
@@ -506,6 +526,9 @@ func (g *generator) selectList(s *selection, exact bool) {
 			g.addItem(s, g.rollupItem(s, c), true)
 		} else if s.scope.grouped != nil && !s.explicit && i == 0 { // without an aggregate, the query would not be grouped
 			g.addItem(s, g.someAggregate(s, c), true)
+		} else if e := g.windowFunction(s, c); e != nil {
+			g.addItem(s, e, false)
+			s.columns[len(s.columns)-1].windowed = true
 		} else {
 			g.addItem(s, g.item(s, c, depth), true)
 		}
@@ -595,7 +618,7 @@ func (g *generator) having(s *selection) *node {
 		if s.isOuterColumn(s.items[i]) || ambiguous && g.inView { // 5.5.9 cannot read such a view, and 5.7 warns each time
 			continue
 		}
-		if !mayFail && !isAggregate(s.items[i]) {
+		if c.windowed || !mayFail && !isAggregate(s.items[i]) {
 			continue
 		}
 		alias := *c
@@ -606,7 +629,7 @@ func (g *generator) having(s *selection) *node {
 	}
 	if i := g.IntN(len(s.items)); s.scope != s.rowScope && hasSealed(s.items[i]) && s.columns[i].class <= word && g.chance(40) {
 		item := s.items[i].children[0] // repeat the expression instead of using its name
-		if isAggregate(item) {
+		if isAggregate(item) && !s.columns[i].windowed {
 			return opt(" HAVING ", item.String(), pick(g, " >= ", " <> ", " > ", " <= "), g.value(item.class))
 		}
 	}
@@ -664,13 +687,15 @@ func (g *generator) selectStatement() *statement {
 	}
 	q := g.query(s, shape{depth: pick(g, 1, 1, 2, 2, 3), top: true})
 	switch p := g.IntN(100); {
+	case p < 3 && g.mysql8:
+		return &statement{node: seq("EXPLAIN ", q.node), readOnly: true, advisory: true}
 	case p < 3:
 		return &statement{node: seq("EXPLAIN ", pick(g, "", "", "EXTENDED ", "PARTITIONS "), q.node), readOnly: true, advisory: true}
 	case p < 4:
 		return &statement{node: seq("EXPLAIN ANALYZE ", q.node), readOnly: true, advisory: true}
 	case p < 7:
 		return &statement{node: g.mistake(q.node), readOnly: true, advisory: true, anyError: true}
-	case p < 9:
+	case p < 9 && !g.mysql8: // MySQL 8 drops the order of a derived table in a join
 		return g.numberedRows()
 	}
 	return &statement{node: q.node, readOnly: true, ordered: q.ordered}
@@ -710,7 +735,7 @@ func (g *generator) indexedQuery() *statement {
 	case p < 15:
 		return &statement{node: seq("SELECT ", extremes, " FROM ", t.name, where), readOnly: true}
 	case p < 40 && exact:
-		return &statement{node: seq("SELECT ", list, opt(", ", extremes), " FROM ", t.name, where, " GROUP BY ", list), readOnly: true, ordered: true}
+		return &statement{node: seq("SELECT ", list, opt(", ", extremes), " FROM ", t.name, where, " GROUP BY ", list), readOnly: true, ordered: !g.mysql8}
 	case p < 50 && exact:
 		return &statement{node: seq("SELECT DISTINCT ", list, " FROM ", t.name, where), readOnly: true}
 	case p < 80 && t.key != nil:
@@ -729,5 +754,8 @@ func (g *generator) numberedRows() *statement {
 }
 
 func (g *generator) lockClause() *node {
+	if g.mysql8 {
+		return g.maybe(25, pick(g, " FOR UPDATE", " FOR SHARE"), pick(g, "", " NOWAIT", " SKIP LOCKED"))
+	}
 	return g.maybe(15, pick(g, " FOR UPDATE", " LOCK IN SHARE MODE"))
 }

@@ -27,6 +27,7 @@ type table struct {
 	children    []*table
 	triggers    tableSet // the tables that its triggers may write; includes itself if it has triggers
 	primary     bool     // its key is a PRIMARY KEY
+	computed    []*node  // the expressions of its functional keys and generated columns
 	extraIndex  bool     // ALTER TABLE has added the index kx
 }
 
@@ -83,7 +84,7 @@ func (g *generator) columnDefinition(c *column) *node {
 	var collation, initial *node
 	if c.class == word || c.class == phrase {
 		other := " CHARACTER SET latin1"
-		if g.collation == "utf8_unicode_ci" { // a view of MySQL converts latin1 to utf8_general_ci, and then refuses to compare it
+		if g.collation == "utf8_unicode_ci" && !g.mysql8 { // a view of MySQL converts latin1 to utf8_general_ci, and then refuses to compare it
 			other = " CHARACTER SET utf8mb4"
 		}
 		collation = g.maybe(12, pick(g, other, " COLLATE utf8_bin", " COLLATE "+g.collation))
@@ -95,6 +96,10 @@ func (g *generator) columnDefinition(c *column) *node {
 	switch {
 	case c.auto:
 		initial = seq(" AUTO_INCREMENT")
+	case c.generated != nil:
+		return seq(c.name, " ", c.sql, " AS (", c.generated.String(), pick(g, ") STORED", ") VIRTUAL"))
+	case g.mysql8 && c.idsMax == 0 && !c.stamped && g.chance(12):
+		initial = seq(" DEFAULT (", c.harmless(), ")")
 	case strings.HasPrefix(c.sql, "TIMESTAMP") || !c.long && c.idsMax == 0 && g.chance(55):
 		initial = seq(" DEFAULT ", c.harmless())
 		if c.stamped {
@@ -107,6 +112,9 @@ func (g *generator) columnDefinition(c *column) *node {
 func (g *generator) keyPart(c *column) string {
 	if c.long || strings.HasPrefix(c.sql, "VAR") && g.chance(15) {
 		return c.name + pick(g, "(2)", "(4)")
+	}
+	if g.mysql8 && g.otherEngine == "InnoDB" && g.chance(20) {
+		return c.name + " DESC"
 	}
 	return c.name
 }
@@ -135,7 +143,7 @@ func (g *generator) createTable(rows int) {
 		t.key, id.auto = []*column{id}, keyKind == "auto"
 	}
 	var constraints []*node
-	partitioned := t.engine != "MEMORY" && !id.auto && g.often("partition", 15)
+	partitioned := t.engine != "MEMORY" && (t.engine == "InnoDB" || !g.mysql8) && !id.auto && g.often("partition", 15)
 	if keyKind == "pair" {
 		second := &column{columnType: pick(g, columnTypes[0], columnType{class: word, sql: "VARCHAR(20)"}, columnType{class: date, sql: "DATE"}, columnType{class: datetime, sql: "TIMESTAMP"}), notNull: true, keyed: true}
 		second.name, second.origin = g.columnName(second.class, t.has), second
@@ -156,6 +164,9 @@ func (g *generator) createTable(rows int) {
 		c := &column{name: "n9", columnType: proseType, searchable: true}
 		c.origin, t.columns, constraints = c, append(t.columns, c), append(constraints, seq("FULLTEXT KEY (n9)"))
 	}
+	if g.mysql8 {
+		constraints = append(constraints, g.mysql8Definitions(t)...)
+	}
 	for _, c := range t.columns {
 		t.definitions = append(t.definitions, tagged(c, g.columnDefinition(c)))
 	}
@@ -165,7 +176,9 @@ func (g *generator) createTable(rows int) {
 		if !partitioned && rows < 100 && t.key != nil && (!id.auto || t.engine == "InnoDB") && g.chance(18) {
 			kind = "UNIQUE KEY "
 			for _, c := range columns {
-				c.keyed = true
+				if c.keyed = true; c.generated != nil {
+					c.base.keyed = true
+				}
 			}
 		}
 		t.indexed = append(t.indexed, columns)
@@ -176,7 +189,7 @@ func (g *generator) createTable(rows int) {
 			t.definitions = append(t.definitions, c)
 		}
 	}
-	t.options = seq(" ENGINE=", t.engine, " CHARSET=utf8", opt(" COLLATE=", g.collation), t.firstFreeID())
+	t.options = seq(" ENGINE=", t.engine, " CHARSET=", g.mainCharset(), opt(" COLLATE=", g.collation), t.firstFreeID())
 	var partitioning *node
 	if partitioned {
 		partitioning = g.partitioning(t)
@@ -275,6 +288,9 @@ func (g *generator) load(t *table) {
 			if c.idsMax > 0 && slices.Contains(t.parents, t) {
 				v = fmt.Sprint(1 + g.IntN(min(id, c.idsMax)))
 			}
+			if c.generated != nil {
+				v = "DEFAULT"
+			}
 			values = append(values, tagged(c, v))
 		}
 		rows = append(rows, opt("(", commas(values), ")"))
@@ -291,7 +307,7 @@ func (g *generator) load(t *table) {
 // mayIgnore reports whether both originals give IGNORE the same meaning for an INSERT. They differ for foreign keys,
 // and for the statements of triggers.
 func (g *generator) mayIgnore(t *table) bool {
-	return t.parents == nil && t.triggers == 0 && !(g.nestedHandlers && g.stored)
+	return g.mysql8 || t.parents == nil && t.triggers == 0 && !(g.nestedHandlers && g.stored)
 }
 
 func (g *generator) loadLarge(t *table) {

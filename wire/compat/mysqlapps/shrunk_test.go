@@ -37,13 +37,13 @@ func (b *bench) explainShrunk(f *finding) string {
 		}
 	}
 	switch {
-	case f.reference == b.second && f.isRepeatedBy(b.original, f.script):
+	case f.reference != b.original && f.isRepeatedBy(b.original, f.script):
 		return firstAgrees
 	case f.losesUnmatchedRows(f.reference), f.losesUnmatchedRows(b.second):
 		return outerJoinLosesRows
 	case f.dependsOnCachedRoutine(b.scratch[f.reference.server]):
 		return routineKeepsState
-	case f.got.code == 0 && f.isRepeatedBy(b.newest, inNewestSyntax(f.script)):
+	case f.got.code == 0 && !b.mysql8 && f.isRepeatedBy(b.newest, inNewestSyntax(f.script)):
 		return laterCorrected
 	case len(f.script) <= shrunkStatementsMax && f.hasTwoCauses():
 		return twoCauses

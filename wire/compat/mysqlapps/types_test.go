@@ -119,6 +119,9 @@ type column struct {
 	alias      bool    // the name of a select item, as HAVING sees it
 	parent     *table  // of its foreign key
 	origin     *column // the table's column that a write changes; nil if it is computed
+	generated  *node   // the expression of a generated column
+	base       *column // the column that this expression reads
+	windowed   bool    // a select item with a window function
 	copies     *column // the column that a query selects under this name, or nil
 }
 

@@ -196,7 +196,7 @@ func (g *generator) insertValues(s *statement, target *relation) {
 		s.node = seq(verb, " SET ", commas(assignments))
 	}
 	if upsert {
-		s.node = seq(s.node, g.onDuplicate(target, columns, nil))
+		s.node = seq(s.node, g.withRowAlias(g.onDuplicate(target, columns, nil)))
 	}
 }
 

@@ -1,0 +1,120 @@
+package mysqlapps
+
+import (
+	"slices"
+	"strings"
+)
+
+// withCommonTables returns a query with a WITH clause.
+func (g *generator) withCommonTables(outer *scope, want shape) query {
+	before := g.common
+	defer func() { g.common = before }()
+	keyword := "WITH "
+	var definitions []*node
+	for range pick(g, 1, 1, 2) {
+		name, saved, work := "common_"+g.alias(), g.context, g.work
+		g.workMax, g.variables = g.workMax/outer.loops, g.localVariables()
+		var q query
+		if g.chance(25) {
+			keyword, q = "WITH RECURSIVE ", g.recursion(name)
+		} else {
+			q = g.query(g.outermost(), shape{depth: want.depth - 1})
+		}
+		g.context, q.name, q.work = saved, name, g.work-work
+		definitions, g.common = append(definitions, opt(name, " AS (", q.node, ")").seal()), append(slices.Clip(g.common), &q.relation)
+	}
+	q := g.queryBody(outer, want)
+	q.node = seq(opt(keyword, commas(definitions), " "), q.node)
+	return q
+}
+
+// recursion returns a query that follows a table's integer columns from row to row, for at most three steps.
+func (g *generator) recursion(name string) query {
+	r := g.readable(smallRows)
+	isLink := func(c *column) bool { return c.class == integer && !c.unsigned }
+	if r == nil || r.reads&g.hideable != 0 || !slices.ContainsFunc(r.columns, isLink) {
+		r = g.digits
+	}
+	g.reads |= r.reads
+	alias := g.alias()
+	rows := &scope{references: r.references(alias), loops: smallRows, qualify: true}
+	link := func() string {
+		c, _ := pickIf(g, r.columns, isLink)
+		return alias + "." + c.name
+	}
+	q := query{relation: relation{rows: 4 * smallRows, columns: []*column{{name: "i1", columnType: columnType{class: integer}}, {name: "i2", columnType: columnType{class: integer}}}}}
+	q.node = seq("SELECT CAST(", link(), " % 1000 AS SIGNED) AS i1, 0 AS i2 FROM ", r.name, " ", alias, g.maybe(60, " WHERE ", g.predicate(rows, 0)),
+		" UNION SELECT ", link(), " % 1000, up.i2 + 1 FROM ", name, " up", pick(g, " JOIN ", " LEFT JOIN "), r.name, " ", alias, " ON ", link(), " = up.i1 WHERE up.i2 < 3")
+	return q
+}
+
+// joinLateral joins a derived table or a JSON_TABLE that reads the tables before it.
+func (g *generator) joinLateral(f from, outer *scope, depth int) from {
+	left := &scope{references: f.references, outer: g.outermost(), loops: outer.loops * f.rows, qualify: true}
+	if !g.affords(left) {
+		return f
+	}
+	s := &source{alias: g.alias()}
+	var n *node
+	if doc := g.reference(left, document); doc != nil && g.chance(50) {
+		s.relation = &relation{rows: 3, columns: []*column{{name: "i1", columnType: columnType{class: integer, unsigned: true}}, {name: "i2", columnType: columnType{class: integer}}}}
+		n = seq("JSON_TABLE(", doc.text, ", ", pick(g, "'$.c[*]'", "'$[*]'", "'$'"), " COLUMNS (i1 FOR ORDINALITY, i2 INT PATH ", pick(g, "'$'", "'$.a'"), g.maybe(30, " DEFAULT '7' ON EMPTY"), "))")
+	} else {
+		q := g.query(left, shape{depth: depth - 1})
+		s.relation, n = &q.relation, seq("LATERAL (", q.node, ")").seal()
+	}
+	return from{seq(f.node, tagged(s, pick(g, " JOIN ", " LEFT JOIN "), n, " AS ", s.alias, " ON TRUE")), append(f.sources, s), slices.Concat(f.references, s.references(s.alias)), f.rows * max(s.rows, 1)}
+}
+
+// windowFunction sometimes returns a window function for a select list, and otherwise nil.
+func (g *generator) windowFunction(s *selection, c class) *node {
+	if !g.mysql8 || !c.exact() || len(s.scope.references) == 0 || s.rows > 200 || s.want.unlimited || !g.often("window", 6) { // MySQL refuses windows in most IN subqueries
+		return nil
+	}
+	own := *s.scope
+	own.outer, own.qualify = nil, true
+	key := func(clause, direction string) *node {
+		if r, ok := pickIf(g, own.references, func(r reference) bool { return r.class != document }); ok {
+			return opt(clause, g.name(&own, r, true).text, direction)
+		}
+		return nil
+	}
+	partition := g.maybe(60, key("PARTITION BY ", ""))
+	operand := g.leaf(&own, c).String()
+	if c == word { // MIN and MAX would order an ENUM by its numbers
+		operand = "CONCAT(" + operand + ")"
+	}
+	calls := []string{"MIN(" + operand + ")", "MAX(" + operand + ")"}
+	if c == integer || c == decimal {
+		calls = append(calls, "SUM("+operand+")")
+	}
+	if c == integer {
+		calls = append(calls, "COUNT("+operand+")", "RANK()", "DENSE_RANK()")
+	}
+	order := g.maybe(70, key(" ORDER BY ", g.direction()))
+	if total := g.totalOrder(s); total != "" && g.chance(70) {
+		order = seq(" ORDER BY ", key("", g.direction()+", "), total,
+			g.maybe(50, " ROWS BETWEEN ", pick(g, "UNBOUNDED PRECEDING", "2 PRECEDING", "CURRENT ROW"), " AND ", pick(g, "CURRENT ROW", "1 FOLLOWING", "UNBOUNDED FOLLOWING")))
+		calls = append(calls, "LAG("+operand+")", "LEAD("+operand+", 2, "+operand+")", "FIRST_VALUE("+operand+")", "LAST_VALUE("+operand+")", "NTH_VALUE("+operand+", 2)")
+		if c == integer {
+			calls = append(calls, "ROW_NUMBER()", "ROW_NUMBER()", "NTILE(3)")
+		}
+	}
+	n := typed(c, pick(g, calls...), " OVER (", partition, order, ")").seal()
+	n.unsigned = c == integer
+	return n
+}
+
+// totalOrder returns the columns that identify a row of an ungrouped query, or "".
+func (g *generator) totalOrder(s *selection) string {
+	var keys []string
+	for _, f := range s.from.sources {
+		if f.key == nil || s.scope != s.rowScope {
+			return ""
+		}
+		for _, c := range f.key {
+			keys = append(keys, f.alias+"."+c.name)
+		}
+	}
+	return strings.Join(keys, ", ")
+}
