@@ -148,7 +148,9 @@ func prepareNullIf(c *Call, s *eval.Session) error {
 	comparison, err := eval.NewComparator(s, "nullif", &left, &c.Args[1])
 	if l, ok := left.(*eval.Literal); ok && isBigintColumn(c.Args[1]) && !l.Value.IsNull() && x.Class() == values.ClassInt {
 		x = eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, true)
-		x.Unsigned = c.argType(1).Unsigned
+		if x.Unsigned = c.argType(1).Unsigned; l.Value.Int() < 0 { // it is outside the range that both signs share
+			x.Unsigned = c.argType(0).Unsigned
+		}
 	} else if ok && left != c.Args[0] && !x.IsTemporal() && (l.Type().IsTemporal() || l.Type().Column == disk.TypeYear || l.Type().Column == disk.TypeLongLong && x.Class() != values.ClassInt) { // a constant compared with a time, a YEAR or a BIGINT is converted to an integer
 		x = eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, true)
 		x.Unsigned = l.Type().Column == disk.TypeYear || l.Type().Column == disk.TypeLongLong && l.Type().Unsigned
