@@ -126,8 +126,10 @@ func (i *Insert) Run() (err error) {
 	defer i.applyStrictError(&err)
 	defer i.unlockAutoIncrement()
 	defer i.keepIDAfterFailure(&err)
-	if err := i.checkOmittedColumns(i.assigned); err != nil {
-		return err
+	if i.query == nil || !i.EvalSession.Personality.ChecksDefaultsOnFirstRow() {
+		if err := i.checkOmittedColumns(i.assigned); err != nil {
+			return err
+		}
 	}
 	if i.query != nil {
 		return i.endBulkLoad(i.insertSelect(i.query))
@@ -406,6 +408,12 @@ func (i *Insert) storeQueryValue(query *planner.Query, item int, v values.Value)
 
 // writeQueryRow inserts the row that storeQueryValue has built.
 func (i *Insert) writeQueryRow() {
+	if i.Records == 1 && i.EvalSession.Personality.ChecksDefaultsOnFirstRow() {
+		if err := i.checkOmittedColumns(i.assigned); err != nil {
+			i.ctx.Fail(err)
+			return
+		}
+	}
 	if err := i.writeRow(i.row.Values); err != nil {
 		i.ctx.Fail(err)
 	}
@@ -471,6 +479,9 @@ func (i *Insert) writeRow(row [][]byte) error {
 		var duplicate *disk.DuplicateError
 		switch {
 		case i.ignore && (isNoPartitionError(err) || i.skipsOrphan(err)):
+			if !isNoPartitionError(err) {
+				i.restoreAutoIncrement()
+			}
 			i.Duplicates++
 			return nil
 		case err == nil:
@@ -485,6 +496,9 @@ func (i *Insert) writeRow(row [][]byte) error {
 			return i.duplicateKeyError(duplicate, row)
 		case i.statement.Replace:
 			other, err := i.findDuplicate(duplicate, row)
+			if err == nil && other != nil {
+				err = i.checkReplaced(other)
+			}
 			if err == nil && other != nil && i.transactional && i.canReplaceInPlace(duplicate.Index) && i.rowsEqual(other.Values, row) && !i.IsReferenced(i.Source) {
 				i.Copied++
 				if err = i.rewrite(other); err != nil {
@@ -578,6 +592,9 @@ func (i *Insert) updateDuplicate(conflict *disk.DuplicateError, row [][]byte) er
 	if unchanged {
 		if i.FoundRows++; i.ignore {
 			i.Duplicates++
+		}
+		if i.EvalSession.Personality.FiresForUnchangedUpserts() {
+			return i.fireTriggers("AFTER", "UPDATE", other.Values, changed)
 		}
 		return nil
 	}

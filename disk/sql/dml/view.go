@@ -13,9 +13,10 @@ import (
 
 // A ViewCondition is a CHECK OPTION condition that rows inserted through a view must satisfy.
 type ViewCondition struct {
-	view   *planner.Source
-	where  ast.Expr
-	levels []planner.ViewLevel // from the view that has the condition down to the one on the base table
+	view       *planner.Source
+	where      ast.Expr
+	levels     []planner.ViewLevel // from the view that has the condition down to the one on the base table
+	ofReplaced bool                // it applies to the rows that REPLACE deletes, and not to new rows
 }
 
 // The method `shows` reports whether the view exposes the given column of its base table.
@@ -35,7 +36,8 @@ func (c *ViewCondition) shows(column string) bool {
 // `find` looks that table up.
 // Afterwards the planner checks the privileges of the view's definer.
 func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), p *planner.Planner, source *planner.Source, q *ast.Insert) (*planner.Source, *ast.Insert, []ViewCondition, error) {
-	top := source // only this view's CHECK OPTION applies
+	top := source
+	var nested []*planner.Source
 	checks := []ViewCondition{{view: top}}
 	var above []disk.Column // the columns of source that the enclosing view exposes
 	for source.View != nil {
@@ -95,9 +97,13 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		if !single { // the join's other tables have no row that matches the new one
 			where = &ast.Literal{Kind: ast.LiteralFalse}
 		}
-		checked := where != nil && planner.CheckOptionApplies(top, view)
+		nested = append(nested, view)
+		if where != nil && q.Replace && p.Session.Personality.ChecksUnderlyingViews() {
+			checks = append(checks, ViewCondition{top, where, []planner.ViewLevel{level}, true})
+		}
+		checked := where != nil && p.CheckOptionApplies(nested)
 		if checked {
-			checks = append(checks, ViewCondition{top, where, []planner.ViewLevel{level}})
+			checks = append(checks, ViewCondition{top, where, []planner.ViewLevel{level}, false})
 		}
 		// As in MySQL 5.7, the definer needs no SELECT privilege if the insert reads no column and the definer may
 		// insert into the whole table.
@@ -160,8 +166,9 @@ func countSelections(items []ast.SelectItem, c *ast.Column) (n int) {
 
 // A viewCheck is a compiled ViewCondition.
 type viewCheck struct {
-	view  *planner.Source
-	where eval.Expression
+	view       *planner.Source
+	where      eval.Expression
+	ofReplaced bool
 }
 
 func compileChecks(target *planner.InsertTarget, all []ViewCondition) (made []viewCheck, err error) {
@@ -174,15 +181,32 @@ func compileChecks(target *planner.InsertTarget, all []ViewCondition) (made []vi
 		if err != nil {
 			return nil, err
 		}
-		made = append(made, viewCheck{c.view, where})
+		made = append(made, viewCheck{c.view, where, c.ofReplaced})
 	}
 	return made, nil
+}
+
+func (c *viewCheck) holds(ctx *eval.Context) bool {
+	v := c.where.Eval(ctx)
+	return eval.IsTrue(&v)
+}
+
+// checkReplaced returns an error if the view hides a row that REPLACE would delete.
+func (i *Insert) checkReplaced(old *disk.Row) error {
+	defer func(row [][]byte) { i.row.Values = row }(i.row.Values)
+	i.row.Values = old.Values
+	for _, c := range i.checks {
+		if c.ofReplaced && !c.holds(i.ctx) {
+			return errno.New(errno.ReplacesHiddenRow)
+		}
+	}
+	return nil
 }
 
 // checkViewOptions returns an error if the new row violates a view's CHECK OPTION.
 func (i *Insert) checkViewOptions() *errno.Error {
 	for _, c := range i.checks {
-		if v := c.where.Eval(i.ctx); !eval.IsTrue(&v) {
+		if !c.ofReplaced && !c.holds(i.ctx) {
 			return errno.New(errno.ViewCheckFailed, c.view.Schema, c.view.Name)
 		}
 	}

@@ -14,6 +14,7 @@ const (
 	FkColumnNotNull            Code = 1830
 	AlterOperationNotSupported Code = 1845
 	AlterNotSupported          Code = 1846
+	ReplacesHiddenRow          Code = 3059
 	GeneratedDisallowed        Code = 3102
 	FkActionOnGenerated        Code = 3104
 	ValueForGenerated          Code = 3105

@@ -65,7 +65,7 @@ type Planner struct {
 	derivedColumns             map[eval.Expression]derivedColumn // the columns of merged derived tables
 	viewDepth                  int                               // nesting depth of the view being planned
 	viewDefiner                string                            // CURRENT_USER() inside that view; "" means the session's user
-	targetView                 *Source                           // the view that the statement names as its target
+	targetViews                []*Source                         // from the view that a write names down to the one that is being merged
 	checks                     []ViewCheck
 	itemReferences             []itemReference
 	denied                     error

@@ -87,12 +87,18 @@ func (p *Planner) WrapViewError(source *Source, err error) error {
 
 const checkCascaded = 2 // WITH CASCADED CHECK OPTION, as stored in a view's .frm file
 
-// CheckOptionApplies reports whether a view's condition applies to modified rows. The parameter `named` is the view
-// that the statement names, and `view` is that view or an underlying one. MySQL 5.5 considers only the CHECK OPTION of
-// the named view.
-func CheckOptionApplies(named, view *Source) bool {
-	check := named.View.Definition.Check
-	return check == checkCascaded || check > 0 && named == view
+// CheckOptionApplies reports whether the condition of the last of some nested views applies to modified rows. The
+// statement names the first of them. MySQL 5.5 considers only the CHECK OPTION of that one.
+func (p *Planner) CheckOptionApplies(nested []*Source) bool {
+	for i, view := range nested {
+		if check := view.View.Definition.Check; check == checkCascaded || check > 0 && i == len(nested)-1 {
+			return true
+		}
+		if !p.Session.Personality.ChecksUnderlyingViews() {
+			break
+		}
+	}
+	return false
 }
 
 // Mergeable reports whether the view can use the MERGE algorithm, in which its tables take its place.
@@ -132,8 +138,10 @@ func (s *scope) mergeView(source *Source, alias string, in *joinNest) (fromNames
 	t := &Table{Alias: alias, Source: source, mergedView: &mergedView{}, planner: s.planner}
 	t.initPrivileges(s.planner)
 	inner := &scope{planner: s.planner, sel: &Select{}, privilege: Read, writes: s.writes, rollup: s.rollup, rollupColumns: s.rollupColumnsBelow(source.View), mergedIntoSubquery: s.outer != nil || s.mergedIntoSubquery}
-	if s.planner.viewDepth == 0 {
-		s.planner.targetView = source
+	if s.writes {
+		above := s.planner.targetViews
+		s.planner.targetViews = append(above, source)
+		defer func() { s.planner.targetViews = above }()
 	}
 	err := s.planner.insideView(source, func() error {
 		q := source.View.Query.Selects[0]
@@ -146,8 +154,8 @@ func (s *scope) mergeView(source *Source, alias string, in *joinNest) (fromNames
 		if err := inner.compileOnClauses(); err != nil {
 			return err
 		}
-		if top := s.planner.targetView; s.writes && CheckOptionApplies(top, source) {
-			if err := inner.compileChecks(top, q); err != nil {
+		if nested := s.planner.targetViews; s.writes && s.planner.CheckOptionApplies(nested) {
+			if err := inner.compileChecks(nested[0], q); err != nil {
 				return err
 			}
 		}

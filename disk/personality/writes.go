@@ -1,0 +1,11 @@
+package personality
+
+// ChecksUnderlyingViews reports whether every view's CHECK OPTION applies, even to a write through another view. REPLACE
+// then also refuses to delete a row that the view hides.
+func (p Personality) ChecksUnderlyingViews() bool { return p == MySQL84 }
+
+// FiresForUnchangedUpserts reports whether ON DUPLICATE KEY UPDATE fires AFTER UPDATE triggers if it changes nothing.
+func (p Personality) FiresForUnchangedUpserts() bool { return p == MySQL84 }
+
+// ChecksDefaultsOnFirstRow reports whether an INSERT … SELECT of no rows may omit a column that has no default.
+func (p Personality) ChecksDefaultsOnFirstRow() bool { return p == MySQL84 }
