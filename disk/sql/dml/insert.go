@@ -556,7 +556,9 @@ func (i *Insert) updateDuplicate(conflict *disk.DuplicateError, row [][]byte) er
 	if err != nil || other == nil {
 		return err
 	}
-	i.FoundRows++
+	if !i.EvalSession.Personality.CountsUpsertsOnce() {
+		i.FoundRows++
+	}
 	i.valuesRow.Values = row
 	if i.query != nil { // with a query, assigning NULL is an error
 		defer func() { i.MultiRow = true }()

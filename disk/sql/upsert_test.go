@@ -1,0 +1,34 @@
+package sql_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/personality"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/sqltest"
+)
+
+type directory84 struct{ *sqltest.Directory }
+
+func (directory84) Personality() personality.Personality { return personality.MySQL84 }
+
+// Most drivers ask for CLIENT_FOUND_ROWS, which recorded scripts cannot do.
+func TestUpsertCountsFoundRows(t *testing.T) {
+	server, err := sql.Open(directory84{sqltest.New()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := server.Connect(&sql.Client{ID: 1, User: "root", Schema: "test", Collation: 33, FoundRows: true}, func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	sqltest.Run(s, "CREATE TABLE t (id INT PRIMARY KEY, n INT)")
+	for _, c := range []struct{ rows, want string }{{"(1, 1)", "1"}, {"(1, 1)", "1"}, {"(1, 2)", "2"}, {"(1, 2), (1, 3), (2, 1)", "4"}} {
+		result := sqltest.Run(s, "INSERT INTO t VALUES "+c.rows+" ON DUPLICATE KEY UPDATE n = VALUES(n)")
+		if !strings.HasSuffix(sqltest.Run(s, "SELECT ROW_COUNT()"), "\n"+c.want+"\n") {
+			t.Errorf("%s: got %q, want %s affected rows", c.rows, result, c.want)
+		}
+	}
+}
