@@ -3,3 +3,17 @@ package personality
 // NestsQueryExpressions reports whether every query follows the grammar of standard SQL. Each level of parentheses
 // then has its own ORDER BY and LIMIT, and derived tables and ON clauses can refer to enclosing queries.
 func (p Personality) NestsQueryExpressions() bool { return p == MySQL84 }
+
+// ExplainsWithoutRunning reports whether EXPLAIN leaves derived tables empty. It then always has the columns
+// "partitions" and "filtered".
+func (p Personality) ExplainsWithoutRunning() bool { return p == MySQL84 }
+
+// EffectiveSortBuffer returns the value of sort_buffer_size from which a statement's memory is derived. MySQL 8.4 has a
+// smaller default, but that memory also holds groups and derived tables, which need as much as under 5.5.
+func (p Personality) EffectiveSortBuffer(bytes uint64) uint64 {
+	const default55, default84 = 2 << 20, 256 << 10
+	if p == MySQL84 && bytes >= default84 {
+		return max(bytes, default55)
+	}
+	return bytes
+}

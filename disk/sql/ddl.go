@@ -505,7 +505,12 @@ func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *
 		}
 		for i := range query.Columns {
 			from, column, plain := query.OriginColumn(i)
-			if err := d.AddQueryColumn(query.CreateTableColumn(i), i, from, column, plain && !query.Columns[i].FromMergedView()); err != nil {
+			c := query.CreateTableColumn(i)
+			if from == nil && query.Columns[i].Type.HasDate() && !c.Nullable() && s.evalSession.Personality.ValidatesDefinitionsStrictly() &&
+				s.isStrict() && s.evalSession.Mode&eval.ModeNoZeroDate != 0 { // the zero date would be an invalid default
+				c.Flags |= disk.FlagNoDefault
+			}
+			if err := d.AddQueryColumn(c, i, from, column, plain && !query.Columns[i].FromMergedView()); err != nil {
 				return nil, nil, nil, err
 			}
 		}

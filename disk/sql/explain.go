@@ -1,6 +1,9 @@
 package sql
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
@@ -20,16 +23,23 @@ func (s showStatement) execExplain(q *ast.Explain, parameters []values.Value, ou
 	s.stmt.inExplain = true
 	defer func() { s.stmt.inExplain = false }()
 	if q.Analyze {
-		return s.explainAnalyze(q.Query, parameters, out)
+		return s.explainAnalyze(q, parameters, out)
 	}
 	p := s.withMaterialization(s.newPlanner(parameters), parameters)
 	defer p.Close()
-	if p.Explain = true; s.client.GuardsExplain {
+	newer := s.evalSession.Personality.ExplainsWithoutRunning()
+	if p.Explain = true; s.client.GuardsExplain || q.Change != nil {
 		p.Materialize = nil
+	} else if newer || q.Format != ast.ExplainTraditional { // unlike nil, this lets the planner merge derived tables
+		p.Materialize = func(*planner.Query, *disk.Table) (disk.OpenTable, error) { return nil, nil }
 	}
-	plan, err := p.PlanQuery(q.Query)
+	plan, change, err := planExplained(p, q)
 	if err != nil {
 		return err
+	}
+	if q.Format != ast.ExplainTraditional {
+		profile := executor.Profile{HideExpressions: s.hidesViews(p)}
+		return s.sendPlan(out, profile.Describe(plan, change), q.Format)
 	}
 	if q.Extended {
 		if err := s.noteRewrittenQuery(q.Query, parameters); err != nil {
@@ -39,20 +49,80 @@ func (s showStatement) execExplain(q *ast.Explain, parameters []values.Value, ou
 	ctx := s.newEvalContext(p, parameters)
 	defer executor.ReleaseDerivedTables(ctx)
 	reader := ctx
-	if s.client.GuardsExplain {
+	if s.client.GuardsExplain || q.Change != nil {
 		reader = nil
 	}
-	var names func(*planner.Scan) string
-	if q.Partitions {
-		names = partitions.ExplainNames
+	o := executor.ExplainOptions{Filtered: q.Extended || newer, Estimates: newer, Change: change}
+	if q.Partitions || newer {
+		o.Partitions = partitions.ExplainNames
 	}
-	return s.sendRows(out, results.ExplainColumns(q.Extended, q.Partitions), executor.Explain(reader, plan, q.Extended, names)...)
+	columns := results.ExplainColumns(o.Filtered, o.Partitions != nil)
+	for i := 0; newer && i < len(columns); i++ {
+		if columns[i].Name != "select_type" {
+			columns[i].Flags &^= results.ColumnNotNull
+		}
+	}
+	return s.sendRows(out, columns, executor.Explain(reader, plan, o)...)
+}
+
+// planExplained plans the statement of an EXPLAIN. For an UPDATE or DELETE, it also describes the change.
+func planExplained(p *planner.Planner, q *ast.Explain) (plan *planner.Query, change executor.Change, err error) {
+	var modify *planner.ModifyPlan
+	tree := *ast.Clone(&q.Change)
+	ast.Inspect(tree, func(node any) bool {
+		if s, ok := node.(*ast.Select); ok {
+			s.Number++ // the change itself has the first id
+		}
+		return true
+	})
+	switch c := tree.(type) {
+	case *ast.Update:
+		change.Verb = "Update"
+		p.DeclareExpressions(ast.AsQuery(c))
+		modify, err = p.PlanModify(c.From, c.Where, c.Set, c.Order, c.Limit)
+		for i := 0; err == nil && i < len(modify.Assignments); i++ {
+			if t := modify.Assignments[i].Table; !slices.Contains(change.Tables, t) {
+				change.Tables = append(change.Tables, t)
+			}
+		}
+	case *ast.Delete:
+		change.Verb = "Delete"
+		p.DeclareExpressions(ast.AsQuery(c))
+		if modify, err = p.PlanModify(deletesFrom(c), c.Where, nil, c.Order, c.Limit); err == nil {
+			change.Tables, err = modify.DeleteTargets(c)
+		}
+		for _, t := range change.Tables {
+			err = cmp.Or(err, p.CheckDelete(t))
+		}
+	default:
+		plan, err = p.PlanQuery(q.Query)
+	}
+	if err == nil && modify != nil {
+		plan = modify.AsQuery()
+	}
+	return plan, change, err
+}
+
+// hidesViews reports whether a plan's expressions could reveal the definition of a view to a user who may not see it.
+func (s showStatement) hidesViews(p *planner.Planner) bool {
+	r := s.securityContext()
+	return p.UsesViews() && r != nil && r.Global&accounts.ShowView == 0
+}
+
+func (s showStatement) sendPlan(out Output, tree *executor.PlanNode, format ast.ExplainFormat) (err error) {
+	var text []byte
+	if format == ast.ExplainTree {
+		text = tree.AppendText(nil, 0)
+	} else if text, err = tree.JSON(); err != nil {
+		return err
+	}
+	return s.sendRows(out, []results.Column{results.StringColumn("EXPLAIN", len(text))}, []values.Value{values.OfString(text)})
 }
 
 // explainAnalyze runs a query and returns its operator tree with measurements.
-func (s showStatement) explainAnalyze(q *ast.Query, parameters []values.Value, out Output) error {
+func (s showStatement) explainAnalyze(q *ast.Explain, parameters []values.Value, out Output) error {
 	var profile executor.Profile
-	var tree string
+	var tree *executor.PlanNode
 	err := s.inTransaction(func() error {
 		p := s.newPlanner(parameters)
 		defer p.Close()
@@ -64,15 +134,14 @@ func (s showStatement) explainAnalyze(q *ast.Query, parameters []values.Value, o
 		p.Analyze, p.Materialize = true, func(q *planner.Query, t *disk.Table) (disk.OpenTable, error) {
 			return executor.Materialize(measured(), q, t)
 		}
-		plan, err := p.PlanQuery(q)
+		plan, err := p.PlanQuery(q.Query)
 		if err == nil {
 			err = s.checkLockingReads(p)
 		}
 		if err != nil {
 			return err
 		}
-		r := s.securityContext()
-		profile.HideExpressions = p.UsesViews() && r != nil && r.Global&accounts.ShowView == 0
+		profile.HideExpressions = s.hidesViews(p)
 		f := measured()
 		defer executor.ReleaseDerivedTables(f)
 		tree = profile.Analyze(f, plan)
@@ -81,7 +150,7 @@ func (s showStatement) explainAnalyze(q *ast.Query, parameters []values.Value, o
 	if err != nil {
 		return err
 	}
-	return s.sendRows(out, []results.Column{results.StringColumn("EXPLAIN", len(tree))}, []values.Value{values.OfString([]byte(tree))})
+	return s.sendPlan(out, tree, q.Format)
 }
 
 // noteRewrittenQuery adds the note of EXPLAIN EXTENDED, which shows the query with its names resolved.

@@ -30,7 +30,7 @@ const sortBufferFactor = 8
 func (s *Session) syncEvalSession() {
 	k, v := &s.evalSession, s.variables
 	k.Mode, k.Zone, k.Limits, k.TimeNames = v.Mode, v.Zone, v.Limits, v.TimeNames
-	k.Limits.SpillThreshold = int(min(v.SortBuffer, math.MaxInt/sortBufferFactor) * sortBufferFactor)
+	k.Limits.SpillThreshold = int(min(k.Personality.EffectiveSortBuffer(v.SortBuffer), math.MaxInt/sortBufferFactor) * sortBufferFactor)
 	k.Charset, k.Collation, k.ExplicitTimestamps = v.Client, v.Connection, v.ExplicitTimestamps
 	k.LastInsertID, k.LastInsertSet = v.LastInsertID, false
 	if v.Seeds != [2]uint64{} { // SET rand_seed1 or rand_seed2, as a binary log does before RAND()

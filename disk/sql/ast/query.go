@@ -183,8 +183,19 @@ type (
 	Explain struct {
 		Extended, Partitions bool
 		Analyze              bool // run the query and report on its operators
+		Format               ExplainFormat
+		Change               Statement // an Update or a Delete, in place of Query
 		Query                *Query
 	}
+)
+
+// An ExplainFormat is the FORMAT of EXPLAIN.
+type ExplainFormat uint8
+
+const (
+	ExplainTraditional ExplainFormat = iota
+	ExplainTree
+	ExplainJSON
 )
 
 // A Set is column = value.

@@ -9,6 +9,7 @@ const (
 	RecursionForbidsAggregation      Code = 3575
 	RecursionForbidsJoinOrder        Code = 3576
 	RecursionRequiresSingleReference Code = 3577
+	UnknownExplainFormat             Code = 1791
 	RecursionTooDeep                 Code = 3636
 	MissingJSONTableValue            Code = 3665
 	WrongJSONTableValue              Code = 3666
@@ -28,6 +29,7 @@ func init() {
 		RecursionForbidsAggregation:      {"HY000", "Recursive Common Table Expression '%s' can contain neither aggregation nor window functions in recursive query block"},
 		RecursionForbidsJoinOrder:        {"HY000", "In recursive query block of Recursive Common Table Expression '%s', the recursive table must neither be in the right argument of a LEFT JOIN, nor be forced to be non-first with join order hints"},
 		RecursionRequiresSingleReference: {"HY000", "In recursive query block of Recursive Common Table Expression '%s', the recursive table must be referenced only once, and not in any subquery"},
+		UnknownExplainFormat:             {"HY000", "Unknown EXPLAIN format name: '%s'"},
 		RecursionTooDeep:                 {"HY000", "Recursive query aborted after %u iterations. Try increasing @@cte_max_recursion_depth to a larger value."},
 		MissingJSONTableValue:            {"22035", "Missing value for JSON_TABLE column '%.192s'"},
 		WrongJSONTableValue:              {"2203F", "Can't store an array or an object in the scalar JSON_TABLE column '%.192s'"},

@@ -46,7 +46,7 @@ func (ctx *Context) StoreInTempColumn(v values.Value, t *values.Type, c *disk.Co
 		(isASCII(v.Bytes()) || values.WellFormedLen(v.Bytes(), c.Collation) == len(v.Bytes())) {
 		return v
 	}
-	stored, err := ctx.EncodeTempValue(&v, t, c)
+	stored, err := ctx.EncodeTempValue(nil, &v, t, c)
 	if err != nil {
 		return v
 	}
@@ -58,8 +58,8 @@ func (ctx *Context) StoreInTempColumn(v values.Value, t *values.Type, c *disk.Co
 
 // EncodeTempValue converts a value to the storage format of a temporary table's column. The length of such a column
 // is an estimate, so a string or floating-point number that exceeds the estimate is kept whole.
-func (ctx *Context) EncodeTempValue(v *values.Value, t *values.Type, c *disk.Column) ([]byte, error) {
-	stored, problem, err := values.Store(nil, v, t, c, disk.FormIndex, ctx.Session.StoreOptions())
+func (ctx *Context) EncodeTempValue(dst []byte, v *values.Value, t *values.Type, c *disk.Column) ([]byte, error) {
+	stored, problem, err := values.Store(dst, v, t, c, disk.FormIndex, ctx.Session.StoreOptions())
 	if problem.Code != 0 && (c.Type == disk.TypeVarChar || c.Type == disk.TypeString || c.Type == disk.TypeDouble) {
 		wide := *c
 		if wide.Length = math.MaxUint16; c.Type == disk.TypeString {

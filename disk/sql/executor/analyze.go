@@ -1,10 +1,13 @@
 package executor
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -68,45 +71,55 @@ func (c *counter) countRow() {
 
 // Analyze runs a query, discards its rows, and returns its operator tree with the estimated and actual row counts.
 // ctx.Profile must be set to this Profile.
-func (p *Profile) Analyze(ctx *eval.Context, q *planner.Query) string {
+func (p *Profile) Analyze(ctx *eval.Context, q *planner.Query) *PlanNode {
 	Run(ctx, q, func([]values.Value) bool { return true })
-	w := treeWriter{Profile: p}
-	w.writeQuery(q, 0)
-	return w.String()
+	return p.Describe(q, Change{})
 }
 
-// A treeWriter prints operators, each below its consumer.
+// Describe returns the operator tree of a query, with the measurements if it has run.
+func (p *Profile) Describe(q *planner.Query, change Change) *PlanNode {
+	w, root := treeWriter{p, map[*planner.Query]bool{}}, &PlanNode{}
+	if w.writeQuery(q, root); change.Verb != "" {
+		var names []string
+		for _, t := range change.Tables {
+			names = append(names, t.Alias)
+		}
+		root.Inputs[0].Operation = change.Verb + " rows of " + strings.Join(names, ", ")
+	}
+	return root.Inputs[0]
+}
+
+// A treeWriter turns operators into PlanNodes.
 type treeWriter struct {
 	*Profile
-	strings.Builder
 	printed map[*planner.Query]bool
 }
 
-const (
-	// conditionBytesMax limits the length of the conditions in a line, such as long IN lists.
-	conditionBytesMax = 500
-	indentMax         = 64
-)
+// conditionBytesMax limits the length of the conditions in a line, such as long IN lists.
+const conditionBytesMax = 500
 
-func (w *treeWriter) line(depth int, text string) {
-	fmt.Fprintf(w, "%s-> %s\n", strings.Repeat("    ", min(depth, indentMax)), text)
-}
+var setOperatorNames = [...]string{ast.Union: "Union", ast.Intersect: "Intersect", ast.Except: "Except"}
 
-func (w *treeWriter) writeQuery(q *planner.Query, depth int) {
-	if q.Union != nil {
-		text := "Union"
-		if len(q.Order) > 0 {
-			text += ", sorted by " + w.formatKeys(q.Order)
+func (w *treeWriter) writeQuery(q *planner.Query, parent *PlanNode) {
+	w.printed[q] = true
+	switch {
+	case q.JSON != nil:
+		document := q.Selects[0].OutputExpressions()
+		w.writeSubqueries(document, parent.add("JSON_TABLE of "+w.formatExpressions("", document)))
+		return
+	case q.Recursion != nil:
+		parent = parent.add("Recursive union")
+	case q.Union != nil:
+		if parent = parent.add(setOperatorNames[q.Operator]); len(q.Order) > 0 {
+			parent.Operation += ", sorted by " + w.formatKeys(q.Order)
 		}
-		w.line(depth, text)
-		depth++
 	}
 	for _, s := range q.Selects {
-		w.writeOperator(s, s.Root, depth)
+		w.writeOperator(s, s.Root, parent)
 	}
 }
 
-func (w *treeWriter) writeOperator(s *planner.Select, op planner.Operator, depth int) {
+func (w *treeWriter) writeOperator(s *planner.Select, op planner.Operator, parent *PlanNode) {
 	text, conditions := w.describeOperator(s, op), planner.ConditionsOf(op)
 	_, windows := op.(*planner.Window)
 	if _, projects := op.(*planner.Project); windows || projects && s.Windows == nil {
@@ -115,52 +128,64 @@ func (w *treeWriter) writeOperator(s *planner.Select, op planner.Operator, depth
 	if len(conditions) > 0 {
 		text += ", filter " + w.formatExpressions(" and ", conditions)
 	}
-	text += fmt.Sprintf("  (estimated rows=%.0f)", op.EstimatedRows())
-	if c := w.counters[op]; c != nil && c.runs > 0 {
-		text += fmt.Sprintf(" (actual rows=%d loops=%d time=%.3f ms)", c.rows, c.runs, max(c.time.Seconds(), 0)*1e3)
-	} else {
-		text += " (never executed)"
+	node, rows := parent.add(text), math.RoundToEven(min(op.EstimatedRows(), math.MaxFloat64))
+	if node.EstimatedRows = &rows; w.counters != nil {
+		c := cmp.Or(w.counters[op], &counter{})
+		node.Actual = &Measurement{c.rows, c.runs, float64(max(c.time.Microseconds(), 0)) / 1e3}
 	}
-	w.line(depth, text)
 	for _, input := range op.Inputs() {
-		w.writeOperator(s, input, depth+1)
+		w.writeOperator(s, input, node)
 	}
-	if scan, ok := op.(*planner.Scan); ok && scan.Table.Derived != nil && scan.Table.Refill != planner.RefillPerRound {
-		w.line(depth+1, "Materialize")
-		w.writeQuery(scan.Table.Derived, depth+2)
-	}
-	if _, projects := op.(*planner.Project); projects {
+	switch op := op.(type) {
+	case *planner.Scan:
+		w.writeTable(op, node)
+	case *planner.Project:
 		conditions = s.OutputExpressions()
 	}
-	for _, e := range conditions {
-		walkSubqueries(e, func(e *expressions.SubqueryExpr, q *planner.Query) { w.writeSubquery(e, q, depth+1) })
+	w.writeSubqueries(conditions, node)
+}
+
+func (w *treeWriter) writeTable(scan *planner.Scan, node *PlanNode) {
+	t := scan.Table
+	switch node.Table = t.Alias; {
+	case t.Derived == nil:
+		node.Index = explainTable(scan).key
+	case t.Refill == planner.RefillPerRound:
+		node.add("Rows of the previous round")
+	case w.printed[t.Derived]:
+		node.add("Rows materialized above")
+	case t.Refill != planner.RefillNever:
+		w.writeQuery(t.Derived, node.add("Materialize for each outer row"))
+	default:
+		w.writeQuery(t.Derived, node.add("Materialize"))
 	}
 }
 
-func (w *treeWriter) writeSubquery(e *expressions.SubqueryExpr, q *planner.Query, depth int) {
+func (w *treeWriter) writeSubqueries(all []eval.Expression, parent *PlanNode) {
+	for _, e := range all {
+		walkSubqueries(e, func(e *expressions.SubqueryExpr, q *planner.Query) { w.writeSubquery(e, q, parent) })
+	}
+}
+
+func (w *treeWriter) writeSubquery(e *expressions.SubqueryExpr, q *planner.Query, parent *PlanNode) {
 	if w.printed[q] {
 		return
-	}
-	if w.printed == nil {
-		w.printed = map[*planner.Query]bool{}
 	}
 	w.printed[q] = true
 	text := fmt.Sprintf("Subquery %d", q.Selects[0].Number)
 	if kind := e.JoinKind(); kind != "" {
 		text += ", " + kind
 	}
-	if q.Probe != nil && w.counters[q.Probe.Select.Root] != nil {
-		w.line(depth, text+", by index lookups")
-		if w.writeOperator(q.Probe.Select, q.Probe.Select.Root, depth+1); w.counters[q.Selects[0].Root] == nil {
+	if q.Probe != nil && (w.counters == nil || w.counters[q.Probe.Select.Root] != nil) {
+		if w.writeOperator(q.Probe.Select, q.Probe.Select.Root, parent.add(text+", by index lookups")); w.counters[q.Selects[0].Root] == nil {
 			return
 		}
 	}
 	if e.Subquery.Correlated() {
-		w.line(depth, text+", run for each row")
+		w.writeQuery(q, parent.add(text+", run for each row"))
 	} else {
-		w.line(depth, text+", run once")
+		w.writeQuery(q, parent.add(text+", run once"))
 	}
-	w.writeQuery(q, depth+1)
 }
 
 func (w *treeWriter) describeOperator(s *planner.Select, op planner.Operator) string {

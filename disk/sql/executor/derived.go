@@ -13,8 +13,8 @@ import (
 // A derivedTable holds the materialized rows of a subquery in FROM or of a view.
 type derivedTable struct {
 	table *disk.Table
-	rows  *spill.Buffer
-	entry []values.Value // the row being added
+	rows  *spill.List
+	entry []byte // the row being added
 }
 
 // Materialize executes a query into a temporary table.
@@ -36,39 +36,69 @@ func materializeRows(ctx *eval.Context, q *planner.Query, t *disk.Table) *derive
 	case q.JSON != nil:
 		q.JSON.Run(ctx, func(row [][]byte) { d.add(ctx, row) })
 	default:
-		Run(ctx, q, func(row []values.Value) bool {
-			stored, err := EncodeTempRow(ctx, t, row, q.Columns)
-			if err != nil {
-				ctx.Fail(err)
-				return false
-			}
-			for i, v := range stored {
-				if row[i].Kind == values.Double && t.Columns[i].Type == disk.TypeDouble { // the value is not rounded to its displayed digits
-					stored[i] = disk.FormRow.AppendInt(v[:0], int64(math.Float64bits(row[i].Double())), 8, false)
-				}
-			}
-			return d.add(ctx, stored)
-		})
+		d.fill(ctx, q)
 	}
 	return d
 }
 
+// fill stores the rows of a query. It copies the bytes of plain columns, which are then not evaluated.
+func (d *derivedTable) fill(ctx *eval.Context, q *planner.Query) {
+	copied, s := q.CopiedItems(d.table), q.Selects[0]
+	stored := make([][]byte, len(q.Columns))
+	each := func(row []values.Value) bool {
+		defer ctx.Release(ctx.Mark())
+		for i := range row {
+			var err error
+			switch c := &d.table.Columns[i]; {
+			case row[i].IsNull():
+				stored[i] = nil
+			case row[i].Kind == values.Double && c.Type == disk.TypeDouble: // the value is not rounded to its displayed digits
+				stored[i] = disk.FormRow.AppendInt(ctx.Buffer(8), int64(math.Float64bits(row[i].Double())), 8, false)
+			default:
+				stored[i], err = encodeTempColumn(ctx, ctx.Buffer(tempValueBytes), row[i], q.Columns[i].Type, c)
+			}
+			if err != nil {
+				ctx.Fail(err)
+				return false
+			}
+		}
+		for _, i := range copied {
+			stored[i] = s.Items[i].Expr.(*eval.Column).RawValue(ctx)
+		}
+		return d.add(ctx, stored)
+	}
+	if copied == nil {
+		Run(ctx, q, each)
+		return
+	}
+	discardDependents(ctx, q)
+	r := beginRun(ctx, s)
+	defer r.finish()
+	r.late = copied
+	r.execute(false, nil, each)
+}
+
+// tempValueBytes is enough for a number or a short string. Longer values are allocated.
+const tempValueBytes = 64
+
 func newDerivedTable(ctx *eval.Context, t *disk.Table) *derivedTable {
-	return &derivedTable{t, spill.NewBuffer(spillSpace(ctx), nil), make([]values.Value, len(t.Columns))}
+	return &derivedTable{table: t, rows: spill.NewList(spillSpace(ctx))}
 }
 
 // add stores a copy of an encoded row, or fails the statement.
 func (d *derivedTable) add(ctx *eval.Context, stored [][]byte) bool {
-	for i, v := range stored {
-		if d.entry[i] = (values.Value{}); v != nil {
-			d.entry[i] = values.OfString(v)
+	d.entry = d.entry[:0]
+	for _, v := range stored {
+		if !ctx.Reserve(len(v), "the rows of a sort or a derived table") {
+			return false
 		}
+		d.entry = appendField(d.entry, v)
 	}
-	err := d.rows.Add(d.entry)
-	if err != nil {
+	if err := d.rows.Append(d.entry); err != nil {
 		ctx.Fail(err)
+		return false
 	}
-	return err == nil
+	return d.rows.Len()%killCheckRows != 0 || !checkKilled(ctx) // JSON_TABLE adds rows without scanning any
 }
 
 // discardDependents frees the derived tables that an earlier run of a query filled for other outer rows.
@@ -89,32 +119,33 @@ func (d *derivedTable) Table() *disk.Table { return d.table }
 func (d *derivedTable) Form() disk.Form    { return disk.FormIndex }
 func (d *derivedTable) Count() int64       { return int64(d.rows.Len()) }
 func (d *derivedTable) Bytes() int64       { return 0 }
-func (d *derivedTable) Close() error       { return d.rows.Close() }
+
+func (d *derivedTable) Close() error {
+	d.rows.Close()
+	return nil
+}
 
 func (d *derivedTable) Scan(*disk.Scan) (disk.Cursor, error) {
-	reader, err := d.rows.NewReader()
-	if err != nil {
-		return nil, err
-	}
-	return &derivedCursor{reader: reader, row: disk.Row{Form: disk.FormIndex, Values: make([][]byte, len(d.table.Columns))}}, nil
+	return &derivedCursor{rows: d.rows, row: disk.Row{Form: disk.FormIndex, Values: make([][]byte, len(d.table.Columns))}}, nil
 }
 
 type derivedCursor struct {
-	reader *spill.Reader
-	row    disk.Row
+	rows *spill.List
+	page spill.ListCursor
+	next int
+	row  disk.Row
 }
 
 func (c *derivedCursor) Next() (*disk.Row, error) {
-	row, err := c.reader.Next()
-	if row == nil || err != nil {
+	if c.next >= c.rows.Len() {
+		return nil, nil
+	}
+	entry, err := c.rows.At(c.next, &c.page)
+	if c.next++; err != nil {
 		return nil, err
 	}
-	for i := range row {
-		text := row[i].Bytes()
-		if text == nil && !row[i].IsNull() {
-			text = []byte{}
-		}
-		c.row.Values[i] = text
+	for i := range c.row.Values {
+		c.row.Values[i], entry = cutField(entry)
 	}
 	return &c.row, nil
 }

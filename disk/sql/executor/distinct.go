@@ -25,14 +25,14 @@ type distinctSet struct {
 	lastWasDuplicate bool          // if set, the next row is looked up before it is copied
 }
 
-func newDistinctSet(types []*values.Type) *distinctSet {
+func newDistinctSet(ctx *eval.Context, types []*values.Type) *distinctSet {
 	s := &distinctSet{types: types}
 	flags := make([]bool, 2*len(types))
 	s.key.descending, s.key.sortsAsString = flags[:len(types)], flags[len(types):]
 	for i, t := range types {
 		s.key.collations = append(s.key.collations, collation.Comparer(t.Collation))
 		s.key.sortsAsString[i] = !t.SortsByNumber()
-		if t.Column == disk.TypeTimestamp { // a TIMESTAMP is compared as a point in time
+		if t.Column == disk.TypeTimestamp || t.Column == disk.TypeJSON && ctx.Session.Personality.ComparesJSONByValue() { // neither is compared by its text
 			s.key.types = types
 		}
 	}

@@ -53,7 +53,8 @@
 //
 // Explain in explain.go returns one row per table, in join order, with the columns and terms of
 // MySQL 5.5. Subqueries have higher ids and follow their query, and the result of a UNION comes last.
-// For EXPLAIN ANALYZE, a Profile (analyze.go) runs the query and prints its operator tree.
+// For the formats TREE and JSON, a Profile (analyze.go) describes the operators as PlanNodes. For EXPLAIN ANALYZE, it
+// first runs the query.
 //
 // # Ownership
 //

@@ -21,16 +21,30 @@ type explainRow struct {
 	possibleKeys, key, ref        string
 	partitions                    string // names of the table's partitions
 	keyLength                     string
-	emptyRef                      bool  // ref is the empty string, not NULL
-	rows                          int64 // -1 if unknown
+	emptyRef                      bool           // ref is the empty string, not NULL
+	rows                          int64          // -1 if unknown
+	filtered                      float64        // the percentage of rows that pass the conditions
+	scanned                       *planner.Table // may be nil
 	extra                         []string
 }
 
+// ExplainOptions select the columns and values of EXPLAIN.
+type ExplainOptions struct {
+	Filtered   bool                       // adds the column "filtered"
+	Estimates  bool                       // as in MySQL 8, "filtered" is an estimate rather than 100, and an empty "Extra" is NULL
+	Partitions func(*planner.Scan) string // if set, adds the column "partitions" with its results
+	Change     Change
+}
+
+// A Change describes the UPDATE or DELETE whose search is explained. It is zero for a query.
+type Change struct {
+	Verb   string
+	Tables []*planner.Table
+}
+
 // Explain returns the rows of EXPLAIN for a plan. ctx is used to read const tables; if it is nil, nothing is evaluated.
-// The flag `extended` adds the column "filtered". The callback `parts` returns the names of the partitions that a scan reads; if it is
-// nil, the column "partitions" is omitted.
-func Explain(ctx *eval.Context, plan *planner.Query, extended bool, parts func(*planner.Scan) string) (rows [][]values.Value) {
-	e := &explainer{frame: ctx, partitionNames: parts, explained: map[*planner.Query]bool{}}
+func Explain(ctx *eval.Context, plan *planner.Query, o ExplainOptions) (rows [][]values.Value) {
+	e := &explainer{frame: ctx, partitionNames: o.Partitions, explained: map[*planner.Query]bool{}}
 	e.explainQuery(plan, "SIMPLE", "PRIMARY")
 	if len(e.rows) > 1 && e.nested {
 		for i := range e.rows {
@@ -41,8 +55,8 @@ func Explain(ctx *eval.Context, plan *planner.Query, extended bool, parts func(*
 	}
 	slices.SortStableFunc(e.rows, func(a, b explainRow) int { return explainOrder(a.id) - explainOrder(b.id) })
 	for i := range e.rows {
-		row := e.rows[i].toValues(extended)
-		if parts != nil {
+		row := e.rows[i].toValues(&o)
+		if o.Partitions != nil {
 			row = slices.Insert(row, 3, stringOrNull(e.rows[i].partitions))
 		}
 		rows = append(rows, row)
@@ -67,7 +81,10 @@ func stringOrNull(t string) values.Value {
 	return stringValue(t)
 }
 
-func (l *explainRow) toValues(extended bool) []values.Value {
+func (l *explainRow) toValues(o *ExplainOptions) []values.Value {
+	if slices.Contains(o.Change.Tables, l.scanned) {
+		l.selectType = strings.ToUpper(o.Change.Verb)
+	}
 	id, rows := values.OfInt(int64(l.id)), values.OfInt(l.rows)
 	if l.id == 0 {
 		id = values.Value{}
@@ -79,12 +96,17 @@ func (l *explainRow) toValues(extended bool) []values.Value {
 	if l.emptyRef {
 		row[7] = values.OfString([]byte{})
 	}
-	if extended {
+	if o.Filtered {
 		filtered := values.OfDouble(100)
 		if l.rows < 0 {
 			filtered = values.Value{}
+		} else if o.Estimates {
+			filtered = values.OfDouble(l.filtered)
 		}
 		row = append(row, filtered)
+	}
+	if o.Estimates && l.extra == nil {
+		return append(row, values.Value{})
 	}
 	return append(row, stringValue(strings.Join(l.extra, "; ")))
 }
@@ -304,7 +326,10 @@ func (e *explainer) explainNested(q *planner.Query, kind string) {
 // explainTable describes the access path of one scan.
 func explainTable(op *planner.Scan) explainRow {
 	t, a := op.Table, &op.Access
-	l := explainRow{table: t.Alias, accessType: "ALL", rows: int64(math.Round(a.Rows))}
+	l := explainRow{table: t.Alias, accessType: "ALL", rows: int64(math.Round(a.Rows)), scanned: t, filtered: 100}
+	if a.Rows > max(op.EstimatedRows(), 1) && len(op.Filter) > 0 {
+		l.filtered *= op.EstimatedRows() / a.Rows
+	}
 	if t.Derived != nil {
 		l.table = fmt.Sprintf("<derived%d>", t.Derived.Selects[0].Number)
 		return l

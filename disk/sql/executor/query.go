@@ -221,7 +221,7 @@ func (r *selectRun) run() {
 	ctx, s := r.ctx, r.s
 	r.top = r.limit.rowsNeeded()
 	if r.distinctOp != nil {
-		r.distinct = newDistinctSet(itemTypes(s))
+		r.distinct = newDistinctSet(ctx, itemTypes(s))
 		defer r.distinct.releaseBlock(r.distinct.useBlock())
 	}
 	if r.sortOp != nil {

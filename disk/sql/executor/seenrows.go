@@ -38,7 +38,7 @@ func newSeenRows(ctx *eval.Context, columns []planner.Column) *seenRows {
 			}
 		}
 	}
-	s.first = newDistinctSet(types)
+	s.first = newDistinctSet(ctx, types)
 	return s
 }
 

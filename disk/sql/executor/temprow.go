@@ -2,7 +2,6 @@ package executor
 
 import (
 	"bytes"
-	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -17,34 +16,38 @@ func EncodeTempRow(ctx *eval.Context, t *disk.Table, row []values.Value, from []
 		if row[i].IsNull() {
 			continue
 		}
-		v := ctx.ParseDateResult(mergedBitsAsNumber(row[i], from[i].Type), from[i].Type)
-		if v.IsNull() {
-			continue
-		}
-		switch to := t.Columns[i].Type; {
-		case from[i].Type.Column == disk.TypeBit && to != disk.TypeBit && !to.IsBlob(), // other column types store a BIT as a number
-			from[i].Type.Zerofill && (t.Columns[i].IsText() || to == disk.TypeVarChar) && !to.IsBlob() && from[i].Type.Class() == values.ClassInt:
-			v = v.AsInteger()
-			plain := *from[i].Type
-			plain.Zerofill = false
-			from = slices.Clone(from)
-			from[i].Type = &plain
-		case v.Kind == values.Time && to == disk.TypeDateTime2:
-			v = ctx.ToFractional(&v, values.DateTime, disk.FractionMax)
-		case v.Kind == values.Time && to == disk.TypeDateTime: // a time of the current day
-			v = ctx.ToFractional(&v, values.DateTime, 0)
-		case (v.Kind == values.Date || v.Kind == values.Time) && from[i].Type.HasDate() && from[i].Type.Merged && to.IsString(): // the value keeps its own format
-			v = values.OfString(v.Text(nil))
-		case from[i].Type.Column == disk.TypeDateTime && t.Columns[i].Type.IsString(): // formatted as a DATETIME column would return it
-			v = truncateToSeconds(v)
-		}
-		value, err := ctx.EncodeTempValue(&v, from[i].Type, &t.Columns[i])
+		value, err := encodeTempColumn(ctx, nil, row[i], from[i].Type, &t.Columns[i])
 		if err != nil {
 			return nil, err
 		}
 		stored[i] = value
 	}
 	return stored, nil
+}
+
+// encodeTempColumn is EncodeTempRow for one value. It writes to the empty buffer dst, which may be nil.
+func encodeTempColumn(ctx *eval.Context, dst []byte, v values.Value, from *values.Type, c *disk.Column) ([]byte, error) {
+	v = ctx.ParseDateResult(mergedBitsAsNumber(v, from), from)
+	if v.IsNull() {
+		return nil, nil
+	}
+	switch to := c.Type; {
+	case from.Column == disk.TypeBit && to != disk.TypeBit && !to.IsBlob(), // other column types store a BIT as a number
+		from.Zerofill && (c.IsText() || to == disk.TypeVarChar) && !to.IsBlob() && from.Class() == values.ClassInt:
+		v = v.AsInteger()
+		plain := *from
+		plain.Zerofill = false
+		from = &plain
+	case v.Kind == values.Time && to == disk.TypeDateTime2:
+		v = ctx.ToFractional(&v, values.DateTime, disk.FractionMax)
+	case v.Kind == values.Time && to == disk.TypeDateTime: // a time of the current day
+		v = ctx.ToFractional(&v, values.DateTime, 0)
+	case (v.Kind == values.Date || v.Kind == values.Time) && from.HasDate() && from.Merged && to.IsString(): // the value keeps its own format
+		v = values.OfString(v.Text(nil))
+	case from.Column == disk.TypeDateTime && c.Type.IsString(): // formatted as a DATETIME column would return it
+		v = truncateToSeconds(v)
+	}
+	return ctx.EncodeTempValue(dst, &v, from, c)
 }
 
 // mergedBitsAsNumber converts the BIT result of a numeric IF or CASE into the number that a temporary table

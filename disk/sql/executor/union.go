@@ -23,7 +23,7 @@ func runUnion(ctx *eval.Context, q *planner.Query, each func([]values.Value) boo
 	for i := range q.Columns {
 		types[i] = q.Columns[i].Type
 	}
-	last, seen := lastDistinctSelect(q), newDistinctSet(types)
+	last, seen := lastDistinctSelect(q), newDistinctSet(ctx, types)
 	out := func(row []values.Value) bool { return limit.emit(row, each) }
 	common := make([]values.Value, len(types))
 	more := true

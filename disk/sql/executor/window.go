@@ -14,6 +14,7 @@ type windowBuffer struct {
 	*selectRun
 	passes *window.Run
 	slots  []int // the elements of eval.Context.Aggregates that belong to a row
+	wanted int   // rows that LIMIT still needs; 0 or less: all
 	packed []byte
 	rows   unpackedRows
 }
@@ -21,6 +22,9 @@ type windowBuffer struct {
 func (r *selectRun) newWindowBuffer() *windowBuffer {
 	w := &windowBuffer{selectRun: r, slots: r.s.GroupSlots()}
 	w.passes = window.NewRun(r.ctx, r.s.Windows, w.emit)
+	if r.s.LimitPrecedesWindows() {
+		w.wanted = r.top
+	}
 	return w
 }
 
@@ -36,7 +40,8 @@ func (w *windowBuffer) add() bool {
 		w.packed = ctx.Aggregates[slot].AppendEncoded(w.packed)
 	}
 	w.packed = appendPackedRows(w.packed, ctx, w.s.Tables)
-	return w.passes.Add(w.packed)
+	w.wanted--
+	return w.passes.Add(w.packed) && w.wanted != 0
 }
 
 // finish computes the window functions, and passes the rows on to the select list.

@@ -1,8 +1,8 @@
 package functions
 
 import (
-	"bytes"
 	"errors"
+	"math"
 	"regexp"
 
 	"github.com/pandabeardb/panda/disk"
@@ -169,22 +169,24 @@ var numberSyntaxes = map[values.Class]struct {
 // convert stores a JSON value in the column. Any loss other than rounding is an error.
 func (c *jsonColumn) convert(ctx *eval.Context, doc jsondoc.Value) ([]byte, error) {
 	to := values.TypeOf(c.stored)
-	v, t := ctx.Session.OfJSON(nil, doc), values.JSONType(false)
-	switch {
-	case doc.Kind() == jsondoc.Null:
+	v, t := values.Value{}, values.JSONType(false)
+	switch kind := doc.Kind(); {
+	case kind == jsondoc.Null:
 		return nil, nil
 	case to.Column == disk.TypeJSON:
+		v = ctx.Session.OfJSON(nil, doc)
 	case doc.IsContainer():
 		return nil, errno.New(errno.WrongJSONTableValue, c.Name)
-	case to.IsTemporal(): // the Z of ISO 8601 is ignored
-		v, t.Column = values.OfString(bytes.TrimSuffix(ctx.Session.AppendUnquoted([]byte{}, doc), []byte("Z"))), disk.TypeLongBlob
-	case to.Class() == values.ClassString && doc.Kind() == jsondoc.Opaque:
+	case to.IsTemporal():
+		v, t.Column = values.OfString(zoneName.ReplaceAll(ctx.Session.AppendUnquoted([]byte{}, doc), []byte("$1"))), disk.TypeLongBlob
+	case to.Class() == values.ClassString && kind == jsondoc.Opaque:
 		v, t.Column, t.Collation = values.OfString(doc.Bytes()), disk.TypeLongBlob, collation.Binary
 	case to.Class() == values.ClassString:
 		v, t.Column = values.OfString(ctx.Session.AppendUnquoted([]byte{}, doc)), disk.TypeLongBlob
-	case doc.Kind() == jsondoc.String || doc.Kind() > jsondoc.Bool:
-		if syntax := numberSyntaxes[to.Class()]; doc.Kind() != jsondoc.String || !syntax.pattern.Match(doc.Bytes()) {
-			return nil, errno.New(errno.InvalidJSONValueForCast, syntax.name, c.Name, 1)
+	default:
+		var ok bool
+		if v, ok = numberOfJSON(ctx, doc, to.Class()); !ok {
+			return nil, errno.New(errno.InvalidJSONValueForCast, numberSyntaxes[to.Class()].name, c.Name, 1)
 		}
 	}
 	stored, problem, err := values.Store(nil, &v, &t, c.stored, disk.FormIndex, ctx.Session.StoreOptions())
@@ -192,4 +194,26 @@ func (c *jsonColumn) convert(ctx *eval.Context, doc jsondoc.Value) ([]byte, erro
 		return values.PadBinary(c.stored, stored), err
 	}
 	return nil, errno.New(errno.JSONTableValueOutOfRange, c.Name)
+}
+
+// zoneName matches a time that ends in Z, UTC or the like. As in MySQL, the name is ignored.
+var zoneName = regexp.MustCompile(`(:[\d.]+) ?[A-Z]+$`)
+
+// numberOfJSON prepares a JSON scalar for a numeric column.
+func numberOfJSON(ctx *eval.Context, doc jsondoc.Value, class values.Class) (v values.Value, ok bool) {
+	switch kind := doc.Kind(); {
+	case kind == jsondoc.Int:
+		return values.OfInt(doc.Int()), true
+	case kind == jsondoc.Double && class == values.ClassInt:
+		return values.OfDouble(math.RoundToEven(doc.Double())), true
+	case kind != jsondoc.String:
+		return ctx.Session.OfJSON(nil, doc), kind <= jsondoc.Bool
+	case class == values.ClassDouble && len(doc.Bytes()) == 0:
+		return values.OfDouble(0), true
+	}
+	if v = values.OfString(doc.Bytes()); class == values.ClassInt { // BIT would store the characters
+		d := v.Decimal()
+		v = values.OfDecimal(&d)
+	}
+	return v, numberSyntaxes[class].pattern.Match(doc.Bytes())
 }

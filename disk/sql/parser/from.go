@@ -70,8 +70,8 @@ func (p *parser) parseJoins(left ast.TableRef) ast.TableRef {
 		case lexer.StraightJoin:
 			p.Next()
 			j.Straight, j.Right = true, p.parseTableFactor()
-			if p.Accept(lexer.On) {
-				j.On = p.parseExpr()
+			if p.standard || p.Is(lexer.On) {
+				p.parseJoinCondition(j)
 			}
 		case lexer.Natural:
 			p.parseNaturalJoin(j)
@@ -140,6 +140,8 @@ func (p *parser) parseNaturalJoin(j *ast.Join) {
 	if side := p.AcceptOne(lexer.Left, lexer.Right); side != 0 {
 		p.Accept(lexer.Outer)
 		j.Outer, j.Swapped = true, side == lexer.Right
+	} else if p.standard {
+		p.Accept(lexer.Inner)
 	}
 	p.Expect(lexer.Join)
 	j.Right = p.parseTableFactor()
@@ -164,8 +166,10 @@ func (p *parser) parseOuterJoin(j *ast.Join) {
 		p.Enter()
 		j.Right = p.parseJoins(j.Right)
 		p.Leave()
-		p.Expect(lexer.On)
-		j.On = p.parseExpr()
+		if !p.Is(lexer.On) && !(p.standard && p.Is(lexer.Using)) {
+			p.Fail()
+		}
+		p.parseJoinCondition(j)
 	}
 	swapRightJoin(j)
 }

@@ -411,21 +411,7 @@ func (p *parser) parseHandlerMove(s *ast.Handler) {
 // parseDescribe parses DESCRIBE table and EXPLAIN SELECT. The two keywords are synonyms.
 func (p *parser) parseDescribe() ast.Statement {
 	p.Next()
-	e := &ast.Explain{}
-	if p.Peek() == '=' && p.acceptTerm("format") {
-		p.Next()
-		if format := lexer.Upper(p.ParseIdentifierOrString()); format != "TRADITIONAL" {
-			p.FailWithCode(errno.NotSupportedYet, "EXPLAIN FORMAT="+format)
-		}
-	}
-	if p.precedesQuery() || p.Peek() == '(' {
-		e.Extended, e.Partitions, e.Analyze = p.Is(lexer.Extended), p.Is(lexer.Partitions), p.Is(lexer.Analyze)
-		if e.Extended || e.Partitions || e.Analyze {
-			p.Next()
-		}
-	}
-	if p.atQuery() || p.Is('(') {
-		e.Query = p.parseQuery()
+	if e := p.parseExplain(); e != nil {
 		return e
 	}
 	d := &ast.Describe{Table: p.parseTableName()}

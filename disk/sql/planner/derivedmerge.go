@@ -181,7 +181,7 @@ func (v *storedValue) Eval(ctx *eval.Context) values.Value {
 	}
 	stored, problem, err := values.Store(ctx.Buffer(numberBytes+len(value.Bytes())), &value, v.of.Type(), v.column.Definition, disk.FormIndex, ctx.Session.StoreOptions())
 	if problem.Code != 0 {
-		stored, err = ctx.EncodeTempValue(&value, v.of.Type(), v.column.Definition)
+		stored, err = ctx.EncodeTempValue(nil, &value, v.of.Type(), v.column.Definition)
 	}
 	if err != nil {
 		ctx.Fail(err)

@@ -37,6 +37,7 @@ type commonTableKey struct{ viewDepth, number int }
 
 // enterQuery makes a query the site of the definitions that follow. It returns the previous site, for leaveQuery.
 func (p *Planner) enterQuery(q *ast.Query, plan *Query, outer *scope) (before definitionSite) {
+	plan.Standard = q.Standard
 	before, p.site = p.site, definitionSite{query: plan, outer: outer, standard: q.Standard}
 	for _, d := range q.With {
 		*p.siteOf(d.Common) = p.site

@@ -356,3 +356,15 @@ func (c *ModifyPlan) DeleteTargets(q *ast.Delete) ([]*Table, error) {
 	}
 	return tables, nil
 }
+
+// AsQuery returns the search for the rows as a query that selects the new values, for EXPLAIN.
+func (c *ModifyPlan) AsQuery() *Query {
+	s := *c.Select
+	s.Number, s.Root = 1, &Project{over(s.Root, s.Root.EstimatedRows())}
+	for _, set := range c.Assignments {
+		if set.Value != nil {
+			s.Items = append(s.Items, Item{Expr: set.Value})
+		}
+	}
+	return &Query{Selects: []*Select{&s}}
+}

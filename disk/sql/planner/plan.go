@@ -72,6 +72,7 @@ type Query struct {
 	Selects  []*Select
 	All      []bool // ALL before Selects[i]
 	Operator ast.SetOperator
+	Standard bool // see ast.Query.Standard
 	// Recursion or JSON, if set, computes the rows of a derived table in place of Selects.
 	Recursion *Recursion
 	JSON      *functions.JSONTable

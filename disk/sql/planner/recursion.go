@@ -22,6 +22,9 @@ type Recursion struct {
 // workingRows is the assumed number of rows that a round adds.
 const workingRows = 10
 
+// parameterBytes is the length of a column whose anchor is a string parameter. It must not depend on the bound value.
+const parameterBytes = 65532
+
 func (p *Planner) planRecursion(r *ast.DerivedTable, outer *scope) (_ *Table, err error) {
 	q, anchors := r.Query, r.Common.Anchors
 	recursion := &Recursion{Distinct: !q.All[len(q.All)-1]}
@@ -78,6 +81,9 @@ func recursiveTableDefinition(anchor *Query, name string) *disk.Table {
 		c := &t.Columns[i]
 		if c.Flags |= disk.FlagNullable; c.Type == disk.TypeLong && anchor.Columns[i].Type.Column == disk.TypeLongLong {
 			c.Type = disk.TypeLongLong
+		}
+		if _, bound := anchor.Selects[0].Items[i].Expr.(*eval.Parameter); bound && c.Type == disk.TypeVarChar {
+			c.Length = parameterBytes
 		}
 		if c.Type == disk.TypeLongLong && anchor.Columns[i].Table == nil {
 			c.Length = eval.IntDigits - 1 // later rows may have more digits

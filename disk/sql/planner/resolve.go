@@ -285,7 +285,7 @@ func (t *Table) matchesName(schema, name string) bool {
 	if t.Alias != name {
 		return false
 	}
-	return schema == "" || t.Source != nil && strings.EqualFold(t.Source.Schema, schema)
+	return schema == "" || t.Source == nil && t.Derived != nil && t.Derived.Standard || t.Source != nil && strings.EqualFold(t.Source.Schema, schema)
 }
 
 // The method Sought is like Subquery, for the subquery of an IN predicate. MySQL 5.5 turns the subquery's select list

@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -9,7 +11,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/functions"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/disk/sql/window"
-	"slices"
 )
 
 // resultColumns returns the result columns of a SELECT.
@@ -144,6 +145,17 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 // TempColumnDefinition defines the temporary table column for result column i. A computed number gets the smallest
 // type that holds its digits.
 func (q *Query) TempColumnDefinition(i int) disk.Column {
+	c := q.tempColumnOf55(i)
+	if q.Standard && c.Type.IsBlob() && c.IsText() && (q.Union != nil || q.Columns[i].Table == nil) {
+		if larger, prefix := smallestBlobType(q.Columns[i].Type.ByteLength()); prefix > c.Length {
+			c.Type, c.Length = larger, prefix
+		}
+	}
+	return c
+}
+
+// tempColumnOf55 is TempColumnDefinition as in MySQL 5.5, whose TEXT columns count one byte for each character.
+func (q *Query) tempColumnOf55(i int) disk.Column {
 	c := &q.Columns[i]
 	t := *c.Type
 	if c.Table != nil || q.Union != nil {
@@ -365,6 +377,9 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 		if plan.Columns[i].Type, err = functions.UnionType(p.Session, types); err != nil {
 			return err
 		}
+		if err := plan.checkConstantsFit(p.Session, i); err != nil {
+			return err
+		}
 		if p.comparedSubquery == q {
 			keepMemberValues(plan.Columns[i].Type, types)
 		} else if q.Standard && !p.Session.Personality.NestsQueryExpressions() { // no client of 5.5 expects clipped values here
@@ -388,6 +403,25 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 	}
 	plan.Limit, err = s.compileLimit(q.Limit)
 	return err
+}
+
+// checkConstantsFit rejects a string that would lose characters in the character set of a UNION's column.
+func (q *Query) checkConstantsFit(session *eval.Session, column int) error {
+	to := q.Columns[column].Type
+	for _, s := range q.Selects {
+		e := s.Items[column].Expr
+		from := e.Type()
+		if !q.Standard || from.Collation == to.Collation || from.Coercibility != values.CoercibilityCoercible || !expressions.IsPlainConstant(e) {
+			continue
+		}
+		if v, ok := eval.ConstantValue(session, e); ok && v.Kind == values.String {
+			if _, exact := values.ConvertCharset(nil, v.Bytes(), from.Collation, to.Collation); !exact {
+				united := eval.Expression(eval.NewLiteral(values.Value{}, *to))
+				return eval.IllegalMixError("UNION", []*eval.Expression{&e, &united})
+			}
+		}
+	}
+	return nil
 }
 
 // MinMaxColumn returns the table column of which result column i is the MIN or MAX, or nil.

@@ -295,9 +295,27 @@ func (s *Select) sortBeforeWindows(session *eval.Session) error {
 // hideOutputClauses hides DISTINCT, ORDER BY and LIMIT from the optimizer until the returned function is called.
 // Window functions need all joined rows, and return them in another order.
 func (s *Select) hideOutputClauses() (restore func()) {
+	if s.onlyNumbersRows() {
+		return func() {}
+	}
 	distinct, order, limit := s.Distinct, s.Order, s.Limit
 	s.Distinct, s.Order, s.Limit, s.rowGoal = false, nil, nil, 0
 	return func() { s.Distinct, s.Order, s.Limit = distinct, order, limit }
+}
+
+// onlyNumbersRows reports whether all window functions are ROW_NUMBER() OVER (), and each joined row gives a result row.
+func (s *Select) onlyNumbersRows() bool {
+	for _, p := range s.Windows {
+		if slices.ContainsFunc(p.Functions, func(f *window.Function) bool { return f.Name != "row_number" || len(p.Keys) > 0 }) {
+			return false
+		}
+	}
+	return !s.Grouped && !s.Distinct && !s.CalcFoundRows && len(s.Having) == 0
+}
+
+// LimitPrecedesWindows reports whether the window functions need only the rows up to the LIMIT.
+func (s *Select) LimitPrecedesWindows() bool {
+	return s.onlyNumbersRows() && (len(s.Order) == 0 || s.OrderedByIndex)
 }
 
 // GroupSlots returns the elements of eval.Context.Aggregates that are set for each group or row before the window

@@ -369,15 +369,20 @@ func (g *Checker) checkExplain(q *ast.Explain) error {
 	if err := g.checkSelect(q.Query); err != nil {
 		return err
 	}
+	if q.Change != nil {
+		if err := g.CheckStatement(q.Change); err != nil {
+			return err
+		}
+	}
 	isUnreadable := func(t *ast.TableName) bool {
 		return g.ownsTable(t.Schema, t.Name) || g.requireOnAnyColumn(accounts.Select, t) != nil
 	}
 	hidesTables := func(t *ast.TableName) bool {
 		schema := g.resolveSchema(t.Schema)
 		all, _ := g.OnTable(schema, t.Name)
-		return all&accounts.ShowView == 0 && !isUnreadable(t) && ast.Find(g.ViewQuery(schema, t.Name), isUnreadable)
+		return all&accounts.ShowView == 0 && (q.Change != nil || !isUnreadable(t)) && ast.Find(g.ViewQuery(schema, t.Name), isUnreadable)
 	}
-	if ast.Find(q.Query, hidesTables) {
+	if ast.Find(q, hidesTables) {
 		return errno.New(errno.ViewNoExplain)
 	}
 	return nil

@@ -2,6 +2,7 @@ package window
 
 import (
 	"math"
+	"strconv"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -28,6 +29,17 @@ func rowCount(v *values.Value) (n int, ok bool) {
 	return int(min(v.Uint64(), rowCountMax)), v.Kind == values.Uint || v.Kind == values.Int && v.Int() >= 0
 }
 
+// evalOffset evaluates an offset or count. Some drivers bind every integer as a DOUBLE or a string.
+func evalOffset(ctx *eval.Context, e eval.Expression) values.Value {
+	v := e.Eval(ctx)
+	if _, bound := e.(*eval.Parameter); bound && (v.Kind == values.Double || v.Kind == values.String) {
+		if n, err := strconv.ParseInt(string(v.Text(nil)), 10, 64); err == nil {
+			return values.OfInt(n)
+		}
+	}
+	return v
+}
+
 // newEdge returns a function that finds a bound. With past = 1, it finds the row after the bound.
 func (p *partition) newEdge(w *Window, b *Bound, past int) func() int {
 	switch {
@@ -40,7 +52,7 @@ func (p *partition) newEdge(w *Window, b *Bound, past int) func() int {
 	case b.Kind == ast.CurrentRow:
 		return func() int { return p.peerEdge(past) }
 	}
-	offset := b.Offset.Eval(p.ctx)
+	offset := evalOffset(p.ctx, b.Offset)
 	distance, integral := rowCount(&offset)
 	if offset.IsNull() || offset.Double() < 0 || w.Rows && !integral {
 		p.ctx.Fail(errno.New(errno.WindowFrameIllegal, w.Name))

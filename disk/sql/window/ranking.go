@@ -40,7 +40,7 @@ func (p *partition) evalCount(f *Function, lowest int) int {
 	if f.count == nil {
 		return 1
 	}
-	v := f.count.Eval(p.ctx)
+	v := evalOffset(p.ctx, f.count)
 	n, ok := rowCount(&v)
 	if !ok || n < lowest {
 		p.ctx.Fail(errno.New(errno.WrongArguments, f.Name))

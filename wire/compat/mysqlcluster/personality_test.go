@@ -28,6 +28,8 @@ func TestClusterHasOnePersonality(t *testing.T) {
 	for _, n := range c.Nodes[1:3] {
 		persist(t, n, "REPLACE shop.t VALUES (1, 'a')")
 		expect(t, n, "SELECT CONCAT_WS(' ', @@panda_mysql_version, COLLATION(s)) FROM shop.t", "8.4 utf8mb4_general_ci")
+		persist(t, n, "WITH c AS (SELECT id, RANK() OVER () r FROM shop.t) UPDATE shop.t JOIN c USING (id) SET s = r") // c is in no shard
+		expect(t, n, "WITH RECURSIVE c (k) AS (SELECT 0 UNION SELECT 1 FROM c) SELECT s FROM c, LATERAL (SELECT s FROM shop.t WHERE id = k) l", "1")
 		expect(t, n, "SELECT constraint_name FROM information_schema.check_constraints", "t_chk_1")
 		expect(t, n, "SELECT variable_value FROM performance_schema.global_variables WHERE variable_name = 'panda_mysql_version'", "8.4")
 	}
