@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/disk/sql/window"
@@ -80,6 +81,9 @@ func (w *treeWriter) describeWindows(passes []*window.Pass) string {
 				keys = append(keys, planner.SortKey{Expr: k.Expr, Descending: k.Descending})
 			}
 			text += " sorted by " + w.formatKeys(keys)
+		}
+		if p.RankMax != nil {
+			text += ", up to rank " + w.formatExpressions("", []eval.Expression{p.RankMax})
 		}
 		parts = append(parts, text)
 	}

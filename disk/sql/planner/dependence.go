@@ -252,6 +252,7 @@ func (d *dependence) followDerived(t *Table, alwaysPresent bool) {
 	}
 	inner := d.derived[t]
 	if inner == nil {
+		sel.nest.simplifyOuterJoins()
 		inner = newDependence(sel)
 		d.derived[t] = inner
 	}

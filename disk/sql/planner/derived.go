@@ -52,7 +52,7 @@ func (p *Planner) materializeAll(q *ast.Query) error {
 		return err
 	}
 	if all[0].Query.Query.Standard { // see planInPlace
-		if len(named) > mergeTablesMax {
+		if p.hasManyTables = len(named) > mergeTablesMax; p.hasManyTables {
 			p.mergeable = nil
 		}
 		p.materialized = map[*ast.DerivedTable]*Table{}

@@ -32,7 +32,7 @@ type derivedColumn struct {
 // the inner side of an outer join, or is read with locks. Nor can it be merged under ROLLUP, which can set only real
 // columns to NULL.
 func (p *Planner) allowMerges(q *ast.Query) {
-	if p.Lock != disk.LockNone || p.QualifyNames || p.Session.Limits.Unoptimized || p.assigned.changesVariables() {
+	if !p.mayMerge() {
 		return
 	}
 	var visit func(from ast.TableRef)
@@ -55,6 +55,42 @@ func (p *Planner) allowMerges(q *ast.Query) {
 			visit(s.From)
 		}
 	}
+}
+
+func (p *Planner) mayMerge() bool {
+	return p.Lock == disk.LockNone && !p.QualifyNames && !p.Session.Limits.Unoptimized && !p.assigned.changesVariables()
+}
+
+// canMergeColumns reports whether a derived table or view can be merged because it computes no column. Its columns then
+// behave like those of a table, also in subqueries and outer joins.
+func (s *scope) canMergeColumns(t *Table) bool {
+	p, q := s.planner, t.Derived
+	if !s.mergesColumns || q.isOptimized() || !p.onlyQueries || !p.mayMerge() || p.hasManyTables || p.tables > mergeTablesMax || !t.canMerge() {
+		return false
+	}
+	for i, item := range q.Selects[0].Items {
+		if c, ok := item.Expr.(*eval.Column); !ok || c.Definition.Type != t.Table.Columns[i].Type {
+			return false
+		}
+	}
+	return !q.hasVolatileRows()
+}
+
+// roughCost returns the cost of a query or, if it is not optimized yet, the cost of scanning its tables.
+func (q *Query) roughCost() (cost float64) {
+	if q.isOptimized() {
+		return q.cost()
+	}
+	for _, s := range q.Selects {
+		for _, t := range s.Tables {
+			if t.Derived != nil {
+				cost += t.Derived.roughCost()
+			} else {
+				cost += t.estimatedRows() * scanRowCost
+			}
+		}
+	}
+	return cost
 }
 
 // mixesColumnsAndAggregates reports whether a SELECT without GROUP BY selects both columns and aggregates. If no row
@@ -98,7 +134,7 @@ func aggregatesInSubquery(s *ast.Select) (found bool) {
 // merging.
 func (t *Table) canMerge() bool {
 	q, s := t.Derived, t.Derived.Selects[0]
-	if q.Union != nil || s.join == nil || s.Grouped || s.Windows != nil || s.Distinct || s.straight || s.Limit != nil || len(s.Order)+len(s.Having) > 0 || q.cost() < mergeCostMin ||
+	if q.Union != nil || len(s.Tables) == 0 || s.Grouped || s.Windows != nil || s.Distinct || s.straight || s.Limit != nil || len(s.Order)+len(s.Having) > 0 || q.roughCost() < mergeCostMin ||
 		s.anyExpression(volatileOrAssigns) || slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.Lock != disk.LockNone }) {
 		return false
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // In the standard grammar a derived table can refer to enclosing queries, so it is planned where FROM names it. If it
-// turns out to be independent, it is merged or executed at once.
+// turns out to be independent, it is merged, or executed before the SELECT around it is optimized; see pushdown.go.
 
 // A Refill says when the rows of a derived table become stale.
 type Refill uint8
@@ -29,6 +29,7 @@ type definitionSite struct {
 	query    *Query
 	outer    *scope // the scope around the query
 	standard bool   // see ast.Query.Standard
+	single   bool   // the table has no other reference
 	first    *Table // of a common table expression: the reference whose rows later references share
 }
 
@@ -39,8 +40,19 @@ type commonTableKey struct{ viewDepth, number int }
 func (p *Planner) enterQuery(q *ast.Query, plan *Query, outer *scope) (before definitionSite) {
 	plan.Standard = q.Standard
 	before, p.site = p.site, definitionSite{query: plan, outer: outer, standard: q.Standard}
+	if q.With == nil {
+		return before
+	}
+	references := map[int]int{}
+	for _, use := range ast.CollectDerivedTables(nil, q, nil) {
+		if c := use.Query.Common; c != nil {
+			references[c.Number]++
+		}
+	}
 	for _, d := range q.With {
-		*p.siteOf(d.Common) = p.site
+		site := p.siteOf(d.Common)
+		*site = p.site
+		site.single = references[d.Common.Number] == 1
 	}
 	return before
 }
@@ -67,15 +79,12 @@ func (s *scope) resolveDerived(r *ast.DerivedTable, in *joinNest) (_ fromNames, 
 	case r.Common != nil:
 		t, err = s.planInPlace(r, p.siteOf(r.Common))
 	case r.Query.Standard || p.viewDepth > 0:
-		t, err = s.planInPlace(r, &definitionSite{query: p.site.query, outer: s.outer})
+		t, err = s.planInPlace(r, &definitionSite{query: p.site.query, outer: s.outer, single: true})
 	default:
 		t, err = p.planDerivedTable(r, nil)
 	}
 	if err != nil {
 		return fromNames{}, err
-	}
-	if t.mergedColumns != nil {
-		return s.mergeDerived(t, in)
 	}
 	return s.addTable(t, in)
 }
@@ -85,7 +94,7 @@ func (s *scope) planInPlace(r *ast.DerivedTable, site *definitionSite) (*Table, 
 	p, outer := s.planner, site.outer
 	if first := site.first; first != nil && (!p.QualifyNames || p.viewDepth > 0) {
 		s.inheritReferences(first.Derived, site.outer)
-		return p.newTable(&Table{Alias: r.Alias, Derived: first.Derived, Table: first.Table, Materialized: first.Materialized, Refill: first.Refill, SharesRowsOf: first})
+		return p.newTable(&Table{Alias: r.Alias, Derived: first.Derived, Table: first.Table, Refill: first.Refill, SharesRowsOf: first, deferred: &deferral{}})
 	}
 	if r.Lateral {
 		outer = &scope{planner: p, outer: s.outer, clause: clauseFrom, tables: s.tables, baseTables: s.baseTables, privilege: Read}
@@ -95,18 +104,24 @@ func (s *scope) planInPlace(r *ast.DerivedTable, site *definitionSite) (*Table, 
 		return nil, err
 	}
 	q := t.Derived
+	t.deferred = &deferral{shared: !site.single || q.hasVolatileRows()}
 	switch s.inheritReferences(q, site.outer); {
 	case q.OuterTables.Intersects(s.ownTables()):
 		t.Refill = RefillPerScan
 	case q.isCorrelated():
 		t.Refill, site.query.Dependents = RefillPerRun, append(site.query.Dependents, t)
-	case p.mergeable[r] && !r.IsOperand && t.canMerge() && !q.hasVolatileRows():
+	case !r.IsOperand && (p.mergeable[r] && t.canMerge() && !q.hasVolatileRows() || s.canMergeColumns(t)):
 		t.mergedColumns = make([]eval.Expression, len(t.Table.Columns))
 		return t, nil
-	case p.Materialize != nil && p.viewDepth == 0 && p.denied == nil:
-		t.Materialized, err = p.Materialize(q, t.Table)
+	default:
+		t.deferred.materializes = p.viewDepth == 0
 	}
-	site.first = t
+	if t.deferred.shared {
+		site.first = t
+	}
+	if p.assigned.hasAssignments() { // (SELECT @n := 0) gives the variable its type before the select list is compiled
+		err = p.completeTable(t)
+	}
 	return t, err
 }
 
@@ -146,7 +161,7 @@ func (p *Planner) planDerivedTable(r *ast.DerivedTable, outer *scope) (*Table, e
 	case r.Common != nil && r.Common.Anchors > 0:
 		return p.planRecursion(r, outer)
 	}
-	q, err := p.planBuffered(r.Query, outer)
+	q, err := p.resolveDerivedQuery(r.Query, outer)
 	if err == nil && !r.IsOperand {
 		err = p.nameDerivedColumns(r, q.Columns)
 	}

@@ -196,6 +196,9 @@ func (p *Planner) planModify(from ast.TableRef, where ast.Expr, sets []ast.Set, 
 			t.Used[i] = true
 		}
 	}
+	if err := p.completeDerived(sel); err != nil {
+		return nil, err
+	}
 	if all.keepConditionOrder = !several; several && len(sets) > 0 {
 		c.planJoinStarts()
 	}

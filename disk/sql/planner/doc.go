@@ -80,6 +80,7 @@
 //
 // Common table expressions, nested operands of set operations and JSON_TABLE are all derived tables. derivedscope.go
 // plans them during name resolution. One that reads outer rows has a Refill, and is never hashed or treated as const.
+// pushdown.go optimizes and runs them later, with the conditions, LIMIT and columns of the SELECT that reads them.
 // recursion.go and jsontable.go plan the two kinds that compute their rows in another way.
 //
 // # Invariants

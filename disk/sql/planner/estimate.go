@@ -14,6 +14,9 @@ import (
 
 // estimatedRows returns the table's estimated row count, which is computed once.
 func (t *Table) estimatedRows() float64 {
+	if t.deferred != nil && t.Derived.Standard { // a subquery asks about an outer table
+		return defaultRowCount
+	}
 	if t.rowEstimate == 0 {
 		t.rowEstimate = t.estimateRowCount()
 	}
@@ -101,7 +104,7 @@ func (t *Table) selectivity(conditions []*predicate) float64 {
 	for _, c := range conditions {
 		if s := t.sample(); s != nil && len(s.Rows) > 0 && !c.keyOnly && t.planner.readsOnlySample(c.expr, t) {
 			sampled = append(sampled, c.expr)
-		} else if s != nil || t.Derived != nil {
+		} else if s != nil || t.Derived != nil && !slices.Contains(t.enforced, c.expr) {
 			fraction *= t.guessSelectivity(c.expr)
 		}
 	}
@@ -139,7 +142,7 @@ func (t *Table) guessSelectivity(e eval.Expression) float64 {
 			return rangeSelectivity
 		}
 		for _, side := range e.Operands() {
-			if c, ok := side.(*eval.Column); ok && c.Row == t.Number {
+			if c, ok := side.(*eval.Column); ok && c.Row == t.Number && (t.Derived == nil || !t.Derived.Standard) { // a derived table has no statistics
 				return 1 / t.distinctValues(c.Column)
 			}
 		}

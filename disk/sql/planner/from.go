@@ -120,7 +120,9 @@ func (s *scope) resolveTableName(r *ast.TableName, in *joinNest) (fromNames, err
 		}
 		return shown, err
 	default:
-		t, err = p.planViewAsDerived(source, alias)
+		if t, err = p.planViewAsDerived(source, alias); err == nil && s.canMergeColumns(t) {
+			t.mergedColumns = make([]eval.Expression, len(t.Table.Columns))
+		}
 	}
 	if err != nil {
 		return fromNames{}, err
@@ -160,6 +162,9 @@ func (t *Table) baseTables() (all TableSet) {
 
 // addTable adds a table to the scope and to a nest.
 func (s *scope) addTable(t *Table, in *joinNest) (fromNames, error) {
+	if t.mergedColumns != nil {
+		return s.mergeDerived(t, in)
+	}
 	if err := s.checkUniqueAlias(t); err != nil {
 		return fromNames{}, err
 	}
@@ -527,7 +532,7 @@ func (s *scope) rewriteAutoIsNull(made eval.Expression, e *ast.Is) (eval.Express
 func (p *Planner) planViewAsDerived(source *Source, alias string) (t *Table, err error) {
 	var q *Query
 	err = p.insideView(source, func() error {
-		q, err = p.planBuffered(source.View.Query, nil)
+		q, err = p.resolveDerivedQuery(source.View.Query, nil)
 		return err
 	})
 	if err != nil {
@@ -538,5 +543,5 @@ func (p *Planner) planViewAsDerived(source *Source, alias string) (t *Table, err
 			q.Columns[i].Name = name
 		}
 	}
-	return p.newTable(&Table{Alias: alias, Source: source, Derived: q, Table: q.tempTableDefinition(source.Name)})
+	return p.newTable(&Table{Alias: alias, Source: source, Derived: q, Table: q.tempTableDefinition(source.Name), deferred: &deferral{}})
 }

@@ -23,9 +23,13 @@ func markOuterJoined(tables []*Table) {
 					v.reads[i].Add(v.first)
 				}
 			}
+		}
+		if t.mergedView != nil || t.mergedColumns != nil {
+			below := t.baseTables()
 			for _, base := range t.planner.byNumber {
-				base.OuterJoined = base.OuterJoined || v.tables.Has(base.Number)
+				base.OuterJoined = base.OuterJoined || below.Has(base.Number)
 			}
+			clear(t.mergedColumns) // USING may have compiled some as NOT NULL
 		}
 		t.OuterJoined = true
 	}

@@ -218,8 +218,10 @@ type Table struct {
 	Access          AccessPath
 	Lock            disk.LockMode
 	Wait            disk.WaitPolicy
-	MaybeNull       bool // its row may be NULL-complemented
-	OuterJoined     bool // written on the inner side of an outer join, even if that join was simplified
+	MaybeNull       bool              // its row may be NULL-complemented
+	OuterJoined     bool              // written on the inner side of an outer join, even if that join was simplified
+	deferred        *deferral         // set until completeDerived has run
+	enforced        []eval.Expression // conditions on a derived table that its query applies, too
 	hints           []ast.IndexHint
 	planner         *Planner
 	sampled         *statistics.Sample

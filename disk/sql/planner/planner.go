@@ -54,6 +54,8 @@ type Planner struct {
 	commonTables               map[commonTableKey]*definitionSite
 	recursive                  *Query // the recursion whose steps are being planned
 	nestedSearches             int
+	onlyQueries                bool // the statement is a query, not a change that contains one
+	hasManyTables              bool // see mergeTablesMax
 	usesViews                  bool
 	viewsHaveJSON              bool // a column of a merged view is JSON
 	lookups, expanded          int  // see limits.go
@@ -91,6 +93,7 @@ func (p *Planner) PlanQuery(q *ast.Query) (*Query, error) {
 	if p.assigned.statement == nil {
 		p.assigned.statement = q
 	}
+	p.onlyQueries = p.assigned.statement == q
 	if p.Materialize != nil && p.materialized == nil {
 		p.allowMerges(q)
 		if err := p.materializeAll(q); err != nil {
@@ -109,7 +112,32 @@ func procedureError(c *ast.Call) error {
 	return errno.New(errno.UnknownProcedure, c.Text)
 }
 
-func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error) {
+func (p *Planner) planQuery(q *ast.Query, outer *scope) (*Query, error) {
+	plan, err := p.resolveQuery(q, outer)
+	if err != nil {
+		return nil, err
+	}
+	return plan, p.optimizeQuery(plan)
+}
+
+// optimizeQuery builds the operators of a resolved query, unless it has them.
+func (p *Planner) optimizeQuery(q *Query) error {
+	if q.isOptimized() {
+		return nil
+	}
+	for _, s := range q.Selects {
+		if err := p.optimizeSelect(s, q); err != nil {
+			return err
+		}
+		s.planOutput()
+	}
+	return nil
+}
+
+func (q *Query) isOptimized() bool { return q.Selects[0].Root != nil }
+
+// resolveQuery resolves the names of a query, and derives its columns.
+func (p *Planner) resolveQuery(q *ast.Query, outer *scope) (plan *Query, err error) {
 	plan = &Query{All: q.All, Operator: q.Operator}
 	defer p.leaveQuery(p.enterQuery(q, plan, outer))
 	p.depth++
@@ -139,15 +167,8 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 			if s.Limit == nil { // without LIMIT, only the outer ORDER BY matters
 				s.Order = nil
 			}
-			if err := p.optimizeSelect(s, plan); err != nil {
-				return nil, err
-			}
 		}
-		err = p.planUnion(plan, q, outer)
-		for _, s := range plan.Selects {
-			s.planOutput()
-		}
-		return plan, err
+		return plan, p.planUnion(plan, q, outer)
 	}
 	if len(q.Order) > 0 || q.Limit != nil { // (SELECT …) ORDER BY …: the outer clauses apply to the SELECT
 		sel := plan.Selects[0]
@@ -165,10 +186,6 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 			}
 		}
 	}
-	if err := p.optimizeSelect(plan.Selects[0], plan); err != nil {
-		return nil, err
-	}
-	plan.Selects[0].planOutput()
 	return plan, nil
 }
 
@@ -181,6 +198,9 @@ func (q *Query) addOuterReferences(s *scope) {
 
 // optimizeSelect optimizes a SELECT of a query, and checks the result against max_join_size.
 func (p *Planner) optimizeSelect(s *Select, q *Query) error {
+	if err := p.completeDerived(s); err != nil {
+		return err
+	}
 	if s.Grouped && len(s.Order) > 0 && len(s.Having) == 0 && s.groupsAreSingleRows() && s.anyExpression(volatileOrAssigns) {
 		s.Grouped, s.Group = false, nil // as in MySQL, @n := @n + 1 then numbers the sorted rows
 	}
@@ -256,6 +276,7 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 		return nil, nil, err
 	}
 	all := sel.nest
+	s.mergesColumns = !q.ForUpdate && !q.ShareMode && !q.Rollup
 	if q.From != nil {
 		side, err := s.resolveFrom(q.From, all)
 		if err != nil {

@@ -51,6 +51,7 @@ type scope struct {
 	readsVolatileItem    bool             // it refers to a volatile item of an outer query
 	hiddenFromSubqueries bool             // subqueries do not see its tables
 	rollup               bool             // the SELECT has WITH ROLLUP, or is a view merged into such a SELECT
+	mergesColumns        bool             // the SELECT can merge a derived table that computes no column
 	mergesRows           bool             // the SELECT has DISTINCT or GROUP BY
 	rollupColumns        []string         // see rollupColumnsOf
 	rollupKeys           []*rollupKey     // see resolveRollupKeys

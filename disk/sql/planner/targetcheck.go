@@ -22,16 +22,25 @@ type viewReference struct {
 	alias  string
 }
 
-// planBuffered plans a derived table or a view that is not merged. Its rows are complete before the statement's first
+// resolveBuffered resolves a derived table or a view that is not merged. Its rows are complete before the statement's first
 // change, so the statement may change any table that is read by a subquery inside the derived table or view. That
 // does not hold if it refers to the scope `outer`.
-func (p *Planner) planBuffered(q *ast.Query, outer *scope) (*Query, error) {
+func (p *Planner) resolveBuffered(q *ast.Query, outer *scope) (*Query, error) {
 	first := len(p.subqueryTables)
-	planned, err := p.planQuery(q, outer)
+	planned, err := p.resolveQuery(q, outer)
 	for i := first; i < len(p.subqueryTables) && err == nil && !planned.isCorrelated(); i++ {
 		p.subqueryTables[i].buffered = true
 	}
 	return planned, err
+}
+
+// planBuffered is resolveBuffered followed by optimizeQuery.
+func (p *Planner) planBuffered(q *ast.Query, outer *scope) (*Query, error) {
+	plan, err := p.resolveBuffered(q, outer)
+	if err != nil {
+		return nil, err
+	}
+	return plan, p.optimizeQuery(plan)
 }
 
 // CheckTargetNotInSubquery rejects a target table that a subquery also reads, directly or through a merged view.

@@ -277,7 +277,7 @@ func (s *Select) joinsNonConstTables() bool {
 // isConst reports whether the table has at most one row by its exact count, or is read by a unique lookup on
 // constants.
 func (t *Table) isConst() bool {
-	if t.notConst || t.Refill != RefillNever {
+	if t.notConst || t.Refill != RefillNever || t.Derived != nil && !t.Derived.isOptimized() {
 		return false
 	}
 	if t.Materialized != nil {

@@ -31,6 +31,9 @@ func (a *assignments) has(name string) bool {
 // changesVariables reports whether the statement can change any user variable.
 func (a *assignments) changesVariables() bool { return a.has("") || len(a.names) > 0 }
 
+// hasAssignments reports whether the statement itself has the operator :=.
+func (a *assignments) hasAssignments() bool { return a.changesVariables() && len(a.names) > 0 }
+
 func (a *assignments) collect(e ast.Expr) {
 	switch e := e.(type) {
 	case *ast.Assign:

@@ -21,6 +21,7 @@
 //
 //   - definition.go, function.go, stored.go: windows, frames, functions and their types.
 //   - pass.go, run.go, record.go, sortkey.go: the passes and their records.
+//   - toprows.go: the first rows of each partition, for a condition such as ROW_NUMBER() <= 3 in an outer query.
 //   - partition.go, frame.go: the current row's peers and frame.
 //   - ranking.go, aggregate.go, sliding.go: the results.
 //

@@ -10,9 +10,11 @@ import (
 // A Pass computes the functions that have the same PARTITION BY and ORDER BY.
 type Pass struct {
 	Functions []*Function
-	Keys      []Key // of PARTITION BY, then of ORDER BY
-	Sorts     bool  // false if the rows arrive in the order of Keys
+	Keys      []Key           // of PARTITION BY, then of ORDER BY
+	Sorts     bool            // false if the rows arrive in the order of Keys
+	RankMax   eval.Expression // see LimitRank; may be nil
 
+	ranked        *Function // the function that RankMax bounds
 	partitionKeys int
 	sortKeys      []sortKey
 	inputs        []eval.Expression // of all functions

@@ -24,6 +24,9 @@ type stage struct {
 	sorter  *spill.Sorter // nil unless the pass sorts
 	order   []func(a, b []byte) int
 	results []result
+	rank    result // nil without Pass.RankMax
+	rankMax float64
+	top     *topRows // may be nil
 	next    func(record []byte) bool
 	keys    [][]byte // of the previous row
 	tuple   [][]byte
@@ -50,6 +53,9 @@ func NewRun(ctx *eval.Context, passes []*Pass, each func(row []byte) bool) *Run 
 		for _, f := range p.Functions {
 			s.results = append(s.results, s.newResult(f, input))
 			input += len(f.inputs)
+		}
+		if p.RankMax != nil {
+			s.limitRank(share.Memory)
 		}
 		r.stages[i], next = s, s.add
 	}
@@ -126,10 +132,14 @@ func (s *stage) close() {
 // add takes a record that begins with the fields of this pass.
 func (s *stage) add(record []byte) bool {
 	s.tuple = s.tuple[:0]
+	whole := record
 	for range s.keys {
 		var key []byte
 		key, record = cutField(record)
 		s.tuple = append(s.tuple, key)
+	}
+	if s.top != nil && !s.top.admits(whole[:len(whole)-len(record)]) {
+		return true
 	}
 	if s.tuple = append(s.tuple, record); s.sorter == nil {
 		return s.addInOrder(s.tuple)
@@ -172,7 +182,7 @@ func (s *stage) addInOrder(tuple [][]byte) bool {
 // flush computes the results of the current partition, and passes its rows on.
 func (s *stage) flush() bool {
 	s.begin(len(s.Keys) > s.partitionKeys)
-	for s.advance() {
+	for s.advance() && !s.exceedsRank() {
 		mark := s.ctx.Mark()
 		s.buffer = append(s.buffer[:0], s.carried...)
 		for _, compute := range s.results {
