@@ -32,6 +32,11 @@ func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
 		if slices.ContainsFunc(types, func(t *values.Type) bool { return t.Class() == values.ClassDouble }) && c.typ.CharLength() < eval.DoubleLength {
 			c.setStringType(eval.DoubleLength, eval.DerivationOf(&c.typ))
 		}
+		for _, t := range types {
+			if isBinaryString(&c.typ) && t.ByteLength() > c.typ.ByteLength() { // a character may take several bytes
+				c.setStringTypeBytes(t.ByteLength(), eval.DerivationOf(&c.typ))
+			}
+		}
 		if c.typ.Coercibility == values.CoercibilityNumeric {
 			c.setStringType(c.typ.CharLength(), connectionDerivation(s))
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 var gtidFunctions = []builtin{
-	{"gtid_subset", 2, 2, returnsNullableInt(21), gtidSubset, flagLater},
+	{"gtid_subset", 2, 2, returnsBoolean, gtidSubset, flagLater},
 	{"gtid_subtract", 2, 2, prepareGTIDSubtract, gtidSubtract, flagLater},
 	{"wait_for_executed_gtid_set", 1, 2, returnsNullableInt(21), waitForGTIDs, flagVolatile | flagLater},
 }

@@ -49,7 +49,7 @@ func (c *Call) revise(s *eval.Session) error {
 			c.setStringType(max(2*c.argLength(0)+2, len("NULL")), eval.DerivationOf(&c.typ))
 		}
 	case "to_days", "to_seconds", "datediff", "extract", "hour", "period_add", "period_diff": // the lengths of 5.5 are too short
-		c.typ.Length = eval.IntDigits
+		c.typ.Length, c.typ.Digits = eval.IntDigits, 0
 	case "unhex", "inet_aton":
 		c.warnOfNullResult()
 	case "last_insert_id":

@@ -285,6 +285,9 @@ func (p *parser) parseSelectItem(start int) ast.SelectItem {
 			return ast.SelectItem{Expr: star, Text: "*"}
 		}
 	}
+	if p.personality.HasRevisedFunctions() { // a comment before the item is not part of its name
+		start = p.Tok.From
+	}
 	x := p.parseExpr()
 	i := ast.SelectItem{Expr: x, Text: p.resultColumnName(x, start)}
 	if p.Accept(lexer.As) {

@@ -415,7 +415,7 @@ func defaultItemName(item *ast.SelectItem) string {
 	case *ast.Column:
 		return x.Name
 	case *ast.Literal:
-		if x.Kind == ast.LiteralString && x.Charset == "" {
+		if x.Kind == ast.LiteralString && x.Charset == "" && x.Temporal == 0 {
 			if slices.ContainsFunc(x.Text, func(c byte) bool { return c >= utf8.RuneSelf }) {
 				return item.Text // the parser has converted it from the client's character set
 			}
@@ -518,8 +518,8 @@ func (s *scope) resolveSortKeys(keys []ast.OrderItem, c clause) (orders []SortKe
 				}
 				o.Item = n - 1
 			}
-		case *ast.Parameter: // an integer parameter is a column position, as a literal would be
-			if _, v := s.Parameter(x.Index); v != nil && (v.Kind == values.Int || v.Kind == values.Uint) {
+		case *ast.Parameter: // in MySQL 5.5, an integer parameter is a column position, as a literal would be
+			if _, v := s.Parameter(x.Index); v != nil && (v.Kind == values.Int || v.Kind == values.Uint) && (!s.Session().Personality.DerivesParameterTypes() || s.Session().LiteralsAreParameters) {
 				if v.Int() < 1 || v.Int() > int64(len(s.items)) {
 					return nil, errno.New(errno.BadFieldError, "?", string(c))
 				}

@@ -1,0 +1,49 @@
+package sql_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/personality"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// TestDerivedParameterTypes executes statements repeatedly, so that a plan that was cached for another value would show.
+func TestDerivedParameterTypes(t *testing.T) {
+	must := func(err error) {
+		if t.Helper(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	dir, err := datadir.Open(t.TempDir(), datadir.Options{Write: true, Personality: personality.MySQL84})
+	must(err)
+	defer dir.Close()
+	server, err := sql.Open(dir)
+	must(err)
+	defer server.Close()
+	s, err := server.Connect(&sql.Client{ID: 1, User: "root", Host: "localhost", AccountUser: "root", AccountHost: "localhost", Collation: 255}, func() {})
+	must(err)
+	defer s.Close()
+	check := func(statement, want string, parameters ...values.Value) {
+		p, err := s.Prepare([]byte(statement))
+		must(err)
+		var have []string
+		for _, v := range parameters {
+			out := &answer{}
+			must(p.Execute([]values.Value{v}, out))
+			have = append(have, out.rows...)
+		}
+		if strings.Join(have, " ") != want {
+			t.Errorf("%s: have %q, want %s", statement, have, want)
+		}
+	}
+	text := func(s string) values.Value { return values.OfString([]byte(s)) }
+	check("SELECT 9007199254740992 + ? - 9007199254740992", "1 3 0 0.5 -0.25 1", text("1"), text("3"), text("x"), text("0.5"), text("-0.25"), text("1"))
+	at := func(micros int) values.Value {
+		return values.OfDateTime(&values.Temporal{Year: 2031, Month: 3, Day: 4, Micros: micros})
+	}
+	check("SELECT MICROSECOND(? + INTERVAL 1 HOUR)", "0 250", at(0), at(250))
+	check("SELECT ? > TIMESTAMP '2031-03-04 00:00:00'", "0 1", at(0), at(250))
+}
