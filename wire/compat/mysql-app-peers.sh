@@ -15,6 +15,11 @@ from_pypi() {
 	python3 -m venv --without-pip . && python3 -m pip --python bin/python install -q --disable-pip-version-check --no-compile "$@"
 }
 
+# Unpacks the source archive of the package $1 in version $2, which has its tests.
+source_from_pypi() {
+	python3 -m pip download -q --disable-pip-version-check --no-deps --no-binary "$1" "$1==$2" && tar xf "$1-$2.tar.gz" && mv "$1-$2" "$1"
+}
+
 from_conda() {
 	micromamba create -q -y -p "$PWD/usr" -c conda-forge "$@"
 }
@@ -33,6 +38,9 @@ from_debian() {
 install() {
 	case $1 in
 	python) from_pypi mysqlclient==2.3.1 django==5.2.20 wagtail==8.1.1 'pymysql[rsa]==1.2.4' sqlalchemy==2.1.9 alembic==1.20.1 ;;
+	suites)
+		from_pypi mysqlclient==2.3.1 django==5.2.20 sqlalchemy==2.1.10 pytest==9.2.0 && source_from_pypi django 5.2.20 && source_from_pypi sqlalchemy 2.1.10
+		;;
 	airflow) from_pypi mysqlclient==2.3.1 aiomysql==0.3.2 apache-airflow==3.3.2 ;;
 	mlflow) from_pypi mysql-connector-python==26.10.0 mlflow-skinny==3.17.2 sqlalchemy==2.0.59 alembic==1.20.1 ;;
 	node)
@@ -51,7 +59,7 @@ install() {
 	esac
 }
 
-for name in ${*:-python airflow mlflow node ghost java gorm gitea php}; do
+for name in ${*:-python suites airflow mlflow node ghost java gorm gitea php}; do
 	home=$cache/apps-$name
 	[ -e "$home/complete" ] && continue
 	rm -rf "$home" && mkdir -p "$home"
