@@ -78,7 +78,7 @@ func (s *Session) writesPermanentData(statement ast.Statement) bool {
 
 // awaitWriters is called before read_only or super_read_only is turned on. It waits until other sessions have unlocked
 // their tables and finished their write statements.
-func (s *Session) awaitWriters(variable string) error {
+func (s setStatement) awaitWriters(variable string) error {
 	if s.server.variables.Text(variable) == "ON" {
 		return nil
 	}

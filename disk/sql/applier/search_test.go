@@ -20,7 +20,7 @@ func (e estimatedRows) RecordsInRange(s *disk.Scan) int64 { return e.perKey[s.In
 // keylessWriter returns a writer for a table that has a non-unique index on each column.
 func keylessWriter(perKey ...int64) *rowWriter {
 	t := &target{table: &disk.Table{}, source: &planner.Source{Rows: estimatedRows{perKey: perKey}}, shared: len(perKey)}
-	w := &rowWriter{target: t}
+	w := &rowWriter{RowApplier: &RowApplier{}, target: t}
 	for i := range perKey {
 		t.table.Indexes = append(t.table.Indexes, disk.Index{Parts: []disk.KeyPart{{Column: i}}})
 		w.before = append(w.before, []byte{1})

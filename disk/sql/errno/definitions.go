@@ -85,6 +85,7 @@ var definitionMessages = map[Code]struct{ state, text string }{
 	FkColumnNotNull:            {"HY000", "Column '%-.192s' cannot be NOT NULL: needed in a foreign key constraint '%-.192s' SET NULL"},
 	AlterOperationNotSupported: {"0A000", "%s is not supported for this operation. Try %s."},
 	AlterNotSupported:          {"0A000", "%s is not supported. Reason: %s. Try %s."},
+	ReplacesHiddenRow:          {"HY000", "REPLACE cannot be executed as it requires deleting rows that are not in the view"},
 	GeneratedDisallowed:        {"HY000", "Expression of generated column '%s' contains a disallowed function."},
 	FkActionOnGenerated:        {"HY000", "Cannot define foreign key with %s clause on a generated column."},
 	ValueForGenerated:          {"HY000", "The value specified for generated column '%s' in table '%s' is not allowed."},

@@ -126,6 +126,7 @@ var knownDifferences = map[string]*regexp.Regexp{
 	"the position of an error in a variable with two scopes":             regexp.MustCompile(`@@global\. global .*(\| 1064 [^|]*){2}$`),
 	"panda resolves the variables of a program after parsing":            regexp.MustCompile(`^CREATE .*\| (1064|1323) .*\| 1327 `),
 	"a misplaced or repeated clause is followed by a syntax error":       regexp.MustCompile(`\| (1221 Incorrect usage of UPDATE|1225) .*\| 1064 `),
+	"TABLE is a statement of MySQL 8":                                    regexp.MustCompile(`^ *TABLE .*\| 1064 [^|]* near 'TABLE `),
 	"MySQL accepts a comma at the start of IGNORE_SERVER_IDS":            regexp.MustCompile(`IGNORE_SERVER_IDS=\( *,[^|]*\| 1064 `),
 }
 

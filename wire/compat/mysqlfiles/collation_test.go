@@ -31,7 +31,7 @@ func TestCollations(t *testing.T) {
 	s.Must("set names utf8, sql_mode=''; create database c; use c")
 	g := newGenerator(testenv.Seed(t))
 	proved := 0
-	for id := uint16(1); id < 256; id++ {
+	for id := uint16(1); id < firstCollationOfMySQL8; id++ {
 		info, ok := collation.Lookup(id)
 		if !ok || id == collation.Unicode520 || !collation.Ordered(id) || !all && (!collation.Proved(id) || g.chance(70)) {
 			continue

@@ -35,10 +35,12 @@ func TestDocuments(t *testing.T) {
 	}
 }
 
+const firstCollationOfMySQL8 = 255
+
 func collationList() string {
 	proved, others := map[string][]string{}, []string{}
 	count := 0
-	for id := uint16(1); id < 256; id++ {
+	for id := uint16(1); id < firstCollationOfMySQL8; id++ {
 		info, ok := collation.Lookup(id)
 		switch {
 		case !ok:

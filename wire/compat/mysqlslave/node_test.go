@@ -111,7 +111,7 @@ func (n *node) awaitStatus(column, value string) map[string]string {
 func (n *node) end() (file, offset string) {
 	n.t.Helper()
 	statement := "SHOW MASTER STATUS"
-	if strings.HasPrefix(n.text("SELECT @@version"), "8.4") {
+	if n.text("SELECT 0 /*!80400 + 1 */") == "1" { // reading @@version would switch a MIXED log to rows
 		statement = "SHOW BINARY LOG STATUS"
 	}
 	row := n.Query(statement)[0]

@@ -153,6 +153,10 @@ func (s *scope) Library(_ []*eval.Column, boolean bool) (func(*eval.Context, fun
 
 func (*scope) WordIndex([]*eval.Column) func() *fulltext.Index { return nil }
 
+func (*scope) StoredIndex([]*eval.Column) (*expressions.StoredIndex, error) { return nil, nil }
+
+var _ expressions.FulltextScope = (*scope)(nil)
+
 // The function `computed` returns panda's reply.
 func computed(s *eval.Session, expression string, from *table) (r *reply) {
 	r = new(reply)
