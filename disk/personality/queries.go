@@ -17,3 +17,6 @@ func (p Personality) EffectiveSortBuffer(bytes uint64) uint64 {
 	}
 	return bytes
 }
+
+// KeepsDerivedQuotients reports whether a quotient keeps its hidden decimals on its way through a simple derived table.
+func (p Personality) KeepsDerivedQuotients() bool { return p == MySQL84 }

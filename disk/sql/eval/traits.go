@@ -134,6 +134,7 @@ type PlannedSubquery interface {
 	// Unread reports whether the subquery's minimum or maximum is found without reading a row.
 	Unread() bool
 	ReadsUserVariables() bool
+	HasTables() bool
 }
 
 // A Declared expression has a type that was written in SQL, such as the return type of a stored function.

@@ -62,6 +62,8 @@ func (s *subquery) Column() *eval.Column {
 // isGrouped reports whether the subquery has aggregates or GROUP BY.
 func (s *subquery) isGrouped() bool { return s.query.Union != nil || s.query.Selects[0].Grouped }
 
+func (s *subquery) HasTables() bool { return len(s.query.Selects[0].Tables) > 0 }
+
 // Constant returns the non-NULL literal that the subquery selects for each row of a table, or nil.
 func (s *subquery) Constant() *eval.Literal {
 	q := s.query.Selects[0]

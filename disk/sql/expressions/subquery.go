@@ -42,6 +42,9 @@ func newScalarSubquery(s *eval.Session, q eval.Subquery) *SubqueryExpr {
 	types := q.Types()
 	query := &SubqueryExpr{Subquery: q, typ: *types[0]}
 	query.typ.Nullable, query.typ.Float32, query.typ.Zerofill = true, query.typ.Float32 && s.Personality.HasRevisedFunctions(), false
+	if p, ok := q.(eval.PlannedSubquery); ok && p.HasTables() && s.Personality.HasRevisedFunctions() {
+		query.typ.Boolean = false
+	}
 	if query.typ.IsTemporal() {
 		query.typ.Collation = s.Collation
 	}

@@ -447,7 +447,12 @@ func formatNumber(c *Call, ctx *eval.Context) values.Value {
 	if len(c.Args) > 2 {
 		name, _ := c.evalASCII(ctx, 2)
 		var known bool
-		if style, known = locale.LookupNumberFormat(string(name)); !known {
+		if ctx.Session.Personality.HasRevisedFunctions() {
+			style, known = locale.LookupRevisedNumberFormat(string(name))
+		} else {
+			style, known = locale.LookupNumberFormat(string(name))
+		}
+		if !known {
 			ctx.Warn(errno.UnknownLocale, name)
 		}
 	}

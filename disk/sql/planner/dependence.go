@@ -54,6 +54,9 @@ func (d *dependence) addTable(set *TableSet, table int) {
 }
 
 func (d *dependence) add(e eval.Expression) {
+	if widened, ok := e.(*widenedColumn); ok {
+		e = widened.stored
+	}
 	if c, ok := e.(*eval.Column); ok {
 		d.addColumn(c.Row, c.Column)
 	} else if !d.computed[e] {

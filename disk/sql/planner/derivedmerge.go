@@ -188,6 +188,9 @@ func (t *Table) mergedColumn(stored *eval.Column) eval.Expression {
 // isColumn reports whether an expression is a column of the table.
 func (t *Table) isColumn(e eval.Expression, column int) bool {
 	e = withoutRollup(e)
+	if widened, ok := e.(*widenedColumn); ok {
+		e = widened.stored
+	}
 	if t.mergedColumns != nil {
 		return e == t.mergedColumns[column]
 	}

@@ -168,7 +168,11 @@ func (p *Planner) planDerivedTable(r *ast.DerivedTable, outer *scope) (*Table, e
 	if err != nil {
 		return nil, err
 	}
-	return p.newTable(&Table{Alias: r.Alias, Derived: q, Table: q.tempTableDefinition(r.Alias)})
+	t := &Table{Alias: r.Alias, Derived: q, Table: q.tempTableDefinition(r.Alias)}
+	if p.Session.Personality.KeepsDerivedQuotients() {
+		t.widenQuotients()
+	}
+	return p.newTable(t)
 }
 
 // nameDerivedColumns applies the column list of a derived table, and checks the names.

@@ -543,5 +543,9 @@ func (p *Planner) planViewAsDerived(source *Source, alias string) (t *Table, err
 			q.Columns[i].Name = name
 		}
 	}
-	return p.newTable(&Table{Alias: alias, Source: source, Derived: q, Table: q.tempTableDefinition(source.Name), deferred: &deferral{}})
+	t = &Table{Alias: alias, Source: source, Derived: q, Table: q.tempTableDefinition(source.Name), deferred: &deferral{}}
+	if p.Session.Personality.KeepsDerivedQuotients() && !source.View.asksForTempTable() {
+		t.widenQuotients()
+	}
+	return p.newTable(t)
 }

@@ -101,6 +101,8 @@ type Column struct {
 	Type   *values.Type
 	Table  *Table // for a plain column reference; nil if computed
 	Column int
+
+	widened bool // see widenQuotients
 }
 
 // A Select is one SELECT, or the search of an UPDATE or DELETE: its resolved clauses, and the operators that execute
@@ -231,10 +233,11 @@ type Table struct {
 	notConst        bool              // it has an exact row count but is not read as a const table
 	mergedView      *mergedView       // set for a view whose tables are read in its place
 	mergedColumns   []eval.Expression // not nil for a derived table whose tables are read in its place
-	view            *viewReference    // the view through which the statement names the table, or nil
-	inMergedView    bool              // a base table of a merged view
-	checker         PrivilegeChecker  // nil allows everything
-	tablePrivileges Privilege         // privileges that apply to all its columns
+	widenedColumns  []widenedColumn
+	view            *viewReference   // the view through which the statement names the table, or nil
+	inMergedView    bool             // a base table of a merged view
+	checker         PrivilegeChecker // nil allows everything
+	tablePrivileges Privilege        // privileges that apply to all its columns
 }
 
 // TableByNumber returns another table of the same statement.

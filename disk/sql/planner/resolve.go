@@ -234,10 +234,10 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 		e := t.mergedColumn(c)
 		reads, _ := tablesRead(e)
 		s.reads = s.reads.Union(reads)
-		return e
+		return t.withDeclaredType(e, column)
 	}
 	s.reads.Add(t.Number)
-	return c
+	return t.withDeclaredType(c, column)
 }
 
 // findColumn finds a column among the scope's tables.

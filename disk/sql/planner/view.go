@@ -103,7 +103,7 @@ func (p *Planner) CheckOptionApplies(nested []*Source) bool {
 
 // Mergeable reports whether the view can use the MERGE algorithm, in which its tables take its place.
 func (v *View) Mergeable() bool {
-	if len(v.Query.Selects) > 1 || v.Query.With != nil || v.Definition != nil && v.Definition.Algorithm == 1 {
+	if len(v.Query.Selects) > 1 || v.Query.With != nil || v.asksForTempTable() {
 		return false
 	}
 	s := v.Query.Selects[0]
@@ -117,6 +117,8 @@ func (v *View) Mergeable() bool {
 	}
 	return true
 }
+
+func (v *View) asksForTempTable() bool { return v.Definition != nil && v.Definition.Algorithm == 1 }
 
 // preventsViewMerge reports whether an expression contains an aggregate, a subquery or a user variable.
 func preventsViewMerge(e ast.Expr) bool {

@@ -19,11 +19,11 @@ func (g *Global) adaptToPersonality(r *sysVar, s setting, v *values.Value) (sett
 		if v.Kind == values.String {
 			id = collation.Resolve(g.personality, string(v.Bytes()))
 		}
-case timeZoneKind:
-if _, _, ok := values.ParseTimeZoneFor(g.personality, s.text); !ok {
-return s, errno.New(errno.UnknownTimeZone, formatValue(v))
-}
-return s, nil
+	case timeZoneKind:
+		if _, _, ok := values.ParseTimeZoneFor(g.personality, s.text); !ok {
+			return s, errno.New(errno.UnknownTimeZone, formatValue(v))
+		}
+		return s, nil
 	default:
 		return s, nil
 	}

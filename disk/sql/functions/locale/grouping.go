@@ -61,3 +61,17 @@ func LookupNumberFormat(name string) (g NumberFormat, ok bool) {
 	}
 	return numberFormats[0].NumberFormat, false
 }
+
+// LookupRevisedNumberFormat is LookupNumberFormat for MySQL 8, which also groups digits in the Spanish locales.
+func LookupRevisedNumberFormat(name string) (NumberFormat, bool) {
+	f, known := LookupNumberFormat(name)
+	switch {
+	case !known || !strings.EqualFold(name[:2], "es"):
+		return f, known
+	case strings.EqualFold(name, "es_CR"):
+		return NumberFormat{',', ' ', 3, 3}, true
+	case f.point == ',':
+		return NumberFormat{',', '.', 3, 3}, true
+	}
+	return NumberFormat{'.', ',', 3, 3}, true
+}

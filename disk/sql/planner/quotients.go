@@ -1,0 +1,57 @@
+package planner
+
+import (
+	"strings"
+
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// A quotient has more decimals than its type shows. MySQL 8 merges every simple derived table, so `ratio * 100` in the
+// outer query still sees them. Panda merges by cost, and therefore gives such a column room for the hidden decimals.
+
+// widenQuotients is called for a derived table before anything refers to its columns.
+func (t *Table) widenQuotients() {
+	q, s := t.Derived, t.Derived.Selects[0]
+	if q.Union != nil || len(s.Tables) == 0 || s.Grouped || s.Windows != nil || s.Distinct || s.Limit != nil || len(s.Having) > 0 {
+		return
+	}
+	for i := range q.Columns {
+		c := &t.Table.Columns[i]
+		wide := values.TypeOf(c)
+		whole := wide.Precision() - int(wide.Decimals)
+		if scale := min(expressions.ComputedScale(s.Items[i].Expr), values.ScaleMax, values.PrecisionMax-whole); wide.Class() == values.ClassDecimal && scale > int(wide.Decimals) {
+			wide.SetPrecision(whole+scale, uint8(scale))
+			*c, q.Columns[i].widened = ColumnForType(c.Name, &wide), true
+		}
+	}
+}
+
+// withDeclaredType gives a reference to a widened column the type of the derived table's select item.
+func (t *Table) withDeclaredType(e eval.Expression, column int) eval.Expression {
+	if t.Derived == nil || !t.Derived.Columns[column].widened {
+		return e
+	}
+	if t.widenedColumns == nil {
+		t.widenedColumns = make([]widenedColumn, len(t.Table.Columns))
+	}
+	c := &t.widenedColumns[column] // GROUP BY recognizes a column by its node
+	if c.stored == nil {
+		c.stored, c.typ = e, *t.Derived.Columns[column].Type
+		c.typ.Nullable = true
+	}
+	return c
+}
+
+type widenedColumn struct {
+	stored eval.Expression
+	typ    values.Type
+}
+
+func (c *widenedColumn) Operands() []eval.Expression         { return []eval.Expression{c.stored} }
+func (c *widenedColumn) Type() *values.Type                  { return &c.typ }
+func (c *widenedColumn) Print(b *strings.Builder)            { b.WriteString(eval.Format(c.stored)) }
+func (c *widenedColumn) Eval(ctx *eval.Context) values.Value { return c.stored.Eval(ctx) }
+
+var _ eval.Wrapper = (*widenedColumn)(nil)
