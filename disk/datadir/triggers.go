@@ -210,7 +210,7 @@ const (
 	namePattern  = "(?:`([^`]+)`|\"([^\"]+)\"|([\\w$\u0080-\uffff]+))"
 )
 
-var triggerNamePattern = regexp.MustCompile(`(?is)\bTRIGGER\b` + blankPattern + `(?:` + namePattern + `\s*\.\s*)?` + namePattern)
+var triggerNamePattern = regexp.MustCompile(`(?s)\b(?i:TRIGGER)\b` + blankPattern + `(?:` + namePattern + `\s*\.\s*)?` + namePattern)
 
 // triggerName reads a trigger's name out of the statement that made it.
 func triggerName(create string) string {

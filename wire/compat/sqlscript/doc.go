@@ -1,8 +1,8 @@
 // Package sqlscript runs SQL scripts and compares panda's answers with those recorded from MySQL 5.5.9.
 //
-// A package that implements SQL keeps one script per topic in testdata/scripts, and its TestScripts calls Run.
+// A package that implements SQL keeps one script per topic in testdata/scripts, and this package's TestScripts runs them.
 // Panda runs inside the test process on a new data directory, so the scripts need no MySQL, run under -short
-// and count for -cover.
+// and count for -coverpkg.
 //
 // # Format
 //
@@ -32,7 +32,7 @@
 //
 // # Recording
 //
-// Write the statements without answers and run go test -run TestScripts/TOPIC -rewrite in the package. That
+// Write the statements without answers and run go test -run TestScripts/PACKAGE/TOPIC -rewrite here. That
 // needs MySQL 5.5.9, which `make peers` installs. Scripts named later-*.txt are recorded from MySQL 5.7.
 // Scripts named corrected-*.txt cover bugs that both 5.5.9 and 5.7 have, and are recorded from MySQL 8.0.
 // Scripts named mysql8-*.txt run under the 8.4 personality, and are recorded from MySQL 8.4.

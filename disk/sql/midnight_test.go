@@ -1,4 +1,4 @@
-package functions_test
+package sql_test
 
 import (
 	"strings"

@@ -1,4 +1,4 @@
-package partitions_test
+package sql_test
 
 import (
 	"fmt"
@@ -132,7 +132,7 @@ func TestPruningChangesNoResult(t *testing.T) {
 		for range testenv.Scale(80, 3000) {
 			c.Within(time.Minute)
 			text := g.statement()
-			got, want := answer(c, strings.ReplaceAll(text, "{t}", "parted")), answer(c, strings.ReplaceAll(text, "{t}", "plain"))
+			got, want := prunedAnswer(c, strings.ReplaceAll(text, "{t}", "parted")), prunedAnswer(c, strings.ReplaceAll(text, "{t}", "plain"))
 			if got != want {
 				t.Fatalf("%s PARTITION BY %s\n%s\npartitioned: %s\nplain: %s", definition, l.by, text, got, want)
 			}
@@ -155,13 +155,13 @@ func TestScanComparesIntegersWithTheirSign(t *testing.T) {
 	}
 	defer c.Close()
 	const query = "SELECT a IN (u, 9.5), u IN (-1, 9.5), CASE a WHEN u THEN 1 ELSE 0 END FROM (SELECT -1 a, 18446744073709551615 u) t"
-	if got, want := answer(c, query), answer(c, "SELECT 0, 0, 0"); got != want {
+	if got, want := prunedAnswer(c, query), prunedAnswer(c, "SELECT 0, 0, 0"); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
-// answer returns a statement's result rows, its affected-row count or its error.
-func answer(c *mysqld.Conn, statement string) string {
+// prunedAnswer returns a statement's result rows, its affected-row count or its error.
+func prunedAnswer(c *mysqld.Conn, statement string) string {
 	a, err := c.Ask(statement)
 	return fmt.Sprintf("%q %d %v", a.Rows, a.Affected, err)
 }
@@ -201,13 +201,13 @@ func TestRowsThatMySQLPlacedAreFound(t *testing.T) {
 	for i, table := range tables {
 		for value := range strings.FieldsSeq(table.values) {
 			if strings.Contains(table.definition, "PRIMARY") || strings.Contains(table.definition, "UNIQUE") {
-				answer(c, fmt.Sprintf("INSERT IGNORE INTO placed.t%d (a) VALUES (%s)", i, value))
-				answer(c, fmt.Sprintf("INSERT INTO placed.t%d (a) VALUES (%s) ON DUPLICATE KEY UPDATE n = 9", i, value))
+				prunedAnswer(c, fmt.Sprintf("INSERT IGNORE INTO placed.t%d (a) VALUES (%s)", i, value))
+				prunedAnswer(c, fmt.Sprintf("INSERT INTO placed.t%d (a) VALUES (%s) ON DUPLICATE KEY UPDATE n = 9", i, value))
 			} else {
-				answer(c, fmt.Sprintf("UPDATE placed.t%d SET n = 9 WHERE a = %s", i, value))
+				prunedAnswer(c, fmt.Sprintf("UPDATE placed.t%d SET n = 9 WHERE a = %s", i, value))
 			}
 			query := fmt.Sprintf("SELECT IF(MIN(n) = 9, COUNT(*), 0) FROM placed.t%d WHERE a = %s AND b = 1", i, value)
-			if got, want := answer(c, query)+answer(c, query+" FOR UPDATE"), strings.Repeat(answer(c, "SELECT 1"), 2); got != want {
+			if got, want := prunedAnswer(c, query)+prunedAnswer(c, query+" FOR UPDATE"), strings.Repeat(prunedAnswer(c, "SELECT 1"), 2); got != want {
 				t.Errorf("%s: %s, want %s", query, got, want)
 			}
 		}
