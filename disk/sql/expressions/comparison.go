@@ -166,6 +166,9 @@ type Between struct {
 }
 
 func newBetween(s *eval.Session, x, low, high eval.Expression, not bool) (_ eval.Expression, err error) {
+	eval.DeriveTime(s, &x, low)
+	eval.DeriveTime(s, &low, x)
+	eval.DeriveTime(s, &high, x)
 	b := &Between{X: x, Low: low, High: high, Not: not, typ: eval.ConditionType(x, low, high)}
 	if eval.ColumnCount(x) != 1 || eval.ColumnCount(low) != 1 || eval.ColumnCount(high) != 1 {
 		return nil, errno.New(errno.OperandColumns, 1)

@@ -33,6 +33,10 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 	if s.Personality.ComparesJSONByValue() && (isJSON(x) || slices.ContainsFunc(list, isJSON)) {
 		return expandToOr(s, x, list, not)
 	}
+	for i := range list {
+		eval.DeriveTime(s, &x, list[i])
+		eval.DeriveTime(s, &list[i], x)
+	}
 	in := &In{X: x, List: list, Not: not, typ: eval.ConditionType(append([]eval.Expression{x}, list...)...)}
 	if err := in.aggregateCollations(s, " IN "); err != nil {
 		return nil, err
@@ -334,8 +338,16 @@ func newRowIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bo
 		in.list = append(in.list, row)
 	}
 	for i := range in.x.Items {
+		times := s.Personality.HasRevisedFunctions() && in.x.Items[i].Type().Column == disk.TypeTime
 		for _, row := range in.list {
+			if times {
+				row.Items[i] = eval.NewTimeOfString(row.Items[i], in.x.Items[i].Type())
+			}
 			eval.CacheConstant(s, &row.Items[i])
+		}
+		if times {
+			in.comparators = append(in.comparators, eval.Comparator{Mode: eval.AsTimes})
+			continue
 		}
 		c := eval.Comparator{Mode: eval.AsDoubles}
 		switch in.x.Items[i].Type().Class() {

@@ -186,6 +186,9 @@ func (s *intervalValue) addTo(m *values.Temporal, sign int64) (ok bool) {
 
 // Interval compiles "x + INTERVAL amount unit".
 func Interval(s *eval.Session, x, amount eval.Expression, unit ast.Unit, subtract bool) (eval.Expression, error) {
+	if unitParts[unit] == nil {
+		deriveNumber(s, &amount)
+	}
 	c := &Call{builtin: &builtin{name: "date_add_interval", run: addInterval}, Args: []eval.Expression{x, amount}, Unit: unit, state: subtract}
 	c.typ = eval.NumberType(disk.TypeDateTime, dateTimeLength, values.NotFixedDecimals, true)
 	switch x.Type().Column {

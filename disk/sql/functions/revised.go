@@ -141,8 +141,15 @@ func (c *Call) reviseArguments(s *eval.Session) (err error) {
 	case "ifnull", "coalesce", "greatest", "least":
 		UnifyResults(s, c.Args, 0, 1)
 	case "round", "truncate":
-		exact := eval.Expression(eval.NewLiteral(values.OfInt(0), eval.Boolean))
-		eval.DeriveParameters(s, &c.Args[0], &exact)
+		for i := range c.Args {
+			deriveNumber(s, &c.Args[i])
+		}
+	case "hour", "minute", "second", "microsecond", "time", "time_to_sec", "timediff":
+		for i, e := range c.Args {
+			if eval.IsBoundString(s, e) || c.name == "timediff" && c.argType(1-i).HasDate() && e.Type().Column.IsString() {
+				c.Args[i] = eval.WithoutISOSeparator(e)
+			}
+		}
 	case "json_array", "json_object", "json_set", "json_insert", "json_replace", "json_array_append", "json_array_insert":
 		for i := range c.Args {
 			if c.name == "json_array" || i > 0 && (len(c.Args)-i)%2 == 1 {
@@ -166,6 +173,14 @@ func (c *Call) reviseArguments(s *eval.Session) (err error) {
 		}
 	}
 	return nil
+}
+
+// deriveNumber makes a string parameter an exact number.
+func deriveNumber(s *eval.Session, e *eval.Expression) {
+	if eval.IsBoundString(s, *e) {
+		exact := eval.Expression(eval.NewLiteral(values.OfInt(0), eval.Boolean))
+		eval.DeriveParameters(s, e, &exact)
+	}
 }
 
 // warnOfNullResult makes the function warn when it cannot convert its string argument.

@@ -1,0 +1,44 @@
+package eval
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/values"
+)
+
+// IsBoundString reports whether an expression is a ? that holds a string, and takes its type from its context.
+func IsBoundString(s *Session, e Expression) bool {
+	return s.Personality.DerivesParameterTypes() && !s.LiteralsAreParameters && stringParameter(e) != nil
+}
+
+// DeriveTime makes a string parameter a TIME if it is compared with one, so that '9:00' equals 09:00:00.
+func DeriveTime(s *Session, e *Expression, other Expression) {
+	if !IsBoundString(s, *e) || ColumnCount(other) != 1 || other.Type().Column != disk.TypeTime {
+		return
+	}
+	s.PlanTimeValues++
+	if m, flaw, ok := stringParameter(*e).ToFractionalTime(); ok && flaw == values.TimeOK {
+		*e = NewLiteral(values.OfFractional(values.Time, m, disk.FractionMax), values.TemporalType(disk.TypeTime, disk.FractionMax, false))
+	}
+}
+
+// WithoutISOSeparator replaces the T between the date and the time of a string. A function that expects a TIME would
+// otherwise read only the year, as minutes and seconds.
+func WithoutISOSeparator(e Expression) Expression { return &spacedDateTime{e} }
+
+type spacedDateTime struct{ Expression }
+
+func (d *spacedDateTime) Operands() []Expression   { return []Expression{d.Expression} }
+func (d *spacedDateTime) Print(b *strings.Builder) { Print(b, d.Expression) }
+
+func (d *spacedDateTime) Eval(ctx *Context) values.Value {
+	const at = len("2000-01-01")
+	v := d.Expression.Eval(ctx)
+	if v.Kind == values.String && slices.Index(v.Bytes(), 'T') == at {
+		v = v.Clone()
+		v.Bytes()[at] = ' '
+	}
+	return v
+}
