@@ -7,6 +7,7 @@ import (
 	"maps"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/dml/rowfile"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -202,6 +203,9 @@ func (l *LoadData) insertRow(fields []rowfile.Field, surplus bool) (err error) {
 		v := values.Value{}
 		if i < len(fields) && !fields[i].Null {
 			v = values.OfString(fields[i].Text)
+			if err := l.checkEncoding(fields[i].Text, p.column); err != nil {
+				return err
+			}
 		}
 		switch {
 		case p.column < 0:
@@ -237,11 +241,26 @@ func (l *LoadData) insertRow(fields []rowfile.Field, surplus bool) (err error) {
 	return err
 }
 
+// checkEncoding refuses a file in another character set. LOCAL implies IGNORE, which would cut each text at its first
+// invalid byte. The column is -1 for a user variable.
+func (l *LoadData) checkEncoding(text []byte, column int) error {
+	if !l.EvalSession.Personality.RejectsInvalidValues() || l.format.Fixed() || column >= 0 && !l.table.Columns[column].IsText() {
+		return nil
+	}
+	if valid := values.WellFormedLen(text, l.format.Charset); valid < len(text) {
+		info, _ := collation.Lookup(l.format.Charset)
+		return errno.New(errno.InvalidCharacterString, info.Charset, values.Printable(text[valid:]))
+	}
+	return nil
+}
+
 // missingField returns a column's value for a line that has too few fields: NULL if the column's default is NULL, and
 // otherwise zero.
 func (l *LoadData) missingField(column int) []byte {
 	l.Warn("Warning", errno.New(errno.WarnTooFewRecords, l.Statement.Row))
 	switch c := &l.table.Columns[column]; {
+	case l.format.Fixed() && l.EvalSession.Personality.RejectsInvalidValues() && l.columnDefaults()[column] != nil:
+		return l.columnDefaults()[column]
 	case l.columnDefaults()[column] == nil && c.Nullable() && !l.format.Fixed():
 		return nil
 	case c.Type.IsTimestamp() && !c.Nullable():

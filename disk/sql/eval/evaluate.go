@@ -47,6 +47,12 @@ func (ctx *Context) WarnTruncatedInteger(v *values.Value) {
 		ctx.WarnTruncated("INTEGER", v)
 		return
 	}
+	if ctx.Session.Personality.HasRevisedFunctions() {
+		trimmed := v.WithoutTrailingWhitespace()
+		if _, _, lost := trimmed.CastInteger(); !lost {
+			return
+		}
+	}
 	text, _, _ := bytes.Cut(v.Text(nil), []byte{0})
 	ctx.Warn(errno.TruncatedWrongValue, "INTEGER", values.Printable(text))
 }

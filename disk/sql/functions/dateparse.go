@@ -249,7 +249,7 @@ func strToDate(c *Call, ctx *eval.Context) values.Value {
 		return values.Value{}
 	}
 	p := dateParser{text: text, week: -1, weekYear: -1}
-	if !p.parse(format) || !p.finish() || ctx.Session.Mode&(eval.ModeNoZeroDate|eval.ModeNoZeroInDate) != 0 && (p.m.Month == 0 || p.m.Day == 0) && c.typ.Column != disk.TypeTime {
+	if !p.parse(format) || !p.finish() || p.lacksDatePart(ctx.Session) && c.typ.Column != disk.TypeTime {
 		ctx.Warn(errno.WrongValueForType, "datetime", text, "str_to_date")
 		return values.Value{}
 	}
@@ -266,4 +266,10 @@ func strToDate(c *Call, ctx *eval.Context) values.Value {
 		return temporalAsString(ctx, values.OfTime(&p.m), false)
 	}
 	return temporalAsString(ctx, values.OfDateTime(&p.m), false)
+}
+
+// lacksDatePart reports whether the parsed date has a zero part that sql_mode forbids.
+func (p *dateParser) lacksDatePart(s *eval.Session) bool {
+	return s.Mode&(eval.ModeNoZeroDate|eval.ModeNoZeroInDate) != 0 && (p.m.Month == 0 || p.m.Day == 0) ||
+		s.Mode&eval.ModeNoZeroDate != 0 && p.m.Year == 0 && s.Personality.HasRevisedFunctions()
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/functions/libm"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -36,6 +37,8 @@ func (c *Call) revise(s *eval.Session) error {
 		if c.argType(0).Float32 {
 			c.typ.Column, c.typ.Float32 = disk.TypeFloat, true
 		}
+	case "log2":
+		c.setRun(logarithm(libm.Log2))
 	case "abs":
 		c.typ.Decimals = numericDecimals(c.argType(0))
 	case "hex":

@@ -131,7 +131,11 @@ func (a *assignment) exec(r *frame) flow {
 		return err
 	}
 	if a.local != nil && !a.isRow {
-		return r.finishStep(r.withStrictMode(do))
+		err := r.withStrictMode(do)
+		if err != nil && r.host.Session().Personality.RejectsInvalidValues() {
+			r.values[a.local.slot] = values.Value{}
+		}
+		return r.finishStep(err)
 	}
 	wasNull := a.isRow && r.values[a.local.slot].IsNull()
 	err := do()

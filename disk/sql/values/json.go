@@ -75,12 +75,33 @@ func (v *Value) jsonScalar() Value {
 	return OfString(v.text)
 }
 
+// storeCheckedJSON stores a document in a numeric or temporal column as MySQL 8 does. Its error has a SQLSTATE that a
+// handler for SQLEXCEPTION catches.
+func storeCheckedJSON(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o StoreOptions) (value []byte, problem StoreWarning, err error) {
+	to, x := c.Type.WholeSeconds(), v.jsonScalar()
+	if o.jsonChecked = true; v.jsonSuits(to) {
+		value, problem, err = Store(dst, v, t, c, form, o)
+		if err != nil || problem.Code == 0 || problem.Note || x.Kind != String || problem.Code == errno.WarnDataOutOfRange && !problem.temporal {
+			return value, problem, err
+		}
+	} else {
+		whole := OfInt(0)
+		if x.Kind == String {
+			n, _, _ := x.CastInteger()
+			whole = OfInt(int64(n))
+		}
+		value, _, err = Store(dst, &whole, t, c, form, o)
+	}
+	if isTemporalType(to) && c.Nullable() {
+		value = nil
+	}
+	return value, unsuitedJSON(to), err
+}
+
 // jsonSuits reports whether MySQL 8 converts a document's kind to a column type. It converts neither between numbers and
 // times, nor between dates and times of day, nor from a string with a fraction to an integer.
 func (v *Value) jsonSuits(to disk.Type) bool {
 	switch x := v.jsonScalar(); {
-	case !readsASCII(to):
-		return true
 	case x.Kind == String:
 		return !to.IsInteger() || !IsNumeric(x.text) || bytes.IndexByte(x.text, '.') < 0
 	case x.IsTemporal():

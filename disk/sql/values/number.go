@@ -232,3 +232,12 @@ func appendFloat32(dst []byte, x float64, decimals int) []byte {
 }
 
 var plainFloat = disk.Column{Type: disk.TypeFloat, Flags: disk.FlagSigned | NotFixedDecimals<<8}
+
+// WithoutTrailingWhitespace removes the spaces, tabs and line ends that MySQL 8 allows after a number in a string.
+func (v *Value) WithoutTrailingWhitespace() Value {
+	text := v.text
+	for len(text) > 0 && isSpace(text[len(text)-1]) {
+		text = text[:len(text)-1]
+	}
+	return OfString(text)
+}

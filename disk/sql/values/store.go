@@ -22,7 +22,8 @@ type StoreOptions struct {
 	DateMode    DateMode   // NoZeroDate, NoZeroParts, AllowInvalid, as sql_mode has them
 	Now         *time.Time // the statement's start, which supplies the date for a TIME(n); nil outside a statement
 
-	secondPass bool // the value is from the second pass through a repeated hour
+	secondPass  bool // the value is from the second pass through a repeated hour
+	jsonChecked bool // the caller is storeCheckedJSON
 }
 
 // Store converts a value to a column's type and appends it in the given storage form; NULL gives nil. t is the value's
@@ -49,10 +50,8 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		narrow, in := OfString(Narrow(v.text, t)), *t
 		v, t, in.Collation = &narrow, &in, collation.UTF8MB4Binary
 	}
-	if v.isJSON && o.Personality.RejectsInvalidValues() && !v.jsonSuits(c.Type.WholeSeconds()) {
-		zero := OfInt(0)
-		value, _, err = Store(dst, &zero, t, c, form, o)
-		return value, unsuitedJSON(c.Type.WholeSeconds()), err
+	if v.isJSON && o.Personality.RejectsInvalidValues() && readsASCII(c.Type) && !o.jsonChecked {
+		return storeCheckedJSON(dst, v, t, c, form, o)
 	}
 	if v.isJSON && isTemporalType(c.Type.WholeSeconds()) {
 		if kind := v.JSON().Kind(); kind == jsondoc.Null || kind == jsondoc.Array || kind == jsondoc.Object {
@@ -60,6 +59,10 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		}
 		scalar := v.jsonScalar()
 		v = &scalar
+	}
+	if v.Kind == String && c.Type.WholeSeconds() == disk.TypeTime && o.Personality.RejectsInvalidValues() && !o.jsonChecked && len(TrimSpaces(v.text, latin1)) == 0 {
+		midnight := OfTime(&Temporal{})
+		v = &midnight
 	}
 	if o.Personality.RoundsFractions() && (v.IsTemporal() || isTemporalType(c.Type.WholeSeconds())) {
 		rounded := v.roundedFor(c, &o)
@@ -106,8 +109,8 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		n, problem := toInteger(v, t, c)
 		return form.AppendInt(dst, int64(n), c.ValueBytes(), !c.Unsigned()), problem, nil
 	case disk.TypeFloat, disk.TypeDouble:
-		if v.Kind == String && !v.isEnum && o.Personality.RejectsInvalidValues() { // trailing spaces are valid there
-			trimmed := OfString(TrimSpaces(v.text, latin1))
+		if v.Kind == String && !v.isEnum && o.Personality.RejectsInvalidValues() { // trailing whitespace is valid there
+			trimmed := v.WithoutTrailingWhitespace()
 			v = &trimmed
 		}
 		x, problem := toDouble(v, c)

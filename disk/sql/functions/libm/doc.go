@@ -9,7 +9,7 @@
 // sum of two floats and so doubles the precision. A function either refines Go's result with one
 // Newton step or sums a series.
 //
-// libm.go has the exported functions: Exp, Log, Log10, Pow, and the trigonometric functions with their
+// libm.go has the exported functions: Exp, Log, Log2, Log10, Pow, and the trigonometric functions with their
 // inverses.
 //
 // Arguments outside the range in which these methods are accurate are passed to package math.

@@ -205,3 +205,11 @@ func Atan2(y, x float64) float64 {
 
 // Atan returns the arctangent of x.
 func Atan(x float64) float64 { return Atan2(x, 1) }
+
+// Log2 is exact for the powers of two.
+func Log2(x float64) float64 {
+	if fraction, _ := math.Frexp(x); outsideLogRange(x) || fraction == 0.5 {
+		return math.Log2(x)
+	}
+	return log(x).divide(log(2)).value()
+}
