@@ -27,3 +27,7 @@ func (p Personality) DerivesParameterTypes() bool { return p == MySQL84 }
 
 // ComparesJSONByValue reports whether IN and DISTINCT compare documents as = does, rather than their text.
 func (p Personality) ComparesJSONByValue() bool { return p == MySQL84 }
+
+// IgnoresDisplayWidths reports whether the type of an expression follows from the range of an integer column, rather than
+// from its display width.
+func (p Personality) IgnoresDisplayWidths() bool { return p == MySQL84 }

@@ -36,7 +36,7 @@ func TestSetOperationKeepsSigns(t *testing.T) {
 func TestWindowCountsTakeAnyWholeParameter(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("PREPARE s FROM 'SELECT NTILE(?) OVER () n FROM (SELECT 1 UNION SELECT 2) d'", "")
-	for value, want := range map[string]string{"2e0": "n\n1\n2\n", "'2'": "n\n1\n2\n", "2.5e0": "1210"} {
+	for value, want := range map[string]string{"2e0": "n\n1\n2\n", "'2'": "n\n1\n2\n", "2.5e0": "Incorrect arguments to ntile"} {
 		g.run("SET @n = "+value, "")
 		g.run("EXECUTE s USING @n", want)
 	}

@@ -76,6 +76,9 @@ func (s *Session) systemVariable(v *ast.SystemVariable) (eval.Expression, error)
 	if err != nil {
 		return nil, err
 	}
+	if strings.EqualFold(v.Name, "timestamp") && s.evalSession.Personality.RoundsFractions() {
+		value = values.OfDouble(float64(s.evalSession.Now.UnixMicro()) / 1e6)
+	}
 	t := values.Type{Column: disk.TypeVarString, Collation: utf8ID, Coercibility: values.CoercibilitySystem, Length: uint32(len(value.Bytes())), Decimals: values.NotFixedDecimals}
 	switch value.Kind {
 	case values.Int: // ON or OFF

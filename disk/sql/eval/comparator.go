@@ -77,7 +77,7 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	bindParameter(s, x, y)
 	bindParameter(s, y, x)
 	if name != "IN" {
-		if err := cmp.Or(checkDateConstant(s, *x, y), checkDateConstant(s, *y, x)); err != nil {
+		if err := cmp.Or(checkDateConstant(s, name, *x, y), checkDateConstant(s, name, *y, x)); err != nil {
 			return c, err
 		}
 	}
@@ -153,7 +153,7 @@ func (c Comparator) asStrings(s *Session, name string, x, y *Expression) (Compar
 // determine one common mode.
 func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (below, above Comparator, err error) {
 	bindBetweenParameters(s, x, low, high)
-	if err = cmp.Or(checkDateConstant(s, *x, low), checkDateConstant(s, *x, high)); err != nil {
+	if err = cmp.Or(checkDateConstant(s, "between", *x, low), checkDateConstant(s, "between", *x, high)); err != nil {
 		return below, above, err
 	}
 	if (*x).Type().HasDate() || !(*low).Type().HasDate() && !(*high).Type().HasDate() { // otherwise a TIME is treated as a date

@@ -137,8 +137,8 @@ func WarnInvalidDateBound(s *Session, x, column Expression) {
 	}
 }
 
-// canCompareAsDate reports whether a string can be treated as a date when it is compared with one. A constant must be a
-// valid date.
+// canCompareAsDate reports whether a string can be treated as a date when it is compared with one. In MySQL 5.5, a constant
+// must be a valid date.
 func canCompareAsDate(s *Session, e, date Expression) bool {
 	if k, ok := e.(*Cached); ok {
 		e = k.X
@@ -150,7 +150,7 @@ func canCompareAsDate(s *Session, e, date Expression) bool {
 	if known && v.IsNull() {
 		return false
 	}
-	if !known || v.IsTemporal() && v.Kind != values.Time {
+	if !known || v.IsTemporal() && v.Kind != values.Time || s.Personality.RejectsInvalidValues() {
 		return true
 	}
 	if v.Kind == values.Time {

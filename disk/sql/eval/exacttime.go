@@ -63,16 +63,22 @@ func (ctx *Context) ToTemporal(v values.Value, t *values.Type) values.Value {
 }
 
 // checkDateConstant refuses a string literal that is compared with a date but is not one. Such a parameter becomes NULL.
-func checkDateConstant(s *Session, date Expression, e *Expression) error {
+// BETWEEN accepts a literal that counts as the zero date.
+func checkDateConstant(s *Session, operator string, date Expression, e *Expression) error {
 	l, literal := (*e).(*Literal)
 	if !literal || l.Value.Kind != values.String || !date.Type().HasDate() || !s.Personality.RejectsInvalidValues() {
 		return nil
 	}
 	v := l.Value.ResolveOffset(s.Zone)
 	if l.IsParameter {
-		if !v.IsDate() && !canCompareAsDate(s, l, date) { // the second call raises the warning
-			*e = Null()
+		if !v.IsDate() && operator != "<=>" {
+			if *e = Null(); s.Warn != nil {
+				s.Warn("Warning", invalidDateWarning(date.Type(), temporalWarningText(l.Value.Bytes()), 1))
+			}
 		}
+		return nil
+	}
+	if m, _, _ := v.ToDateTime(values.AllowZeroParts | values.AllowInvalid); operator == "between" && !m.HasDate() {
 		return nil
 	}
 	if _, kind, _ := v.ToDateTime(values.AllowZeroParts | s.dateMode()); kind == values.Date || kind == values.DateTime {

@@ -181,7 +181,7 @@ func newStringFallback(s *Session, name string, x, y *Expression) *stringFallbac
 	if (*y).Type().HasDate() {
 		u.Expression, u.date = *x, (*y).Type()
 	}
-	if t := u.Type(); name == "IN" || isSubqueryMinMax(u.Expression) || !isSubqueryConstant(u.Expression) || t.Class() != values.ClassString || t.IsTemporal() {
+	if t := u.Type(); name == "IN" || s.Personality.RejectsInvalidValues() || isSubqueryMinMax(u.Expression) || !isSubqueryConstant(u.Expression) || t.Class() != values.ClassString || t.IsTemporal() {
 		return nil
 	}
 	won, err := AggregateCollations(s, name, true, &u.x, &u.y)

@@ -46,5 +46,7 @@ func (c *compiler) compileParameter(e *ast.Parameter) (eval.Expression, error) {
 		l.IsParameter = !c.session.LiteralsAreParameters
 		return l, nil
 	}
-	return eval.NewLiteral(bound, t), nil
+	l := eval.NewLiteral(bound, t)
+	l.IsParameter = bound.Kind == values.Double && !c.session.LiteralsAreParameters // see window.evalOffset
+	return l, nil
 }

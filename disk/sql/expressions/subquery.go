@@ -45,6 +45,9 @@ func newScalarSubquery(s *eval.Session, q eval.Subquery) *SubqueryExpr {
 	if p, ok := q.(eval.PlannedSubquery); ok && p.HasTables() && s.Personality.HasRevisedFunctions() {
 		query.typ.Boolean = false
 	}
+	if query.typ.Name != "" && s.Personality.IgnoresDisplayWidths() { // it selects a column
+		query.typ.WidenInteger()
+	}
 	if query.typ.IsTemporal() {
 		query.typ.Collation = s.Collation
 	}

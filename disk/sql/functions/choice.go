@@ -40,8 +40,10 @@ func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
 		if c.typ.Coercibility == values.CoercibilityNumeric {
 			c.setStringType(c.typ.CharLength(), connectionDerivation(s))
 		}
-	case c.typ.Column == disk.TypeDecimal && whole > c.typ.Precision()-int(c.typ.Decimals):
-		c.typ.SetPrecision(min(whole+int(c.typ.Decimals), values.PrecisionMax), c.typ.Decimals)
+	case c.typ.Column == disk.TypeDecimal: // MIN, MAX and others take only the length
+		precision := min(max(whole+int(c.typ.Decimals), c.typ.Precision()), values.PrecisionMax)
+		c.typ.Digits = 0
+		c.typ.SetPrecision(precision, c.typ.Decimals)
 	case !c.typ.Column.IsInteger():
 	case signed && unsigned:
 		c.typ = eval.NumberType(disk.TypeDecimal, 0, 0, c.typ.Nullable)
@@ -50,8 +52,8 @@ func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
 		if c.typ.Unsigned = !signed; unsigned {
 			c.typ.Column = disk.TypeLongLong
 		}
+		c.typ.Digits = 0
 		if c.typ.ResetClass(); whole > c.typ.Precision() {
-			c.typ.Digits = 0
 			c.typ.SetPrecision(whole, 0)
 		}
 	}

@@ -371,7 +371,7 @@ func (c *Call) EvalNumber(ctx *eval.Context, in values.Class) (v values.Value, o
 	switch {
 	case c.isExtremeDate():
 		return values.RestoreTemporal(c.Eval(ctx), &c.state.(*extremeState).as), true
-	case c.name == "monthname": // this works even for a date without a month
+	case c.name == "monthname" && !ctx.Session.Personality.HasRevisedFunctions(): // this works even for a date without a month
 		m, ok := ctx.EvalDate(c.Args[0], values.AllowZeroParts)
 		if !ok {
 			return values.Value{}, true

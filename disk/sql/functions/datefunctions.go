@@ -254,7 +254,11 @@ func monthName(c *Call, ctx *eval.Context) values.Value {
 	if !ok || m.Month == 0 {
 		return values.Value{}
 	}
-	return c.nameResult(ctx, namesOf(ctx).Months[m.Month-1], m.Month)
+	v := c.nameResult(ctx, namesOf(ctx).Months[m.Month-1], m.Month)
+	if ctx.Session.Personality.HasRevisedFunctions() {
+		return values.OfString(v.Bytes())
+	}
+	return v
 }
 
 // prepareTemporal returns a prepare function for a date or time result.

@@ -47,11 +47,7 @@ func prepareRegexp(c *Call, s *eval.Session) error {
 }
 
 // isUntyped reports whether an argument is a parameter or a user variable, which suits both text and binary strings.
-func isUntyped(e eval.Expression) bool {
-	l, literal := e.(*eval.Literal)
-	_, parameter := e.(*eval.Parameter)
-	return parameter || literal && l.IsParameter || eval.IsDynamic(e)
-}
+func isUntyped(e eval.Expression) bool { return eval.IsBound(e) || eval.IsDynamic(e) }
 
 // patternCollation returns the collation by which a string is decoded. Each byte of a binary string is a character.
 func patternCollation(t *values.Type) uint16 {

@@ -161,6 +161,11 @@ func (c *Call) reviseArguments(s *eval.Session) (err error) {
 		}
 	}
 	texts := subjectsAndTexts[c.name]
+	if c.name == "field" && !slices.ContainsFunc(c.Args, func(e eval.Expression) bool { return e.Type().Class() != values.ClassString }) {
+		for i := range c.Args {
+			texts = append(texts, i)
+		}
+	}
 	if texts == nil {
 		return nil
 	}

@@ -104,7 +104,7 @@ func isInvalidDateKey(s *eval.Session, column, constant eval.Expression) bool {
 		return false
 	}
 	v, known := eval.ConstantValue(s, constant)
-	return known && !v.IsNull() && !v.IsDate()
+	return known && !v.IsNull() && !v.IsDate() && !s.Personality.RejectsInvalidValues() // there it counts as the zero date
 }
 
 // isEmptyBetween reports whether the bounds of a BETWEEN on an indexed column are in the wrong order.

@@ -219,6 +219,9 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 	if t.OuterJoined {
 		c.Type().Nullable = true
 	}
+	if s.Session().Personality.IgnoresDisplayWidths() {
+		c.Type().WidenInteger()
+	}
 	if t.Derived != nil && t.Derived.Columns[column].Type.Column == disk.TypeNull { // a NULL column merges with any type
 		*c.Type() = *t.Derived.Columns[column].Type
 	}

@@ -17,7 +17,7 @@ import (
 func resultColumns(s *Select) []Column {
 	columns := make([]Column, len(s.Items))
 	for i, item := range s.Items {
-		columns[i] = Column{Name: item.Name, Type: item.Expr.Type()}
+		columns[i] = Column{Name: item.Name, Type: declaredType(item.Expr)}
 		if _, ok := item.Expr.(*eval.Parameter); ok && columns[i].Type.Class() == values.ClassString {
 			t := *columns[i].Type
 			t.Decimals, columns[i].Type = 0, &t
@@ -37,6 +37,18 @@ func resultColumns(s *Select) []Column {
 		}
 	}
 	return columns
+}
+
+// declaredType returns the type of an expression, with the display width if it is an integer column. Drivers read a
+// TINYINT(1) as a boolean.
+func declaredType(e eval.Expression) *values.Type {
+	c, ok := e.(*eval.Column)
+	if !ok || !isIntegerColumn(c.Definition) || int(c.Type().Length) <= c.Definition.Length {
+		return e.Type()
+	}
+	t := *c.Type()
+	t.Length = uint32(c.Definition.Length)
+	return &t
 }
 
 // tableByNumber finds one of the SELECT's tables. It returns nil for a table of an outer query.

@@ -236,7 +236,7 @@ func (s *scope) compileViewColumns(t *Table, items []ast.SelectItem) error {
 		}
 		s.items = append(s.items, Item{e, name})
 		s.planner.viewsHaveJSON = s.planner.viewsHaveJSON || e.Type().Column == disk.TypeJSON
-		definition.Columns = append(definition.Columns, ColumnForType(name, e.Type()))
+		definition.Columns = append(definition.Columns, ColumnForType(name, declaredType(e)))
 	}
 	t.Table = definition
 	t.Used = make([]bool, len(definition.Columns))

@@ -212,6 +212,11 @@ func (s *scope) compileWindowKey(tree ast.Expr) (eval.Expression, error) {
 			return nil, errno.New(errno.WindowIllegalOrderBy, all.current)
 		}
 	case *ast.Column: // aliases are visible only inside larger expressions
+		if _, _, ambiguous := s.findColumn(tree); ambiguous != nil { // the select list may choose among the tables
+			if i := s.findAlias(tree.Name); i >= 0 && tree.Table == "" && !s.isAmbiguousItem(i) && !s.hasAlias(tree.Name) {
+				return s.items[i].Expr, nil
+			}
+		}
 		defer func(items []Item) { s.items = items }(s.items)
 		s.items = nil
 	}
@@ -227,6 +232,13 @@ func (s *scope) compileWindowKey(tree ast.Expr) (eval.Expression, error) {
 	}
 	all.keys = append(all.keys, writtenKey{tree, e})
 	return e, nil
+}
+
+func (s *scope) hasAlias(name string) bool {
+	return slices.ContainsFunc(s.list, func(item ast.SelectItem) bool {
+		c, plain := item.Expr.(*ast.Column)
+		return item.HasAlias && sameName(item.Alias, name) && !(plain && sameName(c.Name, name))
+	})
 }
 
 // sameLeaf reports whether two names refer to the same thing, or two parameters have the same value.

@@ -31,7 +31,12 @@ func newVariable(name string, t *ast.DataType, s *Settings) (*variable, error) {
 	if err := d.AddColumn(&ast.ColumnDefinition{Name: name, Type: *t}, 0); err != nil {
 		return nil, err
 	}
-	return variableOf(&d.Table.Columns[0]), nil
+	v := variableOf(&d.Table.Columns[0])
+	if wide := v.Type; wide.Column.IsInteger() && s.Session.Personality.IgnoresDisplayWidths() {
+		wide.WidenInteger()
+		v.Type.Digits = uint8(wide.Precision())
+	}
+	return v, nil
 }
 
 // Column returns the variable's type as a column definition.

@@ -18,12 +18,22 @@ func TemporalType(column disk.Type, digits uint8, nullable bool) Type {
 }
 
 // ResolveOffset converts a string such as '2024-05-06 10:00:00+02:00' to the DateTime of that instant in a time zone. It
-// returns any other value unchanged, except that it removes trailing spaces.
+// returns any other value unchanged, except that it removes trailing spaces and an empty fraction, and marks text after a
+// fraction as ignored.
 func (v *Value) ResolveOffset(zone *time.Location) Value {
 	const offsetMinutesMax = 14 * 60
-	if trimmed := bytes.TrimRight(v.text, " "); len(trimmed) < len(v.text) && !v.isEnum {
-		plain := OfString(trimmed)
-		return plain.ResolveOffset(zone)
+	if v.Kind == String && !v.isEnum && !v.isJSON {
+		plain := OfString(bytes.TrimRight(v.text, " "))
+		if n := len(plain.text); n > 1 && plain.text[n-1] == '.' && isDigit(plain.text[n-2]) {
+			plain.text = plain.text[:n-1]
+		}
+		if len(plain.text) < len(v.text) {
+			return plain.ResolveOffset(zone)
+		}
+		if len(beforeTimeSuffix(v.text)) < len(v.text) {
+			plain.detail = hasTimeSuffix
+			return plain
+		}
 	}
 	at := len(v.text) - len("+00:00")
 	if v.Kind != String || at < len("YYMMDDhhmmss") {
@@ -55,6 +65,19 @@ func (v *Value) ResolveOffset(zone *time.Location) Value {
 	return moved.WithFraction(disk.FractionMax)
 }
 
+// hasTimeSuffix is the detail of a string such as '2024-05-06 10:00:00.25 +0000 UTC', of which a conversion to a date or
+// time reads only the part that beforeTimeSuffix returns. MySQL 5.5 takes such a string for no date at all.
+const hasTimeSuffix = 255
+
+func beforeTimeSuffix(text []byte) []byte {
+	if dot := bytes.IndexByte(text, '.'); dot >= len(":00") && text[dot-len(":00")] == ':' {
+		if _, end := scanInt(text, dot+1); end < len(text) && text[end] == ' ' {
+			return text[:end]
+		}
+	}
+	return text
+}
+
 // roundedFor prepares a value for a column in a personality that rounds fractions. A valid date or time becomes a value
 // of the column's kind. An invalid one is returned unchanged, so that Store reports it.
 func (v *Value) roundedFor(c *disk.Column, o *StoreOptions) Value {
@@ -75,6 +98,8 @@ func (v *Value) roundedFor(c *disk.Column, o *StoreOptions) Value {
 	x = x.ResolveOffset(o.Zone)
 	digits := uint8(c.Fraction())
 	switch {
+	case x.detail == hasTimeSuffix:
+		return x
 	case to == disk.TypeTime:
 		if m, flaw, ok := x.ToFractionalTime(); ok && flaw == TimeOK {
 			return OfFractional(Time, m, digits)
@@ -85,7 +110,7 @@ func (v *Value) roundedFor(c *disk.Column, o *StoreOptions) Value {
 		return x.RoundToSeconds()
 	case x.IsTemporal():
 		return x
-	case x.Kind == String && bytes.IndexByte(x.text, '.') < 0:
+	case x.Kind == String && bytes.IndexByte(v.text, '.') < 0:
 	default:
 		if m, kind, flaw := x.ToFractionalDateTime(AllowZeroParts | o.DateMode); kind == DateTime && flaw == TimeOK {
 			if !m.Round(kind, int(digits)) {

@@ -193,6 +193,10 @@ func (v *Value) ToDateTime(rules DateMode) (m Temporal, kind Kind, flaw TimeWarn
 				return x.ToDateTime(rules)
 			}
 		}
+		if v.detail == hasTimeSuffix {
+			m, kind, flaw = ParseDateTime(beforeTimeSuffix(v.text), rules)
+			return m, kind, max(flaw, TimeTruncated)
+		}
 		return ParseDateTime(v.text, rules)
 	case Date, DateTime:
 		m = v.AsTemporal()
@@ -219,6 +223,10 @@ func (v *Value) ToTime() (m Temporal, kind Kind, flaw TimeWarning) {
 	case String:
 		if v.isJSON {
 			return v.jsonToTime()
+		}
+		if v.detail == hasTimeSuffix {
+			m, kind, flaw = ParseTime(beforeTimeSuffix(v.text))
+			return m, kind, max(flaw, TimeTruncated)
 		}
 		return ParseTime(v.text)
 	case Date: // MySQL parses the date's text as a time

@@ -176,6 +176,33 @@ func (t *Type) Precision() int {
 	return min(n, PrecisionMax)
 }
 
+// WidenInteger gives an integer the length of its longest value, so that no type derived from it loses digits. A display
+// width, as in TINYINT(1), does not limit the values.
+func (t *Type) WidenInteger() {
+	digits := 0
+	switch t.Column {
+	case disk.TypeTiny:
+		digits = 3
+	case disk.TypeShort:
+		digits = 5
+	case disk.TypeInt24:
+		digits = 8
+	case disk.TypeLong:
+		digits = 10
+	case disk.TypeLongLong:
+		if digits = 19; t.Unsigned {
+			digits++
+		}
+	}
+	switch {
+	case digits <= max(t.Precision(), 0):
+	case t.Zerofill: // its length determines its text
+		t.Digits = uint8(digits)
+	default:
+		t.SetPrecision(digits, 0)
+	}
+}
+
 // SetPrecision sets the length of a number with the given precision and scale.
 func (t *Type) SetPrecision(precision int, decimals uint8) {
 	t.Decimals = decimals

@@ -53,7 +53,7 @@ func (s *Session) Check(keyCache, name string, scope ast.Scope, v *values.Value)
 	if c.keyCache, err = r.resolveKeyCache(keyCache); err != nil {
 		return c, nil, err
 	}
-	if r.name == "timestamp" && v != nil && v.Kind == values.DecimalKind && scope != ast.ScopeGlobal { // as mysqlbinlog writes it
+	if r.name == "timestamp" && v != nil && (v.Kind == values.DecimalKind || v.Kind == values.Double && s.global.personality.RoundsFractions()) && scope != ast.ScopeGlobal { // as mysqlbinlog writes it
 		micros := uint64(math.Round(min(max(v.Double(), 0), math.MaxUint32) * 1e6))
 		c.value.number, c.microseconds = micros/1e6, uint32(micros%1e6)
 		return c, nil, nil

@@ -32,7 +32,7 @@ func rowCount(v *values.Value) (n int, ok bool) {
 // evalOffset evaluates an offset or count. Some drivers bind every integer as a DOUBLE or a string.
 func evalOffset(ctx *eval.Context, e eval.Expression) values.Value {
 	v := e.Eval(ctx)
-	if _, bound := e.(*eval.Parameter); bound && (v.Kind == values.Double || v.Kind == values.String) {
+	if eval.IsBound(e) && (v.Kind == values.Double || v.Kind == values.String) {
 		if n, err := strconv.ParseInt(string(v.Text(nil)), 10, 64); err == nil {
 			return values.OfInt(n)
 		}
