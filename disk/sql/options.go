@@ -52,6 +52,7 @@ func (s *Server) programSession(mode eval.Mode, client, connection uint16) *eval
 	known := eval.NewSession(mode, client, connection)
 	known.Version, known.FoldNames, known.Fulltext = s.variables.Version(), s.options.FoldNames, s.options.Fulltext
 	known.Personality, known.SysdateIsNow = s.Personality(), s.options.SysdateIsNow
+	known.ReportsLaterVersion = s.variables.ReportsLaterVersion()
 	return known
 }
 

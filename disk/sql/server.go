@@ -169,11 +169,12 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 		session.variables.SetHandshakeCollation(c.Collation)
 	}
 	session.evalSession = eval.Session{
-		Personality:  s.Personality(),
-		ConnectionID: c.ID,
-		Node:         s.node,
-		Random:       cipher.NewConnectionRandom(),
-		User:         c.User + "@" + c.Host, Account: c.AccountUser + "@" + c.AccountHost, Version: s.variables.Version(),
+		Personality:         s.Personality(),
+		ReportsLaterVersion: s.variables.ReportsLaterVersion(),
+		ConnectionID:        c.ID,
+		Node:                s.node,
+		Random:              cipher.NewConnectionRandom(),
+		User:                c.User + "@" + c.Host, Account: c.AccountUser + "@" + c.AccountHost, Version: s.variables.Version(),
 		Variables: map[string]values.Value{}, VariableTypes: map[string]values.Type{}, Warn: session.warn,
 		UserLocks: &s.userLocks, LoadFile: session.fileTransfer().loadFile, TempDir: s.variables.Text("tmpdir"),
 		OnWait: session.setWaitState, MasterWait: session.slaveCommands().waitForMaster, GTIDWait: session.masterCommands().waitForGTIDs,

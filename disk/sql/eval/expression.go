@@ -82,6 +82,7 @@ type Subquery interface {
 // functions that need them report their own failure.
 type Session struct {
 	Personality           personality.Personality
+	ReportsLaterVersion   bool // drivers then send fractional seconds
 	Mode                  Mode
 	Zone                  *time.Location
 	Now                   time.Time // when the statement began

@@ -184,3 +184,22 @@ WHERE at = ? AND j->'$.b[1]' = ? AND column_name = 'span'`, at, "é").Scan(&stor
 		t.Errorf("have %swant %s", have, want)
 	}
 }
+
+func TestLaterVersionComparesFractionalBounds(t *testing.T) {
+	panda := mysqld.StartPanda(t, t.TempDir(), "--panda-reported-version=5.7.44", "--innodb-flush-log-at-trx-commit=0")
+	panda.Must(`CREATE DATABASE d; USE d; CREATE TABLE t (keyed DATETIME PRIMARY KEY, plain DATETIME, stamp TIMESTAMP, KEY (stamp));
+		INSERT INTO t WITH RECURSIVE n (s) AS (SELECT CAST('2024-05-06' AS DATETIME) UNION ALL SELECT s + INTERVAL 1 SECOND FROM n LIMIT 900) SELECT s, s, s FROM n`)
+	for _, column := range []string{"keyed", "plain", "stamp"} {
+		for _, c := range []struct{ test, whole, fractional string }{
+			{"< @", "600", "601"}, {"<= @", "601", "601"}, {"> @", "299", "299"}, {">= @", "300", "299"},
+			{"= @", "1", "0"}, {"IN (@, '2024-05-06')", "2", "1"}, {"BETWEEN @ AND '2024-05-07'", "300", "299"},
+		} {
+			for _, step := range [][2]string{{".0", c.whole}, {".0", c.whole}, {".5", c.fractional}, {".0", c.whole}} { // the plan gets cached
+				query := "SELECT COUNT(*) FROM t WHERE " + column + " " + strings.Replace(c.test, "@", "'2024-05-06 00:10:00"+step[0]+"'", 1)
+				if have := string(panda.Query(query)[0][0]); have != step[1] {
+					t.Errorf("%s gives %s, want %s", query, have, step[1])
+				}
+			}
+		}
+	}
+}
