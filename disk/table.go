@@ -29,7 +29,8 @@ type Table struct {
 	KeyBlockSize uint16
 	Connection   []byte // FEDERATED's connection string
 
-	DynamicByDefault bool // see StoredRowFormat
+	DynamicByDefault  bool      // see StoredRowFormat
+	StatisticsOptions [3]string // such as " STATS_PERSISTENT=0"; they are only shown
 
 	Partitions       []byte // the PARTITION BY clause; empty: not partitioned
 	PartitionsEngine uint8  // the legacy number of the partitions' engine

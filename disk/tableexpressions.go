@@ -77,8 +77,10 @@ func (t *Table) StoredRowFormat() RowFormat {
 	return t.RowFormat
 }
 
-// A Generator evaluates expressions for an engine, when a foreign key's cascade changes a row.
-type Generator interface {
+// A CascadeHost does the SQL server's part of a foreign key's cascade.
+type CascadeHost interface {
+	// LockChild is called before a cascade uses a table. It may wait for DDL.
+	LockChild(t *Table) error
 	// Regenerate updates the generated columns of the row `now`. Both rows are in FormIndex.
 	Regenerate(t *Table, old, now [][]byte) error
 }

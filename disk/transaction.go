@@ -73,7 +73,7 @@ type TransactionOptions struct {
 	Started time.Time
 	// ReportsCascades makes a CascadeReporter keep the changes of its cascades.
 	ReportsCascades bool
-	Generator       Generator // may be nil
+	Cascades        CascadeHost // may be nil
 }
 
 // A DuplicateError reports a duplicate value in a unique key.
@@ -162,6 +162,8 @@ type ForeignChecker interface {
 type PartLocator interface {
 	// InSamePart reports whether an update from one row to the other leaves the row in its part.
 	InSamePart(old, now [][]byte) bool
+	// BelongsIn reports whether a row belongs in one of the given parts.
+	BelongsIn(parts []int, values [][]byte) (bool, error)
 }
 
 // A Rereader is a Transaction whose cascades can change rows that a statement has already read.

@@ -10,8 +10,9 @@ import (
 
 // The patterns apply to statements after maskQuoted has blanked their quoted parts.
 var (
-	// storageOptions matches options that control how a newer InnoDB stores a table. They do not affect query results.
-	storageOptions = regexp.MustCompile(` STATS_(PERSISTENT|AUTO_RECALC|SAMPLE_PAGES)=\w+| /\*!50100 TABLESPACE \S+ \*/| COMPRESSION='\.*'| PAGE_CHECKSUM=\d`)
+	// These two match options that control how a newer InnoDB stores a table. They do not affect query results.
+	statisticsOptions = regexp.MustCompile(` STATS_(PERSISTENT|AUTO_RECALC|SAMPLE_PAGES)=\w+`)
+	storageOptions    = regexp.MustCompile(` /\*!50100 TABLESPACE \S+ \*/| COMPRESSION='\.*'| PAGE_CHECKSUM=\d`)
 	// A TIMESTAMP without a default would get the current time in MySQL 5.5.
 	bareTimestamp = regexp.MustCompile("(?m)^  `\\.*` timestamp(\\(\\d\\))? NOT NULL(,?$| COMMENT| ON UPDATE)")
 	// MySQL 5.5 would parse and ignore these two.
@@ -47,7 +48,7 @@ func (t *table) translate() (reasons []string) {
 		at := strings.LastIndex(match, notNull) + len(notNull)
 		return match[:at] + " DEFAULT '0000-00-00 00:00:00'" + match[at:]
 	})
-	t.create = replaceUnquoted(t.create, storageOptions, "")
+	t.create = replaceUnquoted(replaceUnquoted(t.create, statisticsOptions, ""), storageOptions, "")
 	return reasons
 }
 

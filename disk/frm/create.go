@@ -435,6 +435,9 @@ func (f Format) appendOptions(dst []byte, t *disk.Table, more *disk.Details) []b
 		option disk.Options
 		text   string
 	}{{disk.OptionPackKeys, " PACK_KEYS=1"}, {disk.OptionNoPackKeys, " PACK_KEYS=0"}, {disk.OptionChecksum, " CHECKSUM=1"}, {disk.OptionDelayKeyWrite, " DELAY_KEY_WRITE=1"}} {
+		if o.option == disk.OptionChecksum {
+			dst = append(dst, strings.Join(t.StatisticsOptions[:], "")...)
+		}
 		if t.Options&o.option != 0 {
 			dst = append(dst, o.text...)
 		}

@@ -37,6 +37,7 @@ const (
 	tagDescendingPart // number: the part
 	tagWordRules      // text: the three lengths; number: 1 if stop words are skipped
 	tagSRID           // text: 4 bytes
+	tagStatisticsOption
 )
 
 func oneIf(yes bool) int {
@@ -53,6 +54,9 @@ func recordsOf(t *disk.Table) (records []record) {
 		}
 	}
 	add(t.DynamicByDefault, record{tag: tagDynamicByDefault})
+	for i, text := range t.StatisticsOptions {
+		add(text != "", record{tagStatisticsOption, i, 0, text})
+	}
 	for i, c := range t.Checks {
 		records = append(records, record{tagCheck, i, oneIf(c.NotEnforced), c.Expression}, record{tagCheckName, i, oneIf(c.AfterTable), c.Name})
 	}
@@ -133,6 +137,8 @@ func (r *record) apply(t *disk.Table) bool {
 		t.Indexes[i].Words = disk.WordRules{LengthMin: r.text[0], LengthMax: r.text[1], NgramLength: r.text[2], SkipsStopwords: r.number == 1}
 	case r.tag == tagSRID && isColumn && len(r.text) == 4:
 		t.Columns[i].HasSRID, t.Columns[i].SRID = true, binary.LittleEndian.Uint32([]byte(r.text))
+	case r.tag == tagStatisticsOption && i < len(t.StatisticsOptions):
+		t.StatisticsOptions[i] = r.text
 	case r.tag == tagInvisibleKey && isKey:
 		t.Indexes[i].Invisible = true
 	case r.tag == tagDescendingPart && isKey && r.number < len(t.Indexes[i].Parts):

@@ -80,8 +80,8 @@ func (t *Transaction) regenerate(table *disk.Table, old, now [][]byte) error {
 	switch {
 	case !slices.ContainsFunc(table.Columns, func(c disk.Column) bool { return c.IsGenerated() }):
 		return nil
-	case t.Options.Generator == nil:
+	case t.Options.Cascades == nil:
 		return fmt.Errorf("%s: %w: only the SQL server can compute its generated columns", table, disk.ErrReadOnly)
 	}
-	return t.Options.Generator.Regenerate(table, old, now)
+	return t.Options.Cascades.Regenerate(table, old, now)
 }

@@ -131,7 +131,7 @@ func (e *Engine) relatedTable(path string) (*tableState, error) {
 // errRedefined means that DDL committed during a foreign key check or cascade.
 var errRedefined = errors.New("the foreign keys have changed")
 
-// followKeys runs a check or a cascade, and retries it after concurrent DDL. It takes no metadata locks, so a name may
+// followKeys runs a check or a cascade, and retries it after concurrent DDL. It may hold no metadata lock, so a name may
 // refer to a different table by the time it is used. Both operations are safe to repeat.
 func (t *Transaction) followKeys(follow func(all *foreignKeyMap) error) error {
 	for !t.skipForeignKeys {
@@ -151,7 +151,10 @@ func (t *Transaction) followKeys(follow func(all *foreignKeyMap) error) error {
 // table does not exist.
 func (t *Transaction) openRelated(all *foreignKeyMap, path string, change bool) (*openTable, error) {
 	l, err := t.engine.relatedTable(path)
-	if l != nil {
+	if l != nil && change && t.Options.Cascades != nil {
+		err = t.Options.Cascades.LockChild(l.table)
+	}
+	if l != nil && err == nil {
 		_, err = t.acquireTableLock(l, false, change)
 	}
 	if err == nil && t.engine.foreignKeyCache.Load() != all {

@@ -1,6 +1,8 @@
 package innodb
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 )
@@ -21,6 +23,7 @@ type mvccScan struct {
 	uniqueLookup      bool     // at most one row matches
 	equality          bool     // both bounds are equal: the following row is not examined
 	staysInRange      bool     // the row after the range is not locked
+	rowsOnly          bool     // see locksRowsOnly
 	complete          bool     // the row at the upper bound has been returned, and no other row can have its key
 	withIDs           bool     // even a consistent read sets Row.ID
 	covered           bool     // a covering index: clustered records are not locked
@@ -109,6 +112,7 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 			pages.Columns = nil
 		}
 		c.wait, c.staysInRange = s.Wait, s.Wait != disk.WaitForLock || !t.engine.personality.LocksRowAfterRange()
+		c.rowsOnly = locksRowsOnly(r.table, s)
 		c.covered = lock == disk.LockShared && c.index.position > 0 && c.index.covers(r.table, s.Columns)
 		c.equality = len(c.low) > 0 && len(c.high) == len(c.low) && !c.lowOpen && !c.highOpen && c.index.compareKeys(c.low, c.high) == 0
 		c.uniqueLookup = c.equality && len(c.low) == c.index.UniqueFields && !hasNull(c.low)
@@ -460,7 +464,15 @@ func (c *mvccScan) UnlockRow() {
 }
 
 // usesGapLocks reports whether the isolation level takes gap locks.
-func (c *mvccScan) usesGapLocks() bool { return c.t.Options.Isolation >= disk.RepeatableRead }
+func (c *mvccScan) usesGapLocks() bool {
+	return c.t.Options.Isolation >= disk.RepeatableRead && !c.rowsOnly
+}
+
+// locksRowsOnly reports whether a scan is SKIP LOCKED on a descending key. Such a key is stored in ascending order, so its
+// gaps are not MySQL's, and locking them would keep the workers of a queue from updating the rows that they have claimed.
+func locksRowsOnly(t *disk.Table, s *disk.Scan) bool {
+	return s.Wait == disk.SkipLocked && s.Index >= 0 && slices.ContainsFunc(t.Indexes[s.Index].Parts, func(p disk.KeyPart) bool { return p.Descending })
+}
 
 // lockNextKey takes a next-key lock: the row and the gap before it. A unique lookup, or a level without gap locks,
 // locks only the row.

@@ -31,7 +31,7 @@ func wordTable(t *disk.Table, x *disk.Index) *disk.Table {
 	const charBytesMax, rowIDBytesMax = 4, page.Size / 4
 	return &disk.Table{Schema: t.Schema, Name: t.Name, Path: t.Path, Engine: t.Engine,
 		Columns: []disk.Column{
-			wordColumn:  {Name: "word", Type: disk.TypeVarChar, Length: words.LengthMax * charBytesMax, Collation: t.Columns[x.Parts[0].Column].Collation},
+			wordColumn:  {Name: "word", Type: disk.TypeVarChar, Length: words.LengthMax * charBytesMax, Collation: words.CollationOf(t, x)},
 			rowIDColumn: {Name: "row", Type: disk.TypeVarChar, Length: rowIDBytesMax, Collation: collation.Binary}},
 		Indexes: []disk.Index{{Name: x.Name, Unique: true, Parts: []disk.KeyPart{{Column: wordColumn}, {Column: rowIDColumn}}}}}
 }

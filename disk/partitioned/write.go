@@ -108,6 +108,12 @@ func (t *Table) InSamePart(old, now [][]byte) bool {
 	return t.union != nil || from == to
 }
 
+// BelongsIn implements disk.PartLocator.
+func (t *Table) BelongsIn(parts []int, values [][]byte) (bool, error) {
+	own, err := t.partFor(values)
+	return slices.ContainsFunc(parts, func(i int) bool { return t.parts[i] == own }), err
+}
+
 // partOfRow returns the part that a row came from, and the row with the ID that it has within that part.
 func (t *Table) partOfRow(row *disk.Row) (disk.OpenTable, *disk.Row) {
 	own := *row

@@ -52,3 +52,16 @@ func (p Personality) ZeroDatesNeedStrictMode() bool { return p == MySQL84 }
 
 // StampsBeforeTriggers reports whether a BEFORE trigger sees, and may replace, the value of ON UPDATE CURRENT_TIMESTAMP.
 func (p Personality) StampsBeforeTriggers() bool { return p == MySQL84 }
+
+// FavorsDDL reports whether transactions queue behind waiting DDL and lose their deadlocks with it, and whether a cascade
+// takes a metadata lock.
+func (p Personality) FavorsDDL() bool { return p == MySQL84 }
+
+// RenamesLockedTables reports whether RENAME TABLE works under LOCK TABLES, and a renamed table stays locked.
+func (p Personality) RenamesLockedTables() bool { return p == MySQL84 }
+
+// KeepsStatisticsOptions reports whether a definition keeps STATS_PERSISTENT and its siblings.
+func (p Personality) KeepsStatisticsOptions() bool { return p == MySQL84 }
+
+// SelectsPartitions reports whether PARTITION (names) may follow the name of a table.
+func (p Personality) SelectsPartitions() bool { return p == MySQL84 }

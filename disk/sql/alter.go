@@ -20,7 +20,7 @@ func (s schemaChange) execAlterTable(q *ast.AlterTable, out Output) error {
 	if source.View != nil {
 		return errno.New(errno.WrongObject, schema, q.Table.Name, "BASE TABLE")
 	}
-	p := &alterPlan{session: s, statement: q, source: source, temporary: s.tempTables[source.Schema+"."+source.Name] == source}
+	p := &alterPlan{session: s, statement: q, source: source, temporary: s.tempTables[tempKey(source.Schema, source.Name)] == source}
 	if err := p.sortSpecs(); err != nil {
 		return err
 	}
@@ -111,10 +111,10 @@ func (p *alterPlan) checkMove() error {
 	return nil
 }
 
-// checkReservedName refuses names that resemble those of ALTER TABLE's intermediate tables, but only in a cluster.
-// Changes to such a table would not be replicated.
+// checkReservedName refuses names that resemble those of ALTER TABLE's intermediate tables, where such a table would
+// not be replicated or listed.
 func (s schemaChange) checkReservedName(name string) error {
-	if s.replica != nil && disk.IsAlterCopy(name) {
+	if (s.replica != nil || s.evalSession.Personality.HasDictionaryCatalog()) && disk.IsAlterCopy(name) {
 		return errno.New(errno.WrongTableName, name)
 	}
 	return nil
@@ -125,9 +125,9 @@ func (s schemaChange) moveTable(from, to *ast.TableName, temporary bool) error {
 	if !temporary {
 		return s.renameTable(from, to, !restoresName)
 	}
-	t, schema := s.tempTables[from.Schema+"."+from.Name], s.resolveSchema(to.Schema)
-	delete(s.tempTables, from.Schema+"."+from.Name)
-	s.dropTempTable(schema + "." + to.Name)
+	t, schema := s.tempTables[tempKey(from.Schema, from.Name)], s.resolveSchema(to.Schema)
+	delete(s.tempTables, tempKey(from.Schema, from.Name))
+	s.dropTempTable(tempKey(schema, to.Name))
 	t.Schema, t.Name, t.Table.Schema, t.Table.Name = schema, to.Name, schema, to.Name
 	s.addTempTable(t)
 	return nil

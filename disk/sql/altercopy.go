@@ -166,7 +166,7 @@ func isOrderedByKey(t *disk.Table) bool {
 func (c *copyAlter) swap() error {
 	s, source, made := c.session, c.source, c.made
 	if !c.temporary {
-		if err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive); err != nil {
+		if err := c.lockForSwap(); err != nil {
 			return err
 		}
 	}
@@ -195,7 +195,7 @@ func (s schemaChange) copyName() string {
 // dropUnfinishedTable drops a table that was created by a statement which then failed.
 func (s schemaChange) dropUnfinishedTable(made *planner.Source, temporary bool) error {
 	if temporary {
-		s.dropTempTable(made.Schema + "." + made.Name)
+		s.dropTempTable(tempKey(made.Schema, made.Name))
 		return nil
 	}
 	if s.replica != nil {

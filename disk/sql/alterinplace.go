@@ -44,6 +44,7 @@ func (p *alterPlan) inPlaceAlterer() inPlaceAlterer {
 
 // An inPlaceAlter is the alterMethod that builds new indexes while other sessions use the table.
 type inPlaceAlter struct {
+	plan    *alterPlan // nil on a follower
 	session schemaChange
 	dir     inPlaceAlterer
 	source  *planner.Source
@@ -68,6 +69,11 @@ func (m *inPlaceAlter) build() (err error) {
 }
 
 func (m *inPlaceAlter) swap() error {
+	if m.plan != nil {
+		if err := m.plan.lockForSwap(); err != nil {
+			return err
+		}
+	}
 	return m.describeDuplicate(m.session.finishInPlace(m.dir, m.source, m.now, m.indexes, m.step))
 }
 

@@ -3,11 +3,14 @@ package sql
 import (
 	"cmp"
 	"errors"
+	"reflect"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/ddl"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/partitions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
@@ -29,6 +32,8 @@ type alterPlan struct {
 	lost       []int  // the partitions whose rows are deleted
 	name       string // the table name in p.definition
 	copyName   string // name of the intermediate table, if one is needed
+
+	incoming []*disk.ForeignKeyError // the keys of other tables that the definition was validated against
 }
 
 // An alterMethod is one way to give a table its new definition: in place, by partition or by copy.
@@ -115,7 +120,25 @@ func (p *alterPlan) define() error {
 	if err != nil || p.temporary || details == nil {
 		return err
 	}
+	if p.incoming, err = s.referencingKeys(p.source); err != nil {
+		return err
+	}
 	return s.validateAlteredKeys(d, p.source.Table, p.copyName)
+}
+
+// lockForSwap takes the exclusive lock. Until then, other tables can get foreign keys to the old definition.
+func (p *alterPlan) lockForSwap() error {
+	s, old := p.session, p.source
+	if err := s.acquireMDL(old.Schema, old.Name, old.Name, mdl.Exclusive); err != nil || !s.evalSession.Personality.TracksForeignKeys() {
+		return err
+	}
+	incoming, err := s.referencingKeys(old)
+	for _, by := range incoming {
+		if err == nil && !disk.IsAlterCopy(by.Table) && !slices.ContainsFunc(p.incoming, func(known *disk.ForeignKeyError) bool { return reflect.DeepEqual(known, by) }) {
+			err = s.foreignKeyCatalog(old.Table).ValidateChild(p.definition, old.Table, by)
+		}
+	}
+	return err
 }
 
 // chooseMethod returns the cheapest method that can make the change.
@@ -128,7 +151,7 @@ func (p *alterPlan) chooseMethod() (alterMethod, error) {
 		}
 	default:
 		if dir := p.inPlaceAlterer(); dir != nil {
-			return &inPlaceAlter{session: p.session, dir: dir, source: p.source, now: &p.definition.Table}, nil
+			return &inPlaceAlter{plan: p, session: p.session, dir: dir, source: p.source, now: &p.definition.Table}, nil
 		}
 	}
 	return p.chooseCopy()

@@ -41,7 +41,9 @@ func (s *Session) privilegeChecker() *privilege.Checker {
 	return s.privileges.checker
 }
 
-func (s *Session) isTemporary(schema, name string) bool { return s.tempTables[schema+"."+name] != nil }
+func (s *Session) isTemporary(schema, name string) bool {
+	return s.tempTables[tempKey(schema, name)] != nil
+}
 
 func (s *Session) viewQuery(schema, name string) *ast.Query {
 	if source, err := s.server.tables.Open(schema, name); err == nil && source.View != nil {

@@ -315,7 +315,7 @@ func (s *Session) logRow(source *planner.Source, before, after [][]byte) error {
 
 func (l *sessionLog) IsTemporary(source *planner.Source) bool {
 	tables := l.session.tempTables
-	return len(tables) > 0 && tables[source.Schema+"."+source.Name] == source
+	return len(tables) > 0 && tables[tempKey(source.Schema, source.Name)] == source
 }
 
 func (l *sessionLog) HasTemporaryTables() bool { return l.session.temporaryTableCount() > 0 }

@@ -157,7 +157,7 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 			d.intent.Remedy = remedyDrop
 		}
 		if q.Like != nil && isUnknownToSlaves(q.Like) {
-			d.SetGenerated(l.createText(q, s.tempTables[s.resolveSchema(q.Like.Schema)+"."+q.Like.Name].Table, nil))
+			d.SetGenerated(l.createText(q, s.tempTables[tempKey(s.resolveSchema(q.Like.Schema), q.Like.Name)].Table, nil))
 		}
 	case *ast.AlterTable:
 		if isUnknownToSlaves(q.Table) {
@@ -525,7 +525,7 @@ func (l *sessionLog) createTable(q *ast.CreateTable, parameters []values.Value, 
 	if !l.Enabled() || s.calls.inSubStatement() {
 		return run(out)
 	}
-	key := s.resolveSchema(q.Table.Schema) + "." + q.Table.Name
+	key := tempKey(s.resolveSchema(q.Table.Schema), q.Table.Name)
 	if q.Temporary {
 		l.noteCreated(key)
 	}
@@ -586,7 +586,7 @@ func (l *sessionLog) dropTables(q *ast.DropTable, out Output, run func(Output) e
 	var permanent []string
 	temporary := map[*ast.TableName]*planner.Source{}
 	for _, t := range q.Tables {
-		if source := s.tempTables[s.resolveSchema(t.Schema)+"."+t.Name]; source != nil || q.Temporary && q.IfExists {
+		if source := s.tempTables[tempKey(s.resolveSchema(t.Schema), t.Name)]; source != nil || q.Temporary && q.IfExists {
 			temporary[t] = source
 		} else if !q.Temporary {
 			permanent = append(permanent, l.QualifiedName(t))

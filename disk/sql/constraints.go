@@ -106,7 +106,16 @@ func (s schemaChange) checkChildrenAmong(parent *planner.Source, dropped []*ast.
 	return err
 }
 
-// Regenerate implements disk.Generator.
+// LockChild implements disk.CascadeHost. Without this lock, DDL would wait for the transaction while it has the table's
+// exclusive lock, and only a timeout would end the deadlock if the transaction used the table again.
+func (s txnHost) LockChild(t *disk.Table) error {
+	if !s.locks.owner.FavorsDDL || s.locks.lockedTables != nil || disk.IsAlterCopy(t.Name) {
+		return nil
+	}
+	return s.locks.acquireUncounted(s.locks.keyOf(t.Schema, t.Name), mdl.SharedRead)
+}
+
+// Regenerate implements disk.CascadeHost.
 func (s txnHost) Regenerate(t *disk.Table, old, now [][]byte) error {
 	return s.dmlState.Regenerate(t, old, now)
 }

@@ -147,6 +147,9 @@ func (s schemaChange) alterSchema(q *ast.AlterSchema, out Output) error {
 		return firstError(err, errno.New(errno.BadDbError, name))
 	}
 	id, err := ddl.ResolveCollation(s.evalSession.Personality, q.Charset, q.Collation, s.serverCollation())
+	if q.KeepsCollation {
+		id, err = s.server.schemaCollation(name, id)
+	}
 	if err == nil {
 		err = s.putSchema(name, id)
 	}
@@ -266,6 +269,7 @@ func (s schemaChange) tableDefaults(schema string) (*ddl.Defaults, error) {
 		ExplicitTimestamps:   s.variables.ExplicitTimestamps,
 		WordRules:            s.wordRules(),
 		Session:              &s.evalSession,
+		RequiresPrimaryKey:   s.variables.Text("sql_require_primary_key") == "ON" && !s.client.worksForServer(),
 		LikeRC1:              likeRC1,
 		Warn:                 s.warn,
 	}, err
@@ -409,7 +413,7 @@ func (s schemaChange) reportTableExists(schema string, q *ast.CreateTable) error
 // tableExists reports whether the table that CREATE TABLE names already exists.
 func (s schemaChange) tableExists(schema string, q *ast.CreateTable) (exists bool, err error) {
 	if q.Temporary {
-		return s.tempTables[schema+"."+q.Table.Name] != nil, nil
+		return s.tempTables[tempKey(schema, q.Table.Name)] != nil, nil
 	}
 	if _, err := s.findPermanentTable(schema, q.Table.Name); err != nil {
 		return false, nil
@@ -431,7 +435,7 @@ func (s *Session) findPermanentTable(schema, name string) (*planner.Source, erro
 // ignoreTemporary hides a temporary table until the returned function is called, so that its name refers to the
 // permanent table.
 func (s schemaChange) ignoreTemporary(schema, name string) (reveal func()) {
-	key := schema + "." + name
+	key := tempKey(schema, name)
 	hidden := s.tempTables[key]
 	delete(s.tempTables, key)
 	return func() {
@@ -587,6 +591,9 @@ func (s schemaChange) insertSelected(q *ast.CreateTable, source *planner.Source,
 }
 
 func (s schemaChange) dropTables(q *ast.DropTable) error {
+	if err := s.checkTemporaryUnused(q.Tables); err != nil {
+		return err
+	}
 	for i, t := range q.Tables { // lock all tables before dropping any
 		if slices.ContainsFunc(q.Tables[:i], func(o *ast.TableName) bool {
 			return o.Name == t.Name && s.resolveSchema(o.Schema) == s.resolveSchema(t.Schema)
@@ -610,7 +617,7 @@ func (s schemaChange) dropTables(q *ast.DropTable) error {
 	var referenced error
 	for _, t := range q.Tables {
 		schema := s.resolveSchema(t.Schema)
-		if key := schema + "." + t.Name; s.tempTables[key] != nil {
+		if key := tempKey(schema, t.Name); s.tempTables[key] != nil {
 			s.dropTempTable(key)
 			continue
 		}
@@ -670,7 +677,7 @@ func (s schemaChange) referencingKey(source *planner.Source, going string) (*dis
 // referencingKeys returns other tables' foreign keys that refer to the given table.
 func (s schemaChange) referencingKeys(source *planner.Source) ([]*disk.ForeignKeyError, error) {
 	r, ok := s.server.tables.Dir.(ddl.ForeignKeyCatalog)
-	if !ok || source.Table == nil || !isInnoDB(source.Table) || s.tempTables[source.Schema+"."+source.Name] == source {
+	if !ok || source.Table == nil || !isInnoDB(source.Table) || s.tempTables[tempKey(source.Schema, source.Name)] == source {
 		return nil, nil
 	}
 	return r.ReferencedBy(source.Table)
@@ -793,7 +800,10 @@ func (s schemaChange) renameTable(from, to *ast.TableName, restores bool) error 
 			return err
 		}
 	}
-	return s.renameFiles(source, renamed.Schema, renamed.Name)
+	if err = s.renameFiles(source, renamed.Schema, renamed.Name); err == nil && s.evalSession.Personality.RenamesLockedTables() {
+		s.locks.lockedTables.Rename(source.Schema, source.Name, renamed.Schema, renamed.Name)
+	}
+	return err
 }
 
 // restoresName is an argument of renameTable. It means that the table gets back the name that it had before the
@@ -834,7 +844,7 @@ func (s schemaChange) renameFiles(source *planner.Source, schema, name string) e
 // reserveRenameTarget locks the new name of a table, and fails if the name is taken.
 func (s schemaChange) reserveRenameTarget(to *ast.TableName, temporary bool) error {
 	schema := s.resolveSchema(to.Schema)
-	if temporary && s.tempTables[schema+"."+to.Name] == nil {
+	if temporary && s.tempTables[tempKey(schema, to.Name)] == nil {
 		return nil
 	}
 	if err := s.checkTableName(schema, to.Name); err != nil {
@@ -865,7 +875,7 @@ func (s schemaChange) renameTables(q *ast.RenameTable) error {
 		if there == nil {
 			return errno.New(errno.TableExistsError, pair[1].Name)
 		}
-		if errno.IsNoSuchTable(err) {
+		if errno.IsNoSuchTable(err) && !s.evalSession.Personality.HasDictionaryCatalog() {
 			err = errno.New(errno.FileNotFound, "./"+datadir.PathOf(s.resolveSchema(pair[0].Schema), pair[0].Name)+".frm", int(syscall.ENOENT))
 		}
 		return err

@@ -82,7 +82,9 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 		}
 	}
 	if properties.Has(ast.RefusedUnderLockTables) && s.locks.lockedTables != nil {
-		return errno.New(errno.LockOrActiveTransaction)
+		if _, renames := statement.(*ast.RenameTable); !renames || !s.evalSession.Personality.RenamesLockedTables() {
+			return errno.New(errno.LockOrActiveTransaction)
+		}
 	}
 	switch q := statement.(type) {
 	case *ast.SelectStatement:

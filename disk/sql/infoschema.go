@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -60,6 +61,9 @@ func (s infoSchemaHost) Tables(schema string) ([]string, error) {
 		return s.server.virtualSchema.Names(), nil
 	}
 	names, err := s.server.tables.Names(schema)
+	if s.evalSession.Personality.HasDictionaryCatalog() {
+		names = slices.DeleteFunc(names, disk.IsAlterCopy)
+	}
 	if r := s.securityContext(); r != nil {
 		names = slices.DeleteFunc(names, func(name string) bool {
 			return !r.CanSeeTable(schema, name)
@@ -74,7 +78,7 @@ func (s infoSchemaHost) TemporaryTable(schema, name string) *planner.Source {
 	if !s.stmt.inShow {
 		return nil
 	}
-	return s.tempTables[schema+"."+name]
+	return s.tempTables[tempKey(schema, name)]
 }
 
 func (s infoSchemaHost) Table(schema, name string) (*planner.Source, error) {

@@ -76,6 +76,9 @@ func (s insertStatement) execInsert(q *ast.Insert, parameters []values.Value, ou
 	ctx := s.newEvalContext(p, parameters)
 	defer executor.ReleaseDerivedTables(ctx)
 	w, err := s.openWriter(ctx, source, source.Name, writeLockMode(q), q.Ignore)
+	if err == nil {
+		w.NamedParts, err = source.PartsNamed(q.Table.Partitions)
+	}
 	if err != nil {
 		return err
 	}

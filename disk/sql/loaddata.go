@@ -149,6 +149,9 @@ func (s fileTransfer) execLoadData(q *ast.LoadData, parameters []values.Value, o
 	ctx := s.newEvalContext(p, parameters)
 	defer executor.ReleaseDerivedTables(ctx)
 	w, err := s.openWriter(ctx, source, source.Name, mdl.SharedWrite, q.Ignore || q.Local && !q.Replace)
+	if err == nil {
+		w.NamedParts, err = source.PartsNamed(q.Table.Partitions)
+	}
 	if err != nil {
 		return err
 	}

@@ -80,7 +80,7 @@ func (s *Session) lockWriteTargets(statement ast.Statement) error {
 	for i := 0; i < len(changed); i++ {
 		t := changed[i]
 		schema := s.resolveSchema(t.Schema)
-		if schema == "" || s.server.isVirtual(schema) || i < named && s.tempTables[schema+"."+t.Name] != nil {
+		if schema == "" || s.server.isVirtual(schema) || i < named && s.tempTables[tempKey(schema, t.Name)] != nil {
 			continue
 		}
 		at, err := s.server.tables.ResolveName(schema, t.Name)
@@ -103,7 +103,7 @@ func (s *Session) lockExclusive(schema, name string) (*planner.Source, error) {
 }
 
 // withoutCascades runs DDL after waiting for the open transactions that have changed the tables' rows through a
-// cascade. A cascade takes no table lock. The engine would wait for those transactions too, but KILL could not end that
+// cascade. A cascade may lack a table lock. The engine would wait for those transactions too, but KILL could not end that
 // wait, and the transactions could meanwhile be waiting for the DDL.
 func (s *Session) withoutCascades(define func() error, sources ...*planner.Source) error {
 	defer s.txn.Abort() // the transaction holds nothing but these locks
@@ -121,7 +121,7 @@ func (s *Session) withoutCascades(define func() error, sources ...*planner.Sourc
 // lockAndFind locks a table and opens it. It takes no weaker lock first, because two sessions that upgrade would
 // deadlock.
 func (s *Session) lockAndFind(schema, name string, mode mdl.Mode) (*planner.Source, error) {
-	if schema != "" && !strings.EqualFold(schema, infoschema.Schema) && s.tempTables[schema+"."+name] == nil {
+	if schema != "" && !strings.EqualFold(schema, infoschema.Schema) && s.tempTables[tempKey(schema, name)] == nil {
 		if err := s.locks.acquireSchema(schema, mdl.SharedRead); err != nil {
 			return nil, err
 		}
@@ -169,7 +169,7 @@ func (s tableLocking) execLockTables(q *ast.LockTables) error {
 		if err != nil {
 			return err
 		}
-		if s.tempTables[schema+"."+t.Table.Name] != nil {
+		if s.tempTables[tempKey(schema, t.Table.Name)] != nil {
 			continue
 		}
 		if err := s.lockWithUnderlying(source, cmp.Or(t.Table.Alias, t.Table.Name), mode, locked, snapshots); err != nil {
@@ -228,7 +228,7 @@ func (s tableLocking) underlyingTables(source *planner.Source) (all []*planner.S
 			return nil, err
 		}
 		for _, found := range s.plans.openedTables {
-			if found != source && s.tempTables[found.Schema+"."+found.Name] != found {
+			if found != source && s.tempTables[tempKey(found.Schema, found.Name)] != found {
 				all = append(all, found)
 			}
 		}

@@ -197,7 +197,7 @@ func (s *Session) planUpdateOrDelete(tree ast.Statement, parameters []values.Val
 func (s *Session) lockPlanTables(sources []*planner.Source) error {
 	s.stmt.usedTable = s.stmt.usedTable || len(sources) > 0
 	for _, source := range sources {
-		if s.tempTables[source.Schema+"."+source.Name] == source {
+		if s.tempTables[tempKey(source.Schema, source.Name)] == source {
 			continue
 		}
 		if err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.SharedRead); err != nil {

@@ -36,7 +36,7 @@ func (s *Server) TemporaryTables() []TemporaryTable {
 
 // addTempTable registers a temporary table under its current name.
 func (s *Session) addTempTable(source *planner.Source) {
-	s.tempTables[source.Schema+"."+source.Name] = source
+	s.tempTables[tempKey(source.Schema, source.Name)] = source
 	t := &s.server.tempStorage
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -110,13 +110,13 @@ func (s schemaChange) createTempTable(t *disk.Table, autoIncrement uint64) (*pla
 		return nil, err
 	}
 	source := &planner.Source{Schema: t.Schema, Name: t.Name, Table: t, Rows: rows}
-	s.dropTempTable(t.Schema + "." + t.Name)
+	s.dropTempTable(tempKey(t.Schema, t.Name))
 	s.addTempTable(source)
 	s.limitHeap(source)
 	return source, nil
 }
 
-// dropTempTable drops the temporary table with a qualified name, if there is one.
+// dropTempTable drops the temporary table with a tempKey, if there is one.
 func (s *Session) dropTempTable(key string) {
 	s.server.tempStorage.drop(s.tempTables[key])
 	delete(s.tempTables, key)

@@ -186,6 +186,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 	session.syncEvalSession()
 	session.locks.counters = session.counters
 	session.locks.owner.QueuesForWrites = !c.AllPrivileges
+	session.locks.owner.FavorsDDL = s.Personality().FavorsDDL() && !c.worksForServer()
 	session.locks.owner.WaitLimit = func() (time.Duration, <-chan struct{}) {
 		return session.variables.TableLockWait, session.evalSession.Killed
 	}

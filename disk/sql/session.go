@@ -428,8 +428,11 @@ func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error)
 		}
 		return nil, errno.New(errno.NoSuchTable, schema, name)
 	}
-	if t := s.tempTables[schema+"."+name]; t != nil && alias != "" { // a view reads the permanent table
+	if t := s.tempTables[tempKey(schema, name)]; t != nil && alias != "" { // a view reads the permanent table
 		s.plans.openedTables = append(s.plans.openedTables, t)
+		if !s.calls.inSubStatement() && s.evalSession.Personality.HasRevisedPrivileges() { // see checkTemporaryUnused
+			s.stmt.tablesInUse[t] = true
+		}
 		return t, nil
 	}
 	at, err := s.server.tables.ResolveName(schema, name)

@@ -242,7 +242,7 @@ func (s showStatement) showCreateTable(q *ast.Show, out Output) error {
 		shown.Columns = slices.DeleteFunc(slices.Clone(shown.Columns), func(c disk.Column) bool { return c.Hidden })
 	}
 	created := frm.Format{Personality: s.evalSession.Personality}.AppendCreate(nil, shown, details)
-	if source.Schema == infoschema.Schema || s.tempTables[source.Schema+"."+source.Name] == source {
+	if source.Schema == infoschema.Schema || s.tempTables[tempKey(source.Schema, source.Name)] == source {
 		created = append([]byte("CREATE TEMPORARY"), created[len("CREATE"):]...)
 	}
 	return s.sendRows(out, []Column{results.StringColumn("Table", 64), results.StringColumn("Create Table", 1024)}, []values.Value{stringValue(source.Name), values.OfString(deparse.Restyle(created, s.showCreateStyle()))})

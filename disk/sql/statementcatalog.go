@@ -26,7 +26,7 @@ func (c statementCatalog) Table(schema, name string, mode mdl.Mode, inView bool)
 		return nil, recorder.Local, nil
 	}
 	if !inView && len(s.tempTables) > 0 && s.isTemporary(schema, name) {
-		return s.tempTables[schema+"."+name], recorder.Temporary, nil
+		return s.tempTables[tempKey(schema, name)], recorder.Temporary, nil
 	}
 	if mode != 0 && s.locks.lockedTables == nil {
 		used := s.stmt.usedTable

@@ -1,6 +1,8 @@
 package sql
 
 import (
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
@@ -35,4 +37,18 @@ func (s *Session) temporaryTableCount() int {
 		n += len(tables)
 	}
 	return n
+}
+
+// tempKey returns the key of a table in Session.tempTables. A name may contain a dot, but no zero byte.
+func tempKey(schema, name string) string { return schema + "\x00" + name }
+
+// checkTemporaryUnused keeps a function or trigger from dropping a temporary table that the calling statement uses. That
+// statement would take it for the permanent table of the same name.
+func (s schemaChange) checkTemporaryUnused(tables []*ast.TableName) error {
+	for _, t := range tables {
+		if s.calls.inSubStatement() && s.stmt.tablesInUse[s.tempTables[tempKey(s.resolveSchema(t.Schema), t.Name)]] {
+			return errno.New(errno.CantReopenTable, t.Name)
+		}
+	}
+	return nil
 }

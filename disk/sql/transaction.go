@@ -18,7 +18,7 @@ func (s txnHost) BeginOnDisk(o disk.TransactionOptions) (disk.Transaction, error
 	o.Connection, o.Isolation = s.client.ID, s.limitIsolation(o.Isolation)
 	o.ReportsCascades = s.replica != nil && s.binlog != nil
 	o.Killed = func() <-chan struct{} { return s.evalSession.Killed }
-	o.Client, o.Generator, o.Started = s, s, s.stmt.startTime
+	o.Client, o.Cascades, o.Started = s, s, s.stmt.startTime
 	t, err := s.server.tables.Dir.Begin(o)
 	if err == nil {
 		s.publishTransaction(t)

@@ -45,7 +45,7 @@ func (s *Session) loadTriggers(source *planner.Source) ([]*trigger, error) {
 		return known, nil
 	}
 	all := []*trigger{}
-	if s.tempTables[source.Schema+"."+source.Name] != source {
+	if s.tempTables[tempKey(source.Schema, source.Name)] != source {
 		stored, err := s.server.tables.Dir.Triggers(datadir.Name{Schema: source.Schema, Table: source.Name, Path: source.Table.Path})
 		if err != nil {
 			return nil, err
@@ -135,7 +135,7 @@ func (s schemaChange) createTrigger(q *ast.CreateTrigger) error {
 	switch {
 	case source.View != nil:
 		return errno.New(errno.WrongObject, source.Schema, source.Name, "BASE TABLE")
-	case s.tempTables[schema+"."+q.Table.Name] == source:
+	case s.tempTables[tempKey(schema, q.Table.Name)] == source:
 		return errno.New(errno.TrgOnViewOrTempTable, q.Table.Name)
 	case s.resolveSchema(q.Schema) != schema:
 		return errno.New(errno.TrgInWrongSchema)

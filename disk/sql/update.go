@@ -39,7 +39,7 @@ func (s *Session) execUpdate(q *ast.Update, parameters []values.Value, out Outpu
 		if err != nil {
 			return err
 		}
-		w.MultiRow = true
+		w.MultiRow, w.NamedParts = true, t.NamedParts
 		writers = append(writers, w)
 	}
 	u := dml.NewUpdate(ctx, plan, changed, writers)
@@ -125,7 +125,7 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 			return err
 		}
 	}
-	d := dml.Delete{Context: ctx, Plan: plan, Tables: tables, Writers: writers, Unconditional: q.Where == nil && q.Limit == nil}
+	d := dml.Delete{Context: ctx, Plan: plan, Tables: tables, Writers: writers, Unconditional: q.Where == nil && q.Limit == nil && tables[0].NamedParts == nil}
 	if q.Ignore {
 		d.Ignored = func(err error) { s.warn("Error", toMySQLError(err)) }
 	}

@@ -100,7 +100,7 @@ func (s schemaChange) createView(q *ast.CreateView) error {
 func (s schemaChange) checkViewTables(schema, name string) error {
 	for _, t := range s.plans.openedTables {
 		switch {
-		case s.tempTables[t.Schema+"."+t.Name] == t:
+		case s.tempTables[tempKey(t.Schema, t.Name)] == t:
 			return errno.New(errno.ViewSelectTmptable, t.Name)
 		case t.Schema == schema && t.Name == name:
 			return errno.New(errno.NoSuchTable, schema, name)

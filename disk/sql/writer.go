@@ -17,7 +17,7 @@ func (s *Session) openWriter(ctx *eval.Context, source *planner.Source, alias st
 	if source.View != nil {
 		return nil, errno.New(errno.NonUpdatableTable, source.Name, "INSERT")
 	}
-	permanent := s.tempTables[source.Schema+"."+source.Name] != source
+	permanent := s.tempTables[tempKey(source.Schema, source.Name)] != source
 	if permanent {
 		if err := s.acquireMDL(source.Schema, source.Name, alias, mode); err != nil {
 			return nil, err

@@ -25,9 +25,22 @@ type Splitter struct {
 	Rules   disk.WordRules
 }
 
+// CollationOf returns the collation of the words in a FULLTEXT index. As in InnoDB, case counts only in a binary collation.
+func CollationOf(t *disk.Table, x *disk.Index) uint16 {
+	id := t.Columns[x.Parts[0].Column].Collation
+	switch info, _ := collation.Lookup(id); {
+	case strings.HasSuffix(info.Name, "_0900_as_cs"):
+		const accentSensitive = 305 // utf8mb4_0900_as_ci
+		return accentSensitive
+	case strings.HasSuffix(info.Name, "_cs"):
+		return collation.ByName(info.Charset + "_general_ci")
+	}
+	return id
+}
+
 // NewSplitter returns the Splitter for a table's FULLTEXT index.
 func NewSplitter(t *disk.Table, x *disk.Index) *Splitter {
-	id := t.Columns[x.Parts[0].Column].Collation
+	id := CollationOf(t, x)
 	return &Splitter{NewAlphabet(id), collation.Comparer(id), strings.EqualFold(string(x.Parser), NgramParser), cmp.Or(x.Words, disk.DefaultWordRules)}
 }
 

@@ -149,15 +149,19 @@ func (a *Accounts) checkGlobalGrant(s *ast.Grant, by *Grantor) error {
 			}
 			by.Warn("Warning", errno.New(errno.UnregisteredPrivilege, privilege)) // a dump may have brought it
 		}
-		if r := by.Context; !r.hasDynamic(privilege, true) && r.RequireGlobal(Super|GrantOption) != nil {
+		if !by.Context.mayGrantDynamic(privilege) {
 			return errno.New(errno.SpecificAccessDeniedError, "GRANT OPTION")
 		}
 	}
 	return nil
 }
 
+func (r *SecurityContext) mayGrantDynamic(privilege string) bool {
+	return r.hasDynamic(privilege, true) || r.RequireGlobal(Super|GrantOption) == nil
+}
+
 // grantDynamic returns the changes of mysql.global_grants for a GRANT or REVOKE on *.*.
-func (a *Accounts) grantDynamic(s *ast.Grant, to Name) (changes []Change) {
+func (a *Accounts) grantDynamic(s *ast.Grant, by *SecurityContext, to Name) (changes []Change) {
 	if !a.personality.HasRoles() {
 		return nil
 	}
@@ -166,6 +170,8 @@ func (a *Accounts) grantDynamic(s *ast.Grant, to Name) (changes []Change) {
 			changes = append(changes, Change{"global_grants", g.key(), nil})
 		} else if s.Revoke && s.Option && g.to == to {
 			changes = append(changes, Change{"global_grants", g.key(), map[string]string{"WITH_GRANT_OPTION": "N"}})
+		} else if s.OptionListed && g.to == to && by.mayGrantDynamic(g.privilege) {
+			changes = append(changes, Change{"global_grants", g.key(), map[string]string{"WITH_GRANT_OPTION": "Y"}})
 		}
 	}
 	set := map[string]string{}

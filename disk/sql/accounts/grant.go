@@ -87,7 +87,9 @@ func (a *Accounts) resolveGrantLevel(s *ast.Grant, by *Grantor) (func(name, host
 	case s.Name == "*" && s.Kind.IsRoutine():
 		return nil, errno.New(errno.IllegalGrantForTable)
 	case schema == "*":
-		return func(name, host string) ([]Change, error) { return a.grantDynamic(s, NewName(name, host)), nil }, a.checkGlobalGrant(s, by)
+		return func(name, host string) ([]Change, error) {
+			return a.grantDynamic(s, by.Context, NewName(name, host)), nil
+		}, a.checkGlobalGrant(s, by)
 	case s.Name == "*":
 		wanted := requestedPrivileges(s, schemaPrivileges)
 		if wanted&^schemaPrivileges != 0 {

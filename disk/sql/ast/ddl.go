@@ -11,6 +11,7 @@ type (
 		Name               string // "" means the current database
 		Charset, Collation string
 		UpgradeName        bool // UPGRADE DATA DIRECTORY NAME
+		KeepsCollation     bool // the statement names only options that are always off
 	}
 	DropSchema struct {
 		Name     string
@@ -235,4 +236,4 @@ func (o *TableOptions) HasAny() bool {
 
 // StatisticsOptions are table options that appear in dumps from MySQL 5.6. TableOptions records only their presence, in
 // Given.
-var StatisticsOptions = []string{"stats_persistent", "stats_auto_recalc", "stats_sample_pages"}
+var StatisticsOptions = [...]string{"stats_persistent", "stats_auto_recalc", "stats_sample_pages"}

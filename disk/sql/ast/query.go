@@ -82,6 +82,7 @@ type (
 	TableName struct {
 		Schema, Name, Alias string
 		Hints               []IndexHint
+		Partitions          []string // nil: all
 	}
 	// DerivedTable is a subquery in a FROM clause.
 	DerivedTable struct {

@@ -135,17 +135,18 @@ type (
 	}
 	// A Grant is GRANT or REVOKE.
 	Grant struct {
-		Revoke     bool
-		Privileges []Privilege
-		All        bool
-		Kind       GrantObject
-		Schema     string // "*": all
-		Name       string // "*": all objects in the schema
-		Users      []User
-		Option     bool // WITH GRANT OPTION, or REVOKE GRANT OPTION
-		Limits     map[string]uint64
-		TLS        TLSRequirement
-		Proxy      *Account
+		Revoke       bool
+		Privileges   []Privilege
+		All          bool
+		Kind         GrantObject
+		Schema       string // "*": all
+		Name         string // "*": all objects in the schema
+		Users        []User
+		Option       bool // WITH GRANT OPTION, or REVOKE GRANT OPTION
+		OptionListed bool // GRANT OPTION is among the privileges
+		Limits       map[string]uint64
+		TLS          TLSRequirement
+		Proxy        *Account
 
 		Roles                   []Account // granted instead of privileges; Option is then WITH ADMIN OPTION
 		Dynamic                 []string  // dynamic privileges, in upper case

@@ -32,13 +32,24 @@ func NewEvaluator(t *disk.Table, form disk.Form, trees *Trees, caller *eval.Sess
 	e := &Evaluator{trees: trees, caller: caller, session: *caller, compiled: make([]eval.Expression, len(t.Columns)+len(t.Checks))}
 	s := &e.session
 	s.Collation = collation.DefaultFor(s.Personality, "utf8mb4")
-	s.Charset, s.TimeNames = s.Collation, ""
-	s.Limits.DivPrecisionIncrement, s.Limits.DefaultWeek = divisionDigits, 0
+	s.Charset = s.Collation
+	e.fixSettings()
 	s.Mode &^= eval.ModePadCharToFullLength
 	e.scope, e.row.Form = rowScope{t, form, s}, form
 	e.ctx.Session, e.ctx.Rows = s, []*disk.Row{&e.row}
 	e.start = e.ctx.Mark()
 	return e
+}
+
+func (e *Evaluator) fixSettings() {
+	e.session.TimeNames, e.session.Limits.DivPrecisionIncrement, e.session.Limits.DefaultWeek = "", divisionDigits, 0
+}
+
+// Default is like Column, but uses the caller's settings. It is for a default, which nothing computes a second time.
+func (e *Evaluator) Default(at int, row [][]byte) (values.Value, *values.Type, error) {
+	e.session.TimeNames, e.session.Limits = e.caller.TimeNames, e.caller.Limits
+	defer e.fixSettings()
+	return e.Column(at, row)
 }
 
 // Compile compiles an expression over the table's columns. For a multi-valued key part, the result is the JSON array.

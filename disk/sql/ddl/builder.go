@@ -2,6 +2,7 @@ package ddl
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -28,6 +29,7 @@ type Defaults struct {
 	ExplicitTimestamps   bool           // a TIMESTAMP is nullable and has no default, like other columns
 	WordRules            disk.WordRules // for new FULLTEXT indexes of InnoDB
 	LargePrefix          bool           // innodb_large_prefix
+	RequiresPrimaryKey   bool           // sql_require_primary_key
 	// LikeRC1 selects the rules of release 1.0.0-rc1, for a statement that must have the same result as in that release.
 	LikeRC1 bool
 	// Session has the settings with which expressions were written. It may be nil if there are none.
@@ -236,11 +238,7 @@ func (d *Builder) ApplyOptions(o *ast.TableOptions) error {
 			d.context.Warn("Warning", errno.New(errno.WarnOptionIgnored, strings.ToUpper(name)))
 		}
 	}
-	for _, name := range ast.StatisticsOptions {
-		if o.Given[name] {
-			d.context.Warn("Warning", errno.New(errno.WarnOptionIgnored, strings.ToUpper(name)))
-		}
-	}
+	d.setStorageHints(o)
 	if connection := o.Text["connection"]; connection != "" {
 		if len(connection) > connectionBytesMax {
 			return errno.New(errno.WrongStringLength, connection, "CONNECTION", connectionBytesMax)
@@ -289,6 +287,25 @@ func (d *Builder) setNumericOption(name string, n uint64) {
 	case "pack_keys":
 		set(disk.OptionPackKeys, n == 1)
 		set(disk.OptionNoPackKeys, n == 0)
+	}
+}
+
+// setStorageHints handles the options for MySQL's tablespaces and statistics, which change no result.
+func (d *Builder) setStorageHints(o *ast.TableOptions) {
+	p := d.context.Personality
+	if space := o.Text["tablespace"]; space != "" && space != "innodb_file_per_table" && p.ValidatesDefinitionsStrictly() {
+		d.context.Warn("Warning", errno.New(errno.WarnOptionIgnored, "TABLESPACE"))
+	}
+	for i, name := range ast.StatisticsOptions {
+		switch n, isSet := o.Number[name]; {
+		case !o.Given[name]:
+		case !p.KeepsStatisticsOptions():
+			d.context.Warn("Warning", errno.New(errno.WarnOptionIgnored, strings.ToUpper(name)))
+		case isSet:
+			d.Table.StatisticsOptions[i] = fmt.Sprintf(" %s=%d", strings.ToUpper(name), n)
+		default:
+			d.Table.StatisticsOptions[i] = ""
+		}
 	}
 }
 
@@ -423,6 +440,9 @@ func (d *Builder) Finish() error {
 	}
 	if err := cmp.Or(d.checkKeyAttributes(), d.checkAutoIncrement()); err != nil {
 		return err
+	}
+	if d.context.RequiresPrimaryKey && t.Index(primaryKeyName) < 0 {
+		return errno.New(errno.TableWithoutPrimaryKey)
 	}
 	if err := frm.Layout(t, d.defaults); err != nil || !d.warnsOfLaterFeatures {
 		return err

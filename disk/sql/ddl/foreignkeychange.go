@@ -114,7 +114,7 @@ func (r *ForeignKeyValidator) validateTracked(d *Builder, old *disk.Table) error
 	if err != nil {
 		return err
 	}
-	if d.Table.Kind() != disk.InnoDB && len(incoming)+len(d.Details.ForeignKeys) > 0 {
+	if d.Table.Kind() != disk.InnoDB && len(d.Details.ForeignKeys) > 0 {
 		return errno.New(errno.FkCannotChangeEngine)
 	}
 	for _, key := range d.Details.ForeignKeys[d.newForeignKeys:] {
@@ -133,15 +133,23 @@ func (r *ForeignKeyValidator) validateTracked(d *Builder, old *disk.Table) error
 		}
 	}
 	for _, by := range incoming {
-		child, err := r.Find(by.Schema, by.Table)
-		if child != nil {
-			err = r.validateIncoming(d, old, child, by.Key)
-		}
-		if err != nil {
+		if err := r.ValidateChild(d, old, by); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// ValidateChild checks an altered table against the foreign key of another table, by the rules of MySQL 8.4.
+func (r *ForeignKeyValidator) ValidateChild(d *Builder, old *disk.Table, by *disk.ForeignKeyError) error {
+	if d.Table.Kind() != disk.InnoDB {
+		return errno.New(errno.FkCannotChangeEngine)
+	}
+	child, err := r.Find(by.Schema, by.Table)
+	if child == nil {
+		return err
+	}
+	return r.validateIncoming(d, old, child, by.Key)
 }
 
 // validateIncoming checks a foreign key that refers to the altered table.

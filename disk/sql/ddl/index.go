@@ -233,7 +233,7 @@ func (d *Builder) finishKeys() error {
 // hasKeyPrefix reports whether index y begins with the parts of x, and so can replace x.
 func hasKeyPrefix(y, x *disk.Index) bool {
 	return y.Ordered() && len(y.Parts) >= len(x.Parts) && slices.EqualFunc(y.Parts[:len(x.Parts)], x.Parts, func(a, b disk.KeyPart) bool {
-		return a.Column == b.Column && a.Length == b.Length
+		return a.Column == b.Column && a.Length == b.Length && a.Descending == b.Descending
 	})
 }
 

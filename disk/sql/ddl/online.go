@@ -1,9 +1,11 @@
 package ddl
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 )
 
@@ -38,11 +40,32 @@ func (d *Builder) changesColumnType(old *disk.Table) bool {
 			continue
 		}
 		a, b := &old.Columns[from], &d.Table.Columns[i]
-		if a.Type != b.Type || !a.SameGeometry(b) || b.Pack < a.Pack || a.Type.IsInteger() && a.Unsigned() != b.Unsigned() {
+		if !isSameOrExtendedType(a, b) {
 			return true
 		}
 	}
 	return false
+}
+
+// isSameOrExtendedType reports whether the stored values of one column are valid in another without a conversion.
+func isSameOrExtendedType(a, b *disk.Column) bool {
+	from, _ := collation.Lookup(a.Collation)
+	to, _ := collation.Lookup(b.Collation)
+	keepsText := from.Charset == to.Charset || b.Collation == collation.Binary || from.Charset == "utf8" && to.Charset == "utf8mb4" ||
+		from.Charset == "ascii" && to.CharMin == 1
+	switch {
+	case a.Type != b.Type || !a.SameGeometry(b) || b.Pack < a.Pack:
+		return false
+	case len(a.Values) > 0:
+		return len(b.Values) >= len(a.Values) && slices.EqualFunc(a.Values, b.Values[:len(a.Values)], bytes.EqualFold)
+	case a.Type == disk.TypeString:
+		return keepsText && (a.Pack == b.Pack || from.Charset != to.Charset)
+	case a.Type.IsString():
+		return keepsText
+	case a.Type == disk.TypeDecimal || a.Type == disk.TypeBit || a.Type.IsFractional():
+		return a.Length == b.Length && a.Unsigned() == b.Unsigned() && a.Decimals() == b.Decimals()
+	}
+	return a.Unsigned() == b.Unsigned()
 }
 
 func (d *Builder) keptColumns(old *disk.Table) []bool {

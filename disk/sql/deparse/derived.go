@@ -39,8 +39,14 @@ func (w *deparser) writeColumnList(names []string) {
 	w.write(either(len(names) > 0, ")", ""))
 }
 
-func (w *deparser) writeAliased(name, alias string) {
-	if w.writeIdentifier(name); alias != "" && alias != name {
+func (w *deparser) writeAliased(name, alias string, partitions ...string) {
+	w.writeIdentifier(name)
+	for i, partition := range partitions {
+		w.write(either(i == 0, " PARTITION (", ""))
+		w.writeIdentifier(partition)
+		w.write(either(i == len(partitions)-1, ")", ","))
+	}
+	if alias != "" && alias != name {
 		w.write(" ")
 		w.writeIdentifier(alias)
 	}

@@ -186,7 +186,7 @@ func (w *deparser) writeTableRef(t ast.TableRef) {
 			w.writeIdentifier(t.Schema)
 			w.write(".")
 		}
-		w.writeAliased(t.Name, t.Alias)
+		w.writeAliased(t.Name, t.Alias, t.Partitions...)
 		for _, h := range t.Hints {
 			w.writeIndexHint(&h)
 		}

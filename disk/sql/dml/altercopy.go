@@ -1,6 +1,7 @@
 package dml
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/pandabeardb/panda/disk"
@@ -41,7 +42,7 @@ func (w *Writer) copyRows(from *planner.Source, next func() (*disk.Row, error), 
 	}
 	defer w.bulk.close()
 	same := w.unchangedColumns(from, origin)
-	refusal := w.checkAddedDates(origin) // the error does not apply to an empty table
+	refusal := cmp.Or(w.checkAddedDates(origin), w.checkAddedGeometries(origin)) // the error does not apply to an empty table
 	made := make([][]byte, len(named))
 	for {
 		row, err := next()
@@ -116,7 +117,7 @@ func (w *Writer) unchangedColumns(from *planner.Source, origin []int) []bool {
 // isNoPartitionError reports whether err says that a row fits no partition.
 func isNoPartitionError(err error) bool {
 	var sqlErr *errno.Error
-	return errors.As(err, &sqlErr) && sqlErr.Code == errno.NoPartitionForGivenValue
+	return errors.As(err, &sqlErr) && (sqlErr.Code == errno.NoPartitionForGivenValue || sqlErr.Code == errno.RowOutsidePartitions)
 }
 
 // convertColumn converts the value of an old column to the type of the new one.
@@ -181,6 +182,17 @@ func (w *Writer) checkAddedDates(origin []int) error {
 		zero := t.Zero()
 		if _, problem, _ := values.Store(nil, &zero, &t, c, w.form, w.EvalSession.StoreOptions()); problem.Code != 0 {
 			return problem.Error(c.Name, 1, true)
+		}
+	}
+	return nil
+}
+
+// checkAddedGeometries returns an error if the existing rows would get an empty string, which no dump could restore.
+func (w *Writer) checkAddedGeometries(origin []int) error {
+	for i, at := range origin {
+		c := &w.table.Columns[i]
+		if at < 0 && c.Type == disk.TypeGeometry && !c.Nullable() && c.Generation == disk.NotGenerated && w.EvalSession.Personality.HasStandardGeometry() {
+			return errno.New(errno.InvalidUseOfNull)
 		}
 	}
 	return nil

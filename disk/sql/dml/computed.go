@@ -21,7 +21,11 @@ func (w *Writer) expressions() *computed.Evaluator {
 
 // computeColumn evaluates a column's expression for a row, and converts the result like an assigned value.
 func (w *Writer) computeColumn(at int, row [][]byte) ([]byte, error) {
-	v, t, err := w.expressions().Column(at, row)
+	evaluate := (*computed.Evaluator).Column
+	if w.table.Columns[at].Generation == disk.GeneratedDefault && !w.copying { // replicas repeat a copy without the session
+		evaluate = (*computed.Evaluator).Default
+	}
+	v, t, err := evaluate(w.expressions(), at, row)
 	if w.applyStrictError(&err); err == nil && !v.IsNull() && w.table.Columns[at].IsMultiValued() {
 		return nil, w.checkElements(at, v.ToJSON(t))
 	}
@@ -81,7 +85,7 @@ func (w *Writer) checkElements(at int, array jsondoc.Value) error {
 	return nil
 }
 
-// Regenerate implements disk.Generator.
+// Regenerate implements disk.CascadeHost.
 func (s *Statement) Regenerate(t *disk.Table, old, now [][]byte) error {
 	if s.cascadeTrees == nil {
 		s.cascadeTrees = new(computed.Trees)

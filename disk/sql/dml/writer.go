@@ -22,9 +22,10 @@ import (
 type Writer struct {
 	*Statement
 	Source               *planner.Source
-	Inserting            bool // rows are new, so missing AUTO_INCREMENT values are generated
-	AssignsAutoIncrement bool // the statement names the AUTO_INCREMENT column
-	HasTriggers          bool // the table has triggers
+	Inserting            bool  // rows are new, so missing AUTO_INCREMENT values are generated
+	AssignsAutoIncrement bool  // the statement names the AUTO_INCREMENT column
+	HasTriggers          bool  // the table has triggers
+	NamedParts           []int // the partitions that may get rows; nil: all
 
 	ctx              *eval.Context
 	table            *disk.Table
@@ -447,8 +448,9 @@ func (w *Writer) rowsEqual(a, b [][]byte) bool {
 // The methods `insert`, `update` and `remove` are the only functions that change rows; they also update the status
 // counters. The parameter `over` means that the caller will modify a conflicting row, if there is one.
 func (w *Writer) insert(values [][]byte, over bool) error {
-	var err error
+	err := w.checkNamedParts(values)
 	switch {
+	case err != nil:
 	case over:
 		err = w.Transaction.InsertForReplace(w.Source.Rows, values)
 	case w.bulk.allowed:
@@ -465,11 +467,24 @@ func (w *Writer) update(row *disk.Row, values [][]byte) (err error) {
 			return err
 		}
 	}
+	if err = w.checkNamedParts(values); err != nil {
+		return err
+	}
 	err = w.logChange(w.Transaction.Update(w.Source.Rows, row, values), row.Values, values)
 	if err == nil && len(w.table.Partitions) > 0 {
 		w.passUpdatedID(row.Values, values)
 	}
 	return w.countWrite(err, variables.HandlerUpdate, variables.InnodbRowsUpdated)
+}
+
+func (w *Writer) checkNamedParts(values [][]byte) error {
+	if w.NamedParts == nil {
+		return nil
+	}
+	if belongs, err := w.Source.Rows.(disk.PartLocator).BelongsIn(w.NamedParts, values); belongs || err != nil {
+		return err
+	}
+	return errno.New(errno.RowOutsidePartitions)
 }
 
 func (w *Writer) remove(row *disk.Row) error {

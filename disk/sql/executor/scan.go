@@ -128,7 +128,7 @@ func (sc *scanner) prune() bool {
 func (sc *scanner) scanOf(r *keyrange.Range) *disk.Scan {
 	a, t := &sc.op.Access, sc.op.Table
 	sc.scan = disk.Scan{Index: a.Index, Columns: t.Used, Low: r.Low, High: r.High, LowOpen: r.LowOpen, HighOpen: r.HighOpen, Reverse: a.Reverse, AnyOrder: sc.batch.anyOrder,
-		OfRange: a.Range != nil, Wait: t.Wait, Turns: a.Turns}
+		OfRange: a.Range != nil, Wait: t.Wait, Turns: a.Turns, Parts: t.NamedParts}
 	if sc.pruner != nil {
 		sc.scan.Parts = sc.pruner.parts
 	}

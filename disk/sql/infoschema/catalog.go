@@ -177,6 +177,9 @@ func createOptions(t *disk.Table) string {
 		MinRows: t.MinRows, AvgRowLength: t.AvgRowLength, KeyBlockSize: t.KeyBlockSize, Collation: utf8, Engine: t.Engine}, nil))
 	_, text, _ = strings.Cut(text, "CHARSET=")
 	_, text, _ = strings.Cut(text, " ")
+	for _, option := range slices.Backward(t.StatisticsOptions[:]) {
+		text += option
+	}
 	if len(t.Partitions) > 0 {
 		text = strings.TrimSpace(text + " partitioned")
 	}

@@ -55,3 +55,11 @@ func (n LockedTables) Forget(gone func(schema, table string) bool) (emptied bool
 	maps.DeleteFunc(n, func(name TableRef, _ bool) bool { return gone(name.schema, name.table) })
 	return before > 0 && len(n) == 0
 }
+
+// Rename keeps a table locked under its new name.
+func (n LockedTables) Rename(schema, table, toSchema, toTable string) {
+	if old := NewTableRef(schema, table, table); n[old] {
+		delete(n, old)
+		n[NewTableRef(toSchema, toTable, toTable)] = true
+	}
+}

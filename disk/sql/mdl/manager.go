@@ -58,6 +58,9 @@ type Owner struct {
 	// QueuesForWrites means that the owner lets a waiting global read lock go first. It must not be set for a session
 	// that works on behalf of another one, because the global read lock may be waiting for that other session.
 	QueuesForWrites bool
+	// FavorsDDL means that the owner lets a waiting change of a definition go first even within a transaction, and that its
+	// own DDL is the last choice for a deadlock's victim.
+	FavorsDDL bool
 	// Waited is set whenever a request has to wait. The owner may clear it.
 	Waited bool
 
@@ -115,10 +118,12 @@ func (u ticket) blocks(h *Owner, mode Mode) bool {
 
 // A request is a lock that an owner is waiting for.
 type request struct {
-	table    string
-	mode     Mode
-	sequence int // later requests have higher numbers
-	yields   bool
+	table     string
+	mode      Mode
+	sequence  int // later requests have higher numbers
+	weight    weight
+	since     time.Time
+	overtakes bool // its patience has ended
 }
 
 // New returns a Manager without locks.
@@ -175,10 +180,13 @@ func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {
 				defer func() { l.pendingExclusive[table]-- }()
 			}
 			l.requestCount++
-			l.requests[h] = request{table, mode, l.requestCount, h.Yields}
+			l.requests[h] = request{table: table, mode: mode, sequence: l.requestCount, weight: weightOf(h, table, mode), since: time.Now()}
 			defer l.endWait(h)
+			if h.FavorsDDL {
+				defer l.limitPatience(h).Stop()
+			}
 			if !h.Yields {
-				l.wakeWaiters() // a waiter with Yields may now be part of a cycle
+				l.wakeWaiters() // a lighter waiter may now be part of a cycle
 			}
 		}
 		if l.findDeadlock(h, h, map[*Owner]bool{}) {
@@ -219,9 +227,13 @@ func (l *Manager) WaitForHolders(h *Owner, table string, mode Mode) error {
 	wait, killed := h.WaitLimit()
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
-	l.requests[h] = request{table: table, mode: SharedNoWrite} // for WaitState and deadlock detection; a request without a sequence number is not queued
+	l.requests[h] = request{table: table, mode: SharedNoWrite, weight: heavy} // a request without a sequence number is not queued
 	defer l.endWait(h)
+	l.wakeWaiters()
 	for slices.ContainsFunc(l.granted[table], func(u ticket) bool { return u.awaitedBy == h }) {
+		if l.findDeadlock(h, h, map[*Owner]bool{}) {
+			return errno.New(errno.LockDeadlock)
+		}
 		if err := l.waitForChange(timer.C, killed); err != nil {
 			return err
 		}
@@ -337,18 +349,23 @@ func (l *Manager) isBlockedByDDL(h *Owner, want request) bool {
 			return true
 		}
 	}
-	return l.pendingExclusive[want.table] > 0 || l.queuesBehindFence(h, want.table) || want.mode.Writes() && l.queuesBehindCopy(h, want.table)
+	return l.pendingExclusive[want.table] > 0 || l.queuesBehindFence(h, want.table) || l.queuesBehindDDL(h, want.table, want.mode) ||
+		want.mode.Writes() && l.queuesBehindCopy(h, want.table)
 }
 
 // findDeadlock reports whether the wait-for graph has a path from the owner `at` back to h.
 func (l *Manager) findDeadlock(h, at *Owner, seen map[*Owner]bool) bool {
 	want, ok := l.requests[at]
-	if !ok || seen[at] || want.yields && !h.Yields {
+	if !ok || seen[at] || want.weight < l.requests[h].weight { // the lighter one finds the cycle itself
 		return false
 	}
 	seen[at] = true
 	for _, u := range l.granted[want.table] {
-		if u.blocks(at, want.mode) && (u.owner == h || l.findDeadlock(h, u.owner, seen)) {
+		awaited := u.blocks(at, want.mode)
+		if want.sequence == 0 {
+			awaited = u.awaitedBy == at
+		}
+		if awaited && (u.owner == h || l.findDeadlock(h, u.owner, seen)) {
 			return true
 		}
 	}
@@ -356,7 +373,7 @@ func (l *Manager) findDeadlock(h, at *Owner, seen map[*Owner]bool) bool {
 }
 
 func (l *Manager) canGrant(h *Owner, table string, mode Mode) bool {
-	if !l.isCompatible(h, table, mode) || l.queuesBehindFence(h, table) {
+	if !l.isCompatible(h, table, mode) || l.queuesBehindFence(h, table) || l.queuesBehindDDL(h, table, mode) {
 		return false
 	}
 	if (mode == SharedInsert || mode == SharedWrite) && (l.queuesBehindCopy(h, table) || table == GlobalKey && l.queuesBehindGlobalRead(h)) {

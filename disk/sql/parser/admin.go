@@ -26,6 +26,7 @@ func (p *parser) parseAdmin() ast.Statement {
 		p.rejectInProgram("CHECK")
 	}
 	a.Tables = p.parseTableNames()
+	p.refuseClause(k == lexer.Analyze && p.personality.HasDictionaryCatalog() && p.IsOneOf(lexer.Update, lexer.Drop), "histograms")
 	a.Options = p.parseAdminOptions(k)
 	return a
 }

@@ -47,10 +47,9 @@ func (p *parser) parseAlterSchema() ast.Statement {
 		}
 	}
 	if from := p.Tok.From; p.parseSchemaOptions(&s.Charset, &s.Collation) == 0 {
-		if p.Tok.From != from {
-			p.FailWithCode(errno.NotSupportedYet, "ENCRYPTION")
+		if s.KeepsCollation = true; p.Tok.From == from {
+			p.Fail()
 		}
-		p.Fail()
 	}
 	return s
 }

@@ -82,7 +82,7 @@ func (p *parser) acceptColumnConstraint(c *ast.ColumnDefinition) bool {
 	return true
 }
 
-var unsupportedAttributes = strings.Fields(`autoextend_size column_format compression engine_attribute secondary_engine
+var unsupportedAttributes = strings.Fields(`autoextend_size column_format engine_attribute secondary_engine
 	secondary_engine_attribute`)
 
 // refuseAttribute fails at an attribute of a column, key or table that panda lacks.
@@ -92,14 +92,17 @@ func (p *parser) refuseAttribute() {
 	}
 }
 
-// acceptEncryption parses the optional table option ENCRYPTION, which must be off.
-func (p *parser) acceptEncryption() bool {
-	if !p.acceptWord("encryption") {
+// offValues has the table options that must be off, and the values that say so.
+var offValues = map[string][]string{"encryption": {"N"}, "compression": {"NONE", ""}}
+
+// acceptOffOption parses one of the offValues, if it is next.
+func (p *parser) acceptOffOption() bool {
+	option := p.term()
+	if offValues[option] == nil || !p.acceptWord(option) {
 		return false
 	}
-	if p.AcceptEqual(); lexer.Upper(p.ParseString()) != "N" {
-		p.FailWithCode(errno.NotSupportedYet, "ENCRYPTION")
-	}
+	p.AcceptEqual()
+	p.refuseClause(!slices.Contains(offValues[option], lexer.Upper(p.ParseString())), lexer.Upper(option))
 	return true
 }
 

@@ -46,8 +46,10 @@ func (p *parser) parseSchemaOptions(charset, collation *string) (n int) {
 	o := ast.TableOptions{}
 	for p.IsOneOf(lexer.Default, lexer.Char, lexer.Charset, lexer.Collate, lexer.Read) || p.term() == "encryption" {
 		switch {
-		case p.Is(lexer.Read):
-			p.FailWithCode(errno.NotSupportedYet, "READ ONLY for a database")
+		case p.Accept(lexer.Read):
+			p.expectTerm("only")
+			p.AcceptEqual()
+			p.refuseClause(!p.Accept(lexer.Default) && p.ParseNumber() != 0, "READ ONLY for a database")
 		case p.term() == "encryption", p.Is(lexer.Default) && !slices.Contains([]lexer.Kind{lexer.Char, lexer.Charset, lexer.Collate}, p.Peek()):
 			p.Accept(lexer.Default)
 			p.expectTerm("encryption")
@@ -196,6 +198,9 @@ func (p *parser) parseColumnAttribute(c *ast.ColumnDefinition) bool {
 	case "serial default value":
 		c.AutoIncrement, c.NotNull, c.Unique = true, true, true
 	case "key", "primary key":
+		if c.Null && p.personality.ValidatesDefinitionsStrictly() {
+			p.FailWithCode(errno.PrimaryCantHaveNull)
+		}
 		c.Primary, c.NotNull, c.Null = true, true, false
 	case "unique", "unique key":
 		c.Unique = true

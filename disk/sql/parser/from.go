@@ -189,6 +189,7 @@ func (p *parser) parseTableFactor() ast.TableRef {
 	}
 	if !p.Is('(') {
 		t := p.parseTableName()
+		t.Partitions = p.parsePartitionSelection()
 		t.Alias = p.parseTableAlias()
 		t.Hints = p.parseIndexHints()
 		return p.resolveCommonTable(t)
@@ -231,10 +232,23 @@ func (p *parser) parseDerivedAlias(d *ast.DerivedTable) ast.TableRef {
 
 // parseTableAlias reads [AS] name. It returns "" if there is no alias.
 func (p *parser) parseTableAlias() string {
-	if p.AcceptOne(lexer.As, '=') == 0 && !p.atImplicitAlias() {
+	if p.AcceptOne(lexer.As, '=') == 0 && (!p.atImplicitAlias() || p.atPartitionSelection()) {
 		return ""
 	}
 	return p.ParseIdentifier()
+}
+
+func (p *parser) atPartitionSelection() bool {
+	return p.Is(lexer.Partition) && p.personality.SelectsPartitions() && p.Peek() == '('
+}
+
+// parsePartitionSelection parses an optional PARTITION (names).
+func (p *parser) parsePartitionSelection() []string {
+	if !p.atPartitionSelection() {
+		return nil
+	}
+	p.Next()
+	return p.ParseParenIdentifiers()
 }
 
 // parseTableName parses a table name, which may be qualified by a schema.

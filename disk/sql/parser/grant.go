@@ -86,7 +86,7 @@ func (p *parser) parsePrivilege(g *ast.Grant) {
 			pr.Name += " role"
 		}
 	case "grant option":
-		g.Option = true
+		g.Option, g.OptionListed = true, true
 		return
 	case "select", "insert", "update", "references":
 		if p.Is('(') {

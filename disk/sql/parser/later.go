@@ -78,11 +78,20 @@ func (p *parser) parseAccessMode() ast.AccessMode {
 
 // isStatisticsOption reports whether a table option for InnoDB's persistent statistics begins here.
 func (p *parser) isStatisticsOption() bool {
-	return p.Is(lexer.Identifier) && slices.Contains(ast.StatisticsOptions, lexer.Lower(p.TokenString()))
+	return p.Is(lexer.Identifier) && slices.Contains(ast.StatisticsOptions[:], lexer.Lower(p.TokenString()))
 }
 
-func (p *parser) parseStatisticsValue() {
-	if p.AcceptEqual(); !p.Accept(lexer.Default) {
-		p.ParseNumber()
+func (p *parser) parseStatisticsValue(o *ast.TableOptions, name string) {
+	if p.AcceptEqual(); p.Accept(lexer.Default) {
+		delete(o.Number, name)
+		return
 	}
+	n := p.ParseNumber()
+	if isCount := name == "stats_sample_pages"; p.personality.KeepsStatisticsOptions() && (isCount && (n == 0 || n >= 1<<16) || !isCount && n > 1) {
+		p.Fail()
+	}
+	if o.Number == nil {
+		o.Number = map[string]uint64{}
+	}
+	o.Number[name] = n
 }

@@ -81,6 +81,7 @@ func (p *parser) parseInsert() ast.Statement {
 	s.Ignore = !s.Replace && p.Accept(lexer.Ignore)
 	p.Accept(lexer.Into)
 	s.Table = p.parseTableName()
+	s.Table.Partitions = p.parsePartitionSelection()
 	if p.Accept(lexer.Set) {
 		row := []ast.Expr{}
 		p.ParseList(func() {
@@ -241,6 +242,7 @@ func (p *parser) parseDeleteFrom(s *ast.Delete) {
 	} else {
 		if s.From = s.Tables[0]; p.standard && !p.Is('=') {
 			s.Tables[0].Alias = p.parseTableAlias()
+			s.Tables[0].Partitions = p.parsePartitionSelection()
 			p.usesAddition = p.usesAddition || s.Tables[0].Alias != "" && p.IsOneOf(lexer.EOF, ';', lexer.Where, lexer.Order, lexer.Limit)
 		}
 	}
@@ -331,6 +333,7 @@ func (p *parser) parseLoad() ast.Statement {
 	}
 	p.Expect(lexer.Into, lexer.Table)
 	s.Table = p.parseTableName()
+	s.Table.Partitions = p.parsePartitionSelection()
 	if p.AcceptCharset() {
 		s.Charset = p.ParseCharsetOrDefault()
 	}

@@ -18,7 +18,7 @@ var numberOptions = map[lexer.Kind]string{
 // isTableOption reports whether a table option begins at the current token.
 func (p *parser) isTableOption() bool {
 	p.refuseAttribute()
-	return p.isStatisticsOption() || p.term() == "encryption" || numberOptions[p.Tok.Kind] != "" || p.IsOneOf(lexer.Engine, lexer.Password, lexer.Comment, lexer.RowFormat, lexer.Union, lexer.Default, lexer.Char,
+	return p.isStatisticsOption() || offValues[p.term()] != nil || numberOptions[p.Tok.Kind] != "" || p.IsOneOf(lexer.Engine, lexer.Password, lexer.Comment, lexer.RowFormat, lexer.Union, lexer.Default, lexer.Char,
 		lexer.Charset, lexer.Collate, lexer.InsertMethod, lexer.Data, lexer.Index, lexer.Tablespace, lexer.Storage, lexer.Connection)
 }
 
@@ -40,7 +40,7 @@ func markOptionGiven(o *ast.TableOptions, name string) {
 }
 
 func (p *parser) parseTableOption(o *ast.TableOptions) {
-	if p.acceptEncryption() {
+	if p.acceptOffOption() {
 		return
 	}
 	k := p.Tok.Kind
@@ -67,7 +67,7 @@ func (p *parser) parseTableOption(o *ast.TableOptions) {
 		}
 		o.Text[option] = p.ParseString()
 	case lexer.Identifier:
-		p.parseStatisticsValue()
+		p.parseStatisticsValue(o, option)
 	case lexer.Tablespace:
 		if o.Text == nil {
 			o.Text = map[string]string{}

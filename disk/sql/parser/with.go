@@ -108,6 +108,9 @@ func (p *parser) resolveCommonTable(t *ast.TableName) ast.TableRef {
 	}
 	reference := *c.definition
 	reference.Alias = p.foldName(cmp.Or(t.Alias, t.Name))
+	if t.Partitions != nil {
+		p.FailWithCode(errno.PartitionClauseOnNonpartitioned)
+	}
 	for _, hint := range t.Hints {
 		if len(hint.Names) > 0 {
 			p.FailWithCode(errno.KeyDoesNotExists, hint.Names[0], reference.Alias)

@@ -109,10 +109,14 @@ func (s *scope) resolveTableName(r *ast.TableName, in *joinNest) (fromNames, err
 	if err != nil {
 		return fromNames{}, err
 	}
+	parts, err := source.PartsNamed(r.Partitions)
+	if err != nil {
+		return fromNames{}, p.openTableError(schema, r.Name, err)
+	}
 	var t *Table
 	switch {
 	case source.View == nil:
-		t, err = p.newTable(&Table{Alias: alias, Source: source, Table: source.Table, hints: hints, view: p.view})
+		t, err = p.newTable(&Table{Alias: alias, Source: source, Table: source.Table, hints: hints, NamedParts: parts, view: p.view})
 	case source.View.Mergeable() && !s.rollsUpComputedColumn(source.View): // ROLLUP can set only real columns to NULL, not computed ones
 		shown, err := s.mergeView(source, alias, in)
 		if err == nil {

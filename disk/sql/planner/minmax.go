@@ -51,7 +51,7 @@ func (t *Table) exactRows() int64 {
 	if t.Materialized != nil {
 		return t.materializedRows()
 	}
-	if t.Source == nil || t.Source.Rows == nil || t.Derived != nil {
+	if t.Source == nil || t.Source.Rows == nil || t.Derived != nil || t.NamedParts != nil {
 		return -1
 	}
 	if _, guesses := t.Source.Rows.(disk.RowEstimator); guesses {

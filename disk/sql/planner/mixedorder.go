@@ -5,13 +5,14 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/planner/keyrange"
 )
 
 // mixedOrderTurns returns the disk.Scan.Turns with which a path provides an order such as "priority DESC, id", or nil. Only
 // SKIP LOCKED uses that, because a sort would lock the whole queue.
 func (o *orderSearch) mixedOrderTurns(t *Table, a *AccessPath) (turns []int) {
 	rows, ok := t.Source.Rows.(disk.TurningScanner)
-	if !ok || t.Wait != disk.SkipLocked || o.top == 0 || o.sel.Grouped || o.sel.Distinct || a.Range != nil || !rows.ScansWithTurns() {
+	if !ok || t.Wait != disk.SkipLocked || o.top == 0 || o.sel.Grouped || o.sel.Distinct || !rows.ScansWithTurns() {
 		return nil
 	}
 	parts, _ := t.extendedParts(&t.Table.Indexes[a.Index])
@@ -27,5 +28,16 @@ func (o *orderSearch) mixedOrderTurns(t *Table, a *AccessPath) (turns []int) {
 			turns = append(turns, at)
 		}
 	}
+	if turns != nil && a.Range != nil && !comparesOnly(*a.Range, parts[:turns[0]]) {
+		return nil
+	}
 	return turns
+}
+
+// comparesOnly reports whether a condition has no other columns than those of some key parts.
+func comparesOnly(c keyrange.Condition, parts []disk.KeyPart) bool {
+	if c.Op > keyrange.Or {
+		return hasWholeColumn(parts, c.Column)
+	}
+	return !slices.ContainsFunc(c.Items, func(item keyrange.Condition) bool { return !comparesOnly(item, parts) })
 }

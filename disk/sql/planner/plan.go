@@ -229,6 +229,7 @@ type Table struct {
 	sampled         *statistics.Sample
 	rowEstimate     float64           // cached by estimatedRows
 	partitions      []int             // partitions left after pruning by known values; nil: all
+	NamedParts      []int             // of a PARTITION clause; nil: all
 	scansRows       bool              // a full scan reads the rows even if an index covers them
 	notConst        bool              // it has an exact row count but is not read as a const table
 	mergedView      *mergedView       // set for a view whose tables are read in its place

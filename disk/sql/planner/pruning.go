@@ -2,8 +2,11 @@ package planner
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner/keyrange"
 )
@@ -21,6 +24,7 @@ type Partitioner interface {
 // A Pruning finds the partitions that a scan must read. It has the conditions for each of the Partitioner's keys.
 type Pruning struct {
 	partitioner Partitioner
+	named       []int          // see Table.NamedParts
 	keys        []keyrange.Key // a key without a Range is unrestricted
 }
 
@@ -37,6 +41,9 @@ func (s *PartitionSelector) Select(ctx *eval.Context, p *Pruning) []int {
 	s.marked, s.parts = slices.Grow(s.marked[:0], count)[:count], s.parts[:0]
 	for i := range count {
 		s.parts = append(s.parts, i)
+	}
+	if p.named != nil {
+		s.parts = append(s.parts[:0], p.named...)
 	}
 	for key := range p.keys {
 		if p.keys[key].Range == nil {
@@ -69,7 +76,7 @@ func (r *relation) pruning(a *AccessPath, available TableSet) *Pruning {
 			}
 		}
 	}
-	p := &Pruning{partitioner: r.Source.Partitioner}
+	p := &Pruning{partitioner: r.Source.Partitioner, named: r.NamedParts}
 	for _, columns := range p.partitioner.PruningKeys() {
 		var key keyrange.Key
 		for _, c := range columns {
@@ -92,7 +99,7 @@ func (t *Table) prunesBy(column int) bool {
 // knownPartitions returns the partitions left after pruning by the values known at plan time, or nil for all.
 func (t *Table) knownPartitions(p *Pruning) []int {
 	if p == nil {
-		return nil
+		return t.NamedParts
 	}
 	s := PartitionSelector{Builder: keyrange.Builder{Known: t.planner.isKnown}}
 	return s.Select(t.planner.estimationContext(), p)
@@ -122,4 +129,34 @@ func (t *Table) seekCost(a *AccessPath) float64 {
 		return seekCost * float64(max(len(t.partitions), 1))
 	}
 	return seekCost * float64(t.Source.Partitioner.PartitionCount())
+}
+
+// PartsNamed resolves the partitions and subpartitions of a PARTITION clause to disk.Scan.Parts.
+func (s *Source) PartsNamed(names []string) (parts []int, err error) {
+	if names == nil {
+		return nil, nil
+	}
+	rows, ok := s.Rows.(disk.Partitioned)
+	if !ok || len(s.Table.Partitions) == 0 {
+		return nil, errno.New(errno.PartitionClauseOnNonpartitioned)
+	}
+	found := map[string]bool{}
+	for _, name := range names {
+		found[strings.ToLower(name)] = false
+	}
+	for i, part := range rows.Parts() {
+		_, suffix, _ := strings.Cut(part.Table().Path, "#P#")
+		for file := range strings.SplitSeq(suffix, "#SP#") {
+			name := strings.ToLower(collation.TableName(file))
+			if _, named := found[name]; named {
+				found[name], parts = true, append(parts, i)
+			}
+		}
+	}
+	for _, name := range names {
+		if !found[strings.ToLower(name)] {
+			return nil, errno.New(errno.UnknownPartition, name, s.Name)
+		}
+	}
+	return slices.Compact(parts), nil
 }

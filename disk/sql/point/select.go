@@ -65,7 +65,7 @@ func Compile(q *ast.Query, plan *planner.Query, source *planner.Source, session 
 // hasOnlyWhere reports whether a SELECT reads columns of one table, and has no clause but WHERE and LIMIT.
 func hasOnlyWhere(s *ast.Select) bool {
 	table, ok := s.From.(*ast.TableName)
-	return ok && table.Hints == nil && s.Group == nil && s.Having == nil && s.Windows == nil && s.Order == nil && s.Procedure == nil && s.Into == nil &&
+	return ok && table.Hints == nil && table.Partitions == nil && s.Group == nil && s.Having == nil && s.Windows == nil && s.Order == nil && s.Procedure == nil && s.Into == nil &&
 		!s.Distinct && !s.BufferResult && !s.CalcFoundRows && !s.ForUpdate && !s.ShareMode &&
 		!slices.ContainsFunc(s.Items, func(item ast.SelectItem) bool {
 			_, column := item.Expr.(*ast.Column)

@@ -199,7 +199,7 @@ var flushPrivileges = map[ast.FlushOption][]string{
 
 // superOnlyVariables require SUPER even for the session's own value.
 var superOnlyVariables = map[string]bool{
-	"gtid_next":   true,
+	"gtid_next": true, "sql_require_primary_key": true,
 	"sql_log_bin": true, "sql_log_off": true, "binlog_format": true, "binlog_direct_non_transactional_updates": true, "pseudo_thread_id": true,
 }
 

@@ -24,7 +24,7 @@ type queuedEvent struct {
 	at time.Time
 }
 
-func eventKey(schema, name string) string { return schema + "." + strings.ToLower(name) }
+func eventKey(schema, name string) string { return schema + "\x00" + strings.ToLower(name) }
 
 // Get returns an event, or nil.
 func (e *EventQueue) Get(schema, name string) *EventDefinition {

@@ -15,7 +15,7 @@ type Routines struct {
 }
 
 func routineKey(schema, name string, function bool) string {
-	return KindOf(function) + schema + "." + strings.ToLower(name)
+	return KindOf(function) + schema + "\x00" + strings.ToLower(name)
 }
 
 // Get returns a routine, or nil.

@@ -17,7 +17,7 @@ var hintable = strings.Fields(`auto_increment_increment auto_increment_offset bi
 	max_heap_table_size max_join_size max_length_for_sort_data max_seeks_for_key max_sort_length optimizer_prune_level
 	optimizer_search_depth optimizer_switch range_alloc_block_size range_optimizer_max_mem_size read_buffer_size read_rnd_buffer_size
 	select_into_buffer_size set_operations_buffer_size sort_buffer_size sql_auto_is_null sql_big_selects sql_buffer_result sql_mode
-	sql_require_primary_key sql_safe_updates sql_select_limit time_zone timestamp tmp_table_size unique_checks updatable_views_with_limit
+	sql_safe_updates sql_select_limit time_zone timestamp tmp_table_size unique_checks updatable_views_with_limit
 	use_secondary_engine windowing_use_high_precision`)
 
 // ApplyHints sets variables until `restore` is called. As in MySQL, an invalid hint only causes a warning.

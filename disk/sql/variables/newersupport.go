@@ -7,6 +7,7 @@ var newerSupport = support.Lists{
 	Working: []support.Group{
 		{Note: "MySQL 8.4: a FULLTEXT index of InnoDB keeps the values that it was created with", Names: `
 			innodb_ft_enable_stopword innodb_ft_max_token_size innodb_ft_min_token_size ngram_token_size`},
+		{Note: "MySQL 8.4: does not apply to replicated statements", Names: `sql_require_primary_key`},
 		{Note: "MySQL 8.4: applies only while foreign_key_checks is on", Names: `restrict_fk_on_non_standard_key`},
 		{Note: "MySQL 8.4: limits, logs and identity", Names: `
 			binlog_expire_logs_seconds innodb_redo_log_capacity max_execution_time super_read_only have_statement_timeout server_uuid
@@ -62,7 +63,7 @@ var newerSupport = support.Lists{
 			disabled_storage_engines= explain_format=TRADITIONAL innodb_deadlock_detect=ON innodb_dedicated_server=OFF
 			innodb_default_row_format=dynamic innodb_page_size=16384 optimizer_trace=enabled=off,one_line=off|enabled=off
 			require_row_format=OFF resultset_metadata=FULL show_create_table_verbosity=OFF sql_generate_invisible_primary_key=OFF
-			sql_require_primary_key=OFF terminology_use_previous=NONE|BEFORE_8_0_26|BEFORE_8_2_0 use_secondary_engine=ON|OFF
+			terminology_use_previous=NONE|BEFORE_8_0_26|BEFORE_8_2_0 use_secondary_engine=ON|OFF
 			admin_address= admin_port=33062 check_proxy_users=OFF disconnect_on_expired_password=ON end_markers_in_json=OFF innodb_tmpdir=
 			tls_ciphersuites=`},
 		{Note: "MySQL 8.4: InnoDB's FULLTEXT indexes have one list of stop words", Names: `

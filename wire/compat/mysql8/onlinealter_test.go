@@ -114,3 +114,46 @@ func checkTwins(t *testing.T, s *mysqld.Server) {
 		}
 	}
 }
+
+// Other sessions act between the copy of a table and its swap.
+func TestBeforeTheSwap(t *testing.T) {
+	testenv.LongOnly(t)
+	s := mysqld.StartPanda(t, t.TempDir(), "--panda-mysql-version=8.4", "--innodb-lock-wait-timeout=2")
+	s.Must("%s", twinTables)
+	reader, alterer, altered := connectTo(t, s), connectTo(t, s), make(chan error)
+	read := func(text string) {
+		if err := reader.Each(text, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	awaitLock := func(kind string) {
+		testenv.Await(t, "the wait of ALTER TABLE", func() bool {
+			return len(s.Query("SELECT 1 FROM performance_schema.metadata_locks WHERE lock_status = 'PENDING' AND lock_type LIKE '"+kind+"'")) > 0
+		})
+	}
+	begin := func(change string) {
+		read("BEGIN; SELECT 1 FROM app.t LIMIT 1")
+		go func() { altered <- alterer.Each("ALTER TABLE app.t "+change, nil) }()
+		awaitLock("%")
+	}
+
+	begin("ADD extra INT")
+	if tables := s.Query("SHOW TABLES"); len(tables) != 3 {
+		t.Errorf("the copy is listed: %s", tables)
+	}
+	s.Must("BEGIN; UPDATE parent SET id = -1 WHERE id = 1")
+	read("COMMIT")
+	awaitLock("EXCLUSIVE")
+	s.Must("UPDATE t SET u = u WHERE p = -1; COMMIT")
+	if err := <-altered; err != nil {
+		t.Errorf("beside a cascade: %v", err)
+	}
+
+	begin("DROP u")
+	s.Must("CREATE TABLE child (u INT, FOREIGN KEY (u) REFERENCES t (u))")
+	read("COMMIT")
+	if err := <-altered; err == nil {
+		t.Error("the column of a new foreign key was dropped")
+	}
+	checkTwins(t, s)
+}

@@ -1,0 +1,76 @@
+package mdl
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// start runs a request until it ends or waits.
+func start(request func() error) chan error {
+	done := make(chan error, 1)
+	go func() { done <- request() }()
+	synctest.Wait()
+	return done
+}
+
+func ask(l *Manager, h *Owner, key string, mode Mode) chan error {
+	h.FavorsDDL = true
+	return start(func() error { return l.Acquire(h, key, mode, &h.TransactionLocks) })
+}
+
+func TestTransactionsQueueBehindDDL(t *testing.T) {
+	for _, mode := range []Mode{SharedNoWrite, Exclusive} {
+		synctest.Test(t, func(t *testing.T) {
+			l, early, ddl, late := New(), holder(), holder(), holder()
+			ask(l, early, "t", SharedWrite)
+			ask(l, late, "other", SharedRead)
+			altered := ask(l, ddl, "t", mode)
+			<-time.After(5 * time.Second) // the clock of synctest
+			began := time.Now()
+			if err := <-ask(l, late, "t", SharedWrite); err != nil || time.Since(began) != 5*time.Second {
+				t.Errorf("%v: the transaction went on after %v: %v", mode, time.Since(began), err)
+			}
+			l.Release(early, &early.TransactionLocks)
+			l.Release(late, &late.TransactionLocks)
+			if err := <-altered; err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+func TestCopySurvivesDeadlock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, ddl, writer := New(), holder(), holder()
+		ask(l, ddl, "t", SharedNoWrite)
+		ask(l, writer, "t", SharedRead)
+		written, altered := ask(l, writer, "t", SharedWrite), ask(l, ddl, "t", Exclusive)
+		if len(written) == 0 || <-written == nil {
+			t.Error("the writer is not the victim")
+		}
+		l.Release(writer, &writer.TransactionLocks)
+		if err := <-altered; err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// The ALTER TABLE statements of a parent and of its child each read the other's definition.
+func TestDeadlockOfWaitsForHolders(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, a, b := New(), holder(), holder()
+		ask(l, a, "parent", Upgradable)
+		ask(l, b, "child", Upgradable)
+		ask(l, a, "child", SharedRead)
+		ask(l, b, "parent", SharedRead)
+		first := start(func() error { return l.WaitForHolders(a, "parent", Exclusive) })
+		if second := start(func() error { return l.WaitForHolders(b, "child", Exclusive) }); len(second) == 0 || <-second == nil {
+			t.Error("the deadlock was not found")
+		}
+		l.Release(b, &b.TransactionLocks)
+		if err := <-first; err != nil {
+			t.Error(err)
+		}
+	})
+}
