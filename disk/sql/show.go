@@ -255,7 +255,7 @@ func (s showStatement) showCreateStyle() deparse.Style {
 	is := func(modes eval.Mode) bool { return s.evalSession.Mode&modes != 0 }
 	return deparse.Style{DoubleQuotes: is(eval.ModeAnsiQuotes), NoTableOptions: is(otherVendorModes | eval.ModeNoTableOptions),
 		NoKeyOptions: is(otherVendorModes | eval.ModeNoKeyOptions), NoFieldOptions: is(eval.ModeNoFieldOptions), OmitQuotes: !s.variables.QuoteShowCreate,
-		MySQL40: is(eval.ModeMySQL323 | eval.ModeMySQL40), HeapName: is(eval.ModeMySQL323)}
+		MySQL40: is(eval.ModeMySQL323 | eval.ModeMySQL40), HeapName: is(eval.ModeMySQL323), NewerKeywords: s.evalSession.Personality.HasDictionaryCatalog()}
 }
 
 func (s showStatement) showCreateView(source *planner.Source, out Output) error {
@@ -288,7 +288,7 @@ func (s showStatement) showCreateSchema(q *ast.Show, out Output) error {
 	if q.IfNotExists {
 		begin += "/*!32312 IF NOT EXISTS*/ "
 	}
-	style := deparse.Style{DoubleQuotes: s.showCreateStyle().DoubleQuotes, OmitQuotes: !s.variables.QuoteShowCreate}
+	style := deparse.Style{DoubleQuotes: s.showCreateStyle().DoubleQuotes, OmitQuotes: !s.variables.QuoteShowCreate, NewerKeywords: p.HasDictionaryCatalog()}
 	created := append(deparse.Restyle(frm.Identifier([]byte(begin), q.Name), style), " /*!40100 DEFAULT CHARACTER SET "+p.ShownCharset(info.Charset)...)
 	if !info.Default || id != collation.DefaultFor(p, info.Charset) {
 		created = append(created, " COLLATE "+p.ShownCharset(info.Name)...)

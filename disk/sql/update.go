@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -16,7 +17,8 @@ import (
 // execUpdate executes a single-table or multi-table UPDATE.
 func (s *Session) execUpdate(q *ast.Update, parameters []values.Value, out Output) error {
 	plan, p, err := s.planUpdateOrDelete(q, parameters, func(p *planner.Planner) (*planner.ModifyPlan, error) {
-		return p.PlanModify(q.From, q.Where, q.Set, q.Order, q.Limit)
+		plan, err := p.PlanModify(q.From, q.Where, q.Set, q.Order, q.Limit)
+		return plan, strictDateError(s, err, q.Ignore)
 	})
 	if err == nil {
 		err = s.dmlState.CheckSafeUpdates(s.Find, s.schema, plan, q.From, "UPDATE", q.Limit, q.Limit != nil)
@@ -99,7 +101,8 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 	}
 	from := deletesFrom(q)
 	plan, p, err := s.planUpdateOrDelete(q, parameters, func(p *planner.Planner) (*planner.ModifyPlan, error) {
-		return p.PlanModify(from, q.Where, nil, q.Order, q.Limit)
+		plan, err := p.PlanModify(from, q.Where, nil, q.Order, q.Limit)
+		return plan, strictDateError(s, err, q.Ignore)
 	})
 	if err == nil {
 		err = s.dmlState.CheckSafeUpdates(s.Find, s.schema, plan, from, "DELETE", q.Limit, q.Limit != nil && q.Where != nil)
@@ -162,4 +165,15 @@ func (s dmlHost) HasDeleteTrigger(source *planner.Source) bool {
 		}
 	}
 	return false
+}
+
+// strictDateError gives the refusal of an invalid date constant the code that a strict UPDATE or DELETE has in MySQL 8.
+func strictDateError(s *Session, err error, ignore bool) error {
+	e, ok := errors.AsType[*errno.Error](err)
+	if !ok || e.Code != errno.WrongValue || ignore || !s.isStrict() || !s.evalSession.Personality.RejectsInvalidValues() {
+		return err
+	}
+	strict := errno.New(errno.TruncatedWrongValue, "", "")
+	strict.Text = e.Text
+	return strict
 }

@@ -537,15 +537,16 @@ func (d *Builder) setEnumValues(c *disk.Column, t *ast.DataType) error {
 			d.context.Warn("Note", e)
 			twice++
 		}
-		longest, total = max(longest, len(v)), total+len(v)+1
+		length := values.CharLength(v, c.Collation)
+		longest, total = max(longest, length), total+length+1
 	}
-	c.Length = longest
+	c.Length = longest * info.CharMax
 	c.Flags |= disk.FlagEnum
 	if c.Type == disk.TypeSet {
 		if len(c.Values)-twice > setMax {
 			return errno.New(errno.TooBigSet, c.Name)
 		}
-		c.Length = max(total-1, 0)
+		c.Length = max(total-1, 0) * info.CharMax
 		c.Flags = c.Flags&^disk.FlagEnum | disk.FlagSet
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
@@ -12,6 +13,7 @@ import (
 type Style struct {
 	DoubleQuotes                                 bool // around names
 	OmitQuotes                                   bool // quote only the identifiers that need it
+	NewerKeywords                                bool // the words that MySQL 8 reserves need quotes too
 	NoTableOptions, NoKeyOptions, NoFieldOptions bool
 	MySQL40, HeapName                            bool // MySQL40: ENGINE is written as TYPE, and character sets are omitted; HeapName: MEMORY is written as HEAP
 }
@@ -76,7 +78,7 @@ func restyleDefinition(create []byte, s Style) []byte {
 }
 
 // needsNoQuotes reports whether an identifier can be written unquoted. Keywords and all-digit names must be quoted.
-func needsNoQuotes(name []byte) bool {
+func (s Style) needsNoQuotes(name []byte) bool {
 	digits := true
 	for _, c := range name {
 		digit := c >= '0' && c <= '9'
@@ -84,8 +86,12 @@ func needsNoQuotes(name []byte) bool {
 			return false
 		}
 	}
-	return !digits && !lexer.IsKeywordName(string(name))
+	return !digits && !lexer.IsKeywordName(string(name)) && !(s.NewerKeywords && slices.Contains(newerKeywords, strings.ToLower(string(name))))
 }
+
+var newerKeywords = strings.Fields(`cume_dist dense_rank empty except first_value generated get grouping groups intersect io_after_gtids
+	io_before_gtids json_table lag last_value lateral lead manual nth_value ntile of optimizer_costs over parallel percent_rank qualify rank
+	recursive row_number stored system tablesample virtual window`)
 
 // rewriteCreate removes the given phrases and changes or removes the quotes of identifiers.
 func rewriteCreate(create []byte, without []string, s Style) (text []byte) {
@@ -93,7 +99,7 @@ func rewriteCreate(create []byte, without []string, s Style) (text []byte) {
 		switch b := create[0]; b {
 		case '\'', '`':
 			n := quotedLen(create)
-			if b == '`' && s.OmitQuotes && needsNoQuotes(create[1:n-1]) {
+			if b == '`' && s.OmitQuotes && s.needsNoQuotes(create[1:n-1]) {
 				text = append(text, create[1:n-1]...)
 			} else if b == '`' && s.DoubleQuotes {
 				name := bytes.ReplaceAll(create[1:n-1], []byte("``"), []byte("`"))

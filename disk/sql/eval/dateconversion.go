@@ -195,9 +195,6 @@ func (ctx *Context) dateForComparison(v *values.Value, own, other *values.Type) 
 			return plain
 		}
 		m := v.AsTemporal()
-		if m.Micros != 0 && ctx.Session.ReportsLaterVersion {
-			return ctx.fractionalForComparison(v, other)
-		}
 		m.Micros = 0             // microseconds are not compared
 		m.Hour = min(m.Hour, 23) // a date converted from a TIME may have a larger hour
 		return values.OfDateTime(&m)
@@ -218,9 +215,6 @@ func (ctx *Context) dateForComparison(v *values.Value, own, other *values.Type) 
 		m, flaw = values.Temporal{}, values.TimeTruncated
 	} else if !m.Valid(values.AllowZeroParts | values.AllowInvalid | ctx.Session.dateMode()) { // a table may still contain such a date
 		flaw = values.TimeTruncated
-	}
-	if m.Micros != 0 && ctx.Session.ReportsLaterVersion {
-		return ctx.fractionalForComparison(v, other)
 	}
 	m.Micros = 0
 	if flaw != values.TimeOK {

@@ -24,6 +24,20 @@ func DeriveTime(s *Session, e *Expression, other Expression) {
 	}
 }
 
+// KeepFractionOfBound makes the fraction of a literal or parameter count when it bounds a range of plain dates, if the 5.5
+// personality reports a later version. An equality still drops the fraction, and so finds the row that the same value stored.
+func KeepFractionOfBound(s *Session, bound *Expression, date Expression) {
+	if !s.ReportsLaterVersion || s.Personality.RoundsFractions() || ColumnCount(date) != 1 || !date.Type().HasDate() || date.Type().Fraction > 0 {
+		return
+	}
+	InlineParameter(s, bound)
+	if l, ok := (*bound).(*Literal); ok && (l.Value.Kind == values.String || l.Value.Kind == values.DateTime) {
+		if m, kind, flaw := l.Value.ToFractionalDateTime(0); kind == values.DateTime && flaw == values.TimeOK && m.Micros != 0 {
+			*bound = NewLiteral(values.OfFractional(kind, m, disk.FractionMax), values.TemporalType(disk.TypeDateTime, disk.FractionMax, false))
+		}
+	}
+}
+
 // WithoutISOSeparator replaces the T between the date and the time of a string. A function that expects a TIME would
 // otherwise read only the year, as minutes and seconds.
 func WithoutISOSeparator(e Expression) Expression { return &spacedDateTime{e} }

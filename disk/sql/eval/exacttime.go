@@ -62,11 +62,18 @@ func (ctx *Context) ToTemporal(v values.Value, t *values.Type) values.Value {
 	return values.OfDate(&m)
 }
 
-// checkDateConstant refuses a string literal that is compared with a date but is not one. Such a parameter becomes NULL.
+// checkDateConstant refuses a constant string that is compared with a date but is not one. Such a parameter becomes NULL.
 // BETWEEN accepts a literal that counts as the zero date.
 func checkDateConstant(s *Session, operator string, date Expression, e *Expression) error {
+	if !date.Type().HasDate() || !s.Personality.RejectsInvalidValues() {
+		return nil
+	}
 	l, literal := (*e).(*Literal)
-	if !literal || l.Value.Kind != values.String || !date.Type().HasDate() || !s.Personality.RejectsInvalidValues() {
+	if !literal && (*e).Type().Column.IsString() && !IsDynamic(*e) {
+		l = new(Literal)
+		l.Value, literal = ConstantValue(s, *e)
+	}
+	if !literal || l.Value.Kind != values.String {
 		return nil
 	}
 	v := l.Value.ResolveOffset(s.Zone)

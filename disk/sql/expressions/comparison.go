@@ -79,12 +79,17 @@ var comparisonNames = map[ast.Op]string{
 
 // NewComparison compares two expressions.
 func NewComparison(s *eval.Session, op ast.Op, x, y eval.Expression) (*Comparison, error) {
+	ordered := op >= ast.OpLess && op <= ast.OpGreaterOrEqual
+	if ordered {
+		eval.KeepFractionOfBound(s, &x, y)
+		eval.KeepFractionOfBound(s, &y, x)
+	}
 	c := &Comparison{Op: op, X: x, Y: y, rows: isRow(x) && isRow(y)}
 	var err error
 	if c.comparator, err = eval.NewComparator(s, comparisonNames[op], &c.X, &c.Y); err != nil {
 		return nil, err
 	}
-	c.comparator.Ordered = op >= ast.OpLess && op <= ast.OpGreaterOrEqual
+	c.comparator.Ordered = ordered
 	c.fastPath = newIntComparison(c)
 	c.typ = eval.ConditionType(x, y)
 	if op == ast.OpNullSafeEqual {
@@ -169,6 +174,9 @@ func newBetween(s *eval.Session, x, low, high eval.Expression, not bool) (_ eval
 	eval.DeriveTime(s, &x, low)
 	eval.DeriveTime(s, &low, x)
 	eval.DeriveTime(s, &high, x)
+	eval.KeepFractionOfBound(s, &x, low)
+	eval.KeepFractionOfBound(s, &low, x)
+	eval.KeepFractionOfBound(s, &high, x)
 	b := &Between{X: x, Low: low, High: high, Not: not, typ: eval.ConditionType(x, low, high)}
 	if eval.ColumnCount(x) != 1 || eval.ColumnCount(low) != 1 || eval.ColumnCount(high) != 1 {
 		return nil, errno.New(errno.OperandColumns, 1)

@@ -125,7 +125,12 @@ func newGroupConcat(s *eval.Session, tree *ast.Aggregate, args []eval.Expression
 	}
 	g.typ = values.Type{Length: uint32(g.limit), LengthInBytes: true, Nullable: true, Collation: won.Info.ID, Coercibility: won.Coercibility, ASCII: won.ASCII}
 	g.typ.Column = disk.TypeVarString
-	if g.limit/won.Info.CharMax > blobThreshold {
+	characters := g.limit / won.Info.CharMax
+	if s.Personality.HasRevisedFunctions() { // each byte may be a character
+		characters = min(g.limit, math.MaxUint32/won.Info.CharMax)
+		g.typ.Length = uint32(characters * won.Info.CharMax)
+	}
+	if characters > blobThreshold {
 		g.typ.Column = disk.TypeBlob
 	}
 	g.separator, _ = values.ConvertCharset(nil, g.separator, cmp.Or(s.Charset, s.Collation), won.Info.ID)
