@@ -3,6 +3,8 @@ package mysqlimport
 import (
 	"fmt"
 	"strings"
+
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 )
 
 func (s *server) hasGTIDs() bool { return s.variables["gtid_mode"] == "ON" }
@@ -18,6 +20,9 @@ func (s *server) executedGTIDs() (string, error) {
 // positionOptions returns the options of CHANGE MASTER that continue after the copy. If both servers have GTIDs, it
 // first tells the target which transactions the copy contains.
 func (im *importer) positionOptions(s *state) (string, error) {
+	if err := im.guardWayBack(); err != nil {
+		return "", err
+	}
 	if s.gtids == "" || !im.target.hasGTIDs() {
 		options := fmt.Sprintf("MASTER_LOG_FILE = %s, MASTER_LOG_POS = %d", quoteString(s.position.File), s.position.Offset)
 		if im.target.is8 {
@@ -30,6 +35,15 @@ func (im *importer) positionOptions(s *state) (string, error) {
 		err = im.target.exec("SET GLOBAL gtid_purged = " + quoteString("+"+missing))
 	}
 	return "MASTER_AUTO_POSITION = 1", err
+}
+
+// guardWayBack gives the target a purged GTID that the source lacks. The target then refuses the source as a replica
+// with SOURCE_AUTO_POSITION until the source has been told to skip the copy, whose replay would damage its databases.
+func (im *importer) guardWayBack() error {
+	if !im.source.hasGTIDs() || !im.target.hasGTIDs() {
+		return nil
+	}
+	return im.target.exec("SET GLOBAL gtid_purged = '+" + gtid.NewUUID().String() + ":1'")
 }
 
 // checkGTIDs fails before the copy if the target would refuse the source's GTIDs after it, as it does tagged ones.
@@ -52,8 +66,8 @@ func (im *importer) noteGTIDModes() {
 	}
 }
 
-// ownGTIDs returns the transactions that only the target has at the switch-over, such as those of the copy.
-func (im *importer) ownGTIDs(source *server) (string, error) {
+// ownGTIDs returns those of the target's transactions that the source lacks, such as those of the copy.
+func (im *importer) ownGTIDs(source *server, all string) (string, error) {
 	if source == nil || !source.hasGTIDs() || !im.target.hasGTIDs() {
 		return "", nil
 	}
@@ -61,6 +75,6 @@ func (im *importer) ownGTIDs(source *server) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	own, err := im.target.value("GTID_SUBTRACT(@@global.gtid_executed, " + quoteString(executed) + ")")
+	own, err := im.target.value("GTID_SUBTRACT(" + quoteString(all) + ", " + quoteString(executed) + ")")
 	return strings.ReplaceAll(own, "\n", ""), err
 }

@@ -2,6 +2,7 @@ package mysqlimport
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -113,4 +114,33 @@ func TestImportOlderInto84(t *testing.T) {
 	t.Run("5.7", func(t *testing.T) {
 		run(pairWith(t, mysqld.StartMySQL57(t, t.TempDir(), masterOptions(t)...)), ", debt INT AS (-balance)")
 	})
+}
+
+// The old server must not replay the copy, and must get everything after it, including what a due event writes.
+func TestWayBackByGTIDs(t *testing.T) {
+	testenv.LongOnly(t)
+	options := func() []string {
+		return append(masterOptions(t), "--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--binlog-format=ROW")
+	}
+	p := pairWith(t, mysqld.StartMySQL84(t, t.TempDir(), append(options(), "--event-scheduler=OFF")...))
+	p.retarget(append(options(), "--event-scheduler=ON")...)
+	p.source.Must(`CREATE USER mover; GRANT ALL ON *.* TO mover; CREATE DATABASE shop; USE shop; CREATE TABLE t (n INT); INSERT t VALUES (1);
+		SET timestamp = 1700000000; CREATE EVENT due ON SCHEDULE AT NOW() + INTERVAL 1 HOUR ON COMPLETION PRESERVE DO INSERT t VALUES (2)`)
+	p.config.Source.User = "mover"
+	result, err := p.start(p.config, Following)()
+	if err != nil {
+		t.Fatal(err)
+	}
+	await := func(query, text string) {
+		answer := func() string { return fmt.Sprintf("%s", p.source.Query(query)) }
+		testenv.Await(t, text, func() bool { return strings.Contains(answer(), text) }, answer)
+	}
+	if log := fmt.Sprintf("%s", p.target.Query("SHOW BINLOG EVENTS")); strings.Contains(log, "DROP DATABASE IF EXISTS `shop`") {
+		t.Error(log)
+	}
+	p.source.Must("CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_PORT=%s, SOURCE_USER='mover', SOURCE_AUTO_POSITION=1; START REPLICA",
+		p.target.Query("SELECT @@port")[0][0])
+	await("SHOW REPLICA STATUS", "purged required binary logs")
+	p.source.Must("STOP REPLICA; SET GLOBAL gtid_purged = '+%s'; START REPLICA", result.TargetGTIDs)
+	await("SELECT n FROM t", "[[1] [2]]")
 }

@@ -411,7 +411,11 @@ func (im *importer) clearTarget(job *copyJob, earlier *state, isSlave bool) (*st
 	if err := im.writeState(s); err != nil {
 		return nil, err
 	}
-	return s, cmp.Or(dropDatabases(target, s.databases), im.forgetPending())
+	// A source that replays the target's log by mistake must stop at CREATE DATABASE, and meet no DROP before it.
+	existing := slices.DeleteFunc(slices.Clone(s.databases), func(name string) bool {
+		return hasCode(target.exec("SHOW CREATE DATABASE "+quoteName(name)), codeUnknownDatabase)
+	})
+	return s, cmp.Or(dropDatabases(target, existing), im.forgetPending())
 }
 
 // undo removes an incomplete copy, and tells the operator in which state the target is.

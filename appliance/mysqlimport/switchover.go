@@ -106,6 +106,11 @@ func (im *importer) endReplication(at Position, source *server) (err error) {
 		return err
 	}
 	if source != nil {
+		resume, failed := im.pauseScheduler()
+		if failed != nil {
+			return failed
+		}
+		defer func() { err = cmp.Or(err, resume()) }()
 		if err := im.enableEvents(source); err != nil {
 			return err
 		}
@@ -117,7 +122,8 @@ func (im *importer) endReplication(at Position, source *server) (err error) {
 	if err := removeState(im.target.conn); err != nil {
 		return err
 	}
-	own, err := im.target.masterPosition()
+	status, err := im.target.record(im.target.inOwnTerms("SHOW MASTER STATUS")) // the position and the GTIDs of one moment
+	own := parsePosition(status["file"], status["position"])
 	if err != nil || own.File == "" {
 		return err
 	}
@@ -126,7 +132,7 @@ func (im *importer) endReplication(at Position, source *server) (err error) {
 		return nil
 	}
 	im.result.TargetPosition, im.result.SourceIs8 = own, im.source.is8
-	im.result.TargetGTIDs, err = im.ownGTIDs(source)
+	im.result.TargetGTIDs, err = im.ownGTIDs(source, status["executed_gtid_set"])
 	return err
 }
 
@@ -146,6 +152,15 @@ func (im *importer) checkOneLog() error {
 		}
 	}
 	return nil
+}
+
+// pauseScheduler keeps the imported events from writing before the position from which the source may follow the target.
+func (im *importer) pauseScheduler() (resume func() error, err error) {
+	needed, err := im.target.value("@@log_bin AND @@event_scheduler = 'ON' FROM information_schema.EVENTS WHERE STATUS LIKE '%SIDE_DISABLED' LIMIT 1")
+	if needed != "1" {
+		return func() error { return nil }, err
+	}
+	return func() error { return im.target.exec("SET GLOBAL event_scheduler = ON") }, im.target.exec("SET GLOBAL event_scheduler = OFF")
 }
 
 // enableEvents enables the disabled events by recreating them. ALTER EVENT would replace their definers and modes.
