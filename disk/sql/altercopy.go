@@ -66,6 +66,9 @@ func (c *copyAlter) createAndFill() (err error) {
 			Text: "ORDER BY ignored as there is a user-defined clustered index in the table '" + source.Name + "'"})
 		order = nil
 	}
+	if order == nil {
+		order = c.numberingOrder()
+	}
 	requested := len(order)
 	if order, err = s.replicaCopyOrder(source, d, order, q.Ignore); err != nil {
 		return err
@@ -81,6 +84,22 @@ func (c *copyAlter) createAndFill() (err error) {
 		return nil
 	}
 	return c.fill(order)
+}
+
+// numberingOrder returns the declared order of a descending clustered key, if a new AUTO_INCREMENT column numbers the rows.
+// A MySQL server that replicates the statement numbers them in that order.
+func (c *copyAlter) numberingOrder() (order []ast.OrderItem) {
+	old, d := c.source.Table, c.definition
+	counts := func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement }
+	i, key := slices.IndexFunc(d.Table.Columns, counts), old.KeyIndex()
+	if i < 0 || d.Origin[i] >= 0 && counts(old.Columns[d.Origin[i]]) || key < 0 || !isClusteredByKey(old) ||
+		!slices.ContainsFunc(old.Indexes[key].Parts, func(p disk.KeyPart) bool { return p.Descending }) {
+		return nil
+	}
+	for _, p := range old.Indexes[key].Parts {
+		order = append(order, ast.OrderItem{Expr: &ast.Column{Name: old.Columns[p.Column].Name}, Descending: p.Descending})
+	}
+	return order
 }
 
 // fill copies the rows.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/partitions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -29,6 +30,10 @@ type partitionAlter struct {
 
 // byPartition returns a partitionAlter, or nil if rows may have to move.
 func (p *alterPlan) byPartition() (alterMethod, error) {
+	if op := p.partitionOp; op.Operation == ast.PartitionTruncate && len(op.Names) > 0 &&
+		p.session.evalSession.Personality.GuardsKeyPartitions() && partitions.HashesUnlikeNewerMySQL(p.source.Table) {
+		return nil, errno.New(errno.NotSupportedYet, "truncating a KEY partition that has other rows in MySQL")
+	}
 	dir, ok := p.session.server.tables.Dir.(partitionAlterer)
 	if !ok || p.source.Table.Partitions == nil || len(p.changes) > 0 || p.statement.Options.HasAny() {
 		return nil, nil

@@ -407,7 +407,8 @@ func (s schemaChange) reportTableExists(schema string, q *ast.CreateTable) error
 			return err
 		}
 	}
-	return s.noteOrError(q.IfNotExists, errno.New(errno.TableExistsError, q.Table.Name))
+	hasRows := q.StartsTransaction && s.client.replicator != nil && !s.client.follower // the error makes the applier insert them
+	return s.noteOrError(q.IfNotExists && !hasRows, errno.New(errno.TableExistsError, q.Table.Name))
 }
 
 // tableExists reports whether the table that CREATE TABLE names already exists.

@@ -107,6 +107,7 @@ func (f *forwarder) ShardOf(schema string) (shard int, elsewhere bool, err error
 }
 
 func (f *forwarder) ForwardRows(shard int, rows *applier.ForwardedRows) error {
+	rows.TimeZone = f.session.zoneName
 	_, err := f.forward(shard, &Delivery{Action: deliverRows, Rows: []*applier.ForwardedRows{rows}})
 	return err
 }

@@ -106,6 +106,7 @@ func (r *replicator) receiveForwarded(d *Delivery, receipt *Receipt) (err error)
 	case deliverRows:
 		r.beginUnlessActive()
 		for i := 0; i < len(d.Rows) && err == nil; i++ {
+			r.SetTimeZone(d.Rows[i].TimeZone) // as in the home shard, an unknown zone is no error
 			err = d.Rows[i].Apply(r, applier.RowOptions{Variables: r.server.variables, FoldNames: r.server.options.FoldNames})
 		}
 	case deliverQuery:

@@ -3,7 +3,6 @@
 # wire/compat/mysqlslave: MySQL 8.0 and 8.4, Percona Toolkit, mydumper, MariaDB's clients,
 # Debezium, and libraries for Python and Java.
 # Debian's packages are unpacked and not installed.
-# It also installs the applications of wire/compat/mysql8.
 #
 # mysql-peers.sh calls this script, which may be rerun at any time and never fails.
 set -u
@@ -45,10 +44,6 @@ python_library() {
 	python3 -m venv "$home" && "$home/bin/pip" install -q --disable-pip-version-check mysql-replication==0.45.1
 }
 
-django() {
-	python3 -m venv "$home" && "$home/bin/pip" install -q --disable-pip-version-check pymysql==1.2.4 django==5.2.20 wagtail==8.1.1
-}
-
 java_library() {
 	mvn -q -B org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy \
 		-Dartifact=com.zendesk:mysql-binlog-connector-java:0.30.1 "-DoutputDirectory=$home"
@@ -68,7 +63,6 @@ debezium() {
 install mysql-8.0 "MySQL 8.0" mysql80
 install mysql-8.0-client "MySQL 8.0's clients" mysql80_client
 install mysql-8.4 "MySQL 8.4" mysql84
-install django-5.2 "Django and Wagtail" django
 install mysql-tools "Percona Toolkit, mydumper, MariaDB's clients" tools
 install mysql-replication-python "python-mysql-replication" python_library
 install mysql-replication-java "mysql-binlog-connector-java" java_library

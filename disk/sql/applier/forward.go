@@ -26,6 +26,7 @@ type ForwardedRows struct {
 	Events     []byte
 	Rewrites   [][2]string
 	SkipErrors ErrorSet
+	TimeZone   string // for Host.SetTimeZone
 }
 
 // Apply applies the events in the shard that holds the affected tables.
@@ -92,7 +93,7 @@ func (r *RowApplier) forward() error {
 	outgoing := r.outgoing
 	r.outgoing = nil
 	for _, o := range outgoing {
-		err := r.forwarder.ForwardRows(o.shard, &ForwardedRows{o.events, r.options.Filter.Rewrites, r.options.SkipErrors})
+		err := r.forwarder.ForwardRows(o.shard, &ForwardedRows{Events: o.events, Rewrites: r.options.Filter.Rewrites, SkipErrors: r.options.SkipErrors})
 		if err == nil {
 			continue
 		}

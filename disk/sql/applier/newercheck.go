@@ -38,23 +38,9 @@ func (n newerAlter) refuseUnlessEmpty(source *planner.Source, what string) error
 	return n.eachRow(source, disk.LockNone, func(*disk.Row) error { return errno.New(errno.NotSupportedYet, what) })
 }
 
-// checkPlacement fails if the master assigns the rows to different partitions. KEY hashes the stored bytes, and newer
-// servers store times in another format.
+// checkPlacement fails if the master assigns the rows to different partitions.
 func (n newerAlter) checkPlacement(source *planner.Source) error {
-	t := source.Table
-	if len(t.Partitions) == 0 {
-		return nil
-	}
-	by, err := partitions.FromTable(t)
-	if err != nil || by.Kind != ast.ByKey {
-		return err
-	}
-	differs := func(column int) bool { return column >= 0 && hasOldTimeFormat(t.Columns[column].Type) }
-	found := slices.ContainsFunc(by.Columns, func(name string) bool { return differs(t.Column(name)) })
-	if key := t.KeyIndex(); len(by.Columns) == 0 && key >= 0 {
-		found = slices.ContainsFunc(t.Indexes[key].Parts, func(p disk.KeyPart) bool { return differs(p.Column) })
-	}
-	if !found {
+	if !partitions.HashesUnlikeNewerMySQL(source.Table) {
 		return nil
 	}
 	return n.refuseUnlessEmpty(source, "truncating a KEY partition that has different rows on the master")

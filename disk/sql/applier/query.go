@@ -184,6 +184,9 @@ func (a *Applier) admit(statement ast.Statement) (bool, error) {
 			a.held.create.Text = bytes.Clone(q.Text)
 			return false, nil
 		}
+		if s.StartsTransaction && s.IfNotExists {
+			a.outcome.tolerated = []errno.Code{errno.TableExistsError}
+		}
 	case *ast.DropTable:
 		if s.Temporary { // the table may be missing after a restart or a skipped statement
 			a.outcome.tolerated = []errno.Code{errno.BadTableError}

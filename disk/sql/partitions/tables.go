@@ -115,6 +115,26 @@ func NamedParts(t *disk.Table, c *ast.AlterSpec) (parts []int) {
 	return parts
 }
 
+// HashesUnlikeNewerMySQL reports whether MySQL 5.6 and later put a table's rows into other KEY partitions. They store times
+// in another format, and hash the padding of a CHAR whose collation does not ignore it.
+func HashesUnlikeNewerMySQL(t *disk.Table) bool {
+	if len(t.Partitions) == 0 {
+		return false
+	}
+	by, err := FromTable(t)
+	if err != nil || by.Kind != ast.ByKey {
+		return false
+	}
+	differs := func(column int) bool {
+		c := &t.Columns[column]
+		return c.Type == disk.TypeDateTime || c.Type == disk.TypeTimestamp || c.Type == disk.TypeTime || c.Type == disk.TypeString && collation.IsNoPad(c.Collation)
+	}
+	if key := t.KeyIndex(); len(by.Columns) == 0 && key >= 0 {
+		return slices.ContainsFunc(t.Indexes[key].Parts, func(p disk.KeyPart) bool { return differs(p.Column) })
+	}
+	return slices.ContainsFunc(by.Columns, func(name string) bool { return t.Column(name) >= 0 && differs(t.Column(name)) })
+}
+
 // Engine returns the engine of a table, or that of its partitions.
 func Engine(t *disk.Table) string {
 	if len(t.Partitions) > 0 {

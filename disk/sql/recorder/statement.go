@@ -161,6 +161,9 @@ func (r *Recorder) begin(root *summary, create *ast.CreateTable, more traits) er
 	if weak && (create != nil || f.access&(writesInnoDB|readsTransactional) != 0) {
 		f.traits |= needsRows
 	}
+	if create != nil && !create.Temporary && r.server.Log.IsNewer() { // MySQL may derive other column types from the query
+		f.traits |= needsRows
+	}
 	u.rows = r.LogsRowsOnly() || create != nil && create.StartsTransaction ||
 		r.variables.BinlogFormat == variables.FormatMixed && (f.traits&(unsafe|needsRows) != 0 || r.variables.OverridesUnloggedSettings())
 	if err := r.checkEngines(); err != nil || u.rows || !r.server.Filter.Admits(r.session.Schema) {

@@ -46,7 +46,8 @@ type wagtail struct {
 func (s wagtail) command(program, script string, args ...string) *exec.Cmd {
 	script, _ = filepath.Abs(script)
 	cmd := exec.CommandContext(s.t.Context(), "unshare", append([]string{"-n", program, script}, args...)...)
-	cmd.Dir, cmd.Env = s.dir, append(os.Environ(), "PATH="+filepath.Join(mysqld.Home(s.t, "django-5.2"), "bin")+":"+os.Getenv("PATH"))
+	peer := mysqld.Home(s.t, "apps-python")
+	cmd.Dir, cmd.Env = s.dir, append(os.Environ(), "PEER="+peer, "PATH="+filepath.Join(peer, "bin")+":"+os.Getenv("PATH"))
 	return cmd
 }
 
@@ -103,9 +104,11 @@ func importUntil(t *testing.T, c *Cluster, n *Node, from, to string) (switchOver
 // meanwhile, and then back.
 func TestWagtailMovesInAndBack(t *testing.T) {
 	c, source := startWithSource8(t)
-	source.Must("CREATE DATABASE app")
+	source.Must("CREATE DATABASE app; CREATE USER app IDENTIFIED BY 'secret'; GRANT ALL ON app.* TO app")
 	s, n := wagtail{t, t.TempDir()}, c.Follower()
-	if out, err := s.command("sh", "testdata/wagtail_start.sh", source.Socket()).CombinedOutput(); err != nil {
+	install := s.command("sh", "../mysql8/testdata/apps/run.sh", "wagtail")
+	install.Env = append(install.Env, "PORT=0", "DJANGO_SOCKET="+source.Socket())
+	if out, err := install.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	source.Must("SET sql_generate_invisible_primary_key = 1; CREATE TABLE app.visits (page BIGINT, n BIGINT)")
@@ -153,6 +156,7 @@ func TestSpreadReplicaOfMySQL8(t *testing.T) {
 	n.Must("CHANGE REPLICATION SOURCE TO SOURCE_HOST='%s', SOURCE_USER='mover', SOURCE_PASSWORD='secret', SOURCE_SSL=1, SOURCE_AUTO_POSITION=1; START REPLICA", c.IP(masterHost))
 	for _, name := range databases {
 		source.Must("CREATE DATABASE %s; CREATE TABLE %[1]s.trail (n INT, KEY ((n + 1))); CREATE TABLE %[1]s.list (id INT PRIMARY KEY) SELECT 1 id, JSON_ARRAY(REPEAT('x', 99)) j", name)
+		source.Must("CREATE TABLE %s.local (at TIMESTAMP CHECK (HOUR(at) = 2)); SET time_zone = '+05:00'; INSERT %[1]s.local VALUES ('2020-01-02 02:00'); SET time_zone = DEFAULT", name)
 	}
 	catchUp := func() {
 		awaitGTIDs(t, func(q string) string { return serverText(t, source, q) }, func(q string) string { return n.Query("%s", q) })

@@ -11,7 +11,7 @@ manage() { python manage.py "$@" -v 0; }
 use_django() { # arguments: the file of settings, and the program
 	cat >>"$1" <<-END
 		ALLOWED_HOSTS = ["testserver"]
-		DATABASES = {"default": dict(ENGINE="django.db.backends.mysql", NAME="app", USER="app", PASSWORD="secret", HOST="127.0.0.1", PORT=$PORT)}
+		DATABASES = {"default": dict(ENGINE="django.db.backends.mysql", NAME="app", USER="app", PASSWORD="secret", HOST="${DJANGO_SOCKET:-127.0.0.1}", PORT=$PORT)}
 	END
 	manage makemigrations
 	manage migrate
