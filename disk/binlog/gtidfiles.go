@@ -131,7 +131,11 @@ func (l *Log) storeGTIDs() {
 // that the log has lost, and would skip a group that gets one of their numbers.
 func (l *Log) incident(message string) *Group {
 	g := &Group{Head: AppendIncident(nil, l.Header(), message)}
-	if l.options.Settings().AssignsGTIDs {
+	switch settings := l.options.Settings(); {
+	case !settings.AssignsGTIDs:
+	case message == lostCommitsMessage: // as a slave, this server must not ask for those transactions again
+		g.GTID = gtid.NewLossMark(settings.Source)
+	default:
 		g.GTID = gtid.ID{Source: gtid.NewUUID(), Number: 1}
 	}
 	return g

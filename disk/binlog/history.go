@@ -84,6 +84,9 @@ func (h *History) has(id gtid.ID) bool { return h.logged.Has(id) || h.stored.Has
 
 // Own reserves an ID until Release, unless the ID is executed. It waits while another transaction has the ID.
 func (h *History) Own(id gtid.ID, killed <-chan struct{}) (executed bool, err error) {
+	if !h.hasRoomFor(id) {
+		return false, ErrTooManyRanges
+	}
 	for {
 		executed, busy := h.tryOwn(id)
 		if busy == nil {
@@ -95,6 +98,17 @@ func (h *History) Own(id gtid.ID, killed <-chan struct{}) (executed bool, err er
 			return false, disk.ErrKilled
 		}
 	}
+}
+
+// ErrTooManyRanges means that the executed IDs would exceed gtid.ExecutedRangesMax.
+var ErrTooManyRanges = fmt.Errorf("more than %d ranges in gtid_executed", gtid.ExecutedRangesMax)
+
+// hasRoomFor reports whether an ID needs no new range, or the sets may have another one.
+func (h *History) hasRoomFor(id gtid.ID) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.logged.Has(gtid.ID{Source: id.Source, Number: id.Number - 1}) || h.has(id) ||
+		max(h.logged.Set().Ranges(), h.stored.Ranges())+len(h.owned) < gtid.ExecutedRangesMax
 }
 
 func (h *History) tryOwn(id gtid.ID) (executed bool, busy <-chan struct{}) {

@@ -64,7 +64,7 @@ type Query struct {
 	Microseconds                                        uint32 // fraction of the statement's start time, if the statement can use fractional seconds
 	ExplicitTimestamps                                  bool   // explicit_defaults_for_timestamp
 	UTF8MB4Collation                                    uint16 // default_collation_for_utf8mb4; 0: the server is older than 8.0
-	RequirePrimaryKey, EncryptsTables                   bool   // sql_require_primary_key and default_table_encryption; Append ignores these
+	EncryptsTables                                      bool   // default_table_encryption; Append ignores this
 	Newer                                               bool   // the event has a status variable that only MySQL 5.6 and later write; Append ignores this
 	UncommittedAlter                                    bool   // MariaDB has begun or rolled back this ALTER TABLE (binlog_alter_two_phase); Append ignores this
 	// BeginsGroup makes Append write ExplicitTimestamps even if it has the default of MySQL 8. mysqlbinlog prints a SET for
@@ -228,7 +228,7 @@ func (q *Query) parseStatus(d *decoder) {
 		case statusUTF8MB4Collation: // MySQL 8 logs explicit_defaults_for_timestamp, whose default is ON, only where it matters
 			q.UTF8MB4Collation, q.ExplicitTimestamps = d.uint16(), q.ExplicitTimestamps || !saysTimestamps
 		case statusRequirePrimaryKey:
-			q.RequirePrimaryKey = d.uint8() != 0
+			d.uint8()
 		case statusEncryptsTables:
 			q.EncryptsTables = d.uint8() != 0
 		case statusMicroseconds, statusMariaMicroseconds:

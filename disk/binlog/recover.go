@@ -19,6 +19,8 @@ type tailScan struct {
 	discarded bool   // a group after the offset `keep` has changes that the engine's recovery did not undo
 }
 
+const lostCommitsMessage = "committed transactions are missing from the binary log after a crash"
+
 // recover handles a last file that was not closed: it truncates the file to its committed groups, and returns the new
 // end. If the log and the tables disagree, `incident` is the message that must stop the slaves; otherwise it is empty.
 func (l *Log) recover() (crashed disk.LogPosition, incident string, err error) {
@@ -67,7 +69,7 @@ func (l *Log) recover() (crashed disk.LogPosition, incident string, err error) {
 	}
 	switch {
 	case known && scan.reached < committed:
-		incident = "committed transactions are missing from the binary log after a crash"
+		incident = lostCommitsMessage
 	case scan.discarded || truncated:
 		incident = "non-transactional changes are missing from the binary log after a crash"
 	}

@@ -34,13 +34,13 @@ func (s *Session) authorizeAndRun(statement ast.Statement, parameters []values.V
 	if q, ok := statement.(*ast.DropSchema); ok && s.route != nil && s.server.moves.state(q.Name) == MoveArriving {
 		return s.dropPartialCopy(q.Name, out)
 	}
-	if s.variables.NextGTID != "" && s.binlog != nil {
-		return s.binlog.runWithGTID(statement, parameters, out)
-	}
 	if s.evalSession.Personality.HasNewerVariables() {
 		if hints := ast.HintsOf(statement); hints != nil && *hints != nil {
 			defer s.setStatement().applyHints(*hints)()
 		}
+	}
+	if s.variables.NextGTID != "" && s.binlog != nil {
+		return s.binlog.runWithGTID(statement, parameters, out)
 	}
 	return s.lockAndRun(statement, parameters, out)
 }

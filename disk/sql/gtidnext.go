@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -18,6 +19,8 @@ func (l *sessionLog) ownGTID(id gtid.ID) (executed bool, err error) {
 	l.endGTID(false)
 	if executed, err = s.server.master.history.Own(id, s.evalSession.Killed); err == nil && !executed {
 		l.owned, l.GTID = id, id
+	} else if err == binlog.ErrTooManyRanges {
+		err = errno.New(errno.NotSupportedYet, err.Error())
 	}
 	return executed, err
 }
@@ -79,8 +82,14 @@ func (l *sessionLog) runWithGTID(statement ast.Statement, parameters []values.Va
 	_, begins := statement.(*ast.Begin)
 	commits := ast.PropertiesOf(statement).Has(ast.CommitsImplicitly) && !startsTransaction(statement)
 	switch {
-	case s.calls.inSubStatement(), l.isOutsideTransactions(statement), ends && !active:
+	case s.calls.inSubStatement(), ends && !active:
 		return s.lockAndRun(statement, parameters, out)
+	case l.isOutsideTransactions(statement):
+		err := s.lockAndRun(statement, parameters, out)
+		if l.GTID.IsZero() && !l.InMultiStatementTransaction() { // SET autocommit may have committed
+			l.endGTID(false)
+		}
+		return err
 	case !active:
 		return errno.New(errno.GtidNextUsed, s.variables.NextGTID)
 	case (commits || begins) && s.txn.InProgress():

@@ -10,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/functions"
 	"github.com/pandabeardb/panda/disk/sql/variables"
@@ -53,8 +54,9 @@ func (s *Server) checkGTIDOptions(logged bool) error {
 }
 
 // checkGTIDVariable checks an assignment against the server's and the session's GTIDs.
-func (s setStatement) checkGTIDVariable(c *variables.Change) (err error) {
+func (s setStatement) checkGTIDVariable(c *variables.Change, p ast.Persistence) (err error) {
 	switch name := c.Name(); {
+	case p == ast.PersistOnly: // the next start checks the combination
 	case name != "gtid_next" && name != "gtid_mode" && name != "gtid_purged" && name != "enforce_gtid_consistency":
 	case s.calls.inSubStatement():
 		return errno.New(errno.VariableNotSettableInSfOrTrigger, name)
@@ -80,6 +82,8 @@ func (s *Server) checkGTIDMode(to gtid.Mode) error {
 		return errno.New(errno.CantSetGtidMode, to.String(), "the server has no binary log")
 	case to == gtid.On && s.variables.Number("enforce_gtid_consistency") != variables.EnforceGTIDs:
 		return errno.New(errno.CantSetGtidMode, to.String(), "ENFORCE_GTID_CONSISTENCY is not ON")
+	case to == gtid.Off && s.slave != nil && s.slave.UsesAutoPosition(): // its relay log may have a transaction twice
+		return errno.New(errno.CantSetGtidMode, to.String(), "the replica has SOURCE_AUTO_POSITION=1")
 	case to == gtid.Off && !s.master.history.Owned().IsEmpty():
 		return errno.New(errno.CantSetGtidMode, to.String(), "there are ongoing transactions that have a GTID")
 	}
@@ -107,6 +111,8 @@ func (s *Server) newlyPurged(value string) (gtid.Set, error) {
 		err = errno.New(errno.CantSetGtidPurged, "the added gtid set must not overlap with @@GLOBAL.GTID_EXECUTED")
 	case more.Overlaps(s.master.history.Owned()):
 		err = errno.New(errno.CantSetGtidPurged, "the added gtid set must not overlap with @@GLOBAL.GTID_OWNED")
+	case more.Union(s.ExecutedGTIDs()).Ranges() > gtid.ExecutedRangesMax:
+		err = errno.New(errno.CantSetGtidPurged, binlog.ErrTooManyRanges.Error())
 	}
 	return more, err
 }

@@ -224,7 +224,7 @@ func (s setStatement) checkVariable(a *ast.Assignment, v *values.Value) (variabl
 	if name := c.Name(); err == nil && (name == "general_log_file" || name == "slow_query_log_file") && v != nil && s.server.CheckLogFile != nil {
 		err = s.server.CheckLogFile(name, string(v.Text(nil)))
 	}
-	return c, cmp.Or(err, s.slaveCommands().checkSlaveVariable(c.Name(), a.Scope), s.checkLoggingVariable(&c, a.Scope), s.checkGTIDVariable(&c))
+	return c, cmp.Or(err, s.slaveCommands().checkSlaveVariable(c.Name(), a.Scope), s.checkLoggingVariable(&c, a.Scope), s.checkGTIDVariable(&c, a.Persistence))
 }
 
 // isForNextTransaction reports whether an assignment means SET TRANSACTION, as @@tx_isolation and @@tx_read_only

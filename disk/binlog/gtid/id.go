@@ -1,7 +1,9 @@
 package gtid
 
 import (
+	"bytes"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"math"
@@ -47,6 +49,27 @@ func NewUUID() (u UUID) {
 	rand.Read(u[:])
 	u[6], u[8] = u[6]&0x0f|0x40, u[8]&0x3f|0x80
 	return u
+}
+
+// lossTagOffset is where the part of a UUID begins that NewLossMark derives from the server's UUID.
+const lossTagOffset = 10
+
+// NewLossMark returns a unique ID which records that a server has committed transactions and then lost their IDs.
+func NewLossMark(server UUID) ID {
+	u, tag := NewUUID(), sha256.Sum256(server[:])
+	copy(u[lossTagOffset:], tag[:])
+	return ID{Source: u, Number: 1}
+}
+
+// HasLossMark reports whether the set has a result of NewLossMark for this server.
+func (s Set) HasLossMark(server UUID) bool {
+	tag := sha256.Sum256(server[:])
+	for u := range s.ranges {
+		if bytes.HasPrefix(tag[:], u[lossTagOffset:]) {
+			return true
+		}
+	}
+	return false
 }
 
 // ParseUUID reads the form with four hyphens. It does not allocate.

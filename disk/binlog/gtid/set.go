@@ -14,6 +14,9 @@ import (
 // range for each server that has ever been its master.
 const rangesMax = 1 << 16
 
+// ExecutedRangesMax limits the ranges of gtid_executed, so that the server can always read its stored sets again.
+const ExecutedRangesMax = rangesMax / 4
+
 // A Set is an immutable set of IDs. The zero value is empty.
 type Set struct {
 	ranges replication.Mysql56GTIDSet // sorted, and neither overlapping nor adjacent
@@ -140,6 +143,14 @@ func (s Set) IsEmpty() bool { return s.ranges.Empty() }
 
 // IsZero is IsEmpty, for the JSON option omitzero.
 func (s Set) IsZero() bool { return s.IsEmpty() }
+
+// Ranges returns the number of ranges.
+func (s Set) Ranges() (n int) {
+	for _, ranges := range s.ranges {
+		n += len(ranges)
+	}
+	return n
+}
 
 // Has reports whether the set has an ID.
 func (s Set) Has(id ID) bool {

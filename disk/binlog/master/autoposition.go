@@ -20,7 +20,7 @@ const (
 // An autoPosition is the state of a dump that omits the transactions that the slave has.
 type autoPosition struct {
 	resumed     bool // the slave has read a part of the first file before
-	beforeGTIDs bool // the log has no GTID up to here; the slave's copy includes such transactions
+	beforeGTIDs bool // the first file has no GTID up to here; the slave's copy includes such transactions
 	skipping    bool // the slave has the current group
 	unreported  bool // events were omitted since the slave last got a position
 }
@@ -60,8 +60,10 @@ func (d *dump) skips(h *binlog.Header, event []byte, has *gtid.Set) (bool, error
 		if d.skipping = true; !d.beforeGTIDs {
 			return false, FatalError(fmt.Sprintf(errAnonymous, d.reader.Position().File, h.End-h.Size))
 		}
-	case binlog.FormatEvent, binlog.RotateEvent, binlog.StopEvent:
+	case binlog.FormatEvent:
 		d.skipping = false
+	case binlog.RotateEvent, binlog.StopEvent: // a change of gtid_mode ends the file
+		d.skipping, d.beforeGTIDs = false, false
 	}
 	return d.skipping, nil
 }

@@ -81,7 +81,9 @@ func (a *Applier) runAside(q Statement, text string) error {
 	if err := a.commit(a.doubt); err != nil {
 		return err
 	}
-	q.Text, q.Admit = []byte(text), admitAll
+	if q.Text, q.Admit = []byte(text), admitAll; !id.IsZero() { // it gets our GTID, which a master that follows us must not discard
+		q.Header.ServerID = uint32(a.options.Variables.Number("server_id"))
+	}
 	if err := a.host.RunQuery(&q); err != nil {
 		cause := a.host.MySQLError(err)
 		return failure(cause, "Error '%s' on query. Query: '%s'", cause.Text, text)

@@ -107,3 +107,16 @@ func TestGTIDsAfterFailures(t *testing.T) {
 		t.Fatal(s.ExecutedGTIDs(), err)
 	}
 }
+
+// A server must not accept more GTIDs than it can read at its next start.
+func TestExecutedRangesAreLimited(t *testing.T) {
+	c := connect(t, start(t, newerFolder(t), withGTIDs...).Server, "test")
+	set := []byte(otherUUID)
+	for i := 1; i < gtid.ExecutedRangesMax; i++ {
+		set = fmt.Appendf(set, ":%d", 10*i)
+	}
+	must(t, c, "SET GLOBAL gtid_purged = '"+string(set)+"'")
+	expectError(t, run(c, "SET GLOBAL gtid_purged = '+"+otherUUID+":5'"), errno.CantSetGtidPurged)
+	expectError(t, run(c, "SET gtid_next = '"+otherUUID+":5'"), errno.NotSupportedYet)
+	must(t, c, "SET GLOBAL gtid_purged = '+"+otherUUID+":11-19'; SET gtid_next = '"+otherUUID+":5'")
+}

@@ -25,14 +25,25 @@ func (s *Slave) checkAutoPosition(o Settings) error {
 	return nil
 }
 
+// UsesAutoPosition reports whether MASTER_AUTO_POSITION is on.
+func (s *Slave) UsesAutoPosition() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.master.AutoPosition
+}
+
 // requestByGTIDs asks for all transactions that are neither executed nor complete in the relay log.
 func (d *dump) requestByGTIDs() error {
 	mode, err := d.variable("gtid_mode")
 	if err != nil {
 		return err
 	}
-	if mode != "ON" || d.options.GTIDMode() == gtid.Off {
+	if mode != "ON" || !d.options.GTIDMode().AssignsIDs() {
 		return fatalError{errno.New(errno.SlaveFatalError, "SOURCE_AUTO_POSITION needs gtid_mode=ON on both servers")}
+	}
+	if own, err := gtid.ParseUUID(d.options.Variables.Text("server_uuid")); err == nil && d.options.ExecutedGTIDs().HasLossMark(own) {
+		return fatalError{errno.New(errno.SlaveFatalError, "a crash has lost the GTIDs of committed transactions, which SOURCE_AUTO_POSITION would apply again. "+
+			"To continue with the same source, set SOURCE_AUTO_POSITION=0. sync_binlog=1 prevents this")}
 	}
 	d.mu.Lock()
 	retrieved := d.retrieved.Set()

@@ -71,3 +71,10 @@ INSERT INTO t VALUES (9)
 PURGE BINARY LOGS TO 'binlog.000005'
 RESET BINARY LOGS AND GTIDS
 INSERT INTO t VALUES (10)
+SET gtid_next = 'OTHER:1'
+SELECT /*+ SET_VAR(div_precision_increment = 7) */ 1 / 3
+SET autocommit = 0
+INSERT INTO t VALUES (11)
+SET autocommit = 1
+INSERT INTO t VALUES (12)
+SET gtid_next = AUTOMATIC
