@@ -69,7 +69,7 @@ func checkDateConstant(s *Session, operator string, date Expression, e *Expressi
 		return nil
 	}
 	l, literal := (*e).(*Literal)
-	if !literal && (*e).Type().Column.IsString() && !IsDynamic(*e) {
+	if !literal && (*e).Type().Column.IsString() && !hasVariables(*e) {
 		l = new(Literal)
 		l.Value, literal = ConstantValue(s, *e)
 	}
@@ -96,6 +96,16 @@ func checkDateConstant(s *Session, operator string, date Expression, e *Expressi
 		name = "TIMESTAMP"
 	}
 	return errno.New(errno.WrongValue, name, l.Value.Bytes())
+}
+
+// hasVariables reports whether an expression contains a parameter or a variable. Applications leave those empty to turn a
+// filter off.
+func hasVariables(e Expression) (found bool) {
+	Walk(e, func(e Expression) bool {
+		found = found || IsBound(e) || IsDynamic(e)
+		return !found
+	})
+	return found
 }
 
 // temporalOperand unquotes a JSON string, and resolves a time zone offset.
