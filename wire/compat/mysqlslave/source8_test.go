@@ -15,7 +15,8 @@ import (
 var gtidsOn = []string{"--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--log-bin=bin", "--log-slave-updates"}
 
 func startSource8(t *testing.T, p program, options ...string) *node {
-	n := startIn(t, p, t.TempDir(), 1, append([]string{"--skip-grant-tables=0", "--secure-file-priv=", "--sync-binlog=0", "--max-binlog-size=400000"}, options...)...)
+	n := startIn(t, p, t.TempDir(), 1, append([]string{"--skip-grant-tables=0", "--secure-file-priv=", "--sync-binlog=0", "--max-binlog-size=400000",
+		"--character-set-server=utf8mb4", "--collation-server=utf8mb4_0900_ai_ci"}, options...)...)
 	n.Must("SET NAMES utf8mb4; CREATE USER root@'%%'; GRANT ALL ON *.* TO root@'%%'")
 	return n
 }
