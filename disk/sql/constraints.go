@@ -106,13 +106,13 @@ func (s schemaChange) checkChildrenAmong(parent *planner.Source, dropped []*ast.
 	return err
 }
 
-// LockChild implements disk.CascadeHost. Without this lock, DDL would wait for the transaction while it has the table's
-// exclusive lock, and only a timeout would end the deadlock if the transaction used the table again.
+// LockChild implements disk.CascadeHost. Without this lock, DDL would wait for the transaction while it keeps
+// writers out, and only a timeout would end the deadlock if the transaction used the table again.
 func (s txnHost) LockChild(t *disk.Table) error {
 	if !s.locks.owner.FavorsDDL || s.locks.lockedTables != nil || disk.IsAlterCopy(t.Name) {
 		return nil
 	}
-	return s.locks.acquireUncounted(s.locks.keyOf(t.Schema, t.Name), mdl.SharedRead)
+	return s.locks.acquireUncounted(s.locks.keyOf(t.Schema, t.Name), mdl.SharedWrite)
 }
 
 // Regenerate implements disk.CascadeHost.

@@ -471,7 +471,7 @@ type replicatedConnections struct {
 type connectionKey struct{ serverID, threadID uint32 }
 
 func (r *replicator) HasTemporaryTable(q *applier.Statement, schema, name string) bool {
-	return r.connections.tables[connectionKey{q.Header.ServerID, q.ThreadID}][schema+"."+name] != nil
+	return r.connections.tables[connectionKey{q.Header.ServerID, q.ThreadID}][tempKey(schema, name)] != nil
 }
 
 func (r *replicator) switchTemporaryTables(key connectionKey) {

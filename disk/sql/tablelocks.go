@@ -86,7 +86,7 @@ func (l *tableLocks) releaseSince(count int) {
 	var added []string
 	kept := slices.Clone(all[:count])
 	for _, key := range all[count:] {
-		if slices.Contains(all[:count], key) {
+		if slices.Contains(all[:count], key) || l.lockedTables.Needs(key) { // the second for a renamed table
 			kept = append(kept, key)
 		} else {
 			added = append(added, key)

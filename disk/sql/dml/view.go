@@ -46,6 +46,9 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		if err != nil {
 			return nil, nil, nil, err
 		}
+		if from.Partitions != nil {
+			return nil, nil, nil, errno.New(errno.NotSupportedYet, "INSERT through a view that selects partitions")
+		}
 		_, single := v.Query.Selects[0].From.(*ast.TableName)
 		names := map[string]string{}
 		var order []*ast.Column

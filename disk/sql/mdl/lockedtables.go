@@ -63,3 +63,13 @@ func (n LockedTables) Rename(schema, table, toSchema, toTable string) {
 		n[NewTableRef(toSchema, toTable, toTable)] = true
 	}
 }
+
+// Needs reports whether a key is that of a locked table.
+func (n LockedTables) Needs(key string) bool {
+	for name := range n {
+		if name.schema+"."+name.table == key {
+			return true
+		}
+	}
+	return false
+}

@@ -104,7 +104,7 @@ func (r *Recorder) beginLoad(q *ast.LoadData, written []byte) error {
 	}
 	text = append(text, " INTO"...)
 	u.load.NameEnd = uint32(len(text))
-	text = append(text, r.toClient(" TABLE "+r.QualifiedName(q.Table))...)
+	text = append(text, r.toClient(" TABLE "+r.QualifiedName(q.Table)+partitionClause(q.Table))...)
 	text = append(r.appendFileFormat(text, q), r.toClient(r.fieldList(q))...)
 	sets, err := r.setClause(q, written)
 	u.query.Text = append(text, sets...)
@@ -193,4 +193,15 @@ func (r *Recorder) setClause(q *ast.LoadData, written []byte) (clause []byte, er
 		previous, end = kind, to
 	})
 	return clause, err
+}
+
+func partitionClause(t *ast.TableName) string {
+	if t.Partitions == nil {
+		return ""
+	}
+	var quoted []string
+	for _, name := range t.Partitions {
+		quoted = append(quoted, frm.QuoteIdentifier(name))
+	}
+	return " PARTITION (" + strings.Join(quoted, ", ") + ")"
 }

@@ -149,6 +149,22 @@ func TestBeforeTheSwap(t *testing.T) {
 		t.Errorf("beside a cascade: %v", err)
 	}
 
+	s.Must("BEGIN; UPDATE parent SET id = -2 WHERE id = 2")
+	go func() { altered <- alterer.Each("ALTER TABLE app.t MODIFY extra BIGINT", nil) }()
+	awaitLock("SHARED_NO_WRITE")
+	s.Must("UPDATE t SET u = u WHERE p = -2; COMMIT")
+	if err := <-altered; err != nil {
+		t.Errorf("a blocking copy beside a cascade: %v", err)
+	}
+
+	s.Must("LOCK TABLES twin WRITE; RENAME TABLE twin TO renamed")
+	go func() { altered <- alterer.Each("RENAME TABLE app.renamed TO app.twin", nil) }()
+	awaitLock("EXCLUSIVE")
+	s.Must("UNLOCK TABLES")
+	if err := <-altered; err != nil {
+		t.Error(err)
+	}
+
 	begin("DROP u")
 	s.Must("CREATE TABLE child (u INT, FOREIGN KEY (u) REFERENCES t (u))")
 	read("COMMIT")
