@@ -41,6 +41,7 @@ func TestDerivedParameterTypes(t *testing.T) {
 	}
 	text := func(s string) values.Value { return values.OfString([]byte(s)) }
 	check("SELECT 9007199254740992 + ? - 9007199254740992", "1 3 0 0.5 -0.25 1", text("1"), text("3"), text("x"), text("0.5"), text("-0.25"), text("1"))
+	check("SELECT * FROM (SELECT CAST(? AS UNSIGNED) - d FROM JSON_TABLE('2.5', '$' COLUMNS (d DECIMAL(2,1) UNSIGNED PATH '$')) j) x", "-1.5", text("1"))
 	at := func(micros int) values.Value {
 		return values.OfDateTime(&values.Temporal{Year: 2031, Month: 3, Day: 4, Micros: micros})
 	}

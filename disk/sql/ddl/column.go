@@ -555,7 +555,11 @@ func (d *Builder) setEnumValues(c *disk.Column, t *ast.DataType) error {
 // CopyColumn adds a column of another table, with its default but without AUTO_INCREMENT.
 func (d *Builder) CopyColumn(t *disk.Table, column int, name string) {
 	c := t.Columns[column]
-	c.Name, c.Hidden, c.Generation, c.Expression = name, false, disk.NotGenerated, ""
+	if c.Name, c.Hidden = name, false; c.IsGenerated() {
+		if c.Generation, c.Expression = disk.NotGenerated, ""; !c.Nullable() {
+			c.Flags |= disk.FlagNoDefault
+		}
+	}
 	if c.Check == disk.CheckAutoIncrement {
 		c.Check = disk.CheckNone
 	}

@@ -155,6 +155,9 @@ func (d *Builder) checkReferences(e ast.Expr, u *usage, owner string, position i
 
 // finishExpressions validates all expressions of the definition.
 func (d *Builder) finishExpressions() error {
+	if d.context.Session == nil { // the definition only describes a view, whose defaults may name other columns
+		return nil
+	}
 	d.dropUnusedFunctionalColumns()
 	for i := range d.Table.Columns {
 		c := &d.Table.Columns[i]

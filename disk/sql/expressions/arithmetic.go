@@ -115,6 +115,10 @@ func (a *Arithmetic) setExactType(s *eval.Session, t, u *values.Type, decimals u
 		if a.Op == ast.OpSubtract && s.Mode&eval.ModeNoUnsignedSubtraction != 0 {
 			a.typ.Unsigned = false
 		}
+		if a.Op == ast.OpSubtract && s.Personality.HasRevisedFunctions() { // a temporary table must hold a negative DECIMAL
+			a.typ.Unsigned = a.typ.Unsigned && a.class == values.ClassInt
+			a.typ.SetPrecision(whole+1+int(decimals), decimals)
+		}
 	case ast.OpMultiply:
 		decimals = uint8(min(int(t.Decimals)+int(u.Decimals), values.ScaleMax))
 		a.typ.SetPrecision(min(t.Precision()+u.Precision(), values.PrecisionMax), decimals)

@@ -231,6 +231,7 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 	if t.Derived != nil && !c.Type().IsTemporal() && t.Derived.aggregate(column) == nil { // computed strings keep their coercibility, but aggregates do not
 		if of := t.Derived.Columns[column].Type; of.Class() == values.ClassString && of.Coercibility != values.CoercibilityImplicit && of.Coercibility < values.CoercibilityNumeric {
 			c.Type().Coercibility = of.Coercibility
+			c.Type().ASCII = c.Type().ASCII || of.ASCII && t.Derived.Standard // it then suits a column of any character set
 		}
 	}
 	if t.mergedColumns != nil {

@@ -17,13 +17,15 @@ import (
 func resultColumns(s *Select) []Column {
 	columns := make([]Column, len(s.Items))
 	for i, item := range s.Items {
-		columns[i] = Column{Name: item.Name, Type: declaredType(item.Expr)}
+		columns[i] = Column{Name: item.Name, Type: item.Expr.Type()}
 		if _, ok := item.Expr.(*eval.Parameter); ok && columns[i].Type.Class() == values.ClassString {
 			t := *columns[i].Type
 			t.Decimals, columns[i].Type = 0, &t
 		}
 		if c, ok := item.Expr.(*eval.Column); ok {
-			columns[i].Table, columns[i].Column = s.tableByNumber(c.Row), c.Column
+			if columns[i].Table, columns[i].Column = s.tableByNumber(c.Row), c.Column; columns[i].Table != nil {
+				columns[i].Type = declaredType(c)
+			}
 			if of := columns[i].Table; of != nil && of.Derived != nil && of.Derived.Union == nil && c.Type().Column.IsBlob() { // report the derived column's length; functions that read the column assume a greater length
 				t := *c.Type()
 				t.InheritLength(of.Derived.Columns[c.Column].Type)
@@ -158,6 +160,11 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 // type that holds its digits.
 func (q *Query) TempColumnDefinition(i int) disk.Column {
 	c := q.tempColumnOf55(i)
+	if q.Standard && q.Union == nil && q.Columns[i].Table == nil {
+		if outer, ok := q.Selects[0].Items[i].Expr.(*eval.Column); ok && isIntegerColumn(outer.Definition) {
+			return ColumnForType(c.Name, declaredType(outer))
+		}
+	}
 	if q.Standard && c.Type.IsBlob() && c.IsText() && (q.Union != nil || q.Columns[i].Table == nil) {
 		if larger, prefix := smallestBlobType(q.Columns[i].Type.ByteLength()); prefix > c.Length {
 			c.Type, c.Length = larger, prefix
