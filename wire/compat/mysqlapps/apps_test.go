@@ -15,7 +15,7 @@ import (
 
 var (
 	rewrite        = flag.Bool("rewrite", false, "ask MySQL 5.7 about the fixed applications, and rewrite "+disputedFile)
-	statementCount = flag.Int("statements", 0, "the statements that TestNewApplications compares")
+	statementCount = flag.Int("statements", 0, "the statements that a search compares")
 	timeMax        = flag.Duration("for", 0, "start no application after this time")
 	effort         = flag.Int("effort", 8000, "how many statements the shrinker may run per finding; 0 prints only the finding's last statement")
 	only           = flag.String("only", "", "shrink these findings or disputed statements, as in \"12:340 17:25\", and run nothing else")

@@ -128,6 +128,9 @@ func (g *generator) serveTenants() {
 			if g.chance(30) {
 				g.useDatabase()
 			}
+			for g.mysql8 && g.abroad != (database == "away.") { // MySQL 8 gives parameters the character set of the current database
+				g.useDatabase()
+			}
 			if g.abroad == (database == "away.") && g.chance(70) {
 				database = ""
 			}

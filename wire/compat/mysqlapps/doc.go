@@ -67,4 +67,16 @@
 //
 //	PANDA_TEST=long go test ./wire/compat/mysqlapps -run New -for 5m -effort 1000
 //	PANDA_TEST=long go test ./wire/compat/mysqlapps -run New -only SEED:STEP
+//
+// # MySQL 8.4
+//
+// TestMySQL8Applications runs panda's 8.4 personality on the same four paths. Its applications also have common table
+// expressions, windows, LATERAL, JSON_TABLE and set operations (mysql8query_test.go), and checks, generated columns and
+// functional keys (mysql8schema_test.go). MySQL 8.4 is the only judge, with and without its optimizations.
+// mysql8known_test.go has further rules.
+//
+// By default the test compares 8,000 statements from fixed seeds, because new seeds still meet bugs of MySQL that no
+// rule names. MySQL 8's DDL makes shrinking slow, so search without it:
+//
+//	PANDA_TEST=long go test -timeout 1h ./wire/compat/mysqlapps -run MySQL8 -statements 100000 -effort 0
 package mysqlapps

@@ -1,6 +1,7 @@
 package mysqlapps
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,7 +14,12 @@ type rule struct {
 }
 
 // knownDifference returns why a difference from an original is accepted, or "".
-func knownDifference(f *finding) string { return firstReason(rules, f) }
+func knownDifference(f *finding) string {
+	if f.reference.name == "8.4" {
+		return cmp.Or(firstReason(mysql8Rules, f), firstReason(rules, f))
+	}
+	return firstReason(rules, f)
+}
 
 func firstReason(rules []rule, f *finding) string {
 	for _, r := range rules {
@@ -104,9 +110,6 @@ var rules = []rule{
 	}},
 	{"5.7 allows several triggers for one event, so it refuses a duplicate trigger because of its name", func(f *finding) bool { return f.got.code == 1235 && f.want.code == 1359 }},
 	{"5.7 refuses a REPLACE that deletes a row outside its view", func(f *finding) bool { return f.want.code == replacesHiddenRow && f.reference.name != "8.4" }},
-	{"MySQL 8 refuses JSON_TABLE in some locking reads and joins", func(f *finding) bool {
-		return (f.refusedWith(3569, ``) || f.refusedWith(1210, `JSON_TABLE`)) && f.mentions(`JSON_TABLE`)
-	}},
 	{"MD5() or TIME_FORMAT() in a view uses the reading session's character set in MySQL, and the creating session's in panda", func(f *finding) bool {
 		return f.got.code == 1267 && f.want.code == 0 && f.earlier(`^CREATE .*VIEW .*(MD5|TIME_FORMAT)\(`) && f.earlier(`^SET NAMES latin1`)
 	}},

@@ -307,7 +307,10 @@ func (g *generator) load(t *table) {
 // mayIgnore reports whether both originals give IGNORE the same meaning for an INSERT. They differ for foreign keys,
 // and for the statements of triggers.
 func (g *generator) mayIgnore(t *table) bool {
-	return g.mysql8 || t.parents == nil && t.triggers == 0 && !(g.nestedHandlers && g.stored)
+	if g.mysql8 { // the strict mode of the calling statement overrides an IGNORE in MySQL's triggers and functions
+		return !g.stored || !g.strict
+	}
+	return t.parents == nil && t.triggers == 0 && !(g.nestedHandlers && g.stored)
 }
 
 func (g *generator) loadLarge(t *table) {

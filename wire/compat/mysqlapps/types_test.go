@@ -217,6 +217,9 @@ func (g *generator) comparedValue(c *column, quoted, quiet bool) string {
 	case c.class == word:
 		return g.value(phrase)
 	case (c.class == date || c.sql == "DATETIME") && !quiet && g.chance(30):
+		if g.mysql8 { // it refuses an invalid date as a literal, but not as a parameter
+			return pick(g, "20200131", "'2020-1-2'")
+		}
 		return pick(g, "'2020-02-31'", "'2020-01-00'", "'2020-02-00'", "'2019-11-31'", "20200131", "'2020-1-2'")
 	case c.class == clock && c.sql == "TIME":
 		return pick(g, shortTimes...)
