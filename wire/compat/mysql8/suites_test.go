@@ -23,7 +23,9 @@ type suite struct {
 
 var suites = []suite{
 	{"django", 15_000, nil},
-	{"sqlalchemy", 2_300, nil},
+	{"sqlalchemy", 2_300, []string{
+		"test/dialect/mysql/test_reflection.py::ReflectionTest_mysql+mysqldb_8_4_2::test_reflect_comment_unicode", // it expects a comment to lose its emoji
+	}},
 }
 
 // TestSuites runs each suite on panda. The tests that fail or are skipped there must not pass on MySQL.
