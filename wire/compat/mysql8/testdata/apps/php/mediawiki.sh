@@ -5,6 +5,8 @@ mkdir -p wiki/extensions wiki/skins
 for name in mbstring xml dom xmlreader intl; do echo "extension=$(echo "$PEER"/usr/lib/php/*/$name.so)"; done >more.ini
 export PHP_INI_SCAN_DIR=":$PWD" LD_LIBRARY_PATH="$(echo "$PEER"/usr/lib/*-linux-gnu)"
 cd wiki/maintenance
+# rebuildall numbers the changes by their time in seconds, and skips those of the current second.
+php() { sleep 1 && command php "$@"; }
 {
 	php install.php --dbserver "127.0.0.1:$PORT" --dbname app --dbuser app --dbpass secret --server http://127.0.0.1 --pass 'a long password' Zoo Ann
 	php update.php --quick
