@@ -151,6 +151,8 @@ func (r *rig) erase(id route.NodeID) {
 func (r *rig) start(ids ...route.NodeID) {
 	for _, id := range ids {
 		n := r.nodes[id]
+		// Each host ticks at its own instants. Hosts in lockstep can split the vote any number of times.
+		pass(time.Until(time.Now().Truncate(tickInterval).Add(tickInterval + time.Duration(id)*time.Millisecond)))
 		host := NewHost(HostConfig{Self: id, Log: slog.New(slog.DiscardHandler), Dial: func(_ context.Context, to route.NodeID, service string) (net.Conn, error) {
 			r.mu.Lock()
 			defer r.mu.Unlock()
@@ -336,7 +338,7 @@ func TestFailoverAndTransferTimes(t *testing.T) {
 		r.awaitSettled()
 		r.stop(3)
 		start = time.Now()
-		if r.commit([]byte("x")); time.Since(start) > 5*time.Second {
+		if r.commit([]byte("x")); time.Since(start) > 2*electionTimeout+2*tickInterval {
 			r.Errorf("failover took %v", time.Since(start))
 		}
 	})
