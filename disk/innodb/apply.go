@@ -145,7 +145,7 @@ func (m *mtr) deleteRecord(t *btree, key [][]byte) error {
 }
 
 // remove removes a record and frees its off-page columns. A B-tree has no empty pages, so a leaf's last record is
-// either freed together with the leaf or only delete-marked.
+// either freed together with the leaf or only delete-marked. The place is invalid afterwards.
 func (m *mtr) remove(t *btree, at place) error {
 	p := at.page.Data
 	if t.clustered {
@@ -157,9 +157,12 @@ func (m *mtr) remove(t *btree, at place) error {
 		if err := t.fieldLayout.Delete(p, at.previous, at.origin); err != nil {
 			return t.pageError(at.no, err)
 		}
-		return m.noteLeafChange(t, at.no, at.page)
+		if err := m.noteLeafChange(t, at.no, at.page); err != nil {
+			return err
+		}
+		return m.mergeIfSparse(t, at.path, p)
 	}
-	if done, err := m.freeLeaf(t, at.path); done || err != nil {
+	if done, err := m.merge(t, at.path, p, 0); done || err != nil {
 		return err
 	}
 	if page.MarkDeleted(p, at.origin); t.clustered { // no reader may look for an older version

@@ -3,6 +3,7 @@ package innodb
 import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/buffer"
+	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
@@ -33,10 +34,26 @@ type cursor struct {
 	blobs     [][]byte // buffers for off-page values, by column
 	done      bool
 	salvage   *salvage  // set if the scan skips damaged pages
-	owner     *mvccScan // the MVCC scan that drives this cursor; nil: the pages never change
+	owner     *mvccScan // the MVCC scan that drives this cursor; may be nil
 
 	staysInLeaf bool   // the last seek ended in the same leaf as the previous seek, or in the next leaf
 	freedLeaves uint64 // Space.FreedLeaves when the cursor reached the page
+	latched     bool   // the cursor belongs to a latchedCursor
+	startOpen   bool
+	start       [][]byte // the lower bound of the last seek
+}
+
+// A latchedCursor reads the pages outside a transaction. Even if no statement can change the table, the purge can merge
+// its pages.
+type latchedCursor struct {
+	*cursor
+	store *store
+}
+
+func (c latchedCursor) Next() (*disk.Row, error) {
+	c.store.Latch.RLock()
+	defer c.store.Latch.RUnlock()
+	return c.cursor.Next()
 }
 
 // Next returns the next row that is not deleted. If the cursor has an owner, Next only moves to the next record within
@@ -103,7 +120,7 @@ func (c *cursor) step() (ok bool, err error) {
 	if ok {
 		return true, nil
 	}
-	if c.owner != nil && last != 0 && c.freedLeaves != c.space.FreedLeaves.Load() {
+	if (c.owner != nil || c.latched) && last != 0 && c.freedLeaves != c.space.FreedLeaves.Load() {
 		return false, c.restorePosition(last)
 	}
 	next := page.Next(p)
@@ -127,6 +144,20 @@ func (c *cursor) step() (ok bool, err error) {
 		c.salvage.visit(next)
 	}
 	return false, c.mergeChangeBuffer()
+}
+
+// restorePosition searches for the cursor's last key again after a merge, because the following records may have moved
+// to another page. If the whole leaf precedes the range, it searches for the lower bound instead.
+func (c *cursor) restorePosition(last int) error {
+	if _, _, err := c.keyLayout.Parse(c.page.Data, last, c.compact, c.record, nil); err != nil {
+		return c.pageError(c.page.No, err)
+	}
+	c.low, c.lowOpen = c.start, c.startOpen
+	if order := c.compareKey(c.record, c.low); len(c.low) == 0 || order > 0 || order == 0 && !c.lowOpen {
+		c.low, c.lowOpen = mvcc.Clone(c.record), true
+	}
+	c.releasePage()
+	return c.begin()
 }
 
 // releasePage unpins the current page.

@@ -22,7 +22,7 @@
 //	        |                                                           |
 //	        v                                                           |
 //	mini-transaction: an mtr modifies copies of B-tree pages            |
-//	(mtr.go, apply.go, insert.go, split.go, blob.go)                    |
+//	(mtr.go, apply.go, insert.go, split.go, merge.go, blob.go)          |
 //	        |                                                           |
 //	        v                                                           |
 //	store.commitPages (store.go) --- 2. publish ---> buffer pool (disk/buffer)
@@ -115,6 +115,6 @@
 //
 // With Options.Replicated, a transaction's changes must fit in memory (Options.ChangesBytes). Open returns
 // only after it has rolled back the transactions that a crash interrupted. All tables are read-only
-// while the change buffer is not empty. The first leaf below a parent page is not
-// freed when its last row is deleted.
+// while the change buffer is not empty. Only pages with the same parent are merged, so an only
+// child keeps its last record, delete-marked. The dictionary's pages are not merged.
 package innodb

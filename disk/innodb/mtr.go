@@ -50,7 +50,7 @@ type mtr struct {
 	unsynced        bool                // the caller syncs the redo, if that is necessary
 	compressedTrees []btree             // see noteTree
 	freedIn         []*tablespace.Space // tablespaces in which the mtr frees leaves
-	isDDL           bool                // the mtr frees no leaves, because readers of the dictionary trees hold no latch
+	isDDL           bool                // the mtr merges no pages, because readers of the dictionary trees hold no latch
 }
 
 // commit makes the changes durable. For the callback `shown`, see store.commitPages.

@@ -125,16 +125,14 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 }
 
 // open sets up the scan's read view and starts to read the pages.
-func (c *mvccScan) open(r *openTable, pages *disk.Scan) error {
+func (c *mvccScan) open(r *openTable, pages *disk.Scan) (err error) {
 	t := c.t
 	t.store.Latch.RLock()
 	defer t.store.Latch.RUnlock()
 	t.OpenView(&c.view, c.lock != disk.LockNone, t.Options.Isolation == disk.ReadUncommitted)
-	under, err := r.Scan(pages)
-	if err != nil {
+	if c.pages, err = r.openCursor(pages); err != nil {
 		return err
 	}
-	c.pages = under.(*cursor)
 	c.pages.owner, c.done = c, c.lock == disk.LockNone && t.predatesLoad(c.index.state)
 	c.notePages()
 	c.beginUnchanged()

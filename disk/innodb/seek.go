@@ -36,7 +36,7 @@ func (c *mvccScan) Seek(low, high [][]byte) (ok bool, err error) {
 // view was open is valid for that view, so a range that begins in the current leaf needs no descent.
 func (c *cursor) seekAgain(low, high [][]byte) error {
 	c.low, c.lowOpen, c.high, c.highOpen = low, false, high, false
-	c.done, c.pages = false, 0
+	c.done, c.pages, c.start, c.startOpen = false, 0, low, false
 	if c.staysInLeaf && c.page != nil && len(low) > 0 && c.engine == nil {
 		p := c.page.Data
 		origin, found, err := c.searchPage(p, low, c.record, c.compact)

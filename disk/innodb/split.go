@@ -1,6 +1,8 @@
 package innodb
 
 import (
+	"cmp"
+
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
@@ -30,14 +32,8 @@ func (m *mtr) splitPageAt(t *btree, path []uint32, records []page.Record, at, fi
 		return err
 	}
 	next := page.Next(left.Data)
-	page.SetNeighbours(right.Data, no, next)
-	page.SetNeighbours(left.Data, page.Prev(left.Data), rightNo)
-	if next != page.None {
-		d, err := m.Modify(t.space, next)
-		if err != nil {
-			return err
-		}
-		page.SetNeighbours(d.Data, rightNo, page.Next(d.Data))
+	if err = cmp.Or(m.linkSiblings(t, no, rightNo), m.linkSiblings(t, rightNo, next)); err != nil {
+		return err
 	}
 	places := [...]int{first, at, at + 1} // very long records may only allow a split next to the new one
 	done := at > 0 && at == len(records)-1 && at == page.ParseIndex(left.Data).Records && page.Rebuild(right.Data, records[at:])

@@ -214,6 +214,19 @@ func (r *openTable) Scan(s *disk.Scan) (disk.Cursor, error) {
 	if s.Reverse {
 		return r.newReverseScan(s, false, r.Scan), nil
 	}
+	defer r.engine.latchShared()()
+	c, err := r.openCursor(s)
+	if err != nil {
+		return nil, err
+	}
+	if c.latched = r.engine.store != nil; c.latched {
+		return latchedCursor{c, r.engine.store}, nil
+	}
+	return c, nil
+}
+
+// openCursor opens an ascending cursor. The latch is held.
+func (r *openTable) openCursor(s *disk.Scan) (*cursor, error) {
 	x := r.clustered
 	if s.Index >= 0 {
 		if x = r.indexes[s.Index]; x == nil {
@@ -267,7 +280,7 @@ func newCursor(t btree, layout *page.Layout, columns int) *cursor {
 
 // begin positions the cursor before the first record in range.
 func (c *cursor) begin() (err error) {
-	c.freedLeaves = c.space.FreedLeaves.Load()
+	c.freedLeaves, c.start, c.startOpen = c.space.FreedLeaves.Load(), c.low, c.lowOpen
 	if c.lowOpen && len(c.low) > 0 && len(c.low) < c.keyFieldCount { // records equal to the bound may fill many leaves
 		c.page, err = c.seekAfter(c.low, c.record)
 	} else {

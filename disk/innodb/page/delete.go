@@ -2,8 +2,8 @@ package page
 
 const ownedMin = 4 // minimum records per directory slot, except for the first and last slots
 
-// Delete removes a record, which must not be the page's only one. `previous` is its predecessor, and l has all fields
-// of the index.
+// Delete removes a record, which must not be the page's only one. `previous` is its predecessor, and l has the
+// fields that Records needs.
 func (l *Layout) Delete(p []byte, previous, origin int) error {
 	f := formatOf(p)
 	start, end, err := l.recordBounds(p, origin)
@@ -69,10 +69,27 @@ func (f *recordFormat) balance(p []byte, slot int) {
 
 // recordBounds returns the start and end of a record, including its list of field lengths.
 func (l *Layout) recordBounds(p []byte, origin int) (start, end int, err error) {
-	if Compact(p) {
-		return l.extent(p, origin)
+	if !Compact(p) {
+		return redundantExtent(p, origin)
 	}
-	return redundantExtent(p, origin)
+	if start, end, err = l.extent(p, origin); Level(p) > 0 {
+		end += childBytes
+	}
+	return start, end, err
+}
+
+// SetChild changes the page that a node pointer refers to. l has the key fields.
+func (l *Layout) SetChild(p []byte, origin int, child uint32) error {
+	_, end, err := l.recordBounds(p, origin)
+	if err == nil {
+		PutUint32(p[end-childBytes:], child)
+	}
+	return err
+}
+
+// RecordBytes returns the total size of a page's records.
+func RecordBytes(p []byte) int {
+	return u16(p, heapTopOffset) - formatOf(p).heap - u16(p, garbageOffset)
 }
 
 // Overwrite replaces a record in place if the new one has the same size, and reports whether it did.

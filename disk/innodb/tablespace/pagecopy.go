@@ -91,15 +91,22 @@ func (w *Writer) Read(s *Space, no uint32) (data []byte, p *buffer.Page, err err
 // InitPage returns a zeroed copy of a newly allocated page.
 func (w *Writer) InitPage(s *Space, no uint32, kind page.Type) *PageCopy {
 	at := PageID{s, no}
-	if old := w.Copies[at]; old != nil && old.Before != nil {
-		old.Before.Release()
-	}
+	w.Discard(s, no)
 	d := newPageCopy()
 	clear(d.Data)
 	d.Fresh = true
 	page.InitHeader(d.Data, s.ID, no, kind)
 	w.Copies[at] = d
 	return d
+}
+
+// Discard drops the changes to a page whose contents no longer matter.
+func (w *Writer) Discard(s *Space, no uint32) {
+	at := PageID{s, no}
+	if d := w.Copies[at]; d != nil && d.Before != nil {
+		d.Before.Release()
+	}
+	delete(w.Copies, at)
 }
 
 // keptCopiesMax is the largest number of pages for which a Writer reuses its map.

@@ -20,7 +20,7 @@ type Space struct {
 	ID          uint32
 	Compressed  int // the on-disk page size; 0: uncompressed
 	Flags       uint32
-	FreedLeaves atomic.Uint64 // leaves freed since opening; when it changes, a cursor cannot trust its sibling link
+	FreedLeaves atomic.Uint64 // commits that have freed leaves; when it changes, a cursor cannot trust its sibling link
 	packed      packedPages
 }
 
