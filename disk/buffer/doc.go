@@ -5,8 +5,8 @@
 // flushes them itself.
 //
 // A Pool is the memory for all files, split into shards with one lock each. A File is one file's pages:
-// Get serves point lookups, and Scan serves sequential access with read-ahead (file.go). Eviction is
-// in pool.go: a new page enters a probation list and moves to a protected list only if a lookup uses
+// Get serves point lookups, and Scan serves sequential access with read-ahead (file.go). Prefetch loads
+// a page that a Get will need. Eviction is in pool.go: a new page enters a probation list and moves to a protected list only if a lookup uses
 // it again.
 //
 // # Ownership

@@ -24,6 +24,7 @@ type File struct {
 	id         uint32
 	pageSize   int // size of a page in the file
 	pages      atomic.Uint32
+	cold       atomic.Int32 // see IsCold
 	compressed bool
 	check      Check
 	readAheads sync.WaitGroup // read-ahead in progress
@@ -125,7 +126,7 @@ func (p *Page) pin(run int) {
 // markAccessed records a repeated access to a page.
 func (p *Page) markAccessed(run int) {
 	if run == 1 && !p.accessed.Load() { // avoid a needless write to a shared cache line
-		p.accessed.Store(true)
+		p.accessed.Store(!p.prefetched.Swap(false))
 	}
 }
 
@@ -159,14 +160,18 @@ func (p *Page) waitLoaded() (*Page, error) {
 	if p.valid.Load() {
 		return p, nil
 	}
-	p.loading.Lock()
-	err := p.err
-	p.loading.Unlock()
-	if err != nil {
+	if err := p.awaitRead(); err != nil {
 		p.Release()
 		return nil, err
 	}
 	return p, nil
+}
+
+// awaitRead waits for a read into the frame, and returns its error.
+func (p *Page) awaitRead() error {
+	p.loading.Lock()
+	defer p.loading.Unlock()
+	return p.err
 }
 
 // readAhead starts reading the runs that follow a scan's current one, in the background.
@@ -188,11 +193,15 @@ func (f *File) readAhead(run, count uint32) {
 			continue
 		}
 		r.pages[0].readAheadRuns.Store(min(2*count, readAheadMax))
-		f.readAheads.Go(func() {
-			r.read(f, t)
-			runs.Put(r)
-		})
+		r.readInBackground(f, t)
 	}
+}
+
+func (r *readRun) readInBackground(f *File, t *shard) {
+	f.readAheads.Go(func() {
+		r.read(f, t)
+		runs.Put(r)
+	})
 }
 
 // A readRun reads adjacent pages in one call.
@@ -232,6 +241,7 @@ func (r *readRun) reserve(f *File, t *shard, no uint32, run int) error {
 	if run > 1 {
 		r.pages[0].readAheadRuns.Store(1)
 	}
+	f.cold.Store(coldPrefetches)
 	t.loading += len(r.pages)
 	t.pagesRead += uint64(len(r.pages))
 	return nil

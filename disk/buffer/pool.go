@@ -80,6 +80,7 @@ type Page struct {
 	key           atomic.Uint64 // 0: unused or replaced
 	pins          atomic.Int32  // users, including lookups that are still checking the key
 	accessed      atomic.Bool   // accessed again since it was loaded
+	prefetched    atomic.Bool   // loaded by Prefetch, and not accessed yet
 	readAheadRuns atomic.Uint32 // how many runs to read ahead when a scan reaches this page
 	loading       sync.Mutex    // held while the page is being read from disk
 	valid         atomic.Bool   // the page was read without an error
@@ -133,6 +134,7 @@ func (t *shard) allocate(key uint64) (*Page, error) {
 	p.valid.Store(false)
 	p.readAheadRuns.Store(0)
 	p.accessed.Store(false)
+	p.prefetched.Store(false)
 	p.key.Store(key)
 	t.pages[key] = p
 	t.probation.push(p)

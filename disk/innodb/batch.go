@@ -21,6 +21,9 @@ func (c *mvccScan) NextBatch() (*disk.Batch, error) {
 	if c.done || c.failed != nil || c.lock != disk.LockNone || c.pending != nil || c.pages.rowLookup != nil || c.pages.engine != nil || c.pages.salvage != nil || !c.index.compact {
 		return nil, nil
 	}
+	if c.pages.space.IsCold() {
+		c.prefetchNext()
+	}
 	c.t.store.Latch.RLock()
 	defer c.t.store.Latch.RUnlock()
 	if c.run.open = false; c.batch == nil {

@@ -11,6 +11,9 @@ import (
 // must contain a cycle.
 const recordsMax = page.Size / 5
 
+// singleLeaves is how many times a cursor moves to the next leaf before it starts to read whole extents.
+const singleLeaves = 2
+
 // A cursor scans an index's leaves from left to right.
 type cursor struct {
 	btree
@@ -137,7 +140,7 @@ func (c *cursor) step() (ok bool, err error) {
 	if c.pages++; c.pages > c.space.Pages() {
 		return false, c.pageError(next, page.ErrList)
 	}
-	if c.page, err = c.btree.page(next, 0, true); err != nil {
+	if c.page, err = c.btree.page(next, 0, c.pages > singleLeaves); err != nil {
 		return false, err
 	}
 	if c.salvage != nil {

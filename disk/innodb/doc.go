@@ -43,6 +43,9 @@
 // rows and takes record locks; at REPEATABLE READ and above, it takes next-key and gap locks, too (scan.go).
 // With a disk.WaitPolicy it fails at a locked row, or skips it (waitpolicy.go).
 //
+// Before it takes a shared lock, a statement reads the missing leaves that its searches and its commit will need, in
+// parallel (prefetch.go).
+//
 // # Commit and checkpoints
 //
 // Committing transactions queue up. The first one applies the whole queue in one mini-transaction under store.writing,
@@ -117,4 +120,7 @@
 // only after it has rolled back the transactions that a crash interrupted. All tables are read-only
 // while the change buffer is not empty. Only pages with the same parent are merged, so an only
 // child keeps its last record, delete-marked. The dictionary's pages are not merged.
+//
+// These are still read from disk under a shared lock: off-page values, undo pages, FULLTEXT entries, the siblings in a
+// split or merge, samples, the start of a descending scan, and the pages of a purge or a rollback.
 package innodb

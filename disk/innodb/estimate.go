@@ -14,9 +14,13 @@ func (r *openTable) RecordsInRange(scan *disk.Scan) int64 {
 	if r.indexes[scan.Index] == nil {
 		return 0
 	}
-	defer r.engine.latchShared()()
 	t := btree{r.indexes[scan.Index], r.space}
 	low, high := t.truncateBound(r.table, scan.Low), t.truncateBound(r.table, scan.High)
+	if r.engine.store != nil && r.space.IsCold() && r.canWrite() == nil {
+		t.prefetchSeek(low)
+		t.prefetchSeek(high)
+	}
+	defer r.engine.latchShared()()
 	record := make([][]byte, t.keyFieldCount)
 	from, to := pathSlot{no: t.root}, pathSlot{no: t.root}
 	between := 0.0 // pages

@@ -85,7 +85,7 @@ var errBatchTooLarge = errors.New("too many pages for one mini-transaction")
 // commit commits a transaction. If the transaction has spilled or changes too many pages, it first writes all its
 // changes with undo records, so that the commit itself is short.
 func (t *Transaction) commit(record disk.CommitRecord, source *disk.SourcePosition) (err error) {
-	if t.ID == 0 {
+	if t.reads.Wait(); t.ID == 0 {
 		err = t.store.groupCommit(&commitRequest{t: t, record: record, source: source})
 	}
 	if t.Ended == nil && (t.ID != 0 || err == errBatchTooLarge && t.load == nil) {

@@ -49,6 +49,8 @@ type mvccScan struct {
 	found      candidate // the result of nextCandidate
 	run        unchangedRun
 	probe      mvcc.Probe
+	rowsAhead  int32      // following records whose rows have been prefetched
+	rowsWindow int32      // see prefetchRows
 	batch      *pageBatch // nil before the first NextBatch
 
 	epoch     uint64  // the table's epoch when the page cursor was positioned
@@ -127,6 +129,7 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 // open sets up the scan's read view and starts to read the pages.
 func (c *mvccScan) open(r *openTable, pages *disk.Scan) (err error) {
 	t := c.t
+	(&btree{c.index.index, r.space}).prefetchSeek(c.low)
 	t.store.Latch.RLock()
 	defer t.store.Latch.RUnlock()
 	t.OpenView(&c.view, c.lock != disk.LockNone, t.Options.Isolation == disk.ReadUncommitted)
@@ -278,6 +281,9 @@ func (c *mvccScan) Next() (*disk.Row, error) {
 		if row := c.nextUnchanged(); row != nil || c.done {
 			return row, nil
 		}
+	}
+	if c.pages.space.IsCold() {
+		c.prefetchNext()
 	}
 	latch := &c.t.store.Latch
 	if c.lock != disk.LockNone {

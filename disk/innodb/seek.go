@@ -14,6 +14,8 @@ func (c *mvccScan) Seek(low, high [][]byte) (ok bool, err error) {
 	c.low, c.high = c.index.truncateBound(c.index.state.table, low), c.index.truncateBound(c.index.state.table, high)
 	c.lowOpen, c.highOpen = false, false
 	c.pending, c.pendingKey, c.last, c.onPage, c.done, c.failed = nil, nil, nil, false, false, nil
+	c.rowsAhead, c.rowsWindow = 0, 0
+	(&btree{c.index.index, c.pages.space}).prefetchSeek(c.low)
 	latch := &c.t.store.Latch
 	latch.RLock()
 	defer latch.RUnlock()

@@ -20,6 +20,7 @@ func (t *Transaction) spillIfLarge(ts *tableState) error {
 // spill writes all changes that are in memory to the pages, each with an undo record. After an error the remaining
 // ones are still in memory.
 func (t *Transaction) spill() error {
+	t.reads.Wait()
 	for len(t.Unspilled()) > 0 {
 		if err := t.store.runSlice(t.spillSlice); err != nil {
 			return err

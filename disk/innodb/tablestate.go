@@ -130,10 +130,17 @@ func (x *index) keyOf(t *disk.Table, row *rowImage) [][]byte {
 // hasSameKeys reports whether two versions of a row have the same bytes in every indexed column.
 func (ts *tableState) hasSameKeys(a, b [][]byte) bool {
 	for _, o := range ts.indexStates {
-		for i := range o.keyFieldCount {
-			if column := o.fields[i].column; column >= 0 && !equalValues(a[column], b[column]) {
-				return false
-			}
+		if !o.hasSameKey(a, b) {
+			return false
+		}
+	}
+	return true
+}
+
+func (x *index) hasSameKey(a, b [][]byte) bool {
+	for i := range x.keyFieldCount {
+		if column := x.fields[i].column; column >= 0 && !equalValues(a[column], b[column]) {
+			return false
 		}
 	}
 	return true

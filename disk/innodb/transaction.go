@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
@@ -25,6 +26,8 @@ type Transaction struct {
 	replacing       bool // a row with the same key as the new row will be changed
 	movedCounter    bool // the transaction may have moved an AUTO_INCREMENT counter
 	rewrites        int  // the number of no-op updates at the start of the transaction
+
+	reads buffer.Prefetches // of the leaves that the changes will modify
 
 	load         *Load         // a load whose pages the commit makes reachable; nil: none
 	adoptedLoads []*tableState // see predatesLoad
@@ -137,6 +140,7 @@ func (t *Transaction) InsertForReplace(opened disk.OpenTable, values [][]byte) e
 }
 
 func (t *Transaction) insert(ts *tableState, row *rowImage) error {
+	t.prefetchChange(ts, nil, row.values)
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
 	if ts.clustered.fields[0].column == columnRowID {
@@ -280,6 +284,7 @@ func (ts *tableState) changesPrimaryKey(old, now [][]byte) bool {
 }
 
 func (t *Transaction) update(ts *tableState, row *disk.Row, now *rowImage) error {
+	t.prefetchChange(ts, row, now.values)
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
 	defer t.EndWait()
@@ -356,6 +361,7 @@ func (t *Transaction) Delete(opened disk.OpenTable, row *disk.Row) error {
 }
 
 func (t *Transaction) remove(ts *tableState, row *disk.Row) error {
+	t.prefetchChange(ts, row, nil)
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
 	defer t.EndWait()

@@ -1,6 +1,8 @@
 package tablespace
 
 import (
+	"cmp"
+	"slices"
 	"sync"
 
 	"github.com/pandabeardb/panda/disk/dio"
@@ -46,7 +48,8 @@ func Doublewrite(system *Files, copies uint32, pages []Page) error {
 	}
 	system.Batches.Add(1)
 	system.BatchPages.Add(uint64(len(pages)))
-	changed := map[*Files]bool{}
+	var runs []Page
+	var changed []*Files
 	for first, end := 0, 0; first < len(pages); first = end {
 		files, no := pages[first].Files, pages[first].No
 		for end = first + 1; end < len(pages) && pages[end].Files == files && pages[end].No == no+uint32(end-first); {
@@ -56,18 +59,40 @@ func Doublewrite(system *Files, copies uint32, pages []Page) error {
 		for i := 1; i < end-first && size < page.Size; i++ {
 			copy(run[i*size:(i+1)*size], run[i*page.Size:])
 		}
-		if err := files.Write(no, run[:(end-first)*size]); err != nil {
-			return err
-		}
-		changed[files] = true
-	}
-	for files := range changed {
-		if err := files.Sync(); err != nil {
-			return err
+		if runs = append(runs, Page{files, no, run[:(end-first)*size]}); !slices.Contains(changed, files) {
+			changed = append(changed, files)
 		}
 	}
-	system.LastWrites.note(pages)
-	return nil
+	err := inParallel(runs, func(run Page) error { return run.Files.Write(run.No, run.Data) })
+	if err == nil {
+		err = inParallel(changed, (*Files).Sync)
+	}
+	if err == nil {
+		system.LastWrites.note(pages)
+	}
+	return err
+}
+
+// parallelMin is the least number of disk accesses that are worth a thread each.
+const parallelMin = 12
+
+// inParallel makes one disk access for each item, and returns the first error.
+func inParallel[T any](items []T, access func(T) error) error {
+	if len(items) < parallelMin {
+		for _, item := range items {
+			if err := access(item); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	errs := make([]error, len(items))
+	var running sync.WaitGroup
+	for i, item := range items {
+		running.Go(func() { errs[i] = access(item) })
+	}
+	running.Wait()
+	return cmp.Or(errs...)
 }
 
 // Used returns the size in pages according to the tablespace header. The file may be longer and hold stale pages

@@ -1,0 +1,57 @@
+package buffer
+
+// coldPrefetches is how many prefetches in a row must find their page in the pool before a file stops being cold.
+// Together they cost about as much as one read from a fast disk.
+const coldPrefetches = 256
+
+// prefetchesMax limits the reads that Prefetch has under way in one shard, because each one occupies a thread.
+const prefetchesMax = 32
+
+// IsCold reports whether the file was read from disk recently. If not, a prefetch is probably a waste of time.
+func (f *File) IsCold() bool { return f.cold.Load() > 0 }
+
+// Prefetches are the reads that one goroutine has started. They pin no pages, so they may be abandoned.
+type Prefetches struct{ frames []*Page }
+
+// Len returns the number of reads since the last Wait.
+func (s *Prefetches) Len() int { return len(s.frames) }
+
+// Wait waits until the reads have ended. The first Get of a page reports any error.
+func (s *Prefetches) Wait() {
+	for _, p := range s.frames {
+		p.awaitRead()
+	}
+	s.frames = s.frames[:0]
+}
+
+// Prefetch reads a page into the pool, unless the pool has it or has no room. It usually adds the read to `started` and
+// returns at once; if `started` is nil, it waits. A prefetch does not count as an access to the page.
+func (f *File) Prefetch(no uint32, started *Prefetches) {
+	t := f.pool.shardOf(f.id, no)
+	t.mu.Lock()
+	p, r := t.pages[keyOf(f.id, no)], (*readRun)(nil)
+	if p == nil && no < f.Pages() && t.loading < t.max/3 { // leave room for other readers
+		if r = runs.Get().(*readRun); r.reserve(f, t, no, 1) == nil {
+			p = r.pages[0]
+			p.prefetched.Store(true)
+			t.misses++
+		}
+	}
+	busy := t.loading > prefetchesMax
+	t.mu.Unlock()
+	switch {
+	case p == nil:
+	case p.valid.Load():
+		f.cold.Add(-1)
+	case r == nil && started == nil:
+		p.awaitRead()
+	case r == nil:
+		started.frames = append(started.frames, p)
+	case started == nil || busy:
+		r.read(f, t)
+		runs.Put(r)
+	default:
+		started.frames = append(started.frames, p)
+		r.readInBackground(f, t)
+	}
+}

@@ -1,0 +1,128 @@
+package innodb
+
+import (
+	"errors"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/buffer"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+// newColdRig returns a deep rig with the even IDs from 0 to 2*rows. Its leaves are about two thirds full.
+func newColdRig(t *testing.T, rows int) *rig {
+	g := newDeepRig(t, disk.RowFormatCompact)
+	x := g.begin(disk.RepeatableRead)
+	for id := range 2 * rows {
+		if id%4 != 3 {
+			x.insert(id, id*7919%rows, deepValue(id))
+		}
+	}
+	x.commit()
+	x = g.begin(disk.RepeatableRead)
+	for id := 1; id < 2*rows; id += 4 {
+		x.must(x.change(id, -1, ""))
+	}
+	x.must(errors.Join(x.Commit(), g.e.store.purgeAll()))
+	t.Cleanup(func() { x.must(errors.Join(g.r.Close(), g.e.Close())) })
+	return g
+}
+
+// restart opens the rig's table with an empty buffer pool. One change loads the pages that all changes need.
+func (g *rig) restart() {
+	table, folder := g.r.Table(), g.onDisk()
+	folder.Before(nil)
+	err := errors.Join(g.r.Close(), g.e.Close())
+	if err == nil {
+		g.e, err = Open(folder, buffer.New(0), Options{Write: true})
+	}
+	if err == nil {
+		g.r, err = g.e.Open(table)
+	}
+	if err != nil {
+		g.t.Fatal(err)
+	}
+	x := g.begin(disk.RepeatableRead)
+	x.must(errors.Join(x.change(0, int(g.e.store.nextTrxID), deepValue(0)), x.Commit()))
+}
+
+func TestColdPagesAreReadWithoutSharedLocks(t *testing.T) {
+	g := newColdRig(t, 1000)
+	read := func(index int, lock disk.LockMode) func(*player) error {
+		return func(x *player) error { _, err := x.read(index, 500, 700, lock); return err }
+	}
+	for name, run := range map[string]func(*player) error{
+		"insert":          func(x *player) error { return x.tryInsert(1001, 900, deepValue(1001)) },
+		"update":          func(x *player) error { return x.change(1200, 800, deepValue(1601)) },
+		"delete":          func(x *player) error { return x.change(1400, -1, "") },
+		"range":           read(0, disk.LockNone),
+		"locking range":   read(0, disk.LockExclusive),
+		"lookups":         read(1, disk.LockNone),
+		"locking lookups": read(1, disk.LockShared),
+	} {
+		g.restart()
+		var reads atomic.Int32
+		s := g.e.store
+		g.onDisk().Before(func(e diotest.Event) error {
+			if e.Call != "read" || !strings.HasSuffix(e.Name, ".ibd") || t.Failed() {
+				return nil
+			}
+			free := make(chan bool)
+			go func() {
+				s.writing.Lock()
+				defer s.writing.Unlock()
+				s.Latch.Lock()
+				defer s.Latch.Unlock()
+				close(free)
+			}()
+			select {
+			case <-free:
+				reads.Add(1)
+			case <-time.After(20 * time.Second):
+				t.Errorf("%s: waits for a read under a shared lock", name)
+			}
+			return nil
+		})
+		x := g.begin(disk.RepeatableRead)
+		if x.must(errors.Join(run(x), x.Commit())); reads.Load() == 0 {
+			t.Errorf("%s: read nothing", name)
+		}
+	}
+	g.onDisk().Before(nil)
+}
+
+// On a disk that takes 1 ms for each access, concurrent writers must overlap their reads and writes.
+func TestColdWritersScale(t *testing.T) {
+	testenv.BenchOnly(t)
+	const rows, commits = 90000, 300 // the table is eight times the buffer pool
+	g := newColdRig(t, rows)
+	rate := func(writers int) float64 {
+		g.restart()
+		g.onDisk().Before(func(diotest.Event) error { <-time.After(time.Millisecond); return nil }) // the simulated latency
+		var running sync.WaitGroup
+		start := time.Now()
+		for w := range writers {
+			running.Go(func() {
+				random := rand.New(rand.NewPCG(uint64(w), uint64(writers)))
+				for range commits {
+					x, id := g.begin(disk.RepeatableRead), 2*random.IntN(rows)
+					if err := errors.Join(x.change(id, random.IntN(rows), deepValue(id)), x.Commit()); err != nil {
+						t.Error(err)
+					}
+				}
+			})
+		}
+		running.Wait()
+		return float64(writers*commits) / time.Since(start).Seconds()
+	}
+	one, many := rate(1), rate(32)
+	if t.Logf("commits a second: %.0f by one writer, %.0f by 32", one, many); many < 16*one {
+		t.Errorf("32 writers reach %.1f times the rate of one, want 16", many/one)
+	}
+}
