@@ -163,18 +163,18 @@ func (s *server) dial(t testing.TB) net.Conn {
 	return c
 }
 
-// rss is the process's resident memory in bytes.
+// rss is the process's resident memory in bytes, without the program's code, which the kernel maps in and out.
 func (s *server) rss(t testing.TB) int64 {
 	t.Helper()
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", s.process.Pid))
 	if err != nil {
 		t.Skipf("resident memory cannot be read here: %v", err)
 	}
-	pages, err := strconv.ParseInt(strings.Fields(string(b))[1], 10, 64)
-	if err != nil {
+	var size, resident, fromFiles int64
+	if _, err = fmt.Sscan(string(b), &size, &resident, &fromFiles); err != nil {
 		t.Fatal(err)
 	}
-	return pages * int64(os.Getpagesize())
+	return (resident - fromFiles) * int64(os.Getpagesize())
 }
 
 // standIn writes a shell script that runs p with memcached's arguments, for use in PATH and in memcached's own tests.
