@@ -109,6 +109,8 @@ ALONE = ^Test(CacheBesideFixed|LargeValueAmongHotItems|ShiftingSizes|FewEvictabl
 	Policies|LimitDownAndUp|LongKeysAreEvicted|FieldExpiry|ShortPathEqualsGeneralPath|EffectsReplay|LagCountsUnreadEntries|$\
 	Crashes|RecoverSmallBeforeLarge|RecoveredIndexFits|Workloads|ServerRecovers|PlansLoseNothing|GrowthMovesTheLeast|$\
 	DiskFails|MoreChangesThanPool|ReadWhileLargeCommitIsWritten|ForgottenReader|LogIsShort|$\
+	FlushDuringDump|DumpsArePointInTimeSnapshots|Random|RandomBarriers|HotKeysZipf|ScriptLimits|Patterns|$\
+	HashOfExpiredFieldsIsMissing|ExpiredFieldsAreRemovedInTheBackground|$\
 	RandomLua|RandomLuaSyntax|RandomArguments|FlushedDatabaseFreesMemoryAtOnce|FreedMemoryServesOtherSizes|ScriptAllocations)$$
 
 race race-build: export CGO_ENABLED = 1

@@ -358,6 +358,7 @@ func setKeys(t *testing.T, n *Node) (get, want string) {
 
 // TestRollingRestartLosesNothing stops and starts the nodes cleanly, one at a time, while a client changes keys.
 func TestRollingRestartLosesNothing(t *testing.T) {
+	testenv.LongOnly(t)
 	nodes := startCluster(t, 3)
 	get, want := setKeys(t, nodes[0])
 	all := func(nodes []*Node, after string) {

@@ -94,6 +94,7 @@ func (w *warmFlash) absent() (list []int) {
 
 // TestWarmRestartWithFlash checks that values in memory and on flash survive repeated restarts, and a failed start.
 func TestWarmRestartWithFlash(t *testing.T) {
+	testenv.LongOnly(t)
 	w := newWarmFlash(t)
 	w.start(w.args...)
 	w.fill()

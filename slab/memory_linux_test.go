@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
@@ -179,6 +180,7 @@ func TestRunsArePrefaulted(t *testing.T) {
 // TestResidentMemoryIsWithinTheLimit fills a store with all sizes, changes the limit, and fills it again. Resident
 // memory may exceed the limit only by rounding to huge pages.
 func TestResidentMemoryIsWithinTheLimit(t *testing.T) {
+	testenv.LongOnly(t)
 	const most = 96 << 20
 	s := newStore(t, Config{LimitBytes: 32 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)

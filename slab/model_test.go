@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/invariant"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // mirror is an effect log that tracks what the store should hold, and checks that every slot's sequence increases by
@@ -86,7 +87,7 @@ func modelOps(n int) int {
 	case invariant.On:
 		return n / 5
 	}
-	return n
+	return testenv.Scale(n/5, n)
 }
 
 func (m *mirror) compare(t *testing.T, s *Store) {

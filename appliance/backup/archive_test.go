@@ -62,6 +62,7 @@ func TestArchiveRestoresWholeKeyspace(t *testing.T) {
 }
 
 func TestArchiveReportsFailuresAndDamage(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	root := t.TempDir()
 	at := func(name string) string { return filepath.Join(root, name) }

@@ -12,6 +12,7 @@ import (
 )
 
 func TestBackupRefusesMissingFiles(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	s := startLogging(t)
 	s.Must("CREATE DATABASE d; USE d; CREATE TABLE i (a INT); CREATE TABLE p (a INT) PARTITION BY HASH (a) PARTITIONS 2; CREATE VIEW v AS SELECT 1; " +

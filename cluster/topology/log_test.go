@@ -16,6 +16,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 const tick = 50 * time.Millisecond
@@ -137,7 +138,8 @@ func TestAgreement(t *testing.T) {
 			}
 		}
 		<-time.After(time.Second) // virtual time
-		for i := range 20 {       // from all nodes at once
+		rounds := testenv.Scale(6, 20)
+		for i := range rounds { // from all nodes at once
 			var all sync.WaitGroup
 			for id := route.NodeID(1); id <= 3; id++ {
 				all.Go(func() {
@@ -150,7 +152,7 @@ func TestAgreement(t *testing.T) {
 		}
 		<-time.After(time.Second) // virtual time
 		want, _ := first.State().MarshalBinary()
-		if s := first.State(); len(s.Members) != 60 || s.Last != 60 || !slices.Equal(s.Voters, []route.NodeID{1, 2, 3}) {
+		if s := first.State(); len(s.Members) != 3*rounds || int(s.Last) != 3*rounds || !slices.Equal(s.Voters, []route.NodeID{1, 2, 3}) {
 			t.Errorf("%d members, last %d, voters %v", len(s.Members), s.Last, s.Voters)
 		}
 		for id, l := range n.logs {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // A model tracks which processes really have each slot's data.
@@ -75,7 +76,7 @@ func (m *model) forget(id route.NodeID) {
 }
 
 func TestPlansLoseNothing(t *testing.T) {
-	for seed := range uint64(8) {
+	for seed := range uint64(testenv.Scale(2, 8)) {
 		m := &model{t: t, s: &topology.State{Copies: 2}, rng: rand.New(rand.NewPCG(seed, 2))}
 		m.join()
 		for slot := range m.has {

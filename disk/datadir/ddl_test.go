@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/innodb"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // defineAtRandom creates, renames, replaces and drops tables until the disk fails. Each table has the given number of
@@ -67,9 +68,9 @@ func defineAtRandom(m *diotest.FS, parts int) error {
 
 // TestDefinitionsAfterCrash simulates process crashes and power failures during DDL. After the next start, the
 // dictionary, the .ibd files and the .frm files must agree.
-func TestDefinitionsAfterCrash(t *testing.T) { crashDefinitions(t, 60, 0) }
+func TestDefinitionsAfterCrash(t *testing.T) { crashDefinitions(t, testenv.Scale(25, 120), 0) }
 
-func TestPartitionsAfterCrash(t *testing.T) { crashDefinitions(t, 40, 2) }
+func TestPartitionsAfterCrash(t *testing.T) { crashDefinitions(t, testenv.Scale(20, 80), 2) }
 
 func crashDefinitions(t *testing.T, crashes, parts int) {
 	m := diotest.New()

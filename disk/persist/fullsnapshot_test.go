@@ -11,6 +11,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/internal/invariant"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/slab"
 )
 
@@ -45,7 +46,12 @@ func snapshotsOf20(t *testing.T, r *rig) {
 // On a full disk, a snapshot that fits beside the newest one replaces the log, and a crash at any point loses nothing.
 func TestSnapshotMakesRoom(t *testing.T) {
 	for _, fsync := range []Fsync{FsyncAlways, FsyncNo} {
-		t.Run(fmt.Sprint(fsync), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { testSnapshotMakesRoom(t, fsync) }) })
+		t.Run(fmt.Sprint(fsync), func(t *testing.T) {
+			if fsync == FsyncNo {
+				testenv.LongOnly(t)
+			}
+			synctest.Test(t, func(t *testing.T) { testSnapshotMakesRoom(t, fsync) })
+		})
 	}
 }
 

@@ -19,6 +19,7 @@ const clientLimit = 2 * time.Minute // time limit for a client's tests; each tak
 
 // TestPymemcache runs pymemcache's integration tests. Three of them require TLS, and skip themselves.
 func TestPymemcache(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	testPymemcache(t, start(t, subject(t, v1618)))
 }

@@ -128,6 +128,7 @@ func TestClusterClients(t *testing.T) {
 
 // TestClusterRedisClients runs programs that use the Redis Cluster clients of go-redis, redis-py and Jedis.
 func TestClusterRedisClients(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	config := filepath.Join(t.TempDir(), "redis.conf")
 	if err := os.WriteFile(config, []byte("cluster-enabled yes\n"), 0o600); err != nil {

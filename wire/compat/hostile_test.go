@@ -318,6 +318,7 @@ func openIdle(t *testing.T, s *server, count int) (closeAll func()) {
 }
 
 func TestHostileIdleConnections(t *testing.T) {
+	testenv.LongOnly(t)
 	const idle, perConnection = 5000, 4 << 10
 	s := hostile(t, "-c", "6000", "-t", "2")
 	rate(t, s, 50) // warm-up

@@ -52,8 +52,8 @@ func readSuiteList(t *testing.T) (files []suiteFile) {
 }
 
 // slowSuiteFiles are left to the long tier: they load the machine for seconds, or depend on its speed.
-var slowSuiteFiles = strings.Fields(`00-startup binary-extstore chunked-extstore chunked-items extstore extstore-buckets extstore-jbod
-	idle-timeout item_size_max lru-crawler lru-maintainer maxconns restart watcher`)
+var slowSuiteFiles = strings.Fields(`00-startup binary binary-extstore chunked-extstore chunked-items extstore extstore-buckets extstore-jbod
+	getset idle-timeout issue_163 item_size_max lru-crawler lru-maintainer maxconns restart watcher`)
 
 // TestSuite runs memcached's own tests, unchanged, against panda. A file passes if it runs all its planned assertions,
 // and none of them fails or is skipped. The long tier also runs the files that need not pass, and prints their results.

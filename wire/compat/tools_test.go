@@ -14,6 +14,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // These tests run the common tools for inspecting memcached, unchanged from Debian's packages. Each tool runs in the
@@ -341,6 +343,7 @@ var took = regexp.MustCompile(`\d+\.\d+ seconds|Run time: .*|\(\d+s\)|\(\d+ byte
 func maskTimes(text string) string { return took.ReplaceAllString(text, "N") }
 
 func TestLibmemcachedTools(t *testing.T) {
+	testenv.LongOnly(t)
 	tool(t, "memccat")
 	p := startPair(t, "-m", "128", "-t", "2")
 	compare := func(says string, mask func(string) string, words ...string) {

@@ -289,6 +289,7 @@ func TestLoopsEvictFromOneShard(t *testing.T) {
 
 // TestPoliciesKeepValuableKeys stores 400 valuable keys, and then enough other keys to fill the memory five times.
 func TestPoliciesKeepValuableKeys(t *testing.T) {
+	testenv.LongOnly(t)
 	skipUnderRaceDetector(t)
 	for _, c := range []struct {
 		policy, seconds string // the valuable keys' time to live

@@ -15,7 +15,7 @@ import (
 
 // TestRandomLua runs random programs on Redis and on panda, and expects the same values and error messages.
 func TestRandomLua(t *testing.T) {
-	compareLua(t, testenv.Scale(2000, 100_000), func(g *luaGrammar) (script string, args []string) { return g.program(), nil })
+	compareLua(t, testenv.Scale(500, 100_000), func(g *luaGrammar) (script string, args []string) { return g.program(), nil })
 }
 
 var luaTokens = regexp.MustCompile(`\w+|\S`)

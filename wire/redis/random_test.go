@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	sequences = flag.Int("sequences", 2000, "how many random sequences TestRandom sends")
+	sequences = flag.Int("sequences", testenv.Scale(800, 2000), "how many random sequences TestRandom sends")
 	firstSeed = flag.Uint64("seed", 1, "the seed of the first sequence")
 )
 

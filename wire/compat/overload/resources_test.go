@@ -13,7 +13,8 @@ import (
 // TestMemoryRunsOut tests the structures that grow with the data. Each must spill to disk or cause an error before the
 // process exceeds its memory cap, and the server must keep running.
 func TestMemoryRunsOut(t *testing.T) {
-	capMB := testenv.Scale(128, 256)
+	testenv.LongOnly(t)
+	capMB := 256
 	capMemory(t, capMB)
 	s := mysqld.StartPanda(t, t.TempDir(), "--innodb-buffer-pool-size=24M")
 	s.Must(`CREATE DATABASE d; USE d; SET GLOBAL innodb_flush_log_at_trx_commit = 2;
