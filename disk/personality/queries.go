@@ -20,3 +20,6 @@ func (p Personality) EffectiveSortBuffer(bytes uint64) uint64 {
 
 // KeepsDerivedQuotients reports whether a quotient keeps its hidden decimals on its way through a simple derived table.
 func (p Personality) KeepsDerivedQuotients() bool { return p == MySQL84 }
+
+// RoundsGroupedQuotients reports whether a quotient loses its hidden decimals where MySQL 8 stores groups or windows.
+func (p Personality) RoundsGroupedQuotients() bool { return p == MySQL84 }

@@ -87,7 +87,7 @@ func (s *Splitter) splitNgrams(text []byte, yield func([]byte, bool) bool) {
 func (s *Splitter) containsStopword(ngram []byte) bool {
 	for len(ngram) > 0 {
 		for last := range ngram {
-			if isStopword(ngram[:last+1]) {
+			if isStopword(ngram[:last+1]) || string(ngram[:last+1]) == "İ" { // its lower case is i
 				return true
 			}
 		}

@@ -81,6 +81,10 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 			return c, err
 		}
 	}
+	if rounds && name != "IN" && name != "nullif" && s.Personality.RoundsFractions() {
+		readAsDate(x, *y)
+		readAsDate(y, *x)
+	}
 	timeAsString(s, x, y)
 	timeAsString(s, y, x)
 	convertConstant(s, x, y, rounds)

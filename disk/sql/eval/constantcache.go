@@ -155,6 +155,9 @@ func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	if l == nil || l.Value.IsNull() || !c.Definition.Type.IsInteger() && c.Definition.Type != disk.TypeBit && !c.typ.IsTemporal() {
 		return
 	}
+	if c.typ.Column == disk.TypeTime && l.Value.Kind == values.String && len(l.Value.Bytes()) == 0 && s.Personality.RejectsInvalidValues() {
+		return // it is stored as midnight, but does not equal midnight
+	}
 	if l.typ.Fraction > 0 && c.Definition.Type != disk.TypeTime2 {
 		return
 	}

@@ -59,7 +59,10 @@ func (t *timeOfString) Eval(ctx *Context) values.Value {
 	if v.IsNull() {
 		return v
 	}
-	m, _, _ := v.ToFractionalTime()
+	m, flaw, ok := v.ToFractionalTime()
+	if (!ok || flaw != values.TimeOK) && ctx.isNoTime(&v, &m) {
+		m.Hour = 839 // no TIME equals it
+	}
 	if t.typ.Fraction > 0 || ctx.Session.Personality.RoundsFractions() {
 		return values.OfTime(&m).WithFraction(disk.FractionMax)
 	}

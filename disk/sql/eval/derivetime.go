@@ -10,7 +10,7 @@ import (
 
 // IsBoundString reports whether an expression is a ? that holds a string, and takes its type from its context.
 func IsBoundString(s *Session, e Expression) bool {
-	return s.Personality.DerivesParameterTypes() && !s.LiteralsAreParameters && stringParameter(e) != nil
+	return TakesTypeFromContext(s, e) && boundValue(e).Kind == values.String
 }
 
 // DeriveTime makes a string parameter a TIME if it is compared with one, so that '9:00' equals 09:00:00.
@@ -19,7 +19,7 @@ func DeriveTime(s *Session, e *Expression, other Expression) {
 		return
 	}
 	s.PlanTimeValues++
-	if m, flaw, ok := stringParameter(*e).ToFractionalTime(); ok && flaw == values.TimeOK {
+	if m, flaw, ok := boundValue(*e).ToFractionalTime(); ok && flaw == values.TimeOK {
 		*e = NewLiteral(values.OfFractional(values.Time, m, disk.FractionMax), values.TemporalType(disk.TypeTime, disk.FractionMax, false))
 	}
 }

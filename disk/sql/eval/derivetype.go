@@ -1,86 +1,125 @@
 package eval
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// DeriveParameters converts the string parameters among the operands of arithmetic, or among the possible results of a
-// function such as COALESCE, if the other operands are all numbers or all dates. Many drivers send every value as a
-// string, and `amount - ?` must not be computed in floating point. A string that is no such value stays a string.
-func DeriveParameters(s *Session, operands ...*Expression) {
-	if !s.Personality.DerivesParameterTypes() || s.LiteralsAreParameters {
-		return
-	}
-	numbers, dates := false, false
-	for _, e := range operands {
-		switch t := (*e).Type(); {
-		case stringParameter(*e) != nil, t.Column == disk.TypeNull:
-		case t.HasDate():
-			dates = true
-		case t.Class() == values.ClassString:
-			return
-		default:
-			numbers = true
-		}
-	}
-	for _, e := range operands {
-		switch v := stringParameter(*e); {
-		case v == nil || numbers == dates:
-		case numbers:
-			deriveNumber(s, e, v)
-		default:
-			deriveDate(s, e, v)
-		}
-	}
+// In MySQL 8, a ? takes its type from its context. Many drivers send every value as a string, and `amount - ?` must not be
+// computed in floating point, nor `GREATEST(time, ?)` on text. A value that does not suit the context keeps its own type.
+
+// TakesTypeFromContext reports whether an expression is such a parameter.
+func TakesTypeFromContext(s *Session, e Expression) bool {
+	return s.Personality.DerivesParameterTypes() && !s.LiteralsAreParameters && boundValue(e) != nil
 }
 
-// stringParameter returns the value of a parameter that is a string, and nil for any other expression.
-func stringParameter(e Expression) *values.Value {
+// boundValue returns the value of a parameter, and nil for any other expression.
+func boundValue(e Expression) *values.Value {
 	switch e := e.(type) {
 	case *Parameter:
-		if e.value != nil && e.value.Kind == values.String {
-			return e.value
-		}
+		return e.value
 	case *Literal:
-		if e.IsParameter && e.Value.Kind == values.String {
+		if e.IsParameter {
 			return &e.Value
 		}
 	}
 	return nil
 }
 
-func deriveNumber(s *Session, e *Expression, v *values.Value) {
-	t := NumberType(disk.TypeLongLong, IntDigits, 0, false)
-	if p, ok := (*e).(*Parameter); ok {
-		if _, whole := values.ParseCanonicalInteger(v); whole { // the plan cache tells such strings from others
-			*e = &Parameter{Index: p.Index, typ: t, value: v, asInteger: true}
-			return
+// DeriveParameters gives the parameters among the operands of arithmetic, or among the possible results of a function such
+// as COALESCE, the common type of the other operands.
+func DeriveParameters(s *Session, operands ...*Expression) {
+	if !slices.ContainsFunc(operands, func(e *Expression) bool { return TakesTypeFromContext(s, *e) }) {
+		return
+	}
+	context := disk.TypeNull
+	for _, e := range operands {
+		if t := (*e).Type(); boundValue(*e) != nil {
+			continue
+		} else if t.Class() == values.ClassString {
+			context = MergeTypes(context, t.Column)
+		} else {
+			context = MergeTypes(context, ClassType(t.Class(), 0))
 		}
 	}
-	s.PlanTimeValues++
-	d, end, cut := values.ParseDecimal(v.Bytes())
-	if end == 0 || cut || !values.IsNumeric(v.Bytes()) || d.Scale > values.ScaleMax || int(d.IntDigits)+int(d.Scale) > values.PrecisionMax {
-		return
+	for _, e := range operands {
+		DeriveParameter(s, e, context)
 	}
-	if n, unsigned, lost := d.ToInteger(); d.Scale == 0 && !lost {
-		t.Unsigned = unsigned
-		*e = NewLiteral(values.OfInteger(n, unsigned), t)
-		return
-	}
-	t.Column = disk.TypeDecimal
-	t.SetPrecision(max(int(d.IntDigits), 1)+int(d.Scale), d.Scale)
-	*e = NewLiteral(values.OfDecimal(&d), t)
 }
 
-func deriveDate(s *Session, e *Expression, v *values.Value) {
-	s.PlanTimeValues++
-	local := v.ResolveOffset(s.Zone)
-	switch m, kind, flaw := local.ToFractionalDateTime(values.AllowZeroParts | s.dateMode()); {
-	case flaw != values.TimeOK:
-	case kind == values.Date:
-		*e = NewLiteral(values.OfDate(&m), values.TemporalType(disk.TypeDate, 0, false))
-	case kind == values.DateTime:
-		*e = NewLiteral(values.OfFractional(kind, m, disk.FractionMax), values.TemporalType(disk.TypeDateTime, disk.FractionMax, false))
+// DeriveParameter converts a parameter for a context that expects the given type. It ignores other expressions.
+func DeriveParameter(s *Session, e *Expression, context disk.Type) {
+	if !TakesTypeFromContext(s, *e) {
+		return
 	}
+	switch context {
+	case disk.TypeLongLong, disk.TypeDecimal, disk.TypeDouble:
+		deriveNumber(s, e, context == disk.TypeDecimal)
+	case disk.TypeDate, disk.TypeTime, disk.TypeDateTime:
+		deriveTemporal(s, e, context)
+	case disk.TypeTimestamp:
+		deriveTemporal(s, e, disk.TypeDateTime)
+	}
+}
+
+func deriveNumber(s *Session, e *Expression, asDecimal bool) {
+	given := boundValue(*e)
+	v, ok := exactNumber(given)
+	if !ok {
+		if given.Kind == values.String { // the next one may be a number
+			s.PlanTimeValues++
+		}
+		return
+	}
+	t := NumberType(disk.TypeLongLong, IntDigits, 0, v.IsNull())
+	if t.Unsigned = v.Kind == values.Uint && !asDecimal; asDecimal || v.Kind == values.DecimalKind {
+		d := v.Decimal()
+		t.Column, t.VariableScale = disk.TypeDecimal, true
+		t.SetPrecision(values.PrecisionMax, min(values.ScaleMax, values.PrecisionMax-d.IntDigits))
+	}
+	_, whole := values.ParseCanonicalInteger(given) // the plan cache tells such strings from others
+	if p, ok := (*e).(*Parameter); ok && (whole || given.Kind != values.String) {
+		*e = &Parameter{Index: p.Index, typ: t, value: given, asInteger: whole}
+		return
+	}
+	s.PlanTimeValues++
+	*e = &Literal{Value: v, typ: t, IsParameter: true}
+}
+
+// exactNumber converts a value to NULL, an integer or a DECIMAL, if it is one or is the text of one.
+func exactNumber(v *values.Value) (_ values.Value, ok bool) {
+	if v.Kind != values.String && v.Kind != values.DecimalKind {
+		return *v, v.Kind <= values.Uint
+	}
+	text := v.Text(nil)
+	d, end, cut := values.ParseDecimal(text)
+	if end == 0 || cut || !values.IsNumeric(text) || d.Scale > values.ScaleMax || int(d.IntDigits)+int(d.Scale) > values.PrecisionMax {
+		return *v, false
+	}
+	if n, unsigned, lost := d.ToInteger(); d.Scale == 0 && !lost && v.Kind == values.String {
+		return values.OfInteger(n, unsigned), true
+	}
+	return values.OfDecimal(&d), true
+}
+
+// deriveTemporal never drops the date or the time of a value.
+func deriveTemporal(s *Session, e *Expression, column disk.Type) {
+	s.PlanTimeValues++
+	v := boundValue(*e).ResolveOffset(s.Zone)
+	_, kind, flaw := v.ToFractionalDateTime(values.AllowZeroParts | s.dateMode())
+	switch {
+	case v.IsNull():
+	case column == disk.TypeTime:
+		if _, kind, flaw = v.ToTime(); kind != values.Time || flaw != values.TimeOK {
+			return
+		}
+	case kind == values.DateTime:
+		column = disk.TypeDateTime
+	case kind != values.Date || flaw != values.TimeOK:
+		return
+	}
+	t, ctx := values.TemporalType(column, disk.FractionMax, v.IsNull()), Context{Session: s}
+	*e = NewLiteral(ctx.ToTemporal(v, &t), t)
 }

@@ -152,6 +152,11 @@ func parsesAsSigned(e Expression) bool {
 
 // ToInteger converts a value of e as EvalInteger does.
 func (ctx *Context) ToInteger(v *values.Value, e Expression) (n uint64, unsigned bool) {
+	if r, ok := e.(*AggregateRef); ok && r.IsAverage && ctx.Session.Personality.HasRevisedFunctions() {
+		if even, _ := values.DoubleToInt(v.Double()); -1<<52 < even && even < 1<<52 { // AVG rounds as a DOUBLE does
+			return uint64(even), false
+		}
+	}
 	n, unsigned, lost := v.ToInteger()
 	if v.Kind == values.DecimalKind && unsigned && !e.Type().Unsigned {
 		n, unsigned, lost = 1<<63-1, false, true

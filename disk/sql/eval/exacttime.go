@@ -2,6 +2,7 @@ package eval
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -51,6 +52,10 @@ func (ctx *Context) ToTemporal(v values.Value, t *values.Type) values.Value {
 		return v
 	case v.Kind == values.Date && kind == values.DateTime:
 		return values.OfFractional(kind, v.AsTemporal(), t.Fraction)
+	case v.Kind == values.DateTime && kind == values.Date: // sql_mode does not apply to a stored zero date
+		m := v.AsTemporal()
+		m = m.DateOnly()
+		return values.OfDate(&m)
 	case kind != values.Date:
 		return ctx.ToFractional(&v, kind, t.Fraction)
 	}
@@ -119,7 +124,7 @@ func (ctx *Context) temporalOperand(v *values.Value) values.Value {
 
 // isNoTime reports whether a flawed conversion to a time gives NULL: that of a number, or of a text without any time.
 func (ctx *Context) isNoTime(v *values.Value, m *values.Temporal) bool {
-	return ctx.Session.Personality.RoundsFractions() && (v.Kind != values.String || !m.HasTime() && !bytes.ContainsRune(v.Bytes(), '0'))
+	return ctx.Session.Personality.RoundsFractions() && (v.Kind != values.String || !m.HasTime() && !bytes.HasPrefix(bytes.TrimLeft(v.Bytes(), " \t-.:"), []byte("0")))
 }
 
 // timeOfToday is a TIME that is compared with a date. The conversion is explicit, so that no index is searched for a
@@ -141,4 +146,44 @@ func (t timeOfToday) Print(b *strings.Builder) { Print(b, t.Expression) }
 
 func (t timeOfToday) Eval(ctx *Context) values.Value {
 	return ctx.ToTemporal(values.RestoreTemporal(t.Expression.Eval(ctx), t.Expression.Type()), &exactDateTime)
+}
+
+// dateOfText is a string of a row that is compared with a date. An invalid one counts as the zero date. Beside a DATE of a
+// row, its time does not count.
+type dateOfText struct {
+	Expression
+	typ values.Type
+}
+
+func readAsDate(text *Expression, date Expression) {
+	if !date.Type().HasDate() || !(*text).Type().Column.IsString() || !isOfRow(*text) {
+		return
+	}
+	column := disk.TypeDateTime
+	if date.Type().Column == disk.TypeDate && isOfRow(date) {
+		column = disk.TypeDate
+	}
+	*text = &dateOfText{*text, values.TemporalType(column, disk.FractionMax, true)}
+}
+
+// isOfRow reports whether an expression is a column, or is computed from one.
+func isOfRow(e Expression) bool {
+	_, column := e.(*Column)
+	return column || slices.ContainsFunc(Operands(e), isOfRow)
+}
+
+func (d *dateOfText) Operands() []Expression                        { return []Expression{d.Expression} }
+func (d *dateOfText) NullDependencies() (from, others []Expression) { return nil, d.Operands() }
+func (d *dateOfText) Type() *values.Type                            { return &d.typ }
+func (d *dateOfText) Print(b *strings.Builder)                      { Print(b, d.Expression) }
+
+func (d *dateOfText) Eval(ctx *Context) values.Value {
+	v := d.Expression.Eval(ctx)
+	if v.IsNull() {
+		return v
+	}
+	if v = ctx.ToTemporal(v, &d.typ); v.IsNull() {
+		return values.OfFractional(d.typ.TemporalKind(), values.Temporal{}, d.typ.Fraction)
+	}
+	return v
 }

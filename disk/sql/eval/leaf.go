@@ -172,6 +172,7 @@ func (v *Variable) Eval(ctx *Context) values.Value { return ctx.Variables[v.Numb
 // AggregateRef reads the result of an aggregate for the group being output.
 type AggregateRef struct {
 	Number      int
+	IsAverage   bool
 	InTempTable bool // functions then treat it as a column
 	typ         *values.Type
 	of          Printer
@@ -179,7 +180,7 @@ type AggregateRef struct {
 
 // NewAggregateRef returns an expression that reads Context.Aggregates[number]. The Printer formats it in error
 // messages.
-func NewAggregateRef(number int, t *values.Type, of Printer) Expression {
+func NewAggregateRef(number int, t *values.Type, of Printer) *AggregateRef {
 	return &AggregateRef{Number: number, typ: t, of: of}
 }
 

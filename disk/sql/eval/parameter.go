@@ -92,7 +92,7 @@ func modeIgnoresValue(e Expression, constant *values.Type) bool {
 	return !column || !c.Definition.Type.IsInteger() || c.Definition.Type != disk.TypeYear && class == values.ClassInt
 }
 
-// IsBound reports whether an expression is a parameter, or the string or DOUBLE that has replaced one.
+// IsBound reports whether an expression is a parameter, or the literal that has replaced one.
 func IsBound(e Expression) bool {
 	l, literal := e.(*Literal)
 	_, parameter := e.(*Parameter)

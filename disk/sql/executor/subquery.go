@@ -64,10 +64,10 @@ func (s *subquery) isGrouped() bool { return s.query.Union != nil || s.query.Sel
 
 func (s *subquery) HasTables() bool { return len(s.query.Selects[0].Tables) > 0 }
 
-// Constant returns the non-NULL literal that the subquery selects for each row of a table, or nil.
+// Constant returns the non-NULL literal that the subquery selects for each row, or nil.
 func (s *subquery) Constant() *eval.Literal {
 	q := s.query.Selects[0]
-	if s.query.Union != nil || len(q.Tables) == 0 || q.Grouped || len(q.Items) != 1 {
+	if s.query.Union != nil || len(q.Tables) == 0 && !s.query.Standard || q.Grouped || len(q.Items) != 1 {
 		return nil
 	}
 	if l, ok := q.Items[0].Expr.(*eval.Literal); ok && !l.Value.IsNull() {

@@ -289,7 +289,9 @@ func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 		a.typ.Length = uint32(eval.DoubleWidth(a.typ.Decimals))
 		a.typ.Float32 = t.Float32 && s.Personality.HasRevisedFunctions()
 	case values.ClassInt:
-		a.typ.Length = intLength
+		if a.typ.Length = intLength; s.Personality.HasRevisedFunctions() {
+			a.typ.Length, a.typ.Digits = t.Length, t.Digits
+		}
 	case values.ClassString:
 		a.typ.Length, a.typ.LengthInBytes = uint32(t.ByteLength()), true
 		if t.Column == disk.TypeNull {

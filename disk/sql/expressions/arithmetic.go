@@ -196,7 +196,9 @@ func (a *Arithmetic) evalDecimal(ctx *eval.Context) values.Value {
 	case ast.OpSubtract:
 		x, lost = x.Subtract(&y)
 	case ast.OpMultiply:
-		x, lost = x.Multiply(&y)
+		if x, lost = x.Multiply(&y); x.IsZero() && ctx.Session.Personality.HasRevisedFunctions() { // it has no decimals
+			x = values.Decimal{}
+		}
 	case ast.OpDivide:
 		if y.IsZero() {
 			return ctx.DivisionByZero()

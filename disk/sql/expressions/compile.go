@@ -65,6 +65,8 @@ type compiler struct {
 	inCondition     bool // a condition is being compiled
 	castsToFraction bool // the operand of a CAST to a fractional time is being compiled
 	binds           bool // parameters are replaced by their values
+
+	contexts map[*ast.Parameter]disk.Type // see compileOperands
 }
 
 // setCaching turns the caching of constant parts on or off, until the returned function is called.
@@ -134,7 +136,11 @@ func (c *compiler) compile(e ast.Expr) (eval.Expression, error) {
 	case *ast.Column:
 		return c.scope.Column(e)
 	case *ast.Parameter:
-		return c.compileParameter(e)
+		x, err := c.compileParameter(e)
+		if context, ok := c.contexts[e]; ok {
+			eval.DeriveParameter(c.session, &x, context)
+		}
+		return x, err
 	case *ast.SystemVariable:
 		return c.scope.SystemVariable(e)
 	case *ast.UserVariable:
@@ -373,7 +379,7 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 		}
 		return functions.NewByName(c.session, "date_format", args...)
 	}
-	if TypeDependsOnValue(e) {
+	if TypeDependsOnValue(e) && !c.session.Personality.HasRevisedFunctions() {
 		args[1] = eval.BindVariables(c.session, args[1])
 	}
 	if e.Name == "datediff" && c.session.CachesConstants && len(args) == 2 && eval.IsConstant(args[0]) != eval.IsConstant(args[1]) { // each argument is converted to days separately
@@ -476,11 +482,7 @@ func (c *compiler) compileBinary(e *ast.Binary) (eval.Expression, error) {
 		return c.compileChain(e)
 	}
 	late := len(c.session.DeferredWarnings)
-	x, err := c.compile(e.X)
-	if err != nil {
-		return nil, err
-	}
-	y, err := c.compile(e.Y)
+	x, y, err := c.compileOperands(e)
 	if err != nil {
 		return nil, err
 	}

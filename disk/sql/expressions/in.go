@@ -35,7 +35,9 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 	}
 	for i := range list {
 		eval.DeriveTime(s, &x, list[i])
-		eval.DeriveTime(s, &list[i], x)
+		if eval.DeriveTime(s, &list[i], x); !eval.IsInvariant(list[i]) {
+			list[i] = asTimeBeside(s, list[i], x)
+		}
 	}
 	in := &In{X: x, List: list, Not: not, typ: eval.ConditionType(append([]eval.Expression{x}, list...)...)}
 	if err := in.aggregateCollations(s, " IN "); err != nil {
@@ -99,11 +101,20 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 	return in, nil
 }
 
+// asTimeBeside converts a string among which a TIME is sought.
+func asTimeBeside(s *eval.Session, e, sought eval.Expression) eval.Expression {
+	if sought.Type().Column == disk.TypeTime && eval.ColumnCount(e) == 1 && e.Type().Column.IsString() && s.Personality.RoundsFractions() {
+		return eval.NewTimeOfString(e, sought.Type())
+	}
+	return e
+}
+
 // newWhen compiles a WHEN clause of CASE x, which compares dates as strings.
 func newWhen(s *eval.Session, x, y eval.Expression) (*In, error) {
 	if l, ok := y.(*eval.Literal); ok && l.Value.Kind == values.String && x.Type().Class() != values.ClassString {
 		y = &eval.Cached{X: y} // it is converted to a number for each row
 	}
+	y = asTimeBeside(s, y, x)
 	in := &In{X: x, List: []eval.Expression{y}, typ: eval.ConditionType(x, y), sameMode: true}
 	if err := in.aggregateCollations(s, "case"); err != nil {
 		return nil, err
@@ -340,7 +351,7 @@ func newRowIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bo
 	for i := range in.x.Items {
 		times := s.Personality.HasRevisedFunctions() && in.x.Items[i].Type().Column == disk.TypeTime
 		for _, row := range in.list {
-			if times {
+			if times && row.Items[i].Type().Column != disk.TypeTime {
 				row.Items[i] = eval.NewTimeOfString(row.Items[i], in.x.Items[i].Type())
 			}
 			eval.CacheConstant(s, &row.Items[i])

@@ -47,6 +47,63 @@ func (c *compiler) compileParameter(e *ast.Parameter) (eval.Expression, error) {
 		return l, nil
 	}
 	l := eval.NewLiteral(bound, t)
-	l.IsParameter = bound.Kind == values.Double && !c.session.LiteralsAreParameters // see window.evalOffset
+	l.IsParameter = !c.session.LiteralsAreParameters
 	return l, nil
+}
+
+// compileOperands compiles the operands of a binary operator. In arithmetic such as `amount + IF(x, ?, ?)`, the parameters
+// take the type of the left operand.
+func (c *compiler) compileOperands(e *ast.Binary) (x, y eval.Expression, err error) {
+	if x, err = c.compile(e.X); err != nil {
+		return nil, nil, err
+	}
+	if _, direct := e.Y.(*ast.Parameter); !direct && arithmeticNames[e.Op] != "" && !eval.IsBound(x) {
+		for _, p := range untypedResults(e.Y) {
+			if c.contexts == nil {
+				c.contexts = map[*ast.Parameter]disk.Type{}
+			}
+			c.contexts[p] = eval.ClassType(x.Type().Class(), 0)
+		}
+	}
+	y, err = c.compile(e.Y)
+	return x, y, err
+}
+
+// untypedResults returns the parameters that determine the type of an expression, or nil if anything else does.
+func untypedResults(e ast.Expr) (all []*ast.Parameter) {
+	var results []ast.Expr
+	switch e := e.(type) {
+	case *ast.Parameter:
+		return []*ast.Parameter{e}
+	case *ast.Unary:
+		if e.Op == ast.OpNegate {
+			return untypedResults(e.X)
+		}
+	case *ast.Binary:
+		if arithmeticNames[e.Op] != "" {
+			results = []ast.Expr{e.X, e.Y}
+		}
+	case *ast.Case:
+		for _, w := range e.Whens {
+			results = append(results, w.Then)
+		}
+		if e.Else != nil {
+			results = append(results, e.Else)
+		}
+	case *ast.Call:
+		switch e.Name {
+		case "abs", "coalesce", "greatest", "ifnull", "least":
+			results = e.Args
+		case "if":
+			results = e.Args[min(1, len(e.Args)):]
+		}
+	}
+	for _, result := range results {
+		more := untypedResults(result)
+		if more == nil {
+			return nil
+		}
+		all = append(all, more...)
+	}
+	return all
 }

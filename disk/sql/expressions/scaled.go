@@ -83,7 +83,9 @@ func (a *Arithmetic) evalScaled(ctx *eval.Context) (n int64, scale int, ok bool)
 		return 0, 0, false
 	}
 	if a.Op == ast.OpMultiply {
-		n, ok = multiplyScaled(x, y)
+		if n, ok = multiplyScaled(x, y); n == 0 && ctx.Session.Personality.HasRevisedFunctions() {
+			return 0, 0, ok
+		}
 		return n, xScale + yScale, ok && xScale+yScale <= values.ScaledMax
 	}
 	scale = max(xScale, yScale)

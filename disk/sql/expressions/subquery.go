@@ -43,7 +43,7 @@ func newScalarSubquery(s *eval.Session, q eval.Subquery) *SubqueryExpr {
 	query := &SubqueryExpr{Subquery: q, typ: *types[0]}
 	query.typ.Nullable, query.typ.Float32, query.typ.Zerofill = true, query.typ.Float32 && s.Personality.HasRevisedFunctions(), false
 	if p, ok := q.(eval.PlannedSubquery); ok && p.HasTables() && s.Personality.HasRevisedFunctions() {
-		query.typ.Boolean = false
+		query.typ.Boolean, query.typ.VariableScale = false, query.typ.VariableScale && query.typ.Class() != values.ClassDecimal
 	}
 	if query.typ.Name != "" && s.Personality.IgnoresDisplayWidths() { // it selects a column
 		query.typ.WidenInteger()
@@ -96,6 +96,9 @@ func newQuantified(s *eval.Session, op ast.Op, all, not bool, x eval.Expression,
 		query.cells = &eval.Row{Items: cells}
 	} else {
 		query.useConstantItem()
+		if _, column := x.(*eval.Column); column && eval.IsConstant(query.cells) {
+			query.cells = asTimeBeside(s, query.cells, x)
+		}
 	}
 	name := comparisonNames[op]
 	if opposite, ok := negatedInequalities[op]; ok && all {

@@ -109,6 +109,9 @@ func (c *Call) SharedInSubquery() bool {
 func (c *Call) Eval(ctx *eval.Context) values.Value {
 	v := c.run(c, ctx)
 	if c.isExactTime {
+		if c.typ.Fraction > 0 && v.Kind == c.typ.TemporalKind() && c.name != "cast" { // the time of a quotient keeps its hidden digits
+			return v.WithFraction(c.typ.Fraction)
+		}
 		return ctx.ToTemporal(v, &c.typ)
 	}
 	if c.typ.Fraction > 0 && v.Fraction() != c.typ.Fraction {

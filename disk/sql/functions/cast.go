@@ -126,6 +126,8 @@ func castUnsigned(c *Call, ctx *eval.Context) values.Value {
 		}
 		if lost {
 			ctx.Warn(errno.TruncatedWrongValue, "DECIMAL", "")
+		} else if int64(n) > 0 { // an AVG may round differently
+			n, _ = ctx.ToInteger(&v, c.Args[0])
 		}
 		return values.OfUint(n)
 	case values.Double:

@@ -17,7 +17,7 @@ func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
 			types = append(types, e.Type())
 		}
 	}
-	if len(types) == 0 || c.mergeTemporals(types) {
+	if c.typ.Boolean = false; len(types) == 0 || c.mergeTemporals(types) {
 		return
 	}
 	whole, signed, unsigned := 0, false, false
@@ -56,6 +56,14 @@ func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
 		if c.typ.ResetClass(); whole > c.typ.Precision() {
 			c.typ.SetPrecision(whole, 0)
 		}
+	}
+}
+
+// reviseNullIf keeps the type of a FLOAT or a BIT.
+func (c *Call) reviseNullIf() {
+	c.typ.Boolean = false
+	if t := c.argType(0); t.Float32 || t.Column == disk.TypeBit {
+		c.typ.Column, c.typ.Float32 = t.Column, t.Float32
 	}
 }
 

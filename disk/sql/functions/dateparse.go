@@ -249,7 +249,7 @@ func strToDate(c *Call, ctx *eval.Context) values.Value {
 		return values.Value{}
 	}
 	p := dateParser{text: text, week: -1, weekYear: -1}
-	if !p.parse(format) || !p.finish() || p.lacksDatePart(ctx.Session) && c.typ.Column != disk.TypeTime {
+	if !p.parse(format) || !p.finish() || (p.lacksDatePart(ctx.Session) || c.isExactTime && !p.m.Valid(anyDate|ctx.Session.StoreOptions().DateMode)) && c.typ.Column != disk.TypeTime {
 		ctx.Warn(errno.WrongValueForType, "datetime", text, "str_to_date")
 		return values.Value{}
 	}

@@ -47,7 +47,9 @@ func (c *Call) reviseTemporal(s *eval.Session) {
 		c.reviseInterval(s)
 	case "str_to_date":
 		n := uint8(disk.FractionMax)
-		if format, known := eval.ConstantNonNull(s, c.Args[1]); known && !bytes.Contains(format.Bytes(), []byte("%f")) {
+		if format, known := eval.ConstantNonNull(s, c.Args[1]); isBoundLate(s, c.Args[1]) {
+			c.typ.Column = disk.TypeDateTime
+		} else if known && !bytes.Contains(format.Bytes(), []byte("%f")) {
 			n = 0
 		}
 		c.setTemporalType(c.typ.Column, n)
@@ -71,12 +73,18 @@ func numericDecimals(t *values.Type) uint8 {
 	return t.Decimals
 }
 
-func firstArgument(c *Call, ctx *eval.Context) values.Value { return ctx.EvalForParsing(c.Args[0]) }
+func firstArgument(c *Call, ctx *eval.Context) values.Value {
+	v := ctx.EvalForParsing(c.Args[0])
+	if c.argType(0).Column == disk.TypeTimestamp && c.typ.HasDate() && ctx.Session.Mode&eval.ModeNoZeroDate != 0 && v.AsTemporal() == (values.Temporal{}) {
+		return values.Value{} // unlike a zero DATETIME
+	}
+	return v
+}
 
 // reviseInterval sets the type of x + INTERVAL.
 func (c *Call) reviseInterval(s *eval.Session) {
 	x, parts := c.argType(0), unitParts[c.Unit]
-	hasTime := unitMicros[c.Unit] > 0 || parts != nil && c.Unit != ast.UnitYearMonth
+	hasTime := unitHasTime(c.Unit)
 	hasDate := !hasTime || parts != nil && parts[0] == microsPerDay && c.Unit != ast.UnitDayMicrosecond
 	digits := x.Fraction
 	switch {

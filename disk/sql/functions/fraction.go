@@ -126,7 +126,7 @@ func (c *Call) setSecondsType(digits uint8) {
 // fractionalTime implements SEC_TO_TIME and MAKETIME for a result with fractional digits.
 func fractionalTime(c *Call, ctx *eval.Context) values.Value {
 	const hoursMax = 1 << 20 // beyond the range of TIME, but safe from overflow
-	micros, ok := evalMicros(ctx, c.Args[len(c.Args)-1])
+	micros, ok := c.evalMicros(ctx, c.Args[len(c.Args)-1])
 	if len(c.Args) == 3 {
 		hour, has := c.evalCount(ctx, 0)
 		hour = min(max(hour, -hoursMax), hoursMax)
@@ -152,6 +152,9 @@ func resultColumn(hasDate bool) disk.Type {
 // fractionOf returns the fractional digits that an argument has when it is read as a time.
 func fractionOf(s *eval.Session, e eval.Expression) uint8 {
 	t := e.Type()
+	if eval.TakesTypeFromContext(s, e) || t.Column.IsString() && isBoundLate(s, e) {
+		return disk.FractionMax
+	}
 	if t.IsTemporal() || t.WholeSeconds || t.Merged && t.Class() == values.ClassString && t.Coercibility == values.CoercibilityNumeric { // the last case is a function such as IF that chooses among dates
 		return t.Fraction
 	}
@@ -217,6 +220,8 @@ func AsNumber(s *eval.Session, e eval.Expression) eval.Expression {
 	digits := len("YYYYMMDDhhmmss")
 	if !t.HasDate() {
 		digits = len("hhhmmss")
+	} else if t.Column == disk.TypeDate {
+		digits = len("YYYYMMDD")
 	}
 	c := &Call{builtin: &builtin{name: "cast", run: castDecimal}, Args: []eval.Expression{e}, state: digits + int(t.Fraction)}
 	c.typ = eval.NumberType(disk.TypeDecimal, 0, 0, t.Nullable)
@@ -240,9 +245,11 @@ func (c *Call) secondsResult(ctx *eval.Context, seconds int64, micros int) value
 }
 
 // evalMicros evaluates a number of seconds as microseconds.
-func evalMicros(ctx *eval.Context, e eval.Expression) (micros int64, ok bool) {
+func (c *Call) evalMicros(ctx *eval.Context, e eval.Expression) (micros int64, ok bool) {
 	d, ok := ctx.EvalDecimal(e)
-	d, _ = d.Multiply(&million)
+	if d, _ = d.Multiply(&million); c.Unit == ast.UnitSecond && ctx.Session.Personality.HasRevisedFunctions() {
+		d = d.Truncate(0)
+	}
 	n, unsigned, lost := d.ToInteger()
 	if (unsigned || lost) && ctx.Session.Personality.HasRevisedFunctions() { // beyond any date or time, and safe from overflow
 		if d.Negative {
@@ -254,11 +261,15 @@ func evalMicros(ctx *eval.Context, e eval.Expression) (micros int64, ok bool) {
 }
 
 func fromFractionalUnixtime(c *Call, ctx *eval.Context) values.Value {
-	micros, ok := evalMicros(ctx, c.Args[0])
+	micros, ok := c.evalMicros(ctx, c.Args[0])
 	if !ok || micros < 0 || micros/microsPerSecond > unixSecondsMax(ctx) {
 		return values.Value{}
 	}
-	return values.OfClock(time.UnixMicro(micros).In(ctx.Session.Zone), values.DateTime, c.typ.Fraction)
+	digits := c.typ.Fraction
+	if c.isExactTime {
+		digits = disk.FractionMax
+	}
+	return values.OfClock(time.UnixMicro(micros).In(ctx.Session.Zone), values.DateTime, digits)
 }
 
 // inheritIntervalFraction sets the type of x + INTERVAL if x is a TIME, or if x or the amount has fractional digits.
@@ -302,7 +313,7 @@ func (c *Call) evalAmount(ctx *eval.Context) (s intervalValue, ok bool) {
 	if c.Unit != ast.UnitSecond || c.typ.Fraction == 0 && (c.typ.IsTemporal() || !ctx.Session.Personality.RoundsFractions()) {
 		return evalInterval(ctx, c.Args[1], c.Unit)
 	}
-	micros, ok := evalMicros(ctx, c.Args[1])
+	micros, ok := c.evalMicros(ctx, c.Args[1])
 	return intervalValue{days: micros / microsPerDay, micros: micros % microsPerDay, hasTime: true}, ok
 }
 
@@ -329,22 +340,24 @@ func addIntervalToTime(c *Call, ctx *eval.Context) values.Value {
 }
 
 // evalAsMicros evaluates a date or duration argument as microseconds.
-func (c *Call) evalAsMicros(ctx *eval.Context, i int) (micros int64, hasDate, ok bool) {
+func (c *Call) evalAsMicros(ctx *eval.Context, i int) (micros int64, kind values.Kind, ok bool) {
+	if c.isExactTime && c.name == "timediff" && c.argType(i).Column != disk.TypeTime && (c.argType(0).HasDate() || c.argType(1).HasDate()) {
+		m, kind, ok := ctx.EvalDateKind(c.Args[i], anyDate)
+		return toMicros(&m, kind), kind, ok
+	}
 	v, kind := c.Args[i].Eval(ctx), values.Time
 	if _, found, _ := v.ToTime(); v.Kind == values.Date || found == values.DateTime {
-		kind = values.DateTime
-	} else if c.isExactTime && c.name == "timediff" && c.argType(1-i).Column == disk.TypeDate && v.IsDate() { // beside a DATE, a string is read as one
 		kind = values.DateTime
 	}
 	v = ctx.ToFractional(&v, kind, disk.FractionMax)
 	m := v.AsTemporal()
-	return toMicros(&m, kind), kind != values.Time, !v.IsNull()
+	return toMicros(&m, kind), kind, !v.IsNull()
 }
 
 func fractionalTimeDiff(c *Call, ctx *eval.Context) values.Value {
-	a, hasDate, ok := c.evalAsMicros(ctx, 0)
-	b, too, also := c.evalAsMicros(ctx, 1)
-	if !ok || !also || hasDate != too {
+	a, kind, ok := c.evalAsMicros(ctx, 0)
+	b, other, also := c.evalAsMicros(ctx, 1)
+	if !ok || !also || kind != other {
 		return values.Value{}
 	}
 	return timeFromMicros(ctx, a-b)
@@ -353,8 +366,8 @@ func fractionalTimeDiff(c *Call, ctx *eval.Context) values.Value {
 func addFractionalTime(c *Call, ctx *eval.Context, sign int64) values.Value {
 	x, kind := c.Args[0].Eval(ctx), c.typ.TemporalKind()
 	x = ctx.ToFractional(&x, kind, disk.FractionMax)
-	span, hasDate, ok := c.evalAsMicros(ctx, 1)
-	if x.IsNull() || !ok || hasDate {
+	span, spanKind, ok := c.evalAsMicros(ctx, 1)
+	if x.IsNull() || !ok || spanKind != values.Time {
 		return values.Value{}
 	}
 	m := x.AsTemporal()

@@ -42,6 +42,10 @@ var unitMicros = map[ast.Unit]int64{
 	ast.UnitMicrosecond: 1, ast.UnitSecond: microsPerSecond, ast.UnitMinute: 60 * microsPerSecond, ast.UnitHour: 3600 * microsPerSecond,
 }
 
+func unitHasTime(unit ast.Unit) bool {
+	return unitMicros[unit] > 0 || unitParts[unit] != nil && unit != ast.UnitYearMonth
+}
+
 // evalInterval evaluates the amount of an INTERVAL.
 func evalInterval(ctx *eval.Context, e eval.Expression, unit ast.Unit) (s intervalValue, ok bool) {
 	parts := unitParts[unit]
@@ -186,9 +190,7 @@ func (s *intervalValue) addTo(m *values.Temporal, sign int64) (ok bool) {
 
 // Interval compiles "x + INTERVAL amount unit".
 func Interval(s *eval.Session, x, amount eval.Expression, unit ast.Unit, subtract bool) (eval.Expression, error) {
-	if unitParts[unit] == nil {
-		deriveNumber(s, &amount)
-	}
+	deriveIntervalParameters(s, &x, &amount, unit)
 	c := &Call{builtin: &builtin{name: "date_add_interval", run: addInterval}, Args: []eval.Expression{x, amount}, Unit: unit, state: subtract}
 	c.typ = eval.NumberType(disk.TypeDateTime, dateTimeLength, values.NotFixedDecimals, true)
 	switch x.Type().Column {

@@ -3,6 +3,7 @@ package functions
 import (
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -33,10 +34,7 @@ func (c *Call) revise(s *eval.Session) error {
 			c.setRun(countBitsOfBytes)
 		}
 	case "nullif":
-		c.typ.Boolean = false
-		if c.argType(0).Float32 {
-			c.typ.Column, c.typ.Float32 = disk.TypeFloat, true
-		}
+		c.reviseNullIf()
 	case "log2":
 		c.setRun(logarithm(libm.Log2))
 	case "abs":
@@ -51,7 +49,14 @@ func (c *Call) revise(s *eval.Session) error {
 		} else {
 			c.setStringType(max(2*c.argLength(0)+2, len("NULL")), eval.DerivationOf(&c.typ))
 		}
-	case "to_days", "to_seconds", "datediff", "extract", "hour", "period_add", "period_diff": // the lengths of 5.5 are too short
+	case "to_days", "datediff":
+		c.setDigits(len("3652424"))
+	case "hour":
+		c.setDigits(len("838"))
+	case "extract":
+		largest := values.Temporal{Year: 9999, Month: 12, Day: 25, Hour: 838, Minute: 59, Second: 59, Micros: 999999}
+		c.setDigits(len(strconv.FormatInt(extractUnit(&largest, c.Unit, 0), 10)))
+	case "to_seconds", "period_add", "period_diff": // the lengths of 5.5 are too short
 		c.typ.Length, c.typ.Digits = eval.IntDigits, 0
 	case "unhex", "inet_aton":
 		c.warnOfNullResult()
@@ -63,12 +68,17 @@ func (c *Call) revise(s *eval.Session) error {
 	if t := &c.typ; t.Column == disk.TypeLongLong && !t.Unsigned && !t.Boolean && t.Digits == 0 && t.Length < eval.IntDigits && !c.PassesArgument() {
 		t.Digits = uint8(t.Length) // the lengths of 5.5 have no room for a sign, so a DECIMAL derived from one would lose a digit
 	}
-	c.warnAsNumber()
+	if c.warnAsNumber(); c.typ.Column.IsString() && c.typ.Class() == values.ClassString {
+		c.typ.Decimals = values.NotFixedDecimals
+	}
 	if t := &c.typ; t.LengthInBytes && t.ByteLength() > math.MaxUint16 && t.CharLength() <= math.MaxUint16 { // a temporary table must not use TEXT
 		c.setStringType(math.MaxUint16+1, eval.DerivationOf(t))
 	}
 	return nil
 }
+
+// setDigits sets the precision of an integer result. It decides whether FLOOR(x / 7) is an integer or a DECIMAL.
+func (c *Call) setDigits(n int) { c.typ.Length, c.typ.Digits = uint32(n+1), uint8(n) }
 
 // IsRemoved reports whether a built-in function of MySQL 5.5 is missing from the personality's release. It still works
 // here, but must not silently hide a stored function of that name.
@@ -114,6 +124,8 @@ func (c *Call) reviseRounding() {
 		digits := t.Precision() - int(t.Decimals) + 1
 		if c.typ.Column = disk.TypeLongLong; digits >= len("9223372036854775807") {
 			c.typ.Column = disk.TypeDecimal
+		} else {
+			digits = eval.IntDigits - 1
 		}
 		c.typ.SetPrecision(min(digits, values.PrecisionMax), 0)
 	case c.typ.Column == disk.TypeDouble:
@@ -138,21 +150,11 @@ func (c *Call) reviseArguments(s *eval.Session) (err error) {
 		c.Args = []eval.Expression{part}
 		return err
 	}
-	switch c.name {
+	switch c.deriveParameters(s); c.name {
 	case "if":
 		UnifyResults(s, c.Args, 1, 1)
 	case "ifnull", "coalesce", "greatest", "least":
 		UnifyResults(s, c.Args, 0, 1)
-	case "round", "truncate":
-		for i := range c.Args {
-			deriveNumber(s, &c.Args[i])
-		}
-	case "hour", "minute", "second", "microsecond", "time", "time_to_sec", "timediff":
-		for i, e := range c.Args {
-			if eval.IsBoundString(s, e) || c.name == "timediff" && c.argType(1-i).HasDate() && e.Type().Column.IsString() {
-				c.Args[i] = eval.WithoutISOSeparator(e)
-			}
-		}
 	case "json_array", "json_object", "json_set", "json_insert", "json_replace", "json_array_append", "json_array_insert":
 		for i := range c.Args {
 			if c.name == "json_array" || i > 0 && (len(c.Args)-i)%2 == 1 {
@@ -181,14 +183,6 @@ func (c *Call) reviseArguments(s *eval.Session) (err error) {
 		}
 	}
 	return nil
-}
-
-// deriveNumber makes a string parameter an exact number.
-func deriveNumber(s *eval.Session, e *eval.Expression) {
-	if eval.IsBoundString(s, *e) {
-		exact := eval.Expression(eval.NewLiteral(values.OfInt(0), eval.Boolean))
-		eval.DeriveParameters(s, e, &exact)
-	}
 }
 
 // warnOfNullResult makes the function warn when it cannot convert its string argument.

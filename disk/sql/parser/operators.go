@@ -197,7 +197,7 @@ func (p *parser) parsePredicate() ast.Expr {
 		l := &ast.Like{X: x, Not: not, Pattern: p.parseConcat()}
 		if p.Accept(lexer.Escape) {
 			l.Escape = p.parseConcat()
-		} else if p.storedView { // a stored view ignores the session's NO_BACKSLASH_ESCAPES
+		} else if p.storedView && !p.personality.HasRevisedFunctions() { // a view of 5.5 ignores the session's NO_BACKSLASH_ESCAPES
 			l.Escape = &ast.Literal{Kind: ast.LiteralString, Charset: "latin1", Text: []byte{'\\'}}
 		}
 		return l

@@ -331,6 +331,9 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 	if err := s.checkFullGroupBy(sel); err != nil {
 		return nil, nil, err
 	}
+	if p.Session.Personality.RoundsGroupedQuotients() {
+		sel.roundStoredValues()
+	}
 	if len(s.baseTables) > joinTablesMax {
 		return nil, nil, errno.New(errno.TooManyTables, joinTablesMax)
 	}

@@ -11,10 +11,16 @@ import (
 // A quotient has more decimals than its type shows. MySQL 8 merges every simple derived table, so `ratio * 100` in the
 // outer query still sees them. Panda merges by cost, and therefore gives such a column room for the hidden decimals.
 
+// isPlainJoin reports whether MySQL 8 would merge a derived table.
+func (q *Query) isPlainJoin() bool {
+	s := q.Selects[0]
+	return q.Union == nil && len(s.Tables) > 0 && !s.Grouped && s.Windows == nil && !s.Distinct && s.Limit == nil && len(s.Having) == 0
+}
+
 // widenQuotients is called for a derived table before anything refers to its columns.
 func (t *Table) widenQuotients() {
 	q, s := t.Derived, t.Derived.Selects[0]
-	if q.Union != nil || len(s.Tables) == 0 || s.Grouped || s.Windows != nil || s.Distinct || s.Limit != nil || len(s.Having) > 0 {
+	if !q.isPlainJoin() {
 		return
 	}
 	for i := range q.Columns {

@@ -79,6 +79,11 @@ func recursiveTableDefinition(anchor *Query, name string) *disk.Table {
 	t := anchor.tempTableDefinition(name)
 	for i := range t.Columns {
 		c := &t.Columns[i]
+		if plain := *anchor.Columns[i].Type; plain.Values != nil || plain.Zerofill && plain.Column != disk.TypeYear { // as in any UNION
+			keepMemberText(&plain)
+			plain.Zerofill = false
+			*c = ColumnForType(c.Name, &plain)
+		}
 		if c.Flags |= disk.FlagNullable; c.Type == disk.TypeLong && anchor.Columns[i].Type.Column == disk.TypeLongLong {
 			c.Type = disk.TypeLongLong
 		}

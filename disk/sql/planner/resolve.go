@@ -387,7 +387,9 @@ func (s *scope) Aggregate(a *ast.Aggregate, args []eval.Expression) (eval.Expres
 	number := s.planner.groups
 	s.planner.groups++
 	owner.sel.Aggregates = append(owner.sel.Aggregates, Aggregate{number, made, args})
-	return eval.NewAggregateRef(number, made.Type(), &expressions.AggregatePrinter{Tree: a, Args: args}), nil
+	ref := eval.NewAggregateRef(number, made.Type(), &expressions.AggregatePrinter{Tree: a, Args: args})
+	ref.IsAverage = a.Name == "avg"
+	return ref, nil
 }
 
 // ownsAggregate reports whether a result number belongs to an aggregate of this SELECT.

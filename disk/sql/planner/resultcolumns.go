@@ -252,7 +252,7 @@ func (s *Select) minMaxStorageType(item int) (*values.Type, bool) {
 	if of == nil {
 		return nil, false
 	}
-	t := *of.Type()
+	t := *declaredType(of)
 	t.Nullable = true
 	if _, column := of.(*eval.Column); column || t.Fraction > 0 {
 		return &t, true
@@ -374,7 +374,9 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 	for i := range plan.Columns {
 		types := make([]*values.Type, len(plan.Selects))
 		for n, s := range plan.Selects {
-			types[n] = s.Items[i].Expr.Type()
+			if types[n] = s.Items[i].Expr.Type(); len(types) == 1 {
+				types[n] = declaredType(s.Items[i].Expr)
+			}
 			if t, ok := s.minMaxStorageType(i); ok && t.IsTemporal() {
 				if types[n] = t; t.Name == "" { // keep the length of the computed expression
 					of := s.Items[i].Expr.Type()

@@ -64,7 +64,7 @@ func columnsOf(plan *planner.Query, rows bool) []Column {
 			}
 		}
 		if t := &columns[i].Type; plan.Union == nil && (t.Float32 || t.Zerofill) && eval.KeepsDeclaredType(plan.Selects[0].Items[i].Expr) {
-			t.Float32, t.Zerofill = false, t.Zerofill && t.Class() == values.ClassDecimal // a stored function's result keeps ZEROFILL only if it is a DECIMAL
+			t.Float32, t.Zerofill = t.Float32 && plan.Standard, t.Zerofill && t.Class() == values.ClassDecimal // a stored function's result keeps ZEROFILL only if it is a DECIMAL
 		}
 		if c := plan.TempColumn(i); c != nil {
 			of := plan.MinMaxColumn(i)

@@ -42,8 +42,8 @@ func (t *Type) TemporalKind() Kind {
 // Fraction returns the number of digits that WithFraction has set, or 0.
 func (v *Value) Fraction() uint8 { return v.fraction }
 
-// WithFraction sets the number of fractional digits of a DateTime or Time. The value's microseconds must fit in that
-// many digits.
+// WithFraction sets the number of fractional digits of a DateTime or Time. Further digits are not shown, and
+// are rounded when the value is stored.
 func (v Value) WithFraction(digits uint8) Value {
 	v.fraction = digits
 	return v

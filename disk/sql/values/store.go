@@ -50,6 +50,10 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		narrow, in := OfString(Narrow(v.text, t)), *t
 		v, t, in.Collation = &narrow, &in, collation.UTF8MB4Binary
 	}
+	if v.isJSON && o.Personality.RejectsInvalidValues() && (c.Type == disk.TypeYear || c.Type == disk.TypeBit) {
+		text := OfString(v.text)
+		v = &text
+	}
 	if v.isJSON && o.Personality.RejectsInvalidValues() && readsASCII(c.Type) && !o.jsonChecked {
 		return storeCheckedJSON(dst, v, t, c, form, o)
 	}

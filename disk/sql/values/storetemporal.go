@@ -248,14 +248,14 @@ func (v *Value) ToTime() (m Temporal, kind Kind, flaw TimeWarning) {
 // the interval skipped at the start of daylight saving time.
 func (m *Temporal) Unix(zone *time.Location) (seconds int64, gap bool) {
 	t := time.Date(m.Year, time.Month(m.Month), m.Day, m.Hour, m.Minute, m.Second, 0, zone)
-	back := TemporalOf(t)
-	if back.Hour == m.Hour && back.Minute == m.Minute {
+	_, offset := t.Zone()
+	ahead := t.Unix() + int64(offset) - time.Date(m.Year, time.Month(m.Month), m.Day, m.Hour, m.Minute, m.Second, 0, time.UTC).Unix()
+	if ahead == 0 {
 		return firstOccurrence(t).Unix(), false
 	}
-	// The first moment after the gap.
-	_, start := t.ZoneBounds()
-	if s, _ := t.ZoneBounds(); !s.IsZero() && t.Sub(s) < 3*time.Hour && t.Sub(s) >= 0 {
-		return s.Unix(), true
+	start, end := t.ZoneBounds() // one of them is the first moment after the gap
+	if ahead < 0 {
+		return end.Unix(), true
 	}
 	return start.Unix(), true
 }

@@ -87,7 +87,7 @@ func (f *Function) prepareAggregate(s *eval.Session) (err error) {
 		if f.Name == "sum" || f.Name == "avg" {
 			arg = functions.AsNumber(s, arg)
 		}
-		if extreme || arg.Type().Class() == values.ClassDecimal {
+		if extreme || arg.Type().Class() == values.ClassDecimal && !isComputedFromAggregate(arg) {
 			arg = newStored(arg)
 		}
 		f.inputs, cells = append(f.inputs, arg), append(cells, &eval.Cell{Column: i, Of: arg.Type()})
@@ -106,6 +106,14 @@ func (f *Function) prepareAggregate(s *eval.Session) (err error) {
 		f.typ.Coercibility = values.CoercibilityNumeric
 	}
 	return nil
+}
+
+// isComputedFromAggregate reports whether an aggregate is among the operands. MySQL stores that, and not the whole argument.
+func isComputedFromAggregate(e eval.Expression) bool {
+	return slices.ContainsFunc(eval.Operands(e), func(x eval.Expression) bool {
+		_, aggregate := x.(*eval.AggregateRef)
+		return aggregate || isComputedFromAggregate(x)
+	})
 }
 
 func (f *Function) Type() *values.Type                     { return &f.typ }

@@ -49,7 +49,7 @@ func (s *stored) Eval(ctx *eval.Context) values.Value {
 	case class == values.ClassDouble:
 		return values.OfDouble(v.Double())
 	case t.IsTemporal():
-		if v.Kind != t.TemporalKind() {
+		if v.Kind != t.TemporalKind() || t.Fraction > 0 {
 			return ctx.ToFractional(&v, t.TemporalKind(), t.Fraction)
 		}
 	case v.Kind != values.String || v.IsEnum():

@@ -1,0 +1,59 @@
+package functions
+
+import (
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+)
+
+// parameterTypes lists the types that a ? has as an argument of a function, where they affect the result.
+var parameterTypes = map[string][]disk.Type{
+	"round":         {disk.TypeDecimal, disk.TypeLongLong},
+	"truncate":      {disk.TypeDecimal, disk.TypeLongLong},
+	"format":        {disk.TypeDecimal, disk.TypeLongLong},
+	"from_unixtime": {disk.TypeDecimal},
+	"sec_to_time":   {disk.TypeDecimal},
+	"maketime":      {disk.TypeLongLong, disk.TypeLongLong, disk.TypeDecimal},
+	"addtime":       {disk.TypeTime},
+	"subtime":       {disk.TypeTime},
+}
+
+func (c *Call) deriveParameters(s *eval.Session) {
+	for i, t := range parameterTypes[c.name] {
+		if i < len(c.Args) {
+			eval.DeriveParameter(s, &c.Args[i], t)
+		}
+	}
+	switch c.name {
+	case "nullif":
+		eval.DeriveParameters(s, &c.Args[0], &c.Args[1])
+	case "hour", "minute", "second", "microsecond", "time", "time_to_sec", "timediff":
+		for i, e := range c.Args {
+			if eval.IsBoundString(s, e) {
+				c.Args[i] = eval.WithoutISOSeparator(e)
+			}
+		}
+	}
+}
+
+func deriveIntervalParameters(s *eval.Session, x, amount *eval.Expression, unit ast.Unit) {
+	if unitHasTime(unit) {
+		eval.DeriveParameter(s, x, disk.TypeDateTime)
+	} else {
+		eval.DeriveParameter(s, x, disk.TypeDate)
+	}
+	if unit == ast.UnitSecond {
+		eval.DeriveParameter(s, amount, disk.TypeDecimal)
+	} else if unitParts[unit] == nil {
+		eval.DeriveParameter(s, amount, disk.TypeLongLong)
+	}
+}
+
+// isBoundLate reports whether an expression contains a ? or a user variable, whose value must not decide a result type.
+func isBoundLate(s *eval.Session, e eval.Expression) (found bool) {
+	eval.Walk(e, func(e eval.Expression) bool {
+		found = found || eval.TakesTypeFromContext(s, e) || eval.IsDynamic(e) && s.Personality.DerivesParameterTypes()
+		return !found
+	})
+	return found
+}
