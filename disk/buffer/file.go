@@ -317,7 +317,18 @@ func (f *File) Replace(no uint32, data []byte) (*Page, error) {
 	t := f.pool.shardOf(f.id, no)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	key := keyOf(f.id, no)
+	p, err := t.replace(keyOf(f.id, no), data)
+	for err != nil && t.loading > 0 {
+		t.readDone.Wait() // pages stay pinned while they are read
+		p, err = t.replace(keyOf(f.id, no), data)
+	}
+	if err != nil {
+		return nil, &PageError{f.name, no, err, f.pool}
+	}
+	return p, nil
+}
+
+func (t *shard) replace(key uint64, data []byte) (*Page, error) {
 	old := t.pages[key]
 	if old != nil { // pin it, or `allocate` might evict it
 		old.pins.Add(1)
@@ -325,7 +336,7 @@ func (f *File) Replace(no uint32, data []byte) (*Page, error) {
 	}
 	p, err := t.allocate(key)
 	if err != nil {
-		return nil, &PageError{f.name, no, err, f.pool}
+		return nil, err
 	}
 	if old != nil {
 		old.key.Store(0)

@@ -42,7 +42,9 @@ func (f *File) Prefetch(no uint32, started *Prefetches) {
 	switch {
 	case p == nil:
 	case p.valid.Load():
-		f.cold.Add(-1)
+		if f.IsCold() {
+			f.cold.Add(-1)
+		}
 	case r == nil && started == nil:
 		p.awaitRead()
 	case r == nil:

@@ -41,22 +41,12 @@ type cursor struct {
 
 	staysInLeaf bool   // the last seek ended in the same leaf as the previous seek, or in the next leaf
 	freedLeaves uint64 // Space.FreedLeaves when the cursor reached the page
-	latched     bool   // the cursor belongs to a latchedCursor
 	startOpen   bool
 	start       [][]byte // the lower bound of the last seek
-}
 
-// A latchedCursor reads the pages outside a transaction. Even if no statement can change the table, the purge can merge
-// its pages.
-type latchedCursor struct {
-	*cursor
+	// store is set for a scan outside a transaction, which takes the latch itself when it leaves a leaf. Even if no
+	// statement can change the table, the purge can merge its pages.
 	store *store
-}
-
-func (c latchedCursor) Next() (*disk.Row, error) {
-	c.store.Latch.RLock()
-	defer c.store.Latch.RUnlock()
-	return c.cursor.Next()
 }
 
 // Next returns the next row that is not deleted. If the cursor has an owner, Next only moves to the next record within
@@ -80,8 +70,9 @@ func (c *cursor) Next() (*disk.Row, error) {
 		if len(c.low) > 0 || len(c.high) > 0 {
 			if ok, err = c.withinBounds(); err != nil || !ok {
 				if err != nil {
+					err = c.pageError(c.page.No, err)
 					c.Close()
-					return nil, c.pageError(c.page.No, err)
+					return nil, err
 				}
 				continue
 			}
@@ -123,30 +114,40 @@ func (c *cursor) step() (ok bool, err error) {
 	if ok {
 		return true, nil
 	}
-	if (c.owner != nil || c.latched) && last != 0 && c.freedLeaves != c.space.FreedLeaves.Load() {
-		return false, c.restorePosition(last)
+	return false, c.nextLeaf(last)
+}
+
+// nextLeaf leaves the current leaf. `last` is the origin of its last record, or 0.
+func (c *cursor) nextLeaf(last int) (err error) {
+	if c.store != nil {
+		releaseIfPinned(c.prefetchLeaf())
+		c.store.Latch.RLock()
+		defer c.store.Latch.RUnlock()
 	}
-	next := page.Next(p)
+	if (c.owner != nil || c.store != nil) && last != 0 && c.freedLeaves != c.space.FreedLeaves.Load() {
+		return c.restorePosition(last)
+	}
+	next := page.Next(c.page.Data)
 	c.releasePage()
 	if c.salvage != nil && c.salvage.broken {
 		c.page = c.salvage.nextLeaf(&c.btree)
 		c.done = c.page == nil
-		return false, nil
+		return nil
 	}
 	if next == page.None {
 		c.done = true
-		return false, nil
+		return nil
 	}
 	if c.pages++; c.pages > c.space.Pages() {
-		return false, c.pageError(next, page.ErrList)
+		return c.pageError(next, page.ErrList)
 	}
 	if c.page, err = c.btree.page(next, 0, c.pages > singleLeaves); err != nil {
-		return false, err
+		return err
 	}
 	if c.salvage != nil {
 		c.salvage.visit(next)
 	}
-	return false, c.mergeChangeBuffer()
+	return c.mergeChangeBuffer()
 }
 
 // restorePosition searches for the cursor's last key again after a merge, because the following records may have moved

@@ -122,5 +122,5 @@
 // child keeps its last record, delete-marked. The dictionary's pages are not merged.
 //
 // These are still read from disk under a shared lock: off-page values, undo pages, FULLTEXT entries, the siblings in a
-// split or merge, samples, the start of a descending scan, and the pages of a purge or a rollback.
+// split or merge, samples, the start of a descending scan, seeks outside a transaction, and the pages of a purge or a rollback.
 package innodb

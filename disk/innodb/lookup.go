@@ -23,6 +23,10 @@ func (l *clusteredLookup) read(c *cursor) error {
 	for i, at := range l.keyPositions {
 		l.key[i] = l.fields[i].truncate(l.table, c.record[at])
 	}
+	if c.store != nil {
+		c.store.Latch.RLock()
+		defer c.store.Latch.RUnlock()
+	}
 	if c.owner == nil || c.owner.lock != disk.LockNone {
 		l.releasePage()
 	}

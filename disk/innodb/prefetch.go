@@ -94,6 +94,19 @@ func (t *Transaction) prefetchChange(ts *tableState, old *disk.Row, now [][]byte
 // highestRowID stands for the DB_ROW_ID of a row that has none yet.
 var highestRowID = encodeUint(1<<48-1, 6)
 
+// prefetchLeaf reads the leaf after the current one, and returns it pinned, or nil.
+func (c *cursor) prefetchLeaf() *buffer.Page {
+	next := page.Next(c.page.Data)
+	if next == page.None {
+		return nil
+	}
+	if c.pages < singleLeaves {
+		c.space.Prefetch(next, nil)
+	}
+	p, _ := c.btree.page(next, 0, true)
+	return p
+}
+
 // prefetchNext reads the pages that the scan's next row needs: the next leaf, and the rows that the following records of
 // a secondary index point to.
 func (c *mvccScan) prefetchNext() {
@@ -103,12 +116,9 @@ func (c *mvccScan) prefetchNext() {
 	}
 	p := pages.page.Data
 	origin, more, err := page.NextRecord(p, max(pages.origin, page.Infimum(p)), c.index.compact)
-	if !more && err == nil && page.Next(p) != page.None {
-		if pages.pages < singleLeaves {
-			pages.space.Prefetch(page.Next(p), nil)
-		}
-		next, err := pages.btree.page(page.Next(p), 0, true)
-		if err != nil {
+	if !more && err == nil {
+		next := pages.prefetchLeaf()
+		if next == nil {
 			return
 		}
 		defer next.Release()

@@ -219,9 +219,7 @@ func (r *openTable) Scan(s *disk.Scan) (disk.Cursor, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.latched = r.engine.store != nil; c.latched {
-		return latchedCursor{c, r.engine.store}, nil
-	}
+	c.store = r.engine.store
 	return c, nil
 }
 
