@@ -101,7 +101,7 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 	}
 	from := deletesFrom(q)
 	plan, p, err := s.planUpdateOrDelete(q, parameters, func(p *planner.Planner) (*planner.ModifyPlan, error) {
-		plan, err := p.PlanModify(from, q.Where, nil, q.Order, q.Limit)
+		plan, err := p.PlanDelete(q, from)
 		return plan, strictDateError(s, err, q.Ignore)
 	})
 	if err == nil {

@@ -20,6 +20,7 @@ type scanner struct {
 	cursor  disk.Cursor // kept open for the next range; may be nil
 	opened  int         // ranges read since the last Release
 	matched bool        // a row has satisfied the filter in this run
+	oneKey  bool        // this run reads one value of a unique key; see planner.Scan.ConstParts
 	innodb  bool
 	cache   lookupCache
 	batch   batchPlan
@@ -81,6 +82,7 @@ func (sc *scanner) run() bool {
 		sc.ctx.RowNumber = 1
 	}
 	ranges := sc.buildRanges()
+	sc.oneKey = sc.op.ConstParts > 0 && len(ranges) == 1 && ranges[0].Point && len(ranges[0].Low) >= int(sc.op.ConstParts)
 	for i := range ranges {
 		if sc.op.Access.Reverse {
 			i = len(ranges) - 1 - i
@@ -199,7 +201,7 @@ func (sc *scanner) deliverFiltered(row *disk.Row, filter []eval.Expression, unlo
 	}
 	switch {
 	case len(filter) > 0 && !sc.matches(filter):
-		if more = ctx.Err == nil; unlocker != nil && !sc.op.KeepsLock {
+		if more = ctx.Err == nil; unlocker != nil && !sc.op.KeepsLock && !sc.oneKey {
 			unlocker.UnlockRow()
 		}
 	case row.SemiConsistent:

@@ -129,12 +129,18 @@ type Assignment struct {
 
 // PlanModify plans an UPDATE or DELETE, which reads its tables with row locks.
 func (p *Planner) PlanModify(from ast.TableRef, where ast.Expr, sets []ast.Set, order []ast.OrderItem, limit *ast.Limit) (*ModifyPlan, error) {
-	c, err := p.planModify(from, where, sets, order, limit)
+	c, err := p.planModify(&Select{}, from, where, sets, order, limit)
 	return c, p.DeniedOr(err)
 }
 
-func (p *Planner) planModify(from ast.TableRef, where ast.Expr, sets []ast.Set, order []ast.OrderItem, limit *ast.Limit) (*ModifyPlan, error) {
-	sel := &Select{nest: &joinNest{}, modifies: true}
+// PlanDelete is PlanModify for a DELETE that reads the given tables.
+func (p *Planner) PlanDelete(q *ast.Delete, from ast.TableRef) (*ModifyPlan, error) {
+	c, err := p.planModify(&Select{joinSyntax: q.MultiTable}, from, q.Where, nil, q.Order, q.Limit)
+	return c, p.DeniedOr(err)
+}
+
+func (p *Planner) planModify(sel *Select, from ast.TableRef, where ast.Expr, sets []ast.Set, order []ast.OrderItem, limit *ast.Limit) (*ModifyPlan, error) {
+	sel.nest, sel.modifies = &joinNest{}, true
 	s := &scope{planner: p, sel: sel, privilege: Read, writes: true}
 	all := sel.nest
 	shown, err := s.resolveFrom(from, all)

@@ -45,6 +45,9 @@ type Scan struct {
 	// KeepsLock keeps the row of a const table locked even if Filter rejects it, as MySQL does at every isolation level.
 	// An application may act on the empty result of `WHERE id = 1 AND paid FOR UPDATE`.
 	KeepsLock bool
+	// ConstParts is not 0 if KeepsLock also applies to a run whose only range is one value of this many key parts, as in
+	// `id BETWEEN 1 AND 1`.
+	ConstParts uint8
 	// Extreme is the argument of a MIN or MAX. The scan is ordered by this column, and ends after the first row in
 	// which the column is not NULL.
 	Extreme *eval.Column

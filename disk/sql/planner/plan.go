@@ -131,6 +131,7 @@ type Select struct {
 	nested           bool            // a subquery or a derived table
 	fixedGroupKeys   bool            // the GROUP BY keys are the same in all rows
 	modifies         bool            // the search of an UPDATE or DELETE
+	joinSyntax       bool            // a DELETE in the multi-table form, even if it has one table
 	keepsOuterOrder  bool            // the join must not reorder the rows of its first table
 	rowGoal          float64         // rows that the consumer needs without a LIMIT; 0: all
 	namedTables      []*Table        // the tables of FROM, with merged views in place of their base tables

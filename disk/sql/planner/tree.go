@@ -201,9 +201,12 @@ func (b *treeBuilder) buildTable(j *joinPlan, at int, now []*predicate, availabl
 	}
 	scan := newScan(step.relation, step.access, available, now, step.fanout)
 	scan.Const, scan.Sole = top && at < j.constSteps() && !b.repeated, len(b.s.Tables) == 1
-	if at < j.constCount && b.dependsOnlyOnConstTables(step.access, available) {
+	mayBeConst := !b.s.modifies || !scan.Sole || b.s.joinSyntax // a single-table UPDATE or DELETE has no const table in MySQL
+	if a := step.access; at < j.constCount && b.dependsOnlyOnConstTables(a, available) {
 		b.constTables = b.constTables.Union(step.tables)
-		scan.KeepsLock = !b.s.modifies || !scan.Sole // a single-table UPDATE or DELETE has no const table in MySQL
+		scan.KeepsLock = mayBeConst
+	} else if mayBeConst && at == j.constCount && a.Range != nil && a.Index >= 0 && scan.Table.Derived == nil && scan.Table.Table.Indexes[a.Index].Unique && b.dependsOnlyOnConstTables(a, available) {
+		scan.ConstParts = uint8(len(scan.Table.Table.Indexes[a.Index].Parts))
 	}
 	scan.StopsEarly, scan.Loose = b.repeated || b.s.join.stopsEarly, step.loose
 	return scan
