@@ -72,8 +72,8 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	}
 	yearAsDate(x, y)
 	yearAsDate(y, x)
-	DeriveTime(s, x, *y)
-	DeriveTime(s, y, *x)
+	DeriveComparand(s, x, *y)
+	DeriveComparand(s, y, *x)
 	bindParameter(s, x, y)
 	bindParameter(s, y, x)
 	if name != "IN" {

@@ -172,8 +172,9 @@ type Between struct {
 
 func newBetween(s *eval.Session, x, low, high eval.Expression, not bool) (_ eval.Expression, err error) {
 	eval.DeriveTime(s, &x, low)
-	eval.DeriveTime(s, &low, x)
-	eval.DeriveTime(s, &high, x)
+	eval.DeriveExactNumber(s, &x, low, high)
+	eval.DeriveComparand(s, &low, x)
+	eval.DeriveComparand(s, &high, x)
 	eval.KeepFractionOfBound(s, &x, low)
 	eval.KeepFractionOfBound(s, &low, x)
 	eval.KeepFractionOfBound(s, &high, x)

@@ -33,9 +33,10 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 	if s.Personality.ComparesJSONByValue() && (isJSON(x) || slices.ContainsFunc(list, isJSON)) {
 		return expandToOr(s, x, list, not)
 	}
+	eval.DeriveExactNumber(s, &x, list...)
 	for i := range list {
 		eval.DeriveTime(s, &x, list[i])
-		if eval.DeriveTime(s, &list[i], x); !eval.IsInvariant(list[i]) {
+		if eval.DeriveComparand(s, &list[i], x); !eval.IsInvariant(list[i]) {
 			list[i] = asTimeBeside(s, list[i], x)
 		}
 	}
@@ -111,6 +112,7 @@ func asTimeBeside(s *eval.Session, e, sought eval.Expression) eval.Expression {
 
 // newWhen compiles a WHEN clause of CASE x, which compares dates as strings.
 func newWhen(s *eval.Session, x, y eval.Expression) (*In, error) {
+	eval.DeriveComparand(s, &y, x)
 	if l, ok := y.(*eval.Literal); ok && l.Value.Kind == values.String && x.Type().Class() != values.ClassString {
 		y = &eval.Cached{X: y} // it is converted to a number for each row
 	}

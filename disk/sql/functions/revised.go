@@ -39,8 +39,10 @@ func (c *Call) revise(s *eval.Session) error {
 		c.setRun(logarithm(libm.Log2))
 	case "abs":
 		c.typ.Decimals = numericDecimals(c.argType(0))
+	case "md5", "sha", "sha1", "sha2", "format":
+		c.typ.ASCII = true
 	case "hex":
-		if c.argType(0).Class() != values.ClassString {
+		if c.typ.ASCII = true; c.argType(0).Class() != values.ClassString {
 			c.setStringType(len("FFFFFFFFFFFFFFFF"), connectionDerivation(s))
 		}
 	case "quote":

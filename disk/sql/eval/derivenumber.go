@@ -1,0 +1,26 @@
+package eval
+
+import (
+	"slices"
+
+	"github.com/pandabeardb/panda/disk"
+)
+
+// DeriveExactNumber makes a string parameter an exact number if it is compared only with BIGINTs and DECIMALs, whose digits a
+// DOUBLE cannot hold.
+func DeriveExactNumber(s *Session, e *Expression, others ...Expression) {
+	if IsBoundString(s, *e) && !slices.ContainsFunc(others, func(other Expression) bool {
+		return ColumnCount(other) != 1 || IsBound(other) || other.Type().Column != disk.TypeLongLong && other.Type().Column != disk.TypeDecimal
+	}) {
+		deriveNumber(s, e, false)
+	}
+}
+
+// DeriveComparand gives a string parameter the type of the TIME or the computed number that it is compared with. A numeric
+// column converts its comparands itself.
+func DeriveComparand(s *Session, e *Expression, other Expression) {
+	if _, column := other.(*Column); !column {
+		DeriveExactNumber(s, e, other)
+	}
+	DeriveTime(s, e, other)
+}
