@@ -58,7 +58,7 @@ func TestGuards(t *testing.T) {
 		}
 		var next atomic.Int64
 		s.runClients(t, settings, func(c *client) {
-			for range testenv.Scale(20, 100) {
+			for range testenv.Scale(10, 100) {
 				id := int(next.Add(1))
 				text := fill(pick(c.generator, forms...), id, id/(2*clientCount), 0)
 				if st.transactional {
@@ -88,7 +88,7 @@ func TestQueue(t *testing.T) {
 		}
 	}
 	eachCase(t, storages, func(t *testing.T, s site, st storage, settings string) {
-		rounds := testenv.Scale(20, 100)
+		rounds := testenv.Scale(10, 100)
 		s.must(t, fmt.Sprintf("create table job (id int, n int, %s) %s", st.keys, st.options))
 		s.insertRows(t, "job (id, n)", clientCount*rounds, "(%d, 0)")
 		var taken, deleted atomic.Int64
@@ -165,7 +165,7 @@ func TestLargeTransactions(t *testing.T) {
 		"begin; replace into account (id, n, pad) select id, n, pad from account for update; commit",
 	}
 	eachCase(t, storages[:2], func(t *testing.T, s site, st storage, settings string) {
-		if !testenv.Long() && st == storages[0] && !strings.Contains(settings, "repeatable") {
+		if !testenv.Long() && (st == storages[0] && !strings.Contains(settings, "repeatable") || (st == storages[0]) == (s.slave == nil)) { // one case per site
 			return
 		}
 		s.must(t, fmt.Sprintf("create table account (id int, n int, pad varchar(2500), %s) %s", st.keys, st.options))

@@ -38,6 +38,9 @@ func eachCase(t *testing.T, all []storage, history func(t *testing.T, s site, st
 				if !st.transactional && j != 2 || st.transactional && i > 0 && j != i%len(levels) && !testenv.Long() {
 					continue
 				}
+				if i == 0 && (j%2 == 0) != (s.slave != nil) && !testenv.Long() { // the sites share the levels
+					continue
+				}
 				t.Run(st.name+", "+level, func(t *testing.T) {
 					s.must(t, "drop database if exists d; create database d; use d")
 					history(t, s, st, setLevel+level+"; set binlog_format = "+[]string{"row", "mixed"}[(i+j)%2])

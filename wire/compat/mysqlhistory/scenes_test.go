@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // scenes lists the steps that two or three sessions, A, B and C, take in turn at each isolation level. The table t has
@@ -151,6 +153,9 @@ func TestScenes(t *testing.T) {
 		if strings.Contains(scene.steps, gapless) {
 			played = levels[1:3]
 		}
+		if len(played) == len(levels) && !testenv.Long() { // each anomaly at two neighbouring levels
+			played = levels[i%3:][:2]
+		}
 		for _, level := range played {
 			compareScene(t, stages, scene.name, level, scene.steps)
 		}
@@ -170,6 +175,11 @@ func TestLocksOfRejectedRows(t *testing.T) {
 		"select * from u join t on t.id=u.n*10 where u.id=1 and v=0 for update",
 		"select * from u left join t on t.id=u.n*10 and v=0 where u.id=1 for update",
 		"select max(id) from t where id=10 and v=0 for update",
+		"select * from t where id between 10 and 10 and v=0 for update",
+		"select * from t where id in (10) and v=0 for update",
+		"select * from t where (id=10 and v=0) or (id=10 and v=1) for update",
+		"delete t from t where id=10 and v=0",
+		"delete from t using t where id between 10 and 10 and v=0",
 		"delete t from t straight_join u where t.id=10 and v=0",
 		"update u straight_join t set n=2 where t.id=10 and v=0",
 		"update u join t set n=2 where t.id=10 and v=0",
@@ -188,6 +198,8 @@ func TestLocksOfRejectedRows(t *testing.T) {
 		"select * from t where id in (10, 15) and v=0 for update",
 		"update t set v=1 where id=10 and v=0",
 		"delete from t where id=10 and v=0",
+		"delete from t where id between 10 and 10 and v=0",
+		"select * from t where id between 10 and 11 and v=0 for update",
 	} {
 		compareScene(t, stages, statement, "read committed", "A "+statement+"; B update t set v=0 where id=10")
 	}

@@ -37,7 +37,7 @@ func TestSchedules(t *testing.T) {
 				options = withBinaryLog
 			}
 			c := &comparison{stages: startPair(t, options...), verdicts: map[verdict]int{}}
-			for n := 0; n < testenv.Scale(7, 300) && c.failures < failuresMax; n++ {
+			for n := 0; n < testenv.Scale(2, 300) && c.failures < failuresMax; n++ {
 				if *onlySchema < 0 || *onlySchema == n {
 					c.playSchema(t, newGenerator(seed, uint64(2*n+i)), n, logged)
 				}

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -55,6 +57,7 @@ type stage struct {
 	ids      [sessionCount]string
 	busy     [sessionCount]bool
 	ended    chan step // with the result as its text
+	awake    string    // the thread that isAsleep last found awake
 }
 
 // A pair holds a MySQL server and a panda server.
@@ -62,7 +65,8 @@ type pair [2]*stage
 
 func startPair(t *testing.T, options ...string) pair {
 	options = append(options, quickly...)
-	return newPair(t, mysqld.Start(t, mysqld.NewDir(t), options...), mysqld.StartPanda(t, mysqld.NewDir(t), options...))
+	fewThreads := []string{"--innodb-read-io-threads=1", "--innodb-write-io-threads=1", "--innodb-use-native-aio=0", "--innodb-sync-spin-loops=0"}
+	return newPair(t, mysqld.Start(t, mysqld.NewDir(t), append(fewThreads, options...)...), mysqld.StartPanda(t, mysqld.NewDir(t), options...))
 }
 
 func newPair(t *testing.T, original, panda *mysqld.Server) pair {
@@ -146,18 +150,18 @@ func (g *stage) await(session int) (got outcome) {
 // reports a woken session as waiting until its thread runs, so the server must also have no runnable thread. No result
 // depends on timing; the pauses only save processor time.
 func (g *stage) settle(got outcome) outcome {
-	deadline, pause, confirmed := time.Now().Add(hangLimit), 200*time.Microsecond, 0
+	deadline, pause, confirmed := time.Now().Add(hangLimit), time.Millisecond, 0
 	for g.busyCount() > 0 && confirmed < 2 {
 		select {
 		case e := <-g.ended:
 			got[e.session], g.busy[e.session], confirmed = e.text, false, 0
 		case <-time.After(pause):
-			switch pause = min(pause+pause/4, 20*time.Millisecond); {
+			switch pause = min(pause+pause/2, 20*time.Millisecond); {
 			case time.Now().After(deadline):
 				g.fail("a statement neither ends nor waits: %q\n%s", g.Query("show full processlist"), g.Query("show engine innodb status"))
-			case !isAsleep(g.Pid()):
+			case !g.isAsleep():
 			case g.waiterCount() == g.busyCount():
-				confirmed++
+				confirmed, pause = confirmed+1, time.Millisecond/4
 			default:
 				confirmed = 0
 			}
@@ -199,17 +203,31 @@ func (g *stage) waiterCount() (n int) {
 	return n + rows
 }
 
-// isAsleep reports whether all threads of a process are asleep: none is running, runnable or waiting for a disk.
-func isAsleep(pid int) bool {
-	dir := fmt.Sprintf("/proc/%d/task/", pid)
+// isAsleep reports whether all threads of the server are asleep: none is running, runnable or waiting for a disk.
+func (g *stage) isAsleep() bool {
+	dir := fmt.Sprintf("/proc/%d/task/", g.Pid())
+	if isAwake(dir + g.awake) {
+		return false
+	}
 	threads, _ := os.ReadDir(dir)
-	for _, thread := range threads {
-		stat, err := os.ReadFile(dir + thread.Name() + "/stat")
-		if err == nil && !bytes.Contains(stat, []byte(") S ")) {
+	for _, thread := range slices.Backward(threads) { // the sessions have the newest threads
+		if g.awake = thread.Name(); isAwake(dir + g.awake) {
 			return false
 		}
 	}
 	return true
+}
+
+// isAwake reads the state from a thread's directory. It avoids package os, which would triple the system calls.
+func isAwake(thread string) bool {
+	fd, err := syscall.Open(thread+"/stat", syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
+	if err != nil {
+		return false
+	}
+	defer syscall.Close(fd)
+	var stat [64]byte
+	n, err := syscall.Read(fd, stat[:])
+	return err == nil && !bytes.Contains(stat[:n], []byte(") S "))
 }
 
 // resultText is the error code of a statement, or its rows, or its row count.
