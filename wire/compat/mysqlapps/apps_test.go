@@ -23,6 +23,8 @@ var (
 
 const (
 	fixedApplications = 16
+	// gateApplications is how many of them run outside the long tier.
+	gateApplications = 4
 	// disputedFile lists the statements of the fixed applications on which the originals disagree.
 	disputedFile = "testdata/disputed.txt"
 	// shownMax bounds the findings of one kind that are printed for an application. They usually have one cause.
@@ -64,6 +66,9 @@ func TestFixedApplications(t *testing.T) {
 	}
 	list := "# MySQL 5.7 or a named rule explains these differences from 5.5.9: SEED:STEP, a digest of the statement and of panda's outcome, the difference, and the statement's start.\n"
 	for seed := range uint64(fixedApplications) {
+		if seed == gateApplications && !testenv.Long() && !*rewrite {
+			break
+		}
 		v := b.judge(generate(seed, false))
 		for _, f := range slices.Concat(v.disputed, v.findings) { // a finding fails the test unless its shrunk script is known
 			list += disputedLine(seed, f)

@@ -26,7 +26,8 @@ var signatures = map[class]string{
 		~MICROSECOND({fs}); ~TIMESTAMPDIFF(SECOND, {fs}, {fs}); ~JSON_LENGTH({js}); ~JSON_DEPTH({js}); #REGEXP_INSTR({s}, {'b'|'a.'})`,
 	decimal: `({d} + {d}); ({d} - {d}); ({d} - {+}); ({d} * {2|-1|10}); ROUND({d} * {d} % 1000, 2); ({+} * {0.5|1.25|0.10}); ROUND({d} / {2|3|7}, {2|3}); ROUND({+} / NULLIF({+}, 0), 2); !ROUND({d} / {d}, 2);
 		ROUND({d}, {0|1|2}); TRUNCATE({d}, {0|1}); ABS({d}); (- {d}); ({d} % {2|0.3}); CAST({i} AS DECIMAL(30,2)); CAST({d} AS DECIMAL(30,1)); ~UNIX_TIMESTAMP({fs})`,
-	double:  `({r} + {r}); ({r} - {i}); ({r} * {2|0.5e0|-4}); ({r} / {2|4}); ABS({r}); FLOOR({r}); ({i} + 0.5e0); POW({+} % 10, 2); ~(IFNULL(JSON_EXTRACT(JSON_OBJECT('n', {+} + 0), {'$.n'|'$.m'}), 0) + 1); #CAST({i} AS DOUBLE)`,
+	double: `({r} + {r}); ({r} - {i}); ({r} * {2|0.5e0|-4}); ({r} / {2|4}); ABS({r}); FLOOR({r}); ({i} + 0.5e0); POW({+} % 10, 2); ~(IFNULL(JSON_EXTRACT(JSON_OBJECT('n', {+} + 0), {'$.n'|'$.m'}), 0) + 1); #CAST({i} AS DOUBLE);
+		#CAST({+} % 1000 AS FLOAT)`,
 	largeID: `({b} DIV 2 * 2); ({b} DIV 1)`,
 	word: `CONCAT({s}, {s}); CONCAT({s}, '-', {i}); CONCAT_WS({'-'|','}, {s}, {s}); LEFT({s}, {1|2|3}); RIGHT({s}, {1|2}); SUBSTRING({s}, {1|2|-2}, {1|2|5}); SUBSTRING({s}, {+} % 4); LOWER({s}); REVERSE({s});
 		REPLACE({s}, {'a'|'ab'|'-'}, {''|'b'|'aa'}); TRIM({LEADING|TRAILING|BOTH} {'a'|'ab'} FROM {s}); LPAD({i}, {2|4}, '0'); RPAD({s}, {2|6}, {'x'|'ab'}); REPEAT(LEFT({s}, 3), {0|2|3}); INSERT(CONCAT({s}, 'ab'), 2, 1, 'x');
@@ -44,7 +45,8 @@ var signatures = map[class]string{
 	instant: `~({fs} + INTERVAL {1|500|-1000} {MICROSECOND|SECOND|DAY}); ~CAST({fs} AS DATETIME({1|3|6})); ~NOW(3); ~CONVERT_TZ({fs}, '+00:00', '+09:00'); ~CAST(FROM_UNIXTIME(1577836800 + {+} % 9999 / 1000) AS DATETIME(3));
 		~CAST(CONVERT_TZ({'2020-01-01 10:00:00.250'|'2019-12-31 23:59:59.999'}, '+00:00', '-03:30') AS DATETIME(3))`,
 	document: `~JSON_OBJECT('a', {i}, 'b', {s}); ~JSON_OBJECT('a', {i}, 'b', {TRUE|FALSE|NULL}); ~JSON_ARRAY({i}, {js}); ~JSON_ARRAY({n}, {TRUE|1.5|NULL}); ~JSON_EXTRACT({js}, {'$.a'|'$.c[1]'|'$[0]'|'$.*'|'$**.a'});
-		~JSON_{SET|INSERT|REPLACE}({js}, {'$.a'|'$.d'|'$[1]'}, {i}); ~JSON_REMOVE({js}, {'$.a'|'$[0]'}); ~JSON_ARRAY_APPEND({js}, '$', {s}); ~JSON_KEYS({js}); ~JSON_MERGE({js}, {js})`,
+		~JSON_{SET|INSERT|REPLACE}({js}, {'$.a'|'$.d'|'$[1]'}, {i}); ~JSON_REMOVE({js}, {'$.a'|'$[0]'}); ~JSON_ARRAY_APPEND({js}, '$', {s}); ~JSON_KEYS({js}); ~JSON_MERGE({js}, {js});
+		#JSON_MERGE_PATCH({js}, {js})`,
 }
 
 // A builtin is a parsed signature. Its texts surround its operands.

@@ -18,7 +18,7 @@ import (
 
 // Commands and types of MySQL's protocol.
 const (
-	comInitDB, comQuery, comPrepare, comExecute, comFetch = 2, 3, 22, 23, 28
+	comInitDB, comQuery, comPrepare, comExecute, comFetch, comReset = 2, 3, 22, 23, 28, 31
 
 	typeTiny, typeShort, typeLong, typeFloat, typeDouble, typeNull, typeTimestamp, typeLongLong = 1, 2, 3, 4, 5, 6, 7, 8
 	typeInt24, typeDate, typeTime, typeDatetime, typeYear, typeDecimal, typeString              = 9, 10, 11, 12, 13, 246, 254
@@ -249,7 +249,7 @@ func (c *connection) readResult(r request) (more bool) {
 		r.reply.text = append(r.reply.text, string(c.row))
 	}
 	namesDatabase := string(c.row) == "Table|Checksum|" // each path has its own database
-	var rows uint64
+	var rows, order uint64
 	for start := len(r.reply.text); ; {
 		if p = c.receive(r.reply); p == nil {
 			return false
@@ -258,7 +258,7 @@ func (c *connection) readResult(r request) (more bool) {
 			if !r.ordered {
 				slices.Sort(r.reply.text[start:])
 			}
-			r.reply.digest = before + rows
+			r.reply.digest = before + rows + order
 			return p[3]&moreResultsFlag != 0
 		}
 		c.row = appendRow(c.row[:0], p, fields, r.binary)
@@ -266,13 +266,24 @@ func (c *connection) readResult(r request) (more bool) {
 			_, c.row, _ = bytes.Cut(c.row, []byte("."))
 		}
 		if r.ordered {
-			rows *= 31
+			order = 31 * (order + digest(withoutScales(c.row)))
 		}
 		r.reply.rows++
 		if rows += digest(c.row); c.verbose && r.reply.rows <= textRowsMax {
 			r.reply.text = append(r.reply.text, string(c.row))
 		}
 	}
+}
+
+// withoutScales removes the trailing zeros of a row's fractions. No ORDER BY decides between 0.5 and 0.50.
+func withoutScales(row []byte) []byte {
+	values := bytes.Split(row, []byte("|"))
+	for i := range values {
+		if bytes.ContainsRune(values[i], '.') {
+			values[i] = bytes.TrimSuffix(bytes.TrimRight(values[i], "0"), []byte("."))
+		}
+	}
+	return bytes.Join(values, []byte("|"))
 }
 
 // appendRow appends a row of either protocol in one notation.

@@ -55,6 +55,7 @@ func (l *locator) follow(text string) string {
 
 // translate qualifies the names that belong to the other database. In a fifth of the statements it qualifies all names.
 func (l *locator) translate(text string) string {
+	text = strings.ReplaceAll(text, "_of_home", "_of_"+l.home) // a name that belongs to the whole server
 	if !l.split {
 		return text
 	}
@@ -65,19 +66,37 @@ func (l *locator) translate(text string) string {
 }
 
 func (l *locator) qualify(text string, abroad, all bool) string {
-	return locatedName.ReplaceAllStringFunc(text, func(match string) string {
-		m := locatedName.FindStringSubmatch(match)
-		before, name, after := m[1], m[2], m[3]
+	var b strings.Builder
+	copied := 0
+	for _, m := range locatedNames(text) {
+		before, name, after := text[m[0]:m[4]], text[m[4]:m[5]], text[m[5]:m[1]]
 		switch {
 		case name == "home" || name == "away":
-			return before + l.database(name == "away") + after
+			name = l.database(name == "away")
 		case before != "", after == ".", after == " READ `", after == " CLOSE": // a partition, a string, a tab, a column's table, a handler
-			return match
 		case all || livesAway(name) != abroad:
-			return l.database(livesAway(name)) + "." + match
+			name = l.database(livesAway(name)) + "." + name
 		}
-		return match
-	})
+		b.WriteString(text[copied:m[4]] + name)
+		copied = m[5]
+	}
+	return b.String() + text[copied:]
+}
+
+// recentNames saves a quarter of the test's own time, because all paths and replays translate the same texts.
+var recentNames = map[string][][]int{}
+
+func locatedNames(text string) [][]int {
+	const textsMax = 5000 // a few applications
+	found, ok := recentNames[text]
+	if !ok {
+		if len(recentNames) == textsMax {
+			clear(recentNames)
+		}
+		found = locatedName.FindAllStringSubmatchIndex(text, -1)
+		recentNames[text] = found
+	}
+	return found
 }
 
 func (g *generator) useDatabase() {

@@ -101,7 +101,8 @@ func (f finding) withoutHandlers() *finding {
 var sqlState = regexp.MustCompile(`ERROR \d+ \((\w{5})\)`)
 
 // handledRefusal returns the reason for an error of the original that a handler has hidden, or "". That error must be
-// the only cause: panda has to give the original's outcome once a SIGNAL of the error replaces one statement.
+// the only cause: panda has to give the original's outcome once a SIGNAL of the error replaces one simple
+// statement, and that must be the statement which the original refuses.
 func (f *finding) handledRefusal() string {
 	if !f.earlier(` HANDLER FOR `) {
 		return ""
@@ -112,14 +113,22 @@ func (f *finding) handledRefusal() string {
 	}
 	reason := firstReason(slices.Concat(rules, shrunkRules), bare)
 	state := sqlState.FindStringSubmatch(strings.Join(bare.want.text, "\n"))[1]
+	raise := fmt.Sprintf("SIGNAL SQLSTATE '%s' SET MYSQL_ERRNO = %d; ", state, bare.want.code)
 	signal := func(n *node) []*node {
-		if !n.optional || !strings.HasSuffix(n.String(), "; ") {
+		if !n.optional || !strings.HasSuffix(n.String(), "; ") || strings.Count(n.String(), "; ") > 1 {
 			return nil
 		}
-		return []*node{{text: fmt.Sprintf("SIGNAL SQLSTATE '%s' SET MYSQL_ERRNO = %d; ", state, bare.want.code)}}
+		return []*node{{text: raise}}
 	}
 	agrees := func(script []*statement) bool {
-		return compare(f.last(), f.lastOutcome(f.suspect, script, false), f.want) == ""
+		if compare(f.last(), f.lastOutcome(f.suspect, script, false), f.want) != "" {
+			return false
+		}
+		variant := *f
+		variant.script = script
+		skipped := rewriteTexts(variant.withoutHandlers().script, func(text string) string { return strings.Replace(text, raise, "DO 0; ", 1) })
+		want := f.lastOutcome(f.reference, skipped, false)
+		return want.code != bare.want.code && compare(f.last(), f.lastOutcome(f.suspect, skipped, false), want) == ""
 	}
 	if reason == "" || !anyVariant(f.script, signal, agrees) {
 		return ""

@@ -12,7 +12,7 @@ import (
 var (
 	createdTable = regexp.MustCompile(`^CREATE (TEMPORARY )?TABLE (\w+)`)
 	// lasting matches the statements whose effects a dump of the tables does not hold.
-	lasting = regexp.MustCompile(`^(SET [^@]|USE |(CREATE|ALTER|DROP) (OR REPLACE |ALGORITHM|SQL SECURITY|DEFINER|VIEW|PROCEDURE|FUNCTION|TRIGGER|EVENT))`)
+	lasting = regexp.MustCompile(`^(SET [^@]|SET @bound|PREPARE bound|USE |(CREATE|ALTER|DROP) (OR REPLACE |ALGORITHM|SQL SECURITY|DEFINER|VIEW|PROCEDURE|FUNCTION|TRIGGER|EVENT))`)
 )
 
 // restate turns a long script into a short one. The short script recreates the state before the last statement from a

@@ -532,7 +532,11 @@ func (g *generator) subqueryPredicate(s *scope, depth int) *node {
 	case n < 85:
 		return typed(boolean, "(", g.leaf(s, c), ", ", g.leaf(s, integer), ") ", not, "IN ", sub(c, integer))
 	}
-	return typed(boolean, g.leaf(s, c), pick(g, comparisons[:8]...), pick(g, "ANY ", "ALL "), sub(c))
+	left, operator, quantifier, list := g.leaf(s, c), pick(g, comparisons[:8]...), pick(g, "ANY ", "ALL "), sub(c)
+	if text := list.String(); strings.Contains(text, " EXCEPT ") || strings.Contains(text, " INTERSECT ") { // MySQL would replace each operand's rows by the result of the comparison
+		operator, quantifier = " = ", "ANY "
+	}
+	return typed(boolean, left, operator, quantifier, list)
 }
 
 // searchedColumn returns a condition that searches a column of any table for a value, written as an application would

@@ -122,6 +122,9 @@ func (g *generator) begin() {
 	if g.large {
 		g.workMax = 40_000
 	}
+	if g.mysql8 { // common and lateral tables do more work than the estimates say
+		g.workMax /= 2
+	}
 }
 
 func (g *generator) emit(s *statement) { s.step, g.script = len(g.script), append(g.script, s) }
@@ -176,12 +179,18 @@ func (g *generator) application() application {
 			g.run(0, "SET sort_buffer_size = 32768")
 		}
 	}
+	if g.mysql8 { // its DDL makes a new schema expensive
+		steps += steps / 2
+	}
 	for len(g.script) < steps {
 		g.step()
 	}
 	g.run(g.allTables(), "ROLLBACK")
 	if g.hidden != 0 {
 		g.toggleTemporaryTable()
+	}
+	if g.mysql8 {
+		g.returnToPool()
 	}
 	return application{g.later, g.triggered(), 8 * slices.MaxFunc(g.tables, func(a, b *table) int { return a.rows - b.rows }).rows, g.script}
 }
@@ -246,6 +255,10 @@ func (g *generator) step() {
 	switch p := g.IntN(1000); {
 	case p < 15 && g.mysql8:
 		g.emitRepeatable(g.byIndexedExpression())
+	case p < 23 && g.mysql8:
+		pick(g, g.searchArticles, g.reportWindows, g.bindArguments, g.importDocuments, g.copyComputedColumns, g.fillDefaults, g.rotatePartitions, g.grantThroughRoles, g.countNamedLocks)()
+	case p < 33 && g.mysql8:
+		g.emitRepeatable(pick(g, g.groupByKey, g.unnamedItems, g.carryThroughCTE)())
 	case p < 70:
 		g.emitRepeatable(g.indexedQuery())
 	case p < 90:

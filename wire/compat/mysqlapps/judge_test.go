@@ -90,6 +90,8 @@ const (
 	chunkSteps = 60
 	// dropsMax bounds the replays of an application.
 	dropsMax = 6
+	// findingsMax ends an application in a search. Further findings usually have the same cause, and each costs replays.
+	findingsMax = 3
 )
 
 // A trial is the state of judging one application.
@@ -155,7 +157,10 @@ func (t *trial) compareWithOriginal() {
 			s := chunk[from+i]
 			f := t.differ(from+i, &got, &want[i], t.plain, judge)
 			if f != nil {
-				t.decide(f)
+				if t.decide(f); t.second != nil && len(t.findings) >= findingsMax {
+					t.script = t.script[:len(t.plainOutcomes)]
+					return
+				}
 			}
 			if f == nil || !diverged(s, &got, &want[i]) {
 				for i, query := range stateQueries(s) {
@@ -185,6 +190,9 @@ func (s *statement) essential() bool {
 
 // decide reports a difference from the judge, unless a named rule or MySQL 5.7 explains it.
 func (t *trial) decide(f *finding) {
+	if t.reported[f.last().repeats] {
+		return
+	}
 	f.before = t.state
 	reason := knownDifference(f)
 	if reason == "" && t.second != nil && f.got.code != lost {

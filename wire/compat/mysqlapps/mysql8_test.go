@@ -22,8 +22,11 @@ func TestMySQL8Applications(t *testing.T) {
 		return mysqld.StartPanda(t, t.TempDir(), append(options, "--panda-mysql-version=8.4")...)
 	}}
 	judge := newPath(&server{name: "8.4", t: t, start: func() *mysqld.Server {
-		return mysqld.StartMySQL84(t, t.TempDir(), append(options, "--innodb-use-native-aio=0", "--skip-performance-schema", "--skip-innodb-stats-persistent", "--skip-innodb-log-writer-threads",
-			"--innodb-sync-spin-loops=0")...)
+		s := mysqld.StartMySQL84(t, t.TempDir(), append(options, "--innodb-use-native-aio=0", "--skip-performance-schema", "--skip-innodb-stats-persistent", "--skip-innodb-log-writer-threads",
+			"--innodb-sync-spin-loops=0", "--innodb-redo-log-capacity=64M", "--innodb-purge-threads=1", "--innodb-rollback-segments=1", "--innodb-flush-method=nosync",
+			"--innodb-log-spin-cpu-pct-hwm=0", "--innodb-log-wait-for-flush-spin-hwm=0", "--innodb-checksum-algorithm=none", "--auto-generate-certs=OFF")...)
+		s.Must("ALTER INSTANCE DISABLE INNODB REDO_LOG") // DDL would wait for it
+		return s
 	}}, uncached)
 	search(t, &bench{mysql8: true, plain: newPath(panda, uncached), others: []*path{newPath(panda, cached), newPath(panda, prepared), newPath(panda, unoptimized)},
 		original: judge, second: judge, scratch: map[*server]*path{judge.server: judge.scratch()}}, 8000)

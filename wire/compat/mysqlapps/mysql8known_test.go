@@ -10,14 +10,11 @@ var mysql8Rules = []rule{
 	{"MySQL 8 reports a duplicate key in the temporary table of a GROUP BY", func(f *finding) bool {
 		return f.refusedWith(1022, `/#sql`) && f.mentions(`GROUP BY`)
 	}},
-	{"MySQL 8 cannot parse the text that it has stored for a view with a set operation or WITH", func(f *finding) bool {
-		return f.refusedWith(1064, "near '[^']*select [^']*`") && f.earlier(`^CREATE .*VIEW .*(WITH |UNION|INTERSECT|EXCEPT)`)
-	}},
 	{"without innodb_file_per_table, MySQL 8 cannot copy a partitioned table", func(f *finding) bool {
 		return f.refusedWith(1478, `shared tablespace`) && f.says(`^ALTER TABLE`)
 	}},
 	{"in a strict write, MySQL 8 takes the NULL of a grouped MIN or MAX for a zero date", func(f *finding) bool {
-		return f.refusedWith(1292, `'0000-00-00`) && f.mentions(`M(IN|AX)\((a\d+\.)?(fs|dt|da).* GROUP BY `)
+		return f.refusedWith(1292, `'0000-00-00.* column '(min|max)\(`) || f.refusedWith(1292, `'0000-00-00`) && f.mentions(`M(IN|AX)\((a\d+\.)?(fs|dt|da).* GROUP BY `)
 	}},
 	{"a row lacks a default and has an invalid value: panda reports the default", func(f *finding) bool {
 		return (f.got.code == 1364 || f.got.code == 1423) && slices.Contains([]int{1048, 1264, 1265, 1292, 1406}, f.want.code) && sameState(f.got, f.want)

@@ -1,6 +1,7 @@
 package mysqlapps
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 )
@@ -9,6 +10,24 @@ import (
 func (g *generator) withCommonTables(outer *scope, want shape) query {
 	before := g.common
 	defer func() { g.common = before }()
+	with := g.withClause(outer, want.depth-1)
+	q := g.queryBody(outer, want)
+	if last := g.common[len(g.common)-1]; g.inView && !strings.Contains(q.String(), last.name+" ") { // MySQL could not parse the text that it stores
+		definitions := with.children[1]
+		definitions.children = definitions.children[:1]
+	}
+	q.node = seq(with, q.node)
+	return q
+}
+
+func (g *generator) writeWithCTE(s *statement, target *relation) {
+	with := g.withClause(g.outermost(), 0)
+	pick(g, g.update, g.delete, g.multiUpdate, g.multiDelete)(s, target)
+	s.node, g.common = seq(with, s.node), nil
+}
+
+// withClause brings common tables into scope.
+func (g *generator) withClause(outer *scope, depth int) *node {
 	keyword := "WITH "
 	var definitions []*node
 	for range pick(g, 1, 1, 2) {
@@ -18,14 +37,12 @@ func (g *generator) withCommonTables(outer *scope, want shape) query {
 		if g.chance(25) {
 			keyword, q = "WITH RECURSIVE ", g.recursion(name)
 		} else {
-			q = g.query(g.outermost(), shape{depth: want.depth - 1})
+			q = g.query(g.outermost(), shape{depth: depth})
 		}
 		g.context, q.name, q.work = saved, name, g.work-work
 		definitions, g.common = append(definitions, opt(name, " AS (", q.node, ")").seal()), append(slices.Clip(g.common), &q.relation)
 	}
-	q := g.queryBody(outer, want)
-	q.node = seq(opt(keyword, commas(definitions), " "), q.node)
-	return q
+	return opt(keyword, commas(definitions), " ")
 }
 
 // recursion returns a query that follows a table's integer columns from row to row, for at most three steps.
@@ -117,4 +134,43 @@ func (g *generator) totalOrder(s *selection) string {
 		}
 	}
 	return strings.Join(keys, ", ")
+}
+
+// groupByKey selects columns that depend on the keys of GROUP BY, or asks for the levels of a ROLLUP. It may return nil.
+func (g *generator) groupByKey() *statement {
+	t := pick(g, g.tables...)
+	if t.key == nil {
+		return nil
+	}
+	tail := seq(", COUNT(d.n) AS n FROM ", t.name, pick(g, " JOIN", " LEFT JOIN"), " (VALUES ROW(1), ROW(2), ROW(5)) d (n) ON d.n < id GROUP BY ", names(t.key))
+	if g.chance(40) {
+		return &statement{node: seq("SELECT id, GROUPING(", names(t.key), ") AS level", tail, " WITH ROLLUP", g.maybe(30, " HAVING GROUPING(id) = ", g.IntN(2))), readOnly: true}
+	}
+	return &statement{node: seq("SELECT ", pick(g, t.columns...).name, tail), readOnly: true}
+}
+
+// unnamedItems selects expressions whose text becomes their column's name.
+func (g *generator) unnamedItems() *statement {
+	t := pick(g, g.tables...)
+	var items []*node
+	for _, c := range t.columns {
+		forms := append(map[class][]string{largeID: {"%s DIV 3"}, decimal: {"%s*3", "- %s+1"}, document: {"%s->'$.a'", "%s->>'$.b'"}}[c.class], "(%s IS NULL)", "(%s)", "(%s<=>%[1]s)")
+		items = append(items, opt(fmt.Sprintf(pick(g, forms...), pick(g, "", "a1.")+c.name)))
+	}
+	n := seq("SELECT ", commas(items), " FROM ", t.name, " a1")
+	return &statement{node: pick(g, n, seq("SELECT * FROM (", n, ") a2"), seq("WITH a2 AS (", n, ") TABLE a2")), readOnly: true}
+}
+
+// carryThroughCTE checks that a common table keeps a column's type, a condition's truth and a quotient's hidden digits.
+func (g *generator) carryThroughCTE() *statement {
+	t, _ := pickIf(g, g.tables, func(t *table) bool { return t.rows < 100 })
+	c, _ := pickIf(g, t.columns, func(c *column) bool { return c.class.exact() && !c.bits })
+	switch p := g.IntN(3); {
+	case p == 0 && (c.class == integer || c.class == decimal):
+		return &statement{node: seq("WITH c AS (SELECT ", c.name, " / ", pick(g, 3, 7, 30), " AS v FROM ", t.name, ") SELECT ROUND(v * 1500, 2) AS v FROM c"), readOnly: true}
+	case p == 1:
+		return &statement{node: seq("WITH c AS (SELECT ", c.name, " AS v, id > 2 AS flag FROM ", t.name, ") SELECT JSON_ARRAY(v, flag, v IS NULL) AS v FROM c"), readOnly: true}
+	}
+	return &statement{readOnly: true, ordered: true,
+		node: seq("WITH RECURSIVE c AS (SELECT ", c.name, " AS v, 0 AS n FROM ", t.name, pick(g, " UNION", " UNION ALL"), " SELECT v, n + 1 FROM c WHERE n < 2) SELECT * FROM c ORDER BY v, n")}
 }

@@ -30,10 +30,10 @@ func (g *generator) mysql8Definitions(t *table) (definitions []*node) {
 	e := &node{text: fmt.Sprintf(d.format, base.name), class: d.result.class, unsigned: base.unsigned}
 	t.computed = append(t.computed, e)
 	if len(g.tables) > 0 && t.rows < 100 && t.key != nil && g.chance(40) { // loadData needs one table without, and loadLarge names no columns
-		t.columns = append(t.columns, &column{name: g.columnName(e.class, t.has), columnType: d.result, keyed: true, generated: e, base: base})
+		t.virtualKey, t.columns = true, append(t.columns, &column{name: g.columnName(e.class, t.has), columnType: d.result, keyed: true, generated: e, base: base})
 	}
 	if g.chance(40) {
-		definitions = append(definitions, opt("KEY kf ((", e.text, ")", g.direction(), ")", g.maybe(15, " INVISIBLE")))
+		t.virtualKey, definitions = true, append(definitions, opt("KEY kf ((", e.text, ")", g.direction(), ")", g.maybe(15, " INVISIBLE")))
 	}
 	if g.chance(35) && t.rows < 100 {
 		t.checked, definitions = true, append(definitions, opt("CHECK (", e.text, " <> ", g.value(e.class), ")", g.maybe(15, " NOT ENFORCED")))
@@ -56,7 +56,7 @@ func (g *generator) byIndexedExpression() *statement {
 // mysql8Alteration is like alteration, for the clauses of MySQL 8.
 func (g *generator) mysql8Alteration(t *table, c *column) *node {
 	name := fmt.Sprint("limit_", t.name)
-	if t.engine != "InnoDB" || c.class == document || c.class == datetime || c.class == instant || c.class == double {
+	if t.engine != "InnoDB" || c.long || c.class == datetime || c.class == instant || c.class == double {
 		return seq("FORCE, ALGORITHM=COPY")
 	}
 	return pick(g, seq("ADD CONSTRAINT ", name, " CHECK (", c.name, " <> ", g.valueOf(c), ")"), seq("DROP CHECK ", name),
@@ -64,8 +64,8 @@ func (g *generator) mysql8Alteration(t *table, c *column) *node {
 }
 
 // withRowAlias may rewrite an ON DUPLICATE KEY UPDATE clause, so that it uses an alias instead of VALUES().
-func (g *generator) withRowAlias(clause *node) *node {
-	if !g.mysql8 || g.chance(40) {
+func (g *generator) withRowAlias(target *relation, clause *node) *node {
+	if !g.mysql8 || g.chance(40) || target != &target.table.relation { // MySQL gives the alias the names of the view's table
 		return clause
 	}
 	clause.walk(func(n *node) bool {

@@ -164,6 +164,10 @@ func (p *path) send(s *statement, r *reply) {
 	}
 	located := p.follow(text)
 	switch {
+	case text == resetConnection:
+		p.conn.send(comReset, "", r, false)
+		clear(p.statements)
+		return
 	case p.method == prepared && hasPrefix(text, "SELECT", "WITH", "(", "INSERT", "REPLACE", "UPDATE", "DELETE", "CALL", "SET @"):
 		var b strings.Builder
 		var literals []string

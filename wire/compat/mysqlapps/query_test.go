@@ -2,6 +2,7 @@ package mysqlapps
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -47,6 +48,7 @@ type shape struct {
 	plain     bool // neither ORDER BY nor LIMIT nor UNION
 	noRollup  bool
 	noUnion   bool
+	copied    bool  // a new table receives the rows
 	top       bool  // the client receives the rows
 	rowsMax   int   // if not 0, the query needs a LIMIT of at most this
 	into      *node // the INTO clause
@@ -389,6 +391,7 @@ func (g *generator) groupBy(s *selection) *node {
 	rows := &scope{references: s.rowScope.references, loops: s.rowScope.loops, qualify: true}
 	s.scope = &scope{outer: s.rowScope.outer, grouped: s.rowScope, loops: s.rowScope.loops, qualify: true}
 	s.rollup = !s.want.single && !s.want.ordered && !s.want.unlimited && !s.want.plain && !s.want.noRollup && g.often("rollup", 12)
+	s.rollup = s.rollup && (!g.mysql8 || s.from.rows > 1) // MySQL 8 loses the total of a const table
 	var keys []*node
 	for range pick(g, 1, 1, 1, 2, 2, 3) {
 		r := pick(g, rows.references...)
@@ -539,10 +542,24 @@ func (g *generator) selectList(s *selection, exact bool) {
 // Otherwise MySQL would compare with it even if the subquery has no rows.
 func (g *generator) item(s *selection, c class, depth int) *node {
 	e := g.ownItem(s, c, depth)
+	if c == decimal && (s.want.copied || s.want.into != nil && !g.stored) && hasOpenScale(e) {
+		return typed(c, "CAST(", e, " AS DECIMAL(40,6))").seal()
+	}
 	if s.want.unlimited && e.column == nil && c == word { // to test it for NULL, MySQL converts the string of a CASE to a number, and warns
 		return typed(c, "CONCAT(", e, ")").seal()
 	}
 	return e
+}
+
+var choosesScale = regexp.MustCompile(`GREATEST|LEAST|CASE|IF\(|COALESCE|(ROUND|TRUNCATE)\(.*, \(SELECT \d\)`)
+
+// hasOpenScale reports whether MySQL's plan may decide how many trailing zeros a DECIMAL has.
+func hasOpenScale(e *node) (open bool) {
+	e.walk(func(n *node) bool {
+		open = open || n.class == decimal && n.column != nil && n.column.sql == ""
+		return true
+	})
+	return open || choosesScale.MatchString(e.String())
 }
 
 func (g *generator) ownItem(s *selection, c class, depth int) *node {

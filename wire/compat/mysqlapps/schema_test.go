@@ -28,6 +28,7 @@ type table struct {
 	triggers    tableSet // the tables that its triggers may write; includes itself if it has triggers
 	primary     bool     // its key is a PRIMARY KEY
 	computed    []*node  // the expressions of its functional keys and generated columns
+	virtualKey  bool     // it may have a key on an expression or a VIRTUAL column
 	extraIndex  bool     // ALTER TABLE has added the index kx
 }
 
@@ -234,7 +235,7 @@ func (g *generator) referringColumn(t *table, n int, mayConstrain bool) []*node 
 		actions = actions[:5]
 	}
 	onDelete := g.maybe(85, " ON DELETE ", pick(g, actions...))
-	if parent == t { // MySQL refuses to cascade an update within a table
+	if parent == t || parent.virtualKey { // MySQL refuses to cascade an update within a table, or one that changes a virtual key
 		actions = actions[3:5]
 	}
 	c.keyed, c.parent, t.parents, parent.children = true, parent, append(t.parents, parent), append(parent.children, t)
@@ -367,7 +368,7 @@ func (g *generator) createView() {
 	v.checkedJoin = v.checkedJoin || v.joinView && check != nil
 	v.name, v.reads, v.work = fmt.Sprint("v", len(g.relations)), g.reads, g.work
 	var list *node
-	if text := q.String(); g.chance(45) && !strings.Contains(text, "HAVING") && !strings.Contains(text, "UNION") &&
+	if text := q.String(); g.chance(45) && !strings.Contains(text, "HAVING") && !setOperation.MatchString(text) && !(g.mysql8 && strings.Contains(text, "ROLLUP")) &&
 		!(q.ordered && slices.ContainsFunc(v.columns, func(c *column) bool { return c.constant })) { // there MySQL confuses the old and the new names
 		var renamed relation
 		var items []*node
@@ -380,6 +381,8 @@ func (g *generator) createView() {
 	g.relations = append(g.relations, &v)
 	g.define("VIEW "+v.name, seq("CREATE ", opt(algorithm), g.maybe(10, "SQL SECURITY INVOKER "), "VIEW ", v.name, list, " AS ", q.node, check))
 }
+
+var setOperation = regexp.MustCompile(`UNION|INTERSECT|EXCEPT`)
 
 var viewOrGroups = regexp.MustCompile(`\bv\d|GROUP BY|HAVING`)
 

@@ -44,8 +44,15 @@ func (s *shrinker) fails(script []*statement, cost int) bool {
 	return s.arbiter == nil || compare(last, want, testimony) == "" || compare(last, got, s.lastOutcome(s.arbiter, script, false)) != ""
 }
 
-// trialCost is the cost of creating a database, counted in statements.
-const trialCost = 20
+// trialCost returns the cost of running a script in a new database, counted in ordinary statements.
+func trialCost(script []*statement) int {
+	const databaseCost, statementBytes = 20, 1000
+	cost := databaseCost
+	for _, s := range script {
+		cost += 1 + len(s.String())/statementBytes
+	}
+	return cost
+}
 
 // copyScript returns statements that the shrinker may change. Other findings share the given ones.
 func copyScript(script []*statement) (copied []*statement) {
@@ -111,18 +118,18 @@ func related(script []*statement) []*statement {
 }
 
 func (s *shrinker) removeStatements() {
-	if shorter := related(s.script); s.fails(shorter, trialCost+len(shorter)) {
+	if shorter := related(s.script); s.fails(shorter, trialCost(shorter)) {
 		s.script = shorter
 	}
 	isSetting := func(st *statement) bool {
 		return st != s.last() && st.String() != createAway && !objectName.MatchString(st.String())
 	}
-	if shorter := slices.DeleteFunc(slices.Clone(s.script), isSetting); s.fails(shorter, trialCost+len(shorter)) {
+	if shorter := slices.DeleteFunc(slices.Clone(s.script), isSetting); s.fails(shorter, trialCost(shorter)) {
 		s.script = shorter
 	}
 	for size := len(s.script) / 2; size > 0; size /= 2 {
 		for end := len(s.script) - 1; end > 0; end -= size {
-			if shorter := slices.Delete(slices.Clone(s.script), max(0, end-size), end); s.fails(shorter, trialCost+len(shorter)) {
+			if shorter := slices.Delete(slices.Clone(s.script), max(0, end-size), end); s.fails(shorter, trialCost(shorter)) {
 				s.script = shorter
 			}
 		}
@@ -131,12 +138,16 @@ func (s *shrinker) removeStatements() {
 
 // simplify removes the optional parts of a statement, and replaces its expressions by their operands.
 func (s *shrinker) simplify(step int) {
-	cost := trialCost + len(s.script)
+	cost := trialCost(s.script)
 	if step == len(s.script)-1 && s.script[step].readOnly {
 		cost = 1
 	}
 	tried := map[any]bool{}
 	s.script[step].walk(func(n *node) bool {
+		if s.budget < 0 {
+			return false
+		}
+		s.shortenList(n, cost)
 		var group []*node
 		if n.optional {
 			group = []*node{n}
@@ -161,6 +172,17 @@ func (s *shrinker) simplify(step int) {
 		}
 		return true
 	})
+}
+
+// shortenList removes whole stretches of a long list, such as the rows of an INSERT.
+func (s *shrinker) shortenList(n *node, cost int) {
+	for size := len(n.children) / 2; size > 2 && n.separator != ""; size /= 2 {
+		items := slices.DeleteFunc(slices.Clone(n.children), func(item *node) bool { return item.removed || !item.optional })
+		for stretch := range slices.Chunk(items, size) {
+			setRemoved(stretch, true)
+			setRemoved(stretch, s.fails(s.script, cost))
+		}
+	}
 }
 
 func setRemoved(nodes []*node, removed bool) {

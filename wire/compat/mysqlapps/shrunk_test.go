@@ -19,7 +19,7 @@ func (b *bench) explainShrunk(f *finding) string {
 	if b.second == nil || f.got.code == lost {
 		return ""
 	}
-	if len(f.script) <= shrunkStatementsMax && f.hasTwoErrors() {
+	if f.isShrunk() && f.hasTwoErrors() {
 		return twoErrors
 	}
 	if f.reference == b.plain {
@@ -31,7 +31,7 @@ func (b *bench) explainShrunk(f *finding) string {
 		}
 		return ""
 	}
-	if len(f.script) <= shrunkStatementsMax {
+	if f.isShrunk() {
 		if reason := cmp.Or(firstReason(shrunkRules, f), f.handledRefusal()); reason != "" {
 			return reason
 		}
@@ -45,7 +45,7 @@ func (b *bench) explainShrunk(f *finding) string {
 		return routineKeepsState
 	case f.got.code == 0 && !b.mysql8 && f.isRepeatedBy(b.newest, inNewestSyntax(f.script)):
 		return laterCorrected
-	case len(f.script) <= shrunkStatementsMax && f.hasTwoCauses():
+	case f.isShrunk() && f.hasTwoCauses():
 		return twoCauses
 	case f.witness != nil && f.last().readOnly && !f.last().anyError && f.want.code > 0 && f.testimony.code > 0 && f.want.code != f.testimony.code:
 		return refusalsDiffer
@@ -60,8 +60,15 @@ func (f *finding) isRepeatedBy(p *path, script []*statement) bool {
 	return last.code == f.got.code && f.isAnswerOf(last) && slices.EqualFunc(own, other, func(a, b outcome) bool { return a.code != 0 || b.code == 0 })
 }
 
-// shrunkStatementsMax is the length of the longest script that counts as shrunk.
-const shrunkStatementsMax = 25
+// isShrunk reports whether the script is small enough to match it against rules, and to run each of its variants.
+func (f *finding) isShrunk() bool {
+	const statementsMax, bytesMax = 25, 4000
+	size := 0
+	for _, s := range f.script {
+		size += len(s.String())
+	}
+	return len(f.script) <= statementsMax && size <= bytesMax
+}
 
 var mixOfCollations = []int{1267, 1270, 1271}
 
@@ -168,14 +175,13 @@ func (f *finding) originalAgreesAfter(pattern, replacement string) bool {
 
 var trailingZeros = regexp.MustCompile(`\.0*$|(\.\d*[1-9])0*$`)
 
-// differsInTrailingZeros applies to a query's rows, and to the variables or the new table that receive them.
+// differsInTrailingZeros applies only to a query's rows, never to stored values.
 func differsInTrailingZeros(f *finding) bool {
 	sameNumber := func(got, want string) bool {
 		return trailingZeros.ReplaceAllString(got, "$1") == trailingZeros.ReplaceAllString(want, "$1")
 	}
-	return f.mentions(`GREATEST|LEAST|CASE|IF\(|COALESCE|(ROUND|TRUNCATE)\(.*, \(SELECT \d\)`) && f.mentions(`\bd[_\d]`) &&
-		(f.difference == "rows" && differsOnlyIn(f.got.reply, f.want.reply, sameNumber) ||
-			f.says(`^SELECT .* INTO @|^CREATE (TEMPORARY )?TABLE side `) && f.stateDiffersOnlyIn(sameNumber))
+	return f.mentions(choosesScale.String()) && f.mentions(`\bd[_\d]`) &&
+		f.difference == "rows" && differsOnlyIn(f.got.reply, f.want.reply, sameNumber)
 }
 
 // stateDiffersOnlyIn applies differsOnlyIn to each table and to the variables.

@@ -96,11 +96,11 @@ func (g *generator) lookUpLongKeys() {
 func (g *generator) copyQuery() {
 	g.quiet, g.stored = g.strict, true
 	temporary := pick(g, "", "TEMPORARY ")
-	if t := pick(g, g.tables...); g.chance(30) && t.partitions == nil {
+	if t := pick(g, g.tables...); g.chance(30) && t.partitions == nil && (!g.mysql8 || temporary == "") { // MySQL 8 would copy the tablespace too
 		g.run(0, "CREATE ", temporary, "TABLE side LIKE ", t.name)
 		g.onSide("INSERT INTO side SELECT * FROM ", t.name, " WHERE id % 3 > 0")
 	} else {
-		g.onSide("CREATE ", temporary, "TABLE side ", pick(g, "", "ENGINE=MyISAM "), "AS ", g.query(g.outermost(), shape{depth: 1, plain: true}).node)
+		g.onSide("CREATE ", temporary, "TABLE side ", pick(g, "", "ENGINE=MyISAM "), "AS ", g.query(g.outermost(), shape{depth: 1, plain: true, copied: true}).node)
 	}
 	g.run(0, "DROP ", temporary, "TABLE IF EXISTS side")
 }
@@ -171,7 +171,11 @@ func (g *generator) carryColumn() {
 			g.run(0, fmt.Sprintf(pick(g, "SELECT %s INTO @carried FROM side", "SET @carried = (SELECT %s FROM side)", "DO (SELECT @carried := %s FROM side)"), e))
 			g.read("SELECT ", fmt.Sprintf(use, "@carried"), " AS x")
 		default:
-			g.read("SELECT ", fmt.Sprintf(use, "x"), " AS x FROM (", g.maybe(15, "SELECT NULL AS x UNION "), "SELECT ", e, " AS x FROM side", g.maybe(25, " UNION SELECT c FROM side"), ") d")
+			null := g.maybe(15, "SELECT NULL AS x UNION ")
+			if e == "carried(c)" && hasPrefix(c.sql, "ENUM", "SET") { // beside NULL, MySQL keeps the members' numbers of a column, but not of a function
+				null = nil
+			}
+			g.read("SELECT ", fmt.Sprintf(use, "x"), " AS x FROM (", null, "SELECT ", e, " AS x FROM side", g.maybe(25, " UNION SELECT c FROM side"), ") d")
 		}
 	}
 	g.run(0, "DROP FUNCTION carried")

@@ -22,6 +22,8 @@ func (g *generator) write() *statement {
 	g.reads |= target.reads
 	s := &statement{counted: true, writes: g.changing}
 	switch p := g.IntN(100); {
+	case g.mysql8 && p < 5 && target == &target.table.relation && !g.singleRow:
+		g.writeWithCTE(s, target)
 	case target.noInsert && !g.singleRow && !target.joinView:
 		pick(g, g.update, g.delete)(s, target)
 	case target.checkedJoin:
@@ -184,7 +186,7 @@ func (g *generator) insertValues(s *statement, target *relation) {
 		}
 		rows = append(rows, row)
 	}
-	if len(columns) == len(target.columns) && !target.joinView && !g.stored && g.chance(50) {
+	if len(columns) == len(target.columns) && !target.joinView && !g.stored && g.chance(50) && (!g.mysql8 || target == &target.table.relation) { // MySQL 8 would skip the default expressions of the columns that a view lacks
 		list = nil
 	}
 	s.node = seq(verb, list, " VALUES ", commas(rows))
@@ -196,7 +198,7 @@ func (g *generator) insertValues(s *statement, target *relation) {
 		s.node = seq(verb, " SET ", commas(assignments))
 	}
 	if upsert {
-		s.node = seq(s.node, g.withRowAlias(g.onDuplicate(target, columns, nil)))
+		s.node = seq(s.node, g.withRowAlias(target, g.onDuplicate(target, columns, nil)))
 	}
 }
 
@@ -551,6 +553,9 @@ func (r *relation) computes() bool {
 // loadData writes a file in the database's directory, and loads it into a table.
 func (g *generator) loadData() {
 	target, _ := pickIf(g, g.relations, func(r *relation) bool {
+		if g.mysql8 && r.overCheck && r.hasSubquery { // it has no CHECK OPTION, so MySQL's LOAD DATA skips that of the underlying view
+			return false
+		}
 		return r.table != nil && !r.joinView && !r.noInsert && !r.computes() && (r == &r.table.relation || g.chance(20))
 	})
 	g.changing, g.quiet, g.stored, g.workMax = g.reach(target.table), true, true, 0
