@@ -136,7 +136,7 @@ func (r *restorer) storeGTIDs(s *ShardTables, executed gtid.Set) error {
 	if executed.IsEmpty() {
 		return nil
 	}
-	return durable.WriteFile(filepath.Join(r.staging, folderOfShard(s.Shard), datadir.GTIDFile), []byte(executed.String()), fileMode)
+	return durable.WriteFile(filepath.Join(r.staging, folderOfShard(s.Shard), datadir.GTIDFile), binlog.EncodeGTIDs(executed, ""), fileMode)
 }
 
 func (l *logPlayer) playFiles() error {

@@ -35,5 +35,6 @@
 // In 8.4's format, Log.Number puts a GTID event before each group, and Publish adds its ID to the History. At a start,
 // the executed IDs are the union of the last file's Previous_gtids, that file's committed groups, and the GTIDStore.
 // They therefore agree with the tables whenever the log does. The store is written only while commits are paused and
-// durable: when a file begins, at a stop, and for gtid_purged.
+// durable: when a file begins, at a stop, and for gtid_purged. It names the active file, whose loss after a crash is
+// an incident too.
 package binlog

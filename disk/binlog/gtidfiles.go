@@ -3,6 +3,7 @@ package binlog
 import (
 	"errors"
 	"io/fs"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog/gtid"
@@ -120,9 +121,22 @@ func (l *Log) recoverGTIDs() error {
 	return nil
 }
 
-// storeGTIDs copies the logged IDs to the store, so that they outlast the files. The pipeline is paused.
-func (l *Log) storeGTIDs() {
-	if err := l.History().Add(gtid.Set{}); err != nil {
+// lostGTIDs reports whether the file that was active at a crash is gone or unreadable. Only that file had its IDs.
+func (l *Log) lostGTIDs() bool {
+	active := l.History().continuedIn
+	return active != "" && l.options.Settings().AssignsGTIDs && !slices.ContainsFunc(l.files.List(), func(f logfiles.FileInfo) bool {
+		if f.Name < active {
+			return false
+		}
+		_, err := l.PreviousGTIDs(f.Name)
+		return err == nil
+	})
+}
+
+// storeGTIDs copies the logged IDs to the store, so that they outlast the files. The parameter `active` is empty if the log
+// has ended. The pipeline is paused.
+func (l *Log) storeGTIDs(active string) {
+	if err := l.History().continueIn(active); err != nil {
 		l.options.Warn(err.Error())
 	}
 }

@@ -10,17 +10,12 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog/gtid"
 )
 
-// A GTIDStore keeps a set of GTIDs in the data directory, like MySQL's table gtid_executed.
-type GTIDStore interface {
-	ReadGTIDs() ([]byte, error)
-	WriteGTIDs(text []byte) error
-}
-
 // A History knows which GTIDs a server has executed, and which are in use by running transactions. It is safe for
 // concurrent use. The zero value is empty and has no store.
 type History struct {
-	store  GTIDStore
-	saving sync.Mutex // taken before mu
+	store       GTIDStore
+	saving      sync.Mutex // taken before mu
+	continuedIn string     // see EncodeGTIDs; guarded by saving
 
 	mu      sync.Mutex
 	logged  gtid.Accumulator // the IDs that the log has, or had before a purge
@@ -34,8 +29,8 @@ type History struct {
 // Load reads the stored set. It must be called before the other methods.
 func (h *History) Load(store GTIDStore) error {
 	text, err := store.ReadGTIDs()
-	if h.store = store; err == nil {
-		err = h.stored.UnmarshalText(text)
+	if h.store = store; err == nil && text != nil {
+		h.stored, h.continuedIn, err = decodeGTIDs(text)
 	}
 	return err
 }
@@ -196,9 +191,17 @@ func (h *History) Add(more gtid.Set) error {
 	defer h.saving.Unlock()
 	logged, stored := h.sets()
 	if all := stored.Union(logged).Union(more); !stored.Contains(all) {
-		return h.save(logged, all)
+		return h.save(logged, all, h.continuedIn)
 	}
 	return nil
+}
+
+// continueIn durably stores the executed IDs, and the name of the log file that gets the next ones.
+func (h *History) continueIn(file string) error {
+	h.saving.Lock()
+	defer h.saving.Unlock()
+	logged, stored := h.sets()
+	return h.save(logged, stored.Union(logged), file)
 }
 
 // Reset durably forgets all IDs. A server with a log calls Log.Reset instead.
@@ -208,16 +211,17 @@ func (h *History) Reset() error {
 	if h.Executed().IsEmpty() {
 		return nil
 	}
-	return h.save(gtid.Set{}, gtid.Set{})
+	return h.save(gtid.Set{}, gtid.Set{}, "")
 }
 
 // save replaces both sets. No batch is being committed.
-func (h *History) save(logged, stored gtid.Set) error {
+func (h *History) save(logged, stored gtid.Set, continuedIn string) error {
 	if h.store != nil {
-		if err := h.store.WriteGTIDs([]byte(stored.String())); err != nil {
+		if err := h.store.WriteGTIDs(EncodeGTIDs(stored, continuedIn)); err != nil {
 			return fmt.Errorf("gtid_executed cannot be stored: %w", err)
 		}
 	}
+	h.continuedIn = continuedIn
 	h.replace(logged, stored)
 	return nil
 }

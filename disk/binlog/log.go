@@ -112,6 +112,10 @@ func OpenLog(o LogOptions) (*Log, error) {
 		if name, isLost := strings.CutPrefix(stored.File, lostFolder); isLost && incident == "" && !l.hasEvent(name, stored.Offset, IncidentEvent) {
 			incident = lostEventsMessage
 		}
+		if l.lostGTIDs() {
+			incident = lostCommitsMessage
+			o.Warn("the binary log that was active at the crash is missing, and so are its GTIDs; slaves will stop and need a new copy")
+		}
 		if crashed.File != "" {
 			l.seal(crashed.File, before[len(before)-1].Modified)
 		}
@@ -162,7 +166,7 @@ func (l *Log) startFile(first bool, incident string, store func(disk.LogPosition
 	if err := l.storeEnd(store); err != nil { // without the stored position, recovery could not tell which groups of this file are committed
 		l.failed = err
 	}
-	l.storeGTIDs()
+	l.storeGTIDs(path.Base(l.files.End().File))
 	return l.failed
 }
 
@@ -421,7 +425,7 @@ func (l *Log) Reset() error {
 		if l.failed != nil {
 			return l.failed
 		}
-		if err := l.History().Add(gtid.Set{}); err != nil { // after a crash, either all IDs are executed or none
+		if err := l.History().continueIn(""); err != nil { // after a crash, either all IDs are executed or none
 			return err
 		}
 		if err := store(disk.LogPosition{}); err != nil { // the new file may get the same name as the file in the stored position
@@ -429,6 +433,7 @@ func (l *Log) Reset() error {
 		}
 		err := l.files.Reset()
 		if l.files.End().File != "" { // the files are still there
+			l.storeGTIDs(path.Base(l.files.End().File))
 			if failed := l.storeEnd(store); failed != nil {
 				l.Abandon(failed)
 			}
@@ -498,7 +503,7 @@ func (l *Log) Close() error {
 			return err
 		}
 		l.Publish()
-		l.storeGTIDs()
+		l.storeGTIDs("")
 		return errors.Join(l.files.Close(), l.MarkClosed(l.files.End().File)) // a closed file has durable checksums
 	})
 	return errors.Join(err, l.files.Close())

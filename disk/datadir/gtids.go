@@ -5,7 +5,7 @@ import (
 	"io/fs"
 )
 
-// GTIDFile holds executed GTIDs as text. The binary log may have further ones.
+// GTIDFile holds executed GTIDs in the format of binlog.EncodeGTIDs.
 const GTIDFile = "panda-gtids"
 
 // ReadGTIDs returns the content of GTIDFile, which may be missing.

@@ -129,7 +129,7 @@ func (s State) Write(folder dio.FS) error {
 func Disown(folder dio.FS, shared ...string) (base string, err error) {
 	former, _ := ReadState(folder) // the State may be missing or damaged
 	if p := former.GTIDs; p != nil {
-		if err := replaceFile(folder, datadir.GTIDFile, []byte(p.Stored.Union(p.Logged).String())); err != nil {
+		if err := replaceFile(folder, datadir.GTIDFile, binlog.EncodeGTIDs(p.Stored.Union(p.Logged), "")); err != nil {
 			return "", err
 		}
 	}

@@ -108,6 +108,27 @@ func TestGTIDsAfterFailures(t *testing.T) {
 	}
 }
 
+func TestGTIDsOfDeletedLog(t *testing.T) {
+	own, _ := gtid.ParseUUID(ownUUID)
+	folder := newerFolder(t)
+	s := start(t, folder, withGTIDs...)
+	must(t, connect(t, s.Server, "test"), "CREATE TABLE a (n INT); INSERT a VALUES (1)")
+	end, executed := s.BinaryLog().End()
+	crashed := folder.Crash(diotest.Tears(1)[0])
+	if err := errors.Join(s.close(), folder.Remove(end.File), crashed.Remove(end.File)); err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range []*diotest.FS{folder, crashed} {
+		s, err := open(f, withGTIDs...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if now := s.ExecutedGTIDs(); now.HasLossMark(own) != (f == crashed) || now.Contains(executed) != (f == folder) {
+			t.Errorf("crashed: %t; %s was executed, and now %s", f == crashed, executed, now)
+		}
+	}
+}
+
 // A server must not accept more GTIDs than it can read at its next start.
 func TestExecutedRangesAreLimited(t *testing.T) {
 	c := connect(t, start(t, newerFolder(t), withGTIDs...).Server, "test")
