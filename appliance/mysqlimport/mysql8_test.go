@@ -116,6 +116,22 @@ func TestImportOlderInto84(t *testing.T) {
 	})
 }
 
+func TestWayBackAfterCopyIsGuarded(t *testing.T) {
+	testenv.LongOnly(t)
+	options := func() []string { return append(masterOptions(t), "--gtid-mode=ON", "--enforce-gtid-consistency=ON") }
+	p := pairWith(t, mysqld.StartMySQL84(t, t.TempDir(), options()...))
+	p.retarget(options()...)
+	p.source.Must("CREATE USER mover; GRANT ALL ON *.* TO mover; CREATE DATABASE shop; CREATE TABLE shop.t SELECT 1 AS n")
+	p.config.Source.User, p.config.Once = "mover", true
+	if _, err := Run(t.Context(), p.config, new(Progress)); err != nil {
+		t.Fatal(err)
+	}
+	p.source.Must("CHANGE REPLICATION SOURCE TO SOURCE_HOST='127.0.0.1', SOURCE_PORT=%s, SOURCE_USER='mover', SOURCE_AUTO_POSITION=1; START REPLICA",
+		p.target.Query("SELECT @@port")[0][0])
+	status := func() string { return fmt.Sprintf("%s", p.source.Query("SHOW REPLICA STATUS")) }
+	testenv.Await(t, "the refusal", func() bool { return strings.Contains(status(), "purged required binary logs") }, status)
+}
+
 // The old server must not replay the copy, and must get everything after it, including what a due event writes.
 func TestWayBackByGTIDs(t *testing.T) {
 	testenv.LongOnly(t)

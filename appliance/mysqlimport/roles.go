@@ -2,6 +2,7 @@ package mysqlimport
 
 import (
 	"cmp"
+	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -39,8 +40,12 @@ func (a *account) adaptFrom8(partialRevokes bool) {
 		if plugin := r["plugin"]; plugin != nativePlugin && plugin != "caching_sha2_password" {
 			a.refusal = "it logs in through the plugin " + plugin
 		}
+		var attributes map[string]json.RawMessage
+		if json.Unmarshal([]byte(cmp.Or(r["user_attributes"], "{}")), &attributes) != nil {
+			a.refusal = "its attributes are not a JSON object"
+		}
 		for _, attribute := range unsupportedAttributes {
-			if strings.Contains(r["user_attributes"], `"`+attribute[0]+`":`) {
+			if attributes[attribute[0]] != nil {
 				a.refusal = "it has " + attribute[1]
 			}
 		}

@@ -238,7 +238,7 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 	im.result = Result{Databases: len(job.schema.databases), Tables: len(job.schema.tables), Programs: len(job.schema.programs),
 		Accounts: len(job.accounts), Rows: im.progress.Rows.Load(), Position: s.position}
 	if im.noteSettings(); im.config.Once {
-		return s, removeState(im.target.conn)
+		return s, cmp.Or(removeState(im.target.conn), im.guardWayBack())
 	}
 	s.phase = phaseCopied
 	return s, im.writeState(s)

@@ -53,6 +53,7 @@ func (t *table) translate() (reasons []string) {
 }
 
 var (
+	placement      = regexp.MustCompile(` (DATA|INDEX) DIRECTORY ?= ?'\.*'| TABLESPACE = \S+| NODEGROUP = \d+| /\*!50100 STORAGE \w+ \*/`)
 	utf8mb4Clause  = regexp.MustCompile(`( CHARACTER SET | DEFAULT CHARSET=)utf8mb4( COLLATE)?`)
 	mariaDBComment = regexp.MustCompile(`/\*(M!\d*|!\d{6}) [^*]*\*/`)
 	displayWidth   = regexp.MustCompile(`^(\w*int)\(\d+\)( unsigned)?$|^(year)\(4\)$`)
@@ -63,6 +64,7 @@ func (t *table) translateFor8(from8 bool) (reasons []string) {
 	if at := mariaDBComment.FindStringIndex(maskQuoted(t.create)); at != nil {
 		reasons = append(reasons, "it uses a feature of MariaDB: "+t.create[at[0]:at[1]])
 	}
+	t.create = replaceUnquoted(t.create, placement, "")
 	t.create = editUnquoted(replaceUnquoted(t.create, storageOptions, ""), utf8mb4Clause, func(match string) string {
 		if from8 || strings.HasSuffix(match, "COLLATE") {
 			return match
