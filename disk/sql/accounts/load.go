@@ -196,9 +196,9 @@ func (a *Accounts) readUser(r record) {
 // readState reads the columns that MySQL 8 has in mysql.user. A dump of that table may bring partial revokes or further
 // authentication factors. They are not enforced, so such an account counts as locked.
 func (r record) readState(l *Login) {
-	attributes := r["User_attributes"]
+	l.attributes = r[attributesColumn]
 	l.Password, l.Expired = cmp.Or(r["Password"], l.AuthString), r["password_expired"] == "Y"
-	l.Locked = r["account_locked"] == "Y" || strings.Contains(attributes, `"Restrictions"`) || strings.Contains(attributes, `"multi_factor_authentication"`)
+	l.Locked = r["account_locked"] == "Y" || l.attribute("Restrictions") != "" || l.attribute("multi_factor_authentication") != ""
 	l.HasLifetime, l.LifetimeDays = r[lifetimeColumn] != "", r.number(lifetimeColumn)
 	if changed, err := time.ParseInLocation(time.DateTime, r[passwordChangedColumn], time.Local); err == nil {
 		l.PasswordChanged = uint32(changed.Unix())

@@ -17,6 +17,7 @@ type Login struct {
 	HasLifetime     bool   // the account has its own password lifetime
 	LifetimeDays    uint32 // 0: the password never expires
 	PasswordChanged uint32 // Unix time; 0: unknown
+	attributes      string // see attributesColumn
 }
 
 // HasExpired reports whether the password must be changed.

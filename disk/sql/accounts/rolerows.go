@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// RoleRows returns the rows of one of information_schema's tables about the context's roles.
+// RoleRows returns the rows of one of information_schema's tables about the context's roles and the visible accounts.
 func (r *SecurityContext) RoleRows(table string) (rows [][]any) {
 	const catalog = "def"
 	a, own := r.accounts, r.account()
@@ -24,6 +24,8 @@ func (r *SecurityContext) RoleRows(table string) (rows [][]any) {
 				rows = append(rows, []any{own.User, own.Host, m.member.User, m.member.Host, m.role.User, m.role.Host, yesOrNoWord(m.admin), isDefault(m.role), isMandatory(m.role)})
 			}
 		}
+	case "USER_ATTRIBUTES":
+		return r.attributeRows()
 	case "ENABLED_ROLES":
 		for _, role := range r.activeRoles {
 			rows = append(rows, []any{role.User, role.Host, isDefault(role), isMandatory(role)})

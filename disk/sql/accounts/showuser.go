@@ -43,7 +43,11 @@ func (a *Accounts) ShowCreateUser(n Name, format HashFormat) (string, error) {
 	if !u.Locked {
 		text += "UN"
 	}
-	return text + "LOCK PASSWORD HISTORY DEFAULT PASSWORD REUSE INTERVAL DEFAULT PASSWORD REQUIRE CURRENT DEFAULT", nil
+	text += "LOCK PASSWORD HISTORY DEFAULT PASSWORD REUSE INTERVAL DEFAULT PASSWORD REQUIRE CURRENT DEFAULT"
+	if metadata := u.attribute(metadataKey); metadata != "" {
+		text += " ATTRIBUTE '" + strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(metadata) + "'"
+	}
+	return text, nil
 }
 
 func (t *TLSRequirement) clause() (text string) {

@@ -1,6 +1,7 @@
 package accounts
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -45,6 +46,8 @@ func columnValue(column, value string) string {
 	switch {
 	case column == passwordChangedColumn:
 		return "FROM_UNIXTIME(" + value + ")"
+	case column == attributesColumn:
+		return fmt.Sprintf("_utf8mb4 0x%X", value)
 	case column == lifetimeColumn && value[0] == '-':
 		return "NULL"
 	}

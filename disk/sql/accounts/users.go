@@ -182,6 +182,11 @@ func (a *Accounts) userColumns(s *ast.CreateUser, u *ast.User, old *userRow, by 
 	if s.Lock || s.Unlock {
 		set["account_locked"] = yesOrNo(s.Lock)
 	}
+	if s.Comment != nil || s.Attribute != nil {
+		if set[attributesColumn], err = changedAttributes(s, old); err != nil {
+			return nil, err
+		}
+	}
 	return set, nil
 }
 

@@ -33,6 +33,7 @@ const (
 	SystemUserAsMandatoryRole Code = 3880
 	SystemUserToMandatoryRole Code = 3897
 	UnregisteredPrivilege     Code = 3929
+	InvalidUserAttribute      Code = 3982
 )
 
 func init() {
@@ -66,5 +67,6 @@ func init() {
 		SystemUserAsMandatoryRole: {"HY000", "Cannot set mandatory_roles: AuthId %s has 'SYSTEM_USER' privilege."},
 		SystemUserToMandatoryRole: {"HY000", "AuthId %s is set as mandatory_roles. Cannot grant the 'SYSTEM_USER' privilege."},
 		UnregisteredPrivilege:     {"HY000", "Dynamic privilege '%s' is not registered with the server."},
+		InvalidUserAttribute:      {"HY000", "The user attribute must be a valid JSON object"},
 	})
 }

@@ -49,6 +49,7 @@ var fillFuncs = map[string]func(w *filler) error{
 	"ENABLED_ROLES":                         fillRoles,
 	"ROLE_COLUMN_GRANTS":                    fillRoles,
 	"ROLE_ROUTINE_GRANTS":                   fillRoles,
+	"USER_ATTRIBUTES":                       fillRoles,
 	"ROLE_TABLE_GRANTS":                     fillRoles,
 }
 

@@ -73,6 +73,13 @@ func (p *parser) parseCreateUser(alter bool) ast.Statement {
 	s.TLS, s.Limits = options.TLS, options.Limits
 	for p.parseAccountOption(s) {
 	}
+	if p.Accept(lexer.Comment) {
+		p.requireRoleTables("COMMENT of an account")
+		s.Comment = p.ParseStringBytes()
+	} else if p.acceptBareWord("attribute") {
+		p.requireRoleTables("ATTRIBUTE of an account")
+		s.Attribute = p.ParseStringBytes()
+	}
 	if p.Tok.From != start {
 		s.OptionsText = p.SourceSince(start)
 	}
@@ -134,7 +141,6 @@ func (p *parser) parseAccountOption(s *ast.CreateUser) bool {
 		name := lexer.Upper(p.TakeString())
 		p.refuseClause(p.atBareWord("unbounded") || p.ParseNumber() != 0, name)
 	default:
-		p.refuseClause(p.Is(lexer.Comment) || p.atBareWord("attribute"), "COMMENT or ATTRIBUTE of an account")
 		return false
 	}
 	return true

@@ -366,3 +366,8 @@ CREATE TABLE `ROLE_TABLE_GRANTS` (
   `PRIVILEGE_TYPE` set('Select','Insert','Update','Delete','Create','Drop','Grant','References','Index','Alter','Create View','Show view','Trigger') NOT NULL,
   `IS_GRANTABLE` varchar(3) NOT NULL
 ) ENGINE=MyISAM;
+CREATE TABLE `USER_ATTRIBUTES` (
+  `USER` char(32) COLLATE utf8_bin NOT NULL DEFAULT '',
+  `HOST` char(255) NOT NULL DEFAULT '',
+  `ATTRIBUTE` longtext COLLATE utf8mb4_bin
+) ENGINE=MyISAM;
