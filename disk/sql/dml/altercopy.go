@@ -130,7 +130,7 @@ func (w *Writer) convertColumn(from *planner.Source, old, now int, row *disk.Row
 	case copiesAsInteger(c, to):
 		if v.IsEnum() {
 			v = values.OfUint(v.Uint())
-		} else if v.Kind == values.String {
+		} else if v.Kind == values.String && !v.IsJSON() {
 			v = values.OfString(values.Narrow(v.Bytes(), &t))
 			if _, _, lost := v.ToInteger(); (bool(lost) || len(v.Bytes()) == 0) && !c.Type.IsBlob() {
 				sqlErr := errno.New(errno.TruncatedWrongValue, "INTEGER", values.Printable(v.Bytes()))

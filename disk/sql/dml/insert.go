@@ -478,7 +478,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 		err = i.passExplicitID(err, i.transactional && (i.statement.Replace || i.rows == nil)) // as InnoDB does for INSERT … SELECT and LOAD DATA
 		var duplicate *disk.DuplicateError
 		switch {
-		case i.ignore && (isNoPartitionError(err) || i.skipsOrphan(err)):
+		case i.ignore && (i.skipsMisplaced(err) || i.skipsOrphan(err)):
 			if !isNoPartitionError(err) {
 				i.restoreAutoIncrement()
 			}

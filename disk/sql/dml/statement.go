@@ -59,7 +59,7 @@ func (s *Statement) Begin() { s.Progress = Progress{} }
 // RecordWarning counts a warning, and records it as an error in strict mode.
 func (s *Statement) RecordWarning(level string, e *errno.Error) {
 	s.WarningCount++
-	if s.StrictWriter != nil && s.StrictError == nil && errno.FailsInStrictMode(level, e) && s.StrictWriter.isStrict() {
+	if s.StrictWriter != nil && s.StrictError == nil && errno.FailsInStrictMode(level, e, s.EvalSession.Personality.RejectsInvalidValues()) && s.StrictWriter.isStrict() {
 		s.StrictError = e
 	}
 }

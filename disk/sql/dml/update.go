@@ -254,7 +254,7 @@ func (u *Update) writeRow(t *updateTarget, row *disk.Row, changed [][]byte) erro
 			w.warnOfDuplicate(duplicate, changed)
 			return nil
 		}
-		if w.ignore && (isNoPartitionError(err) || w.skipsOrphan(err)) {
+		if w.ignore && (w.skipsMisplaced(err) || w.skipsOrphan(err)) {
 			return nil
 		}
 		return err

@@ -167,6 +167,11 @@ func (w *Writer) convertValue(column int, v *values.Value, t *values.Type) ([]by
 	if err != nil {
 		return nil, err
 	}
+	if values.NeedsRevision(c, w.EvalSession.Personality) {
+		if deprecated := problem.Revise(v, c, w.rowNumber(), w.isStrict()); deprecated != nil {
+			w.Warn("Warning", deprecated)
+		}
+	}
 	if value == nil && (c.Type.IsTimestamp() || !c.Nullable()) && problem.Code != 0 && !w.isStrict() { // the conversion gave NULL
 		w.warnTruncated("Warning", problem.Error(c.Name, w.rowNumber(), false))
 		return w.convertNull(column)
@@ -382,6 +387,17 @@ func (w *Writer) skipsOrphan(err error) bool {
 		code = errno.RowIsReferenced2
 	}
 	w.Warn("Warning", errno.New(code, frm.ConstraintText(refused, false)))
+	return true
+}
+
+// skipsMisplaced is like skipsOrphan, for a row that fits no partition.
+func (w *Writer) skipsMisplaced(err error) bool {
+	if !isNoPartitionError(err) {
+		return false
+	}
+	if e, _ := errors.AsType[*errno.Error](err); w.EvalSession.Personality.WarnsOfIgnoredRows() {
+		w.Warn("Warning", e)
+	}
 	return true
 }
 

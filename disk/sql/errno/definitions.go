@@ -5,6 +5,8 @@ import "maps"
 // Codes of MySQL 8.4 for table definitions and their constraints.
 const (
 	UnknownPartition                Code = 1735
+	DeprecatedDelimiter             Code = 4095
+	SuperfluousDelimiter            Code = 4096
 	PartitionClauseOnNonpartitioned Code = 1747
 	RowOutsidePartitions            Code = 1748
 	UnknownAlterAlgorithm           Code = 1800
@@ -79,6 +81,8 @@ const (
 func init() { maps.Copy(laterMessages, definitionMessages) }
 
 var definitionMessages = map[Code]struct{ state, text string }{
+	DeprecatedDelimiter:             {"HY000", "Delimiter '%s' in position %d in datetime value '%s' at row %d is deprecated. Prefer the standard '%s'."},
+	SuperfluousDelimiter:            {"HY000", "Delimiter '%s' in position %d in datetime value '%s' at row %d is superfluous and is deprecated. Please remove."},
 	UnknownPartition:                {"HY000", "Unknown partition '%-.64s' in table '%-.64s'"},
 	PartitionClauseOnNonpartitioned: {"HY000", "PARTITION () clause on non partitioned table"},
 	RowOutsidePartitions:            {"HY000", "Found a row not matching the given partition set"},

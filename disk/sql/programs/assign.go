@@ -180,7 +180,7 @@ func (r *frame) withStrictMode(do func() error) error {
 	warn := s.Warn
 	s.Warn = func(level string, e *errno.Error) {
 		switch {
-		case !errno.FailsInStrictMode(level, e):
+		case !errno.FailsInStrictMode(level, e, s.Personality.RejectsInvalidValues()):
 			warn(level, e)
 		case refused == nil:
 			refused = e

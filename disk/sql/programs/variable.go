@@ -71,8 +71,14 @@ func (v *variable) convert(s *eval.Session, from *values.Value, t *values.Type) 
 	if err != nil {
 		return values.Value{}, err
 	}
+	strict := s.Mode&(eval.ModeStrictAllTables|eval.ModeStrictTransTables) != 0
+	if values.NeedsRevision(&v.column, s.Personality) {
+		if deprecated := problem.Revise(from, &v.column, 1, strict); deprecated != nil {
+			s.Warn("Warning", deprecated)
+		}
+	}
 	if problem.Code != 0 {
-		strict := s.Mode&(eval.ModeStrictAllTables|eval.ModeStrictTransTables) != 0 && problem.FailsInStrictMode()
+		strict = strict && problem.FailsInStrictMode()
 		sqlErr := problem.Error(v.column.Name, 1, strict)
 		if strict {
 			return values.Value{}, sqlErr

@@ -147,7 +147,7 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 	case disk.TypeOldDecimal, disk.TypeOldDate:
 		return nil, problem, errno.New(errno.NotSupportedYet, fmt.Sprintf("writing column %s, whose type is not a MySQL 5.5 type", c.Name))
 	}
-	value, problem = storeString(dst, v, t, c)
+	value, problem = storeString(dst, v, t, c, o.Personality)
 	if o.Personality.RejectsInvalidValues() && problem.Code == 0 {
 		problem = replaceNonASCII(value[len(dst):], c)
 	}
@@ -503,7 +503,7 @@ const (
 	badBytesMax  = 6 // bytes quoted from a string that is invalid in the column's character set
 )
 
-func storeString(dst []byte, v *Value, t *Type, c *disk.Column) (value []byte, problem StoreWarning) {
+func storeString(dst []byte, v *Value, t *Type, c *disk.Column, p personality.Personality) (value []byte, problem StoreWarning) {
 	if v.Kind == Double && !(t != nil && t.Name != "" && (t.Decimals < NotFixedDecimals || t.Float32) && c.Type.IsBlob()) { // a value read from a column keeps its displayed digits
 		if !collation.IsWide(c.Collation) {
 			return storeDouble(dst, v.Double(), c)
@@ -544,7 +544,7 @@ func storeString(dst []byte, v *Value, t *Type, c *disk.Column) (value []byte, p
 	if len(kept) < len(text) && problem.Code == 0 {
 		rest := c.TrimPadding(text[len(kept):])
 		switch {
-		case len(rest) > 0 || !c.IsText():
+		case len(rest) > 0 && !(p.RejectsInvalidValues() && isAllSpace(rest)) || !c.IsText():
 			problem = tooLong()
 		case c.Type != disk.TypeString:
 			problem = StoreWarning{Code: errno.WarnDataTruncated, Note: true}

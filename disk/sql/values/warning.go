@@ -15,6 +15,7 @@ type StoreWarning struct {
 	Text     string // the value, if the message includes it
 
 	temporal   bool       // strict mode uses another code and message for dates and times
+	namesValue bool       // a note has that code and message too
 	computed   bool       // the date was already invalid, so the message names no column
 	strictCode errno.Code // the code in strict mode, if different; a note then becomes an error
 }
@@ -30,7 +31,7 @@ func (p *StoreWarning) Error(column string, row int, strict bool) *errno.Error {
 		q := *p
 		q.Code, q.strictCode = p.strictCode, 0
 		return q.Error(column, row, true)
-	case p.temporal && strict && !p.Note:
+	case p.temporal && strict && !p.Note, p.namesValue:
 		e := errno.New(errno.TruncatedWrongValue)
 		e.Text = fmt.Sprintf("Incorrect %s value: '%.128s' for column '%.192s' at row %d", p.TypeName, p.Text, column, row)
 		return e
