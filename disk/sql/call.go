@@ -39,6 +39,7 @@ func (h *programHost) withLocals(l *programs.Locals, do func() error) error {
 		clear(h.stmt.tablesInUse)
 	}
 	err := do()
+	h.tableLocking().endIfDeadlocked(err)
 	if h.stmt.usedTable {
 		h.stmt.warnings.ClearEarlier()
 	}

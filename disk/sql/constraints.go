@@ -54,6 +54,32 @@ func (p *alterPlan) checkRepeatableDefaults() error {
 	return nil
 }
 
+// lockRelationships waits for the ALTER TABLE statements of the table's parents and children. Two such statements would
+// deadlock, because each keeps the other's definition locked.
+func (p *alterPlan) lockRelationships() error {
+	s := p.session
+	if !s.locks.owner.FavorsDDL || s.locks.lockedTables != nil {
+		return nil
+	}
+	var keys []string
+	add := func(schema, table string) {
+		own, other := p.source.Table.Path, datadir.PathOf(schema, table)
+		keys = append(keys, "foreign key "+min(own, other)+" "+max(own, other))
+	}
+	children, err := s.referencingKeys(p.source)
+	for _, by := range children {
+		add(by.Schema, by.Table)
+	}
+	for _, k := range p.definition.Details.ForeignKeys {
+		add(k.Schema, k.Table)
+	}
+	slices.Sort(keys)
+	for i := 0; i < len(keys) && err == nil; i++ {
+		err = s.locks.acquireUncounted(keys[i], mdl.Upgradable)
+	}
+	return err
+}
+
 // lockChildrenOfRenamed excludes changes of the tables whose foreign keys refer to a column that is being renamed.
 func (p *alterPlan) lockChildrenOfRenamed() error {
 	renames := p.definition.Details.RenamedColumns

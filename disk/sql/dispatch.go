@@ -1,6 +1,8 @@
 package sql
 
 import (
+	"maps"
+
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -145,6 +147,9 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 		return s.sendOK(s.deallocateNamed(q), out)
 	}
 	if s.locks.lockedTables != nil && properties.Has(ast.CommitsImplicitly) && properties.Has(ast.Defines) { // nothing else releases the lock of a new name
+		if s.evalSession.Personality.RenamesLockedTables() {
+			defer s.locks.releaseFormerNames(maps.Clone(s.locks.lockedTables))
+		}
 		defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks))
 	}
 	err := s.execDefinition(statement, parameters, out)

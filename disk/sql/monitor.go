@@ -1,7 +1,10 @@
 package sql
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/variables"
@@ -71,4 +74,27 @@ func (s *Server) MetadataLockWaits() (waits []disk.LockWait) {
 		}
 	}
 	return waits
+}
+
+// isInRowLockCycle reports whether a connection holds a row lock that it indirectly waits for.
+func (s *Server) isInRowLockCycle(connection uint64) bool {
+	dir, ok := s.tables.Dir.(*datadir.Dir)
+	if !ok {
+		return false
+	}
+	rowWaits := dir.LockWaits()
+	if !slices.ContainsFunc(rowWaits, func(w disk.LockWait) bool { return w.Blocker == connection }) {
+		return false
+	}
+	blockers := map[uint64][]uint64{}
+	for _, w := range append(rowWaits, s.MetadataLockWaits()...) {
+		blockers[w.Waiter] = append(blockers[w.Waiter], w.Blocker)
+	}
+	reached := map[uint64]bool{}
+	for next := []uint64{connection}; len(next) > 0; next = next[1:] {
+		if !reached[next[0]] {
+			reached[next[0]], next = true, append(next, blockers[next[0]]...)
+		}
+	}
+	return slices.ContainsFunc(rowWaits, func(w disk.LockWait) bool { return w.Blocker == connection && reached[w.Waiter] })
 }

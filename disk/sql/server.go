@@ -186,7 +186,9 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 	session.syncEvalSession()
 	session.locks.counters = session.counters
 	session.locks.owner.QueuesForWrites = !c.AllPrivileges
-	session.locks.owner.FavorsDDL = s.Personality().FavorsDDL() && !c.worksForServer()
+	if s.Personality().FavorsDDL() && !c.worksForServer() {
+		session.locks.owner.FavorsDDL, session.locks.owner.IsInRowLockCycle = true, func() bool { return s.isInRowLockCycle(c.ID) }
+	}
 	session.locks.owner.WaitLimit = func() (time.Duration, <-chan struct{}) {
 		return session.variables.TableLockWait, session.evalSession.Killed
 	}

@@ -1,8 +1,10 @@
 package sql
 
 import (
+	"maps"
 	"slices"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -41,7 +43,11 @@ func (l *tableLocks) acquire(key string, mode mdl.Mode) error {
 
 func (l *tableLocks) acquireUncounted(key string, mode mdl.Mode) error {
 	l.owner.Waited = false
-	return l.manager.Acquire(&l.owner, key, mode, &l.owner.TransactionLocks)
+	err := l.manager.Acquire(&l.owner, key, mode, &l.owner.TransactionLocks)
+	if e, ok := err.(*errno.Error); ok && e.Code == errno.LockDeadlock && l.owner.FavorsDDL {
+		return disk.ErrDeadlock // which rolls back the whole transaction
+	}
+	return err
 }
 
 // countLock counts the last request in Table_locks_immediate or Table_locks_waited.
@@ -94,6 +100,23 @@ func (l *tableLocks) releaseSince(count int) {
 	}
 	l.owner.TransactionLocks = kept
 	l.manager.Release(&l.owner, &added)
+}
+
+// releaseFormerNames unlocks the names that DDL has taken from tables under LOCK TABLES.
+func (l *tableLocks) releaseFormerNames(before mdl.LockedTables) {
+	maps.DeleteFunc(before, func(name mdl.TableRef, _ bool) bool {
+		_, kept := l.lockedTables[name]
+		return kept
+	})
+	var former []string
+	l.owner.TransactionLocks = slices.DeleteFunc(l.owner.TransactionLocks, func(key string) bool {
+		gone := before.Needs(key) && !l.lockedTables.Needs(key)
+		if gone {
+			former = append(former, key)
+		}
+		return gone
+	})
+	l.manager.Release(&l.owner, &former)
 }
 
 // acquireGlobalRead waits until other sessions have unlocked their tables and finished their writes, and blocks

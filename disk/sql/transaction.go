@@ -54,6 +54,13 @@ func (s *Session) inTransaction(do func() error) error {
 	return s.txn.RunStatement(nested, do)
 }
 
+// endIfDeadlocked ends the transaction if a statement has lost a deadlock. MySQL 5.5 stays within BEGIN.
+func (s tableLocking) endIfDeadlocked(err error) {
+	if err != nil && s.locks.owner.FavorsDDL && !s.calls.inSubStatement() && errors.Is(err, disk.ErrDeadlock) {
+		s.txn.EndAfterDeadlock()
+	}
+}
+
 // checkMayCommit refuses to begin or end a transaction in a stored function, a trigger or an XA transaction.
 func (s *Session) checkMayCommit() error {
 	if s.calls.inSubStatement() {

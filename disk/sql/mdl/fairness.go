@@ -59,9 +59,9 @@ func (l *Manager) limitPatience(h *Owner) *time.Timer {
 	return time.AfterFunc(min(patience, patienceMax), func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		if l.requests[h].sequence == own.sequence {
-			own.overtakes = true
-			l.requests[h] = own
+		if now := l.requests[h]; now.sequence == own.sequence {
+			now.overtakes = true
+			l.requests[h] = now
 			l.wakeWaiters()
 		}
 	})

@@ -61,6 +61,9 @@ type Owner struct {
 	// FavorsDDL means that the owner lets a waiting change of a definition go first even within a transaction, and that its
 	// own DDL is the last choice for a deadlock's victim.
 	FavorsDDL bool
+	// IsInRowLockCycle, which may be nil, reports whether the owner's wait is part of a cycle through row locks. It is called
+	// at intervals during the wait, without Manager.mu.
+	IsInRowLockCycle func() bool
 	// Waited is set whenever a request has to wait. The owner may clear it.
 	Waited bool
 
@@ -124,6 +127,7 @@ type request struct {
 	weight    weight
 	since     time.Time
 	overtakes bool // its patience has ended
+	isVictim  bool // of a cycle through row locks
 }
 
 // New returns a Manager without locks.
@@ -185,11 +189,14 @@ func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {
 			if h.FavorsDDL {
 				defer l.limitPatience(h).Stop()
 			}
+			if h.IsInRowLockCycle != nil && len(h.TransactionLocks) > 0 && l.requests[h].weight < heavy {
+				defer close(l.watchRowLocks(h))
+			}
 			if !h.Yields {
 				l.wakeWaiters() // a lighter waiter may now be part of a cycle
 			}
 		}
-		if l.findDeadlock(h, h, map[*Owner]bool{}) {
+		if l.requests[h].isVictim || l.findDeadlock(h, h, map[*Owner]bool{}) {
 			return errno.New(errno.LockDeadlock)
 		}
 		if err := l.waitForChange(timeout, stop); err != nil {

@@ -1,5 +1,7 @@
 package mdl
 
+import "time"
+
 // Blockers returns the owners that keep h waiting: those with a conflicting lock, or else those whose exclusive
 // request is queued before the request of h.
 func (l *Manager) Blockers(h *Owner) (blockers []*Owner) {
@@ -23,4 +25,35 @@ func (l *Manager) Blockers(h *Owner) (blockers []*Owner) {
 		}
 	}
 	return blockers
+}
+
+const rowLockCheckInterval = 500 * time.Millisecond
+
+// watchRowLocks makes an owner's request fail if it becomes part of a cycle through row locks, which neither the Manager nor
+// the engine sees whole. A request that only queues behind another one overtakes instead. Closing the result ends the watch.
+func (l *Manager) watchRowLocks(h *Owner) chan<- struct{} {
+	sequence, done := l.requests[h].sequence, make(chan struct{})
+	go func() {
+		for {
+			select {
+			case <-done:
+				return
+			case <-time.After(rowLockCheckInterval):
+			}
+			if h.IsInRowLockCycle() {
+				l.chooseVictim(h, sequence)
+			}
+		}
+	}()
+	return done
+}
+
+func (l *Manager) chooseVictim(h *Owner, sequence int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if want := l.requests[h]; want.sequence == sequence && !l.isCompatible(h, want.table, want.mode) {
+		want.isVictim = true
+		l.requests[h] = want
+		l.wakeWaiters()
+	}
 }

@@ -270,6 +270,15 @@ func (t *Txn) Rollback() error {
 	return t.Abort()
 }
 
+// EndAfterDeadlock rolls back and ends the transaction. An XA branch stays, but can only be rolled back.
+func (t *Txn) EndAfterDeadlock() {
+	if t.xa.noteRollback(disk.ErrDeadlock); t.xa.state == xaNone {
+		t.Rollback()
+	} else {
+		t.Abort()
+	}
+}
+
 // End implements the COMMIT and ROLLBACK statements. If `chain` is set, a new transaction begins at the same level.
 func (t *Txn) End(rollback, chain bool) (err error) {
 	level, access := t.Isolation(), t.access
