@@ -15,6 +15,7 @@ import (
 type jsonAccumulator struct {
 	args    []eval.Expression
 	members []jsondoc.Member
+	bytes   int
 }
 
 func (a *jsonAccumulator) Add(ctx *eval.Context) {
@@ -26,13 +27,15 @@ func (a *jsonAccumulator) Add(ctx *eval.Context) {
 		}
 	}
 	v, _ := ctx.EvalJSON(a.args[len(a.args)-1])
-	if ctx.Reserve(bufferedValueBytes+len(key)+v.Size(), "the values of an aggregate") {
+	if size := bufferedValueBytes + len(key) + v.Size(); ctx.Reserve(size, "the values of an aggregate") {
+		a.bytes += size
 		a.members = append(a.members, jsondoc.Member{Key: bytes.Clone(key), Value: jsondoc.Trusted(v.AppendBinary(nil))})
 	}
 }
 
 func (a *jsonAccumulator) Result(ctx *eval.Context) values.Value {
-	if len(a.members) == 0 {
+	const copies = 2 // the document, and the value that is made of it
+	if len(a.members) == 0 || !ctx.Reserve(copies*a.bytes, "a JSON document") {
 		return values.Value{}
 	}
 	var doc jsondoc.Value

@@ -10,6 +10,7 @@ import (
 	"vitess.io/vitess/go/mysql/icuregex"
 
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
 const (
@@ -175,10 +176,13 @@ func (m *Matcher) AppendSubject(dst []byte, from, to int) []byte {
 	return dst
 }
 
+const uncheckedBytesMax = 1 << 20
+
 // AppendReplacement appends the replacement of the current match, in which $n is a group and a backslash quotes the next
 // character. It fails when dst grows beyond bytesMax.
 func (m *Matcher) AppendReplacement(dst, text []byte, bytesMax int) (_ []byte, err error) {
 	for len(text) > 0 && err == nil {
+		room := cap(dst)
 		switch text[0] {
 		case '\\':
 			dst, text = appendEscaped(dst, text)
@@ -189,6 +193,8 @@ func (m *Matcher) AppendReplacement(dst, text []byte, bytesMax int) (_ []byte, e
 		}
 		if len(dst) > bytesMax {
 			err = errno.New(errno.RegexpBufferOverflow)
+		} else if cap(dst) > max(room, uncheckedBytesMax) && !memlimit.Fits(2*int64(cap(dst))) { // for its next growth
+			err = errno.NoMemory("a regular expression")
 		}
 	}
 	return dst, err
