@@ -28,8 +28,10 @@ type ForeignKey struct {
 	Schema, Table      string
 	References         []string
 	OnDelete, OnUpdate string // CASCADE, SET NULL, NO ACTION; "": RESTRICT
-	// KeepsRestrict makes the engine store a declared RESTRICT, which MySQL 8.4 shows.
+	// KeepsRestrict makes the engine store a declared RESTRICT or SET DEFAULT, which MySQL 8.4 shows. Both restrict.
 	KeepsRestrict bool `json:",omitempty"`
+	// Match is FULL, PARTIAL or "". As in MySQL, it is only shown.
+	Match string `json:",omitempty"`
 	// Unchanged is set in ALTER TABLE's copy of a table if the foreign key's columns have the same values as in the old
 	// table. The copied rows are then not checked against the key. The flag is not stored.
 	Unchanged bool `json:"-"`

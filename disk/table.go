@@ -29,12 +29,13 @@ type Table struct {
 	KeyBlockSize uint16
 	Connection   []byte // FEDERATED's connection string
 
-	DynamicByDefault  bool      // see StoredRowFormat
-	StatisticsOptions [3]string // such as " STATS_PERSISTENT=0"; they are only shown
+	DynamicByDefault  bool // see StoredRowFormat
+	StatisticsOptions StatisticsOptions
 
 	Partitions       []byte // the PARTITION BY clause; empty: not partitioned
 	PartitionsEngine uint8  // the legacy number of the partitions' engine
 	AutoPartitioned  bool
+	NewerKeyHash     bool // KEY partitioning hashes values as MySQL 8.4 does
 
 	FormatSection []byte // the storage section written by servers from about 5.5.30 on, unparsed
 

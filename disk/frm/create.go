@@ -52,7 +52,7 @@ func (f Format) AppendCreate(dst []byte, t *disk.Table, more *disk.Details) []by
 	dst = f.appendConstraints(dst, t, more)
 	dst = f.appendOptions(append(dst, "\n)"...), t, more)
 	if len(t.Partitions) > 0 && !t.AutoPartitioned {
-		dst = appendPartitions(dst, t)
+		dst = f.appendPartitions(dst, t)
 	}
 	return dst
 }
@@ -367,7 +367,7 @@ func (f Format) appendIndex(dst []byte, t *disk.Table, x *disk.Index, block int)
 	case x.Algorithm == usingRTree && x.Flags&disk.IndexSpatial == 0:
 		dst = append(dst, " USING RTREE"...)
 	}
-	if x.Flags&disk.IndexBlock != 0 && block != int(t.KeyBlockSize) {
+	if x.Flags&disk.IndexBlock != 0 && block != int(t.KeyBlockSize) && !(f.ShowsDictionaryDefinitions() && t.Transactional()) {
 		dst = strconv.AppendInt(append(dst, " KEY_BLOCK_SIZE="...), int64(block), 10)
 	}
 	if len(x.Comment) > 0 {
@@ -436,7 +436,7 @@ func (f Format) appendOptions(dst []byte, t *disk.Table, more *disk.Details) []b
 		text   string
 	}{{disk.OptionPackKeys, " PACK_KEYS=1"}, {disk.OptionNoPackKeys, " PACK_KEYS=0"}, {disk.OptionChecksum, " CHECKSUM=1"}, {disk.OptionDelayKeyWrite, " DELAY_KEY_WRITE=1"}} {
 		if o.option == disk.OptionChecksum {
-			dst = append(dst, strings.Join(t.StatisticsOptions[:], "")...)
+			dst = append(dst, strings.Join(t.StatisticsOptions.Clauses(), "")...)
 		}
 		if t.Options&o.option != 0 {
 			dst = append(dst, o.text...)
@@ -471,16 +471,16 @@ func rowFormat(t *disk.Table) string {
 var columnValue = regexp.MustCompile(`_(\w+) 0x([0-9A-F]*)`)
 
 // appendPartitions appends PARTITION BY in a version comment.
-func appendPartitions(dst []byte, t *disk.Table) []byte {
+func (f Format) appendPartitions(dst []byte, t *disk.Table) []byte {
 	version := "50100"
 	if bytes.Contains(t.Partitions, []byte(" COLUMNS(")) || bytes.Contains(bytes.ToUpper(t.Partitions), []byte("TO_SECONDS(")) {
 		version = "50500"
 	}
-	return append(AppendPartitionText(append(append(dst, "\n/*!"...), version...), t), " */"...)
+	return append(f.AppendPartitionText(append(append(dst, "\n/*!"...), version...), t), " */"...)
 }
 
 // AppendPartitionText appends PARTITION BY with strings in readable form.
-func AppendPartitionText(dst []byte, t *disk.Table) []byte {
+func (f Format) AppendPartitionText(dst []byte, t *disk.Table) []byte {
 	text := t.Partitions
 	if bytes.Contains(text, []byte(" COLUMNS(")) {
 		text = columnValue.ReplaceAllFunc(text, func(found []byte) []byte {
@@ -489,7 +489,11 @@ func AppendPartitionText(dst []byte, t *disk.Table) []byte {
 			if err != nil {
 				return found
 			}
-			return appendText(nil, collation.CharsetOf(collation.DefaultOf(string(parts[1]))).AppendUTF8(nil, value))
+			value = collation.CharsetOf(collation.DefaultOf(string(parts[1]))).AppendUTF8(nil, value)
+			if f.ShowsDictionaryDefinitions() && (string(parts[1]) == "binary" || bytes.ContainsFunc(value, func(r rune) bool { return r > math.MaxUint16 })) {
+				return found
+			}
+			return appendText(nil, value)
 		})
 	}
 	return append(dst, text...)

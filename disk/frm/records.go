@@ -38,6 +38,7 @@ const (
 	tagWordRules      // text: the three lengths; number: 1 if stop words are skipped
 	tagSRID           // text: 4 bytes
 	tagStatisticsOption
+	tagNewerKeyHash
 )
 
 func oneIf(yes bool) int {
@@ -54,6 +55,7 @@ func recordsOf(t *disk.Table) (records []record) {
 		}
 	}
 	add(t.DynamicByDefault, record{tag: tagDynamicByDefault})
+	add(t.NewerKeyHash, record{tag: tagNewerKeyHash})
 	for i, text := range t.StatisticsOptions {
 		add(text != "", record{tagStatisticsOption, i, 0, text})
 	}
@@ -123,6 +125,8 @@ func (r *record) apply(t *disk.Table) bool {
 	switch {
 	case r.tag == tagDynamicByDefault:
 		t.DynamicByDefault = true
+	case r.tag == tagNewerKeyHash:
+		t.NewerKeyHash = true
 	case r.tag == tagCheck && i == len(t.Checks) && isFlag:
 		t.Checks = append(t.Checks, disk.CheckConstraint{Expression: r.text, NotEnforced: r.number == 1})
 	case r.tag == tagCheckName && i < len(t.Checks) && isFlag:

@@ -115,7 +115,7 @@ func (r *openTable) indexOn(columns []int) (index int, order []int) {
 	return -1, nil
 }
 
-// referentialActions lists the flags in the high byte of SYS_FOREIGN.N_COLS.
+// referentialActions lists the flags in the high bits of SYS_FOREIGN.N_COLS.
 var referentialActions = []struct {
 	bit      uint64
 	onUpdate bool
@@ -124,28 +124,36 @@ var referentialActions = []struct {
 	{1 << 24, false, "CASCADE"}, {2 << 24, false, "SET NULL"}, {16 << 24, false, "NO ACTION"},
 	{4 << 24, true, "CASCADE"}, {8 << 24, true, "SET NULL"}, {32 << 24, true, "NO ACTION"},
 	{restrictOnDelete, false, "RESTRICT"}, {restrictOnUpdate, true, "RESTRICT"},
+	{defaultOnDelete, false, "SET DEFAULT"}, {defaultOnUpdate, true, "SET DEFAULT"},
 }
 
 // MySQL does not use these bits; see disk.ForeignKey.KeepsRestrict.
-const restrictOnDelete, restrictOnUpdate = 64 << 24, 128 << 24
+const (
+	restrictOnDelete, restrictOnUpdate = 64 << 24, 128 << 24
+	defaultOnDelete, defaultOnUpdate   = 1 << 22, 1 << 23
+	restrictBits                       = restrictOnDelete | restrictOnUpdate | defaultOnDelete | defaultOnUpdate
+	matchShift                         = 20 // two bits: the position in matchOptions
+)
+
+var matchOptions = [4]string{"", "FULL", "PARTIAL"}
 
 // EncodeActions returns SYS_FOREIGN.N_COLS for a foreign key: its number of columns and its referential actions.
 func EncodeActions(f *disk.ForeignKey) uint64 {
-	stored := uint64(len(f.Columns))
+	stored := uint64(len(f.Columns) | slices.Index(matchOptions[:], f.Match)<<matchShift)
 	for _, a := range referentialActions {
 		if a.onUpdate && f.OnUpdate == a.action || !a.onUpdate && f.OnDelete == a.action {
 			stored |= a.bit
 		}
 	}
 	if !f.KeepsRestrict {
-		stored &^= restrictOnDelete | restrictOnUpdate
+		stored &^= restrictBits
 	}
 	return stored
 }
 
 // DecodeActions sets a foreign key's referential actions from SYS_FOREIGN.N_COLS.
 func DecodeActions(f *disk.ForeignKey, stored uint64) {
-	f.KeepsRestrict = stored&(restrictOnDelete|restrictOnUpdate) != 0
+	f.KeepsRestrict, f.Match = stored&restrictBits != 0, matchOptions[stored>>matchShift&3]
 	for _, a := range referentialActions {
 		switch {
 		case stored&a.bit == 0:

@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// sampleLeavesMax bounds the leaves that a sample reads.
-const sampleLeavesMax = 128
+// sampleLeaves is the default of STATS_SAMPLE_PAGES.
+const sampleLeaves = 128
 
 // Sample takes rows from evenly spaced leaves of the clustered index.
 func (r *openTable) Sample(n int, columns []bool, each func(*disk.Row)) error {
@@ -18,8 +18,9 @@ func (r *openTable) Sample(n int, columns []bool, each func(*disk.Row)) error {
 	c := newCursor(t, t.layout(columns), len(r.table.Columns))
 	defer c.Close()
 	var leaves []uint32
-	for i := range sampleLeavesMax {
-		if no, ok := t.leafAt((float64(i) + 0.5) / sampleLeavesMax); ok {
+	pages := min(r.table.StatisticsOptions.Number(disk.StatsSamplePages, sampleLeaves), max(n, sampleLeaves))
+	for i := range pages {
+		if no, ok := t.leafAt((float64(i) + 0.5) / float64(pages)); ok {
 			leaves = append(leaves, no)
 		}
 	}

@@ -5,6 +5,3 @@ func (p Personality) TranslatesMasterDDL() bool { return p == MySQL84 }
 
 // FollowsMySQL8 reports whether the definitions and accounts of a MySQL 8 master keep their meaning.
 func (p Personality) FollowsMySQL8() bool { return p == MySQL84 }
-
-// GuardsKeyPartitions reports whether TRUNCATE PARTITION is refused where MySQL 8 would delete other rows.
-func (p Personality) GuardsKeyPartitions() bool { return p == MySQL84 }

@@ -27,7 +27,10 @@ func (p Personality) ShownKey(table, key string) string {
 	return key
 }
 
-// DropsTablesTogether reports whether DROP TABLE drops no table unless it can drop all.
+// ShownTable returns the name of a table in the error for an unknown one.
+func (p Personality) ShownTable(schema, table string) string { return p.ShownKey(schema, table) }
+
+// DropsTablesTogether reports whether DROP TABLE and DROP VIEW drop nothing unless they can drop all.
 func (p Personality) DropsTablesTogether() bool { return p == MySQL84 }
 
 // AltersOnline reports whether ALTER TABLE answers like online DDL: it admits writers, renames columns in place, does
@@ -54,7 +57,7 @@ func (p Personality) ZeroDatesNeedStrictMode() bool { return p == MySQL84 }
 func (p Personality) StampsBeforeTriggers() bool { return p == MySQL84 }
 
 // FavorsDDL reports whether transactions queue behind waiting DDL and lose their deadlocks with it, and whether a cascade
-// takes a metadata lock.
+// takes a metadata lock. Every deadlock then rolls back and ends its victim's transaction.
 func (p Personality) FavorsDDL() bool { return p == MySQL84 }
 
 // RenamesLockedTables reports whether RENAME TABLE works under LOCK TABLES, and a renamed table stays locked.
@@ -65,3 +68,9 @@ func (p Personality) KeepsStatisticsOptions() bool { return p == MySQL84 }
 
 // SelectsPartitions reports whether PARTITION (names) may follow the name of a table.
 func (p Personality) SelectsPartitions() bool { return p == MySQL84 }
+
+// HashesNewerRecords reports whether CHECKSUM TABLE, and the KEY partitioning of new tables, read values in MySQL 8's formats.
+func (p Personality) HashesNewerRecords() bool { return p == MySQL84 }
+
+// RefusesIdleClauses reports whether DDL refuses the clauses that panda would not act on, such as DATA DIRECTORY.
+func (p Personality) RefusesIdleClauses() bool { return p == MySQL84 }

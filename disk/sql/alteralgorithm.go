@@ -47,6 +47,13 @@ func (p *alterPlan) copiesInMySQL() (copies bool, reason string) {
 	return p.definition.CopiesInMySQL(p.source.Table, p.changes, p.session.variables.ForeignKeyChecks)
 }
 
+// reportsCopy reports whether MySQL 8.4 counts the rows of an InnoDB table as affected.
+func (p *alterPlan) reportsCopy() bool {
+	copies, _ := p.copiesInMySQL()
+	q := p.statement
+	return copies || p.order != nil || p.definition.CopiesOnlyInMySQL(p.source.Table, q.Options.Engine != "" || q.Options.RowFormat != "" || hasAlterKind(p.changes, ast.ForceRebuild))
+}
+
 // checkAlgorithm validates ALGORITHM and LOCK against the new definition. A slave repeats whatever its master has done.
 func (p *alterPlan) checkAlgorithm() error {
 	q := p.statement

@@ -139,8 +139,14 @@ func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 // reportedRows returns the number of copied rows, or 0 if MySQL makes the change without a copy.
 func (c *copyAlter) reportedRows() uint64 {
 	copies := !c.unchecked || c.temporary && c.moves()
-	if c.session.evalSession.Personality.AltersOnline() && !c.temporary && isInnoDB(c.source.Table) && isInnoDB(&c.definition.Table) {
-		copies, _ = c.copiesInMySQL()
+	switch op := c.partitionOp; {
+	case !c.session.evalSession.Personality.AltersOnline():
+	case c.temporary:
+		copies = true
+	case op != nil:
+		copies = op.Operation == ast.PartitionBy || op.Operation == ast.PartitionRemove
+	case c.source.Table.RowEngine() == disk.InnoDB && c.definition.Table.RowEngine() == disk.InnoDB:
+		copies = c.reportsCopy()
 	}
 	if copies || c.statement.Algorithm == ast.AlgorithmCopy {
 		return c.copied

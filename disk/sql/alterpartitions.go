@@ -28,12 +28,21 @@ type partitionAlter struct {
 	emptied []string      // the partitions to truncate; if set, the definition does not change
 }
 
+// checkTruncated checks the names in TRUNCATE PARTITION like those in a query.
+func (p *alterPlan) checkTruncated(old *partitions.Definition) error {
+	op := p.partitionOp
+	if old == nil || op.Operation != ast.PartitionTruncate || !p.session.evalSession.Personality.SelectsPartitions() {
+		return nil
+	}
+	parts, err := p.source.PartsNamed(op.Names)
+	if len(parts) > 0 && old.Sub != nil && len(partitions.NamedParts(p.source.Table, op)) == 0 {
+		return errno.New(errno.NotSupportedYet, "truncating a subpartition")
+	}
+	return err
+}
+
 // byPartition returns a partitionAlter, or nil if rows may have to move.
 func (p *alterPlan) byPartition() (alterMethod, error) {
-	if op := p.partitionOp; op.Operation == ast.PartitionTruncate && len(op.Names) > 0 &&
-		p.session.evalSession.Personality.GuardsKeyPartitions() && partitions.HashesUnlikeNewerMySQL(p.source.Table) {
-		return nil, errno.New(errno.NotSupportedYet, "truncating a KEY partition that has other rows in MySQL")
-	}
 	dir, ok := p.session.server.tables.Dir.(partitionAlterer)
 	if !ok || p.source.Table.Partitions == nil || len(p.changes) > 0 || p.statement.Options.HasAny() {
 		return nil, nil
@@ -52,6 +61,9 @@ func (p *alterPlan) byPartition() (alterMethod, error) {
 	case op.Operation == ast.PartitionTruncate:
 		for _, part := range named {
 			m.emptied = append(m.emptied, old[part])
+		}
+		if len(named) == len(old) && p.session.evalSession.Personality.StoresAutoIncrement() {
+			m.details.AutoIncrement = 0
 		}
 		return m, nil
 	case op.Operation == ast.PartitionReorganize && len(op.Names) > 0: // as when a month is split off the MAXVALUE partition

@@ -70,8 +70,13 @@ func (p *alterPlan) run() (copied uint64, err error) {
 	if err == nil {
 		err = runAlter(m)
 	}
-	if c, ok := m.(*copyAlter); ok {
+	switch c := m.(type) {
+	case *copyAlter:
 		copied = c.reportedRows()
+	case *onlineCopy:
+		if p.session.evalSession.Personality.AltersOnline() {
+			copied = c.reportedRows()
+		}
 	}
 	return copied, err
 }
@@ -102,6 +107,9 @@ func (p *alterPlan) define() error {
 		err = d.Finish()
 	}
 	if err == nil && p.partitionOp != nil {
+		err = p.checkTruncated(parts)
+	}
+	if err == nil && p.partitionOp != nil {
 		parts, p.lost, err = partitions.Alter(parts, p.partitionOp)
 	}
 	if err == nil && p.partitionOp != nil && p.partitionOp.Partition != nil {
@@ -112,7 +120,7 @@ func (p *alterPlan) define() error {
 	}
 	p.definition, p.name, p.copyName = d, d.Table.Name, s.copyName()
 	if err == nil && !p.temporary {
-		err = cmp.Or(p.checkRepeatableDefaults(), s.checkConstraintNames(d), p.lockChildrenOfRenamed())
+		err = cmp.Or(p.checkRepeatableDefaults(), s.checkConstraintNames(d), p.lockRelationships(), p.lockChildrenOfRenamed())
 	}
 	if err == nil && !p.temporary && p.moves() {
 		err = s.checkMovedConstraints(&d.Table, s.resolveSchema(p.newName.Schema), p.newName.Name)

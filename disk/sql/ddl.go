@@ -270,6 +270,7 @@ func (s schemaChange) tableDefaults(schema string) (*ddl.Defaults, error) {
 		WordRules:            s.wordRules(),
 		Session:              &s.evalSession,
 		RequiresPrimaryKey:   s.variables.Text("sql_require_primary_key") == "ON" && !s.client.worksForServer(),
+		Replicated:           s.client.replicator != nil,
 		LikeRC1:              likeRC1,
 		Warn:                 s.warn,
 	}, err
@@ -622,8 +623,9 @@ func (s schemaChange) dropTables(q *ast.DropTable) error {
 			s.dropTempTable(key)
 			continue
 		}
+		shown := s.evalSession.Personality.ShownTable(schema, t.Name)
 		if q.Temporary {
-			missing = append(missing, t.Name)
+			missing = append(missing, shown)
 			continue
 		}
 		source, err := s.lockForRemoval(schema, t.Name)
@@ -636,7 +638,7 @@ func (s schemaChange) dropTables(q *ast.DropTable) error {
 		}
 		switch {
 		case err != nil && errno.IsNoSuchTable(err) || err == nil && source.View != nil:
-			missing = append(missing, t.Name)
+			missing = append(missing, shown)
 			continue
 		case err != nil:
 			return err

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
@@ -26,7 +27,17 @@ func newHouse(t *testing.T) *house {
 // openHouse starts a server on the data directory at path, which may already contain tables.
 func openHouse(t *testing.T, path string) *house {
 	t.Helper()
-	dir, err := datadir.Open(path, datadir.Options{Write: true})
+	return openHouseOf(t, path, personality.MySQL55)
+}
+
+func newHouse84(t *testing.T) *house {
+	t.Helper()
+	return openHouseOf(t, t.TempDir(), personality.MySQL84)
+}
+
+func openHouseOf(t *testing.T, path string, p personality.Personality) *house {
+	t.Helper()
+	dir, err := datadir.Open(path, datadir.Options{Write: true, Personality: p})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -355,4 +366,22 @@ func TestMissingEngine(t *testing.T) {
 	g.run("INSERT INTO t VALUES (1)", "1 affected")
 	g.run("SET sql_mode = 'NO_ENGINE_SUBSTITUTION'", "")
 	g.run("CREATE TABLE u (a INT NOT NULL) ENGINE=BLACKHOLE", "Unknown storage engine 'BLACKHOLE'")
+}
+
+func TestIdleClausesAreRefused(t *testing.T) {
+	g := newHouse84(t).guest("test")
+	g.run("CREATE TABLE k (n INT, c CHAR(9)) PARTITION BY LIST (n) SUBPARTITION BY KEY (c) SUBPARTITIONS 2 (PARTITION p VALUES IN (1))", "")
+	g.run("DELETE FROM k PARTITION (p)", "")
+	g.run("DELETE FROM k PARTITION (psp0)", "other rows in MySQL")
+	for name, value := range map[string]string{"TABLESPACE": " innodb_system", "DATA DIRECTORY": " '/srv'", "INDEX DIRECTORY": " '/srv'"} {
+		for _, statement := range []string{"CREATE TABLE t (n INT) %s", "ALTER TABLE k %s", "ALTER TABLE k ADD PARTITION (PARTITION q VALUES IN (2) %s)"} {
+			g.run(fmt.Sprintf(statement, name+value), "support '"+name)
+		}
+	}
+	g.run("CREATE TABLE t (n INT) TABLESPACE mysql", "support 'TABLESPACE")
+	g.run("CREATE TABLE t (n INT) STORAGE MEMORY", "support 'STORAGE")
+	g.run("CREATE TABLE t (n INT) PARTITION BY KEY ALGORITHM = 1 (n)", "support 'KEY ALGORITHM")
+	g.run("ALTER TABLE k REBUILD PARTITION LOCAL p", "support 'NO_WRITE_TO_BINLOG")
+	g.run("SET sql_mode = NO_DIR_IN_CREATE", "")
+	g.run("CREATE TABLE t (n INT) TABLESPACE innodb_file_per_table DATA DIRECTORY '/srv'", "")
 }

@@ -100,6 +100,8 @@ var kindDifferences = []struct{ pattern, reason string }{
 	{`^RESIGNAL, in warning: 1645`, "the error replaces the earlier warnings, like any other"},
 }
 
+var quotedXID = regexp.MustCompile(`^XA \w+ ('\w+')`)
+
 func isKindDifference(found string) bool {
 	return slices.ContainsFunc(kindDifferences, func(d struct{ pattern, reason string }) bool { return regexp.MustCompile(d.pattern).MatchString(found) })
 }
@@ -140,6 +142,10 @@ func TestStatementKinds(t *testing.T) {
 			root.Each(s.enter, nil)
 			c := connect(s.user, "USE k")
 			outcome := s.run(c, e)
+			if xid := quotedXID.FindStringSubmatch(e.statement); xid != nil { // the server would free the name only some time after Close
+				c.Each("XA END "+xid[1], nil)
+				c.Each("XA ROLLBACK "+xid[1], nil)
+			}
 			c.Close()
 			root.Each(s.exit, nil)
 			root.Each(e.undo, nil) // the undo fails if the statement itself failed

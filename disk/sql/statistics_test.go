@@ -3,11 +3,13 @@ package sql_test
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
@@ -109,5 +111,24 @@ func TestStatisticsAreKept(t *testing.T) {
 	runServer(t, path, func(g *guest, _ *datadir.Dir) { g.run("DROP DATABASE d", "") })
 	if _, err := os.Stat(name); err == nil {
 		t.Error("the file remains after DROP DATABASE")
+	}
+}
+
+func TestStatisticsOptions(t *testing.T) {
+	path := t.TempDir()
+	g := openHouseOf(t, path, personality.MySQL84).guest("test")
+	g.run("SET cte_max_recursion_depth = 1500", "")
+	for name, option := range map[string]string{"usual": "", "transient": "STATS_PERSISTENT=0", "frozen": "STATS_AUTO_RECALC=0", "narrow": "STATS_SAMPLE_PAGES=1"} {
+		g.run(fmt.Sprintf("CREATE TABLE %s (id INT PRIMARY KEY, c CHAR(60)) %s "+
+			"WITH RECURSIVE n (id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM n WHERE id < 1500) SELECT id, '%[1]s old' AS c FROM n", name, option), "")
+		g.run("ANALYZE TABLE "+name, "OK")
+		g.run("UPDATE "+name+" SET c = REPLACE(c, 'old', 'new')", "")
+		g.run(fmt.Sprintf("SELECT COUNT(*) FROM %s a JOIN %[1]s b USING (id) WHERE a.c LIKE '%%w' AND b.c <> ''", name), "1500")
+	}
+	g.run("ANALYZE TABLE transient", "OK") // saves all samples
+	file, _ := os.ReadFile(filepath.Join(path, "panda-statistics"))
+	count := func(text string) int { return bytes.Count(file, []byte(text)) }
+	if usual, narrow := count("usual new"), count("narrow new"); narrow == 0 || usual < 3*narrow || count("transient") > 0 || count("frozen old") == 0 {
+		t.Error(usual, narrow, count("transient"), count("frozen old"))
 	}
 }

@@ -162,8 +162,27 @@ func (s schemaChange) supportsCheckOption(from ast.TableRef) bool {
 
 // dropViews executes DROP VIEW.
 func (s schemaChange) dropViews(q *ast.DropView) error {
+	if s.evalSession.Personality.DropsTablesTogether() {
+		var views [][2]string
+		err := s.eachDroppedView(q, func(schema, name string) error {
+			if slices.Contains(views, [2]string{schema, name}) {
+				return errno.New(errno.NonuniqTable, name)
+			}
+			views = append(views, [2]string{schema, name})
+			return nil
+		})
+		for i := 0; i < len(views) && err == nil; i++ {
+			err = s.dropView(views[i][0], views[i][1])
+		}
+		return err
+	}
+	return s.eachDroppedView(q, s.dropView)
+}
+
+// eachDroppedView locks the views of DROP VIEW and passes them to the callback. It then reports the names that are not views.
+func (s schemaChange) eachDroppedView(q *ast.DropView, each func(schema, name string) error) error {
 	missing := ""
-	var notView error // reported after the views are dropped
+	var notView error
 	for _, n := range q.Views {
 		schema := s.resolveSchema(n.Schema)
 		if err := s.lockViewName(schema, n.Name); err != nil {
@@ -183,10 +202,10 @@ func (s schemaChange) dropViews(q *ast.DropView) error {
 			if missing != "" {
 				missing += ","
 			}
-			missing += n.Name
+			missing += s.evalSession.Personality.ShownTable(schema, n.Name)
 			continue
 		}
-		if err := s.dropView(schema, n.Name); err != nil {
+		if err := each(schema, n.Name); err != nil {
 			return err
 		}
 	}

@@ -23,7 +23,7 @@ func (n newerAlter) check() (err error) {
 		switch s := &n.Specs[i]; {
 		case s.Kind == ast.ChangeColumn:
 			err = n.inspect(func(source *planner.Source) error { return n.checkConversion(source, s) })
-		case s.Kind == ast.ChangePartitions && s.Operation == ast.PartitionTruncate && len(s.Names) > 0 && !n.query.From55:
+		case s.Kind == ast.ChangePartitions && s.Operation == ast.PartitionTruncate && len(s.Names) > 0:
 			err = n.inspect(n.checkPlacement)
 		}
 	}
@@ -40,7 +40,7 @@ func (n newerAlter) refuseUnlessEmpty(source *planner.Source, what string) error
 
 // checkPlacement fails if the master assigns the rows to different partitions.
 func (n newerAlter) checkPlacement(source *planner.Source) error {
-	if !partitions.HashesUnlikeNewerMySQL(source.Table) {
+	if !partitions.HashesUnlikeMySQL(source.Table, n.query.From55) {
 		return nil
 	}
 	return n.refuseUnlessEmpty(source, "truncating a KEY partition that has different rows on the master")

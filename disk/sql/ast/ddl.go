@@ -234,6 +234,5 @@ func (o *TableOptions) HasAny() bool {
 		len(o.Text)+len(o.Number)+len(o.Given) > 0
 }
 
-// StatisticsOptions are table options that appear in dumps from MySQL 5.6. TableOptions records only their presence, in
-// Given.
+// StatisticsOptions are the names of the STATS_ options, in the order of disk.StatisticsOptions.
 var StatisticsOptions = [...]string{"stats_persistent", "stats_auto_recalc", "stats_sample_pages"}

@@ -2,7 +2,6 @@ package ddl
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -30,6 +29,7 @@ type Defaults struct {
 	WordRules            disk.WordRules // for new FULLTEXT indexes of InnoDB
 	LargePrefix          bool           // innodb_large_prefix
 	RequiresPrimaryKey   bool           // sql_require_primary_key
+	Replicated           bool           // another server has already executed the statement
 	// LikeRC1 selects the rules of release 1.0.0-rc1, for a statement that must have the same result as in that release.
 	LikeRC1 bool
 	// Session has the settings with which expressions were written. It may be nil if there are none.
@@ -233,19 +233,14 @@ func (d *Builder) ApplyOptions(o *ast.TableOptions) error {
 	for name, n := range o.Number {
 		d.setNumericOption(name, n)
 	}
-	for _, name := range []string{"data directory", "index directory"} {
-		if o.Text[name] != "" {
-			d.context.Warn("Warning", errno.New(errno.WarnOptionIgnored, strings.ToUpper(name)))
-		}
-	}
-	d.setStorageHints(o)
+	d.setStorageOptions(o)
 	if connection := o.Text["connection"]; connection != "" {
 		if len(connection) > connectionBytesMax {
 			return errno.New(errno.WrongStringLength, connection, "CONNECTION", connectionBytesMax)
 		}
 		t.Connection = []byte(connection)
 	}
-	return nil
+	return d.CheckPlacement(o)
 }
 
 // SetMergeTables records the file names of a MERGE table's underlying tables.
@@ -287,25 +282,6 @@ func (d *Builder) setNumericOption(name string, n uint64) {
 	case "pack_keys":
 		set(disk.OptionPackKeys, n == 1)
 		set(disk.OptionNoPackKeys, n == 0)
-	}
-}
-
-// setStorageHints handles the options for MySQL's tablespaces and statistics, which change no result.
-func (d *Builder) setStorageHints(o *ast.TableOptions) {
-	p := d.context.Personality
-	if space := o.Text["tablespace"]; space != "" && space != "innodb_file_per_table" && p.ValidatesDefinitionsStrictly() {
-		d.context.Warn("Warning", errno.New(errno.WarnOptionIgnored, "TABLESPACE"))
-	}
-	for i, name := range ast.StatisticsOptions {
-		switch n, isSet := o.Number[name]; {
-		case !o.Given[name]:
-		case !p.KeepsStatisticsOptions():
-			d.context.Warn("Warning", errno.New(errno.WarnOptionIgnored, strings.ToUpper(name)))
-		case isSet:
-			d.Table.StatisticsOptions[i] = fmt.Sprintf(" %s=%d", strings.ToUpper(name), n)
-		default:
-			d.Table.StatisticsOptions[i] = ""
-		}
 	}
 }
 

@@ -207,27 +207,29 @@ func (d *Builder) finishKeys() error {
 			t.Indexes = slices.Delete(t.Indexes, i, i+1)
 		}
 	}
-	rank := func(x *disk.Index) int {
-		partly := 0 // keys on column prefixes sort after the others, and so do virtual candidates for the primary key
-		if slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool {
-			return p.Prefix || x.Flags&disk.IndexNullable == 0 && t.Columns[p.Column].Generation == disk.GeneratedVirtual
-		}) {
-			partly = 1
-		}
-		switch {
-		case x.Primary():
-			return 0
-		case x.Unique && x.Flags&disk.IndexNullable == 0:
-			return 1 + partly
-		case x.Unique:
-			return 3 + partly
-		case x.Flags&disk.IndexFulltext != 0:
-			return 6
-		}
-		return 5
-	}
-	slices.SortStableFunc(t.Indexes, func(a, b disk.Index) int { return cmp.Compare(rank(&a), rank(&b)) })
+	slices.SortStableFunc(t.Indexes, func(a, b disk.Index) int { return cmp.Compare(keyRank(t, &a), keyRank(t, &b)) })
 	return nil
+}
+
+// keyRank orders the keys of a table. Within each kind, keys on virtual columns come late, and unique prefixes last.
+func keyRank(t *disk.Table, x *disk.Index) (rank int) {
+	if slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return t.Columns[p.Column].Generation == disk.GeneratedVirtual }) {
+		rank++
+	}
+	if x.Unique && slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return p.Prefix }) {
+		rank += 2
+	}
+	switch {
+	case x.Primary():
+		return 0
+	case x.Unique && x.Flags&disk.IndexNullable == 0:
+		return 10 + rank
+	case x.Unique:
+		return 20 + rank
+	case x.Flags&disk.IndexFulltext != 0:
+		return 40 + rank
+	}
+	return 30 + rank
 }
 
 // hasKeyPrefix reports whether index y begins with the parts of x, and so can replace x.
@@ -325,6 +327,7 @@ func (d *Builder) AddForeignKey(f *ast.ForeignKey) error {
 	made := disk.ForeignKey{Name: f.Name, Columns: f.Columns, Table: f.Table.Name, Schema: f.Table.Schema, References: f.References,
 		OnDelete: f.OnDelete, OnUpdate: f.OnUpdate}
 	if made.KeepsRestrict = d.context.Personality.ShowsDictionaryDefinitions(); made.KeepsRestrict { // NO ACTION is the default
+		made.Match = strings.TrimPrefix(f.Match, "SIMPLE")
 		made.OnDelete, made.OnUpdate = strings.TrimPrefix(f.OnDelete, "NO ACTION"), strings.TrimPrefix(f.OnUpdate, "NO ACTION")
 	}
 	if made.Schema == "" {

@@ -33,6 +33,42 @@ func (d *Builder) CopiesInMySQL(old *disk.Table, changes []ast.AlterSpec, checks
 	}), ""
 }
 
+// CopiesOnlyInMySQL reports whether MySQL 8.4 needs ALGORITHM=COPY for a change that panda can make online. The parameter
+// `rebuilds` says that the statement asks for a rebuild.
+func (d *Builder) CopiesOnlyInMySQL(old *disk.Table, rebuilds bool) bool {
+	stored := 0
+	for i, from := range d.Origin {
+		b := &d.Table.Columns[i]
+		if b.Generation == disk.GeneratedVirtual {
+			continue
+		}
+		if stored++; from < 0 {
+			rebuilds = true
+			continue
+		}
+		a := &old.Columns[from]
+		switch {
+		case a.Type == disk.TypeVarChar && a.Pack-a.Length != b.Pack-b.Length, len(a.Values) > 0 && a.Pack != b.Pack,
+			(a.Check == disk.CheckAutoIncrement) != (b.Check == disk.CheckAutoIncrement), a.IsGenerated() != b.IsGenerated(),
+			a.Nullable() && !b.Nullable() && !d.context.Strict, a.IsText() && a.Collation != b.Collation && isIndexed(&d.Table, i):
+			return true
+		}
+		rebuilds = rebuilds || a.Nullable() != b.Nullable()
+	}
+	for _, c := range old.Columns {
+		if c.Generation != disk.GeneratedVirtual {
+			stored--
+		}
+	}
+	return (rebuilds || stored != 0) && old.HasFulltext() && d.Table.HasFulltext()
+}
+
+func isIndexed(t *disk.Table, column int) bool {
+	return slices.ContainsFunc(t.Indexes, func(x disk.Index) bool {
+		return slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return p.Column == column })
+	})
+}
+
 // changesColumnType reports whether a stored column gets another type, or becomes shorter.
 func (d *Builder) changesColumnType(old *disk.Table) bool {
 	for i, from := range d.Origin {

@@ -2,6 +2,7 @@ package infoschema
 
 import (
 	"cmp"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/partitions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
@@ -92,8 +94,10 @@ func fillTables(w *filler) error {
 	return w.eachTable(func(s *planner.Source) error {
 		if s.View != nil {
 			comment := "VIEW"
-			if s.Table == nil && w.server.InShow() { // only SHOW checks that the view is valid
+			if s.Table == nil && w.server.InShow() {
 				comment = w.server.WarnInvalidView(s)
+			} else if s.Table == nil && w.isDictionary() {
+				comment = errno.New(errno.ViewInvalid, s.Schema, s.Name).Text
 			}
 			return w.addRow(catalogName, s.Schema, s.Name, "VIEW", null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, comment)
 		}
@@ -154,7 +158,7 @@ func (w *filler) fileTimes(dir string, t *disk.Table) (made, changed any) {
 	}
 	switch {
 	case t.Path == "" || dir == "":
-	case t.Kind() == disk.InnoDB:
+	case t.Kind() == disk.InnoDB, w.isDictionary() && t.Kind() != disk.MyISAM:
 		return at(".frm"), nil
 	case t.Kind() == disk.MyISAM:
 		return at(".frm"), at(".MYD")
@@ -177,7 +181,7 @@ func createOptions(t *disk.Table) string {
 		MinRows: t.MinRows, AvgRowLength: t.AvgRowLength, KeyBlockSize: t.KeyBlockSize, Collation: utf8, Engine: t.Engine}, nil))
 	_, text, _ = strings.Cut(text, "CHARSET=")
 	_, text, _ = strings.Cut(text, " ")
-	for _, option := range slices.Backward(t.StatisticsOptions[:]) {
+	for _, option := range slices.Backward(t.StatisticsOptions.Clauses()) {
 		text += option
 	}
 	if len(t.Partitions) > 0 {
@@ -365,7 +369,7 @@ func fillStatistics(w *filler) error {
 			if p.Descending {
 				order = "D"
 			}
-			err := w.addRow(catalogName, s.Schema, s.Name, unique, s.Schema, x.Name, n+1, name, order, cardinality(s, x, n+1), part, null,
+			err := w.addRow(catalogName, s.Schema, s.Name, unique, s.Schema, x.Name, n+1, name, order, w.cardinality(s, x, n+1), part, null,
 				nullable, kind, state, x.Comment, either(x.Invisible, "NO", "YES"), expression)
 			if err != nil {
 				return err
@@ -382,8 +386,8 @@ func isHashIndex(t *disk.Table, x *disk.Index) bool {
 
 const usingBTree = 1
 
-// cardinality estimates the number of distinct values in a prefix of an index, as MySQL 5.5 does.
-func cardinality(s *planner.Source, x *disk.Index, columns int) any {
+// cardinality estimates the number of distinct values in a prefix of an index.
+func (w *filler) cardinality(s *planner.Source, x *disk.Index, columns int) any {
 	rows := disk.EstimateRows(s.Rows)
 	if s.Table.Kind() == disk.Memory {
 		switch {
@@ -402,8 +406,10 @@ func cardinality(s *planner.Source, x *disk.Index, columns int) any {
 		}
 		return rows / n
 	}
-	if g, ok := s.Rows.(disk.RangeEstimator); ok && s.Table.Kind() == disk.InnoDB {
-		return rows / max(int64(g.RecordsPerKey(at, columns)/2), 1) // InnoDB reports half the estimate
+	if g, ok := s.Rows.(disk.RangeEstimator); ok && w.isDictionary() {
+		return int64(math.Round(float64(rows) / max(float64(g.RecordsPerKey(at, columns)), 1)))
+	} else if ok && s.Table.Kind() == disk.InnoDB {
+		return rows / max(int64(g.RecordsPerKey(at, columns)/2), 1) // MySQL 5.5 reports half the estimate
 	}
 	return rows
 }
@@ -510,7 +516,7 @@ func fillReferentialConstraints(w *filler) error {
 		return said
 	}
 	return w.eachForeignKey(func(s *planner.Source, f *disk.ForeignKey) error {
-		return w.addRow(catalogName, s.Schema, f.Name, catalogName, f.Schema, w.referencedIndex(f), "NONE", rule(f.OnUpdate), rule(f.OnDelete), s.Name, f.Table)
+		return w.addRow(catalogName, s.Schema, f.Name, catalogName, f.Schema, w.referencedIndex(f), cmp.Or(f.Match, "NONE"), rule(f.OnUpdate), rule(f.OnDelete), s.Name, f.Table)
 	})
 }
 

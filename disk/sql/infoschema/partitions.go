@@ -2,6 +2,7 @@ package infoschema
 
 import (
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/partitions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
@@ -19,7 +20,7 @@ func fillPartitions(w *filler) error {
 			if err != nil {
 				return nil // skip it, like a table that cannot be opened
 			}
-			list, rows = d.Describe(s.Table), of.Parts()
+			list, rows = d.Describe(s.Table, frm.Format{Personality: w.personality}), of.Parts()
 		}
 		for i := range min(len(list), len(rows)) {
 			if err := w.addPartition(s, &list[i], rows[i]); err != nil {
@@ -48,5 +49,5 @@ func (w *filler) addPartition(s *planner.Source, p *partitions.Info, rows disk.O
 		average = bytes / count
 	}
 	return w.addRow(catalogName, s.Schema, s.Name, orNull(p.Name), orNull(p.Sub), number(p.Position), number(p.SubPosition), orNull(p.Method), orNull(p.SubMethod),
-		orNull(p.Expression), orNull(p.SubExpression), orNull(p.Description), count, average, bytes, nil, disk.IndexBytesOf(rows), 0, nil, nil, nil, nil, p.Comment, either(p.Name != "", "default", ""))
+		orNull(p.Expression), orNull(p.SubExpression), orNull(p.Description), count, average, bytes, either[any](w.isDictionary(), 0, nil), disk.IndexBytesOf(rows), 0, nil, nil, nil, nil, p.Comment, either(p.Name != "", "default", ""))
 }

@@ -49,6 +49,7 @@ func (p *parser) parseCacheIndex() ast.Statement {
 	p.parseCachedTables(a, false)
 	p.Expect(lexer.In)
 	if !p.Accept(lexer.Default) {
+		p.refuseIdleClause(true, "named key caches")
 		a.Cache = p.ParseIdentifier()
 	}
 	return a

@@ -67,6 +67,7 @@ func (p *parser) parseGeneration(c *ast.ColumnDefinition) {
 // acceptColumnConstraint parses an optional CHECK constraint, SRID or visibility among a column's attributes.
 func (p *parser) acceptColumnConstraint(c *ast.ColumnDefinition) bool {
 	p.refuseAttribute()
+	p.refuseIdleClause(p.Is(lexer.Storage), "STORAGE")
 	if p.acceptWord("srid") {
 		c.HasSRID, c.SRID = true, p.ParseInteger()
 		return true
@@ -90,6 +91,11 @@ func (p *parser) refuseAttribute() {
 	if word := p.term(); slices.Contains(unsupportedAttributes, word) {
 		p.FailWithCode(errno.NotSupportedYet, lexer.Upper(word))
 	}
+}
+
+// refuseIdleClause refuses a clause that would have no effect, unless the personality has always accepted it.
+func (p *parser) refuseIdleClause(present bool, name string) {
+	p.refuseClause(present && p.personality.RefusesIdleClauses(), name)
 }
 
 // offValues has the table options that must be off, and the values that say so.

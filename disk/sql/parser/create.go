@@ -315,7 +315,9 @@ func (p *parser) parseKeyPartsAndOptions(k *ast.Key) {
 
 func (p *parser) parseIndexAlgorithm() string {
 	p.Next()
-	return lexer.Upper(p.ExpectPhrase("btree|rtree|hash"))
+	algorithm := lexer.Upper(p.ExpectPhrase("btree|rtree|hash"))
+	p.refuseIdleClause(algorithm == "RTREE", "USING RTREE")
+	return algorithm
 }
 
 func (p *parser) parseKeyPart() ast.KeyPart {

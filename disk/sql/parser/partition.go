@@ -70,6 +70,8 @@ func (p *parser) parsePartitionKind(by *ast.Partitioning) {
 		p.Expect('=')
 		if n := p.ParseInteger(); n != 1 && n != 2 {
 			p.Fail()
+		} else {
+			p.refuseIdleClause(n == 1, "KEY ALGORITHM=1")
 		}
 	case k == lexer.Range || k == lexer.List:
 		columns = p.Accept(lexer.Columns)
@@ -194,7 +196,7 @@ func (p *parser) parsePartitionOptions(o *ast.TableOptions) {
 		case lexer.Tablespace:
 			p.Next()
 			p.AcceptEqual()
-			o.Text = map[string]string{"tablespace": p.ParseIdentifierOrString()}
+			setTextOption(o, "tablespace", p.ParseIdentifierOrString())
 			continue
 		case lexer.Nodegroup:
 			p.Next()
@@ -232,7 +234,7 @@ func (p *parser) parseAlterPartition(a *ast.AlterTable) bool {
 	c := ast.AlterSpec{Kind: ast.ChangePartitions, Operation: ast.Named[ast.PartitionOperation](lexer.Lower(p.TakeString()))}
 	p.Expect(lexer.Partition)
 	if k != lexer.Drop && k != lexer.Check && k != lexer.Truncate {
-		p.AcceptNoBinlog()
+		p.refuseIdleClause(p.AcceptNoBinlog(), "NO_WRITE_TO_BINLOG for partitions")
 	}
 	switch k {
 	case lexer.Add:
@@ -255,7 +257,7 @@ func (p *parser) parseAlterPartition(a *ast.AlterTable) bool {
 			p.ParseList(func() { c.Names = append(c.Names, p.ParseIdentifier()) })
 		}
 		c.Options = p.parseAdminOptions(k)
-		if k == lexer.Optimize {
+		if k == lexer.Optimize && !p.personality.RefusesIdleClauses() {
 			p.AcceptNoBinlog()
 		}
 	}

@@ -32,6 +32,13 @@ func (p *parser) parseTableOptions(o *ast.TableOptions) {
 	}
 }
 
+func setTextOption(o *ast.TableOptions, name, value string) {
+	if o.Text == nil {
+		o.Text = map[string]string{}
+	}
+	o.Text[name] = value
+}
+
 func markOptionGiven(o *ast.TableOptions, name string) {
 	if o.Given == nil {
 		o.Given = map[string]bool{}
@@ -62,18 +69,12 @@ func (p *parser) parseTableOption(o *ast.TableOptions) {
 		fallthrough
 	case lexer.Password, lexer.Connection:
 		p.AcceptEqual()
-		if o.Text == nil {
-			o.Text = map[string]string{}
-		}
-		o.Text[option] = p.ParseString()
+		setTextOption(o, option, p.ParseString())
 	case lexer.Identifier:
 		p.parseStatisticsValue(o, option)
 	case lexer.Tablespace:
-		if o.Text == nil {
-			o.Text = map[string]string{}
-		}
 		p.AcceptEqual()
-		o.Text[option] = p.ParseIdentifier()
+		setTextOption(o, option, p.ParseIdentifier())
 	case lexer.Engine:
 		p.AcceptEqual()
 		o.Engine = p.ParseIdentifierOrString()

@@ -20,6 +20,7 @@ type Definition struct {
 	*ast.Partitioning
 	function, subfunction string // the partitioning expressions as written
 	engine                string
+	isDictionary          bool              // the clause is stored as MySQL 8.4 shows it
 	sessionDependent      bool              // the existing table already has session-dependent expressions, so ALTER TABLE accepts them
 	hadUniquePrefix       bool              // likewise for a unique key on a prefix of a partitioning column
 	reorganized           *reorganizedRange // set by REORGANIZE PARTITION
@@ -76,9 +77,18 @@ func FromTable(t *disk.Table) (*Definition, error) {
 		}
 		return true
 	})
+	forgetPlacement(by.Partitions)
 	d := New(by, disk.EngineName(t.PartitionsEngine))
 	d.sessionDependent, d.hadUniquePrefix = d.dependsOnSession(t), slices.ContainsFunc(t.Indexes, func(x disk.Index) bool { return d.isUniquePrefix(t, &x) })
 	return d, nil
+}
+
+// forgetPlacement removes the options that only a definition of MySQL can have. A new definition omits them.
+func forgetPlacement(parts []ast.Partition) {
+	for i := range parts {
+		parts[i].Options.Text, parts[i].Options.Given = nil, nil
+		forgetPlacement(parts[i].Sub)
+	}
 }
 
 // parenthesized returns the contents of the parentheses that open at the given position, and the position after them.
@@ -176,7 +186,7 @@ func (d *Definition) Apply(t *disk.Table, details *disk.Details, p *Router) erro
 		fmt.Fprintf(&b, "\nPARTITIONS %d", d.Count)
 	}
 	for i := range d.Partitions {
-		b.WriteString(either(i == 0, "\n(", ",\n ") + "PARTITION " + quoteIfNeeded(d.Partitions[i].Name) + p.formatValues(i))
+		b.WriteString(either(i == 0, "\n(", ",\n ") + "PARTITION " + quoteIfNeeded(d.Partitions[i].Name) + p.formatValues(i, d.isDictionary))
 		d.writeTail(&b, &d.Partitions[i])
 	}
 	if len(d.Partitions) > 0 {

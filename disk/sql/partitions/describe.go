@@ -18,8 +18,8 @@ type Info struct {
 }
 
 // Describe lists the partitions and subpartitions in the order of their files.
-func (d *Definition) Describe(t *disk.Table) (all []Info) {
-	text := string(frm.AppendPartitionText(nil, t))
+func (d *Definition) Describe(t *disk.Table, f frm.Format) (all []Info) {
+	text := string(f.AppendPartitionText(nil, t))
 	for i, name := range d.Names() {
 		p := Info{Name: name, Position: i + 1, Method: methodName(d.Partitioning), Expression: expressionString(d.Partitioning, d.function)}
 		p.Description, text = nextDescription(text)

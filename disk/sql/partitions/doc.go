@@ -8,7 +8,7 @@
 // Router when the table is opened. Package `partitioned` uses the Router to choose the partition for each row that it
 // writes. A pruner (prune.go) maps the ranges of a query's conditions to the partitions that can hold matching rows.
 //
-// Every row is stored in the partition in which MySQL would look for it, except in the cases that canPrune and
-// mayMisplace describe. To keep this guarantee for KEY partitioning on strings, a collation whose hash function is not
+// Every row is stored in the partition in which MySQL would look for it, except in the cases that canPrune,
+// mayMisplace and hashesUnlikeMySQL describe. To keep this guarantee for KEY partitioning on strings, a collation whose hash function is not
 // known is rejected.
 package partitions

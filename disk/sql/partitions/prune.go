@@ -60,7 +60,7 @@ func newPruner(d *Definition, r *Router) *pruner {
 // canPrune reports whether equal values are always in the same partition of a level, no matter whether they were placed
 // by MySQL, by an earlier release or by the Router.
 func (p *pruner) canPrune(s *scheme) bool {
-	if s.Kind == ast.ByKey && (p.table.Version < newKeyHashVersion || oldKeyHash.Match(p.table.Partitions) || s.hashesPrefix || s.reordered) {
+	if s.Kind == ast.ByKey && (p.table.Version < newKeyHashVersion || oldKeyHash.Match(p.table.Partitions) || s.hashesPrefix || s.reordered && !p.table.NewerKeyHash) {
 		return false
 	}
 	return !slices.ContainsFunc(s.columns, func(at int) bool {

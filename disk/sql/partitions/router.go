@@ -2,6 +2,7 @@ package partitions
 
 import (
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -56,6 +57,7 @@ type bound struct {
 	part       int
 	values     []values.Value // one per column, or one for the function
 	isMaxValue []bool         // MAXVALUE
+	written    []ast.Expr
 }
 
 // NewRouter compiles a definition for a table whose rows have the given form. Expressions are evaluated in `session`.
@@ -177,7 +179,7 @@ func (p *Router) evalBounds() error {
 func (p *Router) evalBound(part int, name string, row []ast.Expr) (bound, error) {
 	ctx := p.acquireContext()
 	defer p.contexts.Put(ctx)
-	b := bound{part: part}
+	b := bound{part: part, written: row}
 	for i, e := range row {
 		v, err := p.evalConstant(ctx, name, i, e)
 		if err != nil {
@@ -348,31 +350,6 @@ func (r *scheme) partitionOfHash(n int64) int {
 	return int(max(part, -part))
 }
 
-// nonStringCollation is latin1_swedish_ci, with which MySQL 5.5 hashes values that are not strings.
-const nonStringCollation = 8
-
-// keyHash hashes a row's columns for KEY partitioning.
-func (p *Router) keyHash(r *scheme, row [][]byte) uint32 {
-	hash := collation.NewHash()
-	for _, at := range r.columns {
-		c := &p.table.Columns[at]
-		stored := values.RecordBytes(c, p.form, row[at])
-		switch {
-		case stored == nil:
-			hash.Null()
-		case c.Type == disk.TypeString && collation.IsNoPad(c.Collation):
-			hash.Text(c.Collation, c.TrimPadding(stored))
-		case c.Type.IsString():
-			hash.Text(c.Collation, stored)
-		case c.Type.IsFractional():
-			hash.Text(collation.Binary, stored)
-		default:
-			hash.Text(nonStringCollation, stored)
-		}
-	}
-	return hash.Value()
-}
-
 // checkBounds verifies that RANGE bounds increase and that LIST values are distinct.
 func (p *Router) checkBounds() error {
 	r := p.main
@@ -414,8 +391,10 @@ func (p *Router) compareBounds(a, b *bound) int {
 	return 0
 }
 
-// formatValues formats a partition's VALUES clause for the table definition.
-func (p *Router) formatValues(part int) string {
+var plainTime = regexp.MustCompile(`^[-0-9 :./T]+$`)
+
+// formatValues formats a partition's VALUES clause for the table definition. Dates and times may keep their spelling.
+func (p *Router) formatValues(part int, keepsSpelling bool) string {
 	var rows []string
 	most := false
 	for i := range p.main.bounds {
@@ -427,6 +406,9 @@ func (p *Router) formatValues(part int) string {
 		for j := range b.values {
 			most = b.isMaxValue[j]
 			cells[j] = either(most, "MAXVALUE", p.formatLiteral(j, &b.values[j]))
+			if l, ok := b.written[j].(*ast.Literal); ok && keepsSpelling && b.values[j].IsTemporal() && plainTime.Match(l.Text) && l.Kind == ast.LiteralString {
+				cells[j] = "'" + string(l.Text) + "'"
+			}
 		}
 		row := strings.Join(cells, ",")
 		if len(cells) > 1 && p.main.Kind == ast.ByList {

@@ -1,12 +1,14 @@
 package partitions
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/computed"
 	"github.com/pandabeardb/panda/disk/sql/ddl"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -72,6 +74,7 @@ func AttachRouter(s *planner.Source) {
 	if p == nil || !slices.EqualFunc(d.FileSuffixes(), fileSuffixes(rows), strings.EqualFold) {
 		return
 	}
+	s.HashesUnlikeMySQL = [...]bool{p.hashesUnlikeMySQL(p.main, false), p.hashesUnlikeMySQL(p.sub, false)}
 	pruner := newPruner(d, p)
 	rows.Route(p.Locate, pruner.findsRow)
 	if pruner != nil {
@@ -115,26 +118,6 @@ func NamedParts(t *disk.Table, c *ast.AlterSpec) (parts []int) {
 	return parts
 }
 
-// HashesUnlikeNewerMySQL reports whether MySQL 5.6 and later put a table's rows into other KEY partitions. They store times
-// in another format, and hash the padding of a CHAR whose collation does not ignore it.
-func HashesUnlikeNewerMySQL(t *disk.Table) bool {
-	if len(t.Partitions) == 0 {
-		return false
-	}
-	by, err := FromTable(t)
-	if err != nil || by.Kind != ast.ByKey {
-		return false
-	}
-	differs := func(column int) bool {
-		c := &t.Columns[column]
-		return c.Type == disk.TypeDateTime || c.Type == disk.TypeTimestamp || c.Type == disk.TypeTime || c.Type == disk.TypeString && collation.IsNoPad(c.Collation)
-	}
-	if key := t.KeyIndex(); len(by.Columns) == 0 && key >= 0 {
-		return slices.ContainsFunc(t.Indexes[key].Parts, func(p disk.KeyPart) bool { return differs(p.Column) })
-	}
-	return slices.ContainsFunc(by.Columns, func(name string) bool { return t.Column(name) >= 0 && differs(t.Column(name)) })
-}
-
 // Engine returns the engine of a table, or that of its partitions.
 func Engine(t *disk.Table) string {
 	if len(t.Partitions) > 0 {
@@ -151,6 +134,7 @@ func Detach(d *ddl.Builder) (*Definition, error) {
 	}
 	parts, err := FromTable(&d.Table)
 	d.Table.Engine, d.Table.Partitions, d.Table.PartitionsEngine = disk.EngineName(d.Table.PartitionsEngine), nil, 0
+	d.Table.NewerKeyHash = false
 	return parts, err
 }
 
@@ -163,13 +147,36 @@ func Attach(d *ddl.Builder, parts *Definition, client *eval.Session) error {
 	if err := parts.CheckFunctions(&d.Table); err != nil {
 		return err
 	}
+	if err := checkPlacement(d, parts.Partitions); err != nil {
+		return err
+	}
+	d.Table.NewerKeyHash = client.Personality.HashesNewerRecords()
 	session := eval.NewSession(0, client.Charset, client.Collation)
 	session.Zone = client.Zone
 	p, err := NewRouter(parts, &d.Table, disk.FormIndex, session)
 	if err != nil {
 		return err
 	}
+	if parts.isDictionary = client.Personality.ShowsDictionaryDefinitions(); parts.isDictionary {
+		parts.function = dictionaryText(parts.Partitioning, client)
+		parts.subfunction = dictionaryText(parts.Sub, client)
+	}
 	return parts.Apply(&d.Table, &d.Details, p)
+}
+
+// dictionaryText returns a level's expression, if it has one, as MySQL 8.4 shows it.
+func dictionaryText(by *ast.Partitioning, client *eval.Session) string {
+	if by == nil || by.Expr == nil {
+		return ""
+	}
+	return computed.Text(by.Expr, client)
+}
+
+func checkPlacement(d *ddl.Builder, parts []ast.Partition) (err error) {
+	for i := 0; i < len(parts) && err == nil; i++ {
+		err = cmp.Or(d.CheckPlacement(&parts[i].Options), checkPlacement(d, parts[i].Sub))
+	}
+	return err
 }
 
 // Maintenance returns the table maintenance that corresponds to an operation on partitions, if any.

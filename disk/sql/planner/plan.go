@@ -31,6 +31,9 @@ type Source struct {
 	Triggers     atomic.Value   // cache owned by the code that fires triggers
 	Expressions  computed.Trees // of the definition
 	wordIndexes  sync.Map       // see scope.WordIndex, by the number of the FULLTEXT index
+
+	// HashesUnlikeMySQL says whether the partitions, and the subpartitions, may have other rows in MySQL 8.4.
+	HashesUnlikeMySQL [2]bool
 }
 
 // SharesRows reports whether two tables are the same, or overlap because one is a MERGE table. Either may be nil.

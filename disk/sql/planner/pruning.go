@@ -146,9 +146,11 @@ func (s *Source) PartsNamed(names []string) (parts []int, err error) {
 	}
 	for i, part := range rows.Parts() {
 		_, suffix, _ := strings.Cut(part.Table().Path, "#P#")
-		for file := range strings.SplitSeq(suffix, "#SP#") {
+		for level, file := range strings.SplitN(suffix, "#SP#", 2) {
 			name := strings.ToLower(collation.TableName(file))
-			if _, named := found[name]; named {
+			if _, named := found[name]; named && s.HashesUnlikeMySQL[level] {
+				return nil, errno.New(errno.NotSupportedYet, "naming a KEY partition that has other rows in MySQL")
+			} else if named {
 				found[name], parts = true, append(parts, i)
 			}
 		}

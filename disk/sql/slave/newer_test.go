@@ -123,6 +123,7 @@ func TestNewerMasterWithSpecialTables(t *testing.T) {
 		{"CREATE TABLE t (a INT REFERENCES p (a) ON DELETE CASCADE) ENGINE=MyISAM" + row + "; CREATE TABLE m (a INT) ENGINE=MERGE UNION=(t);" +
 			"ALTER TABLE m ADD" + stamp + "; ALTER TABLE t ADD" + stamp, "", "YEAR(b) = 2011"},
 		{"CREATE TABLE t (" + stamp + "); INSERT t VALUES (20200102), (NULL); CREATE TEMPORARY TABLE t (a INT); ALTER TABLE t ADD" + stamp, "", "SUM(YEAR(b)) = 2020"},
+		{"CREATE TABLE t (a DATE)" + row + "; CREATE TEMPORARY TABLE t (a INT); ALTER TABLE t MODIFY a BIGINT", "", "YEAR(a) = 2020"},
 	} {
 		log := newMasterLog(1, 1000)
 		for text := range strings.SplitSeq(c.script, ";") {

@@ -7,12 +7,14 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/jsondoc"
+	"github.com/pandabeardb/panda/disk/personality"
 )
 
 // Checksum computes the checksum of a row in MySQL's record format: first the NULL bitmap with its unused bits set, and
 // then the values. For a NULL, it uses the bytes that MySQL's record would hold: nothing, or the column's default in an
 // InnoDB table.
-func Checksum(t *disk.Table, row *disk.Row) (sum uint32) {
+func Checksum(t *disk.Table, row *disk.Row, p personality.Personality) (sum uint32) {
 	stored, first, bits := make([]byte, t.RowLength), t.RowLength, 0
 	if t.Options&disk.OptionPackRecord == 0 {
 		bits = 1
@@ -33,7 +35,7 @@ func Checksum(t *disk.Table, row *disk.Row) (sum uint32) {
 				stored[c.NullBit/8] |= 1 << (c.NullBit % 8)
 			}
 			if v == nil && !c.Type.IsBlob() {
-				value[i] = nullPlaceholder(t, c)
+				value[i] = nullPlaceholder(t, c, p)
 			}
 			if c.Type != disk.TypeBit {
 				continue
@@ -44,7 +46,7 @@ func Checksum(t *disk.Table, row *disk.Row) (sum uint32) {
 			continue
 		}
 		if value[i] = stored[c.Offset : c.Offset+c.Pack]; v == nil {
-			value[i] = nullPlaceholder(t, c)
+			value[i] = nullPlaceholder(t, c, p)
 		}
 	}
 	if t.Options&disk.OptionPackRecord == 0 {
@@ -54,18 +56,21 @@ func Checksum(t *disk.Table, row *disk.Row) (sum uint32) {
 		stored[(bits-1)/8] |= 0xff << (bits % 8)
 	}
 	sum = crc32.Update(0, crc32.IEEETable, stored[:first])
-	for _, v := range value {
+	for i, v := range value {
+		if p.HashesNewerRecords() {
+			v = checksummedAsNewer(&t.Columns[i], v)
+		}
 		sum = crc32.Update(sum, crc32.IEEETable, v)
 	}
 	return sum
 }
 
 // nullPlaceholder returns the bytes that MySQL's record holds for a NULL column.
-func nullPlaceholder(t *disk.Table, c *disk.Column) []byte {
+func nullPlaceholder(t *disk.Table, c *disk.Column, p personality.Personality) []byte {
 	if c.Type == disk.TypeBit {
 		return make([]byte, (c.Length+7)/8)
 	}
-	if t.Kind() == disk.InnoDB && len(t.Defaults) >= c.Offset+c.Pack {
+	if (t.Kind() == disk.InnoDB || t.Transactional() && p.HashesNewerRecords()) && len(t.Defaults) >= c.Offset+c.Pack {
 		if c.Type != disk.TypeVarChar {
 			return t.Defaults[c.Offset : c.Offset+c.Pack]
 		}
@@ -79,7 +84,7 @@ func nullPlaceholder(t *disk.Table, c *disk.Column) []byte {
 		return nil
 	case c.Type == disk.TypeString && c.Collation != collation.Binary:
 		return bytes.Repeat([]byte(" "), c.Pack)
-	case c.Type == disk.TypeDecimal:
+	case c.Type == disk.TypeDecimal, p.HashesNewerRecords() && c.Type.IsFractional() && !c.Type.IsTimestamp():
 		nothing[0] = 0x80 // the sign bit of a non-negative number
 	}
 	return nothing
@@ -88,6 +93,41 @@ func nullPlaceholder(t *disk.Table, c *disk.Column) []byte {
 // RecordBytes returns a value in MySQL's record format, including the padding of CHAR.
 func RecordBytes(c *disk.Column, form disk.Form, value []byte) []byte {
 	return padTo(c, toRowForm(c, form, value), ' ')
+}
+
+// NewerRecordBytes is RecordBytes for MySQL 8.4, which has one format for times with and without a fraction.
+func NewerRecordBytes(c *disk.Column, form disk.Form, value []byte) []byte {
+	switch {
+	case value == nil || !HasOldTimeFormat(c):
+		return RecordBytes(c, form, value)
+	case c.Type == disk.TypeTimestamp:
+		return disk.FormIndex.AppendInt(nil, int64(form.Uint(value)), c.ValueBytes(), false)
+	}
+	v, newer := FromColumn(c, form, value, time.UTC), disk.Column{Type: disk.TypeDateTime2}
+	if c.Type == disk.TypeTime {
+		newer.Type = disk.TypeTime2
+	}
+	return appendPacked(nil, &newer, v.AsTemporal())
+}
+
+// HasOldTimeFormat reports whether MySQL 5.6 and later store a column's values in another format.
+func HasOldTimeFormat(c *disk.Column) bool {
+	return c.Type == disk.TypeDateTime || c.Type == disk.TypeTimestamp || c.Type == disk.TypeTime
+}
+
+// checksummedAsNewer converts the bytes that Checksum has chosen for a column into those of MySQL 8.4.
+func checksummedAsNewer(c *disk.Column, value []byte) []byte {
+	switch {
+	case HasOldTimeFormat(c):
+		return NewerRecordBytes(c, disk.FormRow, value)
+	case c.Type == disk.TypeJSON && value == nil:
+		return []byte("null")
+	case c.Type == disk.TypeJSON:
+		if doc, err := jsondoc.Open(value); err == nil {
+			return doc.AppendStyled(nil, jsondoc.Style{PointZero: true})
+		}
+	}
+	return value
 }
 
 // toRowForm converts a number from index format to MySQL's record format.

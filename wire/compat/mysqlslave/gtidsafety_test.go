@@ -76,14 +76,18 @@ func TestRingWithMySQL84(t *testing.T) {
 	schema := mysql.useFeatures("ROW")
 	mysql.Must(`XA START 'a'; INSERT r VALUES (1, 'xa'); XA END 'a'; XA PREPARE 'a'; XA COMMIT 'a';
 		CREATE TABLE kept (n INT); SET sql_log_bin = 0; DROP TABLE kept; SET sql_log_bin = 1; CREATE TABLE IF NOT EXISTS kept (n INT) SELECT 1 AS n`)
+	mysql.Must("CREATE USER noted COMMENT 'on call'; CREATE TABLE placed (n INT) TABLESPACE innodb_system; ALTER TABLE placed TABLESPACE innodb_file_per_table; DROP TABLE placed")
 	panda.catchUp(mysql)
 	mysql.followSource(panda, ", SOURCE_AUTO_POSITION=1")
 	panda.Must("USE %s; SET binlog_format = MIXED; CREATE TABLE bits (b BIT); CREATE TABLE derived SELECT COALESCE(b, 0) AS n FROM bits", schema)
-	for _, kind := range []string{"DATETIME", "CHAR(9)"} {
-		panda.Must("DROP TABLE IF EXISTS k; CREATE TABLE k (a %s) PARTITION BY KEY (a) PARTITIONS 2; ALTER TABLE k TRUNCATE PARTITION ALL", kind)
-		panda.expectRefusal("ALTER TABLE k TRUNCATE PARTITION p0", "other rows in MySQL")
-	}
+	panda.Must(`CREATE TABLE days (a DATETIME) PARTITION BY KEY (a) PARTITIONS 3;
+		INSERT days VALUES (240101), (240102), (240103), (240104), (240105), (240106), (240107), (240108);
+		DELETE FROM days PARTITION (p0); ALTER TABLE days TRUNCATE PARTITION p1;
+		CREATE TABLE k (a CHAR(9)) PARTITION BY KEY (a) PARTITIONS 2; ALTER TABLE k TRUNCATE PARTITION ALL`)
+	panda.expectRefusal("ALTER TABLE k TRUNCATE PARTITION p0", "other rows in MySQL")
+	panda.Must(`ALTER USER noted IDENTIFIED BY 'x' ATTRIBUTE '{"team": "é"}'`)
 	mysql.reach(panda)
 	mysql.compare(panda, schema)
+	mysql.expect("SELECT User_attributes FROM mysql.user WHERE User = 'noted'", panda.text("SELECT User_attributes FROM mysql.user WHERE User = 'noted'"))
 	mysql.expect("DESCRIBE derived", panda.text("DESCRIBE derived"))
 }

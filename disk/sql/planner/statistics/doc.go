@@ -5,7 +5,8 @@
 // distinct values. Index ranges are estimated by the engines (disk.RangeEstimator).
 //
 // A Table belongs to an open table and is shared by all sessions. It takes its sample on first use
-// and keeps it until ANALYZE TABLE, or until a tenth of the rows has changed.
+// and keeps it until ANALYZE TABLE, or until a tenth of the rows has changed. The STATS_ options of the table can turn
+// off that renewal, and the Store.
 //
 // A Store keeps the samples across restarts; package tablecache reads and writes its file. Samples
 // affect only estimates, so the file may be lost or out of date. A sample is used only for a table

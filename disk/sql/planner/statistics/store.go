@@ -39,6 +39,9 @@ type entry struct {
 
 // Attach gives a newly opened table the sample that was loaded for it, and includes the table in Encode.
 func (s *Store) Attach(table *disk.Table, t *Table) {
+	if table.StatisticsOptions.Number(disk.StatsPersistent, 1) == 0 {
+		return
+	}
 	definition := hashDefinition(table)
 	s.mu.Lock()
 	defer s.mu.Unlock()

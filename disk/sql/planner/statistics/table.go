@@ -53,6 +53,9 @@ func (t *Table) Sample(table disk.OpenTable, rows float64) *Sample {
 	if s != nil && max(float64(t.changes.Load()), math.Abs(rows-s.tableRows)) <= staleFraction*s.tableRows {
 		return s
 	}
+	if s != nil && IsKept(s.tableRows) && table.Table().StatisticsOptions.Number(disk.StatsAutoRecalc, 1) == 0 {
+		return s
+	}
 	t.changes.Store(0)
 	s = takeSample(table, rows)
 	t.sample.Store(s)
