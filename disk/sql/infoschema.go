@@ -50,7 +50,7 @@ func (s infoSchemaHost) SchemaCollation(schema string) (uint16, error) {
 	return id, nil
 }
 
-func (s infoSchemaHost) Tables(schema string) ([]string, error) {
+func (s infoSchemaHost) Tables(schema, name string) ([]string, error) {
 	if schema == infoschema.Schema {
 		return s.server.infoSchema.Names(), nil
 	}
@@ -60,7 +60,7 @@ func (s infoSchemaHost) Tables(schema string) ([]string, error) {
 	if s.IsUnlisted(schema) {
 		return s.server.virtualSchema.Names(), nil
 	}
-	names, err := s.server.tables.Names(schema)
+	names, err := s.server.tables.NamesIncluding(schema, name)
 	if s.evalSession.Personality.HasDictionaryCatalog() {
 		names = slices.DeleteFunc(names, disk.IsAlterCopy)
 	}

@@ -20,7 +20,8 @@ type Server interface {
 	Schemas() ([]string, error)
 	SchemaCollation(schema string) (uint16, error)
 	IsUnlisted(schema string) bool
-	Tables(schema string) ([]string, error)
+	// Tables lists the tables of a database. If a name is given, it may omit the others.
+	Tables(schema, name string) ([]string, error)
 	Table(schema, name string) (*planner.Source, error)
 	// WarnInvalidView warns that a view without a Table cannot be read, and returns the message.
 	WarnInvalidView(view *planner.Source) string
@@ -127,7 +128,7 @@ func (r *generatedTable) Scan(s *disk.Scan) (disk.Cursor, error) {
 			if len(s.Low[i]) == 0 { // no object has an empty name, but in a Lookup an empty name would match all objects
 				return all.Scan(&disk.Scan{Index: -1})
 			}
-			if i == 0 {
+			if i == 0 && s.Index != byTableName {
 				q.Schema = r.server.FoldName(string(s.Low[i]))
 			} else {
 				q.Name = r.server.FoldName(string(s.Low[i]))
@@ -269,7 +270,7 @@ func (w *filler) eachTable(each func(s *planner.Source) error) error {
 		return each(s)
 	}
 	return w.eachSchema(func(schema string) error {
-		names, err := w.server.Tables(schema)
+		names, err := w.server.Tables(schema, w.name)
 		if err != nil {
 			return err
 		}

@@ -2,6 +2,7 @@ package infoschema
 
 import (
 	"embed"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -157,6 +158,9 @@ var lookupColumns = [][2]string{
 	{"ROUTINE_SCHEMA", "ROUTINE_NAME"}, {"EVENT_SCHEMA", "EVENT_NAME"}, {"SPECIFIC_SCHEMA", "SPECIFIC_NAME"}, {"SCHEMA_NAME", ""},
 }
 
+// byTableName is the position of the index for a question that names a table but no database.
+const byTableName = 1
+
 // addLookupIndex gives a table an index on its name columns, so that the optimizer requests only the databases and
 // tables that a query needs.
 func addLookupIndex(t *disk.Table) {
@@ -170,6 +174,9 @@ func addLookupIndex(t *disk.Table) {
 			x.Parts = append(x.Parts, disk.KeyPart{Column: at})
 		}
 		t.Indexes = []disk.Index{x}
+		if at >= 0 && strings.Contains(pair[1], "TABLE") && slices.Contains(tablesOfObjects, t.Name) {
+			t.Indexes = append(t.Indexes, disk.Index{Name: "table name", Parts: []disk.KeyPart{{Column: at}}})
+		}
 		return
 	}
 }

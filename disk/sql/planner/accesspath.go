@@ -211,6 +211,9 @@ func (t *Table) indexPath(index int, conditions []keyrange.Condition) (a AccessP
 		a.UniqueLookup = a.UniqueLookup && p.Prefix == 0 && c.Op == keyrange.Equal
 	}
 	a.UniqueLookup = a.UniqueLookup && len(a.Equal) == len(x.Parts)
+	if t.isVirtual() && index > 0 && !t.needsSecondLookup(&a, conditions) {
+		return a, false
+	}
 	if t.isVirtual() { // a virtual table may return rows outside a range, so only lists of complete first-part values are safe
 		a.Parts, a.Points = a.Parts[:max(len(a.Equal), 1)], 1
 	} else if t.isHashIndex(x) {
@@ -221,6 +224,13 @@ func (t *Table) indexPath(index int, conditions []keyrange.Condition) (a AccessP
 		return a, false
 	}
 	return a, a.Restricted()
+}
+
+// needsSecondLookup reports whether a virtual table may use a path on its second index. As in MySQL, that index finds one
+// constant name by its exact spelling. It serves only if the first index cannot.
+func (t *Table) needsSecondLookup(a *AccessPath, conditions []keyrange.Condition) bool {
+	_, hasFirst := t.indexPath(0, conditions)
+	return !hasFirst && len(a.Equal) == 1 && eval.IsInvariant(a.Equal[0].Value)
 }
 
 // bestEquality returns a condition that equates a column with one value, preferably a constant. It returns nil if

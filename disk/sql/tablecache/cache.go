@@ -441,6 +441,20 @@ func (t *Cache) Names(schema string) ([]string, error) {
 	return names, err
 }
 
+// NamesIncluding is like Names, but may omit all tables except the named one. It then does not list the database's folder.
+func (t *Cache) NamesIncluding(schema, name string) ([]string, error) {
+	if name == "" {
+		return t.Names(schema)
+	}
+	switch found, err := t.Dir.Find(schema, name); {
+	case errors.Is(err, datadir.ErrNoTable):
+		return nil, nil
+	case err == nil && found.Schema == schema && name[0] != '#':
+		return []string{found.Table}, nil
+	}
+	return t.Names(schema)
+}
+
 // Close saves the statistics and closes all tables.
 func (t *Cache) Close() (err error) {
 	_ = t.SaveStatistics() // statistics can be sampled again, so a full disk does not fail the shutdown

@@ -1,0 +1,35 @@
+package sql_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/sql/sqltest"
+)
+
+// A question about one table gives the rows of a scan, but opens no other table.
+func TestCatalogLooksUpOneTable(t *testing.T) {
+	for _, h := range []*house{newHouse(t), newHouse84(t)} {
+		g := h.guest("test")
+		g.run("CREATE DATABASE other", "")
+		for _, table := range []string{"test.t", "other.t", "test.`é.x`"} {
+			g.run("CREATE TABLE "+table+" (id INT PRIMARY KEY)", "")
+		}
+		g.run("CREATE VIEW v AS SELECT id FROM t", "")
+		for _, catalog := range []string{"TABLES", "COLUMNS", "KEY_COLUMN_USAGE", "VIEWS"} {
+			for _, condition := range []string{"= 't'", "= 't' AND table_schema = 'other'", "= 'é.x'", "= 'v'", "= 'none'", "= 'VIEWS'", "= ''", "IN ('T', 'v')"} {
+				query := "SELECT table_schema, table_name FROM information_schema." + catalog + " WHERE %s " + condition + " ORDER BY 1, 2"
+				found, scanned := sqltest.Run(g.Session, fmt.Sprintf(query, "table_name")), sqltest.Run(g.Session, fmt.Sprintf(query, "CONCAT(table_name)"))
+				if found != scanned || strings.Contains(found, "ERROR") {
+					t.Errorf("%s:\n%s\nwant\n%s", query, found, scanned)
+				}
+			}
+		}
+		g.run("CREATE TABLE untouched (n INT) ENGINE=InnoDB", "")
+		g.run("SELECT COUNT(*) FROM information_schema.tables WHERE table_name = 't'", "\n2\n")
+		if open := sqltest.Run(g.Session, "SHOW OPEN TABLES"); strings.Contains(open, "untouched") || !strings.Contains(open, "é.x") {
+			t.Error(open)
+		}
+	}
+}
