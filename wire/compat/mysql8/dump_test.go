@@ -32,10 +32,12 @@ func TestDumpRoundTrip(t *testing.T) {
 	want := read(p.mysql)
 	p.check("before the dump", "features_read.sql", read(p.panda), want)
 	p.panda.Must("DROP DATABASE shop")
-	p.mysql.Must("CREATE ROLE r; GRANT SELECT ON shop.* TO r; CREATE USER ann IDENTIFIED BY 'one' DEFAULT ROLE r")
+	p.mysql.Must("CREATE ROLE r; GRANT SELECT ON shop.* TO r; CREATE USER ann IDENTIFIED BY 'one' DEFAULT ROLE r COMMENT 'née Lee'")
 	run(p.panda, "mysql", run(p.mysql, "mysqldump", nil, "--routines", "--events", "--all-databases", "--flush-privileges"))
 	p.check("after the round trip", "features_read.sql", read(p.panda), want)
 	p.exec("SHOW GRANTS FOR ann USING r")
+	p.exec("SELECT * FROM information_schema.user_attributes WHERE user = 'ann'")
+	p.exec("CALL shop.claim()")
 	p.must("INSERT shop.item (price, title) VALUES (2, 'new')")
 	p.exec("SELECT id, price, title, k, gross FROM shop.item")
 }

@@ -3,6 +3,7 @@ package mysqlcluster
 import (
 	"bufio"
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -10,7 +11,10 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
@@ -39,8 +43,55 @@ func awaitGTIDs(t *testing.T, source, replica func(string) string) {
 
 // A wagtail is a Wagtail project in a folder. Its programs run without a network.
 type wagtail struct {
-	t   *testing.T
-	dir string
+	t      *testing.T
+	dir    string
+	visits *atomic.Int64 // acknowledged
+}
+
+const visitors = 8
+
+// visit runs transactions on Django's sessions and on shared counters until `done` is closed.
+func (s wagtail) visit(socket string, done <-chan struct{}, visitor int) error {
+	conn, err := mysqld.Dial(socket, "root")
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	for i := 0; err == nil; i++ {
+		select {
+		case <-done:
+			return nil
+		case <-time.After(10 * time.Millisecond):
+		}
+		conn.Within(time.Minute)
+		err = conn.Each(fmt.Sprintf(`SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; UPDATE app.counters SET n = n + 1 WHERE id = %[1]d %% 4;
+			INSERT app.django_session VALUES ('%[1]d-%[2]d', REPEAT(UUID(), 9), NOW(6)) AS new ON DUPLICATE KEY UPDATE session_data = new.session_data;
+			DELETE FROM app.django_session WHERE session_key = '%[1]d-%[3]d'; INSERT app.visits VALUES (%[2]d, 1); COMMIT`, visitor, i%500, i*7%1500), nil)
+		if err == nil {
+			s.visits.Add(1)
+		} else if refused, ok := errors.AsType[*mysqld.Error](err); ok && refused.Code == 1213 {
+			err = nil
+		}
+	}
+	return err
+}
+
+// startVisitors starts the concurrent load. The returned function ends it.
+func (s wagtail) startVisitors(socket string) (stop func()) {
+	var running sync.WaitGroup
+	done, began, before := make(chan struct{}), time.Now(), s.visits.Load()
+	for visitor := range visitors {
+		running.Go(func() {
+			if err := s.visit(socket, done, visitor); err != nil {
+				s.t.Error(err)
+			}
+		})
+	}
+	return func() {
+		close(done)
+		running.Wait()
+		s.t.Logf("%d visitors committed %d transactions in %v", visitors, s.visits.Load()-before, time.Since(began).Round(time.Second))
+	}
 }
 
 func (s wagtail) command(program, script string, args ...string) *exec.Cmd {
@@ -51,8 +102,9 @@ func (s wagtail) command(program, script string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// editDuring edits pages through a socket before, while and after the callback runs.
+// editDuring edits pages and runs visitors through a socket before, while and after the callback runs.
 func (s wagtail) editDuring(socket string, round uint64, meanwhile func()) {
+	defer s.startVisitors(socket)()
 	var messages bytes.Buffer
 	cmd := s.command("python", "testdata/wagtail_edit.py", fmt.Sprint(testenv.Seed(s.t)+round), socket)
 	cmd.Stderr = &messages
@@ -105,13 +157,14 @@ func importUntil(t *testing.T, c *Cluster, n *Node, from, to string) (switchOver
 func TestWagtailMovesInAndBack(t *testing.T) {
 	c, source := startWithSource8(t)
 	source.Must("CREATE DATABASE app; CREATE USER app IDENTIFIED BY 'secret'; GRANT ALL ON app.* TO app")
-	s, n := wagtail{t, t.TempDir()}, c.Follower()
+	s, n := wagtail{t, t.TempDir(), new(atomic.Int64)}, c.Follower()
 	install := s.command("sh", "../mysql8/testdata/apps/run.sh", "wagtail")
 	install.Env = append(install.Env, "PORT=0", "DJANGO_SOCKET="+source.Socket())
 	if out, err := install.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	source.Must("SET sql_generate_invisible_primary_key = 1; CREATE TABLE app.visits (page BIGINT, n BIGINT)")
+	source.Must("CREATE TABLE app.counters (id INT PRIMARY KEY, n INT DEFAULT 0); INSERT app.counters (id) VALUES (0), (1), (2), (3)")
 	onMySQL, onPanda := func(q string) string { return serverText(t, source, q) }, func(q string) string { return n.Query("%s", q) }
 	mysql, panda := fmt.Sprintf("mysql://mover:secret@%s:%d", c.IP(masterHost), Port), "mysql://root@"+n.Address(Port)
 	verify := func(from, to string) { t.Log(runPanda(t, n, "import", "--verify", "--from", from+"/app", "--to", to)) }
@@ -135,7 +188,7 @@ func TestWagtailMovesInAndBack(t *testing.T) {
 		"GET_SOURCE_PUBLIC_KEY=1, SOURCE_AUTO_POSITION=1; START REPLICA", regexp.MustCompile(`SET GLOBAL gtid_purged.*`).FindString(printed), c.IP(n.Number))
 	s.editDuring(n.Socket(), 1, func() {
 		n.Must("ALTER TABLE app.home_homepage ADD note JSON DEFAULT (JSON_ARRAY()); CREATE TABLE app.titles SELECT title FROM app.wagtailcore_page")
-		n.Must("INSERT app.visits VALUES (7, 8)")
+		n.Must("ALTER TABLE app.visits ADD KEY (page)")
 		awaitGTIDs(t, onPanda, onMySQL)
 		verify(panda, mysql)
 	})
@@ -146,6 +199,7 @@ func TestWagtailMovesInAndBack(t *testing.T) {
 		t.Error(err)
 	}
 	s.editDuring(source.Socket(), 2, func() {})
+	expectText(t, source.Conn, "SELECT CONCAT(SUM(n), ' ', (SELECT SUM(n) FROM app.counters)) FROM app.visits", fmt.Sprint(s.visits.Load(), s.visits.Load()))
 }
 
 // The groups that only MySQL 8 logs are applied once in each shard, although leaders are killed.

@@ -58,6 +58,7 @@ func TestOperatingMySQL84(t *testing.T) {
 		t.Fatal("the database has not moved")
 	}
 	expect(t, second, read, want)
+	expect(t, second, "CALL shop.claim()", "1")
 	second.Must("INSERT shop.item (price, title) VALUES (2, 'more bamboo'); DELETE FROM shop.maker WHERE name = 'a '")
 	expect(t, second, "SELECT id, gross FROM shop.item WHERE MATCH (title) AGAINST ('more shoots')", "4 8.40")
 	checkReplicasEqual(t, c, read)

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -249,7 +250,9 @@ func (s *player) stop() {
 func (s *player) play(st step) *answer {
 	switch st.Action {
 	case "query":
-		return s.ask(st.Conn, st.Text)
+		a := s.ask(st.Conn, st.Text)
+		s.awaitEvent(st.Text)
+		return a
 	case "table":
 		a := s.ask(observer, "SELECT * FROM "+st.Name)
 		if a.Rows = sortedRows(a.Rows); len(a.Rows) > 100 {
@@ -264,6 +267,18 @@ func (s *player) play(st step) *answer {
 		s.changeFile(st)
 	}
 	return new(answer)
+}
+
+var immediateEvent = regexp.MustCompile(`(?i)^\s*create event (\w+)\s+on schedule at now\(\)\s+on completion not preserve`)
+
+// awaitEvent waits for the end of an event that a statement has scheduled for now, because the tests' own waits are omitted.
+func (s *player) awaitEvent(statement string) {
+	m := immediateEvent.FindStringSubmatch(statement)
+	for began := time.Now(); m != nil && time.Since(began) < time.Minute; {
+		if s.ask(observer, "SELECT SLEEP(0.02) FROM information_schema.events WHERE @@event_scheduler = 'ON' AND event_name = '"+m[1]+"'").Count == 0 {
+			return
+		}
+	}
 }
 
 // changeFile writes or removes a file in the run's tmp folder, and nowhere else.

@@ -13,3 +13,7 @@ SELECT table_name, column_name, column_type, collation_name, extra FROM informat
 SHOW CREATE TABLE item;
 SHOW CREATE TABLE note;
 SHOW CREATE EVENT nightly;
+SELECT at FROM hit PARTITION (lowsp1, high) ORDER BY at;
+SHOW CREATE TABLE hit;
+SELECT * FROM common, packed, digest;
+SELECT * FROM summed ORDER BY total, maker;
