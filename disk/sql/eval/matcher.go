@@ -3,6 +3,7 @@ package eval
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 	"strings"
 	"sync"
 	"unicode/utf8"
@@ -36,6 +37,9 @@ func (m *Matcher) MatchesInPattern(a, b []byte) bool {
 	supplementary := len(a) == 4 && (m.Info.Charset == "utf8mb4" || m.Info.Charset == "utf16" || m.Info.Charset == "utf32" && a[1] != 0)
 	if supplementary && m.Info.ID != collation.Unicode520 && !collation.IsNoPad(m.Info.ID) && !strings.HasSuffix(m.Info.Name, "_general_ci") {
 		return bytes.Equal(a, b)
+	}
+	if len(a) != len(b) && (string(a) == " " || string(b) == " ") && m.Equal(a, b) { // padding equates a space with an accent that has no weight
+		return m.compare(append(slices.Clip(a), '.'), append(slices.Clip(b), '.')) == 0
 	}
 	return m.Equal(a, b)
 }

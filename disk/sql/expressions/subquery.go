@@ -46,7 +46,7 @@ func newScalarSubquery(s *eval.Session, q eval.Subquery) *SubqueryExpr {
 		query.typ.Boolean, query.typ.VariableScale = false, query.typ.VariableScale && query.typ.Class() != values.ClassDecimal
 	}
 	if query.typ.Name != "" && s.Personality.IgnoresDisplayWidths() { // it selects a column
-		query.typ.WidenInteger()
+		query.typ.Widen()
 	}
 	if query.typ.IsTemporal() {
 		query.typ.Collation = s.Collation

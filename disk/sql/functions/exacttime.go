@@ -54,14 +54,27 @@ func (c *Call) reviseTemporal(s *eval.Session) {
 		}
 		c.setTemporalType(c.typ.Column, n)
 	case "unix_timestamp":
-		if c.typ.Length = eval.IntDigits; len(c.Args) > 0 && digits(0) > 0 {
-			c.typ.Column = disk.TypeDecimal
-			c.typ.SetPrecision(len("32536771199")+int(digits(0)), digits(0))
-		}
+		c.reviseUnixTimestamp(s)
 	default:
 		if c.typ.IsTemporal() {
 			c.setTemporalType(c.typ.Column, c.typ.Fraction)
 		}
+	}
+}
+
+func (c *Call) reviseUnixTimestamp(s *eval.Session) {
+	if c.typ.Length = eval.IntDigits; len(c.Args) == 0 {
+		return
+	}
+	digits := fractionOf(s, c.Args[0])
+	if l, ok := c.Args[0].(*eval.Literal); ok && l.Value.Kind == values.String {
+		if v := l.Value.ResolveOffset(s.Zone); !v.IsDate() {
+			digits = disk.FractionMax
+		}
+	}
+	if digits > 0 {
+		c.typ.Column = disk.TypeDecimal
+		c.typ.SetPrecision(len("32536771199")+int(digits), digits)
 	}
 }
 

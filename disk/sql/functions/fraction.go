@@ -160,7 +160,11 @@ func fractionOf(s *eval.Session, e eval.Expression) uint8 {
 	}
 	if t.Class() == values.ClassString {
 		if v, known := eval.ConstantNonNull(s, e); known {
-			_, digits, _ := bytes.Cut(v.Bytes(), []byte{'.'})
+			text := v.Bytes()
+			if s.Personality.RoundsFractions() && bytes.Count(text, []byte{'.'}) > 1 { // a date such as 2024.01.31
+				_, text, _ = bytes.Cut(text, []byte{':'})
+			}
+			_, digits, _ := bytes.Cut(text, []byte{'.'})
 			return uint8(min(len(digits)-len(bytes.TrimLeft(digits, "0123456789")), disk.FractionMax))
 		}
 	}

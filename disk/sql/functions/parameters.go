@@ -49,11 +49,19 @@ func deriveIntervalParameters(s *eval.Session, x, amount *eval.Expression, unit 
 	}
 }
 
-// isBoundLate reports whether an expression contains a ? or a user variable, whose value must not decide a result type.
+// isBoundLate reports whether an expression contains a ?, a user variable or the current time. In MySQL 8, their values do not
+// decide the type of a result.
 func isBoundLate(s *eval.Session, e eval.Expression) (found bool) {
+	if !s.Personality.DerivesParameterTypes() {
+		return false
+	}
 	eval.Walk(e, func(e eval.Expression) bool {
-		found = found || eval.TakesTypeFromContext(s, e) || eval.IsDynamic(e) && s.Personality.DerivesParameterTypes()
+		c, isCall := e.(*Call)
+		found = found || eval.TakesTypeFromContext(s, e) || eval.IsDynamic(e) || isCall && c.readsClock()
 		return !found
 	})
 	return found
 }
+
+// readsClock reports whether the call is NOW() or a similar function. No other one gives a time without needing an argument.
+func (c *Call) readsClock() bool { return c.prepare != nil && c.min == 0 && c.typ.IsTemporal() }

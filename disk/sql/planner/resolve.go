@@ -220,7 +220,7 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 		c.Type().Nullable = true
 	}
 	if s.Session().Personality.IgnoresDisplayWidths() {
-		c.Type().WidenInteger()
+		c.Type().Widen()
 	}
 	if t.Derived != nil && t.Derived.Columns[column].Type.Column == disk.TypeNull { // a NULL column merges with any type
 		*c.Type() = *t.Derived.Columns[column].Type

@@ -33,8 +33,10 @@ func newVariable(name string, t *ast.DataType, s *Settings) (*variable, error) {
 	}
 	v := variableOf(&d.Table.Columns[0])
 	if wide := v.Type; wide.Column.IsInteger() && s.Session.Personality.IgnoresDisplayWidths() {
-		wide.WidenInteger()
+		wide.Widen()
 		v.Type.Digits = uint8(wide.Precision())
+	} else if s.Session.Personality.IgnoresDisplayWidths() {
+		v.Type.Widen()
 	}
 	return v, nil
 }

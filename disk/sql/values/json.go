@@ -98,6 +98,11 @@ func storeCheckedJSON(dst []byte, v *Value, t *Type, c *disk.Column, form disk.F
 	return value, unsuitedJSON(to), err
 }
 
+// storesJSONText reports whether MySQL 8 converts a document to a column's type through its text.
+func (v *Value) storesJSONText(t *Type, c *disk.Column) bool {
+	return c.Type == disk.TypeBit || c.Type == disk.TypeYear && (t.Name == "" || v.JSON().Kind() == jsondoc.Double)
+}
+
 // jsonSuits reports whether MySQL 8 converts a document's kind to a column type. It converts neither between numbers and
 // times, nor between dates and times of day, nor from a string with a fraction to an integer.
 func (v *Value) jsonSuits(to disk.Type) bool {

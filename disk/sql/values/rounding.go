@@ -11,7 +11,7 @@ import (
 // TemporalType returns the type DATE, or a DATETIME, TIMESTAMP or TIME with the given number of fractional digits.
 func TemporalType(column disk.Type, digits uint8, nullable bool) Type {
 	t := Type{Column: column, Length: temporalLength(column), Nullable: nullable, Collation: collation.Binary, Coercibility: CoercibilityNumeric}
-	if digits > 0 && column != disk.TypeDate {
+	if t.Widen(); digits > 0 && column != disk.TypeDate {
 		t.SetFraction(column, digits)
 	}
 	return t

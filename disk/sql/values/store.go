@@ -50,7 +50,7 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		narrow, in := OfString(Narrow(v.text, t)), *t
 		v, t, in.Collation = &narrow, &in, collation.UTF8MB4Binary
 	}
-	if v.isJSON && o.Personality.RejectsInvalidValues() && (c.Type == disk.TypeYear || c.Type == disk.TypeBit) {
+	if v.isJSON && o.Personality.RejectsInvalidValues() && v.storesJSONText(t, c) {
 		text := OfString(v.text)
 		v = &text
 	}

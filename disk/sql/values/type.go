@@ -176,11 +176,13 @@ func (t *Type) Precision() int {
 	return min(n, PrecisionMax)
 }
 
-// WidenInteger gives an integer the length of its longest value, so that no type derived from it loses digits. A display
+// Widen gives an integer or a TIME the length of its longest value, so that no type derived from it loses digits. A display
 // width, as in TINYINT(1), does not limit the values.
-func (t *Type) WidenInteger() {
+func (t *Type) Widen() {
 	digits := 0
 	switch t.Column {
+	case disk.TypeTime:
+		t.Length = max(t.Length, uint32(len("-838:59:59")))
 	case disk.TypeTiny:
 		digits = 3
 	case disk.TypeShort:
