@@ -108,6 +108,7 @@ type statement struct {
 	image      []byte
 	word       word
 	parameters int
+	types      []byte
 	columns    []results.Column
 	noCursor   error
 }
@@ -118,10 +119,11 @@ func (s *session) Prepare(text []byte) (mysql.Statement, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &statement{s, s.lastStatement, bytes.Clone(r.text), firstWord(text), r.parameters, r.columns, r.noCursor}, nil
+	return &statement{s, s.lastStatement, bytes.Clone(r.text), firstWord(text), r.parameters, bytes.Clone(r.types), r.columns, r.noCursor}, nil
 }
 
 func (p *statement) Parameters() int           { return p.parameters }
+func (p *statement) ParameterTypes() []byte    { return p.types }
 func (p *statement) Columns() []results.Column { return p.columns }
 func (p *statement) MayOpenCursor() error      { return p.noCursor }
 

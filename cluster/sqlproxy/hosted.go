@@ -347,7 +347,7 @@ func (h *hosted) prepare(q *request, r *reply) error {
 	}
 	h.statements[q.statement] = p
 	r.text = p.(interface{ AppendImage([]byte) []byte }).AppendImage(nil)
-	r.parameters, r.columns, r.noCursor = p.Parameters(), p.Columns(), p.MayOpenCursor()
+	r.parameters, r.types, r.columns, r.noCursor = p.Parameters(), p.ParameterTypes(), p.Columns(), p.MayOpenCursor()
 	return nil
 }
 

@@ -82,6 +82,7 @@ type reply struct {
 
 	text       []byte // for opStatistics, the text; for opPrepare, the statement's image
 	parameters int
+	types      []byte // of the parameters
 	columns    []results.Column
 	noCursor   error
 }
@@ -147,16 +148,22 @@ func decodeRequest(r *varbin.Reader, q *request) {
 
 func appendReply(dst []byte, a *reply) []byte {
 	dst = varbin.AppendUints(dst, uint64(a.outcome), uint64(a.move.Shard), uint64(a.parameters))
-	dst = appendProgress(appendError(appendError(varbin.AppendFlags(dst, a.move.Bootstrap), a.err), a.noCursor), &a.progress)
-	return appendColumns(varbin.AppendBytes(dst, a.text), a.columns)
+	dst = appendProgress(appendError(appendError(varbin.AppendFlags(dst, a.move.Bootstrap, len(a.types) > 0), a.err), a.noCursor), &a.progress)
+	if dst = appendColumns(varbin.AppendBytes(dst, a.text), a.columns); len(a.types) > 0 {
+		dst = varbin.AppendBytes(dst, a.types)
+	}
+	return dst
 }
 
 func decodeReply(r *varbin.Reader, a *reply) {
 	a.outcome, a.move.Shard, a.parameters = outcome(r.Uint()), int(r.Uint()), int(r.Uint())
-	r.Flags(&a.move.Bootstrap)
+	var hasTypes bool
+	r.Flags(&a.move.Bootstrap, &hasTypes)
 	a.err, a.noCursor = decodeError(r), decodeError(r)
 	decodeProgress(r, &a.progress)
-	a.text, a.columns = r.Bytes(), decodeColumns(r, nil)
+	if a.text, a.columns, a.types = r.Bytes(), decodeColumns(r, nil), nil; hasTypes {
+		a.types = r.Bytes()
+	}
 }
 
 func appendProgress(dst []byte, p *progress) []byte {

@@ -16,7 +16,7 @@ func FuzzDecode(f *testing.F) {
 	for _, message := range [][]byte{
 		appendRequest(nil, &request{op: opExecute, data: []byte("image"), parameters: []values.Value{values.OfInt(-1), values.OfString([]byte("text")), {}}}),
 		appendRequest(nil, &request{op: opRegisterSlave, slave: &master.Host{Name: "host"}}),
-		appendReply(nil, &reply{err: errno.New(errno.LockDeadlock), columns: []results.Column{{Name: "a", Default: []byte("d")}}}),
+		appendReply(nil, &reply{err: errno.New(errno.LockDeadlock), types: []byte{8}, columns: []results.Column{{Name: "a", Default: []byte("d")}}}),
 	} {
 		for size := len(message); size > 0; size -= 3 {
 			f.Add(message[:size])

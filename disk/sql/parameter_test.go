@@ -39,6 +39,10 @@ func TestDerivedParameterTypes(t *testing.T) {
 			t.Errorf("%s: have %q, want %s", statement, have, want)
 		}
 	}
+	p, err := s.Prepare([]byte("SELECT (1 + ?) / ?, 1.5 * ?, CONCAT(?), 1 = ?"))
+	if must(err); string(p.ParameterTypes()) != "\x08\x08\x00\x00\x08" {
+		t.Errorf("the parameters have the types %v", p.ParameterTypes())
+	}
 	text := func(s string) values.Value { return values.OfString([]byte(s)) }
 	check("SELECT 9007199254740992 + ? - 9007199254740992", "1 3 0 0.5 -0.25 1", text("1"), text("3"), text("x"), text("0.5"), text("-0.25"), text("1"))
 	check("SELECT * FROM (SELECT CAST(? AS UNSIGNED) - d FROM JSON_TABLE('2.5', '$' COLUMNS (d DECIMAL(2,1) UNSIGNED PATH '$')) j) x", "-1.5", text("1"))

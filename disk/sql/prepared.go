@@ -25,6 +25,7 @@ type Prepared struct {
 	schema     string // the statement runs in this database, which was current when it was prepared
 	dialect    dialect
 	parameters int
+	types      []byte // see eval.Session.ParameterTypes
 	columns    []Column
 	executing  bool
 }
@@ -75,6 +76,11 @@ func (s *Session) prepare(text []byte) (*Prepared, error) {
 		return nil, errno.New(errno.PsManyParam)
 	}
 	defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks)) // the transaction has not used the tables
+	if s.evalSession.Personality.DerivesParameterTypes() {
+		p.types = make([]byte, p.parameters)
+		s.evalSession.ParameterTypes = p.types
+		defer func() { s.evalSession.ParameterTypes = nil }()
+	}
 	if p.columns, err = s.resolvePrepared(statement); err != nil {
 		return nil, err
 	}
@@ -116,6 +122,9 @@ func hasInto(q *ast.SelectStatement) bool {
 
 // Parameters returns the number of placeholders.
 func (p *Prepared) Parameters() int { return p.parameters }
+
+// ParameterTypes returns the disk.Type that each placeholder expects, or 0 for any. It is empty if no type is known.
+func (p *Prepared) ParameterTypes() []byte { return p.types }
 
 // Columns returns the result columns. It is empty if there is no result set, or if the columns are known only at
 // execution.

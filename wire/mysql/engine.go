@@ -93,6 +93,8 @@ type Settings struct {
 type Statement interface {
 	// Parameters returns the number of placeholders.
 	Parameters() int
+	// ParameterTypes returns the disk.Type that each placeholder expects, or 0 for any. It is empty if no type is known.
+	ParameterTypes() []byte
 	// Columns returns the columns of the result, or none if the statement returns no rows.
 	Columns() []results.Column
 	// MayOpenCursor returns an error if the statement cannot be executed with a cursor.

@@ -119,6 +119,8 @@ type echo struct {
 	text    string
 }
 
+func (e *echo) ParameterTypes() []byte { return nil }
+
 func (e *echo) Parameters() int {
 	n := 0
 	for _, c := range e.text {

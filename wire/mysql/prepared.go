@@ -50,7 +50,7 @@ func (c *conn) prepare(p []byte) error {
 		return err
 	}
 	if n > 0 {
-		if err := c.parameters(n); err != nil {
+		if err := c.parameters(n, s.ParameterTypes()); err != nil {
 			return err
 		}
 	}
@@ -66,11 +66,14 @@ func (c *conn) prepare(p []byte) error {
 	return c.eof(c.settings.Status, 0)
 }
 
-// parameters sends a generic description for each of n placeholders.
-func (c *conn) parameters(n int) error {
+// parameters describes n placeholders. The driver mysql2 sends a number as a DOUBLE unless an integer is expected.
+func (c *conn) parameters(n int, types []byte) error {
 	mark := results.Column{Name: "?", Flags: results.ColumnBinary, Type: values.Type{Column: disk.TypeVarString, Collation: collation.Binary}}
 	r := &result{conn: c}
-	for range n {
+	for i := range n {
+		if mark.Type.Column = disk.TypeVarString; i < len(types) && types[i] != 0 {
+			mark.Type.Column = disk.Type(types[i])
+		}
 		if err := r.column(&mark); err != nil {
 			return err
 		}

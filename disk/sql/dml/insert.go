@@ -230,7 +230,7 @@ func (i *Insert) compile(p *planner.Planner, target *planner.InsertTarget) (err 
 		}
 		compiled := make([]eval.Expression, len(row))
 		for j, e := range row {
-			if compiled[j], err = target.CompileValue(e); err != nil {
+			if compiled[j], err = target.CompileAssigned(e, i.columns[j]); err != nil {
 				return err
 			}
 			if _, literal := compiled[j].(*eval.Literal); !literal && compiled[j] != nil && !eval.IsInvariant(compiled[j]) {
@@ -266,7 +266,7 @@ func compileAssignments(target *planner.InsertTarget, sets []ast.Set) (made []as
 		if err = target.CheckQualifier(s.Column); err != nil {
 			return nil, err
 		}
-		if a.value, err = target.CompileValue(s.Value); err != nil {
+		if a.value, err = target.CompileAssigned(s.Value, a.column); err != nil {
 			return nil, err
 		}
 		made = append(made, a)

@@ -31,26 +31,37 @@ func boundValue(e Expression) *values.Value {
 // DeriveParameters gives the parameters among the operands of arithmetic, or among the possible results of a function such
 // as COALESCE, the common type of the other operands.
 func DeriveParameters(s *Session, operands ...*Expression) {
-	if !slices.ContainsFunc(operands, func(e *Expression) bool { return TakesTypeFromContext(s, *e) }) {
+	if s.ParameterTypes == nil && !slices.ContainsFunc(operands, func(e *Expression) bool { return TakesTypeFromContext(s, *e) }) {
 		return
 	}
-	context := disk.TypeNull
+	context, unsigned := disk.TypeNull, true
 	for _, e := range operands {
-		if t := (*e).Type(); boundValue(*e) != nil {
+		if t := (*e).Type(); IsBound(*e) {
 			continue
 		} else if t.Class() == values.ClassString {
 			context = MergeTypes(context, t.Column)
 		} else {
-			context = MergeTypes(context, ClassType(t.Class(), 0))
+			context, unsigned = MergeTypes(context, ClassType(t.Class(), 0)), unsigned && t.Unsigned
 		}
 	}
 	for _, e := range operands {
+		isText := IsBoundString(s, *e)
 		DeriveParameter(s, e, context)
+		if l, ok := (*e).(*Literal); ok && l.IsParameter && l.Value.Kind == values.Int && context == disk.TypeLongLong && unsigned {
+			if l.Value.Int() >= 0 {
+				l.Value, l.typ.Unsigned = values.OfUint(l.Value.Uint64()), true
+			} else if isText {
+				deriveNumber(s, e, true)
+			}
+		}
 	}
 }
 
 // DeriveParameter converts a parameter for a context that expects the given type. It ignores other expressions.
 func DeriveParameter(s *Session, e *Expression, context disk.Type) {
+	if p, ok := (*e).(*Parameter); ok && p.Index < len(s.ParameterTypes) && p.value == nil && context == disk.TypeLongLong {
+		s.ParameterTypes[p.Index], p.typ = byte(context), NumberType(context, IntDigits, 0, true)
+	}
 	if !TakesTypeFromContext(s, *e) {
 		return
 	}

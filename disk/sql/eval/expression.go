@@ -112,6 +112,7 @@ type Session struct {
 	Fulltext              *fulltext.Settings // nil: the defaults
 	ExceededPacket        bool               // a function has returned NULL because of max_allowed_packet; the binary log clears this flag
 	LiteralsAreParameters bool               // the parse cache has replaced the literals of the statement
+	ParameterTypes        []byte             // while a statement is prepared: receives disk.TypeLongLong for each ? beside an integer
 	RoundsQuotients       bool               // DIV rounds, as in MySQL 5.5.9, because existing rows were partitioned that way
 	ExplicitTimestamps    bool               // explicit_defaults_for_timestamp
 	FoldNames             bool               // lower_case_table_names=1

@@ -46,6 +46,9 @@ func BindParameter(s *Session, beside Expression, constant *Expression) {
 // type. The plan is then valid for this value only.
 func bindParameter(s *Session, beside, constant *Expression) {
 	p, ok := (*constant).(*Parameter)
+	if ok && p.value == nil && (*beside).Type().Column.IsInteger() && (*beside).Type().Column != disk.TypeYear {
+		DeriveParameter(s, constant, disk.TypeLongLong)
+	}
 	if !ok || p.value == nil || p.value.IsNull() || modeIgnoresValue(*beside, &p.typ) {
 		return
 	}

@@ -66,7 +66,7 @@ type compiler struct {
 	castsToFraction bool // the operand of a CAST to a fractional time is being compiled
 	binds           bool // parameters are replaced by their values
 
-	contexts map[*ast.Parameter]disk.Type // see compileOperands
+	contexts map[*ast.Parameter]disk.Type // see expect
 }
 
 // setCaching turns the caching of constant parts on or off, until the returned function is called.
@@ -194,7 +194,7 @@ func (c *compiler) compileOperator(e ast.Expr) (eval.Expression, error) {
 		if q, ok := e.List[0].(*ast.Subquery); ok && len(e.List) == 1 { // IN ((SELECT …))
 			return c.compileQuantified(ast.OpEqual, false, e.Not, e.X, q.Query)
 		}
-		args, err := c.compileAll(append([]ast.Expr{e.X}, e.List...)...)
+		args, err := c.compileAlike(append([]ast.Expr{e.X}, e.List...)...)
 		if err != nil {
 			return nil, err
 		}
@@ -206,7 +206,7 @@ func (c *compiler) compileOperator(e ast.Expr) (eval.Expression, error) {
 		}
 		return newIn(c.session, args[0], args[1:], e.Not)
 	case *ast.Between:
-		args, err := c.compileAll(e.X, e.Low, e.High)
+		args, err := c.compileAlike(e.X, e.Low, e.High)
 		if err != nil {
 			return nil, err
 		}
@@ -256,7 +256,7 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 		if e.Array {
 			return nil, errno.MisplacedArrayCast()
 		}
-		if !c.castsToFraction && e.Type.Length > 0 && (e.Type.Name == "datetime" || e.Type.Name == "time") {
+		if c.expect(e.X, castContexts[e.Type.Name]); !c.castsToFraction && e.Type.Length > 0 && (e.Type.Name == "datetime" || e.Type.Name == "time") {
 			c.castsToFraction = true
 			defer func() { c.castsToFraction = false }()
 		}
@@ -264,6 +264,7 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 		if err != nil {
 			return nil, err
 		}
+		eval.DeriveParameter(c.session, &x, castContexts[e.Type.Name])
 		x, err = functions.Cast(c.session, x, &e.Type)
 		if named, ok := x.(eval.Nameable); ok && e.Name != "" {
 			named.SetName(e.Name)
@@ -340,7 +341,7 @@ func (c *compiler) compileAggregate(e *ast.Aggregate) (eval.Expression, error) {
 func IsBuiltin(name string) bool { return functions.Exists(strings.ToLower(name)) }
 
 func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
-	args, err := c.compileAll(e.Args...)
+	args, err := c.compileArguments(e)
 	if err != nil {
 		return nil, err
 	}
@@ -470,6 +471,7 @@ func (c *compiler) compileUnary(e *ast.Unary) (eval.Expression, error) {
 		if onBytes := functions.ByteOperation(c.session, e.Op, x); onBytes != nil {
 			return onBytes, nil
 		}
+		eval.DeriveParameter(c.session, &x, disk.TypeLongLong)
 		return newBitOperation(e.Op, x, nil), nil
 	case ast.OpBinary:
 		return functions.Cast(c.session, x, &ast.DataType{Name: "binary", Length: -1, Decimals: -1})
@@ -501,6 +503,8 @@ func (c *compiler) compileBinary(e *ast.Binary) (eval.Expression, error) {
 		if onBytes := functions.ByteOperation(c.session, e.Op, x, y); onBytes != nil {
 			return onBytes, nil
 		}
+		eval.DeriveParameter(c.session, &x, disk.TypeLongLong)
+		eval.DeriveParameter(c.session, &y, disk.TypeLongLong)
 		return newBitOperation(e.Op, x, y), nil
 	case ast.OpRegexp:
 		if c.session.Personality.HasICUPatterns() {
@@ -705,6 +709,7 @@ func (c *compiler) compileCase(e *ast.Case) (eval.Expression, error) {
 	}
 	var args []eval.Expression
 	var whens whenClauses
+	compileResult := c.resultCompiler(e)
 	for _, w := range e.Whens {
 		x, err := c.compileScalar(w.When)
 		if err == nil && e.Operand != nil {
@@ -719,14 +724,14 @@ func (c *compiler) compileCase(e *ast.Case) (eval.Expression, error) {
 		if err != nil {
 			return nil, err
 		}
-		then, err := c.compileScalar(w.Then)
+		then, err := compileResult(w.Then)
 		if err != nil {
 			return nil, err
 		}
 		args = append(args, eval.Narrowed(x), then)
 	}
 	if e.Else != nil {
-		otherwise, err := c.compileScalar(e.Else)
+		otherwise, err := compileResult(e.Else)
 		if err != nil {
 			return nil, err
 		}

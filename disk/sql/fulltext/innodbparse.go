@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/pandabeardb/panda/disk/words"
 )
 
 // groupDepthMax limits the nesting of parentheses, as in InnoDB.
@@ -45,6 +47,24 @@ func (p *searchParser) isPunctuation(c byte) bool {
 }
 
 func isSeparator(c byte) bool { return strings.IndexByte(" \t\n\"%", c) >= 0 }
+
+// withoutStrayOperators blanks the operators that the ngram parser ignores, such as the hyphen of AB-12. An operator must
+// follow a space, and directly precede its operand.
+func withoutStrayOperators(s *words.Splitter, text []byte) []byte {
+	text, afterSpace := bytes.Clone(text), true
+	for rest := text; len(rest) > 0; {
+		size, _ := s.FirstChar(rest)
+		if operand := bytes.TrimLeft(rest, "+-~<>"); len(operand) < len(rest) {
+			if size = len(rest) - len(operand); !afterSpace || bytes.HasPrefix(operand, []byte{' '}) {
+				copy(rest, strings.Repeat(" ", size))
+			}
+		} else if strings.IndexByte(`()"`, rest[0]) < 0 {
+			afterSpace = rest[0] == ' '
+		}
+		rest = rest[size:]
+	}
+	return text
+}
 
 // next reads a token. A quote without a partner is ignored.
 func (p *searchParser) next() {

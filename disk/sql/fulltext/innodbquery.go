@@ -56,6 +56,9 @@ func ParseInnoDBQuery(s *words.Splitter, text []byte, boolean bool) (*InnoDBQuer
 		}
 		return q, nil
 	}
+	if s.Ngrams {
+		text = withoutStrayOperators(s, text)
+	}
 	p := searchParser{query: q, boolean: boolean, rest: text}
 	p.next()
 	q.clauses = p.parseGroup(0)

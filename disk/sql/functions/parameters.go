@@ -18,6 +18,14 @@ var parameterTypes = map[string][]disk.Type{
 	"subtime":       {disk.TypeTime},
 }
 
+// ParameterType returns the type that a ? has as an argument of a function, or disk.TypeNull.
+func ParameterType(function string, argument int) disk.Type {
+	if types := parameterTypes[function]; argument < len(types) {
+		return types[argument]
+	}
+	return disk.TypeNull
+}
+
 func (c *Call) deriveParameters(s *eval.Session) {
 	for i, t := range parameterTypes[c.name] {
 		if i < len(c.Args) {

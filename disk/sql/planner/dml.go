@@ -35,6 +35,15 @@ func (p *Planner) NewInsertTarget(source *Source, name *ast.TableName) (*InsertT
 	return made, nil
 }
 
+// CompileAssigned is CompileValue for a known column, from which parameters take their type.
+func (t *InsertTarget) CompileAssigned(e ast.Expr, column int) (eval.Expression, error) {
+	if _, literal := e.(*ast.Literal); literal {
+		return t.CompileValue(e)
+	}
+	made, err := expressions.CompileAssigned(e, t.scope, &t.Table.Table.Columns[column])
+	return made, t.scope.planner.DeniedOr(err)
+}
+
 // CompileValue compiles the value of a column. It returns nil for DEFAULT.
 func (t *InsertTarget) CompileValue(e ast.Expr) (eval.Expression, error) {
 	if l, ok := e.(*ast.Literal); ok && l.Kind == ast.LiteralDefault {
@@ -180,7 +189,7 @@ func (p *Planner) planModify(sel *Select, from ast.TableRef, where ast.Expr, set
 			if err = c.Assignments[i].Table.CheckAssignable(c.Assignments[i].Column); err != nil {
 				return nil, err
 			}
-			if c.Assignments[i].Value, err = expressions.Compile(sets[i].Value, s); err != nil {
+			if c.Assignments[i].Value, err = expressions.CompileAssigned(sets[i].Value, s, &c.Assignments[i].Table.Table.Columns[c.Assignments[i].Column]); err != nil {
 				return nil, err
 			}
 		}

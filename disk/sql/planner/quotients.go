@@ -26,6 +26,10 @@ func (t *Table) widenQuotients() {
 	for i := range q.Columns {
 		c := &t.Table.Columns[i]
 		wide := values.TypeOf(c)
+		if wide.Values != nil && eval.KeepsDeclaredType(s.Items[i].Expr) { // a merged call of a stored function gives only text
+			keepMemberText(&wide)
+			*c = ColumnForType(c.Name, &wide)
+		}
 		whole := wide.Precision() - int(wide.Decimals)
 		if scale := min(expressions.ComputedScale(s.Items[i].Expr), values.ScaleMax, values.PrecisionMax-whole); wide.Class() == values.ClassDecimal && scale > int(wide.Decimals) {
 			wide.SetPrecision(whole+scale, uint8(scale))

@@ -104,7 +104,8 @@ func (s *Select) pinnedParts(t *Table, x *disk.Index) (n int) {
 	return n
 }
 
-// mayGroupByIndex reports whether an index has the order of the keys, and no other one is better for WHERE.
+// mayGroupByIndex reports whether an index has the order of the keys, and no other one is better for WHERE. A join
+// usually begins with the parent table, so only a unique key counts there.
 func (s *Select) mayGroupByIndex(keys []SortKey) bool {
 	var t *Table
 	var columns []int
@@ -127,7 +128,7 @@ func (s *Select) mayGroupByIndex(keys []SortKey) bool {
 	hasLookup := slices.ContainsFunc(t.Table.Indexes, func(x disk.Index) bool { return s.pinnedParts(t, &x) > 0 })
 	for i := range t.Table.Indexes {
 		x := &t.Table.Indexes[i]
-		if pinned := s.pinnedParts(t, x); x.Ordered() && (pinned > 0) == hasLookup && t.indexProvidesOrder(i, pinned, columns) {
+		if pinned := s.pinnedParts(t, x); x.Ordered() && (x.Unique || len(s.Tables) == 1) && (pinned > 0) == hasLookup && t.indexProvidesOrder(i, pinned, columns) {
 			if parts, _ := t.extendedParts(x); pinned+len(columns) <= len(parts) {
 				return true
 			}

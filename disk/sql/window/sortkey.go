@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/bits"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -26,7 +27,7 @@ const keyNull, keyNotNull = 0, 1
 
 func newSortKey(s *eval.Session, key Key) (_ sortKey, err error) {
 	e := key.Expr
-	if e.Type().SortsByNumber() {
+	if e.Type().SortsByNumber() && !givesOnlyText(e) {
 		return sortKey{expr: e, descending: key.Descending}, nil
 	}
 	if _, column := e.(*eval.Column); column && e.Type().Column == disk.TypeTimestamp { // local times repeat when clocks go back
@@ -35,6 +36,12 @@ func newSortKey(s *eval.Session, key Key) (_ sortKey, err error) {
 		}
 	}
 	return sortKeyOfValue(newStored(e), key.Descending), nil
+}
+
+// givesOnlyText reports whether an ENUM or SET may have lost its number in a subquery or a stored function.
+func givesOnlyText(e eval.Expression) bool {
+	_, subquery := e.(eval.SubqueryValue)
+	return subquery || eval.KeepsDeclaredType(e) || slices.ContainsFunc(eval.Operands(e), givesOnlyText)
 }
 
 func sortKeyOfValue(e *stored, descending bool) sortKey {
