@@ -11,5 +11,8 @@
 //   - TestTPCH runs the queries beside MariaDB 10.11, and fails if a result differs. -scale sets the size of the data,
 //     -queries selects queries, and -data keeps the loaded data directories for the next run.
 //   - TestReports does the same for the reports of reports.go, beside MySQL 8.4 and with its default collation.
-//   - TestSysbench runs sysbench, which must be on PATH, beside MySQL 5.5.9. -workloads selects workloads.
+//   - TestSysbench runs sysbench, which must be on PATH, beside MySQL 5.5.9, MySQL 8.4 and MariaDB, with and without a
+//     binary log. TestColdTable does so on a table that does not fit in the buffer pool. -workloads selects workloads.
+//   - TestTPCC runs the transactions of TPC-C's specification beside the same servers; -warehouses sets the size. It has no
+//     think times, so its figures are not comparable with published results. TestTPCCResults checks its answers.
 package sqlbench
