@@ -467,7 +467,9 @@ func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *
 	if model != nil {
 		d = ddl.BuilderFrom(model.Table, nil, given)
 		d.Table.Schema, d.Table.Name = schema, q.Table.Name
-		d.RenumberChecks()
+		if d.RenumberChecks(); model.Schema == infoschema.Schema && len(d.Table.Indexes) > 1 {
+			d.Table.Indexes = d.Table.Indexes[:1] // as in the releases that may repeat this statement
+		}
 		for i := 0; i < len(d.Table.Columns) && model.Schema == infoschema.Schema && !q.Temporary; i++ {
 			d.Table.Columns[i].Hidden = false
 		}

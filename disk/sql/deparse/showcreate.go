@@ -77,8 +77,8 @@ func restyleDefinition(create []byte, s Style) []byte {
 	return rewriteCreate(create, without, s)
 }
 
-// needsNoQuotes reports whether an identifier can be written unquoted. Keywords and all-digit names must be quoted.
-func (s Style) needsNoQuotes(name []byte) bool {
+// NeedsNoQuotes reports whether an identifier can be written unquoted. Keywords and all-digit names must be quoted.
+func (s Style) NeedsNoQuotes(name []byte) bool {
 	digits := true
 	for _, c := range name {
 		digit := c >= '0' && c <= '9'
@@ -99,7 +99,7 @@ func rewriteCreate(create []byte, without []string, s Style) (text []byte) {
 		switch b := create[0]; b {
 		case '\'', '`':
 			n := quotedLen(create)
-			if b == '`' && s.OmitQuotes && s.needsNoQuotes(create[1:n-1]) {
+			if b == '`' && s.OmitQuotes && s.NeedsNoQuotes(create[1:n-1]) {
 				text = append(text, create[1:n-1]...)
 			} else if b == '`' && s.DoubleQuotes {
 				name := bytes.ReplaceAll(create[1:n-1], []byte("``"), []byte("`"))

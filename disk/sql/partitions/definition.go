@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/deparse"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser"
 )
@@ -186,7 +187,7 @@ func (d *Definition) Apply(t *disk.Table, details *disk.Details, p *Router) erro
 		fmt.Fprintf(&b, "\nPARTITIONS %d", d.Count)
 	}
 	for i := range d.Partitions {
-		b.WriteString(either(i == 0, "\n(", ",\n ") + "PARTITION " + quoteIfNeeded(d.Partitions[i].Name) + p.formatValues(i, d.isDictionary))
+		b.WriteString(either(i == 0, "\n(", ",\n ") + "PARTITION " + d.quoteIfNeeded(d.Partitions[i].Name) + p.formatValues(i, d.isDictionary))
 		d.writeTail(&b, &d.Partitions[i])
 	}
 	if len(d.Partitions) > 0 {
@@ -207,7 +208,7 @@ func (d *Definition) formatMethod(p *ast.Partitioning, function string) string {
 	}
 	names := make([]string, len(p.Columns))
 	for i, name := range p.Columns {
-		names[i] = quoteIfNeeded(name)
+		names[i] = d.quoteIfNeeded(name)
 	}
 	return text + "(" + strings.Join(names, ",") + ")"
 }
@@ -219,7 +220,7 @@ func (d *Definition) writeTail(b *strings.Builder, p *ast.Partition) {
 		return
 	}
 	for i := range p.Sub {
-		b.WriteString(either(i == 0, "\n (", ",\n  ") + "SUBPARTITION " + quoteIfNeeded(p.Sub[i].Name))
+		b.WriteString(either(i == 0, "\n (", ",\n  ") + "SUBPARTITION " + d.quoteIfNeeded(p.Sub[i].Name))
 		d.writeOptions(b, &p.Sub[i].Options)
 	}
 	b.WriteByte(')')
@@ -244,12 +245,12 @@ func either(condition bool, yes, no string) string {
 	return no
 }
 
-// quoteIfNeeded quotes a name if it cannot be parsed without quotes.
-func quoteIfNeeded(name string) string {
+// quoteIfNeeded quotes a name if it cannot be parsed without quotes. MySQL 8.4 quotes every keyword.
+func (d *Definition) quoteIfNeeded(name string) string {
 	plain := name != "" && !strings.ContainsFunc(name, func(r rune) bool {
 		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '_' || r == '$')
 	})
-	if plain {
+	if plain && (!d.isDictionary || deparse.Style{NewerKeywords: true}.NeedsNoQuotes([]byte(name))) {
 		if _, rest, err := parser.Parse([]byte("SELECT 1 AS "+name), parserOptions); err == nil && len(rest) == 0 {
 			return name
 		}
