@@ -214,7 +214,7 @@ func resolveColumnList(t *disk.Table, names []*ast.Column) (columns []int, given
 func (i *Insert) compile(p *planner.Planner, target *planner.InsertTarget) (err error) {
 	q := i.statement
 	if q.Query != nil {
-		if i.query, err = p.PlanQuery(q.Query); err != nil {
+		if i.query, err = target.PlanSource(q.Query, i.columns); err != nil {
 			return err
 		}
 		if len(i.query.Columns) != len(i.columns) {

@@ -38,7 +38,7 @@ func DeriveParameters(s *Session, operands ...*Expression) {
 	for _, e := range operands {
 		if t := (*e).Type(); IsBound(*e) {
 			continue
-		} else if t.Class() == values.ClassString {
+		} else if t.Class() == values.ClassString || t.Column == disk.TypeBit && slices.ContainsFunc(operands, isBoundNull) {
 			context = MergeTypes(context, t.Column)
 		} else {
 			context, unsigned = MergeTypes(context, ClassType(t.Class(), 0)), unsigned && t.Unsigned
@@ -47,8 +47,10 @@ func DeriveParameters(s *Session, operands ...*Expression) {
 	for _, e := range operands {
 		isText := IsBoundString(s, *e)
 		DeriveParameter(s, e, context)
-		if l, ok := (*e).(*Literal); ok && l.IsParameter && l.Value.Kind == values.Int && context == disk.TypeLongLong && unsigned {
-			if l.Value.Int() >= 0 {
+		if l, ok := (*e).(*Literal); ok && l.IsParameter && l.Value.Kind <= values.Int && context == disk.TypeLongLong && unsigned {
+			if l.Value.IsNull() {
+				l.typ.Unsigned = true
+			} else if l.Value.Int() >= 0 {
 				l.Value, l.typ.Unsigned = values.OfUint(l.Value.Uint64()), true
 			} else if isText {
 				deriveNumber(s, e, true)
@@ -56,6 +58,8 @@ func DeriveParameters(s *Session, operands ...*Expression) {
 		}
 	}
 }
+
+func isBoundNull(e *Expression) bool { return IsBound(*e) && (*e).Type().Column == disk.TypeNull }
 
 // DeriveParameter converts a parameter for a context that expects the given type. It ignores other expressions.
 func DeriveParameter(s *Session, e *Expression, context disk.Type) {

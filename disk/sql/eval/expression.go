@@ -120,6 +120,8 @@ type Session struct {
 	UserLocks             NamedLocks               // of GET_LOCK
 	CurrentRole           func() string            // nil outside a server
 	LoadFile              func(name string) []byte // implements LOAD_FILE(); returns nil if the file is missing or may not be read
+	// ParameterContexts holds the types that expressions.Expect has announced.
+	ParameterContexts map[*ast.Parameter]disk.Type
 	// GTIDWait is WAIT_FOR_EXECUTED_GTID_SET().
 	GTIDWait func(set string, timeout time.Duration) (timedOut bool, err error)
 	// MasterWait is MASTER_POS_WAIT(); ok is false when no replication runs.

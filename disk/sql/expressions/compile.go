@@ -2,6 +2,7 @@ package expressions
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/functions"
@@ -137,7 +138,7 @@ func (c *compiler) compile(e ast.Expr) (eval.Expression, error) {
 		return c.scope.Column(e)
 	case *ast.Parameter:
 		x, err := c.compileParameter(e)
-		if context, ok := c.contexts[e]; ok {
+		if context := cmp.Or(c.contexts[e], c.session.ParameterContexts[e]); context != 0 {
 			eval.DeriveParameter(c.session, &x, context)
 		}
 		return x, err
@@ -366,7 +367,7 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 		if s, ok := c.scope.(QueryScope); ok && e.Schema == "" && functions.IsUnsupported(c.session, e.Name) && !s.HasFunction(e.Name) {
 			return nil, errno.New(errno.NotSupportedYet, "the function "+e.Text)
 		}
-		return c.scope.Function(e, args)
+		return c.compileRoutineCall(e, args)
 	}
 	if s, ok := c.scope.(QueryScope); ok && functions.IsRemoved(c.session, e.Name) && s.HasFunction(e.Name) {
 		return nil, errno.New(errno.NotSupportedYet, "calling the stored function "+e.Text+" without the name of its database")

@@ -25,6 +25,35 @@ func CompileAssigned(e ast.Expr, s eval.Scope, to *disk.Column) (eval.Expression
 	return c.compile(e)
 }
 
+// Expect announces the type that an expression will be converted to, for a caller that does not compile it itself. It applies
+// until the caller sets Session.ParameterContexts to nil.
+func Expect(s *eval.Session, e ast.Expr, t *values.Type) {
+	c := compiler{session: s, contexts: s.ParameterContexts}
+	c.expect(e, contextOf(t))
+	s.ParameterContexts = c.contexts
+}
+
+// A RoutineCall is the call of a stored function.
+type RoutineCall interface{ ArgumentType(i int) *values.Type }
+
+// compileRoutineCall compiles the untyped arguments again, once the function is known.
+func (c *compiler) compileRoutineCall(e *ast.Call, args []eval.Expression) (eval.Expression, error) {
+	x, err := c.scope.Function(e, args)
+	call, ok := x.(RoutineCall)
+	if err != nil || !ok || !slices.ContainsFunc(e.Args, c.isUntyped) {
+		return x, err
+	}
+	for i, arg := range e.Args {
+		if t := call.ArgumentType(i); t != nil && c.isUntyped(arg) && eval.IsFoldable(args[i]) {
+			c.expect(arg, contextOf(t))
+			if args[i], err = c.compile(arg); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return c.scope.Function(e, args)
+}
+
 func contextOf(t *values.Type) disk.Type {
 	if t.Column == disk.TypeBit || t.Column == disk.TypeYear || t.IsTemporal() {
 		return t.Column

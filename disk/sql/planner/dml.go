@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // An InsertTarget is the table into which a statement inserts. The statement's expressions see the row built so far,
@@ -33,6 +34,19 @@ func (p *Planner) NewInsertTarget(source *Source, name *ast.TableName) (*InsertT
 	}
 	made.scope = &scope{planner: p, clause: clauseFields, tables: []*Table{made.Table}, baseTables: []*Table{made.Table}, valuesTable: made.Values, privilege: Read, hiddenFromSubqueries: true}
 	return made, nil
+}
+
+// PlanSource plans the query of INSERT … SELECT, whose parameters take their types from the given columns.
+func (t *InsertTarget) PlanSource(q *ast.Query, columns []int) (*Query, error) {
+	p := t.scope.planner
+	if items := q.Selects[0].Items; len(q.Selects) == 1 && len(items) == len(columns) {
+		defer func() { p.Session.ParameterContexts = nil }()
+		for i, column := range columns {
+			typ := values.TypeOf(&t.Table.Table.Columns[column])
+			expressions.Expect(p.Session, items[i].Expr, &typ)
+		}
+	}
+	return p.PlanQuery(q)
 }
 
 // CompileAssigned is CompileValue for a known column, from which parameters take their type.

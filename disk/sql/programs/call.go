@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -31,8 +32,9 @@ func (p *Program) Call(h Host, args []ast.Expr, caller *Locals, body func(do fun
 		if param.Mode == "OUT" {
 			continue
 		}
+		expressions.Expect(h.Session(), args[i], &param.Type)
 		x, t, err := h.EvalExpr(args[i], caller)
-		if err == nil {
+		if h.Session().ParameterContexts = nil; err == nil {
 			r.values[param.slot], err = param.convert(h.Session(), &x, t)
 		}
 		if err != nil {
@@ -330,3 +332,13 @@ var (
 	_ eval.Printer  = (*functionCall)(nil)
 	_ eval.Varying  = (*functionCall)(nil)
 )
+
+// ArgumentType returns the type of a parameter, or nil if the function has fewer.
+func (c *functionCall) ArgumentType(i int) *values.Type {
+	if i >= len(c.program.Parameters) {
+		return nil
+	}
+	return &c.program.Parameters[i].Type
+}
+
+var _ expressions.RoutineCall = (*functionCall)(nil)
