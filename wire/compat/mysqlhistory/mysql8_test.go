@@ -51,7 +51,10 @@ const (
 // statements work as on the other tables. g is unique, cascades change h, and w has a FULLTEXT index.
 func (g *generator) addExpressions(t *table) (text string) {
 	if t.generated = t.takesForeignKeys() && g.oneIn(2); t.generated {
-		text = ", check (v <> " + forbiddenValue + "), g int as (u div 10) " + pick(g, "stored", "virtual") + " invisible unique, h int as (p * 2) invisible"
+		text = ", check (v <> " + forbiddenValue + "), g int as (u div 10) " + pick(g, "stored", "virtual") + " invisible unique, h int as (p * 2) invisible, e int default (1 + 1) invisible"
+		if !g.compared { // MySQL refuses or crashes at a cascade that changes such a key
+			text += ", key functional ((v + k) desc)"
+		}
 	}
 	if t.fulltext = t.takesForeignKeys() && g.oneIn(map[bool]int{false: 2, true: 12}[g.compared]); t.fulltext { // MySQL truncates it slowly
 		text += ", w varchar(40) as (" + wordsOfRow + ") stored invisible, fulltext (w)"
@@ -76,7 +79,8 @@ func (s site) checkExpressions(t *testing.T, table *table) {
 	if table.generated {
 		s.expectNoRows(t, "wrong generated values", "select * from "+table.name+" where not (g <=> u div 10 and h <=> p * 2) or v = "+forbiddenValue)
 		s.expectNoRows(t, "duplicate generated keys", "select g from "+table.name+" use index () group by g having count(g) > 1")
-		s.checkSlave(t, "select id, g, h from d."+table.name+" order by 1, 2, 3")
+		s.expectNoRows(t, "a wrong functional key", fmt.Sprintf("select 1 where (select count(*) from %s force index (functional) where v + k > 20) <> (select count(*) from %[1]s use index () where v + k > 20)", table.name))
+		s.checkSlave(t, "select id, g, h, e from d."+table.name+" order by 1, 2, 3")
 	}
 	if table.fulltext { // CHECK TABLE compares the index with w
 		s.expectNoRows(t, "wrong words", "select * from "+table.name+" where w <> "+wordsOfRow)
@@ -106,6 +110,13 @@ func (g *generator) partlyLockedJoin(t *table, in scope) string {
 
 func (g *generator) writeWithCTE(t *table, in scope) string {
 	with := fmt.Sprintf("with a as (select %s from %s order by 1, 2, 3, 4, 5 limit 1) ", columnList, g.rowsOf(pick(g, in.readable...), "d", scope{readable: in.readable, depth: 2}))
+	if g.oneIn(3) {
+		with = strings.Replace(with, "with a", "with recursive picked", 1) + ", a as (" + pick(g,
+			"select id, k, p, sum(v) over () v from picked",
+			"select id, k, p, l.v from picked, lateral (select picked.v + 1 v) l",
+			"select id, k, p, j.v from picked, json_table(json_array(picked.v), '$[*]' columns (v int path '$')) j",
+			"select id, k, p, v from picked union select id, k, p, v from a") + ") "
+	}
 	if !g.mayChangeInJoin(t, in) || g.compared && (len(t.triggers) > 0 || t.parent == t) || g.oneIn(3) { // these would reveal the order of the rows
 		return g.insert(t, with+"select a.id % 60 + 5, a.k, null, a.p, a.v from a")
 	}

@@ -160,6 +160,9 @@ func (g *generator) addTrigger(t *table, event string) {
 		body += " set new.v = " + g.integer(in.with("x")) + ";"
 	}
 	g.define("create trigger %s_%s %s %[2]s on %[1]s for each row begin declare x int default 0; if @loading is null then %[4]s end if; end", t.name, event, timing, body)
+	if g.mysql8 && g.oneIn(3) {
+		g.define("create trigger %s_first_%s %s %[2]s on %[1]s for each row precedes %[1]s_%[2]s begin declare x int default 0; if @loading is null then %[4]s end if; end", t.name, event, timing, g.programBody(in, 1))
+	}
 }
 
 // programBody returns statements of a stored program that has a variable x.
