@@ -116,7 +116,7 @@ func (l *LoadData) compileSets(known *eval.Session, columns []int) error {
 // Begin attaches the Writer. Warnings of LOAD DATA do not become errors.
 func (l *LoadData) Begin(w *Writer) {
 	l.Insert.Begin(w)
-	l.MultiRow, l.AssignsAutoIncrement = true, false
+	l.MultiRow, l.AssignsAutoIncrement, l.loading = true, false, true
 }
 
 // ReadsTarget reports whether a subquery of the SET clause reads the table.

@@ -52,7 +52,9 @@ type Writer struct {
 	name           string              // of the table, or of the one that ALTER TABLE copies
 	evaluator      *computed.Evaluator // see expressions
 	hasExpressions bool
-	defersNulls    bool // see resolveNulls
+	defersNulls    bool   // see resolveNulls
+	loading        bool   // LOAD DATA, which may omit a column without a default even in strict mode
+	wasNull        []bool // by column, before the BEFORE triggers of the current row
 }
 
 // NewWriter returns a Writer for a table that the session has locked.
@@ -101,6 +103,9 @@ func (w *Writer) fireBefore(event string, old, row [][]byte, assigned []bool) er
 	if w.autoColumn >= 0 && row[w.autoColumn] == nil && old == nil {
 		zero = w.implicitDefault(&w.table.Columns[w.autoColumn])
 		row[w.autoColumn] = zero
+	}
+	if w.defersNulls {
+		w.noteNulls(row)
 	}
 	if err := w.FireTriggers(w, "BEFORE", event, old, row); err != nil {
 		return err

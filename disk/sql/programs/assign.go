@@ -161,7 +161,7 @@ func (r *frame) refuseNull(v *variable, wasNull bool) error {
 		return nil
 	}
 	refused := errno.New(errno.BadNullError, c.Name)
-	if wasNull || r.findHandler(&Condition{Level: "Error", Error: refused}) == nil {
+	if wasNull || r.host.Session().Personality.ChecksNullAfterTriggers() || r.findHandler(&Condition{Level: "Error", Error: refused}) == nil {
 		return nil
 	}
 	t := values.TypeOf(c)

@@ -60,7 +60,7 @@ func StartServer(t *testing.T) string {
 // startServer84 is like StartServer, for the 8.4 personality and MySQL 8.4.
 func startServer84(t *testing.T) string {
 	if *Rewrite {
-		return mysqld.StartMySQL84(t, t.TempDir(), "--skip-log-bin", noSync).Socket()
+		return mysqld.StartMySQL84(t, t.TempDir(), "--skip-log-bin", "--secure-file-priv=", noSync).Socket()
 	}
 	return startPanda(t, "--panda-mysql-version=8.4")
 }
