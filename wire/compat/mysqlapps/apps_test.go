@@ -18,6 +18,7 @@ var (
 	statementCount = flag.Int("statements", 0, "the statements that a search compares")
 	timeMax        = flag.Duration("for", 0, "start no application after this time")
 	effort         = flag.Int("effort", 8000, "how many statements the shrinker may run per finding; 0 prints only the finding's last statement")
+	pathCount      = flag.Int("paths", 4, "on how many of panda's paths each application runs; the uncached one always does, and the others take turns")
 	only           = flag.String("only", "", "shrink these findings or disputed statements, as in \"12:340 17:25\", and run nothing else")
 )
 

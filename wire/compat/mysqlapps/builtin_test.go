@@ -17,13 +17,14 @@ var signatures = map[class]string{
 		{i} BETWEEN {i} AND {i}; {da} BETWEEN {da} AND {da}; {d} NOT BETWEEN {i} AND {d}; {i} IN ({i}, {i}); !{dt} >= NOW() - INTERVAL {1|30|400} DAY; {da} < CURDATE(); RAND() < 2; {i} < LENGTH(UUID()); !{da} LIKE '2020-01%';
 		~JSON_CONTAINS({js}, {'1'|'[1]'|'"ab"'}, {'$'|'$.a'|'$.c'}); ~JSON_CONTAINS_PATH({js}, {'one'|'all'}, '$.a', '$.b'); ~JSON_EXTRACT({js}, '$.a') {=|>|<>} {i}; ~JSON_EXTRACT({js}, '$.b') = {TRUE|FALSE|'ab'}; ~{js} IS NULL;
 		~JSON_EXTRACT(JSON_ARRAY({DATE '2020-01-31'|DATE '2022-01-01'|TIME '10:00:00'}), '$[0]') {<|=|>} CAST(CAST('2021-06-15' AS DATE) AS JSON);
-		#REGEXP_LIKE({n}, {'^a'|'n+$'|'[[:upper:]]'}, {'c'|'i'}); #({+} + 0) MEMBER OF (JSON_EXTRACT({js}, '$.c')); #JSON_OVERLAPS({js}, {js})`,
+		#REGEXP_LIKE({n}, {'^a'|'n+$'|'[[:upper:]]'}, {'c'|'i'}); #({+} + 0) MEMBER OF (JSON_EXTRACT({js}, '$.c')); #JSON_OVERLAPS({js}, {js}); !#{da} {=|<} CONCAT({dt})`,
 	integer: `({+} + {+}); ({+} + {1|2|10}); ({+} - {+}); ({+} * {2|3|-1}); ({+} % 100 * ({+} % 100)); ({+} DIV {2|3|-2}); ({+} % {2|3|5}); !({+} DIV {+}); !MOD({+}, {+}); (- {+}); ABS({+}); SIGN({d});
 		({p}); ({p}); FLOOR({d}); CEILING({d}); CAST(ROUND({d}) AS SIGNED); ^({i} & {1|7|12}); ^(({i} & 255) << 2); ^(CRC32({s}) % 10); ^({b} % {10|7}); ROUND({+}, -1);
 		CHAR_LENGTH({s}); LENGTH({n}); LENGTH({x}); LOCATE({'a'|'b'|'n'}, {n}); INSTR({s}, {s}); ASCII({s}); STRCMP({n}, {n}); FIELD({s}, 'a', 'new', 'ab'); FIND_IN_SET({s}, 'a,b,open'); INTERVAL({i}, 1, 3, 8);
 		!YEAR({da}); !MONTH({da}); !DAY({dt}); !QUARTER({da}); !WEEKDAY({da}); !DAYOFYEAR({da}); !WEEK({da}, {0|1|3}); !YEARWEEK({dt}); !HOUR({dt}); MINUTE({tm}); TIME_TO_SEC({tm}); !DATEDIFF({da}, {da}); !TO_DAYS({da});
 		!TIMESTAMPDIFF({DAY|MONTH|HOUR|YEAR}, {dt}, {dt}); !EXTRACT({YEAR_MONTH|DAY|HOUR_MINUTE} FROM {dt}); !UNIX_TIMESTAMP({dt}); ^({y} + 0);
-		~MICROSECOND({fs}); ~TIMESTAMPDIFF(SECOND, {fs}, {fs}); ~JSON_LENGTH({js}); ~JSON_DEPTH({js}); #REGEXP_INSTR({s}, {'b'|'a.'})`,
+		~MICROSECOND({fs}); ~TIMESTAMPDIFF(SECOND, {fs}, {fs}); ~JSON_LENGTH({js}); ~JSON_DEPTH({js}); #REGEXP_INSTR({s}, {'b'|'a.'});
+		!#FLOOR(DATEDIFF({da}, {da}) / 7); !#HOUR(DATE_FORMAT({dt}, '%Y-%m-%d %H:%i'))`,
 	decimal: `({d} + {d}); ({d} - {d}); ({d} - {+}); ({d} * {2|-1|10}); ROUND({d} * {d} % 1000, 2); ({+} * {0.5|1.25|0.10}); ROUND({d} / {2|3|7}, {2|3}); ROUND({+} / NULLIF({+}, 0), 2); !ROUND({d} / {d}, 2);
 		ROUND({d}, {0|1|2}); TRUNCATE({d}, {0|1}); ABS({d}); (- {d}); ({d} % {2|0.3}); CAST({i} AS DECIMAL(30,2)); CAST({d} AS DECIMAL(30,1)); ~UNIX_TIMESTAMP({fs})`,
 	double: `({r} + {r}); ({r} - {i}); ({r} * {2|0.5e0|-4}); ({r} / {2|4}); ABS({r}); FLOOR({r}); ({i} + 0.5e0); POW({+} % 10, 2); ~(IFNULL(JSON_EXTRACT(JSON_OBJECT('n', {+} + 0), {'$.n'|'$.m'}), 0) + 1); #CAST({i} AS DOUBLE);
@@ -33,7 +34,7 @@ var signatures = map[class]string{
 		REPLACE({s}, {'a'|'ab'|'-'}, {''|'b'|'aa'}); TRIM({LEADING|TRAILING|BOTH} {'a'|'ab'} FROM {s}); LPAD({i}, {2|4}, '0'); RPAD({s}, {2|6}, {'x'|'ab'}); REPEAT(LEFT({s}, 3), {0|2|3}); INSERT(CONCAT({s}, 'ab'), 2, 1, 'x');
 		SUBSTRING_INDEX({s}, {'a'|'-'|'ab'|'aba'|'zz'}, {1|2|-1|-2}); ELT({+} % 4, 'a', 'b', {s}); CAST({i} AS CHAR); CAST({da} AS CHAR); LEFT(MD5({s}), 4); LOWER(HEX({x})); CONVERT({s} USING utf8);
 		!DATE_FORMAT({dt}, {'%Y-%m'|'%Y%m%d'|'%H:%i'|'%x-%v'}); TIME_FORMAT({tm}, '%H%i'); FORMAT({d}, 1); ~DATE_FORMAT({fs}, '%s.%f');
-		#LEFT(REGEXP_REPLACE({s}, {'a+'|'[bn]$'}, {''|'x'}), 30); #REGEXP_SUBSTR({s}, {'[a-n]+'|'b.'})`,
+		#LEFT(REGEXP_REPLACE({s}, {'a+'|'[bn]$'}, {''|'x'}), 30); #REGEXP_SUBSTR({s}, {'[a-n]+'|'b.'}); #FORMAT({d}, 2, {'de_DE'|'es_MX'|'en_IN'})`,
 	phrase: `{s}; UPPER({n}); UPPER({s}); LOWER({n}); TRIM({n}); RTRIM({n}); CONCAT({n}, ' ', {s}); CONCAT({n}, {n}); LEFT({n}, {1|3|4}); REPLACE({n}, {'n'|' '|'A'}, {''|'N'}); SUBSTRING_INDEX({n}, {' '|'n'|'@'}, {1|-1});
 		HEX({n}); QUOTE({n}); !MONTHNAME({da}); !DAYNAME({da}); ~JSON_UNQUOTE(JSON_EXTRACT({js}, {'$.a'|'$.b'|'$[1]'})); ~JSON_TYPE({js}); ~CAST({js} AS CHAR)`,
 	date: `!DATE({dt}); !CAST({dt} AS DATE); !DATE({da} + INTERVAL {1|-1|31} {DAY|MONTH|WEEK|YEAR}); !DATE(DATE_SUB({da}, INTERVAL {+} % 50 DAY)); !LAST_DAY({da}); CURDATE(); !FROM_DAYS(737790 + {+} % 100);
@@ -74,7 +75,7 @@ var builtins = func() map[class][]*builtin {
 }()
 
 func parseSignature(c class, signature string) *builtin {
-	f := &builtin{class: c, warns: signature[0] == '!', unsigned: signature[0] == '^', later: signature[0] == '~', mysql8: signature[0] == '#'}
+	f := &builtin{class: c, warns: signature[0] == '!', unsigned: signature[0] == '^', later: signature[0] == '~', mysql8: hasPrefix(signature, "#", "!#")}
 	rest := strings.TrimLeft(signature, "!^~#")
 	for {
 		text, after, found := strings.Cut(rest, "{")

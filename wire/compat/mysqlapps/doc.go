@@ -60,9 +60,10 @@
 //
 // # Running
 //
-// The gate runs some fixed applications beside 5.5.9. The differences that 5.7 explains are recorded in a file, each
+// The gate runs four fixed applications beside 5.5.9, and the long tier sixteen.
+// The differences that 5.7 explains are recorded in a file, each
 // with a digest of panda's answer; after a change of the generator, -rewrite records them again. PANDA_TEST=long
-// compares a million statements from a new seed, which takes about an hour of one core, and measures which code they
+// compares a million statements from a new seed, which takes one to two hours of one core, and measures which code they
 // reach. To search for five minutes with little shrinking, and then to shrink a finding fully:
 //
 //	PANDA_TEST=long go test ./wire/compat/mysqlapps -run New -for 5m -effort 1000
@@ -72,11 +73,11 @@
 //
 // TestMySQL8Applications runs panda's 8.4 personality on the same four paths. Its applications also have common table
 // expressions, windows, LATERAL, JSON_TABLE and set operations (mysql8query_test.go), and checks, generated columns and
-// functional keys (mysql8schema_test.go). MySQL 8.4 is the only judge, with and without its optimizations.
-// mysql8known_test.go has further rules.
+// functional keys (mysql8schema_test.go). mysql8side_test.go has FULLTEXT, frames, roles, parameters and the reset of a
+// connection. MySQL 8.4 is the only judge, with and without its optimizations. mysql8known_test.go has further rules.
 //
-// By default the test compares 8,000 statements from fixed seeds, because new seeds still meet bugs of MySQL that no
-// rule names. MySQL 8's DDL makes shrinking slow, so search without it:
+// By default the test compares 50,000 statements from a new seed. MySQL 8's DDL makes shrinking slow, so search with
+// little of it. -paths 2 gives each application only one of the three other paths:
 //
-//	PANDA_TEST=long go test -timeout 1h ./wire/compat/mysqlapps -run MySQL8 -statements 100000 -effort 0
+//	PANDA_TEST=long go test -timeout 1h ./wire/compat/mysqlapps -run MySQL8 -statements 200000 -effort 400 -paths 2
 package mysqlapps

@@ -108,6 +108,8 @@ func (d *dumper) query(text string) [][]string {
 
 var needlessInDefinition = regexp.MustCompile("`\\w+`\\.|`| DEFAULT NULL|CONSTRAINT `\\w+` ")
 
+var needlessOption = regexp.MustCompile(`\n|/\*!50100 TABLESPACE \S+ \*/|TABLESPACE = \S+`)
+
 // table returns the statements that create and fill a copy of a table, or nil if there is no such table.
 func (d *dumper) table(name, copyName string) []*statement {
 	shown := d.query("SHOW CREATE TABLE " + name)
@@ -136,7 +138,7 @@ func (d *dumper) table(name, copyName string) []*statement {
 		}
 		rows = append(rows, opt("(", commas(values), ")"))
 	}
-	script := []*statement{{node: seq(head, "(", commas(definitions), ")", strings.ReplaceAll(options, "\n", " "))}}
+	script := []*statement{{node: seq(head, "(", commas(definitions), ")", needlessOption.ReplaceAllString(options, " "))}}
 	if rows != nil {
 		script = append(script, &statement{node: seq("INSERT INTO ", copyName, " VALUES ", commas(rows))})
 	}

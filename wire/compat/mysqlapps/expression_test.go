@@ -217,6 +217,9 @@ func (g *generator) apply(s *scope, f *builtin, depth int) *node {
 		if f.texts[i] == "REPEAT(LEFT(" && hasSealed(n) { // MySQL's REPEAT would overwrite the cached result of a subquery
 			n = g.leaf(s, o.class)
 		}
+		if f.class == document && n.class == integer && n.column != nil && n.column.sql == "" { // MySQL's plan decides whether a view's condition is still a boolean
+			n = typed(integer, "(", n, " + 0)").seal()
+		}
 		parts = append(parts, f.texts[i], n)
 	}
 	n := typed(f.class, append(parts, f.texts[len(f.operands)])...)
@@ -363,7 +366,7 @@ func (g *generator) comparable(s *scope) class {
 // comparand returns a source of literals to compare with an expression.
 func (g *generator) comparand(left *node) func() *node {
 	quoted, quiet := g.often("quoted number", 10) || left.class == largeID && g.chance(40), g.quiet
-	if left.class == largeID && hasPrefix(left.text, "NEW.", "OLD.") { // MySQL would compare doubles
+	if left.class == largeID && hasPrefix(left.text, "NEW.", "OLD.", "VALUES(") { // MySQL would compare doubles
 		quoted = false
 	}
 	return func() *node {
@@ -488,6 +491,9 @@ func (g *generator) comparison(left *node, operator string, right *node) *node {
 		return key.column != nil && key.column.selected().keyed && !key.column.selected().notNull &&
 			slices.ContainsFunc(g.variables, func(v reference) bool { return strings.Contains(value.String(), assignee(v)) })
 	}
+	if g.mysql8 && left.class == double && left.column != nil && right.column != nil && left.column.sql != right.column.sql && (operator == " = " || operator == " <=> ") {
+		operator = " <= " // a hash join of MySQL does not round to the columns' decimals
+	}
 	if operator == " <=> " && (looksUp(left, right) || looksUp(right, left)) {
 		operator = " = "
 	}
@@ -528,7 +534,11 @@ func (g *generator) subqueryPredicate(s *scope, depth int) *node {
 	case n < 35:
 		return typed(boolean, not, "EXISTS ", sub(integer))
 	case n < 75:
-		return typed(boolean, g.expression(s, c, depth-1), " ", not, "IN ", sub(g.exactNeighbour(c)))
+		left, list := g.expression(s, c, depth-1), sub(g.exactNeighbour(c))
+		if not != "" && strings.Contains(list.String(), " HAVING ") && g.changing != 0 { // MySQL sees the NULL of a removed group; a rule explains that only in a query
+			return typed(boolean, "((", left, " IN ", list, ") IS NOT TRUE)")
+		}
+		return typed(boolean, left, " ", not, "IN ", list)
 	case n < 85:
 		return typed(boolean, "(", g.leaf(s, c), ", ", g.leaf(s, integer), ") ", not, "IN ", sub(c, integer))
 	}

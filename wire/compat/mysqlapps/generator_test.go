@@ -293,7 +293,7 @@ func (g *generator) step() {
 		g.useHandler()
 	case p < 977:
 		g.copyQuery()
-	case p < 982 && g.later:
+	case p < 982 && g.later && (!g.mysql8 || g.chance(20)):
 		g.storeComputedTimes()
 	case p < 982:
 		pick(g, g.exhaustIDs, g.convertColumn, g.convertColumn, g.storeLongValues, g.sumQuotients, g.tryVariables, g.lookUpLongKeys, g.failingFunction, g.carryColumn, g.carryColumn,

@@ -109,7 +109,9 @@ func (b *bench) judge(app application) verdict {
 	t.explained = map[string]int{}
 	t.script = slices.Clone(t.script)
 	t.compareWithOriginal()
-	for _, p := range b.others {
+	for range min(*pathCount-1, len(b.others)) {
+		p := b.others[0]
+		b.others = append(b.others[1:], p)
 		for i, got := range p.run(t.script, 0, false) {
 			if f := t.differ(i, &got, &t.plainOutcomes[i], p, b.plain); f != nil {
 				if t.report(f); diverged(t.script[i], f.got, f.want) {

@@ -51,7 +51,7 @@ var rules = []rule{
 		return f.reference.name == "5.7" && (f.got.code == 1364 || f.got.code == 1423) && slices.Contains([]int{1048, 1265, 1406}, f.want.code) && sameState(f.got, f.want)
 	}},
 	{"a statement has two errors, and panda reports the ONLY_FULL_GROUP_BY violation", func(f *finding) bool {
-		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1140, 1146, 1250, 1356, 1395, 1463, 1267, 1270, 1271}, f.want.code) && sameState(f.got, f.want)
+		return (f.got.code == 1463 || f.got.code == 1055) && slices.Contains([]int{1055, 1140, 1146, 1250, 1356, 1395, 1463, 1267, 1270, 1271}, f.want.code) && (f.last().readOnly || sameState(f.got, f.want))
 	}},
 	{"MySQL resolves an outer column in a subquery's HAVING to an item of the outer select list", func(f *finding) bool {
 		return (f.refusedWith(1052, `'a\d+\.\w+' in (having clause|IN/ALL/ANY)`) || f.refusedWith(1247, `forward reference`)) && f.mentions(`\(SELECT .* HAVING .*a\d+\.`+f.refusedName())

@@ -1,7 +1,6 @@
 package mysqlapps
 
 import (
-	"os"
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/testenv"
@@ -9,13 +8,9 @@ import (
 )
 
 // TestMySQL8Applications is TestNewApplications for the 8.4 personality. MySQL 8.4 is the only judge.
-// It starts from a new seed only with -statements.
 func TestMySQL8Applications(t *testing.T) {
 	testenv.LongOnly(t)
 	mysqld.Home(t, "mysql-8.4")
-	if *statementCount == 0 && os.Getenv("PANDA_TEST_SEED") == "" {
-		t.Setenv("PANDA_TEST_SEED", "1")
-	}
 	options := []string{"--innodb-flush-log-at-trx-commit=0", "--innodb-doublewrite=OFF", "--innodb-file-per-table=0", "--secure-file-priv=", "--skip-log-bin", "--event-scheduler=OFF",
 		"--restrict-fk-on-non-standard-key=OFF"}
 	panda := &server{name: "panda", t: t, start: func() *mysqld.Server {
@@ -29,7 +24,7 @@ func TestMySQL8Applications(t *testing.T) {
 		return s
 	}}, uncached)
 	search(t, &bench{mysql8: true, plain: newPath(panda, uncached), others: []*path{newPath(panda, cached), newPath(panda, prepared), newPath(panda, unoptimized)},
-		original: judge, second: judge, scratch: map[*server]*path{judge.server: judge.scratch()}}, 8000)
+		original: judge, second: judge, scratch: map[*server]*path{judge.server: judge.scratch()}}, 50_000)
 }
 
 // generateForMySQL8 returns an application that uses the features of MySQL 8, and mostly its default settings.

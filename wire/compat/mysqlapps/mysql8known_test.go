@@ -4,8 +4,8 @@ import "slices"
 
 // mysql8Rules explain differences from MySQL 8.4 only.
 var mysql8Rules = []rule{
-	{"MySQL 8 refuses JSON_TABLE in some locking reads and joins", func(f *finding) bool {
-		return (f.refusedWith(3569, ``) || f.refusedWith(1210, `JSON_TABLE`)) && f.mentions(`JSON_TABLE`)
+	{"MySQL 8 refuses JSON_TABLE in some locking reads", func(f *finding) bool {
+		return f.refusedWith(3569, ``) && f.mentions(`JSON_TABLE`)
 	}},
 	{"MySQL 8 reports a duplicate key in the temporary table of a GROUP BY", func(f *finding) bool {
 		return f.refusedWith(1022, `/#sql`) && f.mentions(`GROUP BY`)
@@ -16,7 +16,10 @@ var mysql8Rules = []rule{
 	{"in a strict write, MySQL 8 takes the NULL of a grouped MIN or MAX for a zero date", func(f *finding) bool {
 		return f.refusedWith(1292, `'0000-00-00.* column '(min|max)\(`) || f.refusedWith(1292, `'0000-00-00`) && f.mentions(`M(IN|AX)\((a\d+\.)?(fs|dt|da).* GROUP BY `)
 	}},
+	{"for a long string from a temporary table, MySQL 8 reports truncation, and panda that it is too long", func(f *finding) bool {
+		return f.got.code == 1406 && f.refusedWith(1265, quotedName.FindString(f.got.text[0])) && sameState(f.got, f.want)
+	}},
 	{"a row lacks a default and has an invalid value: panda reports the default", func(f *finding) bool {
-		return (f.got.code == 1364 || f.got.code == 1423) && slices.Contains([]int{1048, 1264, 1265, 1292, 1406}, f.want.code) && sameState(f.got, f.want)
+		return (f.got.code == 1364 || f.got.code == 1423) && f.got.code != f.want.code && slices.Contains([]int{1048, 1264, 1265, 1292, 1364, 1365, 1406}, f.want.code) && sameState(f.got, f.want)
 	}},
 }

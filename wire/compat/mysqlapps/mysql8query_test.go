@@ -73,7 +73,7 @@ func (g *generator) joinLateral(f from, outer *scope, depth int) from {
 	}
 	s := &source{alias: g.alias()}
 	var n *node
-	if doc := g.reference(left, document); doc != nil && g.chance(50) {
+	if doc := g.reference(left, document); doc != nil && doc.column.origin == doc.column && g.chance(70) { // MySQL refuses the column of a view in some joins
 		s.relation = &relation{rows: 3, columns: []*column{{name: "i1", columnType: columnType{class: integer, unsigned: true}}, {name: "i2", columnType: columnType{class: integer}}}}
 		n = seq("JSON_TABLE(", doc.text, ", ", pick(g, "'$.c[*]'", "'$[*]'", "'$'"), " COLUMNS (i1 FOR ORDINALITY, i2 INT PATH ", pick(g, "'$'", "'$.a'"), g.maybe(30, " DEFAULT '7' ON EMPTY"), "))")
 	} else {
@@ -86,6 +86,9 @@ func (g *generator) joinLateral(f from, outer *scope, depth int) from {
 // windowFunction sometimes returns a window function for a select list, and otherwise nil.
 func (g *generator) windowFunction(s *selection, c class) *node {
 	if !g.mysql8 || !c.exact() || len(s.scope.references) == 0 || s.rows > 200 || s.want.unlimited || !g.often("window", 6) { // MySQL refuses windows in most IN subqueries
+		return nil
+	}
+	if g.quiet && s.scope.outer != nil && s.scope.outer.loops > 1 { // in a strict write, MySQL finds zero dates in the window's own table
 		return nil
 	}
 	own := *s.scope

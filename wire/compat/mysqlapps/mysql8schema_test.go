@@ -28,7 +28,7 @@ func (g *generator) mysql8Definitions(t *table) (definitions []*node) {
 	}
 	d := pick(g, derivations[base.class]...)
 	e := &node{text: fmt.Sprintf(d.format, base.name), class: d.result.class, unsigned: base.unsigned}
-	t.computed = append(t.computed, e)
+	t.computed, t.computesFromNotNull = append(t.computed, e), base.notNull
 	if len(g.tables) > 0 && t.rows < 100 && t.key != nil && g.chance(40) { // loadData needs one table without, and loadLarge names no columns
 		t.virtualKey, t.columns = true, append(t.columns, &column{name: g.columnName(e.class, t.has), columnType: d.result, keyed: true, generated: e, base: base})
 	}

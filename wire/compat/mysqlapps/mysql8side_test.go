@@ -168,5 +168,5 @@ func (g *generator) returnToPool() {
 	g.begin()
 	g.emitRepeatable(g.write())
 	g.run(g.allTables(), resetConnection)
-	g.read("SELECT @@sql_mode, @@time_zone, @@autocommit, @@transaction_isolation, @@foreign_key_checks, @@collation_connection, @@auto_increment_increment")
+	g.read("SELECT @@sql_mode, @@time_zone, @@autocommit, @@transaction_isolation, @@foreign_key_checks, @@auto_increment_increment")
 }

@@ -120,6 +120,9 @@ func (g *generator) createTriggers(t *table) {
 		if g.nestedHandlers && timing == "BEFORE" && event != "DELETE" {
 			continue
 		}
+		if timing == "BEFORE" && event != "DELETE" && t.computesFromNotNull { // MySQL would compute with a NULL that it then replaces
+			continue
+		}
 		p := g.beginProgram(&routine{})
 		g.unreadable, g.unwritable, g.workMax = g.hideable, t.bit|^g.reach(t), 100
 		if event != "INSERT" {
@@ -283,6 +286,8 @@ func (g *generator) assignment(p *program) *node {
 		e = seq("COALESCE(", assignee(v), ", ", v.harmless(), ")")
 	case v.qualifier != "" && v.notNull && g.watchful: // panda would defer a NULL as 5.7 does, and choose handlers as 5.5.9 does
 		e = g.replaceNull(e, v.column)
+	case v.qualifier != "" && v.notNull && g.mysql8: // under IGNORE, MySQL would silently end the statement at that row
+		e = g.replaceNull(e, v.column)
 	case v.class == integer && v.qualifier == "" && g.chance(40):
 		e = seq("COALESCE(", v.name, ", 0) + ", e, " % 10 * 1.0")
 	}
@@ -423,6 +428,9 @@ func (g *generator) effect(p *program) *node {
 		return g.query(s, shape{depth: 1}).node
 	default:
 		text := pick(g, "START TRANSACTION", "START TRANSACTION", "COMMIT", "ROLLBACK", "ROLLBACK", "SAVEPOINT s1", "ROLLBACK TO s1")
+		if g.mysql8 && strings.HasPrefix(text, "ROLLBACK") && (g.watchful || g.nestedHandlers) { // only MySQL warns that it keeps a new temporary table
+			text = "COMMIT"
+		}
 		// Even outside a transaction, MySQL's ROLLBACK warns about the procedure's earlier writes to other engines.
 		if text != "ROLLBACK" || !g.watchful && !g.nestedHandlers || !slices.ContainsFunc(g.tables, func(t *table) bool { return t.engine != "InnoDB" }) {
 			return seq(text)

@@ -173,6 +173,9 @@ func (g *generator) joinPair(outer *scope, loops int, left, right from, depth in
 	shared, ok := pickIf(g, right.references, func(r reference) bool {
 		return r.class != document && !r.bits && s.count(r.name) == 2 && (&scope{references: right.references}).count(r.name) == 1
 	})
+	if g.mysql8 && strings.Contains(left.String()+right.String(), " RIGHT JOIN ") { // under USING, MySQL 8 would swap that join's columns in *
+		ok = false
+	}
 	var tail *node
 	switch {
 	case ok && kind != " STRAIGHT_JOIN " && g.chance(12):
@@ -559,11 +562,14 @@ func hasOpenScale(e *node) (open bool) {
 		open = open || n.class == decimal && n.column != nil && n.column.sql == ""
 		return true
 	})
-	return open || choosesScale.MatchString(e.String())
+	return open || choosesScale.MatchString(e.String()) || strings.Contains(e.String(), "UNIX_TIMESTAMP(")
 }
 
 func (g *generator) ownItem(s *selection, c class, depth int) *node {
-	mergeable := g.inView && s.scope == s.rowScope // on the inner side of a join, MySQL does not set its constants to NULL
+	mergeable := g.inView && s.scope == s.rowScope        // on the inner side of a join, MySQL does not set its constants to NULL
+	if g.mysql8 && !s.want.top && s.want.classes == nil { // MySQL 8 also confuses the names of a derived table's constants
+		mergeable = s.scope == s.rowScope
+	}
 	if !s.want.unlimited && !mergeable || s.from.node == nil {
 		return g.expression(s.scope.withoutAliases(), c, depth) // MySQL does not always resolve them in a select list
 	}
@@ -633,6 +639,9 @@ func (g *generator) having(s *selection) *node {
 			return r.name == c.name && s.items[i].children[0].text != r.qualifier+"."+r.name
 		})
 		if s.isOuterColumn(s.items[i]) || ambiguous && g.inView { // 5.5.9 cannot read such a view, and 5.7 warns each time
+			continue
+		}
+		if ambiguous && g.mysql8 && slices.ContainsFunc(s.keys, func(r reference) bool { return r.sql == "" }) { // a key wins over an alias, unless MySQL has merged its expression
 			continue
 		}
 		if c.windowed || !mayFail && !isAggregate(s.items[i]) {

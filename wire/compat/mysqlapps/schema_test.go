@@ -15,21 +15,22 @@ const (
 // A table is a base table. The side effects that a write to it may have are fixed before any statement is generated.
 type table struct {
 	relation
-	bit         tableSet
-	engine      string
-	definitions []*node     // of its columns and indexes
-	indexes     []string    // the names of indexes that are never dropped
-	indexed     [][]*column // their columns
-	options     *node
-	partitions  []string
-	loadedRows  int
-	parents     []*table // of its foreign keys
-	children    []*table
-	triggers    tableSet // the tables that its triggers may write; includes itself if it has triggers
-	primary     bool     // its key is a PRIMARY KEY
-	computed    []*node  // the expressions of its functional keys and generated columns
-	virtualKey  bool     // it may have a key on an expression or a VIRTUAL column
-	extraIndex  bool     // ALTER TABLE has added the index kx
+	bit                 tableSet
+	engine              string
+	definitions         []*node     // of its columns and indexes
+	indexes             []string    // the names of indexes that are never dropped
+	indexed             [][]*column // their columns
+	options             *node
+	partitions          []string
+	loadedRows          int
+	parents             []*table // of its foreign keys
+	children            []*table
+	triggers            tableSet // the tables that its triggers may write; includes itself if it has triggers
+	primary             bool     // its key is a PRIMARY KEY
+	computed            []*node  // the expressions of its functional keys and generated columns
+	virtualKey          bool     // it may have a key on an expression or a VIRTUAL column
+	computesFromNotNull bool     // its expressions read a NOT NULL column
+	extraIndex          bool     // ALTER TABLE has added the index kx
 }
 
 // reach returns the tables that a write to t may change.
@@ -99,7 +100,7 @@ func (g *generator) columnDefinition(c *column) *node {
 		initial = seq(" AUTO_INCREMENT")
 	case c.generated != nil:
 		return seq(c.name, " ", c.sql, " AS (", c.generated.String(), pick(g, ") STORED", ") VIRTUAL"))
-	case g.mysql8 && c.idsMax == 0 && !c.stamped && g.chance(12):
+	case g.mysql8 && g.otherEngine != "MEMORY" && c.idsMax == 0 && !c.stamped && g.chance(12):
 		initial = seq(" DEFAULT (", c.harmless(), ")")
 	case strings.HasPrefix(c.sql, "TIMESTAMP") || !c.long && c.idsMax == 0 && g.chance(55):
 		initial = seq(" DEFAULT ", c.harmless())
@@ -406,7 +407,7 @@ func (g *generator) updatableQuery() (q query) {
 	}
 	g.changing = g.reach(base.table)
 	tables := seq(base.name, " ", alias)
-	if base.key != nil && g.chance(25) {
+	if base.key != nil && g.chance(25) && (!g.mysql8 || base.table.triggers == 0) { // with triggers, MySQL would compute no generated column
 		if other, on := g.toOneJoin(s); other != nil {
 			tables, q.joinView, q.noInsert = seq(tables, " JOIN ", other.name, " ", other.alias, " ON ", on), true, other.hasSubquery || other.noInsert
 			q.overCheck = q.overCheck || g.later && other.overCheck
@@ -430,6 +431,9 @@ func (g *generator) updatableQuery() (q query) {
 		_, subquery, _ := strings.Cut(where.String(), "(SELECT ")
 		q.noInsert = q.noInsert || viewOrGroups.MatchString(subquery) ||
 			slices.ContainsFunc(s.references, func(r reference) bool { return strings.Contains(subquery, r.qualifier+".") })
+	}
+	if g.later && q.joinView && where != nil && storedFunction.MatchString(where.String()) { // 5.7 refuses a function that reads the other table
+		q.noInsert = true
 	}
 	if len(items) == len(base.columns) && !q.computes() && g.chance(60) {
 		items = []*node{seq(alias, ".*")}

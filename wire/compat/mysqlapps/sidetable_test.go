@@ -56,7 +56,11 @@ func (g *generator) storeLongValues() {
 		definitions = append(definitions, tagged(i, "c", i, " ", pick(g, "TEXT", "TEXT", "BLOB", "MEDIUMTEXT")))
 		values, digests = append(values, tagged(i, long())), append(digests, tagged(i, "CRC32(c", i, ")"))
 	}
-	g.run(0, "CREATE TABLE side (id INT PRIMARY KEY, ", commas(definitions), ") ", pick(g, "ENGINE=InnoDB ROW_FORMAT=COMPACT", "ENGINE=InnoDB ROW_FORMAT=REDUNDANT", "ENGINE=MyISAM"))
+	options := pick(g, "ENGINE=InnoDB ROW_FORMAT=COMPACT", "ENGINE=InnoDB ROW_FORMAT=REDUNDANT", "ENGINE=MyISAM")
+	if g.mysql8 && len(definitions) > 8 { // MySQL 8 refuses the table if a row could be too long, and panda only such a row
+		options = "ROW_FORMAT=DYNAMIC"
+	}
+	g.run(0, "CREATE TABLE side (id INT PRIMARY KEY, ", commas(definitions), ") ", options)
 	g.run(0, "INSERT INTO side VALUES (1, ", commas(values), ")")
 	for range 1 + g.IntN(3) {
 		c := fmt.Sprint("c", g.IntN(len(values)))
@@ -132,6 +136,9 @@ func (g *generator) tryVariables() {
 	}
 	assignment := pick(g, "SET v = p", "SELECT p INTO v", "SET v = "+value(), "SELECT "+value()+", v INTO v, p", "SELECT p, v INTO v, p FROM digits WHERE i1 = 1",
 		"SELECT i1 / 3 INTO v FROM digits WHERE i1 = 7", "BEGIN DECLARE c CURSOR FOR SELECT "+pick(g, "p", "i1 / 3", "AVG(i1) / 7")+" FROM digits WHERE i1 = 7; OPEN c; FETCH c INTO v; END")
+	if g.mysql8 && g.chance(50) { // shows the value after a failed assignment
+		assignment = "DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END; " + assignment
+	}
 	g.run(0, "CREATE PROCEDURE narrow(p ", declared, ") BEGIN DECLARE v ", declared, g.maybe(50, " DEFAULT ", value()), "; ", assignment, "; SELECT v", strings.Repeat(" + 0", map[bool]int{true: 1}[c.bits]), " AS v; END")
 	for range 2 {
 		g.run(0, "CALL narrow(", value(), ")")

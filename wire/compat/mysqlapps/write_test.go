@@ -144,6 +144,9 @@ func (g *generator) onDuplicate(target *relation, inserted []*column, selected [
 		if c.class == document { // in 5.7, an assignment to the column overwrites its VALUES()
 			continue
 		}
+		if g.mysql8 && g.stored && (g.watchful || g.nestedHandlers) { // MySQL warns at the first call that VALUES() is deprecated
+			continue
+		}
 		value := *c
 		value.name = "VALUES(" + c.name + ")"
 		s.references = append(s.references, reference{"", &value})
@@ -189,7 +192,8 @@ func (g *generator) insertValues(s *statement, target *relation) {
 	if len(columns) == len(target.columns) && !target.joinView && !g.stored && g.chance(50) && (!g.mysql8 || target == &target.table.relation) { // MySQL 8 would skip the default expressions of the columns that a view lacks
 		list = nil
 	}
-	s.node = seq(verb, list, " VALUES ", commas(rows))
+	values := commas(rows)
+	s.node = seq(verb, list, " VALUES ", values)
 	if g.chance(8) {
 		var assignments []*node
 		for _, c := range columns {
@@ -199,6 +203,10 @@ func (g *generator) insertValues(s *statement, target *relation) {
 	}
 	if upsert {
 		s.node = seq(s.node, g.withRowAlias(target, g.onDuplicate(target, columns, nil)))
+		// MySQL 8 refuses to assign an id that the statement has generated, and uses up the id of an ignored orphan.
+		if g.mysql8 && (strings.Contains(s.node.String(), "= LAST_INSERT_ID(") || strings.Contains(verb, "IGNORE") && target.table.parents != nil) {
+			values.children = rows[:1]
+		}
 	}
 }
 
@@ -436,6 +444,9 @@ func (g *generator) independentAssignments(target *source, visible []reference, 
 	}
 	others := slices.DeleteFunc(slices.Clone(visible), func(r reference) bool { return r.qualifier == target.alias && (r.origin == nil || chosen[r.origin]) })
 	set, _ := g.assignments(&scope{references: others, outer: g.outermost(), loops: loops, qualify: true}, target.relation, target.alias+".", func(c *column) bool { return chosen[c] })
+	if g.mysql8 && strings.Contains(set.String(), "= DEFAULT") { // MySQL would not evaluate a default expression
+		return g.independentAssignments(target, visible, loops, allowed)
+	}
 	return set
 }
 
