@@ -49,6 +49,7 @@ func TestDerivedParameterTypes(t *testing.T) {
 	at := func(micros int) values.Value {
 		return values.OfDateTime(&values.Temporal{Year: 2031, Month: 3, Day: 4, Micros: micros})
 	}
+	check("SELECT ? BETWEEN TIME '0:00' AND TIME '1:00'", "1", at(250))
 	check("SELECT MICROSECOND(? + INTERVAL 1 HOUR)", "0 250", at(0), at(250))
 	check("SELECT ? > TIMESTAMP '2031-03-04 00:00:00'", "0 1", at(0), at(250))
 }

@@ -13,9 +13,9 @@ func IsBoundString(s *Session, e Expression) bool {
 	return TakesTypeFromContext(s, e) && boundValue(e).Kind == values.String
 }
 
-// DeriveTime makes a string parameter a TIME if it is compared with one, so that '9:00' equals 09:00:00.
+// DeriveTime makes a bound string or DATETIME a TIME if it is compared with one, so that '9:00' equals 09:00:00.
 func DeriveTime(s *Session, e *Expression, other Expression) {
-	if !IsBoundString(s, *e) || ColumnCount(other) != 1 || other.Type().Column != disk.TypeTime {
+	if !TakesTypeFromContext(s, *e) || boundValue(*e).Kind != values.String && boundValue(*e).Kind != values.DateTime || ColumnCount(other) != 1 || other.Type().Column != disk.TypeTime {
 		return
 	}
 	s.PlanTimeValues++
@@ -55,4 +55,11 @@ func (d *spacedDateTime) Eval(ctx *Context) values.Value {
 		v.Bytes()[at] = ' '
 	}
 	return v
+}
+
+// DeriveDateInArithmetic makes a parameter such as '2024-01-31' a date beside one, so that all its digits count.
+func DeriveDateInArithmetic(s *Session, e *Expression, other Expression) {
+	if IsBoundString(s, *e) && other.Type().HasDate() && !values.IsNumeric(boundValue(*e).Bytes()) {
+		DeriveParameter(s, e, other.Type().Column)
+	}
 }

@@ -45,6 +45,9 @@ func DeriveParameters(s *Session, operands ...*Expression) {
 		}
 	}
 	for _, e := range operands {
+		if _, late := (*e).(*Parameter); late && context == disk.TypeDouble { // arithmetic converts it, so the plan can be cached
+			continue
+		}
 		isText := IsBoundString(s, *e)
 		DeriveParameter(s, e, context)
 		if l, ok := (*e).(*Literal); ok && l.IsParameter && l.Value.Kind <= values.Int && context == disk.TypeLongLong && unsigned {
@@ -70,12 +73,23 @@ func DeriveParameter(s *Session, e *Expression, context disk.Type) {
 		return
 	}
 	switch context {
-	case disk.TypeLongLong, disk.TypeDecimal, disk.TypeDouble:
+	case disk.TypeDouble:
+		deriveDouble(s, e)
+	case disk.TypeLongLong, disk.TypeDecimal:
 		deriveNumber(s, e, context == disk.TypeDecimal)
 	case disk.TypeDate, disk.TypeTime, disk.TypeDateTime:
 		deriveTemporal(s, e, context)
 	case disk.TypeTimestamp:
 		deriveTemporal(s, e, disk.TypeDateTime)
+	}
+}
+
+func deriveDouble(s *Session, e *Expression) {
+	if v := boundValue(*e); v.Kind != values.Double && !v.IsNull() {
+		s.PlanTimeValues++
+		if x, lost := v.ToDouble(); !lost {
+			*e = &Literal{Value: values.OfDouble(x), typ: NumberType(disk.TypeDouble, DoubleLength, values.NotFixedDecimals, false), IsParameter: true}
+		}
 	}
 }
 
@@ -136,5 +150,9 @@ func deriveTemporal(s *Session, e *Expression, column disk.Type) {
 		return
 	}
 	t, ctx := values.TemporalType(column, disk.FractionMax, v.IsNull()), Context{Session: s}
+	if column != disk.TypeTime && flaw != values.TimeOK { // the warning must come at run time, where strict mode applies
+		*e = &dateOfText{*e, t}
+		return
+	}
 	*e = NewLiteral(ctx.ToTemporal(v, &t), t)
 }

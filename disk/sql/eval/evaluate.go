@@ -330,7 +330,7 @@ func (ctx *Context) EvalStringValue(e Expression) values.Value {
 // IsTrue is like the function IsTrue, but warns about a string that is not numeric.
 func (ctx *Context) IsTrue(v *values.Value) bool {
 	if v.Kind == values.String {
-		if v.IsJSON() && ctx.Session.Personality.HasRevisedFunctions() { // even JSON's false differs from 0
+		if v.HasJSONType() && ctx.Session.Personality.HasRevisedFunctions() { // even JSON's false differs from 0
 			return jsondoc.Compare(v.JSON(), jsondoc.OfInteger(0, false)) != 0
 		}
 		return ctx.ToDouble(v) != 0

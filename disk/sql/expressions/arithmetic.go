@@ -35,9 +35,8 @@ func newArithmetic(s *eval.Session, op ast.Op, x, y eval.Expression) (eval.Expre
 	if eval.ColumnCount(x) != 1 || eval.ColumnCount(y) != 1 {
 		return nil, errno.New(errno.OperandColumns, 1)
 	}
-	if x.Type().HasDate() || y.Type().HasDate() { // a bound date counts with all its digits
-		eval.DeriveParameters(s, &x, &y)
-	}
+	eval.DeriveDateInArithmetic(s, &x, y)
+	eval.DeriveDateInArithmetic(s, &y, x)
 	x, y = functions.AsNumber(s, x), functions.AsNumber(s, y)
 	eval.DeriveParameters(s, &x, &y)
 	a := &Arithmetic{Op: op, X: x, Y: y, extraScale: s.Limits.DivPrecisionIncrement}

@@ -102,10 +102,12 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 	return in, nil
 }
 
+var exactTime = values.TemporalType(disk.TypeTime, disk.FractionMax, true)
+
 // asTimeBeside converts a string among which a TIME is sought.
 func asTimeBeside(s *eval.Session, e, sought eval.Expression) eval.Expression {
 	if sought.Type().Column == disk.TypeTime && eval.ColumnCount(e) == 1 && e.Type().Column.IsString() && s.Personality.RoundsFractions() {
-		return eval.NewTimeOfString(e, sought.Type())
+		return eval.NewTimeOfString(e, &exactTime)
 	}
 	return e
 }
@@ -354,7 +356,7 @@ func newRowIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bo
 		times := s.Personality.HasRevisedFunctions() && in.x.Items[i].Type().Column == disk.TypeTime
 		for _, row := range in.list {
 			if times && row.Items[i].Type().Column != disk.TypeTime {
-				row.Items[i] = eval.NewTimeOfString(row.Items[i], in.x.Items[i].Type())
+				row.Items[i] = eval.NewTimeOfString(row.Items[i], &exactTime)
 			}
 			eval.CacheConstant(s, &row.Items[i])
 		}

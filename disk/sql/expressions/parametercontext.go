@@ -71,7 +71,7 @@ func (c *compiler) isUntyped(e ast.Expr) bool {
 // expect gives the parameters of an untyped expression a context, before the expression is compiled.
 func (c *compiler) expect(e ast.Expr, context disk.Type) {
 	_, arithmetic := e.(*ast.Binary)
-	if context == disk.TypeDouble || arithmetic && context != disk.TypeLongLong && context != disk.TypeDecimal || !c.isUntyped(e) {
+	if arithmetic && context != disk.TypeDouble && context != disk.TypeLongLong && context != disk.TypeDecimal || !c.isUntyped(e) {
 		return
 	}
 	if c.contexts == nil {
@@ -108,7 +108,7 @@ func (c *compiler) compileAlike(trees ...ast.Expr) ([]eval.Expression, error) {
 
 // compileOperands is compileAlike for a binary operator. It usually allocates no list.
 func (c *compiler) compileOperands(e *ast.Binary) (x, y eval.Expression, err error) {
-	if c.isUntyped(e.X) || c.isUntyped(e.Y) {
+	if (c.isUntyped(e.X) || c.isUntyped(e.Y)) && e.Op != ast.OpRegexp && e.Op != ast.OpSoundsLike {
 		both, err := c.compileAlike(e.X, e.Y)
 		if err != nil {
 			return nil, nil, err

@@ -96,7 +96,7 @@ func newQuantified(s *eval.Session, op ast.Op, all, not bool, x eval.Expression,
 		query.cells = &eval.Row{Items: cells}
 	} else {
 		query.useConstantItem()
-		if _, column := x.(*eval.Column); column && eval.IsConstant(query.cells) {
+		if _, column := x.(*eval.Column); column && eval.IsConstant(query.cells) && !q.(eval.PlannedSubquery).HasTables() {
 			query.cells = asTimeBeside(s, query.cells, x)
 		}
 	}

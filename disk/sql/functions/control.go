@@ -814,7 +814,14 @@ func (c *Call) evalResult(ctx *eval.Context, arg eval.Expression) values.Value {
 	if inner, ok := arg.(*Call); ok && c.typ.Class() == values.ClassString && inner.IsConditional() && inner.typ.Class() != values.ClassString {
 		return ctx.EvalStringValue(arg)
 	}
-	return ctx.EvalFor(arg, c.typ.Class())
+	v := ctx.EvalFor(arg, c.typ.Class())
+	switch {
+	case !v.IsJSON() || c.typ.Column == disk.TypeJSON || !ctx.Session.Personality.HasRevisedFunctions():
+		return v
+	case c.IsConditional():
+		return v.AmongText()
+	}
+	return values.OfString(v.Bytes())
 }
 
 // EvalAsString returns the string form of a numeric IF, CASE or NULLIF, which is that of the chosen argument.

@@ -1,6 +1,8 @@
 package planner
 
 import (
+	"strings"
+
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 )
@@ -15,5 +17,9 @@ func (s *scope) itemName(item *ast.SelectItem, e eval.Expression) string {
 			}
 		}
 	}
-	return defaultItemName(item)
+	name := defaultItemName(item)
+	if len(name) == nameMax && s.Session().Personality.HasRevisedFunctions() {
+		return strings.ToValidUTF8(name[:nameMax-1], "")
+	}
+	return name
 }

@@ -101,7 +101,7 @@ func (s *scope) resolveRollupKeys(q *ast.Select) (err error) {
 		if key.Item >= 0 {
 			k.tree, sel.Group[i].Item = trees[key.Item], -1
 		}
-		k.typ.Nullable, k.typ.Zerofill = true, false
+		k.typ.Nullable, k.typ.Zerofill = true, k.typ.Zerofill && k.typ.Class() == values.ClassDecimal
 		keepMemberText(&k.typ)
 		s.rollupKeys = append(s.rollupKeys, k)
 	}

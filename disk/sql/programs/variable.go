@@ -60,7 +60,8 @@ func (v *variable) convert(s *eval.Session, from *values.Value, t *values.Type) 
 		return values.Value{}, nil
 	}
 	copiesYear := t.Column == disk.TypeYear && v.column.Type == disk.TypeYear
-	if (t.Column == disk.TypeBit || t.Zerofill && t.Class() == values.ClassInt) && v.column.Type != disk.TypeBit && !copiesYear { // the value is assigned as a number
+	keepsZeros := v.column.Type.IsBlob() && s.Personality.HasRevisedFunctions()
+	if (t.Column == disk.TypeBit || t.Zerofill && t.Class() == values.ClassInt && !keepsZeros) && v.column.Type != disk.TypeBit && !copiesYear { // the value is assigned as a number
 		n, plain := from.AsInteger(), eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, true)
 		plain.Unsigned = true
 		from, t = &n, &plain

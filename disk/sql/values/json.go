@@ -35,6 +35,18 @@ func OfStyledJSON(buffer []byte, doc jsondoc.Value, style jsondoc.Style) Value {
 // IsJSON reports whether the value was made by OfJSON.
 func (v *Value) IsJSON() bool { return v.isJSON }
 
+// amongText is the detail of a document that is the value of a string expression, such as IF(x, doc, 0).
+const amongText = 254
+
+// AmongText marks a document as such a value.
+func (v Value) AmongText() Value {
+	v.detail = amongText
+	return v
+}
+
+// HasJSONType reports whether the value is a document that AmongText has not marked.
+func (v *Value) HasJSONType() bool { return v.isJSON && v.detail != amongText }
+
 // JSON returns the document of a value for which IsJSON is true.
 func (v *Value) JSON() jsondoc.Value { return jsondoc.Trusted(v.ownedBytes()[len(v.text):]) }
 
