@@ -79,17 +79,6 @@ func closeShares(shares []*share) {
 	}
 }
 
-// lockGlobally takes the global read lock.
-func (c *conn) lockGlobally() error {
-	// The first FLUSH waits for long queries without blocking the writers of other tables.
-	err := c.exec(fmt.Sprintf("SET lock_wait_timeout = %d; FLUSH NO_WRITE_TO_BINLOG TABLES; FLUSH TABLES WITH READ LOCK", lockWaitSeconds))
-	if hasCode(err, codeLockWaitTimeout) {
-		return fmt.Errorf("a statement or LOCK TABLES on the source blocked the global read lock for %d s; "+
-			"see SHOW PROCESSLIST, and try again: %w", lockWaitSeconds, err)
-	}
-	return err
-}
-
 // takeSnapshot gives all shares the same view of the source, and calls whileLocked at that moment.
 func (s *server) takeSnapshot(shares []*share, whileLocked func() error) (at Position, err error) {
 	if err := s.lockGlobally(); err != nil {

@@ -64,7 +64,7 @@ func (s wagtail) visit(socket string, done <-chan struct{}, visitor int) error {
 		case <-time.After(10 * time.Millisecond):
 		}
 		conn.Within(time.Minute)
-		err = conn.Each(fmt.Sprintf(`SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; UPDATE app.counters SET n = n + 1 WHERE id = %[1]d %% 4;
+		err = conn.Each(fmt.Sprintf(`SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; UPDATE app.counters SET n = n + 1 WHERE id = (%[1]d + %[2]d) %% 16;
 			INSERT app.django_session VALUES ('%[1]d-%[2]d', REPEAT(UUID(), 9), NOW(6)) AS new ON DUPLICATE KEY UPDATE session_data = new.session_data;
 			DELETE FROM app.django_session WHERE session_key = '%[1]d-%[3]d'; INSERT app.visits VALUES (%[2]d, 1); COMMIT`, visitor, i%500, i*7%1500), nil)
 		if err == nil {
@@ -164,7 +164,8 @@ func TestWagtailMovesInAndBack(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	source.Must("SET sql_generate_invisible_primary_key = 1; CREATE TABLE app.visits (page BIGINT, n BIGINT)")
-	source.Must("CREATE TABLE app.counters (id INT PRIMARY KEY, n INT DEFAULT 0); INSERT app.counters (id) VALUES (0), (1), (2), (3)")
+	source.Must("CREATE TABLE app.counters (id INT PRIMARY KEY, n INT DEFAULT 0); " +
+		"INSERT app.counters (id) WITH RECURSIVE c (id) AS (SELECT 0 UNION SELECT id + 1 FROM c WHERE id < 15) TABLE c")
 	onMySQL, onPanda := func(q string) string { return serverText(t, source, q) }, func(q string) string { return n.Query("%s", q) }
 	mysql, panda := fmt.Sprintf("mysql://mover:secret@%s:%d", c.IP(masterHost), Port), "mysql://root@"+n.Address(Port)
 	verify := func(from, to string) { t.Log(runPanda(t, n, "import", "--verify", "--from", from+"/app", "--to", to)) }
