@@ -144,7 +144,7 @@ func (l *tableLocks) acquireRequested(priority mdl.Priority) (err error) {
 	l.countWait()
 	clear(l.data.requests)
 	l.owner.Yields, l.owner.Priority, l.data.requests = false, 0, l.data.requests[:0]
-	return err
+	return l.escalateDeadlock(err)
 }
 
 func (l *tableLocks) acquireData(r *dataRequest) error {

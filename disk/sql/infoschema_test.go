@@ -26,6 +26,8 @@ func TestCatalogLooksUpOneTable(t *testing.T) {
 				}
 			}
 		}
+		const joined = "SELECT COUNT(table_name) FROM (SELECT 1) x LEFT JOIN information_schema.views ON %s = 'V'"
+		g.run(fmt.Sprintf(joined, "table_name"), sqltest.Run(g.Session, fmt.Sprintf(joined, "CONCAT(table_name)")))
 		g.run("CREATE TABLE untouched (n INT) ENGINE=InnoDB", "")
 		g.run("SELECT COUNT(*) FROM information_schema.tables WHERE table_name = 't'", "\n2\n")
 		if open := sqltest.Run(g.Session, "SHOW OPEN TABLES"); strings.Contains(open, "untouched") || !strings.Contains(open, "é.x") {

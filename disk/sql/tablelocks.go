@@ -43,9 +43,13 @@ func (l *tableLocks) acquire(key string, mode mdl.Mode) error {
 
 func (l *tableLocks) acquireUncounted(key string, mode mdl.Mode) error {
 	l.owner.Waited = false
-	err := l.manager.Acquire(&l.owner, key, mode, &l.owner.TransactionLocks)
+	return l.escalateDeadlock(l.manager.Acquire(&l.owner, key, mode, &l.owner.TransactionLocks))
+}
+
+// escalateDeadlock makes a deadlock roll back the whole transaction, if the personality does so.
+func (l *tableLocks) escalateDeadlock(err error) error {
 	if e, ok := err.(*errno.Error); ok && e.Code == errno.LockDeadlock && l.owner.FavorsDDL {
-		return disk.ErrDeadlock // which rolls back the whole transaction
+		return disk.ErrDeadlock
 	}
 	return err
 }
@@ -70,7 +74,7 @@ func (l *tableLocks) acquireForStatement(key string, mode mdl.Mode) error {
 }
 
 func (l *tableLocks) acquireGlobalIntention() error {
-	return l.manager.AcquireGlobalIntention(&l.owner)
+	return l.escalateDeadlock(l.manager.AcquireGlobalIntention(&l.owner))
 }
 
 func (l *tableLocks) releaseStatement() {

@@ -16,6 +16,10 @@ func objectOf(key string, v jsondoc.Value) jsondoc.Value {
 	return jsondoc.OfObject([]jsondoc.Member{{Key: []byte(key), Value: v}})
 }
 
+func textOf(v jsondoc.Value) string {
+	return string(v.AppendStyled(nil, jsondoc.Style{PointZero: true}))
+}
+
 func parseObject(text []byte) (object jsondoc.Value, ok bool) {
 	object, err := jsondoc.ParseKeeping(text, true)
 	return object, err == nil && object.Kind() == jsondoc.Object
@@ -25,10 +29,19 @@ func parseObject(text []byte) (object jsondoc.Value, ok bool) {
 func (l *Login) attribute(key string) string {
 	if all, ok := parseObject([]byte(l.attributes)); ok {
 		if i, found := all.Find([]byte(key)); found {
-			return string(all.At(i).AppendText(nil))
+			return textOf(all.At(i))
 		}
 	}
 	return ""
+}
+
+// hasUnenforcedAttributes reports whether the attributes may limit the account in a way that panda does not.
+func (l *Login) hasUnenforcedAttributes() bool {
+	if l.attributes == "" {
+		return false
+	}
+	_, readable := parseObject([]byte(l.attributes))
+	return !readable || l.attribute("Restrictions") != "" || l.attribute("multi_factor_authentication") != ""
 }
 
 // changedAttributes merges a statement's COMMENT or ATTRIBUTE into the attributes of an account, which is nil if it is new.
@@ -53,7 +66,7 @@ func changedAttributes(s *ast.CreateUser, old *userRow) (string, error) {
 	if all.Size() > attributesBytesMax {
 		return "", tooLong
 	}
-	return string(all.AppendText(nil)), nil
+	return textOf(all), nil
 }
 
 // attributeRows returns the rows of information_schema.USER_ATTRIBUTES.

@@ -198,7 +198,7 @@ func (a *Accounts) readUser(r record) {
 func (r record) readState(l *Login) {
 	l.attributes = r[attributesColumn]
 	l.Password, l.Expired = cmp.Or(r["Password"], l.AuthString), r["password_expired"] == "Y"
-	l.Locked = r["account_locked"] == "Y" || l.attribute("Restrictions") != "" || l.attribute("multi_factor_authentication") != ""
+	l.Locked = r["account_locked"] == "Y" || l.hasUnenforcedAttributes()
 	l.HasLifetime, l.LifetimeDays = r[lifetimeColumn] != "", r.number(lifetimeColumn)
 	if changed, err := time.ParseInLocation(time.DateTime, r[passwordChangedColumn], time.Local); err == nil {
 		l.PasswordChanged = uint32(changed.Unix())

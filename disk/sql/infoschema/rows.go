@@ -1,6 +1,7 @@
 package infoschema
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -134,6 +135,9 @@ func (r *generatedTable) Scan(s *disk.Scan) (disk.Cursor, error) {
 				q.Name = r.server.FoldName(string(s.Low[i]))
 			}
 		}
+	}
+	if r.personality.HasDictionaryCatalog() {
+		q.Name = cmp.Or(strings.TrimRight(q.Name, " "), q.Name)
 	}
 	schemas, err := r.spellings(q.Schema, s.OfRange && s.Index >= 0)
 	if err != nil {

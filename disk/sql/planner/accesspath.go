@@ -227,10 +227,10 @@ func (t *Table) indexPath(index int, conditions []keyrange.Condition) (a AccessP
 }
 
 // needsSecondLookup reports whether a virtual table may use a path on its second index. As in MySQL, that index finds one
-// constant name by its exact spelling. It serves only if the first index cannot.
+// constant name by its exact spelling, and not for an outer join. It serves only if the first index cannot.
 func (t *Table) needsSecondLookup(a *AccessPath, conditions []keyrange.Condition) bool {
 	_, hasFirst := t.indexPath(0, conditions)
-	return !hasFirst && len(a.Equal) == 1 && eval.IsInvariant(a.Equal[0].Value)
+	return !hasFirst && !t.OuterJoined && len(a.Equal) == 1 && eval.IsInvariant(a.Equal[0].Value)
 }
 
 // bestEquality returns a condition that equates a column with one value, preferably a constant. It returns nil if

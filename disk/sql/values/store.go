@@ -544,7 +544,7 @@ func storeString(dst []byte, v *Value, t *Type, c *disk.Column, p personality.Pe
 	if len(kept) < len(text) && problem.Code == 0 {
 		rest := c.TrimPadding(text[len(kept):])
 		switch {
-		case len(rest) > 0 && !(p.RejectsInvalidValues() && isAllSpace(rest)) || !c.IsText():
+		case len(rest) > 0 && !(p.RejectsInvalidValues() && !collation.IsWide(c.Collation) && isAllSpace(rest)) || !c.IsText():
 			problem = tooLong()
 		case c.Type != disk.TypeString:
 			problem = StoreWarning{Code: errno.WarnDataTruncated, Note: true}
