@@ -160,7 +160,7 @@ func (u *Update) evalNewRow(t *updateTarget, row *disk.Row, inOrder bool) (*disk
 
 // assign evaluates assignments and stores their values in an existing row. As in MySQL, if a column rejects its value,
 // later expressions are still evaluated for their side effects, such as LAST_INSERT_ID(id). However, the later expressions
-// are skipped if they may run a stored function.
+// are skipped if they may run a stored function, and always in MySQL 8.
 func (w *Writer) assign(row [][]byte, sets []assignment) (refused error) {
 	for _, set := range sets {
 		var value []byte
@@ -176,7 +176,7 @@ func (w *Writer) assign(row [][]byte, sets []assignment) (refused error) {
 		}
 		if err == nil {
 			row[set.column] = value
-		} else if refused = cmp.Or(refused, err); w.CallsFunction() {
+		} else if refused = cmp.Or(refused, err); w.CallsFunction() || w.EvalSession.Personality.RejectsInvalidValues() {
 			break
 		}
 	}

@@ -77,6 +77,9 @@ func (u *UserVariable) Eval(ctx *eval.Context) values.Value {
 // @sum + price must not pass through an integer.
 func (u *UserVariable) EvalNumber(ctx *eval.Context, in values.Class) (values.Value, bool) {
 	v := ctx.Session.Variables[u.Name].WithoutWarning()
+	if v.Kind == values.String && collation.IsWide(u.typ.Collation) && in != values.ClassString && (in != values.ClassDouble || ctx.Session.Personality.HasRevisedFunctions()) { // 5.5 reads a ucs2 string as the DOUBLE 0
+		v = values.OfString(values.Narrow(v.Bytes(), &u.typ)).WithoutWarning()
+	}
 	switch {
 	case v.IsNull():
 	case in == values.ClassString && v.Kind != values.String:
