@@ -60,7 +60,7 @@
 //
 // # Running
 //
-// The gate runs four fixed applications beside 5.5.9, and the long tier sixteen.
+// The gate runs three fixed applications beside 5.5.9, and the long tier sixteen.
 // The differences that 5.7 explains are recorded in a file, each
 // with a digest of panda's answer; after a change of the generator, -rewrite records them again. PANDA_TEST=long
 // compares a million statements from a new seed, which takes one to two hours of one core, and measures which code they

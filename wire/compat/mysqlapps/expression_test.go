@@ -217,6 +217,9 @@ func (g *generator) apply(s *scope, f *builtin, depth int) *node {
 		if f.texts[i] == "REPEAT(LEFT(" && hasSealed(n) { // MySQL's REPEAT would overwrite the cached result of a subquery
 			n = g.leaf(s, o.class)
 		}
+		if f.texts[i] == "TIME_TO_SEC(" && g.mysql8 && hasSealed(n) { // in a sorted query, MySQL can read the MAX of computed times as NULL
+			n = g.constant(o.class)
+		}
 		if f.class == document && n.class == integer && n.column != nil && n.column.sql == "" { // MySQL's plan decides whether a view's condition is still a boolean
 			n = typed(integer, "(", n, " + 0)").seal()
 		}

@@ -19,6 +19,10 @@ var mysql8Rules = []rule{
 	{"for a long string from a temporary table, MySQL 8 reports truncation, and panda that it is too long", func(f *finding) bool {
 		return f.got.code == 1406 && f.refusedWith(1265, quotedName.FindString(f.got.text[0])) && sameState(f.got, f.want)
 	}},
+	{"a row for a table with triggers has a NULL and, in another column, an invalid value: panda reports that value", func(f *finding) bool {
+		return slices.Contains([]int{1264, 1265, 1406}, f.got.code) && f.refusedWith(1048, ``) && quotedName.FindString(f.got.text[0]) != f.refusedName()+"'" &&
+			f.earlier(`^CREATE TRIGGER`) && sameState(f.got, f.want)
+	}},
 	{"a row lacks a default and has an invalid value: panda reports the default", func(f *finding) bool {
 		return (f.got.code == 1364 || f.got.code == 1423) && f.got.code != f.want.code && slices.Contains([]int{1048, 1264, 1265, 1292, 1364, 1365, 1406}, f.want.code) && sameState(f.got, f.want)
 	}},

@@ -78,6 +78,9 @@ func (g *generator) joinLateral(f from, outer *scope, depth int) from {
 		n = seq("JSON_TABLE(", doc.text, ", ", pick(g, "'$.c[*]'", "'$[*]'", "'$'"), " COLUMNS (i1 FOR ORDINALITY, i2 INT PATH ", pick(g, "'$'", "'$.a'"), g.maybe(30, " DEFAULT '7' ON EMPTY"), "))")
 	} else {
 		q := g.query(left, shape{depth: depth - 1})
+		if text := q.String(); q.ordered && strings.Contains(text, " GROUP BY ") { // MySQL can merge the groups
+			return f
+		}
 		s.relation, n = &q.relation, seq("LATERAL (", q.node, ")").seal()
 	}
 	return from{seq(f.node, tagged(s, pick(g, " JOIN ", " LEFT JOIN "), n, " AS ", s.alias, " ON TRUE")), append(f.sources, s), slices.Concat(f.references, s.references(s.alias)), f.rows * max(s.rows, 1)}

@@ -12,15 +12,18 @@ import (
 // committed rows.
 func (g *generator) searchArticles() {
 	text := func() string { return pick(g, proseType.values...) }
-	g.run(0, "CREATE TABLE side (id INT PRIMARY KEY, title VARCHAR(200), body TEXT, FULLTEXT (title, body)) COLLATE ", pick(g, g.collation, "utf8mb4_bin"))
+	collation := pick(g, g.collation, "utf8mb4_bin")
+	g.run(0, "CREATE TABLE side (id INT PRIMARY KEY, title VARCHAR(200), body TEXT, FULLTEXT (title, body)) COLLATE ", collation)
 	for id := range 6 {
 		g.onSide("INSERT INTO side VALUES (", id, ", ", text(), ", ", pick(g, "NULL", text(), text()), ")")
 		g.onSide(pick(g, "DELETE FROM side", "UPDATE side SET title = "+text(), "UPDATE side SET id = id + 10"), " WHERE id = ", g.IntN(8))
 		g.run(0, "COMMIT")
 		for range 3 {
 			term := func() string { return pick(g, "apples", "green", "Green", "order", "Order", "pears", "tea") }
-			against := pick(g, seq("'", term(), " ", term(), "'"), seq("'+", term(), pick(g, " +", " -", " "), pick(g, "appl*", "cancelled", "today"), "' IN BOOLEAN MODE"),
-				seq(`'"`, term(), " ", term(), `"' IN BOOLEAN MODE`))
+			against := pick(g, seq("'", term(), " ", term(), "'"), seq("'+", term(), pick(g, " +", " -", " "), pick(g, "appl*", "cancelled", "today"), "' IN BOOLEAN MODE"))
+			if strings.HasSuffix(collation, "_ci") && g.chance(40) { // otherwise MySQL finds no phrase with a capital
+				against = seq(`'"`, term(), " ", term(), `"' IN BOOLEAN MODE`)
+			}
 			g.read("SELECT ", pick(g, "id", "*"), " FROM side WHERE MATCH (title, body) AGAINST (", against, ")", g.maybe(30, " AND id > 1"))
 		}
 	}

@@ -89,7 +89,11 @@ func (g *generator) columnDefinition(c *column) *node {
 		if g.collation == "utf8_unicode_ci" && !g.mysql8 { // a view of MySQL converts latin1 to utf8_general_ci, and then refuses to compare it
 			other = " CHARACTER SET utf8mb4"
 		}
-		collation = g.maybe(12, pick(g, other, " COLLATE utf8_bin", " COLLATE "+g.collation))
+		binary := " COLLATE utf8_bin"
+		if g.mysql8 { // likewise for utf8mb3 in MySQL 8
+			binary = " COLLATE utf8mb4_0900_bin"
+		}
+		collation = g.maybe(12, pick(g, other, binary, " COLLATE "+g.collation))
 	}
 	null := " NULL"
 	if c.notNull && c.sql != "BINARY(4)" { // for a NULL, MySQL would store spaces in it

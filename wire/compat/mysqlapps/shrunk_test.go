@@ -149,7 +149,7 @@ var shrunkRules = []rule{
 		return f.difference == "rows" && f.says(`x\w+ = '[aA] ?' AND \S*x\w+ = '[aA] ?'`)
 	}},
 	{"MySQL lets ALL see the NULL of a row that HAVING removes", func(f *finding) bool {
-		return f.got.code == f.want.code && len(f.want.without(f.got.reply)) == 0 && f.got.rows > f.want.rows && f.says(`(NOT IN|<> ALL) \(SELECT .* HAVING `)
+		return f.got.code == f.want.code && len(f.want.without(f.got.reply)) == 0 && f.got.rows > f.want.rows && f.says(`(NOT IN|<> ALL| = ALL) \(SELECT .* HAVING `)
 	}},
 	{"after a search past the end of a MyISAM index, MySQL's HANDLER continues from a different row", func(f *finding) bool {
 		return f.says(`^HANDLER .* (NEXT|PREV)`) && f.got.code == 0 && f.got.rows == 0 && f.earlier(`ENGINE=MyISAM`) && f.earlier(`^HANDLER .*[<>]`)

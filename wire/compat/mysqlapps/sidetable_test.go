@@ -17,7 +17,11 @@ func (g *generator) read(parts ...any) { g.emit(&statement{node: seq(parts...), 
 
 // exhaustIDs inserts into a table until its AUTO_INCREMENT column is full.
 func (g *generator) exhaustIDs() {
-	g.run(0, "CREATE TABLE side (id TINYINT AUTO_INCREMENT PRIMARY KEY, n INT) ENGINE=", pick(g, "InnoDB", "MyISAM"), " AUTO_INCREMENT=", 120+g.IntN(6))
+	engine := pick(g, "InnoDB", "MyISAM")
+	if g.mysql8 { // its InnoDB skips the last id but one
+		engine = "MyISAM"
+	}
+	g.run(0, "CREATE TABLE side (id TINYINT AUTO_INCREMENT PRIMARY KEY, n INT) ENGINE=", engine, " AUTO_INCREMENT=", 120+g.IntN(6))
 	if g.chance(30) {
 		g.run(0, "SET insert_id = ", 100+g.IntN(10))
 	}

@@ -119,7 +119,7 @@ func (g *generator) newValue(s *scope, c *column, computed int) *node {
 // convertedFor returns an expression to store in a column. MySQL copies the bytes of a plain column of the same size,
 // without checking the sign or rounding to FLOAT(m,d). An addition forces the conversion.
 func convertedFor(c *column, e *node) *node {
-	if e.column != nil && (c.class == integer && e.unsigned != c.unsigned || strings.HasPrefix(c.sql, "FLOAT(") && e.column.sql != c.sql) {
+	if e.column != nil && (c.class == integer && e.unsigned != c.unsigned || hasPrefix(c.sql, "FLOAT(", "DOUBLE(") && e.column.sql != c.sql) {
 		return typed(c.class, "(", e, " + 0)").seal()
 	}
 	return e

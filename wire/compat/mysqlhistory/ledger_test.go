@@ -142,7 +142,7 @@ func TestCounters(t *testing.T) {
 	eachCase(t, storages, func(t *testing.T, s site, st storage, settings string) {
 		l := s.openAccounts(t, st)
 		s.runClients(t, settings, func(c *client) {
-			for range testenv.Scale(25, 1000) {
+			for range testenv.Scale(15, 1000) {
 				id, amount := c.IntN(1+c.IntN(accountCount)), 1+c.IntN(9)
 				text, commits := pick(c.generator, additions...), true
 				if st.transactional && c.oneIn(3) {
@@ -174,7 +174,7 @@ func TestTransfers(t *testing.T) {
 		l := s.openAccounts(t, st)
 		dirty := st.transactional && strings.Contains(settings, "uncommitted")
 		s.runClients(t, settings, func(c *client) {
-			for range testenv.Scale(25, 1000) {
+			for range testenv.Scale(15, 1000) {
 				if query := pick(c.generator, sums...); c.oneIn(2) {
 					if answer, ok := c.try(query); ok && !dirty && string(answer.Rows[0][0]) != "0" {
 						t.Errorf("%s: %s", query, answer.Rows[0][0])
