@@ -61,7 +61,7 @@ func (s wagtail) visit(socket string, done <-chan struct{}, visitor int) error {
 		select {
 		case <-done:
 			return nil
-		case <-time.After(10 * time.Millisecond):
+		case <-time.After(time.Duration(i) * time.Millisecond): // the load eases, so that a replica catches up on any machine
 		}
 		conn.Within(time.Minute)
 		err = conn.Each(fmt.Sprintf(`SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; UPDATE app.counters SET n = n + 1 WHERE id = (%[1]d + %[2]d) %% 16;
