@@ -266,7 +266,7 @@ func (c *connection) readResult(r request) (more bool) {
 			_, c.row, _ = bytes.Cut(c.row, []byte("."))
 		}
 		if r.ordered {
-			order = 31 * (order + digest(withoutScales(c.row)))
+			order = 31 * (order + digest(withoutScales(c.row, fields)))
 		}
 		r.reply.rows++
 		if rows += digest(c.row); c.verbose && r.reply.rows <= textRowsMax {
@@ -275,11 +275,11 @@ func (c *connection) readResult(r request) (more bool) {
 	}
 }
 
-// withoutScales removes the trailing zeros of a row's fractions. No ORDER BY decides between 0.5 and 0.50.
-func withoutScales(row []byte) []byte {
+// withoutScales removes the trailing zeros of a row's DECIMALs. No ORDER BY decides between 0.5 and 0.50.
+func withoutScales(row []byte, fields []field) []byte {
 	values := bytes.Split(row, []byte("|"))
-	for i := range values {
-		if bytes.ContainsRune(values[i], '.') {
+	for i, f := range fields {
+		if f.kind == typeDecimal && len(values) == len(fields)+1 && bytes.ContainsRune(values[i], '.') {
 			values[i] = bytes.TrimSuffix(bytes.TrimRight(values[i], "0"), []byte("."))
 		}
 	}

@@ -217,10 +217,8 @@ func (g *generator) apply(s *scope, f *builtin, depth int) *node {
 		if f.texts[i] == "REPEAT(LEFT(" && hasSealed(n) { // MySQL's REPEAT would overwrite the cached result of a subquery
 			n = g.leaf(s, o.class)
 		}
-		if f.texts[i] == "TIME_TO_SEC(" && g.mysql8 && hasSealed(n) { // in a sorted query, MySQL can read the MAX of computed times as NULL
-			n = g.constant(o.class)
-		}
-		if f.class == document && n.class == integer && n.column != nil && n.column.sql == "" { // MySQL's plan decides whether a view's condition is still a boolean
+		// MySQL takes STRCMP for a boolean, and its plan decides whether a view's condition is still one.
+		if f.class == document && n.class == integer && (n.column != nil && n.column.sql == "" || hasPrefix(n.String(), "STRCMP(")) {
 			n = typed(integer, "(", n, " + 0)").seal()
 		}
 		parts = append(parts, f.texts[i], n)
@@ -373,6 +371,9 @@ func (g *generator) comparand(left *node) func() *node {
 		quoted = false
 	}
 	return func() *node {
+		if g.mysql8 && left.class == instant && left.column != nil && left.column.origin == nil { // MySQL rounds a longer fraction to look it up in a derived table
+			return g.parameter(func() string { return pick(g, classes[instant].common...) })
+		}
 		if left.column == nil || left.column.sql == "" {
 			return g.parameter(func() string { return g.value(left.class) })
 		}

@@ -23,6 +23,12 @@ var mysql8Rules = []rule{
 		return slices.Contains([]int{1264, 1265, 1406}, f.got.code) && f.refusedWith(1048, ``) && quotedName.FindString(f.got.text[0]) != f.refusedName()+"'" &&
 			f.earlier(`^CREATE TRIGGER`) && sameState(f.got, f.want)
 	}},
+	{"MySQL 8 refuses to compare JSON_TYPE or JSON_UNQUOTE of a constant with a literal in another binary collation", func(f *finding) bool {
+		return f.refusedWith(1267, `utf8mb4_bin,COERCIBLE`) && f.mentions(`JSON_(TYPE|UNQUOTE)\(`)
+	}},
+	{"in a joined DELETE, MySQL 8 takes a view with a subquery for a join view", func(f *finding) bool {
+		return f.refusedWith(1395, ``) && f.says(`DELETE .* JOIN `) && f.earlier(`^CREATE .*VIEW `+f.refusedName()+` .* FROM \w+ \w+ WHERE .*\(SELECT `)
+	}},
 	{"a row lacks a default and has an invalid value: panda reports the default", func(f *finding) bool {
 		return (f.got.code == 1364 || f.got.code == 1423) && f.got.code != f.want.code && slices.Contains([]int{1048, 1264, 1265, 1292, 1364, 1365, 1406}, f.want.code) && sameState(f.got, f.want)
 	}},

@@ -35,7 +35,8 @@ func (g *generator) reportWindows() {
 	t, _ := pickIf(g, g.tables, func(t *table) bool { return t.rows < 100 })
 	for range 8 {
 		by, _ := pickIf(g, t.columns, func(c *column) bool {
-			return slices.Contains([]class{integer, decimal, date, datetime, instant}, c.class) && !c.unsigned
+			return slices.Contains([]class{integer, decimal, date, datetime, instant}, c.class) && !c.unsigned &&
+				(c.class < date || !c.notNull) // a zero date empties the later frames in MySQL
 		})
 		unit, order, distance := " RANGE", by.name+g.direction(), "%d"
 		calls := []string{"COUNT(*)", "SUM(id)", "MIN(id)", "MAX(id)", "AVG(id)", "BIT_OR(id)", "PERCENT_RANK()", "CUME_DIST()", "JSON_LENGTH(JSON_ARRAYAGG(id)", "ROUND(1e3 * VAR_POP(id * 4)"}

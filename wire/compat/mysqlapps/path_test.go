@@ -21,11 +21,16 @@ type server struct {
 }
 
 func (s *server) connect() *connection {
-	if s.running == nil {
+	fresh := s.running == nil
+	if fresh {
 		s.running = s.start()
 		s.running.Must("CREATE DATABASE `empty`")
 	}
 	c, err := dial(s.running.Socket())
+	if err != nil && !fresh && s.name != "panda" { // an original can crash when a connection ends
+		s.t.Logf("%s is restarted: %v\n%s", s.name, err, s.discard())
+		return s.connect()
+	}
 	if err != nil {
 		s.t.Fatalf("%s: %v\n%s", s.name, err, s.running.Log())
 	}

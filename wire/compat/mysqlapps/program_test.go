@@ -407,7 +407,7 @@ func (g *generator) effect(p *program) *node {
 	switch k := g.IntN(100); {
 	case k < 45:
 		if w := g.write(); w != nil {
-			return seq(w.node, g.maybe(15, "; SET @i = ", pick(g, "ROW_COUNT()", "LAST_INSERT_ID()")))
+			return seq(w.node, g.maybe(15, "; SET @i = ", pick(g, "ROW_COUNT()", g.lastInsertID())))
 		}
 	case k < 70:
 		return g.call(s, p)
@@ -496,4 +496,12 @@ func (g *generator) arguments(s *scope, r *routine, depth int) *node {
 		all = append(all, g.argument(s, parameter, depth))
 	}
 	return commas(all)
+}
+
+// lastInsertID returns a value for @i. A program of MySQL 8 would remember that the variable was unsigned.
+func (g *generator) lastInsertID() string {
+	if g.mysql8 {
+		return "CAST(LAST_INSERT_ID() AS SIGNED)"
+	}
+	return "LAST_INSERT_ID()"
 }

@@ -256,6 +256,9 @@ func (g *generator) union(outer *scope, want shape) query {
 	var parts []*node
 	for i := range pick(g, 2, 2, 2, 3) {
 		next := g.selection(outer, part)
+		for g.mysql8 && next.ordered && strings.Contains(next.String(), " GROUP BY ") { // MySQL can return NULL for a function of an aggregate there
+			next = g.selection(outer, part)
+		}
 		if parenthesized {
 			next.node = seq("(", next.node, ")")
 		}
@@ -338,7 +341,7 @@ type selection struct {
 }
 
 func (g *generator) selection(outer *scope, want shape) query {
-	if want.depth < 2 && !want.ordered && want.into == nil && !g.inView && g.chance(3) {
+	if want.depth < 2 && !want.ordered && want.into == nil && !g.inView && g.chance(3) && !(g.mysql8 && want.unlimited) { // MySQL 8 can lose such a NOT IN in an outer join
 		return g.selectionWithoutTable(outer, want)
 	}
 	s := &selection{want: want}

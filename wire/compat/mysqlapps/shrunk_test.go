@@ -124,8 +124,8 @@ var shrunkRules = []rule{
 	{"MySQL reports the id of a row that INSERT IGNORE has skipped for a CHECK OPTION", func(f *finding) bool {
 		return f.difference == "insert id" && f.says(`^INSERT IGNORE INTO v`) && f.agreesAfter(` WITH \w* ?CHECK OPTION`, ``)
 	}},
-	{"MySQL reports the id of a row that INSERT IGNORE has skipped for a CHECK constraint", func(f *finding) bool {
-		return f.difference == "insert id" && f.says(`^INSERT IGNORE INTO \w+ \(id\b`) && f.agreesAfter(`CHECK \(`, `CHECK (TRUE OR `)
+	{"only one server reports the explicit id of a row that INSERT IGNORE has skipped for a CHECK constraint", func(f *finding) bool {
+		return f.difference == "insert id" && f.says(`^INSERT IGNORE INTO \w+ (\(id\b|VALUES \(\d)`) && f.agreesAfter(`CHECK \(`, `CHECK (TRUE OR `)
 	}},
 	{"MySQL's ALTER rounds a small negative fraction to an unsigned 0, even in strict mode", func(f *finding) bool {
 		return f.got.code == 1264 && f.want.code == 0 && f.says(`^ALTER .* UNSIGNED`) && f.earlier(`\(-0\.`)
