@@ -94,7 +94,7 @@ type Scan struct {
 	WithIDs bool       // makes InnoDB set Row.ID in consistent reads, too
 	Wait    WaitPolicy // for row locks
 	// Turns lists the index columns, in ascending order, at which the direction changes. It needs a TurningScanner,
-	// SkipLocked, and bounds that end before the first turn.
+	// a locking read, and bounds that end before the first turn.
 	Turns []int
 	// Search lets a WordIndexer skip the rows without certain words, and return the others in any order. Index is -1.
 	Search *WordSearch

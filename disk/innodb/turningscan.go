@@ -18,6 +18,8 @@ type turningScan struct {
 	rest  disk.Scan // the groups that have not been read
 	lock  disk.LockMode
 	group disk.Cursor
+
+	rangeLocked bool
 }
 
 // Next returns the next row.
@@ -45,36 +47,82 @@ func (c *turningScan) Next() (*disk.Row, error) {
 	}
 }
 
-// nextGroup returns the key of the next group, or nil. It makes a dirty read, which misses only rows that are locked.
+// nextGroup returns the key of the next group, or nil. A dirty read proposes it. That misses only rows that are locked, so a
+// scan that waits for locks then reads the range that it would pass over.
 func (c *turningScan) nextGroup() (key [][]byte, err error) {
-	s, fields := c.rest, c.table.indexes[c.rest.Index].fields[:c.rest.Turns[0]]
+	waits := c.rest.Wait != disk.SkipLocked
+	if waits && !c.rangeLocked && c.t.Options.Isolation >= disk.RepeatableRead {
+		if err := c.lockRange(); err != nil {
+			return nil, err
+		}
+	}
+	err = c.t.engine.withReader(disk.ReadUncommitted, nil, func(reader *Transaction) error {
+		key, err = c.firstKey(reader, c.rest, disk.LockNone)
+		return err
+	})
+	for err == nil && waits && !c.rangeLocked {
+		passed := c.rest
+		if passed.Reverse = false; key != nil && c.rest.Reverse {
+			passed.Low, passed.LowOpen = key, true
+		} else if key != nil {
+			passed.High, passed.HighOpen = key, true
+		}
+		var missed [][]byte
+		if missed, err = c.firstKey(c.t, passed, c.lock); missed == nil {
+			break
+		}
+		key = missed
+	}
+	return key, err
+}
+
+// lockRange locks all rows and gaps in ascending order. If each group locked its own gaps, the workers of a queue would
+// deadlock: one would hold the gap into which another moves its row.
+func (c *turningScan) lockRange() error {
+	s := c.rest
+	s.Turns, s.Reverse, c.rangeLocked = nil, false, true
+	rows, err := c.t.Scan(c.table, &s, c.lock)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for {
+		if row, err := rows.Next(); row == nil || err != nil {
+			return err
+		}
+	}
+}
+
+// firstKey returns the group of a scan's first row, or nil.
+func (c *turningScan) firstKey(t *Transaction, s disk.Scan, lock disk.LockMode) (key [][]byte, err error) {
+	fields := c.table.indexes[s.Index].fields[:s.Turns[0]]
 	s.Turns, s.Columns = nil, make([]bool, len(c.table.table.Columns))
 	for _, f := range fields {
 		s.Columns[f.column] = true
 	}
-	err = c.t.engine.withReader(disk.ReadUncommitted, nil, func(reader *Transaction) error {
-		rows, err := reader.Scan(c.table, &s, disk.LockNone)
-		if err != nil {
-			return err
-		}
-		defer rows.Close()
-		row, err := rows.Next()
-		if row != nil {
-			for _, f := range fields {
-				key = append(key, row.Values[f.column])
-			}
-			key = mvcc.Clone(key)
-		}
-		return err
-	})
+	rows, err := t.Scan(c.table, &s, lock)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	row, err := rows.Next()
+	if row == nil {
+		return nil, err
+	}
+	for _, f := range fields {
+		key = append(key, row.Values[f.column])
+	}
+	if key = mvcc.Clone(key); lock != disk.LockNone {
+		rows.(disk.RowUnlocker).UnlockRow()
+	}
 	return key, err
 }
 
 // UnlockRow implements disk.RowUnlocker.
 func (c *turningScan) UnlockRow() { c.group.(disk.RowUnlocker).UnlockRow() }
 
-// RereadLocked is never needed, because no row comes from a semi-consistent read.
-func (c *turningScan) RereadLocked() {}
+// RereadLocked implements disk.RowUnlocker.
+func (c *turningScan) RereadLocked() { c.group.(disk.RowUnlocker).RereadLocked() }
 
 func (c *turningScan) Bytes() int64 { return 0 }
 func (c *turningScan) Close()       { c.group.Close() }

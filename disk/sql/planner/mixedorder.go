@@ -9,10 +9,12 @@ import (
 )
 
 // mixedOrderTurns returns the disk.Scan.Turns with which a path provides an order such as "priority DESC, id", or nil. Only
-// SKIP LOCKED uses that, because a sort would lock the whole queue.
-func (o *orderSearch) mixedOrderTurns(t *Table, a *AccessPath) (turns []int) {
+// SKIP LOCKED, and UPDATE and DELETE on their cheapest index, use that, because a sort would lock the whole queue.
+// Writers that wait for locks would deadlock if they took several ranges in descending order.
+func (o *orderSearch) mixedOrderTurns(t *Table, a, cheapest *AccessPath) (turns []int) {
+	claims := t.Wait == disk.SkipLocked || o.sel.modifies && a.Index == cheapest.Index && a.Range == nil && t.planner.Session.Personality.KeepsDescendingKeys()
 	rows, ok := t.Source.Rows.(disk.TurningScanner)
-	if !ok || t.Wait != disk.SkipLocked || o.top == 0 || o.sel.Grouped || o.sel.Distinct || !rows.ScansWithTurns() {
+	if !ok || !claims || o.top == 0 || o.sel.Grouped || o.sel.Distinct || !rows.ScansWithTurns() {
 		return nil
 	}
 	parts, _ := t.extendedParts(&t.Table.Indexes[a.Index])

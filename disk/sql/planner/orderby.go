@@ -204,7 +204,7 @@ func (o *orderSearch) tryFirst(e *joinElement, usable bool) {
 		}
 		inOrder := usable && (len(o.keys) == 0 || columns != nil && o.providesOrder(r.Table, &a, columns, descending))
 		a.Reverse = inOrder && descending
-		if a.Turns = o.mixedOrderTurns(r.Table, &a); a.Turns != nil {
+		if a.Turns = o.mixedOrderTurns(r.Table, &a, plain.access); a.Turns != nil {
 			inOrder, a.Reverse = true, o.keys[0].Descending
 		}
 		if loose := s.looseScan(r, &a); loose != nil {
