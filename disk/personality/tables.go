@@ -74,3 +74,7 @@ func (p Personality) HashesNewerRecords() bool { return p == MySQL84 }
 
 // RefusesIdleClauses reports whether DDL refuses the clauses that panda would not act on, such as DATA DIRECTORY.
 func (p Personality) RefusesIdleClauses() bool { return p == MySQL84 }
+
+// CopiesColumnAttributes reports whether CREATE TABLE … SELECT keeps a column's CURRENT_TIMESTAMP clauses, its kind of
+// geometry and its SRID.
+func (p Personality) CopiesColumnAttributes() bool { return p == MySQL84 }

@@ -31,3 +31,6 @@ func (p Personality) ComparesJSONByValue() bool { return p == MySQL84 }
 // IgnoresDisplayWidths reports whether the type of an expression follows from the range of an integer column, rather than
 // from its display width.
 func (p Personality) IgnoresDisplayWidths() bool { return p == MySQL84 }
+
+// ConvertsComparedRows reports whether a comparison converts a string of each row to a smaller character set.
+func (p Personality) ConvertsComparedRows() bool { return p == MySQL84 }

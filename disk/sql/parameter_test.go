@@ -39,8 +39,8 @@ func TestDerivedParameterTypes(t *testing.T) {
 			t.Errorf("%s: have %q, want %s", statement, have, want)
 		}
 	}
-	p, err := s.Prepare([]byte("SELECT (1 + ?) / ?, 1.5 * ?, CONCAT(?), 1 = ?"))
-	if must(err); string(p.ParameterTypes()) != "\x08\x08\x00\x00\x08" {
+	p, err := s.Prepare([]byte("SELECT (1 + ?) / ?, 1.5 * ?, CONCAT(?), 1 = ? LIMIT ?, ?"))
+	if must(err); string(p.ParameterTypes()) != "\x08\x08\x00\x00\x08\x08\x08" {
 		t.Errorf("the parameters have the types %v", p.ParameterTypes())
 	}
 	text := func(s string) values.Value { return values.OfString([]byte(s)) }

@@ -121,7 +121,18 @@ func (d *Builder) AddQueryColumn(c disk.Column, given int, from *disk.Table, col
 		origin := &from.Columns[column]
 		c.Comment, c.ExplicitCollation = origin.Comment, origin.ExplicitCollation
 		c.Flags |= origin.Flags & disk.FlagNoDefault
+		copies := d.context.Personality.CopiesColumnAttributes()
+		if copies && c.Type == disk.TypeGeometry {
+			c.Geometry, c.HasSRID, c.SRID = origin.Geometry, origin.HasSRID, origin.SRID
+		}
+		if copies && plain && (origin.DefaultsToNow() || origin.UpdatesToNow()) {
+			c.Check = origin.Check
+		}
 		switch {
+		case copies && origin.DefaultsToNow():
+			if !plain && !c.Nullable() {
+				c.Flags |= disk.FlagNoDefault
+			}
 		case origin.IsGenerated() && !c.Nullable():
 			c.Flags |= disk.FlagNoDefault
 		case plain && origin.Generation == disk.GeneratedDefault:

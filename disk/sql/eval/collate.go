@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -119,12 +120,18 @@ func AggregateCollations(s *Session, name string, compare bool, args ...*Express
 		cacheConvertedString(arg, &won)
 		converted, ok := ConvertTo(*arg, won.Info)
 		if !ok {
-			return won, IllegalMixError(name, args)
+			if !slices.Contains(comparisonOperators, name) || IsInvariant(*arg) || !s.Personality.ConvertsComparedRows() {
+				return won, IllegalMixError(name, args)
+			}
+			converted = NewCharsetConversion(*arg, won.Info.ID)
+			converted.(*charsetConversion).lossError = IllegalMixError(name, args)
 		}
 		*arg = converted
 	}
 	return won, nil
 }
+
+var comparisonOperators = []string{"=", "<=>", "<>", "<", "<=", ">", ">="}
 
 // cacheConvertedString arranges for a constant in another character set to be evaluated once.
 func cacheConvertedString(e *Expression, to *Derivation) {
@@ -200,8 +207,9 @@ var coercibilityNames = [...]string{"EXPLICIT", "NONE", "IMPLICIT", "SYSCONST", 
 
 // charsetConversion converts a string to another character set.
 type charsetConversion struct {
-	x   Expression
-	typ values.Type
+	x         Expression
+	typ       values.Type
+	lossError error // if set, a character that the target lacks raises it
 }
 
 func NewCharsetConversion(x Expression, to uint16) Expression {
@@ -222,7 +230,12 @@ func (r *charsetConversion) Eval(ctx *Context) values.Value {
 	if !ok {
 		return values.Value{}
 	}
-	return values.OfString(ctx.ConvertCharset(text, DerivationOf(r.x.Type()).Info.ID, r.typ.Collation)).WithoutWarning()
+	converted, exact := values.ConvertCharset(ctx.Buffer(4*len(text)), text, DerivationOf(r.x.Type()).Info.ID, r.typ.Collation)
+	if !exact && r.lossError != nil {
+		ctx.Fail(r.lossError)
+		return values.Value{}
+	}
+	return values.OfString(converted).WithoutWarning()
 }
 
 // ConvertCharset converts a string to another character set, in the context's memory.

@@ -84,9 +84,9 @@ func checkDateConstant(s *Session, operator string, date Expression, e *Expressi
 	v := l.Value.ResolveOffset(s.Zone)
 	if l.IsParameter {
 		if !v.IsDate() && operator != "<=>" {
-			if *e = Null(); s.Warn != nil {
-				s.Warn("Warning", invalidDateWarning(date.Type(), temporalWarningText(l.Value.Bytes()), 1))
-			}
+			*e = &invalidDate{invalidDateWarning(date.Type(), temporalWarningText(l.Value.Bytes()), 1)}
+		} else if _, column := date.(*Column); column && operator != "between" {
+			dropTextAfterDate(e, &v)
 		}
 		return nil
 	}
@@ -101,6 +101,30 @@ func checkDateConstant(s *Session, operator string, date Expression, e *Expressi
 		name = "TIMESTAMP"
 	}
 	return errno.New(errno.WrongValue, name, l.Value.Bytes())
+}
+
+// dropTextAfterDate replaces a parameter such as '2024-03-01T10:00:00Z' with its date, so that strict mode accepts it.
+func dropTextAfterDate(e *Expression, v *values.Value) {
+	if m, _, flaw := v.ToFractionalDateTime(values.AllowZeroParts | values.AllowInvalid); flaw != values.TimeOK && m.HasDate() && v.IsDate() {
+		date := values.OfFractional(values.DateTime, m, disk.FractionMax)
+		*e = &Literal{Value: values.OfString(date.Text(nil)), typ: *(*e).Type(), IsParameter: true}
+	}
+}
+
+// invalidDate is the NULL that replaces a parameter which is no date. It warns at run time, where strict mode applies, and
+// only if the comparison is reached.
+type invalidDate struct{ warning *errno.Error }
+
+func (d *invalidDate) Type() *values.Type       { return &exactDateTime }
+func (d *invalidDate) Volatility() Volatility   { return Stable }
+func (d *invalidDate) Print(b *strings.Builder) { b.WriteString("NULL") }
+
+func (d *invalidDate) Eval(ctx *Context) values.Value {
+	if ctx.State(d) == nil && ctx.Session.Warn != nil {
+		ctx.SetState(d, true)
+		ctx.AddWarning("Warning", d.warning)
+	}
+	return values.Value{}
 }
 
 // hasVariables reports whether an expression contains a parameter or a variable. Applications leave those empty to turn a

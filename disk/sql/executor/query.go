@@ -561,7 +561,12 @@ func newLimiter(ctx *eval.Context, l *planner.Limit, all bool) limiter {
 
 func evalLimit(ctx *eval.Context, e eval.Expression) int64 {
 	v := e.Eval(ctx)
-	if v.Kind == values.Int && v.Int() < 0 { // only a parameter can be negative; the parser rejects negative literals
+	invalid := v.Kind == values.Int && v.Int() < 0
+	if (v.Kind == values.Double || v.Kind == values.DecimalKind) && ctx.Session.Personality.DerivesParameterTypes() {
+		x, _ := v.ToDouble()
+		invalid = x < 0 || x > math.MaxUint64 || x != math.Trunc(x) // some drivers send every number as a DOUBLE
+	}
+	if invalid { // it is a parameter, because the parser rejects such literals
 		ctx.Fail(errno.New(errno.WrongArguments, "EXECUTE"))
 	}
 	return v.Int()

@@ -504,8 +504,10 @@ func (c *compiler) compileBinary(e *ast.Binary) (eval.Expression, error) {
 		if onBytes := functions.ByteOperation(c.session, e.Op, x, y); onBytes != nil {
 			return onBytes, nil
 		}
-		eval.DeriveParameter(c.session, &x, disk.TypeLongLong)
-		eval.DeriveParameter(c.session, &y, disk.TypeLongLong)
+		if c.session.ParameterTypes != nil || x.Type().Column != disk.TypeBit && y.Type().Column != disk.TypeBit { // beside a BIT, '1.5' is not rounded
+			eval.DeriveParameter(c.session, &x, disk.TypeLongLong)
+			eval.DeriveParameter(c.session, &y, disk.TypeLongLong)
+		}
 		return newBitOperation(e.Op, x, y), nil
 	case ast.OpRegexp:
 		if c.session.Personality.HasICUPatterns() {

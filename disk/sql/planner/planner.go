@@ -580,14 +580,23 @@ func (s *scope) compileLimit(l *ast.Limit) (*Limit, error) {
 	limit := &Limit{}
 	var err error
 	if l.Offset != nil {
-		if limit.Offset, err = expressions.Compile(l.Offset, s); err != nil {
+		if limit.Offset, err = s.compileRowCount(l.Offset); err != nil {
 			return nil, err
 		}
 	}
 	if l.Count != nil {
-		limit.Count, err = expressions.Compile(l.Count, s)
+		limit.Count, err = s.compileRowCount(l.Count)
 	}
 	return limit, err
+}
+
+// compileRowCount compiles an operand of LIMIT. The reply to a prepare command announces it as an integer.
+func (s *scope) compileRowCount(tree ast.Expr) (eval.Expression, error) {
+	e, err := expressions.Compile(tree, s)
+	if err == nil && s.Session().ParameterTypes != nil {
+		eval.DeriveParameter(s.Session(), &e, disk.TypeLongLong)
+	}
+	return e, err
 }
 
 // splitConjuncts splits a condition at its top-level ANDs.
