@@ -51,6 +51,9 @@ func (s *server) lockBetweenRowWaits() error {
 		if !hasCode(err, codeInterrupted) {
 			return err
 		}
+		if err = s.exec("UNLOCK TABLES"); err != nil { // an interrupted FLUSH can keep the lock
+			return err
+		}
 		time.Sleep(2 * rowWaitCheckInterval)
 	}
 	return s.exec(lock)
