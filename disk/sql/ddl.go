@@ -518,6 +518,9 @@ func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *
 				s.isStrict() && s.evalSession.Mode&eval.ModeNoZeroDate != 0 { // the zero date would be an invalid default
 				c.Flags |= disk.FlagNoDefault
 			}
+			if t := query.Columns[i].Table; from != nil && t != nil && t.Derived != nil && s.evalSession.Personality.CopiesColumnAttributes() {
+				plain = plain && !from.Columns[column].DefaultsToNow() && !from.Columns[column].UpdatesToNow()
+			}
 			if err := d.AddQueryColumn(c, i, from, column, plain && !query.Columns[i].FromMergedView()); err != nil {
 				return nil, nil, nil, err
 			}

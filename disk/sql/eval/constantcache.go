@@ -166,12 +166,8 @@ func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	if c.typ.HasDate() && class == values.ClassString || class == values.ClassInt && c.Definition.Type.IsInteger() && (c.Definition.Type != disk.TypeYear && (l == *constant || c.Definition.Type != disk.TypeLongLong) || !rounds) {
 		return
 	}
-	dates := values.AllowInvalid // accept 20240231, which is used as the end of a month
-	if s.Personality.RejectsInvalidValues() && !l.IsParameter {
-		dates |= s.dateMode() & values.NoZeroParts
-	}
-	value, problem, err := values.Store(nil, &l.Value, &l.typ, c.Definition, disk.FormRow, values.StoreOptions{Personality: s.Personality, Zone: s.Zone, DateMode: dates})
-	cut := problem.Code == errno.WarnDataTruncated && c.Definition.Type.IsInteger() || // '12x' converts to 12
+	value, problem, err := values.Store(nil, &l.Value, &l.typ, c.Definition, disk.FormRow, values.StoreOptions{Personality: s.Personality, Zone: s.Zone, DateMode: values.AllowInvalid}) // accept 20240231, which is used as the end of a month
+	cut := problem.Code == errno.WarnDataTruncated && c.Definition.Type.IsInteger() ||                                                                                                   // '12x' converts to 12
 		problem.Code == errno.TruncatedWrongValueForField && c.Definition.Type == disk.TypeLongLong && rounds // 'x' converts to 0
 	if cut && c.Definition.Type == disk.TypeLongLong && s.Personality.RejectsInvalidValues() { // the comparison warns of such a string
 		return

@@ -562,9 +562,9 @@ func newLimiter(ctx *eval.Context, l *planner.Limit, all bool) limiter {
 func evalLimit(ctx *eval.Context, e eval.Expression) int64 {
 	v := e.Eval(ctx)
 	invalid := v.Kind == values.Int && v.Int() < 0
-	if (v.Kind == values.Double || v.Kind == values.DecimalKind) && ctx.Session.Personality.DerivesParameterTypes() {
+	if (v.Kind == values.Double || v.Kind == values.DecimalKind || v.Kind == values.String) && ctx.Session.Personality.DerivesParameterTypes() {
 		x, _ := v.ToDouble()
-		invalid = x < 0 || x > math.MaxUint64 || x != math.Trunc(x) // some drivers send every number as a DOUBLE
+		invalid = x < 0 || x > math.MaxUint64 || x != math.Trunc(x) // some drivers send every number as a DOUBLE or a string
 	}
 	if invalid { // it is a parameter, because the parser rejects such literals
 		ctx.Fail(errno.New(errno.WrongArguments, "EXECUTE"))

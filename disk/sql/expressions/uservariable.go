@@ -78,7 +78,8 @@ func (u *UserVariable) Eval(ctx *eval.Context) values.Value {
 func (u *UserVariable) EvalNumber(ctx *eval.Context, in values.Class) (values.Value, bool) {
 	v := ctx.Session.Variables[u.Name].WithoutWarning()
 	if v.Kind == values.String && collation.IsWide(u.typ.Collation) && in != values.ClassString && (in != values.ClassDouble || ctx.Session.Personality.HasRevisedFunctions()) { // 5.5 reads a ucs2 string as the DOUBLE 0
-		v = values.OfString(values.Narrow(v.Bytes(), &u.typ)).WithoutWarning()
+		now := ctx.Session.VariableTypes[u.Name] // the statement may have assigned another character set
+		v = values.OfString(values.Narrow(v.Bytes(), &now)).WithoutWarning()
 	}
 	switch {
 	case v.IsNull():
