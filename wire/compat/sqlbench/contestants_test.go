@@ -17,7 +17,7 @@ type contestants []struct {
 
 // startContestants starts all servers with equalSettings and further options.
 func startContestants(t *testing.T, options ...string) contestants {
-	options = slices.Concat(equalSettings, []string{"--innodb-flush-method=O_DIRECT", "--character-set-server=latin1"}, options)
+	options = slices.Concat(equalSettings, []string{"--innodb-flush-method=O_DIRECT", "--character-set-server=latin1", "--collation-server=latin1_swedish_ci"}, options)
 	if !slices.Contains(options, logBin) {
 		options = append(options, "--skip-log-bin")
 	}
