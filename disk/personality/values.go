@@ -34,3 +34,25 @@ func (p Personality) IgnoresDisplayWidths() bool { return p == MySQL84 }
 
 // ConvertsComparedRows reports whether a comparison converts a string of each row to a smaller character set.
 func (p Personality) ConvertsComparedRows() bool { return p == MySQL84 }
+
+// HasRevisedArithmetic reports whether the arithmetic operators give the precisions and scales of MySQL 8.
+func (p Personality) HasRevisedArithmetic() bool { return p == MySQL84 }
+
+// HasRevisedAggregates reports whether aggregates have the result types of MySQL 8, and GROUP_CONCAT(DISTINCT) its order.
+func (p Personality) HasRevisedAggregates() bool { return p == MySQL84 }
+
+// KeepsPassedTypes reports whether a value keeps details of its type, such as FLOAT or its sign, when it passes through a
+// subquery, a UNION or a program's variable.
+func (p Personality) KeepsPassedTypes() bool { return p == MySQL84 }
+
+// HasRevisedConversions reports whether an operand becomes a number or a truth value by the rules of MySQL 8.
+func (p Personality) HasRevisedConversions() bool { return p == MySQL84 }
+
+// HasRevisedColumnNames reports whether a select item without an alias is named as in MySQL 8.
+func (p Personality) HasRevisedColumnNames() bool { return p == MySQL84 }
+
+// HasWideZoneOffsets reports whether time zone offsets range from -13:59 to +14:00.
+func (p Personality) HasWideZoneOffsets() bool { return p == MySQL84 }
+
+// MarksJSONDoubles reports whether JSON prints a whole DOUBLE as 1.0 rather than 1.
+func (p Personality) MarksJSONDoubles() bool { return p == MySQL84 }

@@ -47,7 +47,7 @@ func (ctx *Context) WarnTruncatedInteger(v *values.Value) {
 		ctx.WarnTruncated("INTEGER", v)
 		return
 	}
-	if ctx.Session.Personality.HasRevisedFunctions() {
+	if ctx.Session.Personality.HasRevisedConversions() {
 		trimmed := v.WithoutTrailingWhitespace()
 		if _, _, lost := trimmed.CastInteger(); !lost {
 			return
@@ -152,7 +152,7 @@ func parsesAsSigned(e Expression) bool {
 
 // ToInteger converts a value of e as EvalInteger does.
 func (ctx *Context) ToInteger(v *values.Value, e Expression) (n uint64, unsigned bool) {
-	if r, ok := e.(*AggregateRef); ok && r.IsAverage && ctx.Session.Personality.HasRevisedFunctions() {
+	if r, ok := e.(*AggregateRef); ok && r.IsAverage && ctx.Session.Personality.HasRevisedConversions() {
 		if even, _ := values.DoubleToInt(v.Double()); -1<<52 < even && even < 1<<52 { // AVG rounds as a DOUBLE does
 			return uint64(even), false
 		}
@@ -330,7 +330,7 @@ func (ctx *Context) EvalStringValue(e Expression) values.Value {
 // IsTrue is like the function IsTrue, but warns about a string that is not numeric.
 func (ctx *Context) IsTrue(v *values.Value) bool {
 	if v.Kind == values.String {
-		if v.HasJSONType() && ctx.Session.Personality.HasRevisedFunctions() { // even JSON's false differs from 0
+		if v.HasJSONType() && ctx.Session.Personality.HasRevisedConversions() { // even JSON's false differs from 0
 			return jsondoc.Compare(v.JSON(), jsondoc.OfInteger(0, false)) != 0
 		}
 		return ctx.ToDouble(v) != 0

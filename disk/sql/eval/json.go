@@ -51,7 +51,7 @@ func compareJSON(ctx *Context, x, y Expression) (order int, null bool) {
 
 // JSONStyle returns the style in which the session prints documents.
 func (s *Session) JSONStyle() jsondoc.Style {
-	return jsondoc.Style{PointZero: s.Personality.HasRevisedFunctions()}
+	return jsondoc.Style{PointZero: s.Personality.MarksJSONDoubles()}
 }
 
 // AppendUnquoted appends a document as JSON_UNQUOTE prints it.

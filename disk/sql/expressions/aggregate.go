@@ -104,7 +104,7 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 		args = []eval.Expression{text}
 	}
 	a := &aggregate{args: args, extraScale: s.Limits.DivPrecisionIncrement, typ: eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, false)}
-	isRevised := s.Personality.HasRevisedFunctions()
+	isRevised := s.Personality.HasRevisedAggregates()
 	if !isRevised {
 		a.typ.Coercibility = values.CoercibilityCoercible // in string context it is a binary string
 	}
@@ -287,9 +287,9 @@ func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 	switch t.Class() {
 	case values.ClassDouble:
 		a.typ.Length = uint32(eval.DoubleWidth(a.typ.Decimals))
-		a.typ.Float32 = t.Float32 && s.Personality.HasRevisedFunctions()
+		a.typ.Float32 = t.Float32 && s.Personality.HasRevisedAggregates()
 	case values.ClassInt:
-		if a.typ.Length = intLength; s.Personality.HasRevisedFunctions() {
+		if a.typ.Length = intLength; s.Personality.HasRevisedAggregates() {
 			a.typ.Length, a.typ.Digits = t.Length, t.Digits
 		}
 	case values.ClassString:

@@ -46,7 +46,7 @@ func newArithmetic(s *eval.Session, op ast.Op, x, y eval.Expression) (eval.Expre
 	decimals := max(t.Decimals, u.Decimals)
 	switch {
 	case op == ast.OpIntegerDivide:
-		if a.setIntDivType(t, u); s.Personality.HasRevisedFunctions() { // a divisor below 1 adds digits
+		if a.setIntDivType(t, u); s.Personality.HasRevisedArithmetic() { // a divisor below 1 adds digits
 			a.typ.SetPrecision(min(t.Precision()+int(u.Decimals), eval.IntDigits-1), 0)
 		}
 		return a, nil
@@ -117,7 +117,7 @@ func (a *Arithmetic) setExactType(s *eval.Session, t, u *values.Type, decimals u
 		if a.Op == ast.OpSubtract && s.Mode&eval.ModeNoUnsignedSubtraction != 0 {
 			a.typ.Unsigned = false
 		}
-		if a.Op == ast.OpSubtract && s.Personality.HasRevisedFunctions() { // a temporary table must hold a negative DECIMAL
+		if a.Op == ast.OpSubtract && s.Personality.HasRevisedArithmetic() { // a temporary table must hold a negative DECIMAL
 			a.typ.Unsigned = a.typ.Unsigned && a.class == values.ClassInt
 			a.typ.SetPrecision(whole+1+int(decimals), decimals)
 		}
@@ -198,7 +198,7 @@ func (a *Arithmetic) evalDecimal(ctx *eval.Context) values.Value {
 	case ast.OpSubtract:
 		x, lost = x.Subtract(&y)
 	case ast.OpMultiply:
-		if x, lost = x.Multiply(&y); x.IsZero() && ctx.Session.Personality.HasRevisedFunctions() { // it has no decimals
+		if x, lost = x.Multiply(&y); x.IsZero() && ctx.Session.Personality.HasRevisedArithmetic() { // it has no decimals
 			x = values.Decimal{}
 		}
 	case ast.OpDivide:
@@ -210,7 +210,7 @@ func (a *Arithmetic) evalDecimal(ctx *eval.Context) values.Value {
 		if x, ok = x.Modulo(&y); !ok {
 			return ctx.DivisionByZero()
 		}
-		if x.IsZero() && (a.Type().Decimals == 0 || ctx.Session.Personality.HasRevisedFunctions()) { // not -0
+		if x.IsZero() && (a.Type().Decimals == 0 || ctx.Session.Personality.HasRevisedArithmetic()) { // not -0
 			x = values.DecimalOfInt(0)
 		}
 	}

@@ -126,7 +126,7 @@ func newGroupConcat(s *eval.Session, tree *ast.Aggregate, args []eval.Expression
 	g.typ = values.Type{Length: uint32(g.limit), LengthInBytes: true, Nullable: true, Collation: won.Info.ID, Coercibility: won.Coercibility, ASCII: won.ASCII}
 	g.typ.Column = disk.TypeVarString
 	characters := g.limit / won.Info.CharMax
-	if s.Personality.HasRevisedFunctions() { // each byte may be a character
+	if s.Personality.HasRevisedAggregates() { // each byte may be a character
 		characters = min(g.limit, math.MaxUint32/won.Info.CharMax)
 		g.typ.Length = uint32(characters * won.Info.CharMax)
 	}
@@ -171,7 +171,7 @@ func (c *concatAccumulator) Add(ctx *eval.Context) {
 
 // order returns the row order that ORDER BY specifies. Without it, MySQL 8 sorts DISTINCT values, and programs rely on that.
 func (c *concatAccumulator) order(ctx *eval.Context) rowOrder {
-	byValue := c.of.distinct && len(c.of.descending) == 0 && ctx.Session.Personality.HasRevisedFunctions()
+	byValue := c.of.distinct && len(c.of.descending) == 0 && ctx.Session.Personality.HasRevisedAggregates()
 	return func(a, b []values.Value) int {
 		for i := 0; byValue && i < c.of.valueCount; i++ {
 			if order := c.compareValue(ctx, a, b, i); order != 0 {

@@ -353,7 +353,7 @@ func newRowIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bo
 		in.list = append(in.list, row)
 	}
 	for i := range in.x.Items {
-		times := s.Personality.HasRevisedFunctions() && in.x.Items[i].Type().Column == disk.TypeTime
+		times := s.Personality.RoundsFractions() && in.x.Items[i].Type().Column == disk.TypeTime
 		for _, row := range in.list {
 			if times && row.Items[i].Type().Column != disk.TypeTime {
 				row.Items[i] = eval.NewTimeOfString(row.Items[i], &exactTime)

@@ -83,7 +83,7 @@ func (a *Arithmetic) evalScaled(ctx *eval.Context) (n int64, scale int, ok bool)
 		return 0, 0, false
 	}
 	if a.Op == ast.OpMultiply {
-		if n, ok = multiplyScaled(x, y); n == 0 && ctx.Session.Personality.HasRevisedFunctions() {
+		if n, ok = multiplyScaled(x, y); n == 0 && ctx.Session.Personality.HasRevisedArithmetic() {
 			return 0, 0, ok
 		}
 		return n, xScale + yScale, ok && xScale+yScale <= values.ScaledMax

@@ -41,8 +41,8 @@ func newScalarSubquery(s *eval.Session, q eval.Subquery) *SubqueryExpr {
 	}
 	types := q.Types()
 	query := &SubqueryExpr{Subquery: q, typ: *types[0]}
-	query.typ.Nullable, query.typ.Float32, query.typ.Zerofill = true, query.typ.Float32 && s.Personality.HasRevisedFunctions(), false
-	if p, ok := q.(eval.PlannedSubquery); ok && p.HasTables() && s.Personality.HasRevisedFunctions() {
+	query.typ.Nullable, query.typ.Float32, query.typ.Zerofill = true, query.typ.Float32 && s.Personality.KeepsPassedTypes(), false
+	if p, ok := q.(eval.PlannedSubquery); ok && p.HasTables() && s.Personality.KeepsPassedTypes() {
 		query.typ.Boolean, query.typ.VariableScale = false, query.typ.VariableScale && query.typ.Class() != values.ClassDecimal
 	}
 	if query.typ.Name != "" && s.Personality.IgnoresDisplayWidths() { // it selects a column
@@ -302,7 +302,7 @@ func (q *SubqueryExpr) scalarValue(ctx *eval.Context, column int) (only values.V
 			return false
 		}
 		only = row[column]
-		if isBit := only.Kind == values.String && q.Subquery.Types()[column].Column == disk.TypeBit; (isBit || only.IsJSON()) && ctx.Session.Personality.HasRevisedFunctions() {
+		if isBit := only.Kind == values.String && q.Subquery.Types()[column].Column == disk.TypeBit; (isBit || only.IsJSON()) && ctx.Session.Personality.KeepsPassedTypes() {
 			only = only.Clone()
 		} else if isBit {
 			only = only.AsInteger()

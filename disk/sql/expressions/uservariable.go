@@ -77,7 +77,7 @@ func (u *UserVariable) Eval(ctx *eval.Context) values.Value {
 // @sum + price must not pass through an integer.
 func (u *UserVariable) EvalNumber(ctx *eval.Context, in values.Class) (values.Value, bool) {
 	v := ctx.Session.Variables[u.Name].WithoutWarning()
-	if v.Kind == values.String && collation.IsWide(u.typ.Collation) && in != values.ClassString && (in != values.ClassDouble || ctx.Session.Personality.HasRevisedFunctions()) { // 5.5 reads a ucs2 string as the DOUBLE 0
+	if v.Kind == values.String && collation.IsWide(u.typ.Collation) && in != values.ClassString && (in != values.ClassDouble || ctx.Session.Personality.HasRevisedConversions()) { // 5.5 reads a ucs2 string as the DOUBLE 0
 		now := ctx.Session.VariableTypes[u.Name] // the statement may have assigned another character set
 		v = values.OfString(values.Narrow(v.Bytes(), &now)).WithoutWarning()
 	}

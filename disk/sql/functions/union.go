@@ -73,7 +73,7 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 			c.typ.Length = 4
 		}
 	}
-	if s.Personality.HasRevisedFunctions() && c.typ.Class() != values.ClassString {
+	if s.Personality.KeepsPassedTypes() && c.typ.Class() != values.ClassString {
 		c.reviseUnion(types)
 	}
 	return &c.typ, err

@@ -280,7 +280,7 @@ func (p *parser) parseSelectList(s *ast.Select) {
 // parseSelectItem parses one element of the select list. The parameter `start` is the offset of its source, including
 // leading whitespace.
 func (p *parser) parseSelectItem(start int) ast.SelectItem {
-	if p.personality.HasRevisedFunctions() { // a comment before the item is not part of its name
+	if p.personality.HasRevisedColumnNames() { // a comment before the item is not part of its name
 		start = p.Tok.From
 	}
 	if lexer.IsIdentifier(p.Tok.Kind) && p.Peek() == '.' {

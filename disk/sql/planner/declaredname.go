@@ -18,7 +18,7 @@ func (s *scope) itemName(item *ast.SelectItem, e eval.Expression) string {
 		}
 	}
 	name := defaultItemName(item)
-	if len(name) == nameMax && s.Session().Personality.HasRevisedFunctions() && eval.CollationInfo(s.Session().Charset).Charset != "utf8" { // a converted name is shorter
+	if len(name) == nameMax && s.Session().Personality.HasRevisedColumnNames() && eval.CollationInfo(s.Session().Charset).Charset != "utf8" { // a converted name is shorter
 		return strings.ToValidUTF8(name[:nameMax-1], "")
 	}
 	return name

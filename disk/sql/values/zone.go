@@ -26,7 +26,7 @@ func ParseTimeZone(name string) (*time.Location, string, bool) { return parseTim
 
 // ParseTimeZoneFor is like ParseTimeZone, but accepts only the offsets that a personality allows.
 func ParseTimeZoneFor(p personality.Personality, name string) (*time.Location, string, bool) {
-	if p.HasRevisedFunctions() {
+	if p.HasWideZoneOffsets() {
 		return ParseTimeZone(name)
 	}
 	return parseTimeZone(name, 0)
