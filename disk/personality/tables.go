@@ -78,3 +78,6 @@ func (p Personality) RefusesIdleClauses() bool { return p == MySQL84 }
 // CopiesColumnAttributes reports whether CREATE TABLE … SELECT keeps a column's CURRENT_TIMESTAMP clauses, its kind of
 // geometry and its SRID.
 func (p Personality) CopiesColumnAttributes() bool { return p == MySQL84 }
+
+// CreatesKeysInWrittenOrder reports whether a key in a column's definition follows the keys that were written before it.
+func (p Personality) CreatesKeysInWrittenOrder() bool { return p == MySQL84 }

@@ -9,3 +9,6 @@ func (p Personality) FiresForUnchangedUpserts() bool { return p == MySQL84 }
 
 // ChecksDefaultsOnFirstRow reports whether an INSERT … SELECT of no rows may omit a column that has no default.
 func (p Personality) ChecksDefaultsOnFirstRow() bool { return p == MySQL84 }
+
+// GuardsEndedXABranches reports whether an XA branch that has ended, or that a deadlock has rolled back, may not use tables.
+func (p Personality) GuardsEndedXABranches() bool { return p == MySQL84 }

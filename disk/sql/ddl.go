@@ -518,10 +518,7 @@ func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *
 				s.isStrict() && s.evalSession.Mode&eval.ModeNoZeroDate != 0 { // the zero date would be an invalid default
 				c.Flags |= disk.FlagNoDefault
 			}
-			if t := query.Columns[i].Table; from != nil && t != nil && t.Derived != nil && s.evalSession.Personality.CopiesColumnAttributes() {
-				plain = plain && !from.Columns[column].DefaultsToNow() && !from.Columns[column].UpdatesToNow()
-			}
-			if err := d.AddQueryColumn(c, i, from, column, plain && !query.Columns[i].FromMergedView()); err != nil {
+			if err := d.AddQueryColumn(c, i, from, column, columnPath(&query.Columns[i], plain)); err != nil {
 				return nil, nil, nil, err
 			}
 		}
@@ -536,6 +533,19 @@ func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *
 		err = partitions.Attach(d, partitions.New(q.Partition, d.Table.Engine), &s.evalSession)
 	}
 	return d, query, p, err
+}
+
+// columnPath classifies a result column. `plain` is the last result of planner.Query.OriginColumn.
+func columnPath(c *planner.Column, plain bool) ddl.ColumnPath {
+	switch {
+	case !plain:
+		return ddl.ThroughAggregate
+	case c.FromMergedView():
+		return ddl.ThroughView
+	case c.Table.Derived != nil:
+		return ddl.ThroughDerivedTable
+	}
+	return ddl.Direct
 }
 
 // createInDirectory creates a permanent table.

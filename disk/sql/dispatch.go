@@ -69,7 +69,9 @@ func (s *Session) lockAndRun(statement ast.Statement, parameters []values.Value,
 	if err != nil && !s.calls.inSubStatement() {
 		s.txn.AbortAutocommit()
 	}
-	s.leaveScope(outer)
+	if s.leaveScope(outer); len(parameters) > 0 {
+		s.evalSession.ParameterContexts = nil
+	}
 	s.stmt.usedTable = before || properties.Has(ast.ClearsWarnings) || s.stmt.usedTable && !properties.Has(ast.KeepsWarnings)
 	return err
 }

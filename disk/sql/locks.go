@@ -29,6 +29,11 @@ func (s *Session) acquireMDL(schema, name, alias string, mode mdl.Mode) error {
 
 func (s *Session) acquireOrCheckLocked(schema, name, alias string, mode mdl.Mode) error {
 	s.stmt.usedTable = true
+	if s.txn.InXA() && s.evalSession.Personality.GuardsEndedXABranches() {
+		if err := s.txn.CheckXAAccess(); err != nil {
+			return err
+		}
+	}
 	if s.locks.lockedTables != nil && !disk.IsAlterCopy(name) { // ALTER TABLE's copy is exempt
 		// Functions, triggers and SHOW may use other tables, which are then locked as usual.
 		if known, err := s.locks.lockedTables.CheckAccess(schema, name, alias, mode, s.calls.inSubStatement() || s.stmt.inShow); known || err != nil {

@@ -39,8 +39,8 @@ func TestDerivedParameterTypes(t *testing.T) {
 			t.Errorf("%s: have %q, want %s", statement, have, want)
 		}
 	}
-	p, err := s.Prepare([]byte("SELECT (1 + ?) / ?, 1.5 * ?, CONCAT(?), 1 = ? LIMIT ?, ?"))
-	if must(err); string(p.ParameterTypes()) != "\x08\x08\x00\x00\x08\x08\x08" {
+	p, err := s.Prepare([]byte("SELECT (1 + ?) / ?, 1.5 * ?, CONCAT(?), 1 = ?, ~0 - ?, YEAR(NOW()) / ? LIMIT ?, ?"))
+	if must(err); string(p.ParameterTypes()) != "\x08\x08\x00\x00\x08\x88\x00\x08\x08" {
 		t.Errorf("the parameters have the types %v", p.ParameterTypes())
 	}
 	text := func(s string) values.Value { return values.OfString([]byte(s)) }
@@ -49,6 +49,7 @@ func TestDerivedParameterTypes(t *testing.T) {
 	at := func(micros int) values.Value {
 		return values.OfDateTime(&values.Temporal{Year: 2031, Month: 3, Day: 4, Micros: micros})
 	}
+	check("SELECT CONCAT(?)", "2031-03-04 00:00:00.000000", at(0))
 	check("SELECT ? BETWEEN TIME '0:00' AND TIME '1:00'", "1", at(250))
 	check("SELECT MICROSECOND(? + INTERVAL 1 HOUR)", "0 250", at(0), at(250))
 	check("SELECT ? > TIMESTAMP '2031-03-04 00:00:00'", "0 1", at(0), at(250))

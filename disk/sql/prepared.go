@@ -79,7 +79,7 @@ func (s *Session) prepare(text []byte) (*Prepared, error) {
 	if s.evalSession.Personality.DerivesParameterTypes() {
 		p.types = make([]byte, p.parameters)
 		s.evalSession.ParameterTypes = p.types
-		defer func() { s.evalSession.ParameterTypes = nil }()
+		defer func() { s.evalSession.ParameterTypes, s.evalSession.ParameterContexts = nil, nil }()
 	}
 	if p.columns, err = s.resolvePrepared(statement); err != nil {
 		return nil, err
@@ -123,7 +123,7 @@ func hasInto(q *ast.SelectStatement) bool {
 // Parameters returns the number of placeholders.
 func (p *Prepared) Parameters() int { return p.parameters }
 
-// ParameterTypes returns the disk.Type that each placeholder expects, or 0 for any. It is empty if no type is known.
+// ParameterTypes returns values.ExpectsSigned, values.ExpectsUnsigned or 0 for each placeholder. It may be empty.
 func (p *Prepared) ParameterTypes() []byte { return p.types }
 
 // Columns returns the result columns. It is empty if there is no result set, or if the columns are known only at

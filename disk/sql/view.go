@@ -266,7 +266,11 @@ func (s *Session) describeView(source *planner.Source) (*disk.Table, error) {
 			made = planner.ColumnForType(c.Name, call.DeclaredType())
 			made.Flags |= disk.FlagNullable
 		}
-		if err := d.AddQueryColumn(made, i, from, column, plain); err != nil {
+		path := ddl.ThroughAggregate
+		if plain {
+			path = ddl.Direct
+		}
+		if err := d.AddQueryColumn(made, i, from, column, path); err != nil {
 			return nil, err
 		}
 	}

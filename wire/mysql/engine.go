@@ -93,7 +93,7 @@ type Settings struct {
 type Statement interface {
 	// Parameters returns the number of placeholders.
 	Parameters() int
-	// ParameterTypes returns the disk.Type that each placeholder expects, or 0 for any. It is empty if no type is known.
+	// ParameterTypes returns values.ExpectsSigned, values.ExpectsUnsigned or 0 for each placeholder. It may be empty.
 	ParameterTypes() []byte
 	// Columns returns the columns of the result, or none if the statement returns no rows.
 	Columns() []results.Column

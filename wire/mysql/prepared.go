@@ -71,8 +71,10 @@ func (c *conn) parameters(n int, types []byte) error {
 	mark := results.Column{Name: "?", Flags: results.ColumnBinary, Type: values.Type{Column: disk.TypeVarString, Collation: collation.Binary}}
 	r := &result{conn: c}
 	for i := range n {
-		if mark.Type.Column = disk.TypeVarString; i < len(types) && types[i] != 0 {
-			mark.Type.Column = disk.Type(types[i])
+		if mark.Type.Column, mark.Flags = disk.TypeVarString, results.ColumnBinary; i < len(types) && types[i] != 0 {
+			if mark.Type.Column = disk.TypeLongLong; types[i] == values.ExpectsUnsigned {
+				mark.Flags |= results.ColumnUnsigned
+			}
 		}
 		if err := r.column(&mark); err != nil {
 			return err

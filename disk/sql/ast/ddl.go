@@ -93,6 +93,8 @@ type ColumnDefinition struct {
 	HasSRID     bool
 	SRID        uint64
 	Checks      []Check // only in ALTER TABLE
+
+	KeysBefore int // number of index and foreign key definitions that precede it in CREATE TABLE
 }
 
 // A Check is a CHECK constraint.

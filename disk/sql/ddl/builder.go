@@ -143,23 +143,24 @@ func (d *Builder) CreateColumns(c *ast.CreateTable) error {
 
 // CreateKeys applies the keys and constraints, which may name columns that a query has added.
 func (d *Builder) CreateKeys(c *ast.CreateTable) error {
-	var own []ast.Key
-	for i := range c.Columns {
-		own = append(own, inlineKeys(&c.Columns[i])...)
-	}
-	foreign := c.Foreign
-	for i, k := range append(own, c.Keys...) {
-		for ; len(foreign) > 0 && len(own)+foreign[0].KeysBefore <= i; foreign = foreign[1:] {
-			if err := d.AddForeignKey(&foreign[0]); err != nil {
-				return err
+	column, key, foreign := 0, 0, 0
+	for column < len(c.Columns) || key < len(c.Keys) || foreign < len(c.Foreign) {
+		var err error
+		switch isLast := key == len(c.Keys) && foreign == len(c.Foreign); {
+		case column < len(c.Columns) && (isLast || c.Columns[column].KeysBefore <= key+foreign || !d.context.Personality.CreatesKeysInWrittenOrder()):
+			for _, k := range inlineKeys(&c.Columns[column]) {
+				err = cmp.Or(err, d.AddKey(&k))
 			}
+			column++
+		case foreign < len(c.Foreign) && (key == len(c.Keys) || c.Foreign[foreign].KeysBefore <= key):
+			err = d.AddForeignKey(&c.Foreign[foreign])
+			foreign++
+		default:
+			k := c.Keys[key]
+			err = d.AddKey(&k)
+			key++
 		}
-		if err := d.AddKey(&k); err != nil {
-			return err
-		}
-	}
-	for i := range foreign {
-		if err := d.AddForeignKey(&foreign[i]); err != nil {
+		if err != nil {
 			return err
 		}
 	}

@@ -112,30 +112,41 @@ func (d *Builder) remapKeyColumns(to func(int) int) {
 	}
 }
 
+// A ColumnPath says how a table's column reaches the result of a query. It decides which defaults a copy inherits.
+type ColumnPath uint8
+
+// Each path passes on what the previous one does, and more.
+const (
+	ThroughAggregate    ColumnPath = iota // no default
+	ThroughView                           // an expression
+	ThroughDerivedTable                   // a constant
+	Direct                                // the CURRENT_TIMESTAMP clauses
+)
+
 // AddQueryColumn appends a column of CREATE TABLE … SELECT. If a declared column has the same name, that column is
 // moved to the new position instead. The parameter `given` is the number of query columns added so far. A column that
-// comes from a table inherits the source column's comment, and also its default if `plain` is set.
-func (d *Builder) AddQueryColumn(c disk.Column, given int, from *disk.Table, column int, plain bool) error {
+// comes from a table inherits the source column's comment, and the default that its path passes on.
+func (d *Builder) AddQueryColumn(c disk.Column, given int, from *disk.Table, column int, path ColumnPath) error {
 	var value []byte
 	if from != nil {
 		origin := &from.Columns[column]
 		c.Comment, c.ExplicitCollation = origin.Comment, origin.ExplicitCollation
 		c.Flags |= origin.Flags & disk.FlagNoDefault
-		copies := d.context.Personality.CopiesColumnAttributes()
+		copies, plain := d.context.Personality.CopiesColumnAttributes(), path >= ThroughDerivedTable
 		if copies && c.Type == disk.TypeGeometry {
 			c.Geometry, c.HasSRID, c.SRID = origin.Geometry, origin.HasSRID, origin.SRID
 		}
-		if copies && plain && (origin.DefaultsToNow() || origin.UpdatesToNow()) {
+		if copies && path == Direct && (origin.DefaultsToNow() || origin.UpdatesToNow()) {
 			c.Check = origin.Check
 		}
 		switch {
 		case copies && origin.DefaultsToNow():
-			if !plain && !c.Nullable() {
+			if path != Direct && !c.Nullable() {
 				c.Flags |= disk.FlagNoDefault
 			}
 		case origin.IsGenerated() && !c.Nullable():
 			c.Flags |= disk.FlagNoDefault
-		case plain && origin.Generation == disk.GeneratedDefault:
+		case path >= ThroughView && origin.Generation == disk.GeneratedDefault:
 			c.Generation, c.Expression = origin.Generation, origin.Expression
 		case plain && from.Defaults != nil:
 			value = inheritedDefault(from, origin)

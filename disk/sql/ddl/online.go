@@ -33,9 +33,26 @@ func (d *Builder) CopiesInMySQL(old *disk.Table, changes []ast.AlterSpec, checks
 	}), ""
 }
 
+// reordersVirtualColumns reports whether an existing VIRTUAL column comes after a new one, or after one that it preceded.
+func (d *Builder) reordersVirtualColumns() bool {
+	last, added := -1, false
+	for i, from := range d.Origin {
+		if c := &d.Table.Columns[i]; c.Generation == disk.GeneratedVirtual && !c.Functional {
+			if from >= 0 && (added || from < last) {
+				return true
+			}
+			last, added = from, from < 0
+		}
+	}
+	return false
+}
+
 // CopiesOnlyInMySQL reports whether MySQL 8.4 needs ALGORITHM=COPY for a change that panda can make online. The parameter
 // `rebuilds` says that the statement asks for a rebuild.
 func (d *Builder) CopiesOnlyInMySQL(old *disk.Table, rebuilds bool) bool {
+	if d.reordersVirtualColumns() {
+		return true
+	}
 	stored := 0
 	for i, from := range d.Origin {
 		b := &d.Table.Columns[i]

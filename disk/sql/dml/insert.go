@@ -172,7 +172,7 @@ func (i *Insert) InsertID() (n uint64, made bool) {
 	if i.firstGeneratedID > 0 {
 		return i.firstGeneratedID, true
 	}
-	if i.Copied == 0 || i.query != nil && len(i.updates) > 0 {
+	if i.Copied == 0 || i.query != nil && (len(i.updates) > 0 || i.HasTriggers) {
 		return 0, false
 	}
 	return i.LastExplicitID, false

@@ -87,8 +87,8 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	}
 	timeAsString(s, x, y)
 	timeAsString(s, y, x)
-	convertConstant(s, x, y, rounds)
-	convertConstant(s, y, x, rounds)
+	convertComparand(s, x, y, rounds)
+	convertComparand(s, y, x, rounds)
 	readAsDecimal(*x, y)
 	readAsDecimal(*y, x)
 	if !IsConstant(*x) || !IsConstant(*y) {

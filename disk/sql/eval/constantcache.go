@@ -140,7 +140,7 @@ func convertBetweenBound(s *Session, column, constant *Expression) {
 	if l, ok := (*constant).(*Literal); ok && l.Value.Kind == values.String && !values.IsNumeric(l.Value.Bytes()) && !(*column).Type().IsTemporal() && (*column).Type().Column != disk.TypeLongLong {
 		return
 	}
-	convertConstant(s, column, constant, true)
+	convertComparand(s, column, constant, true)
 }
 
 // convertConstant converts a constant to the type of the integer or temporal column that it is compared with, if no

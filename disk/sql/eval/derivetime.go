@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -21,6 +22,40 @@ func DeriveTime(s *Session, e *Expression, other Expression) {
 	s.PlanTimeValues++
 	if m, flaw, ok := boundValue(*e).ToFractionalTime(); ok && flaw == values.TimeOK {
 		*e = NewLiteral(values.OfFractional(values.Time, m, disk.FractionMax), values.TemporalType(disk.TypeTime, disk.FractionMax, false))
+	}
+}
+
+// nullifyInvalidTime replaces a bound string without any time, such as ”, if it is compared with a TIME.
+func nullifyInvalidTime(s *Session, e *Expression, other Expression) {
+	if !IsBoundString(s, *e) || other.Type().Column != disk.TypeTime {
+		return
+	}
+	if m, _, _ := boundValue(*e).ToFractionalTime(); !m.HasTime() { // DeriveTime has replaced a valid midnight
+		*e = &invalidDate{errno.New(errno.TruncatedWrongValue, "time", temporalWarningText(boundValue(*e).Bytes())), &exactTime}
+	}
+}
+
+// DeriveText gives a bound DATETIME or TIME the six fractional digits that it has among strings.
+func DeriveText(s *Session, e *Expression) {
+	if t := (*e).Type(); t.IsTemporal() {
+		DeriveParameter(s, e, t.Column)
+	}
+}
+
+var exactTime = values.TemporalType(disk.TypeTime, disk.FractionMax, true)
+
+// DeriveDate prepares a parameter that is sought among dates, or is in a list in which a date is sought. A string that is no
+// date becomes NULL, and a number becomes a date.
+func DeriveDate(s *Session, e *Expression, other Expression) {
+	if !TakesTypeFromContext(s, *e) || ColumnCount(other) != 1 || !other.Type().HasDate() {
+		return
+	}
+	s.PlanTimeValues++
+	switch v := boundValue(*e).ResolveOffset(s.Zone); {
+	case v.Kind == values.String && !v.IsDate():
+		*e = &invalidDate{invalidDateWarning(other.Type(), temporalWarningText(v.Bytes()), 1), &exactDateTime}
+	case v.Kind == values.Int || v.Kind == values.Uint || v.Kind == values.Double:
+		deriveTemporal(s, e, disk.TypeDate)
 	}
 }
 

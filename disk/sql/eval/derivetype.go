@@ -4,11 +4,12 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/jsondoc"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // In MySQL 8, a ? takes its type from its context. Many drivers send every value as a string, and `amount - ?` must not be
-// computed in floating point, nor `GREATEST(time, ?)` on text. A value that does not suit the context keeps its own type.
+// computed in floating point, nor `GREATEST(time, ?)` on text. A DOUBLE beside exact numbers keeps its own type.
 
 // TakesTypeFromContext reports whether an expression is such a parameter.
 func TakesTypeFromContext(s *Session, e Expression) bool {
@@ -34,7 +35,7 @@ func DeriveParameters(s *Session, operands ...*Expression) {
 	if s.ParameterTypes == nil && !slices.ContainsFunc(operands, func(e *Expression) bool { return TakesTypeFromContext(s, *e) }) {
 		return
 	}
-	context, unsigned := disk.TypeNull, true
+	context, unsigned, announced := disk.TypeNull, true, true
 	for _, e := range operands {
 		if t := (*e).Type(); IsBound(*e) {
 			continue
@@ -42,10 +43,17 @@ func DeriveParameters(s *Session, operands ...*Expression) {
 			context = MergeTypes(context, t.Column)
 		} else {
 			context, unsigned = MergeTypes(context, ClassType(t.Class(), 0)), unsigned && t.Unsigned
+			announced = announced && t.Column != disk.TypeBit && !isYear(*e)
 		}
 	}
 	for _, e := range operands {
-		if _, late := (*e).(*Parameter); late && context == disk.TypeDouble { // arithmetic converts it, so the plan can be cached
+		switch p, late := (*e).(*Parameter); {
+		case late && p.value == nil:
+			if context == disk.TypeLongLong && announced {
+				p.announceInteger(s, unsigned)
+			}
+			continue
+		case late && context == disk.TypeDouble, context == disk.TypeJSON: // arithmetic converts it, so the plan can be cached
 			continue
 		}
 		isText := IsBoundString(s, *e)
@@ -62,12 +70,45 @@ func DeriveParameters(s *Session, operands ...*Expression) {
 	}
 }
 
+// isYear reports whether an expression has the type YEAR in MySQL 8.
+func isYear(e Expression) bool {
+	call, ok := e.(interface{ Name() string })
+	return e.Type().Column == disk.TypeYear || ok && call.Name() == "year"
+}
+
+// announceInteger records the type of a parameter while its statement is prepared.
+func (p *Parameter) announceInteger(s *Session, unsigned bool) {
+	if p.value != nil || p.Index >= len(s.ParameterTypes) {
+		return
+	}
+	s.ParameterTypes[p.Index], p.typ = values.ExpectsSigned, NumberType(disk.TypeLongLong, IntDigits, 0, true)
+	if unsigned {
+		s.ParameterTypes[p.Index], p.typ.Unsigned = values.ExpectsUnsigned, true
+	}
+}
+
+// DeriveResults is DeriveParameters for the possible results of a function, which may also be documents or strings.
+func DeriveResults(s *Session, results ...*Expression) {
+	DeriveParameters(s, results...)
+	first := slices.IndexFunc(results, func(e *Expression) bool { return !IsBound(*e) })
+	if first < 0 {
+		return
+	}
+	for _, e := range results {
+		if context := (*results[first]).Type().Column; context == disk.TypeJSON {
+			DeriveParameter(s, e, context)
+		} else if context.IsString() {
+			DeriveText(s, e)
+		}
+	}
+}
+
 func isBoundNull(e *Expression) bool { return IsBound(*e) && (*e).Type().Column == disk.TypeNull }
 
 // DeriveParameter converts a parameter for a context that expects the given type. It ignores other expressions.
 func DeriveParameter(s *Session, e *Expression, context disk.Type) {
-	if p, ok := (*e).(*Parameter); ok && p.Index < len(s.ParameterTypes) && p.value == nil && context == disk.TypeLongLong {
-		s.ParameterTypes[p.Index], p.typ = byte(context), NumberType(context, IntDigits, 0, true)
+	if p, ok := (*e).(*Parameter); ok && context == disk.TypeLongLong {
+		p.announceInteger(s, false)
 	}
 	if !TakesTypeFromContext(s, *e) {
 		return
@@ -75,12 +116,26 @@ func DeriveParameter(s *Session, e *Expression, context disk.Type) {
 	switch context {
 	case disk.TypeDouble:
 		deriveDouble(s, e)
+		convertOtherText(s, e, context)
 	case disk.TypeLongLong, disk.TypeDecimal:
 		deriveNumber(s, e, context == disk.TypeDecimal)
+		convertOtherText(s, e, context)
+	case disk.TypeJSON:
+		deriveDocument(s, e)
 	case disk.TypeDate, disk.TypeTime, disk.TypeDateTime:
 		deriveTemporal(s, e, context)
 	case disk.TypeTimestamp:
 		deriveTemporal(s, e, disk.TypeDateTime)
+	}
+}
+
+// deriveDocument leaves a string that is no document unchanged.
+func deriveDocument(s *Session, e *Expression) {
+	if v := boundValue(*e); v.Kind == values.String && !v.IsBinary() {
+		s.PlanTimeValues++
+		if doc, err := jsondoc.ParseKeeping(v.UTF8((*e).Type()), s.Personality.KeepsLastJSONKey()); err == nil {
+			*e = NewLiteral(s.OfJSON(nil, doc), values.JSONType(false))
+		}
 	}
 }
 
@@ -133,26 +188,27 @@ func exactNumber(v *values.Value) (_ values.Value, ok bool) {
 	return values.OfDecimal(&d), true
 }
 
-// deriveTemporal never drops the date or the time of a value.
+// deriveTemporal keeps both the date and the time of a valid value.
 func deriveTemporal(s *Session, e *Expression, column disk.Type) {
 	s.PlanTimeValues++
 	v := boundValue(*e).ResolveOffset(s.Zone)
 	_, kind, flaw := v.ToFractionalDateTime(values.AllowZeroParts | s.dateMode())
-	switch {
-	case v.IsNull():
-	case column == disk.TypeTime:
-		if _, kind, flaw = v.ToTime(); kind != values.Time || flaw != values.TimeOK {
+	valid := kind == values.Date || kind == values.DateTime
+	if column == disk.TypeTime {
+		if _, kind, flaw = v.ToTime(); kind == values.DateTime {
 			return
 		}
-	case kind == values.DateTime:
-		column = disk.TypeDateTime
-	case kind != values.Date || flaw != values.TimeOK:
+		valid = kind == values.Time
+	}
+	if !v.IsNull() && (!valid || flaw != values.TimeOK) {
+		if _, _, flaw := v.ToFractionalDateTime(values.AllowZeroParts); v.Kind == values.String && (!v.IsDate() || flaw != values.TimeOK) { // a zero date stays as it is
+			*e = &convertedText{*e, values.TemporalType(column, disk.FractionMax, true)}
+		}
 		return
+	}
+	if kind == values.DateTime {
+		column = disk.TypeDateTime
 	}
 	t, ctx := values.TemporalType(column, disk.FractionMax, v.IsNull()), Context{Session: s}
-	if column != disk.TypeTime && flaw != values.TimeOK { // the warning must come at run time, where strict mode applies
-		*e = &dateOfText{*e, t}
-		return
-	}
 	*e = NewLiteral(ctx.ToTemporal(v, &t), t)
 }

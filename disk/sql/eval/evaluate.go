@@ -301,6 +301,16 @@ func (ctx *Context) EvalString(e Expression) (text []byte, ok bool) {
 	return ctx.ToString(&v, e.Type()), !v.IsNull()
 }
 
+// EvalFloatAsDouble implements StringEvaluator for an expression whose FLOAT has only six digits when it is sent to a client.
+func (ctx *Context) EvalFloatAsDouble(e Expression) (text []byte, ok, is bool) {
+	if !e.Type().Float32 {
+		return nil, false, false
+	}
+	v, t := e.Eval(ctx), *e.Type()
+	t.Float32 = false
+	return ctx.ToString(&v, &t), !v.IsNull(), true
+}
+
 // numberBytes is enough space to format any number or date.
 const numberBytes = 96
 

@@ -70,6 +70,9 @@ func (ctx *Context) ToTemporal(v values.Value, t *values.Type) values.Value {
 // checkDateConstant refuses a constant string that is compared with a date but is not one. Such a parameter becomes NULL.
 // BETWEEN accepts a literal that counts as the zero date.
 func checkDateConstant(s *Session, operator string, date Expression, e *Expression) error {
+	if operator != "<=>" {
+		nullifyInvalidTime(s, e, date)
+	}
 	if !date.Type().HasDate() || !s.Personality.RejectsInvalidValues() {
 		return nil
 	}
@@ -84,7 +87,7 @@ func checkDateConstant(s *Session, operator string, date Expression, e *Expressi
 	v := l.Value.ResolveOffset(s.Zone)
 	if l.IsParameter {
 		if !v.IsDate() && operator != "<=>" {
-			*e = &invalidDate{invalidDateWarning(date.Type(), temporalWarningText(l.Value.Bytes()), 1)}
+			*e = &invalidDate{invalidDateWarning(date.Type(), temporalWarningText(l.Value.Bytes()), 1), &exactDateTime}
 		} else if _, column := date.(*Column); column && operator != "between" {
 			dropTextAfterDate(e, &v)
 		}
@@ -111,11 +114,14 @@ func dropTextAfterDate(e *Expression, v *values.Value) {
 	}
 }
 
-// invalidDate is the NULL that replaces a parameter which is no date. It warns at run time, where strict mode applies, and
+// invalidDate is the NULL that replaces a parameter which is no date or time. It warns at run time, where strict mode applies, and
 // only if the comparison is reached.
-type invalidDate struct{ warning *errno.Error }
+type invalidDate struct {
+	warning *errno.Error
+	typ     *values.Type
+}
 
-func (d *invalidDate) Type() *values.Type       { return &exactDateTime }
+func (d *invalidDate) Type() *values.Type       { return d.typ }
 func (d *invalidDate) Volatility() Volatility   { return Stable }
 func (d *invalidDate) Print(b *strings.Builder) { b.WriteString("NULL") }
 

@@ -112,7 +112,7 @@ type Session struct {
 	Fulltext              *fulltext.Settings // nil: the defaults
 	ExceededPacket        bool               // a function has returned NULL because of max_allowed_packet; the binary log clears this flag
 	LiteralsAreParameters bool               // the parse cache has replaced the literals of the statement
-	ParameterTypes        []byte             // while a statement is prepared: receives disk.TypeLongLong for each ? beside an integer
+	ParameterTypes        []byte             // while a statement is prepared: receives the kind of integer that each ? expects
 	RoundsQuotients       bool               // DIV rounds, as in MySQL 5.5.9, because existing rows were partitioned that way
 	ExplicitTimestamps    bool               // explicit_defaults_for_timestamp
 	FoldNames             bool               // lower_case_table_names=1
@@ -120,7 +120,7 @@ type Session struct {
 	UserLocks             NamedLocks               // of GET_LOCK
 	CurrentRole           func() string            // nil outside a server
 	LoadFile              func(name string) []byte // implements LOAD_FILE(); returns nil if the file is missing or may not be read
-	// ParameterContexts holds the types that expressions.Expect has announced.
+	// ParameterContexts holds the types that enclosing expressions expect of parameters, until the statement ends.
 	ParameterContexts map[*ast.Parameter]disk.Type
 	// GTIDWait is WAIT_FOR_EXECUTED_GTID_SET().
 	GTIDWait func(set string, timeout time.Duration) (timedOut bool, err error)

@@ -172,6 +172,7 @@ type Between struct {
 
 func newBetween(s *eval.Session, x, low, high eval.Expression, not bool) (_ eval.Expression, err error) {
 	eval.DeriveTime(s, &x, low)
+	eval.DeriveDate(s, &x, low)
 	eval.DeriveExactNumber(s, &x, low, high)
 	eval.DeriveComparand(s, &low, x)
 	eval.DeriveComparand(s, &high, x)

@@ -2,10 +2,7 @@ package expressions
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
-	"github.com/pandabeardb/panda/disk/sql/eval"
-	"github.com/pandabeardb/panda/disk/sql/functions"
 	"slices"
 	"strings"
 
@@ -13,6 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/functions"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -20,6 +19,7 @@ import (
 func Compile(e ast.Expr, s eval.Scope) (eval.Expression, error) {
 	c := compiler{scope: s, session: s.Session()}
 	defer c.setCaching(false)()
+	c.expectDefault(e)
 	return c.compile(e)
 }
 
@@ -66,8 +66,6 @@ type compiler struct {
 	inCondition     bool // a condition is being compiled
 	castsToFraction bool // the operand of a CAST to a fractional time is being compiled
 	binds           bool // parameters are replaced by their values
-
-	contexts map[*ast.Parameter]disk.Type // see expect
 }
 
 // setCaching turns the caching of constant parts on or off, until the returned function is called.
@@ -138,7 +136,7 @@ func (c *compiler) compile(e ast.Expr) (eval.Expression, error) {
 		return c.scope.Column(e)
 	case *ast.Parameter:
 		x, err := c.compileParameter(e)
-		if context := cmp.Or(c.contexts[e], c.session.ParameterContexts[e]); context != 0 {
+		if context := c.session.ParameterContexts[e]; context != 0 {
 			eval.DeriveParameter(c.session, &x, context)
 		}
 		return x, err
@@ -285,7 +283,7 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 		return c.keepFraction(functions.Interval(c.session, args[0], args[1], e.Unit, e.Subtract))
 	case *ast.WindowCall:
 		if s, ok := c.scope.(QueryScope); ok {
-			return s.WindowFunction(e, func() ([]eval.Expression, error) { return c.compileScalars(e.Args...) })
+			return s.WindowFunction(e, func() ([]eval.Expression, error) { return c.compileAggregated(e.Name, e.Args, c.compileScalars) })
 		}
 		return nil, errno.New(errno.WindowInvalidWindowFuncUse, e.Name)
 	case *ast.Match:
@@ -331,7 +329,7 @@ func (c *compiler) compileAggregate(e *ast.Aggregate) (eval.Expression, error) {
 	if s, ok := c.scope.(QueryScope); ok {
 		defer s.Counting(s.Counting(true))
 	}
-	args, err := c.compileAll(trees...)
+	args, err := c.compileAggregated(e.Name, trees, c.compileAll)
 	if err != nil {
 		return nil, err
 	}

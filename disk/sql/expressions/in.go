@@ -36,6 +36,8 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 	eval.DeriveExactNumber(s, &x, list...)
 	for i := range list {
 		eval.DeriveTime(s, &x, list[i])
+		eval.DeriveDate(s, &x, list[i])
+		eval.DeriveDate(s, &list[i], x)
 		if eval.DeriveComparand(s, &list[i], x); !eval.IsInvariant(list[i]) {
 			list[i] = asTimeBeside(s, list[i], x)
 		}
@@ -115,6 +117,9 @@ func asTimeBeside(s *eval.Session, e, sought eval.Expression) eval.Expression {
 // newWhen compiles a WHEN clause of CASE x, which compares dates as strings.
 func newWhen(s *eval.Session, x, y eval.Expression) (*In, error) {
 	eval.DeriveComparand(s, &y, x)
+	if eval.DeriveComparand(s, &x, y); y.Type().HasDate() {
+		eval.DeriveParameter(s, &x, disk.TypeDateTime)
+	}
 	if l, ok := y.(*eval.Literal); ok && l.Value.Kind == values.String && x.Type().Class() != values.ClassString {
 		y = &eval.Cached{X: y} // it is converted to a number for each row
 	}
@@ -355,6 +360,7 @@ func newRowIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bo
 	for i := range in.x.Items {
 		times := s.Personality.RoundsFractions() && in.x.Items[i].Type().Column == disk.TypeTime
 		for _, row := range in.list {
+			eval.DeriveDate(s, &row.Items[i], in.x.Items[i])
 			if times && row.Items[i].Type().Column != disk.TypeTime {
 				row.Items[i] = eval.NewTimeOfString(row.Items[i], &exactTime)
 			}

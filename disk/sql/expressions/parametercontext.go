@@ -25,13 +25,31 @@ func CompileAssigned(e ast.Expr, s eval.Scope, to *disk.Column) (eval.Expression
 	return c.compile(e)
 }
 
-// Expect announces the type that an expression will be converted to, for a caller that does not compile it itself. It applies
-// until the caller sets Session.ParameterContexts to nil.
+// Expect announces the type that an expression will be converted to, for a caller that does not compile it itself.
 func Expect(s *eval.Session, e ast.Expr, t *values.Type) {
-	c := compiler{session: s, contexts: s.ParameterContexts}
+	c := compiler{session: s}
 	c.expect(e, contextOf(t))
-	s.ParameterContexts = c.contexts
 }
+
+// expectDefault makes untyped arithmetic a DOUBLE, unless it already has a context.
+func (c *compiler) expectDefault(e ast.Expr) {
+	if c.isUntyped(e) && isArithmetic(e) && c.session.ParameterContexts[untypedResults(e)[0]] == 0 {
+		c.expect(e, disk.TypeDouble)
+	}
+}
+
+// isArithmetic reports whether an untyped expression computes a number, rather than choosing one of its operands.
+func isArithmetic(e ast.Expr) bool {
+	switch e := e.(type) {
+	case *ast.Binary, *ast.Unary:
+		return true
+	case *ast.Call:
+		return slices.Contains(arithmeticFunctions, e.Name)
+	}
+	return false
+}
+
+var arithmeticFunctions = []string{"abs", "ceil", "ceiling", "floor", "mod"}
 
 // A RoutineCall is the call of a stored function.
 type RoutineCall interface{ ArgumentType(i int) *values.Type }
@@ -70,15 +88,14 @@ func (c *compiler) isUntyped(e ast.Expr) bool {
 
 // expect gives the parameters of an untyped expression a context, before the expression is compiled.
 func (c *compiler) expect(e ast.Expr, context disk.Type) {
-	_, arithmetic := e.(*ast.Binary)
-	if arithmetic && context != disk.TypeDouble && context != disk.TypeLongLong && context != disk.TypeDecimal || !c.isUntyped(e) {
+	if isArithmetic(e) && context != disk.TypeDouble && context != disk.TypeLongLong && context != disk.TypeDecimal || !c.isUntyped(e) {
 		return
 	}
-	if c.contexts == nil {
-		c.contexts = map[*ast.Parameter]disk.Type{}
+	if c.session.ParameterContexts == nil {
+		c.session.ParameterContexts = map[*ast.Parameter]disk.Type{}
 	}
 	for _, p := range untypedResults(e) {
-		c.contexts[p] = context
+		c.session.ParameterContexts[p] = context
 	}
 }
 
@@ -137,13 +154,29 @@ func (c *compiler) compileArguments(e *ast.Call) ([]eval.Expression, error) {
 	return append(args, rest...), err
 }
 
+// compileAggregated compiles the arguments of an aggregate or a window function.
+func (c *compiler) compileAggregated(name string, trees []ast.Expr, compile func(...ast.Expr) ([]eval.Expression, error)) ([]eval.Expression, error) {
+	if name != "sum" && name != "avg" {
+		return compile(trees...)
+	}
+	c.expect(trees[0], disk.TypeDouble)
+	args, err := compile(trees...)
+	if err == nil {
+		eval.DeriveParameter(c.session, &args[0], disk.TypeDouble)
+	}
+	return args, err
+}
+
 // resultsOf returns the last arguments of a call, if they determine its type.
 func resultsOf(e *ast.Call) []ast.Expr {
 	switch e.Name {
-	case "abs", "ceil", "ceiling", "coalesce", "floor", "greatest", "ifnull", "least", "mod", "nullif":
+	case "coalesce", "greatest", "ifnull", "least", "nullif":
 		return e.Args
 	case "if":
 		return e.Args[min(1, len(e.Args)):]
+	}
+	if isArithmetic(e) {
+		return e.Args
 	}
 	return nil
 }
@@ -187,7 +220,7 @@ func untypedResults(e ast.Expr) (all []*ast.Parameter) {
 			return untypedResults(e.X)
 		}
 	case *ast.Binary:
-		if arithmeticNames[e.Op] != "" {
+		if arithmeticNames[e.Op] != "" && e.Op != ast.OpIntegerDivide {
 			results = []ast.Expr{e.Y, e.X} // a long sum nests to the left
 		}
 	case *ast.Case:

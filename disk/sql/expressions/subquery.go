@@ -271,6 +271,11 @@ func readsUserVariables(q eval.Subquery) bool {
 // IsSubquery marks an expression whose value is known only at run time.
 func (q *SubqueryExpr) IsSubquery() {}
 
+// EvalAsString implements eval.StringEvaluator.
+func (q *SubqueryExpr) EvalAsString(ctx *eval.Context) (text []byte, ok, is bool) {
+	return ctx.EvalFloatAsDouble(q)
+}
+
 func (q *SubqueryExpr) Eval(ctx *eval.Context) values.Value {
 	switch q.kind {
 	case subqueryExists:

@@ -83,6 +83,11 @@ func (u *UserVariable) EvalNumber(ctx *eval.Context, in values.Class) (values.Va
 	}
 	switch {
 	case v.IsNull():
+	case in == values.ClassString && v.Kind == values.String && u.assigned && ctx.Session.Personality.HasRevisedConversions():
+		if now := ctx.Session.VariableTypes[u.Name].Collation; now != u.typ.Collation && now != collation.Binary && u.typ.Collation != collation.Binary {
+			text, _ := values.ConvertCharset(ctx.Buffer(len(v.Bytes())), v.Bytes(), now, u.typ.Collation)
+			v = values.OfString(text).WithoutWarning()
+		}
 	case in == values.ClassString && v.Kind != values.String:
 		v = ctx.EvalStringValue(eval.NewLiteral(v, currentType)).WithoutWarning()
 	case in == values.ClassInt && v.Kind == values.Double:

@@ -27,7 +27,9 @@ func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
 	}
 	switch class := c.typ.Class(); {
 	case class == values.ClassDouble:
-		c.typ.Float32 = c.typ.Column == disk.TypeFloat
+		if c.typ.Float32 = c.typ.Column == disk.TypeFloat; c.typ.Decimals >= values.NotFixedDecimals {
+			c.typ.Length = eval.DoubleLength
+		}
 	case class == values.ClassString:
 		if slices.ContainsFunc(types, func(t *values.Type) bool { return t.Class() == values.ClassDouble }) && c.typ.CharLength() < eval.DoubleLength {
 			c.setStringType(eval.DoubleLength, eval.DerivationOf(&c.typ))
@@ -84,7 +86,7 @@ func UnifyResults(s *eval.Session, args []eval.Expression, first, step int) {
 			args[i] = &Call{builtin: &builtin{name: "cast", run: castFloat}, Args: []eval.Expression{args[i]}, typ: number}
 		}
 	}
-	eval.DeriveParameters(s, results...)
+	eval.DeriveResults(s, results...)
 	for _, e := range results {
 		if t := (*e).Type(); hasNumber && t.Column == disk.TypeBit {
 			c := &Call{builtin: &builtin{name: "cast", run: castUnsigned}, Args: []eval.Expression{*e}, typ: eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, t.Nullable)}

@@ -814,6 +814,9 @@ func (c *Call) evalResult(ctx *eval.Context, arg eval.Expression) values.Value {
 	if inner, ok := arg.(*Call); ok && c.typ.Class() == values.ClassString && inner.IsConditional() && inner.typ.Class() != values.ClassString {
 		return ctx.EvalStringValue(arg)
 	}
+	if t := arg.Type(); (t.Float32 || t.IsTemporal()) && isText(&c.typ) && ctx.Session.Personality.HasRevisedFunctions() {
+		return ctx.EvalStringValue(arg)
+	}
 	v := ctx.EvalFor(arg, c.typ.Class())
 	switch {
 	case !v.IsJSON() || c.typ.Column == disk.TypeJSON || !ctx.Session.Personality.HasRevisedFunctions():
@@ -824,8 +827,14 @@ func (c *Call) evalResult(ctx *eval.Context, arg eval.Expression) values.Value {
 	return values.OfString(v.Bytes())
 }
 
+// floatChoices are the functions that format a FLOAT as a DOUBLE.
+var floatChoices = []string{"ifnull", "coalesce", "greatest", "least", "any_value"}
+
 // EvalAsString returns the string form of a numeric IF, CASE or NULLIF, which is that of the chosen argument.
 func (c *Call) EvalAsString(ctx *eval.Context) (text []byte, ok, is bool) {
+	if c.typ.Float32 && slices.Contains(floatChoices, c.name) && ctx.Session.Personality.HasRevisedFunctions() {
+		return ctx.EvalFloatAsDouble(c)
+	}
 	if !c.IsConditional() || c.typ.Class() == values.ClassString {
 		return nil, false, false
 	}

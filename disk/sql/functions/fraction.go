@@ -45,7 +45,9 @@ func (c *Call) inheritFraction(s *eval.Session) {
 	case "if":
 		c.mergeFractions(types[1:])
 	case "nullif":
-		c.mergeFractions(types[:1])
+		if !s.Personality.HasRevisedFunctions() {
+			c.mergeFractions(types[:1])
+		}
 	case "ifnull", "coalesce":
 		c.mergeFractions(types)
 	case "greatest", "least":

@@ -1,6 +1,8 @@
 package functions
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -14,14 +16,30 @@ var parameterTypes = map[string][]disk.Type{
 	"from_unixtime": {disk.TypeDecimal},
 	"sec_to_time":   {disk.TypeDecimal},
 	"maketime":      {disk.TypeLongLong, disk.TypeLongLong, disk.TypeDecimal},
+	"makedate":      {disk.TypeLongLong, disk.TypeLongLong},
+	"elt":           {disk.TypeLongLong},
+	"space":         {disk.TypeLongLong},
+	"left":          {disk.TypeNull, disk.TypeLongLong},
+	"right":         {disk.TypeNull, disk.TypeLongLong},
+	"repeat":        {disk.TypeNull, disk.TypeLongLong},
+	"lpad":          {disk.TypeNull, disk.TypeLongLong},
+	"rpad":          {disk.TypeNull, disk.TypeLongLong},
+	"substr":        {disk.TypeNull, disk.TypeLongLong, disk.TypeLongLong},
+	"substring":     {disk.TypeNull, disk.TypeLongLong, disk.TypeLongLong},
 	"addtime":       {disk.TypeTime},
 	"subtime":       {disk.TypeTime},
 }
 
-// ParameterType returns the type that a ? has as an argument of a function, or disk.TypeNull.
+// jsonUpdates are the functions that take a document, and then pairs of a path and a value.
+var jsonUpdates = []string{"json_set", "json_insert", "json_replace", "json_array_append", "json_array_insert"}
+
+// ParameterType returns the type that an untyped expression has as an argument of a function, or disk.TypeNull.
 func ParameterType(function string, argument int) disk.Type {
 	if types := parameterTypes[function]; argument < len(types) {
 		return types[argument]
+	}
+	if argument%2 == 0 && slices.Contains(jsonUpdates, function) {
+		return disk.TypeJSON
 	}
 	return disk.TypeNull
 }
@@ -33,8 +51,14 @@ func (c *Call) deriveParameters(s *eval.Session) {
 		}
 	}
 	switch c.name {
+	case "concat", "concat_ws":
+		for i := range c.Args {
+			eval.DeriveText(s, &c.Args[i])
+		}
 	case "nullif":
-		eval.DeriveParameters(s, &c.Args[0], &c.Args[1])
+		if !c.argType(0).HasDate() && !c.argType(1).HasDate() { // the comparison converts those
+			eval.DeriveParameters(s, &c.Args[0], &c.Args[1])
+		}
 	case "hour", "minute", "second", "microsecond", "time", "time_to_sec", "timediff":
 		for i, e := range c.Args {
 			if eval.IsBoundString(s, e) {

@@ -128,6 +128,7 @@ func (p *parser) parseTableElements(t *ast.CreateTable) {
 		}
 		c := p.parseColumnDefinition()
 		t.Checks, c.Checks = append(t.Checks, c.Checks...), nil
+		c.KeysBefore = len(t.Keys) + len(t.Foreign)
 		t.Columns = append(t.Columns, c)
 	})
 }

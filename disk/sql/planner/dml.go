@@ -40,7 +40,6 @@ func (p *Planner) NewInsertTarget(source *Source, name *ast.TableName) (*InsertT
 func (t *InsertTarget) PlanSource(q *ast.Query, columns []int) (*Query, error) {
 	p := t.scope.planner
 	if items := q.Selects[0].Items; len(q.Selects) == 1 && len(items) == len(columns) {
-		defer func() { p.Session.ParameterContexts = nil }()
 		for i, column := range columns {
 			typ := values.TypeOf(&t.Table.Table.Columns[column])
 			expressions.Expect(p.Session, items[i].Expr, &typ)

@@ -210,6 +210,9 @@ func (q *Query) tempColumnOf55(i int) disk.Column {
 		t.Zerofill = false
 		keepMemberText(&t)
 	case *expressions.SubqueryExpr:
+		if t.Float32 {
+			return ColumnForType(c.Name, &t)
+		}
 		if t.Column.IsString() && t.Values == nil && e.Type().Coercibility == values.CoercibilityNumeric { // a date formatted as a string
 			t.Length, t.Collation, t.LengthInBytes = uint32(t.CharLength()), latin1, false
 		}

@@ -34,7 +34,7 @@ func (p *Program) Call(h Host, args []ast.Expr, caller *Locals, body func(do fun
 		}
 		expressions.Expect(h.Session(), args[i], &param.Type)
 		x, t, err := h.EvalExpr(args[i], caller)
-		if h.Session().ParameterContexts = nil; err == nil {
+		if err == nil {
 			r.values[param.slot], err = param.convert(h.Session(), &x, t)
 		}
 		if err != nil {

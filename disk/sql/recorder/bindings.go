@@ -56,7 +56,7 @@ func (s *Statement) differsFromLiteral(v *values.Value, t *values.Type) bool {
 	case creates || readsAsSigned(v):
 		return true
 	case t == nil:
-		return v.IsTemporal() || s.DerivesTypes && len(v.Bytes()) > 0 && values.IsNumeric(v.Bytes())
+		return v.IsTemporal() || s.DerivesTypes && v.Kind == values.String && !v.IsBinary()
 	}
 	return v.IsNull() || t.Column == disk.TypeBit || t.Column == disk.TypeString && t.Collation == collation.Binary || !hasLiteral(t)
 }

@@ -112,6 +112,18 @@ func (t *Txn) CheckNoXA() error {
 	return errno.New(errno.XaerRmfail, t.xa.state.String())
 }
 
+// CheckXAAccess returns an error if the session's branch may no longer use tables, because it has ended or has been rolled back.
+func (t *Txn) CheckXAAccess() error {
+	switch {
+	case t.xa.failure != 0:
+		t.xa.moveTo(xaRollbackOnly)
+		return errno.New(t.xa.failure)
+	case t.xa.state == xaActive:
+		return nil
+	}
+	return t.CheckNoXA()
+}
+
 // ExecXA executes XA START, END, PREPARE, COMMIT or ROLLBACK. tablesLocked says that LOCK TABLES is in effect.
 func (t *Txn) ExecXA(q *ast.XA, tablesLocked bool) error {
 	if err := t.EndNonTransactional(); err != nil {

@@ -31,6 +31,12 @@ type Type struct {
 	class            uint8    // the Class that values are computed in, plus 1; 0: that of Column
 }
 
+// The reply to a prepare command announces which parameters are integers. Some drivers send all other numbers as DOUBLE.
+const (
+	ExpectsSigned   = byte(disk.TypeLongLong)
+	ExpectsUnsigned = ExpectsSigned | 0x80
+)
+
 // Coercibility decides which collation applies when two strings are combined. The lower value wins.
 type Coercibility uint8
 

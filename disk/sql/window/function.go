@@ -58,7 +58,7 @@ func (f *Function) prepareValue(s *eval.Session) error {
 	if len(f.Args) < 3 || f.Args[2].Type().Column == disk.TypeNull {
 		return nil
 	}
-	eval.DeriveParameters(s, &f.Args[0], &f.Args[2])
+	eval.DeriveResults(s, &f.Args[0], &f.Args[2])
 	// COALESCE with a NULL of the other's type converts the value and its default to their common type.
 	otherwise := newStored(f.Args[2])
 	f.inputs = nil
