@@ -1,7 +1,7 @@
 // Package buffer is the buffer pool: a scan-resistant cache for the pages of MySQL's data files.
 //
 // disk/innodb and disk/myisam get their pages from the pool, which reads through disk/dio. The pool never writes:
-// InnoDB installs modified pages with File.Replace, keeps them pinned while they are dirty, and
+// InnoDB changes pages with File.BeginEdit or File.Replace, keeps them pinned while they are dirty, and
 // flushes them itself.
 //
 // A Pool is the memory for all files, split into shards with one lock each. A File is one file's pages:
@@ -11,7 +11,7 @@
 //
 // # Ownership
 //
-// A Page is pinned until its Release, which the caller calls exactly once. Callers never modify a Page.
+// A Page is pinned until its Release, which the caller calls exactly once. It does not change while a reader uses it.
 // A Reader protects its page with a hazard pointer instead (hazard.go).
 // Several goroutines may use a File; if two of them request a page at the same time, the page is read just once.
 //

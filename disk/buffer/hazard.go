@@ -1,6 +1,9 @@
 package buffer
 
-import "sync/atomic"
+import (
+	"math/bits"
+	"sync/atomic"
+)
 
 // hazardCount is the number of hazard slots. That many readers with distinct numbers can use pages without pins at the
 // same time.
@@ -13,6 +16,22 @@ type hazardSlot struct {
 	requests uint64        // requests served without a pin; only the slot's holder uses this field
 	reported atomic.Uint64 // the value of `requests` when Stats last held the slot
 	_        [104]byte
+}
+
+// hazards are the hazard slots of a pool.
+type hazards struct {
+	slots    [hazardCount]hazardSlot
+	assigned atomic.Uint64 // a bit for each slot that was ever given to a Reader
+}
+
+// protect reports whether a Reader is using a frame.
+func (h *hazards) protect(p *Page) bool {
+	for left := h.assigned.Load(); left != 0; left &= left - 1 {
+		if h.slots[bits.TrailingZeros64(left)].page.Load() == p {
+			return true
+		}
+	}
+	return false
 }
 
 // noPage is the placeholder with which countRequests occupies a slot.
@@ -38,7 +57,8 @@ type Reader struct {
 
 // NewReader returns a Reader of the file. Readers that run at the same time should have different numbers.
 func (f *File) NewReader(number uint64) Reader {
-	return Reader{file: f, slot: &f.pool.hazards[number%hazardCount]}
+	f.pool.hazards.assigned.Or(1 << (number % hazardCount))
+	return Reader{file: f, slot: &f.pool.hazards.slots[number%hazardCount]}
 }
 
 // Read returns the bytes of a page, which are valid until the next Read or Release.
@@ -85,14 +105,4 @@ func (r *Reader) Release() {
 
 // isUnused reports whether a frame may be reused. The frame's key must already be cleared, so that no new reader can
 // start to use the frame.
-func (t *shard) isUnused(p *Page) bool {
-	if p.pins.Load() != 0 {
-		return false
-	}
-	for i := range t.hazards {
-		if t.hazards[i].page.Load() == p {
-			return false
-		}
-	}
-	return true
-}
+func (t *shard) isUnused(p *Page) bool { return p.pins.Load() == 0 && !t.hazards.protect(p) }

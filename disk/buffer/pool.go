@@ -37,7 +37,7 @@ type Pool struct {
 	shards    [shardCount]shard
 	arena     arena
 	lookaside []atomic.Pointer[Page] // recently found pages, for lookups without a lock
-	hazards   *[hazardCount]hazardSlot
+	hazards   *hazards
 	requests  *[hazardCount]requestCount // by page number
 }
 
@@ -56,7 +56,7 @@ type arena struct {
 type shard struct {
 	mu           sync.Mutex
 	arena        *arena
-	hazards      *[hazardCount]hazardSlot
+	hazards      *hazards
 	pages        map[uint64]*Page
 	idle         []*Page // never used, or dropped
 	probation    lruList
@@ -74,7 +74,7 @@ type shard struct {
 
 // A Page is a page in the pool. It is pinned until Release.
 type Page struct {
-	Data []byte // read-only
+	Data []byte // read-only, except after BeginEdit
 	No   uint32
 
 	key           atomic.Uint64 // 0: unused or replaced
@@ -82,8 +82,8 @@ type Page struct {
 	accessed      atomic.Bool   // accessed again since it was loaded
 	prefetched    atomic.Bool   // loaded by Prefetch, and not accessed yet
 	readAheadRuns atomic.Uint32 // how many runs to read ahead when a scan reaches this page
-	loading       sync.Mutex    // held while the page is being read from disk
-	valid         atomic.Bool   // the page was read without an error
+	loading       sync.Mutex    // held while the page is being read from disk, or edited
+	valid         atomic.Bool   // the page was read without an error, and is not being edited
 	err           error
 	prev, next    *Page
 	in            *lruList
@@ -94,7 +94,7 @@ func (p *Page) Release() { p.pins.Add(-1) }
 
 // New returns a pool of the given size, but at least PagesMin pages. Memory is allocated on demand.
 func New(bytes int64) *Pool {
-	p := &Pool{hazards: new([hazardCount]hazardSlot), requests: new([hazardCount]requestCount)}
+	p := &Pool{hazards: new(hazards), requests: new([hazardCount]requestCount)}
 	each := max(int(bytes/PageSize), PagesMin) / shardCount
 	p.arena.max = each * shardCount
 	p.lookaside = make([]atomic.Pointer[Page], 1<<bits.Len(uint(p.arena.max)))

@@ -19,7 +19,7 @@ type requestCount struct {
 // Stats sums over the shards.
 func (p *Pool) Stats() (s Stats) {
 	for i := range hazardCount {
-		s.Requests += p.requests[i].Load() + p.hazards[i].countRequests()
+		s.Requests += p.requests[i].Load() + p.hazards.slots[i].countRequests()
 	}
 	for i := range p.shards {
 		t := &p.shards[i]

@@ -11,8 +11,8 @@ import (
 )
 
 // applyRow writes the newest version of a row to the pages. Before the call, the pages hold the row's last committed
-// version.
-func (m *mtr) applyRow(c *mvcc.VersionChain) error {
+// version, except in the indexes whose drafts the mini-transaction has adopted.
+func (m *mtr) applyRow(c *mvcc.VersionChain, adopted *preparation) error {
 	ts := c.EngineTable().(*tableState)
 	if ts.dropped {
 		return nil
@@ -23,37 +23,37 @@ func (m *mtr) applyRow(c *mvcc.VersionChain) error {
 	} else if err != nil {
 		return err
 	}
-	r := ts.openTable
-	m.padding = m.padding[:0]
-	var old, now *rowImage
-	if values := c.Committed().Values; values != nil {
-		old = ts.makeRow(values, c.Key)
-	}
-	if values := c.Newest().Values; values != nil {
-		now = ts.makeRow(values, c.Key)
-		now.trx, now.rollPointer = m.trx, m.rollPointer
-		if now.id != nil {
-			if err := m.persistRowID(c.Key[0]); err != nil {
-				return err
-			}
-		}
-	}
-	for _, o := range ts.indexStates {
-		x := o.index
-		switch {
-		case old == nil && now == nil:
-		case old == nil:
-			err = m.insertRecord(r, x, m.fieldsOf(r.table, x, now))
-		case now == nil:
-			err = m.deleteRecord(&btree{x, r.space}, m.oldFieldsOf(r.table, x, old, x.keyFieldCount))
-		default:
-			err = m.updateRecord(r, x, old, now)
-		}
-		if err != nil {
+	exists := c.Newest().Values != nil
+	if exists && ts.clustered.fields[0].column == columnRowID {
+		if err = m.persistRowID(c.Key[0]); err != nil {
 			return err
 		}
 	}
-	return m.countRow(ts, old != nil, now != nil)
+	for _, o := range ts.indexStates {
+		if adopted.covers(o) {
+			continue
+		}
+		if err = m.applyToIndex(o, c); err != nil {
+			return err
+		}
+	}
+	return m.countRow(ts, c.Committed().Values != nil, exists)
+}
+
+// applyToIndex writes the newest version of a row to one index, without an undo record.
+func (m *mtr) applyToIndex(o *indexState, c *mvcc.VersionChain) error {
+	r, x := o.state.openTable, o.index
+	old, now := o.state.makeRow(c.Committed().Values, c.Key), o.state.makeRow(c.Newest().Values, c.Key)
+	now.trx, now.rollPointer, m.padding = m.trx, m.rollPointer, m.padding[:0]
+	switch {
+	case old.values == nil && now.values == nil:
+		return nil
+	case old.values == nil:
+		return m.insertRecord(r, x, m.fieldsOf(r.table, x, now))
+	case now.values == nil:
+		return m.deleteRecord(&btree{x, r.space}, m.oldFieldsOf(r.table, x, old, x.keyFieldCount))
+	}
+	return m.updateRecord(r, x, old, now)
 }
 
 // needsUndo reports whether committing a row must write an undo record, instead of keeping the old version in memory.
@@ -154,7 +154,7 @@ func (m *mtr) remove(t *btree, at place) error {
 		}
 	}
 	if page.ParseIndex(p).Records > 1 {
-		if err := t.fieldLayout.Delete(p, at.previous, at.origin); err != nil {
+		if err := at.page.Delete(t.fieldLayout, at.previous, at.origin); err != nil {
 			return t.pageError(at.no, err)
 		}
 		if err := m.noteLeafChange(t, at.no, at.page); err != nil {

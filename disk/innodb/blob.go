@@ -69,6 +69,9 @@ func (m *mtr) freeBlob(t *btree, value []byte) error {
 	if !page.OwnsBlob(reference) {
 		return nil
 	}
+	if m.PatchesOnly {
+		return tablespace.ErrPatchesOnly
+	}
 	root, p, err := m.readPage(t, t.root)
 	if err != nil {
 		return err
@@ -95,17 +98,11 @@ func (m *mtr) freeBlob(t *btree, value []byte) error {
 // blobPart returns how many bytes of a value a BLOB page holds, and the next page. It does not copy the page into
 // the mini-transaction.
 func (m *mtr) blobPart(s *tablespace.Space, no uint32) (n int, next uint32, err error) {
-	var data []byte
-	if d := m.Copies[tablespace.PageID{Space: s, No: no}]; d != nil {
-		data = d.Data
-	} else {
-		p, err := s.Get(no)
-		if err != nil {
-			return 0, 0, err
-		}
-		defer p.Release()
-		data = p.Data
+	data, p, err := m.Read(s, no)
+	if err != nil {
+		return 0, 0, err
 	}
+	defer releaseIfPinned(p)
 	part, next, err := page.Blob(data, page.DataOffset)
 	if err != nil || len(part) == 0 {
 		return 0, 0, ErrCorruptBlob

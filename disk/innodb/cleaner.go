@@ -14,7 +14,7 @@ import (
 // full waits for about one round.
 const cleanRoundPages = 4 * page.DoublewritePages
 
-// A cleaner holds the dirty pages, and writes the oldest ones while commits continue. Pages are immutable, so the
+// A cleaner holds the dirty pages, and writes the oldest ones while commits continue. Pinned pages do not change, so the
 // cleaner needs neither store.writing nor the latch.
 type cleaner struct {
 	background
@@ -53,10 +53,35 @@ func (c *cleaner) add(at tablespace.PageID, p dirtyPage, lsn uint64) {
 	if old := c.pages[at]; old.Page != nil {
 		old.Release()
 	} else {
-		c.queue = append(c.queue, queuedPage{at, lsn})
-		c.pinned.Add(1)
+		c.enqueue(at, lsn)
 	}
 	c.pages[at] = p
+}
+
+// edit applies a draft to its page in place, unless a reader or a write of the cleaner is using the page. For the LSN,
+// see add.
+func (c *cleaner) edit(at tablespace.PageID, d *tablespace.PageCopy, lsn uint64) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p, pins := d.Before, int32(1)
+	isDirty := c.pages[at].Page != nil
+	if isDirty {
+		pins++
+	}
+	if !at.Space.BeginEdit(p, pins) {
+		return false
+	}
+	d.ApplyTo(p.Data)
+	if p.EndEdit(); !isDirty {
+		c.pages[at], d.Before = dirtyPage{Page: p}, nil // the cleaner takes over the draft's pin
+		c.enqueue(at, lsn)
+	}
+	return true
+}
+
+func (c *cleaner) enqueue(at tablespace.PageID, lsn uint64) {
+	c.queue = append(c.queue, queuedPage{at, lsn})
+	c.pinned.Add(1)
 }
 
 // take moves the oldest pages to the list `taken`. A page that changes again rejoins the queue.

@@ -243,7 +243,9 @@ func logPage(g *redo.Group, at tablespace.PageID, d *tablespace.PageCopy) {
 	case d.Packed != nil:
 		g.PackedPage(at.Space.ID, at.No, d.Packed, d.Fresh)
 	case !d.Fresh:
-		g.Diff(at.Space.ID, at.No, d.Before.Data, d.Data)
+		for from, to := range d.Ranges {
+			g.Diff(at.Space.ID, at.No, d.Before.Data, d.Data, from, to)
+		}
 	default:
 		g.InitPage(at.Space.ID, at.No, d.Data)
 		if end := page.Size - page.TrailerSize; at.Space.Compressed == page.Size { // a compressed page has no trailer

@@ -14,13 +14,14 @@ import (
 
 // A commitRequest is a transaction that waits in the group commit queue.
 type commitRequest struct {
-	t      *Transaction
-	record disk.CommitRecord    // for the commit log; may be nil
-	source *disk.SourcePosition // a slave's position; may be nil
-	rows   []*mvcc.VersionChain // the rows with changes in memory, without duplicates
-	turn   sync.WaitGroup       // done when the request is finished, or must lead the next batch
-	done   bool
-	err    error
+	t        *Transaction
+	record   disk.CommitRecord    // for the commit log; may be nil
+	source   *disk.SourcePosition // a slave's position; may be nil
+	rows     []*mvcc.VersionChain // the rows with changes in memory, without duplicates
+	prepared *preparation         // may be nil
+	turn     sync.WaitGroup       // done when the request is finished, or must lead the next batch
+	done     bool
+	err      error
 }
 
 // changesPages reports whether a request needs a mini-transaction.
@@ -105,6 +106,8 @@ func (s *store) groupCommit(c *commitRequest) error {
 	s.Latch.RLock()
 	c.rows = c.t.ChangedRows()
 	s.Latch.RUnlock()
+	c.prepared = s.prepare(c)
+	defer s.dropPreparation(c)
 	if s.queue.join(c) {
 		if c.turn.Wait(); c.done { // committed in another transaction's batch
 			return c.err
@@ -117,7 +120,7 @@ func (s *store) groupCommit(c *commitRequest) error {
 	return c.err
 }
 
-// writeAndSync writes a batch, releases store.writing, and then syncs the redo log. It returns the error of the sync.
+// writeAndSync commits a batch, releases store.writing, and then writes and syncs the redo log. It returns the log's error.
 func (s *store) writeAndSync(batch []*commitRequest) error {
 	syncs := s.replicatedLog == nil && slices.ContainsFunc(batch, (*commitRequest).needsSync)
 	end := func() uint64 {
@@ -125,6 +128,12 @@ func (s *store) writeAndSync(batch []*commitRequest) error {
 		s.writeBatch(batch)
 		return s.publishedLSN.Load()
 	}()
+	if err := s.log.Flush(); err != nil {
+		s.writing.Lock()
+		defer s.writing.Unlock()
+		s.reportFailure()
+		return err
+	}
 	if !syncs {
 		return nil
 	}
@@ -136,6 +145,9 @@ func (s *store) writeAndSync(batch []*commitRequest) error {
 func (s *store) writeBatch(batch []*commitRequest) {
 	err := s.commitBatch(batch)
 	if err != nil && len(batch) > 1 && !errors.Is(err, disk.ErrCommitUnknown) {
+		for _, c := range batch {
+			s.dropPreparation(c) // its drafts went with the mini-transaction
+		}
 		s.writeBatch(batch[:len(batch)/2])
 		s.writeBatch(batch[len(batch)/2:])
 		return
@@ -171,7 +183,8 @@ func (s *store) commitBatch(batch []*commitRequest) error {
 	}
 	defer m.Drop()
 	m.delayedSync = !slices.ContainsFunc(batch, (*commitRequest).needsSync)
-	m.unsynced = !m.delayedSync && !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.record != nil })
+	m.buffered = !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.record != nil })
+	m.unsynced = m.buffered && !m.delayedSync
 	if err = m.applyBatch(batch); err != nil {
 		return err
 	}
@@ -191,6 +204,7 @@ func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 			seq = m.store.MarkCommitted(&c.t.Trx, m.trxID)
 			c.t.load.publish()
 		}
+		m.store.preparations.trxID.Store(m.trxID)
 		m.store.addToHistory(&m.batchUndo, seq)
 	})
 	if errors.Is(err, redo.ErrGroupTooLarge) {
@@ -203,6 +217,11 @@ func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 func (m *mtr) applyBatch(batch []*commitRequest) error {
 	m.horizon = m.store.Horizon()
 	for _, c := range batch {
+		if m.adopt(c.prepared); len(m.Copies) > m.store.diffPagesMax {
+			return errBatchTooLarge
+		}
+	}
+	for _, c := range batch {
 		if err := c.t.load.writeRoots(m); err != nil {
 			return err
 		}
@@ -210,7 +229,7 @@ func (m *mtr) applyBatch(batch []*commitRequest) error {
 			if c.t.load.covers(row.EngineTable()) {
 				continue
 			}
-			if err := m.applyRow(row); err != nil {
+			if err := m.applyRow(row, c.prepared); err != nil {
 				return row.EngineTable().(*tableState).nameIfFull(err)
 			}
 			if len(m.Copies) > m.store.diffPagesMax {

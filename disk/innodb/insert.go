@@ -119,9 +119,9 @@ func (m *mtr) insertTuple(e *indexTuple) error {
 type place struct {
 	path             []uint32 // from the root to the page; valid until the next descent
 	no               uint32
-	page             *tablespace.PageCopy
-	previous, origin int  // the last record before the key, and the next one
-	found            bool // the record at origin has the key; it may be delete-marked
+	page             *tablespace.PageCopy // perhaps only its headers and the found record are valid
+	previous, origin int                  // the last record before the key, and the found one
+	found            bool                 // the record at origin has the key; it may be delete-marked
 }
 
 // locate returns the place of a key among the leaves.
@@ -136,13 +136,37 @@ func (m *mtr) locate(t *btree, key [][]byte) (place, error) {
 // locateIn returns the place of a key in the last page of a path.
 func (m *mtr) locateIn(t *btree, path []uint32, key [][]byte) (at place, err error) {
 	at.path, at.no = path, path[len(path)-1]
-	if at.page, err = m.Modify(t.space, at.no); err != nil {
+	if at.page, err = m.Patch(t.space, at.no); err != nil {
 		return at, err
 	}
-	if at.previous, at.origin, at.found, err = t.searchExact(at.page.Data, key, m.keyBuffer(t)); err != nil {
+	if m.PatchesOnly { // without the lock, the page may have changed since the descent
+		err = t.checkPage(at.page.Data, 0)
+	}
+	if err == nil {
+		err = t.searchDraft(&at, key, m.keyBuffer(t))
+	}
+	if err != nil {
 		err = t.pageError(at.no, err)
 	}
 	return at, err
+}
+
+// searchDraft finds the place of a key in at.page. The draft of a leaf stays partial if possible.
+func (t *btree) searchDraft(at *place, key, scratch [][]byte) (err error) {
+	d := at.page
+	if d.Base() != nil && page.Level(d.Data) == 0 {
+		if at.previous, at.origin, at.found, err = t.searchExact(d.Base(), key, scratch); err != nil {
+			return err
+		}
+		if previous, kept, ok := d.Relocate(at.previous); ok {
+			if at.previous, at.found = previous, at.found && kept; at.found {
+				_, _, err = d.LoadRecord(t.fieldLayout, at.origin)
+			}
+			return err
+		}
+	}
+	at.previous, at.origin, at.found, err = t.searchExact(d.Whole(), key, scratch)
+	return err
 }
 
 // searchExact returns the last record of a page that sorts before `key`. It also returns the next record, and whether
@@ -167,6 +191,10 @@ func (m *mtr) descend(t *btree, key [][]byte, exact bool) (path []uint32, err er
 	no := t.root
 	for range levelMax {
 		path = append(path, no)
+		if d := m.Copies[tablespace.PageID{Space: t.space, No: no}]; d != nil && page.Level(d.Data) == 0 { // readPage would copy the rest
+			m.pathBuf = path
+			return path, nil
+		}
 		data, p, err := m.readPage(t, no)
 		if err != nil {
 			return nil, err
@@ -256,22 +284,22 @@ const rebuildGainMin = page.Size / 16
 // insert adds a record to a page, replacing the one with the same key. If the page must be split, insert returns all
 // the page's records in order, including the new one.
 func (t *btree) insert(at place, layout *page.Layout, record page.Record) (records []page.Record, position int, err error) {
-	p, isLeaf := at.page.Data, page.Level(at.page.Data) == 0
+	d, p, isLeaf := at.page, at.page.Data, page.Level(at.page.Data) == 0
 	if at.found && isLeaf {
-		if done, err := layout.Overwrite(p, at.origin, record.Bytes, record.Extra); done || err != nil {
+		if done, err := d.Overwrite(layout, at.origin, record.Bytes, record.Extra); done || err != nil {
 			return nil, 0, err
 		}
 		if page.ParseIndex(p).Records > 1 {
-			if err = layout.Delete(p, at.previous, at.origin); err != nil {
+			if err = d.Delete(layout, at.previous, at.origin); err != nil {
 				return nil, 0, err
 			}
 			at.found = false
 		}
 	}
-	if !at.found && (isLeaf && layout.InsertInFreed(p, at.previous, record.Bytes, record.Extra) || page.Insert(p, at.previous, record.Bytes, record.Extra)) {
+	if !at.found && (isLeaf && d.InsertInFreed(layout, at.previous, record.Bytes, record.Extra) || d.Insert(at.previous, record.Bytes, record.Extra)) {
 		return nil, 0, nil
 	}
-	if records, err = layout.Records(p); err != nil {
+	if records, err = layout.Records(d.Whole()); err != nil {
 		return nil, 0, err
 	}
 	for origin, ok := page.Infimum(p), false; origin != at.previous; position++ {

@@ -14,7 +14,7 @@ const sparsePercent, mergedPercent = 40, 87
 // fillBytes returns a share of a page in bytes. Records of that size fit a compressed page even if they do not compress.
 func (t *btree) fillBytes(percent int) int { return t.space.Files.PageSize() * percent / 100 }
 
-// mergeIfSparse merges the last page of a path if it has few records left. p is that page.
+// mergeIfSparse merges the last page of a path if it has few records left. Only the headers of p, that page, are read.
 func (m *mtr) mergeIfSparse(t *btree, path []uint32, p []byte) (err error) {
 	if used := page.RecordBytes(p); used > 0 && used < t.fillBytes(sparsePercent) {
 		_, err = m.merge(t, path, p, used)
@@ -48,7 +48,7 @@ func (m *mtr) merge(t *btree, path []uint32, p []byte, used int) (done bool, err
 		return false, err
 	}
 	if used > 0 {
-		err = m.moveRecords(t, p, into)
+		err = m.moveRecords(t, no, into)
 	}
 	if err == nil {
 		err = m.linkSiblings(t, previous, next)
@@ -97,7 +97,7 @@ func (m *mtr) joinPointers(t *btree, parent, left, right, into uint32) (*tablesp
 		return nil, err
 	}
 	if err = t.keyLayout.SetChild(d.Data, first, into); err == nil {
-		err = t.keyLayout.Delete(d.Data, first, second)
+		err = d.Delete(t.keyLayout, first, second)
 	}
 	if err != nil {
 		return nil, t.pageError(parent, err)
@@ -141,7 +141,11 @@ func (t *btree) recordsOf(p []byte) ([]page.Record, error) {
 }
 
 // moveRecords adds the records of a page to one of its siblings.
-func (m *mtr) moveRecords(t *btree, from []byte, into uint32) error {
+func (m *mtr) moveRecords(t *btree, no, into uint32) error {
+	from, err := m.Modify(t.space, no)
+	if err != nil {
+		return err
+	}
 	d, err := m.Modify(t.space, into)
 	if err != nil {
 		return err
@@ -150,11 +154,11 @@ func (m *mtr) moveRecords(t *btree, from []byte, into uint32) error {
 	if err != nil {
 		return err
 	}
-	right, err := t.recordsOf(from)
+	right, err := t.recordsOf(from.Data)
 	if err != nil {
 		return err
 	}
-	if into == page.Next(from) {
+	if into == page.Next(from.Data) {
 		left, right = right, left
 	}
 	if !page.Rebuild(d.Data, append(left, right...)) {
@@ -166,14 +170,14 @@ func (m *mtr) moveRecords(t *btree, from []byte, into uint32) error {
 // linkSiblings makes two pages adjacent. Either may be page.None.
 func (m *mtr) linkSiblings(t *btree, left, right uint32) error {
 	if left != page.None {
-		d, err := m.Modify(t.space, left)
+		d, err := m.Patch(t.space, left)
 		if err != nil {
 			return err
 		}
 		page.SetNeighbours(d.Data, page.Prev(d.Data), right)
 	}
 	if right != page.None {
-		d, err := m.Modify(t.space, right)
+		d, err := m.Patch(t.space, right)
 		if err != nil {
 			return err
 		}

@@ -48,6 +48,7 @@ type mtr struct {
 
 	delayedSync     bool                // the redo may reach the disk a moment later
 	unsynced        bool                // the caller syncs the redo, if that is necessary
+	buffered        bool                // the caller flushes the redo, too
 	compressedTrees []btree             // see noteTree
 	freedIn         []*tablespace.Space // tablespaces in which the mtr frees leaves
 	isDDL           bool                // the mtr merges no pages, because readers of the dictionary trees hold no latch
@@ -111,7 +112,7 @@ func (s *store) startMtr() (*mtr, error) {
 		m.undo = undo.Writer{Pages: m.Writer, System: s.engine.system, Rollback: s.rollbackSegment}
 	}
 	m.DiffPagesMax, m.ExtentsMax, m.oldTrxIDLimit, m.oldRowIDLimit = s.diffPagesMax, s.extentsMax, s.trxIDLimit, s.rowIDLimit
-	m.committed, m.delayedSync, m.unsynced, m.isDDL, m.freedIn, m.rollsBack = false, false, false, false, nil, 0
+	m.committed, m.delayedSync, m.unsynced, m.buffered, m.isDDL, m.freedIn, m.rollsBack = false, false, false, false, false, nil, 0
 	var err error
 	if m.trxID, err = m.newTrxID(); err != nil {
 		m.Drop()
@@ -164,7 +165,7 @@ func (m *mtr) keyBuffer(t *btree) [][]byte {
 // readPage returns a page as the mini-transaction sees it. The caller must release p if it is not nil.
 func (m *mtr) readPage(t *btree, no uint32) (data []byte, p *buffer.Page, err error) {
 	if d := m.Copies[tablespace.PageID{Space: t.space, No: no}]; d != nil {
-		return d.Data, nil, nil
+		return d.Whole(), nil, nil
 	}
 	if p, err = t.page(no, -1, false); err != nil {
 		return nil, nil, err

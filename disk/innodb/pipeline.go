@@ -74,10 +74,11 @@ func (m *mtr) storePosition(field page.PositionField, at disk.LogPosition, mark 
 	if len(at.File) > page.PositionNameMax {
 		return errLogNameTooLong
 	}
-	d, err := m.Modify(m.store.engine.system, tablespace.TrxSystemPage)
+	d, err := m.Patch(m.store.engine.system, tablespace.TrxSystemPage)
 	if err != nil {
 		return err
 	}
+	d.LoadPositions()
 	page.SetPosition(d.Data, field, at.File, at.Offset)
 	if field == page.MasterPosition {
 		page.SetApplierMark(d.Data, mark)

@@ -79,7 +79,7 @@ func splitPoint(records []page.Record, at int) int {
 // newPage allocates an empty page for an index.
 func (m *mtr) newPage(t *btree, like []byte, level int) (d *tablespace.PageCopy, no uint32, err error) {
 	m.noteTree(t)
-	root, err := m.Modify(t.space, t.root)
+	root, err := m.Patch(t.space, t.root)
 	if err != nil {
 		return nil, 0, err
 	}

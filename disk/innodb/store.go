@@ -46,9 +46,10 @@ type store struct {
 	publishedLSN atomic.Uint64 // the pages of all groups before this LSN are in the buffer pool
 	publishing   atomic.Uint64 // odd while a commit replaces pages: a sequence lock for readers without the latch
 
-	queue     commitQueue
-	commitLog disk.CommitLog      // nil: commits have no records
-	records   []disk.CommitRecord // scratch space for one batch
+	preparations preparations
+	queue        commitQueue
+	commitLog    disk.CommitLog      // nil: commits have no records
+	records      []disk.CommitRecord // scratch space for one batch
 
 	replicatedLog disk.ReplicatedLog // commitLog, if that is a disk.ReplicatedLog
 
@@ -69,6 +70,7 @@ func alignUp(n, unit uint64) uint64 { return (n + unit - 1) / unit * unit }
 func openStore(e *Engine, folder dio.FS) (*store, error) {
 	s := &store{engine: e, Store: mvcc.NewStore(), diffPagesMax: min(e.pool.Pages()/8, batchPagesMax)}
 	s.cleaner.pages, s.cleaner.job = map[tablespace.PageID]dirtyPage{}, s.clean
+	s.preparations.room.Store(int32(min(e.pool.Pages()/8/preparedPagesMax, preparationsMax)))
 	s.history.purger.job, s.WakePurge = s.purgeInBackground, s.history.purger.wake
 	p, err := e.system.Get(tablespace.TrxSystemPage)
 	if err != nil {
@@ -137,6 +139,9 @@ func (s *store) commitPages(m *mtr, shown func()) (err error) {
 		}
 	}
 	end, err := s.appendRedo(&s.group)
+	if err == nil && !m.buffered {
+		err = s.log.Flush()
+	}
 	switch {
 	case err != nil || m.unsynced:
 	case m.delayedSync:
@@ -154,6 +159,13 @@ func (s *store) commitPages(m *mtr, shown func()) (err error) {
 	defer s.Latch.Unlock()
 	s.publishing.Add(1)
 	defer s.publishing.Add(1)
+	if m.Initialized {
+		s.preparations.reshaping.Add(1)
+		defer s.preparations.reshaping.Add(1)
+	}
+	if m.Freed {
+		defer s.preparations.frees.Add(1)
+	}
 	if err = s.publishPages(places, m.Copies, end); err == nil {
 		s.SetIDLimit(s.nextTrxID)
 		shown()
@@ -227,13 +239,17 @@ func (s *store) appendRedo(g *redo.Group) (end uint64, err error) {
 	return s.log.Append(g)
 }
 
-// publishPages replaces the old pages in the buffer pool, and passes the new ones to the page cleaner.
+// publishPages changes the pages in the buffer pool, and passes them to the page cleaner. A page that is in use is
+// replaced by a copy.
 func (s *store) publishPages(places []tablespace.PageID, drafts map[tablespace.PageID]*tablespace.PageCopy, end uint64) error {
 	start := s.publishedLSN.Load()
 	for _, at := range places {
 		d := drafts[at]
 		page.SetLSN(d.Data, end)
-		p, err := at.Space.Replace(at.No, d.Data)
+		if d.Before != nil && at.Space.Compressed == 0 && s.cleaner.edit(at, d, start) {
+			continue
+		}
+		p, err := at.Space.Replace(at.No, d.Whole())
 		for progress := true; progress && errors.Is(err, buffer.ErrFull); {
 			if progress, err = s.flushOldest(); err == nil {
 				p, err = at.Space.Replace(at.No, d.Data)

@@ -50,10 +50,10 @@ func (r *openTable) rootCounter() (uint64, error) {
 	return page.RootCounter(root.Data), nil
 }
 
-// modifyRoot returns the mini-transaction's copy of the root of a table's clustered index.
+// modifyRoot returns the mini-transaction's copy of the root of a table's clustered index. Only its headers are valid.
 func (m *mtr) modifyRoot(r *openTable) ([]byte, error) {
 	m.noteTree(&btree{r.clustered, r.space})
-	root, err := m.Modify(r.space, r.clustered.root)
+	root, err := m.Patch(r.space, r.clustered.root)
 	if err != nil {
 		return nil, err
 	}

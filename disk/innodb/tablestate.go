@@ -33,10 +33,11 @@ type indexState struct {
 	*index
 	*mvcc.Index
 	state           *tableState
-	position        int    // in tableState.indexStates
-	number          int    // position in the table's Indexes; -1: the hidden clustered index
-	clusteredFields []int  // positions of the clustered key in its records
-	completeFrom    uint64 // snapshots from before this commit would miss entries
+	position        int          // in tableState.indexStates
+	number          int          // position in the table's Indexes; -1: the hidden clustered index
+	clusteredFields []int        // positions of the clustered key in its records
+	completeFrom    uint64       // snapshots from before this commit would miss entries
+	contended       atomic.Int32 // see contendedCommits
 }
 
 func newTableState(r *openTable) *tableState {

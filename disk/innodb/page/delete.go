@@ -4,15 +4,17 @@ const ownedMin = 4 // minimum records per directory slot, except for the first a
 
 // Delete removes a record, which must not be the page's only one. `previous` is its predecessor, and l has the
 // fields that Records needs.
-func (l *Layout) Delete(p []byte, previous, origin int) error {
-	f := formatOf(p)
-	start, end, err := l.recordBounds(p, origin)
+func (d *Draft) Delete(l *Layout, previous, origin int) error {
+	p, f := d.Data, formatOf(d.Data)
+	start, end, err := d.LoadRecord(l, origin)
 	if err != nil {
 		return err
 	}
+	d.loadDirectory()
+	d.noteRemoval(d.loadHeader(previous), origin)
 	owner, slot := origin, 0
 	for f.owned(p, owner) == 0 {
-		owner = f.next(p, owner)
+		owner = d.next(owner)
 	}
 	for slots := Slots(p); Slot(p, slot) != owner; slot++ {
 		if slot >= slots {
@@ -23,7 +25,7 @@ func (l *Layout) Delete(p []byte, previous, origin int) error {
 	f.setNext(p, previous, f.next(p, origin))
 	if owner == origin {
 		owner = previous
-		put16(p, Size-TrailerSize-slotSize*(slot+1), owner)
+		put16(p, slotOffset(slot), owner)
 	}
 	f.setOwned(p, owner, owned)
 	f.setOwned(p, origin, 0)
@@ -38,32 +40,32 @@ func (l *Layout) Delete(p []byte, previous, origin int) error {
 	put16(p, recordsOffset, u16(p, recordsOffset)-1)
 	put16(p, lastInsertOffset, 0)
 	if owned < ownedMin {
-		f.balance(p, slot)
+		d.balance(slot)
 	}
 	return nil
 }
 
 // balance fixes a directory slot with too few records, by taking a record from the next slot or merging the two slots.
-func (f *recordFormat) balance(p []byte, slot int) {
+func (d *Draft) balance(slot int) {
+	p, f := d.Data, formatOf(d.Data)
 	slots := Slots(p)
 	if slot == 0 || slot == slots-1 {
 		return
 	}
-	at := func(slot int) int { return Size - TrailerSize - slotSize*(slot+1) }
-	owner, next := Slot(p, slot), Slot(p, slot+1)
+	owner, next := d.loadHeader(Slot(p, slot)), d.loadHeader(Slot(p, slot+1))
 	owned, others := f.owned(p, owner), f.owned(p, next)
 	if others > ownedMin {
 		f.setOwned(p, owner, 0)
-		owner = f.next(p, owner)
+		owner = d.next(owner)
 		f.setOwned(p, owner, owned+1)
 		f.setOwned(p, next, others-1)
-		put16(p, at(slot), owner)
+		put16(p, slotOffset(slot), owner)
 		return
 	}
 	f.setOwned(p, owner, 0)
 	f.setOwned(p, next, owned+others)
-	copy(p[at(slots-2):at(slot-1)], p[at(slots-1):at(slot)])
-	put16(p, at(slots-1), 0)
+	copy(p[slotOffset(slots-2):slotOffset(slot-1)], p[slotOffset(slots-1):slotOffset(slot)])
+	put16(p, slotOffset(slots-1), 0)
 	put16(p, slotsOffset, slots-1)
 }
 
@@ -93,8 +95,9 @@ func RecordBytes(p []byte) int {
 }
 
 // Overwrite replaces a record in place if the new one has the same size, and reports whether it did.
-func (l *Layout) Overwrite(p []byte, origin int, record []byte, extra int) (done bool, err error) {
-	start, end, err := l.recordBounds(p, origin)
+func (d *Draft) Overwrite(l *Layout, origin int, record []byte, extra int) (done bool, err error) {
+	p := d.Data
+	start, end, err := d.LoadRecord(l, origin)
 	if err != nil || end-start != len(record) || origin-start != extra {
 		return false, err
 	}

@@ -31,6 +31,9 @@ const (
 	replicaIndexAt  = positionStampAt + 8
 )
 
+// LoadPositions makes the positions in a draft of the transaction system page valid, with the words that accompany them.
+func (d *Draft) LoadPositions() { d.Load(int(MasterPosition), int(BinlogPosition)+positionSize) }
+
 func positionsAreCurrent(p []byte) bool {
 	return u64(p, positionStampAt) != 0 && u64(p, positionStampAt) == NextTransaction(p)
 }

@@ -9,8 +9,7 @@ import (
 func PrefetchDirectory(p []byte) { prefetch(p, Size-TrailerSize-lineSize) }
 
 const (
-	lineSize  = 64 // CPU cache line
-	slotParts = 4  // records per directory slot after sequential inserts
+	slotParts = 4 // records per directory slot after sequential inserts
 )
 
 // SearchInteger returns the last record of a COMPACT page whose integer key is below `key`. The integer is in the

@@ -176,26 +176,29 @@ const DoublewritePages = doublewritePages
 func Infimum(p []byte) int { return formatOf(p).infimum }
 
 // Insert inserts a record after the record at the offset `previous`. It returns false if the page is full.
-func Insert(p []byte, previous int, record []byte, extra int) bool {
+func (d *Draft) Insert(previous int, record []byte, extra int) bool {
+	p := d.Data
 	h, f := ParseIndex(p), formatOf(p)
 	if !f.fits(h.HeapTop-f.heap+len(record), h.Heap-2+1) {
 		return false
 	}
+	d.Load(h.HeapTop, h.HeapTop+len(record))
 	copy(p[h.HeapTop:], record)
 	put16(p, heapTopOffset, h.HeapTop+len(record))
 	put16(p, heapOffset, u16(p, heapOffset)+1)
-	f.link(p, previous, h.HeapTop+extra, h.Heap)
+	d.link(previous, h.HeapTop+extra, h.Heap)
 	return true
 }
 
 // InsertInFreed inserts a leaf record after the record at the offset `previous`, in the space of the record that was
 // deleted last. It returns false if that space is too small. l has all fields of the index.
-func (l *Layout) InsertInFreed(p []byte, previous int, record []byte, extra int) bool {
+func (d *Draft) InsertInFreed(l *Layout, previous int, record []byte, extra int) bool {
+	p := d.Data
 	f, free := formatOf(p), u16(p, freeOffset)
 	if free < f.heap+f.head || free > Size-TrailerSize {
 		return false
 	}
-	start, end, err := l.recordBounds(p, free)
+	start, end, err := d.LoadRecord(l, free)
 	if err != nil || end-start < len(record) {
 		return false
 	}
@@ -206,44 +209,46 @@ func (l *Layout) InsertInFreed(p []byte, previous int, record []byte, extra int)
 	copy(p[start:], record)
 	put16(p, freeOffset, next)
 	put16(p, garbageOffset, u16(p, garbageOffset)-len(record))
-	f.link(p, previous, start+extra, number)
+	d.link(previous, start+extra, number)
 	return true
 }
 
 // link enters a new record into the page's list and directory.
-func (f *recordFormat) link(p []byte, previous, origin, heapNumber int) {
-	f.setNext(p, origin, f.next(p, previous))
+func (d *Draft) link(previous, origin, heapNumber int) {
+	p, f := d.Data, formatOf(d.Data)
+	f.setNext(p, origin, f.next(p, d.loadHeader(previous)))
 	f.setHeap(p, origin, heapNumber)
 	f.setNext(p, previous, origin)
 	put16(p, recordsOffset, u16(p, recordsOffset)+1)
 	put16(p, lastInsertOffset, origin)
 	put16(p, directionOffset, noDirection)
 	put16(p, directionOffset+2, 0)
-	f.own(p, origin)
+	d.own(origin)
 }
 
 // The method `own` counts a new record in its directory slot, and splits the slot if it has too many.
-func (f *recordFormat) own(p []byte, origin int) {
+func (d *Draft) own(origin int) {
+	p, f := d.Data, formatOf(d.Data)
 	owner := origin
 	for f.owned(p, owner) == 0 {
-		owner = f.next(p, owner)
+		owner = d.next(owner)
 	}
 	owned := f.owned(p, owner) + 1
 	f.setOwned(p, owner, owned)
 	if owned <= ownedMax {
 		return
 	}
+	d.loadDirectory()
 	slots, slot := Slots(p), 0
 	for Slot(p, slot) != owner {
 		slot++
 	}
-	middle, half := Slot(p, slot-1), owned/2
+	middle, half := d.loadHeader(Slot(p, slot-1)), owned/2
 	for range half {
-		middle = f.next(p, middle)
+		middle = d.next(middle)
 	}
-	at := func(slot int) int { return Size - TrailerSize - slotSize*(slot+1) }
-	copy(p[at(slots):at(slot)], p[at(slots-1):at(slot-1)])
-	put16(p, at(slot), middle)
+	copy(p[slotOffset(slots):slotOffset(slot)], p[slotOffset(slots-1):slotOffset(slot-1)])
+	put16(p, slotOffset(slot), middle)
 	put16(p, slotsOffset, slots+1)
 	f.setOwned(p, middle, half)
 	f.setOwned(p, owner, owned-half)
@@ -318,7 +323,7 @@ func (l *Layout) extent(p []byte, origin int) (start, end int, err error) {
 // Records copies a page's records in key order. For a leaf, l must have all fields of the index. For other pages it
 // has the key fields, which are followed by the child's page number.
 func (l *Layout) Records(p []byte) (records []Record, err error) {
-	p = bytes.Clone(p)
+	p, records = bytes.Clone(p), make([]Record, 0, min(u16(p, recordsOffset), recordsMax)+1)
 	tail, compact := 0, Compact(p)
 	if Level(p) > 0 && compact {
 		tail = childBytes
@@ -380,7 +385,7 @@ func Rebuild(p []byte, records []Record) bool {
 	slot := func(origin int) {
 		f.setOwned(p, origin, owned)
 		n := Slots(p)
-		put16(p, Size-TrailerSize-slotSize*(n+1), origin)
+		put16(p, slotOffset(n), origin)
 		put16(p, slotsOffset, n+1)
 		owned = 0
 	}

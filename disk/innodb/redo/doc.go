@@ -15,7 +15,7 @@
 // # Invariants
 //
 //  1. A group is recovered as a whole, and never without the groups before it. It survives a process crash
-//     once Append returns, and a power failure once it is synced.
+//     once it is flushed, and a power failure once it is synced.
 //  2. The log never overwrites records after its last checkpoint; Append returns ErrLogFull first.
 //  3. A group is at most GroupMax bytes, because MySQL's recovery cannot parse longer ones.
 //

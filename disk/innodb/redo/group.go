@@ -49,7 +49,7 @@ var blank [page.Size]byte
 // InitPage logs the contents of a newly allocated page, independently of what its file holds.
 func (g *Group) InitPage(space, no uint32, data []byte) {
 	g.records = appendNumber(appendNumber(append(g.records, kindNew), space), no)
-	g.Diff(space, no, blank[:], data)
+	g.Diff(space, no, blank[:], data, 0, page.Size)
 }
 
 // mergeGap is the maximum number of unchanged bytes between two changes that are logged in one record. A second record
@@ -72,15 +72,21 @@ func firstDifference(a, b []byte, at int) int {
 	return at
 }
 
-// Diff logs the differences between two images of a page.
-func (g *Group) Diff(space, no uint32, before, after []byte) {
+// Diff logs the differences between two images of a page, within a range.
+func (g *Group) Diff(space, no uint32, before, after []byte, from, to int) {
 	for _, part := range page.Logged {
+		if part = [2]int{max(part[0], from), min(part[1], to)}; part[0] >= part[1] {
+			continue
+		}
 		a, b := before[part[0]:part[1]], after[part[0]:part[1]]
 		for at := 0; at < len(a); {
 			if at = firstDifference(a, b, at); at == len(a) {
 				break
 			}
 			end := at + 1
+			for end+mergeGap <= len(a) && a[end+mergeGap-1] != b[end+mergeGap-1] { // a long change takes one comparison for each mergeGap bytes
+				end += mergeGap
+			}
 			for i := end; i < len(a) && i < end+mergeGap; i++ {
 				if a[i] != b[i] {
 					end = i + 1

@@ -18,16 +18,20 @@ import (
 type Log struct {
 	Writes, Bytes, Syncs atomic.Uint64 // since the start
 
-	syncing    sync.Mutex // held during a sync or a checkpoint; taken before mu
+	syncing    sync.Mutex // held during a sync or a checkpoint; taken before flushing
+	flushing   sync.Mutex // held while groups are written; taken before mu
 	mu         sync.Mutex
 	files      []dio.File
 	fileBytes  int64
+	origin     page.Checkpoint // the checkpoint at the start, which maps LSNs to places in the files
 	checkpoint page.Checkpoint
 	lsn        uint64
 	synced     uint64              // the log is durable up to this LSN
 	timer      *time.Timer         // see SyncSoon; nil: not set
 	block      [page.LogBlock]byte // the last, partly filled block
-	blocks     []byte              // buffer for a group's blocks
+	buffered   bool                // groups await Flush
+	blocks     []byte              // their full blocks, which precede `block`
+	spare      []byte              // the buffer of the last Flush; guarded by flushing
 	failed     error               // once set, nothing more is written
 }
 
@@ -80,7 +84,7 @@ func (l *Log) read() (err error) {
 	if l.checkpoint.Offset >= int64(len(l.files))*l.fileBytes {
 		return fmt.Errorf("%w: its checkpoint is beyond %s", ErrDamaged, fileName(len(l.files)-1))
 	}
-	l.lsn, l.synced = l.checkpoint.LSN, l.checkpoint.LSN
+	l.origin, l.lsn, l.synced = l.checkpoint, l.checkpoint.LSN, l.checkpoint.LSN
 	file, at := l.locate(l.lsn)
 	if _, err = file.ReadAt(l.block[:], at); err != nil {
 		return err
@@ -112,7 +116,7 @@ func (l *Log) capacity() int64 { return int64(len(l.files)) * (l.fileBytes - pag
 // locate returns the file and offset of an LSN's block.
 func (l *Log) locate(lsn uint64) (dio.File, int64) {
 	data := l.fileBytes - page.LogHead
-	c := l.checkpoint
+	c := l.origin
 	start := c.Offset/l.fileBytes*data + c.Offset%l.fileBytes - page.LogHead
 	at := (start + int64(lsn) - int64(c.LSN)) % l.capacity()
 	if at < 0 {
@@ -148,7 +152,7 @@ func (l *Log) HasRoom(g *Group) bool {
 	return used+int64(g.Len()+1)*page.LogBlock/page.LogBlockData+2*page.LogBlock <= l.Usable()
 }
 
-// Append writes a group without syncing it, and returns its end LSN, which the changed pages must carry. Only one
+// Append adds a group to the log buffer, and returns its end LSN, which the changed pages must carry. Only one
 // goroutine at a time may call it. After a write error the log accepts nothing more.
 func (l *Log) Append(g *Group) (end uint64, err error) {
 	data, err := g.finish()
@@ -164,7 +168,7 @@ func (l *Log) Append(g *Group) (end uint64, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.failed == nil {
-		l.failed = l.write(data)
+		l.buffer(data)
 	}
 	return l.lsn, l.failed
 }
@@ -205,6 +209,9 @@ func (l *Log) SyncTo(lsn uint64) error {
 	first, _ := l.locate(from)
 	last, _ := l.locate(to)
 	l.mu.Unlock()
+	if err = l.Flush(); err != nil {
+		return err
+	}
 	if l.Syncs.Add(1); first == last && int64(to-from) < l.fileBytes-page.LogHead {
 		err = last.Sync()
 	} else {
@@ -225,14 +232,8 @@ func (l *Log) syncFiles() (err error) {
 	return err
 }
 
-// write packs data into blocks, starting with the partly filled one, and writes them.
-func (l *Log) write(data []byte) error {
-	start := l.lsn / page.LogBlock * page.LogBlock
-	blocks := l.blocks[:0]
-	finish := func() {
-		page.FinishLogBlock(l.block[:], l.lsn, l.checkpoint.Number+1, len(blocks) == 0)
-		blocks = append(blocks, l.block[:]...)
-	}
+// buffer packs data into blocks, starting with the partly filled one.
+func (l *Log) buffer(data []byte) {
 	for len(data) > 0 {
 		at := int(l.lsn % page.LogBlock)
 		n := copy(l.block[at:page.LogBlockEnd], data)
@@ -242,20 +243,48 @@ func (l *Log) write(data []byte) error {
 			break
 		}
 		page.SetLogLength(l.block[:], page.LogBlock) // full
-		finish()
+		l.blocks = append(l.blocks, l.block[:]...)
 		l.lsn += page.LogBlock - page.LogBlockEnd + page.LogBlockStart
 		clear(l.block[:])
 	}
 	page.SetLogLength(l.block[:], int(l.lsn%page.LogBlock))
 	page.SetFirstGroup(l.block[:], int(l.lsn%page.LogBlock))
-	finish()
+	l.buffered = true
+}
+
+// Flush writes the log buffer to the files, without a sync. Appending continues meanwhile.
+func (l *Log) Flush() error {
+	l.flushing.Lock()
+	defer l.flushing.Unlock()
+	l.mu.Lock()
+	if !l.buffered {
+		l.mu.Unlock()
+		return nil
+	}
+	if l.failed != nil {
+		defer l.mu.Unlock()
+		return l.failed
+	}
+	start, checkpoint := l.lsn/page.LogBlock*page.LogBlock-uint64(len(l.blocks)), l.checkpoint.Number+1
+	blocks := append(l.blocks, l.block[:]...)
+	l.blocks, l.buffered = l.spare[:0], false
+	l.mu.Unlock()
+	for at := 0; at < len(blocks); at += page.LogBlock {
+		page.FinishLogBlock(blocks[at:at+page.LogBlock], start+uint64(at), checkpoint, at == 0)
+	}
 	if len(blocks)/page.LogBlock%2 != 0 { // pad the write, so that its midpoint falls on a block boundary
 		blocks = append(blocks, make([]byte, page.LogBlock)...)
 	}
-	l.blocks = blocks
+	l.spare = blocks
 	l.Writes.Add(1)
 	l.Bytes.Add(uint64(len(blocks)))
-	return l.writeBlocks(start, blocks)
+	err := l.writeBlocks(start, blocks)
+	if err != nil {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.buffered, l.failed = true, cmp.Or(l.failed, err) // the others who wait for these groups get the error too
+	}
+	return err
 }
 
 // writeBlocks writes blocks, starting at the block of an LSN.

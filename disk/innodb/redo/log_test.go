@@ -26,7 +26,7 @@ func TestFullLastBlock(t *testing.T) {
 	var g Group
 	g.Write(0, 1, 100, make([]byte, page.LogBlockEnd-int(l.LSN()%page.LogBlock)-head))
 	end, err := l.Append(&g)
-	if err != nil || end%page.LogBlock != page.LogBlockStart {
+	if err = errors.Join(err, l.Flush()); err != nil || end%page.LogBlock != page.LogBlockStart {
 		t.Fatal(end, err)
 	}
 	file, at := l.locate(end)

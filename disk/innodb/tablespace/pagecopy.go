@@ -3,6 +3,7 @@ package tablespace
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"sync"
 
 	"github.com/pandabeardb/panda/disk/buffer"
@@ -24,6 +25,10 @@ type Writer struct {
 	// Freed means that a page has been freed. A newly allocated page may then have old contents that are needed until
 	// the commit.
 	Freed bool
+	// Initialized means that InitPage has been called.
+	Initialized bool
+	// PatchesOnly makes Modify fail. That keeps the Writer from allocating, freeing, splitting and merging pages.
+	PatchesOnly bool
 	// ExtentsMax is how many full extents may be freed before the rest is Postponed. 0 means no limit.
 	ExtentsMax int
 	Postponed  []Postponed
@@ -37,8 +42,8 @@ func NewWriter() *Writer { return &Writer{Copies: map[PageID]*PageCopy{}} }
 // A PageCopy is a page being modified. Its bytes are valid until Writer.Drop.
 type PageCopy struct {
 	Before *buffer.Page // nil for a new page
-	Data   []byte
-	Fresh  bool // the whole page counts as changed
+	page.Draft
+	Fresh bool // the whole page counts as changed
 	// Unlinked says that the page was free before the mini-transaction, so that it may be logged ahead of the others.
 	Unlinked bool
 	// Packed is the compressed form of an index page, once the mini-transaction has made it.
@@ -46,15 +51,44 @@ type PageCopy struct {
 }
 
 // IsUnchanged reports whether the page is as it was.
-func (d *PageCopy) IsUnchanged() bool { return !d.Fresh && bytes.Equal(d.Before.Data, d.Data) }
+func (d *PageCopy) IsUnchanged() bool { return !d.Fresh && bytes.Equal(d.Before.Data, d.Whole()) }
 
 // pageCopies recycles the page copies of earlier commits, to reduce garbage collection.
-var pageCopies = sync.Pool{New: func() any { return &PageCopy{Data: make([]byte, page.Size)} }}
+var pageCopies = sync.Pool{New: func() any { return &PageCopy{Draft: page.Draft{Data: make([]byte, page.Size)}} }}
 
 func newPageCopy() *PageCopy { return pageCopies.Get().(*PageCopy) }
 
-// Modify returns the writer's copy of a page, making it on first use.
+func (d *PageCopy) unpin() {
+	if d.Before != nil {
+		d.Before.Release()
+		d.Before = nil
+	}
+}
+
+func (d *PageCopy) recycle() {
+	d.unpin()
+	d.Begin(nil)
+	d.Fresh, d.Unlinked, d.Packed = false, false, nil
+	pageCopies.Put(d)
+}
+
+// ErrPatchesOnly means that a Writer with PatchesOnly cannot make a change.
+var ErrPatchesOnly = errors.New("the change needs a whole page")
+
+// Modify returns the writer's whole copy of a page, making it on first use.
 func (w *Writer) Modify(s *Space, no uint32) (*PageCopy, error) {
+	if w.PatchesOnly {
+		return nil, ErrPatchesOnly
+	}
+	d, err := w.Patch(s, no)
+	if err == nil {
+		d.Whole()
+	}
+	return d, err
+}
+
+// Patch is like Modify, but the copy may be a partial page.Draft.
+func (w *Writer) Patch(s *Space, no uint32) (*PageCopy, error) {
 	at := PageID{s, no}
 	if d := w.Copies[at]; d != nil {
 		d.Packed = nil
@@ -65,10 +99,12 @@ func (w *Writer) Modify(s *Space, no uint32) (*PageCopy, error) {
 		return nil, err
 	}
 	d := newPageCopy()
-	copy(d.Data, p.Data)
-	if d.Before = p; len(w.Copies) >= w.DiffPagesMax && s.Compressed == 0 {
-		p.Release()
-		d.Before, d.Fresh = nil, true
+	d.Begin(p.Data)
+	if d.Before = p; s.Compressed > 0 {
+		d.Whole()
+	} else if d.Fresh = len(w.Copies) >= w.DiffPagesMax; d.Fresh {
+		d.Whole()
+		d.unpin()
 	}
 	w.Copies[at] = d
 	return d, nil
@@ -79,7 +115,7 @@ func (w *Writer) Modify(s *Space, no uint32) (*PageCopy, error) {
 func (w *Writer) Read(s *Space, no uint32) (data []byte, p *buffer.Page, err error) {
 	if w != nil {
 		if d := w.Copies[PageID{s, no}]; d != nil {
-			return d.Data, nil, nil
+			return d.Whole(), nil, nil
 		}
 	}
 	if p, err = s.Get(no); err != nil {
@@ -94,7 +130,7 @@ func (w *Writer) InitPage(s *Space, no uint32, kind page.Type) *PageCopy {
 	w.Discard(s, no)
 	d := newPageCopy()
 	clear(d.Data)
-	d.Fresh = true
+	d.Fresh, w.Initialized = true, true
 	page.InitHeader(d.Data, s.ID, no, kind)
 	w.Copies[at] = d
 	return d
@@ -103,8 +139,9 @@ func (w *Writer) InitPage(s *Space, no uint32, kind page.Type) *PageCopy {
 // Discard drops the changes to a page whose contents no longer matter.
 func (w *Writer) Discard(s *Space, no uint32) {
 	at := PageID{s, no}
-	if d := w.Copies[at]; d != nil && d.Before != nil {
-		d.Before.Release()
+	if d := w.Copies[at]; d != nil {
+		d.Whole() // the caller may still read it
+		d.unpin()
 	}
 	delete(w.Copies, at)
 }
@@ -115,13 +152,9 @@ const keptCopiesMax = 64
 // Drop releases all pages. The Writer can be used again.
 func (w *Writer) Drop() {
 	for _, d := range w.Copies {
-		if d.Before != nil {
-			d.Before.Release()
-		}
-		d.Before, d.Fresh, d.Unlinked, d.Packed = nil, false, false, nil
-		pageCopies.Put(d)
+		d.recycle()
 	}
-	w.Freed, w.Postponed, w.extentsFreed = false, nil, 0
+	w.Freed, w.Initialized, w.Postponed, w.extentsFreed = false, false, nil, 0
 	if len(w.Copies) > keptCopiesMax {
 		w.Copies = map[PageID]*PageCopy{}
 	}

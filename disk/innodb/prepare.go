@@ -1,0 +1,142 @@
+package innodb
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/innodb/mvcc"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
+)
+
+// Commits change their leaves in parallel, with optimistic concurrency control. Before a transaction joins the commit
+// queue, it applies its rows to drafts of the leaves, without a lock. The leader adopts the drafts of each index whose
+// leaves have not changed since, and applies the rest itself: splits, merges, off-page values and contended leaves.
+
+// preparedPagesMax limits the pages that one commit prepares, and preparedRowsMax its rows.
+const preparedPagesMax, preparedRowsMax = 32, 256
+
+// preparationsMax limits the commits that are prepared at a time. A small buffer pool lowers it.
+const preparationsMax = 256
+
+// contendedCommits is how many commits leave an index to the leader after a conflict. It keeps the work that is wasted on
+// a hot leaf small.
+const contendedCommits = 8
+
+// A preparation holds the drafts of one commit. They pin no pages.
+type preparation struct {
+	mtr     mtr
+	tables  []*tableState
+	indexes []preparedIndex
+	drafts  []tablespace.Detached
+	frees   uint64 // preparations.frees before the first descent
+}
+
+type preparedIndex struct {
+	*indexState
+	from, to int // in preparation.drafts
+}
+
+var sparePreparations = sync.Pool{New: func() any {
+	p := &preparation{mtr: mtr{Writer: tablespace.NewWriter(), rollPointer: encodeUint(noHistory, rollPointerBytes)}}
+	p.mtr.PatchesOnly, p.mtr.DiffPagesMax = true, 2*preparedPagesMax
+	return p
+}}
+
+// preparations is what the leader and the preparing transactions share.
+type preparations struct {
+	room atomic.Int32 // how many more commits may be prepared; bounds their memory and their pins
+	// trxID is the DB_TRX_ID of prepared records: that of an earlier commit, or 0 if there is none. No read view needs the
+	// exact ID, since it sees a change without an undo record through the row's versions.
+	trxID     atomic.Uint64
+	reshaping atomic.Uint64 // a sequence lock: odd while a commit publishes new pages
+	frees     atomic.Uint64 // commits that have freed pages; a freed leaf keeps its contents and its LSN
+}
+
+// prepare applies a commit's rows to drafts. It returns nil if the leader must do all the work.
+func (s *store) prepare(c *commitRequest) *preparation {
+	shared := &s.preparations
+	id := shared.trxID.Load()
+	if id == 0 || len(c.rows) == 0 || len(c.rows) > preparedRowsMax || c.t.load != nil {
+		return nil
+	}
+	if shared.room.Add(-1) < 0 {
+		shared.room.Add(1)
+		return nil
+	}
+	p := sparePreparations.Get().(*preparation)
+	p.frees, p.mtr.trxID = shared.frees.Load(), id
+	p.mtr.trx = disk.FormIndex.AppendInt(p.mtr.trx[:0], int64(id), trxIDBytes, false)
+	for i, row := range c.rows {
+		ts := row.EngineTable().(*tableState)
+		if slices.Contains(p.tables, ts) || ts.space.Compressed > 0 {
+			continue
+		}
+		p.tables = append(p.tables, ts)
+		for _, o := range ts.indexStates {
+			p.prepareIndex(shared, o, c.rows[i:])
+		}
+	}
+	return p
+}
+
+// prepareIndex applies the rows of one table to one of its indexes. It ignores errors, which the leader will meet again.
+func (p *preparation) prepareIndex(shared *preparations, o *indexState, rows []*mvcc.VersionChain) {
+	if o.contended.Load() > 0 {
+		o.contended.Add(-1)
+		return
+	}
+	m, shape := &p.mtr, shared.reshaping.Load()
+	defer m.Writer.Drop()
+	for _, row := range rows {
+		if row.EngineTable() == o.state && (m.applyToIndex(o, row) != nil || len(p.drafts)+len(m.Copies) > preparedPagesMax) {
+			return
+		}
+	}
+	if shape%2 == 0 && shared.reshaping.Load() == shape { // otherwise a descent may have missed a split
+		from := len(p.drafts)
+		p.drafts = m.Detach(p.drafts)
+		p.indexes = append(p.indexes, preparedIndex{o, from, len(p.drafts)})
+	}
+}
+
+// adopt takes over the drafts that are still valid, and removes the other indexes from the preparation. It must precede
+// all other changes of B-trees in the mini-transaction.
+func (m *mtr) adopt(p *preparation) {
+	if p == nil {
+		return
+	}
+	stale := m.horizon.HistoryFull || p.frees != m.store.preparations.frees.Load()
+	p.indexes = slices.DeleteFunc(p.indexes, func(x preparedIndex) bool {
+		if stale || x.state.dropped || x.state.HasUndoAfter(m.horizon.Seq) { // see needsUndo
+			return true
+		}
+		conflict := !m.Attach(p.drafts[x.from:x.to])
+		if conflict {
+			x.contended.Store(contendedCommits)
+		}
+		return conflict
+	})
+}
+
+// covers reports whether the preparation has all changes of an index.
+func (p *preparation) covers(o *indexState) bool {
+	return p != nil && slices.ContainsFunc(p.indexes, func(x preparedIndex) bool { return x.indexState == o })
+}
+
+// dropPreparation discards what is left of a request's preparation.
+func (s *store) dropPreparation(c *commitRequest) {
+	p := c.prepared
+	if p == nil {
+		return
+	}
+	tablespace.DropDetached(p.drafts)
+	clear(p.tables)
+	clear(p.indexes)
+	clear(p.mtr.values)
+	clear(p.mtr.old)
+	c.prepared, p.tables, p.indexes, p.drafts = nil, p.tables[:0], p.indexes[:0], p.drafts[:0]
+	sparePreparations.Put(p)
+	s.preparations.room.Add(1)
+}

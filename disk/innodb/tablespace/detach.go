@@ -1,0 +1,50 @@
+package tablespace
+
+import "github.com/pandabeardb/panda/disk/innodb/page"
+
+// A Detached is a changed page on its way from one Writer to another. It pins no page of the buffer pool.
+type Detached struct {
+	at   PageID
+	copy *PageCopy // nil once it is attached
+}
+
+// Detach moves the pages of a Writer with PatchesOnly to a list.
+func (w *Writer) Detach(list []Detached) []Detached {
+	for at, d := range w.Copies {
+		d.unpin()
+		list = append(list, Detached{at, d})
+	}
+	clear(w.Copies)
+	return list
+}
+
+// Attach takes over all pages of a list. It takes none, and returns false, if the Writer or a commit has changed one of
+// them since it was read.
+func (w *Writer) Attach(list []Detached) bool {
+	for i, d := range list {
+		if w.Copies[d.at] == nil {
+			d.copy.Before, _ = d.at.Space.Get(d.at.No)
+		}
+		if p := d.copy.Before; p == nil || page.LSN(p.Data) != page.LSN(d.copy.Data) {
+			for _, d := range list[:i+1] {
+				d.copy.unpin()
+			}
+			return false
+		}
+	}
+	for i, d := range list {
+		d.copy.Rebase(d.copy.Before.Data)
+		w.Copies[d.at], list[i].copy = d.copy, nil
+	}
+	return true
+}
+
+// DropDetached discards the pages that no Writer has taken over.
+func DropDetached(list []Detached) {
+	for _, d := range list {
+		if d.copy != nil {
+			d.copy.recycle()
+		}
+	}
+	clear(list)
+}
