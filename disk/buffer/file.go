@@ -220,9 +220,9 @@ var runs = sync.Pool{New: func() any { return new(readRun) }}
 // shard's lock is held.
 func (r *readRun) reserve(f *File, t *shard, no uint32, run int) error {
 	r.pages = r.pages[:0]
-	end := min(no+1, f.Pages())
+	end := no + 1 // even if the file has just shrunk: the read then fails
 	if run > 1 {
-		end = min((no/runPages+1)*runPages, f.Pages())
+		end = max(end, min((no/runPages+1)*runPages, f.Pages()))
 	}
 	for ; no < end; no++ {
 		key := keyOf(f.id, no)

@@ -1,6 +1,8 @@
 package buffer
 
 import (
+	"runtime"
+	"sync"
 	"testing"
 	"testing/synctest"
 )
@@ -44,4 +46,41 @@ func TestReplaceWaitsForReads(t *testing.T) {
 		close(source)
 		synctest.Wait()
 	})
+}
+
+func TestEditExcludesReaders(t *testing.T) {
+	source := make(stalledSource)
+	close(source)
+	f, err := New(0).Open("f", source, PageSize, false, func(uint32, [][]byte, [][]byte, []error) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	p, _ := f.Get(0)
+	r := f.NewReader(5)
+	for _, kind := range []string{"pin", "hazard pointer"} { // the first read fills the lookaside table
+		if r.Read(0); f.BeginEdit(p, 1) || (r.pinned != nil) != (kind == "pin") {
+			t.Fatalf("no %s protects the page", kind)
+		}
+		r.Release()
+	}
+	var reading sync.WaitGroup
+	reading.Go(func() {
+		for range 100_000 {
+			if data, _ := r.Read(0); data[0] != data[PageSize-1] {
+				t.Error("a reader sees half of an edit")
+			}
+			r.Release()
+		}
+	})
+	for edits := 0; edits < 1000; {
+		if f.BeginEdit(p, 1) {
+			p.Data[0]++
+			runtime.Gosched()
+			p.Data[PageSize-1]++
+			p.EndEdit()
+			edits++
+		}
+	}
+	reading.Wait()
 }

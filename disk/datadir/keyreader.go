@@ -26,3 +26,11 @@ func (k KeyReader) Read(t disk.Transaction, key [][]byte) (row *disk.Row, ok boo
 	}
 	return nil, false
 }
+
+// Lock locks a row exclusively and returns it. If the result is nil, the caller must scan the table instead.
+func (k KeyReader) Lock(t disk.Transaction, key [][]byte) (*disk.Row, error) {
+	if whole, ok := t.(*transaction); ok {
+		return k.reader.Lock(whole.parts[0].(*innodb.Transaction), key)
+	}
+	return nil, nil
+}

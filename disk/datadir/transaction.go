@@ -23,11 +23,17 @@ type transaction struct {
 	o          disk.TransactionOptions
 	parts      []disk.Transaction
 	byEngine   map[disk.EngineKind]disk.Transaction // engines other than InnoDB; also listed in `parts`
-	savepoints [][]disk.Savepoint                   // for each Savepoint, one per part
+	savepoints []savepoint
 
 	// Inline storage for the first elements of `parts` and `savepoints`. Most transactions need no more.
 	firstPart      [1]disk.Transaction
-	firstSavepoint [1][]disk.Savepoint
+	firstSavepoint [4]savepoint
+}
+
+// A savepoint has a position for each part. That of an engine that joins later is 0.
+type savepoint struct {
+	innodb disk.Savepoint
+	others []disk.Savepoint
 }
 
 // Begin starts a transaction over all tables of the directory. A caller that may write must commit or roll back
@@ -42,7 +48,7 @@ func (d *Dir) Begin(o disk.TransactionOptions) (disk.Transaction, error) {
 		return nil, err
 	}
 	all := &transaction{dir: d, o: o, firstPart: [1]disk.Transaction{t}}
-	all.parts, all.savepoints = all.firstPart[:], all.firstSavepoint[:] // savepoint 0 is the beginning
+	all.parts, all.savepoints = all.firstPart[:], all.firstSavepoint[:1] // savepoint 0 is the beginning
 	return all, nil
 }
 
@@ -258,11 +264,11 @@ func (t *transaction) CheckForeignKeys(check bool) {
 }
 
 func (t *transaction) Savepoint() disk.Savepoint {
-	now := make([]disk.Savepoint, len(t.parts))
-	for i, p := range t.parts {
-		now[i] = p.Savepoint()
+	now := savepoint{innodb: t.parts[0].Savepoint()}
+	for _, p := range t.parts[1:] {
+		now.others = append(now.others, p.Savepoint())
 	}
-	if n := len(t.savepoints); n > 0 && slices.Equal(t.savepoints[n-1], now) {
+	if n := len(t.savepoints); t.savepoints[n-1].innodb == now.innodb && slices.Equal(t.savepoints[n-1].others, now.others) {
 		return disk.Savepoint(n - 1)
 	}
 	t.savepoints = append(t.savepoints, now)
@@ -270,10 +276,11 @@ func (t *transaction) Savepoint() disk.Savepoint {
 }
 
 func (t *transaction) Undo(to disk.Savepoint) (err error) {
-	for i, p := range t.parts {
-		at := disk.Savepoint(0) // the engine joined after the savepoint
-		if i < len(t.savepoints[to]) {
-			at = t.savepoints[to][i]
+	err = t.parts[0].Undo(t.savepoints[to].innodb)
+	for i, p := range t.parts[1:] {
+		at := disk.Savepoint(0)
+		if i < len(t.savepoints[to].others) {
+			at = t.savepoints[to].others[i]
 		}
 		err = errors.Join(err, p.Undo(at))
 	}

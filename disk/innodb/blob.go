@@ -50,8 +50,7 @@ func (m *mtr) storeBlob(t *btree, value []byte) ([]byte, error) {
 
 // freeBlobs frees the pages of a record's off-page columns.
 func (m *mtr) freeBlobs(t *btree, p []byte, origin int) error {
-	var few [16][]byte
-	values := slices.Grow(few[:0], len(t.fields))[:len(t.fields)]
+	values := resized(&m.parsed, len(t.fields))
 	apart, _, err := t.fieldLayout.Parse(p, origin, t.compact, values, nil)
 	for i := 0; i < len(apart) && err == nil; i++ {
 		err = m.freeBlob(t, values[apart[i]])

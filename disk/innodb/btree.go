@@ -1,10 +1,9 @@
 package innodb
 
 import (
-	"bytes"
 	"fmt"
-	"github.com/pandabeardb/panda/disk"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
@@ -95,8 +94,8 @@ func (t *btree) child(p []byte, key, record [][]byte) (uint32, error) {
 // searchPage returns the last record before `key`. If there is none, it returns the first record, and `found` is false.
 // It does a binary search of the page directory and then follows the record list.
 func (t *btree) searchPage(p []byte, key, record [][]byte, compact bool) (last int, found bool, err error) {
-	if compact && t.intKeyBytes > 0 && len(key) > 0 && len(key[0]) == t.intKeyBytes && !t.fields[0].Nullable {
-		if last, found, err = page.SearchInteger(p, t.intKeyBytes, disk.FormIndex.Uint(key[0])); err != nil || len(key) == 1 {
+	if packed, size, fields := t.packIntegers(key); compact && fields > 0 {
+		if last, found, err = page.SearchInteger(p, size, packed); err != nil || len(key) == fields {
 			return last, found, err
 		}
 		if last, found, ok := t.passEqualIntegers(p, last, found, key, record); ok {
@@ -143,11 +142,23 @@ func (t *btree) searchPage(p []byte, key, record [][]byte, compact bool) (last i
 	return 0, false, page.ErrList
 }
 
-// equalIntegersMax is how many records with the same first field are scanned linearly. Beyond that, a binary search is
+// packIntegers concatenates as many leading integer fields of a key as fit in 8 bytes.
+func (x *index) packIntegers(key [][]byte) (packed uint64, size, fields int) {
+	for ; fields < min(x.intKeyFields, len(key)); fields++ {
+		value := key[fields]
+		if len(value) != x.fields[fields].Fixed || size+len(value) > 8 {
+			break
+		}
+		packed, size = packed<<(8*len(value))|disk.FormIndex.Uint(value), size+len(value)
+	}
+	return packed, size, fields
+}
+
+// equalIntegersMax is how many records with the same packed fields are scanned linearly. Beyond that, a binary search is
 // cheaper.
 const equalIntegersMax = 8
 
-// passEqualIntegers completes a search of a COMPACT page after only the first field has been compared. ok is false if
+// passEqualIntegers completes a search of a COMPACT page after only the packed fields have been compared. ok is false if
 // the caller must do a full search instead.
 func (t *btree) passEqualIntegers(p []byte, last int, found bool, key, record [][]byte) (_ int, _, ok bool) {
 	for range equalIntegersMax {
@@ -186,7 +197,7 @@ func (t *btree) less(p []byte, origin int, key, record [][]byte, compact bool) (
 		if t.fields[0].Nullable && page.FirstNull(p, origin) {
 			first = nil
 		}
-		if c := bytes.Compare(first, key[0]); c != 0 || len(key) == 1 {
+		if c := compareIntegers(first, key[0]); c != 0 || len(key) == 1 {
 			return c < 0, nil
 		}
 	}

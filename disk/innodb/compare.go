@@ -35,6 +35,16 @@ func ColumnComparer(c *disk.Column) func(a, b []byte) int {
 	return bytes.Compare
 }
 
+// compareIntegers is bytes.Compare for values so short that a call would cost more. NULL has no bytes and sorts first.
+func compareIntegers(a, b []byte) int {
+	for i := 0; i < len(a) && i < len(b); i++ {
+		if a[i] != b[i] {
+			return int(a[i]) - int(b[i])
+		}
+	}
+	return len(a) - len(b)
+}
+
 func compareNumbers(a, b float64) int {
 	switch {
 	case a < b:
@@ -70,8 +80,9 @@ func padColumn(c *disk.Column, value []byte, compact bool, room *[]byte) []byte 
 	}
 	start := len(*room)
 	padded := append(slices.Grow(*room, width), value...)
-	for len(padded) < start+width {
-		padded = append(padded, blank...)
+	padded = append(padded, blank...)
+	for from := start + len(value); len(padded) < start+width; { // doubles the padding
+		padded = append(padded, padded[from:min(len(padded), from+start+width-len(padded))]...)
 	}
 	*room = padded
 	return padded[start:len(padded):len(padded)]

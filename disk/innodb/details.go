@@ -80,9 +80,9 @@ func (r *openTable) lastKeyValue(x *index) (value []byte, err error) {
 		} else if err == nil {
 			no = previous
 		}
-		p.Release()
-		if err != nil {
-			return nil, t.pageError(p.No, err)
+		at := p.No
+		if p.Release(); err != nil {
+			return nil, t.pageError(at, err)
 		}
 		if value != nil || no == page.None {
 			return value, nil

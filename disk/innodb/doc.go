@@ -21,7 +21,7 @@
 //	group commit: store.groupCommit, commitBatch (groupcommit.go)       |
 //	        |                                                           |
 //	        v                                                           |
-//	mini-transaction: an mtr modifies copies of B-tree pages            |
+//	mini-transaction: an mtr modifies drafts of B-tree pages            |
 //	(mtr.go, apply.go, insert.go, split.go, merge.go, blob.go)          |
 //	        |                                                           |
 //	        v                                                           |
@@ -48,12 +48,18 @@
 //
 // # Commit and checkpoints
 //
-// Committing transactions queue up. The first one applies the whole queue in one mini-transaction under store.writing,
-// and appends the page differences to the redo log, the write-ahead log (WAL). It publishes the pages and marks the
-// versions as committed under the exclusive latch, and syncs the log without a lock.
+// A commit has three steps (groupcommit.go):
+//
+//  1. Without a lock, the transaction applies its rows to drafts of the leaves (prepare.go). A page.Draft copies only the
+//     cache lines that it touches.
+//  2. Transactions queue up. Under store.writing, the first one adopts the valid drafts of the whole queue into one
+//     mini-transaction, applies what remains, and appends the differences to the buffer of the redo log, the write-ahead
+//     log (WAL). It publishes the pages and marks the versions as committed under the exclusive latch.
+//  3. Transactions queue up again, and the first one writes and syncs the log without a lock. As in MySQL, readers can see
+//     a commit before that; if it fails, Options.Failed must stop the server.
 //
 // With a disk.CommitLog, the batch's records go to that log before the redo is written, and the redo is
-// synced before the pages are published. The same mini-transaction stores the end of the commit log, and a slave's
+// synced before the pages are published, all in step 2. The same mini-transaction stores the end of the commit log, and a slave's
 // position, in the transaction system page.
 //
 // The page cleaner writes the oldest dirty pages in the background and then advances the checkpoint. Long work runs in
@@ -108,7 +114,7 @@
 //     belongs to an active transaction of this process.
 //  3. A page pointer leads to a page of the same index and the expected level, or to an error that names
 //     the file and the page. No list is followed beyond its maximum length.
-//  4. Pages in the buffer pool are immutable. A mini-transaction replaces a page, and current readers keep
+//  4. A pinned page does not change. A mini-transaction replaces such a page, and its readers keep
 //     the old one. These readers see the change through the row versions in memory. If those versions lack the change,
 //     a new epoch makes the readers fetch the page again.
 //  5. The lock order is store.writing (page changes), store.Latch (versions and locks), Engine.mu (the
@@ -121,6 +127,6 @@
 // while the change buffer is not empty. Only pages with the same parent are merged, so an only
 // child keeps its last record, delete-marked. The dictionary's pages are not merged.
 //
-// These are still read from disk under a shared lock: off-page values, undo pages, FULLTEXT entries, the siblings in a
-// split or merge, samples, the start of a descending scan, seeks outside a transaction, and the pages of a purge or a rollback.
+// These are still read from disk under a shared lock: off-page values, undo pages, the siblings in a split or merge,
+// estimates, seeks outside a transaction, and the pages of a purge or a rollback.
 package innodb

@@ -64,11 +64,11 @@ func TestPurgeKeepsRowForWaitingWriter(t *testing.T) {
 func TestIDLimitsAfterFailedCommit(t *testing.T) {
 	g := newRig(t)
 	s := g.e.store
-	s.nextTrxID, s.nextRowID = s.trxIDLimit, s.rowIDLimit+rowMargin
+	s.nextTrxID = s.trxIDLimit
 	trx, rows := s.trxIDLimit, s.rowIDLimit
 	m, err := s.startMtr()
 	if err == nil {
-		err = m.persistRowID(encodeUint(s.nextRowID, 6))
+		err = m.persistRowID(encodeUint(rows+rowMargin, 6))
 	}
 	if err != nil || s.trxIDLimit == trx || s.rowIDLimit == rows {
 		t.Fatalf("the commit did not need to store an ID limit (%v)", err)

@@ -15,13 +15,17 @@ import (
 // A commitRequest is a transaction that waits in the group commit queue.
 type commitRequest struct {
 	t        *Transaction
-	record   disk.CommitRecord    // for the commit log; may be nil
-	source   *disk.SourcePosition // a slave's position; may be nil
-	rows     []*mvcc.VersionChain // the rows with changes in memory, without duplicates
-	prepared *preparation         // may be nil
-	turn     sync.WaitGroup       // done when the request is finished, or must lead the next batch
+	record   disk.CommitRecord     // for the commit log; may be nil
+	source   *disk.SourcePosition  // a slave's position; may be nil
+	rows     []*mvcc.VersionChain  // the rows with changes in memory, without duplicates
+	fewRows  [4]*mvcc.VersionChain // inline storage for rows
+	prepared *preparation          // may be nil
+	turn     sync.WaitGroup        // done when the request has passed a stage, or must lead the next batch
 	done     bool
 	err      error
+
+	syncs      bool   // the request is answered only once its redo is durable
+	bufferedTo uint64 // the end of its redo, while that awaits the second stage; else 0
 }
 
 // changesPages reports whether a request needs a mini-transaction.
@@ -29,54 +33,7 @@ func (c *commitRequest) changesPages() bool {
 	return len(c.rows) > 0 || c.t.ID != 0 || c.source != nil || c.record != nil && c.record.Atomic()
 }
 
-// needsSync reports whether a request is answered only once its redo is durable.
-func (c *commitRequest) needsSync() bool { return c.changesPages() && !c.t.Options.DelayedSync }
-
-// A commitQueue collects the commits that arrive while a batch is being written.
-type commitQueue struct {
-	sync.Mutex
-	waiting []*commitRequest
-	spare   []*commitRequest // the previous batch's slice, for reuse
-	leading bool             // a leader is at work, and will wake the first waiting request
-}
-
-// join adds a request and reports whether it has to wait for a leader.
-func (q *commitQueue) join(c *commitRequest) (follows bool) {
-	q.Lock()
-	defer q.Unlock()
-	q.waiting = append(q.waiting, c)
-	if follows, q.leading = q.leading, true; follows {
-		c.turn.Add(1)
-	}
-	return follows
-}
-
-// take removes all waiting requests. The first one is the leader's.
-func (q *commitQueue) take() (batch []*commitRequest) {
-	q.Lock()
-	defer q.Unlock()
-	batch, q.waiting, q.spare = q.waiting, q.spare, nil
-	return batch
-}
-
-var errLeaderPanicked = errors.New("BUG: innodb: a group commit was interrupted")
-
-// release wakes the followers of a batch, and then the leader of the next one.
-func (q *commitQueue) release(batch []*commitRequest) {
-	for _, c := range batch[1:] {
-		if !c.done {
-			c.done, c.err = true, errLeaderPanicked
-		}
-		c.turn.Done()
-	}
-	clear(batch)
-	q.Lock()
-	defer q.Unlock()
-	q.spare = batch[:0]
-	if q.leading = len(q.waiting) > 0; q.leading {
-		q.waiting[0].turn.Done()
-	}
-}
+func (c *commitRequest) needsSync() bool { return c.syncs }
 
 // batchPagesMax is the maximum number of pages that one group commit changes. It limits how long other commits wait.
 const batchPagesMax = 512
@@ -87,11 +44,11 @@ var errBatchTooLarge = errors.New("too many pages for one mini-transaction")
 // changes with undo records, so that the commit itself is short.
 func (t *Transaction) commit(record disk.CommitRecord, source *disk.SourcePosition) (err error) {
 	if t.reads.Wait(); t.ID == 0 {
-		err = t.store.groupCommit(&commitRequest{t: t, record: record, source: source})
+		err = t.store.groupCommit(t.newRequest(record, source))
 	}
 	if t.Ended == nil && (t.ID != 0 || err == errBatchTooLarge && t.load == nil) {
 		if err = t.spill(); err == nil {
-			err = t.store.groupCommit(&commitRequest{t: t, record: record, source: source})
+			err = t.store.groupCommit(t.newRequest(record, source))
 		}
 	}
 	if err != nil {
@@ -100,44 +57,60 @@ func (t *Transaction) commit(record disk.CommitRecord, source *disk.SourcePositi
 	return err
 }
 
-// groupCommit queues a transaction for commit. The first in the queue is the leader, and commits the whole queue with
-// one redo write and one sync. After errBatchTooLarge the transaction is still active.
+// newRequest does the part of a commit that needs no lock.
+func (t *Transaction) newRequest(record disk.CommitRecord, source *disk.SourcePosition) *commitRequest {
+	c := &commitRequest{t: t, record: record, source: source}
+	c.rows = t.AppendChangedRows(c.fewRows[:0])
+	c.syncs, c.prepared = c.changesPages() && !t.Options.DelayedSync, t.store.prepare(c)
+	return c
+}
+
+// groupCommit passes a transaction through two stages, so that one batch changes pages while the previous ones wait for
+// the disk. After errBatchTooLarge the transaction is still active.
 func (s *store) groupCommit(c *commitRequest) error {
-	s.Latch.RLock()
-	c.rows = c.t.ChangedRows()
-	s.Latch.RUnlock()
-	c.prepared = s.prepare(c)
 	defer s.dropPreparation(c)
-	if s.queue.join(c) {
-		if c.turn.Wait(); c.done { // committed in another transaction's batch
-			return c.err
-		}
+	if s.queue.await(c) {
+		s.leadCommits()
 	}
-	s.writing.Lock()
-	batch := s.queue.take()
-	defer s.queue.release(batch)
-	s.finishBatch(batch, s.writeAndSync(batch))
+	if s.dropPreparation(c); c.bufferedTo != 0 && s.syncQueue.await(c) {
+		s.leadSync()
+	}
 	return c.err
 }
 
-// writeAndSync commits a batch, releases store.writing, and then writes and syncs the redo log. It returns the log's error.
-func (s *store) writeAndSync(batch []*commitRequest) error {
-	syncs := s.replicatedLog == nil && slices.ContainsFunc(batch, (*commitRequest).needsSync)
-	end := func() uint64 {
-		defer s.writing.Unlock()
-		s.writeBatch(batch)
-		return s.publishedLSN.Load()
-	}()
-	if err := s.log.Flush(); err != nil {
+// leadCommits commits the queued requests in one mini-transaction, and ends those that need no second stage.
+func (s *store) leadCommits() {
+	s.writing.Lock()
+	batch := s.queue.take()
+	defer s.queue.release(batch)
+	defer s.writing.Unlock()
+	s.writeBatch(batch)
+	s.finishBatch(batch)
+}
+
+// leadSync makes the queued commits durable with one write and one sync, and ends them.
+func (s *store) leadSync() {
+	batch := s.syncQueue.take()
+	defer s.syncQueue.release(batch)
+	end := uint64(0)
+	for _, c := range batch {
+		if c.needsSync() {
+			end = max(end, c.bufferedTo)
+		}
+	}
+	err := s.log.Flush()
+	if err == nil && end > 0 {
+		err = s.log.SyncTo(end)
+	}
+	if err != nil { // the commits are visible, so the server must not continue
 		s.writing.Lock()
-		defer s.writing.Unlock()
 		s.reportFailure()
-		return err
+		s.writing.Unlock()
 	}
-	if !syncs {
-		return nil
+	for _, c := range batch {
+		c.bufferedTo, c.err = 0, err
 	}
-	return s.log.SyncTo(end)
+	s.finishBatch(batch)
 }
 
 // writeBatch commits a batch and sets the error of each request. If the batch fails, it retries each half, because the
@@ -165,8 +138,8 @@ func (s *store) writeBatch(batch []*commitRequest) {
 //     point.
 //  4. The pages are published first, and then the commit log's records.
 //
-// If the batch has commit log records, the redo is synced before step 4. Otherwise the caller syncs it, and, as in
-// MySQL, other transactions can see a commit a moment before it is durable.
+// If the batch has commit log records, the redo is synced before step 4. Otherwise leadSync writes and syncs it, and,
+// as in MySQL, other transactions can see a commit a moment before it is durable.
 func (s *store) commitBatch(batch []*commitRequest) error {
 	if err := s.storeCounters(countersPerMtr); err != nil {
 		return err
@@ -202,7 +175,9 @@ func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 		seq := uint64(0)
 		for _, c := range batch {
 			seq = m.store.MarkCommitted(&c.t.Trx, m.trxID)
-			c.t.load.publish()
+			if c.t.load.publish(); m.buffered {
+				c.bufferedTo = m.store.publishedLSN.Load()
+			}
 		}
 		m.store.preparations.trxID.Store(m.trxID)
 		m.store.addToHistory(&m.batchUndo, seq)
@@ -295,12 +270,15 @@ func (s *store) withRecordsLogged(batch []*commitRequest, commit func(end disk.L
 	return err
 }
 
-// finishBatch ends transactions whose commit succeeded or failed.
-func (s *store) finishBatch(batch []*commitRequest, syncErr error) {
-	s.Latch.Lock()
-	defer s.Latch.Unlock()
+// finishBatch completes a stage. It ends the transactions whose commit has succeeded or failed.
+func (s *store) finishBatch(batch []*commitRequest) {
+	ends := func(c *commitRequest) bool { return c.bufferedTo == 0 && c.err != errBatchTooLarge }
+	if slices.ContainsFunc(batch, ends) {
+		s.Latch.Lock()
+		defer s.Latch.Unlock()
+	}
 	for _, c := range batch {
-		if c.done, c.err = true, cmp.Or(c.err, syncErr); c.err != errBatchTooLarge {
+		if c.done = true; ends(c) {
 			c.t.End(errEnded)
 		}
 	}

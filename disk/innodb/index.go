@@ -40,6 +40,7 @@ type index struct {
 	keyFieldCount int  // fields that identify a record and appear in node pointers
 	nulls         int
 	intKeyBytes   int          // size of the first field if it is an integer, else 0
+	intKeyFields  int          // leading key fields that are integers and NOT NULL, and so adjacent in a record
 	keyLayout     *page.Layout // the key fields, by field position
 	columnLayout  *page.Layout // all fields, by table column
 	fieldLayout   *page.Layout // all fields, by field position
@@ -160,6 +161,9 @@ func (x *index) buildLayouts() {
 	if f := &x.fields[0]; f.isInteger {
 		x.intKeyBytes = f.Fixed
 	}
+	for x.intKeyFields < x.keyFieldCount && x.fields[x.intKeyFields].isInteger && !x.fields[x.intKeyFields].Nullable {
+		x.intKeyFields++
+	}
 	x.columnLayout = x.makeLayout(nil)
 	x.fieldLayout = x.layoutOfAll(false)
 }
@@ -228,11 +232,10 @@ func prefixCollation(c *disk.Column) uint16 {
 // compareKey compares a record's key with a search key, which may be a prefix.
 func (x *index) compareKey(record, key [][]byte) int {
 	first := 0
-	if x.intKeyBytes > 0 && len(key) > 0 { // NULL has no bytes and sorts first
-		if c := bytes.Compare(record[0], key[0]); c != 0 {
+	for ; first < len(key) && x.fields[first].isInteger; first++ {
+		if c := compareIntegers(record[first], key[first]); c != 0 {
 			return c
 		}
-		first = 1
 	}
 	for i := first; i < len(key); i++ {
 		have, want := record[i], key[i]

@@ -22,7 +22,8 @@ type KeyReader struct {
 	scratch [][]byte
 	extern  []int
 	row     disk.Row
-	memory  []byte // of the row's values
+	memory  []byte   // of the row's values
+	locked  disk.Row // the result of Lock
 }
 
 // NewKeyReader returns a reader of some columns, or nil if the table is not InnoDB's or is read-only. Readers that run at
@@ -55,6 +56,36 @@ func (k *KeyReader) Read(t *Transaction, key [][]byte) (row *disk.Row, ok bool) 
 	row, ok = k.find(key)
 	k.pages.Release()
 	return row, ok && k.store.publishing.Load() == before
+}
+
+// Lock is like Read, but locks the row exclusively and returns its latest version, with its ID. The reader must have all
+// columns. If the row is missing or cannot be locked at once, the result is nil, and the caller must use a cursor.
+func (k *KeyReader) Lock(t *Transaction, key [][]byte) (*disk.Row, error) {
+	ts, rows, before := k.state, k.state.indexStates[0].Index, k.store.publishing.Load()
+	stored, ok := k.find(key)
+	k.pages.Release()
+	k.store.Latch.Lock()
+	defer k.store.Latch.Unlock()
+	if k.store.publishing.Load() != before {
+		stored, ok = k.find(key)
+		k.pages.Release()
+	}
+	if !ok || t.Ended != nil || ts.loading.Load() || ts.HasUndoAfter(mvcc.Latest) || !t.CanLock(rows, key, key, true) {
+		return nil, nil
+	}
+	row := &k.locked
+	if c := ts.Chain(key); c != nil && !c.Newest().InPages() {
+		row.Values, key = c.Newest().Values, c.Key
+	} else if row.Values = nil; stored != nil {
+		row.Values, key = stored.Values, ts.clustered.fillFields(k.scratch, ts.table, &rowImage{values: stored.Values}, nil)
+	}
+	if row.Values == nil || row.Size() > page.Size { // an idle session must not keep a long row alive
+		row.Values = nil
+		return nil, nil
+	}
+	t.LockRecord(rows, key, true)
+	row.Form, row.ID = disk.FormIndex, appendRowID(row.ID[:0], key)
+	return row, t.CheckLockMemory()
 }
 
 // pagesServe reports whether the current pages hold the version of a row that a transaction must see.

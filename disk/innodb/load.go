@@ -64,7 +64,7 @@ func (t *Transaction) BeginLoad(opened disk.OpenTable, skipDuplicates bool) (*Lo
 		return nil, nil
 	}
 	t.store.Latch.RLock()
-	rows, empty := t.ChangedRows(), ts.hasNoRecords()
+	rows, empty := t.AppendChangedRows(nil), ts.hasNoRecords()
 	var first []*rowImage
 	entries := 0 // in FULLTEXT indexes
 	for _, row := range rows {
@@ -121,11 +121,9 @@ func (d *Load) Add(values [][]byte) error {
 }
 
 func (d *Load) newRowID() []byte {
-	if s := d.t.store; d.nextID == d.lastID {
-		s.Latch.Lock()
-		d.nextID, d.lastID = s.nextRowID, s.nextRowID+loadRowIDs
-		s.nextRowID = d.lastID
-		s.Latch.Unlock()
+	if d.nextID == d.lastID {
+		d.lastID = d.t.store.nextRowID.Add(loadRowIDs)
+		d.nextID = d.lastID - loadRowIDs
 	}
 	d.id = disk.FormIndex.AppendInt(d.id[:0], int64(d.nextID), 6, false)
 	d.nextID++
@@ -308,11 +306,7 @@ func (d *Load) writeRoots(m *mtr) error {
 }
 
 // rowIDBound returns an upper bound of DB_ROW_ID in the loaded rows.
-func (d *Load) rowIDBound() uint64 {
-	d.t.store.Latch.RLock()
-	defer d.t.store.Latch.RUnlock()
-	return d.t.store.nextRowID
-}
+func (d *Load) rowIDBound() uint64 { return d.t.store.nextRowID.Load() }
 
 // publish must be called after the commit. d may be nil. The latch is held.
 func (d *Load) publish() {

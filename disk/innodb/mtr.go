@@ -24,6 +24,7 @@ type mtr struct {
 	scratch [][]byte
 	pathBuf []uint32
 	old     [][]byte // the fields of a record that is replaced
+	parsed  [][]byte // the fields of a record whose off-page values are freed
 	padding []byte   // the padded values of the row being applied
 
 	places   []tablespace.PageID

@@ -58,9 +58,14 @@ func TestColdPagesAreReadWithoutSharedLocks(t *testing.T) {
 		return func(x *player) error { _, err := x.read(index, 500, 700, lock); return err }
 	}
 	for name, run := range map[string]func(*player) error{
-		"insert":          func(x *player) error { return x.tryInsert(1001, 900, deepValue(1001)) },
-		"update":          func(x *player) error { return x.change(1200, 800, deepValue(1601)) },
-		"delete":          func(x *player) error { return x.change(1400, -1, "") },
+		"insert": func(x *player) error { return x.tryInsert(1001, 900, deepValue(1001)) },
+		"update": func(x *player) error { return x.change(1200, 800, deepValue(1601)) },
+		"delete": func(x *player) error { return x.change(1400, -1, "") },
+		"sample": func(*player) error { return g.r.(*openTable).Sample(10, nil, func(*disk.Row) {}) },
+		"descending": func(x *player) error {
+			_, err := x.scanInReverse(g.r.(*openTable), &disk.Scan{High: [][]byte{integer(700)}}, disk.LockNone).Next()
+			return err
+		},
 		"range":           read(0, disk.LockNone),
 		"locking range":   read(0, disk.LockExclusive),
 		"lookups":         read(1, disk.LockNone),

@@ -70,7 +70,7 @@ func (s *store) prepare(c *commitRequest) *preparation {
 	p.mtr.trx = disk.FormIndex.AppendInt(p.mtr.trx[:0], int64(id), trxIDBytes, false)
 	for i, row := range c.rows {
 		ts := row.EngineTable().(*tableState)
-		if slices.Contains(p.tables, ts) || ts.space.Compressed > 0 {
+		if slices.Contains(p.tables, ts) || ts.space.Compressed > 0 || ts.evicted.Load() {
 			continue
 		}
 		p.tables = append(p.tables, ts)

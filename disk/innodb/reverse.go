@@ -134,7 +134,14 @@ func (c *reverseScan) Close()       { c.done, c.rows = true, nil }
 // chunkStart returns the first key of the next chunk. That key is at most n records before the end of the range, on the
 // last leaf that has records in the range. It returns nil if the chunk reaches the start of the range.
 func (r *openTable) chunkStart(s *disk.Scan, n int) ([][]byte, error) {
+	if r.space.IsCold() {
+		r.findChunkStart(s, n) // only a prefetch, because it holds no latch
+	}
 	defer r.engine.latchShared()()
+	return r.findChunkStart(s, n)
+}
+
+func (r *openTable) findChunkStart(s *disk.Scan, n int) ([][]byte, error) {
 	if r.indexes[s.Index] == nil {
 		return nil, nil // the scan reports the error
 	}

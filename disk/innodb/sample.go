@@ -13,24 +13,31 @@ const sampleLeaves = 128
 
 // Sample takes rows from evenly spaced leaves of the clustered index.
 func (r *openTable) Sample(n int, columns []bool, each func(*disk.Row)) error {
+	if r.space.IsCold() {
+		r.leavesToSample(n) // only a prefetch, because it holds no latch
+	}
 	defer r.engine.latchShared()()
 	t := btree{r.clustered, r.space}
 	c := newCursor(t, t.layout(columns), len(r.table.Columns))
 	defer c.Close()
-	var leaves []uint32
-	pages := min(r.table.StatisticsOptions.Number(disk.StatsSamplePages, sampleLeaves), max(n, sampleLeaves))
-	for i := range pages {
-		if no, ok := t.leafAt((float64(i) + 0.5) / float64(pages)); ok {
-			leaves = append(leaves, no)
-		}
-	}
-	leaves = slices.Compact(leaves)
+	leaves := r.leavesToSample(n)
 	for _, no := range leaves {
 		if err := c.sampleLeaf(no, float64(n)/float64(len(leaves)), each); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (r *openTable) leavesToSample(n int) (leaves []uint32) {
+	t := btree{r.clustered, r.space}
+	pages := min(r.table.StatisticsOptions.Number(disk.StatsSamplePages, sampleLeaves), max(n, sampleLeaves))
+	for i := range pages {
+		if no, ok := t.leafAt((float64(i) + 0.5) / float64(pages)); ok {
+			leaves = append(leaves, no)
+		}
+	}
+	return slices.Compact(leaves)
 }
 
 // sampleLeaf passes about n rows of a leaf to the callback.

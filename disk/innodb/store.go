@@ -48,6 +48,7 @@ type store struct {
 
 	preparations preparations
 	queue        commitQueue
+	syncQueue    commitQueue
 	commitLog    disk.CommitLog      // nil: commits have no records
 	records      []disk.CommitRecord // scratch space for one batch
 
@@ -55,7 +56,7 @@ type store struct {
 
 	// The Store's latch guards row versions and locks, and is held exclusively while new pages replace old ones.
 	*mvcc.Store
-	nextRowID     uint64        // for tables without a primary key
+	nextRowID     atomic.Uint64 // for tables without a primary key
 	movedCounters []*tableState // the tables whose AUTO_INCREMENT counter is ahead of the stored one
 }
 
@@ -86,7 +87,7 @@ func openStore(e *Engine, folder dio.FS) (*store, error) {
 	if p, err = e.system.Get(dictionaryPage); err != nil {
 		return nil, err
 	}
-	s.nextRowID = alignUp(page.ParseDictionary(p.Data).RowID, rowMargin) + rowMargin
+	s.nextRowID.Store(alignUp(page.ParseDictionary(p.Data).RowID, rowMargin) + rowMargin)
 	p.Release()
 	found, err := undo.Recover(e.system)
 	if err != nil {

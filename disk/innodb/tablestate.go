@@ -189,36 +189,6 @@ func (ts *tableState) parseRowID(id []byte) ([][]byte, error) {
 	return key, nil
 }
 
-// findStored returns a stored key that begins with `prefix` and whose row has no newer version in memory. It returns
-// nil if there is none. It also returns an entry that another transaction is removing.
-func (o *indexState) findStored(of *mvcc.Trx, prefix [][]byte) ([][]byte, error) {
-	t := btree{o.index, o.state.space}
-	scratch := make([][]byte, t.keyFieldCount)
-	p, err := t.seek(prefix, scratch)
-	for err == nil {
-		found, more, failed := t.containsPrefix(p.Data, prefix, scratch, func(deleted bool) bool {
-			c := o.state.Chain(o.rowKey(scratch, nil))
-			return (deleted || c != nil && !c.Newest().InPages()) && o.StoredHolder(of, scratch) == nil
-		})
-		var key [][]byte
-		if found {
-			key = mvcc.Clone(scratch)
-		}
-		no, next := p.No, page.Next(p.Data)
-		p.Release()
-		switch {
-		case failed != nil:
-			return nil, t.pageError(no, failed)
-		case found:
-			return key, nil
-		case !more || next == page.None:
-			return nil, nil
-		}
-		p, err = t.page(next, 0, false)
-	}
-	return nil, err
-}
-
 // gapStart returns the key of the last row before `key`, or at `key` if `open` is set. A gap lock begins there. The
 // result is nil if there is no such row.
 func (o *indexState) gapStart(key [][]byte, open bool) (last [][]byte, err error) {

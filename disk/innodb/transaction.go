@@ -141,13 +141,15 @@ func (t *Transaction) InsertForReplace(opened disk.OpenTable, values [][]byte) e
 
 func (t *Transaction) insert(ts *tableState, row *rowImage) error {
 	t.prefetchChange(ts, nil, row.values)
+	if ts.clustered.fields[0].column == columnRowID {
+		row.id = encodeUint(t.store.nextRowID.Add(1)-1, 6)
+	}
+	c := t.beginInsertion(ts, row)
+	defer c.end()
+	c.searchAhead()
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
-	if ts.clustered.fields[0].column == columnRowID {
-		row.id = encodeUint(t.store.nextRowID, 6)
-		t.store.nextRowID++
-	}
-	return t.addVersion(ts, row, nil)
+	return c.run(nil)
 }
 
 // finishChange completes the change of a row. The parameter `began` is the savepoint before the change, and err is the
@@ -177,49 +179,12 @@ func (ts *tableState) checkRow(row *rowImage) error {
 		}
 	}
 	x := ts.clustered
-	var some [16][]byte // large enough for the fields of most tables
+	var some [32][]byte // large enough for the fields of most tables
 	values := some[:]
 	if len(x.fields) > len(some) {
 		values = make([][]byte, len(x.fields))
 	}
 	_, err := x.chooseOffPage(ts.openTable, x.fillFields(values[:len(x.fields)], ts.table, row, padding))
-	return err
-}
-
-// addVersion inserts a new row version, waiting for conflicting locks. `old` is the row's version chain if its
-// clustered key is unchanged.
-func (t *Transaction) addVersion(ts *tableState, row *rowImage, old *mvcc.VersionChain) error {
-	defer t.EndWait()
-	keys := make([][][]byte, len(ts.indexStates))
-	for i, o := range ts.indexStates {
-		keys[i] = o.keyOf(ts.table, row)
-	}
-	order, taken, err := t.InsertVersion(&ts.TableVersions, &mvcc.Insertion{Values: row.values, Keys: keys, Old: old, Replacing: t.replacing,
-		FindStored: func(order int, prefix [][]byte) ([][]byte, error) {
-			return ts.indexStates[order].findStored(&t.Trx, prefix)
-		},
-		LockDuplicate: func(order int, key [][]byte) error { return t.lockDuplicate(ts.indexStates[order], key) }})
-	if taken {
-		t.CompactLocks()
-		if ts.indexStates[order].number < 0 {
-			return fmt.Errorf("%s: %w", ts.table, errRowIDTaken)
-		}
-		err = &disk.DuplicateError{Index: ts.indexStates[order].number}
-	}
-	return err
-}
-
-// lockDuplicate locks the existing row that has the same key as a new row. In a secondary index, it also locks the gap
-// before the existing row.
-func (t *Transaction) lockDuplicate(o *indexState, key [][]byte) error {
-	if o.position == 0 {
-		t.LockKey(o.Index, key, t.replacing)
-		return nil
-	}
-	from, err := o.gapStart(key, false)
-	if err == nil {
-		t.LockRange(o.Index, from, t.replacing).SetEnd(key, false)
-	}
 	return err
 }
 
@@ -285,10 +250,14 @@ func (ts *tableState) changesPrimaryKey(old, now [][]byte) bool {
 
 func (t *Transaction) update(ts *tableState, row *disk.Row, now *rowImage) error {
 	t.prefetchChange(ts, row, now.values)
+	key, read, err := ts.copyRow(row)
+	if err != nil {
+		return err
+	}
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
 	defer t.EndWait()
-	c, err := t.lockForWrite(ts, row)
+	c, err := t.lockForWrite(ts, key, read)
 	if err != nil {
 		return err
 	}
@@ -308,13 +277,15 @@ func (t *Transaction) update(ts *tableState, row *disk.Row, now *rowImage) error
 	if err = t.WaitForOldKeys(c, now.values); err != nil {
 		return err
 	}
-	if ts.clustered.compareKeys(ts.clustered.keyOf(ts.table, now), c.Key) == 0 {
-		return t.addVersion(ts, now, c)
+	moved := t.beginInsertion(ts, now)
+	defer moved.end()
+	if ts.clustered.compareKeys(moved.Keys[0], c.Key) == 0 {
+		return moved.run(c)
 	}
 	if err = t.PushVersion(c, nil); err != nil {
 		return err
 	}
-	if err = t.addVersion(ts, now, nil); err != nil && t.Ended == nil {
+	if err = moved.run(nil); err != nil && t.Ended == nil {
 		t.Trx.Undo(t.Changes() - 1)
 	}
 	return err
@@ -362,10 +333,14 @@ func (t *Transaction) Delete(opened disk.OpenTable, row *disk.Row) error {
 
 func (t *Transaction) remove(ts *tableState, row *disk.Row) error {
 	t.prefetchChange(ts, row, nil)
+	key, read, err := ts.copyRow(row)
+	if err != nil {
+		return err
+	}
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
 	defer t.EndWait()
-	c, err := t.lockForWrite(ts, row)
+	c, err := t.lockForWrite(ts, key, read)
 	if err != nil {
 		return err
 	}
@@ -377,23 +352,27 @@ func (t *Transaction) remove(ts *tableState, row *disk.Row) error {
 	return err
 }
 
-// lockForWrite locks a row exclusively and returns its version chain.
-func (t *Transaction) lockForWrite(ts *tableState, row *disk.Row) (*mvcc.VersionChain, error) {
+// copyRow copies the key and the values of a row that a scan returned. They do not share memory, since a version chain
+// keeps its key longer.
+func (ts *tableState) copyRow(row *disk.Row) (key, values [][]byte, err error) {
+	key, err = ts.parseRowID(row.ID)
+	return key, mvcc.Clone(row.Values), err
+}
+
+// lockForWrite locks a row exclusively and returns its version chain, which may keep the key and the values.
+func (t *Transaction) lockForWrite(ts *tableState, key, read [][]byte) (_ *mvcc.VersionChain, err error) {
 	defer t.EndWait()
 	if err := ts.initAutoIncrement(); err != nil { // initialize first, or the value of a deleted row could be reused
 		return nil, err
 	}
-	key, err := ts.parseRowID(row.ID)
-	if err != nil {
-		return nil, err
-	}
-	rows := ts.indexStates[0].Index
-	for now := false; !now; {
-		if now, err = t.WaitForRow(rows, key, key, true); err != nil {
-			return nil, err
+	if rows := ts.indexStates[0].Index; !t.LockedLast(rows, key) {
+		for now := false; !now; {
+			if now, err = t.WaitForRow(rows, key, key, true); err != nil {
+				return nil, err
+			}
 		}
+		t.LockRecord(rows, key, true)
 	}
-	t.LockRecord(rows, key, true)
 	c, values := ts.Chain(key), [][]byte(nil)
 	switch {
 	case c != nil && !c.Newest().InPages():
@@ -403,7 +382,7 @@ func (t *Transaction) lockForWrite(ts *tableState, row *disk.Row) (*mvcc.Version
 			return nil, err
 		}
 	default:
-		values = mvcc.Clone(row.Values)
+		values = read
 	}
 	if values == nil {
 		return nil, fmt.Errorf("%s: %w", ts.table, disk.ErrNoRow)

@@ -6,7 +6,7 @@ import (
 )
 
 // An unchangedRun is the rest of a consistent read's current leaf, up to the first row that had versions when the run
-// began. The leaf is immutable and later versions are invisible, so these rows need neither the latch nor a search.
+// began. The leaf is pinned and later versions are invisible, so these rows need neither the latch nor a search.
 type unchangedRun struct {
 	open  bool
 	until [][]byte // the key of the next changed row; nil: there is none

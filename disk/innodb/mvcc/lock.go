@@ -158,10 +158,19 @@ func (t *Trx) LockRecord(x *Index, key [][]byte, exclusive bool) {
 	t.addLock(heldLock{index: x, exclusive: exclusive, record: p}, key)
 }
 
+// LockedLast reports whether the transaction's newest lock is an exclusive record lock on a row. The latch is held.
+func (t *Trx) LockedLast(x *Index, key [][]byte) bool {
+	if len(t.locks) == 0 {
+		return false
+	}
+	h := &t.locks[len(t.locks)-1]
+	return h.index == x && h.exclusive && h.record != nil && x.compare(h.record.key, key) == 0
+}
+
 // addLock records a lock and counts its memory.
 func (t *Trx) addLock(h heldLock, key [][]byte) {
 	h.bytes = int32(lockBytes + valuesSize(key))
-	t.locks = append(t.locks, h)
+	t.locks = append(withRoom(t.locks), h)
 	t.lockBytes += int64(h.bytes)
 	t.store.activeBytes += int64(h.bytes)
 }

@@ -129,13 +129,18 @@ type Insertion struct {
 	Keys      [][][]byte    // one per index
 	Old       *VersionChain // the chain that the insertion extends; nil: a new row
 	Replacing bool          // a duplicate row will be changed
-	// FindStored returns a stored key of the given index that begins with `prefix`, or nil if there is
-	// none. It ignores rows that have newer versions. It does find a row that another transaction is deleting.
-	FindStored func(order int, prefix [][]byte) (key [][]byte, err error)
-	// LockDuplicate locks the duplicate row with the given key, and possibly the gap before it.
-	LockDuplicate func(order int, key [][]byte) error
+	Duplicates
 
 	published bool // Old is the new row, already entered into the first indexes
+}
+
+// Duplicates finds and locks the rows that conflict with an Insertion.
+type Duplicates interface {
+	// FindStored returns a stored key of the given index that begins with `prefix`, or nil if there is
+	// none. It ignores rows that have newer versions. It does find a row that another transaction is deleting.
+	FindStored(order int, prefix [][]byte) (key [][]byte, err error)
+	// LockDuplicate locks the duplicate row with the given key, and possibly the gap before it.
+	LockDuplicate(order int, key [][]byte) error
 }
 
 // InsertVersion adds a row, waiting for conflicting locks. If the result `taken` is true, the index at position `order`
@@ -214,7 +219,7 @@ func (t *Trx) checkInsert(r *TableVersions, c *Insertion) (order int, taken bool
 
 // checkDuplicate returns the key of a row that duplicates the new one, once that row can be locked.
 func (t *Trx) checkDuplicate(x *Index, c *Insertion) (key [][]byte, waited bool, err error) {
-	prefix := x.uniquePrefix(c.Keys[x.at])
+	prefix := x.UniquePrefix(c.Keys[x.at])
 	if prefix == nil {
 		return nil, false, nil
 	}

@@ -141,6 +141,9 @@ func (s *Store) oldestView() uint64 {
 	return math.MaxUint64
 }
 
+// spareHistoryMax is the largest empty history list that keeps its memory.
+const spareHistoryMax = 1024
+
 // purge drops the versions that no read view can see any more.
 func (s *Store) purge() {
 	if s.canPurgeUndo() {
@@ -156,7 +159,11 @@ func (s *Store) purge() {
 		s.historyBytes -= s.history[n].bytes
 	}
 	clear(s.history[:n]) // the array must not keep the purged entries' rows alive
-	s.history = s.history[n:]
+	if n == len(s.history) && cap(s.history) <= spareHistoryMax {
+		s.history = s.history[:0]
+	} else {
+		s.history = s.history[n:]
+	}
 }
 
 // MarkCommitted turns a transaction's versions into committed ones once the pages hold them, and returns the commit's
@@ -164,7 +171,7 @@ func (s *Store) purge() {
 // latch is held.
 func (s *Store) MarkCommitted(o *Trx, id uint64) (seq uint64) {
 	s.seq++
-	rows := o.ChangedRows()
+	rows := o.AppendChangedRows(make([]*VersionChain, 0, 32))
 	for _, r := range rows {
 		if r.table.changedSeq = s.seq; r.Logged {
 			r.table.noteLogged(id)

@@ -2,6 +2,7 @@ package mvcc
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
@@ -57,9 +58,17 @@ func (s *Store) NewTrx(options disk.TransactionOptions) Trx {
 // Changes returns the number of changes that the transaction has made.
 func (t *Trx) Changes() int { return t.spilled + len(t.changes) }
 
-// ChangedRows returns the rows with changes in memory, each once.
-func (t *Trx) ChangedRows() []*VersionChain {
-	rows := make([]*VersionChain, 0, len(t.changes))
+// withRoom gives a new list the capacity that a typical transaction needs.
+func withRoom[T any](list []T) []T {
+	if list == nil {
+		return make([]T, 0, 4)
+	}
+	return list
+}
+
+// AppendChangedRows appends the rows with changes in memory, each once. The transaction's own goroutine needs no latch.
+func (t *Trx) AppendChangedRows(rows []*VersionChain) []*VersionChain {
+	rows = slices.Grow(rows, len(t.changes))
 	for _, c := range t.changes {
 		if c.Row.newest == c.Version {
 			rows = append(rows, c.Row)
@@ -117,7 +126,7 @@ func (t *Trx) PushWithSameKeys(r *VersionChain, values [][]byte) error {
 func (t *Trx) push(r *VersionChain, values [][]byte, orders int, keys [][][]byte) error {
 	v := &Version{Values: values, trx: t, changeNo: t.Changes() + 1}
 	r.push(v, orders, keys)
-	t.changes = append(t.changes, Change{r, v})
+	t.changes = append(withRoom(t.changes), Change{r, v})
 	bytes := v.size()
 	if v.older.trx == nil { // the committed version is in memory because of this change
 		bytes += rowBytes - versionBytes + v.older.size()
@@ -214,7 +223,9 @@ func (t *Trx) End(why error) {
 		t.request.signal()
 		t.dequeue()
 	}
-	t.Undo(0)
+	if len(t.changes) > 0 {
+		t.Undo(0)
+	}
 	if t.ID == 0 {
 		t.releaseTables()
 	}

@@ -218,8 +218,8 @@ func (x *Index) hasSameKey(r *VersionChain, key [][]byte) bool {
 	return s != nil && x.compare(s.key, key) == 0
 }
 
-// uniquePrefix returns the part of a key that must be unique, or nil if duplicates are allowed.
-func (x *Index) uniquePrefix(key [][]byte) [][]byte {
+// UniquePrefix returns the part of a key that must be unique, or nil if duplicates are allowed.
+func (x *Index) UniquePrefix(key [][]byte) [][]byte {
 	prefix := key[:x.UniqueFields]
 	if x.UniqueFields == 0 || slices.ContainsFunc(prefix, func(v []byte) bool { return v == nil }) {
 		return nil

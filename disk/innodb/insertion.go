@@ -1,0 +1,124 @@
+package innodb
+
+import (
+	"cmp"
+	"fmt"
+	"sync"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/innodb/mvcc"
+	"github.com/pandabeardb/panda/disk/innodb/page"
+)
+
+// An insertion adds a row version with new keys, and finds the stored rows that have the same unique key.
+type insertion struct {
+	mvcc.Insertion
+	t       *Transaction
+	table   *tableState
+	scratch [][]byte
+
+	absent     uint64 // a bit for each index whose pages lack the key
+	publishing uint64 // the value of store.publishing for which `absent` holds
+}
+
+var insertions = sync.Pool{New: func() any { return new(insertion) }}
+
+// beginInsertion computes the keys of a row. It needs no latch.
+func (t *Transaction) beginInsertion(ts *tableState, row *rowImage) *insertion {
+	c, total := insertions.Get().(*insertion), 0
+	for _, o := range ts.indexStates {
+		total += o.keyFieldCount
+	}
+	keys, fields := c.Keys[:0], make([][]byte, total)
+	for _, o := range ts.indexStates {
+		n := o.keyFieldCount
+		keys, fields = append(keys, o.fillFields(fields[:n:n], ts.table, row, nil)), fields[n:]
+	}
+	c.Insertion = mvcc.Insertion{Values: row.values, Keys: keys, Replacing: t.replacing, Duplicates: c}
+	c.t, c.table = t, ts
+	return c
+}
+
+func (c *insertion) end() {
+	clear(c.Keys)
+	*c = insertion{Insertion: mvcc.Insertion{Keys: c.Keys}, scratch: c.scratch}
+	insertions.Put(c)
+}
+
+// searchAhead searches the unique indexes without the latch. Usually that saves FindStored the search.
+func (c *insertion) searchAhead() {
+	c.publishing = c.t.store.publishing.Load() // if it is odd, it changes before the caller gets the latch
+	for i, o := range c.table.indexStates {
+		if prefix := o.UniquePrefix(c.Keys[i]); prefix != nil {
+			if key, err := c.search(o, prefix, func(bool) bool { return false }); key == nil && err == nil {
+				c.absent |= 1 << i
+			}
+		}
+	}
+}
+
+// run adds the version, waiting for conflicting locks. `old` is the row's version chain if its clustered key is unchanged.
+// The latch is held.
+func (c *insertion) run(old *mvcc.VersionChain) error {
+	defer c.t.EndWait()
+	c.Old = old
+	order, taken, err := c.t.InsertVersion(&c.table.TableVersions, &c.Insertion)
+	if !taken {
+		return err
+	}
+	c.t.CompactLocks()
+	if number := c.table.indexStates[order].number; number >= 0 {
+		return &disk.DuplicateError{Index: number}
+	}
+	return fmt.Errorf("%s: %w", c.table.table, errRowIDTaken)
+}
+
+// LockDuplicate implements mvcc.Duplicates. In a secondary index, it also locks the gap before the existing row.
+func (c *insertion) LockDuplicate(order int, key [][]byte) error {
+	o := c.table.indexStates[order]
+	if order == 0 {
+		c.t.LockKey(o.Index, key, c.Replacing)
+		return nil
+	}
+	from, err := o.gapStart(key, false)
+	if err == nil {
+		c.t.LockRange(o.Index, from, c.Replacing).SetEnd(key, false)
+	}
+	return err
+}
+
+// FindStored implements mvcc.Duplicates.
+func (c *insertion) FindStored(order int, prefix [][]byte) ([][]byte, error) {
+	if c.absent&(1<<order) != 0 && c.publishing == c.t.store.publishing.Load() {
+		return nil, nil
+	}
+	o := c.table.indexStates[order]
+	return c.search(o, prefix, func(deleted bool) bool {
+		row := c.table.Chain(o.rowKey(c.scratch, nil))
+		return (deleted || row != nil && !row.Newest().InPages()) && o.StoredHolder(&c.t.Trx, c.scratch) == nil
+	})
+}
+
+// search returns the first stored key that begins with `prefix`, or nil. It skips the key in c.scratch if the callback
+// returns true.
+func (c *insertion) search(o *indexState, prefix [][]byte, pass func(deleted bool) bool) ([][]byte, error) {
+	t, scratch := btree{o.index, c.table.space}, resized(&c.scratch, o.keyFieldCount)
+	p, err := t.seek(prefix, scratch)
+	for left := t.space.Pages(); err == nil; left-- {
+		found, more, failed := t.containsPrefix(p.Data, prefix, scratch, pass)
+		var key [][]byte
+		if found {
+			key = mvcc.Clone(scratch)
+		}
+		no, next := p.No, page.Next(p.Data)
+		p.Release()
+		switch {
+		case failed != nil || left == 0:
+			return nil, t.pageError(no, cmp.Or(failed, page.ErrList))
+		case found || !more || next == page.None:
+			return key, nil
+		}
+		p, err = t.page(next, 0, false)
+	}
+	return nil, err
+}
