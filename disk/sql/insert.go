@@ -11,19 +11,20 @@ import (
 )
 
 // planInsert returns the cached plan of an INSERT, or builds a new plan. The target table is already locked.
-func (s insertStatement) planInsert(q *ast.Insert, parameters []values.Value) (*dml.Insert, *planner.Source, *planner.Planner, error) {
+func (s insertStatement) planInsert(q *ast.Insert, parameters []values.Value) (*cachedPlan, error) {
 	if k, _ := s.lookupPlan(q, parameters); k != nil {
-		return k.insertion.Clone(), k.sources[0], k.planner, nil
+		return k, nil
 	}
 	start, p := s.startPlan(q), s.newPlanner(parameters)
 	if err := s.materializeDerived(p, q, parameters); err != nil {
-		return nil, nil, nil, err
+		return nil, err
 	}
 	i, source, err := s.buildInsertPlan(p, q)
-	if err == nil && s.mayCache(start) && i.Cacheable() && s.isPlainTable(source) {
-		s.plans.add(q, &cachedPlan{planDependencies: start.planDependencies, created: s.stmt.startTime, insertion: i.Clone(), planner: p, sources: []*planner.Source{source}}, parameters)
+	k := &cachedPlan{planDependencies: start.planDependencies, insertion: i, planner: p, sources: []*planner.Source{source}}
+	if err == nil && s.mayCache(start) && len(s.plans.openedTables) <= 1 && i.Cacheable() && s.isPlainTable(source) {
+		s.plans.add(q, k, parameters)
 	}
-	return i, source, p, err
+	return k, err
 }
 
 func (s insertStatement) buildInsertPlan(p *planner.Planner, q *ast.Insert) (i *dml.Insert, source *planner.Source, err error) {
@@ -68,14 +69,16 @@ func (s insertStatement) insertTarget(p *planner.Planner, source *planner.Source
 
 // execInsert executes INSERT and REPLACE.
 func (s insertStatement) execInsert(q *ast.Insert, parameters []values.Value, out Output) error {
-	i, source, p, err := s.planInsert(q, parameters)
+	k, err := s.planInsert(q, parameters)
 	if err != nil {
 		return err
 	}
+	source, p, x := k.sources[0], k.planner, dml.NewExecution()
+	defer x.End(k.isCached)
 	defer p.Close()
-	ctx := s.newEvalContext(p, parameters)
+	i, ctx := x.NewInsert(k.insertion), bindContext(s.Session, &x.Context, p, parameters)
 	defer executor.ReleaseDerivedTables(ctx)
-	w, err := s.openWriter(ctx, source, source.Name, writeLockMode(q), q.Ignore)
+	w, err := openWriterIn(s.Session, x.NewWriter(), ctx, source, source.Name, writeLockMode(q), q.Ignore)
 	if err == nil {
 		w.NamedParts, err = source.PartsNamed(q.Table.Partitions)
 	}
@@ -104,7 +107,8 @@ func (s *Session) allowBulkLoad(i *dml.Insert) {
 
 // sendInsertResult sends the row count and the insert ID.
 func (s *Session) sendInsertResult(i *dml.Insert, out Output) error {
-	st := s.okStatus()
+	s.stmt.status = s.newStatus()
+	st := &s.stmt.status
 	n, made := i.InsertID()
 	if s.client.FoundRows {
 		i.CountFoundRows()

@@ -81,6 +81,12 @@ func (s *Session) lockWriteTargets(statement ast.Statement) error {
 	}
 	mode := writeLockMode(statement)
 	_, changed := privilege.TargetsInto(new([1]*ast.TableName), statement)
+	if t := s.plans.writtenTable(statement, s.server.tables.Version.Load(), s.schema); t != nil { // saves two lookups under the table cache's lock
+		err := s.acquireMDL(t.Schema, t.Name, changed[0].Name, mode)
+		if err != nil || s.plans.writtenTable(statement, s.server.tables.Version.Load(), s.schema) != nil { // otherwise DDL has run during the wait
+			return err
+		}
+	}
 	named := len(changed) // the base tables of views are appended after these
 	for i := 0; i < len(changed); i++ {
 		t := changed[i]

@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/point"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -33,7 +34,16 @@ func (c *planCache) add(tree any, k *cachedPlan, parameters []values.Value) {
 	for i := range parameters {
 		k.parameterKinds = append(k.parameterKinds, parameterKindOf(&parameters[i]))
 	}
-	c.entries[tree] = k
+	c.entries[tree], k.isCached = k, true
+}
+
+// writtenTable returns the table of a cached INSERT or point write, or nil if its name may mean another table now.
+func (c *planCache) writtenTable(tree any, definitionVersion uint64, schema string) *planner.Source {
+	k := c.entries[tree]
+	if k == nil || k.key == nil && k.insertion == nil || k.definitionVersion != definitionVersion || k.tempTableVersion != c.tempTableVersion || k.schema != schema {
+		return nil
+	}
+	return k.sources[0]
 }
 
 // A cachedPlan is the plan of a SELECT, INSERT, UPDATE or DELETE that runs repeatedly: as a prepared statement, in a
@@ -44,10 +54,12 @@ type cachedPlan struct {
 	point          *pointPlan          // set in addition to the field `plan` for a point select
 	insertion      *dml.Insert         // set instead of `plan` for INSERT
 	change         *planner.ModifyPlan // set instead of `plan` for UPDATE and DELETE
+	key            *point.Key          // set in addition to the field `change` for a point write
 	planner        *planner.Planner
 	sources        []*planner.Source
 	parameterKinds []parameterKind
 	created        time.Time
+	isCached       bool // false: the plan serves only one execution
 }
 
 // planDependencies is everything that a plan depends on, apart from its parameters.
@@ -94,7 +106,7 @@ const cachedPlansMax = 256 // per session
 
 // isValid reports whether the plan would be built the same way now.
 func (k *cachedPlan) isValid(current planDependencies, parameters []values.Value, now time.Time) bool {
-	if k.planDependencies != current || len(k.parameterKinds) != len(parameters) || k.point == nil && now.Sub(k.created) > planTTL {
+	if k.planDependencies != current || len(k.parameterKinds) != len(parameters) || k.point == nil && k.key == nil && k.insertion == nil && now.Sub(k.created) > planTTL {
 		return false
 	}
 	for i := range parameters {
@@ -178,19 +190,23 @@ func (s *Session) planSelect(q *ast.Query, parameters []values.Value) (*planner.
 
 // planUpdateOrDelete returns the cached plan of an UPDATE or DELETE, or builds a new plan. The statement's tables are
 // already locked.
-func (s *Session) planUpdateOrDelete(tree ast.Statement, parameters []values.Value, build func(p *planner.Planner) (*planner.ModifyPlan, error)) (*planner.ModifyPlan, *planner.Planner, error) {
+func (s *Session) planUpdateOrDelete(tree ast.Statement, parameters []values.Value, build func(p *planner.Planner) (*planner.ModifyPlan, error)) (*cachedPlan, error) {
 	if k, _ := s.lookupPlan(tree, parameters); k != nil {
-		return k.change, k.planner, nil
+		return k, nil
 	}
 	start, p := s.startPlan(tree), s.newPlanner(parameters)
 	if err := s.materializeDerived(p, tree, parameters); err != nil {
-		return nil, p, err
+		return nil, err
 	}
 	plan, err := build(p)
+	k := &cachedPlan{planDependencies: start.planDependencies, created: s.stmt.startTime, change: plan, planner: p}
 	if tables := s.plans.openedTables; err == nil && s.mayCache(start) && len(tables) == 1 && plan.Cacheable() && s.isPlainTable(tables[0]) {
-		s.plans.add(tree, &cachedPlan{planDependencies: start.planDependencies, created: s.stmt.startTime, change: plan, planner: p, sources: slices.Clone(tables)}, parameters)
+		if k.sources = slices.Clone(tables); !s.evalSession.Limits.Unoptimized && s.calls.locals == nil {
+			k.key = point.CompileWrite(tree, plan, tables[0], &s.evalSession)
+		}
+		s.plans.add(tree, k, parameters)
 	}
-	return plan, p, err
+	return k, err
 }
 
 // lockPlanTables locks the tables of a cached plan.

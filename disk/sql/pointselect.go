@@ -34,6 +34,9 @@ func (s *Session) execPointSelect(q *ast.Query, parameters []values.Value, out O
 		return false, nil
 	}
 	t, ok := s.txn.ForPointRead()
+	if k.point.ForUpdate {
+		ok = s.txn.Active() && s.checkMayChange() == nil
+	}
 	if !ok {
 		return false, nil
 	}
@@ -46,12 +49,21 @@ func (s *Session) execPointSelect(q *ast.Query, parameters []values.Value, out O
 		s.locks.countWait()
 		return false, nil
 	}
-	row, ok := k.point.Run(t, parameters)
-	if !ok {
-		return false, nil
+	var row []values.Value
+	if k.point.ForUpdate {
+		err = s.inTransaction(func() (err error) {
+			row, err = k.point.Lock(s.txn, parameters)
+			return err
+		})
+		ok = row != nil
+	} else {
+		row, ok = k.point.Run(t, parameters)
+	}
+	if !ok || err != nil {
+		return err != nil, err
 	}
 	s.countPointSelect(row != nil)
-	if t == nil {
+	if !s.txn.Active() {
 		s.counters.Add(variables.HandlerCommit, 1)
 	}
 	s.evalSession.FoundRows, s.evalSession.RowCount = 0, -1

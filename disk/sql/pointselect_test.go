@@ -99,20 +99,3 @@ func TestPointSelectAllocatesNothing(t *testing.T) {
 	g.run("BEGIN", "")
 	alloctest.Zero(t, "in a transaction", run)
 }
-
-// TestSingleRowUpdateAllocations guards against an increase in allocations. The row's version, its cursor and the
-// statement's state are allocated each time.
-func TestSingleRowUpdateAllocations(t *testing.T) {
-	g := newHouse(t).guest("test")
-	g.run("CREATE TABLE t (id INT PRIMARY KEY, n INT, c CHAR(20)) ENGINE=InnoDB", "")
-	g.run("INSERT INTO t VALUES (1, 1, 'a')", "")
-	query := []byte("UPDATE t SET n = n + 1 WHERE id = 1")
-	run := func() {
-		if err := g.Run(query, results.Discard{}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	alloctest.AtMost(t, "under autocommit", 39, run)
-	g.run("BEGIN", "")
-	alloctest.AtMost(t, "in a transaction", 30, run)
-}

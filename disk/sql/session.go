@@ -338,7 +338,12 @@ func (s *Session) recordError(err error) error {
 
 // newEvalContext returns the context in which the statement's expressions are evaluated.
 func (s *Session) newEvalContext(p *planner.Planner, parameters []values.Value) *eval.Context {
-	ctx := &eval.Context{Session: &s.evalSession, Parameters: parameters}
+	return bindContext(s, new(eval.Context), p, parameters)
+}
+
+// bindContext prepares an empty context for the running statement.
+func bindContext(s *Session, ctx *eval.Context, p *planner.Planner, parameters []values.Value) *eval.Context {
+	ctx.Session, ctx.Parameters = &s.evalSession, parameters
 	ctx.Reader, ctx.Reads, ctx.RowNumber = statementReader{s}, &s.stmt.reads, s.evalSession.LastRowNumber
 	if s.calls.locals != nil {
 		ctx.Variables = s.calls.locals.Values

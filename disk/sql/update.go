@@ -16,18 +16,20 @@ import (
 
 // execUpdate executes a single-table or multi-table UPDATE.
 func (s *Session) execUpdate(q *ast.Update, parameters []values.Value, out Output) error {
-	plan, p, err := s.planUpdateOrDelete(q, parameters, func(p *planner.Planner) (*planner.ModifyPlan, error) {
+	k, err := s.planUpdateOrDelete(q, parameters, func(p *planner.Planner) (*planner.ModifyPlan, error) {
 		plan, err := p.PlanModify(q.From, q.Where, q.Set, q.Order, q.Limit)
 		return plan, strictDateError(s, err, q.Ignore)
 	})
 	if err == nil {
-		err = s.dmlState.CheckSafeUpdates(s.Find, s.schema, plan, q.From, "UPDATE", q.Limit, q.Limit != nil)
+		err = s.dmlState.CheckSafeUpdates(s.Find, s.schema, k.change, q.From, "UPDATE", q.Limit, q.Limit != nil)
 	}
 	if err != nil {
 		return err
 	}
+	plan, p, x := k.change, k.planner, dml.NewExecution()
+	defer x.End(k.isCached)
 	defer p.Close()
-	ctx := s.newEvalContext(p, parameters)
+	ctx := bindContext(s, &x.Context, p, parameters)
 	changed := make([]*planner.Table, 0, 1)
 	for _, set := range plan.Assignments {
 		set.Table.Lock = disk.LockUpdate
@@ -37,14 +39,14 @@ func (s *Session) execUpdate(q *ast.Update, parameters []values.Value, out Outpu
 	}
 	writers := make([]*dml.Writer, 0, 1)
 	for _, t := range changed {
-		w, err := s.openWriter(ctx, t.Source, t.Alias, mdl.SharedWrite, q.Ignore)
+		w, err := openWriterIn(s, x.NewWriter(), ctx, t.Source, t.Alias, mdl.SharedWrite, q.Ignore)
 		if err != nil {
 			return err
 		}
 		w.MultiRow, w.NamedParts = true, t.NamedParts
 		writers = append(writers, w)
 	}
-	u := dml.NewUpdate(ctx, plan, changed, writers)
+	u := x.NewUpdate(plan, k.key, changed, writers)
 	if err := s.inTransaction(u.Run); err != nil {
 		return err
 	}
@@ -100,16 +102,18 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 		return errno.New(errno.NoDbError)
 	}
 	from := deletesFrom(q)
-	plan, p, err := s.planUpdateOrDelete(q, parameters, func(p *planner.Planner) (*planner.ModifyPlan, error) {
+	k, err := s.planUpdateOrDelete(q, parameters, func(p *planner.Planner) (*planner.ModifyPlan, error) {
 		plan, err := p.PlanDelete(q, from)
 		return plan, strictDateError(s, err, q.Ignore)
 	})
 	if err == nil {
-		err = s.dmlState.CheckSafeUpdates(s.Find, s.schema, plan, from, "DELETE", q.Limit, q.Limit != nil && q.Where != nil)
+		err = s.dmlState.CheckSafeUpdates(s.Find, s.schema, k.change, from, "DELETE", q.Limit, q.Limit != nil && q.Where != nil)
 	}
 	if err != nil {
 		return err
 	}
+	plan, p, x := k.change, k.planner, dml.NewExecution()
+	defer x.End(k.isCached)
 	defer p.Close()
 	tables, err := plan.DeleteTargets(q)
 	if err != nil {
@@ -120,22 +124,23 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 			return err
 		}
 	}
-	ctx := s.newEvalContext(p, parameters)
+	ctx := bindContext(s, &x.Context, p, parameters)
 	ctx.ZeroOnOverflow = q.Ignore
 	writers := make([]*dml.Writer, len(tables))
 	for i, t := range tables {
-		if writers[i], err = s.openWriter(ctx, t.Source, t.Alias, mdl.SharedWrite, q.Ignore); err != nil {
+		if writers[i], err = openWriterIn(s, x.NewWriter(), ctx, t.Source, t.Alias, mdl.SharedWrite, q.Ignore); err != nil {
 			return err
 		}
 	}
-	d := dml.Delete{Context: ctx, Plan: plan, Tables: tables, Writers: writers, Unconditional: q.Where == nil && q.Limit == nil && tables[0].NamedParts == nil}
+	d := dml.Delete{Context: ctx, Plan: plan, Key: k.key, Tables: tables, Writers: writers, Unconditional: q.Where == nil && q.Limit == nil && tables[0].NamedParts == nil}
 	if q.Ignore {
 		d.Ignored = func(err error) { s.warn("Error", toMySQLError(err)) }
 	}
 	if err := s.inTransaction(d.Run); err != nil {
 		return err
 	}
-	st := s.okStatus()
+	s.stmt.status = s.newStatus()
+	st := &s.stmt.status
 	st.Affected = d.Deleted
 	s.evalSession.RowCount = int64(d.Deleted)
 	return out.End(st)

@@ -11,13 +11,18 @@ import (
 // openWriter locks a table for writing, and returns its Writer for the current statement. `alias` is the name that the
 // statement uses for the table.
 func (s *Session) openWriter(ctx *eval.Context, source *planner.Source, alias string, mode mdl.Mode, ignore bool) (*dml.Writer, error) {
+	return openWriterIn(s, new(dml.Writer), ctx, source, alias, mode, ignore)
+}
+
+// openWriterIn is openWriter for a caller that supplies the Writer's memory.
+func openWriterIn(s *Session, w *dml.Writer, ctx *eval.Context, source *planner.Source, alias string, mode mdl.Mode, ignore bool) (*dml.Writer, error) {
 	if s.server.isVirtual(source.Schema) {
 		return nil, s.schemaAccessDenied(source.Schema)
 	}
 	if source.View != nil {
 		return nil, errno.New(errno.NonUpdatableTable, source.Name, "INSERT")
 	}
-	permanent := s.tempTables[tempKey(source.Schema, source.Name)] != source
+	permanent := len(s.tempTables) == 0 || s.tempTables[tempKey(source.Schema, source.Name)] != source
 	if permanent {
 		if err := s.acquireMDL(source.Schema, source.Name, alias, mode); err != nil {
 			return nil, err
@@ -56,5 +61,6 @@ func (s *Session) openWriter(ctx *eval.Context, source *planner.Source, alias st
 			return nil, err
 		}
 	}
-	return dml.NewWriter(&s.dmlState, ctx, source, ignore, len(triggers) > 0), nil
+	w.Open(&s.dmlState, ctx, source, ignore, len(triggers) > 0)
+	return w, nil
 }

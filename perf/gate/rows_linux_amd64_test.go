@@ -12,8 +12,9 @@ type row struct {
 	protocol *protocol
 	prepare  string // runs once for each #
 	request  string
-	depth    int // requests in one write; 0: one
-	batch    int // connections that send in one wake-up of a loop with io_uring; 0: no batch
+	depth    int  // requests in one write; 0: one
+	batch    int  // connections that send in one wake-up of a loop with io_uring; 0: no batch
+	commits  bool // shared words are not counted, because their number depends on the position in the redo log
 }
 
 var rows = []row{
@@ -34,6 +35,8 @@ var rows = []row{
 	{name: "redis/eval", protocol: redis, prepare: "SET r# @", request: "EVAL return(redis.call('get',KEYS[1])) 1 r#"},
 	{name: "sql/select-1", protocol: mysql, request: "SELECT 1"},
 	{name: "sql/point-select", protocol: mysql, request: "SELECT c FROM gate.t WHERE id = #"},
+	{name: "sql/update", protocol: mysql, request: "UPDATE gate.t SET k = k + 1 WHERE id = #", commits: true},
+	{name: "sql/insert", protocol: mysql, request: "INSERT INTO gate.events (k) VALUES (#)", commits: true},
 }
 
 // The numbers for # all have four digits. The two loops use SQL table rows that are on different pages.
@@ -76,6 +79,7 @@ func createTable() []string {
 	return []string{
 		"CREATE DATABASE gate",
 		"CREATE TABLE gate.t (id INT PRIMARY KEY, k INT NOT NULL, c CHAR(120) NOT NULL) ENGINE=InnoDB",
+		"CREATE TABLE gate.events (id INT AUTO_INCREMENT PRIMARY KEY, k INT NOT NULL, KEY (k)) ENGINE=InnoDB",
 		"INSERT INTO gate.t VALUES " + strings.Join(values, ","),
 	}
 }

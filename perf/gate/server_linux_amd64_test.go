@@ -190,7 +190,7 @@ func (s *server) measure(r *row) (*measurement, error) {
 	if err != nil {
 		return nil, err
 	}
-	return summarize(traces), nil
+	return summarize(r, traces), nil
 }
 
 func warmUp(r *row, clients []*client) error {
@@ -265,7 +265,7 @@ func (s *server) traceTurn(r *row, clients []*client, group []int) (_ *steps.Tra
 	return s.Trace(r.protocol.function, send)
 }
 
-func summarize(traces []*steps.Trace) *measurement {
+func summarize(r *row, traces []*steps.Trace) *measurement {
 	m := &measurement{}
 	for _, t := range traces {
 		c := counts{allocations: t.Allocations, locked: t.Locked, systemCalls: len(t.Calls)}
@@ -281,7 +281,7 @@ func summarize(traces []*steps.Trace) *measurement {
 			m.cheapest = t
 		}
 	}
-	if len(traces) == 2 {
+	if len(traces) == 2 && !r.commits {
 		m.shared = steps.Shared(traces[0], traces[1])
 	}
 	for _, line := range m.shared {

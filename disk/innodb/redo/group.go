@@ -3,6 +3,7 @@ package redo
 import (
 	"bytes"
 	"encoding/binary"
+	"math/bits"
 
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
@@ -52,9 +53,18 @@ func (g *Group) InitPage(space, no uint32, data []byte) {
 	g.Diff(space, no, blank[:], data, 0, page.Size)
 }
 
-// mergeGap is the maximum number of unchanged bytes between two changes that are logged in one record. A second record
-// header would take at least as much space.
-const mergeGap = 8
+// endOfChange returns the offset at which a change ends: the next 8 bytes of a and b are equal. Shorter gaps stay in one
+// record, because a second record header would take as much space.
+func endOfChange(a, b []byte, at int) int {
+	for at+8 <= len(a) {
+		differs := binary.LittleEndian.Uint64(a[at:]) ^ binary.LittleEndian.Uint64(b[at:])
+		if differs == 0 {
+			return at
+		}
+		at += 8 - bits.LeadingZeros64(differs)/8
+	}
+	return len(a)
+}
 
 // firstDifference returns the first offset, starting at `at`, where a and b differ. It is fast for long equal
 // stretches, since most of a page is unchanged.
@@ -83,15 +93,7 @@ func (g *Group) Diff(space, no uint32, before, after []byte, from, to int) {
 			if at = firstDifference(a, b, at); at == len(a) {
 				break
 			}
-			end := at + 1
-			for end+mergeGap <= len(a) && a[end+mergeGap-1] != b[end+mergeGap-1] { // a long change takes one comparison for each mergeGap bytes
-				end += mergeGap
-			}
-			for i := end; i < len(a) && i < end+mergeGap; i++ {
-				if a[i] != b[i] {
-					end = i + 1
-				}
-			}
+			end := endOfChange(a, b, at+1)
 			g.Write(space, no, part[0]+at, b[at:end])
 			at = end
 		}

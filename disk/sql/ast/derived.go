@@ -35,7 +35,9 @@ func AsQuery(tree Statement) *Query {
 	case *Insert:
 		for _, row := range q.Rows {
 			for _, e := range row {
-				add(e)
+				if _, literal := e.(*Literal); !literal { // a dump has many
+					add(e)
+				}
 			}
 		}
 		if q.Query != nil {

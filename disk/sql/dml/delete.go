@@ -11,12 +11,14 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/executor/spill"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/point"
 )
 
 // A Delete executes one DELETE from one or several tables.
 type Delete struct {
 	Context *eval.Context
 	Plan    *planner.ModifyPlan
+	Key     *point.Key // nil unless the statement is a point write
 	Tables  []*planner.Table
 	Writers []*Writer       // one for each table
 	Ignored func(err error) // receives the errors that IGNORE turns into warnings
@@ -62,6 +64,11 @@ func (d *Delete) deleteDuringScan() error {
 // findAndDelete finds all rows before it deletes any, unless a stored program could observe the difference. MySQL
 // deletes each row of a single table before it reads the next one.
 func (d *Delete) findAndDelete() error {
+	if row, err := d.Writers[0].lockByKey(d.Key); err != nil {
+		return err
+	} else if row != nil {
+		return d.deleteRow(d.Writers[0], row)
+	}
 	ctx, sel := d.Context, d.Plan.Select
 	if len(sel.Tables) == 1 && d.Writers[0].runsPrograms() {
 		return d.deleteDuringScan()

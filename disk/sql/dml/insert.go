@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor"
+	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -37,6 +38,11 @@ type Insert struct {
 	valuesRow     *disk.Row // read by VALUES(column)
 
 	holdsAutoIncrementLock bool
+
+	plan           *Insert                  // the statement that this one is a copy of, or nil
+	storedDefaults [][]byte                 // in a plan: the result of columnDefaults
+	item           expressions.PlainLiteral // the value that is being converted
+	ownRows        [2]disk.Row              // inline storage for row and valuesRow
 }
 
 // An assignment sets one column.
@@ -78,23 +84,18 @@ func NewInsert(p *planner.Planner, target *planner.InsertTarget, q *ast.Insert, 
 	return i, err
 }
 
-// Cacheable reports whether the plan can be reused: its rows have only literals and parameters.
+// Cacheable reports whether the plan can be reused: it has no query, and its values meet planner.IsCacheable.
 func (i *Insert) Cacheable() bool {
-	return i.query == nil && len(i.updates) == 0 && !slices.ContainsFunc(i.rows, func(row []eval.Expression) bool {
-		return slices.ContainsFunc(row, func(e eval.Expression) bool {
-			switch e.(type) {
-			case nil, *eval.Literal, *eval.Parameter:
-				return false
-			}
-			return true
-		})
-	})
+	prevents := func(e eval.Expression) bool { return e != nil && !planner.IsCacheable(e) }
+	return i.query == nil && !slices.ContainsFunc(i.updates, func(a assignment) bool { return prevents(a.value) }) &&
+		!slices.ContainsFunc(i.rows, func(row []eval.Expression) bool { return slices.ContainsFunc(row, prevents) })
 }
 
-// Clone returns a copy of a planned statement that has not run yet.
-func (i *Insert) Clone() *Insert {
-	again := *i
-	return &again
+// NewInsert returns a copy of a planned statement, for one run.
+func (x *Execution) NewInsert(plan *Insert) *Insert {
+	x.insert = *plan
+	x.insert.plan = plan
+	return &x.insert
 }
 
 // NewCreateSelect returns the Insert that fills the new table of CREATE TABLE … SELECT.
@@ -114,7 +115,8 @@ func (i *Insert) Begin(w *Writer) {
 	i.StrictWriter = w
 	i.MultiRow, i.Inserting, i.expectedRows = len(i.rows) > 1 || i.query != nil || i.ignore, true, len(i.rows)
 	i.AssignsAutoIncrement = w.autoColumn >= 0 && i.assigned[w.autoColumn]
-	i.row, i.valuesRow = &disk.Row{Form: w.form}, &disk.Row{Form: w.form}
+	i.ownRows = [2]disk.Row{{Form: w.form}, {Form: w.form}}
+	i.row, i.valuesRow = &i.ownRows[0], &i.ownRows[1]
 	w.ctx.ZeroOnOverflow = w.ignore && i.query != nil
 	if i.target != nil {
 		w.ctx.Rows[i.target.Table.Number], w.ctx.Rows[i.target.Values.Number] = i.row, i.valuesRow
@@ -224,20 +226,8 @@ func (i *Insert) compile(p *planner.Planner, target *planner.InsertTarget) (err 
 		i.readsTarget = queryReadsTable(i.query, target.Table.Source) || p.SubqueryReads(target.Table)
 	}
 	target.RequirePrivilege(planner.InsertPrivileges(q))
-	for n, row := range q.Rows {
-		if len(row) != len(i.columns) && len(row) > 0 {
-			return errno.New(errno.WrongValueCountOnRow, n+1)
-		}
-		compiled := make([]eval.Expression, len(row))
-		for j, e := range row {
-			if compiled[j], err = target.CompileAssigned(e, i.columns[j]); err != nil {
-				return err
-			}
-			if _, literal := compiled[j].(*eval.Literal); !literal && compiled[j] != nil && !eval.IsInvariant(compiled[j]) {
-				i.valuesReadRow = true
-			}
-		}
-		i.rows = append(i.rows, compiled)
+	if err = i.compileValues(target, p.Session.Limits.Unoptimized); err != nil {
+		return err
 	}
 	target.RequirePrivilege(planner.Read)
 	if q.RowAlias != "" {
@@ -272,48 +262,6 @@ func compileAssignments(target *planner.InsertTarget, sets []ast.Set) (made []as
 		made = append(made, a)
 	}
 	return made, nil
-}
-
-func (i *Insert) insertValues() error {
-	i.ctx.RowNumber = max(i.EvalSession.LastRowNumber, 1) // a subquery in VALUES continues the row numbering
-	for _, row := range i.rows {
-		mark := i.ctx.Mark()
-		var err error
-		made := i.startRow()
-		for j, e := range row {
-			at := i.columns[j]
-			if e == nil { // DEFAULT
-				if made[at], err = i.defaultValue(at); err != nil {
-					return err
-				}
-				continue
-			}
-			v := i.evalValue(e, made)
-			if i.ctx.Err != nil {
-				return i.ctx.Err
-			}
-			if made[at], err = i.convertValue(at, &v, e.Type()); err != nil {
-				return err
-			}
-		}
-		if err = i.writeRow(made); err != nil {
-			return err
-		}
-		i.ctx.RowNumber++
-		i.ctx.Release(mark)
-	}
-	return nil
-}
-
-// evalValue evaluates an expression of VALUES. The expression sees 0 in place of an AUTO_INCREMENT value that is still
-// to be generated.
-func (i *Insert) evalValue(e eval.Expression, row [][]byte) values.Value {
-	if !i.valuesReadRow || i.autoColumn < 0 || row[i.autoColumn] != nil || i.table.Columns[i.autoColumn].Nullable() {
-		return e.Eval(i.ctx)
-	}
-	row[i.autoColumn] = i.implicitDefault(&i.table.Columns[i.autoColumn])
-	defer func() { row[i.autoColumn] = nil }()
-	return e.Eval(i.ctx)
 }
 
 // insertSelect inserts the rows of a query. If the query reads the target table, the result is buffered first, so that
@@ -420,10 +368,17 @@ func (i *Insert) writeQueryRow() {
 }
 
 // startRow starts a row of defaults, which the expressions of later columns can read.
-func (i *Insert) startRow() [][]byte {
+func (i *Insert) startRow() [][]byte { return i.startRowIn(nil) }
+
+// startRowIn is like startRow, but uses the result of reuseRow.
+func (i *Insert) startRowIn(buffer *disk.Row) [][]byte {
+	if buffer == nil {
+		buffer = &disk.Row{}
+	}
 	i.Records++
 	i.Statement.Row++
-	i.row.Values = i.newDefaultRow(i.assigned)
+	buffer.Values = i.appendDefaultRow(buffer.Values, i.assigned)
+	i.row.Values = buffer.Values
 	return i.row.Values
 }
 
@@ -476,8 +431,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 	for {
 		err := i.insert(row, i.statement.Replace || len(i.updates) > 0)
 		err = i.passExplicitID(err, i.transactional && (i.statement.Replace || i.rows == nil)) // as InnoDB does for INSERT … SELECT and LOAD DATA
-		var duplicate *disk.DuplicateError
-		switch {
+		switch duplicate, isDuplicate := errors.AsType[*disk.DuplicateError](err); {
 		case i.ignore && (i.skipsMisplaced(err) || i.skipsOrphan(err)):
 			if !isNoPartitionError(err) {
 				i.restoreAutoIncrement()
@@ -487,7 +441,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 		case err == nil:
 			i.Copied, i.storedID = i.Copied+1, i.firstGeneratedID
 			return i.fireTriggers("AFTER", "INSERT", nil, row)
-		case !errors.As(err, &duplicate):
+		case !isDuplicate:
 			return err
 		case i.isDelayed() && !i.statement.Replace:
 			i.restoreAutoIncrement()

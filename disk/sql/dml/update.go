@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor"
 	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/point"
 )
 
 // An Update executes one UPDATE of one or several tables.
@@ -21,6 +22,7 @@ type Update struct {
 
 	ctx         *eval.Context
 	plan        *planner.ModifyPlan
+	key         *point.Key // nil unless the statement is a point write
 	targets     []updateTarget
 	buffersRows bool                     // all rows of a single table are found before any assignment is evaluated
 	updatedRows map[rowIdentity][][]byte // current values of updated rows; nil unless a table has several aliases
@@ -47,8 +49,9 @@ type rowIdentity struct {
 }
 
 // NewUpdate prepares the execution of a plan, with one Writer per updated table.
-func NewUpdate(ctx *eval.Context, plan *planner.ModifyPlan, tables []*planner.Table, writers []*Writer) *Update {
-	u := &Update{Statement: writers[0].Statement, ctx: ctx, plan: plan}
+func (x *Execution) NewUpdate(plan *planner.ModifyPlan, key *point.Key, tables []*planner.Table, writers []*Writer) *Update {
+	u, ctx := &x.update, &x.Context
+	u.Statement, u.ctx, u.plan, u.key = writers[0].Statement, ctx, plan, key
 	u.targets = u.firstTarget[:0]
 	sets := u.firstSets[:0]
 	u.StrictWriter = writers[0]
@@ -76,7 +79,11 @@ func (u *Update) Run() (err error) {
 	}
 	t, w := &u.targets[0], u.targets[0].writer
 	w.updatesAlone = true
-	switch {
+	switch row, err := w.lockByKey(u.key); {
+	case err != nil:
+		return err
+	case row != nil:
+		return u.updateLocked(t, row)
 	case !u.plan.UpdatesDuringScan():
 	case !w.runsPrograms():
 		return u.runDuringScan(t)
@@ -245,8 +252,7 @@ func (u *Update) writeRow(t *updateTarget, row *disk.Row, changed [][]byte) erro
 	}
 	err := w.update(row, changed)
 	if err != nil {
-		var duplicate *disk.DuplicateError
-		if errors.As(err, &duplicate) {
+		if duplicate, ok := errors.AsType[*disk.DuplicateError](err); ok {
 			sqlErr := w.duplicateKeyError(duplicate, changed)
 			if !w.ignore {
 				return sqlErr

@@ -48,6 +48,8 @@ type Writer struct {
 	keepZeroID       bool            // 0 is an ordinary AUTO_INCREMENT value, because rows are being copied
 	view             *planner.Source // the view that rows are inserted through, or nil
 	bulk             bulkLoad
+	buffer           *rowBuffer // see reuseRow; may be nil
+	room             []byte     // empty; its capacity is the free part of the buffer
 
 	name           string              // of the table, or of the one that ALTER TABLE copies
 	evaluator      *computed.Evaluator // see expressions
@@ -57,9 +59,9 @@ type Writer struct {
 	wasNull        []bool // by column, before the BEFORE triggers of the current row
 }
 
-// NewWriter returns a Writer for a table that the session has locked.
-func NewWriter(s *Statement, ctx *eval.Context, source *planner.Source, ignore, triggered bool) *Writer {
-	w := &Writer{Statement: s, Source: source, HasTriggers: triggered, ctx: ctx, table: source.Table, form: source.Rows.Form(), transactional: source.Table.Transactional(), ignore: ignore, autoColumn: -1}
+// Open prepares a Writer for a table that the session has locked.
+func (w *Writer) Open(s *Statement, ctx *eval.Context, source *planner.Source, ignore, triggered bool) {
+	*w = Writer{buffer: w.buffer, Statement: s, Source: source, HasTriggers: triggered, ctx: ctx, table: source.Table, form: source.Rows.Form(), transactional: source.Table.Transactional(), ignore: ignore, autoColumn: -1}
 	w.name, w.hasExpressions = source.Name, w.table.HasExpressions()
 	w.defersNulls = triggered && s.EvalSession.Personality.ChecksNullAfterTriggers()
 	ctx.IgnoreErrors = ctx.IgnoreErrors || ignore
@@ -68,7 +70,6 @@ func NewWriter(s *Statement, ctx *eval.Context, source *planner.Source, ignore, 
 			w.autoColumn = i
 		}
 	}
-	return w
 }
 
 // columnDefaults returns the default of each column. UPDATE and DELETE rarely need them.
@@ -168,7 +169,7 @@ func (w *Writer) convertValue(column int, v *values.Value, t *values.Type) ([]by
 		text := values.OfString(v.Bytes()) // IF and CASE yield only the string of an ENUM or a hexadecimal literal
 		v = &text
 	}
-	value, problem, err := values.Store(nil, v, t, c, w.form, w.EvalSession.StoreOptions())
+	value, problem, err := w.store(v, t, c)
 	if err != nil {
 		return nil, err
 	}
@@ -354,10 +355,7 @@ func (w *Writer) hasSpatialIndex(c *disk.Column) bool {
 	})
 }
 
-// newDefaultRow returns a row of defaults. The slice `given` marks the columns that the statement assigns.
-func (w *Writer) newDefaultRow(given []bool) [][]byte { return w.appendDefaultRow(nil, given) }
-
-// appendDefaultRow is like newDefaultRow, but reuses the memory of row, which must be empty.
+// appendDefaultRow fills an empty row with defaults. The slice `given` marks the columns that the statement assigns.
 func (w *Writer) appendDefaultRow(row [][]byte, given []bool) [][]byte {
 	row = append(row, w.columnDefaults()...)
 	for i := range w.table.Columns {

@@ -65,3 +65,14 @@ func (ctx *Context) CopyBytes(text []byte) []byte {
 
 // Buffer returns an empty slice with capacity for n bytes.
 func (ctx *Context) Buffer(n int) []byte { return ctx.Alloc(n)[:0] }
+
+// Reset empties a context for another statement. It keeps some memory, so no value of the last statement may be in use.
+func (ctx *Context) Reset() {
+	clear(ctx.Rows)
+	clear(ctx.DerivedRows)
+	kept := arena{}
+	if m := &ctx.memory; cap(m.bytes) <= chunkMin && cap(m.decimals) <= decimalsMin {
+		kept.bytes, kept.decimals = m.bytes[:0], m.decimals[:0]
+	}
+	*ctx = Context{Rows: ctx.Rows[:0], ExecState: ExecState{DerivedRows: ctx.DerivedRows[:0]}, memory: kept}
+}

@@ -15,6 +15,12 @@ func (ctx *Context) DivisionByZero() values.Value {
 }
 
 func (ctx *Context) OutOfRange(what string, e Expression) values.Value {
+	Walk(e, func(e Expression) bool {
+		if p, ok := e.(*Parameter); ok && p.Index < len(ctx.Parameters) && ctx.Session.LiteralsAreParameters {
+			p.shown = []byte(Format(NewLiteral(ctx.Parameters[p.Index], p.typ)))
+		}
+		return true
+	})
 	sqlErr := errno.New(errno.DataOutOfRange, what, Format(e))
 	if !ctx.ZeroOnOverflow {
 		ctx.Fail(sqlErr)

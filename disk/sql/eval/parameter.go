@@ -11,6 +11,7 @@ type Parameter struct {
 	Index     int
 	typ       values.Type
 	value     *values.Value // nil: it is not known yet
+	shown     []byte        // in an error message, the literal that the parse cache has replaced
 	asInteger bool          // the value is a string that is parsed as an integer
 }
 

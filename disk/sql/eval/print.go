@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -53,7 +54,7 @@ func (c *Column) Print(b *strings.Builder) {
 	b.WriteString("`" + c.Definition.Name + "`")
 }
 
-func (p *Parameter) Print(b *strings.Builder) { b.WriteByte('?') }
+func (p *Parameter) Print(b *strings.Builder) { b.WriteString(cmp.Or(string(p.shown), "?")) }
 
 func (v *Variable) Print(b *strings.Builder)     { fmt.Fprintf(b, "%s@%d", v.name, v.Number) }
 func (r *AggregateRef) Print(b *strings.Builder) { r.of.Print(b) }

@@ -1,7 +1,6 @@
 package expressions
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -601,40 +600,6 @@ func introducedLiteral(text []byte, id uint16) (eval.Expression, error) {
 		return nil, errno.New(errno.InvalidCharacterString, eval.CollationInfo(id).Charset, fmt.Sprintf("%.3X", rest))
 	}
 	return stringLiteral(text, id), nil
-}
-
-// stringLiteral returns a string constant.
-func stringLiteral(text []byte, id uint16) *eval.Literal {
-	t := values.Type{Column: disk.TypeVarString, Length: uint32(values.CharLength(text, id)), Decimals: values.NotFixedDecimals, Collation: id, Coercibility: values.CoercibilityCoercible, ASCII: true}
-	for _, b := range text {
-		t.ASCII = t.ASCII && b < 0x80
-	}
-	if text == nil {
-		text = []byte{}
-	}
-	return eval.NewLiteral(values.OfString(text), t)
-}
-
-func integerLiteral(text []byte) eval.Expression {
-	n, unsigned, lost := values.ParseInt(text)
-	if lost {
-		return decimalLiteral(text)
-	}
-	t := eval.NumberType(disk.TypeLongLong, len(text), 0, false)
-	t.Unsigned, t.Digits = unsigned, uint8(len(text))
-	return eval.NewLiteral(values.OfInteger(n, unsigned), t)
-}
-
-func decimalLiteral(text []byte) eval.Expression {
-	d, _, _ := values.ParseDecimal(text)
-	t := eval.NumberType(disk.TypeDecimal, 0, 0, false)
-	written := bytes.IndexByte(text, '.') // leading zeros count too
-	if written < 0 {
-		written = len(text)
-	}
-	t.SetPrecision(written+int(d.Scale), d.Scale)
-	t.Digits = uint8(t.Precision())
-	return eval.NewLiteral(values.OfDecimal(&d), t)
 }
 
 func (c *compiler) compileFloatLiteral(text []byte) (eval.Expression, error) {

@@ -27,6 +27,8 @@ type normalizer struct {
 	afterIn         bool        // IN was the last word
 	beforeSet       bool        // an UPDATE, before SET
 	inSet           bool        // in the assignments, whose literals are extracted too
+	assignment      int         // in SET: the offset at which the current assignment begins
+	depth           int         // open parentheses
 	insert          insertState // progress through an INSERT
 }
 
@@ -83,6 +85,11 @@ func (r *normalizer) step() bool {
 		return true
 	case isLetter(c):
 		return r.scanWord()
+	case (isDigit(c) || c == '-') && r.extractStored():
+		return true
+	case c == '(' && r.peek(1) == ')' && r.insert == inValues: // NOW(), UUID()
+		r.copyBytes(2)
+		return true
 	case isDigit(c):
 		return r.scanNumber()
 	}
@@ -111,11 +118,15 @@ func (r *normalizer) step() bool {
 		before := r.text[:r.at] // the path after -> or ->> must stay a literal
 		r.afterComparison = c != '>' || !bytes.HasSuffix(bytes.TrimSuffix(before, []byte{'>'}), []byte{'-'})
 	case ',':
-		r.afterComparison = r.inList
+		if r.afterComparison = r.inList; r.depth == 0 {
+			r.assignment = r.at + 1
+		}
 	case '(':
+		r.depth++
 		r.inList = in
 		r.afterComparison = in
 	case ')':
+		r.depth--
 		r.inList, r.afterComparison = false, false
 	case '!', '+', '-', '*', '/', '%', '.', '@', '&', '|', '^', '~':
 		r.afterComparison, r.inList = false, false
@@ -153,37 +164,55 @@ func (r *normalizer) scanWord() bool {
 	end := r.wordEnd(r.at)
 	word := r.text[r.at:end]
 	r.afterComparison, r.afterIn, r.inList = false, false, r.insert == inValues // NULL may precede a value
-	switch {
-	case r.insert == afterValues, r.insert == beforeValues && isKeyword(word, "set"):
+	if r.insert == afterValues {
 		return false
-	case r.insert == beforeValues && isKeyword(word, "values"):
-		r.inWhere, r.afterIn = true, true
-	case isKeyword(word, "select"): // the text of a subquery may become the name of a result column
+	}
+	var buffer [keywordBytesMax]byte
+	switch string(lowerKeyword(&buffer, word)) {
+	case "set":
+		if r.insert == beforeValues {
+			return false
+		}
+		if r.beforeSet { // the SET of UPDATE, not of CHARACTER SET
+			r.inWhere, r.inSet, r.beforeSet, r.assignment = true, true, false, end
+		}
+	case "values":
+		if r.insert == beforeValues {
+			r.inWhere, r.afterIn = true, true
+		}
+	case "select": // the text of a subquery may become the name of a result column
 		return false
-	case isKeyword(word, "where"):
+	case "where":
 		r.inWhere, r.inSet = true, false
-	case r.beforeSet && isKeyword(word, "set"): // the SET of UPDATE, not of CHARACTER SET
-		r.inWhere, r.inSet, r.beforeSet = true, true, false
-	case isKeyword(word, "between"):
+	case "between":
 		r.afterComparison, r.inBetween = true, true
-	case isKeyword(word, "and"):
+	case "and":
 		r.afterComparison, r.inBetween = r.inBetween, false
-	case isKeyword(word, "in"):
+	case "in":
 		r.afterIn = true
-	case endsWhereClause(word):
+	case "group", "order", "having", "limit", "procedure", "into", "for", "lock":
 		r.inWhere, r.inSet = false, false
 	}
 	r.copyBytes(end - r.at)
 	return true
 }
 
-// isKeyword compares a word with a keyword in lower case.
-func isKeyword(word []byte, keyword string) bool {
-	return len(word) == len(keyword) && word[0]|0x20 == keyword[0] && bytes.EqualFold(word, []byte(keyword))
+const keywordBytesMax = len("procedure")
+
+// lowerKeyword returns a word in lower case if it may be one of the normalizer's keywords, which have only letters.
+func lowerKeyword(buffer *[keywordBytesMax]byte, word []byte) []byte {
+	if len(word) > len(buffer) {
+		return nil
+	}
+	for i, c := range word {
+		buffer[i] = c | 0x20
+	}
+	return buffer[:len(word)]
 }
 
-func endsWhereClause(word []byte) bool {
-	return isKeyword(word, "group") || isKeyword(word, "order") || isKeyword(word, "having") || isKeyword(word, "limit") || isKeyword(word, "procedure") || isKeyword(word, "into") || isKeyword(word, "for") || isKeyword(word, "lock")
+// isKeyword compares a word with a keyword in lower case.
+func isKeyword(word []byte, keyword string) bool {
+	return len(word) == len(keyword) && string(lowerKeyword(new([keywordBytesMax]byte), word)) == keyword
 }
 
 // isWholeOperand reports whether the literal that ends at the given offset is a complete operand of the comparison.
@@ -196,6 +225,57 @@ func (r *normalizer) isWholeOperand(end int) bool {
 	}
 	word := r.text[end:r.wordEnd(end)]
 	return isKeyword(word, "and") || isKeyword(word, "or") || isKeyword(word, "where") || isKeyword(word, "group") || isKeyword(word, "order") || isKeyword(word, "limit") || isKeyword(word, "for") || isKeyword(word, "lock")
+}
+
+// isStored reports whether the literal from here to an offset is a value of INSERT, or ends an assignment of the form
+// `c = literal`, `c = c + literal` or `c = c - literal`. No plan depends on the value of such a literal.
+func (r *normalizer) isStored(end int) bool {
+	rest := bytes.TrimSpace(r.text[end:])
+	if r.insert == inValues {
+		before := bytes.TrimSpace(r.text[:r.at])
+		last := before[len(before)-1]
+		return (last == ',' || last == '(') && len(rest) > 0 && (rest[0] == ',' || rest[0] == ')')
+	}
+	at := len(r.text) - len(rest)
+	if r.depth != 0 || len(rest) > 0 && rest[0] != ',' && (at == end || !isKeyword(r.text[at:r.wordEnd(at)], "where")) {
+		return false
+	}
+	column, value, _ := bytes.Cut(r.text[r.assignment:r.at], []byte{'='})
+	value = bytes.TrimSpace(value)
+	operator, isOwn := bytes.CutPrefix(value, bytes.TrimSpace(column))
+	operator = bytes.TrimSpace(operator)
+	return len(value) == 0 || isOwn && isDigit(r.text[r.at]) && (string(operator) == "+" || string(operator) == "-")
+}
+
+// extractStored extracts a number for which isStored holds. It may have a sign and a fraction.
+func (r *normalizer) extractStored() bool {
+	if r.insert != inValues && !r.inSet {
+		return false
+	}
+	first := r.at
+	if r.text[first] == '-' {
+		first++
+	}
+	end, point, n := first, 0, int64(0)
+	for ; end < len(r.text) && (isDigit(r.text[end]) || r.text[end] == '.' && point == 0); end++ {
+		if r.text[end] == '.' {
+			point = end
+		} else {
+			n = n*10 + int64(r.text[end]-'0')
+		}
+	}
+	switch negative := first > r.at; {
+	case end == first || end-first > int64DigitsMax || point == first || point == end-1 || negative && n == 0 || !r.isStored(end):
+		return false
+	case point > 0:
+		d, _, _ := values.ParseDecimal(r.text[r.at:end])
+		r.extract(end, values.OfDecimal(&d))
+	case negative:
+		r.extract(end, values.OfInt(-n))
+	default:
+		r.extract(end, values.OfInt(n))
+	}
+	return true
 }
 
 func (r *normalizer) scanNumber() bool {

@@ -137,15 +137,39 @@ func (p *parser) parseInsertRows(s *ast.Insert) {
 		return
 	}
 	width, explicit := len(s.Columns), p.Is(lexer.Row)
+	var literals []ast.Literal
 	p.LongList(func() {
 		if explicit {
 			p.Expect(lexer.Row)
 		}
 		row := make([]ast.Expr, 0, width)
-		p.ParseParenListOrEmpty(func() { row = append(row, p.parseExprOrDefault()) })
+		p.ParseParenListOrEmpty(func() { row = append(row, p.parseRowValue(&literals)) })
 		width = len(row)
 		s.Rows = append(s.Rows, row)
 	})
+}
+
+// parseRowValue is parseExprOrDefault with a short path for the plain literals of a dump, which it allocates in blocks.
+func (p *parser) parseRowValue(block *[]ast.Literal) ast.Expr {
+	kind := ast.LiteralString
+	switch p.Tok.Kind {
+	case lexer.StringLiteral:
+	case lexer.IntegerLiteral, lexer.LongLiteral, lexer.UnsignedLiteral:
+		kind = ast.LiteralInteger
+	case lexer.DecimalLiteral:
+		kind = ast.LiteralDecimal
+	default:
+		return p.parseExprOrDefault()
+	}
+	if !p.EndsListItem() {
+		return p.parseExpr()
+	}
+	if len(*block) == cap(*block) {
+		const least, most = 8, 512
+		*block = make([]ast.Literal, 0, min(max(2*cap(*block), least), most))
+	}
+	*block = append(*block, ast.Literal{Kind: kind, Text: p.TakeValue()})
+	return &(*block)[len(*block)-1]
 }
 
 func (p *parser) parseExprOrDefault() ast.Expr {

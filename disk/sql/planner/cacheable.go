@@ -26,30 +26,27 @@ func (c *ModifyPlan) Cacheable() bool {
 // variable, and no UNION column whose length depends on a parameter.
 func (q *Query) Cacheable() bool { return q.steady(true) }
 
-func (q *Query) steady(itemsAreColumns bool) bool {
-	ok, inColumn := true, false
-	look := func(e eval.Expression) {
-		eval.Walk(e, func(e eval.Expression) bool {
-			switch e.(type) {
-			case *expressions.Assignment, *expressions.SubqueryExpr:
-				ok = false
-			case *eval.Parameter:
-				ok = ok && !inColumn
-			}
-			return ok
-		})
-	}
-	for _, s := range q.Selects {
-		inColumn = itemsAreColumns
-		for i := range s.Items {
-			look(s.Items[i].Expr)
+// IsCacheable reports whether an expression that is no result column meets the conditions of Query.Cacheable.
+func IsCacheable(e eval.Expression) bool { return isSteady(e, false) }
+
+func isSteady(e eval.Expression, inColumn bool) bool {
+	ok := true
+	eval.Walk(e, func(e eval.Expression) bool {
+		switch e.(type) {
+		case *expressions.Assignment, *expressions.SubqueryExpr:
+			ok = false
+		case *eval.Parameter:
+			ok = ok && !inColumn
 		}
-		inColumn = false
-		s.nest.anyCondition(func(e eval.Expression) bool {
-			look(e)
-			return !ok
-		})
-		ok = ok && !slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.Derived != nil })
-	}
+		return ok
+	})
 	return ok
+}
+
+func (q *Query) steady(itemsAreColumns bool) bool {
+	return !slices.ContainsFunc(q.Selects, func(s *Select) bool {
+		return slices.ContainsFunc(s.Items, func(item Item) bool { return !isSteady(item.Expr, itemsAreColumns) }) ||
+			s.nest.anyCondition(func(e eval.Expression) bool { return !IsCacheable(e) }) ||
+			slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.Derived != nil })
+	})
 }

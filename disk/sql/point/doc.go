@@ -11,4 +11,7 @@
 //
 // A point select writes only its connection's memory: a private metadata lock, a hazard pointer (buffer.Reader) and
 // its own status counters. It uses no cursor, latch or pin.
+//
+// An UPDATE, DELETE or SELECT … FOR UPDATE with such a condition locks its row through a Key, and so skips the executor
+// and the cursor too. A Key declines if the row is missing or locked.
 package point

@@ -22,7 +22,7 @@ func CheckLogTables(statement ast.Statement, schema string, written func(table s
 			return errno.New(errno.CantLockLogTable)
 		}
 	case *ast.Update, *ast.Delete, *ast.LockTables, *ast.LoadData:
-		_, tables := Targets(statement)
+		_, tables := TargetsInto(new([1]*ast.TableName), statement)
 		for _, t := range tables {
 			if isLogTable(t, schema) {
 				return errno.New(errno.CantLockLogTable)

@@ -2,8 +2,12 @@ package privilege
 
 import "github.com/pandabeardb/panda/disk/sql/ast"
 
-// TargetsInto is like Targets, but uses the memory of `buffer` for the table of a single-table UPDATE.
+// TargetsInto is like Targets, but uses the memory of `buffer` for the table of a single-table UPDATE or an INSERT.
 func TargetsInto(buffer *[1]*ast.TableName, statement ast.Statement) (schema string, tables []*ast.TableName) {
+	if q, ok := statement.(*ast.Insert); ok {
+		buffer[0] = q.Table
+		return "", buffer[:]
+	}
 	if q, ok := statement.(*ast.Update); ok && len(q.Set) > 0 {
 		if t, ok := q.From.(*ast.TableName); ok && t != nil {
 			buffer[0] = t

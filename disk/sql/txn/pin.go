@@ -1,6 +1,9 @@
 package txn
 
-import "github.com/pandabeardb/panda/disk"
+import (
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
+)
 
 // Scan opens a cursor in the transaction that handles a table.
 func (t *Txn) Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (disk.Cursor, error) {
@@ -13,6 +16,16 @@ func (t *Txn) Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (disk.Cursor
 		}
 	}
 	return t.composite.Scan(r, s, l)
+}
+
+// LockRow is a Scan for one row with an exclusive lock; see datadir.KeyReader.Lock.
+func (t *Txn) LockRow(r disk.OpenTable, reader datadir.KeyReader, key [][]byte) (*disk.Row, error) {
+	part, err := t.transactionFor(r)
+	if err != nil || t.pinned != nil {
+		return nil, err
+	}
+	t.lockingScans++
+	return reader.Lock(part, key)
 }
 
 // Pin takes a snapshot of the directory. All reads use that snapshot until Unpin, across transactions. It is for a

@@ -221,6 +221,11 @@ func (r *Scanner) ParseList(item func()) {
 	}
 }
 
+// EndsListItem reports whether a comma or a closing parenthesis follows the current token directly.
+func (r *Scanner) EndsListItem() bool {
+	return r.Tok.To < len(r.text) && (r.text[r.Tok.To] == ',' || r.text[r.Tok.To] == ')')
+}
+
 // LongList is ParseList without a limit, for the rows of VALUES and the values of IN.
 func (r *Scanner) LongList(item func()) {
 	item()

@@ -1,0 +1,112 @@
+package sql_test
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/pandabeardb/panda/disk/personality"
+	"github.com/pandabeardb/panda/disk/sql/results"
+	"github.com/pandabeardb/panda/disk/sql/sqltest"
+	"github.com/pandabeardb/panda/internal/alloctest"
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+// TestShortWritePaths sends random single-row statements through the caches and their short paths. A second server gets
+// them with a comment, which bypasses the caches, and compiles every inserted value.
+func TestShortWritePaths(t *testing.T) {
+	types := []string{"TINYINT", "BIGINT UNSIGNED NOT NULL", "DECIMAL(6,2)", "FLOAT", "DOUBLE(6,1)", "CHAR(4)", "VARCHAR(30) CHARSET ucs2", "BINARY(3)", "TEXT",
+		"ENUM('1','a','-3')", "SET('a','5')", "BIT(5)", "YEAR", "DATE", "TIME(1)", "DATETIME NOT NULL", "JSON"}
+	literals := strings.Fields(`0 1 2 5 007 -3 -200 300 20240229 999999999999999999 18446744073709551615 99999999999999999999 0.0 1.5 2.5 -0.5 -1.5 00.10 12.345 99999.99
+		'' 'a' '5' '1x' 'é' 'a''b' '2024-02-29' NULL NOW() PI()`)
+	shapes := []string{"INSERT INTO t VALUES (#, @, 0)", "INSERT IGNORE t (id, c) VALUES (#, @)", "REPLACE t VALUES (#, @, 1),(#, @, n)", "INSERT t VALUES (#, @, 1), (#, 1, 2) ON DUPLICATE KEY UPDATE n = c, c = VALUES(c)",
+		"UPDATE t SET c = @ WHERE id = #", "UPDATE t SET c = c + @, n = n + 1 WHERE id = #", "UPDATE IGNORE t SET c = c - @, n = c WHERE id = # LIMIT 1",
+		"UPDATE t SET c = c - @ WHERE id = #", "DELETE FROM t WHERE id = #", "SELECT n, c FROM t WHERE id = # FOR UPDATE"}
+	settings := []string{"BEGIN", "COMMIT", "ROLLBACK", "SET sql_mode = ''", "SET sql_mode = TRADITIONAL"}
+	random, rounds := rand.New(rand.NewPCG(testenv.Seed(t), 0)), 12
+	if testenv.Long() {
+		rounds = 200
+	}
+	pick := func(from []string) string { return from[random.IntN(len(from))] }
+	for _, p := range []personality.Personality{personality.MySQL55, personality.MySQL84} {
+		short, plain := openHouseOf(t, t.TempDir(), p).guest("test"), openHouseOf(t, t.TempDir(), p).guest("test")
+		for i, columnType := range types {
+			both := func(statements ...string) {
+				for _, s := range statements {
+					have := sqltest.Run(short.Session, s)
+					if want := sqltest.Run(plain.Session, "/**/"+s); have != want {
+						t.Fatalf("%v, %s: %s: %s:\n%swant\n%s", p, columnType, statements[0], s, have, want)
+					}
+				}
+			}
+			keyType, keys := "INT", []string{"1", "2", "3", "'2'"}
+			if i%2 == 1 {
+				keyType, keys = "CHAR(3)", []string{"'a'", "'A'", "'b'", "'b '"}
+			}
+			both("SET timestamp = 1000000000", "SET GLOBAL innodb_flush_log_at_trx_commit = 2", "CREATE TABLE t (id "+keyType+" PRIMARY KEY, c "+columnType+", n INT, KEY (n)) ENGINE=InnoDB")
+			for range rounds {
+				shape, literal := pick(shapes), pick(literals)
+				plain.run(fmt.Sprint("SET panda_optimizer = ", !strings.Contains(shape, "VALUES")), "")
+				both(pick(settings), "REPLACE t VALUES ("+pick(keys)+", "+pick(literals)+", 0)")
+				for range 6 { // a plan is reused only for the same kinds of value
+					if random.IntN(3) == 0 {
+						literal = pick(literals)
+					}
+					both(strings.NewReplacer("#", pick(keys), "@", literal).Replace(shape), "SHOW WARNINGS", "SELECT * FROM t ORDER BY id")
+				}
+			}
+			both("CHECK TABLE t")
+			short.run("DROP TABLE t", "")
+			plain.run("DROP TABLE t", "")
+		}
+	}
+}
+
+func TestPointWritesLock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := newHouse(t)
+		a, b := h.guest("test"), h.guest("test")
+		a.run("CREATE TABLE t (id INT PRIMARY KEY, n INT) ENGINE=InnoDB", "")
+		statements := []string{"UPDATE t SET n = 0 WHERE id = ", "DELETE FROM t WHERE id = ", "SELECT n FROM t WHERE id = "}
+		for round := range 4 * len(statements) {
+			statement, tail := statements[round%3], []string{"", "", " FOR UPDATE"}[round%3]
+			a.run("REPLACE t VALUES (1, 0), (5, 0)", "")
+			a.run("BEGIN", "")
+			b.run("BEGIN", "")
+			a.run(statement+"1"+tail, "")
+			b.run(statement+"1"+tail, "Lock wait timeout")
+			a.run(statement+"9"+tail, "")
+			b.run("INSERT t VALUES (8, 0)", "Lock wait timeout")
+			b.run("INSERT t VALUES (0, 0), (2, 0)", "")
+			a.run("ROLLBACK", "")
+			b.run("ROLLBACK", "")
+		}
+	})
+}
+
+// TestSingleRowWriteAllocations guards against an increase in allocations. The row's versions and the transaction are
+// allocated each time.
+func TestSingleRowWriteAllocations(t *testing.T) {
+	g := newHouse(t).guest("test")
+	g.run("CREATE TABLE t (id INT PRIMARY KEY, n INT, c CHAR(20)) ENGINE=InnoDB", "")
+	g.run("INSERT INTO t VALUES (1, 1, 'a')", "")
+	atMost := func(most int, statements string) {
+		list := bytes.Split([]byte(statements), []byte("; "))
+		alloctest.AtMost(t, statements, most, func() {
+			for _, text := range list {
+				if err := g.Run(text, results.Discard{}); err != nil {
+					t.Fatal(err)
+				}
+			}
+		})
+	}
+	const update, insertAndDelete = "UPDATE t SET n = n + 1 WHERE id = 1", "INSERT INTO t VALUES (2, 2, 'b'); DELETE FROM t WHERE id = 2"
+	atMost(15, update)
+	atMost(30, insertAndDelete)
+	g.run("BEGIN", "")
+	atMost(7, update)
+	atMost(0, "SELECT n FROM t WHERE id = 1 FOR UPDATE")
+}
