@@ -117,6 +117,13 @@ func (c *Cache) copyRange(w io.Writer, from, to int64) (n int64, err error) {
 	return n + int64(more), err
 }
 
+// MoveTo hands the events over to an empty cache, and takes that cache's memory in exchange.
+func (c *Cache) MoveTo(empty *Cache) {
+	spare := empty.tail
+	*empty = *c
+	c.file, c.spilled, c.tail = nil, 0, spare
+}
+
 // idleCacheMax is the most memory that an empty cache keeps.
 const idleCacheMax = 32 << 10
 

@@ -28,6 +28,11 @@ type Group struct {
 	Source *disk.SourcePosition
 	// GTID is an ID that the session owns. If it is zero, gtid_mode decides whether the group gets a new one.
 	GTID gtid.ID
+	// Earlier are groups that the same commit logs directly before this one, which may have no events itself. Only
+	// their events, Cascades, GTID and Dependent are used. The methods of Group ignore them.
+	Earlier []*Group
+	// Dependent means that the group may have changed the same rows as the groups before it in its commit.
+	Dependent bool
 
 	// Set by the log.
 	End       disk.LogPosition

@@ -77,7 +77,8 @@ func (h *History) wake() {
 
 func (h *History) has(id gtid.ID) bool { return h.logged.Has(id) || h.stored.Has(id) }
 
-// Own reserves an ID until Release, unless the ID is executed. It waits while another transaction has the ID.
+// Own reserves an ID until Release, unless the ID is executed. It waits while another transaction has the ID; if
+// `killed` is nil, it fails instead.
 func (h *History) Own(id gtid.ID, killed <-chan struct{}) (executed bool, err error) {
 	if !h.hasRoomFor(id) {
 		return false, ErrTooManyRanges
@@ -86,6 +87,8 @@ func (h *History) Own(id gtid.ID, killed <-chan struct{}) (executed bool, err er
 		executed, busy := h.tryOwn(id)
 		if busy == nil {
 			return executed, nil
+		} else if killed == nil {
+			return false, disk.ErrLockWaitTimeout
 		}
 		select {
 		case <-busy:

@@ -245,7 +245,7 @@ func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err err
 		err = l.writeRecord(w, l.incident(lostEventsMessage), &settings)
 	}
 	l.unsynced += uint64(len(records))
-	sync := l.files.PromiseSyncs(settings.SyncEvery == 1) || settings.SyncEvery > 0 && l.unsynced >= settings.SyncEvery
+	sync := l.files.PromiseSyncs(settings.SyncEvery == 1)
 	for _, last := range [...]bool{false, true} {
 		for _, r := range records {
 			if r.Atomic() != last || err != nil {
@@ -258,13 +258,14 @@ func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err err
 			r.Placed(end)
 			if g, ok := r.(*Group); ok {
 				l.batch, sync = append(l.batch, g), sync || g.Durable
+				l.unsynced += uint64(max(len(g.Earlier)-1, 0))
 			}
 		}
 	}
 	if err == nil {
 		err = l.placer.flush()
 	}
-	if err == nil && sync {
+	if err == nil && (sync || settings.SyncEvery > 0 && l.unsynced >= settings.SyncEvery) {
 		err, l.unsynced = l.files.Sync(), 0
 	}
 	if err != nil {
@@ -282,6 +283,11 @@ func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err err
 // writeRecord numbers a record and writes its events.
 func (l *Log) writeRecord(w io.Writer, r disk.CommitRecord, settings *LogSettings) (err error) {
 	if g, ok := r.(*Group); ok {
+		for _, earlier := range g.Earlier {
+			if err := l.writeRecord(w, earlier, settings); err != nil {
+				return err
+			}
+		}
 		_, err = l.Number(g, settings)
 	}
 	if err == nil {

@@ -77,6 +77,8 @@ func (l *Log) Number(g *Group, settings *LogSettings) (size int64, err error) {
 	}
 	if !e.RowsOnly {
 		e.LastCommitted, n.lastCommitted = n.sequence, e.Sequence
+	} else if g.Dependent {
+		e.LastCommitted = n.sequence
 	}
 	if n.sequence++; n.checksum {
 		e.OtherBytes += (1 + n.shape.events) * checksumSize

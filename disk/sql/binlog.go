@@ -119,8 +119,9 @@ type sessionLog struct {
 
 	loggedTemporary bool // slaves may have one of the session's temporary tables
 
-	owned     gtid.ID // from ownGTID to endGTID
-	skipsGTID bool    // gtid_next is an executed GTID, whose transaction has not ended
+	owned     gtid.ID   // from ownGTID to endGTID
+	waiting   []gtid.ID // of a slave's complete groups, until their commit
+	skipsGTID bool      // gtid_next is an executed GTID, whose transaction has not ended
 }
 
 // startLogging gives a new session its Recorder, if there is a binary log.
@@ -140,6 +141,7 @@ func (l *sessionLog) close() {
 	l.End(errno.Internal()) // after a panic
 	s.txn.Rollback()
 	l.endGTID(false)
+	l.releaseWaitingGTIDs()
 	if l.HasTemporaryTables() {
 		l.logDroppedTemporaryTables()
 	}
@@ -166,7 +168,8 @@ func (l *sessionLog) endCommand(err error) error {
 		if semiSync := &s.server.master.SemiSync; semiSync.Enabled() {
 			s.setWaitState("Waiting for semi-sync ACK from slave")
 			defer s.setWaitState("")
-			if !semiSync.Wait(end, s.evalSession.Killed) && s.disconnect != nil { // disconnect, because both OK and an error would mislead the client
+			// Both OK and an error would mislead a client, so it is disconnected. A slave thread must learn that it has committed.
+			if !semiSync.Wait(end, s.evalSession.Killed) && s.disconnect != nil && s.client.replicator == nil {
 				s.disconnect()
 				return errno.New(errno.QueryInterrupted)
 			}

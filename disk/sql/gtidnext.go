@@ -10,14 +10,14 @@ import (
 )
 
 // ownGTID reserves a GTID for the session's next logged group, unless the GTID is executed. If it is not, endGTID must
-// follow. gtid_mode is not OFF.
-func (l *sessionLog) ownGTID(id gtid.ID) (executed bool, err error) {
+// follow. gtid_mode is not OFF. For `killed`, see binlog.History.Own.
+func (l *sessionLog) ownGTID(id gtid.ID, killed <-chan struct{}) (executed bool, err error) {
 	if l == nil { // the read port of a cluster
 		return false, errno.New(errno.OptionPreventsStatement, "--read-only")
 	}
 	s := l.session
 	l.endGTID(false)
-	if executed, err = s.server.master.history.Own(id, s.evalSession.Killed); err == nil && !executed {
+	if executed, err = s.server.master.history.Own(id, killed); err == nil && !executed {
 		l.owned, l.GTID = id, id
 	} else if err == binlog.ErrTooManyRanges {
 		err = errno.New(errno.NotSupportedYet, err.Error())
@@ -65,7 +65,7 @@ func (s setStatement) setNextGTID(text string) error {
 	id, err := s.parseNextGTID(text)
 	executed := false
 	if err == nil && !id.IsZero() {
-		executed, err = s.binlog.ownGTID(id)
+		executed, err = s.binlog.ownGTID(id, s.evalSession.Killed)
 	}
 	if err == nil && s.binlog != nil {
 		s.binlog.skipsGTID = executed

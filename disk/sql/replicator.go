@@ -397,12 +397,14 @@ func (r *replicator) Commit(p *disk.SourcePosition, delayedSync bool) error {
 		if p != nil {
 			r.txn.CarrySource(*p, delayedSync)
 		}
+		defer r.binlog.releaseWaitingGTIDs()
 		return r.txn.Commit()
 	})
 }
 
 func (r *replicator) Rollback() {
 	r.txn.Rollback() // non-transactional changes stay
+	r.binlog.releaseWaitingGTIDs()
 	r.releaseTransactionMDL()
 	if f := r.forwarder.Load(); f != nil {
 		f.rollBack()

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
-	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -174,9 +173,3 @@ func (r *replicator) describeSlaveThread(p *infoschema.Process) {
 		}
 	}
 }
-
-// These methods implement applier.GTIDHost.
-
-func (r *replicator) KeepsGTIDs() bool                 { return r.server.gtidMode() != gtid.Off }
-func (r *replicator) OwnGTID(id gtid.ID) (bool, error) { return r.binlog.ownGTID(id) }
-func (r *replicator) EndGTID(committed bool) error     { return r.binlog.endGTID(committed) }

@@ -71,6 +71,7 @@ type Log struct {
 	failed    error // the directory must be opened again
 	source    *disk.SourcePosition
 	groups    []*binlog.Group // groups of the batch that is not yet published
+	entry     []*binlog.Group // scratch memory of proposeEntry
 	doneMarks []uint64        // IDs of the marks that this batch removes
 	previous  uint64          // the index before that batch
 	proposed  bool            // that batch is the leader's own
@@ -260,6 +261,9 @@ var errSplitsSource = errors.New("a slave's position must be in the entry that h
 func countForEntry(groups []*binlog.Group) int {
 	var size int64
 	for i, g := range groups {
+		for _, earlier := range g.Earlier {
+			size += earlier.Len() + earlier.CascadesLen()
+		}
 		if size += g.Len() + g.CascadesLen(); i > 0 && (g.Note != nil || groups[0].Note != nil || size > entryBytesTarget) {
 			return i
 		}
@@ -267,7 +271,13 @@ func countForEntry(groups []*binlog.Group) int {
 	return len(groups)
 }
 
-func (l *Log) proposeEntry(groups []*binlog.Group, source *disk.SourcePosition) (err error) {
+func (l *Log) proposeEntry(commits []*binlog.Group, source *disk.SourcePosition) (err error) {
+	groups := l.entry[:0]
+	for _, g := range commits {
+		groups = append(append(groups, g.Earlier...), g)
+	}
+	l.entry = groups
+	defer clear(groups)
 	e := Entry{offset: uint64(l.files.Written()), Source: source, HasResults: l.SendsResults()}
 	size, file, settings := 0, l.files.End().File, l.options.Settings()
 	for _, g := range groups {

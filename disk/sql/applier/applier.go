@@ -58,7 +58,7 @@ type Applier struct {
 	outcome outcome
 
 	announced bool    // the current group began with a GTID event
-	owned     gtid.ID // the GTID that the next commit carries
+	owned     gtid.ID // the current group's GTID
 	executed  bool    // the server has executed the current group's GTID, so the group is skipped up to its boundary
 	boundary  binlog.Boundary
 
@@ -143,7 +143,7 @@ func (a *Applier) Apply(event []byte) error {
 		return ErrInterrupted
 	}
 	if err == nil && !a.InGroup() {
-		a.endGroup()
+		a.endGroup(h)
 	}
 	return err
 }
@@ -332,6 +332,7 @@ func (a *Applier) undoGroup() {
 		a.host.Rollback()
 	case a.started:
 		a.host.Txn().Undo(a.groupStart) // non-transactional changes stay
+		a.host.DiscardGroup()
 	}
 	a.started = false
 }
@@ -345,12 +346,12 @@ func (a *Applier) forgetGroup() {
 	a.announced, a.executed = false, false
 }
 
-func (a *Applier) endGroup() {
+func (a *Applier) endGroup(last binlog.Header) {
 	if a.next.File != a.applied.File || a.next.Offset >= a.doubt {
 		a.doubt = 0
 	}
-	a.mustCommit = a.mustCommit || a.next.File != a.applied.File || a.Irreversible() || !a.owned.IsZero()
-	a.applied, a.marked = a.next, false
+	a.mustCommit = !a.host.EndGroup(last) || a.mustCommit || a.next.File != a.applied.File || a.Irreversible()
+	a.applied, a.marked, a.owned = a.next, false, gtid.ID{}
 	a.merged++
 	a.forgetGroup()
 }
@@ -358,7 +359,7 @@ func (a *Applier) endGroup() {
 // BeforeWrite is called before a change that a rollback does not undo. `durable` is false if the change is lost when
 // the process exits.
 func (a *Applier) BeforeWrite(durable bool) error {
-	if a.options.Logged && a.merged > 0 { // the change could reach our binary log before the waiting groups; the caller retries them one by one
+	if a.options.Logged && a.merged > 0 { // the change could reach our binary log before the waiting groups; the caller repeats and commits them first
 		return disk.ErrDeadlock
 	}
 	if !a.state.CompareAndSwap(groupReversible, groupIrreversible) && a.interrupted() {
@@ -411,12 +412,10 @@ func (a *Applier) commit(mark uint64) error {
 		stored = &p
 	}
 	err := a.host.Commit(stored, !a.ranDDL) // if a crash loses the commit, it loses the position too, so the events are fetched again
-	if err == nil && a.merged > 0 {         // a group with a GTID is never merged with others, so it is complete
-		err = a.endGTID(true)
-	}
 	a.merged, a.mustCommit, a.ranDDL, a.started = 0, false, false, false
 	if err != nil {
 		a.applied = a.committed
+		a.host.Rollback() // the commit may not have begun
 		if a.interrupted() {
 			return ErrInterrupted
 		}
@@ -438,7 +437,7 @@ func (a *Applier) Abort(cause error) (err error) {
 	}
 	a.undoGroup()
 	a.forgetGroup()
-	defer func() { err = errors.Join(err, a.endGTID(false)) }()
+	a.releaseGTID()
 	if a.merged > 0 {
 		err = a.Commit()
 	} else if a.options.StoresPosition { // remove the group's mark, because a group that is known to have failed is not in doubt

@@ -21,7 +21,8 @@
 //     statement.
 //  4. If a newer master's DDL is known to produce different rows on this server, the applier corrects the rows or stops
 //     (newer.go, newercheck.go). The personality 8.4 rewrites the DDL of an older master (translate.go).
-//  5. A group whose GTID the server keeps has a commit of its own, and is skipped if it arrives again.
+//  5. Groups that share a commit stay separate in the server's own log, each with its GTID. A group whose GTID is
+//     executed is skipped.
 //
 // An Applier belongs to one goroutine; only Interrupt may be called by others.
 package applier

@@ -12,10 +12,12 @@ import (
 type GTIDHost interface {
 	// KeepsGTIDs reports whether gtid_mode allows GTIDs.
 	KeepsGTIDs() bool
-	// OwnGTID makes the next logged group carry the GTID, unless the server has executed it already.
-	OwnGTID(id gtid.ID) (executed bool, err error)
-	// EndGTID releases the GTID. After a commit it counts as executed, even if nothing was logged.
-	EndGTID(committed bool) error
+	// OwnGTID makes the next logged group carry the GTID, unless the server has executed it already. After EndGroup and
+	// Commit it counts as executed, even if the group has changed nothing. Unless `waits` is set, a GTID that is in use
+	// is an error.
+	OwnGTID(id gtid.ID, waits bool) (executed bool, err error)
+	// ReleaseGTID gives up the GTID of an incomplete group.
+	ReleaseGTID()
 }
 
 // applyGTID begins a group.
@@ -33,9 +35,6 @@ func (a *Applier) applyGTID(h binlog.Header, event []byte) error {
 		return errno.New(errno.SlaveFatalError, "GTIDs are stored in the binary log; turn log_replica_updates on, or gtid_mode off")
 	}
 	g, err := binlog.ParseGTID(event)
-	if err == nil && a.merged > 0 { // the earlier groups must not get this GTID
-		err = a.commit(a.doubt)
-	}
 	if err != nil {
 		return err
 	}
@@ -44,7 +43,13 @@ func (a *Applier) applyGTID(h binlog.Header, event []byte) error {
 }
 
 func (a *Applier) ownGTID(id gtid.ID) (err error) {
-	if a.executed, err = a.options.GTIDs.OwnGTID(id); err != nil {
+	a.executed, err = a.options.GTIDs.OwnGTID(id, a.merged == 0)
+	if err != nil && a.merged > 0 { // its owner may be one of the complete groups, or wait for their locks
+		if err := a.commit(a.doubt); err != nil {
+			return err
+		}
+		return a.ownGTID(id)
+	} else if err != nil {
 		return a.host.MySQLError(err)
 	}
 	if !a.executed {
@@ -53,12 +58,11 @@ func (a *Applier) ownGTID(id gtid.ID) (err error) {
 	return nil
 }
 
-func (a *Applier) endGTID(committed bool) error {
-	if a.owned.IsZero() {
-		return nil
+func (a *Applier) releaseGTID() {
+	if !a.owned.IsZero() {
+		a.owned = gtid.ID{}
+		a.options.GTIDs.ReleaseGTID()
 	}
-	a.owned = gtid.ID{}
-	return a.options.GTIDs.EndGTID(committed)
 }
 
 // abandonGroup rolls back a group whose rest will not arrive. A master that finds the position by GTIDs sends the whole
@@ -69,15 +73,14 @@ func (a *Applier) abandonGroup() error {
 	}
 	a.undoGroup()
 	a.forgetGroup()
-	return a.endGTID(false)
+	a.releaseGTID()
+	return nil
 }
 
 // runAside runs idempotent DDL that prepares for the current group. The group must have no work yet, and keeps its GTID.
 func (a *Applier) runAside(q Statement, text string) error {
 	id := a.owned
-	if err := a.endGTID(false); err != nil {
-		return err
-	}
+	a.releaseGTID()
 	if err := a.commit(a.doubt); err != nil {
 		return err
 	}

@@ -41,6 +41,10 @@ type Host interface {
 	HasTemporaryTable(q *Statement, schema, name string) bool
 	// OpenForReading locks and opens a permanent table or view. Only the callback of RunRows may call it.
 	OpenForReading(schema, name string) (*planner.Source, error)
+	// EndGroup is called after the last event of a group. It reports whether further groups may join the transaction.
+	EndGroup(last binlog.Header) (mayWait bool)
+	// DiscardGroup is called when the changes since EndGroup have been undone.
+	DiscardGroup()
 	// Commit ends the transaction. Unless p is nil, it stores p in the same transaction.
 	Commit(p *disk.SourcePosition, delayedSync bool) error
 	// Rollback ends the transaction and releases its locks.

@@ -27,7 +27,11 @@ func (r *Recorder) WriteEmpty() error {
 }
 
 // notePublished is called when one of the session's groups is in the log.
-func (r *Recorder) notePublished(g *binlog.Group) { r.written, r.GTID = g.End, gtid.ID{} }
+func (r *Recorder) notePublished(g *binlog.Group) {
+	if r.written = g.End; g.Len() > 0 { // a group without events only carries a batch
+		r.GTID = gtid.ID{}
+	}
+}
 
 // violation applies enforce_gtid_consistency to a statement that cannot be logged as one atomic group.
 func (r *Recorder) violation(code errno.Code) error {

@@ -89,6 +89,7 @@ type Recorder struct {
 
 	transaction, statement stream
 	pending                pendingTransaction
+	batch                  batch
 	lost                   error // the error that kept an irreversible change of this statement out of the log
 	unit                   unit
 	footprint              footprint
@@ -143,6 +144,7 @@ func (r *Recorder) configureCaches() {
 func (r *Recorder) Close() {
 	r.transaction.reset()
 	r.statement.reset()
+	r.batch.reset()
 	r.endIrreversible()
 }
 
@@ -236,10 +238,13 @@ func (r *Recorder) Record() disk.CommitRecord {
 	}
 	switch {
 	case r.transaction.cache.Len() == 0 && (r.GTID.IsZero() || r.pending.unlogged == nil): // unlogged rows commit with their GTID
-		return nil
+		if len(r.batch.groups) == 0 {
+			return nil
+		}
+		r.group = binlog.Group{Head: r.group.Head[:0], Tail: r.group.Tail[:0], WithEngine: r.batch.withEngine}
 	case r.pending.unframed:
 		r.group = binlog.Group{Head: r.group.Head[:0], Body: &r.transaction.cache, Tail: r.group.Tail[:0], WithEngine: r.pending.createsTable}
-	case r.pending.changedInnoDB:
+	case r.pending.changedInnoDB || r.batch.withEngine:
 		r.frame(&r.transaction, nil)
 	default:
 		r.frame(&r.transaction, commitText)
@@ -247,7 +252,7 @@ func (r *Recorder) Record() disk.CommitRecord {
 	if r.group.Durable = r.pending.createsTable; r.pending.createsTable {
 		r.annotated(&r.group, GroupCreatesTable)
 	}
-	r.group.GTID = r.GTID
+	r.group.GTID, r.group.Earlier, r.group.Dependent = r.GTID, r.batch.groups, len(r.batch.groups) > 0
 	return &r.group
 }
 
@@ -286,18 +291,27 @@ func (r *Recorder) logRollback() {
 }
 
 func (r *Recorder) endTransaction() {
-	r.resetStream(&r.transaction, variables.BinlogCacheUse, variables.BinlogCacheDiskUse)
+	r.resetStream(&r.transaction)
+	r.batch.reset()
 	r.pending = pendingTransaction{}
 }
 
-func (r *Recorder) resetStream(s *stream, use, diskUse variables.Counter) {
+func (r *Recorder) resetStream(s *stream) {
+	r.countUse(s)
+	s.reset()
+}
+
+func (r *Recorder) countUse(s *stream) {
+	use, diskUse := variables.BinlogCacheUse, variables.BinlogCacheDiskUse
+	if s == &r.statement {
+		use, diskUse = variables.BinlogStmtCacheUse, variables.BinlogStmtCacheDiskUse
+	}
 	if s.cache.Len() > 0 {
 		r.counters.Add(use, 1)
 		if s.cache.UsedDisk() {
 			r.counters.Add(diskUse, 1)
 		}
 	}
-	s.reset()
 }
 
 // flushStatement writes the statement cache.
@@ -308,7 +322,7 @@ func (r *Recorder) flushStatement() (err error) {
 			r.annotated(g, GroupNonTransactional)
 		}
 		err = r.write(g)
-		r.resetStream(&r.statement, variables.BinlogStmtCacheUse, variables.BinlogStmtCacheDiskUse)
+		r.resetStream(&r.statement)
 	}
 	if lost := errors.Join(r.lost, err); lost != nil {
 		r.Lost = true

@@ -123,7 +123,7 @@ const cascadeBytes = 64 << 10
 // addCascades appends the changes that the stream's last row has caused.
 func (r *Recorder) addCascades(s *stream, changes []disk.CascadedChange) error {
 	for {
-		if r.server.Replicated && s.cache.Len()+s.cascades.Len() > ReplicatedBytesMax {
+		if r.server.Replicated && r.batch.size+s.cache.Len()+s.cascades.Len() > ReplicatedBytesMax {
 			return binlog.ErrCacheFull
 		}
 		if len(changes) == 0 {

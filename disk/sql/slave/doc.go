@@ -35,7 +35,8 @@
 //     them straight to the txn.Txn.
 //  3. slave.sqlThread.betweenGroups commits, or lets the next transaction join the same commit while there is a
 //     backlog. The master's position is stored in the same redo group, so the commit need not wait for a sync: events
-//     lost in a crash are fetched again.
+//     lost in a crash are fetched again. If the slave has a binary log, recorder.Recorder.EndGroup keeps the
+//     transactions apart, and the whole batch shares the syncs, or one entry of a cluster's log.
 //
 // In a cluster, sql.forwarder passes the events of spread databases to a sql.Receiver in their shard. Those shards
 // commit first, each with the position of its last event, so that they can skip the events that the slave repeats after

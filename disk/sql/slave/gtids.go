@@ -93,13 +93,23 @@ func (d *dump) trackGTID(h binlog.Header, event []byte) {
 	}
 }
 
-// beginsUntilGTID reports whether an event begins a transaction of SQL_BEFORE_GTIDS.
+// beginsUntilGTID reports whether an event begins a transaction of SQL_BEFORE_GTIDS. It notes those of
+// SQL_AFTER_GTIDS.
 func (t *sqlThread) beginsUntilGTID(h binlog.Header, event []byte) bool {
-	if t.until.beforeGTIDs == "" || h.Type != binlog.GTIDEvent {
+	if t.until.gtids() == "" || h.Type != binlog.GTIDEvent {
 		return false
 	}
 	g, err := binlog.ParseGTID(event)
-	return err == nil && t.untilGTIDs.Has(g.ID)
+	if err != nil || !t.untilGTIDs.Has(g.ID) {
+		return false
+	}
+	t.begunGTIDs.Add(g.ID)
+	return t.until.beforeGTIDs != ""
+}
+
+// commitPassesUntilGTIDs reports whether the groups that wait for their commit may complete SQL_AFTER_GTIDS.
+func (t *sqlThread) commitPassesUntilGTIDs() bool {
+	return t.until.afterGTIDs != "" && t.options.ExecutedGTIDs().Union(t.begunGTIDs.Set()).Contains(t.untilGTIDs)
 }
 
 // passedUntilGTIDs reports whether the executed transactions fulfill the UNTIL condition.

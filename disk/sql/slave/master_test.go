@@ -12,9 +12,11 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/slave"
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
@@ -33,7 +35,10 @@ type masterLog struct {
 	offsets []uint64 // where each event begins
 	end     uint64
 	counter map[uint64]int // the number of transactions before each group's end
-	damage  func(i int, event []byte) []byte
+	// A slave has a binary log if logSettings, pairs of a variable and its value, are set.
+	logSettings []string
+	personality personality.Personality
+	damage      func(i int, event []byte) []byte
 }
 
 func (m *masterLog) add(event []byte) {
@@ -132,8 +137,11 @@ type node struct {
 func openNode(t *testing.T, files *diotest.FS, log *masterLog) (*node, error) {
 	n := &node{t: t, log: log}
 	var err error
-	if n.dir, err = datadir.OpenFolder(files, datadir.Options{Write: true, PoolBytes: 4 << 20, LogFiles: 2, LogFileBytes: 1 << 20}); err != nil {
+	if n.dir, err = datadir.OpenFolder(files, datadir.Options{Write: true, PoolBytes: 4 << 20, LogFiles: 2, LogFileBytes: 1 << 20, Personality: log.personality}); err != nil {
 		return nil, err
+	}
+	if log.personality == personality.MySQL84 {
+		n.dir.AccountsCreated() // fails unless the directory is new
 	}
 	if n.server, err = sql.Open(n.dir); err != nil {
 		return nil, err
@@ -143,8 +151,20 @@ func openNode(t *testing.T, files *diotest.FS, log *masterLog) (*node, error) {
 			return nil, err
 		}
 	}
+	for pair := range slices.Chunk(log.logSettings, 2) {
+		if err := n.server.Variables().Configure(pair[0], pair[1]); err != nil {
+			return nil, err
+		}
+	}
+	folder := func(string) (dio.FS, error) { return files, nil }
+	if log.logSettings != nil {
+		o := sql.BinaryLogOptions{Files: logfiles.Options{Base: "./master", Index: "./master.index", Folder: folder}, RowEventBytes: 1024, Warn: func(string) {}}
+		if err := n.server.OpenBinaryLog(o); err != nil {
+			return nil, err
+		}
+	}
 	n.slave = n.server.OpenSlave(slave.Options{
-		Folder: func(string) (dio.FS, error) { return files, nil }, MasterInfo: "master.info", RelayInfo: "relay-log.info", DefaultRelayLog: "relay",
+		Folder: folder, MasterInfo: "master.info", RelayInfo: "relay-log.info", DefaultRelayLog: "relay",
 		Dial: func(ctx context.Context, _ slave.Master) (slave.Conn, error) {
 			return &masterConn{log: log, ctx: ctx}, nil
 		},

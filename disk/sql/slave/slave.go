@@ -99,6 +99,8 @@ type Slave struct {
 
 	heartbeats, retries uint64
 
+	commitsSingly bool // set by tests, to compare batches with the plain path
+
 	held, applying atomic.Bool // held: see Hold; applying: the SQL thread is within a group
 }
 

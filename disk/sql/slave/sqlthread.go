@@ -46,12 +46,14 @@ type sqlThread struct {
 	time     uint32           // the published Slave.eventTime
 
 	untilGTIDs gtid.Set
+	begunGTIDs gtid.Accumulator // only for SQL_AFTER_GTIDS
 
 	mergeStart  time.Time
 	mergeBytes  int
 	merging     bool             // a group has been waiting for its commit since mergeStart
 	origin      uint32           // the server ID of the last event
 	mergeAfter  disk.LogPosition // groups up to here are committed one by one, because one of them has failed
+	commitAt    disk.LogPosition // the beginning of the last group that has failed
 	failedTries uint64
 	lastWarning time.Time // time of the last warning about an order-dependent statement
 }
@@ -157,9 +159,7 @@ func (t *sqlThread) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() {
-		if at := t.reader.Position(); at.Compare(t.mergeAfter) > 0 {
-			t.mergeAfter = at
-		}
+		t.limitMerging(t.reader.Position())
 		t.reader.Close()
 	}()
 	for {
@@ -180,6 +180,16 @@ func (t *sqlThread) run(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
+	}
+}
+
+// limitMerging is called after a failure. The next attempt commits before the group that has failed. If a commit has
+// failed, or that did not help, any of the groups may be the cause.
+func (t *sqlThread) limitMerging(failedAt disk.LogPosition) {
+	if failedAt != t.boundary && t.boundary.Compare(t.commitAt) > 0 {
+		t.commitAt = t.boundary
+	} else if failedAt.Compare(t.mergeAfter) > 0 {
+		t.mergeAfter = failedAt
 	}
 }
 
@@ -246,7 +256,8 @@ func (t *sqlThread) mayMerge() bool {
 		t.mergeStart, t.mergeBytes = time.Now(), 0
 	}
 	return !t.applier.MustCommit() && t.relay.hasBacklog(t.boundary, mergeBacklogMin) && t.mergeBytes < mergeBytesMax &&
-		t.boundary.Compare(t.mergeAfter) > 0 && time.Since(t.mergeStart) < mergeTimeMax
+		t.boundary.Compare(t.mergeAfter) > 0 && t.boundary != t.commitAt && time.Since(t.mergeStart) < mergeTimeMax &&
+		!t.commitsSingly && !t.commitPassesUntilGTIDs()
 }
 
 // publish makes the end of the last complete group the applied position, and purges the relay log up to that position.
@@ -323,7 +334,7 @@ func (t *sqlThread) apply(event []byte) error {
 		t.eventTime = t.time
 		t.mu.Unlock()
 	}
-	if h.ServerID != t.origin && !t.applier.InGroup() && t.applier.Merged() > 0 { // a group in our own binary log can have only one origin
+	if h.ServerID != t.origin && !t.applier.InGroup() && t.applier.Merged() > 0 { // other shards log a commit as one group, with one origin
 		if err := t.applier.Commit(); err != nil {
 			return err
 		}

@@ -341,6 +341,9 @@ func (t *Txn) ReleaseSavepoint(name string) error {
 	return err
 }
 
+// ReleaseSavepoints removes all named savepoints.
+func (t *Txn) ReleaseSavepoints() { t.savepoints = nil }
+
 // RollbackToSavepoint undoes the changes made since a savepoint, and removes all later savepoints.
 func (t *Txn) RollbackToSavepoint(name string) error {
 	i, err := t.findSavepoint(name)

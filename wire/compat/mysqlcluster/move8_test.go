@@ -48,7 +48,8 @@ type wagtail struct {
 	visits *atomic.Int64 // acknowledged
 }
 
-const visitors = 8
+// Together the visitors offer 400 transactions a second.
+const visitors, visitInterval = 8, 20 * time.Millisecond
 
 // visit runs transactions on Django's sessions and on shared counters until `done` is closed.
 func (s wagtail) visit(socket string, done <-chan struct{}, visitor int) error {
@@ -57,11 +58,11 @@ func (s wagtail) visit(socket string, done <-chan struct{}, visitor int) error {
 		return err
 	}
 	defer conn.Close()
-	for i := 0; err == nil; i++ {
+	for i, ticks := 0, time.Tick(visitInterval); err == nil; i++ {
 		select {
 		case <-done:
 			return nil
-		case <-time.After(time.Duration(i) * time.Millisecond): // the load eases, so that a replica catches up on any machine
+		case <-ticks:
 		}
 		conn.Within(time.Minute)
 		err = conn.Each(fmt.Sprintf(`SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; UPDATE app.counters SET n = n + 1 WHERE id = (%[1]d + %[2]d) %% 16;

@@ -1,0 +1,53 @@
+package sql
+
+import (
+	"time"
+
+	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
+)
+
+// A slave's transaction can hold many groups of its master. These methods of applier.Host and applier.GTIDHost keep
+// the groups apart, and hold their GTIDs until the transaction ends.
+
+func (r *replicator) KeepsGTIDs() bool { return r.server.gtidMode() != gtid.Off }
+func (r *replicator) ReleaseGTID()     { r.binlog.endGTID(false) }
+
+func (r *replicator) OwnGTID(id gtid.ID, waits bool) (executed bool, err error) {
+	if waits {
+		return r.binlog.ownGTID(id, r.evalSession.Killed)
+	}
+	return r.binlog.ownGTID(id, nil)
+}
+
+func (r *replicator) EndGroup(last binlog.Header) (mayWait bool) {
+	r.txn.ReleaseSavepoints()
+	l := r.binlog
+	if l == nil {
+		return true
+	}
+	if l.ownsGTID() {
+		l.waiting, l.owned = append(l.waiting, l.owned), gtid.ID{}
+		l.Origin, r.evalSession.Now = last.ServerID, time.Unix(int64(last.Timestamp), 0) // the group may have run no statement
+	}
+	return l.EndGroup()
+}
+
+func (r *replicator) DiscardGroup() {
+	if r.txn.ReleaseSavepoints(); r.binlog != nil {
+		r.binlog.DiscardGroup()
+	}
+}
+
+// releaseWaitingGTIDs is called when a slave's transaction has ended. It may be called on nil.
+func (l *sessionLog) releaseWaitingGTIDs() {
+	if l == nil {
+		return
+	}
+	for _, id := range l.waiting {
+		l.session.server.master.history.Release(id)
+	}
+	if l.waiting = l.waiting[:0]; !l.ownsGTID() {
+		l.GTID = gtid.ID{}
+	}
+}
