@@ -36,6 +36,9 @@ func OfInteger(n uint64, unsigned bool) Value {
 
 // OfDouble returns a floating-point number.
 func OfDouble(x float64) Value {
+	if math.IsNaN(x) || math.IsInf(x, 0) { // a client can bind these, but a document with one counts as damaged
+		x = 0
+	}
 	return Value{tagDouble, binary.LittleEndian.AppendUint64(nil, math.Float64bits(x))}
 }
 

@@ -23,3 +23,6 @@ func (p Personality) KeepsDerivedQuotients() bool { return p == MySQL84 }
 
 // RoundsGroupedQuotients reports whether a quotient loses its hidden decimals where MySQL 8 stores groups or windows.
 func (p Personality) RoundsGroupedQuotients() bool { return p == MySQL84 }
+
+// TypesVariablesFirst reports whether a user variable has the type from before the statement, even if a derived table assigns it.
+func (p Personality) TypesVariablesFirst() bool { return p == MySQL84 }

@@ -1,6 +1,7 @@
 package sql_test
 
 import (
+	"math"
 	"strings"
 	"testing"
 
@@ -50,6 +51,13 @@ func TestDerivedParameterTypes(t *testing.T) {
 		return values.OfDateTime(&values.Temporal{Year: 2031, Month: 3, Day: 4, Micros: micros})
 	}
 	check("SELECT CONCAT(?)", "2031-03-04 00:00:00.000000", at(0))
+	p, err = s.Prepare([]byte("CREATE DATABASE d"))
+	must(err)
+	must(p.Execute(nil, &answer{}))
+	check("CREATE TABLE d.bound (s TEXT, j JSON) SELECT ? s", "", text(""))
+	check("UPDATE d.bound SET s = ?", "", at(250))
+	check("UPDATE d.bound SET j = JSON_ARRAY(1, ?)", "", values.OfDouble(math.NaN()))
+	check("SELECT CONCAT(s, ?, j->'$[0]') FROM d.bound", "2031-03-04 00:00:00/1", text("/"))
 	check("SELECT ? BETWEEN TIME '0:00' AND TIME '1:00'", "1", at(250))
 	check("SELECT MICROSECOND(? + INTERVAL 1 HOUR)", "0 250", at(0), at(250))
 	check("SELECT ? > TIMESTAMP '2031-03-04 00:00:00'", "0 1", at(0), at(250))

@@ -131,7 +131,10 @@ func (s schemaChange) lockViewName(schema, name string) error {
 func (s schemaChange) buildViewDefinition(q *ast.CreateView, readsJSON bool) *frm.View {
 	client, _ := collation.Lookup(s.variables.Client)
 	connection, _ := collation.Lookup(s.variables.Connection)
-	text := string(deparse.AppendQuery(nil, q.Query, &deparse.Options{Charset: connection.Charset, ReadsJSON: readsJSON, WeekMode: s.evalSession.Limits.DefaultWeek}))
+	text := string(deparse.AppendQuery(nil, q.Query, &deparse.Options{
+		Charset: connection.Charset, ReadsJSON: readsJSON, WeekMode: s.evalSession.Limits.DefaultWeek,
+		Revised: s.evalSession.Personality.HasDictionaryCatalog(), RegexpAsCall: s.evalSession.Personality.HasICUPatterns(),
+	}))
 	v := &frm.View{
 		Query: text, Body: text, Source: q.Text, Algorithm: viewAlgorithms[q.Algorithm], Check: viewCheckOptions[q.Check], Security: securityDefiner,
 		Definer: currentAccount(s.Session), Made: time.Now().Format(viewTimestampFormat), Version: 1,

@@ -15,11 +15,14 @@ func AppendDefinition(dst []byte, e ast.Expr, o *Options) []byte {
 	return w.text
 }
 
-// writeInDefinition writes the expressions that a table definition spells differently from a view. It returns false
+// writeInDefinition writes the expressions that a table definition spells differently from a view of 5.5. It returns false
 // for the others.
 func (w *deparser) writeInDefinition(e ast.Expr) bool {
 	switch e := e.(type) {
 	case *ast.Column:
+		if !w.inDefinition {
+			return false
+		}
 		w.writeIdentifier(e.Name)
 	case *ast.Literal:
 		return w.writeDefinitionLiteral(e)
@@ -32,7 +35,7 @@ func (w *deparser) writeInDefinition(e ast.Expr) bool {
 		w.writeExpr(e.X)
 		w.write(" is", not(e.Not), " null)")
 	case *ast.Unary:
-		if e.Op != ast.OpNot || IsCondition(e.X) {
+		if e.Op != ast.OpNot || asCondition(e.X) == e.X {
 			return false
 		}
 		w.writeInfix(zero, "=", e.X)
@@ -98,7 +101,7 @@ var definitionExpansions = map[string][2]string{
 
 func (w *deparser) writeDefinitionCall(c *ast.Call) bool {
 	switch name := definitionNames[c.Name]; {
-	case c.Schema != "":
+	case c.Schema != "" || c.Stored, !w.inDefinition && (c.Name == "time" || c.Name == "timestamp"):
 		return false
 	case c.Name == "isnull" && len(c.Args) == 1:
 		w.writeExpr(&ast.Is{X: c.Args[0], What: ast.LiteralNull})
@@ -118,7 +121,7 @@ func (w *deparser) writeDefinitionCall(c *ast.Call) bool {
 var zero = &ast.Literal{Kind: ast.LiteralInteger, Text: []byte("0")}
 
 func asCondition(e ast.Expr) ast.Expr {
-	if IsCondition(e) {
+	if _, searches := e.(*ast.Match); searches || IsCondition(e) {
 		return e
 	}
 	return &ast.Binary{Op: ast.OpNotEqual, X: zero, Y: e}

@@ -13,7 +13,8 @@ type Options struct {
 	ReadsJSON bool   // the query reads a JSON column
 	WeekMode  int    // default_week_format; written in WEEK(x)
 
-	RegexpAsCall bool // a table definition has REGEXP_LIKE(x, y) for x REGEXP y
+	RegexpAsCall bool // REGEXP_LIKE(x, y) is written for x REGEXP y
+	Revised      bool // a query spells conditions and functions as a table definition does
 }
 
 // operators holds the spelling of each infix operator in MySQL's output.
@@ -71,7 +72,7 @@ func (w *deparser) writeOperand(e ast.Expr) {
 }
 
 func (w *deparser) writeExpr(e ast.Expr) {
-	if e = ast.PushDownNot(e, w.inCondition); w.inDefinition && w.writeInDefinition(e) {
+	if e = ast.PushDownNot(e, w.inCondition); (w.inDefinition || w.f.Revised) && w.writeInDefinition(e) {
 		return
 	}
 	switch e := e.(type) {

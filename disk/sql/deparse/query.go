@@ -137,8 +137,15 @@ func (w *deparser) writeCondition(before string, x ast.Expr) {
 	}
 	w.write(before)
 	w.inCondition = true
-	w.writeExpr(x)
+	w.writeTruthValue(x)
 	w.inCondition = false
+}
+
+func (w *deparser) writeTruthValue(x ast.Expr) {
+	if w.f.Revised {
+		x = asCondition(x)
+	}
+	w.writeExpr(x)
 }
 
 // writeOrder writes ORDER BY or GROUP BY, replacing aliases with their expressions.
@@ -201,7 +208,7 @@ func (w *deparser) writeTableRef(t ast.TableRef) {
 		w.writeTableRef(t.Right)
 		if t.On != nil {
 			w.write(" on(")
-			w.writeExpr(t.On)
+			w.writeTruthValue(t.On)
 			w.write(")")
 		}
 		w.write(")")

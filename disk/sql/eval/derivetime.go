@@ -35,6 +35,17 @@ func nullifyInvalidTime(s *Session, e *Expression, other Expression) {
 	}
 }
 
+// DeriveStoredText drops the fraction of a bound DATETIME or TIME that is assigned to a string column.
+func DeriveStoredText(s *Session, e Expression) Expression {
+	if !TakesTypeFromContext(s, e) || e.Type().Fraction == 0 {
+		return e
+	}
+	s.PlanTimeValues++
+	m := boundValue(e).AsTemporal()
+	m.Micros = 0
+	return NewLiteral(values.OfTemporal(boundValue(e).Kind, &m), values.TemporalType(e.Type().Column, 0, false))
+}
+
 // DeriveText gives a bound DATETIME or TIME the six fractional digits that it has among strings.
 func DeriveText(s *Session, e *Expression) {
 	if t := (*e).Type(); t.IsTemporal() {

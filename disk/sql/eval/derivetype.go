@@ -72,7 +72,7 @@ func DeriveParameters(s *Session, operands ...*Expression) {
 
 // isYear reports whether an expression has the type YEAR in MySQL 8.
 func isYear(e Expression) bool {
-	call, ok := e.(interface{ Name() string })
+	call, ok := e.(BuiltinCall)
 	return e.Type().Column == disk.TypeYear || ok && call.Name() == "year"
 }
 

@@ -137,6 +137,9 @@ type PlannedSubquery interface {
 	HasTables() bool
 }
 
+// A BuiltinCall is the call of a built-in function, whose name is in lower case.
+type BuiltinCall interface{ Name() string }
+
 // A Declared expression has a type that was written in SQL, such as the return type of a stored function.
 type Declared interface{ DeclaredType() *values.Type }
 

@@ -142,14 +142,16 @@ func (c *compiler) compile(e ast.Expr) (eval.Expression, error) {
 	case *ast.SystemVariable:
 		return c.scope.SystemVariable(e)
 	case *ast.UserVariable:
-		s, ok := c.scope.(QueryScope)
-		return newUserVariable(c.session, e.Name, !ok || s.MayAssign(e.Name)), nil
+		return c.compileUserVariable(e.Name), nil
 	case *ast.Assign:
 		x, err := c.compile(e.Value)
 		if err != nil {
 			return nil, err
 		}
-		return newAssignment(c.session, e.Name, x), nil
+		if x = newAssignment(c.session, e.Name, x); c.session.Personality.TypesVariablesFirst() {
+			c.compileUserVariable(e.Name) // this declares its type
+		}
+		return x, nil
 	case *ast.Subquery:
 		q, err := c.scope.Subquery(e.Query)
 		if err != nil {

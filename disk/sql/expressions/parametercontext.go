@@ -22,7 +22,11 @@ func CompileAssigned(e ast.Expr, s eval.Scope, to *disk.Column) (eval.Expression
 		t := values.TypeOf(to)
 		c.expect(e, contextOf(&t))
 	}
-	return c.compile(e)
+	x, err := c.compile(e)
+	if err == nil && to.Type.IsString() && to.Type != disk.TypeJSON {
+		x = eval.DeriveStoredText(c.session, x)
+	}
+	return x, err
 }
 
 // Expect announces the type that an expression will be converted to, for a caller that does not compile it itself.

@@ -3,6 +3,7 @@ package expressions
 import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // A QueryScope is the Scope of a statement that has tables. The scope of a stored program's own expressions is not a
@@ -17,6 +18,8 @@ type QueryScope interface {
 	Default(c *eval.Column) (eval.Expression, error)
 	// MayAssign reports whether the statement can change a user variable while it runs.
 	MayAssign(name string) bool
+	// DeclaredType returns the type that a user variable had before any derived table of the statement ran.
+	DeclaredType(name string, current values.Type) values.Type
 	// MayCount reports whether an aggregate is allowed here. The method Counting records that an aggregate's arguments
 	// are being compiled.
 	MayCount() bool

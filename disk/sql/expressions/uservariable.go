@@ -24,7 +24,16 @@ const (
 	variableDigits = 83
 )
 
-func newUserVariable(s *eval.Session, name string, assigned bool) eval.Expression {
+func (c *compiler) compileUserVariable(name string) *UserVariable {
+	s, ok := c.scope.(QueryScope)
+	u := newUserVariable(c.session, name, !ok || s.MayAssign(name))
+	if _, exists := c.session.VariableTypes[u.Name]; ok && exists && u.assigned && c.session.Personality.TypesVariablesFirst() {
+		u.typ = s.DeclaredType(u.Name, u.typ)
+	}
+	return u
+}
+
+func newUserVariable(s *eval.Session, name string, assigned bool) *UserVariable {
 	s.PlanTimeValues++ // the plan depends on the variable's type and value, and cannot be cached
 	u := &UserVariable{Name: strings.ToLower(name), assigned: assigned}
 	info, _ := collation.Lookup(collation.Binary)

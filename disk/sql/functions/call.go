@@ -371,6 +371,7 @@ func castName(c *Call) string {
 
 var (
 	_ eval.Configured        = (*Call)(nil)
+	_ eval.BuiltinCall       = (*Call)(nil)
 	_ eval.Parent            = (*Call)(nil)
 	_ eval.Varying           = (*Call)(nil)
 	_ eval.Selector          = (*Call)(nil)

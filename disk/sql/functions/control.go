@@ -658,8 +658,9 @@ func NewCase(s *eval.Session, args []eval.Expression, chosen func(ctx *eval.Cont
 	err := c.mergeArgs(s, false, results...)
 	if s.Personality.HasRevisedFunctions() {
 		candidates := make([]eval.Expression, len(results))
+		c.typ.Nullable = len(args)%2 == 0
 		for i, at := range results {
-			candidates[i] = args[at]
+			candidates[i], c.typ.Nullable = args[at], c.typ.Nullable || args[at].Type().Nullable
 		}
 		defer c.reviseChoice(s, candidates)
 	}

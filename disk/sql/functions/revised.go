@@ -24,7 +24,10 @@ func (c *Call) revise(s *eval.Session) error {
 	case "if":
 		c.reviseChoice(s, c.Args[1:])
 	case "ifnull", "coalesce":
+		c.typ.Nullable = c.argType(len(c.Args) - 1).Nullable
 		c.reviseChoice(s, c.Args)
+	case "bin", "oct", "conv":
+		c.setStringType(setBits+len("-"), eval.DerivationOf(&c.typ))
 	case "greatest", "least":
 		return c.reviseExtreme(s)
 	case "round", "truncate", "ceil", "ceiling", "floor":

@@ -1,6 +1,8 @@
 package functions
 
 import (
+	"strings"
+
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/functions/geometry"
@@ -10,11 +12,11 @@ import (
 // spatialMeasures lists the standard functions that measure and relate shapes. One of two shapes must be a point, and on
 // the ellipsoid there are only lengths and the distances of points. All other cases are refused.
 var spatialMeasures = []builtin{
-	{"st_length", 1, 1, returnsNullableDouble, ofShape(shapeLength), flagLater},
+	{"st_length", 1, 2, returnsNullableDouble, ofShape(shapeLength), flagLater},
 	{"st_area", 1, 1, returnsNullableDouble, ofShape(shapeArea), flagLater},
 	{"st_centroid", 1, 1, prepareGeometry, ofShape(shapeCentroid), flagLater},
 	{"st_envelope", 1, 1, prepareGeometry, ofShape(shapeEnvelope), flagLater},
-	{"st_distance", 2, 2, returnsNullableDouble, ofShapes(shapeDistance), flagLater},
+	{"st_distance", 2, 3, returnsNullableDouble, ofShapes(shapeDistance), flagLater},
 	{"st_distance_sphere", 2, 3, returnsNullableDouble, ofShapes(distanceOnSphere), flagLater},
 	{"st_contains", 2, 2, prepareRelation, ofShapes(relateToPoint), flagLater},
 	{"st_within", 2, 2, prepareRelation, ofShapes(relateToPoint), flagLater},
@@ -82,14 +84,32 @@ func (s shape) canLocate(p shape) bool {
 	return p.isPoint() && s.Kind != geometry.KindCollection && !s.isGeographic()
 }
 
+var unitMeters = map[string]float64{
+	"millimetre": 0.001, "centimetre": 0.01, "metre": 1, "kilometre": 1000,
+	"foot": 0.3048, "yard": 0.9144, "statute mile": 1609.344, "nautical mile": 1852,
+}
+
+// inUnit converts a length in the reference system of s to the unit that the optional last argument names.
+func (c *Call) inUnit(ctx *eval.Context, s shape, length float64) values.Value {
+	if len(c.Args) < c.max {
+		return ctx.CheckFinite(length, c)
+	}
+	name, ok := c.evalUTF8(ctx, c.max-1)
+	meters := unitMeters[strings.ToLower(string(name))]
+	if !ok || !require(ctx, s.srid != 0, errno.WrongArguments, c.name) || !require(ctx, meters > 0, errno.NotSupportedYet, "the unit "+string(name)) {
+		return values.Value{}
+	}
+	return ctx.CheckFinite(length/meters, c)
+}
+
 func shapeLength(c *Call, ctx *eval.Context, s shape) values.Value {
 	switch {
 	case s.Kind != geometry.KindLineString && s.Kind != geometry.KindMultiLineString:
 		return values.Value{}
 	case s.isGeographic():
-		return ctx.CheckFinite(s.EarthLength(), c)
+		return c.inUnit(ctx, s, s.EarthLength())
 	}
-	return ctx.CheckFinite(s.Length(), c)
+	return c.inUnit(ctx, s, s.Length())
 }
 
 func shapeArea(c *Call, ctx *eval.Context, s shape) values.Value {
@@ -121,15 +141,15 @@ func shapeEnvelope(c *Call, ctx *eval.Context, s shape) values.Value {
 func shapeDistance(c *Call, ctx *eval.Context, a, b shape) values.Value {
 	switch {
 	case a.canLocate(b):
-		return ctx.CheckFinite(a.DistanceTo(b.Points[0]), c)
+		return c.inUnit(ctx, a, a.DistanceTo(b.Points[0]))
 	case b.canLocate(a):
-		return ctx.CheckFinite(b.DistanceTo(a.Points[0]), c)
+		return c.inUnit(ctx, a, b.DistanceTo(a.Points[0]))
 	case !a.isPoint() || !b.isPoint():
 		return c.refuseShapes(ctx, a, b)
 	case !c.checkDegrees(ctx, a) || !c.checkDegrees(ctx, b):
 		return values.Value{}
 	}
-	return values.OfDouble(geometry.EarthDistance(a.Points[0], b.Points[0]))
+	return c.inUnit(ctx, a, geometry.EarthDistance(a.Points[0], b.Points[0]))
 }
 
 const earthRadiusMeters = 6370986.0 // MySQL's default for SRID 0

@@ -254,7 +254,10 @@ func right(c *Call, ctx *eval.Context) values.Value {
 }
 
 func prepareSubstring(c *Call, s *eval.Session) error {
-	length := c.argType(0).ByteLength() // MySQL uses the byte length as the character length here
+	length := c.argType(0).ByteLength() // MySQL 5.5 uses the byte length as the character length here
+	if s.Personality.HasRevisedFunctions() {
+		length = c.argLength(0)
+	}
 	if start, ok := constantInt(s, c.Args[1]); ok {
 		if start < 0 {
 			if length = min(-start, length+1); length > c.argType(0).ByteLength() {

@@ -119,7 +119,7 @@ func (s *scope) planInPlace(r *ast.DerivedTable, site *definitionSite) (*Table, 
 	if t.deferred.shared {
 		site.first = t
 	}
-	if p.assigned.hasAssignments() { // (SELECT @n := 0) gives the variable its type before the select list is compiled
+	if p.assigned.hasAssignments() && (len(q.Selects[0].Tables) == 0 || len(q.Selects[0].Aggregates) > 0 && len(q.Selects[0].Group) == 0) { // (SELECT @n := 0) runs before the other tables
 		err = p.completeTable(t)
 	}
 	return t, err

@@ -87,6 +87,9 @@ func recursiveTableDefinition(anchor *Query, name string) *disk.Table {
 		if c.Flags |= disk.FlagNullable; c.Type == disk.TypeLong && anchor.Columns[i].Type.Column == disk.TypeLongLong {
 			c.Type = disk.TypeLongLong
 		}
+		if c.Type == disk.TypeTiny { // a driver would return a TINYINT(1) as a boolean
+			c.Length = max(c.Length, len("-128"))
+		}
 		if _, bound := anchor.Selects[0].Items[i].Expr.(*eval.Parameter); bound && c.Type == disk.TypeVarChar {
 			c.Length = parameterBytes
 		}

@@ -7,14 +7,16 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // assignments records which user variables a statement can change. All other variables are constant during the
 // statement.
 type assignments struct {
-	statement *ast.Query      // nil if unknown: then every variable can change
-	names     map[string]bool // collected on first use
-	any       bool            // the statement calls a stored function, which can assign any variable
+	statement *ast.Query             // nil if unknown: then every variable can change
+	names     map[string]bool        // collected on first use
+	any       bool                   // the statement calls a stored function, which can assign any variable
+	types     map[string]values.Type // see DeclaredType
 }
 
 func (a *assignments) has(name string) bool {
@@ -45,6 +47,19 @@ func (a *assignments) collect(e ast.Expr) {
 
 // MayAssign reports whether the statement can change a user variable while it runs.
 func (s *scope) MayAssign(name string) bool { return s.planner.assigned.has(name) }
+
+// DeclaredType returns the type that a user variable had when the statement first named it. `current` is its type now.
+func (s *scope) DeclaredType(name string, current values.Type) values.Type {
+	a := &s.planner.assigned
+	if first, ok := a.types[name]; ok {
+		return first
+	}
+	if a.types == nil {
+		a.types = map[string]values.Type{}
+	}
+	a.types[name] = current
+	return current
+}
 
 // anyExpression reports whether the callback returns true for an expression in any clause of a SELECT.
 func (s *Select) anyExpression(test func(eval.Expression) bool) bool {

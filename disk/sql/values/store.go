@@ -602,6 +602,9 @@ func storeDouble(dst []byte, x float64, c *disk.Column) ([]byte, StoreWarning) {
 	t := TypeOf(c)
 	width := t.CharLength()
 	text := AppendDouble(nil, x, NotFixedDecimals)
+	if math.IsNaN(x) || math.IsInf(x, 0) {
+		return append(dst, text[:min(width, len(text))]...), tooLong()
+	}
 	if len(text) <= width {
 		return append(dst, text...), StoreWarning{}
 	}
