@@ -188,7 +188,7 @@ bench: peers bench-peers
 compare:
 	$(PANDAPERF) compare
 
-# Records a new profile for PGO. It takes 80 s, and needs an idle machine.
+# Records a new profile for PGO. It takes two minutes, and needs sysbench and an idle machine.
 profile:
 	$(PANDAPERF) profile -profile $(PROFILE)
 

@@ -20,7 +20,7 @@ var guideRows = regexp.MustCompile(`^(set|get|ms|mg|binary-.*q)/depth=16|^multig
 // guideRow is the duration of each row's profile, so that all rows have equal weight.
 const guideRow = 3 * time.Second
 
-// Guide profiles panda under the memcached and Redis workloads, and writes the CPU profile to a file for go build -pgo.
+// Guide profiles panda under the memcached, Redis and SQL workloads, and writes the CPU profile to a file for go build -pgo.
 func Guide(ctx context.Context, o Options, file string) error {
 	dir, err := os.MkdirTemp("", "pandaguide")
 	if err != nil {
@@ -32,10 +32,11 @@ func Guide(ctx context.Context, o Options, file string) error {
 	if err != nil {
 		return err
 	}
-	redisAddress := fmt.Sprint("127.0.0.1:", port)
+	redisAddress, socket := fmt.Sprint("127.0.0.1:", port), filepath.Join(dir, "mysql.sock")
 	server, err := peer.Start(peer.Spec{
 		Kind: peer.Panda, Binary: o.Panda, Threads: peerThreads, MemoryMB: redisMemoryMB,
-		Persist: &peer.Persist{Mode: "off"}, Extra: []string{"--redis-listen", redisAddress},
+		Persist: &peer.Persist{Mode: "off"},
+		Extra:   []string{"--redis-listen", redisAddress, "--mysql-datadir", filepath.Join(dir, "mysql"), "--mysql-listen", "127.0.0.1:0", "--mysql-socket", socket},
 	})
 	if err != nil {
 		return err
@@ -58,6 +59,9 @@ func Guide(ctx context.Context, o Options, file string) error {
 		if err := c.profileRedis(ctx, &r); err != nil {
 			return err
 		}
+	}
+	if err := c.profileSQL(ctx, socket); err != nil {
+		return err
 	}
 	return mergeProfiles(ctx, dir, file)
 }
