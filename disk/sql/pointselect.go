@@ -30,7 +30,7 @@ func (s *Session) newPointPlan(q *ast.Query, k *cachedPlan) *pointPlan {
 // take a metadata lock that the query needs anyway.
 func (s *Session) execPointSelect(q *ast.Query, parameters []values.Value, out Output) (done bool, err error) {
 	k := s.plans.entries[q]
-	if k == nil || k.point == nil || s.calls.inSubStatement() || s.variables.SelectLimit == 0 || !s.canCachePlan(q) || !k.isValid(s.planDependencies(), parameters, s.stmt.startTime) {
+	if k == nil || k.point == nil || s.calls.inSubStatement() || s.txn.InXA() || s.variables.SelectLimit == 0 || !s.canCachePlan(q) || !k.isValid(s.planDependencies(), parameters, s.stmt.startTime) {
 		return false, nil
 	}
 	t, ok := s.txn.ForPointRead()
@@ -48,6 +48,11 @@ func (s *Session) execPointSelect(q *ast.Query, parameters []values.Value, out O
 	if k.definitionVersion != s.server.tables.Version.Load() { // DDL has run during the wait
 		s.locks.countWait()
 		return false, nil
+	}
+	if s.replica != nil && s.txn.Active() {
+		if err = s.checkNotMoved(k.sources[0].Schema); err != nil {
+			return true, err
+		}
 	}
 	var row []values.Value
 	if k.point.ForUpdate {

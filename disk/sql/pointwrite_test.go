@@ -23,6 +23,7 @@ func TestShortWritePaths(t *testing.T) {
 	literals := strings.Fields(`0 1 2 5 007 -3 -200 300 20240229 999999999999999999 18446744073709551615 99999999999999999999 0.0 1.5 2.5 -0.5 -1.5 00.10 12.345 99999.99
 		'' 'a' '5' '1x' 'é' 'a''b' '2024-02-29' NULL NOW() PI()`)
 	shapes := []string{"INSERT INTO t VALUES (#, @, 0)", "INSERT IGNORE t (id, c) VALUES (#, @)", "REPLACE t VALUES (#, @, 1),(#, @, n)", "INSERT t VALUES (#, @, 1), (#, 1, 2) ON DUPLICATE KEY UPDATE n = c, c = VALUES(c)",
+		"INSERT t VALUES (#, @, 1) ON DUPLICATE KEY UPDATE n = n + 1, c = VALUES(c)", "INSERT t VALUES (#, 1, 1) ON DUPLICATE KEY UPDATE c = c + @",
 		"UPDATE t SET c = @ WHERE id = #", "UPDATE t SET c = c + @, n = n + 1 WHERE id = #", "UPDATE IGNORE t SET c = c - @, n = c WHERE id = # LIMIT 1",
 		"UPDATE t SET c = c - @ WHERE id = #", "DELETE FROM t WHERE id = #", "SELECT n, c FROM t WHERE id = # FOR UPDATE"}
 	settings := []string{"BEGIN", "COMMIT", "ROLLBACK", "SET sql_mode = ''", "SET sql_mode = TRADITIONAL"}
@@ -85,6 +86,27 @@ func TestPointWritesLock(t *testing.T) {
 			b.run("ROLLBACK", "")
 		}
 	})
+}
+
+func TestPointSelectAfterXAEnd(t *testing.T) {
+	g := openHouseOf(t, t.TempDir(), personality.MySQL84).guest("test")
+	const query = "SELECT id FROM t WHERE id = 1 FOR UPDATE"
+	g.run("CREATE TABLE t (id INT PRIMARY KEY) SELECT 1 AS id", "")
+	g.run("XA START 'a'", "")
+	g.repeat(query, "id\n1\n")
+	g.run("XA END 'a'", "")
+	g.run(query, "XAER_RMFAIL")
+}
+
+func TestCachedWriteKeepsNoTime(t *testing.T) {
+	g := newHouse(t).guest("test")
+	g.run("CREATE TABLE t (id INT PRIMARY KEY, a INT, b CHAR(20)) ENGINE=InnoDB SELECT 1 AS id", "")
+	for _, second := range "1112" {
+		g.run("SET timestamp = "+string(second), "")
+		g.run("UPDATE t SET a = 'a' LIKE '2a' ESCAPE (UNIX_TIMESTAMP()) WHERE id = 1", "")
+		g.run("UPDATE t SET b = STR_TO_DATE('10', ELT(UNIX_TIMESTAMP(), '%H', '%Y')) WHERE id = 1", "")
+	}
+	g.run("SELECT a, b FROM t", "1|2010-00-00")
 }
 
 // TestSingleRowWriteAllocations guards against an increase in allocations. The row's versions and the transaction are

@@ -28,6 +28,15 @@ type Reader interface {
 	VisibleRows(r disk.OpenTable) disk.OpenTable
 }
 
+// EvalForPlan evaluates a constant string on which a plan depends. Unless the string is a literal, it may change, and so the
+// plan is not cached.
+func (s *Session) EvalForPlan(e Expression) ([]byte, bool) {
+	if _, literal := e.(*Literal); !literal {
+		s.PlanTimeValues++
+	}
+	return (&Context{Session: s}).EvalString(e)
+}
+
 // FromClientCharset converts a string from the client's character set to that of a collation.
 func (s *Session) FromClientCharset(text []byte, id uint16) []byte {
 	if s.Charset != 0 && s.Charset != id {

@@ -78,9 +78,8 @@ func newLike(s *eval.Session, args []eval.Expression, not bool) (eval.Expression
 		if !constant {
 			return nil, errno.New(errno.WrongArguments, "ESCAPE")
 		}
-		ctx := eval.Context{Session: s}
 		var given bool
-		if l.escape, given = ctx.EvalString(args[2]); !given {
+		if l.escape, given = s.EvalForPlan(args[2]); !given {
 			l.escape = []byte{'\\'}
 			break
 		}

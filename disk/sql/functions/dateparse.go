@@ -230,8 +230,7 @@ func (p *dateParser) dayOfWeek() int {
 func prepareStrToDate(c *Call, s *eval.Session) error {
 	column := disk.TypeDateTime
 	if eval.IsFoldable(c.Args[1]) {
-		ctx := eval.Context{Session: s}
-		if format, ok := ctx.EvalString(c.Args[1]); ok {
+		if format, ok := s.EvalForPlan(c.Args[1]); ok {
 			column = formatType(values.Narrow(format, c.argType(1)))
 		}
 	}

@@ -164,11 +164,18 @@ func (r *normalizer) scanWord() bool {
 	end := r.wordEnd(r.at)
 	word := r.text[r.at:end]
 	r.afterComparison, r.afterIn, r.inList = false, false, r.insert == inValues // NULL may precede a value
-	if r.insert == afterValues {
-		return false
-	}
 	var buffer [keywordBytesMax]byte
-	switch string(lowerKeyword(&buffer, word)) {
+	keyword := lowerKeyword(&buffer, word)
+	if r.insert == afterValues {
+		switch string(keyword) {
+		case "on", "duplicate", "key":
+		case "update": // the assignments are like those of an UPDATE
+			r.insert, r.inSet, r.assignment = notInsert, true, end
+		default:
+			return false
+		}
+	}
+	switch string(keyword) {
 	case "set":
 		if r.insert == beforeValues {
 			return false

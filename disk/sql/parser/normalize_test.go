@@ -40,7 +40,7 @@ func TestOf(t *testing.T) {
 		"insert t values(7, _utf8'a')":                          "",
 		"INSERT INTO t VALUES (1), (2)":                         "",
 		"INSERT INTO t VALUES (NOW(), 2)":                       "INSERT INTO t VALUES (NOW(), ?) [2]",
-		"INSERT INTO t VALUES (1) ON DUPLICATE KEY UPDATE a=2":  "",
+		"INSERT INTO t VALUES (1) ON DUPLICATE KEY UPDATE a=2":  "INSERT INTO t VALUES (?) ON DUPLICATE KEY UPDATE a=? [1 2]",
 		"INSERT INTO t SET a = 5":                               "",
 		"INSERT INTO t SELECT 5":                                "",
 		"insert t values(7 -1, 2)":                              "",
