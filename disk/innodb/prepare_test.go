@@ -1,10 +1,12 @@
 package innodb
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
@@ -63,6 +65,59 @@ func TestStalePreparations(t *testing.T) {
 	}
 	if prepared < rounds*writers {
 		t.Errorf("only %d indexes were prepared", prepared)
+	}
+}
+
+// Writers move rows to higher keys, so that leaves split and merge during their searches without the latch. A missed
+// duplicate or a draft of the wrong leaf would change the number of rows.
+func TestConcurrentMoves(t *testing.T) {
+	const rows, writers, first = 900, 6, 100
+	g, seed := newRig(t), testenv.Seed(t)
+	x, ids := g.begin(disk.ReadCommitted), make([][]int, writers)
+	for id := first; id < first+rows; id++ {
+		x.insert(id, 0, paddedValue(id))
+		ids[id%writers] = append(ids[id%writers], id)
+	}
+	x.commit()
+	var running sync.WaitGroup
+	for writer, own := range ids {
+		running.Go(func() {
+			random, reader := rand.New(rand.NewPCG(seed, uint64(writer))), NewKeyReader(g.r, nil, uint64(writer))
+			for n := 0; n < testenv.Scale(400, 20_000) && !t.Failed(); n++ {
+				x, id := g.begin(disk.ReadCommitted), &own[n%len(own)]
+				to := *id + 1 + random.IntN(rows)
+				row, err := reader.Lock(x.Transaction, [][]byte{integer(*id)})
+				if row != nil {
+					if err = x.Update(g.r, row, [][]byte{integer(*id), integer(n), row.Values[2]}); err == nil {
+						err = x.tryInsert(to, 0, paddedValue(to))
+					}
+					if err == nil {
+						err = x.change(*id, -1, "")
+					}
+					if err == nil {
+						*id, err = to, x.Commit()
+					}
+				}
+				if _, taken := errors.AsType[*disk.DuplicateError](err); err != nil && !taken && !errors.Is(err, disk.ErrDeadlock) {
+					t.Error(err)
+				}
+				if x.Rollback(); n%100 == 0 {
+					x = g.begin(disk.RepeatableRead)
+					if count, _, err := x.total(n % 3); count != rows+3 || errors.Join(err, x.Rollback()) != nil {
+						t.Errorf("index %d has %d rows (%v)", n%3, count, err)
+					}
+				}
+			}
+		})
+	}
+	running.Wait()
+	var want []string
+	for _, id := range slices.Concat(ids...) {
+		want = append(want, fmt.Sprintf("%d:0:%s", id, paddedValue(id)))
+	}
+	slices.Sort(want)
+	if g.checkIndexes(first, want); g.e.store.preparations.frees.Load() == 0 {
+		t.Error("no leaf was freed")
 	}
 }
 
