@@ -234,9 +234,14 @@ func (m *mtr) applyBatch(batch []*commitRequest) error {
 
 // fitsInGroup reports whether the mini-transaction can be committed, even with a log position added.
 func (m *mtr) fitsInGroup() bool {
-	const pageRedoMax, positionRedoMax = 2 * page.Size, 2048
-	room := m.store.groupMax - positionRedoMax
-	if len(m.Copies)*pageRedoMax < room {
+	const redoPerByteMax, positionRedoMax = 2, 2048
+	room, most := m.store.groupMax-positionRedoMax, 0
+	for _, d := range m.Copies {
+		for from, to := range d.Ranges {
+			most += redoPerByteMax * (to - from)
+		}
+	}
+	if most < room {
 		return true
 	}
 	_, fits := m.encode(false)

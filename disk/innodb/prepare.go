@@ -20,8 +20,8 @@ const preparedPagesMax, preparedRowsMax = 32, 256
 // preparationsMax limits the commits that are prepared at a time. A small buffer pool lowers it.
 const preparationsMax = 256
 
-// contendedCommits is how many commits leave an index to the leader after a conflict. It keeps the work that is wasted on
-// a hot leaf small.
+// contendedCommits is how many commits leave an index to the leader after two conflicts in a row. It keeps the work that
+// is wasted on a hot leaf small.
 const contendedCommits = 8
 
 // A preparation holds the drafts of one commit. They pin no pages.
@@ -113,9 +113,10 @@ func (m *mtr) adopt(p *preparation) {
 			return true
 		}
 		conflict := !m.Attach(p.drafts[x.from:x.to])
-		if conflict {
+		if conflict && x.conflicted {
 			x.contended.Store(contendedCommits)
 		}
+		x.conflicted = conflict
 		return conflict
 	})
 }

@@ -38,6 +38,7 @@ type indexState struct {
 	clusteredFields []int        // positions of the clustered key in its records
 	completeFrom    uint64       // snapshots from before this commit would miss entries
 	contended       atomic.Int32 // see contendedCommits
+	conflicted      bool         // the last drafts could not be adopted; guarded by store.writing
 }
 
 func newTableState(r *openTable) *tableState {

@@ -14,7 +14,8 @@
 // Integers are big endian. An index page (index.go) holds a list of records in key order, from the infimum
 // to the supremum record. The directory at the end of the page points to every fourth to eighth record.
 //
-// COMPACT and REDUNDANT records are read in record.go and written in write.go and delete.go. Checksums
+// COMPACT and REDUNDANT records are read in record.go and written in write.go and delete.go, through a Draft
+// (draft.go). Checksums
 // are in checksum.go, compressed pages in zip.go, off-page columns in blob.go, extents and segments in
 // extent.go and space.go, and log blocks and checkpoints in log.go.
 //
