@@ -291,12 +291,16 @@ func (x *Held) Unlock() {
 		h.every = false
 		s.everyHeld.Store(false)
 	}
-	for id := x.next(0); id >= 0; id = x.next(id + 1) {
-		sh := &s.shards[id]
-		if !sh.index.wantsGrow() {
-			x.shards[id/64] &^= 1 << (id % 64)
+	for word := x.low; word <= x.high; word++ {
+		growing := uint64(0)
+		for m := x.shards[word]; m != 0; m &= m - 1 {
+			sh := &s.shards[word*64+bits.TrailingZeros64(m)]
+			if sh.index.wantsGrow() {
+				growing |= m & -m
+			}
+			sh.mu.Unlock()
 		}
-		sh.mu.Unlock()
+		x.shards[word] = growing
 	}
 	if x.token {
 		x.releaseToken()

@@ -45,7 +45,35 @@ func (sh *shard) scan(db uint16, first uint64, nowMS int64, homes uint32, f func
 	if m := sh.sparseMapOf(keyClass(db)); m != nil {
 		return sh.scanSparse(m, first, nowMS, f), 1
 	}
-	return sh.scanRange(&scanQuery{class: keyClass(db), nowMS: nowMS}, first, 1<<homeBits, homes, f)
+	q := scanQuery{class: keyClass(db), nowMS: nowMS}
+	if x := &sh.index; first == 0 && homes >= segBuckets && x.cur.n == segBuckets && x.old.n == 0 {
+		sh.scanSmallest(&q, f)
+		return 1 << homeBits, segBuckets
+	}
+	return sh.scanRange(&q, first, 1<<homeBits, homes, f)
+}
+
+// scanSmallest is scanRange for a whole index of one segment. Most buckets of such an index may be empty, so it finds the
+// used slots without a branch per bucket.
+func (sh *shard) scanSmallest(q *scanQuery, f func(Item)) {
+	const gatherHighs = 0x0002040810204081 // a factor that moves the high bit of each byte to the top byte
+	words := (*[segBuckets / 8][64]uint64)(sh.index.bucket(&sh.index.cur, 0))
+	var used [len(words)]uint64 // a bit for each word
+	for i := range words {
+		m := uint64(0)
+		for at := 0; at < 64; at += 8 {
+			m = m>>8 | words[i][at]&tagHighs*gatherHighs>>56<<57
+		}
+		used[i] = m
+	}
+	for i, m := range used {
+		for ; m != 0; m &= m - 1 {
+			it := sh.store.item(ref(words[i][bits.TrailingZeros64(m)] & refMask))
+			if it.DB() == uint16(q.class) && sh.deadKind(it, q.nowMS) == 0 {
+				f(it)
+			}
+		}
+	}
 }
 
 // scanQuery selects the items that a scan visits.

@@ -86,19 +86,22 @@ func (e *Encoder) appendValue(dst []byte, v *object.View) []byte {
 	case object.TypeList:
 		l := v.List()
 		dst = appendLength(dst, uint64(l.Len()))
-		for i := l.Range(0, l.Len(), false); i.Next(); {
+		i := l.Range(0, l.Len(), false)
+		for i.Next() {
 			dst = e.appendString(dst, i.Key())
 		}
 	case object.TypeSet:
 		s := v.Set()
 		dst = appendLength(dst, uint64(s.Len()))
-		for i := s.All(); i.Next(); {
+		i := s.All()
+		for i.Next() {
 			dst = e.appendString(dst, i.Key())
 		}
 	case object.TypeSortedSet:
 		z := v.SortedSet()
 		dst = appendLength(dst, uint64(z.Len()))
-		for i := z.Range(z.Len()-1, z.Len(), true); i.Next(); { // in descending order, like Redis, because that loads faster
+		i := z.Range(z.Len()-1, z.Len(), true)
+		for i.Next() { // in descending order, like Redis, because that loads faster
 			dst = e.appendString(dst, i.Key())
 			dst = binary.LittleEndian.AppendUint64(dst, math.Float64bits(i.Score()))
 		}
@@ -108,7 +111,8 @@ func (e *Encoder) appendValue(dst []byte, v *object.View) []byte {
 			return e.appendTimedHash(dst, h)
 		}
 		dst = appendLength(dst, uint64(h.Len()))
-		for i := h.All(); i.Next(); {
+		i := h.All()
+		for i.Next() {
 			dst = e.appendString(dst, i.Key())
 			dst = e.appendString(dst, i.Value())
 		}

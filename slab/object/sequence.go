@@ -353,8 +353,13 @@ func (q *sequence) seek(fixed, key []byte) (p place, same bool) {
 		p.node = q.descendTo(fixed, key)
 	}
 	b := q.leafOf(p.node)
-	if q.fixed > 0 {
+	switch {
+	case q.fixed > 0:
 		q.passScores(b, &p, binary.BigEndian.Uint64(fixed))
+	case q.ids:
+		p.at, p.i = q.c.passIDs(b.entries(), idOf(fixed))
+	case q.strings == 2:
+		p.at, p.i = passKeys(b.entries(), key)
 	}
 	for count := b.count(); p.i < count; p.i++ {
 		if c := q.compare(p, fixed, key); c >= 0 {
@@ -363,6 +368,32 @@ func (q *sequence) seek(fixed, key []byte) (p place, same bool) {
 		p.at += q.size(b[leafHead+p.at:])
 	}
 	return p, false
+}
+
+// passKeys skips the entries of two strings whose keys are less than `key`. It stops early at a string of 128 bytes or more.
+func passKeys(e, key []byte) (at, i int) {
+	for ; at < len(e); i++ {
+		k, v, ok := shortPair(e[at:])
+		if !ok || string(k) >= string(key) {
+			break
+		}
+		at += 2 + len(k) + len(v)
+	}
+	return at, i
+}
+
+// passIDs skips stream entries whose IDs are less than id. It decodes only every eighth ID, so it may stop early.
+func (c *container) passIDs(e []byte, id ID) (at, i int) {
+	for next, n := 0, 1; next < len(e) && e[next] < 0x80; n++ {
+		entry := e[next+1:]
+		if next += 1 + int(e[next]); n%8 == 0 {
+			if found, _ := c.idIn(entry); !found.Less(id) {
+				break
+			}
+			at, i = next, n
+		}
+	}
+	return at, i
 }
 
 // passScores advances p within a leaf, to the first entry that has at least the given score.
@@ -420,7 +451,10 @@ func (q *sequence) lowest(n slab.Node) slab.Node {
 // An Iter iterates over entries. The container must not change during the iteration. The results of the Iter's methods
 // are borrowed until the container changes or the keys are unlocked.
 //
-//	for e := h.All(); e.Next(); {
+// In a hot loop, declare the Iter before the loop. Go copies a variable of the for clause in every iteration.
+//
+//	e := h.All()
+//	for e.Next() {
 //		e.Key(), e.Value()
 //	}
 type Iter struct {
@@ -520,7 +554,12 @@ func (i *Iter) Key() []byte {
 }
 
 // Value returns the value of a hash field.
-func (i *Iter) Value() []byte { return i.q.value(i.p) }
+func (i *Iter) Value() []byte {
+	if _, value, ok := shortPair(i.raw); ok {
+		return value
+	}
+	return i.q.value(i.p)
+}
 
 // Score returns the score of a sorted set member.
 func (i *Iter) Score() float64 { return scoreOf(i.q.scoreBits(i.raw)) }

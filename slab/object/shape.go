@@ -79,7 +79,21 @@ func (s *shape) size(b []byte) int {
 	return s.sizeOfAny(b)
 }
 
+// shortPair returns the strings of an entry that has two and no fixed part. ok is false unless each length takes one byte.
+func shortPair(e []byte) (key, value []byte, ok bool) {
+	n := int(e[0])
+	if n >= 0x80 || e[1+n] >= 0x80 {
+		return nil, nil, false
+	}
+	return e[1 : 1+n], e[2+n:][:e[1+n]], true
+}
+
 func (s *shape) sizeOfAny(b []byte) int {
+	if s.strings == 2 {
+		if key, value, ok := shortPair(b); ok {
+			return 2 + len(key) + len(value)
+		}
+	}
 	n, size := length(b[s.fixed:])
 	at := s.fixed + size + stored(n)
 	if s.strings == 2 {

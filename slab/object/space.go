@@ -85,6 +85,7 @@ type Space struct {
 	open    []*container // containers; those in use come first
 	used    int
 	probe   *container // used by isExpiredHash
+	view    *View      // what View returned
 	changes []Change
 	pending []pendingString // used by SetStrings
 
@@ -169,15 +170,24 @@ func (s *Space) keepKeys(locked bool) bool {
 	return locked
 }
 
-// prepareKeys hashes and prefetches the keys of a command. The hashes serve both for locking and for look-ups.
+// prepareKeys hashes and prefetches the keys of a command, except those that were passed to Expect. The hashes serve
+// both for locking and for look-ups.
 func (s *Space) prepareKeys(names [][]byte, nowMS int64) []slab.Key {
 	s.SetTime(nowMS)
 	s.keys, s.nextKey, s.key = s.keys[:0], 0, &noKey
-	for _, name := range names {
+	for i := s.next; i < len(s.ahead) && len(s.keys) < len(names); i++ {
+		if k := &s.ahead[i]; s.names(k, names[len(s.keys)]) {
+			s.keys, s.next = append(s.keys, *k), i+1
+		} else if len(s.keys) > 0 {
+			break
+		}
+	}
+	expected := len(s.keys)
+	for _, name := range names[expected:] {
 		s.keys = append(s.keys, s.h.Key(s.db, name))
 	}
-	if len(s.keys) > 1 {
-		s.h.Foresee(s.keys[:min(len(s.keys), prefetchedKeys)])
+	if rest := s.keys[expected:]; len(rest) > 1 {
+		s.h.Foresee(rest[:min(len(rest), prefetchedKeys)])
 	}
 	return s.keys
 }

@@ -46,7 +46,7 @@ func (v *View) look(it slab.Item) bool {
 	return v.Type != TypeHash || v.Hash().Len() > 0
 }
 
-// View returns a View of a key, or nil if it does not exist.
+// View returns a View of a key, or nil if it does not exist. The next call overwrites the View.
 func (s *Space) View(name []byte) *View {
 	l, it := s.look(s.closed(name))
 	defer l.Settle()
@@ -56,8 +56,11 @@ func (s *Space) View(name []byte) *View {
 	if !s.noTouch {
 		l.Accessed(it, s.nowMS)
 	}
-	v := &View{DB: s.shared.clientDB(s.db), c: &container{s: s}}
-	if !v.look(it) {
+	if s.view == nil {
+		s.view = &View{c: &container{s: s}}
+	}
+	v := s.view
+	if v.DB = s.shared.clientDB(s.db); !v.look(it) {
 		return nil
 	}
 	return v

@@ -38,7 +38,8 @@ func randomSome(c *command.Call) {
 	r := fieldReply{c, withValues}
 	if count >= int64(h.Len()) {
 		r.begin(h.Len())
-		for e := h.All(); e.Next(); {
+		e := h.All()
+		for e.Next() {
 			r.field(e.Key(), e.Value())
 		}
 		return

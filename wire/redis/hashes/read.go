@@ -41,7 +41,8 @@ func getAll(c *command.Call) {
 		c.Map(0)
 	default:
 		c.Map(h.Len())
-		for e := h.All(); e.Next(); {
+		e := h.All()
+		for e.Next() {
 			c.Bulk(e.Key())
 			c.Bulk(e.Value())
 		}
@@ -60,7 +61,8 @@ func each(c *command.Call, of func(*object.Iter) []byte) {
 		c.Array(0)
 	default:
 		c.Array(h.Len())
-		for e := h.All(); e.Next(); {
+		e := h.All()
+		for e.Next() {
 			c.Bulk(of(&e))
 		}
 	}

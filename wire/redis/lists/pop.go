@@ -49,7 +49,8 @@ func popSome(c *command.Call, key []byte, l *object.List, end object.End, count 
 	if end == object.Tail {
 		first, at = l.Len()-count, l.Len()-1
 	}
-	for e := l.Range(at, count, end == object.Tail); e.Next(); {
+	e := l.Range(at, count, end == object.Tail)
+	for e.Next() {
 		c.Bulk(e.Key())
 		if c.Delivers() {
 			c.Collect(sources[end], key, e.Key())

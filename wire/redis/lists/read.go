@@ -62,7 +62,8 @@ func between(c *command.Call) {
 	}
 	from, end := command.Between(first, last, l.Len())
 	c.Array(end - from)
-	for e := l.Range(from, end-from, false); e.Next(); {
+	e := l.Range(from, end-from, false)
+	for e.Next() {
 		c.Bulk(e.Key())
 	}
 }
@@ -146,7 +147,8 @@ func (s *search) run(c *command.Call, l *object.List) (found int) {
 		left = min(left, s.most)
 	}
 	element := c.Args[2]
-	for e := l.Range(at, left, back); e.Next(); at += step {
+	e := l.Range(at, left, back)
+	for ; e.Next(); at += step {
 		if string(e.Key()) != string(element) {
 			continue
 		}

@@ -31,7 +31,8 @@ func intersection(sets []*object.Set, show func(member []byte) bool) {
 		return
 	}
 	slices.SortStableFunc(sets, func(a, b *object.Set) int { return cmp.Compare(a.Len(), b.Len()) })
-	for e := sets[0].All(); e.Next(); {
+	e := sets[0].All()
+	for e.Next() {
 		lacks := func(s *object.Set) bool { return !s.Has(e.Key()) }
 		if !slices.ContainsFunc(sets[1:], lacks) && !show(e.Key()) {
 			return
@@ -44,7 +45,8 @@ func union(sets []*object.Set, show func(member []byte) bool) {
 		if s == nil {
 			continue
 		}
-		for e := s.All(); e.Next(); {
+		e := s.All()
+		for e.Next() {
 			if !anyHas(sets[:i], e.Key()) && !show(e.Key()) {
 				return
 			}
@@ -56,7 +58,8 @@ func difference(sets []*object.Set, show func(member []byte) bool) {
 	if sets[0] == nil {
 		return
 	}
-	for e := sets[0].All(); e.Next(); {
+	e := sets[0].All()
+	for e.Next() {
 		if !anyHas(sets[1:], e.Key()) && !show(e.Key()) {
 			return
 		}

@@ -39,7 +39,8 @@ func pop(c *command.Call) {
 	case count >= s.Len():
 		if members(c); c.Delivers() {
 			s, _ = c.Space.EditSet(key)
-			for e := s.All(); e.Next(); {
+			e := s.All()
+			for e.Next() {
 				c.Collect(command.FromSet, key, e.Key())
 			}
 			c.DeliverCollected(command.FromSet, key)
@@ -90,7 +91,8 @@ func random(c *command.Call) {
 		c.Bulk(s.At(rand.IntN(s.Len())))
 	case count >= int64(s.Len()):
 		c.Array(s.Len())
-		for e := s.All(); e.Next(); {
+		e := s.All()
+		for e.Next() {
 			c.Bulk(e.Key())
 		}
 	default:

@@ -49,7 +49,8 @@ func members(c *command.Call) {
 		c.Set(0)
 	default:
 		c.Set(s.Len())
-		for e := s.All(); e.Next(); {
+		e := s.All()
+		for e.Next() {
 			c.Bulk(e.Key())
 		}
 	}

@@ -67,7 +67,8 @@ func (r *reading) deliver(c *command.Call, s *object.Stream, g *object.Group, to
 	ids := make([]object.ID, 0, n)
 	c.Array(n)
 	if n > 0 {
-		for e := s.Range(first, n, false); e.Next(); {
+		e := s.Range(first, n, false)
+		for e.Next() {
 			writeEntry(c, e.ID(), e.Fields())
 			ids = append(ids, e.ID())
 		}

@@ -99,7 +99,8 @@ func showAll(c *command.Call, s *object.Stream, count int) {
 	n := most(s.Len())
 	c.Array(n)
 	if n > 0 {
-		for e := s.Range(0, n, false); e.Next(); {
+		e := s.Range(0, n, false)
+		for e.Next() {
 			writeEntry(c, e.ID(), e.Fields())
 		}
 	}

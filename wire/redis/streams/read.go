@@ -65,7 +65,8 @@ func replyRange(c *command.Call, back bool) {
 	if n == 0 {
 		return
 	}
-	for e := s.Range(start, n, back); e.Next(); {
+	e := s.Range(start, n, back)
+	for e.Next() {
 		writeEntry(c, e.ID(), e.Fields())
 	}
 }
@@ -315,7 +316,8 @@ func (r *reading) readEntries(c *command.Call, key []byte, s *object.Stream, aft
 	}
 	begin(c, key)
 	c.Array(n)
-	for e := s.Range(first, n, false); e.Next(); {
+	e := s.Range(first, n, false)
+	for e.Next() {
 		writeEntry(c, e.ID(), e.Fields())
 	}
 	return true

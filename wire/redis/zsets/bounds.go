@@ -152,7 +152,8 @@ func (b *bounds) walk(z *object.SortedSet, back bool) (s span) {
 		near, far, first = far, near, last
 	}
 	skipped, found := 0, 0
-	for e := z.Range(first, z.Len(), back); e.Next(); {
+	e := z.Range(first, z.Len(), back)
+	for e.Next() {
 		if found == 0 && !near(e.Key()) {
 			skipped++
 			continue

@@ -51,7 +51,8 @@ func take(c *command.Call, key []byte, z *object.SortedSet, from end, count int,
 	if back {
 		first, at = z.Len()-count, z.Len()-1
 	}
-	for e := z.Range(at, count, back); e.Next(); {
+	e := z.Range(at, count, back)
+	for e.Next() {
 		if nested {
 			c.Array(2)
 		}

@@ -117,7 +117,8 @@ func replyRange(c *command.Call, r request) {
 	if s.len() == 0 {
 		return
 	}
-	for e := r.iterate(z, s); e.Next(); {
+	e := r.iterate(z, s)
+	for e.Next() {
 		m.member(e.Key(), e.Score())
 	}
 }
@@ -133,7 +134,8 @@ func storeRange(c *command.Call) {
 	}
 	var result result
 	if s.len() > 0 {
-		for e := r.iterate(z, s); e.Next(); {
+		e := r.iterate(z, s)
+		for e.Next() {
 			result.add(e.Key(), e.Score())
 		}
 	}

@@ -142,7 +142,8 @@ func randomSome(c *command.Call) {
 	r := memberReply{c, withScores}
 	if count >= int64(z.Len()) {
 		r.begin(z.Len())
-		for e := z.All(); e.Next(); {
+		e := z.All()
+		for e.Next() {
 			r.member(e.Key(), e.Score())
 		}
 		return
