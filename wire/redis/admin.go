@@ -170,10 +170,32 @@ func (w *worker) storeStats() slab.Stats {
 // usedMemory returns the bytes that keys and values occupy, plus usedAtStart.
 func (w *worker) usedMemory() int64 { return w.storeStats().Bytes + usedAtStart }
 
+// statm is /proc/self/statm. It stays open, because opening it costs several times as much as reading it.
+var statm struct {
+	sync.Mutex
+	fd     int
+	isOpen bool
+}
+
+// readStatm reads the start of /proc/self/statm into b. The result is empty after an error.
+func readStatm(b []byte) []byte {
+	statm.Lock()
+	defer statm.Unlock()
+	if !statm.isOpen {
+		fd, err := syscall.Open("/proc/self/statm", syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
+		if err != nil {
+			return nil
+		}
+		statm.fd, statm.isOpen = fd, true
+	}
+	n, _ := syscall.Pread(statm.fd, b, 0)
+	return b[:max(n, 0)]
+}
+
 // ResidentMemory returns the process's resident set size.
 func ResidentMemory() int64 {
-	data, _ := os.ReadFile("/proc/self/statm")
-	if f := strings.Fields(string(data)); len(f) > 1 {
+	var data [64]byte
+	if f := strings.Fields(string(readStatm(data[:]))); len(f) > 1 {
 		n, _ := strconv.ParseInt(f[1], 10, 64)
 		return n * int64(os.Getpagesize())
 	}

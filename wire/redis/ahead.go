@@ -33,7 +33,7 @@ func (s *session) next(in []byte) (args [][]byte, n int, err error) {
 	return args, n, err
 }
 
-// prefetchKeys looks up the commands of the batch and prefetches the first key of each.
+// prefetchKeys looks up the commands of the batch and prefetches the first keys of each.
 func (w *worker) prefetchKeys() {
 	w.space.Forget()
 	var row *command.Spec
@@ -48,9 +48,28 @@ func (w *worker) prefetchKeys() {
 		}
 		if w.rows[i] = row; row != nil && row.First > 0 && row.First < len(args) {
 			w.prefetched[i] = w.space.Expect(args[row.First])
+			if !row.Short {
+				w.expectOtherKeys(row, args)
+			}
 		}
 	}
 	w.space.Foresee()
+}
+
+// expectedKeysMax is how many keys of one request are prefetched with the batch. Any others are prefetched when they
+// are locked.
+const expectedKeysMax = 6
+
+// expectOtherKeys registers the keys that follow a request's first key.
+func (w *worker) expectOtherKeys(row *command.Spec, args [][]byte) {
+	last, step := row.Last, max(row.Step, 1)
+	if last < 0 {
+		last += len(args)
+	}
+	last = min(last, len(args)-1, row.First+(expectedKeysMax-1)*step)
+	for i := row.First + step; i <= last; i += step {
+		w.space.Expect(args[i])
+	}
 }
 
 // isSameName compares two command names. It avoids a function call for short names.

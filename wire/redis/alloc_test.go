@@ -22,6 +22,7 @@ func TestAllocations(t *testing.T) {
 		{"set", "key", "value"}, {"get", "key"}, {"get", "nothing"}, {"incr", "n"}, {"expire", "key", "100"}, {"hget", "hash", "field"},
 		{"hset", "hash", "field", "value"}, {"lpush", "list", "a"}, {"lpop", "list"}, {"sadd", "set", "a"}, {"zadd", "board", "1", "a"}, {"ping"}, {"xadd", "stream", "maxlen", "10", "*", "field", "value"},
 		{"rpop", "list"}, {"lrange", "list", "0", "9"}, {"zrange", "board", "0", "9"}, {"hgetall", "hash"},
+		{"config", "get", "appendfsync"}, {"mset", "a", "1", "b", "2"},
 		append([]string{"mget"}, slices.Repeat([]string{"key"}, 100)...),
 	} {
 		one := resp.AppendRequest(nil, args...)

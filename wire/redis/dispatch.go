@@ -341,7 +341,7 @@ func (w *worker) lock(row *command.Spec, args [][]byte) bool {
 		w.SampleName(w.current.db, args[k.Arg])
 		w.names = append(w.names, args[k.Arg])
 	}
-	if row.Everything {
+	if row.NeedsAllKeys(args) {
 		return w.space.LockEvery(w.call.NowMS)
 	}
 	return w.lockNames()

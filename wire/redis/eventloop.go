@@ -38,8 +38,8 @@ func (x *eventLoopStats) reset(now wire.LoopWork) {
 
 func (srv *Server) infoEventLoops(i *infoWriter, now wire.LoopWork) {
 	var commands time.Duration
-	for _, s := range srv.commandStats() {
-		commands += time.Duration(s.NS)
+	for _, w := range srv.workers {
+		commands += w.stats.Duration()
 	}
 	x := &srv.eventLoops
 	x.mu.Lock()

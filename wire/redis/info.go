@@ -3,8 +3,8 @@ package redis
 import (
 	"fmt"
 	"os"
+	"reflect"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -21,7 +21,7 @@ import (
 // infoWriter collects the lines of INFO.
 type infoWriter struct {
 	relay *replication.Relay // the relay of the client that sent INFO
-	strings.Builder
+	text  []byte
 	store *slab.Stats // nil until a section needs the statistics
 }
 
@@ -34,28 +34,45 @@ func (i *infoWriter) storeStats(w *worker) *slab.Stats {
 	return i.store
 }
 
-func (i *infoWriter) line(name string, value any) {
-	var digits [20]byte
-	i.WriteString(name)
-	i.WriteByte(':')
-	switch v := value.(type) {
-	case string:
-		i.WriteString(v)
-	case int:
-		i.Write(strconv.AppendInt(digits[:0], int64(v), 10))
-	case int64:
-		i.Write(strconv.AppendInt(digits[:0], v, 10))
-	default:
-		fmt.Fprint(i, v)
+func (i *infoWriter) write(s string) { i.text = append(i.text, s...) }
+
+func (i *infoWriter) line(name string, value any) { i.lines(name, value) }
+
+// lines writes alternating names and values. It avoids package fmt, which would move every value to the heap.
+func (i *infoWriter) lines(pairs ...any) {
+	b := i.text
+	for ; len(pairs) >= 2; pairs = pairs[2:] {
+		b = append(append(b, pairs[0].(string)...), ':')
+		switch v := pairs[1].(type) {
+		case string:
+			b = append(b, v...)
+		case int:
+			b = appendInfoInt(b, int64(v))
+		case int64:
+			b = appendInfoInt(b, v)
+		case syscall.Timeval:
+			b = strconv.AppendInt(appendInfoInt(b, int64(v.Sec)), 1e6+int64(v.Usec), 10)
+			b[len(b)-len("1000000")] = '.'
+		default:
+			switch r := reflect.ValueOf(v); {
+			case r.CanInt():
+				b = appendInfoInt(b, r.Int())
+			case r.CanUint():
+				b = strconv.AppendUint(b, r.Uint(), 10)
+			default:
+				b = append(b, r.String()...)
+			}
+		}
+		b = append(b, '\r', '\n')
 	}
-	i.WriteString("\r\n")
+	i.text = b
 }
 
-// lines writes alternating names and values.
-func (i *infoWriter) lines(pairs ...any) {
-	for pair := range slices.Chunk(pairs, 2) {
-		i.line(pair[0].(string), pair[1])
+func appendInfoInt(b []byte, n int64) []byte {
+	if n == 0 { // most fields
+		return append(b, '0')
 	}
+	return strconv.AppendInt(b, n, 10)
 }
 
 // infoSection is a section of INFO. Sections that have the field `initial` set are shown by default.
@@ -86,20 +103,19 @@ func info(c *command.Call) {
 			return false
 		}
 	}
-	out := &infoWriter{relay: of(c).relay}
-	out.Grow(8 << 10)
+	out := &infoWriter{relay: of(c).relay, text: c.Scratch(8 << 10)[:0]}
 	for i := range infoSections {
 		s := &infoSections[i]
 		if !asked(s) {
 			continue
 		}
-		if out.Len() > 0 {
-			out.WriteString("\r\n")
+		if len(out.text) > 0 {
+			out.write("\r\n")
 		}
-		out.WriteString("# " + s.name + "\r\n")
+		out.write("# " + s.name + "\r\n")
 		s.write(w, out)
 	}
-	c.Verbatim("txt", out.String())
+	c.VerbatimBytes("txt", out.text)
 }
 
 var executablePath = sync.OnceValues(os.Executable)
@@ -121,24 +137,28 @@ func infoServer(w *worker, i *infoWriter) {
 
 func infoClients(w *worker, i *infoWriter) {
 	srv := w.server
+	subscribers, timed, groupReaders := 0, 0, map[waitKey]bool{}
 	srv.clients.mu.Lock()
 	n := len(srv.clients.byID)
-	srv.clients.mu.Unlock()
-	i.lines("connected_clients", n, "cluster_connections", 0, "maxclients", srv.conf.Text("maxclients"), "client_recent_max_input_buffer", 0,
-		"client_recent_max_output_buffer", 0, "blocked_clients", int64(srv.waiters.Count())+srv.postponed.Load(), "tracking_clients", srv.tracking.Clients(),
-		"clients_in_timeout_table", srv.timedWaiters(), "total_blocking_keys", srv.waiters.Keys())
-	subscribers, groupReaders := 0, map[waitKey]bool{}
-	for _, s := range srv.clients.all() {
+	for _, s := range srv.clients.byID {
 		if s.shown.subscribed.Load() {
 			subscribers++
 		}
-		if t := s.shown.waiter.Load(); t != nil && t.row.Name == "xreadgroup" && !t.done.Load() {
+		t := s.shown.waiter.Load()
+		if t != nil && t.untilMS > 0 {
+			timed++
+		}
+		if t != nil && t.row.Name == "xreadgroup" && !t.done.Load() {
 			for _, k := range t.keys {
 				groupReaders[k] = true
 			}
 		}
 	}
-	i.lines("total_blocking_keys_on_nokey", len(groupReaders), "pubsub_clients", subscribers)
+	srv.clients.mu.Unlock()
+	i.lines("connected_clients", n, "cluster_connections", 0, "maxclients", srv.conf.Text("maxclients"), "client_recent_max_input_buffer", 0,
+		"client_recent_max_output_buffer", 0, "blocked_clients", int64(srv.waiters.Count())+srv.postponed.Load(), "tracking_clients", srv.tracking.Clients(),
+		"clients_in_timeout_table", timed, "total_blocking_keys", srv.waiters.Keys(),
+		"total_blocking_keys_on_nokey", len(groupReaders), "pubsub_clients", subscribers)
 }
 
 // usedAtStart is the nominal memory use of an empty server.
@@ -219,14 +239,8 @@ func infoCPU(_ *worker, i *infoWriter) {
 	var self, children syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &self)
 	_ = syscall.Getrusage(syscall.RUSAGE_CHILDREN, &children)
-	for _, who := range []struct {
-		usage  *syscall.Rusage
-		suffix string
-	}{{&self, ""}, {&children, "_children"}, {&self, "_main_thread"}} {
-		u := who.usage
-		i.line("used_cpu_sys"+who.suffix, fmt.Sprintf("%d.%06d", u.Stime.Sec, u.Stime.Usec))
-		i.line("used_cpu_user"+who.suffix, fmt.Sprintf("%d.%06d", u.Utime.Sec, u.Utime.Usec))
-	}
+	i.lines("used_cpu_sys", self.Stime, "used_cpu_user", self.Utime, "used_cpu_sys_children", children.Stime, "used_cpu_user_children", children.Utime,
+		"used_cpu_sys_main_thread", self.Stime, "used_cpu_user_main_thread", self.Utime)
 }
 
 func infoCommands(w *worker, i *infoWriter) {
@@ -274,11 +288,11 @@ func infoKeyspace(w *worker, i *infoWriter) {
 	w.space.Count(counts, 0, w.call.NowMS)
 	for db, n := range counts {
 		if n.Keys > 0 {
-			fmt.Fprintf(i, "db%d:keys=%d,expires=%d,avg_ttl=%d", db, n.Keys, n.Expiring, n.MeanTTLMS(w.call.NowMS))
+			i.text = fmt.Appendf(i.text, "db%d:keys=%d,expires=%d,avg_ttl=%d", db, n.Keys, n.Expiring, n.MeanTTLMS(w.call.NowMS))
 			if n.Timed > 0 { // Redis's name and Valkey's
-				fmt.Fprintf(i, ",subexpiry=%d,keys_with_volatile_items=%[1]d", n.Timed)
+				i.text = fmt.Appendf(i.text, ",subexpiry=%d,keys_with_volatile_items=%[1]d", n.Timed)
 			}
-			i.WriteString("\r\n")
+			i.write("\r\n")
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"math"
 	"math/rand/v2"
 	"strings"
 
@@ -14,7 +15,7 @@ import (
 // The commands in this file work on keys that the request does not name. KEYS locks all shards, so it sees a consistent
 // state. SCAN and RANDOMKEY lock one shard at a time; within a transaction, all shards are already locked.
 
-// walkBuckets is how many index buckets a walk visits in one step.
+// walkBuckets is how many index buckets an incremental walk visits in one step.
 const walkBuckets = 64
 
 // walk calls f with the keys of the selected database.
@@ -22,15 +23,15 @@ func (w *worker) walk(f func(name []byte, t object.Type)) {
 	if !w.locked {
 		w.space.SetTime(w.call.NowMS)
 	}
-	owns, hides := w.ownSlots()
-	visit := func(name []byte, t object.Type) {
-		if !hides || owns(slots.Of(name)) {
-			f(name, t)
+	visit := f
+	if owns, hides := w.ownSlots(); hides {
+		visit = func(name []byte, t object.Type) {
+			if owns(slots.Of(name)) {
+				f(name, t)
+			}
 		}
 	}
-	for cursor := w.space.Walk(0, walkBuckets, visit); cursor != 0; {
-		cursor = w.space.Walk(cursor, walkBuckets, visit)
-	}
+	w.space.Walk(0, math.MaxInt, visit)
 }
 
 func keysOf(c *command.Call) {

@@ -178,6 +178,14 @@ func eventClasses(text string) (c command.Class) {
 }
 
 func configGet(c *command.Call) {
+	if len(c.Args) == 3 {
+		if value, ok := of(c).worker.server.conf.Lookup(c.Args[2]); ok {
+			c.Map(1)
+			c.Bulk(c.Args[2])
+			c.BulkString(value)
+			return
+		}
+	}
 	var patterns []string
 	for _, a := range c.Args[2:] {
 		patterns = append(patterns, strings.ToLower(string(a)))

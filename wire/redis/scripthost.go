@@ -72,7 +72,7 @@ func (r *scriptRun) Run(c *command.Call, args [][]byte) (text string) {
 		return "ERR " + errKilled.Error()
 	}
 	c.OnlyPops = c.OnlyPops && !changesMore(row)
-	if row.Everything {
+	if row.NeedsAllKeys(args) {
 		w.space.WidenToAll()
 	} else {
 		w.keys, _ = row.AppendKeys(w.keys[:0], args)

@@ -21,6 +21,50 @@ type transaction struct {
 	bytes      int           // see storedBytes
 	writes     bool          // a command may change data, and so be sent to replicas
 	storesLate bool          // a script without flags follows a write, so it may need memory after the first change
+
+	// Buffers for the arguments of the first commands. They never grow.
+	words [][]byte
+	text  []byte
+}
+
+// A worker reuses its transactions, so that one with a few short commands allocates nothing.
+const (
+	transactionWords     = 32
+	transactionTextBytes = 512
+	spareTransactionsMax = 64
+)
+
+func (w *worker) newTransaction() *transaction {
+	last := len(w.spareTransactions) - 1
+	if last < 0 {
+		return &transaction{words: make([][]byte, 0, transactionWords), text: make([]byte, 0, transactionTextBytes)}
+	}
+	t := w.spareTransactions[last]
+	w.spareTransactions = slices.Delete(w.spareTransactions, last, last+1)
+	return t
+}
+
+// releaseTransaction keeps t for reuse. The bytes of its arguments stay valid until the running request ends.
+func (w *worker) releaseTransaction(t *transaction) {
+	if len(w.spareTransactions) < spareTransactionsMax && len(t.commands) <= transactionWords {
+		clear(t.commands)
+		*t = transaction{commands: t.commands[:0], words: t.words[:0], text: t.text[:0]}
+		w.spareTransactions = append(w.spareTransactions, t)
+	}
+}
+
+// cloneArgs copies a request, into the transaction's buffers if it fits.
+func (t *transaction) cloneArgs(args [][]byte) [][]byte {
+	words, text := t.words, t.text
+	for _, arg := range args {
+		if len(words) == cap(words) || len(arg) > cap(text)-len(text) {
+			return resp.CloneArgs(args)
+		}
+		text = append(text, arg...)
+		words = append(words, slices.Clip(text[len(text)-len(arg):]))
+	}
+	t.words, t.text = words, text
+	return slices.Clip(words[len(words)-len(args):])
 }
 
 type queued struct {
@@ -44,7 +88,7 @@ func (t *transaction) queue(srv *Server, row *command.Spec, args [][]byte, user 
 	writes := srv.writes(row, args)
 	t.storesLate = t.storesLate || t.writes && writes && row.Scripts && flags&command.Write == 0
 	t.writes = t.writes || writes
-	t.commands = append(t.commands, queued{row, resp.CloneArgs(args), user})
+	t.commands = append(t.commands, queued{row, t.cloneArgs(args), user})
 	if row.Flags&command.DenyOOM != 0 || row.Scripts {
 		t.bytes += storedBytes(args)
 	}
@@ -65,7 +109,7 @@ func multi(c *command.Call) {
 		c.Error("ERR MULTI calls can not be nested")
 		return
 	}
-	s.tx = &transaction{commands: make([]queued, 0, 4)}
+	s.tx = s.worker.newTransaction()
 	c.OK()
 }
 
@@ -112,6 +156,7 @@ func exec(c *command.Call) {
 	}
 	s.tx, s.watched = nil, nil
 	defer forgetWatched(watched)
+	defer w.releaseTransaction(t)
 	if t.failed {
 		c.Error("EXECABORT Transaction discarded because of previous errors.")
 		return
@@ -181,7 +226,7 @@ func (w *worker) lockTransaction(t *transaction, watched []watchedKey) {
 	}
 	widens, countsSubscribers := false, false
 	for _, q := range t.commands {
-		if q.row.Everything || q.row.Subscribes {
+		if q.row.NeedsAllKeys(q.args) || q.row.Subscribes {
 			w.space.LockEvery(w.call.NowMS)
 			return
 		}

@@ -404,13 +404,3 @@ func (w *worker) serveReplaced() {
 		w.replaced = nil
 	}
 }
-
-// timedWaiters counts the blocked commands that have a timeout.
-func (srv *Server) timedWaiters() (n int) {
-	for _, s := range srv.clients.all() {
-		if t := s.shown.waiter.Load(); t != nil && t.untilMS > 0 {
-			n++
-		}
-	}
-	return n
-}

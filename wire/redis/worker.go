@@ -63,6 +63,8 @@ type worker struct {
 	rows       [resp.BatchMax]*command.Spec // the command of each request in `ahead`
 	row        *command.Spec                // the next command for session.do; if nil, session.do looks it up
 
+	spareTransactions []*transaction // see newTransaction
+
 	dumpReaders []*session // the loop's clients that have requested a dump
 
 	forwardedUsers map[string]*acl.User // indexed by their rules; see doAsUser

@@ -170,6 +170,21 @@ func keysOfBitfield(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	return append(dst, KeyRef{1, access}), len(args) > 1
 }
 
+// NeedsAllKeys reports whether a request may use keys that it does not name. SORT does so only with BY or GET.
+func (r *Spec) NeedsAllKeys(args [][]byte) bool { return r.Everything && !r.isPlainSort(args) }
+
+func (r *Spec) isPlainSort(args [][]byte) bool {
+	if r.Name != "sort" && r.Name != "sort_ro" {
+		return false
+	}
+	for _, arg := range args {
+		if Equal(arg, "by") || Equal(arg, "get") {
+			return false
+		}
+	}
+	return true
+}
+
 // keysOfSort finds the keys of SORT. It skips the arguments of other options while it looks for STORE.
 func keysOfSort(_ *Spec, dst []KeyRef, args [][]byte) ([]KeyRef, bool) {
 	dst = append(dst, KeyRef{1, Reads | GetsData})

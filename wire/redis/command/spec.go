@@ -20,7 +20,7 @@ type Spec struct {
 
 	// The dispatcher checks the following properties for each command that runs. In their comments, "it" is the
 	// command.
-	Everything        bool // it uses keys that it does not name, so EXEC and scripts lock all keys for it
+	Everything        bool // it may use keys that it does not name, and all keys are then locked; see NeedsAllKeys
 	Walks             bool // it visits all keys in turn, so no script may hold key locks meanwhile
 	Subscribes        bool // it changes subscriptions
 	CountsSubscribers bool // its reply depends on the subscriptions of other clients

@@ -155,6 +155,17 @@ func (s *Set) Match(patterns []string, match func(pattern, name string) bool, f 
 	}
 }
 
+// Lookup returns the effective value of the parameter with exactly this name, as Match would report it.
+func (s *Set) Lookup(name []byte) (value string, ok bool) {
+	i, ok := byName[string(name)]
+	if !ok {
+		return "", false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.inForce(all[i].name, s.values[i]), true
+}
+
 // A SetError is the reason why CONFIG SET changed nothing. Name is the parameter, or "" if it is unknown.
 type SetError struct {
 	Name, Unknown string

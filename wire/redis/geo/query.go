@@ -222,7 +222,9 @@ func (q *query) run(c *command.Call, z *object.SortedSet, at int, stores bool) {
 		if q.anyOnes {
 			limit = int(min(q.count, math.MaxInt32))
 		}
-		list = q.find(z, limit)
+		buffer := searchBuffers.Get().(*searchBuffer)
+		list = q.find(z, limit, buffer)
+		defer buffer.release(len(list))
 	}
 	if q.count > 0 && q.order == unsorted && !q.anyOnes {
 		q.order = nearFirst

@@ -3,6 +3,7 @@ package geo
 import (
 	"math"
 	"slices"
+	"sync"
 
 	"github.com/pandabeardb/panda/slab/object"
 )
@@ -26,9 +27,6 @@ type place struct {
 // distance returns the distance of a point from the center. ok is false if the point is outside the area.
 func (a *area) distance(p point) (meters float64, ok bool) {
 	if !a.isBox {
-		if earthRadius*math.Abs(radians(p.lat-a.center.lat)) > a.radius*1.001+1 { // clearly outside, so skip the trigonometry
-			return 0, false
-		}
 		meters = metersBetween(a.center, p)
 		return meters, meters <= a.radius
 	}
@@ -37,6 +35,35 @@ func (a *area) distance(p point) (meters float64, ok bool) {
 		return 0, false
 	}
 	return metersBetween(a.center, p), true
+}
+
+// An ellipse on the map encloses a circular area. It rejects most points outside the area without trigonometry.
+type ellipse struct {
+	center    point
+	reach     float64 // degrees of latitude
+	lonWeight float64 // at most the product of the cosines in metersBetween, for a point within reach
+}
+
+// flatDegreesMax is an angle whose arc and chord differ by less than the ellipse's margin of 0.1 %.
+const flatDegreesMax = 5
+
+func (a *area) enclosingEllipse() ellipse {
+	if a.isBox {
+		return ellipse{reach: math.Inf(1)}
+	}
+	e := ellipse{center: a.center, reach: degrees((a.radius*1.001 + 1) / earthRadius)}
+	if e.reach < flatDegreesMax {
+		e.lonWeight = math.Cos(radians(a.center.lat)) * math.Cos(radians(min(90, math.Abs(a.center.lat)+e.reach)))
+	}
+	return e
+}
+
+func (e *ellipse) excludes(p point) bool {
+	lat, lon := p.lat-e.center.lat, p.lon-e.center.lon
+	if math.Abs(lon) > flatDegreesMax { // perhaps across the 180th meridian
+		lon = 0
+	}
+	return lat*lat+e.lonWeight*lon*lon > e.reach*e.reach
 }
 
 // bounds returns the area's bounding box in degrees.
@@ -82,8 +109,8 @@ func (a *area) step() uint {
 // The variable `around` holds the east and north offsets of the center cell and its neighbors, in Redis's order.
 var around = [9][2]int{{0, 0}, {0, 1}, {0, -1}, {1, 0}, {-1, 0}, {1, 1}, {-1, 1}, {1, -1}, {-1, -1}}
 
-// cells returns the cells that the area touches.
-func (a *area) cells() (list []cell) {
+// appendCells appends to an empty list the cells that the area touches.
+func (a *area) appendCells(list []cell) []cell {
 	b, step := a.bounds(), a.step()
 	middle := cellOf(a.center, step, maxLat)
 	if step > 1 && (middle.beside(0, 1).box().high.lat < b.high.lat || middle.beside(0, -1).box().low.lat > b.low.lat ||
@@ -105,22 +132,49 @@ func (a *area) cells() (list []cell) {
 	return list
 }
 
-// find returns up to `limit` members of a sorted set that are within the area. A limit of 0 means all.
-func (a *area) find(z *object.SortedSet, limit int) (list []place) {
-	for _, c := range a.cells() {
+// A searchBuffer has room for the result of a typical search.
+type searchBuffer struct {
+	places  [512]place
+	members [16 << 10]byte
+}
+
+var searchBuffers = sync.Pool{New: func() any { return new(searchBuffer) }}
+
+// release returns the buffer to the pool after a search with n results.
+func (b *searchBuffer) release(n int) {
+	clear(b.places[:min(n, len(b.places))]) // they may refer to long members on the heap
+	searchBuffers.Put(b)
+}
+
+// find returns up to `limit` members of a sorted set that are within the area. A limit of 0 means all. The result
+// borrows the buffer.
+func (a *area) find(z *object.SortedSet, limit int, buffer *searchBuffer) []place {
+	list, members, outline := buffer.places[:0], buffer.members[:], a.enclosingEllipse()
+	for _, c := range a.appendCells(make([]cell, 0, len(around))) {
 		low, end := c.scores()
 		first := z.RankOfScore(low, false)
-		n := z.RankOfScore(end, false) - first
-		if n <= 0 {
-			continue
-		}
-		for e := z.Range(first, n, false); e.Next(); {
-			if limit > 0 && len(list) == limit {
-				return list
+		e := z.Range(first, z.Len()-first, false)
+		for e.Next() {
+			score := e.Score()
+			if score >= end {
+				break
 			}
-			at := pointOf(e.Score())
-			if meters, ok := a.distance(at); ok {
-				list = append(list, place{slices.Clone(e.Key()), e.Score(), at, meters})
+			at := pointOf(score)
+			if outline.excludes(at) {
+				continue
+			}
+			meters, ok := a.distance(at)
+			if !ok {
+				continue
+			}
+			member := e.Key()
+			if n := len(member); n <= len(members) {
+				member, members = append(members[:0:n], member...), members[n:]
+			} else {
+				member = slices.Clone(member)
+			}
+			if list = append(list, place{member, score, at, meters}); len(list) == limit {
+				return list
 			}
 		}
 	}

@@ -111,3 +111,24 @@ func (h *histogram) addRuns(runs []byte) bool {
 	}
 	return total == count
 }
+
+// mergeRuns raises each register to at least its value in the runs, and records the changes in h. It returns false if
+// the runs are damaged.
+func (r *registers) mergeRuns(runs []byte, h *histogram) bool {
+	at := 0
+	for len(runs) > 0 {
+		n, v, size := run(runs)
+		if at+n > count {
+			return false
+		}
+		for i := at; v > 0 && i < at+n; i++ {
+			if old := r[i]; old < v {
+				h[old]--
+				h[v]++
+				r[i] = v
+			}
+		}
+		at, runs = at+n, runs[size:]
+	}
+	return at == count
+}

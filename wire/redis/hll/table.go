@@ -157,18 +157,28 @@ func countAll(c *command.Call) {
 		countOne(c)
 		return
 	}
-	r := registers{}
+	var r registers
+	have, allSparse := histogram{0: count}, true
 	for _, key := range c.Args[1:] {
 		b, ok := read(c, key)
 		if !ok {
 			return
 		}
-		if b != nil && !r.merge(b) {
+		switch {
+		case b == nil:
+		case b[4] == dense:
+			allSparse = false
+			r.merge(b)
+		case !r.mergeRuns(b[headSize:], &have):
 			c.Error(errDamaged)
 			return
 		}
 	}
-	c.Int(int64(r.estimate()))
+	if allSparse {
+		c.Int(int64(have.estimate()))
+	} else {
+		c.Int(int64(r.estimate()))
+	}
 }
 
 // countOne replies with the cached count. An outdated count is first recomputed and stored.

@@ -93,18 +93,7 @@ func (r *registers) merge(b []byte) bool {
 		simd.MaxUnpacked(r[:], b[headSize:])
 		return true
 	}
-	at := 0
-	for b = b[headSize:]; len(b) > 0; {
-		n, v, size := run(b)
-		if at+n > count {
-			return false
-		}
-		for i := at; v > 0 && i < at+n; i++ {
-			r[i] = max(r[i], v)
-		}
-		at, b = at+n, b[size:]
-	}
-	return at == count
+	return r.mergeRuns(b[headSize:], new(histogram))
 }
 
 // head appends the header of a value.

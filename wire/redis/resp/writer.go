@@ -266,14 +266,16 @@ func AppendDouble(dst []byte, v float64) []byte {
 }
 
 // Verbatim writes human-readable text. `format` has three letters: txt or mkd.
-func (w *Writer) Verbatim(format, text string) {
-	if !w.RESP3 {
-		w.BulkString(text)
-		return
+func (w *Writer) Verbatim(format, text string) { w.VerbatimBytes(format, []byte(text)) }
+
+// VerbatimBytes is Verbatim for a byte slice.
+func (w *Writer) VerbatimBytes(format string, text []byte) {
+	if w.RESP3 {
+		w.header('=', len(text)+4)
+		w.Buf = append(append(w.Buf, format[:3]...), ':')
+	} else {
+		w.header('$', len(text))
 	}
-	w.header('=', len(text)+4)
-	w.Buf = append(w.Buf, format[:3]...)
-	w.Buf = append(w.Buf, ':')
 	w.Buf = append(w.Buf, text...)
 	w.Buf = append(w.Buf, '\r', '\n')
 }

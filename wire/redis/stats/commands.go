@@ -175,6 +175,16 @@ func (x *CommandStats) Done() (n int64) {
 	return n
 }
 
+// Duration returns the total time of the commands that have run.
+func (x *CommandStats) Duration() (d time.Duration) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for i := range x.shared {
+		d += time.Duration(x.shared[i].NS)
+	}
+	return d
+}
+
 // Reads returns the numbers of keyspace hits and misses.
 func (x *CommandStats) Reads() (hits, misses int64) {
 	x.mu.Lock()

@@ -1,18 +1,16 @@
 package stats
 
-import "fmt"
+import "strconv"
 
 // HumanBytes formats a byte count for the _human fields of INFO.
 func HumanBytes(n int64) string {
-	switch {
-	case n < 1<<10:
-		return fmt.Sprintf("%dB", n)
-	case n < 1<<20:
-		return fmt.Sprintf("%.2fK", float64(n)/(1<<10))
-	case n < 1<<30:
-		return fmt.Sprintf("%.2fM", float64(n)/(1<<20))
-	case n < 1<<40:
-		return fmt.Sprintf("%.2fG", float64(n)/(1<<30))
+	b := make([]byte, 0, 24)
+	if n < 1<<10 {
+		return string(append(strconv.AppendInt(b, n, 10), 'B'))
 	}
-	return fmt.Sprintf("%.2fT", float64(n)/(1<<40))
+	v, units := float64(n)/(1<<10), "KMGT"
+	for v >= 1<<10 && len(units) > 1 {
+		v, units = v/(1<<10), units[1:]
+	}
+	return string(append(strconv.AppendFloat(b, v, 'f', 2, 64), units[0]))
 }

@@ -1,0 +1,115 @@
+package redis
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/alloctest"
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/redis/resp"
+)
+
+// wantSameReply compares a request that takes a fast path with an equivalent one that does not.
+func wantSameReply(t *testing.T, c *rigClient, fast, plain string) {
+	t.Helper()
+	if got, want := c.call(strings.Fields(fast)...), c.call(strings.Fields(plain)...); got != want || got[0] == '-' {
+		t.Fatalf("%s: %q\n%s: %q", fast, got, plain, want)
+	}
+}
+
+func TestConfigGetOfOneNameEqualsMatching(t *testing.T) {
+	r := newRig(t)
+	c, names := r.dial(), []string{"key-load-delay", "MaxMemory", "nothing"}
+	r.server.conf.Match([]string{"*"}, func(string, string) bool { return true }, func(name, _ string) { names = append(names, name) })
+	for _, name := range names {
+		wantSameReply(t, c, "config get "+name, "config get nothing "+name)
+	}
+}
+
+func TestSortLocksAllKeysOnlyForPatterns(t *testing.T) {
+	r := newRig(t)
+	c := r.dial()
+	c.call("rpush", "list", "3", "1", "2")
+	for _, request := range []string{"sort list", "sort_ro list desc limit 1 2", "sort list alpha store target"} {
+		wantSameReply(t, c, request, request+" get #")
+		for options, want := range map[string]bool{"": false, " GET x*": true, " By x*": true} {
+			var args [][]byte
+			for word := range strings.FieldsSeq(request + options) {
+				args = append(args, []byte(word))
+			}
+			if got := r.server.table.Find(args).NeedsAllKeys(args); got != want {
+				t.Errorf("%s: NeedsAllKeys is %v", args, got)
+			}
+		}
+	}
+}
+
+func TestCountOfSparseUnionEqualsDenseCount(t *testing.T) {
+	c := newRig(t).dial()
+	c.call("pfadd", "empty")
+	c.call("pfdebug", "todense", "empty")
+	for i := range 600 {
+		c.call("pfadd", "a", fmt.Sprint(i))
+		c.call("pfadd", "b", fmt.Sprint(3*i))
+		wantSameReply(t, c, "pfcount a nothing b", "pfcount a empty b")
+	}
+}
+
+// The point lies just inside the circle, where a filter that is too narrow would lose it.
+func TestRadiusSearchAgreesWithDistance(t *testing.T) {
+	c, random := newRig(t).dial(), rand.New(rand.NewPCG(testenv.Seed(t), 1))
+	for range 3000 {
+		span := math.Pow(10, 0.8-4*random.Float64())
+		lon, lat := 360*random.Float64()-180, 120*random.Float64()-60
+		otherLon, otherLat := math.Remainder(lon+span*(2*random.Float64()-1), 360), lat+span*(2*random.Float64()-1)
+		c.call("geoadd", "places", fmt.Sprint(lon), fmt.Sprint(lat), "center", fmt.Sprint(otherLon), fmt.Sprint(otherLat), "other")
+		meters, _ := strconv.ParseFloat(strings.Fields(c.call("geodist", "places", "center", "other"))[1], 64)
+		if got := c.call("georadiusbymember", "places", "center", fmt.Sprint(meters+0.001), "m"); !strings.Contains(got, "other") {
+			t.Fatalf("%v %v is %v m from %v %v, but the search gives %q", otherLon, otherLat, meters, lon, lat, got)
+		}
+	}
+}
+
+func TestReusedTransactionsKeepTheirArguments(t *testing.T) {
+	r, random := newRig(t), rand.New(rand.NewPCG(testenv.Seed(t), 1))
+	clients := []*rigClient{r.dial(), r.dial(), r.dial(), r.dial()}
+	replies := make([][]string, len(clients))
+	for step := range 3000 {
+		i := random.IntN(len(clients))
+		c, text := clients[i], strings.Repeat(fmt.Sprint(step), random.IntN(1<<random.IntN(8)))
+		if replies[i] == nil {
+			c.call("multi")
+		}
+		c.call("echo", text)
+		if replies[i] = append(replies[i], fmt.Sprintf("$%d\r\n%s\r\n", len(text), text)); random.IntN(12) > 0 {
+			continue
+		}
+		if got, want := c.call("exec"), fmt.Sprintf("*%d\r\n%s", len(replies[i]), strings.Join(replies[i], "")); got != want {
+			t.Fatalf("got %q, want %q", got, want)
+		}
+		replies[i] = nil
+	}
+	c, in := r.dial(), resp.AppendRequest(resp.AppendRequest(resp.AppendRequest(nil, "multi"), "incr", "n"), "exec")
+	c.call("config", "set", "slowlog-log-slower-than", "-1")
+	alloctest.Zero(t, "a short transaction", func() {
+		c.session.Feed(in, &c.out)
+		c.out.Advance(c.out.Len())
+	})
+}
+
+func TestInfoFormatsEveryValue(t *testing.T) {
+	text := newRig(t).dial().call("info", "everything")
+	if strings.Contains(text, " Value>") { // what package reflect gives for a type that infoWriter does not know
+		t.Error(text)
+	}
+	for _, line := range []string{`used_cpu_user:\d+\.\d{6}`, `used_memory_rss:[1-9]\d{5,}`, `used_memory_human:1\.00M`} {
+		if !regexp.MustCompile("\n" + line + "\r").MatchString(text) {
+			t.Errorf("no line matches %s", line)
+		}
+	}
+}
