@@ -24,6 +24,21 @@ func (s *Space) String(name []byte) (v String, ok bool, err error) {
 	return s.stringAside(k)
 }
 
+// PinString is like String, but pins the value. It returns false, without recording an access, unless the key holds a
+// large string in memory whose length is within the limits.
+func (s *Space) PinString(name []byte, lengthMin, lengthMax int) (v slab.Pinned, ok bool) {
+	l := s.h.Under(s.closed(name))
+	defer l.Settle()
+	it, found := l.Find(s.nowMS)
+	if found != slab.Hit || !it.Plain() || !it.Large() || it.ValueLen() < lengthMin || it.ValueLen() > lengthMax {
+		return v, false
+	}
+	if !s.noTouch {
+		l.Accessed(it, s.nowMS)
+	}
+	return l.Pin(it), true
+}
+
 // stringAside is the slow path of String, for keys that do not hold a plain string.
 func (s *Space) stringAside(k *slab.Key) (v String, ok bool, err error) {
 	l, it := s.look(k)

@@ -1,6 +1,7 @@
 package redis
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/pandabeardb/panda/internal/alloctest"
 	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
@@ -110,6 +112,52 @@ func TestInfoFormatsEveryValue(t *testing.T) {
 	for _, line := range []string{`used_cpu_user:\d+\.\d{6}`, `used_memory_rss:[1-9]\d{5,}`, `used_memory_human:1\.00M`} {
 		if !regexp.MustCompile("\n" + line + "\r").MatchString(text) {
 			t.Errorf("no line matches %s", line)
+		}
+	}
+}
+
+// Nothing is written until the pipeline ends, so every change meets a value that is still pinned.
+func TestPinnedGetEqualsCopiedGet(t *testing.T) {
+	const size = 100_000
+	var in []byte
+	for i, change := range []string{"setbit k 9 0", "setrange k 70000 x", "append k x", "bitop not k k", "bitfield k set u8 0 1", "del k", "rename k l", "flushall", "strlen k"} {
+		in = resp.AppendRequest(in, "set", "k", strings.Repeat(fmt.Sprint("value ", i, "..."), size/10))
+		for _, request := range []string{"get k", "get nothing", "incr n", "get k", change, "get k"} {
+			in = resp.AppendRequest(in, strings.Fields(request)...)
+		}
+	}
+	var replies [2][]byte
+	for i := range replies {
+		r := newRig(t)
+		r.server.generalPathOnly = i == 1
+		c := r.dial()
+		c.in, c.out.Cap = in, 1<<30
+		c.feed()
+		if _, isCopied := c.out.Plain(); isCopied != r.server.generalPathOnly {
+			t.Fatalf("rig %d took the wrong code path", i)
+		}
+		hits, misses := r.server.reads()
+		replies[i] = fmt.Append(bytes.Join(c.out.AppendVectors(nil, math.MaxInt), nil), hits, misses)
+		c.out.Drop()
+	}
+	if !bytes.Equal(replies[0], replies[1]) {
+		t.Error("the replies differ")
+	}
+}
+
+func TestPinnedValuesAreLimitedAndReleased(t *testing.T) {
+	c, value := newRigOf(t, 16<<20).dial(), strings.Repeat("x", pinnedValueMax)
+	c.out.Cap = 1 << 30
+	get := resp.AppendRequest(nil, "get", "k")
+	for range 20 { // more values than fit in memory
+		if got := c.call("set", "k", value); got != "+OK\r\n" {
+			t.Fatal(got)
+		}
+		for gets, in := range map[int][]byte{1: resp.AppendRequest(bytes.Clone(get), "setbit", "k", "0", "1"), 2: bytes.Repeat(get, 5)} {
+			if n, next := c.session.Feed(in, &c.out); n != gets*len(get) || next != wire.Full {
+				t.Fatalf("%q: Feed = %d, %v", in, n, next)
+			}
+			c.out.Advance(c.out.Len())
 		}
 	}
 }

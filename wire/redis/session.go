@@ -129,7 +129,7 @@ func (s *session) Feed(in []byte, out *wire.Out) (used int, next wire.Next) {
 		case s.waits():
 			s.left = used < len(in)
 			return used, s.rest(out)
-		case out.Full():
+		case out.Full(), w.pinnedBytes > 0 && used < len(in):
 			return used, wire.Full
 		case over && used < len(in):
 			return used, wire.Yield

@@ -105,9 +105,12 @@ func (w *worker) countCalls(t *timedCalls) {
 }
 
 // runShort is the short path's version of worker.run. It returns false, without any effect, if the command needs the
-// general path.
+// general path, or must wait until pinned values are written.
 func (w *worker) runShort(row *command.Spec, args [][]byte, key int) bool {
 	c := &w.call
+	if w.pinnedBytes > 0 && (row != w.server.get || w.pinnedBytes >= pinnedOutputMax) {
+		return false
+	}
 	if row.Flags&command.Write != 0 && w.Full() || row.Flags&command.DenyOOM != 0 && !w.Handle.HasRoom() ||
 		!w.space.TryLock(key, c.NowMS) {
 		return false
@@ -117,7 +120,9 @@ func (w *worker) runShort(row *command.Spec, args [][]byte, key int) bool {
 		return false
 	}
 	c.Begin(row, args)
-	row.Run(c)
+	if row != w.server.get || !w.getPinned() {
+		row.Run(c)
+	}
 	switch {
 	case row.Flags&command.ReadOnly == 0:
 		w.endCommand()

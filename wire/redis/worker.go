@@ -63,6 +63,7 @@ type worker struct {
 	rows       [resp.BatchMax]*command.Spec // the command of each request in `ahead`
 	row        *command.Spec                // the next command for session.do; if nil, session.do looks it up
 
+	pinnedBytes       int            // the size of the values that this turn has pinned
 	spareTransactions []*transaction // see newTransaction
 
 	dumpReaders []*session // the loop's clients that have requested a dump
@@ -88,7 +89,7 @@ func newWorker(s *Server, loop int) *worker {
 
 func (w *worker) beginTurn(s *session, out *wire.Out) {
 	w.Begin(out, &s.fetches)
-	w.current = s
+	w.current, w.pinnedBytes = s, 0
 	c := &w.call
 	c.Session, c.NowMS, c.Buf, c.RESP3, c.MayWait = s, w.NowMS, out.Buf, s.resp3, true
 	c.Tracked = s.deliveries != nil
