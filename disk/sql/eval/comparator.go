@@ -70,8 +70,8 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	} else if (*x).Type().HasDate() {
 		*y = Narrowed(*y)
 	}
-	yearAsDate(x, y)
-	yearAsDate(y, x)
+	yearAsDate(s, x, y)
+	yearAsDate(s, y, x)
 	DeriveComparand(s, x, *y)
 	DeriveComparand(s, y, *x)
 	bindParameter(s, x, y)
@@ -197,6 +197,7 @@ func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (b
 		how.Mode = AsDates
 		WarnIfNotDate(s, *low, *x)
 		WarnIfNotDate(s, *high, *x)
+		ReadAsDateTime(s, x, low, high)
 		if c.Fraction > 0 {
 			b = c
 		}

@@ -137,6 +137,7 @@ func foldForColumn(s *Session, e Expression, column *Column, rounds bool) *Liter
 // convertBetweenBound is like convertConstant for a bound of BETWEEN. It does not convert a string that is not entirely
 // numeric.
 func convertBetweenBound(s *Session, column, constant *Expression) {
+	foldNonNumeric(s, *column, constant)
 	if l, ok := (*constant).(*Literal); ok && l.Value.Kind == values.String && !values.IsNumeric(l.Value.Bytes()) && !(*column).Type().IsTemporal() && (*column).Type().Column != disk.TypeLongLong {
 		return
 	}
@@ -171,6 +172,9 @@ func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 		problem.Code == errno.TruncatedWrongValueForField && c.Definition.Type == disk.TypeLongLong && rounds // 'x' converts to 0
 	if cut && c.Definition.Type == disk.TypeLongLong && s.Personality.RejectsInvalidValues() { // the comparison warns of such a string
 		return
+	}
+	if problem.Note && c.typ.HasDate() && l == *constant && !l.IsParameter && s.Personality.RoundsFractions() { // a DATE drops the time of a number
+		problem.Code = 0
 	}
 	if problem.Code != 0 && !cut || err != nil {
 		if c.typ.IsTemporal() && s.Warn != nil {

@@ -93,8 +93,11 @@ func wrapConstantDate(s *Session, e *Expression, text Expression) {
 
 var dateTime = values.TypeOf(&disk.Column{Type: disk.TypeDateTime})
 
-// yearAsDate converts a YEAR column that is compared with a non-constant date.
-func yearAsDate(e, beside *Expression) {
+// yearAsDate converts a YEAR column that is compared with a non-constant date. MySQL 8 also converts a computed YEAR.
+func yearAsDate(s *Session, e, beside *Expression) {
+	if _, column := (*e).(*Column); !column && (*beside).Type().HasDate() && s.Personality.HasRevisedConversions() && isYear(*e) {
+		*e = yearStart{*e}
+	}
 	if c, ok := (*e).(*Column); ok && c.Definition.Type == disk.TypeYear && (*beside).Type().HasDate() && !IsConstant(*beside) {
 		*e = yearStart{c}
 	}

@@ -90,12 +90,14 @@ func (p *Parameter) announceInteger(s *Session, unsigned bool) {
 // DeriveResults is DeriveParameters for the possible results of a function, which may also be documents or strings.
 func DeriveResults(s *Session, results ...*Expression) {
 	DeriveParameters(s, results...)
-	first := slices.IndexFunc(results, func(e *Expression) bool { return !IsBound(*e) })
-	if first < 0 {
-		return
+	context := disk.TypeNull
+	for _, e := range results {
+		if !IsBound(*e) {
+			context = MergeTypes(context, (*e).Type().Column)
+		}
 	}
 	for _, e := range results {
-		if context := (*results[first]).Type().Column; context == disk.TypeJSON {
+		if context == disk.TypeJSON {
 			DeriveParameter(s, e, context)
 		} else if context.IsString() {
 			DeriveText(s, e)

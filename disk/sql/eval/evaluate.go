@@ -219,14 +219,19 @@ func (ctx *Context) DecimalResult(v *values.Value, e Expression) (d values.Decim
 // stringToDecimal converts a string with MySQL's warnings, which differ between columns and function results.
 func (ctx *Context) stringToDecimal(v *values.Value, e Expression) values.Decimal {
 	if v.IsJSON() {
-		return ctx.ToDecimal(v)
+		d, lost := v.ToDecimal()
+		if doc := v.JSON(); bool(lost) || doc.Kind() == jsondoc.String && !values.IsNumeric(doc.Bytes()) && ctx.Session.Personality.RejectsInvalidValues() {
+			ctx.WarnTruncated("DECIMAL", v)
+		}
+		return d
 	}
 	loud := v.WithWarning()
 	d, lost := loud.ToDecimal()
 	_, column := e.(*Column)
 	column = column && !e.Type().Column.IsBlob()
 	if !lost {
-		if (column || ctx.Session.Personality.RejectsInvalidValues()) && !v.IsEnum() && !values.IsNumeric(v.Bytes()) {
+		_, call := e.(BuiltinCall)
+		if (column || !call && !e.Type().Column.IsBlob() && ctx.Session.Personality.RejectsInvalidValues()) && !v.IsEnum() && !values.IsNumeric(v.Bytes()) {
 			ctx.WarnTruncated("DECIMAL", v)
 		}
 		return d

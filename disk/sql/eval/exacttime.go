@@ -196,6 +196,15 @@ func readAsDate(text *Expression, date Expression) {
 	*text = &dateOfText{*text, values.TemporalType(column, disk.FractionMax, true)}
 }
 
+// ReadAsDateTime is readAsDate for the operands of BETWEEN and IN, whose times always count.
+func ReadAsDateTime(s *Session, operands ...*Expression) {
+	for _, e := range operands {
+		if s.Personality.RoundsFractions() && (*e).Type().Column.IsString() && isOfRow(*e) {
+			*e = &dateOfText{*e, exactDateTime}
+		}
+	}
+}
+
 // isOfRow reports whether an expression is a column, or is computed from one.
 func isOfRow(e Expression) bool {
 	_, column := e.(*Column)

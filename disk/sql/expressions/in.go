@@ -34,9 +34,11 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 		return expandToOr(s, x, list, not)
 	}
 	eval.DeriveExactNumber(s, &x, list...)
+	if typed := slices.IndexFunc(list, func(e eval.Expression) bool { return !eval.IsBound(e) }); typed >= 0 {
+		eval.DeriveTime(s, &x, list[typed])
+		eval.DeriveDate(s, &x, list[typed])
+	}
 	for i := range list {
-		eval.DeriveTime(s, &x, list[i])
-		eval.DeriveDate(s, &x, list[i])
 		eval.DeriveDate(s, &list[i], x)
 		if eval.DeriveComparand(s, &list[i], x); !eval.IsInvariant(list[i]) {
 			list[i] = asTimeBeside(s, list[i], x)
@@ -67,7 +69,7 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 			eval.CacheConstant(s, &in.List[i])
 			in.comparators = append(in.comparators, eval.Comparator{Mode: eval.AsDates})
 		}
-		if eval.IsConstant(x) {
+		if eval.ReadAsDateTime(s, &in.X); eval.IsConstant(x) {
 			in.X = &eval.CachedDate{X: in.X, OtherType: in.date}
 		}
 		in.sameMode = true

@@ -242,6 +242,7 @@ func newStringCast(s *eval.Session, c *Call, to *ast.DataType) (eval.Expression,
 	if isBinaryString(x) && info != binaryInfo && s.Personality.RejectsInvalidValues() {
 		c.run, c.typ.Nullable = convertUsing, true
 	}
+	c.warnAsNumber(s)
 	return c, nil
 }
 
@@ -329,6 +330,7 @@ func ConvertUsing(s *eval.Session, e *ast.Call, args []eval.Expression) (eval.Ex
 		length *= eval.DerivationOf(args[0].Type()).Info.CharMax
 	}
 	c.setStringType(length, eval.Derivation{Info: info, Coercibility: values.CoercibilityImplicit, ASCII: false})
+	c.warnAsNumber(s)
 	return c, nil
 }
 
@@ -360,6 +362,7 @@ func Collate(s *eval.Session, x eval.Expression, name string) (eval.Expression, 
 	case c.typ.Column.IsBlob():
 		c.setStringType(c.argLength(0), eval.Derivation{Info: info, Coercibility: values.CoercibilityExplicit, ASCII: c.typ.ASCII})
 	}
+	c.warnAsNumber(s)
 	return c, nil
 }
 

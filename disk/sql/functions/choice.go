@@ -148,13 +148,23 @@ func (c *Call) reviseExtreme(s *eval.Session) error {
 	return nil
 }
 
-func extreme(c *Call, ctx *eval.Context) (best values.Value) {
-	how := c.state.(*extremeState)
+func extreme(c *Call, ctx *eval.Context) values.Value {
+	return c.state.(*extremeState).choose(c, ctx)
+}
+
+var exactDateTime = values.TemporalType(disk.TypeDateTime, disk.FractionMax, true)
+
+// choose counts a string that is no date as the zero date. If that wins, all arguments are compared as strings.
+func (how *extremeState) choose(c *Call, ctx *eval.Context) (best values.Value) {
 	for i, arg := range c.Args {
 		v := ctx.EvalFor(arg, how.as.Class())
 		switch {
 		case v.IsNull():
 			return v
+		case how.Mode == eval.AsDates && isText(arg.Type()):
+			if v = ctx.ToTemporal(v, &exactDateTime); v.IsNull() {
+				v = values.OfDateTime(&values.Temporal{})
+			}
 		case how.Mode == eval.AsDates:
 			v = ctx.AsDate(v, arg.Type(), &how.as)
 		case how.Mode == eval.AsStrings:
@@ -171,7 +181,10 @@ func extreme(c *Call, ctx *eval.Context) (best values.Value) {
 	if how.Mode != eval.AsDates {
 		return best
 	}
-	if m := best.AsTemporal(); how.as.Column == disk.TypeDate {
+	if m := best.AsTemporal(); !m.HasDate() && isText(&c.typ) {
+		asText := extremeState{eval.ComparatorFor(&c.typ), c.typ}
+		return asText.choose(c, ctx)
+	} else if how.as.Column == disk.TypeDate {
 		m = m.DateOnly()
 		best = values.OfDate(&m)
 	} else {

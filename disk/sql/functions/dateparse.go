@@ -123,8 +123,9 @@ func (p *dateParser) parseSpecifier(letter byte) (ok bool) {
 		}
 		return ok
 	case 'p':
-		half := strings.ToUpper(string(p.text[:min(2, len(p.text))]))
-		if p.text, p.afternoon = p.text[len(half):], 0; half == "PM" {
+		n := min(2, len(p.text))
+		half := strings.ToUpper(string(p.text[:n]))
+		if p.text, p.afternoon = p.text[n:], 0; half == "PM" {
 			p.afternoon = 12
 		}
 		return (half == "AM" || half == "PM") && p.twelveHour

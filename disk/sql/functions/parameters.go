@@ -58,6 +58,8 @@ func (c *Call) deriveParameters(s *eval.Session) {
 	case "nullif":
 		if !c.argType(0).HasDate() && !c.argType(1).HasDate() { // the comparison converts those
 			eval.DeriveParameters(s, &c.Args[0], &c.Args[1])
+		} else if c.argType(1).Column == disk.TypeDate {
+			eval.DeriveText(s, &c.Args[0])
 		}
 	case "hour", "minute", "second", "microsecond", "time", "time_to_sec", "timediff":
 		for i, e := range c.Args {

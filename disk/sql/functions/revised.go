@@ -73,7 +73,7 @@ func (c *Call) revise(s *eval.Session) error {
 	if t := &c.typ; t.Column == disk.TypeLongLong && !t.Unsigned && !t.Boolean && t.Digits == 0 && t.Length < eval.IntDigits && !c.PassesArgument() {
 		t.Digits = uint8(t.Length) // the lengths of 5.5 have no room for a sign, so a DECIMAL derived from one would lose a digit
 	}
-	if c.warnAsNumber(); c.typ.Column.IsString() && c.typ.Class() == values.ClassString {
+	if c.warnAsNumber(s); c.typ.Column.IsString() && c.typ.Class() == values.ClassString {
 		c.typ.Decimals = values.NotFixedDecimals
 	}
 	if t := &c.typ; t.LengthInBytes && t.ByteLength() > math.MaxUint16 && t.CharLength() <= math.MaxUint16 { // a temporary table must not use TEXT
@@ -102,11 +102,11 @@ func IsRemoved(s *eval.Session, name string) bool {
 
 // warnAsNumber makes a string result raise a warning, and thus an error in strict mode, if it is read as a number but is
 // not one.
-func (c *Call) warnAsNumber() {
+func (c *Call) warnAsNumber(s *eval.Session) {
 	switch c.name {
 	case "date_add_interval", "adddate", "subdate", "timestampadd", "addtime", "subtime", "regexp_substr", "regexp_replace", "elt":
 	default:
-		if isText(&c.typ) {
+		if isText(&c.typ) && s.Personality.HasRevisedConversions() {
 			c.setRun(c.run)
 			c.flags |= flagWarnsAsNumber
 		}

@@ -436,6 +436,7 @@ func Trim(s *eval.Session, args []eval.Expression, leading, trailing bool) (eval
 		won, err = c.aggregateCollations(s, 0, 1)
 	}
 	c.setStringType(length, won)
+	c.warnAsNumber(s)
 	return c, err
 }
 

@@ -3,6 +3,7 @@ package recorder
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -56,9 +57,29 @@ func (s *Statement) differsFromLiteral(v *values.Value, t *values.Type) bool {
 	case creates || readsAsSigned(v):
 		return true
 	case t == nil:
-		return v.IsTemporal() || s.DerivesTypes && v.Kind == values.String && !v.IsBinary()
+		return v.IsTemporal() || s.DerivesTypes && v.Kind == values.String && s.mayConvert(v.Bytes())
 	}
 	return v.IsNull() || t.Column == disk.TypeBit || t.Column == disk.TypeString && t.Collation == collation.Binary || !hasLiteral(t)
+}
+
+// mayConvert reports whether a bound string may act as a number, or as a time or a document in a function.
+func (s *Statement) mayConvert(text []byte) bool {
+	switch word := string(text[:min(len(text), len("false")+1)]); {
+	case word != "" && values.IsNumeric(text):
+		return true
+	case word != "" && !strings.ContainsAny(word[:1], `0123456789-[{" `) && word != "true" && word != "false" && word != "null":
+		return false
+	}
+	if s.hasFunctions == nil {
+		s.hasFunctions = new(bool)
+		ast.WalkQuery(ast.AsQuery(s.Tree), func(e ast.Expr) {
+			switch e.(type) {
+			case *ast.Call, *ast.Case, *ast.Interval, *ast.WindowCall:
+				*s.hasFunctions = true
+			}
+		})
+	}
+	return *s.hasFunctions
 }
 
 // readsAsSigned reports whether a value's literal may be parsed as a signed integer although the value is not one.

@@ -23,7 +23,8 @@ type Statement struct {
 	Reusable     bool   // the AST may run again
 	Text         []byte // in the client's character set
 	Parameters   []values.Value
-	DerivesTypes bool // a string parameter may act as a number, a time or a document
+	DerivesTypes bool  // a string parameter may act as a number, a time or a document
+	hasFunctions *bool // nil until mayConvert needs it
 
 	// For a statement of a procedure or an event.
 	Source *parser.Source

@@ -113,12 +113,12 @@ func (t *Txn) CheckNoXA() error {
 }
 
 // CheckXAAccess returns an error if the session's branch may no longer use tables, because it has ended or has been rolled back.
-func (t *Txn) CheckXAAccess() error {
+func (t *Txn) CheckXAAccess(writes bool) error {
 	switch {
 	case t.xa.failure != 0:
 		t.xa.moveTo(xaRollbackOnly)
 		return errno.New(t.xa.failure)
-	case t.xa.state == xaActive:
+	case t.xa.state == xaActive, t.xa.state == xaPrepared && !writes:
 		return nil
 	}
 	return t.CheckNoXA()
