@@ -13,6 +13,7 @@
 //   - TestReports does the same for the reports of reports.go, beside MySQL 8.4 and with its default collation.
 //   - TestSysbench runs sysbench, which must be on PATH, beside MySQL 5.5.9, MySQL 8.4 and MariaDB, with and without a
 //     binary log. TestColdTable does so on a table that does not fit in the buffer pool. -workloads selects workloads.
+//   - TestDDL creates, alters, empties and drops small InnoDB and MyISAM tables beside the same servers.
 //   - TestTPCC runs the transactions of TPC-C's specification beside the same servers; -warehouses sets the size. It has no
 //     think times, so its figures are not comparable with published results. TestTPCCResults checks its answers.
 package sqlbench
