@@ -1,6 +1,7 @@
 package binlog
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"io"
@@ -28,7 +29,8 @@ type Intent struct {
 	Objects    []ObjectState
 	GTID       gtid.ID `json:",omitzero"` // as in Group
 
-	saved bool
+	saved  bool
+	isKept bool // it is in the file of keptIntent
 }
 
 // An ObjectState is a digest of a table, a database or a catalog, taken while the statement had it locked.
@@ -40,6 +42,10 @@ type ObjectState struct {
 
 const intentInfix = ".ddl"
 
+// keptIntent takes the place of the connection ID for one statement at a time. Between statements its file is filled with
+// zeros, because overwriting a file costs much less than creating and removing one.
+const keptIntent, intentBlockBytes = 0, 4096
+
 // intentFolder returns the directory of the intents and the prefix of their file names.
 func (l *Log) intentFolder() (dio.FS, string, error) {
 	folder, index, err := l.files.Locate(l.options.Files.Index)
@@ -49,28 +55,38 @@ func (l *Log) intentFolder() (dio.FS, string, error) {
 // SaveIntent stores an intent durably. It may be called again with more objects, as long as the statement has not
 // changed any of them.
 func (l *Log) SaveIntent(in *Intent) error {
-	folder, prefix, err := l.intentFolder()
-	if err != nil {
-		return err
-	}
-	name := prefix + strconv.FormatUint(in.Connection, 10)
 	text, err := json.Marshal(in)
 	if err != nil {
 		return err
 	}
+	if !in.saved {
+		in.saved, in.isKept = true, !l.usesKept.Swap(true)
+	}
+	if in.isKept {
+		return l.writeIntentFile(keptIntent, text, ' ')
+	}
+	return l.writeIntentFile(in.Connection, text, ' ')
+}
+
+// writeIntentFile durably fills a file with a text and padding. A text that a crash has mixed with zeros is not valid JSON.
+func (l *Log) writeIntentFile(number uint64, text []byte, padding byte) error {
+	folder, prefix, err := l.intentFolder()
+	if err != nil {
+		return err
+	}
+	name := prefix + strconv.FormatUint(number, 10)
 	f, err := folder.Open(name, dio.Create)
 	if err != nil {
 		return &WriteError{name, err}
 	}
-	first := !in.saved
-	in.saved = true
-	if _, err = f.WriteAt(text, 0); err == nil {
-		err = f.Truncate(int64(len(text)))
-	}
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil && first {
+	size, err := f.Size()
+	if err == nil && size == 0 {
 		err = folder.SyncFolder(".")
 	}
-	if err != nil {
+	if err == nil {
+		_, err = f.WriteAt(append(text, bytes.Repeat([]byte{padding}, max(int(size), intentBlockBytes, len(text))-len(text))...), 0)
+	}
+	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return &WriteError{name, err}
 	}
 	return nil
@@ -78,12 +94,23 @@ func (l *Log) SaveIntent(in *Intent) error {
 
 // RemoveIntent removes an intent durably, if it was saved.
 func (l *Log) RemoveIntent(in *Intent) error {
-	if !in.saved {
+	switch {
+	case !in.saved:
+		return nil
+	case !in.isKept:
+		return l.removeIntentFile(in.Connection)
+	}
+	defer l.usesKept.Store(false)
+	if len(in.Events) < intentBlockBytes && l.writeIntentFile(keptIntent, nil, 0) == nil { // a large file would slow down later statements
 		return nil
 	}
+	return l.removeIntentFile(keptIntent)
+}
+
+func (l *Log) removeIntentFile(number uint64) error {
 	folder, prefix, err := l.intentFolder()
 	if err == nil {
-		err = folder.Remove(prefix + strconv.FormatUint(in.Connection, 10))
+		err = folder.Remove(prefix + strconv.FormatUint(number, 10))
 	}
 	if err == nil {
 		err = folder.SyncFolder(".")

@@ -78,6 +78,7 @@ type Log struct {
 	lostEvents atomic.Bool // the next batch must report an incident
 	full       atomic.Bool // the active file has reached its size limit
 	isClosed   atomic.Bool // the pipeline may be closed too
+	usesKept   atomic.Bool // a statement has the file of keptIntent
 	lastXID    atomic.Uint64
 	lastFileID atomic.Uint32
 	lastDigest atomic.Pointer[string]
@@ -495,7 +496,9 @@ func (l *Log) Close() error {
 	if l.sequencer != nil {
 		return l.sequencer.Close()
 	}
-	l.isClosed.Store(true)
+	if l.isClosed.Store(true); !l.usesKept.Swap(true) {
+		_ = l.removeIntentFile(keptIntent) // it is missing or blank, and the next start removes it too
+	}
 	err := l.options.Commits.Pause(func(func(disk.LogPosition) error) error {
 		if l.failed != nil {
 			return l.failed

@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
@@ -59,7 +60,7 @@ func (l *Log) recover() (crashed disk.LogPosition, incident string, err error) {
 	if known {
 		committed, proven = stored.Offset, stored.Offset
 	}
-	scan, err := scanTail(r, committed, len(intents) > 0)
+	scan, err := scanTail(r, committed, slices.ContainsFunc(intents, func(in *Intent) bool { return len(in.Objects) > 0 }))
 	if err != nil {
 		return crashed, "", err
 	}

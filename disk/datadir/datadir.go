@@ -51,7 +51,8 @@ type Dir struct {
 	suspectLists   sync.Map  // the paths of the tables that checkPartitionList examines
 	searchUnlisted sync.Once // calls findUnlisted in a read-only directory
 
-	ddlMu sync.Mutex // serializes changes of definitions
+	ddlMu      sync.Mutex // serializes changes of definitions
+	exchangeMu sync.Mutex // held while exchangeLogFile exists; taken before ddlMu
 	// unfinishedDDL is the path of a partitioned table whose logged operation could be neither completed nor undone.
 	unfinishedDDL atomic.Pointer[string]
 	locks         []*os.File
@@ -188,7 +189,8 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		}
 		return e, err
 	})
-	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write, ForceRepair: o.ForceMyISAMRepair || o.Replica, Unchecked: o.scratch, Boot: d.myisamBoot()})
+	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write, ForceRepair: o.ForceMyISAMRepair || o.Replica, Unchecked: o.scratch, Boot: d.myisamBoot(),
+		IsTransient: isAlterCopy})
 	d.archive, d.csv = archive.New(folder, o.Write, d.boot()), csv.New(folder, o.Write, d.boot(), o.Damaged)
 	if o.Write { // crash recovery finishes before any table is opened
 		if _, err = d.innodb(); err == nil {

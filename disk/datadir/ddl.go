@@ -176,11 +176,16 @@ func (d *Dir) Create(t *disk.Table, details *disk.Details) error {
 	if err = d.writeFile(pending, definition); err != nil {
 		return err
 	}
-	if engine != nil {
+	if t.Kind() == disk.MyISAM {
+		err = d.myisam.CreateUnsynced(t, details)
+	} else if engine != nil {
 		err = engine.Create(t, details)
 	}
 	if err == nil {
-		err = d.renameDurably(pending, t.Path+".frm")
+		err = d.disk.Rename(pending, t.Path+".frm")
+	}
+	if err == nil && !isAlterCopy(t.Path) {
+		err = d.disk.SyncFolder(path.Dir(t.Path))
 	}
 	if err != nil {
 		err = errors.Join(err, d.undoCreate(t.Path))
@@ -199,6 +204,9 @@ func (d *Dir) Drop(t *disk.Table) error {
 	}
 	if isInnoDB(t) {
 		return d.dropInnoDB(t)
+	}
+	if t.Kind() == disk.MyISAM {
+		return d.dropMyISAM(t)
 	}
 	if engine != nil {
 		if err := engine.Drop(t); err != nil {
@@ -246,6 +254,9 @@ func (d *Dir) lockForDDL(t *disk.Table, waitFor ...*disk.Table) (release func(),
 func (d *Dir) Replace(old, by *disk.Table) error {
 	if len(old.Partitions) > 0 && len(by.Partitions) > 0 {
 		return d.applyPartitionDDL(intentReplaceParts, old.Path, by.Path)
+	}
+	if old.Kind() == disk.MyISAM && by.Kind() == disk.MyISAM && path.Dir(old.Path) == path.Dir(by.Path) {
+		return d.overwriteMyISAM(old, by)
 	}
 	if !isInnoDB(old) || !isInnoDB(by) {
 		return d.exchangeTables(old, by)

@@ -7,7 +7,7 @@
 // path of its files.
 //
 //   - initialize.go, ownerfs.go: a new directory, and the owner of new files
-//   - ddl.go: creating, dropping, renaming and truncating tables
+//   - ddl.go, drop.go: creating, dropping, renaming and truncating tables
 //   - pending.go, ddllog.go, exchange.go, partition.go, alterpartitions.go: crash-safe DDL and its recovery
 //   - transaction.go: one transaction across several engines
 //   - open.go, mergetable.go: opening tables; package partitioned joins the parts of partitioned and MERGE tables
@@ -23,8 +23,9 @@
 //
 // # Crash-safe DDL
 //
-// An operation on an InnoDB table, or a rename, leaves a marker file beside the table while it runs (pending.go). An
-// operation on a partitioned table, or the replacement of a table of another engine, is recorded in a small log file.
+// An operation on an InnoDB table, a rename, or the replacement of a MyISAM table leaves a marker file beside the table
+// while it runs (pending.go). DROP first sets the .frm file aside (drop.go).
+// An operation on a partitioned table, or any other replacement, is recorded in a small log file.
 // When the directory is next opened for writing, an interrupted operation is completed or undone and leftover files are
 // removed. CREATE TABLE for another engine writes the .frm file under a temporary name first. After a crash, that name
 // shows that the data files are leftovers.

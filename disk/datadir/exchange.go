@@ -15,14 +15,19 @@ import (
 	"github.com/pandabeardb/panda/disk/myisam"
 )
 
-// exchangeLogFile records the replacement of one table by another when at least one of them is not an InnoDB table.
-// That takes two steps:
+// exchangeLogFile records the replacement of one table by another unless both are InnoDB tables or both MyISAM tables.
+// Earlier releases also used it for the latter. A replacement takes two steps:
 // the old table is dropped, then the new one is renamed. The file exists from before the first step until after the
 // last, and startup completes the exchange that it describes.
 const exchangeLogFile = "panda-exchange"
 
 // exchangeTables replaces the table `old` with the table `by`. Both are closed, and therefore flushed.
 func (d *Dir) exchangeTables(old, by *disk.Table) error {
+	d.exchangeMu.Lock()
+	defer d.exchangeMu.Unlock()
+	if err := d.disk.SyncFolder(path.Dir(by.Path)); err != nil { // Create leaves the names of a copy unsynced
+		return err
+	}
 	if err := d.writeAtomically(exchangeLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n%s\n", old.Path, by.Path, kindOf(old), kindOf(by))); err != nil {
 		return err
 	}
@@ -33,6 +38,33 @@ func (d *Dir) exchangeTables(old, by *disk.Table) error {
 		}
 	}
 	return errors.Join(err, d.disk.Remove(exchangeLogFile), d.disk.SyncFolder("."))
+}
+
+// overwriteMyISAM replaces a closed MyISAM table with another one of the same database. Removing the old .frm file is the
+// commit point, so no program can read the new rows with the old definition.
+func (d *Dir) overwriteMyISAM(old, by *disk.Table) error {
+	err := errors.Join(d.myisam.CheckClosed(old), d.myisam.CheckClosed(by))
+	if err == nil {
+		err = d.writeFile(by.Path+markerExtension, []byte(moveOver+"\n"+old.Path+"\n"))
+	}
+	if err == nil {
+		err = d.disk.Remove(old.Path + ".frm")
+	}
+	if err != nil {
+		return errors.Join(err, d.endOperation(by.Path))
+	}
+	return d.finishOverwrite(by.Path, old.Path) // after an error, the next start retries
+}
+
+// finishOverwrite moves those files of a MyISAM table that have not been moved yet.
+func (d *Dir) finishOverwrite(from, to string) error {
+	for _, end := range filesOfEngines[disk.MyISAM] {
+		if err := d.disk.Rename(from+end, to+end); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	d.myisam.RenameSums(from, to)
+	return d.finishMove(from, to)
 }
 
 // recoverExchange completes an exchange that a crash interrupted.
@@ -103,6 +135,9 @@ func tableFromPath(at, kind string) *disk.Table {
 // alterCopyPattern matches the files of a table that ALTER TABLE is filling. The name contains the server's start time
 // (in seconds) and the session ID.
 var alterCopyPattern = regexp.MustCompile(`^(@0023sql@002d[0-9a-f]{8}_[0-9a-f]+)[.#]`)
+
+// isAlterCopy reports whether removeLeftovers would drop the table at a path.
+func isAlterCopy(table string) bool { return alterCopyPattern.MatchString(path.Base(table) + ".") }
 
 // tempFilePattern matches a temporary file that was written to replace another file.
 var tempFilePattern = regexp.MustCompile(`^(panda-.*|db\.opt|.*\.(frm|par|MRG|TRG|TRN|MYI))\` + tempSuffix + `$`)

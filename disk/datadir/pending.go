@@ -19,7 +19,6 @@ import (
 // makes the three agree after a crash or an error. Each operation needs three syncs:
 //
 //	CREATE            marker, .frm (sync), .ibd (sync), dictionary (sync)
-//	DROP              marker (sync), dictionary (sync), remove both files (sync)
 //	RENAME            marker with the new name (sync), dictionary (sync), rename both files (sync)
 //	ALTER in place    marker, new .frm (sync), dictionary gains indexes (sync), rename .frm (sync), dictionary loses indexes
 //
@@ -28,12 +27,28 @@ import (
 const markerExtension = ".pnd"
 
 // A marker is empty, or has two lines: one of these words, and the table's new path.
-// moveFiles is for a table of another engine, whose data files are renamed one by one, before its .frm file.
-const moveRename, moveReplace, moveFiles = "rename", "replace", "move"
+// moveFiles is for a table of another engine, whose data files are renamed one by one, before its .frm file, and
+// moveOver for a MyISAM table that replaces another. Earlier releases also made an empty marker for DROP.
+const moveRename, moveReplace, moveFiles, moveOver = "rename", "replace", "move", "overwrite"
 
 // withMarker runs an operation on an InnoDB table. It first waits for the transactions that have reached the tables in
 // waitFor through foreign keys.
 func (d *Dir) withMarker(table, text string, waitFor []*disk.Table, do func(e *innodb.Engine) error) error {
+	return d.withDictionary(waitFor, func(e *innodb.Engine) error {
+		err := d.createMarker(table, text)
+		if err != nil {
+			return err
+		}
+		defer d.creating.Store(nil)
+		if err = do(e); err != nil && e.Failed() == nil { // after a fatal error, only recovery can tell what the dictionary contains
+			err = errors.Join(err, d.settle(e, table))
+		}
+		return err
+	})
+}
+
+// withDictionary is withMarker without the marker.
+func (d *Dir) withDictionary(waitFor []*disk.Table, do func(e *innodb.Engine) error) error {
 	e, err := d.innodb()
 	if err != nil {
 		return err
@@ -45,17 +60,10 @@ func (d *Dir) withMarker(table, text string, waitFor []*disk.Table, do func(e *i
 	defer release()
 	d.ddlMu.Lock()
 	defer d.ddlMu.Unlock()
-	if err = e.Failed(); err == nil {
-		err = d.createMarker(table, text)
-	}
-	if err != nil {
+	if err = e.Failed(); err != nil {
 		return err
 	}
-	defer d.creating.Store(nil)
-	if err = do(e); err != nil && e.Failed() == nil { // after a fatal error, only recovery can tell what the dictionary contains
-		err = errors.Join(err, d.settle(e, table))
-	}
-	return err
+	return do(e)
 }
 
 func (d *Dir) createMarker(table, text string) error {
@@ -109,21 +117,6 @@ func (d *Dir) createInnoDB(t *disk.Table, details *disk.Details, definition []by
 		}
 		if err == nil {
 			err = d.disk.Remove(table + markerExtension)
-		}
-		return err
-	})
-}
-
-func (d *Dir) dropInnoDB(t *disk.Table) error {
-	return d.withMarker(t.Path, "", nil, func(e *innodb.Engine) (err error) {
-		if err = d.disk.SyncFolder(path.Dir(t.Path)); err == nil {
-			err = e.DropUnsynced(t)
-		}
-		if err == nil {
-			err = d.removeUnsynced(t.Path + ".frm")
-		}
-		if err == nil {
-			err = d.endOperation(t.Path)
 		}
 		return err
 	})
@@ -242,6 +235,8 @@ func (d *Dir) settle(e *innodb.Engine, table string) error {
 		return d.finishMove(table, lines[1])
 	case len(lines) == 3 && lines[0] == moveFiles:
 		return d.finishFileMove(table, lines[1])
+	case len(lines) == 3 && lines[0] == moveOver && !d.exists(lines[1]+".frm"):
+		return d.finishOverwrite(table, lines[1])
 	case len(text) == 0:
 		err = d.matchFiles(e, table)
 	}
@@ -280,6 +275,8 @@ func (d *Dir) settleAll(e *innodb.Engine) error {
 		for _, f := range files {
 			if name, ok := strings.CutSuffix(f.Name(), markerExtension); ok && err == nil {
 				err = d.settle(e, s.Path+name)
+			} else if name, ok := strings.CutSuffix(f.Name(), droppedExtension); ok && err == nil {
+				err = d.settleDrop(e, s.Path+name)
 			}
 		}
 	}

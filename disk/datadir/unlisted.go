@@ -53,7 +53,7 @@ func (d *Dir) checkPartitionList(table string) error {
 // partitions behind when ALTER TABLE fails. It may also leave temporary partitions, whose names end in #TMP# or #REN#.
 func (d *Dir) checkListed(table string, parts []string) error {
 	list, _ := d.readPartitionList(table) // opening the table reports any error
-	if len(list) == 0 || d.checkNoUnfinishedDDL(&disk.Table{Path: table}) != nil || alterCopyPattern.MatchString(path.Base(table)+".") {
+	if len(list) == 0 || d.checkNoUnfinishedDDL(&disk.Table{Path: table}) != nil || isAlterCopy(table) {
 		return nil
 	}
 	if shadow := path.Dir(table) + "/#sql-" + path.Base(table); d.exists(shadow+".par") || d.exists(shadow+".frm") {

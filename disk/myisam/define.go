@@ -12,6 +12,11 @@ import (
 
 // Create makes an empty table's files.
 func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
+	return errors.Join(e.CreateUnsynced(t, d), e.disk.SyncFolder(path.Dir(t.Path)))
+}
+
+// CreateUnsynced is Create for a caller that syncs the table's folder afterwards.
+func (e *Engine) CreateUnsynced(t *disk.Table, d *disk.Details) error {
 	next := uint64(0)
 	if d != nil && d.AutoIncrement > 0 {
 		next = d.AutoIncrement - 1
@@ -24,22 +29,31 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 		e.protectEmpty(t.Path, header)
 		err = e.make(t.Path+".MYI", header)
 	}
-	return errors.Join(err, e.disk.SyncFolder(path.Dir(t.Path)))
+	return err
 }
 
+// make creates or overwrites a file. The file is durable once its folder is synced.
 func (e *Engine) make(name string, data []byte) error {
-	f, err := e.disk.Open(name, dio.Create)
-	if err != nil {
+	f, err := e.disk.Open(name, dio.Create|dio.New)
+	switch {
+	case errors.Is(err, fs.ErrExist):
+		if f, err = e.disk.Open(name, dio.Create); err != nil {
+			return err
+		}
+		err = f.Truncate(0)
+	case err != nil:
 		return err
+	case len(data) == 0:
+		return f.Close()
 	}
-	if err = f.Truncate(0); err == nil && len(data) > 0 {
+	if err == nil && len(data) > 0 {
 		_, err = f.WriteAt(data, 0)
 	}
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-// idle returns an error if the table is open.
-func (e *Engine) idle(t *disk.Table) error {
+// CheckClosed returns an error if the table is open.
+func (e *Engine) CheckClosed(t *disk.Table) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.stores[t.Path] != nil {
@@ -50,7 +64,12 @@ func (e *Engine) idle(t *disk.Table) error {
 
 // Drop removes a table's files.
 func (e *Engine) Drop(t *disk.Table) error {
-	if err := e.idle(t); err != nil {
+	return errors.Join(e.DropUnsynced(t), e.disk.SyncFolder(path.Dir(t.Path)))
+}
+
+// DropUnsynced is Drop for a caller that syncs the table's folder afterwards.
+func (e *Engine) DropUnsynced(t *disk.Table) error {
+	if err := e.CheckClosed(t); err != nil {
 		return err
 	}
 	var failed error
@@ -60,12 +79,12 @@ func (e *Engine) Drop(t *disk.Table) error {
 		}
 	}
 	e.removeSumFile(t.Path)
-	return errors.Join(failed, e.disk.SyncFolder(path.Dir(t.Path)))
+	return failed
 }
 
 // Rename moves a table's files.
 func (e *Engine) Rename(t, to *disk.Table) error {
-	if err := e.idle(t); err != nil {
+	if err := e.CheckClosed(t); err != nil {
 		return err
 	}
 	err := e.disk.Rename(t.Path+".MYD", to.Path+".MYD")
@@ -75,35 +94,12 @@ func (e *Engine) Rename(t, to *disk.Table) error {
 		}
 	}
 	if err == nil {
-		e.renameSumFile(t.Path, to.Path)
+		e.RenameSums(t.Path, to.Path)
 	}
-	return errors.Join(err, e.disk.SyncFolder(path.Dir(t.Path)), e.disk.SyncFolder(path.Dir(to.Path)))
-}
-
-// Truncate empties a table and resets its AUTO_INCREMENT counter. Until both files are replaced, the old index file is
-// marked as open, so that a crash leads to a repair.
-func (e *Engine) Truncate(t *disk.Table) error {
-	if err := e.idle(t); err != nil {
-		return err
+	if path.Dir(t.Path) != path.Dir(to.Path) {
+		err = errors.Join(err, e.disk.SyncFolder(path.Dir(t.Path)))
 	}
-	header, err := newHeader(t, 0)
-	if err != nil {
-		return err
-	}
-	index, renewed := t.Path+".MYI", t.Path+".MYI.new"
-	if h, damaged := ReadHeader(e.disk, index); damaged == nil {
-		if err = e.mark(index, h); err != nil {
-			return err
-		}
-	}
-	e.protectEmpty(t.Path, header)
-	if err = e.make(renewed, header); err == nil {
-		err = e.make(t.Path+".MYD", nil)
-	}
-	if err == nil {
-		err = e.disk.Rename(renewed, index)
-	}
-	return errors.Join(err, e.disk.SyncFolder(path.Dir(t.Path)))
+	return errors.Join(err, e.disk.SyncFolder(path.Dir(to.Path)))
 }
 
 // mark marks a table's index file as open and empty, so that a repair after a crash expects no rows.

@@ -104,7 +104,7 @@ func (e *Engine) findDamage(t *disk.Table, h *Header) (found error) {
 
 // Mend rebuilds a closed table from its readable rows if it is damaged, and returns warnings for the user.
 func (e *Engine) Mend(t *disk.Table) (warnings []string, err error) {
-	if err := e.idle(t); err != nil {
+	if err := e.CheckClosed(t); err != nil {
 		return nil, err
 	}
 	before, err := ReadHeader(e.disk, t.Path+".MYI")

@@ -17,7 +17,7 @@ const RepairSuffix = "#repaired"
 
 // NeedsRecovery reports whether Open would first read a whole table, because the table was not closed properly.
 func (e *Engine) NeedsRecovery(t *disk.Table) bool {
-	if !e.write || e.idle(t) != nil {
+	if !e.write || e.CheckClosed(t) != nil {
 		return false
 	}
 	h, err := ReadHeader(e.disk, t.Path+".MYI")
@@ -136,7 +136,7 @@ func (e *Engine) repair(t *disk.Table, expected *State) error {
 
 // Rebuild recreates a table's files without using its .MYI file, which may be missing, and returns the number of rows.
 func (e *Engine) Rebuild(t *disk.Table) (rows int64, err error) {
-	if err = e.idle(t); err != nil {
+	if err = e.CheckClosed(t); err != nil {
 		return 0, err
 	}
 	copied := *t
@@ -173,14 +173,14 @@ func (e *Engine) renameFiles(from, to string) error {
 			return err
 		}
 	}
-	e.renameSumFile(from, to)
+	e.RenameSums(from, to)
 	return e.disk.SyncFolder(path.Dir(to))
 }
 
 // Optimize copies the rows of a closed table into new files, if it has deleted rows. It keeps the order of the rows and
 // the AUTO_INCREMENT counter. Unlike a repair, it changes nothing if a row is missing.
 func (e *Engine) Optimize(t *disk.Table) error {
-	if err := e.idle(t); err != nil {
+	if err := e.CheckClosed(t); err != nil {
 		return err
 	}
 	h, err := ReadHeader(e.disk, t.Path+".MYI")

@@ -17,6 +17,7 @@ type Engine struct {
 	forceRepair bool
 	unchecked   bool
 	boot        uint32
+	isTransient func(path string) bool
 	disk        dio.FS
 	damaged     func(error) // receives the errors of skipped data; nil: nothing is skipped
 	write       bool
@@ -41,11 +42,14 @@ type Options struct {
 	// Boot identifies the host's current boot, as dio.Boot does. Unsynced writes cannot be lost within one boot. 0
 	// disables digests.
 	Boot uint32
+	// IsTransient reports whether the table at a path is dropped after a crash. It may be nil.
+	IsTransient func(path string) bool
 }
 
 // Open returns the engine of a data directory.
 func Open(folder dio.FS, o Options) *Engine {
-	return &Engine{disk: folder, damaged: o.Damaged, write: o.Write, forceRepair: o.ForceRepair, unchecked: o.Unchecked, boot: o.Boot, stores: map[string]*store{}}
+	return &Engine{disk: folder, damaged: o.Damaged, write: o.Write, forceRepair: o.ForceRepair, unchecked: o.Unchecked, boot: o.Boot,
+		isTransient: o.IsTransient, stores: map[string]*store{}}
 }
 
 // The type `rows` is an open table.
@@ -70,8 +74,9 @@ func ReadHeader(folder dio.FS, name string) (*Header, error) {
 		return nil, err
 	}
 	defer f.Close()
-	head := make([]byte, headerMax)
-	n, err := f.ReadAt(head, 0)
+	head := headerBuffers.Get().(*[headerMax]byte)
+	defer headerBuffers.Put(head)
+	n, err := f.ReadAt(head[:], 0)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
@@ -84,6 +89,8 @@ func ReadHeader(folder dio.FS, name string) (*Header, error) {
 
 // headerMax limits a header's length, which is stored in 16 bits.
 const headerMax = 1 << 16
+
+var headerBuffers = sync.Pool{New: func() any { return new([headerMax]byte) }}
 
 // Open opens a table.
 func (e *Engine) Open(t *disk.Table) (disk.OpenTable, error) {

@@ -32,6 +32,7 @@ type store struct {
 	dirty       bool    // the header has unwritten changes
 	marked      bool    // the file is marked as open
 	closed      bool
+	obsolete    bool    // see table.ExpectRemoval
 	lacksRoom   bool    // key pages are only in memory, because the disk is full; changes are refused until they are written
 	appendsFrom *extent // the file's extent before the running concurrent insert; nil if there is none
 	failed      error   // the error of a partly applied change
@@ -144,7 +145,9 @@ func (s *store) release() error {
 func (s *store) close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.closed = true
+	if s.closed = true; s.obsolete {
+		return errors.Join(s.flush(), s.data.Close(), s.index.Close())
+	}
 	return errors.Join(s.checkpoint(), s.data.Close(), s.index.Close())
 }
 
@@ -191,7 +194,7 @@ func (s *store) begin() error {
 		}
 	}
 	s.changes++
-	s.dirty = true
+	s.dirty, s.obsolete = true, false
 	s.header.State.Changed |= stateUnsorted
 	if s.marked {
 		if err := s.clearDigest(); err != nil {
@@ -203,7 +206,7 @@ func (s *store) begin() error {
 	marked := s.header.State
 	marked.OpenCount++
 	_, err := s.index.WriteAt(marked.appendState(nil), stateAt)
-	if err == nil {
+	if isTransient := s.engine.isTransient; err == nil && (isTransient == nil || !isTransient(s.path)) {
 		err = s.index.Sync() // before any change, since the machine may crash between the writes to the two files
 	}
 	if err == nil {

@@ -169,7 +169,8 @@ func (e *Engine) protectEmpty(table string, header []byte) {
 // other table.
 func (e *Engine) removeSumFile(table string) { _ = e.disk.Remove(table + SumsSuffix) }
 
-func (e *Engine) renameSumFile(from, to string) {
+// RenameSums moves a closed table's checksum file, or removes it if that fails.
+func (e *Engine) RenameSums(from, to string) {
 	if err := e.disk.Rename(from+SumsSuffix, to+SumsSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		e.removeSumFile(from)
 	}

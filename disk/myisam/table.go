@@ -55,6 +55,14 @@ func (t *table) Close() error {
 	return t.store.release()
 }
 
+// ExpectRemoval says that the rows are about to be removed, so Close need not sync them. If they stay after all, the
+// table is checked as after a crash.
+func (t *table) ExpectRemoval() {
+	t.store.mu.Lock()
+	defer t.store.mu.Unlock()
+	t.store.obsolete = true
+}
+
 func (t *table) IsKeyDisabled(index int) bool {
 	t.store.mu.RLock()
 	defer t.store.mu.RUnlock()

@@ -246,7 +246,7 @@ func (s schemaChange) replaceTable(old, made *planner.Source, name string, tempo
 			if err := firstError(s.holdCascades(old.Table), noted.seal()); err != nil {
 				return err
 			}
-			return s.server.tables.Redefine(old, func() error {
+			return s.server.tables.Discard(old, func() error {
 				return s.server.tables.Redefine(made, func() error { return r.Replace(old.Table, made.Table) })
 			})
 		}, old, made)

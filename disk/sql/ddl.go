@@ -932,7 +932,7 @@ func (s schemaChange) truncateTable(name *ast.TableName) error {
 
 // truncateFiles empties a locked permanent table.
 func (s schemaChange) truncateFiles(source *planner.Source) error {
-	err := s.server.tables.Redefine(source, func() error { return s.server.tables.Dir.Truncate(source.Table) })
+	err := s.server.tables.Discard(source, func() error { return s.server.tables.Dir.Truncate(source.Table) })
 	return s.noteStep(definitionStep{Action: stepTruncate, Schema: source.Schema, Name: source.Name}, err)
 }
 

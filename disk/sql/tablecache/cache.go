@@ -270,6 +270,14 @@ func (t *Cache) Redefine(source *planner.Source, do func() error) error {
 	return t.redefine(source.Schema, source.Name, source.Table.Path, do)
 }
 
+// Discard is Redefine for a callback that removes or replaces all rows.
+func (t *Cache) Discard(source *planner.Source, do func() error) error {
+	if rows, ok := source.Rows.(interface{ ExpectRemoval() }); ok {
+		rows.ExpectRemoval()
+	}
+	return t.Redefine(source, do)
+}
+
 // PutView creates or replaces a view. It refuses a view whose stored text exceeds the parser's limits.
 func (t *Cache) PutView(schema, name string, v *frm.View) error {
 	_, _, err := parser.Parse([]byte(v.Text()), t.parserOptions)

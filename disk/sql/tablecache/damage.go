@@ -65,7 +65,7 @@ func (t *Cache) OpenForDrop(schema, name string) (*planner.Source, error) {
 
 // Drop removes the files of a table that OpenForDrop has returned. The caller must have exclusive use of the table.
 func (t *Cache) Drop(s *planner.Source) error {
-	return t.Redefine(s, func() error {
+	return t.Discard(s, func() error {
 		n := datadir.Name{Schema: s.Schema, Table: s.Name, Path: s.Table.Path}
 		t.evict(n) // Redefine does not find a table without a .frm file
 		if dir, ok := t.Dir.(*datadir.Dir); ok && s.Rows == nil {

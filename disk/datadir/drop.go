@@ -1,0 +1,71 @@
+package datadir
+
+import (
+	"errors"
+	"io/fs"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/innodb"
+)
+
+// DROP TABLE first gives the .frm file this extension, so that no program finds a definition without its data:
+//
+//	InnoDB    rename .frm (sync), dictionary (sync), remove .ibd and the renamed file
+//	MyISAM    rename .frm, remove .MYI, remove .MYD and the renamed file (sync)
+//
+// The second step is the commit point.
+const droppedExtension = ".pnx"
+
+func (d *Dir) dropInnoDB(t *disk.Table) error {
+	return d.withDictionary(nil, func(e *innodb.Engine) error {
+		err := d.renameDurably(t.Path+".frm", t.Path+droppedExtension)
+		if errors.Is(err, fs.ErrNotExist) { // an orphan
+			return e.Drop(t)
+		}
+		if err == nil {
+			err = e.DropUnsynced(t)
+		}
+		if err == nil {
+			return d.disk.Remove(t.Path + droppedExtension)
+		}
+		if e.Failed() == nil { // after a fatal error, only recovery can tell what the dictionary contains
+			err = errors.Join(err, d.settleDrop(e, t.Path))
+		}
+		return err
+	})
+}
+
+func (d *Dir) dropMyISAM(t *disk.Table) error {
+	err := d.disk.Rename(t.Path+".frm", t.Path+droppedExtension)
+	if errors.Is(err, fs.ErrNotExist) { // recovery is repeating the drop
+		return d.myisam.Drop(t)
+	} else if err != nil {
+		return err
+	}
+	if err = d.myisam.DropUnsynced(t); err != nil {
+		return errors.Join(err, d.renameDurably(t.Path+droppedExtension, t.Path+".frm"))
+	}
+	return d.removeIfExists(t.Path + droppedExtension)
+}
+
+// settleDrop undoes an interrupted DROP TABLE, or completes it if it has passed its commit point.
+func (d *Dir) settleDrop(e *innodb.Engine, table string) (err error) {
+	dropped := table + droppedExtension
+	definition, _ := d.readFile(dropped)
+	switch t, damaged := frm.Parse(definition); {
+	case d.exists(table + ".frm"): // the name is in use again
+	case e.Has(table), damaged == nil && t.Kind() == disk.MyISAM && d.exists(table+".MYI"):
+		return d.renameDurably(dropped, table+".frm")
+	case damaged == nil && t.Kind() == disk.MyISAM:
+		err = d.myisam.DropUnsynced(&disk.Table{Path: table})
+	case damaged == nil:
+		err = d.removeUnsynced(table + ".ibd")
+	default: // its engine is unknown, so another DROP TABLE must finish the work
+		return d.renameDurably(dropped, table+".frm")
+	}
+	if err != nil {
+		return err
+	}
+	return d.removeIfExists(dropped)
+}
