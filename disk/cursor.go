@@ -165,6 +165,15 @@ type KeyStatistics interface {
 	AnalyzeKeys(nullsEqual bool) (changed bool, err error)
 }
 
+// A RowPrefetcher is an OpenTable that can read the pages of several rows in parallel.
+type RowPrefetcher interface {
+	// IsCold reports whether the table has recently been read from disk. If not, PrefetchRow must not be called.
+	IsCold() bool
+	// PrefetchRow starts the reads for finding a row by its primary key, or for checking the unique keys of a new row.
+	// Unknown values are nil.
+	PrefetchRow(values [][]byte, isNew bool)
+}
+
 // A RangeEstimator is an OpenTable that estimates the contents of its indexes by reading a few pages (index dives).
 type RangeEstimator interface {
 	// RecordsInRange estimates how many rows an index scan reads.

@@ -3,6 +3,7 @@ package binlog
 import (
 	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
+	"iter"
 )
 
 // A Sequencer writes the files of a Log that several replicas share. It is the pipeline's disk.CommitLog, and the Log
@@ -65,6 +66,18 @@ func PlaceEvents(events []byte, offset uint64) error {
 		events = rest
 	}
 	return nil
+}
+
+// Events yields the events of a sequence, up to the first incomplete one.
+func Events(events []byte) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		for rest := events; len(rest) > 0; {
+			event, after, err := CutEvent(rest)
+			if rest = after; err != nil || !yield(event) {
+				return
+			}
+		}
+	}
 }
 
 // CutEvent splits the first event off a sequence of whole events.

@@ -42,7 +42,8 @@ type follower struct {
 
 	// The state of the entry that is being applied.
 	hasResults bool
-	prepared   *preparation // nil if nothing was prepared, or if a step has used the result
+	later      []replicated.Entry // the entries after it in the same commit
+	prepared   *preparation       // nil if nothing was prepared, or if a step has used the result
 }
 
 // idempotentSettings allow row events to be applied again after a crash has left them partly applied.
@@ -62,8 +63,18 @@ func (r *Replica) openFollower() (*follower, error) {
 	}
 	r.dir.AllowSpilling(true)
 	r.follower, f.rows = f, applier.NewRowApplier(f, applier.RowOptions{Variables: defaultSettings(), Differs: f.warnOfDifference,
-		Checks: f.isChecked, Conflict: f.resolveConflict})
+		Checks: f.isChecked, Conflict: f.resolveConflict, Upcoming: f.laterEvents})
 	return f, nil
+}
+
+func (f *follower) laterEvents(yield func([]byte) bool) {
+	for i := range f.later {
+		for event := range binlog.Events(f.later[i].Events) {
+			if !yield(event) {
+				return
+			}
+		}
+	}
 }
 
 // warnOfDifference warns, at most once a minute per table, that a row of an unchecked table differed from the leader's
@@ -226,10 +237,10 @@ func (f *follower) commitRows(entries []replicated.Entry, rows *applier.RowAppli
 	err := f.runAsStatement(rowEventText, func() error {
 		f.txn.Begin(false) // Begin can fail only if it takes a snapshot
 		for i := 0; i < len(entries) && rows != nil && failure == nil; i++ {
-			f.hasResults = entries[i].HasResults
+			f.hasResults, f.later = entries[i].HasResults, entries[i+1:]
 			failure = rows.ApplyAll(entries[i].Events, entries[i].Cascades)
 		}
-		if failure == nil && len(entries[0].Note) > 0 {
+		if f.later = nil; failure == nil && len(entries[0].Note) > 0 {
 			failure = f.replica.dir.SyncMyISAM()
 		}
 		if failure != nil {

@@ -10,12 +10,13 @@ import (
 // ApplyAll applies the row events in a sequence of complete events. It applies each cascade record after the row that
 // caused it. If there are such records, the host must not run the cascades itself.
 func (r *RowApplier) ApplyAll(events, cascades []byte) error {
+	defer func() { r.unread = nil }()
 	for end := 0; len(events) > 0; {
 		event, rest, err := binlog.CutEvent(events)
 		if err != nil {
 			return err
 		}
-		events, end = rest, end+len(event)
+		events, r.unread, end = rest, rest, end+len(event)
 		switch kind := binlog.TypeOfEvent(event); {
 		case kind == binlog.TableMapEvent:
 			err = r.addTableMap(event)

@@ -2,6 +2,7 @@ package applier
 
 import (
 	"fmt"
+	"iter"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -36,6 +37,8 @@ type RowOptions struct {
 	// a missing row stays missing, and a row with the same key is deleted.
 	Checks   func(*disk.Table) bool
 	Conflict func(Conflict) error
+	// Upcoming, if not nil, yields events that will follow those passed to Add or ApplyAll. It must not wait.
+	Upcoming iter.Seq[[]byte]
 }
 
 // A RowApplier collects the table maps and row events of a statement, and applies them when the statement ends.
@@ -48,6 +51,8 @@ type RowApplier struct {
 	pending []rowEvent
 	images  []byte // backing memory for the pending events
 	writer  rowWriter
+	window  window
+	unread  []byte // the rest of the argument of ApplyAll
 
 	forwarder Forwarder // nil unless the applier's host is a shard
 	outgoing  []outgoingRows
@@ -114,6 +119,7 @@ func (r *RowApplier) parseRows(event []byte) (e rowEvent, err error) {
 		err = e.Parse(event)
 	}
 	e.table = r.findMap(e.TableID)
+	r.window.remaining--
 	return e, err
 }
 
@@ -223,6 +229,7 @@ func (r *RowApplier) applyPending() (described, cause error) {
 			cause := r.host.MySQLError(err)
 			return failure(cause, "Error '%s' on opening tables", cause.Text), err
 		}
+		w.readAhead(e)
 		if err := w.applyEvent(r.pending[i:]); err != nil {
 			return r.describe(e, err), err
 		}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -177,4 +178,41 @@ func TestStopWhileAwaitingAcknowledgement(t *testing.T) {
 	if err := n.catchUp(); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// Each transaction changes one row on a page that is not in memory.
+func TestColdPagesAreReadInParallel(t *testing.T) {
+	testenv.LongOnly(t)
+	const rows, transactions = 4096, 200
+	log, files := &masterLog{end: 4, logSettings: logSettings(personality.MySQL55, "1", "")}, diotest.New()
+	master := newNode(t, files, log)
+	master.run("SET sql_log_bin = 0; CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, n INT, pad CHAR(255), more CHAR(255)); INSERT d.t VALUES (0, 0, '', '')")
+	for size := 1; size < rows; size *= 2 {
+		master.run("INSERT d.t SELECT id + %d, 0, '', '' FROM d.t", size)
+	}
+	copied := files.Crash(diotest.Tears(1)[2])
+	for i := range transactions {
+		master.run("SET sql_log_bin = 1, binlog_format = ROW; UPDATE d.t SET n = n + 1 WHERE id = %d", i*1021%rows)
+	}
+	master.eachLogged(func(_ binlog.Header, event []byte) { log.add(slices.Clone(event)) })
+	log.logSettings = nil
+	t.Run("recovery", func(t *testing.T) { newNode(t, copied, log) })
+	n := withBacklog(t, copied, generatedLog{masterLog: log})
+	var running, reads, alone atomic.Int64
+	copied.Before(func(e diotest.Event) error {
+		if e.Call == "read" && e.Name == "d/t.ibd" {
+			if reads.Add(1); running.Add(1) == 1 {
+				alone.Add(1)
+			}
+			time.Sleep(20 * time.Millisecond)
+			running.Add(-1)
+		}
+		return nil
+	})
+	expectSame(t, "the error", n.finish(), "")
+	copied.Before(nil)
+	if t.Logf("%d of %d reads began on an idle disk", alone.Load(), reads.Load()); 3*alone.Load() >= reads.Load() {
+		t.Error("too few reads overlap")
+	}
+	expectSame(t, "the sum", n.run("SELECT SUM(n * id) FROM d.t"), master.run("SELECT SUM(n * id) FROM d.t"))
 }

@@ -21,7 +21,10 @@ const (
 	// up to mergeTimeMax. These limits bound the commit's memory use and the time that clients wait for its locks.
 	mergeBacklogMin = 16 << 10
 	mergeBytesMax   = 256 << 10
-	mergeTimeMax    = 50 * time.Millisecond
+	mergeTimeMax    = 500 * time.Millisecond
+	// A batch that has taken mergeTimeMin continues only until it has taken mergeTimeFactor times as long as a commit.
+	mergeTimeMin    = 50 * time.Millisecond
+	mergeTimeFactor = 4
 
 	// stopGrace is how long STOP SLAVE waits for the rest of a group that cannot be rolled back.
 	stopGrace         = time.Minute
@@ -50,6 +53,7 @@ type sqlThread struct {
 
 	mergeStart  time.Time
 	mergeBytes  int
+	commitTime  time.Duration    // of the last commit between groups
 	merging     bool             // a group has been waiting for its commit since mergeStart
 	origin      uint32           // the server ID of the last event
 	mergeAfter  disk.LogPosition // groups up to here are committed one by one, because one of them has failed
@@ -64,7 +68,7 @@ func (s *Slave) applyRelayLog(ctx context.Context, session Session) *errno.Error
 	o := &s.options
 	s.mu.Lock()
 	t.applier = applier.New(session, applier.Options{
-		RowOptions: applier.RowOptions{Variables: o.Variables, Filter: o.Filter, SkipErrors: o.SkipErrors, FoldNames: o.FoldNames, Foreign: true},
+		RowOptions: applier.RowOptions{Variables: o.Variables, Filter: o.Filter, SkipErrors: o.SkipErrors, FoldNames: o.FoldNames, Foreign: true, Upcoming: t.upcomingEvents},
 		Start:      s.applied.master, StoresPosition: true, AtomicDDL: o.Replicated, Skip: s.skip, LoadDir: o.Variables.Text("slave_load_tmpdir"), Committed: t.publish,
 		Logged: o.Variables.Number("log_slave_updates") != 0, OrderDependent: t.warnOrderDependent, Forwarder: session.Forwarder(), GTIDs: session,
 	})
@@ -210,9 +214,11 @@ func (t *sqlThread) betweenGroups(ctx context.Context) (stop error) {
 	case a.Merged() == 0:
 		t.publish()
 	case stop != nil || !t.mayMerge():
+		began := time.Now()
 		if err := a.Commit(); err != nil {
 			return err
 		}
+		t.commitTime = time.Since(began)
 	default:
 		t.merging = true
 	}
@@ -256,7 +262,7 @@ func (t *sqlThread) mayMerge() bool {
 		t.mergeStart, t.mergeBytes = time.Now(), 0
 	}
 	return !t.applier.MustCommit() && t.relay.hasBacklog(t.boundary, mergeBacklogMin) && t.mergeBytes < mergeBytesMax &&
-		t.boundary.Compare(t.mergeAfter) > 0 && t.boundary != t.commitAt && time.Since(t.mergeStart) < mergeTimeMax &&
+		t.boundary.Compare(t.mergeAfter) > 0 && t.boundary != t.commitAt && time.Since(t.mergeStart) < min(max(mergeTimeFactor*t.commitTime, mergeTimeMin), mergeTimeMax) &&
 		!t.commitsSingly && !t.commitPassesUntilGTIDs()
 }
 
@@ -290,6 +296,24 @@ func (t *sqlThread) nextEvent(ctx context.Context) ([]byte, error) {
 		}
 		if err != nil {
 			return nil, err
+		}
+	}
+}
+
+// upcomingEvents yields the backlog in the current file. A table ID keeps its meaning within a file.
+func (t *sqlThread) upcomingEvents(yield func([]byte) bool) {
+	at := t.reader.Position()
+	if !t.relay.hasBacklog(at, 0) {
+		return
+	}
+	r, err := t.relay.files.NewReader(at.File, at.Offset)
+	if err != nil {
+		return
+	}
+	defer r.Close()
+	for r.SizeMax = mergeBytesMax; ; {
+		if event, err := r.Next(); err != nil || !yield(event) {
+			return
 		}
 	}
 }

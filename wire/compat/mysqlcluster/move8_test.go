@@ -48,8 +48,8 @@ type wagtail struct {
 	visits *atomic.Int64 // acknowledged
 }
 
-// Together the visitors offer 400 transactions a second.
-const visitors, visitInterval = 8, 20 * time.Millisecond
+// Together the visitors offer 100 transactions a second.
+const visitors, visitInterval = 8, 80 * time.Millisecond
 
 // visit runs transactions on Django's sessions and on shared counters until `done` is closed.
 func (s wagtail) visit(socket string, done <-chan struct{}, visitor int) error {
@@ -235,6 +235,29 @@ func TestSpreadReplicaOfMySQL8(t *testing.T) {
 		settled = c.AwaitSettled()
 		catchUp()
 	}
+	runPanda(t, n, "import", "--verify", "--from", fmt.Sprintf("mysql://mover:secret@%s:%d", c.IP(masterHost), Port), "--to", "mysql://root@"+n.Address(Port))
+	if err := c.CheckReplicas(settled); err != nil {
+		t.Error(err)
+	}
+}
+
+// The followers get a batch as one entry, with the cascades of each transaction, and nothing of one that has failed.
+func TestBacklogOfMySQL8(t *testing.T) {
+	c, source := startWithSource8(t)
+	n, settled := c.Nodes[0], c.AwaitSettled()
+	source.Must("CREATE DATABASE d; USE d; CREATE TABLE p (id INT PRIMARY KEY); " +
+		"CREATE TABLE c (p INT, FOREIGN KEY (p) REFERENCES p (id) ON UPDATE CASCADE ON DELETE CASCADE); SET sql_log_bin = 0; CREATE TABLE late (n INT); SET sql_log_bin = 1")
+	const before, after = 300, 3000
+	for i := 1; i <= before+after; i++ {
+		source.Must("BEGIN; INSERT p VALUES (%d); INSERT c VALUES (%[1]d); UPDATE p SET id = -id WHERE id = %d; DELETE FROM p WHERE id = %d; "+
+			"INSERT late SELECT 1 WHERE %t; COMMIT", i, i-1, -i/2, i == before)
+	}
+	n.Must("CHANGE REPLICATION SOURCE TO SOURCE_HOST='%s', SOURCE_USER='mover', SOURCE_PASSWORD='secret', SOURCE_SSL=1, SOURCE_AUTO_POSITION=1; START REPLICA", c.IP(masterHost))
+	testenv.Await(t, "the error", func() bool { return strings.Contains(n.Query("SHOW REPLICA STATUS"), "d.late") })
+	n.Must("STOP REPLICA SQL_THREAD; CREATE TABLE d.late (n INT); START REPLICA")
+	began := time.Now()
+	awaitGTIDs(t, func(q string) string { return serverText(t, source, q) }, func(q string) string { return n.Query("%s", q) })
+	t.Logf("%.0f transactions a second", after/time.Since(began).Seconds())
 	runPanda(t, n, "import", "--verify", "--from", fmt.Sprintf("mysql://mover:secret@%s:%d", c.IP(masterHost), Port), "--to", "mysql://root@"+n.Address(Port))
 	if err := c.CheckReplicas(settled); err != nil {
 		t.Error(err)
