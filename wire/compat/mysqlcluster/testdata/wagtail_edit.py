@@ -6,6 +6,7 @@ import sys
 
 import django
 from django.conf import settings
+from django.db import OperationalError
 
 sys.path.insert(0, ".")
 os.environ["DJANGO_SETTINGS_MODULE"] = "project.settings.dev"
@@ -15,9 +16,10 @@ django.setup()
 from home.models import HomePage
 from wagtail.models import Page
 
-random.seed(sys.argv[1])
-while not select.select([sys.stdin], [], [], 0.2)[0]:
-    word = "word%x" % random.getrandbits(40)
+DEADLOCK = 1213
+
+
+def edit(word):
     pages = list(HomePage.objects.order_by("id"))
     page = random.choice(pages)
     if len(pages) > 8 and page.is_leaf():
@@ -28,4 +30,14 @@ while not select.select([sys.stdin], [], [], 0.2)[0]:
         page.title = f"Bambus 🐼 {word}"
         page.save_revision().publish()
         assert [found.id for found in Page.objects.search(word)] == [page.id]
-    print(word, flush=True)
+
+
+random.seed(sys.argv[1])
+while not select.select([sys.stdin], [], [], 0.2)[0]:
+    word = "word%x" % random.getrandbits(40)
+    try:
+        edit(word)
+        print(word, flush=True)
+    except OperationalError as error:
+        if error.args[0] != DEADLOCK:  # with the test's ALTER TABLE
+            raise
