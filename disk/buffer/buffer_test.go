@@ -244,3 +244,19 @@ func TestConcurrentReads(t *testing.T) {
 	}
 	wait.Wait()
 }
+
+func TestCloseDropsPagesOfShrunkFile(t *testing.T) {
+	pool := New(0)
+	for _, size := range []uint32{smallFilePages, smallFilePages + 1} {
+		f, _ := openSource(t, pool, int64(size), noBad)
+		p, err := f.Get(size - 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.Release()
+		f.Grow(4)
+		if f.Close(); len(pool.shardOf(f.id, size-1).pages) > 0 {
+			t.Errorf("the last of %d pages has stayed", size)
+		}
+	}
+}

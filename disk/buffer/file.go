@@ -25,6 +25,7 @@ type File struct {
 	pageSize   int // size of a page in the file
 	pages      atomic.Uint32
 	cold       atomic.Int32 // see IsCold
+	wasLarge   atomic.Bool  // the file has had more than smallFilePages
 	compressed bool
 	check      Check
 	readAheads sync.WaitGroup // read-ahead in progress
@@ -43,7 +44,7 @@ func (p *Pool) Open(name string, source Source, pageSize int, unpacks bool, chec
 		return nil, err
 	}
 	f := &File{name: name, pool: p, source: source, id: p.files.Add(1), pageSize: pageSize, compressed: unpacks, check: check}
-	f.pages.Store(uint32(size / int64(pageSize)))
+	f.Grow(uint32(size / int64(pageSize)))
 	return f, nil
 }
 
@@ -54,29 +55,62 @@ func (f *File) Name() string { return f.name }
 func (f *File) Pages() uint32 { return f.pages.Load() }
 
 // Grow records that the source has grown to a number of pages.
-func (f *File) Grow(pages uint32) { f.pages.Store(pages) }
+func (f *File) Grow(pages uint32) {
+	f.noteSize(pages)
+	f.pages.Store(pages)
+}
+
+// smallFilePages is the size up to which Close looks up each page, so that its time does not depend on the pool's size.
+const smallFilePages = 256
+
+func (f *File) noteSize(pages uint32) {
+	if pages > smallFilePages && !f.wasLarge.Load() {
+		f.wasLarge.Store(true)
+	}
+}
 
 // Close drops the file's pages from the pool. Pinned pages stay valid until they are released.
 func (f *File) Close() error {
 	f.readAheads.Wait()
+	if f.wasLarge.Load() {
+		f.dropAll()
+		return f.source.Close()
+	}
+	for no := range uint32(smallFilePages) {
+		t := f.pool.shardOf(f.id, no)
+		t.mu.Lock()
+		t.drop(keyOf(f.id, no))
+		t.mu.Unlock()
+	}
+	return f.source.Close()
+}
+
+// dropAll searches the whole pool for the file's pages.
+func (f *File) dropAll() {
 	for i := range f.pool.shards {
 		t := &f.pool.shards[i]
 		t.mu.Lock()
-		for key, p := range t.pages {
+		for key := range t.pages {
 			if uint32(key>>32) == f.id {
-				p.in.remove(p)
-				delete(t.pages, key)
-				p.key.Store(0)
-				if !t.isUnused(p) {
-					t.replaced.push(p)
-				} else {
-					t.idle = append(t.idle, p)
-				}
+				t.drop(key)
 			}
 		}
 		t.mu.Unlock()
 	}
-	return f.source.Close()
+}
+
+func (t *shard) drop(key uint64) {
+	p := t.pages[key]
+	if p == nil {
+		return
+	}
+	p.in.remove(p)
+	delete(t.pages, key)
+	if p.key.Store(0); !t.isUnused(p) {
+		t.replaced.push(p)
+	} else {
+		t.idle = append(t.idle, p)
+	}
 }
 
 // Get returns a page, which is pinned until its Release.
@@ -314,6 +348,7 @@ func (r *readRun) readSingle(f *File, i int) {
 // Replace installs a new version of a page for all later readers; current readers keep the old one. The page is not
 // written to disk and stays pinned until its Release.
 func (f *File) Replace(no uint32, data []byte) (*Page, error) {
+	f.noteSize(no + 1)
 	t := f.pool.shardOf(f.id, no)
 	t.mu.Lock()
 	defer t.mu.Unlock()
