@@ -27,6 +27,15 @@ func (b *batch) add() *binlog.Group {
 	return b.groups[n]
 }
 
+// joinEngine makes the batch valid only if InnoDB commits. Recovery removes only groups that end with an XID.
+func (b *batch) joinEngine(log *binlog.Log) {
+	b.withEngine = true
+	for _, g := range b.groups {
+		h, _ := binlog.ParseHeader(g.Tail) // of its COMMIT
+		g.Tail = binlog.AppendXID(g.Tail[:0], binlog.Header{Timestamp: h.Timestamp, ServerID: h.ServerID}, log.NextXID())
+	}
+}
+
 func (b *batch) reset() {
 	for i, g := range b.groups {
 		if g.Len()+g.CascadesLen() > keptGroupBytesMax {
@@ -46,8 +55,9 @@ func (r *Recorder) EndGroup() (mayWait bool) {
 	case s.cache.Len() > 0 && (p.keep > 0 || p.definedTemporary || p.changedNonTransactional || p.unframed || p.createsTable):
 		return false
 	case s.cache.Len() > 0 || !r.GTID.IsZero():
-		// Recovery may remove only groups that end with an XID, and a GTID must stay or go with the slave's position.
-		b.withEngine = b.withEngine || p.changedInnoDB || !r.GTID.IsZero()
+		if !b.withEngine && (p.changedInnoDB || !r.GTID.IsZero()) { // a GTID must stay or go with the slave's position
+			b.joinEngine(r.server.Log)
+		}
 		end := commitText
 		if b.withEngine {
 			end = nil

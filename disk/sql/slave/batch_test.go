@@ -183,6 +183,7 @@ func TestStopWhileAwaitingAcknowledgement(t *testing.T) {
 // Each transaction changes one row on a page that is not in memory.
 func TestColdPagesAreReadInParallel(t *testing.T) {
 	testenv.LongOnly(t)
+	const patience = 200 * time.Millisecond
 	const rows, transactions = 4096, 200
 	log, files := &masterLog{end: 4, logSettings: logSettings(personality.MySQL55, "1", "")}, diotest.New()
 	master := newNode(t, files, log)
@@ -198,21 +199,48 @@ func TestColdPagesAreReadInParallel(t *testing.T) {
 	log.logSettings = nil
 	t.Run("recovery", func(t *testing.T) { newNode(t, copied, log) })
 	n := withBacklog(t, copied, generatedLog{masterLog: log})
-	var running, reads, alone atomic.Int64
+	var reads, alone atomic.Int64
+	meeting := make(chan bool)
 	copied.Before(func(e diotest.Event) error {
 		if e.Call == "read" && e.Name == "d/t.ibd" {
-			if reads.Add(1); running.Add(1) == 1 {
+			reads.Add(1)
+			select { // each read waits for another one
+			case meeting <- true:
+			case <-meeting:
+			case <-time.After(patience):
 				alone.Add(1)
 			}
-			time.Sleep(20 * time.Millisecond)
-			running.Add(-1)
 		}
 		return nil
 	})
 	expectSame(t, "the error", n.finish(), "")
 	copied.Before(nil)
-	if t.Logf("%d of %d reads began on an idle disk", alone.Load(), reads.Load()); 3*alone.Load() >= reads.Load() {
+	if t.Logf("%d of %d reads met no other", alone.Load(), reads.Load()); 3*alone.Load() >= reads.Load() {
 		t.Error("too few reads overlap")
 	}
 	expectSame(t, "the sum", n.run("SELECT SUM(n * id) FROM d.t"), master.run("SELECT SUM(n * id) FROM d.t"))
+}
+
+// A batch may begin with a statement that changes no row. Recovery must remove that group with the others.
+func TestUncommittedBatchLeavesTheLog(t *testing.T) {
+	log, files := newMasterLog(1, 1000), diotest.New()
+	log.logSettings = logSettings(personality.MySQL55, "2", "")
+	start := log.end
+	for i := range 150 {
+		log.query("BEGIN")
+		log.query("UPDATE counter SET n = n + %d", i)
+		log.add(binlog.AppendXID(nil, header, 1))
+	}
+	n := withBacklog(t, files, generatedLog{masterLog: log})
+	n.runTo(start)
+	want := n.logged()
+	var crashed atomic.Pointer[diotest.FS]
+	files.Before(func(e diotest.Event) error {
+		if e.Call == "sync" && e.Name == logName && crashed.Load() == nil {
+			crashed.Store(files.Crash(diotest.Tears(1)[2]))
+		}
+		return nil
+	})
+	n.runTo(start + 1000)
+	expectSame(t, "the log", newNode(t, crashed.Load(), log).logged(), want)
 }
