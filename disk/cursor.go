@@ -165,6 +165,13 @@ type KeyStatistics interface {
 	AnalyzeKeys(nullsEqual bool) (changed bool, err error)
 }
 
+// A Discardable is an OpenTable whose Close syncs its rows.
+type Discardable interface {
+	// ExpectRemoval says that the rows are about to be removed, so Close need not sync them. If they stay after all, the
+	// table is checked as after a crash.
+	ExpectRemoval()
+}
+
 // A RowPrefetcher is an OpenTable that can read the pages of several rows in parallel.
 type RowPrefetcher interface {
 	// IsCold reports whether the table has recently been read from disk. If not, PrefetchRow must not be called.

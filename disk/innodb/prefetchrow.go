@@ -3,8 +3,11 @@ package innodb
 import (
 	"slices"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/buffer"
 )
+
+var _ disk.RowPrefetcher = (*openTable)(nil)
 
 // IsCold implements disk.RowPrefetcher.
 func (r *openTable) IsCold() bool {

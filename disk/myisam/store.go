@@ -32,7 +32,7 @@ type store struct {
 	dirty       bool    // the header has unwritten changes
 	marked      bool    // the file is marked as open
 	closed      bool
-	obsolete    bool    // see table.ExpectRemoval
+	obsolete    bool    // see disk.Discardable
 	lacksRoom   bool    // key pages are only in memory, because the disk is full; changes are refused until they are written
 	appendsFrom *extent // the file's extent before the running concurrent insert; nil if there is none
 	failed      error   // the error of a partly applied change

@@ -55,8 +55,8 @@ func (t *table) Close() error {
 	return t.store.release()
 }
 
-// ExpectRemoval says that the rows are about to be removed, so Close need not sync them. If they stay after all, the
-// table is checked as after a crash.
+var _ disk.Discardable = (*table)(nil)
+
 func (t *table) ExpectRemoval() {
 	t.store.mu.Lock()
 	defer t.store.mu.Unlock()

@@ -272,7 +272,7 @@ func (t *Cache) Redefine(source *planner.Source, do func() error) error {
 
 // Discard is Redefine for a callback that removes or replaces all rows.
 func (t *Cache) Discard(source *planner.Source, do func() error) error {
-	if rows, ok := source.Rows.(interface{ ExpectRemoval() }); ok {
+	if rows, ok := source.Rows.(disk.Discardable); ok {
 		rows.ExpectRemoval()
 	}
 	return t.Redefine(source, do)
