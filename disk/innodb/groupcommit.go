@@ -156,8 +156,10 @@ func (s *store) commitBatch(batch []*commitRequest) error {
 	}
 	defer m.Drop()
 	m.delayedSync = !slices.ContainsFunc(batch, (*commitRequest).needsSync)
-	m.buffered = !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.record != nil })
-	m.unsynced = m.buffered && !m.delayedSync
+	if !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.record != nil }) {
+		m.unsynced = !m.delayedSync
+		m.buffered = !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.source != nil }) // a slave takes an error for a rollback
+	}
 	if err = m.applyBatch(batch); err != nil {
 		return err
 	}
@@ -175,7 +177,7 @@ func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 		seq := uint64(0)
 		for _, c := range batch {
 			seq = m.store.MarkCommitted(&c.t.Trx, m.trxID)
-			if c.t.load.publish(); m.buffered {
+			if c.t.load.publish(); m.buffered || m.unsynced {
 				c.bufferedTo = m.store.publishedLSN.Load()
 			}
 		}
