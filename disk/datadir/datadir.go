@@ -47,6 +47,7 @@ type Dir struct {
 	triggersMu   sync.Mutex // serializes changes of .TRG and .TRN files, and Protect
 
 	seenOrphans sync.Map // the paths at which IsOrphan searches for partitions
+	droppedFrom sync.Map // the folders in which the removal of an InnoDB table's files may not be durable
 
 	suspectLists   sync.Map  // the paths of the tables that checkPartitionList examines
 	searchUnlisted sync.Once // calls findUnlisted in a read-only directory
@@ -275,7 +276,7 @@ func (d *Dir) Unclean() error {
 // Close releases the directory. Its tables must be closed first.
 func (d *Dir) Close() error {
 	defer d.unlock()
-	err := d.myisam.Close()
+	err := errors.Join(d.myisam.Close(), d.syncDrops())
 	if e, failed := d.innodb(); failed == nil {
 		err = errors.Join(err, e.Close())
 	}

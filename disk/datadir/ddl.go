@@ -73,7 +73,9 @@ func (d *Dir) DropSchema(name string) error {
 		err = d.disk.Remove(folder + "/" + schemaFile)
 	}
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
-		err = d.disk.Remove(folder)
+		if err = d.disk.Remove(folder); err == nil {
+			d.droppedFrom.Delete(folder)
+		}
 	}
 	return errors.Join(err, d.disk.SyncFolder("."))
 }

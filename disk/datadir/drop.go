@@ -3,6 +3,7 @@ package datadir
 import (
 	"errors"
 	"io/fs"
+	"path"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/frm"
@@ -27,6 +28,7 @@ func (d *Dir) dropInnoDB(t *disk.Table) error {
 			err = e.DropUnsynced(t)
 		}
 		if err == nil {
+			d.droppedFrom.Store(path.Dir(t.Path), true)
 			return d.disk.Remove(t.Path + droppedExtension)
 		}
 		if e.Failed() == nil { // after a fatal error, only recovery can tell what the dictionary contains
@@ -34,6 +36,16 @@ func (d *Dir) dropInnoDB(t *disk.Table) error {
 		}
 		return err
 	})
+}
+
+// syncDrops makes sure that no dropped file returns after a clean stop.
+func (d *Dir) syncDrops() (err error) {
+	for folder := range d.droppedFrom.Range {
+		if failed := d.disk.SyncFolder(folder.(string)); !errors.Is(failed, fs.ErrNotExist) {
+			err = errors.Join(err, failed)
+		}
+	}
+	return err
 }
 
 func (d *Dir) dropMyISAM(t *disk.Table) error {

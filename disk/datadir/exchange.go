@@ -45,7 +45,7 @@ func (d *Dir) exchangeTables(old, by *disk.Table) error {
 func (d *Dir) overwriteMyISAM(old, by *disk.Table) error {
 	err := errors.Join(d.myisam.CheckClosed(old), d.myisam.CheckClosed(by))
 	if err == nil {
-		err = d.writeFile(by.Path+markerExtension, []byte(moveOver+"\n"+old.Path+"\n"))
+		err = d.writeNamedFile(by.Path+markerExtension, []byte(moveOver+"\n"+old.Path+"\n"))
 	}
 	if err == nil {
 		err = d.disk.Remove(old.Path + ".frm")
@@ -58,13 +58,27 @@ func (d *Dir) overwriteMyISAM(old, by *disk.Table) error {
 
 // finishOverwrite moves those files of a MyISAM table that have not been moved yet.
 func (d *Dir) finishOverwrite(from, to string) error {
+	if err := d.keepOrder(to); err != nil {
+		return err
+	}
 	for _, end := range filesOfEngines[disk.MyISAM] {
 		if err := d.disk.Rename(from+end, to+end); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
 	d.myisam.RenameSums(from, to)
+	if err := d.keepOrder(to); err != nil {
+		return err
+	}
 	return d.finishMove(from, to)
+}
+
+// keepOrder syncs a table's folder, unless the file system is known to journal its changes.
+func (d *Dir) keepOrder(table string) error {
+	if d.syncKeepsName {
+		return nil
+	}
+	return d.disk.SyncFolder(path.Dir(table))
 }
 
 // recoverExchange completes an exchange that a crash interrupted.

@@ -209,3 +209,13 @@ func TestConcurrentExchanges(t *testing.T) {
 	}
 	running.Wait()
 }
+
+func TestDroppedFilesStayAwayAfterClose(t *testing.T) {
+	m := diotest.New()
+	d := openWithSchema(t, m)
+	table, err := makeFilled(d, "t", "InnoDB", 0)
+	mustSucceed(t, errors.Join(err, d.Drop(table), d.Close()))
+	if files, _ := m.Crash(diotest.Tears(1)[0]).List("s"); len(files) != 1 {
+		t.Error(files)
+	}
+}

@@ -48,7 +48,7 @@ type wagtail struct {
 	visits *atomic.Int64 // acknowledged
 }
 
-// Together the visitors offer 100 transactions a second.
+// Together the visitors offer 100 transactions a second. The four servers share one machine, and must catch up even if it is busy.
 const visitors, visitInterval = 8, 80 * time.Millisecond
 
 // visit runs transactions on Django's sessions and on shared counters until `done` is closed.

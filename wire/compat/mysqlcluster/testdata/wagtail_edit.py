@@ -32,6 +32,7 @@ def edit(word):
         assert [found.id for found in Page.objects.search(word)] == [page.id]
 
 
+deadlocks = 0
 random.seed(sys.argv[1])
 while not select.select([sys.stdin], [], [], 0.2)[0]:
     word = "word%x" % random.getrandbits(40)
@@ -39,5 +40,6 @@ while not select.select([sys.stdin], [], [], 0.2)[0]:
         edit(word)
         print(word, flush=True)
     except OperationalError as error:
-        if error.args[0] != DEADLOCK:  # with the test's ALTER TABLE
+        deadlocks += 1
+        if error.args[0] != DEADLOCK or deadlocks > 3:  # the test runs three DDL statements
             raise
