@@ -107,6 +107,9 @@ func (p Pinned) Len() int { return p.n }
 // Segment returns the contiguous bytes of the value from offset `off` to the end of that piece.
 func (p Pinned) Segment(off int) []byte { return p.segment(off) }
 
+// PinnedLen returns the length of the value that a token still pins. Any goroutine may call it.
+func (s *Store) PinnedLen(token uint64) int { return int(*s.item(ref(token)).u32(headerSize + 4)) }
+
 // references returns a large item's reference count: one for the index, and one for each pin.
 func (it Item) references() *uint32 { return it.u32(headerSize) }
 

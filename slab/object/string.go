@@ -25,12 +25,12 @@ func (s *Space) String(name []byte) (v String, ok bool, err error) {
 }
 
 // PinString is like String, but pins the value. It returns false, without recording an access, unless the key holds a
-// large string in memory whose length is within the limits.
-func (s *Space) PinString(name []byte, lengthMin, lengthMax int) (v slab.Pinned, ok bool) {
+// large string in memory whose length the callback accepts.
+func (s *Space) PinString(name []byte, accepts func(length int) bool) (v slab.Pinned, ok bool) {
 	l := s.h.Under(s.closed(name))
 	defer l.Settle()
 	it, found := l.Find(s.nowMS)
-	if found != slab.Hit || !it.Plain() || !it.Large() || it.ValueLen() < lengthMin || it.ValueLen() > lengthMax {
+	if found != slab.Hit || !it.Plain() || !it.Large() || !accepts(it.ValueLen()) {
 		return v, false
 	}
 	if !s.noTouch {

@@ -146,10 +146,10 @@ func TestPinnedGetEqualsCopiedGet(t *testing.T) {
 }
 
 func TestPinnedValuesAreLimitedAndReleased(t *testing.T) {
-	c, value := newRigOf(t, 16<<20).dial(), strings.Repeat("x", pinnedValueMax)
+	c, value := newRigOf(t, 64<<20).dial(), strings.Repeat("x", pinnedValueMax)
 	c.out.Cap = 1 << 30
 	get := resp.AppendRequest(nil, "get", "k")
-	for range 20 { // more values than fit in memory
+	for range 70 { // more values than fit in memory
 		if got := c.call("set", "k", value); got != "+OK\r\n" {
 			t.Fatal(got)
 		}
@@ -158,6 +158,31 @@ func TestPinnedValuesAreLimitedAndReleased(t *testing.T) {
 				t.Fatalf("%q: Feed = %d, %v", in, n, next)
 			}
 			c.out.Advance(c.out.Len())
+		}
+	}
+}
+
+func TestStalledReadersDoNotFillTheStore(t *testing.T) {
+	r, value := newRigOf(t, 16<<20), strings.Repeat("x", pinnedValueMax)
+	writer, reply := r.dial(), fmt.Sprintf("$%d\r\n%s\r\n", len(value), value)
+	for range 2 { // closing the connections makes pinning possible again
+		stalled := make([]wire.Out, 20)
+		for i := range stalled {
+			if got := writer.call("set", "k", value); got != "+OK\r\n" {
+				t.Fatalf("with %d stalled readers: %s", i, got)
+			}
+			stalled[i].Cap, stalled[i].NowMS = 1<<30, writer.out.NowMS
+			r.dial().session.Feed(resp.AppendRequest(nil, "get", "k"), &stalled[i])
+		}
+		for i := range stalled {
+			out := &stalled[i]
+			if _, isCopied := out.Plain(); isCopied != (i > 0) {
+				t.Errorf("reply %d: copied = %v", i, isCopied)
+			}
+			if string(bytes.Join(out.AppendVectors(nil, math.MaxInt), nil)) != reply {
+				t.Errorf("reply %d is wrong", i)
+			}
+			out.Drop()
 		}
 	}
 }

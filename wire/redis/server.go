@@ -115,6 +115,7 @@ type Server struct {
 	places        conf.Places
 
 	output       wire.Budget  // for replies that clients have not read
+	pinnedBytes  atomic.Int64 // see pinBudget
 	httpLoggedMS atomic.Int64 // see refuseHTTP
 
 	keylessChanges atomic.Int64 // swaps of databases and changes of libraries, which count toward the save points
