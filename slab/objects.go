@@ -1,5 +1,7 @@
 package slab
 
+import "fmt"
+
 // Objects serializes and restores containers. Package object implements it. Append is called with the shard locked, and
 // Restore is called with the shard unlocked.
 type Objects interface {
@@ -67,6 +69,45 @@ func (l *Locked) RestorePut(it Item, c *Change, nowMS int64) bool {
 	it.setMarks(c.Marks)
 	l.restoreFinds(&l.k, c.Stamp)
 	return l.restoreSet(&Change{Key: l.k, Past: Past{Stamp: c.Stamp}, item: it}, nowMS) == nil
+}
+
+// RestoreWrite writes p at the given offset into the string that RestoreFind returned. A value that is pinned or in a
+// tier is replaced with a copy. If the tier cannot return the value, the outdated item is removed. That is an error
+// unless the tier had already evicted the value.
+func (l *Locked) RestoreWrite(it Item, off int, p []byte, stamp uint64, nowMS int64) error {
+	if it.isWritable() {
+		it.overwrite(p, off)
+		it.SetEdited(true)
+		l.Restored(it, stamp)
+		return nil
+	}
+	to, err := l.h.Reserve(&l.k, Spec{ValueLen: it.ValueLen(), Flags: it.Flags(), ExpiresAtMS: it.ExpiresAtMS(), Evictable: it.Evictable()})
+	if err != nil {
+		return err
+	}
+	l.restoreFinds(&l.k, stamp)
+	if err := to.loadValue(it); err != nil {
+		isEvicted := l.h.s.isLost(it)
+		l.h.Discard(to)
+		l.restoreRemoves(l.k.Hash)
+		if isEvicted {
+			return nil
+		}
+		return fmt.Errorf("slab: cannot read a changed value from flash: %w", err)
+	}
+	to.WriteAt(p, off)
+	to.setMarks(it.Marks())
+	to.SetEdited(true)
+	return l.restoreSet(&Change{Key: l.k, Past: Past{Stamp: stamp}, item: to}, nowMS)
+}
+
+// loadValue is like CopyValue, but also reads from the tier. The shard's lock keeps compaction from moving the value.
+func (it Item) loadValue(from Item) error {
+	if !from.OnTier() {
+		it.CopyValue(0, from)
+		return nil
+	}
+	return it.s.tiering.tier.Read(from.TierRef(), tierHeadLen, from.keyLen(), from.tierLen(), func(value []byte) { it.WriteAt(value, 0) })
 }
 
 // restoreObjects applies the leading packed changes, and returns the rest.

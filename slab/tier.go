@@ -8,7 +8,7 @@ import (
 )
 
 // A Tier holds values that do not fit in memory. Its methods may be called from any goroutine under a shard lock, so
-// they must not block or call the store.
+// they must not call the store, and only Read may block.
 type Tier interface {
 	// Append stores a value, given as borrowed pieces. It returns false if the tier cannot accept it now.
 	Append(kind TierKind, head, key []byte, pieces [][]byte) (TierRef, bool)
@@ -16,6 +16,8 @@ type Tier interface {
 	Delete(ref TierRef, headLen, keyLen, valueLen int)
 	// Live reports whether the tier still holds the value at ref.
 	Live(ref TierRef) bool
+	// Read calls `use` with a borrowed value, or returns an error. It waits for the disk, so only Restore uses it.
+	Read(ref TierRef, headLen, keyLen, valueLen int, use func(value []byte)) error
 }
 
 // TierRef is the location of a value in a Tier.

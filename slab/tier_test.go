@@ -67,6 +67,10 @@ func (s *shelf) Live(ref TierRef) bool {
 	return ok
 }
 
+func (s *shelf) Read(TierRef, int, int, int, func([]byte)) error {
+	panic("these tests restore no partial writes")
+}
+
 // get returns an item's value, or nil if the tier has dropped it since the lookup.
 func (s *shelf) get(it Item) []byte {
 	s.mu.Lock()

@@ -48,16 +48,26 @@ func (h *Handle) growLocked(sh *shard) {
 // Overwrite writes p at the given offset into the value that Find returned, as one effect. The parameter `change` is
 // the same as for Changed. If the value is pinned or in a tier, Overwrite returns false and changes nothing.
 func (l *Locked) Overwrite(it Item, off int, p, change []byte) bool {
-	if it.OnTier() || it.Large() && atomic.LoadUint32(it.references()) > 1 {
+	if !it.isWritable() {
 		return false
 	}
 	l.WillChange()
+	it.overwrite(p, off)
+	l.Changed(it, change)
+	return true
+}
+
+// isWritable reports whether the value is in memory and not pinned. The shard is locked.
+func (it Item) isWritable() bool {
+	return !it.OnTier() && (!it.Large() || atomic.LoadUint32(it.references()) <= 1)
+}
+
+// overwrite changes a part of the value, which invalidates a chosen CAS token.
+func (it Item) overwrite(p []byte, off int) {
 	it.WriteAt(p, off)
 	if it.has(bitCAS) {
 		*it.u64(casOffset(it.bits())) = 0
 	}
-	l.Changed(it, change)
-	return true
 }
 
 // Number encodes the cursor for a client, and CursorOf decodes it. The number is valid only if the last Walk was not

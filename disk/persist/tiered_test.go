@@ -33,6 +33,14 @@ func (m *memoryTier) Delete(ref slab.TierRef, _, _, _ int) { delete(m.values, re
 
 func (m *memoryTier) Live(ref slab.TierRef) bool { return m.values[ref] != nil }
 
+func (m *memoryTier) Read(ref slab.TierRef, _, _, _ int, use func([]byte)) error {
+	if !m.Live(ref) || m.broken[ref] {
+		return errRead
+	}
+	use(m.values[ref])
+	return nil
+}
+
 // fetch implements Config.FetchTier.
 func (m *memoryTier) fetch(list []TierFetch) {
 	for i := range list {

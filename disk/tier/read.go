@@ -84,7 +84,20 @@ func (s *source) take() (r *Read) {
 
 // Read fetches r.Ref. It returns true, and does not call Done, if the read completed immediately because the value is
 // still in a write buffer or is gone.
-func (t *Tier) Read(r *Read) (done bool) {
+func (t *Tier) Read(r *Read) (done bool) { return t.read(r, false) }
+
+// ReadWait reads a value on the calling goroutine, and lends it to `use`. `size` is the value's RecordSize. ReadWait does
+// not queue behind other reads, because the caller may be the loop that has to complete them.
+func (t *Tier) ReadWait(ref Ref, size int, use func(value []byte)) error {
+	r := &Read{Ref: ref, Size: size, Done: func(*Read) {}}
+	defer r.Release()
+	if t.read(r, true); r.Err == nil {
+		use(r.Value)
+	}
+	return r.Err
+}
+
+func (t *Tier) read(r *Read, waits bool) (done bool) {
 	r.tier, r.Value, r.Err, r.Passing, r.memory = t, nil, nil, false, nil
 	t.lock.Lock()
 	switch {
@@ -104,6 +117,13 @@ func (t *Tier) Read(r *Read) (done bool) {
 		return true
 	}
 	r.source = t.sourceOf(r)
+	if waits {
+		t.begin(r)
+		t.lock.Unlock()
+		_, r.call.Err = r.call.File.ReadAt(r.vector[0], r.call.Offset)
+		t.finish(r)
+		return true
+	}
 	from := &t.reader.sources[r.source]
 	begins := from.head == nil && t.reader.hasRoom(r.span())
 	if begins {

@@ -132,6 +132,28 @@ func TestReadBack(t *testing.T) {
 	}
 }
 
+func TestReadWait(t *testing.T) {
+	tier := open(t, diotest.New(), 8, nil)
+	var refs [20]Ref // the last ones stay in a write buffer
+	for i := range refs {
+		refs[i] = put(t, tier, Default, "key", text(5000, uint64(i)))
+	}
+	tier.settled()
+	for i, ref := range refs {
+		got, value := "", text(5000, uint64(i))
+		if err := tier.ReadWait(ref, sizeOf("key", value), func(b []byte) { got = string(b) }); err != nil || got != value {
+			t.Fatalf("value %d: %.20q, %v", i, got, err)
+		}
+		ref.Version++
+		if err := tier.ReadWait(ref, sizeOf("key", value), nil); !errors.Is(err, ErrGone) {
+			t.Fatalf("value %d with the wrong version: %v", i, err)
+		}
+	}
+	if n := tier.reader.inFlight; n != 0 {
+		t.Errorf("%d reads are still in flight", n)
+	}
+}
+
 // TestFolder uses a real file, opened as the server opens it.
 func TestFolder(t *testing.T) {
 	disk, err := dio.Folder(t.TempDir())

@@ -49,6 +49,10 @@ func (t tierStore) Delete(ref slab.TierRef, headLen, keyLen, valueLen int) {
 
 func (t tierStore) Live(ref slab.TierRef) bool { return t.tier.Live(tier.Ref(ref)) }
 
+func (t tierStore) Read(ref slab.TierRef, headLen, keyLen, valueLen int, use func([]byte)) error {
+	return t.tier.ReadWait(tier.Ref(ref), tier.RecordSize(headLen, keyLen, valueLen), use)
+}
+
 // tierRules returns the settings that select values for the tier.
 func tierRules(set *Settings) slab.TierRules {
 	rules := slab.TierRules{
