@@ -108,9 +108,14 @@ type client struct {
 // client's session.
 func (s site) runClients(t *testing.T, settings string, work func(c *client)) {
 	t.Helper()
+	s.runClientsAs(t, "root", settings, work)
+}
+
+func (s site) runClientsAs(t *testing.T, user, settings string, work func(c *client)) {
+	t.Helper()
 	var clients []*client
 	for i := range clientCount {
-		conn, err := s.As("root")
+		conn, err := s.As(user)
 		if err == nil {
 			defer conn.Close()
 			conn.Within(time.Duration(testenv.Scale(2, 20)) * hangLimit)
@@ -131,7 +136,7 @@ func (s site) runClients(t *testing.T, settings string, work func(c *client)) {
 // The method `try` runs statements, and reports whether they have succeeded. After a deadlock or one of the expected
 // errors it rolls back; any other error fails the test.
 func (c *client) try(statements string, expected ...int) (answer *mysqld.Answer, ok bool) {
-	answer, err := c.Ask(statements)
+	answer, err := ask(c.Conn, statements)
 	if err == nil {
 		return answer, true
 	}

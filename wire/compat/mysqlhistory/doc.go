@@ -35,7 +35,8 @@
 // # MySQL 8.4
 //
 // mysql8_test.go repeats the schedules and the random histories under the 8.4 personality, with its locking clauses and
-// definitions. MySQL 8.4 judges the schedules.
+// definitions. MySQL 8.4 judges the schedules. pools_test.go resets connections that hold locks, and changes roles that
+// are in use.
 //
 // # Flags
 //

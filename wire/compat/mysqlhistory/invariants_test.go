@@ -35,7 +35,7 @@ func (s site) runRandomHistories(t *testing.T, schemas int, mysql8 bool) {
 		s.runClients(t, settings, func(c *client) {
 			c.generator = newGenerator(s.seed, uint64(1000*n+c.number))
 			c.schema, c.selectsCall, c.mysql8 = g.schema, true, mysql8
-			c.runRandomStatements(!g.mixesEngines)
+			c.runRandomStatements(settings, !g.mixesEngines)
 		})
 		for _, table := range g.tables {
 			s.checkTable(t, table)
@@ -48,12 +48,15 @@ func (s site) runRandomHistories(t *testing.T, schemas int, mysql8 bool) {
 
 // runRandomStatements uses transactions only if all tables are transactional. Otherwise sessions could wait for each
 // other through a row lock and a table lock, and only a timeout would end that deadlock.
-func (c *client) runRandomStatements(transactions bool) {
+func (c *client) runRandomStatements(settings string, transactions bool) {
 	for range 60 {
 		text := c.statement(c.tables)
 		switch t := pick(c.generator, c.tables...); {
 		case transactions && c.oneIn(4):
 			text = c.control()
+		case c.mysql8 && c.oneIn(20):
+			c.try(resetConnection)
+			text = settings
 		case c.oneIn(8): // keeps the tables from emptying
 			text = fmt.Sprintf("insert ignore into %s values (%s, %s, null, null, 1)", t.name, c.key(), c.key())
 		case c.oneIn(10):

@@ -20,13 +20,20 @@ func startPanda84(t *testing.T, options ...string) *mysqld.Server {
 	return mysqld.StartPanda(t, t.TempDir(), slices.Concat(quickly84, options, []string{"--panda-mysql-version=8.4"})...)
 }
 
+func startMySQL84(t *testing.T, options ...string) *mysqld.Server {
+	return mysqld.StartMySQL84(t, t.TempDir(), slices.Concat(quickly84, options, []string{"--innodb-autoinc-lock-mode=1", "--innodb-log-writer-threads=OFF", "--innodb-stats-persistent=OFF"})...)
+}
+
+func startPair84(t *testing.T) pair {
+	stages := newPair(t, startMySQL84(t, "--skip-log-bin"), startPanda84(t, "--skip-log-bin"))
+	stages[0].mysql8 = true
+	return stages
+}
+
 func TestSchedulesOfMySQL8(t *testing.T) {
 	testenv.LongOnly(t)
 	t.Parallel()
-	original := mysqld.StartMySQL84(t, t.TempDir(), append([]string{"--skip-log-bin", "--innodb-autoinc-lock-mode=1", "--innodb-log-writer-threads=OFF",
-		"--innodb-stats-persistent=OFF"}, quickly84...)...)
-	c, seed := &comparison{stages: newPair(t, original, startPanda84(t, "--skip-log-bin")), verdicts: map[verdict]int{}}, testenv.Seed(t)
-	c.stages[0].mysql8 = true
+	c, seed := &comparison{stages: startPair84(t), verdicts: map[verdict]int{}}, testenv.Seed(t)
 	for n := 0; n < *schemaCount && c.failures < failuresMax; n++ {
 		if g := newGenerator(seed, uint64(n)); *onlySchema < 0 || *onlySchema == n {
 			g.mysql8 = true

@@ -133,7 +133,7 @@ func (g *stage) disconnect() {
 // run starts a statement, and returns when each session is either idle or blocked.
 func (g *stage) run(s step) outcome {
 	g.busy[s.session] = true
-	go func(c *mysqld.Conn) { g.ended <- step{s.session, resultText(c.Ask(s.text))} }(g.sessions[s.session])
+	go func(c *mysqld.Conn) { g.ended <- step{s.session, resultText(ask(c, s.text))} }(g.sessions[s.session])
 	return g.settle(outcome{})
 }
 
