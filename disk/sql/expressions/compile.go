@@ -144,11 +144,12 @@ func (c *compiler) compile(e ast.Expr) (eval.Expression, error) {
 	case *ast.UserVariable:
 		return c.compileUserVariable(e.Name), nil
 	case *ast.Assign:
-		x, err := c.compile(e.Value)
+		args, err := c.compileScalars(e.Value)
 		if err != nil {
 			return nil, err
 		}
-		if x = newAssignment(c.session, e.Name, x); c.session.Personality.TypesVariablesFirst() {
+		x := newAssignment(c.session, e.Name, args[0])
+		if c.session.Personality.TypesVariablesFirst() {
 			c.compileUserVariable(e.Name) // this declares its type
 		}
 		return x, nil
@@ -349,6 +350,9 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 		return functions.New(c.session, e, args)
 	}
 	if e.Using != "" {
+		if eval.ColumnCount(args[0]) != 1 {
+			return nil, errno.New(errno.OperandColumns, 1)
+		}
 		return functions.ConvertUsing(c.session, e, args)
 	}
 	if e.Name == "isnull" && e.Schema == "" && len(args) == 1 && eval.ColumnCount(args[0]) == 1 {

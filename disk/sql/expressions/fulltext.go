@@ -62,7 +62,7 @@ type matchState struct {
 }
 
 func (c *compiler) compileMatch(e *ast.Match) (eval.Expression, error) {
-	args, err := c.compileAll(append([]ast.Expr{e.Against}, e.Columns...)...)
+	args, err := c.compileScalars(append([]ast.Expr{e.Against}, e.Columns...)...)
 	if err != nil {
 		return nil, err
 	}
