@@ -32,7 +32,7 @@ var (
 	// unqualified name refers to that object's database.
 	ownContext = regexp.MustCompile(`^CREATE (?:TABLE|PROCEDURE|FUNCTION|TRIGGER \w+ \w+ \w+ ON) ([tfp]\d+)\b`)
 	// localName matches the statements whose meaning depends on the current database.
-	localName = regexp.MustCompile(`side|other|flags|shares|narrow|carried|tenant|DATABASE\(|DUMPFILE`)
+	localName = regexp.MustCompile(`side|other|flags|shares|narrow|carried|failing|tenant|DATABASE\(|DUMPFILE`)
 )
 
 // livesAway reports whether a numbered object belongs to the database `away`.
@@ -62,7 +62,8 @@ func (l *locator) translate(text string) string {
 	if m := ownContext.FindStringSubmatch(text); m != nil {
 		return l.qualify(m[0], l.abroad, false) + l.qualify(text[len(m[0]):], livesAway(m[1]), len(text)%5 == 0)
 	}
-	return l.qualify(text, l.abroad, len(text)%5 == 0)
+	callingView := strings.Contains(text, " VIEW ") && storedFunction.MatchString(text) // an unqualified function would be sought in the view's database
+	return l.qualify(text, l.abroad, len(text)%5 == 0 || callingView)
 }
 
 func (l *locator) qualify(text string, abroad, all bool) string {

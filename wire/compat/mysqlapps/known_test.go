@@ -110,8 +110,8 @@ var rules = []rule{
 	}},
 	{"5.7 allows several triggers for one event, so it refuses a duplicate trigger because of its name", func(f *finding) bool { return f.got.code == 1235 && f.want.code == 1359 }},
 	{"5.7 refuses a REPLACE that deletes a row outside its view", func(f *finding) bool { return f.want.code == replacesHiddenRow && f.reference.name != "8.4" }},
-	{"MD5() or TIME_FORMAT() in a view uses the reading session's character set in MySQL, and the creating session's in panda", func(f *finding) bool {
-		return f.got.code == 1267 && f.want.code == 0 && f.earlier(`^CREATE .*VIEW .*(MD5|TIME_FORMAT)\(`) && f.earlier(`^SET NAMES latin1`)
+	{"a digest or a formatted date in a view uses the reading session's character set in MySQL, and the creating session's in panda", func(f *finding) bool {
+		return f.got.code == 1267 && f.want.code == 0 && f.earlier(`^CREATE .*VIEW .*(MD5|TIME_FORMAT|DATE_FORMAT|MONTHNAME|DAYNAME)\(`) && f.earlier(`^SET NAMES latin1`)
 	}},
 	{"in a multi-table UPDATE, MySQL stores zero or NULL for the DEFAULT of a column with DEFAULT CURRENT_TIMESTAMP", func(f *finding) bool {
 		return f.says(`^UPDATE .*(JOIN|, ).* SET .*dt\d+ = DEFAULT`) && f.earlier(`DEFAULT CURRENT_TIMESTAMP`) &&
@@ -119,6 +119,9 @@ var rules = []rule{
 	}},
 	{"MySQL does not find a key of GROUP BY in the WHERE clause of a subquery in HAVING", func(f *finding) bool {
 		return f.refusedWith(1054, `\ba\d+\.\w+' in 'where clause'`) && f.mentions(`GROUP BY .*\.`+f.refusedName()+`\b.* HAVING .*\(SELECT .* WHERE .*\.`+f.refusedName()+`\b`)
+	}},
+	{"MySQL does not find one of two keys of GROUP BY with the same name in HAVING", func(f *finding) bool {
+		return f.refusedWith(1054, `'a\d+\.\w+' in 'having clause'`) && f.says(`GROUP BY(?:[^()]* a\d+\.`+f.refusedName()+`\b){2}.* HAVING `)
 	}},
 	{"MySQL cannot open a temporary table twice in a statement", func(f *finding) bool { return f.want.code == 1137 && f.earlier(`^CREATE TEMPORARY TABLE t`) }},
 	{"MySQL cannot sort long keys in a small sort_buffer_size", func(f *finding) bool { return f.want.code == 1038 && f.earlier(`sort_buffer_size = `) }},

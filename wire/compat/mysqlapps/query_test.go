@@ -455,6 +455,9 @@ func (g *generator) mayGroupBy(s *selection, key *node) bool {
 	if g.fullGroupBy && (readsView || strings.Contains(text, "INTERVAL(") || strings.Contains(text, "(SELECT ")) {
 		return false // MySQL would not recognize the key in the select list
 	}
+	if s.want.copied && key.class == decimal && hasOpenScale(key) {
+		return false
+	}
 	return mentionsColumn(key) && !strings.Contains(text, "JSON") // 5.7 groups its NULL with another value
 }
 

@@ -80,6 +80,12 @@ var shrunkRules = []rule{
 	{"MySQL negates ALL wrongly under two NOTs", func(f *finding) bool {
 		return f.mentions(`NOT \(+NOT \([^()]* ALL \(`) && f.originalAgreesAfter(`NOT (\(+)NOT `, `$1`)
 	}},
+	{"MySQL gives panda's answer once IN with a list of rows is written as comparisons", func(f *finding) bool {
+		return f.mentions(inTwoRows) && f.originalAgreesAfter(inTwoRows, `($3($1 = $4 AND $2 = $5 OR $1 = $6 AND $2 = $7))`)
+	}},
+	{"5.5.9 cannot read a view that it has created, and gives panda's answer for a table with the view's rows", func(f *finding) bool {
+		return f.refusedWith(1356, ``) && f.originalAgreesAfter(`^CREATE [^(]*VIEW (`+f.refusedName()+`) AS `, `CREATE TABLE $1 AS `)
+	}},
 	{"MySQL leaves the values as they are when ALTER gives a DOUBLE a precision; panda converts them", func(f *finding) bool {
 		return f.says(`^ALTER .* MODIFY c DOUBLE\(`) && f.earlier(`(?i)\bc double[ ,)]`) && f.want.code == 0 && f.want.affected == 0 &&
 			f.agreesAfter(`( MODIFY c DOUBLE.*)`, `$1, ADD forces_copy INT`)
@@ -95,7 +101,8 @@ var shrunkRules = []rule{
 		return f.reference.name == "5.7" && f.got.code == 1443 && f.earlier(`^CREATE .*VIEW .*\(SELECT `)
 	}},
 	{"the servers differ in which mixes of collations they refuse, for a computed column of a view or derived table", func(f *finding) bool {
-		return slices.Contains(mixOfCollations, f.got.code) != slices.Contains(mixOfCollations, f.want.code) && f.mentions(`AS CHAR\)|MD5\(| USING utf8\)`) && f.mentions(`VIEW |\) AS a\d`)
+		return f.got.code != f.want.code && (slices.Contains(mixOfCollations, f.got.code) || slices.Contains(mixOfCollations, f.want.code)) &&
+			f.mentions(`AS CHAR\)|MD5\(| USING utf8\)`) && f.mentions(`VIEW |\) AS a\d`)
 	}},
 	{"5.5.9 cannot read a view that is sorted by a constant or by a position", func(f *finding) bool {
 		return (f.refusedWith(1356, ``) || f.refusedWith(1054, `'\d+' in 'order clause'`)) && f.earlier(`^CREATE .*VIEW .*( \d+ AS \w+.* ORDER BY|ORDER BY.* \d\b)`)
@@ -136,7 +143,7 @@ var shrunkRules = []rule{
 	}},
 	{"a row that refers to itself gets a new key: MySQL checks the row's old reference, and panda its new one", func(f *finding) bool {
 		return f.want.code == 1451 && f.mentions(`UPDATE .*\bid = `) && f.refersToItself(``) &&
-			(f.got.code == 0 && f.says(`ref\d = NULL`) || slices.Contains([]int{1062, 1452}, f.withoutHandlers().got.code))
+			(f.got.code == 0 && f.says(`ref\d = `) && f.leavesNoOrphan() || slices.Contains([]int{1062, 1452}, f.withoutHandlers().got.code))
 	}},
 	{"in a view with ROLLUP, MySQL recomputes a key from the NULL of a later key", func(f *finding) bool {
 		return f.difference == "rows" && f.earlier(`^CREATE .*VIEW .*GROUP BY [^()]*\b[a-z]+_\d+, [^()]* WITH ROLLUP`) &&
@@ -170,10 +177,32 @@ func (f *finding) agreesAfter(pattern, replacement string) bool {
 	return got.code == f.got.code && compare(f.last(), got, f.lastOutcome(f.reference, script, false)) == ""
 }
 
-// originalAgreesAfter reports whether the original gives panda's answer after a replacement that keeps the meaning.
+// originalAgreesAfter reports whether an original gives panda's answer after a replacement that keeps the meaning.
 func (f *finding) originalAgreesAfter(pattern, replacement string) bool {
 	r := regexp.MustCompile(pattern)
-	return f.isAnswerOf(f.lastOutcome(f.reference, rewriteTexts(f.script, func(text string) string { return r.ReplaceAllString(text, replacement) }), false))
+	script := rewriteTexts(f.script, func(text string) string { return r.ReplaceAllString(text, replacement) })
+	return f.isAnswerOf(f.lastOutcome(f.reference, script, false)) || f.witness != nil && f.isAnswerOf(f.lastOutcome(f.witness, script, false))
+}
+
+// inTwoRows captures the six operands of (a, b) NOT IN ((c, d), (e, f)), and its optional NOT.
+var inTwoRows = strings.ReplaceAll(`\(_, _\) (NOT )?IN \(\(_, _\), \(_, _\)\)`, "_", `('[^']*'|[-@\w.]+|\w*`+parenthesized(4)+`)`)
+
+// parenthesized returns a pattern for a text in parentheses, which may nest to a depth.
+func parenthesized(depth int) string {
+	return strings.Repeat(`\((?:[^()]|`, depth) + `[^()]` + strings.Repeat(`)*\)`, depth)
+}
+
+var violatedKey = regexp.MustCompile("`(t\\d)`, CONSTRAINT .*`(ref\\d)`\\) REFERENCES `(t\\d)`")
+
+// leavesNoOrphan reports whether panda's rows satisfy the self-referring foreign key that the original's error names.
+func (f *finding) leavesNoOrphan() bool {
+	m := violatedKey.FindStringSubmatch(f.want.text[0])
+	if m == nil || m[1] != m[3] {
+		return false
+	}
+	query := &statement{node: seq("SELECT 1 FROM ", m[1], " WHERE ", m[2], " NOT IN (SELECT id FROM ", m[1], ")"), readOnly: true}
+	orphans := f.lastOutcome(f.suspect, append(slices.Clone(f.script), query), false)
+	return orphans.code == 0 && orphans.rows == 0
 }
 
 var trailingZeros = regexp.MustCompile(`\.0*$|(\.\d*[1-9])0*$`)
