@@ -4,10 +4,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // compileHaving compiles the conjuncts of HAVING.
@@ -77,6 +79,9 @@ func (s *scope) havingItemRef(item int) eval.Expression {
 	switch e.(type) {
 	case *eval.Column, *rollupKey:
 		return e
+	}
+	if t := e.Type(); !s.sel.Rollup && t.Class() == values.ClassString && t.Coercibility == values.CoercibilityCoercible && !t.ASCII && t.Collation != collation.Binary && eval.IsConstant(e) {
+		return e // only a constant can be converted to a smaller character set
 	}
 	for _, k := range s.sel.HavingItems {
 		if k.Item == item {
