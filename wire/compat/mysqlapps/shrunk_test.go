@@ -45,6 +45,8 @@ func (b *bench) explainShrunk(f *finding) string {
 		return routineKeepsState
 	case f.got.code == 0 && !b.mysql8 && f.isRepeatedBy(b.newest, inNewestSyntax(f.script)):
 		return laterCorrected
+	case f.witness != nil && partsAgree(f.last(), f.got, f.want, f.testimony):
+		return eachPartAgrees
 	case f.isShrunk() && f.hasTwoCauses():
 		return twoCauses
 	case f.witness != nil && f.last().readOnly && !f.last().anyError && f.want.code > 0 && f.testimony.code > 0 && f.want.code != f.testimony.code:
@@ -86,6 +88,9 @@ var shrunkRules = []rule{
 	{"5.5.9 cannot read a view that it has created, and gives panda's answer for a table with the view's rows", func(f *finding) bool {
 		return f.refusedWith(1356, ``) && f.originalAgreesAfter(`^CREATE [^(]*VIEW (`+f.refusedName()+`) AS `, `CREATE TABLE $1 AS `)
 	}},
+	{"a join view's CHECK OPTION refuses an UPDATE in MySQL, although all rows stay in the view", func(f *finding) bool {
+		return f.refusedWith(1369, ``) && f.says(`^UPDATE `) && f.earlier(`VIEW .* JOIN `) && f.keepsRowCount(f.refusedName()) && f.originalAgreesAfter(` WITH \w* ?CHECK OPTION`, ``)
+	}},
 	{"MySQL leaves the values as they are when ALTER gives a DOUBLE a precision; panda converts them", func(f *finding) bool {
 		return f.says(`^ALTER .* MODIFY c DOUBLE\(`) && f.earlier(`(?i)\bc double[ ,)]`) && f.want.code == 0 && f.want.affected == 0 &&
 			f.agreesAfter(`( MODIFY c DOUBLE.*)`, `$1, ADD forces_copy INT`)
@@ -113,8 +118,8 @@ var shrunkRules = []rule{
 	{"under ONLY_FULL_GROUP_BY, 5.5.9 refuses the MIN or MAX that it makes of ANY or ALL", func(f *finding) bool {
 		return f.refusedWith(1140, ``) && f.mentions(`[<>]=? (ANY|ALL) \(SELECT`)
 	}},
-	{"in a strict write, 5.7 stores the 1 of a rewritten IN subquery in a DATETIME column", func(f *finding) bool {
-		return f.refusedWith(1292, `Incorrect datetime value: '1'`) && f.mentions(`IN \(SELECT .* UNION`)
+	{"in a strict write, MySQL stores the 1 of a rewritten IN subquery in a DATE or DATETIME column", func(f *finding) bool {
+		return f.refusedWith(1292, `Incorrect date(time)? value: '1'`) && f.mentions(`(IN|= ANY|<> ALL) \(SELECT .* UNION`)
 	}},
 	{"a row violates both a unique key and a foreign key, and a handler tells the two errors apart", func(f *finding) bool {
 		return f.earlier(`(HANDLER|CONDITION) FOR (1062|1048, 1452)`) && violatesTwoKeys(f.withoutHandlers())
@@ -200,9 +205,18 @@ func (f *finding) leavesNoOrphan() bool {
 	if m == nil || m[1] != m[3] {
 		return false
 	}
-	query := &statement{node: seq("SELECT 1 FROM ", m[1], " WHERE ", m[2], " NOT IN (SELECT id FROM ", m[1], ")"), readOnly: true}
-	orphans := f.lastOutcome(f.suspect, append(slices.Clone(f.script), query), false)
+	orphans := f.queryAfter(f.script, "SELECT 1 FROM ", m[1], " WHERE ", m[2], " NOT IN (SELECT id FROM ", m[1], ")")
 	return orphans.code == 0 && orphans.rows == 0
+}
+
+// keepsRowCount reports whether a view has as many rows in panda after the last statement as before it.
+func (f *finding) keepsRowCount(view string) bool {
+	before := f.queryAfter(f.script[:len(f.script)-1], "SELECT 1 FROM ", view).rows
+	return before > 0 && before == f.queryAfter(f.script, "SELECT 1 FROM ", view).rows
+}
+
+func (f *finding) queryAfter(script []*statement, query ...any) *outcome {
+	return f.lastOutcome(f.suspect, append(slices.Clone(script), &statement{node: seq(query...), readOnly: true}), false)
 }
 
 var trailingZeros = regexp.MustCompile(`\.0*$|(\.\d*[1-9])0*$`)
