@@ -133,7 +133,12 @@ func fractionalTime(c *Call, ctx *eval.Context) values.Value {
 		hour, has := c.evalCount(ctx, 0)
 		hour = min(max(hour, -hoursMax), hoursMax)
 		minute, also := ctx.EvalInt(c.Args[1])
-		ok = ok && has && also && minute >= 0 && minute < 60 && micros >= 0 && micros < 60*microsPerSecond
+		inMinute := micros < 60*microsPerSecond
+		if micros == 60*microsPerSecond && isRepeatable(c.Args[2]) { // 59.9999999 is rounded up
+			seconds, _ := ctx.EvalDouble(c.Args[2])
+			inMinute = seconds < 60
+		}
+		ok = ok && has && also && minute >= 0 && minute < 60 && micros >= 0 && inMinute
 		if micros += (max(hour, -hour)*3600 + minute*60) * microsPerSecond; hour < 0 {
 			micros = -micros
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // A Recursion is the plan of a recursive common table expression. The anchor runs once. The steps then run in rounds,
@@ -92,6 +93,10 @@ func recursiveTableDefinition(anchor *Query, name string) *disk.Table {
 		}
 		if _, bound := anchor.Selects[0].Items[i].Expr.(*eval.Parameter); bound && c.Type == disk.TypeVarChar {
 			c.Length = parameterBytes
+		} else if c.Type == disk.TypeDecimal && bound { // the first value must not limit later ones
+			wide := eval.NumberType(disk.TypeDecimal, 0, 0, true)
+			wide.SetPrecision(values.PrecisionMax, values.ScaleMax)
+			*c = ColumnForType(c.Name, &wide)
 		}
 		if c.Type == disk.TypeLongLong && anchor.Columns[i].Table == nil {
 			c.Length = eval.IntDigits - 1 // later rows may have more digits

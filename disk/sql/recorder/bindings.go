@@ -3,7 +3,6 @@ package recorder
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -57,29 +56,43 @@ func (s *Statement) differsFromLiteral(v *values.Value, t *values.Type) bool {
 	case creates || readsAsSigned(v):
 		return true
 	case t == nil:
-		return v.IsTemporal() || s.DerivesTypes && v.Kind == values.String && s.mayConvert(v.Bytes())
+		return v.IsTemporal() || s.DerivesTypes && v.Kind == values.String && (len(v.Bytes()) > 0 && values.IsNumeric(v.Bytes()) || !s.onlyAssignsStrings())
 	}
 	return v.IsNull() || t.Column == disk.TypeBit || t.Column == disk.TypeString && t.Collation == collation.Binary || !hasLiteral(t)
 }
 
-// mayConvert reports whether a bound string may act as a number, or as a time or a document in a function.
-func (s *Statement) mayConvert(text []byte) bool {
-	switch word := string(text[:min(len(text), len("false")+1)]); {
-	case word != "" && values.IsNumeric(text):
-		return true
-	case word != "" && !strings.ContainsAny(word[:1], `0123456789-[{" `) && word != "true" && word != "false" && word != "null":
-		return false
+// onlyAssignsStrings reports whether each bound string is the whole new value of a column. Anywhere else, its context may
+// convert it in another way than a literal.
+func (s *Statement) onlyAssignsStrings() bool {
+	if s.onlyAssigns != nil {
+		return *s.onlyAssigns
 	}
-	if s.hasFunctions == nil {
-		s.hasFunctions = new(bool)
-		ast.WalkQuery(ast.AsQuery(s.Tree), func(e ast.Expr) {
-			switch e.(type) {
-			case *ast.Call, *ast.Case, *ast.Interval, *ast.WindowCall:
-				*s.hasFunctions = true
+	others := 0
+	for i := range s.Parameters {
+		if s.Parameters[i].Kind == values.String {
+			others++
+		}
+	}
+	assign := func(list ...ast.Expr) {
+		for _, e := range list {
+			if p, ok := e.(*ast.Parameter); ok && p.Index < len(s.Parameters) && s.Parameters[p.Index].Kind == values.String {
+				others--
 			}
-		})
+		}
 	}
-	return *s.hasFunctions
+	switch q := s.Tree.(type) {
+	case *ast.Insert:
+		for _, row := range q.Rows {
+			assign(row...)
+		}
+	case *ast.Update:
+		for i := range q.Set {
+			assign(q.Set[i].Value)
+		}
+	}
+	only := others == 0
+	s.onlyAssigns = &only
+	return only
 }
 
 // readsAsSigned reports whether a value's literal may be parsed as a signed integer although the value is not one.

@@ -24,7 +24,7 @@ type Statement struct {
 	Text         []byte // in the client's character set
 	Parameters   []values.Value
 	DerivesTypes bool  // a string parameter may act as a number, a time or a document
-	hasFunctions *bool // nil until mayConvert needs it
+	onlyAssigns  *bool // nil until onlyAssignsStrings needs it
 
 	// For a statement of a procedure or an event.
 	Source *parser.Source

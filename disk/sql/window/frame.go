@@ -62,6 +62,10 @@ func (p *partition) newEdge(w *Window, b *Bound, past int) func() int {
 		if e.operands[1] = offset.Clone(); w.Order[0].Descending {
 			e.direction = -1
 		}
+		t := w.Order[0].Expr.Type()
+		if decimals := max(t.Decimals, b.Offset.Type().Decimals); t.Class() == values.ClassDouble && decimals < values.NotFixedDecimals {
+			e.tolerance = 5 / math.Pow10(int(decimals)+1)
+		}
 		return e.find
 	}
 	if b.Kind == ast.Preceding {
@@ -86,6 +90,7 @@ type rangeEdge struct {
 	past       int
 	direction  int // -1 for a descending order
 	own, other *reader
+	tolerance  float64      // floats with fixed decimals are equal within this distance
 	found      int          // the result for the previous row
 	previous   values.Value // the previous limit, if it is a date
 }
@@ -120,6 +125,8 @@ func (e *rangeEdge) precedes(row int, limit *values.Value) bool {
 	order := -1
 	switch key := e.other.at(row); {
 	case key.IsNull():
+	case e.tolerance > 0 && math.Abs(key.Double()-limit.Double()) < e.tolerance:
+		order = 0
 	case !limit.IsNull():
 		order = values.Compare(&key, limit, nil)
 	case e.subtracts:
