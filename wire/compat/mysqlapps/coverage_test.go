@@ -16,8 +16,8 @@ var coveredPackages = []string{"planner", "executor", "dml", "programs"}
 
 const coverageMin = 85
 
-// TestCoverage runs applications on a panda that is built with coverage instrumentation. It leaves the profile in
-// .cache/mysqlapps.cover, where go tool cover shows what the generator does not reach yet.
+// TestCoverage runs applications of both personalities on a panda that is built with coverage instrumentation. It leaves
+// the profile in .cache/mysqlapps.cover, where go tool cover shows what the generator does not reach yet.
 func TestCoverage(t *testing.T) {
 	testenv.LongOnly(t)
 	goTool := func(args ...string) string {
@@ -35,13 +35,14 @@ func TestCoverage(t *testing.T) {
 	t.Setenv("PANDA_TEST_BINARY", program)
 	t.Setenv("GOCOVERDIR", counters)
 
-	b := newBench(t, false)
-	for seed := range uint64(testenv.Scale(0, 300)) {
-		script := generate(seed, true).script
-		b.plain.run(script, 0, false)
-		b.others[seed%uint64(len(b.others))].run(script, 0, false)
+	for _, b := range []*bench{newBench(t, false), newMySQL8Bench(t)} {
+		for seed := range uint64(testenv.Scale(0, 150)) {
+			script := b.generate(seed).script
+			b.plain.run(script, 0, false)
+			b.others[seed%uint64(len(b.others))].run(script, 0, false)
+		}
+		b.plain.running.Stop()
 	}
-	b.plain.running.Stop()
 
 	goTool("tool", "covdata", "textfmt", "-i", counters, "-o", filepath.Join(".cache", "mysqlapps.cover"))
 	report := goTool("tool", "covdata", "percent", "-i", counters)

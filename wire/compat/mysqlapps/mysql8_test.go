@@ -10,6 +10,10 @@ import (
 // TestMySQL8Applications is TestNewApplications for the 8.4 personality. MySQL 8.4 is the only judge.
 func TestMySQL8Applications(t *testing.T) {
 	testenv.LongOnly(t)
+	search(t, newMySQL8Bench(t), 50_000)
+}
+
+func newMySQL8Bench(t *testing.T) *bench {
 	mysqld.Home(t, "mysql-8.4")
 	options := []string{"--innodb-flush-log-at-trx-commit=0", "--innodb-doublewrite=OFF", "--innodb-file-per-table=0", "--secure-file-priv=", "--skip-log-bin", "--event-scheduler=OFF",
 		"--restrict-fk-on-non-standard-key=OFF"}
@@ -23,8 +27,8 @@ func TestMySQL8Applications(t *testing.T) {
 		s.Must("ALTER INSTANCE DISABLE INNODB REDO_LOG") // DDL would wait for it
 		return s
 	}}, uncached)
-	search(t, &bench{mysql8: true, plain: newPath(panda, uncached), others: []*path{newPath(panda, cached), newPath(panda, prepared), newPath(panda, unoptimized)},
-		original: judge, second: judge, scratch: map[*server]*path{judge.server: judge.scratch()}}, 50_000)
+	return &bench{mysql8: true, plain: newPath(panda, uncached), others: []*path{newPath(panda, cached), newPath(panda, prepared), newPath(panda, unoptimized)},
+		original: judge, second: judge, scratch: map[*server]*path{judge.server: judge.scratch()}}
 }
 
 // generateForMySQL8 returns an application that uses the features of MySQL 8, and mostly its default settings.
