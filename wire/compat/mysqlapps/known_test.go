@@ -121,7 +121,7 @@ var rules = []rule{
 		return f.refusedWith(1054, `\ba\d+\.\w+' in 'where clause'`) && f.mentions(`GROUP BY .*\.`+f.refusedName()+`\b.* HAVING .*\(SELECT .* WHERE .*\.`+f.refusedName()+`\b`)
 	}},
 	{"MySQL does not find one of two keys of GROUP BY with the same name in HAVING", func(f *finding) bool {
-		return f.refusedWith(1054, `'a\d+\.\w+' in 'having clause'`) && f.says(`GROUP BY(?:[^()]* a\d+\.`+f.refusedName()+`\b){2}.* HAVING `)
+		return f.got.code == 0 && f.refusedWith(1054, `'a\d+\.\w+' in 'having clause'`) && f.says(`GROUP BY(?:[^()]* a\d+\.`+f.refusedName()+`\b){2}.* HAVING `)
 	}},
 	{"MySQL cannot open a temporary table twice in a statement", func(f *finding) bool { return f.want.code == 1137 && f.earlier(`^CREATE TEMPORARY TABLE t`) }},
 	{"MySQL cannot sort long keys in a small sort_buffer_size", func(f *finding) bool { return f.want.code == 1038 && f.earlier(`sort_buffer_size = `) }},

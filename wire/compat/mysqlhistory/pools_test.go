@@ -21,7 +21,10 @@ func ask(c *mysqld.Conn, text string) (*mysqld.Answer, error) {
 	const comResetConnection = 31
 	err := c.Send([]byte{comResetConnection})
 	if err == nil {
-		_, err = c.Receive()
+		var reply []byte
+		if reply, err = c.Receive(); err == nil && reply[0] != 0 {
+			err = fmt.Errorf("the reset is refused: %q", reply)
+		}
 	}
 	return new(mysqld.Answer), err
 }
