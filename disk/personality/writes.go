@@ -12,3 +12,6 @@ func (p Personality) ChecksDefaultsOnFirstRow() bool { return p == MySQL84 }
 
 // GuardsEndedXABranches reports whether an XA branch that has ended, or that a deadlock has rolled back, may not use tables.
 func (p Personality) GuardsEndedXABranches() bool { return p == MySQL84 }
+
+// ComparesLoggedRows reports whether UPDATE never writes an unchanged row while the binary log is in ROW format.
+func (p Personality) ComparesLoggedRows() bool { return p == MySQL84 }

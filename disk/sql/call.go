@@ -96,6 +96,8 @@ func (h *programHost) AdvanceClock() {
 	}
 }
 
+func (h *programHost) InStrictWrite() bool { return h.calls.inStrictWrite }
+
 func (h *programHost) EvalExpr(e ast.Expr, l *programs.Locals) (v values.Value, t *values.Type, err error) {
 	err = h.withLocals(l, func() error {
 		defer h.leaveScope(h.enterScope(nil, e))
@@ -131,6 +133,9 @@ func (s *Session) materializeQuery(q *ast.Query) (rows *executor.Cursor, err err
 	plan, err := p.PlanQuery(q)
 	if err != nil {
 		return nil, err
+	}
+	if l := s.calls.locals; l != nil && s.evalSession.Personality.RejectsInvalidValues() {
+		executor.MakeItemsStrict(plan, l.AssignsLocal)
 	}
 	err = s.inTransaction(func() error {
 		ctx := s.newEvalContext(p, nil)
@@ -257,6 +262,8 @@ func (s *Session) runSubStatement(do func(h *programHost) error) error {
 // cannot see existing savepoints. Its own savepoints, and its values of LAST_INSERT_ID() and FOUND_ROWS(), are
 // discarded when it ends.
 func (s *Session) withSavepointLevel(schema string, context creationContext, do func() error) error {
+	defer func(before bool) { s.calls.inStrictWrite = before }(s.calls.inStrictWrite)
+	s.calls.inStrictWrite = s.calls.inStrictWrite || s.dmlState.IsStrictWrite()
 	defer func(id, sessionID uint64, set bool, found int64) {
 		s.evalSession.LastInsertID, s.variables.LastInsertID, s.evalSession.LastInsertSet, s.evalSession.FoundRows = id, sessionID, set, found
 	}(s.evalSession.LastInsertID, s.variables.LastInsertID, s.evalSession.LastInsertSet, s.evalSession.FoundRows)

@@ -21,6 +21,7 @@ type callStack struct {
 	subStatementDepth int                                // number of active functions and triggers
 	locals            *programs.Locals                   // variables of the innermost program; nil outside programs
 	warn              func(level string, e *errno.Error) // Session.warn, which a calling statement may have replaced in evalSession
+	inStrictWrite     bool                               // a calling statement treats warnings as errors
 	droppedSchema     string                             // the database that the session dropped last; it may be a caller's current database
 	savedOptions      []savedOption                      // see saveOption
 	definer           frm.Account                        // the account whose privileges apply; zero means the client's account

@@ -96,6 +96,11 @@ func TestPointSelectAfterXAEnd(t *testing.T) {
 	g.repeat(query, "id\n1\n")
 	g.run("XA END 'a'", "")
 	g.run(query, "XAER_RMFAIL")
+	g.run("XA PREPARE 'a'", "")
+	g.run(query, "XAER_RMFAIL")
+	g.run("SELECT id FROM t FOR SHARE", "XAER_RMFAIL")
+	g.run("SELECT id FROM t", "id\n1\n")
+	g.run("XA ROLLBACK 'a'", "")
 }
 
 func TestCachedWriteKeepsNoTime(t *testing.T) {

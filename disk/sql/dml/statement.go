@@ -59,10 +59,13 @@ func (s *Statement) Begin() { s.Progress = Progress{} }
 // RecordWarning counts a warning, and records it as an error in strict mode.
 func (s *Statement) RecordWarning(level string, e *errno.Error) {
 	s.WarningCount++
-	if s.StrictWriter != nil && s.StrictError == nil && errno.FailsInStrictMode(level, e, s.EvalSession.Personality.RejectsInvalidValues()) && s.StrictWriter.isStrict() {
+	if s.IsStrictWrite() && s.StrictError == nil && errno.FailsInStrictMode(level, e, s.EvalSession.Personality.RejectsInvalidValues()) {
 		s.StrictError = e
 	}
 }
+
+// IsStrictWrite reports whether warnings about values fail the statement.
+func (s *Statement) IsStrictWrite() bool { return s.StrictWriter != nil && s.StrictWriter.isStrict() }
 
 // applyStrictError fails a statement that raised a warning in strict mode, even if no row would have changed.
 func (s *Statement) applyStrictError(err *error) {

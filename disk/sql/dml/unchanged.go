@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
 // A transaction sees the rows that it has written, even if they are newer than its snapshot. InnoDB also writes a row whose
@@ -37,10 +38,13 @@ func (u *Update) keepUnchanged(t *updateTarget, row *disk.Row) error {
 	return t.writer.rewrite(row)
 }
 
-// comparesRows reports whether MySQL 5.5 skips the unchanged rows of a table. MySQL does so if it has read every
-// assigned column. That includes the cases where it reads whole rows, to buffer them or for an automatic timestamp.
+// comparesRows reports whether MySQL skips the unchanged rows of a table. MySQL does so if it has read every
+// assigned column. That includes the cases where it reads whole rows, to log or buffer them, or for an automatic timestamp.
 func (u *Update) comparesRows(t *updateTarget) bool {
 	w := t.writer
+	if w.Log != nil && w.Variables.BinlogFormat == variables.FormatRow && w.EvalSession.Personality.ComparesLoggedRows() {
+		return true
+	}
 	if u.buffersRows && !u.plan.IndexCoversSearch(t.table) {
 		return true
 	}

@@ -95,10 +95,11 @@ func (c Derivation) aggregate(d Derivation) (_ Derivation, ok bool) {
 // in other character sets. If `compare` is set, one collation must win; otherwise the result may have no collation. The
 // parameter `name` appears in the error.
 func AggregateCollations(s *Session, name string, compare bool, args ...*Expression) (Derivation, error) {
-	won := DerivationOf((*args[0]).Type())
+	won, shared := DerivationOf((*args[0]).Type()), sharedCoercibleCollation(s, args)
+	won = won.coercedTo(shared)
 	unknown := false
 	for _, arg := range args[1:] {
-		next, ok := won.aggregate(DerivationOf((*arg).Type()))
+		next, ok := won.aggregate(DerivationOf((*arg).Type()).coercedTo(shared))
 		if !ok && next.Info.ID == collation.Binary {
 			unknown = true
 		} else if !ok {
@@ -129,6 +130,32 @@ func AggregateCollations(s *Session, name string, compare bool, args ...*Express
 		*arg = converted
 	}
 	return won, nil
+}
+
+// sharedCoercibleCollation returns the collation for all coercible arguments in its character set, or nil. The strings that
+// a view or a function computes have their creator's collation, and must remain comparable in other connections. A parameter
+// adopts such a collation. Otherwise a binary one wins, or else the connection's.
+func sharedCoercibleCollation(s *Session, args []*Expression) (shared *collation.Info) {
+	if !s.Personality.ReconcilesCoercibleCollations() {
+		return nil
+	}
+	for _, arg := range args {
+		t := (*arg).Type()
+		if t.Coercibility != values.CoercibilityCoercible || IsBound(*arg) && !s.LiteralsAreParameters {
+			continue
+		}
+		if info := CollationInfo(t.Collation); shared == nil || info.Charset == shared.Charset && !shared.BinaryOrder() && (info.BinaryOrder() || info.ID == s.Collation) {
+			shared = info
+		}
+	}
+	return shared
+}
+
+func (c Derivation) coercedTo(shared *collation.Info) Derivation {
+	if shared != nil && c.Coercibility == values.CoercibilityCoercible && c.Info.Charset == shared.Charset {
+		c.Info = shared
+	}
+	return c
 }
 
 var comparisonOperators = []string{"=", "<=>", "<>", "<", "<=", ">", ">="}

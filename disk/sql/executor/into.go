@@ -72,3 +72,16 @@ func (r *selectRun) lateItems() (late []int) {
 	}
 	return late
 }
+
+// MakeItemsStrict applies strict mode to the chosen items of SELECT … INTO, if they are computed only for the rows of the result.
+func MakeItemsStrict(q *planner.Query, chosen func(item int) bool) {
+	s := q.Selects[0]
+	if q.Union != nil || (!streamsItems(q) || s.ItemsFirst) && (!s.Grouped || len(s.Group) > 0) {
+		return
+	}
+	for i := range q.Columns {
+		if e := s.Items[i].Expr; chosen(i) && len(eval.Operands(e)) > 0 {
+			s.Items[i].Expr = eval.Strict(e)
+		}
+	}
+}

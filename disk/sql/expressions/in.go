@@ -394,7 +394,8 @@ func newRowIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bo
 				return nil, err
 			}
 			c.Mode, c.CompareStrings = eval.AsStrings, collation.Comparer(won.Info.ID)
-			if len(texts) > len(in.list) && (in.x.Items[i].Type().HasDate() || !slices.ContainsFunc(in.list, func(r *eval.Row) bool { return !r.Items[i].Type().HasDate() })) {
+			if in.x.Items[i].Type().HasDate() && s.Personality.RoundsFractions() ||
+				len(texts) > len(in.list) && (in.x.Items[i].Type().HasDate() || !slices.ContainsFunc(in.list, func(r *eval.Row) bool { return !r.Items[i].Type().HasDate() })) {
 				c.Mode = eval.AsDates
 			}
 		}

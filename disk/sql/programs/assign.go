@@ -122,7 +122,7 @@ func (a *assignment) exec(r *frame) flow {
 		return flowNext
 	}
 	do := func() error {
-		x, t, err := a.value.eval(r)
+		x, t, err := a.value.evalIn(r, a.isRow)
 		if err == nil {
 			err = a.assign(r.host, r.values, &x, t)
 		} else if a.local != nil && !a.isRow {
@@ -170,26 +170,18 @@ func (r *frame) refuseNull(v *variable, wasNull bool) error {
 }
 
 // withStrictMode runs an assignment, turning its warnings into an error in strict mode.
-func (r *frame) withStrictMode(do func() error) error {
-	s := r.host.Session()
-	if s.Mode&(eval.ModeStrictAllTables|eval.ModeStrictTransTables) == 0 {
-		return do()
+func (r *frame) withStrictMode(do func() error) error { return r.host.Session().Strictly(do) }
+
+// evalStrictly evaluates an expression to which only MySQL 8 applies strict mode.
+func evalStrictly(s *eval.Session, evaluate func() (values.Value, *values.Type, error)) (x values.Value, t *values.Type, err error) {
+	if !s.Personality.RejectsInvalidValues() {
+		return evaluate()
 	}
-	var refused *errno.Error
-	defer func(warn func(string, *errno.Error)) { s.Warn = warn }(s.Warn)
-	warn := s.Warn
-	s.Warn = func(level string, e *errno.Error) {
-		switch {
-		case !errno.FailsInStrictMode(level, e, s.Personality.RejectsInvalidValues()):
-			warn(level, e)
-		case refused == nil:
-			refused = e
-		}
-	}
-	if err := do(); err != nil || refused == nil {
+	err = s.Strictly(func() (err error) {
+		x, t, err = evaluate()
 		return err
-	}
-	return refused
+	})
+	return x, t, err
 }
 
 // compileSet compiles SET. Each assignment is a step, so that a CONTINUE handler resumes at the next one.
@@ -290,7 +282,7 @@ func (s *selectInto) exec(r *frame) flow {
 	var rows Rows
 	open := func() (err error) {
 		locals := r.locals(s.scope)
-		locals.SingleRow = true
+		locals.SingleRow, locals.targets = true, s.targets
 		if s.chained {
 			locals.Assign, locals.assigned = s.assignEarly(r), s.targets[:len(s.targets)-1]
 		}
@@ -327,6 +319,11 @@ func (s *selectInto) exec(r *frame) flow {
 		}
 	}
 	return r.finishStep(err)
+}
+
+// AssignsLocal reports whether SELECT … INTO assigns an item to a local variable.
+func (l *Locals) AssignsLocal(item int) bool {
+	return item < len(l.targets) && l.targets[item].local != nil
 }
 
 // assignRow stores the next row in variables; found is false if there is none.

@@ -20,6 +20,8 @@ type Host interface {
 	RunStatement(s ast.Statement, l *Locals) error
 	// AdvanceClock sets Session().Now to the current time, unless a function or trigger is running.
 	AdvanceClock()
+	// InStrictWrite reports whether the program runs for a statement whose warnings are errors.
+	InStrictWrite() bool
 	// EvalExpr evaluates an expression that this package cannot compile.
 	EvalExpr(e ast.Expr, l *Locals) (values.Value, *values.Type, error)
 	// OpenCursor runs a query and buffers its rows.

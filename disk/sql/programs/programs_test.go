@@ -45,6 +45,7 @@ func (h *host) Session() *eval.Session { return &h.session }
 
 func (h *host) Diagnostics() *DiagnosticsArea    { return &h.raised }
 func (h *host) EndStep(*errno.Error) []Condition { return h.raised.EndStep() }
+func (h *host) InStrictWrite() bool              { return false }
 func (h *host) AdvanceClock()                    {}
 func (h *host) EndResult() error                 { return nil }
 

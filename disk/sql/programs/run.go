@@ -133,6 +133,14 @@ func (v *expression) eval(r *frame) (values.Value, *values.Type, error) {
 	return x, v.compiled.Type(), ctx.Err
 }
 
+// evalIn is eval, or evalStrictly if `strict` is set.
+func (v *expression) evalIn(r *frame, strict bool) (values.Value, *values.Type, error) {
+	if !strict {
+		return v.eval(r)
+	}
+	return evalStrictly(r.host.Session(), func() (values.Value, *values.Type, error) { return v.eval(r) })
+}
+
 // A block is BEGIN … END, with its own variables, cursors and handlers.
 type block struct {
 	scope     *scope
@@ -155,7 +163,7 @@ func (d *initializer) exec(r *frame) flow {
 		return flowNext
 	}
 	return r.finishStep(r.withStrictMode(func() error {
-		x, t, err := d.value.eval(r)
+		x, t, err := d.value.evalIn(r, true)
 		if err == nil {
 			r.values[v.slot], err = v.convert(r.host.Session(), &x, t)
 		}
@@ -199,7 +207,7 @@ type branch struct {
 func (c *conditional) exec(r *frame) flow {
 	var operandScope *scope
 	if c.operand != nil {
-		x, t, err := c.operandExpr.eval(r)
+		x, t, err := c.operandExpr.evalIn(r, r.host.InStrictWrite())
 		r.values[c.operand.slot] = x.Clone()
 		if out, caught := r.handleConditions(err); caught {
 			return out
@@ -231,7 +239,7 @@ func (c *conditional) exec(r *frame) flow {
 // test evaluates the condition of a branch or loop. If a handler catches an error or a warning from the condition, the
 // whole statement is abandoned, and the result `out` says where the program continues.
 func (v *expression) test(r *frame) (yes bool, out flow, caught bool) {
-	x, t, err := v.eval(r)
+	x, t, err := v.evalIn(r, r.host.InStrictWrite())
 	if x.Kind == values.String && !x.IsEnum() && err == nil && collation.IsWide(t.Collation) {
 		x = values.OfString(values.Narrow(x.Bytes(), t))
 	}

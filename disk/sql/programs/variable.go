@@ -173,6 +173,7 @@ type Locals struct {
 	// one is evaluated.
 	Assign   func(item int, v values.Value, t *values.Type)
 	assigned []assignTarget // the variables that Assign changes while the statement runs
+	targets  []assignTarget // of SELECT … INTO
 	scope    *scope
 	frame    *frame // nil outside a program
 

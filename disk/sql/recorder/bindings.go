@@ -37,62 +37,57 @@ type Bindings struct {
 	KeepsFractions bool // see Locals
 }
 
-// bind returns nil if the value's literal is equivalent to it. t is nil for a parameter.
-func (s *Statement) bind(name string, v *values.Value, t *values.Type) *Binding {
-	switch {
-	case !s.differsFromLiteral(v, t):
-		return nil
-	case t == nil:
+// bindLocal returns nil if the statement has the same result once a literal has replaced a variable.
+func (s *Statement) bindLocal(name string, v *values.Value, t *values.Type) *Binding {
+	if s.needsType(v) || v.IsNull() || t.Column == disk.TypeBit || t.Column == disk.TypeString && t.Collation == collation.Binary || !hasLiteral(t) {
+		return &Binding{name, *v, *t}
+	}
+	return nil
+}
+
+// bindParameter is bindLocal for a parameter.
+func (s *Statement) bindParameter(index int) *Binding {
+	v := &s.Parameters[index]
+	if s.needsType(v) || v.IsTemporal() ||
+		s.DerivesTypes && v.Kind == values.String && (len(v.Bytes()) > 0 && values.IsNumeric(v.Bytes()) || !s.isAssigned(index)) {
 		return &Binding{Value: *v}
 	}
-	return &Binding{name, *v, *t}
+	return nil
 }
 
-// differsFromLiteral reports whether the statement may have another result once a literal has replaced a value. t is
-// nil for a parameter.
-func (s *Statement) differsFromLiteral(v *values.Value, t *values.Type) bool {
+func (s *Statement) needsType(v *values.Value) bool {
 	_, creates := s.Tree.(*ast.CreateTable) // the new columns take the types of their values
-	switch {
-	case creates || readsAsSigned(v):
-		return true
-	case t == nil:
-		return v.IsTemporal() || s.DerivesTypes && v.Kind == values.String && (len(v.Bytes()) > 0 && values.IsNumeric(v.Bytes()) || !s.onlyAssignsStrings())
-	}
-	return v.IsNull() || t.Column == disk.TypeBit || t.Column == disk.TypeString && t.Collation == collation.Binary || !hasLiteral(t)
+	return creates || readsAsSigned(v)
 }
 
-// onlyAssignsStrings reports whether each bound string is the whole new value of a column. Anywhere else, its context may
-// convert it in another way than a literal.
-func (s *Statement) onlyAssignsStrings() bool {
-	if s.onlyAssigns != nil {
-		return *s.onlyAssigns
+// isAssigned reports whether a parameter is the whole new value of a column. Anywhere else, its context may convert a
+// string in another way than a literal.
+func (s *Statement) isAssigned(index int) bool {
+	if s.assigned != nil {
+		return s.assigned[index]
 	}
-	others := 0
-	for i := range s.Parameters {
-		if s.Parameters[i].Kind == values.String {
-			others++
-		}
-	}
-	assign := func(list ...ast.Expr) {
+	s.assigned = make([]bool, len(s.Parameters))
+	mark := func(list ...ast.Expr) {
 		for _, e := range list {
-			if p, ok := e.(*ast.Parameter); ok && p.Index < len(s.Parameters) && s.Parameters[p.Index].Kind == values.String {
-				others--
+			if p, ok := e.(*ast.Parameter); ok && p.Index < len(s.assigned) {
+				s.assigned[p.Index] = true
 			}
 		}
 	}
+	var sets []ast.Set
 	switch q := s.Tree.(type) {
 	case *ast.Insert:
+		sets = q.Update
 		for _, row := range q.Rows {
-			assign(row...)
+			mark(row...)
 		}
 	case *ast.Update:
-		for i := range q.Set {
-			assign(q.Set[i].Value)
-		}
+		sets = q.Set
 	}
-	only := others == 0
-	s.onlyAssigns = &only
-	return only
+	for i := range sets {
+		mark(sets[i].Value)
+	}
+	return s.assigned[index]
 }
 
 // readsAsSigned reports whether a value's literal may be parsed as a signed integer although the value is not one.

@@ -23,8 +23,8 @@ type Statement struct {
 	Reusable     bool   // the AST may run again
 	Text         []byte // in the client's character set
 	Parameters   []values.Value
-	DerivesTypes bool  // a string parameter may act as a number, a time or a document
-	onlyAssigns  *bool // nil until onlyAssignsStrings needs it
+	DerivesTypes bool   // a string parameter may act as a number, a time or a document
+	assigned     []bool // by parameter; nil until isAssigned needs it
 
 	// For a statement of a procedure or an event.
 	Source *parser.Source
@@ -81,7 +81,7 @@ func (r *Recorder) findEdits(s *Statement, of *summary) (text []byte, edits []ed
 			if v, t := s.Locals.Lookup(n.Column.Name); isValue && v != nil {
 				e := edit{from: n.From, to: n.To, with: r.localLiteral(n.Column.Name, v, t, inLimit)}
 				if !inLimit {
-					e.binding = s.bind(n.Column.Name, v, t)
+					e.binding = s.bindLocal(n.Column.Name, v, t)
 				} else if text[n.From-1] == ' ' {
 					e.with = e.with[1:]
 				}
@@ -109,7 +109,7 @@ func (r *Recorder) findEdits(s *Statement, of *summary) (text []byte, edits []ed
 			if inLimit { // a parameter may have any type here, but a literal must be an unsigned integer
 				v = values.OfUint(v.Uint())
 			} else {
-				binding = s.bind("", &v, nil)
+				binding = s.bindParameter(len(s.Parameters) - len(parameters))
 			}
 			edits = append(edits, edit{from: from, to: to, with: r.appendParameter(literal, &v), binding: binding})
 			parameters = parameters[1:]
@@ -130,15 +130,18 @@ var limitTokens = []lexer.Kind{lexer.Placeholder, ',', lexer.Offset, lexer.Integ
 // parameters.
 func losesTypes(s *Statement, of *summary) bool {
 	if s.Source == nil {
+		if len(s.Parameters) == 0 || bytes.IndexByte(s.Text, '?') < 0 { // a cached statement's parameters are its literals
+			return false
+		}
 		for i := range s.Parameters {
-			if s.differsFromLiteral(&s.Parameters[i], nil) {
-				return bytes.IndexByte(s.Text, '?') >= 0 // otherwise they are the literals of a cached statement
+			if s.bindParameter(i) != nil {
+				return true
 			}
 		}
 		return false
 	}
 	for column := range of.names {
-		if v, t := s.Locals.Lookup(column.Name); v != nil && s.differsFromLiteral(v, t) {
+		if v, t := s.Locals.Lookup(column.Name); v != nil && s.bindLocal(column.Name, v, t) != nil {
 			return true
 		}
 	}

@@ -1,6 +1,7 @@
 package recorder_test
 
 import (
+	"bytes"
 	"os"
 	"slices"
 	"strings"
@@ -140,6 +141,28 @@ func TestMixedLogsRowsInPlaceOfBindings(t *testing.T) {
 	}
 }
 
+// A bound string needs a binding only where its context may convert it.
+func TestBoundStrings(t *testing.T) {
+	s := start(t, newerFolder(t))
+	c := connect(t, s.Server, "test")
+	must(t, c, `CREATE TABLE t (id INT PRIMARY KEY, v TEXT, d DATE, n BIGINT); SET @text = 'payload', @day = '2024-01-01', binlog_format = MIXED;
+		PREPARE s FROM 'INSERT INTO t VALUES (1, ?, 20240131, 0) ON DUPLICATE KEY UPDATE v = ?'; EXECUTE s USING @day, @day`)
+	if events := sqltest.Run(c, "SHOW BINLOG EVENTS"); strings.Contains(events, "Write_rows") {
+		t.Error(events)
+	}
+	must(t, c, "SET binlog_format = STATEMENT; PREPARE s FROM 'UPDATE t SET v = ?, n = d - ?'; EXECUTE s USING @text, @day")
+	var texts, days int
+	err := s.eachEvent(func(h binlog.Header, event []byte) error {
+		if texts += bytes.Count(event, []byte("payload")); h.Type == binlog.UserVarEvent {
+			days += bytes.Count(event, []byte("2024-01-01"))
+		}
+		return nil
+	})
+	if err != nil || texts != 1 || days != 1 {
+		t.Errorf("the text is logged %d times, and the day is bound %d times: %v", texts, days, err)
+	}
+}
+
 // The output of mysqlbinlog keeps the temporary tables of its connections apart by pseudo_thread_id.
 func TestPseudoThreadID(t *testing.T) {
 	s := start(t, diotest.New())
@@ -177,5 +200,18 @@ func TestLoadLogsOnlyVariablesThatItDoesNotAssign(t *testing.T) {
 	must(t, c, "CREATE TABLE t (n INT); SET @other = 2; LOAD DATA INFILE '"+file+"' INTO TABLE t (@Field) SET n = @field + @other")
 	if events := sqltest.Run(c, "SHOW BINLOG EVENTS"); strings.Count(events, "User var") != 1 || !strings.Contains(events, "@`other`=2") {
 		t.Error(events)
+	}
+}
+
+// A log of rows makes MySQL 8 read whole rows, so that it notices when an UPDATE changes nothing.
+func TestUnchangedRowKeepsItsSnapshot(t *testing.T) {
+	s := start(t, newerFolder(t))
+	a, b := connect(t, s.Server, "test"), connect(t, s.Server, "test")
+	must(t, a, "CREATE TABLE t (k INT, q INT); INSERT INTO t VALUES (10, 0); SET binlog_format = ROW; BEGIN")
+	want := sqltest.Run(a, "TABLE t")
+	must(t, b, "UPDATE t SET k = 20")
+	must(t, a, "UPDATE t SET q = 0")
+	if have := sqltest.Run(a, "TABLE t"); have != want {
+		t.Error(have)
 	}
 }

@@ -7,6 +7,9 @@ import (
 
 // Scan opens a cursor in the transaction that handles a table.
 func (t *Txn) Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (disk.Cursor, error) {
+	if t.xa.refusesLocks() && l != disk.LockNone {
+		return nil, t.CheckNoXA()
+	}
 	if t.SkipsShareLocks && l == disk.LockShared {
 		l = disk.LockNone
 	}
@@ -21,7 +24,7 @@ func (t *Txn) Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (disk.Cursor
 // LockRow is a Scan for one row with an exclusive lock; see datadir.KeyReader.Lock.
 func (t *Txn) LockRow(r disk.OpenTable, reader datadir.KeyReader, key [][]byte) (*disk.Row, error) {
 	part, err := t.transactionFor(r)
-	if err != nil || t.pinned != nil {
+	if err != nil || t.pinned != nil || t.xa.refusesLocks() {
 		return nil, err
 	}
 	t.lockingScans++

@@ -78,6 +78,7 @@ type xaBranch struct {
 	id       XID
 	state    xaState
 	failure  errno.Code // why the engine has rolled the branch back, or 0
+	guarded  bool       // the session uses CheckXAAccess
 }
 
 // noteRollback records that an error has discarded the transaction's work, so that the branch cannot commit.
@@ -114,7 +115,7 @@ func (t *Txn) CheckNoXA() error {
 
 // CheckXAAccess returns an error if the session's branch may no longer use tables, because it has ended or has been rolled back.
 func (t *Txn) CheckXAAccess(writes bool) error {
-	switch {
+	switch t.xa.guarded = true; {
 	case t.xa.failure != 0:
 		t.xa.moveTo(xaRollbackOnly)
 		return errno.New(t.xa.failure)
@@ -123,6 +124,9 @@ func (t *Txn) CheckXAAccess(writes bool) error {
 	}
 	return t.CheckNoXA()
 }
+
+// refusesLocks reports whether the branch may only read without locks.
+func (b *xaBranch) refusesLocks() bool { return b.state == xaPrepared && b.guarded }
 
 // ExecXA executes XA START, END, PREPARE, COMMIT or ROLLBACK. tablesLocked says that LOCK TABLES is in effect.
 func (t *Txn) ExecXA(q *ast.XA, tablesLocked bool) error {

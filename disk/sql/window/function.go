@@ -62,6 +62,11 @@ func (f *Function) prepareValue(s *eval.Session) error {
 	// COALESCE with a NULL of the other's type converts the value and its default to their common type.
 	otherwise := newStored(f.Args[2])
 	f.inputs = nil
+	for _, e := range []*stored{value, otherwise} {
+		if column := e.of.Type().Column; column.IsInteger() { // only a BIGINT UNSIGNED needs a DECIMAL beside a signed number
+			e.typ.Column = column
+		}
+	}
 	for _, pair := range [][]eval.Expression{{value, nullLike(otherwise)}, {nullLike(value), otherwise}} {
 		converted, err := functions.NewByName(s, "coalesce", pair...)
 		if err != nil {
