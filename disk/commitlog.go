@@ -34,8 +34,8 @@ type CommitRecord interface {
 	Placed(end LogPosition)
 }
 
-// A CommitLog receives each batch of commits after the engine has checked it, and before the engine makes it durable.
-// The engine makes one call at a time, and follows a successful Append with Publish, Discard or Abandon.
+// A CommitLog receives each batch of commits before the engine makes it durable. It is a LocalLog or a ReplicatedLog.
+// The engine follows a successful Append with Publish, Discard or Abandon.
 type CommitLog interface {
 	// Append writes the records and returns the end of the log. After an error none of them is in the log.
 	Append(records []CommitRecord) (end LogPosition, err error)
@@ -47,8 +47,17 @@ type CommitLog interface {
 	Abandon(cause error)
 }
 
+// A LocalLog is a CommitLog whose commit point is in the engine. The engine makes one call at a time, except that Publish
+// can run during the Append of the next batch.
+type LocalLog interface {
+	CommitLog
+	// Seal precedes Publish. It tells the log that the batch will not be discarded. The previous batch is published.
+	Seal()
+}
+
 // A ReplicatedLog is a CommitLog whose Append is the commit point: it returns once a majority of replicas has the
-// batch. The engine then stores Index with the rows and does not wait for its own disk.
+// batch. The engine then stores Index with the rows and does not wait for its own disk. It makes one call at a time, and
+// checks a batch before Append.
 type ReplicatedLog interface {
 	CommitLog
 	// NoteSource adds a slave's position to the batch of the next Append. That batch may have no records.

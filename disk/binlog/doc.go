@@ -20,10 +20,10 @@
 //
 // # The log
 //
-// A session collects events in a Cache and commits them as a Group. Log implements disk.CommitLog,
+// A session collects events in a Cache and commits them as a Group. Log implements disk.LocalLog,
 // so InnoDB's group commit is its only writer:
 //
-//	Log.Append (write, sync) -> redo with the log's end (sync: the commit point) -> Log.Publish
+//	Log.Append (write, sync) -> Log.Seal -> redo with the log's end (sync: the commit point) -> Log.Publish
 //
 // Readers see only what is published. After a crash, OpenLog removes the groups that InnoDB has not
 // committed, and ends the file with a rotate event. If the log lacks committed changes, OpenLog writes an

@@ -22,10 +22,22 @@ func (l *Log) End() (disk.LogPosition, gtid.Set) {
 
 // PublishEvents makes the batch's events and GTIDs visible. The caller is in the pipeline.
 func (l *Log) PublishEvents() {
+	l.sealEvents()
+	l.publishSealed()
+}
+
+func (l *Log) sealEvents() {
+	l.sealNumbers(true)
+	l.files.Seal()
+}
+
+func (l *Log) publishSealed() {
 	l.publishing.Lock()
 	defer l.publishing.Unlock()
-	l.EndNumbering(true)
-	l.files.Publish()
+	if l.IsNewer() {
+		l.History().publishSealed()
+	}
+	l.files.PublishSealed()
 }
 
 // LoggedGTIDs returns the IDs that the files have, or had before a purge.

@@ -20,7 +20,8 @@ type History struct {
 	mu      sync.Mutex
 	logged  gtid.Accumulator // the IDs that the log has, or had before a purge
 	stored  gtid.Set         // the other executed IDs, and some of the logged ones
-	pending []gtid.ID        // of the batch that is not yet published
+	pending []gtid.ID        // of the batches that are not yet published
+	sealed  int              // how many of them belong to the sealed batch
 	owned   map[gtid.ID]bool
 	next    gtid.ID       // no lower number of this source is free; zero: unknown
 	changed chan struct{} // closed at the next change; nil: no waiters
@@ -173,18 +174,25 @@ func (h *History) note(id gtid.ID) {
 	}
 }
 
-// endBatch marks the batch's IDs as executed, or frees them.
-func (h *History) endBatch(published bool) {
+// endBatch seals the IDs of the current batch, or frees them.
+func (h *History) endBatch(kept bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, id := range h.pending {
-		if published {
-			h.logged.Add(id)
-		} else {
-			h.next = gtid.ID{}
-		}
+	if !kept && len(h.pending) > h.sealed {
+		h.pending, h.next = h.pending[:h.sealed], gtid.ID{}
+		h.wake()
 	}
-	h.pending = h.pending[:0]
+	h.sealed = len(h.pending)
+}
+
+// publishSealed marks the sealed IDs as executed.
+func (h *History) publishSealed() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, id := range h.pending[:h.sealed] {
+		h.logged.Add(id)
+	}
+	h.pending, h.sealed = slices.Delete(h.pending, 0, h.sealed), 0
 	h.wake()
 }
 

@@ -57,8 +57,8 @@ type WriteError struct {
 func (e *WriteError) Error() string { return "binary log " + e.File + ": " + e.Err.Error() }
 func (e *WriteError) Unwrap() error { return e.Err }
 
-// A Log is a server's binary log. It implements disk.CommitLog, and is safe for concurrent use: it writes only within
-// the serial stage of its disk.CommitPipeline.
+// A Log is a server's binary log. It implements disk.LocalLog, and is safe for concurrent use: it writes only within
+// its disk.CommitPipeline.
 type Log struct {
 	options   LogOptions
 	files     *logfiles.Set
@@ -69,6 +69,7 @@ type Log struct {
 	placer       placer
 	numbering    numbering
 	batch        []*Group
+	sealed       []*Group  // the previous batch, until it is published
 	unsynced     uint64    // number of groups written since the last sync
 	appended     time.Time // when the last batch was appended
 	withIncident bool      // the batch starts with an incident
@@ -87,6 +88,8 @@ type Log struct {
 	tableIDs    map[string]tableID // by path
 	lastTableID uint64
 }
+
+var _ disk.LocalLog = (*Log)(nil)
 
 // OpenLog recovers the log after a crash, starts its next file, and attaches the log to the pipeline.
 func OpenLog(o LogOptions) (*Log, error) {
@@ -270,7 +273,7 @@ func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err err
 		err, l.unsynced = l.files.Sync(), 0
 	}
 	if err != nil {
-		l.Discard()
+		l.truncateBatch()
 		return end, &WriteError{end.File, err}
 	}
 	now := time.Now()
@@ -306,17 +309,33 @@ func (l *Log) incidentEvents(message string) []byte {
 	return events.Bytes()
 }
 
-// Publish implements disk.CommitLog.
-func (l *Log) Publish() {
-	for _, g := range l.batch {
-		g.Published = true
-	}
+// Seal implements disk.LocalLog.
+func (l *Log) Seal() {
+	l.sealed = append(l.sealed[:0], l.batch...)
 	l.endBatch()
-	l.PublishEvents()
+	l.sealEvents()
 }
 
-// Discard implements disk.CommitLog.
+// Publish implements disk.CommitLog.
+func (l *Log) Publish() {
+	for _, g := range l.sealed {
+		g.Published = true
+	}
+	clear(l.sealed)
+	l.publishSealed()
+}
+
+// Discard implements disk.CommitLog. It syncs the file, or a crash could bring the events back in place of later ones.
 func (l *Log) Discard() {
+	if l.truncateBatch(); l.failed == nil {
+		if err := l.files.Sync(); err != nil {
+			l.Abandon(err)
+		}
+	}
+}
+
+// truncateBatch removes the events that are not sealed.
+func (l *Log) truncateBatch() {
 	if l.withIncident {
 		l.lostEvents.Store(true)
 	}
@@ -394,7 +413,7 @@ func (l *Log) rotate(ifFull bool) error {
 			err = l.startFile(false, "", store)
 		}
 		if err != nil {
-			l.Discard()
+			l.truncateBatch()
 			return &WriteError{next, err}
 		}
 		return l.MarkClosed(previous)
@@ -511,7 +530,7 @@ func (l *Log) Close() error {
 		if err := l.writeLast(AppendStop(last, l.Header())); err != nil {
 			return err
 		}
-		l.Publish()
+		l.PublishEvents()
 		l.storeGTIDs("")
 		return errors.Join(l.files.Close(), l.MarkClosed(l.files.End().File)) // a closed file has durable checksums
 	})

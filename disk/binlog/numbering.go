@@ -11,7 +11,7 @@ import (
 // A numbering is the state with which a Log gives each group its GTID event. The pipeline guards it.
 type numbering struct {
 	checksum      bool   // the active file has checksums
-	published     uint64 // the sequence number of its last published group
+	published     uint64 // the sequence number of its last sealed group
 	sequence      uint64 // likewise, including the current batch
 	lastCommitted uint64 // for the next group, if that has only rows
 	shape         shape
@@ -103,12 +103,19 @@ func (l *Log) NoteNumbered(events []byte) (err error) {
 
 // EndNumbering ends a batch. Unless it is published, its numbers are used again.
 func (l *Log) EndNumbering(published bool) {
+	if l.sealNumbers(published); published && l.IsNewer() {
+		l.History().publishSealed()
+	}
+}
+
+// sealNumbers is EndNumbering, except that the IDs do not count as executed yet.
+func (l *Log) sealNumbers(kept bool) {
 	if n := &l.numbering; l.IsNewer() {
-		if published {
+		if kept {
 			n.published = n.sequence
 		}
 		n.sequence, n.lastCommitted = n.published, n.published
-		l.History().endBatch(published)
+		l.History().endBatch(kept)
 	}
 }
 

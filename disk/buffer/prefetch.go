@@ -57,3 +57,16 @@ func (f *File) Prefetch(no uint32, started *Prefetches) {
 		r.readInBackground(f, t)
 	}
 }
+
+// Has reports whether the pool has a page at the moment.
+func (f *File) Has(no uint32) bool {
+	key := keyOf(f.id, no)
+	p := f.pool.lookasideSlot(f.id, no).Load()
+	if p == nil || p.key.Load() != key {
+		t := f.pool.shardOf(f.id, no)
+		t.mu.Lock()
+		p = t.pages[key]
+		t.mu.Unlock()
+	}
+	return p != nil && p.valid.Load()
+}

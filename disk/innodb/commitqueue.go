@@ -44,6 +44,11 @@ var errLeaderPanicked = errors.New("BUG: innodb: a group commit was interrupted"
 
 // release wakes the followers of a batch, and then the leader of the next one.
 func (q *commitQueue) release(batch []*commitRequest) {
+	q.wake(batch)
+	q.passLead()
+}
+
+func (q *commitQueue) wake(batch []*commitRequest) {
 	for _, c := range batch[1:] {
 		if !c.done {
 			c.done, c.err = true, errLeaderPanicked
@@ -53,7 +58,16 @@ func (q *commitQueue) release(batch []*commitRequest) {
 	clear(batch)
 	q.Lock()
 	defer q.Unlock()
-	q.spare = batch[:0]
+	if q.waiting == nil {
+		q.waiting = batch[:0]
+	} else {
+		q.spare = batch[:0]
+	}
+}
+
+func (q *commitQueue) passLead() {
+	q.Lock()
+	defer q.Unlock()
 	if q.leading = len(q.waiting) > 0; q.leading {
 		q.waiting[0].turn.Done()
 	}

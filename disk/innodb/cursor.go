@@ -5,6 +5,7 @@ import (
 	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // recordsMax exceeds the number of records in any page, since each record has a 5-byte header. A longer record list
@@ -34,7 +35,8 @@ type cursor struct {
 	engine    *Engine // set if the index may have entries in the change buffer
 	row       disk.Row
 	extern    []int
-	blobs     [][]byte // buffers for off-page values, by column
+	blobs     [][]byte           // buffers for off-page values, by column
+	misses    *tablespace.Misses // for off-page values; may be nil
 	done      bool
 	salvage   *salvage  // set if the scan skips damaged pages
 	owner     *mvccScan // the MVCC scan that drives this cursor; may be nil
@@ -261,7 +263,7 @@ func (c *cursor) readBlobs() (err error) {
 		for len(c.blobs) <= column {
 			c.blobs = append(c.blobs, nil)
 		}
-		if c.blobs[column], err = c.space.AppendBlob(c.blobs[column][:0], c.row.Values[column]); err != nil {
+		if c.blobs[column], err = c.space.AppendBlob(c.blobs[column][:0], c.row.Values[column], c.misses); err != nil {
 			return err
 		}
 		c.row.Values[column] = c.blobs[column]

@@ -108,6 +108,8 @@ func (e *Engine) runDDL(do func(m *mtr, c *catalog) (func(), error), files ...fu
 	}
 	e.store.writing.Lock()
 	defer e.store.writing.Unlock()
+	e.store.fetching.Lock()
+	defer e.store.fetching.Unlock()
 	if err := e.store.storeCounters(0); err != nil { // the DDL may evict their tables
 		return err
 	}

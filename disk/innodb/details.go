@@ -11,6 +11,9 @@ import (
 // Details returns the next AUTO_INCREMENT value and the foreign keys.
 func (r *openTable) Details() (*disk.Details, error) {
 	d := &disk.Details{}
+	if r.space.IsCold() {
+		r.storedAutoIncrement() // only a prefetch, because it holds no latch
+	}
 	unlatch := r.engine.latchShared()
 	next, err := r.storedAutoIncrement()
 	unlatch()

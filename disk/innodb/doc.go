@@ -44,7 +44,7 @@
 // With a disk.WaitPolicy it fails at a locked row, or skips it (waitpolicy.go).
 //
 // Before it takes a shared lock, a statement reads the missing leaves that its searches and its commit will need, in
-// parallel (prefetch.go).
+// parallel (prefetch.go). A scan or a slice that misses another page releases its lock, reads the page, and tries again.
 //
 // # Commit and checkpoints
 //
@@ -54,13 +54,13 @@
 //     cache lines that it touches.
 //  2. Transactions queue up. Under store.writing, the first one adopts the valid drafts of the whole queue into one
 //     mini-transaction, applies what remains, and appends the differences to the buffer of the redo log, the write-ahead
-//     log (WAL). It publishes the pages and marks the versions as committed under the exclusive latch.
-//  3. Transactions queue up again, and the first one writes and syncs the log without a lock. As in MySQL, readers can see
-//     a commit before that; if it fails, Options.Failed must stop the server.
+//     log (WAL). It publishes the pages under the exclusive latch. Readers still see the old versions, in memory.
+//  3. Transactions queue up again, and the first one writes and syncs the log without a lock, and then marks the versions
+//     as committed. If the write fails, Options.Failed must stop the server.
 //
-// With a disk.CommitLog, the batch's records go to that log before the redo is written, and the redo is
-// synced before the pages are published, all in step 2. The same mini-transaction stores the end of the commit log, and a slave's
-// position, in the transaction system page.
+// With a disk.LocalLog, a batch's records go to that log before step 2, while the previous batch is in step 3
+// (logcommit.go). The mini-transaction stores the end of the commit log, and a slave's position, in the transaction system
+// page. A batch with undo records or a load becomes visible in step 2. With a commit log, it syncs its redo before that.
 //
 // The page cleaner writes the oldest dirty pages in the background and then advances the checkpoint. Long work runs in
 // short mini-transactions, and waits for the cleaner between them (slice.go), so that a commit waits for at most one of
@@ -117,8 +117,8 @@
 //  4. A pinned page does not change. A mini-transaction replaces such a page, and its readers keep
 //     the old one. These readers see the change through the row versions in memory. If those versions lack the change,
 //     a new epoch makes the readers fetch the page again.
-//  5. The lock order is store.writing (page changes), store.Latch (versions and locks), Engine.mu (the
-//     set of tables). The page cleaner takes none of them.
+//  5. The lock order is the logPipeline, store.writing (page changes), store.Latch (versions and locks), Engine.mu
+//     (the set of tables). The page cleaner takes none of them.
 //
 // # Limits
 //
@@ -127,6 +127,7 @@
 // while the change buffer is not empty. Only pages with the same parent are merged, so an only
 // child keeps its last record, delete-marked. The dictionary's pages are not merged.
 //
-// These are still read from disk under a shared lock: off-page values, undo pages, the siblings in a split or merge,
-// estimates, seeks outside a transaction, and the pages of a purge or a rollback.
+// Some disk access remains under a shared lock: DDL; a commit's reads of allocation and undo pages, and of siblings unless
+// its first split needs them; the first miss in a file that was not read recently; the redo sync of a batch with undo
+// records and a commit log; and the append to a disk.ReplicatedLog.
 package innodb

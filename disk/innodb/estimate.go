@@ -157,8 +157,11 @@ func (r *openTable) RecordsPerKey(index, columns int) float64 {
 	}
 	known := x.stats.Load()
 	if known == nil || time.Since(known.at) > sampleAge {
-		defer r.engine.latchShared()()
 		t := btree{x, r.space}
+		if r.space.IsCold() {
+			t.sampleLeaves() // only a prefetch, because it holds no latch
+		}
+		defer r.engine.latchShared()()
 		known = &indexStats{time.Now(), t.sampleLeaves()}
 		x.stats.Store(known)
 	}

@@ -1,7 +1,6 @@
 package innodb
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 	"sync"
@@ -26,6 +25,7 @@ type commitRequest struct {
 
 	syncs      bool   // the request is answered only once its redo is durable
 	bufferedTo uint64 // the end of its redo, while that awaits the second stage; else 0
+	awaitsRedo bool   // the pages have its changes, but its versions stay uncommitted until the second stage
 }
 
 // changesPages reports whether a request needs a mini-transaction.
@@ -69,6 +69,12 @@ func (t *Transaction) newRequest(record disk.CommitRecord, source *disk.SourcePo
 // the disk. After errBatchTooLarge the transaction is still active.
 func (s *store) groupCommit(c *commitRequest) error {
 	defer s.dropPreparation(c)
+	if c.record != nil && s.logPipeline.log != nil {
+		if s.logPipeline.queue.await(c) {
+			s.leadLogged()
+		}
+		return c.err
+	}
 	if s.queue.await(c) {
 		s.leadCommits()
 	}
@@ -80,7 +86,7 @@ func (s *store) groupCommit(c *commitRequest) error {
 
 // leadCommits commits the queued requests in one mini-transaction, and ends those that need no second stage.
 func (s *store) leadCommits() {
-	s.writing.Lock()
+	s.lockForCommit()
 	batch := s.queue.take()
 	defer s.queue.release(batch)
 	defer s.writing.Unlock()
@@ -88,21 +94,34 @@ func (s *store) leadCommits() {
 	s.finishBatch(batch)
 }
 
-// leadSync makes the queued commits durable with one write and one sync, and ends them.
+// lockForCommit takes store.writing. It first waits for the page cleaner, so that the commit rarely does under the lock.
+func (s *store) lockForCommit() {
+	s.cleanWhile(s.hasTooManyDirtyPages) // startMtr meets an error again
+	s.writing.Lock()
+}
+
 func (s *store) leadSync() {
 	batch := s.syncQueue.take()
 	defer s.syncQueue.release(batch)
-	end := uint64(0)
+	s.syncBatch(batch)
+}
+
+// syncBatch makes commits durable with one write and one sync, and ends them.
+func (s *store) syncBatch(batch []*commitRequest) (err error) {
+	var writeTo, syncTo uint64
 	for _, c := range batch {
-		if c.needsSync() {
-			end = max(end, c.bufferedTo)
+		if writeTo = max(writeTo, c.bufferedTo); c.needsSync() {
+			syncTo = max(syncTo, c.bufferedTo)
 		}
 	}
-	err := s.log.Flush()
-	if err == nil && end > 0 {
-		err = s.log.SyncTo(end)
+	if writeTo > syncTo {
+		err = s.log.Flush()
+		s.log.SyncSoon()
 	}
-	if err != nil { // the commits are visible, so the server must not continue
+	if err == nil && syncTo > 0 {
+		err = s.log.SyncTo(syncTo)
+	}
+	if err != nil { // the pages cannot be restored, so the server must not continue
 		s.writing.Lock()
 		s.reportFailure()
 		s.writing.Unlock()
@@ -111,12 +130,13 @@ func (s *store) leadSync() {
 		c.bufferedTo, c.err = 0, err
 	}
 	s.finishBatch(batch)
+	return err
 }
 
 // writeBatch commits a batch and sets the error of each request. If the batch fails, it retries each half, because the
 // failure may be due to a single transaction.
 func (s *store) writeBatch(batch []*commitRequest) {
-	err := s.commitBatch(batch)
+	err := s.commitBatch(batch, disk.LogPosition{})
 	if err != nil && len(batch) > 1 && !errors.Is(err, disk.ErrCommitUnknown) {
 		for _, c := range batch {
 			s.dropPreparation(c) // its drafts went with the mini-transaction
@@ -130,17 +150,9 @@ func (s *store) writeBatch(batch []*commitRequest) {
 	}
 }
 
-// commitBatch commits several transactions as one mini-transaction:
-//
-//  1. Their changes are applied to copies of the pages. All checks that can reject a commit run in this step.
-//  2. Their records are appended to the commit log.
-//  3. The commit log's end is stored in the same mini-transaction, and the redo group is written. That is the commit
-//     point.
-//  4. The pages are published first, and then the commit log's records.
-//
-// If the batch has commit log records, the redo is synced before step 4. Otherwise leadSync writes and syncs it, and,
-// as in MySQL, other transactions can see a commit a moment before it is durable.
-func (s *store) commitBatch(batch []*commitRequest) error {
+// commitBatch writes several transactions, and the end of their commit log unless that is zero, as one mini-transaction.
+// Its redo group is the commit point. Usually the group stays in the log buffer, for syncBatch. store.writing is held.
+func (s *store) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 	if err := s.storeCounters(countersPerMtr); err != nil {
 		return err
 	}
@@ -148,22 +160,31 @@ func (s *store) commitBatch(batch []*commitRequest) error {
 		return s.commitReplicated(batch)
 	}
 	if !slices.ContainsFunc(batch, (*commitRequest).changesPages) {
-		return s.withRecordsLogged(batch, func(disk.LogPosition) error { return nil })
+		return nil
 	}
 	m, err := s.startMtr()
 	if err != nil {
 		return err
 	}
 	defer m.Drop()
-	m.delayedSync = !slices.ContainsFunc(batch, (*commitRequest).needsSync)
-	if !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.record != nil }) {
-		m.unsynced = !m.delayedSync
-		m.buffered = !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.source != nil }) // a slave takes an error for a rollback
-	}
 	if err = m.applyBatch(batch); err != nil {
 		return err
 	}
-	return s.withRecordsLogged(batch, func(end disk.LogPosition) error { return m.commitBatch(batch, end) })
+	switch {
+	case !slices.ContainsFunc(batch, (*commitRequest).showsWithPages):
+		m.durability = redoBuffered
+	case !slices.ContainsFunc(batch, (*commitRequest).needsSync):
+		m.durability = redoSyncedSoon
+	case end.File == "": // as in MySQL, readers can see such a commit a moment before it is durable
+		m.durability = redoWritten
+	}
+	return m.commitBatch(batch, end)
+}
+
+// showsWithPages reports whether an applied commit must become visible together with its pages, because it keeps no old
+// versions in memory.
+func (c *commitRequest) showsWithPages() bool {
+	return c.t.ID != 0 || c.t.load != nil || slices.ContainsFunc(c.rows, func(row *mvcc.VersionChain) bool { return row.Logged })
 }
 
 // commitBatch commits the pages of a batch. It also stores the end of the commit log, unless `end` is zero.
@@ -176,8 +197,13 @@ func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 	err := m.commit(func() {
 		seq := uint64(0)
 		for _, c := range batch {
-			seq = m.store.MarkCommitted(&c.t.Trx, m.trxID)
-			if c.t.load.publish(); m.buffered || m.unsynced {
+			if c.awaitsRedo = m.durability == redoBuffered; c.awaitsRedo {
+				mvcc.MarkWritten(c.rows)
+			} else {
+				seq = m.store.MarkCommitted(&c.t.Trx, c.rows, m.trxID)
+				c.t.load.publish()
+			}
+			if c.awaitsRedo || m.durability == redoWritten {
 				c.bufferedTo = m.store.publishedLSN.Load()
 			}
 		}
@@ -228,7 +254,7 @@ func (m *mtr) applyBatch(batch []*commitRequest) error {
 	if err := m.packPages(); err != nil {
 		return err
 	}
-	if m.store.commitLog != nil && !m.fitsInGroup() { // this must be known before the log gets the batch
+	if m.store.replicatedLog != nil && !m.fitsInGroup() { // this must be known before the log gets the batch
 		return errBatchTooLarge
 	}
 	return nil
@@ -250,33 +276,6 @@ func (m *mtr) fitsInGroup() bool {
 	return fits && m.store.group.Len() < room
 }
 
-// withRecordsLogged appends a batch's records to the commit log, calls `commit` with the log's end, and reports the
-// outcome to the log. `end` is zero if there are no records.
-func (s *store) withRecordsLogged(batch []*commitRequest, commit func(end disk.LogPosition) error) error {
-	records := s.records[:0]
-	for _, c := range batch {
-		if c.record != nil {
-			records = append(records, c.record)
-		}
-	}
-	if len(records) == 0 {
-		return commit(disk.LogPosition{})
-	}
-	end, err := s.commitLog.Append(records)
-	clear(records)
-	if s.records = records; err != nil {
-		return err
-	}
-	if err = commit(end); err == nil {
-		s.commitLog.Publish()
-	} else if doubt := cmp.Or(s.fatal, s.log.Failed()); doubt != nil {
-		s.commitLog.Abandon(doubt)
-	} else {
-		s.commitLog.Discard()
-	}
-	return err
-}
-
 // finishBatch completes a stage. It ends the transactions whose commit has succeeded or failed.
 func (s *store) finishBatch(batch []*commitRequest) {
 	ends := func(c *commitRequest) bool { return c.bufferedTo == 0 && c.err != errBatchTooLarge }
@@ -286,6 +285,13 @@ func (s *store) finishBatch(batch []*commitRequest) {
 	}
 	for _, c := range batch {
 		if c.done = true; ends(c) {
+			if c.awaitsRedo && c.err == nil {
+				s.MarkCommitted(&c.t.Trx, c.rows, 0)
+			} else if c.awaitsRedo {
+				for _, row := range c.rows { // the old versions hide the pages until the server stops
+					c.t.PinRow(row)
+				}
+			}
 			c.t.End(errEnded)
 		}
 	}

@@ -10,9 +10,9 @@ import (
 // A KeyReader reads single rows by their clustered key, without a cursor, a latch or a pin. It belongs to one
 // goroutine.
 //
-// Unless a transaction has spilled to the table, the table's pages hold exactly the latest committed rows, which is what a
-// new read view sees. The reader then only checks store.publishing, to make sure that no commit replaced pages during its
-// descent.
+// Unless a transaction has spilled to the table or is committing, the table's pages hold exactly the latest committed rows,
+// which is what a new read view sees. The reader then only checks store.publishing, to make sure that no commit replaced
+// pages during its descent.
 type KeyReader struct {
 	tree    btree
 	state   *tableState
@@ -20,6 +20,7 @@ type KeyReader struct {
 	layout  *page.Layout
 	pages   buffer.Reader
 	scratch [][]byte
+	probe   mvcc.Probe
 	extern  []int
 	row     disk.Row
 	memory  []byte   // of the row's values
@@ -50,7 +51,7 @@ func (k *KeyReader) Read(t *Transaction, key [][]byte) (row *disk.Row, ok bool) 
 	if t != nil {
 		seq = t.ViewSeq()
 	}
-	if before%2 != 0 || k.state.HasUndoAfter(seq) || t != nil && !k.pagesServe(t, key) {
+	if before%2 != 0 || k.state.HasUndoAfter(seq) || !k.pagesServe(t, key) {
 		return nil, false
 	}
 	row, ok = k.find(key)
@@ -88,19 +89,23 @@ func (k *KeyReader) Lock(t *Transaction, key [][]byte) (*disk.Row, error) {
 	return row, t.CheckLockMemory()
 }
 
-// pagesServe reports whether the current pages hold the version of a row that a transaction must see.
+// pagesServe reports whether the current pages hold the version of a row that a transaction must see. t may be nil.
 func (k *KeyReader) pagesServe(t *Transaction, key [][]byte) bool {
+	if t == nil {
+		return !k.state.HasWritten() || !k.hasChain(key)
+	}
 	level := t.Options.Isolation
 	if t.Ended != nil || t.predatesLoad(k.state) || t.SnapshotPredates(k.state.indexStates[0].completeFrom) ||
 		level != disk.ReadCommitted && (level != disk.RepeatableRead || !t.HasView()) {
 		return false
 	}
-	if !k.state.HasVersions() {
-		return true
-	}
+	return !k.state.HasVersions() || !k.hasChain(key)
+}
+
+func (k *KeyReader) hasChain(key [][]byte) bool {
 	k.store.Latch.RLock()
 	defer k.store.Latch.RUnlock()
-	return !k.state.HasChain(key, &t.Probe)
+	return k.state.HasChain(key, &k.probe)
 }
 
 func (k *KeyReader) find(key [][]byte) (row *disk.Row, ok bool) {

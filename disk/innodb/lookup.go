@@ -33,6 +33,7 @@ func (l *clusteredLookup) read(c *cursor) error {
 	if err := l.seekAgain(l.key, l.key); err != nil {
 		return err
 	}
+	l.misses = c.misses
 	row, err := l.Next()
 	if err != nil {
 		return err

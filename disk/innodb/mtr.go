@@ -47,13 +47,21 @@ type mtr struct {
 	oldTrxIDLimit, oldRowIDLimit uint64
 	committed                    bool
 
-	delayedSync     bool                // the redo may reach the disk a moment later
-	unsynced        bool                // the caller syncs the redo, if that is necessary
-	buffered        bool                // the caller flushes the redo, too
+	durability      durability
 	compressedTrees []btree             // see noteTree
 	freedIn         []*tablespace.Space // tablespaces in which the mtr frees leaves
 	isDDL           bool                // the mtr merges no pages, because readers of the dictionary trees hold no latch
 }
+
+// A durability says how far the redo of a mini-transaction gets before its pages are published.
+type durability uint8
+
+const (
+	redoSynced     durability = iota
+	redoSyncedSoon            // written, and synced a moment later
+	redoWritten               // the caller syncs it, if that is necessary
+	redoBuffered              // the caller writes it, too
+)
 
 // commit makes the changes durable. For the callback `shown`, see store.commitPages.
 func (m *mtr) commit(shown func()) error {
@@ -86,7 +94,7 @@ func (m *mtr) Drop() {
 		m.store.trxIDLimit, m.store.rowIDLimit = m.oldTrxIDLimit, m.oldRowIDLimit
 	}
 	m.Writer.Drop()
-	m.compressedTrees = nil
+	m.compressedTrees, m.Misses = nil, nil
 	clear(m.values)
 	clear(m.old)
 	clear(m.counters)
@@ -113,7 +121,7 @@ func (s *store) startMtr() (*mtr, error) {
 		m.undo = undo.Writer{Pages: m.Writer, System: s.engine.system, Rollback: s.rollbackSegment}
 	}
 	m.DiffPagesMax, m.ExtentsMax, m.oldTrxIDLimit, m.oldRowIDLimit = s.diffPagesMax, s.extentsMax, s.trxIDLimit, s.rowIDLimit
-	m.committed, m.delayedSync, m.unsynced, m.buffered, m.isDDL, m.freedIn, m.rollsBack = false, false, false, false, false, nil, 0
+	m.committed, m.durability, m.isDDL, m.freedIn, m.rollsBack = false, redoSynced, false, nil, 0
 	var err error
 	if m.trxID, err = m.newTrxID(); err != nil {
 		m.Drop()
@@ -167,6 +175,9 @@ func (m *mtr) keyBuffer(t *btree) [][]byte {
 func (m *mtr) readPage(t *btree, no uint32) (data []byte, p *buffer.Page, err error) {
 	if d := m.Copies[tablespace.PageID{Space: t.space, No: no}]; d != nil {
 		return d.Whole(), nil, nil
+	}
+	if err = m.Misses.Check(t.space, no, false); err != nil {
+		return nil, nil, err
 	}
 	if p, err = t.page(no, -1, false); err != nil {
 		return nil, nil, err

@@ -1,6 +1,7 @@
 package innodb
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/pandabeardb/panda/disk"
@@ -22,7 +23,7 @@ func (e *Engine) Commits() disk.CommitPipeline {
 func (p pipeline) SetLog(log disk.CommitLog) {
 	p.writing.Lock()
 	defer p.writing.Unlock()
-	p.commitLog = log
+	p.logPipeline.log, _ = log.(disk.LocalLog)
 	p.replicatedLog, _ = log.(disk.ReplicatedLog)
 }
 
@@ -49,9 +50,13 @@ func (p pipeline) Commit(o disk.CommitOptions) error {
 func (p pipeline) Sync() error { return p.log.Sync() }
 
 func (p pipeline) Pause(do func(store func(disk.LogPosition) error) error) error {
+	p.logPipeline.appending.Lock()
+	defer p.logPipeline.appending.Unlock()
+	p.logPipeline.completing.Lock()
+	defer p.logPipeline.completing.Unlock()
 	p.writing.Lock()
 	defer p.writing.Unlock()
-	if err := errors.Join(p.fatal, p.log.Sync()); err != nil {
+	if err := cmp.Or(p.fatal, p.logPipeline.doubt, p.log.Sync()); err != nil {
 		return err
 	}
 	return do(func(end disk.LogPosition) error {

@@ -143,18 +143,7 @@ func TestChangesFarApart(t *testing.T) {
 
 // TestDeleteOffPageValue checks that deleting an off-page value reads its pages without modifying them.
 func TestDeleteOffPageValue(t *testing.T) {
-	g := newRig(t)
-	table := *g.widen()
-	table.Name, table.Path = "long", "d/long"
-	table.Columns = append([]disk.Column(nil), table.Columns...)
-	table.Columns[2] = disk.Column{Name: "v", Type: disk.TypeLongBlob, Length: 1<<32 - 1, Flags: disk.FlagNullable | disk.FlagBlob, Collation: 63}
-	err := frm.Layout(&table, nil)
-	if err = errors.Join(err, g.e.Create(&table, nil)); err != nil {
-		t.Fatal(err)
-	}
-	if g.r, err = g.e.Open(&table); err != nil {
-		t.Fatal(err)
-	}
+	g := newBlobRig(t)
 	x := g.begin(disk.RepeatableRead)
 	x.insert(1, 1, strings.Repeat("x", 4<<20))
 	x.insert(2, 2, "short")
@@ -171,4 +160,21 @@ func TestDeleteOffPageValue(t *testing.T) {
 	if logged := g.e.store.log.LSN() - lsn; logged > 16<<10 {
 		t.Errorf("the delete wrote %d bytes of redo", logged)
 	}
+}
+
+// newBlobRig returns a rig with an empty table whose column v is a LONGBLOB.
+func newBlobRig(t *testing.T) *rig {
+	g := newRig(t)
+	table := *g.r.Table()
+	table.Name, table.Path, table.Indexes = "long", "d/long", table.Indexes[:2]
+	table.Columns = append([]disk.Column(nil), table.Columns...)
+	table.Columns[2] = disk.Column{Name: "v", Type: disk.TypeLongBlob, Length: 1<<32 - 1, Flags: disk.FlagNullable | disk.FlagBlob, Collation: 63}
+	err := frm.Layout(&table, nil)
+	if err = errors.Join(err, g.r.Close(), g.e.Create(&table, nil)); err != nil {
+		t.Fatal(err)
+	}
+	if g.r, err = g.e.Open(&table); err != nil {
+		t.Fatal(err)
+	}
+	return g
 }

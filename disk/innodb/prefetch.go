@@ -16,6 +16,9 @@ import (
 // prefetchWindow is the number of reads after which a transaction or a cursor waits for them.
 const prefetchWindow = 32
 
+// deferredReadsMax is how often one row of a scan, or one slice, is repeated for pages that no prefetch can predict.
+const deferredReadsMax = 32
+
 // A prefetcher is the scratch memory of a prefetch.
 type prefetcher struct {
 	record, key, rowKey [][]byte

@@ -36,6 +36,12 @@ func newColdRig(t *testing.T, rows int) *rig {
 
 // restart opens the rig's table with an empty buffer pool. One change loads the pages that all changes need.
 func (g *rig) restart() {
+	g.reopenCold()
+	x := g.begin(disk.RepeatableRead)
+	x.must(errors.Join(x.change(0, int(g.e.store.nextTrxID), deepValue(0)), x.Commit()))
+}
+
+func (g *rig) reopenCold() {
 	table, folder := g.r.Table(), g.onDisk()
 	folder.Before(nil)
 	err := errors.Join(g.r.Close(), g.e.Close())
@@ -48,8 +54,6 @@ func (g *rig) restart() {
 	if err != nil {
 		g.t.Fatal(err)
 	}
-	x := g.begin(disk.RepeatableRead)
-	x.must(errors.Join(x.change(0, int(g.e.store.nextTrxID), deepValue(0)), x.Commit()))
 }
 
 func TestColdPagesAreReadWithoutSharedLocks(t *testing.T) {
@@ -72,34 +76,66 @@ func TestColdPagesAreReadWithoutSharedLocks(t *testing.T) {
 		"locking lookups": read(1, disk.LockShared),
 	} {
 		g.restart()
-		var reads atomic.Int32
-		s := g.e.store
-		g.onDisk().Before(func(e diotest.Event) error {
-			if e.Call != "read" || !strings.HasSuffix(e.Name, ".ibd") || t.Failed() {
-				return nil
-			}
-			free := make(chan bool)
-			go func() {
-				s.writing.Lock()
-				defer s.writing.Unlock()
-				s.Latch.Lock()
-				defer s.Latch.Unlock()
-				close(free)
-			}()
-			select {
-			case <-free:
-				reads.Add(1)
-			case <-time.After(20 * time.Second):
-				t.Errorf("%s: waits for a read under a shared lock", name)
-			}
-			return nil
-		})
 		x := g.begin(disk.RepeatableRead)
-		if x.must(errors.Join(run(x), x.Commit())); reads.Load() == 0 {
-			t.Errorf("%s: read nothing", name)
+		g.expectUnlockedReads(name, func() error { return errors.Join(run(x), x.Commit()) })
+	}
+}
+
+func TestColdValuesAndPurgesHoldNoSharedLock(t *testing.T) {
+	g := newBlobRig(t)
+	x := g.begin(disk.RepeatableRead)
+	for id := 595; id < 605; id++ {
+		x.insert(id, id, strings.Repeat("x", id%2*20000))
+	}
+	x.commit()
+	for index := range 2 {
+		for _, lock := range []disk.LockMode{disk.LockNone, disk.LockExclusive} {
+			g.reopenCold()
+			x, cold := g.begin(disk.RepeatableRead), ""
+			g.expectUnlockedReads("off-page value", func() (err error) { cold, err = x.read(index, 590, 610, lock); return err })
+			x.sees(index, 590, 610, cold)
+			x.commit()
 		}
 	}
-	g.onDisk().Before(nil)
+	g = newColdRig(t, 1000)
+	x = g.begin(disk.RepeatableRead)
+	for id := 100; id < 2000; id += 100 {
+		x.must(x.change(id, -1, ""))
+	}
+	x.must(errors.Join(x.spill(), x.Commit()))
+	g.reopenCold()
+	g.expectUnlockedReads("purge", g.e.store.purgeAll)
+}
+
+// expectUnlockedReads fails unless a function reads the table's file, and never does so under a shared lock.
+func (g *rig) expectUnlockedReads(name string, run func() error) {
+	t := g.t
+	var reads atomic.Int32
+	s := g.e.store
+	g.onDisk().Before(func(e diotest.Event) error {
+		if e.Call != "read" || !strings.HasSuffix(e.Name, ".ibd") || t.Failed() {
+			return nil
+		}
+		free := make(chan bool)
+		go func() {
+			s.writing.Lock()
+			defer s.writing.Unlock()
+			s.Latch.Lock()
+			defer s.Latch.Unlock()
+			close(free)
+		}()
+		select {
+		case <-free:
+			reads.Add(1)
+		case <-time.After(20 * time.Second):
+			t.Errorf("%s: waits for a read under a shared lock", name)
+		}
+		return nil
+	})
+	defer g.onDisk().Before(nil)
+	if err := run(); err != nil || reads.Load() == 0 {
+		t.Errorf("%s: %d reads: %v", name, reads.Load(), err)
+	}
 }
 
 // On a disk that takes 1 ms for each access, concurrent writers must overlap their reads and writes.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
+	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
@@ -91,6 +92,7 @@ func (p *preparation) prepareIndex(shared *preparations, o *indexState, rows []*
 	defer m.Writer.Drop()
 	for _, row := range rows {
 		if row.EngineTable() == o.state && (m.applyToIndex(o, row) != nil || len(p.drafts)+len(m.Copies) > preparedPagesMax) {
+			m.prefetchSiblings()
 			return
 		}
 	}
@@ -98,6 +100,14 @@ func (p *preparation) prepareIndex(shared *preparations, o *indexState, rows []*
 		from := len(p.drafts)
 		p.drafts = m.Detach(p.drafts)
 		p.indexes = append(p.indexes, preparedIndex{o, from, len(p.drafts)})
+	}
+}
+
+// prefetchSiblings reads the pages that a split of the drafted leaves would link to.
+func (m *mtr) prefetchSiblings() {
+	for at, d := range m.Copies {
+		at.Space.Prefetch(page.Prev(d.Data), nil) // ignores page.None
+		at.Space.Prefetch(page.Next(d.Data), nil)
 	}
 }
 

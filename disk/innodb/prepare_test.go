@@ -7,9 +7,11 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"syscall"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
@@ -138,6 +140,44 @@ func (g *rig) checkIndexes(from int, want []string) {
 		}
 		if slices.Sort(have); err != nil || !slices.Equal(have, want) {
 			g.t.Fatalf("index %d differs: %d rows (%v), want %d", index, len(have), err, len(want))
+		}
+	}
+}
+
+// While a commit waits for the disk, and after that has failed, no reader sees it, although the pages have it.
+func TestCommitIsInvisibleUntilItIsDurable(t *testing.T) {
+	for _, failure := range []error{nil, syscall.EIO} {
+		g := newDeepRig(t, disk.RowFormatCompact)
+		x := g.begin(disk.RepeatableRead)
+		x.insert(1, 1, "a")
+		x.insert(2, 2, "b")
+		before, err := x.read(0, 0, 9, disk.LockNone)
+		x.must(errors.Join(err, x.Commit()))
+		checks := 0
+		check := func() {
+			checks++
+			reader := g.begin(disk.ReadCommitted)
+			reader.sees(0, 0, 9, before)
+			reader.sees(1, 0, 9, before)
+			if row, ok := NewKeyReader(g.r, nil, 0).Read(nil, [][]byte{integer(3)}); ok && row != nil {
+				t.Error("a point read finds the new row")
+			}
+			reader.commit()
+		}
+		g.onDisk().Before(func(e diotest.Event) error {
+			if e.Call != "sync" {
+				return nil
+			}
+			check()
+			return failure
+		})
+		x = g.begin(disk.RepeatableRead)
+		x.must(errors.Join(x.change(1, 5, "c"), x.change(2, -1, ""), x.tryInsert(3, 3, "d")))
+		if err = x.Commit(); !errors.Is(err, failure) || checks == 0 {
+			t.Fatal(checks, err)
+		}
+		if g.onDisk().Before(nil); failure != nil {
+			check()
 		}
 	}
 }

@@ -35,7 +35,7 @@ func (s *store) commitReplicated(batch []*commitRequest) error {
 		return err
 	}
 	defer m.Drop()
-	m.delayedSync = true
+	m.durability = redoSyncedSoon
 	if err = m.applyBatch(batch); err != nil {
 		return err
 	}

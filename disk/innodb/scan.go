@@ -5,6 +5,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // An mvccScan is a transaction's cursor. It merges the rows in the pages with the row versions in memory, as a
@@ -57,6 +58,7 @@ type mvccScan struct {
 	resume    keyCopy // the page cursor's lower bound after a refresh
 	readsUndo bool    // in this epoch, stored records may be too new for the view
 	stored    *storedVersion
+	misses    tablespace.Misses
 }
 
 // Scan reads a table as the transaction sees it.
@@ -163,11 +165,20 @@ type candidate struct {
 // nextCandidate finds the row after the last one returned. It returns nil at the end. It may release the latch
 // meanwhile.
 func (c *mvccScan) nextCandidate() (*candidate, error) {
+	if c.misses.Left = 0; (c.readsUndo || c.pages.space.IsCold()) && c.pages.salvage == nil {
+		c.misses.Left, c.pages.misses = deferredReadsMax, &c.misses
+	}
 	for {
 		if err := c.refresh(); err != nil {
 			return nil, err
 		}
 		found, tired, err := c.searchCandidate()
+		if c.misses.Deferred() {
+			if err = c.withoutLatch(c.misses.Fetch); err != nil {
+				return nil, err
+			}
+			continue
+		}
 		if !tired {
 			return found, err
 		}
@@ -184,8 +195,8 @@ func (c *mvccScan) nextCandidate() (*candidate, error) {
 // searchCandidate is like nextCandidate, but never releases the latch. The result `tired` means that it paused at
 // c.skipped, so that the caller can yield the latch.
 func (c *mvccScan) searchCandidate() (found *candidate, tired bool, err error) {
-	plain := !c.index.state.HasVersions() && c.lock == disk.LockNone && !c.readsUndo && !c.withIDs
-	if c.last == nil && c.onPage && !plain { // versions and locks need the position as a key
+	plain := !c.index.state.HasVersions() && c.lock == disk.LockNone && !c.readsUndo && !c.withIDs && c.misses.Left == 0
+	if c.last == nil && c.onPage && !plain { // versions, locks and repeated searches need the position as a key
 		if err := c.pages.readKey(); err != nil {
 			return nil, false, err
 		}

@@ -3,6 +3,7 @@ package innodb
 import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // skipsPerLatch is how many invisible records a scan skips before it briefly releases the latch.
@@ -46,20 +47,27 @@ func (c *mvccScan) dropPages() {
 // yield releases the latch for a moment, after the scan has passed the records up to c.skipped.
 func (c *mvccScan) yield() error {
 	c.savePosition(c.skipped.key)
-	latch := &c.t.store.Latch
-	if c.lock == disk.LockNone {
-		latch.RUnlock()
-		latch.RLock()
-		return c.t.Ended
-	}
-	if c.usesGapLocks() { // the scan would miss rows that other transactions insert here
+	if c.lock != disk.LockNone && c.usesGapLocks() { // the scan would miss rows that other transactions insert here
 		if err := c.beginRangeLock(); err != nil {
 			return err
 		}
 		c.rangeLock.SetEnd(c.last, false)
 	}
-	latch.Unlock()
-	latch.Lock()
+	return c.withoutLatch(func() {})
+}
+
+// withoutLatch releases the scan's latch while a function runs.
+func (c *mvccScan) withoutLatch(do func()) error {
+	func() {
+		if latch := &c.t.store.Latch; c.lock == disk.LockNone {
+			latch.RUnlock()
+			defer latch.RLock()
+		} else {
+			latch.Unlock()
+			defer latch.Lock()
+		}
+		do()
+	}()
 	return c.t.Ended
 }
 
@@ -95,7 +103,7 @@ func (c *mvccScan) isOwn(trxID uint64) bool { return trxID != 0 && trxID == c.t.
 // record, even a delete-marked one, counts if the visible version has the record's key.
 func (c *mvccScan) readThroughUndo() (*candidate, error) {
 	if c.stored == nil {
-		c.stored = new(storedVersion).bind(c.index.state, nil)
+		c.stored = new(storedVersion).bind(c.index.state, &tablespace.Writer{Misses: &c.misses})
 	}
 	v, exists, err := c.stored, true, error(nil)
 	if c.index.position == 0 {

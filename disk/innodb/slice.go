@@ -5,6 +5,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/redo"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // Long-running work changes pages in slices. A slice is a mini-transaction that is short enough not to delay commits
@@ -23,11 +24,35 @@ func (s *store) runSlice(do func(m *mtr) (publish func(), err error)) error {
 	}
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	err := s.trySlice(do, sliceSteps)
-	if errors.Is(err, redo.ErrGroupTooLarge) {
-		err = s.trySlice(do, 1)
+	misses, steps := tablespace.Misses{Left: deferredReadsMax}, sliceSteps
+	for {
+		err := s.trySlice(func(m *mtr) (func(), error) {
+			m.Misses = &misses
+			publish, err := do(m)
+			if m.Misses = nil; misses.Deferred() {
+				steps = min(steps, steps-m.stepsLeft+1) // the next attempt ends after the step that missed a page
+				return nil, tablespace.ErrMiss
+			}
+			return publish, err
+		}, steps)
+		switch {
+		case misses.Deferred():
+			s.fetchUnlocked(&misses)
+		case errors.Is(err, redo.ErrGroupTooLarge) && steps > 1:
+			steps = 1
+		default:
+			return err
+		}
 	}
-	return err
+}
+
+// fetchUnlocked releases store.writing while it reads the pages that a slice has missed.
+func (s *store) fetchUnlocked(misses *tablespace.Misses) {
+	s.fetching.RLock()
+	s.writing.Unlock()
+	defer s.writing.Lock()
+	defer s.fetching.RUnlock()
+	misses.Fetch()
 }
 
 // throttle does slow I/O ahead of a slice, so that neither the slice nor a commit has to do it under store.writing.
@@ -47,7 +72,7 @@ func (s *store) trySlice(do func(m *mtr) (func(), error), steps int) error {
 		return err
 	}
 	defer mt.Drop()
-	mt.unsynced, mt.stepsLeft, mt.horizon = true, steps, s.Horizon()
+	mt.durability, mt.stepsLeft, mt.horizon = redoWritten, steps, s.Horizon()
 	publish, err := do(mt)
 	if err != nil {
 		return err

@@ -22,7 +22,8 @@ import (
 type store struct {
 	engine       *Engine
 	log          *redo.Log
-	writing      sync.Mutex // held during a mini-transaction: a group commit, a slice of longer work, or DDL
+	writing      sync.Mutex   // held during a mini-transaction: a group commit, a slice of longer work, or DDL
+	fetching     sync.RWMutex // keeps DDL from closing a file that a slice reads; taken after writing
 	cleaner      cleaner
 	nextTrxID    uint64 // the next transaction ID
 	trxIDLimit   uint64 // lower transaction IDs are covered by the system tablespace
@@ -49,10 +50,10 @@ type store struct {
 	preparations preparations
 	queue        commitQueue
 	syncQueue    commitQueue
-	commitLog    disk.CommitLog      // nil: commits have no records
-	records      []disk.CommitRecord // scratch space for one batch
+	logPipeline  logPipeline
 
-	replicatedLog disk.ReplicatedLog // commitLog, if that is a disk.ReplicatedLog
+	replicatedLog disk.ReplicatedLog  // may be nil
+	records       []disk.CommitRecord // scratch space for one batch of that log
 
 	// The Store's latch guards row versions and locks, and is held exclusively while new pages replace old ones.
 	*mvcc.Store
@@ -140,14 +141,14 @@ func (s *store) commitPages(m *mtr, shown func()) (err error) {
 		}
 	}
 	end, err := s.appendRedo(&s.group)
-	if err == nil && !m.buffered {
+	if err == nil && m.durability != redoBuffered {
 		err = s.log.Flush()
 	}
 	switch {
-	case err != nil || m.unsynced:
-	case m.delayedSync:
+	case err != nil:
+	case m.durability == redoSyncedSoon:
 		s.log.SyncSoon()
-	default:
+	case m.durability == redoSynced:
 		err = s.log.SyncTo(end)
 	}
 	if err != nil {

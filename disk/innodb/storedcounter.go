@@ -105,7 +105,7 @@ func (s *store) storeCounters(left int) (err error) {
 	s.Latch.RUnlock()
 	for ; moved > left && err == nil; moved -= countersPerMtr {
 		err = s.trySlice(func(m *mtr) (func(), error) {
-			m.unsynced, m.delayedSync = false, true
+			m.durability = redoSyncedSoon
 			m.writeCounters()
 			return nil, nil
 		}, 1)

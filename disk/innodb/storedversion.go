@@ -44,6 +44,13 @@ func (v *storedVersion) bind(ts *tableState, pages *tablespace.Writer) *storedVe
 	return v
 }
 
+func (v *storedVersion) misses() *tablespace.Misses {
+	if v.pages == nil {
+		return nil
+	}
+	return v.pages.Misses
+}
+
 func (v *storedVersion) trxID() uint64 {
 	return disk.FormIndex.Uint(v.fields[v.table.clustered.keyFieldCount])
 }
@@ -109,7 +116,7 @@ func (v *storedVersion) find(key [][]byte) (found bool, err error) {
 
 // readAhead starts read-ahead if the lookups visit the leaves in file order.
 func (v *storedVersion) readAhead(leaf uint32) {
-	if leaf == v.lastLeaf+1 {
+	if leaf == v.lastLeaf+1 && v.misses().Check(v.table.space, leaf, true) == nil {
 		if p, err := v.table.space.Scan(leaf); err == nil { // the lookup reports any error
 			p.Release()
 		}
@@ -168,7 +175,7 @@ func (v *storedVersion) value(field int) (_ []byte, err error) {
 	if !v.offPage[field] {
 		return v.fields[field], nil
 	}
-	v.blobs[field], err = v.table.space.AppendBlob(v.blobs[field][:0], v.fields[field])
+	v.blobs[field], err = v.table.space.AppendBlob(v.blobs[field][:0], v.fields[field], v.misses())
 	return v.blobs[field], err
 }
 

@@ -160,7 +160,14 @@ func (r *openTable) Count() int64 { return -1 }
 
 // Estimate multiplies the rows in the fuller of the first two leaves by the number of leaves.
 func (r *openTable) Estimate() int64 {
+	if r.space.IsCold() {
+		r.estimate() // only a prefetch, because it holds no latch
+	}
 	defer r.engine.latchShared()()
+	return r.estimate()
+}
+
+func (r *openTable) estimate() int64 {
 	t := btree{r.clustered, r.space}
 	leaf, err := t.seek(nil, make([][]byte, len(r.clustered.fields)))
 	if err != nil {

@@ -2,6 +2,7 @@ package logfiles
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -114,12 +115,12 @@ func TestZerosAreDataIfTheyWereSynced(t *testing.T) {
 	}{
 		{[]bool{false, true, true}, true, true},
 		{[]bool{true, true}, false, false},
-		{[]bool{true, false, false}, true, false},
+		{[]bool{true, false, false, false}, true, false},
 	} {
 		folder := diotest.New()
 		s := newSet(t, folder, "head")
 		for i, always := range c.promises {
-			if mustSync := s.PromiseSyncs(always); mustSync != (always || i > 0 && c.promises[i-1]) {
+			if mustSync := s.PromiseSyncs(always); mustSync != slices.Contains(c.promises[max(i-2, 0):i+1], true) { // the previous batch may be unpublished
 				t.Errorf("%v: commit %d: mustSync is %v", c, i, mustSync)
 			}
 			commit(t, s, string(make([]byte, 2*sectorSize)))

@@ -13,13 +13,20 @@ const adoptedBytes = 64 << 10
 
 // A checksumWriter appends the records of the active file. The zero value does nothing.
 type checksumWriter struct {
-	file      dio.File
-	size      int64
-	written   record // the bytes after the last stored record
-	published record // the published part of `written`; empty unless a record could not be stored
-	promised  bool   // after a crash, the last record on disk may have record.synced set
-	buffer    [recordSize]byte
+	file     dio.File
+	written  record // the bytes after the sealed ones
+	sealed   record // empty once it is published
+	mustSync bool   // `promised` is set, or will be when the sealed record is published
+
+	// The state of publishSealed.
+	size     int64
+	unstored []byte // published records; empty unless a write has failed
+	promised bool   // after a crash, the last record on disk may have record.synced set
+	buffer   [recordSize]byte
 }
+
+// unstoredMax limits the bytes of records that wait for room on the disk. Further ranges get no checksum.
+const unstoredMax = 1 << 20
 
 func (w *checksumWriter) add(events []byte) {
 	if w.file != nil {
@@ -27,24 +34,43 @@ func (w *checksumWriter) add(events []byte) {
 	}
 }
 
-// publish stores a record for the added bytes. After an error, the next record covers those bytes too.
-func (w *checksumWriter) publish() (err error) {
-	if w.written.end > w.written.start {
-		w.written.encode(&w.buffer)
-		_, err = w.file.WriteAt(w.buffer[:], w.size)
-		if w.written.synced != w.promised {
-			durable := err == nil && w.file.Sync() == nil
-			w.promised = w.written.synced || !durable
-		}
-		if err == nil {
-			w.size, w.written = w.size+recordSize, record{start: w.written.end, end: w.written.end}
-		}
+// publish stores a record for the added bytes.
+func (w *checksumWriter) publish() error {
+	w.seal()
+	return w.publishSealed()
+}
+
+func (w *checksumWriter) seal() {
+	w.sealed, w.written = w.written, record{start: w.written.end, end: w.written.end}
+	w.mustSync = w.promised || w.sealed.synced
+}
+
+// publishSealed stores the sealed record. After an error, the next call tries again.
+func (w *checksumWriter) publishSealed() error {
+	r := w.sealed
+	if w.sealed = (record{}); r.end == r.start {
+		return w.store()
 	}
-	w.published = w.written
+	r.encode(&w.buffer)
+	w.unstored = append(w.unstored[:min(len(w.unstored), unstoredMax/recordSize*recordSize)], w.buffer[:]...)
+	err := w.store()
+	if r.synced != w.promised {
+		durable := err == nil && w.file.Sync() == nil
+		w.promised = r.synced || !durable
+	}
 	return err
 }
 
-func (w *checksumWriter) discard() { w.written = w.published }
+func (w *checksumWriter) store() (err error) {
+	if len(w.unstored) > 0 {
+		if _, err = w.file.WriteAt(w.unstored, w.size); err == nil {
+			w.size, w.unstored = w.size+int64(len(w.unstored)), w.unstored[:0]
+		}
+	}
+	return err
+}
+
+func (w *checksumWriter) discard() { w.written = record{start: w.written.start, end: w.written.start} }
 
 // sync makes the stored records durable. A failure only leaves bytes without a checksum.
 func (w *checksumWriter) sync() {
@@ -56,8 +82,7 @@ func (w *checksumWriter) sync() {
 // close makes the records of the published bytes durable. A failure only leaves bytes without a checksum.
 func (w *checksumWriter) close() {
 	if w.file != nil {
-		w.discard()
-		w.publish()
+		w.store()
 		w.file.Sync()
 		w.file.Close()
 	}
@@ -72,7 +97,7 @@ func (s *Set) MarkIrreversible() { s.sums.written.irreversible = true }
 // be synced: an earlier promise holds until the record that withdraws it is durable.
 func (s *Set) PromiseSyncs(always bool) (mustSync bool) {
 	s.sums.written.synced = always
-	return always || s.sums.promised
+	return always || s.sums.mustSync
 }
 
 // createChecksums starts the checksums of a log file that is about to be created with some content.
@@ -122,7 +147,7 @@ func (s *Set) resumeChecksums(name string, end, committed, synced int64) (w chec
 		return w, err
 	}
 	rest := record{start: v.end, end: v.end}
-	w = checksumWriter{file: f, size: int64(v.count) * recordSize, written: rest, published: rest}
+	w = checksumWriter{file: f, size: int64(v.count) * recordSize, written: rest}
 	if err = f.Truncate(w.size); err == nil {
 		err = f.Sync()
 	}

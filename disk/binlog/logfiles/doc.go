@@ -25,7 +25,7 @@
 //
 // # Types
 //
-// A Set has one writer at a time, which calls Create, Write, Sync, Publish, Discard, Reset and Close. Any goroutine
+// A Set has one writer at a time, which calls Create, Write, Sync, Seal, Publish, Discard, Reset and Close. Any goroutine
 // may call the other methods. Each Reader belongs to one goroutine, reads from its own descriptor, and never delays
 // the writer.
 //

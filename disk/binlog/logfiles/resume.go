@@ -45,7 +45,7 @@ func (s *Set) Resume(at disk.LogPosition) error {
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}
-	s.active, s.written = f, int64(at.Offset)
+	s.active, s.written, s.sealed = f, int64(at.Offset), int64(at.Offset)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.paths, s.end = kept, at

@@ -43,6 +43,7 @@ type Set struct {
 	// The writer's state.
 	active  dio.File // nil: no file is being written
 	written int64
+	sealed  int64 // see Seal
 	sums    checksumWriter
 
 	indexMu sync.Mutex // held while the index is rewritten; taken before mu
@@ -147,7 +148,7 @@ func (s *Set) create(name string, head []byte) error {
 	}
 	s.sums.publish()
 	s.Close()
-	s.active, s.written, s.sums = f, int64(len(content)), sums
+	s.active, s.written, s.sealed, s.sums = f, int64(len(content)), int64(len(content)), sums
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.paths, s.end = paths, disk.LogPosition{File: name, Offset: uint64(s.written)}
@@ -202,10 +203,22 @@ func (s *Set) Sync() error {
 
 // Publish makes everything that was written visible to readers.
 func (s *Set) Publish() {
-	s.sums.publish() // the events are committed, even if there is no room for their checksum yet
+	s.Seal()
+	s.PublishSealed()
+}
+
+// Seal protects everything that was written from Discard.
+func (s *Set) Seal() {
+	s.sealed = s.written
+	s.sums.seal()
+}
+
+// PublishSealed makes the sealed events visible to readers. It may run while the writer adds, syncs or discards later ones.
+func (s *Set) PublishSealed() {
+	s.sums.publishSealed() // the events are committed, even if there is no room for their checksum yet
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.end.Offset = uint64(s.written)
+	s.end.Offset = uint64(s.sealed)
 	s.wakeReaders()
 }
 
@@ -216,12 +229,12 @@ func (s *Set) wakeReaders() {
 	}
 }
 
-// Discard truncates the active file to its published end. It does not sync.
+// Discard truncates the active file to its sealed end. It does not sync.
 func (s *Set) Discard() error {
 	if s.active == nil {
 		return nil
 	}
-	s.written = int64(s.End().Offset)
+	s.written = s.sealed
 	s.sums.discard()
 	return s.active.Truncate(s.written)
 }

@@ -166,12 +166,20 @@ func (s *Store) purge() {
 	}
 }
 
+// MarkWritten notes that the pages hold the uncommitted versions of some rows, while their commit waits for the disk. Until
+// MarkCommitted, all readers take the committed versions from memory. The latch is held.
+func MarkWritten(rows []*VersionChain) {
+	for _, r := range rows {
+		r.Committed().inPages, r.written = false, true
+		r.table.written.Add(1)
+	}
+}
+
 // MarkCommitted turns a transaction's versions into committed ones once the pages hold them, and returns the commit's
-// sequence number. `id` is the DB_TRX_ID with which the transaction's in-memory rows were written to the pages. The
+// sequence number. `rows` is the result of AppendChangedRows, and `id` the DB_TRX_ID of those that are Logged. The
 // latch is held.
-func (s *Store) MarkCommitted(o *Trx, id uint64) (seq uint64) {
+func (s *Store) MarkCommitted(o *Trx, rows []*VersionChain, id uint64) (seq uint64) {
 	s.seq++
-	rows := o.AppendChangedRows(make([]*VersionChain, 0, 32))
 	for _, r := range rows {
 		if r.table.changedSeq = s.seq; r.Logged {
 			r.table.noteLogged(id)
@@ -180,6 +188,10 @@ func (s *Store) MarkCommitted(o *Trx, id uint64) (seq uint64) {
 		r.commit(s.seq)
 	}
 	for _, r := range rows {
+		if r.written {
+			r.written = false
+			r.table.written.Add(-1)
+		}
 		if r.newest.inPages {
 			r.purge(s.oldestView())
 			continue

@@ -19,7 +19,8 @@ type VersionChain struct {
 	spillNo int
 
 	// Logged says that the commit in progress has written an undo record for the row, so that no version needs to stay.
-	Logged bool
+	Logged  bool
+	written bool // see MarkWritten
 }
 
 // A Version is a row as one transaction wrote it.

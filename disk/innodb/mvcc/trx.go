@@ -16,7 +16,6 @@ type Trx struct {
 	Ended error
 	// NoWait makes lock requests fail with ErrWouldWait instead of waiting.
 	NoWait bool
-	Probe  Probe // for searches by the transaction's own goroutine
 
 	// ID is the DB_TRX_ID of the transaction's records while it has changes in the pages, and otherwise 0.
 	ID uint64

@@ -14,6 +14,7 @@ type TableVersions struct {
 	versionIndexes []*Index // the clustered index first
 	changed        atomic.Int64
 	pending        atomic.Int64 // changes that are neither committed nor undone
+	written        atomic.Int64 // rows between MarkWritten and MarkCommitted
 	pins           int          // the sum of its rows' pins
 	clears         int          // how often all rows were purged at once
 	changedSeq     uint64       // the last commit of versions in memory
@@ -56,6 +57,9 @@ func (r *TableVersions) HasVersions() bool { return r.changed.Load() > 0 }
 
 // HasUncommitted reports whether an active transaction has changed a row. It needs no latch.
 func (r *TableVersions) HasUncommitted() bool { return r.pending.Load() > 0 }
+
+// HasWritten reports whether the pages hold rows of a commit that is not visible yet. It needs no latch.
+func (r *TableVersions) HasWritten() bool { return r.written.Load() > 0 }
 
 // Chain returns a row's versions, or nil if its only version is the one in the pages. The latch is held exclusively.
 func (r *TableVersions) Chain(key [][]byte) *VersionChain {

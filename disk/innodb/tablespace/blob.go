@@ -9,8 +9,8 @@ import (
 // blobMax is the longest value that a column can have.
 const blobMax = 1<<32 - 1
 
-// AppendBlob appends an off-page column, given its prefix and reference from the record.
-func (s *Space) AppendBlob(dst, value []byte) ([]byte, error) {
+// AppendBlob appends an off-page column, given its prefix and reference from the record. `misses` may be nil.
+func (s *Space) AppendBlob(dst, value []byte, misses *Misses) ([]byte, error) {
 	if len(value) < page.ReferenceLen {
 		return dst, fmt.Errorf("%s: %w: its reference is truncated", s.Name(), ErrCorruptBlob)
 	}
@@ -24,10 +24,16 @@ func (s *Space) AppendBlob(dst, value []byte) ([]byte, error) {
 		return dst, fmt.Errorf("%s: page %d: %w: its length would be %d", s.Name(), r.Page, ErrCorruptBlob, r.Length)
 	}
 	if s.Compressed > 0 {
+		if err := misses.checkBlob(s, r.Page, r); err != nil {
+			return dst, err
+		}
 		return s.appendDeflated(dst, r)
 	}
 	start, no, offset := len(dst), r.Page, r.Offset
 	for int64(len(dst)-start) < r.Length {
+		if err := misses.checkBlob(s, no, r); err != nil {
+			return dst, err
+		}
 		p, err := s.Scan(no)
 		if err != nil {
 			return dst, err

@@ -32,6 +32,7 @@ type Writer struct {
 	// ExtentsMax is how many full extents may be freed before the rest is Postponed. 0 means no limit.
 	ExtentsMax int
 	Postponed  []Postponed
+	Misses     *Misses // may be nil
 
 	extentsFreed int
 }
@@ -94,6 +95,9 @@ func (w *Writer) Patch(s *Space, no uint32) (*PageCopy, error) {
 		d.Packed = nil
 		return d, nil
 	}
+	if err := w.Misses.Check(s, no, false); err != nil {
+		return nil, err
+	}
 	p, err := s.Get(no)
 	if err != nil {
 		return nil, err
@@ -116,6 +120,9 @@ func (w *Writer) Read(s *Space, no uint32) (data []byte, p *buffer.Page, err err
 	if w != nil {
 		if d := w.Copies[PageID{s, no}]; d != nil {
 			return d.Whole(), nil, nil
+		}
+		if err = w.Misses.Check(s, no, false); err != nil {
+			return nil, nil, err
 		}
 	}
 	if p, err = s.Get(no); err != nil {

@@ -185,7 +185,7 @@ func content(t testing.TB, s *sql.Server) string {
 		t.Fatal(err)
 	}
 	var b strings.Builder
-	b.WriteString(sqltest.Run(c, "SHOW DATABASES"))
+	b.WriteString(strings.Replace(sqltest.Run(c, "SHOW DATABASES"), "performance_schema\n", "", 1)) // only 8.4 has it
 	for _, row := range tables.Rows {
 		name := string(row[0].Bytes())
 		b.WriteString(name + ":\n" + sqltest.Run(c, "SELECT * FROM "+name+" ORDER BY 1, 2"))

@@ -1,0 +1,96 @@
+package recorder_test
+
+import (
+	"errors"
+	"fmt"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+const counterTable = "CREATE TABLE a (id INT PRIMARY KEY, n INT, KEY (n)) ENGINE=InnoDB; INSERT INTO a VALUES (0, 0), (1, 0), (2, 0), (3, 0)"
+
+// While one commit waits for the redo log, the next one syncs the binary log, and nobody sees either of them.
+func TestLogsAreSyncedInAPipeline(t *testing.T) {
+	folder := diotest.New()
+	s := start(t, folder)
+	must(t, connect(t, s.Server, "test"), counterTable)
+	before, syncs, resume := content(t, s.Server), make(chan string, 16), make(chan bool)
+	folder.Before(func(e diotest.Event) error {
+		if e.Call == "sync" && strings.HasPrefix(e.Name, "log.0") {
+			syncs <- "binary log"
+		} else if e.Call == "sync" && strings.HasPrefix(e.Name, "ib_logfile") {
+			syncs <- "redo"
+			<-resume
+		}
+		return nil
+	})
+	done := make(chan error)
+	for id, wanted := range [][]string{{"binary log", "redo"}, {"binary log"}} {
+		c := connect(t, s.Server, "test")
+		go func() { done <- run(c, fmt.Sprint("UPDATE a SET n = 1 WHERE id = ", id)) }()
+		for _, want := range wanted {
+			if got := <-syncs; got != want {
+				t.Fatalf("commit %d syncs the %s, want the %s", id, got, want)
+			}
+		}
+	}
+	if now := content(t, s.Server); now != before {
+		t.Errorf("a commit is visible before it is durable:\n%s", now)
+	}
+	close(resume)
+	if err := errors.Join(<-done, <-done); err != nil {
+		t.Fatal(err)
+	}
+	folder.Before(nil)
+	s.expectReplayable(t)
+}
+
+// Concurrent commits meet a failed write of the binary log, and then a power failure. The tables keep what was
+// acknowledged, and match the log and its GTIDs.
+func TestPipelineSurvivesFailures(t *testing.T) {
+	base, tears := newerFolder(t), diotest.Tears(testenv.Seed(t))
+	for round := range testenv.Scale(4, 300) {
+		folder := base.Crash(tears[0])
+		s := start(t, folder, withGTIDs...)
+		must(t, connect(t, s.Server, "test"), counterTable)
+		var writes atomic.Int32
+		folder.Before(func(e diotest.Event) error {
+			if runtime.Gosched(); e.Call == "write" && strings.HasPrefix(e.Name, "log.0") && writes.Add(1)%7 == 0 {
+				return syscall.ENOSPC
+			}
+			return nil
+		})
+		var sessions [4]*sql.Session
+		for id := range sessions {
+			sessions[id] = connect(t, s.Server, "test")
+		}
+		folder.StopAt(folder.Calls() + 60 + round%100)
+		var acknowledged [len(sessions)]int
+		var running sync.WaitGroup
+		for id, c := range sessions {
+			running.Go(func() {
+				for range 50 {
+					if run(c, fmt.Sprint("UPDATE a SET n = n + 1 WHERE id = ", id)) == nil {
+						acknowledged[id]++
+					}
+				}
+			})
+		}
+		running.Wait()
+		s = start(t, folder.Crash(tears[round%len(tears)]), withGTIDs...)
+		if s.expectReplayable(t); s.checkGTIDs() != nil {
+			t.Fatal(s.checkGTIDs())
+		}
+		for id, n := range acknowledged { // the division fails for a wrong count
+			must(t, connect(t, s.Server, "test"), fmt.Sprintf("UPDATE a SET n = 1 / (n - %d IN (0, 1)) WHERE id = %d", n, id))
+		}
+	}
+}
