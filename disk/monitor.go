@@ -15,6 +15,7 @@ type EngineStats struct {
 	UncommittedBytes int64 // memory of open transactions
 	HistoryLength    int   // old row versions and undo logs that await purge
 	Locks            LockStats
+	SerialTime       time.Duration // an estimate of the time under the locks that all writers share
 }
 
 // LockStats count waits for row locks.

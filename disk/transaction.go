@@ -74,6 +74,8 @@ type TransactionOptions struct {
 	// ReportsCascades makes a CascadeReporter keep the changes of its cascades.
 	ReportsCascades bool
 	Cascades        CascadeHost // may be nil
+	// Previous is an earlier transaction, or nil. If it has ended, the new one may take over its memory.
+	Previous Transaction
 }
 
 // A DuplicateError reports a duplicate value in a unique key.

@@ -43,11 +43,16 @@ func (d *Dir) Begin(o disk.TransactionOptions) (disk.Transaction, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, err := e.Begin(o)
-	if err != nil {
+	var t disk.Transaction
+	all, _ := o.Previous.(*transaction)
+	if o.Previous = nil; all != nil && all.dir == d && len(all.parts) == 1 && all.parts[0].(*innodb.Transaction).Renew(o) {
+		t = all.parts[0]
+	} else if t, err = e.Begin(o); err != nil {
 		return nil, err
+	} else {
+		all = new(transaction)
 	}
-	all := &transaction{dir: d, o: o, firstPart: [1]disk.Transaction{t}}
+	*all = transaction{dir: d, o: o, firstPart: [1]disk.Transaction{t}}
 	all.parts, all.savepoints = all.firstPart[:], all.firstSavepoint[:1] // savepoint 0 is the beginning
 	return all, nil
 }

@@ -11,14 +11,7 @@ import (
 
 // abbreviatorFor returns an extsort.Options.Abbreviate for the keys of an index, or nil.
 func abbreviatorFor(t *disk.Table, x *index) func(key [][]byte) uint64 {
-	bytewise := 0 // leading fields that have a fixed length and sort by their bytes
-	for _, f := range x.fields[:x.keyFieldCount] {
-		if f.Fixed == 0 || f.column >= 0 && !sortsByBytes(&t.Columns[f.column]) {
-			break
-		}
-		bytewise++
-	}
-	if bytewise > 0 {
+	if bytewise := len(bytewiseWidths(t, x)); bytewise > 0 {
 		return func(key [][]byte) uint64 { return leadingBytes(key[:bytewise]) }
 	}
 	if c := &t.Columns[x.fields[0].column]; c.Type.IsString() && c.IsText() {
@@ -36,6 +29,17 @@ func abbreviatorFor(t *disk.Table, x *index) func(key [][]byte) uint64 {
 		}
 	}
 	return nil
+}
+
+// bytewiseWidths returns the lengths of the leading key fields that have a fixed length and sort by their bytes.
+func bytewiseWidths(t *disk.Table, x *index) (widths []int) {
+	for _, f := range x.fields[:x.keyFieldCount] {
+		if f.Fixed == 0 || f.column >= 0 && !sortsByBytes(&t.Columns[f.column]) {
+			break
+		}
+		widths = append(widths, f.Fixed)
+	}
+	return widths
 }
 
 func sortsByBytes(c *disk.Column) bool {

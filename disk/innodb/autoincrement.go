@@ -155,7 +155,7 @@ func (t *Transaction) LockAutoIncrement(opened disk.OpenTable) (acquired bool, e
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
 	defer t.EndWait()
-	t.movedCounter = true
+	t.movedCounter, t.referenced = true, true
 	return t.Trx.LockAutoIncrement(&ts.TableVersions)
 }
 

@@ -240,6 +240,8 @@ func (m *mtr) freeDeflated(a *tablespace.Allocator, leaves page.Segment, no uint
 // logPage adds the changes of a page to a redo group.
 func logPage(g *redo.Group, at tablespace.PageID, d *tablespace.PageCopy) {
 	switch {
+	case !d.Redo.Empty():
+		g.Add(&d.Redo)
 	case d.Packed != nil:
 		g.PackedPage(at.Space.ID, at.No, d.Packed, d.Fresh)
 	case !d.Fresh:

@@ -51,7 +51,7 @@ func (t *Transaction) commit(record disk.CommitRecord, source *disk.SourcePositi
 			err = t.store.groupCommit(t.newRequest(record, source))
 		}
 	}
-	if err != nil {
+	if t.request = (commitRequest{}); err != nil {
 		t.Rollback() // if the rollback fails, all later changes report the error
 	}
 	return err
@@ -59,7 +59,8 @@ func (t *Transaction) commit(record disk.CommitRecord, source *disk.SourcePositi
 
 // newRequest does the part of a commit that needs no lock.
 func (t *Transaction) newRequest(record disk.CommitRecord, source *disk.SourcePosition) *commitRequest {
-	c := &commitRequest{t: t, record: record, source: source}
+	c := &t.request
+	*c = commitRequest{t: t, record: record, source: source}
 	c.rows = t.AppendChangedRows(c.fewRows[:0])
 	c.syncs, c.prepared = c.changesPages() && !t.Options.DelayedSync, t.store.prepare(c)
 	return c

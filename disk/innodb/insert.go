@@ -261,12 +261,12 @@ func (m *mtr) noteLeafChange(t *btree, no uint32, d *tablespace.PageCopy) error 
 	entry := page.BitmapEntryOf(no, t.space.Files.PageSize())
 	at := tablespace.PageID{Space: t.space, No: entry.Page}
 	if m.Copies[at] == nil { // usually the bitmap is already right and needs no change
-		bitmap, err := t.space.Get(at.No)
+		bitmap, p, err := m.Read(t.space, at.No)
 		if err != nil {
 			return err
 		}
-		has := entry.HasRoom(bitmap.Data)
-		if bitmap.Release(); !has {
+		has := entry.HasRoom(bitmap)
+		if p.Release(); !has {
 			return nil
 		}
 	}

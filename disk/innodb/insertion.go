@@ -24,17 +24,13 @@ type insertion struct {
 var insertions = sync.Pool{New: func() any { return new(insertion) }}
 
 // beginInsertion computes the keys of a row. It needs no latch.
-func (t *Transaction) beginInsertion(ts *tableState, row *rowImage) *insertion {
-	c, total := insertions.Get().(*insertion), 0
+func (t *Transaction) beginInsertion(ts *tableState, row *rowImage, spare *mvcc.VersionChain) *insertion {
+	c := insertions.Get().(*insertion)
+	keys := c.Keys[:0]
 	for _, o := range ts.indexStates {
-		total += o.keyFieldCount
+		keys = append(keys, o.keyInChain(ts.table, row, spare))
 	}
-	keys, fields := c.Keys[:0], make([][]byte, total)
-	for _, o := range ts.indexStates {
-		n := o.keyFieldCount
-		keys, fields = append(keys, o.fillFields(fields[:n:n], ts.table, row, nil)), fields[n:]
-	}
-	c.Insertion = mvcc.Insertion{Values: row.values, Keys: keys, Replacing: t.replacing, Duplicates: c}
+	c.Insertion = mvcc.Insertion{Values: row.values, Keys: keys, Spare: spare, Replacing: t.replacing, Duplicates: c}
 	c.t, c.table = t, ts
 	return c
 }

@@ -71,14 +71,23 @@ func (k *KeyReader) Lock(t *Transaction, key [][]byte) (*disk.Row, error) {
 		stored, ok = k.find(key)
 		k.pages.Release()
 	}
-	if !ok || t.Ended != nil || ts.loading.Load() || ts.HasUndoAfter(mvcc.Latest) || !t.CanLock(rows, key, key, true) {
+	if !ok || t.Ended != nil || ts.loading.Load() || ts.HasUndoAfter(mvcc.Latest) {
 		return nil, nil
 	}
 	row := &k.locked
+	if stored != nil {
+		if key = ts.clustered.fillFields(k.scratch, ts.table, &rowImage{values: stored.Values}, nil); t.TryLockRow(rows, key) {
+			row.Form, row.Values, row.ID = disk.FormIndex, stored.Values, appendRowID(row.ID[:0], key)
+			return row, t.CheckLockMemory()
+		}
+	}
+	if !t.CanLock(rows, key, key, true) {
+		return nil, nil
+	}
 	if c := ts.Chain(key); c != nil && !c.Newest().InPages() {
 		row.Values, key = c.Newest().Values, c.Key
 	} else if row.Values = nil; stored != nil {
-		row.Values, key = stored.Values, ts.clustered.fillFields(k.scratch, ts.table, &rowImage{values: stored.Values}, nil)
+		row.Values = stored.Values
 	}
 	if row.Values == nil || row.Size() > page.Size { // an idle session must not keep a long row alive
 		row.Values = nil

@@ -70,6 +70,9 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 	if !ok || t.store == nil || r.canWrite() != nil {
 		return opened.Scan(s)
 	}
+	if !t.referenced { // parallel scans only read the flag
+		t.referenced = true
+	}
 	if len(s.Turns) > 0 {
 		return &turningScan{t: t, table: r, rest: *s, lock: lock, group: noRows{}}, nil
 	}

@@ -22,7 +22,7 @@ import (
 type store struct {
 	engine       *Engine
 	log          *redo.Log
-	writing      sync.Mutex   // held during a mini-transaction: a group commit, a slice of longer work, or DDL
+	writing      mvcc.Latch   // held during a mini-transaction: a group commit, a slice of longer work, or DDL
 	fetching     sync.RWMutex // keeps DDL from closing a file that a slice reads; taken after writing
 	cleaner      cleaner
 	nextTrxID    uint64 // the next transaction ID
@@ -157,7 +157,7 @@ func (s *store) commitPages(m *mtr, shown func()) (err error) {
 	if s.needsCleaning() {
 		defer s.cleaner.wake()
 	}
-	s.Latch.Lock()
+	s.Latch.LockNested()
 	defer s.Latch.Unlock()
 	s.publishing.Add(1)
 	defer s.publishing.Add(1)

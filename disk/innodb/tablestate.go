@@ -75,7 +75,10 @@ func (ts *tableState) addIndex(x *index, number int) {
 	case x.clustered || ts.table.Indexes[number].Unique:
 		distinct = len(ts.table.Indexes[number].Parts)
 	}
-	o.Index = ts.TableVersions.AddIndex(distinct, x.compareKeys, func(values, row [][]byte) [][]byte { return x.keyOf(ts.table, ts.makeRow(values, row)) })
+	o.Index = ts.TableVersions.AddIndex(distinct, x.compareKeys, func(values [][]byte, row *mvcc.VersionChain) [][]byte {
+		return x.keyInChain(ts.table, ts.makeRow(values, row.Key), row)
+	})
+	o.BytewiseWidths = bytewiseWidths(ts.table, x)
 	ts.indexStates = append(ts.indexStates, o)
 }
 
@@ -129,6 +132,11 @@ func (x *index) keyOf(t *disk.Table, row *rowImage) [][]byte {
 	return x.fieldsOf(t, row, x.keyFieldCount)
 }
 
+// keyInChain is like keyOf, but uses the memory of a version chain.
+func (x *index) keyInChain(t *disk.Table, row *rowImage, c *mvcc.VersionChain) [][]byte {
+	return x.fillFields(c.Fields(x.keyFieldCount), t, row, nil)
+}
+
 // hasSameKeys reports whether two versions of a row have the same bytes in every indexed column.
 func (ts *tableState) hasSameKeys(a, b [][]byte) bool {
 	for _, o := range ts.indexStates {
@@ -171,8 +179,11 @@ func appendRowID(dst []byte, key [][]byte) []byte {
 
 // parseRowID decodes what appendRowID wrote.
 func (ts *tableState) parseRowID(id []byte) ([][]byte, error) {
-	id = bytes.Clone(id)
-	key := make([][]byte, 0, ts.clustered.keyFieldCount)
+	return ts.splitRowID(make([][]byte, 0, ts.clustered.keyFieldCount), bytes.Clone(id))
+}
+
+// splitRowID is like parseRowID, but appends parts of the ID to an empty key.
+func (ts *tableState) splitRowID(key [][]byte, id []byte) ([][]byte, error) {
 	for len(id) >= 2 {
 		n := int(id[0])<<8 | int(id[1])
 		if id = id[2:]; n == 0 {

@@ -27,6 +27,9 @@ type Transaction struct {
 	movedCounter    bool // the transaction may have moved an AUTO_INCREMENT counter
 	rewrites        int  // the number of no-op updates at the start of the transaction
 
+	referenced bool // a cursor or an AUTO-INC lock may refer to the transaction even after its end
+	request    commitRequest
+
 	reads buffer.Prefetches // of the leaves that the changes will modify
 
 	load         *Load         // a load whose pages the commit makes reachable; nil: none
@@ -45,6 +48,16 @@ func (e *Engine) Begin(o disk.TransactionOptions) (*Transaction, error) {
 		t.Trx = t.store.NewTrx(o)
 	}
 	return t, nil
+}
+
+// Renew begins a new transaction in the memory of one that has ended. It returns false if that is not possible.
+func (t *Transaction) Renew(o disk.TransactionOptions) bool {
+	if t.store == nil || t.Ended != errEnded || t.referenced || t.ID != 0 || t.load != nil {
+		return false
+	}
+	t.Trx.Renew(o)
+	*t = Transaction{Trx: t.Trx, engine: t.engine, store: t.store}
+	return true
 }
 
 // BeginStatement starts the next statement. Below REPEATABLE READ it gets a new read view.
@@ -108,16 +121,17 @@ func (t *Transaction) Insert(opened disk.OpenTable, values [][]byte) error {
 	if err != nil {
 		return err
 	}
-	row := &rowImage{values: mvcc.Clone(values)}
+	spare := mvcc.SpareChain()
+	row := &rowImage{values: spare.Clone(values)}
 	if err = ts.checkRow(row); err != nil {
 		return err
 	}
 	at := t.Savepoint()
-	if err = t.insert(ts, row); err == nil {
+	if err = t.insert(ts, row, spare); err == nil {
 		ts.noteChange(nil, row.values, row.id)
 		if err = t.tryReferences(ts, nil, row.values); err == mvcc.ErrWouldWait {
 			err = t.redoAfterParents(ts, at, nil, row.values, func() error {
-				err := t.insert(ts, row)
+				err := t.insert(ts, row, mvcc.SpareChain())
 				if err == nil {
 					ts.noteChange(nil, row.values, row.id)
 				}
@@ -139,12 +153,12 @@ func (t *Transaction) InsertForReplace(opened disk.OpenTable, values [][]byte) e
 	return t.Insert(opened, values)
 }
 
-func (t *Transaction) insert(ts *tableState, row *rowImage) error {
+func (t *Transaction) insert(ts *tableState, row *rowImage, spare *mvcc.VersionChain) error {
 	t.prefetchChange(ts, nil, row.values)
 	if ts.clustered.fields[0].column == columnRowID {
-		row.id = encodeUint(t.store.nextRowID.Add(1)-1, 6)
+		row.id = disk.FormIndex.AppendInt(spare.Bytes(6)[:0], int64(t.store.nextRowID.Add(1)-1), 6, false)
 	}
-	c := t.beginInsertion(ts, row)
+	c := t.beginInsertion(ts, row, spare)
 	defer c.end()
 	c.searchAhead()
 	t.store.Latch.Lock()
@@ -198,12 +212,13 @@ func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]by
 	if err != nil {
 		return err
 	}
-	now := &rowImage{values: mvcc.Clone(values)}
+	spare := mvcc.SpareChain()
+	now := &rowImage{values: spare.Clone(values)}
 	if err = ts.checkRow(now); err != nil {
 		return err
 	}
 	at, old := t.Savepoint(), row.Values
-	if err = t.update(ts, row, now); err == nil {
+	if err = t.update(ts, row, now, spare); err == nil {
 		ts.noteRowChange(row, now.values)
 		checked := old
 		if ts.changesPrimaryKey(old, now.values) { // InnoDB inserts the row again, and so checks all its parents
@@ -211,7 +226,7 @@ func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]by
 		}
 		if err = t.tryReferences(ts, checked, now.values); err == mvcc.ErrWouldWait {
 			err = t.redoAfterParents(ts, at, checked, now.values, func() error {
-				err := t.update(ts, row, now)
+				err := t.update(ts, row, now, mvcc.SpareChain())
 				if err == nil { // an index build may have looked for the row during the wait
 					ts.noteRowChange(row, now.values)
 				}
@@ -248,16 +263,16 @@ func (ts *tableState) changesPrimaryKey(old, now [][]byte) bool {
 	})
 }
 
-func (t *Transaction) update(ts *tableState, row *disk.Row, now *rowImage) error {
+func (t *Transaction) update(ts *tableState, row *disk.Row, now *rowImage, spare *mvcc.VersionChain) error {
 	t.prefetchChange(ts, row, now.values)
-	key, read, err := ts.copyRow(row)
+	key, read, err := ts.copyRow(row, spare)
 	if err != nil {
 		return err
 	}
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
 	defer t.EndWait()
-	c, err := t.lockForWrite(ts, key, read)
+	c, err := t.lockForWrite(ts, spare, key, read)
 	if err != nil {
 		return err
 	}
@@ -277,7 +292,7 @@ func (t *Transaction) update(ts *tableState, row *disk.Row, now *rowImage) error
 	if err = t.WaitForOldKeys(c, now.values); err != nil {
 		return err
 	}
-	moved := t.beginInsertion(ts, now)
+	moved := t.beginInsertion(ts, now, spare)
 	defer moved.end()
 	if ts.clustered.compareKeys(moved.Keys[0], c.Key) == 0 {
 		return moved.run(c)
@@ -333,14 +348,15 @@ func (t *Transaction) Delete(opened disk.OpenTable, row *disk.Row) error {
 
 func (t *Transaction) remove(ts *tableState, row *disk.Row) error {
 	t.prefetchChange(ts, row, nil)
-	key, read, err := ts.copyRow(row)
+	spare := mvcc.SpareChain()
+	key, read, err := ts.copyRow(row, spare)
 	if err != nil {
 		return err
 	}
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
 	defer t.EndWait()
-	c, err := t.lockForWrite(ts, key, read)
+	c, err := t.lockForWrite(ts, spare, key, read)
 	if err != nil {
 		return err
 	}
@@ -352,15 +368,14 @@ func (t *Transaction) remove(ts *tableState, row *disk.Row) error {
 	return err
 }
 
-// copyRow copies the key and the values of a row that a scan returned. They do not share memory, since a version chain
-// keeps its key longer.
-func (ts *tableState) copyRow(row *disk.Row) (key, values [][]byte, err error) {
-	key, err = ts.parseRowID(row.ID)
-	return key, mvcc.Clone(row.Values), err
+// copyRow copies the key and the values of a row that a scan returned.
+func (ts *tableState) copyRow(row *disk.Row, to *mvcc.VersionChain) (key, values [][]byte, err error) {
+	key, err = ts.splitRowID(to.Fields(ts.clustered.keyFieldCount)[:0], append(to.Bytes(len(row.ID))[:0], row.ID...))
+	return key, to.Clone(row.Values), err
 }
 
 // lockForWrite locks a row exclusively and returns its version chain, which may keep the key and the values.
-func (t *Transaction) lockForWrite(ts *tableState, key, read [][]byte) (_ *mvcc.VersionChain, err error) {
+func (t *Transaction) lockForWrite(ts *tableState, spare *mvcc.VersionChain, key, read [][]byte) (_ *mvcc.VersionChain, err error) {
 	defer t.EndWait()
 	if err := ts.initAutoIncrement(); err != nil { // initialize first, or the value of a deleted row could be reused
 		return nil, err
@@ -387,7 +402,7 @@ func (t *Transaction) lockForWrite(ts *tableState, key, read [][]byte) (_ *mvcc.
 	if values == nil {
 		return nil, fmt.Errorf("%s: %w", ts.table, disk.ErrNoRow)
 	}
-	return ts.Track(c, key, values), nil
+	return ts.Track(c, spare, key, values), nil
 }
 
 // Savepoint returns the transaction's current position.

@@ -220,7 +220,7 @@ func (t *Transaction) pushEntry(hidden *tableState, key, now [][]byte) (err erro
 	if t.Ended != nil || (old == nil) == (now == nil) { // a newer version of Unicode may find a word that was not indexed
 		return t.Ended
 	}
-	return t.PushVersion(hidden.Track(c, key, old), now)
+	return t.PushVersion(hidden.Track(c, mvcc.SpareChain(), key, old), now)
 }
 
 // countRow updates the row counts in the FULLTEXT indexes, after a change to the pages of a table.

@@ -89,7 +89,7 @@ func planExplained(p *planner.Planner, q *ast.Explain) (plan *planner.Query, cha
 		change.Verb = "Delete"
 		p.DeclareExpressions(ast.AsQuery(c))
 		if modify, err = p.PlanModify(deletesFrom(c), c.Where, nil, c.Order, c.Limit); err == nil {
-			change.Tables, err = modify.DeleteTargets(c)
+			change.Tables, err = modify.DeleteTargets(c, nil)
 		}
 		for _, t := range change.Tables {
 			err = cmp.Or(err, p.CheckDelete(t))

@@ -29,6 +29,20 @@ func (s *Session) publishTransaction(t disk.Transaction) {
 	s.processInfo.onDisk, s.processInfo.checksForeignKeys = t, s.variables.ForeignKeyChecks
 }
 
+// withdrawTransaction hides an ended transaction from monitoring queries, and returns it for reuse. It returns nil if
+// such a query may still be reading it.
+func (s txnHost) withdrawTransaction(t disk.Transaction) disk.Transaction {
+	s.processInfo.Lock()
+	defer s.processInfo.Unlock()
+	if s.processInfo.onDisk == t {
+		s.processInfo.onDisk = nil
+	}
+	if t != nil && s.processInfo.monitored {
+		t, s.processInfo.monitored = nil, false
+	}
+	return t
+}
+
 // InnoDB returns the transactions and locks of all sessions.
 func (s infoSchemaHost) InnoDB() (*infoschema.InnoDB, error) {
 	if r := s.securityContext(); r != nil {
@@ -47,6 +61,7 @@ func (s infoSchemaHost) InnoDB() (*infoschema.InnoDB, error) {
 	for id, other := range s.server.sessions {
 		other.processInfo.Lock()
 		if t := other.processInfo.onDisk; t != nil && (other != s.Session || other.processInfo.inTxn) {
+			other.processInfo.monitored = true
 			open, checks[id] = append(open, t), other.processInfo.checksForeignKeys
 		}
 		other.processInfo.Unlock()

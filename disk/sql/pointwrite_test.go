@@ -114,12 +114,11 @@ func TestCachedWriteKeepsNoTime(t *testing.T) {
 	g.run("SELECT a, b FROM t", "1|2010-00-00")
 }
 
-// TestSingleRowWriteAllocations guards against an increase in allocations. The row's versions and the transaction are
-// allocated each time.
+// TestSingleRowWriteAllocations checks that cached writes allocate nothing, unless they add to a row's versions.
 func TestSingleRowWriteAllocations(t *testing.T) {
 	g := newHouse(t).guest("test")
-	g.run("CREATE TABLE t (id INT PRIMARY KEY, n INT, c CHAR(20)) ENGINE=InnoDB", "")
-	g.run("INSERT INTO t VALUES (1, 1, 'a')", "")
+	g.run("CREATE TABLE t (id INT PRIMARY KEY, n INT, c CHAR(20), k INT, KEY (k)) ENGINE=InnoDB", "")
+	g.run("INSERT INTO t VALUES (1, 1, 'a', 1)", "")
 	atMost := func(most int, statements string) {
 		list := bytes.Split([]byte(statements), []byte("; "))
 		alloctest.AtMost(t, statements, most, func() {
@@ -130,10 +129,11 @@ func TestSingleRowWriteAllocations(t *testing.T) {
 			}
 		})
 	}
-	const update, insertAndDelete = "UPDATE t SET n = n + 1 WHERE id = 1", "INSERT INTO t VALUES (2, 2, 'b'); DELETE FROM t WHERE id = 2"
-	atMost(15, update)
-	atMost(30, insertAndDelete)
+	const update, insertAndDelete = "UPDATE t SET n = n + 1 WHERE id = 1", "INSERT INTO t VALUES (2, 2, 'b', 2); DELETE FROM t WHERE id = 2"
+	atMost(0, update)
+	atMost(0, "UPDATE t SET k = k + 1 WHERE id = 1")
+	atMost(0, insertAndDelete)
 	g.run("BEGIN", "")
-	atMost(7, update)
+	atMost(9, update)
 	atMost(0, "SELECT n FROM t WHERE id = 1 FOR UPDATE")
 }

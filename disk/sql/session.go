@@ -34,7 +34,8 @@ type Session struct {
 	mustDisconnect bool // the connection ends after this statement, as for COMMIT RELEASE
 	schema         string
 	variables      *variables.Session
-	evalSession    eval.Session // the session state that expressions can read
+	evalSession    eval.Session           // the session state that expressions can read
+	killed         func() <-chan struct{} // for disk.TransactionOptions
 	privileges     privilegeCache
 
 	txn        *txn.Txn
@@ -128,6 +129,7 @@ type processInfo struct {
 
 	onDisk            disk.Transaction // the latest transaction, which may have ended; nil in an idle session without a transaction
 	checksForeignKeys bool             // foreign_key_checks at the start of that transaction
+	monitored         bool             // a monitoring query has seen onDisk
 }
 
 // setProcessInfo publishes the running statement for SHOW PROCESSLIST. An empty text means that the session is

@@ -17,7 +17,10 @@ type txnHost struct{ *Session }
 func (s txnHost) BeginOnDisk(o disk.TransactionOptions) (disk.Transaction, error) {
 	o.Connection, o.Isolation = s.client.ID, s.limitIsolation(o.Isolation)
 	o.ReportsCascades = s.replica != nil && s.binlog != nil
-	o.Killed = func() <-chan struct{} { return s.evalSession.Killed }
+	if s.killed == nil {
+		s.killed = func() <-chan struct{} { return s.evalSession.Killed }
+	}
+	o.Killed, o.Previous = s.killed, s.withdrawTransaction(o.Previous)
 	o.Client, o.Cascades, o.Started = s, s, s.stmt.startTime
 	t, err := s.server.tables.Dir.Begin(o)
 	if err == nil {

@@ -115,7 +115,8 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 	plan, p, x := k.change, k.planner, dml.NewExecution()
 	defer x.End(k.isCached)
 	defer p.Close()
-	tables, err := plan.DeleteTargets(q)
+	d := x.NewDelete()
+	tables, err := plan.DeleteTargets(q, d.Tables)
 	if err != nil {
 		return err
 	}
@@ -126,13 +127,13 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 	}
 	ctx := bindContext(s, &x.Context, p, parameters)
 	ctx.ZeroOnOverflow = q.Ignore
-	writers := make([]*dml.Writer, len(tables))
+	writers := slices.Grow(d.Writers, len(tables))[:len(tables)]
 	for i, t := range tables {
 		if writers[i], err = openWriterIn(s, x.NewWriter(), ctx, t.Source, t.Alias, mdl.SharedWrite, q.Ignore); err != nil {
 			return err
 		}
 	}
-	d := dml.Delete{Context: ctx, Plan: plan, Key: k.key, Tables: tables, Writers: writers, Unconditional: q.Where == nil && q.Limit == nil && tables[0].NamedParts == nil}
+	*d = dml.Delete{Context: ctx, Plan: plan, Key: k.key, Tables: tables, Writers: writers, Unconditional: q.Where == nil && q.Limit == nil && tables[0].NamedParts == nil}
 	if q.Ignore {
 		d.Ignored = func(err error) { s.warn("Error", toMySQLError(err)) }
 	}

@@ -8,7 +8,8 @@
 //   - Store is the state that all transactions share, and Trx is the state of one transaction (trx.go).
 //   - TableVersions holds a table's changed rows. An Index orders them like one of the table's indexes
 //     and holds that index's locks (versions.go).
-//   - A VersionChain holds one row's versions, from the newest back to the stored one (row.go).
+//   - A VersionChain holds one row's versions, from the newest back to the stored one (row.go), and their
+//     memory (rowmemory.go).
 //   - A ReadView is a reader's snapshot. Purge drops the versions that no view can see (readview.go).
 //   - A Snapshot is a read view in terms of transaction IDs, for changes that were written to the pages with undo
 //     records. Such changes leave memory, and a version marked InPages redirects readers to the pages (spill.go).

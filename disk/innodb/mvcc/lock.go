@@ -4,6 +4,7 @@ import "slices"
 
 // A recordLock locks one row without the gaps around it.
 type recordLock struct {
+	abbreviation
 	key       [][]byte
 	exclusive *Trx
 	shared    []*Trx
@@ -16,7 +17,7 @@ func (x *Index) findRecordLock(key [][]byte) (*recordLock, bool) {
 	if x.recordLocks.Len() == 0 {
 		return nil, false
 	}
-	x.lockProbe.key = key
+	x.lockProbe.abbreviation, x.lockProbe.key = x.abbreviate(key), key
 	defer func() { x.lockProbe.key = nil }()
 	return x.recordLocks.Get(&x.lockProbe)
 }
@@ -148,6 +149,7 @@ func (t *Trx) LockRecord(x *Index, key [][]byte, exclusive bool) {
 	p, ok := x.findRecordLock(key)
 	if !ok {
 		p = t.store.newRecordLock(key)
+		p.abbreviation = x.abbreviate(key)
 		x.recordLocks.ReplaceOrInsert(p)
 	}
 	if exclusive {
@@ -263,4 +265,21 @@ func (t *Trx) releaseRecord(h heldLock) {
 func (t *Trx) CheckLockMemory() error {
 	t.CompactLocks()
 	return t.checkMemory(lockBytes)
+}
+
+// TryLockRow locks a row of the clustered index exclusively, if it has no lock, no waiter and no versions. That needs
+// fewer searches than CanLock and LockRecord. The latch is held.
+func (t *Trx) TryLockRow(rows *Index, key [][]byte) bool {
+	r := rows.versions
+	if len(rows.rangeLocks) > 0 || len(t.store.waiting) > 0 || len(r.writers) > 0 || r.Chain(key) != nil {
+		return false
+	}
+	p := t.store.newRecordLock(key)
+	p.abbreviation, p.exclusive = rows.abbreviate(key), t
+	if other, locked := rows.recordLocks.ReplaceOrInsert(p); locked {
+		rows.recordLocks.ReplaceOrInsert(other)
+		return false
+	}
+	t.addLock(heldLock{index: rows, exclusive: true, record: p}, key)
+	return true
 }

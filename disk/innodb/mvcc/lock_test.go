@@ -2,7 +2,9 @@ package mvcc
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
+	"math/rand/v2"
 	"runtime"
 	"slices"
 	"testing"
@@ -16,7 +18,7 @@ func newOrder(compared *int) (*Store, *Index) {
 	return NewStore(), r.AddIndex(1, func(a, b [][]byte) int {
 		*compared++
 		return bytes.Compare(a[0], b[0])
-	}, func(values, _ [][]byte) [][]byte { return values[:1] })
+	}, func(values [][]byte, _ *VersionChain) [][]byte { return values[:1] })
 }
 
 func key(n int) [][]byte { return [][]byte{fmt.Appendf(nil, "%08d", n)} }
@@ -66,7 +68,7 @@ func TestBytes(t *testing.T) {
 	compared := 0
 	s, o := newOrder(&compared)
 	a := s.NewTrx(disk.TransactionOptions{})
-	row := o.versions.NewChain(key(1), [][]byte{key(1)[0], make([]byte, 9000)})
+	row := o.versions.Track(nil, SpareChain(), key(1), [][]byte{key(1)[0], make([]byte, 9000)})
 	if err := a.PushVersion(row, nil); err != nil || a.Bytes() < 9000 {
 		t.Error(a.Bytes(), err)
 	}
@@ -87,7 +89,7 @@ func TestBytesMatchTheHeap(t *testing.T) {
 	for _, update := range []bool{false, true} {
 		s, rows := newOrder(new(int))
 		rows.versions.AddIndex(0, func(a, b [][]byte) int { return slices.CompareFunc(a, b, bytes.Compare) },
-			func(values, _ [][]byte) [][]byte { return [][]byte{values[1], values[0]} })
+			func(values [][]byte, _ *VersionChain) [][]byte { return [][]byte{values[1], values[0]} })
 		a, before := s.NewTrx(disk.TransactionOptions{}), heap()
 		for i := range 20000 {
 			values := func(k int) [][]byte { return Clone([][]byte{key(i)[0], key(k)[0], make([]byte, 150)}) }
@@ -96,7 +98,7 @@ func TestBytesMatchTheHeap(t *testing.T) {
 				old = values(i * 7919 % 20000)
 				a.LockRecord(rows, key(i), true)
 			}
-			if err := a.PushVersion(rows.versions.NewChain(Clone(key(i)), old), values(-i)); err != nil {
+			if err := a.PushVersion(rows.versions.Track(nil, SpareChain(), Clone(key(i)), old), values(-i)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -105,6 +107,27 @@ func TestBytesMatchTheHeap(t *testing.T) {
 		}
 		if a.End(disk.ErrDeadlock); a.Bytes() != 0 || s.activeBytes != 0 {
 			t.Errorf("%d and %d bytes are still counted", a.Bytes(), s.activeBytes)
+		}
+	}
+}
+
+func TestAbbreviationsAgreeWithKeys(t *testing.T) {
+	x, random := &Index{BytewiseWidths: []int{1, 4, 8}}, rand.New(rand.NewPCG(1, 1))
+	newKey := func() (key [][]byte) {
+		for _, width := range x.BytewiseWidths[:random.IntN(4)] {
+			field := make([]byte, width)
+			if field[random.IntN(width)] = byte(255 * random.IntN(2)); random.IntN(8) == 0 {
+				field = nil
+			}
+			key = append(key, field)
+		}
+		return key
+	}
+	for range 10000 {
+		a, b := newKey(), newKey()
+		n, p, q := min(len(a), len(b)), x.abbreviate(a), x.abbreviate(b)
+		if p.differs(q) && cmp.Compare(p.bits, q.bits) != slices.CompareFunc(a[:n], b[:n], bytes.Compare) {
+			t.Fatal(a, b)
 		}
 	}
 }

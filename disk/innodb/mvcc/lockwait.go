@@ -115,7 +115,7 @@ func (x *Index) eachExplicitBlocker(of *Trx, key [][]byte, exclusive bool, each 
 
 // lockedImplicitly reports whether a transaction's own uncommitted change locks a row or a secondary index entry.
 func (x *Index) lockedImplicitly(by *Trx, key [][]byte) bool {
-	if s, ok := x.changed.Get(x.versions.probe.at(key, 0)); ok && s.row.newest.trx == by {
+	if s, ok := x.changed.Get(x.versions.probe.at(x, key, 0)); ok && s.row.newest.trx == by {
 		if _, all := s.row.entryUse(x, s); x.at == 0 || !all {
 			return true
 		}
@@ -128,6 +128,7 @@ type Insertion struct {
 	Values    [][]byte
 	Keys      [][][]byte    // one per index
 	Old       *VersionChain // the chain that the insertion extends; nil: a new row
+	Spare     *VersionChain // see TableVersions.Track
 	Replacing bool          // a duplicate row will be changed
 	Duplicates
 
@@ -166,7 +167,7 @@ func (c *Insertion) chain(r *TableVersions) *VersionChain {
 	if c.Old != nil {
 		return c.Old
 	}
-	return r.Track(r.Chain(c.Keys[0]), c.Keys[0], nil)
+	return r.Track(r.Chain(c.Keys[0]), c.Spare, c.Keys[0], nil)
 }
 
 // publishPartial is called when an insert must wait at some index. It adds the new row to the preceding indexes, so

@@ -10,7 +10,7 @@ import (
 
 // A Store holds the state that all transactions share: read views, the history list and the lock queue.
 type Store struct {
-	Latch sync.RWMutex
+	Latch Latch
 	// MaxBytes limits, approximately, the memory for the changes and locks of all active transactions. 0 means no limit.
 	MaxBytes int64
 	// SharedBytes counts that memory for all stores that share MaxBytes. It may be nil.
@@ -156,6 +156,7 @@ func (s *Store) purge() {
 	n := 0
 	for ; n < len(s.history) && s.history[n].seq <= oldest; n++ {
 		s.history[n].row.purge(oldest)
+		s.history[n].row.recycle()
 		s.historyBytes -= s.history[n].bytes
 	}
 	clear(s.history[:n]) // the array must not keep the purged entries' rows alive
@@ -199,7 +200,10 @@ func (s *Store) MarkCommitted(o *Trx, rows []*VersionChain, id uint64) (seq uint
 		s.history = append(s.history, historyEntry{s.seq, r, int64(r.newest.bytes)})
 		s.historyBytes += int64(r.newest.bytes)
 	}
-	o.changes = nil
+	clear(o.changes)
+	if o.changes = o.changes[:0]; cap(o.changes) > keptEntriesMax {
+		o.changes = nil
+	}
 	o.addBytes(-o.bytes)
 	o.leavePages(s.seq)
 	return s.seq

@@ -1,6 +1,9 @@
 package mvcc
 
-import "math"
+import (
+	"math"
+	"sync/atomic"
+)
 
 // A VersionChain holds a row's versions, newest first. The oldest is the version that is in the pages, or that was
 // there when the chain was created.
@@ -21,6 +24,9 @@ type VersionChain struct {
 	// Logged says that the commit in progress has written an undo record for the row, so that no version needs to stay.
 	Logged  bool
 	written bool // see MarkWritten
+
+	shared atomic.Bool // see share
+	memory rowMemory
 }
 
 // A Version is a row as one transaction wrote it.
@@ -48,6 +54,7 @@ func (v *Version) has(x *Index, s *indexEntry) bool { return v.Values != nil && 
 
 // An indexEntry is a key that a changed row has or had in an index.
 type indexEntry struct {
+	abbreviation
 	key      [][]byte
 	row      *VersionChain
 	versions int
@@ -58,6 +65,9 @@ const edgeBefore, edgeAfter = -1, 1
 
 // less orders index entries. The tree treats two entries as equal if neither is less.
 func (x *Index) less(a, b *indexEntry) bool {
+	if a.differs(b.abbreviation) {
+		return a.bits < b.bits
+	}
 	c := x.compare(a.key, b.key)
 	return c < 0 || c == 0 && a.edge < b.edge
 }
@@ -104,7 +114,7 @@ func (r *VersionChain) push(v *Version, orders int, keys [][][]byte) {
 	if n := len(r.table.versionIndexes); n <= len(v.fewEntries) {
 		v.entries = v.fewEntries[:n:n]
 	} else {
-		v.entries = make([]*indexEntry, n)
+		v.entries = r.memory.lists.take(n)
 	}
 	r.addEntries(v, orders, keys)
 }
@@ -123,7 +133,7 @@ func (r *VersionChain) addEntries(v *Version, orders int, keys [][][]byte) {
 			if keys != nil {
 				key = keys[i]
 			} else {
-				key = o.key(v.Values, r.Key)
+				key = o.key(v.Values, r)
 			}
 		}
 		v.entries[i] = r.entryFor(o, key, v.older)
@@ -136,7 +146,8 @@ func (r *VersionChain) entryFor(x *Index, key [][]byte, older *Version) *indexEn
 	if older != nil && older.entries[x.at] != nil && (x.at == 0 || x.compare(older.entries[x.at].key, key) == 0) {
 		return older.entries[x.at]
 	}
-	s := &indexEntry{key: key, row: r}
+	s := &r.memory.entries.take(1)[0]
+	s.abbreviation, s.key, s.row = x.abbreviate(key), key, r
 	if there, ok := x.changed.ReplaceOrInsert(s); ok {
 		x.changed.ReplaceOrInsert(there)
 		return there
@@ -184,9 +195,9 @@ func (r *VersionChain) entryUse(x *Index, s *indexEntry) (some, all bool) {
 const (
 	sliceBytes   = 24
 	versionBytes = 112 + 56 // with its entries in Trx.changes, commitRequest.rows and Store.history
-	rowBytes     = 192      // a VersionChain with its first Version
-	entryBytes   = 48 + 16  // with its share of the tree
-	lockBytes    = 80 + 64  // a record lock or a RangeLock, with its entries in Trx.locks and in its Index
+	rowBytes     = 352      // a VersionChain with its first Version
+	entryBytes   = 64 + 16  // with its share of the tree
+	lockBytes    = 112 + 64 // a record lock or a RangeLock, with its entries in Trx.locks and in its Index
 )
 
 // size returns the memory of a version and its index entries, excluding entries that it shares with the older version.

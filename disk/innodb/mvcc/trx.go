@@ -54,6 +54,17 @@ func (s *Store) NewTrx(options disk.TransactionOptions) Trx {
 	return t
 }
 
+// keptEntriesMax is the longest list of changes or locks whose memory the next transaction gets.
+const keptEntriesMax = 64
+
+// Renew begins a transaction in the memory of one that has ended, and to which nothing refers.
+func (t *Trx) Renew(options disk.TransactionOptions) {
+	changes, locks := t.changes, t.locks
+	if *t = t.store.NewTrx(options); max(cap(changes), cap(locks)) <= keptEntriesMax {
+		t.changes, t.locks = changes, locks
+	}
+}
+
 // Changes returns the number of changes that the transaction has made.
 func (t *Trx) Changes() int { return t.spilled + len(t.changes) }
 
@@ -114,7 +125,7 @@ func (t *Trx) PushVersion(r *VersionChain, values [][]byte) error {
 // PushWithSameKeys is PushVersion for values that change none of the row's index entries. No lock can conflict with
 // such a change.
 func (t *Trx) PushWithSameKeys(r *VersionChain, values [][]byte) error {
-	var few [4][][]byte
+	var few [16][][]byte
 	keys := few[:0]
 	for _, s := range r.newest.entries {
 		keys = append(keys, s.key)
@@ -123,12 +134,13 @@ func (t *Trx) PushWithSameKeys(r *VersionChain, values [][]byte) error {
 }
 
 func (t *Trx) push(r *VersionChain, values [][]byte, orders int, keys [][][]byte) error {
-	v := &Version{Values: values, trx: t, changeNo: t.Changes() + 1}
+	v := &r.memory.versions.take(1)[0]
+	v.Values, v.trx, v.changeNo = values, t, t.Changes()+1
 	r.push(v, orders, keys)
 	t.changes = append(withRoom(t.changes), Change{r, v})
 	bytes := v.size()
 	if v.older.trx == nil { // the committed version is in memory because of this change
-		bytes += rowBytes - versionBytes + v.older.size()
+		bytes += rowBytes - versionBytes + v.older.size() + r.memory.unusedBytes()
 	}
 	v.bytes = int32(min(bytes, math.MaxInt32))
 	t.addBytes(int64(v.bytes))
@@ -189,7 +201,7 @@ func (t *Trx) Undo(to int) {
 func (t *Trx) WaitForOldKeys(r *VersionChain, values [][]byte) error {
 	for i := 1; i < len(r.table.versionIndexes); i++ {
 		o, s := r.table.versionIndexes[i], r.newest.entries[i]
-		if s == nil || o.LockCount() == 0 || values != nil && o.compare(o.key(values, r.Key), s.key) == 0 {
+		if s == nil || o.LockCount() == 0 || values != nil && o.compare(o.key(values, r), s.key) == 0 {
 			continue
 		}
 		if now, err := t.WaitForRow(o, s.key, nil, true); err != nil {

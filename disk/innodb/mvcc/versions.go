@@ -29,11 +29,13 @@ type TableVersions struct {
 // An Index holds a table's changed rows and locks, in the order of one of the table's indexes.
 type Index struct {
 	UniqueFields int // leading fields that are unique; 0: none
+	// BytewiseWidths are the lengths of the leading key fields that have a fixed length and sort by their bytes.
+	BytewiseWidths []int
 
 	versions    *TableVersions
 	at          int // position in TableVersions.versionIndexes
 	compare     func(a, b [][]byte) int
-	key         func(values, row [][]byte) [][]byte
+	key         func(values [][]byte, row *VersionChain) [][]byte
 	changed     *memory.Tree[*indexEntry]
 	recordLocks *memory.Tree[*recordLock]
 	lockProbe   recordLock // the key of a search in recordLocks
@@ -43,11 +45,16 @@ type Index struct {
 
 // AddIndex adds an index. The clustered index must be added first. The parameter `distinct` is the number of leading
 // key fields that are unique, or 0. The function `compare` orders two keys by their common fields. The function `key`
-// builds the index key from a row's values and its clustered key.
-func (r *TableVersions) AddIndex(distinct int, compare func(a, b [][]byte) int, key func(values, row [][]byte) [][]byte) *Index {
+// builds the index key from a row's values, in the memory of the row's chain.
+func (r *TableVersions) AddIndex(distinct int, compare func(a, b [][]byte) int, key func(values [][]byte, row *VersionChain) [][]byte) *Index {
 	o := &Index{versions: r, at: len(r.versionIndexes), UniqueFields: distinct, compare: compare, key: key}
 	o.changed = memory.NewTree(o.less)
-	o.recordLocks = memory.NewTree(func(a, b *recordLock) bool { return compare(a.key, b.key) < 0 })
+	o.recordLocks = memory.NewTree(func(a, b *recordLock) bool {
+		if a.differs(b.abbreviation) {
+			return a.bits < b.bits
+		}
+		return compare(a.key, b.key) < 0
+	})
 	r.versionIndexes = append(r.versionIndexes, o)
 	return o
 }
@@ -66,8 +73,8 @@ func (r *TableVersions) Chain(key [][]byte) *VersionChain {
 	if !r.HasVersions() || r.versionIndexes[0].endsBefore(key) {
 		return nil
 	}
-	if s, ok := r.versionIndexes[0].changed.Get(r.probe.at(key, 0)); ok {
-		return s.row
+	if s, ok := r.versionIndexes[0].changed.Get(r.probe.at(r.versionIndexes[0], key, 0)); ok {
+		return s.row.share()
 	}
 	return nil
 }
@@ -75,14 +82,14 @@ func (r *TableVersions) Chain(key [][]byte) *VersionChain {
 // A Probe is memory for a search key, which would otherwise be allocated for each search.
 type Probe struct{ entry indexEntry }
 
-func (p *Probe) at(key [][]byte, edge int) *indexEntry {
-	p.entry.key, p.entry.edge = key, edge
+func (p *Probe) at(x *Index, key [][]byte, edge int) *indexEntry {
+	p.entry.abbreviation, p.entry.key, p.entry.edge = x.abbreviate(key), key, edge
 	return &p.entry
 }
 
 // HasChain reports whether a row has versions.
 func (r *TableVersions) HasChain(key [][]byte, p *Probe) bool {
-	return r.HasVersions() && r.versionIndexes[0].changed.Has(p.at(key, 0))
+	return r.HasVersions() && r.versionIndexes[0].changed.Has(p.at(r.versionIndexes[0], key, 0))
 }
 
 // Overrides reports whether a read view must use a row's version chain instead of the pages. The chain may also hide
@@ -91,7 +98,7 @@ func (r *TableVersions) Overrides(view *ReadView, key [][]byte, p *Probe) bool {
 	if !r.HasVersions() {
 		return false
 	}
-	s, ok := r.versionIndexes[0].changed.Get(p.at(key, 0))
+	s, ok := r.versionIndexes[0].changed.Get(p.at(r.versionIndexes[0], key, 0))
 	if !ok {
 		return false
 	}
@@ -99,23 +106,22 @@ func (r *TableVersions) Overrides(view *ReadView, key [][]byte, p *Probe) bool {
 	return v == nil || !v.inPages
 }
 
-// NewChain starts a row's version chain with its stored values, which are nil if the row does not exist. The latch
-// is held.
-func (r *TableVersions) NewChain(key, values [][]byte) *VersionChain {
-	both := &struct { // one allocation, since both are freed together
-		VersionChain
-		first Version
-	}{VersionChain: VersionChain{Key: key, table: r, clears: r.clears}, first: Version{Values: values, inPages: true}}
-	r.changed.Add(1)
-	both.push(&both.first, len(r.versionIndexes), nil)
-	return &both.VersionChain
-}
-
-// Track prepares a row for a change. `row` is its chain, or nil. The parameter `stored` holds its values in the pages,
-// which are used unless the chain has newer ones.
-func (r *TableVersions) Track(row *VersionChain, key, stored [][]byte) *VersionChain {
+// Track prepares a row for a change, and returns its chain. `row` is the existing chain, or nil. `spare` is the SpareChain
+// that has the change's memory. The parameter `stored` holds the row's values in the pages, or nil, which are used
+// unless the chain has newer ones. The latch is held.
+func (r *TableVersions) Track(row, spare *VersionChain, key, stored [][]byte) *VersionChain {
+	if row != nil || spare.table != nil { // another chain is going to refer to the memory
+		spare.share()
+	}
 	if row == nil {
-		return r.NewChain(key, stored)
+		if row = spare; spare.table != nil {
+			row = SpareChain()
+		}
+		first := &row.memory.versions.take(1)[0]
+		row.Key, row.table, row.clears, first.Values, first.inPages = key, r, r.clears, stored, true
+		r.changed.Add(1)
+		row.push(first, len(r.versionIndexes), nil)
+		return row
 	}
 	if row.newest.inPages {
 		row.setStored(stored)
@@ -174,6 +180,7 @@ func (x *Index) NextVisible(view *ReadView, from [][]byte, open bool, until [][]
 		}
 		if found {
 			key = s.key
+			s.row.share()
 		}
 		return !found
 	}
@@ -181,9 +188,9 @@ func (x *Index) NextVisible(view *ReadView, from [][]byte, open bool, until [][]
 	case from == nil:
 		x.changed.Ascend(step)
 	case open:
-		x.changed.AscendGreaterOrEqual(p.at(from, edgeAfter), step)
+		x.changed.AscendGreaterOrEqual(p.at(x, from, edgeAfter), step)
 	default:
-		x.changed.AscendGreaterOrEqual(p.at(from, edgeBefore), step)
+		x.changed.AscendGreaterOrEqual(p.at(x, from, edgeBefore), step)
 	}
 	return key, v
 }
@@ -195,8 +202,9 @@ func (x *Index) FirstChanged(from [][]byte, open bool, p *Probe) (key [][]byte) 
 	if open && len(from) > 0 {
 		edge = edgeAfter
 	}
-	x.changed.AscendGreaterOrEqual(p.at(from, edge), func(s *indexEntry) bool {
+	x.changed.AscendGreaterOrEqual(p.at(x, from, edge), func(s *indexEntry) bool {
 		key = s.key
+		s.row.share()
 		return false
 	})
 	return key
@@ -211,6 +219,7 @@ func (x *Index) Preceding(key [][]byte, open bool) (last [][]byte) {
 	}
 	x.changed.DescendLessOrEqual(&indexEntry{key: key, edge: edge}, func(s *indexEntry) bool {
 		last = s.key
+		s.row.share()
 		return false
 	})
 	return last
@@ -234,7 +243,7 @@ func (x *Index) UniquePrefix(key [][]byte) [][]byte {
 // implicitEntryHolder returns the other transaction whose uncommitted change adds, removes or moves the index entry at
 // `key`.
 func (x *Index) implicitEntryHolder(of *Trx, key [][]byte) *Trx {
-	s, ok := x.changed.Get(x.versions.probe.at(key, 0))
+	s, ok := x.changed.Get(x.versions.probe.at(x, key, 0))
 	if ok && s.row.newest.trx != nil && s.row.newest.trx != of {
 		if _, all := s.row.entryUse(x, s); !all {
 			return s.row.newest.trx
@@ -250,7 +259,7 @@ func (x *Index) findDuplicate(of *Trx, prefix [][]byte, c *Insertion) (by *Trx, 
 	if !x.versions.HasVersions() || x.endsBefore(prefix) {
 		return nil, nil
 	}
-	x.changed.AscendGreaterOrEqual(x.versions.probe.at(prefix, edgeBefore), func(s *indexEntry) bool {
+	x.changed.AscendGreaterOrEqual(x.versions.probe.at(x, prefix, edgeBefore), func(s *indexEntry) bool {
 		if x.compare(s.key, prefix) != 0 {
 			return false
 		}
@@ -268,5 +277,8 @@ func (x *Index) findDuplicate(of *Trx, prefix [][]byte, c *Insertion) (by *Trx, 
 		}
 		return by == nil && found == nil
 	})
+	if found != nil {
+		found.row.share()
+	}
 	return by, found
 }

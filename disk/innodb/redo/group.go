@@ -100,6 +100,9 @@ func (g *Group) Diff(space, no uint32, before, after []byte, from, to int) {
 	}
 }
 
+// Add appends the records of another group.
+func (g *Group) Add(other *Group) { g.records = append(g.records, other.records...) }
+
 // Empty reports whether the group has no records.
 func (g *Group) Empty() bool { return len(g.records) == 0 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/redo"
 )
 
 // A PageID identifies one page of a tablespace.
@@ -49,6 +50,8 @@ type PageCopy struct {
 	Unlinked bool
 	// Packed is the compressed form of an index page, once the mini-transaction has made it.
 	Packed []byte
+	// Redo holds the changes of a detached page. It is emptied when the page may change again.
+	Redo redo.Group
 }
 
 // IsUnchanged reports whether the page is as it was.
@@ -69,6 +72,7 @@ func (d *PageCopy) unpin() {
 func (d *PageCopy) recycle() {
 	d.unpin()
 	d.Begin(nil)
+	d.Redo.Reset()
 	d.Fresh, d.Unlinked, d.Packed = false, false, nil
 	pageCopies.Put(d)
 }
@@ -93,6 +97,7 @@ func (w *Writer) Patch(s *Space, no uint32) (*PageCopy, error) {
 	at := PageID{s, no}
 	if d := w.Copies[at]; d != nil {
 		d.Packed = nil
+		d.Redo.Reset()
 		return d, nil
 	}
 	if err := w.Misses.Check(s, no, false); err != nil {

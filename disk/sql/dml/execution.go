@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -17,6 +18,7 @@ type Execution struct {
 	update Update
 	insert Insert
 	row    rowBuffer
+	delete deleteMemory
 }
 
 var executions = sync.Pool{New: func() any { return new(Execution) }}
@@ -45,7 +47,7 @@ func (x *Execution) End(planIsCached bool) {
 	}
 	x.Context.Reset()
 	clear(x.row.Values[:cap(x.row.Values)])
-	x.writer, x.update, x.insert = Writer{}, Update{}, Insert{}
+	x.writer, x.update, x.insert, x.delete = Writer{}, Update{}, Insert{}, deleteMemory{}
 	executions.Put(x)
 }
 
@@ -79,4 +81,17 @@ func (w *Writer) store(v *values.Value, t *values.Type, c *disk.Column) ([]byte,
 		w.room = w.room[n:n]
 	}
 	return slices.Clip(value), problem, err
+}
+
+type deleteMemory struct {
+	Delete
+	table  [1]*planner.Table
+	writer [1]*Writer
+}
+
+// NewDelete returns an empty Delete, whose lists have room for one table.
+func (x *Execution) NewDelete() *Delete {
+	d := &x.delete
+	d.Tables, d.Writers = d.table[:0], d.writer[:0]
+	return &d.Delete
 }

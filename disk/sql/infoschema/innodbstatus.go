@@ -148,6 +148,7 @@ func (s *InnoDB) Status() string {
 	}
 	section("LOG")
 	fmt.Fprintf(&b, "Log sequence number %d\n", s.Stats.LSN)
+	fmt.Fprintf(&b, "Serial write time %.6f s\n", s.Stats.SerialTime.Seconds())
 	section("BUFFER POOL AND MEMORY")
 	fmt.Fprintf(&b, "Buffer pool size   %d\nFree buffers       %d\nDatabase pages     %d\nModified db pages  %d\n",
 		s.Stats.PoolPages, max(0, s.Stats.PoolPages-s.Stats.DataPages), s.Stats.DataPages, s.Stats.DirtyPages)

@@ -359,9 +359,9 @@ func (p *Planner) CheckDelete(t *Table) error {
 	return p.CheckTargetNotInSubquery(t, "DELETE")
 }
 
-// DeleteTargets returns the tables from which a DELETE removes rows.
-func (c *ModifyPlan) DeleteTargets(q *ast.Delete) ([]*Table, error) {
-	var tables []*Table
+// DeleteTargets returns the tables from which a DELETE removes rows. `room` may be nil.
+func (c *ModifyPlan) DeleteTargets(q *ast.Delete, room []*Table) ([]*Table, error) {
+	tables := room[:0]
 	if !q.MultiTable {
 		first, err := c.SingleDeleteTarget()
 		if err != nil {

@@ -38,7 +38,8 @@ type Txn struct {
 	access             ast.AccessMode // mode of the current or next transaction; AccessUnchanged means the session's mode
 	xa                 xaBranch
 
-	pinned disk.Transaction // serves reads in place of onDisk, from Pin to Unpin
+	previous disk.Transaction // the last value of onDisk
+	pinned   disk.Transaction // serves reads in place of onDisk, from Pin to Unpin
 	// SkipsShareLocks turns reads in share mode into consistent reads.
 	SkipsShareLocks bool
 }
@@ -150,8 +151,9 @@ func (t *Txn) beginOnDisk() (disk.Transaction, error) {
 	if isolation == disk.Serializable && t.autocommits() {
 		isolation = disk.RepeatableRead // a single statement needs no read locks
 	}
-	onDisk, err := t.host.BeginOnDisk(disk.TransactionOptions{Isolation: isolation, Snapshot: t.consistentSnapshot, DelayedSync: t.variables.DefersLogFlush(), LockWait: t.variables.RowLockWait})
-	t.consistentSnapshot = false
+	onDisk, err := t.host.BeginOnDisk(disk.TransactionOptions{Isolation: isolation, Snapshot: t.consistentSnapshot, DelayedSync: t.variables.DefersLogFlush(), LockWait: t.variables.RowLockWait,
+		Previous: t.previous})
+	t.consistentSnapshot, t.previous = false, onDisk
 	t.applyForeignKeyChecks(onDisk)
 	return onDisk, err
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os/exec"
 	"regexp"
+	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/testenv"
@@ -26,15 +28,20 @@ func needSysbench(t *testing.T) {
 	}
 }
 
-// compareSysbench fills a table on each server, and compares the workloads for each number of clients.
-func (all contestants) compareSysbench(t *testing.T, rows int, clients []int, workloads []workload) {
-	sysbench := func(s *mysqld.Server, script string, arguments ...string) {
+// sysbenchOf returns a function that runs sysbench on a table with the given number of rows.
+func sysbenchOf(t *testing.T, rows int) func(s *mysqld.Server, script string, arguments ...string) {
+	return func(s *mysqld.Server, script string, arguments ...string) {
 		common := []string{"oltp_" + script, "--db-driver=mysql", "--mysql-socket=" + s.Socket(), "--mysql-user=root", "--mysql-db=sbtest",
 			fmt.Sprint("--table-size=", rows), "--rand-type=uniform", "--time=0"}
 		if out, err := exec.Command("sysbench", append(common, arguments...)...).CombinedOutput(); err != nil {
 			t.Fatalf("sysbench %s: %v\n%s", script, err, out)
 		}
 	}
+}
+
+// compareSysbench fills a table on each server, and compares the workloads for each number of clients.
+func (all contestants) compareSysbench(t *testing.T, rows int, clients []int, workloads []workload) {
+	sysbench := sysbenchOf(t, rows)
 	for _, s := range all {
 		s.Must("CREATE DATABASE sbtest")
 		sysbench(s.Server, "read_write", "prepare")
@@ -65,4 +72,31 @@ func TestSysbench(t *testing.T) {
 func TestColdTable(t *testing.T) {
 	needSysbench(t)
 	startContestants(t, "--innodb-buffer-pool-size=32M").compareSysbench(t, 1_000_000, []int{16}, []workload{{"update_index", 8000}, {"read_write", 1000}})
+}
+
+// TestSerialShare measures which part of a write's processor time is spent under InnoDB's locks that all writers share.
+// The server estimates that time by the clock, so one client runs, and the median ignores rounds with a preemption.
+func TestSerialShare(t *testing.T) {
+	needSysbench(t)
+	sysbench, line := sysbenchOf(t, 100_000), regexp.MustCompile(`Serial write time ([0-9.]+)`)
+	for _, log := range []string{"--skip-log-bin", logBin} {
+		s := mysqld.StartPanda(t, t.TempDir(), slices.Concat(equalSettings, []string{log, "--server-id=1", "--binlog-format=ROW", "--sync-binlog=1"})...)
+		serial := func() float64 {
+			seconds, _ := strconv.ParseFloat(line.FindStringSubmatch(string(s.Query("SHOW ENGINE INNODB STATUS")[0][2]))[1], 64)
+			return seconds
+		}
+		s.Must("CREATE DATABASE sbtest")
+		sysbench(s, "read_write", "prepare")
+		for _, script := range []string{"write_only", "update_index", "insert"} {
+			var shares []float64
+			for range *rounds {
+				before := serial()
+				spent := mysqld.Spent(t, s.Pid(), func() { sysbench(s, script, "--events=3000", "run") })
+				shares = append(shares, 100*(serial()-before)/spent.Seconds())
+			}
+			if t.Logf("%s %s: %.1f %% %.1f", log, script, median(shares), shares); median(shares) > 10 {
+				t.Error("want at most 10 %")
+			}
+		}
+	}
 }
