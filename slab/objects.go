@@ -1,6 +1,10 @@
 package slab
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+	"time"
+)
 
 // Objects serializes and restores containers. Package object implements it. Append is called with the shard locked, and
 // Restore is called with the shard unlocked.
@@ -73,32 +77,71 @@ func (l *Locked) RestorePut(it Item, c *Change, nowMS int64) bool {
 
 // RestoreWrite writes p at the given offset into the string that RestoreFind returned. A value that is pinned or in a
 // tier is replaced with a copy. If the tier cannot return the value, the outdated item is removed. That is an error
-// unless the tier had already evicted the value.
-func (l *Locked) RestoreWrite(it Item, off int, p []byte, stamp uint64, nowMS int64) error {
+// unless the tier had already evicted the value. Objects.Restore must return the error as it is, and may then be called again.
+func (l *Locked) RestoreWrite(it Item, off int, p []byte, c *Change, nowMS int64) error {
 	if it.isWritable() {
 		it.overwrite(p, off)
 		it.SetEdited(true)
-		l.Restored(it, stamp)
+		l.Restored(it, c.Stamp)
 		return nil
 	}
-	to, err := l.h.Reserve(&l.k, Spec{ValueLen: it.ValueLen(), Flags: it.Flags(), ExpiresAtMS: it.ExpiresAtMS(), Evictable: it.Evictable()})
-	if err != nil {
-		return err
+	spec, to := Spec{ValueLen: it.ValueLen(), Flags: it.Flags(), ExpiresAtMS: it.ExpiresAtMS(), Evictable: it.Evictable()}, c.item
+	if to.IsNil() || c.Spec != spec {
+		c.Spec = spec
+		return errNeedsCopy
 	}
-	l.restoreFinds(&l.k, stamp)
-	if err := to.loadValue(it); err != nil {
-		isEvicted := l.h.s.isLost(it)
-		l.h.Discard(to)
+	switch err := to.loadValue(it); {
+	case err == nil:
+	case l.h.s.isLost(it):
 		l.restoreRemoves(l.k.Hash)
-		if isEvicted {
-			return nil
-		}
+		return nil
+	case int(c.rereads) < len(rereadPauses):
+		return errReread
+	default:
+		l.restoreRemoves(l.k.Hash)
 		return fmt.Errorf("slab: cannot read a changed value from flash: %w", err)
 	}
 	to.WriteAt(p, off)
 	to.setMarks(it.Marks())
 	to.SetEdited(true)
-	return l.restoreSet(&Change{Key: l.k, Past: Past{Stamp: stamp}, item: to}, nowMS)
+	c.item = Item{}
+	return l.restoreSet(&Change{Key: l.k, Past: Past{Stamp: c.Stamp}, item: to}, nowMS)
+}
+
+// With these errors, RestoreWrite asks restoreObject for work that needs the shard unlocked.
+var (
+	errNeedsCopy = errors.New("slab: no item is reserved for the copy")
+	errReread    = errors.New("slab: the value must be read again")
+)
+
+// rereadPauses precede the further attempts to read a value from the tier. They are short, because all later changes wait.
+var rereadPauses = [...]time.Duration{0, 10 * time.Millisecond, 100 * time.Millisecond}
+
+// restoreObject applies a packed change.
+func (h *Handle) restoreObject(c *Change, nowMS int64) (err error) {
+	c.item, c.rereads = Item{}, 0
+	defer h.discardCopy(c)
+	for {
+		switch err = h.s.objects.Restore(h, c, nowMS); err {
+		case errNeedsCopy: // the items of a locked shard could not make room
+			h.discardCopy(c)
+			if c.item, err = h.Reserve(&c.Key, c.Spec); err != nil {
+				return err
+			}
+		case errReread:
+			time.Sleep(rereadPauses[c.rereads])
+			c.rereads++
+		default:
+			return err
+		}
+	}
+}
+
+func (h *Handle) discardCopy(c *Change) {
+	if !c.item.IsNil() {
+		h.Discard(c.item)
+		c.item = Item{}
+	}
 }
 
 // loadValue is like CopyValue, but also reads from the tier. The shard's lock keeps compaction from moving the value.
@@ -113,7 +156,7 @@ func (it Item) loadValue(from Item) error {
 // restoreObjects applies the leading packed changes, and returns the rest.
 func (h *Handle) restoreObjects(changes []Change, nowMS int64) ([]Change, error) {
 	for len(changes) > 0 && changes[0].Packed {
-		if err := h.s.objects.Restore(h, &changes[0], nowMS); err != nil {
+		if err := h.restoreObject(&changes[0], nowMS); err != nil {
 			return changes, err
 		}
 		changes = changes[1:]

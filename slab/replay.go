@@ -90,8 +90,9 @@ type Change struct {
 	Kind Kind
 	Past
 
-	item Item   // the item reserved for a KindSet
-	bits uint32 // the bits of that item
+	item    Item   // the item reserved for a KindSet, or for RestoreWrite
+	bits    uint32 // the bits of that item
+	rereads uint8  // how many of rereadPauses have passed
 }
 
 // restoreTries is the number of attempts to make room, since other restoring goroutines may take the freed memory.

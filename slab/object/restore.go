@@ -186,7 +186,7 @@ func (s *Space) restoreWrite(l *slab.Locked, it slab.Item, change *slab.Change) 
 	if r.damaged || step != stepWrite || offset+len(b) > it.ValueLen() {
 		return ErrDamaged
 	}
-	return l.RestoreWrite(it, offset, b, change.Stamp, s.nowMS)
+	return l.RestoreWrite(it, offset, b, change, s.nowMS)
 }
 
 // reader reads a change's steps.

@@ -3,6 +3,7 @@ package object
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -11,11 +12,15 @@ import (
 
 // oneValueTier is a slab.Tier that holds a single value.
 type oneValueTier struct {
-	value []byte
-	err   error // the result of reading it
+	value    []byte
+	err      error // the result of reading it
+	glitches int   // the reads that fail first
 }
 
 func (o *oneValueTier) Append(_ slab.TierKind, _, _ []byte, pieces [][]byte) (slab.TierRef, bool) {
+	if o.value != nil {
+		return slab.TierRef{}, false
+	}
 	o.value = slices.Concat(pieces...)
 	return slab.TierRef{}, true
 }
@@ -24,6 +29,9 @@ func (o *oneValueTier) Delete(slab.TierRef, int, int, int) { o.value = nil }
 func (o *oneValueTier) Live(slab.TierRef) bool             { return o.value != nil }
 
 func (o *oneValueTier) Read(_ slab.TierRef, _, _, _ int, use func([]byte)) error {
+	if o.glitches--; o.glitches >= 0 {
+		return errors.New("a transient error")
+	}
 	if o.err == nil {
 		use(o.value)
 	}
@@ -115,4 +123,26 @@ func TestRestoreWriteRemovesUnreadableValue(t *testing.T) {
 		}
 		r.h.Look(&r.write.Key, now, func(slab.Item) { t.Error("the outdated item remains") })
 	}
+}
+
+func TestRestoreWriteReadsAgain(t *testing.T) {
+	r := newWriteRig(t, 2000)
+	r.spill()
+	r.tier.glitches = 2
+	r.applyAndCheck()
+}
+
+// Only the items of the value's own shard can make room for the copy.
+func TestRestoreWriteEvictsFromItsShard(t *testing.T) {
+	r := newWriteRig(t, 4<<20)
+	r.spill()
+	for i := range 140 {
+		filler := r.set
+		filler.Key.Bytes, filler.Value = fmt.Append(nil, "{k}", i), filler.Value[:100_000]
+		r.replay(t, []slab.Change{filler})
+	}
+	r.replay(t, []slab.Change{r.write})
+	_, isKept := r.h.OnTier(&r.write.Key, now)
+	want(t, "the outdated value remains", isKept, false)
+	want(t, "items were evicted", r.store.Stats().Evictions > 0, true)
 }
