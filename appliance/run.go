@@ -129,12 +129,12 @@ func (p *process) served() {
 	if p.config.AsRedis {
 		status = "Ready to accept connections"
 	}
+	memlimit.ReleaseProgramPages() // a tracer may change the program once the server is ready
 	l.manager.ready(status, p.node.pulse)
 	l.parent.close()
 	closeMemory(l.memory)
 	l.memory, p.config.Inherited, p.node.config.Inherited = nil, [2]*os.File{}, [2]*os.File{}
 	detach(&p.config)
-	memlimit.ReleaseProgramPages()
 }
 
 // serve waits for the shutdown, and returns the exit code.

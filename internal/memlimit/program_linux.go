@@ -9,7 +9,7 @@ import (
 
 // ReleaseProgramPages unmaps the resident pages of the executable. Package initialization touches half of the
 // executable's pages, and a server uses few of them again. The pages stay in the page cache, so using one again costs
-// only a minor fault.
+// only a minor fault. A change that a debugger makes to the program during the call can be lost.
 func ReleaseProgramPages() {
 	program, err := os.Readlink("/proc/self/exe")
 	if err != nil {

@@ -42,9 +42,15 @@ func startServer(binary string, rows []row, environment []string) (_ *server, er
 	if s.dir, err = os.MkdirTemp("", "gate"); err != nil {
 		return nil, err
 	}
+	notices, err := net.ListenPacket("unixgram", filepath.Join(s.dir, "notify"))
+	if err != nil {
+		os.RemoveAll(s.dir)
+		return nil, err
+	}
+	defer notices.Close()
 	command, err := s.command(binary, rows)
 	if err == nil {
-		command.Env = append(command.Env, environment...)
+		command.Env = append(append(command.Env, environment...), "NOTIFY_SOCKET="+notices.LocalAddr().String())
 		s.Process, err = steps.Start(command, hangLimit)
 		command.Stderr.(*os.File).Close()
 	}
@@ -53,6 +59,9 @@ func startServer(binary string, rows []row, environment []string) (_ *server, er
 		return nil, err
 	}
 	if err = s.connect(rows); err == nil {
+		err = awaitReady(notices)
+	}
+	if err == nil {
 		err = s.Attach()
 	}
 	if err == nil {
@@ -66,6 +75,17 @@ func startServer(binary string, rows []row, environment []string) (_ *server, er
 		return nil, err
 	}
 	return s, nil
+}
+
+// awaitReady waits for the end of the server's start. The server answers clients earlier, but it then still releases the
+// pages of its program, which would undo the tracer's changes to them.
+func awaitReady(notices net.PacketConn) error {
+	notices.SetReadDeadline(time.Now().Add(hangLimit))
+	for text := make([]byte, 1024); ; {
+		if n, _, err := notices.ReadFrom(text); err != nil || strings.Contains(string(text[:n]), "READY=1") {
+			return err
+		}
+	}
 }
 
 func (s *server) command(binary string, rows []row) (*exec.Cmd, error) {
