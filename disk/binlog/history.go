@@ -78,18 +78,12 @@ func (h *History) wake() {
 
 func (h *History) has(id gtid.ID) bool { return h.logged.Has(id) || h.stored.Has(id) }
 
-// Own reserves an ID until Release, unless the ID is executed. It waits while another transaction has the ID; if
-// `killed` is nil, it fails instead.
+// Own reserves an ID until Release, unless the ID is executed. It waits while another transaction has the ID.
 func (h *History) Own(id gtid.ID, killed <-chan struct{}) (executed bool, err error) {
-	if !h.hasRoomFor(id) {
-		return false, ErrTooManyRanges
-	}
 	for {
-		executed, busy := h.tryOwn(id)
+		executed, busy, err := h.own(id)
 		if busy == nil {
-			return executed, nil
-		} else if killed == nil {
-			return false, disk.ErrLockWaitTimeout
+			return executed, err
 		}
 		select {
 		case <-busy:
@@ -99,30 +93,36 @@ func (h *History) Own(id gtid.ID, killed <-chan struct{}) (executed bool, err er
 	}
 }
 
+// TryOwn is like Own, but returns disk.ErrLockWaitTimeout instead of waiting.
+func (h *History) TryOwn(id gtid.ID) (executed bool, err error) {
+	executed, _, err = h.own(id)
+	return executed, err
+}
+
 // ErrTooManyRanges means that the executed IDs would exceed gtid.ExecutedRangesMax.
 var ErrTooManyRanges = fmt.Errorf("more than %d ranges in gtid_executed", gtid.ExecutedRangesMax)
 
 // hasRoomFor reports whether an ID needs no new range, or the sets may have another one.
 func (h *History) hasRoomFor(id gtid.ID) bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.logged.Has(gtid.ID{Source: id.Source, Number: id.Number - 1}) || h.has(id) ||
+	return h.logged.Has(gtid.ID{Source: id.Source, Number: id.Number - 1}) ||
 		max(h.logged.Set().Ranges(), h.stored.Ranges())+len(h.owned) < gtid.ExecutedRangesMax
 }
 
-func (h *History) tryOwn(id gtid.ID) (executed bool, busy <-chan struct{}) {
+func (h *History) own(id gtid.ID) (executed bool, busy <-chan struct{}, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	switch {
 	case h.has(id):
-		return true, nil
+		return true, nil, nil
+	case !h.hasRoomFor(id):
+		return false, nil, ErrTooManyRanges
 	case h.owned[id] || slices.Contains(h.pending, id):
-		return false, h.watch()
+		return false, h.watch(), disk.ErrLockWaitTimeout
 	case h.owned == nil:
 		h.owned = map[gtid.ID]bool{}
 	}
 	h.owned[id] = true
-	return false, nil
+	return false, nil, nil
 }
 
 // Release ends a reservation, whether or not the ID was logged.

@@ -10,14 +10,19 @@ import (
 )
 
 // ownGTID reserves a GTID for the session's next logged group, unless the GTID is executed. If it is not, endGTID must
-// follow. gtid_mode is not OFF. For `killed`, see binlog.History.Own.
-func (l *sessionLog) ownGTID(id gtid.ID, killed <-chan struct{}) (executed bool, err error) {
+// follow. gtid_mode is not OFF. Unless `waits` is set, a GTID that is in use is an error.
+func (l *sessionLog) ownGTID(id gtid.ID, waits bool) (executed bool, err error) {
 	if l == nil { // the read port of a cluster
 		return false, errno.New(errno.OptionPreventsStatement, "--read-only")
 	}
 	s := l.session
 	l.endGTID(false)
-	if executed, err = s.server.master.history.Own(id, killed); err == nil && !executed {
+	if history := s.server.master.history; waits {
+		executed, err = history.Own(id, s.evalSession.Killed)
+	} else {
+		executed, err = history.TryOwn(id)
+	}
+	if err == nil && !executed {
 		l.owned, l.GTID = id, id
 	} else if err == binlog.ErrTooManyRanges {
 		err = errno.New(errno.NotSupportedYet, err.Error())
@@ -65,7 +70,7 @@ func (s setStatement) setNextGTID(text string) error {
 	id, err := s.parseNextGTID(text)
 	executed := false
 	if err == nil && !id.IsZero() {
-		executed, err = s.binlog.ownGTID(id, s.evalSession.Killed)
+		executed, err = s.binlog.ownGTID(id, true)
 	}
 	if err == nil && s.binlog != nil {
 		s.binlog.skipsGTID = executed

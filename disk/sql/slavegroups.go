@@ -14,10 +14,7 @@ func (r *replicator) KeepsGTIDs() bool { return r.server.gtidMode() != gtid.Off 
 func (r *replicator) ReleaseGTID()     { r.binlog.endGTID(false) }
 
 func (r *replicator) OwnGTID(id gtid.ID, waits bool) (executed bool, err error) {
-	if waits {
-		return r.binlog.ownGTID(id, r.evalSession.Killed)
-	}
-	return r.binlog.ownGTID(id, nil)
+	return r.binlog.ownGTID(id, waits)
 }
 
 func (r *replicator) EndGroup(last binlog.Header) (mayWait bool) {
