@@ -56,11 +56,14 @@ type Dir struct {
 	exchangeMu sync.Mutex // held while exchangeLogFile exists; taken before ddlMu
 	// unfinishedDDL is the path of a partitioned table whose logged operation could be neither completed nor undone.
 	unfinishedDDL atomic.Pointer[string]
-	locks         []*os.File
-	innodb        func() (*innodb.Engine, error)
-	myisam        *myisam.Engine
-	csv           *csv.Engine
-	archive       *archive.Engine
+	// unfinishedExchanges has the paths of the tables that Replace has dropped, but could not replace.
+	unfinishedExchanges sync.Map
+
+	locks   []*os.File
+	innodb  func() (*innodb.Engine, error)
+	myisam  *myisam.Engine
+	csv     *csv.Engine
+	archive *archive.Engine
 }
 
 // Options configures a Dir.
@@ -194,8 +197,11 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		IsTransient: isAlterCopy})
 	d.archive, d.csv = archive.New(folder, o.Write, d.boot()), csv.New(folder, o.Write, d.boot(), o.Damaged)
 	if o.Write { // crash recovery finishes before any table is opened
-		if _, err = d.innodb(); err == nil {
-			err = errors.Join(d.recoverPartitionDDL(), d.recoverExchange(), d.removeLeftovers(), d.markPersonality())
+		_, err = d.innodb()
+		for _, step := range []func() error{d.recoverPartitionDDL, d.recoverExchange, d.removeLeftovers, d.markPersonality} {
+			if err == nil { // removeLeftovers would drop the copy that a failed step still needs
+				err = step()
+			}
 		}
 		if err != nil {
 			d.unlock()

@@ -208,12 +208,10 @@ func (d *Dir) Drop(t *disk.Table) error {
 		return d.dropInnoDB(t)
 	}
 	if t.Kind() == disk.MyISAM {
-		return d.dropMyISAM(t)
+		return d.dropFiles(t, d.myisam.DropUnsynced)
 	}
-	if engine != nil {
-		if err := engine.Drop(t); err != nil {
-			return err
-		}
+	if filesOfEngines[t.Kind()] != nil {
+		return d.dropFiles(t, engine.Drop)
 	}
 	return d.removeIfExists(t.Path + ".frm")
 }
@@ -263,7 +261,11 @@ func (d *Dir) Replace(old, by *disk.Table) error {
 	if !isInnoDB(old) || !isInnoDB(by) {
 		return d.exchangeTables(old, by)
 	}
-	return d.renameInnoDB(by, old, true)
+	err := d.renameInnoDB(by, old, true)
+	if err != nil && !d.isInPlace(by) && d.exists(by.Path+".ibd") { // only the dictionary has changed
+		return d.leaveUnfinished(old, err)
+	}
+	return err
 }
 
 // ReferencedBy returns the foreign keys of other tables that refer to an InnoDB table.

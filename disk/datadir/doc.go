@@ -19,7 +19,7 @@
 //   - damagedtable.go, protect.go: repairs in a server, and checksums for files that other programs wrote
 //   - orphans.go: tables that have lost their .frm file
 //   - scratch.go, scratchfs.go: a second directory without syncs, for temporary tables
-//   - views.go, triggers.go, schemafile.go: the files of views, triggers and databases
+//   - views.go, triggers.go, triggermove.go, schemafile.go: the files of views, triggers and databases
 //
 // # Crash-safe DDL
 //

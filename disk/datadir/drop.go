@@ -14,6 +14,7 @@ import (
 //
 //	InnoDB    rename .frm (sync), dictionary (sync), remove .ibd and the renamed file
 //	MyISAM    rename .frm, remove .MYI, remove .MYD and the renamed file (sync)
+//	others    likewise, beginning with the data file
 //
 // The second step is the commit point.
 const droppedExtension = ".pnx"
@@ -48,14 +49,15 @@ func (d *Dir) syncDrops() (err error) {
 	return err
 }
 
-func (d *Dir) dropMyISAM(t *disk.Table) error {
+// dropFiles drops a table whose engine is not InnoDB.
+func (d *Dir) dropFiles(t *disk.Table, removeData func(*disk.Table) error) error {
 	err := d.disk.Rename(t.Path+".frm", t.Path+droppedExtension)
 	if errors.Is(err, fs.ErrNotExist) { // recovery is repeating the drop
-		return d.myisam.Drop(t)
+		return errors.Join(removeData(t), d.disk.SyncFolder(path.Dir(t.Path)))
 	} else if err != nil {
 		return err
 	}
-	if err = d.myisam.DropUnsynced(t); err != nil {
+	if err = removeData(t); err != nil {
 		return errors.Join(err, d.renameDurably(t.Path+droppedExtension, t.Path+".frm"))
 	}
 	return d.removeIfExists(t.Path + droppedExtension)
@@ -71,6 +73,12 @@ func (d *Dir) settleDrop(e *innodb.Engine, table string) (err error) {
 		return d.renameDurably(dropped, table+".frm")
 	case damaged == nil && t.Kind() == disk.MyISAM:
 		err = d.myisam.DropUnsynced(&disk.Table{Path: table})
+	case damaged == nil && filesOfEngines[t.Kind()] != nil:
+		if t.Path = table; d.isInPlace(t) {
+			return d.renameDurably(dropped, table+".frm")
+		}
+		engine, _ := d.engineFor(t) // the engine is known, and the directory is writable
+		err = engine.Drop(t)
 	case damaged == nil:
 		err = d.removeUnsynced(table + ".ibd")
 	default: // its engine is unknown, so another DROP TABLE must finish the work

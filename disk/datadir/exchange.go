@@ -21,10 +21,16 @@ import (
 // last, and startup completes the exchange that it describes.
 const exchangeLogFile = "panda-exchange"
 
+// ErrUnfinishedAlter means that Replace has dropped the old table, and that the new one must be kept.
+var ErrUnfinishedAlter = errors.New("ALTER TABLE failed halfway; restart the server to complete it")
+
 // exchangeTables replaces the table `old` with the table `by`. Both are closed, and therefore flushed.
 func (d *Dir) exchangeTables(old, by *disk.Table) error {
 	d.exchangeMu.Lock()
 	defer d.exchangeMu.Unlock()
+	for table := range d.unfinishedExchanges.Range { // it may need the log file
+		return d.checkNoUnfinishedExchange(table.(string))
+	}
 	if err := d.disk.SyncFolder(path.Dir(by.Path)); err != nil { // Create leaves the names of a copy unsynced
 		return err
 	}
@@ -32,12 +38,41 @@ func (d *Dir) exchangeTables(old, by *disk.Table) error {
 		return err
 	}
 	err := d.Drop(old)
+	isUnchanged := err != nil && d.exists(old.Path+".frm") && d.isInPlace(old)
 	if err == nil {
-		if err = d.Rename(by, &disk.Table{Schema: old.Schema, Name: old.Name}); err != nil {
-			return err // the next start retries
-		}
+		err = d.Rename(by, &disk.Table{Schema: old.Schema, Name: old.Name})
+	}
+	if err != nil && !isUnchanged { // only the copy has the rows
+		return d.leaveUnfinished(old, err)
 	}
 	return errors.Join(err, d.disk.Remove(exchangeLogFile), d.disk.SyncFolder("."))
+}
+
+// leaveUnfinished reserves a table's name until the next start, which completes its replacement.
+func (d *Dir) leaveUnfinished(old *disk.Table, cause error) error {
+	d.unfinishedExchanges.Store(old.Path, true)
+	return errors.Join(cause, ErrUnfinishedAlter)
+}
+
+// checkNoUnfinishedExchange refuses a path whose table the next start will replace.
+func (d *Dir) checkNoUnfinishedExchange(at string) error {
+	if _, ok := d.unfinishedExchanges.Load(at); ok {
+		return fmt.Errorf("%s: %v", nameOfPath(at), ErrUnfinishedAlter) // not wrapped, because it concerns an earlier statement
+	}
+	return nil
+}
+
+// isInPlace reports whether a table's data is at its path, so that no rename or drop has taken effect.
+func (d *Dir) isInPlace(t *disk.Table) bool {
+	switch files := filesOfEngines[t.Kind()]; {
+	case len(t.Partitions) > 0:
+		return d.exists(t.Path + ".par")
+	case isInnoDB(t):
+		return d.isInDictionary(t.Path)
+	case len(files) > 0:
+		return !slices.ContainsFunc(files, func(end string) bool { return !d.exists(t.Path + end) })
+	}
+	return d.exists(t.Path + ".frm")
 }
 
 // overwriteMyISAM replaces a closed MyISAM table with another one of the same database. Removing the old .frm file is the
@@ -53,7 +88,10 @@ func (d *Dir) overwriteMyISAM(old, by *disk.Table) error {
 	if err != nil {
 		return errors.Join(err, d.endOperation(by.Path))
 	}
-	return d.finishOverwrite(by.Path, old.Path) // after an error, the next start retries
+	if err = d.finishOverwrite(by.Path, old.Path); err != nil && !d.exists(old.Path+".frm") {
+		return d.leaveUnfinished(old, err)
+	}
+	return err
 }
 
 // finishOverwrite moves those files of a MyISAM table that have not been moved yet.
@@ -92,20 +130,9 @@ func (d *Dir) recoverExchange() error {
 		return errors.Join(err, d.disk.Remove(exchangeLogFile))
 	}
 	old, by := tableFromPath(words[0], words[2]), tableFromPath(words[1], words[3])
-	e, err := d.innodb()
-	if err != nil {
-		return err
-	}
-	ready := slices.ContainsFunc([]string{".MYD", ".CSV", ".ARZ", mergeExtension}, func(end string) bool { // the new table has not been renamed yet
-		return d.exists(by.Path + end)
-	})
-	if isInnoDB(by) {
-		ready = e.Has(by.Path)
-	} else if len(by.Partitions) > 0 {
-		ready = d.exists(by.Path + ".par")
-	}
+	ready := d.isInPlace(by)
 	switch {
-	case ready && isInnoDB(old) && !e.Has(old.Path):
+	case ready && isInnoDB(old) && !d.isInPlace(old):
 		err = d.removeIfExists(old.Path + ".frm")
 	case ready:
 		err = d.Drop(old)
@@ -156,7 +183,7 @@ func isAlterCopy(table string) bool { return alterCopyPattern.MatchString(path.B
 // tempFilePattern matches a temporary file that was written to replace another file.
 var tempFilePattern = regexp.MustCompile(`^(panda-.*|db\.opt|.*\.(frm|par|MRG|TRG|TRN|MYI))\` + tempSuffix + `$`)
 
-// removeLeftovers removes the temporary files and ALTER TABLE copies that a crash has left.
+// removeLeftovers removes the temporary files and ALTER TABLE copies that a crash has left, and lets triggers follow their table.
 func (d *Dir) removeLeftovers() error {
 	folders, err := d.disk.List(".")
 	if err != nil {
@@ -182,6 +209,8 @@ func (d *Dir) removeLeftovers() error {
 				err = d.dropAlterCopy(folder.Name()+"/"+copied[1], at)
 			} else if table, ok := strings.CutSuffix(at, ".frm"+tempSuffix); ok {
 				err = errors.Join(err, d.undoCreate(table))
+			} else if table, ok := strings.CutSuffix(at, triggerMoveExtension); ok {
+				err = errors.Join(err, d.settleTriggerMove(table))
 			} else if tempFilePattern.MatchString(f.Name()) {
 				err = errors.Join(err, d.removeIfExists(at))
 			}
@@ -194,9 +223,14 @@ func (d *Dir) removeLeftovers() error {
 // removes the given file.
 func (d *Dir) dropAlterCopy(at, file string) error {
 	if !d.exists(at + ".frm") {
+		if e, err := d.innodb(); err == nil && path.Ext(file) == ".ibd" { // the dictionary may have made it the table's file
+			if err := e.RecoverFileNames(); err != nil {
+				return err
+			}
+		}
 		return d.removeIfExists(file)
 	}
-	t, err := d.Definition(Name{Schema: collation.TableName(path.Dir(at)), Table: collation.TableName(path.Base(at)), Path: at})
+	t, err := d.Definition(nameOfPath(at))
 	if errors.Is(err, frm.ErrDamaged) {
 		return nil // a useless copy must not keep the directory from opening
 	}

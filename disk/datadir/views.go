@@ -24,6 +24,14 @@ func (d *Dir) DropView(schema, name string) error {
 	return errors.Join(d.disk.Remove(file), d.disk.SyncFolder(collation.FileName(schema)))
 }
 
+// RenameView gives a view an unused name in its database.
+func (d *Dir) RenameView(schema, from, to string) error {
+	if err := d.checkWritable(); err != nil {
+		return err
+	}
+	return d.renameDurably(viewFile(schema, from), viewFile(schema, to))
+}
+
 func viewFile(schema, name string) string {
 	return collation.FileName(schema) + "/" + collation.FileName(name) + ".frm"
 }

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -240,22 +241,18 @@ func (s schemaChange) replaceTable(old, made *planner.Source, name string, tempo
 			s.dropUnfinishedTable(made, false)
 			return err
 		}
-	}
-	if ok && name == old.Name && ddl.StoresRowsInFiles(old.Table) && ddl.StoresRowsInFiles(made.Table) {
 		err := s.withoutCascades(func() error {
 			if err := firstError(s.holdCascades(old.Table), noted.seal()); err != nil {
 				return err
 			}
-			return s.server.tables.Discard(old, func() error {
-				return s.server.tables.Redefine(made, func() error { return r.Replace(old.Table, made.Table) })
-			})
+			return s.server.tables.Replace(old, made, r.Replace)
 		}, old, made)
-		if _, lost := s.server.tables.Open(old.Schema, old.Name); err != nil && lost == nil {
+		if _, lost := s.server.tables.Open(old.Schema, old.Name); err != nil && lost == nil && !errors.Is(err, datadir.ErrUnfinishedAlter) {
 			s.dropUnfinishedTable(made, false) // the old table is intact
 		}
 		return err
 	}
-	triggers, err := s.server.tables.Dir.Triggers(fileNameOf(old))
+	triggers, err := s.server.tables.Dir.Triggers(fileNameOf(old)) // the directory has no files, so no crash can come between these steps
 	if err == nil {
 		err = s.dropTable(old.Schema, old.Name)
 	}

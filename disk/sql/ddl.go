@@ -765,11 +765,14 @@ func (s schemaChange) dropTable(schema, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := s.server.tables.Drop(source); err != nil {
+	err = s.server.tables.Dir.MoveTriggers(fileNameOf(source), datadir.Name{}, nil, func() error {
+		err := s.server.tables.Drop(source)
+		if err == nil {
+			s.server.tables.DropMemoryTable(source.Table.Path)
+		}
 		return err
-	}
-	s.server.tables.DropMemoryTable(source.Table.Path)
-	return s.noteStep(definitionStep{Action: stepDrop, Schema: source.Schema, Name: source.Name}, s.server.tables.Dir.SetTriggers(fileNameOf(source), nil))
+	})
+	return s.noteStep(definitionStep{Action: stepDrop, Schema: source.Schema, Name: source.Name}, err)
 }
 
 func fileNameOf(source *planner.Source) datadir.Name {
@@ -841,21 +844,20 @@ func (s schemaChange) renameFiles(source *planner.Source, schema, name string) e
 			triggers[i] = t.Trigger
 		}
 	}
-	err = s.withoutCascades(func() error {
-		return s.server.tables.Redefine(source, func() error { return s.server.tables.Dir.Rename(source.Table, &renamed) })
-	}, source)
+	tables := s.server.tables
+	err = tables.Dir.MoveTriggers(fileNameOf(source), datadir.Name{Schema: schema, Table: name, Path: datadir.PathOf(schema, name)}, triggers, func() error {
+		err := s.withoutCascades(func() error {
+			return tables.Redefine(source, func() error { return tables.Dir.Rename(source.Table, &renamed) })
+		}, source)
+		if err == nil {
+			tables.RenameMemoryTable(source.Table, &renamed)
+			tables.EvictMergeTablesOf(schema, name) // cached MERGE tables were opened without this table
+		}
+		return err
+	})
 	if errors.Is(err, disk.ErrDuplicateForeignKey) { // MySQL reports this as an existing table
 		return errno.New(errno.TableExistsError, "./"+datadir.PathOf(renamed.Schema, renamed.Name))
 	}
-	if err != nil {
-		return err
-	}
-	s.server.tables.RenameMemoryTable(source.Table, &renamed)
-	s.server.tables.EvictMergeTablesOf(schema, name)                                 // cached MERGE tables were opened without this table
-	if err := s.server.tables.Dir.SetTriggers(fileNameOf(source), nil); err != nil { // removes the .TRN file of each trigger
-		return err
-	}
-	err = s.server.tables.Dir.SetTriggers(datadir.Name{Schema: schema, Table: name, Path: renamed.Path}, triggers)
 	return s.noteStep(definitionStep{Action: stepRename, Schema: source.Schema, Name: source.Name, ToSchema: schema, ToName: name}, err)
 }
 

@@ -226,16 +226,15 @@ func (s schemaChange) renameView(source *planner.Source, schema, name string) er
 	if err := s.lockViewName(schema, name); err != nil {
 		return err
 	}
-	if _, err := s.Find(schema, name); err == nil {
+	if _, err := s.server.tables.ResolveName(schema, name); err == nil || s.isTemporary(schema, name) {
 		return errno.New(errno.TableExistsError, name)
 	}
 	if err := s.server.tables.CheckNoOrphan(schema, name, nil, nil); err != nil {
 		return err
 	}
-	if err := s.putView(schema, name, source.View.Definition); err != nil {
-		return err
-	}
-	return s.dropView(schema, source.Name)
+	err := s.server.tables.RenameView(schema, source.Name, name)
+	err = s.noteStep(definitionStep{Action: stepPutView, Schema: schema, Name: name, File: frm.AppendView(nil, source.View.Definition)}, err)
+	return s.noteStep(definitionStep{Action: stepDropView, Schema: schema, Name: source.Name}, err)
 }
 
 // planView plans SELECT * from a view. It checks no privileges: a user who may see the view may see its columns.

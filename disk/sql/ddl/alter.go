@@ -416,12 +416,6 @@ func HasNotNullUniqueKey(t *disk.Table) bool {
 	})
 }
 
-// StoresRowsInFiles reports whether a table's rows are stored in files.
-func StoresRowsInFiles(t *disk.Table) bool {
-	return t.Kind() == disk.InnoDB || t.Kind() == disk.MyISAM || isCSV(t) ||
-		t.Kind() == disk.Archive || len(t.Partitions) > 0
-}
-
 // renameKeys applies RENAME KEY. Under 8.4 each clause names a key of the old table, so two keys can swap their names.
 func (d *Builder) renameKeys(changes []ast.AlterSpec) error {
 	changes = slices.Clone(changes)

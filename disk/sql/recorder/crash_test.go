@@ -218,3 +218,18 @@ func TestRepeatedRollbackToSavepoint(t *testing.T) {
 		INSERT INTO a VALUES (3, 3); INSERT INTO m VALUES (4, 4); ROLLBACK TO s; COMMIT`)
 	s.expectReplayable(t)
 }
+
+// The statements share the file of their intents. Each intent spans several sectors, and has another length than the last.
+func TestPowerFailureWithReusedIntentFile(t *testing.T) {
+	testenv.LongOnly(t)
+	padded := func(text string, n int) string {
+		return strings.Replace(text, " ", " /*"+strings.Repeat("x", n)+"*/ ", 1)
+	}
+	failPower(t, []string{
+		padded("CREATE VIEW v AS SELECT 1, 2", 2500),
+		padded("RENAME TABLE v TO w", 700), // saves its intent twice
+		padded("DROP VIEW w", 5000),        // its file is removed
+		padded("CREATE VIEW v AS SELECT 3, 4", 300),
+		padded("ALTER VIEW v AS SELECT 5, 6", 300),
+	}, 0, 3)
+}

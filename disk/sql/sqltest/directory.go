@@ -157,6 +157,14 @@ func (d *Directory) CreateView(schema, name string, v *frm.View) error {
 	return nil
 }
 
+func (d *Directory) RenameView(schema, from, to string) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.views[path(schema, to)] = d.views[path(schema, from)]
+	delete(d.views, path(schema, from))
+	return nil
+}
+
 func (d *Directory) DropView(schema, name string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -175,4 +183,16 @@ func (d *Directory) SetTriggers(n datadir.Name, triggers []frm.Trigger) error {
 	defer d.mu.Unlock()
 	d.triggers[n.Path] = triggers
 	return nil
+}
+
+// MoveTriggers is like datadir.Dir.MoveTriggers.
+func (d *Directory) MoveTriggers(from, to datadir.Name, triggers []frm.Trigger, moveTable func() error) error {
+	err := moveTable()
+	if err == nil {
+		err = d.SetTriggers(from, nil)
+	}
+	if err == nil && to.Path != "" {
+		err = d.SetTriggers(to, triggers)
+	}
+	return err
 }

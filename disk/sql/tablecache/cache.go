@@ -278,6 +278,20 @@ func (t *Cache) Discard(source *planner.Source, do func() error) error {
 	return t.Redefine(source, do)
 }
 
+// Replace closes two tables, and runs a callback that drops the first and gives its name to the second.
+func (t *Cache) Replace(old, by *planner.Source, replace func(old, by *disk.Table) error) error {
+	return t.Discard(old, func() error {
+		if err := t.Redefine(by, func() error { return replace(old.Table, by.Table) }); err != nil {
+			return err
+		}
+		renamed := *by.Table
+		renamed.Name, renamed.Path = old.Name, old.Table.Path
+		t.DropMemoryTable(renamed.Path)
+		t.RenameMemoryTable(by.Table, &renamed)
+		return nil
+	})
+}
+
 // PutView creates or replaces a view. It refuses a view whose stored text exceeds the parser's limits.
 func (t *Cache) PutView(schema, name string, v *frm.View) error {
 	_, _, err := parser.Parse([]byte(v.Text()), t.parserOptions)
@@ -285,6 +299,11 @@ func (t *Cache) PutView(schema, name string, v *frm.View) error {
 		return err
 	}
 	return t.redefine(schema, name, datadir.PathOf(schema, name), func() error { return t.Dir.CreateView(schema, name, v) })
+}
+
+// RenameView gives a view an unused name in its database.
+func (t *Cache) RenameView(schema, from, to string) error {
+	return t.redefine(schema, from, datadir.PathOf(schema, from), func() error { return t.Dir.RenameView(schema, from, to) })
 }
 
 // DropView removes a view.

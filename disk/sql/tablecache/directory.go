@@ -20,7 +20,9 @@ type Directory interface {
 	View(n datadir.Name) (*frm.View, error)
 	Triggers(n datadir.Name) ([]frm.Trigger, error)
 	SetTriggers(n datadir.Name, triggers []frm.Trigger) error
+	MoveTriggers(from, to datadir.Name, triggers []frm.Trigger, moveTable func() error) error
 	CreateView(schema, name string, v *frm.View) error
+	RenameView(schema, from, to string) error
 	DropView(schema, name string) error
 	Open(t *disk.Table) (disk.OpenTable, error)
 	Begin(o disk.TransactionOptions) (disk.Transaction, error)

@@ -1,0 +1,62 @@
+package datadir
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"path"
+	"syscall"
+
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/frm"
+)
+
+// While a table with triggers is renamed or dropped, a file with this extension exists under its old name. Its first line is
+// the new path, which is empty for DROP. The new .TRG file follows.
+const triggerMoveExtension = ".pnt"
+
+// MoveTriggers calls moveTable, which renames a table, and then stores `triggers` under the new name in place of the old
+// ones. If `to` is zero, moveTable drops the table. After a crash, the triggers are where the table is.
+func (d *Dir) MoveTriggers(from, to Name, triggers []frm.Trigger, moveTable func() error) (err error) {
+	marker, hasTriggers := from.Path+triggerMoveExtension, d.o.Write && d.exists(from.Path+".TRG")
+	if hasTriggers {
+		err = d.writeNamedFile(marker, append([]byte(to.Path+"\n"), frm.AppendCheckedTriggers(nil, triggers)...))
+	}
+	if err == nil || to.Path == "" && errors.Is(err, syscall.ENOSPC) { // DROP TABLE must work on a full disk
+		err = moveTable()
+	}
+	if err == nil {
+		err = d.finishTriggerMove(from, to, triggers)
+	}
+	if hasTriggers && d.Failed() == nil { // after a fatal error, only recovery can tell where the table is
+		err = cmp.Or(err, d.removeIfExists(marker))
+	}
+	return err
+}
+
+func (d *Dir) finishTriggerMove(from, to Name, triggers []frm.Trigger) error {
+	if err := d.SetTriggers(from, nil); err != nil || to.Path == "" {
+		return err
+	}
+	return d.SetTriggers(to, triggers)
+}
+
+// settleTriggerMove completes an interrupted MoveTriggers if the table has left its path.
+func (d *Dir) settleTriggerMove(table string) error {
+	text, err := d.readFile(table + triggerMoveExtension)
+	if to, file, ok := bytes.Cut(text, []byte("\n")); ok && !d.exists(table+".frm") {
+		if len(to) == 0 {
+			err = d.SetTriggers(nameOfPath(table), nil)
+		} else if triggers, damaged := frm.ParseTriggers(file); damaged == nil && d.exists(string(to)+".frm") {
+			err = d.finishTriggerMove(nameOfPath(table), nameOfPath(string(to)), triggers)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return d.removeIfExists(table + triggerMoveExtension)
+}
+
+func nameOfPath(table string) Name {
+	return Name{collation.TableName(path.Dir(table)), collation.TableName(path.Base(table)), table}
+}
