@@ -25,6 +25,7 @@ type cleaner struct {
 	pages  map[tablespace.PageID]dirtyPage // pinned
 	queue  []queuedPage                    // the flush list: the same pages in the order of their first change
 	pinned atomic.Int64                    // the total number of pages in c.pages and c.taken
+	batch  sync.RWMutex                    // held while a doublewrite batch is written, so that commits can wait for the room
 
 	flushing   sync.Mutex  // held while pages or a checkpoint are written; guards the rest
 	taken      []takenPage // being written; after an error they are the first to be written again
@@ -181,24 +182,47 @@ func (s *store) flushRound() (progress bool, err error) {
 				pages[len(pages)-1].Data = p.page.image
 			}
 		}
-		if err = tablespace.Doublewrite(s.engine.system.Files, s.doublewrite, pages); err != nil {
+		if err = s.flushBatch(pages); err != nil {
 			return false, err
 		}
-		for _, p := range c.taken[:len(pages)] {
-			if p.page.image != nil {
-				p.at.Space.Flushed(p.at.No, p.page.image)
-			}
-			p.page.Release()
-		}
-		c.taken = slices.Delete(c.taken, 0, len(pages))
-		c.pinned.Add(-int64(len(pages)))
 	}
 	return progress, nil
+}
+
+// flushBatch writes and releases the first of the taken pages.
+func (s *store) flushBatch(pages []tablespace.Page) error {
+	c := &s.cleaner
+	c.batch.Lock()
+	defer c.batch.Unlock()
+	if err := tablespace.Doublewrite(s.engine.system.Files, s.doublewrite, pages); err != nil {
+		return err
+	}
+	for _, p := range c.taken[:len(pages)] {
+		if p.page.image != nil {
+			p.at.Space.Flushed(p.at.No, p.page.image)
+		}
+		p.page.Release()
+	}
+	c.taken = slices.Delete(c.taken, 0, len(pages))
+	c.pinned.Add(-int64(len(pages)))
+	return nil
+}
+
+// awaitBatch waits for the batch that is being written, and reports whether there was one.
+func (c *cleaner) awaitBatch() (waited bool) {
+	if waited = !c.batch.TryRLock(); waited {
+		c.batch.RLock()
+	}
+	c.batch.RUnlock()
+	return waited
 }
 
 // cleanWhile helps the page cleaner for as long as a condition holds.
 func (s *store) cleanWhile(condition func() bool) error {
 	for condition() {
+		if s.cleaner.eager.Store(true); s.cleaner.awaitBatch() {
+			continue
+		}
 		s.cleaner.flushing.Lock() // a round that is under way may be enough
 		needed := condition()
 		s.cleaner.flushing.Unlock()

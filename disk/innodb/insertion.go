@@ -88,6 +88,11 @@ func (c *insertion) FindStored(order int, prefix [][]byte) ([][]byte, error) {
 	if c.absent&(1<<order) != 0 && c.publishing == c.t.store.publishing.Load() {
 		return nil, nil
 	}
+	if order == 0 && !c.table.HasUndoAfter(mvcc.Latest) {
+		if row := c.table.Chain(prefix); row != nil && !row.Newest().InPages() { // the versions replace the only possible record
+			return nil, nil
+		}
+	}
 	o := c.table.indexStates[order]
 	return c.search(o, prefix, func(deleted bool) bool {
 		row := c.table.Chain(o.rowKey(c.scratch, nil))
