@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -321,7 +322,7 @@ func (l *Log) Publish() {
 	for _, g := range l.sealed {
 		g.Published = true
 	}
-	clear(l.sealed)
+	l.sealed = slices.Delete(l.sealed, 0, len(l.sealed))
 	l.publishSealed()
 }
 

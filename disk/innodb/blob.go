@@ -97,6 +97,11 @@ func (m *mtr) freeBlob(t *btree, value []byte) error {
 // blobPart returns how many bytes of a value a BLOB page holds, and the next page. It does not copy the page into
 // the mini-transaction.
 func (m *mtr) blobPart(s *tablespace.Space, no uint32) (n int, next uint32, err error) {
+	if m.Copies[tablespace.PageID{Space: s, No: no}] == nil {
+		if err = m.Misses.Check(s, no, true); err != nil { // with read-ahead
+			return 0, 0, err
+		}
+	}
 	data, p, err := m.Read(s, no)
 	if err != nil {
 		return 0, 0, err

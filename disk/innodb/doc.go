@@ -127,7 +127,10 @@
 // while the change buffer is not empty. Only pages with the same parent are merged, so an only
 // child keeps its last record, delete-marked. The dictionary's pages are not merged.
 //
-// Some disk access remains under a shared lock: DDL; a commit's reads of allocation and undo pages, and of siblings unless
-// its first split needs them; the first miss in a file that was not read recently; the redo sync of a batch with undo
-// records and a commit log; and the append to a disk.ReplicatedLog.
+// Some disk access remains under a shared lock:
+//
+//   - DDL, and the append to a disk.ReplicatedLog;
+//   - with a disk.LocalLog, the append of a batch of hundreds of rows, and the redo sync of a batch with undo records;
+//   - a commit's reads of allocation and undo pages, and of siblings after its first split;
+//   - reads of values of several megabytes, and the first miss in a file that was not read recently.
 package innodb

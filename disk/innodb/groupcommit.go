@@ -53,8 +53,10 @@ func (t *Transaction) commit(record disk.CommitRecord, source *disk.SourcePositi
 	}
 	if t.request = (commitRequest{}); err != nil {
 		t.Rollback() // if the rollback fails, all later changes report the error
+		return err
 	}
-	return err
+	t.referenced, t.load, t.spilledTo = t.referenced || t.load != nil, nil, nil // an idle session keeps its transaction
+	return nil
 }
 
 // newRequest does the part of a commit that needs no lock.
@@ -137,7 +139,7 @@ func (s *store) syncBatch(batch []*commitRequest) (err error) {
 // writeBatch commits a batch and sets the error of each request. If the batch fails, it retries each half, because the
 // failure may be due to a single transaction.
 func (s *store) writeBatch(batch []*commitRequest) {
-	err := s.commitBatch(batch, disk.LogPosition{})
+	err := s.commitBatch(batch, func() (disk.LogPosition, error) { return disk.LogPosition{}, nil })
 	if err != nil && len(batch) > 1 && !errors.Is(err, disk.ErrCommitUnknown) {
 		for _, c := range batch {
 			s.dropPreparation(c) // its drafts went with the mini-transaction
@@ -153,7 +155,8 @@ func (s *store) writeBatch(batch []*commitRequest) {
 
 // commitBatch writes several transactions, and the end of their commit log unless that is zero, as one mini-transaction.
 // Its redo group is the commit point. Usually the group stays in the log buffer, for syncBatch. store.writing is held.
-func (s *store) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
+// It calls logEnd once the batch has passed all checks.
+func (s *store) commitBatch(batch []*commitRequest, logEnd func() (disk.LogPosition, error)) error {
 	if err := s.storeCounters(countersPerMtr); err != nil {
 		return err
 	}
@@ -161,7 +164,8 @@ func (s *store) commitBatch(batch []*commitRequest, end disk.LogPosition) error 
 		return s.commitReplicated(batch)
 	}
 	if !slices.ContainsFunc(batch, (*commitRequest).changesPages) {
-		return nil
+		_, err := logEnd()
+		return err
 	}
 	m, err := s.startMtr()
 	if err != nil {
@@ -171,7 +175,10 @@ func (s *store) commitBatch(batch []*commitRequest, end disk.LogPosition) error 
 	if err = m.applyBatch(batch); err != nil {
 		return err
 	}
+	end, err := logEnd()
 	switch {
+	case err != nil:
+		return err
 	case !slices.ContainsFunc(batch, (*commitRequest).showsWithPages):
 		m.durability = redoBuffered
 	case !slices.ContainsFunc(batch, (*commitRequest).needsSync):
@@ -255,7 +262,7 @@ func (m *mtr) applyBatch(batch []*commitRequest) error {
 	if err := m.packPages(); err != nil {
 		return err
 	}
-	if m.store.replicatedLog != nil && !m.fitsInGroup() { // this must be known before the log gets the batch
+	if (m.store.replicatedLog != nil || batch[0].record != nil) && !m.fitsInGroup() { // this must be known before the log gets the batch
 		return errBatchTooLarge
 	}
 	return nil

@@ -61,19 +61,31 @@ func (s *store) sealOrSplit(batch []*commitRequest) []*commitRequest {
 	return s.sealOrSplit(batch[len(batch)/2:])
 }
 
-// sealBatch appends a batch to the commit log, and then changes its pages. On success, logPipeline.completing is held.
-func (s *store) sealBatch(batch []*commitRequest) error {
-	p := &s.logPipeline
-	end, err := p.append(batch)
-	if err != nil {
-		return err
+// sealBatch appends a batch to the commit log, and changes its pages. On success, logPipeline.completing is held.
+func (s *store) sealBatch(batch []*commitRequest) (err error) {
+	p, end, appended, sealed := &s.logPipeline, disk.LogPosition{}, false, false
+	appendOnce := func() (_ disk.LogPosition, err error) {
+		if !appended {
+			end, err = p.append(batch)
+			appended = err == nil
+		}
+		return end, err
+	}
+	if !s.mayBeTooLarge(batch) { // otherwise the check comes first, since it is costly to withdraw a batch
+		if err = p.awaitPrevious(batch); err == nil {
+			_, err = appendOnce()
+		}
+		if err != nil {
+			return err
+		}
 	}
 	p.completing.Lock()
-	sealed := false
 	defer func() { // also after a panic
 		if !sealed {
 			defer p.completing.Unlock()
-			s.withdrawBatch()
+			if appended {
+				s.withdrawBatch()
+			}
 		}
 	}()
 	if p.doubt != nil {
@@ -81,23 +93,37 @@ func (s *store) sealBatch(batch []*commitRequest) error {
 	}
 	s.lockForCommit()
 	defer s.writing.Unlock()
-	if err = s.commitBatch(batch, end); err == nil {
+	if err = s.commitBatch(batch, appendOnce); err == nil {
 		p.log.Seal()
 		sealed = true
 	}
 	return err
 }
 
-func (p *logPipeline) append(batch []*commitRequest) (end disk.LogPosition, err error) {
-	// Recovery cuts the log at the first uncommitted transaction, so no irreversible change may follow one.
-	if slices.ContainsFunc(batch, func(c *commitRequest) bool { return !c.record.Atomic() }) {
-		p.completing.Lock()
-		err = p.doubt
-		p.completing.Unlock()
-		if err != nil {
-			return end, err
+// mayBeTooLarge guesses whether a batch will fail with errBatchTooLarge.
+func (s *store) mayBeTooLarge(batch []*commitRequest) bool {
+	entries, bytes := 0, int64(0)
+	for _, c := range batch {
+		for _, row := range c.rows {
+			entries += len(row.EngineTable().(*tableState).indexStates)
 		}
+		bytes += c.t.ChangeBytes()
 	}
+	return entries > s.diffPagesMax || bytes > int64(s.groupMax)
+}
+
+// awaitPrevious waits for the previous batch if this one has an irreversible change, because recovery cuts the log at the
+// first uncommitted transaction.
+func (p *logPipeline) awaitPrevious(batch []*commitRequest) error {
+	if !slices.ContainsFunc(batch, func(c *commitRequest) bool { return !c.record.Atomic() }) {
+		return nil
+	}
+	p.completing.Lock()
+	defer p.completing.Unlock()
+	return p.doubt
+}
+
+func (p *logPipeline) append(batch []*commitRequest) (disk.LogPosition, error) {
 	p.records = p.records[:0]
 	for _, c := range batch {
 		p.records = append(p.records, c.record)

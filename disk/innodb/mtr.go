@@ -42,6 +42,7 @@ type mtr struct {
 	systemFields  [trxIDBytes + rollPointerBytes]byte
 	purged        []*tableState // the tables from which the mtr removes records
 	stepsLeft     int           // see isFull
+	weighAt       int           // the slice cannot be full with fewer pages
 
 	// The store's previous ID limits, which are restored if the commit fails.
 	oldTrxIDLimit, oldRowIDLimit uint64

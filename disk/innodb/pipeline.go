@@ -23,8 +23,10 @@ func (e *Engine) Commits() disk.CommitPipeline {
 func (p pipeline) SetLog(log disk.CommitLog) {
 	p.writing.Lock()
 	defer p.writing.Unlock()
-	p.logPipeline.log, _ = log.(disk.LocalLog)
-	p.replicatedLog, _ = log.(disk.ReplicatedLog)
+	p.logPipeline.log = nil
+	if p.replicatedLog, _ = log.(disk.ReplicatedLog); p.replicatedLog == nil {
+		p.logPipeline.log = log.(disk.LocalLog)
+	}
 }
 
 func (p pipeline) StoredPositions() (log disk.LogPosition, source disk.SourcePosition, err error) {

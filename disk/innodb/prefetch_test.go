@@ -167,3 +167,35 @@ func TestColdWritersScale(t *testing.T) {
 		t.Errorf("32 writers reach %.1f times the rate of one, want 16", many/one)
 	}
 }
+
+// Other transactions change rows before and after a scan's position while it reads a value without the latch.
+func TestScanKeepsItsPlaceDuringARead(t *testing.T) {
+	for round := range 4 {
+		g, index, spills := newBlobRig(t), round%2, round >= 2
+		x := g.begin(disk.RepeatableRead)
+		for id := range 10 {
+			x.insert(2*id, 2*id, strings.Repeat("x", id/9*20000))
+		}
+		x.insert(30, 30, "")
+		want, err := x.read(index, 0, 99, disk.LockNone)
+		x.must(errors.Join(err, x.Commit()))
+		g.reopenCold()
+		g.e.store.stopBackground()
+		x = g.begin(disk.RepeatableRead)
+		x.must(errors.Join(x.tryInsert(100, 100, ""), x.Commit())) // only the value's pages are missing now
+		var changed atomic.Bool
+		g.onDisk().Before(func(e diotest.Event) error {
+			if e.Call == "read" && !changed.Swap(true) {
+				x := g.begin(disk.ReadCommitted)
+				if x.must(errors.Join(x.change(2, 40, "y"), x.change(30, -1, ""), x.tryInsert(17, 17, ""))); spills {
+					x.must(x.spill())
+				}
+				x.commit()
+			}
+			return nil
+		})
+		if g.begin(disk.RepeatableRead).sees(index, 0, 99, want); !changed.Load() {
+			t.Error("the scan has read nothing")
+		}
+	}
+}

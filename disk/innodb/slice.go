@@ -11,8 +11,9 @@ import (
 // Long-running work changes pages in slices. A slice is a mini-transaction that is short enough not to delay commits
 // noticeably.
 const (
-	slicePages = 48
-	sliceSteps = 1000
+	slicePages    = 48
+	sliceSteps    = 1000
+	draftsPerPage = 8 // partial drafts that count as one page
 )
 
 // runSlice runs one slice of a spill, a rollback, a purge or a build. It does not sync the redo log. The callback `do`
@@ -72,7 +73,7 @@ func (s *store) trySlice(do func(m *mtr) (func(), error), steps int) error {
 		return err
 	}
 	defer mt.Drop()
-	mt.durability, mt.stepsLeft, mt.horizon = redoWritten, steps, s.Horizon()
+	mt.durability, mt.stepsLeft, mt.weighAt, mt.horizon = redoWritten, steps, 0, s.Horizon()
 	publish, err := do(mt)
 	if err != nil {
 		return err
@@ -85,6 +86,16 @@ func (s *store) trySlice(do func(m *mtr) (func(), error), steps int) error {
 
 // isFull counts one step of a slice, and reports whether the slice must end after this step.
 func (m *mtr) isFull() bool {
-	m.stepsLeft--
-	return m.stepsLeft <= 0 || len(m.Copies) >= min(slicePages, m.store.groupMax/(2*page.Size))
+	if m.stepsLeft--; m.stepsLeft <= 0 || len(m.Copies) < m.weighAt {
+		return m.stepsLeft <= 0
+	}
+	partial := 0
+	for _, d := range m.Copies {
+		if d.Base() != nil {
+			partial++
+		}
+	}
+	room := min(slicePages, m.store.groupMax/(2*page.Size)) - (len(m.Copies) - partial) - partial/draftsPerPage
+	m.weighAt = len(m.Copies) + room
+	return room <= 0
 }

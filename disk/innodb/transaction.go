@@ -121,6 +121,9 @@ func (t *Transaction) Insert(opened disk.OpenTable, values [][]byte) error {
 	if err != nil {
 		return err
 	}
+	if len(t.cascades.changes) == 0 { // they may refer to the values of their parents
+		t.RecycleSpilled()
+	}
 	spare := mvcc.SpareChain()
 	row := &rowImage{values: spare.Clone(values)}
 	if err = ts.checkRow(row); err != nil {

@@ -123,6 +123,9 @@ func TestAbbreviationsAgreeWithKeys(t *testing.T) {
 		}
 		return key
 	}
+	if !x.abbreviate([][]byte{{1}}).differs(x.abbreviate([][]byte{{2}})) {
+		t.Error("abbreviations decide nothing")
+	}
 	for range 10000 {
 		a, b := newKey(), newKey()
 		n, p, q := min(len(a), len(b)), x.abbreviate(a), x.abbreviate(b)

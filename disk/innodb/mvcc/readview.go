@@ -201,9 +201,7 @@ func (s *Store) MarkCommitted(o *Trx, rows []*VersionChain, id uint64) (seq uint
 		s.historyBytes += int64(r.newest.bytes)
 	}
 	clear(o.changes)
-	if o.changes = o.changes[:0]; cap(o.changes) > keptEntriesMax {
-		o.changes = nil
-	}
+	o.changes = o.changes[:0]
 	o.addBytes(-o.bytes)
 	o.leavePages(s.seq)
 	return s.seq

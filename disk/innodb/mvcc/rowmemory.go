@@ -1,6 +1,7 @@
 package mvcc
 
 import (
+	"slices"
 	"sync"
 	"unsafe"
 )
@@ -54,7 +55,7 @@ func (m *rowMemory) unusedBytes() int64 {
 var spareChains = sync.Pool{New: func() any { return new(VersionChain) }}
 
 // SpareChain returns the memory for one change of a row, for TableVersions.Track. That memory stays valid at least until
-// the change is committed. It needs no latch.
+// the commit or RecycleSpilled. It needs no latch.
 func SpareChain() *VersionChain {
 	r := spareChains.Get().(*VersionChain)
 	m := r.memory
@@ -91,9 +92,26 @@ func (r *VersionChain) share() *VersionChain {
 	return r
 }
 
-// recycle reuses a committed chain, if the purge has dropped it and nothing else refers to it.
+// isReusable reports whether the purge has dropped the chain, and only its own change has known it. A spare must not keep
+// long values alive.
+func (r *VersionChain) isReusable() bool {
+	return r.newest == nil && !r.shared.Load() && r.memory.bytes.wanted <= arenaBytesMax
+}
+
+// recycle reuses a committed chain, if possible.
 func (r *VersionChain) recycle() {
-	if r.newest == nil && !r.shared.Load() && r.memory.bytes.wanted <= arenaBytesMax { // a spare must not keep long values alive
+	if r.isReusable() {
 		spareChains.Put(r)
 	}
+}
+
+// retiredMax limits the spilled chains that wait for RecycleSpilled.
+const retiredMax = 4096
+
+// RecycleSpilled reuses the chains of spilled changes, whose values the caller no longer needs. It needs no latch.
+func (t *Trx) RecycleSpilled() {
+	for _, r := range t.retired {
+		spareChains.Put(r)
+	}
+	t.retired = slices.Delete(t.retired, 0, len(t.retired))
 }

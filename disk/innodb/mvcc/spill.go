@@ -193,7 +193,9 @@ func (t *Trx) MarkSpilled(n int, id uint64) {
 		t.markImplied(r.versionIndexes[0], c.Row.Key)
 	}
 	for _, c := range t.changes[:n] {
-		c.Row.purge(s.oldestView())
+		if c.Row.purge(s.oldestView()); c.Row.isReusable() && len(t.retired) < retiredMax {
+			t.retired = append(t.retired, c.Row)
+		}
 	}
 	t.changes = slices.Delete(t.changes, 0, n)
 	t.spilled, t.overfull, t.meter = t.spilled+n, false, memlimit.Meter{}

@@ -27,6 +27,7 @@ type Trx struct {
 	overfull     bool             // see ShouldSpill
 	spilledTo    []*TableVersions // the tables whose pages hold the transaction's changes
 	spilledOver  []*VersionChain  // the chains that have this transaction as their spiller, in the order of its changes
+	retired      []*VersionChain  // see RecycleSpilled
 	bytes        int64            // approximate memory of the changes
 	locks        []heldLock
 	lockBytes    int64
@@ -60,9 +61,8 @@ const keptEntriesMax = 64
 // Renew begins a transaction in the memory of one that has ended, and to which nothing refers.
 func (t *Trx) Renew(options disk.TransactionOptions) {
 	changes, locks := t.changes, t.locks
-	if *t = t.store.NewTrx(options); max(cap(changes), cap(locks)) <= keptEntriesMax {
-		t.changes, t.locks = changes, locks
-	}
+	*t = t.store.NewTrx(options)
+	t.changes, t.locks = changes, locks
 }
 
 // Changes returns the number of changes that the transaction has made.
@@ -178,6 +178,9 @@ func (s *Store) usedBytes() int64 {
 // Bytes returns the memory of the transaction's changes and locks.
 func (t *Trx) Bytes() int64 { return t.bytes + t.lockBytes }
 
+// ChangeBytes returns the memory of the changes.
+func (t *Trx) ChangeBytes() int64 { return t.bytes }
+
 func (t *Trx) addBytes(bytes int64) {
 	t.bytes += bytes
 	t.store.activeBytes += bytes
@@ -241,6 +244,9 @@ func (t *Trx) End(why error) {
 		t.releaseTables()
 	}
 	t.releaseFrom(0)
+	if t.retired = nil; max(cap(t.changes), cap(t.locks)) > keptEntriesMax {
+		t.changes, t.locks = nil, nil
+	}
 	t.DropView()
 	t.store.purge()
 	t.store.usedBytes()

@@ -32,9 +32,12 @@ func (m *Misses) Check(s *Space, no uint32, sequential bool) error {
 	return ErrMiss
 }
 
+// deferredBlobMax is the longest value that is read twice. The pool might not keep a longer one.
+const deferredBlobMax = 4 << 20
+
 // checkBlob is Check for a page of an off-page value. Fetch reads the whole value, but only once.
 func (m *Misses) checkBlob(s *Space, no uint32, r page.Reference) error {
-	if m == nil || m.blob == r || m.Deferred() {
+	if m == nil || m.blob == r || r.Length > deferredBlobMax || m.Deferred() {
 		return nil
 	}
 	err := m.Check(s, no, true)

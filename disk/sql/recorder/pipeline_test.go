@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/sqltest"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
@@ -89,8 +91,39 @@ func TestPipelineSurvivesFailures(t *testing.T) {
 		if s.expectReplayable(t); s.checkGTIDs() != nil {
 			t.Fatal(s.checkGTIDs())
 		}
-		for id, n := range acknowledged { // the division fails for a wrong count
-			must(t, connect(t, s.Server, "test"), fmt.Sprintf("UPDATE a SET n = 1 / (n - %d IN (0, 1)) WHERE id = %d", n, id))
+		for id, n := range acknowledged {
+			if got := sqltest.Run(connect(t, s.Server, "test"), fmt.Sprintf("SELECT n - %d AS more FROM a WHERE id = %d", n, id)); got != "more\n0\n" && got != "more\n1\n" {
+				t.Errorf("%d commits were acknowledged: %s", n, got)
+			}
 		}
+		if slices.Max(acknowledged[:]) == 0 || writes.Load() < 7 {
+			t.Errorf("only %v commits and %d writes", acknowledged, writes.Load())
+		}
+	}
+}
+
+// A commit that InnoDB refuses after its events were written leaves nothing in the log.
+func TestRefusedCommitIsWithdrawn(t *testing.T) {
+	folder := newerFolder(t)
+	s := start(t, folder, withGTIDs...)
+	c := connect(t, s.Server, "test")
+	must(t, c, "CREATE TABLE a (id INT PRIMARY KEY, v LONGTEXT)")
+	var withdrawn atomic.Bool
+	folder.Before(func(e diotest.Event) error {
+		if strings.HasSuffix(e.Name, ".ibd") && e.Call != "read" {
+			return syscall.ENOSPC
+		}
+		if strings.HasPrefix(e.Name, "log.0") && e.Call == "truncate" {
+			withdrawn.Store(true)
+		}
+		return nil
+	})
+	if err := run(c, "INSERT INTO a VALUES (1, REPEAT('x', 500000))"); err == nil || !withdrawn.Load() {
+		t.Fatal(err, withdrawn.Load())
+	}
+	folder.Before(nil)
+	must(t, c, "INSERT INTO a VALUES (2, 'y')")
+	if s.expectReplayable(t); s.checkGTIDs() != nil {
+		t.Fatal(s.checkGTIDs())
 	}
 }
