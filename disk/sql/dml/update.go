@@ -240,6 +240,9 @@ func (u *Update) writeRow(t *updateTarget, row *disk.Row, changed [][]byte) erro
 		return w.fireTriggers("AFTER", "UPDATE", row.Values, changed)
 	}
 	if refused := u.checkViewOptions(t.table); refused != nil {
+		if u.ctx.Err != nil {
+			return u.ctx.Err
+		}
 		if w.ignore {
 			w.Warn("Warning", refused)
 			u.Matched--
@@ -278,7 +281,7 @@ func (u *Update) checkViewOptions(t *planner.Table) *errno.Error {
 		if !c.AppliesTo(t) {
 			continue
 		}
-		if v := c.Where.Eval(u.ctx); !u.ctx.IsTrue(&v) {
+		if v := c.Where.Eval(u.ctx); u.ctx.Err != nil || !u.ctx.IsTrue(&v) {
 			return errno.New(errno.ViewCheckFailed, c.View.Schema, c.View.Name)
 		}
 	}

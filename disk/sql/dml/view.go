@@ -1,6 +1,7 @@
 package dml
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -42,6 +43,9 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 	var above []disk.Column // the columns of source that the enclosing view exposes
 	for source.View != nil {
 		v := source.View
+		if err := p.CheckViewFunctions(v); err != nil {
+			return nil, nil, nil, p.WrapViewError(top, err)
+		}
 		from, err := insertBaseTable(source, q)
 		if err != nil {
 			return nil, nil, nil, err
@@ -191,7 +195,7 @@ func compileChecks(target *planner.InsertTarget, all []ViewCondition) (made []vi
 
 func (c *viewCheck) holds(ctx *eval.Context) bool {
 	v := c.where.Eval(ctx)
-	return eval.IsTrue(&v)
+	return ctx.Err == nil && eval.IsTrue(&v)
 }
 
 // checkReplaced returns an error if the view hides a row that REPLACE would delete.
@@ -200,7 +204,7 @@ func (i *Insert) checkReplaced(old *disk.Row) error {
 	i.row.Values = old.Values
 	for _, c := range i.checks {
 		if c.ofReplaced && !c.holds(i.ctx) {
-			return errno.New(errno.ReplacesHiddenRow)
+			return cmp.Or[error](i.ctx.Err, errno.New(errno.ReplacesHiddenRow))
 		}
 	}
 	return nil
@@ -216,8 +220,12 @@ func (i *Insert) checkViewOptions() *errno.Error {
 	return nil
 }
 
-// skipIfIgnoring turns the error of a row into a warning if the statement says IGNORE.
+// skipIfIgnoring turns the error of a row into a warning if the statement says IGNORE. If the condition itself has
+// failed, that error ends the statement.
 func (i *Insert) skipIfIgnoring(refused *errno.Error) error {
+	if i.ctx.Err != nil {
+		return i.ctx.Err
+	}
 	if !i.ignore {
 		return refused
 	}

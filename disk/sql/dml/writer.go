@@ -364,7 +364,7 @@ func (w *Writer) appendDefaultRow(row [][]byte, given []bool) [][]byte {
 		case i == w.autoColumn:
 			row[i] = nil
 		case given[i]: // until the column is assigned, expressions see its default
-		case w.defersNulls && lacksDefault(c):
+		case w.defersNulls && !w.loading && lacksDefault(c):
 			row[i] = nil
 		case c.Check == disk.CheckTimestampInsert || c.Check == disk.CheckTimestampAlways:
 			row[i] = w.currentTimestamp(c)

@@ -56,7 +56,16 @@ func isArithmetic(e ast.Expr) bool {
 var arithmeticFunctions = []string{"abs", "ceil", "ceiling", "floor", "mod"}
 
 // A RoutineCall is the call of a stored function.
-type RoutineCall interface{ ArgumentType(i int) *values.Type }
+type RoutineCall interface {
+	ArgumentType(i int) *values.Type
+	// MapErrors makes the call pass each error of the function through the callback.
+	MapErrors(to func(error) error)
+}
+
+// NamesRoutine reports whether only a stored function can serve a call.
+func NamesRoutine(e *ast.Call) bool {
+	return e.Schema != "" || e.Using == "" && e.Name != "mod" && !functions.HasOwnSyntax(e) && !functions.Exists(e.Name) && !functions.IsLater(e.Name)
+}
 
 // compileRoutineCall compiles the untyped arguments again, once the function is known.
 func (c *compiler) compileRoutineCall(e *ast.Call, args []eval.Expression) (eval.Expression, error) {

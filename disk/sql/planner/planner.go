@@ -66,6 +66,7 @@ type Planner struct {
 	mergeable                  map[*ast.DerivedTable]bool        // see allowMerges
 	derivedColumns             map[eval.Expression]derivedColumn // the columns of merged derived tables
 	viewDepth                  int                               // nesting depth of the view being planned
+	outermostView              *Source                           // the view at depth 1
 	viewDefiner                string                            // CURRENT_USER() inside that view; "" means the session's user
 	targetViews                []*Source                         // from the view that a write names down to the one that is being merged
 	checks                     []ViewCheck

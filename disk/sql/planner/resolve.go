@@ -442,7 +442,6 @@ func (s *scope) HasFunction(name string) bool {
 
 // Function finds a stored function.
 func (s *scope) Function(c *ast.Call, args []eval.Expression) (eval.Expression, error) {
-
 	if s.planner.QualifyNames { // the view's text must mark it as a stored function
 		c.Stored = true
 	}
@@ -453,7 +452,12 @@ func (s *scope) Function(c *ast.Call, args []eval.Expression) (eval.Expression, 
 		named := *c
 		named.Schema, c = s.planner.Schema, &named
 	}
-	return s.planner.Function(c, args)
+	e, err := s.planner.Function(c, args)
+	if call, ok := e.(expressions.RoutineCall); ok && s.planner.viewDepth > 0 {
+		view := s.planner.outermostView
+		call.MapErrors(func(err error) error { return hideMissingObject(view, err) })
+	}
+	return e, err
 }
 
 func (s *scope) SystemVariable(v *ast.SystemVariable) (eval.Expression, error) {

@@ -31,6 +31,9 @@ func (p *Planner) insideView(source *Source, do func() error) error {
 	if p.viewDepth == viewDepthMax {
 		return errno.New(errno.ViewRecursive, source.Schema, source.Name)
 	}
+	if p.viewDepth == 0 {
+		p.outermostView = source
+	}
 	p.viewDepth, p.usesViews = p.viewDepth+1, true
 	schema, variable, guard, refused := p.Schema, p.Variable, p.Privileges, p.denied
 	defer func() {
@@ -72,17 +75,28 @@ func (s *scope) ViewDefiner() string { return s.planner.viewDefiner }
 
 // WrapViewError turns an error about a missing object into ER_VIEW_INVALID, and reports the original as a warning.
 func (p *Planner) WrapViewError(source *Source, err error) error {
-	var sqlErr *errno.Error
-	if errors.As(err, &sqlErr) {
-		switch sqlErr.Code {
-		case errno.NoSuchTable, errno.BadFieldError, errno.BadDbError, errno.SpDoesNotExist:
-			if p.Session.Warn != nil {
-				p.Session.Warn("Error", sqlErr)
-			}
-			return errno.New(errno.ViewInvalid, source.Schema, source.Name)
-		}
+	if cause := missingObject(err); cause != nil && p.Session.Warn != nil {
+		p.Session.Warn("Error", cause)
+	}
+	return hideMissingObject(source, err)
+}
+
+func hideMissingObject(view *Source, err error) error {
+	if missingObject(err) != nil {
+		return errno.New(errno.ViewInvalid, view.Schema, view.Name)
 	}
 	return err
+}
+
+// missingObject returns the error if it reports a missing table, column, database or routine, and otherwise nil.
+func missingObject(err error) *errno.Error {
+	if e, ok := errors.AsType[*errno.Error](err); ok {
+		switch e.Code {
+		case errno.NoSuchTable, errno.BadFieldError, errno.BadDbError, errno.SpDoesNotExist:
+			return e
+		}
+	}
+	return nil
 }
 
 const checkCascaded = 2 // WITH CASCADED CHECK OPTION, as stored in a view's .frm file

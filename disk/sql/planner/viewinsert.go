@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -38,6 +39,21 @@ func RewriteViewInsert(q *ast.Insert, names map[string]string, order []*ast.Colu
 		made.Update = append(made.Update, ast.Set{Column: &ast.Column{Name: name}, Value: set.Value})
 	}
 	return &made, nil
+}
+
+// CheckViewFunctions returns an error if the WHERE of a view calls a function that no longer exists. An INSERT needs
+// this check, because it does not plan the view's query.
+func (p *Planner) CheckViewFunctions(v *View) (err error) {
+	catalog, hasFunctions := p.Catalog.(FunctionCatalog)
+	ast.Inspect(v.Query.Selects[0].Where, func(node any) bool {
+		if c, ok := node.(*ast.Call); ok && hasFunctions && expressions.NamesRoutine(c) {
+			if schema := cmp.Or(c.Schema, v.Schema); !catalog.HasFunction(schema, c.Name) {
+				err = errno.New(errno.SpDoesNotExist, "FUNCTION", schema+"."+c.Name)
+			}
+		}
+		return err == nil
+	})
+	return err
 }
 
 // A ViewLevel is one of the nested views through which a statement inserts.

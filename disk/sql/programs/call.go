@@ -341,4 +341,12 @@ func (c *functionCall) ArgumentType(i int) *values.Type {
 	return &c.program.Parameters[i].Type
 }
 
+func (c *functionCall) MapErrors(to func(error) error) {
+	run := c.run
+	c.run = func(args []values.Value, types []*values.Type) (values.Value, error) {
+		x, err := run(args, types)
+		return x, to(err)
+	}
+}
+
 var _ expressions.RoutineCall = (*functionCall)(nil)

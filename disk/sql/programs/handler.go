@@ -211,6 +211,9 @@ func (s *signal) exec(r *frame) flow {
 		original := r.activeHandlers[len(r.activeHandlers)-1].condition
 		copied := *original.Error
 		copied.Items = new([10]string)
+		if s.condition != nil { // a new SQLSTATE keeps only the message
+			original.Error = &errno.Error{State: s.condition.State}
+		}
 		for i := range copied.Items {
 			copied.Items[i] = original.textItem(signalItems[i])
 		}
