@@ -21,14 +21,14 @@ import (
 // An application is run by testdata/apps/run.sh.
 type application struct {
 	name, peer string
-	// varying lists patterns of TABLE.COLUMN whose values the application takes from random numbers, durations or the
-	// order of its threads. A pattern for TABLE alone also covers the number of rows.
+	// varying lists patterns of TABLE.COLUMN whose values the application takes from random numbers, durations, or the
+	// order of its threads or of an unsorted result. A pattern for TABLE alone also covers the number of rows.
 	varying string
 }
 
 var applications = []application{
 	{"django", "apps-python", ""},
-	{"wagtail", "apps-python", "auth_user.password django_session.session_*"},
+	{"wagtail", "apps-python", "auth_user.password django_session.session_* auth_group_permissions.id wagtailcore_groupcollectionpermission.id"},
 	{"sqlalchemy", "apps-python", ""},
 	{"airflow", "apps-airflow", "dag_run.run_id variable.val"},
 	{"mlflow", "apps-mlflow", ""},
@@ -46,9 +46,6 @@ var applications = []application{
 	{"wordpress", "wordpress", "wp_users.user_pass"},
 	{"mediawiki", "apps-php", "job objectcache page.page_random user.user_password"},
 }
-
-// implicitTest is a known difference: in a view's text, MySQL writes a column that is a condition as a comparison with 0.
-var implicitTest = regexp.MustCompile("\\(0 <> ([`\\w.]+)\\)")
 
 // generated matches the data that differs between any two runs: long hexadecimal IDs, and times from 2026 on as text or
 // as Unix time. The programs use earlier times for their own data.
@@ -75,7 +72,7 @@ func TestApplications(t *testing.T) {
 				t.Errorf("%d results with panda, %d with MySQL", len(got), len(want))
 			}
 			for name := range want {
-				compareLines(t, name, got[name], implicitTest.ReplaceAllString(want[name], "$1"))
+				compareLines(t, name, got[name], want[name])
 			}
 		})
 	}
