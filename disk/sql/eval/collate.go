@@ -134,7 +134,7 @@ func AggregateCollations(s *Session, name string, compare bool, args ...*Express
 
 // sharedCoercibleCollation returns the collation for all coercible arguments in its character set, or nil. The strings that
 // a view or a function computes have their creator's collation, and must remain comparable in other connections. A parameter
-// adopts such a collation. Otherwise a binary one wins, or else the connection's.
+// adopts such a collation. Of two that are not binary, the connection's wins. The usual rules decide other cases.
 func sharedCoercibleCollation(s *Session, args []*Expression) (shared *collation.Info) {
 	if !s.Personality.ReconcilesCoercibleCollations() {
 		return nil
@@ -144,8 +144,14 @@ func sharedCoercibleCollation(s *Session, args []*Expression) (shared *collation
 		if t.Coercibility != values.CoercibilityCoercible || IsBound(*arg) && !s.LiteralsAreParameters {
 			continue
 		}
-		if info := CollationInfo(t.Collation); shared == nil || info.Charset == shared.Charset && !shared.BinaryOrder() && (info.BinaryOrder() || info.ID == s.Collation) {
+		switch info := CollationInfo(t.Collation); {
+		case shared == nil:
 			shared = info
+		case info == shared || info.Charset != shared.Charset:
+		case info.BinaryOrder() || shared.BinaryOrder() || info.ID != s.Collation && shared.ID != s.Collation:
+			return nil
+		default:
+			shared = CollationInfo(s.Collation)
 		}
 	}
 	return shared

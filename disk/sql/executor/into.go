@@ -80,7 +80,7 @@ func MakeItemsStrict(q *planner.Query, chosen func(item int) bool) {
 		return
 	}
 	for i := range q.Columns {
-		if e := s.Items[i].Expr; chosen(i) && len(eval.Operands(e)) > 0 {
+		if e := s.Items[i].Expr; chosen(i) && !slices.Contains(s.Reassigns, i) && len(eval.Operands(e)) > 0 {
 			s.Items[i].Expr = eval.Strict(e)
 		}
 	}

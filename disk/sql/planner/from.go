@@ -188,7 +188,7 @@ func (s *scope) addTable(t *Table, in *joinNest) (fromNames, error) {
 func (t *Table) exposedNames() fromNames {
 	shown := fromNames{tables: []*Table{t}}
 	for i := range t.Table.Columns {
-		shown.visible = append(shown.visible, visibleColumn{t, i, t.Table.Columns[i].Name})
+		shown.visible = append(shown.visible, visibleColumn{table: t, column: i, name: t.Table.Columns[i].Name})
 	}
 	return shown
 }
@@ -349,6 +349,7 @@ func (s *scope) joinColumns(j *ast.Join, left, right fromNames, in *joinNest) (f
 	}
 	for i, v := range left.visible { // the order within USING does not matter
 		if slices.Contains(commonLeft, i) {
+			v.joined = v.isInvisible()
 			shown.visible = append(shown.visible, v)
 		}
 	}

@@ -447,7 +447,7 @@ func (s *scope) expandStar(star *ast.Star) error {
 	defer func() { s.privilege = use }()
 	if star.Table == "" && s.visible != nil {
 		for _, v := range s.visible {
-			if !v.table.Table.Columns[v.column].Hidden {
+			if v.joined || !v.table.Table.Columns[v.column].Hidden {
 				s.sel.Items = append(s.sel.Items, Item{s.rolledUp(s.columnRef(v.table, v.column)), v.name})
 			}
 		}

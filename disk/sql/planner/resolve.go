@@ -66,6 +66,7 @@ type visibleColumn struct {
 	table  *Table
 	column int
 	name   string
+	joined bool // USING names it, so * shows it even if it is invisible
 }
 
 func (s *scope) Session() *eval.Session { return s.planner.Session }

@@ -33,7 +33,7 @@ func (p *Program) Call(h Host, args []ast.Expr, caller *Locals, body func(do fun
 			continue
 		}
 		expressions.Expect(h.Session(), args[i], &param.Type)
-		x, t, err := h.EvalExpr(args[i], caller)
+		x, t, err := evalStrictly(h.Session(), func() (values.Value, *values.Type, error) { return h.EvalExpr(args[i], caller) })
 		if err == nil {
 			r.values[param.slot], err = param.convert(h.Session(), &x, t)
 		}
