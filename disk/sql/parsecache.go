@@ -2,6 +2,7 @@ package sql
 
 import (
 	"bytes"
+	"maps"
 
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -41,7 +42,7 @@ func (s *Session) lookupParseCache(text []byte) (q ast.Statement, parameters []v
 		return nil, nil // the statement's string literals need conversion
 	}
 	grammar := *s.parserOptions()
-	if r.queries == nil || r.options != grammar || len(r.queries) >= parseCacheMax {
+	if r.queries == nil || r.options != grammar || len(r.queries) >= parseCacheMax && !r.makeRoom() {
 		r.queries, r.options = map[string]ast.Statement{}, grammar
 	}
 	q, seen := r.queries[string(r.normalized)]
@@ -56,6 +57,12 @@ func (s *Session) lookupParseCache(text []byte) (q ast.Statement, parameters []v
 		return nil, nil
 	}
 	return q, r.literals
+}
+
+// makeRoom forgets the statements that have not repeated. It reports whether that was enough.
+func (r *parseCache) makeRoom() bool {
+	maps.DeleteFunc(r.queries, func(_ string, q ast.Statement) bool { return q == nil })
+	return len(r.queries) <= parseCacheMax/2
 }
 
 // uncacheableAST marks the statements that are parsed every time.

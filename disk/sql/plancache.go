@@ -34,13 +34,34 @@ func (c *planCache) add(tree any, k *cachedPlan, parameters []values.Value) {
 	for i := range parameters {
 		k.parameterKinds = append(k.parameterKinds, parameterKindOf(&parameters[i]))
 	}
+	if old := c.entries[tree]; old != nil && old.planDependencies == k.planDependencies && old.isPointWrite() && k.isPointWrite() {
+		k.variants, old.variants = append([]*cachedPlan{old}, old.variants[:min(len(old.variants), planVariantsMax-1)]...), nil
+	}
 	c.entries[tree], k.isCached = k, true
+}
+
+// planVariantsMax limits cachedPlan.variants. Amounts with different numbers of digits need different plans.
+const planVariantsMax = 3
+
+func (k *cachedPlan) isPointWrite() bool { return k.key != nil || k.insertion != nil }
+
+// validVariant returns the plan or one of its variants, or nil if none is valid.
+func (k *cachedPlan) validVariant(current planDependencies, parameters []values.Value, now time.Time) *cachedPlan {
+	if k.isValid(current, parameters, now) {
+		return k
+	}
+	for _, other := range k.variants {
+		if other.isValid(current, parameters, now) {
+			return other
+		}
+	}
+	return nil
 }
 
 // writtenTable returns the table of a cached INSERT or point write, or nil if its name may mean another table now.
 func (c *planCache) writtenTable(tree any, definitionVersion uint64, schema string) *planner.Source {
 	k := c.entries[tree]
-	if k == nil || k.key == nil && k.insertion == nil || k.definitionVersion != definitionVersion || k.tempTableVersion != c.tempTableVersion || k.schema != schema {
+	if k == nil || !k.isPointWrite() || k.definitionVersion != definitionVersion || k.tempTableVersion != c.tempTableVersion || k.schema != schema {
 		return nil
 	}
 	return k.sources[0]
@@ -58,6 +79,7 @@ type cachedPlan struct {
 	planner        *planner.Planner
 	sources        []*planner.Source
 	parameterKinds []parameterKind
+	variants       []*cachedPlan // earlier plans of a point write, for other kinds of parameters
 	created        time.Time
 	isCached       bool // false: the plan serves only one execution
 }
@@ -106,7 +128,7 @@ const cachedPlansMax = 256 // per session
 
 // isValid reports whether the plan would be built the same way now.
 func (k *cachedPlan) isValid(current planDependencies, parameters []values.Value, now time.Time) bool {
-	if k.planDependencies != current || len(k.parameterKinds) != len(parameters) || k.point == nil && k.key == nil && k.insertion == nil && now.Sub(k.created) > planTTL {
+	if k.planDependencies != current || len(k.parameterKinds) != len(parameters) || k.point == nil && !k.isPointWrite() && now.Sub(k.created) > planTTL {
 		return false
 	}
 	for i := range parameters {
@@ -129,7 +151,10 @@ func (s *Session) canCachePlan(tree any) bool {
 // queries.
 func (s *Session) lookupPlan(tree any, parameters []values.Value) (*cachedPlan, error) {
 	k := s.plans.entries[tree]
-	if k == nil || !s.canCachePlan(tree) || !k.isValid(s.planDependencies(), parameters, s.stmt.startTime) {
+	if k == nil || !s.canCachePlan(tree) {
+		return nil, nil
+	}
+	if k = k.validVariant(s.planDependencies(), parameters, s.stmt.startTime); k == nil {
 		return nil, nil
 	}
 	if k.plan == nil { // lockWriteTargets has already locked the statement's only table

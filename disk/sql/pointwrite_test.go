@@ -116,24 +116,31 @@ func TestCachedWriteKeepsNoTime(t *testing.T) {
 
 // TestSingleRowWriteAllocations checks that cached writes allocate nothing, unless they add to a row's versions.
 func TestSingleRowWriteAllocations(t *testing.T) {
+	alloctest.SkipUnderRace(t)
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (id INT PRIMARY KEY, n INT, c CHAR(20), k INT, KEY (k)) ENGINE=InnoDB", "")
 	g.run("INSERT INTO t VALUES (1, 1, 'a', 1)", "")
 	atMost := func(most int, statements string) {
 		list := bytes.Split([]byte(statements), []byte("; "))
-		alloctest.AtMost(t, statements, most, func() {
+		run := func() {
 			for _, text := range list {
 				if err := g.Run(text, results.Discard{}); err != nil {
 					t.Fatal(err)
 				}
 			}
-		})
+		}
+		testing.AllocsPerRun(5, run) // fills the caches
+		// The average is rounded down, because a pool allocates again after each garbage collection.
+		if n := testing.AllocsPerRun(100, run); n > float64(most) {
+			t.Errorf("%s: %v allocations, want at most %d", statements, n, most)
+		}
 	}
 	const update, insertAndDelete = "UPDATE t SET n = n + 1 WHERE id = 1", "INSERT INTO t VALUES (2, 2, 'b', 2); DELETE FROM t WHERE id = 2"
 	atMost(0, update)
 	atMost(0, "UPDATE t SET k = k + 1 WHERE id = 1")
+	atMost(0, "UPDATE t SET c = '1' WHERE id = 1; UPDATE t SET c = 'x' WHERE id = 1") // two plans
 	atMost(0, insertAndDelete)
 	g.run("BEGIN", "")
-	atMost(9, update)
+	atMost(8, update)
 	atMost(0, "SELECT n FROM t WHERE id = 1 FOR UPDATE")
 }
