@@ -504,7 +504,7 @@ func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *
 	}
 	if q.Query != nil {
 		p = s.newPlanner(parameters)
-		if err = s.materializeDerived(p, &ast.SelectStatement{Query: q.Query}, parameters); err == nil {
+		if err = s.materializeDerived(p, q, parameters); err == nil {
 			query, err = p.PlanQuery(q.Query)
 		}
 		if err != nil {

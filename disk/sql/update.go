@@ -75,6 +75,9 @@ func (s *Session) execUpdate(q *ast.Update, parameters []values.Value, out Outpu
 // materializeDerived runs the derived tables of a statement before it is planned, as MySQL 5.5 does.
 func (s *Session) materializeDerived(p *planner.Planner, tree ast.Statement, parameters []values.Value) error {
 	parts := ast.AsQuery(tree)
+	if create, ok := tree.(*ast.CreateTable); ok {
+		parts = create.Query
+	}
 	p.DeclareExpressions(parts)
 	if !ast.HasDerivedTables(parts) {
 		return nil
@@ -85,7 +88,40 @@ func (s *Session) materializeDerived(p *planner.Planner, tree ast.Statement, par
 	if err := s.lockData(); err != nil { // otherwise the statement would hold row locks while it waits for a table
 		return err
 	}
-	return s.withMaterialization(p, parameters).MaterializeDerived(parts)
+	if s.withMaterialization(p, parameters); s.evalSession.Personality.RejectsInvalidValues() && obeysStrictMode(tree) {
+		materializeStrictly(p)
+	}
+	return p.MaterializeDerived(parts)
+}
+
+// obeysStrictMode reports whether a statement is a write without IGNORE.
+func obeysStrictMode(tree ast.Statement) bool {
+	switch q := tree.(type) {
+	case *ast.Insert:
+		return !q.Ignore
+	case *ast.Update:
+		return !q.Ignore
+	case *ast.Delete:
+		return !q.Ignore
+	case *ast.CreateTable:
+		return !q.Ignore
+	}
+	return false
+}
+
+// materializeStrictly applies strict mode to the derived tables that run before the statement has a dml.Writer.
+func materializeStrictly(p *planner.Planner) {
+	materialize := p.Materialize
+	p.Materialize = func(q *planner.Query, t *disk.Table) (rows disk.OpenTable, err error) {
+		if q.ComputesSurplus() {
+			return materialize(q, t)
+		}
+		err = p.Session.Strictly(func() (err error) {
+			rows, err = materialize(q, t)
+			return err
+		})
+		return rows, err
+	}
 }
 
 // deletesFrom returns the tables that a DELETE reads.

@@ -158,6 +158,7 @@ type Grouping struct {
 // Evaluation says when the select list is evaluated and how its values are stored, where results depend on that.
 type Evaluation struct {
 	ItemsFirst    bool           // the select list is volatile: all of it is evaluated before HAVING, and only once
+	surplus       bool           // see Query.ComputesSurplus
 	Reassigns     []int          // items that assign a variable, and are computed before the row is sent
 	EarlyItems    []EarlyItem    // items of a group that are evaluated when a row arrives
 	EarlyPerRow   bool           // EarlyItems are evaluated for every row, not only for a group's first

@@ -43,6 +43,9 @@ func (p *Planner) completeDerived(s *Select) error {
 		p.Materialize = nil
 	}
 	for _, t := range s.Tables {
+		if t.deferred != nil {
+			s.markSurplus(t)
+		}
 		if err := p.completeTable(t); err != nil {
 			return err
 		}
