@@ -12,7 +12,7 @@
 //
 // InnoDB's group commit applies a batch to copies of its pages, and proposes the batch's row events. When a majority has the
 // events on disk, InnoDB writes the redo group together with the entry's index. It does not sync the redo log. Followers
-// apply many entries in one commit.
+// apply many entries in one commit, and independent rows in parallel (innodb.Transaction.ApplyBatch).
 //
 // # DDL
 //

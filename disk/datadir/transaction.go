@@ -235,6 +235,11 @@ func (t *transaction) Rewrite(r disk.OpenTable, row *disk.Row) error {
 	return t.parts[0].(*innodb.Transaction).Rewriting(func() error { return t.Update(r, row, row.Values) })
 }
 
+// ApplyBatch implements disk.BatchApplier.
+func (t *transaction) ApplyBatch(b *disk.ChangeBatch) error {
+	return t.parts[0].(*innodb.Transaction).ApplyBatch(b)
+}
+
 // TakeCascades implements disk.CascadeReporter.
 func (t *transaction) TakeCascades() []disk.CascadedChange {
 	return t.parts[0].(*innodb.Transaction).TakeCascades()

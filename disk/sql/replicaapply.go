@@ -111,16 +111,19 @@ func (r *Replica) closeFollower() {
 func (r *Replica) Apply(entries []replicated.Entry) error {
 	defer r.watchBlockers()()
 	defer r.watchProgress()()
-	for limit := mergedBytesMax; len(entries) > 0; {
+	for limit, workers := mergedBytesMax, int(r.server.variables.Number("slave_parallel_workers")); len(entries) > 0; {
 		n := r.countMerged(entries, limit)
 		r.disputedTable = ""
-		err := r.applyMerged(entries[:n])
+		err := r.applyMerged(entries[:n], workers)
+		parallel := r.follower != nil && r.follower.rows.HasUsedWorkers()
 		if err != nil {
 			r.closeFollower()
 		}
 		switch {
 		case err == nil:
 			entries = entries[n:]
+		case parallel && !r.Broken(): // only the serial path handles conflicts
+			workers = 0
 		case n > 1 && !r.Broken(): // the merged entries may be too large for one commit
 			limit = -1
 		case r.disputedTable != "" && !r.Broken():
@@ -161,7 +164,7 @@ func (r *Replica) countMerged(entries []replicated.Entry, limit int) int {
 	return len(entries)
 }
 
-func (r *Replica) applyMerged(entries []replicated.Entry) error {
+func (r *Replica) applyMerged(entries []replicated.Entry, workers int) error {
 	e := &entries[0]
 	var note *replicaNote
 	if len(e.Note) > 0 && !r.log.HasRows(e.Index) {
@@ -184,7 +187,13 @@ func (r *Replica) applyMerged(entries []replicated.Entry) error {
 	if note != nil {
 		return f.applyNoted(entries, note)
 	}
-	return f.commitRows(entries, f.rows)
+	if !slices.ContainsFunc(entries, func(e replicated.Entry) bool { return !e.HasResults }) {
+		f.rows.UseWorkers(workers, true)
+	}
+	if err = f.commitRows(entries, f.rows); err == nil {
+		f.rows.UseWorkers(0, false)
+	}
+	return err
 }
 
 func (r *Replica) applyControl(e *replicated.Entry, note *replicaNote) error {
@@ -239,6 +248,9 @@ func (f *follower) commitRows(entries []replicated.Entry, rows *applier.RowAppli
 		for i := 0; i < len(entries) && rows != nil && failure == nil; i++ {
 			f.hasResults, f.later = entries[i].HasResults, entries[i+1:]
 			failure = rows.ApplyAll(entries[i].Events, entries[i].Cascades)
+		}
+		if failure == nil && rows != nil {
+			failure = rows.ApplyQueued()
 		}
 		if f.later = nil; failure == nil && len(entries[0].Note) > 0 {
 			failure = f.replica.dir.SyncMyISAM()

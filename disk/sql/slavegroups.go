@@ -17,6 +17,8 @@ func (r *replicator) OwnGTID(id gtid.ID, waits bool) (executed bool, err error) 
 	return r.binlog.ownGTID(id, waits)
 }
 
+func (r *replicator) RunUnlogged(do func() error) error { return r.runAsStatement(rowEventText, do) }
+
 func (r *replicator) EndGroup(last binlog.Header) (mayWait bool) {
 	r.txn.ReleaseSavepoints()
 	l := r.binlog

@@ -142,6 +142,9 @@ func (a *Applier) Apply(event []byte) error {
 	if a.interrupted() { // a killed statement may have succeeded with a different result
 		return ErrInterrupted
 	}
+	if a.rows.queue.hasFailed { // even if a handler or slave_skip_errors has hidden the error
+		return errRepeatSingly
+	}
 	if err == nil && !a.InGroup() {
 		a.endGroup(h)
 	}
@@ -359,6 +362,10 @@ func (a *Applier) endGroup(last binlog.Header) {
 // BeforeWrite is called before a change that a rollback does not undo. `durable` is false if the change is lost when
 // the process exits.
 func (a *Applier) BeforeWrite(durable bool) error {
+	if a.HasUsedWorkers() { // the transaction must stay repeatable
+		a.rows.queue.hasFailed = true
+		return disk.ErrDeadlock
+	}
 	if a.options.Logged && a.merged > 0 { // the change could reach our binary log before the waiting groups; the caller repeats and commits them first
 		return disk.ErrDeadlock
 	}
@@ -411,7 +418,10 @@ func (a *Applier) commit(mark uint64) error {
 		p := storable(a.applied, mark)
 		stored = &p
 	}
-	err := a.host.Commit(stored, !a.ranDDL) // if a crash loses the commit, it loses the position too, so the events are fetched again
+	err := a.applyQueued()
+	if err == nil {
+		err = a.host.Commit(stored, !a.ranDDL) // if a crash loses the commit, it loses the position too, so the events are fetched again
+	}
 	a.merged, a.mustCommit, a.ranDDL, a.started = 0, false, false, false
 	if err != nil {
 		a.applied = a.committed
@@ -422,6 +432,7 @@ func (a *Applier) commit(mark uint64) error {
 		cause := a.host.MySQLError(err)
 		return failure(cause, "Error '%s' on commit", cause.Text)
 	}
+	a.rows.queue.reset()
 	if a.committed = a.applied; a.options.Committed != nil {
 		a.options.Committed()
 	}
@@ -432,7 +443,7 @@ func (a *Applier) commit(mark uint64) error {
 // they were rolled back too. The applier then expects the event at Position, which is the committed position.
 func (a *Applier) Abort(cause error) (err error) {
 	var e *errno.Error
-	if errors.As(cause, &e) && mayEndTransaction(e.Code) || errors.Is(cause, ErrInterrupted) || a.interrupted() || a.forwarded {
+	if errors.As(cause, &e) && mayEndTransaction(e.Code) || errors.Is(cause, ErrInterrupted) || a.interrupted() || a.forwarded || a.started && a.HasUsedWorkers() {
 		a.applied, a.merged = a.committed, 0
 	}
 	a.undoGroup()
@@ -443,6 +454,7 @@ func (a *Applier) Abort(cause error) (err error) {
 	} else if a.options.StoresPosition { // remove the group's mark, because a group that is known to have failed is not in doubt
 		err = a.host.StorePosition(storable(a.committed, a.doubt), false)
 	}
+	a.rows.queue.reset()
 	a.next, a.marked, a.ranDDL, a.mustCommit = a.applied, false, false, false
 	a.state.CompareAndSwap(groupIrreversible, groupReversible)
 	return err
@@ -451,5 +463,5 @@ func (a *Applier) Abort(cause error) (err error) {
 // The method `skips` reports whether slave_skip_errors covers an error. An error that may have rolled back other groups
 // is not skipped; the caller retries those groups without merging.
 func (a *Applier) skips(c errno.Code) bool {
-	return a.options.SkipErrors.Has(c) && !a.interrupted() && c != errno.SlaveFatalError && !(a.merged > 0 && mayEndTransaction(c))
+	return a.options.SkipErrors.Has(c) && !a.interrupted() && c != errno.SlaveFatalError && !((a.merged > 0 || a.HasUsedWorkers()) && mayEndTransaction(c))
 }

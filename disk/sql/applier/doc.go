@@ -23,6 +23,8 @@
 //     (newer.go, newercheck.go). The personality 8.4 rewrites the DDL of an older master (translate.go).
 //  5. Groups that share a commit stay separate in the server's own log, each with its GTID. A group whose GTID is
 //     executed is skipped.
+//  6. Workers (queue.go) change neither the result nor the log. A transaction that has used them makes no irreversible
+//     change, and is repeated without them after any error.
 //
 // An Applier belongs to one goroutine; only Interrupt may be called by others.
 package applier

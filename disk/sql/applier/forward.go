@@ -42,12 +42,12 @@ func (a *Applier) EventEnd() disk.LogPosition { return a.next }
 // with all groups that wait for the commit.
 func (a *Applier) BeforeForward() { a.forwarded = true }
 
-// errRepeatSingly makes the caller repeat the waiting groups, with a commit for each.
+// errRepeatSingly makes the caller repeat the waiting groups, without workers or with a commit for each.
 var errRepeatSingly = errno.New(errno.LockDeadlock)
 
 // mayUndoAlone returns an error if rolling back the current group would also roll back the complete groups.
 func (a *Applier) mayUndoAlone() error {
-	if a.forwarded && a.merged > 0 {
+	if a.forwarded && a.merged > 0 || a.HasUsedWorkers() {
 		return errRepeatSingly
 	}
 	return nil

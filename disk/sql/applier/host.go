@@ -35,6 +35,8 @@ type RowHost interface {
 type Host interface {
 	RowHost
 	RunQuery(q *Statement) error
+	// RunUnlogged runs the callback as a statement whose changes are logged already.
+	RunUnlogged(do func() error) error
 	// SetTimeZone sets the zone in which the expressions of table definitions are evaluated for row events.
 	SetTimeZone(name string) error
 	// HasTemporaryTable reports whether a name refers to a temporary table of the connection that ran q.

@@ -57,6 +57,9 @@ func (a *Applier) applyQuery(h binlog.Header, event []byte, skip bool) (err erro
 		}
 		defer a.loads.remove(h.ServerID, load.FileID)
 	}
+	if err := a.applyQueued(); err != nil {
+		return err
+	}
 	if runs, err := a.translate(); !runs {
 		return err
 	}

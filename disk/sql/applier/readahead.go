@@ -8,9 +8,9 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 )
 
-// Rows are applied one at a time, but the pages of a table that is not in memory are read in parallel. When a statement
-// has opened such a table, the engine learns which of its rows the following transactions change. No result depends on
-// that.
+// Rows that are not queued for workers are applied one at a time, but the pages of a table that is not in memory are still
+// read in parallel. When a statement has opened such a table, the engine learns which of its rows the following
+// transactions change. No result depends on that.
 
 const (
 	// windowBytes is how far the applier looks ahead in its log.

@@ -52,6 +52,7 @@ type RowApplier struct {
 	images  []byte // backing memory for the pending events
 	writer  rowWriter
 	window  window
+	queue   changeQueue
 	unread  []byte // the rest of the argument of ApplyAll
 
 	forwarder Forwarder // nil unless the applier's host is a shard
@@ -229,8 +230,7 @@ func (r *RowApplier) applyPending() (described, cause error) {
 			cause := r.host.MySQLError(err)
 			return failure(cause, "Error '%s' on opening tables", cause.Text), err
 		}
-		w.readAhead(e)
-		if err := w.applyEvent(r.pending[i:]); err != nil {
+		if err := w.queueOrApply(r.pending[i:]); err != nil {
 			return r.describe(e, err), err
 		}
 	}

@@ -126,6 +126,9 @@ func (a *Applier) takePrepared(table *planner.Source, xid string) (found bool, e
 
 // withPrepared runs the callback as a statement on PreparedTable, which it creates if necessary.
 func (a *Applier) withPrepared(h binlog.Header, do func(*planner.Source) error) error {
+	if err := a.applyQueued(); err != nil {
+		return err
+	}
 	run := func() error {
 		a.startWork()
 		return a.host.RunRows(h, 0, func() error {

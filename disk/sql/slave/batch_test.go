@@ -54,21 +54,26 @@ func (n *node) runTo(offset uint64) {
 func TestBatchesEqualSingleCommits(t *testing.T) {
 	inBothPersonalities(t, func(t *testing.T, p personality.Personality) {
 		log := generate(t, p, testenv.Seed(t), testenv.Scale(100, 1000), slices.Concat(atomicSteps, otherSteps, slices.Repeat(failingSteps, 3)))
-		batched, single := withBacklog(t, diotest.New(), log), withBacklog(t, diotest.New(), log)
-		single.slave.CommitSingly()
-		for round := 1; single.position() < log.end; round++ {
-			var outcomes []string
-			for _, n := range []*node{batched, single} {
-				n.runTo(min(n.position()+uint64(round)*7919, log.end))
-				outcomes = append(outcomes, fmt.Sprintln(n.position(), n.status("Last_SQL_Error"), n.server.BinaryLog().History().Owned(), n.state()))
-				if n.status("Last_SQL_Error") != "" {
-					n.run("SET GLOBAL sql_slave_skip_counter = 1")
-				}
-			}
-			expectSame(t, "the state", outcomes[0], outcomes[1])
-		}
-		expectSame(t, "the log", batched.logged(), single.logged())
+		compareWithSingleCommits(t, log, "DO 0")
 	})
+}
+
+// compareWithSingleCommits runs a statement on both slaves at each stop.
+func compareWithSingleCommits(t *testing.T, log generatedLog, statement string) {
+	batched, single := withBacklog(t, diotest.New(), log), withBacklog(t, diotest.New(), log)
+	single.slave.CommitSingly()
+	for round := 1; single.position() < log.end; round++ {
+		var outcomes []string
+		for _, n := range []*node{batched, single} {
+			n.runTo(min(n.position()+uint64(round)*7919, log.end))
+			outcomes = append(outcomes, fmt.Sprintln(n.position(), n.status("Last_SQL_Error"), n.server.BinaryLog().History().Owned(), n.state()))
+			if n.run("SET sql_log_bin = 0; %s", statement); n.status("Last_SQL_Error") != "" {
+				n.run("SET GLOBAL sql_slave_skip_counter = 1")
+			}
+		}
+		expectSame(t, "the state", outcomes[0], outcomes[1])
+	}
+	expectSame(t, "the log", batched.logged(), single.logged())
 }
 
 // A backlog needs few syncs. It arrives twice, so a batch meets GTIDs that it has itself.
@@ -127,7 +132,11 @@ func TestStopInBatches(t *testing.T) {
 // slave's log has each transaction once.
 func TestPowerFailureInBatches(t *testing.T) {
 	testenv.LongOnly(t)
-	log, files, tears := generate(t, personality.MySQL84, testenv.Seed(t), 200, atomicSteps), diotest.New(), diotest.Tears(testenv.Seed(t))
+	failPowerInBatches(t, generate(t, personality.MySQL84, testenv.Seed(t), 200, atomicSteps))
+}
+
+func failPowerInBatches(t *testing.T, log generatedLog) {
+	files, tears := diotest.New(), diotest.Tears(testenv.Seed(t))
 	n := withBacklog(t, files, log)
 	n.runTo(log.ends[0])
 	var mu sync.Mutex
@@ -183,6 +192,13 @@ func TestStopWhileAwaitingAcknowledgement(t *testing.T) {
 // Each transaction changes one row on a page that is not in memory.
 func TestColdPagesAreReadInParallel(t *testing.T) {
 	testenv.LongOnly(t)
+	t.Run("workers", func(t *testing.T) { readColdPages(t, "") })
+	t.Run("read-ahead", func(t *testing.T) {
+		readColdPages(t, "CREATE TABLE d.child (p INT, FOREIGN KEY (p) REFERENCES t (id))")
+	})
+}
+
+func readColdPages(t *testing.T, setup string) {
 	const patience = 200 * time.Millisecond
 	const rows, transactions = 4096, 200
 	log, files := &masterLog{end: 4, logSettings: logSettings(personality.MySQL55, "1", "")}, diotest.New()
@@ -191,6 +207,7 @@ func TestColdPagesAreReadInParallel(t *testing.T) {
 	for size := 1; size < rows; size *= 2 {
 		master.run("INSERT d.t SELECT id + %d, 0, '', '' FROM d.t", size)
 	}
+	master.run("%s", setup)
 	copied := files.Crash(diotest.Tears(1)[2])
 	for i := range transactions {
 		master.run("SET sql_log_bin = 1, binlog_format = ROW; UPDATE d.t SET n = n + 1 WHERE id = %d", i*1021%rows)

@@ -32,7 +32,7 @@
 //  1. The slave's I/O thread checks each event from the master (slave.dump.queue) and appends batches to the relay log.
 //  2. The SQL thread passes them to applier.Applier.Apply. A statement runs through sql.replicator.RunQuery with its
 //     logged context. Row events are collected until their statement ends, and applier.rowWriter.applyChange writes
-//     them straight to the txn.Txn.
+//     them straight to the txn.Txn. During a backlog they are queued for innodb.Transaction.ApplyBatch instead.
 //  3. slave.sqlThread.betweenGroups commits, or lets the next transaction join the same commit while there is a
 //     backlog. The master's position is stored in the same redo group, so the commit need not wait for a sync: events
 //     lost in a crash are fetched again. If the slave has a binary log, recorder.Recorder.EndGroup keeps the

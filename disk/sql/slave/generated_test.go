@@ -23,6 +23,8 @@ const generatedSchema = `CREATE DATABASE d; USE d;
 	CREATE TABLE parent (id INT PRIMARY KEY, name VARCHAR(9) COLLATE utf8mb4_general_ci UNIQUE, n INT);
 	CREATE TABLE child (id INT AUTO_INCREMENT PRIMARY KEY, p INT, note MEDIUMTEXT, FOREIGN KEY (p) REFERENCES parent (id) ON DELETE CASCADE ON UPDATE CASCADE);
 	CREATE TABLE heap (a INT, b INT); CREATE TABLE plain (a INT PRIMARY KEY, b INT) ENGINE=MyISAM; CREATE TABLE audited (a INT, b INT);
+	CREATE TABLE keyed (id INT AUTO_INCREMENT PRIMARY KEY, name CHAR(9) COLLATE utf8mb4_general_ci, n INT, note MEDIUMTEXT, UNIQUE (name(2)), KEY (n));
+	CREATE TABLE named (name CHAR(9) COLLATE utf8mb4_general_ci, k DOUBLE, n INT UNIQUE, PRIMARY KEY (name, k));
 	CREATE TRIGGER audit AFTER INSERT ON audited FOR EACH ROW BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END; INSERT plain VALUES (NEW.b, 0); END`
 
 // In these statements, # is a small number, $ a name, and ? the number of the step. Many of them fail.
@@ -32,6 +34,13 @@ var (
 		"UPDATE parent SET id = # WHERE name = $", "UPDATE parent SET n = (n * 3 + ?) % 9973 WHERE id > #", "DELETE FROM parent WHERE id = #",
 		"INSERT child (p, note) VALUES (#, REPEAT($, IF(? % 40, #, 40000)))", "UPDATE child SET p = # WHERE p = #", "INSERT heap VALUES (#, ?)", "DELETE FROM heap WHERE a = #",
 		"UPDATE heap SET b = b + (SELECT COUNT(*) FROM child) WHERE a = #", "SAVEPOINT s", "ROLLBACK TO s",
+	}
+	// Workers can apply these statements' rows.
+	keyedStatements = []string{
+		"INSERT keyed VALUES (1##, CONCAT(#, $, ?), #, ''), (1##, NULL, #, NULL)", "REPLACE keyed VALUES (1##, CONCAT(#, $), #, REPEAT($, IF(? % 30, #, 20000)))",
+		"UPDATE keyed SET name = CONCAT(#, $) WHERE id >= 1## ORDER BY id LIMIT 1", "UPDATE IGNORE keyed SET id = id + # WHERE n = # ORDER BY id",
+		"UPDATE keyed SET n = (n + id) % 9 WHERE id % 9 = #", "DELETE FROM keyed WHERE n = # AND id > 1##", "REPLACE named VALUES ($, #, 1##), ($, #, NULL), ($, -0e0, #)",
+		"UPDATE IGNORE named SET name = $ WHERE k = #", "UPDATE named SET n = n + 1 WHERE n > 15# ORDER BY n DESC", "INSERT heap SELECT #, SUM(n) FROM keyed",
 	}
 	atomicSteps = []string{"ALTER TABLE parent ADD KEY k (n)", "ALTER TABLE parent DROP KEY k", "TRUNCATE heap",
 		"SET binlog_format = ROW", "SET binlog_format = MIXED", "SET gtid_next = '" + sourceUUID + ":9000?'; BEGIN; COMMIT; SET gtid_next = AUTOMATIC"}
@@ -60,16 +69,20 @@ func logSettings(p personality.Personality, id, uuid string) []string {
 
 // generate runs transactions on a master. One step in eight is one of the given scripts.
 func generate(t *testing.T, p personality.Personality, seed uint64, steps int, scripts []string) generatedLog {
+	return generateFrom(t, p, seed, steps, "MIXED", slices.Concat(rowStatements, keyedStatements[:5]), scripts)
+}
+
+func generateFrom(t *testing.T, p personality.Personality, seed uint64, steps int, format string, statements, scripts []string) generatedLog {
 	log := generatedLog{masterLog: &masterLog{end: 4, personality: p, logSettings: logSettings(p, "1", sourceUUID)}, states: map[uint64]string{}}
 	master, random := newNode(t, diotest.New(), log.masterLog), rand.New(rand.NewPCG(seed, 0))
 	pick := func(from ...string) string { return from[random.IntN(len(from))] }
-	if result := sqltest.Run(master.session, "SET NAMES utf8mb4; "+generatedSchema+"; SET sql_log_bin = 0; CREATE TABLE unlogged (a INT); SET sql_log_bin = 1"); strings.Contains(result, "ERROR") {
+	if result := sqltest.Run(master.session, "SET NAMES utf8mb4; "+generatedSchema+"; SET sql_log_bin = 0; CREATE TABLE unlogged (a INT); SET sql_log_bin = 1, binlog_format = "+format); strings.Contains(result, "ERROR") {
 		t.Fatal(result)
 	}
 	for step := range steps {
 		script := "BEGIN;"
 		for range 1 + random.IntN(6) {
-			script += pick(rowStatements...) + ";"
+			script += pick(statements...) + ";"
 		}
 		if script += "COMMIT"; step%8 == 7 {
 			script = pick(scripts...)
@@ -90,7 +103,8 @@ func generate(t *testing.T, p personality.Personality, seed uint64, steps int, s
 // state returns the executed GTIDs and the rows.
 func (n *node) state() string {
 	return n.server.ExecutedGTIDs().String() + "\n" + sqltest.Run(n.session, `SELECT id, HEX(name), n FROM d.parent ORDER BY 1; SELECT id, p, CRC32(note) FROM d.child ORDER BY 1;
-		SELECT * FROM d.heap ORDER BY 1, 2; SELECT * FROM d.plain ORDER BY 1; SELECT * FROM d.audited ORDER BY 2`)
+		SELECT * FROM d.heap ORDER BY 1, 2; SELECT * FROM d.plain ORDER BY 1; SELECT * FROM d.audited ORDER BY 2;
+		SELECT id, HEX(name), n, CRC32(note) FROM d.keyed ORDER BY 1; SELECT SUM(n * id) FROM d.keyed FORCE INDEX (n) WHERE n >= 0; SELECT HEX(name), k, n FROM d.named ORDER BY 1, 2`)
 }
 
 func (n *node) eachLogged(each func(binlog.Header, []byte)) {

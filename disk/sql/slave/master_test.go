@@ -38,6 +38,7 @@ type masterLog struct {
 	// A slave has a binary log if logSettings, pairs of a variable and its value, are set.
 	logSettings []string
 	personality personality.Personality
+	poolBytes   int64
 	damage      func(i int, event []byte) []byte
 }
 
@@ -137,7 +138,7 @@ type node struct {
 func openNode(t *testing.T, files *diotest.FS, log *masterLog) (*node, error) {
 	n := &node{t: t, log: log}
 	var err error
-	if n.dir, err = datadir.OpenFolder(files, datadir.Options{Write: true, PoolBytes: 4 << 20, LogFiles: 2, LogFileBytes: 1 << 20, Personality: log.personality}); err != nil {
+	if n.dir, err = datadir.OpenFolder(files, datadir.Options{Write: true, PoolBytes: max(log.poolBytes, 4<<20), LogFiles: 2, LogFileBytes: max(log.poolBytes/4, 1<<20), Personality: log.personality}); err != nil {
 		return nil, err
 	}
 	if log.personality == personality.MySQL84 {

@@ -25,6 +25,8 @@ const (
 	// A batch that has taken mergeTimeMin continues only until it has taken mergeTimeFactor times as long as a commit.
 	mergeTimeMin    = 50 * time.Millisecond
 	mergeTimeFactor = 4
+	// serialBytes of events are applied without workers after a batch with workers has failed, to limit the wasted work.
+	serialBytes = 4 * mergeBytesMax
 
 	// stopGrace is how long STOP SLAVE waits for the rest of a group that cannot be rolled back.
 	stopGrace         = time.Minute
@@ -58,6 +60,7 @@ type sqlThread struct {
 	origin      uint32           // the server ID of the last event
 	mergeAfter  disk.LogPosition // groups up to here are committed one by one, because one of them has failed
 	commitAt    disk.LogPosition // the beginning of the last group that has failed
+	serialTo    disk.LogPosition // groups up to here use no workers
 	failedTries uint64
 	lastWarning time.Time // time of the last warning about an order-dependent statement
 }
@@ -88,12 +91,16 @@ func (s *Slave) applyRelayLog(ctx context.Context, session Session) *errno.Error
 	}
 	for {
 		err := t.run(ctx)
-		merged, repeatable := t.merging, !t.applier.Irreversible()
-		if failed := t.applier.Abort(err); failed != nil && !errors.Is(failed, applier.ErrInterrupted) {
+		merged, parallel, repeatable := t.merging, t.applier.HasUsedWorkers(), !t.applier.Irreversible()
+		failed := t.applier.Abort(err)
+		if parallel && ctx.Err() == nil && (failed != nil || !errors.Is(err, errUntil)) {
+			continue
+		}
+		if failed != nil && !errors.Is(failed, applier.ErrInterrupted) {
 			o.Log.Error("[mysql] Slave SQL: the position cannot be stored", "error", failed)
 		}
 		s.update(func() { s.applied.master.Mark, s.refused = t.applier.Position().Mark, t.applier.Refused() })
-		if errors.Is(err, errUntil) || errors.Is(err, applier.ErrInterrupted) {
+		if errors.Is(err, errUntil) || errors.Is(err, applier.ErrInterrupted) || parallel {
 			return nil
 		}
 		if !repeatable || !t.shouldRetry(ctx, err, merged) {
@@ -187,10 +194,12 @@ func (t *sqlThread) run(ctx context.Context) (err error) {
 	}
 }
 
-// limitMerging is called after a failure. The next attempt commits before the group that has failed. If a commit has
-// failed, or that did not help, any of the groups may be the cause.
+// limitMerging is called after a failure. The next attempt uses no workers, or else commits before the group that has
+// failed. If a commit has failed, or that did not help, any of the groups may be the cause.
 func (t *sqlThread) limitMerging(failedAt disk.LogPosition) {
-	if failedAt != t.boundary && t.boundary.Compare(t.commitAt) > 0 {
+	if t.applier.HasUsedWorkers() {
+		t.serialTo = disk.LogPosition{File: failedAt.File, Offset: failedAt.Offset + serialBytes}
+	} else if failedAt != t.boundary && t.boundary.Compare(t.commitAt) > 0 {
 		t.commitAt = t.boundary
 	} else if failedAt.Compare(t.mergeAfter) > 0 {
 		t.mergeAfter = failedAt
@@ -363,9 +372,20 @@ func (t *sqlThread) apply(event []byte) error {
 			return err
 		}
 	}
+	if !t.applier.InGroup() && t.applier.Merged() == 0 {
+		t.applier.UseWorkers(t.countWorkers())
+	}
 	t.origin = h.ServerID
 	t.mergeBytes += len(event)
 	return t.applier.Apply(event)
+}
+
+// countWorkers returns the number of workers for the next commit.
+func (t *sqlThread) countWorkers() int {
+	if t.commitsSingly || !t.relay.hasBacklog(t.boundary, mergeBacklogMin) || t.boundary.Compare(t.serialTo) <= 0 {
+		return 0
+	}
+	return int(t.options.Variables.Number("slave_parallel_workers"))
 }
 
 // beginsAfterUntil reports whether an event begins a group at or after the UNTIL position. That position need not be

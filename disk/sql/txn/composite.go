@@ -130,6 +130,16 @@ func (t *composite) Delete(r disk.OpenTable, row *disk.Row) error {
 	return part.Delete(r, row)
 }
 
+// ApplyBatch implements disk.BatchApplier, for permanent tables.
+func (t *composite) ApplyBatch(b *disk.ChangeBatch) error {
+	part, err := t.transactionFor(nil)
+	if err != nil {
+		return err
+	}
+	t.diskWrites += len(b.Changes)
+	return part.(disk.BatchApplier).ApplyBatch(b)
+}
+
 // Reread returns the current version of a row that the statement has locked, or nil if a cascade has deleted it.
 func (t *composite) Reread(r disk.OpenTable, row *disk.Row) (*disk.Row, error) {
 	if rereader, ok := t.onDisk.(disk.Rereader); ok {

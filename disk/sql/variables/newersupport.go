@@ -13,6 +13,7 @@ var newerSupport = support.Lists{
 			binlog_expire_logs_seconds innodb_redo_log_capacity max_execution_time super_read_only have_statement_timeout server_uuid
 			binlog_row_metadata enforce_gtid_consistency gtid_executed gtid_next gtid_owned gtid_purged`},
 		{Note: "MySQL 8.4: access and SET PERSIST", Names: `mandatory_roles persisted_globals_load require_secure_transport`},
+		{Note: "MySQL 8.4: the goroutines that change rows on a replica, or on a cluster's follower", Names: `replica_parallel_workers slave_parallel_workers`},
 		{Note: "MySQL 8.4: the newer names of replication variables", Names: `
 			init_replica log_replica_updates replica_compressed_protocol replica_exec_mode replica_load_tmpdir replica_net_timeout
 			replica_skip_errors replica_transaction_retries replica_type_conversions sql_replica_skip_counter`},
@@ -42,8 +43,8 @@ var newerSupport = support.Lists{
 			windowing_use_high_precision optimizer_trace_max_mem_size`},
 		{Note: "MySQL 8.4: tuning of MySQL's replication; panda always commits in the order of the log", Names: `
 			binlog_group_commit_sync_delay binlog_group_commit_sync_no_delay_count binlog_order_commits
-			binlog_transaction_dependency_history_size replica_parallel_type replica_parallel_workers replica_pending_jobs_size_max
-			replica_preserve_commit_order slave_parallel_type slave_parallel_workers slave_preserve_commit_order sync_source_info`},
+			binlog_transaction_dependency_history_size replica_parallel_type replica_pending_jobs_size_max
+			replica_preserve_commit_order slave_parallel_type slave_preserve_commit_order sync_source_info`},
 		{Note: "MySQL 8.4: the output of mysqlbinlog and mysqldump sets them", Names: `
 			immediate_server_version original_commit_timestamp original_server_version pseudo_replica_mode pseudo_slave_mode
 			show_create_table_skip_secondary_engine show_gipk_in_create_table_and_information_schema`},

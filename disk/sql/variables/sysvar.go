@@ -75,6 +75,7 @@ var aliases = map[string]string{
 	"replica_exec_mode":           "slave_exec_mode",
 	"replica_load_tmpdir":         "slave_load_tmpdir",
 	"replica_net_timeout":         "slave_net_timeout",
+	"replica_parallel_workers":    "slave_parallel_workers",
 	"replica_skip_errors":         "slave_skip_errors",
 	"replica_transaction_retries": "slave_transaction_retries",
 	"replica_type_conversions":    "slave_type_conversions",
