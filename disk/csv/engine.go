@@ -49,8 +49,9 @@ func (e *Engine) Create(t *disk.Table, _ *disk.Details) error {
 // Drop removes a table's files.
 func (e *Engine) Drop(t *disk.Table) (err error) {
 	for _, end := range []string{dataEnd, metaEnd, newEnd} {
-		if failed := e.disk.Remove(t.Path + end); !errors.Is(failed, fs.ErrNotExist) {
-			err = errors.Join(err, failed)
+		if failed := e.disk.Remove(t.Path + end); failed != nil && !errors.Is(failed, fs.ErrNotExist) {
+			err = failed
+			break // rows that stay keep their .CSM file
 		}
 	}
 	return errors.Join(err, e.disk.SyncFolder(path.Dir(t.Path)))

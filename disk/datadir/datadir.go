@@ -56,8 +56,7 @@ type Dir struct {
 	exchangeMu sync.Mutex // held while exchangeLogFile exists; taken before ddlMu
 	// unfinishedDDL is the path of a partitioned table whose logged operation could be neither completed nor undone.
 	unfinishedDDL atomic.Pointer[string]
-	// unfinishedExchanges has the paths of the tables that Replace has dropped, but could not replace.
-	unfinishedExchanges sync.Map
+	halfDone      atomic.Pointer[error] // see leaveToRecovery
 
 	locks   []*os.File
 	innodb  func() (*innodb.Engine, error)
@@ -76,7 +75,7 @@ type Options struct {
 	// Write allows changes, and locks the files as a server does. The previous server must have been stopped. A new
 	// directory is initialized.
 	Write bool
-	// Failed, unless nil, is called when a sync has failed or InnoDB needs recovery, before any caller gets the error. The
+	// Failed, unless nil, is called when a sync has failed or the files need recovery, before any caller gets the error. The
 	// outcome of a commit is then unknown, so a server exits.
 	Failed func(error)
 	// ForceMyISAMRepair lets the repair after a crash drop unreadable rows. A replica always drops them, because its

@@ -84,6 +84,9 @@ func (d *Dir) checkWritable() error {
 	if !d.o.Write {
 		return fmt.Errorf("the directory: %w", disk.ErrReadOnly)
 	}
+	if err := d.halfDone.Load(); err != nil {
+		return *err
+	}
 	return nil
 }
 
@@ -252,18 +255,17 @@ func (d *Dir) lockForDDL(t *disk.Table, waitFor ...*disk.Table) (release func(),
 // Replace drops the table `old` and gives its name to the table `by`, as the last step of ALTER TABLE. A crash leaves
 // one or the other. Neither may be open.
 func (d *Dir) Replace(old, by *disk.Table) error {
-	if len(old.Partitions) > 0 && len(by.Partitions) > 0 {
+	switch {
+	case len(old.Partitions) > 0 && len(by.Partitions) > 0:
 		return d.applyPartitionDDL(intentReplaceParts, old.Path, by.Path)
-	}
-	if old.Kind() == disk.MyISAM && by.Kind() == disk.MyISAM && path.Dir(old.Path) == path.Dir(by.Path) {
+	case old.Kind() == disk.MyISAM && by.Kind() == disk.MyISAM && path.Dir(old.Path) == path.Dir(by.Path):
 		return d.overwriteMyISAM(old, by)
-	}
-	if !isInnoDB(old) || !isInnoDB(by) {
+	case !isInnoDB(old) || !isInnoDB(by):
 		return d.exchangeTables(old, by)
 	}
 	err := d.renameInnoDB(by, old, true)
-	if err != nil && !d.isInPlace(by) && d.exists(by.Path+".ibd") { // only the dictionary has changed
-		return d.leaveUnfinished(old, err)
+	if err != nil && !d.isInPlace(by) {
+		return d.leaveToRecovery(err)
 	}
 	return err
 }

@@ -28,7 +28,8 @@
 // An operation on a partitioned table, or any other replacement, is recorded in a small log file.
 // When the directory is next opened for writing, an interrupted operation is completed or undone and leftover files are
 // removed. CREATE TABLE for another engine writes the .frm file under a temporary name first. After a crash, that name
-// shows that the data files are leftovers.
+// shows that the data files are leftovers. An error after the commit point of a rename or replacement counts as a crash
+// (Options.Failed).
 //
 // # Invariants
 //

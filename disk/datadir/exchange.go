@@ -21,45 +21,41 @@ import (
 // last, and startup completes the exchange that it describes.
 const exchangeLogFile = "panda-exchange"
 
-// ErrUnfinishedAlter means that Replace has dropped the old table, and that the new one must be kept.
-var ErrUnfinishedAlter = errors.New("ALTER TABLE failed halfway; restart the server to complete it")
-
 // exchangeTables replaces the table `old` with the table `by`. Both are closed, and therefore flushed.
 func (d *Dir) exchangeTables(old, by *disk.Table) error {
 	d.exchangeMu.Lock()
 	defer d.exchangeMu.Unlock()
-	for table := range d.unfinishedExchanges.Range { // it may need the log file
-		return d.checkNoUnfinishedExchange(table.(string))
+	if err := d.checkWritable(); err != nil { // an unfinished exchange needs the log file
+		return err
 	}
 	if err := d.disk.SyncFolder(path.Dir(by.Path)); err != nil { // Create leaves the names of a copy unsynced
 		return err
 	}
-	if err := d.writeAtomically(exchangeLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n%s\n", old.Path, by.Path, kindOf(old), kindOf(by))); err != nil {
-		return err
+	err := d.writeAtomically(exchangeLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n%s\n", old.Path, by.Path, kindOf(old), kindOf(by)))
+	if err == nil {
+		err = d.Drop(old)
 	}
-	err := d.Drop(old)
 	isUnchanged := err != nil && d.exists(old.Path+".frm") && d.isInPlace(old)
 	if err == nil {
 		err = d.Rename(by, &disk.Table{Schema: old.Schema, Name: old.Name})
 	}
-	if err != nil && !isUnchanged { // only the copy has the rows
-		return d.leaveUnfinished(old, err)
+	if err != nil && !isUnchanged {
+		return d.leaveToRecovery(err)
 	}
-	return errors.Join(err, d.disk.Remove(exchangeLogFile), d.disk.SyncFolder("."))
+	return errors.Join(err, d.leaveToRecovery(d.removeIfExists(exchangeLogFile)))
 }
 
-// leaveUnfinished reserves a table's name until the next start, which completes its replacement.
-func (d *Dir) leaveUnfinished(old *disk.Table, cause error) error {
-	d.unfinishedExchanges.Store(old.Path, true)
-	return errors.Join(cause, ErrUnfinishedAlter)
-}
-
-// checkNoUnfinishedExchange refuses a path whose table the next start will replace.
-func (d *Dir) checkNoUnfinishedExchange(at string) error {
-	if _, ok := d.unfinishedExchanges.Load(at); ok {
-		return fmt.Errorf("%s: %v", nameOfPath(at), ErrUnfinishedAlter) // not wrapped, because it concerns an earlier statement
+// leaveToRecovery is called with the result of DDL that has passed its commit point. After an error only the next start can
+// complete and log the statement, so the directory fails.
+func (d *Dir) leaveToRecovery(cause error) error {
+	if cause == nil {
+		return nil
 	}
-	return nil
+	err := fmt.Errorf("a change of a table's files failed halfway, and the next start will complete it: %w", cause)
+	if d.halfDone.Store(&err); d.o.Failed != nil {
+		d.o.Failed(err)
+	}
+	return err
 }
 
 // isInPlace reports whether a table's data is at its path, so that no rename or drop has taken effect.
@@ -88,10 +84,7 @@ func (d *Dir) overwriteMyISAM(old, by *disk.Table) error {
 	if err != nil {
 		return errors.Join(err, d.endOperation(by.Path))
 	}
-	if err = d.finishOverwrite(by.Path, old.Path); err != nil && !d.exists(old.Path+".frm") {
-		return d.leaveUnfinished(old, err)
-	}
-	return err
+	return d.leaveToRecovery(d.finishOverwrite(by.Path, old.Path))
 }
 
 // finishOverwrite moves those files of a MyISAM table that have not been moved yet.
@@ -223,11 +216,6 @@ func (d *Dir) removeLeftovers() error {
 // removes the given file.
 func (d *Dir) dropAlterCopy(at, file string) error {
 	if !d.exists(at + ".frm") {
-		if e, err := d.innodb(); err == nil && path.Ext(file) == ".ibd" { // the dictionary may have made it the table's file
-			if err := e.RecoverFileNames(); err != nil {
-				return err
-			}
-		}
 		return d.removeIfExists(file)
 	}
 	t, err := d.Definition(nameOfPath(at))

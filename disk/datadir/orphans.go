@@ -174,9 +174,6 @@ func (d *Dir) isInDictionary(part string) bool {
 // the table that is to get the name, or nil for a view. `details` is nil unless t is new.
 func (d *Dir) CheckNoOrphan(schema, table string, t *disk.Table, details *disk.Details) error {
 	n := Name{schema, table, PathOf(schema, table)}
-	if err := d.checkNoUnfinishedExchange(n.Path); err != nil {
-		return err
-	}
 	var partitions []frm.Partition
 	if details != nil {
 		partitions = partitionList(details.Partitions, "")

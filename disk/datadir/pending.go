@@ -138,7 +138,7 @@ func (d *Dir) renameInnoDB(t, to *disk.Table, replace bool) error {
 			err = e.RenameUnsynced(t, to)
 		}
 		if err == nil {
-			err = d.finishMove(t.Path, to.Path)
+			err = d.leaveToRecovery(d.finishMove(t.Path, to.Path))
 		}
 		return err
 	})
@@ -151,9 +151,9 @@ func (d *Dir) renameFiles(engine disk.Definer, t, to *disk.Table) error {
 		return err
 	}
 	if err = engine.Rename(t, to); err != nil {
-		return errors.Join(err, d.finishFileMove(t.Path, to.Path))
+		return errors.Join(err, d.leaveToRecovery(d.finishFileMove(t.Path, to.Path)))
 	}
-	return d.finishMove(t.Path, to.Path)
+	return d.leaveToRecovery(d.finishMove(t.Path, to.Path))
 }
 
 // finishFileMove completes an interrupted renameFiles if the first file was already moved. In either case it removes

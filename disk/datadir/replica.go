@@ -145,8 +145,11 @@ func (d *Dir) CheckFiles(schema, table string) error {
 // IsReplica reports whether the directory was opened for a cluster.
 func (d *Dir) IsReplica() bool { return d.o.Replica }
 
-// Failed returns the error after which InnoDB accepts no changes until the directory is opened again, or nil.
+// Failed returns the error after which the directory must be opened again, or nil.
 func (d *Dir) Failed() error {
+	if err := d.halfDone.Load(); err != nil {
+		return *err
+	}
 	e, err := d.innodb()
 	if err != nil {
 		return err

@@ -22,16 +22,21 @@ func (d *Dir) MoveTriggers(from, to Name, triggers []frm.Trigger, moveTable func
 	if hasTriggers {
 		err = d.writeNamedFile(marker, append([]byte(to.Path+"\n"), frm.AppendCheckedTriggers(nil, triggers)...))
 	}
-	if err == nil || to.Path == "" && errors.Is(err, syscall.ENOSPC) { // DROP TABLE must work on a full disk
+	if err == nil || to.Path == "" && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)) { // DROP TABLE must work on a full disk
 		err = moveTable()
 	}
 	if err == nil {
 		err = d.finishTriggerMove(from, to, triggers)
 	}
-	if hasTriggers && d.Failed() == nil { // after a fatal error, only recovery can tell where the table is
-		err = cmp.Or(err, d.removeIfExists(marker))
+	switch {
+	case !hasTriggers || d.Failed() != nil: // after a fatal error, only recovery can tell where the table is
+		return err
+	case err != nil && !d.exists(from.Path+".frm"):
+		return d.leaveToRecovery(err)
+	case !d.exists(marker):
+		return err
 	}
-	return err
+	return cmp.Or(d.leaveToRecovery(d.removeIfExists(marker)), err)
 }
 
 func (d *Dir) finishTriggerMove(from, to Name, triggers []frm.Trigger) error {

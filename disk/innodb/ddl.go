@@ -555,7 +555,12 @@ func (e *Engine) rename(t, to *disk.Table, gone *tableEntry) error {
 		}, nil
 	}, func() error {
 		if entry.space != 0 { // the rename overwrites the replaced table's file
-			return errors.Join(e.closeFile(to.Path+".ibd"), e.renameFile(t.Path+".ibd", to.Path+".ibd"))
+			closed, err := e.closeFile(to.Path+".ibd"), e.renameFile(t.Path+".ibd", to.Path+".ibd")
+			if err != nil { // only recovery finds a file that the dictionary has under another name
+				e.store.fatal = err
+				e.store.reportFailure()
+			}
+			return errors.Join(closed, err)
 		}
 		if gone != nil && gone.space != 0 {
 			return e.dropFile(to.Path + ".ibd")

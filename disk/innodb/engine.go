@@ -144,7 +144,9 @@ func open(folder dio.FS, pool *buffer.Pool, o Options, writes *tablespace.LastWr
 		}
 	}
 	if err == nil && crashed {
-		err = e.recoverFileNames()
+		if err = e.recoverFileNames(); err != nil {
+			e.store.fatal = err // Close must not mark the files as clean
+		}
 	}
 	if err == nil && e.store != nil {
 		err = e.rollBackRecovered()
@@ -175,6 +177,10 @@ func recoverFiles(folder dio.FS, names []string, size LogSize, writes *tablespac
 	crashed, err = tablespace.RecoverLog(folder, names, writes, func(skipped []uint32) error { return checkSkippedSpaces(folder, names, skipped) })
 	if errors.Is(err, io.EOF) {
 		err = fmt.Errorf("%s is cut short; put back the latest version of the whole file, or restore a backup", names[len(names)-1])
+	}
+	if f, missing := folder.Open(InUseFile, dio.ReadOnly); missing == nil { // the last start may have ended after it had emptied the log
+		crashed = true
+		f.Close()
 	}
 	return crashed, err
 }

@@ -1,7 +1,6 @@
 package sql
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -247,7 +246,7 @@ func (s schemaChange) replaceTable(old, made *planner.Source, name string, tempo
 			}
 			return s.server.tables.Replace(old, made, r.Replace)
 		}, old, made)
-		if _, lost := s.server.tables.Open(old.Schema, old.Name); err != nil && lost == nil && !errors.Is(err, datadir.ErrUnfinishedAlter) {
+		if _, lost := s.server.tables.Open(old.Schema, old.Name); err != nil && lost == nil {
 			s.dropUnfinishedTable(made, false) // the old table is intact
 		}
 		return err

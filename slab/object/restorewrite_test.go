@@ -141,8 +141,7 @@ func TestRestoreWriteEvictsFromItsShard(t *testing.T) {
 		filler.Key.Bytes, filler.Value = fmt.Append(nil, "{k}", i), filler.Value[:100_000]
 		r.replay(t, []slab.Change{filler})
 	}
-	r.replay(t, []slab.Change{r.write})
-	_, isKept := r.h.OnTier(&r.write.Key, now)
-	want(t, "the outdated value remains", isKept, false)
+	want(t, "evictions by the fillers", r.store.Stats().Evictions, 0)
+	r.applyAndCheck()
 	want(t, "items were evicted", r.store.Stats().Evictions > 0, true)
 }

@@ -102,37 +102,46 @@ func TestPowerFailureWithEachEngine(t *testing.T) {
 	t.Logf("%d power failures", failures)
 }
 
-// The disk fails during ALTER TABLE, and again during the next start. The start after that finds the rows.
-func TestFailingDiskInChangeOfEngine(t *testing.T) {
+// One call fails during DDL, and the server exits or is shut down. Another fails during the next start. The start after that
+// finds the table, its triggers and the binary log as they are before the statement or after it.
+func TestFailingDiskInDDL(t *testing.T) {
 	testenv.LongOnly(t)
+	const alter, rename = "ALTER TABLE t ALGORITHM=COPY, COMMENT 'new' ENGINE=", "RENAME TABLE t TO u"
 	kept := diotest.Tears(1)[2]
-	for _, pair := range [][2]string{{"MyISAM", "InnoDB"}, {"InnoDB", "InnoDB"}, {"MyISAM", "MyISAM"}, {"InnoDB", "CSV"}, {"CSV", "MyISAM"}} {
-		base := diskWithTable(t, pair[0])
-		failAt := func(folder *diotest.FS, call int) *int {
-			folder.Before(func(e diotest.Event) error {
-				if (e.Call == "rename" || e.Call == "remove") && strings.HasPrefix(e.Name, "test/") {
-					if call--; call == 0 {
-						return syscall.EIO
-					}
+	failAt := func(folder *diotest.FS, call int) *int {
+		folder.Before(func(e diotest.Event) error {
+			if (e.Call == "rename" || e.Call == "remove") && (strings.HasPrefix(e.Name, "test/") || strings.HasPrefix(e.Name, "panda-exchange")) {
+				if call--; call == 0 {
+					return syscall.EIO
 				}
-				return nil
-			})
-			return &call
-		}
-		for call, left := 1, new(int); *left <= 0; call++ {
-			folder := base.Crash(kept)
-			c := connect(t, start(t, folder).Server, "test")
-			left = failAt(folder, call)
-			err := run(c, "ALTER TABLE t ALGORITHM=COPY, ENGINE="+pair[1])
-			folder.Before(nil)
-			if run(c, "ALTER TABLE member ENGINE=CSV"); run(c, "CREATE TABLE t (other INT)") == nil {
-				t.Errorf("%v, call %d: the table's name is free after %v", pair, call, err)
 			}
+			return nil
+		})
+		return &call
+	}
+	for _, c := range [][2]string{{"MyISAM", alter + "InnoDB"}, {"InnoDB", alter + "InnoDB"}, {"MyISAM", alter + "MyISAM"}, {"InnoDB", alter + "MEMORY"},
+		{"MEMORY", alter + "MEMORY"}, {"CSV", alter + "MyISAM"}, {"InnoDB", rename}, {"MyISAM", rename}} {
+		base := diskWithTable(t, c[0])
+		states := []string{fmt.Sprintln(recovered(t, base.Crash(kept), c[1]))}
+		for left := new(int); *left <= 0; {
+			folder := base.Crash(kept)
+			s, err := openWith(folder, func(error) { folder.StopAt(1) })
+			if err != nil {
+				t.Fatal(err)
+			}
+			session := connect(t, s.Server, "test")
+			left = failAt(folder, len(states))
+			run(session, c[1])
+			session.Close()
+			s.close()
 			folder = folder.Crash(kept)
 			failAt(folder, 1)
 			open(folder)
-			if tables, _ := recovered(t, folder.Crash(kept), "ALTER"); !strings.Contains(tables, "\n1\n2\n") {
-				t.Errorf("%v, call %d, %v:\n%s", pair, call, err, tables)
+			states = append(states, fmt.Sprintln(recovered(t, folder.Crash(kept), c[1])))
+		}
+		for call, state := range states {
+			if state != states[0] && state != states[len(states)-1] {
+				t.Errorf("%v, call %d:\n%s", c, call, state)
 			}
 		}
 	}

@@ -26,7 +26,11 @@ type server struct {
 
 // open starts a server. settings are pairs of a variable and its value.
 func open(folder *diotest.FS, settings ...string) (*server, error) {
-	dir, err := datadir.OpenFolder(folder, datadir.Options{Write: true, PoolBytes: 8 << 20, LogFileBytes: 1 << 20})
+	return openWith(folder, nil, settings...)
+}
+
+func openWith(folder *diotest.FS, failed func(error), settings ...string) (*server, error) {
+	dir, err := datadir.OpenFolder(folder, datadir.Options{Write: true, Failed: failed, PoolBytes: 8 << 20, LogFileBytes: 1 << 20})
 	if err != nil {
 		return nil, err
 	}

@@ -35,7 +35,8 @@ func TestWorkersApplyEachChangeOnce(t *testing.T) {
 		parallel, serial := withBacklog(t, diotest.New(), log), withBacklog(t, diotest.New(), log)
 		rowsOf := func(state string) string { return state[strings.Index(state, "\n"):] }
 		parallel.runTo(log.ends[0])
-		for parallel.run("START SLAVE"); parallel.position() < log.end && parallel.slave.Running().SQL; {
+		parallel.run("START SLAVE")
+		for reads := 0; reads < 1000 && parallel.position() < log.end; reads++ {
 			parallel.run("START TRANSACTION WITH CONSISTENT SNAPSHOT")
 			rows := rowsOf(parallel.state())
 			if parallel.run("COMMIT"); !slices.ContainsFunc(log.ends, func(end uint64) bool { return rowsOf(log.states[end]) == rows }) {
