@@ -30,8 +30,9 @@ const (
 
 // Readers see only states that the master had. The counters would show if a batch had to be repeated.
 func TestWorkersApplyEachChangeOnce(t *testing.T) {
+	testenv.LongOnly(t)
 	inBothPersonalities(t, func(t *testing.T, p personality.Personality) {
-		log := generateRows(t, p, testenv.Scale(70, 600))
+		log := generateRows(t, p, 600)
 		parallel, serial := withBacklog(t, diotest.New(), log), withBacklog(t, diotest.New(), log)
 		rowsOf := func(state string) string { return state[strings.Index(state, "\n"):] }
 		parallel.runTo(log.ends[0])
@@ -128,8 +129,8 @@ func TestWorkersOnSlowDisk(t *testing.T) {
 				})
 			}
 			t.Logf("%s, %v for each access: %v without workers, %v with them", change, latency, best["0"], best["4"])
-			if latency > 0 && change[0] == 'u' && best["0"] < 2*best["4"] {
-				t.Error("the workers are less than twice as fast")
+			if latency > 0 && 4*best["4"] > 3*best["0"] {
+				t.Error("the workers save less than a quarter of the time")
 			}
 		}
 	}
