@@ -104,7 +104,7 @@ func disputedLine(seed uint64, f *finding) string {
 
 func TestNewApplications(t *testing.T) {
 	testenv.LongOnly(t)
-	search(t, newBench(t, true), 1_000_000)
+	search(t, newBench(t, true), testenv.Seed(t), 1_000_000)
 }
 
 // generate returns an application that the bench can judge.
@@ -115,8 +115,8 @@ func (b *bench) generate(seed uint64) application {
 	return generate(seed, true)
 }
 
-// search compares applications from new seeds.
-func search(t *testing.T, b *bench, statements int) {
+// search compares applications from consecutive seeds.
+func search(t *testing.T, b *bench, first uint64, statements int) {
 	if *only != "" {
 		for _, name := range strings.Fields(*only) {
 			shrinkNamed(t, b, name)
@@ -129,8 +129,7 @@ func search(t *testing.T, b *bench, statements int) {
 	}
 	var judged, failed, findings int
 	explained := map[string]int{}
-	start, first := time.Now(), testenv.Seed(t)
-	seed := first
+	start, seed := time.Now(), first
 	for ; judged < count && (*timeMax == 0 || time.Since(start) < *timeMax); seed++ {
 		v := b.judge(b.generate(seed))
 		for _, reason := range b.report(t, seed, v.findings) {

@@ -36,10 +36,9 @@ func TestCoverage(t *testing.T) {
 	t.Setenv("GOCOVERDIR", counters)
 
 	for _, b := range []*bench{newBench(t, false), newMySQL8Bench(t)} {
+		paths := append(b.others, b.plain)
 		for seed := range uint64(testenv.Scale(0, 150)) {
-			script := b.generate(seed).script
-			b.plain.run(script, 0, false)
-			b.others[seed%uint64(len(b.others))].run(script, 0, false)
+			paths[seed%uint64(len(paths))].run(b.generate(seed).script, 0, false)
 		}
 		b.plain.running.Stop()
 	}

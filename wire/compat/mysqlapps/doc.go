@@ -74,11 +74,12 @@
 // TestMySQL8Applications runs panda's 8.4 personality on the same four paths. Its applications also have common table
 // expressions, windows, LATERAL, JSON_TABLE and set operations (mysql8query_test.go), and checks, generated columns and
 // functional keys (mysql8schema_test.go). mysql8side_test.go has FULLTEXT, frames, roles, parameters and the reset of a
-// connection. MySQL 8.4 is the only judge, with and without its optimizations. mysql8known_test.go has further rules.
+// connection, and mysql8program_test.go diagnostics, running events and broken dependencies. MySQL 8.4 is the only
+// judge, with and without its optimizations. mysql8known_test.go names its bugs.
 //
-// By default the test compares 50,000 statements from a new seed. Expect findings: about one statement in 2,500 still
-// differs, mostly through a bug of MySQL that no rule names. MySQL 8's DDL makes shrinking slow, so search with little
-// of it. -paths 2 gives each application only one of the three other paths:
+// By default the test compares 50,000 statements from fixed seeds. On new seeds, about one statement in 10,000 differs,
+// mostly through a bug of MySQL that no rule names; a change of the generator can expose such a bug too. MySQL 8's DDL
+// makes shrinking slow, so search with little of it. -paths 2 gives each application only one of the three other paths:
 //
-//	PANDA_TEST=long go test -timeout 1h ./wire/compat/mysqlapps -run MySQL8 -statements 200000 -effort 400 -paths 2
+//	PANDA_TEST=long PANDA_TEST_SEED=$RANDOM go test -timeout 1h ./wire/compat/mysqlapps -run MySQL8 -statements 200000 -effort 1500 -paths 2
 package mysqlapps

@@ -40,6 +40,9 @@ func restate(p *path, script []*statement) []*statement {
 		if strings.Contains(s.String(), "tenant") {
 			continue
 		}
+		if hasPrefix(s.String(), "DROP TABLE side", "DROP TABLE IF EXISTS side") { // a later table of this name must not get its triggers
+			definitions = slices.DeleteFunc(definitions, func(d *statement) bool { return hasPrefix(d.String(), "CREATE TRIGGER side_") })
+		}
 		if m := createdTable.FindStringSubmatch(s.String()); m != nil && !slices.Contains(dumped, m[2]) {
 			dumped = append(dumped, m[2])
 		} else if lasting.MatchString(s.String()) && !strings.HasPrefix(s.String(), "SET insert_id") {

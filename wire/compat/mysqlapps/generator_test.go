@@ -259,6 +259,8 @@ func (g *generator) step() {
 		pick(g, g.searchArticles, g.reportWindows, g.bindArguments, g.importDocuments, g.copyComputedColumns, g.fillDefaults, g.rotatePartitions, g.grantThroughRoles, g.countNamedLocks)()
 	case p < 33 && g.mysql8:
 		g.emitRepeatable(pick(g, g.groupByKey, g.unnamedItems, g.carryThroughCTE)())
+	case p < 38 && g.mysql8:
+		pick(g, g.reportConditions, g.reportConditions, g.runEvent, g.callPrepared, g.dropDependency)()
 	case p < 70:
 		g.emitRepeatable(g.indexedQuery())
 	case p < 90:

@@ -61,7 +61,7 @@ func (g *generator) catalog(table, schemaColumn, columns string) {
 
 var validSchedule = regexp.MustCompile(`^(AT |EVERY [12] .* ENDS )'2037`)
 
-// manageEvent creates, changes or drops an event. The scheduler is off, so none runs.
+// manageEvent creates, changes or drops an event. None of these events runs.
 func (g *generator) manageEvent() {
 	name := pick(g, "e1", "e1", "e2")
 	schedule := pick(g,

@@ -33,3 +33,25 @@ var mysql8Rules = []rule{
 		return (f.got.code == 1364 || f.got.code == 1423) && f.got.code != f.want.code && slices.Contains([]int{1048, 1264, 1265, 1292, 1364, 1365, 1406}, f.want.code) && sameState(f.got, f.want)
 	}},
 }
+
+// mysql8Contradictions are bugs of MySQL 8.4. Each applies only if MySQL gives panda's outcome for an equivalent script.
+var mysql8Contradictions = []rule{
+	{"MySQL 8 applies LIMIT before it joins a JSON_TABLE", func(f *finding) bool {
+		return f.mentions(`JSON_TABLE.* LIMIT `) && f.originalAgreesAfter(`(JSON_TABLE`+parenthesized(2)+` AS (a\d+) ON TRUE.*? ORDER BY )`, `$1 $2.i1 <=> -1, `)
+	}},
+	{"MySQL 8 compares a time like '8:15:45' with ANY or ALL as a string", func(f *finding) bool {
+		const short = `'(\d:\d\d:\d\d' [<>]=? (ANY|ALL) \(SELECT a\d+\.tm)`
+		return f.mentions(short) && f.originalAgreesAfter(short, `'0$1`)
+	}},
+	{"MySQL 8 computes a merged view's column for the missing row of an outer join", func(f *finding) bool {
+		return f.last().readOnly && f.got.code == 0 && f.mentions(`(LEFT|RIGHT|OUTER) JOIN`) &&
+			f.originalAgreesAfter(`^CREATE (OR REPLACE )?(ALGORITHM=\w+ )?([^(]*VIEW )`, `CREATE ${1}ALGORITHM=TEMPTABLE $3`)
+	}},
+	{"an open table of MySQL 8 remembers the NULL of a row whose BEFORE trigger has failed", func(f *finding) bool {
+		return f.refusedWith(1048, ``) && f.earlier(`^CREATE TRIGGER \w+ BEFORE `) && f.isAnswerOf(f.originalAfter("FLUSH TABLES"))
+	}},
+	{"in a strict write, MySQL 8 finds an invalid date in the temporary table of a window", func(f *finding) bool {
+		return f.got.code == 0 && f.refusedWith(1292, `value: '(0000-00-00[^']*)?' for column '\w+_\d+'`) && f.mentions(` OVER \(`) &&
+			f.originalAgreesAfter(`STRICT_\w+`, `NO_ENGINE_SUBSTITUTION`)
+	}},
+}

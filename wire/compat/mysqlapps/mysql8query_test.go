@@ -2,6 +2,7 @@ package mysqlapps
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -33,6 +34,9 @@ func (g *generator) withClause(outer *scope, depth int) *node {
 	for range pick(g, 1, 1, 2) {
 		name, saved, work := "common_"+g.alias(), g.context, g.work
 		g.workMax, g.variables = g.workMax/outer.loops, g.localVariables()
+		if g.stored { // MySQL would open a temporary table for each reference, and a handler would disguise its refusal
+			g.unreadable |= g.hideable
+		}
 		var q query
 		if g.chance(25) {
 			keyword, q = "WITH RECURSIVE ", g.recursion(name)
@@ -65,6 +69,8 @@ func (g *generator) recursion(name string) query {
 	return q
 }
 
+var setOperator = regexp.MustCompile(` (UNION|INTERSECT|EXCEPT) `)
+
 // joinLateral joins a derived table or a JSON_TABLE that reads the tables before it.
 func (g *generator) joinLateral(f from, outer *scope, depth int) from {
 	left := &scope{references: f.references, outer: g.outermost(), loops: outer.loops * f.rows, qualify: true}
@@ -78,7 +84,7 @@ func (g *generator) joinLateral(f from, outer *scope, depth int) from {
 		n = seq("JSON_TABLE(", doc.text, ", ", pick(g, "'$.c[*]'", "'$[*]'", "'$'"), " COLUMNS (i1 FOR ORDINALITY, i2 INT PATH ", pick(g, "'$'", "'$.a'"), g.maybe(30, " DEFAULT '7' ON EMPTY"), "))")
 	} else {
 		q := g.query(left, shape{depth: depth - 1})
-		if text := q.String(); q.ordered && strings.Contains(text, " GROUP BY ") { // MySQL can merge the groups
+		if text := q.String(); (q.ordered || setOperator.MatchString(text)) && strings.Contains(text, " GROUP BY ") { // MySQL can merge the groups
 			return f
 		}
 		s.relation, n = &q.relation, seq("LATERAL (", q.node, ")").seal()

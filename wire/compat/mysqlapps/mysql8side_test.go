@@ -63,6 +63,9 @@ func (g *generator) bindArguments() {
 	for range 4 {
 		c, _ := pickIf(g, t.columns, func(c *column) bool { return c.class != document && c.class != double && !c.bits })
 		use := fmt.Sprintf(pick(g, boundUses...), c.name)
+		if c.class == clock && strings.Contains(use, " IN ") { // MySQL's IN does not find a bound TIME
+			use = c.name + " = ?"
+		}
 		g.run(0, "PREPARE bound FROM 'SELECT id, ", use, " AS x FROM ", t.name, "'")
 		for range 2 {
 			v := g.valueOf(c)

@@ -31,6 +31,11 @@ func (b *bench) explainShrunk(f *finding) string {
 		}
 		return ""
 	}
+	if b.mysql8 {
+		if reason := firstReason(mysql8Contradictions, f); reason != "" {
+			return reason
+		}
+	}
 	if f.isShrunk() {
 		if reason := cmp.Or(firstReason(shrunkRules, f), f.handledRefusal()); reason != "" {
 			return reason
@@ -89,7 +94,7 @@ var shrunkRules = []rule{
 		return f.refusedWith(1356, ``) && f.originalAgreesAfter(`^CREATE [^(]*VIEW (`+f.refusedName()+`) AS `, `CREATE TABLE $1 AS `)
 	}},
 	{"a join view's CHECK OPTION refuses an UPDATE in MySQL, although all rows stay in the view", func(f *finding) bool {
-		return f.refusedWith(1369, ``) && f.says(`^UPDATE `) && f.earlier(`VIEW .* JOIN `) && f.keepsRowCount(f.refusedName()) && f.originalAgreesAfter(` WITH \w* ?CHECK OPTION`, ``)
+		return f.refusedWith(1369, ``) && f.got.code == 0 && f.says(`^UPDATE `) && f.keepsRowsIn(f.refusedName()) && f.originalAgreesAfter(checkOption, ``)
 	}},
 	{"MySQL leaves the values as they are when ALTER gives a DOUBLE a precision; panda converts them", func(f *finding) bool {
 		return f.says(`^ALTER .* MODIFY c DOUBLE\(`) && f.earlier(`(?i)\bc double[ ,)]`) && f.want.code == 0 && f.want.affected == 0 &&
@@ -119,7 +124,8 @@ var shrunkRules = []rule{
 		return f.refusedWith(1140, ``) && f.mentions(`[<>]=? (ANY|ALL) \(SELECT`)
 	}},
 	{"in a strict write, MySQL stores the 1 of a rewritten IN subquery in a DATE or DATETIME column", func(f *finding) bool {
-		return f.refusedWith(1292, `Incorrect date(time)? value: '1'`) && f.mentions(`(IN|= ANY|<> ALL) \(SELECT .* UNION`)
+		return f.refusedWith(1292, `Incorrect date(time)? value: '1'`) && f.mentions(`(IN|= ANY|<> ALL) \(SELECT .* UNION`) &&
+			(f.got.code == 0 && f.originalAgreesAfter(`STRICT_\w+`, `NO_ENGINE_SUBSTITUTION`) || f.originalAgreesAfter(inSubquery, `$1 (SELECT * FROM $2 listed)`))
 	}},
 	{"a row violates both a unique key and a foreign key, and a handler tells the two errors apart", func(f *finding) bool {
 		return f.earlier(`(HANDLER|CONDITION) FOR (1062|1048, 1452)`) && violatesTwoKeys(f.withoutHandlers())
@@ -134,7 +140,7 @@ var shrunkRules = []rule{
 		return f.got.code > 0 && f.says(`^SET @result = f`) && f.stateDiffersOnlyIn(func(got, want string) bool { return strings.ReplaceAll(got, "þ", "Ã¾") == want })
 	}},
 	{"MySQL reports the id of a row that INSERT IGNORE has skipped for a CHECK OPTION", func(f *finding) bool {
-		return f.difference == "insert id" && f.says(`^INSERT IGNORE INTO v`) && f.agreesAfter(` WITH \w* ?CHECK OPTION`, ``)
+		return f.difference == "insert id" && f.says(`^INSERT IGNORE INTO v`) && f.agreesAfter(checkOption, ``)
 	}},
 	{"only one server reports the explicit id of a row that INSERT IGNORE has skipped for a CHECK constraint", func(f *finding) bool {
 		return f.difference == "insert id" && f.says(`^INSERT IGNORE INTO \w+ (\(id\b|VALUES \(\d)`) && f.agreesAfter(`CHECK \(`, `CHECK (TRUE OR `)
@@ -146,10 +152,7 @@ var shrunkRules = []rule{
 		return f.got.code == 0 && f.want.code == 0 && f.says(`^DELETE .* WHERE .*ref\d`) && f.refersToItself(`ON DELETE SET NULL`) &&
 			f.agreesAfter(` ORDER BY `, ` ORDER BY id * 0, `) // a sort makes MySQL find all rows first
 	}},
-	{"a row that refers to itself gets a new key: MySQL checks the row's old reference, and panda its new one", func(f *finding) bool {
-		return f.want.code == 1451 && f.mentions(`UPDATE .*\bid = `) && f.refersToItself(``) &&
-			(f.got.code == 0 && f.says(`ref\d = `) && f.leavesNoOrphan() || slices.Contains([]int{1062, 1452}, f.withoutHandlers().got.code))
-	}},
+	{"a row that refers to itself gets a new key: MySQL checks the row's old reference, and panda its new one", rekeysOwnParent},
 	{"in a view with ROLLUP, MySQL recomputes a key from the NULL of a later key", func(f *finding) bool {
 		return f.difference == "rows" && f.earlier(`^CREATE .*VIEW .*GROUP BY [^()]*\b[a-z]+_\d+, [^()]* WITH ROLLUP`) &&
 			differsOnlyIn(f.got.reply, f.want.reply, func(_, want string) bool { return want == "NULL" })
@@ -174,23 +177,30 @@ var shrunkRules = []rule{
 	}},
 }
 
+// replaced returns the script with each match of a pattern replaced.
+func (f *finding) replaced(pattern, replacement string) []*statement {
+	r := regexp.MustCompile(pattern)
+	return rewriteTexts(f.script, func(text string) string { return r.ReplaceAllString(text, replacement) })
+}
+
 // agreesAfter reports whether both servers agree, with panda's result code, once a pattern is replaced in the script.
 func (f *finding) agreesAfter(pattern, replacement string) bool {
-	r := regexp.MustCompile(pattern)
-	script := rewriteTexts(f.script, func(text string) string { return r.ReplaceAllString(text, replacement) })
+	script := f.replaced(pattern, replacement)
 	got := f.lastOutcome(f.suspect, script, false)
 	return got.code == f.got.code && compare(f.last(), got, f.lastOutcome(f.reference, script, false)) == ""
 }
 
 // originalAgreesAfter reports whether an original gives panda's answer after a replacement that keeps the meaning.
 func (f *finding) originalAgreesAfter(pattern, replacement string) bool {
-	r := regexp.MustCompile(pattern)
-	script := rewriteTexts(f.script, func(text string) string { return r.ReplaceAllString(text, replacement) })
+	script := f.replaced(pattern, replacement)
 	return f.isAnswerOf(f.lastOutcome(f.reference, script, false)) || f.witness != nil && f.isAnswerOf(f.lastOutcome(f.witness, script, false))
 }
 
 // inTwoRows captures the six operands of (a, b) NOT IN ((c, d), (e, f)), and its optional NOT.
 var inTwoRows = strings.ReplaceAll(`\(_, _\) (NOT )?IN \(\(_, _\), \(_, _\)\)`, "_", `('[^']*'|[-@\w.]+|\w*`+parenthesized(4)+`)`)
+
+// inSubquery captures the operator and the subquery of IN and its synonyms.
+var inSubquery = `(IN|= ANY|<> ALL) (\(SELECT (?:[^()]|` + parenthesized(6) + `)*\))`
 
 // parenthesized returns a pattern for a text in parentheses, which may nest to a depth.
 func parenthesized(depth int) string {
@@ -199,24 +209,46 @@ func parenthesized(depth int) string {
 
 var violatedKey = regexp.MustCompile("`(t\\d)`, CONSTRAINT .*`(ref\\d)`\\) REFERENCES `(t\\d)`")
 
-// leavesNoOrphan reports whether panda's rows satisfy the self-referring foreign key that the original's error names.
-func (f *finding) leavesNoOrphan() bool {
-	m := violatedKey.FindStringSubmatch(f.want.text[0])
-	if m == nil || m[1] != m[3] {
+// rekeysOwnParent reports whether the original refuses a new key only because a row refers to itself. Panda must either
+// fail with the same effects, or store what the original stores without the check, and leave no orphan.
+func rekeysOwnParent(f *finding) bool {
+	if !f.refusedWith(1451, violatedKey.String()) || !f.mentions(`UPDATE .*\bid = `) {
 		return false
 	}
-	orphans := f.queryAfter(f.script, "SELECT 1 FROM ", m[1], " WHERE ", m[2], " NOT IN (SELECT id FROM ", m[1], ")")
-	return orphans.code == 0 && orphans.rows == 0
+	m := violatedKey.FindStringSubmatch(f.want.text[0])
+	table, key := m[1], m[2]
+	if table != m[3] || f.originalAfter("UPDATE ", table, " SET ", key, " = NULL WHERE id = ", key).code == 1451 {
+		return false
+	}
+	if bare := f.withoutHandlers(); bare.got.code != 0 {
+		return slices.Contains([]int{1062, 1452}, bare.got.code) && sameState(bare.got, bare.want)
+	}
+	orphans := f.queryAfter(f.suspect, f.script, "SELECT 1 FROM ", table, " WHERE ", key, " NOT IN (SELECT id FROM ", table, ")")
+	return orphans.code == 0 && orphans.rows == 0 && f.isAnswerOf(f.originalAfter("SET foreign_key_checks = 0"))
 }
 
-// keepsRowCount reports whether a view has as many rows in panda after the last statement as before it.
-func (f *finding) keepsRowCount(view string) bool {
-	before := f.queryAfter(f.script[:len(f.script)-1], "SELECT 1 FROM ", view).rows
-	return before > 0 && before == f.queryAfter(f.script, "SELECT 1 FROM ", view).rows
+// originalAfter returns the original's outcome if another statement precedes the last one.
+func (f *finding) originalAfter(text ...any) *outcome {
+	return f.lastOutcome(f.reference, slices.Insert(slices.Clone(f.script), len(f.script)-1, &statement{node: seq(text...)}), false)
 }
 
-func (f *finding) queryAfter(script []*statement, query ...any) *outcome {
-	return f.lastOutcome(f.suspect, append(slices.Clone(script), &statement{node: seq(query...), readOnly: true}), false)
+const checkOption = ` WITH \w* ?CHECK OPTION`
+
+var assignsInteger = regexp.MustCompile(`( SET|,) (\w+\.)?(id|ref\d|i_?\d+) = `)
+
+// keepsRowsIn reports whether an UPDATE removes no row from a join view of the original. The view joins integers, which
+// the UPDATE must not assign. So no row gains a partner, which would hide the loss of another row in the count.
+func (f *finding) keepsRowsIn(view string) bool {
+	if !f.earlier(`VIEW .* JOIN .* ON \w+\.id = `) || assignsInteger.MatchString(f.last().String()) {
+		return false
+	}
+	unchecked := f.replaced(checkOption, ``)
+	before := f.queryAfter(f.reference, unchecked[:len(unchecked)-1], "SELECT 1 FROM ", view).rows
+	return before > 0 && before == f.queryAfter(f.reference, unchecked, "SELECT 1 FROM ", view).rows
+}
+
+func (f *finding) queryAfter(p *path, script []*statement, query ...any) *outcome {
+	return f.lastOutcome(p, append(slices.Clone(script), &statement{node: seq(query...), readOnly: true}), false)
 }
 
 var trailingZeros = regexp.MustCompile(`\.0*$|(\.\d*[1-9])0*$`)

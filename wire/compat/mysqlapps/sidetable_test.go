@@ -175,6 +175,9 @@ func (g *generator) carryColumn() {
 		if use == "%s" && strings.HasPrefix(c.sql, "BIT") { // the two protocols would return different bytes
 			use = "%s + 0"
 		}
+		if g.mysql8 && e == "(SELECT c)" && hasPrefix(c.sql, "ENUM", "SET") { // MySQL 8 keeps the members' numbers only in this form of subquery
+			e = "(SELECT c FROM side)"
+		}
 		switch g.IntN(4) {
 		case 0:
 			g.read("SELECT ", fmt.Sprintf(use, e), " AS x FROM side")
