@@ -1,9 +1,9 @@
 package mvcc
 
 import (
+	"reflect"
 	"slices"
 	"sync"
-	"unsafe"
 )
 
 // A change takes its memory from a spare VersionChain. The purge reuses a chain that only this one change has known. Once a
@@ -44,7 +44,7 @@ func (a *arena[T]) reset() {
 	a.items, a.wanted = a.items[:0], 0
 }
 
-func (a *arena[T]) sizeOf(n int) int { return n * int(unsafe.Sizeof(*new(T))) }
+func (a *arena[T]) sizeOf(n int) int { return n * int(reflect.TypeFor[T]().Size()) }
 func (a *arena[T]) unused() int      { return a.sizeOf(cap(a.items) - len(a.items)) }
 
 // unusedBytes returns the memory that the chain holds beyond its needs.
