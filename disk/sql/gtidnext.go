@@ -17,7 +17,7 @@ func (l *sessionLog) ownGTID(id gtid.ID, waits bool) (executed bool, err error) 
 	}
 	s := l.session
 	l.endGTID(false)
-	if history := s.server.master.history; waits {
+	if history := &s.server.master.history; waits {
 		executed, err = history.Own(id, s.evalSession.Killed)
 	} else {
 		executed, err = history.TryOwn(id)
