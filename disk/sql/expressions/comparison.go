@@ -305,3 +305,12 @@ var (
 	_ eval.NullFromOperands = (*Comparison)(nil)
 	_ eval.Parent           = (*Between)(nil)
 )
+
+// newComparison is NewComparison for an operator that the statement has written.
+func (c *compiler) newComparison(op ast.Op, x, y eval.Expression) (*Comparison, error) {
+	if c.inCondition {
+		eval.NarrowForFloat(c.session, x, &y)
+		eval.NarrowForFloat(c.session, y, &x)
+	}
+	return NewComparison(c.session, op, x, y)
+}

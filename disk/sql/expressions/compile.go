@@ -200,7 +200,7 @@ func (c *compiler) compileOperator(e ast.Expr) (eval.Expression, error) {
 			return nil, err
 		}
 		if len(args) == 2 {
-			return NewComparison(c.session, map[bool]ast.Op{false: ast.OpEqual, true: ast.OpNotEqual}[e.Not], args[0], args[1])
+			return c.newComparison(map[bool]ast.Op{false: ast.OpEqual, true: ast.OpNotEqual}[e.Not], args[0], args[1])
 		}
 		if slices.ContainsFunc(args[1:], func(e eval.Expression) bool { return !eval.IsConstant(e) }) {
 			eval.CacheConstant(c.session, &args[0])
@@ -494,7 +494,7 @@ func (c *compiler) compileBinary(e *ast.Binary) (eval.Expression, error) {
 	}
 	c.dropDeferredWarnings(late)
 	if e.Op >= ast.OpEqual && e.Op <= ast.OpGreaterOrEqual {
-		return NewComparison(c.session, e.Op, x, y)
+		return c.newComparison(e.Op, x, y)
 	}
 	if eval.ColumnCount(x) != 1 || eval.ColumnCount(y) != 1 {
 		return nil, errno.New(errno.OperandColumns, 1)

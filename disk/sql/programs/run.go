@@ -208,7 +208,9 @@ func (c *conditional) exec(r *frame) flow {
 	var operandScope *scope
 	if c.operand != nil {
 		x, t, err := c.operandExpr.evalIn(r, r.host.InStrictWrite())
-		r.values[c.operand.slot] = x.Clone()
+		if r.values[c.operand.slot] = x.Clone(); r.host.Session().Personality.HasRevisedConversions() {
+			r.values[c.operand.slot] = r.values[c.operand.slot].WithoutWarning()
+		}
 		if out, caught := r.handleConditions(err); caught {
 			return out
 		}

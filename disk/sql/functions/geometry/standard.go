@@ -71,14 +71,31 @@ const (
 	Interior
 )
 
+// sideOf is positive if p lies to the left of the line from a to b, and zero if it is within a rounding error of it. It
+// measures from the least of the points, so that two polygons agree about their common border.
+func sideOf(a, b, p Point) float64 {
+	const epsilon = 0x1p-52
+	less := func(p, q Point) bool { return p.X < q.X || p.X == q.X && p.Y < q.Y }
+	if less(p, a) && less(p, b) {
+		a, b, p = p, a, b
+	} else if less(b, a) {
+		a, b, p = b, p, a
+	}
+	x, y, px, py := b.X-a.X, b.Y-a.Y, p.X-a.X, p.Y-a.Y
+	if side := float64(x*py) - float64(y*px); math.Abs(side) > epsilon*max(1, math.Abs(x), math.Abs(y), math.Abs(px), math.Abs(py)) {
+		return side
+	}
+	return 0
+}
+
 // Locate finds a point's position in the plane. The geometry must not be a KindCollection.
 func (g *Geometry) Locate(p Point) Location {
 	var onSegment, isEnd, isEnclosed bool
 	g.eachSegment(func(a, b Point) {
-		side := float64((b.X-a.X)*(p.Y-a.Y)) - float64((b.Y-a.Y)*(p.X-a.X))
+		side := sideOf(a, b, p)
 		onSegment = onSegment || side == 0 && min(a.X, b.X) <= p.X && p.X <= max(a.X, b.X) && min(a.Y, b.Y) <= p.Y && p.Y <= max(a.Y, b.Y)
-		isEnd = isEnd != ((a == p) != (b == p))                      // an odd number of segments end here
-		if (a.Y > p.Y) != (b.Y > p.Y) && (side > 0) == (b.Y > a.Y) { // a ray to the right crosses the segment
+		isEnd = isEnd != ((a == p) != (b == p))                                                                         // an odd number of segments end here
+		if (a.Y > p.Y) != (b.Y > p.Y) && (side == 0 && p.X < min(a.X, b.X) || side != 0 && (side > 0) == (b.Y > a.Y)) { // a ray to the right crosses the segment
 			isEnclosed = !isEnclosed
 		}
 	})
