@@ -71,7 +71,7 @@ func (c *Config) loadPlugins(list string) error {
 	for item := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ';' || r == ':' }) {
 		known := false
 		for name, library := range sql.PluginLibraries {
-			if file := strings.TrimPrefix(strings.TrimSpace(item), name+"="); file == library || file+".so" == library {
+			if file := strings.TrimPrefix(variables.OlderSemiSyncName(strings.TrimSpace(item)), name+"="); file == library || file+".so" == library {
 				c.binlog.plugins, known = append(c.binlog.plugins, name), true
 			}
 		}

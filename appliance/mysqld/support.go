@@ -60,10 +60,20 @@ var newerOptions = support.Lists{
 	NoEffect: []support.Group{
 		{Note: "MySQL 8.4: as in MySQL, these need `mysqlx` or `performance_schema`", Names: `mysqlx_bind_address mysqlx_port mysqlx_socket performance_schema_instrument`},
 		{Note: "MySQL 8.4: panda does not bind memory to NUMA nodes, and needs no upgrade step", Names: `innodb_numa_interleave upgrade`},
+		{Note: "MySQL 8.4: tuning options without a variable", Names: `binlog_gtid_simple_recovery binlog_max_flush_queue_time gtid_executed_compression_period
+			innodb_buffer_pool_filename innodb_compression_failure_threshold_pct innodb_compression_pad_pct_max innodb_disable_sort_file_cache
+			innodb_doublewrite_batch_size innodb_extend_and_initialize innodb_ft_num_word_optimize innodb_ft_sort_pll_degree innodb_log_spin_cpu_abs_lwm
+			innodb_log_spin_cpu_pct_hwm innodb_log_wait_for_flush_spin_hwm innodb_segment_reserve_factor innodb_spin_wait_pause_multiplier
+			innodb_validate_tablespace_paths replica_checkpoint_group replica_checkpoint_period rpl_read_size slave_pending_jobs_size_max`},
 	},
 	Unsupported: []support.Group{
 		{Note: "MySQL 8.4: both password plugins are always available, and the default is fixed", Names: `mysql_native_password=ON authentication_policy=*,,
 			default_authentication_plugin=caching_sha2_password`},
+		{Note: "MySQL 8.4: panda has fixed rules and limits in their place", Names: `binlog_error_action connection_memory_limit global_connection_memory_limit
+			innodb_doublewrite_dir innodb_temp_tablespaces_dir innodb_undo_directory log_error_services log_statements_unsafe_for_binlog
+			master_verify_checksum max_points_in_geometry parser_max_mem_size protocol_compression_algorithms regexp_stack_limit regexp_time_limit
+			replica_sql_verify_checksum rpl_stop_replica_timeout slave_sql_verify_checksum source_verify_checksum xa_detach_on_prepare=OFF`},
+		{Note: "MySQL 8.4: no RSA key file is read", Names: `caching_sha2_password_private_key_path caching_sha2_password_public_key_path`},
 		{Note: "MySQL 8.4: there is no X Protocol", Names: `mysqlx=OFF`},
 		{Note: "MySQL 8.4: panda initializes a new data directory automatically", Names: `initialize initialize_insecure`, Refused: true},
 	},

@@ -349,6 +349,9 @@ func (s schemaChange) createTable(q *ast.CreateTable, parameters []values.Value,
 		s.warn("Warning", warning)
 	}
 	if q.StartsTransaction && !s.client.follower { // a follower applies the rows by itself
+		if s.client.replicator == nil && !s.variables.ReplaysLog() { // ROLLBACK would not remove the table
+			return errno.New(errno.NotSupportedYet, "CREATE TABLE with START TRANSACTION outside a binary log")
+		}
 		return s.sendOK(s.createWithRows(d), out)
 	}
 	if query == nil && !q.Temporary && isInnoDB(&d.Table) { // the table is opened on first use

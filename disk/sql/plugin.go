@@ -19,7 +19,7 @@ var PluginLibraries = map[string]string{variables.SemiSyncMasterPlugin: "semisyn
 
 // execPlugin executes INSTALL PLUGIN and UNINSTALL PLUGIN.
 func (s *Session) execPlugin(q *ast.Plugin) error {
-	name, g := strings.ToLower(q.Name), s.server.variables
+	name, file, g := variables.OlderSemiSyncName(strings.ToLower(q.Name)), variables.OlderSemiSyncName(q.File), s.server.variables
 	library, known := PluginLibraries[name]
 	switch {
 	case !known:
@@ -28,7 +28,7 @@ func (s *Session) execPlugin(q *ast.Plugin) error {
 		return errno.New(errno.SpDoesNotExist, "PLUGIN", q.Name)
 	case !q.Remove && g.IsInstalled(name):
 		return errno.New(errno.UdfExists, q.Name)
-	case !q.Remove && q.File != library && q.File+".so" != library:
+	case !q.Remove && file != library && file+".so" != library:
 		return errno.New(errno.CantOpenLibrary, q.File, 2, "this plugin is in "+library)
 	}
 	statement := "REPLACE INTO mysql.plugin VALUES ('" + name + "', '" + library + "')"

@@ -25,6 +25,7 @@ func (p *parser) parseCheck(checks *[]ast.Check, name, column string) {
 		p.acceptEnforcement(&c.NotEnforced)
 		*checks = append(*checks, c)
 	}
+	p.refuseClause(!p.personality.EnforcesChecks() && p.acceptWord("enforced"), "ENFORCED in the personality of MySQL 5.5")
 }
 
 // acceptEnforcement parses an optional [NOT] ENFORCED.

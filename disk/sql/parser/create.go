@@ -176,6 +176,11 @@ func (p *parser) parseColumnTypeAndAttributes(c *ast.ColumnDefinition) {
 }
 
 func (p *parser) parseColumnAttribute(c *ast.ColumnDefinition) bool {
+	if p.standard && p.Is(lexer.Not) && p.Peek() == lexer.Identifier {
+		p.Next()
+		p.refuseClause(p.acceptWord("secondary"), "NOT SECONDARY")
+		p.Fail()
+	}
 	attribute := p.AcceptPhrase("null|not null|default|on update current_timestamp|auto_increment|serial default value|" +
 		"key|primary key|unique|unique key|comment|collate")
 	switch attribute {

@@ -28,7 +28,7 @@ func parseInEitherGrammar(text []byte, o *Options) (ast.Statement, []byte, error
 	}
 	stored := o.StoredView || o.Program && g.standard // the other grammar may have accepted the definition
 	if g.standard && !stored {
-		return nil, nil, err
+		return nil, nil, refuseByName(text, err)
 	}
 	g = grammar{standard: !g.standard}
 	s, rest, second := parseInGrammar(text, o, &g)

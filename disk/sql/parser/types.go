@@ -204,6 +204,9 @@ func (p *parser) parseProgramType() ast.DataType {
 
 // parseCastType reads the type of CAST and CONVERT.
 func (p *parser) parseCastType() ast.DataType {
+	for _, name := range [...]string{"point", "linestring", "polygon", "multipoint", "multilinestring", "multipolygon", "geometrycollection", "geomcollection"} {
+		p.refuseClause(p.standard && strings.EqualFold(p.TokenString(), name), "CAST to a spatial type")
+	}
 	t := ast.DataType{Length: -1, Decimals: -1}
 	switch p.Tok.Kind {
 	case lexer.Binary:

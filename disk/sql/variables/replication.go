@@ -65,3 +65,13 @@ func (g *Global) IsActive(plugin string) bool {
 func (st *Status) AddPluginStatus(each func(f func(name, value string))) {
 	st.plugins = append(st.plugins, each)
 }
+
+// ReplaysLog reports whether the session may be running the output of mysqlbinlog, which announces itself only to MySQL 8.
+func (s *Session) ReplaysLog() bool {
+	return !s.global.personality.HasNewerVariables() || s.Text("pseudo_slave_mode") == "ON" || s.Text("pseudo_replica_mode") == "ON"
+}
+
+var semiSyncTerms = strings.NewReplacer("sync_source", "sync_master", "sync_replica", "sync_slave", "no_replica", "no_slave")
+
+// OlderSemiSyncName translates MySQL 8's name of a plugin, a library or a variable of semi-synchronous replication.
+func OlderSemiSyncName(name string) string { return semiSyncTerms.Replace(name) }

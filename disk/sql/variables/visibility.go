@@ -32,6 +32,11 @@ var listOrder = sync.OnceValue(func() (all []index) {
 // lookup is lookupIndex for the variables that the personality has.
 func (g *Global) lookup(name string) (index, error) {
 	i, err := lookupIndex(name)
+	if err != nil && g.personality.HasNewerVariables() {
+		if older, ok := indexes[OlderSemiSyncName(strings.ToLower(name))]; ok {
+			return older, nil
+		}
+	}
 	if err == nil && sysVars[i].flags&newer != 0 && !g.personality.HasNewerVariables() {
 		return 0, errno.New(errno.UnknownSystemVariable, name)
 	}
