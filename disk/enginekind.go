@@ -53,6 +53,9 @@ func (k EngineKind) Transactional() bool { return k == InnoDB }
 
 // EngineNamed returns the engine with the given name, ignoring case.
 func EngineNamed(name string) EngineKind {
+	if name == "InnoDB" { // each row of a write asks
+		return InnoDB
+	}
 	for k := range engineKinds {
 		if known := engineKinds[k]; len(known) == len(name) && (known == name || strings.EqualFold(known, name)) {
 			return EngineKind(k)

@@ -97,11 +97,8 @@ func (p *preparation) prepareIndex(shared *preparations, o *indexState, rows []*
 		}
 	}
 	if shape%2 == 0 && shared.reshaping.Load() == shape { // otherwise a descent may have missed a split
-		for at, d := range m.Copies {
-			logPage(&d.Redo, at, d)
-		}
 		from := len(p.drafts)
-		p.drafts = m.Detach(p.drafts)
+		p.drafts = m.Detach(p.drafts, logPage)
 		p.indexes = append(p.indexes, preparedIndex{o, from, len(p.drafts)})
 	}
 }

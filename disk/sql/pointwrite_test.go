@@ -139,6 +139,8 @@ func TestSingleRowWriteAllocations(t *testing.T) {
 	atMost(0, update)
 	atMost(0, "UPDATE t SET k = k + 1 WHERE id = 1")
 	atMost(0, "UPDATE t SET c = '1' WHERE id = 1; UPDATE t SET c = 'x' WHERE id = 1") // two plans
+	g.run("CREATE TABLE numbered (id INT AUTO_INCREMENT PRIMARY KEY, n INT NOT NULL) ENGINE=InnoDB", "")
+	atMost(0, "INSERT INTO numbered (n) VALUES (1)")
 	atMost(0, insertAndDelete)
 	g.run("BEGIN", "")
 	atMost(8, update)

@@ -94,21 +94,19 @@ func LogNumber(lsn uint64) uint32 { return uint32(lsn/LogBlock)&numberMask + 1 }
 func LogChecksum(b []byte) uint32 {
 	const every, lanes = 25, 0x00ff00ff00ff00ff
 	b = b[:LogBlock-logBlockSum]
-	var even, odd [every / 8]uint64 // a 16-bit sum for each byte position
+	var even0, even1, even2, odd0, odd1, odd2 uint64 // a 16-bit sum for each byte position, in registers
 	behind := uint32(0)
 	for ; len(b) > every; b = b[every:] {
-		for i := range even {
-			w := binary.LittleEndian.Uint64(b[8*i:])
-			even[i] += w & lanes
-			odd[i] += w >> 8 & lanes
-		}
+		w0, w1, w2 := binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[8:]), binary.LittleEndian.Uint64(b[16:])
+		even0, even1, even2 = even0+w0&lanes, even1+w1&lanes, even2+w2&lanes
+		odd0, odd1, odd2 = odd0+w0>>8&lanes, odd1+w1>>8&lanes, odd2+w2>>8&lanes
 		behind += uint32(b[every-1])
 	}
-	sum := 1 + behind + behind<<(every-1)
-	for place := 0; place < every-1; place += 2 {
-		n, m := uint32(uint16(even[place/8]>>(place%8*8))), uint32(uint16(odd[place/8]>>(place%8*8)))
-		sum += n + n<<place + m + m<<(place+1)
+	fold := func(sums uint64, place uint) uint32 {
+		a, b, c, d := uint32(uint16(sums)), uint32(sums)>>16, uint32(uint16(sums>>32)), uint32(sums>>48)
+		return a + b + c + d + (a+b<<2+c<<4+d<<6)<<place
 	}
+	sum := 1 + behind + behind<<(every-1) + fold(even0, 0) + fold(odd0, 1) + fold(even1, 8) + fold(odd1, 9) + fold(even2, 16) + fold(odd2, 17)
 	last := len(b) - 1
 	for i, c := range b[:last] {
 		sum += uint32(c) + uint32(c)<<i

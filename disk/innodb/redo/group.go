@@ -53,11 +53,13 @@ func (g *Group) InitPage(space, no uint32, data []byte) {
 	g.Diff(space, no, blank[:], data, 0, page.Size)
 }
 
+func wordAt(p []byte, at int) uint64 { return binary.LittleEndian.Uint64(p[at : at+8 : at+8]) }
+
 // endOfChange returns the offset at which a change ends: the next 8 bytes of a and b are equal. Shorter gaps stay in one
 // record, because a second record header would take as much space.
 func endOfChange(a, b []byte, at int) int {
 	for at+8 <= len(a) {
-		differs := binary.LittleEndian.Uint64(a[at:]) ^ binary.LittleEndian.Uint64(b[at:])
+		differs := wordAt(a, at) ^ wordAt(b, at)
 		if differs == 0 {
 			return at
 		}
@@ -73,8 +75,10 @@ func firstDifference(a, b []byte, at int) int {
 	for at+run <= len(a) && bytes.Equal(a[at:at+run], b[at:at+run]) {
 		at += run
 	}
-	for at+8 <= len(a) && binary.LittleEndian.Uint64(a[at:]) == binary.LittleEndian.Uint64(b[at:]) {
-		at += 8
+	for ; at+8 <= len(a); at += 8 {
+		if differs := wordAt(a, at) ^ wordAt(b, at); differs != 0 {
+			return at + bits.TrailingZeros64(differs)/8
+		}
 	}
 	for at < len(a) && a[at] == b[at] {
 		at++

@@ -1,6 +1,9 @@
 package tablespace
 
-import "github.com/pandabeardb/panda/disk/innodb/page"
+import (
+	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/redo"
+)
 
 // A Detached is a changed page on its way from one Writer to another. It pins no page of the buffer pool.
 type Detached struct {
@@ -8,9 +11,10 @@ type Detached struct {
 	copy *PageCopy // nil once it is attached
 }
 
-// Detach moves the pages of a Writer with PatchesOnly to a list.
-func (w *Writer) Detach(list []Detached) []Detached {
+// Detach moves the pages of a Writer with PatchesOnly to a list. The function `log` encodes their PageCopy.Redo.
+func (w *Writer) Detach(list []Detached, log func(*redo.Group, PageID, *PageCopy)) []Detached {
 	for at, d := range w.Copies {
+		log(&d.Redo, at, d)
 		d.unpin()
 		list = append(list, Detached{at, d})
 	}

@@ -72,7 +72,7 @@ func (w *Writer) assignAutoIncrement(row [][]byte) error {
 	}
 	counter.AdvancePast(n)
 	v, t := values.OfUint(n), values.Type{Column: disk.TypeLongLong, Unsigned: true, Collation: collation.Binary}
-	value, problem, err := values.Store(nil, &v, &t, c, w.form, w.EvalSession.StoreOptions())
+	value, problem, err := values.Store(w.idBytes[:0], &v, &t, c, w.form, w.EvalSession.StoreOptions())
 	if err != nil {
 		return err
 	}

@@ -34,6 +34,7 @@ type Writer struct {
 	ignore           bool     // IGNORE: errors become warnings
 	defaults         [][]byte // see columnDefaults
 	autoColumn       int      // the AUTO_INCREMENT column, or -1
+	idBytes          [8]byte  // the current row's generated value
 	firstGeneratedID uint64   // the first AUTO_INCREMENT value that the statement generated
 	storedID         uint64   // the first generated value whose row was written
 	reserved         struct{ next, left uint64 }
