@@ -60,8 +60,9 @@ func (e *Engine) Drop(t *disk.Table) (err error) {
 // Rename moves a table's files.
 func (e *Engine) Rename(t, to *disk.Table) (err error) {
 	for _, end := range []string{dataEnd, metaEnd} {
-		if failed := e.disk.Rename(t.Path+end, to.Path+end); !errors.Is(failed, fs.ErrNotExist) {
-			err = errors.Join(err, failed)
+		if failed := e.disk.Rename(t.Path+end, to.Path+end); failed != nil && !errors.Is(failed, fs.ErrNotExist) {
+			err = failed
+			break
 		}
 	}
 	return errors.Join(err, e.disk.SyncFolder(path.Dir(t.Path)), e.disk.SyncFolder(path.Dir(to.Path)))

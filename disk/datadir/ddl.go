@@ -228,6 +228,9 @@ func (d *Dir) Rename(t, to *disk.Table) error {
 	if d.exists(to.Path + ".frm") {
 		return fmt.Errorf("%s: %w", to, ErrTableExists)
 	}
+	if err := d.checkMovable(path.Dir(t.Path), path.Dir(to.Path)); err != nil {
+		return err
+	}
 	if len(t.Partitions) > 0 {
 		return d.applyPartitionDDL(intentRenameParts, t.Path, to.Path)
 	}
@@ -242,6 +245,22 @@ func (d *Dir) Rename(t, to *disk.Table) error {
 		return d.renameDurably(t.Path+".frm", to.Path+".frm")
 	}
 	return d.renameFiles(engine, t, to)
+}
+
+// checkMovable moves an empty file between two folders. They may be on different file systems, and no recovery could then
+// complete a table's rename.
+func (d *Dir) checkMovable(from, to string) error {
+	if err := d.checkWritable(); err != nil || from == to {
+		return err
+	}
+	const probe = "/panda-move" + tempSuffix // see tempFilePattern
+	d.ddlMu.Lock()
+	defer d.ddlMu.Unlock()
+	f, err := d.disk.Open(from+probe, dio.Create)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Close(), d.disk.Rename(from+probe, to+probe), d.removeUnsynced(from+probe), d.removeUnsynced(to+probe))
 }
 
 // lockForDDL calls innodb.Engine.LockForDDL if t is an InnoDB table.

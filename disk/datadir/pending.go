@@ -151,7 +151,10 @@ func (d *Dir) renameFiles(engine disk.Definer, t, to *disk.Table) error {
 		return err
 	}
 	if err = engine.Rename(t, to); err != nil {
-		return errors.Join(err, d.leaveToRecovery(d.finishFileMove(t.Path, to.Path)))
+		if failed := d.finishFileMove(t.Path, to.Path); failed != nil || d.exists(to.Path+".frm") {
+			return d.leaveToRecovery(errors.Join(err, failed))
+		}
+		return err
 	}
 	return d.leaveToRecovery(d.finishMove(t.Path, to.Path))
 }

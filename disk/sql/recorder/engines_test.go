@@ -120,7 +120,7 @@ func TestFailingDiskInDDL(t *testing.T) {
 		return &call
 	}
 	for _, c := range [][2]string{{"MyISAM", alter + "InnoDB"}, {"InnoDB", alter + "InnoDB"}, {"MyISAM", alter + "MyISAM"}, {"InnoDB", alter + "MEMORY"},
-		{"MEMORY", alter + "MEMORY"}, {"CSV", alter + "MyISAM"}, {"InnoDB", rename}, {"MyISAM", rename}} {
+		{"MEMORY", alter + "MEMORY"}, {"CSV", alter + "MyISAM"}, {"InnoDB", rename}, {"MyISAM", rename}, {"CSV", rename}} {
 		base := diskWithTable(t, c[0])
 		states := []string{fmt.Sprintln(recovered(t, base.Crash(kept), c[1]))}
 		for left := new(int); *left <= 0; {
@@ -131,7 +131,9 @@ func TestFailingDiskInDDL(t *testing.T) {
 			}
 			session := connect(t, s.Server, "test")
 			left = failAt(folder, len(states))
-			run(session, c[1])
+			if err := run(session, c[1]); err != nil && *left > 0 {
+				t.Fatalf("%v fails on a good disk: %v", c, err)
+			}
 			session.Close()
 			s.close()
 			folder = folder.Crash(kept)
@@ -144,5 +146,24 @@ func TestFailingDiskInDDL(t *testing.T) {
 				t.Errorf("%v, call %d:\n%s", c, call, state)
 			}
 		}
+	}
+}
+
+func TestRenameToAnotherFileSystemIsRefused(t *testing.T) {
+	testenv.LongOnly(t)
+	for _, engine := range []string{"InnoDB", "MyISAM", engines[len(engines)-1]} {
+		folder := diskWithTable(t, engine)
+		c := connect(t, start(t, folder).Server, "test")
+		must(t, c, "CREATE DATABASE far; DROP TRIGGER g")
+		folder.Before(func(e diotest.Event) error {
+			if e.Call == "rename" && strings.HasPrefix(e.Name, "test/") {
+				return syscall.EXDEV
+			}
+			return nil
+		})
+		if run(c, "RENAME TABLE t TO far.t") == nil {
+			t.Errorf("%s: the rename succeeds", engine)
+		}
+		must(t, c, "INSERT t VALUES (3); DROP DATABASE far")
 	}
 }

@@ -63,6 +63,8 @@ type sqlThread struct {
 	serialTo    disk.LogPosition // groups up to here use no workers
 	failedTries uint64
 	lastWarning time.Time // time of the last warning about an order-dependent statement
+
+	repeatedBatches uint64
 }
 
 // applyRelayLog is the SQL thread.
@@ -94,6 +96,7 @@ func (s *Slave) applyRelayLog(ctx context.Context, session Session) *errno.Error
 		merged, parallel, repeatable := t.merging, t.applier.HasUsedWorkers(), !t.applier.Irreversible()
 		failed := t.applier.Abort(err)
 		if parallel && ctx.Err() == nil && (failed != nil || !errors.Is(err, errUntil)) {
+			t.noteRepeatedBatch()
 			continue
 		}
 		if failed != nil && !errors.Is(failed, applier.ErrInterrupted) {
@@ -107,6 +110,14 @@ func (s *Slave) applyRelayLog(ctx context.Context, session Session) *errno.Error
 			o.Log.Error("[mysql] Slave SQL: stopped; fix the problem, and restart the thread with START SLAVE", "file", s.applied.master.File, "position", s.applied.master.Offset)
 			return describe(err)
 		}
+	}
+}
+
+// noteRepeatedBatch logs the first, second, fourth and so on of the batches that are repeated without workers.
+func (t *sqlThread) noteRepeatedBatch() {
+	if t.repeatedBatches++; t.repeatedBatches&(t.repeatedBatches-1) == 0 {
+		t.options.Log.Info("[mysql] Slave SQL: repeating a batch without workers, because of an error, a row that differs from the master's, or a non-transactional table",
+			"batches", t.repeatedBatches, "file", t.applied.master.File, "position", t.applied.master.Offset)
 	}
 }
 

@@ -3,6 +3,7 @@ package slave_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
 	"syscall"
@@ -37,7 +38,7 @@ func TestWorkersApplyEachChangeOnce(t *testing.T) {
 		rowsOf := func(state string) string { return state[strings.Index(state, "\n"):] }
 		parallel.runTo(log.ends[0])
 		parallel.run("START SLAVE")
-		for reads := 0; reads < 1000 && parallel.position() < log.end; reads++ {
+		for reads := 0; reads == 0 || reads < 1000 && parallel.position() < log.end; reads++ {
 			parallel.run("START TRANSACTION WITH CONSISTENT SNAPSHOT")
 			rows := rowsOf(parallel.state())
 			if parallel.run("COMMIT"); !slices.ContainsFunc(log.ends, func(end uint64) bool { return rowsOf(log.states[end]) == rows }) {
@@ -104,6 +105,10 @@ func TestWorkersInLargeTransaction(t *testing.T) {
 	defer other.Close()
 	sqltest.Run(other, "START SLAVE")
 	testenv.Await(t, "the lock wait", func() bool { return len(n.dir.LockWaits()) > 0 })
+	sqltest.Run(other, "SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED")
+	if next := "SELECT n FROM d.t WHERE id = 7001"; runtime.GOMAXPROCS(0) > 1 && sqltest.Run(other, next) == sqltest.Run(n.session, next) {
+		t.Error("no worker has changed the row after the locked one")
+	}
 	n.run("COMMIT")
 	expectSame(t, "the error", n.finish(), "")
 	expectSame(t, "the checksum", n.run("CHECKSUM TABLE d.t"), want)
