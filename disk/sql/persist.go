@@ -1,6 +1,8 @@
 package sql
 
 import (
+	"strings"
+
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/variables"
@@ -24,7 +26,7 @@ func (s setStatement) resetPersist(a *ast.Assignment) error {
 	if s.server.Persisted == nil {
 		return errno.New(errno.NotSupportedYet, noPersistedFile)
 	}
-	if found, err := s.server.Persisted.Remove(a.Name); found || err != nil || a.Name == "" {
+	if found, err := s.server.Persisted.Remove(variables.OlderSemiSyncName(strings.ToLower(a.Name))); found || err != nil || a.Name == "" {
 		return err
 	}
 	missing := errno.New(errno.VariableNotPersisted, a.Name)

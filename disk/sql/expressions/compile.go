@@ -33,6 +33,14 @@ func CompileDMLCondition(e ast.Expr, s eval.Scope) (eval.Expression, error) {
 	return compileCondition(e, s, false)
 }
 
+// CompileViewCheck is Compile for the CHECK OPTION of an UPDATE, which must accept the rows that the view shows.
+func CompileViewCheck(e ast.Expr, s eval.Scope) (eval.Expression, error) {
+	if s.Session().Personality.HasRevisedConversions() {
+		return CompileDMLCondition(e, s)
+	}
+	return Compile(e, s)
+}
+
 // CompileCached is Compile for the select list of an IN subquery. Its items become conditions, so their constant
 // parts are evaluated once per statement.
 func CompileCached(e ast.Expr, s eval.Scope) (eval.Expression, error) {

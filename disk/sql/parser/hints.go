@@ -19,7 +19,7 @@ func (p *parser) takeHints(from int, into *[]ast.VariableHint) {
 	}
 	const hintsMax = 256
 	for _, comment := range p.TakeHints(from) {
-		p.refuseClause(strings.Contains(strings.ToLower(comment), "resource_group("), "RESOURCE_GROUP")
+		p.refuseClause(strings.Contains(strings.ToLower(comment), "resource_group"), "RESOURCE_GROUP")
 		for _, m := range variableHint.FindAllStringSubmatch(comment, hintsMax+1) {
 			h := ast.VariableHint{Name: "max_execution_time", Value: m[1]}
 			if m[1] == "" {

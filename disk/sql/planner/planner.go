@@ -479,8 +479,8 @@ func (s *scope) expandStarsInAST(items []ast.SelectItem) (all []ast.SelectItem) 
 			all = append(all, item) // expandStar rejects a * that matches no table
 			continue
 		}
-		add := func(t *Table, column int) {
-			if t.Table.Columns[column].Hidden {
+		add := func(t *Table, column int, joined bool) {
+			if t.Table.Columns[column].Hidden && !joined {
 				return
 			}
 			s.planner.deny(t.CheckColumnPrivilege(column, Any|Star))
@@ -490,14 +490,14 @@ func (s *scope) expandStarsInAST(items []ast.SelectItem) (all []ast.SelectItem) 
 		}
 		if star.Table == "" && s.visible != nil {
 			for _, v := range s.visible {
-				add(v.table, v.column)
+				add(v.table, v.column, v.joined)
 			}
 			continue
 		}
 		for _, t := range s.tables {
 			for i := range t.Table.Columns {
 				if star.Table == "" || t.matchesName(star.Schema, star.Table) {
-					add(t, i)
+					add(t, i, false)
 				}
 			}
 		}

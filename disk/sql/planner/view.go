@@ -203,7 +203,7 @@ func (s *scope) mergeView(source *Source, alias string, in *joinNest) (fromNames
 // compileChecks adds a view's WHERE and ON conditions to those that updated rows must satisfy.
 func (s *scope) compileChecks(named *Source, q *ast.Select) error {
 	for _, condition := range appendInnerJoinConditions(splitConjuncts(nil, q.Where), q.From) {
-		e, err := expressions.Compile(condition, s)
+		e, err := expressions.CompileViewCheck(condition, s)
 		if err != nil {
 			return err
 		}
