@@ -109,3 +109,13 @@ func DeriveDateInArithmetic(s *Session, e *Expression, other Expression) {
 		DeriveParameter(s, e, other.Type().Column)
 	}
 }
+
+// IsBoundDay reports whether an expression is a bound string such as '2024-02-29', whose year must not be read as a time.
+func IsBoundDay(s *Session, e Expression) bool {
+	if !IsBoundString(s, e) {
+		return false
+	}
+	s.PlanTimeValues++
+	v := boundValue(e)
+	return len(v.Bytes()) <= len("2000-01-01") && slices.Index(v.Bytes(), '-') == len("2000") && v.IsDate()
+}

@@ -28,6 +28,10 @@ var parameterTypes = map[string][]disk.Type{
 	"substring":       {disk.TypeNull, disk.TypeLongLong, disk.TypeLongLong},
 	"substring_index": {disk.TypeNull, disk.TypeNull, disk.TypeLongLong},
 	"week":            {disk.TypeNull, disk.TypeLongLong},
+	"yearweek":        {disk.TypeNull, disk.TypeLongLong},
+	"locate":          {disk.TypeNull, disk.TypeNull, disk.TypeLongLong},
+	"insert":          {disk.TypeNull, disk.TypeLongLong, disk.TypeLongLong},
+	"period_add":      {disk.TypeLongLong, disk.TypeLongLong},
 	"addtime":         {disk.TypeTime},
 	"subtime":         {disk.TypeTime},
 }
@@ -65,7 +69,9 @@ func (c *Call) deriveParameters(s *eval.Session) {
 		}
 	case "hour", "minute", "second", "microsecond", "time", "time_to_sec", "timediff":
 		for i, e := range c.Args {
-			if eval.IsBoundString(s, e) {
+			if c.name != "timediff" && eval.IsBoundDay(s, e) {
+				eval.DeriveParameter(s, &c.Args[i], disk.TypeDateTime)
+			} else if eval.IsBoundString(s, e) {
 				c.Args[i] = eval.WithoutISOSeparator(e)
 			}
 		}
