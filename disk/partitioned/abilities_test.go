@@ -20,6 +20,7 @@ var lacking = map[string]string{
 	"MyISAM table: Appender":             "no statement can hide its new rows in several files at once, so inserts wait for readers",
 	"MyISAM table: Discardable":          "it would only save syncs before a DROP",
 	"InnoDB table: RowPrefetcher":        "it would only speed up a replica with cold pages",
+	"InnoDB table: BatchTable":           "it would only speed up a replica, which applies these rows one at a time",
 	"InnoDB table: TurningScanner":       "the merge of the partitions compares all columns in one direction",
 	"InnoDB table: WordIndexer":          "a partitioned table cannot have a FULLTEXT index",
 	"InnoDB table: CounterFollower":      "it is never a part of another table",
