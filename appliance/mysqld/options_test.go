@@ -71,6 +71,7 @@ func TestRefusedOptions(t *testing.T) {
 		{"--log-bin", ""},
 		{"--log-bin=/var/log/mysql/", "is a directory name"},
 		{"--plugin-load=rpl_semi_sync_master=semisync_master.so;semisync_slave.so", ""},
+		{"--plugin-load=rpl_semi_sync_source=semisync_source.so;semisync_replica.so", ""},
 		{"--plugin-load=ha_example.so", "only the plugins of semi-synchronous replication"},
 		{"--binlog-checksum=CRC32", "binlog_checksum"},
 		{"--log-bin=0", ""},

@@ -222,14 +222,11 @@ func (d *Dir) Drop(t *disk.Table) error {
 // Rename renames a table, which must not be open. `to` has the new schema and name. See CheckNoOrphan.
 func (d *Dir) Rename(t, to *disk.Table) error {
 	to.Path = PathOf(to.Schema, to.Name)
-	if err := d.CheckNewName(t, to.Name); err != nil {
+	if err := d.CheckRename(t, to.Schema, to.Name); err != nil {
 		return err
 	}
 	if d.exists(to.Path + ".frm") {
 		return fmt.Errorf("%s: %w", to, ErrTableExists)
-	}
-	if err := d.checkMovable(path.Dir(t.Path), path.Dir(to.Path)); err != nil {
-		return err
 	}
 	if len(t.Partitions) > 0 {
 		return d.applyPartitionDDL(intentRenameParts, t.Path, to.Path)
@@ -245,6 +242,14 @@ func (d *Dir) Rename(t, to *disk.Table) error {
 		return d.renameDurably(t.Path+".frm", to.Path+".frm")
 	}
 	return d.renameFiles(engine, t, to)
+}
+
+// CheckRename returns an error if a table's files could not take a name, or could not move to a database.
+func (d *Dir) CheckRename(t *disk.Table, schema, name string) error {
+	if err := d.CheckNewName(t, name); err != nil {
+		return err
+	}
+	return d.checkMovable(path.Dir(t.Path), path.Dir(PathOf(schema, name)))
 }
 
 // checkMovable moves an empty file between two folders. They may be on different file systems, and no recovery could then

@@ -106,7 +106,7 @@ func (p *alterPlan) checkMove() error {
 		return err
 	}
 	if r, ok := s.server.tables.Dir.(tableReplacer); ok && !p.temporary {
-		return firstError(r.CheckNewName(p.source.Table, p.newName.Name), s.server.tables.CheckNoOrphan(schema, p.newName.Name, p.source.Table, nil))
+		return firstError(r.CheckRename(p.source.Table, schema, p.newName.Name), s.server.tables.CheckNoOrphan(schema, p.newName.Name, p.source.Table, nil))
 	}
 	return nil
 }

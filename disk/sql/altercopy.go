@@ -268,6 +268,7 @@ func (s schemaChange) replaceTable(old, made *planner.Source, name string, tempo
 // reference it.
 type tableReplacer interface {
 	CheckNewName(t *disk.Table, name string) error
+	CheckRename(t *disk.Table, schema, name string) error
 	Replace(old, by *disk.Table) error
 }
 

@@ -24,6 +24,7 @@ var parameterTypes = map[string][]disk.Type{
 	"repeat":          {disk.TypeNull, disk.TypeLongLong},
 	"lpad":            {disk.TypeNull, disk.TypeLongLong},
 	"rpad":            {disk.TypeNull, disk.TypeLongLong},
+	"mid":             {disk.TypeNull, disk.TypeLongLong, disk.TypeLongLong},
 	"substr":          {disk.TypeNull, disk.TypeLongLong, disk.TypeLongLong},
 	"substring":       {disk.TypeNull, disk.TypeLongLong, disk.TypeLongLong},
 	"substring_index": {disk.TypeNull, disk.TypeNull, disk.TypeLongLong},
@@ -32,6 +33,7 @@ var parameterTypes = map[string][]disk.Type{
 	"locate":          {disk.TypeNull, disk.TypeNull, disk.TypeLongLong},
 	"insert":          {disk.TypeNull, disk.TypeLongLong, disk.TypeLongLong},
 	"period_add":      {disk.TypeLongLong, disk.TypeLongLong},
+	"period_diff":     {disk.TypeLongLong, disk.TypeLongLong},
 	"addtime":         {disk.TypeTime},
 	"subtime":         {disk.TypeTime},
 }

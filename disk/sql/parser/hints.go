@@ -12,6 +12,8 @@ import (
 var variableHint = regexp.MustCompile(`(?i)\bmax_execution_time\s*\(\s*(\d+)\s*\)|` +
 	`\bset_var\s*\((?:\s*(\w+)\s*=\s*('[^']*'|"[^"]*"|[\w.]+)\s*\))?`)
 
+var resourceGroupHint = regexp.MustCompile(`(?i)\bresource_group\s*\(`)
+
 // takeHints stores the hints after an offset. If `into` is nil, SET_VAR is refused, and the time limit does not apply.
 func (p *parser) takeHints(from int, into *[]ast.VariableHint) {
 	if !p.personality.HasNewerVariables() {
@@ -19,7 +21,7 @@ func (p *parser) takeHints(from int, into *[]ast.VariableHint) {
 	}
 	const hintsMax = 256
 	for _, comment := range p.TakeHints(from) {
-		p.refuseClause(strings.Contains(strings.ToLower(comment), "resource_group"), "RESOURCE_GROUP")
+		p.refuseClause(resourceGroupHint.MatchString(comment), "RESOURCE_GROUP")
 		for _, m := range variableHint.FindAllStringSubmatch(comment, hintsMax+1) {
 			h := ast.VariableHint{Name: "max_execution_time", Value: m[1]}
 			if m[1] == "" {

@@ -161,8 +161,10 @@ func TestRenameToAnotherFileSystemIsRefused(t *testing.T) {
 			}
 			return nil
 		})
-		if run(c, "RENAME TABLE t TO far.t") == nil {
-			t.Errorf("%s: the rename succeeds", engine)
+		for _, statement := range []string{"RENAME TABLE t TO far.t", "ALTER TABLE t ADD extra INT, RENAME TO far.t"} {
+			if run(c, statement) == nil {
+				t.Errorf("%s: %s succeeds", engine, statement)
+			}
 		}
 		must(t, c, "INSERT t VALUES (3); DROP DATABASE far")
 	}

@@ -31,7 +31,7 @@ func (b *bench) explainShrunk(f *finding) string {
 		}
 		return ""
 	}
-	if b.mysql8 {
+	if b.mysql8 && f.isShrunk() {
 		if reason := firstReason(mysql8Contradictions, f); reason != "" {
 			return reason
 		}
@@ -217,11 +217,12 @@ func rekeysOwnParent(f *finding) bool {
 	}
 	m := violatedKey.FindStringSubmatch(f.want.text[0])
 	table, key := m[1], m[2]
-	if table != m[3] || f.originalAfter("UPDATE ", table, " SET ", key, " = NULL WHERE id = ", key).code == 1451 {
+	unlink := "UPDATE " + table + " SET " + key + " = NULL WHERE id = " + key
+	if table != m[3] || f.originalAfter(unlink).code == 1451 {
 		return false
 	}
 	if bare := f.withoutHandlers(); bare.got.code != 0 {
-		return slices.Contains([]int{1062, 1452}, bare.got.code) && sameState(bare.got, bare.want)
+		return slices.Contains([]int{1062, 1452}, bare.got.code) && sameState(bare.got, bare.want) && bare.originalAfter(unlink).code == bare.got.code
 	}
 	orphans := f.queryAfter(f.suspect, f.script, "SELECT 1 FROM ", table, " WHERE ", key, " NOT IN (SELECT id FROM ", table, ")")
 	return orphans.code == 0 && orphans.rows == 0 && f.isAnswerOf(f.originalAfter("SET foreign_key_checks = 0"))
