@@ -25,7 +25,7 @@ func (p Personality) HasBinaryBitOperations() bool { return p == MySQL84 }
 // DerivesParameterTypes reports whether a ? takes its type from its context, rather than only from its value.
 func (p Personality) DerivesParameterTypes() bool { return p == MySQL84 }
 
-// ComparesJSONByValue reports whether IN and DISTINCT compare documents as = does, rather than their text.
+// ComparesJSONByValue reports whether IN, DISTINCT and UPDATE compare documents as = does, rather than their text.
 func (p Personality) ComparesJSONByValue() bool { return p == MySQL84 }
 
 // IgnoresDisplayWidths reports whether the type of an expression follows from the range of an integer column, rather than

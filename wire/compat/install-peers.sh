@@ -211,7 +211,7 @@ if has_apt; then
 		libanyevent-perl libyaml-perl libterm-readkey-perl bsdutils sasl2-bin libsasl2-modules libio-socket-ssl-perl \
 		redis-server redis-tools tcl iproute2 libaio1 libnuma1 liburing2 # the last three for MariaDB
 	if long; then
-		install_packages libmemcached-dev python3-mysqldb php-cli php-mysql libdbd-mysql-perl ruby-activerecord ruby-mysql2 mydumper strace \
+		install_packages libmemcached-dev libmariadb-dev pkg-config python3-mysqldb php-cli php-mysql libdbd-mysql-perl ruby-activerecord ruby-mysql2 mydumper strace \
 			php-illuminate-database php-illuminate-events php-illuminate-pagination php-doctrine-orm php-symfony-cache
 	fi
 	command -v cc >/dev/null || install_packages gcc libc6-dev

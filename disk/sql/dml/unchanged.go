@@ -1,9 +1,11 @@
 package dml
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/jsondoc"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
@@ -60,4 +62,43 @@ func (u *Update) comparesRows(t *updateTarget) bool {
 		}
 		return !read
 	})
+}
+
+// rowsEqual reports whether two rows have the same values, ignoring trailing spaces of CHAR columns.
+func (w *Writer) rowsEqual(a, b [][]byte) bool {
+	for i := range a {
+		if !valuesEqual(&w.Source.Table.Columns[i], a[i], b[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+// isUnchanged is rowsEqual for an update. In MySQL 8, a document is also unchanged if only the types of its numbers differ,
+// as they do between a bound number and a literal.
+func (w *Writer) isUnchanged(old, now [][]byte) bool {
+	byValue := w.EvalSession.Personality.ComparesJSONByValue()
+	for i := range old {
+		c := &w.Source.Table.Columns[i]
+		if !valuesEqual(c, old[i], now[i]) && !(byValue && c.Type == disk.TypeJSON && documentsEqual(old[i], now[i])) {
+			return false
+		}
+	}
+	return true
+}
+
+func valuesEqual(c *disk.Column, a, b []byte) bool {
+	if a == nil || b == nil {
+		return a == nil && b == nil
+	}
+	return bytes.Equal(a, b) || c.Type == disk.TypeString && bytes.Equal(c.TrimPadding(a), c.TrimPadding(b))
+}
+
+func documentsEqual(a, b []byte) bool {
+	if len(a) == 0 || len(b) == 0 {
+		return false
+	}
+	x, errA := jsondoc.Open(a)
+	y, errB := jsondoc.Open(b)
+	return errA == nil && errB == nil && jsondoc.Compare(x, y) == 0
 }

@@ -292,7 +292,7 @@ func (u *Update) checkViewOptions(t *planner.Table) *errno.Error {
 // The result `done` reports that the row is unchanged.
 func (w *Writer) beforeUpdate(old, changed [][]byte, sets []assignment) (done bool, err error) {
 	stampsFirst := w.HasTriggers && w.EvalSession.Personality.StampsBeforeTriggers()
-	if stampsFirst && !w.rowsEqual(old, changed) {
+	if stampsFirst && !w.isUnchanged(old, changed) {
 		w.setOnUpdateTimestamp(old, changed, sets)
 	}
 	if w.HasTriggers {
@@ -301,8 +301,13 @@ func (w *Writer) beforeUpdate(old, changed [][]byte, sets []assignment) (done bo
 		}
 		w.restoreGenerated(old, changed)
 	}
-	if w.rowsEqual(old, changed) {
-		return true, nil
+	if w.isUnchanged(old, changed) {
+		if w.rowsEqual(old, changed) {
+			return true, nil
+		}
+		if err := w.generate(changed); err != nil || w.isUnchanged(old, changed) { // a generated column can tell 1 from 1.0
+			return err == nil, err
+		}
 	}
 	if !stampsFirst {
 		w.setOnUpdateTimestamp(old, changed, sets)

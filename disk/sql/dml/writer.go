@@ -451,20 +451,6 @@ func (w *Writer) rereadAfterProgram(row *disk.Row, changed [][]byte) (*disk.Row,
 	return now, nil
 }
 
-// rowsEqual reports whether two rows have the same values, ignoring trailing spaces of CHAR columns.
-func (w *Writer) rowsEqual(a, b [][]byte) bool {
-	for i := range a {
-		if (a[i] == nil) == (b[i] == nil) && bytes.Equal(a[i], b[i]) {
-			continue
-		}
-		c := &w.Source.Table.Columns[i]
-		if a[i] == nil || b[i] == nil || c.Type != disk.TypeString || !bytes.Equal(c.TrimPadding(a[i]), c.TrimPadding(b[i])) {
-			return false
-		}
-	}
-	return true
-}
-
 // The methods `insert`, `update` and `remove` are the only functions that change rows; they also update the status
 // counters. The parameter `over` means that the caller will modify a conflicting row, if there is one.
 func (w *Writer) insert(values [][]byte, over bool) error {
