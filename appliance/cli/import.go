@@ -63,7 +63,7 @@ From a file, such as dump.rdb, it loads the keys and functions of that dump. An 
 Redis or from a dump refuses a target that already has keys, unless you pass
 --overwrite.
 
-From mysql://USER@HOST, it copies the databases and accounts of MySQL 5.5, 5.7 or MariaDB from
+From mysql://USER@HOST, it copies the databases and accounts of MySQL 5.5 to 8.4 or MariaDB from
 one snapshot, and makes the target a slave of the source until Ctrl-C switches over. --to
 defaults to mysql://root@127.0.0.1:3306. If panda cannot store something, the import fails before
 it changes anything. Passwords are read from a prompt or a file. --verify compares the tables

@@ -40,10 +40,14 @@ const storedCode = `(SELECT CONCAT(LOWER(ROUTINE_TYPE), ' ', ROUTINE_SCHEMA, '.'
 
 const userColumns = ` FROM COLUMNS WHERE TABLE_SCHEMA NOT IN ('mysql', 'information_schema', 'performance_schema') AND `
 
-// affectedObjects are queries on information_schema that name the objects that a conversion affects.
+// affectedObjects are queries that name the objects that a conversion affects.
 var affectedObjects = []struct{ title, query string }{
 	{"These columns default to a zero date, which the new sql_mode refuses",
 		`SELECT CONCAT_WS('.', TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME)` + userColumns + `DATA_TYPE IN ('date', 'datetime', 'timestamp') AND COLUMN_DEFAULT LIKE '%-00%'`},
+	{"These columns are of the type YEAR(2), which 8.4 lacks; a dump does not load until ALTER TABLE has made them YEAR",
+		`SELECT CONCAT_WS('.', TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME)` + userColumns + `COLUMN_TYPE = 'year(2)'`},
+	{"These accounts have a password hash from before MySQL 4.1, which current clients cannot use; set their passwords again",
+		`SELECT CONCAT(User, '@', Host) FROM mysql.user WHERE LENGTH(Password) = 16`},
 	{"These tables keep their utf8mb4 collations; comparing them with columns of the new default needs COLLATE",
 		`SELECT DISTINCT CONCAT_WS('.', TABLE_SCHEMA, TABLE_NAME)` + userColumns + `COLLATION_NAME LIKE 'utf8mb4%ci'`},
 	{"These events will run, unless event_scheduler is set to OFF",

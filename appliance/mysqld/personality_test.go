@@ -59,6 +59,7 @@ func TestConvert(t *testing.T) {
 	s.expect("root", "SELECT @@server_uuid", "E1193")
 	s.expect("root", "SELECT COUNT(*) FROM information_schema.COLUMNS NATURAL JOIN (SELECT 9 DATETIME_PRECISION) p WHERE TABLE_NAME = 'db'", "0")
 	s.expect("root", "CREATE TABLE d.t (n INT, a TIMESTAMP, b TIMESTAMP); INSERT d.t (n) VALUES (5); SET sql_mode = TRADITIONAL; CREATE PROCEDURE d.p() SELECT n FROM t", "")
+	s.expect("root", "CREATE TABLE d.y (y YEAR(2)); INSERT d.y VALUES (1965), (2000); SET old_passwords = 1; CREATE USER early IDENTIFIED BY 'x'", "")
 	s.close()
 	for _, apply := range []bool{false, true} {
 		expectRefusedStart(t, dir, "panda convert", "--panda-mysql-version=8.4")
@@ -66,7 +67,7 @@ func TestConvert(t *testing.T) {
 		if err := Convert(dir, personality.MySQL84, apply, &out); err != nil {
 			t.Fatal(err)
 		}
-		for _, line := range []string{"d.t.b", "procedure d.p", `character_set_server: "latin1" becomes "utf8mb4"`} {
+		for _, line := range []string{"d.t.b", "d.y.y", "early@%", "procedure d.p", `character_set_server: "latin1" becomes "utf8mb4"`} {
 			if !strings.Contains(out.String(), line) {
 				t.Errorf("%q is missing from:\n%s", line, &out)
 			}
@@ -74,6 +75,7 @@ func TestConvert(t *testing.T) {
 	}
 	s = startWith(t, "--no-defaults", "--datadir="+dir)
 	s.expect("app", "SELECT variable_value FROM performance_schema.global_variables WHERE variable_name = 'panda_mysql_version'; CALL d.p()", "8.4 5")
+	s.expect("root", "SELECT COLUMN_TYPE FROM information_schema.COLUMNS WHERE TABLE_NAME = 'y'; ALTER TABLE d.y MODIFY y YEAR; SELECT SUM(y) FROM d.y", "year(2) 3965")
 }
 
 func TestSetPersist(t *testing.T) {

@@ -133,11 +133,11 @@ func checkCreated(c *conn, t *table) (difference string, err error) {
 // compareColumns compares the source's columns with those that were read through c.
 func (c *conn) compareColumns(source, target []column) string {
 	if len(source) != len(target) {
-		return fmt.Sprintf("it has %d columns on the source and %d in panda", len(source), len(target))
+		return fmt.Sprintf("it has %d columns on the source and %d on the target", len(source), len(target))
 	}
 	for i, want := range source {
 		if want != target[i] && !(c.is8 && want.asShownBy8() == target[i].asShownBy8()) {
-			return fmt.Sprintf("a column is %q on the source and %q in panda", want, target[i])
+			return fmt.Sprintf("a column is %q on the source and %q on the target", want, target[i])
 		}
 	}
 	return ""

@@ -259,6 +259,8 @@ func AppendType(dst []byte, c *disk.Column) []byte {
 func AppendPlainType(dst []byte, c *disk.Column) []byte {
 	isBoolean := c.Type == disk.TypeTiny && c.Length == 1 && !c.Unsigned()
 	switch {
+	case c.Type == disk.TypeYear && c.Length == 2: // from a converted directory; a YEAR would misread its two digits in a dump
+		return AppendType(dst, c)
 	case c.Type == disk.TypeYear:
 		return append(dst, "year"...)
 	case c.Type == disk.TypeGeometry && int(c.Geometry) == len(geometryNames)-1:

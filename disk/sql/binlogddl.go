@@ -163,6 +163,11 @@ func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value
 		if isUnknownToSlaves(q.Table) {
 			return nil, nil
 		}
+		if (q.Algorithm != "" || q.Lock != "") && s.evalSession.Personality.AltersOnline() { // MySQL makes fewer changes online, and would stop as a replica
+			if d.Text, err = parser.WithoutOnlineDemands(d.Text, s.parserOptions()); err != nil {
+				return nil, err
+			}
+		}
 		if slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Column.AutoIncrement }) {
 			d.InsertID = s.variables.InsertID
 		}

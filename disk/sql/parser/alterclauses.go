@@ -26,11 +26,31 @@ func (p *parser) parseAlterChoice(unknown errno.Code, words ...string) string {
 	if p.AcceptEqual(); p.Accept(lexer.Default) {
 		return ""
 	}
+	from := p.Tok.From
 	word := p.ParseIdentifier()
-	if !slices.Contains(words, lexer.Upper(word)) {
+	choice := lexer.Upper(word)
+	if !slices.Contains(words, choice) {
 		p.FailWithCode(unknown, word)
 	}
-	return lexer.Upper(word)
+	if choice == ast.AlgorithmInstant || choice == ast.AlgorithmInPlace || choice == ast.AlterLockNone {
+		p.onlineChoices = append(p.onlineChoices, [2]int{from, p.PrevEnd})
+	}
+	return choice
+}
+
+// WithoutOnlineDemands returns an ALTER TABLE, CREATE INDEX or DROP INDEX with DEFAULT in place of ALGORITHM's INSTANT and
+// INPLACE, and of LOCK's NONE.
+func WithoutOnlineDemands(text []byte, o *Options) (_ []byte, err error) {
+	p := newParser(slices.Clone(text), o)
+	defer p.release(&err)
+	p.standard = o.Personality.NestsQueryExpressions()
+	p.parseStatement()
+	var result []byte
+	at := 0
+	for _, word := range p.onlineChoices {
+		result, at = append(append(result, text[at:word[0]]...), " DEFAULT "...), word[1]
+	}
+	return append(result, text[at:]...), nil
 }
 
 // parseIndexMethod parses the ALGORITHM and LOCK clauses at the end of CREATE INDEX and DROP INDEX.
