@@ -83,7 +83,7 @@ func matchCondition(c *ast.Condition, raised *Condition) int {
 
 // findHandler returns the most specific active handler for a condition. If several are equally specific, it returns the
 // innermost. A handler does not catch conditions raised while it runs. With stacked diagnostics, the innermost block that
-// has a matching handler wins, and a handler's conditions go only to the blocks around its own.
+// has a matching handler wins, then its first declaration, and a handler's conditions go only to the blocks around its own.
 func (r *frame) findHandler(raised *Condition) (found *handler) {
 	best := matchesNothing
 	for i := len(r.handlers) - 1; i >= 0; i-- {
@@ -97,7 +97,7 @@ func (r *frame) findHandler(raised *Condition) (found *handler) {
 			continue
 		}
 		for n := range h.conditions {
-			if e := matchCondition(&h.conditions[n], raised); e < best {
+			if e := matchCondition(&h.conditions[n], raised); e < best || r.stacks && e == best && found != nil {
 				found, best = h, e
 			}
 		}
