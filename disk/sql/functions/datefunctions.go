@@ -511,12 +511,16 @@ func addTime(c *Call, ctx *eval.Context, sign int64) values.Value {
 	return temporalAsString(ctx, values.OfDateTime(&m), fraction)
 }
 
-// addsTimeToString reports whether the call is an ADDTIME, SUBTIME or TIMESTAMP whose result is a string.
+// addsTimeToString reports whether the call is an ADDTIME, SUBTIME or TIMESTAMP whose result is a string, or a revised
+// DATE_ADD of a string.
 func (c *Call) addsTimeToString() bool {
+	if c.name == "date_add_interval" {
+		return !c.typ.IsTemporal() && c.typ.Coercibility != values.CoercibilityNumeric
+	}
 	return !c.typ.IsTemporal() && (c.name == "addtime" || c.name == "subtime" || c.name == "timestamp")
 }
 
-// addTimeAsNumber evaluates ADDTIME of a string in numeric context. The result is the temporal value, not the numeric
+// addTimeAsNumber evaluates such a call in numeric context. The result is the temporal value, not the numeric
 // prefix of its string.
 func (c *Call) addTimeAsNumber(ctx *eval.Context) values.Value {
 	v := c.Eval(ctx)
@@ -524,7 +528,7 @@ func (c *Call) addTimeAsNumber(ctx *eval.Context) values.Value {
 		return v
 	}
 	m, kind, _ := v.ToTime()
-	if kind != values.Time {
+	if kind != values.Time || c.name == "date_add_interval" {
 		m, kind, _ = v.ToDateTime(values.AllowZeroParts)
 	}
 	return values.OfTemporal(kind, &m)
