@@ -124,10 +124,12 @@ func (s *scope) prepareUngroupedAggregates() {
 	for _, a := range s.sel.Aggregates {
 		expressions.MarkUngrouped(a.Aggregate)
 	}
-	s.roundFloatBounds()
+	if !s.Session().Personality.HasRevisedAggregates() {
+		s.roundFloatBounds()
+	}
 }
 
-// roundFloatBounds imitates MySQL's index search for the MIN or MAX of a FLOAT column. The bound is
+// roundFloatBounds imitates MySQL 5.5's index search for the MIN or MAX of a FLOAT column. The bound is
 // rounded to a FLOAT, so that MAX(f) … WHERE f <= 0.6158 finds the row that was stored as 0.6158.
 func (s *scope) roundFloatBounds() {
 	sel := s.sel
