@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql"
@@ -47,6 +48,12 @@ func TestDerivedParameterTypes(t *testing.T) {
 	text := func(s string) values.Value { return values.OfString([]byte(s)) }
 	check("SELECT 9007199254740992 + ? - 9007199254740992", "1 3 0 0.5 -0.25 1", text("1"), text("3"), text("x"), text("0.5"), text("-0.25"), text("1"))
 	check("SELECT * FROM (SELECT CAST(? AS UNSIGNED) - d FROM JSON_TABLE('2.5', '$' COLUMNS (d DECIMAL(2,1) UNSIGNED PATH '$')) j) x", "-1.5", text("1"))
+	blob := func(s string) values.Value { return text(s).WithCharset(collation.Binary) }
+	check("SELECT HEX(_binary x'1234' & ?)", "0204 0 0204 1030", text("\x0f\x0f"), values.OfInt(7), blob("\x0f\x0f"), text("12"))
+	check("SELECT 7 & ~?", "3 6", text("4"), values.OfInt(1)) // MySQL gives 0 for the string
+	check("SELECT UPPER(?)", "É", blob("é"))
+	check("SELECT ? = 'é'", "1 0", blob("É"), blob("x"))
+	check("SELECT JSON_VALID(? COLLATE utf8mb4_bin)", "1", blob("{}"))
 	at := func(micros int) values.Value {
 		return values.OfDateTime(&values.Temporal{Year: 2031, Month: 3, Day: 4, Micros: micros})
 	}
@@ -58,6 +65,10 @@ func TestDerivedParameterTypes(t *testing.T) {
 	check("UPDATE d.bound SET s = ?", "", at(250))
 	check("UPDATE d.bound SET j = JSON_ARRAY(1, ?)", "", values.OfDouble(math.NaN()))
 	check("SELECT CONCAT(s, ?, j->'$[0]') FROM d.bound", "2031-03-04 00:00:00/1", text("/"))
+	check("CREATE TABLE d.floats (v FLOAT PRIMARY KEY) SELECT ? v", "", text("0.1"))
+	for _, list := range []string{"MIN(v)", "MAX(v)", "LEAST(MIN(v), MAX(v))"} { // MySQL rounds the bound for some of these
+		check("SELECT "+list+" IS NULL FROM d.floats WHERE v > ?", "0", values.OfDouble(0.1))
+	}
 	check("SELECT ? BETWEEN TIME '0:00' AND TIME '1:00'", "1", at(250))
 	check("SELECT MICROSECOND(? + INTERVAL 1 HOUR)", "0 250", at(0), at(250))
 	check("SELECT ? > TIMESTAMP '2031-03-04 00:00:00'", "0 1", at(0), at(250))

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // DeriveExactNumber makes a string parameter an exact number if it is compared only with BIGINTs and DECIMALs, whose digits a
@@ -16,11 +17,14 @@ func DeriveExactNumber(s *Session, e *Expression, others ...Expression) {
 	}
 }
 
-// DeriveComparand gives a string parameter the type of the TIME or the computed number that it is compared with. A numeric
-// column converts its comparands itself.
+// DeriveComparand gives a string parameter the type of the TIME, the computed number or the text literal that it is compared
+// with. A numeric column converts its comparands itself.
 func DeriveComparand(s *Session, e *Expression, other Expression) {
 	if _, column := other.(*Column); !column {
 		DeriveExactNumber(s, e, other)
+	}
+	if l, ok := other.(*Literal); ok && !l.IsParameter && l.Value.Kind == values.String && l.typ.Collation == s.Collation {
+		DeriveParameter(s, e, TextContext)
 	}
 	DeriveTime(s, e, other)
 }

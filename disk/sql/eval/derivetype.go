@@ -4,12 +4,19 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/jsondoc"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // In MySQL 8, a ? takes its type from its context. Many drivers send every value as a string, and `amount - ?` must not be
 // computed in floating point, nor `GREATEST(time, ?)` on text. A DOUBLE beside exact numbers keeps its own type.
+
+// These contexts are no column types, because a column's type does not say whether it holds bytes or text.
+const (
+	BytesContext disk.Type = 0x80 + iota // a binary string
+	TextContext                          // a string in the connection's collation, even if it was bound as a BLOB
+)
 
 // TakesTypeFromContext reports whether an expression is such a parameter.
 func TakesTypeFromContext(s *Session, e Expression) bool {
@@ -111,6 +118,8 @@ func isBoundNull(e *Expression) bool { return IsBound(*e) && (*e).Type().Column 
 func DeriveParameter(s *Session, e *Expression, context disk.Type) {
 	if p, ok := (*e).(*Parameter); ok && context == disk.TypeLongLong {
 		p.announceInteger(s, false)
+	} else if ok && context == BytesContext && p.value == nil {
+		p.typ.Collation = collation.Binary
 	}
 	if !TakesTypeFromContext(s, *e) {
 		return
@@ -124,10 +133,23 @@ func DeriveParameter(s *Session, e *Expression, context disk.Type) {
 		convertOtherText(s, e, context)
 	case disk.TypeJSON:
 		deriveDocument(s, e)
+	case BytesContext:
+		deriveString(s, e, collation.Binary)
+	case TextContext:
+		deriveString(s, e, s.Collation)
 	case disk.TypeDate, disk.TypeTime, disk.TypeDateTime:
 		deriveTemporal(s, e, context)
 	case disk.TypeTimestamp:
 		deriveTemporal(s, e, disk.TypeDateTime)
+	}
+}
+
+// deriveString reads the bytes of a bound string in a collation.
+func deriveString(s *Session, e *Expression, id uint16) {
+	if v, t := boundValue(*e), *(*e).Type(); v.Kind == values.String && t.Class() == values.ClassString && t.Collation != id {
+		s.PlanTimeValues++
+		t.Collation, t.Length = id, uint32(len(v.Bytes()))
+		*e = &Literal{Value: values.OfString(slices.Clone(v.Bytes())), typ: t, IsParameter: true}
 	}
 }
 

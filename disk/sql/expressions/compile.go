@@ -284,6 +284,7 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 		if err != nil {
 			return nil, err
 		}
+		eval.DeriveParameter(c.session, &x, eval.TextContext)
 		return functions.Collate(c.session, x, e.Name)
 	case *ast.Interval:
 		args, err := c.compileScalars(e.X, e.Amount)
@@ -464,6 +465,9 @@ func (c *compiler) compileUnary(e *ast.Unary) (eval.Expression, error) {
 		}
 		e = not
 	}
+	if e.Op == ast.OpBitInvert {
+		c.expectBytes(e)
+	}
 	x, err := c.compileScalar(e.X)
 	if err != nil {
 		return nil, err
@@ -496,7 +500,11 @@ func (c *compiler) compileBinary(e *ast.Binary) (eval.Expression, error) {
 		return c.compileChain(e)
 	}
 	late := len(c.session.DeferredWarnings)
-	x, y, err := c.compileOperands(e)
+	compile := c.compileOperands
+	if isBitOperation(e) {
+		compile = c.compileBitOperands
+	}
+	x, y, err := compile(e)
 	if err != nil {
 		return nil, err
 	}

@@ -104,10 +104,14 @@ func (c *compiler) expect(e ast.Expr, context disk.Type) {
 	if isArithmetic(e) && context != disk.TypeDouble && context != disk.TypeLongLong && context != disk.TypeDecimal || !c.isUntyped(e) {
 		return
 	}
+	c.setContext(untypedResults(e), context)
+}
+
+func (c *compiler) setContext(parameters []*ast.Parameter, context disk.Type) {
 	if c.session.ParameterContexts == nil {
 		c.session.ParameterContexts = map[*ast.Parameter]disk.Type{}
 	}
-	for _, p := range untypedResults(e) {
+	for _, p := range parameters {
 		c.session.ParameterContexts[p] = context
 	}
 }
@@ -152,6 +156,10 @@ func (c *compiler) compileOperands(e *ast.Binary) (x, y eval.Expression, err err
 }
 
 func (c *compiler) compileArguments(e *ast.Call) ([]eval.Expression, error) {
+	if e.Name == "bit_count" && len(e.Args) == 1 {
+		c.expectBytes(e.Args[0])
+		return c.compileAll(e.Args...)
+	}
 	if !slices.ContainsFunc(e.Args, c.isUntyped) {
 		return c.compileAll(e.Args...)
 	}
@@ -169,6 +177,9 @@ func (c *compiler) compileArguments(e *ast.Call) ([]eval.Expression, error) {
 
 // compileAggregated compiles the arguments of an aggregate or a window function.
 func (c *compiler) compileAggregated(name string, trees []ast.Expr, compile func(...ast.Expr) ([]eval.Expression, error)) ([]eval.Expression, error) {
+	if name == "bit_and" || name == "bit_or" || name == "bit_xor" {
+		c.expectBytes(trees[0])
+	}
 	if name != "sum" && name != "avg" {
 		return compile(trees...)
 	}

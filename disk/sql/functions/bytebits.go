@@ -16,6 +16,9 @@ func IsByteString(s *eval.Session, e eval.Expression) bool {
 	return s.Personality.HasBinaryBitOperations() && isBinaryString(e.Type()) && !e.Type().Unsigned
 }
 
+// IsBinaryString reports whether a type is a binary string, which includes hexadecimal and bit literals.
+func IsBinaryString(t *values.Type) bool { return isBinaryString(t) }
+
 func isBinaryString(t *values.Type) bool {
 	return t.Class() == values.ClassString && t.Collation == collation.Binary && t.Coercibility < values.CoercibilityNumeric
 }

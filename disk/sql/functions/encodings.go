@@ -30,8 +30,8 @@ var encodingFunctions = []builtin{
 	{"inet6_ntoa", 1, 1, returnsText(39), ofString(inet6Ntoa), flagLater},
 	{"is_ipv4", 1, 1, returnsBoolean, testString(func(text []byte) bool { return parseAddress(text).Is4() }), flagLater},
 	{"is_ipv6", 1, 1, returnsBoolean, testString(func(text []byte) bool { return parseAddress(text).Is6() }), flagLater},
-	{"is_ipv4_compat", 1, 1, returnsBoolean, testString(isIPv4Compatible), flagLater},
-	{"is_ipv4_mapped", 1, 1, returnsBoolean, testString(isIPv4Mapped), flagLater},
+	{"is_ipv4_compat", 1, 1, returnsBoolean, testAddress(isIPv4Compatible), flagLater},
+	{"is_ipv4_mapped", 1, 1, returnsBoolean, testAddress(isIPv4Mapped), flagLater},
 	{"format_bytes", 1, 1, returnsText(12), formatInUnits(byteUnits, "%4d bytes"), flagLater},
 	{"format_pico_time", 1, 1, returnsText(12), formatInUnits(picosecondUnits, "%3d ps"), flagLater},
 }
@@ -65,6 +65,13 @@ func ofString(run func(c *Call, ctx *eval.Context, text []byte) values.Value) fu
 
 func testString(holds func(text []byte) bool) func(*Call, *eval.Context) values.Value {
 	return ofString(func(_ *Call, _ *eval.Context, text []byte) values.Value { return values.OfBool(holds(text)) })
+}
+
+// testAddress is testString for the result of INET6_ATON, which is never text.
+func testAddress(holds func(data []byte) bool) func(*Call, *eval.Context) values.Value {
+	return ofString(func(c *Call, _ *eval.Context, data []byte) values.Value {
+		return values.OfBool(isBinaryString(c.argType(0)) && holds(data))
+	})
 }
 
 const base64LineBytes = 57 // they fill a line of 76 characters

@@ -36,6 +36,14 @@ var parameterTypes = map[string][]disk.Type{
 	"period_diff":     {disk.TypeLongLong, disk.TypeLongLong},
 	"addtime":         {disk.TypeTime},
 	"subtime":         {disk.TypeTime},
+	"upper":           {eval.TextContext},
+	"ucase":           {eval.TextContext},
+	"lower":           {eval.TextContext},
+	"lcase":           {eval.TextContext},
+	"soundex":         {eval.TextContext},
+	"charset":         {eval.TextContext},
+	"collation":       {eval.TextContext},
+	"json_valid":      {eval.TextContext},
 }
 
 // jsonUpdates are the functions that take a document, and then pairs of a path and a value.
