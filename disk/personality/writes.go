@@ -13,5 +13,8 @@ func (p Personality) ChecksDefaultsOnFirstRow() bool { return p == MySQL84 }
 // GuardsEndedXABranches reports whether an XA branch that has ended, or that a deadlock has rolled back, may not use tables.
 func (p Personality) GuardsEndedXABranches() bool { return p == MySQL84 }
 
+// SortsWholeRows reports whether an UPDATE that sorts its rows reads all their columns.
+func (p Personality) SortsWholeRows() bool { return p != MySQL84 }
+
 // ComparesLoggedRows reports whether UPDATE never writes an unchanged row while the binary log is in ROW format.
 func (p Personality) ComparesLoggedRows() bool { return p == MySQL84 }

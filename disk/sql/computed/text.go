@@ -6,6 +6,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -72,6 +73,16 @@ func (t *Trees) IsRepeatable(text string) bool {
 		t.repeatable.Store(text, known)
 	}
 	return known.(bool)
+}
+
+// ReadsColumn reports whether a generated column or an enforced CHECK constraint of a table names a column.
+func (t *Trees) ReadsColumn(table *disk.Table, column int, p personality.Personality) bool {
+	names := func(text string) bool {
+		tree, err := t.Get(text, p) // the evaluation reports an error
+		return err == nil && ast.Find(tree, func(c *ast.Column) bool { return table.Column(c.Name) == column })
+	}
+	return slices.ContainsFunc(table.Columns, func(c disk.Column) bool { return c.IsGenerated() && names(c.Expression) }) ||
+		slices.ContainsFunc(table.Checks, func(c disk.CheckConstraint) bool { return !c.NotEnforced && names(c.Expression) })
 }
 
 // Columns returns the references to columns in an expression.

@@ -41,13 +41,19 @@ func (u *Update) keepUnchanged(t *updateTarget, row *disk.Row) error {
 }
 
 // comparesRows reports whether MySQL skips the unchanged rows of a table. MySQL does so if it has read every
-// assigned column. That includes the cases where it reads whole rows, to log or buffer them, or for an automatic timestamp.
+// assigned column. It reads whole rows to log or sort them, to move them to another partition, and for an automatic timestamp.
+// It also reads the primary key of a buffered row, and the operands of generated columns and CHECK constraints.
 func (u *Update) comparesRows(t *updateTarget) bool {
 	w := t.writer
 	if w.Log != nil && w.Variables.BinlogFormat == variables.FormatRow && w.EvalSession.Personality.ComparesLoggedRows() {
 		return true
 	}
-	if u.buffersRows && !u.plan.IndexCoversSearch(t.table) {
+	if len(u.plan.Select.Order) > 0 && u.buffersRows && w.EvalSession.Personality.SortsWholeRows() && !u.plan.IndexCoversSearch(t.table) {
+		return true
+	}
+	if p := w.Source.Partitioner; p != nil && slices.ContainsFunc(p.PruningKeys(), func(columns []int) bool {
+		return slices.ContainsFunc(t.sets, func(a assignment) bool { return slices.Contains(columns, a.column) })
+	}) {
 		return true
 	}
 	for at := range w.table.Columns {
@@ -55,8 +61,10 @@ func (u *Update) comparesRows(t *updateTarget) bool {
 			return true
 		}
 	}
+	readsKey := u.buffersRows || len(u.plan.Select.Tables) > 1
 	return !slices.ContainsFunc(t.sets, func(a assignment) bool {
-		read := u.plan.ReadsColumn(t.table, a.column)
+		read := u.plan.ReadsColumn(t.table, a.column) || readsKey && slices.Contains(t.table.PrimaryKeyColumns(), a.column) ||
+			w.Source.Expressions.ReadsColumn(w.table, a.column, w.EvalSession.Personality)
 		if !read && w.HasTriggers {
 			read, _ = w.TriggerUses(w.Source, w.table.Columns[a.column].Name)
 		}

@@ -207,9 +207,14 @@ func (c *ModifyPlan) valuesRead(t *Table, column int) bool {
 	return slices.ContainsFunc(c.Assignments, func(a Assignment) bool { return a.Value != nil && namesColumn(a.Value, t, column) })
 }
 
-// ReadsColumn reports whether a condition or a value of the statement names a column outside subqueries.
+// ReadsColumn reports whether a condition, ORDER BY or a value of the statement names a column outside subqueries.
 func (c *ModifyPlan) ReadsColumn(t *Table, column int) bool {
-	return c.valuesRead(t, column) || c.Select.nest.anyCondition(func(e eval.Expression) bool { return namesColumn(e, t, column) })
+	return c.valuesRead(t, column) || c.searchReads(t, column)
+}
+
+func (c *ModifyPlan) searchReads(t *Table, column int) bool {
+	names := func(e eval.Expression) bool { return namesColumn(e, t, column) }
+	return c.Select.nest.anyCondition(names) || slices.ContainsFunc(c.Select.Order, func(o SortKey) bool { return names(o.Expr) })
 }
 
 // IndexCoversSearch reports whether one index of an InnoDB table covers all of the table's columns in the conditions
@@ -218,8 +223,7 @@ func (c *ModifyPlan) IndexCoversSearch(t *Table) bool {
 	searched := *t
 	searched.Used = make([]bool, len(t.Used))
 	for at := range searched.Used {
-		names := func(e eval.Expression) bool { return namesColumn(e, t, at) }
-		searched.Used[at] = c.Select.nest.anyCondition(names) || slices.ContainsFunc(c.Select.Order, func(o SortKey) bool { return names(o.Expr) })
+		searched.Used[at] = c.searchReads(t, at)
 	}
 	return slices.ContainsFunc(t.Table.Indexes, func(x disk.Index) bool { return t.canSearch(&x) && searched.IsCoveringIndex(&x) })
 }
