@@ -60,14 +60,27 @@ func (d *Dir) RequireSchemaFile(name string) {
 	}
 }
 
-// IsSchemaFile reports whether DropSchema removes a file of this name.
-func IsSchemaFile(name string) bool { return strings.HasSuffix(name, ".opt") }
+// isSchemaFile reports whether DropSchema removes a file of this name.
+func isSchemaFile(name string) bool { return strings.HasSuffix(name, ".opt") }
+
+// StrayFiles returns the paths of the files that are left in a database's folder once it has no tables, such as INTO
+// OUTFILE's. DropSchema fails if there are any.
+func (d *Dir) StrayFiles(schema string) (paths []string) {
+	folder := collation.FileName(schema)
+	files, _ := d.disk.List(folder) // any error is reported when the folder is removed
+	for _, f := range files {
+		if !isSchemaFile(f.Name()) {
+			paths = append(paths, folder+"/"+f.Name())
+		}
+	}
+	return paths
+}
 
 // removeCheckFiles removes a database's .opt files other than db.opt. These extra files only serve to detect damage.
 func (d *Dir) removeCheckFiles(folder string) error {
 	files, err := d.disk.List(folder)
 	for _, f := range files {
-		if f.Name() != schemaFile && IsSchemaFile(f.Name()) {
+		if f.Name() != schemaFile && isSchemaFile(f.Name()) {
 			err = errors.Join(err, d.disk.Remove(folder+"/"+f.Name()))
 		}
 	}

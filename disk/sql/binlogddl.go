@@ -247,7 +247,9 @@ func (l *sessionLog) describeDropSchema(d *loggedDDL, name string) {
 	var before []string
 	d.intent.Remedy, d.lock = remedyFinish, func() error {
 		err := lock()
-		before, _ = tables.Names(name)
+		if before, _ = tables.Names(name); err == nil && len(before) == 0 {
+			err = l.announceFirstProgram(name)
+		}
 		return err
 	}
 	d.compose = func() []byte {
@@ -270,6 +272,23 @@ func (l *sessionLog) describeDropSchema(d *loggedDDL, name string) {
 		}
 		return l.toClient("DROP TABLE IF EXISTS " + strings.Join(dropped, ","))
 	}
+}
+
+// announceFirstProgram adds the event or routine that dropPrograms drops first to the intent. In a database without tables,
+// nothing else tells recovery that DROP DATABASE has begun.
+func (l *sessionLog) announceFirstProgram(schema string) error {
+	s := l.session.server
+	for _, e := range s.events.List() {
+		if e.Schema == schema {
+			return l.announce(binlog.ObjectState{Kind: objectEvent, Schema: schema, Name: e.Name})
+		}
+	}
+	for _, r := range s.routines.List() {
+		if r.Schema == schema {
+			return l.announce(binlog.ObjectState{Kind: programs.KindOf(r.Function), Schema: schema, Name: r.Name})
+		}
+	}
+	return nil
 }
 
 // describeCatalog describes a change of accounts, routines or events. The parameter `first` names a metadata lock to

@@ -207,7 +207,7 @@ func (s schemaChange) dropSchema(q *ast.DropSchema, out Output) error {
 		}
 	}
 	notEmpty := errno.New(errno.DbDropRmdir, "./"+collation.FileName(q.Name)+"/", int(syscall.EEXIST))
-	if s.replica != nil && len(s.replica.strayFiles(q.Name)) > 0 { // fail early, before making changes that no logged statement could describe
+	if dir, ok := s.server.tables.Dir.(*datadir.Dir); ok && len(dir.StrayFiles(q.Name)) > 0 { // no logged statement could describe the loss of only the programs
 		return notEmpty
 	}
 	err = s.locks.changeCatalog(programsLock, func() error {

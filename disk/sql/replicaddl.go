@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
-	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -223,20 +222,6 @@ func (rs *replicaSession) lockChildren(parents []*ast.TableName, held *[]string)
 		}
 	}
 	return nil
-}
-
-// strayFiles returns the paths of the files that are left in a database's folder once it has no tables, such as INTO
-// OUTFILE files.
-// These files may differ between replicas.
-func (r *Replica) strayFiles(schema string) (paths []string) {
-	folder := collation.FileName(schema)
-	files, _ := r.folder.List(folder) // any error is reported when the folder is removed
-	for _, f := range files {
-		if !datadir.IsSchemaFile(f.Name()) {
-			paths = append(paths, folder+"/"+f.Name())
-		}
-	}
-	return paths
 }
 
 // cascadesLock names a lock that ALTER TABLE takes when it replaces a table, and holds until the statement's entry is

@@ -279,7 +279,7 @@ func (f *follower) dropEmptiedSchema(schema string) error {
 	if tables, err := f.server.tables.Names(schema); err != nil || len(tables) > 0 {
 		return cmp.Or(err, errors.New("the database has tables that the leader lacks"))
 	}
-	for _, path := range f.replica.strayFiles(schema) {
+	for _, path := range f.replica.dir.StrayFiles(schema) {
 		kept, err := f.replica.strayName(path)
 		if err == nil {
 			err = f.replica.folder.Rename(path, kept)

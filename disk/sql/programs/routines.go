@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"sync"
@@ -63,7 +64,8 @@ func (r *Routines) List() (all []*Routine) {
 		all = append(all, one)
 	}
 	slices.SortFunc(all, func(a, b *Routine) int {
-		return strings.Compare(a.Schema+"\x00"+strings.ToLower(a.Name), b.Schema+"\x00"+strings.ToLower(b.Name))
+		return cmp.Or(strings.Compare(a.Schema+"\x00"+strings.ToLower(a.Name), b.Schema+"\x00"+strings.ToLower(b.Name)),
+			strings.Compare(KindOf(a.Function), KindOf(b.Function)))
 	})
 	return all
 }
