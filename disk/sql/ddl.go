@@ -516,12 +516,13 @@ func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *
 		}
 		for i := range query.Columns {
 			from, column, plain := query.OriginColumn(i)
-			c := query.CreateTableColumn(i)
-			if from == nil && query.Columns[i].Type.HasDate() && !c.Nullable() && s.evalSession.Personality.ValidatesDefinitionsStrictly() &&
+			c, path := query.CreateTableColumn(i), columnPath(&query.Columns[i], plain)
+			getsZero := from == nil || path == ddl.ThroughView && from.Columns[column].Generation != disk.GeneratedDefault
+			if getsZero && query.Columns[i].Type.HasDate() && !c.Nullable() && s.evalSession.Personality.ValidatesDefinitionsStrictly() &&
 				s.isStrict() && s.evalSession.Mode&eval.ModeNoZeroDate != 0 { // the zero date would be an invalid default
 				c.Flags |= disk.FlagNoDefault
 			}
-			if err := d.AddQueryColumn(c, i, from, column, columnPath(&query.Columns[i], plain)); err != nil {
+			if err := d.AddQueryColumn(c, i, from, column, path); err != nil {
 				return nil, nil, nil, err
 			}
 		}
