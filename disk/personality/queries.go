@@ -26,3 +26,6 @@ func (p Personality) RoundsGroupedQuotients() bool { return p == MySQL84 }
 
 // TypesVariablesFirst reports whether a user variable has the type from before the statement, even if a derived table assigns it.
 func (p Personality) TypesVariablesFirst() bool { return p == MySQL84 }
+
+// IgnoresDelayed reports whether INSERT DELAYED is a plain INSERT for every engine.
+func (p Personality) IgnoresDelayed() bool { return p == MySQL84 }

@@ -43,11 +43,12 @@ func (s insertStatement) buildInsertPlan(p *planner.Planner, q *ast.Insert) (i *
 	return i, source, err
 }
 
-// ignoresDelayed reports whether INSERT DELAYED is treated as a plain INSERT for every engine. MySQL does so in
+// ignoresDelayed reports whether INSERT DELAYED is treated as a plain INSERT for every engine. MySQL 5.5 does so in
 // functions and triggers, on a slave, and while statements are logged as text.
 func (s insertStatement) ignoresDelayed() bool {
 	s.plans.markUncacheable()
-	return s.calls.inSubStatement() || s.client.replicator != nil || s.binlog != nil && s.variables.BinaryLog && s.variables.BinlogFormat == variables.FormatStatement
+	return s.evalSession.Personality.IgnoresDelayed() || s.calls.inSubStatement() ||
+		s.client.replicator != nil || s.binlog != nil && s.variables.BinaryLog && s.variables.BinlogFormat == variables.FormatStatement
 }
 
 // insertTarget checks the privileges for an INSERT. If the target is a view, it rewrites the statement to use the base

@@ -21,14 +21,16 @@ func (p *parser) takeHints(from int, into *[]ast.VariableHint) {
 	}
 	const hintsMax = 256
 	for _, comment := range p.TakeHints(from) {
-		p.refuseClause(resourceGroupHint.MatchString(comment), "RESOURCE_GROUP")
-		for _, m := range variableHint.FindAllStringSubmatch(comment, hintsMax+1) {
+		p.refuseClause(resourceGroupHint.MatchString(comment.Text), "RESOURCE_GROUP")
+		for _, m := range variableHint.FindAllStringSubmatch(comment.Text, hintsMax+1) {
 			h := ast.VariableHint{Name: "max_execution_time", Value: m[1]}
 			if m[1] == "" {
 				p.refuseClause(into == nil, "SET_VAR in this kind of statement")
 				p.refuseClause(m[2] == "", "this form of SET_VAR")
 				h.Name, h.Value = strings.ToLower(m[2]), strings.Trim(m[3], `'"`)
 				h.Quoted = h.Value != m[3]
+			} else if comment.At < p.firstSelect[0] || comment.At > p.firstSelect[1] { // as in MySQL, it does not apply elsewhere
+				continue
 			}
 			if into != nil {
 				p.refuseClause(len(*into) == hintsMax, "so many SET_VAR hints")

@@ -114,6 +114,7 @@ type parser struct {
 	inTrigger       bool     // one of the enclosing programs is a trigger
 	inView          bool     // within the query of CREATE VIEW
 	onlineChoices   [][2]int // positions for WithoutOnlineDemands
+	firstSelect     [2]int   // the gap after the statement's first SELECT outside a subquery
 	queryDepth      int      // nesting depth of parenthesized queries
 	firstStringPart []byte   // first part of the last string literal; it names the result column
 	pendingOperand  ast.Expr // an operand that is already parsed; see parseInterval

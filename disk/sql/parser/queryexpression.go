@@ -73,6 +73,7 @@ func (p *parser) combine(left *ast.Query, op ast.SetOperator, all bool, right *a
 	if right.Selects[0].CalcFoundRows {
 		p.FailWithCode(errno.CantUseOptionHere, "SQL_CALC_FOUND_ROWS")
 	}
+	p.refuseStatementOptions(right.Selects[0])
 	if hasOwnClauses(left) || len(left.Selects) > 1 && left.Operator != op {
 		left = p.queryOf(p.asOperand(left))
 	}
@@ -175,7 +176,9 @@ func parenthesized(q *ast.Query) *ast.Query {
 // parseQueryBlock parses the clauses between the keyword SELECT and ORDER BY.
 func (p *parser) parseQueryBlock(at selectContext) *ast.Select {
 	s := p.newSelect()
-	p.parseSelectOptions(s, at)
+	if p.parseSelectOptions(s, at); at == contextSubquery || at == contextDerived {
+		p.refuseStatementOptions(s)
+	}
 	p.parseSelectList(s)
 	p.parseOptionalInto(s, at)
 	bare := p.Is(lexer.Where)
@@ -185,6 +188,19 @@ func (p *parser) parseQueryBlock(at selectContext) *ast.Select {
 	p.parseRowClauses(s)
 	p.usesAddition = p.usesAddition || bare
 	return s
+}
+
+// refuseStatementOptions refuses the options that only the first SELECT of a statement may have.
+func (p *parser) refuseStatementOptions(s *ast.Select) {
+	switch {
+	case p.storedView || !p.personality.RefusesIdleClauses():
+	case s.CalcFoundRows:
+		p.FailWithCode(errno.CantUseOptionHere, "SQL_CALC_FOUND_ROWS")
+	case s.HighPriority:
+		p.FailWithCode(errno.CantUseOptionHere, "HIGH_PRIORITY")
+	case s.BufferResult:
+		p.FailWithCode(errno.CantUseOptionHere, "SQL_BUFFER_RESULT")
+	}
 }
 
 // parseValuesRows parses ROW(…), ROW(…) into a UNION ALL.

@@ -203,6 +203,9 @@ func (p *parser) parseSelectBody(at selectContext, later bool) *ast.Select {
 }
 
 func (p *parser) parseSelectOptions(s *ast.Select, at selectContext) {
+	if at == contextTop && p.firstSelect[0] == 0 {
+		p.firstSelect = [2]int{p.PrevEnd, p.Tok.From}
+	}
 	all := false
 	for {
 		switch p.Tok.Kind {

@@ -34,6 +34,7 @@ func init() {
 // parseStatement parses any statement that a client may send.
 func (p *parser) parseStatement() ast.Statement {
 	from := p.Tok.From
+	p.firstSelect = [2]int{}
 	s := p.parseByFirstToken()
 	if p.HasHints() {
 		p.takeHints(from, ast.HintsOf(s))

@@ -7,9 +7,15 @@ import (
 	"unicode"
 )
 
-// TakeHints returns the contents of the hint comments after an offset, except those that were taken before. As in MySQL,
+// A Hint is the content of a hint comment, and its offset.
+type Hint struct {
+	Text string
+	At   int
+}
+
+// TakeHints returns the hint comments after an offset, except those that were taken before. As in MySQL,
 // such a comment must directly follow SELECT, INSERT, REPLACE, UPDATE or DELETE.
-func (r *Scanner) TakeHints(from int) (comments []string) {
+func (r *Scanner) TakeHints(from int) (comments []Hint) {
 	first, _ := slices.BinarySearch(r.hints, from)
 	for _, at := range r.hints[first:] {
 		before := bytes.TrimRight(r.text[:at], Whitespace)
@@ -17,7 +23,7 @@ func (r *Scanner) TakeHints(from int) (comments []string) {
 		switch strings.ToLower(string(word)) {
 		case "select", "insert", "replace", "update", "delete":
 			comment, _, _ := bytes.Cut(r.text[at+len("/*+"):], []byte("*/"))
-			comments = append(comments, string(comment))
+			comments = append(comments, Hint{string(comment), at})
 		}
 	}
 	r.hints = r.hints[:first]
