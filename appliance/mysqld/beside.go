@@ -42,7 +42,7 @@ func ReadBeside(m *config.MySQL) (*Config, error) {
 		return nil, err
 	}
 	c.Addresses, c.Socket, c.socketOptional = m.Addresses, cmp.Or(m.Socket, c.given["socket"].Value), m.Socket == ""
-	c.ReadAddresses = m.ReadAddresses
+	c.ReadAddresses, c.CoreFile = m.ReadAddresses, false
 	_, err := (&Config{Variables: c.Variables, given: c.given}).loadTLS() // use a copy, because Open logs the warnings
 	return c, err
 }

@@ -152,14 +152,19 @@ func (s *session) timed(text string, out results.Output, run func(results.Output
 		return run(out)
 	}
 	c := &counted{Output: out}
-	began := time.Now()
+	began, ordinary := time.Now(), s.Variables().OrdinaryStatements
 	err := run(c)
-	if took := time.Since(began); s.isSlow(took) {
+	if took := time.Since(began); s.isSlow(took) && (s.Variables().OrdinaryStatements > ordinary || s.logsAdministration()) {
 		s.engine.Status().Add(variables.SlowQueries, 1)
 		schema, examined := s.LastStatement()
 		s.engine.logs.Statement(&s.known, &querylog.Statement{Began: began, Took: took, Sent: c.rows, Examined: int64(examined), Schema: schema, Text: s.WithoutPasswords(text), Charset: s.charset()})
 	}
 	return err
+}
+
+func (s *session) logsAdministration() bool {
+	g := s.engine.Variables()
+	return !g.Has("log_slow_admin_statements") || g.Number("log_slow_admin_statements") != 0
 }
 
 // isSlow says whether the statement that has just run belongs in the slow log.

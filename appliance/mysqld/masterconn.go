@@ -22,6 +22,9 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
+// headerRoom is what the headers of an event and its packet may add to slave_max_allowed_packet, which is at most 1 GB.
+const headerRoom = binlog.EventSizeMax - 1<<30 + 3
+
 const (
 	// masterLoginLimit is the timeout for connecting and logging in. Without it, slave_net_timeout would allow an hour.
 	masterLoginLimit = 30 * time.Second
@@ -37,7 +40,7 @@ type masterDialer struct {
 func (d masterDialer) dial(ctx context.Context, m slave.Master) (slave.Conn, error) {
 	idle := seconds(d.variables.Number("slave_net_timeout"))
 	o := client.Options{User: m.User, Password: m.Password, Collation: latin1, Timeout: min(idle, masterLoginLimit),
-		Compress: d.variables.Number("slave_compressed_protocol") != 0, PacketMax: binlog.EventSizeMax + 3, NoKeyRequest: !m.GetPublicKey}
+		Compress: d.variables.Number("slave_compressed_protocol") != 0, PacketMax: int(d.variables.Number("slave_max_allowed_packet")) + headerRoom, NoKeyRequest: !m.GetPublicKey}
 	if m.PublicKeyPath != "" {
 		var err error
 		if o.PublicKey, err = os.ReadFile(d.resolve(m.PublicKeyPath)); err != nil {

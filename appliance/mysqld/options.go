@@ -224,7 +224,7 @@ func (c *Config) apply(o optionfile.Option) error {
 			return nil
 		}
 	}
-	if variables.Exists(o.Name) && !supportByName[o.Name].Refused {
+	if variables.Exists(o.Name) && !supportByName[o.Name].Refused && (c.personality.HasNewerVariables() || !slices.Contains(formerOptions, o.Name)) {
 		return c.variable(o.Name, value)
 	}
 	return nil

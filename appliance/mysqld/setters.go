@@ -1,10 +1,13 @@
 package mysqld
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -98,6 +101,21 @@ func (c *Config) bind(address string) error {
 	return nil
 }
 
+// listenHosts returns the value of bind_address.
+func (c *Config) listenHosts() string {
+	hosts := c.Hosts
+	if c.Addresses != nil {
+		hosts = nil
+	}
+	for _, address := range c.Addresses {
+		host, _, _ := net.SplitHostPort(address) // listening reports an invalid address
+		if host = cmp.Or(host, "*"); !slices.Contains(hosts, host) {
+			hosts = append(hosts, host)
+		}
+	}
+	return cmp.Or(strings.Join(hosts, ","), "*")
+}
+
 // filesIn lets statements read and write files only in the given folder. NULL forbids all file access.
 func (c *Config) filesIn(folder string) error {
 	if folder == "" {
@@ -188,7 +206,11 @@ func (c *Config) configure(g *variables.Global) error {
 	}
 	host, _ := os.Hostname()
 	zone, _ := time.Now().Zone()
-	err := errors.Join(g.Configure("hostname", host), g.Configure("system_time_zone", zone))
+	err := errors.Join(g.Configure("hostname", host), g.Configure("system_time_zone", zone),
+		g.Configure("bind_address", c.listenHosts()), g.Configure("core_file", switchText(c.CoreFile)))
+	if n := c.binlog.rowEventBytes; n != 0 {
+		err = errors.Join(err, g.Configure("binlog_row_event_max_size", strconv.Itoa(n)))
+	}
 	if c.OpenToAll { // without the grant tables, a definer's privileges are unknown
 		err = errors.Join(err, g.Configure("event_scheduler", "DISABLED"))
 	} else if !g.IsSet("event_scheduler") && g.Text("event_scheduler") == "ON" { // only setting the variable starts the scheduler

@@ -1,6 +1,7 @@
 package mysqld
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/variables"
@@ -10,21 +11,19 @@ import (
 // Support says what each option and each system variable of mysqld does.
 var Support = variables.Support.Join(newerOptions).Join(support.Lists{
 	Working: []support.Group{
-		{Note: "startup options without a variable", Names: `ansi bind_address character_set_client_handshake console core_file default_time_zone help
-			log_slow_admin_statements safe_user_create skip_grant_tables skip_host_cache ssl sysdate_is_now table_cache user`},
+		{Note: "startup options without a variable", Names: `ansi character_set_client_handshake console default_time_zone help
+			safe_user_create skip_grant_tables skip_host_cache ssl sysdate_is_now table_cache user`},
 		{Note: "panda's own: the address of the admin port", Names: `panda_admin`},
-		{Note: "the binary log and its slaves", Names: `binlog_do_db binlog_ignore_db binlog_row_event_max_size log_bin_index show_slave_auth_info`},
+		{Note: "the binary log and its slaves", Names: `binlog_do_db binlog_ignore_db show_slave_auth_info`},
 		{Note: "accepts the two plugins of semi-synchronous replication, which are built in, and refuses others", Names: `plugin_load`},
 		{Note: "replication as a slave", Names: `master_info_file master_retry_count replicate_do_db replicate_do_table replicate_ignore_db
-			replicate_ignore_table replicate_rewrite_db replicate_same_server_id replicate_wild_do_table replicate_wild_ignore_table skip_slave_start`},
+			replicate_ignore_table replicate_rewrite_db replicate_same_server_id replicate_wild_do_table replicate_wild_ignore_table`},
 	},
 	NoEffect: []support.Group{
 		{Note: "the ARCHIVE engine is always available", Names: `archive`},
-		{Note: "a slave accepts events of up to 1 GB", Names: `slave_max_allowed_packet`},
 		{Note: "options for debugging or tuning mysqld's process", Names: `exit_info gdb one_thread skip_stack_trace skip_thread_priority
 			super_large_pages temp_pool verbose`},
-		{Note: "tuning options without a variable", Names: `innodb_file_io_threads innodb_random_read_ahead innodb_rollback_segments
-			innodb_stats_method metadata_locks_cache_size myisam_block_size stored_program_cache`},
+		{Note: "tuning options without a variable", Names: `innodb_file_io_threads metadata_locks_cache_size myisam_block_size`},
 		{Note: "options for testing MySQL's replication, and for its XA log", Names: `abort_slave_event_count
 			disconnect_slave_event_count init_rpl_role log_tc log_tc_size
 			max_binlog_dump_events sporadic_binlog_dump_fail`},
@@ -34,8 +33,7 @@ var Support = variables.Support.Join(newerOptions).Join(support.Lists{
 		{Note: "partitioning, InnoDB and its information_schema tables cannot be switched off", Names: `innodb=ON|FORCE partition=ON|FORCE
 			innodb_cmp=ON|FORCE innodb_cmp_reset=ON|FORCE innodb_cmpmem=ON|FORCE innodb_cmpmem_reset=ON|FORCE innodb_lock_waits=ON|FORCE
 			innodb_locks=ON|FORCE innodb_trx=ON|FORCE`},
-		{Note: "panda does not write these logs or log formats", Names: `innodb_print_all_deadlocks=OFF innodb_status_file=OFF log_isam log_short_format=OFF
-			log_slow_slave_statements=OFF`},
+		{Note: "panda does not write these logs or log formats", Names: `innodb_status_file=OFF log_isam log_short_format=OFF`},
 		{Note: "loadable functions cannot be loaded", Names: `allow_suspicious_udfs=OFF`},
 		{Note: "no key file is read", Names: `des_key_file`},
 		{Note: "other processes must not use MyISAM's files while the server runs", Names: `external_locking=OFF`},
@@ -47,7 +45,6 @@ var Support = variables.Support.Join(newerOptions).Join(support.Lists{
 		{Note: "set the individual options that these imply", Names: `safe_mode=OFF skip_new=OFF`},
 		{Note: "DATA DIRECTORY and INDEX DIRECTORY are ignored", Names: `symbolic_links=OFF`},
 		{Note: "prepared XA transactions are rolled back at startup", Names: `tc_heuristic_recover=ROLLBACK`},
-		{Note: "use `panda export` to read damaged tables", Names: `innodb_force_load_corrupted=OFF`},
 		{Note: "panda initializes a new data directory automatically", Names: `bootstrap`, Refused: true},
 		{Note: "the process cannot change its root directory; use systemd's RootDirectory= instead", Names: `chroot`, Refused: true},
 	},
@@ -60,20 +57,10 @@ var newerOptions = support.Lists{
 	NoEffect: []support.Group{
 		{Note: "MySQL 8.4: as in MySQL, these need `mysqlx` or `performance_schema`", Names: `mysqlx_bind_address mysqlx_port mysqlx_socket performance_schema_instrument`},
 		{Note: "MySQL 8.4: panda does not bind memory to NUMA nodes, and needs no upgrade step", Names: `innodb_numa_interleave upgrade`},
-		{Note: "MySQL 8.4: tuning options without a variable", Names: `binlog_gtid_simple_recovery binlog_max_flush_queue_time gtid_executed_compression_period
-			innodb_buffer_pool_filename innodb_compression_failure_threshold_pct innodb_compression_pad_pct_max innodb_disable_sort_file_cache
-			innodb_doublewrite_batch_size innodb_extend_and_initialize innodb_ft_num_word_optimize innodb_ft_sort_pll_degree innodb_log_spin_cpu_abs_lwm
-			innodb_log_spin_cpu_pct_hwm innodb_log_wait_for_flush_spin_hwm innodb_segment_reserve_factor innodb_spin_wait_pause_multiplier
-			innodb_validate_tablespace_paths replica_checkpoint_group replica_checkpoint_period rpl_read_size slave_pending_jobs_size_max`},
 	},
 	Unsupported: []support.Group{
-		{Note: "MySQL 8.4: both password plugins are always available, and the default is fixed", Names: `mysql_native_password=ON authentication_policy=*,,
+		{Note: "MySQL 8.4: both password plugins are always available, and the default is fixed", Names: `mysql_native_password=ON
 			default_authentication_plugin=caching_sha2_password`},
-		{Note: "MySQL 8.4: panda has fixed rules and limits in their place", Names: `binlog_error_action connection_memory_limit global_connection_memory_limit
-			innodb_doublewrite_dir innodb_temp_tablespaces_dir innodb_undo_directory log_error_services log_statements_unsafe_for_binlog
-			master_verify_checksum max_points_in_geometry parser_max_mem_size protocol_compression_algorithms regexp_stack_limit regexp_time_limit
-			replica_sql_verify_checksum rpl_stop_replica_timeout slave_sql_verify_checksum source_verify_checksum xa_detach_on_prepare=OFF`},
-		{Note: "MySQL 8.4: no RSA key file is read", Names: `caching_sha2_password_private_key_path caching_sha2_password_public_key_path`},
 		{Note: "MySQL 8.4: there is no X Protocol", Names: `mysqlx=OFF`},
 		{Note: "MySQL 8.4: panda initializes a new data directory automatically", Names: `initialize initialize_insecure`, Refused: true},
 	},
@@ -81,10 +68,15 @@ var newerOptions = support.Lists{
 
 var newerOptionsByName = newerOptions.Index()
 
+// formerOptions are variables of MySQL 8.4 that MySQL 5.5 has only as options.
+var formerOptions = strings.Fields(`bind_address binlog_row_event_max_size core_file innodb_force_load_corrupted innodb_print_all_deadlocks
+	innodb_random_read_ahead innodb_rollback_segments innodb_stats_method log_bin_index log_slow_admin_statements log_slow_slave_statements
+	skip_slave_start slave_max_allowed_packet stored_program_cache`)
+
 // isNewerOption reports whether an option came after MySQL 5.5. Such an option cannot be abbreviated.
 func isNewerOption(name string) bool {
 	_, listed := newerOptionsByName[name]
-	return listed || variables.IsNewer(name)
+	return listed || variables.IsNewer(name) && !slices.Contains(formerOptions, name)
 }
 
 // olderName translates an option's name from the vocabulary of REPLICA and SOURCE, if MySQL 5.5 has that option.

@@ -49,7 +49,7 @@ func TestWorkingOptionsAreRead(t *testing.T) {
 	}
 	for _, e := range Support.Entries() {
 		settable := variables.IsOption(e.Name) || !variables.Exists(e.Name)
-		if e.Class == support.Working && settable && e.Name != "log_slow_admin_statements" && !strings.Contains(source.String(), `"`+e.Name+`"`) {
+		if e.Class == support.Working && settable && !strings.Contains(source.String(), `"`+e.Name+`"`) {
 			t.Errorf("%s is listed as working, but no code reads it", e.Name)
 		}
 	}
@@ -77,7 +77,7 @@ func TestUnsupportedOptionsAreReportedByName(t *testing.T) {
 			t.Errorf("%s=%s: refused: %v", e.Name, value, exit)
 		case exit != nil && !strings.Contains(exit.Stderr, dashed(e.Name)+":"):
 			t.Errorf("%s: %s", e.Name, exit.Stderr)
-		case exit == nil && (len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], dashed(e.Name)+" is ")):
+		case exit == nil && (len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], dashed(olderName(e.Name))+" is ")):
 			t.Errorf("%s=%s: warnings %q", e.Name, value, c.Warnings)
 		}
 		if variables.Exists(e.Name) && !variables.IsOption(e.Name) { // only SET can change it

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strconv"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -76,7 +77,14 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 	}
 	s.master.SemiSync.Warn = o.Warn
 	s.configureSemiSync()
-	return errors.Join(s.logEmptiedMemoryTables(o.MemoryImages), g.Configure("log_bin", "ON"))
+	return errors.Join(s.logEmptiedMemoryTables(o.MemoryImages), s.describeBinaryLog(o.Files.Base, o.Files.Index, o.RowEventBytes))
+}
+
+// describeBinaryLog sets the variables that describe the open log.
+func (s *Server) describeBinaryLog(base, index string, rowEventBytes int) error {
+	g := s.variables
+	return errors.Join(g.Configure("log_bin", "ON"), g.Configure("binlog_row_event_max_size", strconv.Itoa(rowEventBytes)),
+		g.Configure("log_bin_basename", g.AbsolutePath(base)), g.Configure("log_bin_index", g.AbsolutePath(index)))
 }
 
 // OmitBinaryLog is called instead of OpenBinaryLog for a server without a log. It records the gap, so that if the log

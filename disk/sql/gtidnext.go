@@ -73,7 +73,7 @@ func (s setStatement) setNextGTID(text string) error {
 		executed, err = s.binlog.ownGTID(id, true)
 	}
 	if err == nil && s.binlog != nil {
-		s.binlog.skipsGTID = executed
+		s.binlog.skipsGTID, s.variables.OwnedGTID = executed, &s.binlog.owned
 	}
 	return err
 }

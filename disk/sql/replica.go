@@ -141,9 +141,10 @@ func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
 			err = errors.Join(err, g.Configure(name, value))
 		}
 	}
-	for name, value := range map[string]string{"server_id": strconv.Itoa(int(state.ServerID)), "log_bin": "ON", "sql_log_bin": "ON", "binlog_format": "ROW", "log_slave_updates": "ON"} {
+	for name, value := range map[string]string{"server_id": strconv.Itoa(int(state.ServerID)), "sql_log_bin": "ON", "binlog_format": "ROW", "log_slave_updates": "ON"} {
 		err = errors.Join(err, g.Configure(name, value))
 	}
+	err = errors.Join(err, s.describeBinaryLog(state.Base, state.Base+".index", replicaRowEventBytes))
 	if err = errors.Join(err, g.Configure("server_uuid", state.ServerUUID), s.checkGTIDOptions(true)); err != nil {
 		return nil, err
 	}

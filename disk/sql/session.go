@@ -246,6 +246,9 @@ func (s *Session) runStatement(statement ast.Statement, text []byte, parameters 
 		s.resetStatement(text)
 	}
 	s.counters.Add(variables.Questions, 1)
+	if s.variables.StatementID = 0; !properties.Has(ast.Administrative) {
+		s.variables.OrdinaryStatements++
+	}
 	defer s.stmt.publishCounters(s.counters)
 	defer s.setProcessInfo(nil)
 	if s.variables.Profiling && !properties.Has(ast.NotProfiled) {

@@ -33,6 +33,7 @@ const (
 	Cacheable                                   // the parse cache may keep it
 	RefusedUnderLockTables                      // refused no matter which tables are locked
 	NotProfiled                                 // SHOW PROFILES does not list it
+	Administrative                              // log_slow_admin_statements decides whether the slow log has it
 
 	// A statement clears the previous warnings if it raises a condition or uses a table. The following properties are
 	// exceptions to that rule.
@@ -90,9 +91,9 @@ var (
 	kindDropSchema       = newKind("DROP DATABASE", "drop_db", ddl|Preparable|RefusedUnderLockTables)
 	kindCreateTable      = newKind("CREATE TABLE", "create_table", ddl|Preparable)
 	kindCreateTemporary  = newKind("CREATE TEMPORARY TABLE", "create_table", Defines|ChangesData|Preparable|ClearsWarnings)
-	kindAlterTable       = newKind("ALTER TABLE", "alter_table", ddl|Preparable)
-	kindCreateIndex      = newKind("CREATE INDEX", "create_index", ddl|Preparable)
-	kindDropIndex        = newKind("DROP INDEX", "drop_index", ddl|Preparable)
+	kindAlterTable       = newKind("ALTER TABLE", "alter_table", ddl|Preparable|Administrative)
+	kindCreateIndex      = newKind("CREATE INDEX", "create_index", ddl|Preparable|Administrative)
+	kindDropIndex        = newKind("DROP INDEX", "drop_index", ddl|Preparable|Administrative)
 	kindDropTable        = newKind("DROP TABLE", "drop_table", ddl|Preparable|ClearsWarnings)
 	kindDropTemporary    = newKind("DROP TEMPORARY TABLE", "drop_table", Defines|ChangesData|Preparable|ClearsWarnings)
 	kindRenameTable      = newKind("RENAME TABLE", "rename_table", ddl|Preparable|RefusedUnderLockTables)
@@ -165,11 +166,11 @@ var (
 	kindHelp           = newKind("HELP", "help", ReturnsRows|KeepsWarnings)
 
 	// Administration.
-	kindAnalyze          = newKind("ANALYZE TABLE", "analyze", maintenance|Preparable)
-	kindCheck            = newKind("CHECK TABLE", "check", maintenance)
+	kindAnalyze          = newKind("ANALYZE TABLE", "analyze", maintenance|Preparable|Administrative)
+	kindCheck            = newKind("CHECK TABLE", "check", maintenance|Administrative)
 	kindChecksum         = newKind("CHECKSUM TABLE", "checksum", ReturnsRows|Preparable)
-	kindOptimize         = newKind("OPTIMIZE TABLE", "optimize", maintenance|Preparable)
-	kindRepair           = newKind("REPAIR TABLE", "repair", maintenance|Preparable)
+	kindOptimize         = newKind("OPTIMIZE TABLE", "optimize", maintenance|Preparable|Administrative)
+	kindRepair           = newKind("REPAIR TABLE", "repair", maintenance|Preparable|Administrative)
 	kindCacheIndex       = newKind("CACHE INDEX", "assign_to_keycache", maintenance|Preparable)
 	kindLoadIndex        = newKind("LOAD INDEX", "preload_keys", maintenance|Preparable)
 	kindFlush            = newKind("FLUSH", "flush", flush|KeepsWarnings)

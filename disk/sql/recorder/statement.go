@@ -477,9 +477,9 @@ func (r *Recorder) finishText(failure error) error {
 	return r.cacheError(s, err)
 }
 
-// logUnsafe reports an unsafe statement in the error log, unless log_warnings is 0.
+// logUnsafe reports an unsafe statement in the error log, unless a variable turns that off.
 func (r *Recorder) logUnsafe(why traits) {
-	if why == 0 || r.server.Warn == nil || r.server.Variables.Number("log_warnings") == 0 {
+	if why == 0 || r.server.Warn == nil || r.server.Variables.Number("log_warnings") == 0 || r.server.Variables.Number("log_statements_unsafe_for_binlog") == 0 {
 		return
 	}
 	now, last := time.Now().Unix(), r.server.unsafeLogged.Load()

@@ -45,10 +45,17 @@ func (s *Slave) openRelayLog(relayInfo []string) error {
 	r := &relayLog{files: files, variables: s.options.Variables}
 	r.dir, _ = path.Split(base)
 	r.measure()
+	s.showRelayLog(base)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.relay = r
 	return nil
+}
+
+// showRelayLog sets relay_log_basename.
+func (s *Slave) showRelayLog(base string) {
+	g := s.options.Variables
+	g.Configure("relay_log_basename", g.AbsolutePath(base)) // it accepts any text
 }
 
 func (r *relayLog) measure() {

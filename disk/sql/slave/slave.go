@@ -1,6 +1,7 @@
 package slave
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -123,6 +124,7 @@ func (t *thread) isWanted(retries bool) bool {
 // Open reads the slave's files, if there are any. If they are damaged, it logs why, and the slave refuses to start.
 func Open(o Options) *Slave {
 	s := &Slave{options: o, skip: o.Variables.Number("sql_slave_skip_counter")}
+	s.showRelayLog(cmp.Or(o.RelayLog, o.DefaultRelayLog))
 	if s.master = s.defaultMaster(); o.Replicated {
 		s.closed = true
 		return s

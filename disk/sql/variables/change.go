@@ -49,7 +49,7 @@ func (s *Session) Check(keyCache, name string, scope ast.Scope, v *values.Value)
 	if c.index, err = s.global.lookup(name); err != nil {
 		return c, nil, err
 	}
-	r := &sysVars[c.index]
+	r := s.global.scoped(c.index)
 	if c.keyCache, err = r.resolveKeyCache(keyCache); err != nil {
 		return c, nil, err
 	}

@@ -41,6 +41,7 @@ var changedDefaults = [personality.Count]map[string]string{
 		"log_slave_updates":        "ON",
 		"max_connect_errors":       "100",
 		"optimizer_switch":         "default,batched_key_access=off,use_invisible_indexes=off,subquery_to_derived=off,hypergraph_optimizer=off",
+		"secure_file_priv":         "",
 		"server_id":                "1",
 		"slave_net_timeout":        "60",
 		"sync_binlog":              "1",

@@ -24,6 +24,8 @@ type Global struct {
 	computed  map[index]func() string
 	installed sync.Map // whether a plugin is installed, by its name
 	keyCaches keyCaches
+
+	statementIDs atomic.Uint64 // the last value of statement_id
 }
 
 // NewGlobal is NewGlobalFor with the personality of MySQL 5.5.

@@ -43,6 +43,14 @@ func setNextGTID(s *Session, v setting) {
 	}
 }
 
+// ownedGTID returns the session value of gtid_owned.
+func (s *Session) ownedGTID() string {
+	if s.OwnedGTID == nil || s.OwnedGTID.IsZero() {
+		return ""
+	}
+	return s.OwnedGTID.String()
+}
+
 // Compute makes a global text variable show the result of a function. It must be called before there are sessions.
 func (g *Global) Compute(name string, value func() string) {
 	if g.computed == nil {

@@ -51,6 +51,12 @@ func installHooks() {
 		}
 		return s.global.get(connections).number
 	}
+	getters[indexes["statement_id"]] = func(s *Session) uint64 {
+		if s.StatementID == 0 {
+			s.StatementID = s.global.statementIDs.Add(1)
+		}
+		return s.StatementID
+	}
 	never := func(*Session) uint64 { return 0 } // revealing the seeds would make RAND() predictable
 	getters[indexes["rand_seed1"]], getters[indexes["rand_seed2"]] = never, never
 }

@@ -75,6 +75,23 @@ func (k newerModeKind) check(r *sysVar, v *values.Value) (setting, bool, error) 
 	return s, false, err
 }
 
+// A signedKind is an integer that may be negative. It is clamped to its range.
+type signedKind struct{ low, high int64 }
+
+func (k signedKind) check(r *sysVar, v *values.Value) (setting, bool, error) {
+	if !isInteger(v) {
+		return setting{}, false, wrongType(r)
+	}
+	if v.Kind == values.Uint && v.Uint() > uint64(k.high) {
+		return setting{number: uint64(k.high)}, true, nil
+	}
+	n := min(max(v.Int(), k.low), k.high)
+	return setting{number: uint64(n)}, n != v.Int(), nil
+}
+
+func (signedKind) format(s setting) string      { return strconv.FormatInt(int64(s.number), 10) }
+func (signedKind) value(s setting) values.Value { return values.OfInt(int64(s.number)) }
+
 // retentionKind is the kind of binlog_expire_logs_seconds, which shares its setting with expire_logs_days. The setting's
 // number has the days. Its text, unless empty, has the exact seconds.
 type retentionKind struct{ integerKind }

@@ -3,6 +3,8 @@ package variables
 import (
 	"cmp"
 	"fmt"
+	"math"
+	"path/filepath"
 	"strconv"
 	"strings"
 
@@ -80,6 +82,15 @@ func (g *Global) InheritServerCollation() {
 	}
 }
 
+// AbsolutePath resolves a file's name against datadir.
+func (g *Global) AbsolutePath(file string) string {
+	if !filepath.IsAbs(file) {
+		file = filepath.Join(g.Text("datadir"), file)
+	}
+	whole, _ := filepath.Abs(file) // empty if there is no working directory
+	return cmp.Or(whole, file)
+}
+
 // IsSet reports whether an option or SET GLOBAL has set a variable. The variable must exist.
 func (g *Global) IsSet(name string) bool { return g.isSet[aliasTargets[indexes[name]]].Load() }
 
@@ -104,6 +115,15 @@ func (r *sysVar) parseOption(option string) (setting, error) {
 			return setting{}, fmt.Errorf("%s: %q is not a number", r.name, option)
 		}
 		v = values.OfUint(n)
+	case signedKind:
+		digits, negative := strings.CutPrefix(option, "-")
+		n, err := parseSize(digits)
+		if err != nil {
+			return setting{}, fmt.Errorf("%s: %q is not a number", r.name, option)
+		}
+		if v = values.OfUint(n); negative {
+			v = values.OfInt(-int64(min(n, math.MaxInt64)))
+		}
 	case secondsKind:
 		x, err := parseFloat(option)
 		if err != nil {

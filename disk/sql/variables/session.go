@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/binlog/gtid"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -58,8 +59,11 @@ type Session struct {
 	Microseconds             uint32 // of Timestamp
 	ThreadID                 uint64
 	Seeds                    [2]uint64
-	ErrorCount, WarningCount uint64 // of the last statement
-	MaxUserConnections       uint64 // the account's limit; 0: the global one applies
+	ErrorCount, WarningCount uint64   // of the last statement
+	MaxUserConnections       uint64   // the account's limit; 0: the global one applies
+	StatementID              uint64   // 0 until the statement reads statement_id
+	OrdinaryStatements       uint64   // counts those that are not ast.Administrative
+	OwnedGTID                *gtid.ID // may be nil
 }
 
 type override struct {
@@ -112,13 +116,15 @@ func (s *Session) Get(name string, scope ast.Scope) (values.Value, error) {
 	if err != nil {
 		return values.Value{}, err
 	}
-	r := &sysVars[i]
+	r := s.global.scoped(i)
 	isGlobal, err := r.resolveScope(scope, true)
 	switch {
 	case err != nil:
 		return values.Value{}, err
 	case isGlobal:
 		return s.global.shownValue(i, s.global.get(i)), nil
+	case r.name == "gtid_owned":
+		return values.OfString([]byte(s.ownedGTID())), nil
 	}
 	return s.global.shownValue(i, s.get(i)), nil
 }
@@ -227,9 +233,11 @@ func deprecationWarning(name, instead string) *errno.Error {
 // Each calls f for each row of SHOW VARIABLES, in order.
 func (s *Session) Each(scope ast.Scope, f func(name, value string)) {
 	for _, i := range listOrder() {
-		r := &sysVars[i]
+		r := s.global.scoped(i)
 		switch {
 		case !s.global.isListed(r):
+		case scope != ast.ScopeGlobal && r.name == "gtid_owned":
+			f(r.name, s.ownedGTID())
 		case scope != ast.ScopeGlobal && r.flags&hasSession != 0:
 			f(r.name, s.global.shownText(i, s.get(i)))
 		case r.flags&hasGlobal != 0:

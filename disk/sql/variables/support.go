@@ -109,7 +109,8 @@ const descriptive = `character_set_system error_count external_user have_compres
 	version_comment version_compile_machine version_compile_os warning_count`
 
 // newerDescriptive lists the purely informational ones among newerVars.
-const newerDescriptive = ` gtid_executed gtid_owned gtid_purged have_statement_timeout server_uuid`
+const newerDescriptive = ` build_id gtid_executed gtid_owned gtid_purged have_statement_timeout log_bin_basename relay_log_basename server_uuid
+	statement_id version_compile_zlib`
 
 var supportByName = Support.Index()
 

@@ -80,6 +80,12 @@ var aliases = map[string]string{
 	"replica_transaction_retries": "slave_transaction_retries",
 	"replica_type_conversions":    "slave_type_conversions",
 	"sql_replica_skip_counter":    "sql_slave_skip_counter",
+	"log_slow_replica_statements": "log_slow_slave_statements",
+	"replica_allow_batching":      "slave_allow_batching",
+	"replica_checkpoint_group":    "slave_checkpoint_group",
+	"replica_checkpoint_period":   "slave_checkpoint_period",
+	"replica_max_allowed_packet":  "slave_max_allowed_packet",
+	"skip_replica_start":          "skip_slave_start",
 	"sync_source_info":            "sync_master_info",
 }
 
@@ -140,6 +146,8 @@ func (r *sysVar) parse(printed string) (setting, error) {
 			return setting{}, err
 		}
 		return setting{number: n}, nil
+	case signedKind:
+		return r.parseOption(printed)
 	case secondsKind:
 		x, err := parseFloat(printed)
 		if err != nil {

@@ -43,6 +43,15 @@ func (g *Global) lookup(name string) (index, error) {
 	return i, err
 }
 
+// scoped returns a variable's definition with the scopes that clients see under the personality.
+func (g *Global) scoped(i index) *sysVar {
+	r := &sysVars[i]
+	if r.name == "sql_log_bin" && g.personality.HasNewerVariables() {
+		return &sysVar{r.name, hasSession, r.kind, r.defaultValue}
+	}
+	return r
+}
+
 // Has reports whether the personality has a variable.
 func (g *Global) Has(name string) bool {
 	_, err := g.lookup(name)
