@@ -29,3 +29,7 @@ func (p Personality) TypesVariablesFirst() bool { return p == MySQL84 }
 
 // IgnoresDelayed reports whether INSERT DELAYED is a plain INSERT for every engine.
 func (p Personality) IgnoresDelayed() bool { return p == MySQL84 }
+
+// DeletesTriggeredChildrenFirst reports whether a DELETE of a parent and its child runs the child's triggers before a
+// cascade from the parent can change the child's rows.
+func (p Personality) DeletesTriggeredChildrenFirst() bool { return p == MySQL84 }

@@ -173,7 +173,8 @@ func (d *Delete) retry(rows *executor.FoundRows, tries int) error {
 }
 
 // tableOrder returns the positions of the tables in the order of FROM. However, a child table precedes its parent if
-// the child's foreign key would prevent deletions from the parent. In MySQL the order depends on the plan.
+// the child's foreign key would prevent deletions from the parent, or if a cascade would bypass the child's DELETE
+// triggers. In MySQL the order depends on the plan.
 func (d *Delete) tableOrder() (order []int, err error) {
 	left, keys := make([]int, len(d.Tables)), make([][]disk.ForeignKey, len(d.Tables))
 	for i, t := range d.Tables {
@@ -189,8 +190,10 @@ func (d *Delete) tableOrder() (order []int, err error) {
 	isFree := func(parent int) bool {
 		p := d.Tables[parent].Source
 		return !slices.ContainsFunc(left, func(child int) bool {
-			return d.Tables[child].Source != p && slices.ContainsFunc(keys[child], func(k disk.ForeignKey) bool {
-				return k.Schema == p.Schema && k.Table == p.Name && k.OnDelete != "CASCADE" && k.OnDelete != "SET NULL"
+			w := d.Writers[child]
+			triggered := w.HasTriggers && w.EvalSession.Personality.DeletesTriggeredChildrenFirst() && w.HasDeleteTrigger(w.Source)
+			return w.Source != p && slices.ContainsFunc(keys[child], func(k disk.ForeignKey) bool {
+				return k.Schema == p.Schema && k.Table == p.Name && (triggered || k.OnDelete != "CASCADE" && k.OnDelete != "SET NULL")
 			})
 		})
 	}
