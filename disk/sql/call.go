@@ -134,6 +134,9 @@ func (s *Session) materializeQuery(q *ast.Query) (rows *executor.Cursor, err err
 	if err != nil {
 		return nil, err
 	}
+	if err := s.checkLockingReads(p); err != nil {
+		return nil, err
+	}
 	if l := s.calls.locals; l != nil && s.evalSession.Personality.RejectsInvalidValues() {
 		executor.MakeItemsStrict(plan, l.AssignsLocal)
 	}

@@ -226,6 +226,9 @@ func (s *Session) evalExpr(e ast.Expr, parameters []values.Value) (values.Value,
 	if eval.ColumnCount(compiled) != 1 {
 		return values.Value{}, nil, errno.New(errno.OperandColumns, 1)
 	}
+	if err := s.checkLockingReads(p); err != nil {
+		return values.Value{}, nil, err
+	}
 	var v values.Value
 	err = s.inTransaction(func() error { // the expression may read tables, and stored functions may change tables
 		ctx := s.newEvalContext(p, parameters)
