@@ -3,6 +3,7 @@ package values
 import (
 	"bytes"
 	"hash/crc32"
+	"slices"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
@@ -49,6 +50,7 @@ func Checksum(t *disk.Table, row *disk.Row, p personality.Personality) (sum uint
 			value[i] = nullPlaceholder(t, c, p)
 		}
 	}
+	moveVirtualBitsLast(t, stored[:first])
 	if t.Options&disk.OptionPackRecord == 0 {
 		stored[0] |= 1
 	}
@@ -63,6 +65,31 @@ func Checksum(t *disk.Table, row *disk.Row, p personality.Personality) (sum uint
 		sum = crc32.Update(sum, crc32.IEEETable, v)
 	}
 	return sum
+}
+
+// moveVirtualBitsLast reorders a row's NULL bitmap as MySQL has it: the bits of VIRTUAL columns follow all others.
+func moveVirtualBitsLast(t *disk.Table, bitmap []byte) {
+	if !slices.ContainsFunc(t.Columns, func(c disk.Column) bool { return c.Generation == disk.GeneratedVirtual }) {
+		return
+	}
+	source, next := slices.Clone(bitmap), 0
+	if t.Options&disk.OptionPackRecord == 0 {
+		next = 1
+	}
+	clear(bitmap)
+	move := func(from, count int) {
+		for bit := from; from >= 0 && bit < from+count; bit, next = bit+1, next+1 {
+			bitmap[next/8] |= source[bit/8] >> (bit % 8) & 1 << (next % 8)
+		}
+	}
+	for _, virtual := range []bool{false, true} {
+		for i := range t.Columns {
+			if c := &t.Columns[i]; (c.Generation == disk.GeneratedVirtual) == virtual {
+				move(c.NullBit, 1)
+				move(c.OddBits, c.Length%8)
+			}
+		}
+	}
 }
 
 // nullPlaceholder returns the bytes that MySQL's record holds for a NULL column.
