@@ -111,6 +111,8 @@ func isSameOrExtendedType(a, b *disk.Column) bool {
 		return false
 	case len(a.Values) > 0:
 		return len(b.Values) >= len(a.Values) && slices.EqualFunc(a.Values, b.Values[:len(a.Values)], bytes.EqualFold)
+	case a.Type == disk.TypeString && b.Collation == collation.Binary:
+		return a.Pack == b.Pack && from.CharMax == 1
 	case a.Type == disk.TypeString:
 		return keepsText && (a.Pack == b.Pack || from.Charset != to.Charset)
 	case a.Type.IsString():

@@ -3,6 +3,8 @@ package dml
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -124,23 +126,26 @@ func isNoPartitionError(err error) bool {
 func (w *Writer) convertColumn(from *planner.Source, old, now int, row *disk.Row) ([]byte, error) {
 	c := &from.Table.Columns[old]
 	v := w.EvalSession.FromColumn(c, row.Form, row.Values[old])
-	t := values.TypeOf(c)
+	t, revised := values.TypeOf(c), w.EvalSession.Personality.RejectsInvalidValues()
 	switch to := w.table.Columns[now].Type; {
 	case v.IsNull():
 	case copiesAsInteger(c, to):
-		if v.IsEnum() {
-			v = values.OfUint(v.Uint())
-		} else if v.Kind == values.String && !v.IsJSON() {
-			v = values.OfString(values.Narrow(v.Bytes(), &t))
-			if _, _, lost := v.ToInteger(); (bool(lost) || len(v.Bytes()) == 0) && !c.Type.IsBlob() {
-				sqlErr := errno.New(errno.TruncatedWrongValue, "INTEGER", values.Printable(v.Bytes()))
-				if w.isStrict() {
-					return nil, sqlErr
-				}
-				w.Warn("Warning", sqlErr)
+		var loss *errno.Error
+		if v, loss = w.copiedInteger(v, &t, c); loss != nil {
+			if w.isStrict() {
+				return nil, loss
 			}
+			w.Warn("Warning", loss)
 		}
-		v, t = v.AsInteger(), values.Type{Column: disk.TypeLongLong, Collation: collation.Binary}
+		t = values.Type{Column: disk.TypeLongLong, Collation: collation.Binary}
+	case revised && v.IsJSON() && to != disk.TypeJSON && to != disk.TypeDecimal: // the quotes of a JSON string count
+		v = values.OfString(v.Bytes())
+	case revised && w.keepsPadding(from, c, now):
+		v = values.OfString(fmt.Appendf(nil, "%s%*s", v.Bytes(), max(c.Length-len(v.Bytes()), 0), ""))
+	case revised && w.isStrict() && c.Type == disk.TypeVarChar && onlyShortens(c, &w.table.Columns[now]):
+		if most := values.TypeOf(&w.table.Columns[now]); len(values.Prefix(v.Bytes(), int(most.Length), most.Collation)) < len(v.Bytes()) { // even if only spaces are lost
+			return nil, errno.New(errno.WarnDataTruncated, most.Name, w.rowNumber())
+		}
 	case copiesAsText(c.Type, to):
 		v, t = values.OfString(values.AppendText(nil, &v, &t)), values.Type{Column: disk.TypeVarString, Collation: collation.DefaultOf("ascii")}
 	}
@@ -153,6 +158,49 @@ func (w *Writer) convertColumn(from *planner.Source, old, now int, row *disk.Row
 		err = errno.New(errno.TruncatedWrongValue, "DECIMAL", values.Printable(values.Narrow(v.Text(nil), &t)))
 	}
 	return value, err
+}
+
+// copiedInteger converts a value for copiesAsInteger. The result `loss` is an error only in strict mode.
+func (w *Writer) copiedInteger(v values.Value, t *values.Type, c *disk.Column) (_ values.Value, loss *errno.Error) {
+	revised := w.EvalSession.Personality.RejectsInvalidValues()
+	switch {
+	case v.IsEnum():
+		return values.OfUint(v.Uint()), nil
+	case v.IsJSON() && revised:
+		n, ok := v.JSONInteger()
+		if !ok {
+			loss = errno.New(errno.InvalidJSONValueForCast, "INTEGER", c.Name, w.rowNumber())
+		}
+		return n, loss
+	case v.Kind == values.String && !v.IsJSON():
+		v = values.OfString(values.Narrow(v.Bytes(), t))
+		if _, _, lost := v.ToInteger(); (bool(lost) || len(v.Bytes()) == 0) && !c.Type.IsBlob() {
+			loss = errno.New(errno.TruncatedWrongValue, "INTEGER", values.Printable(v.Bytes()))
+		}
+	case v.Kind == values.Double && revised:
+		if _, _, lost := v.ToInteger(); lost {
+			loss = errno.New(errno.TruncatedWrongValue, "INTEGER", string(v.Text(nil)))
+		}
+	}
+	return v.AsInteger(), loss
+}
+
+// keepsPadding reports whether a CHAR becomes a BINARY with its trailing spaces. MySQL 8 makes that change without
+// touching the rows.
+func (w *Writer) keepsPadding(from *planner.Source, c *disk.Column, now int) bool {
+	to := &w.table.Columns[now]
+	if c.Type != disk.TypeString || to.Type != c.Type || !c.IsText() || to.IsText() || c.Length != to.Length {
+		return false
+	}
+	isKey := func(x disk.Index) bool {
+		return slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return p.Column == now })
+	}
+	changesType := func(b disk.Column) bool {
+		at := from.Table.Column(b.Name)
+		return at >= 0 && from.Table.Columns[at].Type != b.Type
+	}
+	return w.transactional && from.Table.Transactional() && eval.CollationInfo(c.Collation).CharMax == 1 &&
+		!slices.ContainsFunc(w.table.Indexes, isKey) && !slices.ContainsFunc(w.table.Columns, changesType)
 }
 
 // hasNumericPrefix reports whether a value's text starts with a number.

@@ -220,8 +220,11 @@ func (w *Writer) convertAssigned(column int, row [][]byte, e eval.Expression, v 
 // assignsByNumber reports whether the value of a column is assigned to another column as a number rather than as bytes.
 func (w *Writer) assignsByNumber(v *values.Value, from *values.Type, to disk.Type) bool {
 	isBit := from.Column == disk.TypeBit && from.Class() == values.ClassInt
-	switch to {
+	switch to.WholeSeconds() {
 	case disk.TypeBit, disk.TypeYear:
+		if v.IsTemporal() && w.EvalSession.Personality.RoundsFractions() {
+			return to == disk.TypeBit || v.Kind == values.Time || w.copying
+		}
 		return isBit && to == disk.TypeYear || v.Kind == values.String && v.IsEnum() && !from.VariableScale
 	case disk.TypeEnum, disk.TypeSet, disk.TypeTime:
 		return isBit

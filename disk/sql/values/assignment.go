@@ -46,7 +46,7 @@ func isDateOutOfRange(v *Value) bool {
 		return flaw == TimeOK
 	}
 	_, _, flaw := v.ToDateTime(0)
-	return flaw == TimeOK || v.Double() < 0 || v.Double() > dateNumberMax
+	return flaw == TimeOK && !v.isFractionalDay() || v.Double() < 0 || v.Double() > dateNumberMax
 }
 
 // deprecatedDelimiter returns the warning for a valid date or time with unusual punctuation or spaces, or nil.

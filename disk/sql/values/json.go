@@ -91,6 +91,10 @@ func (v *Value) jsonScalar() Value {
 // handler for SQLEXCEPTION catches.
 func storeCheckedJSON(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o StoreOptions) (value []byte, problem StoreWarning, err error) {
 	to, x := c.Type.WholeSeconds(), v.jsonScalar()
+	if to == disk.TypeYear && x.Kind == Double {
+		x = OfDouble(math.RoundToEven(x.Double()))
+		return Store(dst, &x, t, c, form, o)
+	}
 	if o.jsonChecked = true; v.jsonSuits(to) {
 		value, problem, err = Store(dst, v, t, c, form, o)
 		if err != nil || problem.Code == 0 || problem.Note || x.Kind != String || problem.Code == errno.WarnDataOutOfRange && !problem.temporal {
@@ -104,15 +108,28 @@ func storeCheckedJSON(dst []byte, v *Value, t *Type, c *disk.Column, form disk.F
 		}
 		value, _, err = Store(dst, &whole, t, c, form, o)
 	}
-	if isTemporalType(to) && c.Nullable() {
+	switch zero := OfInt(0); {
+	case isTemporalType(to) && t.Name != "": // the document of a column
+		value, _, err = Store(dst, &zero, t, c, form, o)
+	case isTemporalType(to) && c.Nullable():
 		value = nil
 	}
 	return value, unsuitedJSON(to), err
 }
 
+// JSONInteger converts a document to an integer. ok is false if it is no number or boolean in that range, nor the string of one.
+func (v *Value) JSONInteger() (n Value, ok bool) {
+	x := v.jsonScalar()
+	if x.IsTemporal() {
+		return OfInt(0), false
+	}
+	_, _, lost := x.ToInteger()
+	return x.AsInteger(), !bool(lost) && (x.Kind != String || IsNumeric(x.text))
+}
+
 // storesJSONText reports whether MySQL 8 converts a document to a column's type through its text.
-func (v *Value) storesJSONText(t *Type, c *disk.Column) bool {
-	return c.Type == disk.TypeBit || c.Type == disk.TypeYear && (t.Name == "" || v.JSON().Kind() == jsondoc.Double)
+func storesJSONText(t *Type, c *disk.Column) bool {
+	return c.Type == disk.TypeBit || c.Type == disk.TypeYear && t.Name == ""
 }
 
 // jsonSuits reports whether MySQL 8 converts a document's kind to a column type. It converts neither between numbers and

@@ -2,10 +2,12 @@ package values
 
 import (
 	"bytes"
+	"math"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
 // TemporalType returns the type DATE, or a DATETIME, TIMESTAMP or TIME with the given number of fractional digits.
@@ -124,3 +126,22 @@ func (v *Value) roundedFor(c *disk.Column, o *StoreOptions) Value {
 }
 
 const yearBeyondRange = 10000
+
+// isFractionalDay reports whether a number has a fraction, but too few digits for a date with a time.
+func (v *Value) isFractionalDay() bool {
+	if v.Kind != Double && v.Kind != DecimalKind {
+		return false
+	}
+	day, fraction := math.Modf(v.Double())
+	return day >= 1 && day <= 99991231 && fraction != 0
+}
+
+// storeWholeDay stores such a number without its fraction, which strict mode refuses.
+func storeWholeDay(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o StoreOptions) ([]byte, StoreWarning, error) {
+	day, name := OfInt(int64(v.Double())), "datetime"
+	if c.Type == disk.TypeDate {
+		name = "date"
+	}
+	value, _, err := Store(dst, &day, t, c, form, o)
+	return value, StoreWarning{Code: errno.WarnDataTruncated, TypeName: name, Text: string(v.Text(nil)), temporal: true}, err
+}

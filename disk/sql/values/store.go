@@ -50,7 +50,7 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		narrow, in := OfString(Narrow(v.text, t)), *t
 		v, t, in.Collation = &narrow, &in, collation.UTF8MB4Binary
 	}
-	if v.isJSON && o.Personality.RejectsInvalidValues() && v.storesJSONText(t, c) {
+	if v.isJSON && o.Personality.RejectsInvalidValues() && storesJSONText(t, c) {
 		text := OfString(v.text)
 		v = &text
 	}
@@ -67,6 +67,9 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 	if v.Kind == String && c.Type.WholeSeconds() == disk.TypeTime && o.Personality.RejectsInvalidValues() && !o.jsonChecked && len(TrimSpaces(v.text, latin1)) == 0 {
 		midnight := OfTime(&Temporal{})
 		v = &midnight
+	}
+	if o.Personality.RoundsFractions() && v.isFractionalDay() && isTemporalType(c.Type.WholeSeconds()) && c.Type.WholeSeconds() != disk.TypeTime {
+		return storeWholeDay(dst, v, t, c, form, o)
 	}
 	if o.Personality.RoundsFractions() && (v.IsTemporal() || isTemporalType(c.Type.WholeSeconds())) {
 		rounded := v.roundedFor(c, &o)
