@@ -333,6 +333,9 @@ func (c *Comparator) EvalOperand(ctx *Context, e Expression) values.Value {
 // evalOperand evaluates an operand. GREATEST and LEAST of dates yield a date.
 func (c *Comparator) evalOperand(ctx *Context, e Expression) values.Value {
 	if c.Mode == AsDecimals {
+		if e.Type().Fraction > 0 {
+			return ctx.EvalTemporal(e)
+		}
 		return ctx.EvalFor(e, values.ClassDecimal)
 	}
 	if c.Mode != AsDates || !e.Type().HasDate() {

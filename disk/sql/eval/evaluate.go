@@ -75,6 +75,9 @@ func (ctx *Context) evalNumber(e Expression, in values.Class) values.Value {
 			return v
 		}
 	}
+	if in != values.ClassInt && e.Type().HasDate() { // a DATE that is chosen among DATETIMEs keeps its eight digits
+		return values.RestoreTemporal(ctx.EvalTemporal(e), e.Type())
+	}
 	return values.RestoreTemporal(ctx.EvalForParsing(e), e.Type())
 }
 
@@ -387,7 +390,7 @@ func (ctx *Context) EvalDate(e Expression, rules values.DateMode) (m values.Temp
 // and other numbers as integers, with NULL as 0.
 func (ctx *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Temporal, kind values.Kind, ok bool) {
 	if ctx.Session.Personality.RoundsFractions() {
-		return ctx.toExactDate(ctx.EvalForParsing(e), rules)
+		return ctx.toExactDate(ctx.EvalTemporal(e), rules)
 	}
 	_, column := e.(*Column)
 	if r, ok := e.(*AggregateRef); ok && r.InTempTable {
@@ -449,7 +452,7 @@ func (ctx *Context) EvalTime(e Expression) (m values.Temporal, ok bool) {
 
 // EvalTimeForExtract is EvalTime for EXTRACT and TIME_FORMAT, which also accept a zero date.
 func (ctx *Context) EvalTimeForExtract(e Expression) (m values.Temporal, ok bool) {
-	v := ctx.EvalForParsing(e)
+	v := ctx.EvalTemporal(e)
 	if _, column := e.(*Column); v.Kind == values.Date || column && v.Kind == values.DateTime {
 		return v.AsTemporal(), true
 	}
@@ -459,7 +462,7 @@ func (ctx *Context) EvalTimeForExtract(e Expression) (m values.Temporal, ok bool
 
 // EvalTimeKind is like EvalTime, but also reports whether there is a date. Numbers are parsed as strings.
 func (ctx *Context) EvalTimeKind(e Expression) (m values.Temporal, kind values.Kind, ok bool) {
-	return ctx.toTime(e, ctx.EvalForParsing(e))
+	return ctx.toTime(e, ctx.EvalTemporal(e))
 }
 
 func (ctx *Context) toTime(e Expression, v values.Value) (m values.Temporal, kind values.Kind, ok bool) {

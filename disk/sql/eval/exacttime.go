@@ -14,6 +14,16 @@ import (
 // The conversions in this file replace those of MySQL 5.5 in a personality that rounds fractions. They depend only on the
 // value, and not on the kind of expression that produced it.
 
+// EvalTemporal is EvalForParsing for a caller that distinguishes a date, a time and their text.
+func (ctx *Context) EvalTemporal(e Expression) values.Value {
+	if c, ok := e.(Chooser); ok && ctx.Session.Personality.RoundsFractions() {
+		if v, ok := c.EvalChosen(ctx); ok {
+			return v
+		}
+	}
+	return ctx.EvalForParsing(e)
+}
+
 // toExactDate converts a value to a date. A TIME counts from the beginning of today.
 func (ctx *Context) toExactDate(v values.Value, rules values.DateMode) (m values.Temporal, kind values.Kind, ok bool) {
 	switch v = ctx.temporalOperand(&v); v.Kind {

@@ -76,6 +76,12 @@ type (
 		ResultBeforeNull(ctx *Context) (n int64, is bool)
 	}
 
+	// A Chooser may pass a date or time on in another type, as IF(x, date, 'none') does. EvalChosen returns it as it was.
+	// ok is false if Eval is to be used after all.
+	Chooser interface {
+		EvalChosen(ctx *Context) (v values.Value, ok bool)
+	}
+
 	// A DateProducer may return a date that is not parsed again.
 	DateProducer interface {
 		// SkipsDateCheck reports whether the returned date may have zero parts in any sql_mode.

@@ -375,6 +375,7 @@ var (
 	_ eval.Parent            = (*Call)(nil)
 	_ eval.Varying           = (*Call)(nil)
 	_ eval.Selector          = (*Call)(nil)
+	_ eval.Chooser           = (*Call)(nil)
 	_ eval.StringEvaluator   = (*Call)(nil)
 	_ eval.DocumentEvaluator = (*Call)(nil)
 	_ eval.DateProducer      = (*Call)(nil)

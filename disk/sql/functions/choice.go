@@ -61,6 +61,26 @@ func (c *Call) reviseChoice(s *eval.Session, candidates []eval.Expression) {
 	}
 }
 
+// EvalChosen implements eval.Chooser. COALESCE and IFNULL pass a date on only if all their arguments are dates.
+func (c *Call) EvalChosen(ctx *eval.Context) (v values.Value, ok bool) {
+	switch {
+	case c.IsConditional() && c.typ.Class() == values.ClassString:
+		if arg := c.chooseArgument(ctx); arg != nil {
+			v = ctx.EvalTemporal(arg)
+		}
+		return v, true
+	case (c.name == "coalesce" || c.name == "ifnull") && c.typ.HasDate():
+		for i := 0; i < len(c.Args) && v.IsNull(); i++ {
+			v = ctx.EvalTemporal(c.Args[i])
+		}
+		if v.Kind == values.Time {
+			v = ctx.ToTemporal(v, &c.typ)
+		}
+		return v, true
+	}
+	return v, false
+}
+
 // reviseNullIf keeps the type of a FLOAT or a BIT.
 func (c *Call) reviseNullIf() {
 	c.typ.Boolean = false

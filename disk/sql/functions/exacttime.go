@@ -87,7 +87,7 @@ func numericDecimals(t *values.Type) uint8 {
 }
 
 func firstArgument(c *Call, ctx *eval.Context) values.Value {
-	v := ctx.EvalForParsing(c.Args[0])
+	v := ctx.EvalTemporal(c.Args[0])
 	if c.argType(0).Column == disk.TypeTimestamp && c.typ.HasDate() && ctx.Session.Mode&eval.ModeNoZeroDate != 0 && v.AsTemporal() == (values.Temporal{}) {
 		return values.Value{} // unlike a zero DATETIME
 	}

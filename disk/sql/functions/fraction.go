@@ -356,7 +356,10 @@ func (c *Call) evalAsMicros(ctx *eval.Context, i int) (micros int64, kind values
 		m, kind, ok := ctx.EvalDateKind(c.Args[i], anyDate)
 		return toMicros(&m, kind), kind, ok
 	}
-	v, kind := c.Args[i].Eval(ctx), values.Time
+	v, kind := ctx.EvalTemporal(c.Args[i]), values.Time
+	if m := v.AsTemporal(); v.Kind == values.Date && c.isExactTime && c.name == "timediff" {
+		return toMicros(&m, v.Kind), v.Kind, true
+	}
 	if _, found, _ := v.ToTime(); v.Kind == values.Date || found == values.DateTime {
 		kind = values.DateTime
 	}

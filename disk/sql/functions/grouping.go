@@ -12,8 +12,9 @@ var groupingFunctions = []builtin{
 	{"grouping", 1, variadic, rejectGrouping, nil, flagLater},
 }
 
-func prepareAnyValue(c *Call, _ *eval.Session) error {
+func prepareAnyValue(c *Call, s *eval.Session) error {
 	c.typ = *c.argType(0)
+	c.typ.Boolean = c.typ.Boolean && !s.Personality.HasRevisedFunctions()
 	if c.typ.Zerofill = false; c.typ.Values != nil {
 		c.typ.Column, c.typ.Values = disk.TypeVarString, nil
 	}

@@ -164,7 +164,11 @@ func prepareRound(c *Call, s *eval.Session) error {
 		decimals, known = constantInt(s, c.Args[1])
 		if k == values.ClassDecimal && s.Personality.HasRevisedFunctions() && (!eval.IsConstant(c.Args[1]) || isBoundLate(s, c.Args[1])) {
 			c.typ = eval.NumberType(disk.TypeDecimal, 0, 0, c.typ.Nullable)
-			c.typ.SetPrecision(min(t.Precision()+1, values.PrecisionMax), t.Decimals)
+			digits := t.Precision()
+			if c.name == "round" { // room for a carry
+				digits++
+			}
+			c.typ.SetPrecision(min(digits, values.PrecisionMax), t.Decimals)
 			return nil
 		}
 	}

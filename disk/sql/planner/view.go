@@ -12,6 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/functions"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 const viewDepthMax = 64 // nesting of views
@@ -236,6 +237,8 @@ func (s *scope) compileViewColumns(t *Table, items []ast.SelectItem) error {
 		}
 		if c, ok := e.(*eval.Column); ok {
 			c.OfView = true
+		} else if e.Type().Boolean && s.Session().Personality.HasRevisedFunctions() {
+			e = newViewCondition(e)
 		} else if eval.KeepsDeclaredType(e) { // MySQL sorts the view's column as text
 			keepMemberText(e.Type())
 		}
@@ -256,6 +259,25 @@ func (s *scope) compileViewColumns(t *Table, items []ast.SelectItem) error {
 	t.Used = make([]bool, len(definition.Columns))
 	return nil
 }
+
+// A viewCondition is a condition that a merged view selects. Like a stored one, it is 1 or 0 in JSON, not true or false.
+type viewCondition struct {
+	of  eval.Expression
+	typ values.Type
+}
+
+func newViewCondition(e eval.Expression) *viewCondition {
+	c := &viewCondition{e, *e.Type()}
+	c.typ.Boolean = false
+	return c
+}
+
+func (c *viewCondition) Operands() []eval.Expression         { return []eval.Expression{c.of} }
+func (c *viewCondition) Type() *values.Type                  { return &c.typ }
+func (c *viewCondition) Print(b *strings.Builder)            { eval.Print(b, c.of) }
+func (c *viewCondition) Eval(ctx *eval.Context) values.Value { return c.of.Eval(ctx) }
+
+var _ eval.Wrapper = (*viewCondition)(nil)
 
 // inheritViewOrder appends the ORDER BY of merged views to that of the SELECT, where the order of rows is
 // observable.
