@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"unicode/utf8"
@@ -103,6 +104,17 @@ func (u *uca900) hash(h uint64, text []byte) uint64 {
 		weightBuffers.Put(buffer)
 	}
 	return h
+}
+
+// PrefixMatcher returns a function that reports whether a text begins with a prefix, for an accent-sensitive 0900
+// collation. Such a collation compares all letters before any accent, so the matches form no range. For other
+// collations it returns nil.
+func PrefixMatcher(id uint16) func(text, prefix []byte) bool {
+	if info, _ := Lookup(id); !strings.Contains(info.Name, "_0900_as_") {
+		return nil
+	}
+	known := uca900Of(id).known
+	return func(text, prefix []byte) bool { return known.Collate(text, prefix, true) == 0 }
 }
 
 // StoredComparer is Comparer for the stored values of a column. `padded` says that the column is a CHAR, whose trailing

@@ -22,7 +22,7 @@ func (t *Transaction) eachEntry(w *wordIndex, word disk.Word, do func(id []byte)
 		}
 	}
 	return t.eachVisibleRow(w.openTable, s, func(entry *disk.Row) error {
-		if s.High == nil && !prefix.Matches(entry.Values[wordColumn]) {
+		if prefix != nil && !prefix.IsRange() && !prefix.Matches(entry.Values[wordColumn]) {
 			return nil
 		}
 		return do(entry.Values[rowIDColumn])

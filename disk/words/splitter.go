@@ -61,12 +61,20 @@ func (s *Splitter) splitWords(text []byte, yield func([]byte, bool) bool) {
 		size := len(word)
 		if letters == 0 {
 			size, _ = s.FirstChar(text)
-		} else if !yield(word, letters >= int(s.Rules.LengthMin) && letters <= int(s.Rules.LengthMax) && !(s.Rules.SkipsStopwords && isStopword(word))) {
+		} else if !yield(word, s.HasIndexedLength(letters) && !s.IsStopword(word)) {
 			return
 		}
 		text = text[size:]
 	}
 }
+
+// HasIndexedLength reports whether a word of so many characters is neither too short nor too long for the index.
+func (s *Splitter) HasIndexedLength(letters int) bool {
+	return letters >= int(s.Rules.LengthMin) && letters <= int(s.Rules.LengthMax)
+}
+
+// IsStopword reports whether the index omits a word as too common.
+func (s *Splitter) IsStopword(word []byte) bool { return s.Rules.SkipsStopwords && isStopword(word) }
 
 // splitNgrams treats every character of several bytes as a letter.
 func (s *Splitter) splitNgrams(text []byte, yield func([]byte, bool) bool) {
@@ -138,11 +146,12 @@ func (s *Splitter) Spellings(texts [][]byte) (all [][]byte) {
 type Prefix struct {
 	Low, High []byte // all matches sort between these; High is nil if the collation has no known bound
 	splitter  *Splitter
+	begins    func(word, prefix []byte) bool // see collation.PrefixMatcher
 }
 
 // NewPrefix returns the Prefix for a text.
 func (s *Splitter) NewPrefix(text []byte) *Prefix {
-	p := &Prefix{Low: text, splitter: s}
+	p := &Prefix{Low: text, splitter: s, begins: collation.PrefixMatcher(s.Info.ID)}
 	if last := collation.Last(s.Info.ID); last != nil {
 		p.High = slices.Concat(text, slices.Repeat(last, LengthMax))
 	} else if strings.HasPrefix(s.Info.Charset, "utf8") {
@@ -151,8 +160,14 @@ func (s *Splitter) NewPrefix(text []byte) *Prefix {
 	return p
 }
 
+// IsRange reports whether every word between Low and High matches.
+func (p *Prefix) IsRange() bool { return p.High != nil && p.begins == nil }
+
 // Matches reports whether a word begins with the prefix. Words that are equal in the collation give the same result.
 func (p *Prefix) Matches(word []byte) bool {
+	if p.begins != nil {
+		return p.begins(word, p.Low)
+	}
 	s := p.splitter
 	if s.Compare(word, p.Low) < 0 {
 		return false

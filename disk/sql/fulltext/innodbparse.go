@@ -156,7 +156,8 @@ func (p *searchParser) parseGroup(depth int) (group []clause) {
 	return group
 }
 
-// parseTerm returns a clause for each word of a term such as "example.org". The first word counts even if it is not indexed.
+// parseTerm returns a clause for each word of a term such as "example.org". Stopwords count, and so does a first
+// word of any length.
 func (p *searchParser) parseTerm(operator byte) (clauses []clause) {
 	for p.accept('*') {
 	}
@@ -169,8 +170,8 @@ func (p *searchParser) parseTerm(operator byte) (clauses []clause) {
 	if q.splitter.Ngrams {
 		return p.ngramClauses(operator, text, prefix)
 	}
-	for word, indexed := range q.splitter.Split(text) {
-		if indexed || clauses == nil {
+	for word := range q.splitter.Split(text) {
+		if _, letters := q.splitter.LeadingWord(word); clauses == nil || q.splitter.HasIndexedLength(letters) {
 			clauses = append(clauses, q.wordClause(operator, word))
 		}
 	}
@@ -180,7 +181,8 @@ func (p *searchParser) parseTerm(operator byte) (clauses []clause) {
 	return clauses
 }
 
-// ngramClauses turns each word of a term into the phrase of its ngrams. Only a word shorter than an ngram can be a prefix.
+// ngramClauses turns each word of a term into the phrase of its ngrams. Only a term's sole word can be a prefix,
+// and only if it is shorter than an ngram.
 func (p *searchParser) ngramClauses(operator byte, text []byte, prefix bool) (clauses []clause) {
 	for q := p.query; len(text) > 0; operator = 0 {
 		word, letters := q.splitter.LeadingWord(text)
@@ -190,7 +192,7 @@ func (p *searchParser) ngramClauses(operator byte, text []byte, prefix bool) (cl
 			size, _ = q.splitter.FirstChar(text)
 		case letters < int(q.splitter.Rules.NgramLength):
 			c := q.wordClause(operator, word)
-			c.terms[0].prefix, clauses = prefix && size == len(text), append(clauses, c)
+			c.terms[0].prefix, clauses = prefix && size == len(text) && clauses == nil, append(clauses, c)
 		default:
 			clauses = append(clauses, q.phraseClause(operator, word))
 		}
@@ -201,6 +203,9 @@ func (p *searchParser) ngramClauses(operator byte, text []byte, prefix bool) (cl
 
 func (p *searchParser) parsePhrase(operator byte) []clause {
 	c, empty := p.query.phraseClause(operator, p.text), len(p.text) == 0
+	if word := p.shortWord(p.text); word != nil { // no ngram equals it, so no row matches
+		c = p.query.wordClause(operator, word)
+	}
 	if p.next(); !p.query.splitter.Ngrams && p.accept('@') {
 		n, err := strconv.ParseUint(string(p.text), 10, 31)
 		if c.distance = int(n); errors.Is(err, strconv.ErrSyntax) || !p.accept(tokenTerm) {
@@ -211,6 +216,22 @@ func (p *searchParser) parsePhrase(operator byte) []clause {
 		return nil
 	}
 	return []clause{c}
+}
+
+// shortWord returns the first word of a phrase that is shorter than an ngram, apart from leading stopwords, or nil.
+func (p *searchParser) shortWord(phrase []byte) []byte {
+	s := p.query.splitter
+	for leading := true; s.Ngrams && len(phrase) > 0; {
+		word, letters := s.LeadingWord(phrase)
+		size := len(word)
+		if letters == 0 {
+			size, _ = s.FirstChar(phrase)
+		} else if leading = leading && s.IsStopword(word); !leading && letters < int(s.Rules.NgramLength) {
+			return word
+		}
+		phrase = phrase[size:]
+	}
+	return nil
 }
 
 func (q *InnoDBQuery) wordClause(operator byte, word []byte) clause {
