@@ -57,5 +57,9 @@ func (p Personality) HasWideZoneOffsets() bool { return p == MySQL84 }
 // MarksJSONDoubles reports whether JSON prints a whole DOUBLE as 1.0 rather than 1.
 func (p Personality) MarksJSONDoubles() bool { return p == MySQL84 }
 
+// RefusesUndecidedCollations reports whether set operations, MIN and MAX refuse a string that mixes two collations of equal
+// rank, rather than compare its bytes.
+func (p Personality) RefusesUndecidedCollations() bool { return p == MySQL84 }
+
 // ReconcilesCoercibleCollations reports whether two coercible strings may have different collations of one character set.
 func (p Personality) ReconcilesCoercibleCollations() bool { return p == MySQL84 }

@@ -33,6 +33,16 @@ func (s *Select) Operand() *Query {
 	return nil
 }
 
+// IsValues reports whether the query has the form into which the parser turns VALUES ROW(…), ROW(…).
+func (q *Query) IsValues() bool {
+	for i, s := range q.Selects {
+		if s.From != nil || s.Items[0].Alias != "column_0" || i > 0 && !q.All[i] {
+			return false
+		}
+	}
+	return true
+}
+
 // FirstSelect returns the first SELECT as written, which names the columns.
 func (q *Query) FirstSelect() *Select {
 	if nested := q.Selects[0].Operand(); nested != nil {

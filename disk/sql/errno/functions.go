@@ -27,6 +27,7 @@ const (
 	RegexpStackOverflow                 Code = 3698
 	RegexpTimeOut                       Code = 3699
 	RegexpPatternTooBig                 Code = 3700
+	CannotConvertString                 Code = 3854
 	RegexpInvalidCaptureGroupName       Code = 3887
 	RegexpInvalidFlag                   Code = 3900
 	MissingJSONValue                    Code = 3966
@@ -58,6 +59,7 @@ func init() {
 		RegexpStackOverflow:                 {"HY000", "Overflow in the regular expression backtrack stack."},
 		RegexpTimeOut:                       {"HY000", "Timeout exceeded in regular expression match."},
 		RegexpPatternTooBig:                 {"HY000", "The regular expression pattern exceeds limits on size or complexity."},
+		CannotConvertString:                 {"HY000", "Cannot convert string '%.64s' from %s to %s"},
 		RegexpInvalidCaptureGroupName:       {"HY000", "A capture group has an invalid name."},
 		RegexpInvalidFlag:                   {"HY000", "Invalid match mode flag in regular expression."},
 		MissingJSONValue:                    {"22035", "No value was found by '%.192s' on the specified path."},

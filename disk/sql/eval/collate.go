@@ -82,6 +82,8 @@ func (c Derivation) aggregate(d Derivation) (_ Derivation, ok bool) {
 		return won(d)
 	case c.Coercibility == values.CoercibilityExplicit:
 		return Derivation{c.Info, values.CoercibilityNone, ascii}, false
+	case c.Info.BinaryOrder() && d.Info.BinaryOrder() && c.Coercibility == values.CoercibilityImplicit: // only one ignores trailing spaces
+		return Derivation{c.Info, values.CoercibilityNone, ascii}, true
 	case c.Info.BinaryOrder():
 		return won(c)
 	case d.Info.BinaryOrder():
@@ -125,11 +127,39 @@ func AggregateCollations(s *Session, name string, compare bool, args ...*Express
 				return won, IllegalMixError(name, args)
 			}
 			converted = NewCharsetConversion(*arg, won.Info.ID)
-			converted.(*charsetConversion).lossError = IllegalMixError(name, args)
+			mixed := IllegalMixError(name, args)
+			converted.(*charsetConversion).lossError = func([]byte) error { return mixed }
 		}
 		*arg = converted
 	}
 	return won, nil
+}
+
+// AdoptCollation returns the collation of the first argument, and converts the others to its character set. A character
+// that this set lacks is an error.
+func AdoptCollation(s *Session, name string, args ...*Expression) (Derivation, error) {
+	won, err := AggregateCollations(s, name, false, args[0])
+	to := won.Info
+	for _, arg := range args[1:] {
+		from := DerivationOf((*arg).Type())
+		won.ASCII = won.ASCII && from.ASCII
+		cacheConvertedString(arg, &won)
+		converted, exact := ConvertTo(*arg, to)
+		if _, perRow := converted.(*charsetConversion); !exact || perRow && from.Info.Charset != to.Charset && !from.ASCII && from.Info.ID != collation.Binary {
+			converted = NewCharsetConversion(*arg, to.ID)
+			converted.(*charsetConversion).lossError = func(text []byte) error { return values.ConversionError(text, from.Info.Charset, to.Charset) }
+		}
+		*arg = converted
+	}
+	return won, err
+}
+
+// CheckComparable refuses an expression whose values are compared with each other, if it has no collation for that.
+func CheckComparable(s *Session, name string, e Expression) error {
+	if e.Type().Coercibility != values.CoercibilityNone || !s.Personality.RefusesUndecidedCollations() {
+		return nil
+	}
+	return IllegalMixError(name, []*Expression{&e, &e})
 }
 
 // sharedCoercibleCollation returns the collation for all coercible arguments in its character set, or nil. The strings that
@@ -242,7 +272,7 @@ var coercibilityNames = [...]string{"EXPLICIT", "NONE", "IMPLICIT", "SYSCONST", 
 type charsetConversion struct {
 	x         Expression
 	typ       values.Type
-	lossError error // if set, a character that the target lacks raises it
+	lossError func(text []byte) error // if set, a character that the target lacks is an error
 }
 
 func NewCharsetConversion(x Expression, to uint16) Expression {
@@ -265,7 +295,7 @@ func (r *charsetConversion) Eval(ctx *Context) values.Value {
 	}
 	converted, exact := values.ConvertCharset(ctx.Buffer(4*len(text)), text, DerivationOf(r.x.Type()).Info.ID, r.typ.Collation)
 	if !exact && r.lossError != nil {
-		ctx.Fail(r.lossError)
+		ctx.Fail(r.lossError(text))
 		return values.Value{}
 	}
 	return values.OfString(converted).WithoutWarning()

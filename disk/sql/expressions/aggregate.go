@@ -96,12 +96,16 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 	if tree.Name == "sum" || tree.Name == "avg" {
 		args = []eval.Expression{functions.AsNumber(s, args[0])}
 	}
-	if (tree.Name == "min" || tree.Name == "max") && isEnumOfView(args[0]) { // the result is a plain string
-		text, err := functions.NewByName(s, "concat", args[0])
+	if tree.Name == "min" || tree.Name == "max" {
+		e := args[0]
+		err := eval.CheckComparable(s, tree.Name, e)
+		if err == nil && isEnumOfView(e) { // the result is a plain string
+			e, err = functions.NewByName(s, "concat", e)
+		}
 		if err != nil {
 			return nil, err
 		}
-		args = []eval.Expression{text}
+		args = []eval.Expression{e}
 	}
 	a := &aggregate{args: args, extraScale: s.Limits.DivPrecisionIncrement, typ: eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, false)}
 	isRevised := s.Personality.HasRevisedAggregates()

@@ -119,7 +119,7 @@ func ifFunction(c *Call, ctx *eval.Context) values.Value {
 func prepareIfNull(c *Call, s *eval.Session) error {
 	c.typ.Nullable = c.argType(1).Nullable
 	x, y := c.argType(0), c.argType(1)
-	err := c.mergeArgs(s, true, 0, 1)
+	err := c.mergeArgs(s, !s.Personality.HasRevisedFunctions(), 0, 1)
 	if c.typ.Class() == values.ClassString && c.typ.Coercibility == values.CoercibilityNumeric { // NULLIF treats dates as strings
 		c.typ.Collation, c.typ.Coercibility, c.typ.ASCII = s.Collation, values.CoercibilityCoercible, true
 	}
@@ -572,7 +572,7 @@ func prepareField(c *Call, s *eval.Session) error {
 		for i := range args {
 			args[i] = &c.Args[i]
 		}
-		won, err := eval.AggregateCollations(s, "field", true, args...)
+		won, err := searchCollation(s, "field", true, args...)
 		how = eval.Comparator{Mode: eval.AsStrings, CompareStrings: collation.Comparer(won.Info.ID)}
 		c.state = &how
 		return err

@@ -140,9 +140,13 @@ func (c *Call) reviseRounding() {
 	}
 }
 
-// subjectsAndTexts lists, for some string functions, the argument whose collation applies and then the other strings.
-var subjectsAndTexts = map[string][]int{
-	"locate": {1, 0}, "position": {1, 0}, "instr": {0, 1}, "replace": {0, 1, 2}, "substring_index": {0, 1}, "lpad": {0, 2}, "rpad": {0, 2}, "insert": {0, 3},
+// searchCollation returns the collation of a function that searches or edits the string args[0]. In MySQL 8 that string
+// alone decides.
+func searchCollation(s *eval.Session, name string, compare bool, args ...*eval.Expression) (eval.Derivation, error) {
+	if s.Personality.HasRevisedFunctions() {
+		return eval.AdoptCollation(s, name, args...)
+	}
+	return eval.AggregateCollations(s, name, compare, args...)
 }
 
 // reviseArguments runs before the prepare function.
@@ -165,26 +169,6 @@ func (c *Call) reviseArguments(s *eval.Session) (err error) {
 			if c.name == "json_array" || i > 0 && (len(c.Args)-i)%2 == 1 {
 				c.Args[i] = AsJSONValue(s, c.Args[i])
 			}
-		}
-	}
-	texts := subjectsAndTexts[c.name]
-	if c.name == "field" && !slices.ContainsFunc(c.Args, func(e eval.Expression) bool { return e.Type().Class() != values.ClassString }) {
-		for i := range c.Args {
-			texts = append(texts, i)
-		}
-	}
-	if texts == nil {
-		return nil
-	}
-	subject := eval.DerivationOf(c.argType(texts[0]))
-	if subject.Coercibility >= values.CoercibilityNumeric {
-		subject = connectionDerivation(s)
-	}
-	for _, i := range texts[1:] {
-		t := c.argType(i)
-		isLossless := t.Collation == collation.Binary || subject.Info.Charset == "utf8mb4" || subject.Info.Charset == collationOf(t).Charset
-		if t.Coercibility < values.CoercibilityNumeric && t.Collation != subject.Info.ID && isLossless {
-			c.Args[i] = eval.NewCharsetConversion(c.Args[i], subject.Info.ID)
 		}
 	}
 	return nil

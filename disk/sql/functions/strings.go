@@ -305,7 +305,7 @@ func substring(c *Call, ctx *eval.Context) values.Value {
 
 func prepareSubstringIndex(c *Call, s *eval.Session) error {
 	length := c.argLength(0)
-	won, err := eval.AggregateCollations(s, "substring_index", true, &c.Args[0], &c.Args[1])
+	won, err := searchCollation(s, "substring_index", true, &c.Args[0], &c.Args[1])
 	c.setStringType(length, won)
 	return err
 }
@@ -424,7 +424,9 @@ func Trim(s *eval.Session, args []eval.Expression, leading, trailing bool) (eval
 	}
 	var won eval.Derivation
 	var err error
-	if len(args) > 1 {
+	if len(args) > 1 && s.Personality.HasRevisedFunctions() {
+		won, err = eval.AdoptCollation(s, "trim", &c.Args[0], &c.Args[1])
+	} else if len(args) > 1 {
 		name := "trim"
 		if !trailing {
 			name = "ltrim"
@@ -441,7 +443,7 @@ func Trim(s *eval.Session, args []eval.Expression, leading, trailing bool) (eval
 }
 
 func preparePad(c *Call, s *eval.Session) error {
-	won, err := eval.AggregateCollations(s, c.name, false, &c.Args[0], &c.Args[2])
+	won, err := searchCollation(s, c.name, false, &c.Args[0], &c.Args[2])
 	c.setRepeatedType(s, 1, won)
 	return err
 }
@@ -546,7 +548,7 @@ func prepareReplace(c *Call, s *eval.Session) error {
 	if more := c.argLength(2) - c.argLength(1); more > 0 && c.argLength(1) > 0 {
 		length += length / c.argLength(1) * more
 	}
-	won, err := eval.AggregateCollations(s, "replace", true, &c.Args[0], &c.Args[1], &c.Args[2])
+	won, err := searchCollation(s, "replace", true, &c.Args[0], &c.Args[1], &c.Args[2])
 	if won.Coercibility == values.CoercibilityNumeric {
 		won, err = c.aggregateCollations(s, 0, len(c.Args))
 	}
@@ -601,7 +603,7 @@ func indexAligned(m *eval.Matcher, text, what []byte) int {
 
 func prepareInsert(c *Call, s *eval.Session) error {
 	length := c.argLength(0) + c.argLength(3)
-	won, err := eval.AggregateCollations(s, "insert", false, &c.Args[0], &c.Args[3])
+	won, err := searchCollation(s, "insert", false, &c.Args[0], &c.Args[3])
 	c.setLongStringType(length, won)
 	return err
 }

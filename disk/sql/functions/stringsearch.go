@@ -94,7 +94,7 @@ func prepareLocate(c *Call, s *eval.Session) error {
 	if c.name == "locate" {
 		text, what = what, text
 	}
-	won, err := eval.AggregateCollations(s, "locate", true, text, what)
+	won, err := searchCollation(s, "locate", true, text, what)
 	m := eval.NewMatcher(won.Info)
 	c.state = &m
 	return err

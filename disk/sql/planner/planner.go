@@ -75,6 +75,7 @@ type Planner struct {
 	assigned                   assignments
 	inSubquery                 *ast.Query  // the subquery of the IN predicate being planned
 	comparedSubquery           *ast.Query  // the subquery of the IN, ANY or ALL predicate being planned
+	operand                    *ast.Query  // the nested operand of the set operation being planned
 	existsSubquery             *ast.Query  // the subquery of the EXISTS being planned
 	ignoresStar                *ast.Select // the subquery of the EXISTS being planned, if the values of its * are unused
 	forUpdate                  []*Source   // the tables of SELECTs with FOR UPDATE
@@ -144,7 +145,10 @@ func (p *Planner) resolveQuery(q *ast.Query, outer *scope) (plan *Query, err err
 	p.depth++
 	defer func() { p.depth-- }()
 	var last *scope
+	isOperand := p.operand == q
+	defer func(before *ast.Query) { p.operand = before }(p.operand)
 	for _, s := range q.Selects {
+		p.operand = s.Operand()
 		if s.Procedure != nil {
 			return nil, procedureError(s.Procedure)
 		}
@@ -169,7 +173,10 @@ func (p *Planner) resolveQuery(q *ast.Query, outer *scope) (plan *Query, err err
 				s.Order = nil
 			}
 		}
-		return plan, p.planUnion(plan, q, outer)
+		if err = p.planUnion(plan, q, outer); err == nil && !isOperand && !q.IsValues() { // an enclosing operation may have a COLLATE
+			err = p.checkCollationsDecided(plan)
+		}
+		return plan, err
 	}
 	if len(q.Order) > 0 || q.Limit != nil { // (SELECT …) ORDER BY …: the outer clauses apply to the SELECT
 		sel := plan.Selects[0]

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
@@ -34,10 +35,15 @@ func (p *Planner) planRecursion(r *ast.DerivedTable, outer *scope) (_ *Table, er
 	if recursion.Anchor, err = p.planMembers(plan, q, 0, anchors); err != nil {
 		return nil, err
 	}
-	if err := p.nameDerivedColumns(r, recursion.Anchor.Columns); err != nil {
+	if err := cmp.Or(p.checkCollationsDecided(recursion.Anchor), p.nameDerivedColumns(r, recursion.Anchor.Columns)); err != nil {
 		return nil, err
 	}
 	plan.declareColumns(recursiveTableDefinition(recursion.Anchor, r.Alias))
+	for i, c := range recursion.Anchor.Columns { // a literal still yields to a column's collation
+		if t := plan.Columns[i].Type; c.Type.Class() == values.ClassString && c.Type.Coercibility < values.CoercibilityNumeric && t.Collation == c.Type.Collation {
+			t.Coercibility = c.Type.Coercibility
+		}
+	}
 	defer func(before *Query) { p.recursive = before }(p.recursive)
 	p.recursive = plan
 	for i := anchors; i < len(q.Selects); i++ {

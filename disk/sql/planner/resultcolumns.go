@@ -6,6 +6,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/functions"
@@ -427,6 +428,16 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 	}
 	plan.Limit, err = s.compileLimit(q.Limit)
 	return err
+}
+
+// checkCollationsDecided rejects a set operation with a column in which no collation takes precedence.
+func (p *Planner) checkCollationsDecided(q *Query) error {
+	for _, c := range q.Columns {
+		if c.Type.Coercibility == values.CoercibilityNone && p.Session.Personality.RefusesUndecidedCollations() {
+			return errno.New(errno.CantAggregateNcollations, "UNION")
+		}
+	}
+	return nil
 }
 
 // checkConstantsFit rejects a string that would lose characters in the character set of a UNION's column.

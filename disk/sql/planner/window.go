@@ -196,6 +196,9 @@ func (s *scope) compileWindowKeys(trees []ast.OrderItem, in clause) (keys []wind
 	s.clause = in
 	for _, tree := range trees {
 		e, err := s.compileWindowKey(tree.Expr)
+		if err == nil && in == clauseWindowOrder {
+			err = eval.CheckComparable(s.Session(), "", e)
+		}
 		if err != nil {
 			return nil, err
 		}

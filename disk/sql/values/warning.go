@@ -72,6 +72,12 @@ func escapeBytes(text []byte, most int) string {
 	return string(b)
 }
 
+// ConversionError returns the error for a string that has characters that another character set lacks.
+func ConversionError(text []byte, from, to string) error {
+	const shown = 6
+	return errno.New(errno.CannotConvertString, escapeBytes(text, shown), from, to)
+}
+
 // AppliesToTempTable reports whether MySQL 5.5 also raises the warning for an internal temporary table. MySQL raises it
 // for dates, and for strings that the character set cannot represent.
 func (p *StoreWarning) AppliesToTempTable() bool {

@@ -27,6 +27,8 @@ func (g *generator) searchArticles() {
 			g.read("SELECT ", pick(g, "id", "*"), " FROM side WHERE MATCH (title, body) AGAINST (", against, ")", g.maybe(30, " AND id > 1"))
 		}
 	}
+	g.read("SELECT title FROM side UNION ALL SELECT CONVERT(body USING utf8mb4) FROM side") // the collations may conflict
+	g.read("SELECT id FROM side WHERE MATCH (title, body) AGAINST ('+green.the* +apples.com' IN BOOLEAN MODE)")
 	g.run(0, "DROP TABLE side")
 }
 
