@@ -32,6 +32,6 @@ func (p Personality) OrdersTriggers() bool { return p == MySQL84 }
 // block's handler catches them, and a handler that ends removes them.
 func (p Personality) StacksDiagnostics() bool { return p == MySQL84 }
 
-// HasRevisedPrivileges reports whether FOR UPDATE and foreign keys need privileges of their own, and a session's temporary
-// tables need none.
+// HasRevisedPrivileges reports whether FOR UPDATE and foreign keys need privileges of their own, a session's temporary
+// tables need none, and an upsert needs UPDATE only on the columns that it updates.
 func (p Personality) HasRevisedPrivileges() bool { return p == MySQL84 }

@@ -62,7 +62,7 @@ func (s insertStatement) insertTarget(p *planner.Planner, source *planner.Source
 		}
 		s.plans.markUncacheable() // a cached plan would not lock the base table
 	}
-	if err = planner.CheckInsertPrivileges(p.Privileges, source, source.Table.Columns, q); err == nil {
+	if err = p.CheckInsertPrivileges(source, source.Table.Columns, q); err == nil {
 		target, err = p.NewInsertTarget(source, q.Table)
 	}
 	return target, q, checks, err

@@ -225,7 +225,7 @@ func (i *Insert) compile(p *planner.Planner, target *planner.InsertTarget) (err 
 		target.AddQueryTables(i.query)
 		i.readsTarget = queryReadsTable(i.query, target.Table.Source) || p.SubqueryReads(target.Table)
 	}
-	target.RequirePrivilege(planner.InsertPrivileges(q))
+	target.RequirePrivilege(p.ValuePrivileges(q))
 	if err = i.compileValues(target, p.Session.Limits.Unoptimized); err != nil {
 		return err
 	}

@@ -82,7 +82,7 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		for i := range checks {
 			checks[i].levels = append(checks[i].levels, level)
 		}
-		err = planner.CheckInsertPrivileges(p.Privileges, source, shown, q)
+		err = p.CheckInsertPrivileges(source, shown, q)
 		if err == nil && p.Privileges != nil {
 			p.Privileges, err = p.Privileges.ForView(source)
 		}
@@ -114,7 +114,7 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		}
 		// As in MySQL 5.7, the definer needs no SELECT privilege if the insert reads no column and the definer may
 		// insert into the whole table.
-		if checked || readsTarget(q) || p.Privileges != nil && planner.InsertPrivileges(q)&^p.Privileges.TablePrivileges(source) != 0 {
+		if checked || readsTarget(q) || p.Privileges != nil && p.Privileges.TablePrivileges(source)&planner.Insert == 0 {
 			if err := planner.CheckColumnPrivileges(p.Privileges, source, below, nil, planner.Read); err != nil {
 				return nil, nil, nil, err
 			}

@@ -95,18 +95,27 @@ func (t *Table) checkUpdatePrivilege(column int, base *Table, at int) error {
 // RequirePrivilege sets the privilege that column references need from now on.
 func (t *InsertTarget) RequirePrivilege(use Privilege) { t.scope.privilege = use }
 
-// InsertPrivileges returns the privileges that an INSERT needs on the columns that it names.
-func InsertPrivileges(q *ast.Insert) Privilege {
-	if q.Update != nil {
+// insertPrivileges returns the privileges that an INSERT needs on the columns that it names.
+func (p *Planner) insertPrivileges(q *ast.Insert) Privilege {
+	if q.Update != nil && !p.Session.Personality.HasRevisedPrivileges() {
 		return Insert | Update
 	}
 	return Insert
 }
 
+// ValuePrivileges returns the privileges that an INSERT needs on the columns that its VALUES read.
+func (p *Planner) ValuePrivileges(q *ast.Insert) Privilege {
+	if p.Session.Personality.HasRevisedPrivileges() {
+		return Read
+	}
+	return p.insertPrivileges(q)
+}
+
 // CheckInsertPrivileges checks that an INSERT may assign the columns of a table or view.
-func CheckInsertPrivileges(g PrivilegeChecker, source *Source, all []disk.Column, q *ast.Insert) error {
+func (p *Planner) CheckInsertPrivileges(source *Source, all []disk.Column, q *ast.Insert) error {
+	g := p.Privileges
 	if len(q.Columns) > 0 || q.Query != nil || len(q.Rows) > 0 && len(q.Rows[0]) > 0 {
-		if err := CheckColumnPrivileges(g, source, all, q.Columns, InsertPrivileges(q)); err != nil {
+		if err := CheckColumnPrivileges(g, source, all, q.Columns, p.insertPrivileges(q)); err != nil {
 			return err
 		}
 	}
