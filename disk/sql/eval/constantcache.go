@@ -69,6 +69,16 @@ func (k *Cached) Eval(ctx *Context) values.Value {
 	return v
 }
 
+// EvalNumber bypasses the cache for date arithmetic on a string, whose number is the date and not the prefix of the text.
+func (k *Cached) EvalNumber(ctx *Context, in values.Class) (v values.Value, ok bool) {
+	if c, call := k.X.(BuiltinCall); call && !k.X.Type().IsTemporal() && (c.Name() == "date_add_interval" || c.Name() == "timestampadd") {
+		if n, is := k.X.(NumericEvaluator); is {
+			return n.EvalNumber(ctx, in)
+		}
+	}
+	return v, false
+}
+
 // numericString is a string constant that is compared as a number. Its truncation warning is raised once per
 // statement, when the first row is compared.
 type numericString struct {

@@ -120,7 +120,9 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 		a.prepareSum()
 	case "avg":
 		a.isMean = true
-		a.prepareAverage()
+		if a.prepareAverage(); isRevised && a.typ.Column == disk.TypeDouble {
+			a.typ.Length = uint32(eval.DoubleWidth(a.typ.Decimals))
+		}
 	case "min":
 		a.prepareMinMax(s, -1)
 	case "max":

@@ -514,11 +514,13 @@ func addTime(c *Call, ctx *eval.Context, sign int64) values.Value {
 // addsTimeToString reports whether the call is an ADDTIME, SUBTIME or TIMESTAMP whose result is a string, or a revised
 // DATE_ADD of a string.
 func (c *Call) addsTimeToString() bool {
-	if c.name == "date_add_interval" {
+	if c.addsInterval() {
 		return !c.typ.IsTemporal() && c.typ.Coercibility != values.CoercibilityNumeric
 	}
 	return !c.typ.IsTemporal() && (c.name == "addtime" || c.name == "subtime" || c.name == "timestamp")
 }
+
+func (c *Call) addsInterval() bool { return c.name == "date_add_interval" || c.name == "timestampadd" }
 
 // addTimeAsNumber evaluates such a call in numeric context. The result is the temporal value, not the numeric
 // prefix of its string.
@@ -528,7 +530,7 @@ func (c *Call) addTimeAsNumber(ctx *eval.Context) values.Value {
 		return v
 	}
 	m, kind, _ := v.ToTime()
-	if kind != values.Time || c.name == "date_add_interval" {
+	if kind != values.Time || c.addsInterval() {
 		m, kind, _ = v.ToDateTime(values.AllowZeroParts)
 	}
 	return values.OfTemporal(kind, &m)
