@@ -131,13 +131,9 @@ func (f *File) get(no uint32, run int) (*Page, error) {
 	}
 	f.pool.requests[(no+f.id)%hazardCount].Add(1)
 	key, found := keyOf(f.id, no), f.pool.lookasideSlot(f.id, no)
-	if p := found.Load(); p != nil {
-		p.pins.Add(1) // once pinned, the page keeps its key
-		if p.key.Load() == key && p.valid.Load() {
-			p.markAccessed(run)
-			return p, nil
-		}
-		p.Release()
+	if p := found.Load(); p != nil && p.pinIfValid(key) {
+		p.markAccessed(run)
+		return p, nil
 	}
 	t := f.pool.shardOf(f.id, no)
 	t.mu.Lock()
@@ -149,6 +145,16 @@ func (f *File) get(no uint32, run int) (*Page, error) {
 	t.mu.Unlock()
 	found.Store(p)
 	return p.waitLoaded()
+}
+
+// pinIfValid pins a frame if it holds the page with a key. It needs no lock.
+func (p *Page) pinIfValid(key uint64) bool {
+	p.pins.Add(1) // once pinned, the page keeps its key
+	if p.key.Load() == key && p.valid.Load() {
+		return true
+	}
+	p.Release()
+	return false
 }
 
 // pin keeps a page in the pool.
@@ -259,11 +265,10 @@ func (r *readRun) reserve(f *File, t *shard, no uint32, run int) error {
 		end = max(end, min((no/runPages+1)*runPages, f.Pages()))
 	}
 	for ; no < end; no++ {
-		key := keyOf(f.id, no)
-		if t.pages[key] != nil {
+		if t.pages[keyOf(f.id, no)] != nil {
 			break
 		}
-		p, err := t.allocate(key)
+		p, err := t.allocate(f, no)
 		if err != nil && len(r.pages) == 0 {
 			return err
 		}
@@ -352,10 +357,10 @@ func (f *File) Replace(no uint32, data []byte) (*Page, error) {
 	t := f.pool.shardOf(f.id, no)
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	p, err := t.replace(keyOf(f.id, no), data)
+	p, err := t.replace(f, no, data)
 	for err != nil && t.loading > 0 {
 		t.readDone.Wait() // pages stay pinned while they are read
-		p, err = t.replace(keyOf(f.id, no), data)
+		p, err = t.replace(f, no, data)
 	}
 	if err != nil {
 		return nil, &PageError{f.name, no, err, f.pool}
@@ -363,13 +368,13 @@ func (f *File) Replace(no uint32, data []byte) (*Page, error) {
 	return p, nil
 }
 
-func (t *shard) replace(key uint64, data []byte) (*Page, error) {
-	old := t.pages[key]
+func (t *shard) replace(f *File, no uint32, data []byte) (*Page, error) {
+	old := t.pages[keyOf(f.id, no)]
 	if old != nil { // pin it, or `allocate` might evict it
 		old.pins.Add(1)
 		defer old.Release()
 	}
-	p, err := t.allocate(key)
+	p, err := t.allocate(f, no)
 	if err != nil {
 		return nil, err
 	}

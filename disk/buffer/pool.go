@@ -85,6 +85,7 @@ type Page struct {
 	loading       sync.Mutex    // held while the page is being read from disk, or edited
 	valid         atomic.Bool   // the page was read without an error, and is not being edited
 	err           error
+	file          *File
 	prev, next    *Page
 	in            *lruList
 }
@@ -123,14 +124,15 @@ func (p *Pool) lookasideSlot(file, no uint32) *atomic.Pointer[Page] {
 func (p *Pool) shardOf(file, no uint32) *shard { return &p.shards[(no/runPages+file)%shardCount] }
 
 // allocate finds a frame for a page and registers it as pinned and being read. The lock is held.
-func (t *shard) allocate(key uint64) (*Page, error) {
+func (t *shard) allocate(f *File, no uint32) (*Page, error) {
 	p := t.freeFrame()
 	if p == nil {
 		return nil, ErrFull
 	}
 	p.loading.Lock()
 	p.pins.Add(1) // a lock-free lookup may hold a pin, too
-	p.No, p.err = uint32(key), nil
+	key := keyOf(f.id, no)
+	p.No, p.file, p.err = no, f, nil
 	p.valid.Store(false)
 	p.readAheadRuns.Store(0)
 	p.accessed.Store(false)
@@ -243,6 +245,7 @@ func (t *shard) evict(from *lruList) *Page {
 			key := p.key.Swap(0) // lock-free lookups can no longer find the page
 			if t.isUnused(p) {
 				delete(t.pages, key)
+				p.file.cold.Store(coldPrefetches)
 				return p
 			}
 			p.key.Store(key)

@@ -7,7 +7,7 @@ const coldPrefetches = 256
 // prefetchesMax limits the reads that Prefetch has under way in one shard, because each one occupies a thread.
 const prefetchesMax = 32
 
-// IsCold reports whether the file was read from disk recently. If not, a prefetch is probably a waste of time.
+// IsCold reports whether a page of the file was read or evicted recently. If not, a prefetch is probably a waste of time.
 func (f *File) IsCold() bool { return f.cold.Load() > 0 }
 
 // Prefetches are the reads that one goroutine has started. They pin no pages, so they may be abandoned.
@@ -60,13 +60,37 @@ func (f *File) Prefetch(no uint32, started *Prefetches) {
 
 // Has reports whether the pool has a page at the moment.
 func (f *File) Has(no uint32) bool {
-	key := keyOf(f.id, no)
-	p := f.pool.lookasideSlot(f.id, no).Load()
-	if p == nil || p.key.Load() != key {
-		t := f.pool.shardOf(f.id, no)
-		t.mu.Lock()
-		p = t.pages[key]
-		t.mu.Unlock()
+	p := f.pinCached(no)
+	if p != nil {
+		p.Release()
 	}
-	return p != nil && p.valid.Load()
+	return p != nil
+}
+
+// GetCached is like Get, but returns nil where Get would wait for the disk or fail.
+func (f *File) GetCached(no uint32) *Page {
+	p := f.pinCached(no)
+	if p != nil {
+		f.pool.requests[(no+f.id)%hazardCount].Add(1)
+		p.markAccessed(1)
+	}
+	return p
+}
+
+func (f *File) pinCached(no uint32) *Page {
+	if no >= f.Pages() {
+		return nil
+	}
+	key, found := keyOf(f.id, no), f.pool.lookasideSlot(f.id, no)
+	if p := found.Load(); p != nil && p.pinIfValid(key) {
+		return p
+	}
+	t := f.pool.shardOf(f.id, no)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if p := t.pages[key]; p != nil && p.pinIfValid(key) {
+		found.Store(p)
+		return p
+	}
+	return nil
 }

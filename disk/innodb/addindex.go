@@ -372,9 +372,9 @@ func (e *Engine) AttachIndexes(t *disk.Table, b *IndexBuild) error {
 	if err != nil {
 		return err
 	}
-	changed := *entry
-	changed.indexes = slices.Clone(entry.indexes)
 	return e.runDDL(func(_ *mtr, c *catalog) (func(), error) {
+		changed := *entry
+		changed.indexes = slices.Clone(entry.indexes)
 		for _, x := range b.indexes {
 			if slices.ContainsFunc(entry.indexes, func(old indexEntry) bool { return old.name == x.name }) {
 				return nil, fmt.Errorf("%s: the dictionary has an index %s already: %w", t, x.name, ErrCorruptIndex)

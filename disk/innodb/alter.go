@@ -50,11 +50,12 @@ func (e *Engine) MatchDefinition(t *disk.Table) error {
 		return err
 	}
 	changed := *entry
-	changed.indexes, changed.columns = nil, slices.Clone(entry.columns)
+	changed.columns = slices.Clone(entry.columns)
 	for i := range min(len(changed.columns), len(t.Columns)) {
 		changed.columns[i].name = t.Columns[i].Name
 	}
-	return e.runDDL(func(_ *mtr, c *catalog) (func(), error) {
+	return e.runDDL(func(m *mtr, c *catalog) (func(), error) {
+		changed.indexes = nil
 		renamed, err := c.renameColumns(t, entry)
 		for _, x := range entry.indexes {
 			switch at := t.Index(x.name); {
@@ -71,7 +72,7 @@ func (e *Engine) MatchDefinition(t *disk.Table) error {
 			}
 		}
 		r := &openTable{engine: e, table: t, file: t.Path + ".ibd", space: s}
-		if err == nil && (r.open(&changed) != nil || r.canWrite() != nil) { // the error is reported when the table is used
+		if err == nil && !m.openForWriting(r, &changed) { // the error is reported when the table is used
 			r = nil
 		}
 		return func() { e.replaceState(t.Path, &changed, r) }, err
@@ -94,7 +95,8 @@ func (e *Engine) replaceState(path string, entry *tableEntry, r *openTable) {
 
 // openRenamed opens a table under its new name, for inheritState. It returns nil if there is nothing to inherit,
 // because the table has no state or is the copy that ALTER TABLE has filled.
-func (e *Engine) openRenamed(t, to *disk.Table, entry *tableEntry) *openTable {
+func (m *mtr) openRenamed(t, to *disk.Table, entry *tableEntry) *openTable {
+	e := m.store.engine
 	e.mu.Lock()
 	old := e.states[t.Path]
 	e.mu.Unlock()
@@ -104,10 +106,23 @@ func (e *Engine) openRenamed(t, to *disk.Table, entry *tableEntry) *openTable {
 	renamed := *old.table
 	renamed.Schema, renamed.Name, renamed.Path = cmp.Or(to.Schema, renamed.Schema), to.Name, to.Path // a partition has no schema
 	r := &openTable{engine: e, table: &renamed, file: to.Path + ".ibd", space: old.space}
-	if r.open(entry) != nil || r.canWrite() != nil {
+	if !m.openForWriting(r, entry) {
 		return nil
 	}
 	return r
+}
+
+// openForWriting opens a table with its new dictionary entry, and reports whether the table is writable.
+func (m *mtr) openForWriting(r *openTable, entry *tableEntry) bool {
+	for _, x := range entry.indexes {
+		if x.kind&(indexClustered|indexWords) == 0 {
+			continue
+		}
+		if root, err := m.Misses.Get(r.space, x.root); err == nil { // canWrite reads these roots
+			defer root.Release()
+		}
+	}
+	return !m.Misses.Missed() && r.open(entry) == nil && r.canWrite() == nil
 }
 
 // copyCompleteFrom returns the oldest snapshot that may read ALTER TABLE's copy of the table at the given path. The

@@ -77,39 +77,17 @@ func (m *mtr) freeBlob(t *btree, value []byte) error {
 	}
 	leaves, _ := page.Segments(root)
 	releaseIfPinned(p)
-	a, r := tablespace.Allocator{W: m.Writer, Space: t.space}, page.ParseReference(reference)
-	if t.space.Compressed > 0 && r.Length > 0 {
-		page.ClearReference(reference)
-		return m.freeDeflated(&a, leaves, r.Page)
+	var pages []uint32
+	if r := page.ParseReference(reference); r.Length > 0 {
+		pages, err = m.BlobPages(t.space, r)
 	}
-	for no, left := r.Page, r.Length; left > 0; {
-		n, next, err := m.blobPart(t.space, no)
-		if err != nil {
-			return err
-		}
+	if err != nil {
+		return goOnAfterMiss(err)
+	}
+	a := tablespace.Allocator{W: m.Writer, Space: t.space}
+	for _, no := range pages {
 		a.FreePage(leaves, no)
-		no, left = next, left-int64(n)
 	}
 	page.ClearReference(reference)
 	return a.Err()
-}
-
-// blobPart returns how many bytes of a value a BLOB page holds, and the next page. It does not copy the page into
-// the mini-transaction.
-func (m *mtr) blobPart(s *tablespace.Space, no uint32) (n int, next uint32, err error) {
-	if m.Copies[tablespace.PageID{Space: s, No: no}] == nil {
-		if err = m.Misses.Check(s, no, true); err != nil { // with read-ahead
-			return 0, 0, err
-		}
-	}
-	data, p, err := m.Read(s, no)
-	if err != nil {
-		return 0, 0, err
-	}
-	defer releaseIfPinned(p)
-	part, next, err := page.Blob(data, page.DataOffset)
-	if err != nil || len(part) == 0 {
-		return 0, 0, ErrCorruptBlob
-	}
-	return len(part), next, nil
 }

@@ -25,15 +25,10 @@ const (
 	builtPagesPerStep = 32
 )
 
-// changePages runs a mini-transaction on pages that no reader can reach. It does not wait for the disk, because the
-// commit that makes the pages reachable comes later in the redo log.
+// changePages runs a slice on pages that no reader can reach. It needs no sync, because the commit that makes the pages
+// reachable comes later in the redo log. The callback may be retried.
 func (s *store) changePages(change func(m *mtr) error) error {
-	if err := s.throttle(); err != nil {
-		return err
-	}
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	return s.trySlice(func(m *mtr) (func(), error) { return nil, change(m) }, sliceSteps)
+	return s.runSlice(func(m *mtr) (func(), error) { return nil, change(m) })
 }
 
 var sortFiles atomic.Uint64
@@ -123,7 +118,7 @@ func (b *treeBuilder) add(fields [][]byte) error {
 	if leaves.add(page.Record{Bytes: record, Extra: extra}); len(leaves.ends) < b.pagesPerStep() {
 		return nil
 	}
-	return b.store.changePages(func(m *mtr) error { return b.writeLevels(m, false) })
+	return b.writeStep(false)
 }
 
 // pagesPerStep returns how many pages' worth of records are written at once. In a compressed table the same records
@@ -142,7 +137,7 @@ func (b *treeBuilder) storeBlobs(fields [][]byte, apart []bool) (stored [][]byte
 	for i := 0; i < len(stored) && err == nil; i++ {
 		if apart[i] {
 			err = b.store.changePages(func(m *mtr) (err error) {
-				stored[i], err = m.storeBlob(&b.tree, stored[i])
+				stored[i], err = m.storeBlob(&b.tree, fields[i])
 				return err
 			})
 		}
@@ -155,7 +150,29 @@ func (b *treeBuilder) finish() error {
 	if leaves := b.levels[0]; len(leaves.ends) == 0 && leaves.previous == page.None {
 		return nil
 	}
-	return b.store.changePages(func(m *mtr) error { return b.writeLevels(m, true) })
+	return b.writeStep(true)
+}
+
+// writeStep runs writeLevels in a mini-transaction. That only appends to the levels, so each try can start from their old
+// lengths.
+func (b *treeBuilder) writeStep(last bool) error {
+	before := make([]builtLevel, len(b.levels))
+	for i, l := range b.levels {
+		before[i] = *l
+	}
+	err := b.store.changePages(func(m *mtr) error {
+		b.levels = b.levels[:len(before)]
+		for i, l := range b.levels {
+			*l = before[i]
+		}
+		return b.writeLevels(m, last)
+	})
+	for _, l := range b.levels {
+		if len(l.ends) > 0 {
+			l.dropFullPages()
+		}
+	}
+	return err
 }
 
 // writeLevels writes the full pages of each level. If `last` is set, it also writes the partly filled pages, except for
@@ -170,7 +187,6 @@ func (b *treeBuilder) writeLevels(m *mtr, last bool) error {
 			if err := b.writeFullPages(m, level); err != nil {
 				return err
 			}
-			l.dropFullPages()
 		}
 	}
 	return nil

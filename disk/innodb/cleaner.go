@@ -141,9 +141,14 @@ func (s *store) clean() {
 // change.
 // `progress` is false if there was nothing to do.
 func (s *store) flushOldest() (progress bool, err error) {
+	s.cleaner.flushing.Lock()
+	defer s.cleaner.flushing.Unlock()
+	return s.flushAndCheckpoint()
+}
+
+// flushAndCheckpoint is flushOldest for a caller that holds cleaner.flushing.
+func (s *store) flushAndCheckpoint() (progress bool, err error) {
 	c := &s.cleaner
-	c.flushing.Lock()
-	defer c.flushing.Unlock()
 	if progress, err = s.flushRound(); err != nil {
 		return false, err
 	}
@@ -251,6 +256,19 @@ func (s *store) checkpoint() error {
 		c.checkpoint = s.log.LSN()
 	}
 	return err
+}
+
+// checkpointPast moves both checkpoints of the redo log to an LSN or beyond. Commits continue meanwhile.
+func (s *store) checkpointPast(lsn uint64) error {
+	c := &s.cleaner
+	c.flushing.Lock()
+	defer c.flushing.Unlock()
+	for c.checkpoint < lsn {
+		if _, err := s.flushAndCheckpoint(); err != nil {
+			return err
+		}
+	}
+	return s.log.CheckpointAt(c.checkpoint)
 }
 
 // dropDirtyPages discards the dirty pages of a tablespace that is being removed.

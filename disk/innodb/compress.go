@@ -99,10 +99,14 @@ func (m *mtr) packPages() error {
 			if at.Space.Compressed == 0 || d.Packed != nil || page.TypeOf(d.Data) != page.TypeIndex || d.IsUnchanged() {
 				continue
 			}
-			if err := m.packPage(at, d); err != nil {
+			sameRecords := d.Before != nil && page.SameRecords(d.Before.Data, d.Data)
+			if err := m.packPage(at, d, sameRecords); err != nil && !(sameRecords && err == tablespace.ErrMiss) {
 				return err
 			}
 			again = again || d.Packed == nil
+		}
+		if m.Misses.Missed() { // the pass has gone on to find all missing images
+			return tablespace.ErrMiss
 		}
 	}
 	return nil
@@ -111,9 +115,9 @@ func (m *mtr) packPages() error {
 // packPage compresses a page or splits it. A page whose records are unchanged keeps its compressed stream. Without that
 // rule, a page that MySQL has filled might not fit when it is recompressed, and splitting it would change its neighbour
 // in turn.
-func (m *mtr) packPage(at tablespace.PageID, d *tablespace.PageCopy) (err error) {
-	if d.Before != nil && page.SameRecords(d.Before.Data, d.Data) {
-		if d.Packed, err = at.Space.ReadPacked(at.No); err == nil {
+func (m *mtr) packPage(at tablespace.PageID, d *tablespace.PageCopy, sameRecords bool) (err error) {
+	if sameRecords {
+		if d.Packed, err = m.ReadPacked(at, page.LSN(d.Before.Data)); err == nil {
 			page.CopyIndexHeader(d.Packed, d.Data)
 		}
 		return err
@@ -219,23 +223,6 @@ func (m *mtr) storeDeflated(t *btree, a *tablespace.Allocator, leaves page.Segme
 }
 
 var deflaters = sync.Pool{New: func() any { return zlib.NewWriter(nil) }}
-
-// freeDeflated frees the chain of pages that begins at the given page number.
-func (m *mtr) freeDeflated(a *tablespace.Allocator, leaves page.Segment, no uint32) error {
-	for left := a.Space.Pages(); no != page.None; left-- {
-		data, p, err := m.Read(a.Space, no)
-		if err != nil {
-			return err
-		}
-		kind, next := page.TypeOf(data), page.Next(data)
-		if releaseIfPinned(p); left == 0 || kind != page.TypeZBlob && kind != page.TypeZBlobNext {
-			return ErrCorruptBlob
-		}
-		a.FreePage(leaves, no)
-		no = next
-	}
-	return a.Err()
-}
 
 // logPage adds the changes of a page to a redo group.
 func logPage(g *redo.Group, at tablespace.PageID, d *tablespace.PageCopy) {

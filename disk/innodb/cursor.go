@@ -268,6 +268,7 @@ func (c *cursor) readBlobs() (err error) {
 		}
 		c.row.Values[column] = c.blobs[column]
 	}
+	c.misses.DropBlobs()
 	return nil
 }
 

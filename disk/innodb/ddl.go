@@ -19,6 +19,8 @@ var (
 	errInUse          = errors.New("the table is in use")
 	errTableExists    = errors.New("InnoDB's dictionary already has a table with this name")
 	errUnsupportedKey = errors.New("InnoDB in MySQL 5.5 does not support FULLTEXT or SPATIAL keys")
+
+	errReadOnlyDirectory = fmt.Errorf("the directory: %w", disk.ErrReadOnly)
 )
 
 // Index types and table flags in the dictionary.
@@ -66,24 +68,28 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 			return fmt.Errorf("%s: key %s: %w", t, t.Indexes[i].Name, errUnsupportedKey)
 		}
 	}
-	made := false
-	err := e.runDDL(func(m *mtr, c *catalog) (func(), error) {
-		if e.dictionaryEntry(t.Path) != nil { // check under the DDL lock, so that an existing table's file is not overwritten
-			return nil, fmt.Errorf("%s: %w", t, errTableExists)
-		}
-		c.MaxSpace = max(c.MaxSpace, e.spaceIDAtOpen) + 1
-		s, err := e.createFile(t.Path+".ibd", c.MaxSpace, spaceFlags(flags), uint32(len(t.Indexes)+firstRootPage+1))
-		if err != nil {
-			return nil, err
-		}
-		made = true
-		c.TableID++
+	if e.store == nil {
+		return errReadOnlyDirectory
+	}
+	e.store.defining.Lock()
+	defer e.store.defining.Unlock()
+	if e.dictionaryEntry(t.Path) != nil { // check under the DDL lock, so that an existing table's file is not overwritten
+		return fmt.Errorf("%s: %w", t, errTableExists)
+	}
+	s, err := e.createFile(t.Path+".ibd", spaceFlags(flags), uint32(len(t.Indexes)+firstRootPage+1))
+	if err != nil {
+		return err
+	}
+	pages := s.Pages()
+	err = e.changeDictionary(func(_ *mtr, c *catalog) (func(), error) {
+		c.MaxSpace, c.TableID = s.ID, c.TableID+1
 		entry := &tableEntry{id: c.TableID, space: s.ID, flags: flags}
 		if d != nil {
 			entry.autoIncrement, entry.pendingForeignKeys = d.AutoIncrement, slices.Clone(d.ForeignKeys)
 			entry.pendingRenames, entry.lags = d.RenamedColumns, d.Lags
 		}
-		if err = c.createTable(t, entry, s); err == nil && !disk.IsAlterCopy(t.Name) {
+		err := c.createTable(t, entry, s, pages)
+		if err == nil && !disk.IsAlterCopy(t.Name) {
 			err = c.addForeignKeys(t.Path, entry.pendingForeignKeys)
 			entry.pendingForeignKeys = nil
 		}
@@ -92,55 +98,52 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 		}
 		return func() { e.tables[t.Path] = entry }, nil
 	})
-	if err != nil && made && e.Failed() == nil { // after a fatal error the redo log may contain the table
-		e.store.writing.Lock()
+	if err != nil && e.Failed() == nil { // after a fatal error the redo log may contain the table
 		err = errors.Join(err, e.dropFile(t.Path+".ibd"), e.syncFolders(t.Path, t.Path))
-		e.store.writing.Unlock()
 	}
 	return err
 }
 
-// runDDL changes the dictionary in one mini-transaction. The callback `do` returns a function that publishes the change
-// once it is durable. The functions in `files` run after that, while all other writers are still excluded.
+// runDDL calls changeDictionary, and then the functions in `files`. It excludes other DDL, but no commits.
 func (e *Engine) runDDL(do func(m *mtr, c *catalog) (func(), error), files ...func() error) error {
 	if e.store == nil {
-		return fmt.Errorf("the directory: %w", disk.ErrReadOnly)
+		return errReadOnlyDirectory
 	}
-	e.store.writing.Lock()
-	defer e.store.writing.Unlock()
-	e.store.fetching.Lock()
-	defer e.store.fetching.Unlock()
-	if err := e.store.storeCounters(0); err != nil { // the DDL may evict their tables
-		return err
-	}
-	mt, err := e.store.startMtr()
-	if err != nil {
-		return err
-	}
-	defer mt.Drop()
-	c, err := mt.catalog()
-	if err != nil {
-		return err
-	}
-	done, err := do(mt, c)
-	if err == nil {
-		err = c.saveHeader()
-	}
-	if err != nil {
-		return err
-	}
-	err = mt.commit(func() {
-		e.foreignKeyCache.Store(nil)
-		e.mu.Lock()
-		done()
-		e.mu.Unlock()
-	})
+	e.store.defining.Lock()
+	defer e.store.defining.Unlock()
+	err := e.changeDictionary(do)
 	for _, follow := range files {
 		if err == nil {
 			err = follow()
 		}
 	}
 	return err
+}
+
+// changeDictionary runs one durable mini-transaction. The callback `do` may be retried, and returns a function that
+// publishes the change. Whatever builds on the change before its sync comes later in the redo log. store.defining is held.
+func (e *Engine) changeDictionary(do func(m *mtr, c *catalog) (func(), error)) error {
+	e.store.writing.Lock()
+	err := e.store.storeCounters(0) // the DDL may evict their tables
+	if e.store.writing.Unlock(); err != nil {
+		return err
+	}
+	return e.store.runDurably(func(m *mtr) (func(), error) {
+		c, err := m.catalog()
+		if err != nil {
+			return nil, err
+		}
+		done, err := do(m, c)
+		if err == nil {
+			err = c.saveHeader()
+		}
+		return func() {
+			e.foreignKeyCache.Store(nil)
+			e.mu.Lock()
+			defer e.mu.Unlock()
+			done()
+		}, err
+	})
 }
 
 // Has reports whether the dictionary contains a table.
@@ -153,8 +156,17 @@ func (e *Engine) dictionaryEntry(path string) *tableEntry {
 	return e.tables[path]
 }
 
-// createFile creates a tablespace file with only its first page initialized.
-func (e *Engine) createFile(name string, id, flags, pages uint32) (*tablespace.Space, error) {
+// createFile creates a tablespace file with the next ID, and only its first page initialized. store.defining is held.
+func (e *Engine) createFile(name string, flags, pages uint32) (*tablespace.Space, error) {
+	head, err := e.system.Get(dictionaryPage)
+	if err == nil {
+		defer head.Release()
+		err = e.Failed() // recovery may find a table with this name or ID
+	}
+	if err != nil {
+		return nil, err
+	}
+	id := max(page.ParseDictionary(head.Data).MaxSpace, e.spaceIDAtOpen) + 1
 	s, err := tablespace.Create(e.pool, e.disk, name, page.SpaceHeader{Space: id, Pages: pages, Flags: flags}, e.store.log.LSN())
 	if err != nil {
 		return nil, err
@@ -164,13 +176,15 @@ func (e *Engine) createFile(name string, id, flags, pages uint32) (*tablespace.S
 			return nil, errors.Join(err, s.Close(), e.disk.Remove(name))
 		}
 	}
+	e.opening.Lock()
+	defer e.opening.Unlock()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.spaces[name] = &sharedSpace{Space: s}
 	return s, nil
 }
 
-// closeFile closes a table's file. No further writes to it are allowed.
+// closeFile closes a table's file. No further writes to it are allowed. Engine.opening is held.
 func (e *Engine) closeFile(name string) error {
 	e.mu.Lock()
 	s := e.spaces[name]
@@ -185,6 +199,8 @@ func (e *Engine) closeFile(name string) error {
 
 // dropFile closes and removes a table's file.
 func (e *Engine) dropFile(name string) error {
+	e.opening.Lock()
+	defer e.opening.Unlock()
 	err := e.closeFile(name)
 	if failed := e.disk.Remove(name); !errors.Is(failed, fs.ErrNotExist) {
 		err = errors.Join(err, failed)
@@ -192,9 +208,9 @@ func (e *Engine) dropFile(name string) error {
 	return err
 }
 
-// createTable enters a table into the dictionary and creates its indexes in a new tablespace.
-func (c *catalog) createTable(t *disk.Table, entry *tableEntry, s *tablespace.Space) error {
-	if err := c.m.NewSpace(s, s.Pages(), spaceFlags(entry.flags)); err != nil {
+// createTable enters a table into the dictionary and creates its indexes in a new tablespace of the given size.
+func (c *catalog) createTable(t *disk.Table, entry *tableEntry, s *tablespace.Space, pages uint32) error {
+	if err := c.m.NewSpace(s, pages, spaceFlags(entry.flags)); err != nil {
 		return err
 	}
 	if err := c.addTable(t, entry); err != nil {
@@ -535,7 +551,7 @@ func (e *Engine) rename(t, to *disk.Table, gone *tableEntry) error {
 		}
 		var renamed *openTable
 		if gone == nil {
-			renamed = e.openRenamed(t, to, entry)
+			renamed = m.openRenamed(t, to, entry)
 		}
 		return func() {
 			old := e.states[t.Path]
@@ -554,13 +570,8 @@ func (e *Engine) rename(t, to *disk.Table, gone *tableEntry) error {
 			}
 		}, nil
 	}, func() error {
-		if entry.space != 0 { // the rename overwrites the replaced table's file
-			closed, err := e.closeFile(to.Path+".ibd"), e.renameFile(t.Path+".ibd", to.Path+".ibd")
-			if err != nil { // only recovery finds a file that the dictionary has under another name
-				e.store.fatal = err
-				e.store.reportFailure()
-			}
-			return errors.Join(closed, err)
+		if entry.space != 0 {
+			return e.replaceFile(t.Path+".ibd", to.Path+".ibd")
 		}
 		if gone != nil && gone.space != 0 {
 			return e.dropFile(to.Path + ".ibd")
@@ -591,6 +602,19 @@ func (c *catalog) rename(from string, to *disk.Table, entry *tableEntry) error {
 		}
 	}
 	return err
+}
+
+// replaceFile gives a table's file the name that the dictionary now has. It overwrites the file of a replaced table.
+func (e *Engine) replaceFile(from, to string) error {
+	e.opening.Lock()
+	closed, err := e.closeFile(to), e.renameFile(from, to)
+	if e.opening.Unlock(); err != nil { // only recovery finds a file that the dictionary has under another name
+		e.store.writing.Lock()
+		defer e.store.writing.Unlock()
+		e.store.fatal = err
+		e.store.reportFailure()
+	}
+	return errors.Join(closed, err)
 }
 
 // renameFile renames a table's file, which may be open.
@@ -625,12 +649,11 @@ func (e *Engine) Truncate(t *disk.Table) error {
 		}
 		defer e.release(name)
 	}
-	fresh := *entry
-	fresh.indexes, fresh.autoIncrement = nil, 0
 	pages := uint32(len(t.Indexes) + firstRootPage + 1)
 	return e.runDDL(func(m *mtr, c *catalog) (func(), error) {
 		c.TableID++ // undo records of the old rows must not apply to the new ones
-		fresh.id = c.TableID
+		fresh := *entry
+		fresh.id, fresh.indexes, fresh.autoIncrement = c.TableID, nil, 0
 		err := c.drop(t.Path, entry)
 		if err == nil {
 			err = c.addTable(t, &fresh)
@@ -655,12 +678,22 @@ func (e *Engine) Truncate(t *disk.Table) error {
 		if entry.space == 0 || s.Pages() < pages+page.ExtentPages { // the space to reclaim is not worth the effort
 			return nil
 		}
-		if err := e.store.checkpoint(); err != nil { // on failure, the file just keeps its size
+		if err := e.store.checkpointPast(e.store.publishedLSN.Load()); err != nil { // on failure, the file just keeps its size
 			return nil
 		}
-		return s.Shrink()
+		return s.Shrink(writersLock{e.store})
 	})
 }
+
+// A writersLock excludes all mini-transactions, including a suspended one.
+type writersLock struct{ *store }
+
+func (l writersLock) Lock() {
+	l.writing.Lock()
+	l.dropSuspended()
+}
+
+func (l writersLock) Unlock() { l.writing.Unlock() }
 
 // recoverFileNames renames table files to match the dictionary after a crash.
 func (e *Engine) recoverFileNames() error {

@@ -103,7 +103,7 @@ func TestIndexesWithoutDictionary(t *testing.T) {
 func TestFreePagesOfCompressedTable(t *testing.T) {
 	const flags, covered = tableDynamic | 1<<1, 1024
 	g := newRig(t)
-	s, err := g.e.createFile("d/small.ibd", 99, flags, firstRootPage+1)
+	s, err := g.e.createFile("d/small.ibd", flags, firstRootPage+1)
 	g.require(err)
 	var last uint32
 	g.require(g.e.store.changePages(func(m *mtr) error {

@@ -44,7 +44,9 @@
 // With a disk.WaitPolicy it fails at a locked row, or skips it (waitpolicy.go).
 //
 // Before it takes a shared lock, a statement reads the missing leaves that its searches and its commit will need, in
-// parallel (prefetch.go). A scan or a slice that misses another page releases its lock, reads the page, and tries again.
+// parallel (prefetch.go). A scan or a mini-transaction that needs the disk all the same releases its lock, makes the access,
+// and tries again (attempt.go). That covers missing pages, the growth of a file, and room in the redo log or the pool. A
+// commit leaves its batch meanwhile. DDL publishes its pages first, and then syncs and changes files under store.defining.
 //
 // # Commit and checkpoints
 //
@@ -58,9 +60,9 @@
 //  3. Transactions queue up again, and the first one writes and syncs the log without a lock, and then marks the versions
 //     as committed. If the write fails, Options.Failed must stop the server.
 //
-// With a disk.LocalLog, a batch's records go to that log before step 2, while the previous batch is in step 3
-// (logcommit.go). The mini-transaction stores the end of the commit log, and a slave's position, in the transaction system
-// page. A batch with undo records or a load becomes visible in step 2. With a commit log, it syncs its redo before that.
+// With a commit log, step 2 releases the lock while the batch's records go to that log (logcommit.go, replicated.go). The
+// mini-transaction stores the end of the commit log, and a slave's position, in the transaction system page. A load, a
+// batch that appends to the shared undo log, and a replicated batch become visible in step 2.
 //
 // The page cleaner writes the oldest dirty pages in the background and then advances the checkpoint. Long work runs in
 // short mini-transactions, and waits for the cleaner between them (slice.go), so that a commit waits for at most one of
@@ -117,8 +119,8 @@
 //  4. A pinned page does not change. A mini-transaction replaces such a page, and its readers keep
 //     the old one. These readers see the change through the row versions in memory. If those versions lack the change,
 //     a new epoch makes the readers fetch the page again.
-//  5. The lock order is the logPipeline, store.writing (page changes), store.Latch (versions and locks), Engine.mu
-//     (the set of tables). The page cleaner takes none of them.
+//  5. The lock order is store.defining (DDL), the logPipeline, store.writing (page changes), store.Latch (versions and
+//     locks), Engine.mu (the set of tables). The page cleaner takes none of them.
 //
 // # Limits
 //
@@ -127,10 +129,17 @@
 // while the change buffer is not empty. Only pages with the same parent are merged, so an only
 // child keeps its last record, delete-marked. The dictionary's pages are not merged.
 //
-// Some disk access remains under a shared lock:
+// Some disk access remains under store.writing:
 //
-//   - DDL, and the append to a disk.ReplicatedLog;
-//   - with a disk.LocalLog, the append of a batch of hundreds of rows, and the redo sync of a batch with undo records;
-//   - a commit's reads of allocation and undo pages, and of siblings after its first split;
-//   - reads of values of several megabytes, and the first miss in a file that was not read recently.
+//   - With a disk.LocalLog, a load or a batch that appends to the shared undo log syncs its redo. No version in memory can
+//     hide its pages, and with that log no reader may see a commit that is not durable.
+//   - Values that exceed one redo group (1.5 MB) are logged ahead, and segments of several gigabytes are freed in steps.
+//     Both rely on the lock to keep other mini-transactions from their pages.
+//   - CommitPipeline.Pause and Close are meant to stop all changes.
+//   - A mini-transaction stops deferring after an I/O error or deferredReadsMax tries, and flushes pages if all frames of
+//     the pool are pinned.
+//
+// Under the latch, a statement can read the first missing page after a long run of cached ones (buffer.File.IsCold), the
+// leaf before a gap lock, the rows of a transaction that has spilled, an AUTO_INCREMENT counter at its first use, and the
+// foreign keys after DDL. No prefetch predicts these reads.
 package innodb

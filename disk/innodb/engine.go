@@ -47,6 +47,8 @@ type Engine struct {
 	store *store       // nil: read-only
 	ddlMu sync.RWMutex // held while a table's definition and data disagree
 
+	opening sync.Mutex // held while a table's file is opened, registered, renamed or removed; taken before mu
+
 	mu                 sync.Mutex // guards Engine.tables and the fields below
 	spaces             map[string]*sharedSpace
 	states             map[string]*tableState // by table path
@@ -265,18 +267,34 @@ func (e *Engine) Open(t *disk.Table) (disk.OpenTable, error) {
 
 // acquire opens a table's .ibd file, or adds a reference if it is already open.
 func (e *Engine) acquire(name string) (*tablespace.Space, error) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if s := e.spaces[name]; s != nil {
-		s.users++
-		return s.Space, nil
+	if s := e.acquireOpen(name); s != nil {
+		return s, nil
+	}
+	e.opening.Lock()
+	defer e.opening.Unlock()
+	if s := e.acquireOpen(name); s != nil {
+		return s, nil
 	}
 	s, err := tablespace.Open(e.pool, e.disk, []string{path.Clean(name)}, e.mode, false)
 	if err != nil {
 		return nil, err
 	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	e.spaces[name] = &sharedSpace{s, 1}
 	return s, nil
+}
+
+// acquireOpen adds a reference to a file, or returns nil if the file is not open.
+func (e *Engine) acquireOpen(name string) *tablespace.Space {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	s := e.spaces[name]
+	if s == nil {
+		return nil
+	}
+	s.users++
+	return s.Space
 }
 
 func (e *Engine) release(name string) error {

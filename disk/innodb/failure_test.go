@@ -66,7 +66,7 @@ func TestIDLimitsAfterFailedCommit(t *testing.T) {
 	s := g.e.store
 	s.nextTrxID = s.trxIDLimit
 	trx, rows := s.trxIDLimit, s.rowIDLimit
-	m, err := s.startMtr()
+	m, err := s.startMtr(nil)
 	if err == nil {
 		err = m.persistRowID(encodeUint(rows+rowMargin, 6))
 	}

@@ -33,18 +33,12 @@ func (e *Engine) MarkOwnFormat() error {
 	if e.store == nil {
 		return nil
 	}
-	e.store.writing.Lock()
-	defer e.store.writing.Unlock()
-	m, err := e.store.startMtr()
-	if err != nil {
-		return err
-	}
-	defer m.Drop()
-	p, err := m.Modify(e.system, tablespace.TrxSystemPage)
-	if err != nil {
-		return err
-	}
-	binary.BigEndian.PutUint64(p.Data[formatTagOffset:], formatTagBase+ownFormat)
-	page.FenceOlderReleases(p.Data)
-	return m.commit(func() {})
+	return e.store.runDurably(func(m *mtr) (func(), error) {
+		p, err := m.Modify(e.system, tablespace.TrxSystemPage)
+		if err == nil {
+			binary.BigEndian.PutUint64(p.Data[formatTagOffset:], formatTagBase+ownFormat)
+			page.FenceOlderReleases(p.Data)
+		}
+		return nil, err
+	})
 }

@@ -1,6 +1,7 @@
 package innodb
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"sync"
@@ -9,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/redo"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // A commitRequest is a transaction that waits in the group commit queue.
@@ -20,6 +22,7 @@ type commitRequest struct {
 	fewRows  [4]*mvcc.VersionChain // inline storage for rows
 	prepared *preparation          // may be nil
 	turn     sync.WaitGroup        // done when the request has passed a stage, or must lead the next batch
+	attempt  attempt               // the first request of a batch also has the accesses that belong to no request
 	done     bool
 	err      error
 
@@ -62,21 +65,37 @@ func (t *Transaction) commit(record disk.CommitRecord, source *disk.SourcePositi
 // newRequest does the part of a commit that needs no lock.
 func (t *Transaction) newRequest(record disk.CommitRecord, source *disk.SourcePosition) *commitRequest {
 	c := &t.request
-	*c = commitRequest{t: t, record: record, source: source}
+	*c = commitRequest{t: t, record: record, source: source, attempt: newAttempt()}
 	c.rows = t.AppendChangedRows(c.fewRows[:0])
 	c.syncs, c.prepared = c.changesPages() && !t.Options.DelayedSync, t.store.prepare(c)
 	return c
 }
 
-// groupCommit passes a transaction through two stages, so that one batch changes pages while the previous ones wait for
-// the disk. After errBatchTooLarge the transaction is still active.
+// groupCommit commits a request. If the request needs the disk first, it leaves its batch, so that no other commit waits
+// for the access. After errBatchTooLarge the transaction is still active.
 func (s *store) groupCommit(c *commitRequest) error {
+	for tries := 1; ; tries++ {
+		if s.passStages(c); c.err != tablespace.ErrMiss {
+			return c.err
+		}
+		if tries == 2 && c.attempt.Missed() { // many more pages may be missing
+			c.prefetchLeaves()
+		}
+		if c.attempt.fetch(); c.attempt.suspended == 0 {
+			c.prepared = s.prepare(c)
+		}
+	}
+}
+
+// passStages passes a request through two stages, so that one batch changes pages while the previous ones wait for the
+// disk.
+func (s *store) passStages(c *commitRequest) {
 	defer s.dropPreparation(c)
-	if c.record != nil && s.logPipeline.log != nil {
+	if c.record != nil && s.logPipeline.log != nil || (c.record != nil || c.source != nil) && s.replicatedLog != nil {
 		if s.logPipeline.queue.await(c) {
 			s.leadLogged()
 		}
-		return c.err
+		return
 	}
 	if s.queue.await(c) {
 		s.leadCommits()
@@ -84,7 +103,6 @@ func (s *store) groupCommit(c *commitRequest) error {
 	if s.dropPreparation(c); c.bufferedTo != 0 && s.syncQueue.await(c) {
 		s.leadSync()
 	}
-	return c.err
 }
 
 // leadCommits commits the queued requests in one mini-transaction, and ends those that need no second stage.
@@ -97,9 +115,9 @@ func (s *store) leadCommits() {
 	s.finishBatch(batch)
 }
 
-// lockForCommit takes store.writing. It first waits for the page cleaner, so that the commit rarely does under the lock.
+// lockForCommit takes store.writing. It first waits for the page cleaner, so that the commit rarely has to try again.
 func (s *store) lockForCommit() {
-	s.cleanWhile(s.hasTooManyDirtyPages) // startMtr meets an error again
+	s.awaitCleaner() // startMtr meets an error again
 	s.writing.Lock()
 }
 
@@ -124,75 +142,81 @@ func (s *store) syncBatch(batch []*commitRequest) (err error) {
 	if err == nil && syncTo > 0 {
 		err = s.log.SyncTo(syncTo)
 	}
-	if err != nil { // the pages cannot be restored, so the server must not continue
-		s.writing.Lock()
-		s.reportFailure()
-		s.writing.Unlock()
-	}
+	s.checkLog(err)
 	for _, c := range batch {
 		c.bufferedTo, c.err = 0, err
+	}
+	if slices.ContainsFunc(batch, (*commitRequest).hasHiddenUndo) { // for the history list
+		s.writing.Lock()
+		defer s.writing.Unlock()
+		s.fatal = cmp.Or(s.fatal, err) // the undo logs in the pages no longer allow a rollback
 	}
 	s.finishBatch(batch)
 	return err
 }
 
-// writeBatch commits a batch and sets the error of each request. If the batch fails, it retries each half, because the
-// failure may be due to a single transaction.
+// hasHiddenUndo reports whether a transaction has spilled, and its undo logs are committed in the pages only.
+func (c *commitRequest) hasHiddenUndo() bool { return c.awaitsRedo && c.t.ID != 0 }
+
+// writeBatch commits a batch that no commit log gets, and sets the error of each request. Its redo group is the commit
+// point, and stays in the log buffer for syncBatch. store.writing is held.
 func (s *store) writeBatch(batch []*commitRequest) {
-	err := s.commitBatch(batch, func() (disk.LogPosition, error) { return disk.LogPosition{}, nil })
-	if err != nil && len(batch) > 1 && !errors.Is(err, disk.ErrCommitUnknown) {
-		for _, c := range batch {
-			s.dropPreparation(c) // its drafts went with the mini-transaction
+	s.writeInParts(batch, func(batch []*commitRequest) error {
+		if s.replicatedLog != nil {
+			if err := checkUnlogged(batch); err != nil {
+				return err
+			}
 		}
-		s.writeBatch(batch[:len(batch)/2])
-		s.writeBatch(batch[len(batch)/2:])
-		return
-	}
+		if !slices.ContainsFunc(batch, (*commitRequest).changesPages) {
+			return nil
+		}
+		return s.tryBatch(batch, func(m *mtr) error { return m.commitBatch(batch, disk.LogPosition{}) })
+	})
+}
+
+// writeInParts calls `write` with a batch, and sets the error of each request. A request that needs the disk gets
+// tablespace.ErrMiss, and the rest is written without it. After another error it retries each half, because the failure
+// may be due to a single transaction.
+func (s *store) writeInParts(batch []*commitRequest, write func([]*commitRequest) error) {
+	err := write(batch)
 	for _, c := range batch {
+		s.dropPreparation(c) // its drafts went with the mini-transaction
 		c.err = err
+	}
+	switch {
+	case err == nil || len(batch) == 1 || errors.Is(err, disk.ErrCommitUnknown):
+	case err == tablespace.ErrMiss:
+		if rest := slices.DeleteFunc(slices.Clone(batch), (*commitRequest).needsFetch); len(rest) > 0 {
+			s.writeInParts(rest, write)
+		}
+	default:
+		s.writeInParts(batch[:len(batch)/2], write)
+		s.writeInParts(batch[len(batch)/2:], write)
 	}
 }
 
-// commitBatch writes several transactions, and the end of their commit log unless that is zero, as one mini-transaction.
-// Its redo group is the commit point. Usually the group stays in the log buffer, for syncBatch. store.writing is held.
-// It calls logEnd once the batch has passed all checks.
-func (s *store) commitBatch(batch []*commitRequest, logEnd func() (disk.LogPosition, error)) error {
-	if err := s.storeCounters(countersPerMtr); err != nil {
-		return err
+func (c *commitRequest) needsFetch() bool { return c.attempt.Deferred() }
+
+// tryBatch is tryMtr for a batch of commits. After tablespace.ErrMiss, at least one request needs a fetch.
+func (s *store) tryBatch(batch []*commitRequest, commit func(*mtr) error) error {
+	for a := &batch[0].attempt; ; {
+		if !s.canResume(a, len(batch)) {
+			if err := s.storeCounters(countersPerMtr); err != nil {
+				return err
+			}
+		}
+		err := s.tryMtr(a, len(batch), func(m *mtr) error { return m.applyBatch(batch) }, commit)
+		if err != tablespace.ErrMiss || len(batch) == 1 || a.suspended == 0 {
+			return err
+		}
+		s.withoutWriting(a.fetch) // the redo log has no room, so all commits must wait
 	}
-	if s.replicatedLog != nil {
-		return s.commitReplicated(batch)
-	}
-	if !slices.ContainsFunc(batch, (*commitRequest).changesPages) {
-		_, err := logEnd()
-		return err
-	}
-	m, err := s.startMtr()
-	if err != nil {
-		return err
-	}
-	defer m.Drop()
-	if err = m.applyBatch(batch); err != nil {
-		return err
-	}
-	end, err := logEnd()
-	switch {
-	case err != nil:
-		return err
-	case !slices.ContainsFunc(batch, (*commitRequest).showsWithPages):
-		m.durability = redoBuffered
-	case !slices.ContainsFunc(batch, (*commitRequest).needsSync):
-		m.durability = redoSyncedSoon
-	case end.File == "": // as in MySQL, readers can see such a commit a moment before it is durable
-		m.durability = redoWritten
-	}
-	return m.commitBatch(batch, end)
 }
 
 // showsWithPages reports whether an applied commit must become visible together with its pages, because it keeps no old
 // versions in memory.
 func (c *commitRequest) showsWithPages() bool {
-	return c.t.ID != 0 || c.t.load != nil || slices.ContainsFunc(c.rows, func(row *mvcc.VersionChain) bool { return row.Logged })
+	return c.t.load != nil || slices.ContainsFunc(c.rows, func(row *mvcc.VersionChain) bool { return row.Logged })
 }
 
 // commitBatch commits the pages of a batch. It also stores the end of the commit log, unless `end` is zero.
@@ -202,21 +226,24 @@ func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 			return err
 		}
 	}
+	s := m.store
+	shows := s.replicatedLog != nil || slices.ContainsFunc(batch, (*commitRequest).showsWithPages)
+	if shows && s.replicatedLog == nil && end.File != "" && slices.ContainsFunc(batch, (*commitRequest).needsSync) {
+		m.durability = redoSynced // without a commit log, as in MySQL, readers can see such a commit a moment before it is durable
+	}
 	err := m.commit(func() {
-		seq := uint64(0)
+		seq := uint64(hiddenSeq)
 		for _, c := range batch {
-			if c.awaitsRedo = m.durability == redoBuffered; c.awaitsRedo {
-				mvcc.MarkWritten(c.rows)
-			} else {
-				seq = m.store.MarkCommitted(&c.t.Trx, c.rows, m.trxID)
+			if c.awaitsRedo = !shows; shows {
+				seq = s.MarkCommitted(&c.t.Trx, c.rows, m.trxID)
 				c.t.load.publish()
+			} else {
+				mvcc.MarkWritten(c.rows)
 			}
-			if c.awaitsRedo || m.durability == redoWritten {
-				c.bufferedTo = m.store.publishedLSN.Load()
-			}
+			c.bufferedTo, c.syncs = s.publishedLSN.Load(), c.syncs && s.replicatedLog == nil
 		}
-		m.store.preparations.trxID.Store(m.trxID)
-		m.store.addToHistory(&m.batchUndo, seq)
+		s.preparations.trxID.Store(m.trxID)
+		s.addToHistory(&m.batchUndo, seq)
 	})
 	if errors.Is(err, redo.ErrGroupTooLarge) {
 		return errBatchTooLarge
@@ -233,39 +260,53 @@ func (m *mtr) applyBatch(batch []*commitRequest) error {
 		}
 	}
 	for _, c := range batch {
-		if err := c.t.load.writeRoots(m); err != nil {
-			return err
+		m.Misses = &c.attempt.Misses
+		err := m.applyRequest(c)
+		if m.Misses = &batch[0].attempt.Misses; err != nil || c.attempt.Missed() {
+			return c.attempt.outcome(err)
 		}
-		for _, row := range c.rows {
-			if c.t.load.covers(row.EngineTable()) {
-				continue
-			}
-			if err := m.applyRow(row, c.prepared); err != nil {
-				return row.EngineTable().(*tableState).nameIfFull(err)
-			}
-			if len(m.Copies) > m.store.diffPagesMax {
-				return errBatchTooLarge
-			}
-		}
-		if c.t.ID != 0 {
-			if err := m.commitLogs(c.t.logs); err != nil {
-				return err
-			}
-		}
-		if c.source != nil {
-			if err := m.storePosition(page.MasterPosition, c.source.LogPosition, c.source.Mark); err != nil {
-				return err
-			}
+		if c.needsFetch() && len(batch) > 1 {
+			return tablespace.ErrMiss
 		}
 	}
 	m.writeCounters()
-	if err := m.packPages(); err != nil {
-		return err
+	if m.store.replicatedLog == nil && batch[0].record == nil {
+		return nil
 	}
-	if (m.store.replicatedLog != nil || batch[0].record != nil) && !m.fitsInGroup() { // this must be known before the log gets the batch
+	_, err := m.Patch(m.store.engine.system, tablespace.TrxSystemPage) // for the end of the commit log
+	if err == nil && !m.Misses.Missed() {
+		err = m.packPages()
+	}
+	if err == nil && !m.Misses.Missed() && !m.fitsInGroup() { // this must be known before the log gets the batch
 		return errBatchTooLarge
 	}
-	return nil
+	return err
+}
+
+func (m *mtr) applyRequest(c *commitRequest) error {
+	if err := c.t.load.writeRoots(m); err != nil {
+		return err
+	}
+	for _, row := range c.rows {
+		if c.t.load.covers(row.EngineTable()) {
+			continue
+		}
+		if err := m.applyRow(row, c.prepared); err != nil {
+			return row.EngineTable().(*tableState).nameIfFull(err)
+		}
+		if len(m.Copies) > m.store.diffPagesMax {
+			return errBatchTooLarge
+		}
+	}
+	if c.t.ID != 0 {
+		if err := m.commitLogs(c.t.logs); err != nil {
+			return err
+		}
+	}
+	if c.source == nil {
+		return nil
+	}
+	return m.storePosition(page.MasterPosition, c.source.LogPosition, c.source.Mark)
 }
 
 // fitsInGroup reports whether the mini-transaction can be committed, even with a log position added.
@@ -284,17 +325,20 @@ func (m *mtr) fitsInGroup() bool {
 	return fits && m.store.group.Len() < room
 }
 
-// finishBatch completes a stage. It ends the transactions whose commit has succeeded or failed.
+// finishBatch completes a stage. It ends the transactions whose commit has succeeded or failed. store.writing is
+// held if a request hasHiddenUndo.
 func (s *store) finishBatch(batch []*commitRequest) {
-	ends := func(c *commitRequest) bool { return c.bufferedTo == 0 && c.err != errBatchTooLarge }
+	ends := func(c *commitRequest) bool {
+		return !c.done && c.bufferedTo == 0 && c.err != errBatchTooLarge && c.err != tablespace.ErrMiss
+	}
 	if slices.ContainsFunc(batch, ends) {
 		s.Latch.Lock()
 		defer s.Latch.Unlock()
 	}
 	for _, c := range batch {
-		if c.done = true; ends(c) {
-			if c.awaitsRedo && c.err == nil {
-				s.MarkCommitted(&c.t.Trx, c.rows, 0)
+		if ends(c) {
+			if id := c.t.ID; c.awaitsRedo && c.err == nil {
+				s.showInHistory(id, s.MarkCommitted(&c.t.Trx, c.rows, 0))
 			} else if c.awaitsRedo {
 				for _, row := range c.rows { // the old versions hide the pages until the server stops
 					c.t.PinRow(row)
@@ -302,5 +346,6 @@ func (s *store) finishBatch(batch []*commitRequest) {
 			}
 			c.t.End(errEnded)
 		}
+		c.done = true
 	}
 }

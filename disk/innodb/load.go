@@ -248,18 +248,21 @@ func (d *Load) buildTrees() (skipped uint64, err error) {
 
 // beginBuild records the trees as unfinished, and returns DB_TRX_ID for the rows.
 func (d *Load) beginBuild() (trx []byte, err error) {
-	err = d.t.store.changeCatalog(func(c *catalog) error {
-		trx, d.trxID = slices.Clone(c.m.trx), c.m.trxID
-		d.t.store.Latch.Lock()
-		d.t.store.MarkActive(d.trxID)
-		d.t.store.Latch.Unlock()
-		err := d.freePages(c) // left by an earlier load whose commit failed
+	s := d.t.store
+	err = s.runSlice(func(m *mtr) (func(), error) {
+		c, err := m.catalog()
+		if err == nil {
+			err = d.freePages(c) // left by an earlier load whose commit failed
+		}
 		for _, o := range d.state.allTrees() {
 			if err == nil {
 				err = c.addUnfinished(unfinishedLoad, d.state.space.ID, o.index)
 			}
 		}
-		return err
+		return func() {
+			trx, d.trxID = slices.Clone(m.trx), m.trxID
+			s.MarkActive(d.trxID)
+		}, err
 	})
 	return trx, err
 }

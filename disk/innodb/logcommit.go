@@ -6,17 +6,18 @@ import (
 	"sync"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
-// A logPipeline commits the transactions that have a record for a disk.LocalLog. One batch writes and syncs that log while
-// the previous batch writes and syncs the redo log. Neither holds store.writing meanwhile.
+// A logPipeline commits the transactions that have a record for a commit log. With a disk.LocalLog, one batch writes and
+// syncs that log while the previous batch writes and syncs the redo log. Neither holds store.writing meanwhile.
 //
-//	batch n      | append, sync | change pages | sync redo, publish |
-//	batch n + 1                                | append, sync       | change pages | sync redo, publish |
+//	batch n      | draft | append, sync | commit pages | sync redo, publish           |
+//	batch n + 1                                        | draft | append, sync         | commit pages | sync redo, publish |
 type logPipeline struct {
-	log        disk.LocalLog
+	log        disk.LocalLog // nil with a disk.ReplicatedLog
 	queue      commitQueue
-	appending  sync.Mutex          // held from Append to Seal; taken before completing
+	appending  sync.Mutex          // held from the drafts to Seal, or to Publish of a disk.ReplicatedLog; taken before completing
 	records    []disk.CommitRecord // scratch space; guarded by appending
 	completing sync.Mutex          // held from the change of pages to Publish; taken before store.writing
 	doubt      error               // a sealed batch could not be published; guarded by completing
@@ -31,85 +32,96 @@ func (s *store) leadLogged() {
 	sealed := func() []*commitRequest {
 		defer p.queue.passLead()
 		defer p.appending.Unlock()
-		return s.sealOrSplit(batch)
+		return s.sealInParts(batch)
 	}()
 	if err := s.completeSealed(sealed); err != nil {
 		p.appending.Lock()
 		defer p.appending.Unlock()
 		p.log.Abandon(err)
 	}
+	s.finishBatch(batch)
 }
 
-// sealOrSplit seals a batch. If that fails, it commits the halves separately, because the failure may be due to a single
-// transaction. It returns the requests that await completeSealed.
-func (s *store) sealOrSplit(batch []*commitRequest) []*commitRequest {
-	err := s.sealBatch(batch)
-	for _, c := range batch {
-		s.dropPreparation(c)
-		c.err = err
-	}
-	switch {
-	case err == nil:
-		return batch
-	case len(batch) == 1:
-		s.finishBatch(batch)
+// sealInParts passes a batch to the commit log. It returns the requests that await completeSealed.
+func (s *store) sealInParts(batch []*commitRequest) (sealed []*commitRequest) {
+	if s.replicatedLog != nil {
+		s.writeInParts(batch, s.commitReplicated)
 		return nil
 	}
-	if err = s.completeSealed(s.sealOrSplit(batch[:len(batch)/2])); err != nil {
-		s.logPipeline.log.Abandon(err)
-	}
-	return s.sealOrSplit(batch[len(batch)/2:])
+	s.writeInParts(batch, func(part []*commitRequest) error {
+		if err := s.completeSealed(sealed); err != nil {
+			s.logPipeline.log.Abandon(err)
+		}
+		err := s.sealBatch(part)
+		if sealed = nil; err == nil {
+			sealed = part
+		}
+		return err
+	})
+	return sealed
 }
 
 // sealBatch appends a batch to the commit log, and changes its pages. On success, logPipeline.completing is held.
 func (s *store) sealBatch(batch []*commitRequest) (err error) {
-	p, end, appended, sealed := &s.logPipeline, disk.LogPosition{}, false, false
-	appendOnce := func() (_ disk.LogPosition, err error) {
-		if !appended {
-			end, err = p.append(batch)
-			appended = err == nil
-		}
-		return end, err
+	p, changesPages, sealed := &s.logPipeline, slices.ContainsFunc(batch, (*commitRequest).changesPages), false
+	if changesPages {
+		err = s.draftBatch(batch)
 	}
-	if !s.mayBeTooLarge(batch) { // otherwise the check comes first, since it is costly to withdraw a batch
-		if err = p.awaitPrevious(batch); err == nil {
-			_, err = appendOnce()
-		}
-		if err != nil {
-			return err
-		}
+	if err == nil {
+		err = p.awaitPrevious(batch)
+	}
+	if err != nil {
+		return err
+	}
+	end, err := p.append(p.log, batch)
+	if err != nil {
+		return err
 	}
 	p.completing.Lock()
 	defer func() { // also after a panic
 		if !sealed {
 			defer p.completing.Unlock()
-			if appended {
-				s.withdrawBatch()
-			}
+			s.withdrawBatch()
 		}
 	}()
-	if p.doubt != nil {
-		return p.doubt
+	if err = p.doubt; err == nil && changesPages {
+		err = s.commitAppended(batch, end)
 	}
-	s.lockForCommit()
-	defer s.writing.Unlock()
-	if err = s.commitBatch(batch, appendOnce); err == nil {
+	if err == nil {
 		p.log.Seal()
 		sealed = true
 	}
 	return err
 }
 
-// mayBeTooLarge guesses whether a batch will fail with errBatchTooLarge.
-func (s *store) mayBeTooLarge(batch []*commitRequest) bool {
-	entries, bytes := 0, int64(0)
+// draftBatch checks that a batch can be committed, since it is costly or impossible to withdraw it from a commit log. It
+// leaves the mini-transaction suspended.
+func (s *store) draftBatch(batch []*commitRequest) error {
+	s.lockForCommit()
+	defer s.writing.Unlock()
+	err := s.tryBatch(batch, nil)
 	for _, c := range batch {
-		for _, row := range c.rows {
-			entries += len(row.EngineTable().(*tableState).indexStates)
-		}
-		bytes += c.t.ChangeBytes()
+		s.dropPreparation(c) // its drafts went with the mini-transaction
 	}
-	return entries > s.diffPagesMax || bytes > int64(s.groupMax)
+	return err
+}
+
+// commitAppended commits the pages of a batch that a commit log has. The order of the requests is fixed by now, so all of
+// them wait for any disk access.
+func (s *store) commitAppended(batch []*commitRequest, end disk.LogPosition) error {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	for {
+		err := s.tryBatch(batch, func(m *mtr) error { return m.commitBatch(batch, end) })
+		if err != tablespace.ErrMiss {
+			return err
+		}
+		for _, c := range batch {
+			if c.needsFetch() {
+				s.withoutWriting(c.attempt.fetch)
+			}
+		}
+	}
 }
 
 // awaitPrevious waits for the previous batch if this one has an irreversible change, because recovery cuts the log at the
@@ -123,13 +135,15 @@ func (p *logPipeline) awaitPrevious(batch []*commitRequest) error {
 	return p.doubt
 }
 
-func (p *logPipeline) append(batch []*commitRequest) (disk.LogPosition, error) {
+func (p *logPipeline) append(log disk.CommitLog, batch []*commitRequest) (disk.LogPosition, error) {
 	p.records = p.records[:0]
 	for _, c := range batch {
-		p.records = append(p.records, c.record)
+		if c.record != nil {
+			p.records = append(p.records, c.record)
+		}
 	}
 	defer clear(p.records)
-	return p.log.Append(p.records)
+	return log.Append(p.records)
 }
 
 // withdrawBatch tells the commit log that the appended batch has failed.

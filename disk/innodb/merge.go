@@ -172,14 +172,14 @@ func (m *mtr) linkSiblings(t *btree, left, right uint32) error {
 	if left != page.None {
 		d, err := m.Patch(t.space, left)
 		if err != nil {
-			return err
+			return goOnAfterMiss(err)
 		}
 		page.SetNeighbours(d.Data, page.Prev(d.Data), right)
 	}
 	if right != page.None {
 		d, err := m.Patch(t.space, right)
 		if err != nil {
-			return err
+			return goOnAfterMiss(err)
 		}
 		page.SetNeighbours(d.Data, left, page.Next(d.Data))
 	}

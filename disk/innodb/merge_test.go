@@ -243,6 +243,32 @@ func TestThinnedTreesShrink(t *testing.T) {
 	}
 }
 
+// A table that is thinned again and again puts its new rows into the pages that merges have freed.
+func TestFreedPagesAreReused(t *testing.T) {
+	const rows, rounds, keptOneIn = 1500, 5, 50
+	g := newDeepRig(t, disk.RowFormatCompact)
+	space, first := g.r.(*openTable).space, uint32(0)
+	for round := range rounds {
+		x := g.begin(disk.RepeatableRead)
+		for id := round * rows; id < (round+1)*rows; id++ {
+			x.insert(id, id, deepValue(id))
+		}
+		if x.commit(); round == 0 {
+			first = space.Pages()
+		}
+		x = g.begin(disk.RepeatableRead)
+		for id := round * rows; id < (round+1)*rows; id++ {
+			if id%keptOneIn != 0 {
+				x.must(x.change(id, -1, ""))
+			}
+		}
+		x.must(errors.Join(x.Commit(), g.e.store.purgeAll()))
+	}
+	if space.Pages() > first*3/2 {
+		t.Errorf("the file has grown from %d to %d pages", first, space.Pages())
+	}
+}
+
 // recoverInMySQL lets MySQL recover a crashed copy of a deep rig, and check and change its table.
 func (g *rig) recoverInMySQL() {
 	dir := mysqld.NewDir(g.t)

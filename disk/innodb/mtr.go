@@ -58,13 +58,12 @@ type mtr struct {
 type durability uint8
 
 const (
-	redoSynced     durability = iota
-	redoSyncedSoon            // written, and synced a moment later
-	redoWritten               // the caller syncs it, if that is necessary
-	redoBuffered              // the caller writes it, too
+	redoBuffered   durability = iota // the caller writes it, and syncs it if that is necessary
+	redoSyncedSoon                   // buffered, and synced a moment later
+	redoSynced                       // under store.writing
 )
 
-// commit makes the changes durable. For the callback `shown`, see store.commitPages.
+// commit logs and publishes the changes. For the callback `shown`, which may be nil, see store.commitPages.
 func (m *mtr) commit(shown func()) error {
 	err := m.store.commitPages(m, func() {
 		for _, l := range m.purged {
@@ -73,8 +72,9 @@ func (m *mtr) commit(shown func()) error {
 		for _, s := range m.freedIn {
 			s.FreedLeaves.Add(1)
 		}
-		m.publishCounters()
-		shown()
+		if m.publishCounters(); shown != nil {
+			shown()
+		}
 	})
 	if m.committed = err == nil; m.committed {
 		m.store.freePostponed(m.Postponed)
@@ -82,10 +82,11 @@ func (m *mtr) commit(shown func()) error {
 	return err
 }
 
-// freePostponed frees the remaining pages of large segments. After a failure, they just stay allocated.
+// freePostponed frees the remaining pages of large segments. After a failure, they just stay allocated. It keeps
+// store.writing throughout, since nothing else stops DDL from reusing their tablespace.
 func (s *store) freePostponed(all []tablespace.Postponed) {
 	for _, p := range all {
-		s.trySlice(func(m *mtr) (func(), error) { return nil, p.Run(m.Writer) }, 1)
+		s.tryMtr(&attempt{}, 0, func(m *mtr) error { return p.Run(m.Writer) }, func(m *mtr) error { return m.commit(nil) })
 	}
 }
 
@@ -108,12 +109,15 @@ func (m *mtr) Drop() {
 
 var errNoID = errors.New("BUG: innodb: attempt to change a row without an ID")
 
-// startMtr begins a mini-transaction. The caller holds store.writing until mtr.Drop.
-func (s *store) startMtr() (*mtr, error) {
-	if s.fatal != nil {
+// startMtr begins a mini-transaction. The caller holds store.writing until mtr.Drop. `misses` may be nil.
+func (s *store) startMtr(misses *tablespace.Misses) (*mtr, error) {
+	if s.dropSuspended(); s.fatal != nil {
 		return nil, s.fatal
 	}
-	if err := s.cleanWhile(s.hasTooManyDirtyPages); err != nil {
+	if misses.Defers() && s.hasTooManyDirtyPages() {
+		return nil, misses.Await(s.awaitCleaner)
+	}
+	if err := s.awaitCleaner(); err != nil {
 		return nil, err
 	}
 	m := s.spareMtr
@@ -122,7 +126,7 @@ func (s *store) startMtr() (*mtr, error) {
 		m.undo = undo.Writer{Pages: m.Writer, System: s.engine.system, Rollback: s.rollbackSegment}
 	}
 	m.DiffPagesMax, m.ExtentsMax, m.oldTrxIDLimit, m.oldRowIDLimit = s.diffPagesMax, s.extentsMax, s.trxIDLimit, s.rowIDLimit
-	m.committed, m.durability, m.isDDL, m.freedIn, m.rollsBack = false, redoSynced, false, nil, 0
+	m.committed, m.durability, m.isDDL, m.freedIn, m.rollsBack, m.Misses = false, redoBuffered, false, nil, 0, misses
 	var err error
 	if m.trxID, err = m.newTrxID(); err != nil {
 		m.Drop()
@@ -177,11 +181,12 @@ func (m *mtr) readPage(t *btree, no uint32) (data []byte, p *buffer.Page, err er
 	if d := m.Copies[tablespace.PageID{Space: t.space, No: no}]; d != nil {
 		return d.Whole(), nil, nil
 	}
-	if err = m.Misses.Check(t.space, no, false); err != nil {
+	if p, err = m.Misses.Get(t.space, no); err != nil {
 		return nil, nil, err
 	}
-	if p, err = t.page(no, -1, false); err != nil {
-		return nil, nil, err
+	if err = t.checkPage(p.Data, -1); err != nil {
+		p.Release()
+		return nil, nil, t.pageError(no, err)
 	}
 	return p.Data, p, nil
 }

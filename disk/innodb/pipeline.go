@@ -21,6 +21,8 @@ func (e *Engine) Commits() disk.CommitPipeline {
 }
 
 func (p pipeline) SetLog(log disk.CommitLog) {
+	p.logPipeline.appending.Lock()
+	defer p.logPipeline.appending.Unlock()
 	p.writing.Lock()
 	defer p.writing.Unlock()
 	p.logPipeline.log = nil
@@ -52,6 +54,8 @@ func (p pipeline) Commit(o disk.CommitOptions) error {
 func (p pipeline) Sync() error { return p.log.Sync() }
 
 func (p pipeline) Pause(do func(store func(disk.LogPosition) error) error) error {
+	p.defining.Lock()
+	defer p.defining.Unlock()
 	p.logPipeline.appending.Lock()
 	defer p.logPipeline.appending.Unlock()
 	p.logPipeline.completing.Lock()
@@ -62,7 +66,7 @@ func (p pipeline) Pause(do func(store func(disk.LogPosition) error) error) error
 		return err
 	}
 	return do(func(end disk.LogPosition) error {
-		m, err := p.startMtr()
+		m, err := p.startMtr(nil)
 		if err != nil {
 			return err
 		}
@@ -70,7 +74,8 @@ func (p pipeline) Pause(do func(store func(disk.LogPosition) error) error) error
 		if err = m.storePosition(page.BinlogPosition, end, 0); err != nil {
 			return err
 		}
-		return m.commit(func() {})
+		m.durability = redoSynced
+		return m.commit(nil)
 	})
 }
 

@@ -16,7 +16,8 @@ import (
 // prefetchWindow is the number of reads after which a transaction or a cursor waits for them.
 const prefetchWindow = 32
 
-// deferredReadsMax is how often one row of a scan, or one slice, is repeated for pages that no prefetch can predict.
+// deferredReadsMax is how often one row of a scan, or one mini-transaction, is repeated for disk accesses that no prefetch
+// can predict.
 const deferredReadsMax = 32
 
 // A prefetcher is the scratch memory of a prefetch.
@@ -91,6 +92,50 @@ func (t *Transaction) prefetchChange(ts *tableState, old *disk.Row, now [][]byte
 	}
 	if waits {
 		t.reads.Wait()
+	}
+	for _, o := range ts.indexStates { // an insert searches ahead by itself
+		if old != nil && now != nil && o.UniqueFields > 0 && !o.hasSameKey(old.Values, now) {
+			f.duplicates(&btree{o.index, ts.space}, o.fillFields(resized(&f.key, o.UniqueFields), ts.table, &rowImage{values: now, id: id}, nil))
+		}
+	}
+}
+
+// duplicates reads the leaves that the search for a unique key visits. The search may go on in the next leaf.
+func (f *prefetcher) duplicates(t *btree, prefix [][]byte) {
+	record := resized(&f.record, t.keyFieldCount)
+	leaf, err := t.seek(prefix, record)
+	if err != nil {
+		return
+	}
+	defer leaf.Release()
+	if _, more, _ := t.containsPrefix(leaf.Data, prefix, record, func(bool) bool { return true }); more {
+		t.space.Prefetch(page.Next(leaf.Data), nil) // ignores page.None
+	}
+}
+
+// prefetchLeaves reads the leaves that a commit changes, in parallel.
+func (c *commitRequest) prefetchLeaves() {
+	f := prefetchers.Get().(*prefetcher)
+	defer prefetchers.Put(f)
+	for _, row := range c.rows {
+		ts := row.EngineTable().(*tableState)
+		ts.space.WhileOpen(func() error {
+			f.rowLeaves(ts, row.Key, row.Committed().Values)
+			f.rowLeaves(ts, row.Key, row.Newest().Values)
+			return nil
+		})
+		if f.reads.Len() >= prefetchWindow {
+			f.reads.Wait()
+		}
+	}
+	f.reads.Wait()
+}
+
+// rowLeaves prefetches the leaves of a row's version in all indexes. `values` may be nil.
+func (f *prefetcher) rowLeaves(ts *tableState, key, values [][]byte) {
+	for i := 0; i < len(ts.indexStates) && values != nil; i++ {
+		o := ts.indexStates[i]
+		f.leaves(&btree{o.index, ts.space}, o.fillFields(resized(&f.key, o.keyFieldCount), ts.table, ts.makeRow(values, key), nil), &f.reads)
 	}
 }
 

@@ -107,6 +107,30 @@ func TestColdValuesAndPurgesHoldNoSharedLock(t *testing.T) {
 	g.expectUnlockedReads("purge", g.e.store.purgeAll)
 }
 
+// awaitSharedLocks reports whether store.writing and the latch become free. They never do if the calling goroutine, or one
+// that waits for it, holds them.
+func (s *store) awaitSharedLocks(withLatch bool) bool {
+	free := make(chan bool)
+	go func() {
+		s.writing.Lock()
+		defer s.writing.Unlock()
+		if withLatch {
+			s.Latch.Lock()
+			defer s.Latch.Unlock()
+		}
+		close(free)
+	}()
+	select {
+	case <-free:
+		return true
+	case <-time.After(lockPatience):
+		return false
+	}
+}
+
+// lockPatience only limits how long a failing test takes.
+const lockPatience = 20 * time.Second
+
 // expectUnlockedReads fails unless a function reads the table's file, and never does so under a shared lock.
 func (g *rig) expectUnlockedReads(name string, run func() error) {
 	t := g.t
@@ -116,18 +140,7 @@ func (g *rig) expectUnlockedReads(name string, run func() error) {
 		if e.Call != "read" || !strings.HasSuffix(e.Name, ".ibd") || t.Failed() {
 			return nil
 		}
-		free := make(chan bool)
-		go func() {
-			s.writing.Lock()
-			defer s.writing.Unlock()
-			s.Latch.Lock()
-			defer s.Latch.Unlock()
-			close(free)
-		}()
-		select {
-		case <-free:
-			reads.Add(1)
-		case <-time.After(20 * time.Second):
+		if reads.Add(1); !s.awaitSharedLocks(true) {
 			t.Errorf("%s: waits for a read under a shared lock", name)
 		}
 		return nil

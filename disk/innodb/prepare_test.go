@@ -12,6 +12,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
@@ -49,9 +50,14 @@ func TestStalePreparations(t *testing.T) {
 			}
 		}
 		for part := range slices.Chunk(batch, 1+random.IntN(writers)) {
-			s.writing.Lock()
-			s.writeBatch(part)
-			s.writing.Unlock()
+			for ; len(part) > 0; part = slices.DeleteFunc(slices.Clone(part), func(c *commitRequest) bool { return c.err != tablespace.ErrMiss }) {
+				for _, c := range part {
+					c.attempt.fetch()
+				}
+				s.writing.Lock()
+				s.writeBatch(part)
+				s.writing.Unlock()
+			}
 		}
 		for _, c := range batch {
 			if s.syncQueue.await(c) && c.err == nil {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
@@ -26,14 +27,18 @@ type undoHistory struct {
 
 type committedLog struct {
 	undo.Log
-	seq uint64 // its last commit
+	seq   uint64 // its last commit, or hiddenSeq
+	trxID uint64 // of a transaction that has spilled in this process
 }
+
+// hiddenSeq stands for a commit that is not visible yet, because its redo is not durable. No purge reaches it.
+const hiddenSeq = mvcc.Latest
 
 // A batchUndo holds the undo logs that a group commit adds to the history list.
 type batchUndo struct {
 	shared    undo.Log
 	continues bool // `shared` is the history's last log
-	committed []undo.Log
+	committed []committedLog
 }
 
 // appendShared appends an undo record to the log that small commits share.
@@ -67,7 +72,7 @@ func (m *mtr) commitLogs(logs undo.Logs) error {
 	if err == nil {
 		err = m.undo.Commit(&logs.Update, number)
 	}
-	m.batchUndo.committed = append(m.batchUndo.committed, logs.Update)
+	m.batchUndo.committed = append(m.batchUndo.committed, committedLog{Log: logs.Update, trxID: logs.TrxID})
 	return err
 }
 
@@ -78,10 +83,25 @@ func (s *store) addToHistory(b *batchUndo, seq uint64) {
 		if b.continues {
 			h.logs = h.logs[:len(h.logs)-1]
 		}
-		h.logs, h.sharing = append(h.logs, committedLog{b.shared, seq}), true
+		h.logs, h.sharing = append(h.logs, committedLog{Log: b.shared, seq: seq}), true
 	}
 	for _, log := range b.committed {
-		h.logs, h.sharing = append(h.logs, committedLog{log, seq}), false
+		log.seq = seq
+		h.logs, h.sharing = append(h.logs, log), false
+	}
+	s.schedulePurge()
+}
+
+// showInHistory replaces hiddenSeq in the log of a transaction, unless its ID is 0. store.writing and the latch are held.
+func (s *store) showInHistory(trxID, seq uint64) {
+	if trxID == 0 {
+		return
+	}
+	for i, log := range slices.Backward(s.history.logs) {
+		if log.trxID == trxID {
+			s.history.logs[i].seq = seq
+			break
+		}
 	}
 	s.schedulePurge()
 }
@@ -90,7 +110,7 @@ func (s *store) addToHistory(b *batchUndo, seq uint64) {
 // are held.
 func (s *store) schedulePurge() {
 	s.undoLogs.Store(int64(len(s.history.logs)))
-	if len(s.history.logs) == 0 {
+	if len(s.history.logs) == 0 || s.history.logs[0].seq == hiddenSeq {
 		s.CancelPurge()
 	} else {
 		s.PurgeAfter(s.history.logs[0].seq)

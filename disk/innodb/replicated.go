@@ -11,44 +11,37 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
-// commitReplicated is commitBatch for a disk.ReplicatedLog. The log's Append is the commit point, so the redo is not
-// synced, and a failure afterwards cannot be reported as a rollback.
+// commitReplicated commits a batch through a disk.ReplicatedLog. The log's Append is the commit point, so the redo is not
+// synced, and a failure afterwards cannot be reported as a rollback. logPipeline.appending is held.
 func (s *store) commitReplicated(batch []*commitRequest) error {
-	log, records := s.replicatedLog, s.records[:0]
-	defer func() {
-		clear(records)
-		s.records = records
-	}()
-	var source *disk.SourcePosition
-	for _, c := range batch {
-		if c.record != nil {
-			records = append(records, c.record)
-		} else if err := c.checkUnlogged(); err != nil {
-			return err
-		}
+	log, err := s.replicatedLog, checkUnlogged(batch)
+	if err == nil {
+		err = s.draftBatch(batch)
+	}
+	if err != nil {
+		return err
+	}
+	for _, c := range slices.Backward(batch) {
 		if c.source != nil {
-			source = c.source
+			log.NoteSource(*c.source)
+			break
 		}
 	}
-	m, err := s.startMtr()
+	end, err := s.logPipeline.append(log, batch)
 	if err != nil {
 		return err
 	}
-	defer m.Drop()
-	m.durability = redoSyncedSoon
-	if err = m.applyBatch(batch); err != nil {
-		return err
+	if err = s.commitAppended(batch, end); err == errBatchTooLarge { // the drafts were dropped, and the pages have changed
+		err = s.spillAndCommit(batch, end)
 	}
-	if source != nil {
-		log.NoteSource(*source)
-	} else if len(records) == 0 {
-		return m.commitBatch(batch, disk.LogPosition{})
+	for _, c := range batch {
+		c.bufferedTo = 0
 	}
-	end, err := log.Append(records)
+	if err == nil {
+		err = s.checkLog(s.log.Flush())
+		s.log.SyncSoon()
+	}
 	if err != nil {
-		return err
-	}
-	if err = m.commitBatch(batch, end); err != nil {
 		log.Abandon(err)
 		return errors.Join(disk.ErrCommitUnknown, err)
 	}
@@ -56,16 +49,35 @@ func (s *store) commitReplicated(batch []*commitRequest) error {
 	return nil
 }
 
+// spillAndCommit commits an appended batch that does not fit in one mini-transaction.
+func (s *store) spillAndCommit(batch []*commitRequest, end disk.LogPosition) error {
+	for _, c := range batch {
+		if c.t.load != nil {
+			continue
+		}
+		if err := c.t.spill(); err != nil {
+			return err
+		}
+		c.rows = nil
+	}
+	return s.commitAppended(batch, end)
+}
+
 // checkUnlogged refuses a commit that changes rows without a commit record, unless the rows belong to the copy that
 // ALTER TABLE fills.
-func (c *commitRequest) checkUnlogged() error {
-	tables := slices.Collect(maps.Values(c.t.spilledTo))
-	for _, row := range c.rows {
-		tables = append(tables, row.EngineTable().(*tableState))
-	}
-	for _, l := range tables {
-		if !disk.IsAlterCopy(l.table.Name) {
-			return fmt.Errorf("%s: %w", l.table, disk.ErrBypassesLog)
+func checkUnlogged(batch []*commitRequest) error {
+	for _, c := range batch {
+		if c.record != nil {
+			continue
+		}
+		tables := slices.Collect(maps.Values(c.t.spilledTo))
+		for _, row := range c.rows {
+			tables = append(tables, row.EngineTable().(*tableState))
+		}
+		for _, l := range tables {
+			if !disk.IsAlterCopy(l.table.Name) {
+				return fmt.Errorf("%s: %w", l.table, disk.ErrBypassesLog)
+			}
 		}
 	}
 	return nil

@@ -23,37 +23,58 @@ func (s *store) runSlice(do func(m *mtr) (publish func(), err error)) error {
 	if err := s.throttle(); err != nil {
 		return err
 	}
+	if _, err := s.runMtr(do); err != nil {
+		return err
+	}
+	return s.checkLog(s.log.Flush())
+}
+
+// runDurably is runMtr for a change that must be durable. Its pages are published a moment earlier.
+func (s *store) runDurably(do func(m *mtr) (publish func(), err error)) error {
+	end, err := s.runMtr(do)
+	if err != nil {
+		return err
+	}
+	return s.checkLog(s.log.SyncTo(end))
+}
+
+// runMtr runs a mini-transaction, and returns the end of its redo, which is still in the log buffer. For `do`, see runSlice.
+func (s *store) runMtr(do func(m *mtr) (publish func(), err error)) (end uint64, err error) {
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	misses, steps := tablespace.Misses{Left: deferredReadsMax}, sliceSteps
+	err = s.retryMtr(do, sliceSteps)
+	return s.publishedLSN.Load(), err
+}
+
+// trySlice is runSlice without the throttle, for a caller that holds store.writing. It releases that lock meanwhile.
+func (s *store) trySlice(do func(m *mtr) (publish func(), err error), steps int) error {
+	err := s.retryMtr(do, steps)
+	if err == nil {
+		s.withoutWriting(func() { err = s.checkLog(s.log.Flush()) })
+	}
+	return err
+}
+
+// retryMtr tries a mini-transaction until it has all that it needs from the disk. It releases store.writing between tries.
+func (s *store) retryMtr(do func(m *mtr) (publish func(), err error), steps int) error {
+	a, publish := newAttempt(), func() {}
+	apply := func(m *mtr) (err error) {
+		m.stepsLeft, m.weighAt, m.horizon = steps, 0, s.Horizon()
+		if publish, err = do(m); a.Missed() {
+			steps = min(steps, steps-m.stepsLeft+1) // the next try ends after the step that missed a page
+		}
+		return err
+	}
 	for {
-		err := s.trySlice(func(m *mtr) (func(), error) {
-			m.Misses = &misses
-			publish, err := do(m)
-			if m.Misses = nil; misses.Deferred() {
-				steps = min(steps, steps-m.stepsLeft+1) // the next attempt ends after the step that missed a page
-				return nil, tablespace.ErrMiss
-			}
-			return publish, err
-		}, steps)
-		switch {
-		case misses.Deferred():
-			s.fetchUnlocked(&misses)
+		switch err := s.tryMtr(&a, 0, apply, func(m *mtr) error { return m.commit(publish) }); {
+		case err == tablespace.ErrMiss:
+			s.withoutWriting(a.fetch)
 		case errors.Is(err, redo.ErrGroupTooLarge) && steps > 1:
 			steps = 1
 		default:
 			return err
 		}
 	}
-}
-
-// fetchUnlocked releases store.writing while it reads the pages that a slice has missed.
-func (s *store) fetchUnlocked(misses *tablespace.Misses) {
-	s.fetching.RLock()
-	s.writing.Unlock()
-	defer s.writing.Lock()
-	defer s.fetching.RUnlock()
-	misses.Fetch()
 }
 
 // throttle does slow I/O ahead of a slice, so that neither the slice nor a commit has to do it under store.writing.
@@ -67,27 +88,13 @@ func (s *store) throttle() error {
 	return s.cleanWhile(func() bool { return s.isDirtierThan(6) })
 }
 
-func (s *store) trySlice(do func(m *mtr) (func(), error), steps int) error {
-	mt, err := s.startMtr()
-	if err != nil {
-		return err
-	}
-	defer mt.Drop()
-	mt.durability, mt.stepsLeft, mt.weighAt, mt.horizon = redoWritten, steps, 0, s.Horizon()
-	publish, err := do(mt)
-	if err != nil {
-		return err
-	}
-	if publish == nil {
-		publish = func() {}
-	}
-	return mt.commit(publish)
-}
-
 // isFull counts one step of a slice, and reports whether the slice must end after this step.
 func (m *mtr) isFull() bool {
-	if m.stepsLeft--; m.stepsLeft <= 0 || len(m.Copies) < m.weighAt {
-		return m.stepsLeft <= 0
+	if m.stepsLeft--; m.stepsLeft <= 0 || m.Misses.Missed() {
+		return true
+	}
+	if len(m.Copies) < m.weighAt {
+		return false
 	}
 	partial := 0
 	for _, d := range m.Copies {

@@ -1,6 +1,7 @@
 package innodb
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"slices"
@@ -22,8 +23,8 @@ import (
 type store struct {
 	engine       *Engine
 	log          *redo.Log
-	writing      mvcc.Latch   // held during a mini-transaction: a group commit, a slice of longer work, or DDL
-	fetching     sync.RWMutex // keeps DDL from closing a file that a slice reads; taken after writing
+	writing      mvcc.Latch // held during a mini-transaction: a group commit, a slice of longer work, or DDL
+	defining     sync.Mutex // held during DDL, including its file operations
 	cleaner      cleaner
 	nextTrxID    uint64 // the next transaction ID
 	trxIDLimit   uint64 // lower transaction IDs are covered by the system tablespace
@@ -34,6 +35,7 @@ type store struct {
 	extentsMax   int    // how many extents a mini-transaction may free
 	group        redo.Group
 	spareMtr     *mtr        // the last mini-transaction, whose memory the next one uses
+	suspended    *mtr        // see tryMtr
 	fatal        error       // a durable commit could not be applied: no more writes
 	onFailure    func(error) // Options.Failed
 
@@ -52,8 +54,7 @@ type store struct {
 	syncQueue    commitQueue
 	logPipeline  logPipeline
 
-	replicatedLog disk.ReplicatedLog  // may be nil
-	records       []disk.CommitRecord // scratch space for one batch of that log
+	replicatedLog disk.ReplicatedLog // may be nil
 
 	// The Store's latch guards row versions and locks, and is held exclusively while new pages replace old ones.
 	*mvcc.Store
@@ -95,7 +96,10 @@ func openStore(e *Engine, folder dio.FS) (*store, error) {
 		return nil, err
 	}
 	s.rollbackSegment, s.recovered = found.Rollback, found.Active
-	s.addToHistory(&batchUndo{committed: found.History}, 0) // the end of the first transaction starts the purge
+	for _, log := range found.History {
+		s.history.logs = append(s.history.logs, committedLog{Log: log})
+	}
+	s.schedulePurge() // the end of the first transaction starts the purge
 	s.SetIDLimit(s.nextTrxID)
 	if s.log, err = redo.Open(folder); err != nil {
 		return nil, err
@@ -128,11 +132,15 @@ func (s *store) commitPages(m *mtr, shown func()) (err error) {
 			s.reportFailure()
 		}
 	}()
-	if err = m.packPages(); err != nil {
-		return err
+	if err = m.packPages(); err != nil || m.Misses.Deferred() {
+		return cmp.Or(err, tablespace.ErrMiss)
 	}
 	places, fits := m.encode(true)
-	if !fits {
+	if fits {
+		if err = m.awaitLog(&s.group); err != nil {
+			return err
+		}
+	} else {
 		if places, fits = m.encode(false); !fits {
 			return redo.ErrGroupTooLarge
 		}
@@ -141,9 +149,6 @@ func (s *store) commitPages(m *mtr, shown func()) (err error) {
 		}
 	}
 	end, err := s.appendRedo(&s.group)
-	if err == nil && m.durability != redoBuffered {
-		err = s.log.Flush()
-	}
 	switch {
 	case err != nil:
 	case m.durability == redoSyncedSoon:
@@ -216,7 +221,7 @@ func (s *store) logAhead(m *mtr) error {
 			err = s.publishPages([]tablespace.PageID{at}, m.Copies, end)
 		}
 		if err == nil {
-			err = s.cleanWhile(s.hasTooManyDirtyPages)
+			err = s.awaitCleaner()
 		}
 		if err != nil {
 			return err
@@ -227,6 +232,8 @@ func (s *store) logAhead(m *mtr) error {
 
 func (s *store) hasTooManyDirtyPages() bool { return s.cleaner.pinned.Load() >= int64(s.dirtyMax()) }
 
+func (s *store) awaitCleaner() error { return s.cleanWhile(s.hasTooManyDirtyPages) }
+
 // appendRedo appends a group to the redo log, after making room if the page cleaner has fallen behind.
 func (s *store) appendRedo(g *redo.Group) (end uint64, err error) {
 	if g.Empty() {
@@ -235,7 +242,7 @@ func (s *store) appendRedo(g *redo.Group) (end uint64, err error) {
 	if end, err = s.log.Append(g); !errors.Is(err, redo.ErrLogFull) {
 		return end, err
 	}
-	if err = s.cleanWhile(func() bool { return !s.log.HasRoom(g) }); err != nil {
+	if err = s.cleanWhile(func() bool { return !s.log.HasRoom(g.Len()) }); err != nil {
 		return 0, err
 	}
 	return s.log.Append(g)
@@ -286,6 +293,17 @@ func (s *store) reportFailure() {
 	}
 }
 
+// checkLog passes on the result of a write or a sync of the redo log, and reports a failure. The published pages cannot be
+// restored, so the server must not continue. store.writing is not held.
+func (s *store) checkLog(err error) error {
+	if err != nil {
+		s.writing.Lock()
+		defer s.writing.Unlock()
+		s.reportFailure()
+	}
+	return err
+}
+
 // stopBackground ends purging and page cleaning in the background.
 func (s *store) stopBackground() {
 	s.history.purger.stop()
@@ -302,7 +320,7 @@ func (s *store) close() error {
 	}
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	if s.fatal != nil { // skip the checkpoint, which would make recovery miss the last commit
+	if s.dropSuspended(); s.fatal != nil { // skip the checkpoint, which would make recovery miss the last commit
 		return errors.Join(s.fatal, s.log.Close())
 	}
 	err := errors.Join(s.storeCounters(0), s.checkpoint())

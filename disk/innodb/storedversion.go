@@ -116,8 +116,8 @@ func (v *storedVersion) find(key [][]byte) (found bool, err error) {
 
 // readAhead starts read-ahead if the lookups visit the leaves in file order.
 func (v *storedVersion) readAhead(leaf uint32) {
-	if leaf == v.lastLeaf+1 && v.misses().Check(v.table.space, leaf, true) == nil {
-		if p, err := v.table.space.Scan(leaf); err == nil { // the lookup reports any error
+	if leaf == v.lastLeaf+1 {
+		if p, err := v.misses().Scan(v.table.space, leaf); err == nil { // the lookup reports any error
 			p.Release()
 		}
 	}
@@ -186,6 +186,9 @@ func (v *storedVersion) read(wanted *page.Layout, values [][]byte) (err error) {
 		if f.Target >= 0 && err == nil {
 			values[f.Target], err = v.value(v.table.fieldOf[f.Target])
 		}
+	}
+	if err == nil {
+		v.misses().DropBlobs()
 	}
 	return err
 }

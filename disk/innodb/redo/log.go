@@ -146,23 +146,40 @@ func (l *Log) Backlog() (used, unsynced int64) {
 	return int64(l.lsn - l.checkpoint.LSN), int64(l.lsn - l.synced)
 }
 
-// HasRoom reports whether a group can be appended without a checkpoint.
-func (l *Log) HasRoom(g *Group) bool {
+// HasRoom reports whether a group of the given Len can be appended without a checkpoint.
+func (l *Log) HasRoom(bytes int) bool {
 	used, _ := l.Backlog()
-	return used+int64(g.Len()+1)*page.LogBlock/page.LogBlockData+2*page.LogBlock <= l.Usable()
+	return l.fits(used, bytes)
+}
+
+func (l *Log) fits(used int64, bytes int) bool {
+	return used+int64(bytes+1)*page.LogBlock/page.LogBlockData+2*page.LogBlock <= l.Usable()
+}
+
+// needsSync reports whether a sync must precede a group, because Replay discards at most GroupMax of unsynced log.
+func needsSync(unsynced int64, bytes int) bool {
+	return unsynced > 0 && unsynced+int64(bytes+1) > GroupMax
+}
+
+// CanBuffer reports whether Append would take a group of the given Len without a disk access.
+func (l *Log) CanBuffer(bytes int) bool {
+	used, unsynced := l.Backlog()
+	return l.fits(used, bytes) && !needsSync(unsynced, bytes)
 }
 
 // Append adds a group to the log buffer, and returns its end LSN, which the changed pages must carry. Only one
 // goroutine at a time may call it. After a write error the log accepts nothing more.
 func (l *Log) Append(g *Group) (end uint64, err error) {
+	bytes := g.Len()
 	data, err := g.finish()
 	if err != nil {
 		return 0, err
 	}
-	if !l.HasRoom(g) {
+	used, unsynced := l.Backlog()
+	if !l.fits(used, bytes) {
 		return 0, cmp.Or(l.Failed(), ErrLogFull)
 	}
-	if _, unsynced := l.Backlog(); unsynced > 0 && unsynced+int64(len(data)) > GroupMax { // Replay discards at most this much unsynced log
+	if needsSync(unsynced, bytes) {
 		l.Sync()
 	}
 	l.mu.Lock()

@@ -175,19 +175,18 @@ func (a *Allocator) fillFreeList() {
 	page.PutUint32(a.header(page.SpaceFreeLimit), limit)
 }
 
-// grow extends the file immediately, because the log may only refer to pages that exist. A small file gets twice
+// grow extends the file before the commit, because the log may only refer to pages that exist. A small file gets twice
 // the requested size, since each extension costs a sync. Its header does not count the extra pages yet.
 func (a *Allocator) grow(pages uint32) {
-	if pages > a.Space.Pages() {
+	if a.err == nil && pages > a.W.Misses.pagesOf(a.Space) {
 		there := pages
 		if pages < page.ExtentPages {
 			there = min(2*pages, page.ExtentPages)
 		}
-		if err := a.Space.Files.Grow(there); err != nil {
+		if err := a.W.Misses.extend(a.Space, there); err != nil {
 			a.fail(err)
 			return
 		}
-		a.Space.Grow(uint32(a.Space.Files.bytesFor(there) / int64(a.Space.Files.PageSize())))
 	}
 	page.PutUint32(a.header(page.SpacePages), pages)
 }

@@ -69,6 +69,9 @@ func (j *Files) bytesFor(pages uint32) int64 {
 	return size
 }
 
+// pagesFor returns how many pages a file has that must hold the given number.
+func (j *Files) pagesFor(pages uint32) uint32 { return uint32(j.bytesFor(pages) / int64(j.PageSize())) }
+
 // useFlags configures a table's file from the flags in its first page. It reopens the file if its pages are too small
 // for direct I/O.
 func (j *Files) useFlags(disk dio.FS, name string, mode dio.Mode, flags uint32) error {

@@ -23,11 +23,11 @@ func (w *Writer) Detach(list []Detached, log func(*redo.Group, PageID, *PageCopy
 }
 
 // Attach takes over all pages of a list. It takes none, and returns false, if the Writer or a commit has changed one of
-// them since it was read.
+// them since it was read, or if the pool has lost one.
 func (w *Writer) Attach(list []Detached) bool {
 	for i, d := range list {
 		if w.Copies[d.at] == nil {
-			d.copy.Before, _ = d.at.Space.Get(d.at.No)
+			d.copy.Before = d.at.Space.GetCached(d.at.No)
 		}
 		if p := d.copy.Before; p == nil || page.LSN(p.Data) != page.LSN(d.copy.Data) {
 			for _, d := range list[:i+1] {

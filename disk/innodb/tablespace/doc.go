@@ -8,6 +8,7 @@
 //
 //   - A Space is the system tablespace or a table's own tablespace, stored in Files (space.go).
 //   - A Writer holds the copies of the pages that a mini-transaction modifies (pagecopy.go).
+//   - Misses collects the disk accesses that an operation must not make while it holds a lock (miss.go).
 //   - An Allocator allocates and frees pages, extents and segments by InnoDB's rules (allocate.go,
 //     segment.go).
 //

@@ -108,15 +108,22 @@ func (s *Space) Used() uint32 {
 	return all
 }
 
-// Shrink truncates a table's own file to the size in its header. All pages in use must have been flushed, and the
-// redo log must not refer to the removed ones.
-func (s *Space) Shrink() (err error) {
+// Shrink reduces a table's own file to the size in its header. All pages beyond that size must have been flushed, and the
+// redo log must not refer to them. The lock `writers` keeps the header from changing.
+func (s *Space) Shrink(writers sync.Locker) (err error) {
+	s.Used() // reads the header before the lock is held
+	writers.Lock()
+	s.resizing.Lock()
+	defer s.resizing.Unlock()
 	pages := s.Used()
-	if pages >= s.Pages() {
+	shrinks := pages < s.Pages()
+	if shrinks {
+		s.Files.sizes[0] = s.Files.bytesFor(pages)
+		s.Grow(s.Files.pagesFor(pages))
+	}
+	if writers.Unlock(); !shrinks {
 		return nil
 	}
-	s.Files.sizes[0] = s.Files.bytesFor(pages)
-	s.Grow(uint32(s.Files.sizes[0] / int64(s.Files.PageSize())))
 	if err = s.Files.files[0].Truncate(s.Files.sizes[0]); err == nil {
 		err = s.Files.Sync()
 	}

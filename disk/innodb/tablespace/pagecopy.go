@@ -100,10 +100,7 @@ func (w *Writer) Patch(s *Space, no uint32) (*PageCopy, error) {
 		d.Redo.Reset()
 		return d, nil
 	}
-	if err := w.Misses.Check(s, no, false); err != nil {
-		return nil, err
-	}
-	p, err := s.Get(no)
+	p, err := w.Misses.Get(s, no)
 	if err != nil {
 		return nil, err
 	}
@@ -122,15 +119,14 @@ func (w *Writer) Patch(s *Space, no uint32) (*PageCopy, error) {
 // Read returns a page as the writer sees it, without copying it. The caller must release p if it is not nil. A nil
 // Writer reads the buffer pool.
 func (w *Writer) Read(s *Space, no uint32) (data []byte, p *buffer.Page, err error) {
+	var misses *Misses
 	if w != nil {
 		if d := w.Copies[PageID{s, no}]; d != nil {
 			return d.Whole(), nil, nil
 		}
-		if err = w.Misses.Check(s, no, false); err != nil {
-			return nil, nil, err
-		}
+		misses = w.Misses
 	}
-	if p, err = s.Get(no); err != nil {
+	if p, err = misses.Get(s, no); err != nil {
 		return nil, nil, err
 	}
 	return p.Data, p, nil

@@ -6,6 +6,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk/buffer"
@@ -22,6 +23,42 @@ type Space struct {
 	Flags       uint32
 	FreedLeaves atomic.Uint64 // commits that have freed leaves; when it changes, a cursor cannot trust its sibling link
 	packed      packedPages
+
+	resizing sync.Mutex   // held while the size of the files changes
+	closing  sync.RWMutex // guards closed
+	closed   bool
+}
+
+// Close closes the files, once the calls of WhileOpen have returned.
+func (s *Space) Close() error {
+	s.closing.Lock()
+	defer s.closing.Unlock()
+	s.closed = true
+	return s.File.Close()
+}
+
+// WhileOpen runs a function unless the tablespace is closed. It serves callers that hold no lock against DDL.
+func (s *Space) WhileOpen(do func() error) error {
+	s.closing.RLock()
+	defer s.closing.RUnlock()
+	if s.closed {
+		return nil
+	}
+	return do()
+}
+
+// Extend makes the files hold at least the given number of pages.
+func (s *Space) Extend(pages uint32) error {
+	s.resizing.Lock()
+	defer s.resizing.Unlock()
+	if pages <= s.Pages() {
+		return nil
+	}
+	err := s.Files.Grow(pages)
+	if err == nil {
+		s.Grow(s.Files.pagesFor(pages))
+	}
+	return err
 }
 
 // Files are the concatenated files of a tablespace.

@@ -43,6 +43,8 @@ type deflated struct {
 	no     uint32
 	offset int
 	pages  uint32
+
+	cachedOnly bool // see Space.blobPage
 }
 
 // Read reads from the current page, or from the next.
@@ -55,7 +57,7 @@ func (d *deflated) Read(b []byte) (int, error) {
 		if d.pages++; d.pages > d.space.Pages() {
 			return 0, ErrCorruptBlob
 		}
-		p, err := d.space.Scan(d.no)
+		p, err := d.space.blobPage(d.no, d.cachedOnly)
 		if err != nil {
 			return 0, err
 		}
@@ -82,8 +84,8 @@ func (d *deflated) release() {
 }
 
 // appendDeflated appends an off-page value of a compressed table.
-func (s *Space) appendDeflated(dst []byte, r page.Reference) ([]byte, error) {
-	d := &deflated{space: s, no: r.Page, offset: r.Offset}
+func (s *Space) appendDeflated(dst []byte, r page.Reference, cachedOnly bool) ([]byte, error) {
+	d := &deflated{space: s, no: r.Page, offset: r.Offset, cachedOnly: cachedOnly}
 	defer d.release()
 	z, err := zlib.NewReader(d)
 	if err != nil {
@@ -143,15 +145,37 @@ func (s *Space) Flushed(no uint32, image []byte) {
 	}
 }
 
-// ReadPacked returns a copy of the newest committed image of a page.
-func (s *Space) ReadPacked(no uint32) ([]byte, error) {
-	s.packed.mu.Lock()
-	image := bytes.Clone(s.packed.images[no])
-	s.packed.mu.Unlock()
-	if image != nil {
+// ReadPacked returns a copy of the committed image of a page, which has the given LSN.
+func (w *Writer) ReadPacked(at PageID, lsn uint64) ([]byte, error) {
+	m := w.Misses
+	if image := at.Space.unflushedImage(at.No); image != nil {
 		return image, nil
 	}
-	image = dio.Aligned(s.Compressed)
+	if !m.Defers() {
+		return at.Space.readImage(at.No)
+	}
+	if kept := m.images[at]; kept != nil && *kept != nil && page.LSN(*kept) == lsn {
+		return bytes.Clone(*kept), nil
+	}
+	if m.images == nil {
+		m.images = map[PageID]*[]byte{}
+	}
+	kept := new([]byte)
+	m.images[at] = kept
+	return nil, m.deferRead(at.Space, at.No, func() (err error) {
+		*kept, err = at.Space.readImage(at.No)
+		return err
+	})
+}
+
+func (s *Space) unflushedImage(no uint32) []byte {
+	s.packed.mu.Lock()
+	defer s.packed.mu.Unlock()
+	return bytes.Clone(s.packed.images[no])
+}
+
+func (s *Space) readImage(no uint32) ([]byte, error) {
+	image := dio.Aligned(s.Compressed)
 	if n, err := s.ReadRaw(no, image); n < len(image) || !page.ValidCompressed(image) {
 		return nil, &buffer.PageError{File: s.Name(), Page: no, Err: cmp.Or(err, buffer.ErrDamaged)}
 	}

@@ -108,20 +108,28 @@ func TestRefusedCommitIsWithdrawn(t *testing.T) {
 	s := start(t, folder, withGTIDs...)
 	c := connect(t, s.Server, "test")
 	must(t, c, "CREATE TABLE a (id INT PRIMARY KEY, v LONGTEXT)")
-	var withdrawn atomic.Bool
+	unlogged := connect(t, s.Server, "test")
+	must(t, unlogged, "SET sql_log_bin = 0")
+	var full, withdrawn atomic.Bool
 	folder.Before(func(e diotest.Event) error {
-		if strings.HasSuffix(e.Name, ".ibd") && e.Call != "read" {
+		switch isLog := strings.HasPrefix(e.Name, "log.0"); {
+		case strings.HasSuffix(e.Name, ".ibd") && e.Call != "read" && full.Load():
 			return syscall.ENOSPC
-		}
-		if strings.HasPrefix(e.Name, "log.0") && e.Call == "truncate" {
+		case isLog && e.Call == "truncate":
 			withdrawn.Store(true)
+		case isLog && e.Call == "write" && !full.Load(): // another commit takes the pages that this one has found
+			defer full.Store(true)
+			return run(unlogged, "INSERT INTO a VALUES (3, REPEAT('z', 500000))")
 		}
 		return nil
 	})
-	if err := run(c, "INSERT INTO a VALUES (1, REPEAT('x', 500000))"); err == nil || !withdrawn.Load() {
-		t.Fatal(err, withdrawn.Load())
+	for _, afterWrite := range []bool{true, false} { // the second time, the file is known to be full beforehand
+		if err := run(c, "INSERT INTO a VALUES (1, REPEAT('x', 500000))"); err == nil || !strings.Contains(err.Error(), "is full") || withdrawn.Swap(false) != afterWrite {
+			t.Fatal(err, afterWrite)
+		}
 	}
 	folder.Before(nil)
+	must(t, unlogged, "DELETE FROM a")
 	must(t, c, "INSERT INTO a VALUES (2, 'y')")
 	if s.expectReplayable(t); s.checkGTIDs() != nil {
 		t.Fatal(s.checkGTIDs())
