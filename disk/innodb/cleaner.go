@@ -10,9 +10,12 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
-// cleanRoundPages is how many pages the page cleaner writes between two checkpoints. A commit that finds the redo log
-// full waits for about one round.
+// cleanRoundPages is how many pages the page cleaner writes before it considers a checkpoint.
 const cleanRoundPages = 4 * page.DoublewritePages
+
+// checkpointsPerLog limits the checkpoints of a busy page cleaner to that many for each pass through the redo log, because
+// their syncs delay commits.
+const checkpointsPerLog = 32
 
 // A cleaner holds the dirty pages, and writes the oldest ones while commits continue. Pinned pages do not change, so the
 // cleaner needs neither store.writing nor the latch.
@@ -149,16 +152,18 @@ func (s *store) flushOldest() (progress bool, err error) {
 // flushAndCheckpoint is flushOldest for a caller that holds cleaner.flushing.
 func (s *store) flushAndCheckpoint() (progress bool, err error) {
 	c := &s.cleaner
-	if progress, err = s.flushRound(); err != nil {
+	written, err := s.flushRound()
+	if err != nil {
 		return false, err
 	}
+	progress = written > 0
 	lsn := s.publishedLSN.Load() // load this first, because the pages of a later group may not all be queued yet
 	c.mu.Lock()
 	if len(c.queue) > 0 {
 		lsn = min(lsn, c.queue[0].oldest)
 	}
 	c.mu.Unlock()
-	if lsn <= c.checkpoint {
+	if lsn <= c.checkpoint || written == cleanRoundPages && int64(lsn-c.checkpoint) < s.log.Usable()/checkpointsPerLog {
 		return progress, nil
 	}
 	if err = s.log.CheckpointAt(lsn); err == nil {
@@ -168,7 +173,7 @@ func (s *store) flushAndCheckpoint() (progress bool, err error) {
 }
 
 // flushRound writes the oldest dirty pages through the doublewrite buffer. cleaner.flushing is held.
-func (s *store) flushRound() (progress bool, err error) {
+func (s *store) flushRound() (written int, err error) {
 	c := &s.cleaner
 	if len(c.taken) == 0 {
 		c.take(cleanRoundPages)
@@ -178,20 +183,20 @@ func (s *store) flushRound() (progress bool, err error) {
 		newest = max(newest, page.LSN(p.page.Data))
 	}
 	if err = s.log.SyncTo(newest); err != nil {
-		return false, err
+		return 0, err
 	}
 	var pages []tablespace.Page
-	for progress = len(c.taken) > 0; len(c.taken) > 0; pages = pages[:0] {
+	for written = len(c.taken); len(c.taken) > 0; pages = pages[:0] {
 		for _, p := range c.taken[:min(len(c.taken), page.DoublewritePages)] {
 			if pages = append(pages, tablespace.Page{Files: p.at.Space.Files, No: p.at.No, Data: p.page.Data}); p.page.image != nil {
 				pages[len(pages)-1].Data = p.page.image
 			}
 		}
 		if err = s.flushBatch(pages); err != nil {
-			return false, err
+			return 0, err
 		}
 	}
-	return progress, nil
+	return written, nil
 }
 
 // flushBatch writes and releases the first of the taken pages.

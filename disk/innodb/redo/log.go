@@ -18,21 +18,22 @@ import (
 type Log struct {
 	Writes, Bytes, Syncs atomic.Uint64 // since the start
 
-	syncing    sync.Mutex // held during a sync or a checkpoint; taken before flushing
-	flushing   sync.Mutex // held while groups are written; taken before mu
-	mu         sync.Mutex
-	files      []dio.File
-	fileBytes  int64
-	origin     page.Checkpoint // the checkpoint at the start, which maps LSNs to places in the files
-	checkpoint page.Checkpoint
-	lsn        uint64
-	synced     uint64              // the log is durable up to this LSN
-	timer      *time.Timer         // see SyncSoon; nil: not set
-	block      [page.LogBlock]byte // the last, partly filled block
-	buffered   bool                // groups await Flush
-	blocks     []byte              // their full blocks, which precede `block`
-	spare      []byte              // the buffer of the last Flush; guarded by flushing
-	failed     error               // once set, nothing more is written
+	checkpointing sync.Mutex // held during a checkpoint; taken before syncing
+	syncing       sync.Mutex // held during a sync, since only one of two concurrent syncs may see an error; taken before flushing
+	flushing      sync.Mutex // held while groups are written; taken before mu
+	mu            sync.Mutex
+	files         []dio.File
+	fileBytes     int64
+	origin        page.Checkpoint // the checkpoint at the start, which maps LSNs to places in the files
+	checkpoint    page.Checkpoint
+	lsn           uint64
+	synced        uint64              // the log is durable up to this LSN
+	timer         *time.Timer         // see SyncSoon; nil: not set
+	block         [page.LogBlock]byte // the last, partly filled block
+	buffered      bool                // groups await Flush
+	blocks        []byte              // their full blocks, which precede `block`
+	spare         []byte              // the buffer of the last Flush; guarded by flushing
+	failed        error               // once set, nothing more is written
 }
 
 const filesMin = 2
@@ -333,8 +334,8 @@ func (l *Log) CheckpointAt(lsn uint64) error {
 	if err := l.SyncTo(lsn); err != nil {
 		return err
 	}
-	l.syncing.Lock()
-	defer l.syncing.Unlock()
+	l.checkpointing.Lock()
+	defer l.checkpointing.Unlock()
 	l.mu.Lock()
 	next, err := page.Checkpoint{Number: l.checkpoint.Number + 1, LSN: lsn, Offset: l.offset(lsn)}, l.failed
 	l.mu.Unlock()
@@ -346,7 +347,10 @@ func (l *Log) CheckpointAt(lsn uint64) error {
 		return err
 	}
 	page.PutCheckpoint(block, next)
-	if _, err = l.files[0].WriteAt(block, at); err == nil {
+	_, err = l.files[0].WriteAt(block, at)
+	l.syncing.Lock()
+	defer l.syncing.Unlock()
+	if err = cmp.Or(err, l.Failed()); err == nil {
 		err = l.files[0].Sync()
 	}
 	l.mu.Lock()
