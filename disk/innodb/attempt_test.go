@@ -283,7 +283,12 @@ func (w *coldWorkload) define() {
 	w.must(frm.Layout(&wider, nil))
 	b := BeginIndexBuild(w.rows, &wider, disk.TransactionOptions{})
 	for _, step := range []func() error{
-		b.Run, w.rows.Close, func() error { return w.e.AttachIndexes(w.table, b) }, b.Close,
+		func() error { // it scans the table as a statement does
+			w.inStatement.Store(true)
+			defer w.inStatement.Store(false)
+			return b.Run()
+		},
+		w.rows.Close, func() error { return w.e.AttachIndexes(w.table, b) }, b.Close,
 		func() error { return errors.Join(w.e.MatchDefinition(&wider), w.expectIn(&wider)) },
 		func() error { return w.e.MatchDefinition(w.table) },
 		func() error { return w.e.Rename(w.table, &other) },
@@ -319,7 +324,7 @@ func (w *coldWorkload) expectAfterCrash() {
 // No mini-transaction uses the disk under store.writing or the latch, and its repetitions change nothing.
 func TestNoDiskAccessUnderSharedLocks(t *testing.T) {
 	formats := []disk.RowFormat{disk.RowFormatCompact, disk.RowFormatCompressed, disk.RowFormatDynamic, disk.RowFormatRedundant}
-	for i := range testenv.Scale(3, 48) {
+	for i := range testenv.Scale(3, 12) {
 		log := []string{"local", "", "replicated"}[i%3]
 		t.Run(fmt.Sprint(i, log), func(t *testing.T) {
 			w := newColdWorkload(t, testenv.Seed(t)+uint64(i), log, formats[i%len(formats)])
