@@ -89,6 +89,10 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	timeAsString(s, y, x)
 	convertComparand(s, x, y, rounds)
 	convertComparand(s, y, x, rounds)
+	if name != "IN" {
+		ConvertBlank(s, *x, y)
+		ConvertBlank(s, *y, x)
+	}
 	readAsDecimal(*x, y)
 	readAsDecimal(*y, x)
 	if !IsConstant(*x) || !IsConstant(*y) {

@@ -1,13 +1,15 @@
 package eval
 
 import (
+	"bytes"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// convertedText is a bound string that does not suit its context, such as 'none' among numbers. It is converted at run time,
+// convertedText is a bound or blank string that does not suit its context, such as 'none' among numbers. It is converted at run time,
 // where strict mode applies to the warning.
 type convertedText struct {
 	Expression
@@ -19,9 +21,30 @@ func convertOtherText(s *Session, e *Expression, context disk.Type) {
 	if !IsBoundString(s, *e) || (*e).Type().Class() != values.ClassString {
 		return
 	}
-	if text := boundValue(*e).Bytes(); len(text) > 0 && values.IsNumeric(text) { // it has too many digits for the context
+	if text := boundValue(*e).Bytes(); !isBlank(text) && values.IsNumeric(text) { // it has too many digits for the context
 		return
 	}
+	*e = newConvertedNumber(*e, context)
+}
+
+func isBlank(text []byte) bool { return len(bytes.TrimSpace(text)) == 0 }
+
+// ConvertBlank makes an empty or blank string warn when it is compared with a DECIMAL. A strict DELETE must not take it for 0.
+func ConvertBlank(s *Session, beside Expression, constant *Expression) {
+	if beside.Type().Column != disk.TypeDecimal || !s.Personality.RejectsInvalidValues() || IsConstant(beside) {
+		return
+	}
+	v, t := boundValue(*constant), (*constant).Type()
+	if l, ok := (*constant).(*Literal); ok {
+		v = &l.Value
+	}
+	if v != nil && v.Kind == values.String && t.Class() == values.ClassString && t.Collation != collation.Binary && isBlank(v.Bytes()) {
+		s.PlanTimeValues++
+		*constant = newConvertedNumber(*constant, disk.TypeDecimal)
+	}
+}
+
+func newConvertedNumber(e Expression, context disk.Type) *convertedText {
 	t := NumberType(context, IntDigits, 0, false)
 	switch context {
 	case disk.TypeDouble:
@@ -30,7 +53,7 @@ func convertOtherText(s *Session, e *Expression, context disk.Type) {
 		t.VariableScale = true
 		t.SetPrecision(values.PrecisionMax, values.ScaleMax)
 	}
-	*e = &convertedText{*e, t}
+	return &convertedText{e, t}
 }
 
 func (c *convertedText) Operands() []Expression   { return []Expression{c.Expression} }
