@@ -21,6 +21,12 @@ func (p Personality) EffectiveSortBuffer(bytes uint64) uint64 {
 // KeepsDerivedQuotients reports whether a quotient keeps its hidden decimals on its way through a simple derived table.
 func (p Personality) KeepsDerivedQuotients() bool { return p == MySQL84 }
 
+// MergesDerivedTables reports whether HAVING treats a computed column of a simple derived table like that of a merged view.
+func (p Personality) MergesDerivedTables() bool { return p == MySQL84 }
+
+// NumbersInsertedRows reports whether the messages of INSERT … SELECT count the rows inserted, rather than the rows read.
+func (p Personality) NumbersInsertedRows() bool { return p == MySQL84 }
+
 // RoundsGroupedQuotients reports whether a quotient loses its hidden decimals where MySQL 8 stores groups or windows.
 func (p Personality) RoundsGroupedQuotients() bool { return p == MySQL84 }
 

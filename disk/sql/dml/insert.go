@@ -270,7 +270,16 @@ func (i *Insert) insertSelect(query *planner.Query) error {
 	if i.readsTarget || query.Selects[0].Carried != nil {
 		return i.insertBuffered(query)
 	}
-	executor.RunInto(i.ctx, query, func(item int, v values.Value) { i.storeQueryValue(query, item, v) }, i.writeQueryRow)
+	row, renumbers := 1, i.EvalSession.Personality.NumbersInsertedRows()
+	executor.RunInto(i.ctx, query, func(item int, v values.Value) {
+		if renumbers {
+			i.ctx.RowNumber = row
+		}
+		i.storeQueryValue(query, item, v)
+	}, func() {
+		i.writeQueryRow()
+		row++
+	})
 	return i.ctx.Err
 }
 

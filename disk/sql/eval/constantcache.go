@@ -71,12 +71,16 @@ func (k *Cached) Eval(ctx *Context) values.Value {
 
 // EvalNumber bypasses the cache for date arithmetic on a string, whose number is the date and not the prefix of the text.
 func (k *Cached) EvalNumber(ctx *Context, in values.Class) (v values.Value, ok bool) {
-	if c, call := k.X.(BuiltinCall); call && !k.X.Type().IsTemporal() && (c.Name() == "date_add_interval" || c.Name() == "timestampadd") {
-		if n, is := k.X.(NumericEvaluator); is {
-			return n.EvalNumber(ctx, in)
-		}
+	if n, is := k.X.(NumericEvaluator); is && AddsIntervalToString(k.X) {
+		return n.EvalNumber(ctx, in)
 	}
 	return v, false
+}
+
+// AddsIntervalToString reports whether an expression is date arithmetic whose result is a string.
+func AddsIntervalToString(e Expression) bool {
+	c, call := e.(BuiltinCall)
+	return call && !e.Type().IsTemporal() && (c.Name() == "date_add_interval" || c.Name() == "timestampadd")
 }
 
 // numericString is a string constant that is compared as a number. Its truncation warning is raised once per

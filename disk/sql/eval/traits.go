@@ -154,3 +154,9 @@ func KeepsDeclaredType(e Expression) bool {
 	_, ok := e.(Declared)
 	return ok
 }
+
+// A PaddedNumber is a number whose string form may have the leading zeros of ZEROFILL, although its type has none.
+type PaddedNumber interface {
+	StringEvaluator
+	KeepsZeros() bool
+}

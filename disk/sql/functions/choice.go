@@ -222,10 +222,10 @@ func (c *Call) isExtremeDate() bool {
 	return ok && how.Mode == eval.AsDates
 }
 
-// reviseUnion makes a numeric UNION column hold both signed and unsigned members.
+// reviseUnion makes a numeric UNION column hold both signed and unsigned members. Only an integer stays unsigned.
 func (c *Call) reviseUnion(types []*values.Type) {
 	signed := slices.ContainsFunc(types, func(t *values.Type) bool { return !t.Unsigned && !isNullLiteral(t) })
-	c.typ.Unsigned = !signed
+	c.typ.Unsigned = !signed && c.typ.Column != disk.TypeDecimal && c.typ.Class() != values.ClassDouble
 	if !signed || !c.typ.Column.IsInteger() || !slices.ContainsFunc(types, func(t *values.Type) bool { return t.Unsigned && t.Column == c.typ.Column }) {
 		return
 	}

@@ -820,6 +820,9 @@ func (c *Call) evalResult(ctx *eval.Context, arg eval.Expression) values.Value {
 	if t := arg.Type(); (t.Float32 || t.IsTemporal()) && isText(&c.typ) && ctx.Session.Personality.HasRevisedFunctions() {
 		return ctx.EvalStringValue(arg)
 	}
+	if n, ok := arg.(eval.PaddedNumber); ok && n.KeepsZeros() && isText(&c.typ) {
+		return ctx.EvalStringValue(arg)
+	}
 	v := ctx.EvalFor(arg, c.typ.Class())
 	switch {
 	case !v.IsJSON() || c.typ.Column == disk.TypeJSON || !ctx.Session.Personality.HasRevisedFunctions():

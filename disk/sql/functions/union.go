@@ -53,6 +53,7 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 		c.mergeUnionDoubles(types)
 		c.typ.Unsigned = isUnsignedUnion(types)
 	case values.ClassDecimal:
+		c.typ.Unsigned = c.typ.Unsigned && !s.Personality.KeepsPassedTypes()
 		whole := 0
 		for _, t := range types {
 			whole = max(whole, t.Precision()-int(t.Decimals))

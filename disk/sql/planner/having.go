@@ -37,6 +37,10 @@ func (s *scope) resolveInHaving(c *ast.Column) (eval.Expression, error) {
 		return nil, errno.New(errno.NonUniqError, c.Name, string(clauseHaving))
 	}
 	t, column, err := s.findColumnAmong(c, s.isGroupKey)
+	if t != nil && i >= 0 && t.isMergedExpression(column) &&
+		!slices.ContainsFunc(s.items, func(item Item) bool { return sameName(item.Name, c.Name) && t.isColumn(item.Expr, column) }) {
+		t = nil // such a key is an expression, and has no name that could hide the alias
+	}
 	if t != nil && i >= 0 && !t.isColumn(s.items[i].Expr, column) {
 		s.Session().Warn("Warning", errno.New(errno.NonUniqError, c.Name, string(clauseHaving)))
 	}
@@ -57,6 +61,21 @@ func (s *scope) resolveInHaving(c *ast.Column) (eval.Expression, error) {
 		t, column, err = s.findColumnAmong(c, func(t *Table, _ int) bool { return t.mergedView != nil })
 	}
 	return s.resolvedColumn(c, t, column, err)
+}
+
+// isMergedExpression reports whether a column is computed by a view or derived table that MySQL would merge.
+func (t *Table) isMergedExpression(column int) bool {
+	var e eval.Expression
+	switch q := t.Derived; {
+	case t.mergedView != nil:
+		e = t.mergedView.columns[column]
+	case q != nil && q.Union == nil && q.isPlainJoin() && t.planner.Session.Personality.MergesDerivedTables() && (t.Source == nil || !t.Source.View.asksForTempTable()):
+		e = q.Selects[0].Items[column].Expr
+	default:
+		return false
+	}
+	c, ok := e.(*eval.Column)
+	return !ok || t.planner.byNumber[c.Row].isMergedExpression(c.Column)
 }
 
 // inStoredView reports whether the SELECT belongs to an existing view. Its HAVING may read columns that are neither

@@ -94,6 +94,7 @@ type Query struct {
 	Volatile           bool   // must be executed on every evaluation, unless RunsOnce
 	readsVolatileItem  bool   // the query reads a volatile item of an outer query
 	HasOuterAggregates bool   // contains aggregates of enclosing queries
+	hasSoleOperand     bool   // (query) ORDER BY …: Union holds the rows of one query, whose columns keep their types
 	onlyForKeys        bool   // see subqueryKeys
 	Probe              *Probe // for the subquery of an IN predicate; may be nil
 }

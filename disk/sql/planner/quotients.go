@@ -30,6 +30,7 @@ func (t *Table) widenQuotients() {
 			keepMemberText(&wide)
 			*c = ColumnForType(c.Name, &wide)
 		}
+		q.Columns[i].widened = eval.AddsIntervalToString(s.Items[i].Expr) // see widenedColumn.EvalNumber
 		whole := wide.Precision() - int(wide.Decimals)
 		if scale := min(expressions.ComputedScale(s.Items[i].Expr), values.ScaleMax, values.PrecisionMax-whole); wide.Class() == values.ClassDecimal && scale > int(wide.Decimals) {
 			wide.SetPrecision(whole+scale, uint8(scale))
@@ -64,4 +65,19 @@ func (c *widenedColumn) Type() *values.Type                  { return &c.typ }
 func (c *widenedColumn) Print(b *strings.Builder)            { b.WriteString(eval.Format(c.stored)) }
 func (c *widenedColumn) Eval(ctx *eval.Context) values.Value { return c.stored.Eval(ctx) }
 
-var _ eval.Wrapper = (*widenedColumn)(nil)
+// EvalNumber gives the date, and not the prefix of its text, if the column is date arithmetic on a string.
+func (c *widenedColumn) EvalNumber(ctx *eval.Context, _ values.Class) (v values.Value, ok bool) {
+	if c.typ.Class() != values.ClassString {
+		return v, false
+	}
+	if v = ctx.EvalForParsing(c.stored); v.IsNull() {
+		return v, true
+	}
+	m, kind, _ := v.ToDateTime(values.AllowZeroParts)
+	return values.OfTemporal(kind, &m), true
+}
+
+var (
+	_ eval.Wrapper          = (*widenedColumn)(nil)
+	_ eval.NumericEvaluator = (*widenedColumn)(nil)
+)

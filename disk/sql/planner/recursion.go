@@ -91,6 +91,13 @@ func recursiveTableDefinition(anchor *Query, name string) *disk.Table {
 			plain.Zerofill = false
 			*c = ColumnForType(c.Name, &plain)
 		}
+		if signed := values.TypeOf(c); signed.Unsigned && (c.Type == disk.TypeDecimal || signed.Class() == values.ClassDouble) {
+			digits := signed.Precision()
+			if signed.Unsigned = false; c.Type == disk.TypeDecimal {
+				signed.SetPrecision(digits, signed.Decimals)
+			}
+			*c = ColumnForType(c.Name, &signed)
+		}
 		if c.Flags |= disk.FlagNullable; c.Type == disk.TypeLong && anchor.Columns[i].Type.Column == disk.TypeLongLong {
 			c.Type = disk.TypeLongLong
 		}

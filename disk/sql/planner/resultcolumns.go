@@ -160,6 +160,11 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 // TempColumnDefinition defines the temporary table column for result column i. A computed number gets the smallest
 // type that holds its digits.
 func (q *Query) TempColumnDefinition(i int) disk.Column {
+	if of, ok := q.operandColumn(i); ok {
+		c := *of.Definition
+		c.Name = q.Columns[i].Name
+		return c
+	}
 	c := q.tempColumnOf55(i)
 	if q.Standard && q.Union == nil && q.Columns[i].Table == nil {
 		if outer, ok := q.Selects[0].Items[i].Expr.(*eval.Column); ok && isIntegerColumn(outer.Definition) {
@@ -172,6 +177,14 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 		}
 	}
 	return c
+}
+
+// operandColumn returns the column that result column i passes on, if the query only sorts or limits a nested one.
+func (q *Query) operandColumn(i int) (c *eval.Column, ok bool) {
+	if q.hasSoleOperand {
+		c, ok = q.Selects[0].Items[i].Expr.(*eval.Column)
+	}
+	return c, ok
 }
 
 // tempColumnOf55 is TempColumnDefinition as in MySQL 5.5, whose TEXT columns count one byte for each character.
@@ -276,7 +289,7 @@ func (s *Select) minMaxStorageType(item int) (*values.Type, bool) {
 // there is none. For a column that a derived table computes, t is that table, which has no Defaults. The result `plain`
 // reports whether the column's default is inherited too.
 func (q *Query) OriginColumn(i int) (t *disk.Table, column int, plain bool) {
-	if q.Union != nil {
+	if q.Union != nil && !q.hasSoleOperand {
 		return nil, 0, false
 	}
 	from, column, plain := q.Columns[i].Table, q.Columns[i].Column, true
@@ -373,8 +386,8 @@ func smallestBlobType(bytes int) (disk.Type, int) {
 	return disk.TypeLongBlob, 4
 }
 
-// planUnion plans the temporary table that collects the rows of a UNION, with its ORDER BY and LIMIT.
-func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error) {
+// mergeColumnTypes gives each column of a set operation a type that holds the values of all members.
+func (p *Planner) mergeColumnTypes(plan *Query, q *ast.Query) (err error) {
 	for i := range plan.Columns {
 		types := make([]*values.Type, len(plan.Selects))
 		for n, s := range plan.Selects {
@@ -409,6 +422,16 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 			keepMemberValues(plan.Columns[i].Type, types)
 		} else if q.Standard && !p.Session.Personality.NestsQueryExpressions() { // no client of 5.5 expects clipped values here
 			widenForSigns(plan.Columns[i].Type, types)
+		}
+	}
+	return nil
+}
+
+// planUnion plans the temporary table that collects the rows of a UNION, with its ORDER BY and LIMIT.
+func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) error {
+	if plan.hasSoleOperand = len(q.Selects) == 1 && q.Selects[0].Operand() != nil; !plan.hasSoleOperand {
+		if err := p.mergeColumnTypes(plan, q); err != nil {
+			return err
 		}
 	}
 	plan.Union = &disk.Table{} // its columns have the types of the UNION's result

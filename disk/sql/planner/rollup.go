@@ -23,6 +23,7 @@ type rollupKey struct {
 	writtenKey
 	position, slot int
 	typ            values.Type
+	keepsZeros     bool // functions see the key's ZEROFILL, although its type has lost it
 }
 
 func (k *rollupKey) Operands() []eval.Expression         { return []eval.Expression{k.expr} }
@@ -30,6 +31,15 @@ func (k *rollupKey) Type() *values.Type                  { return &k.typ }
 func (k *rollupKey) Volatility() eval.Volatility         { return eval.PerRow }
 func (k *rollupKey) Print(b *strings.Builder)            { eval.Print(b, k.expr) }
 func (k *rollupKey) Eval(ctx *eval.Context) values.Value { return ctx.Aggregates[k.slot] }
+func (k *rollupKey) KeepsZeros() bool                    { return k.keepsZeros }
+
+func (k *rollupKey) EvalAsString(ctx *eval.Context) (text []byte, ok, is bool) {
+	if !k.keepsZeros {
+		return nil, false, false
+	}
+	v := k.Eval(ctx)
+	return ctx.ToString(&v, k.expr.Type()), !v.IsNull(), true
+}
 
 // withoutRollup returns the expression of a ROLLUP key, and any other expression unchanged.
 func withoutRollup(e eval.Expression) eval.Expression {
@@ -66,8 +76,9 @@ func (g *groupingCall) Eval(ctx *eval.Context) values.Value {
 }
 
 var (
-	_, _ eval.Wrapper = (*rollupKey)(nil), (*groupingCall)(nil)
-	_    eval.Varying = (*rollupKey)(nil)
+	_, _ eval.Wrapper      = (*rollupKey)(nil), (*groupingCall)(nil)
+	_    eval.Varying      = (*rollupKey)(nil)
+	_    eval.PaddedNumber = (*rollupKey)(nil)
 )
 
 func (s *scope) isGroupingCall(e ast.Expr) bool {
@@ -97,7 +108,8 @@ func (s *scope) resolveRollupKeys(q *ast.Select) (err error) {
 		return err
 	}
 	for i, key := range sel.Group {
-		k := &rollupKey{writtenKey{q.Group[i].Expr, key.Expr}, i, sel.RollupSlots[i], *key.Expr.Type()}
+		keepsZeros := key.Expr.Type().Zerofill && len(s.baseTables) == 1 && !q.HasWindows() // otherwise MySQL reads a temporary table
+		k := &rollupKey{writtenKey{q.Group[i].Expr, key.Expr}, i, sel.RollupSlots[i], *key.Expr.Type(), keepsZeros}
 		if key.Item >= 0 {
 			k.tree, sel.Group[i].Item = trees[key.Item], -1
 		}
