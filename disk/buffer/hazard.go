@@ -57,7 +57,9 @@ type Reader struct {
 
 // NewReader returns a Reader of the file. Readers that run at the same time should have different numbers.
 func (f *File) NewReader(number uint64) Reader {
-	f.pool.hazards.assigned.Or(1 << (number % hazardCount))
+	if assigned, bit := &f.pool.hazards.assigned, uint64(1)<<(number%hazardCount); assigned.Load()&bit == 0 {
+		assigned.Or(bit)
+	}
 	return Reader{file: f, slot: &f.pool.hazards.slots[number%hazardCount]}
 }
 

@@ -142,7 +142,8 @@ func (e *Engine) copyCompleteFrom(path string, original *tableEntry) uint64 {
 // mu are held.
 func (e *Engine) inheritState(old *tableState, r *openTable) {
 	ts := e.stateOfLocked(r)
-	ts.counter = old.counter
+	ts.counter.next.Store(old.counter.next.Load())
+	ts.counter.least = old.counter.least
 	ts.loadedSeq.Store(old.loadedSeq.Load())
 	for _, w := range ts.wordIndexes {
 		if was := old.withID(w.id); was != nil {

@@ -1,11 +1,19 @@
 package innodb
 
-import "github.com/pandabeardb/panda/disk"
+import (
+	"sync/atomic"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/innodb/mvcc"
+)
 
 // An autoIncrement is a table's AUTO_INCREMENT counter.
 type autoIncrement struct {
-	next  uint64 // 0: not initialized yet
-	least uint64
+	_      mvcc.Padding
+	next   atomic.Uint64 // 0: not initialized yet
+	queued atomic.Bool   // in store.movedCounters
+	least  uint64
+	_      mvcc.Padding
 }
 
 // Reserve reserves AUTO_INCREMENT values for new rows.
@@ -18,8 +26,8 @@ func (r *openTable) Reserve(n int, offset, step uint64) (first uint64, err error
 		return 0, err
 	}
 	ts := r.engine.stateOf(r)
-	s.Latch.Lock()
-	defer s.Latch.Unlock()
+	s.Latch.RLock()
+	defer s.Latch.RUnlock()
 	return ts.reserve(n, offset, step)
 }
 
@@ -28,9 +36,13 @@ func (ts *tableState) reserve(n int, offset, step uint64) (first uint64, err err
 	if err = ts.initAutoIncrement(); err != nil {
 		return 0, err
 	}
-	first = disk.NextAutoIncrement(ts.counter.next-1, offset, step)
-	ts.setCounter(disk.AutoIncrementAfter(first, n, offset, step))
-	return first, nil
+	for {
+		next := ts.counter.next.Load()
+		if first = disk.NextAutoIncrement(next-1, offset, step); ts.counter.next.CompareAndSwap(next, disk.AutoIncrementAfter(first, n, offset, step)) {
+			ts.queueCounter()
+			return first, nil
+		}
+	}
 }
 
 // AdvancePast moves the AUTO_INCREMENT counter past an explicitly assigned value.
@@ -40,28 +52,44 @@ func (r *openTable) AdvancePast(number uint64) {
 		return
 	}
 	ts := r.engine.stateOf(r)
-	s.Latch.Lock()
-	defer s.Latch.Unlock()
+	s.Latch.RLock()
+	defer s.Latch.RUnlock()
 	ts.advancePast(number)
 }
 
 // advancePast is like AdvancePast, but the caller holds the latch.
 func (ts *tableState) advancePast(number uint64) {
-	if ts.initAutoIncrement() == nil && number >= ts.counter.next {
-		ts.setCounter(max(number+1, number)) // the largest value means that the counter is exhausted
+	if ts.initAutoIncrement() == nil && ts.counter.raise(number) {
+		ts.queueCounter()
 	}
 }
 
-// initAutoIncrement initializes the counter on first use, above the highest stored value.
+// raise moves the counter past a value, and reports whether that was necessary.
+func (c *autoIncrement) raise(number uint64) bool {
+	for next := c.next.Load(); number >= next; next = c.next.Load() {
+		if c.next.CompareAndSwap(next, max(number+1, number)) { // the largest value means that the counter is exhausted
+			return true
+		}
+	}
+	return false
+}
+
+// initAutoIncrement initializes the counter on first use, above the highest stored value. The latch is held.
 func (ts *tableState) initAutoIncrement() error {
-	if ts.counter.next > 0 {
+	if ts.hasCounter.Load() {
 		return nil
 	}
-	n, err := ts.openTable.storedAutoIncrement()
-	if err == nil {
-		ts.setCounter(max(n, ts.counter.least, 1))
+	if ts.counter.next.Load() == 0 {
+		n, err := ts.openTable.storedAutoIncrement()
+		if err != nil {
+			return err
+		}
+		if ts.counter.next.CompareAndSwap(0, max(n, ts.counter.least, 1)) {
+			ts.queueCounter()
+		}
 	}
-	return err
+	ts.hasCounter.Store(true)
+	return nil
 }
 
 // nextAutoIncrement returns a table's next value: the higher of `stored` and the counter in memory.
@@ -75,9 +103,7 @@ func (e *Engine) nextAutoIncrement(path string, stored uint64) uint64 {
 	if ts == nil || e.store == nil {
 		return stored
 	}
-	e.store.Latch.RLock()
-	defer e.store.Latch.RUnlock()
-	return max(ts.counter.next, ts.counter.least, stored)
+	return max(ts.counter.next.Load(), ts.counter.least, stored)
 }
 
 // AutoIncrements returns the in-memory AUTO_INCREMENT counters by table path. MySQL 5.5's files lack them. No statement
@@ -89,7 +115,7 @@ func (e *Engine) AutoIncrements() map[string]uint64 {
 	for path, entry := range e.tables {
 		next := entry.autoIncrement
 		if ts := e.states[path]; ts != nil {
-			next = max(next, ts.counter.next, ts.counter.least)
+			next = max(next, ts.counter.next.Load(), ts.counter.least)
 		}
 		if next > 0 {
 			counters[path] = next
@@ -136,8 +162,8 @@ func (t *Transaction) withAutoIncrement(opened disk.OpenTable, do func(*tableSta
 	if err != nil {
 		return err
 	}
-	t.store.Latch.Lock()
-	defer t.store.Latch.Unlock()
+	t.Guard.Enter()
+	defer t.Guard.Leave()
 	defer t.EndWait()
 	if err = t.AwaitAutoIncrement(&ts.TableVersions); err != nil {
 		return err

@@ -24,8 +24,8 @@ func (c *mvccScan) NextBatch() (*disk.Batch, error) {
 	if c.pages.space.IsCold() {
 		c.prefetchNext()
 	}
-	c.t.store.Latch.RLock()
-	defer c.t.store.Latch.RUnlock()
+	c.enter()
+	defer c.guard.Leave()
 	if c.run.open = false; c.batch == nil {
 		c.batch = &pageBatch{Batch: disk.Batch{Columns: make([]disk.BatchColumn, len(c.pages.row.Values))}}
 	}
@@ -98,8 +98,8 @@ func (c *mvccScan) Split(leaves int) (disk.Cursor, error) {
 	if c.done || c.failed != nil || c.lock != disk.LockNone || pages.done || pages.engine != nil || pages.salvage != nil {
 		return nil, nil
 	}
-	c.t.store.Latch.RLock()
-	defer c.t.store.Latch.RUnlock()
+	c.enter()
+	defer c.guard.Leave()
 	if err := c.t.Ended; err != nil {
 		return nil, err
 	}
@@ -112,7 +112,8 @@ func (c *mvccScan) Split(leaves int) (disk.Cursor, error) {
 	if err := rest.pages.begin(); err != nil {
 		return nil, err
 	}
-	c.t.store.CopyView(&rest.view, &c.view)
+	rest.chooseGuard()
+	mvcc.CopyView(&rest.view, &c.view)
 	rest.notePages()
 	c.high, c.highOpen, pages.high, pages.highOpen = boundary, true, boundary, true
 	return rest, nil

@@ -76,6 +76,31 @@ func (t *btree) descend(key, record [][]byte, level int) (*buffer.Page, error) {
 	return p, err
 }
 
+// pathToLeaf appends the pages from the root to the leaf of a key; see childFor. It pins none, so that writers share no count of
+// pins. For `reader`, see buffer.File.NewReader.
+func (t *btree) pathToLeaf(path []uint32, reader uint64, key, record [][]byte, exact bool) ([]uint32, error) {
+	pages := t.space.NewReader(reader)
+	defer pages.Release()
+	for no, level := t.root, -1; ; level-- {
+		if path = append(path, no); level == 0 {
+			return path, nil
+		}
+		p, err := pages.Read(no)
+		if err != nil {
+			return nil, err
+		}
+		if err = t.checkPage(p, level); err == nil {
+			if level = page.Level(p); level == 0 {
+				return path, nil
+			}
+			no, err = t.childFor(p, key, record, exact)
+		}
+		if err != nil {
+			return nil, t.pageError(path[len(path)-1], err)
+		}
+	}
+}
+
 // child returns the last child of p whose first key is less than `key`.
 func (t *btree) child(p []byte, key, record [][]byte) (uint32, error) {
 	compact := page.Compact(p)

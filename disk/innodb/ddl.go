@@ -556,7 +556,7 @@ func (e *Engine) rename(t, to *disk.Table, gone *tableEntry) error {
 		return func() {
 			old := e.states[t.Path]
 			if old != nil {
-				entry.autoIncrement = max(entry.autoIncrement, old.counter.next)
+				entry.autoIncrement = max(entry.autoIncrement, old.counter.next.Load())
 			}
 			if disk.IsAlterCopy(collation.TableName(path.Base(t.Path))) {
 				entry.completeFrom = e.copyCompleteFrom(to.Path, gone)

@@ -56,9 +56,9 @@
 //     cache lines that it touches.
 //  2. Transactions queue up. Under store.writing, the first one adopts the valid drafts of the whole queue into one
 //     mini-transaction, applies what remains, and appends the differences to the buffer of the redo log, the write-ahead
-//     log (WAL). It publishes the pages under the exclusive latch. Readers still see the old versions, in memory.
-//  3. Transactions queue up again, and the first one writes and syncs the log without a lock, and then marks the versions
-//     as committed. If the write fails, Options.Failed must stop the server.
+//     log (WAL). It publishes the pages. Readers still see the old versions, in memory.
+//  3. Transactions queue up again, and the first one writes and syncs the log without a lock, and then publishes the commit
+//     numbers. Each transaction releases its own locks. If the write fails, Options.Failed must stop the server.
 //
 // With a commit log, step 2 releases the lock while the batch's records go to that log (logcommit.go, replicated.go). The
 // mini-transaction stores the end of the commit log, and a slave's position, in the transaction system page. A load, a
@@ -119,8 +119,8 @@
 //  4. A pinned page does not change. A mini-transaction replaces such a page, and its readers keep
 //     the old one. These readers see the change through the row versions in memory. If those versions lack the change,
 //     a new epoch makes the readers fetch the page again.
-//  5. The lock order is store.defining (DDL), the logPipeline, store.writing (page changes), store.Latch (versions and
-//     locks), Engine.mu (the set of tables). The page cleaner takes none of them.
+//  5. The lock order is store.defining (DDL), the logPipeline, store.writing (page changes), store.Latch, Engine.mu
+//     (the set of tables). The page cleaner takes none of them. Package mvcc lists what two writers share.
 //
 // # Limits
 //

@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -20,6 +21,7 @@ import (
 type foreignKeyMap struct {
 	byChild  map[string][]disk.ForeignKey
 	byParent map[string][]reference
+	states   sync.Map // path to *tableState; a cache that spares the writers Engine.mu
 }
 
 // A reference is a foreign key together with its child table.
@@ -92,6 +94,17 @@ func pathOf(schema, table string) string {
 	return collation.FileName(schema) + "/" + collation.FileName(table)
 }
 
+func (f *foreignKeyMap) relatedTable(e *Engine, path string) (*tableState, error) {
+	if cached, ok := f.states.Load(path); ok && !cached.(*tableState).evicted.Load() {
+		return cached.(*tableState), nil
+	}
+	ts, err := e.relatedTable(path)
+	if ts != nil {
+		f.states.Store(path, ts)
+	}
+	return ts, err
+}
+
 // relatedTable returns the state of a table that a foreign key names.
 func (e *Engine) relatedTable(path string) (*tableState, error) {
 	e.mu.Lock()
@@ -150,7 +163,7 @@ func (t *Transaction) followKeys(follow func(all *foreignKeyMap) error) error {
 // openRelated opens a table that a foreign key names, waiting for conflicting table locks. It returns nil if the
 // table does not exist.
 func (t *Transaction) openRelated(all *foreignKeyMap, path string, change bool) (*openTable, error) {
-	l, err := t.engine.relatedTable(path)
+	l, err := all.relatedTable(t.engine, path)
 	if l != nil && change && t.Options.Cascades != nil {
 		err = t.Options.Cascades.LockChild(l.table)
 	}
@@ -167,8 +180,8 @@ func (t *Transaction) openRelated(all *foreignKeyMap, path string, change bool) 
 }
 
 func (t *Transaction) acquireTableLock(ts *tableState, whole, exclusive bool) (waited bool, err error) {
-	t.store.Latch.Lock()
-	defer t.store.Latch.Unlock()
+	t.Guard.Enter()
+	defer t.Guard.Leave()
 	defer t.EndWait()
 	return t.AcquireTable(&ts.TableVersions, whole, exclusive)
 }
@@ -443,10 +456,10 @@ func (t *Transaction) Reread(opened disk.OpenTable, row *disk.Row) (*disk.Row, e
 	if err != nil {
 		return nil, err
 	}
-	t.store.Latch.Lock()
-	defer t.store.Latch.Unlock()
+	t.Guard.Enter()
+	defer t.Guard.Leave()
 	var values [][]byte
-	if c := ts.Chain(key); c != nil && !c.Newest().InPages() {
+	if c := ts.Chain(&t.Guard, key); c != nil && !c.Newest().InPages() {
 		values = c.Newest().Values
 	} else {
 		values, err = ts.storedValues(key)

@@ -74,6 +74,7 @@ func (t *Transaction) newRequest(record disk.CommitRecord, source *disk.SourcePo
 // groupCommit commits a request. If the request needs the disk first, it leaves its batch, so that no other commit waits
 // for the access. After errBatchTooLarge the transaction is still active.
 func (s *store) groupCommit(c *commitRequest) error {
+	defer c.endIfPublished()
 	for tries := 1; ; tries++ {
 		if s.passStages(c); c.err != tablespace.ErrMiss {
 			return c.err
@@ -84,6 +85,16 @@ func (s *store) groupCommit(c *commitRequest) error {
 		if c.attempt.fetch(); c.attempt.suspended == 0 {
 			c.prepared = s.prepare(c)
 		}
+	}
+}
+
+// endIfPublished ends a transaction whose commit is visible. Each one does that itself, in parallel with the others.
+func (c *commitRequest) endIfPublished() {
+	if t := c.t; t.IsPublished() {
+		t.Guard.Enter()
+		defer t.Guard.Leave()
+		t.FinishCommit(c.rows)
+		t.End(errEnded)
 	}
 }
 
@@ -227,7 +238,9 @@ func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 		}
 	}
 	s := m.store
-	shows := s.replicatedLog != nil || slices.ContainsFunc(batch, (*commitRequest).showsWithPages)
+	shows := slices.ContainsFunc(batch, (*commitRequest).showsWithPages)
+	m.keepsVersions = !shows && !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.t.ID != 0 })
+	shows = shows || s.replicatedLog != nil && !m.keepsVersions
 	if shows && s.replicatedLog == nil && end.File != "" && slices.ContainsFunc(batch, (*commitRequest).needsSync) {
 		m.durability = redoSynced // without a commit log, as in MySQL, readers can see such a commit a moment before it is durable
 	}
@@ -245,6 +258,9 @@ func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 		s.preparations.trxID.Store(m.trxID)
 		s.addToHistory(&m.batchUndo, seq)
 	})
+	if err == nil && s.replicatedLog != nil && !shows { // the log has made the batch durable
+		s.publish(batch, func(*commitRequest) bool { return true })
+	}
 	if errors.Is(err, redo.ErrGroupTooLarge) {
 		return errBatchTooLarge
 	}
@@ -325,12 +341,27 @@ func (m *mtr) fitsInGroup() bool {
 	return fits && m.store.group.Len() < room
 }
 
-// finishBatch completes a stage. It ends the transactions whose commit has succeeded or failed. store.writing is
+// publish makes some commits of a batch visible, whose rows are in the pages and in memory.
+func (s *store) publish(batch []*commitRequest, isDurable func(*commitRequest) bool) {
+	if !slices.ContainsFunc(batch, isDurable) {
+		return
+	}
+	s.LockCommits()
+	defer s.UnlockCommits()
+	for _, c := range batch {
+		if isDurable(c) {
+			s.Publish(&c.t.Trx, c.rows)
+		}
+	}
+}
+
+// finishBatch completes a stage. It publishes or ends the transactions whose commit has succeeded or failed. store.writing is
 // held if a request hasHiddenUndo.
 func (s *store) finishBatch(batch []*commitRequest) {
 	ends := func(c *commitRequest) bool {
-		return !c.done && c.bufferedTo == 0 && c.err != errBatchTooLarge && c.err != tablespace.ErrMiss
+		return !c.done && c.bufferedTo == 0 && c.err != errBatchTooLarge && c.err != tablespace.ErrMiss && !c.t.IsPublished()
 	}
+	s.publish(batch, func(c *commitRequest) bool { return ends(c) && c.awaitsRedo && c.err == nil && c.t.ID == 0 })
 	if slices.ContainsFunc(batch, ends) {
 		s.Latch.Lock()
 		defer s.Latch.Unlock()

@@ -187,7 +187,10 @@ func (t *btree) searchExact(p []byte, key, scratch [][]byte) (previous, origin i
 func (m *mtr) descend(t *btree, key [][]byte, exact bool) (path []uint32, err error) {
 	m.noteTree(t)
 	scratch := m.keyBuffer(t)
-	path = m.pathBuf[:0]
+	if path = m.pathBuf[:0]; m.PatchesOnly {
+		m.pathBuf, err = t.pathToLeaf(path, m.reader, key, scratch, exact)
+		return m.pathBuf, err
+	}
 	no := t.root
 	for range levelMax {
 		path = append(path, no)

@@ -17,8 +17,13 @@ type insertion struct {
 	table   *tableState
 	scratch [][]byte
 
-	absent     uint64 // a bit for each index whose pages lack the key
-	publishing uint64 // the value of store.publishing for which `absent` holds
+	absent []absentKey // by index; empty without searchAhead
+}
+
+// An absentKey says whether the pages of an index lack the new key.
+type absentKey struct {
+	known bool
+	since mvcc.Stamp
 }
 
 var insertions = sync.Pool{New: func() any { return new(insertion) }}
@@ -37,19 +42,21 @@ func (t *Transaction) beginInsertion(ts *tableState, row *rowImage, spare *mvcc.
 
 func (c *insertion) end() {
 	clear(c.Keys)
-	*c = insertion{Insertion: mvcc.Insertion{Keys: c.Keys}, scratch: c.scratch}
+	clear(c.absent)
+	*c = insertion{Insertion: mvcc.Insertion{Keys: c.Keys}, scratch: c.scratch, absent: c.absent[:0]}
 	insertions.Put(c)
 }
 
 // searchAhead searches the unique indexes without the latch. Usually that saves FindStored the search.
 func (c *insertion) searchAhead() {
-	c.publishing = c.t.store.publishing.Load() // if it is odd, it changes before the caller gets the latch
 	for i, o := range c.table.indexStates {
+		var absent absentKey
 		if prefix := o.UniquePrefix(c.Keys[i]); prefix != nil {
-			if key, err := c.search(o, prefix, func(bool) bool { return false }); key == nil && err == nil {
-				c.absent |= 1 << i
-			}
+			absent.since = c.t.store.Stamp(o.Index, prefix)
+			key, err := c.search(o, prefix, func(bool) bool { return false })
+			absent.known = key == nil && err == nil
 		}
+		c.absent = append(c.absent, absent)
 	}
 }
 
@@ -73,29 +80,29 @@ func (c *insertion) run(old *mvcc.VersionChain) error {
 func (c *insertion) LockDuplicate(order int, key [][]byte) error {
 	o := c.table.indexStates[order]
 	if order == 0 {
-		c.t.LockKey(o.Index, key, c.Replacing)
-		return nil
+		return c.t.LockKey(o.Index, key, c.Replacing)
 	}
-	from, err := o.gapStart(key, false)
+	from, err := o.gapStart(&c.t.Guard, key, false)
 	if err == nil {
-		c.t.LockRange(o.Index, from, c.Replacing).SetEnd(key, false)
+		_, err = c.t.LockRange(o.Index, from, key, false, c.Replacing)
 	}
 	return err
 }
 
 // FindStored implements mvcc.Duplicates.
 func (c *insertion) FindStored(order int, prefix [][]byte) ([][]byte, error) {
-	if c.absent&(1<<order) != 0 && c.publishing == c.t.store.publishing.Load() {
+	g := &c.t.Guard
+	if order < len(c.absent) && c.absent[order].known && g.IsCurrent(c.absent[order].since) {
 		return nil, nil
 	}
 	if order == 0 && !c.table.HasUndoAfter(mvcc.Latest) {
-		if row := c.table.Chain(prefix); row != nil && !row.Newest().InPages() { // the versions replace the only possible record
+		if row := c.table.Chain(g, prefix); row != nil && !row.Newest().InPages() { // the versions replace the only possible record
 			return nil, nil
 		}
 	}
 	o := c.table.indexStates[order]
 	return c.search(o, prefix, func(deleted bool) bool {
-		row := c.table.Chain(o.rowKey(c.scratch, nil))
+		row := c.table.Chain(g, o.rowKey(c.scratch, nil))
 		return (deleted || row != nil && !row.Newest().InPages()) && o.StoredHolder(&c.t.Trx, c.scratch) == nil
 	})
 }
@@ -104,7 +111,12 @@ func (c *insertion) FindStored(order int, prefix [][]byte) ([][]byte, error) {
 // returns true.
 func (c *insertion) search(o *indexState, prefix [][]byte, pass func(deleted bool) bool) ([][]byte, error) {
 	t, scratch := btree{o.index, c.table.space}, resized(&c.scratch, o.keyFieldCount)
-	p, err := t.seek(prefix, scratch)
+	var few [8]uint32
+	path, err := t.pathToLeaf(few[:0], c.t.Options.Connection, prefix, scratch, false)
+	if err != nil {
+		return nil, err
+	}
+	p, err := t.page(path[len(path)-1], 0, false)
 	for left := t.space.Pages(); err == nil; left-- {
 		found, more, failed := t.containsPrefix(p.Data, prefix, scratch, pass)
 		var key [][]byte

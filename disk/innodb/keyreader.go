@@ -20,7 +20,7 @@ type KeyReader struct {
 	layout  *page.Layout
 	pages   buffer.Reader
 	scratch [][]byte
-	probe   mvcc.Probe
+	guard   mvcc.Guard
 	extern  []int
 	row     disk.Row
 	memory  []byte   // of the row's values
@@ -35,7 +35,7 @@ func NewKeyReader(opened disk.OpenTable, columns []bool, number uint64) *KeyRead
 		return nil
 	}
 	return &KeyReader{tree: btree{r.clustered, r.space}, state: r.engine.stateOf(r), store: r.engine.store, layout: r.clustered.makeLayout(columns),
-		pages: r.space.NewReader(number), scratch: newOwnLines(r.clustered.keyFieldCount), memory: make([]byte, 0, 512),
+		guard: r.engine.store.NewGuard(number), pages: r.space.NewReader(number), scratch: newOwnLines(r.clustered.keyFieldCount), memory: make([]byte, 0, 512),
 		row: disk.Row{Form: disk.FormIndex, Values: newOwnLines(len(r.table.Columns))}}
 }
 
@@ -62,12 +62,14 @@ func (k *KeyReader) Read(t *Transaction, key [][]byte) (row *disk.Row, ok bool) 
 // Lock is like Read, but locks the row exclusively and returns its latest version, with its ID. The reader must have all
 // columns. If the row is missing or cannot be locked at once, the result is nil, and the caller must use a cursor.
 func (k *KeyReader) Lock(t *Transaction, key [][]byte) (*disk.Row, error) {
-	ts, rows, before := k.state, k.state.indexStates[0].Index, k.store.publishing.Load()
+	ts, rows, g := k.state, k.state.indexStates[0].Index, &t.Guard
+	stamp := k.store.Stamp(rows, key)
 	stored, ok := k.find(key)
 	k.pages.Release()
-	k.store.Latch.Lock()
-	defer k.store.Latch.Unlock()
-	if k.store.publishing.Load() != before {
+	g.Enter()
+	defer g.Leave()
+	if !g.IsCurrent(stamp) {
+		g.LatchKey(rows, key)
 		stored, ok = k.find(key)
 		k.pages.Release()
 	}
@@ -84,7 +86,7 @@ func (k *KeyReader) Lock(t *Transaction, key [][]byte) (*disk.Row, error) {
 	if !t.CanLock(rows, key, key, true) {
 		return nil, nil
 	}
-	if c := ts.Chain(key); c != nil && !c.Newest().InPages() {
+	if c := ts.Chain(g, key); c != nil && !c.Newest().InPages() {
 		row.Values, key = c.Newest().Values, c.Key
 	} else if row.Values = nil; stored != nil {
 		row.Values = stored.Values
@@ -101,20 +103,14 @@ func (k *KeyReader) Lock(t *Transaction, key [][]byte) (*disk.Row, error) {
 // pagesServe reports whether the current pages hold the version of a row that a transaction must see. t may be nil.
 func (k *KeyReader) pagesServe(t *Transaction, key [][]byte) bool {
 	if t == nil {
-		return !k.state.HasWritten() || !k.hasChain(key)
+		return !k.state.HasWritten() || !k.state.HasChain(&k.guard, key)
 	}
 	level := t.Options.Isolation
 	if t.Ended != nil || t.predatesLoad(k.state) || t.SnapshotPredates(k.state.indexStates[0].completeFrom) ||
 		level != disk.ReadCommitted && (level != disk.RepeatableRead || !t.HasView()) {
 		return false
 	}
-	return !k.state.HasVersions() || !k.hasChain(key)
-}
-
-func (k *KeyReader) hasChain(key [][]byte) bool {
-	k.store.Latch.RLock()
-	defer k.store.Latch.RUnlock()
-	return k.state.HasChain(key, &k.probe)
+	return !k.state.HasChain(&k.guard, key)
 }
 
 func (k *KeyReader) find(key [][]byte) (row *disk.Row, ok bool) {

@@ -95,7 +95,9 @@ func newModel(t *testing.T, seed uint64) *model {
 	folder := diotest.New()
 	m.must(errors.Join(Bootstrap(folder, LogSize{FileBytes: 1 << 20}), folder.MakeFolder("d")))
 	var err error
-	m.e, err = Open(folder, buffer.New(0), Options{Write: true})
+	if m.e, err = Open(folder, buffer.New(0), Options{Write: true}); err == nil {
+		m.e.store.SplitHandovers = 1
+	}
 	m.must(err)
 	s := m.e.store
 	s.stopBackground()
@@ -497,8 +499,8 @@ func (m *model) checkLeaves(o *indexState) {
 			break
 		}
 	}
-	if have := o.state.leafBytes(o.index) / page.Size; have != max(used, 1) || o.LockCount() > 0 {
-		m.Errorf("%s, index %s: %d pages are allocated and %d used; %d locks", o.state.table, o.name, have, used, o.LockCount())
+	if have := o.state.leafBytes(o.index) / page.Size; have != max(used, 1) || o.HasLocks() {
+		m.Errorf("%s, index %s: %d pages are allocated and %d used; locks (%v)", o.state.table, o.name, have, used, o.HasLocks())
 	}
 	if marked > leaves+2 { // the last record of a leaf may remain
 		m.Errorf("%s, index %s: %d delete-marked records in %d leaves", o.state.table, o.name, marked, leaves)

@@ -19,7 +19,7 @@ func (e *Engine) Stats() disk.EngineStats {
 		stats.DirtyPages, stats.LSN = int(s.cleaner.pinned.Load()), s.publishedLSN.Load()
 		stats.LogWrites, stats.LogBytes, stats.LogSyncs = s.log.Writes.Load(), s.log.Bytes.Load(), s.log.Syncs.Load()
 		stats.PagesWritten, stats.PageBatches = e.system.Files.BatchPages.Load(), e.system.Files.Batches.Load()
-		stats.SerialTime = s.writing.Held() + s.Latch.Held()
+		stats.SerialTime = s.writing.Held() + s.SerialTime()
 		s.AddStats(&stats)
 		stats.HistoryLength += int(s.undoLogs.Load())
 	}

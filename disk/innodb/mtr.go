@@ -14,8 +14,9 @@ import (
 // An mtr is a mini-transaction: it modifies private copies of pages, which store.commitPages logs and publishes
 // atomically.
 type mtr struct {
-	store *store
-	trxID uint64
+	store  *store
+	trxID  uint64
+	reader uint64 // of a preparation; see btree.pathToLeaf
 	*tablespace.Writer
 
 	// Scratch buffers for one record: its bytes, a key, and the path from the root.
@@ -51,6 +52,7 @@ type mtr struct {
 	durability      durability
 	compressedTrees []btree             // see noteTree
 	freedIn         []*tablespace.Space // tablespaces in which the mtr frees leaves
+	keepsVersions   bool                // all its changes have uncommitted versions in memory, which hide them from readers
 	isDDL           bool                // the mtr merges no pages, because readers of the dictionary trees hold no latch
 }
 
@@ -96,7 +98,7 @@ func (m *mtr) Drop() {
 		m.store.trxIDLimit, m.store.rowIDLimit = m.oldTrxIDLimit, m.oldRowIDLimit
 	}
 	m.Writer.Drop()
-	m.compressedTrees, m.Misses = nil, nil
+	m.compressedTrees, m.Misses, m.keepsVersions = nil, nil, false
 	clear(m.values)
 	clear(m.old)
 	clear(m.counters)

@@ -97,7 +97,7 @@ func (t *Transaction) applyInBranches(changes []disk.RowChange, tables map[disk.
 	var running sync.WaitGroup
 	workers := make([]changeWorker, min(count, len(first)))
 	for i := range workers {
-		branch := &Transaction{Trx: t.store.NewTrx(options), engine: t.engine, store: t.store}
+		branch := &Transaction{Trx: t.store.NewBranch(options), engine: t.engine, store: t.store}
 		branch.NoWait, workers[i] = true, changeWorker{t: branch, tables: tables, number: uint64(i)}
 		if i > 0 {
 			running.Go(func() { work(&workers[i]) })

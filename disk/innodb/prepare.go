@@ -48,11 +48,39 @@ var sparePreparations = sync.Pool{New: func() any {
 // preparations is what the leader and the preparing transactions share.
 type preparations struct {
 	room atomic.Int32 // how many more commits may be prepared; bounds their memory and their pins
+	// A stripe keeps one unit of the room while more than keptAbove are free.
+	keptAbove int32
+	kept      [mvcc.StripesMax]keptRoom
+	_         mvcc.Padding
 	// trxID is the DB_TRX_ID of prepared records: that of an earlier commit, or 0 if there is none. No read view needs the
 	// exact ID, since it sees a change without an undo record through the row's versions.
 	trxID     atomic.Uint64
 	reshaping atomic.Uint64 // a sequence lock: odd while a commit publishes new pages
 	frees     atomic.Uint64 // commits that have freed pages; a freed leaf keeps its contents and its LSN
+}
+
+type keptRoom struct {
+	_ mvcc.Padding
+	atomic.Bool
+}
+
+func (p *preparations) setRoom(room int32) {
+	p.room.Store(room)
+	p.keptAbove = room / 2
+}
+
+func (p *preparations) takeRoom(t *Transaction) bool {
+	if p.kept[t.Guard.Stripe()].Swap(false) || p.room.Add(-1) >= 0 {
+		return true
+	}
+	p.room.Add(1)
+	return false
+}
+
+func (p *preparations) returnRoom(t *Transaction) {
+	if p.room.Load() < p.keptAbove || p.kept[t.Guard.Stripe()].Swap(true) {
+		p.room.Add(1)
+	}
 }
 
 // prepare applies a commit's rows to drafts. It returns nil if the leader must do all the work.
@@ -62,12 +90,11 @@ func (s *store) prepare(c *commitRequest) *preparation {
 	if id == 0 || len(c.rows) == 0 || len(c.rows) > preparedRowsMax || c.t.load != nil {
 		return nil
 	}
-	if shared.room.Add(-1) < 0 {
-		shared.room.Add(1)
+	if !shared.takeRoom(c.t) {
 		return nil
 	}
 	p := sparePreparations.Get().(*preparation)
-	p.frees, p.mtr.trxID = shared.frees.Load(), id
+	p.frees, p.mtr.trxID, p.mtr.reader = shared.frees.Load(), id, c.t.Options.Connection
 	p.mtr.trx = disk.FormIndex.AppendInt(p.mtr.trx[:0], int64(id), trxIDBytes, false)
 	for i, row := range c.rows {
 		ts := row.EngineTable().(*tableState)
@@ -126,7 +153,9 @@ func (m *mtr) adopt(p *preparation) {
 		if conflict && x.conflicted {
 			x.contended.Store(contendedCommits)
 		}
-		x.conflicted = conflict
+		if x.conflicted != conflict { // every writer reads this cache line
+			x.conflicted = conflict
+		}
 		return conflict
 	})
 }
@@ -149,5 +178,5 @@ func (s *store) dropPreparation(c *commitRequest) {
 	clear(p.mtr.old)
 	c.prepared, p.tables, p.indexes, p.drafts = nil, p.tables[:0], p.indexes[:0], p.drafts[:0]
 	sparePreparations.Put(p)
-	s.preparations.room.Add(1)
+	s.preparations.returnRoom(c.t)
 }

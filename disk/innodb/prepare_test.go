@@ -63,6 +63,7 @@ func TestStalePreparations(t *testing.T) {
 			if s.syncQueue.await(c) && c.err == nil {
 				s.leadSync()
 			}
+			c.endIfPublished()
 			if s.dropPreparation(c); c.err != nil {
 				t.Fatalf("round %d: %v", round, c.err)
 			}

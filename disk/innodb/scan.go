@@ -49,7 +49,9 @@ type mvccScan struct {
 	scratch    [][]byte
 	found      candidate // the result of nextCandidate
 	run        unchangedRun
-	probe      mvcc.Probe
+	guard      *mvcc.Guard // the transaction's for a locking read, else ownGuard
+	ownGuard   mvcc.Guard
+	cleanAt    uint64     // see isClean
 	rowsAhead  int32      // following records whose rows have been prefetched
 	rowsWindow int32      // see prefetchRows
 	batch      *pageBatch // nil before the first NextBatch
@@ -125,7 +127,7 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 		c.uniqueLookup = c.equality && len(c.low) == c.index.UniqueFields && !hasNull(c.low)
 	}
 	if err := c.open(r, &pages); err != nil {
-		t.store.ReleaseView(&c.view)
+		c.guard.ReleaseView(&c.view)
 		return nil, err
 	}
 	return c, nil
@@ -135,9 +137,10 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 func (c *mvccScan) open(r *openTable, pages *disk.Scan) (err error) {
 	t := c.t
 	(&btree{c.index.index, r.space}).prefetchSeek(c.low)
-	t.store.Latch.RLock()
-	defer t.store.Latch.RUnlock()
-	t.OpenView(&c.view, c.lock != disk.LockNone, t.Options.Isolation == disk.ReadUncommitted)
+	c.chooseGuard()
+	c.enter()
+	defer c.guard.Leave()
+	t.OpenView(&c.view, c.lock != disk.LockNone, c.isDirty())
 	if c.pages, err = r.openCursor(pages); err != nil {
 		return err
 	}
@@ -147,14 +150,38 @@ func (c *mvccScan) open(r *openTable, pages *disk.Scan) (err error) {
 	return nil
 }
 
+// chooseGuard gives a consistent read a Guard of its own, since several can run in parallel.
+func (c *mvccScan) chooseGuard() {
+	if c.guard = &c.t.Guard; c.lock == disk.LockNone {
+		c.ownGuard = c.guard.Sibling()
+		c.guard = &c.ownGuard
+	}
+}
+
+// enter takes the latch, under which no page changes.
+func (c *mvccScan) enter() { c.guard.EnterScan(c.lock != disk.LockNone, c.isDirty()) }
+
+func (c *mvccScan) isDirty() bool { return c.t.Options.Isolation == disk.ReadUncommitted }
+
+// isClean reports whether a consistent read can ignore the versions in memory. Versions that are newer than its view matter only
+// once the pages have them. The latch is held.
+func (c *mvccScan) isClean() bool {
+	now := c.t.store.publishing.Load() + 1
+	if c.cleanAt == now && !c.isDirty() {
+		return true
+	}
+	if c.index.state.HasVersions() {
+		return false
+	}
+	c.cleanAt = now
+	return true
+}
+
 // isOverridden reports whether versions in memory override the pending record. Each record is checked only when the
 // scan reaches it, because those versions are purged as soon as their last read view closes.
 func (c *mvccScan) isOverridden() bool {
-	if !c.index.state.HasVersions() {
-		return false
-	}
 	c.scratch = c.index.rowKey(c.pendingKey, c.scratch)
-	return c.index.state.Overrides(&c.view, c.scratch, &c.probe)
+	return c.index.state.Overrides(c.guard, &c.view, c.scratch)
 }
 
 // A candidate is the next row of a cursor.
@@ -182,6 +209,9 @@ func (c *mvccScan) nextCandidate() (*candidate, error) {
 			}
 			continue
 		}
+		if err == mvcc.ErrRetry {
+			continue
+		}
 		if !tired {
 			return found, err
 		}
@@ -189,7 +219,7 @@ func (c *mvccScan) nextCandidate() (*candidate, error) {
 			c.found = candidate{key: c.skipped.key, gap: true}
 			return &c.found, nil
 		}
-		if err = c.yield(); err != nil {
+		if err = c.yield(); err != nil && err != mvcc.ErrRetry {
 			return nil, err
 		}
 	}
@@ -198,7 +228,7 @@ func (c *mvccScan) nextCandidate() (*candidate, error) {
 // searchCandidate is like nextCandidate, but never releases the latch. The result `tired` means that it paused at
 // c.skipped, so that the caller can yield the latch.
 func (c *mvccScan) searchCandidate() (found *candidate, tired bool, err error) {
-	plain := !c.index.state.HasVersions() && c.lock == disk.LockNone && !c.readsUndo && !c.withIDs && c.misses.Left == 0
+	plain := c.lock == disk.LockNone && !c.readsUndo && !c.withIDs && c.misses.Left == 0 && c.isClean()
 	if c.last == nil && c.onPage && !plain { // versions, locks and repeated searches need the position as a key
 		if err := c.pages.readKey(); err != nil {
 			return nil, false, err
@@ -243,7 +273,11 @@ func (c *mvccScan) searchCandidate() (found *candidate, tired bool, err error) {
 func (c *mvccScan) mergeCandidate(passed bool) (found *candidate, err error) {
 	key, v := c.nextVersioned(passed)
 	storedCounts := c.pending != nil && (key == nil || v == nil && c.index.compareKeys(key, c.pendingKey) == 0)
-	if storedCounts && !c.isOverridden() {
+	storedCounts = storedCounts && !c.isOverridden()
+	if c.guard.Retry() {
+		return nil, mvcc.ErrRetry
+	}
+	if storedCounts {
 		found, err = c.readStored()
 	}
 	if found == nil && err == nil && key != nil {
@@ -255,9 +289,6 @@ func (c *mvccScan) mergeCandidate(passed bool) (found *candidate, err error) {
 
 // nextVersioned returns the next row if it is one with versions in memory; see mvcc.Index.NextVisible.
 func (c *mvccScan) nextVersioned(passed bool) (key [][]byte, v *mvcc.Version) {
-	if !c.index.state.HasVersions() {
-		return nil, nil
-	}
 	from, open := c.last, true
 	switch {
 	case passed:
@@ -269,7 +300,7 @@ func (c *mvccScan) nextVersioned(passed bool) (key [][]byte, v *mvcc.Version) {
 	if c.pending != nil {
 		until = c.pendingKey
 	}
-	return c.index.NextVisible(&c.view, from, open, until, &c.probe)
+	return c.index.NextVisible(c.guard, &c.view, from, open, until)
 }
 
 // A keyCopy is an index key that owns its memory.
@@ -299,15 +330,12 @@ func (c *mvccScan) Next() (*disk.Row, error) {
 	if c.pages.space.IsCold() {
 		c.prefetchNext()
 	}
-	latch := &c.t.store.Latch
+	c.enter()
+	defer c.guard.Leave()
 	if c.lock != disk.LockNone {
-		latch.Lock()
-		defer latch.Unlock()
 		defer c.t.EndWait()
 		return c.finish(c.nextLocked())
 	}
-	latch.RLock()
-	defer latch.RUnlock()
 	if err := c.t.Ended; err != nil {
 		return c.finish(nil, err)
 	}
@@ -374,12 +402,18 @@ func (c *mvccScan) nextLocked() (*disk.Row, error) {
 		}
 		end := found == nil || c.pastEnd(found.key)
 		if found == nil || end && (c.equality || c.staysInRange || found.gap) {
-			return nil, c.lockLastGap(found)
+			if err = c.lockLastGap(found); err == mvcc.ErrRetry {
+				continue
+			}
+			return nil, err
 		}
 		rowKey := found.key
 		if o.position > 0 {
 			c.scratch = o.rowKey(found.key, c.scratch)
 			rowKey = c.scratch
+		}
+		if c.guard.LatchKey(o.state.indexStates[0].Index, rowKey); c.guard.Retry() {
+			continue
 		}
 		wanted := rowKey
 		if c.covered {
@@ -410,7 +444,9 @@ func (c *mvccScan) nextLocked() (*disk.Row, error) {
 		if found.absent {
 			return nil, c.pages.pageError(o.root, ErrCorruptIndex) // the row's writer could not be found
 		}
-		if err = c.lockNextKey(found.key, exclusive); err != nil {
+		if err = c.lockNextKey(found.key, exclusive); err == mvcc.ErrRetry {
+			continue
+		} else if err != nil {
 			return nil, err
 		}
 		if !c.covered {
@@ -475,10 +511,10 @@ func (c *mvccScan) UnlockRow() {
 	if c.lock == disk.LockNone || c.usesGapLocks() || c.semiConsistentKey != nil {
 		return
 	}
-	c.t.store.Latch.Lock()
+	c.guard.Enter()
+	defer c.guard.Leave()
 	c.t.ReleaseLocks(c.locks[0], c.locks[1]) // locks taken by the condition's subqueries are kept
 	c.locks[1] = c.locks[0]
-	c.t.store.Latch.Unlock()
 }
 
 // usesGapLocks reports whether the isolation level takes gap locks.
@@ -504,11 +540,7 @@ func (c *mvccScan) lockNextKey(key [][]byte, exclusive bool) error {
 		c.lowOpen = true
 		return nil
 	}
-	err := c.beginRangeLock()
-	if err == nil {
-		c.rangeLock.SetEnd(key, false)
-	}
-	return err
+	return c.lockUpTo(key, false)
 }
 
 // startsAtRow reports whether a row's primary key equals the scan's lower bound. The gap before the row is then outside
@@ -522,19 +554,20 @@ func (c *mvccScan) endsAtRow(key [][]byte) bool {
 	return c.index.position == 0 && len(c.high) == len(key) && c.index.compareKeys(key, c.high) == 0
 }
 
-// beginRangeLock starts a range lock after the last skipped row, or else after the row that precedes the scan's first row.
-func (c *mvccScan) beginRangeLock() (err error) {
+// lockUpTo extends the scan's range lock. A new one starts after the last skipped row, or else after the row that precedes the
+// scan's first row. It may return mvcc.ErrRetry.
+func (c *mvccScan) lockUpTo(to [][]byte, open bool) (err error) {
 	if c.rangeLock != nil && !c.rangeLock.Merged() {
-		return nil
+		return c.t.MoveEnd(c.rangeLock, to, open)
 	}
 	from := c.lockedKey
 	if from == nil {
-		if from, err = c.index.gapStart(c.low, c.lowOpen); err != nil {
+		if from, err = c.index.gapStart(c.guard, c.low, c.lowOpen); err != nil {
 			return err
 		}
 	}
-	c.rangeLock = c.t.LockRange(c.index.Index, from, c.lock != disk.LockShared)
-	return nil
+	c.rangeLock, err = c.t.LockRange(c.index.Index, from, to, open, c.lock != disk.LockShared)
+	return err
 }
 
 // lockLastGap takes the gap lock between the last row and the next one.
@@ -542,15 +575,10 @@ func (c *mvccScan) lockLastGap(next *candidate) error {
 	if !c.usesGapLocks() {
 		return nil
 	}
-	if err := c.beginRangeLock(); err != nil {
-		return err
-	}
 	if next == nil {
-		c.rangeLock.SetEnd(nil, false)
-	} else {
-		c.rangeLock.SetEnd(next.key, true)
+		return c.lockUpTo(nil, false)
 	}
-	return nil
+	return c.lockUpTo(next.key, true)
 }
 
 // Bytes returns how much the scan has read.
@@ -564,5 +592,5 @@ func (c *mvccScan) Close() {
 	c.done = true
 	c.pages.Close()
 	c.pages = nil
-	c.t.store.ReleaseView(&c.view)
+	c.guard.ReleaseView(&c.view)
 }

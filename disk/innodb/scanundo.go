@@ -46,28 +46,18 @@ func (c *mvccScan) dropPages() {
 
 // yield releases the latch for a moment, after the scan has passed the records up to c.skipped.
 func (c *mvccScan) yield() error {
-	c.savePosition(c.skipped.key)
 	if c.lock != disk.LockNone && c.usesGapLocks() { // the scan would miss rows that other transactions insert here
-		if err := c.beginRangeLock(); err != nil {
+		if err := c.lockUpTo(c.skipped.key, false); err != nil {
 			return err
 		}
-		c.rangeLock.SetEnd(c.last, false)
 	}
+	c.savePosition(c.skipped.key)
 	return c.withoutLatch(func() {})
 }
 
 // withoutLatch releases the scan's latch while a function runs.
 func (c *mvccScan) withoutLatch(do func()) error {
-	func() {
-		if latch := &c.t.store.Latch; c.lock == disk.LockNone {
-			latch.RUnlock()
-			defer latch.RLock()
-		} else {
-			latch.Unlock()
-			defer latch.Lock()
-		}
-		do()
-	}()
+	c.guard.Without(do)
 	return c.t.Ended
 }
 

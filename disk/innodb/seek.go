@@ -16,9 +16,8 @@ func (c *mvccScan) Seek(low, high [][]byte) (ok bool, err error) {
 	c.pending, c.pendingKey, c.last, c.onPage, c.done, c.failed = nil, nil, nil, false, false, nil
 	c.rowsAhead, c.rowsWindow = 0, 0
 	(&btree{c.index.index, c.pages.space}).prefetchSeek(c.low)
-	latch := &c.t.store.Latch
-	latch.RLock()
-	defer latch.RUnlock()
+	c.enter()
+	defer c.guard.Leave()
 	if err := c.t.Ended; err != nil {
 		return false, err
 	}

@@ -21,10 +21,13 @@ import (
 // A store is the writing part of an Engine. It logs the pages of each mini-transaction and publishes them, and its cleaner
 // writes them later.
 type store struct {
-	engine       *Engine
-	log          *redo.Log
-	writing      mvcc.Latch // held during a mini-transaction: a group commit, a slice of longer work, or DDL
-	defining     sync.Mutex // held during DDL, including its file operations
+	*mvcc.Store
+	engine *Engine
+	log    *redo.Log
+	_      mvcc.Padding // every statement reads the fields above
+
+	writing      mvcc.TimedMutex // held during a mini-transaction: a group commit, a slice of longer work, or DDL
+	defining     sync.Mutex      // held during DDL, including its file operations
 	cleaner      cleaner
 	nextTrxID    uint64 // the next transaction ID
 	trxIDLimit   uint64 // lower transaction IDs are covered by the system tablespace
@@ -56,10 +59,8 @@ type store struct {
 
 	replicatedLog disk.ReplicatedLog // may be nil
 
-	// The Store's latch guards row versions and locks, and is held exclusively while new pages replace old ones.
-	*mvcc.Store
 	nextRowID     atomic.Uint64 // for tables without a primary key
-	movedCounters []*tableState // the tables whose AUTO_INCREMENT counter is ahead of the stored one
+	movedCounters counterQueue
 }
 
 // How far IDs may run ahead of the stored ones. MySQL skips the same amount at startup.
@@ -73,7 +74,7 @@ func alignUp(n, unit uint64) uint64 { return (n + unit - 1) / unit * unit }
 func openStore(e *Engine, folder dio.FS) (*store, error) {
 	s := &store{engine: e, Store: mvcc.NewStore(), diffPagesMax: min(e.pool.Pages()/8, batchPagesMax)}
 	s.cleaner.pages, s.cleaner.job = map[tablespace.PageID]dirtyPage{}, s.clean
-	s.preparations.room.Store(int32(min(e.pool.Pages()/8/preparedPagesMax, preparationsMax)))
+	s.preparations.setRoom(int32(min(e.pool.Pages()/8/preparedPagesMax, preparationsMax)))
 	s.history.purger.job, s.WakePurge = s.purgeInBackground, s.history.purger.wake
 	p, err := e.system.Get(tablespace.TrxSystemPage)
 	if err != nil {
@@ -162,8 +163,13 @@ func (s *store) commitPages(m *mtr, shown func()) (err error) {
 	if s.needsCleaning() {
 		defer s.cleaner.wake()
 	}
-	s.Latch.LockNested()
-	defer s.Latch.Unlock()
+	if m.keepsVersions && !m.Initialized && !m.Freed {
+		s.Latch.LockPages()
+		defer s.Latch.UnlockPages()
+	} else {
+		s.Latch.LockNested()
+		defer s.Latch.Unlock()
+	}
 	s.publishing.Add(1)
 	defer s.publishing.Add(1)
 	if m.Initialized {

@@ -2,6 +2,7 @@ package innodb
 
 import (
 	"slices"
+	"sync"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/page"
@@ -19,11 +20,27 @@ type movedCounter struct {
 	next  uint64
 }
 
-// setCounter sets the next AUTO_INCREMENT value. The latch is held.
-func (ts *tableState) setCounter(next uint64) {
-	ts.counter.next = next
-	if s := ts.engine.store; ts.engine.personality.StoresAutoIncrement() && next > 1 && !slices.Contains(s.movedCounters, ts) {
-		s.movedCounters = append(s.movedCounters, ts)
+// A counterQueue lists the tables whose AUTO_INCREMENT counter is ahead of the stored one.
+type counterQueue struct {
+	sync.Mutex // taken last
+	tables     []*tableState
+}
+
+// queueCounter follows a change of the counter. Only the first change after a commit takes the lock.
+func (ts *tableState) queueCounter() {
+	if c := &ts.counter; !ts.engine.personality.StoresAutoIncrement() || c.queued.Load() || c.next.Load() <= 1 {
+		return
+	}
+	q := &ts.engine.store.movedCounters
+	q.Lock()
+	defer q.Unlock()
+	q.add(ts)
+}
+
+func (q *counterQueue) add(ts *tableState) {
+	if !ts.counter.queued.Load() {
+		q.tables = append(q.tables, ts)
+		ts.counter.queued.Store(true)
 	}
 }
 
@@ -66,11 +83,11 @@ func (m *mtr) writeCounters() {
 	if !s.engine.personality.StoresAutoIncrement() {
 		return
 	}
-	s.Latch.RLock()
-	for _, ts := range s.movedCounters[:min(len(s.movedCounters), countersPerMtr)] {
-		m.counters = append(m.counters, movedCounter{ts, ts.counter.next})
+	s.movedCounters.Lock()
+	for _, ts := range s.movedCounters.tables[:min(len(s.movedCounters.tables), countersPerMtr)] {
+		m.counters = append(m.counters, movedCounter{ts, ts.counter.next.Load()})
 	}
-	s.Latch.RUnlock()
+	s.movedCounters.Unlock()
 	for i, c := range m.counters {
 		if c.table.evicted.Load() {
 			continue
@@ -83,13 +100,18 @@ func (m *mtr) writeCounters() {
 	}
 }
 
-// publishCounters removes the stored counters from the queue, and appends those that have moved again. The latch is held.
+// publishCounters removes the stored counters from the queue, and appends those that have moved again.
 func (m *mtr) publishCounters() {
-	s := m.store
-	s.movedCounters = slices.Delete(s.movedCounters, 0, len(m.counters))
+	if len(m.counters) == 0 {
+		return
+	}
+	q := &m.store.movedCounters
+	q.Lock()
+	defer q.Unlock()
+	q.tables = slices.Delete(q.tables, 0, len(m.counters))
 	for _, c := range m.counters {
-		if c.next != c.table.counter.next {
-			s.movedCounters = append(s.movedCounters, c.table)
+		if c.table.counter.queued.Store(false); c.next != c.table.counter.next.Load() {
+			q.add(c.table)
 		}
 	}
 }
@@ -100,9 +122,9 @@ func (s *store) storeCounters(left int) (err error) {
 	if !s.engine.personality.StoresAutoIncrement() {
 		return nil
 	}
-	s.Latch.RLock()
-	moved := len(s.movedCounters)
-	s.Latch.RUnlock()
+	s.movedCounters.Lock()
+	moved := len(s.movedCounters.tables)
+	s.movedCounters.Unlock()
 	for ; moved > left && err == nil; moved -= countersPerMtr {
 		err = s.trySlice(func(m *mtr) (func(), error) {
 			m.durability = redoSyncedSoon
@@ -122,10 +144,10 @@ func (r *openTable) FollowCounter(number uint64) {
 		return
 	}
 	ts := r.engine.stateOf(r)
-	s.Latch.Lock()
-	defer s.Latch.Unlock()
+	s.Latch.RLock()
+	defer s.Latch.RUnlock()
 	if ts.initAutoIncrement() == nil {
-		ts.counter.next = max(ts.counter.next, number+1, number)
+		ts.counter.raise(number)
 	}
 }
 

@@ -236,6 +236,8 @@ func (v *storedVersion) secondaryKeys() ([][][]byte, error) {
 // storedWriter implements mvcc's StoredWriter. If the page cannot be read, it reports no lock, since any access to the
 // row fails on the same page.
 func (ts *tableState) storedWriter(order int, key [][]byte) uint64 {
+	ts.probeMu.Lock()
+	defer ts.probeMu.Unlock()
 	o, v, row := ts.indexStates[order], ts.probe.bind(ts, nil), key
 	if order > 0 {
 		if len(key) < o.keyFieldCount {
@@ -263,8 +265,10 @@ func (ts *tableState) storedWriter(order int, key [][]byte) uint64 {
 	return 0
 }
 
-// storedValues returns the values of a row in the pages, or nil if it does not exist. The latch is held exclusively.
+// storedValues returns the values of a row in the pages, or nil if it does not exist. The latch is held.
 func (ts *tableState) storedValues(key [][]byte) ([][]byte, error) {
+	ts.probeMu.Lock()
+	defer ts.probeMu.Unlock()
 	v := ts.probe.bind(ts, nil)
 	if found, err := v.find(key); !found || v.deleted {
 		return nil, err

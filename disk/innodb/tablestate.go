@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk"
@@ -13,7 +14,7 @@ import (
 )
 
 // A tableState is a table's in-memory state in addition to its pages: recent changes, old versions for read views, and
-// locks. The store's latch guards it.
+// locks.
 type tableState struct {
 	*openTable
 	mvcc.TableVersions
@@ -22,10 +23,12 @@ type tableState struct {
 	fieldOf        []int          // by column: the field of the clustered index with its whole value
 	indexedFields  []indexedField // the clustered index's fields for the columns that are in any index
 	hasCollatedKey bool           // values with different bytes can compare equal in some indexed column
-	probe          storedVersion  // for lookups under the exclusive latch
+	dropped        bool           // its rows are gone; guarded by store.writing
+	evicted        atomic.Bool    // the engine has dropped this state, so a foreign key lookup must get a new one
+	hasCounter     atomic.Bool    // the counter is initialized; updates read this field instead of the counter's cache line
+	probeMu        sync.Mutex     // taken last
+	probe          storedVersion  // for lookups of rows that may have undo records, and of FULLTEXT entries
 	counter        autoIncrement
-	dropped        bool        // its rows are gone; guarded by store.writing
-	evicted        atomic.Bool // the engine has dropped this state, so a foreign key lookup must get a new one
 }
 
 // An indexState is an index together with its row versions and locks.
@@ -202,8 +205,8 @@ func (ts *tableState) splitRowID(key [][]byte, id []byte) ([][]byte, error) {
 }
 
 // gapStart returns the key of the last row before `key`, or at `key` if `open` is set. A gap lock begins there. The
-// result is nil if there is no such row.
-func (o *indexState) gapStart(key [][]byte, open bool) (last [][]byte, err error) {
+// result is nil if there is no such row. The Guard may miss a partition.
+func (o *indexState) gapStart(g *mvcc.Guard, key [][]byte, open bool) (last [][]byte, err error) {
 	if len(key) == 0 {
 		return nil, nil
 	}
@@ -233,8 +236,5 @@ func (o *indexState) gapStart(key [][]byte, open bool) (last [][]byte, err error
 		}
 		last = mvcc.Clone(scratch)
 	}
-	if changed := o.Preceding(key, open); changed != nil && (last == nil || o.compareKeys(changed, last) > 0) {
-		last = changed
-	}
-	return last, nil
+	return o.Preceding(g, key, open, last), nil
 }

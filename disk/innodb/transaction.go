@@ -17,8 +17,13 @@ import (
 // spills: it writes its changes earlier, with undo records.
 type Transaction struct {
 	mvcc.Trx
-	engine          *Engine
-	store           *store        // nil: the directory is read-only
+	engine *Engine
+	store  *store // nil: the directory is read-only
+	transactionState
+}
+
+// A transactionState is the part of a Transaction that Renew clears.
+type transactionState struct {
 	skipForeignKeys bool          // foreign_key_checks is off
 	cascadeDepth    int           // nesting of the current cascade
 	cascadedTo      []*tableState // the tables that the current statement's cascades have changed
@@ -56,17 +61,17 @@ func (t *Transaction) Renew(o disk.TransactionOptions) bool {
 		return false
 	}
 	t.Trx.Renew(o)
-	*t = Transaction{Trx: t.Trx, engine: t.engine, store: t.store}
+	t.transactionState = transactionState{}
 	return true
 }
 
 // BeginStatement starts the next statement. Below REPEATABLE READ it gets a new read view.
 func (t *Transaction) BeginStatement() {
 	t.cascadedTo = nil
-	if t.store != nil && t.Options.Isolation < disk.RepeatableRead {
-		t.store.Latch.Lock()
+	if t.store != nil && t.Options.Isolation < disk.RepeatableRead && t.HasView() {
+		t.Guard.Enter()
+		defer t.Guard.Leave()
 		t.DropView()
-		t.store.Latch.Unlock()
 	}
 }
 
@@ -164,8 +169,8 @@ func (t *Transaction) insert(ts *tableState, row *rowImage, spare *mvcc.VersionC
 	c := t.beginInsertion(ts, row, spare)
 	defer c.end()
 	c.searchAhead()
-	t.store.Latch.Lock()
-	defer t.store.Latch.Unlock()
+	t.Guard.Enter()
+	defer t.Guard.Leave()
 	return c.run(nil)
 }
 
@@ -272,8 +277,8 @@ func (t *Transaction) update(ts *tableState, row *disk.Row, now *rowImage, spare
 	if err != nil {
 		return err
 	}
-	t.store.Latch.Lock()
-	defer t.store.Latch.Unlock()
+	t.Guard.Enter()
+	defer t.Guard.Leave()
 	defer t.EndWait()
 	c, err := t.lockForWrite(ts, spare, key, read)
 	if err != nil {
@@ -356,8 +361,8 @@ func (t *Transaction) remove(ts *tableState, row *disk.Row) error {
 	if err != nil {
 		return err
 	}
-	t.store.Latch.Lock()
-	defer t.store.Latch.Unlock()
+	t.Guard.Enter()
+	defer t.Guard.Leave()
 	defer t.EndWait()
 	c, err := t.lockForWrite(ts, spare, key, read)
 	if err != nil {
@@ -391,7 +396,7 @@ func (t *Transaction) lockForWrite(ts *tableState, spare *mvcc.VersionChain, key
 		}
 		t.LockRecord(rows, key, true)
 	}
-	c, values := ts.Chain(key), [][]byte(nil)
+	c, values := ts.Chain(&t.Guard, key), [][]byte(nil)
 	switch {
 	case c != nil && !c.Newest().InPages():
 		values = c.Newest().Values
@@ -405,7 +410,7 @@ func (t *Transaction) lockForWrite(ts *tableState, spare *mvcc.VersionChain, key
 	if values == nil {
 		return nil, fmt.Errorf("%s: %w", ts.table, disk.ErrNoRow)
 	}
-	return ts.Track(c, spare, key, values), nil
+	return ts.Track(&t.Guard, c, spare, key, values), nil
 }
 
 // Savepoint returns the transaction's current position.
@@ -417,9 +422,9 @@ func (t *Transaction) Undo(to disk.Savepoint) error {
 		return nil
 	}
 	t.rewrites = min(t.rewrites, int(to))
-	t.store.Latch.Lock()
+	t.Guard.Enter()
 	t.Trx.Undo(int(to))
-	t.store.Latch.Unlock()
+	t.Guard.Leave()
 	if t.Spilled() <= int(to) {
 		return nil
 	}
@@ -433,9 +438,9 @@ func (t *Transaction) Rollback() error {
 	case t.store == nil:
 		t.Ended = errEnded
 	default:
-		t.store.Latch.Lock()
+		t.Guard.Enter()
 		t.End(errEnded)
-		t.store.Latch.Unlock()
+		t.Guard.Leave()
 		t.storeUnusedValues()
 	}
 	if t.ID == 0 {

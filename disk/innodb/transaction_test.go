@@ -40,6 +40,7 @@ func newRigWith(t *testing.T, pool *buffer.Pool, o Options) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
+	e.store.SplitHandovers = 1 // all tests then cross the bounds of partitions
 	number := disk.Column{Type: disk.TypeLong, Length: 11, Flags: disk.FlagSigned, Collation: 8}
 	table := &disk.Table{Schema: "d", Name: "t", Path: "d/t", Engine: "InnoDB", Collation: 8,
 		Columns: []disk.Column{number, number, {Type: disk.TypeVarChar, Length: 100, Flags: disk.FlagNullable, Collation: 8}},
@@ -452,8 +453,8 @@ func TestTransfers(t *testing.T) {
 			t.Errorf("the final sum through index %d is %d (%v), want %d", index, total, err, want)
 		}
 	}
-	if ts := g.e.stateOf(g.r.(*openTable)); ts.HasVersions() || ts.indexStates[0].LockCount() != 0 {
-		t.Errorf("rows (%v) and %d locks are left", ts.HasVersions(), ts.indexStates[0].LockCount())
+	if ts := g.e.stateOf(g.r.(*openTable)); ts.HasVersions() || ts.indexStates[0].HasLocks() {
+		t.Errorf("rows (%v) and locks (%v) are left", ts.HasVersions(), ts.indexStates[0].HasLocks())
 	}
 }
 

@@ -24,9 +24,9 @@ func (c *mvccScan) beginUnchanged() {
 		return
 	}
 	pages.compact = page.Compact(pages.page.Data)
-	if c.last == nil && c.onPage && c.index.state.HasVersions() {
+	if c.last == nil && c.onPage && !c.isClean() {
 		if c.run.open = pages.readKey() == nil; c.run.open {
-			c.run.until = c.index.FirstChanged(pages.record, true, &c.probe)
+			c.run.until = c.index.FirstChanged(c.guard, pages.record, true)
 		}
 		return
 	}
@@ -36,12 +36,12 @@ func (c *mvccScan) beginUnchanged() {
 // nextChanged returns the key of the first changed row after the saved position, or nil. The latch is held.
 func (c *mvccScan) nextChanged() [][]byte {
 	switch {
-	case !c.index.state.HasVersions():
+	case c.isClean():
 		return nil
 	case c.last != nil:
-		return c.index.FirstChanged(c.last, true, &c.probe)
+		return c.index.FirstChanged(c.guard, c.last, true)
 	}
-	return c.index.FirstChanged(c.low, c.lowOpen, &c.probe)
+	return c.index.FirstChanged(c.guard, c.low, c.lowOpen)
 }
 
 // nextUnchanged returns the next row of the run. At the end of the run it returns nil, and sets `done` if the scan has

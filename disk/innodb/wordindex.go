@@ -152,11 +152,11 @@ func (t *Transaction) indexWords(ts *tableState, since disk.Savepoint) error {
 	}
 	type change struct{ key, old, now [][]byte }
 	var changes []change
-	t.store.Latch.RLock()
+	t.Guard.EnterLookup()
 	for _, c := range t.Unspilled()[int(since)-t.Spilled():] {
 		changes = append(changes, change{c.Row.Key, c.Version.Older().Values, c.Version.Values})
 	}
-	t.store.Latch.RUnlock()
+	t.Guard.Leave()
 	for _, c := range changes {
 		for _, w := range ts.wordIndexes {
 			if err := t.replaceDocument(w, w.documentOf(ts.openTable, c.old, c.key), w.documentOf(ts.openTable, c.now, c.key)); err != nil {
@@ -209,9 +209,9 @@ func (t *Transaction) setEntry(hidden *tableState, word, id []byte, exists bool)
 }
 
 func (t *Transaction) pushEntry(hidden *tableState, key, now [][]byte) (err error) {
-	t.store.Latch.Lock()
-	defer t.store.Latch.Unlock()
-	c, old := hidden.Chain(key), [][]byte(nil)
+	t.Guard.Enter()
+	defer t.Guard.Leave()
+	c, old := hidden.Chain(&t.Guard, key), [][]byte(nil)
 	if c != nil && !c.Newest().InPages() {
 		old = c.Newest().Values
 	} else if old, err = hidden.storedValues(key); err != nil {
@@ -220,7 +220,7 @@ func (t *Transaction) pushEntry(hidden *tableState, key, now [][]byte) (err erro
 	if t.Ended != nil || (old == nil) == (now == nil) { // a newer version of Unicode may find a word that was not indexed
 		return t.Ended
 	}
-	return t.PushVersion(hidden.Track(c, mvcc.SpareChain(), key, old), now)
+	return t.PushVersion(hidden.Track(&t.Guard, c, mvcc.SpareChain(), key, old), now)
 }
 
 // countRow updates the row counts in the FULLTEXT indexes, after a change to the pages of a table.

@@ -14,7 +14,7 @@
 //   - allocations, locked instructions and system calls, excluding the wait for the next request.
 //   - shared: the 8-byte words that are written by one connection's request and accessed by the other's. Each such word
 //     moves a cache line between cores. False sharing is printed too, but cannot fail the test, because it depends on
-//     the allocator. The column is 0 for SQL writes, although commits share some hundred words.
+//     the allocator. The column is 0 for SQL writes, whose lines are only printed: the group commit shares some hundred words.
 //
 // # Why it does not fail by chance
 //

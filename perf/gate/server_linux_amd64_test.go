@@ -301,11 +301,13 @@ func summarize(r *row, traces []*steps.Trace) *measurement {
 			m.cheapest = t
 		}
 	}
-	if len(traces) == 2 && !r.commits {
+	if len(traces) == 2 {
 		m.shared = steps.Shared(traces[0], traces[1])
 	}
 	for _, line := range m.shared {
-		m.counts[sharedWords] += line.Words
+		if !r.commits { // the words of the redo log depend on its position
+			m.counts[sharedWords] += line.Words
+		}
 	}
 	return m
 }

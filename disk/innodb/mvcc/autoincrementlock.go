@@ -1,7 +1,7 @@
 package mvcc
 
 // LockAutoIncrement takes a table's AUTO-INC lock, which lasts until UnlockAutoIncrement or the end of the transaction.
-// `acquired` is false if t has it already. The latch is held, except while waiting.
+// `acquired` is false if t has it already. The latch is held exclusively, except while waiting.
 func (t *Trx) LockAutoIncrement(r *TableVersions) (acquired bool, err error) {
 	if r.autoIncrementHolder == t {
 		return false, nil
@@ -9,7 +9,7 @@ func (t *Trx) LockAutoIncrement(r *TableVersions) (acquired bool, err error) {
 	if err = t.AwaitAutoIncrement(r); err != nil {
 		return false, err
 	}
-	r.autoIncrementHolder = t
+	r.autoIncrementHolder, t.releasesExclusively = t, true
 	return true, nil
 }
 
@@ -28,7 +28,7 @@ func (r *TableVersions) eachAutoIncrementHolder(of *Trx, each func(*Trx) bool) (
 	return holder == nil || holder == of || holder.Ended != nil || each(holder)
 }
 
-// UnlockAutoIncrement releases a table's AUTO-INC lock, if t still has it. The latch is held.
+// UnlockAutoIncrement releases a table's AUTO-INC lock, if t still has it. The latch is held exclusively.
 func (t *Trx) UnlockAutoIncrement(r *TableVersions) {
 	if r.autoIncrementHolder == t {
 		r.autoIncrementHolder = nil

@@ -1,7 +1,7 @@
 package mvcc
 
 // Absorb makes the changes and row locks of another transaction the newest ones of t. The branch has not spilled, has no
-// shared record locks, and must be ended afterwards. The latch is held.
+// shared record locks, and must be ended afterwards. The latch is held exclusively.
 func (t *Trx) Absorb(branch *Trx) {
 	for _, c := range branch.changes {
 		t.changes = append(t.changes, c)
@@ -10,10 +10,17 @@ func (t *Trx) Absorb(branch *Trx) {
 	for _, h := range branch.locks {
 		if h.record != nil {
 			h.record.exclusive = t
-		} else if h.keyRange.holder = t; h.index.soleHolder == branch {
-			h.index.soleHolder = t
+			continue
+		}
+		h.keyRange.holder = t
+		for _, r := range h.index.ranges() {
+			if r.soleHolder == branch {
+				r.soleHolder = t
+			}
 		}
 	}
+	t.charge(branch.Bytes())
+	branch.charge(-branch.Bytes())
 	t.locks, t.bytes, t.lockBytes = append(t.locks, branch.locks...), t.bytes+branch.bytes, t.lockBytes+branch.lockBytes
 	t.overfull = t.bytes > t.spillLimit()
 	branch.changes, branch.locks, branch.bytes, branch.lockBytes = nil, nil, 0, 0

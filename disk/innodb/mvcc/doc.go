@@ -5,29 +5,77 @@
 //
 // # Types
 //
-//   - Store is the state that all transactions share, and Trx is the state of one transaction (trx.go).
+//   - Store is the state that all transactions share (store.go), and Trx is the state of one transaction (trx.go).
 //   - TableVersions holds a table's changed rows. An Index orders them like one of the table's indexes
 //     and holds that index's locks (versions.go).
 //   - A VersionChain holds one row's versions, from the newest back to the stored one (row.go), and their
 //     memory (rowmemory.go).
-//   - A ReadView is a reader's snapshot. Purge drops the versions that no view can see (readview.go).
+//   - A ReadView is a reader's snapshot (readview.go). Purge drops the versions that no view can see (history.go).
 //   - A Snapshot is a read view in terms of transaction IDs, for changes that were written to the pages with undo
 //     records. Such changes leave memory, and a version marked InPages redirects readers to the pages (spill.go).
 //
 // # Locks
 //
 // A record lock covers one row. A RangeLock covers consecutive rows and the gaps between them, and serves
-// as next-key and gap lock (lock.go). An uncommitted version locks its row implicitly. Table locks and
+// as next-key and gap lock (lock.go, rangelock.go). An uncommitted version locks its row implicitly. Table locks and
 // intention locks are in tablelock.go. The lock queue, the lock wait timeout, duplicate key checks and
 // deadlock detection are in lockwait.go, and lock escalation is in escalate.go.
 //
+// # Latches
+//
+// State is divided in two ways, so that writers of different rows keep apart:
+//
+//   - By connection, into 8 to 64 stripes: the counts of the holders of Store.Latch (latch.go), read views, history lists,
+//     intention locks and the memory in use.
+//   - By key, into the partitions of an Index (partition.go): versions, record locks and range locks.
+//
+// An operation holds Store.Latch shared, and the partitions that it touches, through a Guard (guard.go). A commit becomes
+// visible by one store of its number, and its transaction then cleans up by itself (commit.go). A slow path holds Store.Latch
+// exclusively, and then needs no other latch. These are the slow paths:
+//
+//   - a lock wait with its deadlock detection, and whatever its blocker releases;
+//   - locks on a whole table, including the AUTO-INC lock of a bulk insert or of a partitioned table; lock escalation;
+//   - the publication of pages that a commit has split, merged, allocated or freed, or changed with undo records;
+//   - the end of a commit that has failed, or has written undo records or no page;
+//   - spills, the purge of undo logs, loads, DDL, monitors, and the split of a partition.
+//
+// # What two writers share
+//
+// Autocommit writers of different rows of one table share nothing in the SQL layer: metadata locks, counters and
+// cached plans are private to a session. They draft their leaves in parallel, and pin no page above a leaf when they insert or
+// go by the primary key. Their place in the order of commits is inherent, and one leader handles it for a whole batch:
+//
+//   - the two queues of the group commit;
+//   - store.writing, and under it the mini-transaction, the next transaction ID and the buffer of the redo log;
+//   - the write and the sync of that log;
+//   - Store.LockCommits, with the commit number and the table's last commit.
+//
+// So are the table's AUTO_INCREMENT counter, which takes one compare-and-swap, and the next DB_ROW_ID. The following is not
+// inherent, but shared all the same:
+//
+//   - The leader copies the drafted cache lines to the buffer pool and lists the pages for the cleaner, still under
+//     store.writing. It also redoes the drafts that conflict, and all splits and merges. Cursors pause during the copying.
+//   - Rows with neighbouring keys share a partition, as they share a leaf. All ascending inserts share the last one. An index
+//     has one partition until its writers have alternated 64 times, and at most 16 to 64.
+//   - Connections whose IDs are equal modulo the number of stripes share a stripe.
+//   - A commit reads each stripe's oldest read view, which changes when a cursor opens or closes there. Whoever closes the
+//     oldest view purges for all stripes.
+//   - A cursor pins the root and the other pages on its way down, and the optimizer's estimates hold Store.Latch
+//     through a common stripe.
+//   - If the personality stores AUTO_INCREMENT counters, the first insert after each batch takes the lock of their queue.
+//
+// Store.SerialTime and store.writing measure the time under the locks of both lists that all writers can meet.
+// TestSerialShare in wire/compat/sqlbench compares it with the processor time, and perf/gate prints the shared cache lines.
+//
 // # Invariants
 //
-//  1. Store.Latch guards everything. The caller holds it, at least shared, unless a method says
-//     otherwise. A lock wait releases it temporarily.
+//  1. The caller holds Store.Latch, exclusively or through the transaction's Guard, unless a method says otherwise. A lock
+//     wait, Guard.Retry and Guard.Upgrade release it or its partitions temporarily. The order is Store.Latch, a stripe's
+//     history, and the partitions by index and key.
 //  2. The oldest version of a chain is committed, and no reader needs an older one.
 //  3. A key consists of the index fields that identify a record. A shorter key matches all keys that
 //     begin with it.
+//  4. The pages get a change without an undo record only while its row has a chain, whose committed version is not InPages.
 //
 // # Limits
 //

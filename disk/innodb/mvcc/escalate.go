@@ -20,7 +20,7 @@ const (
 
 // markImplied records that a row is now locked implicitly, by the transaction's record in the pages.
 func (t *Trx) markImplied(rows *Index, key [][]byte) {
-	if p, ok := rows.findRecordLock(key); ok && p.exclusive == t && !p.implied {
+	if p, ok := rows.findRecordLock(rows.partitionOf(key), key); ok && p.exclusive == t && !p.implied {
 		p.implied = true
 		t.compaction.implied++
 	}
@@ -30,20 +30,21 @@ func (t *Trx) markImplied(rows *Index, key [][]byte) {
 // held.
 func (t *Trx) Relock(rows *Index, key [][]byte) {
 	t.LockRecord(rows, key, true)
-	if p, ok := rows.findRecordLock(key); ok && p.exclusive == t {
+	if p, ok := rows.findRecordLock(rows.partitionOf(key), key); ok && p.exclusive == t {
 		p.implied = false
 	}
 }
 
 // CompactLocks limits the memory of the transaction's locks. It first drops the locks on rows that the transaction has
 // changed in the pages. If too many remain, it escalates: it merges neighbouring locks into one lock that also covers
-// the gaps between them. The latch is held.
+// the gaps between them. The latch is held, but may be upgraded.
 func (t *Trx) CompactLocks() {
 	c := &t.compaction
 	escalates := t.lockBytes > max(t.store.capped(t.store.LockBytes), c.left+c.left/2)
 	if !escalates && c.implied < max(impliedLocksMin, len(t.locks)/2) {
 		return
 	}
+	t.Guard.Upgrade()
 	count := t.LockCount()
 	t.locks = slices.DeleteFunc(t.locks, func(h heldLock) bool {
 		implied := h.record != nil && h.exclusive && h.record.implied
@@ -63,11 +64,11 @@ func (t *Trx) CompactLocks() {
 // it.
 func (t *Trx) drop(h heldLock) {
 	t.lockBytes -= int64(h.bytes)
-	t.store.activeBytes -= int64(h.bytes)
+	t.charge(-int64(h.bytes))
 	if h.keyRange != nil {
 		h.keyRange.merged = true
 	} else {
-		t.releaseRecord(h)
+		t.release(h)
 	}
 }
 
@@ -85,13 +86,6 @@ func (h heldLock) bounds() (from, to [][]byte, open bool) {
 	return h.keyRange.bounds()
 }
 
-func (s *RangeLock) bounds() (from, to [][]byte, open bool) {
-	if s.keyOnly {
-		return s.to, s.to, false
-	}
-	return s.from, s.to, s.open
-}
-
 // escalate merges the transaction's locks, except across conflicting locks of other transactions.
 func (t *Trx) escalate() {
 	var classes []lockClass
@@ -106,7 +100,9 @@ func (t *Trx) escalate() {
 	t.locks = nil
 	for _, class := range classes {
 		t.mergeClass(class, byClass[class])
-		class.index.rangeLocks = slices.DeleteFunc(class.index.rangeLocks, (*RangeLock).Merged)
+		for _, r := range class.index.ranges() {
+			r.rangeLocks = slices.DeleteFunc(r.rangeLocks, (*RangeLock).Merged)
+		}
 	}
 }
 
@@ -142,9 +138,8 @@ func (t *Trx) mergeClass(class lockClass, locks []heldLock) {
 		if from != nil {
 			from = Clone(from)
 		}
-		merged := t.LockRange(o, from, class.exclusive)
+		merged, _ := t.LockRange(o, from, to, open, class.exclusive) // the exclusive latch misses no partition
 		merged.rowsOnly = !class.gaps
-		merged.SetEnd(to, open)
 		for _, h := range run {
 			t.drop(h)
 		}
@@ -170,15 +165,17 @@ type conflicts struct {
 func (t *Trx) conflictsOf(class lockClass) conflicts {
 	c := conflicts{index: class.index}
 	isOther := func(holder *Trx) bool { return holder != nil && holder != t }
-	c.index.recordLocks.Ascend(func(p *recordLock) bool {
-		if isOther(p.exclusive) || class.exclusive && slices.ContainsFunc(p.shared, isOther) {
-			c.records = append(c.records, p.key)
-		}
-		return true
-	})
-	for _, s := range c.index.rangeLocks {
-		if s.holder != t && (s.exclusive || class.exclusive) {
-			c.ranges = append(c.ranges, s)
+	for _, r := range c.index.ranges() {
+		r.recordLocks.Ascend(func(p *recordLock) bool {
+			if isOther(p.exclusive) || class.exclusive && slices.ContainsFunc(p.shared, isOther) {
+				c.records = append(c.records, p.key)
+			}
+			return true
+		})
+		for _, s := range r.rangeLocks {
+			if s.holder != t && (s.exclusive || class.exclusive) {
+				c.ranges = append(c.ranges, s)
+			}
 		}
 	}
 	return c

@@ -2,46 +2,46 @@ package mvcc
 
 import "slices"
 
-// MarkActive makes all later snapshots treat a transaction ID as uncommitted. The latch is held.
-func (s *Store) MarkActive(id uint64) { s.ids.active = append(slices.Clip(s.ids.active), id) }
+// MarkActive makes all later snapshots treat a transaction ID as uncommitted. The latch is held exclusively.
+func (s *Store) MarkActive(id uint64) { s.activeIDs = append(slices.Clip(s.activeIDs), id) }
 
-// MarkInactive undoes MarkActive. The latch is held.
+// MarkInactive undoes MarkActive. The latch is held exclusively.
 func (s *Store) MarkInactive(id uint64) {
-	s.ids.active = slices.DeleteFunc(slices.Clone(s.ids.active), func(other uint64) bool { return other == id })
+	s.activeIDs = slices.DeleteFunc(slices.Clone(s.activeIDs), func(other uint64) bool { return other == id })
 }
 
 // MarkLoaded records that the last commit has bulk-loaded a table. The new records have an active ID, and no versions
 // in memory. Earlier snapshots skip them by that ID, like the inserts of a transaction that has spilled. The latch is
-// held.
+// held exclusively.
 func (s *Store) MarkLoaded(r *TableVersions, id uint64) {
 	r.noteLogged(id)
-	r.noteLoggedCommit(s.seq)
+	r.noteLoggedCommit(s.Seq())
 	s.MarkInactive(id)
 }
 
-// Seq returns the sequence number of the last commit. The latch is held.
-func (s *Store) Seq() uint64 { return s.seq }
+// Seq returns the sequence number of the last commit. The latch is held exclusively.
+func (s *Store) Seq() uint64 { return s.seq.Load() }
 
-// ChangedSeq returns the last commit that may have changed the table. The latch is held.
+// ChangedSeq returns the last commit that may have changed the table. The latch is held exclusively.
 func (r *TableVersions) ChangedSeq() uint64 { return max(r.changedSeq, r.loggedSeq) }
 
 // SnapshotPredates reports whether the transaction has a snapshot from before a commit.
 func (t *Trx) SnapshotPredates(seq uint64) bool { return t.view != nil && t.view.seq < seq }
 
 // LockWholeTable tries to lock a table and all its gaps exclusively. It succeeds if no other transaction has a lock in
-// the table, and the only versions are rows that this transaction has inserted. It never waits. The latch is held.
+// the table, and the only versions are rows that this transaction has inserted. It never waits. The latch is held exclusively.
 // The hidden tables hold the table's FULLTEXT indexes.
 func (t *Trx) LockWholeTable(r *TableVersions, hidden []*TableVersions) bool {
-	changed, pending := r.changed.Load(), r.pending.Load()
-	for _, h := range hidden {
-		changed, pending = changed+h.changed.Load(), pending+h.pending.Load()
+	chains, foreign := 0, false
+	for _, table := range append(hidden[:len(hidden):len(hidden)], r) {
+		table.eachChain(func(row *VersionChain) { chains, foreign = chains+1, foreign || row.newest.trx != t })
 	}
-	if t.ID != 0 || changed != int64(len(t.changes)) || pending != changed || !r.eachTableConflict(tableLock{t, true, true}, stopAtFirst) {
+	if t.ID != 0 || foreign || chains != len(t.changes) || !t.store.eachTableConflict(tableLock{r, t, true, true}, stopAtFirst) {
 		return false
 	}
 	for _, o := range r.versionIndexes {
-		for _, s := range o.rangeLocks { // with no stored row, other transactions can lock only gaps
-			if s.holder != t {
+		for _, p := range o.ranges() { // with no stored row, other transactions can lock only gaps
+			if slices.ContainsFunc(p.rangeLocks, func(s *RangeLock) bool { return s.holder != t }) {
 				return false
 			}
 		}
@@ -49,6 +49,6 @@ func (t *Trx) LockWholeTable(r *TableVersions, hidden []*TableVersions) bool {
 	if _, err := t.AcquireTable(r, true, true); err != nil {
 		return false
 	}
-	t.LockRange(r.versionIndexes[0], nil, true)
-	return true
+	_, err := t.LockRange(r.versionIndexes[0], nil, nil, false, true)
+	return err == nil
 }

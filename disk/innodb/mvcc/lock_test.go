@@ -42,7 +42,7 @@ func TestManyLocksAreNotQuadratic(t *testing.T) {
 			t.Errorf("key %d is not locked", i)
 		}
 	}
-	if a.ReleaseLocks(0, a.LockCount()); o.LockCount() > 0 || !o.eachGapHolder(&b, key(0), stopAtFirst) {
+	if a.ReleaseLocks(0, a.LockCount()); o.HasLocks() || !o.eachGapHolder(&b, key(0), stopAtFirst) {
 		t.Error("some locks were not released")
 	}
 }
@@ -58,7 +58,7 @@ func TestLockTwice(t *testing.T) {
 	if o.eachConflict(&b, key(1), true, stopAtFirst) || !o.eachConflict(&b, key(1), false, stopAtFirst) {
 		t.Error("the shared lock on the row was lost")
 	}
-	if a.ReleaseLocks(0, a.LockCount()); o.LockCount() > 0 {
+	if a.ReleaseLocks(0, a.LockCount()); o.HasLocks() {
 		t.Error("the row is still locked")
 	}
 }
@@ -68,7 +68,7 @@ func TestBytes(t *testing.T) {
 	compared := 0
 	s, o := newOrder(&compared)
 	a := s.NewTrx(disk.TransactionOptions{})
-	row := o.versions.Track(nil, SpareChain(), key(1), [][]byte{key(1)[0], make([]byte, 9000)})
+	row := o.versions.Track(&a.Guard, nil, SpareChain(), key(1), [][]byte{key(1)[0], make([]byte, 9000)})
 	if err := a.PushVersion(row, nil); err != nil || a.Bytes() < 9000 {
 		t.Error(a.Bytes(), err)
 	}
@@ -98,15 +98,15 @@ func TestBytesMatchTheHeap(t *testing.T) {
 				old = values(i * 7919 % 20000)
 				a.LockRecord(rows, key(i), true)
 			}
-			if err := a.PushVersion(rows.versions.Track(nil, SpareChain(), Clone(key(i)), old), values(-i)); err != nil {
+			if err := a.PushVersion(rows.versions.Track(&a.Guard, nil, SpareChain(), Clone(key(i)), old), values(-i)); err != nil {
 				t.Fatal(err)
 			}
 		}
 		if ratio := float64(a.Bytes()) / float64(heap()-before); ratio < 0.95 || ratio > 1.3 {
 			t.Errorf("update %v: the transaction counts %.2f times the memory that it uses", update, ratio)
 		}
-		if a.End(disk.ErrDeadlock); a.Bytes() != 0 || s.activeBytes != 0 {
-			t.Errorf("%d and %d bytes are still counted", a.Bytes(), s.activeBytes)
+		if a.End(disk.ErrDeadlock); a.Bytes() != 0 || s.activeBytes() != 0 {
+			t.Errorf("%d and %d bytes are still counted", a.Bytes(), s.activeBytes())
 		}
 	}
 }

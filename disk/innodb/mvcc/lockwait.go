@@ -37,11 +37,11 @@ func (s *Store) eachEarlierWaiter(of *Trx, x *Index, key [][]byte, exclusive boo
 	return true
 }
 
-// wakeWaiters wakes the requests that are no longer blocked.
+// wakeWaiters wakes the requests that are no longer blocked. The latch is held exclusively.
 func (s *Store) wakeWaiters() {
 	var ready []*lockRequest
 	for _, r := range s.waiting {
-		if !r.eachBlocker(stopAtFirst) {
+		if !r.eachBlocker(awaitFirst) {
 			continue
 		}
 		if r.grant != nil { // grant the lock before other transactions proceed
@@ -66,11 +66,20 @@ func (r *lockRequest) signal() {
 // stopAtFirst is a callback that ends an iteration at the first transaction.
 func stopAtFirst(*Trx) bool { return false }
 
+// awaitFirst is like stopAtFirst, and makes that blocker check the queue whenever it releases anything. The request cannot
+// be granted before, so no other transaction needs to check.
+func awaitFirst(by *Trx) bool {
+	by.releasesExclusively = true
+	return false
+}
+
 // WaitForRow waits until a row can be locked. If x is a secondary index, it also waits for the row's entry in x; if row
 // is nil, it waits only for that entry. It returns false if it had to wait, because the row may then have been changed
 // or deleted. The latch is held, except while waiting.
 func (t *Trx) WaitForRow(x *Index, key, row [][]byte, exclusive bool) (now bool, err error) {
-	if t.eachBlocker(x, key, row, exclusive, stopAtFirst) {
+	if now = t.eachBlocker(x, key, row, exclusive, stopAtFirst); t.Guard.Retry() {
+		return false, nil
+	} else if now {
 		return true, nil
 	}
 	at, place := x, key
@@ -81,7 +90,7 @@ func (t *Trx) WaitForRow(x *Index, key, row [][]byte, exclusive bool) (now bool,
 		eachBlocker: func(each func(*Trx) bool) bool { return t.eachBlocker(x, key, row, exclusive, each) }})
 }
 
-// CanLock reports whether WaitForRow would return without waiting.
+// CanLock reports whether WaitForRow would return without waiting. The Guard must not miss the partitions of the two keys.
 func (t *Trx) CanLock(x *Index, key, row [][]byte, exclusive bool) bool {
 	return t.eachBlocker(x, key, row, exclusive, stopAtFirst)
 }
@@ -115,7 +124,7 @@ func (x *Index) eachExplicitBlocker(of *Trx, key [][]byte, exclusive bool, each 
 
 // lockedImplicitly reports whether a transaction's own uncommitted change locks a row or a secondary index entry.
 func (x *Index) lockedImplicitly(by *Trx, key [][]byte) bool {
-	if s, ok := x.changed.Get(x.versions.probe.at(x, key, 0)); ok && s.row.newest.trx == by {
+	if s := x.entry(&by.Guard, key); s != nil && s.row.newest.trx == by {
 		if _, all := s.row.entryUse(x, s); x.at == 0 || !all {
 			return true
 		}
@@ -132,7 +141,8 @@ type Insertion struct {
 	Replacing bool          // a duplicate row will be changed
 	Duplicates
 
-	published bool // Old is the new row, already entered into the first indexes
+	published bool          // Old is the new row, already entered into the first indexes
+	existing  *VersionChain // of the new row's key, if Old is nil
 }
 
 // Duplicates finds and locks the rows that conflict with an Insertion.
@@ -140,7 +150,7 @@ type Duplicates interface {
 	// FindStored returns a stored key of the given index that begins with `prefix`, or nil if there is
 	// none. It ignores rows that have newer versions. It does find a row that another transaction is deleting.
 	FindStored(order int, prefix [][]byte) (key [][]byte, err error)
-	// LockDuplicate locks the duplicate row with the given key, and possibly the gap before it.
+	// LockDuplicate locks the duplicate row with the given key, and possibly the gap before it. It may return ErrRetry.
 	LockDuplicate(order int, key [][]byte) error
 }
 
@@ -156,18 +166,18 @@ func (t *Trx) InsertVersion(r *TableVersions, c *Insertion) (order int, taken bo
 		return order, taken, err
 	}
 	if c.published {
-		c.Old.addEntries(c.Old.newest, len(r.versionIndexes), c.Keys)
+		c.Old.addEntries(&t.Guard, c.Old.newest, len(r.versionIndexes), c.Keys)
 		return 0, false, nil
 	}
-	return 0, false, t.push(c.chain(r), c.Values, len(r.versionIndexes), c.Keys)
+	return 0, false, t.push(c.chain(t, r), c.Values, len(r.versionIndexes), c.Keys)
 }
 
 // chain returns the version chain that the insertion extends.
-func (c *Insertion) chain(r *TableVersions) *VersionChain {
+func (c *Insertion) chain(t *Trx, r *TableVersions) *VersionChain {
 	if c.Old != nil {
 		return c.Old
 	}
-	return r.Track(r.Chain(c.Keys[0]), c.Spare, c.Keys[0], nil)
+	return r.Track(&t.Guard, c.existing, c.Spare, c.Keys[0], nil)
 }
 
 // publishPartial is called when an insert must wait at some index. It adds the new row to the preceding indexes, so
@@ -176,9 +186,9 @@ func (t *Trx) publishPartial(r *TableVersions, c *Insertion, order int) (err err
 	switch {
 	case order == 0 || c.Old != nil && !c.published:
 	case c.published:
-		c.Old.addEntries(c.Old.newest, order, c.Keys)
+		c.Old.addEntries(&t.Guard, c.Old.newest, order, c.Keys)
 	default:
-		row := c.chain(r)
+		row := c.chain(t, r)
 		err = t.push(row, c.Values, order, c.Keys)
 		c.Old, c.published = row, true
 	}
@@ -186,36 +196,53 @@ func (t *Trx) publishPartial(r *TableVersions, c *Insertion, order int) (err err
 }
 
 func (t *Trx) checkInsert(r *TableVersions, c *Insertion) (order int, taken bool, err error) {
-	for waited := true; waited; {
-		waited = false
-		for i, o := range r.versionIndexes {
-			if c.Old != nil && o.hasSameKey(c.Old, c.Keys[i]) {
-				continue
-			}
-			key, again, err := t.checkDuplicate(o, c)
-			if key != nil && err == nil {
-				return i, true, c.LockDuplicate(i, key)
-			}
-			waited = again
-			if !waited && !o.eachGapHolder(t, c.Keys[i], stopAtFirst) {
-				waited = true
-				if err = t.publishPartial(r, c, i); err == nil {
-					err = t.waitForLock(&lockRequest{insertIntention: true, shown: shownLock{r, i, c.Keys[i], "X,GAP"},
-						eachBlocker: func(each func(*Trx) bool) bool { return t.eachGapBlocker(r, c, each) }})
-				}
-			}
-			if waited && err == nil && c.Old != nil && !c.published { // the old entries may have been locked during the wait
-				err = t.WaitForOldKeys(c.Old, c.Values)
-			}
-			if err != nil {
-				return i, false, err
-			}
-			if waited {
-				break
-			}
+	for {
+		order, taken, waited, err := t.checkIndexes(r, c)
+		if waited && err == nil && c.Old != nil && !c.published { // the old entries may have been locked during the wait
+			err = t.WaitForOldKeys(c.Old, c.Values)
+		}
+		if !waited || err != nil {
+			return order, taken, err
 		}
 	}
-	return 0, false, nil
+}
+
+// checkIndexes looks for duplicates and gap locks, up to the first wait. The Guard takes the partitions of all new keys.
+func (t *Trx) checkIndexes(r *TableVersions, c *Insertion) (order int, taken, waited bool, err error) {
+	g := &t.Guard
+	for i, o := range r.versionIndexes {
+		g.LatchKey(o, c.Keys[i])
+	}
+	if g.Retry() {
+		return 0, false, true, nil
+	}
+	if c.Old == nil {
+		if c.existing = r.Chain(g, c.Keys[0]); c.existing != nil && c.existing.newest.inPages && g.Upgrade() { // see Track
+			return 0, false, true, nil
+		}
+	}
+	for i, o := range r.versionIndexes {
+		if c.Old != nil && o.hasSameKey(c.Old, c.Keys[i]) {
+			continue
+		}
+		key, waited, err := t.checkDuplicate(o, c)
+		switch {
+		case waited || err != nil:
+			return i, false, waited, err
+		case key != nil:
+			if err = c.LockDuplicate(i, key); err == ErrRetry {
+				return i, false, true, nil
+			}
+			return i, true, false, err
+		case !o.eachGapHolder(t, c.Keys[i], stopAtFirst):
+			if err = t.publishPartial(r, c, i); err == nil {
+				err = t.waitForLock(&lockRequest{insertIntention: true, shown: shownLock{r, i, c.Keys[i], "X,GAP"},
+					eachBlocker: func(each func(*Trx) bool) bool { return t.eachGapBlocker(r, c, each) }})
+			}
+			return i, false, true, err
+		}
+	}
+	return 0, false, false, nil
 }
 
 // checkDuplicate returns the key of a row that duplicates the new one, once that row can be locked.
@@ -226,6 +253,8 @@ func (t *Trx) checkDuplicate(x *Index, c *Insertion) (key [][]byte, waited bool,
 	}
 	by, found := x.findDuplicate(t, prefix, c)
 	switch {
+	case t.Guard.Retry():
+		return nil, true, nil
 	case by != nil:
 		if err = t.publishPartial(x.versions, c, x.at); err != nil {
 			return nil, true, err
@@ -238,11 +267,13 @@ func (t *Trx) checkDuplicate(x *Index, c *Insertion) (key [][]byte, waited bool,
 	case found != nil:
 		key = found.key
 	default:
-		if key, err = c.FindStored(x.at, prefix); key == nil || err != nil {
+		if key, err = c.FindStored(x.at, prefix); err == nil && t.Guard.Retry() {
+			return nil, true, nil
+		} else if key == nil || err != nil {
 			return nil, false, err
 		}
 	}
-	if !t.eachBlocker(x, key, nil, c.Replacing, stopAtFirst) {
+	if !t.eachBlocker(x, key, nil, c.Replacing, stopAtFirst) && t.Guard.missed == nil {
 		err = t.publishPartial(x.versions, c, x.at)
 	}
 	if err == nil {
@@ -268,10 +299,14 @@ func (t *Trx) eachGapBlocker(r *TableVersions, c *Insertion, each func(*Trx) boo
 // ErrWouldWait means that a lock is not free, and Trx.NoWait is set.
 var ErrWouldWait = errors.New("the lock is held by another transaction")
 
-// waitForLock queues a request, resolves deadlocks, and sleeps until it is woken, times out or is killed.
+// waitForLock queues a request, resolves deadlocks, and sleeps until it is woken, times out or is killed. If the latch
+// is shared, it only upgrades it, since the caller must check its lock again after any wait.
 func (t *Trx) waitForLock(r *lockRequest) error {
 	if t.NoWait {
 		return ErrWouldWait
+	}
+	if t.Guard.Upgrade() {
+		return nil
 	}
 	s := t.store
 	r.trx, r.ready, r.since = t, make(chan struct{}, 1), time.Now()
@@ -286,7 +321,7 @@ func (t *Trx) waitForLock(r *lockRequest) error {
 			return t.Ended
 		}
 	}
-	if r.eachBlocker(stopAtFirst) { // another transaction was the deadlock victim
+	if r.eachBlocker(awaitFirst) { // another transaction was the deadlock victim
 		return nil
 	}
 	if t.waitTimer == nil {

@@ -14,12 +14,18 @@ const lockWaitsMax = 1000
 func (s *Store) AddStats(stats *disk.EngineStats) {
 	s.Latch.RLock()
 	defer s.Latch.RUnlock()
-	stats.UncommittedBytes, stats.HistoryLength, stats.Locks = s.activeBytes, len(s.history), s.lockStats
+	stats.UncommittedBytes, stats.HistoryLength, stats.Locks = s.activeBytes(), s.HistoryLength(), s.lockStats
 	for _, r := range s.waiting {
 		if !r.woken {
 			stats.Locks.Waiting++
 		}
 	}
+}
+
+// SerialTime estimates for how long locks were held that all writers of a table may share: the exclusive latch, the lock of
+// the commit numbers, and the last partitions of the clustered indexes. That time bounds the rate of writes on any number of cores.
+func (s *Store) SerialTime() time.Duration {
+	return time.Duration(s.Latch.held.Load()) + s.commits.Held()
 }
 
 // LockWaits returns the wait-for graph, the longest waits first.
@@ -104,7 +110,7 @@ func (s *Store) noteDeadlock(first, second, victim *Trx) {
 // state describes the transaction. The latch is held exclusively.
 func (t *Trx) state() disk.TransactionState {
 	state := disk.TransactionState{Connection: t.Options.Connection, Started: t.Options.Started, Isolation: t.Options.Isolation,
-		Changes: t.Changes(), Locks: len(t.locks), LockBytes: t.lockBytes, Tables: len(t.lockedTables)}
+		Changes: t.Changes(), Locks: len(t.locks), LockBytes: t.lockBytes, Tables: len(t.tableLocks)}
 	if t.Options.Client != nil {
 		state.ClientState = t.Options.Client.DescribeClient()
 	}

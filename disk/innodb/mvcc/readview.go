@@ -1,77 +1,5 @@
 package mvcc
 
-import (
-	"math"
-	"sync"
-	"sync/atomic"
-
-	"github.com/pandabeardb/panda/disk"
-)
-
-// A Store holds the state that all transactions share: read views, the history list and the lock queue.
-type Store struct {
-	Latch Latch
-	// MaxBytes limits, approximately, the memory for the changes and locks of all active transactions. 0 means no limit.
-	MaxBytes int64
-	// SharedBytes counts that memory for all stores that share MaxBytes. It may be nil.
-	SharedBytes *atomic.Int64
-	// SpillBytes limits the memory of a transaction's changes. Above it, the transaction should spill, that is, move its
-	// changes to the pages.
-	SpillBytes int64
-	// HistoryBytes limits the memory of old versions. Above it, commits should write undo records instead.
-	HistoryBytes int64
-	// LockBytes limits the memory of a transaction's locks. Above it, neighbouring locks are merged.
-	LockBytes int64
-	// WakePurge is called when all read views see the commit that was given to PurgeAfter. The latch is held.
-	WakePurge func()
-
-	ids      Snapshot // the snapshot that a new read view gets
-	purgeSeq uint64   // one more than the argument of PurgeAfter; 0: no request
-
-	activeBytes  int64          // memory of active transactions
-	sharedBytes  int64          // this store's part of SharedBytes
-	seq          uint64         // sequence number of the last commit
-	viewsMu      sync.Mutex     // guards Store.views while the latch is shared
-	views        ReadView       // sentinel of the ring of open read views, oldest to newest
-	history      []historyEntry // the history list: rows whose old versions await purge
-	historyBytes int64          // approximate memory of history
-	waiting      []*lockRequest // the lock queue, in arrival order
-	spareLocks   []*recordLock
-	lockStats    disk.LockStats
-	lastDeadlock *disk.Deadlock
-}
-
-// A historyEntry is a row that a commit changed.
-type historyEntry struct {
-	seq   uint64
-	row   *VersionChain
-	bytes int64
-}
-
-const (
-	defaultSpillBytes   = 4 << 20  // a few thousand rows, whose commit takes some milliseconds
-	defaultHistoryBytes = 8 << 20  // more than ordinary queries need while a busy writer is running
-	defaultLockBytes    = 32 << 20 // about 170,000 locks
-)
-
-// capped returns `limit`, or a lower value if memory is short.
-func (s *Store) capped(limit int64) int64 {
-	if s.MaxBytes > 0 {
-		return min(limit, s.MaxBytes/4)
-	}
-	return limit
-}
-
-// NewStore returns an empty Store.
-func NewStore() *Store {
-	s := &Store{SpillBytes: defaultSpillBytes, HistoryBytes: defaultHistoryBytes, LockBytes: defaultLockBytes}
-	s.views.older, s.views.newer = &s.views, &s.views
-	return s
-}
-
-// HistoryLength returns how many committed changes are not purged yet.
-func (s *Store) HistoryLength() int { return len(s.history) }
-
 // A ReadView is a snapshot: everything committed up to one point, plus its own transaction's changes.
 type ReadView struct {
 	seq         uint64
@@ -82,127 +10,151 @@ type ReadView struct {
 	locking     bool     // belongs to a locking read
 	ids         Snapshot // the same point in time, for records in the pages
 
-	older, newer *ReadView // nil: closed
+	stripe       *stripe // nil: closed
+	older, newer *ReadView
 }
 
-func (s *Store) newView() *ReadView {
-	v := &ReadView{seq: s.seq, ids: s.ids}
-	v.linkAfter(s.views.older)
-	return v
+// openLatest makes a view see the last commit. The latch and p.mu are held.
+func (s *Store) openLatest(p *stripe, v *ReadView) {
+	if p.views.newer == &p.views {
+		p.oldestView.Store(s.seq.Load()) // a purge that misses this store has read no higher number than the next line does
+	}
+	v.seq = s.seq.Load()
+	v.ids = Snapshot{s.idLimit.Load(), s.activeIDs}
+	v.linkAfter(p, p.views.older)
+	p.noteOldestView()
 }
 
 // linkAfter inserts the view into the ring of open views.
-func (v *ReadView) linkAfter(older *ReadView) {
-	v.older, v.newer = older, older.newer
+func (v *ReadView) linkAfter(p *stripe, older *ReadView) {
+	v.stripe, v.older, v.newer = p, older, older.newer
 	v.older.newer, v.newer.older = v, v
 }
 
-func (v *ReadView) unlink() {
-	if v.older != nil {
-		v.older.newer, v.newer.older = v.newer, v.older
-		v.older, v.newer = nil, nil
+func (p *stripe) noteOldestView() (changed bool) {
+	seq := uint64(noSeq)
+	if v := p.views.newer; v != &p.views {
+		seq = v.seq
+	}
+	if changed = seq != p.oldestView.Load(); changed {
+		p.oldestView.Store(seq)
+	}
+	return changed
+}
+
+// close reports whether the view was the last one with its stripe's lowest sequence number.
+func (v *ReadView) close() (wasOldest bool) {
+	p := v.stripe
+	if p == nil {
+		return false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	v.older.newer, v.newer.older = v.newer, v.older
+	v.stripe, v.older, v.newer = nil, nil, nil
+	return p.noteOldestView()
+}
+
+// OpenView initializes a cursor's read view. A locking read sees the latest committed state, and a dirty read also sees
+// uncommitted changes. Any other read sees the transaction's snapshot. The latch is held.
+func (t *Trx) OpenView(v *ReadView, locking, dirty bool) {
+	p := t.Guard.stripe
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	*v = ReadView{trx: t, changeLimit: t.Changes(), latest: locking || dirty, dirty: dirty && !locking, locking: locking}
+	if v.latest {
+		t.store.openLatest(p, v)
+		return
+	}
+	if t.view == nil {
+		t.view = new(ReadView)
+		t.store.openLatest(p, t.view)
+	}
+	v.seq, v.ids = t.view.seq, t.view.ids
+	v.linkAfter(p, t.view) // both views have the same sequence number
+}
+
+// takeSnapshot opens the transaction's view. The latch is not held.
+func (t *Trx) takeSnapshot() {
+	p := t.Guard.stripe
+	t.store.Latch.rows.enter(p.number)
+	defer t.store.Latch.rows.leave(p.number)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	t.view = new(ReadView)
+	t.store.openLatest(p, t.view)
+}
+
+// HasView reports whether the transaction has taken its snapshot. It needs no latch.
+func (t *Trx) HasView() bool { return t.view != nil }
+
+// DropView discards the snapshot, so that the next read takes a new one. The latch is held.
+func (t *Trx) DropView() {
+	if v := t.view; v != nil {
+		if t.view = nil; v.close() && t.store.hasWorkForPurge() {
+			t.Guard.purge()
+		}
 	}
 }
 
-// CopyView opens a read view that sees the same data as another open view. The latch is held, at least shared.
-func (s *Store) CopyView(v, of *ReadView) {
-	s.viewsMu.Lock()
-	defer s.viewsMu.Unlock()
+// CopyView opens a read view that sees the same data as another open view.
+func CopyView(v, of *ReadView) {
+	of.stripe.mu.Lock()
+	defer of.stripe.mu.Unlock()
 	*v = *of
-	v.linkAfter(of)
-}
-
-// CloseView closes a read view. The latch is held.
-func (s *Store) CloseView(v *ReadView) {
-	v.unlink()
-	s.purge()
+	v.linkAfter(of.stripe, of)
 }
 
 // ReleaseView closes a cursor's read view. The latch is not held.
-func (s *Store) ReleaseView(v *ReadView) {
-	s.Latch.RLock()
-	s.viewsMu.Lock()
-	v.unlink()
-	idle := (len(s.history) == 0 || s.history[0].seq > s.oldestView()) && !s.canPurgeUndo()
-	s.viewsMu.Unlock()
-	s.Latch.RUnlock()
-	if !idle {
-		s.Latch.Lock()
-		s.purge()
-		s.Latch.Unlock()
+func (g *Guard) ReleaseView(v *ReadView) {
+	if v.close() && g.store.hasWorkForPurge() {
+		g.Enter()
+		defer g.Leave()
+		g.purge()
 	}
 }
 
-// oldestView returns the newest commit that all open read views see.
+// oldestView returns the newest commit that all open and future read views see. It needs no latch.
 func (s *Store) oldestView() uint64 {
-	if v := s.views.newer; v != &s.views {
-		return v.seq
+	seq, stripes := s.seq.Load(), s.stripes
+	for i := range stripes {
+		seq = min(seq, stripes[i].oldestView.Load())
 	}
-	return math.MaxUint64
+	return seq
 }
 
-// spareHistoryMax is the largest empty history list that keeps its memory.
-const spareHistoryMax = 1024
-
-// purge drops the versions that no read view can see any more.
-func (s *Store) purge() {
-	if s.canPurgeUndo() {
-		s.WakePurge()
-	}
-	if len(s.history) == 0 {
-		return
-	}
-	oldest := s.oldestView()
-	n := 0
-	for ; n < len(s.history) && s.history[n].seq <= oldest; n++ {
-		s.history[n].row.purge(oldest)
-		s.history[n].row.recycle()
-		s.historyBytes -= s.history[n].bytes
-	}
-	clear(s.history[:n]) // the array must not keep the purged entries' rows alive
-	if n == len(s.history) && cap(s.history) <= spareHistoryMax {
-		s.history = s.history[:0]
-	} else {
-		s.history = s.history[n:]
-	}
+// A Horizon is the point up to which all open and future read views see every commit. Versions that were replaced
+// before it are no longer needed.
+type Horizon struct {
+	Snapshot
+	Seq uint64
+	// HistoryFull means that commits must write undo records, because the memory for old versions is full.
+	HistoryFull bool
 }
 
-// MarkWritten notes that the pages hold the uncommitted versions of some rows, while their commit waits for the disk. Until
-// MarkCommitted, all readers take the committed versions from memory. The latch is held.
-func MarkWritten(rows []*VersionChain) {
-	for _, r := range rows {
-		r.Committed().inPages, r.written = false, true
-		r.table.written.Add(1)
+// Horizon returns the current horizon. The latch is not held.
+func (s *Store) Horizon() (h Horizon) {
+	s.Latch.rows.enter(s.Latch.common)
+	defer s.Latch.rows.leave(s.Latch.common)
+	h.Seq = s.seq.Load()
+	h.Snapshot = Snapshot{s.idLimit.Load(), s.activeIDs}
+	hasViews, stripes := false, s.stripes
+	for i := range stripes {
+		if seq := stripes[i].oldestView.Load(); seq != noSeq {
+			if hasViews = true; seq <= h.Seq {
+				stripes[i].lower(&h)
+			}
+		}
 	}
+	h.HistoryFull = hasViews && s.historyBytes() >= s.capped(s.HistoryBytes)
+	return h
 }
 
-// MarkCommitted turns a transaction's versions into committed ones once the pages hold them, and returns the commit's
-// sequence number. `rows` is the result of AppendChangedRows, and `id` the DB_TRX_ID of those that are Logged. The
-// latch is held.
-func (s *Store) MarkCommitted(o *Trx, rows []*VersionChain, id uint64) (seq uint64) {
-	s.seq++
-	for _, r := range rows {
-		if r.table.changedSeq = s.seq; r.Logged {
-			r.table.noteLogged(id)
-			r.table.noteLoggedCommit(s.seq)
-		}
-		r.commit(s.seq)
+// lower moves a horizon back to the stripe's oldest view.
+func (p *stripe) lower(h *Horizon) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if v := p.views.newer; v != &p.views && (v.seq < h.Seq || v.seq == h.Seq && v.ids.limit <= h.limit) {
+		h.Snapshot, h.Seq = v.ids, v.seq
 	}
-	for _, r := range rows {
-		if r.written {
-			r.written = false
-			r.table.written.Add(-1)
-		}
-		if r.newest.inPages {
-			r.purge(s.oldestView())
-			continue
-		}
-		s.history = append(s.history, historyEntry{s.seq, r, int64(r.newest.bytes)})
-		s.historyBytes += int64(r.newest.bytes)
-	}
-	clear(o.changes)
-	o.changes = o.changes[:0]
-	o.addBytes(-o.bytes)
-	o.leavePages(s.seq)
-	return s.seq
 }

@@ -1,19 +1,15 @@
 package mvcc
 
-import (
-	"math"
-	"sync/atomic"
-)
+import "sync/atomic"
 
 // A VersionChain holds a row's versions, newest first. The oldest is the version that is in the pages, or that was
-// there when the chain was created.
+// there when the chain was created. Its methods require that the Guard holds `home`.
 type VersionChain struct {
 	Key    [][]byte // the clustered key
 	table  *TableVersions
+	home   *partition // the partition of Key, whose latch guards the chain
 	newest *Version
 	pins   int // writers that may be waiting for a lock; a pinned chain is not purged
-
-	clears int // TableVersions.clears at creation; the next clear drops the chain
 
 	// spiller is the active transaction that has changed the row in the pages, and spillNo is the number of its first
 	// such change. That transaction's read views must read the row from the pages, no matter how old the views are. Both
@@ -33,7 +29,7 @@ type VersionChain struct {
 type Version struct {
 	Values     [][]byte // nil: the row does not exist in this version
 	trx        *Trx     // the uncommitted writer; nil: committed
-	seq        uint64   // commit sequence number; 0: older than all that are retained
+	seq        uint64   // commit sequence number; 0: all read views see it
 	changeNo   int      // its position among its transaction's changes, from 1
 	older      *Version
 	bytes      int32          // approximate memory charged to its transaction
@@ -87,8 +83,8 @@ func (r *VersionChain) Committed() *Version {
 	return v
 }
 
-// visible returns the version that a read view sees. The result `blocked` reports that another transaction has a newer,
-// uncommitted version.
+// visible returns the version that a read view sees. The result `blocked` reports that another transaction has a version
+// that still locks the row.
 func (r *VersionChain) visible(view *ReadView) (v *Version, blocked bool) {
 	for v = r.newest; v != nil; v = v.older {
 		switch {
@@ -97,6 +93,9 @@ func (r *VersionChain) visible(view *ReadView) (v *Version, blocked bool) {
 			return v, blocked
 		case v.trx != nil:
 			blocked = true
+			if seq := v.trx.publishedSeq(); seq != 0 && v == r.newest && (view.latest || seq <= view.seq) {
+				return v, blocked
+			}
 		case view.latest || v.seq <= view.seq || r.spiller == view.trx && r.spillNo <= view.changeLimit:
 			return v, blocked
 		}
@@ -106,21 +105,18 @@ func (r *VersionChain) visible(view *ReadView) (v *Version, blocked bool) {
 
 // push adds a version at the head of the chain, and enters it into the first `orders` indexes. The slice `keys` holds
 // its key in each index, if known.
-func (r *VersionChain) push(v *Version, orders int, keys [][][]byte) {
+func (r *VersionChain) push(g *Guard, v *Version, orders int, keys [][][]byte) {
 	v.older, r.newest = r.newest, v
-	if v.trx != nil {
-		r.table.pending.Add(1)
-	}
 	if n := len(r.table.versionIndexes); n <= len(v.fewEntries) {
 		v.entries = v.fewEntries[:n:n]
 	} else {
 		v.entries = r.memory.lists.take(n)
 	}
-	r.addEntries(v, orders, keys)
+	r.addEntries(g, v, orders, keys)
 }
 
 // addEntries enters a version into the first `orders` indexes.
-func (r *VersionChain) addEntries(v *Version, orders int, keys [][][]byte) {
+func (r *VersionChain) addEntries(g *Guard, v *Version, orders int, keys [][][]byte) {
 	for i, o := range r.table.versionIndexes[:orders] {
 		if v.entries[i] != nil {
 			continue
@@ -136,27 +132,40 @@ func (r *VersionChain) addEntries(v *Version, orders int, keys [][][]byte) {
 				key = o.key(v.Values, r)
 			}
 		}
-		v.entries[i] = r.entryFor(o, key, v.older)
+		v.entries[i] = r.entryFor(g, o, key, v.older)
 		v.entries[i].versions++
 	}
 }
 
 // entryFor finds or creates the row's entry for a key. Usually it is the older version's entry or a new one.
-func (r *VersionChain) entryFor(x *Index, key [][]byte, older *Version) *indexEntry {
+func (r *VersionChain) entryFor(g *Guard, x *Index, key [][]byte, older *Version) *indexEntry {
 	if older != nil && older.entries[x.at] != nil && (x.at == 0 || x.compare(older.entries[x.at].key, key) == 0) {
 		return older.entries[x.at]
 	}
 	s := &r.memory.entries.take(1)[0]
 	s.abbreviation, s.key, s.row = x.abbreviate(key), key, r
-	if there, ok := x.changed.ReplaceOrInsert(s); ok {
-		x.changed.ReplaceOrInsert(there)
+	p := r.partitionOf(x, s)
+	if g.visit(p) {
+		defer g.unlock(p)
+	}
+	if there, ok := p.changed.ReplaceOrInsert(s); ok {
+		p.changed.ReplaceOrInsert(there)
 		return there
 	}
+	p.added.Add(1)
+	x.noteWriter(g, p, key)
 	return s
 }
 
+func (r *VersionChain) partitionOf(x *Index, s *indexEntry) *partition {
+	if x.at == 0 {
+		return r.home
+	}
+	return x.partitionOfEntry(s)
+}
+
 // removeEntries removes a version from the indexes, starting at position `first`.
-func (r *VersionChain) removeEntries(v *Version, first int) {
+func (r *VersionChain) removeEntries(g *Guard, v *Version, first int) {
 	for i := first; i < len(v.entries); i++ {
 		s := v.entries[i]
 		if s == nil {
@@ -164,19 +173,21 @@ func (r *VersionChain) removeEntries(v *Version, first int) {
 		}
 		v.entries[i] = nil
 		if s.versions--; s.versions == 0 {
-			r.table.versionIndexes[i].changed.Delete(s)
-			if i == 0 {
-				r.table.changed.Add(-1)
+			p := r.partitionOf(r.table.versionIndexes[i], s)
+			visited := g.visit(p)
+			deleteItem(&p.changed, s)
+			if p.removed.Add(1); visited {
+				g.unlock(p)
 			}
 		}
 	}
 }
 
 // setStored replaces the values of the newest version, which represents the pages.
-func (r *VersionChain) setStored(values [][]byte) {
-	r.removeEntries(r.newest, 1)
+func (r *VersionChain) setStored(g *Guard, values [][]byte) {
+	r.removeEntries(g, r.newest, 1)
 	r.newest.Values = values
-	r.addEntries(r.newest, len(r.table.versionIndexes), nil)
+	r.addEntries(g, r.newest, len(r.table.versionIndexes), nil)
 }
 
 // entryUse reports whether any version has the given index entry, and whether all versions have it. It examines the
@@ -224,62 +235,58 @@ func valuesSize(values [][]byte) int64 {
 }
 
 // pop undoes the newest change.
-func (r *VersionChain) pop() {
+func (r *VersionChain) pop(g *Guard) {
 	v := r.newest
 	r.newest = v.older
-	r.table.pending.Add(-1)
-	r.removeEntries(v, 0)
+	r.removeEntries(g, v, 0)
 }
 
 // commit marks the newest version as committed and drops the transaction's intermediate ones.
-func (r *VersionChain) commit(seq uint64) {
+func (r *VersionChain) commit(g *Guard, seq uint64) {
 	v, base := r.newest, r.Committed()
 	for between := v.older; between != base; between = between.older {
-		r.table.pending.Add(-1)
-		r.removeEntries(between, 0)
+		r.removeEntries(g, between, 0)
 	}
-	r.table.pending.Add(-1)
 	v.older = base
 	if r.Logged {
 		r.Logged = false
-		r.moveToPages(v)
+		r.moveToPages(g, v)
 		return
 	}
 	v.trx, v.seq, base.inPages = nil, seq, false
 }
 
 // moveToPages drops the committed version below v, after v was written to the pages with an undo record.
-func (r *VersionChain) moveToPages(v *Version) {
+func (r *VersionChain) moveToPages(g *Guard, v *Version) {
 	base := v.older
 	v.trx, v.seq, v.older, v.inPages = nil, base.seq, base.older, true
-	r.removeEntries(base, 0)
+	r.removeEntries(g, base, 0)
 }
 
-// purge drops the versions that no read view can see. `oldest` is the commit of the oldest view.
-func (r *VersionChain) purge(oldest uint64) {
-	if r.newest == nil || r.pins > 0 { // unpinning the chain schedules another purge
-		return
-	}
-	if r.clears != r.table.clears || oldest == math.MaxUint64 && r.table.purgeAll() {
-		r.newest = nil
-		return
-	}
+// purge drops the versions that no read view can see. `oldest` is the commit of the oldest view. The Guard holds only r.home.
+func (r *VersionChain) purge(g *Guard, oldest uint64) {
 	v := r.newest
 	for v != nil && (v.trx != nil || v.seq > oldest) {
 		v = v.older
 	}
+	if v != nil {
+		v.seq = 0 // a later purge may have read its `oldest` earlier
+	}
+	if r.newest == nil || r.pins > 0 { // unpinning the chain schedules another purge
+		return
+	}
 	if v != r.newest && r.newest.inPages { // the chain stays only for older versions
-		r.setStored(nil)
+		r.setStored(g, nil)
 	}
 	if v == nil {
 		return
 	}
 	for older := v.older; older != nil; older = older.older {
-		r.removeEntries(older, 0)
+		r.removeEntries(g, older, 0)
 	}
 	v.older = nil
 	if v == r.newest {
-		r.removeEntries(v, 0)
+		r.removeEntries(g, v, 0)
 		r.newest = nil
 	}
 }

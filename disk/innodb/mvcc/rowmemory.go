@@ -84,7 +84,7 @@ func (r *VersionChain) Clone(values [][]byte) [][]byte {
 	return clone
 }
 
-// share keeps the chain's memory from being reused. The latch is held, at least shared.
+// share keeps the chain's memory from being reused. The Guard holds a partition with one of its entries.
 func (r *VersionChain) share() *VersionChain {
 	if !r.shared.Load() {
 		r.shared.Store(true)

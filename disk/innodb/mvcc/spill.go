@@ -18,43 +18,15 @@ type Snapshot struct {
 // Sees reports whether a transaction had committed when the snapshot was taken.
 func (s *Snapshot) Sees(id uint64) bool { return id < s.limit && !slices.Contains(s.active, id) }
 
-// SetIDLimit records that all transaction IDs in the pages are below `limit`. The latch is held.
-func (s *Store) SetIDLimit(limit uint64) { s.ids.limit = limit }
+// SetIDLimit records that all transaction IDs in the pages are below `limit`.
+func (s *Store) SetIDLimit(limit uint64) { s.idLimit.Store(limit) }
 
-// A Horizon is the point up to which all open and future read views see every commit. Versions that were replaced
-// before it are no longer needed.
-type Horizon struct {
-	Snapshot
-	Seq uint64
-	// HistoryFull means that commits must write undo records, because the memory for old versions is full.
-	HistoryFull bool
-}
-
-// Horizon returns the current horizon. The latch is not held.
-func (s *Store) Horizon() Horizon {
-	s.Latch.RLock()
-	defer s.Latch.RUnlock()
-	s.viewsMu.Lock()
-	defer s.viewsMu.Unlock()
-	if v := s.views.newer; v != &s.views {
-		return Horizon{v.ids, v.seq, s.historyBytes >= s.capped(s.HistoryBytes)}
-	}
-	return Horizon{Snapshot: s.ids, Seq: s.seq}
-}
-
-// PurgeAfter asks for WakePurge once all read views see a commit. The latch is held.
-func (s *Store) PurgeAfter(seq uint64) { s.purgeSeq = seq + 1 }
-
-// CancelPurge withdraws the request of PurgeAfter. The latch is held.
-func (s *Store) CancelPurge() { s.purgeSeq = 0 }
-
-func (s *Store) canPurgeUndo() bool { return s.purgeSeq != 0 && s.purgeSeq-1 <= s.oldestView() }
-
-// A storedState says whether a table's pages hold records that some readers must not see.
+// A storedState says whether a table's pages hold records that some readers must not see. It changes only under the
+// exclusive latch.
 type storedState struct {
 	// StoredWriter returns the ID of the active transaction that implicitly locks a row by having changed it in the pages.
 	// For a secondary index, the change must have added or removed the entry. The result is 0 if there is no such
-	// transaction. The latch is held exclusively.
+	// transaction. The latch is held.
 	StoredWriter func(order int, key [][]byte) uint64
 
 	writers       []*Trx        // the active transactions with changes in the pages
@@ -75,9 +47,9 @@ func (r *storedState) NotePagesChanged() { r.epoch++ }
 // latch.
 func (r *storedState) HasUndoAfter(seq uint64) bool { return r.undoSeq.Load() > seq }
 
-// MayNeedUndo reports whether any reader of a table may have to read undo records. The latch is held exclusively.
+// MayNeedUndo reports whether any reader of a table may have to read undo records. The latch is held.
 func (s *Store) MayNeedUndo(r *TableVersions) bool {
-	return len(r.writers) > 0 || r.loggedSeq > s.oldestView()
+	return len(r.writers) > 0 || r.loggedSeq > 0 && r.loggedSeq > s.oldestView()
 }
 
 // IsActive reports whether a transaction has changed the pages and not ended. The latch is held, at least shared.
@@ -154,7 +126,7 @@ func (t *Trx) ViewSeq() uint64 {
 func (t *Trx) spillLimit() int64 {
 	s := t.store
 	limit := s.capped(s.SpillBytes)
-	if t.ID != 0 || s.MaxBytes > 0 && s.usedBytes() > s.MaxBytes/2 { // small pieces stay in the processor's cache
+	if t.ID != 0 || s.MaxBytes > 0 && t.usedBytes() > s.MaxBytes/2 { // small pieces stay in the processor's cache
 		limit = min(limit/8, smallBytes)
 	}
 	return limit
@@ -170,9 +142,9 @@ func (t *Trx) Spilled() int { return t.spilled }
 func (t *Trx) Unspilled() []Change { return t.changes }
 
 // MarkSpilled drops the oldest n changes from memory, after they were written to the pages with undo records, under the
-// given transaction ID. The latch is held.
+// given transaction ID. The latch is held exclusively.
 func (t *Trx) MarkSpilled(n int, id uint64) {
-	s := t.store
+	s, g, oldest := t.store, &t.Guard, t.store.oldestView()
 	if t.ID == 0 {
 		t.ID = id
 		s.MarkActive(id)
@@ -184,16 +156,22 @@ func (t *Trx) MarkSpilled(n int, id uint64) {
 			r.undoSeq.Store(math.MaxUint64)
 		}
 		r.noteLogged(id)
-		r.pending.Add(-1)
 		t.addBytes(-int64(c.Version.bytes))
-		c.Row.moveToPages(c.Version)
-		if c.Row.spiller == nil && c.Version.seq > s.oldestView() {
+		c.Row.moveToPages(g, c.Version)
+		if c.Row.spiller == nil && c.Version.seq > oldest {
 			c.Row.spiller, c.Row.spillNo, t.spilledOver = t, c.Version.changeNo, append(t.spilledOver, c.Row)
 		}
 		t.markImplied(r.versionIndexes[0], c.Row.Key)
 	}
+	rows := make([]*VersionChain, 0, n)
 	for _, c := range t.changes[:n] {
-		if c.Row.purge(s.oldestView()); c.Row.isReusable() && len(t.retired) < retiredMax {
+		if c.Row.newest == c.Version && c.Version.seq <= oldest {
+			rows = append(rows, c.Row)
+		}
+	}
+	g.dropAll(rows)
+	for _, c := range t.changes[:n] {
+		if c.Row.purge(g, oldest); c.Row.isReusable() && len(t.retired) < retiredMax {
 			t.retired = append(t.retired, c.Row)
 		}
 	}
@@ -202,7 +180,7 @@ func (t *Trx) MarkSpilled(n int, id uint64) {
 	t.CompactLocks()
 }
 
-// MarkUndone notes that only the first n changes are still in the pages. The latch is held.
+// MarkUndone notes that only the first n changes are still in the pages. The latch is held exclusively.
 func (t *Trx) MarkUndone(n int) {
 	t.spilled = n
 	t.leaveChains(n)
@@ -210,7 +188,7 @@ func (t *Trx) MarkUndone(n int) {
 		r.epoch++
 		// The spill may have replaced a version that older views must not see, along with its index entries. As after a
 		// logged commit, those views can then no longer use the in-memory entries to decide which stored records to skip.
-		r.noteLoggedCommit(t.store.seq)
+		r.noteLoggedCommit(t.store.Seq())
 	}
 	t.store.wakeWaiters()
 }
@@ -223,7 +201,7 @@ func (t *Trx) leaveChains(n int) {
 }
 
 // MarkRolledBack releases the state that an ended transaction kept while it had changes in the pages. The latch is
-// held.
+// held exclusively.
 func (t *Trx) MarkRolledBack() {
 	t.leavePages(0)
 	t.releaseTables()

@@ -20,22 +20,29 @@ type Trx struct {
 	// ID is the DB_TRX_ID of the transaction's records while it has changes in the pages, and otherwise 0.
 	ID uint64
 
-	store        *Store
-	view         *ReadView        // its snapshot; nil: created by the next read
-	spilled      int              // how many changes are in the pages
-	changes      []Change         // the later changes, which are in memory, oldest first
-	overfull     bool             // see ShouldSpill
-	spilledTo    []*TableVersions // the tables whose pages hold the transaction's changes
-	spilledOver  []*VersionChain  // the chains that have this transaction as their spiller, in the order of its changes
-	retired      []*VersionChain  // see RecycleSpilled
-	bytes        int64            // approximate memory of the changes
-	locks        []heldLock
-	lockBytes    int64
-	compaction   lockCompaction
-	meter        memlimit.Meter
-	lockedTables []*TableVersions // tables on which it has a table or intention lock
-	request      *lockRequest     // the lock that it is waiting for
-	waitTimer    *time.Timer      // the lock wait timeout
+	// Guard holds the latch during the transaction's operations. Only the transaction's own goroutine enters it.
+	Guard Guard
+
+	commitSeq uint64 // see Publish; accessed atomically
+	// releasesExclusively means that a lock request may be waiting for the transaction, or that it has a lock on a whole table.
+	releasesExclusively bool
+
+	store       *Store
+	view        *ReadView        // its snapshot; nil: created by the next read
+	spilled     int              // how many changes are in the pages
+	changes     []Change         // the later changes, which are in memory, oldest first
+	overfull    bool             // see ShouldSpill
+	spilledTo   []*TableVersions // the tables whose pages hold the transaction's changes
+	spilledOver []*VersionChain  // the chains that have this transaction as their spiller, in the order of its changes
+	retired     []*VersionChain  // see RecycleSpilled
+	bytes       int64            // approximate memory of the changes
+	locks       []heldLock
+	lockBytes   int64
+	compaction  lockCompaction
+	meter       memlimit.Meter
+	tableLocks  []tableLock
+	request     *lockRequest // the lock that it is waiting for
+	waitTimer   *time.Timer  // the lock wait timeout
 }
 
 // A Change is a version that a transaction added to a row.
@@ -45,14 +52,26 @@ type Change struct {
 }
 
 // NewTrx begins a transaction.
-func (s *Store) NewTrx(options disk.TransactionOptions) Trx {
-	t := Trx{store: s, Options: options}
-	if options.Snapshot {
-		s.Latch.Lock()
-		t.view = s.newView()
-		s.Latch.Unlock()
-	}
+func (s *Store) NewTrx(options disk.TransactionOptions) (t Trx) {
+	t.store = s
+	t.begin(options, options.Connection)
 	return t
+}
+
+// NewBranch begins a transaction that runs in parallel with others of its connection; see Absorb.
+func (s *Store) NewBranch(options disk.TransactionOptions) (t Trx) {
+	t.store = s
+	t.begin(options, 0)
+	return t
+}
+
+func (t *Trx) begin(options disk.TransactionOptions, connection uint64) {
+	if connection == 0 {
+		connection = t.store.lastStripe.Add(1)
+	}
+	if t.Options, t.Guard.store, t.Guard.stripe = options, t.store, t.store.stripeOf(connection); options.Snapshot {
+		t.takeSnapshot()
+	}
 }
 
 // keptEntriesMax is the longest list of changes or locks whose memory the next transaction gets.
@@ -60,9 +79,10 @@ const keptEntriesMax = 64
 
 // Renew begins a transaction in the memory of one that has ended, and to which nothing refers.
 func (t *Trx) Renew(options disk.TransactionOptions) {
-	changes, locks := t.changes, t.locks
-	*t = t.store.NewTrx(options)
-	t.changes, t.locks = changes, locks
+	s, changes, locks, held := t.store, t.changes, t.locks, t.Guard.held
+	*t = Trx{}
+	t.store, t.changes, t.locks, t.Guard.held = s, changes, locks, held
+	t.begin(options, options.Connection)
 }
 
 // Changes returns the number of changes that the transaction has made.
@@ -87,37 +107,8 @@ func (t *Trx) AppendChangedRows(rows []*VersionChain) []*VersionChain {
 	return rows
 }
 
-// OpenView initializes a cursor's read view. A locking read sees the latest committed state, and a dirty read also sees
-// uncommitted changes. Any other read sees the transaction's snapshot. The latch is held, at least shared.
-func (t *Trx) OpenView(v *ReadView, locking, dirty bool) {
-	t.store.viewsMu.Lock()
-	defer t.store.viewsMu.Unlock()
-	*v = ReadView{trx: t, changeLimit: t.Changes(), latest: locking || dirty, dirty: dirty && !locking, locking: locking}
-	if v.latest {
-		v.seq, v.ids = t.store.seq, t.store.ids
-		v.linkAfter(t.store.views.older)
-		return
-	}
-	if t.view == nil {
-		t.view = t.store.newView()
-	}
-	v.seq, v.ids = t.view.seq, t.view.ids
-	v.linkAfter(t.view) // both views have the same sequence number
-}
-
-// HasView reports whether the transaction has taken its snapshot. It needs no latch.
-func (t *Trx) HasView() bool { return t.view != nil }
-
-// DropView discards the snapshot, so that the next read takes a new one. The latch is held.
-func (t *Trx) DropView() {
-	if t.view != nil {
-		t.store.CloseView(t.view)
-		t.view = nil
-	}
-}
-
-// PushVersion adds a version to a row. If memory has no room for it, the transaction ends with an error. The latch
-// is held.
+// PushVersion adds a version to a row. If memory has no room for it, the transaction ends with an error. The Guard
+// holds the chain. If the row gets new entries in secondary indexes, it must not hold any partition of those.
 func (t *Trx) PushVersion(r *VersionChain, values [][]byte) error {
 	return t.push(r, values, len(r.table.versionIndexes), nil)
 }
@@ -136,7 +127,7 @@ func (t *Trx) PushWithSameKeys(r *VersionChain, values [][]byte) error {
 func (t *Trx) push(r *VersionChain, values [][]byte, orders int, keys [][][]byte) error {
 	v := &r.memory.versions.take(1)[0]
 	v.Values, v.trx, v.changeNo = values, t, t.Changes()+1
-	r.push(v, orders, keys)
+	r.push(&t.Guard, v, orders, keys)
 	t.changes = append(withRoom(t.changes), Change{r, v})
 	bytes := v.size()
 	if v.older.trx == nil { // the committed version is in memory because of this change
@@ -155,24 +146,11 @@ const smallBytes = 256 << 10
 // checkMemory ends the transaction if its changes and locks, which have just grown, do not fit.
 func (t *Trx) checkMemory(grown int64) error {
 	most := t.store.MaxBytes
-	over := most > 0 && t.store.usedBytes() > most && t.bytes+t.lockBytes > min(smallBytes, most/16)
+	over := most > 0 && t.bytes+t.lockBytes > min(smallBytes, most/16) && t.usedBytes() > most
 	if over || !t.meter.Add(int(grown)) {
 		t.End(disk.ErrTransactionTooLarge)
 	}
 	return t.Ended
-}
-
-// usedBytes returns the memory that counts against MaxBytes. It updates SharedBytes only in large steps, since other
-// cores read it.
-func (s *Store) usedBytes() int64 {
-	if s.SharedBytes == nil {
-		return s.activeBytes
-	}
-	if steps := s.activeBytes / smallBytes * smallBytes; steps != s.sharedBytes {
-		s.SharedBytes.Add(steps - s.sharedBytes)
-		s.sharedBytes = steps
-	}
-	return s.SharedBytes.Load() - s.sharedBytes + s.activeBytes
 }
 
 // Bytes returns the memory of the transaction's changes and locks.
@@ -183,20 +161,39 @@ func (t *Trx) ChangeBytes() int64 { return t.bytes }
 
 func (t *Trx) addBytes(bytes int64) {
 	t.bytes += bytes
-	t.store.activeBytes += bytes
+	t.charge(bytes)
 }
 
-// Undo rolls back the changes in memory, until only the given number of changes remains. The latch is held.
+// beginRelease precedes the release of locks or versions, which takes the partitions one at a time. Only the holder of the
+// exclusive latch can wake lock requests.
+func (t *Trx) beginRelease() {
+	if t.Guard.releasePartitions(); t.releasesExclusively {
+		t.Guard.Upgrade()
+	}
+}
+
+// endRelease wakes the requests that are no longer blocked.
+func (t *Trx) endRelease() {
+	if t.Guard.gate == nil {
+		t.store.wakeWaiters()
+	}
+}
+
+// Undo rolls back the changes in memory, until only the given number of changes remains. The latch is held, but may be
+// upgraded.
 func (t *Trx) Undo(to int) {
+	t.beginRelease()
+	g, oldest := &t.Guard, t.store.oldestView()
 	for t.Changes() > max(to, t.spilled) {
 		r := t.changes[len(t.changes)-1].Row
 		t.changes[len(t.changes)-1] = Change{}
 		t.changes = t.changes[:len(t.changes)-1]
+		g.latchOnly(r.home)
 		t.addBytes(-int64(r.newest.bytes))
-		r.pop()
-		r.purge(t.store.oldestView())
+		r.pop(g)
+		r.purge(g, oldest)
 	}
-	t.store.wakeWaiters()
+	t.endRelease()
 }
 
 // WaitForOldKeys waits until no other transaction locks the secondary index entries that a row's new version
@@ -204,7 +201,10 @@ func (t *Trx) Undo(to int) {
 func (t *Trx) WaitForOldKeys(r *VersionChain, values [][]byte) error {
 	for i := 1; i < len(r.table.versionIndexes); i++ {
 		o, s := r.table.versionIndexes[i], r.newest.entries[i]
-		if s == nil || o.LockCount() == 0 || values != nil && o.compare(o.key(values, r), s.key) == 0 {
+		if s == nil {
+			continue
+		}
+		if p := o.partitionOfEntry(s); t.Guard.latch(p) && (p.lockCount() == 0 || values != nil && o.compare(o.key(values, r), s.key) == 0) {
 			continue
 		}
 		if now, err := t.WaitForRow(o, s.key, nil, true); err != nil {
@@ -216,22 +216,23 @@ func (t *Trx) WaitForOldKeys(r *VersionChain, values [][]byte) error {
 	return nil
 }
 
-// PinRow keeps a row's versions from being purged until UnpinRow. The latch is held.
-func (t *Trx) PinRow(r *VersionChain) {
-	r.pins++
-	r.table.pins++
-}
+// PinRow keeps a row's versions from being purged until UnpinRow. The Guard holds the chain.
+func (t *Trx) PinRow(r *VersionChain) { r.pins++ }
 
-// UnpinRow undoes PinRow.
+// UnpinRow undoes PinRow. The Guard releases its other partitions.
 func (t *Trx) UnpinRow(r *VersionChain) {
-	r.pins--
-	r.table.pins--
-	r.purge(t.store.oldestView())
+	g := &t.Guard
+	g.latchOnly(r.home)
+	if r.pins--; r.newest.trx != t { // otherwise the transaction's end purges the row
+		r.purge(g, t.store.oldestView())
+	}
 }
 
 // End discards uncommitted changes and releases the transaction's locks and read view. Changes in the pages keep
-// their implicit locks until the engine has rolled them back and calls MarkRolledBack. The latch is held.
+// their implicit locks until the engine has rolled them back and calls MarkRolledBack. The latch is held, but may be
+// upgraded.
 func (t *Trx) End(why error) {
+	t.beginRelease()
 	t.Ended = why
 	if t.request != nil { // wake t if another transaction ended it during a lock wait
 		t.request.signal()
@@ -248,6 +249,5 @@ func (t *Trx) End(why error) {
 		t.changes, t.locks = nil, nil
 	}
 	t.DropView()
-	t.store.purge()
-	t.store.usedBytes()
+	t.store.wakePurgeIfDue()
 }

@@ -87,6 +87,7 @@ func TestSerialShare(t *testing.T) {
 		}
 		s.Must("CREATE DATABASE sbtest")
 		sysbench(s, "read_write", "prepare")
+		sysbench(s, "update_index", "--threads=8", "--events=5000", "run") // only several writers make the server partition an index
 		for _, script := range []string{"write_only", "update_index", "insert"} {
 			var shares []float64
 			for range *rounds {
