@@ -140,6 +140,6 @@
 //     the pool are pinned.
 //
 // Under the latch, a statement can read the first missing page after a long run of cached ones (buffer.File.IsCold), the
-// leaf before a gap lock, the rows of a transaction that has spilled, an AUTO_INCREMENT counter at its first use, and the
-// foreign keys after DDL. No prefetch predicts these reads.
+// leaf after delete-marked records or before a gap lock, the rows of a transaction that has spilled, an AUTO_INCREMENT
+// counter at its first use, and the foreign keys after DDL. No prefetch predicts these reads.
 package innodb
