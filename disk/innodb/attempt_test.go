@@ -487,3 +487,29 @@ func TestSpilledCommitIsInvisibleUntilItIsDurable(t *testing.T) {
 		}
 	}
 }
+
+// A batch waits for room in the redo log, and another mini-transaction drops its drafts, including the prepared ones.
+func TestInterruptedBatchWithPreparations(t *testing.T) {
+	g := newRig(t)
+	s, waits := g.e.store, 0
+	s.stopBackground()
+	x, y := g.begin(disk.ReadCommitted), g.begin(disk.ReadCommitted)
+	x.must(errors.Join(x.change(10, 5, "c"), y.change(20, -1, "")))
+	batch := []*commitRequest{x.newRequest(nil, nil), y.newRequest(nil, nil)}
+	if p := batch[0].prepared; p == nil || len(p.drafts) == 0 {
+		t.Fatal("nothing was prepared")
+	}
+	s.writing.Lock()
+	err := s.tryBatch(batch, func(m *mtr) error {
+		if waits++; waits > 1 {
+			return m.commitBatch(batch, disk.LogPosition{})
+		}
+		return m.Misses.Await(func() error { // as in awaitLog
+			s.interrupt()
+			return nil
+		})
+	})
+	s.writing.Unlock()
+	x.must(errors.Join(err, s.syncBatch(batch)))
+	g.checkIndexes(0, []string{"10:5:c", "30:300:v30"})
+}

@@ -191,7 +191,6 @@ func (s *store) writeBatch(batch []*commitRequest) {
 func (s *store) writeInParts(batch []*commitRequest, write func([]*commitRequest) error) {
 	err := write(batch)
 	for _, c := range batch {
-		s.dropPreparation(c) // its drafts went with the mini-transaction
 		c.err = err
 	}
 	switch {
@@ -217,6 +216,9 @@ func (s *store) tryBatch(batch []*commitRequest, commit func(*mtr) error) error 
 			}
 		}
 		err := s.tryMtr(a, len(batch), func(m *mtr) error { return m.applyBatch(batch) }, commit)
+		for _, c := range batch {
+			s.dropPreparation(c) // its drafts went with the mini-transaction, so another try must not adopt them
+		}
 		if err != tablespace.ErrMiss || len(batch) == 1 || a.suspended == 0 {
 			return err
 		}

@@ -99,11 +99,7 @@ func (s *store) sealBatch(batch []*commitRequest) (err error) {
 func (s *store) draftBatch(batch []*commitRequest) error {
 	s.lockForCommit()
 	defer s.writing.Unlock()
-	err := s.tryBatch(batch, nil)
-	for _, c := range batch {
-		s.dropPreparation(c) // its drafts went with the mini-transaction
-	}
-	return err
+	return s.tryBatch(batch, nil)
 }
 
 // commitAppended commits the pages of a batch that a commit log has. The order of the requests is fixed by now, so all of
