@@ -58,6 +58,14 @@ func TestFormerOptionsAreNoVariablesOf55(t *testing.T) {
 	}
 }
 
+func TestFormerOptionsAcceptAnyValueUnder84(t *testing.T) {
+	s := startWith(t, "--no-defaults", "--datadir="+t.TempDir(), "--panda-mysql-version=8.4", "--skip-slave-start=yes", "--stored-program-cache=any")
+	if w := s.config.Warnings; len(w) != 1 || !strings.Contains(w[0], "--stored-program-cache is ignored") {
+		t.Errorf("warnings %q", w)
+	}
+	s.expect("root", "SELECT @@skip_replica_start, @@stored_program_cache", "1 256")
+}
+
 func TestListenHosts(t *testing.T) {
 	for want, c := range map[string]*Config{"*": {}, "::1,*": {Hosts: []string{"ignored"}, Addresses: []string{"[::1]:1", "[::1]:2", ":3"}}} {
 		if got := c.listenHosts(); got != want {

@@ -224,10 +224,26 @@ func (c *Config) apply(o optionfile.Option) error {
 			return nil
 		}
 	}
-	if variables.Exists(o.Name) && !supportByName[o.Name].Refused && (c.personality.HasNewerVariables() || !slices.Contains(formerOptions, o.Name)) {
+	if slices.Contains(formerOptions, o.Name) {
+		c.applyFormerOption(o, value)
+	} else if variables.Exists(o.Name) && !supportByName[o.Name].Refused {
 		return c.variable(o.Name, value)
 	}
 	return nil
+}
+
+// applyFormerOption sets the variable of one of formerOptions, if the personality has it. These options accept any value
+// under 5.5, so no value prevents the start under 8.4 either.
+func (c *Config) applyFormerOption(o optionfile.Option, value string) {
+	if !c.personality.HasNewerVariables() {
+		return
+	}
+	if variables.IsBoolean(o.Name) {
+		value = switchText(!isOff(value)) // as isSet reads it
+	}
+	if err := c.variable(o.Name, value); err != nil {
+		c.warn("%s: %s is ignored: %v", o.Where, dashed(o.Name), err)
+	}
 }
 
 // normalize returns a value in the form that the lists of supported values use.
