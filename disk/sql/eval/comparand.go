@@ -54,7 +54,20 @@ func foldNonNumeric(s *Session, column Expression, constant *Expression) {
 	if v, known := ConstantNonNull(s, *constant); known && v.Kind == values.String && !v.IsEnum() && !v.IsJSON() && !values.IsNumeric(v.Bytes()) {
 		if IsDynamic(*constant) || !v.IsDate() { // a function may give all digits of its date
 			*constant = NewLiteral(values.OfString(slices.Clone(v.Bytes())), *t)
+		} else {
+			foldDateArithmetic(s, constant)
 		}
+	}
+}
+
+// foldDateArithmetic replaces a constant DATE_ADD of a string with its number. A key or a column's type would get only the
+// year, which is the numeric prefix of the text.
+func foldDateArithmetic(s *Session, constant *Expression) {
+	ctx, cached := Context{Session: s.WithoutWarnings()}, Cached{X: *constant}
+	if v, ok := cached.EvalNumber(&ctx, values.ClassDecimal); ok && !v.IsNull() {
+		d, number := v.Decimal(), NumberType(disk.TypeDecimal, 0, 0, false)
+		number.SetPrecision(int(d.IntDigits)+int(d.Scale), d.Scale)
+		*constant = NewLiteral(values.OfDecimal(&d), number)
 	}
 }
 
