@@ -43,7 +43,9 @@ func TestPowerFailureInDropOfPrograms(t *testing.T) {
 	for _, setup := range []string{createRoutines, createRoutines + createEvent} {
 		base := diotest.New()
 		s := startWithPrograms(t, base, setup)
-		whole := s.countObjects(t)
+		c := connect(t, s.Server, "")
+		whole, none := s.countObjects(t), sqltest.Run(c, "SELECT 0 d, 0 routines, 0 events")
+		c.Close()
 		if err := s.close(); err != nil {
 			t.Fatal(err)
 		}
@@ -65,7 +67,10 @@ func TestPowerFailureInDropOfPrograms(t *testing.T) {
 			return folder, calls, gone
 		}
 		_, calls, gone := drop(0)
-		for call := 1; call <= calls; call += testenv.Scale(calls/6, 1) {
+		if gone != none || whole == none {
+			t.Fatalf("before DROP DATABASE:\n%s\nafter it:\n%s", whole, gone)
+		}
+		for call := 1; call <= calls; call += max(1, testenv.Scale(calls/6, 1)) {
 			folder, _, _ := drop(call)
 			s, err := open(folder.Crash(tears[call%len(tears)]))
 			if err != nil {
