@@ -143,7 +143,7 @@ func (v *Value) splitFraction() (rest Value, micros int, negative bool) {
 		for start > 0 && isDigit(text[start-1]) {
 			start--
 		}
-		if end := start + disk.FractionMax; len(text) > end && start > 0 && text[start-1] == '.' && v.detail != hasTimeSuffix {
+		if end := start + disk.FractionMax; len(text) > end && start > 0 && text[start-1] == '.' && v.detail != hasTimeSuffix && v.detail != hasBadOffset {
 			if text[end] >= '5' {
 				micros = 1
 			}

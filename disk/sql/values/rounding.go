@@ -21,9 +21,8 @@ func TemporalType(column disk.Type, digits uint8, nullable bool) Type {
 
 // ResolveOffset converts a string such as '2024-05-06 10:00:00+02:00' to the DateTime of that instant in a time zone. It
 // returns any other value unchanged, except that it removes trailing spaces and an empty fraction, and marks text after a
-// fraction as ignored.
+// fraction as ignored and a string with a malformed offset as invalid.
 func (v *Value) ResolveOffset(zone *time.Location) Value {
-	const offsetMinutesMax = 14 * 60
 	if v.Kind == String && !v.isEnum && !v.isJSON {
 		plain := OfString(bytes.TrimRight(v.text, " "))
 		if n := len(plain.text); n > 1 && plain.text[n-1] == '.' && isDigit(plain.text[n-2]) {
@@ -37,24 +36,40 @@ func (v *Value) ResolveOffset(zone *time.Location) Value {
 			return plain
 		}
 	}
-	at := len(v.text) - len("+00:00")
-	if v.Kind != String || at < len("YYMMDDhhmmss") {
+	if v.Kind != String {
 		return *v
 	}
+	if moved := v.applyOffset(zone); !moved.IsNull() {
+		return moved
+	}
+	marked := *v
+	if !v.isEnum && !v.isJSON && hasSignAfterSeconds(v.text) {
+		marked.detail = hasBadOffset
+	}
+	return marked
+}
+
+// applyOffset returns NULL unless a string is a date and a time with a valid offset.
+func (v *Value) applyOffset(zone *time.Location) Value {
+	const offsetMinutesMax = 14 * 60
+	at := len(v.text) - len("+00:00")
+	if at < len("YYMMDDhhmmss") {
+		return Value{}
+	}
 	o := v.text[at:]
-	if o[0] != '+' && o[0] != '-' || o[3] != ':' || !isDigit(v.text[at-1]) {
-		return *v
+	if o[0] != '+' && o[0] != '-' || o[3] != ':' || !isDigit(v.text[at-1]) && v.text[at-1] != '.' {
+		return Value{}
 	}
 	hours, colon := scanInt(o, 1)
 	minutes, end := scanInt(o, 4)
 	offset := hours*60 + minutes
 	if colon != 3 || end != len(o) || minutes > 59 || offset > offsetMinutesMax || o[0] == '-' && offset == 0 {
-		return *v
+		return Value{}
 	}
-	local := OfString(v.text[:at])
+	local := OfString(bytes.TrimSuffix(v.text[:at], []byte(".")))
 	m, kind, flaw := local.ToFractionalDateTime(NoZeroDate)
 	if kind != DateTime || flaw != TimeOK {
-		return *v
+		return Value{}
 	}
 	if o[0] == '-' {
 		offset = -offset
@@ -62,9 +77,29 @@ func (v *Value) ResolveOffset(zone *time.Location) Value {
 	seconds, _ := m.Unix(time.UTC)
 	moved := ofInstant(seconds-int64(offset)*60, m.Micros, zone)
 	if m = moved.AsTemporal(); !m.inRange() || m.Negative {
-		return *v
+		return Value{}
 	}
 	return moved.WithFraction(disk.FractionMax)
+}
+
+// hasBadOffset is the detail of a string such as '2024-05-06 10:00:00+0200', which is neither a date nor a time. Ignoring
+// the offset would give another instant.
+const hasBadOffset = 254
+
+// hasSignAfterSeconds reports whether a + or - directly follows a complete date and time.
+func hasSignAfterSeconds(text []byte) bool {
+	const lengthMax = 64 // bounds the work for a long text
+	text = bytes.TrimLeft(text, " ")
+	for at := len("y-m-d h:m:s"); at < min(len(text), lengthMax); at++ {
+		if text[at] == '+' || text[at] == '-' {
+			var p dateParts
+			if p.scan(text[:at], 0) && p.count >= 6 {
+				rest := text[p.end:at]
+				return !isSpace(text[at-1]) && len(bytes.TrimLeft(rest, ".0123456789")) == 0
+			}
+		}
+	}
+	return false
 }
 
 // hasTimeSuffix is the detail of a string such as '2024-05-06 10:00:00.25 +0000 UTC', of which a conversion to a date or
@@ -100,7 +135,7 @@ func (v *Value) roundedFor(c *disk.Column, o *StoreOptions) Value {
 	x = x.ResolveOffset(o.Zone)
 	digits := uint8(c.Fraction())
 	switch {
-	case x.detail == hasTimeSuffix:
+	case x.detail == hasTimeSuffix, x.detail == hasBadOffset:
 		return x
 	case to == disk.TypeTime:
 		if m, flaw, ok := x.ToFractionalTime(); ok && flaw == TimeOK {

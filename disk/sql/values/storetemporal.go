@@ -197,6 +197,9 @@ func (v *Value) ToDateTime(rules DateMode) (m Temporal, kind Kind, flaw TimeWarn
 			m, kind, flaw = ParseDateTime(beforeTimeSuffix(v.text), rules)
 			return m, kind, max(flaw, TimeTruncated)
 		}
+		if v.detail == hasBadOffset {
+			return m, badDate, TimeTruncated
+		}
 		return ParseDateTime(v.text, rules)
 	case Date, DateTime:
 		m = v.AsTemporal()
@@ -227,6 +230,9 @@ func (v *Value) ToTime() (m Temporal, kind Kind, flaw TimeWarning) {
 		if v.detail == hasTimeSuffix {
 			m, kind, flaw = ParseTime(beforeTimeSuffix(v.text))
 			return m, kind, max(flaw, TimeTruncated)
+		}
+		if v.detail == hasBadOffset {
+			return m, Null, TimeTruncated
 		}
 		return ParseTime(v.text)
 	case Date: // MySQL parses the date's text as a time
