@@ -109,6 +109,8 @@ var (
 	ErrRowTooLong = errors.New("the row is too long, even without its TEXT and BLOB values")
 	// ErrForeignKey means that a change violates a foreign key constraint.
 	ErrForeignKey = errors.New("a foreign key constraint fails")
+	// ErrCascadeTooDeep means that the actions of foreign keys nest more than CascadeMax times.
+	ErrCascadeTooDeep = errors.New("a foreign key cascade is too deep")
 	// ErrNoRow means that the row no longer exists, for example after a cascading delete.
 	ErrNoRow = errors.New("the row no longer exists")
 	// ErrDuplicateForeignKey means that another foreign key in the same database has the same name.
@@ -139,6 +141,9 @@ type FullError struct {
 
 func (e *FullError) Error() string   { return e.Table + ": " + e.Err.Error() }
 func (e *FullError) Unwrap() []error { return []error{ErrFull, e.Err} }
+
+// CascadeMax is the maximum depth of a cascade (FK_MAX_CASCADE_DEL).
+const CascadeMax = 15
 
 // A ForeignKeyError names the foreign key constraint that a change violates.
 type ForeignKeyError struct {

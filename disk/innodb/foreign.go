@@ -343,9 +343,6 @@ func (e *Engine) checkNoNewChild(followed *foreignKeyMap, parent string) error {
 // modifiesChildren reports whether a referential action changes child rows.
 func modifiesChildren(action string) bool { return action == "CASCADE" || action == "SET NULL" }
 
-// cascadeMax is the maximum depth of a cascade (FK_MAX_CASCADE_DEL).
-const cascadeMax = 15
-
 func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action string, parent parentChange) error {
 	refused := &disk.ForeignKeyError{Schema: child.table.Schema, Table: child.table.Name, Key: *key, Parent: true}
 	columns, old := ColumnPositions(child.table, key.Columns), unpaddedColumns(parent.table, parent.old, parent.columns)
@@ -356,8 +353,10 @@ func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action
 		}
 		return err
 	}
-	if t.cascadeDepth++; t.cascadeDepth > cascadeMax {
-		t.cascadeDepth = 0
+	if t.cascadeDepth++; t.cascadeDepth > disk.CascadeMax {
+		if t.cascadeDepth = 0; t.engine.personality.ReportsCascadeDepth() {
+			return disk.ErrCascadeTooDeep
+		}
 		return refused
 	}
 	defer func() { t.cascadeDepth = max(t.cascadeDepth-1, 0) }()

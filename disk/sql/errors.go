@@ -46,6 +46,8 @@ func toMySQLError(err error) *errno.Error {
 		return errno.New(errno.LockDeadlock)
 	case errors.Is(err, disk.ErrTransactionTooLarge):
 		return errno.New(errno.LockTableFull)
+	case errors.Is(err, disk.ErrCascadeTooDeep):
+		return errno.New(errno.FKDepthExceeded, disk.CascadeMax)
 	case errors.As(err, &refused):
 		code := errno.NoReferencedRow2
 		if refused.Parent {

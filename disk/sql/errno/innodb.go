@@ -10,6 +10,7 @@ const (
 	DuplicateTableLock       Code = 3569
 	BinlogUnsafeSkipLocked   Code = 3570
 	BinlogUnsafeNowait       Code = 3571
+	FKDepthExceeded          Code = 3008
 	LockNowait               Code = 3572
 )
 
@@ -21,6 +22,7 @@ func init() {
 		DuplicateTableLock:       {"HY000", "Table %s appears in multiple locking clauses."},
 		BinlogUnsafeSkipLocked:   {"HY000", "Statement is unsafe because it uses SKIP LOCKED. The set of inserted values is non-deterministic."},
 		BinlogUnsafeNowait:       {"HY000", "Statement is unsafe because it uses NOWAIT. Whether the command will succeed or fail is not deterministic."},
+		FKDepthExceeded:          {"HY000", "Foreign key cascade delete/update exceeds max depth of %d."},
 		LockNowait:               {"HY000", "Statement aborted because lock(s) could not be acquired immediately and NOWAIT is set."},
 	})
 }
