@@ -226,6 +226,10 @@ func (p *parser) parseSelectOptions(s *ast.Select, at selectContext) {
 		case lexer.SqlCalcFoundRows:
 			s.CalcFoundRows = true
 		case lexer.SqlCache, lexer.SqlNoCache:
+			if p.Is(lexer.SqlNoCache) && p.personality.IgnoresNoCache() {
+				s.NoCache = s.NoCache || at == contextTop
+				break
+			}
 			if at == contextSubquery { // in a subquery these words are identifiers
 				return
 			}
