@@ -88,7 +88,7 @@ func (p *parser) parseKey() (key []byte, ok bool) {
 // isIdentifier reports whether a key needs no quotes in a path.
 func isIdentifier(key []byte) bool {
 	for i, r := range string(key) {
-		if !unicode.IsLetter(r) && r != '$' && r != '_' && (i == 0 || !unicode.In(r, unicode.Nd, unicode.Mn, unicode.Mc, unicode.Pc)) {
+		if !unicode.In(r, unicode.L, unicode.Nl) && r != '$' && r != '_' && (i == 0 || !unicode.In(r, unicode.Nd, unicode.Mn, unicode.Mc, unicode.Pc)) {
 			return false
 		}
 	}
