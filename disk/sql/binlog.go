@@ -222,7 +222,7 @@ func (l *sessionLog) statement(tree ast.Statement, parameters []values.Value) re
 		return recorder.Statement{Tree: tree, Source: locals.Source, Locals: locals}
 	}
 	return recorder.Statement{Tree: tree, Reusable: s.stmt.astReusable, Text: l.text, Parameters: parameters,
-		DerivesTypes: s.evalSession.Personality.DerivesParameterTypes()}
+		DerivesTypes: s.evalSession.Personality.DerivesParameterTypes(), KeepsBoundTypes: s.evalSession.KeepsBoundTypes}
 }
 
 // dispatch is like Session.dispatch, but also writes to the binary log.

@@ -297,7 +297,7 @@ type dialect struct {
 // AppendImage appends the data that Route.Restore needs to prepare the statement on another server.
 func (p *Prepared) AppendImage(dst []byte) []byte {
 	dst = varbin.AppendUints(dst, uint64(p.dialect.mode), uint64(p.dialect.charset))
-	return varbin.AppendBytes(varbin.AppendBytes(dst, p.schema), p.text)
+	return varbin.AppendBytes(varbin.AppendBytes(varbin.AppendBytes(dst, p.schema), p.text), p.expected)
 }
 
 // restorePrepared only parses the statement. Each execution resolves its names and checks privileges anyway.
@@ -305,6 +305,9 @@ func (s *Session) restorePrepared(in *varbin.Reader) (p *Prepared, err error) {
 	p = &Prepared{session: s, dialect: dialect{eval.Mode(in.Uint()), uint16(in.Uint())}}
 	in.Text(&p.schema)
 	p.text = bytes.Clone(in.Bytes())
+	if in.More() { // earlier releases send no expectations
+		p.expected = bytes.Clone(in.Bytes())
+	}
 	options := programs.ParserOptions(p.dialect.mode, p.dialect.charset)
 	options.Personality, options.FoldNames = s.evalSession.Personality, s.evalSession.FoldNames
 	if p.tree, _, err = parser.Parse(p.text, options); err != nil {

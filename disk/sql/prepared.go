@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/parser"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/privilege"
@@ -26,6 +27,7 @@ type Prepared struct {
 	dialect    dialect
 	parameters int
 	types      []byte // see eval.Session.ParameterTypes
+	expected   []eval.Expectation
 	columns    []Column
 	executing  bool
 }
@@ -77,9 +79,10 @@ func (s *Session) prepare(text []byte) (*Prepared, error) {
 	}
 	defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks)) // the transaction has not used the tables
 	if s.evalSession.Personality.DerivesParameterTypes() {
-		p.types = make([]byte, p.parameters)
-		s.evalSession.ParameterTypes = p.types
-		defer func() { s.evalSession.ParameterTypes, s.evalSession.ParameterContexts = nil, nil }()
+		p.types, p.expected = make([]byte, p.parameters), make([]eval.Expectation, p.parameters)
+		e := &s.evalSession
+		e.ParameterTypes, e.Expectations = p.types, p.expected
+		defer func() { e.ParameterTypes, e.Expectations, e.ParameterContexts = nil, nil, nil }()
 	}
 	if p.columns, err = s.resolvePrepared(statement); err != nil {
 		return nil, err
@@ -150,6 +153,7 @@ func (p *Prepared) Execute(parameters []values.Value, out Output) error {
 	for i := range parameters {
 		parameters[i] = p.session.convertParameter(parameters[i], p.session.variables.Client)
 	}
+	defer p.session.evalSession.KeepBoundTypes(p.session.evalSession.KeepBoundTypes(!eval.MeetExpectations(parameters, p.expected)))
 	p.session.stmt.astReusable = true
 	defer func() { p.session.stmt.astReusable = false }()
 	return p.inOwnSchema(func() error { return p.session.runStatement(p.tree, p.text, parameters, out) })
@@ -284,6 +288,7 @@ func (s *Session) executeNamed(q *ast.Execute, out Output) error {
 	}
 	p.executing = true
 	defer func() { p.executing = false }()
+	defer s.evalSession.KeepBoundTypes(s.evalSession.KeepBoundTypes(!eval.MeetExpectations(parameters, p.expected)))
 	if s.binlog != nil {
 		s.binlog.text = p.text
 	}

@@ -135,6 +135,7 @@ func (r *replicator) runLogged(q *applier.Statement, bound *recorder.Bindings) e
 	if bound != nil {
 		text, parameters, r.calls.locals = bound.Text, bound.Parameters, localsOf(bound)
 		defer func() { r.calls.locals = nil }()
+		defer r.evalSession.KeepBoundTypes(r.evalSession.KeepBoundTypes(bound.KeepsBoundTypes))
 	} else if statement, literals := r.lookupParseCache(text); statement != nil {
 		if run, err := r.admit(q, statement); !run || err != nil {
 			r.parseCache.releaseLiterals()

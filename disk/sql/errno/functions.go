@@ -32,6 +32,7 @@ const (
 	RegexpInvalidFlag                   Code = 3900
 	MissingJSONValue                    Code = 3966
 	MultipleJSONValues                  Code = 3967
+	ImpossibleStringConversion          Code = 3988
 	CharacterSetMismatch                Code = 3995
 	RegexNumberTooBig                   Code = 4007
 )
@@ -64,6 +65,7 @@ func init() {
 		RegexpInvalidFlag:                   {"HY000", "Invalid match mode flag in regular expression."},
 		MissingJSONValue:                    {"22035", "No value was found by '%.192s' on the specified path."},
 		MultipleJSONValues:                  {"22034", "More than one value was found by '%.192s' on the specified path."},
+		ImpossibleStringConversion:          {"HY000", "Conversion from collation %s into %s impossible for %s"},
 		CharacterSetMismatch:                {"HY000", "Character set '%s' cannot be used in conjunction with '%s' in call to %s."},
 		RegexNumberTooBig:                   {"HY000", "Decimal number in regular expression is too large."},
 	})

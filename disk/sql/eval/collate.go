@@ -117,6 +117,12 @@ func AggregateCollations(s *Session, name string, compare bool, args ...*Express
 		won = Derivation{info, values.CoercibilityCoercible, true}
 	}
 	for _, arg := range args {
+		if parameterLosesCharacters(s, *arg, &won) {
+			if strings.HasPrefix(name, "concat") { // there a parameter does not adopt the collation of its neighbours
+				return won, IllegalMixError(name, args)
+			}
+			return won, errno.New(errno.ImpossibleStringConversion, CollationInfo((*arg).Type().Collation).Name, won.Info.Name, "parameter")
+		}
 		if losesCharacters(s, *arg, &won) {
 			return won, IllegalMixError(name, args)
 		}
@@ -223,6 +229,20 @@ func losesCharacters(s *Session, e Expression, to *Derivation) bool {
 		return false
 	}
 	_, exact := values.ConvertCharset(nil, v.Bytes(), c.Info.ID, to.Info.ID)
+	return !exact
+}
+
+// parameterLosesCharacters is losesCharacters for a bound string.
+func parameterLosesCharacters(s *Session, e Expression, to *Derivation) bool {
+	if !IsBoundString(s, e) {
+		return false
+	}
+	from, text := CollationInfo(e.Type().Collation), boundValue(e).Bytes()
+	if from.Charset == to.Info.Charset || from.ID == collation.Binary || to.Info.ID == collation.Binary || isASCII(text) {
+		return false
+	}
+	s.PlanTimeValues++
+	_, exact := values.ConvertCharset(nil, text, from.ID, to.Info.ID)
 	return !exact
 }
 

@@ -20,6 +20,7 @@ func DeriveExactNumber(s *Session, e *Expression, others ...Expression) {
 // DeriveComparand gives a string parameter the type of the TIME, the computed number or the text literal that it is compared
 // with. A numeric column converts its comparands itself.
 func DeriveComparand(s *Session, e *Expression, other Expression) {
+	expectComparand(s, *e, other)
 	if _, column := other.(*Column); !column {
 		DeriveExactNumber(s, e, other)
 	}

@@ -48,6 +48,7 @@ func DeriveStoredText(s *Session, e Expression) Expression {
 
 // DeriveText gives a bound DATETIME or TIME the six fractional digits that it has among strings.
 func DeriveText(s *Session, e *Expression) {
+	expect(s, *e, expectsText)
 	if t := (*e).Type(); t.IsTemporal() {
 		DeriveParameter(s, e, t.Column)
 	}

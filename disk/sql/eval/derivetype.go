@@ -56,6 +56,9 @@ func DeriveParameters(s *Session, operands ...*Expression) {
 	for _, e := range operands {
 		switch p, late := (*e).(*Parameter); {
 		case late && p.value == nil:
+			if announced {
+				expectNumber(s, p, context, unsigned)
+			}
 			if context == disk.TypeLongLong && announced {
 				p.announceInteger(s, unsigned)
 			}
@@ -65,7 +68,7 @@ func DeriveParameters(s *Session, operands ...*Expression) {
 		}
 		isText := IsBoundString(s, *e)
 		DeriveParameter(s, e, context)
-		if l, ok := (*e).(*Literal); ok && l.IsParameter && l.Value.Kind <= values.Int && context == disk.TypeLongLong && unsigned {
+		if l, ok := (*e).(*Literal); ok && l.IsParameter && l.Value.Kind <= values.Int && context == disk.TypeLongLong && unsigned && (isText || !s.KeepsBoundTypes) {
 			if l.Value.IsNull() {
 				l.typ.Unsigned = true
 			} else if l.Value.Int() >= 0 {
@@ -99,6 +102,9 @@ func DeriveResults(s *Session, results ...*Expression) {
 	DeriveParameters(s, results...)
 	context := disk.TypeNull
 	for _, e := range results {
+		if unsuited, ok := (*e).(*convertedText); ok && s.KeepsBoundTypes {
+			*e = unsuited.Expression
+		}
 		if !IsBound(*e) {
 			context = MergeTypes(context, (*e).Type().Column)
 		}
@@ -116,12 +122,16 @@ func isBoundNull(e *Expression) bool { return IsBound(*e) && (*e).Type().Column 
 
 // DeriveParameter converts a parameter for a context that expects the given type. It ignores other expressions.
 func DeriveParameter(s *Session, e *Expression, context disk.Type) {
+	expectNumber(s, *e, context, false)
 	if p, ok := (*e).(*Parameter); ok && context == disk.TypeLongLong {
 		p.announceInteger(s, false)
 	} else if ok && context == BytesContext && p.value == nil {
 		p.typ.Collation = collation.Binary
 	}
 	if !TakesTypeFromContext(s, *e) {
+		return
+	}
+	if kind := boundValue(*e).Kind; s.KeepsBoundTypes && (context == disk.TypeDouble && kind != values.String || context == disk.TypeDecimal && (kind == values.Int || kind == values.Uint)) {
 		return
 	}
 	switch context {

@@ -113,6 +113,8 @@ type Session struct {
 	ExceededPacket        bool               // a function has returned NULL because of max_allowed_packet; the binary log clears this flag
 	LiteralsAreParameters bool               // the parse cache has replaced the literals of the statement
 	ParameterTypes        []byte             // while a statement is prepared: receives the kind of integer that each ? expects
+	Expectations          []Expectation      // while a statement is prepared: receives an entry for each ?
+	KeepsBoundTypes       bool               // a parameter of the running statement does not meet its Expectation
 	RoundsQuotients       bool               // DIV rounds, as in MySQL 5.5.9, because existing rows were partitioned that way
 	ExplicitTimestamps    bool               // explicit_defaults_for_timestamp
 	FoldNames             bool               // lower_case_table_names=1

@@ -46,6 +46,7 @@ func BindParameter(s *Session, beside Expression, constant *Expression) {
 // bindParameter replaces a parameter with its value if the comparison mode depends on the value and not only on its
 // type. The plan is then valid for this value only.
 func bindParameter(s *Session, beside, constant *Expression) {
+	expectComparand(s, *constant, *beside)
 	p, ok := (*constant).(*Parameter)
 	if ok && p.value == nil && (*beside).Type().Column.IsInteger() && (*beside).Type().Column != disk.TypeYear {
 		DeriveParameter(s, constant, disk.TypeLongLong)

@@ -273,6 +273,7 @@ func (c *compiler) compileSpecialCall(e ast.Expr) (eval.Expression, error) {
 		if err != nil {
 			return nil, err
 		}
+		eval.ExpectAnything(c.session, x)
 		eval.DeriveParameter(c.session, &x, castContexts[e.Type.Name])
 		x, err = functions.Cast(c.session, x, &e.Type)
 		if named, ok := x.(eval.Nameable); ok && e.Name != "" {

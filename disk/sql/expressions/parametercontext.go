@@ -23,6 +23,10 @@ func CompileAssigned(e ast.Expr, s eval.Scope, to *disk.Column) (eval.Expression
 		c.expect(e, contextOf(&t))
 	}
 	x, err := c.compile(e)
+	if c.session.Expectations != nil {
+		t := values.TypeOf(to)
+		eval.ExpectType(c.session, x, &t)
+	}
 	if err == nil && to.Type.IsString() && to.Type != disk.TypeJSON {
 		x = eval.DeriveStoredText(c.session, x)
 	}

@@ -602,6 +602,7 @@ func (s *scope) compileLimit(l *ast.Limit) (*Limit, error) {
 func (s *scope) compileRowCount(tree ast.Expr) (eval.Expression, error) {
 	e, err := expressions.Compile(tree, s)
 	if err == nil && s.Session().ParameterTypes != nil {
+		eval.ExpectAnything(s.Session(), e)
 		eval.DeriveParameter(s.Session(), &e, disk.TypeLongLong)
 	}
 	return e, err

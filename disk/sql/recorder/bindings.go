@@ -17,7 +17,7 @@ import (
 // is preceded by a user variable event with the typed values, which a restore uses instead of the literals. Slaves
 // ignore the event.
 //
-// The event's value is in varbin's encoding: a flag for Bindings.KeepsFractions, and then for each literal
+// The event's value is in varbin's encoding: the two flags of Bindings, and then for each literal
 //
 //	start and end in the logged text | original token | variable name, or "" for a parameter | value | a variable's type
 const bindingsVariable = "panda_bindings"
@@ -31,10 +31,11 @@ type Binding struct {
 
 // Bindings describe a logged statement as the server ran it.
 type Bindings struct {
-	Text           []byte // with the names and placeholders put back
-	Locals         []Binding
-	Parameters     []values.Value
-	KeepsFractions bool // see Locals
+	Text            []byte // with the names and placeholders put back
+	Locals          []Binding
+	Parameters      []values.Value
+	KeepsFractions  bool // see Locals
+	KeepsBoundTypes bool // see eval.Session
 }
 
 // bindLocal returns nil if the statement has the same result once a literal has replaced a variable.
@@ -102,11 +103,11 @@ func convertsLikeLiteral(v *values.Value, t *values.Type) bool {
 
 // appendBindings appends the bindings event if a restore needs one. The event describes the edits that applyEdits has
 // made to a text.
-func appendBindings(dst []byte, h binlog.Header, keepsFractions bool, text []byte, edits []edit) []byte {
+func appendBindings(dst []byte, h binlog.Header, keepsFractions, keepsBoundTypes bool, text []byte, edits []edit) []byte {
 	if !keepsFractions && !slices.ContainsFunc(edits, func(e edit) bool { return e.binding != nil }) {
 		return dst
 	}
-	list := varbin.AppendFlags(nil, keepsFractions)
+	list := varbin.AppendFlags(nil, keepsFractions, keepsBoundTypes)
 	for _, e := range edits {
 		if b := e.binding; b != nil && e.placed > 0 {
 			list = varbin.AppendUints(list, uint64(e.placed), uint64(e.placed+len(e.with)))
@@ -135,7 +136,7 @@ func LoggedBindings(variables []binlog.UserVar, text []byte) (_ *Bindings, err e
 	var all Bindings
 	var edits []edit
 	in := varbin.NewReader(slices.Clip(variables[at].Value))
-	for in.Flags(&all.KeepsFractions); in.More(); {
+	for in.Flags(&all.KeepsFractions, &all.KeepsBoundTypes); in.More(); {
 		from, to, token := in.Uint(), in.Uint(), in.Bytes()
 		if from > to || to > uint64(len(text)) {
 			in.Fail()

@@ -90,7 +90,7 @@ func (r *Recorder) Begin(s *Statement) error {
 	text, edits, err := r.findEdits(s, root)
 	u := &r.unit
 	u.query.Text = applyEdits(text, edits)
-	u.context = appendBindings(u.context, u.header, s.Locals != nil && s.Locals.KeepsFractions(), text, edits)
+	u.context = appendBindings(u.context, u.header, s.Locals != nil && s.Locals.KeepsFractions(), s.KeepsBoundTypes, text, edits)
 	return err
 }
 
@@ -123,7 +123,7 @@ func (r *Recorder) CallFunction(schema, name string, args []values.Value, types 
 		if u := &r.unit; u.text {
 			text, edits := r.renderCall(schema, name, args, types)
 			u.query.Text = applyEdits(text, edits)
-			u.context = appendBindings(u.context, u.header, false, text, edits)
+			u.context = appendBindings(u.context, u.header, false, false, text, edits)
 		}
 		err = call()
 	}

@@ -19,12 +19,13 @@ import (
 
 // A Statement is a statement with the information needed to log its text.
 type Statement struct {
-	Tree         ast.Statement
-	Reusable     bool   // the AST may run again
-	Text         []byte // in the client's character set
-	Parameters   []values.Value
-	DerivesTypes bool   // a string parameter may act as a number, a time or a document
-	assigned     []bool // by parameter; nil until isAssigned needs it
+	Tree            ast.Statement
+	Reusable        bool   // the AST may run again
+	Text            []byte // in the client's character set
+	Parameters      []values.Value
+	DerivesTypes    bool   // a string parameter may act as a number, a time or a document
+	KeepsBoundTypes bool   // see eval.Session
+	assigned        []bool // by parameter; nil until isAssigned needs it
 
 	// For a statement of a procedure or an event.
 	Source *parser.Source
