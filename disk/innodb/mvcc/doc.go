@@ -47,7 +47,7 @@
 //
 //   - the two queues of the group commit;
 //   - store.writing, and under it the mini-transaction, the next transaction ID and the buffer of the redo log;
-//   - the write and the sync of that log;
+//   - the write and the sync of that log, and the pipeline of a commit log;
 //   - Store.LockCommits, with the commit number and the table's last commit.
 //
 // So are the table's AUTO_INCREMENT counter, which takes one compare-and-swap, and the next DB_ROW_ID. The following is not
@@ -63,6 +63,8 @@
 //   - A cursor pins the root and the other pages on its way down, and the optimizer's estimates hold Store.Latch
 //     through a common stripe.
 //   - If the personality stores AUTO_INCREMENT counters, the first insert after each batch takes the lock of their queue.
+//   - One mutex per table guards the lookups of FULLTEXT entries, and of rows that may have undo records.
+//   - Once half of the room for drafts is in use or kept by stripes, the other commits count theirs in one shared word.
 //
 // Store.SerialTime and store.writing measure the time under the locks of both lists that all writers can meet.
 // TestSerialShare in wire/compat/sqlbench compares it with the processor time, and perf/gate prints the shared cache lines.
