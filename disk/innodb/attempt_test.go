@@ -22,6 +22,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/innodb/redo"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
@@ -119,6 +121,7 @@ type coldWorkload struct {
 	serial int
 
 	inStatement atomic.Bool // a statement may read a few pages under the latch; see the package comment
+	writesRedo  atomic.Bool // the commit may write its redo under store.writing; see the package comment
 
 	mu       sync.Mutex
 	accesses map[string]int // by call and kind of file
@@ -162,10 +165,13 @@ func (w *coldWorkload) open() {
 
 // watch runs before each disk access. It interrupts every other mini-transaction that waits for a file or a commit log.
 func (w *coldWorkload) watch(e diotest.Event) error {
+	access := e.Call + " " + strings.TrimRight(path.Base(e.Name), "01")
+	if access == "write ib_logfile" && w.writesRedo.Load() {
+		return nil
+	}
 	if !w.Failed() && !w.e.store.awaitSharedLocks(!w.inStatement.Load()) {
 		w.Errorf("%s %s under a shared lock:\n%s", e.Call, e.Name, debug.Stack())
 	}
-	access := e.Call + " " + strings.TrimRight(path.Base(e.Name), "01")
 	w.mu.Lock()
 	w.accesses[access]++
 	interrupts := w.accesses[access]%2 == 0 && (e.Call == "allocate" || access == "write log")
@@ -195,8 +201,10 @@ func (w *coldWorkload) commit(tx *Transaction) {
 	if w.logged {
 		o.Record = fakeRecord{}
 	}
-	if w.local && (w.reader != nil || tx.load != nil) { // these commits sync under the lock; see the package comment
-		o.DelayedSync = true
+	if w.reader != nil || tx.load != nil { // the commit may become visible with its pages; see the package comment
+		o.DelayedSync = o.DelayedSync || w.local
+		w.writesRedo.Store(w.e.store.replicatedLog == nil)
+		defer w.writesRedo.Store(false)
 	}
 	w.must(tx.CommitWith(o))
 }
@@ -512,4 +520,107 @@ func TestInterruptedBatchWithPreparations(t *testing.T) {
 	s.writing.Unlock()
 	x.must(errors.Join(err, s.syncBatch(batch)))
 	g.checkIndexes(0, []string{"10:5:c", "30:300:v30"})
+}
+
+// A slave takes a failed commit for a rollback, so the rows must stay invisible, even if no version in memory hides them.
+func TestCommitIsInvisibleUntilItsRedoIsWritten(t *testing.T) {
+	for _, kind := range []string{"shared undo", "load"} {
+		for i := range 4 {
+			o, logged := disk.CommitOptions{Source: &disk.SourcePosition{}, DelayedSync: i&1 != 0}, i&2 != 0
+			t.Run(fmt.Sprint(kind, i), func(t *testing.T) {
+				g := newDeepRig(t, disk.RowFormatCompact)
+				s := g.e.store
+				if s.stopBackground(); logged {
+					log := attachLog(t, g.e, "local")
+					defer func() { log.lost = nil }()
+					o.Record = fakeRecord{}
+				}
+				x := g.begin(disk.RepeatableRead)
+				switch x.insert(1, 1, "a"); kind {
+				case "shared undo":
+					s.HistoryBytes = 0
+					g.begin(disk.RepeatableRead).sees(0, 0, 10, "")
+				case "load":
+					d, err := x.BeginLoad(g.r, false)
+					x.must(err)
+					x.must(d.Add([][]byte{integer(2), integer(2), nil}))
+					_, err = d.Finish()
+					x.must(err)
+				}
+				g.fails(redo.FirstFile)
+				if err := x.CommitWith(o); !errors.Is(err, syscall.ENOSPC) {
+					t.Fatal(err)
+				}
+				g.begin(disk.ReadCommitted).sees(0, 0, 10, "")
+			})
+		}
+	}
+}
+
+// Once a replicated log has a batch, a full disk cannot roll it back.
+func TestDiskFillsUpDuringAppend(t *testing.T) {
+	g := newDeepRig(t, disk.RowFormatCompact)
+	s, log := g.e.store, attachLog(t, g.e, "replicated")
+	log.appended = func() {
+		g.onDisk().Before(func(e diotest.Event) error {
+			if e.Call == "allocate" {
+				return syscall.ENOSPC
+			}
+			return nil
+		})
+		for err := error(nil); err == nil; { // other work takes the pages that the drafts have counted on
+			_, err = s.runMtr(func(m *mtr) (func(), error) {
+				r := g.r.(*openTable)
+				_, err := m.storeBlob(&btree{r.clustered, r.space}, make([]byte, 1000))
+				return nil, err
+			})
+		}
+	}
+	x := g.begin(disk.RepeatableRead)
+	for id := range 100 {
+		x.insert(id, id, deepValue(id))
+	}
+	if err := x.CommitWith(disk.CommitOptions{Record: fakeRecord{}}); !errors.Is(err, disk.ErrCommitUnknown) || !errors.Is(log.lost, syscall.ENOSPC) {
+		t.Errorf("the commit returns %v, and the log is told %v", err, log.lost)
+	}
+	log.lost = nil
+	g.begin(disk.ReadCommitted).sees(0, 0, 100, "")
+}
+
+// However many requests leave a batch, none is applied more than twice.
+func TestLeavingRequestsCostLinearWork(t *testing.T) {
+	batch, applied, committed := make([]*commitRequest, 64), map[*commitRequest]int{}, 0
+	for i := range batch {
+		batch[i] = &commitRequest{attempt: newAttempt()}
+	}
+	isCold := func(c *commitRequest) bool { return slices.Index(batch, c)%3 == 2 }
+	new(store).writeInParts(batch, func(part []*commitRequest) error {
+		for _, c := range part {
+			if applied[c]++; isCold(c) {
+				return c.attempt.Await(nil)
+			}
+		}
+		committed += len(part)
+		return nil
+	})
+	for i, c := range batch {
+		if applied[c] > 2 || (c.err != nil) != isCold(c) || committed != 43 {
+			t.Fatalf("request %d is applied %d times (%v); %d are committed", i, applied[c], c.err, committed)
+		}
+	}
+}
+
+// A page that belongs to no request is read once for the whole batch, and no request leaves for it.
+func TestBatchReadsItsCommonPageOnce(t *testing.T) {
+	g := newRig(t)
+	s := g.e.store
+	s.stopBackground()
+	x, y := g.begin(disk.ReadCommitted), g.begin(disk.ReadCommitted)
+	x.must(g.e.evictAll())
+	x.must(errors.Join(x.change(10, 5, "c"), y.change(20, -1, "")))
+	batch := []*commitRequest{x.newRequest(fakeRecord{}, nil), y.newRequest(fakeRecord{}, nil)}
+	if g.e.system.Has(tablespace.TrxSystemPage) {
+		t.Fatal("the page for the end of the commit log is cached")
+	}
+	x.must(s.draftBatch(batch))
 }

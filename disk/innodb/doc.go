@@ -131,8 +131,8 @@
 //
 // Some disk access remains under store.writing:
 //
-//   - With a disk.LocalLog, a load or a batch that appends to the shared undo log syncs its redo. No version in memory can
-//     hide its pages, and with that log no reader may see a commit that is not durable.
+//   - A load or a batch that appends to the shared undo log writes its redo, since no version in memory can hide its pages
+//     if the write fails. With a disk.LocalLog it also syncs, unless the sync is delayed. A replicated batch does neither.
 //   - Values that exceed one redo group (1.5 MB) are logged ahead, and segments of several gigabytes are freed in steps.
 //     Both rely on the lock to keep other mini-transactions from their pages.
 //   - CommitPipeline.Pause and Close are meant to stop all changes.

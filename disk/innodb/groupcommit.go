@@ -196,7 +196,9 @@ func (s *store) writeInParts(batch []*commitRequest, write func([]*commitRequest
 	switch {
 	case err == nil || len(batch) == 1 || errors.Is(err, disk.ErrCommitUnknown):
 	case err == tablespace.ErrMiss:
-		if rest := slices.DeleteFunc(slices.Clone(batch), (*commitRequest).needsFetch); len(rest) > 0 {
+		// The requests that were not reached go first, so that those already applied are applied only once more.
+		next := slices.IndexFunc(batch, (*commitRequest).needsFetch) + 1
+		if rest := slices.DeleteFunc(slices.Concat(batch[next:], batch[:next]), (*commitRequest).needsFetch); len(rest) > 0 {
 			s.writeInParts(rest, write)
 		}
 	default:
@@ -215,14 +217,21 @@ func (s *store) tryBatch(batch []*commitRequest, commit func(*mtr) error) error 
 				return err
 			}
 		}
-		err := s.tryMtr(a, len(batch), func(m *mtr) error { return m.applyBatch(batch) }, commit)
+		leaves := false // a request needs the disk for its own changes
+		err := s.tryMtr(a, len(batch), func(m *mtr) error {
+			err := m.applyRequests(batch)
+			if leaves = err == tablespace.ErrMiss; err != nil {
+				return err
+			}
+			return m.completeDrafts(batch)
+		}, commit)
 		for _, c := range batch {
 			s.dropPreparation(c) // its drafts went with the mini-transaction, so another try must not adopt them
 		}
-		if err != tablespace.ErrMiss || len(batch) == 1 || a.suspended == 0 {
+		if err != tablespace.ErrMiss || len(batch) == 1 || leaves {
 			return err
 		}
-		s.withoutWriting(a.fetch) // the redo log has no room, so all commits must wait
+		s.withoutWriting(a.fetch) // all requests need this, such as room in the redo log
 	}
 }
 
@@ -243,8 +252,12 @@ func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 	shows := slices.ContainsFunc(batch, (*commitRequest).showsWithPages)
 	m.keepsVersions = !shows && !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.t.ID != 0 })
 	shows = shows || s.replicatedLog != nil && !m.keepsVersions
-	if shows && s.replicatedLog == nil && end.File != "" && slices.ContainsFunc(batch, (*commitRequest).needsSync) {
-		m.durability = redoSynced // without a commit log, as in MySQL, readers can see such a commit a moment before it is durable
+	switch {
+	case !shows || s.replicatedLog != nil:
+	case end.File != "" && slices.ContainsFunc(batch, (*commitRequest).needsSync):
+		m.durability = redoSynced
+	default: // as in MySQL, readers can see such a commit a moment before it is durable
+		m.durability = redoWritten // a slave takes a failed write for a rollback
 	}
 	err := m.commit(func() {
 		seq := uint64(hiddenSeq)
@@ -269,8 +282,9 @@ func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 	return err
 }
 
-// applyBatch writes the rows of several transactions, and a slave's position, to copies of the pages.
-func (m *mtr) applyBatch(batch []*commitRequest) error {
+// applyRequests writes the rows of several transactions, and a slave's position, to copies of the pages. It stops at the
+// first request that needs the disk.
+func (m *mtr) applyRequests(batch []*commitRequest) error {
 	m.horizon = m.store.Horizon()
 	for _, c := range batch {
 		if m.adopt(c.prepared); len(m.Copies) > m.store.diffPagesMax {
@@ -287,6 +301,11 @@ func (m *mtr) applyBatch(batch []*commitRequest) error {
 			return tablespace.ErrMiss
 		}
 	}
+	return nil
+}
+
+// completeDrafts makes the changes of a batch that belong to no request.
+func (m *mtr) completeDrafts(batch []*commitRequest) error {
 	m.writeCounters()
 	if m.store.replicatedLog == nil && batch[0].record == nil {
 		return nil

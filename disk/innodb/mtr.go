@@ -62,6 +62,7 @@ type durability uint8
 const (
 	redoBuffered   durability = iota // the caller writes it, and syncs it if that is necessary
 	redoSyncedSoon                   // buffered, and synced a moment later
+	redoWritten                      // under store.writing; the caller syncs it
 	redoSynced                       // under store.writing
 )
 

@@ -13,6 +13,10 @@ import (
 
 // commitReplicated commits a batch through a disk.ReplicatedLog. The log's Append is the commit point, so the redo is not
 // synced, and a failure afterwards cannot be reported as a rollback. logPipeline.appending is held.
+//
+// The files grow before Append, so a full disk normally fails the batch cleanly. But their free pages are not reserved. If
+// other mini-transactions take them during Append and the disk is full, the result is disk.ErrCommitUnknown, and the replica
+// halts, as a follower with a full disk does.
 func (s *store) commitReplicated(batch []*commitRequest) error {
 	log, err := s.replicatedLog, checkUnlogged(batch)
 	if err == nil {

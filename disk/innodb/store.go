@@ -154,6 +154,8 @@ func (s *store) commitPages(m *mtr, shown func()) (err error) {
 	case err != nil:
 	case m.durability == redoSyncedSoon:
 		s.log.SyncSoon()
+	case m.durability == redoWritten:
+		err = s.log.Flush()
 	case m.durability == redoSynced:
 		err = s.log.SyncTo(end)
 	}
