@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -29,11 +30,14 @@ const workSteps = 120 // of a workload
 
 // onCalls calls `do` before each call that modifies the disk, with that call's number.
 func (w *workload) onCalls(do func(call int) error) {
+	var mu sync.Mutex // the page cleaner writes in parallel
 	call := -1
 	w.disk.Before(func(e diotest.Event) error {
 		if !strings.Contains(changing, " "+e.Call+" ") {
 			return nil
 		}
+		mu.Lock()
+		defer mu.Unlock()
 		call++
 		return do(call)
 	})

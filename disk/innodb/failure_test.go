@@ -7,6 +7,7 @@ import (
 	"maps"
 	"path"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -286,9 +287,10 @@ func TestDiskFails(t *testing.T) {
 		at, reason := i*calls/failures, []syscall.Errno{syscall.EIO, syscall.ENOSPC}[i%2]
 		w := newWorkload(t, seed)
 		failed := ""
+		var made atomic.Int64 // the page cleaner writes in parallel
 		w.disk.Before(func(e diotest.Event) error {
 			if strings.Contains(changing, " "+e.Call+" ") {
-				if at--; at == -1 {
+				if made.Add(1)-1 == int64(at) {
 					failed = e.Call + " " + e.Name
 					return reason
 				}

@@ -320,7 +320,11 @@ func only(tx *Transaction, rows disk.OpenTable, index, number int, first []byte)
 			return nil, errors.Join(err, disk.ErrNoRow)
 		}
 		if first == nil || bytes.Equal(row.Values[0], first) {
-			return &disk.Row{Form: row.Form, Values: slices.Clone(row.Values), ID: bytes.Clone(row.ID)}, nil
+			values := make([][]byte, len(row.Values))
+			for i, v := range row.Values { // they lie in a page that others can change once the cursor is closed
+				values[i] = bytes.Clone(v)
+			}
+			return &disk.Row{Form: row.Form, Values: values, ID: bytes.Clone(row.ID)}, nil
 		}
 	}
 }
