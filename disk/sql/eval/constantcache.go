@@ -162,7 +162,7 @@ func convertBetweenBound(s *Session, column, constant *Expression) {
 // information is lost. The comparison is then numeric and can use an index. If `rounds` is set, any string that equals
 // an integer is converted for a BIGINT column, and the constant may be rounded for a YEAR column.
 func convertConstant(s *Session, column, constant *Expression, rounds bool) {
-	c, ok := (*column).(*Column)
+	c, ok := ColumnOf(*column)
 	if !ok {
 		return
 	}

@@ -95,11 +95,11 @@ var dateTime = values.TypeOf(&disk.Column{Type: disk.TypeDateTime})
 
 // yearAsDate converts a YEAR column that is compared with a non-constant date. MySQL 8 also converts a computed YEAR.
 func yearAsDate(s *Session, e, beside *Expression) {
-	if _, column := (*e).(*Column); !column && (*beside).Type().HasDate() && s.Personality.HasRevisedConversions() && isYear(*e) {
+	if _, column := ColumnOf(*e); !column && (*beside).Type().HasDate() && s.Personality.HasRevisedConversions() && isYear(*e) {
 		*e = yearStart{*e}
 	}
-	if c, ok := (*e).(*Column); ok && c.Definition.Type == disk.TypeYear && (*beside).Type().HasDate() && !IsConstant(*beside) {
-		*e = yearStart{c}
+	if c, ok := ColumnOf(*e); ok && c.Definition.Type == disk.TypeYear && (*beside).Type().HasDate() && !IsConstant(*beside) {
+		*e = yearStart{*e}
 	}
 }
 
@@ -114,7 +114,7 @@ func WarnIfNotDate(s *Session, x, pattern Expression) {
 
 // dateAsNumber converts a string constant to a date column's type, for cases in which the two are compared as numbers.
 func dateAsNumber(s *Session, column Expression, constant *Expression) {
-	c, ok := column.(*Column)
+	c, ok := ColumnOf(column)
 	if !ok || !c.typ.HasDate() || (*constant).Type().Class() != values.ClassString || (*constant).Type().IsTemporal() {
 		return
 	}

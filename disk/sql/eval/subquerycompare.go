@@ -13,6 +13,7 @@ import (
 // converted to the column's type like a constant; if that fails, both are compared unconverted.
 type subqueryComparison struct {
 	column     *Column
+	operand    Expression // the column or its ColumnProxy
 	value      Expression
 	sign       int // -1: the column is the right operand
 	comparator Comparator
@@ -37,7 +38,7 @@ func ConvertListItem(s *Session, c *Column, constant *Expression) {
 
 // newSubqueryComparison returns nil if no conversion is needed.
 func newSubqueryComparison(column, value Expression, sign int) *subqueryComparison {
-	c, ok := column.(*Column)
+	c, ok := ColumnOf(column)
 	switch {
 	case !ok:
 		return nil
@@ -52,7 +53,7 @@ func newSubqueryComparison(column, value Expression, sign int) *subqueryComparis
 	if value.Type().Fraction > 0 {
 		return nil
 	}
-	l := &subqueryComparison{column: c, value: value, sign: sign, comparator: ComparatorFor(&c.typ)}
+	l := &subqueryComparison{column: c, operand: column, value: value, sign: sign, comparator: ComparatorFor(&c.typ)}
 	if k, ok := value.(*Cached); ok {
 		l.value = k.X
 	}
@@ -63,7 +64,7 @@ func newSubqueryComparison(column, value Expression, sign int) *subqueryComparis
 // ConvertsAtRunTime reports whether a temporal column is compared with a value that has another type, is the same for
 // all rows, and is unknown to the planner. A date needs no conversion to be compared with a string.
 func ConvertsAtRunTime(column, value Expression) bool {
-	c, ok := column.(*Column)
+	c, ok := ColumnOf(column)
 	t := value.Type()
 	return ok && c.typ.IsTemporal() && !t.IsTemporal() && t.Column != disk.TypeNull && (!c.typ.HasDate() || t.Class() != values.ClassString) &&
 		IsInvariant(value) && !IsFoldable(value)
@@ -116,7 +117,7 @@ func (l *subqueryComparison) compare(ctx *Context) (order int, null, fits bool) 
 	if !kept.fits {
 		return 0, false, false
 	}
-	v := l.column.Eval(ctx)
+	v := l.operand.Eval(ctx)
 	if v.IsNull() || kept.IsNull() {
 		return 0, true, true
 	}

@@ -143,6 +143,22 @@ type PlannedSubquery interface {
 	HasTables() bool
 }
 
+// A ColumnProxy may have the values of a column, as a key of ROLLUP does. Constants are converted for it as for that column.
+type ColumnProxy interface {
+	// ProxiedColumn returns nil if the values are computed.
+	ProxiedColumn() *Column
+}
+
+// ColumnOf returns the column that an expression is or stands for. Use it for the column's type; only e has the value.
+func ColumnOf(e Expression) (c *Column, ok bool) {
+	if p, proxy := e.(ColumnProxy); proxy {
+		c = p.ProxiedColumn()
+		return c, c != nil
+	}
+	c, ok = e.(*Column)
+	return c, ok
+}
+
 // A BuiltinCall is the call of a built-in function, whose name is in lower case.
 type BuiltinCall interface{ Name() string }
 

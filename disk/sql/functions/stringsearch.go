@@ -200,7 +200,7 @@ func findInSet(c *Call, ctx *eval.Context) values.Value {
 	for n := int64(1); ; n++ {
 		member, rest, more := values.CutAtComma(set, info.ID)
 		if countTrailingSpaces(member) == blanks && compare(member, what) == 0 {
-			if column, ok := c.Args[1].(*eval.Column); ok && column.Type().Column == disk.TypeSet && (eval.IsInvariant(c.Args[0]) || ctx.Session.Personality.HasRevisedFunctions()) { // the member's position in the SET's definition
+			if column, ok := eval.ColumnOf(c.Args[1]); ok && column.Type().Column == disk.TypeSet && (eval.IsInvariant(c.Args[0]) || ctx.Session.Personality.HasRevisedFunctions()) { // the member's position in the SET's definition
 				n = int64(slices.IndexFunc(column.Type().Values, func(m []byte) bool { return bytes.Equal(m, member) })) + 1
 			}
 			return values.OfInt(n)

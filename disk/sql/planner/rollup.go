@@ -33,6 +33,11 @@ func (k *rollupKey) Print(b *strings.Builder)            { eval.Print(b, k.expr)
 func (k *rollupKey) Eval(ctx *eval.Context) values.Value { return ctx.Aggregates[k.slot] }
 func (k *rollupKey) KeepsZeros() bool                    { return k.keepsZeros }
 
+func (k *rollupKey) ProxiedColumn() *eval.Column {
+	c, _ := eval.ColumnOf(k.expr)
+	return c
+}
+
 func (k *rollupKey) EvalAsString(ctx *eval.Context) (text []byte, ok, is bool) {
 	if !k.keepsZeros {
 		return nil, false, false
@@ -79,6 +84,7 @@ var (
 	_, _ eval.Wrapper      = (*rollupKey)(nil), (*groupingCall)(nil)
 	_    eval.Varying      = (*rollupKey)(nil)
 	_    eval.PaddedNumber = (*rollupKey)(nil)
+	_    eval.ColumnProxy  = (*rollupKey)(nil)
 )
 
 func (s *scope) isGroupingCall(e ast.Expr) bool {
