@@ -138,6 +138,8 @@ func (w *Writer) convertColumn(from *planner.Source, old, now int, row *disk.Row
 			w.Warn("Warning", loss)
 		}
 		t = values.Type{Column: disk.TypeLongLong, Collation: collation.Binary}
+	case revised && v.IsTemporal() && to == disk.TypeYear: // all its digits, whereas an assignment takes the year
+		v, t = values.OfUint(v.Uint()), values.Type{Column: disk.TypeLongLong, Collation: collation.Binary}
 	case revised && v.IsJSON() && to != disk.TypeJSON && to != disk.TypeDecimal: // the quotes of a JSON string count
 		v = values.OfString(v.Bytes())
 	case revised && w.keepsPadding(from, c, now):

@@ -223,13 +223,13 @@ func (w *Writer) assignsByNumber(v *values.Value, from *values.Type, to disk.Typ
 	switch to.WholeSeconds() {
 	case disk.TypeBit, disk.TypeYear:
 		if v.IsTemporal() && w.EvalSession.Personality.RoundsFractions() {
-			return to == disk.TypeBit || v.Kind == values.Time || w.copying
+			return to == disk.TypeBit || v.Kind == values.Time
 		}
 		return isBit && to == disk.TypeYear || v.Kind == values.String && v.IsEnum() && !from.VariableScale
 	case disk.TypeEnum, disk.TypeSet, disk.TypeTime:
 		return isBit
 	}
-	return to.IsString() && !to.IsBlob() && (isBit || from.Class() == values.ClassInt && from.Zerofill && !w.copying)
+	return to.IsString() && !to.IsBlob() && (isBit || from.Class() == values.ClassInt && from.Zerofill)
 }
 
 // warnTruncated raises and counts a warning about a value that did not fit its column.

@@ -86,7 +86,11 @@ func recursiveTableDefinition(anchor *Query, name string) *disk.Table {
 	t := anchor.tempTableDefinition(name)
 	for i := range t.Columns {
 		c := &t.Columns[i]
-		if plain := *anchor.Columns[i].Type; plain.Values != nil || plain.Zerofill && plain.Column != disk.TypeYear { // as in any UNION
+		plain := *anchor.Columns[i].Type
+		if stored := values.TypeOf(c); stored.Zerofill && !plain.Zerofill { // MIN or MAX of a column
+			plain = stored
+		}
+		if plain.Values != nil || plain.Zerofill && plain.Column != disk.TypeYear { // as in any UNION
 			keepMemberText(&plain)
 			plain.Zerofill = false
 			*c = ColumnForType(c.Name, &plain)
