@@ -256,9 +256,9 @@ func (g *generator) step() {
 	case p < 15 && g.mysql8:
 		g.emitRepeatable(g.byIndexedExpression())
 	case p < 23 && g.mysql8:
-		pick(g, g.searchArticles, g.reportWindows, g.bindArguments, g.importDocuments, g.copyComputedColumns, g.fillDefaults, g.rotatePartitions, g.grantThroughRoles, g.countNamedLocks)()
+		pick(g, g.searchArticles, g.reportWindows, g.bindArguments, g.importDocuments, g.copyComputedColumns, g.fillDefaults, g.passThroughQueries, g.rotatePartitions, g.grantThroughRoles, g.countNamedLocks)()
 	case p < 33 && g.mysql8:
-		g.emitRepeatable(pick(g, g.groupByKey, g.unnamedItems, g.carryThroughCTE)())
+		g.emitRepeatable(pick(g, g.groupByKey, g.unnamedItems, g.carryThroughCTE, g.compareRollupKey)())
 	case p < 38 && g.mysql8:
 		pick(g, g.reportConditions, g.reportConditions, g.runEvent, g.callPrepared, g.dropDependency)()
 	case p < 70:

@@ -161,6 +161,18 @@ func (g *generator) groupByKey() *statement {
 	return &statement{node: seq("SELECT ", pick(g, t.columns...).name, tail), readOnly: true}
 }
 
+// compareRollupKey compares a TIME key of ROLLUP with a literal whose text has another order than its value. It may return nil.
+func (g *generator) compareRollupKey() *statement {
+	t := pick(g, g.tables...)
+	c, ok := pickIf(g, t.columns, func(c *column) bool { return c.class == clock })
+	if !ok {
+		return nil
+	}
+	test := func() *node { return seq(c.name, pick(g, comparisons...), pick(g, shortTimes...)) }
+	return &statement{readOnly: true,
+		node: seq("SELECT ", c.name, ", ", test(), " AS x, COUNT(*) AS n FROM ", t.name, " GROUP BY ", c.name, " WITH ROLLUP", g.maybe(50, " HAVING ", test()))}
+}
+
 // unnamedItems selects expressions whose text becomes their column's name.
 func (g *generator) unnamedItems() *statement {
 	t := pick(g, g.tables...)

@@ -78,6 +78,24 @@ func (g *generator) bindArguments() {
 			g.read("EXECUTE bound USING @bound", strings.Repeat(", @bound", strings.Count(use, "?")-1))
 		}
 	}
+	if c, ok := pickIf(g, t.columns, func(c *column) bool { return (c.class == integer || c.class == decimal) && !c.bits && !c.unsigned }); ok {
+		g.run(0, "PREPARE bound FROM 'SELECT id, CONCAT(COALESCE(", c.name, ", ?)) AS x FROM ", t.name, " WHERE COALESCE(", c.name, ", 1) > ?'")
+		g.run(0, "SET @bound = CAST(", g.IntN(3), " AS UNSIGNED)") // some drivers bind every positive integer as unsigned
+		g.read("EXECUTE bound USING @bound, @bound")
+	}
+}
+
+// passThroughQueries checks that an ENUM keeps its order in a parenthesized query, and a condition its truth in a view.
+func (g *generator) passThroughQueries() {
+	g.run(0, "CREATE TABLE side (id INT PRIMARY KEY, state ENUM('paid','new','open','a'))")
+	for id := range 4 {
+		g.onSide("INSERT INTO side VALUES (", id, ", ", pick(g, memberValues...), ")")
+	}
+	g.emit(&statement{node: seq("(SELECT id, state FROM side ORDER BY id LIMIT 3) ORDER BY state", g.direction(), ", id"), readOnly: true, ordered: true})
+	g.run(0, "CREATE ", g.maybe(30, "ALGORITHM=TEMPTABLE "), "VIEW flags AS SELECT id, ", pick(g, "id > 1", "state IS NULL", "state IN ('new', 'a')"), " AS flag FROM side")
+	g.read("SELECT id, ", pick(g, "JSON_ARRAY(flag)", "JSON_OBJECT('v', flag)"), " AS x FROM flags")
+	g.run(0, "DROP VIEW flags")
+	g.run(0, "DROP TABLE side")
 }
 
 // importDocuments converts the members of documents to a column's type, in each way that SQL offers.
