@@ -54,7 +54,7 @@ func foldNonNumeric(s *Session, column Expression, constant *Expression) {
 	if v, known := ConstantNonNull(s, *constant); known && v.Kind == values.String && !v.IsEnum() && !v.IsJSON() && !values.IsNumeric(v.Bytes()) {
 		if IsDynamic(*constant) || !v.IsDate() { // a function may give all digits of its date
 			*constant = NewLiteral(values.OfString(slices.Clone(v.Bytes())), *t)
-		} else {
+		} else if c.Definition.Type != disk.TypeYear {
 			foldDateArithmetic(s, constant)
 		}
 	}
