@@ -90,8 +90,8 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	convertComparand(s, x, y, rounds)
 	convertComparand(s, y, x, rounds)
 	if name != "IN" {
-		ConvertBlank(s, *x, y)
-		ConvertBlank(s, *y, x)
+		convertBlank(s, *x, y)
+		convertBlank(s, *y, x)
 	}
 	readAsDecimal(*x, y)
 	readAsDecimal(*y, x)

@@ -21,6 +21,9 @@ func DeriveExactNumber(s *Session, e *Expression, others ...Expression) {
 // with. A numeric column converts its comparands itself.
 func DeriveComparand(s *Session, e *Expression, other Expression) {
 	expectComparand(s, *e, other)
+	if IsBoundString(s, *e) && ColumnCount(other) == 1 {
+		convertBlank(s, other, e)
+	}
 	if _, column := other.(*Column); !column {
 		DeriveExactNumber(s, e, other)
 	}

@@ -29,9 +29,16 @@ func convertOtherText(s *Session, e *Expression, context disk.Type) {
 
 func isBlank(text []byte) bool { return len(bytes.TrimSpace(text)) == 0 }
 
-// ConvertBlank makes an empty or blank string warn when it is compared with a DECIMAL. A strict DELETE must not take it for 0.
-func ConvertBlank(s *Session, beside Expression, constant *Expression) {
-	if beside.Type().Column != disk.TypeDecimal || !s.Personality.RejectsInvalidValues() || IsConstant(beside) {
+// convertBlank makes an empty or blank string warn when it is compared with a DECIMAL, and a bound one also with an integer.
+// A strict DELETE must not take it for 0.
+func convertBlank(s *Session, beside Expression, constant *Expression) {
+	context := beside.Type().Column
+	if context.IsInteger() && context != disk.TypeYear && IsBoundString(s, *constant) {
+		context = disk.TypeLongLong
+	} else if context != disk.TypeDecimal {
+		return
+	}
+	if !s.Personality.RejectsInvalidValues() || IsConstant(beside) {
 		return
 	}
 	v, t := boundValue(*constant), (*constant).Type()
@@ -40,7 +47,7 @@ func ConvertBlank(s *Session, beside Expression, constant *Expression) {
 	}
 	if v != nil && v.Kind == values.String && t.Class() == values.ClassString && t.Collation != collation.Binary && isBlank(v.Bytes()) {
 		s.PlanTimeValues++
-		*constant = newConvertedNumber(*constant, disk.TypeDecimal)
+		*constant = newConvertedNumber(*constant, context)
 	}
 }
 

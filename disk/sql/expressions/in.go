@@ -39,9 +39,6 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 		eval.DeriveDate(s, &x, list[typed])
 	}
 	for i := range list {
-		if eval.TakesTypeFromContext(s, list[i]) {
-			eval.ConvertBlank(s, x, &list[i])
-		}
 		eval.DeriveDate(s, &list[i], x)
 		if eval.DeriveComparand(s, &list[i], x); !eval.IsInvariant(list[i]) {
 			list[i] = asTimeBeside(s, list[i], x)
