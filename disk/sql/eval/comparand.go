@@ -25,7 +25,7 @@ func convertComparand(s *Session, column, constant *Expression, rounds bool) {
 
 // checkTemporalComparand returns the warning of convertComparand, or nil. A result such as NOW() - 3600 has none.
 func checkTemporalComparand(s *Session, column, constant Expression) *errno.Error {
-	c, ok := column.(*Column)
+	c, ok := ColumnOf(column)
 	t := constant.Type()
 	if !ok || !c.typ.IsTemporal() || t.IsTemporal() || c.typ.HasDate() && t.Class() == values.ClassString ||
 		!s.Personality.RejectsInvalidValues() || hasVariables(constant) || hasCalls(constant) {
@@ -46,7 +46,7 @@ func checkTemporalComparand(s *Session, column, constant Expression) *errno.Erro
 // raises the literal's warning, so that a strict DELETE with `id IN (@list)` fails.
 func foldNonNumeric(s *Session, column Expression, constant *Expression) {
 	_, literal := (*constant).(*Literal)
-	c, ok := column.(*Column)
+	c, ok := ColumnOf(column)
 	t := (*constant).Type()
 	if !ok || literal || c.typ.Class() == values.ClassString || !t.Column.IsString() || t.Collation == collation.Binary || collation.IsWide(t.Collation) || !s.Personality.RejectsInvalidValues() {
 		return

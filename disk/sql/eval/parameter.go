@@ -93,7 +93,7 @@ func modeIgnoresValue(e Expression, constant *values.Type) bool {
 	if class == values.ClassString || other == values.ClassString {
 		return class == other
 	}
-	c, column := e.(*Column)
+	c, column := ColumnOf(e)
 	return !column || !c.Definition.Type.IsInteger() || c.Definition.Type != disk.TypeYear && class == values.ClassInt
 }
 
