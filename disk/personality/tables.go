@@ -63,6 +63,10 @@ func (p Personality) FavorsDDL() bool { return p == MySQL84 }
 // RenamesLockedTables reports whether RENAME TABLE works under LOCK TABLES, and a renamed table stays locked.
 func (p Personality) RenamesLockedTables() bool { return p == MySQL84 }
 
+// ForUpdateBlocksReadLocks reports whether LOCK TABLES … READ waits for the transactions that have read the table with
+// FOR UPDATE.
+func (p Personality) ForUpdateBlocksReadLocks() bool { return p == MySQL84 }
+
 // KeepsStatisticsOptions reports whether a definition keeps STATS_PERSISTENT and its siblings.
 func (p Personality) KeepsStatisticsOptions() bool { return p == MySQL84 }
 

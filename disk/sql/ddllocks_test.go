@@ -64,3 +64,98 @@ func TestDeadlockEndsTransaction(t *testing.T) {
 		other.run("SELECT GROUP_CONCAT(step) FROM trail", "\nafter\n")
 	})
 }
+
+// forUpdateReads are the ways to lock row 1 of table t.
+var forUpdateReads = []string{
+	"SELECT n FROM t WHERE id = 1 FOR UPDATE",
+	"SELECT n FROM t WHERE id < 2 FOR UPDATE",
+	"SELECT n FROM m JOIN t USING (id) FOR UPDATE",
+	"SELECT n FROM v WHERE id = 1 FOR UPDATE",
+	"SELECT n FROM (SELECT n FROM t FOR UPDATE) d",
+	"SELECT (SELECT n FROM t WHERE id = 1 FOR UPDATE)",
+	"SET @n = (SELECT n FROM t WHERE id = 1 FOR UPDATE)",
+	"SELECT f() FROM m",
+	"CALL p()",
+}
+
+// withForUpdateTables runs a test in both personalities, with three sessions and the objects of forUpdateReads.
+func withForUpdateTables(t *testing.T, test func(a, b, c *guest, newer bool)) {
+	for i, open := range []func(*testing.T) *house{newHouse, newHouse84} {
+		synctest.Test(t, func(t *testing.T) {
+			h := open(t)
+			a := h.guest("test")
+			for _, statement := range []string{
+				"CREATE TABLE t (id INT PRIMARY KEY, n INT) ENGINE=InnoDB SELECT 1 AS id, 0 AS n",
+				"CREATE TABLE m ENGINE=MyISAM SELECT 1 AS id",
+				"CREATE VIEW v AS SELECT id, n FROM t",
+				"CREATE FUNCTION f() RETURNS INT BEGIN DECLARE x INT; SELECT n INTO x FROM t WHERE id = 1 FOR UPDATE; RETURN x; END",
+				"CREATE PROCEDURE p() BEGIN DECLARE c CURSOR FOR SELECT n FROM t FOR UPDATE; OPEN c; END",
+			} {
+				a.run(statement, "")
+			}
+			test(a, h.guest("test"), h.guest("test"), i == 1)
+		})
+	}
+}
+
+func TestAlterBetweenForUpdateAndUpdate(t *testing.T) {
+	withForUpdateTables(t, func(a, b, c *guest, _ bool) {
+		for _, read := range forUpdateReads {
+			a.run("PREPARE s FROM '"+read+"'", "")
+			for _, isCached := range []bool{false, true} {
+				if isCached {
+					a.run("EXECUTE s", "")
+				}
+				a.run("BEGIN", "")
+				a.run("EXECUTE s", "")
+				updated := b.start("UPDATE t SET n = n + 1 WHERE id = 1")
+				altered := c.start("ALTER TABLE t ENGINE=InnoDB")
+				a.run("UPDATE t SET n = n + 1 WHERE id = 1 /* after "+read+" */", "1 affected")
+				a.run("COMMIT", "")
+				updated("1 affected")
+				altered("")
+			}
+		}
+	})
+}
+
+func TestForUpdateAndReadLocks(t *testing.T) {
+	withForUpdateTables(t, func(a, b, c *guest, newer bool) {
+		const waiting = "SELECT COUNT(*) FROM information_schema.processlist WHERE state LIKE 'Waiting for%'"
+		for _, read := range forUpdateReads {
+			a.run("PREPARE s FROM '"+read+"'", "")
+			for _, lock := range []string{"LOCK TABLES t READ", "FLUSH TABLES WITH READ LOCK"} {
+				a.run("BEGIN", "")
+				b.run(lock, "")
+				done := a.start("EXECUTE s")
+				c.run(waiting+" /* "+read+" */", "\n1\n")
+				b.run("UNLOCK TABLES", "")
+				done("")
+				a.run("COMMIT", "")
+			}
+		}
+
+		read := forUpdateReads[0]
+		for lock, refusal := range map[string]string{"LOCK TABLES t READ": "locked with a READ lock", "FLUSH TABLES WITH READ LOCK": "conflicting read lock"} {
+			a.run(lock, "")
+			a.run(read, refusal)
+			a.run("PREPARE s FROM '"+read+"'", "")
+			a.run("SELECT n FROM t LOCK IN SHARE MODE", "")
+			a.run("UNLOCK TABLES", "")
+		}
+
+		a.run("BEGIN", "")
+		a.run(read, "")
+		locked := b.start("LOCK TABLES t READ")
+		c.run(waiting, map[bool]string{false: "\n0\n", true: "\n1\n"}[newer])
+		a.run("COMMIT", "")
+		locked("")
+		b.run("UNLOCK TABLES", "")
+
+		if newer {
+			b.run("LOCK TABLES m READ", "")
+			a.run("SELECT n FROM m JOIN t AS x USING (id) FOR UPDATE OF x", "")
+			b.run("UNLOCK TABLES", "")
+		}
+	})
+}

@@ -73,6 +73,15 @@ func writeLockMode(statement ast.Statement) mdl.Mode {
 	return mdl.SharedWrite
 }
 
+// forUpdateMode returns the lock mode of a table that is read with FOR UPDATE. With a read lock, the transaction's later
+// UPDATE would deadlock with an ALTER TABLE that has arrived in between.
+func (s tableOpener) forUpdateMode() mdl.Mode {
+	if s.evalSession.Personality.ForUpdateBlocksReadLocks() {
+		return mdl.SharedWrite
+	}
+	return mdl.SharedForUpdate
+}
+
 // lockWriteTargets locks the tables that a statement will change. It runs before the statement opens any table. A
 // session that took a read lock first and upgraded it later would deadlock with a waiting ALTER TABLE.
 func (s *Session) lockWriteTargets(statement ast.Statement) error {

@@ -161,7 +161,7 @@ func (s *Session) lookupPlan(tree any, parameters []values.Value) (*cachedPlan, 
 		s.stmt.tablesInUse[k.sources[0]] = true
 		return k, nil
 	}
-	if err := s.lockPlanTables(k.sources); err != nil || len(k.sources) > 0 && k.planDependencies != s.planDependencies() { // DDL may have run during the wait
+	if err := s.lockPlanTables(k); err != nil || len(k.sources) > 0 && k.planDependencies != s.planDependencies() { // DDL may have run during the wait
 		return nil, err
 	}
 	return k, nil
@@ -235,16 +235,20 @@ func (s *Session) planUpdateOrDelete(tree ast.Statement, parameters []values.Val
 }
 
 // lockPlanTables locks the tables of a cached plan.
-func (s *Session) lockPlanTables(sources []*planner.Source) error {
-	s.stmt.usedTable = s.stmt.usedTable || len(sources) > 0
-	for _, source := range sources {
+func (s *Session) lockPlanTables(k *cachedPlan) error {
+	s.stmt.usedTable = s.stmt.usedTable || len(k.sources) > 0
+	for _, source := range k.sources {
 		if s.tempTables[tempKey(source.Schema, source.Name)] == source {
 			continue
 		}
-		if err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.SharedRead); err != nil {
+		mode := mdl.SharedRead
+		if k.planner.HasOpenedForUpdate(source) {
+			mode = tableOpener{s}.forUpdateMode()
+		}
+		if err := s.acquireMDL(source.Schema, source.Name, source.Name, mode); err != nil {
 			return err
 		}
-		if err := s.lockMergeChildren(source, mdl.SharedRead); err != nil {
+		if err := s.lockMergeChildren(source, mode); err != nil {
 			return err
 		}
 		if !s.calls.inSubStatement() {

@@ -27,7 +27,7 @@ func (s *Session) newPointPlan(q *ast.Query, k *cachedPlan) *pointPlan {
 }
 
 // execPointSelect answers a query if it is a cached point select. If `done` is false, the call's only effect was to
-// take a metadata lock that the query needs anyway.
+// take metadata locks that the query needs anyway.
 func (s *Session) execPointSelect(q *ast.Query, parameters []values.Value, out Output) (done bool, err error) {
 	k := s.plans.entries[q]
 	if k == nil || k.point == nil || s.calls.inSubStatement() || s.txn.InXA() || s.variables.SelectLimit == 0 || !s.canCachePlan(q) || !k.isValid(s.planDependencies(), parameters, s.stmt.startTime) {
@@ -41,7 +41,14 @@ func (s *Session) execPointSelect(q *ast.Query, parameters []values.Value, out O
 		return false, nil
 	}
 	s.stmt.usedTable = true
-	if err := s.locks.acquireUncounted(k.point.lockKey, mdl.SharedRead); err != nil {
+	mode := mdl.SharedRead
+	if k.point.ForUpdate {
+		if err := s.locks.beginWrite(); err != nil {
+			return true, err
+		}
+		mode = tableOpener{s}.forUpdateMode()
+	}
+	if err := s.locks.acquireUncounted(k.point.lockKey, mode); err != nil {
 		s.locks.countWait()
 		return true, err
 	}

@@ -98,7 +98,7 @@ func (s *Session) prepare(text []byte) (*Prepared, error) {
 // resolvePrepared plans a statement without running it, to find wrong names, and returns the columns of its result.
 func (s *Session) resolvePrepared(statement ast.Statement) (columns []Column, err error) {
 	p := s.newPlanner(nil)
-	p.AutoIsNull = nil
+	p.AutoIsNull, p.Prepares = nil, true
 	switch q := statement.(type) {
 	case *ast.SelectStatement:
 		var plan *planner.Query

@@ -358,7 +358,7 @@ func bindContext(s *Session, ctx *eval.Context, p *planner.Planner, parameters [
 }
 
 func (s *Session) newPlanner(parameters []values.Value) *planner.Planner {
-	p := &planner.Planner{Catalog: s, Session: &s.evalSession, Schema: s.schema, Parameters: parameters, NewSubquery: executor.NewSubquery,
+	p := &planner.Planner{Catalog: tableOpener{s}, Session: &s.evalSession, Schema: s.schema, Parameters: parameters, NewSubquery: executor.NewSubquery,
 		DefineTable: defineResultTable, SystemVariable: s.systemVariable, Function: s.resolveFunctionUnchecked}
 	if s.variables.AutoIsNull && s.generatedInsertID {
 		p.AutoIsNull, p.LastInsertID = &s.generatedInsertID, s.evalSession.LastInsertID
@@ -415,6 +415,18 @@ func (s *Session) Find(schema, name string) (*planner.Source, error) {
 
 // OpenTable locks and opens a table for the planner.
 func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error) {
+	return tableOpener{s}.open(schema, name, alias, mdl.SharedRead)
+}
+
+// A tableOpener is a Session as the planner's catalog.
+type tableOpener struct{ *Session }
+
+// OpenForUpdate implements planner.LockingCatalog.
+func (s tableOpener) OpenForUpdate(schema, name, alias string) (*planner.Source, error) {
+	return s.open(schema, name, alias, s.forUpdateMode())
+}
+
+func (s tableOpener) open(schema, name, alias string, mode mdl.Mode) (*planner.Source, error) {
 	s.stmt.usedTable = true
 	if schema == "" {
 		return nil, errno.New(errno.NoDbError)
@@ -431,7 +443,7 @@ func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error)
 		return nil, errno.New(errno.UnknownTable, name, infoschema.Schema)
 	}
 	if s.server.isPerformanceSchema(schema) {
-		return infoSchemaHost{s}.openPerformanceTable(name)
+		return infoSchemaHost{s.Session}.openPerformanceTable(name)
 	}
 	if f := s.server.virtualSchema; f != nil && schema == f.Name {
 		if t := f.Find(name); t != nil {
@@ -459,7 +471,7 @@ func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error)
 		s.replica.noteOpenError(schema, name, err)
 		return nil, err
 	}
-	if err := s.acquireMDL(at.Schema, at.Table, alias, mdl.SharedRead); err != nil {
+	if err := s.acquireMDL(at.Schema, at.Table, alias, mode); err != nil {
 		return nil, err
 	}
 	if snapshot := s.locks.readLocalSnapshots[mdl.NewTableRef(at.Schema, at.Table, alias)]; snapshot != nil {
@@ -467,7 +479,7 @@ func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error)
 	}
 	found, err := s.server.tables.Open(schema, name)
 	if err == nil && found.Table != nil && isMergeTable(found.Table) {
-		if err = s.lockMergeChildren(found, mdl.SharedRead); err == nil { // DDL on a child table may have closed the MERGE table meanwhile
+		if err = s.lockMergeChildren(found, mode); err == nil { // DDL on a child table may have closed the MERGE table meanwhile
 			found, err = s.server.tables.Open(schema, name)
 		}
 	}

@@ -28,6 +28,9 @@ func (c statementCatalog) Table(schema, name string, mode mdl.Mode, inView bool)
 	if !inView && len(s.tempTables) > 0 && s.isTemporary(schema, name) {
 		return s.tempTables[tempKey(schema, name)], recorder.Temporary, nil
 	}
+	if mode == mdl.SharedForUpdate {
+		mode = tableOpener{s}.forUpdateMode()
+	}
 	if mode != 0 && s.locks.lockedTables == nil {
 		used := s.stmt.usedTable
 		err := s.acquireMDL(schema, name, "", mode)

@@ -83,6 +83,7 @@ type (
 		Schema, Name, Alias string
 		Hints               []IndexHint
 		Partitions          []string // nil: all
+		ForUpdate           bool     // a FOR UPDATE clause applies to it
 	}
 	// DerivedTable is a subquery in a FROM clause.
 	DerivedTable struct {

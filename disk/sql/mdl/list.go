@@ -27,7 +27,7 @@ func (l *Manager) LocksOf(h *Owner) (all []Lock) {
 	return all
 }
 
-var modeNames = [...]string{SharedRead: "SHARED_READ", SharedInsert: "SHARED_WRITE", SharedWrite: "SHARED_WRITE", ReadLocal: "SHARED_READ_ONLY",
+var modeNames = [...]string{SharedRead: "SHARED_READ", SharedForUpdate: "SHARED_WRITE", SharedInsert: "SHARED_WRITE", SharedWrite: "SHARED_WRITE", ReadLocal: "SHARED_READ_ONLY",
 	ReadOnly: "SHARED_READ_ONLY", Upgradable: "SHARED_UPGRADABLE", SharedNoWrite: "SHARED_NO_WRITE", Exclusive: "EXCLUSIVE"}
 
 // String returns MySQL's name for the mode.

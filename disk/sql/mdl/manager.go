@@ -17,28 +17,32 @@ import (
 type Mode uint8
 
 const (
-	SharedRead    Mode = iota + 1 // rows are read
-	SharedInsert                  // rows are added: INSERT
-	SharedWrite                   // rows are changed
-	ReadLocal                     // existing rows may not be changed: LOCK TABLES … READ LOCAL
-	ReadOnly                      // rows may not be added either: LOCK TABLES … READ
-	Upgradable                    // the definition is about to change: ALTER TABLE, while it builds indexes
-	SharedNoWrite                 // other sessions may only read: ALTER TABLE, while it copies
-	Exclusive                     // no other session may use the table: DDL, LOCK TABLES … WRITE
+	SharedRead      Mode = iota + 1 // rows are read
+	SharedForUpdate                 // rows may be changed later: SELECT … FOR UPDATE; it waits like SharedWrite, but admits LOCK TABLES … READ
+	SharedInsert                    // rows are added: INSERT
+	SharedWrite                     // rows are changed
+	ReadLocal                       // existing rows may not be changed: LOCK TABLES … READ LOCAL
+	ReadOnly                        // rows may not be added either: LOCK TABLES … READ
+	Upgradable                      // the definition is about to change: ALTER TABLE, while it builds indexes
+	SharedNoWrite                   // other sessions may only read: ALTER TABLE, while it copies
+	Exclusive                       // no other session may use the table: DDL, LOCK TABLES … WRITE
 )
 
-// Writes reports whether the mode allows rows to be inserted, changed or deleted.
-func (m Mode) Writes() bool { return m == SharedInsert || m == SharedWrite || m >= Upgradable }
+// Writes reports whether the mode is for inserting, changing or deleting rows.
+func (m Mode) Writes() bool { return m.isSharedWrite() || m >= Upgradable }
+
+func (m Mode) isSharedWrite() bool { return m > SharedRead && m <= SharedWrite }
 
 var conflicts = [Exclusive + 1]uint16{
-	SharedRead:    1 << Exclusive,
-	SharedInsert:  1<<ReadOnly | 1<<SharedNoWrite | 1<<Exclusive,
-	SharedWrite:   1<<ReadLocal | 1<<ReadOnly | 1<<SharedNoWrite | 1<<Exclusive,
-	ReadLocal:     1<<SharedWrite | 1<<SharedNoWrite | 1<<Exclusive,
-	ReadOnly:      1<<SharedInsert | 1<<SharedWrite | 1<<SharedNoWrite | 1<<Exclusive,
-	Upgradable:    1<<Upgradable | 1<<SharedNoWrite | 1<<Exclusive,
-	SharedNoWrite: 1<<SharedInsert | 1<<SharedWrite | 1<<ReadLocal | 1<<ReadOnly | 1<<Upgradable | 1<<SharedNoWrite | 1<<Exclusive,
-	Exclusive:     1<<SharedRead | 1<<SharedInsert | 1<<SharedWrite | 1<<ReadLocal | 1<<ReadOnly | 1<<Upgradable | 1<<SharedNoWrite | 1<<Exclusive,
+	SharedRead:      1 << Exclusive,
+	SharedForUpdate: 1<<ReadLocal | 1<<ReadOnly | 1<<SharedNoWrite | 1<<Exclusive,
+	SharedInsert:    1<<ReadOnly | 1<<SharedNoWrite | 1<<Exclusive,
+	SharedWrite:     1<<ReadLocal | 1<<ReadOnly | 1<<SharedNoWrite | 1<<Exclusive,
+	ReadLocal:       1<<SharedWrite | 1<<SharedNoWrite | 1<<Exclusive,
+	ReadOnly:        1<<SharedInsert | 1<<SharedWrite | 1<<SharedNoWrite | 1<<Exclusive,
+	Upgradable:      1<<Upgradable | 1<<SharedNoWrite | 1<<Exclusive,
+	SharedNoWrite:   1<<SharedForUpdate | 1<<SharedInsert | 1<<SharedWrite | 1<<ReadLocal | 1<<ReadOnly | 1<<Upgradable | 1<<SharedNoWrite | 1<<Exclusive,
+	Exclusive:       1<<SharedRead | 1<<SharedForUpdate | 1<<SharedInsert | 1<<SharedWrite | 1<<ReadLocal | 1<<ReadOnly | 1<<Upgradable | 1<<SharedNoWrite | 1<<Exclusive,
 }
 
 // An Owner is a session as a holder of locks.
@@ -383,7 +387,7 @@ func (l *Manager) canGrant(h *Owner, table string, mode Mode) bool {
 	if !l.isCompatible(h, table, mode) || l.queuesBehindFence(h, table) || l.queuesBehindDDL(h, table, mode) {
 		return false
 	}
-	if (mode == SharedInsert || mode == SharedWrite) && (l.queuesBehindCopy(h, table) || table == GlobalKey && l.queuesBehindGlobalRead(h)) {
+	if mode.isSharedWrite() && (l.queuesBehindCopy(h, table) || table == GlobalKey && l.queuesBehindGlobalRead(h)) {
 		return false
 	}
 	if mode != Exclusive && strings.HasPrefix(table, DataPrefix) { // a writer goes first, unless it may be waiting for h

@@ -1,6 +1,10 @@
 package parser
 
 import (
+	"cmp"
+	"slices"
+	"strings"
+
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
@@ -16,8 +20,23 @@ func (p *parser) parseLockingClauses(s *ast.Select) (found bool) {
 			s.Locking = append(s.Locking, c)
 		}
 		s.ForUpdate, s.ShareMode = s.ForUpdate || c.Exclusive, s.ShareMode || !c.Exclusive
+		if c.Exclusive {
+			markForUpdate(s.From, c.Of)
+		}
 	}
 	return found
+}
+
+// markForUpdate sets ForUpdate in the named tables of a FROM clause, or in all of them if there are no names. A table's
+// metadata lock is chosen before the planner resolves the names, so the match is generous.
+func markForUpdate(from ast.TableRef, names []ast.LockedName) {
+	switch t := from.(type) {
+	case *ast.Join:
+		markForUpdate(t.Left, names)
+		markForUpdate(t.Right, names)
+	case *ast.TableName:
+		t.ForUpdate = t.ForUpdate || names == nil || slices.ContainsFunc(names, func(n ast.LockedName) bool { return strings.EqualFold(n.Alias, cmp.Or(t.Alias, t.Name)) })
+	}
 }
 
 func (p *parser) parseLockingClause() (c ast.LockingClause) {

@@ -26,7 +26,7 @@ func (p *Planner) DeclareExpressions(parts *ast.Query) { p.assigned = assignment
 func (p *Planner) checkTablesExist(named []*ast.TableName) error {
 	for _, t := range named {
 		schema := cmp.Or(t.Schema, p.Schema)
-		if _, err := p.Catalog.OpenTable(schema, t.Name, cmp.Or(t.Alias, t.Name)); err != nil {
+		if _, err := p.openTable(schema, t.Name, cmp.Or(t.Alias, t.Name), t.ForUpdate); err != nil {
 			return p.openTableError(schema, t.Name, err)
 		}
 	}

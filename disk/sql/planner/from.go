@@ -91,9 +91,14 @@ func (s *scope) resolveTableName(r *ast.TableName, in *joinNest) (fromNames, err
 	if p.viewDepth > 0 {
 		called = ""
 	}
-	source, err := p.Catalog.OpenTable(schema, r.Name, called)
+	forUpdate := r.ForUpdate || s.inViewForUpdate
+	source, err := p.openTable(schema, r.Name, called, forUpdate)
 	if err != nil {
 		return fromNames{}, p.openTableError(schema, r.Name, err)
+	}
+	if forUpdate && source.View != nil {
+		defer func(outer *ast.Query) { p.viewForUpdate = outer }(p.viewForUpdate)
+		p.viewForUpdate = source.View.Query
 	}
 	if p.QualifyNames && p.viewDepth == 0 {
 		r.Schema = source.Schema

@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -8,6 +9,24 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
+
+// openTable opens a table or a view. FOR UPDATE has no effect on that if the plan will not run.
+func (p *Planner) openTable(schema, name, alias string, forUpdate bool) (*Source, error) {
+	c, locks := p.Catalog.(LockingCatalog)
+	if !forUpdate || !locks || p.Prepares || p.QualifyNames || p.Explain && !p.Analyze {
+		return p.Catalog.OpenTable(schema, name, alias)
+	}
+	source, err := c.OpenForUpdate(schema, name, alias)
+	if err == nil {
+		p.openedForUpdate = append(p.openedForUpdate, source)
+	}
+	return source, err
+}
+
+// HasOpenedForUpdate reports whether the planner got a table from LockingCatalog.OpenForUpdate.
+func (p *Planner) HasOpenedForUpdate(source *Source) bool {
+	return slices.Contains(p.openedForUpdate, source)
+}
 
 // assignLocks sets the row locks of a SELECT's tables: those of its locking clauses, or else those of the enclosing
 // statement.

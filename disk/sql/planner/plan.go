@@ -69,6 +69,12 @@ type Catalog interface {
 	OpenTable(schema, name, alias string) (*Source, error)
 }
 
+// A LockingCatalog is a Catalog that locks the tables of FOR UPDATE as tables that will be changed.
+type LockingCatalog interface {
+	// OpenForUpdate is like Catalog.OpenTable.
+	OpenForUpdate(schema, name, alias string) (*Source, error)
+}
+
 // A Query is the plan of a query expression.
 type Query struct {
 	Columns  []Column

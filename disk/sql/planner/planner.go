@@ -27,6 +27,7 @@ type Planner struct {
 	Privileges   PrivilegeChecker // of the current user; nil allows everything
 	Explain      bool             // compute AccessPath.PossibleKeys for EXPLAIN
 	Analyze      bool             // the plan runs under EXPLAIN ANALYZE, which shows all estimates
+	Prepares     bool             // the plan only validates a statement that is being prepared
 	QualifyNames bool             // rewrite names in the AST to their full form, for a view definition
 	// KeepsFractions makes time functions keep fractional seconds, as in MySQL 5.7. The planner sets it when it meets a
 	// table with a fractional-seconds column, which MySQL 5.5 cannot have.
@@ -79,6 +80,8 @@ type Planner struct {
 	existsSubquery             *ast.Query  // the subquery of the EXISTS being planned
 	ignoresStar                *ast.Select // the subquery of the EXISTS being planned, if the values of its * are unused
 	forUpdate                  []*Source   // the tables of SELECTs with FOR UPDATE
+	openedForUpdate            []*Source   // forUpdate, the views among them, and the tables of those views
+	viewForUpdate              *ast.Query  // the query of the view being resolved, if FOR UPDATE applies to the view
 }
 
 // Sizes returns how many table rows, aggregate results and subquery results an eval.Context needs room for.
@@ -284,6 +287,7 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 		return nil, nil, err
 	}
 	all := sel.nest
+	s.inViewForUpdate = p.viewForUpdate != nil && slices.Contains(p.viewForUpdate.Selects, q)
 	s.mergesColumns = !q.ForUpdate && !q.ShareMode && !q.Rollup
 	if q.From != nil {
 		side, err := s.resolveFrom(q.From, all)

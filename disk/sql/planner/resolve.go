@@ -59,6 +59,7 @@ type scope struct {
 	mergedIntoSubquery   bool             // it belongs to a view that is merged into a subquery
 	aggregatesOuterAlias bool             // the aggregate being compiled names an outer select item, and so stays in this SELECT
 	hasOuterAggregates   bool             // it contains an aggregate of an outer query
+	inViewForUpdate      bool             // FOR UPDATE applies to the view that has this FROM clause
 }
 
 // A visibleColumn is a column that an unqualified name can refer to and that * includes.

@@ -162,6 +162,7 @@ func (s *scope) mergeView(source *Source, alias string, in *joinNest) (fromNames
 	}
 	err := s.planner.insideView(source, func() error {
 		q := source.View.Query.Selects[0]
+		inner.inViewForUpdate = s.planner.viewForUpdate == source.View.Query
 		if _, err := inner.resolveFrom(q.From, in); err != nil {
 			return err
 		}

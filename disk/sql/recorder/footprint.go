@@ -167,6 +167,8 @@ func (f *footprint) open(use *tableUse, schema string) (*planner.Source, TableKi
 		mode = mdl.SharedInsert
 	case use.changes != 0:
 		mode = mdl.SharedWrite
+	case use.forUpdate:
+		mode = mdl.SharedForUpdate
 	default:
 		mode = mdl.SharedRead
 	}
@@ -214,7 +216,7 @@ func (f *footprint) addView(v *planner.View, use tableUse, inProgram bool) {
 	}
 	s := &summary{}
 	s.addQueryWith(v.Query, func(t *ast.TableName) tableUse {
-		return tableUse{name: t, changes: use.changes, fromSelect: use.fromSelect, upserts: use.upserts}
+		return tableUse{name: t, changes: use.changes, fromSelect: use.fromSelect, upserts: use.upserts, forUpdate: use.forUpdate}
 	})
 	for i := range s.tables {
 		s.tables[i].inView = true

@@ -98,6 +98,7 @@ type tableUse struct {
 	fromSelect bool     // a query supplies its new rows
 	upserts    bool     // ON DUPLICATE KEY UPDATE
 	inView     bool
+	forUpdate  bool // it is read with FOR UPDATE
 }
 
 // A routineUse is a call of a stored function or procedure.
@@ -326,7 +327,7 @@ func (s *summary) addSets(sets []ast.Set) {
 	}
 }
 
-func readUse(t *ast.TableName) tableUse { return tableUse{name: t} }
+func readUse(t *ast.TableName) tableUse { return tableUse{name: t, forUpdate: t.ForUpdate} }
 
 // addFrom adds the tables of a FROM clause, in the order in which they are written.
 func (s *summary) addFrom(from ast.TableRef, use func(*ast.TableName) tableUse) {
