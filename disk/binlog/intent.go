@@ -27,7 +27,8 @@ type Intent struct {
 	Events     []byte           // the group to log if the statement took effect
 	Remedy     string           // what to do if the statement took effect; the caller defines the values
 	Objects    []ObjectState
-	GTID       gtid.ID `json:",omitzero"` // as in Group
+	GTID       gtid.ID `json:",omitzero"`  // as in Group
+	Journal    string  `json:",omitempty"` // the name of the journal of a statement that renames several tables
 
 	saved  bool
 	isKept bool // it is in the file of keptIntent

@@ -197,7 +197,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	d.archive, d.csv = archive.New(folder, o.Write, d.boot()), csv.New(folder, o.Write, d.boot(), o.Damaged)
 	if o.Write { // crash recovery finishes before any table is opened
 		_, err = d.innodb()
-		for _, step := range []func() error{d.recoverPartitionDDL, d.recoverExchange, d.removeLeftovers, d.markPersonality} {
+		for _, step := range []func() error{d.recoverPartitionDDL, d.recoverExchange, d.removeLeftovers, d.recoverRenames, d.markPersonality} {
 			if err == nil { // removeLeftovers would drop the copy that a failed step still needs
 				err = step()
 			}

@@ -8,7 +8,7 @@
 //
 //   - initialize.go, ownerfs.go: a new directory, and the owner of new files
 //   - ddl.go, drop.go: creating, dropping, renaming and truncating tables
-//   - pending.go, ddllog.go, exchange.go, partition.go, alterpartitions.go: crash-safe DDL and its recovery
+//   - pending.go, ddllog.go, renamejournal.go, exchange.go, partition.go, alterpartitions.go: crash-safe DDL and its recovery
 //   - transaction.go: one transaction across several engines
 //   - open.go, mergetable.go: opening tables; package partitioned joins the parts of partitioned and MERGE tables
 //   - descriptors.go: the cache of open file descriptors
@@ -29,7 +29,7 @@
 // When the directory is next opened for writing, an interrupted operation is completed or undone and leftover files are
 // removed. CREATE TABLE for another engine writes the .frm file under a temporary name first. After a crash, that name
 // shows that the data files are leftovers. An error after the commit point of a rename or replacement counts as a crash
-// (Options.Failed).
+// (Options.Failed). A statement that renames several tables keeps a journal, from which recovery undoes them all.
 //
 // # Invariants
 //

@@ -123,7 +123,7 @@ func (s schemaChange) checkReservedName(name string) error {
 // moveTable renames a temporary or permanent table.
 func (s schemaChange) moveTable(from, to *ast.TableName, temporary bool) error {
 	if !temporary {
-		return s.renameTable(from, to, !restoresName)
+		return s.renameTable(from, to, !restoresName, nil)
 	}
 	t, schema := s.tempTables[tempKey(from.Schema, from.Name)], s.resolveSchema(to.Schema)
 	delete(s.tempTables, tempKey(from.Schema, from.Name))

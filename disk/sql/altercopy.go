@@ -261,7 +261,7 @@ func (s schemaChange) replaceTable(old, made *planner.Source, name string, tempo
 	if err != nil {
 		return err
 	}
-	return s.renameTable(&ast.TableName{Schema: made.Schema, Name: made.Name}, &ast.TableName{Schema: old.Schema, Name: name}, restoresName)
+	return s.renameTable(&ast.TableName{Schema: made.Schema, Name: made.Name}, &ast.TableName{Schema: old.Schema, Name: name}, restoresName, nil)
 }
 
 // A tableReplacer is a Directory that replaces one table with another atomically, keeping the foreign keys that

@@ -71,7 +71,7 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 	}
 	s.master.Serve(log)
 	shared.Log, s.master.shared, s.master.showPasswords = log, shared, o.ShowPasswords
-	if err := log.ResolveIntents(func(in *binlog.Intent) error { return s.resolveIntent(in, o.Warn) }); err != nil {
+	if err := s.resolveIntents(log, o.Warn); err != nil {
 		s.master.shared = nil // no stop event is written, so the next start retries the recovery
 		return errors.Join(err, log.Files().Close())
 	}

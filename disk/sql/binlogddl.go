@@ -9,6 +9,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -35,7 +36,8 @@ type loggedDDL struct {
 	late    bool // the intent is saved once, before the first table is dropped, instead of after each lock
 	advice  bool // the statement changes no data
 	create  *ast.CreateTable
-	steps   []definitionStep // on a replica, the steps that the statement has completed
+	journal *datadir.RenameJournal // of a RENAME TABLE; it is kept until the statement is in the log
+	steps   []definitionStep       // on a replica, the steps that the statement has completed
 }
 
 // execDefinition is like execDDL, but also writes to the binary log, if there is one.
@@ -492,10 +494,7 @@ func (l *sessionLog) withIntent(d *loggedDDL, do func() error) error {
 	if s.replica != nil {
 		s.replica.endDefinition(d, err)
 	}
-	if failed := s.server.master.shared.Log.RemoveIntent(&d.intent); err == nil {
-		err = failed
-	}
-	return err
+	return cmp.Or(err, s.server.master.shared.Log.RemoveIntent(&d.intent), d.journal.Remove())
 }
 
 // noteExclusiveLock is called when the session has locked a table's name exclusively, before it changes the table.

@@ -28,7 +28,7 @@ const (
 	remedyFinish = "finish" // it drops objects one by one: if it has begun, drop the rest and log it
 	remedyRepeat = "repeat" // it empties a table, which leaves no trace: run it again, and log it
 	remedyDrop   = "drop"   // it fills a new table whose rows were not committed: drop the table
-	remedyNone   = "none"   // it renames several tables: stop the slaves, unless the renaming has clearly not begun
+	remedyNone   = "none"   // it renames several tables: without a journal, stop the slaves unless the renaming has clearly not begun
 )
 
 const (
@@ -138,11 +138,24 @@ func areDistinguishable(objects []binlog.ObjectState) bool {
 	return true
 }
 
+// resolveIntents calls resolveIntent for the statements that a crash interrupted.
+func (s *Server) resolveIntents(log *binlog.Log, warn func(string)) error {
+	err := log.ResolveIntents(func(in *binlog.Intent) error { return s.resolveIntent(in, warn) })
+	if dir := s.journalingDir(); err == nil && dir != nil {
+		err = dir.ForgetCommittedRenames()
+	}
+	return err
+}
+
 // resolveIntent makes the binary log and the data directory agree about a statement that a crash interrupted.
 func (s *Server) resolveIntent(in *binlog.Intent, warn func(string)) error {
 	log, first := s.master.shared.Log, in.Objects[0]
 	changed := s.countChanged(in.Objects)
-	switch {
+	switch dir := s.journalingDir(); {
+	case in.Journal != "" && dir != nil:
+		if !dir.HasCommittedRenames(in.Journal) {
+			return nil
+		}
 	case in.Remedy == remedyRepeat:
 		if s.repeatStatement(in) != nil { // the original statement must have failed too
 			return nil

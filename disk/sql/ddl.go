@@ -783,8 +783,8 @@ func fileNameOf(source *planner.Source) datadir.Name {
 	return datadir.Name{Schema: source.Schema, Table: source.Name, Path: source.Table.Path}
 }
 
-// renameTable renames a permanent table or a view. It ignores temporary tables.
-func (s schemaChange) renameTable(from, to *ast.TableName, restores bool) error {
+// renameTable renames a permanent table or a view. It ignores temporary tables. The journal may be nil.
+func (s schemaChange) renameTable(from, to *ast.TableName, restores bool, journal *datadir.RenameJournal) error {
 	defer s.ignoreTemporary(s.resolveSchema(from.Schema), from.Name)()
 	source, err := s.lockExclusive(s.resolveSchema(from.Schema), from.Name)
 	if err != nil {
@@ -797,7 +797,7 @@ func (s schemaChange) renameTable(from, to *ast.TableName, restores bool) error 
 		if err := s.checkTableName(s.resolveSchema(to.Schema), to.Name); err != nil {
 			return err
 		}
-		return s.renameView(source, s.resolveSchema(to.Schema), to.Name)
+		return s.renameView(source, s.resolveSchema(to.Schema), to.Name, journal)
 	}
 	if err := s.reserveRenameTarget(to, false); err != nil {
 		return err
@@ -824,6 +824,9 @@ func (s schemaChange) renameTable(from, to *ast.TableName, restores bool) error 
 		if err := r.ValidateAsParent(&renamed, refusal); err != nil {
 			return err
 		}
+	}
+	if err := journal.Add(source.Schema, source.Name, renamed.Schema, renamed.Name); err != nil {
+		return err
 	}
 	if err = s.renameFiles(source, renamed.Schema, renamed.Name); err == nil && s.evalSession.Personality.RenamesLockedTables() {
 		s.locks.lockedTables.Rename(source.Schema, source.Name, renamed.Schema, renamed.Name)
@@ -881,30 +884,6 @@ func (s schemaChange) reserveRenameTarget(to *ast.TableName, temporary bool) err
 		return errno.New(errno.TableExistsError, to.Name)
 	}
 	return s.noteExclusiveLock(schema, to.Name)
-}
-
-// renameTables executes RENAME TABLE: it renames all the tables or none.
-func (s schemaChange) renameTables(q *ast.RenameTable) error {
-	for i, pair := range q.Pairs {
-		err := s.renameTable(pair[0], pair[1], !restoresName)
-		if err == nil {
-			continue
-		}
-		_, there := s.server.tables.ResolveName(s.resolveSchema(pair[1].Schema), pair[1].Name)
-		for i--; i >= 0; i-- {
-			if undone := s.renameTable(q.Pairs[i][1], q.Pairs[i][0], restoresName); undone != nil {
-				return undone
-			}
-		}
-		if there == nil {
-			return errno.New(errno.TableExistsError, pair[1].Name)
-		}
-		if errno.IsNoSuchTable(err) && !s.evalSession.Personality.HasDictionaryCatalog() {
-			err = errno.New(errno.FileNotFound, "./"+datadir.PathOf(s.resolveSchema(pair[0].Schema), pair[0].Name)+".frm", int(syscall.ENOENT))
-		}
-		return err
-	}
-	return nil
 }
 
 func (s schemaChange) truncateTable(name *ast.TableName) error {

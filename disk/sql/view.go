@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/ddl"
@@ -219,7 +220,7 @@ func (s schemaChange) eachDroppedView(q *ast.DropView, each func(schema, name st
 }
 
 // renameView renames a view within its database.
-func (s schemaChange) renameView(source *planner.Source, schema, name string) error {
+func (s schemaChange) renameView(source *planner.Source, schema, name string, journal *datadir.RenameJournal) error {
 	if schema != source.Schema {
 		return errno.New(errno.ForbidSchemaChange, source.Schema, schema)
 	}
@@ -230,6 +231,9 @@ func (s schemaChange) renameView(source *planner.Source, schema, name string) er
 		return errno.New(errno.TableExistsError, name)
 	}
 	if err := s.server.tables.CheckNoOrphan(schema, name, nil, nil); err != nil {
+		return err
+	}
+	if err := journal.Add(schema, source.Name, schema, name); err != nil {
 		return err
 	}
 	err := s.server.tables.RenameView(schema, source.Name, name)
