@@ -443,7 +443,7 @@ func (s tableOpener) open(schema, name, alias string, mode mdl.Mode) (*planner.S
 		return nil, errno.New(errno.UnknownTable, name, infoschema.Schema)
 	}
 	if s.server.isPerformanceSchema(schema) {
-		return infoSchemaHost{s.Session}.openPerformanceTable(name)
+		return infoSchemaHost(s).openPerformanceTable(name)
 	}
 	if f := s.server.virtualSchema; f != nil && schema == f.Name {
 		if t := f.Find(name); t != nil {
