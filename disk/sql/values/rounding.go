@@ -95,7 +95,8 @@ func hasSignAfterSeconds(text []byte) bool {
 			var p dateParts
 			if p.scan(text[:at], 0) && p.count >= 6 {
 				rest := text[p.end:at]
-				return !isSpace(text[at-1]) && len(bytes.TrimLeft(rest, ".0123456789")) == 0
+				isMonth := bytes.HasPrefix(bytes.TrimLeft(text[at+1:], "0123456789"), []byte("-")) // after a year with leading zeros
+				return !isMonth && !isSpace(text[at-1]) && len(bytes.TrimLeft(rest, ".0123456789")) == 0
 			}
 		}
 	}
