@@ -166,7 +166,7 @@ func TestResumeOneOfAServer(t *testing.T) {
 	send(t, c, "sleep 20\n")
 	send(t, d, "sleep 0\n")
 	expectBytes(t, c, "timeout\n")
-	if took := time.Since(start); took < 20*time.Millisecond {
+	if took := time.Since(start); took < 19*time.Millisecond { // the loop's clock truncates to milliseconds
 		t.Errorf("resumed after %v", took)
 	}
 	sessions[1].killed.Store(true)
