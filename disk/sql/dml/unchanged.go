@@ -51,9 +51,7 @@ func (u *Update) comparesRows(t *updateTarget) bool {
 	if len(u.plan.Select.Order) > 0 && u.buffersRows && w.EvalSession.Personality.SortsWholeRows() && !u.plan.IndexCoversSearch(t.table) {
 		return true
 	}
-	if p := w.Source.Partitioner; p != nil && slices.ContainsFunc(p.PruningKeys(), func(columns []int) bool {
-		return slices.ContainsFunc(t.sets, func(a assignment) bool { return slices.Contains(columns, a.column) })
-	}) {
+	if slices.ContainsFunc(t.sets, func(a assignment) bool { return slices.Contains(w.Source.PartitionColumns, a.column) }) {
 		return true
 	}
 	for at := range w.table.Columns {

@@ -75,6 +75,9 @@ func AttachRouter(s *planner.Source) {
 		return
 	}
 	s.HashesUnlikeMySQL = [...]bool{p.hashesUnlikeMySQL(p.main, false), p.hashesUnlikeMySQL(p.sub, false)}
+	if s.PartitionColumns = p.main.columns; p.sub != nil {
+		s.PartitionColumns = slices.Concat(p.main.columns, p.sub.columns)
+	}
 	pruner := newPruner(d, p)
 	rows.Route(p.Locate, pruner.findsRow)
 	if pruner != nil {

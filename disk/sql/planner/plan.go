@@ -32,6 +32,8 @@ type Source struct {
 	Expressions  computed.Trees // of the definition
 	wordIndexes  sync.Map       // see scope.WordIndex, by the number of the FULLTEXT index
 
+	// PartitionColumns are the columns that decide the partition or subpartition of a row.
+	PartitionColumns []int
 	// HashesUnlikeMySQL says whether the partitions, and the subpartitions, may have other rows in MySQL 8.4.
 	HashesUnlikeMySQL [2]bool
 }
