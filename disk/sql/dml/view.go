@@ -112,9 +112,14 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		if checked {
 			checks = append(checks, ViewCondition{top, where, []planner.ViewLevel{level}, false})
 		}
-		// As in MySQL 5.7, the definer needs no SELECT privilege if the insert reads no column and the definer may
-		// insert into the whole table.
-		if checked || readsTarget(q) || p.Privileges != nil && p.Privileges.TablePrivileges(source)&planner.Insert == 0 {
+		// In MySQL 8, the definer needs SELECT only on the columns that the statement reads. As in 5.7, it otherwise needs
+		// none if the insert reads no column and the definer may insert into the whole table.
+		byColumn := p.Session.Personality.HasRevisedPrivileges()
+		if byColumn {
+			last := &checks[0].levels[len(nested)-1]
+			last.Reader, last.From = p.Privileges, source
+		}
+		if checked || !byColumn && (readsTarget(q) || p.Privileges != nil && p.Privileges.TablePrivileges(source)&planner.Insert == 0) {
 			if err := planner.CheckColumnPrivileges(p.Privileges, source, below, nil, planner.Read); err != nil {
 				return nil, nil, nil, err
 			}

@@ -26,7 +26,7 @@ func (t *InsertTarget) AddRowAlias(alias string, names []string, columns []int) 
 		if row.Table.Column(c.Name) >= 0 {
 			return errno.New(errno.DupFieldname, c.Name)
 		}
-		row.Table.Columns = append(row.Table.Columns, c)
+		row.Table.Columns, v.denied[i] = append(row.Table.Columns, c), base.CheckColumnPrivilege(at, Read)
 		v.columns, v.reads = append(v.columns, eval.NewColumn(base.Number, at, &base.Table.Columns[at], base.form())), append(v.reads, v.tables)
 	}
 	t.scope.tables, t.scope.hiddenFromSubqueries = append(t.scope.tables, row), false

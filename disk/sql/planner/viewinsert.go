@@ -62,6 +62,10 @@ type ViewLevel struct {
 	Names     map[string]string // maps its columns, in lower case, to those of the table or view that it reads
 	FromAlias string            // its name for that table or view
 	Joins     bool              // it also reads other tables
+
+	// Reader, if it is set, must allow each column of From, that table or view, which the statement reads.
+	Reader PrivilegeChecker
+	From   *Source
 }
 
 // SetView makes the expressions of an INSERT see the columns of the view that the statement names, which is levels[0].
@@ -70,6 +74,9 @@ func (t *InsertTarget) SetView(levels []ViewLevel) {
 	t.Table.view = &viewReference{view, view.Name}
 	t.scope.tables[0], t.scope.valuesTable = viewOver(t.Table, view, view.Name, levels), viewOver(t.Values, view, view.Name, levels)
 	t.scope.tables[0].initPrivileges(t.scope.planner)
+	if t.scope.Session().Personality.HasRevisedPrivileges() {
+		t.scope.valuesTable.initPrivileges(t.scope.planner)
+	}
 }
 
 // viewOver returns a merged view whose columns are those of a table under other names.
@@ -78,7 +85,9 @@ func viewOver(base *Table, view *Source, alias string, levels []ViewLevel) *Tabl
 	v.mergedView.tables.Add(base.Number)
 	for at, c := range base.Table.Columns {
 		shown := true
+		var denied error
 		for _, level := range slices.Backward(levels) {
+			denied = cmp.Or(denied, CheckColumnPrivileges(level.Reader, level.From, []disk.Column{{Name: c.Name}}, nil, Read))
 			if c.Name, shown = viewColumnFor(level.Names, c.Name); !shown {
 				break
 			}
@@ -87,7 +96,7 @@ func viewOver(base *Table, view *Source, alias string, levels []ViewLevel) *Tabl
 			column := eval.NewColumn(base.Number, at, &base.Table.Columns[at], base.form())
 			column.Schema, column.Table = base.schema(), base.Alias
 			v.Table.Columns, v.mergedView.columns = append(v.Table.Columns, c), append(v.mergedView.columns, column)
-			v.mergedView.reads, v.mergedView.denied = append(v.mergedView.reads, v.mergedView.tables), append(v.mergedView.denied, nil)
+			v.mergedView.reads, v.mergedView.denied = append(v.mergedView.reads, v.mergedView.tables), append(v.mergedView.denied, denied)
 		}
 	}
 	v.Used = make([]bool, len(v.Table.Columns))
