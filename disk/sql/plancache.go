@@ -97,11 +97,12 @@ type planDependencies struct {
 	zone              *time.Location
 	timeNames         string // lc_time_names, which determines the length of day names
 	readLocks         readLocks
+	keepsBoundTypes   bool // see eval.Expectation
 }
 
 func (s *Session) planDependencies() planDependencies {
 	return planDependencies{s.server.tables.Version.Load(), s.plans.tempTableVersion, s.evalSession.Mode, [2]uint16{s.evalSession.Charset, s.evalSession.Collation}, s.schema,
-		s.server.accounts.Load(), s.calls.definer, s.evalSession.Limits, s.evalSession.Zone, s.evalSession.TimeNames, s.readLocks()}
+		s.server.accounts.Load(), s.calls.definer, s.evalSession.Limits, s.evalSession.Zone, s.evalSession.TimeNames, s.readLocks(), s.evalSession.KeepsBoundTypes}
 }
 
 // planTTL is how long a plan stays cached. Tables grow and shrink, so another plan may become better.

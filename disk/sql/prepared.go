@@ -105,6 +105,11 @@ func (s *Session) resolvePrepared(statement ast.Statement) (columns []Column, er
 		if plan, err = p.PlanQuery(q.Query); err == nil && !hasInto(q) {
 			columns = results.ColumnsOf(plan)
 		}
+		if err == nil && plan.Union == nil {
+			for _, item := range plan.Selects[0].Items {
+				eval.ExpectText(&s.evalSession, item.Expr)
+			}
+		}
 	case *ast.Show:
 		return s.showStatement().showColumns(q)
 	case *ast.Describe:
@@ -279,6 +284,9 @@ func (s *Session) executeNamed(q *ast.Execute, out Output) error {
 		v, t, err := s.evalExpr(&ast.UserVariable{Name: name}, nil)
 		if err != nil {
 			return err
+		}
+		if s.evalSession.Personality.RejectsInvalidValues() { // a string that is no number warns, as any bound one does
+			v = v.WithWarning()
 		}
 		parameters[i] = s.convertParameter(v, t.Collation)
 	}

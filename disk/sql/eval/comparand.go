@@ -42,26 +42,80 @@ func checkTemporalComparand(s *Session, column, constant Expression) *errno.Erro
 	return nil
 }
 
-// foldNonNumeric replaces a computed string such as '1,2' with a literal if it is compared with a numeric column. It then
+// foldNonNumeric replaces a computed string such as '1,2' with a literal if it is compared with a number of a row. It then
 // raises the literal's warning, so that a strict DELETE with `id IN (@list)` fails.
-func foldNonNumeric(s *Session, column Expression, constant *Expression) {
+func foldNonNumeric(s *Session, number Expression, constant *Expression) {
+	if _, cell := number.(*Cell); cell || number.Type().Class() == values.ClassString || !s.Personality.RejectsInvalidValues() || IsConstant(number) {
+		return
+	}
+	c, column := ColumnOf(number)
+	year := column && c.Definition.Type == disk.TypeYear
+	if t := (*constant).Type(); year || t.Column.IsString() {
+		reduceSubquery(s, constant)
+	}
 	_, literal := (*constant).(*Literal)
-	c, ok := ColumnOf(column)
 	t := (*constant).Type()
-	if !ok || literal || c.typ.Class() == values.ClassString || !t.Column.IsString() || t.Collation == collation.Binary || collation.IsWide(t.Collation) || !s.Personality.RejectsInvalidValues() {
+	if literal || !t.Column.IsString() || t.Collation == collation.Binary || collation.IsWide(t.Collation) {
 		return
 	}
 	if v, known := ConstantNonNull(s, *constant); known && v.Kind == values.String && !v.IsEnum() && !v.IsJSON() && !values.IsNumeric(v.Bytes()) {
-		if IsDynamic(*constant) || !v.IsDate() { // a function may give all digits of its date
+		if IsDynamic(*constant) || !v.IsDate() && (year || !AddsTimeToString(uncached(*constant))) { // a function may give all digits of its date or time
 			*constant = NewLiteral(values.OfString(slices.Clone(v.Bytes())), *t)
-		} else if c.Definition.Type != disk.TypeYear {
+		} else if column && !year {
 			foldDateArithmetic(s, constant)
 		}
 	}
 }
 
-// foldDateArithmetic replaces a constant DATE_ADD of a string with its number. A key or a column's type would get only the
-// year, which is the numeric prefix of the text.
+func uncached(e Expression) Expression {
+	if k, ok := e.(*Cached); ok {
+		return k.X
+	}
+	return e
+}
+
+// reduceSubquery replaces a subquery such as (SELECT 99) with its constant, which is then converted like a written one.
+func reduceSubquery(s *Session, e *Expression) {
+	q, ok := uncached(*e).(Reducible)
+	if !ok || q.Reduced() == nil {
+		return
+	}
+	item := q.Reduced()
+	reduceSubquery(s, &item)
+	InlineParameter(s, &item)
+	if IsBound(item) && IsFoldable(item) { // the comparison gives it no type
+		item = NewLiteral(*boundValue(item), *item.Type())
+	}
+	if IsFoldable(item) {
+		*e = item
+	}
+}
+
+// ConvertYearsOfRows adds the century to each constant that an equality of two rows compares with a YEAR column.
+func ConvertYearsOfRows(s *Session, x, y Expression) {
+	a, left := x.(*Row)
+	b, right := y.(*Row)
+	if !left || !right || len(a.Items) != len(b.Items) {
+		return
+	}
+	for i := range a.Items {
+		ConvertYearsOfRows(s, a.Items[i], b.Items[i])
+		ConvertYear(s, a.Items[i], &b.Items[i])
+		ConvertYear(s, b.Items[i], &a.Items[i])
+	}
+}
+
+// ConvertYear adds the century to a constant if `beside` is a YEAR column, in places where only MySQL 8 does so.
+func ConvertYear(s *Session, beside Expression, constant *Expression) {
+	if c, ok := ColumnOf(beside); ok && c.Definition.Type == disk.TypeYear && ColumnCount(*constant) == 1 && s.Personality.HasRevisedConversions() {
+		DeriveComparand(s, constant, beside)
+		bindParameter(s, &beside, constant)
+		convertComparand(s, &beside, constant, true)
+	}
+}
+
+// foldDateArithmetic replaces a constant DATE_ADD or ADDTIME of a string with its number. A key or a column's type would get
+// only the year or the hour, which is the numeric prefix of the text.
 func foldDateArithmetic(s *Session, constant *Expression) {
 	ctx, cached := Context{Session: s.WithoutWarnings()}, Cached{X: *constant}
 	if v, ok := cached.EvalNumber(&ctx, values.ClassDecimal); ok && !v.IsNull() {

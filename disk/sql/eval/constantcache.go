@@ -71,7 +71,7 @@ func (k *Cached) Eval(ctx *Context) values.Value {
 
 // EvalNumber bypasses the cache for date arithmetic on a string, whose number is the date and not the prefix of the text.
 func (k *Cached) EvalNumber(ctx *Context, in values.Class) (v values.Value, ok bool) {
-	if n, is := k.X.(NumericEvaluator); is && AddsIntervalToString(k.X) {
+	if n, is := k.X.(NumericEvaluator); is && (AddsIntervalToString(k.X) || ctx.Session.Personality.RoundsFractions() && AddsTimeToString(k.X)) {
 		return n.EvalNumber(ctx, in)
 	}
 	return v, false
@@ -81,6 +81,12 @@ func (k *Cached) EvalNumber(ctx *Context, in values.Class) (v values.Value, ok b
 func AddsIntervalToString(e Expression) bool {
 	c, call := e.(BuiltinCall)
 	return call && !e.Type().IsTemporal() && (c.Name() == "date_add_interval" || c.Name() == "timestampadd")
+}
+
+// AddsTimeToString reports whether an expression is an ADDTIME or SUBTIME whose result is a string.
+func AddsTimeToString(e Expression) bool {
+	c, call := e.(BuiltinCall)
+	return call && !e.Type().IsTemporal() && (c.Name() == "addtime" || c.Name() == "subtime")
 }
 
 // numericString is a string constant that is compared as a number. Its truncation warning is raised once per
@@ -152,6 +158,9 @@ func foldForColumn(s *Session, e Expression, column *Column, rounds bool) *Liter
 // numeric.
 func convertBetweenBound(s *Session, column, constant *Expression) {
 	foldNonNumeric(s, *column, constant)
+	if (*column).Type().Column == disk.TypeYear {
+		warnIfBlank(s, constant, disk.TypeLongLong)
+	}
 	if l, ok := (*constant).(*Literal); ok && l.Value.Kind == values.String && !values.IsNumeric(l.Value.Bytes()) && !(*column).Type().IsTemporal() && (*column).Type().Column != disk.TypeLongLong {
 		return
 	}
@@ -163,7 +172,7 @@ func convertBetweenBound(s *Session, column, constant *Expression) {
 // an integer is converted for a BIGINT column, and the constant may be rounded for a YEAR column.
 func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	c, ok := ColumnOf(*column)
-	if !ok {
+	if _, warns := (*constant).(*convertedText); !ok || warns && !c.typ.IsTemporal() { // it must warn at run time
 		return
 	}
 	l := foldForColumn(s, bindForColumn(s, c, *constant), c, rounds)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -29,23 +30,32 @@ func convertOtherText(s *Session, e *Expression, context disk.Type) {
 
 func isBlank(text []byte) bool { return len(bytes.TrimSpace(text)) == 0 }
 
-// convertBlank makes an empty or blank string warn when it is compared with a DECIMAL, and a bound one also with an integer.
-// A strict DELETE must not take it for 0.
+// convertBlank makes an empty or blank string warn when it is compared with a DECIMAL, and a bound one also with an integer,
+// a YEAR or a BIT. A strict DELETE must not take it for 0.
 func convertBlank(s *Session, beside Expression, constant *Expression) {
 	context := beside.Type().Column
-	if context.IsInteger() && context != disk.TypeYear && IsBoundString(s, *constant) {
+	if (context.IsInteger() || context == disk.TypeBit) && IsBoundString(s, *constant) {
 		context = disk.TypeLongLong
 	} else if context != disk.TypeDecimal {
 		return
 	}
-	if !s.Personality.RejectsInvalidValues() || IsConstant(beside) {
+	if !IsConstant(beside) {
+		warnIfBlank(s, constant, context)
+	}
+}
+
+// warnIfBlank converts a blank constant to a number that warns. It ignores a variable, and what is computed from one.
+func warnIfBlank(s *Session, constant *Expression, context disk.Type) {
+	v, t := boundValue(*constant), (*constant).Type()
+	if !s.Personality.RejectsInvalidValues() || !t.Column.IsString() || t.Collation == collation.Binary {
 		return
 	}
-	v, t := boundValue(*constant), (*constant).Type()
-	if l, ok := (*constant).(*Literal); ok {
-		v = &l.Value
+	if v == nil && !hasVariables(*constant) {
+		if computed, known := ConstantNonNull(s, *constant); known {
+			v = &computed
+		}
 	}
-	if v != nil && v.Kind == values.String && t.Class() == values.ClassString && t.Collation != collation.Binary && isBlank(v.Bytes()) {
+	if v != nil && v.Kind == values.String && isBlank(v.Bytes()) {
 		s.PlanTimeValues++
 		*constant = newConvertedNumber(*constant, context)
 	}
@@ -75,7 +85,11 @@ func (c *convertedText) Eval(ctx *Context) values.Value {
 		ctx.WarnTruncated("INTEGER", &v)
 		return values.OfInt(int64(n))
 	case values.ClassDecimal:
-		ctx.WarnTruncated("DECIMAL", &v)
+		if _, computed := c.Expression.(BuiltinCall); computed {
+			ctx.Warn(errno.TruncatedWrongValueForField, "DECIMAL", "0", "", -1)
+		} else {
+			ctx.WarnTruncated("DECIMAL", &v)
+		}
 		return ctx.NewDecimal(v.Decimal())
 	case values.ClassDouble:
 		return values.OfDouble(ctx.ToDouble(&v))

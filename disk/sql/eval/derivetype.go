@@ -68,6 +68,9 @@ func DeriveParameters(s *Session, operands ...*Expression) {
 		}
 		isText := IsBoundString(s, *e)
 		DeriveParameter(s, e, context)
+		if unsuited, ok := (*e).(*convertedText); ok && s.KeepsBoundTypes && unsuited.typ.Class() != values.ClassString {
+			*e = unsuited.Expression
+		}
 		if l, ok := (*e).(*Literal); ok && l.IsParameter && l.Value.Kind <= values.Int && context == disk.TypeLongLong && unsigned && (isText || !s.KeepsBoundTypes) {
 			if l.Value.IsNull() {
 				l.typ.Unsigned = true

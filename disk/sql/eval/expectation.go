@@ -1,6 +1,8 @@
 package eval
 
 import (
+	"bytes"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -21,18 +23,21 @@ const (
 	expectsText
 )
 
-// MeetExpectations reports whether all parameters suit their contexts. Only their kinds count, as in the plan cache.
+// MeetExpectations reports whether all parameters suit their contexts.
 func MeetExpectations(parameters []values.Value, expected []Expectation) bool {
 	for i := range min(len(parameters), len(expected)) {
-		if !meets(parameters[i].Kind, expected[i]) {
+		if !meets(&parameters[i], expected[i]) {
 			return false
 		}
 	}
 	return true
 }
 
-func meets(kind values.Kind, expected Expectation) bool {
+func meets(v *values.Value, expected Expectation) bool {
+	kind := v.Kind
 	switch {
+	case kind == values.String && (expected == expectsSigned || expected == expectsUnsigned): // MySQL reads '1.5', '1e3' and '-1' as DECIMALs
+		return !bytes.ContainsAny(v.Bytes(), "-.eE") || !values.IsNumeric(v.Bytes())
 	case kind == values.Null, kind == values.String, expected <= expectsAnything:
 		return true
 	case expected == expectsText:
@@ -62,6 +67,13 @@ func expect(s *Session, e Expression, expected Expectation) {
 
 // ExpectAnything is for a parameter whose context converts every value, as CAST and LIMIT do.
 func ExpectAnything(s *Session, e Expression) { expect(s, e, expectsAnything) }
+
+// ExpectText is for parameters whose context takes strings or gives them no type, as in `? IS NULL`.
+func ExpectText(s *Session, operands ...Expression) {
+	for _, e := range operands {
+		expect(s, e, expectsText)
+	}
+}
 
 // ExpectType is for a parameter that is compared with a value of the given type, or stored in such a column.
 func ExpectType(s *Session, e Expression, t *values.Type) {

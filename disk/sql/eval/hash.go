@@ -14,6 +14,7 @@ type Hasher struct {
 	mode    CompareMode
 	strings collation.Hasher
 	date    *values.Type // the operand type with the most fractional digits
+	long    bool         // see Comparator.longNumbers
 }
 
 // Hasher returns the Hasher for the comparator's operands. ok is false if the comparison cannot be hashed: it allows a
@@ -22,7 +23,7 @@ func (c *Comparator) Hasher(x, y Expression) (h Hasher, ok bool) {
 	if c.tolerance > 0 || c.subqueryConstant != nil || c.dateFallback != nil {
 		return h, false
 	}
-	h.mode = c.Mode
+	h.mode, h.long = c.Mode, c.longNumbers
 	switch c.Mode {
 	case AsStrings:
 		if c.Collation != 0 {
@@ -56,6 +57,9 @@ func (h *Hasher) Hash(ctx *Context, e Expression) (hash uint64, null bool) {
 		}
 		return v.Uint(), false
 	case AsDecimals:
+		if h.long && v.Kind == values.String && ctx.Session.Personality.RejectsInvalidValues() {
+			ctx.ToDouble(&v) // for its warning, even if no candidate is compared
+		}
 		d, _ := v.ToDecimal()
 		return d.Hash(), false
 	case AsDates:

@@ -104,6 +104,10 @@ type (
 		IsSubquery()
 	}
 
+	// A Reducible is a subquery that may consist of only one select item. Reduced returns that item, or nil. It is asked
+	// while its comparison is compiled.
+	Reducible interface{ Reduced() Expression }
+
 	// A NullPropagator tells the planner when an expression is NULL. One of the operands in `from` becomes the result
 	// or is compared with it. A NULL in any operand in `others` makes the result NULL. Without this trait, an outer
 	// join is just not simplified.
@@ -135,6 +139,8 @@ type PlannedSubquery interface {
 	// returns nil if the subquery selects something else.
 	Column() *Column
 	Constant() *Literal
+	// Item returns the first select item.
+	Item() Expression
 	// Computed returns the name of a computed result column, or "" for a table column.
 	Computed(column int) string
 	// Unread reports whether the subquery's minimum or maximum is found without reading a row.

@@ -59,6 +59,9 @@ func (s *subquery) Column() *eval.Column {
 	return c
 }
 
+// Item returns the first select item.
+func (s *subquery) Item() eval.Expression { return s.query.Selects[0].Items[0].Expr }
+
 // isGrouped reports whether the subquery has aggregates or GROUP BY.
 func (s *subquery) isGrouped() bool { return s.query.Union != nil || s.query.Selects[0].Grouped }
 

@@ -166,7 +166,7 @@ func (c *compiler) compile(e ast.Expr) (eval.Expression, error) {
 		if err != nil {
 			return nil, err
 		}
-		return newScalarSubquery(c.session, q), nil
+		return newScalarSubquery(c.session, e.Query, q), nil
 	case *ast.Exists:
 		plan := c.scope.Subquery
 		if s, ok := c.scope.(QueryScope); ok {
@@ -225,6 +225,9 @@ func (c *compiler) compileOperator(e ast.Expr) (eval.Expression, error) {
 		return newBetween(c.session, args[0], args[1], args[2], e.Not)
 	case *ast.Is:
 		x, err := c.compileScalar(e.X)
+		if e.What == ast.LiteralNull {
+			eval.ExpectText(c.session, x)
+		}
 		if err == nil && e.What == ast.LiteralNull && !e.Not {
 			return newIsNull(c.session, x), nil
 		}
@@ -244,6 +247,7 @@ func (c *compiler) compileOperator(e ast.Expr) (eval.Expression, error) {
 		if err != nil {
 			return nil, err
 		}
+		eval.ExpectText(c.session, args...)
 		return newLike(c.session, args, e.Not)
 	}
 	return c.compileSpecialCall(e)
@@ -510,6 +514,9 @@ func (c *compiler) compileBinary(e *ast.Binary) (eval.Expression, error) {
 		return nil, err
 	}
 	c.dropDeferredWarnings(late)
+	if e.Op == ast.OpEqual || e.Op == ast.OpNotEqual || e.Op == ast.OpNullSafeEqual {
+		eval.ConvertYearsOfRows(c.session, x, y)
+	}
 	if e.Op >= ast.OpEqual && e.Op <= ast.OpGreaterOrEqual {
 		return c.newComparison(e.Op, x, y)
 	}

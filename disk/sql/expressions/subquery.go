@@ -22,7 +22,8 @@ type SubqueryExpr struct {
 	cachedLeft     *cachedOperand  // the part of x that is evaluated once; nil: none
 	cells          eval.Expression // the right side of the comparison
 	comparator     eval.Comparator
-	semiJoin       *semiJoin // nil: the rows are compared one by one
+	semiJoin       *semiJoin       // nil: the rows are compared one by one
+	reduced        eval.Expression // see Reduced
 	typ            values.Type
 }
 
@@ -35,7 +36,7 @@ const (
 	subqueryAll
 )
 
-func newScalarSubquery(s *eval.Session, q eval.Subquery) *SubqueryExpr {
+func newScalarSubquery(s *eval.Session, tree *ast.Query, q eval.Subquery) *SubqueryExpr {
 	if p, ok := q.(eval.PlannedSubquery); ok {
 		p.Evaluated()
 	}
@@ -51,8 +52,19 @@ func newScalarSubquery(s *eval.Session, q eval.Subquery) *SubqueryExpr {
 	if query.typ.IsTemporal() {
 		query.typ.Collation = s.Collation
 	}
+	if p, ok := q.(eval.PlannedSubquery); ok && len(types) == 1 && s.Personality.HasRevisedConversions() && hasOnlySelectList(tree) {
+		query.reduced = p.Item()
+	}
 	return query
 }
+
+func hasOnlySelectList(q *ast.Query) bool {
+	s := q.Selects[0]
+	return len(q.Selects) == 1 && q.Limit == nil && s.From == nil && s.Where == nil && s.Having == nil && s.Limit == nil
+}
+
+// Reduced implements eval.Reducible.
+func (q *SubqueryExpr) Reduced() eval.Expression { return q.reduced }
 
 func newExists(q eval.Subquery) eval.Expression {
 	if b, ok := q.(eval.PlannedSubquery); ok {
@@ -98,6 +110,7 @@ func newQuantified(s *eval.Session, op ast.Op, all, not bool, x eval.Expression,
 		query.useConstantItem()
 		if _, column := x.(*eval.Column); column && eval.IsConstant(query.cells) && !q.(eval.PlannedSubquery).HasTables() {
 			query.cells = asTimeBeside(s, query.cells, x)
+			eval.ConvertYear(s, x, &query.cells)
 		}
 	}
 	name := comparisonNames[op]
@@ -312,7 +325,9 @@ func (q *SubqueryExpr) scalarValue(ctx *eval.Context, column int) (only values.V
 		} else if isBit {
 			only = only.AsInteger()
 		} else if only.Kind == values.String {
-			only = values.OfString(ctx.CopyBytes(only.Bytes())).WithoutWarning() // an ENUM or SET loses its number
+			if only = values.OfString(ctx.CopyBytes(only.Bytes())); q.reduced == nil { // an ENUM or SET loses its number
+				only = only.WithoutWarning()
+			}
 		} else if only.Kind == values.DecimalKind {
 			only = ctx.NewDecimal(only.Decimal())
 		}
@@ -478,6 +493,7 @@ var (
 	_ eval.SubqueryValue = (*SubqueryExpr)(nil)
 	_ eval.MultiColumn   = (*SubqueryExpr)(nil)
 	_ eval.Varying       = (*SubqueryExpr)(nil)
+	_ eval.Reducible     = (*SubqueryExpr)(nil)
 	_ eval.Wrapper       = (*noWarning)(nil)
 	_ eval.Wrapper       = (*cachedOperand)(nil)
 )

@@ -46,6 +46,10 @@ var parameterTypes = map[string][]disk.Type{
 	"json_valid":      {eval.TextContext},
 }
 
+// textFunctions take a ? as a string, except where parameterTypes has a number.
+var textFunctions = []string{"char_length", "crc32", "find_in_set", "hex", "instr", "json_array", "json_object", "json_set", "left", "length", "locate",
+	"lower", "lpad", "ltrim", "md5", "quote", "regexp_like", "replace", "reverse", "right", "rpad", "rtrim", "sha1", "strcmp", "substr", "substring", "trim", "upper"}
+
 // jsonUpdates are the functions that take a document, and then pairs of a path and a value.
 var jsonUpdates = []string{"json_set", "json_insert", "json_replace", "json_array_append", "json_array_insert"}
 
@@ -65,6 +69,9 @@ func (c *Call) deriveParameters(s *eval.Session) {
 		if i < len(c.Args) {
 			eval.DeriveParameter(s, &c.Args[i], t)
 		}
+	}
+	if s.Expectations != nil && slices.Contains(textFunctions, c.name) {
+		eval.ExpectText(s, c.Args...)
 	}
 	switch c.name {
 	case "concat", "concat_ws":

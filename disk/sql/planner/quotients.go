@@ -1,6 +1,7 @@
 package planner
 
 import (
+	"bytes"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -30,13 +31,21 @@ func (t *Table) widenQuotients() {
 			keepMemberText(&wide)
 			*c = ColumnForType(c.Name, &wide)
 		}
-		q.Columns[i].widened = eval.AddsIntervalToString(s.Items[i].Expr) // see widenedColumn.EvalNumber
+		q.Columns[i].widened = isTimeArithmetic(s.Items[i].Expr) // see widenedColumn.EvalNumber
 		whole := wide.Precision() - int(wide.Decimals)
 		if scale := min(expressions.ComputedScale(s.Items[i].Expr), values.ScaleMax, values.PrecisionMax-whole); wide.Class() == values.ClassDecimal && scale > int(wide.Decimals) {
 			wide.SetPrecision(whole+scale, uint8(scale))
 			*c, q.Columns[i].widened = ColumnForType(c.Name, &wide), true
 		}
 	}
+}
+
+// isTimeArithmetic reports whether an expression is date or time arithmetic on a string, or a derived table's column for one.
+func isTimeArithmetic(e eval.Expression) bool {
+	if c, ok := e.(*widenedColumn); ok {
+		return c.typ.Class() == values.ClassString
+	}
+	return eval.AddsIntervalToString(e) || eval.AddsTimeToString(e)
 }
 
 // withDeclaredType gives a reference to a widened column the type of the derived table's select item.
@@ -65,7 +74,7 @@ func (c *widenedColumn) Type() *values.Type                  { return &c.typ }
 func (c *widenedColumn) Print(b *strings.Builder)            { b.WriteString(eval.Format(c.stored)) }
 func (c *widenedColumn) Eval(ctx *eval.Context) values.Value { return c.stored.Eval(ctx) }
 
-// EvalNumber gives the date, and not the prefix of its text, if the column is date arithmetic on a string.
+// EvalNumber gives the date or time, and not the prefix of its text, if the column is such arithmetic on a string.
 func (c *widenedColumn) EvalNumber(ctx *eval.Context, _ values.Class) (v values.Value, ok bool) {
 	if c.typ.Class() != values.ClassString {
 		return v, false
@@ -74,6 +83,9 @@ func (c *widenedColumn) EvalNumber(ctx *eval.Context, _ values.Class) (v values.
 		return v, true
 	}
 	m, kind, _ := v.ToDateTime(values.AllowZeroParts)
+	if bytes.LastIndexByte(v.Bytes(), '-') <= 0 {
+		m, kind, _ = v.ToTime()
+	}
 	return values.OfTemporal(kind, &m), true
 }
 
