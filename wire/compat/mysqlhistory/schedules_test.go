@@ -64,7 +64,8 @@ func (c *comparison) playSchema(t *testing.T, g *generator, number int, logged b
 	}
 	g.compared, g.mixesEngines, g.selectsCall = true, g.oneIn(4), format == "row"
 	g.newSchema()
-	c.schema, c.settings = g.schema, "use d; set binlog_format = "+format
+	// In a session that has never set @loading, a trigger of MySQL 8.4 can see the value that another session had.
+	c.schema, c.settings = g.schema, "use d; set @loading = null, binlog_format = "+format
 	c.stages.both(func(_ int, s *stage) {
 		s.disconnect()
 		s.must(g.create())
