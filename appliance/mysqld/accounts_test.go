@@ -105,6 +105,23 @@ func TestResetConnection(t *testing.T) {
 	s.expect("root", "SELECT n, IS_FREE_LOCK('l') FROM d.t", "7 1")
 }
 
+// The expected values are those of MySQL 8.4.
+func TestRowCountAfterCommands(t *testing.T) {
+	s := start(t)
+	s.expect("root", "CREATE TABLE d.t (n INT); CREATE TABLE d.seen (id SERIAL, n INT)", "")
+	c := s.logIn(client.Options{User: "root", Schema: "d"}, 0)
+	const ping, use, missingSchema, missingStatement, unknown = "\x0e", "\x02d", "\x02none", "\x1a\x09\x00\x00\x00", "\x05"
+	for _, command := range []string{ping, use, missingSchema, missingStatement, unknown} {
+		sendAll(t, c, comQuery+"INSERT t VALUES (1), (2)")
+		if err := c.Send([]byte(command)); err != nil {
+			t.Fatal(err)
+		}
+		_, _ = c.Receive() // some of the commands fail
+		sendAll(t, c, comQuery+"INSERT seen (n) VALUES (ROW_COUNT())")
+	}
+	s.expect("root", "SELECT GROUP_CONCAT(n ORDER BY id) FROM d.seen", "0,0,-1,-1,-1")
+}
+
 // Only the client's own change of an expired password frees its session, and the sessions that follow a reset.
 func TestExpiredPassword(t *testing.T) {
 	s := startWith(t, "--no-defaults", "--datadir="+t.TempDir(), "--panda-mysql-version=8.4", "--skip-log-bin")

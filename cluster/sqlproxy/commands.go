@@ -48,6 +48,9 @@ func (s *session) Traffic(received, sent uint64) {
 	s.received, s.sent = s.received+received, s.sent+sent
 }
 
+// SetRowCount takes effect with the next request.
+func (s *session) SetRowCount(n int64) { s.rowCount = rowCountChange{n == 0, n < 0} }
+
 func (s *session) Statistics() string {
 	r, err := s.do(request{op: opStatistics}, nil)
 	if err == errPinnedLost {

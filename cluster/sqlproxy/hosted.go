@@ -275,6 +275,11 @@ func (h *hosted) prepareClient(q *request) {
 	if h.client.MultiStatements = q.multiStatements; q.received+q.sent > 0 {
 		h.session.Traffic(q.received, q.sent)
 	}
+	if q.rowCount.zero {
+		h.session.SetRowCount(0)
+	} else if q.rowCount.negative {
+		h.session.SetRowCount(-1)
+	}
 	if q.console && h.unexclude == nil {
 		h.client.GuardsExplain, h.unexclude = true, func() {}
 		if e, ok := h.replica.engine.(interface{ Exclude(uint64) (done func()) }); ok {

@@ -49,11 +49,15 @@ type request struct {
 	console         bool
 	aborted         bool // for opClose
 	received, sent  uint64
+	rowCount        rowCountChange
 
 	slave  *master.Host
 	dump   *master.Request
 	events master.Stream // not sent between nodes
 }
+
+// A rowCountChange is what the commands that the front has answered by itself have done to ROW_COUNT().
+type rowCountChange struct{ zero, negative bool }
 
 // An outcome says what a request has done.
 type outcome uint8
@@ -109,7 +113,7 @@ type link interface {
 
 func appendRequest(dst []byte, q *request) []byte {
 	dst = varbin.AppendUints(dst, uint64(q.op), uint64(q.statement), uint64(q.transaction), q.received, q.sent)
-	dst = varbin.AppendFlags(dst, q.multiStatements, q.mayWrite, q.console, q.aborted)
+	dst = varbin.AppendFlags(dst, q.multiStatements, q.mayWrite, q.console, q.aborted, q.rowCount.zero, q.rowCount.negative)
 	dst = appendValues(varbin.AppendBytes(varbin.AppendBytes(dst, q.text), q.data), q.parameters)
 	switch q.op {
 	case opRegisterSlave:
@@ -128,7 +132,7 @@ func appendRequest(dst []byte, q *request) []byte {
 
 func decodeRequest(r *varbin.Reader, q *request) {
 	q.op, q.statement, q.transaction, q.received, q.sent = operation(r.Uint()), uint32(r.Uint()), sql.TransactionState(r.Uint()), r.Uint(), r.Uint()
-	r.Flags(&q.multiStatements, &q.mayWrite, &q.console, &q.aborted)
+	r.Flags(&q.multiStatements, &q.mayWrite, &q.console, &q.aborted, &q.rowCount.zero, &q.rowCount.negative)
 	q.text, q.data = r.Bytes(), r.Bytes()
 	q.parameters = decodeValues(r, q.parameters)
 	switch q.op {

@@ -51,7 +51,8 @@ type session struct {
 	request        request
 	relay          relay
 	lastStatement  uint32
-	received, sent uint64 // byte counts that have not been reported yet
+	received, sent uint64         // byte counts that have not been reported yet
+	rowCount       rowCountChange // not yet part of the image
 }
 
 // An attachment is a link together with the front's information about it.
@@ -133,7 +134,7 @@ func (s *session) endDetour() {
 // send passes the current request over a link.
 func (s *session) send(a *attachment, p *statement) *reply {
 	q := &s.request
-	q.multiStatements, q.console = s.connection.MultiStatements, s.console.Load()
+	q.multiStatements, q.console, q.rowCount = s.connection.MultiStatements, s.console.Load(), s.rowCount
 	q.received, q.sent, s.received, s.sent = s.received, s.sent, 0, 0
 	q.mayWrite = q.op == opRun && s.likelyCommits(firstWord(q.text))
 	if p != nil {
@@ -168,6 +169,7 @@ func (s *session) advance(p *progress) error {
 	if s.settings, s.state = p.settings, p.state; s.state.Transaction != sql.Roaming {
 		s.closeParked()
 	}
+	s.rowCount = rowCountChange{}
 	return s.image.Apply(p.changes)
 }
 

@@ -51,6 +51,14 @@ func testResults(t *testing.T, _ *testCluster, conn *client) {
 	if got := conn.query("SELECT v FROM t"); len(got) != 10*20000-1 {
 		t.Errorf("a large result has %d bytes", len(got))
 	}
+	conn.expect("DELETE FROM t LIMIT 2")
+	if err := conn.PingContext(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	conn.expect(`
+		SELECT ROW_COUNT() -> 0
+		DELETE FROM t LIMIT 2
+		SELECT ROW_COUNT() -> 2`)
 	long := strings.Repeat("x", 900_000)
 	conn.expectPrepared(conn.prepare("SELECT ?, ? + 1, ?"), long+",3.5,NULL", long, 2.5, nil)
 }

@@ -21,7 +21,7 @@ func (p Personality) EffectiveSortBuffer(bytes uint64) uint64 {
 // KeepsDerivedQuotients reports whether a quotient keeps its hidden decimals on its way through a simple derived table.
 func (p Personality) KeepsDerivedQuotients() bool { return p == MySQL84 }
 
-// MergesDerivedTables reports whether HAVING treats a computed column of a simple derived table like that of a merged view.
+// MergesDerivedTables reports whether HAVING and IS NULL treat a column of a simple derived table like that of a merged view.
 func (p Personality) MergesDerivedTables() bool { return p == MySQL84 }
 
 // NumbersInsertedRows reports whether the messages of INSERT … SELECT count the rows inserted, rather than the rows read.
@@ -39,3 +39,7 @@ func (p Personality) IgnoresDelayed() bool { return p == MySQL84 }
 // DeletesTriggeredChildrenFirst reports whether a DELETE of a parent and its child runs the child's triggers before a
 // cascade from the parent can change the child's rows.
 func (p Personality) DeletesTriggeredChildrenFirst() bool { return p == MySQL84 }
+
+// FindsZeroDatesInAllConditions reports whether IS NULL also matches the zero date of a NOT NULL column under OR and in the
+// ON clause of an inner join, rather than only as a conjunct of WHERE.
+func (p Personality) FindsZeroDatesInAllConditions() bool { return p == MySQL55 }

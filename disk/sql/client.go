@@ -79,6 +79,9 @@ func (s *Session) Traffic(received, sent uint64) {
 	s.counters.Publish()
 }
 
+// SetRowCount sets ROW_COUNT() after a command that is not a statement.
+func (s *Session) SetRowCount(n int64) { s.evalSession.RowCount = n }
+
 // Statistics is the line that mysqladmin status prints.
 func (s *Session) Statistics() string {
 	count := s.server.status.Count

@@ -47,9 +47,18 @@ func (c *conn) command(p []byte) error {
 	}
 	err := run(c, p)
 	if e, ok := err.(*errno.Error); ok {
+		if c.session != nil {
+			c.session.SetRowCount(-1)
+		}
 		return c.fail(e)
 	}
 	return err
+}
+
+// acknowledge answers a command that has run no statement. As in MySQL, ROW_COUNT() then describes that reply.
+func (c *conn) acknowledge() error {
+	c.session.SetRowCount(0)
+	return c.done()
 }
 
 func (c *conn) unknown([]byte) error { return errno.New(errno.UnknownComError) }
@@ -65,14 +74,14 @@ func (c *conn) ping([]byte) error {
 			return err
 		}
 	}
-	return c.done()
+	return c.acknowledge()
 }
 
 func (c *conn) use(p []byte) error {
 	if err := c.session.Use(string(p)); err != nil {
 		return err
 	}
-	return c.done()
+	return c.acknowledge()
 }
 
 // scratchMax is how much scratch memory a connection keeps between queries.
@@ -197,6 +206,7 @@ func (c *conn) option(p []byte) error {
 	default:
 		return errno.New(errno.UnknownComError)
 	}
+	c.session.SetRowCount(-1)
 	return c.eof(c.settings.Status, 0)
 }
 

@@ -71,6 +71,8 @@ type Session interface {
 	Settings() Settings
 	// Traffic reports the bytes received and sent since the previous call.
 	Traffic(received, sent uint64)
+	// SetRowCount sets ROW_COUNT() after a command that is not a statement: to 0 if the reply is OK, and otherwise to -1.
+	SetRowCount(n int64)
 	// Interrupt aborts the running statement because the server is stopping. Any goroutine may call it.
 	Interrupt()
 	// Close ends the session and rolls back its transaction.

@@ -110,8 +110,10 @@ func (s *session) Statistics() string  { return "Uptime: 1" }
 func (s *session) Shutdown() error     { return errno.New(errno.SpecificAccessDeniedError, "SHUTDOWN") }
 func (s *session) Settings() Settings  { return s.engine.settings }
 func (s *session) Traffic(_, _ uint64) {}
-func (s *session) Interrupt()          {}
-func (s *session) Close()              { close(s.closed) }
+
+func (s *session) SetRowCount(int64) {}
+func (s *session) Interrupt()        {}
+func (s *session) Close()            { close(s.closed) }
 
 // An echo is a statement that returns its parameters as its only row.
 type echo struct {

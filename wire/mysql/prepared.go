@@ -333,7 +333,7 @@ func (c *conn) resetStatement(p []byte) error {
 	}
 	s.closeCursor()
 	s.forgetLong()
-	return c.done()
+	return c.acknowledge()
 }
 
 // closeStatement handles COM_STMT_CLOSE, which has no reply.

@@ -30,6 +30,7 @@ type Insert struct {
 	query         *planner.Query // for INSERT … SELECT, instead of rows
 	valuesReadRow bool           // an expression of VALUES may read the columns of the new row
 	readsTarget   bool           // the query reads the target table
+	lateItems     []int          // items of a buffered query that are evaluated when their row is inserted
 	updates       []assignment   // ON DUPLICATE KEY UPDATE
 	checks        []viewCheck
 	view          *planner.Source // the view that the statement names, or nil
@@ -223,7 +224,11 @@ func (i *Insert) compile(p *planner.Planner, target *planner.InsertTarget) (err 
 			return errno.New(errno.WrongValueCountOnRow, 1)
 		}
 		target.AddQueryTables(i.query)
-		i.readsTarget = queryReadsTable(i.query, target.Table.Source) || p.SubqueryReads(target.Table)
+		i.readsTarget = queryReadsTable(i.query, target.Table.Source) || p.SubqueryReads(target.Table) ||
+			p.Session.Personality.MergesDerivedTables() && i.query.CallsRoutineOver(target.Table.Source)
+		if i.readsTarget {
+			i.lateItems = i.query.DeferCalls()
+		}
 	}
 	target.RequirePrivilege(p.ValuePrivileges(q))
 	if err = i.compileValues(target, p.Session.Limits.Unoptimized); err != nil {
@@ -312,6 +317,10 @@ func (i *Insert) insertBuffered(query *planner.Query) error {
 			break
 		}
 		executor.RestoreCarriedRows(i.ctx, query, row, carried)
+		mark := i.ctx.Mark()
+		for _, item := range i.lateItems {
+			row[item] = query.Selects[0].Items[item].Expr.Eval(i.ctx)
+		}
 		for _, item := range rounded {
 			if row[item].Kind == values.DecimalKind {
 				d := row[item].Decimal()
@@ -324,6 +333,7 @@ func (i *Insert) insertBuffered(query *planner.Query) error {
 		if i.ctx.Err == nil {
 			i.writeQueryRow()
 		}
+		i.ctx.Release(mark)
 		i.ctx.RowNumber++
 		err = i.ctx.Err
 	}

@@ -174,6 +174,9 @@ func (w *Writer) convertValue(column int, v *values.Value, t *values.Type) ([]by
 	if err != nil {
 		return nil, err
 	}
+	if w.EvalSession.Personality.RejectsInvalidValues() && v.Kind == values.String && problem.Code == 0 && t.Name == "" && !w.copying && w.isStrict() {
+		problem = values.CheckUTF8MB3(v, t, c) // what a column already holds can still be copied
+	}
 	if values.NeedsRevision(c, w.EvalSession.Personality) {
 		if deprecated := problem.Revise(v, c, w.rowNumber(), w.isStrict()); deprecated != nil {
 			w.Warn("Warning", deprecated)

@@ -35,6 +35,15 @@ func (c *Derivation) isUnicode() bool {
 	return strings.Contains(unicodeCharsets, c.Info.Charset)
 }
 
+// mayLack reports whether a string of d can have characters that the character set of c lacks.
+func (c *Derivation) mayLack(d *Derivation) bool {
+	const supplementaryBytes = 4
+	if d.ASCII || c.Info.Charset == d.Info.Charset || c.Info.ID == collation.Binary || d.Info.ID == collation.Binary {
+		return false
+	}
+	return !c.isUnicode() || c.Info.CharMax < supplementaryBytes && d.Info.CharMax == supplementaryBytes
+}
+
 // isSupersetOf reports whether all characters of d are certain to convert to the character set of c.
 func (c *Derivation) isSupersetOf(d *Derivation) bool {
 	if c.Coercibility > d.Coercibility {
@@ -128,13 +137,12 @@ func AggregateCollations(s *Session, name string, compare bool, args ...*Express
 		}
 		cacheConvertedString(arg, &won)
 		converted, ok := ConvertTo(*arg, won.Info)
-		if !ok {
-			if !slices.Contains(comparisonOperators, name) || IsInvariant(*arg) || !s.Personality.ConvertsComparedRows() {
-				return won, IllegalMixError(name, args)
-			}
-			converted = NewCharsetConversion(*arg, won.Info.ID)
-			mixed := IllegalMixError(name, args)
-			converted.(*charsetConversion).lossError = func([]byte) error { return mixed }
+		checksRows := s.Personality.ConvertsComparedRows()
+		if !ok && (!slices.Contains(comparisonOperators, name) || IsInvariant(*arg) || !checksRows) {
+			return won, IllegalMixError(name, args)
+		}
+		if !ok || checksRows && (compare || !won.isUnicode()) && needsCheckedConversion(*arg, &won) {
+			converted = newCheckedConversion(*arg, won.Info)
 		}
 		*arg = converted
 	}
@@ -152,8 +160,7 @@ func AdoptCollation(s *Session, name string, args ...*Expression) (Derivation, e
 		cacheConvertedString(arg, &won)
 		converted, exact := ConvertTo(*arg, to)
 		if _, perRow := converted.(*charsetConversion); !exact || perRow && from.Info.Charset != to.Charset && !from.ASCII && from.Info.ID != collation.Binary {
-			converted = NewCharsetConversion(*arg, to.ID)
-			converted.(*charsetConversion).lossError = func(text []byte) error { return values.ConversionError(text, from.Info.Charset, to.Charset) }
+			converted = newCheckedConversion(*arg, to)
 		}
 		*arg = converted
 	}
@@ -200,7 +207,7 @@ func (c Derivation) coercedTo(shared *collation.Info) Derivation {
 	return c
 }
 
-var comparisonOperators = []string{"=", "<=>", "<>", "<", "<=", ">", ">="}
+var comparisonOperators = []string{"=", "<=>", "<>", "<", "<=", ">", ">=", "like"}
 
 // cacheConvertedString arranges for a constant in another character set to be evaluated once.
 func cacheConvertedString(e *Expression, to *Derivation) {
@@ -221,7 +228,7 @@ func cacheConvertedString(e *Expression, to *Derivation) {
 func losesCharacters(s *Session, e Expression, to *Derivation) bool {
 	_, literal := e.(*Literal)
 	c := DerivationOf(e.Type())
-	if literal || c.ASCII || c.Info.Charset == to.Info.Charset || to.isUnicode() || to.Info.ID == collation.Binary || c.Info.ID == collation.Binary {
+	if literal || !to.mayLack(&c) {
 		return false
 	}
 	v, known := ConstantNonNull(s, e)
@@ -230,6 +237,14 @@ func losesCharacters(s *Session, e Expression, to *Derivation) bool {
 	}
 	_, exact := values.ConvertCharset(nil, v.Bytes(), c.Info.ID, to.Info.ID)
 	return !exact
+}
+
+// needsCheckedConversion reports whether only the execution can tell if a string loses characters. A lost character would
+// become '?', and match that.
+func needsCheckedConversion(e Expression, to *Derivation) bool {
+	_, literal := e.(*Literal)
+	c := DerivationOf(e.Type())
+	return !literal && to.mayLack(&c)
 }
 
 // parameterLosesCharacters is losesCharacters for a bound string.
@@ -290,9 +305,9 @@ var coercibilityNames = [...]string{"EXPLICIT", "NONE", "IMPLICIT", "SYSCONST", 
 
 // charsetConversion converts a string to another character set.
 type charsetConversion struct {
-	x         Expression
-	typ       values.Type
-	lossError func(text []byte) error // if set, a character that the target lacks is an error
+	x           Expression
+	typ         values.Type
+	refusesLoss bool // a character that the target lacks is an error
 }
 
 func NewCharsetConversion(x Expression, to uint16) Expression {
@@ -300,6 +315,13 @@ func NewCharsetConversion(x Expression, to uint16) Expression {
 	if r.typ.Collation = to; r.typ.Column == disk.TypeString || r.typ.Column == disk.TypeEnum || r.typ.Column == disk.TypeSet {
 		r.typ.Column = disk.TypeVarString
 	}
+	return r
+}
+
+// newCheckedConversion returns a conversion that fails on a character that the target lacks.
+func newCheckedConversion(x Expression, to *collation.Info) Expression {
+	r := NewCharsetConversion(x, to.ID)
+	r.(*charsetConversion).refusesLoss = true
 	return r
 }
 
@@ -314,8 +336,8 @@ func (r *charsetConversion) Eval(ctx *Context) values.Value {
 		return values.Value{}
 	}
 	converted, exact := values.ConvertCharset(ctx.Buffer(4*len(text)), text, DerivationOf(r.x.Type()).Info.ID, r.typ.Collation)
-	if !exact && r.lossError != nil {
-		ctx.Fail(r.lossError(text))
+	if !exact && r.refusesLoss {
+		ctx.Fail(values.ConversionError(text, DerivationOf(r.x.Type()).Info.Charset, CollationInfo(r.typ.Collation).Charset))
 		return values.Value{}
 	}
 	return values.OfString(converted).WithoutWarning()

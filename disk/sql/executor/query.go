@@ -187,6 +187,11 @@ func runSelect(ctx *eval.Context, s *planner.Select, inner bool, store func(int,
 
 func (r *selectRun) execute(inner bool, store func(int, values.Value), each func([]values.Value) bool) {
 	ctx, s := r.ctx, r.s
+	if s.LateCalls != nil && r.late == nil && !s.ExistsOnly {
+		if r.late = s.LateCalls; !s.DefersCalls {
+			each = withLateCalls(ctx, s, inner, each)
+		}
+	}
 	r.each, r.store, r.inSubquery, r.limit = reassigning(ctx, s, each), store, inner, newLimiter(ctx, s.Limit, s.CalcFoundRows)
 	if r.counters.project != nil {
 		defer r.recordTime(time.Now())
@@ -309,6 +314,21 @@ func reassigning(ctx *eval.Context, s *planner.Select, each func([]values.Value)
 			ctx.Session.SetVariable(a.Name, row[i], a.Type())
 		}
 		return each(row)
+	}
+}
+
+// withLateCalls wraps the row callback, so that it receives rows with the values of Select.LateCalls.
+func withLateCalls(ctx *eval.Context, s *planner.Select, inner bool, each func([]values.Value) bool) func([]values.Value) bool {
+	var whole []values.Value
+	return func(row []values.Value) bool {
+		if !inner {
+			defer ctx.Release(ctx.Mark())
+		}
+		whole = append(whole[:0], row...)
+		for _, i := range s.LateCalls {
+			whole[i] = s.Items[i].Expr.Eval(ctx)
+		}
+		return ctx.Err == nil && each(whole)
 	}
 }
 

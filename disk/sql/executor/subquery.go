@@ -112,7 +112,7 @@ func (s *subquery) Run(ctx *eval.Context, each func([]values.Value) bool) {
 		}
 	} else if s.Correlated() && s.repeatsResult() {
 		s.runRepeating(ctx, each)
-	} else if s.Correlated() {
+	} else if s.Correlated() || s.query.WrapsCall {
 		Run(ctx, s.query, each)
 	} else {
 		s.runAndCache(ctx, each)

@@ -369,7 +369,7 @@ func (c *Call) EvalNumber(ctx *eval.Context, in values.Class) (v values.Value, o
 		return v, true
 	}
 	switch {
-	case in == values.ClassDouble && c.typ.Column.IsString() && (c.name == "coalesce" || c.name == "ifnull") && ctx.Session.Personality.HasRevisedFunctions():
+	case (in == values.ClassDouble || in == values.ClassInt) && c.typ.Column.IsString() && (c.name == "coalesce" || c.name == "ifnull") && ctx.Session.Personality.HasRevisedFunctions():
 		return ctx.EvalForParsing(c).WithoutWarning(), true
 	case c.isExtremeDate():
 		return values.RestoreTemporal(c.Eval(ctx), &c.state.(*extremeState).as), true

@@ -433,13 +433,15 @@ func (s *scope) compileCondition(e ast.Expr, c clause, in *joinNest) error {
 		if err == nil {
 			made, err = s.useFunctionalKeys(part, made)
 		}
+		_, isOr := made.(*expressions.Or)
 		if err == nil {
 			made = expressions.SimplifyOr(s.Session(), made)
 			if is, alone := e.(*ast.Is); alone && s.clause == clauseWhere {
 				made, err = s.rewriteAutoIsNull(made, is)
 			}
 		}
-		if err == nil && (c != clauseOn || !in.isOuterJoined) {
+		anywhere := s.Session().Personality.FindsZeroDatesInAllConditions()
+		if err == nil && (anywhere && (c != clauseOn || !in.isOuterJoined) || c != clauseOn && !isOr) {
 			made, err = s.rewriteDateIsNull(made)
 		}
 		if err != nil {
@@ -489,14 +491,16 @@ func (s *scope) warnInvalidDates(e eval.Expression, within bool) {
 }
 
 // rewriteDateIsNull makes "column IS NULL" match the date 0000-00-00 if the column is NOT NULL, as ODBC applications
-// expect. MySQL does not do that for the column of a merged view.
+// expect. MySQL does not do that for the column of a view or derived table that it merges.
 func (s *scope) rewriteDateIsNull(e eval.Expression) (_ eval.Expression, err error) {
 	var items []eval.Expression
 	switch e := e.(type) {
 	case *expressions.And:
 		items = e.Items
 	case *expressions.Or:
-		items = e.Items
+		if s.Session().Personality.FindsZeroDatesInAllConditions() {
+			items = e.Items
+		}
 	}
 	for i := range items {
 		if items[i], err = s.rewriteDateIsNull(items[i]); err != nil {
@@ -509,6 +513,9 @@ func (s *scope) rewriteDateIsNull(e eval.Expression) (_ eval.Expression, err err
 	}
 	c, ok := is.X.(*eval.Column)
 	if !ok || c.OfView || c.Definition.Nullable() || c.Definition.Type != disk.TypeDate && c.Definition.Type.WholeSeconds() != disk.TypeDateTime {
+		return e, nil
+	}
+	if _, merged := s.planner.derivedColumns[c]; merged && s.Session().Personality.MergesDerivedTables() || s.planner.byNumber[c.Row].isMergedByMySQL() {
 		return e, nil
 	}
 	zero, err := expressions.Compile(&ast.Literal{Kind: ast.LiteralInteger, Text: []byte("0")}, s)

@@ -63,14 +63,19 @@ func (s *scope) resolveInHaving(c *ast.Column) (eval.Expression, error) {
 	return s.resolvedColumn(c, t, column, err)
 }
 
+// isMergedByMySQL reports whether MySQL would merge a derived table, or a view that is planned as one.
+func (t *Table) isMergedByMySQL() bool {
+	return t.Derived != nil && t.Derived.isPlainJoin() && t.planner.Session.Personality.MergesDerivedTables() && (t.Source == nil || !t.Source.View.asksForTempTable())
+}
+
 // isMergedExpression reports whether a column is computed by a view or derived table that MySQL would merge.
 func (t *Table) isMergedExpression(column int) bool {
 	var e eval.Expression
-	switch q := t.Derived; {
+	switch {
 	case t.mergedView != nil:
 		e = t.mergedView.columns[column]
-	case q != nil && q.Union == nil && q.isPlainJoin() && t.planner.Session.Personality.MergesDerivedTables() && (t.Source == nil || !t.Source.View.asksForTempTable()):
-		e = q.Selects[0].Items[column].Expr
+	case t.isMergedByMySQL():
+		e = t.Derived.Selects[0].Items[column].Expr
 	default:
 		return false
 	}

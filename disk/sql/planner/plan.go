@@ -100,6 +100,7 @@ type Query struct {
 	SubqueryIndex      int    // index in eval.Context.SubqueryRows
 	IsSubquery         bool   // part of an expression
 	Volatile           bool   // must be executed on every evaluation, unless RunsOnce
+	WrapsCall          bool   // (SELECT f()) in a select list or an assignment, which is executed as often as f() would be
 	readsVolatileItem  bool   // the query reads a volatile item of an outer query
 	HasOuterAggregates bool   // contains aggregates of enclosing queries
 	hasSoleOperand     bool   // (query) ORDER BY …: Union holds the rows of one query, whose columns keep their types
@@ -169,6 +170,8 @@ type Evaluation struct {
 	ItemsFirst    bool           // the select list is volatile: all of it is evaluated before HAVING, and only once
 	surplus       bool           // see Query.ComputesSurplus
 	Reassigns     []int          // items that assign a variable, and are computed before the row is sent
+	LateCalls     []int          // items that are evaluated only for the rows of the result; see routinecalls.go
+	DefersCalls   bool           // the consumer evaluates LateCalls
 	EarlyItems    []EarlyItem    // items of a group that are evaluated when a row arrives
 	EarlyPerRow   bool           // EarlyItems are evaluated for every row, not only for a group's first
 	Usage         eval.PlanUsage // what one run adds to SHOW STATUS

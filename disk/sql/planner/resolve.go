@@ -330,6 +330,7 @@ func (s *scope) Subquery(q *ast.Query) (eval.Subquery, error) {
 	}
 	plan.IsSubquery, plan.SubqueryIndex = true, s.planner.subqueries
 	plan.Volatile = plan.Volatile || plan.isVolatile()
+	plan.WrapsCall = s.clause == clauseFields && plan.isBare() && plan.Selects[0].itemsCallRoutine()
 	s.planner.subqueries++
 	s.reads = s.reads.Union(plan.OuterTables)
 	return s.planner.NewSubquery(plan), nil

@@ -469,7 +469,7 @@ func (q *Query) checkConstantsFit(session *eval.Session, column int) error {
 	for _, s := range q.Selects {
 		e := s.Items[column].Expr
 		from := e.Type()
-		if !q.Standard || from.Collation == to.Collation || from.Coercibility != values.CoercibilityCoercible || !expressions.IsPlainConstant(e) {
+		if !q.Standard || from.Collation == to.Collation || from.Coercibility != values.CoercibilityCoercible || from.ASCII && !expressions.IsPlainConstant(e) {
 			continue
 		}
 		if v, ok := eval.ConstantValue(session, e); ok && v.Kind == values.String {

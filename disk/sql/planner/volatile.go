@@ -79,10 +79,12 @@ func (q *Query) isVolatile() bool {
 
 // RunsOnce reports whether a volatile scalar subquery without outer references has one result for the whole statement.
 // An exception is (SELECT f()) without further clauses, which is equivalent to f().
-func (q *Query) RunsOnce() bool {
+func (q *Query) RunsOnce() bool { return !q.isBare() && !q.isUncacheable() }
+
+// isBare reports whether a query has only a select list.
+func (q *Query) isBare() bool {
 	s := q.Selects[0]
-	bare := q.Union == nil && len(s.Tables) == 0 && !s.Grouped && !s.ExistsOnly && len(s.Having) == 0 && !s.hasWhere
-	return !bare && !q.isUncacheable()
+	return q.Union == nil && len(s.Tables) == 0 && !s.Grouped && !s.ExistsOnly && len(s.Having) == 0 && !s.hasWhere
 }
 
 // isUncacheable reports whether a query has a volatile expression that needs a new run for each evaluation.
@@ -126,6 +128,9 @@ func (s *Select) hasVolatileItems() bool {
 
 // scheduleVolatile decides when the volatile items of the select list are evaluated.
 func (s *Select) scheduleVolatile() {
+	if s.Distinct {
+		s.LateCalls = s.invariantCalls()
+	}
 	buffered := s.UsesTempTable || len(s.Order) > 0 && !s.OrderedByIndex && !s.SortsDrivingTable
 	for i := range s.Items {
 		if _, assigns := s.Items[i].Expr.(*expressions.Assignment); assigns && buffered && s.Grouped {

@@ -562,6 +562,27 @@ func storeString(dst []byte, v *Value, t *Type, c *disk.Column, p personality.Pe
 	return append(dst, kept...), problem
 }
 
+// CheckUTF8MB3 returns the problem of a four-byte character in a string that claims to be utf8mb3, or is to become that.
+// Store keeps such a character.
+func CheckUTF8MB3(v *Value, t *Type, c *disk.Column) (problem StoreWarning) {
+	const fourByteLead = 0xf0
+	id := t.Collation
+	if id == collation.Binary {
+		id = c.Collation
+	}
+	if info, ok := collation.Lookup(id); !ok || info.Charset != "utf8" || !c.IsText() || c.Type == disk.TypeJSON {
+		return problem
+	}
+	for at, b := range v.text {
+		if b >= fourByteLead {
+			problem = incorrectValue("string", nil)
+			problem.Text = escapeBytes(v.text[at:], badBytesMax)
+			break
+		}
+	}
+	return problem
+}
+
 // WellFormedLen returns the length of the longest prefix that is valid in the collation's character set.
 func WellFormedLen(text []byte, id uint16) int {
 	info, _ := collation.Lookup(id)
