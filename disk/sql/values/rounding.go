@@ -91,16 +91,21 @@ func hasSignAfterSeconds(text []byte) bool {
 	const lengthMax = 64 // bounds the work for a long text
 	text = bytes.TrimLeft(text, " ")
 	for at := len("y-m-d h:m:s"); at < min(len(text), lengthMax); at++ {
-		if text[at] == '+' || text[at] == '-' {
+		if (text[at] == '+' || text[at] == '-') && !isPaddedYear(text[:at]) {
 			var p dateParts
 			if p.scan(text[:at], 0) && p.count >= 6 {
 				rest := text[p.end:at]
-				isMonth := bytes.HasPrefix(bytes.TrimLeft(text[at+1:], "0123456789"), []byte("-")) // after a year with leading zeros
-				return !isMonth && !isSpace(text[at-1]) && len(bytes.TrimLeft(rest, ".0123456789")) == 0
+				return !isSpace(text[at-1]) && len(bytes.TrimLeft(rest, ".0123456789")) == 0
 			}
 		}
 	}
 	return false
+}
+
+// isPaddedYear reports whether a text is a year with leading zeros, which can be as long as a compact date and time.
+func isPaddedYear(text []byte) bool {
+	year := bytes.TrimLeft(text, "0")
+	return len(year) <= len("YYYY") && len(bytes.TrimLeft(year, "0123456789")) == 0
 }
 
 // hasTimeSuffix is the detail of a string such as '2024-05-06 10:00:00.25 +0000 UTC', of which a conversion to a date or
