@@ -29,6 +29,7 @@ type Intent struct {
 	Objects    []ObjectState
 	GTID       gtid.ID `json:",omitzero"`  // as in Group
 	Journal    string  `json:",omitempty"` // the name of the journal of a statement that renames several tables
+	Witness    string  `json:",omitempty"` // lets the caller find out whether another server has used the directory since
 
 	saved  bool
 	isKept bool // it is in the file of keptIntent

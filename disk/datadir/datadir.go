@@ -30,6 +30,7 @@ import (
 type Dir struct {
 	path         string
 	disk         dio.FS
+	innodbDisk   dio.FS // the same files, as InnoDB accesses them
 	pool         *buffer.Pool
 	o            Options
 	personality  personality.Personality
@@ -57,6 +58,9 @@ type Dir struct {
 	// unfinishedDDL is the path of a partitioned table whose logged operation could be neither completed nor undone.
 	unfinishedDDL atomic.Pointer[string]
 	halfDone      atomic.Pointer[error] // see leaveToRecovery
+
+	stampMu   sync.Mutex // serializes the making of the stamp and of witnessFile
+	recovered []string   // what recovery has done, for Audit
 
 	locks   []*os.File
 	innodb  func() (*innodb.Engine, error)
@@ -151,7 +155,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	if files != nil {
 		folder, innodbFolder = files.TableFS(descriptors), files.InnoDBFS(descriptors)
 	}
-	d := &Dir{path: path, disk: folder, descriptors: descriptors, snapshots: snapshots, inventory: files, o: o}
+	d := &Dir{path: path, disk: folder, innodbDisk: innodbFolder, descriptors: descriptors, snapshots: snapshots, inventory: files, o: o}
 	d.syncKeepsName = o.SyncKeepsName || path != "" && syncKeepsName(path)
 	names, err := d.listFRMFiles(".")
 	if err != nil {
@@ -178,6 +182,12 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	}
 	if err == nil && path != "" {
 		err = d.lockAll()
+	}
+	if err == nil && o.Write {
+		err = d.refuseStaleLogs()
+	}
+	if err == nil && o.Write {
+		err = d.prepareRenameRecovery()
 	}
 	if err != nil {
 		d.unlock()

@@ -9,6 +9,7 @@
 //   - initialize.go, ownerfs.go: a new directory, and the owner of new files
 //   - ddl.go, drop.go: creating, dropping, renaming and truncating tables
 //   - pending.go, ddllog.go, renamejournal.go, exchange.go, partition.go, alterpartitions.go: crash-safe DDL and its recovery
+//   - witness.go: the marks that show whether another server has used the directory since a crash
 //   - transaction.go: one transaction across several engines
 //   - open.go, mergetable.go: opening tables; package partitioned joins the parts of partitioned and MERGE tables
 //   - descriptors.go: the cache of open file descriptors
@@ -30,6 +31,7 @@
 // removed. CREATE TABLE for another engine writes the .frm file under a temporary name first. After a crash, that name
 // shows that the data files are leftovers. An error after the commit point of a rename or replacement counts as a crash
 // (Options.Failed). A statement that renames several tables keeps a journal, from which recovery undoes them all.
+// Open fails with ErrStaleRecovery if another server has used the directory since a journal or a log was written.
 //
 // # Invariants
 //

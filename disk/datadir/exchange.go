@@ -31,7 +31,11 @@ func (d *Dir) exchangeTables(old, by *disk.Table) error {
 	if err := d.disk.SyncFolder(path.Dir(by.Path)); err != nil { // Create leaves the names of a copy unsynced
 		return err
 	}
-	err := d.writeAtomically(exchangeLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n%s\n", old.Path, by.Path, kindOf(old), kindOf(by)))
+	stamp, err := d.ensureStamp()
+	if err != nil {
+		return err
+	}
+	err = d.writeAtomically(exchangeLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n%s\n%s\n", old.Path, by.Path, kindOf(old), kindOf(by), stamp))
 	if err == nil {
 		err = d.Drop(old)
 	}
@@ -184,7 +188,7 @@ func (d *Dir) removeLeftovers() error {
 	}
 	for _, folder := range folders {
 		if !isDirectory(d.path, folder) {
-			if tempFilePattern.MatchString(folder.Name()) {
+			if tempFilePattern.MatchString(folder.Name()) && folder.Name() != witnessFile {
 				err = errors.Join(err, d.removeIfExists(folder.Name()))
 			}
 			continue

@@ -275,6 +275,9 @@ func (d *Dir) undoCreate(table string) error {
 // Audit looks for lost files that no statement would report, and passes a message about each to the callback `warn`. It
 // recreates missing .TRN files. A server calls it before its first statement.
 func (d *Dir) Audit(warn func(string)) {
+	for _, text := range d.recovered {
+		warn(text)
+	}
 	schemas, _ := d.SchemaNames() // Open has listed them
 	for _, o := range d.findOrphans(schemas, d.dictionary()) {
 		if o.Data != "" {

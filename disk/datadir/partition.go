@@ -82,7 +82,7 @@ func (d *Dir) runLoggedPartitionDDL(kind, table, other string, do func() error) 
 		d.unfinishedDDL.Store(nil)
 		return errors.New("an earlier change of a partitioned table has now been completed; repeat the statement")
 	}
-	err := d.writeAtomically(ddlLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n", kind, table, other))
+	err := d.logPartitionDDL(kind, table, other)
 	if err == nil {
 		err = do()
 	}
@@ -97,6 +97,14 @@ func (d *Dir) runLoggedPartitionDDL(kind, table, other string, do func() error) 
 		d.unfinishedDDL.Store(&table)
 	}
 	return errors.Join(err, failed)
+}
+
+func (d *Dir) logPartitionDDL(kind, table, other string) error {
+	stamp, err := d.ensureStamp()
+	if err != nil {
+		return err
+	}
+	return d.writeAtomically(ddlLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n%s\n", kind, table, other, stamp))
 }
 
 // checkNoUnfinishedDDL refuses a table with an unfinished operation, because completing that operation could delete its
@@ -151,7 +159,7 @@ func (d *Dir) replayPartitionDDL(kind, table, other string) error {
 	case intentReplaceParts:
 		err := d.dropPartitions(table)
 		if err == nil { // log a plain rename, so that a retry does not drop the replacement table
-			err = d.writeAtomically(ddlLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n", intentRenameParts, other, table))
+			err = d.logPartitionDDL(intentRenameParts, other, table)
 		}
 		if err != nil {
 			return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"strconv"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -26,7 +27,8 @@ import (
 // and its removal needs no sync: the next operation that depends on the removal makes it durable.
 const markerExtension = ".pnd"
 
-// A marker is empty, or has two lines: one of these words, and the table's new path.
+// A marker is empty, or has two lines: one of these words, and the table's new path. For InnoDB the table's ID
+// follows, without a line break, so that earlier releases still read the marker.
 // moveFiles is for a table of another engine, whose data files are renamed one by one, before its .frm file, and
 // moveOver for a MyISAM table that replaces another. Earlier releases also made an empty marker for DROP.
 const moveRename, moveReplace, moveFiles, moveOver = "rename", "replace", "move", "overwrite"
@@ -128,10 +130,14 @@ func (d *Dir) renameInnoDB(t, to *disk.Table, replace bool) error {
 	if replace {
 		kind, waitFor = moveReplace, []*disk.Table{to, t}
 	}
-	if e, err := d.innodb(); err == nil && !e.Has(t.Path) { // settle would assume that the table has been moved
+	e, err := d.innodb()
+	if err != nil {
+		return err
+	}
+	if !e.Has(t.Path) { // settle would assume that the table has been moved
 		return fmt.Errorf("%s: %w", t, innodb.ErrNotInDictionary)
 	}
-	return d.withMarker(t.Path, kind+"\n"+to.Path+"\n", waitFor, func(e *innodb.Engine) (err error) {
+	return d.withMarker(t.Path, fmt.Sprintf("%s\n%s\n%d", kind, to.Path, e.TableID(t.Path)), waitFor, func(e *innodb.Engine) (err error) {
 		if replace {
 			err = e.Replace(to, t)
 		} else {
@@ -235,7 +241,7 @@ func (d *Dir) settle(e *innodb.Engine, table string) error {
 	lines := strings.Split(string(text), "\n")
 	switch moved := len(lines) == 3 && (lines[0] == moveRename || lines[0] == moveReplace); {
 	case moved && !e.Has(table) && e.Has(lines[1]):
-		return d.finishMove(table, lines[1])
+		return d.settleMove(e, table, lines[0], lines[1], lines[2])
 	case len(lines) == 3 && lines[0] == moveFiles:
 		return d.finishFileMove(table, lines[1])
 	case len(lines) == 3 && lines[0] == moveOver && !d.exists(lines[1]+".frm"):
@@ -247,6 +253,20 @@ func (d *Dir) settle(e *innodb.Engine, table string) error {
 		return err
 	}
 	return d.endOperation(table)
+}
+
+// settleMove completes the move of a table that the dictionary has under its new name. MySQL ignores markers, and may have
+// given either name to another table since.
+func (d *Dir) settleMove(e *innodb.Engine, from, kind, to, id string) error {
+	switch {
+	case !d.exists(from + ".frm"):
+	case kind == moveRename && d.exists(to+".frm"): // the .frm file of `from` is not needed, or is another table's
+		return d.endOperation(from)
+	case id != "" && id != strconv.FormatUint(e.TableID(to), 10):
+		return fmt.Errorf("%w: a crash left the file %s%s, and the table %s has been replaced since; check that table, and remove the file",
+			ErrStaleRecovery, from, markerExtension, nameOfPath(to))
+	}
+	return d.finishMove(from, to)
 }
 
 // matchFiles removes a table's files if the dictionary lacks the table. Otherwise it updates the dictionary to match

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"path"
 	"syscall"
 
@@ -53,13 +54,28 @@ func (d *Dir) settleTriggerMove(table string) error {
 		if len(to) == 0 {
 			err = d.SetTriggers(nameOfPath(table), nil)
 		} else if triggers, damaged := frm.ParseTriggers(file); damaged == nil && d.exists(string(to)+".frm") {
-			err = d.finishTriggerMove(nameOfPath(table), nameOfPath(string(to)), triggers)
+			err = d.resumeTriggerMove(nameOfPath(table), nameOfPath(string(to)), triggers)
 		}
 	}
 	if err != nil {
 		return err
 	}
 	return d.removeIfExists(table + triggerMoveExtension)
+}
+
+// resumeTriggerMove is finishTriggerMove, but never replaces a .TRG file of the new name: a server that ignores the marker
+// may have changed it since.
+func (d *Dir) resumeTriggerMove(from, to Name, triggers []frm.Trigger) (err error) {
+	if d.exists(to.Path + ".TRG") {
+		if d.exists(from.Path + ".TRG") { // finishTriggerMove removes this one first
+			return fmt.Errorf("%w: a crash left the file %s%s, and both %[2]s.TRG and %[4]s.TRG exist; remove the .TRG file that you do not need",
+				ErrStaleRecovery, from.Path, triggerMoveExtension, to.Path)
+		}
+		if triggers, err = d.Triggers(to); err != nil {
+			return err
+		}
+	}
+	return d.finishTriggerMove(from, to, triggers)
 }
 
 func nameOfPath(table string) Name {

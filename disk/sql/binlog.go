@@ -93,6 +93,11 @@ func (s *Server) OmitBinaryLog() error {
 	if err := s.checkGTIDOptions(false); err != nil {
 		return err
 	}
+	if dir := s.journalingDir(); dir != nil { // any intents stay behind, and must not be acted on after this server's changes
+		if err := dir.BreakWitness(); err != nil {
+			return err
+		}
+	}
 	if commits := s.tables.Dir.Commits(); commits != nil {
 		return binlog.NoteUnlogged(commits)
 	}

@@ -535,6 +535,9 @@ func (s *Session) saveIntent() error {
 	if s.replica != nil {
 		return s.replica.setMark(&s.replica.ddlMark, in)
 	}
+	if err := s.server.addWitness(in); err != nil {
+		return err
+	}
 	return log.SaveIntent(in)
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"syscall"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -28,7 +29,7 @@ const (
 	remedyFinish = "finish" // it drops objects one by one: if it has begun, drop the rest and log it
 	remedyRepeat = "repeat" // it empties a table, which leaves no trace: run it again, and log it
 	remedyDrop   = "drop"   // it fills a new table whose rows were not committed: drop the table
-	remedyNone   = "none"   // it renames several tables: without a journal, stop the slaves unless the renaming has clearly not begun
+	remedyNone   = "none"   // it renames several tables: stop the slaves unless its journal has the outcome
 )
 
 const (
@@ -126,23 +127,22 @@ func (s *Server) countChanged(objects []binlog.ObjectState) (n int) {
 	return n
 }
 
-// areDistinguishable reports whether the digests would reveal every possible renaming among the tables.
-func areDistinguishable(objects []binlog.ObjectState) bool {
-	seen := map[string]bool{}
-	for _, o := range objects {
-		if o.Digest != "" && seen[o.Digest] {
-			return false
-		}
-		seen[o.Digest] = true
+// addWitness gives an intent a witness if its remedy deletes data.
+func (s *Server) addWitness(in *binlog.Intent) (err error) {
+	if dir := s.journalingDir(); dir != nil && in.Witness == "" && in.Remedy != remedyLog && in.Remedy != remedyNone {
+		in.Witness, err = dir.Witness()
 	}
-	return true
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) { // DROP and TRUNCATE must work on a full disk
+		in.Witness, err = "none", nil // it is never intact
+	}
+	return err
 }
 
 // resolveIntents calls resolveIntent for the statements that a crash interrupted.
 func (s *Server) resolveIntents(log *binlog.Log, warn func(string)) error {
 	err := log.ResolveIntents(func(in *binlog.Intent) error { return s.resolveIntent(in, warn) })
 	if dir := s.journalingDir(); err == nil && dir != nil {
-		err = dir.ForgetCommittedRenames()
+		err = dir.ForgetRenameOutcomes()
 	}
 	return err
 }
@@ -151,16 +151,29 @@ func (s *Server) resolveIntents(log *binlog.Log, warn func(string)) error {
 func (s *Server) resolveIntent(in *binlog.Intent, warn func(string)) error {
 	log, first := s.master.shared.Log, in.Objects[0]
 	changed := s.countChanged(in.Objects)
-	switch dir := s.journalingDir(); {
-	case in.Journal != "" && dir != nil:
-		if !dir.HasCommittedRenames(in.Journal) {
+	var isCommitted, isKnown bool
+	var err error
+	isIntact := true
+	if dir := s.journalingDir(); dir != nil && in.Journal != "" {
+		isCommitted, isKnown, err = dir.RenameOutcome(in.Journal)
+	} else if dir != nil && in.Witness != "" {
+		isIntact, err = dir.IsWitnessIntact(in.Witness)
+	}
+	switch {
+	case err != nil:
+		return err
+	case isKnown:
+		if !isCommitted {
 			return nil
 		}
+	case !isIntact && (changed > 0 || in.Remedy == remedyRepeat):
+		log.ReportLostEvents(fmt.Errorf("a crash interrupted a statement on %s.%s, and the data directory was then used without this log", first.Schema, first.Name))
+		return nil
 	case in.Remedy == remedyRepeat:
 		if s.repeatStatement(in) != nil { // the original statement must have failed too
 			return nil
 		}
-	case changed == 0 && (in.Remedy != remedyNone || areDistinguishable(in.Objects)):
+	case changed == 0 && in.Remedy != remedyNone: // the digests do not show a swap of tables with equal definitions
 		return nil
 	case in.Remedy == remedyDrop:
 		warn(fmt.Sprintf("a crash interrupted CREATE TABLE … SELECT; its table %s.%s is dropped", first.Schema, first.Name))
