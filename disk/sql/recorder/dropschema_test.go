@@ -41,47 +41,36 @@ func (s *server) countObjects(t *testing.T) string {
 func TestPowerFailureInDropOfPrograms(t *testing.T) {
 	tears := diotest.Tears(testenv.Seed(t))
 	for _, setup := range []string{createRoutines, createRoutines + createEvent} {
-		base := diotest.New()
-		s := startWithPrograms(t, base, setup)
+		folder := diotest.New()
+		s := startWithPrograms(t, folder, setup+"; FLUSH TABLES")
 		c := connect(t, s.Server, "")
 		whole, none := s.countObjects(t), sqltest.Run(c, "SELECT 0 d, 0 routines, 0 events")
+		var crashed []*diotest.FS
+		folder.Before(func(e diotest.Event) error {
+			switch {
+			case e.Call == "sync" && strings.HasPrefix(e.Name, "mysql/"), e.Call == "remove": // between the steps of the statement
+				crashed = append(crashed, folder.Crash(keepAll))
+			case testenv.Long():
+				crashed = append(crashed, folder.Crash(tears[len(crashed)%len(tears)]))
+			}
+			return nil
+		})
+		must(t, c, "DROP DATABASE d")
+		folder.Before(nil)
+		if gone := s.countObjects(t); gone != none || whole == none || len(crashed) == 0 {
+			t.Fatalf("%d power failures; before DROP DATABASE:\n%s\nafter it:\n%s", len(crashed), whole, gone)
+		}
 		c.Close()
-		if err := s.close(); err != nil {
-			t.Fatal(err)
-		}
-		drop := func(call int) (_ *diotest.FS, calls int, gone string) {
-			folder := base.Crash(tears[0])
-			s, err := open(folder)
-			if err != nil {
-				t.Fatal(err)
-			}
-			c, before := connect(t, s.Server, ""), folder.Calls()
-			if call > 0 {
-				folder.StopAt(before + call)
-			}
-			if err := run(c, "DROP DATABASE d"); call == 0 && err != nil {
-				t.Fatal(err)
-			} else if calls = folder.Calls() - before; call == 0 {
-				gone = s.countObjects(t)
-			}
-			return folder, calls, gone
-		}
-		_, calls, gone := drop(0)
-		if gone != none || whole == none {
-			t.Fatalf("before DROP DATABASE:\n%s\nafter it:\n%s", whole, gone)
-		}
-		for call := 1; call <= calls; call += max(1, testenv.Scale(calls/6, 1)) {
-			folder, _, _ := drop(call)
-			s, err := open(folder.Crash(tears[call%len(tears)]))
-			if err != nil {
-				t.Fatalf("call %d: %v", call, err)
-			}
-			if have := s.countObjects(t); have != whole && have != gone {
-				t.Errorf("call %d of %d:\n%s", call, calls, have)
+		s.close()
+		for i := 0; i < len(crashed); i += testenv.Scale(5, 1) {
+			s := start(t, crashed[i])
+			if have := s.countObjects(t); have != whole && have != none {
+				t.Errorf("power failure %d of %d:\n%s", i, len(crashed), have)
 			}
 			if replayed, err := s.replay(t); err != nil || hasSchemaD(replayed) != hasSchemaD(content(t, s.Server)) {
-				t.Errorf("call %d: %v; the log gives:\n%s", call, err, replayed)
+				t.Errorf("power failure %d: %v; the log gives:\n%s", i, err, replayed)
 			}
+			s.close()
 		}
 	}
 }
