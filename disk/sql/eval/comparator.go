@@ -135,6 +135,8 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 		cacheConverted(y, values.ClassDecimal)
 	case needsAllDigits(*x, *y), needsAllDigits(*y, *x):
 		c.Mode, c.longNumbers, *x, *y = AsDecimals, true, Narrowed(*x), Narrowed(*y)
+		convertLongLiteral(x)
+		convertLongLiteral(y)
 		cacheConverted(x, values.ClassDecimal)
 		cacheConverted(y, values.ClassDecimal)
 	default:

@@ -17,6 +17,22 @@ func DeriveExactNumber(s *Session, e *Expression, others ...Expression) {
 	}
 }
 
+// DeriveSearchedNumbers is for FIELD and INTERVAL. It makes their string and NULL parameters DECIMALs, if all other arguments
+// are exact numbers.
+func DeriveSearchedNumbers(s *Session, args []Expression) {
+	typed := slices.DeleteFunc(slices.Clone(args), IsBound)
+	if len(typed) == 0 || slices.ContainsFunc(typed, func(e Expression) bool {
+		return ColumnCount(e) != 1 || e.Type().Class() != values.ClassInt && e.Type().Class() != values.ClassDecimal
+	}) {
+		return
+	}
+	for i, e := range args {
+		if TakesTypeFromContext(s, e) && e.Type().Class() == values.ClassString {
+			DeriveParameter(s, &args[i], disk.TypeDecimal)
+		}
+	}
+}
+
 // DeriveComparand gives a string parameter the type of the TIME, the computed number or the text literal that it is compared
 // with. A numeric column converts its comparands itself.
 func DeriveComparand(s *Session, e *Expression, other Expression) {

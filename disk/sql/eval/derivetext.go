@@ -25,7 +25,10 @@ func convertOtherText(s *Session, e *Expression, context disk.Type) {
 	if text := boundValue(*e).Bytes(); !isBlank(text) && values.IsNumeric(text) { // it has too many digits for the context
 		return
 	}
-	*e = newConvertedNumber(*e, context)
+	converted := newConvertedNumber(*e, context)
+	_, large, _ := boundValue(*e).ToInteger()
+	converted.typ.Unsigned = large && context == disk.TypeLongLong
+	*e = converted
 }
 
 func isBlank(text []byte) bool { return len(bytes.TrimSpace(text)) == 0 }
@@ -83,7 +86,7 @@ func (c *convertedText) Eval(ctx *Context) values.Value {
 	case values.ClassInt:
 		n, _, _ := v.CastInteger()
 		ctx.WarnTruncated("INTEGER", &v)
-		return values.OfInt(int64(n))
+		return values.OfInteger(n, c.typ.Unsigned)
 	case values.ClassDecimal:
 		if _, computed := c.Expression.(BuiltinCall); computed {
 			ctx.Warn(errno.TruncatedWrongValueForField, "DECIMAL", "0", "", -1)

@@ -311,6 +311,20 @@ func (c *compiler) newComparison(op ast.Op, x, y eval.Expression) (*Comparison, 
 	if c.inCondition {
 		eval.NarrowForFloat(c.session, x, &y)
 		eval.NarrowForFloat(c.session, y, &x)
+		c.widenForDecimals(op, &x, &y)
 	}
 	return NewComparison(c.session, op, x, y)
+}
+
+// widenForDecimals applies eval.WidenForDecimal to both operands, or to the elements of an equality of rows.
+func (c *compiler) widenForDecimals(op ast.Op, x, y *eval.Expression) {
+	if op == ast.OpEqual && isRow(*x) && isRow(*y) {
+		a, b := eval.RowOf(*x).Items, eval.RowOf(*y).Items
+		for i := range min(len(a), len(b)) {
+			c.widenForDecimals(op, &a[i], &b[i])
+		}
+		return
+	}
+	eval.WidenForDecimal(c.session, *x, y)
+	eval.WidenForDecimal(c.session, *y, x)
 }

@@ -376,8 +376,11 @@ func newRowIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bo
 		switch in.x.Items[i].Type().Class() {
 		case values.ClassInt:
 			c.Mode = eval.AsInts
-			if t := in.x.Items[i].Type(); t.Column == disk.TypeLongLong && t.Unsigned && // a string would be read as signed
-				slices.ContainsFunc(in.list, func(row *eval.Row) bool { return row.Items[i].Type().Column.IsString() }) {
+			if t := in.x.Items[i].Type(); t.Column == disk.TypeLongLong && t.Unsigned && // a string or a DOUBLE would be read as signed
+				slices.ContainsFunc(in.list, func(row *eval.Row) bool {
+					u := row.Items[i].Type()
+					return u.Column.IsString() || u.Class() == values.ClassDouble && s.Personality.HasRevisedConversions()
+				}) {
 				c = eval.LongNumberComparator()
 			}
 		case values.ClassDecimal:

@@ -85,7 +85,7 @@ func (u *UserVariable) Eval(ctx *eval.Context) values.Value {
 // EvalNumber converts the current value directly to the class that an operator needs. After SET @sum = 0,
 // @sum + price must not pass through an integer.
 func (u *UserVariable) EvalNumber(ctx *eval.Context, in values.Class) (values.Value, bool) {
-	v := ctx.Session.Variables[u.Name].WithoutWarning()
+	v := limitShownScale(ctx, ctx.Session.Variables[u.Name].WithoutWarning())
 	if v.Kind == values.String && collation.IsWide(u.typ.Collation) && in != values.ClassString && (in != values.ClassDouble || ctx.Session.Personality.HasRevisedConversions()) { // 5.5 reads a ucs2 string as the DOUBLE 0
 		now := ctx.Session.VariableTypes[u.Name] // the statement may have assigned another character set
 		v = values.OfString(values.Narrow(v.Bytes(), &now)).WithoutWarning()
@@ -107,9 +107,17 @@ func (u *UserVariable) EvalNumber(ctx *eval.Context, in values.Class) (values.Va
 	case in == values.ClassDouble && v.Kind != values.Double:
 		v = values.OfDouble(v.Double())
 	case in == values.ClassDecimal:
-		v = ctx.NewDecimal(v.Decimal())
+		v = limitShownScale(ctx, ctx.NewDecimal(v.Decimal()))
 	}
 	return v, true
+}
+
+// limitShownScale hides the decimals that no type has, such as those of a long product.
+func limitShownScale(ctx *eval.Context, v values.Value) values.Value {
+	if v.Kind == values.DecimalKind && v.Decimal().Scale > values.ScaleMax && ctx.Session.Personality.HasRevisedConversions() {
+		v.SetDisplayScale(values.ScaleMax)
+	}
+	return v
 }
 
 // Dynamic marks a value whose class can differ from that of its type.
@@ -161,7 +169,7 @@ func (a *Assignment) Volatility() eval.Volatility { return eval.Stable }
 func (a *Assignment) Eval(ctx *eval.Context) values.Value {
 	v := a.X.Eval(ctx)
 	if v.Kind == values.DecimalKind {
-		v = ctx.NewDecimal(v.Decimal())
+		v = limitShownScale(ctx, ctx.NewDecimal(v.Decimal()))
 	} else if v.IsEnum() && a.typ.Class() == values.ClassInt { // BIT
 		v = v.AsInteger()
 	} else if v.IsTemporal() || v.IsEnum() {

@@ -289,7 +289,7 @@ func convertUsing(c *Call, ctx *eval.Context) values.Value {
 		return v
 	}
 	text := v.Bytes()
-	valid := values.WellFormedLen(text, c.typ.Collation)
+	valid := values.AcceptedLen(ctx.Session.Personality, text, c.typ.Collation)
 	for at := 0; eval.CollationInfo(c.typ.Collation).Charset == "utf32" && at+4 <= valid; at += 4 {
 		if disk.FormIndex.Uint(text[at:at+4]) > unicode.MaxRune {
 			valid = at

@@ -162,6 +162,8 @@ func (c *Call) reviseArguments(s *eval.Session) (err error) {
 	switch c.deriveParameters(s); c.name {
 	case "if":
 		UnifyResults(s, c.Args, 1, 1)
+	case "field", "interval":
+		eval.DeriveSearchedNumbers(s, c.Args)
 	case "ifnull", "coalesce", "greatest", "least":
 		UnifyResults(s, c.Args, 0, 1)
 	case "json_array", "json_object", "json_set", "json_insert", "json_replace", "json_array_append", "json_array_insert":

@@ -84,14 +84,14 @@ func prepareLastInsert(c *Call, _ *eval.Session) error {
 
 func lastInsert(c *Call, ctx *eval.Context) values.Value {
 	if len(c.Args) == 0 {
-		return values.OfInt(int64(ctx.Session.LastInsertID))
+		return values.OfInteger(ctx.Session.LastInsertID, c.typ.Unsigned)
 	}
 	n, ok := ctx.EvalInt(c.Args[0])
 	ctx.Session.LastInsertID, ctx.Session.LastInsertSet = uint64(n), true
 	if !ok {
 		return values.Value{}
 	}
-	return values.OfInt(n)
+	return values.OfInteger(uint64(n), c.typ.Unsigned)
 }
 
 func prepareUUID(c *Call, _ *eval.Session) error {

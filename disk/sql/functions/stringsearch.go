@@ -394,7 +394,7 @@ func char(c *Call, ctx *eval.Context) values.Value {
 		}
 	}
 	if c.typ.Collation != collation.Binary {
-		if valid := values.WellFormedLen(text, c.typ.Collation); valid < len(text) {
+		if valid := values.AcceptedLen(ctx.Session.Personality, text, c.typ.Collation); valid < len(text) {
 			ctx.Warn(errno.InvalidCharacterString, eval.CollationInfo(c.typ.Collation).Charset, hexOf(text[valid:]))
 			return wellFormedPart(ctx, text, valid)
 		}

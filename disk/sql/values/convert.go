@@ -43,7 +43,7 @@ func (v *Value) ToInteger() (n uint64, unsigned bool, lost Truncated) {
 		return n, unsigned, Truncated(lost)
 	case String:
 		if v.isEnum {
-			return v.bits, v.bits > math.MaxInt64, false
+			return v.bits, v.bits > math.MaxInt64, v.detail == exceedsInteger
 		}
 		if v.isJSON {
 			x := v.jsonScalar()
@@ -125,7 +125,7 @@ func (v *Value) ToDouble() (x float64, lost Truncated) {
 		return v.decimal.Double(), false
 	case String:
 		if v.isEnum {
-			return float64(v.bits), false
+			return float64(v.bits), v.detail == exceedsInteger
 		}
 		if v.isJSON {
 			x := v.jsonScalar()
@@ -165,7 +165,7 @@ func (v *Value) ToDecimal() (d Decimal, lost Truncated) {
 		return *v.decimal, false
 	case String:
 		if v.isEnum {
-			return DecimalOfUint(v.bits), false
+			return DecimalOfUint(v.bits), v.detail == exceedsInteger
 		}
 		if v.isJSON {
 			x := v.jsonScalar()

@@ -14,6 +14,10 @@ const (
 	wordBase     = 1e9
 	PrecisionMax = 65 // the maximum precision of a column or result
 	ScaleMax     = 30 // the maximum number of fraction digits
+
+	// productScaleMax is the largest scale of a product. As in MySQL, the other five digits of its last word are not printed,
+	// but take part in arithmetic and comparisons.
+	productScaleMax = ScaleMax + 1
 )
 
 var powers = [wordDigits + 1]uint32{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9}
@@ -60,7 +64,7 @@ func (d *Decimal) set(negative bool, words []uint32, whole, scale int) (lost boo
 		d.IntDigits = uint8((whole-1)*wordDigits + countDigits(words[0]))
 	}
 	n := copy(d.words[:], words[:min(len(words), whole+wordsFor(scale))])
-	if odd := scale % wordDigits; odd > 0 && n == whole+wordsFor(scale) {
+	if odd := scale % wordDigits; odd > 0 && scale != productScaleMax && n == whole+wordsFor(scale) {
 		d.words[n-1] -= d.words[n-1] % powers[wordDigits-odd]
 	}
 	if negative && d.IsZero() {
@@ -215,7 +219,7 @@ func (d *Decimal) Multiply(e *Decimal) (product Decimal, lost bool) {
 		}
 		buffer[i] = uint32(carry)
 	}
-	scale := min(int(d.Scale)+int(e.Scale), ScaleMax+1)
+	scale := min(int(d.Scale)+int(e.Scale), productScaleMax)
 	lost = product.set(d.Negative != e.Negative, buffer[:n+m], d.intWords()+e.intWords(), scale)
 	return product, lost
 }

@@ -73,7 +73,13 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 	}
 	if o.Personality.RoundsFractions() && (v.IsTemporal() || isTemporalType(c.Type.WholeSeconds())) {
 		rounded := v.roundedFor(c, &o)
+		if time, ok := rounded.beforeTrailingText(c, &o); ok {
+			return storeBeforeTrailingText(dst, &time, v, t, c, form, o)
+		}
 		v, o.secondPass = &rounded, o.secondPass || rounded.IsSecondOccurrence()
+	}
+	if v.isHexLiteral(t) && (c.Type == disk.TypeDecimal || c.Type == disk.TypeFloat || c.Type == disk.TypeDouble || c.Type == disk.TypeYear) {
+		return storeHexNumber(dst, v, c, form, o)
 	}
 	if v.Kind == String && c.Type == disk.TypeDecimal {
 		restored := RestoreTemporal(*v, t)
@@ -526,7 +532,7 @@ func storeString(dst []byte, v *Value, t *Type, c *disk.Column, p personality.Pe
 		problem = incorrectValue("string", nil)
 		problem.Text = escapeBytes(v.text[convertibleLen(v.text, t, c):], badBytesMax)
 	} else if c.IsText() {
-		if valid := WellFormedLen(text, c.Collation); valid < len(text) {
+		if valid := AcceptedLen(p, text, c.Collation); valid < len(text) {
 			problem = incorrectValue("string", nil)
 			problem.Text = escapeBytes(text[valid:], badBytesMax)
 			text = text[:valid]

@@ -30,7 +30,7 @@ type Value struct {
 	Kind      Kind
 	isEnum    bool   // an ENUM or SET value, whose number is in bits
 	noWarning bool   // a function result, which converts to a number without a warning
-	detail    uint8  // of a String: see WithIgnoredSuffix, hasTimeSuffix and hasBadOffset; of a DateTime: its pass through a repeated hour; of a YEAR(2): 1 for 19xx, 2 for 20xx …; 0: none
+	detail    uint8  // of a String: see WithIgnoredSuffix, hasTimeSuffix, hasBadOffset and exceedsInteger; of a DateTime: its pass through a repeated hour; of a YEAR(2): 1 for 19xx, 2 for 20xx …; 0: none
 	fraction  uint8  // the number of fractional digits of a time that keeps its fraction; see WithFraction
 	isJSON    bool   // the text of a JSON document; see OfJSON
 	charset   uint16 // the collation of a column's text that is not in UTF-8; 0: unknown
