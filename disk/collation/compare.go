@@ -30,6 +30,25 @@ func Comparer(id uint16) Compare {
 	return c
 }
 
+// EqualWithoutPadding takes two strings that the collation's Compare has found equal, and reports whether they are also
+// equal if the shorter is not padded. Padding equates a space with a character that has no weight, such as NUL.
+func EqualWithoutPadding(id uint16, a, b []byte) bool {
+	info, _ := Lookup(id)
+	if u := ucas[info.ID].Load(); u != nil {
+		return u.countTrailingSpaces(a) == u.countTrailingSpaces(b)
+	}
+	if info.CharMax == 1 && id != latin1German2 { // each byte has one weight
+		return len(a) == len(b)
+	}
+	space := wideSpace[len(wideSpace)-info.CharMin:]
+	for bytes.HasSuffix(a, space) && bytes.HasSuffix(b, space) {
+		a, b = a[:len(a)-len(space)], b[:len(b)-len(space)]
+	}
+	return IsNoPad(id) || !bytes.HasSuffix(a, space) && !bytes.HasSuffix(b, space)
+}
+
+var wideSpace = []byte{0, 0, 0, ' '}
+
 // Ordered reports whether the collation's order is implemented.
 func Ordered(id uint16) bool { return newComparer(id) != nil }
 

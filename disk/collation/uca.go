@@ -32,6 +32,8 @@ const (
 
 var noncharacterWeights = []uint16{0xfbc1, 0xffff} // as MySQL derives them from the code point
 
+var ucas [len(table)]atomic.Pointer[uca] // registered by newUCA
+
 func newUCA(id uint16, known colldata.Collation, decode decoder) Compare {
 	u := &uca{known: known, decode: decode}
 	u.buffers.New = func() any { return new(weightPair) }
@@ -62,6 +64,7 @@ func newUCA(id uint16, known colldata.Collation, decode decoder) Compare {
 	if id == Unicode520 {
 		u.planes = make([]atomic.Pointer[weightPage], utf8.MaxRune/len(weightPage{})+1)
 	}
+	ucas[id].Store(u)
 	if parts := contracted(known, encode); len(parts) > 0 {
 		u.graves = gravesOf(parts)
 		return u.compareContracted
@@ -148,6 +151,20 @@ func (u *uca) compare(a, b []byte) int {
 		}
 		if v != w {
 			return int(v) - int(w)
+		}
+	}
+}
+
+// countTrailingSpaces counts the weights at the end of a string that equal the weight of a space.
+func (u *uca) countTrailingSpaces(text []byte) (n int) {
+	for w := (weighing{text: text}); ; {
+		switch w.next(u) {
+		case 0:
+			return n
+		case u.space:
+			n++
+		default:
+			n = 0
 		}
 	}
 }

@@ -3,7 +3,6 @@ package eval
 import (
 	"bytes"
 	"encoding/binary"
-	"slices"
 	"strings"
 	"sync"
 	"unicode/utf8"
@@ -26,9 +25,9 @@ func NewMatcher(info *collation.Info) Matcher {
 
 func (m *Matcher) Next(text []byte) []byte { return values.NextCharacter(text, m.Charset, m.Info) }
 
-// Equal reports whether two characters are equal under the collation.
+// Equal reports whether two characters or substrings are equal under the collation. Neither is padded with spaces.
 func (m *Matcher) Equal(a, b []byte) bool {
-	return bytes.Equal(a, b) || m.Info.ID != collation.Binary && m.compare(a, b) == 0
+	return bytes.Equal(a, b) || m.Info.ID != collation.Binary && m.compare(a, b) == 0 && collation.EqualWithoutPadding(m.Info.ID, a, b)
 }
 
 // MatchesInPattern is Equal for LIKE. The UCA 4.0 collations give all characters beyond U+FFFF one weight, but LIKE tells
@@ -37,9 +36,6 @@ func (m *Matcher) MatchesInPattern(a, b []byte) bool {
 	supplementary := len(a) == 4 && (m.Info.Charset == "utf8mb4" || m.Info.Charset == "utf16" || m.Info.Charset == "utf32" && a[1] != 0)
 	if supplementary && m.Info.ID != collation.Unicode520 && !collation.IsNoPad(m.Info.ID) && !strings.HasSuffix(m.Info.Name, "_general_ci") {
 		return bytes.Equal(a, b)
-	}
-	if len(a) != len(b) && (string(a) == " " || string(b) == " ") && m.Equal(a, b) { // padding equates a space with an accent that has no weight
-		return m.compare(append(slices.Clip(a), '.'), append(slices.Clip(b), '.')) == 0
 	}
 	return m.Equal(a, b)
 }

@@ -196,10 +196,9 @@ func findInSet(c *Call, ctx *eval.Context) values.Value {
 	if len(set) == 0 {
 		return values.OfInt(0)
 	}
-	blanks := countTrailingSpaces(what)
 	for n := int64(1); ; n++ {
 		member, rest, more := values.CutAtComma(set, info.ID)
-		if countTrailingSpaces(member) == blanks && compare(member, what) == 0 {
+		if compare(member, what) == 0 && collation.EqualWithoutPadding(info.ID, member, what) {
 			if column, ok := eval.ColumnOf(c.Args[1]); ok && column.Type().Column == disk.TypeSet && (eval.IsInvariant(c.Args[0]) || ctx.Session.Personality.HasRevisedFunctions()) { // the member's position in the SET's definition
 				n = int64(slices.IndexFunc(column.Type().Values, func(m []byte) bool { return bytes.Equal(m, member) })) + 1
 			}
@@ -210,8 +209,6 @@ func findInSet(c *Call, ctx *eval.Context) values.Value {
 		}
 	}
 }
-
-func countTrailingSpaces(text []byte) int { return len(text) - len(bytes.TrimRight(text, " ")) }
 
 func prepareHex(c *Call, s *eval.Session) error {
 	c.setStringType(c.argType(0).ByteLength()*2, nonASCIIDerivation(s))
