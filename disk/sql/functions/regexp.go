@@ -25,6 +25,9 @@ func prepareRegexp(c *Call, s *eval.Session) error {
 	texts := slices.Clone(c.Args[:c.min]) // the arguments themselves stay in their character sets
 	for _, other := range texts[1:] {
 		t, u := c.argType(0), other.Type()
+		if isBlobOrFixedBinary(c.Args[0]) || isBlobOrFixedBinary(other) {
+			continue
+		}
 		if max(t.Coercibility, u.Coercibility) < values.CoercibilityNumeric && isBinaryString(t) != isBinaryString(u) && !isUntyped(c.Args[0]) && !isUntyped(other) {
 			return errno.New(errno.CharacterSetMismatch, collationOf(t).Name, collationOf(u).Name, c.name)
 		}
@@ -44,6 +47,14 @@ func prepareRegexp(c *Call, s *eval.Session) error {
 		c.setLongStringType(eval.BlobLength, won)
 	}
 	return err
+}
+
+// isBlobOrFixedBinary reports whether an argument is a binary string other than a VARBINARY. MySQL lets it meet text.
+func isBlobOrFixedBinary(e eval.Expression) bool {
+	if c, ok := e.(*eval.Column); ok {
+		return isBinaryString(e.Type()) && (c.Definition.Type.IsBlob() || c.Definition.Type == disk.TypeString)
+	}
+	return isBinaryString(e.Type()) && e.Type().ByteLength() >= 1<<16
 }
 
 // isUntyped reports whether an argument is a parameter or a user variable, which suits both text and binary strings.
@@ -126,9 +137,11 @@ func (c *Call) evalSearch(ctx *eval.Context) (m *icu.Matcher, start int, occurre
 	occurrence, also := c.evalOptionalInt(ctx, c.min+1, 0)
 	switch isInstr := c.name == "regexp_instr"; {
 	case m == nil || !ok || !also:
+	case isInstr && m.Len() == 0: // any position is accepted
+		return m, int(max(position, 1) - 1), occurrence
 	case position < 1 && !isInstr:
 		ctx.Fail(errno.New(errno.WrongParametersToNativeFct, c.name))
-	case position < 1, position > int64(m.Len())+1, isInstr && position > int64(max(m.Len(), 1)):
+	case position < 1, position > int64(m.Len())+1, isInstr && position > int64(m.Len()):
 		ctx.Fail(errno.New(errno.RegexpIndexOutOfBounds))
 	default:
 		return m, int(position - 1), occurrence
@@ -169,7 +182,7 @@ func regexpInstr(c *Call, ctx *eval.Context) values.Value {
 	if m == nil || !ok {
 		return values.Value{}
 	}
-	m.DropPrefix(start) // in this function, ^ matches at the position
+	m.DropPrefix(min(start, m.Len())) // in this function, ^ matches at the position
 	if !findMatch(ctx, m, 0, occurrence) {
 		return values.OfInt(0)
 	}

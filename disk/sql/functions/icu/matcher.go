@@ -61,6 +61,27 @@ type Matcher struct {
 	restarts   int
 }
 
+// escapeLeadingColons escapes the colon of a set such as [:-], which the engine would read as a class name up to any later :].
+// In ICU, a name ends at the next colon.
+func escapeLeadingColons(pattern []byte) (escaped []byte) {
+	for len(pattern) > 0 {
+		n := 1
+		switch {
+		case bytes.HasPrefix(pattern, []byte(`\Q`)):
+			quoted, _, _ := bytes.Cut(pattern, []byte(`\E`))
+			n = len(quoted)
+		case pattern[0] == '\\':
+			n = min(2, len(pattern))
+		case len(pattern) > 3 && pattern[0] == '[' && pattern[1] == ':':
+			if _, rest, found := bytes.Cut(pattern[3:], []byte(":")); found && !bytes.HasPrefix(rest, []byte("]")) {
+				escaped, pattern = append(escaped, `[\`...), pattern[1:]
+			}
+		}
+		escaped, pattern = append(escaped, pattern[:n]...), pattern[n:]
+	}
+	return escaped
+}
+
 // Compile compiles a pattern.
 func Compile(pattern []byte, flags Flags) (m *Matcher, err error) {
 	defer convertError(&err)
@@ -70,7 +91,7 @@ func Compile(pattern []byte, flags Flags) (m *Matcher, err error) {
 	case len(pattern) > patternBytesMax:
 		return nil, errno.New(errno.RegexpPatternTooBig)
 	}
-	compiled, err := icuregex.Compile(bytes.Runes(pattern), flags)
+	compiled, err := icuregex.Compile(bytes.Runes(escapeLeadingColons(pattern)), flags)
 	if err != nil {
 		return nil, err
 	}
