@@ -90,9 +90,9 @@ func (ctx *Context) EvalForParsing(e Expression) (v values.Value) {
 }
 
 // EvalFor is Eval for a caller that converts the value to a class. A user variable is converted from
-// its current value, and not from the type that it had when the statement was compiled.
+// its current value, and not from the type that it had when the statement was compiled. An AVG can be a DOUBLE.
 func (ctx *Context) EvalFor(e Expression, in values.Class) values.Value {
-	if IsDynamic(e) {
+	if r, ok := e.(*AggregateRef); ok && r.DoubleSlot != 0 || IsDynamic(e) {
 		return ctx.evalNumber(e, in)
 	}
 	return e.Eval(ctx)

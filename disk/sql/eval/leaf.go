@@ -174,6 +174,7 @@ type AggregateRef struct {
 	Number      int
 	IsAverage   bool
 	InTempTable bool // functions then treat it as a column
+	DoubleSlot  int  // the element of Context.Aggregates that has an exact AVG as a DOUBLE; 0: none
 	typ         *values.Type
 	of          Printer
 }
@@ -194,6 +195,14 @@ func (r *AggregateRef) SetName(name string) {
 func (r *AggregateRef) Volatility() Volatility         { return PerRow }
 func (r *AggregateRef) Type() *values.Type             { return r.typ }
 func (r *AggregateRef) Eval(ctx *Context) values.Value { return ctx.Aggregates[r.Number] }
+
+// EvalNumber gives an AVG all the digits of a DOUBLE, of which its DECIMAL has only nine.
+func (r *AggregateRef) EvalNumber(ctx *Context, in values.Class) (v values.Value, ok bool) {
+	if in != values.ClassDouble || r.DoubleSlot == 0 || ctx.Aggregates[r.Number].IsNull() {
+		return v, false
+	}
+	return ctx.Aggregates[r.DoubleSlot], true
+}
 
 // Cell reads a column of a row that belongs to no table, such as a row of a subquery or one buffered by an
 // aggregate.

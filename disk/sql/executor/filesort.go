@@ -164,14 +164,25 @@ func bufferRows(ctx *eval.Context, q *planner.Query, assign Assigner, singleRow 
 	return rows
 }
 
+// asSortKey removes the hidden decimals of a value of e, so that the next key orders quotients that look equal.
+func asSortKey(ctx *eval.Context, v values.Value, e eval.Expression) values.Value {
+	if v.Kind != values.DecimalKind || !ctx.Session.Personality.RoundsGroupedQuotients() {
+		return v
+	}
+	if d, scale := v.Decimal(), e.Type().Decimals; d.Scale > scale {
+		return ctx.NewDecimal(d.Round(int(scale)))
+	}
+	return v
+}
+
 // evalKeys returns the sort keys of a row in the current context.
 func (s *sorter) evalKeys(ctx *eval.Context, row []values.Value) []values.Value {
 	s.scratch = s.scratch[:0]
 	for i := range s.orders {
 		if o := &s.orders[i]; o.Item >= 0 {
-			s.scratch = append(s.scratch, row[o.Item])
+			s.scratch = append(s.scratch, asSortKey(ctx, row[o.Item], o.Expr))
 		} else {
-			s.scratch = append(s.scratch, o.Expr.Eval(ctx))
+			s.scratch = append(s.scratch, asSortKey(ctx, o.Expr.Eval(ctx), o.Expr))
 		}
 	}
 	return s.scratch

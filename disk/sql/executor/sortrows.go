@@ -71,7 +71,7 @@ func (s *rowSorter) add() bool {
 	defer s.ctx.Release(s.ctx.Mark())
 	s.line = s.line[:0]
 	for i := range s.keys {
-		s.line = append(s.line, s.keys[i].Expr.Eval(s.ctx))
+		s.line = append(s.line, asSortKey(s.ctx, s.keys[i].Expr.Eval(s.ctx), s.keys[i].Expr))
 	}
 	if !s.rows.Rejects(s.line) {
 		s.line = packRows(s.line, s.ctx, s.tables)

@@ -49,6 +49,7 @@ type aggregate struct {
 	typ            values.Type
 	newAccumulator func(a *aggregate) Accumulator
 	extraScale     int // fraction digits that AVG adds to those of its argument
+	doubleSlot     int // see AlsoAsDouble
 	sign           int // -1 for MIN, 1 for MAX
 	isMean         bool
 	ungrouped      bool // see MarkUngrouped
@@ -198,7 +199,9 @@ func (a *aggregate) prepareAverage() {
 	if a.hasExactArgument() {
 		a.typ.Column = disk.TypeDecimal
 		a.typ.SetPrecision(t.Precision()+a.extraScale, uint8(min(int(t.Decimals)+a.extraScale, values.ScaleMax)))
-		a.newAccumulator = func(a *aggregate) Accumulator { return &decimalSum{arg: a.args[0], extraScale: a.extraScale} }
+		a.newAccumulator = func(a *aggregate) Accumulator {
+			return &decimalSum{arg: a.args[0], extraScale: a.extraScale, doubleSlot: a.doubleSlot}
+		}
 		return
 	}
 	a.typ.Column, a.typ.Decimals = disk.TypeDouble, uint8(min(int(t.Decimals)+a.extraScale, values.NotFixedDecimals))
@@ -206,9 +209,18 @@ func (a *aggregate) prepareAverage() {
 	a.newAccumulator = func(a *aggregate) Accumulator { return &doubleSum{arg: a.args[0], average: true} }
 }
 
+// AlsoAsDouble makes an exact AVG store its result as a DOUBLE too, in an element of eval.Context.Aggregates.
+func AlsoAsDouble(of Aggregate, slot int) {
+	if d, ok := of.(distinctAggregate); ok {
+		of = d.aggregate
+	}
+	of.(*aggregate).doubleSlot = slot
+}
+
 type decimalSum struct {
 	arg        eval.Expression
 	extraScale int // of AVG; -1 for SUM
+	doubleSlot int
 	sum        values.Decimal
 	pending    int64 // integers not yet added to sum
 	n          int64
@@ -245,6 +257,9 @@ func (s *decimalSum) Result(ctx *eval.Context) values.Value {
 	s.flush()
 	if s.extraScale < 0 {
 		return ctx.NewDecimal(s.sum)
+	}
+	if s.doubleSlot != 0 {
+		ctx.Aggregates[s.doubleSlot] = values.OfDouble(s.sum.Double() / float64(s.n))
 	}
 	n := values.DecimalOfInt(s.n)
 	average, _ := s.sum.Divide(&n, s.extraScale)

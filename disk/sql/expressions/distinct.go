@@ -114,6 +114,9 @@ func newGroupConcat(s *eval.Session, tree *ast.Aggregate, args []eval.Expression
 			}
 			args[g.valueCount+i] = args[n-1]
 		}
+		if key := &args[g.valueCount+i]; s.Personality.RoundsGroupedQuotients() && MayHideDecimals(*key) {
+			*key = Rounded(*key)
+		}
 	}
 	texts := make([]*eval.Expression, g.valueCount)
 	for i := range texts {

@@ -32,15 +32,15 @@ func (r *rounded) Eval(ctx *eval.Context) values.Value { return ctx.RoundToScale
 
 var _ eval.Wrapper = (*rounded)(nil)
 
-// mayHideDecimals reports whether the values of an expression can have more decimals than its type.
-func mayHideDecimals(e eval.Expression) bool {
+// MayHideDecimals reports whether the values of an expression can have more decimals than its type.
+func MayHideDecimals(e eval.Expression) bool {
 	_, subquery := e.(*SubqueryExpr)
 	return subquery || ComputedScale(e) > int(e.Type().Decimals)
 }
 
 // RoundAddends makes a SUM or AVG round each value before it adds it.
 func RoundAddends(of Aggregate) {
-	if kind, x := PartialKindOf(of); kind == PartialExactSum && mayHideDecimals(x) {
+	if kind, x := PartialKindOf(of); kind == PartialExactSum && MayHideDecimals(x) {
 		of.(*aggregate).args[0] = Rounded(x)
 	}
 }

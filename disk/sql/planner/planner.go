@@ -345,6 +345,8 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 	}
 	if p.Session.Personality.RoundsGroupedQuotients() {
 		sel.roundStoredValues()
+	} else if len(sel.Aggregates) > 0 && len(sel.Group) == 0 && len(sel.Tables) > 0 {
+		sel.keepDoubleAverages()
 	}
 	if len(s.baseTables) > joinTablesMax {
 		return nil, nil, errno.New(errno.TooManyTables, joinTablesMax)

@@ -170,6 +170,12 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 		if outer, ok := q.Selects[0].Items[i].Expr.(*eval.Column); ok && isIntegerColumn(outer.Definition) {
 			return ColumnForType(c.Name, declaredType(outer))
 		}
+		if c.Type == disk.TypeLong && q.MinMaxColumn(i) == nil && expressions.MinMaxArgument(q.aggregate(i)) != nil {
+			c.Type = disk.TypeLongLong
+		}
+	}
+	if of := q.Columns[i].Table; q.Standard && c.Type == disk.TypeString && c.Length == 0 && (of == nil || of.Derived != nil) { // NULL or ''
+		c.Type = disk.TypeVarChar
 	}
 	if q.Standard && c.Type.IsBlob() && c.IsText() && (q.Union != nil || q.Columns[i].Table == nil) {
 		if larger, prefix := smallestBlobType(q.Columns[i].Type.ByteLength()); prefix > c.Length {
@@ -365,7 +371,7 @@ func (q *Query) CreateTableColumn(i int) disk.Column {
 	}
 	if q.Union == nil && c.Type == disk.TypeLongLong && c.Length <= intDigits {
 		switch q.Selects[0].Items[i].Expr.(type) {
-		case *eval.Literal, *eval.Variable, *expressions.SubqueryExpr, *eval.AggregateRef:
+		case *eval.Literal, *eval.Variable, *expressions.SubqueryExpr, *eval.AggregateRef, *window.Function:
 		default:
 			c.Type = disk.TypeLong
 		}

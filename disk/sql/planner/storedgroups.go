@@ -24,6 +24,7 @@ func (s *Select) roundStoredValues() {
 	addends, means := true, true
 	switch {
 	case s.Grouped && len(keys) == 0:
+		s.keepDoubleAverages()
 		return
 	case s.Windows != nil:
 	case !s.Rollup && !slices.ContainsFunc(s.Aggregates, needsSortedRows) && !s.mayGroupByIndex(keys):
@@ -31,20 +32,58 @@ func (s *Select) roundStoredValues() {
 	case len(s.Order) > 0 && (s.Rollup || !s.orderIsGroupPrefix()):
 		addends = false // the table holds the finished groups
 	default:
+		s.keepDoubleAverages()
 		return
 	}
 	for i := 0; addends && i < len(s.Aggregates); i++ {
 		expressions.RoundAddends(s.Aggregates[i].Aggregate)
 	}
-	for _, item := range s.Items {
+	for i, item := range s.Items {
 		roundStoredOperands(item.Expr, means)
 		c, ok := item.Expr.(*functions.Call)
 		if ok && c.Type().Class() == values.ClassDecimal && !eval.IsInvariant(c) && (!hasAggregate(c) || contains[*window.Function](c)) {
 			c.Type().VariableScale = false
 		}
+		if s.Windows != nil && isStoredQuotient(item.Expr) {
+			s.Items[i].Expr = expressions.Rounded(item.Expr)
+		}
 	}
 	for _, key := range s.Order {
 		roundStoredOperands(key.Expr, means)
+	}
+}
+
+// isStoredQuotient reports whether a select item loses hidden decimals in the table of a window. An expression over
+// aggregates is computed afterwards.
+func isStoredQuotient(e eval.Expression) bool {
+	if _, ok := e.(*eval.AggregateRef); ok {
+		return true
+	}
+	return expressions.MayHideDecimals(e) && !eval.IsInvariant(e) && !hasAggregate(e)
+}
+
+// keepDoubleAverages is for groups that pass through no table. An AVG that is read as a DOUBLE is then the quotient of two DOUBLEs.
+func (s *Select) keepDoubleAverages() {
+	p := s.Tables[0].planner
+	visit := func(e eval.Expression) bool {
+		r, ok := e.(*eval.AggregateRef)
+		if !ok || !r.IsAverage || r.DoubleSlot != 0 || r.Type().Class() != values.ClassDecimal || s.Windows != nil {
+			return true
+		}
+		if i := slices.IndexFunc(s.Aggregates, func(a Aggregate) bool { return a.Number == r.Number }); i >= 0 {
+			r.DoubleSlot = p.groups
+			p.groups++
+			expressions.AlsoAsDouble(s.Aggregates[i].Aggregate, r.DoubleSlot)
+		}
+		return true
+	}
+	for _, item := range s.Items {
+		if _, alone := item.Expr.(*eval.AggregateRef); !alone {
+			eval.Walk(item.Expr, visit)
+		}
+	}
+	for _, condition := range s.Having {
+		eval.Walk(condition, visit)
 	}
 }
 

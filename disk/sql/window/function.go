@@ -92,7 +92,7 @@ func (f *Function) prepareAggregate(s *eval.Session) (err error) {
 		if f.Name == "sum" || f.Name == "avg" {
 			arg = functions.AsNumber(s, arg)
 		}
-		if extreme || arg.Type().Class() == values.ClassDecimal && !isComputedFromAggregate(arg) {
+		if extreme || arg.Type().Class() == values.ClassDecimal && !isComputedFromAggregate(arg) || isStoredAsText(arg.Type()) && !strings.HasPrefix(f.Name, "json") {
 			arg = newStored(arg)
 		}
 		f.inputs, cells = append(f.inputs, arg), append(cells, &eval.Cell{Column: i, Of: arg.Type()})

@@ -10,7 +10,7 @@ import (
 )
 
 // A stored expression returns its operand as a buffer of rows holds it: a DECIMAL is rounded to its scale, an ENUM or
-// SET is text, and a BIT is a number. Each value has the kind that the type announces.
+// SET is text, a long string is a TEXT, and a BIT is a number. Each value has the kind that the type announces.
 type stored struct {
 	of  eval.Expression
 	typ values.Type
@@ -54,8 +54,16 @@ func (s *stored) Eval(ctx *eval.Context) values.Value {
 		}
 	case v.Kind != values.String || v.IsEnum():
 		return values.OfString(ctx.ToString(&v, s.of.Type()))
+	case isStoredAsText(t):
+		return v.WithoutWarning()
 	}
 	return v
+}
+
+// isStoredAsText reports whether MySQL buffers a string in a TEXT column, which converts to a number without a warning.
+func isStoredAsText(t *values.Type) bool {
+	const varcharMax = 512
+	return t.Class() == values.ClassString && t.Column != disk.TypeJSON && (t.Column.IsBlob() || t.CharLength() > varcharMax)
 }
 
 var _ eval.Wrapper = (*stored)(nil)
