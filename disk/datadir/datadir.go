@@ -183,11 +183,10 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	if err == nil && path != "" {
 		err = d.lockAll()
 	}
-	if err == nil && o.Write {
-		err = d.refuseStaleLogs()
-	}
-	if err == nil && o.Write {
-		err = d.prepareRenameRecovery()
+	if err == nil && o.Write && !d.hasLostRedoLog() {
+		if err = d.refuseStaleLogs(); err == nil {
+			err = d.prepareRenameRecovery()
+		}
 	}
 	if err != nil {
 		d.unlock()

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/innodb"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
@@ -20,8 +21,7 @@ import (
 //     each start. Panda preserves those bytes, also in its own crash recovery.
 //   - witnessFile has a random text. Earlier releases take it for a temporary file, and remove it.
 //
-// The marks are made when they are first needed. A checkpoint at that very moment can lose the stamp until the next
-// statement renews it; a crash in between is then refused needlessly.
+// The marks are made when they are first needed.
 const (
 	witnessFile  = "panda-witness" + tempSuffix
 	firstRedoLog = "ib_logfile0"
@@ -64,18 +64,26 @@ func (d *Dir) ensureStamp() (string, error) {
 	if stamp, err := d.readStamp(); err != nil || stamp != "" {
 		return stamp, err
 	}
-	f, err := d.innodbDisk.Open(firstRedoLog, 0)
+	e, err := d.innodb()
 	if err != nil {
 		return "", err
 	}
 	stamp := make([]byte, stampBytes)
 	rand.Read(stamp)
+	return hex.EncodeToString(stamp), e.WithoutCheckpoints(func() error { return d.writeStamp(stamp) })
+}
+
+func (d *Dir) writeStamp(stamp []byte) error {
+	f, err := d.innodbDisk.Open(firstRedoLog, 0)
+	if err != nil {
+		return err
+	}
 	for _, block := range page.CheckpointOffsets {
 		if err == nil {
 			_, err = f.WriteAt(stamp, int64(block+stampOffset))
 		}
 	}
-	return hex.EncodeToString(stamp), errors.Join(err, f.Sync(), f.Close())
+	return errors.Join(err, f.Sync(), f.Close())
 }
 
 // Witness returns a text for a recovery file. IsWitnessIntact accepts it until another server uses the directory.
@@ -126,6 +134,16 @@ func (d *Dir) BreakWitness() error {
 		return nil
 	}
 	return d.removeIfExists(witnessFile)
+}
+
+// hasLostRedoLog reports whether InnoDB will refuse the directory because its redo log was removed after a crash. The
+// recovery files are then not stale: they are needed as soon as the log is put back.
+func (d *Dir) hasLostRedoLog() bool {
+	if d.exists(firstRedoLog) || !d.exists(innodb.InUseFile) {
+		return false
+	}
+	system, _ := innodb.SystemFiles(d.disk)
+	return len(system) > 0
 }
 
 // refuseStaleLogs fails if MySQL has used the directory since a crash left ddlLogFile or exchangeLogFile. Earlier releases

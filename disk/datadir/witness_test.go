@@ -5,6 +5,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
@@ -61,6 +62,43 @@ func TestMySQLBreaksWitness(t *testing.T) {
 	}
 }
 
+// The stamp is requested after a checkpoint has read its block, and before it writes the block back.
+func TestCheckpointKeepsNewStamp(t *testing.T) {
+	m := diotest.New()
+	d := openWithSchema(t, m)
+	_, err := makeFilled(d, "t", "InnoDB", 2)
+	mustSucceed(t, err)
+	var stamp string
+	var hasRead, hasBegun bool
+	done := make(chan struct{})
+	m.Before(func(e diotest.Event) error {
+		switch {
+		case e.Name != firstRedoLog || e.Size != page.LogBlock:
+		case e.Call == "read":
+			hasRead = true
+		case hasRead && !hasBegun:
+			hasBegun = true
+			go func() {
+				defer close(done)
+				stamp, err = d.ensureStamp()
+			}()
+			select {
+			case <-done:
+			case <-time.After(50 * time.Millisecond): // it waits for this checkpoint
+			}
+		}
+		return nil
+	})
+	if mustSucceed(t, d.Close()); !hasBegun {
+		t.Fatal("no checkpoint was written")
+	}
+	<-done
+	mustSucceed(t, err)
+	if have, err := d.readStamp(); have != stamp || have == "" || err != nil {
+		t.Errorf("the stamp is %q, want %q; %v", have, stamp, err)
+	}
+}
+
 func TestStaleLogIsRefused(t *testing.T) {
 	for log, engine := range map[string]string{ddlLogFile: partitionedKind, exchangeLogFile: "MyISAM"} {
 		m := diotest.New()
@@ -71,6 +109,11 @@ func TestStaleLogIsRefused(t *testing.T) {
 		crashed := crashAtRemoval(t, m, log, func() error { return d.Replace(old, by) })
 		if n, err := recoveredRows(crashed.Crash(keepAll)); n != 3 || err != nil {
 			t.Errorf("%s: %d rows, %v", log, n, err)
+		}
+		lost := crashed.Crash(keepAll)
+		mustSucceed(t, lost.Remove(firstRedoLog))
+		if _, err = reopen(lost); err == nil || !strings.Contains(err.Error(), firstRedoLog+" is missing") {
+			t.Errorf("%s, without the redo log: %v", log, err)
 		}
 		f, err := crashed.Open(firstRedoLog, 0)
 		mustSucceed(t, err)
