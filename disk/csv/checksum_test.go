@@ -52,7 +52,7 @@ func TestCrashCausesNoMismatch(t *testing.T) {
 		if err := New(folder, true, boot, nil).Create(definition(), nil); err != nil {
 			t.Fatal(err)
 		}
-		folder.StopAt(folder.Calls() + calls)
+		folder.StopAt(calls)
 		failed := work(folder, boot)
 		if err := New(folder.Crash(tears[2]), true, boot, nil).Verify(definition()); err != nil { // this tear keeps all writes
 			t.Errorf("killed after %d calls: %v", calls, err)

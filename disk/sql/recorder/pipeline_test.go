@@ -74,7 +74,8 @@ func TestPipelineSurvivesFailures(t *testing.T) {
 		for id := range sessions {
 			sessions[id] = connect(t, s.Server, "test")
 		}
-		folder.StopAt(folder.Calls() + 60 + round%100)
+		stop := 60 + round%100
+		folder.StopAt(stop)
 		var acknowledged [len(sessions)]int
 		var running sync.WaitGroup
 		for id, c := range sessions {
@@ -86,7 +87,9 @@ func TestPipelineSurvivesFailures(t *testing.T) {
 				}
 			})
 		}
-		running.Wait()
+		if running.Wait(); folder.Calls() < stop {
+			t.Fatalf("the power did not fail in %d calls", folder.Calls())
+		}
 		s = start(t, folder.Crash(tears[round%len(tears)]), withGTIDs...)
 		if s.expectReplayable(t); s.checkGTIDs() != nil {
 			t.Fatal(s.checkGTIDs())
