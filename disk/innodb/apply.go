@@ -18,7 +18,9 @@ func (m *mtr) applyRow(c *mvcc.VersionChain, adopted *preparation) error {
 		return nil
 	}
 	var err error
-	if c.Logged, err = m.needsUndo(ts, c); c.Logged {
+	if c.Logged, err = m.needsUndo(ts, c); c.Logged && m.isShared {
+		return errNeedsLeader
+	} else if c.Logged {
 		return m.applyLogged(&loggedChange{table: ts, key: c.Key, old: c.Committed().Values, now: c.Newest().Values})
 	} else if err != nil {
 		return err
@@ -72,6 +74,9 @@ func (m *mtr) persistRowID(id []byte) error {
 	n := disk.FormIndex.Uint(id)
 	if n < m.store.rowIDLimit {
 		return nil
+	}
+	if m.isShared {
+		return errNeedsLeader
 	}
 	d, err := m.Modify(m.store.engine.system, dictionaryPage)
 	if err == nil {

@@ -3,7 +3,6 @@ package innodb
 import (
 	"errors"
 
-	"github.com/pandabeardb/panda/disk/innodb/redo"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
@@ -89,20 +88,6 @@ func (s *store) withoutWriting(do func()) {
 	s.writing.Unlock()
 	defer s.writing.Lock()
 	do()
-}
-
-// awaitLog returns tablespace.ErrMiss if the redo log can take a group only after a checkpoint or a sync.
-func (m *mtr) awaitLog(g *redo.Group) error {
-	s, bytes := m.store, g.Len()
-	if !m.Misses.Defers() || g.Empty() || s.log.CanBuffer(bytes) {
-		return nil
-	}
-	return m.Misses.Await(func() error {
-		if err := s.cleanWhile(func() bool { return !s.log.HasRoom(bytes) }); err != nil || s.log.CanBuffer(bytes) {
-			return err
-		}
-		return s.log.Sync()
-	})
 }
 
 // goOnAfterMiss ignores tablespace.ErrMiss, for a step that no later step depends on. The mini-transaction cannot commit any

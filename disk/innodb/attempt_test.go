@@ -91,7 +91,7 @@ func (blankSource) ReadVec(buffers [][]byte, _ int64) (int, error) {
 // evictAll writes the dirty pages, and then evicts all pages that are not pinned.
 func (e *Engine) evictAll() error {
 	f, err := e.pool.Open("blank", blankSource{}, buffer.PageSize, false, func(uint32, [][]byte, [][]byte, []error) {})
-	if err = errors.Join(err, e.store.checkpointPast(e.store.publishedLSN.Load())); err != nil {
+	if err = errors.Join(err, e.store.checkpointPast(e.store.publishedLSN())); err != nil {
 		return err
 	}
 	defer f.Close()
@@ -512,7 +512,7 @@ func TestInterruptedBatchWithPreparations(t *testing.T) {
 		if waits++; waits > 1 {
 			return m.commitBatch(batch, disk.LogPosition{})
 		}
-		return m.Misses.Await(func() error { // as in awaitLog
+		return m.Misses.Await(func() error { // as in appendRedo
 			s.interrupt()
 			return nil
 		})

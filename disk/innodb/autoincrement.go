@@ -12,8 +12,11 @@ type autoIncrement struct {
 	_      mvcc.Padding
 	next   atomic.Uint64 // 0: not initialized yet
 	queued atomic.Bool   // in store.movedCounters
+	stored atomic.Uint64 // the value of `next` that was stored last
 	least  uint64
 	_      mvcc.Padding
+	// follows means that another partition stores the counter, so that only a batch knows which root to change.
+	follows atomic.Bool
 }
 
 // Reserve reserves AUTO_INCREMENT values for new rows.
@@ -168,7 +171,7 @@ func (t *Transaction) withAutoIncrement(opened disk.OpenTable, do func(*tableSta
 	if err = t.AwaitAutoIncrement(&ts.TableVersions); err != nil {
 		return err
 	}
-	t.movedCounter = true
+	t.noteMovedCounter(ts)
 	return do(ts)
 }
 
@@ -181,7 +184,8 @@ func (t *Transaction) LockAutoIncrement(opened disk.OpenTable) (acquired bool, e
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
 	defer t.EndWait()
-	t.movedCounter, t.referenced = true, true
+	t.noteMovedCounter(ts)
+	t.referenced = true
 	return t.Trx.LockAutoIncrement(&ts.TableVersions)
 }
 

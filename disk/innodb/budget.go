@@ -66,7 +66,7 @@ func (b *Budget) reclaim() {
 	}
 	seen := map[*store]uint64{}
 	for _, s := range b.all() {
-		if seen[s] = s.publishedLSN.Load(); s.cleaner.pinned.Load() > 0 {
+		if seen[s] = s.log.LSN(); s.cleaner.pinned.Load() > 0 {
 			s.cleaner.idle.Store(seen[s] == b.seen[s])
 			s.cleaner.wake()
 		}
@@ -80,12 +80,12 @@ func (e *Engine) AllowSpilling(allowed bool) { e.store.keepsChangesInMemory.Stor
 
 // releaseAll unpins the dirty pages of an engine that is closed.
 func (c *cleaner) releaseAll() {
-	for _, p := range c.pages {
-		p.Release()
+	for _, q := range c.queue {
+		c.pages.take(q.at).Release()
 	}
 	for _, p := range c.taken {
 		p.page.Release()
 	}
-	c.pages, c.queue, c.taken = nil, nil, nil
+	c.queue, c.taken = nil, nil
 	c.pinned.Store(0)
 }

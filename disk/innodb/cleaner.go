@@ -5,7 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/pandabeardb/panda/disk/buffer"
+	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
@@ -24,11 +24,13 @@ type cleaner struct {
 	eager atomic.Bool // a large transaction is writing, so cleaning starts earlier
 	idle  atomic.Bool // another engine of the budget needs the room, so all pages are written
 
-	mu     sync.Mutex
-	pages  map[tablespace.PageID]dirtyPage // pinned
-	queue  []queuedPage                    // the flush list: the same pages in the order of their first change
-	pinned atomic.Int64                    // the total number of pages in c.pages and c.taken
-	batch  sync.RWMutex                    // held while a doublewrite batch is written, so that commits can wait for the room
+	pages *pageTable // has the dirty pages, which are pinned
+	_     mvcc.Padding
+
+	mu     sync.Mutex   // taken before pageBucket.mu
+	queue  []queuedPage // the flush list: the same pages in the order of their first change
+	pinned atomic.Int64 // the total number of pages in c.queue and c.taken
+	batch  sync.RWMutex // held while a doublewrite batch is written, so that commits can wait for the room
 
 	flushing   sync.Mutex  // held while pages or a checkpoint are written; guards the rest
 	taken      []takenPage // being written; after an error they are the first to be written again
@@ -45,46 +47,16 @@ type takenPage struct {
 	page dirtyPage
 }
 
-type dirtyPage struct {
-	*buffer.Page
-	image []byte // the bytes to write for a compressed table
-}
-
-// add takes over a pinned, changed page. The LSN is the start of the redo group that changed the page.
-func (c *cleaner) add(at tablespace.PageID, p dirtyPage, lsn uint64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if old := c.pages[at]; old.Page != nil {
-		old.Release()
-	} else {
-		c.enqueue(at, lsn)
-	}
-	c.pages[at] = p
-}
-
-// edit applies a draft to its page in place, unless a reader or a write of the cleaner is using the page. For the LSN,
-// see add.
-func (c *cleaner) edit(at tablespace.PageID, d *tablespace.PageCopy, lsn uint64) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	p, pins := d.Before, int32(1)
-	isDirty := c.pages[at].Page != nil
-	if isDirty {
-		pins++
-	}
-	if !at.Space.BeginEdit(p, pins) {
-		return false
-	}
-	d.ApplyTo(p.Data)
-	if p.EndEdit(); !isDirty {
-		c.pages[at], d.Before = dirtyPage{Page: p}, nil // the cleaner takes over the draft's pin
-		c.enqueue(at, lsn)
-	}
-	return true
-}
-
+// enqueue lists a page that has become dirty. The LSN is the start of the redo group that changed the page. Commits get here
+// in almost that order.
 func (c *cleaner) enqueue(at tablespace.PageID, lsn uint64) {
-	c.queue = append(c.queue, queuedPage{at, lsn})
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	i := len(c.queue)
+	for i > 0 && c.queue[i-1].oldest > lsn {
+		i--
+	}
+	c.queue = slices.Insert(c.queue, i, queuedPage{at, lsn})
 	c.pinned.Add(1)
 }
 
@@ -92,12 +64,12 @@ func (c *cleaner) enqueue(at tablespace.PageID, lsn uint64) {
 func (c *cleaner) take(most int) {
 	c.mu.Lock()
 	n := min(len(c.queue), most)
-	for _, q := range c.queue[:n] {
-		c.taken = append(c.taken, takenPage{q.at, c.pages[q.at]})
-		delete(c.pages, q.at)
-	}
+	oldest := c.queue[:n]
 	c.queue = c.queue[n:]
 	c.mu.Unlock()
+	for _, q := range oldest {
+		c.taken = append(c.taken, takenPage{q.at, c.pages.take(q.at)})
+	}
 	slices.SortFunc(c.taken, func(a, b takenPage) int { return tablespace.ComparePageIDs(a.at, b.at) })
 }
 
@@ -112,8 +84,7 @@ func (s *store) dirtyMax() int {
 
 // isDirtierThan reports whether the used fraction of the redo log, or of the dirty page limit, exceeds eighths/8.
 func (s *store) isDirtierThan(eighths int64) bool {
-	used, _ := s.log.Backlog()
-	return 8*used > eighths*s.log.Usable() || 8*s.cleaner.pinned.Load() > eighths*int64(s.dirtyMax())
+	return 8*s.log.Used() > eighths*s.log.Usable() || 8*s.cleaner.pinned.Load() > eighths*int64(s.dirtyMax())
 }
 
 // needsCleaning reports whether the page cleaner should run. The cleaner starts late, because the longer a page stays
@@ -157,7 +128,7 @@ func (s *store) flushAndCheckpoint() (progress bool, err error) {
 		return false, err
 	}
 	progress = written > 0
-	lsn := s.publishedLSN.Load() // load this first, because the pages of a later group may not all be queued yet
+	lsn := s.publishedLSN() // load this first, because the pages of a later group may not all be queued yet
 	c.mu.Lock()
 	if len(c.queue) > 0 {
 		lsn = min(lsn, c.queue[0].oldest)
@@ -263,7 +234,7 @@ func (s *store) checkpoint() error {
 	return err
 }
 
-// checkpointPast moves both checkpoints of the redo log to an LSN or beyond. Commits continue meanwhile.
+// checkpointPast moves both checkpoints of the redo log to a result of publishedLSN or beyond. Commits continue meanwhile.
 func (s *store) checkpointPast(lsn uint64) error {
 	c := &s.cleaner
 	c.flushing.Lock()
@@ -286,8 +257,7 @@ func (s *store) dropDirtyPages(gone *tablespace.Space) {
 	defer c.mu.Unlock()
 	c.queue = slices.DeleteFunc(c.queue, func(q queuedPage) bool {
 		if q.at.Space == gone {
-			c.pages[q.at].Release()
-			delete(c.pages, q.at)
+			c.pages.take(q.at).Release()
 		}
 		return q.at.Space == gone
 	})
@@ -297,5 +267,5 @@ func (s *store) dropDirtyPages(gone *tablespace.Space) {
 		}
 		return p.at.Space == gone
 	})
-	c.pinned.Store(int64(len(c.pages) + len(c.taken)))
+	c.pinned.Store(int64(len(c.queue) + len(c.taken)))
 }

@@ -34,6 +34,7 @@ type crowd struct {
 	writers      []*crowdWriter
 	reader       *Transaction // may be nil
 	snapshot     world        // what the reader must see
+	batches      bool         // in this round no commit runs in parallel
 
 	calls        atomic.Int64
 	interrupting atomic.Bool
@@ -134,7 +135,7 @@ func (w *crowdWriter) change(id int) error {
 
 func (w *crowdWriter) commit() error {
 	o := w.commitOptions()
-	if o.DelayedSync = w.r.IntN(2) == 0; w.number == 0 {
+	if o.DelayedSync = w.r.IntN(2) == 0; w.number == 0 || w.batches {
 		o.Source = &disk.SourcePosition{LogPosition: disk.LogPosition{File: "master", Offset: uint64(len(w.states))}}
 	}
 	if w.log == "local" && w.r.IntN(5) == 0 { // both queues are in use
@@ -260,7 +261,7 @@ func (c *crowd) interrupt() {
 
 // gather starts commits, and keeps them in their queues until `count` of them have arrived.
 func (c *crowd) gather(count int, start func()) {
-	queues := []*commitQueue{&c.e.store.queue, &c.e.store.logPipeline.queue}
+	queues := []*commitQueue{&c.e.store.queue, &c.e.store.logPipeline.queue, &c.e.store.syncQueue}
 	for _, q := range queues {
 		q.leading = true
 		defer q.passLead()
@@ -343,6 +344,7 @@ func (c *crowd) expectRecovery(crashed *diotest.FS, durable [crowdWriters]int64)
 // prepareRound makes the next batch need the disk, and replaces the reader from time to time.
 func (c *crowd) prepareRound(round int) {
 	var err error
+	c.batches = c.r.IntN(2) == 0
 	switch round % 6 {
 	case 1:
 		c.snapshot = c.committed()

@@ -119,6 +119,17 @@ func (c *cursor) step() (ok bool, err error) {
 	return false, c.nextLeaf(last)
 }
 
+// endsInLeaf reports whether the next step needs no other leaf: it finds a record that is not delete-marked, or the end of
+// the index. The cursor is on a record.
+func (c *cursor) endsInLeaf() bool {
+	p := c.page.Data
+	next, more, _ := page.NextRecord(p, c.origin, c.compact)
+	if more {
+		return !page.Deleted(p, next, c.compact)
+	}
+	return page.Next(p) == page.None && c.freedLeaves == c.space.FreedLeaves.Load()
+}
+
 // nextLeaf leaves the current leaf. `last` is the origin of its last record, or 0.
 func (c *cursor) nextLeaf(last int) (err error) {
 	if c.store != nil {

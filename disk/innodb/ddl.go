@@ -611,7 +611,7 @@ func (e *Engine) replaceFile(from, to string) error {
 	if e.opening.Unlock(); err != nil { // only recovery finds a file that the dictionary has under another name
 		e.store.writing.Lock()
 		defer e.store.writing.Unlock()
-		e.store.fatal = err
+		e.store.fail(err)
 		e.store.reportFailure()
 	}
 	return errors.Join(closed, err)
@@ -678,7 +678,7 @@ func (e *Engine) Truncate(t *disk.Table) error {
 		if entry.space == 0 || s.Pages() < pages+page.ExtentPages { // the space to reclaim is not worth the effort
 			return nil
 		}
-		if err := e.store.checkpointPast(e.store.publishedLSN.Load()); err != nil { // on failure, the file just keeps its size
+		if err := e.store.checkpointPast(e.store.publishedLSN()); err != nil { // on failure, the file just keeps its size
 			return nil
 		}
 		return s.Shrink(writersLock{e.store})

@@ -18,14 +18,14 @@
 //	+-----------------------------------------------------+             |
 //	        | Commit                                                    |
 //	        v                                                           |
-//	group commit: store.groupCommit, commitBatch (groupcommit.go)       |
+//	store.groupCommit (groupcommit.go, parallelcommit.go)               |
 //	        |                                                           |
 //	        v                                                           |
 //	mini-transaction: an mtr modifies drafts of B-tree pages            |
 //	(mtr.go, apply.go, insert.go, split.go, merge.go, blob.go)          |
 //	        |                                                           |
 //	        v                                                           |
-//	store.commitPages (store.go) --- 2. publish ---> buffer pool (disk/buffer)
+//	store.commitPages (publish.go) - 2. publish ---> buffer pool (disk/buffer)
 //	        | 1. append                                  | dirty pages, later:
 //	        v                                            v the page cleaner (cleaner.go)
 //	redo log (package redo)                      doublewrite buffer in ibdata1
@@ -54,15 +54,17 @@
 //
 //  1. Without a lock, the transaction applies its rows to drafts of the leaves (prepare.go). A page.Draft copies only the
 //     cache lines that it touches.
-//  2. Transactions queue up. Under store.writing, the first one adopts the valid drafts of the whole queue into one
-//     mini-transaction, applies what remains, and appends the differences to the buffer of the redo log, the write-ahead
-//     log (WAL). It publishes the pages. Readers still see the old versions, in memory.
-//  3. Transactions queue up again, and the first one writes and syncs the log without a lock, and then publishes the commit
+//  2. It locks those leaves, drafts again what has changed meanwhile, appends the differences to the buffer of the redo log,
+//     the write-ahead log (WAL), and publishes the pages (parallelcommit.go). For a split, a merge or an off-page value it
+//     locks its tablespaces instead. It holds store.writing only shared. Readers still see the old versions, in memory.
+//  3. Transactions queue up, and the first one writes and syncs the log without a lock, and then publishes the commit
 //     numbers. Each transaction releases its own locks. If the write fails, Options.Failed must stop the server.
 //
-// With a commit log, step 2 releases the lock while the batch's records go to that log (logcommit.go, replicated.go). The
-// mini-transaction stores the end of the commit log, and a slave's position, in the transaction system page. A load, a
-// batch that appends to the shared undo log, and a replicated batch become visible in step 2.
+// Commits that change more than their own tables queue up for step 2; package mvcc lists them. Their leader holds
+// store.writing exclusively, and adopts all their drafts into one mini-transaction. With a commit log, it releases the lock
+// while the batch's records go to that log (logcommit.go, replicated.go), and stores the end of that log, and a slave's
+// position, in the transaction system page. A load, a batch that appends to the shared undo log, and a replicated batch
+// become visible in step 2.
 //
 // The page cleaner writes the oldest dirty pages in the background and then advances the checkpoint. Long work runs in
 // short mini-transactions, and waits for the cleaner between them (slice.go), so that a commit waits for at most one of
@@ -119,8 +121,8 @@
 //  4. A pinned page does not change. A mini-transaction replaces such a page, and its readers keep
 //     the old one. These readers see the change through the row versions in memory. If those versions lack the change,
 //     a new epoch makes the readers fetch the page again.
-//  5. The lock order is store.defining (DDL), the logPipeline, store.writing (page changes), store.Latch, Engine.mu
-//     (the set of tables). The page cleaner takes none of them. Package mvcc lists what two writers share.
+//  5. The lock order is store.defining (DDL), the logPipeline, store.writing, the locks of tablespaces and of pages,
+//     store.Latch, Engine.mu (the set of tables). The page cleaner takes none of them.
 //
 // # Limits
 //

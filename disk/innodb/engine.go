@@ -147,7 +147,7 @@ func open(folder dio.FS, pool *buffer.Pool, o Options, writes *tablespace.LastWr
 	}
 	if err == nil && crashed {
 		if err = e.recoverFileNames(); err != nil {
-			e.store.fatal = err // Close must not mark the files as clean
+			e.store.fail(err) // Close must not mark the files as clean
 		}
 	}
 	if err == nil && e.store != nil {

@@ -81,7 +81,35 @@ func (t *btree) locate(at *pathSlot, level int, key, record [][]byte, after bool
 		return err
 	}
 	defer p.Release()
-	b, compact := p.Data, page.Compact(p.Data)
+	return t.locateOnPage(at, p.Data, key, record, after)
+}
+
+// leafBefore returns the leaf with the last record before a key, and that record's position; see locate. The leaf is pinned,
+// since the position is not valid for its later versions. It is nil if there is no such record.
+func (t *btree) leafBefore(key, record [][]byte, after bool) (*buffer.Page, pathSlot, error) {
+	at := pathSlot{no: t.root}
+	for level, left := -1, t.space.Pages(); left > 0; left-- {
+		p, err := t.page(at.no, level, false)
+		if err != nil {
+			return nil, at, err
+		}
+		if err = t.locateOnPage(&at, p.Data, key, record, after); err == nil && at.level == 0 && at.last != 0 {
+			return p, at, nil
+		}
+		switch p.Release(); {
+		case err != nil || at.level == 0 && at.prev == page.None:
+			return nil, at, err
+		case at.level > 0:
+			at.no, level = at.below, at.level-1
+		default: // the leaf's first rows were deleted
+			at.no, level, key, after = at.prev, 0, nil, true
+		}
+	}
+	return nil, at, t.pageError(at.no, page.ErrList)
+}
+
+func (t *btree) locateOnPage(at *pathSlot, b []byte, key, record [][]byte, after bool) error {
+	compact := page.Compact(b)
 	at.level, at.records, at.prev = page.Level(b), page.ParseIndex(b).Records, page.Prev(b)
 	less := func(origin int) (bool, error) {
 		if len(key) == 0 {

@@ -1,7 +1,6 @@
 package innodb
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 	"sync"
@@ -98,8 +97,7 @@ func (c *commitRequest) endIfPublished() {
 	}
 }
 
-// passStages passes a request through two stages, so that one batch changes pages while the previous ones wait for the
-// disk.
+// passStages passes a request through two stages, so that commits change pages while earlier ones wait for the disk.
 func (s *store) passStages(c *commitRequest) {
 	defer s.dropPreparation(c)
 	if c.record != nil && s.logPipeline.log != nil || (c.record != nil || c.source != nil) && s.replicatedLog != nil {
@@ -108,7 +106,7 @@ func (s *store) passStages(c *commitRequest) {
 		}
 		return
 	}
-	if s.queue.await(c) {
+	if !s.commitInParallel(c) && s.queue.await(c) {
 		s.leadCommits()
 	}
 	if s.dropPreparation(c); c.bufferedTo != 0 && s.syncQueue.await(c) {
@@ -160,7 +158,7 @@ func (s *store) syncBatch(batch []*commitRequest) (err error) {
 	if slices.ContainsFunc(batch, (*commitRequest).hasHiddenUndo) { // for the history list
 		s.writing.Lock()
 		defer s.writing.Unlock()
-		s.fatal = cmp.Or(s.fatal, err) // the undo logs in the pages no longer allow a rollback
+		s.fail(err) // the undo logs in the pages no longer allow a rollback
 	}
 	s.finishBatch(batch)
 	return err
@@ -219,6 +217,7 @@ func (s *store) tryBatch(batch []*commitRequest, commit func(*mtr) error) error 
 		}
 		leaves := false // a request needs the disk for its own changes
 		err := s.tryMtr(a, len(batch), func(m *mtr) error {
+			m.horizon = s.Horizon()
 			err := m.applyRequests(batch)
 			if leaves = err == tablespace.ErrMiss; err != nil {
 				return err
@@ -253,7 +252,9 @@ func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 	m.keepsVersions = !shows && !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.t.ID != 0 })
 	shows = shows || s.replicatedLog != nil && !m.keepsVersions
 	switch {
-	case !shows || s.replicatedLog != nil:
+	case !shows:
+		m.hidden = batch
+	case s.replicatedLog != nil:
 	case end.File != "" && slices.ContainsFunc(batch, (*commitRequest).needsSync):
 		m.durability = redoSynced
 	default: // as in MySQL, readers can see such a commit a moment before it is durable
@@ -262,16 +263,16 @@ func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 	err := m.commit(func() {
 		seq := uint64(hiddenSeq)
 		for _, c := range batch {
-			if c.awaitsRedo = !shows; shows {
+			if shows {
 				seq = s.MarkCommitted(&c.t.Trx, c.rows, m.trxID)
 				c.t.load.publish()
-			} else {
-				mvcc.MarkWritten(c.rows)
 			}
-			c.bufferedTo, c.syncs = s.publishedLSN.Load(), c.syncs && s.replicatedLog == nil
+			c.bufferedTo, c.syncs = m.end, c.syncs && s.replicatedLog == nil
 		}
-		s.preparations.trxID.Store(m.trxID)
-		s.addToHistory(&m.batchUndo, seq)
+		if !m.isShared {
+			s.preparations.trxID.Store(m.trxID)
+			s.addToHistory(&m.batchUndo, seq)
+		}
 	})
 	if err == nil && s.replicatedLog != nil && !shows { // the log has made the batch durable
 		s.publish(batch, func(*commitRequest) bool { return true })
@@ -285,10 +286,10 @@ func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 // applyRequests writes the rows of several transactions, and a slave's position, to copies of the pages. It stops at the
 // first request that needs the disk.
 func (m *mtr) applyRequests(batch []*commitRequest) error {
-	m.horizon = m.store.Horizon()
 	for _, c := range batch {
-		if m.adopt(c.prepared); len(m.Copies) > m.store.diffPagesMax {
-			return errBatchTooLarge
+		m.adopt(c.prepared)
+		if err := m.checkSize(); err != nil {
+			return err
 		}
 	}
 	for _, c := range batch {
@@ -331,8 +332,8 @@ func (m *mtr) applyRequest(c *commitRequest) error {
 		if err := m.applyRow(row, c.prepared); err != nil {
 			return row.EngineTable().(*tableState).nameIfFull(err)
 		}
-		if len(m.Copies) > m.store.diffPagesMax {
-			return errBatchTooLarge
+		if err := m.checkSize(); err != nil {
+			return err
 		}
 	}
 	if c.t.ID != 0 {
@@ -359,7 +360,7 @@ func (m *mtr) fitsInGroup() bool {
 		return true
 	}
 	_, fits := m.encode(false)
-	return fits && m.store.group.Len() < room
+	return fits && m.group.Len() < room
 }
 
 // publish makes some commits of a batch visible, whose rows are in the pages and in memory.

@@ -139,7 +139,7 @@ func (m *mtr) locateIn(t *btree, path []uint32, key [][]byte) (at place, err err
 	if at.page, err = m.Patch(t.space, at.no); err != nil {
 		return at, err
 	}
-	if m.PatchesOnly { // without the lock, the page may have changed since the descent
+	if m.isPreparation() { // without the lock, the page may have changed since the descent
 		err = t.checkPage(at.page.Data, 0)
 	}
 	if err == nil {
@@ -187,7 +187,7 @@ func (t *btree) searchExact(p []byte, key, scratch [][]byte) (previous, origin i
 func (m *mtr) descend(t *btree, key [][]byte, exact bool) (path []uint32, err error) {
 	m.noteTree(t)
 	scratch := m.keyBuffer(t)
-	if path = m.pathBuf[:0]; m.PatchesOnly {
+	if path = m.pathBuf[:0]; m.isPreparation() {
 		m.pathBuf, err = t.pathToLeaf(path, m.reader, key, scratch, exact)
 		return m.pathBuf, err
 	}
@@ -264,13 +264,8 @@ func (m *mtr) noteLeafChange(t *btree, no uint32, d *tablespace.PageCopy) error 
 	entry := page.BitmapEntryOf(no, t.space.Files.PageSize())
 	at := tablespace.PageID{Space: t.space, No: entry.Page}
 	if m.Copies[at] == nil { // usually the bitmap is already right and needs no change
-		bitmap, p, err := m.Read(t.space, at.No)
-		if err != nil {
+		if has, err := m.bitmapHasRoom(at, entry); !has || err != nil {
 			return err
-		}
-		has := entry.HasRoom(bitmap)
-		if p.Release(); !has {
-			return nil
 		}
 	}
 	bitmap, err := m.Modify(t.space, at.No)
@@ -278,6 +273,18 @@ func (m *mtr) noteLeafChange(t *btree, no uint32, d *tablespace.PageCopy) error 
 		entry.SetNoRoom(bitmap.Data)
 	}
 	return err
+}
+
+func (m *mtr) bitmapHasRoom(at tablespace.PageID, entry page.BitmapEntry) (bool, error) {
+	if m.isPreparation() { // all writers of the table would share the count of pins
+		pages := at.Space.NewReader(m.reader)
+		defer pages.Release()
+		bitmap, err := pages.Read(at.No)
+		return err == nil && entry.HasRoom(bitmap), err
+	}
+	bitmap, p, err := m.Read(at.Space, at.No)
+	defer releaseIfPinned(p)
+	return err == nil && entry.HasRoom(bitmap), err
 }
 
 // rebuildGainMin is the least free space for which a full page is rebuilt instead of split. With less free space, the

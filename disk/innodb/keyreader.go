@@ -10,9 +10,9 @@ import (
 // A KeyReader reads single rows by their clustered key, without a cursor, a latch or a pin. It belongs to one
 // goroutine.
 //
-// Unless a transaction has spilled to the table or is committing, the table's pages hold exactly the latest committed rows,
-// which is what a new read view sees. The reader then only checks store.publishing, to make sure that no commit replaced
-// pages during its descent.
+// Unless a transaction has spilled to the table, the table's pages hold the latest committed rows, which is what a new read
+// view sees, or else the row has versions in memory. The reader therefore checks for versions after it has read the record.
+// It also checks store.publishing, to make sure that no page was split or merged during its descent.
 type KeyReader struct {
 	tree    btree
 	state   *tableState
@@ -51,12 +51,16 @@ func (k *KeyReader) Read(t *Transaction, key [][]byte) (row *disk.Row, ok bool) 
 	if t != nil {
 		seq = t.ViewSeq()
 	}
-	if before%2 != 0 || k.state.HasUndoAfter(seq) || !k.pagesServe(t, key) {
+	if before%2 != 0 || k.state.HasUndoAfter(seq) || t != nil && !k.servesView(t) {
 		return nil, false
 	}
 	row, ok = k.find(key)
 	k.pages.Release()
-	return row, ok && k.store.publishing.Load() == before
+	ok = ok && (t == nil && !k.state.HasWritten() || !k.state.HasChain(&k.guard, key))
+	if !ok || k.store.publishing.Load() != before {
+		return nil, false
+	}
+	return row, true
 }
 
 // Lock is like Read, but locks the row exclusively and returns its latest version, with its ID. The reader must have all
@@ -100,17 +104,11 @@ func (k *KeyReader) Lock(t *Transaction, key [][]byte) (*disk.Row, error) {
 	return row, t.CheckLockMemory()
 }
 
-// pagesServe reports whether the current pages hold the version of a row that a transaction must see. t may be nil.
-func (k *KeyReader) pagesServe(t *Transaction, key [][]byte) bool {
-	if t == nil {
-		return !k.state.HasWritten() || !k.state.HasChain(&k.guard, key)
-	}
+// servesView reports whether a transaction sees the stored records of the rows without versions.
+func (k *KeyReader) servesView(t *Transaction) bool {
 	level := t.Options.Isolation
-	if t.Ended != nil || t.predatesLoad(k.state) || t.SnapshotPredates(k.state.indexStates[0].completeFrom) ||
-		level != disk.ReadCommitted && (level != disk.RepeatableRead || !t.HasView()) {
-		return false
-	}
-	return !k.state.HasChain(&k.guard, key)
+	return t.Ended == nil && !t.predatesLoad(k.state) && !t.SnapshotPredates(k.state.indexStates[0].completeFrom) &&
+		(level == disk.ReadCommitted || level == disk.RepeatableRead && t.HasView())
 }
 
 func (k *KeyReader) find(key [][]byte) (row *disk.Row, ok bool) {

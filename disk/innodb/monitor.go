@@ -16,10 +16,10 @@ func (e *Engine) Stats() disk.EngineStats {
 	stats := disk.EngineStats{PoolPages: e.pool.Pages(), DataPages: pool.Cached, PoolRequests: pool.Requests, PoolMisses: pool.Misses, PagesRead: pool.PagesRead,
 		Unwritable: e.hasIbuf}
 	if s := e.store; s != nil {
-		stats.DirtyPages, stats.LSN = int(s.cleaner.pinned.Load()), s.publishedLSN.Load()
+		stats.DirtyPages, stats.LSN = int(s.cleaner.pinned.Load()), s.log.LSN()
 		stats.LogWrites, stats.LogBytes, stats.LogSyncs = s.log.Writes.Load(), s.log.Bytes.Load(), s.log.Syncs.Load()
 		stats.PagesWritten, stats.PageBatches = e.system.Files.BatchPages.Load(), e.system.Files.Batches.Load()
-		stats.SerialTime = s.writing.Held() + s.SerialTime()
+		stats.SerialTime = s.writing.Held() + s.sharing.held() + s.SerialTime()
 		s.AddStats(&stats)
 		stats.HistoryLength += int(s.undoLogs.Load())
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/redo"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
@@ -17,7 +18,14 @@ type mtr struct {
 	store  *store
 	trxID  uint64
 	reader uint64 // of a preparation; see btree.pathToLeaf
+	guard  *mvcc.Guard
 	*tablespace.Writer
+	group redo.Group
+	end   uint64 // the LSN after the group, once that is appended
+
+	isShared    bool // see parallelCommit
+	isLarge     bool // see sharing.large
+	appendWatch mvcc.Stopwatch
 
 	// Scratch buffers for one record: its bytes, a key, and the path from the root.
 	record  []byte
@@ -30,6 +38,7 @@ type mtr struct {
 
 	places   []tablespace.PageID
 	counters []movedCounter
+	hidden   []*commitRequest // the commits that stay invisible when the pages are published
 
 	trx, rollPointer []byte // DB_TRX_ID and DB_ROLL_PTR of the records that the mtr writes without undo
 
@@ -56,6 +65,10 @@ type mtr struct {
 	isDDL           bool                // the mtr merges no pages, because readers of the dictionary trees hold no latch
 }
 
+func newMtr() mtr {
+	return mtr{Writer: tablespace.NewWriter(), rollPointer: encodeUint(noHistory, rollPointerBytes)}
+}
+
 // A durability says how far the redo of a mini-transaction gets before its pages are published.
 type durability uint8
 
@@ -69,6 +82,9 @@ const (
 // commit logs and publishes the changes. For the callback `shown`, which may be nil, see store.commitPages.
 func (m *mtr) commit(shown func()) error {
 	err := m.store.commitPages(m, func() {
+		if !m.isShared {
+			m.store.SetIDLimit(m.store.nextTrxID)
+		}
 		for _, l := range m.purged {
 			l.NotePagesChanged()
 		}
@@ -95,11 +111,15 @@ func (s *store) freePostponed(all []tablespace.Postponed) {
 
 // Drop releases all pages. Without a commit it also restores the ID limits, which never reached the disk.
 func (m *mtr) Drop() {
-	if !m.committed {
-		m.store.trxIDLimit, m.store.rowIDLimit = m.oldTrxIDLimit, m.oldRowIDLimit
+	if !m.isShared {
+		if m.store.spareMtr = m; !m.committed {
+			m.store.trxIDLimit, m.store.rowIDLimit = m.oldTrxIDLimit, m.oldRowIDLimit
+		}
 	}
-	m.Writer.Drop()
-	m.compressedTrees, m.Misses, m.keepsVersions = nil, nil, false
+	if m.Writer.Drop(); m.isLarge {
+		m.store.sharing.large.Add(1)
+	}
+	m.compressedTrees, m.Misses, m.keepsVersions, m.hidden, m.freedIn, m.isLarge = nil, nil, false, nil, nil, false
 	clear(m.values)
 	clear(m.old)
 	clear(m.counters)
@@ -107,15 +127,14 @@ func (m *mtr) Drop() {
 	m.batchUndo, m.purged, m.undoRecord.Key = batchUndo{}, nil, nil
 	clear(m.stored.blobs)
 	clear(m.probe.blobs)
-	m.store.spareMtr = m
 }
 
 var errNoID = errors.New("BUG: innodb: attempt to change a row without an ID")
 
 // startMtr begins a mini-transaction. The caller holds store.writing until mtr.Drop. `misses` may be nil.
 func (s *store) startMtr(misses *tablespace.Misses) (*mtr, error) {
-	if s.dropSuspended(); s.fatal != nil {
-		return nil, s.fatal
+	if s.dropSuspended(); s.fatalError() != nil {
+		return nil, s.fatalError()
 	}
 	if misses.Defers() && s.hasTooManyDirtyPages() {
 		return nil, misses.Await(s.awaitCleaner)
@@ -125,11 +144,12 @@ func (s *store) startMtr(misses *tablespace.Misses) (*mtr, error) {
 	}
 	m := s.spareMtr
 	if s.spareMtr = nil; m == nil {
-		m = &mtr{store: s, Writer: tablespace.NewWriter(), rollPointer: encodeUint(noHistory, rollPointerBytes)}
+		m = new(newMtr())
+		m.store, m.guard = s, &s.guard
 		m.undo = undo.Writer{Pages: m.Writer, System: s.engine.system, Rollback: s.rollbackSegment}
 	}
 	m.DiffPagesMax, m.ExtentsMax, m.oldTrxIDLimit, m.oldRowIDLimit = s.diffPagesMax, s.extentsMax, s.trxIDLimit, s.rowIDLimit
-	m.committed, m.durability, m.isDDL, m.freedIn, m.rollsBack, m.Misses = false, redoBuffered, false, nil, 0, misses
+	m.committed, m.durability, m.isDDL, m.rollsBack, m.Misses = false, redoBuffered, false, 0, misses
 	var err error
 	if m.trxID, err = m.newTrxID(); err != nil {
 		m.Drop()

@@ -114,7 +114,9 @@ func (t *Transaction) absorb(workers []changeWorker) (err error) {
 	panicked := ""
 	for _, w := range workers {
 		err, panicked = cmp.Or(err, w.t.Ended), cmp.Or(panicked, w.panicked) // a branch that runs out of memory loses its changes
-		t.movedCounter = t.movedCounter || w.t.movedCounter
+		for _, ts := range w.t.movedCounters {
+			t.noteMovedCounter(ts)
+		}
 		t.Absorb(&w.t.Trx)
 		w.t.End(errEnded)
 	}

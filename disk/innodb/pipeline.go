@@ -62,7 +62,7 @@ func (p pipeline) Pause(do func(store func(disk.LogPosition) error) error) error
 	defer p.logPipeline.completing.Unlock()
 	p.writing.Lock()
 	defer p.writing.Unlock()
-	if err := cmp.Or(p.fatal, p.logPipeline.doubt, p.log.Sync()); err != nil {
+	if err := cmp.Or(p.fatalError(), p.logPipeline.doubt, p.log.Sync()); err != nil {
 		return err
 	}
 	return do(func(end disk.LogPosition) error {

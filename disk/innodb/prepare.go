@@ -11,9 +11,9 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
-// Commits change their leaves in parallel, with optimistic concurrency control. Before a transaction joins the commit
-// queue, it applies its rows to drafts of the leaves, without a lock. The leader adopts the drafts of each index whose
-// leaves have not changed since, and applies the rest itself: splits, merges, off-page values and contended leaves.
+// Commits draft their leaves with optimistic concurrency control. Before a transaction takes any lock, it applies its rows
+// to drafts of the leaves. Its mini-transaction adopts the drafts of each index whose leaves have not changed since, and
+// applies the rest under its locks: splits, merges, off-page values and contended leaves.
 
 // preparedPagesMax limits the pages that one commit prepares, and preparedRowsMax its rows.
 const preparedPagesMax, preparedRowsMax = 32, 256
@@ -21,8 +21,8 @@ const preparedPagesMax, preparedRowsMax = 32, 256
 // preparationsMax limits the commits that are prepared at a time. A small buffer pool lowers it.
 const preparationsMax = 256
 
-// contendedCommits is how many commits leave an index to the leader after two conflicts in a row. It keeps the work that
-// is wasted on a hot leaf small.
+// contendedCommits is how many commits leave an index unprepared after a leader has met two conflicts in a row. It keeps the
+// work that is wasted on a hot leaf small.
 const contendedCommits = 8
 
 // A preparation holds the drafts of one commit. They pin no pages.
@@ -40,20 +40,20 @@ type preparedIndex struct {
 }
 
 var sparePreparations = sync.Pool{New: func() any {
-	p := &preparation{mtr: mtr{Writer: tablespace.NewWriter(), rollPointer: encodeUint(noHistory, rollPointerBytes)}}
+	p := &preparation{mtr: newMtr()}
 	p.mtr.PatchesOnly, p.mtr.DiffPagesMax = true, 2*preparedPagesMax
 	return p
 }}
 
-// preparations is what the leader and the preparing transactions share.
+// preparations is what the mini-transactions and the preparing transactions share.
 type preparations struct {
 	room atomic.Int32 // how many more commits may be prepared; bounds their memory and their pins
 	// A stripe keeps one unit of the room while more than keptAbove are free.
 	keptAbove int32
 	kept      [mvcc.StripesMax]keptRoom
 	_         mvcc.Padding
-	// trxID is the DB_TRX_ID of prepared records: that of an earlier commit, or 0 if there is none. No read view needs the
-	// exact ID, since it sees a change without an undo record through the row's versions.
+	// trxID is the DB_TRX_ID of prepared records and of parallel commits: that of an earlier batch, or 0 if there is none. No
+	// read view needs the exact ID, since it sees a change without an undo record through the row's versions.
 	trxID     atomic.Uint64
 	reshaping atomic.Uint64 // a sequence lock: odd while a commit publishes new pages
 	frees     atomic.Uint64 // commits that have freed pages; a freed leaf keeps its contents and its LSN
@@ -83,7 +83,7 @@ func (p *preparations) returnRoom(t *Transaction) {
 	}
 }
 
-// prepare applies a commit's rows to drafts. It returns nil if the leader must do all the work.
+// prepare applies a commit's rows to drafts. It returns nil if all the work must be done under locks.
 func (s *store) prepare(c *commitRequest) *preparation {
 	shared := &s.preparations
 	id := shared.trxID.Load()
@@ -109,7 +109,7 @@ func (s *store) prepare(c *commitRequest) *preparation {
 	return p
 }
 
-// prepareIndex applies the rows of one table to one of its indexes. It ignores errors, which the leader will meet again.
+// prepareIndex applies the rows of one table to one of its indexes. It ignores errors, which the commit will meet again.
 func (p *preparation) prepareIndex(shared *preparations, o *indexState, rows []*mvcc.VersionChain) {
 	if o.contended.Load() > 0 {
 		o.contended.Add(-1)
@@ -129,6 +129,9 @@ func (p *preparation) prepareIndex(shared *preparations, o *indexState, rows []*
 		p.indexes = append(p.indexes, preparedIndex{o, from, len(p.drafts)})
 	}
 }
+
+// isPreparation reports whether a mini-transaction drafts without any lock.
+func (m *mtr) isPreparation() bool { return m.store == nil }
 
 // prefetchSiblings reads the pages that a split of the drafted leaves would link to.
 func (m *mtr) prefetchSiblings() {
@@ -150,6 +153,9 @@ func (m *mtr) adopt(p *preparation) {
 			return true
 		}
 		conflict := !m.Attach(p.drafts[x.from:x.to])
+		if m.isShared { // it needs the drafts to know which leaves to lock
+			return conflict
+		}
 		if conflict && x.conflicted {
 			x.contended.Store(contendedCommits)
 		}
@@ -163,6 +169,25 @@ func (m *mtr) adopt(p *preparation) {
 // covers reports whether the preparation has all changes of an index.
 func (p *preparation) covers(o *indexState) bool {
 	return p != nil && slices.ContainsFunc(p.indexes, func(x preparedIndex) bool { return x.indexState == o })
+}
+
+// coversAll reports whether the preparation has all changes of some tables, apart from their AUTO_INCREMENT counters.
+func (p *preparation) coversAll(tables []*tableState) bool {
+	indexes := 0
+	for _, ts := range tables {
+		if indexes += len(ts.indexStates); len(ts.wordIndexes) > 0 { // see countRow
+			return false
+		}
+	}
+	return p != nil && len(p.indexes) == indexes
+}
+
+// forgetIndexes keeps another mini-transaction from adopting any drafts.
+func (p *preparation) forgetIndexes() {
+	if p != nil {
+		clear(p.indexes)
+		p.indexes = p.indexes[:0]
+	}
 }
 
 // dropPreparation discards what is left of a request's preparation.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
@@ -148,23 +149,12 @@ func (r *openTable) findChunkStart(s *disk.Scan, n int) ([][]byte, error) {
 	t := btree{r.indexes[s.Index], r.space}
 	low, high := t.truncateBound(r.table, s.Low), t.truncateBound(r.table, s.High)
 	record, after := make([][]byte, t.keyFieldCount), !s.HighOpen || len(high) == 0
-	at := pathSlot{no: t.root}
-	err := t.locate(&at, -1, high, record, after)
-	for err == nil && at.level > 0 {
-		at.no = at.below
-		err = t.locate(&at, at.level-1, high, record, after)
-	}
-	for pages := uint32(0); err == nil && at.last == 0 && at.prev != page.None; pages++ {
-		if pages > r.space.Pages() {
-			return nil, t.pageError(at.no, page.ErrList)
-		}
-		at.no = at.prev
-		err = t.locate(&at, 0, nil, record, true)
-	}
-	if err != nil || at.last == 0 {
+	p, at, err := t.leafBefore(high, record, after)
+	if p == nil {
 		return nil, err
 	}
-	from, err := t.keyAt(at.no, max(at.before-n, 0), record)
+	defer p.Release()
+	from, err := t.keyAt(p, max(at.before-n, 0), record)
 	if err != nil {
 		return nil, err
 	}
@@ -178,12 +168,7 @@ func (r *openTable) findChunkStart(s *disk.Scan, n int) ([][]byte, error) {
 }
 
 // keyAt returns a copy of the key of a leaf's n-th record.
-func (t *btree) keyAt(no uint32, n int, record [][]byte) ([][]byte, error) {
-	p, err := t.page(no, 0, false)
-	if err != nil {
-		return nil, err
-	}
-	defer p.Release()
+func (t *btree) keyAt(p *buffer.Page, n int, record [][]byte) ([][]byte, error) {
 	compact := page.Compact(p.Data)
 	origin, ok, err := page.First(p.Data)
 	for ; n > 0 && ok && err == nil; n-- {
@@ -196,7 +181,7 @@ func (t *btree) keyAt(no uint32, n int, record [][]byte) ([][]byte, error) {
 		_, _, err = t.keyLayout.Parse(p.Data, origin, compact, record, nil)
 	}
 	if err != nil {
-		return nil, t.pageError(no, err)
+		return nil, t.pageError(p.No, err)
 	}
 	return mvcc.Clone(record), nil
 }

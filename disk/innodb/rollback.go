@@ -33,8 +33,8 @@ func (t *Transaction) undoSpilled(to int) error {
 	if err != nil {
 		t.store.writing.Lock()
 		defer t.store.writing.Unlock()
-		if t.store.fatal == nil {
-			t.store.fatal = errors.Join(errRollbackFailed, err)
+		if t.store.fatalError() == nil {
+			t.store.fail(errors.Join(errRollbackFailed, err))
 			t.store.reportFailure()
 		}
 	}

@@ -1,6 +1,7 @@
 package innodb
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
@@ -158,15 +159,16 @@ func (c *mvccScan) chooseGuard() {
 	}
 }
 
-// enter takes the latch, under which no page changes.
+// enter takes the latch, under which no page is split or merged.
 func (c *mvccScan) enter() { c.guard.EnterScan(c.lock != disk.LockNone, c.isDirty()) }
 
 func (c *mvccScan) isDirty() bool { return c.t.Options.Isolation == disk.ReadUncommitted }
 
-// isClean reports whether a consistent read can ignore the versions in memory. Versions that are newer than its view matter only
-// once the pages have them. The latch is held.
+// isClean reports whether a consistent read can ignore the versions in memory, for the pages that it has pinned so far.
+// Versions that are newer than its view matter only once the pages have them, and a commit appends its redo before that. The
+// latch is held.
 func (c *mvccScan) isClean() bool {
-	now := c.t.store.publishing.Load() + 1
+	now := c.t.store.log.LSN()
 	if c.cleanAt == now && !c.isDirty() {
 		return true
 	}
@@ -181,6 +183,9 @@ func (c *mvccScan) isClean() bool {
 // scan reaches it, because those versions are purged as soon as their last read view closes.
 func (c *mvccScan) isOverridden() bool {
 	c.scratch = c.index.rowKey(c.pendingKey, c.scratch)
+	if c.pages.rowLookup != nil || c.readsUndo && c.index.position > 0 { // no commit may change the row before it is looked up
+		c.guard.LatchKey(c.index.state.indexStates[0].Index, c.scratch)
+	}
 	return c.index.state.Overrides(c.guard, &c.view, c.scratch)
 }
 
@@ -229,11 +234,14 @@ func (c *mvccScan) nextCandidate() (*candidate, error) {
 // c.skipped, so that the caller can yield the latch.
 func (c *mvccScan) searchCandidate() (found *candidate, tired bool, err error) {
 	plain := c.lock == disk.LockNone && !c.readsUndo && !c.withIDs && c.misses.Left == 0 && c.isClean()
-	if c.last == nil && c.onPage && !plain { // versions, locks and repeated searches need the position as a key
-		if err := c.pages.readKey(); err != nil {
-			return nil, false, err
+	unsaved := 0 // the origin of the row returned last, as long as its key is not saved
+	if c.last == nil && c.onPage {
+		// Versions, locks and repeated searches need the position as a key, and so does a leaf that a commit may have changed.
+		if unsaved = c.pages.origin; !plain || !c.pages.endsInLeaf() {
+			if unsaved, err = 0, c.savePositionAt(unsaved); err != nil {
+				return nil, false, err
+			}
 		}
-		c.savePosition(c.pages.record)
 	}
 	for skips := range skipsPerLatch {
 		if c.pending == nil && !c.pages.done {
@@ -242,9 +250,8 @@ func (c *mvccScan) searchCandidate() (found *candidate, tired bool, err error) {
 			}
 			c.onPage = false
 		}
-		if plain && c.pending != nil {
-			c.pendingKey = nil
-			if found, err = c.readStored(); found != nil || err != nil {
+		if plain {
+			if found, err = c.readPlain(unsaved); found != nil || err != nil {
 				return found, false, err
 			}
 		}
@@ -268,12 +275,28 @@ func (c *mvccScan) searchCandidate() (found *candidate, tired bool, err error) {
 	return nil, true, nil
 }
 
+// readPlain reads the pending record, if there is one, without regard to versions. It returns mvcc.ErrRetry if a commit may
+// have changed a leaf that the scan has pinned since it was found clean. For `unsaved`, see searchCandidate.
+func (c *mvccScan) readPlain(unsaved int) (found *candidate, err error) {
+	if c.pending != nil {
+		c.pendingKey = nil
+		found, err = c.readStored()
+	}
+	switch {
+	case unsaved != 0 && (c.pending == nil || c.pages.rowLookup == nil) || c.isClean():
+		return found, err
+	case unsaved != 0:
+		return nil, cmp.Or(c.savePositionAt(unsaved), mvcc.ErrRetry)
+	}
+	return nil, mvcc.ErrRetry
+}
+
 // mergeCandidate returns the first row up to the pending record, from memory or from the pages. If `passed` is set, the
 // search starts after c.skipped.
 func (c *mvccScan) mergeCandidate(passed bool) (found *candidate, err error) {
+	storedCounts := c.pending != nil && !c.isOverridden() // first, so that the search finds versions that are added meanwhile
 	key, v := c.nextVersioned(passed)
-	storedCounts := c.pending != nil && (key == nil || v == nil && c.index.compareKeys(key, c.pendingKey) == 0)
-	storedCounts = storedCounts && !c.isOverridden()
+	storedCounts = storedCounts && (key == nil || v == nil && c.index.compareKeys(key, c.pendingKey) == 0)
 	if c.guard.Retry() {
 		return nil, mvcc.ErrRetry
 	}
@@ -315,6 +338,16 @@ func (k *keyCopy) set(key [][]byte) { k.key, k.memory = mvcc.CloneInto(k.key, k.
 func (c *mvccScan) savePosition(key [][]byte) {
 	c.lastBuf.set(key)
 	c.last = c.lastBuf.key
+}
+
+// savePositionAt is savePosition for a record of the current leaf.
+func (c *mvccScan) savePositionAt(origin int) error {
+	pages := c.pages
+	if _, _, err := pages.keyLayout.Parse(pages.page.Data, origin, pages.compact, pages.record, nil); err != nil {
+		return err
+	}
+	c.savePosition(pages.record)
+	return nil
 }
 
 // Next returns the next row.

@@ -43,7 +43,7 @@ func (s *store) runMtr(do func(m *mtr) (publish func(), err error)) (end uint64,
 	s.writing.Lock()
 	defer s.writing.Unlock()
 	err = s.retryMtr(do, sliceSteps)
-	return s.publishedLSN.Load(), err
+	return s.log.LSN(), err
 }
 
 // trySlice is runSlice without the throttle, for a caller that holds store.writing. It releases that lock meanwhile.
@@ -80,7 +80,7 @@ func (s *store) retryMtr(do func(m *mtr) (publish func(), err error), steps int)
 // throttle does slow I/O ahead of a slice, so that neither the slice nor a commit has to do it under store.writing.
 func (s *store) throttle() error {
 	s.cleaner.eager.Store(true)
-	if _, unsynced := s.log.Backlog(); unsynced > redo.GroupMax/2 {
+	if s.log.Unsynced() > redo.GroupMax/2 {
 		if err := s.log.Sync(); err != nil {
 			return err
 		}

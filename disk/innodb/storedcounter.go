@@ -9,7 +9,8 @@ import (
 )
 
 // If the personality asks for it, the root of the clustered index holds the last AUTO_INCREMENT value that was given out.
-// The counter is not transactional: each commit stores all counters that have moved, in its own mini-transaction.
+// The counter is not transactional. A batch of commits stores all counters that have moved, in its own mini-transaction. A
+// parallel commit stores those of its own tables, and leaves them in the queue.
 
 // countersPerMtr limits the root pages that one mini-transaction changes for the counters.
 const countersPerMtr = 8
@@ -20,13 +21,13 @@ type movedCounter struct {
 	next  uint64
 }
 
-// A counterQueue lists the tables whose AUTO_INCREMENT counter is ahead of the stored one.
+// A counterQueue lists the tables whose AUTO_INCREMENT counter may be ahead of the stored one.
 type counterQueue struct {
 	sync.Mutex // taken last
 	tables     []*tableState
 }
 
-// queueCounter follows a change of the counter. Only the first change after a commit takes the lock.
+// queueCounter follows a change of the counter. Only the first change after a batch takes the lock.
 func (ts *tableState) queueCounter() {
 	if c := &ts.counter; !ts.engine.personality.StoresAutoIncrement() || c.queued.Load() || c.next.Load() <= 1 {
 		return
@@ -44,6 +45,20 @@ func (q *counterQueue) add(ts *tableState) {
 	}
 }
 
+// isAhead reports whether the counter has to be stored. store.writing is held, at least shared.
+func (c *autoIncrement) isAhead() bool { return c.queued.Load() && c.next.Load() != c.stored.Load() }
+
+// noteMovedCounter makes the transaction's end store a table's counter, even if it has changed no row there.
+func (t *Transaction) noteMovedCounter(ts *tableState) {
+	if !t.engine.personality.StoresAutoIncrement() || slices.Contains(t.movedCounters, ts) {
+		return
+	}
+	if t.movedCounters == nil {
+		t.movedCounters = t.fewCounters[:0]
+	}
+	t.movedCounters = append(t.movedCounters, ts)
+}
+
 // passUpdatedValue moves the counter past a value that an update has stored.
 func (t *Transaction) passUpdatedValue(ts *tableState, old, now [][]byte) {
 	if !t.engine.personality.StoresAutoIncrement() {
@@ -51,7 +66,7 @@ func (t *Transaction) passUpdatedValue(ts *tableState, old, now [][]byte) {
 	}
 	for i := range ts.table.Columns {
 		if c := &ts.table.Columns[i]; c.Check == disk.CheckAutoIncrement && !equalValues(old[i], now[i]) {
-			t.movedCounter = true
+			t.noteMovedCounter(ts)
 			ts.AdvancePast(c.CounterValue(now[i], disk.FormIndex))
 		}
 	}
@@ -85,24 +100,34 @@ func (m *mtr) writeCounters() {
 	}
 	s.movedCounters.Lock()
 	for _, ts := range s.movedCounters.tables[:min(len(s.movedCounters.tables), countersPerMtr)] {
-		m.counters = append(m.counters, movedCounter{ts, ts.counter.next.Load()})
+		m.counters = append(m.counters, movedCounter{table: ts})
 	}
 	s.movedCounters.Unlock()
-	for i, c := range m.counters {
-		if c.table.evicted.Load() {
-			continue
-		}
-		if root, err := m.modifyRoot(c.table.openTable); err == nil {
-			page.SetRootCounter(root, c.next-1)
-		} else { // an unreadable root must fail only the commits of its own table; a later commit tries again
-			m.counters[i].next = 0
+	for i := range m.counters {
+		if c := &m.counters[i]; m.writeCounter(c) != nil { // an unreadable root must fail only the commits of its own table
+			c.next = 0 // a later commit tries again
 		}
 	}
 }
 
-// publishCounters removes the stored counters from the queue, and appends those that have moved again.
+func (m *mtr) writeCounter(c *movedCounter) error {
+	if c.next = c.table.counter.next.Load(); c.table.evicted.Load() {
+		return nil
+	}
+	root, err := m.modifyRoot(c.table.openTable)
+	if err == nil {
+		page.SetRootCounter(root, c.next-1)
+	}
+	return err
+}
+
+// publishCounters notes the stored values. A batch also removes its counters from the queue, and appends those that have
+// moved again.
 func (m *mtr) publishCounters() {
-	if len(m.counters) == 0 {
+	for _, c := range m.counters {
+		c.table.counter.stored.Store(c.next)
+	}
+	if len(m.counters) == 0 || m.isShared {
 		return
 	}
 	q := &m.store.movedCounters
@@ -144,6 +169,9 @@ func (r *openTable) FollowCounter(number uint64) {
 		return
 	}
 	ts := r.engine.stateOf(r)
+	if r.engine.personality.StoresAutoIncrement() && !ts.counter.follows.Load() {
+		ts.counter.follows.Store(true)
+	}
 	s.Latch.RLock()
 	defer s.Latch.RUnlock()
 	if ts.initAutoIncrement() == nil {
@@ -153,7 +181,7 @@ func (r *openTable) FollowCounter(number uint64) {
 
 // storeUnusedValues keeps the values of a transaction that rolls back from being given out again after a crash.
 func (t *Transaction) storeUnusedValues() {
-	if t.movedCounter && t.engine.personality.StoresAutoIncrement() {
+	if len(t.movedCounters) > 0 {
 		t.store.writing.Lock()
 		defer t.store.writing.Unlock()
 		t.store.storeCounters(0) // after a failure, the next commit stores them

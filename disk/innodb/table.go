@@ -146,7 +146,7 @@ func (r *openTable) lowestIndexID() (least uint64) {
 	return least
 }
 
-// latchShared keeps commits from replacing pages until unlatch is called.
+// latchShared keeps commits from splitting, merging and freeing pages until unlatch is called.
 func (e *Engine) latchShared() (unlatch func()) {
 	if e.store == nil {
 		return func() {}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
-	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
 // A tableState is a table's in-memory state in addition to its pages: recent changes, old versions for read views, and
@@ -212,24 +211,11 @@ func (o *indexState) gapStart(g *mvcc.Guard, key [][]byte, open bool) (last [][]
 	}
 	t := btree{o.index, o.state.space}
 	scratch := make([][]byte, t.keyFieldCount)
-	at := pathSlot{no: t.root}
-	err = t.locate(&at, -1, key, scratch, open)
-	for err == nil && at.level > 0 {
-		at.no = at.below
-		err = t.locate(&at, at.level-1, key, scratch, open)
-	}
-	for err == nil && at.last == 0 && at.prev != page.None { // the page's first rows were deleted
-		at.no = at.prev
-		err = t.locate(&at, 0, nil, scratch, true)
-	}
+	p, at, err := t.leafBefore(key, scratch, open)
 	if err != nil {
 		return nil, err
 	}
-	if at.last != 0 {
-		p, err := t.page(at.no, 0, false)
-		if err != nil {
-			return nil, err
-		}
+	if p != nil {
 		defer p.Release()
 		if _, _, err = t.keyLayout.Parse(p.Data, at.last, t.compact, scratch, nil); err != nil {
 			return nil, err

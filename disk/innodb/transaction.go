@@ -29,8 +29,10 @@ type transactionState struct {
 	cascadedTo      []*tableState // the tables that the current statement's cascades have changed
 	cascades        cascadeReport
 	replacing       bool // a row with the same key as the new row will be changed
-	movedCounter    bool // the transaction may have moved an AUTO_INCREMENT counter
 	rewrites        int  // the number of no-op updates at the start of the transaction
+
+	movedCounters []*tableState  // see noteMovedCounter
+	fewCounters   [2]*tableState // inline storage for movedCounters
 
 	referenced bool // a cursor or an AUTO-INC lock may refer to the transaction even after its end
 	request    commitRequest

@@ -321,7 +321,7 @@ func only(tx *Transaction, rows disk.OpenTable, index, number int, first []byte)
 		}
 		if first == nil || bytes.Equal(row.Values[0], first) {
 			values := make([][]byte, len(row.Values))
-			for i, v := range row.Values { // they lie in a page that others can change once the cursor is closed
+			for i, v := range row.Values { // the values point into a page, which commits can change once the cursor is closed
 				values[i] = bytes.Clone(v)
 			}
 			return &disk.Row{Form: row.Form, Values: values, ID: bytes.Clone(row.ID)}, nil

@@ -14,24 +14,28 @@ import (
 // Any other commit must become visible together with its pages, and calls MarkCommitted instead.
 
 // MarkWritten notes that the pages are going to hold the uncommitted versions of some rows. From now on, all readers take the
-// committed versions from memory. The latch is held exclusively, or by LockPages.
-func MarkWritten(rows []*VersionChain) {
+// committed versions from memory. It waits for the readers that hold a row's partition, since they may be reading its record.
+func (g *Guard) MarkWritten(rows []*VersionChain) {
 	for _, r := range rows {
+		g.latchOnly(r.home)
 		r.Committed().inPages, r.written = false, true
 		r.table.written.Add(1)
 	}
+	g.releasePartitions()
 }
 
 // LockCommits precedes calls of Publish. The latch is not held.
 func (s *Store) LockCommits() {
-	s.Latch.rows.enter(s.Latch.common)
+	s.Latch.RLock()
 	s.commits.Lock()
+	s.commitsWatch.Start()
 }
 
 // UnlockCommits undoes LockCommits.
 func (s *Store) UnlockCommits() {
+	s.commitsWatch.Stop(&s.commitsHeld)
 	s.commits.Unlock()
-	s.Latch.rows.leave(s.Latch.common)
+	s.Latch.RUnlock()
 }
 
 // Publish gives a transaction the next commit number, and so makes all its rows visible at once. `rows` is the result of

@@ -41,32 +41,40 @@
 //
 // # What two writers share
 //
-// Autocommit writers of different rows of one table share nothing in the SQL layer: metadata locks, counters and
-// cached plans are private to a session. They draft their leaves in parallel, and pin no page above a leaf when they insert or
-// go by the primary key. Their place in the order of commits is inherent, and one leader handles it for a whole batch:
+// Autocommit writers of different rows of one table share nothing in the SQL layer: metadata locks, counters and cached
+// plans are private to a session. Each one drafts, validates, logs and publishes its own leaves, beside other commits and
+// beside cursors. It pins no page above a leaf when it inserts or goes by the primary key. Only the order of commits is
+// inherently shared:
 //
-//   - the two queues of the group commit;
-//   - store.writing, and under it the mini-transaction, the next transaction ID and the buffer of the redo log;
-//   - the write and the sync of that log, and the pipeline of a commit log;
-//   - Store.LockCommits, with the commit number and the table's last commit.
+//   - the mutex of the redo log, under which a commit reserves its LSNs and copies its encoded records to the buffer;
+//   - the flush list, when a page becomes dirty;
+//   - the queue for the write and the sync of the redo log, and the pipeline of a commit log;
+//   - Store.LockCommits, with the commit number and the table's last commit;
+//   - the table's AUTO_INCREMENT counter, which takes one compare-and-swap, and the next DB_ROW_ID.
 //
-// So are the table's AUTO_INCREMENT counter, which takes one compare-and-swap, and the next DB_ROW_ID. The following is not
-// inherent, but shared all the same:
+// The following is not inherent, but shared all the same:
 //
-//   - The leader copies the drafted cache lines to the buffer pool and lists the pages for the cleaner, still under
-//     store.writing. It also redoes the drafts that conflict, and all splits and merges. Cursors pause during the copying.
-//   - Rows with neighbouring keys share a partition, as they share a leaf. All ascending inserts share the last one. An index
-//     has one partition until its writers have alternated 64 times, and at most 16 to 64.
-//   - Connections whose IDs are equal modulo the number of stripes share a stripe.
-//   - A commit reads each stripe's oldest read view, which changes when a cursor opens or closes there. Whoever closes the
-//     oldest view purges for all stripes.
+//   - With a binary log or Raft, or with a slave's position, a batch is one redo group. Each commit drafts its leaves, but one
+//     leader validates and copies them, and does the splits and merges, while no other commit changes pages.
+//   - So does that leader for loads, for commits that have spilled, in tables whose undo records a reader may need, and while
+//     the memory for old versions is full; for every 256th DB_ROW_ID; for a stored counter of a partitioned table; and for
+//     commits of many pages, once they could pin an eighth of the buffer pool.
+//   - A commit that splits, merges, stores off-page values, changes more than 256 rows or 32 pages, or changes a compressed
+//     table or one with a FULLTEXT index, excludes the other commits in its tablespaces. If it allocates or frees pages, it
+//     holds Store.Latch exclusively while it copies them to the buffer pool, which pauses all tables.
+//   - Rows with neighbouring keys share a partition, as they share a leaf. All ascending inserts share the last ones, and the
+//     root if it stores their counter. An index has one partition until its writers have alternated 64 times, and at most 16 to 64.
+//   - Locks and counts are hashed: connections to stripes, tablespaces to 64 locks, pages to 1,024 locks, to 64 counts of
+//     requests, and to 8 shards of the buffer pool, which a commit locks to replace a pinned page.
+//   - A commit counts its rows in one word of the table until they are visible, so that point reads can skip the versions.
+//   - A commit reads each stripe's oldest read view, which changes when a cursor opens or closes there. The connection that
+//     closes the oldest view purges the history lists of all stripes.
 //   - A cursor pins the root and the other pages on its way down, and the optimizer's estimates hold Store.Latch
 //     through a common stripe.
-//   - If the personality stores AUTO_INCREMENT counters, the first insert after each batch takes the lock of their queue.
 //   - One mutex per table guards the lookups of FULLTEXT entries, and of rows that may have undo records.
 //   - Once half of the room for drafts is in use or kept by stripes, the other commits count theirs in one shared word.
 //
-// Store.SerialTime and store.writing measure the time under the locks of both lists that all writers can meet.
+// disk.EngineStats.SerialTime estimates the time under the locks that all writers of a table can meet.
 // TestSerialShare in wire/compat/sqlbench compares it with the processor time, and perf/gate prints the shared cache lines.
 //
 // # Invariants

@@ -18,10 +18,10 @@ import (
 type Guard struct {
 	store     *Store
 	stripe    *stripe
-	gate      *gate // nil: not shared
-	exclusive bool  // see Upgrade
-	reads     bool  // other readers may hold its partitions, too
-	snapshot  bool  // versions that are added during the hold are invisible, so an empty partition needs no latch
+	shared    bool
+	exclusive bool // see Upgrade
+	reads     bool // other readers may hold its partitions, too
+	snapshot  bool // versions that are added during the hold are invisible, so an empty partition needs no latch
 
 	held    []*partition // in ascending order
 	fewHeld [6]*partition
@@ -50,20 +50,18 @@ func (g *Guard) Sibling() Guard { return Guard{store: g.store, stripe: g.stripe}
 // Stripe returns the number of the Guard's stripe.
 func (g *Guard) Stripe() int { return g.stripe.number }
 
-// Enter takes the latch in row mode.
-func (g *Guard) Enter() { g.begin(&g.store.Latch.rows, false, false) }
+// Enter takes the latch shared.
+func (g *Guard) Enter() { g.begin(false, false) }
 
 // EnterLookup is like Enter, for an operation that changes nothing.
-func (g *Guard) EnterLookup() { g.begin(&g.store.Latch.rows, true, false) }
+func (g *Guard) EnterLookup() { g.begin(true, false) }
 
-// EnterScan takes the latch in scan mode, for a cursor that reads through a view.
-func (g *Guard) EnterScan(locking, dirty bool) {
-	g.begin(&g.store.Latch.scans, !locking, !locking && !dirty)
-}
+// EnterScan is like Enter, for a cursor that reads through a view.
+func (g *Guard) EnterScan(locking, dirty bool) { g.begin(!locking, !locking && !dirty) }
 
-func (g *Guard) begin(gate *gate, reads, snapshot bool) {
-	gate.enter(g.stripe.number)
-	g.gate, g.reads, g.snapshot = gate, reads, snapshot
+func (g *Guard) begin(reads, snapshot bool) {
+	g.store.Latch.holders.enter(g.stripe.number)
+	g.shared, g.reads, g.snapshot = true, reads, snapshot
 }
 
 // Leave releases everything that the Guard holds.
@@ -83,16 +81,15 @@ func (g *Guard) Leave() {
 }
 
 func (g *Guard) leaveGate() {
-	gate := g.gate
 	g.releasePartitions()
-	g.gate = nil
-	gate.leave(g.stripe.number)
+	g.shared = false
+	g.store.Latch.holders.leave(g.stripe.number)
 }
 
 // Upgrade exchanges a shared latch for the exclusive one, and then returns true. As during a lock wait, anything may change in
 // between.
 func (g *Guard) Upgrade() bool {
-	if g.gate == nil {
+	if !g.shared {
 		return false
 	}
 	g.leaveGate()
@@ -107,7 +104,7 @@ func (g *Guard) Without(do func()) {
 		g.store.Latch.Unlock()
 		defer g.store.Latch.Lock()
 	} else {
-		defer g.begin(g.gate, g.reads, g.snapshot)
+		defer g.begin(g.reads, g.snapshot)
 		g.leaveGate()
 	}
 	do()
@@ -136,7 +133,7 @@ func (g *Guard) relatch() {
 
 // latch takes a partition until the end of the operation. It returns false if the Guard has missed it.
 func (g *Guard) latch(p *partition) bool {
-	return g.gate == nil || slices.Contains(g.held, p) || g.latchNew(p)
+	return !g.shared || slices.Contains(g.held, p) || g.latchNew(p)
 }
 
 func (g *Guard) latchNew(p *partition) bool {
@@ -176,7 +173,7 @@ func (g *Guard) require(p *partition) {
 // latchOnly takes a partition, and releases all others.
 func (g *Guard) latchOnly(p *partition) {
 	switch {
-	case g.gate == nil:
+	case !g.shared:
 	case len(g.held) == 0 || g.held[0] != p:
 		g.releasePartitions()
 		g.latchNew(p)
@@ -191,7 +188,7 @@ func (g *Guard) latchOnly(p *partition) {
 
 // visit takes a partition for a moment, unless it is held. If the result is true, the caller must call unlock.
 func (g *Guard) visit(p *partition) bool {
-	if g.gate == nil || slices.Contains(g.held, p) {
+	if !g.shared || slices.Contains(g.held, p) {
 		return false
 	}
 	invariant.That(g.mayWaitFor(p), "mvcc: a partition is latched out of order")
@@ -218,7 +215,7 @@ func (g *Guard) lock(p *partition) {
 		return
 	}
 	if p.mu.Lock(); p.isTail {
-		p.watch.start()
+		p.watch.Start()
 	}
 }
 
@@ -227,7 +224,7 @@ func (g *Guard) unlock(p *partition) {
 		p.mu.RUnlock()
 		return
 	}
-	p.watch.stop(&g.store.Latch.held)
+	p.watch.Stop(&g.store.Latch.held)
 	p.mu.Unlock()
 }
 
@@ -239,7 +236,7 @@ func (g *Guard) searchKey(x *Index, key [][]byte, edge int) *indexEntry {
 
 // LatchKey takes the partition of a key.
 func (g *Guard) LatchKey(x *Index, key [][]byte) {
-	if g.gate != nil {
+	if g.shared {
 		g.latch(x.partitionOf(key))
 	}
 }

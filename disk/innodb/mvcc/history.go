@@ -21,11 +21,12 @@ func (s *Store) HistoryLength() (n int) {
 	return n
 }
 
-func (s *Store) historyBytes() (bytes int64) {
+func (s *Store) isHistoryFull() bool {
+	bytes := int64(0)
 	for i := range s.stripes {
 		bytes += s.stripes[i].historyBytes.Load()
 	}
-	return bytes
+	return bytes >= s.capped(s.HistoryBytes)
 }
 
 // addToHistory appends entries to the history list of the Guard's stripe.

@@ -78,86 +78,80 @@ func (g *gate) open() {
 	g.mu.Unlock()
 }
 
-// A Latch is the lock of a Store. It has four modes, and is not reentrant in any combination of them.
-//
-//	mode                       excludes            promises
-//	exclusive (Lock)           all modes           nothing else happens
-//	pages (LockPages)          pages, scan         no cursor is moving
-//	scan (RLock, Guard)        exclusive, pages    no page changes
-//	row (Guard)                exclusive           no page is split, merged or freed
+// A Latch is the lock of a Store. It is not reentrant. While it is held exclusively, nothing else happens. While it is
+// shared, commits can change the records of a leaf, but no page is split, merged or freed.
 type Latch struct {
-	scans, rows gate
-	common      int           // the stripe of holders without a Guard
-	generation  atomic.Uint64 // the number of finished exclusive holds
-	_           Padding
+	holders    gate
+	common     int           // the stripe of holders without a Guard
+	generation atomic.Uint64 // the number of finished exclusive holds
+	_          Padding
 
-	watch stopwatch
+	watch Stopwatch
 	held  atomic.Int64
 	_     Padding
 }
 
 func (l *Latch) init(stripes int) {
 	l.common = stripes
-	l.scans.init(stripes + 1)
-	l.rows.init(stripes + 1)
+	l.holders.init(stripes + 1)
 }
 
 // Lock takes the latch exclusively.
 func (l *Latch) Lock() {
 	l.LockNested()
-	l.watch.start()
+	l.watch.Start()
 }
 
-// LockNested is Lock for a caller that holds a TimedMutex, which already counts the time.
-func (l *Latch) LockNested() {
-	l.scans.close()
-	l.rows.close()
-}
+// LockNested is Lock for a caller that holds a StripedMutex exclusively, which already counts the time.
+func (l *Latch) LockNested() { l.holders.close() }
 
 // Unlock undoes Lock or LockNested.
 func (l *Latch) Unlock() {
-	l.watch.stop(&l.held)
+	l.watch.Stop(&l.held)
 	l.generation.Add(1)
-	l.rows.open()
-	l.scans.open()
+	l.holders.open()
 }
 
-// LockPages lets the caller replace single leaves, while other transactions go on changing rows.
-func (l *Latch) LockPages() { l.scans.close() }
-
-// UnlockPages undoes LockPages.
-func (l *Latch) UnlockPages() { l.scans.open() }
-
-// RLock takes the latch in scan mode, for a caller that needs no Guard because it reads only pages.
-func (l *Latch) RLock() { l.scans.enter(l.common) }
+// RLock takes the latch shared, for a caller that needs no Guard because it reads only pages.
+func (l *Latch) RLock() { l.holders.enter(l.common) }
 
 // RUnlock undoes RLock.
-func (l *Latch) RUnlock() { l.scans.leave(l.common) }
+func (l *Latch) RUnlock() { l.holders.leave(l.common) }
 
-// A TimedMutex is a mutex that estimates for how long it is held.
-type TimedMutex struct {
-	mu    sync.Mutex
-	watch stopwatch
-	held  atomic.Int64
+// A StripedMutex is a reader-writer lock whose shared holders write only to their own stripe; see Guard.Stripe. It
+// estimates for how long it is held exclusively.
+type StripedMutex struct {
+	holders gate
+	watch   Stopwatch
+	held    atomic.Int64
 }
 
-// Lock locks the mutex.
-func (m *TimedMutex) Lock() {
-	m.mu.Lock()
-	m.watch.start()
+// Init prepares the mutex for the stripes of a Store.
+func (m *StripedMutex) Init(s *Store) { m.holders.init(len(s.stripes)) }
+
+// Lock locks the mutex exclusively.
+func (m *StripedMutex) Lock() {
+	m.holders.close()
+	m.watch.Start()
 }
 
-// Unlock unlocks the mutex.
-func (m *TimedMutex) Unlock() {
-	m.watch.stop(&m.held)
-	m.mu.Unlock()
+// Unlock undoes Lock.
+func (m *StripedMutex) Unlock() {
+	m.watch.Stop(&m.held)
+	m.holders.open()
 }
+
+// RLock locks the mutex shared.
+func (m *StripedMutex) RLock(stripe int) { m.holders.enter(stripe) }
+
+// RUnlock undoes RLock.
+func (m *StripedMutex) RUnlock(stripe int) { m.holders.leave(stripe) }
 
 // Held returns the estimate.
-func (m *TimedMutex) Held() time.Duration { return time.Duration(m.held.Load()) }
+func (m *StripedMutex) Held() time.Duration { return time.Duration(m.held.Load()) }
 
-// A stopwatch times a sample of the holds of the lock that guards it.
-type stopwatch struct {
+// A Stopwatch times a sample of the holds of a lock. One goroutine at a time uses it.
+type Stopwatch struct {
 	holds uint32
 	since time.Duration // 0: this hold is not timed
 }
@@ -167,13 +161,15 @@ const holdsPerSample = 61
 
 var clockBase = time.Now()
 
-func (w *stopwatch) start() {
+// Start begins a hold.
+func (w *Stopwatch) Start() {
 	if w.holds++; w.holds == holdsPerSample {
 		w.holds, w.since = 0, time.Since(clockBase)
 	}
 }
 
-func (w *stopwatch) stop(total *atomic.Int64) {
+// Stop ends a hold, and adds to the estimate of all holds.
+func (w *Stopwatch) Stop(total *atomic.Int64) {
 	if w.since != 0 {
 		total.Add(int64(time.Since(clockBase)-w.since) * holdsPerSample)
 		w.since = 0

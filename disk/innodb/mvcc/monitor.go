@@ -25,7 +25,7 @@ func (s *Store) AddStats(stats *disk.EngineStats) {
 // SerialTime estimates for how long locks were held that all writers of a table may share: the exclusive latch, the lock of
 // the commit numbers, and the last partitions of the clustered indexes. That time bounds the rate of writes on any number of cores.
 func (s *Store) SerialTime() time.Duration {
-	return time.Duration(s.Latch.held.Load()) + s.commits.Held()
+	return time.Duration(s.Latch.held.Load() + s.commitsHeld.Load())
 }
 
 // LockWaits returns the wait-for graph, the longest waits first.

@@ -18,7 +18,7 @@ type partition struct {
 	mu     sync.RWMutex
 	rank   int  // the order of latching: by index, and then by key
 	isTail bool // the last one of the clustered index, which all ascending inserts share
-	watch  stopwatch
+	watch  Stopwatch
 
 	changed        memory.Tree[*indexEntry]
 	added, removed atomic.Uint64 // entries
@@ -135,7 +135,7 @@ func (x *Index) span(from, to [][]byte) (first, end int) {
 
 // noteWriter counts a new entry. If the partition is crowded, it asks the Guard for a split at the entry's key.
 func (x *Index) noteWriter(g *Guard, p *partition, key [][]byte) {
-	if g.gate == nil || p.lastWriter == g.stripe {
+	if !g.shared || p.lastWriter == g.stripe {
 		return
 	}
 	enough := g.store.SplitHandovers

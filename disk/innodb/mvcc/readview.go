@@ -77,8 +77,8 @@ func (t *Trx) OpenView(v *ReadView, locking, dirty bool) {
 // takeSnapshot opens the transaction's view. The latch is not held.
 func (t *Trx) takeSnapshot() {
 	p := t.Guard.stripe
-	t.store.Latch.rows.enter(p.number)
-	defer t.store.Latch.rows.leave(p.number)
+	t.store.Latch.holders.enter(p.number)
+	defer t.store.Latch.holders.leave(p.number)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	t.view = new(ReadView)
@@ -134,8 +134,8 @@ type Horizon struct {
 
 // Horizon returns the current horizon. The latch is not held.
 func (s *Store) Horizon() (h Horizon) {
-	s.Latch.rows.enter(s.Latch.common)
-	defer s.Latch.rows.leave(s.Latch.common)
+	s.Latch.RLock()
+	defer s.Latch.RUnlock()
 	h.Seq = s.seq.Load()
 	h.Snapshot = Snapshot{s.idLimit.Load(), s.activeIDs}
 	hasViews, stripes := false, s.stripes
@@ -146,8 +146,17 @@ func (s *Store) Horizon() (h Horizon) {
 			}
 		}
 	}
-	h.HistoryFull = hasViews && s.historyBytes() >= s.capped(s.HistoryBytes)
+	h.HistoryFull = hasViews && s.isHistoryFull()
 	return h
+}
+
+// PeekHorizon is like Horizon, but takes no lock. The Snapshot of its result sees no transaction.
+func (s *Store) PeekHorizon() Horizon {
+	seq, oldest, stripes := s.seq.Load(), uint64(noSeq), s.stripes
+	for i := range stripes {
+		oldest = min(oldest, stripes[i].oldestView.Load())
+	}
+	return Horizon{Seq: min(seq, oldest), HistoryFull: oldest != noSeq && s.isHistoryFull()}
 }
 
 // lower moves a horizon back to the stripe's oldest view.

@@ -38,10 +38,12 @@ type Store struct {
 	lastDeadlock *disk.Deadlock
 	_            Padding
 
-	commits TimedMutex    // see LockCommits
-	seq     atomic.Uint64 // sequence number of the last commit
-	idLimit atomic.Uint64 // see Snapshot
-	_       Padding
+	commits      sync.Mutex // see LockCommits
+	commitsWatch Stopwatch
+	commitsHeld  atomic.Int64
+	seq          atomic.Uint64 // sequence number of the last commit
+	idLimit      atomic.Uint64 // see Snapshot
+	_            Padding
 
 	ownBytes   atomic.Int64
 	lastStripe atomic.Uint64 // for transactions without a connection

@@ -174,7 +174,7 @@ func (t *Trx) beginRelease() {
 
 // endRelease wakes the requests that are no longer blocked.
 func (t *Trx) endRelease() {
-	if t.Guard.gate == nil {
+	if !t.Guard.shared {
 		t.store.wakeWaiters()
 	}
 }

@@ -104,7 +104,7 @@ func (r *TableVersions) Chain(g *Guard, key [][]byte) *VersionChain {
 // HasChain reports whether a row has versions. The latch is not held, and is taken only if the row's partition has any.
 func (r *TableVersions) HasChain(g *Guard, key [][]byte) bool {
 	x, generation := r.versionIndexes[0], g.store.Latch.generation.Load()
-	if x.partitionOf(key).isEmpty() && !g.store.Latch.rows.closed.Load() && generation == g.store.Latch.generation.Load() {
+	if x.partitionOf(key).isEmpty() && !g.store.Latch.holders.closed.Load() && generation == g.store.Latch.generation.Load() {
 		return false
 	}
 	g.EnterLookup()

@@ -5,6 +5,8 @@ import "errors"
 var (
 	// ErrLogFull means that dirty pages must be flushed and a checkpoint written before more can be logged.
 	ErrLogFull = errors.New("redo: the log is full")
+	// ErrUnsynced means that the log must be synced before more can be logged.
+	ErrUnsynced = errors.New("redo: too much of the log is not synced")
 	// ErrGroupTooLarge means that a commit's records exceed GroupMax.
 	ErrGroupTooLarge = errors.New("redo: the transaction changes too much at once")
 	// ErrDamaged means that the log has no valid checkpoint, or that blocks after the checkpoint are missing or invalid.

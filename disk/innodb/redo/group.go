@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math/bits"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
@@ -112,6 +113,9 @@ func (g *Group) Empty() bool { return len(g.records) == 0 }
 
 // Len returns the group's current length in bytes.
 func (g *Group) Len() int { return len(g.records) }
+
+// Grow makes room for more bytes.
+func (g *Group) Grow(bytes int) { g.records = slices.Grow(g.records, bytes) }
 
 // Reset empties the group and keeps its memory.
 func (g *Group) Reset() { g.records = g.records[:0] }

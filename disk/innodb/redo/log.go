@@ -18,6 +18,8 @@ import (
 type Log struct {
 	Writes, Bytes, Syncs atomic.Uint64 // since the start
 
+	end, checkpointed atomic.Uint64 // copies of lsn and checkpoint.LSN, for readers without mu
+
 	checkpointing sync.Mutex // held during a checkpoint; taken before syncing
 	syncing       sync.Mutex // held during a sync, since only one of two concurrent syncs may see an error; taken before flushing
 	flushing      sync.Mutex // held while groups are written; taken before mu
@@ -86,6 +88,8 @@ func (l *Log) read() (err error) {
 		return fmt.Errorf("%w: its checkpoint is beyond %s", ErrDamaged, fileName(len(l.files)-1))
 	}
 	l.origin, l.lsn, l.synced = l.checkpoint, l.checkpoint.LSN, l.checkpoint.LSN
+	l.end.Store(l.lsn)
+	l.checkpointed.Store(l.lsn)
 	file, at := l.locate(l.lsn)
 	if _, err = file.ReadAt(l.block[:], at); err != nil {
 		return err
@@ -98,11 +102,7 @@ func (l *Log) read() (err error) {
 }
 
 // LSN returns the end of the log.
-func (l *Log) LSN() uint64 {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.lsn
-}
+func (l *Log) LSN() uint64 { return l.end.Load() }
 
 // Failed returns the error that stopped all writes, or nil.
 func (l *Log) Failed() error {
@@ -140,18 +140,21 @@ func (l *Log) offset(lsn uint64) int64 {
 // Usable returns how much redo may follow the checkpoint. Like MySQL, the log keeps a margin.
 func (l *Log) Usable() int64 { return l.capacity() * 3 / 4 }
 
-// Backlog returns how much redo follows the checkpoint, and how much is not synced.
-func (l *Log) Backlog() (used, unsynced int64) {
+// Used returns how much redo follows the checkpoint.
+func (l *Log) Used() int64 {
+	from := l.checkpointed.Load()
+	return int64(l.LSN() - from)
+}
+
+// Unsynced returns how much redo is not durable yet.
+func (l *Log) Unsynced() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return int64(l.lsn - l.checkpoint.LSN), int64(l.lsn - l.synced)
+	return int64(l.lsn - l.synced)
 }
 
 // HasRoom reports whether a group of the given Len can be appended without a checkpoint.
-func (l *Log) HasRoom(bytes int) bool {
-	used, _ := l.Backlog()
-	return l.fits(used, bytes)
-}
+func (l *Log) HasRoom(bytes int) bool { return l.fits(l.Used(), bytes) }
 
 func (l *Log) fits(used int64, bytes int) bool {
 	return used+int64(bytes+1)*page.LogBlock/page.LogBlockData+2*page.LogBlock <= l.Usable()
@@ -162,33 +165,36 @@ func needsSync(unsynced int64, bytes int) bool {
 	return unsynced > 0 && unsynced+int64(bytes+1) > GroupMax
 }
 
-// CanBuffer reports whether Append would take a group of the given Len without a disk access.
-func (l *Log) CanBuffer(bytes int) bool {
-	used, unsynced := l.Backlog()
-	return l.fits(used, bytes) && !needsSync(unsynced, bytes)
+// SyncForRoom syncs the log if Append would otherwise refuse a group of the given Len.
+func (l *Log) SyncForRoom(bytes int) error {
+	if !needsSync(l.Unsynced(), bytes) {
+		return nil
+	}
+	return l.Sync()
 }
 
-// Append adds a group to the log buffer, and returns its end LSN, which the changed pages must carry. Only one
-// goroutine at a time may call it. After a write error the log accepts nothing more.
-func (l *Log) Append(g *Group) (end uint64, err error) {
-	bytes := g.Len()
+// Append adds a group to the log buffer, and returns its end LSN, which the changed pages must carry. It stores the group's
+// start LSN before Log.LSN includes the group. It never uses the disk, but returns ErrLogFull or ErrUnsynced instead. After a
+// write error the log accepts nothing more.
+func (l *Log) Append(g *Group, start *atomic.Uint64) (end uint64, err error) {
 	data, err := g.finish()
 	if err != nil {
 		return 0, err
 	}
-	used, unsynced := l.Backlog()
-	if !l.fits(used, bytes) {
-		return 0, cmp.Or(l.Failed(), ErrLogFull)
-	}
-	if needsSync(unsynced, bytes) {
-		l.Sync()
-	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.failed == nil {
-		l.buffer(data)
+	switch {
+	case l.failed != nil:
+		return 0, l.failed
+	case !l.fits(int64(l.lsn-l.checkpoint.LSN), g.Len()):
+		return 0, ErrLogFull
+	case needsSync(int64(l.lsn-l.synced), g.Len()):
+		return 0, ErrUnsynced
 	}
-	return l.lsn, l.failed
+	start.Store(l.lsn)
+	l.buffer(data)
+	l.end.Store(l.lsn)
+	return l.lsn, nil
 }
 
 // syncDelayMax is the longest that SyncSoon leaves a group unsynced.
@@ -357,6 +363,7 @@ func (l *Log) CheckpointAt(lsn uint64) error {
 	defer l.mu.Unlock()
 	if l.failed = cmp.Or(l.failed, err); err == nil {
 		l.checkpoint = next
+		l.checkpointed.Store(lsn)
 	}
 	return err
 }

@@ -2,6 +2,7 @@ package redo
 
 import (
 	"errors"
+	"sync/atomic"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/dio"
@@ -25,7 +26,7 @@ func TestFullLastBlock(t *testing.T) {
 	const head = 8 // a record header and the group's end marker
 	var g Group
 	g.Write(0, 1, 100, make([]byte, page.LogBlockEnd-int(l.LSN()%page.LogBlock)-head))
-	end, err := l.Append(&g)
+	end, err := l.Append(&g, new(atomic.Uint64))
 	if err = errors.Join(err, l.Flush()); err != nil || end%page.LogBlock != page.LogBlockStart {
 		t.Fatal(end, err)
 	}

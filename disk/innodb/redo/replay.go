@@ -71,6 +71,7 @@ func (l *Log) Replay(do func(*Record) error) error {
 		}
 	}
 	l.lsn, l.block = end, last
+	l.end.Store(end)
 	write := len(pending) > 0 // rewrite the block without the torn group
 	if end%page.LogBlock == page.LogBlockStart && page.LogNumber(end) != blockNumber(last[:]) {
 		clear(l.block[:])

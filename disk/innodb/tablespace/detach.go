@@ -11,6 +11,12 @@ type Detached struct {
 	copy *PageCopy // nil once it is attached
 }
 
+// ID names the page.
+func (d Detached) ID() PageID { return d.at }
+
+// IsLast reports whether the page has no right sibling. It must not be attached yet.
+func (d Detached) IsLast() bool { return page.Next(d.copy.Data) == page.None }
+
 // Detach moves the pages of a Writer with PatchesOnly to a list. The function `log` encodes their PageCopy.Redo.
 func (w *Writer) Detach(list []Detached, log func(*redo.Group, PageID, *PageCopy)) []Detached {
 	for at, d := range w.Copies {

@@ -1,0 +1,262 @@
+package innodb
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"math"
+	"runtime"
+	"slices"
+	"sync/atomic"
+
+	"github.com/pandabeardb/panda/disk/buffer"
+	"github.com/pandabeardb/panda/disk/innodb/mvcc"
+	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/redo"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
+)
+
+// A mini-transaction commits in two steps: it appends its redo group to the log buffer, and then publishes its pages in the
+// buffer pool. Several can be between these steps, on different pages. Until a group's pages are in the flush list, an
+// unpublishedGroup keeps the checkpoint from passing it.
+
+// An unpublishedGroup holds the start LSN of a redo group, or 0 if it is free. After a failure it is never freed.
+type unpublishedGroup struct {
+	_     mvcc.Padding
+	start atomic.Uint64
+}
+
+// notAppended is the start of a group that the log does not have yet.
+const notAppended = math.MaxUint64
+
+// takeUnpublished returns a free unpublishedGroup, usually that of the caller's stripe.
+func (s *store) takeUnpublished(stripe int) (*unpublishedGroup, error) {
+	for {
+		for i := range s.unpublished {
+			if u := &s.unpublished[(stripe+i)%len(s.unpublished)]; u.start.CompareAndSwap(0, notAppended) {
+				return u, nil
+			}
+		}
+		if err := cmp.Or(s.fatalError(), s.log.Failed()); err != nil {
+			return nil, err
+		}
+		runtime.Gosched()
+	}
+}
+
+// publishedLSN returns an LSN before which the pages of all groups are in the buffer pool and in the flush list. It never
+// decreases.
+func (s *store) publishedLSN() uint64 {
+	lsn := s.log.LSN()
+	for i := range s.unpublished {
+		if start := s.unpublished[i].start.Load(); start != 0 {
+			lsn = min(lsn, start)
+		}
+	}
+	return lsn
+}
+
+// commitPages logs a mini-transaction's pages and publishes them. It then runs the callback `shown` under the latch.
+func (s *store) commitPages(m *mtr, shown func()) (err error) {
+	if err = s.fatalError(); err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil && !m.isShared {
+			s.reportFailure()
+		}
+	}()
+	places, logged, err := m.logPages()
+	if err != nil {
+		return err
+	}
+	if s.needsCleaning() {
+		defer s.cleaner.wake()
+	}
+	if m.keepsVersions && !m.Initialized && !m.Freed {
+		m.guard.Enter()
+		defer m.guard.Leave()
+	} else {
+		s.Latch.LockNested()
+		defer s.Latch.Unlock()
+		s.publishing.Add(1)
+		defer s.publishing.Add(1)
+	}
+	if m.Initialized {
+		s.preparations.reshaping.Add(1)
+		defer s.preparations.reshaping.Add(1)
+	}
+	if m.Freed {
+		defer s.preparations.frees.Add(1)
+	}
+	for _, c := range m.hidden {
+		m.guard.MarkWritten(c.rows)
+		c.awaitsRedo = true
+	}
+	if err = m.publishPages(places, logged); err == nil {
+		shown()
+	}
+	return err
+}
+
+// logPages appends the redo of the mini-transaction, and lists the pages that remain to be published.
+func (m *mtr) logPages() (places []tablespace.PageID, logged *unpublishedGroup, err error) {
+	if err = m.packPages(); err != nil || m.Misses.Deferred() {
+		return nil, nil, cmp.Or(err, tablespace.ErrMiss)
+	}
+	places, fits := m.encode(true)
+	misses, log := m.Misses, m.store.log
+	if !fits {
+		if m.isShared {
+			return nil, nil, errNeedsLeader
+		}
+		if places, fits = m.encode(false); !fits {
+			return nil, nil, redo.ErrGroupTooLarge
+		}
+		if misses, err = nil, m.logAhead(); err != nil {
+			return nil, nil, err
+		}
+	}
+	logged, err = m.appendRedo(&m.group, misses)
+	switch {
+	case err != nil:
+	case m.durability == redoSyncedSoon:
+		log.SyncSoon()
+	case m.durability == redoWritten:
+		err = log.Flush()
+	case m.durability == redoSynced:
+		err = log.SyncTo(m.end)
+	}
+	return places, logged, err
+}
+
+// encode fills mtr.group with the changes of the pages, with or without the unlinked ones, and lists those pages.
+// The result `fits` is false if the group would be too large.
+func (m *mtr) encode(unlinked bool) (places []tablespace.PageID, fits bool) {
+	g := &m.group
+	g.Reset()
+	places = m.places[:0]
+	for at, d := range m.Copies {
+		if unlinked || !d.Unlinked {
+			places = append(places, at)
+		}
+	}
+	slices.SortFunc(places, tablespace.ComparePageIDs)
+	changed := places[:0]
+	for _, at := range places {
+		before := g.Len()
+		if logPage(g, at, m.Copies[at]); g.Len() >= m.store.groupMax {
+			return nil, false
+		}
+		if g.Len() > before {
+			changed = append(changed, at)
+		}
+	}
+	m.places = changed
+	return changed, true
+}
+
+// logAhead logs the pages of long values, each in a separate group, when they do not fit in the mini-transaction's
+// group. They remain free pages until the mini-transaction's group is logged, so a crash in between changes nothing.
+func (m *mtr) logAhead() error {
+	var g redo.Group
+	for _, at := range slices.SortedFunc(maps.Keys(m.Copies), tablespace.ComparePageIDs) {
+		if !m.Copies[at].Unlinked {
+			continue
+		}
+		g.Reset()
+		logPage(&g, at, m.Copies[at])
+		logged, err := m.appendRedo(&g, nil)
+		if err == nil {
+			err = m.publishPages([]tablespace.PageID{at}, logged)
+		}
+		if err == nil {
+			err = m.store.awaitCleaner()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// appendRedo appends a group to the redo log, and sets mtr.end. The result is nil for an empty group. If the log can take the
+// group only after a checkpoint or a sync, appendRedo defers that, or else makes room itself.
+func (m *mtr) appendRedo(g *redo.Group, misses *tablespace.Misses) (*unpublishedGroup, error) {
+	s, bytes := m.store, g.Len()
+	if g.Empty() {
+		m.end = s.log.LSN()
+		return nil, nil
+	}
+	for hasMadeRoom := false; ; hasMadeRoom = true {
+		u, err := s.takeUnpublished(m.guard.Stripe())
+		if err != nil {
+			return nil, err
+		}
+		if m.isShared {
+			m.appendWatch.Start()
+		}
+		m.end, err = s.log.Append(g, &u.start)
+		if m.appendWatch.Stop(&s.sharing.serialTime); err == nil {
+			return u, nil
+		}
+		if u.start.Store(0); hasMadeRoom || err != redo.ErrLogFull && err != redo.ErrUnsynced {
+			return nil, err
+		}
+		if misses.Defers() {
+			return nil, misses.Await(func() error { return s.makeRoomInLog(bytes) })
+		}
+		if err = s.makeRoomInLog(bytes); err != nil {
+			return nil, err
+		}
+	}
+}
+
+func (s *store) makeRoomInLog(bytes int) error {
+	if err := s.cleanWhile(func() bool { return !s.log.HasRoom(bytes) }); err != nil {
+		return err
+	}
+	return s.log.SyncForRoom(bytes)
+}
+
+// publishPages changes the pages of an appended group in the buffer pool, and passes them to the page cleaner.
+func (m *mtr) publishPages(places []tablespace.PageID, logged *unpublishedGroup) error {
+	if logged == nil {
+		return nil
+	}
+	s := m.store
+	for _, at := range places {
+		d := m.Copies[at]
+		page.SetLSN(d.Data, m.end)
+		wasDirty, err := s.publishPage(at, d)
+		if err != nil { // the commit is in the log, and recovery will apply it
+			err = errors.Join(errNeedsRecovery, err)
+			s.fail(err)
+			return err
+		}
+		if !wasDirty {
+			s.cleaner.enqueue(at, logged.start.Load())
+		}
+	}
+	logged.start.Store(0)
+	return nil
+}
+
+// publishPage changes a page in place, or replaces it with a copy if it is in use.
+func (s *store) publishPage(at tablespace.PageID, d *tablespace.PageCopy) (wasDirty bool, err error) {
+	if d.Before != nil && at.Space.Compressed == 0 {
+		if done, wasDirty := s.cleaner.pages.edit(at, d); done {
+			return wasDirty, nil
+		}
+	}
+	p, err := at.Space.Replace(at.No, d.Whole())
+	for progress := true; progress && errors.Is(err, buffer.ErrFull); {
+		if progress, err = s.flushOldest(); err == nil {
+			p, err = at.Space.Replace(at.No, d.Data)
+		}
+	}
+	if err != nil {
+		return false, err
+	}
+	return s.cleaner.pages.put(at, dirtyPage{p, at.Space.PublishImage(at.No, d)}), nil
+}
