@@ -197,7 +197,7 @@ func (b *IndexBuild) createTree(x *index) error {
 			return err
 		}
 		x.id = c.IndexID
-		c.m.noteTree(&btree{x, s})
+		c.m.noteTree(&btree{index: x, space: s})
 		return c.addUnfinished(unfinishedIndex, s.ID, x)
 	})
 }
@@ -295,7 +295,7 @@ func (b *IndexBuild) applyFixes(x *newIndex, fixes []fix) error {
 		for i := 0; i < len(fixes) && err == nil; i++ {
 			if f := &fixes[i]; f.current != nil {
 				err = m.insertRecord(r, x.index, f.current) // replaces a record with an equal key
-			} else if err = m.deleteRecord(&btree{x.index, r.space}, f.key); errors.Is(err, disk.ErrNoRow) {
+			} else if err = m.deleteRecord(&btree{index: x.index, space: r.space}, f.key); errors.Is(err, disk.ErrNoRow) {
 				err = nil
 			}
 		}
@@ -319,7 +319,7 @@ func (x *newIndex) sharesUniqueKey(s *tablespace.Space, entry [][]byte) (bool, e
 	if prefix == nil {
 		return false, nil
 	}
-	t, scratch, seen := btree{x.index, s}, make([][]byte, x.keyFieldCount), 0
+	t, scratch, seen := btree{index: x.index, space: s}, make([][]byte, x.keyFieldCount), 0
 	p, err := t.seek(prefix, scratch)
 	for err == nil {
 		found, more, failed := t.containsPrefix(p.Data, prefix, scratch, func(deleted bool) bool {

@@ -14,14 +14,12 @@ import (
 // version, except in the indexes whose drafts the mini-transaction has adopted.
 func (m *mtr) applyRow(c *mvcc.VersionChain, adopted *preparation) error {
 	ts := c.EngineTable().(*tableState)
-	if ts.dropped {
+	if c.Logged = false; ts.dropped {
 		return nil
 	}
 	var err error
-	if c.Logged, err = m.needsUndo(ts, c); c.Logged && m.isShared {
-		return errNeedsLeader
-	} else if c.Logged {
-		return m.applyLogged(&loggedChange{table: ts, key: c.Key, old: c.Committed().Values, now: c.Newest().Values})
+	if c.Logged, err = m.needsUndo(ts, c); c.Logged {
+		return m.applyWithUndo(ts, c)
 	} else if err != nil {
 		return err
 	}
@@ -42,6 +40,19 @@ func (m *mtr) applyRow(c *mvcc.VersionChain, adopted *preparation) error {
 	return m.countRow(ts, c.Committed().Values != nil, exists)
 }
 
+// applyWithUndo is applyRow for a row that needs a record in the shared undo log.
+func (m *mtr) applyWithUndo(ts *tableState, c *mvcc.VersionChain) (err error) {
+	if m.isShared {
+		return errNeedsLeader
+	}
+	if m.loggedID == 0 {
+		if m.loggedID, err = m.newTrxID(); err != nil {
+			return err
+		}
+	}
+	return m.applyLogged(&loggedChange{table: ts, key: c.Key, old: c.Committed().Values, now: c.Newest().Values})
+}
+
 // applyToIndex writes the newest version of a row to one index, without an undo record.
 func (m *mtr) applyToIndex(o *indexState, c *mvcc.VersionChain) error {
 	r, x := o.state.openTable, o.index
@@ -53,7 +64,7 @@ func (m *mtr) applyToIndex(o *indexState, c *mvcc.VersionChain) error {
 	case old.values == nil:
 		return m.insertRecord(r, x, m.fieldsOf(r.table, x, now))
 	case now.values == nil:
-		return m.deleteRecord(&btree{x, r.space}, m.oldFieldsOf(r.table, x, old, x.keyFieldCount))
+		return m.deleteRecord(&btree{index: x, space: r.space}, m.oldFieldsOf(r.table, x, old, x.keyFieldCount))
 	}
 	return m.updateRecord(r, x, old, now)
 }
@@ -93,7 +104,7 @@ func (m *mtr) insertRecord(r *openTable, x *index, values [][]byte) error {
 	if err != nil {
 		return err
 	}
-	return m.insertTuple(&indexTuple{tree: btree{x, r.space}, layout: x.fieldLayout, record: m.encodeRecord(x, values, apart), key: values[:x.keyFieldCount]})
+	return m.insertTuple(&indexTuple{tree: btree{index: x, space: r.space}, layout: x.fieldLayout, record: m.encodeRecord(x, values, apart), key: values[:x.keyFieldCount]})
 }
 
 // storeOffPage moves the values that do not fit in a record off-page, and replaces them with references. The result
@@ -102,7 +113,7 @@ func (m *mtr) storeOffPage(r *openTable, x *index, values [][]byte, kept []bool)
 	apart, err = x.chooseMoreOffPage(r, values, slices.Clone(kept))
 	for i := 0; i < len(apart) && err == nil; i++ {
 		if apart[i] && (kept == nil || !kept[i]) {
-			values[i], err = m.storeBlob(&btree{x, r.space}, values[i])
+			values[i], err = m.storeBlob(&btree{index: x, space: r.space}, values[i])
 		}
 	}
 	return apart, err
@@ -122,7 +133,7 @@ func (m *mtr) updateRecord(r *openTable, x *index, old, now *rowImage) error {
 		if slices.EqualFunc(before, after, equalValues) {
 			return nil
 		}
-		if err := m.deleteRecord(&btree{x, r.space}, before); err != nil {
+		if err := m.deleteRecord(&btree{index: x, space: r.space}, before); err != nil {
 			return err
 		}
 	}

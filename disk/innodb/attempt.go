@@ -6,11 +6,11 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
-// A mini-transaction does not use the disk under store.writing. If it needs a page that is not cached, it drops its
+// A mini-transaction does not use the disk under store.writing, shared or not. If it needs a page that is not cached, it drops its
 // drafts; its caller releases the lock, reads the page, and tries again.
 //
 // If the drafts are complete, and only a file's growth, room in the redo log or the append to a commit log must come before
-// the commit, the mini-transaction is suspended instead. Its caller resumes it afterwards, unless another
+// the commit, an exclusive mini-transaction is suspended instead. Its caller resumes it afterwards, unless another
 // mini-transaction has started in between. That one drops the suspended drafts, so it never waits for them.
 
 // An attempt is what the caller of a mini-transaction keeps between two tries.

@@ -115,20 +115,16 @@ type coldWorkload struct {
 	table  *disk.Table
 	rows   disk.OpenTable
 	logged bool
-	local  bool         // the commit log is a disk.LocalLog
 	reader *Transaction // an old snapshot; may be nil
 	stored world
 	serial int
-
-	inStatement atomic.Bool // a statement may read a few pages under the latch; see the package comment
-	writesRedo  atomic.Bool // the commit may write its redo under store.writing; see the package comment
 
 	mu       sync.Mutex
 	accesses map[string]int // by call and kind of file
 }
 
 func newColdWorkload(t *testing.T, seed uint64, log string, format disk.RowFormat) *coldWorkload {
-	w := &coldWorkload{T: t, r: rand.New(rand.NewPCG(seed, 47)), disk: diotest.New(), logged: log != "", local: log == "local", stored: world{}, accesses: map[string]int{}}
+	w := &coldWorkload{T: t, r: rand.New(rand.NewPCG(seed, 47)), disk: diotest.New(), logged: log != "", stored: world{}, accesses: map[string]int{}}
 	w.table = modelTable("cold", rand.New(rand.NewPCG(0, 0)))
 	w.table.RowFormat, w.table.Indexes[0].Name, w.table.Columns[0].Flags = format, "PRIMARY", disk.FlagSigned
 	w.must(errors.Join(Bootstrap(w.disk, LogSize{FileBytes: 1 << 20}), w.disk.MakeFolder("d"), frm.Layout(w.table, nil), writeDefinition(w.disk, w.table)))
@@ -157,19 +153,12 @@ func (w *coldWorkload) open() {
 	var err error
 	w.rows, err = w.e.Open(w.table)
 	w.must(err)
-	w.disk.Before(nil) // the first change after DDL reads the foreign keys under the latch
-	_, err = w.e.foreignKeys()
-	w.must(err)
-	w.disk.Before(w.watch)
 }
 
 // watch runs before each disk access. It interrupts every other mini-transaction that waits for a file or a commit log.
 func (w *coldWorkload) watch(e diotest.Event) error {
 	access := e.Call + " " + strings.TrimRight(path.Base(e.Name), "01")
-	if access == "write ib_logfile" && w.writesRedo.Load() {
-		return nil
-	}
-	if !w.Failed() && !w.e.store.awaitSharedLocks(!w.inStatement.Load()) {
+	if !w.Failed() && !w.e.store.awaitSharedLocks() {
 		w.Errorf("%s %s under a shared lock:\n%s", e.Call, e.Name, debug.Stack())
 	}
 	w.mu.Lock()
@@ -201,11 +190,6 @@ func (w *coldWorkload) commit(tx *Transaction) {
 	if w.logged {
 		o.Record = fakeRecord{}
 	}
-	if w.reader != nil || tx.load != nil { // the commit may become visible with its pages; see the package comment
-		o.DelayedSync = o.DelayedSync || w.local
-		w.writesRedo.Store(w.e.store.replicatedLog == nil)
-		defer w.writesRedo.Store(false)
-	}
 	w.must(tx.CommitWith(o))
 }
 
@@ -213,7 +197,6 @@ func (w *coldWorkload) commit(tx *Transaction) {
 func (w *coldWorkload) transact(deletePercent int) {
 	tx, err := w.e.Begin(disk.TransactionOptions{})
 	w.must(err)
-	w.inStatement.Store(true)
 	next, spills, stride := maps.Clone(w.stored), w.r.IntN(4) == 0, 1+w.r.IntN(2)*6
 	for n, id := 1<<w.r.IntN(7), w.r.IntN(coldIDs); n > 0; n, id = n-1, (id+stride)%coldIDs {
 		key, values := fmt.Sprint("cold ", id), w.newRow(id)
@@ -233,7 +216,6 @@ func (w *coldWorkload) transact(deletePercent int) {
 			w.must(tx.Update(w.rows, row, values))
 		}
 	}
-	w.inStatement.Store(false)
 	if w.sometimesEvict(); spills {
 		w.must(tx.spill())
 		w.sometimesEvict()
@@ -291,11 +273,7 @@ func (w *coldWorkload) define() {
 	w.must(frm.Layout(&wider, nil))
 	b := BeginIndexBuild(w.rows, &wider, disk.TransactionOptions{})
 	for _, step := range []func() error{
-		func() error { // it scans the table as a statement does
-			w.inStatement.Store(true)
-			defer w.inStatement.Store(false)
-			return b.Run()
-		},
+		b.Run,
 		w.rows.Close, func() error { return w.e.AttachIndexes(w.table, b) }, b.Close,
 		func() error { return errors.Join(w.e.MatchDefinition(&wider), w.expectIn(&wider)) },
 		func() error { return w.e.MatchDefinition(w.table) },
@@ -363,6 +341,7 @@ func TestCommitsMakeRoomWithoutSharedLocks(t *testing.T) {
 		w.must(errors.Join(err, frm.Layout(w.table, nil)))
 		w.must(e.Create(w.table, nil))
 		w.open()
+		folder.Before(w.watch)
 		for id := range 200 {
 			tx, err := e.Begin(disk.TransactionOptions{DelayedSync: true})
 			w.must(errors.Join(err, tx.Insert(w.rows, modelRow{id: id, t: strings.Repeat("x", 50000)}.values()), tx.Commit()))
@@ -557,6 +536,71 @@ func TestCommitIsInvisibleUntilItsRedoIsWritten(t *testing.T) {
 	}
 }
 
+// A load, or a commit with records in the shared undo log, is synced without a shared lock. Until then no reader sees it, its
+// rows stay locked, and its undo records are not purged.
+func TestCommitWithoutVersionsIsInvisibleUntilItIsDurable(t *testing.T) {
+	for round := range 4 {
+		loads, logged := round&1 != 0, round&2 != 0
+		g := newDeepRig(t, disk.RowFormatCompact)
+		s, o, before, after := g.e.store, disk.CommitOptions{}, "", "1:1:a 3:3:c"
+		x := g.begin(disk.RepeatableRead)
+		x.insert(1, 1, "a")
+		if loads {
+			d, err := x.BeginLoad(g.r, false)
+			x.must(errors.Join(err, d.Add([][]byte{integer(3), integer(3), []byte("c")})))
+			_, err = d.Finish()
+			x.must(err)
+		} else {
+			x.insert(2, 2, "b")
+			x.commit()
+			before, after, x = "1:1:a 2:2:b", "3:3:c 1:5:d", g.begin(disk.RepeatableRead)
+			x.must(errors.Join(x.change(1, 5, "d"), x.change(2, -1, ""), x.tryInsert(3, 3, "c")))
+		}
+		if logged {
+			attachLog(t, g.e, "local")
+			o.Record = fakeRecord{}
+		}
+		old := g.begin(disk.RepeatableRead)
+		old.sees(0, 0, 9, before)
+		s.HistoryBytes = 0
+		var early *player
+		g.onDisk().Before(func(e diotest.Event) error {
+			if e.Call != "sync" || e.Name == "log" || early != nil {
+				return nil
+			}
+			if early = g.begin(disk.RepeatableRead); !s.awaitSharedLocks() {
+				t.Fatal("a sync under a shared lock")
+			}
+			old.sees(1, 0, 9, before)
+			old.commit()
+			x.must(s.purgeAll())
+			early.sees(0, 0, 9, before)
+			early.sees(1, 0, 9, before)
+			if row, ok := NewKeyReader(g.r, nil, 0).Read(nil, [][]byte{integer(3)}); ok && row != nil {
+				t.Error("a point read finds the new row")
+			}
+			for index := range 2 {
+				locker := g.begin(disk.ReadCommitted)
+				locker.Options.LockWait = 0
+				if _, err := locker.read(index, 3, 3, disk.LockShared); !errors.Is(err, disk.ErrLockWaitTimeout) {
+					t.Errorf("round %d: a locking read of index %d: %v", round, index, err)
+				}
+				locker.Rollback()
+			}
+			return nil
+		})
+		x.must(x.CommitWith(o))
+		g.onDisk().Before(nil)
+		x.must(s.purgeAll())
+		early.sees(1, 0, 9, before)
+		early.commit()
+		if x.must(s.purgeAll()); len(s.history.logs) > 0 {
+			t.Error("the undo log was not purged")
+		}
+		g.begin(disk.RepeatableRead).sees(1, 0, 9, after)
+	}
+}
+
 // Once a replicated log has a batch, a full disk cannot roll it back.
 func TestDiskFillsUpDuringAppend(t *testing.T) {
 	g := newDeepRig(t, disk.RowFormatCompact)
@@ -571,7 +615,7 @@ func TestDiskFillsUpDuringAppend(t *testing.T) {
 		for err := error(nil); err == nil; { // other work takes the pages that the drafts have counted on
 			_, err = s.runMtr(func(m *mtr) (func(), error) {
 				r := g.r.(*openTable)
-				_, err := m.storeBlob(&btree{r.clustered, r.space}, make([]byte, 1000))
+				_, err := m.storeBlob(&btree{index: r.clustered, space: r.space}, make([]byte, 1000))
 				return nil, err
 			})
 		}

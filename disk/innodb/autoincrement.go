@@ -29,6 +29,7 @@ func (r *openTable) Reserve(n int, offset, step uint64) (first uint64, err error
 		return 0, err
 	}
 	ts := r.engine.stateOf(r)
+	ts.prefetchCounter()
 	s.Latch.RLock()
 	defer s.Latch.RUnlock()
 	return ts.reserve(n, offset, step)
@@ -55,6 +56,7 @@ func (r *openTable) AdvancePast(number uint64) {
 		return
 	}
 	ts := r.engine.stateOf(r)
+	ts.prefetchCounter()
 	s.Latch.RLock()
 	defer s.Latch.RUnlock()
 	ts.advancePast(number)
@@ -77,13 +79,20 @@ func (c *autoIncrement) raise(number uint64) bool {
 	return false
 }
 
+// prefetchCounter reads the pages that initAutoIncrement is going to need. The latch is not held.
+func (ts *tableState) prefetchCounter() {
+	if !ts.hasCounter.Load() {
+		ts.storedAutoIncrement(nil)
+	}
+}
+
 // initAutoIncrement initializes the counter on first use, above the highest stored value. The latch is held.
 func (ts *tableState) initAutoIncrement() error {
 	if ts.hasCounter.Load() {
 		return nil
 	}
 	if ts.counter.next.Load() == 0 {
-		n, err := ts.openTable.storedAutoIncrement()
+		n, err := ts.openTable.storedAutoIncrement(nil)
 		if err != nil {
 			return err
 		}
@@ -165,6 +174,7 @@ func (t *Transaction) withAutoIncrement(opened disk.OpenTable, do func(*tableSta
 	if err != nil {
 		return err
 	}
+	ts.prefetchCounter()
 	t.Guard.Enter()
 	defer t.Guard.Leave()
 	defer t.EndWait()

@@ -29,7 +29,11 @@ func (c *mvccScan) NextBatch() (*disk.Batch, error) {
 	if c.run.open = false; c.batch == nil {
 		c.batch = &pageBatch{Batch: disk.Batch{Columns: make([]disk.BatchColumn, len(c.pages.row.Values))}}
 	}
-	found, err := c.collectBatch()
+	found := false
+	err := c.repeat(func() (err error) {
+		found, err = c.collectBatch()
+		return err
+	})
 	if err != nil || !found {
 		c.failed = err
 		return nil, err
@@ -103,15 +107,21 @@ func (c *mvccScan) Split(leaves int) (disk.Cursor, error) {
 	if err := c.t.Ended; err != nil {
 		return nil, err
 	}
-	boundary, err := pages.keyAhead(leaves)
-	if err != nil || boundary == nil || c.pastEnd(boundary) || c.hasPassed(boundary) {
+	var rest *mvccScan
+	err := c.repeat(func() error {
+		boundary, err := pages.keyAhead(leaves)
+		if rest = nil; err != nil || boundary == nil || c.pastEnd(boundary) || c.hasPassed(boundary) {
+			return err
+		}
+		rest = &mvccScan{t: c.t, index: c.index, low: boundary, high: c.high, highOpen: c.highOpen, pages: pages.sibling()}
+		rest.pages.low, rest.pages.high, rest.pages.highOpen, rest.pages.owner = boundary, c.high, c.highOpen, rest
+		return rest.pages.begin()
+	})
+	if err != nil || rest == nil {
 		return nil, err
 	}
-	rest := &mvccScan{t: c.t, index: c.index, low: boundary, high: c.high, highOpen: c.highOpen, pages: pages.sibling()}
-	rest.pages.low, rest.pages.high, rest.pages.highOpen, rest.pages.owner = boundary, c.high, c.highOpen, rest
-	if err := rest.pages.begin(); err != nil {
-		return nil, err
-	}
+	boundary := rest.low
+	rest.pages.misses = &rest.misses
 	rest.chooseGuard()
 	mvcc.CopyView(&rest.view, &c.view)
 	rest.notePages()

@@ -15,20 +15,24 @@ const levelMax = 32
 // A btree is an index in its tablespace.
 type btree struct {
 	*index
-	space *tablespace.Space
+	space  *tablespace.Space
+	misses *tablespace.Misses // defers the reads of btree.page; may be nil
 }
+
+// direct returns the tree for a caller that holds no lock, and so defers no read.
+func (t *btree) direct() *btree { return &btree{index: t.index, space: t.space} }
 
 func (t *btree) pageError(no uint32, err error) error {
 	return &buffer.PageError{File: t.space.Name(), Page: no, Err: fmt.Errorf("index %s: %w", t.name, err)}
 }
 
 // page returns a page of the tree and verifies its level, unless `level` is negative.
-func (t *btree) page(no uint32, level int, scan bool) (*buffer.Page, error) {
-	get := t.space.Get
+func (t *btree) page(no uint32, level int, scan bool) (p *buffer.Page, err error) {
 	if scan {
-		get = t.space.Scan
+		p, err = t.misses.Scan(t.space, no)
+	} else {
+		p, err = t.misses.Get(t.space, no)
 	}
-	p, err := get(no)
 	if err != nil {
 		return nil, err
 	}

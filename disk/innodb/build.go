@@ -77,7 +77,7 @@ type builtLevel struct {
 }
 
 func newTreeBuilder(r *openTable, x *index) *treeBuilder {
-	return &treeBuilder{store: r.engine.store, table: r, tree: btree{x, r.space}, levels: []*builtLevel{{previous: page.None}}}
+	return &treeBuilder{store: r.engine.store, table: r, tree: btree{index: x, space: r.space}, levels: []*builtLevel{{previous: page.None}}}
 }
 
 // add copies a record to the end of the level.

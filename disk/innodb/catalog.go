@@ -55,7 +55,7 @@ func (t systemTable) tree(s *tablespace.Space, root uint32) *btree {
 		x.fields = append(x.fields, field{column: i, compare: compare, Field: page.Field{Target: i}})
 	}
 	x.buildLayouts()
-	return &btree{x, s}
+	return &btree{index: x, space: s}
 }
 
 // isTextField reports whether a field is ordered by a collation, as those of the foreign key tables are.

@@ -109,7 +109,7 @@ func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64, er
 		c.system = newCheckedSpace(r.space, func(error) {}) // CheckSystem reports this damage
 		space = c.system
 	}
-	rows = c.checkTree(btree{r.clustered, r.space}, space, 0, report)
+	rows = c.checkTree(btree{index: r.clustered, space: r.space}, space, 0, report)
 	var secondary []*index
 	for i, x := range r.indexes {
 		if x == nil && t.Indexes[i].Ordered() {
@@ -122,11 +122,11 @@ func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64, er
 		if t.Indexes[i].Unique && !c.engine.hasIbuf {
 			unique = len(t.Indexes[i].Parts)
 		}
-		c.checkTree(btree{x, r.space}, space, unique, report)
+		c.checkTree(btree{index: x, space: r.space}, space, unique, report)
 		secondary = append(secondary, x)
 	}
 	for _, w := range r.wordIndexes {
-		c.checkTree(btree{w.clustered, r.space}, space, 0, report)
+		c.checkTree(btree{index: w.clustered, space: r.space}, space, 0, report)
 	}
 	if intact {
 		if err := r.CheckWords(); err != nil {
@@ -344,7 +344,7 @@ func (s *entrySum) add(fields int, value func(field int) []byte) {
 
 // eachRecord calls f with the fields of each live record. Long values are read whole.
 func (r *openTable) eachRecord(x *index, f func(values [][]byte)) error {
-	c := newCursor(btree{x, r.space}, x.fieldLayout, len(x.fields))
+	c := newCursor(btree{index: x, space: r.space}, x.fieldLayout, len(x.fields))
 	defer c.Close()
 	if !x.clustered && r.engine.hasIbuf {
 		c.engine = r.engine

@@ -115,6 +115,9 @@ func (w *crowdWriter) change(id int) error {
 	if w.r.IntN(12) == 0 {
 		row.t = strings.Repeat(deepValue(w.serial), 10+w.r.IntN(30))
 	}
+	if w.r.IntN(testenv.Scale(1000, 200)) == 0 { // more than a redo group
+		row.t = strings.Repeat(deepValue(w.serial), 600)
+	}
 	key, values := fmt.Sprint("crowded ", id), row.values()
 	text, there := w.next[key]
 	if w.next[key] = textOf(values); !there {

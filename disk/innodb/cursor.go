@@ -5,7 +5,6 @@ import (
 	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
-	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // recordsMax exceeds the number of records in any page, since each record has a 5-byte header. A longer record list
@@ -35,8 +34,7 @@ type cursor struct {
 	engine    *Engine // set if the index may have entries in the change buffer
 	row       disk.Row
 	extern    []int
-	blobs     [][]byte           // buffers for off-page values, by column
-	misses    *tablespace.Misses // for off-page values; may be nil
+	blobs     [][]byte // buffers for off-page values, by column
 	done      bool
 	salvage   *salvage  // set if the scan skips damaged pages
 	owner     *mvccScan // the MVCC scan that drives this cursor; may be nil

@@ -138,6 +138,7 @@ func (e *Engine) changeDictionary(do func(m *mtr, c *catalog) (func(), error)) e
 			err = c.saveHeader()
 		}
 		return func() {
+			e.definitions.Add(1)
 			e.foreignKeyCache.Store(nil)
 			e.mu.Lock()
 			defer e.mu.Unlock()
@@ -296,7 +297,7 @@ func (c *catalog) addIndexes(t *disk.Table, entry *tableEntry, s *tablespace.Spa
 				x = secondaryIndex(t, t.Index(made.name), rows)
 			}
 			x.id, x.root, x.compact = made.id, made.root, true
-			c.m.noteTree(&btree{x, s})
+			c.m.noteTree(&btree{index: x, space: s})
 		}
 	}
 	return nil
@@ -424,6 +425,9 @@ func (e *Engine) evictTable(path string) {
 // evictDroppedTable is evictTable for a table whose rows are gone. Uncommitted changes that reached the table through a
 // foreign key are discarded, too. store.writing and mu are held.
 func (e *Engine) evictDroppedTable(path string) {
+	if s := e.spaces[path+".ibd"]; s != nil {
+		s.Retire()
+	}
 	if ts := e.states[path]; ts != nil {
 		ts.dropped = true
 		for _, w := range ts.wordIndexes {

@@ -6,17 +6,14 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // Details returns the next AUTO_INCREMENT value and the foreign keys.
 func (r *openTable) Details() (*disk.Details, error) {
 	d := &disk.Details{}
-	if r.space.IsCold() {
-		r.storedAutoIncrement() // only a prefetch, because it holds no latch
-	}
-	unlatch := r.engine.latchShared()
-	next, err := r.storedAutoIncrement()
-	unlatch()
+	next, err := uint64(0), error(nil)
+	r.engine.readLatched(func(misses *tablespace.Misses) { next, err = r.storedAutoIncrement(misses) })
 	if err != nil {
 		return nil, err
 	}
@@ -33,15 +30,15 @@ func (r *openTable) Details() (*disk.Details, error) {
 
 // storedAutoIncrement returns one more than the highest value in the rows and in the stored counter. It
 // returns 0 if the table has no AUTO_INCREMENT column.
-func (r *openTable) storedAutoIncrement() (uint64, error) {
+func (r *openTable) storedAutoIncrement(misses *tablespace.Misses) (uint64, error) {
 	for i, x := range r.indexes {
 		if x == nil || r.table.Columns[r.table.Indexes[i].Parts[0].Column].Check != disk.CheckAutoIncrement {
 			continue
 		}
-		last, err := r.lastKeyValue(x)
+		last, err := r.lastKeyValue(x, misses)
 		given := uint64(0)
 		if err == nil && r.engine.personality.StoresAutoIncrement() {
-			given, err = r.rootCounter()
+			given, err = r.rootCounter(misses)
 		}
 		if err != nil || last == nil && given == 0 {
 			return 0, err
@@ -53,8 +50,8 @@ func (r *openTable) storedAutoIncrement() (uint64, error) {
 }
 
 // lastKeyValue returns the first field of an index's last record that is not delete-marked, or nil.
-func (r *openTable) lastKeyValue(x *index) (value []byte, err error) {
-	t := btree{x, r.space}
+func (r *openTable) lastKeyValue(x *index, misses *tablespace.Misses) (value []byte, err error) {
+	t := btree{x, r.space, misses}
 	no, level := x.root, -1
 	record := make([][]byte, x.keyFieldCount)
 	for range t.space.Pages() {
@@ -99,7 +96,18 @@ var (
 	systemForeignColumns = systemTable{"SYS_FOREIGN_COLS", 2, 6}
 )
 
-// readForeignKeys returns all foreign keys. The latch is held.
+// latchForeignKeys returns all foreign keys, and keeps DDL from changing them until unlatch is called. It reads the
+// dictionary before it takes the latch, and again only if DDL has committed in between.
+func (e *Engine) latchForeignKeys() (foreign []reference, unlatch func(), err error) {
+	before := e.definitions.Load()
+	foreign, err = e.readForeignKeys()
+	if unlatch = e.latchShared(); e.definitions.Load() != before {
+		foreign, err = e.readForeignKeys()
+	}
+	return foreign, unlatch, err
+}
+
+// readForeignKeys returns all foreign keys, unless DDL commits meanwhile.
 func (e *Engine) readForeignKeys() (foreign []reference, err error) {
 	columns := map[string][][2]string{}
 	table, list := e.dictionaryEntry(systemForeign.name), e.dictionaryEntry(systemForeignColumns.name)

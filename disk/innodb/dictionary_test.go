@@ -36,7 +36,7 @@ func TestAutoIncrementBehindDeleteMarkedNodePointer(t *testing.T) {
 		return err
 	}))
 	table.Columns[0].Check = disk.CheckAutoIncrement
-	if next, err := r.storedAutoIncrement(); next != 100 || err != nil {
+	if next, err := r.storedAutoIncrement(nil); next != 100 || err != nil {
 		t.Errorf("the next value is %d (%v), want 100", next, err)
 	}
 }

@@ -44,7 +44,7 @@
 // With a disk.WaitPolicy it fails at a locked row, or skips it (waitpolicy.go).
 //
 // Before it takes a shared lock, a statement reads the missing leaves that its searches and its commit will need, in
-// parallel (prefetch.go). A scan or a mini-transaction that needs the disk all the same releases its lock, makes the access,
+// parallel (prefetch.go). A search or a mini-transaction that needs the disk all the same releases its lock, makes the access,
 // and tries again (attempt.go). That covers missing pages, the growth of a file, and room in the redo log or the pool. A
 // commit leaves its batch meanwhile. DDL publishes its pages first, and then syncs and changes files under store.defining.
 //
@@ -63,12 +63,11 @@
 // Commits that change more than their own tables queue up for step 2; package mvcc lists them. Their leader holds
 // store.writing exclusively, and adopts all their drafts into one mini-transaction. With a commit log, it releases the lock
 // while the batch's records go to that log (logcommit.go, replicated.go), and stores the end of that log, and a slave's
-// position, in the transaction system page. A load, a batch that appends to the shared undo log, and a replicated batch
-// become visible in step 2.
+// position, in the transaction system page. A replicated batch is durable by then, and becomes visible in step 2.
 //
 // The page cleaner writes the oldest dirty pages in the background and then advances the checkpoint. Long work runs in
 // short mini-transactions, and waits for the cleaner between them (slice.go), so that a commit waits for at most one of
-// these mini-transactions.
+// these mini-transactions. Values that exceed one redo group (1.5 MB) are logged ahead, without the lock (longvalue.go).
 //
 // # Undo logs
 //
@@ -131,17 +130,13 @@
 // while the change buffer is not empty. Only pages with the same parent are merged, so an only
 // child keeps its last record, delete-marked. The dictionary's pages are not merged.
 //
-// Some disk access remains under store.writing:
+// Some disk access remains under store.writing. CommitPipeline.Pause and Close are meant to stop all changes. A
+// mini-transaction stops deferring after an I/O error or deferredReadsMax tries, and flushes pages if all frames of the pool
+// are pinned. The same fallback applies to reads under the latch. These reads are not deferred at all:
 //
-//   - A load or a batch that appends to the shared undo log writes its redo, since no version in memory can hide its pages
-//     if the write fails. With a disk.LocalLog it also syncs, unless the sync is delayed. A replicated batch does neither.
-//   - Values that exceed one redo group (1.5 MB) are logged ahead, and segments of several gigabytes are freed in steps.
-//     Both rely on the lock to keep other mini-transactions from their pages.
-//   - CommitPipeline.Pause and Close are meant to stop all changes.
-//   - A mini-transaction stops deferring after an I/O error or deferredReadsMax tries, and flushes pages if all frames of
-//     the pool are pinned.
-//
-// Under the latch, a statement can read the first missing page after a long run of cached ones (buffer.File.IsCold), the
-// leaf after delete-marked records or before a gap lock, the rows of a transaction that has spilled, an AUTO_INCREMENT
-// counter at its first use, and the foreign keys after DDL. No prefetch predicts these reads.
+//   - the record and the undo records that show whether a transaction that has spilled locks a row (storedWriter);
+//   - a stored row that a cascade rereads, or that a change rereads while its table has undo records, and the FULLTEXT entry
+//     that a change replaces (storedValues). The statement has usually just read it;
+//   - the leaf before a duplicate key, after a lock wait; the off-page values of a sample;
+//   - the rows that a scan without a transaction looks up through an index, while the file seems warm (buffer.File.IsCold).
 package innodb

@@ -39,6 +39,7 @@ type Engine struct {
 	hasIbuf bool // the change buffer is not empty
 
 	foreignKeyCache atomic.Pointer[foreignKeyMap] // nil: must be read again
+	definitions     atomic.Uint64                 // the number of DDL commits
 
 	syncKeepsName bool
 	personality   personality.Personality

@@ -6,21 +6,25 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // RecordsInRange descends to both bounds and counts the records between them. The count is exact if both bounds are on
 // one page. Otherwise it assumes that the pages in between have an average number of records.
-func (r *openTable) RecordsInRange(scan *disk.Scan) int64 {
+func (r *openTable) RecordsInRange(scan *disk.Scan) (records int64) {
 	if r.indexes[scan.Index] == nil {
 		return 0
 	}
-	t := btree{r.indexes[scan.Index], r.space}
-	low, high := t.truncateBound(r.table, scan.Low), t.truncateBound(r.table, scan.High)
-	if r.engine.store != nil && r.space.IsCold() && r.canWrite() == nil {
-		t.prefetchSeek(low)
-		t.prefetchSeek(high)
-	}
-	defer r.engine.latchShared()()
+	x := r.indexes[scan.Index]
+	low, high := x.truncateBound(r.table, scan.Low), x.truncateBound(r.table, scan.High)
+	r.engine.readLatched(func(misses *tablespace.Misses) {
+		records = (&btree{x, r.space, misses}).recordsBetween(low, high, scan)
+	})
+	return records
+}
+
+// recordsBetween is RecordsInRange for the truncated bounds of a scan.
+func (t *btree) recordsBetween(low, high [][]byte, scan *disk.Scan) int64 {
 	record := make([][]byte, t.keyFieldCount)
 	from, to := pathSlot{no: t.root}, pathSlot{no: t.root}
 	between := 0.0 // pages
@@ -185,12 +189,8 @@ func (r *openTable) RecordsPerKey(index, columns int) float64 {
 	}
 	known := x.stats.Load()
 	if known == nil || time.Since(known.at) > sampleAge {
-		t := btree{x, r.space}
-		if r.space.IsCold() {
-			t.sampleLeaves() // only a prefetch, because it holds no latch
-		}
-		defer r.engine.latchShared()()
-		known = &indexStats{time.Now(), t.sampleLeaves()}
+		known = &indexStats{at: time.Now()}
+		r.engine.readLatched(func(misses *tablespace.Misses) { known.recordsPerKey = (&btree{x, r.space, misses}).sampleLeaves() })
 		x.stats.Store(known)
 	}
 	return known.recordsPerKey[min(columns, len(known.recordsPerKey))-1]

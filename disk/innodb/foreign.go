@@ -40,9 +40,9 @@ func (e *Engine) foreignKeys() (*foreignKeyMap, error) {
 	}
 	// DDL commits and clears the cache under the exclusive latch. Without the shared latch, keys read before that
 	// commit could be cached after it.
-	defer e.latchShared()()
+	all, unlatch, err := e.latchForeignKeys()
+	defer unlatch()
 	f := &foreignKeyMap{byChild: map[string][]disk.ForeignKey{}, byParent: map[string][]reference{}}
-	all, err := e.readForeignKeys()
 	if err != nil {
 		return nil, err
 	}
@@ -68,8 +68,8 @@ func (e *Engine) foreignKeys() (*foreignKeyMap, error) {
 
 // HasForeignKey reports whether a database has a foreign key of this name.
 func (e *Engine) HasForeignKey(schema, name string) (bool, error) {
-	defer e.latchShared()()
-	all, err := e.readForeignKeys()
+	all, unlatch, err := e.latchForeignKeys()
+	unlatch()
 	id := collation.FileName(schema) + "/" + name
 	return slices.ContainsFunc(all, func(r reference) bool { return strings.EqualFold(r.id(), id) }), err
 }

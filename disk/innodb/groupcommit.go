@@ -1,6 +1,7 @@
 package innodb
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"sync"
@@ -27,6 +28,7 @@ type commitRequest struct {
 
 	syncs      bool   // the request is answered only once its redo is durable
 	bufferedTo uint64 // the end of its redo, while that awaits the second stage; else 0
+	loggedID   uint64 // the DB_TRX_ID of its rows in the shared undo log; 0: there are none
 	awaitsRedo bool   // the pages have its changes, but its versions stay uncommitted until the second stage
 }
 
@@ -164,8 +166,31 @@ func (s *store) syncBatch(batch []*commitRequest) (err error) {
 	return err
 }
 
-// hasHiddenUndo reports whether a transaction has spilled, and its undo logs are committed in the pages only.
-func (c *commitRequest) hasHiddenUndo() bool { return c.awaitsRedo && c.t.ID != 0 }
+// keepsVersions reports whether versions in memory can hide all changes of an applied commit.
+func (c *commitRequest) keepsVersions() bool {
+	return c.t.ID == 0 && c.loggedID == 0 && c.t.load == nil
+}
+
+// hasHiddenUndo reports whether a commit is in the pages, where only its transaction ID hides it.
+func (c *commitRequest) hasHiddenUndo() bool { return c.awaitsRedo && !c.keepsVersions() }
+
+// hide keeps readers from seeing a commit whose pages are about to be published. The latch is held, exclusively unless the
+// commit keepsVersions.
+func (m *mtr) hide(c *commitRequest) {
+	c.awaitsRedo = true
+	if m.guard.MarkWritten(c.rows); c.loggedID != 0 {
+		m.store.MarkLogged(c.rows, c.loggedID)
+	}
+	c.t.load.hide()
+}
+
+// show undoes hide. The latch is held exclusively, and so is store.writing if the commit hasHiddenUndo.
+func (s *store) show(c *commitRequest) {
+	id := cmp.Or(c.t.ID, c.loggedID)
+	s.showInHistory(id, s.MarkCommitted(&c.t.Trx, c.rows, c.loggedID))
+	c.t.load.publish()
+	c.awaitsRedo = false
+}
 
 // writeBatch commits a batch that no commit log gets, and sets the error of each request. Its redo group is the commit
 // point, and stays in the log buffer for syncBatch. store.writing is held.
@@ -234,12 +259,6 @@ func (s *store) tryBatch(batch []*commitRequest, commit func(*mtr) error) error 
 	}
 }
 
-// showsWithPages reports whether an applied commit must become visible together with its pages, because it keeps no old
-// versions in memory.
-func (c *commitRequest) showsWithPages() bool {
-	return c.t.load != nil || slices.ContainsFunc(c.rows, func(row *mvcc.VersionChain) bool { return row.Logged })
-}
-
 // commitBatch commits the pages of a batch. It also stores the end of the commit log, unless `end` is zero.
 func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 	if end.File != "" {
@@ -248,33 +267,20 @@ func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 		}
 	}
 	s := m.store
-	shows := slices.ContainsFunc(batch, (*commitRequest).showsWithPages)
-	m.keepsVersions = !shows && !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.t.ID != 0 })
-	shows = shows || s.replicatedLog != nil && !m.keepsVersions
-	switch {
-	case !shows:
-		m.hidden = batch
-	case s.replicatedLog != nil:
-	case end.File != "" && slices.ContainsFunc(batch, (*commitRequest).needsSync):
-		m.durability = redoSynced
-	default: // as in MySQL, readers can see such a commit a moment before it is durable
-		m.durability = redoWritten // a slave takes a failed write for a rollback
-	}
+	m.commits, m.keepsVersions = batch, !slices.ContainsFunc(batch, func(c *commitRequest) bool { return !c.keepsVersions() })
+	isDurable := s.replicatedLog != nil // that log has the batch already
 	err := m.commit(func() {
-		seq := uint64(hiddenSeq)
-		for _, c := range batch {
-			if shows {
-				seq = s.MarkCommitted(&c.t.Trx, c.rows, m.trxID)
-				c.t.load.publish()
-			}
-			c.bufferedTo, c.syncs = m.end, c.syncs && s.replicatedLog == nil
-		}
 		if !m.isShared {
 			s.preparations.trxID.Store(m.trxID)
-			s.addToHistory(&m.batchUndo, seq)
+			s.addToHistory(&m.batchUndo)
+		}
+		for _, c := range batch {
+			if c.bufferedTo, c.syncs = m.end, c.syncs && !isDurable; isDurable && !m.keepsVersions {
+				s.show(c)
+			}
 		}
 	})
-	if err == nil && s.replicatedLog != nil && !shows { // the log has made the batch durable
+	if err == nil && isDurable && m.keepsVersions {
 		s.publish(batch, func(*commitRequest) bool { return true })
 	}
 	if errors.Is(err, redo.ErrGroupTooLarge) {
@@ -325,6 +331,7 @@ func (m *mtr) applyRequest(c *commitRequest) error {
 	if err := c.t.load.writeRoots(m); err != nil {
 		return err
 	}
+	m.loggedID = 0
 	for _, row := range c.rows {
 		if c.t.load.covers(row.EngineTable()) {
 			continue
@@ -336,7 +343,7 @@ func (m *mtr) applyRequest(c *commitRequest) error {
 			return err
 		}
 	}
-	if c.t.ID != 0 {
+	if c.loggedID = m.loggedID; c.t.ID != 0 {
 		if err := m.commitLogs(c.t.logs); err != nil {
 			return err
 		}
@@ -383,15 +390,15 @@ func (s *store) finishBatch(batch []*commitRequest) {
 	ends := func(c *commitRequest) bool {
 		return !c.done && c.bufferedTo == 0 && c.err != errBatchTooLarge && c.err != tablespace.ErrMiss && !c.t.IsPublished()
 	}
-	s.publish(batch, func(c *commitRequest) bool { return ends(c) && c.awaitsRedo && c.err == nil && c.t.ID == 0 })
+	s.publish(batch, func(c *commitRequest) bool { return ends(c) && c.awaitsRedo && c.err == nil && c.keepsVersions() })
 	if slices.ContainsFunc(batch, ends) {
 		s.Latch.Lock()
 		defer s.Latch.Unlock()
 	}
 	for _, c := range batch {
 		if ends(c) {
-			if id := c.t.ID; c.awaitsRedo && c.err == nil {
-				s.showInHistory(id, s.MarkCommitted(&c.t.Trx, c.rows, 0))
+			if c.awaitsRedo && c.err == nil {
+				s.show(c)
 			} else if c.awaitsRedo {
 				for _, row := range c.rows { // the old versions hide the pages until the server stops
 					c.t.PinRow(row)

@@ -6,8 +6,10 @@ import (
 	"sync"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // An insertion adds a row version with new keys, and finds the stored rows that have the same unique key.
@@ -16,6 +18,7 @@ type insertion struct {
 	t       *Transaction
 	table   *tableState
 	scratch [][]byte
+	misses  tablespace.Misses
 
 	absent []absentKey // by index; empty without searchAhead
 }
@@ -36,7 +39,7 @@ func (t *Transaction) beginInsertion(ts *tableState, row *rowImage, spare *mvcc.
 		keys = append(keys, o.keyInChain(ts.table, row, spare))
 	}
 	c.Insertion = mvcc.Insertion{Values: row.values, Keys: keys, Spare: spare, Replacing: t.replacing, Duplicates: c}
-	c.t, c.table = t, ts
+	c.t, c.table, c.misses.Left = t, ts, deferredReadsMax
 	return c
 }
 
@@ -53,7 +56,7 @@ func (c *insertion) searchAhead() {
 		var absent absentKey
 		if prefix := o.UniquePrefix(c.Keys[i]); prefix != nil {
 			absent.since = c.t.store.Stamp(o.Index, prefix)
-			key, err := c.search(o, prefix, func(bool) bool { return false })
+			key, err := c.search(o, prefix, nil, func(bool) bool { return false })
 			absent.known = key == nil && err == nil
 		}
 		c.absent = append(c.absent, absent)
@@ -82,8 +85,8 @@ func (c *insertion) LockDuplicate(order int, key [][]byte) error {
 	if order == 0 {
 		return c.t.LockKey(o.Index, key, c.Replacing)
 	}
-	from, err := o.gapStart(&c.t.Guard, key, false)
-	if err == nil {
+	from, err := o.gapStart(&c.t.Guard, key, false, c.deferrable())
+	if err = c.fetch(err); err == nil {
 		_, err = c.t.LockRange(o.Index, from, key, false, c.Replacing)
 	}
 	return err
@@ -101,22 +104,36 @@ func (c *insertion) FindStored(order int, prefix [][]byte) ([][]byte, error) {
 		}
 	}
 	o := c.table.indexStates[order]
-	return c.search(o, prefix, func(deleted bool) bool {
+	key, err := c.search(o, prefix, c.deferrable(), func(deleted bool) bool {
 		row := c.table.Chain(g, o.rowKey(c.scratch, nil))
 		return (deleted || row != nil && !row.Newest().InPages()) && o.StoredHolder(&c.t.Trx, c.scratch) == nil
 	})
+	return key, c.fetch(err)
+}
+
+// deferrable returns nil after a lock wait, since the transaction that grants the lock calls LockDuplicate.
+func (c *insertion) deferrable() *tablespace.Misses {
+	if !c.t.Guard.IsShared() {
+		return nil
+	}
+	return &c.misses
+}
+
+// fetch passes on the result of a search. If the search has deferred reads, fetch makes them and returns mvcc.ErrRetry.
+func (c *insertion) fetch(err error) error {
+	if !c.misses.Deferred() {
+		return err
+	}
+	c.t.Guard.Without(c.misses.Fetch)
+	c.t.Guard.LatchKey(c.table.indexStates[0].Index, c.Keys[0])
+	return mvcc.ErrRetry
 }
 
 // search returns the first stored key that begins with `prefix`, or nil. It skips the key in c.scratch if the callback
 // returns true.
-func (c *insertion) search(o *indexState, prefix [][]byte, pass func(deleted bool) bool) ([][]byte, error) {
-	t, scratch := btree{o.index, c.table.space}, resized(&c.scratch, o.keyFieldCount)
-	var few [8]uint32
-	path, err := t.pathToLeaf(few[:0], c.t.Options.Connection, prefix, scratch, false)
-	if err != nil {
-		return nil, err
-	}
-	p, err := t.page(path[len(path)-1], 0, false)
+func (c *insertion) search(o *indexState, prefix [][]byte, misses *tablespace.Misses, pass func(deleted bool) bool) ([][]byte, error) {
+	t, scratch := btree{o.index, c.table.space, misses}, resized(&c.scratch, o.keyFieldCount)
+	p, err := c.firstLeaf(&t, prefix, scratch)
 	for left := t.space.Pages(); err == nil; left-- {
 		found, more, failed := t.containsPrefix(p.Data, prefix, scratch, pass)
 		var key [][]byte
@@ -134,4 +151,17 @@ func (c *insertion) search(o *indexState, prefix [][]byte, pass func(deleted boo
 		p, err = t.page(next, 0, false)
 	}
 	return nil, err
+}
+
+// firstLeaf is btree.seek. An insert pins no page above the leaf, and needs to defer none, since it has searched ahead.
+func (c *insertion) firstLeaf(t *btree, prefix, scratch [][]byte) (*buffer.Page, error) {
+	if t.misses != nil && len(c.absent) == 0 {
+		return t.seek(prefix, scratch)
+	}
+	var few [8]uint32
+	path, err := t.pathToLeaf(few[:0], c.t.Options.Connection, prefix, scratch, false)
+	if err != nil {
+		return nil, err
+	}
+	return t.page(path[len(path)-1], 0, false)
 }

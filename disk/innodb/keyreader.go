@@ -34,7 +34,7 @@ func NewKeyReader(opened disk.OpenTable, columns []bool, number uint64) *KeyRead
 	if !ok || r.engine.store == nil || r.canWrite() != nil {
 		return nil
 	}
-	return &KeyReader{tree: btree{r.clustered, r.space}, state: r.engine.stateOf(r), store: r.engine.store, layout: r.clustered.makeLayout(columns),
+	return &KeyReader{tree: btree{index: r.clustered, space: r.space}, state: r.engine.stateOf(r), store: r.engine.store, layout: r.clustered.makeLayout(columns),
 		guard: r.engine.store.NewGuard(number), pages: r.space.NewReader(number), scratch: newOwnLines(r.clustered.keyFieldCount), memory: make([]byte, 0, 512),
 		row: disk.Row{Form: disk.FormIndex, Values: newOwnLines(len(r.table.Columns))}}
 }
@@ -51,7 +51,7 @@ func (k *KeyReader) Read(t *Transaction, key [][]byte) (row *disk.Row, ok bool) 
 	if t != nil {
 		seq = t.ViewSeq()
 	}
-	if before%2 != 0 || k.state.HasUndoAfter(seq) || t != nil && !k.servesView(t) {
+	if before%2 != 0 || k.state.loading.Load() || k.state.HasUndoAfter(seq) || t != nil && !k.servesView(t) {
 		return nil, false
 	}
 	row, ok = k.find(key)

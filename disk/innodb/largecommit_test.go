@@ -91,3 +91,46 @@ func TestLargeSegmentIsFreedInSteps(t *testing.T) {
 		t.Errorf("the system tablespace grows: %v", sizes)
 	}
 }
+
+// The steps of freeing a large segment hold no shared lock while they use the disk, and end if DDL takes the tablespace.
+func TestFreeingStepsReleaseTheLock(t *testing.T) {
+	for _, retired := range []bool{false, true} {
+		g := newLeafyRig(t)
+		s, space := g.e.store, g.r.(*openTable).space
+		var segment page.Segment
+		g.require(s.changePages(func(m *mtr) (err error) {
+			a := tablespace.Allocator{W: m.Writer, Space: space}
+			segment = a.CreateSegment()
+			for i := 0; i < 6*page.ExtentPages && err == nil; i++ {
+				_, err = a.AllocPage(segment)
+			}
+			return err
+		}))
+		s.extentsMax, s.diffPagesMax = 1, 0 // the mini-transactions pin no page
+		var postponed []tablespace.Postponed
+		g.require(s.changePages(func(m *mtr) error {
+			a := tablespace.Allocator{W: m.Writer, Space: space}
+			a.DropSegment(segment)
+			postponed, m.Postponed = m.Postponed, nil
+			return a.Err()
+		}))
+		g.require(g.e.evictAll())
+		free := func() error {
+			s.writing.Lock()
+			defer s.writing.Unlock()
+			s.freePostponed(postponed)
+			return nil
+		}
+		if before := s.log.LSN(); !retired {
+			g.expectUnlockedReads("freeing", free)
+			p, err := space.Get(segment.Page)
+			g.require(err)
+			if _, used := page.ParseInode(p.Data, segment.Offset); used {
+				t.Error("the segment still exists")
+			}
+			p.Release()
+		} else if space.Retire(); len(postponed) == 0 || free() != nil || s.log.LSN() != before {
+			t.Error("a retired tablespace has been changed")
+		}
+	}
+}

@@ -311,6 +311,15 @@ func (d *Load) writeRoots(m *mtr) error {
 // rowIDBound returns an upper bound of DB_ROW_ID in the loaded rows.
 func (d *Load) rowIDBound() uint64 { return d.t.store.nextRowID.Load() }
 
+// hide must be called when the roots are published. d may be nil. The latch is held.
+func (d *Load) hide() {
+	if d != nil {
+		for _, versions := range append(d.state.wordVersions(), &d.state.TableVersions) {
+			versions.Hide(d.trxID)
+		}
+	}
+}
+
 // publish must be called after the commit. d may be nil. The latch is held.
 func (d *Load) publish() {
 	if d != nil {

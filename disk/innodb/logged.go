@@ -61,7 +61,7 @@ func (m *mtr) moveEntry(o *indexState, from, to [][]byte) error {
 		return nil
 	}
 	if from != nil {
-		t := &btree{o.index, o.state.space}
+		t := &btree{index: o.index, space: o.state.space}
 		at, err := m.findRecord(t, from)
 		if err != nil {
 			return err
@@ -80,7 +80,7 @@ func (m *mtr) moveEntry(o *indexState, from, to [][]byte) error {
 // changeClustered writes the undo record and the clustered record of a change.
 func (m *mtr) changeClustered(c *loggedChange, now *rowImage, keepsKeys bool) error {
 	l := c.table
-	t := &btree{l.clustered, l.space}
+	t := &btree{index: l.clustered, space: l.space}
 	at, err := m.locate(t, c.key)
 	stored := m.stored.bind(l, m.Writer)
 	if err == nil && at.found {
@@ -119,7 +119,7 @@ func (m *mtr) changeClustered(c *loggedChange, now *rowImage, keepsKeys bool) er
 // clustered record.
 func (m *mtr) writeClustered(c *loggedChange, now *rowImage, at place) error {
 	l, r, stored := c.table, &m.undoRecord, &m.stored
-	t := &btree{l.clustered, l.space}
+	t := &btree{index: l.clustered, space: l.space}
 	now.trx, now.rollPointer = m.systemFields[:trxIDBytes], m.systemFields[trxIDBytes:]
 	fields := m.fieldsOf(l.table, t.index, now)
 	var kept []bool
@@ -171,10 +171,10 @@ func (ts *tableState) appendIndexed(dst []undo.Field, stored *storedVersion, val
 func (m *mtr) appendUndo(c *loggedChange, r *undo.Record) (trxID uint64, pointer undo.Pointer, err error) {
 	if c.logs == nil {
 		if r.Type == undo.Insert { // a committed insert is never rolled back, and readers need only its transaction ID
-			return m.trxID, undo.NoHistory, nil
+			return m.loggedID, undo.NoHistory, nil
 		}
 		pointer, err = m.appendShared(r)
-		return m.trxID, pointer, err
+		return m.loggedID, pointer, err
 	}
 	log := &c.logs.Update
 	if r.Number = uint64(c.number); r.Type == undo.Insert {

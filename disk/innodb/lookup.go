@@ -24,16 +24,17 @@ func (l *clusteredLookup) read(c *cursor) error {
 		l.key[i] = l.fields[i].truncate(l.table, c.record[at])
 	}
 	if c.store != nil {
+		l.prefetchSeek(l.key)
 		c.store.Latch.RLock()
 		defer c.store.Latch.RUnlock()
 	}
 	if c.owner == nil || c.owner.lock != disk.LockNone {
 		l.releasePage()
 	}
+	l.misses = c.misses
 	if err := l.seekAgain(l.key, l.key); err != nil {
 		return err
 	}
-	l.misses = c.misses
 	row, err := l.Next()
 	if err != nil {
 		return err

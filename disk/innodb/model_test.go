@@ -477,7 +477,7 @@ func (m *model) checkPurged() {
 }
 
 func (m *model) checkLeaves(o *indexState) {
-	t, fields := btree{o.index, o.state.space}, make([][]byte, len(o.fields))
+	t, fields := btree{index: o.index, space: o.state.space}, make([][]byte, len(o.fields))
 	used, leaves, marked := int64(0), 0, 0
 	for p, err := t.seek(nil, fields); ; p, err = t.page(page.Next(p.Data), 0, false) {
 		m.must(cmp.Or(err, page.Check(p.Data)))

@@ -38,12 +38,13 @@ type mtr struct {
 
 	places   []tablespace.PageID
 	counters []movedCounter
-	hidden   []*commitRequest // the commits that stay invisible when the pages are published
+	commits  []*commitRequest // nil unless the mtr commits transactions
 
 	trx, rollPointer []byte // DB_TRX_ID and DB_ROLL_PTR of the records that the mtr writes without undo
 
 	// For changes with undo records, their rollback and their purge.
 	horizon       mvcc.Horizon
+	loggedID      uint64 // see commitRequest.loggedID
 	rollsBack     uint64 // the transaction that the mtr rolls back
 	undo          undo.Writer
 	undoRecord    undo.Record
@@ -75,7 +76,6 @@ type durability uint8
 const (
 	redoBuffered   durability = iota // the caller writes it, and syncs it if that is necessary
 	redoSyncedSoon                   // buffered, and synced a moment later
-	redoWritten                      // under store.writing; the caller syncs it
 	redoSynced                       // under store.writing
 )
 
@@ -95,17 +95,21 @@ func (m *mtr) commit(shown func()) error {
 			shown()
 		}
 	})
-	if m.committed = err == nil; m.committed {
+	if m.committed = err == nil; m.committed && len(m.Postponed) > 0 {
+		m.store.endAheadLog(m.Misses)
 		m.store.freePostponed(m.Postponed)
 	}
 	return err
 }
 
-// freePostponed frees the remaining pages of large segments. After a failure, they just stay allocated. It keeps
-// store.writing throughout, since nothing else stops DDL from reusing their tablespace.
+// freePostponed frees the remaining pages of large segments. After a failure, they just stay allocated. It releases
+// store.writing before each step.
 func (s *store) freePostponed(all []tablespace.Postponed) {
 	for _, p := range all {
-		s.tryMtr(&attempt{}, 0, func(m *mtr) error { return p.Run(m.Writer) }, func(m *mtr) error { return m.commit(nil) })
+		var err error
+		if s.withoutWriting(func() { err = s.throttle() }); err == nil {
+			s.retryMtr(func(m *mtr) (func(), error) { return nil, p.Run(m.Writer) }, 1)
+		}
 	}
 }
 
@@ -119,7 +123,7 @@ func (m *mtr) Drop() {
 	if m.Writer.Drop(); m.isLarge {
 		m.store.sharing.large.Add(1)
 	}
-	m.compressedTrees, m.Misses, m.keepsVersions, m.hidden, m.freedIn, m.isLarge = nil, nil, false, nil, nil, false
+	m.compressedTrees, m.Misses, m.keepsVersions, m.commits, m.freedIn, m.isLarge = nil, nil, false, nil, nil, false
 	clear(m.values)
 	clear(m.old)
 	clear(m.counters)

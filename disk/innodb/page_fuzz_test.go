@@ -62,7 +62,7 @@ func FuzzPage(f *testing.F) {
 		if x == nil {
 			return
 		}
-		c := newCursor(btree{x, r.space}, x.columnLayout, len(r.table.Columns))
+		c := newCursor(btree{index: x, space: r.space}, x.columnLayout, len(r.table.Columns))
 		defer c.Close()
 		key := make([][]byte, 1)
 		if first, ok, err := page.First(data); ok && err == nil && how&16 != 0 {

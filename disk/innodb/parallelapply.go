@@ -184,7 +184,7 @@ func (w *changeWorker) lockRow(ts *tableState, c *disk.RowChange) (*disk.Row, er
 		w.readers[c.Table] = NewKeyReader(c.Table, nil, w.number)
 	}
 	key := ts.clustered.fillFields(resized(&w.key, ts.clustered.keyFieldCount), ts.table, &rowImage{values: c.Before}, nil)
-	(&btree{ts.clustered, ts.space}).prefetchSeek(key)
+	(&btree{index: ts.clustered, space: ts.space}).prefetchSeek(key)
 	row, err := w.readers[c.Table].Lock(w.t, key)
 	if row == nil && err == nil {
 		row, err = w.lockWithCursor(c.Table, &disk.Scan{Index: ts.indexStates[0].number, Low: key, High: key})

@@ -20,7 +20,7 @@ import (
 //     prepared drafts, and makes those again whose leaves have changed in the meantime.
 //  2. Otherwise it locks its tablespaces exclusively, and can then split and merge pages and store off-page values.
 //
-// It changes nothing that store.writing guards, and never uses the disk. Whatever it cannot do, including the handling of
+// It changes nothing that store.writing guards, and defers its disk accesses. Whatever it cannot do, including the handling of
 // errors, it leaves to the leader of store.queue.
 
 // spaceLocks is the number of locks over which the tablespaces are spread by their IDs.

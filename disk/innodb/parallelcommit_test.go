@@ -58,7 +58,7 @@ func newLeafyRig(t *testing.T) *rig {
 // leafOf returns the leaf of a row in the clustered index.
 func (g *rig) leafOf(id int) tablespace.PageID {
 	r := g.r.(*openTable)
-	path, err := (&btree{r.clustered, r.space}).pathToLeaf(nil, 0, [][]byte{integer(id)}, make([][]byte, 1), true)
+	path, err := (&btree{index: r.clustered, space: r.space}).pathToLeaf(nil, 0, [][]byte{integer(id)}, make([][]byte, 1), true)
 	g.require(err)
 	return tablespace.PageID{Space: r.space, No: path[len(path)-1]}
 }

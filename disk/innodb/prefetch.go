@@ -11,7 +11,7 @@ import (
 
 // Searches and commits get their pages under locks that all transactions share. While a tablespace is cold, a statement
 // therefore first reads those pages into the buffer pool, without any lock. A prefetch can race with a commit and read
-// the wrong page, and it ignores errors; no result depends on it.
+// the wrong page, and it ignores errors; no result depends on it. Whatever it has missed is deferred (tablespace.Misses).
 
 // prefetchWindow is the number of reads after which a transaction or a cursor waits for them.
 const prefetchWindow = 32
@@ -81,7 +81,7 @@ func (t *Transaction) prefetchChange(ts *tableState, old *disk.Row, now [][]byte
 		if old != nil && now != nil && o.hasSameKey(old.Values, now) {
 			continue
 		}
-		tree, key, before := btree{o.index, ts.space}, resized(&f.key, o.keyFieldCount), t.reads.Len()
+		tree, key, before := btree{index: o.index, space: ts.space}, resized(&f.key, o.keyFieldCount), t.reads.Len()
 		if now != nil {
 			f.leaves(&tree, o.fillFields(key, ts.table, &rowImage{values: now, id: id}, nil), &t.reads)
 			waits = waits || o.UniqueFields > 0 && t.reads.Len() > before
@@ -95,7 +95,7 @@ func (t *Transaction) prefetchChange(ts *tableState, old *disk.Row, now [][]byte
 	}
 	for _, o := range ts.indexStates { // an insert searches ahead by itself
 		if old != nil && now != nil && o.UniqueFields > 0 && !o.hasSameKey(old.Values, now) {
-			f.duplicates(&btree{o.index, ts.space}, o.fillFields(resized(&f.key, o.UniqueFields), ts.table, &rowImage{values: now, id: id}, nil))
+			f.duplicates(&btree{index: o.index, space: ts.space}, o.fillFields(resized(&f.key, o.UniqueFields), ts.table, &rowImage{values: now, id: id}, nil))
 		}
 	}
 }
@@ -135,7 +135,7 @@ func (c *commitRequest) prefetchLeaves() {
 func (f *prefetcher) rowLeaves(ts *tableState, key, values [][]byte) {
 	for i := 0; i < len(ts.indexStates) && values != nil; i++ {
 		o := ts.indexStates[i]
-		f.leaves(&btree{o.index, ts.space}, o.fillFields(resized(&f.key, o.keyFieldCount), ts.table, ts.makeRow(values, key), nil), &f.reads)
+		f.leaves(&btree{index: o.index, space: ts.space}, o.fillFields(resized(&f.key, o.keyFieldCount), ts.table, ts.makeRow(values, key), nil), &f.reads)
 	}
 }
 
@@ -151,7 +151,7 @@ func (c *cursor) prefetchLeaf() *buffer.Page {
 	if c.pages < singleLeaves {
 		c.space.Prefetch(next, nil)
 	}
-	p, _ := c.btree.page(next, 0, true)
+	p, _ := c.direct().page(next, 0, true)
 	return p
 }
 
@@ -196,7 +196,7 @@ func (c *mvccScan) prefetchRows(p []byte, origin int) {
 		last := err != nil || c.pastEnd(key)
 		if err == nil && (!last || c.lock != disk.LockNone) { // a locking scan also reads the row after its range
 			f.rowKey = x.rowKey(key, f.rowKey)
-			f.leaves(&c.pages.rowLookup.btree, f.rowKey, started)
+			f.leaves(c.pages.rowLookup.direct(), f.rowKey, started)
 		}
 		if last {
 			break

@@ -2,7 +2,9 @@ package innodb
 
 import (
 	"errors"
+	"fmt"
 	"math/rand/v2"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -81,6 +83,135 @@ func TestColdPagesAreReadWithoutSharedLocks(t *testing.T) {
 	}
 }
 
+// While a file seems warm, nothing is prefetched, so every read must be deferred.
+func TestUnpredictedReadsHoldNoSharedLock(t *testing.T) {
+	g := newColdRig(t, 300)
+	s, r := g.e.store, g.r.(*openTable)
+	x := g.begin(disk.RepeatableRead)
+	for id := 300; id < 400; id += 2 { // leaves that have only delete-marked records
+		x.must(x.change(id, -1, ""))
+	}
+	x.must(errors.Join(x.spill(), x.Commit()))
+	header, err := r.space.Get(0)
+	g.require(err)
+	defer header.Release()
+	warm := func() {
+		for r.space.IsCold() {
+			r.space.Prefetch(0, nil)
+		}
+	}
+	scan := func(x *player, s *disk.Scan, lock disk.LockMode) any {
+		var rows []string
+		for _, row := range x.rowsOf(s, lock) {
+			rows = append(rows, textOf(row.Values))
+		}
+		return rows
+	}
+	operations := map[string]func(*player) any{
+		"batches": func(x *player) any {
+			c, err := x.Scan(r, &disk.Scan{Index: -1}, disk.LockNone)
+			x.must(err)
+			rest, err := c.(*mvccScan).Split(5)
+			x.must(err)
+			n := 0
+			for _, c := range []disk.Cursor{c, rest} {
+				for more := true; more; {
+					b, err := c.(*mvccScan).NextBatch()
+					if x.must(err); b != nil {
+						n += b.Rows
+					} else if row, err := c.Next(); row != nil {
+						n++
+					} else {
+						more = false
+						x.must(err)
+					}
+				}
+				c.Close()
+			}
+			return n
+		},
+		"seeks": func(x *player) any {
+			c, err := x.Scan(r, &disk.Scan{}, disk.LockNone)
+			x.must(err)
+			defer c.Close()
+			var found []bool
+			for id := 0; id < 600; id += 33 {
+				_, err = c.(disk.Seeker).Seek([][]byte{integer(id)}, [][]byte{integer(id)})
+				row, failed := c.Next()
+				x.must(errors.Join(err, failed))
+				found = append(found, row != nil)
+			}
+			return found
+		},
+		"duplicates": func(x *player) (all any) {
+			for id := 2; id < 80; id += 2 {
+				all = fmt.Sprint(all, x.change(500, 0, deepValue(id)), x.tryInsert(1, 1, deepValue(id+100)))
+			}
+			return all
+		},
+		"descending": func(x *player) any { return scan(x, &disk.Scan{Reverse: true}, disk.LockNone) },
+		"estimates": func(*player) any {
+			r.indexes[2].stats.Store(nil)
+			return fmt.Sprint(r.Estimate(), r.RecordsPerKey(2, 1), r.RecordsInRange(&disk.Scan{Low: [][]byte{integer(77)}, High: [][]byte{integer(477)}}))
+		},
+		"sample": func(x *player) any {
+			n := 0
+			x.must(r.Sample(10, nil, func(*disk.Row) { n++ }))
+			return n
+		},
+	}
+	for index := range 2 {
+		for _, lock := range []disk.LockMode{disk.LockNone, disk.LockExclusive} {
+			operations[fmt.Sprint("range", index, lock)] = func(x *player) any {
+				return scan(x, &disk.Scan{Index: index, Low: [][]byte{integer(91)}}, lock)
+			}
+		}
+	}
+	operations["gaps"] = func(x *player) (all any) {
+		for id := 100; id > 0; id -= 2 {
+			all = fmt.Sprint(all, scan(x, &disk.Scan{Index: 2, Low: [][]byte{[]byte(deepValue(id))}, High: [][]byte{[]byte(deepValue(id + 1))}}, disk.LockShared))
+		}
+		return all
+	}
+	for name, operation := range operations {
+		run := func() string {
+			x := g.begin(disk.RepeatableRead)
+			defer x.Rollback()
+			return fmt.Sprint(operation(x))
+		}
+		want, reads := run(), atomic.Int32{}
+		g.require(g.e.evictAll())
+		warm()
+		g.onDisk().Before(func(e diotest.Event) error {
+			if reads.Add(1); !t.Failed() && !s.awaitSharedLocks() {
+				t.Errorf("%s: a read under a shared lock:\n%s", name, debug.Stack())
+			}
+			warm()
+			return nil
+		})
+		if have := run(); have != want || reads.Load() == 0 {
+			t.Errorf("%s: after %d reads the result is %.200q, want %.200q", name, reads.Load(), have, want)
+		}
+		g.onDisk().Before(nil)
+	}
+}
+
+func TestCounterIsInitializedWithoutSharedLocks(t *testing.T) {
+	g := newTextRig(t, true, nil)
+	x := g.begin(disk.RepeatableRead)
+	x.insert(7, 7, "")
+	x.commit()
+	g = openTextRig(t, g.onDisk().Crash(diotest.Tears(1)[0]), g.r.Table())
+	g.require(errors.Join(g.r.(*openTable).canWrite(), g.e.evictAll()))
+	g.expectUnlockedReads("counter", func() error {
+		next, err := g.begin(disk.RepeatableRead).ReserveAutoIncrement(g.r, 1, 1, 1)
+		if next != 8 {
+			t.Errorf("the next value is %d", next)
+		}
+		return err
+	})
+}
+
 func TestColdValuesAndPurgesHoldNoSharedLock(t *testing.T) {
 	g := newBlobRig(t)
 	x := g.begin(disk.RepeatableRead)
@@ -109,15 +240,13 @@ func TestColdValuesAndPurgesHoldNoSharedLock(t *testing.T) {
 
 // awaitSharedLocks reports whether store.writing and the latch become free. They never do if the calling goroutine, or one
 // that waits for it, holds them.
-func (s *store) awaitSharedLocks(withLatch bool) bool {
+func (s *store) awaitSharedLocks() bool {
 	free := make(chan bool)
 	go func() {
 		s.writing.Lock()
 		defer s.writing.Unlock()
-		if withLatch {
-			s.Latch.Lock()
-			defer s.Latch.Unlock()
-		}
+		s.Latch.Lock()
+		defer s.Latch.Unlock()
 		close(free)
 	}()
 	select {
@@ -140,7 +269,7 @@ func (g *rig) expectUnlockedReads(name string, run func() error) {
 		if e.Call != "read" || !strings.HasSuffix(e.Name, ".ibd") || t.Failed() {
 			return nil
 		}
-		if reads.Add(1); !s.awaitSharedLocks(true) {
+		if reads.Add(1); !s.awaitSharedLocks() {
 			t.Errorf("%s: waits for a read under a shared lock", name)
 		}
 		return nil

@@ -25,7 +25,7 @@ func (r *openTable) PrefetchRow(values [][]byte, isNew bool) {
 		}
 		key := x.fillFields(resized(&f.key, x.keyFieldCount), r.table, &rowImage{values: values, id: highestRowID}, nil)
 		if !slices.ContainsFunc(key, func(v []byte) bool { return v == nil }) {
-			f.leaves(&btree{x, r.space}, key, &abandoned)
+			f.leaves(&btree{index: x, space: r.space}, key, &abandoned)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package innodb
 import (
 	"cmp"
 	"errors"
-	"maps"
 	"math"
 	"runtime"
 	"slices"
@@ -89,9 +88,8 @@ func (s *store) commitPages(m *mtr, shown func()) (err error) {
 	if m.Freed {
 		defer s.preparations.frees.Add(1)
 	}
-	for _, c := range m.hidden {
-		m.guard.MarkWritten(c.rows)
-		c.awaitsRedo = true
+	for _, c := range m.commits {
+		m.hide(c)
 	}
 	if err = m.publishPages(places, logged); err == nil {
 		shown()
@@ -104,26 +102,22 @@ func (m *mtr) logPages() (places []tablespace.PageID, logged *unpublishedGroup, 
 	if err = m.packPages(); err != nil || m.Misses.Deferred() {
 		return nil, nil, cmp.Or(err, tablespace.ErrMiss)
 	}
+	m.discardLoggedAhead()
 	places, fits := m.encode(true)
-	misses, log := m.Misses, m.store.log
-	if !fits {
-		if m.isShared {
-			return nil, nil, errNeedsLeader
-		}
-		if places, fits = m.encode(false); !fits {
-			return nil, nil, redo.ErrGroupTooLarge
-		}
-		if misses, err = nil, m.logAhead(); err != nil {
-			return nil, nil, err
+	if !fits && m.commits == nil { // a transaction spills instead
+		if places, fits = m.encode(false); fits {
+			err = m.logAhead()
 		}
 	}
-	logged, err = m.appendRedo(&m.group, misses)
+	if !fits || err != nil {
+		return nil, nil, cmp.Or(err, redo.ErrGroupTooLarge)
+	}
+	log := m.store.log
+	logged, err = m.appendRedo(&m.group)
 	switch {
 	case err != nil:
 	case m.durability == redoSyncedSoon:
 		log.SyncSoon()
-	case m.durability == redoWritten:
-		err = log.Flush()
 	case m.durability == redoSynced:
 		err = log.SyncTo(m.end)
 	}
@@ -156,33 +150,9 @@ func (m *mtr) encode(unlinked bool) (places []tablespace.PageID, fits bool) {
 	return changed, true
 }
 
-// logAhead logs the pages of long values, each in a separate group, when they do not fit in the mini-transaction's
-// group. They remain free pages until the mini-transaction's group is logged, so a crash in between changes nothing.
-func (m *mtr) logAhead() error {
-	var g redo.Group
-	for _, at := range slices.SortedFunc(maps.Keys(m.Copies), tablespace.ComparePageIDs) {
-		if !m.Copies[at].Unlinked {
-			continue
-		}
-		g.Reset()
-		logPage(&g, at, m.Copies[at])
-		logged, err := m.appendRedo(&g, nil)
-		if err == nil {
-			err = m.publishPages([]tablespace.PageID{at}, logged)
-		}
-		if err == nil {
-			err = m.store.awaitCleaner()
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // appendRedo appends a group to the redo log, and sets mtr.end. The result is nil for an empty group. If the log can take the
 // group only after a checkpoint or a sync, appendRedo defers that, or else makes room itself.
-func (m *mtr) appendRedo(g *redo.Group, misses *tablespace.Misses) (*unpublishedGroup, error) {
+func (m *mtr) appendRedo(g *redo.Group) (*unpublishedGroup, error) {
 	s, bytes := m.store, g.Len()
 	if g.Empty() {
 		m.end = s.log.LSN()
@@ -203,8 +173,8 @@ func (m *mtr) appendRedo(g *redo.Group, misses *tablespace.Misses) (*unpublished
 		if u.start.Store(0); hasMadeRoom || err != redo.ErrLogFull && err != redo.ErrUnsynced {
 			return nil, err
 		}
-		if misses.Defers() {
-			return nil, misses.Await(func() error { return s.makeRoomInLog(bytes) })
+		if m.Misses.Defers() {
+			return nil, m.Misses.Await(func() error { return s.makeRoomInLog(bytes) })
 		}
 		if err = s.makeRoomInLog(bytes); err != nil {
 			return nil, err

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
@@ -27,17 +26,15 @@ type undoHistory struct {
 
 type committedLog struct {
 	undo.Log
-	seq   uint64 // its last commit, or hiddenSeq
-	trxID uint64 // of a transaction that has spilled in this process
+	seq    uint64   // its last visible commit
+	hidden []uint64 // the transactions whose commits are not visible yet; no purge begins before they are
 }
-
-// hiddenSeq stands for a commit that is not visible yet, because its redo is not durable. No purge reaches it.
-const hiddenSeq = mvcc.Latest
 
 // A batchUndo holds the undo logs that a group commit adds to the history list.
 type batchUndo struct {
 	shared    undo.Log
-	continues bool // `shared` is the history's last log
+	continues bool     // `shared` is the history's last log
+	sharers   []uint64 // the transactions with records in `shared`
 	committed []committedLog
 }
 
@@ -57,6 +54,9 @@ func (m *mtr) appendShared(r *undo.Record) (undo.Pointer, error) {
 			}
 		}
 	}
+	if n := len(b.sharers); n == 0 || b.sharers[n-1] != m.loggedID {
+		b.sharers = append(b.sharers, m.loggedID)
+	}
 	r.Number = h.number
 	h.number++
 	return m.undo.Append(&b.shared, r)
@@ -72,34 +72,36 @@ func (m *mtr) commitLogs(logs undo.Logs) error {
 	if err == nil {
 		err = m.undo.Commit(&logs.Update, number)
 	}
-	m.batchUndo.committed = append(m.batchUndo.committed, committedLog{Log: logs.Update, trxID: logs.TrxID})
+	m.batchUndo.committed = append(m.batchUndo.committed, committedLog{Log: logs.Update, hidden: []uint64{logs.TrxID}})
 	return err
 }
 
 // addToHistory publishes the logs of a group commit. The latch is held.
-func (s *store) addToHistory(b *batchUndo, seq uint64) {
+func (s *store) addToHistory(b *batchUndo) {
 	h := &s.history
 	if b.shared.Exists() {
-		if b.continues {
-			h.logs = h.logs[:len(h.logs)-1]
+		if !b.continues {
+			h.logs, h.sharing = append(h.logs, committedLog{}), true
 		}
-		h.logs, h.sharing = append(h.logs, committedLog{Log: b.shared, seq: seq}), true
+		last := &h.logs[len(h.logs)-1]
+		last.Log, last.hidden = b.shared, append(last.hidden, b.sharers...)
 	}
 	for _, log := range b.committed {
-		log.seq = seq
 		h.logs, h.sharing = append(h.logs, log), false
 	}
 	s.schedulePurge()
 }
 
-// showInHistory replaces hiddenSeq in the log of a transaction, unless its ID is 0. store.writing and the latch are held.
+// showInHistory notes the commit of a transaction in its undo log, if it has one. store.writing and the latch are held, unless
+// the ID is 0.
 func (s *store) showInHistory(trxID, seq uint64) {
 	if trxID == 0 {
 		return
 	}
-	for i, log := range slices.Backward(s.history.logs) {
-		if log.trxID == trxID {
-			s.history.logs[i].seq = seq
+	for i := len(s.history.logs) - 1; i >= 0; i-- {
+		log := &s.history.logs[i]
+		if at := slices.Index(log.hidden, trxID); at >= 0 {
+			log.seq, log.hidden = seq, slices.Delete(log.hidden, at, at+1)
 			break
 		}
 	}
@@ -110,7 +112,7 @@ func (s *store) showInHistory(trxID, seq uint64) {
 // are held.
 func (s *store) schedulePurge() {
 	s.undoLogs.Store(int64(len(s.history.logs)))
-	if len(s.history.logs) == 0 || s.history.logs[0].seq == hiddenSeq {
+	if len(s.history.logs) == 0 || len(s.history.logs[0].hidden) > 0 {
 		s.CancelPurge()
 	} else {
 		s.PurgeAfter(s.history.logs[0].seq)
@@ -152,7 +154,7 @@ func (s *store) purge(stops func() bool) error {
 
 func (p *purge) slice(m *mtr) (publish func(), err error) {
 	h := &p.history
-	if p.done = len(h.logs) == 0 || h.logs[0].seq > m.horizon.Seq; p.done {
+	if p.done = len(h.logs) == 0 || len(h.logs[0].hidden) > 0 || h.logs[0].seq > m.horizon.Seq; p.done {
 		return nil, nil
 	}
 	log, at := h.logs[0].Log, h.position
@@ -206,7 +208,7 @@ func (p *purge) step(m *mtr, from undo.Pointer) (next undo.Pointer, err error) {
 
 // purgeRecord removes the obsolete data of the change that an undo record describes. p is the record's page.
 func (m *mtr) purgeRecord(ts *tableState, p []byte, pointer undo.Pointer) error {
-	t, r := &btree{ts.clustered, ts.space}, &m.undoRecord
+	t, r := &btree{index: ts.clustered, space: ts.space}, &m.undoRecord
 	if r.OffPage { // freeing a value clears its reference in the undo record
 		d, err := m.Modify(ts.engine.system, pointer.Page())
 		if err != nil {
@@ -249,7 +251,7 @@ func (m *mtr) purgeEntries(ts *tableState, r *undo.Record) error {
 		if slices.ContainsFunc(o.fields, func(f field) bool { return f.column >= 0 && !known[f.column] }) {
 			continue // the index is newer than the change
 		}
-		t, key := &btree{o.index, ts.space}, o.keyOf(ts.table, &row)
+		t, key := &btree{index: o.index, space: ts.space}, o.keyOf(ts.table, &row)
 		at, err := m.locate(t, key)
 		if err != nil {
 			return err

@@ -7,6 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // The records per chunk of a descending scan. Chunks grow, so that a LIMIT reads little and a long scan seeks rarely.
@@ -134,19 +135,16 @@ func (c *reverseScan) Close()       { c.done, c.rows = true, nil }
 
 // chunkStart returns the first key of the next chunk. That key is at most n records before the end of the range, on the
 // last leaf that has records in the range. It returns nil if the chunk reaches the start of the range.
-func (r *openTable) chunkStart(s *disk.Scan, n int) ([][]byte, error) {
-	if r.space.IsCold() {
-		r.findChunkStart(s, n) // only a prefetch, because it holds no latch
-	}
-	defer r.engine.latchShared()()
-	return r.findChunkStart(s, n)
+func (r *openTable) chunkStart(s *disk.Scan, n int) (key [][]byte, err error) {
+	r.engine.readLatched(func(misses *tablespace.Misses) { key, err = r.findChunkStart(s, n, misses) })
+	return key, err
 }
 
-func (r *openTable) findChunkStart(s *disk.Scan, n int) ([][]byte, error) {
+func (r *openTable) findChunkStart(s *disk.Scan, n int, misses *tablespace.Misses) ([][]byte, error) {
 	if r.indexes[s.Index] == nil {
 		return nil, nil // the scan reports the error
 	}
-	t := btree{r.indexes[s.Index], r.space}
+	t := btree{r.indexes[s.Index], r.space, misses}
 	low, high := t.truncateBound(r.table, s.Low), t.truncateBound(r.table, s.High)
 	record, after := make([][]byte, t.keyFieldCount), !s.HighOpen || len(high) == 0
 	p, at, err := t.leafBefore(high, record, after)

@@ -164,7 +164,7 @@ func (m *mtr) newestUndo(logs *undo.Logs) (log *undo.Log, p []byte, at undo.Poin
 
 // undoChange applies the undo record at `pointer`, and leaves the record in m.undoRecord. p is the record's page.
 func (m *mtr) undoChange(ts *tableState, p []byte, pointer undo.Pointer) error {
-	t, r := &btree{ts.clustered, ts.space}, &m.undoRecord
+	t, r := &btree{index: ts.clustered, space: ts.space}, &m.undoRecord
 	if err := r.Parse(p, pointer, t.keyFieldCount, len(t.fields)); err != nil {
 		return err
 	}
@@ -230,7 +230,7 @@ func (m *mtr) restoreEntry(o *indexState, r *undo.Record, newer, older [][]byte)
 		return nil
 	}
 	if newer != nil {
-		t := &btree{o.index, o.state.space}
+		t := &btree{index: o.index, space: o.state.space}
 		at, err := m.findRecord(t, newer)
 		needed := false
 		if err == nil && r.Type != undo.Insert {

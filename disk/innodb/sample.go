@@ -6,21 +6,26 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // sampleLeaves is the default of STATS_SAMPLE_PAGES.
 const sampleLeaves = 128
 
 // Sample takes rows from evenly spaced leaves of the clustered index.
-func (r *openTable) Sample(n int, columns []bool, each func(*disk.Row)) error {
-	if r.space.IsCold() {
-		r.leavesToSample(n) // only a prefetch, because it holds no latch
-	}
-	defer r.engine.latchShared()()
-	t := btree{r.clustered, r.space}
+func (r *openTable) Sample(n int, columns []bool, each func(*disk.Row)) (err error) {
+	r.engine.readLatched(func(misses *tablespace.Misses) {
+		if leaves := r.leavesToSample(n, misses); !misses.Deferred() {
+			err = r.sampleRows(leaves, n, columns, each)
+		}
+	})
+	return err
+}
+
+func (r *openTable) sampleRows(leaves []uint32, n int, columns []bool, each func(*disk.Row)) error {
+	t := btree{index: r.clustered, space: r.space}
 	c := newCursor(t, t.layout(columns), len(r.table.Columns))
 	defer c.Close()
-	leaves := r.leavesToSample(n)
 	for _, no := range leaves {
 		if err := c.sampleLeaf(no, float64(n)/float64(len(leaves)), each); err != nil {
 			return err
@@ -29,8 +34,8 @@ func (r *openTable) Sample(n int, columns []bool, each func(*disk.Row)) error {
 	return nil
 }
 
-func (r *openTable) leavesToSample(n int) (leaves []uint32) {
-	t := btree{r.clustered, r.space}
+func (r *openTable) leavesToSample(n int, misses *tablespace.Misses) (leaves []uint32) {
+	t := btree{r.clustered, r.space, misses}
 	pages := min(r.table.StatisticsOptions.Number(disk.StatsSamplePages, sampleLeaves), max(n, sampleLeaves))
 	for i := range pages {
 		if no, ok := t.leafAt((float64(i) + 0.5) / float64(pages)); ok {

@@ -59,6 +59,7 @@ type mvccScan struct {
 
 	epoch     uint64  // the table's epoch when the page cursor was positioned
 	resume    keyCopy // the page cursor's lower bound after a refresh
+	isLost    bool    // a deferred read has closed the page cursor
 	readsUndo bool    // in this epoch, stored records may be too new for the view
 	stored    *storedVersion
 	misses    tablespace.Misses
@@ -137,12 +138,16 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 // open sets up the scan's read view and starts to read the pages.
 func (c *mvccScan) open(r *openTable, pages *disk.Scan) (err error) {
 	t := c.t
-	(&btree{c.index.index, r.space}).prefetchSeek(c.low)
+	(&btree{index: c.index.index, space: r.space}).prefetchSeek(c.low)
 	c.chooseGuard()
 	c.enter()
 	defer c.guard.Leave()
 	t.OpenView(&c.view, c.lock != disk.LockNone, c.isDirty())
-	if c.pages, err = r.openCursor(pages); err != nil {
+	err = c.repeat(func() (err error) {
+		c.pages, err = r.openCursor(pages, &c.misses)
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	c.pages.owner, c.done = c, c.lock == disk.LockNone && t.predatesLoad(c.index.state)
@@ -160,7 +165,10 @@ func (c *mvccScan) chooseGuard() {
 }
 
 // enter takes the latch, under which no page is split or merged.
-func (c *mvccScan) enter() { c.guard.EnterScan(c.lock != disk.LockNone, c.isDirty()) }
+func (c *mvccScan) enter() {
+	c.guard.EnterScan(c.lock != disk.LockNone, c.isDirty())
+	c.misses.Left = deferredReadsMax
+}
 
 func (c *mvccScan) isDirty() bool { return c.t.Options.Isolation == disk.ReadUncommitted }
 
@@ -200,16 +208,10 @@ type candidate struct {
 // nextCandidate finds the row after the last one returned. It returns nil at the end. It may release the latch
 // meanwhile.
 func (c *mvccScan) nextCandidate() (*candidate, error) {
-	if c.misses.Left = 0; (c.readsUndo || c.pages.space.IsCold()) && c.pages.salvage == nil {
-		c.misses.Left, c.pages.misses = deferredReadsMax, &c.misses
-	}
 	for {
-		if err := c.refresh(); err != nil {
-			return nil, err
-		}
 		found, tired, err := c.searchCandidate()
 		if c.misses.Deferred() {
-			if err = c.withoutLatch(c.misses.Fetch); err != nil {
+			if err = c.fetch(); err != nil {
 				return nil, err
 			}
 			continue
@@ -233,7 +235,10 @@ func (c *mvccScan) nextCandidate() (*candidate, error) {
 // searchCandidate is like nextCandidate, but never releases the latch. The result `tired` means that it paused at
 // c.skipped, so that the caller can yield the latch.
 func (c *mvccScan) searchCandidate() (found *candidate, tired bool, err error) {
-	plain := c.lock == disk.LockNone && !c.readsUndo && !c.withIDs && c.misses.Left == 0 && c.isClean()
+	if err = c.refresh(); err != nil {
+		return nil, false, err
+	}
+	plain := c.lock == disk.LockNone && !c.readsUndo && !c.withIDs && c.isClean()
 	unsaved := 0 // the origin of the row returned last, as long as its key is not saved
 	if c.last == nil && c.onPage {
 		// Versions, locks and repeated searches need the position as a key, and so does a leaf that a commit may have changed.
@@ -283,6 +288,8 @@ func (c *mvccScan) readPlain(unsaved int) (found *candidate, err error) {
 		found, err = c.readStored()
 	}
 	switch {
+	case c.misses.Deferred() && unsaved != 0:
+		return nil, cmp.Or(c.savePositionAt(unsaved), err)
 	case unsaved != 0 && (c.pending == nil || c.pages.rowLookup == nil) || c.isClean():
 		return found, err
 	case unsaved != 0:
@@ -533,7 +540,7 @@ func (c *mvccScan) passKey(key [][]byte) {
 		c.pending = nil
 	}
 	c.savePosition(key)
-	c.onPage = false
+	c.onPage, c.misses.Left = false, deferredReadsMax
 }
 
 // RereadLocked makes Next wait for the lock of the last row, which came from a semi-consistent read.
@@ -595,7 +602,9 @@ func (c *mvccScan) lockUpTo(to [][]byte, open bool) (err error) {
 	}
 	from := c.lockedKey
 	if from == nil {
-		if from, err = c.index.gapStart(c.guard, c.low, c.lowOpen); err != nil {
+		if from, err = c.index.gapStart(c.guard, c.low, c.lowOpen, &c.misses); c.misses.Deferred() {
+			return cmp.Or(c.fetch(), mvcc.ErrRetry)
+		} else if err != nil {
 			return err
 		}
 	}

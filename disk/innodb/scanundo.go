@@ -11,13 +11,34 @@ const skipsPerLatch = 256
 
 // notePages records that the page cursor has just been positioned. The latch is held.
 func (c *mvccScan) notePages() {
-	c.epoch, c.readsUndo = c.index.state.Epoch(), c.index.state.NeedsUndo(&c.view)
+	c.epoch, c.readsUndo, c.isLost = c.index.state.Epoch(), c.index.state.NeedsUndo(&c.view), false
+}
+
+// isStale reports whether the page cursor must be positioned again. The latch is held.
+func (c *mvccScan) isStale() bool { return c.isLost || c.epoch != c.index.state.Epoch() }
+
+// fetch makes the deferred reads without the latch.
+func (c *mvccScan) fetch() error {
+	c.isLost = c.pages != nil && c.pages.page == nil
+	return c.withoutLatch(c.misses.Fetch)
+}
+
+// repeat runs a step until it defers no read. It may release the latch meanwhile.
+func (c *mvccScan) repeat(step func() error) error {
+	for {
+		if err := step(); !c.misses.Deferred() {
+			return err
+		}
+		if err := c.fetch(); err != nil {
+			return err
+		}
+	}
 }
 
 // refresh reads the pages again if a spill, a rollback or a commit with undo records has changed them, since no version
-// in memory shows those changes. The latch is held.
+// in memory shows those changes. It also continues after a deferred read. The latch is held.
 func (c *mvccScan) refresh() error {
-	if c.epoch == c.index.state.Epoch() {
+	if !c.isStale() {
 		return nil
 	}
 	pages := c.pages
@@ -52,6 +73,7 @@ func (c *mvccScan) yield() error {
 		}
 	}
 	c.savePosition(c.skipped.key)
+	c.misses.Left = deferredReadsMax
 	return c.withoutLatch(func() {})
 }
 

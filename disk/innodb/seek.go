@@ -15,16 +15,19 @@ func (c *mvccScan) Seek(low, high [][]byte) (ok bool, err error) {
 	c.lowOpen, c.highOpen = false, false
 	c.pending, c.pendingKey, c.last, c.onPage, c.done, c.failed = nil, nil, nil, false, false, nil
 	c.rowsAhead, c.rowsWindow = 0, 0
-	(&btree{c.index.index, c.pages.space}).prefetchSeek(c.low)
+	(&btree{index: c.index.index, space: c.pages.space}).prefetchSeek(c.low)
 	c.enter()
 	defer c.guard.Leave()
 	if err := c.t.Ended; err != nil {
 		return false, err
 	}
-	if c.epoch != c.index.state.Epoch() {
-		c.dropPages()
-	}
-	if err := c.pages.seekAgain(c.low, c.high); err != nil {
+	err = c.repeat(func() error {
+		if c.isStale() {
+			c.dropPages()
+		}
+		return c.pages.seekAgain(c.low, c.high)
+	})
+	if err != nil {
 		c.run.open = false
 		return true, err
 	}

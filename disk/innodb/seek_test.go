@@ -89,7 +89,7 @@ func TestPreceding(t *testing.T) {
 			for gone[want] {
 				want--
 			}
-			if last, err := o.gapStart(new(mvcc.Guard), [][]byte{integer(id)}, open); err != nil || len(last) == 0 || disk.FormIndex.Int(last[0]) != int64(want) {
+			if last, err := o.gapStart(new(mvcc.Guard), [][]byte{integer(id)}, open, nil); err != nil || len(last) == 0 || disk.FormIndex.Int(last[0]) != int64(want) {
 				t.Fatalf("before %d (%v): %v (%v), want %d", id, open, last, err, want)
 			}
 		}

@@ -58,6 +58,7 @@ func (s *store) trySlice(do func(m *mtr) (publish func(), err error), steps int)
 // retryMtr tries a mini-transaction until it has all that it needs from the disk. It releases store.writing between tries.
 func (s *store) retryMtr(do func(m *mtr) (publish func(), err error), steps int) error {
 	a, publish := newAttempt(), func() {}
+	defer s.endAheadLog(&a.Misses)
 	apply := func(m *mtr) (err error) {
 		m.stepsLeft, m.weighAt, m.horizon = steps, 0, s.Horizon()
 		if publish, err = do(m); a.Missed() {

@@ -20,11 +20,11 @@ type store struct {
 	*mvcc.Store
 	engine *Engine
 	log    *redo.Log
-	fatal  atomic.Pointer[error] // a durable commit could not be applied: no more writes
+	fatal  atomic.Pointer[error] // a logged commit could not be applied: no more writes
 	_      mvcc.Padding          // every statement reads the fields above
 
-	// writing is held during a mini-transaction. A commit in parallelcommit.go holds it shared. Any other holder, and any
-	// comment that does not say otherwise, means it exclusively: a batch of commits, a slice of longer work, or DDL.
+	// writing is held during a mini-transaction. A parallelCommit holds it shared. A batch of commits, a slice of longer
+	// work and DDL hold it exclusively, and "store.writing is held" means that mode.
 	writing      mvcc.StripedMutex
 	sharing      sharing
 	unpublished  [mvcc.StripesMax]unpublishedGroup
@@ -39,6 +39,7 @@ type store struct {
 	diffPagesMax int         // pages per commit that are logged as differences
 	extentsMax   int         // how many extents a mini-transaction may free
 	spareMtr     *mtr        // the last mini-transaction, whose memory the next one uses
+	ahead        *aheadLog   // may be nil
 	suspended    *mtr        // see tryMtr
 	onFailure    func(error) // Options.Failed
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // If the personality asks for it, the root of the clustered index holds the last AUTO_INCREMENT value that was given out.
@@ -73,8 +74,8 @@ func (t *Transaction) passUpdatedValue(ts *tableState, old, now [][]byte) {
 }
 
 // rootCounter returns the page.RootCounter of the clustered index.
-func (r *openTable) rootCounter() (uint64, error) {
-	root, err := r.space.Get(r.clustered.root)
+func (r *openTable) rootCounter(misses *tablespace.Misses) (uint64, error) {
+	root, err := misses.Get(r.space, r.clustered.root)
 	if err != nil {
 		return 0, err
 	}
@@ -84,7 +85,7 @@ func (r *openTable) rootCounter() (uint64, error) {
 
 // modifyRoot returns the mini-transaction's copy of the root of a table's clustered index. Only its headers are valid.
 func (m *mtr) modifyRoot(r *openTable) ([]byte, error) {
-	m.noteTree(&btree{r.clustered, r.space})
+	m.noteTree(&btree{index: r.clustered, space: r.space})
 	root, err := m.Patch(r.space, r.clustered.root)
 	if err != nil {
 		return nil, err
@@ -172,6 +173,7 @@ func (r *openTable) FollowCounter(number uint64) {
 	if r.engine.personality.StoresAutoIncrement() && !ts.counter.follows.Load() {
 		ts.counter.follows.Store(true)
 	}
+	ts.prefetchCounter()
 	s.Latch.RLock()
 	defer s.Latch.RUnlock()
 	if ts.initAutoIncrement() == nil {

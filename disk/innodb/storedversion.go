@@ -72,7 +72,7 @@ func (v *storedVersion) set(i int, value []byte) {
 func (v *storedVersion) load(p []byte, origin int) (err error) {
 	x := v.table.clustered
 	if v.extern, _, err = x.fieldLayout.Parse(p, origin, x.compact, v.fields, v.extern[:0]); err != nil {
-		return (&btree{x, v.table.space}).pageError(page.Number(p), err)
+		return (&btree{index: x, space: v.table.space}).pageError(page.Number(p), err)
 	}
 	for i, value := range v.fields {
 		v.set(i, value)
@@ -87,7 +87,7 @@ func (v *storedVersion) load(p []byte, origin int) (err error) {
 
 // find loads the record with the given clustered key, even if the record is delete-marked.
 func (v *storedVersion) find(key [][]byte) (found bool, err error) {
-	t := btree{v.table.clustered, v.table.space}
+	t := btree{index: v.table.clustered, space: v.table.space}
 	for no, level := t.root, -1; ; {
 		if level == 0 {
 			v.readAhead(no)

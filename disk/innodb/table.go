@@ -155,20 +155,38 @@ func (e *Engine) latchShared() (unlatch func()) {
 	return e.store.Latch.RUnlock
 }
 
+var spareMisses = sync.Pool{New: func() any { return new(tablespace.Misses) }}
+
+// readLatched runs a function under the shared latch, and repeats it after any reads that it has deferred.
+func (e *Engine) readLatched(read func(*tablespace.Misses)) {
+	if e.store == nil {
+		read(nil)
+		return
+	}
+	misses := spareMisses.Get().(*tablespace.Misses)
+	try := func() {
+		e.store.Latch.RLock()
+		defer e.store.Latch.RUnlock()
+		read(misses)
+	}
+	misses.Left = deferredReadsMax
+	for try(); misses.Deferred(); try() {
+		misses.Fetch()
+	}
+	spareMisses.Put(misses)
+}
+
 // Count returns -1, because InnoDB stores no row count.
 func (r *openTable) Count() int64 { return -1 }
 
 // Estimate multiplies the rows in the fuller of the first two leaves by the number of leaves.
-func (r *openTable) Estimate() int64 {
-	if r.space.IsCold() {
-		r.estimate() // only a prefetch, because it holds no latch
-	}
-	defer r.engine.latchShared()()
-	return r.estimate()
+func (r *openTable) Estimate() (rows int64) {
+	r.engine.readLatched(func(misses *tablespace.Misses) { rows = r.estimate(misses) })
+	return rows * r.Bytes() / page.Size
 }
 
-func (r *openTable) estimate() int64 {
-	t := btree{r.clustered, r.space}
+func (r *openTable) estimate(misses *tablespace.Misses) (rowsPerLeaf int64) {
+	t := btree{r.clustered, r.space, misses}
 	leaf, err := t.seek(nil, make([][]byte, len(r.clustered.fields)))
 	if err != nil {
 		return 0 // a scan reports the error
@@ -181,7 +199,7 @@ func (r *openTable) estimate() int64 {
 			second.Release()
 		}
 	}
-	return int64(records) * r.Bytes() / page.Size
+	return int64(records)
 }
 
 // Bytes returns the size of the clustered index's leaves.
@@ -221,24 +239,25 @@ func (r *openTable) Scan(s *disk.Scan) (disk.Cursor, error) {
 	if s.Reverse {
 		return r.newReverseScan(s, false, r.Scan), nil
 	}
-	defer r.engine.latchShared()()
-	c, err := r.openCursor(s)
+	var c *cursor
+	var err error
+	r.engine.readLatched(func(misses *tablespace.Misses) { c, err = r.openCursor(s, misses) })
 	if err != nil {
 		return nil, err
 	}
-	c.store = r.engine.store
+	c.store, c.misses = r.engine.store, nil
 	return c, nil
 }
 
 // openCursor opens an ascending cursor. The latch is held.
-func (r *openTable) openCursor(s *disk.Scan) (*cursor, error) {
+func (r *openTable) openCursor(s *disk.Scan, misses *tablespace.Misses) (*cursor, error) {
 	x := r.clustered
 	if s.Index >= 0 {
 		if x = r.indexes[s.Index]; x == nil {
 			return nil, fmt.Errorf("%s: key %s cannot be read", r.table, r.table.Indexes[s.Index].Name)
 		}
 	}
-	c := newCursor(btree{x, r.space}, x.layout(s.Columns), len(r.table.Columns))
+	c := newCursor(btree{index: x, space: r.space}, x.layout(s.Columns), len(r.table.Columns))
 	c.low, c.lowOpen, c.high, c.highOpen = x.truncateBound(r.table, s.Low), s.LowOpen, x.truncateBound(r.table, s.High), s.HighOpen
 	if !x.clustered && r.engine.hasIbuf {
 		c.engine = r.engine
@@ -248,6 +267,8 @@ func (r *openTable) openCursor(s *disk.Scan) (*cursor, error) {
 	}
 	if r.engine.onDamage != nil && s.Index < 0 {
 		c.salvage = newSalvage(r.engine.onDamage, r.space.Pages())
+	} else {
+		c.misses = misses
 	}
 	err := c.begin()
 	switch {
@@ -270,7 +291,7 @@ func (x *index) covers(t *disk.Table, wanted []bool) bool {
 }
 
 func (r *openTable) newLookup(x *index, wanted []bool) *clusteredLookup {
-	t := btree{r.clustered, r.space}
+	t := btree{index: r.clustered, space: r.space}
 	l := &clusteredLookup{table: r.table, cursor: *newCursor(t, t.layout(wanted), len(r.table.Columns)), keyPositions: x.clusteredPositions(r.clustered)}
 	l.key = make([][]byte, len(l.keyPositions))
 	return l

@@ -10,6 +10,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // A tableState is a table's in-memory state in addition to its pages: recent changes, old versions for read views, and
@@ -205,11 +206,11 @@ func (ts *tableState) splitRowID(key [][]byte, id []byte) ([][]byte, error) {
 
 // gapStart returns the key of the last row before `key`, or at `key` if `open` is set. A gap lock begins there. The
 // result is nil if there is no such row. The Guard may miss a partition.
-func (o *indexState) gapStart(g *mvcc.Guard, key [][]byte, open bool) (last [][]byte, err error) {
+func (o *indexState) gapStart(g *mvcc.Guard, key [][]byte, open bool, misses *tablespace.Misses) (last [][]byte, err error) {
 	if len(key) == 0 {
 		return nil, nil
 	}
-	t := btree{o.index, o.state.space}
+	t := btree{o.index, o.state.space, misses}
 	scratch := make([][]byte, t.keyFieldCount)
 	p, at, err := t.leafBefore(key, scratch, open)
 	if err != nil {

@@ -275,6 +275,7 @@ func (ts *tableState) changesPrimaryKey(old, now [][]byte) bool {
 
 func (t *Transaction) update(ts *tableState, row *disk.Row, now *rowImage, spare *mvcc.VersionChain) error {
 	t.prefetchChange(ts, row, now.values)
+	ts.prefetchCounter()
 	key, read, err := ts.copyRow(row, spare)
 	if err != nil {
 		return err
@@ -358,6 +359,7 @@ func (t *Transaction) Delete(opened disk.OpenTable, row *disk.Row) error {
 
 func (t *Transaction) remove(ts *tableState, row *disk.Row) error {
 	t.prefetchChange(ts, row, nil)
+	ts.prefetchCounter()
 	spare := mvcc.SpareChain()
 	key, read, err := ts.copyRow(row, spare)
 	if err != nil {

@@ -199,7 +199,7 @@ func (t *Transaction) setEntry(hidden *tableState, word, id []byte, exists bool)
 		now, err = key, hidden.checkRow(&rowImage{values: key})
 	}
 	if err == nil {
-		(&btree{hidden.clustered, hidden.space}).prefetchSeek(key)
+		(&btree{index: hidden.clustered, space: hidden.space}).prefetchSeek(key)
 		err = t.pushEntry(hidden, key, now)
 	}
 	if err != nil {

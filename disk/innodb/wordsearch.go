@@ -68,7 +68,7 @@ func (r *openTable) CountWords(s *disk.WordSearch, killed <-chan struct{}) (rows
 	if err != nil {
 		return 0, nil, err
 	}
-	counted, err := w.rootCounter()
+	counted, err := w.rootCounter(nil)
 	if err != nil {
 		return 0, nil, err
 	}

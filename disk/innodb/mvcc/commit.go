@@ -11,17 +11,31 @@ import (
 //  2. Publish, once they are durable. Readers find the commit's number through the versions' transaction.
 //  3. FinishCommit, in which the transaction itself copies the number to its versions. Until then they lock their rows.
 //
-// Any other commit must become visible together with its pages, and calls MarkCommitted instead.
+// Any other commit takes the exclusive latch twice: for MarkWritten and MarkLogged, and once it is durable for MarkCommitted.
 
 // MarkWritten notes that the pages are going to hold the uncommitted versions of some rows. From now on, all readers take the
-// committed versions from memory. It waits for the readers that hold a row's partition, since they may be reading its record.
+// committed versions from memory, unless the row is Logged. It waits for the readers that hold a row's partition, since they
+// may be reading its record.
 func (g *Guard) MarkWritten(rows []*VersionChain) {
 	for _, r := range rows {
 		g.latchOnly(r.home)
-		r.Committed().inPages, r.written = false, true
+		if r.written = true; !r.Logged {
+			r.Committed().inPages = false
+		}
 		r.table.written.Add(1)
 	}
 	g.releasePartitions()
+}
+
+// MarkLogged hides the records of the Logged rows by their DB_TRX_ID. Their uncommitted versions still lock them. The latch
+// is held exclusively.
+func (s *Store) MarkLogged(rows []*VersionChain, id uint64) {
+	s.MarkActive(id)
+	for _, r := range rows {
+		if r.Logged {
+			r.table.Hide(id)
+		}
+	}
 }
 
 // LockCommits precedes calls of Publish. The latch is not held.
@@ -69,15 +83,17 @@ func (t *Trx) FinishCommit(rows []*VersionChain) {
 }
 
 // MarkCommitted turns a transaction's versions into committed ones once the pages hold them, and returns the commit's
-// sequence number. `rows` is the result of AppendChangedRows, and `id` the DB_TRX_ID of those that are Logged. The
+// sequence number. `rows` is the result of AppendChangedRows, and `id` the argument of MarkLogged, or 0. The
 // latch is held exclusively.
 func (s *Store) MarkCommitted(t *Trx, rows []*VersionChain, id uint64) (seq uint64) {
 	seq = s.seq.Add(1)
 	for _, r := range rows {
 		if r.markVisible(seq); r.Logged {
-			r.table.noteLogged(id)
-			r.table.noteLoggedCommit(seq)
+			r.table.show(id, seq)
 		}
+	}
+	if id != 0 {
+		s.MarkInactive(id)
 	}
 	t.commitRows(rows, seq)
 	t.leavePages(seq)

@@ -50,6 +50,9 @@ func (g *Guard) Sibling() Guard { return Guard{store: g.store, stripe: g.stripe}
 // Stripe returns the number of the Guard's stripe.
 func (g *Guard) Stripe() int { return g.stripe.number }
 
+// IsShared reports whether the Guard holds the latch shared.
+func (g *Guard) IsShared() bool { return g.shared }
+
 // Enter takes the latch shared.
 func (g *Guard) Enter() { g.begin(false, false) }
 

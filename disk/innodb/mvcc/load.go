@@ -11,11 +11,10 @@ func (s *Store) MarkInactive(id uint64) {
 }
 
 // MarkLoaded records that the last commit has bulk-loaded a table. The new records have an active ID, and no versions
-// in memory. Earlier snapshots skip them by that ID, like the inserts of a transaction that has spilled. The latch is
-// held exclusively.
+// in memory. Earlier snapshots skip them by that ID, like the inserts of a transaction that has spilled. It follows Hide.
+// The latch is held exclusively.
 func (s *Store) MarkLoaded(r *TableVersions, id uint64) {
-	r.noteLogged(id)
-	r.noteLoggedCommit(s.Seq())
+	r.show(id, s.Seq())
 	s.MarkInactive(id)
 }
 

@@ -148,7 +148,8 @@ type Insertion struct {
 // Duplicates finds and locks the rows that conflict with an Insertion.
 type Duplicates interface {
 	// FindStored returns a stored key of the given index that begins with `prefix`, or nil if there is
-	// none. It ignores rows that have newer versions. It does find a row that another transaction is deleting.
+	// none. It ignores rows that have newer versions. It does find a row that another transaction is deleting. It may
+	// return ErrRetry.
 	FindStored(order int, prefix [][]byte) (key [][]byte, err error)
 	// LockDuplicate locks the duplicate row with the given key, and possibly the gap before it. It may return ErrRetry.
 	LockDuplicate(order int, key [][]byte) error
@@ -267,7 +268,7 @@ func (t *Trx) checkDuplicate(x *Index, c *Insertion) (key [][]byte, waited bool,
 	case found != nil:
 		key = found.key
 	default:
-		if key, err = c.FindStored(x.at, prefix); err == nil && t.Guard.Retry() {
+		if key, err = c.FindStored(x.at, prefix); err == ErrRetry || err == nil && t.Guard.Retry() {
 			return nil, true, nil
 		} else if key == nil || err != nil {
 			return nil, false, err

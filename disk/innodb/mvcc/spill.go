@@ -30,6 +30,7 @@ type storedState struct {
 	StoredWriter func(order int, key [][]byte) uint64
 
 	writers       []*Trx        // the active transactions with changes in the pages
+	hidden        []uint64      // the IDs of commits that are in the pages and not visible yet; see MarkLogged
 	loggedSeq     uint64        // the last commit that wrote undo records, or that preceded a rollback of spilled changes
 	undoSeq       atomic.Uint64 // equals loggedSeq, or the maximum value while there are writers
 	firstLoggedID uint64        // records with lower IDs have no undo record that a reader needs; 0: no record has one
@@ -70,6 +71,22 @@ func (r *storedState) noteLogged(id uint64) {
 	}
 }
 
+// Hide makes cursors skip or undo the records with a transaction ID, until that transaction's commit is visible. The latch
+// is held exclusively.
+func (r *storedState) Hide(id uint64) {
+	if !slices.Contains(r.hidden, id) {
+		r.hidden = append(r.hidden, id)
+		r.noteLogged(id)
+	}
+}
+
+// show undoes Hide, at the commit with a sequence number.
+func (r *storedState) show(id, seq uint64) {
+	r.hidden = slices.DeleteFunc(r.hidden, func(other uint64) bool { return other == id })
+	r.epoch++
+	r.noteLoggedCommit(seq)
+}
+
 func (r *storedState) noteLoggedCommit(seq uint64) {
 	if r.loggedSeq = max(r.loggedSeq, seq); len(r.writers) == 0 {
 		r.undoSeq.Store(r.loggedSeq)
@@ -84,11 +101,14 @@ func (r *storedState) NeedsUndo(v *ReadView) bool {
 			return true
 		}
 	}
-	return !v.latest && r.loggedSeq > v.seq
+	return len(r.hidden) > 0 || !v.latest && r.loggedSeq > v.seq
 }
 
 // Sees reports whether a read view sees a record that another transaction wrote.
 func (r *storedState) Sees(v *ReadView, id uint64) bool {
+	if slices.Contains(r.hidden, id) {
+		return v.dirty
+	}
 	if v.latest {
 		return v.dirty || !r.IsActive(id)
 	}

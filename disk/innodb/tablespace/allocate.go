@@ -23,6 +23,9 @@ func (a *Allocator) Err() error { return a.err }
 // The method `at` returns the bytes at an address in the mini-transaction's copy of the page.
 func (a *Allocator) at(place page.Address) []byte {
 	d, err := a.W.Modify(a.Space, place.Page)
+	if err == nil {
+		err = a.W.Misses.checkReservation(a.Space)
+	}
 	if err != nil || place.Offset < page.DataOffset || place.Offset > page.Size-page.TrailerSize {
 		a.fail(err)
 		return make([]byte, page.Size)

@@ -21,11 +21,12 @@ type Misses struct {
 	// Left is how many more times Fetch may be needed. It ends the repetitions if the pool does not keep the pages.
 	Left int
 
-	reads  []deferredRead
-	growth []PageID // the sizes that files must have
-	waits  []func() error
-	blobs  []*keptBlob
-	images map[PageID]*[]byte // compressed pages as Fetch has found them in their files
+	blocked bool // see AwaitEnd
+	reads   []deferredRead
+	growth  []PageID // the sizes that files must have
+	waits   []func() error
+	blobs   []*keptBlob
+	images  map[PageID]*[]byte // compressed pages as Fetch has found them in their files
 }
 
 type deferredRead struct {
@@ -37,7 +38,7 @@ type deferredRead struct {
 func (m *Misses) Defers() bool { return m != nil && m.Left > 0 }
 
 // Missed reports whether a read was deferred, even if the operation has ignored ErrMiss.
-func (m *Misses) Missed() bool { return m != nil && len(m.reads) > 0 }
+func (m *Misses) Missed() bool { return m != nil && (len(m.reads) > 0 || m.blocked) }
 
 // Deferred reports whether Fetch has work to do.
 func (m *Misses) Deferred() bool { return m != nil && len(m.reads)+len(m.growth)+len(m.waits) > 0 }
@@ -95,7 +96,7 @@ func (m *Misses) extend(s *Space, pages uint32) error {
 }
 
 // Cancel forgets the deferred accesses of an operation that has failed.
-func (m *Misses) Cancel() { m.reads, m.growth, m.waits = nil, nil, nil }
+func (m *Misses) Cancel() { m.reads, m.growth, m.waits, m.blocked = nil, nil, nil, false }
 
 // Fetch makes the deferred accesses. After an error nothing more is deferred, so that the operation meets the error itself.
 func (m *Misses) Fetch() { m.TryFetch() }

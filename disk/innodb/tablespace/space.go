@@ -24,6 +24,9 @@ type Space struct {
 	FreedLeaves atomic.Uint64 // commits that have freed leaves; when it changes, a cursor cannot trust its sibling link
 	packed      packedPages
 
+	reservation *Reservation // may be nil
+	generation  uint64       // the number of calls of Retire
+
 	resizing sync.Mutex   // held while the size of the files changes
 	closing  sync.RWMutex // guards closed
 	closed   bool
