@@ -6,8 +6,10 @@ import (
 	"math"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
@@ -226,6 +228,57 @@ func TestTablesAreSplitInParallel(t *testing.T) {
 			t.Errorf("%d rows (%v)", rows, err)
 		}
 	}
+}
+
+// Writers count their commits in two rows each, which share leaves with the rows of others, while the page cleaner and the
+// checkpoint follow closely. Each snapshot and each crash must show both rows alike, with all acknowledged commits.
+func TestParallelCommitsBesideCheckpoints(t *testing.T) {
+	const writers = 8
+	g, commits := newLeafyRig(t), testenv.Scale(60, 3000)
+	var acknowledged [writers]atomic.Int64
+	check := func(open func() *rig, index int) {
+		var least, counts [leafyRows]int64
+		for w := range writers {
+			least[w] = acknowledged[w].Load()
+		}
+		x := open().begin(disk.RepeatableRead)
+		defer x.Rollback()
+		rows := x.rowsOf(&disk.Scan{Index: index}, disk.LockNone)
+		for _, row := range rows {
+			counts[disk.FormIndex.Int(row.Values[0])], _ = strconv.ParseInt(string(row.Values[2][:6]), 10, 64)
+		}
+		for w := range writers {
+			if a, b := counts[6*w], counts[leafyRows-1-6*w]; a != b || a < least[w] || len(rows) != leafyRows {
+				t.Errorf("writer %d has %d and %d after %d commits, in %d rows", w, a, b, least[w], len(rows))
+			}
+		}
+	}
+	var running sync.WaitGroup
+	var left atomic.Int32
+	left.Store(writers)
+	for w := range writers {
+		running.Go(func() {
+			defer left.Add(-1)
+			for n := 1; n <= commits && !t.Failed(); n++ {
+				x, v := g.begin(disk.ReadCommitted), fmt.Sprintf("%06d%*s", n, 500+n%5/4*4000, "") // long values split the leaves
+				if err := errors.Join(x.change(6*w, 6*w, v), x.change(leafyRows-1-6*w, leafyRows-1-6*w, v), x.Commit()); err != nil {
+					t.Error(err)
+				}
+				acknowledged[w].Store(int64(n))
+			}
+		})
+	}
+	for n := 0; n == 0 || left.Load() > 0; n++ {
+		_, err := g.e.store.flushOldest()
+		if check(func() *rig { return g }, n%2); err != nil {
+			t.Error(err)
+		}
+		if n%16 == 0 {
+			check(g.afterCrash, 0)
+		}
+	}
+	running.Wait()
+	g.require(checkFiles(g.e, g.r.Table()))
 }
 
 // stallDescents makes the next descent of the clustered index wait at the root, until `resume`. After `pass`, other descents
