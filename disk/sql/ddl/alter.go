@@ -39,7 +39,7 @@ func (d *Builder) Alter(changes []ast.AlterSpec, options *ast.TableOptions) erro
 	old := disk.Table{Name: d.Table.Name, Columns: slices.Clone(d.Table.Columns)}
 	renameColumn := func(c *ast.AlterSpec) error { return d.renameColumn(&old, c) }
 	alterColumn := func(c *ast.AlterSpec) error { return d.alterColumn(&old, c) }
-	if err := applyPasses(changes, d.resolveConstraint, d.dropKeys, d.dropCheck, d.setKeyVisibility); err != nil {
+	if err := applyPasses(changes, d.checkIndexedSRID, d.resolveConstraint, d.dropKeys, d.dropCheck, d.setKeyVisibility); err != nil {
 		return err
 	}
 	if err := d.renameKeys(changes); err != nil {
@@ -327,6 +327,23 @@ func (d *Builder) checkNameIsFree(at int, name string) error {
 	for i := range d.Table.Columns {
 		if i != at && strings.EqualFold(d.Table.Columns[i].Name, name) {
 			return errno.New(errno.DupFieldname, name)
+		}
+	}
+	return nil
+}
+
+// checkIndexedSRID refuses to change the SRID of a column with a spatial key, even if the statement drops that key.
+func (d *Builder) checkIndexedSRID(c *ast.AlterSpec) error {
+	if c.Kind != ast.ChangeColumn {
+		return nil
+	}
+	for _, x := range d.Table.Indexes {
+		if x.Flags&disk.IndexSpatial == 0 {
+			continue
+		}
+		old := &d.Table.Columns[x.Parts[0].Column]
+		if strings.EqualFold(old.Name, c.Name) && (old.HasSRID != c.Column.HasSRID || uint64(old.SRID) != c.Column.SRID) {
+			return errno.New(errno.CannotAlterIndexedSRID, old.Name)
 		}
 	}
 	return nil

@@ -132,23 +132,30 @@ func shapeFromGeoJSON(c *Call, ctx *eval.Context) values.Value {
 	option, ok := c.evalBounded(ctx, 1, "options", 1, 4)
 	r := geoJSONReader{dropsHeights: option > 1}
 	srid, hasSRID := c.evalKnownSRID(ctx, 2, r.srid(doc))
-	if !ok || !hasSRID || isFeatureWithoutGeometry(doc) {
+	if !ok || !hasSRID {
 		return values.Value{}
 	}
 	g := r.object(doc)
-	if !require(ctx, !r.failed && g.IsWellFormed(), errno.InvalidGeoJSON, c.name) {
+	if !require(ctx, r.missing == "", errno.GeoJSONMissingMember, c.name, r.missing) || !require(ctx, !r.failed && g.IsWellFormed(), errno.InvalidGeoJSON, c.name) ||
+		isFeatureWithoutGeometry(doc) {
 		return values.Value{}
 	}
 	return c.shapeResult(ctx, shape{&g, srid})
 }
 
-// geoJSONMember returns a member of an object, or null. Its name may have any case.
-func geoJSONMember(doc jsondoc.Value, name string) (member jsondoc.Value) {
+// findGeoJSONMember looks up a member of an object. Its name may have any case.
+func findGeoJSONMember(doc jsondoc.Value, name string) (member jsondoc.Value, found bool) {
 	for i := 0; doc.Kind() == jsondoc.Object && i < doc.Len(); i++ {
 		if strings.EqualFold(string(doc.Key(i)), name) {
-			return doc.At(i)
+			return doc.At(i), true
 		}
 	}
+	return member, false
+}
+
+// geoJSONMember returns a member of an object, or null.
+func geoJSONMember(doc jsondoc.Value, name string) jsondoc.Value {
+	member, _ := findGeoJSONMember(doc, name)
 	return member
 }
 
@@ -161,7 +168,18 @@ func isFeatureWithoutGeometry(doc jsondoc.Value) bool {
 }
 
 // A geoJSONReader converts a document to a geometry. The depth of documents bounds its recursion.
-type geoJSONReader struct{ dropsHeights, failed bool }
+type geoJSONReader struct {
+	dropsHeights, failed bool
+	missing              string // the first required member that was not found
+}
+
+func (r *geoJSONReader) required(doc jsondoc.Value, name string) jsondoc.Value {
+	member, found := findGeoJSONMember(doc, name)
+	if !found && !r.failed {
+		r.missing, r.failed = name, true
+	}
+	return member
+}
 
 func (r *geoJSONReader) srid(doc jsondoc.Value) (srid uint32) {
 	crs := geoJSONMember(doc, "crs")
@@ -185,15 +203,20 @@ func (r *geoJSONReader) object(doc jsondoc.Value) geometry.Geometry {
 	name := geoJSONText(doc, "type")
 	switch name {
 	case "Feature":
-		return r.object(geoJSONMember(doc, "geometry"))
+		inner, properties := r.required(doc, "geometry"), r.required(doc, "properties")
+		r.failed = r.failed || properties.Kind() != jsondoc.Object && properties.Kind() != jsondoc.Null
+		if inner.Kind() == jsondoc.Null {
+			return geometry.Geometry{Kind: geometry.KindCollection}
+		}
+		return r.object(inner)
 	case "FeatureCollection":
-		return r.parts(geometry.KindCollection, geoJSONMember(doc, "features"))
+		return r.parts(geometry.KindCollection, r.required(doc, "features"))
 	case "GeometryCollection":
-		return r.parts(geometry.KindCollection, geoJSONMember(doc, "geometries"))
+		return r.parts(geometry.KindCollection, r.required(doc, "geometries"))
 	}
 	kind := slices.Index(geoJSONNames[:], name)
 	r.failed = r.failed || kind < 1
-	return r.parts(geometry.Kind(kind), geoJSONMember(doc, "coordinates"))
+	return r.parts(geometry.Kind(kind), r.required(doc, "coordinates"))
 }
 
 func (r *geoJSONReader) parts(kind geometry.Kind, doc jsondoc.Value) geometry.Geometry {
@@ -208,8 +231,10 @@ func (r *geoJSONReader) parts(kind geometry.Kind, doc jsondoc.Value) geometry.Ge
 			g.Points = append(g.Points, r.position(e.Value))
 		case kind != geometry.KindCollection:
 			g.Parts = append(g.Parts, r.parts(kind.PartKind(), e.Value))
-		case !isFeatureWithoutGeometry(e.Value):
-			g.Parts = append(g.Parts, r.object(e.Value))
+		default:
+			if part := r.object(e.Value); !isFeatureWithoutGeometry(e.Value) {
+				g.Parts = append(g.Parts, part)
+			}
 		}
 	}
 	return g

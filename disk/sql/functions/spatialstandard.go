@@ -20,6 +20,7 @@ var standardSpatialFunctions = slices.Concat(spatialFormats(), spatialMeasures, 
 	{"st_y", 1, 2, getsOrSets(returnsNullableDouble), ofShape(coordinate), flagLater},
 	{"st_latitude", 1, 2, getsOrSets(returnsNullableDouble), ofShape(coordinate), flagLater},
 	{"st_longitude", 1, 2, getsOrSets(returnsNullableDouble), ofShape(coordinate), flagLater},
+	{"geomcollection", 0, variadic, prepareGeometry, geometryConstructor(geometry.KindCollection), flagLater},
 	{"st_swapxy", 1, 1, prepareGeometry, ofShape(func(_ *Call, _ *eval.Context, s shape) values.Value {
 		s.SwapAxes()
 		return s.value()
@@ -102,10 +103,11 @@ func (c *Call) evalKnownSRID(ctx *eval.Context, i int, otherwise uint32) (srid u
 	return srid, ok && c.knowsSRID(ctx, srid)
 }
 
-// checkDegrees fails the statement unless all points are on the earth.
+// checkDegrees fails the statement unless all points are on the earth. Only two functions refuse the longitude -180.
 func (c *Call) checkDegrees(ctx *eval.Context, s shape) bool {
+	isHalfOpen := c.name == "st_geomfromgeojson" || c.name == "st_distance_sphere" && !s.isGeographic()
 	check := func(degrees, most float64, code, ofArgument errno.Code) {
-		if math.Abs(degrees) <= most {
+		if math.Abs(degrees) <= most && !(isHalfOpen && degrees == -180) {
 			return
 		} else if text := fmt.Sprintf("%f", degrees); c.name == "st_srid" {
 			require(ctx, false, ofArgument, c.name, text)

@@ -87,6 +87,9 @@ func (p *parser) parseKeywordOperand(k lexer.Kind) ast.Expr {
 		}
 		p.Fail()
 	}
+	if k == lexer.Geometrycollection && p.personality.HasStandardGeometry() {
+		a.MinArgs = 0
+	}
 	p.Next()
 	return &ast.Call{Name: a.Name, Text: text, Args: p.parseArguments(a)}
 }

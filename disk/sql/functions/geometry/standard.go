@@ -1,6 +1,7 @@
 package geometry
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
@@ -88,30 +89,63 @@ func sideOf(a, b, p Point) float64 {
 	return 0
 }
 
-// Locate finds a point's position in the plane. The geometry must not be a KindCollection.
+// Locate finds a point's position in the plane. The geometry must not be a KindCollection. Where the parts of an invalid
+// surface overlap, the first one that reaches the point decides, as in MySQL.
 func (g *Geometry) Locate(p Point) Location {
-	var onSegment, isEnd, isEnclosed bool
-	g.eachSegment(func(a, b Point) {
-		side := sideOf(a, b, p)
-		onSegment = onSegment || side == 0 && min(a.X, b.X) <= p.X && p.X <= max(a.X, b.X) && min(a.Y, b.Y) <= p.Y && p.Y <= max(a.Y, b.Y)
-		isEnd = isEnd != ((a == p) != (b == p))                                                                         // an odd number of segments end here
-		if (a.Y > p.Y) != (b.Y > p.Y) && (side == 0 && p.X < min(a.X, b.X) || side != 0 && (side > 0) == (b.Y > a.Y)) { // a ray to the right crosses the segment
-			isEnclosed = !isEnclosed
+	switch g.Kind {
+	case KindPolygon:
+		where, _ := g.locateInPolygon(p)
+		return where
+	case KindMultiPolygon:
+		for i := range g.Parts {
+			if where := g.Parts[i].Locate(p); where != Exterior {
+				return where
+			}
 		}
-	})
-	switch isSurface := g.Dimension() == 2; {
-	case isEnd, onSegment && isSurface:
+		return Exterior
+	}
+	switch onSegment, isEnd, _ := g.trace(p); {
+	case isEnd:
 		return Boundary
-	case onSegment, isEnclosed && isSurface:
+	case onSegment:
 		return Interior
 	}
 	return Exterior
+}
+
+// locateInPolygon also returns the ring that has the point on its line or keeps it outside.
+func (g *Geometry) locateInPolygon(p Point) (Location, *Geometry) {
+	for i := range g.Parts {
+		switch onSegment, _, winding := g.Parts[i].trace(p); {
+		case onSegment:
+			return Boundary, &g.Parts[i]
+		case (winding != 0) == (i > 0): // outside the first ring, or inside a hole
+			return Exterior, &g.Parts[i]
+		}
+	}
+	return Interior, nil
+}
+
+// trace reports whether a point is on a segment, whether an odd number of segments end in it, and how often they wind around it.
+func (g *Geometry) trace(p Point) (onSegment, isEnd bool, winding int) {
+	g.eachSegment(func(a, b Point) {
+		side := sideOf(a, b, p)
+		onSegment = onSegment || side == 0 && min(a.X, b.X) <= p.X && p.X <= max(a.X, b.X) && min(a.Y, b.Y) <= p.Y && p.Y <= max(a.Y, b.Y)
+		isEnd = isEnd != ((a == p) != (b == p))
+		if (a.Y > p.Y) != (b.Y > p.Y) && (side == 0 && p.X < min(a.X, b.X) || side != 0 && (side > 0) == (b.Y > a.Y)) { // a ray to the right crosses the segment
+			winding += cmp.Compare(b.Y, a.Y)
+		}
+	})
+	return onSegment, isEnd, winding
 }
 
 // DistanceTo returns the shortest distance to a point in the plane. The geometry must not be a KindCollection.
 func (g *Geometry) DistanceTo(p Point) float64 {
 	if g.Locate(p) != Exterior {
 		return 0
+	}
+	if g.Kind == KindPolygon {
+		_, g = g.locateInPolygon(p)
 	}
 	least := math.Inf(1)
 	g.eachSegment(func(a, b Point) {
