@@ -32,7 +32,8 @@ func (p *Planner) NewInsertTarget(source *Source, name *ast.TableName) (*InsertT
 		}
 		*at = t
 	}
-	made.scope = &scope{planner: p, clause: clauseFields, tables: []*Table{made.Table}, baseTables: []*Table{made.Table}, valuesTable: made.Values, privilege: Read, hiddenFromSubqueries: true}
+	made.scope = &scope{planner: p, clause: clauseFields, tables: []*Table{made.Table}, baseTables: []*Table{made.Table}, valuesTable: made.Values, privilege: Read,
+		hiddenFromSubqueries: !p.Session.Personality.NestsQueryExpressions()}
 	return made, nil
 }
 
