@@ -215,10 +215,13 @@ func ReadAsDateTime(s *Session, operands ...*Expression) {
 	}
 }
 
-// isOfRow reports whether an expression is a column, or is computed from one.
+// isOfRow reports whether an expression is a column or an aggregate, or is computed from one.
 func isOfRow(e Expression) bool {
-	_, column := e.(*Column)
-	return column || slices.ContainsFunc(Operands(e), isOfRow)
+	switch e.(type) {
+	case *Column, *AggregateRef:
+		return true
+	}
+	return slices.ContainsFunc(Operands(e), isOfRow)
 }
 
 func (d *dateOfText) Operands() []Expression                        { return []Expression{d.Expression} }
