@@ -25,10 +25,10 @@ func prepareRegexp(c *Call, s *eval.Session) error {
 	texts := slices.Clone(c.Args[:c.min]) // the arguments themselves stay in their character sets
 	for _, other := range texts[1:] {
 		t, u := c.argType(0), other.Type()
-		if isBlobOrFixedBinary(c.Args[0]) || isBlobOrFixedBinary(other) {
+		if suitsTextAndBinary(c.Args[0]) || suitsTextAndBinary(other) {
 			continue
 		}
-		if max(t.Coercibility, u.Coercibility) < values.CoercibilityNumeric && isBinaryString(t) != isBinaryString(u) && !isUntyped(c.Args[0]) && !isUntyped(other) {
+		if max(t.Coercibility, u.Coercibility) < values.CoercibilityNumeric && isBinaryString(t) != isBinaryString(u) {
 			return errno.New(errno.CharacterSetMismatch, collationOf(t).Name, collationOf(u).Name, c.name)
 		}
 	}
@@ -49,12 +49,21 @@ func prepareRegexp(c *Call, s *eval.Session) error {
 	return err
 }
 
-// isBlobOrFixedBinary reports whether an argument is a binary string other than a VARBINARY. MySQL lets it meet text.
-func isBlobOrFixedBinary(e eval.Expression) bool {
-	if c, ok := e.(*eval.Column); ok {
-		return isBinaryString(e.Type()) && (c.Definition.Type.IsBlob() || c.Definition.Type == disk.TypeString)
+// suitsTextAndBinary reports whether an argument may meet both kinds of string. MySQL refuses only a VARBINARY beside a
+// CHAR, VARCHAR or TEXT.
+func suitsTextAndBinary(e eval.Expression) bool {
+	t := e.Type()
+	if t.Column == disk.TypeJSON || t.Column == disk.TypeGeometry || t.Column == disk.TypeBit || isUntyped(e) {
+		return true
 	}
-	return isBinaryString(e.Type()) && e.Type().ByteLength() >= 1<<16
+	if c, ok := e.(*eval.Column); ok {
+		return isBinaryString(t) && (c.Definition.Type.IsBlob() || c.Definition.Type == disk.TypeString)
+	}
+	if c, ok := e.(*Call); ok {
+		isChoice := c.name == "if" || c.name == "ifnull" || c.name == "coalesce"
+		return t.ByteLength() >= 1<<16 || isChoice && isBinaryString(t) && slices.ContainsFunc(c.Args, suitsTextAndBinary)
+	}
+	return isBinaryString(t) && (t.Column.IsBlob() || t.ByteLength() >= 1<<16)
 }
 
 // isUntyped reports whether an argument is a parameter or a user variable, which suits both text and binary strings.

@@ -3,6 +3,7 @@ package icu
 import (
 	"bytes"
 	"errors"
+	"regexp"
 	"slices"
 	"strconv"
 	"unicode/utf8"
@@ -82,6 +83,9 @@ func escapeLeadingColons(pattern []byte) (escaped []byte) {
 	return escaped
 }
 
+// faultyProperty finds the properties for which the engine has the wrong characters.
+var faultyProperty = regexp.MustCompile(`\\[pP]\{((?i:age) *=|javaWhitespace)`)
+
 // Compile compiles a pattern.
 func Compile(pattern []byte, flags Flags) (m *Matcher, err error) {
 	defer convertError(&err)
@@ -90,6 +94,8 @@ func Compile(pattern []byte, flags Flags) (m *Matcher, err error) {
 		return nil, errno.New(errno.RegexpIllegalArgument)
 	case len(pattern) > patternBytesMax:
 		return nil, errno.New(errno.RegexpPatternTooBig)
+	case faultyProperty.Match(pattern):
+		return nil, errno.New(errno.RegexpUnimplemented)
 	}
 	compiled, err := icuregex.Compile(bytes.Runes(escapeLeadingColons(pattern)), flags)
 	if err != nil {
