@@ -43,6 +43,10 @@ var mysql8Contradictions = []rule{
 		const short = `'(\d:\d\d:\d\d' [<>]=? (ANY|ALL) \(SELECT a\d+\.tm)`
 		return f.mentions(short) && f.originalAgreesAfter(short, `'0$1`)
 	}},
+	{"with ORDER BY and LIMIT, MySQL 8 finds no row for a correlated aggregate over a derived table of one row", func(f *finding) bool {
+		ordered := `(\(SELECT \w+` + parenthesized(3) + ` AS \w+ FROM \w+ \w+ WHERE [^()]*) ORDER BY \w+ \w+ LIMIT 1\)`
+		return f.says(`^WITH .*`+ordered) && !f.says(`GROUP BY`) && f.want.code == 0 && f.originalAgreesAfter(ordered, `$1)`)
+	}},
 	{"MySQL 8 computes a merged view's column for the missing row of an outer join", func(f *finding) bool {
 		return f.last().readOnly && f.got.code == 0 && f.mentions(`(LEFT|RIGHT|OUTER) JOIN`) &&
 			f.originalAgreesAfter(`^CREATE (OR REPLACE )?(ALGORITHM=\w+ )?([^(]*VIEW )`, `CREATE ${1}ALGORITHM=TEMPTABLE $3`)

@@ -189,7 +189,11 @@ func (g *generator) carryColumn() {
 			if e == "carried(c)" && hasPrefix(c.sql, "ENUM", "SET") { // beside NULL, MySQL keeps the members' numbers of a column, but not of a function
 				null = nil
 			}
-			g.read("SELECT ", fmt.Sprintf(use, "x"), " AS x FROM (", null, "SELECT ", e, " AS x FROM side", g.maybe(25, " UNION SELECT c FROM side"), ") d")
+			end := ") d"
+			if g.mysql8 && hasPrefix(e, "IF(", "CASE") && hasPrefix(c.sql, "ENUM", "SET") { // MySQL 8 keeps the members' numbers only in a merged table, or beside NULL
+				null, end = nil, " LIMIT 9) d"
+			}
+			g.read("SELECT ", fmt.Sprintf(use, "x"), " AS x FROM (", null, "SELECT ", e, " AS x FROM side", g.maybe(25, " UNION SELECT c FROM side"), end)
 		}
 	}
 	g.run(0, "DROP FUNCTION carried")
