@@ -579,11 +579,12 @@ func TestCommitWithoutVersionsIsInvisibleUntilItIsDurable(t *testing.T) {
 			if row, ok := NewKeyReader(g.r, nil, 0).Read(nil, [][]byte{integer(3)}); ok && row != nil {
 				t.Error("a point read finds the new row")
 			}
-			for index := range 2 {
+			for n := range 4 { // the deleted row and the new one, in two indexes
+				index, id := n%2, 2+n/2
 				locker := g.begin(disk.ReadCommitted)
 				locker.Options.LockWait = 0
-				if _, err := locker.read(index, 3, 3, disk.LockShared); !errors.Is(err, disk.ErrLockWaitTimeout) {
-					t.Errorf("round %d: a locking read of index %d: %v", round, index, err)
+				if _, err := locker.read(index, id, id, disk.LockShared); !errors.Is(err, disk.ErrLockWaitTimeout) {
+					t.Errorf("round %d: a locking read of row %d in index %d: %v", round, id, index, err)
 				}
 				locker.Rollback()
 			}
