@@ -76,6 +76,10 @@ func isCasePair(id uint16, a, b rune) bool {
 	if id == Unicode520 || id == Unicode900 {
 		return Comparer(id)([]byte(string(a)), []byte(string(b))) == 0
 	}
+	return isGeneralCasePair(a, b)
+}
+
+func isGeneralCasePair(a, b rune) bool {
 	weights := generalWeights()
 	return max(a, b) < 0x10000 && weights[a] == weights[b] || a == ohmSign || a == angstromSign
 }

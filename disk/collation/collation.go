@@ -19,6 +19,9 @@ const UTF8MB4Binary = 46
 // Unicode520 is utf8mb4_unicode_520_ci of MySQL 5.6.
 const Unicode520 = 246
 
+// ToLower is utf8mb3_tolower_ci, with which MySQL 8 compares names: by the code points of their lower-case forms.
+const ToLower = 76
+
 // substitutes maps the collations that appear in dumps of MySQL 8 and MariaDB to the nearest collation of MySQL 5.7.
 var substitutes = map[string]uint16{
 	"utf8mb4_0900_ai_ci": Unicode520, "utf8mb4_uca1400_ai_ci": Unicode520,

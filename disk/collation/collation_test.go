@@ -26,6 +26,9 @@ func TestCompare(t *testing.T) {
 		{"utf8_spanish2_ci", "chz", "ci", 1},
 		{"utf8_swedish_ci", "ö", "z", 1},
 		{"utf8_bin", "ä", "a", 1},
+		{"utf8_tolower_ci", "a_", "AB", -1},
+		{"utf8_tolower_ci", "Ä", "ä ", 0},
+		{"utf8_tolower_ci", "ä", "z", 1},
 		{"utf8mb4_general_ci", "😀", "🐼", 0},
 		{"binary", "a", "a ", -1},
 	} {

@@ -72,6 +72,8 @@ func newComparer(id uint16) Compare {
 		return wideBinary(decode)
 	case info.BinaryOrder():
 		return compareBytes
+	case id == ToLower:
+		return general(decode, lowerWeights())
 	case id == latin1German2:
 		return compareGerman2
 	case info.Charset == "big5", info.Charset == "gbk":
@@ -81,7 +83,7 @@ func newComparer(id uint16) Compare {
 	case info.CharMax == 1 || byteWise[info.Charset]:
 		return singleBytes(known, info.CharMax > 1)
 	case strings.Contains(info.Name, "_general_ci") && decode != nil:
-		return general(decode)
+		return general(decode, generalWeights())
 	case decode != nil:
 		return newUCA(id, known, decode)
 	}

@@ -48,12 +48,14 @@ func newHasher(id uint16) Hasher {
 	case IsNoPad(id):
 		u := uca900Of(id)
 		return func(text []byte) uint64 { return u.hash(fnvOffset, text) }
+	case id == ToLower:
+		return generalHasher(decode, lowerWeights())
 	case id == latin1German2, info.Charset == "big5", info.Charset == "gbk", known == nil:
 		return nil
 	case info.CharMax == 1 || byteWise[info.Charset]:
 		return byteHasher(byteWeights(known, info.CharMax > 1))
 	case strings.Contains(info.Name, "_general_ci") && decode != nil:
-		return generalHasher(decode)
+		return generalHasher(decode, generalWeights())
 	}
 	Comparer(id)
 	h, _ := ucaHashers.Load(id)
@@ -73,8 +75,7 @@ func byteHasher(weights [256]byte) Hasher {
 	}
 }
 
-func generalHasher(decode decoder) Hasher {
-	weights := generalWeights()
+func generalHasher(decode decoder, weights *[0x10000]uint16) Hasher {
 	return func(text []byte) uint64 {
 		h := uint64(fnvOffset)
 		for len(text) > 0 {

@@ -48,7 +48,7 @@ func findLast(id uint16) []byte {
 func First(id uint16) []byte {
 	info, _ := Lookup(id)
 	first := make([]byte, info.CharMin)
-	if _, order, _ := strings.Cut(info.Name, "_"); unicodes[info.Charset] && order != "bin" && !strings.HasPrefix(order, "general") {
+	if _, order, _ := strings.Cut(info.Name, "_"); unicodes[info.Charset] && order != "bin" && id != ToLower && !strings.HasPrefix(order, "general") {
 		first[len(first)-1] = '\t' // lower characters are ignorable
 	}
 	return first

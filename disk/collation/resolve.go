@@ -9,7 +9,7 @@ import (
 // Exists reports whether a personality has the collation with a number.
 func Exists(p personality.Personality, id uint16) bool {
 	_, known := Lookup(id)
-	return known && (p.HasUnicode900() || !IsNoPad(id))
+	return known && (p.HasUnicode900() || !IsNoPad(id) && id != ToLower)
 }
 
 // Resolve is ByName for a name that a user gives. A collation that the personality lacks is replaced by its substitute,

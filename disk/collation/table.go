@@ -1,7 +1,7 @@
 package collation
 
-// table lists the collations of MySQL 5.5.9 by number, as its information_schema has them. Those from Unicode520 on are
-// from later releases.
+// table lists the collations of MySQL 5.5.9 by number, as its information_schema has them. ToLower and those from
+// Unicode520 on are from later releases.
 var table = [...]Info{
 	1:   {ID: 1, Name: "big5_chinese_ci", Charset: "big5", CharMin: 1, CharMax: 2, Default: true},
 	2:   {ID: 2, Name: "latin2_czech_cs", Charset: "latin2", CharMin: 1, CharMax: 1},
@@ -75,6 +75,7 @@ var table = [...]Info{
 	73:  {ID: 73, Name: "keybcs2_bin", Charset: "keybcs2", CharMin: 1, CharMax: 1},
 	74:  {ID: 74, Name: "koi8r_bin", Charset: "koi8r", CharMin: 1, CharMax: 1},
 	75:  {ID: 75, Name: "koi8u_bin", Charset: "koi8u", CharMin: 1, CharMax: 1},
+	76:  {ID: 76, Name: "utf8_tolower_ci", Charset: "utf8", CharMin: 1, CharMax: 3},
 	77:  {ID: 77, Name: "latin2_bin", Charset: "latin2", CharMin: 1, CharMax: 1},
 	78:  {ID: 78, Name: "latin5_bin", Charset: "latin5", CharMin: 1, CharMax: 1},
 	79:  {ID: 79, Name: "latin7_bin", Charset: "latin7", CharMin: 1, CharMax: 1},

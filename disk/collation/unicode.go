@@ -3,6 +3,7 @@ package collation
 import (
 	"bytes"
 	"sync"
+	"unicode"
 	"unicode/utf8"
 
 	"vitess.io/vitess/go/mysql/collations/colldata"
@@ -115,8 +116,20 @@ var generalWeights = sync.OnceValue(func() *[0x10000]uint16 {
 	return w
 })
 
-func general(decode decoder) Compare {
-	weights := generalWeights()
+// lowerWeights holds the weight of each character in ToLower.
+var lowerWeights = sync.OnceValue(func() *[0x10000]uint16 {
+	w := new([0x10000]uint16)
+	for r := range rune(len(w)) {
+		w[r] = uint16(r)
+		if lower := unicode.ToLower(r); lower < utf8.RuneSelf || isGeneralCasePair(r, lower) {
+			w[r] = uint16(lower)
+		}
+	}
+	return w
+})
+
+// general orders by a single weight for each character.
+func general(decode decoder, weights *[0x10000]uint16) Compare {
 	return func(a, b []byte) int {
 		for len(a) > 0 && len(b) > 0 {
 			x, n := decode(a)

@@ -1,6 +1,6 @@
 package personality
 
-// HasUnicode900 reports whether the 0900 collations exist, with utf8mb4_0900_ai_ci as the default of utf8mb4.
+// HasUnicode900 reports whether the 0900 collations and utf8mb3_tolower_ci exist, with utf8mb4_0900_ai_ci as the default of utf8mb4.
 func (p Personality) HasUnicode900() bool { return p == MySQL84 }
 
 // RoundsFractions reports whether all dates and times follow the rules that came with fractional seconds: functions keep

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // dictionaryFolder, within recorded/, has the definitions and constant rows of MySQL 8.4.
@@ -19,6 +21,8 @@ var removedTables = []string{"GLOBAL_STATUS", "GLOBAL_VARIABLES", "SESSION_STATU
 type layout struct {
 	cells  []int // by column
 	isView bool  // MySQL 8.4 defines it as a view
+
+	coercibility map[int]values.Coercibility // of the columns that the view computes
 }
 
 // loadDictionary replaces and adds the definitions that differ in MySQL 8.4.
@@ -27,20 +31,37 @@ func (c *catalog) loadDictionary(foldNames bool) error {
 	for _, file := range []string{"tables.sql", "views.sql"} {
 		text := recordedFile(dictionaryFolder + file)
 		if foldNames { // names then compare without regard to case
-			text = bytes.ReplaceAll(text, []byte(" COLLATE utf8_bin"), nil)
+			text = bytes.ReplaceAll(text, []byte("varchar(64) COLLATE utf8_bin"), []byte("varchar(64) COLLATE utf8_tolower_ci"))
 		}
-		tables, err := parseDefinitions(Schema, text)
+		tables, err := parseDefinitions(Schema, text, c.personality)
 		if err != nil {
 			return err
 		}
 		for _, t := range tables {
-			c.layouts[t] = layout{cellsOf(t, c.tables[t.Name]), file == "views.sql"}
+			c.layouts[t] = layout{cellsOf(t, c.tables[t.Name]), file == "views.sql", coercibilityOf(t, foldNames)}
 			c.tables[t.Name], c.names = t, append(c.names, t.Name)
 		}
 	}
 	slices.Sort(c.names)
 	c.names = slices.DeleteFunc(slices.Compact(c.names), func(name string) bool { return slices.Contains(removedTables, name) })
 	return nil
+}
+
+// coercibilityOf returns layout.coercibility. It decides which collation wins when a name is compared or combined with
+// another string. With foldNames, MySQL's views give the names of databases and tables a COLLATE clause.
+func coercibilityOf(t *disk.Table, foldNames bool) map[int]values.Coercibility {
+	of := map[int]values.Coercibility{}
+	for _, row := range recordedRows(dictionaryFolder + "coercibility") {
+		if row[0] == t.Name {
+			of[t.Column(row[1])] = values.Coercibility(row[2][0] - '0')
+		}
+	}
+	for i := range t.Columns {
+		if foldNames && t.Columns[i].Collation == collation.ToLower {
+			of[i] = values.CoercibilityExplicit
+		}
+	}
+	return of
 }
 
 // cellsOf returns layout.cells. The older definition is nil for a table that MySQL 5.5 lacks.

@@ -7,10 +7,13 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// fillPartitions adds a row for each partition and for each unpartitioned table.
+// fillPartitions adds a row for each partition and for each unpartitioned table. MySQL 8.4 also lists views.
 func fillPartitions(w *filler) error {
 	return w.eachTable(func(s *planner.Source) error {
-		if s.View != nil {
+		switch {
+		case s.View != nil && w.isDictionary():
+			return w.addRow(catalogName, s.Schema, s.Name, nil, nil, nil, nil, nil, nil, nil, nil, nil, 0, 0, 0, 0, 0, 0, nil, nil, nil, nil, "", "")
+		case s.View != nil:
 			return nil
 		}
 		list := []partitions.Info{{}}

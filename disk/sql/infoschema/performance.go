@@ -11,7 +11,7 @@ import (
 const PerformanceSchema = "performance_schema"
 
 func (c *catalog) loadPerformanceSchema() (err error) {
-	c.performance, err = parseDefinitions(PerformanceSchema, recordedFile(dictionaryFolder+"performance.sql"))
+	c.performance, err = parseDefinitions(PerformanceSchema, recordedFile(dictionaryFolder+"performance.sql"), c.personality)
 	for _, t := range c.performance {
 		t.Engine = disk.PerformanceSchema.String()
 	}

@@ -57,7 +57,7 @@ func New(p personality.Personality, foldNames bool) *Tables {
 
 // load adds the definitions of MySQL 5.5.
 func (c *catalog) load() error {
-	tables, err := parseDefinitions(Schema, append(recordedFile("tables.sql"), columnStatistics...))
+	tables, err := parseDefinitions(Schema, append(recordedFile("tables.sql"), columnStatistics...), personality.MySQL55)
 	if err != nil {
 		return err
 	}
@@ -83,14 +83,16 @@ func tableDefaults() *ddl.Defaults {
 }
 
 // parseDefinitions parses a list of CREATE TABLE statements.
-func parseDefinitions(schema string, text []byte) (tables []*disk.Table, err error) {
+func parseDefinitions(schema string, text []byte, p personality.Personality) (tables []*disk.Table, err error) {
 	for !parser.IsBlank(text) {
 		statement, rest, err := parser.Parse(text, &parser.Options{Charset: utf8})
 		if err != nil {
 			return nil, err
 		}
 		create := statement.(*ast.CreateTable)
-		d := ddl.NewBuilder(schema, create.Table.Name, tableDefaults())
+		defaults := tableDefaults()
+		defaults.Personality = p
+		d := ddl.NewBuilder(schema, create.Table.Name, defaults)
 		if err := d.Create(create); err != nil {
 			return nil, err
 		}
@@ -194,7 +196,7 @@ func (t *Tables) Find(name string) *planner.Source {
 }
 
 func (t *Tables) source(table *disk.Table) *planner.Source {
-	return &planner.Source{Schema: table.Schema, Name: table.Name, Table: table, NamesResults: t.layouts[table].isView,
+	return &planner.Source{Schema: table.Schema, Name: table.Name, Table: table, NamesResults: t.layouts[table].isView, Coercibility: t.layouts[table].coercibility,
 		Rows: &generatedTable{catalog: t.catalog, table: table, server: t.server}}
 }
 

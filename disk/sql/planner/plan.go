@@ -22,9 +22,10 @@ type Source struct {
 	Schema, Name string // spelled as in the catalog
 	Table        *disk.Table
 	Rows         disk.OpenTable
-	View         *View    // nil for a table; a view has no Rows
-	Members      []string // of a MERGE table: the qualified names of its underlying tables
-	NamesResults bool     // result columns are spelled as in Table, not as in the query
+	View         *View                       // nil for a table; a view has no Rows
+	Members      []string                    // of a MERGE table: the qualified names of its underlying tables
+	NamesResults bool                        // result columns are spelled as in Table, not as in the query
+	Coercibility map[int]values.Coercibility // of the columns that MySQL computes in a view of its dictionary
 	Statistics   statistics.Table
 	DisabledKeys []string       // the names of the indexes that cannot be scanned; see disk.KeyDisabler
 	Partitioner  Partitioner    // nil unless scans can skip partitions

@@ -236,6 +236,11 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 			c.Type().ASCII = c.Type().ASCII || of.ASCII && t.Derived.Standard // it then suits a column of any character set
 		}
 	}
+	if t.Source != nil {
+		if of, ok := t.Source.Coercibility[column]; ok {
+			c.Type().Coercibility = of
+		}
+	}
 	if t.mergedColumns != nil {
 		e := t.mergedColumn(c)
 		reads, _ := tablesRead(e)
