@@ -20,7 +20,7 @@ func (s *Select) roundStoredValues() {
 	if len(s.Tables) == 0 || len(s.Aggregates) == 0 && s.Windows == nil {
 		return
 	}
-	keys := slices.DeleteFunc(slices.Clone(s.Group), func(k SortKey) bool { return !s.Rollup && s.isPinned(k.Expr) })
+	keys := s.varyingGroupKeys()
 	addends, means := true, true
 	switch {
 	case s.Grouped && len(keys) == 0:
@@ -164,10 +164,11 @@ func (s *Select) mayGroupByIndex(keys []SortKey) bool {
 		}
 		return q.Selects[0].mayGroupByIndex(inner)
 	}
+	alone := !slices.ContainsFunc(s.Tables, func(other *Table) bool { return other != t && !other.isSelectWithoutFrom() })
 	hasLookup := slices.ContainsFunc(t.Table.Indexes, func(x disk.Index) bool { return s.pinnedParts(t, &x) > 0 })
 	for i := range t.Table.Indexes {
 		x := &t.Table.Indexes[i]
-		if pinned := s.pinnedParts(t, x); x.Ordered() && (x.Unique || len(s.Tables) == 1) && (pinned > 0) == hasLookup && t.indexProvidesOrder(i, pinned, columns) {
+		if pinned := s.pinnedParts(t, x); x.Ordered() && (x.Unique || alone) && (pinned > 0) == hasLookup && t.indexProvidesOrder(i, pinned, columns) {
 			if parts, _ := t.extendedParts(x); pinned+len(columns) <= len(parts) {
 				return true
 			}

@@ -387,9 +387,7 @@ func (s *Select) allItemsConst() bool {
 // coversUniqueKey reports whether the given columns include a NOT NULL unique key of the only table. A derived table
 // without FROM, such as (SELECT @n := 0), does not count as a table.
 func (s *Select) coversUniqueKey(columns []*eval.Column) bool {
-	counts := func(t *Table) bool {
-		return t.Derived == nil || t.Derived.Union != nil || len(t.Derived.Selects[0].Tables) > 0
-	}
+	counts := func(t *Table) bool { return !t.isSelectWithoutFrom() }
 	first := slices.IndexFunc(s.Tables, counts)
 	if first < 0 || slices.ContainsFunc(s.Tables[first+1:], counts) || s.Tables[first].Table == nil {
 		return false
@@ -400,6 +398,10 @@ func (s *Select) coversUniqueKey(columns []*eval.Column) bool {
 			return t.Table.Columns[p.Column].Nullable() || !slices.ContainsFunc(columns, func(c *eval.Column) bool { return c.Row == t.Number && c.Column == p.Column })
 		})
 	})
+}
+
+func (t *Table) isSelectWithoutFrom() bool {
+	return t.Derived != nil && t.Derived.Union == nil && len(t.Derived.Selects[0].Tables) == 0
 }
 
 func groupColumns(keys []SortKey) (columns []*eval.Column) {

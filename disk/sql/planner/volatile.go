@@ -132,13 +132,35 @@ func (s *Select) scheduleVolatile() {
 		s.LateCalls = s.invariantCalls()
 	}
 	buffered := s.UsesTempTable || len(s.Order) > 0 && !s.OrderedByIndex && !s.SortsDrivingTable
+	streamsInMySQL := false
+	if s.sortsGroupsFirst() {
+		s.GroupsInArrivalOrder = false
+		for i, k := range s.Order {
+			s.Group[i].Descending = k.Descending
+		}
+		streamsInMySQL = !s.UsesTempTable || s.Tables[0].planner.Session.Personality.AssignsInIndexedGroups() && s.mayGroupByIndex(s.varyingGroupKeys())
+	}
+	if streamsInMySQL {
+		s.EarlyItems = nil
+	}
 	for i := range s.Items {
 		if _, assigns := s.Items[i].Expr.(*expressions.Assignment); assigns && buffered && s.Grouped {
 			s.Reassigns = append(s.Reassigns, i)
 		}
 	}
 	s.ItemsFirst = s.Windows == nil && len(s.Having) > 0 && s.hasVolatileItems() &&
-		(buffered || slices.ContainsFunc(s.HavingItems, func(k HavingItem) bool { return volatileOrAssigns(s.Items[k.Item].Expr) }))
+		(buffered && !streamsInMySQL || slices.ContainsFunc(s.HavingItems, func(k HavingItem) bool { return volatileOrAssigns(s.Items[k.Item].Expr) }))
+}
+
+// sortsGroupsFirst reports whether the groups are put into the order of ORDER BY before the select list is evaluated. A
+// running total needs that. MySQL has that order if it groups by an index or by sorting.
+func (s *Select) sortsGroupsFirst() bool {
+	return len(s.Order) > 0 && !s.Rollup && s.hasVolatileItems() && s.orderIsGroupPrefix()
+}
+
+// varyingGroupKeys returns the keys of GROUP BY that can have several values.
+func (s *Select) varyingGroupKeys() []SortKey {
+	return slices.DeleteFunc(slices.Clone(s.Group), func(k SortKey) bool { return !s.Rollup && s.isPinned(k.Expr) })
 }
 
 // ReadsUserVariables reports whether any part of the query reads a user variable. MySQL 5.5 does not treat such a

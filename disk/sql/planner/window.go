@@ -290,9 +290,10 @@ func (s *Select) SortsForWindows() bool {
 }
 
 // sortBeforeWindows lets windows without keys see the rows in the order of ORDER BY. SQL does not promise that, but
-// applications number their results with ROW_NUMBER() OVER (), which works in MySQL.
+// applications number their results with ROW_NUMBER() OVER () or @n := @n + 1, which works in MySQL.
 func (s *Select) sortBeforeWindows(session *eval.Session) error {
-	if len(s.Order) == 0 || s.Grouped || s.Distinct || s.SortsForWindows() || !slices.ContainsFunc(s.Windows[0].Functions, (*window.Function).SeesOrderOfPeers) {
+	if len(s.Order) == 0 || s.Grouped || s.Distinct || s.SortsForWindows() ||
+		!s.hasVolatileItems() && !slices.ContainsFunc(s.Windows[0].Functions, (*window.Function).SeesOrderOfPeers) {
 		return nil
 	}
 	var keys []window.Key
