@@ -4,7 +4,7 @@
 // The sessions of package sql call this package. They implement Session, through which the package opens and scans
 // tables.
 //
-//   - maintenance.go: CHECK, ANALYZE, OPTIMIZE, REPAIR and CHECKSUM TABLE
+//   - maintenance.go: CHECK, ANALYZE, OPTIMIZE, REPAIR and CHECKSUM TABLE, whose sums come from checksum.go
 //   - handler.go: HANDLER; a Handler is an open table with a position
 //   - help.go: HELP, from the help tables of the mysql database
 //   - reset.go: RESET

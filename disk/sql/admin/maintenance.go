@@ -168,11 +168,7 @@ func ChecksumTables(s Session, q *ast.Admin, schema string) (columns []results.C
 		case err != nil:
 			s.Warn("Error", s.ClientError(err))
 		case source.View == nil && !slices.Contains(q.Options, "quick"):
-			sum, release := uint32(0), s.Planner(nil).Session.Personality
-			err = s.ScanTable(source, &disk.Scan{Index: -1}, func(row *disk.Row) error {
-				sum += values.Checksum(source.Table, row, release)
-				return nil
-			})
+			sum, err := checksum(s, source)
 			if err != nil {
 				return nil, nil, err
 			}

@@ -50,6 +50,7 @@ func Checksum(t *disk.Table, row *disk.Row, p personality.Personality) (sum uint
 			value[i] = nullPlaceholder(t, c, p)
 		}
 	}
+	first = min(first, (bits+7)/8)
 	moveVirtualBitsLast(t, stored[:first])
 	if t.Options&disk.OptionPackRecord == 0 {
 		stored[0] |= 1
