@@ -6,7 +6,6 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
-	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
 	"github.com/pandabeardb/panda/disk/sql/partitions"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -28,17 +27,19 @@ type partitionAlter struct {
 	emptied []string      // the partitions to truncate; if set, the definition does not change
 }
 
-// checkTruncated checks the names in TRUNCATE PARTITION like those in a query.
-func (p *alterPlan) checkTruncated(old *partitions.Definition) error {
+// alterPartitioning returns the partitioning after the statement. MySQL 8.4 resolves the names in TRUNCATE PARTITION like
+// those in a query, so they can be repeated, or be those of subpartitions.
+func (p *alterPlan) alterPartitioning(old *partitions.Definition) (now *partitions.Definition, err error) {
 	op := p.partitionOp
-	if old == nil || op.Operation != ast.PartitionTruncate || !p.session.evalSession.Personality.SelectsPartitions() {
-		return nil
+	if old != nil && op.Operation == ast.PartitionTruncate && p.session.evalSession.Personality.SelectsPartitions() {
+		parts, err := p.source.PartsNamed(op.Names)
+		if err != nil || len(parts) > 0 && len(partitions.NamedParts(p.source.Table, op)) == 0 {
+			p.lostSubparts = parts
+			return old, err
+		}
 	}
-	parts, err := p.source.PartsNamed(op.Names)
-	if len(parts) > 0 && old.Sub != nil && len(partitions.NamedParts(p.source.Table, op)) == 0 {
-		return errno.New(errno.NotSupportedYet, "truncating a subpartition")
-	}
-	return err
+	now, p.lost, err = partitions.Alter(old, op)
+	return now, err
 }
 
 // byPartition returns a partitionAlter, or nil if rows may have to move.
@@ -57,6 +58,9 @@ func (p *alterPlan) byPartition() (alterMethod, error) {
 	now := *p.source.Table // use the old definition, because the builder may have upgraded the column formats
 	m := &partitionAlter{session: p.session, dir: dir, source: p.source, now: &now, details: &p.definition.Details}
 	named := partitions.NamedParts(p.source.Table, p.partitionOp)
+	if p.lostSubparts != nil {
+		named = p.lostSubparts
+	}
 	switch op := p.partitionOp; {
 	case op.Operation == ast.PartitionTruncate:
 		for _, part := range named {

@@ -28,10 +28,11 @@ type alterPlan struct {
 	enablesKeys bool            // some keys are disabled, and a copy enables them all
 	partitionOp *ast.AlterSpec  // nil if there is none
 
-	definition *ddl.Builder
-	lost       []int  // the partitions whose rows are deleted
-	name       string // the table name in p.definition
-	copyName   string // name of the intermediate table, if one is needed
+	definition   *ddl.Builder
+	lost         []int  // the partitions whose rows are deleted
+	lostSubparts []int  // instead of `lost`: the file numbers of the subpartitions to truncate
+	name         string // the table name in p.definition
+	copyName     string // name of the intermediate table, if one is needed
 
 	incoming []*disk.ForeignKeyError // the keys of other tables that the definition was validated against
 }
@@ -107,10 +108,7 @@ func (p *alterPlan) define() error {
 		err = d.Finish()
 	}
 	if err == nil && p.partitionOp != nil {
-		err = p.checkTruncated(parts)
-	}
-	if err == nil && p.partitionOp != nil {
-		parts, p.lost, err = partitions.Alter(parts, p.partitionOp)
+		parts, err = p.alterPartitioning(parts)
 	}
 	if err == nil && p.partitionOp != nil && p.partitionOp.Partition != nil {
 		_, err = partitions.ChooseEngine(p.partitionOp.Partition, d.Table.Engine)
@@ -161,6 +159,9 @@ func (p *alterPlan) chooseMethod() (alterMethod, error) {
 		if dir := p.inPlaceAlterer(); dir != nil {
 			return &inPlaceAlter{plan: p, session: p.session, dir: dir, source: p.source, now: &p.definition.Table}, nil
 		}
+	}
+	if p.lostSubparts != nil {
+		return nil, errno.New(errno.NotSupportedYet, "truncating a subpartition by a copy")
 	}
 	return p.chooseCopy()
 }

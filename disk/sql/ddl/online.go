@@ -19,7 +19,7 @@ func (d *Builder) CopiesInMySQL(old *disk.Table, changes []ast.AlterSpec, checks
 	case old.Index(primaryKeyName) >= 0 && d.Table.KeyIndex() < 0:
 		return true, "Dropping a primary key is not allowed without also adding a new primary key"
 	}
-	kept := d.keptColumns(old)
+	kept := d.keptColumns(d.withNewNullability(old))
 	for i, c := range d.Table.Columns {
 		if d.Origin[i] < 0 {
 			copies = copies || c.Generation == disk.GeneratedStored || c.Generation == disk.GeneratedDefault
@@ -33,11 +33,51 @@ func (d *Builder) CopiesInMySQL(old *disk.Table, changes []ast.AlterSpec, checks
 	}), ""
 }
 
+// withNewNullability returns the old table with NOT NULL on the plain columns that get it. MySQL makes that change in
+// place, even to the base of a generated column.
+func (d *Builder) withNewNullability(old *disk.Table) *disk.Table {
+	t := *old
+	t.Columns = slices.Clone(t.Columns)
+	for i, from := range d.Origin {
+		if c := &d.Table.Columns[i]; from >= 0 && !c.IsGenerated() && !c.Nullable() {
+			t.Columns[from].Flags &^= disk.FlagNullable
+			t.Columns[from].NullBit = -1
+		}
+	}
+	return &t
+}
+
+// combinesVirtualColumns reports whether VIRTUAL columns, which include functional key parts, are added or dropped together
+// with a change that InnoDB cannot make at the same time.
+func (d *Builder) combinesVirtualColumns(old *disk.Table) bool {
+	type change struct{ virtual, functional, stored bool }
+	var added, dropped change
+	note := func(to *change, c *disk.Column) {
+		virtual := c.Generation == disk.GeneratedVirtual
+		*to = change{to.virtual || virtual, to.functional || c.Functional, to.stored || !virtual}
+	}
+	for i, from := range d.Origin {
+		if from < 0 {
+			note(&added, &d.Table.Columns[i])
+		}
+	}
+	for i := range old.Columns {
+		if !slices.Contains(d.Origin, i) {
+			note(&dropped, &old.Columns[i])
+		}
+	}
+	hasOwnUniqueKey := func(t, other *disk.Table) bool {
+		return slices.ContainsFunc(t.Indexes, func(x disk.Index) bool { return x.Unique && other.Index(x.Name) < 0 })
+	}
+	return added.virtual && hasOwnUniqueKey(&d.Table, old) || dropped.virtual && (added.stored || added.functional || hasOwnUniqueKey(old, &d.Table)) ||
+		(added.functional || dropped.functional) && (added.stored || dropped.stored)
+}
+
 // reordersVirtualColumns reports whether an existing VIRTUAL column comes after a new one, or after one that it preceded.
 func (d *Builder) reordersVirtualColumns() bool {
 	last, added := -1, false
 	for i, from := range d.Origin {
-		if c := &d.Table.Columns[i]; c.Generation == disk.GeneratedVirtual && !c.Functional {
+		if c := &d.Table.Columns[i]; c.Generation == disk.GeneratedVirtual {
 			if from >= 0 && (added || from < last) {
 				return true
 			}
@@ -50,7 +90,7 @@ func (d *Builder) reordersVirtualColumns() bool {
 // CopiesOnlyInMySQL reports whether MySQL 8.4 needs ALGORITHM=COPY for a change that panda can make online. The parameter
 // `rebuilds` says that the statement asks for a rebuild.
 func (d *Builder) CopiesOnlyInMySQL(old *disk.Table, rebuilds bool) bool {
-	if d.reordersVirtualColumns() {
+	if d.reordersVirtualColumns() || d.combinesVirtualColumns(old) {
 		return true
 	}
 	stored := 0
