@@ -37,7 +37,8 @@ func (c *ViewCondition) shows(column string) bool {
 // `find` looks that table up.
 // Afterwards the planner checks the privileges of the view's definer.
 func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), p *planner.Planner, source *planner.Source, q *ast.Insert) (*planner.Source, *ast.Insert, []ViewCondition, error) {
-	top := source
+	top, client := source, p.Privileges
+	byColumn := p.Session.Personality.HasRevisedPrivileges()
 	var nested []*planner.Source
 	checks := []ViewCondition{{view: top}}
 	var above []disk.Column // the columns of source that the enclosing view exposes
@@ -114,12 +115,11 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		}
 		// In MySQL 8, the definer needs SELECT only on the columns that the statement reads. As in 5.7, it otherwise needs
 		// none if the insert reads no column and the definer may insert into the whole table.
-		byColumn := p.Session.Personality.HasRevisedPrivileges()
 		if byColumn {
 			last := &checks[0].levels[len(nested)-1]
 			last.Reader, last.From = p.Privileges, source
 		}
-		if checked || !byColumn && (readsTarget(q) || p.Privileges != nil && p.Privileges.TablePrivileges(source)&planner.Insert == 0) {
+		if !byColumn && (checked || readsTarget(q) || p.Privileges != nil && p.Privileges.TablePrivileges(source)&planner.Insert == 0) {
 			if err := planner.CheckColumnPrivileges(p.Privileges, source, below, nil, planner.Read); err != nil {
 				return nil, nil, nil, err
 			}
@@ -131,6 +131,11 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		}
 		above = below
 		q.Table = &ast.TableName{Schema: source.Schema, Name: source.Name}
+	}
+	if byColumn || len(checks) > 1 { // the outcome of a condition reveals what it reads
+		if err := p.CheckViewConditions(top, client); err != nil {
+			return nil, nil, nil, err
+		}
 	}
 	return source, q, checks, nil
 }

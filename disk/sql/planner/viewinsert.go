@@ -56,6 +56,20 @@ func (p *Planner) CheckViewFunctions(v *View) (err error) {
 	return err
 }
 
+// CheckViewConditions returns an error unless the definers of a view, and of the views below it, may read what their WHERE,
+// ON and ORDER BY clauses name. It resolves the view as an UPDATE would, and then discards the result.
+func (p *Planner) CheckViewConditions(view *Source, client PrivilegeChecker) error {
+	if client == nil {
+		return nil
+	}
+	before, warn, deferred := *p, p.Session.Warn, p.Session.DeferredWarnings
+	defer func() { *p, p.Session.Warn, p.Session.DeferredWarnings = before, warn, deferred }()
+	p.Privileges, p.Materialize, p.Session.Warn = client, nil, func(string, *errno.Error) {}
+	s := &scope{planner: p, sel: &Select{}, privilege: Read, writes: true}
+	_, err := s.mergeView(view, view.Name, &joinNest{})
+	return err
+}
+
 // A ViewLevel is one of the nested views through which a statement inserts.
 type ViewLevel struct {
 	View      *Source
