@@ -1,6 +1,7 @@
 package mysqld
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -100,4 +101,33 @@ func TestSetPersist(t *testing.T) {
 		t.Fatal(err)
 	}
 	expectRefusedStart(t, s.config.DataDir, "every user may write")
+}
+
+// A strict statement cannot add a surrogate under 8.4, but the rows that have one stay whole and usable.
+func TestStoredSurrogates(t *testing.T) {
+	const text, hex = "a\xed\xa0\xbdb", "61EDA0BD62"
+	dir := t.TempDir()
+	s := startWith(t, "--no-defaults", "--datadir="+dir)
+	s.expect("root", "CREATE TABLE d.t (n INT PRIMARY KEY, s VARCHAR(20), KEY (s)) COLLATE utf8mb4_general_ci; INSERT d.t VALUES (1, x'"+hex+"')", "")
+	s.close()
+	if err := Convert(dir, personality.MySQL84, true, io.Discard); err != nil {
+		t.Fatal(err)
+	}
+	s = startWith(t, "--no-defaults", "--datadir="+dir)
+	const reset = "SET NAMES utf8mb4, sql_mode = DEFAULT, pseudo_replica_mode = 0; "
+	for _, query := range []string{
+		"SELECT HEX(s) FROM d.t WHERE s = _utf8mb4'" + text + "' COLLATE utf8mb4_general_ci",
+		"SELECT HEX(s) FROM (SELECT s FROM d.t UNION SELECT s FROM d.t) u",
+		"SELECT HEX(c) FROM (SELECT CONCAT(s) c FROM d.t GROUP BY c) g",
+		"CREATE TABLE d.copy SELECT * FROM d.t; SELECT HEX(s) FROM d.copy",
+		"CREATE FUNCTION d.f() RETURNS TEXT COLLATE utf8mb4_bin READS SQL DATA RETURN (SELECT s FROM d.t); SELECT HEX(d.f())",
+		"ALTER TABLE d.t MODIFY s VARCHAR(19) COLLATE utf8mb4_bin, ADD g VARCHAR(19) AS (CONCAT(s)), ADD KEY (g); SELECT HEX(g) FROM d.t",
+		"UPDATE d.t SET n = 2, s = CONCAT(s, 'x'); UPDATE d.t SET s = LEFT(s, 3); SELECT HEX(g) FROM d.t",
+		"DELETE FROM d.copy; SET pseudo_replica_mode = 1; INSERT d.copy VALUES (1, x'" + hex + "'); SELECT HEX(s) FROM d.copy",
+		"DELETE FROM d.copy; SET sql_mode = NO_AUTO_VALUE_ON_ZERO; INSERT d.copy VALUES (1, '" + text + "'); SELECT HEX(s) FROM d.copy", // as mysqldump writes it
+	} {
+		s.expect("root", reset+query, hex)
+	}
+	s.expect("root", reset+"INSERT d.copy VALUES (2, '"+text+"')", "E1366")
+	s.expect("root", reset+"INSERT d.copy SELECT 2, b FROM (SELECT x'"+hex+"' b) bytes", "E1366")
 }

@@ -73,7 +73,7 @@ func (s *Server) connectReplicator(r *replicator, follower bool, kill func()) (*
 		return nil, err
 	}
 	r.Session, r.noTables = session, session.tempTables
-	session.evalSession.UserLocks = &r.userLocks
+	session.evalSession.UserLocks, session.dmlState.Replicates = &r.userLocks, true
 	session.setProcessInfo(nil)
 	const largestPacket = 1 << 30
 	v := session.variables

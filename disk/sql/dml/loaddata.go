@@ -247,7 +247,7 @@ func (l *LoadData) checkEncoding(text []byte, column int) error {
 	if !l.EvalSession.Personality.RejectsInvalidValues() || l.format.Fixed() || column >= 0 && !l.table.Columns[column].IsText() {
 		return nil
 	}
-	if valid := values.AcceptedLen(l.EvalSession.Personality, text, l.format.Charset); valid < len(text) {
+	if valid := values.WellFormedLen(text, l.format.Charset); valid < len(text) {
 		info, _ := collation.Lookup(l.format.Charset)
 		return errno.New(errno.InvalidCharacterString, info.Charset, values.Printable(text[valid:]))
 	}

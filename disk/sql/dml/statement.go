@@ -35,6 +35,7 @@ type Statement struct {
 	Transaction *txn.Txn
 	Counts      *variables.SessionStatus
 	Log         ChangeLog // nil: there is no binary log
+	Replicates  bool      // the session applies another server's binary log
 	Progress
 }
 

@@ -51,6 +51,7 @@ type Writer struct {
 	bulk             bulkLoad
 	buffer           *rowBuffer // see reuseRow; may be nil
 	room             []byte     // empty; its capacity is the free part of the buffer
+	replaced         []byte     // during convertAssigned, the column's old value
 
 	name           string              // of the table, or of the one that ALTER TABLE copies
 	evaluator      *computed.Evaluator // see expressions
@@ -174,8 +175,8 @@ func (w *Writer) convertValue(column int, v *values.Value, t *values.Type) ([]by
 	if err != nil {
 		return nil, err
 	}
-	if w.EvalSession.Personality.RejectsInvalidValues() && v.Kind == values.String && problem.Code == 0 && t.Name == "" && !w.copying && w.isStrict() {
-		problem = values.CheckUTF8MB3(v, t, c) // what a column already holds can still be copied
+	if w.EvalSession.Personality.RejectsInvalidValues() && v.Kind == values.String && problem.Code == 0 && w.isStrict() {
+		problem = w.checkNewText(value, v, t, c)
 	}
 	if values.NeedsRevision(c, w.EvalSession.Personality) {
 		if deprecated := problem.Revise(v, c, w.rowNumber(), w.isStrict()); deprecated != nil {
@@ -208,6 +209,24 @@ func (w *Writer) convertValue(column int, v *values.Value, t *values.Type) ([]by
 	return value, nil
 }
 
+// checkNewText returns the problem of characters that MySQL 8 refuses, but that a table may have. What a column already
+// holds can still be copied and changed, and a replica stores what its source has stored.
+func (w *Writer) checkNewText(stored []byte, v *values.Value, t *values.Type, c *disk.Column) (problem values.StoreWarning) {
+	copied := t.Name != "" || w.copying
+	if !copied {
+		problem = values.CheckUTF8MB3(v, t, c)
+	}
+	if problem.Code == 0 && (!copied || t.Collation == collation.Binary) && !c.IsGenerated() {
+		if problem = values.CheckSurrogates(stored, c); problem.Code != 0 && values.CheckSurrogates(w.replaced, c).Code != 0 {
+			return values.StoreWarning{}
+		}
+	}
+	if problem.Code != 0 && (w.Replicates || w.Variables.ReplaysLog()) {
+		return values.StoreWarning{}
+	}
+	return problem
+}
+
 // convertAssigned is like convertValue, for an expression that is assigned to a column of an existing row. A date
 // column that is assigned to itself keeps its value, even if sql_mode would reject that value.
 func (w *Writer) convertAssigned(column int, row [][]byte, e eval.Expression, v *values.Value) ([]byte, error) {
@@ -217,7 +236,10 @@ func (w *Writer) convertAssigned(column int, row [][]byte, e eval.Expression, v 
 			return row[column], nil
 		}
 	}
-	return w.convertValue(column, v, e.Type())
+	w.replaced = row[column]
+	value, err := w.convertValue(column, v, e.Type())
+	w.replaced = nil
+	return value, err
 }
 
 // assignsByNumber reports whether the value of a column is assigned to another column as a number rather than as bytes.

@@ -593,7 +593,7 @@ func (c *compiler) compileLiteral(e *ast.Literal) (eval.Expression, error) {
 		}
 	}
 	if e.Charset != "" {
-		return c.introducedLiteral(e.Text, id)
+		return introducedLiteral(e.Text, id)
 	}
 	l := stringLiteral(c.session.FromClientCharset(e.Text, id), id)
 	if e.Temporal != 0 {
@@ -624,9 +624,9 @@ func temporalLiteral(text values.Value, keyword ast.TemporalKeyword) *eval.Liter
 }
 
 // introducedLiteral compiles _charset 'text', whose bytes must be characters of that character set.
-func (c *compiler) introducedLiteral(text []byte, id uint16) (eval.Expression, error) {
+func introducedLiteral(text []byte, id uint16) (eval.Expression, error) {
 	text = values.Align(text, id)
-	if rest := text[values.AcceptedLen(c.session.Personality, text, id):]; len(rest) > 0 {
+	if rest := text[values.WellFormedLen(text, id):]; len(rest) > 0 {
 		return nil, errno.New(errno.InvalidCharacterString, eval.CollationInfo(id).Charset, fmt.Sprintf("%.3X", rest))
 	}
 	return stringLiteral(text, id), nil
@@ -649,7 +649,7 @@ func (c *compiler) compileBinaryLiteral(e *ast.Literal) (eval.Expression, error)
 		if id == 0 {
 			return nil, errno.New(errno.UnknownCharacterSet, e.Charset)
 		}
-		return c.introducedLiteral(e.Text, id)
+		return introducedLiteral(e.Text, id)
 	}
 	l.Type().Unsigned, l.Type().Decimals = true, 0
 	tail := e.Text[max(len(e.Text)-8, 0):]

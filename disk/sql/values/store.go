@@ -532,7 +532,7 @@ func storeString(dst []byte, v *Value, t *Type, c *disk.Column, p personality.Pe
 		problem = incorrectValue("string", nil)
 		problem.Text = escapeBytes(v.text[convertibleLen(v.text, t, c):], badBytesMax)
 	} else if c.IsText() {
-		if valid := AcceptedLen(p, text, c.Collation); valid < len(text) {
+		if valid := WellFormedLen(text, c.Collation); valid < len(text) {
 			problem = incorrectValue("string", nil)
 			problem.Text = escapeBytes(text[valid:], badBytesMax)
 			text = text[:valid]
