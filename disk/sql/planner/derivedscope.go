@@ -170,7 +170,7 @@ func (p *Planner) planDerivedTable(r *ast.DerivedTable, outer *scope) (*Table, e
 	}
 	t := &Table{Alias: r.Alias, Derived: q, Table: q.tempTableDefinition(r.Alias)}
 	if p.Session.Personality.KeepsDerivedQuotients() {
-		t.widenQuotients()
+		t.widenQuotients(p)
 	}
 	return p.newTable(t)
 }

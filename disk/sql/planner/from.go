@@ -562,7 +562,7 @@ func (p *Planner) planViewAsDerived(source *Source, alias string) (t *Table, err
 	}
 	t = &Table{Alias: alias, Source: source, Derived: q, Table: q.tempTableDefinition(source.Name), deferred: &deferral{}}
 	if p.Session.Personality.KeepsDerivedQuotients() && !source.View.asksForTempTable() {
-		t.widenQuotients()
+		t.widenQuotients(p)
 	}
 	return p.newTable(t)
 }

@@ -14,6 +14,7 @@ func (s *scope) finishGrouping(q *ast.Select) error {
 	sel := s.sel
 	s.prepareUngroupedAggregates()
 	s.dropRedundantGrouping(q)
+	sel.ignoreInvariantCalls()
 	if sel.Rollup && sel.RollupSlots == nil {
 		sel.linkGroupKeysToItems()
 	}

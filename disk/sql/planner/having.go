@@ -65,7 +65,7 @@ func (s *scope) resolveInHaving(c *ast.Column) (eval.Expression, error) {
 
 // isMergedByMySQL reports whether MySQL would merge a derived table, or a view that is planned as one.
 func (t *Table) isMergedByMySQL() bool {
-	return t.Derived != nil && t.Derived.isPlainJoin() && t.planner.Session.Personality.MergesDerivedTables() && (t.Source == nil || !t.Source.View.asksForTempTable())
+	return t.Derived != nil && t.planner.mySQLMerges(t.Derived) && t.planner.Session.Personality.MergesDerivedTables() && (t.Source == nil || !t.Source.View.asksForTempTable())
 }
 
 // isMergedExpression reports whether a column is computed by a view or derived table that MySQL would merge.
@@ -106,6 +106,9 @@ func (s *scope) havingItemRef(item int) eval.Expression {
 	}
 	if t := e.Type(); !s.sel.Rollup && t.Class() == values.ClassString && t.Coercibility == values.CoercibilityCoercible && !t.ASCII && t.Collation != collation.Binary && eval.IsConstant(e) {
 		return e // only a constant can be converted to a smaller character set
+	}
+	if s.outer == nil && !s.sel.Rollup && isInvariantCall(e) && !volatileOrAssigns(e) {
+		return &eval.Cached{X: e} // one call for HAVING, besides those for the rows of the result
 	}
 	for _, k := range s.sel.HavingItems {
 		if k.Item == item {

@@ -2,6 +2,7 @@ package planner
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/sql/eval"
@@ -12,16 +13,23 @@ import (
 // A quotient has more decimals than its type shows. MySQL 8 merges every simple derived table, so `ratio * 100` in the
 // outer query still sees them. Panda merges by cost, and therefore gives such a column room for the hidden decimals.
 
-// isPlainJoin reports whether MySQL 8 would merge a derived table.
+// isPlainJoin reports whether a query returns exactly the rows of its join.
 func (q *Query) isPlainJoin() bool {
 	s := q.Selects[0]
 	return q.Union == nil && len(s.Tables) > 0 && !s.Grouped && s.Windows == nil && !s.Distinct && s.Limit == nil && len(s.Having) == 0
 }
 
+// mySQLMerges reports whether MySQL 8 would merge a derived table. It merges none in a statement that assigns a variable,
+// and none that selects a dependent subquery.
+func (p *Planner) mySQLMerges(q *Query) bool {
+	dependent := func(i Item) bool { return contains[*expressions.SubqueryExpr](i.Expr) && !eval.IsInvariant(i.Expr) }
+	return q.isPlainJoin() && !p.assigned.hasAssignments() && !slices.ContainsFunc(q.Selects[0].Items, dependent)
+}
+
 // widenQuotients is called for a derived table before anything refers to its columns.
-func (t *Table) widenQuotients() {
+func (t *Table) widenQuotients(p *Planner) {
 	q, s := t.Derived, t.Derived.Selects[0]
-	if !q.isPlainJoin() {
+	if !p.mySQLMerges(q) {
 		return
 	}
 	for i := range q.Columns {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // Functions that read or write tables, such as one that draws the next invoice number, are often declared DETERMINISTIC
@@ -30,13 +31,33 @@ func (s *Select) itemsCallRoutine() bool {
 	return slices.ContainsFunc(s.Items, func(i Item) bool { return callsRoutine(i.Expr) })
 }
 
-// invariantCalls lists the items that call a stored function, and can be evaluated without the current rows.
+// isInvariantCall reports whether an expression calls a stored function, and can be evaluated without the current rows.
+func isInvariantCall(e eval.Expression) bool {
+	return callsRoutine(e) && eval.IsInvariant(e) && !hasAggregate(e)
+}
+
+// ignoreInvariantCalls makes GROUP BY and ORDER BY treat such a call as a constant.
+func (s *Select) ignoreInvariantCalls() {
+	if s.Rollup {
+		return
+	}
+	ignored := func(key SortKey) bool { return isInvariantCall(key.Expr) && !volatileOrAssigns(key.Expr) }
+	for i, key := range s.Group {
+		if ignored(key) {
+			s.Group[i] = SortKey{Expr: eval.NewLiteral(values.OfInt(0), eval.Boolean), Item: -1}
+		}
+	}
+	s.Order = slices.DeleteFunc(s.Order, ignored)
+}
+
+// invariantCalls lists the items for which isInvariantCall holds.
 func (s *Select) invariantCalls() (items []int) {
-	if s.Grouped || s.Windows != nil || len(s.Having) > 0 {
+	if s.Rollup || s.Windows != nil {
 		return nil
 	}
 	for i, item := range s.Items {
-		if callsRoutine(item.Expr) && eval.IsInvariant(item.Expr) {
+		usedEarlier := s.Grouped && volatileOrAssigns(item.Expr) || slices.ContainsFunc(s.HavingItems, func(k HavingItem) bool { return k.Item == i })
+		if isInvariantCall(item.Expr) && !usedEarlier {
 			items = append(items, i)
 		}
 	}
