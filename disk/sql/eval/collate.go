@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -125,6 +126,9 @@ func AggregateCollations(s *Session, name string, compare bool, args ...*Express
 		info, _ := collation.Lookup(s.Collation)
 		won = Derivation{info, values.CoercibilityCoercible, true}
 	}
+	if name == "find_in_set" && s.Personality.ConvertsComparedRows() {
+		won = won.widenedFor(*args[0], *args[1])
+	}
 	for _, arg := range args {
 		if parameterLosesCharacters(s, *arg, &won) {
 			if strings.HasPrefix(name, "concat") { // there a parameter does not adopt the collation of its neighbours
@@ -143,10 +147,35 @@ func AggregateCollations(s *Session, name string, compare bool, args ...*Express
 		}
 		if !ok || checksRows && (compare || !won.isUnicode()) && needsCheckedConversion(*arg, &won) {
 			converted = newCheckedConversion(*arg, won.Info)
+		} else if compare && !checksRows && IsInvariant(*arg) && !IsFoldable(*arg) && needsCheckedConversion(*arg, &won) { // 5.5 checks only constants
+			checked := newCheckedConversion(*arg, won.Info)
+			checked.lossError, converted = IllegalMixError(name, args), checked
 		}
 		*arg = converted
 	}
 	return won, nil
+}
+
+// widenedFor replaces a utf8mb3 collation with its utf8mb4 counterpart, if an argument of FIND_IN_SET may have four-byte
+// characters at run time. Such a member must not keep the others from being found.
+func (c Derivation) widenedFor(member, list Expression) Derivation {
+	computed := func(e Expression) bool { return needsCheckedConversion(e, &c) && !IsFoldable(e) && !IsBound(e) }
+	if suffix, ok := strings.CutPrefix(c.Info.Name, "utf8_"); ok && list.Type().Column != disk.TypeSet && (computed(member) || computed(list)) {
+		if id := collation.ByName("utf8mb4_" + suffix); id != 0 {
+			c.Info = CollationInfo(id)
+		}
+	}
+	return c
+}
+
+// IsCheckedInUnion reports whether MySQL 8 refuses a string of a UNION that loses characters in the column's character set.
+func IsCheckedInUnion(e Expression, column *values.Type) bool {
+	t := e.Type()
+	if t.Coercibility != values.CoercibilityCoercible || !t.Column.IsString() || !column.Column.IsString() {
+		return false
+	}
+	to := DerivationOf(column)
+	return needsCheckedConversion(e, &to) && (!to.isUnicode() || IsConstant(e))
 }
 
 // AdoptCollation returns the collation of the first argument, and converts the others to its character set. A character
@@ -307,7 +336,8 @@ var coercibilityNames = [...]string{"EXPLICIT", "NONE", "IMPLICIT", "SYSCONST", 
 type charsetConversion struct {
 	x           Expression
 	typ         values.Type
-	refusesLoss bool // a character that the target lacks is an error
+	refusesLoss bool  // a character that the target lacks is an error
+	lossError   error // that error, if it is not the usual one
 }
 
 func NewCharsetConversion(x Expression, to uint16) Expression {
@@ -319,9 +349,9 @@ func NewCharsetConversion(x Expression, to uint16) Expression {
 }
 
 // newCheckedConversion returns a conversion that fails on a character that the target lacks.
-func newCheckedConversion(x Expression, to *collation.Info) Expression {
-	r := NewCharsetConversion(x, to.ID)
-	r.(*charsetConversion).refusesLoss = true
+func newCheckedConversion(x Expression, to *collation.Info) *charsetConversion {
+	r := NewCharsetConversion(x, to.ID).(*charsetConversion)
+	r.refusesLoss = true
 	return r
 }
 
@@ -337,7 +367,7 @@ func (r *charsetConversion) Eval(ctx *Context) values.Value {
 	}
 	converted, exact := values.ConvertCharset(ctx.Buffer(4*len(text)), text, DerivationOf(r.x.Type()).Info.ID, r.typ.Collation)
 	if !exact && r.refusesLoss {
-		ctx.Fail(values.ConversionError(text, DerivationOf(r.x.Type()).Info.Charset, CollationInfo(r.typ.Collation).Charset))
+		ctx.Fail(cmp.Or[error](r.lossError, values.ConversionError(text, DerivationOf(r.x.Type()).Info.Charset, CollationInfo(r.typ.Collation).Charset)))
 		return values.Value{}
 	}
 	return values.OfString(converted).WithoutWarning()

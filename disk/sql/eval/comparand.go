@@ -1,6 +1,7 @@
 package eval
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -14,13 +15,33 @@ import (
 // `day > 2024-01-31` without quotes. A strict UPDATE or DELETE must not run with it.
 func convertComparand(s *Session, column, constant *Expression, rounds bool) {
 	foldNonNumeric(s, *column, constant)
+	if widenLongHex(*column, constant) {
+		return
+	}
 	warning := checkTemporalComparand(s, *column, *constant)
 	if warning == nil {
 		convertConstant(s, column, constant, rounds)
 		return
 	}
 	convertConstant(s.WithoutWarnings(), column, constant, rounds)
-	*constant = &doubtfulDate{*constant, invalidDate{warning: warning}}
+	*constant = &doubtfulConstant{*constant, invalidDate{warning: warning}}
+}
+
+// widenLongHex gives a hexadecimal literal above 64 bits its true value, if it is compared with a numeric column. As the 0
+// that it is in arithmetic, it would find the wrong row. It keeps its warning.
+func widenLongHex(column Expression, constant *Expression) bool {
+	l, literal := uncached(*constant).(*Literal)
+	if _, ok := ColumnOf(column); !ok || !literal || column.Type().Class() == values.ClassString {
+		return false
+	}
+	d, long := l.Value.LongHex()
+	if long {
+		t := NumberType(disk.TypeDecimal, 0, 0, false)
+		t.SetPrecision(values.PrecisionMax, 0)
+		warning := errno.New(errno.TruncatedWrongValue, "BINARY", fmt.Sprintf("x'%.64x'", l.Value.Bytes()))
+		*constant = &doubtfulConstant{NewLiteral(values.OfDecimal(new(d)), t), invalidDate{warning: warning}}
+	}
+	return long
 }
 
 // checkTemporalComparand returns the warning of convertComparand, or nil. A result such as NOW() - 3600 has none.
@@ -86,8 +107,24 @@ func reduceSubquery(s *Session, e *Expression) {
 	if IsBound(item) && IsFoldable(item) { // the comparison gives it no type
 		item = NewLiteral(*boundValue(item), *item.Type())
 	}
+	if _, literal := item.(*Literal); !literal && item.Type().Column.IsString() && hasVariables(item) { // here a blank variable turns no filter off
+		if v, known := ConstantNonNull(s, item); known && v.Kind == values.String {
+			item = &Literal{Value: v.Clone(), typ: *item.Type(), text: Format(item)}
+		}
+	}
 	if IsFoldable(item) {
 		*e = item
+	}
+}
+
+// ReduceDateSubquery applies reduceSubquery to a string that is compared with a date, unless the string is bound.
+func ReduceDateSubquery(s *Session, date Expression, e *Expression) {
+	q, ok := (*e).(Reducible)
+	if !ok || q.Reduced() == nil || !date.Type().HasDate() || !(*e).Type().Column.IsString() {
+		return
+	}
+	if s.LiteralsAreParameters || !IsBound(q.Reduced()) {
+		reduceSubquery(s, e)
 	}
 }
 
@@ -130,19 +167,19 @@ func hasCalls(e Expression) bool {
 	return call || slices.ContainsFunc(Operands(e), hasCalls)
 }
 
-// doubtfulDate is a constant that warns at run time, where strict mode applies.
-type doubtfulDate struct {
+// doubtfulConstant is a constant that warns at run time, where strict mode applies.
+type doubtfulConstant struct {
 	Expression
 	doubt invalidDate
 }
 
-func (d *doubtfulDate) Operands() []Expression   { return []Expression{d.Expression} }
-func (d *doubtfulDate) Volatility() Volatility   { return Stable }
-func (d *doubtfulDate) Print(b *strings.Builder) { Print(b, d.Expression) }
+func (d *doubtfulConstant) Operands() []Expression   { return []Expression{d.Expression} }
+func (d *doubtfulConstant) Volatility() Volatility   { return Stable }
+func (d *doubtfulConstant) Print(b *strings.Builder) { Print(b, d.Expression) }
 
-func (d *doubtfulDate) Eval(ctx *Context) values.Value {
+func (d *doubtfulConstant) Eval(ctx *Context) values.Value {
 	d.doubt.Eval(ctx)
 	return d.Expression.Eval(ctx)
 }
 
-var _ Wrapper = (*doubtfulDate)(nil)
+var _ Wrapper = (*doubtfulConstant)(nil)

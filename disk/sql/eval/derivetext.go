@@ -88,7 +88,8 @@ func (c *convertedText) Eval(ctx *Context) values.Value {
 		ctx.WarnTruncated("INTEGER", &v)
 		return values.OfInteger(n, c.typ.Unsigned)
 	case values.ClassDecimal:
-		if _, computed := c.Expression.(BuiltinCall); computed {
+		l, literal := c.Expression.(*Literal)
+		if _, computed := c.Expression.(BuiltinCall); computed || literal && l.text != "" {
 			ctx.Warn(errno.TruncatedWrongValueForField, "DECIMAL", "0", "", -1)
 		} else {
 			ctx.WarnTruncated("DECIMAL", &v)

@@ -48,12 +48,19 @@ func runUnion(ctx *eval.Context, q *planner.Query, each func([]values.Value) boo
 	}
 	for i := 0; i < len(q.Selects) && more && ctx.Err == nil; i++ {
 		columns, wholes := unionBranchColumns(q.Selects[i]), bitwiseCopiedItems(q.Selects[i], q.Union)
+		checked := checkedItems(ctx, q, q.Selects[i])
 		runSelect(ctx, q.Selects[i], q.IsSubquery, nil, func(row []values.Value) bool {
 			if q.Selects[i].Distinct || q.Selects[i].UsesTempTable {
 				padDecimals(row, columns)
 			}
 			for _, n := range wholes {
 				row[n] = reinterpretSigned(row[n], &q.Union.Columns[n])
+			}
+			for _, n := range checked {
+				if err := checkCharacters(&row[n], q.Selects[i].Items[n].Expr, types[n]); err != nil {
+					ctx.Fail(err)
+					return false
+				}
 			}
 			if err := convertUnionRow(ctx, q, row, columns, common); err != nil {
 				ctx.Fail(err)
@@ -113,6 +120,25 @@ func convertUnionRow(ctx *eval.Context, q *planner.Query, row []values.Value, co
 		}
 	}
 	return nil
+}
+
+// checkedItems lists the items of a SELECT whose characters must not become '?' in the UNION's columns.
+func checkedItems(ctx *eval.Context, q *planner.Query, s *planner.Select) (items []int) {
+	for i := range q.Columns {
+		if ctx.Session.Personality.ConvertsComparedRows() && eval.IsCheckedInUnion(s.Items[i].Expr, q.Columns[i].Type) {
+			items = append(items, i)
+		}
+	}
+	return items
+}
+
+// checkCharacters returns an error if the value of an item has a character that the UNION's column lacks.
+func checkCharacters(v *values.Value, item eval.Expression, column *values.Type) error {
+	if _, exact := values.ConvertCharset(nil, v.Bytes(), item.Type().Collation, column.Collation); exact {
+		return nil
+	}
+	united := eval.Expression(eval.NewLiteral(values.Value{}, *column))
+	return eval.IllegalMixError("UNION", []*eval.Expression{&united, &item})
 }
 
 // padDecimals gives DECIMAL values the full scale of their type, as a temporary table column would.

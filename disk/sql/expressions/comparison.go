@@ -313,6 +313,8 @@ func (c *compiler) newComparison(op ast.Op, x, y eval.Expression) (*Comparison, 
 		eval.NarrowForFloat(c.session, y, &x)
 		c.widenForDecimals(op, &x, &y)
 	}
+	eval.ReduceDateSubquery(c.session, x, &y)
+	eval.ReduceDateSubquery(c.session, y, &x)
 	return NewComparison(c.session, op, x, y)
 }
 

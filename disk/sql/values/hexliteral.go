@@ -3,6 +3,7 @@ package values
 import (
 	"bytes"
 	"math"
+	"math/big"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -19,6 +20,20 @@ func (v Value) CheckedHex() Value {
 		v.bits, v.detail = 0, exceedsInteger
 	}
 	return v
+}
+
+// LongHex returns the number that a literal marked by CheckedHex spells, or at most 2^256 - 1. ok is false for other values.
+func (v *Value) LongHex() (d Decimal, ok bool) {
+	const bytesMax = 32 // more than any DECIMAL column holds
+	if v.Kind != String || !v.isEnum || v.detail != exceedsInteger {
+		return d, false
+	}
+	text := bytes.TrimLeft(v.text, "\x00")
+	if len(text) > bytesMax {
+		text = bytes.Repeat([]byte{0xff}, bytesMax)
+	}
+	d, _, _ = ParseDecimal(new(big.Int).SetBytes(text).Append(nil, 10))
+	return d, true
 }
 
 // isHexLiteral reports whether a value with the type t is a hexadecimal or bit literal.
