@@ -108,7 +108,7 @@ func TestStoredSurrogates(t *testing.T) {
 	const text, hex = "a\xed\xa0\xbdb", "61EDA0BD62"
 	dir := t.TempDir()
 	s := startWith(t, "--no-defaults", "--datadir="+dir)
-	s.expect("root", "CREATE TABLE d.t (n INT PRIMARY KEY, s VARCHAR(20), KEY (s)) COLLATE utf8mb4_general_ci; INSERT d.t VALUES (1, x'"+hex+"')", "")
+	s.expect("root", "CREATE DATABASE d; CREATE TABLE d.t (n INT PRIMARY KEY, s VARCHAR(20), KEY (s)) COLLATE utf8mb4_general_ci; INSERT d.t VALUES (1, x'"+hex+"')", "")
 	s.close()
 	if err := Convert(dir, personality.MySQL84, true, io.Discard); err != nil {
 		t.Fatal(err)
@@ -116,11 +116,11 @@ func TestStoredSurrogates(t *testing.T) {
 	s = startWith(t, "--no-defaults", "--datadir="+dir)
 	const reset = "SET NAMES utf8mb4, sql_mode = DEFAULT, pseudo_replica_mode = 0; "
 	for _, query := range []string{
-		"SELECT HEX(s) FROM d.t WHERE s = _utf8mb4'" + text + "' COLLATE utf8mb4_general_ci",
+		"SELECT HEX(s) FROM d.t WHERE s = _utf8mb3'" + text + "'",
 		"SELECT HEX(s) FROM (SELECT s FROM d.t UNION SELECT s FROM d.t) u",
 		"SELECT HEX(c) FROM (SELECT CONCAT(s) c FROM d.t GROUP BY c) g",
 		"CREATE TABLE d.copy SELECT * FROM d.t; SELECT HEX(s) FROM d.copy",
-		"CREATE FUNCTION d.f() RETURNS TEXT COLLATE utf8mb4_bin READS SQL DATA RETURN (SELECT s FROM d.t); SELECT HEX(d.f())",
+		"CREATE FUNCTION d.f() RETURNS TEXT CHARSET utf8mb4 COLLATE utf8mb4_bin READS SQL DATA RETURN (SELECT s FROM d.t); SELECT HEX(d.f())",
 		"ALTER TABLE d.t MODIFY s VARCHAR(19) COLLATE utf8mb4_bin, ADD g VARCHAR(19) AS (CONCAT(s)), ADD KEY (g); SELECT HEX(g) FROM d.t",
 		"UPDATE d.t SET n = 2, s = CONCAT(s, 'x'); UPDATE d.t SET s = LEFT(s, 3); SELECT HEX(g) FROM d.t",
 		"DELETE FROM d.copy; SET pseudo_replica_mode = 1; INSERT d.copy VALUES (1, x'" + hex + "'); SELECT HEX(s) FROM d.copy",
