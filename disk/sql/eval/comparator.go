@@ -133,7 +133,7 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 		c.Mode = AsDecimals
 		cacheConverted(x, values.ClassDecimal)
 		cacheConverted(y, values.ClassDecimal)
-	case needsAllDigits(*x, *y), needsAllDigits(*y, *x):
+	case needsAllDigits(s, *x, *y), needsAllDigits(s, *y, *x):
 		c.Mode, c.longNumbers, *x, *y = AsDecimals, true, Narrowed(*x), Narrowed(*y)
 		convertLongLiteral(x)
 		convertLongLiteral(y)
@@ -185,7 +185,7 @@ func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (b
 		class = values.ClassDecimal
 	}
 	if exact := func(e Expression) bool {
-		return needsAllDigits(*x, e) || e.Type().Class() == values.ClassInt || e.Type().Class() == values.ClassDecimal
+		return needsAllDigits(s, *x, e) || e.Type().Class() == values.ClassInt || e.Type().Class() == values.ClassDecimal
 	}; class == values.ClassDouble && isLongExact(a) && exact(*low) && exact(*high) {
 		*low, *high = Narrowed(*low), Narrowed(*high)
 		return LongNumberComparator(), LongNumberComparator(), nil

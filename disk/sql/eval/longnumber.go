@@ -25,7 +25,7 @@ func isLongExact(t *values.Type) bool {
 }
 
 // needsAllDigits reports whether a long number is compared with a string that may also hold a long number.
-func needsAllDigits(number, text Expression) bool {
+func needsAllDigits(s *Session, number, text Expression) bool {
 	t := text.Type()
 	if t.Class() != values.ClassString || t.IsTemporal() || t.Values != nil || t.Column == disk.TypeNull {
 		return false
@@ -35,7 +35,8 @@ func needsAllDigits(number, text Expression) bool {
 	if !literal {
 		return isLongExact(n)
 	}
-	return (isLongExact(n) || isLongDecimal(n) && !IsConstant(number) || l.IsParameter && (n.Column == disk.TypeLongLong || isLongDecimal(n))) && startsWithNumber(l)
+	computed := isLongDecimal(n) && !IsConstant(number) || l.IsParameter && (n.Column == disk.TypeLongLong || isLongDecimal(n))
+	return (isLongExact(n) || computed && s.Personality.HasRevisedConversions()) && startsWithNumber(l)
 }
 
 // startsWithNumber reports whether a string literal starts with a number that a DECIMAL can hold, as '12-title' does.
