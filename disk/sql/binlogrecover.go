@@ -173,7 +173,7 @@ func (s *Server) resolveIntent(in *binlog.Intent, warn func(string)) error {
 		if s.repeatStatement(in) != nil { // the original statement must have failed too
 			return nil
 		}
-	case changed == 0 && in.Remedy != remedyNone: // the digests do not show a swap of tables with equal definitions
+	case changed == 0 && (in.Remedy != remedyNone || s.replica != nil): // only a replica's table IDs show a swap of tables with equal definitions
 		return nil
 	case in.Remedy == remedyDrop:
 		warn(fmt.Sprintf("a crash interrupted CREATE TABLE … SELECT; its table %s.%s is dropped", first.Schema, first.Name))
