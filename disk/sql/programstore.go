@@ -6,7 +6,6 @@ import (
 
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
-	"github.com/pandabeardb/panda/disk/sql/ddl"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/parser"
 	"github.com/pandabeardb/panda/disk/sql/programs"
@@ -124,9 +123,4 @@ func (s *Server) readSystemTable(table, query string, each func(row []values.Val
 			each(kept)
 		}
 	})
-}
-
-// formatReturnType formats a type as SHOW CREATE FUNCTION prints it after RETURNS.
-func (s *Session) formatReturnType(t *ast.DataType, defaultCollation uint16) string {
-	return ddl.FormatType(t, &ddl.Defaults{Personality: s.evalSession.Personality, Engine: "MEMORY", Collation: defaultCollation, ConvertString: s.evalSession.FromClientCharset, Warn: s.warn})
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/ddl"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
@@ -79,7 +80,8 @@ func (s schemaChange) defineRoutine(q *ast.CreateRoutine) (_ *programs.Routine, 
 		return nil, err
 	}
 	if q.Function {
-		returns = s.formatReturnType(&q.Returns, attributes.SchemaCollation)
+		returns = ddl.FormatType(&q.Returns, &ddl.Defaults{Personality: s.evalSession.Personality, Engine: "MEMORY",
+			Collation: attributes.SchemaCollation, ConvertString: s.evalSession.FromClientCharset, Warn: s.warn})
 	}
 	return programs.DefineRoutine(q, schema, returns, attributes), nil
 }
