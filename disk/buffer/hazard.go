@@ -64,13 +64,27 @@ func (f *File) NewReader(number uint64) Reader {
 }
 
 // Read returns the bytes of a page, which are valid until the next Read or Release.
-func (r *Reader) Read(no uint32) ([]byte, error) {
+func (r *Reader) Read(no uint32) ([]byte, error) { return r.read(no, true) }
+
+// ReadCached is like Read, but returns nil instead of using the disk.
+func (r *Reader) ReadCached(no uint32) []byte {
+	data, _ := r.read(no, false)
+	return data
+}
+
+func (r *Reader) read(no uint32, usesDisk bool) ([]byte, error) {
 	r.unpin()
 	f := r.file
 	if p := f.pool.lookasideSlot(f.id, no).Load(); p != nil && r.announce(p) && p.key.Load() == keyOf(f.id, no) && p.valid.Load() {
 		p.markAccessed(1)
 		r.slot.requests++
 		return p.Data, nil
+	}
+	if !usesDisk {
+		if r.pinned = f.GetCached(no); r.pinned == nil {
+			return nil, nil
+		}
+		return r.pinned.Data, nil
 	}
 	p, err := f.Get(no)
 	if err != nil {

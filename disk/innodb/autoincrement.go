@@ -5,6 +5,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/mvcc"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // An autoIncrement is a table's AUTO_INCREMENT counter.
@@ -29,22 +30,21 @@ func (r *openTable) Reserve(n int, offset, step uint64) (first uint64, err error
 		return 0, err
 	}
 	ts := r.engine.stateOf(r)
-	ts.prefetchCounter()
-	s.Latch.RLock()
-	defer s.Latch.RUnlock()
-	return ts.reserve(n, offset, step)
-}
-
-// reserve is like Reserve, but the caller holds the latch.
-func (ts *tableState) reserve(n int, offset, step uint64) (first uint64, err error) {
-	if err = ts.initAutoIncrement(); err != nil {
+	if err := ts.initAutoIncrement(); err != nil {
 		return 0, err
 	}
+	s.Latch.RLock()
+	defer s.Latch.RUnlock()
+	return ts.reserve(n, offset, step), nil
+}
+
+// reserve is like Reserve, but the caller has initialized the counter and holds the latch.
+func (ts *tableState) reserve(n int, offset, step uint64) (first uint64) {
 	for {
 		next := ts.counter.next.Load()
 		if first = disk.NextAutoIncrement(next-1, offset, step); ts.counter.next.CompareAndSwap(next, disk.AutoIncrementAfter(first, n, offset, step)) {
 			ts.queueCounter()
-			return first, nil
+			return first
 		}
 	}
 }
@@ -56,15 +56,17 @@ func (r *openTable) AdvancePast(number uint64) {
 		return
 	}
 	ts := r.engine.stateOf(r)
-	ts.prefetchCounter()
+	if ts.initAutoIncrement() != nil {
+		return
+	}
 	s.Latch.RLock()
 	defer s.Latch.RUnlock()
 	ts.advancePast(number)
 }
 
-// advancePast is like AdvancePast, but the caller holds the latch.
+// advancePast is like AdvancePast, but the caller has initialized the counter and holds the latch.
 func (ts *tableState) advancePast(number uint64) {
-	if ts.initAutoIncrement() == nil && ts.counter.raise(number) {
+	if ts.counter.raise(number) {
 		ts.queueCounter()
 	}
 }
@@ -79,20 +81,23 @@ func (c *autoIncrement) raise(number uint64) bool {
 	return false
 }
 
-// prefetchCounter reads the pages that initAutoIncrement is going to need. The latch is not held.
-func (ts *tableState) prefetchCounter() {
-	if !ts.hasCounter.Load() {
-		ts.storedAutoIncrement(nil)
-	}
-}
-
-// initAutoIncrement initializes the counter on first use, above the highest stored value. The latch is held.
+// initAutoIncrement initializes the counter on first use, above the highest stored value. The latch is not held.
 func (ts *tableState) initAutoIncrement() error {
 	if ts.hasCounter.Load() {
 		return nil
 	}
+	for misses := (&tablespace.Misses{Left: deferredReadsMax}); ; misses.Fetch() {
+		if err := ts.tryInitAutoIncrement(misses); !misses.Deferred() {
+			return err
+		}
+	}
+}
+
+func (ts *tableState) tryInitAutoIncrement(misses *tablespace.Misses) error {
+	ts.engine.store.Latch.RLock()
+	defer ts.engine.store.Latch.RUnlock()
 	if ts.counter.next.Load() == 0 {
-		n, err := ts.openTable.storedAutoIncrement(nil)
+		n, err := ts.storedAutoIncrement(misses)
 		if err != nil {
 			return err
 		}
@@ -153,9 +158,11 @@ func (e *Engine) ResumeAutoIncrements(counters map[string]uint64) {
 
 // ReserveAutoIncrement waits until no other transaction holds the table's AUTO-INC lock, and then acts like Reserve.
 func (t *Transaction) ReserveAutoIncrement(opened disk.OpenTable, n int, offset, step uint64) (first uint64, err error) {
-	err = t.withAutoIncrement(opened, func(ts *tableState) (err error) {
-		first, err = ts.reserve(n, offset, step)
-		return err
+	err = t.withAutoIncrement(opened, func(ts *tableState, initErr error) error {
+		if initErr == nil {
+			first = ts.reserve(n, offset, step)
+		}
+		return initErr
 	})
 	return first, err
 }
@@ -163,18 +170,20 @@ func (t *Transaction) ReserveAutoIncrement(opened disk.OpenTable, n int, offset,
 // AdvanceAutoIncrement waits until no other transaction holds the table's AUTO-INC lock, and then acts like
 // AdvancePast.
 func (t *Transaction) AdvanceAutoIncrement(opened disk.OpenTable, number uint64) error {
-	return t.withAutoIncrement(opened, func(ts *tableState) error {
-		ts.advancePast(number)
+	return t.withAutoIncrement(opened, func(ts *tableState, initErr error) error {
+		if initErr == nil {
+			ts.advancePast(number)
+		}
 		return nil
 	})
 }
 
-func (t *Transaction) withAutoIncrement(opened disk.OpenTable, do func(*tableState) error) error {
+func (t *Transaction) withAutoIncrement(opened disk.OpenTable, do func(ts *tableState, initErr error) error) error {
 	ts, err := t.writableState(opened)
 	if err != nil {
 		return err
 	}
-	ts.prefetchCounter()
+	initErr := ts.initAutoIncrement()
 	t.Guard.Enter()
 	defer t.Guard.Leave()
 	defer t.EndWait()
@@ -182,7 +191,7 @@ func (t *Transaction) withAutoIncrement(opened disk.OpenTable, do func(*tableSta
 		return err
 	}
 	t.noteMovedCounter(ts)
-	return do(ts)
+	return do(ts, initErr)
 }
 
 // LockAutoIncrement takes a table's AUTO-INC lock. `acquired` is false if the transaction has it already.

@@ -16,7 +16,7 @@ const levelMax = 32
 type btree struct {
 	*index
 	space  *tablespace.Space
-	misses *tablespace.Misses // defers the reads of btree.page; may be nil
+	misses *tablespace.Misses // defers the reads of btree.page and pathToLeaf; may be nil
 }
 
 // direct returns the tree for a caller that holds no lock, and so defers no read.
@@ -89,7 +89,7 @@ func (t *btree) pathToLeaf(path []uint32, reader uint64, key, record [][]byte, e
 		if path = append(path, no); level == 0 {
 			return path, nil
 		}
-		p, err := pages.Read(no)
+		p, err := t.misses.Read(t.space, &pages, no)
 		if err != nil {
 			return nil, err
 		}

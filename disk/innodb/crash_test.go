@@ -163,7 +163,7 @@ func TestCrashes(t *testing.T) {
 	tears := diotest.Tears(seed)
 	w := newWorkload(t, seed)
 	for i := range testenv.Scale(20, 500) {
-		w.disk.StopAt(w.disk.Calls() + 1 + w.r.IntN(300))
+		w.disk.StopAt(1 + w.r.IntN(300))
 		for err := error(nil); err == nil; {
 			err = w.run(1)
 		}

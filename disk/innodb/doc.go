@@ -67,16 +67,17 @@
 //
 // The page cleaner writes the oldest dirty pages in the background and then advances the checkpoint. Long work runs in
 // short mini-transactions, and waits for the cleaner between them (slice.go), so that a commit waits for at most one of
-// these mini-transactions. Values that exceed one redo group (1.5 MB) are logged ahead, without the lock (longvalue.go).
+// these mini-transactions. If its values exceed one redo group (1.5 MB), it logs them ahead, and holds store.writing only
+// shared for each page (longvalue.go). A commit with such values spills first.
 //
 // # Undo logs
 //
 // A logged change works as in MySQL: it writes an undo record (package undo) and only delete-marks the records that it
 // replaces (logged.go). Its versions then leave memory. Changes are logged in three cases:
 //
-//   - A transaction outgrows a few megabytes, or its commit changes too many pages. It spills: it writes its
-//     changes uncommitted, under a transaction ID of its own (spill.go). Rollback and recovery apply the
-//     undo records (rollback.go).
+//   - A transaction outgrows a few megabytes, or its commit changes too many pages, or its redo exceeds one group. It
+//     spills: it writes its changes uncommitted, under a transaction ID of its own (spill.go). Rollback and recovery apply
+//     the undo records (rollback.go).
 //   - An old read view has filled the memory for old versions. Commits then append to a shared undo log.
 //   - A commit replaces a record whose undo record is still needed by a read view.
 //
@@ -130,9 +131,9 @@
 // while the change buffer is not empty. Only pages with the same parent are merged, so an only
 // child keeps its last record, delete-marked. The dictionary's pages are not merged.
 //
-// Some disk access remains under store.writing. CommitPipeline.Pause and Close are meant to stop all changes. A
-// mini-transaction stops deferring after an I/O error or deferredReadsMax tries, and flushes pages if all frames of the pool
-// are pinned. The same fallback applies to reads under the latch. These reads are not deferred at all:
+// Some disk access remains under store.writing. CommitPipeline.Pause and Close sync and flush under it, since they must stop
+// all changes anyway. A mini-transaction stops deferring after an I/O error or deferredReadsMax tries, and flushes pages if all
+// frames of the pool are pinned. The same fallback applies to reads under the latch. These reads are not deferred at all:
 //
 //   - the record and the undo records that show whether a transaction that has spilled locks a row (storedWriter);
 //   - a stored row that a cascade rereads, or that a change rereads while its table has undo records, and the FULLTEXT entry

@@ -366,7 +366,7 @@ func (m *mtr) fitsInGroup() bool {
 	if most < room {
 		return true
 	}
-	_, fits := m.encode(false)
+	_, fits := m.encode(true) // a commit logs no page ahead
 	return fits && m.group.Len() < room
 }
 

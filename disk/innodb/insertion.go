@@ -153,11 +153,8 @@ func (c *insertion) search(o *indexState, prefix [][]byte, misses *tablespace.Mi
 	return nil, err
 }
 
-// firstLeaf is btree.seek. An insert pins no page above the leaf, and needs to defer none, since it has searched ahead.
+// firstLeaf is like btree.seek, but pins no page above the leaf.
 func (c *insertion) firstLeaf(t *btree, prefix, scratch [][]byte) (*buffer.Page, error) {
-	if t.misses != nil && len(c.absent) == 0 {
-		return t.seek(prefix, scratch)
-	}
 	var few [8]uint32
 	path, err := t.pathToLeaf(few[:0], c.t.Options.Connection, prefix, scratch, false)
 	if err != nil {

@@ -10,9 +10,9 @@ import (
 // A KeyReader reads single rows by their clustered key, without a cursor, a latch or a pin. It belongs to one
 // goroutine.
 //
-// Unless a transaction has spilled to the table, the table's pages hold the latest committed rows, which is what a new read
-// view sees, or else the row has versions in memory. The reader therefore checks for versions after it has read the record.
-// It also checks store.publishing, to make sure that no page was split or merged during its descent.
+// Unless the table has changes with undo records that a read view must not see, a stored record is what that view sees, or
+// else the row has versions in memory. The reader therefore checks for versions after it has read the record. It also checks
+// store.publishing, to make sure that no page was split or merged during its descent, and that no such change has appeared.
 type KeyReader struct {
 	tree    btree
 	state   *tableState
@@ -54,7 +54,7 @@ func (k *KeyReader) Read(t *Transaction, key [][]byte) (row *disk.Row, ok bool) 
 	if before%2 != 0 || k.state.loading.Load() || k.state.HasUndoAfter(seq) || t != nil && !k.servesView(t) {
 		return nil, false
 	}
-	row, ok = k.find(key)
+	row, ok = k.find(key, false)
 	k.pages.Release()
 	ok = ok && (t == nil && !k.state.HasWritten() || !k.state.HasChain(&k.guard, key))
 	if !ok || k.store.publishing.Load() != before {
@@ -68,13 +68,13 @@ func (k *KeyReader) Read(t *Transaction, key [][]byte) (row *disk.Row, ok bool) 
 func (k *KeyReader) Lock(t *Transaction, key [][]byte) (*disk.Row, error) {
 	ts, rows, g := k.state, k.state.indexStates[0].Index, &t.Guard
 	stamp := k.store.Stamp(rows, key)
-	stored, ok := k.find(key)
+	stored, ok := k.find(key, false)
 	k.pages.Release()
 	g.Enter()
 	defer g.Leave()
 	if !g.IsCurrent(stamp) {
 		g.LatchKey(rows, key)
-		stored, ok = k.find(key)
+		stored, ok = k.find(key, true)
 		k.pages.Release()
 	}
 	if !ok || t.Ended != nil || ts.loading.Load() || ts.HasUndoAfter(mvcc.Latest) {
@@ -111,11 +111,18 @@ func (k *KeyReader) servesView(t *Transaction) bool {
 		(level == disk.ReadCommitted || level == disk.RepeatableRead && t.HasView())
 }
 
-func (k *KeyReader) find(key [][]byte) (row *disk.Row, ok bool) {
+// find looks up a stored row. Under the latch, it gives up at a page that is not cached.
+func (k *KeyReader) find(key [][]byte, isLatched bool) (row *disk.Row, ok bool) {
 	t, no, level := &k.tree, k.tree.root, -1
 	for {
-		p, err := k.pages.Read(no)
-		if err != nil || t.checkPage(p, level) != nil {
+		var p []byte
+		var err error
+		if isLatched {
+			p = k.pages.ReadCached(no)
+		} else {
+			p, err = k.pages.Read(no)
+		}
+		if p == nil || err != nil || t.checkPage(p, level) != nil {
 			return nil, false
 		}
 		if level = page.Level(p) - 1; level < 0 {

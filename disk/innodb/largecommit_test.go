@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/disk/innodb/page"
@@ -132,5 +133,26 @@ func TestFreeingStepsReleaseTheLock(t *testing.T) {
 		} else if space.Retire(); len(postponed) == 0 || free() != nil || s.log.LSN() != before {
 			t.Error("a retired tablespace has been changed")
 		}
+	}
+}
+
+// A commit whose off-page values exceed one redo group spills before a commit log gets it.
+func TestLongValueSpillsBeforeTheAppend(t *testing.T) {
+	for _, kind := range []string{"local", "replicated"} {
+		g := newRigWith(t, buffer.New(32<<20), Options{Write: true}).withBlobs()
+		g.e.store.stopBackground()
+		log, x, value := attachLog(t, g.e, kind), g.begin(disk.RepeatableRead), strings.Repeat("xy", 1000000)
+		log.appended = func() {
+			if x.ID == 0 {
+				t.Errorf("the %s log gets a commit that has yet to spill", kind)
+			}
+		}
+		if x.insert(1, 1, value); x.ID != 0 {
+			t.Fatal("the insert has spilled")
+		}
+		if x.must(x.CommitWith(disk.CommitOptions{Record: fakeRecord{}})); log.end != 1 {
+			t.Errorf("the %s log has got %d batches", kind, log.end)
+		}
+		g.begin(disk.RepeatableRead).sees(0, 0, 9, "1:1:"+value)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/extsort"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // A Load fills an empty table bottom up. It sorts the rows and builds all trees except their roots, which the
@@ -64,7 +65,8 @@ func (t *Transaction) BeginLoad(opened disk.OpenTable, skipDuplicates bool) (*Lo
 		return nil, nil
 	}
 	t.store.Latch.RLock()
-	rows, empty := t.AppendChangedRows(nil), ts.hasNoRecords()
+	empty := ts.hasNoRecords(t.store.Latch.RUnlock, t.store.Latch.RLock)
+	rows := t.AppendChangedRows(nil)
 	var first []*rowImage
 	entries := 0 // in FULLTEXT indexes
 	for _, row := range rows {
@@ -91,16 +93,26 @@ func (t *Transaction) BeginLoad(opened disk.OpenTable, skipDuplicates bool) (*Lo
 	return d, nil
 }
 
-// hasNoRecords reports whether all roots are empty. The latch is held.
-func (ts *tableState) hasNoRecords() bool {
-	return !slices.ContainsFunc(ts.allTrees(), func(o *indexState) bool {
-		p, err := ts.space.Get(o.root)
+// hasNoRecords reports whether all roots are empty. The latch is held, and is released while missing roots are read.
+func (ts *tableState) hasNoRecords(unlock, lock func()) bool {
+	misses := tablespace.Misses{Left: deferredReadsMax}
+	isUsed := func(o *indexState) bool {
+		p, err := misses.Get(ts.space, o.root)
 		if err != nil {
-			return true // an ordinary insert reports the error
+			return err != tablespace.ErrMiss // an ordinary insert reports the error
 		}
 		defer p.Release()
 		return page.ParseIndex(p.Data).Records > 0
-	})
+	}
+	for !slices.ContainsFunc(ts.allTrees(), isUsed) {
+		if !misses.Deferred() {
+			return true
+		}
+		unlock()
+		misses.Fetch()
+		lock()
+	}
+	return false
 }
 
 // Add is like Transaction.Insert, but duplicate keys are detected only by Finish.
@@ -139,7 +151,8 @@ func (d *Load) Finish() (skipped uint64, err error) {
 		return 0, t.Ended
 	}
 	t.store.Latch.Lock()
-	alone := l.build.Load() == nil && l.changeLog.Load() == nil && l.hasNoRecords() && t.LockWholeTable(&l.TableVersions, l.wordVersions())
+	alone := l.hasNoRecords(t.store.Latch.Unlock, t.store.Latch.Lock) && l.build.Load() == nil && l.changeLog.Load() == nil &&
+		t.LockWholeTable(&l.TableVersions, l.wordVersions())
 	if alone {
 		l.loading.Store(true)
 	}

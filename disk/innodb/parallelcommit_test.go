@@ -219,7 +219,7 @@ func TestTablesAreSplitInParallel(t *testing.T) {
 	g.awaitGoroutines(2, "(*parallelCommit).commitSpaces", "(*store).takeUnpublished")
 	g.awaitGoroutines(1, "(*parallelCommit).commitLeaves", "(*store).takeUnpublished")
 	for i := range s.unpublished {
-		s.unpublished[i].start.Store(0)
+		s.freeUnpublished(&s.unpublished[i])
 	}
 	running.Wait()
 	g.expectRewritten(0)
@@ -230,18 +230,46 @@ func TestTablesAreSplitInParallel(t *testing.T) {
 	}
 }
 
+// Commits that find no free unpublishedGroup sleep until there is one, or until the store fails.
+func TestCommitsSleepWithoutAFreeGroup(t *testing.T) {
+	for _, failure := range []error{nil, errNeedsRecovery} {
+		g := newLeafyRig(t)
+		s := g.e.store
+		for i := range s.unpublished {
+			s.unpublished[i].start.Store(notAppended)
+		}
+		var running sync.WaitGroup
+		for _, id := range []int{0, 50, 99} {
+			running.Go(func() {
+				x := g.begin(disk.RepeatableRead)
+				if err := errors.Join(x.change(id, id, leafyValue(id, "b")), x.Commit()); !errors.Is(err, failure) {
+					t.Errorf("the commit returns %v, want %v", err, failure)
+				}
+			})
+		}
+		g.awaitGoroutines(3, "(*store).takeUnpublished", "(*Cond).Wait")
+		if s.fail(failure); failure == nil {
+			s.freeUnpublished(&s.unpublished[0])
+		}
+		running.Wait()
+	}
+}
+
 // Writers count their commits in two rows each, which share leaves with the rows of others, while the page cleaner and the
 // checkpoint follow closely. Each snapshot and each crash must show both rows alike, with all acknowledged commits.
 func TestParallelCommitsBesideCheckpoints(t *testing.T) {
 	const writers = 8
 	g, commits := newLeafyRig(t), testenv.Scale(60, 3000)
 	var acknowledged [writers]atomic.Int64
-	check := func(open func() *rig, index int) {
-		var least, counts [leafyRows]int64
+	acknowledgedNow := func() (least [writers]int64) {
 		for w := range writers {
 			least[w] = acknowledged[w].Load()
 		}
-		x := open().begin(disk.RepeatableRead)
+		return least
+	}
+	check := func(least [writers]int64, g *rig, index int) {
+		var counts [leafyRows]int64
+		x := g.begin(disk.RepeatableRead)
 		defer x.Rollback()
 		rows := x.rowsOf(&disk.Scan{Index: index}, disk.LockNone)
 		for _, row := range rows {
@@ -268,16 +296,37 @@ func TestParallelCommitsBesideCheckpoints(t *testing.T) {
 			}
 		})
 	}
+	crashes := make(chan func(), 1)
+	var accesses atomic.Int32
+	g.onDisk().Before(func(e diotest.Event) error { // crashes between the steps of a flush
+		if strings.HasPrefix(e.Name, "ib_logfile") || len(crashes) > 0 || accesses.Add(1)%37 != 2 {
+			return nil
+		}
+		least, folder := acknowledgedNow(), g.onDisk().Crash(diotest.Tears(1)[0])
+		select {
+		case crashes <- func() {
+			again, err := reopen(t, folder, g.r.Table())
+			g.require(err)
+			check(least, again, 0)
+		}:
+		default:
+		}
+		return nil
+	})
 	for n := 0; n == 0 || left.Load() > 0; n++ {
 		_, err := g.e.store.flushOldest()
-		if check(func() *rig { return g }, n%2); err != nil {
+		if check(acknowledgedNow(), g, n%2); err != nil {
 			t.Error(err)
 		}
+		if len(crashes) > 0 {
+			(<-crashes)()
+		}
 		if n%16 == 0 {
-			check(g.afterCrash, 0)
+			check(acknowledgedNow(), g.afterCrash(), 0)
 		}
 	}
 	running.Wait()
+	g.onDisk().Before(nil)
 	g.require(checkFiles(g.e, g.r.Table()))
 }
 
@@ -347,6 +396,39 @@ func TestCommitDuringOneStepOfAScan(t *testing.T) {
 		resume()
 		running.Wait()
 		c.Close()
+	}
+}
+
+// A commit with records in the shared undo log becomes visible, and drops its versions, during a point read of an older snapshot.
+func TestPointReadSpansALoggedCommit(t *testing.T) {
+	g := newLeafyRig(t)
+	reader, k := g.begin(disk.RepeatableRead), NewKeyReader(g.r, nil, 0)
+	reader.sees(0, 1000, 1000, "")
+	g.e.store.HistoryBytes = 0
+	var running sync.WaitGroup
+	var resume func()
+	var returned atomic.Bool
+	g.onDisk().Before(func(e diotest.Event) error {
+		if e.Call != "sync" || resume != nil {
+			return nil
+		}
+		_, resume = g.stallDescents()
+		running.Go(func() {
+			defer returned.Store(true)
+			if row, ok := k.Read(reader.Transaction, [][]byte{integer(50)}); ok && string(row.Values[2]) != leafyValue(50, "a") {
+				t.Errorf("the snapshot sees %.10s", row.Values[2])
+			}
+		})
+		testenv.Await(t, "the read, or its wait for the root", func() bool {
+			return returned.Load() || goroutinesIn("(*KeyReader).Read", "(*Page).awaitRead") > 0
+		})
+		return nil
+	})
+	g.rewrite(50)
+	resume()
+	running.Wait()
+	if row, ok := k.Read(nil, [][]byte{integer(50)}); !ok || string(row.Values[2]) != leafyValue(50, "b") {
+		t.Errorf("a later point read returns %.30v, %v", row, ok)
 	}
 }
 

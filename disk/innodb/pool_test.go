@@ -163,8 +163,10 @@ func TestDeleteOffPageValue(t *testing.T) {
 }
 
 // newBlobRig returns a rig with an empty table whose column v is a LONGBLOB.
-func newBlobRig(t *testing.T) *rig {
-	g := newRig(t)
+func newBlobRig(t *testing.T) *rig { return newRig(t).withBlobs() }
+
+func (g *rig) withBlobs() *rig {
+	t := g.t
 	table := *g.r.Table()
 	table.Name, table.Path, table.Indexes = "long", "d/long", table.Indexes[:2]
 	table.Columns = append([]disk.Column(nil), table.Columns...)

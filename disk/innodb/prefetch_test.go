@@ -212,6 +212,58 @@ func TestCounterIsInitializedWithoutSharedLocks(t *testing.T) {
 	})
 }
 
+// An operation has read its pages ahead, but they are evicted while it waits for the latch.
+func TestPagesAreEvictedBeforeTheLatch(t *testing.T) {
+	beginLoad := func(g *rig, x *player) *Load {
+		d, err := x.BeginLoad(g.r, false)
+		if d == nil {
+			g.t.Errorf("the load is refused (%v)", err)
+		}
+		return d
+	}
+	for name, prepare := range map[string]func(*rig, *player) func() error{
+		"begin load": func(g *rig, x *player) func() error {
+			return func() error { beginLoad(g, x).Close(); return nil }
+		},
+		"finish load": func(g *rig, x *player) func() error {
+			d := beginLoad(g, x)
+			return func() error {
+				if _, err := d.Finish(); err != nil || x.load != d {
+					return fmt.Errorf("no trees are built (%v)", err)
+				}
+				return nil
+			}
+		},
+		"insert": func(g *rig, x *player) func() error {
+			return func() error { return x.tryInsert(1, 1, "") }
+		},
+		"lock": func(g *rig, x *player) func() error {
+			return func() error {
+				_, err := NewKeyReader(g.r, nil, 0).Lock(x.Transaction, [][]byte{integer(1)})
+				_, failed := x.read(0, 1, 1, disk.LockExclusive)
+				return errors.Join(err, failed)
+			}
+		},
+		"counter": func(g *rig, x *player) func() error {
+			return func() error { _, err := x.ReserveAutoIncrement(g.r, 1, 1, 1); return err }
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newTextRig(t, true, nil)
+			x, latch := g.begin(disk.RepeatableRead), &g.e.store.Latch
+			_, err := x.writableState(g.r)
+			g.require(err)
+			run := prepare(g, x)
+			latch.Lock()
+			done := make(chan error)
+			go func() { done <- run() }()
+			testenv.Await(t, "the wait for the latch", func() bool { return goroutinesIn("(*gate).enter")+goroutinesIn("(*gate).close") > 0 })
+			g.require(g.e.evictAll())
+			g.expectUnlockedReads(name, func() error { latch.Unlock(); return <-done })
+		})
+	}
+}
+
 func TestColdValuesAndPurgesHoldNoSharedLock(t *testing.T) {
 	g := newBlobRig(t)
 	x := g.begin(disk.RepeatableRead)

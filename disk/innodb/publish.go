@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"math"
-	"runtime"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk/buffer"
@@ -28,18 +28,54 @@ type unpublishedGroup struct {
 // notAppended is the start of a group that the log does not have yet.
 const notAppended = math.MaxUint64
 
-// takeUnpublished returns a free unpublishedGroup, usually that of the caller's stripe.
+// An unpublishedQueue holds the mini-transactions that have found no free unpublishedGroup.
+type unpublishedQueue struct {
+	_       mvcc.Padding
+	waiters atomic.Int32
+	mu      sync.Mutex
+	changed sync.Cond // a group has become free, or the store has failed
+	_       mvcc.Padding
+}
+
+// takeUnpublished returns a free unpublishedGroup, usually that of the caller's stripe. It waits if there is none.
 func (s *store) takeUnpublished(stripe int) (*unpublishedGroup, error) {
-	for {
-		for i := range s.unpublished {
-			if u := &s.unpublished[(stripe+i)%len(s.unpublished)]; u.start.CompareAndSwap(0, notAppended) {
-				return u, nil
-			}
+	if u := s.tryUnpublished(stripe); u != nil {
+		return u, nil
+	}
+	q := &s.unpublishedQueue
+	q.waiters.Add(1)
+	defer q.waiters.Add(-1)
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for ; ; q.changed.Wait() {
+		if u := s.tryUnpublished(stripe); u != nil {
+			return u, nil
 		}
 		if err := cmp.Or(s.fatalError(), s.log.Failed()); err != nil {
 			return nil, err
 		}
-		runtime.Gosched()
+	}
+}
+
+func (s *store) tryUnpublished(stripe int) *unpublishedGroup {
+	for i := range s.unpublished {
+		if u := &s.unpublished[(stripe+i)%len(s.unpublished)]; u.start.CompareAndSwap(0, notAppended) {
+			return u
+		}
+	}
+	return nil
+}
+
+func (s *store) freeUnpublished(u *unpublishedGroup) {
+	u.start.Store(0)
+	s.unpublishedQueue.wake((*sync.Cond).Signal)
+}
+
+func (q *unpublishedQueue) wake(notify func(*sync.Cond)) {
+	if q.waiters.Load() > 0 {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		notify(&q.changed)
 	}
 }
 
@@ -170,7 +206,7 @@ func (m *mtr) appendRedo(g *redo.Group) (*unpublishedGroup, error) {
 		if m.appendWatch.Stop(&s.sharing.serialTime); err == nil {
 			return u, nil
 		}
-		if u.start.Store(0); hasMadeRoom || err != redo.ErrLogFull && err != redo.ErrUnsynced {
+		if s.freeUnpublished(u); hasMadeRoom || err != redo.ErrLogFull && err != redo.ErrUnsynced {
 			return nil, err
 		}
 		if m.Misses.Defers() {
@@ -208,7 +244,7 @@ func (m *mtr) publishPages(places []tablespace.PageID, logged *unpublishedGroup)
 			s.cleaner.enqueue(at, logged.start.Load())
 		}
 	}
-	logged.start.Store(0)
+	s.freeUnpublished(logged)
 	return nil
 }
 

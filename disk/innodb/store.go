@@ -54,6 +54,8 @@ type store struct {
 	publishing atomic.Uint64 // odd while pages change under the exclusive latch: a sequence lock for readers without the latch
 	_          mvcc.Padding
 
+	unpublishedQueue unpublishedQueue
+
 	preparations preparations
 	queue        commitQueue
 	syncQueue    commitQueue
@@ -77,6 +79,7 @@ func openStore(e *Engine, folder dio.FS) (*store, error) {
 	s := &store{engine: e, Store: mvcc.NewStore(), diffPagesMax: min(e.pool.Pages()/8, batchPagesMax)}
 	s.cleaner.pages, s.cleaner.job, s.guard = new(pageTable), s.clean, s.NewGuard(0)
 	s.writing.Init(s.Store)
+	s.unpublishedQueue.changed.L = &s.unpublishedQueue.mu
 	s.sharing.init(s)
 	s.preparations.setRoom(int32(min(e.pool.Pages()/8/preparedPagesMax, preparationsMax)))
 	s.history.purger.job, s.WakePurge = s.purgeInBackground, s.history.purger.wake
@@ -130,6 +133,7 @@ func (s *store) awaitCleaner() error { return s.cleanWhile(s.hasTooManyDirtyPage
 func (s *store) fail(err error) {
 	if err != nil {
 		s.fatal.CompareAndSwap(nil, new(err))
+		s.unpublishedQueue.wake((*sync.Cond).Broadcast)
 	}
 }
 

@@ -46,6 +46,23 @@ func (q *counterQueue) add(ts *tableState) {
 	}
 }
 
+// countBeyond returns by how much the queue is longer than `limit`. If it is longer, countBeyond first removes the counters that
+// parallel commits have stored, which a suspended mini-transaction may still list. store.writing is held.
+func (q *counterQueue) countBeyond(limit int) int {
+	q.Lock()
+	defer q.Unlock()
+	if len(q.tables) > limit {
+		q.tables = slices.DeleteFunc(q.tables, func(ts *tableState) bool {
+			c := &ts.counter
+			c.queued.Store(false) // first, so that queueCounter misses no change
+			isStored := c.next.Load() == c.stored.Load()
+			c.queued.Store(!isStored)
+			return isStored
+		})
+	}
+	return len(q.tables) - limit
+}
+
 // isAhead reports whether the counter has to be stored. store.writing is held, at least shared.
 func (c *autoIncrement) isAhead() bool { return c.queued.Load() && c.next.Load() != c.stored.Load() }
 
@@ -134,7 +151,9 @@ func (m *mtr) publishCounters() {
 	q := &m.store.movedCounters
 	q.Lock()
 	defer q.Unlock()
-	q.tables = slices.Delete(q.tables, 0, len(m.counters))
+	q.tables = slices.DeleteFunc(q.tables, func(ts *tableState) bool { // not by position: see countBeyond
+		return slices.ContainsFunc(m.counters, func(c movedCounter) bool { return c.table == ts })
+	})
 	for _, c := range m.counters {
 		if c.table.counter.queued.Store(false); c.next != c.table.counter.next.Load() {
 			q.add(c.table)
@@ -148,10 +167,7 @@ func (s *store) storeCounters(left int) (err error) {
 	if !s.engine.personality.StoresAutoIncrement() {
 		return nil
 	}
-	s.movedCounters.Lock()
-	moved := len(s.movedCounters.tables)
-	s.movedCounters.Unlock()
-	for ; moved > left && err == nil; moved -= countersPerMtr {
+	for moved := s.movedCounters.countBeyond(left); moved > 0 && err == nil; moved -= countersPerMtr {
 		err = s.trySlice(func(m *mtr) (func(), error) {
 			m.durability = redoSyncedSoon
 			m.writeCounters()
@@ -173,10 +189,9 @@ func (r *openTable) FollowCounter(number uint64) {
 	if r.engine.personality.StoresAutoIncrement() && !ts.counter.follows.Load() {
 		ts.counter.follows.Store(true)
 	}
-	ts.prefetchCounter()
-	s.Latch.RLock()
-	defer s.Latch.RUnlock()
 	if ts.initAutoIncrement() == nil {
+		s.Latch.RLock()
+		defer s.Latch.RUnlock()
 		ts.counter.raise(number)
 	}
 }

@@ -2,10 +2,12 @@ package innodb
 
 import (
 	"errors"
+	"fmt"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/frm"
 )
 
 func TestCounterSurvivesCrash(t *testing.T) {
@@ -37,4 +39,42 @@ func TestCounterSurvivesCrash(t *testing.T) {
 	g.r.(disk.AutoIncrementer).AdvancePast(90)
 	g.require(errors.Join(g.r.Close(), g.e.Close()))
 	expect(g.onDisk(), 91)
+}
+
+// The counters that parallel commits have stored cost no further mini-transaction, and are queued again when they move.
+func TestStoredCountersLeaveTheQueue(t *testing.T) {
+	g := newTextRig(t, true, nil)
+	s := g.e.store
+	var tables []*disk.Table
+	for n := range 3 * countersPerMtr {
+		table := *g.r.Table()
+		table.Name, table.Path, table.Indexes = fmt.Sprint("t", n), fmt.Sprint("d/t", n), table.Indexes[:1]
+		g.require(errors.Join(frm.Layout(&table, nil), writeDefinition(g.onDisk(), &table), g.e.Create(&table, nil)))
+		tables = append(tables, &table)
+	}
+	for _, table := range tables {
+		var err error
+		g.r, err = g.e.Open(table)
+		g.require(err)
+		x := g.begin(disk.RepeatableRead)
+		_, err = x.ReserveAutoIncrement(g.r, 1, 1, 1)
+		x.must(errors.Join(err, x.tryInsert(1, 1, ""), x.Commit()))
+	}
+	if n := len(s.movedCounters.tables); n <= 2*countersPerMtr {
+		t.Fatalf("only %d counters are queued", n)
+	}
+	before := s.nextTrxID
+	s.writing.Lock()
+	err := s.storeCounters(0)
+	s.writing.Unlock()
+	if err != nil || s.nextTrxID != before {
+		t.Errorf("%d mini-transactions (%v)", s.nextTrxID-before, err)
+	}
+	x := g.begin(disk.RepeatableRead)
+	_, err = x.ReserveAutoIncrement(g.r, 4, 1, 1)
+	x.must(errors.Join(err, x.Rollback(), s.log.Sync()))
+	again := openTextRig(t, g.onDisk().Crash(diotest.Tears(1)[0]), g.r.Table())
+	if next, err := again.r.(disk.AutoIncrementer).Reserve(1, 1, 1); next != 6 || err != nil {
+		t.Errorf("the next value is %d (%v), want 6", next, err)
+	}
 }

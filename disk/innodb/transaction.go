@@ -275,7 +275,9 @@ func (ts *tableState) changesPrimaryKey(old, now [][]byte) bool {
 
 func (t *Transaction) update(ts *tableState, row *disk.Row, now *rowImage, spare *mvcc.VersionChain) error {
 	t.prefetchChange(ts, row, now.values)
-	ts.prefetchCounter()
+	if err := ts.initAutoIncrement(); err != nil { // first, or the row's old value could be reused
+		return err
+	}
 	key, read, err := ts.copyRow(row, spare)
 	if err != nil {
 		return err
@@ -359,7 +361,9 @@ func (t *Transaction) Delete(opened disk.OpenTable, row *disk.Row) error {
 
 func (t *Transaction) remove(ts *tableState, row *disk.Row) error {
 	t.prefetchChange(ts, row, nil)
-	ts.prefetchCounter()
+	if err := ts.initAutoIncrement(); err != nil { // first, or the row's old value could be reused
+		return err
+	}
 	spare := mvcc.SpareChain()
 	key, read, err := ts.copyRow(row, spare)
 	if err != nil {
@@ -389,9 +393,6 @@ func (ts *tableState) copyRow(row *disk.Row, to *mvcc.VersionChain) (key, values
 // lockForWrite locks a row exclusively and returns its version chain, which may keep the key and the values.
 func (t *Transaction) lockForWrite(ts *tableState, spare *mvcc.VersionChain, key, read [][]byte) (_ *mvcc.VersionChain, err error) {
 	defer t.EndWait()
-	if err := ts.initAutoIncrement(); err != nil { // initialize first, or the value of a deleted row could be reused
-		return nil, err
-	}
 	if rows := ts.indexStates[0].Index; !t.LockedLast(rows, key) {
 		for now := false; !now; {
 			if now, err = t.WaitForRow(rows, key, key, true); err != nil {

@@ -32,7 +32,7 @@ type storedState struct {
 	writers       []*Trx        // the active transactions with changes in the pages
 	hidden        []uint64      // the IDs of commits that are in the pages and not visible yet; see MarkLogged
 	loggedSeq     uint64        // the last commit that wrote undo records, or that preceded a rollback of spilled changes
-	undoSeq       atomic.Uint64 // equals loggedSeq, or the maximum value while there are writers
+	undoSeq       atomic.Uint64 // equals loggedSeq, or the maximum value while there are writers or hidden commits
 	firstLoggedID uint64        // records with lower IDs have no undo record that a reader needs; 0: no record has one
 	epoch         uint64
 }
@@ -50,7 +50,7 @@ func (r *storedState) HasUndoAfter(seq uint64) bool { return r.undoSeq.Load() > 
 
 // MayNeedUndo reports whether any reader of a table may have to read undo records. The latch is held.
 func (s *Store) MayNeedUndo(r *TableVersions) bool {
-	return len(r.writers) > 0 || r.loggedSeq > 0 && r.loggedSeq > s.oldestView()
+	return len(r.writers) > 0 || len(r.hidden) > 0 || r.loggedSeq > 0 && r.loggedSeq > s.oldestView()
 }
 
 // IsActive reports whether a transaction has changed the pages and not ended. The latch is held, at least shared.
@@ -76,6 +76,7 @@ func (r *storedState) noteLogged(id uint64) {
 func (r *storedState) Hide(id uint64) {
 	if !slices.Contains(r.hidden, id) {
 		r.hidden = append(r.hidden, id)
+		r.undoSeq.Store(math.MaxUint64) // show drops the versions that hide the records from readers without the latch
 		r.noteLogged(id)
 	}
 }
@@ -88,7 +89,7 @@ func (r *storedState) show(id, seq uint64) {
 }
 
 func (r *storedState) noteLoggedCommit(seq uint64) {
-	if r.loggedSeq = max(r.loggedSeq, seq); len(r.writers) == 0 {
+	if r.loggedSeq = max(r.loggedSeq, seq); len(r.writers) == 0 && len(r.hidden) == 0 {
 		r.undoSeq.Store(r.loggedSeq)
 	}
 }

@@ -54,6 +54,17 @@ func (m *Misses) Get(s *Space, no uint32) (*buffer.Page, error) {
 	return nil, m.deferRead(s, no, func() error { return release(s.Get(no)) })
 }
 
+// Read is Get for a reader of the tablespace.
+func (m *Misses) Read(s *Space, r *buffer.Reader, no uint32) ([]byte, error) {
+	if !m.Defers() {
+		return r.Read(no)
+	}
+	if data := r.ReadCached(no); data != nil {
+		return data, nil
+	}
+	return nil, m.deferRead(s, no, func() error { return release(s.Get(no)) })
+}
+
 // Scan is Get with read-ahead.
 func (m *Misses) Scan(s *Space, no uint32) (*buffer.Page, error) {
 	if m.Defers() && !s.Has(no) {
