@@ -488,9 +488,12 @@ func eachForeignKeyOf(s *planner.Source, each func(s *planner.Source, f *disk.Fo
 }
 
 func fillKeyColumnUsage(w *filler) error {
+	isHidden := func(s *planner.Source, column string) bool {
+		return w.isDictionary() && w.server.ColumnPrivileges(s, column) == ""
+	}
 	return w.eachConstraint(func(s *planner.Source, x *disk.Index) error {
 		for n, p := range x.Parts {
-			if s.Table.Columns[p.Column].Functional {
+			if c := &s.Table.Columns[p.Column]; c.Functional || isHidden(s, c.Name) {
 				continue
 			}
 			if err := w.addRow(catalogName, s.Schema, x.Name, catalogName, s.Schema, s.Name, s.Table.Columns[p.Column].Name, n+1, null, null, null, null); err != nil {
@@ -500,6 +503,9 @@ func fillKeyColumnUsage(w *filler) error {
 		return nil
 	}, func(s *planner.Source, f *disk.ForeignKey) error {
 		for n, column := range f.Columns {
+			if isHidden(s, column) {
+				continue
+			}
 			if err := w.addRow(catalogName, s.Schema, f.Name, catalogName, s.Schema, s.Name, column, n+1, n+1, f.Schema, f.Table, f.References[n]); err != nil {
 				return err
 			}

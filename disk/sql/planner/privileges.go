@@ -114,7 +114,16 @@ func (p *Planner) ValuePrivileges(q *ast.Insert) Privilege {
 // CheckInsertPrivileges checks that an INSERT may assign the columns of a table or view.
 func (p *Planner) CheckInsertPrivileges(source *Source, all []disk.Column, q *ast.Insert) error {
 	g := p.Privileges
-	if len(q.Columns) > 0 || q.Query != nil || len(q.Rows) > 0 && len(q.Rows[0]) > 0 {
+	switch {
+	case g != nil && len(q.Columns) == 0 && Insert&^g.TablePrivileges(source) != 0 && p.Session.Personality.HasRevisedPrivileges(): // even VALUES () assigns every column
+		for i := range all {
+			if !all[i].Hidden {
+				if err := g.CheckColumn(source, all[i].Name, Insert); err != nil {
+					return err
+				}
+			}
+		}
+	case len(q.Columns) > 0 || q.Query != nil || len(q.Rows) > 0 && len(q.Rows[0]) > 0:
 		if err := CheckColumnPrivileges(g, source, all, q.Columns, p.insertPrivileges(q)); err != nil {
 			return err
 		}
