@@ -61,7 +61,8 @@ func (v *variable) convert(s *eval.Session, from *values.Value, t *values.Type) 
 	}
 	copiesYear := t.Column == disk.TypeYear && v.column.Type == disk.TypeYear
 	keepsZeros := v.column.Type.IsBlob() && s.Personality.KeepsPassedTypes()
-	if (t.Column == disk.TypeBit || t.Zerofill && t.Class() == values.ClassInt && !keepsZeros) && v.column.Type != disk.TypeBit && !copiesYear { // the value is assigned as a number
+	copiesMember := from.Kind == values.String && from.IsEnum() && t.Name != "" && !t.VariableScale && (v.column.Type == disk.TypeBit || v.column.Type == disk.TypeYear)
+	if copiesMember || (t.Column == disk.TypeBit || t.Zerofill && t.Class() == values.ClassInt && !keepsZeros) && v.column.Type != disk.TypeBit && !copiesYear { // the value is assigned as a number
 		n, plain := from.AsInteger(), eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, true)
 		plain.Unsigned = true
 		from, t = &n, &plain
