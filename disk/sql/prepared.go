@@ -2,6 +2,8 @@ package sql
 
 import (
 	"bytes"
+	"math"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -152,6 +154,9 @@ func (p *Prepared) Execute(parameters []values.Value, out Output) error {
 		return errno.New(errno.WrongArguments, "EXECUTE")
 	}
 	p.session.counters.Add(variables.ComStmtExecute, 1)
+	if slices.ContainsFunc(parameters, isNonFinite) && p.session.evalSession.Personality.RefusesNonFiniteNumbers() {
+		return errno.New(errno.DataOutOfRange, "DOUBLE", "?")
+	}
 	if p.session.variables.Profiling {
 		p.session.profiles.MarkReceived()
 	}
@@ -162,6 +167,11 @@ func (p *Prepared) Execute(parameters []values.Value, out Output) error {
 	p.session.stmt.astReusable = true
 	defer func() { p.session.stmt.astReusable = false }()
 	return p.inOwnSchema(func() error { return p.session.runStatement(p.tree, p.text, parameters, out) })
+}
+
+// isNonFinite reports whether a value is an infinity or a NaN. SQL has neither, and a comparison with one can match every row.
+func isNonFinite(v values.Value) bool {
+	return v.Kind == values.Double && !(math.Abs(v.Double()) <= math.MaxFloat64)
 }
 
 // inOwnSchema runs the callback in the database that was current when the statement was prepared, and with that

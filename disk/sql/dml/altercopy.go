@@ -149,7 +149,7 @@ func (w *Writer) convertColumn(from *planner.Source, old, now int, row *disk.Row
 			return nil, errno.New(errno.WarnDataTruncated, most.Name, w.rowNumber())
 		}
 	case copiesAsText(c.Type, to):
-		v, t = values.OfString(values.AppendText(nil, &v, &t)), values.Type{Column: disk.TypeVarString, Collation: collation.DefaultOf("ascii")}
+		v, t = values.OfString(values.AppendString(nil, &v, &t, w.EvalSession.Personality)), values.Type{Column: disk.TypeVarString, Collation: collation.DefaultOf("ascii")}
 	}
 	value, err := w.convertValue(now, &v, &t)
 	sqlErr, refused := err.(*errno.Error)

@@ -333,7 +333,7 @@ func (ctx *Context) ToString(v *values.Value, t *values.Type) []byte {
 		m := v.AsTemporal()
 		return m.AppendText(ctx.Buffer(numberBytes), v.Kind)
 	}
-	return values.AppendText(ctx.Buffer(numberBytes), v, t)
+	return values.AppendString(ctx.Buffer(numberBytes), v, t, ctx.Session.Personality)
 }
 
 // EvalStringValue evaluates an operand as a string Value or NULL.

@@ -43,9 +43,21 @@ func (a *AggregatePrinter) Print(b *strings.Builder) {
 	b.WriteByte(')')
 }
 
+// checkFinite returns a floating-point result, or fails if its computation has overflowed.
+func (a *AggregatePrinter) checkFinite(ctx *eval.Context, x float64) values.Value {
+	if (math.IsInf(x, 0) || math.IsNaN(x)) && ctx.Session.Personality.RefusesNonFiniteNumbers() {
+		var text strings.Builder
+		a.Print(&text)
+		ctx.Fail(errno.New(errno.DataOutOfRange, "DOUBLE", text.String()))
+		return values.Value{}
+	}
+	return values.OfDouble(x)
+}
+
 // aggregate implements the aggregates that need only constant state per group.
 type aggregate struct {
 	args           []eval.Expression
+	printer        AggregatePrinter
 	typ            values.Type
 	newAccumulator func(a *aggregate) Accumulator
 	extraScale     int // fraction digits that AVG adds to those of its argument
@@ -108,7 +120,7 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 		}
 		args = []eval.Expression{e}
 	}
-	a := &aggregate{args: args, extraScale: s.Limits.DivPrecisionIncrement, typ: eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, false)}
+	a := &aggregate{args: args, printer: AggregatePrinter{Tree: tree, Args: args}, extraScale: s.Limits.DivPrecisionIncrement, typ: eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, false)}
 	isRevised := s.Personality.HasRevisedAggregates()
 	if !isRevised {
 		a.typ.Coercibility = values.CoercibilityCoercible // in string context it is a binary string
@@ -190,7 +202,7 @@ func (a *aggregate) prepareSum() {
 		return
 	}
 	a.typ.Column, a.typ.Decimals, a.typ.Length = disk.TypeDouble, t.Decimals, uint32(eval.DoubleWidth(t.Decimals))
-	a.newAccumulator = func(a *aggregate) Accumulator { return &doubleSum{arg: a.args[0]} }
+	a.newAccumulator = func(a *aggregate) Accumulator { return &doubleSum{arg: a.args[0], printer: &a.printer} }
 }
 
 func (a *aggregate) prepareAverage() {
@@ -206,7 +218,7 @@ func (a *aggregate) prepareAverage() {
 	}
 	a.typ.Column, a.typ.Decimals = disk.TypeDouble, uint8(min(int(t.Decimals)+a.extraScale, values.NotFixedDecimals))
 	a.typ.Length = uint32(t.ByteLength() + a.extraScale)
-	a.newAccumulator = func(a *aggregate) Accumulator { return &doubleSum{arg: a.args[0], average: true} }
+	a.newAccumulator = func(a *aggregate) Accumulator { return &doubleSum{arg: a.args[0], printer: &a.printer, average: true} }
 }
 
 // AlsoAsDouble makes an exact AVG store its result as a DOUBLE too, in an element of eval.Context.Aggregates.
@@ -268,6 +280,7 @@ func (s *decimalSum) Result(ctx *eval.Context) values.Value {
 
 type doubleSum struct {
 	arg     eval.Expression
+	printer *AggregatePrinter
 	average bool
 	sum     float64
 	n       int64
@@ -280,14 +293,14 @@ func (s *doubleSum) Add(ctx *eval.Context) {
 	}
 }
 
-func (s *doubleSum) Result(*eval.Context) values.Value {
+func (s *doubleSum) Result(ctx *eval.Context) values.Value {
 	if s.n == 0 {
 		return values.Value{}
 	}
 	if s.average {
-		return values.OfDouble(s.sum / float64(s.n))
+		return s.printer.checkFinite(ctx, s.sum/float64(s.n))
 	}
-	return values.OfDouble(s.sum)
+	return s.printer.checkFinite(ctx, s.sum)
 }
 
 func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
@@ -324,7 +337,7 @@ func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 	}
 	how := eval.ComparatorFor(&a.typ)
 	dated := t.Column == disk.TypeString && t.Coercibility == values.CoercibilityNumeric // a date computed from a string keeps its type
-	if _, column := a.args[0].(*eval.Column); !column && !dated {
+	if _, column := a.args[0].(*eval.Column); !column && !dated && !a.typ.Float32 {
 		a.typ.Column, a.typ.WholeSeconds = eval.ClassType(t.Class(), a.typ.ByteLength()), t.IsTemporal() || t.WholeSeconds
 	}
 	a.newAccumulator = func(a *aggregate) Accumulator {
@@ -402,12 +415,15 @@ func (a *aggregate) prepareVariance(name string) {
 		a.typ.Length = uint32(eval.DoubleWidth(t.Decimals))
 	}
 	sample, root := name == "stddev_samp" || name == "var_samp", name == "std" || name == "stddev_samp"
-	a.newAccumulator = func(a *aggregate) Accumulator { return &variance{arg: a.args[0], sample: sample, root: root} }
+	a.newAccumulator = func(a *aggregate) Accumulator {
+		return &variance{arg: a.args[0], printer: &a.printer, sample: sample, root: root}
+	}
 }
 
 // variance keeps the running mean and the sum of squared deviations, which avoids catastrophic cancellation.
 type variance struct {
 	arg          eval.Expression
+	printer      *AggregatePrinter
 	sample, root bool
 	n            float64
 	mean, sum    float64
@@ -426,7 +442,7 @@ func (v *variance) Add(ctx *eval.Context) {
 	}
 }
 
-func (v *variance) Result(*eval.Context) values.Value {
+func (v *variance) Result(ctx *eval.Context) values.Value {
 	n := v.n
 	if v.sample {
 		n--
@@ -438,7 +454,7 @@ func (v *variance) Result(*eval.Context) values.Value {
 	if v.root {
 		result = math.Sqrt(result)
 	}
-	return values.OfDouble(result)
+	return v.printer.checkFinite(ctx, result)
 }
 
 type bitAggregate struct {

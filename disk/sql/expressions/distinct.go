@@ -207,7 +207,7 @@ func (c *concatAccumulator) Result(ctx *eval.Context) values.Value {
 			joined = append(joined, g.separator...)
 		}
 		for j := range g.valueCount {
-			joined = g.appendValue(joined, &row[j], g.args[j])
+			joined = g.appendValue(ctx, joined, &row[j], g.args[j])
 		}
 		if !ctx.Reserve(len(joined)-start, "the result of GROUP_CONCAT") {
 			joined = nil
@@ -228,7 +228,7 @@ func (c *concatAccumulator) Result(ctx *eval.Context) values.Value {
 
 // appendValue appends a value as a temporary table would store it, because MySQL 5.5 passes computed and sorted
 // values through such a table. BIT becomes a number there, and a DECIMAL gets the scale of its type.
-func (g *groupConcat) appendValue(dst []byte, v *values.Value, arg eval.Expression) []byte {
+func (g *groupConcat) appendValue(ctx *eval.Context, dst []byte, v *values.Value, arg eval.Expression) []byte {
 	t := arg.Type()
 	_, column := arg.(*eval.Column)
 	if t.Column == disk.TypeBit && (!column || g.distinct || len(g.descending) > 0) {
@@ -240,7 +240,12 @@ func (g *groupConcat) appendValue(dst []byte, v *values.Value, arg eval.Expressi
 		kept.VariableScale = false
 		return values.AppendText(dst, v, &kept)
 	}
-	return values.AppendText(dst, v, t)
+	if v.Kind == values.Double && !eval.IsConstant(arg) {
+		kept := *t
+		kept.Name = "group_concat" // a column's DOUBLE may be longer than a computed one
+		return values.AppendString(dst, v, &kept, ctx.Session.Personality)
+	}
+	return values.AppendString(dst, v, t, ctx.Session.Personality)
 }
 
 // IgnoresDuplicates reports whether an aggregate is COUNT, SUM or AVG with DISTINCT.

@@ -41,8 +41,8 @@ var mathFunctions = []builtin{
 	{"acos", 1, 1, returnsNullableDouble, withDomain(libm.Acos, -1, 1), 0},
 	{"atan", 1, 2, returnsNullableDouble, atan, 0},
 	{"atan2", 1, 2, returnsNullableDouble, atan, 0},
-	{"degrees", 1, 1, returnsDouble, mathFunction(func(x float64) float64 { return x * (180 / math.Pi) }), 0},
-	{"radians", 1, 1, returnsDouble, mathFunction(func(x float64) float64 { return x * (math.Pi / 180) }), 0},
+	{"degrees", 1, 1, returnsDouble, mathFunction(func(x float64) float64 { return scaleAngle(x, 180/math.Pi) }), 0},
+	{"radians", 1, 1, returnsDouble, mathFunction(func(x float64) float64 { return scaleAngle(x, math.Pi/180) }), 0},
 	{"rand", 0, 1, returnsDouble, random, flagVolatile},
 	{"bit_count", 1, 1, returnsInt(2), bitCount, 0},
 	{"crc32", 1, 1, prepareCRC, crc, 0},
@@ -230,7 +230,10 @@ func round(c *Call, ctx *eval.Context, truncate bool) values.Value {
 		if !ok {
 			return values.Value{}
 		}
-		return values.OfDouble(roundDouble(x, int(decimals), truncate))
+		if x = roundDouble(x, int(decimals), truncate); ctx.Session.Personality.RefusesNonFiniteNumbers() {
+			return ctx.CheckFinite(x, c)
+		}
+		return values.OfDouble(x)
 	}
 	v := c.Args[0].Eval(ctx)
 	if v.IsNull() {
@@ -277,7 +280,7 @@ func roundDouble(x float64, decimals int, truncate bool) float64 {
 		}
 		return cut(x/scale) * scale
 	}
-	if math.IsInf(x*scale, 0) {
+	if math.IsInf(scale, 0) || math.IsInf(x*scale, 0) {
 		return x
 	}
 	return cut(x*scale) / scale
@@ -306,6 +309,9 @@ func mathFunction(of func(float64) float64) func(*Call, *eval.Context) values.Va
 		return ctx.CheckFinite(of(x), c)
 	}
 }
+
+// scaleAngle converts between degrees and radians. The addition turns -0 into 0.
+func scaleAngle(x, factor float64) float64 { return float64(x*factor) + 0 }
 
 // withDomain wraps a function so that it yields NULL outside its domain.
 func withDomain(of func(float64) float64, low, high float64) func(*Call, *eval.Context) values.Value {

@@ -220,7 +220,7 @@ func appendFixed(dst []byte, x float64, decimals int) []byte {
 
 // appendFloat32 appends a FLOAT with six significant digits.
 func appendFloat32(dst []byte, x float64, decimals int) []byte {
-	if decimals < NotFixedDecimals {
+	if decimals < NotFixedDecimals || x == 0 {
 		return AppendDouble(dst, x, decimals)
 	}
 	var value [4]byte

@@ -1,10 +1,8 @@
 package values
 
 import (
-	"bytes"
 	"fmt"
 	"math"
-	"strconv"
 	"time"
 	"unicode/utf8"
 
@@ -515,7 +513,19 @@ const (
 	badBytesMax  = 6 // bytes quoted from a string that is invalid in the column's character set
 )
 
+var (
+	computedDouble = Type{Column: disk.TypeDouble, Decimals: NotFixedDecimals}
+	latin1Text     = Type{Column: disk.TypeVarString, Collation: latin1}
+)
+
 func storeString(dst []byte, v *Value, t *Type, c *disk.Column, p personality.Personality) (value []byte, problem StoreWarning) {
+	if v.Kind == Double && c.Type.IsBlob() && p.LimitsDoubleStrings() {
+		if t == nil || t.Name == "" {
+			t = &computedDouble
+		}
+		text := OfString(AppendString(nil, v, t, p))
+		v, t = &text, &latin1Text
+	}
 	if v.Kind == Double && !(t != nil && t.Name != "" && (t.Decimals < NotFixedDecimals || t.Float32) && c.Type.IsBlob()) { // a value read from a column keeps its displayed digits
 		if !collation.IsWide(c.Collation) {
 			return storeDouble(dst, v.Double(), c)
@@ -630,42 +640,11 @@ func convertibleLen(text []byte, t *Type, c *disk.Column) (n int) {
 // storeDouble writes a number with as many digits as the column has room for.
 func storeDouble(dst []byte, x float64, c *disk.Column) ([]byte, StoreWarning) {
 	t := TypeOf(c)
-	width := t.CharLength()
-	text := AppendDouble(nil, x, NotFixedDecimals)
-	if math.IsNaN(x) || math.IsInf(x, 0) {
-		return append(dst, text[:min(width, len(text))]...), tooLong()
+	dst, fits := appendDoubleWithin(dst, x, t.CharLength())
+	if !fits || math.IsNaN(x) || math.IsInf(x, 0) {
+		return dst, tooLong()
 	}
-	if len(text) <= width {
-		return append(dst, text...), StoreWarning{}
-	}
-	size := math.Abs(x)
-	for digits := doubleDigitsMax; digits > 0; digits-- {
-		short := strconv.AppendFloat(nil, x, 'e', digits-1, 64)
-		mantissa, exponent, _ := bytes.Cut(short, []byte{'e'})
-		n, _ := strconv.Atoi(string(exponent))
-		short = strconv.AppendInt(append(trimZeros(mantissa), 'e'), int64(n), 10)
-		if size < 1e15 && size >= 1e-4 {
-			if plain := trimZeros(strconv.AppendFloat(nil, x, 'f', max(digits-1-n, 0), 64)); len(plain) <= width {
-				short = plain
-			}
-		}
-		if len(short) == width && digits < doubleDigitsMax-2 && bytes.IndexByte(short, 'e') == 1 { // only the magnitude is left
-			return append(dst, short...), tooLong()
-		}
-		if len(short) <= width {
-			return append(dst, short...), StoreWarning{}
-		}
-	}
-	return append(dst, text[:min(width, len(text))]...), tooLong()
-}
-
-const doubleDigitsMax = 17
-
-func trimZeros(mantissa []byte) []byte {
-	if bytes.IndexByte(mantissa, '.') < 0 {
-		return mantissa
-	}
-	return bytes.TrimRight(bytes.TrimRight(mantissa, "0"), ".")
+	return dst, StoreWarning{}
 }
 
 func isTemporalType(t disk.Type) bool {

@@ -10,7 +10,7 @@
 // Newton step or sums a series.
 //
 // libm.go has the exported functions: Exp, Log, Log2, Log10, Pow, and the trigonometric functions with their
-// inverses.
+// inverses. angle.go reduces their arguments.
 //
-// Arguments outside the range in which these methods are accurate are passed to package math.
+// Special cases, such as zeros, infinities and tiny angles, are passed to package math.
 package libm

@@ -17,11 +17,11 @@ func reduce(x doubleDouble, k float64, by [3]float64) doubleDouble {
 
 const (
 	expTerms  = 10
-	expHalves = 9 // the argument is halved this many times, and the result is squared as often
-	expMax    = 700
+	expHalves = 9   // the argument is halved this many times, and the result is squared as often
+	expMax    = 750 // beyond it, a power of e is 0 or infinite
 )
 
-// exp computes e^x for arguments up to expMax in magnitude.
+// exp computes e^x for arguments up to expMax in magnitude. Near the ends of the range, only the high part is valid.
 func exp(x doubleDouble) doubleDouble {
 	k := math.Round(x.hi / math.Ln2)
 	r := reduce(x, k, ln2)
@@ -45,10 +45,10 @@ func Exp(x float64) float64 {
 	if math.Abs(x) > expMax || x == 0 || x != x {
 		return math.Exp(x)
 	}
-	return exp(fromFloat(x)).value()
+	return exp(fromFloat(x)).hi
 }
 
-func outsideLogRange(x float64) bool { return x <= 0 || x != x || math.IsInf(x, 0) || x < 1e-300 }
+func outsideLogRange(x float64) bool { return x <= 0 || x != x || math.IsInf(x, 0) }
 
 // log is the natural logarithm of a positive number.
 func log(x float64) doubleDouble {
@@ -96,24 +96,23 @@ func Log10(x float64) float64 {
 
 // Pow is x^y.
 func Pow(x, y float64) float64 {
-	plain := math.Pow(x, y)
-	if x < 0 && y == math.Trunc(y) && !outsideLogRange(-x) {
-		if size := Pow(-x, y); plain < 0 {
-			return -size
-		} else {
-			return size
+	if x < 0 && y == math.Trunc(y) && !math.IsInf(y, 0) {
+		if math.Mod(y, 2) != 0 {
+			return -Pow(-x, y)
 		}
+		return Pow(-x, y)
 	}
-	if outsideLogRange(x) || y != y || x == 1 || y == 0 || math.IsInf(y, 0) || math.Abs(y*math.Log(x)) > expMax {
-		return plain
+	if outsideLogRange(x) || y != y || x == 1 || y == 0 || math.IsInf(y, 0) {
+		return math.Pow(x, y)
 	}
-	return exp(log(x).multiply(fromFloat(y))).value()
+	ln := log(x)
+	if math.Abs(y*ln.hi) > expMax {
+		return math.Exp(y * ln.hi)
+	}
+	return exp(ln.multiply(fromFloat(y))).hi
 }
 
-const (
-	sineTerms = 14
-	angleMax  = 1 << 30 // for larger angles, the stored π is not precise enough
-)
+const sineTerms = 14
 
 // sincos returns the sine and cosine of an angle between -π/4 and π/4.
 func sincos(x doubleDouble) (sin, cos doubleDouble) {
@@ -128,11 +127,11 @@ func sincos(x doubleDouble) (sin, cos doubleDouble) {
 	return sin, cos
 }
 
-// reducedSincos returns the sine and cosine of an angle up to angleMax, using argument reduction.
+// reducedSincos returns the sine and cosine of a finite angle.
 func reducedSincos(x float64) (sin, cos doubleDouble) {
-	k := math.Round(x / (math.Pi / 2))
-	sin, cos = sincos(reduce(fromFloat(x), k, halfPi))
-	switch int64(k) & 3 {
+	rest, quadrant := reduceAngle(x)
+	sin, cos = sincos(rest)
+	switch quadrant {
 	case 1:
 		return cos, sin.negate()
 	case 2:
@@ -144,7 +143,7 @@ func reducedSincos(x float64) (sin, cos doubleDouble) {
 }
 
 func outsideTrigRange(x float64) bool {
-	return math.Abs(x) > angleMax || x != x || math.Abs(x) < 1e-100
+	return math.IsInf(x, 0) || x != x || math.Abs(x) < 1e-100
 }
 
 // Sin returns the sine of x.
@@ -193,10 +192,12 @@ func Acos(x float64) float64 {
 
 // Atan2 returns the arctangent of y/x in the correct quadrant.
 func Atan2(y, x float64) float64 {
-	guess := math.Atan2(y, x)
+	guess := math.Copysign(math.Atan2(y, x), y) // package math loses the sign if y/x underflows
 	if outsideTrigRange(guess) || math.IsInf(x, 0) || math.IsInf(y, 0) || x == 0 || y == 0 {
 		return guess
 	}
+	_, exponent := math.Frexp(max(math.Abs(x), math.Abs(y)))
+	x, y = math.Ldexp(x, -exponent), math.Ldexp(y, -exponent) // so that the products neither overflow nor lose digits
 	sin, cos := reducedSincos(guess)
 	up := fromFloat(y).multiply(cos).subtract(fromFloat(x).multiply(sin))
 	along := fromFloat(x).multiply(cos).add(fromFloat(y).multiply(sin))

@@ -22,6 +22,10 @@ func TestKnownValues(t *testing.T) {
 		{"(-2) ** 3", Pow(-2, 3), -8},
 		{"0 ** 0", Pow(0, 0), 1},
 		{"sin 0", Sin(0), 0},
+		{"exp 709.7", Exp(709.7), 1.6549840276802644e308},
+		{"log of a subnormal", Log(5e-324), -744.4400719213812},
+		{"sin 1e22", Sin(1e22), -0.8522008497671888},
+		{"sin of the lowest number", Sin(-math.MaxFloat64), -0.004961954789184062},
 	} {
 		if c.have != c.want {
 			t.Errorf("%s: %v, want %v", c.name, c.have, c.want)

@@ -1,0 +1,9 @@
+package personality
+
+// RefusesNonFiniteNumbers reports whether an infinity or a NaN is an error also as a parameter, or as the result of an
+// aggregate or ROUND.
+func (p Personality) RefusesNonFiniteNumbers() bool { return p == MySQL84 }
+
+// LimitsDoubleStrings reports whether a FLOAT or DOUBLE that becomes a string has a maximum length, rather than the text
+// that a client receives.
+func (p Personality) LimitsDoubleStrings() bool { return p == MySQL84 }
