@@ -76,6 +76,8 @@ type shard struct {
 type Page struct {
 	Data []byte // read-only, except after BeginEdit
 	No   uint32
+	// IsDirty belongs to the engine that changes the page, which must clear it before it releases its pin.
+	IsDirty bool
 
 	key           atomic.Uint64 // 0: unused or replaced
 	pins          atomic.Int32  // users, including lookups that are still checking the key

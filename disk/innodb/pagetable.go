@@ -16,7 +16,7 @@ type pageTable [pageBuckets]pageBucket
 // A pageBucket fills two cache lines.
 type pageBucket struct {
 	changing sync.Mutex // held by a parallel commit from the validation of its drafts to their publication
-	mu       sync.Mutex // guards `dirty`
+	mu       sync.Mutex // guards `dirty`, and buffer.Page.IsDirty, which saves a commit the lookup in that map
 	dirty    map[tablespace.PageID]dirtyPage
 	_        [104]byte
 }
@@ -36,7 +36,7 @@ func (b *pageBucket) set(at tablespace.PageID, p dirtyPage) {
 	if b.dirty == nil {
 		b.dirty = map[tablespace.PageID]dirtyPage{}
 	}
-	b.dirty[at] = p
+	b.dirty[at], p.IsDirty = p, true
 }
 
 // put takes over a pinned, changed page. Unless the page was dirty before, the caller must add it to the flush list.
@@ -45,7 +45,10 @@ func (t *pageTable) put(at tablespace.PageID, p dirtyPage) (wasDirty bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	old := b.dirty[at].Page
-	releaseIfPinned(old)
+	if old != nil {
+		old.IsDirty = false
+		old.Release()
+	}
 	b.set(at, p)
 	return old != nil
 }
@@ -56,7 +59,7 @@ func (t *pageTable) edit(at tablespace.PageID, d *tablespace.PageCopy) (done, wa
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	p, pins := d.Before, int32(1)
-	if wasDirty = b.dirty[at].Page != nil; wasDirty {
+	if wasDirty = p.IsDirty; wasDirty {
 		pins++
 	}
 	if !at.Space.BeginEdit(p, pins) {
@@ -77,5 +80,6 @@ func (t *pageTable) take(at tablespace.PageID) dirtyPage {
 	defer b.mu.Unlock()
 	p := b.dirty[at]
 	delete(b.dirty, at)
+	p.IsDirty = false
 	return p
 }
