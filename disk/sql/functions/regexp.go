@@ -60,8 +60,14 @@ func suitsTextAndBinary(e eval.Expression) bool {
 		return isBinaryString(t) && (c.Definition.Type.IsBlob() || c.Definition.Type == disk.TypeString)
 	}
 	if c, ok := e.(*Call); ok {
-		isChoice := c.name == "if" || c.name == "ifnull" || c.name == "coalesce"
-		return t.ByteLength() >= 1<<16 || isChoice && isBinaryString(t) && slices.ContainsFunc(c.Args, suitsTextAndBinary)
+		var results []eval.Expression
+		switch c.name {
+		case "if":
+			results = c.Args[1:]
+		case "ifnull", "coalesce":
+			results = c.Args
+		}
+		return t.ByteLength() >= 1<<16 || isBinaryString(t) && slices.ContainsFunc(results, suitsTextAndBinary)
 	}
 	return isBinaryString(t) && (t.Column.IsBlob() || t.ByteLength() >= 1<<16)
 }

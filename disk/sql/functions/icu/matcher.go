@@ -83,8 +83,12 @@ func escapeLeadingColons(pattern []byte) (escaped []byte) {
 	return escaped
 }
 
-// faultyProperty finds the properties for which the engine has the wrong characters.
-var faultyProperty = regexp.MustCompile(`\\[pP]\{((?i:age) *=|javaWhitespace)`)
+// escapeSequence matches quoted text or an escape. Its group is a property for which the engine has the wrong characters.
+var escapeSequence = regexp.MustCompile(`(?s)\\(?:Q.*?(?:\\E|$)|[pP]\{((?i:age) *=|javaWhitespace)|.)`)
+
+func hasFaultyProperty(pattern []byte) bool {
+	return slices.ContainsFunc(escapeSequence.FindAllSubmatch(pattern, -1), func(groups [][]byte) bool { return groups[1] != nil })
+}
 
 // Compile compiles a pattern.
 func Compile(pattern []byte, flags Flags) (m *Matcher, err error) {
@@ -94,7 +98,7 @@ func Compile(pattern []byte, flags Flags) (m *Matcher, err error) {
 		return nil, errno.New(errno.RegexpIllegalArgument)
 	case len(pattern) > patternBytesMax:
 		return nil, errno.New(errno.RegexpPatternTooBig)
-	case faultyProperty.Match(pattern):
+	case hasFaultyProperty(pattern):
 		return nil, errno.New(errno.RegexpUnimplemented)
 	}
 	compiled, err := icuregex.Compile(bytes.Runes(escapeLeadingColons(pattern)), flags)
