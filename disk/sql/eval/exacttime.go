@@ -47,7 +47,12 @@ func (ctx *Context) toExactTime(v values.Value) (m values.Temporal, kind values.
 	if v = ctx.temporalOperand(&v); v.IsNull() || v.IsTemporal() {
 		return v.AsTemporal(), v.Kind, !v.IsNull()
 	}
-	if _, kind, _ = v.ToTime(); kind == values.DateTime {
+	if m, kind, _ = v.ToTime(); kind == values.DateTime {
+		if m == (values.Temporal{}) { // NO_ZERO_DATE does not apply to the time of a zero date
+			if m, _, flaw := v.ToFractionalDateTime(values.AllowZeroParts); flaw == values.TimeOK {
+				return m, kind, true
+			}
+		}
 		return ctx.toExactDate(v, values.AllowZeroParts)
 	}
 	v = ctx.ToFractional(&v, values.Time, disk.FractionMax)
@@ -217,9 +222,11 @@ func ReadAsDateTime(s *Session, operands ...*Expression) {
 
 // isOfRow reports whether an expression is a column or an aggregate, or is computed from one.
 func isOfRow(e Expression) bool {
-	switch e.(type) {
-	case *Column, *AggregateRef:
+	switch e := e.(type) {
+	case *Column:
 		return true
+	case *AggregateRef:
+		return !e.IsInvariant
 	}
 	return slices.ContainsFunc(Operands(e), isOfRow)
 }

@@ -173,6 +173,7 @@ func (v *Variable) Eval(ctx *Context) values.Value { return ctx.Variables[v.Numb
 type AggregateRef struct {
 	Number      int
 	IsAverage   bool
+	IsInvariant bool // HAVING refers to a select item that reads no row
 	InTempTable bool // functions then treat it as a column
 	DoubleSlot  int  // the element of Context.Aggregates that has an exact AVG as a DOUBLE; 0: none
 	typ         *values.Type

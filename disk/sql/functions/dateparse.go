@@ -249,7 +249,7 @@ func strToDate(c *Call, ctx *eval.Context) values.Value {
 		return values.Value{}
 	}
 	p := dateParser{text: text, week: -1, weekYear: -1}
-	if !p.parse(format) || !p.finish() || (p.lacksDatePart(ctx.Session) || c.isExactTime && !p.m.Valid(anyDate|ctx.Session.StoreOptions().DateMode)) && c.typ.Column != disk.TypeTime {
+	if !p.parse(format) || !p.finish() || (p.lacksDatePart(ctx.Session) || c.isExactTime && !p.m.Valid(anyDate|ctx.Session.StoreOptions().DateMode&^values.NoZeroParts)) && c.typ.Column != disk.TypeTime {
 		ctx.Warn(errno.WrongValueForType, "datetime", text, "str_to_date")
 		return values.Value{}
 	}
@@ -265,11 +265,17 @@ func strToDate(c *Call, ctx *eval.Context) values.Value {
 		p.m.Year, p.m.Month, p.m.Day = 0, 0, 0
 		return temporalAsString(ctx, values.OfTime(&p.m), false)
 	}
+	if c.isExactTime && !p.m.HasDate() { // as text, a time on the zero date would fail NO_ZERO_IN_DATE
+		return values.OfFractional(values.DateTime, p.m, c.typ.Fraction)
+	}
 	return temporalAsString(ctx, values.OfDateTime(&p.m), false)
 }
 
 // lacksDatePart reports whether the parsed date has a zero part that sql_mode forbids.
 func (p *dateParser) lacksDatePart(s *eval.Session) bool {
-	return s.Mode&(eval.ModeNoZeroDate|eval.ModeNoZeroInDate) != 0 && (p.m.Month == 0 || p.m.Day == 0) ||
-		s.Mode&eval.ModeNoZeroDate != 0 && p.m.Year == 0 && s.Personality.HasRevisedFunctions()
+	isPartial := p.m.Month == 0 || p.m.Day == 0
+	if s.Mode&eval.ModeNoZeroDate != 0 {
+		return isPartial || p.m.Year == 0 && s.Personality.HasRevisedFunctions()
+	}
+	return s.Mode&eval.ModeNoZeroInDate != 0 && isPartial && p.m.HasDate()
 }

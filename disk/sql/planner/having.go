@@ -110,14 +110,14 @@ func (s *scope) havingItemRef(item int) eval.Expression {
 	if s.outer == nil && !s.sel.Rollup && isInvariantCall(e) && !volatileOrAssigns(e) {
 		return &eval.Cached{X: e} // one call for HAVING, besides those for the rows of the result
 	}
-	for _, k := range s.sel.HavingItems {
-		if k.Item == item {
-			return eval.NewAggregateRef(k.Number, e.Type(), eval.PrintedName(s.items[item].Name))
-		}
+	at := slices.IndexFunc(s.sel.HavingItems, func(k HavingItem) bool { return k.Item == item })
+	if at < 0 {
+		at, s.sel.HavingItems = len(s.sel.HavingItems), append(s.sel.HavingItems, HavingItem{item, s.planner.groups})
+		s.planner.groups++
 	}
-	s.sel.HavingItems = append(s.sel.HavingItems, HavingItem{item, s.planner.groups})
-	s.planner.groups++
-	return eval.NewAggregateRef(s.planner.groups-1, e.Type(), eval.PrintedName(s.items[item].Name))
+	ref := eval.NewAggregateRef(s.sel.HavingItems[at].Number, e.Type(), eval.PrintedName(s.items[item].Name))
+	ref.IsInvariant = eval.IsInvariant(e)
+	return ref
 }
 
 // resolveItemName resolves a name to a select item when no table has a column of that name. This applies inside an
