@@ -48,3 +48,13 @@ func DeriveComparand(s *Session, e *Expression, other Expression) {
 	}
 	DeriveTime(s, e, other)
 }
+
+// BoundDecimalType returns the type in which a query passes a bound DECIMAL on, and nil for any other expression. The type has
+// all the decimals that fit, so that the digits of the value do not limit those of a later quotient.
+func BoundDecimalType(s *Session, e Expression) *values.Type {
+	if !TakesTypeFromContext(s, e) || boundValue(e).Kind != values.DecimalKind {
+		return nil
+	}
+	deriveNumber(s, &e, true)
+	return e.Type()
+}

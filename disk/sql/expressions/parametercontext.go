@@ -184,6 +184,14 @@ func (c *compiler) compileAggregated(name string, trees []ast.Expr, compile func
 	if name == "bit_and" || name == "bit_or" || name == "bit_xor" {
 		c.expectBytes(trees[0])
 	}
+	switch name {
+	case "min", "max", "first_value", "last_value", "nth_value", "lag", "lead":
+		args, err := compile(trees...)
+		if err == nil && len(args) > 0 && eval.BoundDecimalType(c.session, args[0]) != nil {
+			eval.DeriveParameter(c.session, &args[0], disk.TypeDecimal)
+		}
+		return args, err
+	}
 	if name != "sum" && name != "avg" {
 		return compile(trees...)
 	}

@@ -42,6 +42,11 @@ func newScalarSubquery(s *eval.Session, tree *ast.Query, q eval.Subquery) *Subqu
 	}
 	types := q.Types()
 	query := &SubqueryExpr{Subquery: q, typ: *types[0]}
+	if p, ok := q.(eval.PlannedSubquery); ok && len(types) == 1 && len(tree.Selects) == 1 {
+		if wide := eval.BoundDecimalType(s, p.Item()); wide != nil {
+			query.typ = *wide
+		}
+	}
 	query.typ.Nullable, query.typ.Float32, query.typ.Zerofill = true, query.typ.Float32 && s.Personality.KeepsPassedTypes(), false
 	if p, ok := q.(eval.PlannedSubquery); ok && p.HasTables() && s.Personality.KeepsPassedTypes() {
 		query.typ.Boolean, query.typ.VariableScale = false, query.typ.VariableScale && query.typ.Class() != values.ClassDecimal

@@ -184,6 +184,9 @@ func (a *Assignment) Eval(ctx *eval.Context) values.Value {
 		return values.Value{}
 	}
 	ctx.Session.SetVariable(a.Name, v, t)
+	if v.Kind == values.DecimalKind && t.Class() == values.ClassDecimal && int(v.Decimal().Scale) > int(t.Decimals) && ctx.Session.Personality.HasRevisedConversions() {
+		v.SetDisplayScale(min(t.Decimals, values.ScaleMax)) // only the variable shows the hidden digits of a quotient
+	}
 	return v.WithoutWarning()
 }
 

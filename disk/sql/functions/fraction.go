@@ -246,13 +246,17 @@ func AsNumber(s *eval.Session, e eval.Expression) eval.Expression {
 var million = values.DecimalOfInt(microsPerSecond)
 
 // secondsResult returns a number of seconds in the call's type, which is an integer or has fractional digits.
+// Whole seconds display those digits, but a text column or a variable receives none.
 func (c *Call) secondsResult(ctx *eval.Context, seconds int64, micros int) values.Value {
 	if c.typ.Column != disk.TypeDecimal {
 		return values.OfInt(seconds)
 	}
+	if micros == 0 {
+		return ctx.NewDecimal(values.DecimalOfInt(seconds))
+	}
 	d := values.DecimalOfInt(seconds*microsPerSecond + int64(micros))
 	d, _ = d.Divide(&million, disk.FractionMax)
-	return ctx.NewDecimal(d.Round(int(c.typ.Decimals)))
+	return ctx.NewDecimal(d.Round(disk.FractionMax))
 }
 
 // evalMicros evaluates a number of seconds as microseconds.

@@ -171,6 +171,7 @@ func (p *Planner) planDerivedTable(r *ast.DerivedTable, outer *scope) (*Table, e
 	t := &Table{Alias: r.Alias, Derived: q, Table: q.tempTableDefinition(r.Alias)}
 	if p.Session.Personality.KeepsDerivedQuotients() {
 		t.widenQuotients(p)
+		t.widenBoundDecimals(p)
 	}
 	return p.newTable(t)
 }

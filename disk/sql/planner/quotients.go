@@ -48,6 +48,23 @@ func (t *Table) widenQuotients(p *Planner) {
 	}
 }
 
+// widenBoundDecimals is like widenQuotients, for the columns that are a bound DECIMAL. In a table that MySQL merges, the
+// value keeps its own digits.
+func (t *Table) widenBoundDecimals(p *Planner) {
+	q := t.Derived
+	for i := 0; q.Union == nil && i < len(q.Columns); i++ {
+		wide := eval.BoundDecimalType(p.Session, q.Selects[0].Items[i].Expr)
+		if wide == nil {
+			continue
+		}
+		if q.Columns[i].Type, q.Columns[i].widened = wide, p.mySQLMerges(q); !q.Columns[i].widened {
+			stored := *wide
+			stored.Nullable = true
+			t.Table.Columns[i] = ColumnForType(t.Table.Columns[i].Name, &stored)
+		}
+	}
+}
+
 // isTimeArithmetic reports whether an expression is date or time arithmetic on a string, or a derived table's column for one.
 func isTimeArithmetic(e eval.Expression) bool {
 	if c, ok := e.(*widenedColumn); ok {
@@ -68,6 +85,9 @@ func (t *Table) withDeclaredType(e eval.Expression, column int) eval.Expression 
 	if c.stored == nil {
 		c.stored, c.typ = e, *t.Derived.Columns[column].Type
 		c.typ.Nullable = true
+		if c.typ.Class() == values.ClassDecimal && c.typ.Decimals < values.ScaleMax {
+			c.typ.VariableScale = false // the scale of a stored value includes the hidden decimals
+		}
 	}
 	return c
 }

@@ -400,6 +400,9 @@ func (p *Planner) mergeColumnTypes(plan *Query, q *ast.Query) (err error) {
 			if types[n] = s.Items[i].Expr.Type(); len(types) == 1 {
 				types[n] = declaredType(s.Items[i].Expr)
 			}
+			if wide := eval.BoundDecimalType(p.Session, s.Items[i].Expr); wide != nil && len(types) > 1 {
+				types[n] = wide
+			}
 			if t, ok := s.minMaxStorageType(i); ok && t.IsTemporal() {
 				if types[n] = t; t.Name == "" { // keep the length of the computed expression
 					of := s.Items[i].Expr.Type()

@@ -48,6 +48,9 @@ func columnsOf(plan *planner.Query, rows bool) []Column {
 		if _, result := plan.Selects[0].Items[i].Expr.(*eval.AggregateRef); result && plan.Union == nil && columns[i].Type.Column == disk.TypeString && columns[i].Type.Coercibility == values.CoercibilityNumeric {
 			columns[i].Type.Column = disk.TypeVarString // the MIN or MAX of dates computed from strings
 		}
+		if plan.Standard && columns[i].Type.Column == disk.TypeBit { // with this flag, Connector/J returns bytes for a BIT(1)
+			columns[i].Flags &^= ColumnBinary
+		}
 		if plan.LengthInCharacters(i) {
 			columns[i].Type.LengthInBytes = false
 		}
