@@ -25,25 +25,28 @@ const crowdWriters, crowdRowsEach = 8, 40
 // Each round begins with one batch of all writers, which finds the buffer pool cold or the redo log full.
 type crowd struct {
 	*testing.T
-	r            *rand.Rand
-	disk         *diotest.FS
-	e            *Engine
-	log          string // see attachLog; "" for none
-	table, other *disk.Table
-	rows         disk.OpenTable
-	writers      []*crowdWriter
-	reader       *Transaction // may be nil
-	snapshot     world        // what the reader must see
-	batches      bool         // in this round no commit runs in parallel
+	r        *rand.Rand
+	disk     *diotest.FS
+	e        *Engine
+	log      string        // see attachLog; "" for none
+	tables   []*disk.Table // of the writers
+	opened   []disk.OpenTable
+	other    *disk.Table
+	writers  []*crowdWriter
+	reader   *Transaction // may be nil
+	snapshot world        // what the reader must see
+	batches  bool         // in this round no commit runs in parallel
 
 	calls        atomic.Int64
 	interrupting atomic.Bool
 }
 
-// A crowdWriter changes the rows whose ID modulo crowdWriters is its number. The writers share leaves, but no locks.
+// A crowdWriter changes the rows whose ID modulo crowdWriters is its number, in one of two tables. The writers share leaves,
+// but no locks.
 type crowdWriter struct {
 	*crowd
 	r       *rand.Rand
+	rows    disk.OpenTable
 	number  int
 	serial  int
 	tx      *Transaction
@@ -55,8 +58,8 @@ type crowdWriter struct {
 func newCrowd(t *testing.T, seed uint64, log string, format disk.RowFormat) *crowd {
 	c := &crowd{T: t, r: rand.New(rand.NewPCG(seed, 0)), disk: diotest.New(), log: log}
 	c.must(errors.Join(Bootstrap(c.disk, LogSize{FileBytes: 512 << 10}), c.disk.MakeFolder("d")))
-	c.table, c.other = modelTable("crowded", c.r), modelTable("other", c.r)
-	for _, table := range []*disk.Table{c.table, c.other} {
+	c.tables, c.other = []*disk.Table{modelTable("crowded", c.r), modelTable("twin", c.r)}, modelTable("other", c.r)
+	for _, table := range c.allTables() {
 		table.RowFormat, table.Indexes[0].Name, table.Columns[0].Flags = format, "PRIMARY", disk.FlagSigned
 		table.Indexes[byV].Unique = false // a check for duplicates locks gaps
 		c.must(errors.Join(frm.Layout(table, nil), writeDefinition(c.disk, table)))
@@ -68,18 +71,27 @@ func newCrowd(t *testing.T, seed uint64, log string, format disk.RowFormat) *cro
 	s.stopBackground()
 	s.HistoryBytes, s.SpillBytes = 100000, 40000
 	s.preparations.setRoom(crowdWriters)
-	c.must(c.e.Create(c.table, &disk.Details{MayCompress: true}))
-	c.rows, err = c.e.Open(c.table)
-	if c.must(err); log != "" {
+	s.helpers = helpers{workersMax: 3, changesMin: 1, pagesMin: 2}
+	for _, table := range c.tables {
+		c.must(c.e.Create(table, &disk.Details{MayCompress: true}))
+		rows, err := c.e.Open(table)
+		c.must(err)
+		c.opened = append(c.opened, rows)
+	}
+	if log != "" {
 		attachLog(t, c.e, log)
 	}
 	for i := range crowdWriters {
-		w := &crowdWriter{crowd: c, r: rand.New(rand.NewPCG(seed, uint64(1+i))), number: i, states: []world{{}}}
+		w := &crowdWriter{crowd: c, r: rand.New(rand.NewPCG(seed, uint64(1+i))), rows: c.opened[i%2], number: i, states: []world{{}}}
 		c.writers = append(c.writers, w)
 		c.must(w.begin(crowdRowsEach / 2))
 	}
 	return c
 }
+
+func (c *crowd) allTables() []*disk.Table { return append(slices.Clip(c.tables), c.other) }
+
+func (c *crowd) keyOf(id int) string { return fmt.Sprint(c.tables[id%2].Name, " ", id) }
 
 func (c *crowd) must(err error) {
 	if c.Helper(); err != nil {
@@ -118,7 +130,7 @@ func (w *crowdWriter) change(id int) error {
 	if w.r.IntN(testenv.Scale(1000, 200)) == 0 { // more than a redo group
 		row.t = strings.Repeat(deepValue(w.serial), 600)
 	}
-	key, values := fmt.Sprint("crowded ", id), row.values()
+	key, values := w.keyOf(id), row.values()
 	text, there := w.next[key]
 	if w.next[key] = textOf(values); !there {
 		return w.tx.Insert(w.rows, values)
@@ -204,20 +216,24 @@ func (c *crowd) read(index int) error {
 	if c.reader == nil {
 		return nil
 	}
-	cursor, err := c.reader.Scan(c.rows, &disk.Scan{Index: index}, disk.LockNone)
-	if err != nil {
-		return err
-	}
-	defer cursor.Close()
 	have := world{}
-	row, err := cursor.Next()
-	for ; row != nil; row, err = cursor.Next() {
-		have[fmt.Sprint("crowded ", disk.FormIndex.Int(row.Values[0]))] = textOf(row.Values)
+	for _, rows := range c.opened {
+		cursor, err := c.reader.Scan(rows, &disk.Scan{Index: index}, disk.LockNone)
+		if err != nil {
+			return err
+		}
+		row, err := cursor.Next()
+		for ; row != nil; row, err = cursor.Next() {
+			have[c.keyOf(int(disk.FormIndex.Int(row.Values[0])))] = textOf(row.Values)
+		}
+		if cursor.Close(); err != nil {
+			return err
+		}
 	}
-	if err == nil && !maps.Equal(have, c.snapshot) {
-		err = fmt.Errorf("the snapshot differs in index %d: %v", index, differ(c.snapshot, have))
+	if !maps.Equal(have, c.snapshot) {
+		return fmt.Errorf("the snapshot differs in index %d: %v", index, differ(c.snapshot, have))
 	}
-	return err
+	return nil
 }
 
 func (c *crowd) committed() world {
@@ -287,7 +303,7 @@ func (c *crowd) round(crashAt int64) {
 	var crashed *diotest.FS
 	var durable [crowdWriters]int64
 	tears := diotest.Tears(c.r.Uint64())
-	tear, index := tears[c.r.IntN(len(tears))], c.r.IntN(len(c.table.Indexes))
+	tear, index := tears[c.r.IntN(len(tears))], c.r.IntN(len(c.other.Indexes))
 	crash := sync.OnceFunc(func() {
 		for i, w := range c.writers {
 			durable[i] = w.durable.Load()
@@ -329,12 +345,12 @@ func (c *crowd) round(crashAt int64) {
 
 // expectRecovery checks that each writer's rows are those after one of its commits, and that no durable commit is lost.
 func (c *crowd) expectRecovery(crashed *diotest.FS, durable [crowdWriters]int64) {
-	have, err := found(crashed, []*disk.Table{c.table, c.other})
+	have, err := found(crashed, c.allTables())
 	c.must(err)
 	for i, w := range c.writers {
 		own := world{}
 		for id := i; id < crowdWriters*crowdRowsEach; id += crowdWriters {
-			if key := fmt.Sprint("crowded ", id); have[key] != "" {
+			if key := c.keyOf(id); have[key] != "" {
 				own[key] = have[key]
 			}
 		}
@@ -383,11 +399,11 @@ func TestCrowdedCommits(t *testing.T) {
 			for _, w := range c.writers {
 				c.must(w.tx.Rollback())
 			}
-			have, err := seen(c.e, []*disk.Table{c.table})
+			have, err := seen(c.e, c.tables)
 			if want := c.committed(); err != nil || !maps.Equal(have, want) {
 				t.Errorf("%v; %v", err, differ(want, have))
 			}
-			c.must(errors.Join(checkFiles(c.e, c.table, c.other), c.rows.Close(), c.e.Close()))
+			c.must(errors.Join(checkFiles(c.e, c.allTables()...), c.opened[0].Close(), c.opened[1].Close(), c.e.Close()))
 		})
 	}
 }

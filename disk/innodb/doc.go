@@ -61,7 +61,8 @@
 //     numbers. Each transaction releases its own locks. If the write fails, Options.Failed must stop the server.
 //
 // Commits that change more than their own tables queue up for step 2; package mvcc lists them. Their leader holds
-// store.writing exclusively, and adopts all their drafts into one mini-transaction. With a commit log, it releases the lock
+// store.writing exclusively, and adopts all their drafts into one mini-transaction. Helpers split the pages of different
+// tablespaces and copy the pages of a large batch in parallel (batchhelpers.go). With a commit log, the leader releases the lock
 // while the batch's records go to that log (logcommit.go, replicated.go), and stores the end of that log, and a slave's
 // position, in the transaction system page. A replicated batch is durable by then, and becomes visible in step 2.
 //

@@ -26,6 +26,7 @@ type commitRequest struct {
 	done     bool
 	err      error
 
+	hasFailed  bool   // in a try of a batch
 	syncs      bool   // the request is answered only once its redo is durable
 	bufferedTo uint64 // the end of its redo, while that awaits the second stage; else 0
 	loggedID   uint64 // the DB_TRX_ID of its rows in the shared undo log; 0: there are none
@@ -251,6 +252,7 @@ func (s *store) tryBatch(batch []*commitRequest, commit func(*mtr) error) error 
 		}, commit)
 		for _, c := range batch {
 			s.dropPreparation(c) // its drafts went with the mini-transaction, so another try must not adopt them
+			c.hasFailed = c.hasFailed || err != nil
 		}
 		if err != tablespace.ErrMiss || len(batch) == 1 || leaves {
 			return err
@@ -298,6 +300,7 @@ func (m *mtr) applyRequests(batch []*commitRequest) error {
 			return err
 		}
 	}
+	m.draftParts(batch)
 	for _, c := range batch {
 		m.Misses = &c.attempt.Misses
 		err := m.applyRequest(c)
@@ -333,7 +336,7 @@ func (m *mtr) applyRequest(c *commitRequest) error {
 	}
 	m.loggedID = 0
 	for _, row := range c.rows {
-		if c.t.load.covers(row.EngineTable()) {
+		if ts := row.EngineTable().(*tableState); c.t.load.covers(ts) || slices.Contains(m.drafted, ts.space) {
 			continue
 		}
 		if err := m.applyRow(row, c.prepared); err != nil {

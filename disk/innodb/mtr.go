@@ -23,7 +23,7 @@ type mtr struct {
 	group redo.Group
 	end   uint64 // the LSN after the group, once that is appended
 
-	isShared    bool // see parallelCommit
+	isShared    bool // see parallelCommit and batchPart
 	isLarge     bool // see sharing.large
 	appendWatch mvcc.Stopwatch
 
@@ -37,6 +37,7 @@ type mtr struct {
 	padding []byte   // the padded values of the row being applied
 
 	places   []tablespace.PageID
+	drafted  []*tablespace.Space // see draftParts
 	counters []movedCounter
 	commits  []*commitRequest // nil unless the mtr commits transactions
 
@@ -127,7 +128,8 @@ func (m *mtr) Drop() {
 	clear(m.values)
 	clear(m.old)
 	clear(m.counters)
-	m.counters = m.counters[:0]
+	clear(m.drafted)
+	m.counters, m.drafted = m.counters[:0], m.drafted[:0]
 	m.batchUndo, m.purged, m.undoRecord.Key = batchUndo{}, nil, nil
 	clear(m.stored.blobs)
 	clear(m.probe.blobs)

@@ -190,6 +190,13 @@ func (p *preparation) forgetIndexes() {
 	}
 }
 
+// forgetIndexesIn removes the indexes of a tablespace whose adopted drafts have been dropped.
+func (p *preparation) forgetIndexesIn(space *tablespace.Space) {
+	if p != nil {
+		p.indexes = slices.DeleteFunc(p.indexes, func(x preparedIndex) bool { return x.state.space == space })
+	}
+}
+
 // dropPreparation discards what is left of a request's preparation.
 func (s *store) dropPreparation(c *commitRequest) {
 	p := c.prepared

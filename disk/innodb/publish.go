@@ -231,38 +231,40 @@ func (m *mtr) publishPages(places []tablespace.PageID, logged *unpublishedGroup)
 		return nil
 	}
 	s := m.store
-	for _, at := range places {
-		d := m.Copies[at]
-		page.SetLSN(d.Data, m.end)
-		wasDirty, err := s.publishPage(at, d)
+	for _, at := range m.publishRuns(places, logged) {
+		err := m.publishPage(at, logged)
+		for progress := true; progress && errors.Is(err, buffer.ErrFull); {
+			if progress, err = s.flushOldest(); err == nil {
+				err = m.publishPage(at, logged)
+			}
+		}
 		if err != nil { // the commit is in the log, and recovery will apply it
 			err = errors.Join(errNeedsRecovery, err)
 			s.fail(err)
 			return err
-		}
-		if !wasDirty {
-			s.cleaner.enqueue(at, logged.start.Load())
 		}
 	}
 	s.freeUnpublished(logged)
 	return nil
 }
 
-// publishPage changes a page in place, or replaces it with a copy if it is in use.
-func (s *store) publishPage(at tablespace.PageID, d *tablespace.PageCopy) (wasDirty bool, err error) {
+// publishPage changes a page in place, or replaces it with a copy if it is in use. After an error, it can be called again.
+func (m *mtr) publishPage(at tablespace.PageID, logged *unpublishedGroup) error {
+	cleaner, d := &m.store.cleaner, m.Copies[at]
+	page.SetLSN(d.Data, m.end)
+	done, wasDirty := false, false
 	if d.Before != nil && at.Space.Compressed == 0 {
-		if done, wasDirty := s.cleaner.pages.edit(at, d); done {
-			return wasDirty, nil
+		done, wasDirty = cleaner.pages.edit(at, d)
+	}
+	if !done {
+		p, err := at.Space.Replace(at.No, d.Whole())
+		if err != nil {
+			return err
 		}
+		wasDirty = cleaner.pages.put(at, dirtyPage{p, at.Space.PublishImage(at.No, d)})
 	}
-	p, err := at.Space.Replace(at.No, d.Whole())
-	for progress := true; progress && errors.Is(err, buffer.ErrFull); {
-		if progress, err = s.flushOldest(); err == nil {
-			p, err = at.Space.Replace(at.No, d.Data)
-		}
+	if !wasDirty {
+		cleaner.enqueue(at, logged.start.Load())
 	}
-	if err != nil {
-		return false, err
-	}
-	return s.cleaner.pages.put(at, dirtyPage{p, at.Space.PublishImage(at.No, d)}), nil
+	return nil
 }

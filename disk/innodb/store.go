@@ -2,6 +2,7 @@ package innodb
 
 import (
 	"errors"
+	"runtime"
 	"sync"
 	"sync/atomic"
 
@@ -27,6 +28,7 @@ type store struct {
 	// work and DDL hold it exclusively, and "store.writing is held" means that mode.
 	writing      mvcc.StripedMutex
 	sharing      sharing
+	helpers      helpers
 	unpublished  [mvcc.StripesMax]unpublishedGroup
 	guard        mvcc.Guard // of the exclusive holder of `writing`
 	defining     sync.Mutex // held during DDL, including its file operations
@@ -81,6 +83,7 @@ func openStore(e *Engine, folder dio.FS) (*store, error) {
 	s.writing.Init(s.Store)
 	s.unpublishedQueue.changed.L = &s.unpublishedQueue.mu
 	s.sharing.init(s)
+	s.helpers = helpers{workersMax: runtime.GOMAXPROCS(0), changesMin: helperChangesMin, pagesMin: helperPagesMin}
 	s.preparations.setRoom(int32(min(e.pool.Pages()/8/preparedPagesMax, preparationsMax)))
 	s.history.purger.job, s.WakePurge = s.purgeInBackground, s.history.purger.wake
 	p, err := e.system.Get(tablespace.TrxSystemPage)

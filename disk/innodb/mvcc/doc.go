@@ -55,10 +55,11 @@
 // The following is not inherent, but shared all the same:
 //
 //   - With a binary log or Raft, or with a slave's position, a batch is one redo group. Each commit drafts its leaves, but one
-//     leader validates and copies them, and does the splits and merges, while no other commit changes pages.
-//   - So does that leader for loads, for commits that have spilled, in tables whose undo records a reader may need, and while
-//     the memory for old versions is full; for every 256th DB_ROW_ID; for a stored counter of a partitioned table; and for
-//     commits of many pages, once they could pin an eighth of the buffer pool.
+//     leader validates them, while no commit outside the batch changes pages. If the batch has several commits and enough
+//     work, the leader's helpers copy the pages, and split and merge them with one goroutine for each .ibd file.
+//   - That leader is also needed for loads, for commits that have spilled, in tables whose undo records a reader may
+//     need, and while the memory for old versions is full; for every 256th DB_ROW_ID; for a stored counter of a partitioned
+//     table; and for commits of many pages, once they could pin an eighth of the buffer pool.
 //   - A commit that splits, merges, stores off-page values, changes more than 256 rows or 32 pages, or changes a compressed
 //     table or one with a FULLTEXT index, excludes the other commits in its tablespaces. If it allocates or frees pages, it
 //     holds Store.Latch exclusively while it copies them to the buffer pool, which pauses all tables.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"maps"
 	"sync"
 
 	"github.com/pandabeardb/panda/disk/buffer"
@@ -152,6 +153,28 @@ func (w *Writer) Discard(s *Space, no uint32) {
 		d.unpin()
 	}
 	delete(w.Copies, at)
+}
+
+// Borrow starts an empty Writer with another one's pages in a tablespace. It only reads that Writer, which must Forget these
+// pages before it is used again.
+func (w *Writer) Borrow(from *Writer, s *Space) {
+	for at, d := range from.Copies {
+		if at.Space == s {
+			w.Copies[at] = d
+		}
+	}
+}
+
+// Forget removes the pages of a tablespace, which another Writer has borrowed.
+func (w *Writer) Forget(s *Space) {
+	maps.DeleteFunc(w.Copies, func(at PageID, _ *PageCopy) bool { return at.Space == s })
+}
+
+// Absorb takes over all pages of a Writer that has postponed nothing. The two must have no page in common.
+func (w *Writer) Absorb(other *Writer) {
+	maps.Copy(w.Copies, other.Copies)
+	clear(other.Copies)
+	w.Freed, w.Initialized = w.Freed || other.Freed, w.Initialized || other.Initialized
 }
 
 // keptCopiesMax is the largest number of pages for which a Writer reuses its map.
