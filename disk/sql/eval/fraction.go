@@ -16,6 +16,9 @@ func (ctx *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8
 	switch {
 	case v.IsNull():
 		return *v
+	case kind == values.DateTime && v.OverflowsDateTime(int(digits)):
+		ctx.Warn(errno.DatetimeFunctionOverflow, "datetime")
+		return values.Value{}
 	case v.Kind == kind:
 		return v.Rounded(digits)
 	case v.Kind == values.Time:

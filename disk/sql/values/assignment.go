@@ -21,6 +21,8 @@ func (p *StoreWarning) Revise(v *Value, c *disk.Column, row int, strict bool) *e
 	case isTime && p.Code == 0 && spellsDateTime(v):
 		*p = temporalWarning(errno.WarnDataTruncated, "time", v, nil)
 		p.Note = true
+	case !isTime && p.temporal && v.OverflowsDateTime(c.Fraction()):
+		*p = StoreWarning{Code: errno.WarnDataOutOfRange, strictCode: errno.DatetimeFunctionOverflow}
 	case !isTime && p.temporal && !p.Note && p.Code != errno.WarnInvalidTimestamp:
 		if p.Code = errno.WarnDataTruncated; isDateOutOfRange(v) {
 			p.Code = errno.WarnDataOutOfRange

@@ -147,6 +147,8 @@ func (v *Value) roundedFor(c *disk.Column, o *StoreOptions) Value {
 		if m, flaw, ok := x.ToFractionalTime(); ok && flaw == TimeOK {
 			return OfFractional(Time, m, digits)
 		}
+	case x.OverflowsDateTime(int(digits)):
+		return OfString([]byte("10000-01-01 00:00:00"))
 	case x.Kind == Time && o.Now != nil:
 		return OfFractional(DateTime, x.AsTemporal().OnDateOf(*o.Now), digits)
 	case x.IsTemporal() && to == disk.TypeDate:
@@ -167,6 +169,21 @@ func (v *Value) roundedFor(c *disk.Column, o *StoreOptions) Value {
 }
 
 const yearBeyondRange = 10000
+
+// OverflowsDateTime reports whether rounding to a number of fractional digits would carry a value into the year 10000.
+func (v *Value) OverflowsDateTime(digits int) bool {
+	switch {
+	case v.Kind == DateTime && int(v.fraction) > digits:
+	case v.Kind == String && bytes.HasPrefix(v.text, []byte("9999")):
+	case (v.Kind == Double || v.Kind == DecimalKind) && v.Double() >= dateNumberMax:
+	default:
+		return false
+	}
+	rest, micros, _ := v.splitFraction()
+	m, kind, _ := rest.ToDateTime(0)
+	m.Micros += micros
+	return kind == DateTime && m.Year == yearBeyondRange-1 && !m.Round(kind, digits)
+}
 
 // isFractionalDay reports whether a number has a fraction, but too few digits for a date with a time.
 func (v *Value) isFractionalDay() bool {

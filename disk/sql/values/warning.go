@@ -39,6 +39,8 @@ func (p *StoreWarning) Error(column string, row int, strict bool) *errno.Error {
 		return errno.New(p.Code, p.TypeName, p.Text, column, row)
 	case p.Code == errno.InvalidJSONValueForCast:
 		return errno.New(p.Code, p.TypeName, column, row)
+	case p.Code == errno.DatetimeFunctionOverflow:
+		return errno.New(p.Code, "datetime")
 	case p.Code == errno.DataTooLong && !strict:
 		return errno.New(errno.WarnDataTruncated, column, row)
 	}
