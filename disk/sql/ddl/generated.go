@@ -91,13 +91,6 @@ func (d *Builder) lostColumn(old *disk.Table, text string) string {
 func (d *Builder) checkDependencies(old *disk.Table) error {
 	t := &d.Table
 	d.dropUnusedFunctionalColumns()
-	for i := range t.Columns {
-		if c := &t.Columns[i]; c.Generation != disk.NotGenerated {
-			if lost := d.lostColumn(old, c.Expression); lost != "" {
-				return errno.New(usageOf(c).dependency, lost, t.Name)
-			}
-		}
-	}
 	var kept []disk.CheckConstraint
 	for _, c := range t.Checks {
 		switch lost := d.lostColumn(old, c.Expression); {
@@ -108,6 +101,13 @@ func (d *Builder) checkDependencies(old *disk.Table) error {
 		}
 	}
 	t.Checks = kept
+	for i := range t.Columns {
+		if c := &t.Columns[i]; c.Generation != disk.NotGenerated {
+			if lost := d.lostColumn(old, c.Expression); lost != "" {
+				return errno.New(usageOf(c).dependency, lost, t.Name)
+			}
+		}
+	}
 	return nil
 }
 
