@@ -86,15 +86,18 @@ type readLocks struct {
 	// changedBy is the body of a function or trigger, or nil. Its reads take exclusive locks in the tables that it also
 	// changes. Otherwise two sessions that read a counter and then update it would deadlock, or lose an update.
 	changedBy ast.Statement
+	// serializable is set if the storage engine may lock any read.
+	serializable bool
 }
 
 // readLocks returns the locks for the statement that is being planned. A locking read sees the latest committed rows,
 // which then stay unchanged until the transaction ends.
-func (s *Session) readLocks() readLocks {
-	if s.stmt.scope.outer == readsSnapshot && !s.calls.inSubStatement() {
-		return readLocks{}
+func (s *Session) readLocks() (locks readLocks) {
+	if s.stmt.scope.outer != readsSnapshot || s.calls.inSubStatement() {
+		locks = s.chooseReadLocks()
 	}
-	return s.chooseReadLocks()
+	locks.serializable = s.txn.Isolation() == disk.Serializable
+	return locks
 }
 
 func (s *Session) chooseReadLocks() (locks readLocks) {
@@ -120,7 +123,7 @@ func (s *Session) chooseReadLocks() (locks readLocks) {
 // addReadLocks tells a planner which locks its reads take.
 func (s *Session) addReadLocks(p *planner.Planner) {
 	locks := s.readLocks()
-	if p.Lock = locks.mode; locks.changedBy != nil {
+	if p.Lock, p.Serializable = locks.mode, locks.serializable; locks.changedBy != nil {
 		p.LocksExclusively = func(t *planner.Table) bool { return s.tableFinder().Changes(locks.changedBy, t.Source.Name, t.Alias) }
 	}
 }

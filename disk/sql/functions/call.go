@@ -40,6 +40,7 @@ type Call struct {
 	Unit        ast.Unit
 	typ         values.Type
 	isExactTime bool // see setTemporalType
+	runsOnce    bool // see RunLockOnce
 	state       any  // set by `prepare` for use by `run`, and immutable afterwards
 }
 
@@ -95,7 +96,7 @@ func (c *Call) Volatility() eval.Volatility {
 	switch {
 	case c.flags&flagVolatile == 0:
 		return eval.Immutable
-	case c.name == "last_insert_id" && len(c.Args) == 0:
+	case c.runsOnce, c.name == "last_insert_id" && len(c.Args) == 0:
 		return eval.Stable
 	}
 	return eval.Volatile

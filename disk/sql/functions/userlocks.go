@@ -2,6 +2,7 @@ package functions
 
 import (
 	"bytes"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -13,11 +14,32 @@ import (
 
 // lockFunctions lists GET_LOCK and the related functions.
 var lockFunctions = []builtin{
-	{"get_lock", 2, 2, returnsNullableInt(1), getLock, flagVolatile},
-	{"release_lock", 1, 1, returnsNullableInt(1), releaseLock, flagVolatile},
+	{"get_lock", 2, 2, returnsNullableInt(1), cachedIfOnce(getLock), flagVolatile},
+	{"release_lock", 1, 1, returnsNullableInt(1), cachedIfOnce(releaseLock), flagVolatile},
 	{"release_all_locks", 0, 0, returnsNullableInt(21), releaseAllLocks, flagVolatile | flagLater},
 	{"is_free_lock", 1, 1, returnsNullableInt(1), isFreeLock, flagVolatile},
 	{"is_used_lock", 1, 1, returnsNullableInt(10), isUsedLock, flagVolatile},
+}
+
+// RunLockOnce makes a GET_LOCK or RELEASE_LOCK run once per statement, if its arguments are the same for all rows.
+func (c *Call) RunLockOnce() {
+	if c.name == "get_lock" || c.name == "release_lock" {
+		c.runsOnce = !slices.ContainsFunc(c.Args, func(arg eval.Expression) bool { return !eval.IsInvariant(arg) })
+	}
+}
+
+func cachedIfOnce(run func(*Call, *eval.Context) values.Value) func(*Call, *eval.Context) values.Value {
+	return func(c *Call, ctx *eval.Context) values.Value {
+		if !c.runsOnce {
+			return run(c, ctx)
+		}
+		v, ok := ctx.State(c).(values.Value)
+		if !ok {
+			v = run(c, ctx)
+			ctx.SetState(c, v)
+		}
+		return v
+	}
 }
 
 var standaloneLocks eval.UserLocks // the locks of sessions that belong to no server

@@ -91,6 +91,7 @@ func (r *relation) accessPaths(available TableSet) []AccessPath {
 		if paths = r.appendIndexPaths(paths, r.keyConditions(&x)); x.sawSubquery {
 			paths = r.appendSubqueryPaths(paths, x)
 		}
+		r.preferClusteredPaths(paths)
 		paths = r.appendSearch(r.appendIndexMerges(paths, &x))
 	}
 	r.paths[available] = paths
@@ -161,7 +162,7 @@ func (t *Table) rowCost(index int) (cost float64) {
 	switch {
 	case index < 0 || index == t.clusteredIndex():
 		return cost + scanRowCost
-	case t.IsCoveringIndex(&t.Table.Indexes[index]):
+	case t.IsCoveringIndex(&t.Table.Indexes[index]) && !t.locksRedundantIndex(index):
 		return cost + indexRowCost
 	}
 	return cost + indexRowCost + fetchRowCost

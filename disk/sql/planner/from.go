@@ -447,6 +447,7 @@ func (s *scope) compileCondition(e ast.Expr, c clause, in *joinNest) error {
 		if err != nil {
 			return err
 		}
+		s.planner.runLocksOnce(made)
 		pairs := []eval.Expression{made}
 		if !s.writes {
 			pairs = expressions.SplitRowEquality(made)

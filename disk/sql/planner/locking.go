@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/planner/keyrange"
 )
 
 // openTable opens a table or a view. FOR UPDATE has no effect on that if the plan will not run.
@@ -119,4 +120,49 @@ func quoteLockedName(n ast.LockedName) string {
 		return frm.QuoteIdentifier(n.Alias)
 	}
 	return frm.QuoteIdentifier(n.Schema) + "." + frm.QuoteIdentifier(n.Alias)
+}
+
+// preferClusteredPaths makes a locking read use the clustered index, unless a covering index narrows the search in another
+// way. A shared lock on a covering index would not protect the row's other columns, and an exclusive one would be taken in
+// the opposite order to a DELETE's. The choice must not depend on estimates.
+func (t *Table) preferClusteredPaths(paths []AccessPath) {
+	if !t.locksClusteredIndex() {
+		return
+	}
+	for i := range paths {
+		clustered := &paths[i]
+		if clustered.Index != t.clusteredIndex() || !clustered.Restricted() {
+			continue
+		}
+		for j := range paths {
+			if a := &paths[j]; a.Index >= 0 && a.Index != clustered.Index && t.IsCoveringIndex(&t.Table.Indexes[a.Index]) && t.replacesPath(clustered, a) {
+				a.Rows, a.cost = max(a.Rows, clustered.Rows), max(a.cost, clustered.cost+fetchRowCost)
+			}
+		}
+	}
+}
+
+// locksClusteredIndex reports whether the table has a clustered index, and is read with row locks.
+func (t *Table) locksClusteredIndex() bool {
+	return (t.Lock != disk.LockNone || t.planner.Serializable) && t.clusteredIndex() >= 0
+}
+
+// replacesPath reports whether a path on the clustered index is as selective as a path on a secondary index.
+func (t *Table) replacesPath(clustered, a *AccessPath) bool {
+	if clustered.UniqueLookup || a.UniqueLookup {
+		return clustered.UniqueLookup
+	}
+	return a.UsedParts <= clustered.UsedParts &&
+		slices.EqualFunc(a.Parts[:a.UsedParts], clustered.Parts[:a.UsedParts], func(p, q keyrange.Part) bool { return p.Column == q.Column })
+}
+
+// locksRedundantIndex reports whether the table is read with locks, and a secondary index is a prefix or an extension of the
+// clustered one, as the unique key of a SERIAL primary key is.
+func (t *Table) locksRedundantIndex(index int) bool {
+	if !t.locksClusteredIndex() {
+		return false
+	}
+	own, clustered := t.Table.Indexes[index].Parts, t.Table.Indexes[t.clusteredIndex()].Parts
+	n := min(len(own), len(clustered))
+	return slices.EqualFunc(own[:n], clustered[:n], func(p, q disk.KeyPart) bool { return p.Column == q.Column })
 }

@@ -22,6 +22,7 @@ type Planner struct {
 	Schema       string           // the current database
 	Parameters   []values.Value   // of a prepared statement
 	Lock         disk.LockMode    // row lock for SELECTs without a locking clause
+	Serializable bool             // the storage engine may add shared locks to other reads
 	LastInsertID uint64           // the value that "column IS NULL" finds under sql_auto_is_null
 	AutoIsNull   *bool            // points to true until LastInsertID has been used once; nil disables the feature
 	Privileges   PrivilegeChecker // of the current user; nil allows everything
@@ -342,6 +343,9 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 	}
 	if err := s.checkFullGroupBy(sel); err != nil {
 		return nil, nil, err
+	}
+	for _, condition := range sel.Having {
+		p.runLocksOnce(condition)
 	}
 	if p.Session.Personality.RoundsGroupedQuotients() {
 		sel.roundStoredValues()

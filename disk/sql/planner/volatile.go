@@ -7,6 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/expressions"
+	"github.com/pandabeardb/panda/disk/sql/functions"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -80,6 +81,27 @@ func (q *Query) isVolatile() bool {
 // RunsOnce reports whether a volatile scalar subquery without outer references has one result for the whole statement.
 // An exception is (SELECT f()) without further clauses, which is equivalent to f().
 func (q *Query) RunsOnce() bool { return !q.isBare() && !q.isUncacheable() }
+
+// runLocksOnce makes a condition's GET_LOCK and RELEASE_LOCK run once per statement, as in MySQL 8. Otherwise each row would
+// change the lock's count.
+func (p *Planner) runLocksOnce(condition eval.Expression) {
+	if !p.Session.Personality.CountsNamedLocks() {
+		return
+	}
+	eval.Walk(condition, func(e eval.Expression) bool {
+		switch e := e.(type) {
+		case *functions.Call:
+			e.RunLockOnce()
+		case *expressions.SubqueryExpr:
+			if q := planOf(e.Subquery); q != nil && q.isBare() {
+				for _, item := range q.Selects[0].Items {
+					p.runLocksOnce(item.Expr)
+				}
+			}
+		}
+		return true
+	})
+}
 
 // isBare reports whether a query has only a select list.
 func (q *Query) isBare() bool {

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
@@ -374,8 +374,10 @@ func (t *Txn) OnlyReadSince(name string) (tableLocks int, ok bool) {
 }
 
 func (t *Txn) findSavepoint(name string) (int, error) {
+	const utf8General = 33 // ignores case and accents
+	compare, sought := collation.Comparer(utf8General), []byte(name)
 	for i, p := range t.savepoints {
-		if strings.EqualFold(p.name, name) {
+		if own := []byte(p.name); compare(own, sought) == 0 && collation.EqualWithoutPadding(utf8General, own, sought) {
 			return i, nil
 		}
 	}
