@@ -66,11 +66,13 @@ func TestDerivedParameterTypes(t *testing.T) {
 	check("UPDATE d.bound SET j = JSON_ARRAY(1, ?)", "", values.OfDouble(math.MaxFloat64))
 	p, err = s.Prepare([]byte("DELETE FROM d.bound WHERE LENGTH(s) <> ?"))
 	must(err)
-	for _, x := range []float64{math.NaN(), math.Inf(1), math.Inf(-1)} {
-		if err := p.Execute([]values.Value{values.OfDouble(x)}, &answer{}); err == nil || !strings.Contains(err.Error(), "out of range") {
-			t.Errorf("a DELETE with %v ended with %v", x, err)
-		}
+	if err := p.Execute([]values.Value{values.OfDouble(math.NaN())}, &answer{}); err == nil || !strings.Contains(err.Error(), "out of range") {
+		t.Errorf("a DELETE with NaN ended with %v", err)
 	}
+	check("CREATE TABLE d.edges (v DOUBLE) SELECT ? v", "", values.OfDouble(1))
+	check("SELECT COUNT(*) FROM d.edges WHERE v < ?", "1 0", values.OfDouble(math.Inf(1)), values.OfDouble(math.Inf(-1)))
+	check("INSERT IGNORE INTO d.edges VALUES (?)", "", values.OfDouble(math.Inf(1)), values.OfDouble(math.NaN()))
+	check("SELECT CONCAT(COUNT(*), '/', SUM(v = ?), '/', COUNT(v)) FROM d.edges", "3/1/2", values.OfDouble(math.MaxFloat64))
 	check("SELECT CONCAT(s, ?, j->'$[0]') FROM d.bound", "2031-03-04 00:00:00/1", text("/"))
 	check("CREATE TABLE d.floats (v FLOAT PRIMARY KEY) SELECT ? v", "", text("0.1"))
 	for _, list := range []string{"MIN(v)", "MAX(v)", "LEAST(MIN(v), MAX(v))"} { // MySQL rounds the bound for some of these

@@ -154,8 +154,9 @@ func (p *Prepared) Execute(parameters []values.Value, out Output) error {
 		return errno.New(errno.WrongArguments, "EXECUTE")
 	}
 	p.session.counters.Add(variables.ComStmtExecute, 1)
-	if slices.ContainsFunc(parameters, isNonFinite) && p.session.evalSession.Personality.RefusesNonFiniteNumbers() {
-		return errno.New(errno.DataOutOfRange, "DOUBLE", "?")
+	if slices.ContainsFunc(parameters, isNaN) && !p.insertsValues() && p.session.evalSession.Personality.RefusesNonFiniteNumbers() {
+		p.session.resetStatement(nil)
+		return p.session.recordError(errno.New(errno.DataOutOfRange, "DOUBLE", "?"))
 	}
 	if p.session.variables.Profiling {
 		p.session.profiles.MarkReceived()
@@ -169,9 +170,13 @@ func (p *Prepared) Execute(parameters []values.Value, out Output) error {
 	return p.inOwnSchema(func() error { return p.session.runStatement(p.tree, p.text, parameters, out) })
 }
 
-// isNonFinite reports whether a value is an infinity or a NaN. SQL has neither, and a comparison with one can match every row.
-func isNonFinite(v values.Value) bool {
-	return v.Kind == values.Double && !(math.Abs(v.Double()) <= math.MaxFloat64)
+// isNaN reports whether a value is a NaN. SQL has none, and a comparison with one can match every row.
+func isNaN(v values.Value) bool { return v.Kind == values.Double && math.IsNaN(v.Double()) }
+
+// insertsValues reports whether the statement is an INSERT or REPLACE without a query. Its columns check their values.
+func (p *Prepared) insertsValues() bool {
+	q, ok := p.tree.(*ast.Insert)
+	return ok && q.Query == nil
 }
 
 // inOwnSchema runs the callback in the database that was current when the statement was prepared, and with that
