@@ -84,6 +84,9 @@ func (c *Call) evalForIntegerCast(ctx *eval.Context) values.Value {
 	if _, variable := c.Args[0].(eval.Dynamic); variable && v.Kind == values.Double {
 		return ctx.EvalFor(c.Args[0], values.ClassInt)
 	}
+	if t := c.argType(0); v.Kind == values.String && v.IsEnum() && t.VariableScale && t.Class() == values.ClassString { // only the text of a member counts
+		v = values.OfString(values.Narrow(v.Bytes(), t))
+	}
 	return values.RestoreTemporal(v, c.argType(0)).WithWarning()
 }
 

@@ -21,7 +21,14 @@ func prepareAnyValue(c *Call, s *eval.Session) error {
 	return nil
 }
 
-func anyValue(c *Call, ctx *eval.Context) values.Value { return c.Args[0].Eval(ctx) }
+// anyValue yields only the text of an ENUM or SET.
+func anyValue(c *Call, ctx *eval.Context) values.Value {
+	v := c.Args[0].Eval(ctx)
+	if v.Kind == values.String && c.argType(0).Values != nil {
+		return values.OfString(v.Bytes())
+	}
+	return v
+}
 
 // rejectGrouping is reached only by a misplaced GROUPING. The planner compiles the valid calls.
 func rejectGrouping(*Call, *eval.Session) error { return errno.New(errno.InvalidGroupFuncUse) }

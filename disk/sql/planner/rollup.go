@@ -120,6 +120,7 @@ func (s *scope) resolveRollupKeys(q *ast.Select) (err error) {
 			k.tree, sel.Group[i].Item = trees[key.Item], -1
 		}
 		k.typ.Nullable, k.typ.Zerofill = true, k.typ.Zerofill && k.typ.Class() == values.ClassDecimal
+		k.typ.VariableScale = k.typ.VariableScale || k.typ.Values != nil // an ENUM or SET is stored and cast as its text
 		keepMemberText(&k.typ)
 		s.rollupKeys = append(s.rollupKeys, k)
 	}

@@ -287,6 +287,7 @@ func (p *Program) NewCall(args []eval.Expression, run Evaluator) (eval.Expressio
 	if typ.Coercibility == values.CoercibilityImplicit { // like a literal, the result takes the collation of any column that it is combined with
 		typ.Coercibility = values.CoercibilityCoercible
 	}
+	typ.VariableScale = typ.VariableScale || typ.Values != nil // an ENUM or SET is stored and cast as its text
 	return &functionCall{p, args, run, typ}, nil
 }
 

@@ -19,7 +19,7 @@ type Type struct {
 	Textual          bool      // a TIME that is compared with dates as a string, not by its digits
 	WholeSeconds     bool      // a string that is the MIN or MAX of dates or times without a fraction
 	HoursMayOverflow bool      // a DATETIME whose hour may exceed 23; clients then receive zeros
-	VariableScale    bool      // DECIMAL values keep their own scale (Value.SetDisplayScale), as in the result of IF
+	VariableScale    bool      // DECIMAL values keep their own scale (Value.SetDisplayScale), and members are stored as text, as in the result of IF
 	Unsigned         bool
 	Nullable         bool
 	Zerofill         bool
