@@ -57,6 +57,10 @@ func (p Personality) HasWideZoneOffsets() bool { return p == MySQL84 }
 // MarksJSONDoubles reports whether JSON prints a whole DOUBLE as 1.0 rather than 1.
 func (p Personality) MarksJSONDoubles() bool { return p == MySQL84 }
 
+// RefusesTwoExplicitCollations reports whether two different COLLATE clauses conflict even if one character set includes the
+// other.
+func (p Personality) RefusesTwoExplicitCollations() bool { return p == MySQL84 }
+
 // RefusesUndecidedCollations reports whether set operations, MIN and MAX refuse a string that mixes two collations of equal
 // rank, rather than compare its bytes.
 func (p Personality) RefusesUndecidedCollations() bool { return p == MySQL84 }

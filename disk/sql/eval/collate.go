@@ -111,16 +111,21 @@ func AggregateCollations(s *Session, name string, compare bool, args ...*Express
 	won = won.coercedTo(shared)
 	unknown := false
 	for _, arg := range args[1:] {
-		next, ok := won.aggregate(DerivationOf((*arg).Type()).coercedTo(shared))
+		d := DerivationOf((*arg).Type()).coercedTo(shared)
+		explicit := won.Coercibility == values.CoercibilityExplicit && d.Coercibility == values.CoercibilityExplicit
+		if explicit && won.Info.ID != d.Info.ID && s.Personality.RefusesTwoExplicitCollations() {
+			return won, IllegalMixError(s, name, args)
+		}
+		next, ok := won.aggregate(d)
 		if !ok && next.Info.ID == collation.Binary {
 			unknown = true
 		} else if !ok {
-			return won, IllegalMixError(name, args)
+			return won, IllegalMixError(s, name, args)
 		}
 		won = next
 	}
 	if unknown && won.Coercibility != values.CoercibilityExplicit || compare && won.Coercibility == values.CoercibilityNone {
-		return won, IllegalMixError(name, args)
+		return won, IllegalMixError(s, name, args)
 	}
 	if !compare && won.Coercibility == values.CoercibilityNumeric {
 		info, _ := collation.Lookup(s.Collation)
@@ -132,24 +137,24 @@ func AggregateCollations(s *Session, name string, compare bool, args ...*Express
 	for _, arg := range args {
 		if parameterLosesCharacters(s, *arg, &won) {
 			if strings.HasPrefix(name, "concat") { // there a parameter does not adopt the collation of its neighbours
-				return won, IllegalMixError(name, args)
+				return won, IllegalMixError(s, name, args)
 			}
 			return won, errno.New(errno.ImpossibleStringConversion, CollationInfo((*arg).Type().Collation).Name, won.Info.Name, "parameter")
 		}
 		if losesCharacters(s, *arg, &won) {
-			return won, IllegalMixError(name, args)
+			return won, IllegalMixError(s, name, args)
 		}
 		cacheConvertedString(arg, &won)
 		converted, ok := ConvertTo(*arg, won.Info)
 		checksRows := s.Personality.ConvertsComparedRows()
 		if !ok && (!slices.Contains(comparisonOperators, name) || IsInvariant(*arg) || !checksRows) {
-			return won, IllegalMixError(name, args)
+			return won, IllegalMixError(s, name, args)
 		}
 		if !ok || checksRows && (compare || !won.isUnicode()) && needsCheckedConversion(*arg, &won) {
 			converted = newCheckedConversion(*arg, won.Info)
 		} else if compare && !checksRows && IsInvariant(*arg) && !IsFoldable(*arg) && needsCheckedConversion(*arg, &won) { // 5.5 checks only constants
 			checked := newCheckedConversion(*arg, won.Info)
-			checked.lossError, converted = IllegalMixError(name, args), checked
+			checked.lossError, converted = IllegalMixError(s, name, args), checked
 		}
 		*arg = converted
 	}
@@ -201,7 +206,7 @@ func CheckComparable(s *Session, name string, e Expression) error {
 	if e.Type().Coercibility != values.CoercibilityNone || !s.Personality.RefusesUndecidedCollations() {
 		return nil
 	}
-	return IllegalMixError(name, []*Expression{&e, &e})
+	return IllegalMixError(s, name, []*Expression{&e, &e})
 }
 
 // sharedCoercibleCollation returns the collation for all coercible arguments in its character set, or nil. The strings that
@@ -315,11 +320,11 @@ func ConvertTo(e Expression, to *collation.Info) (_ Expression, ok bool) {
 }
 
 // IllegalMixError returns the error for arguments that have no common collation.
-func IllegalMixError(name string, args []*Expression) error {
+func IllegalMixError(s *Session, name string, args []*Expression) error {
 	var parts []any
 	for _, arg := range args {
 		c := DerivationOf((*arg).Type())
-		parts = append(parts, c.Info.Name, coercibilityNames[c.Coercibility])
+		parts = append(parts, s.Personality.ShownCharset(c.Info.Name), coercibilityNames[c.Coercibility])
 	}
 	switch len(args) {
 	case 2:

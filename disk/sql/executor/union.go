@@ -57,7 +57,7 @@ func runUnion(ctx *eval.Context, q *planner.Query, each func([]values.Value) boo
 				row[n] = reinterpretSigned(row[n], &q.Union.Columns[n])
 			}
 			for _, n := range checked {
-				if err := checkCharacters(&row[n], q.Selects[i].Items[n].Expr, types[n]); err != nil {
+				if err := checkCharacters(ctx.Session, &row[n], q.Selects[i].Items[n].Expr, types[n]); err != nil {
 					ctx.Fail(err)
 					return false
 				}
@@ -133,12 +133,12 @@ func checkedItems(ctx *eval.Context, q *planner.Query, s *planner.Select) (items
 }
 
 // checkCharacters returns an error if the value of an item has a character that the UNION's column lacks.
-func checkCharacters(v *values.Value, item eval.Expression, column *values.Type) error {
+func checkCharacters(session *eval.Session, v *values.Value, item eval.Expression, column *values.Type) error {
 	if _, exact := values.ConvertCharset(nil, v.Bytes(), item.Type().Collation, column.Collation); exact {
 		return nil
 	}
 	united := eval.Expression(eval.NewLiteral(values.Value{}, *column))
-	return eval.IllegalMixError("UNION", []*eval.Expression{&united, &item})
+	return eval.IllegalMixError(session, "UNION", []*eval.Expression{&united, &item})
 }
 
 // padDecimals gives DECIMAL values the full scale of their type, as a temporary table column would.

@@ -152,7 +152,7 @@ func (in *In) aggregateCollations(s *eval.Session, name string) error {
 		for i := range in.List {
 			all = append(all, &in.List[i])
 		}
-		err = eval.IllegalMixError(name, all)
+		err = eval.IllegalMixError(s, name, all)
 	}
 	in.compareStrings = collation.Comparer(won.Info.ID)
 	return err

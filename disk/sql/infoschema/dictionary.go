@@ -1,7 +1,6 @@
 package infoschema
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
@@ -15,6 +14,16 @@ const dictionaryFolder = "8.4/"
 
 // removedTables are the tables that MySQL 8.4 no longer has. They can be read, but are not listed.
 var removedTables = []string{"GLOBAL_STATUS", "GLOBAL_VARIABLES", "SESSION_STATUS", "SESSION_VARIABLES", "INNODB_LOCKS", "INNODB_LOCK_WAITS", "TABLESPACES"}
+
+// exactName is the type of a name in the recorded definitions.
+const exactName = "varchar(64) COLLATE utf8_bin"
+
+// foldedNames makes names compare without regard to case. Two columns have their type, but hold no names.
+var foldedNames = strings.NewReplacer(
+	"`TIME_ZONE` "+exactName, "`TIME_ZONE` "+exactName,
+	"`EXTERNAL_LANGUAGE` "+exactName, "`EXTERNAL_LANGUAGE` "+exactName,
+	exactName, "varchar(64) COLLATE utf8_tolower_ci",
+)
 
 // A layout relates a table of MySQL 8.4 to the cells that its fill function passes to addRow. Those are the columns of
 // MySQL 5.5, followed by the added ones.
@@ -30,8 +39,8 @@ func (c *catalog) loadDictionary(foldNames bool) error {
 	c.layouts, c.laterColumns = map[*disk.Table]layout{}, nil
 	for _, file := range []string{"tables.sql", "views.sql"} {
 		text := recordedFile(dictionaryFolder + file)
-		if foldNames { // names then compare without regard to case
-			text = bytes.ReplaceAll(text, []byte("varchar(64) COLLATE utf8_bin"), []byte("varchar(64) COLLATE utf8_tolower_ci"))
+		if foldNames {
+			text = []byte(foldedNames.Replace(string(text)))
 		}
 		tables, err := parseDefinitions(Schema, text, c.personality)
 		if err != nil {
@@ -48,7 +57,7 @@ func (c *catalog) loadDictionary(foldNames bool) error {
 }
 
 // coercibilityOf returns layout.coercibility. It decides which collation wins when a name is compared or combined with
-// another string. With foldNames, MySQL's views give the names of databases and tables a COLLATE clause.
+// another string. With foldNames, MySQL's views give names a COLLATE clause, except those recorded as implicit.
 func coercibilityOf(t *disk.Table, foldNames bool) map[int]values.Coercibility {
 	of := map[int]values.Coercibility{}
 	for _, row := range recordedRows(dictionaryFolder + "coercibility") {
@@ -57,7 +66,7 @@ func coercibilityOf(t *disk.Table, foldNames bool) map[int]values.Coercibility {
 		}
 	}
 	for i := range t.Columns {
-		if foldNames && t.Columns[i].Collation == collation.ToLower {
+		if foldNames && t.Columns[i].Collation == collation.ToLower && of[i] != values.CoercibilityImplicit {
 			of[i] = values.CoercibilityExplicit
 		}
 	}

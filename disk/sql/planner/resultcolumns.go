@@ -484,7 +484,7 @@ func (q *Query) checkConstantsFit(session *eval.Session, column int) error {
 		if v, ok := eval.ConstantValue(session, e); ok && v.Kind == values.String {
 			if _, exact := values.ConvertCharset(nil, v.Bytes(), from.Collation, to.Collation); !exact {
 				united := eval.Expression(eval.NewLiteral(values.Value{}, *to))
-				return eval.IllegalMixError("UNION", []*eval.Expression{&e, &united})
+				return eval.IllegalMixError(session, "UNION", []*eval.Expression{&e, &united})
 			}
 		}
 	}
