@@ -5,6 +5,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
+	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -64,9 +65,14 @@ func definitionInMySQL(s Session, source *planner.Source) (*disk.Table, error) {
 	return &t, nil
 }
 
-// selectedColumn returns the column in which CREATE TABLE … SELECT would store an expression over a table.
+// selectedColumn returns the column in which CREATE TABLE … SELECT would store an expression over a table. The
+// session's settings and a procedure's variables do not apply.
 func selectedColumn(s Session, source *planner.Source, expression string) (disk.Column, error) {
+	const divisionDigits = 4 // the default of div_precision_increment
 	p := s.Planner(nil)
+	fixed := *p.Session
+	fixed.Mode, fixed.Limits.DivPrecisionIncrement = fixed.Mode&^eval.ModeNoUnsignedSubtraction, divisionDigits
+	p.Session, p.MaxJoinSize, p.Variable = &fixed, 0, nil
 	e, err := source.Expressions.Get(expression, p.Session.Personality)
 	if err != nil {
 		return disk.Column{}, err
