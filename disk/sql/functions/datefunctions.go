@@ -47,7 +47,7 @@ var dateFunctions = []builtin{
 	{"extract", 1, 1, prepareExtract, extract, 0},
 	{"dayname", 1, 1, prepareName(9), dayName, 0},
 	{"monthname", 1, 1, prepareName(9), monthName, 0},
-	{"from_days", 1, 1, prepareTemporal(disk.TypeDate, false), fromDays, 0},
+	{"from_days", 1, 1, prepareFromDays, fromDays, 0},
 	{"last_day", 1, 1, prepareTemporal(disk.TypeDate, true), lastDay, 0},
 	{"makedate", 2, 2, prepareTemporal(disk.TypeDate, true), makeDate, 0},
 	{"maketime", 3, 3, prepareTemporal(disk.TypeTime, true), makeTime, 0},
@@ -302,13 +302,29 @@ func prepareTimestamp(c *Call, s *eval.Session) error {
 	return prepareTemporal(disk.TypeDateTime, true)(c, s)
 }
 
+func prepareFromDays(c *Call, s *eval.Session) error {
+	l, literal := c.Args[0].(*eval.Literal)
+	fits := literal && l.Value.Kind == values.Int && l.Value.Int() <= values.DayNumberMax
+	return prepareTemporal(disk.TypeDate, !fits && s.Personality.HasRevisedFunctions())(c, s)
+}
+
+// beyondLastYear returns the NULL that replaces a date after the year 9999. MySQL 8 warns about it.
+func beyondLastYear(ctx *eval.Context, function string) values.Value {
+	if ctx.Session.Personality.HasRevisedFunctions() {
+		ctx.Warn(errno.DatetimeFunctionOverflow, function)
+	}
+	return values.Value{}
+}
+
 func fromDays(c *Call, ctx *eval.Context) values.Value {
 	n, ok := ctx.EvalInt(c.Args[0])
 	if !ok {
 		return values.Value{}
 	}
 	var m values.Temporal
-	m.SetDays(int(max(min(n, 1<<31), -1)))
+	if m.SetDays(int(max(min(n, 1<<31), -1))); m.Year > 9999 && ctx.Session.Personality.HasRevisedFunctions() {
+		return beyondLastYear(ctx, "from_days")
+	}
 	return values.OfDate(&m)
 }
 
@@ -499,8 +515,11 @@ func addTime(c *Call, ctx *eval.Context, sign int64) values.Value {
 	if kind == values.Time {
 		return temporalAsString(ctx, timeFromMicros(ctx, n), fraction)
 	}
-	if n < 0 || n/microsPerDay > values.DayNumberMax {
+	if n < 0 {
 		return values.Value{}
+	}
+	if n/microsPerDay > values.DayNumberMax {
+		return beyondLastYear(ctx, "add_time")
 	}
 	var m values.Temporal
 	m.SetDays(int(n / microsPerDay))

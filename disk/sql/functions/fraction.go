@@ -393,7 +393,10 @@ func addFractionalTime(c *Call, ctx *eval.Context, sign int64) values.Value {
 	if kind == values.Time {
 		return timeFromMicros(ctx, n)
 	}
-	if m.SetDays(int(n / microsPerDay)); m.Day == 0 || n/microsPerDay > values.DayNumberMax {
+	if n/microsPerDay > values.DayNumberMax {
+		return beyondLastYear(ctx, "add_time")
+	}
+	if m.SetDays(int(n / microsPerDay)); m.Day == 0 {
 		return values.Value{}
 	}
 	m.SetTimeMicros(n % microsPerDay)
