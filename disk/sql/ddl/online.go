@@ -69,6 +69,10 @@ func (d *Builder) combinesVirtualColumns(old *disk.Table) bool {
 	hasOwnUniqueKey := func(t, other *disk.Table) bool {
 		return slices.ContainsFunc(t.Indexes, func(x disk.Index) bool { return x.Unique && other.Index(x.Name) < 0 })
 	}
+	sameName := func(a, b disk.Index) bool { return a.Name == b.Name }
+	if len(old.Partitions) > 0 && (added.virtual || dropped.virtual) && !slices.EqualFunc(old.Indexes, d.Table.Indexes, sameName) {
+		return true
+	}
 	return added.virtual && hasOwnUniqueKey(&d.Table, old) || dropped.virtual && (added.stored || added.functional || hasOwnUniqueKey(old, &d.Table)) ||
 		(added.functional || dropped.functional) && (added.stored || dropped.stored)
 }
