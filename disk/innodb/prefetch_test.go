@@ -223,10 +223,18 @@ func TestPagesAreEvictedBeforeTheLatch(t *testing.T) {
 	}
 	for name, prepare := range map[string]func(*rig, *player) func() error{
 		"begin load": func(g *rig, x *player) func() error {
-			return func() error { beginLoad(g, x).Close(); return nil }
+			return func() error {
+				if d := beginLoad(g, x); d != nil {
+					d.Close()
+				}
+				return nil
+			}
 		},
 		"finish load": func(g *rig, x *player) func() error {
 			d := beginLoad(g, x)
+			if d == nil {
+				g.t.FailNow()
+			}
 			return func() error {
 				if _, err := d.Finish(); err != nil || x.load != d {
 					return fmt.Errorf("no trees are built (%v)", err)
