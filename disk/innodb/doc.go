@@ -68,8 +68,8 @@
 //
 // The page cleaner writes the oldest dirty pages in the background and then advances the checkpoint. Long work runs in
 // short mini-transactions, and waits for the cleaner between them (slice.go), so that a commit waits for at most one of
-// these mini-transactions. If its values exceed one redo group (1.5 MB), it logs them ahead, and holds store.writing only
-// shared for each page (longvalue.go). A commit with such values spills first.
+// these mini-transactions. If the values of such work exceed one redo group (1.5 MB), it logs them ahead, and holds
+// store.writing only shared for each page (longvalue.go). A commit with such values spills first.
 //
 // # Undo logs
 //
