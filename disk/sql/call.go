@@ -367,6 +367,9 @@ func (s *Session) resolveFunctionUnchecked(c *ast.Call, args []eval.Expression) 
 func (s *Session) resolveFunction(c *ast.Call, args []eval.Expression, by *accounts.SecurityContext) (eval.Expression, error) {
 	s.plans.markUncacheable()
 	s.stmt.callsFunction = true
+	if s.resolveSchema(c.Schema) == "" && !s.evalSession.Personality.HasRevisedFunctions() { // MySQL 8 reports that no database is selected
+		return nil, errno.New(errno.SpDoesNotExist, "FUNCTION", c.Name)
+	}
 	r, err := s.findRoutine(ast.CallProcedure{Schema: c.Schema, Name: c.Name}, true)
 	if err == nil {
 		err = privilege.CheckExecute(by, r)

@@ -129,6 +129,9 @@ func (s schemaChange) dropEvent(q *ast.DropEvent) error {
 
 // showCreateEvent executes SHOW CREATE EVENT.
 func (s showStatement) showCreateEvent(q *ast.Show, out Output) error {
+	if s.resolveSchema(q.Schema) == "" {
+		return errno.New(errno.NoDbError)
+	}
 	d := s.server.events.Get(s.resolveSchema(q.Schema), q.Name)
 	if d == nil {
 		return errno.New(errno.EventDoesNotExist, q.Name)

@@ -46,6 +46,9 @@ func (s tableLocking) execFlush(q *ast.Flush) error {
 }
 
 func (s tableLocking) flushTables(q *ast.Flush) error {
+	if err := s.requireSchemas(q.Tables); err != nil {
+		return err
+	}
 	for _, h := range s.handlers {
 		if len(q.Tables) == 0 || slices.ContainsFunc(q.Tables, func(t *ast.TableName) bool { return h.IsOnTable(s.resolveSchema(t.Schema), t.Name) }) {
 			h.ResetPosition()

@@ -219,6 +219,9 @@ func (s *Session) closeHandlers(schema, name string) {
 
 // execAdmin executes a table maintenance statement.
 func (s *Session) execAdmin(q *ast.Admin, out Output) error {
+	if err := s.requireSchemas(q.Tables); err != nil {
+		return err
+	}
 	run := admin.MaintainTables
 	if q.Action == ast.AdminChecksum {
 		run = admin.ChecksumTables
@@ -235,6 +238,16 @@ func (s *Session) execAdmin(q *ast.Admin, out Output) error {
 		return err
 	}
 	return s.sendRows(out, columns, rows...)
+}
+
+// requireSchemas refuses a table name without a database if none is selected.
+func (s *Session) requireSchemas(tables []*ast.TableName) error {
+	for _, t := range tables {
+		if s.resolveSchema(t.Schema) == "" {
+			return errno.New(errno.NoDbError)
+		}
+	}
+	return nil
 }
 
 // execHelp executes HELP.

@@ -20,6 +20,9 @@ import (
 // findRoutine finds the procedure or function that a statement names.
 func (s *Session) findRoutine(n ast.CallProcedure, function bool) (*programs.Routine, error) {
 	schema := s.resolveSchema(n.Schema)
+	if schema == "" {
+		return nil, errno.New(errno.NoDbError)
+	}
 	if s.route != nil {
 		if err := s.route.checkRoutine(schema); err != nil {
 			return nil, err
@@ -88,6 +91,9 @@ func (s schemaChange) defineRoutine(q *ast.CreateRoutine) (_ *programs.Routine, 
 
 func (s schemaChange) dropRoutine(q *ast.DropRoutine) error {
 	schema := s.resolveSchema(q.Schema)
+	if schema == "" && !q.Function { // a function may be a loadable one, which has no database
+		return errno.New(errno.NoDbError)
+	}
 	r := s.server.routines.Get(schema, q.Name, q.Function)
 	if r == nil {
 		return s.noteOrError(q.IfExists, errno.New(errno.SpDoesNotExist, programs.KindOf(q.Function), schema+"."+q.Name))
@@ -145,6 +151,9 @@ func (s schemaChange) alterRoutine(q *ast.AlterRoutine) error {
 
 // showCreateRoutine executes SHOW CREATE PROCEDURE and SHOW CREATE FUNCTION.
 func (s showStatement) showCreateRoutine(q *ast.Show, function bool, out Output) error {
+	if s.resolveSchema(q.Schema) == "" {
+		return errno.New(errno.NoDbError)
+	}
 	r, err := s.findRoutine(ast.CallProcedure{Schema: q.Schema, Name: q.Name}, function)
 	if err != nil {
 		return errno.New(errno.SpDoesNotExist, programs.KindOf(function), q.Name)

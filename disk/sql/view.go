@@ -166,6 +166,9 @@ func (s schemaChange) supportsCheckOption(from ast.TableRef) bool {
 
 // dropViews executes DROP VIEW.
 func (s schemaChange) dropViews(q *ast.DropView) error {
+	if err := s.requireSchemas(q.Views); err != nil {
+		return err
+	}
 	if s.evalSession.Personality.DropsTablesTogether() {
 		var views [][2]string
 		err := s.eachDroppedView(q, func(schema, name string) error {

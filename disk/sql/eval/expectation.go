@@ -8,7 +8,7 @@ import (
 )
 
 // An Expectation is the kind of value that the context of a ? asks for. If one bound value does not meet it, MySQL 8 prepares
-// the statement again, and then all parameters have the types of their values: COALESCE(number, ?) can be 'none', and an
+// the statement again, and then all parameters have the types of their values: `n + ?` reads '1.5x' as a DOUBLE, and an
 // integer beside a DECIMAL adds no decimals. The text of a number or a date is still converted.
 type Expectation = byte
 
@@ -21,6 +21,7 @@ const (
 	expectsDecimal
 	expectsDouble
 	expectsText
+	expectsDate
 )
 
 // MeetExpectations reports whether all parameters suit their contexts.
@@ -36,6 +37,9 @@ func MeetExpectations(parameters []values.Value, expected []Expectation) bool {
 func meets(v *values.Value, expected Expectation) bool {
 	kind := v.Kind
 	switch {
+	case expected == expectsDate:
+		_, read, flaw := v.ToFractionalDateTime(values.AllowZeroParts)
+		return kind != values.Time && (read != values.DateTime || flaw != values.TimeOK)
 	case kind == values.String && (expected == expectsSigned || expected == expectsUnsigned): // MySQL reads '1.5', '1e3' and '-1' as DECIMALs
 		return !bytes.ContainsAny(v.Bytes(), "-.eE") || !values.IsNumeric(v.Bytes())
 	case kind == values.Null, kind == values.String, expected <= expectsAnything:
@@ -78,6 +82,8 @@ func ExpectText(s *Session, operands ...Expression) {
 // ExpectType is for a parameter that is compared with a value of the given type, or stored in such a column.
 func ExpectType(s *Session, e Expression, t *values.Type) {
 	switch {
+	case t.Column == disk.TypeDate:
+		expect(s, e, expectsDate)
 	case t.IsTemporal() || t.Column == disk.TypeYear || t.Column == disk.TypeBit || t.Column == disk.TypeNull:
 		expect(s, e, expectsAnything)
 	case t.Class() == values.ClassString:
