@@ -2,7 +2,7 @@ package tablespace
 
 import "github.com/pandabeardb/panda/disk/innodb/page"
 
-// NewSpace initializes the first pages of a tablespace of the given size.
+// NewSpace initializes the first pages of a tablespace of the given size, and extends a file that is shorter.
 func (w *Writer) NewSpace(s *Space, pages, flags uint32) error {
 	first := w.InitPage(s, 0, page.TypeSpace)
 	page.NewSpace(first.Data, s.ID, pages, flags)
@@ -16,6 +16,7 @@ func (w *Writer) NewSpace(s *Space, pages, flags uint32) error {
 	page.Link(a.header(page.SpaceFreeFrag), extent.Node(), a.at)
 	page.PutUint32(a.header(page.SpaceFragUsed), 2)
 	page.PutUint32(a.header(page.SpaceFreeLimit), page.ExtentPages)
+	a.grow(pages)
 	return a.err
 }
 
