@@ -159,9 +159,12 @@ func TestLeaderDraftsWhatAHelperCannot(t *testing.T) {
 	g.require(s.syncBatch(batch))
 	have, err := found(g.onDisk().Crash(diotest.Tears(1)[0]), []*disk.Table{g.r.Table(), twins[1].r.Table()})
 	g.require(err)
+	if want := 2 * (leafyRows + 1); len(have) != want {
+		t.Fatalf("%d rows are recovered, want %d", len(have), want)
+	}
 	for key, row := range have {
-		if id, ok := strings.CutPrefix(key, "two "); ok && have["one "+id] != row || len(have) != 2*(leafyRows+1) {
-			t.Fatalf("the tables differ in %s, of %d rows", key, len(have))
+		if id, ok := strings.CutPrefix(key, "two "); ok && have["one "+id] != row {
+			t.Fatalf("the tables differ in %s", key)
 		}
 	}
 }
