@@ -470,7 +470,7 @@ func (ctx *Context) toTime(e Expression, v values.Value) (m values.Temporal, kin
 		return m, values.Null, false
 	}
 	if ctx.Session.Personality.RoundsFractions() {
-		return ctx.toExactTime(v)
+		return ctx.ToExactTime(v)
 	}
 	if t := e.Type(); t.Column == disk.TypeDate {
 		v = values.RestoreTemporal(v, t)

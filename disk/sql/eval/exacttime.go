@@ -42,14 +42,17 @@ func (ctx *Context) toExactDate(v values.Value, rules values.DateMode) (m values
 	return m, kind, ok
 }
 
-// toExactTime converts a value to a time. The result keeps the date of a value that has one.
-func (ctx *Context) toExactTime(v values.Value) (m values.Temporal, kind values.Kind, ok bool) {
+// ToExactTime converts a value to a time. The result keeps the date of a value that has one.
+func (ctx *Context) ToExactTime(v values.Value) (m values.Temporal, kind values.Kind, ok bool) {
 	if v = ctx.temporalOperand(&v); v.IsNull() || v.IsTemporal() {
 		return v.AsTemporal(), v.Kind, !v.IsNull()
 	}
 	if m, kind, _ = v.ToTime(); kind == values.DateTime {
 		if m == (values.Temporal{}) { // NO_ZERO_DATE does not apply to the time of a zero date
-			if m, _, flaw := v.ToFractionalDateTime(values.AllowZeroParts); flaw == values.TimeOK {
+			if m, found, flaw := v.ToFractionalDateTime(values.AllowZeroParts); flaw == values.TimeOK || found == values.DateTime {
+				if flaw != values.TimeOK {
+					ctx.warnInvalidDate(&v, found)
+				}
 				return m, kind, true
 			}
 		}

@@ -364,7 +364,10 @@ func (c *Call) evalAsMicros(ctx *eval.Context, i int) (micros int64, kind values
 	if m := v.AsTemporal(); v.Kind == values.Date && c.isExactTime && c.name == "timediff" {
 		return toMicros(&m, v.Kind), v.Kind, true
 	}
-	if _, found, _ := v.ToTime(); v.Kind == values.Date || found == values.DateTime {
+	if m, found, _ := v.ToTime(); found == values.DateTime && !m.HasDate() && c.isExactTime && c.name == "timediff" {
+		m, kind, ok = ctx.ToExactTime(v)
+		return toMicros(&m, kind), kind, ok
+	} else if v.Kind == values.Date || found == values.DateTime {
 		kind = values.DateTime
 	}
 	v = ctx.ToFractional(&v, kind, disk.FractionMax)

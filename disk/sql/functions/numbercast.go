@@ -51,7 +51,7 @@ func castYear(c *Call, ctx *eval.Context) values.Value {
 	}
 	year, _, lost := v.CastInteger()
 	isText := v.Kind == values.String && !v.IsEnum() && !v.IsJSON()
-	if bool(lost) && year == 0 && !(isText && bytes.HasPrefix(bytes.TrimLeft(v.Bytes(), " "), []byte("0"))) {
+	if bool(lost) && year == 0 && !(isText && bytes.HasPrefix(bytes.TrimPrefix(bytes.TrimLeft(v.Bytes(), " \t"), []byte("+")), []byte("0"))) {
 		ctx.Warn(errno.WrongValue, "YEAR", v.Bytes())
 		return values.Value{}
 	}

@@ -33,6 +33,9 @@ func (t *Table) widenQuotients(p *Planner) {
 		return
 	}
 	for i := range q.Columns {
+		if boundDecimalColumn(s.Items[i].Expr) != nil {
+			continue
+		}
 		c := &t.Table.Columns[i]
 		wide := values.TypeOf(c)
 		if wide.Values != nil && eval.KeepsDeclaredType(s.Items[i].Expr) { // a merged call of a stored function gives only text
@@ -54,6 +57,9 @@ func (t *Table) widenBoundDecimals(p *Planner) {
 	q := t.Derived
 	for i := 0; q.Union == nil && i < len(q.Columns); i++ {
 		wide := eval.BoundDecimalType(p.Session, q.Selects[0].Items[i].Expr)
+		if c := boundDecimalColumn(q.Selects[0].Items[i].Expr); c != nil {
+			wide = c.Type()
+		}
 		if wide == nil {
 			continue
 		}
@@ -63,6 +69,15 @@ func (t *Table) widenBoundDecimals(p *Planner) {
 			t.Table.Columns[i] = ColumnForType(t.Table.Columns[i].Name, &stored)
 		}
 	}
+}
+
+// boundDecimalColumn returns e if it is a column that widenBoundDecimals has widened, and otherwise nil. No other widened
+// column has more decimals in its type than in storage.
+func boundDecimalColumn(e eval.Expression) *widenedColumn {
+	if c, ok := e.(*widenedColumn); ok && c.typ.Class() == values.ClassDecimal && c.typ.Decimals > c.stored.Type().Decimals {
+		return c
+	}
+	return nil
 }
 
 // isTimeArithmetic reports whether an expression is date or time arithmetic on a string, or a derived table's column for one.

@@ -226,6 +226,11 @@ func (q *Query) tempColumnOf55(i int) disk.Column {
 		}
 	case eval.Declared:
 		return ColumnForType(c.Name, &t)
+	case *widenedColumn:
+		if boundDecimalColumn(e) != nil { // the value keeps its own scale
+			t.SetPrecision(e.stored.Type().Precision(), e.stored.Type().Decimals)
+			return ColumnForType(c.Name, &t)
+		}
 	case *eval.Variable:
 		t.Zerofill = false
 		keepMemberText(&t)

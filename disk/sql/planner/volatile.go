@@ -91,7 +91,9 @@ func (p *Planner) runLocksOnce(condition eval.Expression) {
 	eval.Walk(condition, func(e eval.Expression) bool {
 		switch e := e.(type) {
 		case *functions.Call:
-			e.RunLockOnce()
+			if !contains[*savedValue](e) { // it changes with each outer row
+				e.RunLockOnce()
+			}
 		case *expressions.SubqueryExpr:
 			if q := planOf(e.Subquery); q != nil && q.isBare() {
 				for _, item := range q.Selects[0].Items {

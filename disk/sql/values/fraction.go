@@ -267,7 +267,7 @@ func storeFractional(dst []byte, v *Value, t *Type, c *disk.Column, o StoreOptio
 	if c.Type == disk.TypeTime2 {
 		return storeFractionalTime(dst, v, t, c)
 	}
-	rules := o.DateMode | AllowZeroParts
+	rules := o.dateRules(v)
 	if c.Type == disk.TypeTimestamp2 {
 		rules = o.DateMode&NoZeroDate | NoZeroParts
 	}

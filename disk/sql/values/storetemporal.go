@@ -36,10 +36,10 @@ func storeTemporal(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form
 		}
 		return form.AppendInt(dst, n, width, true), problem
 	case disk.TypeDate:
-		m, problem := toDate(v, t, o.DateMode|AllowZeroParts)
+		m, problem := toDate(v, t, o.dateRules(v))
 		return form.AppendInt(dst, int64(m.Year<<yearShift|m.Month<<monthShift|m.Day), width, signs), problem
 	case disk.TypeDateTime:
-		m, problem := toDateTime(v, t, o.DateMode|AllowZeroParts, errno.WarnDataOutOfRange)
+		m, problem := toDateTime(v, t, o.dateRules(v), errno.WarnDataOutOfRange)
 		return form.AppendInt(dst, m.DateNumber()*1e6+m.TimeNumber(), width, signs), problem
 	}
 	m, problem := toDateTime(v, t, o.DateMode&NoZeroDate|NoZeroParts, errno.WarnDataTruncated)
@@ -53,6 +53,17 @@ func storeTemporal(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form
 		}
 	}
 	return form.AppendInt(dst, seconds, width, false), problem
+}
+
+// dateRules returns the rules for storing v in a DATE or DATETIME. In MySQL 8, NO_ZERO_IN_DATE alone accepts a time on the
+// zero date, if the value is already a DATETIME.
+func (o *StoreOptions) dateRules(v *Value) DateMode {
+	if o.DateMode&(NoZeroDate|NoZeroParts) == NoZeroParts && v.Kind == DateTime && o.Personality.RoundsFractions() {
+		if m := v.AsTemporal(); !m.HasDate() {
+			return AllowZeroParts
+		}
+	}
+	return o.DateMode | AllowZeroParts
 }
 
 func temporalWarning(code errno.Code, what string, v *Value, t *Type) StoreWarning {
