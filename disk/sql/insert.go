@@ -15,7 +15,6 @@ func (s insertStatement) planInsert(q *ast.Insert, parameters []values.Value) (*
 	if k, _ := s.lookupPlan(q, parameters); k != nil {
 		return k, nil
 	}
-	defer s.evalSession.ConvertResults(s.evalSession.ConvertResults(true))
 	start, p := s.startPlan(q), s.newPlanner(parameters)
 	if err := s.materializeDerived(p, q, parameters); err != nil {
 		return nil, err

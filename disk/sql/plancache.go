@@ -220,7 +220,6 @@ func (s *Session) planUpdateOrDelete(tree ast.Statement, parameters []values.Val
 	if k, _ := s.lookupPlan(tree, parameters); k != nil {
 		return k, nil
 	}
-	defer s.evalSession.ConvertResults(s.evalSession.ConvertResults(true))
 	start, p := s.startPlan(tree), s.newPlanner(parameters)
 	if err := s.materializeDerived(p, tree, parameters); err != nil {
 		return nil, err

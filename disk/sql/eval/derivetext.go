@@ -76,12 +76,6 @@ func newConvertedNumber(e Expression, context disk.Type) *convertedText {
 	return &convertedText{e, t}
 }
 
-// isUTCDate reports whether a date is expected, and the string is one like '2024-03-01T10:00:00Z', as JavaScript writes them.
-func (c *convertedText) isUTCDate() bool {
-	v := boundValue(c.Expression)
-	return v != nil && c.typ.HasDate() && bytes.HasSuffix(v.Bytes(), []byte("Z")) && v.IsDate()
-}
-
 func (c *convertedText) Operands() []Expression   { return []Expression{c.Expression} }
 func (c *convertedText) Type() *values.Type       { return &c.typ }
 func (c *convertedText) Print(b *strings.Builder) { Print(b, c.Expression) }

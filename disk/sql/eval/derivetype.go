@@ -101,12 +101,11 @@ func (p *Parameter) announceInteger(s *Session, unsigned bool) {
 }
 
 // DeriveResults is DeriveParameters for the possible results of a function, which may also be documents or strings.
-// A string that is no number or date, as in IFNULL(n, 'none'), stays a string; see ConvertResults for the exceptions.
 func DeriveResults(s *Session, results ...*Expression) {
 	DeriveParameters(s, results...)
 	context := disk.TypeNull
 	for _, e := range results {
-		if unsuited, ok := (*e).(*convertedText); ok && (s.KeepsBoundTypes || !s.ConvertsResults && !s.CachesConstants && !unsuited.isUTCDate()) {
+		if unsuited, ok := (*e).(*convertedText); ok && s.KeepsBoundTypes {
 			*e = unsuited.Expression
 		}
 		if !IsBound(*e) {
@@ -122,14 +121,6 @@ func DeriveResults(s *Session, results ...*Expression) {
 			expect(s, *e, expectsDate)
 		}
 	}
-}
-
-// ConvertResults sets ConvertsResults, and returns its previous value. It is set while a write is planned, except for values that
-// are stored as text. DeriveResults then converts every string, as it does in a condition. Otherwise a blank parameter would
-// make `DELETE … WHERE n = COALESCE(?, n)` find zeros, and `SET d = COALESCE(?, d)` store zero dates.
-func (s *Session) ConvertResults(convert bool) (before bool) {
-	before, s.ConvertsResults = s.ConvertsResults, convert
-	return before
 }
 
 func isBoundNull(e *Expression) bool { return IsBound(*e) && (*e).Type().Column == disk.TypeNull }

@@ -8,7 +8,7 @@ import (
 )
 
 // An Expectation is the kind of value that the context of a ? asks for. If one bound value does not meet it, MySQL 8 prepares
-// the statement again, and then all parameters have the types of their values: `n + ?` reads '1.5x' as a DOUBLE, and an
+// the statement again, and then all parameters have the types of their values: COALESCE(number, ?) can be 'none', and an
 // integer beside a DECIMAL adds no decimals. The text of a number or a date is still converted.
 type Expectation = byte
 

@@ -115,8 +115,6 @@ type Session struct {
 	ParameterTypes        []byte             // while a statement is prepared: receives the kind of integer that each ? expects
 	Expectations          []Expectation      // while a statement is prepared: receives an entry for each ?
 	KeepsBoundTypes       bool               // a parameter of the running statement does not meet its Expectation
-	ConvertsResults       bool               // see ConvertResults
-	TextItems             []ast.Expr         // the select items that the INSERT being planned stores as text
 	RoundsQuotients       bool               // DIV rounds, as in MySQL 5.5.9, because existing rows were partitioned that way
 	ExplicitTimestamps    bool               // explicit_defaults_for_timestamp
 	FoldNames             bool               // lower_case_table_names=1

@@ -18,9 +18,6 @@ import (
 func Compile(e ast.Expr, s eval.Scope) (eval.Expression, error) {
 	c := compiler{scope: s, session: s.Session()}
 	defer c.setCaching(false)()
-	if slices.Contains(c.session.TextItems, e) {
-		defer c.session.ConvertResults(c.session.ConvertResults(false))
-	}
 	c.expectDefault(e)
 	return c.compile(e)
 }

@@ -18,7 +18,6 @@ import (
 func CompileAssigned(e ast.Expr, s eval.Scope, to *disk.Column) (eval.Expression, error) {
 	c := compiler{scope: s, session: s.Session()}
 	defer c.setCaching(false)()
-	defer c.session.ConvertResults(c.session.ConvertResults(!HoldsText(to)))
 	if c.isUntyped(e) {
 		t := values.TypeOf(to)
 		c.expect(e, contextOf(&t))
@@ -33,9 +32,6 @@ func CompileAssigned(e ast.Expr, s eval.Scope, to *disk.Column) (eval.Expression
 	}
 	return x, err
 }
-
-// HoldsText reports whether a column is a string or a document.
-func HoldsText(c *disk.Column) bool { return c.Type.IsString() || c.Type == disk.TypeJSON }
 
 // Expect announces the type that an expression will be converted to, for a caller that does not compile it itself.
 func Expect(s *eval.Session, e ast.Expr, t *values.Type) {

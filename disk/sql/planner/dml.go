@@ -46,14 +46,6 @@ func (t *InsertTarget) PlanSource(q *ast.Query, columns []int) (*Query, error) {
 			expressions.Expect(p.Session, items[i].Expr, &typ)
 		}
 	}
-	defer func() { p.Session.TextItems = nil }()
-	for _, sel := range q.Selects {
-		for i, item := range sel.Items {
-			if len(p.Parameters) > 0 && len(sel.Items) == len(columns) && expressions.HoldsText(&t.Table.Table.Columns[columns[i]]) {
-				p.Session.TextItems = append(p.Session.TextItems, item.Expr)
-			}
-		}
-	}
 	return p.PlanQuery(q)
 }
 

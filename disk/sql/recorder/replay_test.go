@@ -213,8 +213,8 @@ func TestVariableWithManyDecimals(t *testing.T) {
 // The value that does not suit its context is logged as a literal, so the log must say that the others kept their types.
 func TestReplayKeepsBoundTypes(t *testing.T) {
 	s, other := start(t, newerFolder(t)), start(t, newerFolder(t))
-	must(t, connect(t, s.Server, "test"), `CREATE TABLE t (id INT UNSIGNED, n DECIMAL(5,2), v TEXT); INSERT INTO t (id) VALUES (1);
-		SET binlog_format = STATEMENT, @v = 3, @id = 1; PREPARE s FROM 'UPDATE t SET v = CONCAT(IFNULL(n, ?), " EUR") WHERE id = ?'; EXECUTE s USING @v, @id`)
+	must(t, connect(t, s.Server, "test"), `CREATE TABLE t (id INT UNSIGNED, n INT, v TEXT); INSERT INTO t (id) VALUES (1);
+		SET binlog_format = STATEMENT, @v = 'fallback', @id = 1; PREPARE s FROM 'UPDATE t SET v = IFNULL(n, ?) WHERE id = ?'; EXECUTE s USING @v, @id`)
 	must(t, connect(t, other.Server, "test"), "DROP DATABASE test")
 	replayer, err := other.NewReplayer(sql.ReplayOptions{Settings: other.ReplaySettings(), HadRows: func(string) bool { return false },
 		Inexact: func(reason string) error { return errors.New(reason) }, OrderDependent: func([]byte) {}})
@@ -225,7 +225,7 @@ func TestReplayKeepsBoundTypes(t *testing.T) {
 	if err = errors.Join(err, replayer.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if have := content(t, other.Server); have != content(t, s.Server) || !strings.Contains(have, "3.00 EUR") {
+	if have := content(t, other.Server); have != content(t, s.Server) || !strings.Contains(have, "fallback") {
 		t.Error(have)
 	}
 }
