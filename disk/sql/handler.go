@@ -219,7 +219,7 @@ func (s *Session) closeHandlers(schema, name string) {
 
 // execAdmin executes a table maintenance statement.
 func (s *Session) execAdmin(q *ast.Admin, out Output) error {
-	if err := s.requireSchemas(q.Tables); err != nil {
+	if err := requireSchemas(s.resolveSchema(""), q.Tables); err != nil {
 		return err
 	}
 	run := admin.MaintainTables
@@ -241,9 +241,9 @@ func (s *Session) execAdmin(q *ast.Admin, out Output) error {
 }
 
 // requireSchemas refuses a table name without a database if none is selected.
-func (s *Session) requireSchemas(tables []*ast.TableName) error {
+func requireSchemas(selected string, tables []*ast.TableName) error {
 	for _, t := range tables {
-		if s.resolveSchema(t.Schema) == "" {
+		if t.Schema == "" && selected == "" {
 			return errno.New(errno.NoDbError)
 		}
 	}
