@@ -516,7 +516,7 @@ func (s schemaChange) buildDefinition(schema string, q *ast.CreateTable, model *
 		}
 		for i := range query.Columns {
 			from, column, plain := query.OriginColumn(i)
-			c, path := query.CreateTableColumn(i), columnPath(&query.Columns[i], plain)
+			c, path := query.CreateTableColumn(&s.evalSession, i), columnPath(&query.Columns[i], plain)
 			getsZero := from == nil || path == ddl.ThroughView && from.Columns[column].Generation != disk.GeneratedDefault
 			if getsZero && query.Columns[i].Type.HasDate() && !c.Nullable() && s.evalSession.Personality.ValidatesDefinitionsStrictly() &&
 				s.isStrict() && s.evalSession.Mode&eval.ModeNoZeroDate != 0 { // the zero date would be an invalid default

@@ -82,5 +82,5 @@ func selectedColumn(s Session, source *planner.Source, expression string) (disk.
 	if err != nil {
 		return disk.Column{}, err
 	}
-	return plan.CreateTableColumn(0), nil
+	return plan.CreateTableColumn(p.Session, 0), nil
 }

@@ -56,10 +56,7 @@ func (t *Table) widenQuotients(p *Planner) {
 func (t *Table) widenBoundDecimals(p *Planner) {
 	q := t.Derived
 	for i := 0; q.Union == nil && i < len(q.Columns); i++ {
-		wide := eval.BoundDecimalType(p.Session, q.Selects[0].Items[i].Expr)
-		if c := boundDecimalColumn(q.Selects[0].Items[i].Expr); c != nil {
-			wide = c.Type()
-		}
+		wide := q.boundDecimalType(p.Session, i)
 		if wide == nil {
 			continue
 		}
@@ -69,6 +66,18 @@ func (t *Table) widenBoundDecimals(p *Planner) {
 			t.Table.Columns[i] = ColumnForType(t.Table.Columns[i].Name, &stored)
 		}
 	}
+}
+
+// boundDecimalType returns the widest DECIMAL if a column is a bound DECIMAL, and otherwise nil.
+func (q *Query) boundDecimalType(s *eval.Session, i int) *values.Type {
+	if q.Union != nil {
+		return nil
+	}
+	e := q.Selects[0].Items[i].Expr
+	if c := boundDecimalColumn(e); c != nil {
+		return c.Type()
+	}
+	return eval.BoundDecimalType(s, e)
 }
 
 // boundDecimalColumn returns e if it is a column that widenBoundDecimals has widened, and otherwise nil. No other widened

@@ -329,7 +329,12 @@ func (c *Column) FromMergedView() bool { return c.Table != nil && c.Table.inMerg
 
 // CreateTableColumn returns the column that CREATE TABLE … SELECT creates: a copy of a table column, or a column for a
 // function's result. For such a result, INT holds one more digit than it does in a temporary table.
-func (q *Query) CreateTableColumn(i int) disk.Column {
+func (q *Query) CreateTableColumn(s *eval.Session, i int) disk.Column {
+	if t := q.boundDecimalType(s, i); t != nil { // later rows may need more digits than this value has
+		wide := *t
+		wide.Nullable = true
+		return ColumnForType(q.Columns[i].Name, &wide)
+	}
 	c := q.TempColumnDefinition(i)
 	if t := *q.Columns[i].Type; q.Union == nil && q.Columns[i].Table == nil && eval.KeepsDeclaredType(q.Selects[0].Items[i].Expr) {
 		switch {
