@@ -46,7 +46,7 @@ func (s tableLocking) execFlush(q *ast.Flush) error {
 }
 
 func (s tableLocking) flushTables(q *ast.Flush) error {
-	if err := requireSchemas(s.resolveSchema(""), q.Tables); err != nil {
+	if err := s.client.requireSchemas(s.schema, q.Tables); err != nil {
 		return err
 	}
 	for _, h := range s.handlers {

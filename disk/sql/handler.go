@@ -219,7 +219,7 @@ func (s *Session) closeHandlers(schema, name string) {
 
 // execAdmin executes a table maintenance statement.
 func (s *Session) execAdmin(q *ast.Admin, out Output) error {
-	if err := requireSchemas(s.resolveSchema(""), q.Tables); err != nil {
+	if err := s.client.requireSchemas(s.schema, q.Tables); err != nil {
 		return err
 	}
 	run := admin.MaintainTables
@@ -240,10 +240,14 @@ func (s *Session) execAdmin(q *ast.Admin, out Output) error {
 	return s.sendRows(out, columns, rows...)
 }
 
+// needsSchema reports whether the client's statements must select or name a database. Release 1.0.0-rc1 logged statements
+// that did neither, so a replayed one need not.
+func (c *Client) needsSchema() bool { return c.replicator == nil }
+
 // requireSchemas refuses a table name without a database if none is selected.
-func requireSchemas(selected string, tables []*ast.TableName) error {
+func (c *Client) requireSchemas(selected string, tables []*ast.TableName) error {
 	for _, t := range tables {
-		if t.Schema == "" && selected == "" {
+		if t.Schema == "" && selected == "" && c.needsSchema() {
 			return errno.New(errno.NoDbError)
 		}
 	}

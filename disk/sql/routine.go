@@ -91,7 +91,7 @@ func (s schemaChange) defineRoutine(q *ast.CreateRoutine) (_ *programs.Routine, 
 
 func (s schemaChange) dropRoutine(q *ast.DropRoutine) error {
 	schema := s.resolveSchema(q.Schema)
-	if schema == "" && !q.Function { // a function may be a loadable one, which has no database
+	if schema == "" && s.client.needsSchema() && !q.Function { // a function may be a loadable one, which has no database
 		return errno.New(errno.NoDbError)
 	}
 	r := s.server.routines.Get(schema, q.Name, q.Function)

@@ -230,7 +230,7 @@ func (s schemaChange) setTriggers(source *planner.Source, all []frm.Trigger) err
 
 // findTrigger searches all tables of a database for a trigger.
 func (s *Session) findTrigger(schema, name string) (*trigger, *planner.Source, error) {
-	if schema == "" {
+	if schema == "" && s.client.needsSchema() {
 		return nil, nil, errno.New(errno.NoDbError)
 	}
 	names, err := s.server.tables.Names(schema)

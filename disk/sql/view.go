@@ -166,7 +166,7 @@ func (s schemaChange) supportsCheckOption(from ast.TableRef) bool {
 
 // dropViews executes DROP VIEW.
 func (s schemaChange) dropViews(q *ast.DropView) error {
-	if err := requireSchemas(s.resolveSchema(""), q.Views); err != nil {
+	if err := s.client.requireSchemas(s.schema, q.Views); err != nil {
 		return err
 	}
 	if s.evalSession.Personality.DropsTablesTogether() {

@@ -200,22 +200,8 @@ func (a *Applier) admit(statement ast.Statement) (bool, error) {
 			a.outcome.tolerated = []errno.Code{errno.TrgDoesNotExist}
 		}
 	}
-	if q.Schema == "" && ranWithoutSchema(statement) {
-		a.outcome.tolerated = append(slices.Clip(a.outcome.tolerated), errno.NoDbError)
-	}
 	a.outcome.refusal = a.beforeDDL(statement)
 	return a.outcome.refusal == nil, nil
-}
-
-// ranWithoutSchema reports whether 1.0.0-rc1 accepted and logged the statement when it lacked a database. It then changed nothing.
-func ranWithoutSchema(statement ast.Statement) bool {
-	switch s := statement.(type) {
-	case *ast.DropRoutine, *ast.DropTrigger, *ast.Admin, *ast.Flush:
-		return true
-	case *ast.DropView:
-		return !slices.ContainsFunc(s.Views, func(v *ast.TableName) bool { return v.Schema != "" })
-	}
-	return false
 }
 
 // dependsOnRowOrder reports whether a statement without ORDER BY uses LIMIT or assigns numbers to rows. The parameter

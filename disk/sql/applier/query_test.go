@@ -26,15 +26,3 @@ func TestDependsOnRowOrder(t *testing.T) {
 		}
 	}
 }
-
-func TestRanWithoutSchema(t *testing.T) {
-	for text, want := range map[string]bool{
-		"DROP PROCEDURE IF EXISTS p": true, "DROP TRIGGER IF EXISTS x": true, "ANALYZE TABLE t": true, "FLUSH TABLES t": true,
-		"DROP VIEW IF EXISTS v": true, "DROP VIEW IF EXISTS v, d.w": false, "DROP TABLE IF EXISTS t": false,
-	} {
-		statement, _, err := parser.Parse([]byte(text), &parser.Options{})
-		if err != nil || ranWithoutSchema(statement) != want {
-			t.Errorf("%s: want %v (%v)", text, want, err)
-		}
-	}
-}

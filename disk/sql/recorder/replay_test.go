@@ -1,6 +1,7 @@
 package recorder_test
 
 import (
+	"bytes"
 	"errors"
 	"strings"
 	"testing"
@@ -226,6 +227,30 @@ func TestReplayKeepsBoundTypes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if have := content(t, other.Server); have != content(t, s.Server) || !strings.Contains(have, "fallback") {
+		t.Error(have)
+	}
+}
+
+// Release 1.0.0-rc1 accepted and logged names without a database while none was selected.
+func TestReplayWithoutDatabase(t *testing.T) {
+	s, other := start(t, diotest.New()), start(t, diotest.New())
+	must(t, connect(t, s.Server, ""), `CREATE DATABASE gone; CREATE VIEW test.w AS SELECT 1; CREATE TABLE test.t (a INT); DROP VIEW IF EXISTS gone.v, test.w;
+		DROP PROCEDURE IF EXISTS gone.p; DROP TRIGGER IF EXISTS gone.x; ANALYZE TABLE gone.t; FLUSH TABLES gone.t; INSERT INTO test.t VALUES (1)`)
+	must(t, connect(t, other.Server, "test"), "DROP DATABASE test")
+	replayer, err := other.NewReplayer(sql.ReplayOptions{Settings: other.ReplaySettings(), HadRows: func(string) bool { return false },
+		Inexact: func(reason string) error { return errors.New(reason) }, OrderDependent: func([]byte) {}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	unqualified := 0
+	err = s.eachEvent(func(_ binlog.Header, event []byte) error {
+		unqualified += bytes.Count(event, []byte("gone."))
+		return replayer.Apply(bytes.ReplaceAll(event, []byte("gone."), []byte("     ")))
+	})
+	if err = errors.Join(err, replayer.Close()); err != nil || unqualified != 5 {
+		t.Fatalf("%d statements without a database: %v", unqualified, err)
+	}
+	if have := content(t, other.Server); have != content(t, s.Server) {
 		t.Error(have)
 	}
 }
