@@ -43,7 +43,7 @@ func collationList() string {
 	for id := uint16(1); id < firstCollationOfMySQL8; id++ {
 		info, ok := collation.Lookup(id)
 		switch {
-		case !ok:
+		case !ok, id == collation.ToLower: // only the 8.4 personality has it
 		case collation.Proved(id):
 			count++
 			proved[info.Charset] = append(proved[info.Charset], strings.TrimPrefix(info.Name, info.Charset+"_"))
