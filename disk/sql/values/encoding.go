@@ -40,7 +40,7 @@ const (
 
 // AppendEncoded appends a lossless encoding of the value, which Decode reads.
 func (v *Value) AppendEncoded(dst []byte) []byte {
-	if v.detail != 0 && v.Kind != String {
+	if v.detail != 0 && (v.Kind != String || v.isJSON) {
 		dst = append(dst, byte(encodedDetail), v.detail)
 	}
 	if v.fraction > 0 {

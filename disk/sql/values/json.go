@@ -38,7 +38,7 @@ func (v *Value) IsJSON() bool { return v.isJSON }
 // amongText is the detail of a document that is the value of a string expression, such as IF(x, doc, 0).
 const amongText = 254
 
-// AmongText marks a document as such a value.
+// AmongText marks a document as such a value. Arithmetic still reads the document, but Store takes its text.
 func (v Value) AmongText() Value {
 	v.detail = amongText
 	return v
