@@ -194,7 +194,10 @@ func TestBesideGalera(t *testing.T) {
 		direct, indirect = append(direct, a.Seconds()/b.Seconds()), append(indirect, r.Seconds()/b.Seconds())
 	}
 	t.Logf("time relative to Galera: through the leader %.2f (rounds %.2f), through a follower %.2f (rounds %.2f)", middle(direct), direct, middle(indirect), indirect)
-	if middle(direct) > 0.8 {
-		t.Error("wanted at most 0.8 through the leader")
+	if middle(direct) > 0.7 {
+		t.Error("wanted at most 0.7 through the leader")
+	}
+	if middle(indirect) > 0.9 {
+		t.Error("wanted at most 0.9 through a follower")
 	}
 }

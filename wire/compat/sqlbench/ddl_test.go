@@ -21,7 +21,8 @@ var ddlSteps = []struct{ name, text string }{
 	{"DROP", "DROP TABLE $"},
 }
 
-// TestDDL compares each step on many small tables, and then all steps on one table after the other.
+// TestDDL compares each step on many small tables, and then all steps on one table after the other. No DDL may
+// take longer than on the fastest original.
 func TestDDL(t *testing.T) {
 	testenv.BenchOnly(t)
 	const tables = 20
@@ -30,8 +31,8 @@ func TestDDL(t *testing.T) {
 			for _, s := range all {
 				s.Must("CREATE DATABASE %s; USE %[1]s; SET default_storage_engine = %[1]s", engine)
 			}
-			compare := func(name string, statements ...string) {
-				all.compare(t, engine+" "+name, *rounds, tables, func(s *mysqld.Server, round int) {
+			compare := func(name string, statements ...string) standing {
+				return all.compare(t, engine+" "+name, *rounds, tables, func(s *mysqld.Server, round int) {
 					for i := range tables {
 						for _, text := range statements {
 							s.Must("%s", strings.ReplaceAll(text, "$", fmt.Sprint("t", round*tables+i)))
@@ -41,10 +42,12 @@ func TestDDL(t *testing.T) {
 			}
 			var life []string
 			for _, step := range ddlSteps {
-				compare(step.name, step.text)
+				if result := compare(step.name, step.text); step.name != "INSERT" {
+					result.wantTime(1)
+				}
 				life = append(life, step.text)
 			}
-			compare("all", life...)
+			compare("all", life...).wantTime(1)
 		}
 	})
 }

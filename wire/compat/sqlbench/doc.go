@@ -6,7 +6,8 @@
 // # Tests
 //
 // The comparisons run with PANDA_TEST=bench. Each alternates between the servers, and reports the ratio of the
-// processor time that the server processes take.
+// processor time that the server processes take. A test fails, after it has logged all its figures, if a median misses
+// its limit against the original that is best in that workload.
 //
 //   - TestTPCH runs the queries beside MariaDB 10.11, and fails if a result differs. -scale sets the size of the data,
 //     -queries selects queries, and -data keeps the loaded data directories for the next run.

@@ -17,8 +17,9 @@ var workloadPattern = flag.String("workloads", "", "sysbench runs only the workl
 
 // A workload is one of sysbench's OLTP scripts.
 type workload struct {
-	script string
-	events int // number of transactions per measurement
+	script           string
+	events           int     // number of transactions per measurement
+	costMax, rateMin float64 // limits against the best original; 0 for none
 }
 
 func needSysbench(t *testing.T) {
@@ -51,9 +52,12 @@ func (all contestants) compareSysbench(t *testing.T, rows int, clients []int, wo
 	for _, w := range workloads {
 		for _, n := range clients {
 			if name := fmt.Sprintf("%s/%d", w.script, n); only.MatchString(name) {
-				all.compare(t, name, *rounds, w.events, func(s *mysqld.Server, _ int) {
+				result := all.compare(t, name, *rounds, w.events, func(s *mysqld.Server, _ int) {
 					sysbench(s, w.script, fmt.Sprint("--threads=", n), fmt.Sprint("--events=", w.events), "run")
 				})
+				if result.wantRate(w.rateMin); w.costMax > 0 {
+					result.wantCost(w.costMax)
+				}
 			}
 		}
 	}
@@ -63,15 +67,24 @@ func (all contestants) compareSysbench(t *testing.T, rows int, clients []int, wo
 func TestSysbench(t *testing.T) {
 	needSysbench(t)
 	withAndWithoutLog(t, func(t *testing.T, servers contestants) {
-		servers.compareSysbench(t, 100_000, []int{1, 16},
-			[]workload{{"point_select", 20_000}, {"read_only", 1000}, {"read_write", 600}, {"write_only", 2000}, {"update_index", 4000}, {"insert", 4000}})
+		servers.compareSysbench(t, 100_000, []int{1, 16}, []workload{
+			{script: "point_select", events: 20_000},
+			{script: "read_only", events: 1000},
+			{script: "read_write", events: 600, costMax: 0.6},
+			{script: "write_only", events: 2000, costMax: 0.7},
+			{script: "update_index", events: 4000, costMax: 0.7},
+			{script: "insert", events: 4000, costMax: 0.7},
+		})
 	})
 }
 
 // In TestColdTable, the table is about eight times as large as the buffer pool.
 func TestColdTable(t *testing.T) {
 	needSysbench(t)
-	startContestants(t, "--innodb-buffer-pool-size=32M").compareSysbench(t, 1_000_000, []int{16}, []workload{{"update_index", 8000}, {"read_write", 1000}})
+	startContestants(t, "--innodb-buffer-pool-size=32M").compareSysbench(t, 1_000_000, []int{16}, []workload{
+		{script: "update_index", events: 8000, rateMin: 1.2},
+		{script: "read_write", events: 1000, rateMin: 1.2},
+	})
 }
 
 // TestSerialShare measures which part of a write's processor time is spent under InnoDB's locks that all writers share.

@@ -93,7 +93,7 @@ func TestTPCC(t *testing.T) {
 		for _, clients := range []int{1, 16} {
 			servers.compare(t, fmt.Sprint("tpcc/", clients), *rounds, transactions, func(s *mysqld.Server, round int) {
 				size.run(t, s, uint64(round<<8|clients), clients, transactions)
-			})
+			}).wantCost(0.6)
 		}
 		checkTPCC(t, servers[0].Server)
 	})
