@@ -53,15 +53,15 @@ func TestSuites(t *testing.T) {
 }
 
 // run returns the tests that have passed so far, and the output of this run.
-func (s suite) run(t *testing.T, file string, server *mysqld.Server) (passed []string, output []byte) {
+func (s suite) run(t *testing.T, file string, server *mysqld.Server, arguments ...string) (passed []string, output []byte) {
 	programs, err := filepath.Abs("testdata/suites")
 	if err != nil {
 		t.Fatal(err)
 	}
-	server.Must("CREATE DATABASE IF NOT EXISTS test; CREATE DATABASE test_schema")
+	server.Must("CREATE DATABASE IF NOT EXISTS test; CREATE DATABASE IF NOT EXISTS test_schema")
 	home := mysqld.Home(t, "apps-suites")
 	cmd := exec.CommandContext(t.Context(), filepath.Join(home, "bin/python"), filepath.Join(programs, s.name+"_suite.py"))
-	cmd.Dir = filepath.Join(home, s.name)
+	cmd.Args, cmd.Dir = append(cmd.Args, arguments...), filepath.Join(home, s.name)
 	cmd.Env = append(os.Environ(), "PYTHONPATH="+programs, "PYTHONPYCACHEPREFIX="+filepath.Join(home, "bytecode"), "PASSED="+file,
 		"SOCKET="+string(server.Query("SELECT @@socket")[0][0]))
 	output, err = cmd.CombinedOutput()

@@ -1,4 +1,4 @@
-"""Runs Django's tests, and is also their settings module. suites_test.go describes the environment."""
+"""Runs Django's tests, or those that the arguments name, and is also their settings module. suites_test.go describes the environment."""
 import os
 import subprocess
 import sys
@@ -42,7 +42,7 @@ if __name__ == "__main__":
     os.chdir("tests")
     # admin_scripts starts hundreds of processes, none of which uses the database. gis_tests needs another backend.
     omitted = {"admin_scripts", "gis_tests", "import_error_package", "test_runner_apps"}
-    labels = sorted({file.parent.name for file in Path().glob("*/__init__.py")} - omitted)
+    labels = sys.argv[1:] or sorted({file.parent.name for file in Path().glob("*/__init__.py")} - omitted)
     batch = 16  # many tests list all tables, so they are faster with few applications installed
     for i in range(0, len(labels), batch):
         subprocess.run([sys.executable, "runtests.py", "--settings=django_suite", "--noinput", "--parallel=1", *labels[i : i + batch]])
