@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/results"
+	"github.com/pandabeardb/panda/disk/sql/tablecache"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
@@ -23,6 +25,7 @@ const generalChanges = `Rows, indexes and table definitions are not rewritten. T
   MySQL 5.5 and earlier releases of panda refuse the directory. The way back is a dump.
   An earlier backup restores as 5.5. Take a new one, and do not replay later binary logs onto an earlier one.
   Fractions of seconds are rounded, REGEXP uses ICU's patterns, and the last of two equal JSON keys wins.
+  Some functions and operators have other result types, or other results for invalid or extreme arguments.
   The next start gives the grant tables the layout of 8.4. GRANT no longer creates accounts.
   FOR UPDATE needs UPDATE, DELETE or LOCK TABLES, and a new foreign key needs REFERENCES.
   GET_LOCK no longer releases the session's other lock.
@@ -33,10 +36,11 @@ const generalChanges = `Rows, indexes and table definitions are not rewritten. T
 `
 
 // storedCode is a derived table of all views and stored programs.
-const storedCode = `(SELECT CONCAT(LOWER(ROUTINE_TYPE), ' ', ROUTINE_SCHEMA, '.', ROUTINE_NAME) name, SQL_MODE mode, ROUTINE_DEFINITION body FROM ROUTINES
-	UNION ALL SELECT CONCAT('trigger ', TRIGGER_SCHEMA, '.', TRIGGER_NAME), SQL_MODE, ACTION_STATEMENT FROM TRIGGERS
-	UNION ALL SELECT CONCAT('event ', EVENT_SCHEMA, '.', EVENT_NAME), SQL_MODE, EVENT_DEFINITION FROM EVENTS
-	UNION ALL SELECT CONCAT('view ', TABLE_SCHEMA, '.', TABLE_NAME), '', VIEW_DEFINITION FROM VIEWS) code`
+const storedCode = `(SELECT *, CONCAT(kind, ' ', db, '.', object) name FROM (
+	SELECT LOWER(ROUTINE_TYPE) kind, ROUTINE_SCHEMA db, ROUTINE_NAME object, SQL_MODE mode, ROUTINE_DEFINITION body FROM ROUTINES
+	UNION ALL SELECT 'trigger', TRIGGER_SCHEMA, TRIGGER_NAME, SQL_MODE, ACTION_STATEMENT FROM TRIGGERS
+	UNION ALL SELECT 'event', EVENT_SCHEMA, EVENT_NAME, SQL_MODE, EVENT_DEFINITION FROM EVENTS
+	UNION ALL SELECT 'view', TABLE_SCHEMA, TABLE_NAME, '', VIEW_DEFINITION FROM VIEWS) parts) code`
 
 const userColumns = ` FROM COLUMNS WHERE TABLE_SCHEMA NOT IN ('mysql', 'information_schema', 'performance_schema') AND `
 
@@ -54,6 +58,20 @@ var affectedObjects = []struct{ title, query string }{
 		`SELECT CONCAT_WS('.', EVENT_SCHEMA, EVENT_NAME) FROM EVENTS WHERE STATUS = 'ENABLED'`},
 	{"These views group rows, and must satisfy ONLY_FULL_GROUP_BY",
 		`SELECT CONCAT_WS('.', TABLE_SCHEMA, TABLE_NAME) FROM VIEWS WHERE VIEW_DEFINITION LIKE '% group by %'`},
+	{"Writes through these views must satisfy the CHECK OPTION of a view that they read",
+		`SELECT DISTINCT CONCAT_WS('.', v.TABLE_SCHEMA, v.TABLE_NAME) FROM VIEWS below JOIN VIEWS v ON below.CHECK_OPTION <> 'NONE' AND v.CHECK_OPTION <> 'CASCADED' ` +
+			"AND LOCATE(CONCAT('`', below.TABLE_SCHEMA, '`.`', below.TABLE_NAME, '`'), v.VIEW_DEFINITION)"},
+	{"These generated columns keep their stored values and index entries, but new ones follow the functions of 8.4",
+		`SELECT CONCAT_WS('.', TABLE_SCHEMA, TABLE_NAME, COLUMN_NAME)` + userColumns + `EXTRA REGEXP '(VIRTUAL|STORED) GENERATED'`},
+	{"These triggers will also fire if ON DUPLICATE KEY UPDATE changes nothing",
+		`SELECT CONCAT_WS('.', TRIGGER_SCHEMA, TRIGGER_NAME) FROM TRIGGERS WHERE ACTION_TIMING = 'AFTER' AND EVENT_MANIPULATION = 'UPDATE'`},
+	{"These triggers will see, and may replace, the new value of ON UPDATE CURRENT_TIMESTAMP",
+		`SELECT CONCAT_WS('.', TRIGGER_SCHEMA, TRIGGER_NAME) FROM TRIGGERS WHERE ACTION_TIMING = 'BEFORE' AND EVENT_MANIPULATION = 'UPDATE' ` +
+			`AND (EVENT_OBJECT_SCHEMA, EVENT_OBJECT_TABLE) IN (SELECT TABLE_SCHEMA, TABLE_NAME` + userColumns + `EXTRA LIKE '%on update%')`},
+	{"These have several handlers; that of the innermost block will win, even over a more specific one",
+		`SELECT name FROM ` + storedCode + ` WHERE body REGEXP 'handler[[:space:]]+for.*handler[[:space:]]+for'`},
+	{"These keep the sql_mode NO_ZERO_DATE, under which a comparison with their zero date will fail",
+		`SELECT name FROM ` + storedCode + ` WHERE mode LIKE '%NO_ZERO_DATE%' AND body LIKE '%0000-00-00%'`},
 	{"These use patterns, named locks or utf8mb4, whose default collation changes",
 		`SELECT name FROM ` + storedCode + ` WHERE body REGEXP 'regexp|rlike|get_lock|utf8mb4' UNION SELECT ` +
 			`CONCAT(LOWER(ROUTINE_TYPE), ' ', SPECIFIC_SCHEMA, '.', SPECIFIC_NAME) FROM PARAMETERS WHERE COLLATION_NAME = 'utf8mb4_general_ci'`},
@@ -87,7 +105,7 @@ func Convert(path string, to personality.Personality, apply bool, out io.Writer)
 	}
 	fmt.Fprint(out, generalChanges)
 	printList(out, "These defaults change, unless an option sets them", changedDefaults(dir.Personality(), to))
-	if err := errors.Join(listSchemasWithoutCollation(dir, out), listAffectedObjects(dir, out)); err != nil {
+	if err := errors.Join(listSchemasWithoutCollation(dir, out), listAffectedObjects(dir, out), listTrial(dir, to, out)); err != nil {
 		return err
 	}
 	if !apply {
@@ -129,30 +147,48 @@ func listSchemasWithoutCollation(dir *datadir.Dir, out io.Writer) error {
 	return err
 }
 
-func listAffectedObjects(dir *datadir.Dir, out io.Writer) (err error) {
+func listAffectedObjects(dir *datadir.Dir, out io.Writer) error {
+	return withCatalog(dir, func(server *sql.Server) error { return openAccounts(dir, server) }, func(s *sql.Session) error {
+		for _, objects := range affectedObjects {
+			rows, err := queryTexts(s, objects.query)
+			if err != nil {
+				return err
+			}
+			printList(out, objects.title, slices.Concat(rows...))
+		}
+		return nil
+	})
+}
+
+// withCatalog opens a server, calls `setUp` unless it is nil, and calls `do` with a session in information_schema.
+func withCatalog(dir tablecache.Directory, setUp func(*sql.Server) error, do func(*sql.Session) error) (err error) {
 	server, err := sql.Open(dir)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, server.Close()) }()
-	if err := openAccounts(dir, server); err != nil {
-		return err
+	if setUp != nil {
+		if err := setUp(server); err != nil {
+			return err
+		}
 	}
 	session, err := server.Connect(&sql.Client{ID: server.NextID(), Schema: "information_schema", Collation: collation.DefaultOf("utf8"), AllPrivileges: true}, nil)
 	if err != nil {
 		return err
 	}
 	defer session.Close()
-	for _, objects := range affectedObjects {
-		var found results.Collector
-		if err := session.Run([]byte(objects.query), &found); err != nil {
-			return err
+	return do(session)
+}
+
+func queryTexts(s *sql.Session, query string) (rows [][]string, err error) {
+	var found results.Collector
+	err = s.Run([]byte(query), &found)
+	for _, row := range found.Rows {
+		texts := make([]string, len(row))
+		for i := range row {
+			texts[i] = string(row[i].Text(nil))
 		}
-		var names []string
-		for _, row := range found.Rows {
-			names = append(names, string(row[0].Text(nil)))
-		}
-		printList(out, objects.title, names)
+		rows = append(rows, texts)
 	}
-	return nil
+	return rows, err
 }
