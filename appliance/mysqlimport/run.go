@@ -208,6 +208,8 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 	if err != nil {
 		return nil, err
 	}
+	im.noteSettings()
+	im.noteFulltext(checked.tables)
 	ctx, abort := context.WithCancel(ctx)
 	defer abort()
 	shares := divide(checked.tables, im.config.Connections)
@@ -237,7 +239,7 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 	}
 	im.result = Result{Databases: len(job.schema.databases), Tables: len(job.schema.tables), Programs: len(job.schema.programs),
 		Accounts: len(job.accounts), Rows: im.progress.Rows.Load(), Position: s.position}
-	if im.noteSettings(); im.config.Once {
+	if im.config.Once {
 		return s, cmp.Or(removeState(im.target.conn), im.guardWayBack())
 	}
 	s.phase = phaseCopied
@@ -283,7 +285,7 @@ func (im *importer) checkContent(ctx context.Context, earlier *state) (*schema, 
 		if err := im.source.checkYears(im.source.conn, t); err != nil {
 			return nil, fmt.Errorf("%s: %w", t, err)
 		}
-		if err := cmp.Or(im.readDefaults(sc, t), im.checkMembers(ctx, sc, t)); err != nil {
+		if err := cmp.Or(im.readDefaults(sc, t), im.readStopwords(t), im.checkMembers(ctx, sc, t)); err != nil {
 			return nil, err
 		}
 	}
@@ -370,7 +372,7 @@ func (im *importer) beginCopy(ctx context.Context, checked *schema, shares []*sh
 		return nil, fmt.Errorf("%s changed on the source while the import began; run it again", name)
 	}
 	for i, t := range job.schema.tables {
-		t.exactDefaults = checked.tables[i].exactDefaults
+		t.exactDefaults, t.indexesStopwords = checked.tables[i].exactDefaults, checked.tables[i].indexesStopwords
 	}
 	return job, nil
 }

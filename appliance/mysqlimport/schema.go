@@ -34,10 +34,11 @@ func (n objectName) quoted() string { return quoteName(n.database) + "." + quote
 
 type table struct {
 	objectName
-	create, engine string
-	columns        []column
-	exactDefaults  map[string]string // literals by column, which replace those in create
-	rows, bytes    int64             // estimates
+	create, engine   string
+	columns          []column
+	exactDefaults    map[string]string // literals by column, which replace those in create
+	indexesStopwords bool              // its FULLTEXT indexes are built without a list of stop words
+	rows, bytes      int64             // estimates
 }
 
 // hasRows reports whether the table stores rows. A MERGE table does not: its rows belong to other tables.
