@@ -68,6 +68,14 @@ func (n *node) useFeatures(format string) (schema string) {
 	return schema
 }
 
+// alterOnline makes changes in place for which MySQL must copy the table, so only panda can be their source.
+func (n *node) alterOnline() {
+	n.Must("CREATE TABLE online (id INT PRIMARY KEY, s VARCHAR(50), algorithm INT, FULLTEXT (s))")
+	n.Must("ALTER TABLE online MODIFY s VARCHAR(100), CHANGE algorithm instant INT, ALGORITHM=INPLACE, LOCK NONE")
+	n.Must("ALTER TABLE online ADD z INT /*!80012 , ALGORITHM`instant`*/")
+	n.Must("CREATE INDEX z ON online (z) ALGORITHM=INPLACE LOCK=NONE")
+}
+
 func (n *node) compareAccounts(source *node) {
 	n.t.Helper()
 	for _, query := range []string{"SHOW GRANTS FOR ann", "SHOW GRANTS FOR readers", "SELECT * FROM mysql.default_roles",
@@ -100,6 +108,7 @@ func TestMySQL84FollowsSource(t *testing.T) {
 			}
 			for i, format := range []string{"ROW", "MIXED", "STATEMENT"} {
 				seed, schema := testenv.Seed(t)+uint64(i), source.useFeatures(format)
+				source.alterOnline()
 				source.Must("SET GLOBAL binlog_format = %s, binlog_row_metadata = %d, binlog_checksum = %d", format, (i+1)%2, (i+1)%2)
 				write(t, source, seed, 40, mix{myisam: true, temporary: true}, nil)
 				write(t, source, seed+100, 30, mix{}, source.Kill)
@@ -122,6 +131,7 @@ func TestMySQL84Binlog(t *testing.T) {
 	createSchema(source)
 	write(t, source, testenv.Seed(t), 20, mix{myisam: true, temporary: true}, nil)
 	schemas := []string{"w", source.useFeatures("ROW"), source.useFeatures("STATEMENT")}
+	source.alterOnline()
 	files, _ := filepath.Glob(filepath.Join(source.Dir, "binlog.0*"))
 	for i, target := range []*node{startRealReplica(t, gtidOptions...), startSource(t, 3, gtidOptions...)} {
 		for _, from := range [][]string{{"--read-from-remote-source=BINLOG-DUMP-GTIDS", "--to-last-log", "binlog.000001"}, files} {
