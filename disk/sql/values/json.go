@@ -128,8 +128,9 @@ func (v *Value) JSONInteger() (n Value, ok bool) {
 }
 
 // storesJSONText reports whether MySQL 8 converts a document to a column's type through its text.
-func storesJSONText(t *Type, c *disk.Column) bool {
-	return c.Type == disk.TypeBit || c.Type == disk.TypeYear && t.Name == ""
+// Beside an unassigned user variable, IF has a binary type here but not in MySQL, so that text would not parse.
+func (v *Value) storesJSONText(t *Type, c *disk.Column) bool {
+	return !v.HasJSONType() && t.Collation != collation.Binary || c.Type == disk.TypeBit || c.Type == disk.TypeYear && t.Name == ""
 }
 
 // jsonSuits reports whether MySQL 8 converts a document's kind to a column type. It converts neither between numbers and

@@ -48,7 +48,7 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		narrow, in := OfString(Narrow(v.text, t)), *t
 		v, t, in.Collation = &narrow, &in, collation.UTF8MB4Binary
 	}
-	if v.isJSON && (!v.HasJSONType() || o.Personality.RejectsInvalidValues() && storesJSONText(t, c)) {
+	if v.isJSON && o.Personality.RejectsInvalidValues() && v.storesJSONText(t, c) {
 		text := OfString(v.text)
 		v = &text
 	}
