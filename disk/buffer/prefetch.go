@@ -1,5 +1,7 @@
 package buffer
 
+import "slices"
+
 // coldPrefetches is how many prefetches in a row must find their page in the pool before a file stops being cold.
 // Together they cost about as much as one read from a fast disk.
 const coldPrefetches = 256
@@ -13,7 +15,7 @@ func (f *File) IsCold() bool { return f.cold.Load() > 0 }
 // Prefetches are the reads that one goroutine has started. They pin no pages, so they may be abandoned.
 type Prefetches struct{ frames []*Page }
 
-// Len returns the number of reads since the last Wait.
+// Len returns the number of reads since the last Wait. A page that was requested again counts once.
 func (s *Prefetches) Len() int { return len(s.frames) }
 
 // Wait waits until the reads have ended. The first Get of a page reports any error.
@@ -48,7 +50,9 @@ func (f *File) Prefetch(no uint32, started *Prefetches) {
 	case r == nil && started == nil:
 		p.awaitRead()
 	case r == nil:
-		started.frames = append(started.frames, p)
+		if !slices.Contains(started.frames, p) {
+			started.frames = append(started.frames, p)
+		}
 	case started == nil || busy:
 		r.read(f, t)
 		runs.Put(r)
