@@ -137,8 +137,6 @@
 // frames of the pool are pinned. The same fallback applies to reads under the latch. These reads are not deferred at all:
 //
 //   - the record and the undo records that show whether a transaction that has spilled locks a row (storedWriter);
-//   - a stored row that a cascade rereads, or that a change rereads while its table has undo records, and the FULLTEXT entry
-//     that a change replaces (storedValues). The statement has usually just read it;
-//   - the leaf before a duplicate key, after a lock wait; the off-page values of a sample;
-//   - the rows that a scan without a transaction looks up through an index, while the file seems warm (buffer.File.IsCold).
+//   - the leaf before a duplicate key, after a lock wait;
+//   - the off-page values of a sample.
 package innodb

@@ -457,12 +457,7 @@ func (t *Transaction) Reread(opened disk.OpenTable, row *disk.Row) (*disk.Row, e
 	}
 	t.Guard.Enter()
 	defer t.Guard.Leave()
-	var values [][]byte
-	if c := ts.Chain(&t.Guard, key); c != nil && !c.Newest().InPages() {
-		values = c.Newest().Values
-	} else {
-		values, err = ts.storedValues(key)
-	}
+	_, values, err := t.newestValues(ts, key)
 	if values == nil || err != nil {
 		return nil, err
 	}

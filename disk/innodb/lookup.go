@@ -5,6 +5,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
 // A clusteredLookup reads the rows to which a secondary index's records point.
@@ -16,22 +17,30 @@ type clusteredLookup struct {
 }
 
 // read fills the row of c from the clustered record that c's current record points to.
-func (l *clusteredLookup) read(c *cursor) error {
+func (l *clusteredLookup) read(c *cursor) (err error) {
 	if err := c.readKey(); err != nil {
 		return c.pageError(c.page.No, err)
 	}
 	for i, at := range l.keyPositions {
 		l.key[i] = l.fields[i].truncate(l.table, c.record[at])
 	}
-	if c.store != nil {
-		l.prefetchSeek(l.key)
-		c.store.Latch.RLock()
-		defer c.store.Latch.RUnlock()
+	if c.store == nil {
+		return l.readRow(c, c.misses)
 	}
+	l.prefetchSeek(l.key)
+	c.store.readLatched(func(misses *tablespace.Misses) {
+		err = l.readRow(c, misses)
+		l.misses = nil
+	})
+	return err
+}
+
+// readRow fills the row of c from the clustered record with l.key. The latch is held, if there is one.
+func (l *clusteredLookup) readRow(c *cursor, misses *tablespace.Misses) error {
 	if c.owner == nil || c.owner.lock != disk.LockNone {
 		l.releasePage()
 	}
-	l.misses = c.misses
+	l.misses = misses
 	if err := l.seekAgain(l.key, l.key); err != nil {
 		return err
 	}

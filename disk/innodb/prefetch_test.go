@@ -150,6 +150,19 @@ func TestUnpredictedReadsHoldNoSharedLock(t *testing.T) {
 			return all
 		},
 		"descending": func(x *player) any { return scan(x, &disk.Scan{Reverse: true}, disk.LockNone) },
+		"lookups without a transaction": func(x *player) any {
+			c, err := r.Scan(&disk.Scan{Index: 1})
+			x.must(err)
+			defer c.Close()
+			var rows []string
+			for {
+				row, err := c.Next()
+				if x.must(err); row == nil {
+					return rows
+				}
+				rows = append(rows, textOf(row.Values))
+			}
+		},
 		"estimates": func(*player) any {
 			r.indexes[2].stats.Store(nil)
 			return fmt.Sprint(r.Estimate(), r.RecordsPerKey(2, 1), r.RecordsInRange(&disk.Scan{Low: [][]byte{integer(77)}, High: [][]byte{integer(477)}}))
@@ -194,6 +207,54 @@ func TestUnpredictedReadsHoldNoSharedLock(t *testing.T) {
 		}
 		g.onDisk().Before(nil)
 	}
+}
+
+// A row's pages are evicted after the statement has read the row, and before it reads the row again.
+func TestRereadsHoldNoSharedLock(t *testing.T) {
+	g := newBlobRig(t)
+	g.e.store.stopBackground()
+	x, long := g.begin(disk.RepeatableRead), strings.Repeat("x", 40000)
+	for id := range 4 {
+		x.insert(id, id, long)
+	}
+	x.commit()
+	x = g.begin(disk.RepeatableRead)
+	rows := x.rowsOf(&disk.Scan{}, disk.LockExclusive)
+	x.must(errors.Join(x.change(3, 3, "spilled"), x.spill())) // changes now distrust the rows that they are given
+	x.cascadedTo = []*tableState{g.e.stateOf(g.r.(*openTable))}
+	cold := func(name string, run func() error) {
+		g.require(g.e.evictAll())
+		g.expectUnlockedReads(name, run)
+	}
+	cold("cascade", func() error {
+		row, err := x.Reread(g.r, &disk.Row{ID: rows[0].ID})
+		if row == nil || textOf(row.Values) != textOf(rows[0].Values) {
+			t.Error("the row that is read again differs")
+		}
+		return err
+	})
+	cold("update", func() error { return x.Update(g.r, rows[1], [][]byte{integer(1), integer(9), []byte("new")}) })
+	cold("delete", func() error { return x.Delete(g.r, rows[2]) })
+	x.commit()
+	g.begin(disk.RepeatableRead).sees(1, 0, 9, "0:0:"+long+" 3:3:spilled 1:9:new")
+}
+
+// While a file seems warm, the entries of a FULLTEXT index are not prefetched.
+func TestWordEntriesAreReadWithoutSharedLocks(t *testing.T) {
+	g := newTextRig(t, true, nil)
+	x := g.begin(disk.RepeatableRead)
+	x.insert(1, 1, "ant bee")
+	x.commit()
+	x = g.begin(disk.RepeatableRead)
+	row, space := x.rowsOf(&disk.Scan{}, disk.LockExclusive)[0], g.r.(*openTable).space
+	header, err := space.Get(0)
+	g.require(errors.Join(err, g.e.stateOf(g.r.(*openTable)).initAutoIncrement(), g.e.evictAll()))
+	defer header.Release()
+	for space.IsCold() {
+		space.Prefetch(0, nil)
+	}
+	g.expectUnlockedReads("entry", func() error { return x.Update(g.r, row, [][]byte{integer(1), integer(1), []byte("ant cat")}) })
+	x.commit()
 }
 
 func TestCounterIsInitializedWithoutSharedLocks(t *testing.T) {

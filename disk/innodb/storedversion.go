@@ -265,11 +265,30 @@ func (ts *tableState) storedWriter(order int, key [][]byte) uint64 {
 	return 0
 }
 
+// newestValues returns the chain of a row that no other transaction can change, and its newest values. The chain is nil if
+// the row has no versions, and the values are nil if it does not exist. The latch is held, but is released for a read.
+func (t *Transaction) newestValues(ts *tableState, key [][]byte) (c *mvcc.VersionChain, values [][]byte, err error) {
+	misses := spareMisses.Get().(*tablespace.Misses)
+	defer spareMisses.Put(misses)
+	defer misses.DropBlobs()
+	for misses.Left = deferredReadsMax; ; {
+		if c = ts.Chain(&t.Guard, key); c != nil && !c.Newest().InPages() {
+			return c, c.Newest().Values, nil
+		}
+		if values, err = ts.storedValues(key, misses); !misses.Deferred() {
+			return c, values, err
+		}
+		if t.Guard.Without(misses.Fetch); t.Ended != nil {
+			return nil, nil, t.Ended
+		}
+	}
+}
+
 // storedValues returns the values of a row in the pages, or nil if it does not exist. The latch is held.
-func (ts *tableState) storedValues(key [][]byte) ([][]byte, error) {
+func (ts *tableState) storedValues(key [][]byte, misses *tablespace.Misses) ([][]byte, error) {
 	ts.probeMu.Lock()
 	defer ts.probeMu.Unlock()
-	v := ts.probe.bind(ts, nil)
+	v := ts.probe.bind(ts, &tablespace.Writer{Misses: misses})
 	if found, err := v.find(key); !found || v.deleted {
 		return nil, err
 	}

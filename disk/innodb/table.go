@@ -157,16 +157,21 @@ func (e *Engine) latchShared() (unlatch func()) {
 
 var spareMisses = sync.Pool{New: func() any { return new(tablespace.Misses) }}
 
-// readLatched runs a function under the shared latch, and repeats it after any reads that it has deferred.
+// readLatched is store.readLatched, also for a read-only directory, which has no latch.
 func (e *Engine) readLatched(read func(*tablespace.Misses)) {
 	if e.store == nil {
 		read(nil)
 		return
 	}
+	e.store.readLatched(read)
+}
+
+// readLatched runs a function under the shared latch, and repeats it after any reads that it has deferred.
+func (s *store) readLatched(read func(*tablespace.Misses)) {
 	misses := spareMisses.Get().(*tablespace.Misses)
 	try := func() {
-		e.store.Latch.RLock()
-		defer e.store.Latch.RUnlock()
+		s.Latch.RLock()
+		defer s.Latch.RUnlock()
 		read(misses)
 	}
 	misses.Left = deferredReadsMax

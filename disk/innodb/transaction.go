@@ -406,7 +406,7 @@ func (t *Transaction) lockForWrite(ts *tableState, spare *mvcc.VersionChain, key
 	case c != nil && !c.Newest().InPages():
 		values = c.Newest().Values
 	case t.store.MayNeedUndo(&ts.TableVersions): // the row may have changed since it was read, and no version shows it
-		if values, err = ts.storedValues(key); err != nil {
+		if c, values, err = t.newestValues(ts, key); err != nil {
 			return nil, err
 		}
 	default:

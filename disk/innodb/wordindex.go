@@ -208,13 +208,11 @@ func (t *Transaction) setEntry(hidden *tableState, word, id []byte, exists bool)
 	return t.spillIfLarge(hidden)
 }
 
-func (t *Transaction) pushEntry(hidden *tableState, key, now [][]byte) (err error) {
+func (t *Transaction) pushEntry(hidden *tableState, key, now [][]byte) error {
 	t.Guard.Enter()
 	defer t.Guard.Leave()
-	c, old := hidden.Chain(&t.Guard, key), [][]byte(nil)
-	if c != nil && !c.Newest().InPages() {
-		old = c.Newest().Values
-	} else if old, err = hidden.storedValues(key); err != nil {
+	c, old, err := t.newestValues(hidden, key)
+	if err != nil {
 		return err
 	}
 	if t.Ended != nil || (old == nil) == (now == nil) { // a newer version of Unicode may find a word that was not indexed
