@@ -26,13 +26,15 @@ type Options struct {
 
 	AgainstMemcached bool
 	AgainstFloor     bool
-	Base             string // a panda binary to compare with, instead of memcached and the floor
-	Latency          bool   // measure latency, against memcached or Base
-	Durable          bool   // the cost of durability, against no persistence and against Redis
-	Tier             bool   // values on flash, against memcached's extstore
-	Redis            bool   // Redis commands and values, against Redis
-	RedisLoops       int    // panda's event loops in that comparison; 0: one per processor
-	Folder           string // parent of data directories and files; empty: the system's temporary directory
+	Floor            string   // a C file or a program to use instead of perf/floor
+	FloorArgs        []string // the floor's arguments after its port; empty: the values' size
+	Base             string   // a panda binary to compare with, instead of memcached and the floor
+	Latency          bool     // measure latency, against memcached or Base
+	Durable          bool     // the cost of durability, against no persistence and against Redis
+	Tier             bool     // values on flash, against memcached's extstore
+	Redis            bool     // Redis commands and values, against Redis
+	RedisLoops       int      // panda's event loops in that comparison; 0: one per processor
+	Folder           string   // parent of data directories and files; empty: the system's temporary directory
 
 	Rows        *regexp.Regexp // nil: all
 	Rounds      int
@@ -68,6 +70,10 @@ func (o *Options) check() error {
 		return fmt.Errorf("%w: cannot measure %q", ErrOptions, o.Subject)
 	case o.Latency && (!o.AgainstMemcached && o.Base == "" || o.LatencyTime <= 0):
 		return fmt.Errorf("%w: measuring latency needs memcached as the peer, and a duration", ErrOptions)
+	case o.Floor != "" && !o.AgainstFloor:
+		return fmt.Errorf("%w: a floor is named, but is not measured against", ErrOptions)
+	case o.Floor == "" && len(o.FloorArgs) > 0:
+		return fmt.Errorf("%w: the built-in floor takes no arguments", ErrOptions)
 	case o.Durable && !o.wantsDurable():
 		return fmt.Errorf("%w: no durability row matches %v", ErrOptions, o.Rows)
 	case o.Tier && !o.wantsTier():
@@ -206,16 +212,23 @@ func (o *Options) againstFloor(ctx context.Context, report *Report, dir string) 
 	if len(rows) == 0 {
 		return nil
 	}
-	program, err := floor.Build(dir)
+	program, err := o.buildFloor(dir)
 	if err != nil {
 		return err
 	}
-	other := peer.Spec{Kind: peer.Floor, Binary: program, ValueSize: smallValue}
+	other := peer.Spec{Kind: peer.Floor, Binary: program, ValueSize: smallValue, Extra: o.FloorArgs}
 	c, err := newContest(o, o.subject(floorThreads), other, rows, func(r *Row) float64 { return r.BarFloor })
 	if err != nil {
 		return err
 	}
 	return errors.Join(c.compare(ctx, report), c.stop())
+}
+
+func (o *Options) buildFloor(dir string) (string, error) {
+	if o.Floor != "" {
+		return floor.BuildFrom(dir, o.Floor)
+	}
+	return floor.Build(dir)
 }
 
 // compare adds the contest's rows to a report, and takes the profiles.

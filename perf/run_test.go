@@ -91,6 +91,27 @@ func TestRunAgainstFloor(t *testing.T) {
 	}
 }
 
+// The named floor is a script that starts the built-in one, but only if it gets the expected argument.
+func TestRunAgainstNamedFloor(t *testing.T) {
+	testenv.LongOnly(t)
+	dir := t.TempDir()
+	program, err := floor.Build(dir)
+	if err != nil {
+		t.Skip("SKIP: ", err)
+	}
+	o := quick()
+	o.AgainstMemcached, o.AgainstFloor, o.Floor, o.FloorArgs = false, true, filepath.Join(dir, "named"), []string{"mode"}
+	if _, err := Run(t.Context(), o); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("a missing file: %v", err)
+	}
+	if err := os.WriteFile(o.Floor, []byte("#!/bin/sh\n[ \"$2\" = mode ] && exec '"+program+"' $1 100\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if r := measured(t, o); len(r.Contests) != 1 {
+		t.Fatalf("%+v", r)
+	}
+}
+
 func TestProfileByPerf(t *testing.T) {
 	testenv.LongOnly(t)
 	o := quick()
@@ -130,6 +151,8 @@ func TestRunRefusesBadOptions(t *testing.T) {
 		func(o *Options) { o.AgainstMemcached = false },
 		func(o *Options) { o.Rows = regexp.MustCompile("no such row") },
 		func(o *Options) { o.Latency = true },
+		func(o *Options) { o.Floor = "other.c" },
+		func(o *Options) { o.AgainstFloor, o.FloorArgs = true, []string{"mode"} },
 	} {
 		o := quick()
 		change(&o)

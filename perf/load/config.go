@@ -63,7 +63,7 @@ type Config struct {
 	Saturate bool
 
 	Latency bool   // fill Result.Latency (an open loop always does)
-	AnyKey  bool   // accept a reply of the right size for any key; needed for perf/floor
+	AnyKey  bool   // accept a reply of the right size for any key of the right length; needed for perf/floor
 	Seed    uint64 // random seed for the keys and the request mix
 }
 

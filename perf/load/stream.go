@@ -219,8 +219,12 @@ func (s *stream) valueLine(line []byte, now int64) error {
 	}
 	head, tail := len(s.t.head), len(line)-len(s.t.tail)
 	named := !s.t.bare // the line names its key
+	fixed := head      // the bytes before the key's digits that must match
+	if named && s.t.anyKey {
+		fixed = len("VALUE ")
+	}
 	if named && tail != head+digits || !named && tail != head ||
-		string(line[:head]) != s.t.head || string(line[tail:]) != s.t.tail {
+		string(line[:fixed]) != s.t.head[:fixed] || string(line[tail:]) != s.t.tail {
 		return wrongReply(strconv.Quote(s.t.head+"…"+s.t.tail), line)
 	}
 	var want [digits]byte

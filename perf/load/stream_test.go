@@ -104,6 +104,8 @@ func replyCases() []replyCase {
 		{"RESP stored", Config{Depth: 2, RESP: true, SetShare: 1}, "+OK\r\n-OOM no\r\n", Result{Requests: 2, Stores: 1, Errors: 1, Refusal: "-OOM no"}},
 		{"any key", Config{Depth: 1, ValueSize: 10, AnyKey: true},
 			"VALUE key:99999999 0 10\r\nxxxxxxxxxx\r\nEND\r\n", Result{Requests: 1, Hits: 1}},
+		{"any key with another prefix", Config{Depth: 1, ValueSize: 10, AnyKey: true},
+			"VALUE k99999999999 0 10\r\nxxxxxxxxxx\r\nEND\r\n", Result{Requests: 1, Hits: 1}},
 	}
 }
 

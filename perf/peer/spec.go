@@ -35,7 +35,7 @@ type Spec struct {
 	// Persist configures the persistence of Panda and Redis; nil means none. With persistence, panda is started under its
 	// own name and always serves profiles.
 	Persist *Persist
-	Extra   []string
+	Extra   []string // further arguments; for Floor, they replace ValueSize
 	// BoxMB limits the server's memory and the page cache of its files together, with a control group. 0 means no
 	// limit. Starting fails with ErrNoGroup if control groups are unavailable.
 	BoxMB int
@@ -47,6 +47,8 @@ type Spec struct {
 // a socket's path.
 func (s *Spec) arguments(address, pprof string) []string {
 	switch {
+	case s.Kind == Floor && len(s.Extra) > 0:
+		return append([]string{address}, s.Extra...)
 	case s.Kind == Floor:
 		return []string{address, strconv.Itoa(s.ValueSize)}
 	case s.Kind == Redis:

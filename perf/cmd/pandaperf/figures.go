@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/perf"
@@ -37,6 +38,7 @@ func compare(ctx context.Context, s *settings) (bool, error) {
 	}
 	o.AgainstMemcached = s.against != "floor" && s.base == ""
 	o.AgainstFloor = s.against != "memcached" && s.base == ""
+	o.Floor, o.FloorArgs = s.floor, strings.Fields(s.floorArgs)
 	o.Latency = s.latency && s.against != "floor"
 	return s.figures(ctx, o)
 }
