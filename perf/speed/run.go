@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
@@ -167,6 +168,7 @@ func measureRow(ctx context.Context, o *Options, name string, w workload, speake
 				i = len(speakers) - 1 - i
 			}
 			l.Seed = uint64(round)
+			runtime.GC() // a collection during the sample would take the generator's processor, and count as latency
 			sample, err := speakers[i].measure(ctx, l)
 			if err != nil {
 				return row, err
