@@ -107,6 +107,12 @@ func (s *shape) sizeOfAny(b []byte) int {
 // path for short strings.
 func (s *shape) skip(b []byte, count int) (at int) {
 	head, single := s.fixed, s.strings == 1
+	if count > 1 && single && b[head] < 0x80 {
+		// While the lengths are equal, the next offset does not depend on a load, so the processor reads many entries at once.
+		for n, stride := b[head], head+1+int(b[head]); count > 0 && b[at+head] == n; count-- {
+			at += stride
+		}
+	}
 	for range count {
 		if n := b[at+head]; n < 0x80 && single { // this duplicates shape.size, which is too large to be inlined
 			at += head + 1 + int(n)
