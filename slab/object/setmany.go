@@ -12,6 +12,32 @@ type pendingString struct {
 // SetStrings is like SetString, but for several keys. `pairs` holds alternating names and values. After an error all
 // keys are unchanged.
 func (s *Space) SetStrings(pairs [][]byte, expiresAtMS int64) error {
+	if expiresAtMS != 0 || !s.allFitInPlace(pairs) {
+		return s.replaceStrings(pairs, expiresAtMS)
+	}
+	for i := 0; i+1 < len(pairs); i += 2 {
+		if err := s.SetString(pairs[i], pairs[i+1], 0); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Space) allFitInPlace(pairs [][]byte) bool {
+	for i := 0; i+1 < len(pairs); i += 2 {
+		l := s.h.Under(s.closed(pairs[i]))
+		it, found := l.Find(s.nowMS)
+		fits := found == slab.Hit && fitsInPlace(it, pairs[i+1])
+		if l.Settle(); !fits {
+			s.key, s.nextKey = &noKey, 0 // the look-ups start again at the first key
+			return false
+		}
+	}
+	return true
+}
+
+// replaceStrings is SetStrings with a new item for each key.
+func (s *Space) replaceStrings(pairs [][]byte, expiresAtMS int64) error {
 	defer s.dropPending()
 	for i := 0; i+1 < len(pairs); i += 2 {
 		k := s.closed(pairs[i])

@@ -112,7 +112,7 @@ func (s *Space) SetString(name, value []byte, expiresAtMS int64) error {
 	}
 	l, it := s.look(k)
 	defer l.Settle()
-	if expiresAtMS == 0 && !it.IsNil() && it.Bare() && it.ValueLen() == len(value) { // overwrite in place
+	if expiresAtMS == 0 && fitsInPlace(it, value) {
 		l.Accessed(it, s.nowMS)
 		it.SetFetched(false)
 		l.Overwrite(it, 0, value, nil)
@@ -136,6 +136,11 @@ func (s *Space) SetString(name, value []byte, expiresAtMS int64) error {
 	}
 	s.note(k, TypeString, what)
 	return nil
+}
+
+// fitsInPlace reports whether a value without an expiry can be written over an item's, which cannot fail.
+func fitsInPlace(it slab.Item, value []byte) bool {
+	return !it.IsNil() && it.Bare() && it.ValueLen() == len(value)
 }
 
 // BuildString sets a key to a string of n bytes without an expiry. The fill callback writes the string piece by piece.
