@@ -18,7 +18,6 @@ const (
 
 // MySQL's error codes that change what the import does.
 const (
-	codeTooManyMatches      = 188 // innodb_ft_result_cache_limit
 	codeReadOnlyTable       = 1036
 	codeDatabaseDenied      = 1044
 	codeAccessDenied        = 1045
@@ -27,7 +26,6 @@ const (
 	codeCannotInitializeUDF = 1123
 	codeTableDenied         = 1142
 	codeNoSuchTable         = 1146
-	codeNoFulltextIndex     = 1191
 	codeLockWaitTimeout     = 1205
 	codeNeedsSuper          = 1227
 	codeReadOnlyServer      = 1290

@@ -3,7 +3,6 @@ package mysqlimport
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -49,7 +48,11 @@ func (c *creator) createTables() error {
 	for _, t := range c.schema.tables {
 		create := t.editDefaults(func(c column, printed string) string { return cmp.Or(t.exactDefaults[c.name], printed) })
 		if c.conn.is8 && t.hasFulltext() {
-			create = fmt.Sprintf("SET innodb_ft_enable_stopword = %t; %s", !t.indexesStopwords, create)
+			setting := "DEFAULT"
+			if t.indexesStopwords {
+				setting = "OFF"
+			}
+			create = "SET innodb_ft_enable_stopword = " + setting + "; " + create
 		}
 		if err := c.check(t.String(), c.conn.exec("USE "+quoteName(t.database)+"; "+create)); err != nil {
 			return err

@@ -23,7 +23,7 @@ func (im *importer) checkEngines(tables []*table) (err error) {
 				return err
 			}
 		}
-		if !strings.EqualFold(stored[t.engine], t.engine) {
+		if t.changesEngine = !strings.EqualFold(stored[t.engine], t.engine); t.changesEngine {
 			changed = append(changed, fmt.Sprintf("%s (%s to %s)", t, t.engine, stored[t.engine]))
 		}
 	}

@@ -285,7 +285,8 @@ func (im *importer) checkContent(ctx context.Context, earlier *state) (*schema, 
 		if err := im.source.checkYears(im.source.conn, t); err != nil {
 			return nil, fmt.Errorf("%s: %w", t, err)
 		}
-		if err := cmp.Or(im.readDefaults(sc, t), im.readStopwords(t), im.checkMembers(ctx, sc, t)); err != nil {
+		t.indexesStopwords = t.isTransactional() && im.source.variables["innodb_ft_enable_stopword"] == "OFF"
+		if err := cmp.Or(im.readDefaults(sc, t), im.checkMembers(ctx, sc, t)); err != nil {
 			return nil, err
 		}
 	}

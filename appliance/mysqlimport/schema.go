@@ -37,7 +37,8 @@ type table struct {
 	create, engine   string
 	columns          []column
 	exactDefaults    map[string]string // literals by column, which replace those in create
-	indexesStopwords bool              // its FULLTEXT indexes are built without a list of stop words
+	indexesStopwords bool              // its FULLTEXT indexes are built without stop words, whatever the target's default
+	changesEngine    bool              // the target stores it in another engine
 	rows, bytes      int64             // estimates
 }
 
