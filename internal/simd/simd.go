@@ -114,6 +114,22 @@ func MaxUnpacked(registers, packed []byte) {
 	}
 }
 
+// MaxPacked sets each packed register of dst to the maximum of its own value and the corresponding one of src. The length
+// of dst must be a multiple of 3.
+func MaxPacked(dst, src []byte) {
+	src = src[:len(dst)]
+	if n := vectorRegisters(len(dst) / 3 * 4); n > 0 {
+		maxPackedBlocks(&dst[0], &src[0], n)
+		dst, src = dst[n/4*3:], src[n/4*3:]
+	}
+	for ; len(dst) >= 3; dst, src = dst[3:], src[3:] {
+		d, s := dst[:3], src[:3]
+		a, b := uint32(d[0])|uint32(d[1])<<8|uint32(d[2])<<16, uint32(s[0])|uint32(s[1])<<8|uint32(s[2])<<16
+		m := max(a&63, b&63) | max(a&(63<<6), b&(63<<6)) | max(a&(63<<12), b&(63<<12)) | max(a&(63<<18), b&(63<<18))
+		d[0], d[1], d[2] = byte(m), byte(m>>8), byte(m>>16)
+	}
+}
+
 // Pack packs registers into 6 bits each. Each register must be below 64, and the number of registers must be a multiple
 // of 4.
 func Pack(packed, registers []byte) {

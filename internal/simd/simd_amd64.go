@@ -42,11 +42,15 @@ func maxUnpackedBlocks(registers, packed *byte, n int) {
 	}
 }
 
+func maxPackedBlocks(dst, src *byte, n int) { maxPackedAVX2(dst, src, n, &overlap, &gather) }
+
 func packBlocks(packed, registers *byte, n int) { packAVX2(packed, registers, n, &gather) }
 
 // Tables of byte shuffles.
 var (
 	nibbleCounts = [16]byte{0, 1, 1, 2, 1, 2, 2, 3, 1, 2, 2, 3, 2, 3, 3, 4}
+	// `overlap` turns three bytes into two 16-bit words that share the middle byte.
+	overlap = [16]byte{0, 1, 1, 2, 3, 4, 4, 5, 6, 7, 7, 8, 9, 10, 10, 11}
 	// `gather` takes the low three bytes of each 32-bit word, and `spread` puts them back.
 	gather = [16]byte{0, 1, 2, 4, 5, 6, 8, 9, 10, 12, 13, 14}
 	spread = func() (t [64]byte) {
@@ -77,6 +81,9 @@ func maxUnpackedAVX2(registers, packed *byte, n int, table *[64]byte)
 
 //go:noescape
 func maxUnpackedAVX512(registers, packed *byte, n int, table *[64]byte)
+
+//go:noescape
+func maxPackedAVX2(dst, src *byte, n int, in, out *[16]byte)
 
 //go:noescape
 func packAVX2(packed, registers *byte, n int, table *[16]byte)

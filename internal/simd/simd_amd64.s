@@ -79,7 +79,45 @@ TEXT ·combineAVX512(SB), NOSPLIT, $0-40
 	LOOP512(or, VPORQ, (BX)(CX*1))
 	LOOP512(xor, VPXORQ, (BX)(CX*1))
 
+// COUNT256 adds the number of ones in x to the four words of sum. It overwrites x and Y7.
+#define COUNT256(x, sum) \
+	VPSRLW  $4, x, Y7   \
+	VPAND   Y9, x, x    \
+	VPAND   Y9, Y7, Y7  \
+	VPSHUFB x, Y8, x    \
+	VPSHUFB Y7, Y8, Y7  \
+	VPADDB  Y7, x, x    \
+	VPSADBW Y10, x, x   \
+	VPADDQ  x, sum, sum
+
+// ADD3 is a carry-save adder. It adds the bits of a and b to those of sum, and leaves the carries in a. It overwrites b
+// and Y7.
+#define ADD3(sum, a, b) \
+	VPXOR a, b, Y7     \
+	VPAND b, a, a      \
+	VPAND Y7, sum, b   \
+	VPXOR Y7, sum, sum \
+	VPOR  b, a, a
+
+// ADD64 adds 64 bytes to the counters in Y11, and ADD128 and ADD256 continue with Y12 and Y13.
+#define ADD64(offset, carry) \
+	VMOVDQU offset(SI), carry     \
+	VMOVDQU (offset+32)(SI), Y6   \
+	ADD3(Y11, carry, Y6)
+
+#define ADD128(offset, carry) \
+	ADD64(offset, carry)   \
+	ADD64((offset+64), Y5) \
+	ADD3(Y12, carry, Y5)
+
+#define ADD256(offset, carry) \
+	ADD128(offset, carry)    \
+	ADD128((offset+128), Y4) \
+	ADD3(Y13, carry, Y4)
+
 // func countAVX2(p *byte, n int, table *[16]byte) int
+// This is the Harley-Seal method. Y11 to Y14 hold the digits of a 4-bit counter for each of the 256 bit positions, so
+// only one vector of carries has to be counted for every 512 bytes.
 TEXT ·countAVX2(SB), NOSPLIT, $0-32
 	MOVQ           p+0(FP), SI
 	MOVQ           n+8(FP), DX
@@ -88,30 +126,43 @@ TEXT ·countAVX2(SB), NOSPLIT, $0-32
 	SPLAT32(0x0f0f0f0f, X9, Y9)
 	VPXOR          Y10, Y10, Y10
 	VPXOR          Y0, Y0, Y0
+	CMPQ           DX, $512
+	JB             rest
+	VPXOR          Y11, Y11, Y11
+	VPXOR          Y12, Y12, Y12
+	VPXOR          Y13, Y13, Y13
+	VPXOR          Y14, Y14, Y14
 
 next:
-	VMOVDQU (SI), Y4
-	VMOVDQU 32(SI), Y2
-	VPSRLW  $4, Y4, Y1
-	VPSRLW  $4, Y2, Y3
-	VPAND   Y9, Y4, Y4
-	VPAND   Y9, Y1, Y1
-	VPAND   Y9, Y2, Y2
-	VPAND   Y9, Y3, Y3
-	VPSHUFB Y4, Y8, Y4
-	VPSHUFB Y1, Y8, Y1
-	VPSHUFB Y2, Y8, Y2
-	VPSHUFB Y3, Y8, Y3
-	VPADDB  Y1, Y4, Y4
-	VPADDB  Y3, Y2, Y2
-	VPADDB  Y2, Y4, Y4
-	VPSADBW Y10, Y4, Y4
-	VPADDQ  Y4, Y0, Y0
-	ADDQ    $64, SI
-	SUBQ    $64, DX
-	JNZ     next
+	ADD256(0, Y2)
+	ADD256(256, Y3)
+	ADD3(Y14, Y2, Y3)
+	COUNT256(Y2, Y0)
+	ADDQ   $512, SI
+	SUBQ   $512, DX
+	CMPQ   DX, $512
+	JAE    next
+	VPADDQ Y0, Y0, Y0
+	COUNT256(Y14, Y0)
+	VPADDQ Y0, Y0, Y0
+	COUNT256(Y13, Y0)
+	VPADDQ Y0, Y0, Y0
+	COUNT256(Y12, Y0)
+	VPADDQ Y0, Y0, Y0
+	COUNT256(Y11, Y0)
+	TESTQ  DX, DX
+	JZ     done
+
+rest:
+	VMOVDQU (SI), Y2
+	COUNT256(Y2, Y0)
+	ADDQ    $32, SI
+	SUBQ    $32, DX
+	JNZ     rest
+
+done:
 	SUM256
-	MOVQ    AX, ret+24(FP)
+	MOVQ AX, ret+24(FP)
 	RET
 
 // func countAVX512(p *byte, n int) int
@@ -214,6 +265,48 @@ next:
 	ADDQ           $64, DI
 	SUBQ           $64, DX
 	JNZ            next
+	VZEROUPPER
+	RET
+
+// func maxPackedAVX2(dst, src *byte, n int, in, out *[16]byte)
+// Each 16-bit word gets two whole registers, which are compared where they are. A store overwrites four bytes of the
+// next step, so that step's bytes are loaded first, and are put back after the last step.
+TEXT ·maxPackedAVX2(SB), NOSPLIT, $0-40
+	MOVQ           dst+0(FP), DI
+	MOVQ           src+8(FP), SI
+	MOVQ           n+16(FP), DX
+	MOVQ           in+24(FP), BX
+	VBROADCASTI128 (BX), Y7
+	MOVQ           out+32(FP), BX
+	VBROADCASTI128 (BX), Y8
+	SPLAT32(0x03f0003f, X9, Y9)   // the first and the third register
+	SPLAT32(0xfc000fc0, X10, Y10) // the second and the fourth
+	SPLAT32(0x01000001, X11, Y11) // the factors that join the two words
+	VMOVDQU        (DI), X4
+
+next:
+	VINSERTI128  $1, 12(DI), Y4, Y0
+	VMOVDQU      24(DI), X4
+	VMOVDQU      (SI), X1
+	VINSERTI128  $1, 12(SI), Y1, Y1
+	VPSHUFB      Y7, Y0, Y0
+	VPSHUFB      Y7, Y1, Y1
+	VPAND        Y9, Y0, Y2
+	VPAND        Y9, Y1, Y3
+	VPAND        Y10, Y0, Y0
+	VPAND        Y10, Y1, Y1
+	VPMAXUW      Y3, Y2, Y2
+	VPMAXUW      Y1, Y0, Y0
+	VPOR         Y2, Y0, Y0
+	VPMADDWD     Y11, Y0, Y0
+	VPSHUFB      Y8, Y0, Y0
+	VMOVDQU      X0, (DI)
+	VEXTRACTI128 $1, Y0, 12(DI)
+	ADDQ         $24, SI
+	ADDQ         $24, DI
+	SUBQ         $32, DX
+	JNZ          next
+	VMOVDQU      X4, (DI)
 	VZEROUPPER
 	RET
 

@@ -25,6 +25,9 @@ func spanBlocks(p *byte, n int, word uint64) int
 func maxUnpackedBlocks(registers, packed *byte, n int)
 
 //go:noescape
+func maxPackedBlocks(dst, src *byte, n int)
+
+//go:noescape
 func packBlocks(packed, registers *byte, n int)
 
 //go:noescape

@@ -84,6 +84,34 @@ done:
 	MOVD R5, ret+24(FP)
 	RET
 
+// UNPACK loads 64 packed registers from p, and leaves every fourth one in each of r0 to r3. V16 holds 63.
+#define UNPACK(p, r0, r1, r2, r3) \
+	VLD3  (p), [V17.B16, V18.B16, V19.B16] \
+	VAND  V16.B16, V17.B16, r0             \
+	VUSHR $6, V17.B16, r1                  \
+	VSLI  $2, V18.B16, r1                  \
+	VAND  V16.B16, r1, r1                  \
+	VUSHR $4, V18.B16, r2                  \
+	VSLI  $4, V19.B16, r2                  \
+	VAND  V16.B16, r2, r2                  \
+	VUSHR $2, V19.B16, r3
+
+// MAX4 raises V0 to V3 to at least V4 to V7.
+#define MAX4 \
+	VUMAX V4.B16, V0.B16, V0.B16 \
+	VUMAX V5.B16, V1.B16, V1.B16 \
+	VUMAX V6.B16, V2.B16, V2.B16 \
+	VUMAX V7.B16, V3.B16, V3.B16
+
+// PACK stores the registers in V0 to V3 at R0, and advances R0.
+#define PACK \
+	VSLI   $6, V1.B16, V0.B16 \
+	VUSHR  $2, V1.B16, V1.B16 \
+	VSLI   $4, V2.B16, V1.B16 \
+	VUSHR  $4, V2.B16, V2.B16 \
+	VSLI   $2, V3.B16, V2.B16 \
+	VST3.P [V0.B16, V1.B16, V2.B16], 48(R0)
+
 // func maxUnpackedBlocks(registers, packed *byte, n int)
 TEXT ·maxUnpackedBlocks(SB), NOSPLIT, $0-24
 	MOVD  registers+0(FP), R0
@@ -92,23 +120,30 @@ TEXT ·maxUnpackedBlocks(SB), NOSPLIT, $0-24
 	VMOVI $63, V16.B16
 
 next:
-	VLD3.P 48(R1), [V0.B16, V1.B16, V2.B16]
-	VLD4   (R0), [V4.B16, V5.B16, V6.B16, V7.B16]
-	VUSHR  $6, V0.B16, V17.B16
-	VSLI   $2, V1.B16, V17.B16
-	VUSHR  $4, V1.B16, V18.B16
-	VSLI   $4, V2.B16, V18.B16
-	VUSHR  $2, V2.B16, V19.B16
-	VAND   V16.B16, V0.B16, V0.B16
-	VAND   V16.B16, V17.B16, V17.B16
-	VAND   V16.B16, V18.B16, V18.B16
-	VUMAX  V0.B16, V4.B16, V4.B16
-	VUMAX  V17.B16, V5.B16, V5.B16
-	VUMAX  V18.B16, V6.B16, V6.B16
-	VUMAX  V19.B16, V7.B16, V7.B16
-	VST4.P [V4.B16, V5.B16, V6.B16, V7.B16], 64(R0)
+	VLD4   (R0), [V0.B16, V1.B16, V2.B16, V3.B16]
+	UNPACK(R1, V4.B16, V5.B16, V6.B16, V7.B16)
+	MAX4
+	VST4.P [V0.B16, V1.B16, V2.B16, V3.B16], 64(R0)
+	ADD    $48, R1
 	SUBS   $64, R2
 	BNE    next
+	RET
+
+// func maxPackedBlocks(dst, src *byte, n int)
+TEXT ·maxPackedBlocks(SB), NOSPLIT, $0-24
+	MOVD  dst+0(FP), R0
+	MOVD  src+8(FP), R1
+	MOVD  n+16(FP), R2
+	VMOVI $63, V16.B16
+
+next:
+	UNPACK(R0, V0.B16, V1.B16, V2.B16, V3.B16)
+	UNPACK(R1, V4.B16, V5.B16, V6.B16, V7.B16)
+	MAX4
+	PACK
+	ADD  $48, R1
+	SUBS $64, R2
+	BNE  next
 	RET
 
 // func packBlocks(packed, registers *byte, n int)
@@ -119,12 +154,7 @@ TEXT ·packBlocks(SB), NOSPLIT, $0-24
 
 next:
 	VLD4.P 64(R1), [V0.B16, V1.B16, V2.B16, V3.B16]
-	VSLI   $6, V1.B16, V0.B16
-	VUSHR  $2, V1.B16, V1.B16
-	VSLI   $4, V2.B16, V1.B16
-	VUSHR  $4, V2.B16, V2.B16
-	VSLI   $2, V3.B16, V2.B16
-	VST3.P [V0.B16, V1.B16, V2.B16], 48(R0)
+	PACK
 	SUBS   $64, R2
 	BNE    next
 	RET

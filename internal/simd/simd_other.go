@@ -12,5 +12,6 @@ func combineBlocks(Op, *byte, *byte, *byte, int) { panic(errNoVectors) }
 func countBlocks(*byte, int) int                 { panic(errNoVectors) }
 func spanBlocks(*byte, int, uint64) int          { panic(errNoVectors) }
 func maxUnpackedBlocks(*byte, *byte, int)        { panic(errNoVectors) }
+func maxPackedBlocks(*byte, *byte, int)          { panic(errNoVectors) }
 func packBlocks(*byte, *byte, int)               { panic(errNoVectors) }
 func crcCarryless(*byte, int, *[4]uint64) uint16 { panic(errNoVectors) }

@@ -43,7 +43,7 @@ func TestCombine(t *testing.T) {
 
 func TestOnesCount(t *testing.T) {
 	forEachInput(t, func(t *testing.T, n int, random func(int) []byte) {
-		for _, b := range [][]byte{random(n), bytes.Repeat([]byte{255}, 7*n)} {
+		for _, b := range [][]byte{random(n), random(5 * n), bytes.Repeat([]byte{255}, 7*n)} {
 			want := 0
 			for _, x := range b {
 				want += bits.OnesCount8(x)
@@ -75,6 +75,13 @@ func TestRegisters(t *testing.T) {
 		for i := range registers {
 			registers[i] &= 63
 			want[i] = max(registers[i], unpacked[i])
+		}
+		merged, wantMerged := random(3*n+blockBytes), make([]byte, 3*n)
+		Pack(merged, registers)
+		Pack(wantMerged, want)
+		wantMerged = append(wantMerged, merged[3*n:]...)
+		if MaxPacked(merged[:3*n], packed); !bytes.Equal(merged, wantMerged) {
+			t.Fatalf("MaxPacked of %d registers is wrong", 4*n)
 		}
 		if MaxUnpacked(registers, packed); !bytes.Equal(registers, want) {
 			t.Fatalf("MaxUnpacked of %d registers is wrong", 4*n)

@@ -56,17 +56,9 @@ func storeOutdated(c *command.Call, key, b []byte, oldCount uint64) error {
 	return c.Space.SetString(key, b, object.KeepTTL)
 }
 
-// store writes the registers to a key. It uses the sparse encoding if sparseToo is set and the registers fit that
-// encoding.
-func (r *registers) store(c *command.Call, key []byte, sparseToo bool, oldCount uint64) error {
-	b, ok := c.Scratch(denseSize)[:0], false
-	if sparseToo {
-		b, ok = r.appendSparse(b, sparseLimit(c))
-	}
-	if !ok {
-		b = r.appendDense(b)
-	}
-	return storeOutdated(c, key, b, oldCount)
+// storeDense writes the registers to a key, in the dense encoding.
+func (r *registers) storeDense(c *command.Call, key []byte, oldCount uint64) error {
+	return storeOutdated(c, key, r.appendDense(c.Scratch(denseSize)[:0]), oldCount)
 }
 
 func sparseLimit(c *command.Call) int {
@@ -129,7 +121,7 @@ func promote(c *command.Call, key, b []byte, updates []update) error {
 	for _, u := range updates {
 		r[u.register()] = max(r[u.register()], u.value())
 	}
-	return r.store(c, key, false, cachedCount(b))
+	return r.storeDense(c, key, cachedCount(b))
 }
 
 // addDense adds the elements to a dense value without unpacking its registers.
@@ -224,7 +216,7 @@ func estimate(b []byte) (n uint64, ok bool) {
 }
 
 func merge(c *command.Call) {
-	r, allSparse := registers{}, true
+	u := union{result: c.Scratch(denseSize)[:0]}
 	var oldCount uint64
 	for i, key := range c.Args[1:] {
 		b, ok := read(c, key)
@@ -237,13 +229,12 @@ func merge(c *command.Call) {
 		if i == 0 {
 			oldCount = cachedCount(b)
 		}
-		allSparse = allSparse && b[4] == sparse
-		if !r.merge(b) {
+		if !u.add(b) {
 			c.Error(errDamaged)
 			return
 		}
 	}
-	if err := r.store(c, c.Args[1], allSparse, oldCount); err != nil {
+	if err := storeOutdated(c, c.Args[1], u.encode(sparseLimit(c)), oldCount); err != nil {
 		c.Fail(err)
 		return
 	}
@@ -278,7 +269,7 @@ func debug(c *command.Call) {
 			c.Int(0)
 			return
 		}
-		if err := r.store(c, c.Args[2], false, cachedCount(b)); err != nil {
+		if err := r.storeDense(c, c.Args[2], cachedCount(b)); err != nil {
 			c.Fail(err)
 			return
 		}

@@ -129,6 +129,42 @@ func (r *registers) appendDense(dst []byte) []byte {
 	return dst
 }
 
+// A union collects the maximum of several values. Dense values are merged without unpacking them.
+type union struct {
+	result    []byte    // the maximum of the dense values, with a header; empty if there was none
+	runs      registers // the maximum of the sparse values
+	hasSparse bool
+}
+
+// add merges a value. It returns false if the value is damaged.
+func (u *union) add(b []byte) bool {
+	switch {
+	case b[4] == sparse:
+		u.hasSparse = true
+		return u.runs.merge(b)
+	case len(u.result) == 0:
+		u.result = append(head(u.result, dense), b[headSize:]...)
+	default:
+		simd.MaxPacked(u.result[headSize:], b[headSize:])
+	}
+	return true
+}
+
+// encode returns the union as a value. That value is sparse if all added values were, and if it fits the given length.
+func (u *union) encode(most int) []byte {
+	switch {
+	case len(u.result) == 0:
+		if b, ok := u.runs.appendSparse(u.result, most); ok {
+			return b
+		}
+	case !u.hasSparse:
+		return u.result
+	default:
+		u.runs.merge(u.result)
+	}
+	return u.runs.appendDense(u.result[:0])
+}
+
 // A histogram counts the registers that have each value.
 type histogram [1 << registerBits]int
 
