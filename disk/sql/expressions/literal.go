@@ -18,14 +18,13 @@ func decimalLiteral(text []byte) eval.Expression {
 }
 
 func stringConstant(text []byte, id uint16) (values.Value, values.Type) {
-	t := values.Type{Column: disk.TypeVarString, Length: uint32(values.CharLength(text, id)), Decimals: values.NotFixedDecimals, Collation: id, Coercibility: values.CoercibilityCoercible, ASCII: true}
-	for _, b := range text {
-		t.ASCII = t.ASCII && b < 0x80
-	}
+	t := values.Type{Column: disk.TypeVarString, Length: uint32(values.CharLength(text, id)), Decimals: values.NotFixedDecimals, Collation: id, Coercibility: values.CoercibilityCoercible}
 	if text == nil {
 		text = []byte{}
 	}
-	return values.OfString(text), t
+	v := values.OfString(text)
+	t.ASCII = v.IsASCII()
+	return v, t
 }
 
 func integerConstant(text []byte) (values.Value, values.Type) {

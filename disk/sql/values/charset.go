@@ -59,7 +59,7 @@ func isASCIICompatible(id uint16) bool {
 // CharLength returns the number of characters in a string.
 func CharLength(text []byte, id uint16) int {
 	info, _ := collation.Lookup(id)
-	if info.CharMax == 1 {
+	if info.CharMax == 1 || info.CharMin == 1 && isASCII(text) {
 		return len(text)
 	}
 	charset, n := collation.CharsetOf(id), 0

@@ -1,6 +1,10 @@
 package lexer
 
-import "bytes"
+import (
+	"bytes"
+	"encoding/binary"
+	"math/bits"
+)
 
 // scanString scans a string literal. The parameter `skip` is the length of the prefix before the opening quote.
 func (l *lexer) scanString(t *Token, skip int, k Kind) {
@@ -19,7 +23,9 @@ func (l *lexer) scanString(t *Token, skip int, k Kind) {
 			at += 2
 			continue
 		case c != quote:
-			at++
+			if at++; c < 0x80 {
+				at += plainLen(l.text[at:], quote)
+			}
 			continue
 		case at+1 < len(l.text) && l.text[at+1] == quote:
 			marked = true
@@ -36,6 +42,18 @@ func (l *lexer) scanString(t *Token, skip int, k Kind) {
 	}
 	l.at++ // unterminated: the quote becomes a token that no rule accepts
 	l.emit(t, Illegal)
+}
+
+// plainLen counts the leading ASCII bytes other than the quote and the backslash, eight at a time. It ignores a shorter rest.
+func plainLen(text []byte, quote byte) (n int) {
+	const ones, highs = 0x0101010101010101, 0x8080808080808080
+	for quotes := ones * uint64(quote); n+8 <= len(text); n += 8 {
+		word := binary.LittleEndian.Uint64(text[n:])
+		if stops := (word | ((word ^ quotes) - ones) | ((word ^ ones*'\\') - ones)) & highs; stops != 0 { // a zero byte borrows
+			return n + bits.TrailingZeros64(stops)/8
+		}
+	}
+	return n
 }
 
 // escapes maps the letter after a backslash to the character that it denotes.
