@@ -124,7 +124,7 @@ func (t *btree) child(p []byte, key, record [][]byte) (uint32, error) {
 // It does a binary search of the page directory and then follows the record list.
 func (t *btree) searchPage(p []byte, key, record [][]byte, compact bool) (last int, found bool, err error) {
 	if packed, size, fields := t.packIntegers(key); compact && fields > 0 {
-		if last, found, err = page.SearchInteger(p, size, packed); err != nil || len(key) == fields {
+		if last, found, err = page.SearchInteger(p, size, t.fields[0].Nullable, packed); err != nil || len(key) == fields {
 			return last, found, err
 		}
 		if last, found, ok := t.passEqualIntegers(p, last, found, key, record); ok {

@@ -40,7 +40,7 @@ type index struct {
 	keyFieldCount int  // fields that identify a record and appear in node pointers
 	nulls         int
 	intKeyBytes   int          // size of the first field if it is an integer, else 0
-	intKeyFields  int          // leading key fields that are integers and NOT NULL, and so adjacent in a record
+	intKeyFields  int          // leading key fields that are integers, of which only the first may be NULL
 	keyLayout     *page.Layout // the key fields, by field position
 	columnLayout  *page.Layout // all fields, by table column
 	fieldLayout   *page.Layout // all fields, by field position
@@ -161,7 +161,7 @@ func (x *index) buildLayouts() {
 	if f := &x.fields[0]; f.isInteger {
 		x.intKeyBytes = f.Fixed
 	}
-	for x.intKeyFields < x.keyFieldCount && x.fields[x.intKeyFields].isInteger && !x.fields[x.intKeyFields].Nullable {
+	for x.intKeyFields < x.keyFieldCount && x.fields[x.intKeyFields].isInteger && (x.intKeyFields == 0 || !x.fields[x.intKeyFields].Nullable) {
 		x.intKeyFields++
 	}
 	x.columnLayout = x.makeLayout(nil)

@@ -12,12 +12,27 @@ const (
 	slotParts = 4 // records per directory slot after sequential inserts
 )
 
+type integerKey struct {
+	value   uint64
+	shift   uint
+	nullBit byte // of the first field; 0 if that is NOT NULL
+}
+
+// exceeds returns 1 if a record sorts before the key, and otherwise 0. It has no branch.
+func (k integerKey) exceeds(p []byte, origin int) uint64 {
+	_, lower := bits.Sub64(u64(p, origin)>>(k.shift%64), k.value, 0)
+	return lower | uint64(p[origin-extraSize-1]&k.nullBit)
+}
+
 // SearchInteger returns the last record of a COMPACT page whose integer key is below `key`. The integer is in the
 // record's first `size` bytes, at most 8. If there is no such record, it returns the first record, and `found` is
-// false.
-func SearchInteger(p []byte, size int, key uint64) (last int, found bool, err error) {
+// false. If the first field is `nullable`, a record in which it is NULL is below every key.
+func SearchInteger(p []byte, size int, nullable bool, key uint64) (last int, found bool, err error) {
 	const few = 16 // slots probed at once, so that their cache misses overlap
-	shift := 64 - 8*size
+	k := integerKey{value: key, shift: uint(64 - 8*size)}
+	if nullable {
+		k.nullBit = 1
+	}
 	low, high := 0, Slots(p)-1 // the slots of infimum and supremum
 	if high < 1 || high > (Size-TrailerSize-heapCompact)/slotSize {
 		return 0, false, ErrList
@@ -28,7 +43,7 @@ func SearchInteger(p []byte, size int, key uint64) (last int, found bool, err er
 		if origin == 0 {
 			return 0, false, ErrList
 		}
-		if u64(p, origin)>>shift < key {
+		if k.exceeds(p, origin) != 0 {
 			low = middle
 		} else {
 			high = middle
@@ -40,8 +55,7 @@ func SearchInteger(p []byte, size int, key uint64) (last int, found bool, err er
 		if origin == 0 {
 			return 0, false, ErrList
 		}
-		_, lower := bits.Sub64(u64(p, origin)>>shift, key, 0)
-		less += lower
+		less += k.exceeds(p, origin)
 	}
 	if low += int(less); low > 0 {
 		last = Slot(p, low)
@@ -60,7 +74,7 @@ func SearchInteger(p []byte, size int, key uint64) (last int, found bool, err er
 		}
 		switch {
 		case last == infimumCompact && IsMinRecord(p, next, true): // the key of the minimum record is ignored
-		case ok && u64(p, next)>>shift < key:
+		case ok && k.exceeds(p, next) != 0:
 		case last == infimumCompact:
 			return next, false, nil
 		default:
