@@ -61,10 +61,14 @@ func wordAt(p []byte, at int) uint64 { return binary.LittleEndian.Uint64(p[at : 
 func endOfChange(a, b []byte, at int) int {
 	for at+8 <= len(a) {
 		differs := wordAt(a, at) ^ wordAt(b, at)
-		if differs == 0 {
+		switch {
+		case differs == 0:
 			return at
+		case differs>>56 != 0: // a predicted branch, so that the next word of a long change is loaded at once
+			at += 8
+		default:
+			at += 8 - bits.LeadingZeros64(differs)/8
 		}
-		at += 8 - bits.LeadingZeros64(differs)/8
 	}
 	return len(a)
 }
