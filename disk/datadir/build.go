@@ -19,8 +19,9 @@ type CascadeDuplicateError = innodb.CascadeDuplicateError
 // ErrIndexTooNew is innodb.ErrIndexTooNew.
 var ErrIndexTooNew = innodb.ErrIndexTooNew
 
-// A Loader is a transaction that can fill an empty table bottom up.
+// A Loader is a transaction that has faster ways to insert many rows.
 type Loader interface {
+	ExpectRows(r disk.OpenTable, rows int) error
 	BeginLoad(r disk.OpenTable, skipDuplicates bool) (*Load, error)
 }
 

@@ -146,6 +146,14 @@ func (t *transaction) Update(r disk.OpenTable, row *disk.Row, values [][]byte) e
 	return err
 }
 
+// ExpectRows is innodb.Transaction.ExpectRows. It does nothing for a table of another engine.
+func (t *transaction) ExpectRows(r disk.OpenTable, rows int) error {
+	if !isInnoDB(r.Table()) {
+		return nil
+	}
+	return wrapFullError(r, t.parts[0].(*innodb.Transaction).ExpectRows(r, rows))
+}
+
 // BeginLoad is innodb.Transaction.BeginLoad. It returns nil for a table of another engine.
 func (t *transaction) BeginLoad(r disk.OpenTable, skipDuplicates bool) (*Load, error) {
 	if partitioned.Of(r) != nil || !isInnoDB(r.Table()) {

@@ -21,6 +21,7 @@ type insertion struct {
 	misses  tablespace.Misses
 
 	absent []absentKey // by index; empty without searchAhead
+	last   beyondEnd   // outlives the insertion
 }
 
 // An absentKey says whether the pages of an index lack the new key.
@@ -46,7 +47,7 @@ func (t *Transaction) beginInsertion(ts *tableState, row *rowImage, spare *mvcc.
 func (c *insertion) end() {
 	clear(c.Keys)
 	clear(c.absent)
-	*c = insertion{Insertion: mvcc.Insertion{Keys: c.Keys}, scratch: c.scratch, absent: c.absent[:0]}
+	*c = insertion{Insertion: mvcc.Insertion{Keys: c.Keys}, scratch: c.scratch, absent: c.absent[:0], last: c.last}
 	insertions.Put(c)
 }
 
@@ -56,11 +57,31 @@ func (c *insertion) searchAhead() {
 		var absent absentKey
 		if prefix := o.UniquePrefix(c.Keys[i]); prefix != nil {
 			absent.since = c.t.store.Stamp(o.Index, prefix)
-			key, err := c.search(o, prefix, nil, func(bool) bool { return false })
-			absent.known = key == nil && err == nil
+			absent.known = c.isAbsent(o, prefix, absent.since)
 		}
 		c.absent = append(c.absent, absent)
 	}
+}
+
+// A beyondEnd is a key that a search has found to be above all records of a clustered index. That search also stands for
+// every higher key with the same stamp, so ascending inserts need no other.
+type beyondEnd struct {
+	key    [][]byte
+	memory []byte
+	since  mvcc.Stamp
+}
+
+func (c *insertion) isAbsent(o *indexState, prefix [][]byte, since mvcc.Stamp) bool {
+	last := &c.last
+	if last.since == since && o.compareKey(last.key, prefix) <= 0 {
+		return true
+	}
+	key, atEnd, err := c.search(o, prefix, nil, func(bool) bool { return false })
+	if atEnd && o.clustered && c.t.Changes() > 0 { // a commit of one row would outdate the stamp
+		last.key, last.memory = mvcc.CloneInto(last.key, last.memory, prefix)
+		last.since = since
+	}
+	return key == nil && err == nil
 }
 
 // run adds the version, waiting for conflicting locks. `old` is the row's version chain if its clustered key is unchanged.
@@ -104,7 +125,7 @@ func (c *insertion) FindStored(order int, prefix [][]byte) ([][]byte, error) {
 		}
 	}
 	o := c.table.indexStates[order]
-	key, err := c.search(o, prefix, c.deferrable(), func(deleted bool) bool {
+	key, _, err := c.search(o, prefix, c.deferrable(), func(deleted bool) bool {
 		row := c.table.Chain(g, o.rowKey(c.scratch, nil))
 		return (deleted || row != nil && !row.Newest().InPages()) && o.StoredHolder(&c.t.Trx, c.scratch) == nil
 	})
@@ -130,8 +151,8 @@ func (c *insertion) fetch(err error) error {
 }
 
 // search returns the first stored key that begins with `prefix`, or nil. It skips the key in c.scratch if the callback
-// returns true.
-func (c *insertion) search(o *indexState, prefix [][]byte, misses *tablespace.Misses, pass func(deleted bool) bool) ([][]byte, error) {
+// returns true. `atEnd` means that the index has no later key either.
+func (c *insertion) search(o *indexState, prefix [][]byte, misses *tablespace.Misses, pass func(deleted bool) bool) (_ [][]byte, atEnd bool, _ error) {
 	t, scratch := btree{o.index, c.table.space, misses}, resized(&c.scratch, o.keyFieldCount)
 	p, err := c.firstLeaf(&t, prefix, scratch)
 	for left := t.space.Pages(); err == nil; left-- {
@@ -144,13 +165,13 @@ func (c *insertion) search(o *indexState, prefix [][]byte, misses *tablespace.Mi
 		p.Release()
 		switch {
 		case failed != nil || left == 0:
-			return nil, t.pageError(no, cmp.Or(failed, page.ErrList))
+			return nil, false, t.pageError(no, cmp.Or(failed, page.ErrList))
 		case found || !more || next == page.None:
-			return key, nil
+			return key, more, nil
 		}
 		p, err = t.page(next, 0, false)
 	}
-	return nil, err
+	return nil, false, err
 }
 
 // firstLeaf is like btree.seek, but pins no page above the leaf.

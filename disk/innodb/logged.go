@@ -17,6 +17,7 @@ type loggedChange struct {
 	old, now [][]byte   // nil: the row does not exist
 	logs     *undo.Logs // of the active transaction; nil: the change commits with the mini-transaction
 	number   int        // the change's number within that transaction
+	last     *lastLeaf  // shared by the changes of a spill's slice; may be nil
 }
 
 // applyLogged writes a change to the pages.
@@ -81,7 +82,7 @@ func (m *mtr) moveEntry(o *indexState, from, to [][]byte) error {
 func (m *mtr) changeClustered(c *loggedChange, now *rowImage, keepsKeys bool) error {
 	l := c.table
 	t := &btree{index: l.clustered, space: l.space}
-	at, err := m.locate(t, c.key)
+	at, err := m.locateAfter(c.last, t, c.key)
 	stored := m.stored.bind(l, m.Writer)
 	if err == nil && at.found {
 		err = stored.load(at.page.Data, at.origin)

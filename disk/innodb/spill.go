@@ -11,7 +11,20 @@ import (
 // changed. A replicated engine keeps the changes in memory until the commit, except for the copy that ALTER TABLE
 // fills.
 func (t *Transaction) spillIfLarge(ts *tableState) error {
-	if !t.ShouldSpill() || t.load != nil || t.store.keepsChangesInMemory.Load() && !disk.IsAlterCopy(ts.table.Name) {
+	if !t.ShouldSpill() || !t.maySpill(ts.table) {
+		return nil
+	}
+	return t.spill()
+}
+
+func (t *Transaction) maySpill(changed *disk.Table) bool {
+	return t.load == nil && (!t.store.keepsChangesInMemory.Load() || disk.IsAlterCopy(changed.Name))
+}
+
+// ExpectRows announces more rows like those that the transaction has just inserted. If they would make it spill, it begins
+// at once, because small pieces stay in the processor's cache.
+func (t *Transaction) ExpectRows(opened disk.OpenTable, rows int) error {
+	if t.store == nil || t.Ended != nil || !t.WillSpill(rows) || !t.maySpill(opened.Table()) {
 		return nil
 	}
 	return t.spill()
@@ -38,11 +51,12 @@ func (t *Transaction) spillSlice(m *mtr) (publish func(), err error) {
 		t.spilledTo = map[uint64]*tableState{}
 	}
 	var ts *tableState
+	var last lastLeaf
 	for _, c := range t.Unspilled() {
 		if next := c.Row.EngineTable().(*tableState); next != ts {
 			ts, t.spilledTo[next.id] = next, next
 		}
-		change := loggedChange{table: ts, key: c.Row.Key, old: c.Version.Older().Values, now: c.Version.Values, logs: &logs, number: t.Spilled() + n}
+		change := loggedChange{table: ts, key: c.Row.Key, old: c.Version.Older().Values, now: c.Version.Values, logs: &logs, number: t.Spilled() + n, last: &last}
 		if err = m.applyLogged(&change); err != nil {
 			return nil, ts.nameIfFull(err)
 		}

@@ -156,6 +156,12 @@ func (t *Trx) spillLimit() int64 {
 // ShouldSpill reports whether the last change has made the transaction too large for memory.
 func (t *Trx) ShouldSpill() bool { return t.overfull }
 
+// WillSpill reports whether some more changes, of the same size as those in memory, would make the transaction spill.
+func (t *Trx) WillSpill(more int) bool {
+	made := int64(len(t.changes))
+	return t.bytes*(made+int64(more)) > t.spillLimit()*made
+}
+
 // Spilled returns how many of the transaction's changes are in the pages.
 func (t *Trx) Spilled() int { return t.spilled }
 

@@ -11,6 +11,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
+// sampleRows is the number of rows after which an INSERT announces the rest to the storage engine.
+const sampleRows = 100
+
 // uncompiled stands for a value of Insert.rows that is read straight from the AST; see expressions.PlainLiteral.
 var uncompiled eval.Expression = new(eval.Literal)
 
@@ -58,7 +61,10 @@ func (i *Insert) insertValues() error {
 				return err
 			}
 		}
-		if err = i.writeRow(made); err != nil {
+		if err = i.writeRow(made); err == nil && n+1 == sampleRows && i.transactional {
+			err = i.Transaction.ExpectRows(i.Source.Rows, len(i.rows)-sampleRows)
+		}
+		if err != nil {
 			return err
 		}
 		i.ctx.RowNumber++

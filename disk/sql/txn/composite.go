@@ -170,6 +170,15 @@ func (t *composite) TakeCascades() []disk.CascadedChange {
 	return nil
 }
 
+// ExpectRows announces that the statement, which has inserted rows into a table, is going to insert more. It changes no result.
+func (t *composite) ExpectRows(r disk.OpenTable, rows int) error {
+	part, err := t.transactionFor(r)
+	if loader, ok := part.(datadir.Loader); ok && err == nil {
+		return loader.ExpectRows(r, rows)
+	}
+	return err
+}
+
 // BeginLoad turns the transaction, which has inserted rows into a table, into a bulk load of that table. It returns nil
 // if that is not possible.
 func (t *composite) BeginLoad(r disk.OpenTable, skipDuplicates bool) (*datadir.Load, error) {
