@@ -21,7 +21,8 @@ func TestShortWritePaths(t *testing.T) {
 	types := []string{"TINYINT", "BIGINT UNSIGNED NOT NULL", "DECIMAL(6,2)", "FLOAT", "DOUBLE(6,1)", "CHAR(4)", "VARCHAR(30) CHARSET ucs2", "BINARY(3)", "TEXT",
 		"ENUM('1','a','-3')", "SET('a','5')", "BIT(5)", "YEAR", "DATE", "TIME(1)", "DATETIME NOT NULL", "JSON"}
 	literals := strings.Fields(`0 1 2 5 007 -3 -200 300 20240229 999999999999999999 18446744073709551615 99999999999999999999 0.0 1.5 2.5 -0.5 -1.5 00.10 12.345 99999.99
-		'' 'a' '5' '1x' 'é' 'a''b' '2024-02-29' NULL NOW() PI()`)
+		'' 'a' '5' '1x' 'é' 'a''b' '2024-02-29' NULL NOW() PI()
+		1+1 0-0 1-4 2000+24 007*010 999999999*999999999 3*1.25 0*1.50 0.0-0.00 1.5-2.25 0.0000001*0.0000001 9999999.9*999999999`)
 	shapes := []string{"INSERT INTO t VALUES (#, @, 0)", "INSERT IGNORE t (id, c) VALUES (#, @)", "REPLACE t VALUES (#, @, 1),(#, @, n)", "INSERT t VALUES (#, @, 1), (#, 1, 2) ON DUPLICATE KEY UPDATE n = c, c = VALUES(c)",
 		"INSERT t VALUES (#, @, 1) ON DUPLICATE KEY UPDATE n = n + 1, c = VALUES(c)", "INSERT t VALUES (#, 1, 1) ON DUPLICATE KEY UPDATE c = c + @",
 		"UPDATE t SET c = @ WHERE id = #", "UPDATE t SET c = c + @, n = n + 1 WHERE id = #", "UPDATE IGNORE t SET c = c - @, n = c WHERE id = # LIMIT 1",

@@ -17,6 +17,7 @@ const int64DigitsMax = 18
 type normalizer struct {
 	text       []byte
 	at         int
+	copied     int // the text before this offset is in `normalized`
 	normalized []byte
 	values     []values.Value
 
@@ -63,13 +64,14 @@ func Normalize(text, shape []byte, taken []values.Value) ([]byte, []values.Value
 		return shape, taken, false
 	}
 	r.beforeSet = isKeyword(text[:first], "update")
-	r.copyBytes(first)
-	for r.at < len(text) {
-		if !r.step() {
+	for r.at = first; r.at < len(text); {
+		if text[r.at] == ' ' {
+			r.at++
+		} else if !r.step() {
 			return shape, taken, false
 		}
 	}
-	return r.normalized, r.values, r.insert == notInsert || r.insert == afterValues
+	return append(r.normalized, text[r.copied:]...), r.values, r.insert == notInsert || r.insert == afterValues
 }
 
 func isLetter(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' || c == '_' || c == '$' }
@@ -81,14 +83,14 @@ func (r *normalizer) step() bool {
 	c := r.text[r.at]
 	switch {
 	case isSpace(c):
-		r.copyBytes(1)
+		r.at++
 		return true
 	case isLetter(c):
 		return r.scanWord()
 	case (isDigit(c) || c == '-') && r.extractStored():
 		return true
 	case c == '(' && r.peek(1) == ')' && r.insert == inValues: // NOW(), UUID()
-		r.copyBytes(2)
+		r.at += 2
 		return true
 	case isDigit(c):
 		return r.scanNumber()
@@ -112,7 +114,7 @@ func (r *normalizer) step() bool {
 			return false
 		}
 		r.afterComparison = false
-		r.copyBytes(end + 2)
+		r.at += end + 2
 		return true
 	case '=', '<', '>':
 		before := r.text[:r.at] // the path after -> or ->> must stay a literal
@@ -136,7 +138,7 @@ func (r *normalizer) step() bool {
 	default: // other string syntaxes, parameter markers, or a semicolon
 		return false
 	}
-	r.copyBytes(1)
+	r.at++
 	return true
 }
 
@@ -147,14 +149,25 @@ func (r *normalizer) peek(n int) byte {
 	return 0
 }
 
-func (r *normalizer) copyBytes(n int) {
-	r.normalized = append(r.normalized, r.text[r.at:r.at+n]...)
-	r.at += n
+// spaceEnd returns the end of the white space that starts at the given offset.
+func (r *normalizer) spaceEnd(at int) int {
+	for at < len(r.text) && isSpace(r.text[at]) {
+		at++
+	}
+	return at
 }
+
+// inWord tells the bytes of a word. A table needs no branch that depends on the kind of byte.
+var inWord = func() (table [256]bool) {
+	for c := range table {
+		table[c] = isLetter(byte(c)) || isDigit(byte(c))
+	}
+	return table
+}()
 
 // wordEnd returns the end of the word that starts at the given offset.
 func (r *normalizer) wordEnd(at int) int {
-	for at < len(r.text) && (isLetter(r.text[at]) || isDigit(r.text[at])) {
+	for at < len(r.text) && inWord[r.text[at]] {
 		at++
 	}
 	return at
@@ -200,7 +213,7 @@ func (r *normalizer) scanWord() bool {
 	case "group", "order", "having", "limit", "procedure", "into", "for", "lock":
 		r.inWhere, r.inSet = false, false
 	}
-	r.copyBytes(end - r.at)
+	r.at = end
 	return true
 }
 
@@ -224,18 +237,19 @@ func isKeyword(word []byte, keyword string) bool {
 
 // isWholeOperand reports whether the literal that ends at the given offset is a complete operand of the comparison.
 func (r *normalizer) isWholeOperand(end int) bool {
-	for end < len(r.text) && isSpace(r.text[end]) {
-		end++
-	}
-	if end == len(r.text) || r.text[end] == ')' || (r.inList || r.inSet) && r.text[end] == ',' {
+	if end = r.spaceEnd(end); end == len(r.text) || r.text[end] == ')' || (r.inList || r.inSet) && r.text[end] == ',' {
 		return true
 	}
 	word := r.text[end:r.wordEnd(end)]
-	return isKeyword(word, "and") || isKeyword(word, "or") || isKeyword(word, "where") || isKeyword(word, "group") || isKeyword(word, "order") || isKeyword(word, "limit") || isKeyword(word, "for") || isKeyword(word, "lock")
+	switch string(lowerKeyword(new([keywordBytesMax]byte), word)) {
+	case "and", "or", "where", "group", "order", "limit", "for", "lock":
+		return true
+	}
+	return false
 }
 
-// isStored reports whether the literal from here to an offset is a value of INSERT, or ends an assignment of the form
-// `c = literal`, `c = c + literal` or `c = c - literal`. No plan depends on the value of such a literal.
+// isStored reports whether the text from here to an offset is a value of INSERT, or ends an assignment of the form
+// `c = text`, `c = c + text` or `c = c - text`. No plan depends on the value of a literal there.
 func (r *normalizer) isStored(end int) bool {
 	rest := bytes.TrimSpace(r.text[end:])
 	if r.insert == inValues {
@@ -254,35 +268,62 @@ func (r *normalizer) isStored(end int) bool {
 	return len(value) == 0 || isOwn && isDigit(r.text[r.at]) && (string(operator) == "+" || string(operator) == "-")
 }
 
-// extractStored extracts a number for which isStored holds. It may have a sign and a fraction.
+// operandLenMax is the length of the longest operands of a stored sum or product, which then cannot overflow.
+const operandLenMax = int64DigitsMax / 2
+
+// extractStored extracts what isStored holds for: a number, or the operands of a sum, difference or product of two numbers
+// without signs.
 func (r *normalizer) extractStored() bool {
 	if r.insert != inValues && !r.inSet {
 		return false
 	}
-	first := r.at
-	if r.text[first] == '-' {
+	x, end := r.readNumber(r.at)
+	if end == r.at {
+		return false
+	}
+	operator := r.spaceEnd(end)
+	if c := r.peek(operator - r.at); c != '+' && c != '-' && c != '*' {
+		stored := r.isStored(end)
+		if stored {
+			r.extract(end, x)
+		}
+		return stored
+	}
+	second := r.spaceEnd(operator + 1)
+	y, last := r.readNumber(second)
+	if last == second || r.text[r.at] == '-' || r.text[second] == '-' || max(end-r.at, last-second) > operandLenMax || !r.isStored(last) {
+		return false
+	}
+	r.extract(end, x)
+	r.at = second
+	r.extract(last, y)
+	return true
+}
+
+// readNumber reads a number that may have a sign and a fraction. If there is none to extract, it ends where it starts.
+func (r *normalizer) readNumber(start int) (v values.Value, end int) {
+	first := start
+	if first < len(r.text) && r.text[first] == '-' {
 		first++
 	}
-	end, point, n := first, 0, int64(0)
-	for ; end < len(r.text) && (isDigit(r.text[end]) || r.text[end] == '.' && point == 0); end++ {
+	point, n := 0, int64(0)
+	for end = first; end < len(r.text) && (isDigit(r.text[end]) || r.text[end] == '.' && point == 0); end++ {
 		if r.text[end] == '.' {
 			point = end
 		} else {
 			n = n*10 + int64(r.text[end]-'0')
 		}
 	}
-	switch negative := first > r.at; {
-	case end == first || end-first > int64DigitsMax || point == first || point == end-1 || negative && n == 0 || !r.isStored(end):
-		return false
+	switch negative := first > start; {
+	case end == first || end-first > int64DigitsMax || point == first || point == end-1 || negative && n == 0:
+		return v, start
 	case point > 0:
-		d, _, _ := values.ParseDecimal(r.text[r.at:end])
-		r.extract(end, values.OfDecimal(&d))
+		d, _, _ := values.ParseDecimal(r.text[start:end])
+		return values.OfDecimal(&d), end
 	case negative:
-		r.extract(end, values.OfInt(-n))
-	default:
-		r.extract(end, values.OfInt(n))
+		n = -n
 	}
-	return true
+	return values.OfInt(n), end
 }
 
 func (r *normalizer) scanNumber() bool {
@@ -295,7 +336,7 @@ func (r *normalizer) scanNumber() bool {
 	whole := end == len(r.text) || !isLetter(r.text[end]) && r.text[end] != '.' && r.text[end] < 0x80
 	if !whole { // 1.5, 1e3, 0x1f, or the rest of a name
 		r.afterComparison = false
-		r.copyBytes(r.wordEnd(end) - r.at)
+		r.at = r.wordEnd(end)
 		return r.insert != inValues
 	}
 	if r.inWhere && r.afterComparison && end-r.at <= int64DigitsMax && r.isWholeOperand(end) {
@@ -303,7 +344,7 @@ func (r *normalizer) scanNumber() bool {
 		return true
 	}
 	r.afterComparison = false
-	r.copyBytes(end - r.at)
+	r.at = end
 	return r.insert != inValues
 }
 
@@ -322,13 +363,13 @@ func (r *normalizer) scanString() bool {
 		return true
 	}
 	r.afterComparison = false
-	r.copyBytes(end + 1 - r.at)
+	r.at = end + 1
 	return r.insert != inValues
 }
 
 // extract replaces a literal with a placeholder and records its value.
 func (r *normalizer) extract(end int, v values.Value) {
-	r.normalized = append(r.normalized, '?')
+	r.normalized = append(append(r.normalized, r.text[r.copied:r.at]...), '?')
 	r.values = append(r.values, v)
-	r.at, r.afterComparison = end, false
+	r.at, r.copied, r.afterComparison = end, end, false
 }
