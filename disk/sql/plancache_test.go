@@ -2,6 +2,7 @@ package sql_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -10,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/internal/alloctest"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // TestCachedInsertPlan checks that an INSERT with a cached plan stores the same rows and raises the same warnings as one
@@ -225,4 +227,42 @@ func TestCachedUpdatePlan(t *testing.T) {
 	if have := answered(g.Session, "SHOW WARNINGS"); have != "ok" {
 		t.Errorf("after a query of a table: %s", have)
 	}
+}
+
+// TestCachedChoiceOfIndex runs lookups that several indexes can serve, on skewed data. Whichever values a plan was cached
+// for, it must find the rows of a new plan, and read about as few.
+func TestCachedChoiceOfIndex(t *testing.T) {
+	g, random := newHouse(t).guest("test"), rand.New(rand.NewPCG(testenv.Seed(t), 0))
+	g.run("CREATE TABLE t (a INT, id INT, b INT, c INT, d INT, PRIMARY KEY (a, id), KEY (a, b), KEY (c)) ENGINE=InnoDB", "")
+	skewed := func() int { return random.IntN(2) * random.IntN(40) }
+	var rows []string
+	for id := range 1000 {
+		rows = append(rows, fmt.Sprintf("(%d, %d, %d, %d, %d)", skewed(), id, skewed(), skewed(), random.Int32()))
+	}
+	g.run("INSERT INTO t VALUES "+strings.Join(rows, ", "), "")
+	measure := func(query string) (answer string, reads int) {
+		g.run("FLUSH STATUS", "")
+		answer = sqltest.Run(g.Session, query)
+		fmt.Sscanf(sqltest.Run(g.Session, "SHOW STATUS LIKE 'Handler_read_next'"), "Variable_name|Value\nHandler_read_next|%d", &reads)
+		return answer, reads
+	}
+	most := 0
+	for _, shape := range []string{"a = %d AND b = %d ORDER BY d", "a = %d AND b = %d ORDER BY id LIMIT 2", "a = %d AND c = %d ORDER BY d", "a = %d AND b = 0 AND c = %d ORDER BY d"} {
+		for range 30 {
+			query := "SELECT * FROM t WHERE " + fmt.Sprintf(shape, skewed(), skewed())
+			have, reads := measure(query)
+			want, least := measure("/**/" + query)
+			if most = max(most, least); have != want || reads > least+20 {
+				t.Fatalf("%s: %d reads:\n%swant %d reads:\n%s", query, reads, have, least, want)
+			}
+		}
+	}
+	if most < 100 {
+		t.Errorf("the largest lookup read only %d rows", most)
+	}
+	query := []byte("SELECT * FROM t WHERE a = 0 AND b = 50 ORDER BY d, id")
+	run := func() { g.Run(query, results.Discard{}) }
+	run()
+	run()
+	alloctest.AtMost(t, "a lookup whose index has all equalities", 60, run)
 }

@@ -3,7 +3,9 @@ package planner
 import (
 	"slices"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/eval"
+	"github.com/pandabeardb/panda/disk/sql/planner/keyrange"
 )
 
 // optimize is the optimizer's entry point for one SELECT, UPDATE or DELETE. It chooses the join order, the access
@@ -34,17 +36,17 @@ func (p *Planner) optimize(s *Select, correlated bool) {
 		s.planOrder(search)
 	}
 	s.join.cost, s.join.rows = s.join.cost/runs, s.join.rows/runs
-	p.adopt(s.join, n, n.tables().Complement())
+	p.adopt(s, s.join, n, n.tables().Complement())
 	p.ranges.Trim()
 }
 
 // adopt records the chosen access paths in the tables.
-func (p *Planner) adopt(j *joinPlan, n *joinNest, available TableSet) {
+func (p *Planner) adopt(s *Select, j *joinPlan, n *joinNest, available TableSet) {
 	restricted := 0 // tables that can start the join with a range
 	for i := range j.steps {
 		step := &j.steps[i]
 		if t := step.table; t == nil {
-			p.adopt(step.inner, step.outerJoined, available)
+			p.adopt(s, step.inner, step.outerJoined, available)
 		} else {
 			t.Access = *step.access
 			t.notConst = t.exactRows() >= 0 && i >= j.constCount && (len(j.steps) > 1 || n.isOuterJoined)
@@ -54,7 +56,7 @@ func (p *Planner) adopt(j *joinPlan, n *joinNest, available TableSet) {
 				}
 			}
 			paths := step.relation.accessPaths(available)
-			if len(paths) > 1 && !t.Access.UniqueLookup && (len(paths) > 2 || !t.Access.Restricted()) {
+			if len(paths) > 1 && !t.Access.UniqueLookup && (len(paths) > 2 || !t.Access.Restricted()) && !(s.isRankedByPaths() && t.narrowsAll(paths)) {
 				p.dependOnValues()
 			}
 			if p.Explain {
@@ -70,6 +72,30 @@ func (p *Planner) adopt(j *joinPlan, n *joinNest, available TableSet) {
 	if restricted > 1 && j.constCount < len(j.steps)-1 {
 		p.dependOnValues()
 	}
+}
+
+// isRankedByPaths reports whether a plan is better the fewer rows its access path finds. That is not so in a join, or if
+// another index could end the read early by its order. In a locking read, the index also decides what is locked.
+func (s *Select) isRankedByPaths() bool {
+	t := s.Tables[0]
+	return len(s.Tables) == 1 && t.Lock == disk.LockNone && !t.planner.Serializable && !s.Grouped && !s.Distinct &&
+		(s.Limit == nil && s.rowGoal == 0 || len(s.Order) == 0 || s.OrderedByIndex)
+}
+
+// narrowsAll reports whether the chosen lookup has the equalities of every path, and no path has a range. Whatever the
+// values are, no other path then reads fewer rows.
+func (t *Table) narrowsAll(paths []AccessPath) bool {
+	isOmitted := func(c keyrange.Condition) bool {
+		for i, own := range t.Access.Equal {
+			if own.Column == c.Column && own.Value == c.Value && t.Access.Parts[i].Prefix == 0 {
+				return false
+			}
+		}
+		return true
+	}
+	return !slices.ContainsFunc(paths, func(a AccessPath) bool {
+		return a.Range != nil || a.IndexMerge != nil || a.Search != nil || slices.ContainsFunc(a.Equal, isOmitted)
+	})
 }
 
 // dependOnValues keeps the plan out of the plan cache, because other parameters may make another plan much better.
