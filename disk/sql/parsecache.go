@@ -2,7 +2,9 @@ package sql
 
 import (
 	"bytes"
+	"hash/crc32"
 	"maps"
+	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -20,6 +22,20 @@ type parseCache struct {
 }
 
 const parseCacheMax = 128 // statements per session
+
+// repeatedShapes holds the hashes of normalized statements that a session has repeated. Other sessions cache those at their
+// first use, and so plan them once instead of twice. A hash replaces any other in its slot.
+type repeatedShapes [4096]atomic.Uint32
+
+// admit reports whether a statement is worth caching. `seen` means that the session has run it before.
+func (r *repeatedShapes) admit(normalized []byte, seen bool) bool {
+	hash := crc32.ChecksumIEEE(normalized)
+	slot := &r[hash%uint32(len(r))]
+	if seen {
+		slot.Store(hash)
+	}
+	return seen || slot.Load() == hash
+}
 
 // releaseLiterals clears the last statement's literals. They point into its text, and an idle connection must hold
 // no buffer.
@@ -47,9 +63,10 @@ func (s *Session) lookupParseCache(text []byte) (q ast.Statement, parameters []v
 	}
 	q, seen := r.queries[string(r.normalized)]
 	switch {
-	case !seen: // most statements never repeat
+	case q != nil:
+	case !s.server.repeatedShapes.admit(r.normalized, seen): // most statements never repeat
 		r.queries[string(r.normalized)] = nil
-	case q == nil:
+	default:
 		q = parseNormalized(bytes.Clone(r.normalized), s.parserOptions())
 		r.queries[string(r.normalized)] = q
 	}

@@ -10,7 +10,7 @@ import (
 // TestIdleSessionReleasesLiterals checks that an idle session holds no reference to a query's text, which would keep the
 // connection's buffer alive.
 func TestIdleSessionReleasesLiterals(t *testing.T) {
-	s := &Session{variables: &variables.Session{}}
+	s := &Session{server: new(Server), variables: &variables.Session{}}
 	s.evalSession.Collation = collation.DefaultOf("latin1")
 	kept := func() (n int) {
 		for _, v := range s.parseCache.literals[:cap(s.parseCache.literals)] {
@@ -32,5 +32,28 @@ func TestIdleSessionReleasesLiterals(t *testing.T) {
 	}
 	if q, _ := s.lookupParseCache([]byte("SELECT a FROM t WHERE a = 'text' AND b = (SELECT 1)")); q != nil || kept() != 0 {
 		t.Errorf("a query that cannot be normalized: %v, %d values", q, kept())
+	}
+}
+
+func TestRepeatedShapeIsCachedAtOnce(t *testing.T) {
+	server := new(Server)
+	cachedAfter := func(text string, runs int) bool {
+		s := &Session{server: server, variables: &variables.Session{}}
+		s.evalSession.Collation = collation.DefaultOf("latin1")
+		for range runs - 1 {
+			s.lookupParseCache([]byte(text))
+		}
+		q, _ := s.lookupParseCache([]byte(text))
+		return q != nil
+	}
+	const text = "SELECT a FROM t WHERE a = 1"
+	if cachedAfter(text, 1) || cachedAfter(text, 1) {
+		t.Error("a statement that no session has repeated is cached")
+	}
+	if !cachedAfter(text, 2) || !cachedAfter(text+"2", 1) {
+		t.Error("a repeated statement is not cached")
+	}
+	if cachedAfter(text+" AND b = 2", 1) {
+		t.Error("another statement is cached")
 	}
 }

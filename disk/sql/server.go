@@ -65,6 +65,7 @@ type Server struct {
 	replica          *Replica        // nil outside a cluster
 	virtualSchema    *virtual.Schema // may be nil
 	damage           damageLog
+	repeatedShapes   repeatedShapes
 	panicLog         atomic.Pointer[func(cause, stack string)]
 	lastConnectionID atomic.Uint64 // the most recently assigned
 	preparedCount    atomic.Int64  // prepared statements of all sessions
