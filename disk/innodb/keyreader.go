@@ -46,21 +46,46 @@ func newOwnLines(n int) [][]byte { return make([][]byte, n, (n+7)&^7) }
 // transaction it returns the latest committed row. The row is valid until the next call. If ok is false, the caller must
 // use a cursor, which also reports any error.
 func (k *KeyReader) Read(t *Transaction, key [][]byte) (row *disk.Row, ok bool) {
-	before := k.store.publishing.Load()
 	seq := uint64(mvcc.Latest)
 	if t != nil {
+		if t.Ended == nil && t.Options.Isolation == disk.RepeatableRead && !t.HasView() {
+			t.TakeSnapshot()
+		}
 		seq = t.ViewSeq()
 	}
+	before := k.store.publishing.Load()
 	if before%2 != 0 || k.state.loading.Load() || k.state.HasUndoAfter(seq) || t != nil && !k.servesView(t) {
 		return nil, false
 	}
 	row, ok = k.find(key, false)
 	k.pages.Release()
-	ok = ok && (t == nil && !k.state.HasWritten() || !k.state.HasChain(&k.guard, key))
+	if ok && (t != nil || k.state.HasWritten()) && k.state.HasChain(&k.guard, key) {
+		// At READ COMMITTED, the transaction may still have the view of an earlier statement.
+		ok = t != nil && t.Options.Isolation == disk.RepeatableRead && k.state.ReadVisible(&k.guard, &t.Trx, key, func(values [][]byte) (fits bool) {
+			row, fits = k.copyVersion(values)
+			return fits
+		})
+	}
 	if !ok || k.store.publishing.Load() != before {
 		return nil, false
 	}
 	return row, true
+}
+
+// copyVersion makes a version's values the reader's row, unless they are too long for an idle session to keep.
+func (k *KeyReader) copyVersion(values [][]byte) (row *disk.Row, fits bool) {
+	if values == nil {
+		return nil, true
+	}
+	if version := (disk.Row{Values: values}); version.Size() > page.Size {
+		return nil, false
+	}
+	for i := range k.layout.Fields {
+		if at := k.layout.Fields[i].Target; at >= 0 {
+			k.row.Values[at] = values[at]
+		}
+	}
+	return k.ownRow(), true
 }
 
 // Lock is like Read, but locks the row exclusively and returns its latest version, with its ID. The reader must have all
@@ -155,6 +180,11 @@ func (k *KeyReader) findInLeaf(p []byte, key [][]byte) (row *disk.Row, ok bool) 
 			return nil, false
 		}
 	}
+	return k.ownRow(), true
+}
+
+// ownRow copies the row's values to the reader's memory.
+func (k *KeyReader) ownRow() *disk.Row {
 	k.memory = k.memory[:0]
 	for i, value := range k.row.Values {
 		if value != nil {
@@ -162,5 +192,5 @@ func (k *KeyReader) findInLeaf(p []byte, key [][]byte) (row *disk.Row, ok bool) 
 			k.row.Values[i] = k.memory[len(k.memory)-len(value) : len(k.memory) : len(k.memory)]
 		}
 	}
-	return &k.row, true
+	return &k.row
 }

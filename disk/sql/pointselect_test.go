@@ -2,6 +2,7 @@ package sql_test
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -9,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 	"github.com/pandabeardb/panda/internal/alloctest"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // repeat runs a statement until its plan is cached, and once more.
@@ -98,4 +100,38 @@ func TestPointSelectAllocatesNothing(t *testing.T) {
 	alloctest.Zero(t, "under autocommit", run)
 	g.run("BEGIN", "")
 	alloctest.Zero(t, "in a transaction", run)
+	g.run("UPDATE t SET d = 2", "")
+	alloctest.Zero(t, "after a change of the row", run)
+}
+
+// TestPointSelectsOfChangedRows interleaves transactions that change and read rows. A second server gets the same statements
+// with a comment, which bypasses the caches. Each session writes its own rows, so none waits.
+func TestPointSelectsOfChangedRows(t *testing.T) {
+	const sessions = 3
+	writes := []string{"BEGIN", "BEGIN", "COMMIT", "COMMIT AND CHAIN", "ROLLBACK", "SAVEPOINT s", "ROLLBACK TO s", "REPLACE t VALUES (#, @, '', NULL)",
+		"REPLACE t VALUES (#, NULL, 'é ', REPEAT('b', @ * @ * 3))", "UPDATE t SET n = @, c = n WHERE id = #", "DELETE FROM t WHERE id = #"}
+	reads := []string{"SELECT n, c FROM t WHERE id = #", "SELECT * FROM t WHERE id = #"}
+	random := rand.New(rand.NewPCG(testenv.Seed(t), 0))
+	var short, plain []*guest
+	for _, guests := range []*[]*guest{&short, &plain} {
+		h := newHouse(t)
+		for range sessions {
+			*guests = append(*guests, h.guest("test"))
+		}
+		g := (*guests)[0]
+		g.run("SET GLOBAL innodb_flush_log_at_trx_commit = 2", "")
+		g.run("CREATE TABLE t (id INT PRIMARY KEY, n INT, c CHAR(4) CHARSET utf8, b TEXT) ENGINE=InnoDB", "")
+		g.run("INSERT INTO t (id) VALUES (0), (2), (4), (6), (8), (10), (12)", "") // a gap lock then covers only one session's row
+		g.run("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED", "")
+	}
+	for range 4000 {
+		at, shape, id := random.IntN(sessions), reads[random.IntN(len(reads))], 1+2*random.IntN(2*sessions)
+		if random.IntN(2) == 0 {
+			shape, id = writes[random.IntN(len(writes))], 1+4*at+2*random.IntN(2)
+		}
+		statement := strings.NewReplacer("#", fmt.Sprint(id), "@", fmt.Sprint(random.IntN(100))).Replace(shape)
+		if have, want := sqltest.Run(short[at].Session, statement), sqltest.Run(plain[at].Session, "/**/"+statement); have != want {
+			t.Fatalf("session %d: %s:\n%.200s\nwant\n%.200s", at, statement, have, want)
+		}
+	}
 }

@@ -74,8 +74,8 @@ func (t *Trx) OpenView(v *ReadView, locking, dirty bool) {
 	v.linkAfter(p, t.view) // both views have the same sequence number
 }
 
-// takeSnapshot opens the transaction's view. The latch is not held.
-func (t *Trx) takeSnapshot() {
+// TakeSnapshot opens the transaction's view, which must not exist yet. The latch is not held.
+func (t *Trx) TakeSnapshot() {
 	p := t.Guard.stripe
 	t.store.Latch.holders.enter(p.number)
 	defer t.store.Latch.holders.leave(p.number)

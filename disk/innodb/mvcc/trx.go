@@ -70,7 +70,7 @@ func (t *Trx) begin(options disk.TransactionOptions, connection uint64) {
 		connection = t.store.lastStripe.Add(1)
 	}
 	if t.Options, t.Guard.store, t.Guard.stripe = options, t.store, t.store.stripeOf(connection); options.Snapshot {
-		t.takeSnapshot()
+		t.TakeSnapshot()
 	}
 }
 

@@ -112,6 +112,19 @@ func (r *TableVersions) HasChain(g *Guard, key [][]byte) bool {
 	return x.entry(g, key) != nil
 }
 
+// ReadVisible passes the values that a transaction's view sees of a row to `read`, which must not keep them. They are nil if
+// the view sees no row. It returns false if the view must read the pages, or else what `read` returns. The latch is not held.
+func (r *TableVersions) ReadVisible(g *Guard, t *Trx, key [][]byte, read func(values [][]byte) bool) bool {
+	g.EnterLookup()
+	defer g.Leave()
+	s := r.versionIndexes[0].entry(g, key)
+	if s == nil {
+		return false
+	}
+	v, _ := s.row.visible(&ReadView{seq: t.view.seq, trx: t, changeLimit: t.Changes()})
+	return v != nil && !v.inPages && read(v.Values)
+}
+
 // Overrides reports whether a read view must use a row's version chain instead of the pages. The chain may also hide
 // the row.
 func (r *TableVersions) Overrides(g *Guard, view *ReadView, key [][]byte) bool {

@@ -6,8 +6,8 @@
 // beside the cached plan. The Select builds the key and reads the row through a datadir.KeyReader. It needs no executor,
 // cursor, transaction or read view, allocates nothing, and writes no memory that another connection uses.
 //
-// A Select may decline any execution, for example for a parameter that needs a conversion or for a row that is being
-// changed. The cached plan then runs, so a Select never raises a warning or an error.
+// A Select may decline any execution, for example for a parameter that needs a conversion or for a row that another
+// transaction is changing. The cached plan then runs, so a Select never raises a warning or an error.
 //
 // A point select writes only its connection's memory: a private metadata lock, a hazard pointer (buffer.Reader) and
 // its own status counters. It uses no cursor, latch or pin.

@@ -232,7 +232,7 @@ func (t *Txn) RunStatement(nested bool, do func() error) error {
 // under autocommit, where the latest committed row is read. ok is false if the statement must run in the normal way.
 func (t *Txn) ForPointRead() (onDisk disk.Transaction, ok bool) {
 	if t.active {
-		return t.onDisk, t.onDisk != nil && t.usedInnoDB
+		return t.onDisk, t.onDisk != nil && t.usedInnoDB && t.pinned == nil
 	}
 	return nil, t.variables.Autocommit && t.onDisk == nil && t.access == ast.AccessUnchanged && t.isolation == 0 && t.Isolation() != disk.ReadUncommitted
 }
