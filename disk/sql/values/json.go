@@ -128,7 +128,7 @@ func (v *Value) JSONInteger() (n Value, ok bool) {
 }
 
 // storesJSONText reports whether MySQL 8 converts a document to a column's type through its text.
-// Beside an unassigned user variable, IF has a binary type here but not in MySQL, so that text would not parse.
+// An IF of a binary type keeps its document, because an unassigned user variable has that type here, but not in MySQL.
 func (v *Value) storesJSONText(t *Type, c *disk.Column) bool {
 	return !v.HasJSONType() && t.Collation != collation.Binary || c.Type == disk.TypeBit || c.Type == disk.TypeYear && t.Name == ""
 }
