@@ -47,6 +47,10 @@ var mysql8Contradictions = []rule{
 		ordered := `(\(SELECT \w+` + parenthesized(3) + ` AS \w+ FROM \w+ \w+ WHERE [^()]*) ORDER BY \w+ \w+ LIMIT 1\)`
 		return f.says(`^WITH .*`+ordered) && !f.says(`GROUP BY`) && f.want.code == 0 && f.originalAgreesAfter(ordered, `$1)`)
 	}},
+	{"with LIMIT, MySQL 8 takes a VIRTUAL column for NULL after a correlated aggregate has found no row", func(f *finding) bool {
+		return f.says(`\(SELECT (MIN|MAX|SUM|AVG)\(.* LIMIT 1\)`) && !f.says(`GROUP BY`) && f.want.code == 0 &&
+			f.mentions(` VIRTUAL`) && f.originalAgreesAfter(` VIRTUAL`, ` STORED`)
+	}},
 	{"MySQL 8 computes a merged view's column for the missing row of an outer join", func(f *finding) bool {
 		return f.last().readOnly && f.got.code == 0 && f.mentions(`(LEFT|RIGHT|OUTER) JOIN`) &&
 			f.originalAgreesAfter(`^CREATE (OR REPLACE )?(ALGORITHM=\w+ )?([^(]*VIEW )`, `CREATE ${1}ALGORITHM=TEMPTABLE $3`)
