@@ -134,7 +134,9 @@ func TestForeignDefinitions(t *testing.T) {
 			frm.AppendCreate(nil, table, nil)
 			read++
 			versions[table.Version/100] = true
-		case !strings.Contains(path, "type_uuid"): // a type of MariaDB's own
+		case strings.Contains(path, "type_uuid"): // a type of MariaDB's own
+		case strings.HasSuffix(path, "/frm/t1.frm"), d.Name() == "vcol_autoinc.frm": // MariaDB's virtual columns are not in the row
+		default:
 			t.Errorf("%s: %v", path, err)
 		}
 		return nil
