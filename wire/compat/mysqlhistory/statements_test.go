@@ -286,7 +286,7 @@ func (g *generator) update(t *table, in scope) string {
 }
 
 func (g *generator) joinedUpdate(t *table, in scope) string {
-	if g.compared && t.engine != innoDB && (g.mysql8 || slices.Contains(t.triggers, "update")) { // a trigger or an error would reveal the order of the rows, which is undefined
+	if g.compared && t.engine != innoDB && (g.mysql8 || t.engine == "MEMORY" || slices.Contains(t.triggers, "update")) { // a trigger or an error would reveal the order of the rows, which is undefined
 		return g.update(t, in)
 	}
 	first := pick(g, in.readable...)
