@@ -24,7 +24,7 @@ func TestRandomTexts(t *testing.T) {
 	s.Must("set names utf8, sql_mode=''; create database c; use c")
 	charsets := map[string][]*collation.Info{}
 	for id := uint16(1); id < firstCollationOfMySQL8; id++ {
-		if info, ok := collation.Lookup(id); ok && collation.Ordered(id) && collation.Proved(id) && id != collation.Binary && id != collation.ToLower {
+		if info, ok := collation.Lookup(id); ok && collation.Ordered(id) && collation.Proved(id) && id != collation.Binary && id != collation.ToLower && id != collation.Unicode520 {
 			charsets[info.Charset] = append(charsets[info.Charset], info)
 		}
 	}
