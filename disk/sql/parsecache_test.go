@@ -47,8 +47,10 @@ func TestRepeatedShapeIsCachedAtOnce(t *testing.T) {
 		return q != nil
 	}
 	const text = "SELECT a FROM t WHERE a = 1"
-	if cachedAfter(text, 1) || cachedAfter(text, 1) {
-		t.Error("a statement that no session has repeated is cached")
+	for range 2 {
+		if cachedAfter(text, 1) {
+			t.Error("a statement that no session has repeated is cached")
+		}
 	}
 	if !cachedAfter(text, 2) || !cachedAfter(text+"2", 1) {
 		t.Error("a repeated statement is not cached")
