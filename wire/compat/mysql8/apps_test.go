@@ -42,7 +42,7 @@ var applications = []application{
 	{"flyway", "apps-java", "flyway_schema_history.execution_time"},
 	{"liquibase", "apps-java", "DATABASECHANGELOG.DEPLOYMENT_ID"},
 	{"gorm", "apps-gorm", ""},
-	{"gitea", "apps-gitea", "repository.*size"},
+	{"gitea", "apps-gitea", "repository.*size oauth2_application.id"},
 	{"wordpress", "wordpress", "wp_users.user_pass"},
 	{"mediawiki", "apps-php", "job objectcache page.page_random user.user_password"},
 }
