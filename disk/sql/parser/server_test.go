@@ -126,14 +126,14 @@ var knownDifferences = map[string]*regexp.Regexp{
 	"the position of an error in a variable with two scopes":             regexp.MustCompile(`@@global\. global .*(\| 1064 [^|]*){2}$`),
 	"panda resolves the variables of a program after parsing":            regexp.MustCompile(`^CREATE .*\| (1064|1323) .*\| 1327 `),
 	"a misplaced or repeated clause is followed by a syntax error":       regexp.MustCompile(`\| (1221 Incorrect usage of UPDATE|1225) .*\| 1064 `),
-	"TABLE is a query of MySQL 8":                                        regexp.MustCompile(`^( *|[ (]+|CREATE .*)TABLE .*\| 1064 [^|]* near 'TABLE `),
-	"MySQL 8 has an alias in DELETE":                                     regexp.MustCompile(`^DELETE [A-Z_ ]*FROM +\w+ +\w+[^|]*\|  \| 1064 `),
+	"TABLE is a query of MySQL 8":                                        regexp.MustCompile(`^( *|[ (]+|CREATE .*)TABLE .*\| 1064 [^|]* near 'TABLE [^|]*$`),
+	"MySQL 8 has an alias in DELETE":                                     regexp.MustCompile(`^DELETE [A-Z_ ]*FROM +\w+ +[a-z]\w*[^|]*\|  \| 1064 `),
 	"MySQL 8 has functional key parts":                                   regexp.MustCompile(`(KEY|INDEX)[^|]*[(,] *\([^|]*\|[^|]*\| 1064 [^|]* near '\(`),
 	"MySQL 8 has generated columns":                                      regexp.MustCompile(`^(CREATE|ALTER) TABLE .*\| 1064 .*\| 1064 [^|]* near 'AS `),
 	"MySQL 8 has ALTER USER and ALTER CHECK":                             regexp.MustCompile(`ALTER +(USER|CHECK) .*\| 1064 .*\| 1064 [^|]* near '(USER|CHECK) `),
 	"MySQL 8 has nested query expressions":                               regexp.MustCompile(`\( *\(SELECT.*\| 1064 [^|]* near '(UNION|LIMIT) [^|]*$`),
 	"MySQL 8 has default expressions":                                    regexp.MustCompile(`DEFAULT +\(.*\| 1064 .*\| 1064 [^|]* near '\(`),
-	"MySQL 8 has WHERE without FROM":                                     regexp.MustCompile(`^SELECT \S+ +WHERE .*\| 1064 [^|]* near 'WHERE `),
+	"MySQL 8 has WHERE without FROM":                                     regexp.MustCompile(`^SELECT \S+ +WHERE .*\| 1064 [^|]* near 'WHERE [^|]*$`),
 	"MySQL accepts a comma at the start of IGNORE_SERVER_IDS":            regexp.MustCompile(`IGNORE_SERVER_IDS=\( *,[^|]*\| 1064 `),
 }
 

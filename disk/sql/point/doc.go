@@ -9,7 +9,7 @@
 // A Select may decline any execution, for example for a parameter that needs a conversion or for a row that another
 // transaction is changing. The cached plan then runs, so a Select never raises a warning or an error.
 //
-// A point select writes only its connection's memory: a private metadata lock, a hazard pointer (buffer.Reader) and
+// A point select usually writes only its connection's memory: a private metadata lock, a hazard pointer (buffer.Reader) and
 // its own status counters. It allocates or takes a latch only for a transaction's snapshot, or to look at a row's versions.
 //
 // An UPDATE, DELETE or SELECT … FOR UPDATE with such a condition locks its row through a Key, and so skips the executor

@@ -29,8 +29,8 @@ func TestRollup(t *testing.T) {
 	}
 }
 
-// TestFunctionalDependence checks that panda accepts every query that MySQL accepts. Panda may find more dependences,
-// but then the data must confirm them.
+// TestFunctionalDependence checks that panda accepts every query that MySQL accepts, but for constantInNestedJoin.
+// Panda may find more dependences, but then the data must confirm them.
 func TestFunctionalDependence(t *testing.T) {
 	p := newPair(t)
 	p.must(`CREATE TABLE keyed (a INT PRIMARY KEY, b INT, c INT NOT NULL); INSERT INTO keyed VALUES (0, NULL, 1), (1, 1, 1), (2, 1, 0), (3, NULL, 2), (4, 2, 2);
@@ -53,13 +53,13 @@ func TestFunctionalDependence(t *testing.T) {
 		from += p.pick("", "", " WHERE "+column(names)+p.pick(" = 1", " > 0", " = "+column(names))) + " GROUP BY " + column(names) + p.pick("", ", "+column(names))
 		value := column(names)
 		query := "SELECT " + value + ", COUNT(*)" + from
-		if !isError(p.answer(p.panda, query, false)) {
+		if answer := p.answer(p.panda, query, false); !isError(answer) {
 			ambiguous := "SELECT 1" + from + " HAVING COUNT(DISTINCT IFNULL(" + value + ", -1)) > 1"
 			if isError(p.answer(p.mysql, query, false)) {
 				p.check("accepted although it is ambiguous", query, "", p.answer(p.mysql, ambiguous, false))
 				continue
 			}
-		} else if constantInNestedJoin.MatchString(query) {
+		} else if answer == "error 1055" && constantInNestedJoin.MatchString(query) {
 			continue
 		}
 		p.exec(query)

@@ -130,12 +130,15 @@ func TestForeignDefinitions(t *testing.T) {
 		}
 		table, err := frm.Parse(data)
 		switch {
+		case strings.HasSuffix(path, "/frm/t1.frm"), d.Name() == "vcol_autoinc.frm": // MariaDB's virtual columns are not in the row
+			if err == nil {
+				t.Errorf("%s is accepted", path)
+			}
 		case err == nil:
 			frm.AppendCreate(nil, table, nil)
 			read++
 			versions[table.Version/100] = true
 		case strings.Contains(path, "type_uuid"): // a type of MariaDB's own
-		case strings.HasSuffix(path, "/frm/t1.frm"), d.Name() == "vcol_autoinc.frm": // MariaDB's virtual columns are not in the row
 		default:
 			t.Errorf("%s: %v", path, err)
 		}
