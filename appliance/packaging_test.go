@@ -114,12 +114,7 @@ func TestImageTakesMemcachedsFlags(t *testing.T) {
 	release := strings.Join(strings.Split(line, ".")[:2], ".")
 	for _, want := range []string{
 		"FROM golang:" + release + " AS build\n",
-		" -o /image" + installed + " ./appliance/cmd/panda\n",
-		"ln -s panda /image/usr/local/bin/memcached ",
 		"\nENTRYPOINT [\"memcached\"]\n",
-		" --chown=11211:11211 /data /var/lib/panda\n",
-		" /image/etc /data ",
-		" -m 1777 /image/tmp /image/var/tmp ",
 	} {
 		if !strings.Contains(image, want) {
 			t.Errorf("the image has no %q", want)

@@ -15,23 +15,16 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN CGO_ENABLED=0 go build -trimpath -o /image/usr/local/bin/panda ./appliance/cmd/panda
-# Add the official image's user, and the link that makes the binary act as memcached.
-RUN ln -s panda /image/usr/local/bin/memcached \
-	&& mkdir -p /image/etc /data \
-	&& mkdir -p -m 1777 /image/tmp /image/var/tmp \
-	&& echo 'memcache:x:11211:11211::/:/' > /image/etc/passwd \
-	&& echo 'memcache:x:11211:' > /image/etc/group
+RUN CGO_ENABLED=0 go build -trimpath -o /panda ./appliance/cmd/panda
+RUN sh firmware/container/rootfs.sh /panda >/root.tar && mkdir /image && tar -xpf /root.tar --numeric-owner -C /image
 
+# image.sh reads this stage too.
 FROM scratch
 COPY --from=build /image /
-# The directory for panda_data and dump.rdb. A volume mounted here inherits the directory's owner.
-COPY --from=build --chown=11211:11211 /data /var/lib/panda
-COPY LICENSE /
 ENV PATH=/usr/local/bin
-USER memcache
+USER 11211:11211
 WORKDIR /var/lib/panda
-EXPOSE 11211 6379
+EXPOSE 11211 6379 3306
 # getopt skips arguments that are not flags, so "memcached" may precede the flags.
 # A first argument of "redis-server", "mysqld", "serve" or "panda" runs that command instead.
 ENTRYPOINT ["memcached"]
