@@ -48,7 +48,7 @@ func Valid(p []byte, sum uint32) bool {
 
 // NewChecksum computes the new-style checksum, which is stored in a page's first 4 bytes.
 func NewChecksum(p []byte) uint32 {
-	return Fold(p[numberOffset:flushLSNOffset]) + Fold(p[DataOffset:Size-TrailerSize])
+	return Fold(p[numberOffset:flushLSNOffset]) + foldPage(p)
 }
 
 // NewChecksums computes the checksums of several pages. Each step of a checksum depends on the previous one, so
@@ -58,7 +58,7 @@ func NewChecksums(pages [][]byte, sums []uint32) {
 		sums[i] = Fold(p[numberOffset:flushLSNOffset])
 	}
 	const covered = Size - TrailerSize - DataOffset // 2 more than a multiple of 4
-	for ; canFoldEight && len(pages) >= 8; pages, sums = pages[8:], sums[8:] {
+	for ; canFoldVectors && len(pages) >= 8; pages, sums = pages[8:], sums[8:] {
 		var starts [8]*byte
 		var folded [8]uint32
 		for i := range starts {
@@ -69,7 +69,7 @@ func NewChecksums(pages [][]byte, sums []uint32) {
 			sums[i] += foldOn(f, pages[i][DataOffset+covered&^3:Size-TrailerSize])
 		}
 	}
-	for ; len(pages) >= 4; pages, sums = pages[4:], sums[4:] {
+	for ; !canFoldVectors && len(pages) >= 4; pages, sums = pages[4:], sums[4:] {
 		var f [4]uint32
 		f[0], f[1], f[2], f[3] = foldFour(pages[0][DataOffset:Size-TrailerSize], pages[1][DataOffset:Size-TrailerSize],
 			pages[2][DataOffset:Size-TrailerSize], pages[3][DataOffset:Size-TrailerSize])
@@ -78,7 +78,7 @@ func NewChecksums(pages [][]byte, sums []uint32) {
 		}
 	}
 	for i, p := range pages {
-		sums[i] += Fold(p[DataOffset : Size-TrailerSize])
+		sums[i] += foldPage(p)
 	}
 }
 

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"testing"
 )
@@ -21,6 +22,34 @@ func TestBatchedChecksums(t *testing.T) {
 				t.Errorf("page %d of %d: the batched checksum is %#x, the single one %#x", i, n, sum, NewChecksum(pages[i]))
 			}
 		}
+	}
+}
+
+// TestFoldPage compares the bit-sliced checksum with the plain loop. Runs of equal bytes give long carries.
+func TestFoldPage(t *testing.T) {
+	source := rand.NewChaCha8([32]byte{3})
+	random, p := rand.New(source), make([]byte, Size)
+	for round := range 500 {
+		if have, want := foldPage(p), Fold(p[DataOffset:Size-TrailerSize]); have != want {
+			t.Fatalf("round %d: %#x, want %#x", round, have, want)
+		}
+		from := random.IntN(Size)
+		switch part := p[from : from+random.IntN(Size-from)+1]; round % 4 {
+		case 0:
+			source.Read(p)
+		case 1:
+			p[from] ^= 1 << random.IntN(8)
+		default:
+			copy(part, bytes.Repeat([]byte{byte(-random.IntN(2))}, len(part)))
+		}
+	}
+}
+
+func BenchmarkNewChecksum(b *testing.B) {
+	p := make([]byte, Size)
+	b.SetBytes(Size)
+	for b.Loop() {
+		NewChecksum(p)
 	}
 }
 

@@ -2,8 +2,8 @@ package page
 
 import "golang.org/x/sys/cpu"
 
-// canFoldEight reports whether the CPU can checksum eight pages at once.
-var canFoldEight = cpu.X86.HasAVX2
+// canFoldVectors reports whether the CPU can run foldEight and the vector code of foldPage.
+var canFoldVectors = cpu.X86.HasAVX2
 
 // foldEight computes Fold over n bytes of eight pages. n must be a positive multiple of 4.
 //
