@@ -22,6 +22,8 @@ const (
 	Direct
 	// ReadOnly makes writes fail with syscall.EBADF. Another process may be using the file.
 	ReadOnly
+	// Concurrent says that many goroutines read and write at once. With Direct, they wait for the disk without a thread each.
+	Concurrent
 )
 
 // An FS is one folder. Names are relative to it and separated by slashes, and their parent folders must exist. Errors

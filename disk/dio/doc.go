@@ -9,6 +9,7 @@
 //   - File offers positioned reads and writes, preallocation and Sync.
 //   - Pool runs File calls on worker goroutines for the event loops, which must not block.
 //   - Queue submits an event loop's reads to the kernel asynchronously, without a worker.
+//   - A File that is opened as Concurrent uses the same kernel interface for goroutines that can wait (parked.go).
 //   - Bell wakes a writer goroutine sooner than Go's scheduler would.
 //   - Aligned and AlignedHuge allocate buffers for files opened with Direct.
 //

@@ -123,7 +123,9 @@ func (d folder) Open(name string, mode Mode) (File, error) {
 		return nil, err
 	}
 	aligned := mode&Direct != 0
-	return &diskFile{File: f, aligned: aligned, direct: aligned && bypassCache(f), reads: flags == os.O_RDONLY}, nil
+	file := &diskFile{File: f, aligned: aligned, direct: aligned && bypassCache(f), reads: flags == os.O_RDONLY}
+	file.parks.Store(file.direct && mode&Concurrent != 0)
+	return file, nil
 }
 
 func (d folder) Rename(source, target string) error {
@@ -229,6 +231,7 @@ type diskFile struct {
 	aligned bool         // the caller asked for direct I/O
 	direct  bool         // direct I/O is in effect
 	reads   bool         // the file is read-only
+	parks   atomic.Bool  // concurrent accesses may park their goroutines
 	open    sync.RWMutex // read-locked while the descriptor is in use, write-locked to close it
 	syncing sync.Mutex   // serializes Sync, because the kernel reports a failure to only one caller
 	failed  atomic.Pointer[error]
@@ -284,6 +287,12 @@ func (f *diskFile) WriteAt(p []byte, offset int64) (n int, err error) {
 	if err := f.refuse("write", true, p, offset); err != nil {
 		return 0, err
 	}
+	if f.parks.Load() {
+		defer accesses.end()
+		if accesses.begin() && f.transferParked(true, p, offset) {
+			return len(p), nil
+		}
+	}
 	return f.File.WriteAt(p, offset)
 }
 
@@ -294,6 +303,12 @@ func (f *diskFile) endsWithin(n int) bool { return f.direct && n&(BlockSize-1) !
 func (f *diskFile) ReadVec(buffers [][]byte, offset int64) (n int, err error) {
 	if err := f.refuseVec("read", false, buffers, offset); err != nil {
 		return 0, err
+	}
+	if len(buffers) == 1 && f.parks.Load() {
+		defer accesses.end()
+		if accesses.begin() && f.transferParked(false, buffers[0], offset) {
+			return len(buffers[0]), nil
+		}
 	}
 	return f.transfer("read", readVec, buffers, offset)
 }

@@ -10,12 +10,13 @@ import (
 )
 
 const (
-	commandRead = 0       // IOCB_CMD_PREAD
-	notify      = 1       // IOCB_FLAG_RESFD
-	noWait      = 8       // RWF_NOWAIT
-	lengthMax   = 1 << 30 // bytes per read; the kernel reads at most 2 GiB at once
-	addedMax    = 64      // reads per Flush: 4 KiB of control blocks
-	eventsMax   = 64      // events per io_getevents call: 2 KiB
+	commandRead  = 0       // IOCB_CMD_PREAD
+	commandWrite = 1       // IOCB_CMD_PWRITE
+	notify       = 1       // IOCB_FLAG_RESFD
+	noWait       = 8       // RWF_NOWAIT
+	lengthMax    = 1 << 30 // bytes per read; the kernel reads at most 2 GiB at once
+	addedMax     = 64      // reads per Flush: 4 KiB of control blocks
+	eventsMax    = 64      // events per io_getevents call: 2 KiB
 )
 
 // block is struct iocb.
@@ -79,6 +80,15 @@ func (q *Queue) FD() int { return q.notify }
 // read, and Take returns its Event with the given tag. Add returns false if the queue is full, or if `buffer` is empty
 // or longer than lengthMax.
 func (q *Queue) Add(fd uintptr, buffer []byte, offset int64, tag uint64) bool {
+	return q.add(commandRead, fd, buffer, offset, tag)
+}
+
+// AddWrite is like Add, but writes `buffer` to the file.
+func (q *Queue) AddWrite(fd uintptr, buffer []byte, offset int64, tag uint64) bool {
+	return q.add(commandWrite, fd, buffer, offset, tag)
+}
+
+func (q *Queue) add(command uint16, fd uintptr, buffer []byte, offset int64, tag uint64) bool {
 	if q.count == q.depth || len(buffer) == 0 || len(buffer) > lengthMax {
 		return false
 	}
@@ -86,7 +96,7 @@ func (q *Queue) Add(fd uintptr, buffer []byte, offset int64, tag uint64) bool {
 		q.Flush()
 	}
 	q.blocks[q.added] = block{
-		data: tag, key: noWaitKey, command: commandRead, file: uint32(fd),
+		data: tag, key: noWaitKey, command: command, file: uint32(fd),
 		buffer: uint64(uintptr(unsafe.Pointer(unsafe.SliceData(buffer)))), length: uint64(len(buffer)), offset: offset,
 		flags: notify, notify: uint32(q.notify),
 	}

@@ -14,6 +14,9 @@ func (*Queue) FD() int { return -1 }
 // Add returns false.
 func (*Queue) Add(uintptr, []byte, int64, uint64) bool { return false }
 
+// AddWrite returns false.
+func (*Queue) AddWrite(uintptr, []byte, int64, uint64) bool { return false }
+
 // Flush does nothing.
 func (*Queue) Flush() {}
 

@@ -1,7 +1,8 @@
-// Package aio reads files with Linux's native asynchronous I/O. A Queue submits reads to the kernel, and an event loop
-// is notified of their completion while it polls its sockets.
+// Package aio reads and writes files with Linux's native asynchronous I/O. A Queue submits reads to the kernel, and an
+// event loop is notified of their completion while it polls its sockets. What is said of reads holds for writes, too.
 //
-// disk/dio gives each event loop one Queue. If the kernel refuses a read, disk/dio runs that read on a worker.
+// disk/dio gives each event loop one Queue, and shares a few among the goroutines that access tables. If the kernel refuses a
+// read, disk/dio repeats it with a blocking call.
 // The package is below netio because it passes addresses to the kernel, and only slab and netio may
 // use unsafe.
 //

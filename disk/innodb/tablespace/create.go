@@ -50,12 +50,15 @@ func (j *Files) PageSize() int {
 	return page.Size
 }
 
-// openMode returns dio.Direct, unless pages are too small to be written that way.
+// directMode is the usual mode of a tablespace's file.
+const directMode = dio.Direct | dio.Concurrent
+
+// openMode returns directMode, unless pages are too small to be written that way.
 func (j *Files) openMode() dio.Mode {
 	if j.PageSize() < dio.BlockSize {
 		return 0
 	}
-	return dio.Direct
+	return directMode
 }
 
 // bytesFor returns the size of a file with the given number of pages. A compressed file above 1 MB is rounded up to
@@ -75,7 +78,7 @@ func (j *Files) pagesFor(pages uint32) uint32 { return uint32(j.bytesFor(pages) 
 // useFlags configures a table's file from the flags in its first page. It reopens the file if its pages are too small
 // for direct I/O.
 func (j *Files) useFlags(disk dio.FS, name string, mode dio.Mode, flags uint32) error {
-	if j.compressed = page.CompressedSize(flags); j.openMode() == dio.Direct {
+	if j.compressed = page.CompressedSize(flags); j.openMode() == directMode {
 		return nil
 	}
 	f, err := disk.Open(name, mode)

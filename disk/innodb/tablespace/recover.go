@@ -98,7 +98,7 @@ func RecoverLog(folder dio.FS, names []string, writes *LastWrites, confirm func(
 func OpenFiles(folder dio.FS, names []string, mode dio.Mode) (*Files, error) {
 	j := &Files{}
 	for _, name := range names {
-		f, err := folder.Open(name, mode|dio.Direct)
+		f, err := folder.Open(name, mode|directMode)
 		if err != nil {
 			return nil, errors.Join(err, j.Close())
 		}
