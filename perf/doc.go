@@ -11,6 +11,27 @@
 // measures only from outside. perf/hits compares hit ratios (`make hits`), perf/speed
 // draws the README's chart (`make bench`), and perf/gate counts the work of requests in `make test`.
 //
+// # Other measurements
+//
+// `make peers` installs the originals, and PEERS="-memcached FILE -valkey FILE -redis FILE" passes other binaries to
+// `make bench`. pandaperf without arguments lists its measurements. These are Go tests, which run with
+// `PANDA_TEST=bench go test -v -timeout 1h -run TEST PACKAGE`:
+//
+//	TEST                        PACKAGE                     measures
+//	.                           ./wire/compat/sqlbench      sysbench, TPC-C, TPC-H, loading and DDL; see its doc.go
+//	TestSpeed                   ./wire/compat/mysqlclients  queries against MySQL
+//	TestCommits                 ./wire/compat/mysqlsql      writes against MySQL
+//	TestSpeed                   ./wire/compat/mysqlfiles    reading MySQL's files
+//	TestLoggedCommitsAreFaster  ./wire/compat/mysqlslave    commits with a synced binary log
+//	TestBacklogDrainsFaster     ./wire/compat/mysqlslave    a slave's backlog against MySQL
+//	TestWorkersOnSlowDisk       ./disk/sql/slave            a slave's workers against one thread
+//	TestLeadersCost             ./wire/compat/mysqlcluster  a shard's leader against one server (root, sysbench)
+//	TestBesideGalera            ./wire/compat/mysqlcluster  against Galera (root, sysbench, PANDA_TEST=long make peers)
+//	TestCostBesideProxy         ./appliance                 a cluster against memcached behind a proxy
+//	TestReturnUnderLoad         ./appliance                 latency while a node catches up
+//	TestCostOfWatching          ./appliance/dashboard       the cost of a console and a scraper
+//	.                           ./perf/valkey               BGSAVE; with PANDA_TEST=long, hit ratios
+//
 // # Method
 //
 // Two servers, A and B, run side by side with the same keys. A row is one workload. Each round runs the row twice on

@@ -1,5 +1,6 @@
 // Package speed compares panda with current releases of memcached, Valkey and Redis on the most common requests, and
-// draws the README's chart. `make bench` runs it as `pandaperf peers`.
+// draws the README's chart. `make bench` runs it as `pandaperf peers`. It also draws the chart of SQL's speed from
+// perf/results/sql.txt: `go test ./perf/speed -rewrite`.
 //
 // # Method
 //

@@ -2,10 +2,40 @@ package speed
 
 import (
 	"encoding/xml"
+	"flag"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 )
+
+var rewrite = flag.Bool("rewrite", false, "draw perf/results/sql.svg again")
+
+func TestSQLChartShowsTheResults(t *testing.T) {
+	const source, target = "../results/sql.txt", "../results/sql.svg"
+	ratios, err := os.ReadFile(source)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want, err := ChartRatios(string(ratios))
+	if err == nil && *rewrite {
+		err = os.WriteFile(target, want, 0o644)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(target); string(got) != string(want) {
+		t.Errorf("%s does not show %s (%v): run this test with -rewrite", target, source, err)
+	}
+}
+
+func TestMalformedRatiosAreRefused(t *testing.T) {
+	for _, line := range []string{"", "insert | 0.5", "insert | MySQL | fast", "insert | MySQL | 0", "insert | MySQL | NaN"} {
+		if _, err := ChartRatios("title\nnote\n" + line); err == nil {
+			t.Errorf("%q was drawn", line)
+		}
+	}
+}
 
 func TestTableAndChart(t *testing.T) {
 	series := func(server string, isPeer bool, times ...float64) Series {
