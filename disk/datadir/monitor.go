@@ -1,6 +1,8 @@
 package datadir
 
 import (
+	"time"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb"
 )
@@ -34,10 +36,18 @@ func (d *Dir) TransactionStates(all []disk.Transaction) []disk.TransactionState 
 	return e.TransactionStates(parts)
 }
 
-// LastDeadlock returns InnoDB's latest deadlock, or nil.
-func (d *Dir) LastDeadlock() *disk.Deadlock {
+// LongestLockWait returns for how long the oldest request for one of InnoDB's row locks has been waiting.
+func (d *Dir) LongestLockWait() time.Duration {
 	if e, err := d.innodb(); err == nil {
-		return e.LastDeadlock()
+		return e.LongestLockWait()
+	}
+	return 0
+}
+
+// Deadlocks returns InnoDB's latest deadlocks, oldest first.
+func (d *Dir) Deadlocks() []*disk.Deadlock {
+	if e, err := d.innodb(); err == nil {
+		return e.Deadlocks()
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -46,12 +47,20 @@ func (e *Engine) TransactionStates(all []*Transaction) []disk.TransactionState {
 	return e.store.States(list)
 }
 
-// LastDeadlock returns the latest deadlock, or nil.
-func (e *Engine) LastDeadlock() *disk.Deadlock {
+// LongestLockWait returns for how long the oldest request for a row lock has been waiting.
+func (e *Engine) LongestLockWait() time.Duration {
+	if e.store == nil {
+		return 0
+	}
+	return e.store.LongestLockWait()
+}
+
+// Deadlocks returns the latest deadlocks, oldest first.
+func (e *Engine) Deadlocks() []*disk.Deadlock {
 	if e.store == nil {
 		return nil
 	}
-	return e.store.LastDeadlock()
+	return e.store.Deadlocks()
 }
 
 // keyBytesShown bounds each field of a described key.

@@ -340,6 +340,33 @@ func TestDeadlock(t *testing.T) {
 	})
 }
 
+// TestDeadlockHistory also checks the age of a lock wait.
+func TestDeadlockHistory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const kept, extra = 100, 3
+		g, began := newRig(t), time.Now()
+		for range kept + extra {
+			a, b := g.begin(disk.RepeatableRead), g.begin(disk.RepeatableRead)
+			a.must(a.change(10, 1, "a"))
+			b.must(b.change(20, 2, "b"))
+			waits := make(chan error, 1)
+			go func() { waits <- b.change(10, 2, "b2") }()
+			if <-time.After(time.Millisecond); g.e.LongestLockWait() != time.Millisecond {
+				t.Fatalf("the wait has lasted %v", g.e.LongestLockWait())
+			}
+			if err := errors.Join(a.change(20, 1, "a2"), <-waits); !errors.Is(err, disk.ErrDeadlock) || g.e.LongestLockWait() != 0 {
+				t.Fatalf("%v, and a wait of %v", err, g.e.LongestLockWait())
+			}
+			a.Rollback()
+			b.Rollback()
+		}
+		all := g.e.Deadlocks()
+		if len(all) != kept || all[0].At.Sub(began) != (extra+1)*time.Millisecond || !all[kept-1].At.Equal(time.Now()) {
+			t.Errorf("%d deadlocks, the first after %v", len(all), all[0].At.Sub(began))
+		}
+	})
+}
+
 // TestForeignKeys uses a self-referencing table, in which k references id.
 func TestForeignKeys(t *testing.T) {
 	for _, c := range []struct {

@@ -50,6 +50,7 @@ type snapshots struct {
 	took      time.Duration
 	taken     int64
 	failures  int64
+	failing   bool   // the last attempt failed
 	logBytes  int64  // logWritten when the newest snapshot was taken
 	changed   uint64 // result of changes() when the newest snapshot was taken
 	hasOldLog bool   // a log from ModeLog may remain, which the first snapshot in ModeSnapshot replaces
@@ -190,7 +191,7 @@ func (s *snapshots) stats() SnapshotStats {
 	defer s.mu.Unlock()
 	return SnapshotStats{
 		Running: s.running.Load() || s.waiting != nil, Done: s.doneItems.Load(), Of: s.ofItems.Load(),
-		Taken: s.taken, Failures: s.failures, At: s.at, Took: s.took, Bytes: s.bytes, Items: s.items,
+		Taken: s.taken, Failures: s.failures, Failing: s.failing, At: s.at, Took: s.took, Bytes: s.bytes, Items: s.items,
 	}
 }
 
@@ -211,6 +212,7 @@ func (k *Keyspace) snapshot() error {
 	if err != nil {
 		k.snapshots.mu.Lock()
 		k.snapshots.failures++
+		k.snapshots.failing = true
 		k.snapshots.takenAt = time.Now() // delays the next attempt
 		k.snapshots.logBytes = k.logWritten.Load()
 		k.snapshots.mu.Unlock()
@@ -267,6 +269,7 @@ func (k *Keyspace) take(rest func(time.Duration) bool) error {
 	s.mu.Lock()
 	s.bytes, s.items, s.took, s.takenAt, s.at = walk.bytes, walk.items, time.Since(begun), time.Now(), begun
 	s.taken++
+	s.failing = false
 	s.changed, s.logBytes = changed, logBytes
 	s.mu.Unlock()
 	return nil

@@ -35,6 +35,7 @@ type SnapshotStats struct {
 
 	Taken    int64     // since Open
 	Failures int64     // since Open
+	Failing  bool      // the last attempt failed
 	At       time.Time // time of the newest snapshot, even from an earlier run; zero if there is none
 	Took     time.Duration
 	Bytes    int64

@@ -165,8 +165,11 @@ func TestStartSnapshot(t *testing.T) {
 		t.Error(err)
 	}
 	disk.Before(nil)
-	if s := r.k.Stats().Snapshot; s.Running || s.Failures != 1 || s.Taken != 1 {
+	if s := r.k.Stats().Snapshot; s.Running || s.Failures != 1 || !s.Failing || s.Taken != 1 {
 		t.Errorf("after a failed snapshot: %+v", s)
+	}
+	if err := r.k.Snapshot(); err != nil || r.k.Stats().Snapshot.Failing {
+		t.Errorf("after the next snapshot: %v, %+v", err, r.k.Stats().Snapshot)
 	}
 	r.close()
 	if _, err := r.k.StartSnapshot(); !errors.Is(err, ErrClosed) {

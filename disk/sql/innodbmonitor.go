@@ -71,6 +71,9 @@ func (s infoSchemaHost) InnoDB() (*infoschema.InnoDB, error) {
 		state.Transactions = append(state.Transactions, infoschema.Transaction{TransactionState: t, ChecksForeignKey: checks[t.Connection]})
 	}
 	slices.SortFunc(state.Transactions, func(a, b infoschema.Transaction) int { return cmp.Compare(a.Connection, b.Connection) })
-	state.Deadlock, state.Stats = dir.LastDeadlock(), dir.EngineStats()
+	if all := dir.Deadlocks(); len(all) > 0 {
+		state.Deadlock = all[len(all)-1]
+	}
+	state.Stats = dir.EngineStats()
 	return state, nil
 }

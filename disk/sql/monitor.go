@@ -2,6 +2,7 @@ package sql
 
 import (
 	"slices"
+	"time"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/datadir"
@@ -75,6 +76,9 @@ func (s *Server) MetadataLockWaits() (waits []disk.LockWait) {
 	}
 	return waits
 }
+
+// LongestMetadataLockWait returns for how long the oldest request for a table or metadata lock has been waiting.
+func (s *Server) LongestMetadataLockWait() time.Duration { return s.locks.LongestWait() }
 
 // isInRowLockCycle reports whether a connection holds a row lock that it indirectly waits for.
 func (s *Server) isInRowLockCycle(connection uint64) bool {

@@ -92,19 +92,38 @@ func (s *Store) States(all []*Trx) (states []disk.TransactionState) {
 	return states
 }
 
-// LastDeadlock returns the latest deadlock, or nil. The result is immutable.
-func (s *Store) LastDeadlock() *disk.Deadlock {
+// LongestLockWait returns for how long the oldest lock request has been waiting.
+func (s *Store) LongestLockWait() (longest time.Duration) {
 	s.Latch.RLock()
 	defer s.Latch.RUnlock()
-	return s.lastDeadlock
+	for _, r := range s.waiting {
+		if !r.woken {
+			longest = max(longest, time.Since(r.since))
+		}
+	}
+	return longest
+}
+
+// deadlocksMax bounds the history of deadlocks. Each takes a few kilobytes.
+const deadlocksMax = 100
+
+// Deadlocks returns the latest deadlocks, oldest first. Its elements are immutable.
+func (s *Store) Deadlocks() []*disk.Deadlock {
+	s.Latch.RLock()
+	defer s.Latch.RUnlock()
+	return slices.Clone(s.deadlocks)
 }
 
 func (s *Store) noteDeadlock(first, second, victim *Trx) {
 	s.lockStats.Deadlocks++
-	s.lastDeadlock = &disk.Deadlock{At: time.Now(), Transactions: [2]disk.TransactionState{first.state(), second.state()}}
+	d := &disk.Deadlock{At: time.Now(), Transactions: [2]disk.TransactionState{first.state(), second.state()}}
 	if victim == second {
-		s.lastDeadlock.Victim = 1
+		d.Victim = 1
 	}
+	if len(s.deadlocks) == deadlocksMax {
+		s.deadlocks = slices.Delete(s.deadlocks, 0, 1)
+	}
+	s.deadlocks = append(s.deadlocks, d)
 }
 
 // state describes the transaction. The latch is held exclusively.

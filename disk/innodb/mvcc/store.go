@@ -32,11 +32,11 @@ type Store struct {
 	purgeSeq atomic.Uint64 // one more than the argument of PurgeAfter; 0: no request
 
 	// These fields change only under the exclusive latch.
-	activeIDs    []uint64       // see Snapshot
-	waiting      []*lockRequest // the lock queue, in arrival order
-	lockStats    disk.LockStats
-	lastDeadlock *disk.Deadlock
-	_            Padding
+	activeIDs []uint64       // see Snapshot
+	waiting   []*lockRequest // the lock queue, in arrival order
+	lockStats disk.LockStats
+	deadlocks []*disk.Deadlock // the latest ones, oldest first
+	_         Padding
 
 	commits      sync.Mutex // see LockCommits
 	commitsWatch Stopwatch

@@ -74,3 +74,22 @@ func TestDeadlockOfWaitsForHolders(t *testing.T) {
 		}
 	})
 }
+
+func TestLongestWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, reader, alter, drop := New(), holder(), holder(), holder()
+		ask(l, reader, "t", SharedRead)
+		ask(l, reader, "u", SharedRead)
+		ask(l, alter, "t", Upgradable)
+		first := start(func() error { return l.WaitForHolders(alter, "t", Exclusive) })
+		<-time.After(2 * time.Second)
+		second := ask(l, drop, "u", Exclusive)
+		if <-time.After(time.Second); l.LongestWait() != 3*time.Second {
+			t.Errorf("got %v, want 3s", l.LongestWait())
+		}
+		l.Release(reader, &reader.TransactionLocks)
+		if <-first != nil || <-second != nil || l.LongestWait() != 0 {
+			t.Errorf("after the release: %v", l.LongestWait())
+		}
+	})
+}

@@ -238,7 +238,7 @@ func (l *Manager) WaitForHolders(h *Owner, table string, mode Mode) error {
 	wait, killed := h.WaitLimit()
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
-	l.requests[h] = request{table: table, mode: SharedNoWrite, weight: heavy} // a request without a sequence number is not queued
+	l.requests[h] = request{table: table, mode: SharedNoWrite, weight: heavy, since: time.Now()} // a request without a sequence number is not queued
 	defer l.endWait(h)
 	l.wakeWaiters()
 	for slices.ContainsFunc(l.granted[table], func(u ticket) bool { return u.awaitedBy == h }) {

@@ -27,6 +27,16 @@ func (l *Manager) Blockers(h *Owner) (blockers []*Owner) {
 	return blockers
 }
 
+// LongestWait returns for how long the oldest request has been waiting.
+func (l *Manager) LongestWait() (longest time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, r := range l.requests {
+		longest = max(longest, time.Since(r.since))
+	}
+	return longest
+}
+
 const rowLockCheckInterval = 500 * time.Millisecond
 
 // watchRowLocks makes an owner's request fail if it becomes part of a cycle through row locks, which neither the Manager nor
