@@ -137,6 +137,5 @@
 // frames of the pool are pinned. The same fallback applies to reads under the latch. These reads are not deferred at all:
 //
 //   - the record and the undo records that show whether a transaction that has spilled locks a row (storedWriter);
-//   - the leaf before a duplicate key, after a lock wait;
-//   - the off-page values of a sample.
+//   - the leaf before a duplicate key, after a lock wait.
 package innodb

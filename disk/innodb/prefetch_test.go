@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -349,6 +350,20 @@ func TestColdValuesAndPurgesHoldNoSharedLock(t *testing.T) {
 			x.commit()
 		}
 	}
+	sample := func() (rows []string, err error) {
+		err = g.r.(*openTable).Sample(1000, nil, func(row *disk.Row) { rows = append(rows, textOf(row.Values)) })
+		return rows, err
+	}
+	want, err := sample()
+	x.must(err)
+	g.reopenCold()
+	g.expectUnlockedReads("sample", func() error {
+		have, err := sample()
+		if !slices.Equal(have, want) {
+			t.Errorf("the cold sample has %d rows and differs from the cached one, which has %d", len(have), len(want))
+		}
+		return err
+	})
 	g = newColdRig(t, 1000)
 	x = g.begin(disk.RepeatableRead)
 	for id := 100; id < 2000; id += 100 {
