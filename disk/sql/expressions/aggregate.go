@@ -438,7 +438,7 @@ func (v *variance) Add(ctx *eval.Context) {
 	before := v.mean
 	v.mean += (x - before) / v.n
 	if v.n > 1 {
-		v.sum += (x - before) * (x - v.mean)
+		v.sum += float64((x - before) * (x - v.mean)) // the conversion prevents a fused multiply-add on arm64
 	}
 }
 

@@ -57,9 +57,9 @@ type box struct{ low, high point }
 func (c cell) box() box {
 	side := float64(uint64(1) << c.step)
 	lat, lon := float64(gather(c.bits)), float64(gather(c.bits>>1))
-	return box{
-		low:  point{-maxLon + lon/side*(2*maxLon), -maxLat + lat/side*(2*maxLat)},
-		high: point{-maxLon + (lon+1)/side*(2*maxLon), -maxLat + (lat+1)/side*(2*maxLat)},
+	return box{ // the conversions prevent a fused multiply-add on arm64
+		low:  point{-maxLon + float64(lon/side*(2*maxLon)), -maxLat + float64(lat/side*(2*maxLat))},
+		high: point{-maxLon + float64((lon+1)/side*(2*maxLon)), -maxLat + float64((lat+1)/side*(2*maxLat))},
 	}
 }
 
@@ -92,7 +92,7 @@ func (c cell) scores() (first, end float64) {
 	return float64(c.bits << shift), float64((c.bits + 1) << shift)
 }
 
-func radians(degrees float64) float64 { return degrees * (math.Pi / 180) }
+func radians(degrees float64) float64 { return float64(degrees * (math.Pi / 180)) }
 func degrees(radians float64) float64 { return radians / (math.Pi / 180) }
 
 // metersBetween returns the great-circle distance between two points.

@@ -10,9 +10,10 @@ const (
 	radian              = math.Pi / 180
 )
 
-// Angle returns the distance on a sphere of radius 1, by the haversine formula.
+// Angle returns the distance on a sphere of radius 1, by the haversine formula. The conversions prevent a fused
+// multiply-add on arm64, which would put a point at a distance from itself.
 func Angle(a, b Point) float64 {
-	north, east := math.Sin((b.Y*radian-a.Y*radian)/2), math.Sin((b.X*radian-a.X*radian)/2)
+	north, east := math.Sin((float64(b.Y*radian)-float64(a.Y*radian))/2), math.Sin((float64(b.X*radian)-float64(a.X*radian))/2)
 	return 2 * math.Asin(math.Sqrt(min(north*north+math.Cos(a.Y*radian)*math.Cos(b.Y*radian)*(east*east), 1)))
 }
 

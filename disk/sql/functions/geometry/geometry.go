@@ -110,7 +110,7 @@ func (g *Geometry) ringAreaAndCentroid(origin Point) (area float64, centre Point
 	for i := 1; i < len(g.Points); i++ {
 		a, b := g.Points[i-1], g.Points[i]
 		a.X, a.Y, b.X, b.Y = a.X-origin.X, a.Y-origin.Y, b.X-origin.X, b.Y-origin.Y
-		cross := a.X*b.Y - b.X*a.Y
+		cross := float64(a.X*b.Y) - float64(b.X*a.Y) // the conversions prevent a fused multiply-add on arm64
 		area += cross / 2
 		centre.X += (a.X + b.X) * cross / 6
 		centre.Y += (a.Y + b.Y) * cross / 6
@@ -156,8 +156,8 @@ func (g *Geometry) areaAndCentroid(origin Point) (area float64, centre Point) {
 			}
 		}
 		area += a
-		centre.X += a * c.X
-		centre.Y += a * c.Y
+		centre.X += float64(a * c.X)
+		centre.Y += float64(a * c.Y)
 	}
 	if area != 0 {
 		centre.X, centre.Y = centre.X/area, centre.Y/area

@@ -150,10 +150,10 @@ func (g *Geometry) DistanceTo(p Point) float64 {
 	least := math.Inf(1)
 	g.eachSegment(func(a, b Point) {
 		x, y := b.X-a.X, b.Y-a.Y
-		if along := ((p.X-a.X)*x + (p.Y-a.Y)*y) / (x*x + y*y); along >= 1 {
+		if along := (float64((p.X-a.X)*x) + float64((p.Y-a.Y)*y)) / (float64(x*x) + float64(y*y)); along >= 1 {
 			a = b
 		} else if along > 0 {
-			a = Point{a.X + along*x, a.Y + along*y}
+			a = Point{a.X + float64(along*x), a.Y + float64(along*y)}
 		}
 		x, y = p.X-a.X, p.Y-a.Y
 		least = min(least, float64(x*x)+float64(y*y))

@@ -7,7 +7,8 @@
 //
 // The computation uses double-double arithmetic (doubledouble.go), which represents a number as the
 // sum of two floats and so doubles the precision. A function either refines Go's result with one
-// Newton step or sums a series.
+// Newton step or sums a series. A product that is then added must be written float64(a * b). Otherwise the compiler
+// fuses both operations on arm64, and skips the rounding whose error this arithmetic tracks.
 //
 // libm.go has the exported functions: Exp, Log, Log2, Log10, Pow, and the trigonometric functions with their
 // inverses. angle.go reduces their arguments.

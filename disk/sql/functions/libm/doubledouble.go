@@ -15,7 +15,7 @@ func twoSum(a, b float64) doubleDouble {
 }
 
 func twoProduct(a, b float64) doubleDouble {
-	p := a * b
+	p := float64(a * b)
 	return doubleDouble{p, math.FMA(a, b, -p)}
 }
 
@@ -37,7 +37,7 @@ func (a doubleDouble) subtract(b doubleDouble) doubleDouble { return a.add(b.neg
 
 func (a doubleDouble) multiply(b doubleDouble) doubleDouble {
 	p := twoProduct(a.hi, b.hi)
-	p.lo += a.hi*b.lo + a.lo*b.hi
+	p.lo += float64(a.hi*b.lo) + float64(a.lo*b.hi)
 	return p.normalize()
 }
 

@@ -12,7 +12,7 @@ var (
 func reduce(x doubleDouble, k float64, by [3]float64) doubleDouble {
 	x = x.subtract(twoProduct(k, by[0]))
 	x = x.subtract(twoProduct(k, by[1]))
-	return x.subtract(fromFloat(k * by[2]))
+	return x.subtract(fromFloat(float64(k * by[2])))
 }
 
 const (
@@ -90,7 +90,7 @@ func Log10(x float64) float64 {
 		fraction, exponent = fraction/2, exponent+1
 	}
 	k := float64(exponent)
-	low := k * log10Of2Low
+	low := float64(k * log10Of2Low)
 	return float64(low+float64(overLn10*Log(fraction))) + float64(k*log10Of2)
 }
 
