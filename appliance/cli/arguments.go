@@ -17,6 +17,7 @@ const helpWidth = 110
 // addUsageHints makes every command suggest the correct usage after a mistake.
 func addUsageHints(root *cobra.Command) {
 	root.SetFlagErrorFunc(flagError)
+	addManualNote(root)
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), "FlagUsages ", fmt.Sprintf("FlagUsagesWrapped %d ", helpWidth)))
 	for _, c := range root.Commands() {
 		addArgumentHint(c)

@@ -51,7 +51,7 @@ func mysqlServer(_ string, args []string, stdout, stderr io.Writer) int {
 		io.WriteString(stdout, mysqldHelp+table)
 		return config.ExitOK
 	case c.HelpWanted:
-		io.WriteString(stdout, mysqldHelp)
+		io.WriteString(stdout, mysqldHelp+manualNote())
 		return config.ExitOK
 	case c.Version:
 		fmt.Fprintf(stdout, "mysqld  Ver %s (panda %s)\n", c.ServerVersion(), version())
