@@ -7,7 +7,7 @@ PANDAPERF = $(GO) run ./perf/cmd/pandaperf
 SECONDS ?= 600# fuzzing time for each fuzz target
 DURATION ?= 10m# running time of the soak targets
 COUNT   ?= 6# runs of each benchmark
-# The profile for PGO, which `make release`, `package` and `image` use. It adds minutes to a cold build.
+# The profile for PGO, which `make release`, `package`, `image` and `dist` use. It adds minutes to a cold build.
 PROFILE  = appliance/cmd/panda/panda.pgo
 DIR     ?=# where measurements put their data; default: the temporary directory
 NEW     ?= .cache/bench-new.txt
@@ -15,11 +15,11 @@ OLD     ?= .cache/bench-old.txt
 
 PREFIX  ?= /usr/local
 DESTDIR ?=# prepended to PREFIX when a package is built
-ARCHITECTURES ?= amd64 arm64# the architectures that `make package` builds
+ARCHITECTURES ?= amd64 arm64# the architectures that `make package` and `make dist` build
 
 PACKAGES ?= ./...# the packages that `make test-long` tests
 
-.PHONY: run cluster build release install package image image-test check test test-long peers gofmt vet lint race race-build cross sql
+.PHONY: run cluster build release install package dist image image-test check test test-long peers gofmt vet lint race race-build cross sql
 .PHONY: fuzz golden gen counts bench bench-peers bench-diff compare profile durable tier soak soak-durable crash recovery density events hits
 
 # Builds panda, and serves memcache, Redis, MySQL and the console on loopback. Keys and tables are stored in DATA.
@@ -44,7 +44,7 @@ build:
 release:
 	CGO_ENABLED=0 $(GO) build -trimpath -pgo=$(PROFILE) -o bin/panda ./appliance/cmd/panda
 
-# Installs panda with its man pages, shell completions and systemd units. It rebuilds bin/panda only if a source file is
+# Installs panda with its manual, man pages, shell completions and systemd units. It rebuilds bin/panda only if a source file is
 # newer, so root does not need Go after `make build`.
 install: bin/panda
 	sh firmware/install.sh bin/panda "$(DESTDIR)" "$(PREFIX)"
@@ -53,9 +53,13 @@ bin/panda: go.mod $(shell find appliance cluster disk firmware netio slab wire -
 	@$(MAKE) --no-print-directory build
 	@touch $@
 
-# Builds a .deb and a .tar.gz for each architecture, and their checksums, in bin/packages.
+# Builds a .deb, an .rpm and a .tar.gz for each architecture, and their checksums, in bin/packages.
 package:
 	GO="$(GO)" PROFILE="$(PROFILE)" sh firmware/package.sh bin/packages $(ARCHITECTURES)
+
+# Builds a whole release in bin/dist: the packages, the container image, the boot image and SHA256SUMS.
+dist:
+	GO="$(GO)" PROFILE="$(PROFILE)" sh firmware/dist.sh bin/dist $(ARCHITECTURES)
 
 # Builds a disk image that boots into panda; see docs/appliance.md.
 image:

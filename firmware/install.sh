@@ -14,10 +14,10 @@ prefix=$3
 runs=${4:-$panda}
 here=$(dirname "$0")
 to=$root$prefix
-: "${ZSH_COMPLETION:=share/zsh/site-functions}" # Debian's zsh looks elsewhere
+index=$prefix/share/doc/panda/docs/README.md
 
 umask 022
-mkdir -p "$to/bin" "$to/share/man/man1" "$to/share/bash-completion/completions" "$to/$ZSH_COMPLETION" \
+mkdir -p "$to/bin" "$to/share/man/man1" "$to/share/bash-completion/completions" "$to/share/zsh/site-functions" \
 	"$to/share/fish/vendor_completions.d" "$to/share/doc/panda" "$to/lib/systemd/system"
 
 # Copy to a temporary name first, because a running program cannot be overwritten.
@@ -25,15 +25,18 @@ cp "$panda" "$to/bin/.panda.new"
 chmod 755 "$to/bin/.panda.new"
 mv -f "$to/bin/.panda.new" "$to/bin/panda"
 
-sh "$here/manual.sh" "$runs" "$to/share/man/man1"
+sh "$here/manual.sh" "$runs" "$to/share/man/man1" "$index"
 "$runs" completion bash >"$to/share/bash-completion/completions/panda"
-"$runs" completion zsh >"$to/$ZSH_COMPLETION/_panda"
+"$runs" completion zsh >"$to/share/zsh/site-functions/_panda"
 "$runs" completion fish >"$to/share/fish/vendor_completions.d/panda.fish"
-"$runs" serve --config /dev/null --print-config >"$to/share/doc/panda/panda.toml"
+{
+	echo "# Manual: $index"
+	"$runs" serve --config /dev/null --print-config
+} >"$to/share/doc/panda/panda.toml"
 cp "$here/../LICENSE" "$to/share/doc/panda/LICENSE"
 cp "$here/../appliance/dashboard/assets/uplot/LICENSE" "$to/share/doc/panda/LICENSE.uplot"
 cp "$here/alerts.yml" "$to/share/doc/panda/alerts.yml"
-cp -R "$here/../README.md" "$here/../docs" "$to/share/doc/panda" # the help texts and the settings refer to these pages
+sh "$here/pages.sh" "$to/share/doc/panda"
 chmod -R u=rwX,go=rX "$to/share/doc/panda"
 
 for unit in panda.service panda.socket panda-tune.service; do

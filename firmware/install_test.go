@@ -1,19 +1,16 @@
 package firmware
 
 import (
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"slices"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/testenv"
 )
-
-// debian is a clean Debian 12, which install-peers.sh makes.
-const debian = "../.cache/peers/debian-12.tar"
 
 // run runs a program in a folder. If the program fails, the test fails and prints the program's output.
 func run(t *testing.T, folder string, environment []string, name string, args ...string) string {
@@ -63,22 +60,63 @@ func clone(t *testing.T) string {
 	return folder
 }
 
-// TestGoInstall checks that `go install` works in a clone when it is given the module's path.
+// sealed runs a script of testdata in private namespaces, so that it can use the default ports and leaves no process
+// behind.
+func sealed(t *testing.T, script string, args ...string) string {
+	t.Helper()
+	needs(t, "unshare", "ip", "memccp", "memccat", "redis-cli", "mysql")
+	namespaces := []string{"--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"}
+	if printed, err := exec.Command("unshare", append(namespaces, "ip", "link", "set", "lo", "up")...).CombinedOutput(); err != nil {
+		t.Skipf("skipped: cannot create namespaces: %v: %s", err, printed)
+	}
+	return run(t, ".", nil, "unshare", append(append(namespaces, "sh", "-eu", "testdata/"+script), args...)...)
+}
+
+// serves checks that a command serves all three protocols in an empty directory, and keeps their data.
+func serves(t *testing.T, command ...string) {
+	t.Helper()
+	sealed(t, "serve.sh", append([]string{t.TempDir()}, command...)...)
+}
+
+// TestGoInstall runs `go install` with the module's path and a version, as a user without a clone does. Git gets the
+// repository from a local URL, and is allowed no other protocol.
 func TestGoInstall(t *testing.T) {
 	testenv.LongOnly(t)
-	folder, bin := clone(t), t.TempDir()
-	run(t, folder, []string{"GOBIN=" + bin, "CGO_ENABLED=0"}, "go", "install", "-trimpath", "github.com/pandabeardb/panda/appliance/cmd/panda")
-	if printed := run(t, folder, nil, filepath.Join(bin, "panda"), "version"); !strings.HasPrefix(printed, "panda ") {
-		t.Errorf("the output is %q", printed)
-	}
-	module, err := os.ReadFile("../go.mod")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, directive := range []string{"replace", "exclude"} {
-		if strings.Contains(string(module), "\n"+directive+" ") {
-			t.Errorf("go install ...@latest refuses a module that has %s in its go.mod", directive)
+	const module = "github.com/pandabeardb/panda"
+	repository, bin := clone(t), t.TempDir()
+	run(t, repository, nil, "sh", "-ec", `git init -q; git add -A -f; git -c user.name=test -c user.email=test@localhost commit -q -m release; git tag v1.0.0`)
+	// The module cache is private, because this v1.0.0 is not the real one. The usual cache serves as the first proxy.
+	settings := strings.Split(run(t, ".", nil, "go", "env", "GOMODCACHE", "GOPROXY"), "\n")
+	run(t, bin, []string{
+		"GOBIN=" + bin, "CGO_ENABLED=0", "GOMODCACHE=" + t.TempDir(), "GOPRIVATE=github.com/pandabeardb", "GOSUMDB=off",
+		"GOPROXY=file://" + settings[0] + "/cache/download," + strings.TrimSuffix(settings[1], ",direct"),
+		"GIT_ALLOW_PROTOCOL=file", "GIT_CONFIG_COUNT=1",
+		"GIT_CONFIG_KEY_0=url.file://" + repository + ".insteadOf", "GIT_CONFIG_VALUE_0=https://" + module,
+	}, "go", "install", "-trimpath", "-modcacherw", module+"/appliance/cmd/panda@latest")
+	serves(t, filepath.Join(bin, "panda"))
+}
+
+// TestCopiedManualHasNoBrokenLinks checks the manual as the packages install it.
+func TestCopiedManualHasNoBrokenLinks(t *testing.T) {
+	folder := t.TempDir()
+	run(t, ".", nil, "sh", "pages.sh", folder)
+	code, link := regexp.MustCompile("(?s)```.*?```|`[^`\n]*`"), regexp.MustCompile(`\]\(([^):# ]+)[)#]`)
+	links := 0
+	err := filepath.WalkDir(folder, func(page string, _ fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(page) != ".md" {
+			return err
 		}
+		text, err := os.ReadFile(page)
+		for _, match := range link.FindAllSubmatch(code.ReplaceAll(text, nil), -1) {
+			links++
+			if _, err := os.Stat(filepath.Join(filepath.Dir(page), string(match[1]))); err != nil {
+				t.Errorf("%s: %v", strings.TrimPrefix(page, folder), err)
+			}
+		}
+		return err
+	})
+	if err != nil || links < 100 {
+		t.Errorf("found %d links: %v", links, err)
 	}
 }
 
@@ -99,6 +137,7 @@ func TestMakeInstall(t *testing.T) {
 		"share/doc/panda/alerts.yml":                 "alert: PandaDown",
 		"share/doc/panda/docs/backup.md":             "panda restore",
 		"share/doc/panda/panda.toml":                 "\n#limit = ",
+		"share/man/man1/panda-serve.1":               "\n.I /opt/panda/share/doc/panda/docs/README.md\n",
 		"lib/systemd/system/panda.service":           "\nExecStart=/opt/panda/bin/panda serve\n",
 		"lib/systemd/system/panda.socket":            "\nListenStream=127.0.0.1:11211\n",
 	} {
@@ -110,79 +149,4 @@ func TestMakeInstall(t *testing.T) {
 		pages, _ := filepath.Glob(filepath.Join(to, "share/man/man1/*.1"))
 		run(t, to, nil, "mandoc", append([]string{"-Tlint", "-Werror"}, pages...)...)
 	}
-}
-
-// packages builds the packages for this machine's architecture in a copy of the tree, and returns their folder.
-func packages(t *testing.T) string {
-	t.Helper()
-	needs(t, "sha256sum", "gzip")
-	folder := clone(t)
-	run(t, folder, []string{"SOURCE_DATE_EPOCH=1700000000"}, "make", "package", "PROFILE=off", "ARCHITECTURES="+runtime.GOARCH)
-	return filepath.Join(folder, "bin/packages")
-}
-
-// TestPackages checks that the build is reproducible in any directory, and installs the .deb in a clean Debian 12. The
-// unit's command must serve a memcached client, and admit only the system's root as MySQL's root. A purge must leave
-// only the data and the user who owns it. The manual's commands for backups and restores must work as they are printed.
-func TestPackages(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("skipped: packages are built only on Linux")
-	}
-	testenv.LongOnly(t)
-	made := packages(t)
-	t.Run("Reproducible", func(t *testing.T) {
-		var sums [2]string
-		for i, folder := range []string{made, packages(t)} {
-			text, err := os.ReadFile(filepath.Join(folder, "SHA256SUMS"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			sums[i] = string(text)
-		}
-		if sums[0] != sums[1] || strings.Count(sums[0], "\n") != 2 {
-			t.Errorf("first %s\nthen %s", sums[0], sums[1])
-		}
-	})
-	t.Run("Debian", func(t *testing.T) { testDebian(t, made) })
-}
-
-func testDebian(t *testing.T, made string) {
-	if os.Getuid() != 0 {
-		t.Skip("skipped: chroot needs root")
-	}
-	needs(t, "unshare", "chroot", "ip", "memccp", "memccat")
-	if _, err := os.Stat(debian); err != nil {
-		t.Skip("skipped: there is no clean Debian 12: firmware/install-peers.sh makes it")
-	}
-	if printed, err := exec.Command("unshare", "--net", "--mount", "ip", "link", "set", "lo", "up").CombinedOutput(); err != nil {
-		t.Skipf("skipped: cannot create namespaces: %v: %s", err, printed)
-	}
-	root := t.TempDir()
-	run(t, ".", nil, "tar", "-C", root, "-xpf", debian)
-	files, err := filepath.Glob(filepath.Join(made, "*.deb"))
-	if err != nil || len(files) != 1 {
-		t.Fatalf("%v %v", files, err)
-	}
-	before := debianState(t, root)
-	printed := run(t, ".", nil, "unshare", "--net", "--mount", "--kill-child", "--fork", "sh", "-eu", "testdata/debian.sh", root, files[0])
-	if !strings.Contains(printed, "\nthe client has: kept by panda\n") {
-		t.Errorf("no client was served: %s", printed)
-	}
-	after := debianState(t, root)
-	for _, line := range after {
-		if !slices.Contains(before, line) {
-			t.Errorf("after a purge there is still %s", line)
-		}
-	}
-	if len(after) < len(before) {
-		t.Errorf("%d files and users before, %d after", len(before), len(after))
-	}
-}
-
-// debianState lists the users, groups and files of a root file system, except dpkg's own records.
-func debianState(t *testing.T, root string) []string {
-	t.Helper()
-	return strings.Split(run(t, root, nil, "sh", "-c", `
-		find . -xdev ! -path './var/lib/dpkg/*' ! -path './var/log/*' ! -name '*-' | sort
-		cat etc/passwd etc/group etc/shadow etc/gshadow`), "\n")
 }

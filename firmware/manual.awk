@@ -1,4 +1,5 @@
 # Converts a command's --help output to a man page. `name` is the page's name, and `short` is its one-line summary.
+# `manual` is the installed manual's index, which replaces the location that the help names.
 # The sections are cobra's. Help in another format, such as memcached's own, is printed verbatim.
 
 function escape(text) {
@@ -55,7 +56,7 @@ BEGIN { section = "Description" }
 	next
 }
 
-/^Use ".* --help" for more information/ { next }
+/^Use ".* --help" for more information/ || /^Manual: / { next }
 
 {
 	if ($0 == "" && (section != "Description" || count[section] == 0)) next
@@ -90,4 +91,5 @@ END {
 		print ".SH EXAMPLES"
 		verbatim("Examples")
 	}
+	print ".SH SEE ALSO\nThe manual:\n.I " escape(manual)
 }

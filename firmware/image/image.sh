@@ -7,11 +7,22 @@
 #
 # These files contain Debian's kernel, panda as the init process, and the tools that create and check file systems. The first
 # build downloads Debian's packages into .cache/image. No step needs root or mounts anything.
-# The script needs dpkg, apt, binutils, kmod, zstd, xz, dosfstools, mtools and sfdisk.
+# The script needs dpkg, apt, binutils, kmod, zstd, xz, dosfstools, mtools and sfdisk. `image.sh --check` only looks for them.
 #
 # CMDLINE is appended to the kernel's command line. IMAGE_KEY is the path of the key that signs updates. The key is
 # created if it does not exist, and anyone who has it can update the machines.
 set -eu
+check() {
+	for program in apt-get dpkg-deb objcopy /sbin/depmod zstd xz /sbin/mkfs.vfat mcopy /sbin/sfdisk; do
+		command -v $program >/dev/null && continue
+		echo "image: there is no $program. On Debian: apt-get install binutils dosfstools fdisk kmod mtools xz-utils zstd" >&2
+		exit 69
+	done
+}
+if [ "$1" = --check ]; then
+	check
+	exit
+fi
 panda=$1 out=$2
 here=$(cd "$(dirname "$0")" && pwd)
 cache=$here/../../.cache/image
@@ -22,6 +33,7 @@ if [ -n "$(find "$out/panda.img" -size +64M 2>/dev/null)" ]; then
 	echo "image: $out/panda.img has been used as a machine's disk and holds its data; move it elsewhere" >&2
 	exit 73
 fi
+check
 packages="systemd-boot-efi e2fsprogs libext2fs2 libcom-err2 libblkid1 libuuid1 libc6 dosfstools"
 
 # Drivers marked with + are loaded on every machine. Dependencies are added automatically.

@@ -1,9 +1,11 @@
 # Installs a .deb in a Debian chroot, serves a client with the unit's command, follows the manual's
 # backups and restores, and purges the package.
-# The caller provides private network and mount namespaces.
+# The caller provides private network, mount and process namespaces.
 #
 #     debian.sh ROOT FILE.deb
+. testdata/clients.sh
 root=$1
+log=$root/tmp/log
 ip link set lo up
 mount -t proc proc "$root/proc"
 cp "$2" "$root/tmp/panda.deb"
@@ -24,22 +26,11 @@ user=$(sed -n 's/^User=//p' "$unit")
 command=$(sed -n 's/^ExecStart=//p' "$unit")
 inside install -d -o "$user" -g "$user" -m 750 /var/lib/panda
 states=/var/lib/panda
-await() {
-	tries=0
-	until "$@" >"$root/tmp/why" 2>&1; do
-		tries=$((tries + 1))
-		if [ $tries = 300 ] || ! kill -0 "$node"; then
-			cat "$root/tmp/why" "$root/tmp/log"
-			exit 1
-		fi
-		sleep 0.2
-	done
-}
 systemctl() {
 	case $1 in
 	start)
 		# shellcheck disable=SC2086 # a command with its arguments
-		STATE_DIRECTORY=$states chroot --userspec="$user:$user" "$root" $command --persist log --mysql 2>"$root/tmp/log" &
+		STATE_DIRECTORY=$states chroot --userspec="$user:$user" "$root" $command --persist log --mysql 2>"$log" &
 		node=$!
 		await inside panda sql -e 'DO 1'
 		;;
@@ -88,7 +79,7 @@ manual 4
 inside panda sql -e 'SELECT n FROM d.t' | grep -w 42
 echo "the client has: $(memccat --servers=127.0.0.1:11211 greeting)"
 systemctl stop
-rm "$root/tmp/log" "$root/tmp/why"
+rm "$log"
 
 inside dpkg --purge panda
 inside test -f /var/lib/panda/panda-data/mysql/ibdata1
