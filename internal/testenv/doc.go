@@ -22,7 +22,8 @@
 // (disk/dio/diotest). cluster/consensus runs whole Raft groups in a deterministic simulation, and
 // wire/compat/mysqlcluster runs real nodes in network namespaces. On such nodes, mysqlfaults checks the transactions of
 // five MySQL drivers during faults, moves and upgrades. wire/compat/redissentinel runs job queues and Sentinel's
-// clients against such nodes while it injects faults. Process tests poll with a deadline instead of sleeping.
+// clients against such nodes while it injects faults. wire/compat/soak looks for leaks in such nodes. Process tests poll
+// with a deadline instead of sleeping.
 // internal/alloctest keeps hot paths free of allocations. Race builds put the arena in Go memory and enable
 // internal/invariant.
 //
