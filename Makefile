@@ -20,7 +20,7 @@ ARCHITECTURES ?= amd64 arm64# the architectures that `make package` and `make di
 PACKAGES ?= ./...# the packages that `make test-long` tests
 
 .PHONY: run cluster build release install package dist image image-test check test test-long peers gofmt vet lint race race-build cross sql
-.PHONY: fuzz golden gen counts bench bench-peers bench-diff compare profile durable tier soak soak-durable crash recovery density events hits
+.PHONY: fuzz golden gen counts bench bench-peers bench-diff compare profile durable tier soak soak-durable soak-cluster crash recovery density events hits
 
 # Builds panda, and serves memcache, Redis, MySQL and the console on loopback. Keys and tables are stored in DATA.
 DATA ?= panda-data
@@ -216,6 +216,10 @@ soak:
 # Like `make soak`, for a server with a log, with continuous snapshots and five restarts.
 soak-durable:
 	$(PANDAPERF) soak -fsync always,everysec -duration $(DURATION) -dir "$(DIR)"
+
+# Runs three nodes with clients of all protocols, backups and faults, and looks for lost writes and leaks. It needs root.
+soak-cluster:
+	PANDA_TEST=long $(GO) test -count 1 -timeout 0 -v -run TestSoak ./wire/compat/soak -duration $(DURATION)
 
 # Kills the server 100 times under load and 100 times during recovery, and checks that no durable write is lost. A
 # second test kills it 30 times while all of Redis's data types are in use.
