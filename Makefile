@@ -17,7 +17,7 @@ PREFIX  ?= /usr/local
 DESTDIR ?=# prepended to PREFIX when a package is built
 ARCHITECTURES ?= amd64 arm64# the architectures that `make package` and `make dist` build
 
-PACKAGES ?= ./...# the packages that `make test-long` tests
+PACKAGES ?= ./...# the packages that `make test-long` and `make fuzz` test
 
 .PHONY: run cluster build release install package dist image image-test check test test-long peers gofmt vet lint race race-build cross sql
 .PHONY: fuzz golden gen counts bench bench-peers bench-diff compare profile durable tier soak soak-durable soak-cluster crash recovery density events hits
@@ -147,13 +147,11 @@ cross:
 sql:
 	@if [ -n "$(MYSQL_TESTS)" ]; then sh wire/compat/mysql-suite.sh "$(MYSQL_TESTS)"; else echo "SKIPPED: MySQL's own tests: MYSQL_TESTS names no folder"; fi
 
+# Runs the fuzz targets of PACKAGES, goes on after a finding, and fails at the end.
+FUZZ    ?= .# a regular expression that selects targets by name
+WORKERS ?=# processes that fuzz; default: one for each core
 fuzz:
-	@for package in $$($(GO) list ./...); do \
-		for target in $$($(GO) test -list '^Fuzz' $$package | grep '^Fuzz'); do \
-			echo "$(GO) test -run '^$$' -fuzz '^$$target$$' -fuzztime $(SECONDS)s -fuzzminimizetime 100x $$package"; \
-			$(GO) test -run '^$$' -fuzz "^$$target$$" -fuzztime $(SECONDS)s -fuzzminimizetime 100x $$package || exit 1; \
-		done; \
-	done
+	@GO="$(GO)" WORKERS="$(WORKERS)" sh internal/testenv/fuzz.sh $(SECONDS) '$(FUZZ)' $(PACKAGES)
 
 # Rewrites the expected output of tests; review the diff before you commit.
 golden:
