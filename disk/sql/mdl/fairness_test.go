@@ -82,7 +82,7 @@ func TestLongestWait(t *testing.T) {
 		ask(l, reader, "u", SharedRead)
 		ask(l, alter, "t", Upgradable)
 		first := start(func() error { return l.WaitForHolders(alter, "t", Exclusive) })
-		<-time.After(2 * time.Second)
+		<-time.After(2 * time.Second) // the clock of synctest
 		second := ask(l, drop, "u", Exclusive)
 		if <-time.After(time.Second); l.LongestWait() != 3*time.Second {
 			t.Errorf("got %v, want 3s", l.LongestWait())
