@@ -14,6 +14,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/backup"
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/dashboard"
 	"github.com/pandabeardb/panda/appliance/mysqld"
 	"github.com/pandabeardb/panda/appliance/status"
 )
@@ -141,13 +142,43 @@ func (n *Node) listenBackups() {
 // archiveStatus describes the parts of the archive, if there is one.
 func (b *backups) archiveStatus() (list []status.Archive) {
 	for _, s := range b.archiver.Load().Status() {
-		part := status.Archive{Part: s.Part, Failure: s.Failure, Gaps: s.Gaps}
+		part := status.Archive{Part: s.Part, Failure: s.Failure, Gaps: s.Gaps, Copying: s.Copying, DiskFree: s.DiskFree, DiskLow: s.DiskLow}
 		if !s.Through.IsZero() {
 			part.ThroughMS, part.BackupMS = s.Through.UnixMilli(), s.Backup.UnixMilli()
 		}
 		list = append(list, part)
 	}
 	return list
+}
+
+var errNoArchive = errors.New("this node keeps no archive: set archive.folder, or run panda backup")
+
+// List implements dashboard.Archive.
+func (b *backups) List() (*dashboard.Backups, error) {
+	a := b.archiver.Load()
+	if a == nil {
+		return nil, errNoArchive
+	}
+	copies, periods, damage := a.List()
+	list := &dashboard.Backups{Folder: a.Dir, EverySeconds: a.BackupEvery.Seconds(), KeepSeconds: a.Keep.Seconds()}
+	for _, c := range copies {
+		list.Copies = append(list.Copies, dashboard.Backup{Part: c.Part, Name: c.Name, FromMS: c.From.UnixMilli(), ThroughMS: c.Through.UnixMilli(), Bytes: c.Bytes})
+	}
+	for _, p := range periods {
+		list.Periods = append(list.Periods, dashboard.Backup{Part: p.Part, FromMS: p.From.UnixMilli(), ThroughMS: p.Through.UnixMilli()})
+	}
+	if damage != nil {
+		list.Damage = damage.Error()
+	}
+	return list, nil
+}
+
+// CopyNow implements dashboard.Archive.
+func (b *backups) CopyNow() error {
+	if a := b.archiver.Load(); a != nil {
+		return a.CopyNow()
+	}
+	return errNoArchive
 }
 
 // findArchiveFolder makes the archive's name absolute, as findDataFolder does.

@@ -20,7 +20,7 @@ func (n *Node) consoleServers() dashboard.Servers {
 	if n.config.NoDataPages {
 		return dashboard.Servers{}
 	}
-	return dashboard.Servers{Redis: n.redis.dial, MySQL: n.dialMySQL, SQL: func() dashboard.SQLServer { return n.monitored.Load() }}
+	return dashboard.Servers{Redis: n.redis.dial, MySQL: n.dialMySQL, SQL: func() dashboard.SQLServer { return n.monitored.Load() }, Archive: &n.backups}
 }
 
 // dial connects to one of Redis's listeners, without TLS if possible.

@@ -54,7 +54,8 @@ var adminRoutes = map[string]struct {
 
 var consoleRequests = []string{"GET /console/main.js", "GET /console/api/overview", `POST /console/api/login {"protocol":"mysql","user":"none"}`,
 	"POST /console/api/logout {}", "POST /console/api/redis {}", "POST /console/api/sql {}", "POST /console/api/statements {}",
-	"POST /console/api/explain {}", "POST /console/api/locks {}"}
+	"POST /console/api/explain {}", "POST /console/api/locks {}", "POST /console/api/deadlocks {}", "POST /console/api/keys {}", "POST /console/api/edit {}",
+	"POST /console/api/users {}", "POST /console/api/accounts {}", "POST /console/api/backups {}"}
 
 // controlRoutes are the routes of the HTTP port between nodes.
 var controlRoutes = []string{"POST /raft", "POST /gossip", "GET /state", "GET /change", "POST /do", "GET /tell/functions", "POST /query/keytables",
@@ -95,7 +96,7 @@ var doorSources = map[string]int{
 	"appliance/upgradeloss.go":       1, // in panda upgrade, for the successor; it answers only the node's user
 	"appliance/demo/node.go":         1, // it only looks for a free port
 	"appliance/admin/routes.go":      1, // see admin.Server.Patterns
-	"appliance/dashboard/console.go": 11,
+	"appliance/dashboard/console.go": 17,
 	"cluster/member/control.go":      2 + len(controlRoutes),
 	"cluster/member/status.go":       8,
 	"cluster/sqlcluster/handler.go":  3,

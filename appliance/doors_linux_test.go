@@ -340,10 +340,16 @@ func (g guardedNode) checkConsole() {
 	if strings.Contains(statements, "statement_text") == g.hasLogin() || strings.Contains(text, `"hidden":true`) != g.hasLogin() {
 		g.t.Errorf("without a login the console shows %.300q and %.300q", text, statements)
 	}
-	for _, name := range []string{"explain", "locks"} {
+	for _, name := range []string{"explain", "locks", "deadlocks"} {
 		if _, text := g.request(sql, "POST /console/api/"+name+" {}"); g.hasLogin() && !strings.Contains(strings.ToLower(text), "log in") {
 			g.t.Errorf("%s: %.300q", name, text)
 		}
+	}
+	if _, text := g.request(stranger, "POST /console/api/backups {}"); strings.Contains(text, "admits only root") != g.hasLogin() {
+		g.t.Errorf("the list of backups: %.300q", text)
+	}
+	if _, text := g.request(stranger, `POST /console/api/backups {"take":true}`); !strings.Contains(text, "admits only root") {
+		g.t.Errorf("another user takes a backup: %.300q", text)
 	}
 	if g.logins[access.Redis] {
 		if _, text := g.request(g.inConsole(stranger, "redis", "", doorPassword), "GET /console/api/overview"); strings.Contains(text, `"hidden":true`) {

@@ -171,6 +171,7 @@ func mysqlStatus(s *mysqld.State) *status.MySQL {
 		HistoryLength: int64(e.HistoryLength), LockWaits: int64(e.Locks.Waiting),
 		PoolBytes: int64(e.PoolPages) * page, PoolDataBytes: int64(e.DataPages) * page, PoolDirtyBytes: int64(e.DirtyPages) * page,
 		DiskFree: s.DiskFree, DiskLow: s.DiskLow(), DiskFull: s.DiskFull(), Unwritable: e.Unwritable,
+		LockWaitSeconds: s.LongestLockWait.Seconds(), DamageFoundMS: s.DamageFoundMS,
 	}
 	if s.Master != nil {
 		m.BinaryLog = &status.BinaryLog{File: s.Master.Text("File"), Position: s.Master.Number("Position"), Files: len(s.BinaryLogs)}

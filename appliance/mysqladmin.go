@@ -82,6 +82,9 @@ func (a *mysqlAdmin) addStatus(r *status.Reading) {
 	state := s.State()
 	p := mysqlProtocol(state, addressTexts(s.Addrs()))
 	r.Protocols, r.MySQL = []status.Protocol{p}, mysqlStatus(state)
+	var doors doorList
+	doors.addMySQL(s, "Give each root account one, with SET PASSWORD or on the console's Accounts page.", "Set ssl-cert and ssl-key, or bind-address=127.0.0.1.")
+	r.OpenDoors = doors
 	r.Connections = status.Connections{Current: p.Connections, Limit: p.ConnectionLimit, Total: p.ConnectionsTotal}
 }
 

@@ -18,12 +18,12 @@ func TestAdminPortInCompatibilityModes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
-		args            []string
-		metric, without string
+		args                  []string
+		metric, without, door string
 	}{
 		{[]string{"mysqld", "--no-defaults", "--user=" + me.Username, "--datadir=" + t.TempDir(), "--socket=", "--bind-address=127.0.0.1", "--port=" + ports.Free(t)},
-			"\nmysql_up 1\n", "memcached"},
-		{[]string{"redis-server", "--dir", t.TempDir(), "--bind", "127.0.0.1", "--port", ports.Free(t)}, "\nredis_up 1\n", "mysql_up"},
+			"\nmysql_up 1\n", "memcached", "MySQL's root has no password"},
+		{[]string{"redis-server", "--dir", t.TempDir(), "--bind", "127.0.0.1", "--port", ports.Free(t)}, "\nredis_up 1\n", "mysql_up", "Redis needs no login"},
 	} {
 		t.Run(c.args[0], func(t *testing.T) {
 			panda := func(args ...string) *exec.Cmd { return exec.Command(program(t, "panda"), args...) }
@@ -56,7 +56,7 @@ func TestAdminPortInCompatibilityModes(t *testing.T) {
 			if metrics := get("/metrics"); !strings.Contains(metrics, c.metric) || strings.Contains(metrics+status, c.without) {
 				t.Errorf("want %q and no %q:\n%s\n%s", c.metric, c.without, status, metrics)
 			}
-			if code != 0 || !strings.Contains(status, c.args[0][:5]) {
+			if code != 0 || !strings.Contains(status, c.args[0][:5]) || !strings.Contains(status, "\nNot secured\n! "+c.door) {
 				t.Errorf("panda status: %d, %s", code, status)
 			}
 		})

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/status"
 )
 
-const secureAdvice = "panda secure sets passwords and certificates."
+const secureAdvice = "Run panda secure, which sets passwords and certificates."
 
 // doorList collects the ways in which a node can be used without a login, or is open to eavesdropping.
 type doorList []status.Problem
@@ -31,6 +31,22 @@ func beyondLoopback(addrs []net.Addr) bool {
 	})
 }
 
+// A mysqlPort is the MySQL server of a node, or of `panda mysqld`.
+type mysqlPort interface {
+	OpenAccounts() (names []string, all bool)
+	Addrs() []net.Addr
+	OffersTLS() bool
+}
+
+func (l *doorList) addMySQL(mysql mysqlPort, rootAdvice, tlsAdvice string) {
+	accounts, all := mysql.OpenAccounts()
+	others := slices.DeleteFunc(slices.Clone(accounts), func(a string) bool { return strings.HasPrefix(a, "root@") })
+	l.add(all, "mysql_grants", "Remove skip-grant-tables, and restart the node.", "MySQL checks no logins or privileges")
+	l.add(len(others) < len(accounts), "mysql_root", rootAdvice, "MySQL's root has no password")
+	l.add(len(others) > 0, "mysql_accounts", "The console's Accounts page lists them, and sets passwords.", "Some of MySQL's other accounts have no password")
+	l.add(beyondLoopback(mysql.Addrs()) && !mysql.OffersTLS(), "mysql_tls", tlsAdvice, "MySQL serves other hosts without TLS")
+}
+
 // openDoors returns the security warnings for panda status and the console. Anyone can read these, so they name no
 // account except root.
 func (n *Node) openDoors() []status.Problem {
@@ -43,7 +59,7 @@ func (n *Node) openDoors() []status.Problem {
 	l.add(beyondLoopback(memcache) && isPlain, "memcache_tls", secureAdvice, "memcache serves other hosts without TLS")
 
 	redis := d[access.Redis]
-	l.add(n.redis.bound > 0 && redis.PublicKeys, "redis_login", secureAdvice+" It also names the users that have the rule nopass.", "Redis needs no login")
+	l.add(n.redis.bound > 0 && redis.PublicKeys, "redis_login", secureAdvice, "Redis needs no login")
 	l.add(redis.Login && redis.Open, "redis_users", "Give every administrator a password in redis.conf, and restart the node.",
 		"Redis can be administered without a login, or this was possible at some time since the node started")
 	l.add(beyondLoopback(n.redis.plainAddrs), "redis_tls", secureAdvice, "Redis serves other hosts without TLS")
@@ -57,14 +73,10 @@ func (n *Node) openDoors() []status.Problem {
 			"The Sentinel port serves other hosts without TLS")
 	}
 	if mysql := n.logins.mysql.Load(); mysql != nil {
-		accounts, all := mysql.OpenAccounts()
-		others := slices.DeleteFunc(slices.Clone(accounts), func(a string) bool { return strings.HasPrefix(a, "root@") })
-		l.add(all, "mysql_grants", "Remove skip-grant-tables, and restart the node.", "MySQL checks no logins or privileges")
-		l.add(len(others) < len(accounts), "mysql_root", secureAdvice, "MySQL's root has no password")
-		l.add(len(others) > 0, "mysql_accounts", "SELECT User, Host FROM mysql.user WHERE Password = '' lists them (MySQL 8.4: authentication_string = '').", "Some of MySQL's other accounts have no password")
+		l.addMySQL(mysql, secureAdvice, secureAdvice)
+		accounts, _ := mysql.OpenAccounts()
 		l.add(n.logins.strangerHadMySQL.Load() && len(accounts) == 0, "mysql_strangers", "Check MySQL's accounts, and restart the node.",
 			"Since the node started, another user has been able to administer MySQL without a password")
-		l.add(beyondLoopback(mysql.Addrs()) && !mysql.OffersTLS(), "mysql_tls", secureAdvice, "MySQL serves other hosts without TLS")
 	}
 	l.add(c.AdminCommands == admin.Anyone && d.HasLogin(), "admin_commands", "Set admin.cluster_commands to auto.",
 		"The admin port gives key names and join tokens to every user of this host")

@@ -40,7 +40,7 @@ func (n *Node) persistStatus() *status.Persist {
 		DiskFree: k.DiskFree, DiskTotal: k.DiskTotal, DiskLow: k.DiskLow, DiskFull: k.DiskFull, DiskFullTimes: uint64(k.DisksFull),
 		Snapshot: status.Snapshot{
 			Running: k.Snapshot.Running, Done: k.Snapshot.Done, Of: k.Snapshot.Of, Seconds: k.Snapshot.Took.Seconds(),
-			Bytes: k.Snapshot.Bytes, Items: k.Snapshot.Items, Taken: uint64(k.Snapshot.Taken), Failures: uint64(k.Snapshot.Failures),
+			Bytes: k.Snapshot.Bytes, Items: k.Snapshot.Items, Taken: uint64(k.Snapshot.Taken), Failures: uint64(k.Snapshot.Failures), Failing: k.Snapshot.Failing,
 		},
 		RecoverySeconds: recovery.Took.Seconds(), RecoveredSnapshot: recovery.SnapshotRecords, RecoveredLog: recovery.LogRecords,
 	}

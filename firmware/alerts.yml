@@ -44,6 +44,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot archive its {{ $labels.part }}"
           description: "panda status and the node's log have the cause. Changes since the failure cannot be restored."
+      - alert: PandaArchiveDiskLow
+        expr: panda_archive_disk_low == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of the archive on {{ $labels.instance }} is nearly full"
+          description: "Enlarge the disk of archive.folder, or lower archive.keep."
       - alert: PandaDiskLow
         expr: panda_persist_disk_low == 1
         for: 10m
@@ -124,6 +131,12 @@ groups:
         annotations:
           summary: "{{ $value }} MySQL connections on {{ $labels.instance }} wait for row locks"
           description: "The console's Locks page shows who blocks whom."
+      - alert: PandaMySQLLongLockWait
+        expr: panda_mysql_lock_wait_seconds >= 10
+        labels: {severity: warning}
+        annotations:
+          summary: "A MySQL connection on {{ $labels.instance }} has waited {{ $value }} s for a lock"
+          description: "The console's Locks page shows the blocker, and can kill it."
       - alert: PandaMySQLSlaveStopped
         expr: mysql_slave_status_slave_io_running == 0 or mysql_slave_status_slave_sql_running == 0
         for: 1m

@@ -20,6 +20,7 @@ var archiveMetrics = []struct {
 	{archiveDesc("through_timestamp_seconds", "The latest time that can be restored; 0 if nothing has been archived since the node started."), gauge,
 		func(a *status.Archive) float64 { return float64(a.ThroughMS) / 1000 }},
 	{archiveDesc("backup_timestamp_seconds", "The time of the full copy from which the current log continues."), gauge, func(a *status.Archive) float64 { return float64(a.BackupMS) / 1000 }},
+	{archiveDesc("disk_low", "1 if the free space on the archive's disk is below both 5 % and 10 GB."), gauge, func(a *status.Archive) float64 { return truth(a.DiskLow) }},
 	{archiveDesc("gaps_total", "Times that a log had a gap, so that a new full copy was needed."), counter, func(a *status.Archive) float64 { return float64(a.Gaps) }},
 }
 

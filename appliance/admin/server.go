@@ -79,7 +79,7 @@ func ListenBy(bind func(network, address string) (net.Listener, error), address 
 	if source.TLS != nil {
 		s.listener = eitherListener{s.listener, source.TLS}
 	}
-	s.console = dashboard.New(s.read, source.Servers, dashboard.Gate{Operator: s.admitPrivate, Doors: source.doors})
+	s.console = dashboard.New(s.read, source.Servers, dashboard.Gate{Operator: s.admitPrivate, Owner: CheckOwner, Doors: source.doors})
 	s.http = http.Server{
 		Handler:           s.guard(s.mux()),
 		ConnContext:       withCaller,

@@ -267,3 +267,22 @@ func TestArchiveReplacesASeriesThatLosesAFile(t *testing.T) {
 		}
 	}
 }
+
+// TestFailedEarlyCopyIsReported removes a table's file. That makes a copy due ahead of the schedule, and makes it fail.
+func TestFailedEarlyCopyIsReported(t *testing.T) {
+	testenv.LongOnly(t)
+	t.Parallel()
+	root := t.TempDir()
+	n := startNode(t, "--data", filepath.Join(root, "data"), "--mysql", "--archive", filepath.Join(root, "archive"))
+	sql := n.dialSQL()
+	run := func(statements string) { must(t, sql.Each(statements, func([][]byte) error { return nil })) }
+	awaitFailing := func(value string) {
+		testenv.Await(t, "the value "+value, func() bool { return strings.Contains(n.get("/metrics"), `panda_archive_failing{part="tables"} `+value) })
+	}
+	n.awaitArchived(time.Now())
+	run("CREATE DATABASE d; CREATE TABLE d.t (n INT) ENGINE = MyISAM; INSERT INTO d.t VALUES (1); FLUSH TABLES")
+	must(t, os.Remove(filepath.Join(root, "data/mysql/d/t.MYD")))
+	awaitFailing("1")
+	run("DROP DATABASE d")
+	awaitFailing("0")
+}

@@ -57,6 +57,10 @@ type ArchiveStatus struct {
 	Backup  time.Time // the time of the oldest full copy whose log is still being archived
 	Failure string
 	Gaps    uint64 // the number of gaps in the log since the start
+	Copying bool   // a full copy is being taken, or is due
+
+	DiskFree int64 // in bytes, on the archive's disk; 0 if unknown
+	DiskLow  bool
 }
 
 // An Archiver keeps an archive of a node or of its whole cluster. It is a client of the node's Service.
@@ -70,6 +74,7 @@ type Archiver struct {
 	running      sync.WaitGroup
 	clock        eraClock
 	triedHistory atomic.Bool // a job has asked for the keys' history
+	listing      sync.Mutex  // held by List, which reads every journal
 
 	mu    sync.Mutex // guards the parts and their jobs
 	parts []*part
@@ -111,7 +116,7 @@ type job struct {
 	from, through time.Time // the time range of the job's series; zero until it is known
 	failure       error     // the error after which the job is retrying
 	finishing     bool
-	outdated      bool // the job's log lacks changes, so a new full copy is due
+	outdated      bool // a new full copy is due, because the job's log lacks changes or the operator asked for one
 }
 
 // progress is called by a job after each attempt to extend its series.
@@ -221,6 +226,7 @@ func (a *Archiver) supervise() {
 	defer ticks.Stop()
 	for {
 		unprepared := a.prepare()
+		a.noteSpace()
 		for _, p := range a.parts {
 			err := unprepared
 			if err == nil && !p.owned {
@@ -331,6 +337,8 @@ type coverage struct {
 	newest, latest  time.Time             // the latest start of a live job, and the latest start of a live job's series
 	failure         error
 	jobs            []*job // the live ones
+	outdated        bool   // a live job awaits its successor ahead of the schedule
+	handsOver       bool   // a replaced job is still closing the gap to its successor
 }
 
 // survey ends the jobs that are no longer needed, and describes the others. The mutex is held.
@@ -347,6 +355,7 @@ func (a *Archiver) survey(p *part, owners []route.NodeID, now time.Time) *covera
 		}
 		switch {
 		case replaced && j.through.Before(c.latest) && now.Sub(j.through) < behindMax: // the job has not yet reached the start of its successor
+			c.handsOver = true
 			continue
 		case !needed:
 			if isLive && !replaced && !j.finishing {
@@ -355,7 +364,7 @@ func (a *Archiver) survey(p *part, owners []route.NodeID, now time.Time) *covera
 			j.end()
 			continue
 		case isLive:
-			c.jobs = append(c.jobs, j)
+			c.jobs, c.outdated = append(c.jobs, j), c.outdated || j.outdated
 			if c.through, c.backup = earlier(c.through, j.through), earlier(c.backup, j.from); c.newest.IsZero() {
 				c.newest = j.started
 			}
@@ -392,11 +401,11 @@ func (a *Archiver) schedule(p *part, unprepared error) {
 		a.start(p, node, slots)
 	}
 	whole := !slices.Contains(c.live, false)
-	p.whole = whole
+	p.whole, p.Copying = whole, !whole || c.outdated || c.handsOver || now.Sub(c.backup) >= a.BackupEvery
 	if whole {
 		p.Through, p.Backup, p.covering = c.through, c.backup, c.jobs
 	}
-	if whole && (c.newest.After(p.failed) || now.Sub(c.backup) < a.BackupEvery) {
+	if whole && (c.newest.After(p.failed) || !p.Copying) {
 		p.failure, p.backoff = nil, 0
 	}
 	a.report(p, cmp.Or(unprepared, c.failure, p.failure))

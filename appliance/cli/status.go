@@ -28,9 +28,10 @@ const (
 	intervalMax = 24 * time.Hour
 )
 
-const statusLong = `Show a running node's problems, the load and latency of each protocol, replication,
-memory and hot keys. On a terminal, the tables are refreshed until you interrupt the
-command. Otherwise, or with --once, they are printed once and cover one interval.
+const statusLong = `Show a running node's problems and what to do about them, the load and latency of each
+protocol, memory, disk and replication, in 24 lines of 80 columns. --all shows every table,
+with hot keys. On a terminal, the page is refreshed until you interrupt the command.
+Otherwise, or with --once, it is printed once and covers one interval.
 
 ADDRESS is host:port or the path of a Unix socket. panda's admin port gives the full
 report. (panda serve uses 127.0.0.1:8088; for panda memcached, set the port with
@@ -45,6 +46,7 @@ Exit code: 0 done, 1 failed, 64 wrong arguments.`
 // statusOptions are the flags of `panda status`.
 type statusOptions struct {
 	address  string
+	all      bool
 	once     bool
 	json     bool
 	interval time.Duration
@@ -60,7 +62,7 @@ func newStatus(code *int, stderr io.Writer) *cobra.Command {
 		SuggestFor: []string{"stats", "info", "top"},
 		Short:      "Show the status of a running node, or of any memcached",
 		Long:       statusLong,
-		Example:    "  panda status\n  panda status 10.0.0.5:11211\n  panda status --json --interval 10s | jq .rates",
+		Example:    "  panda status\n  panda status --all\n  panda status 10.0.0.5:11211\n  panda status --json --interval 10s | jq .rates",
 		Args:       cobra.MaximumNArgs(1),
 		PreRunE:    func(_ *cobra.Command, args []string) error { return o.check(args) },
 		Run: func(c *cobra.Command, _ []string) {
@@ -71,6 +73,7 @@ func newStatus(code *int, stderr io.Writer) *cobra.Command {
 		ValidArgsFunction: noFiles,
 	}
 	f := c.Flags()
+	f.BoolVar(&o.all, "all", false, "show every finding and table, not only one screen")
 	f.BoolVar(&o.once, "once", false, "print one interval, and exit")
 	f.BoolVar(&o.json, "json", false, "print JSON, an object for each interval")
 	f.DurationVar(&o.interval, "interval", time.Second, "time between two readings")
@@ -187,12 +190,15 @@ func (o *statusOptions) stream(ctx context.Context, source status.Source, w io.W
 
 // show prints the tables, or refreshes them on a terminal.
 func (o *statusOptions) show(ctx context.Context, source status.Source, w io.Writer) error {
-	screen := console.NewScreen(w, o.getenv)
+	screen, page := console.NewScreen(w, o.getenv), (*status.Report).Brief
+	if o.all {
+		page = (*status.Report).Page
+	}
 	if o.once || !screen.Live() {
 		o.once = true
-		return o.each(ctx, source, false, func(r *status.Report) error { return screen.Show(r.Page(o.address)) })
+		return o.each(ctx, source, false, func(r *status.Report) error { return screen.Show(page(r, o.address)) })
 	}
-	err := o.each(ctx, source, true, func(r *status.Report) error { return screen.Draw(r.Page(o.address)) })
+	err := o.each(ctx, source, true, func(r *status.Report) error { return screen.Draw(page(r, o.address)) })
 	return errors.Join(err, screen.Close())
 }
 

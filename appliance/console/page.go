@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -21,7 +22,10 @@ const (
 )
 
 // Page is one screen of output. If it is too tall, the tables whose Cut field is true are shortened.
-type Page struct{ parts []part }
+type Page struct {
+	Limit Size // if set, the page is no larger than this on any screen
+	parts []part
+}
 
 // part is a line, or a table.
 type part struct {
@@ -80,6 +84,9 @@ func (p *Page) Print(w io.Writer, size Size, bold bool) error {
 
 // lines returns the page's lines, clipped to size.
 func (p *Page) lines(size Size, bold bool) (out []string) {
+	if p.Limit != (Size{}) {
+		size = Size{min(size.Width, p.Limit.Width), min(cmp.Or(size.Height, p.Limit.Height), p.Limit.Height)}
+	}
 	size.Width = max(size.Width, widthMin)
 	rows := p.rowsOf(size)
 	for i, part := range p.parts {

@@ -3,6 +3,7 @@ package dashboard
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/pandabeardb/panda/appliance/fingerprint"
 	"github.com/pandabeardb/panda/disk"
@@ -55,4 +56,47 @@ func (c *Console) locks(ctx context.Context, client *sqlClient, _ struct{}) (any
 	processes, err := client.pages.query(ctx, "", "SELECT ID, USER, HOST, DB, COMMAND, TIME, STATE, INFO FROM information_schema.PROCESSLIST "+
 		"WHERE ID <> CONNECTION_ID() ORDER BY INFO IS NULL, TIME DESC")
 	return map[string]any{"waits": waits, "processes": processes}, err
+}
+
+// deadlocksShown bounds the history of a node that has the replicas of several shards.
+const deadlocksShown = 100
+
+type deadlock struct {
+	TimeMS  int64            `json:"time_ms"`
+	Parties [2]deadlockParty `json:"transactions"`
+}
+
+type deadlockParty struct {
+	Connection uint64  `json:"connection"`
+	User       string  `json:"user"`
+	Host       string  `json:"host"`
+	Statement  string  `json:"statement"`
+	Seconds    float64 `json:"seconds"` // the transaction's age
+	Changes    int     `json:"changes"`
+	IsVictim   bool    `json:"victim"`
+
+	// The lock that the transaction waited for. A lock on the table has no index and no key.
+	Mode  string `json:"mode,omitempty"`
+	Table string `json:"table,omitempty"`
+	Index string `json:"index,omitempty"`
+	Key   string `json:"key,omitempty"`
+}
+
+// deadlocks returns InnoDB's latest deadlocks, newest first.
+func (c *Console) deadlocks(context.Context, *sqlClient, struct{}) (any, error) {
+	all := c.servers.SQL().Deadlocks()
+	slices.SortStableFunc(all, func(a, b *disk.Deadlock) int { return b.At.Compare(a.At) })
+	list := make([]deadlock, min(len(all), deadlocksShown))
+	for i, d := range all[:len(list)] {
+		list[i].TimeMS = d.At.UnixMilli()
+		for j, t := range d.Transactions {
+			party := deadlockParty{Connection: t.Connection, User: t.User, Host: t.Host, Statement: t.Statement,
+				Seconds: d.At.Sub(t.Started).Seconds(), Changes: t.Changes, IsVictim: j == d.Victim}
+			if w := t.Wait; w != nil {
+				party.Mode, party.Table, party.Index, party.Key = w.Mode, w.Schema+"."+w.Table, w.Index, w.Key
+			}
+			list[i].Parties[j] = party
+		}
+	}
+	return map[string]any{"deadlocks": list}, nil
 }

@@ -8,9 +8,11 @@ import (
 	"io"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/pandabeardb/panda/appliance/dashboard"
 	"github.com/pandabeardb/panda/appliance/demo/demotest"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
@@ -51,6 +53,15 @@ func (b tab) want(text, name string, request any) string {
 	return reply
 }
 
+// decode posts a request that must succeed.
+func (b tab) decode(name string, request, reply any) {
+	b.Helper()
+	_, text := b.send(b.Context(), name, request, nil)
+	if err := json.Unmarshal([]byte(text), reply); err != nil || strings.HasPrefix(text, `{"error"`) {
+		b.Fatalf("%s: %.500s", name, text)
+	}
+}
+
 func login(t *testing.T, d *demotest.Demo, protocol, user, password string) tab {
 	t.Helper()
 	var session struct{ Token string }
@@ -76,7 +87,9 @@ func TestAPI(t *testing.T) {
 		"GRANT PROCESS ON *.* TO watcher@localhost, watcher@'127.0.0.1'")
 	for name, test := range map[string]func(*testing.T, *demotest.Demo){
 		"pages": testPages, "guards": testGuards, "redis": testRedis, "sql": testSQL, "statements": testStatements, "locks": testLocks,
-		"plans": testPlansRunNoFunctions,
+		"plans": testPlansRunNoFunctions, "deadlocks": testDeadlocks, "backups": testBackups,
+		"tree": testTree, "edits": testEdits, "stale edits": testStaleEdits, "edit permissions": testEditPermissions,
+		"concurrent edits": testConcurrentEdits, "users": testUsers, "accounts": testAccounts,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, d) })
 	}
@@ -115,15 +128,17 @@ func testGuards(t *testing.T, d *demotest.Demo) {
 		"another site":  func(r *http.Request) { r.Header.Set("Sec-Fetch-Site", "cross-site") },
 		"DNS rebinding": func(r *http.Request) { r.Host = "panda.example"; r.Header.Set("Origin", "http://panda.example") },
 	} {
-		if code, reply := root.send(t.Context(), "sql", box("SELECT 1"), change); code != http.StatusForbidden {
-			t.Errorf("%s: %d %s", name, code, reply)
+		for _, path := range []string{"sql", "accounts", "users", "edit", "backups"} {
+			if code, reply := root.send(t.Context(), path, box("SELECT 1"), change); code != http.StatusForbidden {
+				t.Errorf("%s, %s: %d %s", name, path, code, reply)
+			}
 		}
 	}
 	root.want("larger than 1 MiB", "sql", box(strings.Repeat(" ", 1<<20)))
 	root.want("not the JSON", "sql", "text")
 	root.want(`"logged_in":false`, "redis", command("PING")) // a session is for one protocol
 	root.want("{}", "logout", nil)
-	for _, name := range []string{"sql", "redis", "statements", "explain", "locks"} {
+	for _, name := range []string{"sql", "redis", "statements", "explain", "locks", "deadlocks", "keys", "edit", "users", "accounts"} {
 		root.want(`"logged_in":false`, name, object{})
 		tab{t, d, ""}.want(`"logged_in":false`, name, object{})
 	}
@@ -164,7 +179,7 @@ func testSQL(t *testing.T, d *demotest.Demo) {
 	clerk.want(`"stopped":"ERROR 1142`, "sql", box("SELECT 1; SELECT * FROM panda.items"))
 	clerk.want(`"truncated":true`, "sql", box("SELECT a.id FROM products a, products b LIMIT 1500"))
 	clerk.want("ERROR 1064", "sql", object{"statement": "SELECT 1; SELECT 2"})
-	for _, name := range []string{"statements", "explain", "locks"} {
+	for _, name := range []string{"statements", "explain", "locks", "deadlocks"} {
 		clerk.want("ERROR 1227", name, object{})
 	}
 
@@ -235,16 +250,65 @@ func testLocks(t *testing.T, d *demotest.Demo) {
 	id := func(b tab) string {
 		return regexp.MustCompile(`\[\["(\d+)"`).FindStringSubmatch(b.want("rows", "sql", box("SELECT CONNECTION_ID()")))[1]
 	}
+	waitsBefore := d.Status(t).MySQL.Counters.LockWaits
 	edge := fmt.Sprintf(`{"waiter":%s,"blocker":%s,"kind":`, id(waiter), id(holder))
 	for kind, statement := range map[string]string{"row": "UPDATE products SET sold = 7 WHERE id = 1", "table": "ALTER TABLE products COMMENT 'x'"} {
 		holder.want(`"affected":1`, "sql", box("BEGIN; UPDATE products SET sold = sold + 1 WHERE id = 1"))
 		done := make(chan string)
 		go func() { done <- waiter.want(`"results"`, "sql", box(statement)) }()
 		testenv.Await(t, "a wait for a "+kind, func() bool { return strings.Contains(holder.want("waits", "locks", object{}), edge+`"`+kind) })
-		if m := d.Status(t).MySQL; kind == "row" && (m.LockWaits != 1 || m.Counters.LockWaits != 1 || m.Transactions == 0) {
-			t.Errorf("during a row lock wait: %+v", m)
+		if m := d.Status(t).MySQL; m.LockWaitSeconds <= 0 || kind == "row" && (m.LockWaits != 1 || m.Counters.LockWaits != waitsBefore+1 || m.Transactions == 0) {
+			t.Errorf("during a %s lock wait: %+v", kind, m)
 		}
 		holder.want(`"results"`, "sql", box("ROLLBACK"))
 		<-done
+	}
+}
+
+func testDeadlocks(t *testing.T, d *demotest.Demo) {
+	first, second := login(t, d, "mysql", "root", ""), login(t, d, "mysql", "root", "")
+	update := func(id int) string { return fmt.Sprint("UPDATE products SET sold = sold + 1 WHERE id = ", id) }
+	for _, id := range []int{11, 21} {
+		first.want(`"affected":1`, "sql", box("BEGIN;"+update(id)))
+		second.want(`"affected":1`, "sql", box("BEGIN;"+update(id+1)))
+		done := make(chan string)
+		go func() { done <- first.want(`"affected":1`, "sql", box(update(id+1))) }()
+		testenv.Await(t, "a lock wait", func() bool { return strings.Contains(second.want("waits", "locks", object{}), `"row"`) })
+		second.want("ERROR 1213", "sql", box(update(id)))
+		<-done
+		first.want(`"results"`, "sql", box("ROLLBACK"))
+	}
+	second.want(`"results"`, "sql", box("ROLLBACK"))
+	var reply struct {
+		Deadlocks []struct {
+			Transactions []struct {
+				Statement, Table, Key string
+				Victim                bool
+			}
+		}
+	}
+	login(t, d, "mysql", "watcher", "").decode("deadlocks", object{}, &reply)
+	got := strings.ReplaceAll(fmt.Sprint(reply.Deadlocks), "UPDATE products SET sold = sold + 1 WHERE ", "")
+	if want := "[{[{id = 22 shop.products 22 false} {id = 21 shop.products 21 true}]} {[{id = 12 shop.products 12 false} {id = 11 shop.products 11 true}]}]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func testBackups(t *testing.T, d *demotest.Demo) {
+	page := tab{t, d, ""}
+	awaitCopies := func() (list dashboard.Backups) {
+		testenv.Await(t, "the full copies", func() bool {
+			parts := d.Status(t).Archive
+			return len(parts) == 2 && !parts[0].Copying && !parts[1].Copying && parts[0].ThroughMS > 0 && parts[1].ThroughMS > 0
+		})
+		page.decode("backups", object{}, &list)
+		return list
+	}
+	before := awaitCopies()
+	page.want("{}", "backups", object{"take": true})
+	after := awaitCopies()
+	if len(after.Copies) != len(before.Copies)+2 || after.EverySeconds != 900 || after.Damage != "" || len(after.Periods) != 2 ||
+		slices.ContainsFunc(after.Copies, func(c dashboard.Backup) bool { return c.Bytes == 0 || c.ThroughMS < c.FromMS }) {
+		t.Errorf("before %+v, after %+v", before, after)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/pandabeardb/panda/appliance/demo/demotest"
@@ -29,6 +30,10 @@ func TestBrowser(t *testing.T) {
 	redis.Call("HSET", markup, markup, markup)
 	redis.Call("SET", "binary:\xff\x00", "\xfe\x01")
 	redis.Call("SET", "scratch", "before")
+	redis.Call("SETRANGE", "huge:string", "300000", "x")
+	for range 12 { // more than one reply may hold
+		redis.Call("RPUSH", "huge:list", strings.Repeat("x", 750_000))
+	}
 	redis.Call("ACL", "SETUSER", "guest", "on", ">guest", "-@all")
 	redis.Call("CONFIG", "SET", "slowlog-log-slower-than", "100")
 	shots := filepath.Join(testenv.Root(t), ".cache/results/console")

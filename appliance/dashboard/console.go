@@ -42,6 +42,8 @@ type Servers struct {
 	Redis, MySQL Dialer
 	// SQL returns the server that the MySQL dialer connects to. It is valid after a successful dial.
 	SQL func() SQLServer
+
+	Archive Archive
 }
 
 // An SQLServer provides monitoring data that is not available through SQL.
@@ -51,6 +53,7 @@ type SQLServer interface {
 	// nothing on it. The mark takes effect only if the connection runs a statement before `done` is called.
 	Exclude(connection uint64) (done func())
 	LockWaits() (rows, tables []disk.LockWait)
+	Deadlocks() []*disk.Deadlock
 }
 
 // A Console serves the pages and their API.
@@ -74,15 +77,17 @@ func New(read func() (*status.Reading, error), servers Servers, gate Gate) *Cons
 	c.mux.HandleFunc("GET "+APIPath+"overview", c.overview)
 	c.mux.HandleFunc("POST "+APIPath+"login", c.login)
 	c.mux.HandleFunc("POST "+APIPath+"logout", c.logout)
-	handle(c, "redis", func(r *http.Request, client *redisClient, q redisRequest) (any, error) {
-		return runRedis(r.Context(), client, q)
-	})
-	handle(c, "sql", func(r *http.Request, client *sqlClient, q sqlRequest) (any, error) {
-		return runSQL(r.Context(), client, q)
-	})
+	c.mux.HandleFunc("POST "+APIPath+"backups", c.backups)
+	handle(c, "redis", runRedis)
+	handle(c, "keys", listKeys)
+	handle(c, "edit", editKey)
+	handle(c, "users", manageUsers)
+	handle(c, "sql", runSQL)
+	handle(c, "accounts", manageAccounts)
 	handleActivity(c, "statements", c.statements)
 	handleActivity(c, "explain", c.explain)
 	handleActivity(c, "locks", c.locks)
+	handleActivity(c, "deadlocks", c.deadlocks)
 	return c
 }
 
@@ -146,7 +151,14 @@ func readJSON(w http.ResponseWriter, r *http.Request, v any) bool {
 }
 
 // handle registers an API path that requires a session with a client of type C.
-func handle[C, Request any](c *Console, name string, run func(*http.Request, C, Request) (any, error)) {
+func handle[C, Request any](c *Console, name string, run func(context.Context, C, Request) (any, error)) {
+	handleRequest(c, name, func(r *http.Request, client C, request Request) (any, error) {
+		return run(r.Context(), client, request)
+	})
+}
+
+// handleRequest is like handle, for a function that needs the HTTP request.
+func handleRequest[C, Request any](c *Console, name string, run func(*http.Request, C, Request) (any, error)) {
 	c.mux.HandleFunc("POST "+APIPath+name, func(w http.ResponseWriter, r *http.Request) {
 		var request Request
 		client, ok := c.sessions.find(r.Header.Get(sessionHeader)).(C)

@@ -10,9 +10,10 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// A Gate decides who sees key names and statement texts.
+// A Gate decides who sees key names, statement texts and the list of backups.
 type Gate struct {
 	Operator func(*http.Request) error // returns nil if a request may see them without a session
+	Owner    func(*http.Request) error // returns nil if a request comes from root or the node's user, or has the port's password
 	Doors    func() access.Doors
 }
 
@@ -50,7 +51,7 @@ func (c *redisClient) isAdministrator() bool {
 // handleActivity adds a path that shows other users' statements. Like the full process list, the path needs the PROCESS
 // privilege. The handler checks this by querying an InnoDB table in information_schema.
 func handleActivity[Request any](c *Console, name string, run func(context.Context, *sqlClient, Request) (any, error)) {
-	handle(c, name, func(r *http.Request, client *sqlClient, request Request) (any, error) {
+	handleRequest(c, name, func(r *http.Request, client *sqlClient, request Request) (any, error) {
 		if _, err := client.pages.query(r.Context(), "", "SELECT 1 FROM information_schema.INNODB_TRX LIMIT 0"); err != nil {
 			return nil, err
 		}

@@ -17,7 +17,7 @@ import (
 
 const (
 	redisTimeout = 10 * time.Second
-	commandsMax  = 2000 // commands per request: three for each key on a page of SCAN results
+	commandsMax  = 2000 // commands per request: one for each key on a page of SCAN results
 )
 
 // modalCommands change the state of the connection. The key browser and the command line share that connection.
@@ -128,23 +128,54 @@ func runRedis(ctx context.Context, c *redisClient, r redisRequest) (any, error) 
 	}
 	c.busy.Lock()
 	defer c.busy.Unlock()
-	if c.open == nil {
-		if _, err := c.connect(ctx); err != nil {
-			return nil, err
-		}
-	}
-	if r.DB != c.db {
-		selected, err := c.exchange(resp.AppendRequest(nil, "SELECT", strconv.Itoa(r.DB)), 1)
-		if err == nil && selected[0].Kind == '-' {
-			err = errors.New(string(selected[0].Text))
-		}
-		if err != nil {
-			return nil, err
-		}
-		c.db = r.DB
+	if err := c.use(ctx, r.DB); err != nil {
+		return nil, err
 	}
 	replies, err := c.exchange(requests, len(r.Commands))
 	return map[string]any{"replies": redisJSON(resp.Value{Kind: '*', Values: replies})}, err
+}
+
+// use logs in again if the connection was lost, and selects a database. The caller holds c.busy.
+func (c *redisClient) use(ctx context.Context, db int) error {
+	if c.open == nil {
+		if _, err := c.connect(ctx); err != nil {
+			return err
+		}
+	}
+	if db != c.db {
+		if _, err := c.call("SELECT", strconv.Itoa(db)); err != nil {
+			return err
+		}
+		c.db = db
+	}
+	return nil
+}
+
+// pipeline runs commands. Its error concerns the connection, not a reply.
+func (c *redisClient) pipeline(commands ...[]string) ([]resp.Value, error) {
+	var requests []byte
+	for _, command := range commands {
+		requests = resp.AppendRequest(requests, command...)
+	}
+	return c.exchange(requests, len(commands))
+}
+
+// call runs one command, and returns an error reply as an error.
+func (c *redisClient) call(command ...string) (resp.Value, error) {
+	replies, err := c.pipeline(command)
+	if err != nil {
+		return resp.Value{}, err
+	}
+	return replies[0], firstError(replies)
+}
+
+func firstError(replies []resp.Value) error {
+	for _, reply := range replies {
+		if reply.Kind == '-' {
+			return errors.New(string(reply.Text))
+		}
+	}
+	return nil
 }
 
 // redisJSON converts a reply: a bulk string becomes base64, an array stays an array, and anything else becomes an

@@ -73,6 +73,9 @@ func startNode(ctx context.Context, program, folder string, i int, clustered boo
 	args := []string{"serve", "--config", os.DevNull, "--data", folder, "--admin", n.admin, "--set", "loops=2", "--set", "log.format=text",
 		"--listen", loopback(ports.find(11211+i, 1)), "--redis-listen", loopback(ports.find(6379+i, 1)),
 		"--mysql", "--mysql-listen", loopback(ports.find(3306+i, 1))}
+	if i == 0 {
+		args = append(args, "--archive", folder+"-archive", "--set", "archive.backup_every=15m", "--set", "archive.keep=1h")
+	}
 	if clustered {
 		n.peerAddress = loopback(ports.find(21211+10*i, 2))
 		args = append(args, "--cluster-listen", n.peerAddress, "--set", fmt.Sprint("cluster.host=host", i+1),

@@ -17,7 +17,8 @@ const (
 	orders    = 5000 // the load reuses their IDs, so the table does not grow
 	profiles  = 50   // customers with a hash in Redis
 
-	retryAfter = time.Second
+	cacheSeconds = 3600 // of pages and sessions, so that a key is still there when a user opens it in the console
+	retryAfter   = time.Second
 )
 
 var (
@@ -100,7 +101,7 @@ func visitPage(c *conn) error {
 	if err != nil || found {
 		return err
 	}
-	return cachePage(c, product, 10)
+	return cachePage(c, product, cacheSeconds)
 }
 
 func visitRedis(c *conn) error {
@@ -113,7 +114,7 @@ func visitRedis(c *conn) error {
 	case n < 13:
 		return c.redis("GET", fmt.Sprint("session:", popular(customers)))
 	case n < 15:
-		return c.redis("SET", fmt.Sprint("session:", popular(customers)), fmt.Sprintf(`{"cart":[%d]}`, popular(products)), "EX", 120)
+		return c.redis("SET", fmt.Sprint("session:", popular(customers)), fmt.Sprintf(`{"cart":[%d]}`, popular(products)), "EX", cacheSeconds)
 	case n < 16:
 		return c.redis("HINCRBY", fmt.Sprint("user:", customer), "visits", 1)
 	case n < 17:

@@ -47,6 +47,7 @@ func (t *Text) MySQL(s *mysqld.State, variables mysqld.Fields) {
 	t.one("panda_mysql_uncommitted_bytes", gauge, "Memory of open transactions.", float64(e.UncommittedBytes))
 	t.one("panda_mysql_history_length", gauge, "Old row versions that open snapshots may still need.", float64(e.HistoryLength))
 	t.one("panda_mysql_deadlocks_total", counter, "Transactions that were rolled back to end a deadlock.", float64(e.Locks.Deadlocks))
+	t.one("panda_mysql_lock_wait_seconds", gauge, "For how long the oldest request for a row, table or metadata lock has been waiting.", s.LongestLockWait.Seconds())
 	t.one("panda_mysql_rows_read_total", counter, "Rows that clients' statements examined.", float64(s.Statements.RowsRead))
 	t.one("panda_mysql_disk_free_bytes", gauge, "Free space on the disk of MySQL's data directory, or on the binary log's disk if that disk is low on space.", float64(s.DiskFree))
 	t.one("panda_mysql_disk_low", gauge, "1 if the free space on MySQL's disk is below both 5 % and 10 GB.", truth(s.DiskLow()))

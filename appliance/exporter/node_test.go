@@ -67,7 +67,7 @@ func TestMetricsCountWhatClientsDo(t *testing.T) {
 	text += exporter.ReplicatingNode()
 	for _, expression := range regexp.MustCompile(`expr: .*`).FindAllString(rules, -1) {
 		for _, name := range regexp.MustCompile(`\b(panda|redis|mysql|memcached)_\w+`).FindAllString(expression, -1) {
-			if name != "panda_archive_failing" && !strings.Contains(text, "# TYPE "+name+" ") { // the demo has no archive; package backup tests that metric
+			if !strings.Contains(text, "# TYPE "+name+" ") {
 				t.Errorf("an alert rule uses %s, which does not exist", name)
 			}
 		}

@@ -30,6 +30,11 @@ func (s *Service) OpenAccounts() (names []string, all bool) {
 	return names, s.config.OpenToAll
 }
 
+// OpenAccounts is Service.OpenAccounts for a server without a node.
+func (m *Server) OpenAccounts() (names []string, all bool) {
+	return m.config.root.unprotected(m.engine), m.config.OpenToAll
+}
+
 // NeedsRootGuard reports whether a root account may have no protection other than the node's settings.
 func (s *Service) NeedsRootGuard() bool {
 	e := s.accounts.Load()
@@ -40,9 +45,14 @@ func (s *Service) NeedsRootGuard() bool {
 func (s *Service) ConfiguredDir() string { return s.config.DataDir }
 
 // OffersTLS reports whether clients can ask for TLS.
-func (s *Service) OffersTLS() bool {
-	cert, _ := s.config.text("ssl_cert")
-	return cert != "" && !s.config.isUnset("ssl")
+func (s *Service) OffersTLS() bool { return s.config.offersTLS() }
+
+// OffersTLS is Service.OffersTLS for a server without a node.
+func (m *Server) OffersTLS() bool { return m.config.offersTLS() }
+
+func (c *Config) offersTLS() bool {
+	cert, _ := c.text("ssl_cert")
+	return cert != "" && !c.isUnset("ssl")
 }
 
 // chooseAccounts lets Logins ask the home shard's replica. mu is held.

@@ -48,10 +48,12 @@ type State struct {
 	Master     Fields   // SHOW MASTER STATUS; nil: the binary log is off
 	BinaryLogs []Fields // SHOW BINARY LOGS
 
-	MaxConnections uint64
-	Transactions   int // open ones
-	Engine         disk.EngineStats
-	Statements     fingerprint.Totals
+	MaxConnections  uint64
+	Transactions    int // open ones
+	Engine          disk.EngineStats
+	Statements      fingerprint.Totals
+	LongestLockWait time.Duration // of the current waits for row, table and metadata locks
+	DamageFoundMS   int64         // when a statement last found a damaged table, in Unix time; 0: never
 
 	DiskFree, DiskTotal int64 // in bytes, for the disk of the data directory or of the binary log, whichever has less space; 0 if unknown
 }
@@ -131,6 +133,7 @@ func (m *Server) state(withReplication bool) *State {
 		Transactions: m.engine.OpenTransactions(), Engine: m.dir.EngineStats(), Statements: m.engine.statements.Totals(),
 	}
 	s.DiskFree, s.DiskTotal = m.space()
+	s.LongestLockWait, s.DamageFoundMS = max(m.dir.LongestLockWait(), m.engine.LongestMetadataLockWait()), m.damageFoundMS.Load()
 	m.monitor.mu.Lock()
 	defer m.monitor.mu.Unlock()
 	m.monitor.session.EachStatus(func(name, value string) { s.Status = append(s.Status, Field{name, value}) })
@@ -159,6 +162,9 @@ func (m *Server) Statements() *fingerprint.Table { return m.engine.statements }
 func (m *Server) LockWaits() (rows, tables []disk.LockWait) {
 	return m.dir.LockWaits(), m.engine.MetadataLockWaits()
 }
+
+// Deadlocks returns InnoDB's latest deadlocks.
+func (m *Server) Deadlocks() []*disk.Deadlock { return m.dir.Deadlocks() }
 
 // Addrs returns the addresses of the listeners.
 func (m *Server) Addrs() []net.Addr { return m.addrs }

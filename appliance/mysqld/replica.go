@@ -66,7 +66,7 @@ func (s *Service) AssembleReplica(shard int, dir *datadir.Dir, logDir string) (e
 	if shard != homeShard {
 		others = nil
 	}
-	m := &Server{dir: dir, binlogBase: "./"}
+	m := &Server{config: s.config, dir: dir, binlogBase: "./"}
 	err = m.assemble(c, others, s.log, s.stop)
 	if err == nil {
 		err = errors.Join(s.describeNode(m, c), m.openLogs(logDir))

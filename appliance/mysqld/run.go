@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 )
 
 // logStartup logs the listening addresses and the warnings about options.
@@ -31,7 +32,10 @@ func (m *Server) logFailures(log *slog.Logger) {
 	m.engine.LogPanics(func(cause, stack string) {
 		log.Error("[mysql] panic in a statement; its connection is closed", "cause", cause, "stack", stack)
 	})
-	m.engine.LogDamage(func(cause string) { log.Error("[mysql] a statement has found a damaged table", "cause", cause) })
+	m.engine.LogDamage(func(cause string) {
+		m.damageFoundMS.Store(time.Now().UnixMilli())
+		log.Error("[mysql] a statement has found a damaged table", "cause", cause)
+	})
 }
 
 // runEvents starts the event scheduler, which reports to the log.

@@ -25,6 +25,7 @@ const Version = sql.Version
 // A Server serves a data directory to MySQL's clients. The Server of a replica has no ports.
 type Server struct {
 	ports
+	config *Config
 	dir    *datadir.Dir
 	engine *Engine
 	slave  *slave.Slave // nil if InnoDB cannot be written
@@ -37,6 +38,8 @@ type Server struct {
 	binlogBase  string        // the binary log's path without its number, if there is one
 	sharers     atomic.Uint64 // the number of replicas that share the process's descriptors; 0 if this is not a replica
 	closed      atomic.Bool
+
+	damageFoundMS atomic.Int64 // see State
 }
 
 // Open opens the data directory, initializing it if it is empty, and starts listening. The callback `stop` is called
@@ -52,7 +55,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	if err != nil {
 		return nil, err
 	}
-	m = &Server{binlogBase: c.binaryLogFiles().Base}
+	m = &Server{config: c, binlogBase: c.binaryLogFiles().Base}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, m.Close())

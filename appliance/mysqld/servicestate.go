@@ -44,6 +44,7 @@ func (s *Service) State() (sum *State) {
 // add adds another replica's counters. The buffer pool and the statement statistics are shared, and so counted once.
 func (s *State) add(other *State) {
 	s.Transactions += other.Transactions
+	s.LongestLockWait, s.DamageFoundMS = max(s.LongestLockWait, other.LongestLockWait), max(s.DamageFoundMS, other.DamageFoundMS)
 	e, o := &s.Engine, &other.Engine
 	e.DirtyPages, e.HistoryLength, e.UncommittedBytes = e.DirtyPages+o.DirtyPages, e.HistoryLength+o.HistoryLength, e.UncommittedBytes+o.UncommittedBytes
 	e.Locks.Waiting, e.Locks.Waits, e.Locks.Deadlocks = e.Locks.Waiting+o.Locks.Waiting, e.Locks.Waits+o.Locks.Waits, e.Locks.Deadlocks+o.Locks.Deadlocks
@@ -100,6 +101,12 @@ func (s *Service) LockWaits() (rows, tables []disk.LockWait) {
 		rows, tables = append(rows, r...), append(tables, t...)
 	})
 	return rows, tables
+}
+
+// Deadlocks returns the latest deadlocks of the node's own server, or of each of its replicas.
+func (s *Service) Deadlocks() (all []*disk.Deadlock) {
+	s.eachServer(func(_ int, m *Server) { all = append(all, m.Deadlocks()...) })
+	return all
 }
 
 // server returns the node's own server or its replica of a shard, or nil. The returned server may be closed at any

@@ -12,15 +12,21 @@ type Archive struct {
 	ThroughMS int64  `json:"through_ms"` // the latest time to which the data can be restored; 0: none since the start
 	BackupMS  int64  `json:"backup_ms"`  // the time of the full copy whose log is being archived
 	Failure   string `json:"failure,omitempty"`
-	Gaps      uint64 `json:"gaps"` // gaps in a log since the start
+	Gaps      uint64 `json:"gaps"`              // gaps in a log since the start
+	Copying   bool   `json:"copying,omitempty"` // a full copy is being taken, or is due
+	DiskFree  int64  `json:"disk_free,omitempty"`
+	DiskLow   bool   `json:"disk_low,omitempty"`
 }
 
 func (p *Report) archiveProblems() {
 	for _, a := range p.Archive {
 		if a.Failure != "" {
-			p.problem("archive_"+a.Part, critical, "Changes since the failure cannot be restored. Archiving resumes automatically once the cause is removed.",
+			p.problem("archive_"+a.Part, critical, "Remove the cause; archiving then resumes automatically. Until then, new changes may not be restorable.",
 				"Archiving of the %s is failing: %s", a.Part, a.Failure)
 		}
+	}
+	if len(p.Archive) > 0 && p.Archive[0].DiskLow { // the parts share the disk
+		p.problem("archive_disk", warning, "Enlarge the disk of archive.folder, or lower archive.keep.", "The archive's disk has only %s free", console.Bytes(float64(p.Archive[0].DiskFree)))
 	}
 }
 

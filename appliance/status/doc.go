@@ -4,7 +4,7 @@
 // appliance/admin answers /status with a Reading. `panda status` opens a Source, reads it
 // periodically and shows Reports.
 //
-//	Open ─ Source.Read ─► Reading ─ Since(previous reading) ─► Report ─ Page ─► console
+//	Open ─ Source.Read ─► Reading ─ Since(previous reading) ─► Report ─ Brief, Page ─► console
 //
 // # Types
 //

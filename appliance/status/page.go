@@ -3,7 +3,9 @@ package status
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/console"
@@ -15,13 +17,16 @@ const (
 	hotSampleMin = 8      // fewer samples could be chance
 )
 
-// Page formats the report as text. `source` is the address that was queried.
+// Page formats the whole report as text. `source` is the address that was queried.
 func (p *Report) Page(source string) *console.Page {
 	page := &console.Page{}
 	page.Heading("%s", p.title(source))
-	p.summary(page)
-	p.persistWarnings(page)
-	p.problemLines(page)
+	page.Line("%s", p.load())
+	p.IO.describe(page)
+	p.health(page, math.MaxInt)
+	if p.HotKeys != nil && p.HotKeys.Hidden {
+		page.Line("Hot keys are hidden: use sudo, or set %s.", PasswordVariable)
+	}
 	p.replicationLines(page)
 	page.Table(p.protocolsTable())
 	if p.Server.hasKeys() {
@@ -43,24 +48,28 @@ func (p *Report) Page(source string) *console.Page {
 
 func (p *Report) title(source string) string {
 	s := &p.Server
-	name := "memcached " + s.Memcached
-	if s.Name == "panda" {
-		name = "panda " + s.Version
-		if s.Version == "" {
-			name = "panda"
-		}
-		if s.hasKeys() {
-			name += ", as memcached " + s.Memcached
-		}
+	name := s.release()
+	if s.Name == "panda" && s.hasKeys() {
+		name += ", as memcached " + s.Memcached
 	}
-	over := fmt.Sprintf("over %.1f s", p.IntervalSeconds)
-	if p.SinceStart {
-		over = "since the start"
-	}
-	return fmt.Sprintf("%s at %s, pid %d, up %s; %s", name, source, s.PID, console.Span(s.UptimeSeconds), over)
+	return fmt.Sprintf("%s at %s, pid %d, up %s; %s", name, source, s.PID, console.Span(s.UptimeSeconds), p.period())
 }
 
-func (p *Report) summary(page *console.Page) {
+func (s *Server) release() string {
+	if s.Name == "panda" {
+		return strings.TrimSpace("panda " + s.Version)
+	}
+	return "memcached " + s.Memcached
+}
+
+func (p *Report) period() string {
+	if p.SinceStart {
+		return "since the start"
+	}
+	return fmt.Sprintf("over %.1f s", p.IntervalSeconds)
+}
+
+func (p *Report) load() string {
 	connections := console.Count(float64(p.Connections.Current)) + " of " + console.Count(float64(p.Connections.Limit))
 	if len(p.Protocols) > 1 { // each protocol has its own limit
 		all := int64(0)
@@ -73,22 +82,7 @@ func (p *Report) summary(page *console.Page) {
 	if p.Server.Name == "panda" && p.Server.hasKeys() {
 		threads = "loops"
 	}
-	page.Line("%d %s, %.2f cores busy; %s connections", p.Server.Threads, threads, p.CPU, connections)
-	p.IO.describe(page)
-	for _, warning := range []struct {
-		rate float64
-		text string
-	}{
-		{p.Rates.Rejected, "connections are refused at the limit"},
-		{p.Rates.Refused, "stores are refused: too large, or no memory"},
-		{p.Rates.AuthErrors, "clients fail to authenticate"},
-		{p.Rates.TLSErrors, "TLS connections fail"},
-		{p.Rates.UDPDropped, "datagrams are dropped"},
-	} {
-		if warning.rate > 0 {
-			page.Line("! %s/s: %s", console.Count(warning.rate), warning.text)
-		}
-	}
+	return fmt.Sprintf("%d %s, %.2f cores busy; %s connections", p.Server.Threads, threads, p.CPU, connections)
 }
 
 func (p *Report) ratesTable() *console.Table {

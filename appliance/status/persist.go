@@ -45,6 +45,7 @@ type Snapshot struct {
 	Items    int64   `json:"items"`
 	Taken    uint64  `json:"taken"` // since the start
 	Failures uint64  `json:"failures"`
+	Failing  bool    `json:"failing,omitempty"` // the last attempt failed
 }
 
 // Share returns the progress of the running snapshot, from 0 to 1.
@@ -80,21 +81,6 @@ func (p *Report) persist(before, now *Persist) {
 	}
 	if syncs != nil {
 		p.PersistRates.Syncs = float64(syncs.Count) / p.IntervalSeconds
-	}
-}
-
-// persistWarnings adds the problems that need an operator's attention.
-func (p *Report) persistWarnings(page *console.Page) {
-	k := p.Persist
-	switch {
-	case k == nil:
-	case k.DiskFull:
-		page.Line("! the disk is full: writes are waiting for space")
-	case k.DiskLow:
-		page.Line("! the disk is nearly full: %s of %s are free", console.Bytes(float64(k.DiskFree)), console.Bytes(float64(k.DiskTotal)))
-	}
-	if k != nil && k.Snapshot.Failures > 0 {
-		page.Line("! %s snapshots failed since the start: the log says why", console.Count(float64(k.Snapshot.Failures)))
 	}
 }
 

@@ -14,8 +14,13 @@ const (
 	errorRateMin    = 1    // per second; fewer could be a person's typing mistakes
 	slaveLagHigh    = 30   // seconds
 	replicaLagHigh  = 5    // seconds
+	lockWaitLong    = 10   // seconds; by default a wait for a row lock fails after 50
 	lockWaitsHigh   = 10   // connections waiting for locks at the same time
 )
+
+// damageShownMS is for how long a damaged table is reported after a statement last found it. The server cannot tell
+// when it has been restored.
+const damageShownMS = 15 * 60_000
 
 // A Problem is something that an operator should look at.
 type Problem struct {
@@ -95,8 +100,14 @@ func (p *Report) protocolProblems(r *ProtocolRates) {
 }
 
 func (p *Report) persistProblems() {
-	switch k := p.Persist; {
-	case k == nil || len(p.Protocols) == 0:
+	k := p.Persist
+	if k == nil {
+		return
+	}
+	if k.Snapshot.Failing { // without a log, the snapshots are the only copy on disk
+		p.problem("snapshot", k.Fsync == "", "The log has the reason. Remove it, and run panda snapshot.", "The last snapshot of the keys failed")
+	}
+	switch {
 	case k.DiskFull:
 		p.problem("disk", critical, "Free up space on the data directory's disk. Writes then resume automatically.", "The disk is full, and writes to keys are blocked")
 	case k.DiskLow:
@@ -139,6 +150,13 @@ func (p *Report) mysqlProblems() {
 	}
 	if m.LockWaits >= lockWaitsHigh {
 		p.problem("mysql_locks", warning, "The console's Locks page shows who blocks whom.", "%d MySQL connections wait for row locks", m.LockWaits)
+	}
+	if m.LockWaitSeconds >= lockWaitLong {
+		p.problem("mysql_lock_wait", warning, "The console's Locks page shows the blocker, and can kill it.", "A MySQL connection has waited %.0f s for a lock", m.LockWaitSeconds)
+	}
+	if m.DamageFoundMS != 0 && p.TimeMS-m.DamageFoundMS < damageShownMS {
+		p.problem("mysql_damage", critical, "The log names the table. Run CHECK TABLE, and repair or restore it. This notice ends 15 minutes after the last such statement.",
+			"A statement has found a damaged table")
 	}
 	switch s := m.Slave; {
 	case s == nil:

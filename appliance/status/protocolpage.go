@@ -15,21 +15,6 @@ func columns(first string, names ...string) *console.Table {
 	return console.NewTable(all...)
 }
 
-// problemLines shows the problems that no other line of the page already shows.
-func (p *Report) problemLines(page *console.Page) {
-	for _, problem := range p.Problems {
-		if problem.ID != "disk" {
-			page.Line("! %s. %s", problem.Text, problem.Advice)
-		}
-	}
-	if p.HotKeys != nil && p.HotKeys.Hidden {
-		page.Line("Hot keys are hidden: use sudo, or set %s.", PasswordVariable)
-	}
-	for _, door := range p.OpenDoors {
-		page.Line("! %s. %s", door.Text, door.Advice)
-	}
-}
-
 func (p *Report) protocolsTable() *console.Table {
 	t := columns("protocol", "requests/s", "errors/s", "connections", "p50", "p99", "hits", "in/s", "out/s")
 	for _, r := range p.Protocols {

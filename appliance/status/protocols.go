@@ -63,7 +63,9 @@ type MySQL struct {
 	Transactions     int64                 `json:"transactions"`
 	UncommittedBytes int64                 `json:"uncommitted_bytes"`
 	HistoryLength    int64                 `json:"history_length"`
-	LockWaits        int64                 `json:"lock_waits"` // current row lock waits
+	LockWaits        int64                 `json:"lock_waits"`                  // current row lock waits
+	LockWaitSeconds  float64               `json:"lock_wait_seconds,omitempty"` // the longest current wait for a row, table or metadata lock
+	DamageFoundMS    int64                 `json:"damage_found_ms,omitempty"`   // when a statement last found a damaged table
 	PoolBytes        int64                 `json:"buffer_pool_bytes"`
 	PoolDataBytes    int64                 `json:"buffer_pool_data_bytes"`
 	PoolDirtyBytes   int64                 `json:"buffer_pool_dirty_bytes"`

@@ -187,9 +187,9 @@ func TestPersistPage(t *testing.T) {
 			t.Fatal(err)
 		}
 		page := b.String()
-		if strings.Contains(page, "! the disk is full") != k.DiskFull || strings.Contains(page, "nearly full") ||
+		if strings.Contains(page, "! The disk is full") != k.DiskFull || strings.Contains(page, "has only") ||
 			strings.Contains(page, "none") != (k.Snapshot.TimeMS == 0) || strings.Contains(page, "00:01:00") != (k.Snapshot.TimeMS != 0) ||
-			!strings.Contains(page, k.Mode) || strings.Contains(page, "snapshots failed") {
+			!strings.Contains(page, k.Mode) || strings.Contains(page, "failed") {
 			t.Errorf("%s:\n%s", name, page)
 		}
 	}
@@ -307,6 +307,7 @@ func show(t *testing.T, r *Reading) {
 		if err := p.Page("x").Print(&b, console.Size{Width: 80, Height: 24}, false); err != nil {
 			t.Fatal(err)
 		}
+		b.WriteString(brief(t, p))
 		if strings.ContainsFunc(b.String(), func(r rune) bool { return r < ' ' && r != '\n' }) {
 			t.Fatalf("%q", b.String())
 		}

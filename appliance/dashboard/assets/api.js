@@ -1,6 +1,6 @@
 // Requests to the node, and the login for the pages that show data.
 
-import { button, errorNotice, fill, form, h } from "./dom.js";
+import { button, errorNotice, field, fill, form, h } from "./dom.js";
 import { binary } from "./format.js";
 
 export async function get(path) {
@@ -13,6 +13,7 @@ export async function get(path) {
 const sessionOf = protocol => JSON.parse(sessionStorage.getItem(protocol));
 const keep = (protocol, session) => sessionStorage.setItem(protocol, JSON.stringify(session));
 
+// post sends the token of a protocol's session. The protocol is null for a path that needs no session.
 export async function post(protocol, name, request = {}, options = {}) {
   const token = sessionOf(protocol)?.token;
   const reply = await fetch("/console/api/" + name, {
@@ -53,6 +54,11 @@ const protocols = {
   mysql: { title: "MySQL", user: "root", hint: "The console connects from the server's own host.", flag: "--mysql" },
 };
 
+export const logOut = protocol => post(protocol, "logout").finally(() => {
+  keep(protocol, { manual: true });
+  dispatchEvent(new Event("sessionchange"));
+});
+
 // withLogin makes a page that shows the result of `render` to a logged-in account. The first time, it tries the
 // protocol's default account without a password.
 export const withLogin = (protocol, render) => async (root, page) => {
@@ -66,11 +72,8 @@ export const withLogin = (protocol, render) => async (root, page) => {
   if (page.signal.aborted) return;
   const session = sessionOf(protocol);
   if (session.token) {
-    const logout = () => post(protocol, "logout").finally(() => {
-      keep(protocol, { manual: true });
-      dispatchEvent(new Event("sessionchange"));
-    });
-    page.account = h("span.toolbar.end", h("span.muted.wrap", session.account), button("Log out", logout));
+    page.user = session.account;
+    page.account = h("span.toolbar.end", h("span.muted.wrap", session.account), button("Log out", () => logOut(protocol)));
     return render(root, page);
   }
   const name = h("input", { name: "user", value: session.user ?? user, autocomplete: "username", autocapitalize: "none", spellcheck: false });
@@ -83,7 +86,7 @@ export const withLogin = (protocol, render) => async (root, page) => {
   });
   fill(root, form("card.stack.login", submit, h("h2", `Log in to ${title}`),
     h("p.muted", `This page shows only what your ${title} account may see. ${hint}`),
-    h("label.field", "User", name), h("label.field", "Password", password), result, h("button.primary", "Log in")));
+    field("User", name), field("Password", password), result, h("button.primary", "Log in")));
 };
 
 // words splits a command line as redis-cli does: "…" has escapes, and '…' has none.

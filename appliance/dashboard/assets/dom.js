@@ -43,6 +43,7 @@ export const empty = (title, text) => h("div.empty", h("strong", title), text);
 export const errorNotice = error => h("p.notice.critical", { role: "alert" }, error.message ?? error);
 export const dot = color => h("span.dot", { style: { background: color } });
 export const facts = pairs => h("dl.facts", pairs.filter(Boolean).map(([name, value]) => h("div", h("dt", name), h("dd", value))));
+export const field = (label, control) => h("label.field", label, control);
 export const meter = (share, tone = "") => h("span.meter." + tone, h("span", { style: { width: Math.min(100, 100 * share || 0) + "%" } }));
 export const form = (selector, submit, ...children) => h("form." + selector, { onsubmit: event => { event.preventDefault(); submit(); } }, children);
 
@@ -62,16 +63,18 @@ export function table(columns, rows) {
       h("tbody", rows.map(row => h("tr", columns.map(c => h("td." + (c.kind ?? ""), c.cell(row))))))));
 }
 
-// itemList is a list of buttons that the user can move through with the arrow keys.
+// itemList is a list of buttons that the user can move through with the arrow keys. That also clicks them, unless they
+// have the class "passive". The left and right keys close and open a folder.
 export function itemList(label) {
   return h("div.items", {
     role: "group", "aria-label": label,
     onkeydown: event => {
       const next = { ArrowDown: event.target.nextElementSibling, ArrowUp: event.target.previousElementSibling }[event.key];
+      if (event.key === { true: "ArrowLeft", false: "ArrowRight" }[event.target.ariaExpanded]) event.target.click();
       if (!next) return;
       event.preventDefault();
       next.focus();
-      next.click();
+      if (!next.classList.contains("passive")) next.click();
     },
   });
 }
@@ -95,7 +98,7 @@ export function item(first, choose, ...children) {
 
 export function dialog(kind, title, ...children) {
   const element = h("dialog." + kind, { "aria-label": title, onclose: () => element.remove() },
-    h("div.stack", h("div.toolbar", h("h2.grow", title), button("Close", () => element.close())), children));
+    h("div.stack", h("div.toolbar", h("h2.grow.wrap", title), button("Close", () => element.close())), children));
   document.body.append(element);
   element.showModal();
   return element;
@@ -103,8 +106,18 @@ export function dialog(kind, title, ...children) {
 
 // ask requests confirmation, then runs the function `act` and shows any error.
 export function ask(title, content, verb, act) {
-  const result = h("div");
-  const box = dialog("narrow", title, form("stack", () => act().then(() => box.close(), error => fill(result, errorNotice(error))),
-    content, result, h("div.toolbar", h("button.primary", verb))));
+  const [result, confirm] = [h("div", { hidden: true }), h("button.primary", verb)];
+  const submit = async () => {
+    if (confirm.disabled) return;
+    confirm.disabled = true;
+    try {
+      await act();
+      box.close();
+    } catch (error) {
+      [result.hidden, confirm.disabled] = [false, false];
+      fill(result, errorNotice(error));
+    }
+  };
+  const box = dialog("narrow", title, form("stack", submit, content, result, h("div.toolbar", confirm)));
   box.querySelector("input, textarea")?.focus();
 }

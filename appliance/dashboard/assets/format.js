@@ -16,6 +16,7 @@ export const bytes = value => scaled(value, 1024, [" B", " KB", " MB", " GB", " 
 export const percent = share => missing(share) ? "–" : Number((100 * share).toFixed(1)) + "%";
 export const plural = (n, noun) => `${exact(n)} ${noun}${n === 1 ? "" : "s"}`;
 export const clock = ms => new Date(ms).toLocaleTimeString("en-GB");
+export const dateTime = ms => new Date(ms).toLocaleString("sv-SE"); // 2026-05-01 14:29:07, as panda restore takes it
 export const nanoseconds = value => missing(value) ? "–" : seconds(value / 1e9);
 
 export function seconds(value) {
@@ -25,7 +26,7 @@ export function seconds(value) {
 
 export function span(s) {
   const [d, h, m] = [Math.floor(s / 86400), Math.floor(s / 3600) % 24, Math.floor(s / 60) % 60];
-  return d ? `${d} d ${h} h` : h ? `${h} h ${m} min` : m ? `${m} min` : `${Math.floor(s)} s`;
+  return d ? `${d} d${h ? ` ${h} h` : ""}` : h ? `${h} h${m ? ` ${m} min` : ""}` : m ? `${m} min` : `${Math.floor(s)} s`;
 }
 
 // Keys and values are "binary strings", with one character for each byte.

@@ -1,21 +1,28 @@
 // The frame of the console: navigation, the theme, the health indicator, and the polling.
 
+import { mysqlAccounts, redisUsers } from "./accounts.js";
+import { backups } from "./backups.js";
 import { cluster } from "./cluster.js";
+import { commandLine } from "./command.js";
 import { errorNotice, fill, h } from "./dom.js";
 import * as format from "./format.js";
-import { commandLine, keys } from "./keys.js";
+import { keys } from "./keys.js";
+import { deadlocks, locks } from "./locks.js";
 import { node, poll } from "./node.js";
 import { overview } from "./overview.js";
-import { hotKeys, locks, slowLog, statements } from "./queries.js";
+import { hotKeys, slowLog, statements } from "./queries.js";
 import { tables } from "./tables.js";
 
 const pollMS = 2000;
-const sections = { overview: "Overview", queries: "Queries", data: "Data", cluster: "Cluster" };
+const sections = { overview: "Overview", queries: "Queries", data: "Data", cluster: "Cluster", accounts: "Accounts", backups: "Backups" };
 const pages = [
   ["overview", overview],
-  ["queries/statements", statements, "Statements"], ["queries/locks", locks, "Locks"], ["queries/slow", slowLog, "Slow log"], ["queries/keys", hotKeys, "Hot and big keys"],
+  ["queries/statements", statements, "Statements"], ["queries/locks", locks, "Locks"], ["queries/deadlocks", deadlocks, "Deadlocks"],
+  ["queries/slow", slowLog, "Slow log"], ["queries/keys", hotKeys, "Hot and big keys"],
   ["data/keys", keys, "Keys"], ["data/tables", tables, "Tables and SQL"], ["data/command", commandLine, "Redis commands"],
   ["cluster", cluster],
+  ["accounts/mysql", mysqlAccounts, "MySQL accounts"], ["accounts/redis", redisUsers, "Redis users"],
+  ["backups", backups],
 ];
 
 const byID = id => document.getElementById(id);
@@ -45,6 +52,7 @@ async function route() {
   showHealth();
   fill(byID("tabs"), pages.filter(([p, , name]) => name && sectionOf(p) === section)
     .map(([p, , name]) => h("a", { href: "#/" + p, "data-key": p, "aria-current": p === path ? "page" : null }, name)));
+  byID("tabs").querySelector("[aria-current]")?.scrollIntoView({ block: "nearest", inline: "nearest" });
   const listen = type => listener => {
     node.changes.addEventListener(type, () => listener(node.report), { signal });
     listener(node.report);
@@ -87,7 +95,7 @@ async function update() {
 }
 
 // parts identifies the parts of the node that determine the layout of the pages.
-const parts = report => [report.protocols?.map(p => p.name), !report.cluster, !report.persist, !report.mysql?.slave].join();
+const parts = report => [report.protocols?.map(p => p.name), !report.cluster, !report.persist, !report.archive, !report.mysql?.slave].join();
 
 const systemDark = matchMedia("(prefers-color-scheme: dark)");
 const systemTheme = () => systemDark.matches ? "dark" : "light";
@@ -113,7 +121,7 @@ addEventListener("hashchange", () => {
 addEventListener("sessionchange", route);
 addEventListener("keydown", event => {
   if (event.ctrlKey || event.metaKey || event.altKey || event.target.closest("input, textarea, select, dialog")) return;
-  if (/^[1-4]$/.test(event.key)) document.querySelector(`[aria-keyshortcuts="${event.key}"]`).click();
+  if (/^[1-6]$/.test(event.key)) document.querySelector(`[aria-keyshortcuts="${event.key}"]`).click();
   if (event.key === "/") {
     event.preventDefault();
     document.querySelector("main input")?.focus();

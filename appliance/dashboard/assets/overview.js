@@ -12,8 +12,8 @@ export function overview(root, page) {
   const hasKeys = page.report.server.memcached !== "";
   const [problems, tiles, resources] = [h("div.stack"), h("div.grid"), h("div.grid")];
   page.onReport(report => {
-    refresh(problems, report.problems?.map(problemNotice) ?? h("p.notice.good", h("strong", "Everything is healthy."), summary(report)),
-      report.open_doors?.map(problemNotice));
+    refresh(problems, report.problems?.map(problemNotice), report.open_doors && doorsNotice(report.open_doors),
+      !report.problems && !report.open_doors && h("p.notice.good", h("strong", "Everything is healthy."), summary(report)));
     refresh(tiles, report.protocols?.map(p => protocolTile(p, report)));
     refresh(resources, hasKeys && memoryTile(report), hasKeys && durabilityTile(report), report.mysql && innodbTile(report.mysql));
   });
@@ -47,7 +47,19 @@ const mysqlCharts = (graph, mysql) => [
   mysql.slave && graph("Replication lag", seconds, [["mysql.lag", "behind the master", "c5"]]),
 ];
 
-export const problemNotice = p => h("p.notice." + (p.critical ? "critical" : "warning"), h("strong", p.text + "."), p.advice);
+// The pages on which a finding can be examined or corrected.
+const pagesOfFindings = [[/^mysql_lock/, "queries/locks", "Locks"], [/^mysql_errors/, "queries/statements", "Statements"], [/^archive_/, "backups", "Backups"],
+  [/^cluster_/, "cluster", "Cluster"], [/^mysql_(root|accounts|strangers)/, "accounts/mysql", "Accounts"]];
+
+function pageLinks(findings) {
+  return pagesOfFindings.filter(([id, path]) => findings.some(p => id.test(p.id)) && location.hash !== "#/" + path)
+    .map(([, path, name]) => [" ", h("a", { href: "#/" + path, "data-key": findings[0].id }, `Open ${name}`)]);
+}
+
+export const problemNotice = p => h("p.notice." + (p.critical ? "critical" : "warning"), h("strong", p.text + "."), p.advice, pageLinks([p]));
+
+const doorsNotice = doors => h("div.notice.warning", [...Map.groupBy(doors, door => door.advice)]
+  .map(([advice, alike]) => h("p", h("strong", alike.map(door => door.text + ".").join(" ")), advice, pageLinks(alike))));
 
 function summary({ protocols = [], cluster, mysql, redis }) {
   const served = new Intl.ListFormat("en-GB").format(protocols.map(p => titles[p.name]));

@@ -1,10 +1,11 @@
-// Client activity: SQL by fingerprint, lock waits, Redis's slow log, and hot and big keys.
+// Client activity: SQL by fingerprint, Redis's slow log, and hot and big keys.
 
-import { integer, pipeline, post, redis, sql, withLogin } from "./api.js";
+import { integer, pipeline, post, redis, withLogin } from "./api.js";
 import { ask, button, dialog, empty, errorNotice, facts, fill, h, meter, refresh, table } from "./dom.js";
-import { bytes, clock, count, exact, nanoseconds, percent, plural, printable, seconds, span } from "./format.js";
-import { databaseSelect, keyLink, typeBadge } from "./keys.js";
+import { bytes, clock, count, exact, nanoseconds, percent, plural, printable, seconds } from "./format.js";
+import { databaseSelect, keyLink } from "./keys.js";
 import { highlight, resultTable } from "./tables.js";
+import { typeBadge } from "./value.js";
 
 const statementsShown = 100;
 
@@ -50,35 +51,6 @@ async function showStatement(s) {
     h("h3", "Plan", s.explainable && h("span.muted", " for the literals of its first execution")), plan);
   if (s.explainable) fill(plan, await post("mysql", "explain", { id: s.id }).then(resultTable, errorNotice));
 }
-
-export const locks = withLogin("mysql", (root, page) => {
-  const [waiting, running] = [h("div"), h("div")];
-  fill(root, h("div.toolbar", h("h2", "Who blocks whom"), page.account), h("div.card.flush", waiting), h("h2.section-title", "Connections"), h("div.card.flush", running));
-  page.every(waiting, async () => {
-    const reply = await post("mysql", "locks");
-    const processes = reply.processes.rows.map(([id, user, host, db, command, time, state, info]) => ({ id: Number(id), user, host, db, command, time, state, info }));
-    const find = id => processes.find(p => p.id === id) ?? { id, user: "ended", time: 0 };
-    const who = p => [h("b", "#" + p.id), " ", p.user];
-    const doing = p => p.info ? h("span.clamp", highlight(p.info)) : h("span.null", `idle for ${span(p.time)}`);
-    refresh(waiting, reply.waits.length === 0 ? empty("No connection is waiting for a lock", "Waits for row, table and metadata locks appear here.") : table([
-      { name: "Waiting", cell: w => [who(find(w.waiter)), h("div.toned.warning", `${span(find(w.waiter).time)} for a ${w.kind} lock`)] },
-      { name: "Its statement", kind: "value", cell: w => h("span", doing(find(w.waiter))) },
-      { name: "Blocked by", cell: w => who(find(w.blocker)) },
-      { name: "Blocker's activity", kind: "value", cell: w => h("span", doing(find(w.blocker))) },
-      { name: "Action", cell: w => killButton(find(w.blocker)) },
-    ], reply.waits));
-    refresh(running, processes.length === 0 ? empty("No other connections") : table([
-      { name: "Connection", cell: who }, { name: "Host", kind: "optional", cell: p => p.host }, { name: "Database", kind: "optional", cell: p => p.db },
-      { name: "State", kind: "optional", cell: p => p.state || p.command }, { name: "Statement", kind: "long", cell: doing },
-      { name: "Running", kind: "number", cell: p => p.info && span(p.time) }, { name: "Action", cell: killButton },
-    ], processes));
-  });
-});
-
-const killButton = ({ id }) => h("button.plain.danger", {
-  type: "button", "data-key": "kill " + id,
-  onclick: () => ask(`Kill connection ${id}`, h("p", "This disconnects the client and rolls back its open transaction."), "Kill", () => sql("KILL " + id)),
-}, "Kill");
 
 export const slowLog = withLogin("redis", async (root, page) => {
   const list = h("div");
