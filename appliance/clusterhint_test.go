@@ -76,7 +76,7 @@ func untilWhole(t *testing.T, asked *clusterProcess, n int) {
 }
 
 // untilEqual waits until all replicas match their owners. An owner acknowledges writes before they are replicated, and
-// loses unreplicated writes if it dies or stalls; see level one in docs/cluster.md.
+// loses unreplicated writes if it dies or stalls; see level one in docs/cluster-guarantees.md.
 func untilEqual(t *testing.T, asked *clusterProcess) {
 	t.Helper()
 	testenv.Await(t, "equal replicas", func() bool {

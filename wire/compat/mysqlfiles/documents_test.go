@@ -58,8 +58,18 @@ func collationList() string {
 		charsets = append(charsets, charset)
 	}
 	slices.Sort(charsets)
+	// Character sets with the same collations share a row.
+	var lists []string
+	sharing := map[string][]string{}
 	for _, charset := range charsets {
-		fmt.Fprintf(&b, "| `%s` | %s |\n", charset, strings.Join(proved[charset], ", "))
+		list := strings.Join(proved[charset], ", ")
+		if sharing[list] == nil {
+			lists = append(lists, list)
+		}
+		sharing[list] = append(sharing[list], "`"+charset+"`")
+	}
+	for _, list := range lists {
+		fmt.Fprintf(&b, "| %s | %s |\n", strings.Join(sharing[list], ", "), list)
 	}
 	fmt.Fprintf(&b, "\nThat makes %d collations. These are not verified, and are read-only: %s.\n", count, strings.Join(others, ", "))
 	return b.String()
