@@ -34,6 +34,7 @@ type clusterPart struct {
 	replica     *replica.Replicator
 	shards      *sqlcluster.Node // manages the MySQL shards
 	turns       *turns
+	formation   formation
 	redisEnv    forward.RedisEnv
 	links       link.Server
 
@@ -72,6 +73,10 @@ func (n *Node) openCluster() error {
 	if err = n.openShards(); err != nil {
 		return fmt.Errorf("cluster: %w", err)
 	}
+	peering, err := n.peering(c)
+	if err != nil {
+		return err
+	}
 	m, err := member.Open(member.Config{
 		Dir: c.Dir, Address: c.Listen, Clients: n.clientsAddress, Redis: n.redis.address, Sentinel: n.sentinelAt, Host: member.HostLabel(c.Host), Rack: c.Rack, DataCenter: c.DataCenter,
 		Capacity: n.config.Memcache.Settings.MaxBytes, Secure: c.Secure(), Lease: c.Confirms(), Release: n.config.Version, Load: n.clusterLoad,
@@ -96,7 +101,7 @@ func (n *Node) openCluster() error {
 			if f := p.forward; f != nil {
 				f.Forget(id)
 			}
-		}, Opened: n.openReplica, Databases: n.store.Databases, Backup: n.backups.serveMember, Log: n.log,
+		}, Opened: n.openReplica, Databases: n.store.Databases, Backup: n.backups.serveMember, Peering: peering, Log: n.log,
 	})
 	if err != nil {
 		return fmt.Errorf("cluster: %w", err)
@@ -220,7 +225,7 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 // joining a cluster discards that copy. Also, if the node was the owner before it lost its disk, Sentinel's clients may
 // still treat it as the owner.
 func (n *Node) needsCluster() bool {
-	return n.config.Cluster.MinCopies > 1 || n.config.Cluster.SentinelListen != ""
+	return n.config.Cluster.MinCopies > 1 || n.config.Cluster.SentinelListen != "" || len(n.config.Cluster.Peers) > 0
 }
 
 // cutWaiting closes the connections whose replies wait for replicas that no longer accept this node's changes.

@@ -23,9 +23,9 @@ const (
 	clusterFolder = "cluster"
 )
 
-// findDataFolder makes the data folder's path absolute, because a daemon changes its working directory. A relative path
+// FindDataFolder makes the data folder's path absolute, because a daemon changes its working directory. A relative path
 // starts at the systemd unit's StateDirectory=, if there is one.
-func findDataFolder(c *config.Config) (err error) {
+func FindDataFolder(c *config.Config) (err error) {
 	if err := findArchiveFolder(&c.Archive); err != nil {
 		return err
 	}

@@ -59,7 +59,7 @@ var consoleRequests = []string{"GET /console/main.js", "GET /console/api/overvie
 
 // controlRoutes are the routes of the HTTP port between nodes.
 var controlRoutes = []string{"POST /raft", "POST /gossip", "GET /state", "GET /change", "POST /do", "GET /tell/functions", "POST /query/keytables",
-	"POST /backup", "POST /service/mysql", "POST /join"}
+	"POST /backup", "POST /service/mysql", "POST /join", "POST /form"}
 
 // memcacheCommands has a request line for each command that affects the whole node, and no line for the commands that
 // affect only memcache.
@@ -91,6 +91,8 @@ var doorSources = map[string]int{
 	"appliance/cluster.go":           1, // links
 	"appliance/sentinel.go":          1,
 	"appliance/mysqlhealth.go":       1,
+	"appliance/probe/probe.go":       1, // it answers with a status, and with the public metrics if asked to
+	"appliance/peers.go":             1, // it only checks that an address is local
 	"appliance/backups.go":           1,
 	"appliance/control.go":           1,
 	"appliance/upgradeloss.go":       1, // in panda upgrade, for the successor; it answers only the node's user

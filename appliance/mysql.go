@@ -19,6 +19,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/keytables"
 	"github.com/pandabeardb/panda/appliance/mysqld"
+	"github.com/pandabeardb/panda/appliance/probe"
 	"github.com/pandabeardb/panda/cluster/sqlcluster"
 	"github.com/pandabeardb/panda/slab/object"
 )
@@ -39,7 +40,7 @@ func (n *Node) openMySQL(c *config.MySQL) error {
 	options.Inherited, options.Carried = n.given.claimFile, carried.MySQL
 	options.MemoryImages, options.Counters = carried.MemoryTables, carried.AutoIncrements
 	options.InitFileFailed, options.InitVariables = c.InitFileFailed, carried.InitVariables
-	options.Monitored = n.admin != nil
+	options.Monitored, options.OnlyCluster = n.admin != nil, len(n.config.Cluster.Peers) > 0
 	options.MayStop = n.guard(access.MySQL, access.Node)
 	if err := options.Secure(&n.config.Secure); err != nil {
 		return err
@@ -72,7 +73,7 @@ func (n *Node) startMySQL() error {
 	if err == nil {
 		err = n.shards.Start(shardServer{n.mysql, logDir})
 	}
-	if err == nil && n.shards.Report().Serves == sqlcluster.ServesOwn {
+	if err == nil && n.shards.Report().Serves == sqlcluster.ServesOwn && len(n.config.Cluster.Peers) == 0 {
 		n.log.Info("[mysql] this node serves its own tables until you run `panda cluster enable-mysql`, but panda.keys and panda.items show all nodes' keys")
 	}
 	return err
@@ -193,6 +194,13 @@ func RunMySQL(c *mysqld.Config, version string, stderr io.Writer) int {
 	var removed removedFiles
 	removed.watch(log, c.DataDir)
 	defer removed.stop()
+	probes, err := probe.Listen(c.Admin != "", false, log)
+	defer probes.Close()
+	if err := errors.Join(err, c.CheckComplete()); err != nil {
+		log.Error("mysqld is stopping", "error", err)
+		return config.ExitFailure
+	}
+	var checks probe.Checks
 	attach := listenTableBackups(log)
 	if c.Admin != "" {
 		port, err := listenMySQLAdmin(c.Admin, version, &removed, log)
@@ -201,6 +209,7 @@ func RunMySQL(c *mysqld.Config, version string, stderr io.Writer) int {
 			return config.ExitFailure
 		}
 		defer port.Close()
+		checks.Metrics = port.Metrics()
 		c.Monitored, attach = true, func(s *mysqld.Server) func() {
 			port.server.Store(s)
 			stopBackups := listenTableBackups(log)(s)
@@ -210,7 +219,14 @@ func RunMySQL(c *mysqld.Config, version string, stderr io.Writer) int {
 			}
 		}
 	}
-	if err := c.Run(log, signals, attach); err != nil {
+	if err := c.Run(log, signals, func(s *mysqld.Server) func() {
+		detach := attach(s)
+		probes.Attach(checks)
+		return func() {
+			probes.Detach()
+			detach()
+		}
+	}); err != nil {
 		log.Error("mysqld is stopping", "error", err)
 		return config.ExitFailure
 	}

@@ -284,6 +284,9 @@ func delayed(ctx context.Context, by time.Duration) (context.Context, context.Ca
 // end implements Stop and Leave, which differ in what happens to the listeners.
 func (n *Node) end(ctx context.Context, endLoops func(context.Context) error) error {
 	from := time.Now()
+	if stop := n.formation.stop; stop != nil {
+		stop()
+	}
 	n.backups.close()
 	n.resign()
 	if n.shards != nil {

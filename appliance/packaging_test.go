@@ -192,7 +192,8 @@ func TestWatchdogWhileTheMemoryIsSaved(t *testing.T) {
 
 func TestImageRunsTheServerThatItIsGiven(t *testing.T) {
 	for command, want := range map[string]string{"redis-server --version": "Redis server", "mysqld --version": "5.5", "serve --help": "panda serve",
-		"panda serve --help": "panda serve", "/usr/bin/mysqld --version": "5.5"} {
+		"panda serve --help": "panda serve", "/usr/bin/mysqld --version": "5.5",
+		"mysqld --datadir=/var/lib/panda --version": "5.5", "-P/run/panda -V": "memcached 1."} {
 		if code, printed := runProgram(t, exec.Command(program(t, "memcached"), strings.Fields(command)...)); code != 0 || !strings.Contains(printed, want) {
 			t.Errorf("%s: exit code %d: %s", command, code, printed)
 		}

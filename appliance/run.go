@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/probe"
 	"github.com/pandabeardb/panda/internal/configfiles"
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
@@ -46,7 +47,10 @@ func Run(c config.Config, stderr io.Writer) int {
 	signal.Ignore(syscall.SIGPIPE) // the reader of the log may have exited
 	signal.Notify(p.signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGHUP)
 	defer signal.Stop(p.signals)
-	if code, err := p.start(); err != nil {
+	defer func() { p.probes.Close() }()
+	if code, err := p.start(); err == errStopRequested {
+		return config.ExitOK
+	} else if err != nil {
 		l.parent.failed(err)
 		return p.sayFailure(code, err)
 	}
@@ -74,14 +78,15 @@ type process struct {
 	log     *slog.Logger
 	stderr  io.Writer
 	signals chan os.Signal
-	control *control // nil: none
-	failed  error    // the error that stops the node; nil if the shutdown was requested
+	probes  *probe.Server // nil: none
+	control *control      // nil: none
+	failed  error         // the error that stops the node; nil if the shutdown was requested
 }
 
 // start makes the process serve. On failure it returns the exit code and an error for the user.
 func (p *process) start() (code int, err error) {
 	c := &p.config
-	if err := findDataFolder(c); err != nil {
+	if err := FindDataFolder(c); err != nil {
 		return config.ExitOSError, err
 	}
 	if exit := prepareProcess(c); exit != nil {
@@ -94,6 +99,12 @@ func (p *process) start() (code int, err error) {
 	p.log, level = newLog(p.stderr, c.LogFormat, c.LogLevel)
 	for _, text := range c.Warnings {
 		p.complain(text, text)
+	}
+	if p.probes, err = probe.Listen(c.Admin != "", p.launch.parent.inUpgrade(), p.log); err != nil {
+		return config.ExitOSError, err
+	}
+	if err := p.awaitOwnAddress(); err != nil {
+		return config.ExitFailure, err
 	}
 	if err := p.awaitMemory(); err != nil {
 		return config.ExitFailure, err
@@ -121,6 +132,7 @@ func (p *process) served() {
 	l := p.launch
 	p.control = listenControl(p.log)
 	p.node.listenBackups()
+	p.probes.Attach(p.node.probeChecks())
 	l.parent.say(sayServing)
 	if l.parent.inUpgrade() {
 		l.parent.await(sayMain)
@@ -144,6 +156,7 @@ func (p *process) serve() int {
 	if handedOver := p.wait(); handedOver {
 		return config.ExitOK
 	}
+	p.probes.Detach()
 	p.launch.manager.notify("STOPPING=1")
 	code := p.stop()
 	p.removePIDFile()
@@ -212,6 +225,7 @@ func startNode(c config.Config, log *slog.Logger, level *slog.LevelVar, l *launc
 		return nil, errors.Join(err, node.abandon())
 	}
 	node.logStart()
+	node.formCluster()
 	return node, nil
 }
 

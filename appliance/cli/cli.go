@@ -11,6 +11,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance"
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/container"
 	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/firmware/boot"
 )
@@ -43,11 +44,18 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	if args[0] == boot.Program && os.Getpid() == 1 { // init of a machine that runs the boot image
 		boot.Run()
 	}
-	if run := programs[filepath.Base(args[0])]; run != nil {
-		if len(args) == 1 || !slices.Contains(imageCommands, filepath.Base(args[1])) {
-			return run(args[0], args[1:], stdout, stderr)
+	if isInContainer() {
+		return runInContainer(args, stdout, stderr)
+	}
+	return dispatch(args, stdout, stderr)
+}
+
+func dispatch(args []string, stdout, stderr io.Writer) int {
+	if server := programs[filepath.Base(args[0])]; server != nil {
+		if filepath.Base(args[0]) != "memcached" || !slices.Contains(imageCommands, container.Command(args[1:])) {
+			return server(args[0], args[1:], stdout, stderr)
 		} else if args[1] != "serve" {
-			return Main(args[1:], stdout, stderr)
+			return dispatch(args[1:], stdout, stderr)
 		}
 	}
 	if len(args) > 1 && programs[args[1]] != nil {

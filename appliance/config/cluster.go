@@ -1,8 +1,10 @@
 package config
 
 import (
+	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"time"
 )
@@ -17,6 +19,10 @@ type Cluster struct {
 	TLS        string // auto, on, off
 	Quorum     bool   // replies wait until all replicas have the change
 	MinCopies  int    // a write is refused while its key has fewer copies than this
+
+	Peers      []string // the nodes that form the cluster by themselves; empty: an operator forms it
+	SecretFile string   // the secret that Peers share
+	OneOwner   bool     // of the cluster that Peers create
 
 	HintWindow time.Duration // how long hints are stored for an unreachable node; 0: not at all
 	HintLimit  int64         // bytes of hints per node
@@ -39,6 +45,18 @@ var clusterSettings = []setting{
 		help:   "Directory for the node's cluster state. It is required if cluster.listen is set, unless keys are persisted.",
 		reason: "you must choose a persistent disk",
 		set:    func(p *parser, v value) error { p.c.Cluster.Dir = v.text; return nil }},
+	{name: "cluster.peers", kind: list, initial: "", zero: "none",
+		help:   "The cluster.listen of each node, in the same order on all nodes. The node then joins their cluster by itself. The first creates the cluster, from its own keys and tables, once all have answered that they are in none.",
+		reason: "`panda cluster init` and `join` need no shared secret",
+		set:    setClusterPeers},
+	{name: "cluster.secret_file", kind: text, initial: "", zero: "none",
+		help:   "A file with a random secret of at least 32 characters, which cluster.peers needs. Any host that has the secret can join, and read all data.",
+		reason: "only cluster.peers uses it",
+		set:    func(p *parser, v value) error { p.c.Cluster.SecretFile = v.text; return nil }},
+	{name: "cluster.one_owner", kind: truth, initial: "false",
+		help:   "Whether the cluster that cluster.peers creates has one owner for all keys, as after `panda cluster init --one-owner`.",
+		reason: "many owners use the memory and cores of all nodes",
+		set:    func(p *parser, v value) error { p.c.Cluster.OneOwner = v.truth; return nil }},
 	{name: "cluster.host", kind: text, initial: "", zero: "this machine's id",
 		help:   "The machine's name. Two replicas of a slot are never on the same host.",
 		reason: "processes on one machine fail together",
@@ -110,10 +128,41 @@ func setClusterListen(p *parser, v value) error {
 	if v.text == "" {
 		return nil
 	}
-	host, port, err := net.SplitHostPort(v.text)
+	return checkNodeAddress(v.text)
+}
+
+func setClusterPeers(p *parser, v value) error {
+	for i, address := range v.list {
+		if err := checkNodeAddress(address); err != nil {
+			return err
+		}
+		if slices.Contains(v.list[:i], address) {
+			return fmt.Errorf("%s is listed twice", quote(address))
+		}
+		p.c.Cluster.Peers = append(p.c.Cluster.Peers, address)
+	}
+	return nil
+}
+
+func checkNodeAddress(address string) error {
+	host, port, err := net.SplitHostPort(address)
 	n, bad := strconv.ParseUint(port, 10, 16)
 	if err != nil || bad != nil || n == 0 || n == 1<<16-1 || host == "" || net.ParseIP(host).IsUnspecified() {
-		return fmt.Errorf("%s is not allowed; expected the host:port at which other nodes reach this one", quote(v.text))
+		return fmt.Errorf("%s is not allowed; expected the host:port at which other nodes reach this one", quote(address))
+	}
+	return nil
+}
+
+// checkPeers returns an error if the settings for forming a cluster are incomplete.
+func (c *Cluster) checkPeers() error {
+	switch {
+	case len(c.Peers) == 0 && (c.SecretFile != "" || c.OneOwner):
+		return errors.New("cluster.secret_file and cluster.one_owner need cluster.peers")
+	case len(c.Peers) == 0:
+	case c.Listen == "" || c.SecretFile == "":
+		return errors.New("cluster.peers needs cluster.listen and cluster.secret_file")
+	case !c.Secure():
+		return errors.New(`cluster.peers needs TLS between the nodes; set cluster.tls = "on"`)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -382,7 +383,7 @@ func (p *parser) finishServe() error {
 	if err := p.finishSecure(); err != nil {
 		return err
 	}
-	if err := p.finishPersist(); err != nil {
+	if err := cmp.Or(p.finishPersist(), p.c.Cluster.checkPeers()); err != nil {
 		return err
 	}
 	p.finishArchive()

@@ -45,6 +45,30 @@ func TestServeListensOnLoopback(t *testing.T) {
 	}
 }
 
+func TestPeers(t *testing.T) {
+	for given, want := range map[string]string{
+		"listen=a:1 peers=a:1,b:1 secret_file=s one_owner=true": "[a:1 b:1] s true",
+		"listen=a:1 peers=a:1,b:1":                              "needs cluster.listen and cluster.secret_file",
+		"listen=a:1 peers=a:1,a:1 secret_file=s":                "listed twice",
+		"listen=a:1 peers=a secret_file=s":                      "expected the host:port",
+		"listen=a:1 peers=a:1 secret_file=s tls=off":            "needs TLS",
+	} {
+		var overrides []Override
+		for _, pair := range strings.Fields(given) {
+			name, text, _ := strings.Cut(pair, "=")
+			overrides = append(overrides, Override{"--set", "cluster." + name, text})
+		}
+		var c Config
+		s, exit := ReadSettings(File{}, overrides)
+		if exit == nil {
+			c, exit = Serve(s)
+		}
+		if got := fmt.Sprintln(c.Cluster.Peers, c.Cluster.SecretFile, c.Cluster.OneOwner, exit); !strings.Contains(got, want) {
+			t.Errorf("%s: %s; want %s", given, got, want)
+		}
+	}
+}
+
 // TestEverySettingIsApplied checks that a non-default value of each setting changes the Config.
 func TestEverySettingIsApplied(t *testing.T) {
 	other := map[string]string{
@@ -77,6 +101,7 @@ func TestEverySettingIsApplied(t *testing.T) {
 		"cluster.sentinel_tls": "on",
 		"cluster.hint_window":  "10m",
 		"cluster.hint_limit":   "2GB",
+		"cluster.peers":        "h:1", "cluster.secret_file": "s", "cluster.one_owner": "true",
 	}
 	plain, _ := Serve(Settings{})
 	for i := range settings {
@@ -88,6 +113,9 @@ func TestEverySettingIsApplied(t *testing.T) {
 		}
 		c, exit := Serve(s)
 		if name == "secure.required" && exit != nil && strings.Contains(exit.Stderr, "memcache has no login") {
+			continue
+		}
+		if exit != nil && strings.Contains(exit.Stderr, name) && strings.Contains(exit.Stderr, "cluster.peers") { // see TestPeers
 			continue
 		}
 		if exit != nil || reflect.DeepEqual(c, plain) {

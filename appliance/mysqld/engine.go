@@ -26,10 +26,12 @@ type Engine struct {
 
 	*common
 	ignoresHandshake bool // --skip-character-set-client-handshake
+	awaitsCluster    bool // see Config.OnlyCluster
 }
 
 func newEngine(c *Config, tables *sql.Server, log *slog.Logger, stop func()) *Engine {
 	e := &Engine{Server: tables, stop: stop, log: log, common: c.common, ignoresHandshake: c.isUnset("character_set_client_handshake")}
+	e.awaitsCluster = c.awaitsCluster
 	if c.MayStop != nil { // writing a file could change the node's configuration or its keys
 		tables.MayWriteAnywhere = func() error { return Refusal(c.MayStop()) }
 	}
@@ -44,6 +46,9 @@ func (e *Engine) SQL() *sql.Server { return e.Server }
 
 // Greet implements mysql.Engine.
 func (e *Engine) Greet(host, ip string, open int) (mysql.Greeting, error) {
+	if e.awaitsCluster {
+		return refusal("this node has not joined its cluster yet").Greet(host, ip, open)
+	}
 	if err := cmp.Or(e.refuseBlocked(host, ip), e.Admits(host, ip)); err != nil {
 		return mysql.Greeting{}, err
 	}

@@ -44,6 +44,7 @@ type Config struct {
 	Version      bool
 	Defaults     []string // for --print-defaults: all options as written; they are not applied
 
+	OnlyCluster   bool     // clients are refused until the node serves a cluster's tables
 	ReadAddresses []string // of a cluster's read-only port
 
 	InitFileFailed func(error)       // set in an upgrade, where an error of InitFile does not stop the server
@@ -58,6 +59,7 @@ type Config struct {
 	slave          slaveConfig
 	binlog         binaryLogConfig
 	socketOptional bool    // failing to bind Socket is only a warning
+	awaitsCluster  bool    // this server refuses clients; see OnlyCluster
 	common         *common // nil: the server shares nothing with others
 }
 
@@ -73,6 +75,9 @@ func Read(args []string) (*Config, *config.Exit) {
 	c := &Config{Port: 3306, Socket: "/tmp/mysql.sock", Resolves: true, given: map[string]optionfile.Option{}}
 	if c.askedForText(args) {
 		return c, nil
+	}
+	if dir := os.Getenv("TMPDIR"); dir != "" { // as in MySQL; an option overrides it
+		c.Variables = []optionfile.Option{{Name: "tmpdir", Value: dir, Given: true}}
 	}
 	given, rest, err := c.readOptions(args)
 	isPrint := func(o optionfile.Option) bool { return o.Name == "print_defaults" }

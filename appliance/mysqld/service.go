@@ -83,8 +83,8 @@ func NewService(c *Config, others *virtual.Schema, log *slog.Logger, stop func()
 // anything yet.
 func (s *Service) ServeOwn() error {
 	c := s.config.clone()
-	c.common = s.common
-	if err := os.MkdirAll(c.DataDir, 0o750); err != nil {
+	c.common, c.awaitsCluster = s.common, c.OnlyCluster
+	if err := errors.Join(c.CheckComplete(), os.MkdirAll(c.DataDir, 0o750)); err != nil {
 		return err
 	}
 	own, err := open(c, s.others, s.log, s.stop)

@@ -25,6 +25,7 @@ type Shell struct {
 	Warnings     io.Writer // where the server's warnings are shown; nil: nowhere
 	pending      pendingWarnings
 	lineNumber   int // in the running script
+	lastLine     int // see LastLine
 	charsetNamed bool
 }
 
@@ -55,6 +56,9 @@ func (s *Shell) Run(text io.Reader) error {
 	}
 	return err
 }
+
+// LastLine returns the line of its script at which the last statement ended.
+func (s *Shell) LastLine() int { return s.lastLine }
 
 func (s *Shell) runLines(in *bufio.Reader) error {
 	for {
@@ -151,6 +155,7 @@ func (s *Shell) order(line string) (done bool, err error) {
 
 // statement runs a statement and writes its results.
 func (s *Shell) statement(text []byte, upright bool) error {
+	s.lastLine = s.lineNumber
 	if err := cmp.Or(s.showWarnings(text), s.checkEncoding(text)); err != nil {
 		return err
 	}

@@ -27,7 +27,7 @@ const (
 	gossipEvery   = 200 * time.Millisecond
 	exchangeEvery = 10 * time.Second
 	streamTimeout = 3 * time.Second
-	reclaimAfter  = 30 * time.Second // after this time, a dead node may return with another address
+	reclaimAfter  = time.Millisecond // after this time, a dead node may return with another address, as a container does; 0 means never
 
 	rejoinMin    = 200 * time.Millisecond
 	rejoinMax    = 5 * time.Second

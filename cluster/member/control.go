@@ -78,7 +78,7 @@ func listenControl(n *Node) (*control, error) {
 	if n.config.Secure {
 		c.listen = tls.NewListener(c.listen, &tls.Config{
 			MinVersion:         tls.VersionTLS13,
-			GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return n.serverTLS(false) },
+			GetConfigForClient: n.controlTLS,
 		})
 	}
 	c.client.Transport = &http.Transport{DialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return n.dial(ctx, address) }}
@@ -95,6 +95,7 @@ func listenControl(n *Node) (*control, error) {
 	mux.HandleFunc("POST /backup", c.authenticate(c.serveBackup))
 	mux.HandleFunc("POST /service/{name}", c.authenticate(c.serveService))
 	mux.HandleFunc("POST /join", c.serveJoin)
+	mux.HandleFunc("POST /form", c.serveForm)
 	c.server = http.Server{
 		Handler: mux, ReadHeaderTimeout: headerTimeout, IdleTimeout: idleMax, ErrorLog: log.New(io.Discard, "", 0),
 		TLSNextProto: map[string]func(*http.Server, *tls.Conn, http.Handler){}, // disables HTTP/2, which cannot hijack connections

@@ -8,6 +8,7 @@
 //	datagrams, POST /gossip  liveness, and the epoch that each node knows
 //	GET /change, /state      long polls by which non-voters learn of new epochs (watch.go)
 //	POST /join               a new node with a one-time token (token.go)
+//	POST /form               a node that finds its cluster through cluster.peers (peering.go)
 //	POST /do                 operations that only a voter can execute (operations.go)
 //	GET /tell/{what}         a node's reports for operators (report.go)
 //	POST /backup             a stream for backing up or restoring the node's keys (stream.go)
@@ -27,7 +28,7 @@
 //
 // # Invariants
 //
-//  1. Every request except /join needs both the cluster's key and a certificate issued by the cluster's authority.
+//  1. Every request except /join and /form needs both the cluster's key and a certificate issued by the cluster's authority.
 //     Without TLS, as between loopback addresses, the key alone suffices.
 //  2. A token is valid once, and for an hour.
 //  3. A node's state never returns to an earlier epoch.

@@ -14,9 +14,9 @@ const queryServes = "serves"
 // servesTimeout is below the usual timeout of a load balancer's check.
 const servesTimeout = time.Second
 
-// checkHealth returns the reason why clients should use another node, or nil. In a cluster with several owners, a dead
+// CheckHealth returns the reason why clients should use another node, or nil. In a cluster with several owners, a dead
 // owner does not make this node unhealthy: its slots are unavailable through every node, and all other keys still work.
-func (n *Node) checkHealth(ctx context.Context) error {
+func (n *Node) CheckHealth(ctx context.Context) error {
 	s := n.Status()
 	switch {
 	case s.Self == 0:

@@ -65,7 +65,8 @@ type Config struct {
 	// state's table. Neither function may block.
 	Opened func(*Node) func(*topology.State) (published func())
 
-	Log *slog.Logger
+	Peering *Peering // nil: only an operator forms the cluster
+	Log     *slog.Logger
 }
 
 // Load describes a node's data and traffic.
@@ -403,7 +404,7 @@ func (n *Node) exit() {
 		n.config.SwapDataOwner("")
 	}
 	g, l := n.gossip.Swap(nil), n.log.Swap(nil)
-	err := errors.Join(g.Close(true), l.Close())
+	err := errors.Join(n.recordLeaving(), g.Close(true), l.Close())
 	n.stateMu.Lock()
 	n.state.Store(&topology.State{})
 	n.publishedEpoch.Store(0)
@@ -558,7 +559,9 @@ func (n *Node) Dial(ctx context.Context, id route.NodeID) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if secrets := n.Secrets(); len(secrets) > 0 {
+	if secure, ok := c.(*tls.Conn); ok && nodeOf(new(secure.ConnectionState())) != id { // an outdated DNS record
+		err = fmt.Errorf("another node than %d answers at %s", id, m.Address)
+	} else if secrets := n.Secrets(); len(secrets) > 0 {
 		_, err = c.Write(secrets[0])
 	}
 	if err != nil {

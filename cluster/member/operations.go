@@ -99,7 +99,11 @@ func (n *Node) enter(self *identity, first, known *topology.State) error {
 		return err
 	}
 	self.Generation = n.generation
-	return self.write(n.config.Dir)
+	if err := self.write(n.config.Dir); err != nil {
+		return err
+	}
+	os.Remove(filepath.Join(n.config.Dir, leftFile)) // usually missing, and without effect on a member
+	return nil
 }
 
 // describe returns this node's Member record.

@@ -25,6 +25,7 @@ for name in memcache mysql redis; do
 	echo "$name:x:11211:11211::/:/" >>etc/passwd
 	echo "$name:x:11211:" >>etc/group
 done
+echo '!includedir /etc/mysql/conf.d' >etc/mysql/my.cnf
 
 # A new volume inherits its directory's owner and mode. The mode lets the container run as any user.
 volumes='data var/lib/mysql var/lib/panda'

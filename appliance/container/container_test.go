@@ -1,0 +1,150 @@
+package container
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/pandabeardb/panda/appliance/mysqld"
+	"github.com/pandabeardb/panda/disk/personality"
+)
+
+func setVariables(t *testing.T, list string) {
+	for _, name := range append(givenVariables(), serverVariable) {
+		t.Setenv(name, "")
+	}
+	for _, pair := range strings.Fields(list) {
+		name, value, _ := strings.Cut(pair, "=")
+		t.Setenv(name, value)
+	}
+}
+
+func TestChooseServer(t *testing.T) {
+	for _, c := range []struct{ env, args, want string }{
+		{"", "memcached", "memcached"},
+		{"", "memcached memcached -m 64", "memcached -m 64"},
+		{"", "memcached --port 11212", "memcached --port 11212"},
+		{"", "memcached --help", "memcached --help"},
+		{"", "memcached --no-such-flag", "memcached --no-such-flag"},
+		{"MYSQL_ROOT_PASSWORD=x", "memcached -m 64", "memcached -m 64"},
+		{"", "memcached /etc/redis.conf", "redis-server /etc/redis.conf"},
+		{"", "memcached --port 6380 --appendonly yes", "redis-server --port 6380 --appendonly yes"},
+		{"MYSQL_ROOT_PASSWORD=x", "memcached --sql-mode=", "mysqld --sql-mode="},
+		{"", "memcached /usr/sbin/mysqld --port=1", "mysqld --port=1"},
+		{"", "memcached panda serve -v", "serve -v"},
+		{"", "/usr/local/bin/mysqld", "mysqld"},
+		{"", "memcached -opanda_persist=log,panda_data=/var/lib/panda", "memcached -opanda_persist=log,panda_data=/var/lib/panda"},
+		{"", "memcached panda status", ""},
+		{"PANDA_SERVER=mysqld", "memcached", "mysqld"},
+		{"PANDA_SERVER=mysqld", "memcached memcached", "memcached"},
+		{"PANDA_SERVER=mysqld", "panda version", ""},
+	} {
+		setVariables(t, c.env)
+		server, rest, err := chooseServer(strings.Fields(c.args))
+		if got := strings.Join(append([]string{server}, rest...), " "); got != c.want || err != nil {
+			t.Errorf("%s %s: %q, %v; want %q", c.env, c.args, got, err, c.want)
+		}
+	}
+}
+
+func TestVariablesAreRefusedByName(t *testing.T) {
+	for env, want := range map[string]string{
+		"MYSQL_DATABASE=shop":                                   "needs MYSQL_ROOT_PASSWORD",
+		"MYSQL_ALLOW_EMPTY_PASSWORD=no":                         "needs MYSQL_ROOT_PASSWORD",
+		"MYSQL_ROOT_PASSWORD_FILE=/dev/null":                    "MYSQL_ROOT_PASSWORD_FILE: /dev/null is empty",
+		"MYSQL_ROOT_PASSWORD=x MYSQL_ROOT_PASSWORD_FILE=f":      "MYSQL_ROOT_PASSWORD_FILE are both set",
+		"MYSQL_ROOT_PASSWORD=x MYSQL_RANDOM_ROOT_PASSWORD=1":    "MYSQL_RANDOM_ROOT_PASSWORD are both set",
+		"MYSQL_ROOT_PASSWORD=x MYSQL_USER=app":                  "MYSQL_USER and MYSQL_PASSWORD",
+		"MYSQL_ROOT_PASSWORD=x MYSQL_USER=root MYSQL_PASSWORD=": "MYSQL_USER cannot be root",
+		"MYSQL_ROOT_PASSWORD=x MYSQL_ONETIME_PASSWORD=1":        "MYSQL_ONETIME_PASSWORD needs",
+	} {
+		setVariables(t, env)
+		old, _ := personality.Parse("5.5")
+		if _, err := readSetup(old, ""); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v; want %q", env, err, want)
+		}
+	}
+}
+
+// initializeWith initializes a directory, and returns what the scripts print.
+func initializeWith(t *testing.T, dir, version string, scripts map[string]string) (string, error) {
+	var printed strings.Builder
+	e := Entry{Log: slog.New(slog.DiscardHandler), Stdout: &printed}
+	c, exit := mysqld.Read([]string{"--no-defaults", "--datadir=" + dir, "--panda-mysql-version=" + version, "--sql-mode=NO_BACKSLASH_ESCAPES,ANSI_QUOTES"})
+	if exit != nil {
+		t.Fatal(exit.Stderr)
+	}
+	in := &initialization{config: c, scriptFolder: t.TempDir()}
+	for name, text := range scripts {
+		if err := os.WriteFile(filepath.Join(in.scriptFolder, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	err := e.initialize(in)
+	return printed.String(), err
+}
+
+func compress[W io.WriteCloser](open func(io.Writer) W, text string) string {
+	var packed bytes.Buffer
+	w := open(&packed)
+	io.WriteString(w, text)
+	w.Close()
+	return packed.String()
+}
+
+func TestScripts(t *testing.T) {
+	setVariables(t, "MYSQL_ALLOW_EMPTY_PASSWORD=yes MYSQL_ROOT_HOST=10.% MYSQL_DATABASE=a`b MYSQL_USER=o'\\x MYSQL_PASSWORD='\\")
+	bzip2, _ := base64.StdEncoding.DecodeString("QlpoOTFBWSZTWXhL40IAAAKfgEBgBAAoBAAApACQgCAAIgADQgGgCRD1MVtpo4eLuSKcKEg8JfGhAA==") // CALL add_row(4)
+	for _, version := range []string{"5.5", "8.4"} {
+		printed, err := initializeWith(t, t.TempDir(), version, map[string]string{
+			"1.sql":     "\ufeffCREATE TABLE t (n INT);\r\nDELIMITER //\r\nCREATE PROCEDURE add_row(n INT) BEGIN\r\nINSERT t VALUES (n);\r\nEND//\r\nDELIMITER ;\r\n",
+			"2.sql.gz":  compress(gzip.NewWriter, "CALL add_row(2)"),
+			"3.sql.zst": compress(func(w io.Writer) *zstd.Encoder { z, _ := zstd.NewWriter(w); return z }, "CALL add_row(3)"),
+			"4.sql.bz2": string(bzip2),
+			"5.sql":     "SELECT CONCAT_WS(' ', DATABASE(), (SELECT GROUP_CONCAT(n) FROM t), GROUP_CONCAT(User, '@', Host ORDER BY User)) FROM mysql.user WHERE INSTR(Host, '%')",
+			"README":    "no SQL",
+		})
+		if want := "a`b 2,3,4 o'\\x@%,root@10.%"; err != nil || !strings.Contains(printed, want) {
+			t.Errorf("%s: %v, and %s lacks %s", version, err, printed, want)
+		}
+	}
+}
+
+func TestFailureLeavesNothing(t *testing.T) {
+	setVariables(t, "MYSQL_ROOT_PASSWORD=x")
+	whole := compress(gzip.NewWriter, "DO 1;\n")
+	for name, c := range map[string]struct{ text, want string }{
+		"a.sh":     {"", "a.sh: the image has no shell"},
+		"a.sql.xz": {"", "a.sql.xz: xz is not supported"},
+		"a.sql.gz": {whole[:len(whole)-4], "a.sql.gz: unexpected EOF"},
+		"a.sql":    {"CREATE DATABASE d;\nCREATE USER u IDENTIFED BY 'secret';", "a.sql: the statement that ends at line 2: syntax error"},
+	} {
+		dir := t.TempDir()
+		if _, err := initializeWith(t, dir, "5.5", map[string]string{name: c.text}); err == nil || !strings.HasSuffix(strings.Split(err.Error(), ";")[0], c.want) {
+			t.Errorf("%s: %v; want %q", name, err, c.want)
+		}
+		if left, _ := os.ReadDir(dir); len(left) > 0 {
+			t.Errorf("%s: the directory has %v", name, left)
+		}
+	}
+}
+
+func TestOtherFilesAreNeverRemoved(t *testing.T) {
+	setVariables(t, "MYSQL_ROOT_PASSWORD=x")
+	for name, refused := range map[string]bool{"dump.rdb": true, "ibdata1": false} {
+		dir := t.TempDir()
+		os.WriteFile(filepath.Join(dir, name), nil, 0o600)
+		_, err := initializeWith(t, dir, "5.5", nil)
+		if left, _ := os.ReadDir(dir); (err != nil) != refused || len(left) != 1 || left[0].Name() != name {
+			t.Errorf("%s: %v, and the directory has %v", name, err, left)
+		}
+	}
+}

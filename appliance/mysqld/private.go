@@ -1,0 +1,32 @@
+package mysqld
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+
+	"github.com/pandabeardb/panda/disk/personality"
+)
+
+// IncompleteFile marks a data directory that is being filled with its first accounts and tables. No port serves
+// such a directory, because root may have no password yet.
+const IncompleteFile = "panda-initializing"
+
+// OpenPrivately is like Open, but serves only the given Unix socket, and runs neither the init file nor events.
+func (c *Config) OpenPrivately(socket string, log *slog.Logger) (*Server, error) {
+	own := c.clone()
+	own.NoNetwork, own.Socket, own.socketOptional, own.InitFile, own.root = true, socket, false, "", rootGuard{}
+	return open(own, nil, log, func() {})
+}
+
+// CheckComplete returns an error if the data directory has an IncompleteFile.
+func (c *Config) CheckComplete() error {
+	if _, err := os.Lstat(filepath.Join(c.DataDir, IncompleteFile)); err == nil {
+		return fmt.Errorf("the initialization of %s is not complete; the container image starts it again, or you can empty the directory", c.DataDir)
+	}
+	return nil
+}
+
+// Personality returns the version of MySQL that the options or the data directory select.
+func (c *Config) Personality() personality.Personality { return c.personality }

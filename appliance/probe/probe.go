@@ -1,0 +1,187 @@
+package probe
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+// The environment variables.
+const (
+	ListenVariable  = "PANDA_HEALTH_LISTEN"  // host:port; if it is empty, only Ask reaches the server
+	MetricsVariable = "PANDA_HEALTH_METRICS" // not empty: serve /metrics too
+)
+
+const (
+	connectionsMax = 256 // further ones are closed at once
+	headerMax      = 8 << 10
+	requestTimeout = 10 * time.Second
+	rebindEvery    = time.Second
+)
+
+var (
+	errStarting = errors.New("the server is starting")
+	errStopping = errors.New("the server is stopping")
+	errMetrics  = errors.New(MetricsVariable + " needs the admin port, which collects the metrics")
+)
+
+// Checks describe a running server. A nil function always passes.
+type Checks struct {
+	Live, Ready func() error
+	Metrics     http.Handler // nil without an admin port
+}
+
+// A Server answers probes. The methods of a nil Server do nothing.
+type Server struct {
+	http    http.Server
+	open    atomic.Int64
+	metrics bool
+	closed  chan struct{}
+
+	mu     sync.RWMutex // read-locked during a check
+	checks Checks
+}
+
+// Listen starts answering that the server is not ready. It returns nil if ListenVariable is not set. The parameter
+// `succeeds` means that this process replaces another, which still has the addresses.
+func Listen(hasAdminPort, succeeds bool, logger *slog.Logger) (*Server, error) {
+	address, wanted := os.LookupEnv(ListenVariable)
+	if !wanted {
+		return nil, nil
+	}
+	s := &Server{metrics: os.Getenv(MetricsVariable) != "", closed: make(chan struct{}), checks: Checks{Ready: func() error { return errStarting }}}
+	if s.metrics && !hasAdminPort {
+		return nil, errMetrics
+	}
+	s.http = http.Server{
+		Handler: http.HandlerFunc(s.answer), ConnState: s.limit, ErrorLog: log.New(io.Discard, "", 0),
+		ReadTimeout: requestTimeout, WriteTimeout: requestTimeout, MaxHeaderBytes: headerMax,
+	}
+	for network, address := range map[string]string{"tcp": address, "unix": localSocket()} {
+		if address == "" {
+			continue
+		}
+		switch err := s.bind(network, address); {
+		case err == nil:
+		case !errors.Is(err, syscall.EADDRINUSE):
+			s.Close()
+			return nil, fmt.Errorf("%s: %w", ListenVariable, err)
+		case succeeds:
+			go s.bindLater(network, address)
+		case network == "tcp": // containers that share a network must be able to start
+			logger.Warn("health probes from other hosts do not reach this server; set "+ListenVariable+" to a free port", "error", err)
+		}
+	}
+	return s, nil
+}
+
+// localSocket returns the name of the Unix socket, or "" without Linux's /proc.
+func localSocket() string {
+	namespace, err := os.Readlink("/proc/self/ns/mnt")
+	if err != nil {
+		return ""
+	}
+	return "@panda-health/" + namespace
+}
+
+func (s *Server) bind(network, address string) error {
+	l, err := net.Listen(network, address)
+	if err == nil {
+		go s.http.Serve(l) // ends with Close
+	}
+	return err
+}
+
+func (s *Server) bindLater(network, address string) {
+	for s.bind(network, address) != nil {
+		select {
+		case <-s.closed:
+			return
+		case <-time.After(rebindEvery):
+		}
+	}
+}
+
+func (s *Server) limit(c net.Conn, state http.ConnState) {
+	switch {
+	case c.LocalAddr().Network() == "unix":
+	case state == http.StateNew && s.open.Add(1) > connectionsMax:
+		c.Close()
+	case state == http.StateClosed:
+		s.open.Add(-1)
+	}
+}
+
+func (s *Server) answer(w http.ResponseWriter, r *http.Request) {
+	s.mu.RLock()
+	metrics := s.checks.Metrics
+	check, known := map[string]func() error{"/livez": s.checks.Live, "/readyz": s.checks.Ready}[r.URL.Path]
+	var unwell error
+	if check != nil {
+		unwell = check()
+	}
+	s.mu.RUnlock()
+	switch {
+	case r.URL.Path == "/metrics" && s.metrics && metrics != nil:
+		metrics.ServeHTTP(w, r)
+	case !known:
+		http.NotFound(w, r)
+	case unwell == nil:
+		fmt.Fprintln(w, "ok")
+	case r.Context().Value(http.LocalAddrContextKey).(net.Addr).Network() == "unix":
+		http.Error(w, unwell.Error(), http.StatusServiceUnavailable)
+	default:
+		http.Error(w, "unavailable", http.StatusServiceUnavailable)
+	}
+}
+
+// Attach starts using the checks. When it returns, the previous ones are no longer called.
+func (s *Server) Attach(c Checks) {
+	if s != nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.checks = c
+	}
+}
+
+// Detach reports that the server is stopping.
+func (s *Server) Detach() { s.Attach(Checks{Ready: func() error { return errStopping }}) }
+
+// Close closes the listeners and their connections.
+func (s *Server) Close() {
+	if s != nil {
+		close(s.closed)
+		s.http.Close()
+	}
+}
+
+// Ask returns nil if the server in this mount namespace is ready, and otherwise the reason.
+func Ask() error {
+	client := http.Client{Timeout: requestTimeout, Transport: &http.Transport{
+		DisableKeepAlives: true,
+		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "unix", localSocket())
+		},
+	}}
+	reply, err := client.Get("http://localhost/readyz")
+	if err != nil {
+		return fmt.Errorf("no server answers: %w", errors.Unwrap(err))
+	}
+	defer reply.Body.Close()
+	reason, err := io.ReadAll(reply.Body)
+	if err != nil || reply.StatusCode == http.StatusOK {
+		return err
+	}
+	return errors.New(strings.TrimSpace(string(reason)))
+}

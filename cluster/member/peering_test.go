@@ -1,0 +1,76 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/ports"
+)
+
+func openPeer(t *testing.T, dir, address, secret string, peers ...string) *Node {
+	p, err := NewPeering(peers, strings.Repeat(secret, secretBytesMin))
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.Copies, p.MayFound, p.MayAdmit = 2, func(context.Context) error { return nil }, func() error { return nil }
+	none := func() string { return "" }
+	n, err := Open(Config{Dir: dir, Address: address, Host: address, Clients: none, Redis: none, Capacity: 1 << 20, Secure: true, Empty: true, Peering: p, Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
+
+func wantForm(t *testing.T, n *Node, want string) {
+	t.Helper()
+	if err := n.Form(t.Context()); !strings.Contains(fmt.Sprint(err), want) || (err == nil) != (n.Self() != 0) {
+		t.Fatalf("node %d: %v; want %q", n.Self(), err, want)
+	}
+}
+
+func TestPeersFormOneCluster(t *testing.T) {
+	a, b := ports.Address(t), ports.Address(t)
+	first := openPeer(t, t.TempDir(), a, "s", a, b)
+	wantForm(t, first, "waiting for all")
+
+	stranger := openPeer(t, t.TempDir(), b, "other", a, b)
+	wantForm(t, first, errOtherSecret.Error())
+	stranger.Close()
+	rival := openPeer(t, t.TempDir(), b, "s", b, a)
+	wantForm(t, first, "different cluster.peers")
+	wantForm(t, rival, "different cluster.peers")
+	rival.Close()
+
+	second := openPeer(t, t.TempDir(), b, "s", a, b)
+	defer second.Close()
+	wantForm(t, second, "to create the cluster")
+	wantForm(t, first, "<nil>")
+	second.config.Empty = false
+	wantForm(t, second, errHasKeys.Error())
+	second.config.Empty = true
+
+	p, _ := NewPeering(nil, strings.Repeat("other", secretBytesMin))
+	p.tls.VerifyConnection = nil // only the member checks the secret
+	if answer, err := p.askPeer(t.Context(), a, "?token"); err == nil {
+		t.Fatalf("a node with another secret gets %v", answer)
+	}
+	wantForm(t, second, "<nil>")
+
+	first.Close()
+	emptied := openPeer(t, t.TempDir(), a, "s", a, b)
+	defer emptied.Close()
+	if answer, err := emptied.config.Peering.askPeer(t.Context(), b, ""); err != nil || !answer.Member {
+		t.Fatalf("%v, %v", answer, err)
+	}
+	second.config.Peering.MayAdmit = func() error { return errors.New("not now") }
+	wantForm(t, emptied, "not now")
+	if err := second.becomeStandalone(); err != nil {
+		t.Fatal(err)
+	}
+	wantForm(t, second, errHasLeft.Error())
+	wantForm(t, emptied, "it has left a cluster")
+}
