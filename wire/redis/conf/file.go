@@ -113,7 +113,7 @@ func (s *Set) line(line string, seen map[string]bool, depth int) error {
 		s.SkippedDir = true
 		return nil
 	}
-	if len(args) == 1 && r.kind == special && r.name != "dir" && r.name != "dbfilename" {
+	if len(args) == 1 && r.hasWords() {
 		if words := strings.Fields(args[0]); len(words) > 1 { // an empty argument is a value, and is not split
 			args = words
 		}

@@ -67,15 +67,22 @@ func (s *Set) lines(i int, name string) (lines []string) {
 			lines = append(lines, name+" "+strings.Join(words[:group], " "))
 		}
 		return lines
-	case all[i].kind == list || all[i].kind == special && value != "":
-		if value == "" {
-			return nil
+	case all[i].kind == list && value == "" && all[i].initial == "":
+		return nil
+	case all[i].hasWords() && value != "":
+		for i, word := range words {
+			words[i] = quoteIfNeeded(word)
 		}
-		return []string{name + " " + value}
-	case value == "" || strings.ContainsAny(value, " \t\"'\\#") || !resp.Printable(value):
-		return []string{name + " " + resp.Quote(value)}
+		return []string{name + " " + strings.Join(words, " ")}
 	}
-	return []string{name + " " + value}
+	return []string{name + " " + quoteIfNeeded(value)}
+}
+
+func quoteIfNeeded(word string) string {
+	if word == "" || strings.ContainsAny(word, " \t\"'\\#") || !resp.Printable(word) {
+		return resp.Quote(word)
+	}
+	return word
 }
 
 // Rewrite atomically replaces the configuration file with the current values.

@@ -16,6 +16,19 @@ func TestDevicesAreNotReplaced(t *testing.T) {
 	}
 }
 
+func TestFolderWithBlanksIsRewritten(t *testing.T) {
+	folder := t.TempDir() + "/my data"
+	if err := os.Mkdir(folder, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(folder) // restores the working directory, which Read changes
+	s, again := New(), New()
+	s.Put("dir", folder)
+	if err := again.Read("", []byte(s.Rewritten("", nil))); err != nil || again.Text("dir") != folder {
+		t.Errorf("dir is %q, %v", again.Text("dir"), err)
+	}
+}
+
 func TestArgumentsOverrideARewrittenUser(t *testing.T) {
 	s := New()
 	for _, text := range []string{s.Rewritten("", []string{"user u off"}), "user u on"} {

@@ -60,6 +60,11 @@ func (r *row) parse(args []string) (string, error) {
 	return value, nil
 }
 
+// hasWords reports whether blanks separate a value's words. In a path, they are ordinary characters.
+func (r *row) hasWords() bool {
+	return r.kind == list || r.kind == special && r.name != "dir" && r.name != "dbfilename"
+}
+
 func (r *row) inRange(n int64) (string, error) {
 	high := r.max
 	if high == 0 {
