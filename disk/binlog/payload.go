@@ -16,6 +16,8 @@ const (
 	payloadWindowMax = 128 << 20
 	// payloadBytesKept is the size of the largest transaction after which the decompressor keeps its buffers.
 	payloadBytesKept = 1 << 20
+	// firstReadBytes is how much of an event must arrive before its size, which may be damaged, is allocated.
+	firstReadBytes = 64 << 10
 )
 
 // The fields that precede the payload, and the values of payloadMethod.
@@ -80,9 +82,13 @@ func ReadEvents(r io.Reader, each func(event []byte) error) error {
 		if int(h.Size) > cap(event) && !memlimit.Fits(int64(h.Size)) {
 			return fmt.Errorf("an event of %d bytes does not fit in memory", h.Size)
 		}
-		event = slices.Grow(event[:HeaderSize], int(h.Size)-HeaderSize)[:h.Size]
-		if _, err := io.ReadFull(r, event[HeaderSize:]); err != nil {
-			return fmt.Errorf("%w: %v", ErrCorrupt, err)
+		event = event[:HeaderSize]
+		for _, size := range [...]int{min(int(h.Size), firstReadBytes), int(h.Size)} {
+			read := len(event)
+			event = slices.Grow(event, size-read)[:size]
+			if _, err := io.ReadFull(r, event[read:]); err != nil {
+				return fmt.Errorf("%w: %v", ErrCorrupt, err)
+			}
 		}
 		if err := each(event); err != nil {
 			return err

@@ -33,7 +33,7 @@ func parseLines(data []byte, kind string) (lines, error) {
 
 func (l lines) number(name string) int {
 	n, err := strconv.Atoi(l[name])
-	if err != nil {
+	if err != nil || n < 0 {
 		return 0 // older servers do not write this line
 	}
 	return n

@@ -100,6 +100,9 @@ func (r *wktParser) parseBody(kind Kind, depth int) (*Geometry, bool) {
 	case KindLineString:
 		return g, r.parseList(points)
 	}
+	if kind != KindPolygon && depth == depthMax { // as in WKB, where only a ring is not a geometry of its own
+		return nil, false
+	}
 	ok := r.parseList(func() bool {
 		var part *Geometry
 		ok := false
