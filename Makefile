@@ -3,6 +3,8 @@
 GO      ?= go
 # Tests skip vet, which `make lint` runs, and are linked without debug information.
 GOTEST   = $(GO) run ./internal/gotest -vet=off -ldflags=-w
+# The compiler and the linker write no DWARF and collect garbage less often. Neither changes the generated code.
+BUILDFLAGS = -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400 GOMEMLIMIT=1GiB'
 PANDAPERF = $(GO) run ./perf/cmd/pandaperf
 SECONDS ?= 600# fuzzing time for each fuzz target
 DURATION ?= 10m# running time of the soak targets
@@ -37,10 +39,11 @@ MYSQLPORT ?= 3306
 cluster: build
 	@sh cluster/try.sh bin/panda $(PORT) $(NODEPORT) '$(REDISPORT)' '$(MYSQLPORT)'
 
+# The binary has no DWARF, which only a debugger needs. Stack traces and profiles work without it.
 build:
-	CGO_ENABLED=0 $(GO) build -trimpath -o bin/panda ./appliance/cmd/panda
+	CGO_ENABLED=0 $(GO) build -trimpath -ldflags=-w -o bin/panda ./appliance/cmd/panda
 
-# Like `make build`, but with profile-guided optimization, as in the packages.
+# Like `make build`, but with DWARF, and with profile-guided optimization, as in the packages.
 release:
 	CGO_ENABLED=0 $(GO) build -trimpath -pgo=$(PROFILE) -o bin/panda ./appliance/cmd/panda
 
@@ -75,7 +78,7 @@ image-test: image
 
 # The test tiers; internal/testenv explains them. They all use the flags of `make build`, so the code is compiled once.
 check test test-long bench vet lint: export CGO_ENABLED = 0
-check test test-long bench vet lint race race-build: export GOFLAGS := $(GOFLAGS) -trimpath
+build check test test-long bench vet lint race race-build peers: export GOFLAGS := $(BUILDFLAGS) $(GOFLAGS)
 
 # Before every commit: the tests that start no server process.
 check: gofmt vet
