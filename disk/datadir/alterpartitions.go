@@ -84,7 +84,7 @@ func (d *Dir) finishPartitionChange(table, lists string) error {
 // TruncatePartitions empties some partitions of a closed table. After a crash, either all of them have been emptied, or
 // none has.
 func (d *Dir) TruncatePartitions(t *disk.Table, files []string) error {
-	if e, err := d.innodb(); err == nil && t.RowEngine() == disk.InnoDB { // check first: once the intent is logged, the truncation cannot be refused
+	if e, err := innodbOf(d); err == nil && t.RowEngine() == disk.InnoDB { // check first: once the intent is logged, the truncation cannot be refused
 		for _, file := range files {
 			if err = e.CheckTruncate(partitionTable(t, t.Path, &frm.Partition{File: file})); err != nil {
 				return err

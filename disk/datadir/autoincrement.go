@@ -2,7 +2,7 @@ package datadir
 
 // AutoIncrements is innodb.Engine.AutoIncrements. The other engines keep their counters in their own files.
 func (d *Dir) AutoIncrements() map[string]uint64 {
-	if e, err := d.innodb(); err == nil {
+	if e, err := innodbOf(d); err == nil {
 		return e.AutoIncrements()
 	}
 	return nil
@@ -10,7 +10,7 @@ func (d *Dir) AutoIncrements() map[string]uint64 {
 
 // ResumeAutoIncrements is innodb.Engine.ResumeAutoIncrements.
 func (d *Dir) ResumeAutoIncrements(counters map[string]uint64) {
-	if e, err := d.innodb(); err == nil {
+	if e, err := innodbOf(d); err == nil {
 		e.ResumeAutoIncrements(counters)
 	}
 }

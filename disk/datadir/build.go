@@ -5,13 +5,31 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb"
 )
 
-// InnoDB's bulk operations, for the SQL server.
-type (
-	Load              = innodb.Load
-	ChangeLog         = innodb.ChangeLog
-	IndexBuild        = innodb.IndexBuild
-	DuplicateRowError = innodb.DuplicateRowError
-)
+// A Load is an *innodb.Load.
+type Load interface {
+	Add(values [][]byte) error
+	Finish() (skipped uint64, err error)
+	Close()
+}
+
+// A ChangeLog is an *innodb.ChangeLog.
+type ChangeLog interface {
+	Add(key [][]byte)
+	Snapshot() (disk.Cursor, error)
+	Drain(do func(key [][]byte, row *disk.Row) error) (calls int, err error)
+	Freeze() error
+	Close()
+}
+
+// An IndexBuild is an *innodb.IndexBuild.
+type IndexBuild interface {
+	Run() error
+	CatchUp() error
+	Close() error
+}
+
+// DuplicateRowError is innodb.DuplicateRowError.
+type DuplicateRowError = innodb.DuplicateRowError
 
 // CascadeDuplicateError is innodb.CascadeDuplicateError.
 type CascadeDuplicateError = innodb.CascadeDuplicateError
@@ -22,7 +40,7 @@ var ErrIndexTooNew = innodb.ErrIndexTooNew
 // A Loader is a transaction that has faster ways to insert many rows.
 type Loader interface {
 	ExpectRows(r disk.OpenTable, rows int) error
-	BeginLoad(r disk.OpenTable, skipDuplicates bool) (*Load, error)
+	BeginLoad(r disk.OpenTable, skipDuplicates bool) (Load, error)
 }
 
 // CanAlterInPlace reports whether AlterInPlace can give an open table a new definition.
@@ -31,11 +49,18 @@ func (d *Dir) CanAlterInPlace(r disk.OpenTable, now *disk.Table) bool {
 }
 
 // BeginIndexBuild is innodb.BeginIndexBuild.
-func (d *Dir) BeginIndexBuild(r disk.OpenTable, now *disk.Table, o disk.TransactionOptions) *IndexBuild {
-	return innodb.BeginIndexBuild(r, now, o)
+func (d *Dir) BeginIndexBuild(r disk.OpenTable, now *disk.Table, o disk.TransactionOptions) IndexBuild {
+	if build := innodb.BeginIndexBuild(r, now, o); build != nil {
+		return build
+	}
+	return nil
 }
 
 // BeginChangeLog is innodb.BeginChangeLog.
-func BeginChangeLog(r disk.OpenTable, o disk.TransactionOptions) (*ChangeLog, error) {
-	return innodb.BeginChangeLog(r, o)
+func BeginChangeLog(r disk.OpenTable, o disk.TransactionOptions) (ChangeLog, error) {
+	log, err := innodb.BeginChangeLog(r, o)
+	if err != nil {
+		return nil, err
+	}
+	return log, nil
 }

@@ -13,20 +13,25 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/dio"
-	"github.com/pandabeardb/panda/disk/innodb"
 	"github.com/pandabeardb/panda/disk/myisam"
 )
 
 // A Checker verifies the tables of a directory that was opened read-only, with Options.Force.
 type Checker struct {
 	dir      *Dir
-	innodb   *innodb.Checker
+	innodb   innodbChecker
 	progress func(bytes int64)
+}
+
+// An innodbChecker is an *innodb.Checker; see innodbOf.
+type innodbChecker interface {
+	CheckTable(t *disk.Table, damaged func(error)) (rows int64, err error)
+	CheckSystem(damaged func(error))
 }
 
 // NewChecker returns a Checker that calls `progress` with the number of file bytes that it has verified.
 func (d *Dir) NewChecker(progress func(bytes int64)) (*Checker, error) {
-	e, err := d.innodb()
+	e, err := innodbOf(d)
 	if err != nil {
 		return nil, err
 	}

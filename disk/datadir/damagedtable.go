@@ -31,7 +31,7 @@ func (d *Dir) InferTable(n Name) *disk.Table {
 			t.Engine = engine
 		}
 	}
-	if e, err := d.innodb(); err == nil && e.Has(n.Path) {
+	if e, err := innodbOf(d); err == nil && e.Has(n.Path) {
 		t.Engine = "InnoDB"
 	} else if d.exists(n.Path + ".par") {
 		t.Partitions = []byte("PARTITION BY")

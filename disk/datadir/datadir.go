@@ -24,6 +24,7 @@ import (
 	"github.com/pandabeardb/panda/disk/myisam"
 	"github.com/pandabeardb/panda/disk/personality"
 	"github.com/pandabeardb/panda/internal/memlimit"
+	"github.com/pandabeardb/panda/internal/syncmap"
 )
 
 // A Dir is the data directory of a server, or a single directory of table files.
@@ -44,14 +45,14 @@ type Dir struct {
 	syncKeepsName bool                   // the result of the function syncKeepsName
 	creating      atomic.Pointer[string] // the path of the table whose .frm file is not valid yet
 
-	triggerNames sync.Map   // by folder, the first result of listTriggerNames
-	triggersMu   sync.Mutex // serializes changes of .TRG and .TRN files, and Protect
+	triggerNames syncmap.Map // by folder, the first result of listTriggerNames
+	triggersMu   sync.Mutex  // serializes changes of .TRG and .TRN files, and Protect
 
-	seenOrphans sync.Map // the paths at which IsOrphan searches for partitions
-	droppedFrom sync.Map // the folders in which the removal of an InnoDB table's files may not be durable
+	seenOrphans syncmap.Map // the paths at which IsOrphan searches for partitions
+	droppedFrom syncmap.Map // the folders in which the removal of an InnoDB table's files may not be durable
 
-	suspectLists   sync.Map  // the paths of the tables that checkPartitionList examines
-	searchUnlisted sync.Once // calls findUnlisted in a read-only directory
+	suspectLists   syncmap.Map // the paths of the tables that checkPartitionList examines
+	searchUnlisted sync.Once   // calls findUnlisted in a read-only directory
 
 	ddlMu      sync.Mutex // serializes changes of definitions
 	exchangeMu sync.Mutex // held while exchangeLogFile exists; taken before ddlMu
@@ -63,10 +64,17 @@ type Dir struct {
 	recovered []string   // what recovery has done, for Audit
 
 	locks   []*os.File
-	innodb  func() (*innodb.Engine, error)
+	innodb  func() (any, error) // see innodbOf
 	myisam  *myisam.Engine
 	csv     *csv.Engine
 	archive *archive.Engine
+}
+
+// innodbOf returns the directory's InnoDB engine, which the first call opens. It is not a method, because no field or method
+// of Dir may name the engine's type; see package syncmap.
+func innodbOf(d *Dir) (*innodb.Engine, error) {
+	e, err := d.innodb()
+	return e.(*innodb.Engine), err
 }
 
 // Options configures a Dir.
@@ -169,7 +177,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	}
 	var shared *innodb.Budget
 	if o.Budget != nil {
-		d.pool, shared = o.Budget.pool, &o.Budget.engines
+		d.pool, shared = o.Budget.pool, o.Budget.engines.(*innodb.Budget)
 	} else if d.pool = buffer.New(o.PoolBytes); o.Write {
 		memlimit.PlanCache(int64(d.pool.Pages()) * buffer.PageSize)
 	}
@@ -193,11 +201,11 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		return nil, err
 	}
 	files.Resume()
-	d.innodb = sync.OnceValues(func() (*innodb.Engine, error) {
+	d.innodb = sync.OnceValues(func() (any, error) {
 		e, err := innodb.Open(innodbFolder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, SyncKeepsName: d.syncKeepsName, Replicated: o.Replica, Budget: shared,
 			Personality: d.personality, LogSize: d.logSize(), Failed: o.Failed, NoPageCleaner: path == "", ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
 		if err == nil && o.Write {
-			err = errors.Join(d.recoverDDL(e), d.settleAll(e))
+			err = errors.Join(recoverDDL(d, e), settleAll(d, e))
 		}
 		return e, err
 	})
@@ -205,7 +213,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		IsTransient: isAlterCopy})
 	d.archive, d.csv = archive.New(folder, o.Write, d.boot()), csv.New(folder, o.Write, d.boot(), o.Damaged)
 	if o.Write { // crash recovery finishes before any table is opened
-		_, err = d.innodb()
+		_, err = innodbOf(d)
 		for _, step := range []func() error{d.recoverPartitionDDL, d.recoverExchange, d.removeLeftovers, d.recoverRenames, d.markPersonality} {
 			if err == nil { // removeLeftovers would drop the copy that a failed step still needs
 				err = step()
@@ -281,7 +289,7 @@ func (d *Dir) Unclean() error {
 	if d.running != nil {
 		return d.running
 	}
-	if e, err := d.innodb(); err == nil {
+	if e, err := innodbOf(d); err == nil {
 		return e.Unclean()
 	}
 	return nil
@@ -291,7 +299,7 @@ func (d *Dir) Unclean() error {
 func (d *Dir) Close() error {
 	defer d.unlock()
 	err := errors.Join(d.myisam.Close(), d.syncDrops())
-	if e, failed := d.innodb(); failed == nil {
+	if e, failed := innodbOf(d); failed == nil {
 		err = errors.Join(err, e.Close())
 	}
 	return err

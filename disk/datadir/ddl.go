@@ -129,7 +129,7 @@ func (d *Dir) engineFor(t *disk.Table) (disk.Definer, error) {
 	}
 	switch t.Kind() {
 	case disk.InnoDB:
-		return d.innodb()
+		return innodbOf(d)
 	case disk.MyISAM:
 		if definer, ok := any(d.myisam).(disk.Definer); ok {
 			return definer, nil
@@ -270,7 +270,7 @@ func (d *Dir) checkMovable(from, to string) error {
 
 // lockForDDL calls innodb.Engine.LockForDDL if t is an InnoDB table.
 func (d *Dir) lockForDDL(t *disk.Table, waitFor ...*disk.Table) (release func(), err error) {
-	if e, err := d.innodb(); isInnoDB(t) && err == nil {
+	if e, err := innodbOf(d); isInnoDB(t) && err == nil {
 		return e.LockForDDL(waitFor...)
 	}
 	return func() {}, nil
@@ -296,7 +296,7 @@ func (d *Dir) Replace(old, by *disk.Table) error {
 
 // ReferencedBy returns the foreign keys of other tables that refer to an InnoDB table.
 func (d *Dir) ReferencedBy(t *disk.Table) ([]*disk.ForeignKeyError, error) {
-	e, err := d.innodb()
+	e, err := innodbOf(d)
 	if err != nil {
 		return nil, err
 	}
@@ -305,7 +305,7 @@ func (d *Dir) ReferencedBy(t *disk.Table) ([]*disk.ForeignKeyError, error) {
 
 // HasForeignKey reports whether a database has a foreign key with the given name.
 func (d *Dir) HasForeignKey(schema, name string) (bool, error) {
-	e, err := d.innodb()
+	e, err := innodbOf(d)
 	if err != nil {
 		return false, err
 	}

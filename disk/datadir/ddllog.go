@@ -25,7 +25,7 @@ const (
 )
 
 // recoverDDL completes or undoes an operation that an earlier release has left in ddlLogFile.
-func (d *Dir) recoverDDL(e *innodb.Engine) error {
+func recoverDDL(d *Dir, e *innodb.Engine) error {
 	data, err := d.readFile(ddlLogFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

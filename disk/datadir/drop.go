@@ -20,7 +20,7 @@ import (
 const droppedExtension = ".pnx"
 
 func (d *Dir) dropInnoDB(t *disk.Table) error {
-	return d.withDictionary(nil, func(e *innodb.Engine) error {
+	return withDictionary(d, nil, func(e *innodb.Engine) error {
 		err := d.renameDurably(t.Path+".frm", t.Path+droppedExtension)
 		if errors.Is(err, fs.ErrNotExist) { // an orphan
 			return e.Drop(t)
@@ -33,7 +33,7 @@ func (d *Dir) dropInnoDB(t *disk.Table) error {
 			return d.disk.Remove(t.Path + droppedExtension)
 		}
 		if e.Failed() == nil { // after a fatal error, only recovery can tell what the dictionary contains
-			err = errors.Join(err, d.settleDrop(e, t.Path))
+			err = errors.Join(err, settleDrop(d, e, t.Path))
 		}
 		return err
 	})
@@ -64,7 +64,7 @@ func (d *Dir) dropFiles(t *disk.Table, removeData func(*disk.Table) error) error
 }
 
 // settleDrop undoes an interrupted DROP TABLE, or completes it if it has passed its commit point.
-func (d *Dir) settleDrop(e *innodb.Engine, table string) (err error) {
+func settleDrop(d *Dir, e *innodb.Engine, table string) (err error) {
 	dropped := table + droppedExtension
 	definition, _ := d.readFile(dropped)
 	switch t, damaged := frm.Parse(definition); {

@@ -15,7 +15,7 @@ const dryRunPoolBytes = 16 << 20
 
 // DryRun opens the directory at `path` through an overlay that absorbs all writes, and then calls `check`.
 func DryRun(overlay dio.FS, path string, o Options, check func(*Dir) error) error {
-	o.dryRun, o.Budget = true, &Budget{pool: buffer.New(dryRunPoolBytes)}
+	o.dryRun, o.Budget = true, budgetWith(buffer.New(dryRunPoolBytes))
 	defer o.Budget.pool.Abandon()
 	d, err := open(overlay, path, o)
 	if err != nil {

@@ -166,7 +166,7 @@ func TestInterruptedDDLOfEarlierRelease(t *testing.T) {
 		}
 	}
 	table, err := makeFilled(d, "t", "InnoDB", 2)
-	e, _ := d.innodb()
+	e, _ := innodbOf(d)
 	expect(2, errors.Join(err, d.writeFile("s/t.pnd", nil)))
 	expect(noTable, e.DropUnsynced(table))
 	expect(noTable, m.Remove("s/t.frm"))

@@ -9,7 +9,7 @@ import (
 
 // EngineStats returns InnoDB's counters and gauges.
 func (d *Dir) EngineStats() disk.EngineStats {
-	if e, err := d.innodb(); err == nil {
+	if e, err := innodbOf(d); err == nil {
 		return e.Stats()
 	}
 	return disk.EngineStats{}
@@ -17,7 +17,7 @@ func (d *Dir) EngineStats() disk.EngineStats {
 
 // LockWaits returns the current waits for InnoDB's row locks, each with its waiting and its blocking connection.
 func (d *Dir) LockWaits() []disk.LockWait {
-	if e, err := d.innodb(); err == nil {
+	if e, err := innodbOf(d); err == nil {
 		return e.LockWaits()
 	}
 	return nil
@@ -25,7 +25,7 @@ func (d *Dir) LockWaits() []disk.LockWait {
 
 // TransactionStates describes those of the given transactions that are still open. They must come from Begin.
 func (d *Dir) TransactionStates(all []disk.Transaction) []disk.TransactionState {
-	e, err := d.innodb()
+	e, err := innodbOf(d)
 	if err != nil {
 		return nil
 	}
@@ -38,7 +38,7 @@ func (d *Dir) TransactionStates(all []disk.Transaction) []disk.TransactionState 
 
 // LongestLockWait returns for how long the oldest request for one of InnoDB's row locks has been waiting.
 func (d *Dir) LongestLockWait() time.Duration {
-	if e, err := d.innodb(); err == nil {
+	if e, err := innodbOf(d); err == nil {
 		return e.LongestLockWait()
 	}
 	return 0
@@ -46,7 +46,7 @@ func (d *Dir) LongestLockWait() time.Duration {
 
 // Deadlocks returns InnoDB's latest deadlocks, oldest first.
 func (d *Dir) Deadlocks() []*disk.Deadlock {
-	if e, err := d.innodb(); err == nil {
+	if e, err := innodbOf(d); err == nil {
 		return e.Deadlocks()
 	}
 	return nil

@@ -22,7 +22,7 @@ var enginesWithoutFiles = []disk.EngineKind{disk.Memory, disk.Blackhole, disk.Fe
 func (d *Dir) Open(t *disk.Table) (disk.OpenTable, error) {
 	switch engine := t.Kind(); {
 	case engine == disk.InnoDB:
-		e, err := d.innodb()
+		e, err := innodbOf(d)
 		if err != nil {
 			return nil, err
 		}

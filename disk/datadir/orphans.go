@@ -56,7 +56,7 @@ func tableOfPart(part string) string {
 
 // dictionary is innodb.Engine.Tables.
 func (d *Dir) dictionary() map[string]bool {
-	e, err := d.innodb()
+	e, err := innodbOf(d)
 	if err != nil {
 		return nil
 	}
@@ -166,7 +166,7 @@ func (d *Dir) isStored(part string) bool {
 }
 
 func (d *Dir) isInDictionary(part string) bool {
-	e, err := d.innodb()
+	e, err := innodbOf(d)
 	return err == nil && e.Has(part)
 }
 

@@ -186,7 +186,7 @@ func (d *Dir) partitionExists(part *disk.Table) (bool, error) {
 	if !isInnoDB(part) {
 		return d.exists(part.Path+".MYI") || d.exists(part.Path+".ARZ"), nil
 	}
-	e, err := d.innodb()
+	e, err := innodbOf(d)
 	return err == nil && e.Has(part.Path), err
 }
 

@@ -35,23 +35,23 @@ const moveRename, moveReplace, moveFiles, moveOver = "rename", "replace", "move"
 
 // withMarker runs an operation on an InnoDB table. It first waits for the transactions that have reached the tables in
 // waitFor through foreign keys.
-func (d *Dir) withMarker(table, text string, waitFor []*disk.Table, do func(e *innodb.Engine) error) error {
-	return d.withDictionary(waitFor, func(e *innodb.Engine) error {
+func withMarker(d *Dir, table, text string, waitFor []*disk.Table, do func(e *innodb.Engine) error) error {
+	return withDictionary(d, waitFor, func(e *innodb.Engine) error {
 		err := d.createMarker(table, text)
 		if err != nil {
 			return err
 		}
 		defer d.creating.Store(nil)
 		if err = do(e); err != nil && e.Failed() == nil { // after a fatal error, only recovery can tell what the dictionary contains
-			err = errors.Join(err, d.settle(e, table))
+			err = errors.Join(err, settle(d, e, table))
 		}
 		return err
 	})
 }
 
 // withDictionary is withMarker without the marker.
-func (d *Dir) withDictionary(waitFor []*disk.Table, do func(e *innodb.Engine) error) error {
-	e, err := d.innodb()
+func withDictionary(d *Dir, waitFor []*disk.Table, do func(e *innodb.Engine) error) error {
+	e, err := innodbOf(d)
 	if err != nil {
 		return err
 	}
@@ -107,11 +107,11 @@ func (d *Dir) isBeingCreated(table string) bool {
 }
 
 func (d *Dir) createInnoDB(t *disk.Table, details *disk.Details, definition []byte) error {
-	if e, err := d.innodb(); err == nil && e.Has(t.Path) {
-		return e.Create(t, details) // Create fails here; if there were a marker, d.settle would drop the existing table
+	if e, err := innodbOf(d); err == nil && e.Has(t.Path) {
+		return e.Create(t, details) // Create fails here; if there were a marker, settle would drop the existing table
 	}
 	table := t.Path
-	return d.withMarker(table, "", nil, func(e *innodb.Engine) error {
+	return withMarker(d, table, "", nil, func(e *innodb.Engine) error {
 		d.creating.Store(&table)
 		err := d.writeFile(table+".frm", definition)
 		if err == nil {
@@ -130,14 +130,14 @@ func (d *Dir) renameInnoDB(t, to *disk.Table, replace bool) error {
 	if replace {
 		kind, waitFor = moveReplace, []*disk.Table{to, t}
 	}
-	e, err := d.innodb()
+	e, err := innodbOf(d)
 	if err != nil {
 		return err
 	}
 	if !e.Has(t.Path) { // settle would assume that the table has been moved
 		return fmt.Errorf("%s: %w", t, innodb.ErrNotInDictionary)
 	}
-	return d.withMarker(t.Path, fmt.Sprintf("%s\n%s\n%d", kind, to.Path, e.TableID(t.Path)), waitFor, func(e *innodb.Engine) (err error) {
+	return withMarker(d, t.Path, fmt.Sprintf("%s\n%s\n%d", kind, to.Path, e.TableID(t.Path)), waitFor, func(e *innodb.Engine) (err error) {
 		if replace {
 			err = e.Replace(to, t)
 		} else {
@@ -202,15 +202,15 @@ func (d *Dir) finishMove(from, to string) error {
 
 // AlterInPlace gives a closed InnoDB table a new definition, which CanAlterInPlace must have accepted. `build` has the new
 // indexes, if there are any. Replacing the .frm file is the commit point.
-func (d *Dir) AlterInPlace(old, now *disk.Table, build *IndexBuild) error {
+func (d *Dir) AlterInPlace(old, now *disk.Table, build IndexBuild) error {
 	definition, err := frm.AppendChecked(nil, now)
 	if err != nil {
 		return err
 	}
-	return d.withMarker(old.Path, "", []*disk.Table{old}, func(e *innodb.Engine) error {
+	return withMarker(d, old.Path, "", []*disk.Table{old}, func(e *innodb.Engine) error {
 		err := d.writeNamedFile(old.Path+newDefinitionExtension, definition)
 		if err == nil && build != nil {
-			err = e.AttachIndexes(old, build)
+			err = e.AttachIndexes(old, build.(*innodb.IndexBuild))
 		}
 		if err == nil {
 			err = d.renameDurably(old.Path+newDefinitionExtension, old.Path+".frm")
@@ -230,7 +230,7 @@ func (d *Dir) AlterInPlace(old, now *disk.Table, build *IndexBuild) error {
 const newDefinitionExtension = ".pnf"
 
 // settle completes or undoes the operation recorded in a table's marker, and removes the marker.
-func (d *Dir) settle(e *innodb.Engine, table string) error {
+func settle(d *Dir, e *innodb.Engine, table string) error {
 	text, err := d.readFile(table + markerExtension)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -241,13 +241,13 @@ func (d *Dir) settle(e *innodb.Engine, table string) error {
 	lines := strings.Split(string(text), "\n")
 	switch moved := len(lines) == 3 && (lines[0] == moveRename || lines[0] == moveReplace); {
 	case moved && !e.Has(table) && e.Has(lines[1]):
-		return d.settleMove(e, table, lines[0], lines[1], lines[2])
+		return settleMove(d, e, table, lines[0], lines[1], lines[2])
 	case len(lines) == 3 && lines[0] == moveFiles:
 		return d.finishFileMove(table, lines[1])
 	case len(lines) == 3 && lines[0] == moveOver && !d.exists(lines[1]+".frm"):
 		return d.finishOverwrite(table, lines[1])
 	case len(text) == 0:
-		err = d.matchFiles(e, table)
+		err = matchFiles(d, e, table)
 	}
 	if err != nil {
 		return err
@@ -257,7 +257,7 @@ func (d *Dir) settle(e *innodb.Engine, table string) error {
 
 // settleMove completes the move of a table that the dictionary has under its new name. MySQL ignores markers, and may have
 // given either name to another table since.
-func (d *Dir) settleMove(e *innodb.Engine, from, kind, to, id string) error {
+func settleMove(d *Dir, e *innodb.Engine, from, kind, to, id string) error {
 	switch {
 	case !d.exists(from + ".frm"):
 	case kind == moveRename && d.exists(to+".frm"): // the .frm file of `from` is not needed, or is another table's
@@ -271,7 +271,7 @@ func (d *Dir) settleMove(e *innodb.Engine, from, kind, to, id string) error {
 
 // matchFiles removes a table's files if the dictionary lacks the table. Otherwise it updates the dictionary to match
 // the .frm file.
-func (d *Dir) matchFiles(e *innodb.Engine, table string) error {
+func matchFiles(d *Dir, e *innodb.Engine, table string) error {
 	if err := d.removeUnsynced(table + newDefinitionExtension); err != nil {
 		return err
 	}
@@ -291,15 +291,15 @@ func (d *Dir) matchFiles(e *innodb.Engine, table string) error {
 }
 
 // settleAll settles the operations that a crash has interrupted.
-func (d *Dir) settleAll(e *innodb.Engine) error {
+func settleAll(d *Dir, e *innodb.Engine) error {
 	schemas, err := d.SchemaNames()
 	for _, s := range schemas {
 		files, _ := d.disk.List(path.Clean(s.Path)) // removeLeftovers reports a failure
 		for _, f := range files {
 			if name, ok := strings.CutSuffix(f.Name(), markerExtension); ok && err == nil {
-				err = d.settle(e, s.Path+name)
+				err = settle(d, e, s.Path+name)
 			} else if name, ok := strings.CutSuffix(f.Name(), droppedExtension); ok && err == nil {
-				err = d.settleDrop(e, s.Path+name)
+				err = settleDrop(d, e, s.Path+name)
 			}
 		}
 	}

@@ -64,7 +64,7 @@ func (d *Dir) checkPersonality() error {
 // markPersonality marks the system tablespace of a directory that has a PersonalityFile. The mark keeps MySQL 5.5 and
 // earlier releases out, and reveals the loss of that file.
 func (d *Dir) markPersonality() error {
-	e, err := d.innodb()
+	e, err := innodbOf(d)
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func CheckAges(folder dio.FS) (c AgeCheck) {
 
 // Finish completes the check once the directory is open and its dictionary is loaded.
 func (c *AgeCheck) Finish(d *Dir) {
-	if e, err := d.innodb(); err == nil {
+	if e, err := innodbOf(d); err == nil {
 		c.Outdated = e.FindReplacedFile(c.absent)
 	}
 }
@@ -49,12 +49,14 @@ func (c *AgeCheck) Finish(d *Dir) {
 // A Budget is the memory that the directories of one node share: the buffer pool, and the limit on uncommitted changes.
 type Budget struct {
 	pool    *buffer.Pool
-	engines innodb.Budget
+	engines any // an *innodb.Budget; see innodbOf
 }
+
+func budgetWith(pool *buffer.Pool) *Budget { return &Budget{pool: pool, engines: new(innodb.Budget)} }
 
 // NewBudget returns a Budget with one buffer pool. A size of 0 means the default.
 func NewBudget(poolBytes int64) *Budget {
-	b := &Budget{pool: buffer.New(cmp.Or(poolBytes, defaultPoolBytes))}
+	b := budgetWith(buffer.New(cmp.Or(poolBytes, defaultPoolBytes)))
 	memlimit.PlanCache(int64(b.pool.Pages()) * buffer.PageSize)
 	return b
 }
@@ -65,7 +67,7 @@ func (d *Dir) SyncMyISAM() error { return d.myisam.Sync() }
 // TableID returns InnoDB's number for a table, and 0 for other engines. For a partitioned table it returns a hash of
 // the numbers of all partitions.
 func (d *Dir) TableID(t *disk.Table) uint64 {
-	e, err := d.innodb()
+	e, err := innodbOf(d)
 	if err != nil {
 		return 0
 	}
@@ -134,7 +136,7 @@ func (d *Dir) CheckFiles(schema, table string) error {
 		}
 	}
 	for _, path := range paths {
-		if e, err := d.innodb(); err == nil && e.HasOwnFile(path) && !d.exists(path+".ibd") {
+		if e, err := innodbOf(d); err == nil && e.HasOwnFile(path) && !d.exists(path+".ibd") {
 			return fmt.Errorf("%s.ibd: %w", path, innodb.ErrTablespaceMissing)
 		}
 	}
@@ -150,7 +152,7 @@ func (d *Dir) Failed() error {
 	if err := d.halfDone.Load(); err != nil {
 		return *err
 	}
-	e, err := d.innodb()
+	e, err := innodbOf(d)
 	if err != nil {
 		return err
 	}
@@ -159,7 +161,7 @@ func (d *Dir) Failed() error {
 
 // AllowSpilling is innodb.Engine.AllowSpilling.
 func (d *Dir) AllowSpilling(allowed bool) {
-	if e, err := d.innodb(); err == nil {
+	if e, err := innodbOf(d); err == nil {
 		e.AllowSpilling(allowed)
 	}
 }

@@ -26,7 +26,7 @@ const scratchPrefix = "/"
 // OpenScratch returns an empty Scratch that stores its large files in tempDir.
 func OpenScratch(tempDir string) (*Scratch, error) {
 	folder := &scratchFS{tempDir: tempDir, files: map[string]*scratchFile{}}
-	d, err := OpenFolder(folder, Options{Write: true, scratch: true, Budget: &Budget{pool: buffer.New(0)}})
+	d, err := OpenFolder(folder, Options{Write: true, scratch: true, Budget: budgetWith(buffer.New(0))})
 	if err != nil {
 		folder.clear()
 		return nil, err

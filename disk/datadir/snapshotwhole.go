@@ -42,7 +42,7 @@ func (d *Dir) ExpectWhole(s *Snapshot) {
 	for _, f := range s.files {
 		s.whole.sizes[f.Name] = f.Size
 	}
-	if e, err := d.innodb(); err == nil && e.HasSystemFiles() {
+	if e, err := innodbOf(d); err == nil && e.HasSystemFiles() {
 		s.whole.innodb[systemTablespace], s.whole.innodb["ib_logfile0"] = true, true
 	}
 	for part, hasOwnFile := range s.whole.dictionary {

@@ -39,7 +39,7 @@ type savepoint struct {
 // Begin starts a transaction over all tables of the directory. A caller that may write must commit or roll back
 // before Close.
 func (d *Dir) Begin(o disk.TransactionOptions) (disk.Transaction, error) {
-	e, err := d.innodb()
+	e, err := innodbOf(d)
 	if err != nil {
 		return nil, err
 	}
@@ -155,11 +155,15 @@ func (t *transaction) ExpectRows(r disk.OpenTable, rows int) error {
 }
 
 // BeginLoad is innodb.Transaction.BeginLoad. It returns nil for a table of another engine.
-func (t *transaction) BeginLoad(r disk.OpenTable, skipDuplicates bool) (*Load, error) {
+func (t *transaction) BeginLoad(r disk.OpenTable, skipDuplicates bool) (Load, error) {
 	if partitioned.Of(r) != nil || !isInnoDB(r.Table()) {
 		return nil, nil
 	}
-	return t.parts[0].(*innodb.Transaction).BeginLoad(r, skipDuplicates)
+	load, err := t.parts[0].(*innodb.Transaction).BeginLoad(r, skipDuplicates)
+	if load == nil {
+		return nil, err
+	}
+	return load, err
 }
 
 // wrapFullError adds the table's name to an out-of-space error.
@@ -325,7 +329,7 @@ func (t *transaction) CommitWith(o disk.CommitOptions) error {
 
 // Commits returns the stage through which all commits pass, or nil if InnoDB cannot be written.
 func (d *Dir) Commits() disk.CommitPipeline {
-	e, err := d.innodb()
+	e, err := innodbOf(d)
 	if err != nil {
 		return nil
 	}

@@ -78,7 +78,7 @@ func (d *Dir) checkListed(table string, parts []string) error {
 
 // tableID returns a partition's ID in InnoDB's dictionary, or 0 if it is not there. Newer tables have higher IDs.
 func (d *Dir) tableID(part string) uint64 {
-	if e, err := d.innodb(); err == nil {
+	if e, err := innodbOf(d); err == nil {
 		return e.TableID(part)
 	}
 	return 0

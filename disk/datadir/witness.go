@@ -64,7 +64,7 @@ func (d *Dir) ensureStamp() (string, error) {
 	if stamp, err := d.readStamp(); err != nil || stamp != "" {
 		return stamp, err
 	}
-	e, err := d.innodb()
+	e, err := innodbOf(d)
 	if err != nil {
 		return "", err
 	}

@@ -25,10 +25,10 @@ func (m *Table) Scan(s *disk.Scan) (disk.Cursor, error) {
 	defer m.mu.Unlock()
 	c := &cursor{row: disk.Row{Form: disk.FormIndex}}
 	c.row.ID = c.id[:]
-	if s.Index < 0 || m.indexes[s.Index] == nil {
-		c.nextBatch = scanRows(m.rows.Clone(), s.FromID)
+	if s.Index < 0 || m.indexes[s.Index].IsNil() {
+		c.nextBatch = scanRows(Deref(m.rows).Clone(), s.FromID)
 	} else {
-		c.nextBatch = m.keys[s.Index].scanRange(m.indexes[s.Index].Clone(), s, len(m.definition.Columns))
+		c.nextBatch = scanRange(m.keys[s.Index], Deref(m.indexes[s.Index]).Clone(), s, len(m.definition.Columns))
 	}
 	return c, nil
 }
@@ -50,7 +50,7 @@ func scanRows(rows *Tree[*record], fromID []byte) func([]*record) []*record {
 }
 
 // scanRange returns a function that fetches batches of the rows between the bounds of a scan.
-func (k *indexKey) scanRange(rows *Tree[indexEntry], s *disk.Scan, columns int) func([]*record) []*record {
+func scanRange(k *indexKey, rows *Tree[indexEntry], s *disk.Scan, columns int) func([]*record) []*record {
 	next := k.boundEntry(s.Low, columns, s.LowOpen)
 	end := k.boundEntry(s.High, columns, !s.HighOpen)
 	done := false

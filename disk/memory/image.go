@@ -21,7 +21,7 @@ func (m *Table) Image() []byte {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	image := varbin.AppendUints(varbin.AppendBytes(nil, m.layout()), m.autoIncrement, m.limit)
-	m.rows.AscendGreaterOrEqual(&record{}, func(r *record) bool {
+	Deref(m.rows).AscendGreaterOrEqual(&record{}, func(r *record) bool {
 		for _, v := range r.values {
 			if image = varbin.AppendFlags(image, v != nil); v != nil {
 				image = varbin.AppendBytes(image, v)

@@ -35,7 +35,7 @@ func (m *Table) SetLimit(bytes uint64) {
 // checkSizeLimit rejects another row when the table is full. It counts only the values, whereas MySQL counts more, so
 // every table that fits in MySQL also fits here.
 func (m *Table) checkSizeLimit() error {
-	if m.limit > 0 && uint64(m.bytes-int64(m.rows.Len())*rowBytes) >= m.limit {
+	if m.limit > 0 && uint64(m.bytes-int64(Deref(m.rows).Len())*rowBytes) >= m.limit {
 		return &disk.FullError{Table: m.definition.Name, Err: errLimit}
 	}
 	return nil

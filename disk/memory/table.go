@@ -15,12 +15,12 @@ type Table struct {
 	undoable   bool
 
 	mu            sync.Mutex
-	rows          *Tree[*record]
+	rows          TreeRef[*record]
 	keys          []*indexKey
-	indexes       []*Tree[indexEntry] // nil for an unordered index
-	lastRowNumber uint64              // number of the last row
-	freed         []uint64            // numbers of deleted rows, which new rows reuse in LIFO order
-	autoIncrement uint64              // the last value generated
+	indexes       []TreeRef[indexEntry] // nil for an unordered index
+	lastRowNumber uint64                // number of the last row
+	freed         []uint64              // numbers of deleted rows, which new rows reuse in LIFO order
+	autoIncrement uint64                // the last value generated
 	bytes         int64
 	meter         memlimit.Meter
 	limit         uint64 // on the bytes of values; 0 means none
@@ -43,11 +43,11 @@ func New(t *disk.Table, undoable bool) *Table {
 }
 
 func (m *Table) clear() {
-	m.rows = NewTree(func(a, b *record) bool { return a.number < b.number })
-	m.indexes = make([]*Tree[indexEntry], len(m.keys))
+	m.rows = NewTreeRef(func(a, b *record) bool { return a.number < b.number })
+	m.indexes = make([]TreeRef[indexEntry], len(m.keys))
 	for i, k := range m.keys {
 		if m.definition.Indexes[i].Ordered() {
-			m.indexes[i] = NewTree(func(a, b indexEntry) bool { return k.compare(a, b) < 0 })
+			m.indexes[i] = NewTreeRef(func(a, b indexEntry) bool { return k.compare(a, b) < 0 })
 		}
 	}
 	m.bytes = 0
@@ -65,7 +65,7 @@ func (m *Table) Truncate() {
 func (m *Table) ResetRowOrder() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.rows.Len() == 0 {
+	if Deref(m.rows).Len() == 0 {
 		m.freed = nil
 	}
 	return nil
@@ -78,7 +78,7 @@ func (m *Table) Close() error       { return nil }
 func (m *Table) Count() int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return int64(m.rows.Len())
+	return int64(Deref(m.rows).Len())
 }
 
 func (m *Table) Bytes() int64 {
@@ -94,20 +94,20 @@ func (m *Table) Add(values [][]byte) {
 }
 
 func (m *Table) put(r *record) {
-	m.rows.ReplaceOrInsert(r)
+	Deref(m.rows).ReplaceOrInsert(r)
 	for _, x := range m.indexes {
-		if x != nil {
-			x.ReplaceOrInsert(indexEntry{record: r})
+		if !x.IsNil() {
+			Deref(x).ReplaceOrInsert(indexEntry{record: r})
 		}
 	}
 	m.bytes += r.size()
 }
 
 func (m *Table) remove(r *record) {
-	m.rows.Delete(r)
+	Deref(m.rows).Delete(r)
 	for _, x := range m.indexes {
-		if x != nil {
-			x.Delete(indexEntry{record: r})
+		if !x.IsNil() {
+			Deref(x).Delete(indexEntry{record: r})
 		}
 	}
 	m.bytes -= r.size()
@@ -126,11 +126,11 @@ func (r *record) size() int64 {
 // findDuplicate returns the unique index in which r conflicts with another row, or -1. The row `but` is ignored.
 func (m *Table) findDuplicate(r, but *record) int {
 	for i, k := range m.keys {
-		if !k.unique || m.indexes[i] == nil || k.hasNull(r) {
+		if !k.unique || m.indexes[i].IsNil() || k.hasNull(r) {
 			continue
 		}
 		found := false
-		m.indexes[i].AscendGreaterOrEqual(indexEntry{record: r, parts: len(k.columns)}, func(e indexEntry) bool {
+		Deref(m.indexes[i]).AscendGreaterOrEqual(indexEntry{record: r, parts: len(k.columns)}, func(e indexEntry) bool {
 			if k.compare(indexEntry{record: r, parts: len(k.columns)}, indexEntry{record: e.record, parts: len(k.columns)}) != 0 {
 				return false
 			}
@@ -183,7 +183,7 @@ func (m *Table) insert(values [][]byte) (*record, error) {
 func (m *Table) replaceRow(id []byte, to [][]byte) (old, now *record, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	old, ok := m.rows.Get(&record{number: binary.BigEndian.Uint64(id)})
+	old, ok := Deref(m.rows).Get(&record{number: binary.BigEndian.Uint64(id)})
 	if !ok {
 		return nil, nil, nil
 	}

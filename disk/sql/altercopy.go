@@ -24,10 +24,10 @@ import (
 // table with it.
 type copyAlter struct {
 	*alterPlan
-	made      *planner.Source    // the new table; nil before it is created and after swap has installed it
-	noted     *notedCopy         // nil outside a cluster
-	log       *datadir.ChangeLog // nil unless the copy is online
-	mode      eval.Mode          // with which the rows are converted
+	made      *planner.Source   // the new table; nil before it is created and after swap has installed it
+	noted     *notedCopy        // nil outside a cluster
+	log       datadir.ChangeLog // nil unless the copy is online
+	mode      eval.Mode         // with which the rows are converted
 	copied    uint64
 	sorted    bool // replicaCopyOrder determines the order of the rows
 	unchecked bool // MySQL 5.5 would leave the rows in place, and so not check their values
@@ -117,7 +117,7 @@ func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 	if c.copied, err = s.copyRows(source, c.made, d, c.log, order, c.lost, ignore); err != nil {
 		return err
 	}
-	if s.dmlState.Dropped > 0 && s.variables.ForeignKeyChecks && dmlHost(s).IsReferenced(source) { // the duplicates that IGNORE drops may have children
+	if s.dmlState.Dropped > 0 && s.variables.ForeignKeyChecks && (dmlHost{s.Session}).IsReferenced(source) { // the duplicates that IGNORE drops may have children
 		return errno.New(errno.RowIsReferenced)
 	}
 	if s.server.replica == nil && !c.temporary && c.dependedOnRowOrder() {
@@ -273,7 +273,7 @@ type tableReplacer interface {
 }
 
 // copyRows copies all rows, converting the values of columns whose type has changed. log may be nil.
-func (s schemaChange) copyRows(from, to *planner.Source, d *ddl.Builder, log *datadir.ChangeLog, ordered []ast.OrderItem, lost []int, ignore bool) (copied uint64, err error) {
+func (s schemaChange) copyRows(from, to *planner.Source, d *ddl.Builder, log datadir.ChangeLog, ordered []ast.OrderItem, lost []int, ignore bool) (copied uint64, err error) {
 	w, err := s.openWriter(s.newEvalContext(s.newPlanner(nil), nil), to, to.Name, mdl.SharedWrite, ignore)
 	if err != nil {
 		return 0, err
@@ -293,7 +293,7 @@ func (s schemaChange) copyRows(from, to *planner.Source, d *ddl.Builder, log *da
 }
 
 // scanForCopy returns all rows of a table, in the order of ALTER TABLE … ORDER BY if there is one.
-func (s schemaChange) scanForCopy(from *planner.Source, log *datadir.ChangeLog, ordered []ast.OrderItem) (disk.Cursor, error) {
+func (s schemaChange) scanForCopy(from *planner.Source, log datadir.ChangeLog, ordered []ast.OrderItem) (disk.Cursor, error) {
 	if log != nil {
 		return log.Snapshot()
 	}

@@ -16,8 +16,8 @@ import (
 // An inPlaceAlterer is a Directory that changes a table's definition and indexes without copying its rows.
 type inPlaceAlterer interface {
 	CanAlterInPlace(r disk.OpenTable, now *disk.Table) bool
-	BeginIndexBuild(r disk.OpenTable, now *disk.Table, o disk.TransactionOptions) *datadir.IndexBuild
-	AlterInPlace(old, now *disk.Table, build *datadir.IndexBuild) error
+	BeginIndexBuild(r disk.OpenTable, now *disk.Table, o disk.TransactionOptions) datadir.IndexBuild
+	AlterInPlace(old, now *disk.Table, build datadir.IndexBuild) error
 }
 
 // renameInPlaceBytes is the size that a table must reach for its columns to be renamed in place. A smaller table is
@@ -49,8 +49,8 @@ type inPlaceAlter struct {
 	dir     inPlaceAlterer
 	source  *planner.Source
 	now     *disk.Table
-	indexes *datadir.IndexBuild // nil if the new definition adds no index
-	step    *definitionStep     // nil unless the session is a leader
+	indexes datadir.IndexBuild // nil if the new definition adds no index
+	step    *definitionStep    // nil unless the session is a leader
 }
 
 func (m *inPlaceAlter) build() (err error) {
@@ -96,7 +96,7 @@ func (m *inPlaceAlter) describeDuplicate(err error) error {
 }
 
 // beginIndexBuild starts building the new indexes. It returns nil if the new definition, `now`, adds no index.
-func (s schemaChange) beginIndexBuild(dir inPlaceAlterer, source *planner.Source, now *disk.Table, killed func() <-chan struct{}) *datadir.IndexBuild {
+func (s schemaChange) beginIndexBuild(dir inPlaceAlterer, source *planner.Source, now *disk.Table, killed func() <-chan struct{}) datadir.IndexBuild {
 	now.Path = source.Table.Path
 	wait, _ := s.locks.owner.WaitLimit()
 	return dir.BeginIndexBuild(source.Rows, now, disk.TransactionOptions{LockWait: wait, Connection: s.client.ID, Killed: killed})
@@ -105,7 +105,7 @@ func (s schemaChange) beginIndexBuild(dir inPlaceAlterer, source *planner.Source
 // buildIndexes runs a build until only a little work remains; that work is done under the exclusive lock. It waits
 // for other transactions without blocking any session, so that the request for the exclusive lock does not queue behind
 // a dump or another long transaction.
-func (s schemaChange) buildIndexes(source *planner.Source, build *datadir.IndexBuild, step *definitionStep) error {
+func (s schemaChange) buildIndexes(source *planner.Source, build datadir.IndexBuild, step *definitionStep) error {
 	awaitFollowers := func() error { return nil }
 	if s.sendsSteps() {
 		awaitFollowers = s.shareWork(source, nil, step)
@@ -123,7 +123,7 @@ func (s schemaChange) buildIndexes(source *planner.Source, build *datadir.IndexB
 	return err
 }
 
-func (s schemaChange) runIndexBuild(source *planner.Source, build *datadir.IndexBuild) error {
+func (s schemaChange) runIndexBuild(source *planner.Source, build datadir.IndexBuild) error {
 	err := s.waitForWriters(source)
 	if err == nil {
 		err = build.Run()
@@ -145,7 +145,7 @@ func (s schemaChange) waitForHolders(source *planner.Source, mode mdl.Mode) erro
 }
 
 // finishInPlace replaces a table's definition, and records the step. The parameters `build` and `step` may be nil.
-func (s schemaChange) finishInPlace(dir inPlaceAlterer, source *planner.Source, now *disk.Table, build *datadir.IndexBuild, step *definitionStep) error {
+func (s schemaChange) finishInPlace(dir inPlaceAlterer, source *planner.Source, now *disk.Table, build datadir.IndexBuild, step *definitionStep) error {
 	if err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive); err != nil {
 		return err
 	}

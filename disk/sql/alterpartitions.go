@@ -142,7 +142,7 @@ func (f *follower) alterStoredPartitions(step *definitionStep) error {
 	if err != nil {
 		return err
 	}
-	source, err := f.lockAndFind(step.Schema, step.Name, mdl.Exclusive)
+	source, err := f.session.lockAndFind(step.Schema, step.Name, mdl.Exclusive)
 	if err != nil {
 		return err
 	}
@@ -150,5 +150,5 @@ func (f *follower) alterStoredPartitions(step *definitionStep) error {
 		return errOtherDefinition
 	}
 	now.Path = source.Table.Path
-	return runAlter(&partitionAlter{session: f.schemaChange(), dir: f.replica.dir, source: source, now: now, details: step.details(), emptied: step.Emptied})
+	return runAlter(&partitionAlter{session: f.session.schemaChange(), dir: f.replica.dir, source: source, now: now, details: step.details(), emptied: step.Emptied})
 }

@@ -28,28 +28,28 @@ func (s masterCommands) execFlushLogs(q *ast.Flush, out Output) error {
 	rest.What = slices.DeleteFunc(slices.Clone(q.What), func(what ast.FlushOption) bool { return what == ast.FlushMaster })
 	var err error
 	if len(rest.What) < len(q.What) {
-		err = s.server.resetMaster()
+		err = s.session.server.resetMaster()
 	} else {
-		err = s.server.master.shared.Log.Rotate()
+		err = s.session.server.master.shared.Log.Rotate()
 	}
 	if errors.Is(err, logfiles.ErrNoMoreNames) {
-		return errno.New(errno.NoUniqueLogfile, strings.TrimRight(s.server.master.shared.Log.Files().End().File, ".0123456789"))
+		return errno.New(errno.NoUniqueLogfile, strings.TrimRight(s.session.server.master.shared.Log.Files().End().File, ".0123456789"))
 	}
 	if err != nil {
 		return err
 	}
-	return s.schemaChange().execDDL(&rest, nil, out)
+	return s.session.schemaChange().execDDL(&rest, nil, out)
 }
 
 // execReset executes RESET on a server that has a binary log or GTIDs.
 func (s masterCommands) execReset(q *ast.Reset, out Output) error {
 	rest := &ast.Reset{What: slices.DeleteFunc(slices.Clone(q.What), func(what ast.ResetOption) bool { return what == ast.ResetMaster })}
 	if len(rest.What) < len(q.What) {
-		if err := s.server.resetMaster(); err != nil {
+		if err := s.session.server.resetMaster(); err != nil {
 			return err
 		}
 	}
-	return s.schemaChange().execDDL(rest, nil, out)
+	return s.session.schemaChange().execDDL(rest, nil, out)
 }
 
 func (s *Server) resetMaster() error {
@@ -62,13 +62,13 @@ func (s *Server) resetMaster() error {
 
 // execPurge executes PURGE BINARY LOGS. It keeps the files that a slave is reading.
 func (s masterCommands) execPurge(q *ast.Purge, parameters []values.Value) error {
-	log := s.server.master.shared.Log
+	log := s.session.server.master.shared.Log
 	var purged []logfiles.FileInfo
 	var err error
 	if q.Before == nil {
 		purged, err = log.PurgeTo(q.To)
 	} else {
-		v, _, failed := s.evalExpr(q.Before, parameters)
+		v, _, failed := s.session.evalExpr(q.Before, parameters)
 		if failed != nil {
 			return failed
 		}
@@ -76,19 +76,19 @@ func (s masterCommands) execPurge(q *ast.Purge, parameters []values.Value) error
 		if v.IsNull() || kind == values.Null {
 			return errno.New(errno.WrongArguments, "PURGE LOGS BEFORE")
 		}
-		seconds, _ := m.Unix(s.evalSession.Zone)
+		seconds, _ := m.Unix(s.session.evalSession.Zone)
 		purged, err = log.PurgeBefore(time.Unix(seconds, 0))
 	}
 	for _, f := range purged {
 		if f.Missing {
-			s.warn("Warning", errno.New(errno.LogPurgeNoFile, f.Path))
+			s.session.warn("Warning", errno.New(errno.LogPurgeNoFile, f.Path))
 		}
 	}
 	switch {
 	case errors.Is(err, logfiles.ErrNotInIndex):
 		return errno.New(errno.UnknownTargetBinlog)
 	case err != nil:
-		s.warn("Warning", &errno.Error{Code: errno.BinlogPurgeFatalErr, State: errno.State(errno.BinlogPurgeFatalErr), Text: err.Error()})
+		s.session.warn("Warning", &errno.Error{Code: errno.BinlogPurgeFatalErr, State: errno.State(errno.BinlogPurgeFatalErr), Text: err.Error()})
 		return errno.New(errno.BinlogPurgeFatalErr)
 	}
 	return nil
@@ -97,7 +97,7 @@ func (s masterCommands) execPurge(q *ast.Purge, parameters []values.Value) error
 // showMaster executes the SHOW statements of a master. The result `handled` is false for other statements. It is also
 // false for the statements that are answered elsewhere when there is no binary log.
 func (s masterCommands) showMaster(q *ast.Show, parameters []values.Value, out Output) (handled bool, err error) {
-	shared := s.server.master.shared
+	shared := s.session.server.master.shared
 	switch {
 	case q.What == ast.ShowSlaveHosts:
 		return true, s.showSlaveHosts(out)
@@ -110,7 +110,7 @@ func (s masterCommands) showMaster(q *ast.Show, parameters []values.Value, out O
 		for _, f := range shared.Log.Files().List() {
 			rows = append(rows, []values.Value{stringValue(f.Name), values.OfUint(uint64(f.Size))})
 		}
-		return true, s.sendRows(out, []Column{results.StringColumn("Log_name", 255), unsignedColumn("File_size", 20)}, rows...)
+		return true, s.session.sendRows(out, []Column{results.StringColumn("Log_name", 255), unsignedColumn("File_size", 20)}, rows...)
 	case q.What == ast.ShowBinlogEvents:
 		return true, s.showLogEvents(shared.Log.Files(), q, parameters, out)
 	}
@@ -118,10 +118,10 @@ func (s masterCommands) showMaster(q *ast.Show, parameters []values.Value, out O
 }
 
 func (s masterCommands) showMasterStatus(out Output) error {
-	shared := s.server.master.shared
+	shared := s.session.server.master.shared
 	end, executed := shared.Log.End()
-	if s.onlyReads() && s.locks.lockedTables != nil {
-		end, executed = s.replica.pinnedAt, s.replica.pinnedGTIDs
+	if s.session.onlyReads() && s.session.locks.lockedTables != nil {
+		end, executed = s.session.replica.pinnedAt, s.session.replica.pinnedGTIDs
 	}
 	columns := []Column{results.StringColumn("File", 512), unsignedColumn("Position", 20), results.StringColumn("Binlog_Do_DB", 255), results.StringColumn("Binlog_Ignore_DB", 255)}
 	row := []values.Value{stringValue(end.File), values.OfUint(end.Offset), stringValue(strings.Join(shared.Filter.Do, ",")), stringValue(strings.Join(shared.Filter.Ignore, ","))}
@@ -129,7 +129,7 @@ func (s masterCommands) showMasterStatus(out Output) error {
 		text := executed.String()
 		out, columns, row = added.Output, append(columns, results.StringColumn("Executed_Gtid_Set", len(text))), append(row, stringValue(text))
 	}
-	return s.sendRows(out, columns, row)
+	return s.session.sendRows(out, columns, row)
 }
 
 // unsignedColumn returns an INT UNSIGNED column, or a BIGINT UNSIGNED column if the width exceeds ten digits.
@@ -143,7 +143,7 @@ func unsignedColumn(name string, digits int) Column {
 
 func (s masterCommands) showSlaveHosts(out Output) error {
 	columns := []Column{unsignedColumn("Server_id", 10), results.StringColumn("Host", 20), unsignedColumn("Port", 7), unsignedColumn("Master_id", 10)}
-	secrets := s.server.master.showPasswords
+	secrets := s.session.server.master.showPasswords
 	if secrets {
 		columns = slices.Insert(columns, 2, results.StringColumn("User", 20), results.StringColumn("Password", 20))
 	}
@@ -152,7 +152,7 @@ func (s masterCommands) showSlaveHosts(out Output) error {
 		out, columns = added.Output, withAddedColumns(added.show, columns)
 	}
 	var rows [][]values.Value
-	for _, h := range s.server.master.Hosts() {
+	for _, h := range s.session.server.master.Hosts() {
 		row := []values.Value{values.OfUint(uint64(h.ServerID)), stringValue(h.Name), values.OfUint(uint64(h.Port)), values.OfUint(uint64(h.MasterID))}
 		if secrets {
 			row = slices.Insert(row, 2, stringValue(h.User), stringValue(h.Password))
@@ -162,7 +162,7 @@ func (s masterCommands) showSlaveHosts(out Output) error {
 		}
 		rows = append(rows, row)
 	}
-	return s.sendRows(out, columns, rows...)
+	return s.session.sendRows(out, columns, rows...)
 }
 
 func logEventColumns() []Column {
@@ -191,7 +191,7 @@ func (s masterCommands) showLogEvents(files *logfiles.Set, q *ast.Show, paramete
 	err = out.Columns(logEventColumns())
 	for err == nil && count > 0 {
 		select {
-		case <-s.evalSession.Killed:
+		case <-s.session.evalSession.Killed:
 			return disk.ErrKilled
 		default:
 		}
@@ -215,8 +215,8 @@ func (s masterCommands) showLogEvents(files *logfiles.Set, q *ast.Show, paramete
 	if err != nil {
 		return err
 	}
-	s.evalSession.RowCount = -1
-	st := s.okStatus()
+	s.session.evalSession.RowCount = -1
+	st := s.session.okStatus()
 	st.EndsResultSet = true
 	return out.End(st)
 }
@@ -228,11 +228,11 @@ func (s masterCommands) evalLimit(limit *ast.Limit, parameters []values.Value) (
 	}
 	var v values.Value
 	if limit.Offset != nil {
-		if v, _, err = s.evalExpr(limit.Offset, parameters); err != nil {
+		if v, _, err = s.session.evalExpr(limit.Offset, parameters); err != nil {
 			return 0, 0, err
 		}
 		offset = v.Uint()
 	}
-	v, _, err = s.evalExpr(limit.Count, parameters)
+	v, _, err = s.session.evalExpr(limit.Count, parameters)
 	return offset, v.Uint(), err
 }

@@ -14,11 +14,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-type session = Session // lets programHost embed a Session and also have a method named Session
-
 // A programHost executes the statements of a stored program in a session.
 type programHost struct {
-	*session
+	session     *Session
 	out         Output
 	parameters  []values.Value // of the prepared CALL
 	interrupted Output         // the Output of a result set that an error has left open
@@ -28,25 +26,25 @@ func (s *Session) newProgramHost(out Output) *programHost {
 	return &programHost{session: s, out: out}
 }
 
-func (h *programHost) Session() *eval.Session { return &h.evalSession }
+func (h *programHost) Session() *eval.Session { return &h.session.evalSession }
 
 // withLocals runs the callback with the variables of a program in scope.
 func (h *programHost) withLocals(l *programs.Locals, do func() error) error {
-	locals, usedTable := h.calls.locals, h.stmt.usedTable
-	defer func() { h.calls.locals, h.stmt.usedTable = locals, usedTable }()
-	h.calls.locals, h.stmt.usedTable = l, false
-	if !h.calls.inSubStatement() { // each step of a procedure is a statement of its own
-		clear(h.stmt.tablesInUse)
+	locals, usedTable := h.session.calls.locals, h.session.stmt.usedTable
+	defer func() { h.session.calls.locals, h.session.stmt.usedTable = locals, usedTable }()
+	h.session.calls.locals, h.session.stmt.usedTable = l, false
+	if !h.session.calls.inSubStatement() { // each step of a procedure is a statement of its own
+		clear(h.session.stmt.tablesInUse)
 	}
 	err := do()
-	h.tableLocking().endIfDeadlocked(err)
-	if h.stmt.usedTable {
-		h.stmt.warnings.ClearEarlier()
+	h.session.tableLocking().endIfDeadlocked(err)
+	if h.session.stmt.usedTable {
+		h.session.stmt.warnings.ClearEarlier()
 	}
-	if !h.calls.inSubStatement() {
-		h.releaseStatementLocks()
+	if !h.session.calls.inSubStatement() {
+		h.session.releaseStatementLocks()
 	}
-	return toHandlerError(err, h.calls.inSubStatement())
+	return toHandlerError(err, h.session.calls.inSubStatement())
 }
 
 // RunStatement executes one statement of a program. Any result set that the statement sends is marked as being followed
@@ -54,18 +52,18 @@ func (h *programHost) withLocals(l *programs.Locals, do func() error) error {
 func (h *programHost) RunStatement(s ast.Statement, l *programs.Locals) error {
 	return h.withLocals(l, func() error {
 		if l.InSubStatement() {
-			defer func(kept dml.Progress) { h.dmlState.Progress = kept }(h.dmlState.Progress)
+			defer func(kept dml.Progress) { h.session.dmlState.Progress = kept }(h.session.dmlState.Progress)
 		}
-		h.dmlState.Begin()
-		if h.beginProgramStatement(); l.Source != nil && !h.calls.inSubStatement() {
-			defer h.swapProcessQuery(h.swapProcessQuery(l.Source.Text))
+		h.session.dmlState.Begin()
+		if h.session.beginProgramStatement(); l.Source != nil && !h.session.calls.inSubStatement() {
+			defer h.session.swapProcessQuery(h.session.swapProcessQuery(l.Source.Text))
 		}
 		out := &programOutput{out: h.out}
-		err := h.authorizeAndRun(s, nil, out)
+		err := h.session.authorizeAndRun(s, nil, out)
 		if out.open {
 			h.interrupted = out
 		}
-		h.dmlState.StrictWriter, h.dmlState.StrictError = nil, nil // the program may evaluate an expression next
+		h.session.dmlState.StrictWriter, h.session.dmlState.StrictError = nil, nil // the program may evaluate an expression next
 		return err
 	})
 }
@@ -91,18 +89,18 @@ func (s *Session) beginProgramStatement() {
 }
 
 func (h *programHost) AdvanceClock() {
-	if h.variables.Timestamp == 0 && !h.calls.inSubStatement() {
-		h.evalSession.Now = time.Now().In(h.evalSession.Zone)
+	if h.session.variables.Timestamp == 0 && !h.session.calls.inSubStatement() {
+		h.session.evalSession.Now = time.Now().In(h.session.evalSession.Zone)
 	}
 }
 
-func (h *programHost) InStrictWrite() bool { return h.calls.inStrictWrite }
+func (h *programHost) InStrictWrite() bool { return h.session.calls.inStrictWrite }
 
 func (h *programHost) EvalExpr(e ast.Expr, l *programs.Locals) (v values.Value, t *values.Type, err error) {
 	err = h.withLocals(l, func() error {
-		defer h.leaveScope(h.enterScope(nil, e))
-		v, t, err = h.evalExpr(e, h.parameters)
-		h.stmt.usedTable = false // an expression is not a statement, so reading its tables does not clear the warnings
+		defer h.session.leaveScope(h.session.enterScope(nil, e))
+		v, t, err = h.session.evalExpr(e, h.parameters)
+		h.session.stmt.usedTable = false // an expression is not a statement, so reading its tables does not clear the warnings
 		return err
 	})
 	return v, t, err
@@ -110,11 +108,11 @@ func (h *programHost) EvalExpr(e ast.Expr, l *programs.Locals) (v values.Value, 
 
 func (h *programHost) OpenCursor(q *ast.Query, l *programs.Locals) (rows programs.Rows, err error) {
 	err = h.withLocals(l, func() error {
-		defer h.leaveScope(h.enterScope(&ast.SelectStatement{Query: q}, nil))
+		defer h.session.leaveScope(h.session.enterScope(&ast.SelectStatement{Query: q}, nil))
 		if q.Hints != nil {
-			defer h.setStatement().applyHints(q.Hints)()
+			defer h.session.setStatement().applyHints(q.Hints)()
 		}
-		rows, err = h.materializeQuery(q)
+		rows, err = h.session.materializeQuery(q)
 		return err
 	})
 	return rows, err
@@ -166,15 +164,15 @@ func (s *Session) materializeQuery(q *ast.Query) (rows *executor.Cursor, err err
 	return rows, err
 }
 
-func (h *programHost) Diagnostics() *programs.DiagnosticsArea { return &h.stmt.warnings }
+func (h *programHost) Diagnostics() *programs.DiagnosticsArea { return &h.session.stmt.warnings }
 
 func (h *programHost) EndStep(failure *errno.Error) []programs.Condition {
 	if failure != nil {
-		h.evalSession.RowCount = -1
-		h.stmt.warnings.AddError(failure, h.variables.MaxErrorCount)
+		h.session.evalSession.RowCount = -1
+		h.session.stmt.warnings.AddError(failure, h.session.variables.MaxErrorCount)
 	}
-	h.stmt.publishWarningCounts(h.variables)
-	return h.stmt.warnings.EndStep()
+	h.session.stmt.publishWarningCounts(h.session.variables)
+	return h.session.stmt.warnings.EndStep()
 }
 
 func (h *programHost) EndResult() error {
@@ -183,7 +181,7 @@ func (h *programHost) EndResult() error {
 		return nil
 	}
 	h.interrupted = nil
-	st := h.okStatus()
+	st := h.session.okStatus()
 	st.EndsResultSet = true
 	return out.End(st)
 }
@@ -421,11 +419,11 @@ func (s *Session) resolveFunction(c *ast.Call, args []eval.Expression, by *accou
 type functionHost struct{ *programHost }
 
 func (h *functionHost) RunStatement(q ast.Statement, l *programs.Locals) (err error) {
-	return h.runSubStatement(func(inner *programHost) error { return inner.RunStatement(q, l) })
+	return h.session.runSubStatement(func(inner *programHost) error { return inner.RunStatement(q, l) })
 }
 
 func (h *functionHost) EvalExpr(e ast.Expr, l *programs.Locals) (v values.Value, t *values.Type, err error) {
-	err = h.runSubStatement(func(inner *programHost) error {
+	err = h.session.runSubStatement(func(inner *programHost) error {
 		v, t, err = inner.EvalExpr(e, l)
 		return err
 	})
@@ -433,7 +431,7 @@ func (h *functionHost) EvalExpr(e ast.Expr, l *programs.Locals) (v values.Value,
 }
 
 func (h *functionHost) OpenCursor(q *ast.Query, l *programs.Locals) (rows programs.Rows, err error) {
-	err = h.runSubStatement(func(inner *programHost) error {
+	err = h.session.runSubStatement(func(inner *programHost) error {
 		rows, err = inner.OpenCursor(q, l)
 		return err
 	})

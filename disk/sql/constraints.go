@@ -135,15 +135,15 @@ func (s schemaChange) checkChildrenAmong(parent *planner.Source, dropped []*ast.
 // LockChild implements disk.CascadeHost. Without this lock, DDL would wait for the transaction while it keeps
 // writers out, and only a timeout would end the deadlock if the transaction used the table again.
 func (s txnHost) LockChild(t *disk.Table) error {
-	if !s.locks.owner.FavorsDDL || s.locks.lockedTables != nil || disk.IsAlterCopy(t.Name) {
+	if !s.session.locks.owner.FavorsDDL || s.session.locks.lockedTables != nil || disk.IsAlterCopy(t.Name) {
 		return nil
 	}
-	return s.locks.acquireUncounted(s.locks.keyOf(t.Schema, t.Name), mdl.SharedWrite)
+	return s.session.locks.acquireUncounted(s.session.locks.keyOf(t.Schema, t.Name), mdl.SharedWrite)
 }
 
 // Regenerate implements disk.CascadeHost.
 func (s txnHost) Regenerate(t *disk.Table, old, now [][]byte) error {
-	return s.dmlState.Regenerate(t, old, now)
+	return s.session.dmlState.Regenerate(t, old, now)
 }
 
 // checkMovedConstraints validates the names that a table's CHECK constraints get when the table is renamed.

@@ -67,16 +67,16 @@ func (s *Session) DumpBinaryLog(request *master.Request, stream master.Stream) e
 
 // slaveSetting returns a user variable that a slave sets under either of two names.
 func (s masterCommands) slaveSetting(name, olderName string) values.Value {
-	if v, ok := s.evalSession.Variables[name]; ok {
+	if v, ok := s.session.evalSession.Variables[name]; ok {
 		return v
 	}
-	return s.evalSession.Variables[olderName]
+	return s.session.evalSession.Variables[olderName]
 }
 
 func (s masterCommands) setCommand(command string) {
-	s.processInfo.Lock()
-	defer s.processInfo.Unlock()
-	s.command = command
+	s.session.processInfo.Lock()
+	defer s.session.processInfo.Unlock()
+	s.session.command = command
 }
 
 // InterruptDumps ends the connections that read the binary log, because they never become idle. Slaves reconnect.

@@ -19,50 +19,50 @@ func (s tableLocking) execFlush(q *ast.Flush) error {
 				return err
 			}
 		case ast.FlushStatus:
-			s.counters.Reset()
-			s.server.master.SemiSync.ResetCounters()
+			s.session.counters.Reset()
+			s.session.server.master.SemiSync.ResetCounters()
 		case ast.FlushPrivileges:
-			if s.server.accounts.Load() == nil { // the grant tables are not in use
+			if s.session.server.accounts.Load() == nil { // the grant tables are not in use
 				continue
 			}
-			if err := s.locks.withCatalogLock(accountsLock, func() error { return s.server.loadAccounts(nil) }); err != nil {
+			if err := s.session.locks.withCatalogLock(accountsLock, func() error { return s.session.server.loadAccounts(nil) }); err != nil {
 				return err
 			}
 		case ast.FlushHosts:
-			if flush := s.server.options.FlushHosts; flush != nil {
+			if flush := s.session.server.options.FlushHosts; flush != nil {
 				flush()
 			}
 		case ast.FlushLogs, ast.FlushQueryCache, ast.FlushErrorLogs, ast.FlushEngineLogs, ast.FlushGeneralLogs, ast.FlushSlowLogs, ast.FlushBinaryLogs, ast.FlushRelayLogs,
 			ast.FlushDesKeyFile:
 		case ast.FlushUserResources:
-			s.server.usage.Reset()
+			s.session.server.usage.Reset()
 		case ast.FlushMaster: // with a binary log, execFlushLogs handles this option
 			return errno.New(errno.FlushMasterBinlogClosed, "RESET MASTER")
 		default:
 			return errno.New(errno.NotSupportedYet, fmt.Sprint("FLUSH ", strings.ToUpper(what.String())))
 		}
 	}
-	return s.slaveCommands().flushRelayLog(q)
+	return s.session.slaveCommands().flushRelayLog(q)
 }
 
 func (s tableLocking) flushTables(q *ast.Flush) error {
-	if err := s.client.requireSchemas(s.schema, q.Tables); err != nil {
+	if err := s.session.client.requireSchemas(s.session.schema, q.Tables); err != nil {
 		return err
 	}
-	for _, h := range s.handlers {
-		if len(q.Tables) == 0 || slices.ContainsFunc(q.Tables, func(t *ast.TableName) bool { return h.IsOnTable(s.resolveSchema(t.Schema), t.Name) }) {
+	for _, h := range s.session.handlers {
+		if len(q.Tables) == 0 || slices.ContainsFunc(q.Tables, func(t *ast.TableName) bool { return h.IsOnTable(s.session.resolveSchema(t.Schema), t.Name) }) {
 			h.ResetPosition()
 		}
 	}
-	s.server.tables.Flush(s.server.locks.IfUnused)
+	s.session.server.tables.Flush(s.session.server.locks.IfUnused)
 	switch {
-	case s.locks.lockedTables != nil && q.ReadLock:
+	case s.session.locks.lockedTables != nil && q.ReadLock:
 		return errno.New(errno.LockOrActiveTransaction)
-	case s.locks.lockedTables != nil && len(q.Tables) == 0:
-		return s.locks.lockedTables.CheckFlush()
-	case s.locks.lockedTables != nil:
+	case s.session.locks.lockedTables != nil && len(q.Tables) == 0:
+		return s.session.locks.lockedTables.CheckFlush()
+	case s.session.locks.lockedTables != nil:
 		for _, t := range q.Tables {
-			if _, err := s.locks.lockedTables.CheckAccess(s.resolveSchema(t.Schema), t.Name, "", mdl.Exclusive, false); err != nil {
+			if _, err := s.session.locks.lockedTables.CheckAccess(s.session.resolveSchema(t.Schema), t.Name, "", mdl.Exclusive, false); err != nil {
 				return err
 			}
 		}
@@ -71,15 +71,15 @@ func (s tableLocking) flushTables(q *ast.Flush) error {
 		return nil
 	}
 	if len(q.Tables) == 0 {
-		s.locks.releaseStatement() // release the intention lock of the implicit commit
-		err := s.locks.acquireGlobalRead(&s.locks.globalRead)
-		s.server.tables.Flush(s.server.locks.IfUnused) // other sessions may have opened tables meanwhile
+		s.session.locks.releaseStatement() // release the intention lock of the implicit commit
+		err := s.session.locks.acquireGlobalRead(&s.session.locks.globalRead)
+		s.session.server.tables.Flush(s.session.server.locks.IfUnused) // other sessions may have opened tables meanwhile
 		return err
 	}
 	lock := &ast.LockTables{}
 	for _, t := range q.Tables {
-		if s.viewQuery(s.resolveSchema(t.Schema), t.Name) != nil {
-			return errno.New(errno.WrongObject, s.resolveSchema(t.Schema), t.Name, "BASE TABLE")
+		if s.session.viewQuery(s.session.resolveSchema(t.Schema), t.Name) != nil {
+			return errno.New(errno.WrongObject, s.session.resolveSchema(t.Schema), t.Name, "BASE TABLE")
 		}
 		lock.Tables = append(lock.Tables, ast.LockedTable{Table: t})
 	}

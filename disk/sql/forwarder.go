@@ -65,11 +65,11 @@ func hasReached(p, goal disk.LogPosition) bool { return p.File == goal.File && p
 
 // Forwarder implements slave.Session.
 func (r *replicator) Forwarder() applier.Forwarder {
-	if r.server.cluster == nil || r.replica == nil {
+	if r.session.server.cluster == nil || r.session.replica == nil {
 		return nil
 	}
 	f := &forwarder{session: r, shards: map[int]*forwardedShard{}}
-	f.ctx, f.cancel = context.WithCancel(r.replica.leaderTerm.ctx)
+	f.ctx, f.cancel = context.WithCancel(r.session.replica.leaderTerm.ctx)
 	r.forwarder.Store(f)
 	return f
 }
@@ -83,7 +83,7 @@ func (r *replicator) Interrupt() {
 		defer f.committing.Unlock()
 		f.cancel()
 	}
-	r.Session.Interrupt()
+	r.session.Interrupt()
 }
 
 // Close ends the session, and its links to other shards.
@@ -94,15 +94,15 @@ func (r *replicator) Close() {
 		}
 		f.cancel()
 	}
-	r.Session.Close()
+	r.session.Close()
 }
 
 func (f *forwarder) ShardOf(schema string) (shard int, elsewhere bool, err error) {
 	s := f.session
-	if s.server.moves.current.Load() != nil {
-		err = s.passGateOf(schema)
+	if s.session.server.moves.current.Load() != nil {
+		err = s.session.passGateOf(schema)
 	}
-	shard = s.server.shardOf(schema)
+	shard = s.session.server.shardOf(schema)
 	return shard, shard != HomeShard, err
 }
 
@@ -114,7 +114,7 @@ func (f *forwarder) ForwardRows(shard int, rows *applier.ForwardedRows) error {
 
 // ForwardRestart notifies all shards, because their temporary tables remain after the links are closed.
 func (f *forwarder) ForwardRestart() error {
-	for _, number := range f.session.server.cluster.Shards("") {
+	for _, number := range f.session.session.server.cluster.Shards("") {
 		if number == HomeShard {
 			continue
 		}
@@ -131,20 +131,20 @@ func (f *forwarder) ForwardRestart() error {
 // shardOfStatement returns the shard in which a statement of the master runs.
 func (f *forwarder) shardOfStatement(statement ast.Statement) (int, error) {
 	s := f.session
-	c := &nameCollector{current: s.schema}
+	c := &nameCollector{current: s.session.schema}
 	if c.visit(statement); c.needsHome {
 		c.add(mysqlSchema)
 	}
 	var first unit
 	for _, name := range c.databases {
-		if name = s.resolveSchema(name); name == "" || s.server.isVirtual(name) {
+		if name = s.session.resolveSchema(name); name == "" || s.session.server.isVirtual(name) {
 			continue
 		}
 		shard, elsewhere, err := f.ShardOf(name)
 		if err != nil {
 			return 0, err
 		}
-		u := unit{name, Location{Shard: shard, Spread: elsewhere || s.server.moves.state(name) == MoveWaiting}}
+		u := unit{name, Location{Shard: shard, Spread: elsewhere || s.session.server.moves.state(name) == MoveWaiting}}
 		if first.conflicts(u) {
 			return 0, crossesShards("a statement", first, u)
 		}
@@ -155,7 +155,7 @@ func (f *forwarder) shardOfStatement(statement ast.Statement) (int, error) {
 
 // forwardQuery runs a statement in its shard. It reports whether the home shard has to run it.
 func (f *forwarder) forwardQuery(q *applier.Statement, statement ast.Statement) (runsHere bool, err error) {
-	if !f.session.server.placement().HasPatterns() {
+	if !f.session.session.server.placement().HasPatterns() {
 		return true, nil
 	}
 	switch statement.(type) {
@@ -271,7 +271,7 @@ func (s *forwardedShard) flush() error {
 func (f *forwarder) accept(r *Receipt) error {
 	s := f.session
 	if len(r.Grants) > 0 {
-		return s.server.WriteGrantTables(r.Grants)
+		return s.session.server.WriteGrantTables(r.Grants)
 	}
 	if r.Irreversible {
 		return s.applier.BeforeWrite(false)
@@ -290,16 +290,16 @@ func (f *forwarder) open(number int) (*forwardedShard, error) {
 		return shard, nil
 	}
 	s := f.session
-	link, err := s.server.cluster.OpenLink(f.ctx, number, ForSlave)
+	link, err := s.session.server.cluster.OpenLink(f.ctx, number, ForSlave)
 	if isUnknownQuestion(err) {
 		return nil, errNoReceiver
 	} else if err != nil {
 		return nil, err
 	}
-	f.series = s.server.slave.Series()
+	f.series = s.session.server.slave.Series()
 	var r *Receipt
-	if err = s.replica.confirm(); err == nil { // a deposed leader may just have closed its successor's link, but it must not send anything
-		r, err = link.Send(&Delivery{Action: deliverResume, Position: inSeries(f.series, disk.LogPosition{}), Term: s.replica.leaderTerm.term, Connection: s.client.ID})
+	if err = s.session.replica.confirm(); err == nil { // a deposed leader may just have closed its successor's link, but it must not send anything
+		r, err = link.Send(&Delivery{Action: deliverResume, Position: inSeries(f.series, disk.LogPosition{}), Term: s.session.replica.leaderTerm.term, Connection: s.session.client.ID})
 	}
 	if err != nil {
 		link.Close()
@@ -340,7 +340,7 @@ func (f *forwarder) noteUnconfirmed() {
 	if f.lost == nil {
 		return
 	}
-	furthest := &f.session.server.moves.unconfirmed
+	furthest := &f.session.session.server.moves.unconfirmed
 	for _, shard := range f.shards {
 		if p, known := shard.pending, furthest.Load(); p.File != "" && (known == nil || !hasReached(*known, p)) {
 			furthest.Store(&p)

@@ -104,11 +104,11 @@ func (s *Server) Admits(host, ip string) error {
 }
 
 // grantTableReader reads the grant tables with ordinary queries.
-type grantTableReader struct{ *Session }
+type grantTableReader struct{ session *Session }
 
 func (t grantTableReader) Rows(table string, each func(names []string, row []values.Value) error) error {
 	var c results.Collector
-	err := t.Run([]byte("SELECT * FROM mysql.`"+table+"`"), &c)
+	err := t.session.Run([]byte("SELECT * FROM mysql.`"+table+"`"), &c)
 	if errno.IsNoSuchTable(err) && (table == "host" || table == "procs_priv" || table == "proxies_priv" || slices.Contains(accounts.RoleTables, table)) {
 		return nil // other versions of MySQL lack this table
 	}
@@ -140,7 +140,7 @@ func (s accountChange) execGrant(q *ast.Grant) error {
 	if q.Revoke && q.All && q.Name == "" && q.Proxy == nil { // REVOKE ALL PRIVILEGES, GRANT OPTION
 		needs = accounts.Update
 	}
-	return changeAccounts(s.Session, q, needs, (*accounts.Accounts).Grant)
+	return changeAccounts(s.session, q, needs, (*accounts.Accounts).Grant)
 }
 
 // checkSetPassword checks the privilege and the hash of SET PASSWORD.
@@ -168,7 +168,7 @@ func (s setStatement) setPassword(account *ast.Account, hash string) error {
 
 // changeGrantTables changes rows of the grant tables under their lock, and reloads the accounts.
 func (s accountChange) changeGrantTables(change func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error)) error {
-	return s.locks.changeCatalog(accountsLock, func() error { return firstError(s.writeGrantTables(change), s.server.syncSystemTables()) })
+	return s.session.locks.changeCatalog(accountsLock, func() error { return firstError(s.writeGrantTables(change), s.session.server.syncSystemTables()) })
 }
 
 // syncSystemTables makes accounts and programs durable. A power failure could otherwise undo a REVOKE, or leave tables
@@ -181,48 +181,48 @@ func (s *Server) syncSystemTables() error {
 }
 
 func (s accountChange) writeGrantTables(change func(a *accounts.Accounts, by *accounts.Grantor) ([]accounts.Change, error)) error {
-	a := s.server.accounts.Load()
+	a := s.session.server.accounts.Load()
 	if a == nil {
 		return errno.New(errno.OptionPreventsStatement, "--skip-grant-tables")
 	}
-	if !s.server.copiesGrants() { // the change must apply to the current rows, even if statements have edited them directly
-		if err := s.server.loadAccounts(a); err != nil {
+	if !s.session.server.copiesGrants() { // the change must apply to the current rows, even if statements have edited them directly
+		if err := s.session.server.loadAccounts(a); err != nil {
 			return err
 		}
-		a = s.server.accounts.Load()
+		a = s.session.server.accounts.Load()
 	}
-	rights := s.securityContext()
+	rights := s.session.securityContext()
 	if rights == nil {
-		rights = a.NewSecurityContext(&accounts.Login{User: s.client.AccountUser, Host: s.client.AccountHost, SkipGrants: true}, s.client.User, s.client.Host, s.client.IP)
+		rights = a.NewSecurityContext(&accounts.Login{User: s.session.client.AccountUser, Host: s.session.client.AccountHost, SkipGrants: true}, s.session.client.User, s.session.client.Host, s.session.client.IP)
 	}
 	changes, failed := change(a, &accounts.Grantor{
-		Context: rights, Schema: s.schema, NoAutoCreate: s.evalSession.Mode&eval.ModeNoAutoCreateUser != 0, OldPasswords: s.variables.OldPasswords,
-		SafeCreate: s.server.options.SafeUserCreate, Columns: s.columnNames, Now: s.evalSession.Now, Warn: s.warn,
+		Context: rights, Schema: s.session.schema, NoAutoCreate: s.session.evalSession.Mode&eval.ModeNoAutoCreateUser != 0, OldPasswords: s.session.variables.OldPasswords,
+		SafeCreate: s.session.server.options.SafeUserCreate, Columns: s.columnNames, Now: s.session.evalSession.Now, Warn: s.session.warn,
 		RoutineExists: func(schema, name string, function bool) bool {
-			_, exists, _ := s.showStatement().describeElsewhere(Object{Database: schema, Name: name, Routine: true, Function: function})
-			return exists || s.server.routines.Get(schema, name, function) != nil
+			_, exists, _ := s.session.showStatement().describeElsewhere(Object{Database: schema, Name: name, Routine: true, Function: function})
+			return exists || s.session.server.routines.Get(schema, name, function) != nil
 		},
 	})
-	if failed != nil && s.server.Personality().ChangesAccountsAtomically() {
+	if failed != nil && s.session.server.Personality().ChangesAccountsAtomically() {
 		return failed
 	}
-	if s.server.copiesGrants() {
+	if s.session.server.copiesGrants() {
 		s.forwardGrants(changes)
 	} else if len(changes) > 0 {
-		err := s.server.withInternalSession(func(own *Session) error {
-			own.variables.Timestamp = uint64(s.evalSession.Now.Unix()) // so that a slave stores the same time
+		err := s.session.server.withInternalSession(func(own *Session) error {
+			own.variables.Timestamp = uint64(s.session.evalSession.Now.Unix()) // so that a slave stores the same time
 			for i := range changes {
 				if err := own.Run([]byte(changes[i].SQL()), results.Discard{}); err != nil {
 					return err
 				}
-				s.server.captureSystemWrite(changes[i].SQL())
+				s.session.server.captureSystemWrite(changes[i].SQL())
 			}
 			return nil
 		})
 		if err != nil {
 			return err
 		}
-		if err := s.server.loadAccounts(a); err != nil {
+		if err := s.session.server.loadAccounts(a); err != nil {
 			return err
 		}
 	}
@@ -231,10 +231,10 @@ func (s accountChange) writeGrantTables(change func(a *accounts.Accounts, by *ac
 
 // columnNames returns the column names of a table or view, and whether it exists.
 func (s accountChange) columnNames(schema, table string) (names []string, exists bool) {
-	if names, exists, elsewhere := s.showStatement().describeElsewhere(Object{Database: schema, Name: table}); elsewhere {
+	if names, exists, elsewhere := s.session.showStatement().describeElsewhere(Object{Database: schema, Name: table}); elsewhere {
 		return names, exists
 	}
-	source, err := infoSchemaHost(s).Table(schema, table)
+	source, err := infoSchemaHost{s.session}.Table(schema, table)
 	if err != nil {
 		return nil, false
 	}

@@ -133,18 +133,18 @@ func (s *Server) setPurgedGTIDs(value string) error {
 func (s masterCommands) waitForGTIDs(text string, timeout time.Duration) (timedOut bool, err error) {
 	wanted, err := gtid.Parse(text)
 	switch {
-	case s.server.gtidMode() == gtid.Off:
+	case s.session.server.gtidMode() == gtid.Off:
 		return false, errno.New(errno.GtidModeOff, "use WAIT_FOR_EXECUTED_GTID_SET")
 	case err != nil:
 		return false, functions.GTIDError(err, errno.MalformedGtidSet, text)
-	case s.binlog.ownsGTID() && wanted.Has(s.binlog.owned):
-		return false, errno.New(errno.CantWaitForOwnedGtid, s.binlog.owned.String())
+	case s.session.binlog.ownsGTID() && wanted.Has(s.session.binlog.owned):
+		return false, errno.New(errno.CantWaitForOwnedGtid, s.session.binlog.owned.String())
 	}
 	var expired <-chan time.Time
 	if timeout > 0 {
 		expired = time.After(timeout)
 	}
-	for h := &s.server.master.history; ; {
+	for h := &s.session.server.master.history; ; {
 		changed := h.Changed()
 		if h.Executed().Contains(wanted) {
 			return false, nil
@@ -153,7 +153,7 @@ func (s masterCommands) waitForGTIDs(text string, timeout time.Duration) (timedO
 		case <-changed:
 		case <-expired:
 			return true, nil
-		case <-s.evalSession.Killed:
+		case <-s.session.evalSession.Killed:
 			return false, disk.ErrKilled
 		}
 	}

@@ -15,52 +15,58 @@ import (
 )
 
 // An adminHost adapts a Session for package admin, which reads tables without a query.
-type adminHost struct{ *Session }
+type adminHost struct{ session *Session }
 
-func (r adminHost) Warn(level string, e *errno.Error) { r.warn(level, e) }
-func (r adminHost) SaveStatistics() error             { return r.server.tables.SaveStatistics() }
-func (r adminHost) NullsEqual() bool                  { return r.variables.Text("myisam_stats_method") == "nulls_equal" }
+func (r adminHost) Warn(level string, e *errno.Error) { r.session.warn(level, e) }
+func (r adminHost) SaveStatistics() error             { return r.session.server.tables.SaveStatistics() }
+func (r adminHost) NullsEqual() bool {
+	return r.session.variables.Text("myisam_stats_method") == "nulls_equal"
+}
+
+func (r adminHost) Find(schema, name string) (*planner.Source, error) {
+	return r.session.Find(schema, name)
+}
 
 // CheckView returns the reasons why a view cannot be read, or nil if it is readable.
 func (r adminHost) CheckView(view *planner.Source) (why []string) {
-	defer func(warn func(string, *errno.Error)) { r.evalSession.Warn = warn }(r.evalSession.Warn)
-	r.evalSession.Warn = func(_ string, e *errno.Error) { why = append(why, e.Text) }
-	if _, err := r.planView(view); err != nil {
+	defer func(warn func(string, *errno.Error)) { r.session.evalSession.Warn = warn }(r.session.evalSession.Warn)
+	r.session.evalSession.Warn = func(_ string, e *errno.Error) { why = append(why, e.Text) }
+	if _, err := r.session.planView(view); err != nil {
 		return append(why, toMySQLError(err).Text)
 	}
 	return nil
 }
 
 func (r adminHost) Rebuild(schema, name string) (rows int64, err error) {
-	source, err := r.schemaChange().lockForDrop(schema, name)
+	source, err := r.session.schemaChange().lockForDrop(schema, name)
 	if err != nil {
 		return 0, err
 	}
 	if source.View == nil && source.Table.Kind() == disk.MyISAM {
 		r.noteRepair(schema, name)
 	}
-	return r.server.tables.Rebuild(schema, name)
+	return r.session.server.tables.Rebuild(schema, name)
 }
 
 // noteRepair records, for a later restore, that a repair may drop rows or accept damaged ones. Replaying REPAIR TABLE
 // would not repeat that change, because it would find no damage.
 func (r adminHost) noteRepair(schema, name string) {
-	if !r.isTemporary(schema, name) && !recorder.IsLogTable(schema, name) {
-		r.server.NoteUnloggedChange("REPAIR TABLE has rebuilt " + schema + "." + name + " from the readable contents of its files")
+	if !r.session.isTemporary(schema, name) && !recorder.IsLogTable(schema, name) {
+		r.session.server.NoteUnloggedChange("REPAIR TABLE has rebuilt " + schema + "." + name + " from the readable contents of its files")
 	}
 }
 
 // Mend repairs a damaged MyISAM, CSV or ARCHIVE table. It holds an exclusive lock only during the repair.
 func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
-	dir, ok := r.server.tables.Dir.(*datadir.Dir)
-	source, err := r.Find(schema, name)
+	dir, ok := r.session.server.tables.Dir.(*datadir.Dir)
+	source, err := r.session.Find(schema, name)
 	if errno.IsTableFileError(err) {
-		source, err = r.server.tables.OpenDefinition(schema, name)
+		source, err = r.session.server.tables.OpenDefinition(schema, name)
 	}
-	if err != nil || !ok || source.View != nil || r.isTemporary(schema, name) || !dir.IsSuspect(source.Table) {
+	if err != nil || !ok || source.View != nil || r.session.isTemporary(schema, name) || !dir.IsSuspect(source.Table) {
 		return nil, err
 	}
-	if r.replica != nil && source.Table.Kind() != disk.CSV { // a repair would keep wrong values or lose rows on this replica only; CSV tables are exempt, as they are local logs
+	if r.session.replica != nil && source.Table.Kind() != disk.CSV { // a repair would keep wrong values or lose rows on this replica only; CSV tables are exempt, as they are local logs
 		if !dir.HasMismatch(source.Table) {
 			return nil, nil
 		}
@@ -68,15 +74,15 @@ func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
 		refusal.Text += "; in a cluster, `panda cluster slots --check` replaces this replica with a copy of a good one"
 		return nil, refusal
 	}
-	if err = r.txn.Commit(); err != nil {
+	if err = r.session.txn.Commit(); err != nil {
 		return nil, err
 	}
-	r.releaseTransactionMDL() // two sessions that upgrade their locks would deadlock
-	defer r.releaseTransactionMDL()
-	if source, err = r.schemaChange().lockForDrop(schema, name); err != nil || source.View != nil {
+	r.session.releaseTransactionMDL() // two sessions that upgrade their locks would deadlock
+	defer r.session.releaseTransactionMDL()
+	if source, err = r.session.schemaChange().lockForDrop(schema, name); err != nil || source.View != nil {
 		return nil, err
 	}
-	err = r.server.tables.Redefine(source, func() (err error) {
+	err = r.session.server.tables.Redefine(source, func() (err error) {
 		if warnings, err = dir.Mend(source.Table); len(warnings) > 0 {
 			r.noteRepair(schema, name)
 		}
@@ -86,8 +92,8 @@ func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
 }
 
 func (r adminHost) Protect(source *planner.Source) error {
-	dir, ok := r.server.tables.Dir.(*datadir.Dir)
-	if !ok || r.isTemporary(source.Schema, source.Name) || r.server.isVirtual(source.Schema) {
+	dir, ok := r.session.server.tables.Dir.(*datadir.Dir)
+	if !ok || r.session.isTemporary(source.Schema, source.Name) || r.session.server.isVirtual(source.Schema) {
 		return nil
 	}
 	return dir.Protect(source.Table, source.Rows)
@@ -95,19 +101,19 @@ func (r adminHost) Protect(source *planner.Source) error {
 
 // ReclaimSpace rewrites a MyISAM table that has deleted rows. It holds an exclusive lock only during the rewrite.
 func (r adminHost) ReclaimSpace(schema, name string) (rewritten bool, err error) {
-	source, err := r.Find(schema, name)
-	if err != nil || r.replica != nil || r.isTemporary(schema, name) || !mayHaveDeletedRows(source) {
+	source, err := r.session.Find(schema, name)
+	if err != nil || r.session.replica != nil || r.session.isTemporary(schema, name) || !mayHaveDeletedRows(source) {
 		return false, err
 	}
-	if err = r.txn.Commit(); err != nil { // reading the statement's earlier tables may have begun a transaction
+	if err = r.session.txn.Commit(); err != nil { // reading the statement's earlier tables may have begun a transaction
 		return false, err
 	}
-	r.releaseTransactionMDL() // two sessions that upgrade their locks would deadlock
-	defer r.releaseTransactionMDL()
-	if source, err = r.lockExclusive(schema, name); err != nil || !mayHaveDeletedRows(source) {
+	r.session.releaseTransactionMDL() // two sessions that upgrade their locks would deadlock
+	defer r.session.releaseTransactionMDL()
+	if source, err = r.session.lockExclusive(schema, name); err != nil || !mayHaveDeletedRows(source) {
 		return false, err
 	}
-	return true, r.server.tables.Optimize(source)
+	return true, r.session.server.tables.Optimize(source)
 }
 
 // mayHaveDeletedRows reports whether a MyISAM table has free space in its data file. It is always true for a
@@ -124,11 +130,11 @@ func mayHaveDeletedRows(source *planner.Source) bool {
 func (r adminHost) ClientError(err error) *errno.Error { return toMySQLError(err) }
 
 func (r adminHost) Planner(parameters []values.Value) *planner.Planner {
-	return r.newPlanner(parameters)
+	return r.session.newPlanner(parameters)
 }
 
 func (r adminHost) Frame(p *planner.Planner, parameters []values.Value) *eval.Context {
-	return r.newEvalContext(p, parameters)
+	return r.session.newEvalContext(p, parameters)
 }
 
 func (r adminHost) ScanTable(source *planner.Source, scan *disk.Scan, each func(*disk.Row) error) error {
@@ -145,16 +151,16 @@ func (r adminHost) ScanIndexes(source *planner.Source, indexes []int, each func(
 		return nil
 	}
 	if source.Table.Transactional() {
-		return r.txn.WithSnapshot(scanAll)
+		return r.session.txn.WithSnapshot(scanAll)
 	}
 	return r.withDataLock(source, scanAll)
 }
 
 // withDataLock keeps writers out of a non-transactional table while the callback reads it.
 func (r adminHost) withDataLock(source *planner.Source, read func() error) error {
-	if !source.Table.Transactional() && r.locks.lockedTables == nil && !r.isTemporary(source.Schema, source.Name) {
-		defer r.locks.releaseData()
-		if err := r.locks.lockOneTable(source, dataRead); err != nil {
+	if !source.Table.Transactional() && r.session.locks.lockedTables == nil && !r.session.isTemporary(source.Schema, source.Name) {
+		defer r.session.locks.releaseData()
+		if err := r.session.locks.lockOneTable(source, dataRead); err != nil {
 			return err
 		}
 	}
@@ -162,7 +168,7 @@ func (r adminHost) withDataLock(source *planner.Source, read func() error) error
 }
 
 func (r adminHost) scan(source *planner.Source, scan *disk.Scan, each func(*disk.Row) error) error {
-	c, err := r.txn.Scan(source.Rows, scan, disk.LockNone)
+	c, err := r.session.txn.Scan(source.Rows, scan, disk.LockNone)
 	if err != nil {
 		return err
 	}

@@ -16,10 +16,10 @@ const statementBytesShown = 1024
 
 // DescribeClient implements disk.Client.
 func (s txnHost) DescribeClient() disk.ClientState {
-	s.processInfo.Lock()
-	defer s.processInfo.Unlock()
-	text := s.processInfo.query[:min(len(s.processInfo.query), statementBytesShown)]
-	return disk.ClientState{User: s.client.User, Host: s.client.Host, Statement: strings.ToValidUTF8(string(text), "?")}
+	s.session.processInfo.Lock()
+	defer s.session.processInfo.Unlock()
+	text := s.session.processInfo.query[:min(len(s.session.processInfo.query), statementBytesShown)]
+	return disk.ClientState{User: s.session.client.User, Host: s.session.client.Host, Statement: strings.ToValidUTF8(string(text), "?")}
 }
 
 // publishTransaction makes a new transaction visible to the monitoring queries of other sessions.
@@ -32,13 +32,13 @@ func (s *Session) publishTransaction(t disk.Transaction) {
 // withdrawTransaction hides an ended transaction from monitoring queries, and returns it for reuse. It returns nil if
 // such a query may still be reading it.
 func (s txnHost) withdrawTransaction(t disk.Transaction) disk.Transaction {
-	s.processInfo.Lock()
-	defer s.processInfo.Unlock()
-	if s.processInfo.onDisk == t {
-		s.processInfo.onDisk = nil
+	s.session.processInfo.Lock()
+	defer s.session.processInfo.Unlock()
+	if s.session.processInfo.onDisk == t {
+		s.session.processInfo.onDisk = nil
 	}
-	if t != nil && s.processInfo.monitored {
-		t, s.processInfo.monitored = nil, false
+	if t != nil && s.session.processInfo.monitored {
+		t, s.session.processInfo.monitored = nil, false
 	}
 	return t
 }

@@ -12,23 +12,23 @@ import (
 
 // planInsert returns the cached plan of an INSERT, or builds a new plan. The target table is already locked.
 func (s insertStatement) planInsert(q *ast.Insert, parameters []values.Value) (*cachedPlan, error) {
-	if k, _ := s.lookupPlan(q, parameters); k != nil {
+	if k, _ := s.session.lookupPlan(q, parameters); k != nil {
 		return k, nil
 	}
-	start, p := s.startPlan(q), s.newPlanner(parameters)
-	if err := s.materializeDerived(p, q, parameters); err != nil {
+	start, p := s.session.startPlan(q), s.session.newPlanner(parameters)
+	if err := s.session.materializeDerived(p, q, parameters); err != nil {
 		return nil, err
 	}
 	i, source, err := s.buildInsertPlan(p, q)
 	k := &cachedPlan{planDependencies: start.planDependencies, insertion: i, planner: p, sources: []*planner.Source{source}}
-	if err == nil && s.mayCache(start) && len(s.plans.openedTables) <= 1 && i.Cacheable() && s.isPlainTable(source) {
-		s.plans.add(q, k, parameters)
+	if err == nil && s.session.mayCache(start) && len(s.session.plans.openedTables) <= 1 && i.Cacheable() && s.session.isPlainTable(source) {
+		s.session.plans.add(q, k, parameters)
 	}
 	return k, err
 }
 
 func (s insertStatement) buildInsertPlan(p *planner.Planner, q *ast.Insert) (i *dml.Insert, source *planner.Source, err error) {
-	if source, err = s.Find(s.resolveSchema(q.Table.Schema), q.Table.Name); err != nil {
+	if source, err = s.session.Find(s.session.resolveSchema(q.Table.Schema), q.Table.Name); err != nil {
 		return nil, nil, err
 	}
 	target, q, checks, err := s.insertTarget(p, source, q)
@@ -46,9 +46,9 @@ func (s insertStatement) buildInsertPlan(p *planner.Planner, q *ast.Insert) (i *
 // ignoresDelayed reports whether INSERT DELAYED is treated as a plain INSERT for every engine. MySQL 5.5 does so in
 // functions and triggers, on a slave, and while statements are logged as text.
 func (s insertStatement) ignoresDelayed() bool {
-	s.plans.markUncacheable()
-	return s.evalSession.Personality.IgnoresDelayed() || s.calls.inSubStatement() ||
-		s.client.replicator != nil || s.binlog != nil && s.variables.BinaryLog && s.variables.BinlogFormat == variables.FormatStatement
+	s.session.plans.markUncacheable()
+	return s.session.evalSession.Personality.IgnoresDelayed() || s.session.calls.inSubStatement() ||
+		s.session.client.replicator != nil || s.session.binlog != nil && s.session.variables.BinaryLog && s.session.variables.BinlogFormat == variables.FormatStatement
 }
 
 // insertTarget checks the privileges for an INSERT. If the target is a view, it rewrites the statement to use the base
@@ -56,11 +56,11 @@ func (s insertStatement) ignoresDelayed() bool {
 func (s insertStatement) insertTarget(p *planner.Planner, source *planner.Source, q *ast.Insert) (target *planner.InsertTarget, _ *ast.Insert, checks []dml.ViewCondition, err error) {
 	defer func(client planner.PrivilegeChecker) { p.Privileges = client }(p.Privileges)
 	if source.View != nil {
-		find := func(schema, name string) (*planner.Source, error) { return s.OpenTable(schema, name, "") }
+		find := func(schema, name string) (*planner.Source, error) { return s.session.OpenTable(schema, name, "") }
 		if source, q, checks, err = dml.ResolveViewInsert(find, p, source, q); err != nil {
 			return nil, nil, nil, err
 		}
-		s.plans.markUncacheable() // a cached plan would not lock the base table
+		s.session.plans.markUncacheable() // a cached plan would not lock the base table
 	}
 	if err = p.CheckInsertPrivileges(source, source.Table.Columns, q); err == nil {
 		target, err = p.NewInsertTarget(source, q.Table)
@@ -77,25 +77,25 @@ func (s insertStatement) execInsert(q *ast.Insert, parameters []values.Value, ou
 	source, p, x := k.sources[0], k.planner, dml.NewExecution()
 	defer x.End(k.isCached)
 	defer p.Close()
-	i, ctx := x.NewInsert(k.insertion), bindContext(s.Session, &x.Context, p, parameters)
+	i, ctx := x.NewInsert(k.insertion), bindContext(s.session, &x.Context, p, parameters)
 	defer executor.ReleaseDerivedTables(ctx)
-	w, err := openWriterIn(s.Session, x.NewWriter(), ctx, source, source.Name, writeLockMode(q), q.Ignore)
+	w, err := openWriterIn(s.session, x.NewWriter(), ctx, source, source.Name, writeLockMode(q), q.Ignore)
 	if err == nil {
 		w.NamedParts, err = source.PartsNamed(q.Table.Partitions)
 	}
 	if err != nil {
 		return err
 	}
-	if i.Begin(w); q.Query != nil && s.txn.CommitsAfterStatement() {
-		s.allowBulkLoad(i)
+	if i.Begin(w); q.Query != nil && s.session.txn.CommitsAfterStatement() {
+		s.session.allowBulkLoad(i)
 	}
-	if err := s.inTransaction(i.Run); err != nil {
+	if err := s.session.inTransaction(i.Run); err != nil {
 		return err
 	}
 	if q.Query != nil && !q.Query.Selects[0].CalcFoundRows {
-		s.evalSession.FoundRows = int64(i.Records)
+		s.session.evalSession.FoundRows = int64(i.Records)
 	}
-	return s.sendInsertResult(i, out)
+	return s.session.sendInsertResult(i, out)
 }
 
 // allowBulkLoad lets a statement fill an empty table bottom up. The statement must commit at its end, and it must be

@@ -24,7 +24,7 @@ import (
 // fileCharset returns the character set of a data file: the named one, or else the database's.
 func (s fileTransfer) fileCharset(name string) (uint16, error) {
 	if name == "" {
-		return s.variables.Database, nil
+		return s.session.variables.Database, nil
 	}
 	id := collation.DefaultOf(name)
 	if id == 0 {
@@ -36,17 +36,17 @@ func (s fileTransfer) fileCharset(name string) (uint16, error) {
 // resolveFilePath returns the path of a file that a statement names, if secure_file_priv allows it. A bare name is
 // in the database's directory; other relative paths start at the data directory.
 func (s fileTransfer) resolveFilePath(name string) (string, error) {
-	if v := s.variables; v.Filesystem != collation.Binary {
+	if v := s.session.variables; v.Filesystem != collation.Binary {
 		converted, _ := values.ConvertCharset(nil, []byte(name), utf8ID, v.Filesystem) // the parser has converted the name to UTF-8
 		name = string(converted)
 	}
 	if !strings.Contains(name, "/") {
-		name = filepath.Join(collation.FileName(s.schema), name)
+		name = filepath.Join(collation.FileName(s.session.schema), name)
 	}
 	if !filepath.IsAbs(name) {
-		name = filepath.Join(s.server.variables.Text("datadir"), name)
+		name = filepath.Join(s.session.server.variables.Text("datadir"), name)
 	}
-	if allowed := s.server.variables.Text("secure_file_priv"); allowed != "" && !rowfile.IsInsideDir(name, allowed) {
+	if allowed := s.session.server.variables.Text("secure_file_priv"); allowed != "" && !rowfile.IsInsideDir(name, allowed) {
 		return "", errno.New(errno.OptionPreventsStatement, "--secure-file-priv")
 	}
 	return name, nil
@@ -65,7 +65,7 @@ func (s *Server) CheckFileWrite(path string) error {
 // loadFile implements LOAD_FILE(). It returns nil if the session may not read the file, or if the file is not
 // world-readable.
 func (s fileTransfer) loadFile(name string) []byte {
-	if r := s.securityContext(); r != nil && r.RequireGlobal(accounts.File) != nil {
+	if r := s.session.securityContext(); r != nil && r.RequireGlobal(accounts.File) != nil {
 		return nil
 	}
 	path, err := s.resolveFilePath(name)
@@ -73,7 +73,7 @@ func (s fileTransfer) loadFile(name string) []byte {
 		return nil
 	}
 	info, err := os.Stat(path)
-	if err != nil || !info.Mode().IsRegular() || info.Mode().Perm()&0o004 == 0 || info.Size() > int64(s.evalSession.Limits.MaxAllowedPacket) {
+	if err != nil || !info.Mode().IsRegular() || info.Mode().Perm()&0o004 == 0 || info.Size() > int64(s.session.evalSession.Limits.MaxAllowedPacket) {
 		return nil
 	}
 	content, err := os.ReadFile(path)
@@ -88,7 +88,7 @@ func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, ctx *e
 	name := into.Outfile + into.Dumpfile
 	at, err := s.resolveFilePath(name)
 	if err == nil {
-		err = s.server.CheckFileWrite(at)
+		err = s.session.server.CheckFileWrite(at)
 	}
 	if err != nil {
 		return err
@@ -109,7 +109,7 @@ func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, ctx *e
 	}
 	file.Chmod(0o666) // regardless of the umask, because clients read and remove the file
 	plain := into.Dumpfile != ""
-	w := rowfile.NewWriter(file, rowfile.NewFormat(&into.Format, charset, s.evalSession.Mode&eval.ModeNoBackslashEscapes != 0), plain)
+	w := rowfile.NewWriter(file, rowfile.NewFormat(&into.Format, charset, s.session.evalSession.Mode&eval.ModeNoBackslashEscapes != 0), plain)
 	types := make([]*values.Type, len(plan.Columns))
 	for i := range types {
 		types[i] = plan.Columns[i].Type
@@ -128,45 +128,45 @@ func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, ctx *e
 		return err
 	}
 	if w.Ambiguous {
-		s.warn("Warning", errno.New(errno.AmbiguousFieldTerm))
+		s.session.warn("Warning", errno.New(errno.AmbiguousFieldTerm))
 	}
 	if !plan.Selects[0].CalcFoundRows {
-		s.evalSession.FoundRows = ctx.SkippedRows + int64(rows)
+		s.session.evalSession.FoundRows = ctx.SkippedRows + int64(rows)
 	}
-	return s.sendAffected(rows, out)
+	return s.session.sendAffected(rows, out)
 }
 
 // execLoadData executes LOAD DATA.
 func (s fileTransfer) execLoadData(q *ast.LoadData, parameters []values.Value, out Output) error {
-	if q.Local && s.server.variables.Number("local_infile") == 0 {
+	if q.Local && s.session.server.variables.Number("local_infile") == 0 {
 		return errno.New(errno.NotAllowedCommand)
 	}
-	p := s.newPlanner(nil)
+	p := s.session.newPlanner(nil)
 	l, source, err := s.planLoading(p, q)
 	if err != nil {
 		return err
 	}
-	ctx := s.newEvalContext(p, parameters)
+	ctx := s.session.newEvalContext(p, parameters)
 	defer executor.ReleaseDerivedTables(ctx)
-	w, err := s.openWriter(ctx, source, source.Name, mdl.SharedWrite, q.Ignore || q.Local && !q.Replace)
+	w, err := s.session.openWriter(ctx, source, source.Name, mdl.SharedWrite, q.Ignore || q.Local && !q.Replace)
 	if err == nil {
 		w.NamedParts, err = source.PartsNamed(q.Table.Partitions)
 	}
 	if err != nil {
 		return err
 	}
-	if l.Begin(w); s.txn.CommitsAfterStatement() && !l.ReadsTarget(p) {
-		s.allowBulkLoad(&l.Insert)
+	if l.Begin(w); s.session.txn.CommitsAfterStatement() && !l.ReadsTarget(p) {
+		s.session.allowBulkLoad(&l.Insert)
 	}
-	if err := s.inTransaction(func() error { return s.readLoadFile(l, q, out) }); err != nil {
+	if err := s.session.inTransaction(func() error { return s.readLoadFile(l, q, out) }); err != nil {
 		return err
 	}
 	if n, made := l.InsertID(); made {
-		s.variables.LastInsertID, s.evalSession.LastInsertID = n, n
+		s.session.variables.LastInsertID, s.session.evalSession.LastInsertID = n, n
 	}
-	st := s.okStatus()
+	st := s.session.okStatus()
 	st.Affected, st.Info = l.Copied, l.Info()
-	s.evalSession.RowCount = int64(l.Copied)
+	s.session.evalSession.RowCount = int64(l.Copied)
 	return out.End(st)
 }
 
@@ -176,37 +176,37 @@ func (s fileTransfer) planLoading(p *planner.Planner, q *ast.LoadData) (*dml.Loa
 	if err != nil {
 		return nil, nil, err
 	}
-	format, err := rowfile.NewFormat(&q.Format, charset, s.evalSession.Mode&eval.ModeNoBackslashEscapes != 0).ForReading()
+	format, err := rowfile.NewFormat(&q.Format, charset, s.session.evalSession.Mode&eval.ModeNoBackslashEscapes != 0).ForReading()
 	if err != nil {
 		return nil, nil, err
 	}
-	source, err := s.Find(s.resolveSchema(q.Table.Schema), q.Table.Name)
+	source, err := s.session.Find(s.session.resolveSchema(q.Table.Schema), q.Table.Name)
 	if err != nil {
 		return nil, nil, err
 	}
 	shown := source.Table
 	if source.View != nil {
-		if shown, err = s.describeView(source); err != nil {
+		if shown, err = s.session.describeView(source); err != nil {
 			return nil, nil, err
 		}
 	}
-	target, insert, checks, err := s.insertStatement().insertTarget(p, source, dml.AsInsert(q, shown.Columns))
+	target, insert, checks, err := s.session.insertStatement().insertTarget(p, source, dml.AsInsert(q, shown.Columns))
 	if err != nil {
 		return nil, nil, err
 	}
-	l, err := dml.NewLoadData(&s.evalSession, target, q, shown.Columns, insert, checks, format)
+	l, err := dml.NewLoadData(&s.session.evalSession, target, q, shown.Columns, insert, checks, format)
 	return l, target.Table.Source, err
 }
 
 // readLoadFile reads the input of LOAD DATA from the client or from the server's file system.
 func (s fileTransfer) readLoadFile(l *dml.LoadData, q *ast.LoadData, out Output) error {
-	if r := s.client.replicator; r != nil && r.loadFile != nil {
-		return l.Load(s.loggedFile(r.loadFile))
+	if r := s.session.client.replicator; r != nil && r.loadFile != nil {
+		return l.Load(s.session.loggedFile(r.loadFile))
 	}
 	if q.Local {
 		file := newClientFile(out, q.File)
 		defer file.stop()
-		return l.Load(s.loggedFile(file))
+		return l.Load(s.session.loggedFile(file))
 	}
 	at, err := s.resolveFilePath(q.File)
 	if err != nil {
@@ -217,7 +217,7 @@ func (s fileTransfer) readLoadFile(l *dml.LoadData, q *ast.LoadData, out Output)
 		return err
 	}
 	defer file.Close()
-	return l.Load(s.loggedFile(file))
+	return l.Load(s.session.loggedFile(file))
 }
 
 // A clientFile reads the file of LOAD DATA LOCAL from the packets in which the client sends it.

@@ -76,7 +76,7 @@ func writeLockMode(statement ast.Statement) mdl.Mode {
 // forUpdateMode returns the lock mode of a table that is read with FOR UPDATE. With a read lock, the transaction's later
 // UPDATE would deadlock with an ALTER TABLE that has arrived in between.
 func (s tableOpener) forUpdateMode() mdl.Mode {
-	if s.evalSession.Personality.ForUpdateBlocksReadLocks() {
+	if s.session.evalSession.Personality.ForUpdateBlocksReadLocks() {
 		return mdl.SharedWrite
 	}
 	return mdl.SharedForUpdate
@@ -165,23 +165,25 @@ func (s tableLocking) execLockTables(q *ast.LockTables) error {
 	names := mdl.LockedTables{}
 	for _, t := range q.Tables {
 		alias := cmp.Or(t.Table.Alias, t.Table.Name)
-		name := mdl.NewTableRef(s.resolveSchema(t.Table.Schema), "", alias)
+		name := mdl.NewTableRef(s.session.resolveSchema(t.Table.Schema), "", alias)
 		if names[name] {
 			return errno.New(errno.NonuniqTable, alias)
 		}
 		names[name] = true
 	}
-	if err := s.endLockTables(); err != nil {
+	if err := s.session.endLockTables(); err != nil {
 		return err
 	}
 	locked, snapshots := mdl.LockedTables{}, map[mdl.TableRef]*planner.Source{}
 	for _, t := range q.Tables {
-		schema := s.resolveSchema(t.Table.Schema)
-		mode, find := mdl.ReadOnly, s.Find
+		schema := s.session.resolveSchema(t.Table.Schema)
+		mode, find := mdl.ReadOnly, s.session.Find
 		switch {
 		case t.Write:
 			mode = mdl.Exclusive
-			find = func(schema, name string) (*planner.Source, error) { return s.lockAndFind(schema, name, mdl.Exclusive) }
+			find = func(schema, name string) (*planner.Source, error) {
+				return s.session.lockAndFind(schema, name, mdl.Exclusive)
+			}
 		case t.ReadLocal:
 			mode = mdl.ReadLocal
 		}
@@ -189,29 +191,29 @@ func (s tableLocking) execLockTables(q *ast.LockTables) error {
 		if err != nil {
 			return err
 		}
-		if s.tempTables[tempKey(schema, t.Table.Name)] != nil {
+		if s.session.tempTables[tempKey(schema, t.Table.Name)] != nil {
 			continue
 		}
 		if err := s.lockWithUnderlying(source, cmp.Or(t.Table.Alias, t.Table.Name), mode, locked, snapshots); err != nil {
 			return err
 		}
 	}
-	if s.onlyReads() {
-		if err := s.replica.pinTables(); err != nil {
+	if s.session.onlyReads() {
+		if err := s.session.replica.pinTables(); err != nil {
 			return err
 		}
 	}
-	s.locks.lockedTables, s.locks.readLocalSnapshots = locked, snapshots
-	return s.locks.manager.MarkLockTables(&s.locks.owner)
+	s.session.locks.lockedTables, s.session.locks.readLocalSnapshots = locked, snapshots
+	return s.session.locks.manager.MarkLockTables(&s.session.locks.owner)
 }
 
 // lockWithUnderlying locks a table for LOCK TABLES, together with the underlying tables of a view or MERGE table.
 func (s tableLocking) lockWithUnderlying(source *planner.Source, alias string, mode mdl.Mode, locked mdl.LockedTables, snapshots map[mdl.TableRef]*planner.Source) error {
-	own, pinned := mode, s.onlyReads() && (source.View != nil || source.Table.Transactional())
+	own, pinned := mode, s.session.onlyReads() && (source.View != nil || source.Table.Transactional())
 	if pinned {
 		own = mdl.SharedRead
 	}
-	if err := s.acquireMDL(source.Schema, source.Name, alias, own); err != nil {
+	if err := s.session.acquireMDL(source.Schema, source.Name, alias, own); err != nil {
 		return err
 	}
 	below, err := s.underlyingTables(source)
@@ -226,7 +228,7 @@ func (s tableLocking) lockWithUnderlying(source *planner.Source, alias string, m
 	name := mdl.NewTableRef(source.Schema, source.Name, alias)
 	if g, ok := source.Rows.(disk.ConcurrentInserter); own == mdl.ReadLocal && source.View == nil {
 		if !ok || !g.AppendsAtEnd() { // new rows would fill gaps between existing ones
-			if err := s.acquireMDL(source.Schema, source.Name, alias, mdl.ReadOnly); err != nil {
+			if err := s.session.acquireMDL(source.Schema, source.Name, alias, mdl.ReadOnly); err != nil {
 				return err
 			}
 		} else {
@@ -234,8 +236,8 @@ func (s tableLocking) lockWithUnderlying(source *planner.Source, alias string, m
 		}
 	}
 	locked[name] = locked[name] || mode == mdl.Exclusive
-	if source.View == nil && !pinned && isInnoDB(source.Table) && !s.variables.Autocommit && s.variables.Text("innodb_table_locks") == "ON" {
-		return s.txn.LockTable(source.Rows, mode == mdl.Exclusive)
+	if source.View == nil && !pinned && isInnoDB(source.Table) && !s.session.variables.Autocommit && s.session.variables.Text("innodb_table_locks") == "ON" {
+		return s.session.txn.LockTable(source.Rows, mode == mdl.Exclusive)
 	}
 	return nil
 }
@@ -243,19 +245,19 @@ func (s tableLocking) lockWithUnderlying(source *planner.Source, alias string, m
 // underlyingTables returns the tables that hold the rows of a view or MERGE table.
 func (s tableLocking) underlyingTables(source *planner.Source) (all []*planner.Source, err error) {
 	if source.View != nil {
-		s.plans.openedTables = s.plans.openedTables[:0]
-		if _, err = s.planView(source); err != nil {
+		s.session.plans.openedTables = s.session.plans.openedTables[:0]
+		if _, err = s.session.planView(source); err != nil {
 			return nil, err
 		}
-		for _, found := range s.plans.openedTables {
-			if found != source && s.tempTables[tempKey(found.Schema, found.Name)] != found {
+		for _, found := range s.session.plans.openedTables {
+			if found != source && s.session.tempTables[tempKey(found.Schema, found.Name)] != found {
 				all = append(all, found)
 			}
 		}
 		return all, nil
 	}
 	for _, part := range tablecache.MergeChildren(source) {
-		found, err := s.server.tables.Open(part.Schema, part.Table)
+		found, err := s.session.server.tables.Open(part.Schema, part.Table)
 		if err != nil {
 			return nil, err
 		}
@@ -266,8 +268,8 @@ func (s tableLocking) underlyingTables(source *planner.Source) (all []*planner.S
 
 // execUnlockTables ends LOCK TABLES and FLUSH TABLES WITH READ LOCK.
 func (s tableLocking) execUnlockTables() error {
-	err := s.endLockTables()
-	s.locks.releaseGlobalRead()
+	err := s.session.endLockTables()
+	s.session.locks.releaseGlobalRead()
 	return err
 }
 

@@ -23,11 +23,11 @@ func (m Image) LoginState() LoginState {
 }
 
 func (s accountChange) appendLoginState(dst []byte) []byte {
-	if !s.evalSession.Personality.HasRoles() || s.securityContext() == nil {
+	if !s.session.evalSession.Personality.HasRoles() || s.session.securityContext() == nil {
 		return dst
 	}
-	global, roles := s.securityContext().SessionState()
-	dst = varbin.AppendUints(varbin.AppendFlags(dst, s.client.PasswordExpired), uint64(global))
+	global, roles := s.session.securityContext().SessionState()
+	dst = varbin.AppendUints(varbin.AppendFlags(dst, s.session.client.PasswordExpired), uint64(global))
 	for _, role := range roles {
 		dst = varbin.AppendBytes(varbin.AppendBytes(dst, role.User), role.Host)
 	}
@@ -35,15 +35,15 @@ func (s accountChange) appendLoginState(dst []byte) []byte {
 }
 
 func (s accountChange) restoreLoginState(in *varbin.Reader) {
-	in.Flags(&s.client.PasswordExpired)
+	in.Flags(&s.session.client.PasswordExpired)
 	global := accounts.Privileges(in.Uint())
 	var roles []accounts.Name
 	for in.More() && in.Err() == nil {
 		roles = append(roles, accounts.Name{User: string(in.Bytes()), Host: string(in.Bytes())})
 	}
-	if rights := s.securityContext(); rights != nil {
+	if rights := s.session.securityContext(); rights != nil {
 		if _, before := rights.SessionState(); !slices.Equal(before, roles) {
-			clear(s.plans.entries)
+			clear(s.session.plans.entries)
 		}
 		rights.RestoreSessionState(global, roles)
 	}

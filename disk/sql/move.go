@@ -226,7 +226,7 @@ func (r *Replica) connectMover(hangUp func()) (*replicator, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.Run([]byte("SET NAMES utf8, sql_mode = '', time_zone = '+00:00', foreign_key_checks = 0, tx_isolation = 'REPEATABLE-READ'"), results.Discard{}); err != nil {
+	if err := s.session.Run([]byte("SET NAMES utf8, sql_mode = '', time_zone = '+00:00', foreign_key_checks = 0, tx_isolation = 'REPEATABLE-READ'"), results.Discard{}); err != nil {
 		s.Close()
 		return nil, err
 	}
@@ -242,10 +242,10 @@ func (m *Mover) withSession(ctx context.Context, do func(context.Context, *repli
 		return err
 	}
 	defer s.Close()
-	if s.replica.leaderTerm != m.leaderTerm {
+	if s.session.replica.leaderTerm != m.leaderTerm {
 		return ErrNotLeader
 	}
-	defer interruptWhenDone(ctx, s.Session)()
+	defer interruptWhenDone(ctx, s.session)()
 	if err = do(ctx, s); err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -311,5 +311,5 @@ func (m *Mover) DropOriginal(ctx context.Context, database string) error {
 }
 
 func (r *replicator) dropDatabase(name string) error {
-	return r.Run([]byte("DROP DATABASE IF EXISTS "+frm.QuoteIdentifier(name)), results.Discard{})
+	return r.session.Run([]byte("DROP DATABASE IF EXISTS "+frm.QuoteIdentifier(name)), results.Discard{})
 }

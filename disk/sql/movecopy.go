@@ -67,8 +67,8 @@ func (m *Mover) Move(ctx context.Context, database string) error {
 		}
 		defer d.changes.file.Close()
 		d.began = time.Now()
-		s.server.moves.current.Store(d)
-		defer s.server.moves.current.Store(nil)
+		s.session.server.moves.current.Store(d)
+		defer s.session.server.moves.current.Store(nil)
 		defer m.replica.log.Observe(d.observe)()
 		if err = d.run(); err != nil && d.ctx.Err() != nil {
 			return context.Cause(d.ctx)
@@ -122,8 +122,8 @@ func (d *departure) isRedefinedBy(e *replicated.Entry) bool {
 // statement runs a step of the move as a statement of the session.
 func (d *departure) statement(what string, do func() error) error {
 	var failure error // the full error; the statement keeps only its code
-	err := d.session.runAsStatement([]byte("moving "+d.database+": "+what), func() error {
-		defer d.session.txn.Rollback()
+	err := d.session.session.runAsStatement([]byte("moving "+d.database+": "+what), func() error {
+		defer d.session.session.txn.Rollback()
 		if failure = d.ctx.Err(); failure == nil {
 			failure = do()
 		}
@@ -142,14 +142,14 @@ func (d *departure) send(delivery *Delivery) (*Receipt, error) {
 func (d *departure) withTable(name string, do func(*planner.Source) error) error {
 	s := d.session
 	var held []string
-	defer s.locks.manager.Release(&s.locks.owner, &held)
-	if err := s.locks.manager.Acquire(&s.locks.owner, d.database+"."+name, mdl.SharedRead, &held); err != nil {
+	defer s.session.locks.manager.Release(&s.session.locks.owner, &held)
+	if err := s.session.locks.manager.Acquire(&s.session.locks.owner, d.database+"."+name, mdl.SharedRead, &held); err != nil {
 		return err
 	}
 	done := make(chan struct{})
 	defer close(done)
 	go d.yieldUntil(done)
-	source, err := s.server.tables.Open(d.database, name)
+	source, err := s.session.server.tables.Open(d.database, name)
 	switch {
 	case errno.IsNoSuchTable(err):
 		return errRedefined
@@ -167,7 +167,7 @@ func (d *departure) yieldUntil(done <-chan struct{}) {
 			return
 		case <-time.After(yieldCheckInterval):
 		}
-		blocks := slices.ContainsFunc(s.server.MetadataLockWaits(), func(w disk.LockWait) bool { return w.Blocker == s.client.ID })
+		blocks := slices.ContainsFunc(s.session.server.MetadataLockWaits(), func(w disk.LockWait) bool { return w.Blocker == s.session.client.ID })
 		if blocks && blocked {
 			d.abort(errYielded)
 		}
@@ -181,7 +181,7 @@ func (d *departure) inSnapshot(taken func(), each func(*planner.Source) error) e
 	return d.statement("reading rows", func() error {
 		var viewErr error
 		err := d.replica.announce(&replicaNote{}, func() {
-			viewErr = d.session.txn.Begin(true)
+			viewErr = d.session.session.txn.Begin(true)
 			taken()
 		})
 		err = firstError(err, viewErr)
@@ -204,7 +204,7 @@ func (d *departure) encodeRows(source *planner.Source, emit func(Change) error) 
 	if source.View != nil {
 		return errRedefined
 	}
-	c, err := d.session.txn.Scan(source.Rows, &disk.Scan{Index: -1}, disk.LockNone)
+	c, err := d.session.session.txn.Scan(source.Rows, &disk.Scan{Index: -1}, disk.LockNone)
 	if err != nil {
 		return err
 	}
@@ -254,7 +254,7 @@ func (d *departure) compare() error {
 		if source.View != nil {
 			return errRedefined
 		}
-		sums[source.Name], err = d.session.sumRows(d.ctx, source)
+		sums[source.Name], err = d.session.session.sumRows(d.ctx, source)
 		return err
 	})
 	if err == nil {

@@ -33,12 +33,12 @@ type movedDefinition struct {
 
 // sendDefinitions creates the database in the target, unless the database has been dropped.
 func (d *departure) sendDefinitions() error {
-	s := d.session.server
+	s := d.session.session.server
 	return d.statement("reading definitions", func() error {
 		if exists, err := s.hasSchema(d.database); err != nil || !exists {
 			return err
 		}
-		id, err := s.schemaCollation(d.database, d.session.serverCollation())
+		id, err := s.schemaCollation(d.database, d.session.session.serverCollation())
 		if err != nil {
 			return err
 		}
@@ -110,8 +110,8 @@ func (d *departure) appendTable(all []movedDefinition, source *planner.Source) (
 	if step.File, err = frm.Append(nil, t); err != nil {
 		return nil, err
 	}
-	all = append(all, movedDefinition{Step: step, Text: frm.Format{Personality: d.session.evalSession.Personality}.AppendCreate(nil, frm.InZone(t, time.UTC), details)})
-	triggers, err := d.session.server.tables.Dir.Triggers(fileNameOf(source))
+	all = append(all, movedDefinition{Step: step, Text: frm.Format{Personality: d.session.session.evalSession.Personality}.AppendCreate(nil, frm.InZone(t, time.UTC), details)})
+	triggers, err := d.session.session.server.tables.Dir.Triggers(fileNameOf(source))
 	for i, trigger := range triggers {
 		step := definitionStep{Action: stepPutTriggers, Schema: d.database, Name: source.Name, File: frm.AppendTriggers(nil, triggers[:i+1])}
 		all = append(all, movedDefinition{Step: step, Text: []byte(trigger.Create), Mode: eval.Mode(trigger.SQLMode),
@@ -140,7 +140,7 @@ func appendView(all []movedDefinition, database, name string, views map[string]*
 
 // define stores and logs a definition in the target.
 func (r *replicator) define(database string, m *movedDefinition) error {
-	v := r.variables
+	v := r.session.variables
 	defer func(before eval.Mode, zone *time.Location) {
 		v.Mode, v.Zone, v.Client, v.Connection = before, zone, utf8ID, utf8ID
 	}(v.Mode, v.Zone)
@@ -152,10 +152,10 @@ func (r *replicator) define(database string, m *movedDefinition) error {
 		zone = stringValue(m.Zone)
 	}
 	v.Set("time_zone", ast.ScopeSession, &zone) // a zone that only the home shard knows falls back to UTC
-	r.schema = database
-	return r.runAsStatement(m.Text, func() error {
-		l := r.binlog
-		d := &loggedDDL{intent: binlog.Intent{Connection: r.client.ID, Remedy: remedyLog}}
+	r.session.schema = database
+	return r.session.runAsStatement(m.Text, func() error {
+		l := r.session.binlog
+		d := &loggedDDL{intent: binlog.Intent{Connection: r.session.client.ID, Remedy: remedyLog}}
 		d.Text, d.UsesZone = m.Text, true
 		switch m.Step.Action {
 		case "":
@@ -168,7 +168,7 @@ func (r *replicator) define(database string, m *movedDefinition) error {
 		default:
 			d.tables = true
 		}
-		return l.runLogged(d, results.Discard{}, func(out Output) error { return r.sendOK(r.store(m), out) })
+		return l.runLogged(d, results.Discard{}, func(out Output) error { return r.session.sendOK(r.store(m), out) })
 	})
 }
 
@@ -178,9 +178,9 @@ func (r *replicator) store(m *movedDefinition) error {
 	case "":
 		return r.storeProgram(m)
 	case stepPutSchema:
-		return r.schemaChange().putSchema(step.Schema, step.Collation)
+		return r.session.schemaChange().putSchema(step.Schema, step.Collation)
 	}
-	if err := r.acquireMDL(step.Schema, step.Name, step.Name, mdl.Exclusive); err != nil {
+	if err := r.session.acquireMDL(step.Schema, step.Name, step.Name, mdl.Exclusive); err != nil {
 		return err
 	}
 	switch step.Action {
@@ -189,28 +189,28 @@ func (r *replicator) store(m *movedDefinition) error {
 		if err != nil {
 			return err
 		}
-		return r.schemaChange().noteStep(*step, r.server.tables.Dir.Create(t, step.details()))
+		return r.session.schemaChange().noteStep(*step, r.session.server.tables.Dir.Create(t, step.details()))
 	case stepPutView:
 		v, err := frm.ParseView(step.File)
 		if err != nil {
 			return err
 		}
-		return r.schemaChange().putView(step.Schema, step.Name, v)
+		return r.session.schemaChange().putView(step.Schema, step.Name, v)
 	}
-	source, err := r.server.tables.Open(step.Schema, step.Name)
+	source, err := r.session.server.tables.Open(step.Schema, step.Name)
 	triggers, unreadable := frm.ParseTriggers(step.File)
 	if err = errors.Join(err, unreadable); err != nil {
 		return err
 	}
-	return r.schemaChange().setTriggers(source, triggers)
+	return r.session.schemaChange().setTriggers(source, triggers)
 }
 
 // storeProgram writes the row of a routine or an event. The target loads the programs after all have arrived.
 func (r *replicator) storeProgram(m *movedDefinition) error {
 	if m.Program.Kind == objectEvent {
-		return r.server.StoreEvent(m.Row)
+		return r.session.server.StoreEvent(m.Row)
 	}
-	return r.server.writeSystemTable("proc", m.Row)
+	return r.session.server.writeSystemTable("proc", m.Row)
 }
 
 // eventRows returns the statements that store a database's events as they are now.

@@ -76,11 +76,11 @@ func (d *departure) catchUp() error {
 // lockKeys returns the locks that exclude all use of the database, in the order in which sessions take them.
 func (d *departure) lockKeys() ([]string, error) {
 	keys := []string{d.gate, d.database + "."}
-	exists, err := d.session.server.hasSchema(d.database)
+	exists, err := d.session.session.server.hasSchema(d.database)
 	if err != nil || !exists {
 		return keys, err
 	}
-	names, err := d.session.server.tables.Names(d.database)
+	names, err := d.session.session.server.tables.Names(d.database)
 	for _, name := range names {
 		keys = append(keys, d.database+"."+name)
 	}
@@ -89,7 +89,7 @@ func (d *departure) lockKeys() ([]string, error) {
 
 // waitUntil sets a deadline for the next lock wait, and turns a failed wait into errInUse.
 func (d *departure) waitUntil(deadline time.Time, wait func() error) error {
-	v := d.session.variables
+	v := d.session.session.variables
 	defer func(before time.Duration) { v.TableLockWait = before }(v.TableLockWait)
 	v.TableLockWait = time.Until(deadline)
 	err := wait()
@@ -102,7 +102,7 @@ func (d *departure) waitUntil(deadline time.Time, wait func() error) error {
 // awaitUsers waits for the current users of the database without blocking new ones. A long transaction thus causes no
 // useless pause.
 func (d *departure) awaitUsers() error {
-	l := &d.session.locks
+	l := &d.session.session.locks
 	keys, err := d.lockKeys()
 	for i := 0; i < len(keys) && err == nil; i++ {
 		var held []string
@@ -119,7 +119,7 @@ func (d *departure) awaitUsers() error {
 
 // trySwitch locks the database, waits for the target to complete its copy, and commits the move.
 func (d *departure) trySwitch() error {
-	began, l := time.Now(), &d.session.locks
+	began, l := time.Now(), &d.session.session.locks
 	var sent chan error
 	err := d.statement("switching", func() error {
 		d.switching.Store(true)
@@ -155,16 +155,16 @@ func (d *departure) trySwitch() error {
 // are current.
 func (d *departure) lockAll(deadline time.Time, held *[]string) error {
 	s := d.session
-	s.locks.owner.Yields = true
-	defer func() { s.locks.owner.Yields = false }()
+	s.session.locks.owner.Yields = true
+	defer func() { s.session.locks.owner.Yields = false }()
 	lock := func(key string) error {
-		return d.waitUntil(deadline, func() error { return s.locks.manager.Acquire(&s.locks.owner, key, mdl.Exclusive, held) })
+		return d.waitUntil(deadline, func() error { return s.session.locks.manager.Acquire(&s.session.locks.owner, key, mdl.Exclusive, held) })
 	}
 	keys, err := d.lockKeys() // DDL that invalidates these keys sets d.redefined
 	if err == nil {
 		err = lock(keys[0])
 	}
-	for ; err == nil && s.server.events.IsRunning(d.database); time.Sleep(sessionPollInterval) {
+	for ; err == nil && s.session.server.events.IsRunning(d.database); time.Sleep(sessionPollInterval) {
 		if time.Now().After(deadline) {
 			err = &busyError{"one of its events runs too long"}
 		}
@@ -177,7 +177,7 @@ func (d *departure) lockAll(deadline time.Time, held *[]string) error {
 		return err
 	case d.redefined.Load():
 		return errRedefined
-	case s.server.status.Count(variables.SlaveOpenTempTables) > 0:
+	case s.session.server.status.Count(variables.SlaveOpenTempTables) > 0:
 		return &busyError{"the slave has temporary tables"}
 	}
 	return d.findOlderUser()
@@ -186,7 +186,7 @@ func (d *departure) lockAll(deadline time.Time, held *[]string) error {
 // describeRest collects the state that is not in the log: the rows of MEMORY tables, counters, and the last run times
 // of events.
 func (d *departure) describeRest(began time.Time) (*Delivery, error) {
-	s := d.session.server
+	s := d.session.session.server
 	last := &Delivery{Action: deliverRest, Counters: map[string]uint64{}, MemoryLimits: map[string]uint64{}, Events: s.eventRows(d.database), EventsHeld: began,
 		Term: d.leaderTerm.term}
 	var inMemory memoryUse
@@ -234,7 +234,7 @@ func (d *departure) sendRest(last *Delivery) error {
 	if err := d.awaitSlave(r.Position); err != nil {
 		return err
 	}
-	if p := d.session.server.moves.unconfirmed.Load(); p != nil {
+	if p := d.session.session.server.moves.unconfirmed.Load(); p != nil {
 		return d.awaitSlave(*p)
 	}
 	return nil
@@ -243,7 +243,7 @@ func (d *departure) sendRest(last *Delivery) error {
 // awaitSlave waits until the slave's position has reached the position that the target has stored. Until then the
 // target would skip the events that the slave replays, and some of those may belong to this database.
 func (d *departure) awaitSlave(target disk.LogPosition) error {
-	s := d.session.server
+	s := d.session.session.server
 	for deadline := time.Now().Add(caughtUpAfter); s.slave != nil; time.Sleep(time.Millisecond) {
 		stored, err := s.forwardedPosition()
 		if own := inSeries(s.slave.Series(), stored); err != nil || own.File != target.File || own.Offset >= target.Offset {

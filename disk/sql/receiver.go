@@ -175,7 +175,7 @@ func (r *Receiver) Send(d *Delivery) (receipt *Receipt, err error) {
 	if s == nil || r.ctx.Err() != nil {
 		return nil, ErrLinkLost
 	}
-	defer interruptWhenDone(r.ctx, s.Session)()
+	defer interruptWhenDone(r.ctx, s.session)()
 	receipt = &Receipt{}
 	switch r.purpose {
 	case ForMoves:
@@ -188,7 +188,7 @@ func (r *Receiver) Send(d *Delivery) (receipt *Receipt, err error) {
 	switch {
 	case err == nil:
 		return receipt, nil
-	case r.ctx.Err() != nil || s.replica.isOver():
+	case r.ctx.Err() != nil || s.session.replica.isOver():
 		return nil, ErrLinkLost
 	}
 	return receipt, toMySQLError(err)
@@ -216,26 +216,26 @@ func interruptWhenDone(ctx context.Context, s *Session) (stop func()) {
 
 func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) (err error) {
 	s := r.session
-	if s.server.ownsDatabase(d.Database) {
-		return fmt.Errorf("shard %d already serves the database %s", s.server.shard, d.Database)
+	if s.session.server.ownsDatabase(d.Database) {
+		return fmt.Errorf("shard %d already serves the database %s", s.session.server.shard, d.Database)
 	}
 	switch d.Action {
 	case deliverStart:
-		if err := s.setArriving(d.Database, true); err != nil {
+		if err := s.session.setArriving(d.Database, true); err != nil {
 			return err
 		}
-		s.schema = ""
+		s.session.schema = ""
 		return firstError(s.loadProgramsOf(d.Database, time.Now()), s.dropDatabase(d.Database)) // dropDatabase drops only the programs that are loaded
 	case deliverDefinition:
 		return s.define(d.Database, d.Definition)
 	case deliverChanges:
 		return s.applyMoved(d, false)
 	case deliverSum:
-		return s.runAsStatement([]byte("comparing "+d.Database+"."+d.Table), func() error {
-			defer s.txn.Rollback()
-			source, err := s.Find(d.Database, d.Table)
-			if err = firstError(err, s.txn.Begin(true)); err == nil {
-				receipt.Sum, err = s.sumRows(r.ctx, source)
+		return s.session.runAsStatement([]byte("comparing "+d.Database+"."+d.Table), func() error {
+			defer s.session.txn.Rollback()
+			source, err := s.session.Find(d.Database, d.Table)
+			if err = firstError(err, s.session.txn.Begin(true)); err == nil {
+				receipt.Sum, err = s.session.sumRows(r.ctx, source)
 			}
 			return err
 		})
@@ -243,7 +243,7 @@ func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) (err error) {
 		if err := s.loadProgramsOf(d.Database, time.Now()); err != nil {
 			return err
 		}
-		return s.setArriving(d.Database, false)
+		return s.session.setArriving(d.Database, false)
 	case deliverRest:
 		receipt.Position, err = s.settledPosition(d.Term)
 		return firstError(err, s.receiveRest(d))
@@ -253,8 +253,8 @@ func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) (err error) {
 
 // loadProgramsOf reads the routines and events of one database. The events are scheduled starting at the given time.
 func (r *replicator) loadProgramsOf(database string, since time.Time) error {
-	s := r.server
-	return r.locks.withCatalogLock(programsLock, func() error {
+	s := r.session.server
+	return r.session.locks.withCatalogLock(programsLock, func() error {
 		return errors.Join(s.loadEventsOf(database, since),
 			s.readSystemTable("proc", programs.SelectRoutines+whereDatabase(database), func(row []values.Value) { s.routines.Put(programs.RoutineFromRow(row)) }))
 	})
@@ -268,9 +268,9 @@ func whereDatabase(name string) string { return fmt.Sprintf(" WHERE db = _utf8 x
 
 func (r *replicator) receiveRest(d *Delivery) error {
 	for name := range d.MemoryLimits {
-		source, err := r.server.tables.Open(d.Database, name)
+		source, err := r.session.server.tables.Open(d.Database, name)
 		if err == nil && source.Rows.Count() > 0 { // DELETE would fire triggers
-			err = r.Run([]byte("TRUNCATE TABLE "+frm.QuoteIdentifier(d.Database)+"."+frm.QuoteIdentifier(name)), results.Discard{})
+			err = r.session.Run([]byte("TRUNCATE TABLE "+frm.QuoteIdentifier(d.Database)+"."+frm.QuoteIdentifier(name)), results.Discard{})
 		}
 		if err != nil {
 			return err
@@ -281,12 +281,12 @@ func (r *replicator) receiveRest(d *Delivery) error {
 	if err := r.applyMoved(d, true); err != nil {
 		return err
 	}
-	return r.runAsStatement(definitionText, func() error {
+	return r.session.runAsStatement(definitionText, func() error {
 		for name, next := range d.Counters {
-			if err := r.acquireMDL(d.Database, name, name, mdl.SharedRead); err != nil {
+			if err := r.session.acquireMDL(d.Database, name, name, mdl.SharedRead); err != nil {
 				return err
 			}
-			source, err := r.server.tables.Open(d.Database, name)
+			source, err := r.session.server.tables.Open(d.Database, name)
 			if err != nil {
 				return err
 			}
@@ -304,7 +304,7 @@ func (r *replicator) setMemoryLimits(d *Delivery, limited bool) {
 		if !limited {
 			limit = math.MaxInt64
 		}
-		if source, err := r.server.tables.Open(d.Database, name); err == nil {
+		if source, err := r.session.server.tables.Open(d.Database, name); err == nil {
 			if m, ok := source.Rows.(*memory.Table); ok {
 				m.SetLimit(limit)
 			}
@@ -314,11 +314,11 @@ func (r *replicator) setMemoryLimits(d *Delivery, limited bool) {
 
 // replaceEvents stores the events' last execution times, and drops the events that have expired during the copy.
 func (r *replicator) replaceEvents(d *Delivery) error {
-	s := r.server
+	s := r.session.server
 	if len(d.Events) == 0 && len(s.eventRows(d.Database)) == 0 {
 		return nil
 	}
-	return r.locks.changeCatalog(programsLock, func() error {
+	return r.session.locks.changeCatalog(programsLock, func() error {
 		return s.replicateSystemWrites(func() (err error) {
 			for _, e := range s.events.List() {
 				if e.Schema == d.Database {
@@ -337,16 +337,16 @@ func (r *replicator) replaceEvents(d *Delivery) error {
 // changes of MEMORY tables; otherwise only those of the other tables.
 func (r *replicator) applyMoved(d *Delivery, inMemory bool) error {
 	rows := applier.NewRowApplier(movedRowHost{r.rowHost, d.Database, inMemory}, applier.RowOptions{Variables: defaultSettings()})
-	return r.runAsStatement(rowEventText, func() (err error) {
-		r.txn.Begin(false) // Begin can fail only if it takes a snapshot
+	return r.session.runAsStatement(rowEventText, func() (err error) {
+		r.session.txn.Begin(false) // Begin can fail only if it takes a snapshot
 		for i := 0; i < len(d.Changes) && err == nil; i++ {
 			err = rows.ApplyAll(d.Changes[i].Events, d.Changes[i].Cascades)
 		}
 		if err != nil {
-			r.txn.Rollback()
+			r.session.txn.Rollback()
 			return err
 		}
-		return r.txn.Commit()
+		return r.session.txn.Commit()
 	})
 }
 

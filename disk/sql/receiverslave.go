@@ -73,14 +73,14 @@ func (r *Receiver) receiveOnce(d *Delivery, receipt *Receipt) error {
 		}
 		delete(r.kept, key)
 	}
-	writes := r.session.txn.DiskWrites()
+	writes := r.session.session.txn.DiskWrites()
 	err := r.session.receiveForwarded(d, receipt)
 	complete := err == nil || d.Query != nil && toMySQLError(err).Code == errno.Code(d.Query.ErrorCode)
 	switch {
 	case d.Action == deliverCommit && err == nil:
 		clear(r.kept)
 	case !receipt.Irreversible:
-	case complete && r.session.txn.DiskWrites() == writes:
+	case complete && r.session.session.txn.DiskWrites() == writes:
 		r.kept[key] = keptDelivery{err: err, settled: true}
 	case complete || r.ctx.Err() != nil: // either a rollback would undo only the InnoDB part, or the delivery was interrupted
 		r.kept[key] = keptDelivery{err: errMemoryInDoubt}
@@ -100,21 +100,21 @@ func (r *replicator) receiveForwarded(d *Delivery, receipt *Receipt) (err error)
 	}
 	switch d.Action {
 	case deliverResume:
-		if receipt.Position, err = r.server.forwardedPosition(); err == nil && !strings.HasPrefix(receipt.Position.File, d.Position.File) {
+		if receipt.Position, err = r.session.server.forwardedPosition(); err == nil && !strings.HasPrefix(receipt.Position.File, d.Position.File) {
 			r.DropTemporaryTables() // the tables belong to another series
 		}
 	case deliverRows:
 		r.beginUnlessActive()
 		for i := 0; i < len(d.Rows) && err == nil; i++ {
 			r.SetTimeZone(d.Rows[i].TimeZone) // as in the home shard, an unknown zone is no error
-			err = d.Rows[i].Apply(r, applier.RowOptions{Variables: r.server.variables, FoldNames: r.server.options.FoldNames})
+			err = d.Rows[i].Apply(r, applier.RowOptions{Variables: r.session.server.variables, FoldNames: r.session.server.options.FoldNames})
 		}
 	case deliverQuery:
 		err = r.runForwarded(d)
 		receipt.Grants, r.forwardedGrants = r.forwardedGrants, nil
 	case deliverCommit:
-		r.server.replica.receivers.committing.Lock()
-		defer r.server.replica.receivers.committing.Unlock()
+		r.session.server.replica.receivers.committing.Lock()
+		defer r.session.server.replica.receivers.committing.Unlock()
 		r.beginUnlessActive()
 		clear(r.schemaCollations) // a database may be moved into this shard
 		err = r.Commit(&disk.SourcePosition{LogPosition: d.Position}, false)
@@ -139,18 +139,18 @@ func (s *Server) forwardedPosition() (disk.LogPosition, error) {
 // running commit, which may have lost its link. It also fences off commits from earlier leaders that are still in
 // flight.
 func (r *replicator) settledPosition(term uint64) (disk.LogPosition, error) {
-	all := &r.server.replica.receivers
+	all := &r.session.server.replica.receivers
 	if slave := all.newest[ForSlave].Load(); slave != nil && slave.term.Load() < term {
 		slave.Close()
 	}
 	all.committing.Lock()
 	defer all.committing.Unlock()
-	return r.server.forwardedPosition()
+	return r.session.server.forwardedPosition()
 }
 
 func (r *replicator) beginUnlessActive() {
-	if !r.txn.Active() {
-		r.txn.Begin(false) // Begin can fail only if it takes a snapshot
+	if !r.session.txn.Active() {
+		r.session.txn.Begin(false) // Begin can fail only if it takes a snapshot
 	}
 }
 

@@ -143,7 +143,7 @@ func (s *Server) NewReplayer(o ReplayOptions) (_ *Replayer, err error) {
 		}
 	}
 	h.replay = h
-	h.variables.BinaryLog, h.variables.MaxHeapTableSize = false, math.MaxInt64
+	h.session.variables.BinaryLog, h.session.variables.MaxHeapTableSize = false, math.MaxInt64
 	h.applier = applier.New(h, applier.Options{RowOptions: applier.RowOptions{Variables: s.variables, FoldNames: s.options.FoldNames},
 		OrderDependent: func(q *applier.Statement) { o.OrderDependent(q.Text) }})
 	return &Replayer{h, h.applier}, nil
@@ -213,7 +213,7 @@ func (h *replayHost) RunQuery(q *applier.Statement) error {
 		return err
 	}
 	if q.TimeZone == "" || sameName(q.TimeZone, "SYSTEM") {
-		q.TimeZone, h.variables.Zone = "", h.systemZone
+		q.TimeZone, h.session.variables.Zone = "", h.systemZone
 	}
 	admit := q.Admit
 	defer func() { q.Admit = admit }()
@@ -246,7 +246,7 @@ func (h *replayHost) SetTimeZone(name string) error {
 	if !sameName(name, "SYSTEM") {
 		return h.replicator.SetTimeZone(name)
 	}
-	h.variables.Zone, h.evalSession.Zone = h.systemZone, h.systemZone
+	h.session.variables.Zone, h.session.evalSession.Zone = h.systemZone, h.systemZone
 	return nil
 }
 
@@ -282,8 +282,8 @@ func (h *replayHost) examine(statement ast.Statement, text []byte, ofThread bool
 	var unknown *planner.Source
 	var changed []*planner.Source
 	_, lasts := statement.(*ast.CreateTable)
-	repeatable, usesThread, err := h.tableFinder().Inspect(statement, h.schema, h.options.Settings.SysdateIsNow, func(source *planner.Source, isChanged bool) {
-		temporary := h.isTemporary(source.Schema, source.Name)
+	repeatable, usesThread, err := h.session.tableFinder().Inspect(statement, h.session.schema, h.options.Settings.SysdateIsNow, func(source *planner.Source, isChanged bool) {
+		temporary := h.session.isTemporary(source.Schema, source.Name)
 		if !temporary && h.unknown[source.Table.Path] {
 			unknown = source
 		}
@@ -321,7 +321,7 @@ func (h *replayHost) namesLackingTable(statement ast.Statement) (found bool) {
 		return false
 	}
 	index := func(t *ast.TableName) int {
-		return slices.Index(h.lacking, TemporaryTable{uint32(h.variables.ThreadID), h.resolveSchema(t.Schema), t.Name})
+		return slices.Index(h.lacking, TemporaryTable{uint32(h.session.variables.ThreadID), h.session.resolveSchema(t.Schema), t.Name})
 	}
 	forget := func(t *ast.TableName) bool {
 		i := index(t)
@@ -366,7 +366,7 @@ func (h *replayHost) DropTemporaryTables() {
 // followDefinition notes what DDL does to the unknown MEMORY tables.
 func (h *replayHost) followDefinition(statement ast.Statement, text []byte) error {
 	pathOf := func(t *ast.TableName) string {
-		if schema := h.resolveSchema(t.Schema); !h.isTemporary(schema, t.Name) {
+		if schema := h.session.resolveSchema(t.Schema); !h.session.isTemporary(schema, t.Name) {
 			return datadir.PathOf(schema, t.Name)
 		}
 		return ""
@@ -385,7 +385,7 @@ func (h *replayHost) followDefinition(statement ast.Statement, text []byte) erro
 			delete(h.unknown, pathOf(q.Tables[i]))
 		}
 	case *ast.DropSchema:
-		folder, _, _ := strings.Cut(datadir.PathOf(h.server.foldName(q.Name), "t"), "/")
+		folder, _, _ := strings.Cut(datadir.PathOf(h.session.server.foldName(q.Name), "t"), "/")
 		maps.DeleteFunc(h.unknown, func(path string, _ bool) bool { return strings.HasPrefix(path, folder+"/") })
 	case *ast.RenameTable:
 		for _, pair := range q.Pairs {

@@ -32,7 +32,7 @@ func (r *Replayer) RestoreEventStates(end time.Time) error {
 	if err := r.applier.Abort(nil); err != nil {
 		return err
 	}
-	s := r.host.server
+	s := r.host.session.server
 	for _, d := range s.events.List() {
 		replayed := d.State()
 		state, ok := r.host.options.EventStates[replayed.EventName]
@@ -76,7 +76,7 @@ func (h *replayHost) checkReschedule(statement ast.Statement, when time.Time) er
 	if !ok || !q.Alter || q.Status != "" || q.At == nil && q.Every == nil || h.options.EventStates != nil {
 		return nil
 	}
-	if d := h.server.events.Get(h.resolveSchema(q.Schema), q.Name); d != nil && d.IsOverdue(when.Add(time.Second)) {
+	if d := h.session.server.events.Get(h.session.resolveSchema(q.Schema), q.Name); d != nil && d.IsOverdue(when.Add(time.Second)) {
 		q.Status = "DISABLE"
 		return h.reportOverdue(d)
 	}

@@ -94,7 +94,7 @@ func (r *Replica) connectFollower(kill func()) (*follower, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := session.variables
+	v := session.session.variables
 	v.RowLockWait, v.MaxHeapTableSize, v.StrictInnoDB, v.Isolation = v.TableLockWait, math.MaxInt64, false, uint8(disk.ReadCommitted)
 	return &follower{replicator: session, replica: r, warned: map[string]time.Time{}}, nil
 }
@@ -243,8 +243,8 @@ func (f *follower) RunRows(h binlog.Header, flags uint16, do func() error) error
 // nil, it only commits.
 func (f *follower) commitRows(entries []replicated.Entry, rows *applier.RowApplier) error {
 	var failure error // the full error; the statement keeps only its code
-	err := f.runAsStatement(rowEventText, func() error {
-		f.txn.Begin(false) // Begin can fail only if it takes a snapshot
+	err := f.session.runAsStatement(rowEventText, func() error {
+		f.session.txn.Begin(false) // Begin can fail only if it takes a snapshot
 		for i := 0; i < len(entries) && rows != nil && failure == nil; i++ {
 			f.hasResults, f.later = entries[i].HasResults, entries[i+1:]
 			failure = rows.ApplyAll(entries[i].Events, entries[i].Cascades)
@@ -256,17 +256,17 @@ func (f *follower) commitRows(entries []replicated.Entry, rows *applier.RowAppli
 			failure = f.replica.dir.SyncMyISAM()
 		}
 		if failure != nil {
-			f.txn.Rollback()
+			f.session.txn.Rollback()
 			return failure
 		}
 		for i := range entries {
 			if p := entries[i].Source; p != nil {
-				f.txn.CarrySource(*p, true)
+				f.session.txn.CarrySource(*p, true)
 			}
 		}
 		f.applied.Entries = entries
-		f.txn.CarryRecord(&f.applied)
-		failure, f.applied.Entries = f.txn.Commit(), nil
+		f.session.txn.CarryRecord(&f.applied)
+		failure, f.applied.Entries = f.session.txn.Commit(), nil
 		return failure
 	})
 	return firstError(failure, err)
@@ -276,11 +276,11 @@ func (f *follower) commitRows(entries []replicated.Entry, rows *applier.RowAppli
 func (f *follower) applyNoted(entries []replicated.Entry, note *replicaNote) error {
 	r, e := f.replica, &entries[0]
 	var held []string
-	defer f.locks.manager.Release(&f.locks.owner, &held)
-	err := f.runAsStatement(rowEventText, func() error { // no global read lock may be granted between doing the work and storing its position
-		err := f.locks.manager.Acquire(&f.locks.owner, mdl.GlobalKey, mdl.SharedWrite, &held)
+	defer f.session.locks.manager.Release(&f.session.locks.owner, &held)
+	err := f.session.runAsStatement(rowEventText, func() error { // no global read lock may be granted between doing the work and storing its position
+		err := f.session.locks.manager.Acquire(&f.session.locks.owner, mdl.GlobalKey, mdl.SharedWrite, &held)
 		if err == nil && note.Remedy == remedyDrop && len(note.Objects) > 0 && r.log.FindMark(e.Mark) == nil { // readers must not see the new table without its rows
-			err = f.locks.manager.Acquire(&f.locks.owner, note.Objects[0].Schema+"."+note.Objects[0].Name, mdl.Exclusive, &held)
+			err = f.session.locks.manager.Acquire(&f.session.locks.owner, note.Objects[0].Schema+"."+note.Objects[0].Name, mdl.Exclusive, &held)
 		}
 		return err
 	})
@@ -386,8 +386,8 @@ func (f *follower) runDefinition(event []byte, note *replicaNote, systemZone *ti
 		return err
 	}
 	q.Admit = func(ast.Statement) (bool, error) {
-		if f.variables.Engine = note.Engine; q.TimeZone == "" || sameName(q.TimeZone, "SYSTEM") {
-			f.variables.Zone = systemZone
+		if f.session.variables.Engine = note.Engine; q.TimeZone == "" || sameName(q.TimeZone, "SYSTEM") {
+			f.session.variables.Zone = systemZone
 		}
 		return true, nil
 	}

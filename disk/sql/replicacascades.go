@@ -45,7 +45,7 @@ type copyPatcher struct {
 func (c *copyPatcher) apply(pending *pendingChanges) (err error) {
 	changed := false
 	for more := true; more; {
-		if isClosed(c.evalSession.Killed) {
+		if isClosed(c.session.evalSession.Killed) {
 			return disk.ErrKilled
 		}
 		var changes []rowChange
@@ -59,7 +59,7 @@ func (c *copyPatcher) apply(pending *pendingChanges) (err error) {
 	if !changed || c.hasKey() {
 		return nil
 	}
-	sum, err := c.schemaChange().sumCopy(c.made)
+	sum, err := c.session.schemaChange().sumCopy(c.made)
 	if err == nil {
 		*c.sum = *sum
 	}
@@ -67,7 +67,7 @@ func (c *copyPatcher) apply(pending *pendingChanges) (err error) {
 }
 
 func (c *copyPatcher) commitBatch(changes []rowChange) error {
-	w, err := c.openWriter(c.newEvalContext(c.newPlanner(nil), nil), c.made, c.made.Name, mdl.SharedWrite, false)
+	w, err := c.session.openWriter(c.session.newEvalContext(c.session.newPlanner(nil), nil), c.made, c.made.Name, mdl.SharedWrite, false)
 	if err == nil && !c.hasKey() {
 		changes, err = nil, c.applyByValues(w, changes)
 	}
@@ -79,7 +79,7 @@ func (c *copyPatcher) commitBatch(changes []rowChange) error {
 	if err != nil {
 		return err
 	}
-	return c.txn.Commit()
+	return c.session.txn.Commit()
 }
 
 // hasKey reports whether the copy has a primary key that consists of columns of the original table.
@@ -111,7 +111,7 @@ func (c *copyPatcher) applyByValues(w *dml.Writer, changes []rowChange) error {
 	}
 	unwanted, err := c.findSurplus(surplus)
 	for i := 0; i < len(unwanted) && err == nil; i++ {
-		err = c.txn.Delete(c.made.Rows, unwanted[i])
+		err = c.session.txn.Delete(c.made.Rows, unwanted[i])
 	}
 	for key, n := range surplus {
 		for ; n < 0 && err == nil; n++ {
@@ -124,12 +124,12 @@ func (c *copyPatcher) applyByValues(w *dml.Writer, changes []rowChange) error {
 // findSurplus returns the rows to delete from the copy. `surplus` holds the number of excess duplicates of each row,
 // and is decremented for each row found.
 func (c *copyPatcher) findSurplus(surplus map[string]int) (found []*disk.Row, err error) {
-	rows, err := c.txn.Scan(c.made.Rows, &disk.Scan{Index: -1, WithIDs: true}, disk.LockNone)
+	rows, err := c.session.txn.Scan(c.made.Rows, &disk.Scan{Index: -1, WithIDs: true}, disk.LockNone)
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
-	for !isClosed(c.evalSession.Killed) {
+	for !isClosed(c.session.evalSession.Killed) {
 		row, err := rows.Next()
 		if row == nil {
 			return found, err
@@ -162,8 +162,8 @@ func (c *copyPatcher) convert(image *disk.Row, column int) ([]byte, error) {
 		return nil, nil
 	}
 	old := &c.old.Table.Columns[from]
-	v, t := values.FromColumn(old, image.Form, image.Values[from], c.evalSession.Zone), values.TypeOf(old)
-	value, _, err := values.Store(nil, &v, &t, &c.made.Table.Columns[column], c.made.Rows.Form(), c.storeOptions())
+	v, t := values.FromColumn(old, image.Form, image.Values[from], c.session.evalSession.Zone), values.TypeOf(old)
+	value, _, err := values.Store(nil, &v, &t, &c.made.Table.Columns[column], c.made.Rows.Form(), c.session.storeOptions())
 	if err != nil {
 		return nil, errCannotFollow
 	}
@@ -176,7 +176,7 @@ func (c *copyPatcher) remove(image *disk.Row) error {
 		return err
 	}
 	c.sum.remove(c.made, row)
-	return c.txn.Delete(c.made.Rows, row)
+	return c.session.txn.Delete(c.made.Rows, row)
 }
 
 func (c *copyPatcher) insert(w *dml.Writer, image *disk.Row) error {
@@ -204,5 +204,5 @@ func (c *copyPatcher) find(image *disk.Row) (*disk.Row, error) {
 		}
 		key = append(key, part)
 	}
-	return c.schemaChange().lockCopiedRow(c.made, key)
+	return c.session.schemaChange().lockCopiedRow(c.made, key)
 }

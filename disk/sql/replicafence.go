@@ -76,21 +76,21 @@ func (l *leaderStatement) fence(ctx context.Context, key string, wait time.Durat
 		if err != nil {
 			return false
 		}
-		l.fencer, f.locks.owner.Fence = f, true
+		l.fencer, f.session.locks.owner.Fence = f, true
 	}
 	f := l.fencer
-	f.variables.TableLockWait = wait
+	f.session.variables.TableLockWait = wait
 	defer l.replica.watchBlockers()()
-	err := f.runAsStatement(fenceText, func() error {
+	err := f.session.runAsStatement(fenceText, func() error {
 		defer context.AfterFunc(ctx, f.Interrupt)()
-		return f.locks.manager.Acquire(&f.locks.owner, key, mdl.Exclusive, &l.fences)
+		return f.session.locks.manager.Acquire(&f.session.locks.owner, key, mdl.Exclusive, &l.fences)
 	})
 	return err != nil && toMySQLError(err).Code == errno.LockWaitTimeout
 }
 
 func (l *leaderStatement) removeFences() {
 	if f := l.fencer; f != nil {
-		f.locks.manager.Release(&f.locks.owner, &l.fences)
+		f.session.locks.manager.Release(&f.session.locks.owner, &l.fences)
 		f.Close()
 		l.fencer = nil
 	}

@@ -181,7 +181,7 @@ func (r *Replica) connectForLocks(hangUp func()) (*replicator, error) {
 	state := func() string { return "Holding a named lock for the read port" }
 	s, err := r.server.connectReplicator(&replicator{connections: &replicatedConnections{}, state: state}, false, hangUp)
 	if err == nil {
-		s.replica.usage.ofReader = true
+		s.session.replica.usage.ofReader = true
 	}
 	return s, err
 }
@@ -189,24 +189,24 @@ func (r *Replica) connectForLocks(hangUp func()) (*replicator, error) {
 // receiveLockCall executes a request from leaderLocks, under the leader's lease. A database move treats this session
 // like the client's own session.
 func (r *replicator) receiveLockCall(d *Delivery, receipt *Receipt) error {
-	locks := &r.server.userLocks
-	defer func() { r.endUse(!locks.Holds(r.client.ID)) }()
-	r.schema = d.Database
-	return r.runAsStatement([]byte("GET_LOCK"), func() error {
-		if !locks.Holds(r.client.ID) {
-			if err := firstError(r.passGateOf(d.Database), r.checkNotMoved(d.Database)); err != nil {
+	locks := &r.session.server.userLocks
+	defer func() { r.session.endUse(!locks.Holds(r.session.client.ID)) }()
+	r.session.schema = d.Database
+	return r.session.runAsStatement([]byte("GET_LOCK"), func() error {
+		if !locks.Holds(r.session.client.ID) {
+			if err := firstError(r.session.passGateOf(d.Database), r.session.checkNotMoved(d.Database)); err != nil {
 				return err
 			}
 		}
 		switch d.Action {
 		case deliverLock:
-			receipt.Held, _ = locks.TryAcquireFor(d.Lock, r.client.ID, d.Connection)
+			receipt.Held, _ = locks.TryAcquireFor(d.Lock, r.session.client.ID, d.Connection)
 		case deliverAwait:
-			receipt.Deadlock = locks.Await(d.Lock, r.client.ID)
+			receipt.Deadlock = locks.Await(d.Lock, r.session.client.ID)
 		case deliverUnlockOnce:
-			locks.ReleaseOnce(d.Lock, r.client.ID)
+			locks.ReleaseOnce(d.Lock, r.session.client.ID)
 		case deliverUnlock:
-			locks.Release(r.client.ID)
+			locks.Release(r.session.client.ID)
 		default:
 			receipt.Holder, receipt.Held = locks.Holder(d.Lock)
 		}

@@ -31,7 +31,7 @@ type preparation struct {
 	sum     *rowSum
 	pending pendingChanges
 	table   *disk.Table
-	build   *datadir.IndexBuild
+	build   datadir.IndexBuild
 	user    atomic.Pointer[Session] // a KILL of this session ends the build
 }
 
@@ -150,15 +150,15 @@ func (p *preparation) run(r *Replica) error {
 	}
 	defer f.Close()
 	defer r.watchBlockers()()
-	f.ahead, f.variables.ForeignKeyChecks, f.variables.Isolation = true, false, uint8(disk.RepeatableRead)
+	f.ahead, f.session.variables.ForeignKeyChecks, f.session.variables.Isolation = true, false, uint8(disk.RepeatableRead)
 	step := &p.work.Step
-	return f.runAsStatement(preparationText, func() error {
+	return f.session.runAsStatement(preparationText, func() error {
 		defer context.AfterFunc(p.ctx, f.Interrupt)()
 		mode, do := mdl.SharedRead, p.copyRows
 		if p.work.Create == nil {
 			mode, do = mdl.Upgradable, p.buildIndexes
 		}
-		source, err := f.lockAndFind(step.Schema, step.Name, mode)
+		source, err := f.session.lockAndFind(step.Schema, step.Name, mode)
 		if err != nil || source.View != nil || r.server.tableDigest(step.Schema, step.Name) != p.work.Digest {
 			return nil // the log has gone past the statement
 		}
@@ -172,9 +172,9 @@ func (p *preparation) copyRows(f *follower, old *planner.Source) error {
 	}
 	f.replica.preparations.copies.Add(1)
 	defer f.replica.preparations.copies.Add(-1)
-	made, err := f.findPermanentTable(old.Schema, p.work.Create.Name)
+	made, err := f.session.findPermanentTable(old.Schema, p.work.Create.Name)
 	if err == nil { // the snapshot will include the changes queued so far
-		err = f.withoutCascades(func() error {
+		err = f.session.withoutCascades(func() error {
 			p.pending.clear()
 			return nil
 		}, old)
@@ -190,9 +190,9 @@ func (p *preparation) copyRows(f *follower, old *planner.Source) error {
 	if taken {
 		return nil
 	}
-	f.txn.Commit() // a rollback would take as long as the copy; if the commit fails, Abort rolls back
-	f.txn.Abort()
-	return errors.Join(err, f.schemaChange().dropTable(old.Schema, p.work.Create.Name))
+	f.session.txn.Commit() // a rollback would take as long as the copy; if the commit fails, Abort rolls back
+	f.session.txn.Abort()
+	return errors.Join(err, f.session.schemaChange().dropTable(old.Schema, p.work.Create.Name))
 }
 
 func (p *preparation) buildIndexes(f *follower, source *planner.Source) (err error) {
@@ -202,12 +202,12 @@ func (p *preparation) buildIndexes(f *follower, source *planner.Source) (err err
 	if !f.replica.dir.CanAlterInPlace(source.Rows, p.table) {
 		return errOtherDefinition
 	}
-	p.user.Store(f.Session)
-	if p.build = f.schemaChange().beginIndexBuild(f.replica.dir, source, p.table, func() <-chan struct{} { return p.user.Load().evalSession.Killed }); p.build == nil {
+	p.user.Store(f.session)
+	if p.build = f.session.schemaChange().beginIndexBuild(f.replica.dir, source, p.table, func() <-chan struct{} { return p.user.Load().evalSession.Killed }); p.build == nil {
 		return errOtherDefinition
 	}
 	taken := false
-	if err = f.schemaChange().runIndexBuild(source, p.build); err == nil {
+	if err = f.session.schemaChange().runIndexBuild(source, p.build); err == nil {
 		taken, err = p.hold(f, p.build.CatchUp)
 	}
 	if taken {
@@ -219,12 +219,12 @@ func (p *preparation) buildIndexes(f *follower, source *planner.Source) (err err
 // hold keeps the result until it is taken or discarded.
 func (p *preparation) hold(f *follower, catchUp func() error) (taken bool, err error) {
 	for err == nil {
-		f.locks.releaseStatement() // the statement's lock would block a global read lock
+		f.session.locks.releaseStatement() // the statement's lock would block a global read lock
 		select {
 		case sum := <-p.take:
 			p.taken = p.sum == nil || p.sum.String() == sum
 			return p.taken, nil
-		case <-f.evalSession.Killed:
+		case <-f.session.evalSession.Killed:
 			return false, nil
 		case done := <-p.refresh:
 			if err = catchUp(); err == nil {
@@ -251,10 +251,10 @@ func (f *follower) takePrepared(steps []definitionStep) (taken *preparation, err
 		return nil, nil
 	}
 	p.wanted.Store(true)
-	if err := f.locks.acquire(step.Schema+"."+step.Name, mdl.SharedRead); err != nil { // the table must stay open for the index build
+	if err := f.session.locks.acquire(step.Schema+"."+step.Name, mdl.SharedRead); err != nil { // the table must stay open for the index build
 		return nil, err
 	}
-	if !p.await(f.evalSession.Killed) && isClosed(f.evalSession.Killed) {
+	if !p.await(f.session.evalSession.Killed) && isClosed(f.session.evalSession.Killed) {
 		return nil, disk.ErrKilled
 	}
 	select {
@@ -262,7 +262,7 @@ func (f *follower) takePrepared(steps []definitionStep) (taken *preparation, err
 		if <-p.ended; !p.taken {
 			return nil, nil
 		}
-		p.user.Store(f.Session)
+		p.user.Store(f.session)
 		return p, nil
 	case <-p.ended:
 		return nil, nil

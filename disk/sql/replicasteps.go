@@ -166,13 +166,13 @@ func (s *Session) isClusterUpgraded() bool {
 // applySteps makes the changes of one statement. Dropping a missing object succeeds, because the steps may be repeated
 // after a crash.
 func (f *follower) applySteps(steps []definitionStep, work *sharedWork) error {
-	f.variables.ForeignKeyChecks = false
+	f.session.variables.ForeignKeyChecks = false
 	ps := &f.replica.preparations
 	ps.refuse(func(w *alterWork) bool { return work.hasEnded(w) || slices.ContainsFunc(steps, w.concerns) })
 	defer ps.refuse(nil)
 	ps.discard(work.hasEnded)
 	var failure error // the full error; the statement keeps only its code
-	err := f.runAsStatement(definitionText, func() error {
+	err := f.session.runAsStatement(definitionText, func() error {
 		defer f.dropUnusedBuild()
 		if f.prepared, failure = f.takePrepared(steps); failure == nil {
 			failure = f.lockNames(steps)
@@ -211,10 +211,10 @@ func (f *follower) lockNames(steps []definitionStep) (err error) {
 	}
 	for _, step := range steps {
 		if step.Name != "" && err == nil {
-			err = f.locks.acquire(step.Schema+"."+step.Name, mdl.Exclusive)
+			err = f.session.locks.acquire(step.Schema+"."+step.Name, mdl.Exclusive)
 		}
 		if step.ToName != "" && err == nil {
-			err = f.locks.acquire(step.ToSchema+"."+step.ToName, mdl.Exclusive)
+			err = f.session.locks.acquire(step.ToSchema+"."+step.ToName, mdl.Exclusive)
 		}
 	}
 	return err
@@ -224,13 +224,13 @@ func (f *follower) applyStep(step *definitionStep) error {
 	schema, name := step.Schema, step.Name
 	switch step.Action {
 	case stepPutSchema:
-		err := f.schemaChange().putSchema(schema, step.Collation)
+		err := f.session.schemaChange().putSchema(schema, step.Collation)
 		if err == nil { // a leader sends steps only when no node runs 1.0.0-rc1
 			f.replica.dir.RequireSchemaFile(schema)
 		}
 		return err
 	case stepDropPrograms:
-		return f.locks.changeCatalog(programsLock, func() error { return f.schemaChange().dropPrograms(schema) })
+		return f.session.locks.changeCatalog(programsLock, func() error { return f.session.schemaChange().dropPrograms(schema) })
 	case stepDropSchema:
 		return f.dropEmptiedSchema(schema)
 	case stepCreate:
@@ -239,18 +239,18 @@ func (f *follower) applyStep(step *definitionStep) error {
 		}
 		return f.createStored(step)
 	case stepDrop:
-		return ignoreMissing(f.schemaChange().dropTable(schema, name))
+		return ignoreMissing(f.session.schemaChange().dropTable(schema, name))
 	case stepPutView:
 		v, err := frm.ParseView(step.File)
 		if err != nil {
 			return err
 		}
-		return f.schemaChange().putView(schema, name, v)
+		return f.session.schemaChange().putView(schema, name, v)
 	case stepDropView:
-		if _, err := f.server.tables.ResolveName(schema, name); err != nil {
+		if _, err := f.session.server.tables.ResolveName(schema, name); err != nil {
 			return ignoreMissing(err)
 		}
-		return f.schemaChange().dropView(schema, name)
+		return f.session.schemaChange().dropView(schema, name)
 	case stepRedefine:
 		return f.redefineStored(step)
 	case stepPartitions:
@@ -273,10 +273,10 @@ func ignoreMissing(err error) error {
 // dropEmptiedSchema removes a database. If the database's folder has stray files that exist only on this replica, they
 // are moved to the top of the data directory.
 func (f *follower) dropEmptiedSchema(schema string) error {
-	if exists, err := f.server.hasSchema(schema); err != nil || !exists {
+	if exists, err := f.session.server.hasSchema(schema); err != nil || !exists {
 		return err
 	}
-	if tables, err := f.server.tables.Names(schema); err != nil || len(tables) > 0 {
+	if tables, err := f.session.server.tables.Names(schema); err != nil || len(tables) > 0 {
 		return cmp.Or(err, errors.New("the database has tables that the leader lacks"))
 	}
 	for _, path := range f.replica.dir.StrayFiles(schema) {
@@ -289,7 +289,7 @@ func (f *follower) dropEmptiedSchema(schema string) error {
 		}
 		f.replica.warn(fmt.Sprintf("the dropped database had the file %s, which is kept as %s", path, kept))
 	}
-	return f.server.tables.Dir.DropSchema(schema)
+	return f.session.server.tables.Dir.DropSchema(schema)
 }
 
 // strayNameBytesMax leaves room for a number within the 255 bytes of a file's name.
@@ -324,33 +324,33 @@ func (step *definitionStep) details() *disk.Details {
 func (f *follower) createStored(step *definitionStep) error {
 	t, err := step.table()
 	if err == nil && disk.IsAlterCopy(step.Name) { // an earlier attempt may have left this copy behind
-		err = ignoreMissing(f.schemaChange().dropTable(step.Schema, step.Name))
+		err = ignoreMissing(f.session.schemaChange().dropTable(step.Schema, step.Name))
 	}
 	if err != nil {
 		return err
 	}
-	return f.server.tables.Dir.Create(t, step.details())
+	return f.session.server.tables.Dir.Create(t, step.details())
 }
 
 func (f *follower) changeStored(step *definitionStep) error {
-	source, err := f.schemaChange().lockForDrop(step.Schema, step.Name)
+	source, err := f.session.schemaChange().lockForDrop(step.Schema, step.Name)
 	switch {
 	case err != nil:
 		return err
 	case source.View != nil:
 		return errno.New(errno.WrongObject, step.Schema, step.Name, "BASE TABLE")
 	case step.Action == stepRename:
-		return f.schemaChange().renameFiles(source, step.ToSchema, step.ToName)
+		return f.session.schemaChange().renameFiles(source, step.ToSchema, step.ToName)
 	case step.Action == stepTruncate:
-		return f.schemaChange().truncateFiles(source)
+		return f.session.schemaChange().truncateFiles(source)
 	case len(step.File) == 0:
-		return f.schemaChange().setTriggers(source, nil)
+		return f.session.schemaChange().setTriggers(source, nil)
 	}
 	triggers, err := frm.ParseTriggers(step.File)
 	if err != nil {
 		return err
 	}
-	return f.schemaChange().setTriggers(source, triggers)
+	return f.session.schemaChange().setTriggers(source, triggers)
 }
 
 func (f *follower) redefineStored(step *definitionStep) error {
@@ -358,27 +358,27 @@ func (f *follower) redefineStored(step *definitionStep) error {
 	if err != nil {
 		return err
 	}
-	source, err := f.lockAndFind(step.Schema, step.Name, mdl.Upgradable)
+	source, err := f.session.lockAndFind(step.Schema, step.Name, mdl.Upgradable)
 	if err != nil {
 		return err
 	}
 	if p := f.prepared; p != nil {
 		f.prepared = nil
 		defer p.build.Close() // if Close cannot free the pages, they are freed at the next start
-		return f.schemaChange().finishInPlace(f.replica.dir, source, p.table, p.build, nil)
+		return f.session.schemaChange().finishInPlace(f.replica.dir, source, p.table, p.build, nil)
 	}
 	if source.View != nil || !f.replica.dir.CanAlterInPlace(source.Rows, now) {
 		return errOtherDefinition
 	}
-	return runAlter(&inPlaceAlter{session: f.schemaChange(), dir: f.replica.dir, source: source, now: now})
+	return runAlter(&inPlaceAlter{session: f.session.schemaChange(), dir: f.replica.dir, source: source, now: now})
 }
 
 func (f *follower) copyStored(step *definitionStep) error {
-	old, err := f.lockAndFind(step.Schema, step.Name, mdl.SharedNoWrite)
+	old, err := f.session.lockAndFind(step.Schema, step.Name, mdl.SharedNoWrite)
 	if err != nil {
 		return err
 	}
-	made, err := f.findPermanentTable(step.Schema, step.ToName)
+	made, err := f.session.findPermanentTable(step.Schema, step.ToName)
 	if err != nil {
 		return err
 	}
@@ -389,13 +389,13 @@ func (f *follower) copyStored(step *definitionStep) error {
 		}
 	}
 	if err == nil {
-		err = f.acquireMDL(old.Schema, old.Name, old.Name, mdl.Exclusive)
+		err = f.session.acquireMDL(old.Schema, old.Name, old.Name, mdl.Exclusive)
 	}
 	if f.prepared = nil; err != nil {
-		f.txn.Abort()
-		return errors.Join(err, f.schemaChange().dropUnfinishedTable(made, false))
+		f.session.txn.Abort()
+		return errors.Join(err, f.session.schemaChange().dropUnfinishedTable(made, false))
 	}
-	return f.schemaChange().replaceTable(old, made, old.Name, false, nil)
+	return f.session.schemaChange().replaceTable(old, made, old.Name, false, nil)
 }
 
 // copyAsLeader copies the rows of a table with the settings of the leader's session, and returns their checksum. The
@@ -411,22 +411,22 @@ func (f *follower) copyAsLeader(old, made *planner.Source, c *copySettings) (sum
 	if err != nil {
 		return nil, err
 	}
-	v := f.variables
+	v := f.session.variables
 	v.Mode, v.Zone, v.ExplicitTimestamps, v.SortLength = eval.Mode(c.Mode), zone, c.ExplicitTimestamps, c.SortLength
 	v.InsertID, v.AutoIncrementStep, v.AutoIncrementOffset = c.InsertID, cmp.Or(c.Step, 1), c.Offset
-	f.syncEvalSession()
-	f.evalSession.Now = time.Unix(0, c.Now).In(zone)
+	f.session.syncEvalSession()
+	f.session.evalSession.Now = time.Unix(0, c.Now).In(zone)
 	var ordered []ast.OrderItem
 	for _, o := range c.Order {
 		ordered = append(ordered, ast.OrderItem{Expr: &ast.Column{Name: o.Name}, Descending: o.Descending})
 	}
 	d := &ddl.Builder{Table: *made.Table, Origin: c.Origin}
-	if ordered, err = f.schemaChange().replicaCopyOrder(old, d, ordered, c.Ignore); err == nil {
-		_, err = f.schemaChange().copyRows(old, made, d, nil, ordered, c.LostPartitions, c.Ignore)
+	if ordered, err = f.session.schemaChange().replicaCopyOrder(old, d, ordered, c.Ignore); err == nil {
+		_, err = f.session.schemaChange().copyRows(old, made, d, nil, ordered, c.LostPartitions, c.Ignore)
 	}
 	if err != nil {
 		return nil, err
 	}
-	f.reportAltered()
-	return f.schemaChange().sumCopy(made)
+	f.session.reportAltered()
+	return f.session.schemaChange().sumCopy(made)
 }

@@ -72,7 +72,7 @@ func (s *Server) connectReplicator(r *replicator, follower bool, kill func()) (*
 	if err != nil {
 		return nil, err
 	}
-	r.Session, r.noTables = session, session.tempTables
+	r.session, r.noTables = session, session.tempTables
 	session.evalSession.UserLocks, session.dmlState.Replicates = &r.userLocks, true
 	session.setProcessInfo(nil)
 	const largestPacket = 1 << 30
@@ -86,14 +86,14 @@ func (s *Server) connectReplicator(r *replicator, follower bool, kill func()) (*
 
 // Attach implements slave.Session.
 func (r *replicator) Attach(a *applier.Applier) error {
-	r.client.MultiStatements = true
-	if text := r.server.variables.Text("init_slave"); text != "" {
-		if err := r.Run([]byte(text), results.Discard{}); err != nil {
+	r.session.client.MultiStatements = true
+	if text := r.session.server.variables.Text("init_slave"); text != "" {
+		if err := r.session.Run([]byte(text), results.Discard{}); err != nil {
 			return err
 		}
 	}
-	if r.applier = a; !r.variables.BinaryLog {
-		r.server.logReplayNote("the server has run as a slave without log-slave-updates, so its log lacks its master's changes")
+	if r.applier = a; !r.session.variables.BinaryLog {
+		r.session.server.logReplayNote("the server has run as a slave without log-slave-updates, so its log lacks its master's changes")
 	}
 	return nil
 }
@@ -114,36 +114,36 @@ func (r *replicator) runLogged(q *applier.Statement, bound *recorder.Bindings) e
 	}
 	key := connectionKey{q.Header.ServerID, q.ThreadID}
 	r.switchTemporaryTables(key)
-	before := len(r.tempTables)
+	before := len(r.session.tempTables)
 	r.running = q
 	if r.forwarder.Load() != nil {
-		defer r.shareAccountsUnless(r.server.accounts.Load())
-		defer r.endUse(false) // Commit and Rollback release the gates
+		defer r.shareAccountsUnless(r.session.server.accounts.Load())
+		defer r.session.endUse(false) // Commit and Rollback release the gates
 	}
 	defer func() {
 		r.running = nil
 		r.keepTemporaryTables(key, before)
-		r.userLocks.Release(r.evalSession.ConnectionID)
-		r.loadFile, r.variables.InsertID = nil, 0
+		r.userLocks.Release(r.session.evalSession.ConnectionID)
+		r.loadFile, r.session.variables.InsertID = nil, 0
 	}()
-	r.syncEvalSession() // the parse cache reads evalSession
-	text, err := q.ExecutedText(r.parserOptions)
+	r.session.syncEvalSession() // the parse cache reads evalSession
+	text, err := q.ExecutedText(r.session.parserOptions)
 	if err != nil {
 		return err
 	}
 	var parameters []values.Value
 	if bound != nil {
-		text, parameters, r.calls.locals = bound.Text, bound.Parameters, localsOf(bound)
-		defer func() { r.calls.locals = nil }()
-		defer r.evalSession.KeepBoundTypes(r.evalSession.KeepBoundTypes(bound.KeepsBoundTypes))
-	} else if statement, literals := r.lookupParseCache(text); statement != nil {
+		text, parameters, r.session.calls.locals = bound.Text, bound.Parameters, localsOf(bound)
+		defer func() { r.session.calls.locals = nil }()
+		defer r.session.evalSession.KeepBoundTypes(r.session.evalSession.KeepBoundTypes(bound.KeepsBoundTypes))
+	} else if statement, literals := r.session.lookupParseCache(text); statement != nil {
 		if run, err := r.admit(q, statement); !run || err != nil {
-			r.parseCache.releaseLiterals()
+			r.session.parseCache.releaseLiterals()
 			return err
 		}
-		return r.runCached(statement, text, literals, results.Discard{})
+		return r.session.runCached(statement, text, literals, results.Discard{})
 	}
-	dialect := r.parserOptions()
+	dialect := r.session.parserOptions()
 	dialect.NoPlaceholders = parameters == nil
 	statement, rest, err := parser.Parse(text, dialect)
 	if err != nil {
@@ -158,7 +158,7 @@ func (r *replicator) runLogged(q *applier.Statement, bound *recorder.Bindings) e
 	if ast.PropertiesOf(statement).Has(ast.Defines) {
 		clear(r.schemaCollations)
 	}
-	return r.runStatement(statement, text, parameters, results.Discard{})
+	return r.session.runStatement(statement, text, parameters, results.Discard{})
 }
 
 func localsOf(bound *recorder.Bindings) *programs.Locals {
@@ -174,7 +174,7 @@ func (r *replicator) admit(q *applier.Statement, statement ast.Statement) (bool,
 	run, err := q.Admit(statement)
 	if f := r.forwarder.Load(); f != nil && run && err == nil {
 		if ast.PropertiesOf(statement).Has(ast.Defines) {
-			r.noteDefining()
+			r.session.noteDefining()
 		}
 		return f.forwardQuery(q, statement)
 	}
@@ -184,36 +184,36 @@ func (r *replicator) admit(q *applier.Statement, statement ast.Statement) (bool,
 // shareAccountsUnless sends the accounts to the other shards, unless the accounts equal the snapshot `before`. It does
 // so at once, because the next statement may name a new account as its definer.
 func (r *replicator) shareAccountsUnless(before *accounts.Accounts) {
-	if r.server.accounts.Load() != before {
-		r.server.cluster.ShareAccounts()
+	if r.session.server.accounts.Load() != before {
+		r.session.server.cluster.ShareAccounts()
 	}
 }
 
 // setContext gives the session the state that the master's connection had.
 func (r *replicator) setContext(q *applier.Statement) error {
-	v := r.variables
+	v := r.session.variables
 	r.setEventHeader(q.Header)
-	r.loadFile, r.schema = q.LoadFile, r.server.foldName(q.Schema)
+	r.loadFile, r.session.schema = q.LoadFile, r.session.server.foldName(q.Schema)
 	v.ThreadID, v.InsertID = uint64(q.ThreadID), q.InsertID
-	if r.client.AccountUser != q.InvokerUser || r.client.AccountHost != q.InvokerHost {
-		r.client.AccountUser, r.client.AccountHost = q.InvokerUser, q.InvokerHost
-		r.evalSession.Account = q.InvokerUser + "@" + q.InvokerHost
+	if r.session.client.AccountUser != q.InvokerUser || r.session.client.AccountHost != q.InvokerHost {
+		r.session.client.AccountUser, r.session.client.AccountHost = q.InvokerUser, q.InvokerHost
+		r.session.evalSession.Account = q.InvokerUser + "@" + q.InvokerHost
 	}
 	if q.HasLastInsertID {
 		v.LastInsertID = q.LastInsertID
 	}
 	if !r.replaysRC1 { // release 1.0.0-rc1 logged the ID even after IS NULL had found its row
-		r.generatedInsertID = q.HasLastInsertID && q.Flags2&binlog.OptionAutoIsNull != 0
+		r.session.generatedInsertID = q.HasLastInsertID && q.Flags2&binlog.OptionAutoIsNull != 0
 	}
 	if q.HasSeeds {
-		r.evalSession.Random = cipher.NewRandom(uint32(q.Seeds[0]), uint32(q.Seeds[1]))
+		r.session.evalSession.Random = cipher.NewRandom(uint32(q.Seeds[0]), uint32(q.Seeds[1]))
 	}
 	for i := range q.UserVars {
 		value, t := r.userVariableOf(&q.UserVars[i])
 		if value.IsNull() { // otherwise the variable would keep its type from another connection
-			delete(r.evalSession.VariableTypes, strings.ToLower(q.UserVars[i].Name))
+			delete(r.session.evalSession.VariableTypes, strings.ToLower(q.UserVars[i].Name))
 		}
-		r.setUserVariable(q.UserVars[i].Name, &value, &t)
+		r.session.setUserVariable(q.UserVars[i].Name, &value, &t)
 	}
 	v.ForeignKeyChecks, v.UniqueChecks = q.Flags2&binlog.OptionNoForeignKeyChecks == 0, q.Flags2&binlog.OptionRelaxedUniqueChecks == 0
 	v.AutoIsNull, v.ExplicitTimestamps = q.Flags2&binlog.OptionAutoIsNull != 0, q.ExplicitTimestamps
@@ -226,7 +226,7 @@ func (r *replicator) setContext(q *applier.Statement) error {
 
 // overrideSettings applies the settings that the master has listed for one statement.
 func (r *replicator) overrideSettings(listed map[string]string) (restore func(), err error) {
-	v := r.variables
+	v := r.session.variables
 	own, packet := map[string]values.Value{}, v.Limits.MaxAllowedPacket
 	delete(listed, "default_storage_engine") // as in MySQL, a slave uses its own
 	for name, text := range listed {
@@ -246,18 +246,18 @@ func (r *replicator) overrideSettings(listed map[string]string) (restore func(),
 func (r *replicator) applySetting(name, text string) error {
 	value := stringValue(text)
 	if n, err := strconv.ParseUint(text, 10, 64); name == "max_allowed_packet" { // no session can set it
-		r.variables.Limits.MaxAllowedPacket = int(min(n, math.MaxInt32))
+		r.session.variables.Limits.MaxAllowedPacket = int(min(n, math.MaxInt32))
 		return nil
 	} else if err == nil {
 		value = values.OfUint(n)
 	}
-	_, err := r.variables.Set(name, ast.ScopeSession, &value)
+	_, err := r.session.variables.Set(name, ast.ScopeSession, &value)
 	return err
 }
 
 func (r *replicator) setEventHeader(h binlog.Header) {
-	r.origin, r.variables.Timestamp, r.variables.Microseconds = h.ServerID, uint64(h.Timestamp), 0
-	r.setLogOrigin(h.ServerID)
+	r.origin, r.session.variables.Timestamp, r.session.variables.Microseconds = h.ServerID, uint64(h.Timestamp), 0
+	r.session.setLogOrigin(h.ServerID)
 }
 
 func (r *replicator) setNumber(name string, have, want uint64) error {
@@ -265,7 +265,7 @@ func (r *replicator) setNumber(name string, have, want uint64) error {
 		return nil
 	}
 	value := values.OfUint(want)
-	_, err := r.variables.Set(name, ast.ScopeSession, &value)
+	_, err := r.session.variables.Set(name, ast.ScopeSession, &value)
 	return err
 }
 
@@ -274,7 +274,7 @@ func (r *replicator) setNumber(name string, have, want uint64) error {
 func (r *replicator) knownCollation(id uint16) uint16 {
 	const mariaNoPad, binary0900 = 1024, 309
 	switch {
-	case collation.Exists(r.evalSession.Personality, id):
+	case collation.Exists(r.session.evalSession.Personality, id):
 	case id == binary0900:
 		return collation.ByName("utf8mb4_bin")
 	case id == 246, id == 247, id >= 255 && id <= 323, id >= 608 && id <= 610, id >= 2304 && id < 2560:
@@ -288,7 +288,7 @@ func (r *replicator) knownCollation(id uint16) uint16 {
 }
 
 func (r *replicator) setCollations(q *binlog.Query) (err error) {
-	v := r.variables
+	v := r.session.variables
 	if q.ClientCharset != 0 {
 		if q.ClientCharset != r.clientAsked || v.Client != r.clientID {
 			if err = r.setNumber("character_set_client", 0, uint64(r.knownCollation(q.ClientCharset))); err != nil {
@@ -302,10 +302,10 @@ func (r *replicator) setCollations(q *binlog.Query) (err error) {
 	if q.SchemaCollation != 0 {
 		return cmp.Or(err, r.setNumber("collation_database", uint64(v.Database), uint64(r.knownCollation(q.SchemaCollation))))
 	}
-	id, known := r.schemaCollations[r.schema]
-	if !known && r.schema != "" {
-		id, _ = r.server.schemaCollation(r.schema, 0) // the default database need not exist here
-		r.schemaCollations[r.schema] = id
+	id, known := r.schemaCollations[r.session.schema]
+	if !known && r.session.schema != "" {
+		id, _ = r.session.server.schemaCollation(r.session.schema, 0) // the default database need not exist here
+		r.schemaCollations[r.session.schema] = id
 	}
 	if id = cmp.Or(id, v.Server); id != v.Database {
 		v.SetSchemaCollation(id)
@@ -314,23 +314,23 @@ func (r *replicator) setCollations(q *binlog.Query) (err error) {
 }
 
 func (r *replicator) SetTimeZone(name string) error {
-	if name == "" || name == r.zoneName && r.variables.Zone == r.zone {
+	if name == "" || name == r.zoneName && r.session.variables.Zone == r.zone {
 		return nil
 	}
 	value := stringValue(name)
-	_, err := r.variables.Set("time_zone", ast.ScopeSession, &value)
+	_, err := r.session.variables.Set("time_zone", ast.ScopeSession, &value)
 	if err == nil {
-		r.zoneName, r.zone, r.evalSession.Zone = name, r.variables.Zone, r.variables.Zone
+		r.zoneName, r.zone, r.session.evalSession.Zone = name, r.session.variables.Zone, r.session.variables.Zone
 	}
 	return err
 }
 
 func (r *replicator) setTimeSettings(q *binlog.Query) error {
-	r.variables.Microseconds = q.Microseconds
+	r.session.variables.Microseconds = q.Microseconds
 	if err := r.SetTimeZone(q.TimeZone); err != nil {
 		return err
 	}
-	if q.TimeNames == 0 && r.variables.TimeNames == "en_US" {
+	if q.TimeNames == 0 && r.session.variables.TimeNames == "en_US" {
 		return nil
 	}
 	return r.setNumber("lc_time_names", math.MaxUint64, uint64(q.TimeNames))
@@ -369,52 +369,52 @@ var rowEventText, commitText = []byte("BINLOG"), []byte("COMMIT")
 
 func (r *replicator) RunRows(h binlog.Header, flags uint16, do func() error) error {
 	r.setEventHeader(h)
-	return r.runAsStatement(rowEventText, func() error { return r.rowHost.RunRows(h, flags, do) })
+	return r.session.runAsStatement(rowEventText, func() error { return r.rowHost.RunRows(h, flags, do) })
 }
 
 func (r *replicator) OpenForReading(schema, name string) (*planner.Source, error) {
-	if err := r.acquireMDL(schema, name, name, mdl.SharedRead); err != nil {
+	if err := r.session.acquireMDL(schema, name, name, mdl.SharedRead); err != nil {
 		return nil, err
 	}
-	source, err := r.findPermanentTable(schema, name)
-	r.plans.openedTables = r.plans.openedTables[:0]
+	source, err := r.session.findPermanentTable(schema, name)
+	r.session.plans.openedTables = r.session.plans.openedTables[:0]
 	if err != nil || source.View != nil || source.Table.Transactional() {
 		return source, err
 	}
-	return source, r.locks.lockOneTable(source, dataRead)
+	return source, r.session.locks.lockOneTable(source, dataRead)
 }
 
 func (r *replicator) Commit(p *disk.SourcePosition, delayedSync bool) error {
 	if f := r.forwarder.Load(); f != nil {
 		f.committing.Lock()
 		defer f.committing.Unlock()
-		defer r.locks.releaseGates()
+		defer r.session.locks.releaseGates()
 		if err := f.commit(); err != nil {
 			r.Rollback()
 			return err
 		}
 	}
-	return r.runAsStatement(commitText, func() error {
+	return r.session.runAsStatement(commitText, func() error {
 		if p != nil {
-			r.txn.CarrySource(*p, delayedSync)
+			r.session.txn.CarrySource(*p, delayedSync)
 		}
-		defer r.binlog.releaseWaitingGTIDs()
-		return r.txn.Commit()
+		defer r.session.binlog.releaseWaitingGTIDs()
+		return r.session.txn.Commit()
 	})
 }
 
 func (r *replicator) Rollback() {
-	r.txn.Rollback() // non-transactional changes stay
-	r.binlog.releaseWaitingGTIDs()
-	r.releaseTransactionMDL()
+	r.session.txn.Rollback() // non-transactional changes stay
+	r.session.binlog.releaseWaitingGTIDs()
+	r.session.releaseTransactionMDL()
 	if f := r.forwarder.Load(); f != nil {
 		f.rollBack()
-		r.locks.releaseGates()
+		r.session.locks.releaseGates()
 	}
 }
 
 func (r *replicator) StorePosition(p disk.SourcePosition, delayedSync bool) error {
-	return r.server.tables.Dir.Commits().Commit(disk.CommitOptions{Source: &p, DelayedSync: delayedSync})
+	return r.session.server.tables.Dir.Commits().Commit(disk.CommitOptions{Source: &p, DelayedSync: delayedSync})
 }
 
 // beforeReplicatedWrite notifies the session's applier, if any, of a change that cannot be rolled back.
@@ -479,15 +479,15 @@ func (r *replicator) HasTemporaryTable(q *applier.Statement, schema, name string
 
 func (r *replicator) switchTemporaryTables(key connectionKey) {
 	if tables := r.connections.tables[key]; tables != nil {
-		r.tempTables = tables
-		r.plans.tempTableVersion++
+		r.session.tempTables = tables
+		r.session.plans.tempTableVersion++
 	}
 }
 
 // keepTemporaryTables takes a connection's temporary tables back from the session. The parameter `before` is the number
 // of tables that the connection had.
 func (r *replicator) keepTemporaryTables(key connectionKey, before int) {
-	c, now := r.connections, len(r.tempTables)
+	c, now := r.connections, len(r.session.tempTables)
 	if before == 0 && now == 0 {
 		return
 	}
@@ -495,27 +495,27 @@ func (r *replicator) keepTemporaryTables(key connectionKey, before int) {
 	if c.tables == nil {
 		c.tables = map[connectionKey]map[string]*planner.Source{}
 	}
-	if c.tables[key] = r.tempTables; now == 0 {
+	if c.tables[key] = r.session.tempTables; now == 0 {
 		delete(c.tables, key)
 	}
 	if before == 0 {
 		r.noTables = map[string]*planner.Source{}
 	}
-	r.tempTables = r.noTables
-	r.plans.tempTableVersion++
+	r.session.tempTables = r.noTables
+	r.session.plans.tempTableVersion++
 }
 
 func (r *replicator) DropTemporaryTables() {
-	if r.binlog != nil && r.binlog.Enabled() { // our own slaves have these tables too
+	if r.session.binlog != nil && r.session.binlog.Enabled() { // our own slaves have these tables too
 		for key, tables := range r.connections.tables {
-			r.setLogOrigin(key.serverID)
-			r.tempTables, r.variables.ThreadID = tables, uint64(key.threadID)
-			r.binlog.logDroppedTemporaryTables()
+			r.session.setLogOrigin(key.serverID)
+			r.session.tempTables, r.session.variables.ThreadID = tables, uint64(key.threadID)
+			r.session.binlog.logDroppedTemporaryTables()
 		}
-		r.tempTables = r.noTables
+		r.session.tempTables = r.noTables
 	}
 	for _, tables := range r.connections.tables {
-		r.server.tempStorage.dropAll(tables)
+		r.session.server.tempStorage.dropAll(tables)
 	}
 	r.connections.clear()
 }

@@ -17,43 +17,43 @@ import (
 )
 
 // rowHost lets row events change tables through a session. It implements applier.RowHost.
-type rowHost struct{ *Session }
+type rowHost struct{ session *Session }
 
-func (s rowHost) Txn() *txn.Txn                     { return s.txn }
+func (s rowHost) Txn() *txn.Txn                     { return s.session.txn }
 func (s rowHost) MySQLError(err error) *errno.Error { return toMySQLError(err) }
 
 func (s rowHost) RunRows(_ binlog.Header, flags uint16, do func() error) error {
-	v := s.variables
+	v := s.session.variables
 	defer func(foreign, unique bool) { v.ForeignKeyChecks, v.UniqueChecks = foreign, unique }(v.ForeignKeyChecks, v.UniqueChecks)
 	v.ForeignKeyChecks, v.UniqueChecks = flags&binlog.RowsNoForeignKeyChecks == 0, flags&binlog.RowsRelaxedUniqueChecks == 0
-	return s.runRowStatement(do)
+	return s.session.runRowStatement(do)
 }
 
 func (s rowHost) OpenForRows(schema, name string) (*planner.Source, error) {
-	if s.server.isVirtual(schema) {
-		return nil, s.schemaAccessDenied(schema)
+	if s.session.server.isVirtual(schema) {
+		return nil, s.session.schemaAccessDenied(schema)
 	}
-	if err := s.acquireMDL(schema, name, name, mdl.SharedWrite); err != nil {
+	if err := s.session.acquireMDL(schema, name, name, mdl.SharedWrite); err != nil {
 		return nil, err
 	}
-	source, err := s.findPermanentTable(schema, name)
-	s.plans.openedTables = s.plans.openedTables[:0]
+	source, err := s.session.findPermanentTable(schema, name)
+	s.session.plans.openedTables = s.session.plans.openedTables[:0]
 	switch {
 	case err != nil:
 		return nil, err
 	case source.View != nil:
 		return nil, errno.New(errno.WrongObject, schema, name, "BASE TABLE")
 	}
-	if err := s.lockMergeChildren(source, mdl.SharedWrite); err != nil {
+	if err := s.session.lockMergeChildren(source, mdl.SharedWrite); err != nil {
 		return nil, err
 	}
-	if err := s.locks.lockNonTransactional(source); err != nil {
+	if err := s.session.locks.lockNonTransactional(source); err != nil {
 		return nil, err
 	}
-	if s.limitHeap(source); s.binlog != nil {
-		s.binlog.BeginIrreversible(source)
+	if s.session.limitHeap(source); s.session.binlog != nil {
+		s.session.binlog.BeginIrreversible(source)
 	}
-	return source, s.beforeReplicatedWrite(source)
+	return source, s.session.beforeReplicatedWrite(source)
 }
 
 func (s rowHost) RowChanged(source *planner.Source, before, after [][]byte) error {
@@ -63,10 +63,10 @@ func (s rowHost) RowChanged(source *planner.Source, before, after [][]byte) erro
 	} else if after == nil {
 		all, innodb = variables.HandlerDelete, variables.InnodbRowsDeleted
 	}
-	if s.counters.Add(all, 1); source.Table.Transactional() {
-		s.counters.Add(innodb, 1)
+	if s.session.counters.Add(all, 1); source.Table.Transactional() {
+		s.session.counters.Add(innodb, 1)
 	}
-	return s.logRow(source, before, after)
+	return s.session.logRow(source, before, after)
 }
 
 // execBinlog executes BINLOG, with which mysqlbinlog passes a format description, or the row events of one statement.
@@ -134,4 +134,4 @@ func decodeBase64Pieces(text []byte) (decoded []byte, err error) {
 }
 
 // EvalSession implements applier.RowHost.
-func (s rowHost) EvalSession() *eval.Session { return &s.evalSession }
+func (s rowHost) EvalSession() *eval.Session { return &s.session.evalSession }

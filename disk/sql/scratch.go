@@ -133,5 +133,5 @@ func (s *Session) dropAllTempTables() {
 
 // BeginScratch starts the transaction of the temporary tables that are not in memory.
 func (s txnHost) BeginScratch() (disk.Transaction, error) {
-	return s.server.tempStorage.opened().Begin(disk.TransactionOptions{Killed: func() <-chan struct{} { return s.evalSession.Killed }})
+	return s.session.server.tempStorage.opened().Begin(disk.TransactionOptions{Killed: func() <-chan struct{} { return s.session.evalSession.Killed }})
 }

@@ -415,11 +415,21 @@ func (s *Session) Find(schema, name string) (*planner.Source, error) {
 
 // OpenTable locks and opens a table for the planner.
 func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error) {
-	return tableOpener{s}.open(schema, name, alias, mdl.SharedRead)
+	return tableOpener{s}.OpenTable(schema, name, alias)
 }
 
 // A tableOpener is a Session as the planner's catalog.
-type tableOpener struct{ *Session }
+type tableOpener struct{ session *Session }
+
+var _ planner.FunctionCatalog = tableOpener{}
+
+func (s tableOpener) HasFunction(schema, name string) bool {
+	return s.session.HasFunction(schema, name)
+}
+
+func (s tableOpener) OpenTable(schema, name, alias string) (*planner.Source, error) {
+	return s.open(schema, name, alias, mdl.SharedRead)
+}
 
 // OpenForUpdate implements planner.LockingCatalog.
 func (s tableOpener) OpenForUpdate(schema, name, alias string) (*planner.Source, error) {
@@ -427,74 +437,74 @@ func (s tableOpener) OpenForUpdate(schema, name, alias string) (*planner.Source,
 }
 
 func (s tableOpener) open(schema, name, alias string, mode mdl.Mode) (*planner.Source, error) {
-	s.stmt.usedTable = true
+	s.session.stmt.usedTable = true
 	if schema == "" {
 		return nil, errno.New(errno.NoDbError)
 	}
 	if strings.EqualFold(schema, infoschema.Schema) {
-		if r := s.securityContext(); r != nil && len(name) > 7 && strings.EqualFold(name[:7], "innodb_") {
+		if r := s.session.securityContext(); r != nil && len(name) > 7 && strings.EqualFold(name[:7], "innodb_") {
 			if err := r.RequireGlobal(accounts.Process); err != nil {
 				return nil, err
 			}
 		}
-		if t := s.infoSchema().Find(name); t != nil {
+		if t := s.session.infoSchema().Find(name); t != nil {
 			return t, nil
 		}
 		return nil, errno.New(errno.UnknownTable, name, infoschema.Schema)
 	}
-	if s.server.isPerformanceSchema(schema) {
-		return infoSchemaHost(s).openPerformanceTable(name)
+	if s.session.server.isPerformanceSchema(schema) {
+		return infoSchemaHost{s.session}.openPerformanceTable(name)
 	}
-	if f := s.server.virtualSchema; f != nil && schema == f.Name {
+	if f := s.session.server.virtualSchema; f != nil && schema == f.Name {
 		if t := f.Find(name); t != nil {
 			return t, nil
 		}
 		return nil, errno.New(errno.NoSuchTable, schema, name)
 	}
-	if t := s.tempTables[tempKey(schema, name)]; t != nil && alias != "" { // a view reads the permanent table
-		s.plans.openedTables = append(s.plans.openedTables, t)
-		if !s.calls.inSubStatement() && s.evalSession.Personality.HasRevisedPrivileges() { // see checkTemporaryUnused
-			s.stmt.tablesInUse[t] = true
+	if t := s.session.tempTables[tempKey(schema, name)]; t != nil && alias != "" { // a view reads the permanent table
+		s.session.plans.openedTables = append(s.session.plans.openedTables, t)
+		if !s.session.calls.inSubStatement() && s.session.evalSession.Personality.HasRevisedPrivileges() { // see checkTemporaryUnused
+			s.session.stmt.tablesInUse[t] = true
 		}
 		return t, nil
 	}
-	at, err := s.server.tables.ResolveName(schema, name)
-	if err != nil && s.locks.lockedTables == nil { // ALTER TABLE may be about to install the table under this name
-		if s.locks.awaitDDL(schema + "." + name) {
-			at, err = s.server.tables.ResolveName(schema, name)
+	at, err := s.session.server.tables.ResolveName(schema, name)
+	if err != nil && s.session.locks.lockedTables == nil { // ALTER TABLE may be about to install the table under this name
+		if s.session.locks.awaitDDL(schema + "." + name) {
+			at, err = s.session.server.tables.ResolveName(schema, name)
 		}
 	}
 	if err != nil {
-		if s.locks.lockedTables != nil && alias != "" && !s.calls.inSubStatement() {
+		if s.session.locks.lockedTables != nil && alias != "" && !s.session.calls.inSubStatement() {
 			err = errno.New(errno.TableNotLocked, alias)
 		}
-		s.replica.noteOpenError(schema, name, err)
+		s.session.replica.noteOpenError(schema, name, err)
 		return nil, err
 	}
-	if err := s.acquireMDL(at.Schema, at.Table, alias, mode); err != nil {
+	if err := s.session.acquireMDL(at.Schema, at.Table, alias, mode); err != nil {
 		return nil, err
 	}
-	if snapshot := s.locks.readLocalSnapshots[mdl.NewTableRef(at.Schema, at.Table, alias)]; snapshot != nil {
+	if snapshot := s.session.locks.readLocalSnapshots[mdl.NewTableRef(at.Schema, at.Table, alias)]; snapshot != nil {
 		return snapshot, nil
 	}
-	found, err := s.server.tables.Open(schema, name)
+	found, err := s.session.server.tables.Open(schema, name)
 	if err == nil && found.Table != nil && isMergeTable(found.Table) {
-		if err = s.lockMergeChildren(found, mode); err == nil { // DDL on a child table may have closed the MERGE table meanwhile
-			found, err = s.server.tables.Open(schema, name)
+		if err = s.session.lockMergeChildren(found, mode); err == nil { // DDL on a child table may have closed the MERGE table meanwhile
+			found, err = s.session.server.tables.Open(schema, name)
 		}
 	}
 	if err == nil {
-		err = s.checkReadable(found)
+		err = s.session.checkReadable(found)
 	} else {
-		s.replica.noteOpenError(schema, name, err)
+		s.session.replica.noteOpenError(schema, name, err)
 	}
 	if err == nil {
-		err = s.lockDataOf(found)
+		err = s.session.lockDataOf(found)
 	}
 	if err == nil {
-		s.plans.openedTables = append(s.plans.openedTables, found)
-		if !s.calls.inSubStatement() {
-			s.stmt.tablesInUse[found] = true
+		s.session.plans.openedTables = append(s.session.plans.openedTables, found)
+		if !s.session.calls.inSubStatement() {
+			s.session.stmt.tablesInUse[found] = true
 		}
 	}
 	return found, err

@@ -158,7 +158,7 @@ func (s *Server) copiesGrants() bool {
 // checkOwnAccounts refuses an account statement outside the home shard. A scheduled event in another shard can attempt
 // such a statement.
 func (s accountChange) checkOwnAccounts() error {
-	if s.server.copiesGrants() {
+	if s.session.server.copiesGrants() {
 		return errno.New(errno.NotSupportedYet, "changing accounts from a spread database")
 	}
 	return nil
@@ -168,10 +168,10 @@ func (s accountChange) checkOwnAccounts() error {
 // changes are applied after the statement. forwardGrants does nothing on a replica that repeats the statement.
 func (s accountChange) forwardGrants(changes []accounts.Change) {
 	for i := range changes {
-		if r := s.client.replicator; r != nil && r.servesHome {
+		if r := s.session.client.replicator; r != nil && r.servesHome {
 			r.forwardedGrants = append(r.forwardedGrants, changes[i].SQL())
-		} else if s.route != nil {
-			s.route.shared.Forwarded = append(s.route.shared.Forwarded, changes[i].SQL())
+		} else if s.session.route != nil {
+			s.session.route.shared.Forwarded = append(s.session.route.shared.Forwarded, changes[i].SQL())
 		}
 	}
 }

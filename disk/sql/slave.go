@@ -45,14 +45,14 @@ func (s *Server) OpenSlave(o slave.Options) *slave.Slave {
 
 // execReplication executes CHANGE MASTER, START SLAVE and STOP SLAVE.
 func (s slaveCommands) execReplication(q *ast.Replication) error {
-	if s.server.slave == nil || s.client.replicator != nil { // a slave thread would wait for itself
+	if s.session.server.slave == nil || s.session.client.replicator != nil { // a slave thread would wait for itself
 		return errno.New(errno.BadSlave)
 	}
 	settings, err := slave.EvalSettings(q, func(e ast.Expr) (values.Value, error) {
 		if text, ok := e.(*ast.Literal); ok && text.Kind == ast.LiteralString { // a password is kept as raw bytes
 			return values.OfString(text.Text), nil
 		}
-		v, _, err := s.evalExpr(e, nil)
+		v, _, err := s.session.evalExpr(e, nil)
 		return v, err
 	})
 	if err != nil {
@@ -64,16 +64,16 @@ func (s slaveCommands) execReplication(q *ast.Replication) error {
 	switch {
 	case q.Action == ast.ChangeMaster:
 		level = "Warning"
-		notes, err = s.server.slave.ChangeMaster(settings)
+		notes, err = s.session.server.slave.ChangeMaster(settings)
 	case q.Action == ast.StartSlave:
-		notes, err = s.server.slave.Start(threads, slave.UntilOf(settings))
-	case s.locks.lockedTables != nil || s.txn.Active() || s.locks.holdsGlobalReadLock(): // the SQL thread may be waiting for this session's locks
+		notes, err = s.session.server.slave.Start(threads, slave.UntilOf(settings))
+	case s.session.locks.lockedTables != nil || s.session.txn.Active() || s.session.locks.holdsGlobalReadLock(): // the SQL thread may be waiting for this session's locks
 		err = errno.New(errno.LockOrActiveTransaction)
 	default:
-		notes, err = s.server.slave.Stop(threads)
+		notes, err = s.session.server.slave.Stop(threads)
 	}
 	for _, note := range notes {
-		s.warn(level, note)
+		s.session.warn(level, note)
 	}
 	return err
 }
@@ -81,29 +81,29 @@ func (s slaveCommands) execReplication(q *ast.Replication) error {
 // resetSlave executes the parts of RESET that concern the slave.
 func (s slaveCommands) resetSlave(q *ast.Reset) error {
 	all := slices.Contains(q.What, ast.ResetSlaveAll)
-	if s.server.slave == nil || !all && !slices.Contains(q.What, ast.ResetSlave) {
+	if s.session.server.slave == nil || !all && !slices.Contains(q.What, ast.ResetSlave) {
 		return nil
 	}
-	if s.client.replicator != nil {
+	if s.session.client.replicator != nil {
 		return errno.New(errno.SlaveMustStop)
 	}
-	return s.server.slave.Reset(all)
+	return s.session.server.slave.Reset(all)
 }
 
 // flushRelayLog executes the parts of FLUSH that concern the slave.
 func (s slaveCommands) flushRelayLog(q *ast.Flush) error {
-	if s.server.slave == nil || !slices.Contains(q.What, ast.FlushLogs) && !slices.Contains(q.What, ast.FlushRelayLogs) {
+	if s.session.server.slave == nil || !slices.Contains(q.What, ast.FlushLogs) && !slices.Contains(q.What, ast.FlushRelayLogs) {
 		return nil
 	}
-	return s.server.slave.RotateRelayLog()
+	return s.session.server.slave.RotateRelayLog()
 }
 
 // showSlaveStatus executes SHOW SLAVE STATUS.
 func (s slaveCommands) showSlaveStatus(out Output, laterColumns bool) error {
-	state := cmp.Or(s.server.slave, &slave.Slave{})
+	state := cmp.Or(s.session.server.slave, &slave.Slave{})
 	fields, configured := state.Status()
 	if laterColumns {
-		fields = append(fields, state.LaterStatus(s.server.ExecutedGTIDs())...)
+		fields = append(fields, state.LaterStatus(s.session.server.ExecutedGTIDs())...)
 	}
 	var columns []Column
 	var row []values.Value
@@ -121,33 +121,33 @@ func (s slaveCommands) showSlaveStatus(out Output, laterColumns bool) error {
 		columns, row = append(columns, c), append(row, v)
 	}
 	if !configured {
-		return s.sendRows(out, columns)
+		return s.session.sendRows(out, columns)
 	}
-	return s.sendRows(out, columns, row)
+	return s.session.sendRows(out, columns, row)
 }
 
 // showRelayLogEvents executes SHOW RELAYLOG EVENTS.
 func (s slaveCommands) showRelayLogEvents(q *ast.Show, parameters []values.Value, out Output) error {
-	if s.server.slave == nil || s.server.slave.RelayFiles() == nil {
-		return s.sendRows(out, logEventColumns())
+	if s.session.server.slave == nil || s.session.server.slave.RelayFiles() == nil {
+		return s.session.sendRows(out, logEventColumns())
 	}
-	return s.masterCommands().showLogEvents(s.server.slave.RelayFiles(), q, parameters, out)
+	return s.session.masterCommands().showLogEvents(s.session.server.slave.RelayFiles(), q, parameters, out)
 }
 
 // waitForMaster implements MASTER_POS_WAIT.
 func (s slaveCommands) waitForMaster(file string, position, seconds int64) (events int64, ok bool) {
-	if s.server.slave == nil || s.client.replicator != nil {
+	if s.session.server.slave == nil || s.session.client.replicator != nil {
 		return 0, false
 	}
-	s.setWaitState("Waiting for the slave SQL thread to advance position")
-	defer s.setWaitState("")
+	s.session.setWaitState("Waiting for the slave SQL thread to advance position")
+	defer s.session.setWaitState("")
 	timeout := time.Duration(min(seconds, 1<<32)) * time.Second
-	return s.server.slave.WaitFor(disk.LogPosition{File: file, Offset: uint64(max(position, 0))}, timeout, s.evalSession.Killed)
+	return s.session.server.slave.WaitFor(disk.LogPosition{File: file, Offset: uint64(max(position, 0))}, timeout, s.session.evalSession.Killed)
 }
 
 // checkSlaveVariable refuses to set the skip counter while the SQL thread is running.
 func (s slaveCommands) checkSlaveVariable(name string, scope ast.Scope) error {
-	if s.server.slave != nil && scope == ast.ScopeGlobal && sameName(name, "sql_slave_skip_counter") && s.server.slave.Running().SQL {
+	if s.session.server.slave != nil && scope == ast.ScopeGlobal && sameName(name, "sql_slave_skip_counter") && s.session.server.slave.Running().SQL {
 		return errno.New(errno.SlaveMustStop)
 	}
 	return nil
@@ -155,12 +155,12 @@ func (s slaveCommands) checkSlaveVariable(name string, scope ast.Scope) error {
 
 // applySlaveVariable passes the new value of a global variable to the slave.
 func (s slaveCommands) applySlaveVariable(name string, scope ast.Scope) {
-	switch global := s.server.variables; {
-	case s.server.slave == nil || scope != ast.ScopeGlobal:
+	switch global := s.session.server.variables; {
+	case s.session.server.slave == nil || scope != ast.ScopeGlobal:
 	case sameName(name, "sql_slave_skip_counter"):
-		s.server.slave.SetSkipCounter(global.Number("sql_slave_skip_counter"))
-	case sameName(name, "slave_net_timeout") && s.server.slave.Counters().Heartbeat.Seconds() > float64(global.Number("slave_net_timeout")):
-		s.warn("Warning", errno.New(errno.SlaveHeartbeatValueOutOfRangeMax))
+		s.session.server.slave.SetSkipCounter(global.Number("sql_slave_skip_counter"))
+	case sameName(name, "slave_net_timeout") && s.session.server.slave.Counters().Heartbeat.Seconds() > float64(global.Number("slave_net_timeout")):
+		s.session.warn("Warning", errno.New(errno.SlaveHeartbeatValueOutOfRangeMax))
 	}
 }
 

@@ -10,31 +10,33 @@ import (
 // A slave's transaction can hold many groups of its master. These methods of applier.Host and applier.GTIDHost keep
 // the groups apart, and hold their GTIDs until the transaction ends.
 
-func (r *replicator) KeepsGTIDs() bool { return r.server.gtidMode() != gtid.Off }
-func (r *replicator) ReleaseGTID()     { r.binlog.endGTID(false) }
+func (r *replicator) KeepsGTIDs() bool { return r.session.server.gtidMode() != gtid.Off }
+func (r *replicator) ReleaseGTID()     { r.session.binlog.endGTID(false) }
 
 func (r *replicator) OwnGTID(id gtid.ID, waits bool) (executed bool, err error) {
-	return r.binlog.ownGTID(id, waits)
+	return r.session.binlog.ownGTID(id, waits)
 }
 
-func (r *replicator) RunUnlogged(do func() error) error { return r.runAsStatement(rowEventText, do) }
+func (r *replicator) RunUnlogged(do func() error) error {
+	return r.session.runAsStatement(rowEventText, do)
+}
 
 func (r *replicator) EndGroup(last binlog.Header) (mayWait bool) {
-	r.txn.ReleaseSavepoints()
-	l := r.binlog
+	r.session.txn.ReleaseSavepoints()
+	l := r.session.binlog
 	if l == nil {
 		return true
 	}
 	if l.ownsGTID() {
 		l.waiting, l.owned = append(l.waiting, l.owned), gtid.ID{}
-		l.Origin, r.evalSession.Now = last.ServerID, time.Unix(int64(last.Timestamp), 0) // the group may have run no statement
+		l.Origin, r.session.evalSession.Now = last.ServerID, time.Unix(int64(last.Timestamp), 0) // the group may have run no statement
 	}
 	return l.EndGroup()
 }
 
 func (r *replicator) DiscardGroup() {
-	if r.txn.ReleaseSavepoints(); r.binlog != nil {
-		r.binlog.DiscardGroup()
+	if r.session.txn.ReleaseSavepoints(); r.session.binlog != nil {
+		r.session.binlog.DiscardGroup()
 	}
 }
 

@@ -12,20 +12,20 @@ import (
 )
 
 // A limitedStatement runs a client's statement under max_execution_time.
-type limitedStatement struct{ *Session }
+type limitedStatement struct{ session *Session }
 
 // timeLimit returns how long a client's statement may run, or 0 if there is no limit. Only a SELECT has one.
 func (s limitedStatement) timeLimit(statement ast.Statement) time.Duration {
 	if q, ok := statement.(*ast.Execute); ok {
-		if p := s.prepared[strings.ToLower(q.Name)]; p != nil {
+		if p := s.session.prepared[strings.ToLower(q.Name)]; p != nil {
 			statement = p.tree
 		}
 	}
 	q, reads := statement.(*ast.SelectStatement)
-	if !reads || s.client.worksForServer() {
+	if !reads || s.session.client.worksForServer() {
 		return 0
 	}
-	milliseconds := s.variables.MaxExecutionTime
+	milliseconds := s.session.variables.MaxExecutionTime
 	for _, h := range q.Query.Hints {
 		if v := variables.HintValue(h); h.Name == "max_execution_time" && v.Kind == values.Uint {
 			milliseconds = min(v.Uint(), math.MaxUint32)
@@ -38,16 +38,16 @@ func (s limitedStatement) timeLimit(statement ast.Statement) time.Duration {
 // runWithTimeLimit is authorizeAndRun under max_execution_time.
 func (s limitedStatement) runWithTimeLimit(statement ast.Statement, parameters []values.Value, out Output) (err error) {
 	var limit time.Duration
-	if s.evalSession.Personality.HasNewerVariables() {
+	if s.session.evalSession.Personality.HasNewerVariables() {
 		limit = s.timeLimit(statement)
 	}
 	if limit == 0 {
-		return s.authorizeAndRun(statement, parameters, out)
+		return s.session.authorizeAndRun(statement, parameters, out)
 	}
 	expired, interrupted := make(chan struct{}), make(chan struct{})
 	timer := time.AfterFunc(limit, func() {
 		close(expired)
-		s.Interrupt()
+		s.session.Interrupt()
 		close(interrupted)
 	})
 	defer func() {
@@ -55,7 +55,7 @@ func (s limitedStatement) runWithTimeLimit(statement ast.Statement, parameters [
 			<-interrupted // it must not hit the next statement
 		}
 	}()
-	err = s.authorizeAndRun(statement, parameters, &limitedOutput{out, s.Session, expired})
+	err = s.session.authorizeAndRun(statement, parameters, &limitedOutput{out, s.session, expired})
 	if err != nil && isClosed(expired) && toMySQLError(err).Code == errno.QueryInterrupted {
 		return errno.New(errno.QueryTimeout)
 	}

@@ -12,41 +12,41 @@ import (
 )
 
 // txnHost connects a session's Txn to the data directory, the locks and the warnings.
-type txnHost struct{ *Session }
+type txnHost struct{ session *Session }
 
 func (s txnHost) BeginOnDisk(o disk.TransactionOptions) (disk.Transaction, error) {
-	o.Connection, o.Isolation = s.client.ID, s.limitIsolation(o.Isolation)
-	o.ReportsCascades = s.replica != nil && s.binlog != nil
-	if s.killed == nil {
-		s.killed = func() <-chan struct{} { return s.evalSession.Killed }
+	o.Connection, o.Isolation = s.session.client.ID, s.session.limitIsolation(o.Isolation)
+	o.ReportsCascades = s.session.replica != nil && s.session.binlog != nil
+	if s.session.killed == nil {
+		s.session.killed = func() <-chan struct{} { return s.session.evalSession.Killed }
 	}
-	o.Killed, o.Previous = s.killed, s.withdrawTransaction(o.Previous)
-	o.Client, o.Cascades, o.Started = s, s, s.stmt.startTime
-	t, err := s.server.tables.Dir.Begin(o)
+	o.Killed, o.Previous = s.session.killed, s.withdrawTransaction(o.Previous)
+	o.Client, o.Cascades, o.Started = s, s, s.session.stmt.startTime
+	t, err := s.session.server.tables.Dir.Begin(o)
 	if err == nil {
-		s.publishTransaction(t)
+		s.session.publishTransaction(t)
 	}
 	return t, err
 }
 
 // CheckCommit waits for the end of a global read lock, and refuses changes that were made before read_only was set.
 func (s txnHost) CheckCommit() error {
-	if s.route != nil {
-		if err := s.route.router.AnnounceWrite(); err != nil {
+	if s.session.route != nil {
+		if err := s.session.route.router.AnnounceWrite(); err != nil {
 			return err
 		}
 	}
-	if err := s.locks.acquireGlobalIntention(); err != nil {
+	if err := s.session.locks.acquireGlobalIntention(); err != nil {
 		return err
 	}
-	return s.checkWritable()
+	return s.session.checkWritable()
 }
 
 func (s txnHost) RollsBackOnTimeout() bool {
-	return s.server.variables.Number("innodb_rollback_on_timeout") != 0
+	return s.session.server.variables.Number("innodb_rollback_on_timeout") != 0
 }
 
-func (s txnHost) Warn(e *errno.Error) { s.warn("Warning", e) }
+func (s txnHost) Warn(e *errno.Error) { s.session.warn("Warning", e) }
 
 // inTransaction runs the part of a statement that reads or changes rows. See txn.Txn.RunStatement.
 func (s *Session) inTransaction(do func() error) error {
@@ -59,8 +59,8 @@ func (s *Session) inTransaction(do func() error) error {
 
 // endIfDeadlocked ends the transaction if a statement has lost a deadlock. MySQL 5.5 stays within BEGIN.
 func (s tableLocking) endIfDeadlocked(err error) {
-	if err != nil && s.locks.owner.FavorsDDL && !s.calls.inSubStatement() && errors.Is(err, disk.ErrDeadlock) {
-		s.txn.EndAfterDeadlock()
+	if err != nil && s.session.locks.owner.FavorsDDL && !s.session.calls.inSubStatement() && errors.Is(err, disk.ErrDeadlock) {
+		s.session.txn.EndAfterDeadlock()
 	}
 }
 

@@ -85,14 +85,14 @@ func (s *Session) compileTrigger(t frm.Trigger, source *planner.Source) (*trigge
 }
 
 // A dmlHost adapts a Session for package dml.
-type dmlHost struct{ *Session }
+type dmlHost struct{ session *Session }
 
-func (s dmlHost) Warn(level string, e *errno.Error) { s.warn(level, e) }
+func (s dmlHost) Warn(level string, e *errno.Error) { s.session.warn(level, e) }
 
 // IsReferenced reports whether a foreign key refers to a table, even if foreign_key_checks is off.
 func (s dmlHost) IsReferenced(source *planner.Source) bool {
 	d, ok := source.Rows.(disk.Describer)
-	if by, err := s.schemaChange().referencingKeys(source); len(by) > 0 || err != nil || !ok { // a temporary table has no foreign keys
+	if by, err := s.session.schemaChange().referencingKeys(source); len(by) > 0 || err != nil || !ok { // a temporary table has no foreign keys
 		return ok
 	}
 	details, err := d.Details()
@@ -101,7 +101,7 @@ func (s dmlHost) IsReferenced(source *planner.Source) bool {
 
 // FireTriggers runs a table's triggers for a row. A BEFORE trigger may change the row.
 func (s dmlHost) FireTriggers(w *dml.Writer, when, event string, old, changed [][]byte) error {
-	triggers, err := s.loadTriggers(w.Source)
+	triggers, err := s.session.loadTriggers(w.Source)
 	if err != nil {
 		return err
 	}
@@ -110,12 +110,12 @@ func (s dmlHost) FireTriggers(w *dml.Writer, when, event string, old, changed []
 			continue
 		}
 		may := func(r *accounts.SecurityContext) error {
-			return privilege.CheckTrigger(r, w.Source, t.program, func(a programs.Argument) bool { return s.server.isOutput(w.Source.Schema, a) })
+			return privilege.CheckTrigger(r, w.Source, t.program, func(a programs.Argument) bool { return s.session.server.isOutput(w.Source.Schema, a) })
 		}
-		err := s.runAsDefiner(t.Definer, may, func() error {
-			return s.withSavepointLevel(w.Source.Schema, t.context, func() error {
-				return s.withOwnConditions(true, func() error {
-					return s.runSubStatement(func(h *programHost) error { return t.program.Fire(h, w.Source.Rows.Form(), old, changed) })
+		err := s.session.runAsDefiner(t.Definer, may, func() error {
+			return s.session.withSavepointLevel(w.Source.Schema, t.context, func() error {
+				return s.session.withOwnConditions(true, func() error {
+					return s.session.runSubStatement(func(h *programHost) error { return t.program.Fire(h, w.Source.Rows.Form(), old, changed) })
 				})
 			})
 		})

@@ -184,11 +184,11 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 }
 
 // CallsFunction reports whether the statement calls a stored function.
-func (s dmlHost) CallsFunction() bool { return s.stmt.callsFunction }
+func (s dmlHost) CallsFunction() bool { return s.session.stmt.callsFunction }
 
 // TriggerUses reports whether a table's UPDATE triggers name a column, and whether a BEFORE trigger names it in NEW.
 func (s dmlHost) TriggerUses(source *planner.Source, column string) (named, assignable bool) {
-	triggers, _ := s.loadTriggers(source) // openWriter has loaded them
+	triggers, _ := s.session.loadTriggers(source) // openWriter has loaded them
 	for _, t := range triggers {
 		if t.event == "UPDATE" {
 			inNew := t.program.NamesColumn("new", column)
@@ -200,7 +200,7 @@ func (s dmlHost) TriggerUses(source *planner.Source, column string) (named, assi
 
 // HasDeleteTrigger reports whether a table has a trigger for DELETE.
 func (s dmlHost) HasDeleteTrigger(source *planner.Source) bool {
-	triggers, _ := s.loadTriggers(source) // openWriter has loaded them
+	triggers, _ := s.session.loadTriggers(source) // openWriter has loaded them
 	for _, t := range triggers {
 		if t.event == "DELETE" {
 			return true

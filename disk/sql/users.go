@@ -31,13 +31,13 @@ func upgradeGrantTables(own *Session) error {
 
 // currentName returns CURRENT_USER().
 func (s accountChange) currentName() accounts.Name {
-	return accounts.NewName(programs.SplitDefiner(s.evalSession.Account))
+	return accounts.NewName(programs.SplitDefiner(s.session.evalSession.Account))
 }
 
 // withCredentials hashes the passwords of CREATE USER and ALTER USER. It returns other statements unchanged.
 func (s accountChange) withCredentials(statement ast.Statement) (ast.Statement, error) {
 	q, ok := statement.(*ast.CreateUser)
-	if a := s.server.accounts.Load(); ok && a != nil {
+	if a := s.session.server.accounts.Load(); ok && a != nil {
 		return a.WithCredentials(q, s.currentName())
 	}
 	return statement, nil
@@ -45,13 +45,13 @@ func (s accountChange) withCredentials(statement ast.Statement) (ast.Statement, 
 
 func (s accountChange) execCreateUser(q *ast.CreateUser) error {
 	if q.Alter {
-		err := changeAccounts(s.Session, q, 0, (*accounts.Accounts).Alter)
+		err := changeAccounts(s.session, q, 0, (*accounts.Accounts).Alter)
 		if err == nil && !q.Expire { // checkExpiry admits only a change of the client's own password
-			s.client.PasswordExpired = false
+			s.session.client.PasswordExpired = false
 		}
 		return err
 	}
-	return changeAccounts(s.Session, q, accounts.Insert, (*accounts.Accounts).Create)
+	return changeAccounts(s.session, q, accounts.Insert, (*accounts.Accounts).Create)
 }
 
 // userText returns the statement with hashes in place of its passwords. If it has none, the result is `written`.
@@ -101,10 +101,10 @@ func (s *Session) WithoutPasswords(text string) string {
 // checkExpiry confines a client that logged in with an expired password, until it sets a new one. The statement
 // is nil for other commands.
 func (s accountChange) checkExpiry(statement ast.Statement) error {
-	if !s.client.PasswordExpired {
+	if !s.session.client.PasswordExpired {
 		return nil
 	}
-	r := s.securityContext()
+	r := s.session.securityContext()
 	if r == nil {
 		return nil
 	}

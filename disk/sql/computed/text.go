@@ -3,7 +3,6 @@ package computed
 import (
 	"slices"
 	"strings"
-	"sync"
 	"unicode/utf8"
 
 	"github.com/pandabeardb/panda/disk"
@@ -13,6 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/deparse"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/parser"
+	"github.com/pandabeardb/panda/internal/syncmap"
 )
 
 // Text returns the stored form of an expression that a session has sent. The expression must have compiled.
@@ -50,7 +50,7 @@ func Parse(text string, p personality.Personality) (ast.Expr, error) {
 }
 
 // Trees caches the parsed expressions of an open table by their text. The zero value is ready for use.
-type Trees struct{ byText, repeatable sync.Map }
+type Trees struct{ byText, repeatable syncmap.Map }
 
 // Get is like Parse.
 func (t *Trees) Get(text string, p personality.Personality) (ast.Expr, error) {

@@ -18,8 +18,8 @@ const bulkLoadTextBytes = 4 << 10
 // A bulkLoad is the state of a Writer whose rows may fill an empty InnoDB table bottom up.
 type bulkLoad struct {
 	allowed     bool
-	rows, bytes int           // inserted so far
-	load        *datadir.Load // nil: not begun
+	rows, bytes int          // inserted so far
+	load        datadir.Load // nil: not begun
 }
 
 // AllowBulkLoad declares that the statement does not read the table, and that the transaction commits right after the

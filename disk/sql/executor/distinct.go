@@ -17,7 +17,7 @@ import (
 type distinctSet struct {
 	key              rowComparator
 	types            []*values.Type
-	rows             *memory.Tree[[]values.Value]
+	rows             memory.TreeRef[[]values.Value]
 	arena            []byte
 	rowArena         []values.Value // backing memory for rows
 	bytes            int
@@ -36,7 +36,7 @@ func newDistinctSet(ctx *eval.Context, types []*values.Type) *distinctSet {
 			s.key.types = types
 		}
 	}
-	s.rows = memory.NewTree(func(a, b []values.Value) bool { return s.key.compare(a, b) < 0 })
+	s.rows = memory.NewTreeRef(func(a, b []values.Value) bool { return s.key.compare(a, b) < 0 })
 	return s
 }
 
@@ -47,7 +47,9 @@ func (s *distinctSet) useBlock() *spill.Block {
 	return b
 }
 
-func (s *distinctSet) releaseBlock(b *spill.Block) { b.Release(0, (s.rows.Len()+1)*len(s.types)) }
+func (s *distinctSet) releaseBlock(b *spill.Block) {
+	b.Release(0, (memory.Deref(s.rows).Len()+1)*len(s.types))
+}
 
 // add reports whether a row is new. It returns false for a spilled row. eachSpilled returns that row later, with the
 // extra values that the callback `more` supplied.
@@ -55,7 +57,7 @@ func (s *distinctSet) add(ctx *eval.Context, row []values.Value, more func() []v
 	space := spillSpace(ctx)
 	full := s.spilled != nil || s.bytes > space.Memory // the limit can rise, but a row must not be both in memory and spilled
 	if s.lastWasDuplicate || full {
-		if s.lastWasDuplicate = s.rows.Has(row); s.lastWasDuplicate {
+		if s.lastWasDuplicate = memory.Deref(s.rows).Has(row); s.lastWasDuplicate {
 			return false
 		}
 	}
@@ -75,7 +77,7 @@ func (s *distinctSet) add(ctx *eval.Context, row []values.Value, more func() []v
 // insert adds a row in memory, and reports whether it is new.
 func (s *distinctSet) insert(row []values.Value) bool {
 	if cap(s.rowArena)-len(s.rowArena) < len(row) {
-		s.rowArena = make([]values.Value, 0, len(row)*min(s.rows.Len()+1, rowsPerAllocation))
+		s.rowArena = make([]values.Value, 0, len(row)*min(memory.Deref(s.rows).Len()+1, rowsPerAllocation))
 	}
 	room, lines, bytes := s.arena, s.rowArena, 0
 	s.rowArena = lines[:len(lines)+len(row)]
@@ -84,8 +86,8 @@ func (s *distinctSet) insert(row []values.Value) bool {
 		kept[i], s.arena = row[i].Retain(s.arena)
 		bytes += valueBytes + len(row[i].Bytes())
 	}
-	if before, found := s.rows.ReplaceOrInsert(kept); found {
-		s.rows.ReplaceOrInsert(before)
+	if before, found := memory.Deref(s.rows).ReplaceOrInsert(kept); found {
+		memory.Deref(s.rows).ReplaceOrInsert(before)
 		s.lastWasDuplicate, s.arena, s.rowArena = true, room, lines
 		return false
 	}

@@ -23,7 +23,7 @@ type groupTable struct {
 	byHash  map[uint64]*group
 	hash    uint64 // of the last search
 
-	tree     *memory.Tree[*group]
+	tree     memory.TreeRef[*group]
 	byRawKey map[string]*group // several encodings may map to one group
 	rawKey   []byte
 }
@@ -36,7 +36,7 @@ func newGroupTable(keys []planner.SortKey, compare func(a, b *group) int) *group
 	if t.hashers != nil {
 		t.byHash = map[uint64]*group{}
 	} else {
-		t.tree, t.byRawKey = memory.NewTree(func(a, b *group) bool { return compare(a, b) < 0 }), map[string]*group{}
+		t.tree, t.byRawKey = memory.NewTreeRef(func(a, b *group) bool { return compare(a, b) < 0 }), map[string]*group{}
 	}
 	return t
 }
@@ -97,7 +97,7 @@ func (t *groupTable) findInTree(probe *group) *group {
 	}
 	found, ok := t.byRawKey[string(t.rawKey)]
 	if !ok {
-		if found, ok = t.tree.Get(probe); ok {
+		if found, ok = memory.Deref(t.tree).Get(probe); ok {
 			t.indexRawKey(found)
 		}
 	}
@@ -116,7 +116,7 @@ func (t *groupTable) insert(g *group) {
 		g.sameHash, t.byHash[t.hash] = t.byHash[t.hash], g
 		return
 	}
-	t.tree.ReplaceOrInsert(g)
+	memory.Deref(t.tree).ReplaceOrInsert(g)
 	t.indexRawKey(g)
 }
 
@@ -127,7 +127,7 @@ func (t *groupTable) sort() {
 		return
 	}
 	t.all = t.all[:0]
-	t.tree.Ascend(func(g *group) bool {
+	memory.Deref(t.tree).Ascend(func(g *group) bool {
 		t.all = append(t.all, g)
 		return true
 	})

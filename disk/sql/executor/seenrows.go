@@ -5,6 +5,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/memory"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/executor/spill"
 	"github.com/pandabeardb/panda/disk/sql/planner"
@@ -47,7 +48,7 @@ func (s *seenRows) add(ctx *eval.Context, row []values.Value, stored [][]byte) (
 	if s.first.bytes <= s.texts.Space.Memory {
 		return s.first.insert(row), nil
 	}
-	if s.first.rows.Has(row) {
+	if memory.Deref(s.first.rows).Has(row) {
 		return false, nil
 	}
 	if s.later == nil {

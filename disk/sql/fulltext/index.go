@@ -14,7 +14,7 @@ import (
 type Index struct {
 	mu        sync.RWMutex
 	tokenizer *Tokenizer
-	words     *memory.Tree[*posting] // nil once the memory has run out
+	words     memory.TreeRef[*posting] // nil once the memory has run out
 	rows      int
 	meter     memlimit.Meter
 }
@@ -29,7 +29,7 @@ const postingBytes, positionBytes = 96, 12 // memory estimates, including the sp
 
 // NewIndex returns an empty index.
 func NewIndex(t *Tokenizer) *Index {
-	return &Index{tokenizer: t, words: memory.NewTree(func(a, b *posting) bool { return t.compare(a.word, b.word) < 0 })}
+	return &Index{tokenizer: t, words: memory.NewTreeRef(func(a, b *posting) bool { return t.compare(a.word, b.word) < 0 })}
 }
 
 // Update adds a row with the given strings, or removes it.
@@ -41,7 +41,7 @@ func (x *Index) Update(row int64, texts [][]byte, added bool) {
 	}
 	var sought posting
 	for _, text := range texts {
-		for len(text) > 0 && x.words != nil {
+		for len(text) > 0 && !x.words.IsNil() {
 			var indexed bool
 			if sought.word, text, indexed = x.tokenizer.nextWord(text); indexed {
 				x.updateWord(&sought, row, added)
@@ -51,23 +51,23 @@ func (x *Index) Update(row int64, texts [][]byte, added bool) {
 }
 
 func (x *Index) updateWord(sought *posting, row int64, added bool) {
-	p, known := x.words.Get(sought)
+	p, known := memory.Deref(x.words).Get(sought)
 	grown := positionBytes
 	if !known && !added {
 		return
 	}
 	if !known {
 		p, grown = &posting{word: bytes.Clone(sought.word)}, postingBytes+len(sought.word)
-		x.words.ReplaceOrInsert(p)
+		memory.Deref(x.words).ReplaceOrInsert(p)
 	}
 	switch at, has := slices.BinarySearch(p.rows, row); {
 	case added && !has:
 		if p.rows = slices.Insert(p.rows, at, row); !x.meter.Add(grown) {
-			x.words = nil
+			x.words = memory.TreeRef[*posting]{}
 		}
 	case !added && has:
 		if p.rows = slices.Delete(p.rows, at, at+1); len(p.rows) == 0 {
-			x.words.Delete(p)
+			memory.Deref(x.words).Delete(p)
 		}
 	}
 }
@@ -75,7 +75,7 @@ func (x *Index) updateWord(sought *posting, row int64, added bool) {
 // appendRows appends the rows that contain a word. If `prefix` is set, it also appends the rows that contain a longer
 // word with that prefix.
 func (x *Index) appendRows(rows []int64, word []byte, prefix bool) []int64 {
-	x.words.AscendGreaterOrEqual(&posting{word: word}, func(p *posting) bool {
+	memory.Deref(x.words).AscendGreaterOrEqual(&posting{word: word}, func(p *posting) bool {
 		matches := x.tokenizer.matches(p.word, word, prefix)
 		if matches {
 			rows = append(rows, p.rows...)
@@ -94,12 +94,12 @@ func sortedSet(rows []int64) []int64 {
 func (n *NaturalQuery) CountIn(x *Index) bool {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
-	if x.words == nil {
+	if x.words.IsNil() {
 		return false
 	}
 	n.rows = x.rows
 	for i := range n.words {
-		if p, ok := x.words.Get(&posting{word: n.words[i].text}); ok {
+		if p, ok := memory.Deref(x.words).Get(&posting{word: n.words[i].text}); ok {
 			n.words[i].rows = len(p.rows)
 		}
 	}
@@ -110,7 +110,7 @@ func (n *NaturalQuery) CountIn(x *Index) bool {
 func (n *NaturalQuery) Candidates(x *Index) (rows []int64, ok bool) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
-	if x.words == nil {
+	if x.words.IsNil() {
 		return nil, false
 	}
 	for _, w := range n.words {
@@ -126,7 +126,7 @@ func (n *NaturalQuery) Candidates(x *Index) (rows []int64, ok bool) {
 func (b *BooleanQuery) Candidates(x *Index) (rows []int64, ok bool) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
-	if x.words == nil {
+	if x.words.IsNil() {
 		return nil, false
 	}
 	restricted := false

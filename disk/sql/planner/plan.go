@@ -2,7 +2,6 @@ package planner
 
 import (
 	"slices"
-	"sync"
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk"
@@ -15,6 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner/statistics"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/disk/sql/window"
+	"github.com/pandabeardb/panda/internal/syncmap"
 )
 
 // A Source is a table or a view, as returned by a Catalog.
@@ -31,7 +31,7 @@ type Source struct {
 	Partitioner  Partitioner    // nil unless scans can skip partitions
 	Triggers     atomic.Value   // cache owned by the code that fires triggers
 	Expressions  computed.Trees // of the definition
-	wordIndexes  sync.Map       // see scope.WordIndex, by the number of the FULLTEXT index
+	wordIndexes  syncmap.Map    // see scope.WordIndex, by the number of the FULLTEXT index
 
 	// PartitionColumns are the columns that decide the partition or subpartition of a row.
 	PartitionColumns []int

@@ -181,7 +181,7 @@ func (t *composite) ExpectRows(r disk.OpenTable, rows int) error {
 
 // BeginLoad turns the transaction, which has inserted rows into a table, into a bulk load of that table. It returns nil
 // if that is not possible.
-func (t *composite) BeginLoad(r disk.OpenTable, skipDuplicates bool) (*datadir.Load, error) {
+func (t *composite) BeginLoad(r disk.OpenTable, skipDuplicates bool) (datadir.Load, error) {
 	part, err := t.transactionFor(r)
 	if loader, ok := part.(datadir.Loader); ok && err == nil {
 		return loader.BeginLoad(r, skipDuplicates)

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk/personality"
+	"github.com/pandabeardb/panda/internal/syncmap"
 )
 
 // Global holds the global values of the system variables. New sessions start with them.
@@ -22,7 +23,7 @@ type Global struct {
 	maxima   map[index]uint64 // --maximum-name
 
 	computed  map[index]func() string
-	installed sync.Map // whether a plugin is installed, by its name
+	installed syncmap.Map // whether a plugin is installed, by its name
 	keyCaches keyCaches
 
 	statementIDs atomic.Uint64 // the last value of statement_id

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/internal/syncmap"
 )
 
 const (
@@ -33,7 +34,7 @@ type Sample struct {
 	Columns   []bool // marks the columns that Rows contain
 	tableRows float64
 	distinct  []func() float64
-	perKey    sync.Map // by [2]int{index, parts}
+	perKey    syncmap.Map // by [2]int{index, parts}
 }
 
 // CountChange records that a row was inserted, updated or deleted.
