@@ -252,7 +252,7 @@ var nodeSettings = []setting{
 		reason: "loopback only, because metrics and status need no login",
 		set:    setAdminAddress},
 	{name: "admin.data_pages", kind: truth, initial: "true",
-		help:   "Let the console log in to Redis and MySQL, as a client on this host. Turn it off if a proxy exposes the admin port.",
+		help:   "Let the console log in to Redis and MySQL as a client on this host, and list and start backups. Turn it off if a proxy exposes the admin port.",
 		reason: "only users of this host can reach the admin port, and they can reach Redis and MySQL directly anyway",
 		set:    func(p *parser, v value) error { p.c.NoDataPages = !v.truth; return nil }},
 	{name: "admin.cluster_commands", kind: text, initial: "auto", choices: []string{"auto", "anyone", "owner"},
