@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/credentials"
@@ -163,6 +164,8 @@ func (l *launch) start(o childOptions) (*child, error) {
 	attributes := syscall.ProcAttr{Dir: l.dir, Env: append(append(env, envItems+"="+o.items), l.managed()...), Files: files}
 	if o.session {
 		attributes.Sys = &syscall.SysProcAttr{Setsid: true}
+	} else if o.purpose == forUpgrade && l.manager != nil {
+		attributes.Sys = asChildOfSystemd()
 	}
 	pid, _, err := syscall.StartProcess(o.program, l.args, &attributes) // os.StartProcess would make the sockets blocking
 	syscall.Close(pair[1])
@@ -207,6 +210,9 @@ func (l *launch) managed() []string {
 
 func (c *child) wait() {
 	state, err := c.process.Wait()
+	for errors.Is(err, syscall.ECHILD) && c.process.Signal(syscall.Signal(0)) == nil { // see asChildOfSystemd
+		time.Sleep(10 * time.Millisecond)
+	}
 	if err == nil && !state.Success() {
 		err = &exec.ExitError{ProcessState: state}
 	}
