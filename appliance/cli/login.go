@@ -37,7 +37,7 @@ func (l *login) flag(c *cobra.Command, name, help string) {
 // read reads the file, if one is named.
 func (l *login) read() (err error) {
 	if l.file != "" {
-		l.user, l.password, err = credentials.FirstToken(l.file)
+		l.user, l.password, err = credentials.ReadLogin(l.file)
 	}
 	return err
 }

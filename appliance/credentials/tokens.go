@@ -103,6 +103,10 @@ func readTokens(path string) ([]byte, error) {
 	case !info.Mode().IsRegular():
 		return nil, nil
 	}
+	return readText(f)
+}
+
+func readText(f *os.File) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(f, maxFile+1))
 	if err == nil && len(text) > maxFile {
 		err = errTooLarge
@@ -119,6 +123,24 @@ func FirstToken(path string) (user, password string, err error) {
 	if err != nil {
 		return "", "", err
 	}
+	return firstToken(path, text)
+}
+
+// ReadLogin is FirstToken for a file that a command line names. That may be a pipe, which keeps the password off the disk.
+func ReadLogin(path string) (user, password string, err error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", "", err
+	}
+	defer f.Close()
+	text, err := readText(f)
+	if err != nil {
+		return "", "", err
+	}
+	return firstToken(path, text)
+}
+
+func firstToken(path string, text []byte) (user, password string, err error) {
 	file, err := parseTokens(text)
 	if err != nil {
 		return "", "", fmt.Errorf("%s: %w", path, err)

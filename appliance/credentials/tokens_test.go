@@ -238,3 +238,16 @@ func TestCheckWhileReloaded(t *testing.T) {
 	over.Store(true)
 	reloads.Wait()
 }
+
+func TestLoginFromPipe(t *testing.T) {
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	fmt.Fprintln(w, "app:secret")
+	w.Close()
+	if user, password, err := ReadLogin(fmt.Sprint("/dev/fd/", r.Fd())); user != "app" || password != "secret" || err != nil {
+		t.Errorf("got %q, %q and %v", user, password, err)
+	}
+}
