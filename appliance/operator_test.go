@@ -267,7 +267,7 @@ func TestNodeLifecycleLog(t *testing.T) {
 		messages = append(messages, entry.Msg)
 	}
 	want := "listening on loopback only, since there is no authentication; -l (--listen) opens it to other hosts|" +
-		"serving memcache|serving the operator|started|stopping|stopped"
+		"serving memcache|serving the admin port|started|stopping|stopped"
 	if got := strings.Join(messages, "|"); got != want {
 		t.Errorf("logged %s\nwant %s", got, want)
 	}

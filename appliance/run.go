@@ -257,7 +257,7 @@ func (n *Node) logStart() {
 		n.redis.logSharing()
 	}
 	if n.admin != nil {
-		n.log.Info("serving the operator", "address", n.AdminAddr().String(), "console", "http://"+n.AdminAddr().String(), "paths", "/metrics /status /snapshot /healthz /debug/pprof/")
+		n.log.Info("serving the admin port", "address", n.AdminAddr().String(), "console", "http://"+n.AdminAddr().String(), "paths", "/metrics /status /snapshot /healthz /debug/pprof/")
 		n.warnOfOpenAdminPort()
 	}
 	set := &c.Memcache.Settings

@@ -72,6 +72,7 @@ type checkRun struct {
 	more     int     // the number of problems beyond problemsShown
 	tables   int
 	damaged  int
+	repaired int
 }
 
 func (r *checkRun) noteDamage(err error) {
@@ -174,8 +175,11 @@ func (r *checkRun) checkDirectory(path string, args []string) (err error) {
 		return fmt.Errorf("%d of %d tables are damaged; --repair rebuilds MyISAM tables, and `panda export --force` saves the readable rows of any table", r.damaged, r.tables)
 	case system:
 		return errors.New("InnoDB's system tablespace is damaged; `panda export --force` saves the readable rows")
+	case r.repaired > 0:
+		r.print("%d of %d tables repaired, no damage is left", r.repaired, r.tables)
+	default:
+		r.print("%d tables, no damage", r.tables)
 	}
-	r.print("%d tables, no damage", r.tables)
 	return nil
 }
 
@@ -221,10 +225,11 @@ func (r *checkRun) checkTable(n datadir.Name) {
 		if rows = r.checker.CheckTable(t, r.noteDamage); r.printProblems(n.String() + ", after the repair") {
 			return
 		}
-		r.damaged, status = r.damaged-1, "repaired"
+		r.damaged, r.repaired, status = r.damaged-1, r.repaired+1, "repaired"
 	}
 	later := ""
-	if features := frm.LaterFeatures(t); len(features) > 0 {
+	// MySQL 5.5 never opens a directory that records another personality.
+	if features := frm.LaterFeatures(t); len(features) > 0 && !r.dir.Personality().IsRecorded() {
 		later = "; MySQL 5.5 cannot open it: " + strings.Join(features, ", ")
 	}
 	r.print("%s: %s, %d rows%s", n, status, rows, later)

@@ -100,7 +100,7 @@ func TestCheck(t *testing.T) {
 				check(t, 1, c.want, "--repair")
 				return
 			}
-			check(t, 0, "d.m: repaired, 2046 rows", "d.m", "--repair")
+			check(t, 0, "d.m: repaired, 2046 rows\n1 of 1 tables repaired", "d.m", "--repair")
 			check(t, 0, "no damage")
 			if backups, _ := filepath.Glob(filepath.Join(dir, "d/m-*.BAK")); len(backups) != 1 || os.Remove(backups[0]) != nil {
 				t.Errorf("the old data file is kept as %v", backups)

@@ -97,7 +97,7 @@ func finish(exit *config.Exit, stdout, stderr io.Writer) int {
 func newRoot(code *int, stderr io.Writer) *cobra.Command {
 	root := &cobra.Command{
 		Use:          "panda",
-		Short:        "Panda Bear Database: one server that replaces memcached, Redis and MySQL 5.5",
+		Short:        "Panda Bear Database: one server that replaces memcached, Redis and MySQL",
 		SilenceUsage: true,
 		Version:      version(),
 	}

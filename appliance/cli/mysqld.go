@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/mysqld"
 )
 
-const mysqldHelp = `panda mysqld serves MySQL 5.5's clients from a MySQL data directory.
+const mysqldHelp = `panda mysqld serves MySQL's clients from a MySQL data directory.
 
   panda mysqld --datadir=DIR [options of mysqld]
 
@@ -64,7 +64,7 @@ func mysqlServer(_ string, args []string, stdout, stderr io.Writer) int {
 func newMySQLD() *cobra.Command {
 	return &cobra.Command{
 		Use:                "mysqld --datadir=DIR [mysqld's options]",
-		Short:              "Serve MySQL 5.5's clients with mysqld's own options; see --help",
+		Short:              "Serve MySQL's clients with mysqld's own options; see --help",
 		DisableFlagParsing: true,
 		Run:                func(*cobra.Command, []string) {},
 	}

@@ -1,4 +1,4 @@
-// Command panda is Panda Bear Database: one binary that replaces memcached, Redis and MySQL 5.5.
+// Command panda is Panda Bear Database: one binary that replaces memcached, Redis and MySQL.
 //
 // When it is started under the name of an original, through a symlink, it accepts that program's
 // flags:
