@@ -63,4 +63,24 @@
 // crash recovery.
 // A backup.Archiver continues such copies with the effects and the binary logs, and once a second it records the time up to
 // which they are complete.
+//
+// # Limits of a replay
+//
+//   - The archiver reads the scheduled events once a second. It misses the status of one that changes just before the
+//     target time and is altered or dropped before the next reading; Verify does not report such times. LAST_EXECUTED
+//     of a recurring event can be a minute early, or be that of the full copy.
+//   - Without an archive, a recurring event keeps the LAST_EXECUTED of the backup, and stays enabled after its ENDS.
+//   - A restore to a time at which the node was down has the Redis users of its next start.
+//   - INSTALL PLUGIN is not logged, so a restored server has the plugins of the full copy.
+//   - SET GLOBAL of automatic_sp_privileges, ft_boolean_syntax, innodb_file_format, innodb_large_prefix or
+//     panda_reported_version makes a replay inexact.
+//   - A cluster sorts the rows before ALTER TABLE generates AUTO_INCREMENT values or drops duplicates. The replay can
+//     still differ if the only NOT NULL unique keys are on column prefixes, or if 1.0.0-rc1 took the backup. An archive
+//     takes no new copy for that, and Verify may not report it.
+//   - Each group commit appends 24 bytes to the log's checksum file, normally without a sync. Crash recovery recomputes
+//     the lost ones from the log. A sector of 512 zero bytes there counts as damage, except in committed transactions
+//     under sync_binlog=1. Events that are sent to slaves are not checked.
+//   - A binary log outside the data directory belongs to the last directory whose server wrote to it. Other servers
+//     refuse it while that directory exists.
+//   - The tables of the general and the slow query log are copied unchecked.
 package backup

@@ -30,6 +30,7 @@
 //
 //	run [RANGE]          runs commands in one shell. `status=2 run` expects that exit code
 //	start [N]            runs a command in the background. $started is its job, and $log the file with its output
+//	converse N           like start, on a terminal. `answer REGEXP KEYS` waits for a prompt, and types: 'secret\n', '\003'
 //	text [RANGE]         prints commands: `text | mysql`, `text >panda.toml`
 //	omit RANGE REASON    leaves commands out
 //	fill OLD NEW         replaces a placeholder, such as a token or a time, in the selected block
@@ -50,9 +51,9 @@
 //	prints TEXT COMMAND...     the command prints exactly this
 //	shows REGEXP COMMAND...    the command prints a matching line
 //	refused REGEXP COMMAND...  the command fails, and prints a matching line
-//	await COMMAND...           repeats a command, prints or shows until it succeeds, for $patience or 90 seconds
+//	await COMMAND...           repeats a command, prints or shows until it succeeds, for $patience or 60 seconds
 //	listening PORT [IP]        waits for a port
 //
-// testdata/servers.sh installs panda's package and MySQL, and has the clients `query` and `memcache`. Debian's units of
+// testdata/servers.sh installs panda's package and MySQL, and has clients and sample tables. Debian's units of
 // memcached and Redis are present, and stopped.
 package manual

@@ -33,4 +33,15 @@
 //     exit path, or returns ErrPostponed; RestoreExpiry restores them after a kill.
 //  4. If Run returns nil and Progress counts no losses, the target has all of the source's data. switchover.go has the
 //     necessary checks of the source, and targetwatch.go has those of the target.
+//
+// # Limits
+//
+// The names of expiring keys, and with Config.Overwrite those of the target's keys, are held in memory. Restoring
+// expiry times needs EVAL and Redis 7.0 on the target. A second import from the same source is refused; to see one on
+// another node, the import needs SUBSCRIBE and PUBLISH.
+//
+// Evictions are counted with INFO, or INFO every-node in a cluster with many owners; with one owner, its replicas are
+// not covered. If they cannot be counted, an import from a file looks up each key, and one from a server compares the
+// numbers of keys, which needs a source without writes. Without INFO or WAIT on the source, the switch-over waits for
+// its next ping. A hash field of Valkey that expires after the year 4199 may fail to be copied.
 package migration

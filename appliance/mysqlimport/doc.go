@@ -31,4 +31,15 @@
 //
 // Each connection holds a few INSERT statements of 512 KiB, or a few copies of one larger row.
 // The definitions and accounts of the source are held in memory.
+//
+// The import refuses to follow if the source's binlog-do-db or binlog-ignore-db, or the target's replicate-* options,
+// exclude a copied table; if the target has unprotected tables of its own in a database that was left out; if the
+// source's master has the target's server-id; or if the source logs statements and the time zone, group_concat_max_len,
+// div_precision_increment or default_week_format differs. It checks the filters only at its start, and cannot see
+// masters further up a chain. A cluster stores MyISAM tables in InnoDB, where a rollback would undo what the source
+// keeps, so it then needs row logging.
+//
+// With Config.Pause, the comparison before the switch-over may take a minute, or as long as the pause. A target with
+// GTIDs commits each transaction separately; one that cannot keep up should import with gtid_mode=OFF. In cp932 and
+// eucjpms, an ENUM member gets the usual one of two encodings, and the import fails if that would change a row.
 package mysqlimport

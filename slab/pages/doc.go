@@ -13,4 +13,10 @@
 // then never fails, and Discard zeroes the range.
 //
 // The tests of package slab cover this package.
+//
+// # Strict overcommit
+//
+// With vm.overcommit_memory = 2, or if RLIMIT_DATA refuses the reservation, accessible memory counts as committed. The
+// store then reserves its address space as inaccessible, and opens it in steps of 32 MB, one step ahead of use. It
+// grows only while it holds 80 MB in reserve for the Go runtime, which exits if it cannot allocate 64 MB at a time.
 package pages

@@ -13,22 +13,26 @@ current=0 commands=() target= started= jobs=0
 declare -A hosts=()
 
 fail() {
-	echo "FAILED: $*" >&2
+	echo "FAILED$(position): $*" >&2
 	exit 1
 }
 
-# report shows where the script has failed, and the last lines of every server's log.
-report() {
-	[ "$BASH_SUBSHELL" = 0 ] || return 0
+# position prints the lines of the page's script that are being run.
+position() {
 	local i
 	for i in "${!BASH_SOURCE[@]}"; do
-		[ "${BASH_SOURCE[i]}" != /opt/manual/page/script.sh ] || echo "at line ${BASH_LINENO[i - 1]} of the page's script"
+		[ "${BASH_SOURCE[i]}" != /opt/manual/page/script.sh ] || printf ' at line %s' "${BASH_LINENO[i - 1]}"
 	done
+}
+
+# report shows the last lines of every server's log.
+report() {
+	[ "$BASH_SUBSHELL" = 0 ] || return 0
 	tail -v -n 15 $state/job.* 2>/dev/null || true
 	journalctl -q -n 25 -o cat --no-pager || true
 }
 trap 'code=$?; [ $code = 0 ] || [ $code = 77 ] || report >&2' EXIT
-trap 'echo "FAILED: $BASH_COMMAND (${BASH_SOURCE[0]##*/}:$LINENO)" >&2' ERR
+trap 'echo "FAILED$(position): $BASH_COMMAND" >&2' ERR
 
 needs() {
 	local item
@@ -51,8 +55,8 @@ finish_block() {
 next_block() {
 	finish_block
 	current=$((current + 1))
-	file=$(echo /opt/manual/page/$current.*)
-	grep -qF -- "$1" "$file" || fail "block $current does not contain '$1'"
+	block_file=$(echo /opt/manual/page/$current.*)
+	grep -qF -- "$1" "$block_file" || fail "block $current does not contain '$1'"
 	echo "=== block $current: $1"
 }
 
@@ -62,8 +66,8 @@ skip() { next_block "$1"; }
 block() {
 	local line pending=
 	next_block "$1"
-	if [ "${file##*.}" != sh ]; then
-		commands[1]=$(<"$file")
+	if [ "${block_file##*.}" != sh ]; then
+		commands[1]=$(<"$block_file")
 		return
 	fi
 	while IFS= read -r line; do
@@ -73,7 +77,7 @@ block() {
 			commands[${#commands[@]} + 1]=${pending%$'\n'}
 			pending=
 		fi
-	done <"$file"
+	done <"$block_file"
 	[ -z "$pending" ] || fail "incomplete command: $pending"
 }
 
@@ -127,6 +131,23 @@ start() {
 	choose "${1:-1}"
 	echo "${target:+$target}\$ ${commands[chosen]} &"
 	spawn bash -c "${commands[chosen]}"
+}
+
+converse() {
+	choose "$1"
+	echo "\$ ${commands[chosen]}"
+	rm -f $state/keyboard
+	mkfifo $state/keyboard
+	exec {keyboard}<>$state/keyboard
+	spawn sh -c 'exec script -qefc "$0" /dev/null <$1' "stty cols 200 rows 50; exec ${commands[chosen]}" $state/keyboard
+	answered=0
+}
+
+# Only output that follows the previous answer counts as a prompt.
+answer() {
+	await shows "$1" tail -c "+$((answered + 1))" $log
+	answered=$(stat -c %s $log)
+	printf "$2" >&$keyboard
 }
 
 # --- Processes
@@ -221,7 +242,7 @@ refused() {
 }
 
 await() {
-	local deadline=$((SECONDS + ${patience:-90}))
+	local deadline=$((SECONDS + ${patience:-60}))
 	until on "$target" "$@" >$state/await 2>&1; do
 		[ $SECONDS -lt $deadline ] || fail "timed out waiting for $*: $(tail -n 20 $state/await)"
 		sleep 0.1

@@ -57,3 +57,33 @@ query() {
 memcache() {
 	printf "$1\r\nquit\r\n" | execute nc "${3:-127.0.0.1}" "${2:-11211}" | tr -d '\r'
 }
+
+# start_service [SETTING...] installs the package, and starts a node that keeps keys and tables.
+start_service() {
+	install_package
+	printf '%s\n' 'persist.mode = "log"' 'mysql.enabled = true' "$@" | execute tee /etc/panda/panda.d/local.toml >/dev/null
+	execute systemctl start panda
+}
+
+# sql STATEMENTS prints the rows that the service's root receives, as CSV without a header.
+sql() {
+	execute panda sql --format csv -e "$1" | tr -d '\r' | tail -n +2
+}
+
+# shop prints statements that create the InnoDB table shop.orders and the MyISAM table shop.log, with 4096 rows each.
+shop() {
+	local rows
+	echo 'CREATE DATABASE shop; USE shop; CREATE TABLE orders (id INT PRIMARY KEY, note VARCHAR(100), KEY (note)) ENGINE=InnoDB;'
+	echo 'INSERT INTO orders VALUES (1, MD5(0));'
+	for ((rows = 1; rows < 4096; rows *= 2)); do
+		echo "INSERT INTO orders SELECT id + $rows, MD5(id + $rows) FROM orders;"
+	done
+	echo 'CREATE TABLE log (id INT PRIMARY KEY, note VARCHAR(100)) ENGINE=MyISAM; INSERT INTO log SELECT * FROM orders;'
+}
+
+# mysql8_clients puts MySQL 8.4's clients in front of Debian's.
+mysql8_clients() {
+	needs "$PEERS/mysql-8.4/complete"
+	execute ln -s "$PEERS"/mysql-8.4/bin/{mysql,mysqldump} /usr/local/bin/
+	hash -r
+}

@@ -31,4 +31,17 @@
 //  1. A change is durably reported, or stored as unreported, before the inventory accepts the file's new state.
 //  2. No statement fails because the inventory cannot be stored. At worst, there is a needless report at the next start.
 //  3. A report is itself an InnoDB commit. So once there is a Log, InnoDB's writes never wait for Inventory.mu.
+//
+// # Changes that go unnoticed
+//
+//   - A change that keeps a file's size and time, such as an edit in the same clock tick as the server's last write.
+//   - A change to a file while a statement writes to its table, and any change to InnoDB's files while the server runs.
+//   - After a crash: a file whose time is within half a second of the server's last write, and an .ibd file that was
+//     replaced by a copy with an older time.
+//   - After a failure of the host: changes to InnoDB's files, and to files that the server had changed in its last six
+//     seconds.
+//   - A data directory that was replaced by an older copy of a running server, if the binary log is outside it and has
+//     neither a newer InnoDB commit nor a change in a newer file.
+//   - Anything after FileName was removed, until the next backup; or emptied, until the next start.
+//   - Changes to the files of a cluster's replicas.
 package inventory

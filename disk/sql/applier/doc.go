@@ -27,4 +27,31 @@
 //     change, and is repeated without them after any error.
 //
 // An Applier belongs to one goroutine; only Interrupt may be called by others.
+//
+// # DDL of a newer master
+//
+// Under the personality 5.5, the applier stops with error 1235 in these cases:
+//
+//   - ALTER TABLE turns stored dates or times into numbers other than DECIMAL, or times into dates, or drops fractional
+//     seconds that only one of the servers would round.
+//   - MariaDB's ALTER TABLE replaces NULL in a TIMESTAMP column.
+//   - MariaDB's REFERENCES clause in a column definition of an InnoDB table has CASCADE or SET NULL.
+//   - TRUNCATE PARTITION names a partition of a table that has rows and is partitioned by KEY of a temporal column.
+//   - ALTER TABLE adds a TIMESTAMP DEFAULT CURRENT_TIMESTAMP to a table that has rows and is in a spread database.
+//
+// In other databases, the applier adds that column and then sets it to the master's time in one transaction. If that
+// fails, the error has the time, and START SLAVE updates the remaining rows. The operator must update them and skip the
+// statement if it also adds an unnamed key or changes a foreign key, or if the rows exceed a cluster's 256 MB.
+//
+// The applier runs the version comments that the master ran. It skips one that has only options such as ALGORITHM or
+// LOCK, and stops if the statement fails without it.
+//
+// Under 8.4, an older master's GRANT creates accounts, its SET PASSWORD takes a hash, its utf8mb4 means
+// utf8mb4_general_ci, and MySQL's CHECK is dropped. Statements that the applier adds get the replica's own GTIDs.
+//
+// # Workers
+//
+// Workers find, lock and change rows; there are up to 16 times as many if the table is not in memory. The SQL thread
+// itself applies statements, partial row images, and tables with foreign keys, partitions, FULLTEXT indexes or virtual
+// columns, without a primary key on whole columns, or of other engines than InnoDB.
 package applier

@@ -45,4 +45,25 @@
 //  2. All table maps of a statement precede its first rows, and its last rows event has STMT_END.
 //  3. A change that cannot be rolled back is logged even if its statement or transaction fails. If that is impossible,
 //     the log gets an incident.
+//
+// # What MIXED logs as rows
+//
+// Besides MySQL's unsafe statements:
+//
+//   - INSERT … SELECT without ORDER BY that fills an AUTO_INCREMENT column or has IGNORE, REPLACE or ON DUPLICATE KEY
+//     UPDATE.
+//   - UPDATE IGNORE, and a multi-table UPDATE that copies values.
+//   - Statements with window functions, recursive CTEs, JSON aggregates, GROUP_CONCAT, MATCH, columns that are not in
+//     GROUP BY, or assignments to user variables.
+//   - Statements that read information_schema, or use ENCRYPT without a salt, or PASSWORD under old_passwords.
+//   - Statements with a procedure's variable that is NULL or whose type no literal has (DATE, FLOAT, ENUM, BIT, BINARY,
+//     JSON), with a temporal parameter, or with a variable or parameter that is an unsigned integer or a whole DECIMAL.
+//   - Under 8.4, statements with a bound string that is a number, or is not the whole new value of a column.
+//   - CREATE TABLE … SELECT with parameters or a procedure's variables.
+//   - Statements of a session with its own div_precision_increment or default_week_format.
+//
+// For restores, text is preceded by the types of its variables and parameters in @panda_bindings, and by unusual
+// session settings in @panda_settings. A temporal parameter with a fraction is logged as TIMESTAMP('…') or TIME('…').
+// Under sql_auto_is_null, text can give another result if the master is 1.0.0-rc1, or on a MySQL slave if one function
+// call both inserts a row and tests id IS NULL.
 package recorder

@@ -10,7 +10,7 @@ for mode in 1 2 3; do
 	await prints $mode redis-cli get mode
 	stop
 done
-rm -r /var/lib/panda
+
 start 4
 await prints STORED memcache 'set a 0 0 1\r\nx'
 stop
