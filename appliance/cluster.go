@@ -160,6 +160,10 @@ func (n *Node) openForward() (err error) {
 	return err
 }
 
+// linkKeepAliveSeconds is when an idle link from another node is probed. If that node closed the link during a network
+// partition, nothing else reveals it, and the system's default is two hours.
+const linkKeepAliveSeconds = 30
+
 // listenNodes binds the listener for links from other nodes.
 func (n *Node) listenNodes() error {
 	c, p := &n.config.Cluster, &n.clusterPart
@@ -167,11 +171,19 @@ func (n *Node) listenNodes() error {
 	if given == nil {
 		given = n.given.claim("tcp6", c.Listen)
 	}
-	_, err := n.listenOrAdopt(given, netio.Listener{
+	address, err := n.listenOrAdopt(given, netio.Listener{
 		Network: "tcp", Address: c.Listen, TLS: p.member.ServerTLS(), Open: p.links.Session, Clients: netio.NewClients(n.config.Loops, netio.Limits{}),
 	})
 	if err != nil {
 		return fmt.Errorf("cluster.listen: %w", err)
+	}
+	for _, l := range n.net.Listeners() {
+		if l.Network != "tcp" || l.Local != address.String() {
+			continue
+		}
+		if err := setKeepAlive(l.FD, linkKeepAliveSeconds); err != nil {
+			n.log.Warn("links from other nodes use the system's keepalive time", "error", err)
+		}
 	}
 	return nil
 }
