@@ -2,8 +2,8 @@ package cli
 
 import "runtime/debug"
 
-// release is the version number of the next release.
-const release = "1.0.0-rc1"
+// release is the version number of this program.
+const release = "1.0.0"
 
 // version returns the release and the commit that it was built from.
 func version() string {
