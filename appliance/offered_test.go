@@ -50,6 +50,7 @@ func setOf(words []string) map[string]bool {
 
 // TestOfferedWords checks each command, flag, setting and -o name of earlier releases.
 func TestOfferedWords(t *testing.T) {
+	offered := map[string]map[string]bool{} // by command line, since the releases share most of them
 	forEachRelease(t, func(t *testing.T, v release) {
 		for part := range strings.SplitSeq(strings.Join(v.lines(t, "words.txt"), "\n"), "\n\n") {
 			words := strings.Split(strings.TrimSpace(part), "\n")
@@ -57,7 +58,10 @@ func TestOfferedWords(t *testing.T) {
 			for i := range args {
 				args[i] = strings.Trim(args[i], "'")
 			}
-			wantOffered(t, words[0], words[1:], setOf(completions(t, program(t, "panda"), args)))
+			if offered[words[0]] == nil {
+				offered[words[0]] = setOf(completions(t, program(t, "panda"), args))
+			}
+			wantOffered(t, words[0], words[1:], offered[words[0]])
 		}
 		if code, printed := runProgram(t, exec.Command(program(t, "panda"), "serve", "--config", v.file("panda.toml"), "--print-config")); code != 0 {
 			t.Errorf("a file with all settings: exit code %d: %s", code, printed)

@@ -19,7 +19,8 @@ type release struct{ version, commit string }
 var (
 	v025     = release{"0.2.5", "273541d"}
 	v030     = release{"0.3.0", "a3e61cbd"}
-	releases = []release{v025, v030}
+	rc1      = release{"1.0.0-rc1", "e8571ba0"}
+	releases = []release{v025, v030, rc1}
 )
 
 // forEachRelease runs a subtest for each release.

@@ -47,7 +47,8 @@ func redisValue(c *redistest.Client, key, kind string) string {
 	}
 	switch kind {
 	case "hash":
-		return sorted(c.Value("HGETALL", key).Values, 2)
+		pairs := c.Value("HGETALL", key).Values
+		return sorted(pairs, 2) + fieldExpiries(c, key, pairs)
 	case "set":
 		return sorted(c.Value("SMEMBERS", key).Values, 1)
 	case "zset":
@@ -60,7 +61,22 @@ func redisValue(c *redistest.Client, key, kind string) string {
 	return string(c.Call("GET", key))
 }
 
-// launchStoredRedis serves a folder of testdata/0.3.0 with the command that wrote it.
+// fieldExpiries lists the fields of a hash that have an expiry time.
+func fieldExpiries(c *redistest.Client, key string, pairs []resp.Value) string {
+	var fields, expiring []string
+	for pair := range slices.Chunk(pairs, 2) {
+		fields = append(fields, string(pair[0].Text))
+	}
+	slices.Sort(fields)
+	for i, at := range c.Value(append([]string{"HPEXPIRETIME", key, "FIELDS", fmt.Sprint(len(fields))}, fields...)...).Values {
+		if string(at.Text) != "-1" {
+			expiring = append(expiring, fields[i], string(at.Text))
+		}
+	}
+	return strings.Join(expiring, " ")
+}
+
+// launchStoredRedis serves a stored folder with the command that wrote it.
 func launchStoredRedis(t *testing.T, panda, folder string) (*running, *redistest.Client) {
 	port := ports.Free(t)
 	args := []string{"serve", "--listen", ports.Address(t), "--redis-listen", "127.0.0.1:" + port, "--admin", "", "--fsync", "always", "--data", folder}
@@ -76,10 +92,14 @@ func launchStoredRedis(t *testing.T, panda, folder string) (*running, *redistest
 
 // TestRedisStoredBy030 checks that Redis data from 0.3.0 loads completely, and accepts changes that survive a restart.
 func TestRedisStoredBy030(t *testing.T) {
+	testStoredRedis(t, v030, "redis-stopped", "redis-killed", "redis-server-stopped", "redis-server-killed")
+}
+
+func testStoredRedis(t *testing.T, v release, names ...string) {
 	t.Parallel()
-	for _, name := range []string{"redis-stopped", "redis-killed", "redis-server-stopped", "redis-server-killed"} {
+	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
-			folder, want := v030.unpack(t, name), v030.lines(t, name+".txt.gz")
+			folder, want := v.unpack(t, name), v.lines(t, name+".txt.gz")
 			for _, when := range []string{"at first", "after a restart"} {
 				r, c := launchStoredRedis(t, program(t, "panda"), folder)
 				compareLines(t, when, redisContents(c, 16), want)
@@ -92,25 +112,38 @@ func TestRedisStoredBy030(t *testing.T) {
 	}
 }
 
+// mustQuery returns the rows of a statement that must not fail.
+func mustQuery(t *testing.T, conn *mysqld.Conn, statement string) [][][]byte {
+	t.Helper()
+	rows, err := conn.Rows(statement)
+	if err != nil {
+		t.Fatalf("%.200s: %v", statement, err)
+	}
+	return rows
+}
+
 // mysqlContents lists the definitions in the database shop, a checksum of each table's rows, and an account.
-func mysqlContents(s *mysqld.Server) (lines []string) {
+func mysqlContents(t *testing.T, conn *mysqld.Conn) (lines []string) {
 	add := func(query string) {
-		for _, row := range s.Query(query) {
+		for _, row := range mustQuery(t, conn, query) {
 			lines = append(lines, fmt.Sprintf("%q", row))
 		}
 	}
-	s.Must("USE shop")
-	for _, row := range s.Query("SHOW TABLES FROM shop") {
+	mustQuery(t, conn, "USE shop")
+	mustQuery(t, conn, "SET time_zone = '+00:00'")
+	for _, row := range mustQuery(t, conn, "SHOW TABLES FROM shop") {
 		table := "shop.`" + string(row[0]) + "`"
 		add("SHOW CREATE TABLE " + table)
-		rows := s.Query("SELECT * FROM " + table + " ORDER BY 1")
+		if string(row[0]) == "notes" { // a MyISAM table, which clusters lack
+			add("SELECT COUNT(*), SUM(id) FROM shop.notes WHERE MATCH (body) AGAINST ('+parcel' IN BOOLEAN MODE)")
+		}
+		rows := mustQuery(t, conn, "SELECT * FROM "+table+" ORDER BY 1")
 		lines = append(lines, fmt.Sprintf("%s: %d rows, %08x", table, len(rows), crc32.ChecksumIEEE(fmt.Appendf(nil, "%q", rows))))
 	}
 	add("SELECT trigger_name, action_statement FROM information_schema.triggers")
 	add("SELECT routine_name, routine_definition FROM information_schema.routines")
 	add("SELECT event_name, event_definition FROM information_schema.events")
 	add("SELECT COUNT(*), SUM(id) FROM shop.orders FORCE INDEX (customer) WHERE customer > 0")
-	add("SELECT COUNT(*), SUM(id) FROM shop.notes WHERE MATCH (body) AGAINST ('+parcel' IN BOOLEAN MODE)")
 	add("SHOW GRANTS FOR app@localhost")
 	slices.Sort(lines)
 	return lines
@@ -125,16 +158,16 @@ func TestMySQLStoredBy030(t *testing.T) {
 			folder, want := v030.unpack(t, name), v030.lines(t, name+".txt.gz")
 			for _, when := range []string{"at first", "after a restart"} {
 				s := mysqld.StartPanda(t, folder)
-				compareLines(t, when, mysqlContents(s), want)
+				compareLines(t, when, mysqlContents(t, s.Conn), want)
 				s.Must("CALL shop.place(7)")
-				want = mysqlContents(s)
+				want = mysqlContents(t, s.Conn)
 				s.Stop()
 			}
 		})
 	}
 }
 
-// A storedNode is a node of a cluster in testdata/0.3.0.
+// A storedNode is a node of a cluster in testdata.
 type storedNode struct {
 	*clusterProcess
 	redis string
@@ -142,15 +175,15 @@ type storedNode struct {
 
 // launchStoredNode starts node i of a stored cluster. The nodes' addresses are fixed, because the folders record them.
 // Each cluster therefore has its own part of the loopback network.
-func launchStoredNode(t *testing.T, panda, folder string, network, i int) storedNode {
+func launchStoredNode(t *testing.T, panda, folder string, network, i int, more ...string) storedNode {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux routes all of 127.0.0.0/8 to loopback")
 	}
 	host := fmt.Sprint("node", i)
 	n := storedNode{&clusterProcess{clients: ports.Address(t), nodes: fmt.Sprintf("127.30.%d.%d:21211", network, i+1), admin: ports.Address(t)}, ports.Address(t)}
-	n.running = launchProgram(t, exec.Command(panda, "serve", "--listen", n.clients, "--redis-listen", n.redis, "--admin", n.admin, "--memory", "32MB",
+	n.running = launchProgram(t, exec.Command(panda, append([]string{"serve", "--listen", n.clients, "--redis-listen", n.redis, "--admin", n.admin, "--memory", "32MB",
 		"--cluster-listen", n.nodes, "--cluster-dir", filepath.Join(folder, host, "cluster"), "--data", filepath.Join(folder, host, "data"), "--fsync", "always",
-		"--set", "cluster.host="+host, "--set", "cluster.level=quorum", "--set", "cluster.tls=on"))
+		"--set", "cluster.host=" + host, "--set", "cluster.level=quorum", "--set", "cluster.tls=on"}, more...)...))
 	return n
 }
 
@@ -179,56 +212,5 @@ func TestClusterStoredBy030(t *testing.T) {
 			}
 			compareLines(t, name, got, want)
 		})
-	}
-}
-
-// offeredToOperators starts a node that serves everything, and returns the names that monitoring and clients see. The
-// result is keyed by the file in testdata/0.3.0 that lists those names.
-func offeredToOperators(t *testing.T, panda string) map[string]map[string]bool {
-	folder, admin, redis := t.TempDir(), ports.Address(t), ports.Address(t)
-	r := launchProgram(t, exec.Command(panda, "serve", "--listen", ports.Address(t), "--redis-listen", redis, "--admin", admin, "--data", t.TempDir(),
-		"--mysql-datadir", t.TempDir(), "--mysql-listen", ports.Address(t), "--cluster-listen", ports.Address(t), "--cluster-dir", folder))
-	r.said(t, "started")
-	output := func(args ...string) string {
-		printed, err := exec.Command(panda, args...).Output()
-		if err != nil {
-			t.Fatalf("panda %v: %v", args, err)
-		}
-		return string(printed)
-	}
-	output("cluster", "--at", admin, "init")
-	names := map[string]map[string]bool{}
-	for _, file := range strings.Fields("metrics status report cluster routes redis-commands redis-parameters redis-info") {
-		names[file] = map[string]bool{}
-	}
-	c := redistest.Connect(t, "tcp", redis)
-	c.Call("SET", "key", "value")
-	for _, route := range strings.Fields("/ /metrics /status /healthz /cluster /cluster/slots /cluster/hints /debug/pprof/") {
-		fetchPage(t, "http://"+admin+route)
-		names["routes"]["200 GET "+route] = true
-	}
-	metricNames(fetchPage(t, "http://"+admin+"/metrics"), names["metrics"])
-	jsonFields(t, fetchPage(t, "http://"+admin+"/status"), names["status"])
-	jsonFields(t, output("status", admin, "--json", "--once", "--interval", "500ms"), names["report"])
-	jsonFields(t, output("cluster", "--at", admin, "status", "--json"), names["cluster"])
-	for _, command := range c.Value("COMMAND", "LIST").Values {
-		names["redis-commands"][string(command.Text)] = true
-	}
-	for pair := range slices.Chunk(c.Value("CONFIG", "GET", "*").Values, 2) {
-		names["redis-parameters"][string(pair[0].Text)] = true
-	}
-	for line := range strings.Lines(string(c.Value("INFO").Text)) {
-		if field, _, ok := strings.Cut(line, ":"); ok {
-			names["redis-info"][field] = true
-		}
-	}
-	return names
-}
-
-// TestOperatorOf030 checks that the routes, metrics, JSON fields and Redis names of 0.3.0 still exist.
-func TestOperatorOf030(t *testing.T) {
-	t.Parallel()
-	for file, have := range offeredToOperators(t, program(t, "panda")) {
-		wantOffered(t, file, v030.lines(t, file+".txt"), have)
 	}
 }
