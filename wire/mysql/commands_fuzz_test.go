@@ -25,7 +25,7 @@ func (*session) DumpBinaryLog(*master.Request, master.Stream) error {
 // FuzzCommands sends any commands, one for each line, with and without compression. The replies must be the same. It
 // also sends its input as frames. The server must not panic, and must close each connection at the end of its input.
 func FuzzCommands(f *testing.F) {
-	deflate := zlib.NewWriter(nil)
+	deflate, _ := zlib.NewWriterLevel(nil, zlib.HuffmanOnly) // the level whose Reset is cheap
 	frame := func(plain []byte, number byte) []byte {
 		var body bytes.Buffer
 		deflate.Reset(&body)

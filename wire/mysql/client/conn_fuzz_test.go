@@ -64,7 +64,7 @@ func FuzzReplies(f *testing.F) {
 	if results, err := converse([]byte(login+string(reply)), false); err != nil || strings.Count(results, "\n") != 5 {
 		f.Fatal(results, err)
 	}
-	deflate := zlib.NewWriter(nil)
+	deflate, _ := zlib.NewWriterLevel(nil, zlib.HuffmanOnly) // the level whose Reset is cheap
 	frame := func(plain []byte) string {
 		var body bytes.Buffer
 		deflate.Reset(&body)
