@@ -155,6 +155,8 @@ func Open(c Config) (*Node, error) {
 	if self != nil && self.Secure != c.Secure {
 		return nil, fmt.Errorf("cluster.tls does not match the cluster (TLS between nodes: %v)", self.Secure)
 	}
+	n.membership.Lock() // a peer must not be told that a starting member is in no cluster
+	defer n.membership.Unlock()
 	if n.control, err = listenControl(n); err != nil {
 		return nil, err
 	}

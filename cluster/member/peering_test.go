@@ -5,8 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/internal/ports"
 )
@@ -73,4 +77,33 @@ func TestPeersFormOneCluster(t *testing.T) {
 	}
 	wantForm(t, second, errHasLeft.Error())
 	wantForm(t, emptied, "it has left a cluster")
+}
+
+func TestStartingMemberIsNotTakenForANewNode(t *testing.T) {
+	a, b, dir := ports.Address(t), ports.Address(t), t.TempDir()
+	second := openPeer(t, dir, b, "s", a, b)
+	if err := errors.Join(second.Init(2), second.Close()); err != nil {
+		t.Fatal(err)
+	}
+	state := filepath.Join(dir, stateFile) // as a pipe, it stops the start until it is written
+	os.Remove(state)
+	if err := syscall.Mkfifo(state, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	emptied := openPeer(t, t.TempDir(), a, "s", a, b)
+	defer emptied.Close()
+	go func() {
+		pipe, _ := os.OpenFile(state, os.O_WRONLY, 0)
+		defer pipe.Close()
+		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+		defer cancel()
+		emptied.Form(ctx)
+		known, _ := second.State().MarshalBinary()
+		os.Remove(state)
+		pipe.Write(known)
+	}()
+	defer openPeer(t, dir, b, "s", a, b).Close()
+	if emptied.Self() != 0 {
+		t.Error("the first peer has created a second cluster")
+	}
 }
