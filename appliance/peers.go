@@ -87,7 +87,7 @@ func (n *Node) formCluster() {
 		for {
 			err := n.member.Form(ctx)
 			if err == nil {
-				err = n.shards.Form(ctx)
+				err = n.shards.Form(ctx, n.config.Cluster.Peers[0] == n.config.Cluster.Listen)
 			}
 			before := n.formation.obstacle.Swap(&err)
 			if err == nil || ctx.Err() != nil {

@@ -197,10 +197,16 @@ func (n *Node) offerTables(ctx context.Context, s *topology.State, o *Order) (no
 
 var errKeepsOwn = errors.New("the node goes on serving its own tables")
 
+// mayHaveOwnTables reports whether the node still uses its own data directory, and the cluster has no copy of it.
+func (n *Node) mayHaveOwnTables(s *topology.State) bool {
+	c := n.consent.Load()
+	return c.Cluster == "" && c.Offered != s.Cluster && !n.lostState
+}
+
 // enlist adds this node to those that serve the cluster's tables. If the node has its own tables, joining the cluster
 // is not enough: the operator must enable MySQL explicitly.
 func (n *Node) enlist(ctx context.Context, s *topology.State, o *Order) (note string, err error) {
-	if c := n.consent.Load(); c.Cluster == "" && c.Offered != s.Cluster && !n.lostState {
+	if n.mayHaveOwnTables(s) {
 		own := n.server.Options().DataDir
 		err = n.server.InspectOwn(func(_ *datadir.Dir, hasTables bool) error {
 			if hasTables && o.Joined {

@@ -297,6 +297,24 @@ func TestOneOwner(t *testing.T) {
 	equal(t, c.running[2].talk(6379, "AUTH r\nRENAME r1 other", 2), "+OK +OK")
 }
 
+func TestPeerWithTablesWaitsForTheOperator(t *testing.T) {
+	c := newCluster(t, readCompose)
+	alone := c.image.run(t, spec{Args: words("serve --data /var/lib/panda/data --mysql --mysql-listen *"), Env: words("MYSQL_ROOT_PASSWORD=x PANDA_MYSQL_VERSION=8.4"),
+		Mounts: map[string]string{c.volume: c.nodes[1].Mounts[c.volume], "/etc/panda/panda.toml": folder(t, map[string]string{"f": ""}) + "/f"}}).awaitHealth()
+	equal(t, alone.sql("root", "x", "CREATE DATABASE own", "CREATE TABLE own.t (n INT)"), "")
+	alone.stop(syscall.SIGTERM)
+
+	c.start(0, 1, 2)
+	c.publish()
+	node := c.running[1].awaitLog("has its own MySQL tables")
+	equal(t, c.isReady(node), false)
+	if out, err := node.exec("panda", "cluster", "enable-mysql"); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	c.awaitOne()
+	c.exchange(1)
+}
+
 func TestKubernetes(t *testing.T) {
 	c := newCluster(t, readKubernetes)
 	c.start(2, 1, 0)
