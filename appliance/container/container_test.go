@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/klauspost/compress/zstd"
 
@@ -146,5 +147,60 @@ func TestOtherFilesAreNeverRemoved(t *testing.T) {
 		if left, _ := os.ReadDir(dir); (err != nil) != refused || len(left) != 1 || left[0].Name() != name {
 			t.Errorf("%s: %v, and the directory has %v", name, err, left)
 		}
+	}
+}
+
+func TestFilesThatArriveAfterAnInterruptionAreKept(t *testing.T) {
+	setVariables(t, "MYSQL_ROOT_PASSWORD=x")
+	dir := t.TempDir()
+	os.WriteFile(filepath.Join(dir, mysqld.IncompleteFile), nil, 0o600)
+	restored := filepath.Join(dir, "shop")
+	os.Mkdir(restored, 0o700)
+	os.Chtimes(restored, time.Time{}, time.Now().Add(-time.Hour))
+	if _, err := initializeWith(t, dir, "5.5", nil); err == nil || !strings.Contains(err.Error(), "shop is older") || !exists(restored) {
+		t.Errorf("%v; the database exists: %v", err, exists(restored))
+	}
+}
+
+func TestFolderOfServeIsNoDataDirectory(t *testing.T) {
+	setVariables(t, "MYSQL_ROOT_PASSWORD=x")
+	dir := t.TempDir()
+	os.Mkdir(filepath.Join(dir, "mysql"), 0o700)
+	os.WriteFile(filepath.Join(dir, "mysql", "ibdata1"), nil, 0o600)
+	if _, err := initializeWith(t, dir, "5.5", nil); err == nil || !strings.Contains(err.Error(), "--datadir="+dir+"/mysql") {
+		t.Error(err)
+	}
+}
+
+// prepareWith prepares mysqld with an option file, and returns the options of the server.
+func prepareWith(t *testing.T, file string, args ...string) *mysqld.Config {
+	name := filepath.Join(t.TempDir(), "my.cnf")
+	os.WriteFile(name, []byte(file), 0o600)
+	e := Entry{Log: slog.New(slog.DiscardHandler), Stdout: io.Discard}
+	args, err := e.prepareMySQL(append([]string{"--defaults-file=" + name, "--user=root"}, args...))
+	c, exit := mysqld.Read(args)
+	if err != nil || exit != nil {
+		t.Fatal(args, err, exit)
+	}
+	return c
+}
+
+func TestVersionVariableHidesNoOption(t *testing.T) {
+	setVariables(t, versionVariable+"=8.4")
+	dir := t.TempDir()
+	if c := prepareWith(t, "[mysqld-8.4]\ndatadir="+dir); c.DataDir != dir {
+		t.Errorf("the data directory is %s", c.DataDir)
+	}
+	if c := prepareWith(t, "", "--datadir="+dir, "--panda-mysql-version=5.5"); c.Personality().String() != "5.5" {
+		t.Errorf("the version is %s", c.Personality())
+	}
+}
+
+func TestInitializationHasAccountsAndTheDefaultBinaryLog(t *testing.T) {
+	setVariables(t, versionVariable+"=8.4 MYSQL_ROOT_PASSWORD=x MYSQL_DATABASE=shop")
+	dir := t.TempDir()
+	prepareWith(t, "", "--datadir="+dir, "--skip-grant-tables")
+	if log, err := os.ReadFile(filepath.Join(dir, "binlog.000001")); !bytes.Contains(log, []byte("`shop`")) {
+		t.Errorf("the binary log lacks the database: %v", err)
 	}
 }

@@ -117,13 +117,10 @@ func guessServer(args []string) string {
 
 func (e *Entry) prepareMySQL(args []string) ([]string, error) {
 	add := func(option string) { args = append(slices.Clip(args), option) }
-	c, exit := mysqld.Read(args)
 	if version := os.Getenv(versionVariable); version != "" {
-		add("--panda-mysql-version=" + version)
+		args = mysqld.WithVersion(args, version)
 	}
-	if exit != nil && os.Getenv(versionVariable) != "" { // the other options may need that version
-		c, exit = mysqld.Read(args)
-	}
+	c, exit := mysqld.Read(args)
 	if exit != nil || c.HelpWanted || c.Version || c.Defaults != nil || os.Geteuid() == 0 && c.User == "" {
 		return args, nil
 	}
@@ -142,6 +139,7 @@ func (e *Entry) prepareMySQL(args []string) ([]string, error) {
 	if c, exit = mysqld.Read(args); exit != nil {
 		return args, nil
 	}
+	c.UseDefaultLog() // a slave needs what the initialization creates
 	return args, e.initialize(&initialization{config: c, owner: c.User, required: !isNamed, scriptFolder: scriptFolder})
 }
 

@@ -39,6 +39,8 @@ func (e *Entry) initialize(in *initialization) error {
 		e.Log.Warn("an earlier initialization is not complete", "datadir", dir)
 	case inputs == "" && !in.required:
 		return nil
+	case !slices.Contains(names, "ibdata1") && exists(filepath.Join(dir, "mysql", "ibdata1")):
+		return fmt.Errorf("%s is not a data directory, but contains one; use the command serve, or --datadir=%s", dir, filepath.Join(dir, "mysql"))
 	case slices.Contains(names, "mysql") || slices.Contains(names, "ibdata1"):
 		if inputs != "" {
 			e.Log.Info(inputs+": not applied, because the data directory is initialized already", "datadir", dir)
@@ -71,6 +73,9 @@ func (e *Entry) fillAtomically(in *initialization) error {
 		return err
 	}
 	defer unlock()
+	if err := checkNothingOlder(marker); err != nil {
+		return err
+	}
 	e.Log.Info("initializing", "datadir", dir, "version", in.config.Personality().String())
 	if err := removeData(dir); err != nil {
 		return err
@@ -118,6 +123,25 @@ func mark(marker string) (unlock func(), err error) {
 		return nil, errConcurrent
 	}
 	return unlock, err
+}
+
+// checkNothingOlder returns an error if a file beside the marker is older than it. An initialization cannot have written
+// such a file: an operator has moved or restored it there after an interruption.
+func checkNothingOlder(marker string) error {
+	began, err := os.Lstat(marker)
+	if err != nil {
+		return err
+	}
+	dir := filepath.Dir(marker)
+	names, err := listFiles(dir)
+	for _, name := range names {
+		if info, err := os.Lstat(filepath.Join(dir, name)); err != nil {
+			return err
+		} else if info.ModTime().Before(began.ModTime()) {
+			return fmt.Errorf("%s is older than the interrupted initialization, so nothing was removed; move your files out, and then empty the directory", name)
+		}
+	}
+	return err
 }
 
 // removeData removes what an initialization has written, except the marker.

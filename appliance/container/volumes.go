@@ -67,6 +67,11 @@ func listFiles(dir string) (names []string, err error) {
 	return slices.DeleteFunc(names, func(name string) bool { return name == "lost+found" || name[0] == '.' }), err
 }
 
+func exists(name string) bool {
+	_, err := os.Lstat(name)
+	return err == nil
+}
+
 func hasFiles(dir string) bool {
 	names, _ := listFiles(dir)
 	return len(names) > 0

@@ -37,6 +37,15 @@ func (c *Config) readOptions(args []string) (given []optionfile.Option, rest []s
 	return optionfile.Read(args, c.groups())
 }
 
+// WithVersion returns a command line that selects a personality, unless it selects one itself.
+func WithVersion(args []string, version string) []string {
+	at := 0
+	for at < len(args) && optionfile.ChoosesFiles(args[at]) { // these must stay first
+		at++
+	}
+	return slices.Insert(slices.Clone(args), at, dashed(personalityOption)+"="+version)
+}
+
 // groups returns the option file groups that the server reads.
 func (c *Config) groups() []string {
 	return []string{"mysqld", "server", "mysqld-" + c.personality.String(), "panda"}

@@ -13,10 +13,12 @@ import (
 // such a directory, because root may have no password yet.
 const IncompleteFile = "panda-initializing"
 
-// OpenPrivately is like Open, but serves only the given Unix socket, and runs neither the init file nor events.
+// OpenPrivately is like Open, but serves only the given Unix socket, and runs neither the init file nor events. It
+// uses the grant tables even under skip-grant-tables.
 func (c *Config) OpenPrivately(socket string, log *slog.Logger) (*Server, error) {
 	own := c.clone()
 	own.NoNetwork, own.Socket, own.socketOptional, own.InitFile, own.root = true, socket, false, "", rootGuard{}
+	own.OpenToAll = false
 	return open(own, nil, log, func() {})
 }
 
