@@ -53,28 +53,42 @@ type parkingQueue struct {
 	kernel     *aio.Queue
 	free       []uint64 // unused tags
 	collecting bool
-	results    [parkedDepth]chan aio.Event // by tag
+	results    *[parkedDepth]chan aio.Event // by tag
 	pending    int
 	events     [parkedDepth]aio.Event
 }
 
+// parkingResults has the channels of each possible queue. They are made at the start, because the first access may come
+// from a test's synctest bubble, whose channels are unusable outside it.
+var parkingResults = func() [][parkedDepth]chan aio.Event {
+	all := make([][parkedDepth]chan aio.Event, min((runtime.NumCPU()+1)/2, parkingQueuesMax))
+	for i := range all {
+		for tag := range parkedDepth {
+			all[i][tag] = make(chan aio.Event, 1)
+		}
+	}
+	return all
+}()
+
 // parkingQueues returns the queues, which last as long as the process. There are none if the kernel refuses them.
-var parkingQueues = sync.OnceValue(func() (queues []*parkingQueue) {
-	for range min((runtime.GOMAXPROCS(0)+1)/2, parkingQueuesMax) {
+var parkingQueues = sync.OnceValue(openParkingQueues)
+
+func openParkingQueues() (queues []*parkingQueue) {
+	for i := range min((runtime.GOMAXPROCS(0)+1)/2, len(parkingResults)) {
 		kernel, err := aio.New(parkedDepth)
 		if err != nil {
 			break
 		}
-		q := &parkingQueue{kernel: kernel}
+		q := &parkingQueue{kernel: kernel, results: &parkingResults[i]}
 		q.signal, _ = os.NewFile(uintptr(kernel.FD()), "eventfd").SyscallConn() // fails only for a nil file
 		q.collector, q.taker = q.collect, q.take
-		for tag := range q.results {
-			q.results[tag], q.free = make(chan aio.Event, 1), append(q.free, uint64(tag))
+		for tag := range uint64(parkedDepth) {
+			q.free = append(q.free, tag)
 		}
 		queues = append(queues, q)
 	}
 	return queues
-})
+}
 
 // transferParked reads or writes all of p, and parks the goroutine meanwhile. If it returns false, the caller repeats the
 // whole access with a blocking call, which also reports any error.

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
@@ -84,4 +85,19 @@ func TestParkedReadAllocatesNothing(t *testing.T) {
 			t.Fatal("the read did not park")
 		}
 	})
+}
+
+// The queues outlive a synctest bubble that opens them. The runtime ends the process if a bubble's channel is used outside it.
+func TestParkingQueuesOpenedInBubble(t *testing.T) {
+	f, block, usual := concurrentFile(t, 1), Aligned(BlockSize), parkingQueues
+	defer func() { parkingQueues = usual }()
+	parkingQueues = sync.OnceValue(openParkingQueues)
+	read := func(t *testing.T) {
+		if _, err := f.ReadVec([][]byte{block}, 0); err != nil {
+			t.Error(err)
+		}
+	}
+	synctest.Test(t, read)
+	synctest.Test(t, read)
+	read(t)
 }
