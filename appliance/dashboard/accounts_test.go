@@ -141,8 +141,14 @@ func TestAccountsOfMySQL84(t *testing.T) {
 	login(t, d, "mysql", "root", "").want(`[["8.4.`, "sql", object{"statement": "SELECT VERSION()"})
 	testAccounts(t, d)
 
-	login(t, d, "redis", "", "").want(`"unsaved":""`, "users", object{"action": "create", "name": []byte("app"), "password": "secret", "rules": "on"})
+	login(t, d, "redis", "", "").want(`"unsaved":""`, "users", object{"action": "create", "name": []byte("app"), "password": "secret", "rules": "on +@all"})
 	if text, _ := os.ReadFile(users); !strings.Contains(string(text), "user app on") {
 		t.Errorf("the ACL file has %q", text)
+	}
+	drop := object{"action": "drop", "name": []byte("app")}
+	login(t, d, "redis", "app", "secret").want("as another user", "users", drop)
+	login(t, d, "redis", "", "").want(`"unsaved":""`, "users", drop)
+	if text, _ := os.ReadFile(users); strings.Contains(string(text), "user app") {
+		t.Errorf("after the deletion, the ACL file has %q", text)
 	}
 }

@@ -36,6 +36,9 @@ func manageUsers(ctx context.Context, c *redisClient, r usersRequest) (any, erro
 	if err != nil || r.Action == "" {
 		return map[string]any{"users": users}, err
 	}
+	if r.Action == "drop" && string(r.Name) == c.who.User { // that would close the connection before ACL SAVE
+		return nil, errors.New("log in as another user to delete this one")
+	}
 	command, err := r.command(users)
 	if err == nil {
 		_, err = c.call(command...)
