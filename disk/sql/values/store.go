@@ -422,7 +422,10 @@ func toEnum(v *Value, t *Type, c *disk.Column) (n uint64, problem StoreWarning) 
 // truncateToUint converts the value to an integer without rounding.
 func (v *Value) truncateToUint() uint64 {
 	if v.Kind == Double || v.Kind == DecimalKind {
-		return uint64(int64(v.Double()))
+		if d := v.Double(); math.Abs(d) < 1<<63 {
+			return uint64(int64(d))
+		}
+		return 1 << 63 // Go leaves that conversion to the processor, and replicas must agree
 	}
 	return v.Uint()
 }
