@@ -9,9 +9,6 @@ import (
 	"testing"
 )
 
-// allowPending lets a page have blocks while it has no script.
-const allowPending = true
-
 var directive = regexp.MustCompile(`(?m)^(block|skip) '([^']+)'(?: '([^']+)')?`)
 
 // checkScript returns an error unless the script names each of the page's blocks, in order.
@@ -40,9 +37,6 @@ func TestEveryBlockIsRunOrSkipped(t *testing.T) {
 		if p.hasScript() {
 			script = readFile(t, p.scriptPath())
 			scripts = slices.DeleteFunc(scripts, func(s string) bool { return s == p.scriptPath() })
-		} else if allowPending && len(p.blocks) > 0 {
-			t.Logf("%s is pending", p.path)
-			continue
 		}
 		if err := checkScript(p, script); err != nil {
 			t.Errorf("%v; see %s and doc.go", err, p.scriptPath())
