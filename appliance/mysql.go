@@ -195,8 +195,11 @@ func RunMySQL(c *mysqld.Config, version string, stderr io.Writer) int {
 	removed.watch(log, c.DataDir)
 	defer removed.stop()
 	probes, err := probe.Listen(c.Admin != "", false, log)
-	defer probes.Close()
-	if err := errors.Join(err, c.CheckComplete()); err != nil {
+	if err == nil {
+		defer probes.Close()
+		err = c.CheckComplete()
+	}
+	if err != nil {
 		log.Error("mysqld is stopping", "error", err)
 		return config.ExitFailure
 	}
