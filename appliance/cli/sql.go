@@ -207,6 +207,7 @@ func serveFolder(dir string) (network, address string, end func(), err error) {
 	if exit != nil {
 		return "", "", nil, errors.New(strings.TrimSpace(exit.Stderr))
 	}
+	c.StaysOpen = true // Ctrl-C needs a second connection
 	server, err := mysqld.Open(c, func() {})
 	if err != nil {
 		os.RemoveAll(folder)

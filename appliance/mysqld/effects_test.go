@@ -306,3 +306,20 @@ func TestRedoLogSize(t *testing.T) {
 		t.Errorf("warnings %q", w)
 	}
 }
+
+// As in MySQL, FLUSH PRIVILEGES ends skip-grant-tables for new connections, and lets its session set a forgotten password.
+func TestFlushEndsSkipGrantTables(t *testing.T) {
+	for version, reset := range map[string]string{"5.5": "SET PASSWORD FOR app@localhost = PASSWORD('')", "8.4": "ALTER USER app@localhost IDENTIFIED BY ''"} {
+		options := []string{"--no-defaults", "--datadir=" + t.TempDir(), "--panda-mysql-version=" + version}
+		s := startWith(t, options...)
+		s.expect("root", "CREATE USER app@localhost IDENTIFIED BY 'forgotten'", "")
+		s.close()
+		s = startWith(t, append(options, "--skip-grant-tables")...)
+		s.expect("stranger", reset, "E1290")
+		s.expect("stranger", "FLUSH PRIVILEGES; "+reset, "")
+		s.expect("newcomer", "SELECT 1", "E1045")
+		s.expect("app", "SELECT 1", "1")
+		s.expect("app", "SELECT 1 FROM mysql.user", "E1142")
+		s.close()
+	}
+}

@@ -28,6 +28,7 @@ type Config struct {
 	InitFile     string
 	Admin        string            // the address of the admin port of `panda mysqld`; "": none
 	OpenToAll    bool              // --skip-grant-tables
+	StaysOpen    bool              // with OpenToAll: FLUSH PRIVILEGES does not start to check logins
 	Carried      map[string]string // the RuntimeChanges of the previous process
 	MemoryImages map[string][]byte // from the previous process's Service.TableState; emptied at startup
 	Counters     map[string]uint64 // the previous process's AUTO_INCREMENT counters; emptied at startup

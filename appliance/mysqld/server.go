@@ -144,7 +144,7 @@ func (m *Server) assemble(c *Config, others *virtual.Schema, log *slog.Logger, s
 		return err
 	}
 	tables.Configure(sql.Options{
-		FoldNames: v.Number("lower_case_table_names") == 1, SafeUserCreate: c.isSet("safe_user_create"),
+		FoldNames: v.Number("lower_case_table_names") == 1, SafeUserCreate: c.isSet("safe_user_create"), FlushEnablesAccounts: !c.StaysOpen,
 		Fulltext: c.fulltextSettings(v), FlushHosts: m.engine.flushHosts, SysdateIsNow: c.isSet("sysdate_is_now"),
 	})
 	if others != nil {

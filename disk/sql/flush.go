@@ -22,7 +22,7 @@ func (s tableLocking) execFlush(q *ast.Flush) error {
 			s.session.counters.Reset()
 			s.session.server.master.SemiSync.ResetCounters()
 		case ast.FlushPrivileges:
-			if s.session.server.accounts.Load() == nil { // the grant tables are not in use
+			if server := s.session.server; server.accounts.Load() == nil && !(server.options.FlushEnablesAccounts && s.session.client.LoggedIn) {
 				continue
 			}
 			if err := s.session.locks.withCatalogLock(accountsLock, func() error { return s.session.server.loadAccounts(nil) }); err != nil {

@@ -15,11 +15,12 @@ import (
 
 // Options are the settings of a server that are fixed when it starts.
 type Options struct {
-	FoldNames      bool               // lower_case_table_names=1
-	SafeUserCreate bool               // GRANT creates an account only if the grantor may insert into mysql.user
-	SysdateIsNow   bool               // SYSDATE() is NOW(), which a slave can repeat
-	Fulltext       *fulltext.Settings // nil: the defaults
-	FlushHosts     func()             // called by FLUSH HOSTS; it may be nil
+	FoldNames            bool               // lower_case_table_names=1
+	FlushEnablesAccounts bool               // if the server runs without accounts, a client's FLUSH PRIVILEGES loads them
+	SafeUserCreate       bool               // GRANT creates an account only if the grantor may insert into mysql.user
+	SysdateIsNow         bool               // SYSDATE() is NOW(), which a slave can repeat
+	Fulltext             *fulltext.Settings // nil: the defaults
+	FlushHosts           func()             // called by FLUSH HOSTS; it may be nil
 }
 
 // Configure sets the options. It must be called before the first client connects.
