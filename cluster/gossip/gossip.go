@@ -78,6 +78,7 @@ type Peer struct {
 	ID    int
 	Alive bool
 	Since time.Time // when it last became alive or dead
+	IP    string    // the address that the process which sent State advertised
 	State State
 }
 
@@ -229,7 +230,7 @@ func (g *Gossip) updatePeer(n *memberlist.Node, alive bool) {
 	if err != nil {
 		return
 	}
-	p := Peer{ID: id, Alive: alive, Since: time.Now()}
+	p := Peer{ID: id, Alive: alive, Since: time.Now(), IP: n.Addr.String()}
 	if err := json.Unmarshal(n.Meta, &p.State); err != nil {
 		g.config.Log.Warn("gossip: cannot parse a node's state", "node", id, "error", err)
 	}

@@ -18,7 +18,6 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/gossip"
@@ -297,6 +296,8 @@ type joinRequest struct {
 	Format int             `json:"format,omitempty"`
 	// Entries is the node's entryFormat.
 	Entries int `json:"entries,omitempty"`
+	// Automatic means that no operator has asked for the join, so it must not give up any data.
+	Automatic bool `json:"automatic,omitempty"`
 }
 
 type joinResponse struct {
@@ -312,6 +313,11 @@ func (n *Node) Join(ctx context.Context, address, token string) error {
 
 // Replace joins a cluster in place of a dead member.
 func (n *Node) Replace(ctx context.Context, dead route.NodeID, address, token string) error {
+	return n.join(ctx, joinRequest{For: dead}, address, token)
+}
+
+// join completes a request with this node's description, and sends it.
+func (n *Node) join(ctx context.Context, r joinRequest, address, token string) error {
 	n.membership.Lock()
 	defer n.membership.Unlock()
 	if n.Self() != 0 {
@@ -325,7 +331,8 @@ func (n *Node) Replace(ctx context.Context, dead route.NodeID, address, token st
 	if err != nil {
 		return err
 	}
-	body, err := json.Marshal(joinRequest{tokenSecret, public, n.config.Secure, n.describe(), dead, format, entryFormat})
+	r.Secret, r.Public, r.Secure, r.Member, r.Format, r.Entries = tokenSecret, public, n.config.Secure, n.describe(), format, entryFormat
+	body, err := json.Marshal(r)
 	if err != nil {
 		return err
 	}
@@ -515,8 +522,12 @@ func handleAdmit(n *Node, ctx context.Context, args json.RawMessage) (any, error
 		return nil, errors.New("the new node's version of panda cannot apply this cluster's MySQL changes; upgrade it first")
 	}
 	var id route.NodeID
+	var running []incarnation
+	if a.Automatic {
+		running = n.runningBeside(ctx, a.Member.Address)
+	}
 	s, err := n.update(ctx, func(s *topology.State) (err error) {
-		id, err = a.addMember(s, time.Now())
+		id, err = a.addMember(s, time.Now(), running...)
 		return err
 	})
 	if err != nil {
@@ -531,8 +542,8 @@ func handleAdmit(n *Node, ctx context.Context, args json.RawMessage) (any, error
 }
 
 // addMember makes the joining node a member and returns its ID. It is idempotent, because the request is retried on
-// another voter if the first one is slow or stops being a voter.
-func (a *joinRequest) addMember(s *topology.State, now time.Time) (route.NodeID, error) {
+// another voter if the first one is slow or stops being a voter. The parameter `running` is for checkReplaceable.
+func (a *joinRequest) addMember(s *topology.State, now time.Time, running ...incarnation) (route.NodeID, error) {
 	if s.Secure != a.Secure {
 		return 0, fmt.Errorf("cluster.tls of the new node does not match the cluster (TLS between nodes: %v)", s.Secure)
 	}
@@ -551,6 +562,9 @@ func (a *joinRequest) addMember(s *topology.State, now time.Time) (route.NodeID,
 	t, err := takeToken(s, a.Secret, now)
 	if err == nil {
 		err = s.CheckDeparture(a.For, true)
+	}
+	if err == nil && a.Automatic {
+		err = checkReplaceable(s, a.Member.Address, running)
 	}
 	if err != nil {
 		return 0, err
@@ -860,18 +874,6 @@ func handleConfirm(n *Node, ctx context.Context, _ json.RawMessage) (any, error)
 	}
 	err := l.ReadBarrier(ctx)
 	return l.State().Epoch, err
-}
-
-// refusesConnections reports whether nothing listens at a node's address.
-func (n *Node) refusesConnections(ctx context.Context, m *topology.Member) bool {
-	var d net.Dialer
-	ctx, cancel := context.WithTimeout(ctx, dialMax)
-	defer cancel()
-	c, err := d.DialContext(ctx, "tcp", m.Address)
-	if err == nil {
-		c.Close()
-	}
-	return errors.Is(err, syscall.ECONNREFUSED)
 }
 
 // Suspect asks a voter to check whether a node is dead. It does not block.

@@ -17,10 +17,12 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
@@ -33,6 +35,9 @@ const (
 
 	// secretBytesMin makes it impractical to guess a random secret from the derived public key, which any host can see.
 	secretBytesMin = 32
+
+	// formedAt is the number of nodes with which a new cluster survives a failure, and need not wait for further peers.
+	formedAt = 3
 
 	// leftFile exists from the end of a membership to the start of the next. It keeps a removed node from joining again.
 	leftFile = "left"
@@ -54,6 +59,7 @@ type Peering struct {
 
 	peers []string
 	tls   *tls.Config // for both ends
+	isNew atomic.Bool // this process started outside a cluster
 }
 
 // NewPeering returns the Peering of the nodes with the given link addresses.
@@ -86,7 +92,7 @@ type peerAnswer struct {
 	Address string   `json:"address"`
 	Peers   []string `json:"peers"`
 	Member  bool     `json:"member"`
-	Token   string   `json:"token,omitempty"` // only if the request has the parameter `token`
+	Token   string   `json:"token,omitempty"` // only if the request's parameter `token` has the sender's address
 }
 
 // controlTLS returns the configuration for a connection to the control port.
@@ -103,7 +109,7 @@ func (c *control) serveForm(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	writeResult(w, func() ([]byte, error) {
-		a, err := c.node.answerPeer(r.Context(), r.URL.Query().Has("token"))
+		a, err := c.node.answerPeer(r.Context(), r.URL.Query().Get("token"))
 		if err != nil {
 			return nil, err
 		}
@@ -111,7 +117,8 @@ func (c *control) serveForm(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-func (n *Node) answerPeer(ctx context.Context, wantsToken bool) (a peerAnswer, err error) {
+// answerPeer includes a token if `joining` is the address of a node that wants one.
+func (n *Node) answerPeer(ctx context.Context, joining string) (a peerAnswer, err error) {
 	a = peerAnswer{Address: n.config.Address, Peers: n.config.Peering.peers, Member: n.Self() != 0}
 	if !a.Member {
 		n.membership.Lock() // a join may be under way
@@ -121,10 +128,15 @@ func (n *Node) answerPeer(ctx context.Context, wantsToken bool) (a peerAnswer, e
 		}
 		return a, err
 	}
-	if wantsToken {
-		if err = n.config.Peering.MayAdmit(); err == nil {
-			a.Token, err = n.Token(AsOwner(ctx))
-		}
+	if joining == "" {
+		return a, nil
+	}
+	if err = n.config.Peering.MayAdmit(); err == nil {
+		// The voter checks this too, but a refused node keeps asking, and its unused tokens would displace the operator's.
+		err = checkReplaceable(n.State(), joining, n.runningBeside(ctx, joining))
+	}
+	if err == nil {
+		a.Token, err = n.Token(AsOwner(ctx))
 	}
 	return a, err
 }
@@ -182,6 +194,7 @@ func (n *Node) Form(ctx context.Context) error {
 	} else if n.hasLeft() {
 		return errHasLeft
 	}
+	p.isNew.Store(true)
 	others := slices.DeleteFunc(slices.Clone(p.peers), func(address string) bool { return address == n.config.Address })
 	answers, failures := make([]peerAnswer, len(others)), make([]error, len(others))
 	var asked sync.WaitGroup
@@ -211,9 +224,9 @@ func (n *Node) joinPeers(ctx context.Context, members []peerAnswer) (failures er
 		return errHasKeys
 	}
 	for _, m := range members {
-		a, err := n.config.Peering.askPeer(ctx, m.Address, "?token")
+		a, err := n.config.Peering.askPeer(ctx, m.Address, "?token="+url.QueryEscape(n.config.Address))
 		if err == nil {
-			err = n.Join(ctx, m.Address, a.Token)
+			err = n.join(ctx, joinRequest{Automatic: true}, m.Address, a.Token)
 		}
 		if err == nil {
 			n.config.Log.Info("joined the cluster", "through", m.Address, "node", n.Self())
@@ -225,13 +238,14 @@ func (n *Node) joinPeers(ctx context.Context, members []peerAnswer) (failures er
 }
 
 // CheckCaughtUp returns an error until this process has the replicas that the cluster assigns to it, and the cluster
-// has its peers and voters. Slots whose owner is down do not count.
+// has its voters. Slots whose owner is down do not count. Only a cluster that is forming waits for peers, because a
+// name that is added to the list later may belong to a node that does not exist yet.
 func (n *Node) CheckCaughtUp() error {
 	s, self := n.State(), n.Self()
 	if m := s.Member(self); m == nil || m.Generation != n.Generation() || m.Down || s.Table == nil || s.Target == nil {
 		return errors.New("the voters have not recorded this node's start yet")
 	}
-	if p := n.config.Peering; p != nil && int(s.Last) < len(p.peers) {
+	if p := n.config.Peering; p != nil && p.isNew.Load() && int(s.Last) < min(len(p.peers), formedAt) {
 		return errors.New("not all of cluster.peers have joined yet")
 	}
 	if !slices.Contains(s.Voters, self) && len(slices.DeleteFunc(slices.Clone(s.Voters), func(id route.NodeID) bool { return s.Member(id) == nil })) < voterCount(len(s.Members)) {

@@ -12,7 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 func openPeer(t *testing.T, dir, address, secret string, peers ...string) *Node {
@@ -59,7 +62,7 @@ func TestPeersFormOneCluster(t *testing.T) {
 
 	p, _ := NewPeering(nil, strings.Repeat("other", secretBytesMin))
 	p.tls.VerifyConnection = nil // only the member checks the secret
-	if answer, err := p.askPeer(t.Context(), a, "?token"); err == nil {
+	if answer, err := p.askPeer(t.Context(), a, "?token="+b); err == nil {
 		t.Fatalf("a node with another secret gets %v", answer)
 	}
 	wantForm(t, second, "<nil>")
@@ -106,4 +109,47 @@ func TestStartingMemberIsNotTakenForANewNode(t *testing.T) {
 	if emptied.Self() != 0 {
 		t.Error("the first peer has created a second cluster")
 	}
+}
+
+func TestEmptiedPeerWaitsWhileItHadTheOnlyCopy(t *testing.T) {
+	a, b := ports.Address(t), ports.Address(t)
+	first, second := openPeer(t, t.TempDir(), a, "s", a, b), openPeer(t, t.TempDir(), b, "s", a, b)
+	defer first.Close()
+	wantForm(t, first, "<nil>")
+	wantForm(t, second, "<nil>")
+	second.Close()
+	if _, err := first.update(t.Context(), func(s *topology.State) error {
+		s.Table = s.Table.With(s.Epoch+1, []uint16{7}, func(uint16) []route.NodeID { return []route.NodeID{2} })
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if err := first.Refresh(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	emptied := openPeer(t, t.TempDir(), b, "s", a, b)
+	defer emptied.Close()
+	wantForm(t, emptied, "`panda cluster leave 2`")
+	if tokens := first.State().Tokens; len(tokens) > 0 {
+		t.Errorf("the refused node has left %d tokens", len(tokens))
+	}
+	if err := errors.Join(first.Leave(t.Context(), 2), first.Refresh(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	wantForm(t, emptied, "<nil>")
+}
+
+func TestOnlyAFormingClusterWaitsForPeers(t *testing.T) {
+	a, b, dir := ports.Address(t), ports.Address(t), t.TempDir()
+	first, second := openPeer(t, dir, a, "s", a, b), openPeer(t, t.TempDir(), b, "s", a, b)
+	wantForm(t, first, "<nil>")
+	if err := first.CheckCaughtUp(); !strings.Contains(fmt.Sprint(err), "cluster.peers") {
+		t.Errorf("before the second peer has joined: %v", err)
+	}
+	first.Close()
+	second.Close()
+	first = openPeer(t, dir, a, "s", a, b, ports.Address(t))
+	defer first.Close()
+	wantForm(t, first, "<nil>")
+	testenv.Await(t, "the restarted member", func() bool { first.announceRestart(); return first.CheckCaughtUp() == nil })
 }

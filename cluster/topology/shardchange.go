@@ -321,6 +321,24 @@ func (s *State) recoverShards(r *Recovering) error {
 	return nil
 }
 
+// ShardWithoutMajority returns a shard that has data on a member, and no majority among its other nodes for which
+// `counts` is true. It returns nil if there is none.
+func (s *State) ShardWithoutMajority(id route.NodeID, counts func(route.NodeID) bool) *Shard {
+	for i := 0; s.MySQL != nil && i < len(s.MySQL.Shards); i++ {
+		shard := &s.MySQL.Shards[i]
+		holders, staying := shard.holders(), 0
+		for _, other := range holders {
+			if other != id && counts(other) {
+				staying++
+			}
+		}
+		if slices.Contains(holders, id) && 2*staying <= len(holders) && (shard.Ready || shard.Bootstrap.Origin != Empty) {
+			return shard
+		}
+	}
+	return nil
+}
+
 // CheckDeparture returns an error if a member must not leave. That is the case if no other member could take its
 // replicas, or if the member is dead and its removal would leave a shard permanently without a majority.
 func (s *State) CheckDeparture(id route.NodeID, dead bool) error {
@@ -331,17 +349,9 @@ func (s *State) CheckDeparture(id route.NodeID, dead bool) error {
 	if !slices.ContainsFunc(m.Nodes, func(n MySQLNode) bool { return n.ID != id && s.Member(n.ID).Phase != Leaving }) {
 		return errLastMySQLNode
 	}
-	for i := 0; dead && i < len(m.Shards); i++ {
-		holders, staying := m.Shards[i].holders(), 0
-		for _, other := range holders {
-			if other != id && s.Member(other) != nil {
-				staying++
-			}
-		}
-		if slices.Contains(holders, id) && 2*staying <= len(holders) && (m.Shards[i].Ready || m.Shards[i].Bootstrap.Origin != Empty) {
-			return fmt.Errorf("without node %d, MySQL's shard %d would never have a majority again; start the node, "+
-				"or if it is gone for good, see `panda cluster recover-mysql %[1]d`", id, m.Shards[i].Number)
-		}
+	if shard := s.ShardWithoutMajority(id, func(other route.NodeID) bool { return s.Member(other) != nil }); dead && shard != nil {
+		return fmt.Errorf("without node %d, MySQL's shard %d would never have a majority again; start the node, "+
+			"or if it is gone for good, see `panda cluster recover-mysql %[1]d`", id, shard.Number)
 	}
 	return nil
 }
