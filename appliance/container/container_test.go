@@ -119,6 +119,24 @@ func TestScripts(t *testing.T) {
 	}
 }
 
+func TestOptionsFollowTheVolumesVersion(t *testing.T) {
+	setVariables(t, "MYSQL_ALLOW_EMPTY_PASSWORD=yes")
+	newer, empty := t.TempDir(), t.TempDir()
+	if _, err := initializeWith(t, newer, "8.4", nil); err != nil {
+		t.Fatal(err)
+	}
+	accepts := func(volume string, more ...string) bool {
+		_, exit := readMySQL(append([]string{"--no-defaults", "--binlog-checksum=CRC32"}, more...), volume)
+		return exit == nil
+	}
+	if !accepts(newer) {
+		t.Error("an option of 8.4 is refused for its own directory")
+	}
+	if accepts(empty) || accepts(newer, "--datadir="+empty) || accepts(newer, "--panda-mysql-version=5.5") {
+		t.Error("an option of 8.4 is accepted for 5.5")
+	}
+}
+
 func TestFailureLeavesNothing(t *testing.T) {
 	setVariables(t, "MYSQL_ROOT_PASSWORD=x")
 	whole := compress(gzip.NewWriter, "DO 1;\n")

@@ -23,7 +23,6 @@ const (
 	serverVariable  = "PANDA_SERVER"        // the server to run if the arguments name none
 	versionVariable = "PANDA_MYSQL_VERSION" // the personality of a new data directory
 
-	healthAddress = ":8089"
 	defaultSocket = "/tmp/mysql.sock"
 	optionFile    = "/etc/mysql/my.cnf"
 	optionFolder  = "/etc/mysql/conf.d"
@@ -46,9 +45,7 @@ func (e *Entry) Prepare(args []string) ([]string, error) {
 		os.Unsetenv(Variable) // servers that a command starts, such as those of panda demo, are not the container's
 		return args, err
 	}
-	if _, set := os.LookupEnv(probe.ListenVariable); !set {
-		os.Setenv(probe.ListenVariable, healthAddress)
-	}
+	os.Setenv(probe.ListenVariable, os.Getenv(probe.ListenVariable)) // even the empty value enables panda healthcheck
 	switch server {
 	case "mysqld":
 		rest, err = e.prepareMySQL(rest)
@@ -109,10 +106,21 @@ func guessServer(args []string) string {
 	if _, known := conf.New().Lookup([]byte(name)); known {
 		return "redis-server"
 	}
-	if _, exit := mysqld.Read(args); exit == nil || len(givenVariables()) > 0 {
+	if _, exit := readMySQL(args, chooseVolume(mysqlVolume, ownVolume)); exit == nil || len(givenVariables()) > 0 {
 		return "mysqld"
 	}
 	return "memcached"
+}
+
+// readMySQL reads mysqld's options. Unless they name a data directory, they may need the personality of the volume's.
+func readMySQL(args []string, volume string) (*mysqld.Config, *config.Exit) {
+	c, exit := mysqld.Read(args)
+	if exit != nil {
+		if c, again := mysqld.Read(mysqld.WithVersionOf(args, volume)); again == nil && c.DataDir == "" {
+			return c, nil
+		}
+	}
+	return c, exit
 }
 
 func (e *Entry) prepareMySQL(args []string) ([]string, error) {
@@ -120,13 +128,14 @@ func (e *Entry) prepareMySQL(args []string) ([]string, error) {
 	if version := os.Getenv(versionVariable); version != "" {
 		args = mysqld.WithVersion(args, version)
 	}
-	c, exit := mysqld.Read(args)
+	volume := chooseVolume(mysqlVolume, ownVolume)
+	c, exit := readMySQL(args, volume)
 	if exit != nil || c.HelpWanted || c.Version || c.Defaults != nil || os.Geteuid() == 0 && c.User == "" {
 		return args, nil
 	}
 	dir, isNamed := c.DataDir, c.DataDir != ""
 	if !isNamed {
-		dir = chooseVolume(mysqlVolume, ownVolume)
+		dir = volume
 		add("--datadir=" + dir)
 	}
 	temp, err := provideTempDir(dir, c.User)

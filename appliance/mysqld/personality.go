@@ -43,7 +43,19 @@ func WithVersion(args []string, version string) []string {
 	for at < len(args) && optionfile.ChoosesFiles(args[at]) { // these must stay first
 		at++
 	}
+	given, _, _ := optionfile.Read(append([]string{"--no-defaults"}, args[at:]...), nil) // the server reports an error
+	if slices.ContainsFunc(given, func(o optionfile.Option) bool { return o.Name == personalityOption }) {
+		return args
+	}
 	return slices.Insert(slices.Clone(args), at, dashed(personalityOption)+"="+version)
+}
+
+// WithVersionOf is like WithVersion, for the personality that a data directory has recorded, if any.
+func WithVersionOf(args []string, dir string) []string {
+	if p, err := datadir.ReadPersonality(dir); err == nil && p.IsRecorded() {
+		return WithVersion(args, p.String())
+	}
+	return args
 }
 
 // groups returns the option file groups that the server reads.

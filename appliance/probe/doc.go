@@ -1,7 +1,8 @@
 // Package probe serves health checks to orchestrators and load balancers on other hosts.
 //
-// appliance opens a Server in every mode if the environment has PANDA_HEALTH_LISTEN, which the container image's entry
-// point sets. Unlike the admin port, it may listen on any address, because it answers only with a status:
+// appliance opens a Server in every mode if the environment has PANDA_HEALTH_LISTEN. The container image's entry point
+// defaults it to the empty value, because a default port could be one that this or another container needs. Unlike the
+// admin port, the port may listen on any address, because it answers only with a status:
 //
 //	GET /livez    200 unless the server hangs; also while it starts and stops
 //	GET /readyz   200 while clients should be sent to this server

@@ -10,9 +10,9 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -24,7 +24,7 @@ const (
 )
 
 const (
-	connectionsMax = 256 // further ones are closed at once
+	connectionsMax = 256 // over TCP; a further one displaces the oldest, so that idle connections lock out no probe
 	headerMax      = 8 << 10
 	requestTimeout = 10 * time.Second
 	rebindEvery    = time.Second
@@ -34,6 +34,7 @@ var (
 	errStarting = errors.New("the server is starting")
 	errStopping = errors.New("the server is stopping")
 	errMetrics  = errors.New(MetricsVariable + " needs the admin port, which collects the metrics")
+	errNoPort   = errors.New(MetricsVariable + " needs " + ListenVariable)
 )
 
 // Checks describe a running server. A nil function always passes.
@@ -45,12 +46,14 @@ type Checks struct {
 // A Server answers probes. The methods of a nil Server do nothing.
 type Server struct {
 	http    http.Server
-	open    atomic.Int64
 	metrics bool
 	closed  chan struct{}
 
 	mu     sync.RWMutex // read-locked during a check
 	checks Checks
+
+	openMu sync.Mutex
+	open   []net.Conn // the oldest first
 }
 
 // Listen starts answering that the server is not ready. It returns nil if ListenVariable is not set. The parameter
@@ -63,6 +66,8 @@ func Listen(hasAdminPort, succeeds bool, logger *slog.Logger) (*Server, error) {
 	s := &Server{metrics: os.Getenv(MetricsVariable) != "", closed: make(chan struct{}), checks: Checks{Ready: func() error { return errStarting }}}
 	if s.metrics && !hasAdminPort {
 		return nil, errMetrics
+	} else if s.metrics && address == "" {
+		return nil, errNoPort
 	}
 	s.http = http.Server{
 		Handler: http.HandlerFunc(s.answer), ConnState: s.limit, ErrorLog: log.New(io.Discard, "", 0),
@@ -74,13 +79,13 @@ func Listen(hasAdminPort, succeeds bool, logger *slog.Logger) (*Server, error) {
 		}
 		switch err := s.bind(network, address); {
 		case err == nil:
-		case !errors.Is(err, syscall.EADDRINUSE):
+		case succeeds && errors.Is(err, syscall.EADDRINUSE):
+			go s.bindLater(network, address)
+		case network == "tcp": // probes would reach another server
 			s.Close()
 			return nil, fmt.Errorf("%s: %w", ListenVariable, err)
-		case succeeds:
-			go s.bindLater(network, address)
-		case network == "tcp": // containers that share a network must be able to start
-			logger.Warn("health probes from other hosts do not reach this server; set "+ListenVariable+" to a free port", "error", err)
+		default: // nobody has asked for the socket, so it must not stop a start
+			logger.Warn("panda healthcheck does not reach this server", "error", err)
 		}
 	}
 	return s, nil
@@ -114,12 +119,18 @@ func (s *Server) bindLater(network, address string) {
 }
 
 func (s *Server) limit(c net.Conn, state http.ConnState) {
+	s.openMu.Lock()
+	defer s.openMu.Unlock()
 	switch {
 	case c.LocalAddr().Network() == "unix":
-	case state == http.StateNew && s.open.Add(1) > connectionsMax:
-		c.Close()
+	case state == http.StateNew:
+		if len(s.open) == connectionsMax {
+			s.open[0].Close()
+			s.open = slices.Delete(s.open, 0, 1)
+		}
+		s.open = append(s.open, c)
 	case state == http.StateClosed:
-		s.open.Add(-1)
+		s.open = slices.DeleteFunc(s.open, func(other net.Conn) bool { return other == c })
 	}
 }
 

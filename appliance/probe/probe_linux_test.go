@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/internal/ports"
 )
@@ -48,9 +51,13 @@ func TestProbes(t *testing.T) {
 	s.Detach()
 	want(errStopping, "200", "503", "404")
 
+	if _, err := listen(); !errors.Is(err, syscall.EADDRINUSE) {
+		t.Errorf("a configured port in use: %v", err)
+	}
+	t.Setenv(ListenVariable, "")
 	second, err := listen()
-	if second.Close(); err != nil || !strings.Contains(log.String(), ListenVariable) {
-		t.Errorf("a port in use: %v, and the log has %q", err, &log)
+	if second.Close(); err != nil || !strings.Contains(log.String(), "healthcheck") {
+		t.Errorf("a second server without a port: %v, and the log has %q", err, &log)
 	}
 	t.Setenv(ListenVariable, "no port")
 	if _, err := listen(); err == nil {
@@ -59,5 +66,35 @@ func TestProbes(t *testing.T) {
 	t.Setenv(MetricsVariable, "1")
 	if _, err := listen(); err != errMetrics {
 		t.Errorf("metrics without an admin port: %v", err)
+	}
+	t.Setenv(ListenVariable, "")
+	if _, err := Listen(true, false, nil); err != errNoPort {
+		t.Errorf("metrics without a port: %v", err)
+	}
+}
+
+func TestIdleConnectionsLockOutNoProbe(t *testing.T) {
+	address := ports.Address(t)
+	t.Setenv(ListenVariable, address)
+	s, err := Listen(false, false, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	idle := make([]net.Conn, connectionsMax)
+	for i := range idle {
+		if idle[i], err = net.Dial("tcp", address); err != nil {
+			t.Fatal(err)
+		}
+		defer idle[i].Close()
+	}
+	reply, err := http.Get("http://" + address + "/livez")
+	if err != nil {
+		t.Fatal(err)
+	}
+	reply.Body.Close()
+	idle[0].SetReadDeadline(time.Now().Add(requestTimeout / 2))
+	if _, err := idle[0].Read(make([]byte, 1)); err != io.EOF || reply.StatusCode != http.StatusOK {
+		t.Errorf("the probe gets %s, and the oldest connection %v", reply.Status, err)
 	}
 }

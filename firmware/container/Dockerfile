@@ -17,7 +17,7 @@ COPY --from=build /image /
 ENV PATH=/usr/local/bin PANDA_CONTAINER=1
 USER 11211:11211
 WORKDIR /var/lib/panda
-EXPOSE 11211 6379 3306 8089
+EXPOSE 11211 6379 3306
 # The start period covers MySQL's initialization and crash recovery. It ends at the first success.
 HEALTHCHECK --interval=5s --timeout=5s --start-period=3600s CMD ["panda", "healthcheck"]
 # A first argument of "redis-server", "mysqld", "serve" or "panda" runs that command instead.

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -37,7 +39,10 @@ func readCompose(t *testing.T) *deployment {
 	}
 	check(t, yaml.Unmarshal(output(t, "cat", "compose.yaml"), &file))
 	d := &deployment{
-		isLive:  func(c *container) bool { return c.get(8089, "/livez") == 200 },
+		isLive: func(c *container) bool {
+			out, err := c.healthcheck()
+			return err == nil || strings.HasPrefix(out, "panda:") && !strings.Contains(out, "no server answers")
+		},
 		isReady: func(c *container) bool { _, err := c.healthcheck(); return err == nil },
 	}
 	secrets := folder(t, secrets)
@@ -177,12 +182,13 @@ type cluster struct {
 	t       *testing.T
 	image   *image
 	hosts   string
-	running [3]*container
+	running []*container
 	written int
 }
 
 func newCluster(t *testing.T, read func(*testing.T) *deployment) *cluster {
 	c := &cluster{t: t, image: unpack(t), deployment: read(t), hosts: folder(t, map[string]string{"hosts": ""}) + "/hosts"}
+	c.running = make([]*container, len(c.nodes))
 	for i, s := range c.nodes {
 		s.Mounts["/etc/hosts"] = c.hosts
 		c.replaceVolume(i)
@@ -233,7 +239,7 @@ func (c *cluster) awaitOne() (name string) {
 
 // exchange writes through one node, and reads everything that was ever written through the next.
 func (c *cluster) exchange(from int) {
-	t, writer, reader := c.t, c.running[from], c.running[(from+1)%3]
+	t, writer, reader := c.t, c.running[from], c.running[(from+1)%len(c.running)]
 	t.Helper()
 	const login, batch = "set auth 0 0 5\napp m\n", 8 // enough keys for every owner
 	equal(t, writer.sql("root", password, "CREATE DATABASE IF NOT EXISTS shop", "CREATE TABLE IF NOT EXISTS shop.t (n INT PRIMARY KEY)"), "")
@@ -350,6 +356,75 @@ func TestKubernetes(t *testing.T) {
 	c.publish()
 	c.staysOut(0)
 	c.start(1, 2)
+	c.publish()
+	equal(t, c.awaitOne(), name)
+	c.exchange(2)
+}
+
+// roll restarts the nodes gracefully like a StatefulSet's update: it waits only for each node's own readiness.
+func (c *cluster) roll() {
+	for i, node := range slices.Backward(c.running) {
+		equal(c.t, node.stop(syscall.SIGTERM), 0)
+		c.start(i)
+		c.publish()
+		c.running[i].await("readiness", func() bool { return c.isReady(c.running[i]) })
+		c.exchange(i)
+	}
+}
+
+func formKubernetes(t *testing.T) (c *cluster, name string) {
+	c = newCluster(t, readKubernetes)
+	c.start(0, 1, 2)
+	c.publish()
+	name = c.awaitOne()
+	c.exchange(0)
+	return c, name
+}
+
+func TestRollingRestart(t *testing.T) {
+	c, name := formKubernetes(t)
+	c.roll()
+	equal(t, c.awaitOne(), name)
+}
+
+func TestFourthNode(t *testing.T) {
+	c, name := formKubernetes(t)
+	t.Log("the members restart with a fourth name in cluster.peers, before that node exists")
+	c.names = append(c.names, strings.Replace(c.names[2], "panda-2", "panda-3", 1))
+	for i := range c.nodes {
+		c.nodes[i].Args = append(c.nodes[i].Args, "--set=cluster.peers="+strings.Join(c.names, ":21211,")+":21211")
+	}
+	c.roll()
+
+	fourth := c.nodes[2]
+	fourth.Hostname, fourth.Mounts = "panda-3", maps.Clone(fourth.Mounts)
+	fourth.Args = words(strings.Replace(strings.Join(fourth.Args, " "), "=panda-2", "=panda-3", 1))
+	c.nodes, c.running = append(c.nodes, fourth), append(c.running, nil)
+	c.replaceVolume(3)
+	c.start(3)
+	c.publish()
+	c.running[3].await("readiness", func() bool { return c.isReady(c.running[3]) })
+	equal(t, c.awaitOne(), name)
+	c.exchange(3)
+	c.exchange(2)
+}
+
+func TestWrongVolumeGivesUpNoData(t *testing.T) {
+	c, name := formKubernetes(t)
+	t.Log("the last node dies with the only current copy of some keys, and returns without its volume")
+	equal(t, c.running[1].stop(syscall.SIGTERM), 0)
+	c.running[2].stop(syscall.SIGKILL)
+	own := c.nodes[2].Mounts[c.volume]
+	c.replaceVolume(2)
+	c.start(1, 2)
+	c.publish()
+	c.running[1].await("the second node's return", func() bool { return c.running[1].sql("root", password, "INSERT IGNORE shop.t VALUES (1)") == "" })
+	c.running[2].awaitLog("no running node has a current copy")
+	equal(t, c.isReady(c.running[2]), false)
+
+	equal(t, c.running[2].stop(syscall.SIGTERM), 0)
+	c.nodes[2].Mounts[c.volume] = own
+	c.start(2)
 	c.publish()
 	equal(t, c.awaitOne(), name)
 	c.exchange(2)

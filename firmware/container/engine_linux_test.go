@@ -15,6 +15,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -30,6 +31,7 @@ const (
 	sealedVariable = "PANDA_TEST_SEALED"    // this process has its own network
 	specVariable   = "PANDA_TEST_CONTAINER" // this process is to become the container that the value describes
 	subnet         = "192.0.2."
+	healthPort     = "PANDA_HEALTH_LISTEN=:8089"
 )
 
 func TestMain(m *testing.M) {
@@ -60,7 +62,8 @@ type spec struct {
 	Writable      bool              // /tmp is writable
 
 	Root, Dir string
-	address   int // the last byte of the IP address; 0: a new one
+	address   int        // the last byte of the IP address; 0: a new one
+	beside    *container // the container whose network this one shares, as in a pod
 }
 
 // enter runs in new namespaces, and returns only after an error.
@@ -169,9 +172,13 @@ func (i *image) run(t *testing.T, s spec) *container {
 	log, err := os.Create(c.logFile)
 	check(t, err)
 	defer log.Close()
-	cmd := exec.Command("/proc/self/exe")
+	cmd, ownNetwork := exec.Command("/proc/self/exe"), uintptr(syscall.CLONE_NEWNET)
+	if s.beside != nil {
+		cmd, ownNetwork = exec.Command("nsenter", "-t", strconv.Itoa(s.beside.process.Pid), "-n", fmt.Sprintf("/proc/%d/exe", os.Getpid())), 0
+		c.address = s.beside.address
+	}
 	cmd.Env, cmd.Stdout, cmd.Stderr = []string{specVariable + "=" + string(text)}, log, log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWUTS}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: ownNetwork | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWUTS}
 	gate, err := cmd.StdinPipe()
 	check(t, err)
 	check(t, cmd.Start())
@@ -186,9 +193,12 @@ func (i *image) run(t *testing.T, s spec) *container {
 			t.Logf("%s %s at %s:\n%s", c.Hostname, c.Args, c.ip(), c.log())
 		}
 	})
+	defer gate.Close()
+	if s.beside != nil {
+		return c
+	}
 	output(t, "sh", "-c", fmt.Sprintf(`ip link add name v%d up master br0 type veth peer name eth0 address 02:00:00:00:00:%02x netns %d &&
 		nsenter -t %[3]d -n sh -c 'ip link set lo up && ip addr add %[4]s/24 dev eth0 && ip link set eth0 up'`, number, s.address, c.process.Pid, c.ip()))
-	gate.Close()
 	return c
 }
 
@@ -257,11 +267,11 @@ func (c *container) awaitLog(text string) *container {
 	return c.await("the log line "+text, func() bool { return strings.Contains(c.log(), text) })
 }
 
-// awaitHealth waits for an outside probe, and then for the image's HEALTHCHECK.
+// awaitHealth waits for an outside probe if the container has a port for it, and then for the image's HEALTHCHECK.
 func (c *container) awaitHealth() *container {
 	c.t.Helper()
 	return c.await("health", func() bool {
-		if c.get(8089, "/readyz") != http.StatusOK {
+		if slices.Contains(c.Env, healthPort) && c.get(8089, "/readyz") != http.StatusOK {
 			return false
 		}
 		_, err := c.healthcheck()

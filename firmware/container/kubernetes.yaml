@@ -91,6 +91,7 @@ spec:
                 fieldRef: {fieldPath: metadata.name}
             - {name: MYSQL_ROOT_PASSWORD_FILE, value: /run/secrets/panda/mysql}
             - {name: PANDA_MYSQL_VERSION, value: "8.4"}
+            - {name: PANDA_HEALTH_LISTEN, value: ":8089"}
           ports:
             - {name: memcache, containerPort: 11211}
             - {name: redis, containerPort: 6379}

@@ -19,7 +19,7 @@ func words(text string) []string { return strings.Fields(text) }
 func TestMemcached(t *testing.T) {
 	i := unpack(t)
 	for _, args := range []string{"", "-m 128", "memcached -m 128", "--memory-limit=128"} {
-		c := i.run(t, spec{Args: words(args), Env: []string{"MYSQL_ROOT_PASSWORD=shared"}}).awaitHealth()
+		c := i.run(t, spec{Args: words(args), Env: []string{"MYSQL_ROOT_PASSWORD=shared", healthPort}}).awaitHealth()
 		equal(t, c.talk(11211, "set k 0 0 1\nv\nget k", 4), "STORED VALUE k 0 1 v END")
 		contains(t, c.log(), "MYSQL_ROOT_PASSWORD: not used")
 		equal(t, c.get(8089, "/livez"), 200)
@@ -37,6 +37,36 @@ func TestMemcached(t *testing.T) {
 	c = i.run(t, spec{Command: words("panda"), Args: words("version")})
 	equal(t, c.wait(), 0)
 	contains(t, c.log(), "panda 1.")
+}
+
+func TestContainersShareANetwork(t *testing.T) {
+	i := unpack(t)
+	first := i.run(t, spec{}).awaitHealth()
+	second := i.run(t, spec{Args: words("-p 8089"), beside: first}).awaitHealth()
+	equal(t, second.talk(8089, "set k 0 0 1\nv", 1), "STORED")
+	equal(t, first.talk(11211, "get k", 1), "END")
+
+	configured := i.run(t, spec{Args: words("-p 11212"), Env: words(healthPort), beside: first})
+	if configured.wait() == 0 {
+		t.Error("a configured port that is in use does not fail the start")
+	}
+	contains(t, configured.log(), "PANDA_HEALTH_LISTEN")
+
+	busy := i.run(t, spec{Args: words("mysqld"), Env: words("MYSQL_ROOT_PASSWORD=x"), beside: first,
+		Mounts: map[string]string{"/var/lib/mysql": volume(t), scripts: folder(t, map[string]string{"1.sql": "DO SLEEP(600)"})}}).awaitLog("1.sql")
+	reason, _ := busy.healthcheck()
+	contains(t, reason, "no server answers")
+}
+
+func TestRestartWithoutTheVersion(t *testing.T) {
+	i := unpack(t)
+	mounts := map[string]string{"/var/lib/mysql": volume(t)}
+	i.run(t, spec{Args: words("mysqld"), Env: words("MYSQL_ROOT_PASSWORD=x PANDA_MYSQL_VERSION=8.4 " + healthPort), Mounts: mounts}).awaitHealth().stop(syscall.SIGTERM)
+	for _, args := range []string{"mysqld --binlog-checksum=CRC32", "--binlog-checksum=CRC32"} {
+		c := i.run(t, spec{Args: words(args), Mounts: mounts}).awaitHealth()
+		equal(t, c.sql("root", "x", "SELECT @@binlog_checksum"), "CRC32")
+		c.stop(syscall.SIGTERM)
+	}
 }
 
 func TestRedis(t *testing.T) {
@@ -135,7 +165,7 @@ func TestGeneratedOnetimePassword(t *testing.T) {
 func TestInterruptedInitialization(t *testing.T) {
 	i := unpack(t)
 	data, folder := volume(t), folder(t, map[string]string{"1.sql": "CREATE DATABASE half", "2.sql": "DO SLEEP(600)"})
-	mysql := spec{Args: words("mysqld"), Env: words("MYSQL_ROOT_PASSWORD=secret"), Mounts: map[string]string{"/var/lib/mysql": data, scripts: folder}}
+	mysql := spec{Args: words("mysqld"), Env: words("MYSQL_ROOT_PASSWORD=secret " + healthPort), Mounts: map[string]string{"/var/lib/mysql": data, scripts: folder}}
 	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
 		c := i.run(t, mysql).awaitLog("2.sql")
 		contains(t, c.sql("root", "secret"), "refused")
@@ -162,7 +192,7 @@ func TestInterruptedInitialization(t *testing.T) {
 func TestServe(t *testing.T) {
 	i := unpack(t)
 	serve := spec{User: 4711, Args: words("serve --data /var/lib/panda --listen * --redis-listen * --set redis.password_file=/run/secrets/redis --mysql --mysql-listen *"),
-		Env:    words("MYSQL_ROOT_PASSWORD=secret MYSQL_DATABASE=my_shop PANDA_HEALTH_METRICS=1"),
+		Env:    words("MYSQL_ROOT_PASSWORD=secret MYSQL_DATABASE=my_shop PANDA_HEALTH_METRICS=1 " + healthPort),
 		Mounts: map[string]string{"/var/lib/panda": volume(t), "/run/secrets": folder(t, map[string]string{"redis": "secret\n"})}}
 	c := i.run(t, serve).awaitHealth()
 	equal(t, c.talk(11211, "set m 0 0 1\nv", 1), "STORED")
