@@ -101,7 +101,7 @@ func (n *Node) openCluster() error {
 			if f := p.forward; f != nil {
 				f.Forget(id)
 			}
-		}, Opened: n.openReplica, Databases: n.store.Databases, Backup: n.backups.serveMember, Peering: peering, Log: n.log,
+		}, Opened: n.openReplica, Databases: n.store.Databases, CheckKeys: n.checkClusterKeys, Backup: n.backups.serveMember, Peering: peering, Log: n.log,
 	})
 	if err != nil {
 		return fmt.Errorf("cluster: %w", err)

@@ -47,6 +47,7 @@ type Config struct {
 	Reports       map[string]func(context.Context) (any, error)    // the reports that operators may request from each node
 	Queries       map[string]func(request []byte) ([]byte, error)  // handlers for queries from other members; see Node.Query
 	Databases     func() []uint16                                  // for topology.State.Databases
+	CheckKeys     func(oneOwner bool) error                        // returns an error if a new cluster would hide some of this node's keys; may be nil
 	Pause         func() time.Duration                             // the longest time that a slot's requests waited during a handover
 	Copied        func() int64                                     // bytes that this node has copied to others
 	Empty         bool                                             // the process started with no keys

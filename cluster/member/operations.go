@@ -50,6 +50,11 @@ func (n *Node) initCluster(copies int, oneOwner bool) error {
 	if n.Self() != 0 {
 		return ErrMember
 	}
+	if check := n.config.CheckKeys; check != nil {
+		if err := check(oneOwner); err != nil {
+			return err
+		}
+	}
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
 		return err
@@ -298,6 +303,8 @@ type joinRequest struct {
 	Entries int `json:"entries,omitempty"`
 	// Automatic means that no operator has asked for the join, so it must not give up any data.
 	Automatic bool `json:"automatic,omitempty"`
+	// Swapped means that SWAPDB has moved the node's Redis database 0. Only a cluster with one owner resets that.
+	Swapped bool `json:"swapped,omitempty"`
 }
 
 type joinResponse struct {
@@ -332,6 +339,9 @@ func (n *Node) join(ctx context.Context, r joinRequest, address, token string) e
 		return err
 	}
 	r.Secret, r.Public, r.Secure, r.Member, r.Format, r.Entries = tokenSecret, public, n.config.Secure, n.describe(), format, entryFormat
+	if n.config.Databases != nil {
+		r.Swapped = slices.Index(n.config.Databases(), 0) > 0
+	}
 	body, err := json.Marshal(r)
 	if err != nil {
 		return err
@@ -549,6 +559,9 @@ func (a *joinRequest) addMember(s *topology.State, now time.Time, running ...inc
 	}
 	if (s.MySQL != nil || s.OneOwner) && a.Format < topology.FormatMySQL {
 		return 0, errors.New("this cluster serves MySQL or has one owner, which the new node's version of panda does not support; upgrade it first")
+	}
+	if a.Swapped && !s.OneOwner {
+		return 0, errors.New("SWAPDB has moved Redis database 0 of the new node, which would hide the cluster's keys there; swap it back, or start the node with an empty data directory")
 	}
 	key := sha256.Sum256(a.Public)
 	for _, u := range s.Used {
