@@ -204,7 +204,7 @@ func (n *Node) clusterStatus() *status.Cluster {
 	c := &status.Cluster{Self: int(s.Self), Leader: int(s.Leader), Epoch: s.Epoch, Copies: s.Copies, Missing: s.Missing, Waiting: s.Waiting}
 	c.Writes, c.MySQL, c.MySQLOutside = s.WriteProblem(), n.shardStatus(), n.shards.IsOutside()
 	for _, m := range s.Nodes {
-		c.Nodes = append(c.Nodes, status.ClusterNode{ID: int(m.ID), Address: m.Address, Alive: m.Alive, Phase: m.Phase})
+		c.Nodes = append(c.Nodes, status.ClusterNode{ID: int(m.ID), Address: m.Address, Alive: m.Alive, Phase: m.Phase, Owned: m.Owned})
 	}
 	for _, h := range n.replica.Hints() {
 		c.HintBytes += h.Bytes

@@ -266,6 +266,9 @@ func (o *clusterCommand) run(c *cobra.Command, most time.Duration, f func(contex
 	}
 }
 
+// errorBytesMax limits a node's error message, which may list statements for the operator to run.
+const errorBytesMax = 1 << 20
+
 var errNoCluster = errors.New("that node was started without cluster.listen")
 
 // ask sends a request to the node's admin port.
@@ -291,7 +294,7 @@ func (o *clusterCommand) ask(ctx context.Context, method, path string, body []by
 	case http.StatusNotFound, http.StatusMethodNotAllowed:
 		return errNoCluster
 	}
-	text, err := io.ReadAll(io.LimitReader(got.Body, 1<<10))
+	text, err := io.ReadAll(io.LimitReader(got.Body, errorBytesMax))
 	return errors.Join(errors.New(strings.TrimSpace(string(text))), err)
 }
 
@@ -354,6 +357,10 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 	}
 	if problem := s.WriteProblem(); problem != "" {
 		p.Line("%s", problem)
+	}
+	for _, n := range s.AbsentOwners() {
+		p.Line("The keys of %d slots are unavailable, because their owner, node %d, is down.", n.Owned, n.ID)
+		p.Line("Start it. If it is gone for good, `panda cluster leave %d` gives up the keys that only it has.", n.ID)
 	}
 	if n := hostsOf(&s); n > 0 {
 		p.Line("Each key is on only %d of the nodes, because nodes on the same host do not replicate each other. `panda cluster nodes` lists the hosts, and cluster.host sets a node's host.", n)

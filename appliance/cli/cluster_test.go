@@ -78,3 +78,22 @@ func TestClusterStatusNamesReplicaThatHasEvicted(t *testing.T) {
 		t.Error(stdout)
 	}
 }
+
+func TestClusterStatusNamesUnavailableKeys(t *testing.T) {
+	s := member.Status{Cluster: "c", Nodes: []member.NodeStatus{{ID: 1, Alive: true, Owned: 5}, {ID: 2}, {ID: 3, Owned: 7}}}
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { json.NewEncoder(w).Encode(s) }))
+	defer node.Close()
+	_, stdout, _ := run(t, "cluster", "status", "--at", strings.TrimPrefix(node.URL, "http://"))
+	if strings.Count(stdout, "unavailable") != 1 || !strings.Contains(stdout, "7 slots are unavailable") || !strings.Contains(stdout, "leave 3") {
+		t.Error(stdout)
+	}
+}
+
+func TestLongRefusalIsPrintedWhole(t *testing.T) {
+	refusal := strings.Repeat("ALTER TABLE `shop`.`orders` ENGINE=InnoDB;\n", 100)
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, refusal, http.StatusConflict) }))
+	defer node.Close()
+	if _, _, stderr := run(t, "cluster", "init", "--mysql", "--at", strings.TrimPrefix(node.URL, "http://")); !strings.Contains(stderr, refusal) {
+		t.Error(stderr)
+	}
+}

@@ -183,7 +183,11 @@ func (p *Report) clusterProblems() {
 		p.problem("cluster_leader", critical, "Start the voters that are down. Until a majority is back, no slot can fail over.", "The cluster has no leader")
 	}
 	for _, n := range c.Nodes {
-		if !n.Alive {
+		if !n.Alive && n.Owned > 0 {
+			p.problem(fmt.Sprint("cluster_node_", n.ID), critical,
+				fmt.Sprintf("Start it again. If it is gone for good, panda cluster leave %d gives up the keys that only it has.", n.ID),
+				"Node %d (%s) is down, and the keys of its %s slots are unavailable", n.ID, n.Address, console.Count(float64(n.Owned)))
+		} else if !n.Alive {
 			p.problem(fmt.Sprint("cluster_node_", n.ID), len(c.Nodes)-c.Alive() >= c.Copies,
 				"Start it again. If it is gone for good, run panda cluster replace or panda cluster leave.", "Node %d (%s) is down", n.ID, n.Address)
 		}

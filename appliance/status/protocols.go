@@ -116,7 +116,7 @@ type Cluster struct {
 	Epoch      uint64        `json:"epoch"`
 	Copies     int           `json:"copies"`
 	Missing    int           `json:"missing_replicas"`
-	Waiting    int           `json:"waiting_replicas"`        // the missing replicas that belong to nodes that are down
+	Waiting    int           `json:"waiting_replicas"`        // the missing replicas that wait for a node that is down
 	HintBytes  int64         `json:"hint_bytes"`              // hints that this node stores for other nodes
 	LagSeconds float64       `json:"lag_seconds"`             // of this node's slowest replica
 	Writes     string        `json:"write_problem,omitempty"` // why this node acknowledges no writes
@@ -132,6 +132,7 @@ type ClusterNode struct {
 	Address string `json:"address"`
 	Alive   bool   `json:"alive"`
 	Phase   string `json:"phase"`
+	Owned   int    `json:"owned_slots,omitempty"`
 }
 
 // Alive counts the nodes that are up.

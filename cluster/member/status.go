@@ -23,7 +23,7 @@ type Status struct {
 	TLS     bool         `json:"tls"`
 	Owner   route.NodeID `json:"one_owner,omitempty"` // owner of all slots, in a single-owner cluster
 	Missing int          `json:"missing_replicas"`    // replicas that are being copied, or are waiting for a dead node
-	Waiting int          `json:"waiting_replicas"`    // the missing replicas that belong to dead nodes
+	Waiting int          `json:"waiting_replicas"`    // the missing replicas whose node or whose slot's owner is dead
 	PauseMS float64      `json:"longest_pause_ms"`    // longest pause of a slot during a handover from a live node
 	Copied  int64        `json:"copied_bytes"`        // sent by this node in full syncs
 	Lost    int64        `json:"lost_changes"`        // changes rejected because this node already owned their slots
@@ -126,11 +126,21 @@ func (s *Status) WriteProblem() string {
 	return ""
 }
 
-// countWaitingReplicas counts the replicas that are assigned to dead members and have not been created yet.
+// AbsentOwners returns the nodes that are down and still own slots. The keys of those slots are unavailable.
+func (s *Status) AbsentOwners() []NodeStatus {
+	return slices.DeleteFunc(slices.Clone(s.Nodes), func(n NodeStatus) bool { return n.Alive || n.Owned == 0 })
+}
+
+// countWaitingReplicas counts the missing replicas that cannot be copied, because their node or the slot's owner is
+// dead.
 func countWaitingReplicas(s *topology.State) (n int) {
-	for _, m := range s.Members {
-		for slot := uint16(0); m.Down && slot < route.Slots; slot++ {
-			if s.Target.Has(slot, m.ID) && !s.Table.Has(slot, m.ID) {
+	isDown := func(id route.NodeID) bool {
+		m := s.Member(id)
+		return m != nil && m.Down
+	}
+	for slot := range uint16(route.Slots) {
+		for _, id := range s.Target.Replicas(slot) {
+			if !s.Table.Has(slot, id) && (isDown(id) || isDown(s.Table.Owner(slot))) {
 				n++
 			}
 		}
