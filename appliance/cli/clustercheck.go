@@ -34,9 +34,10 @@ type nodeCheck struct {
 // A clusterCheck is one attempt of `panda cluster slots --check`.
 type clusterCheck struct {
 	reports  []member.NodeReport
-	nodes    []nodeCheck // the nodes that answered
-	failures []error     // the errors of the other nodes
-	missed   []int       // shards whose comparison did not finish because they had no leader
+	nodes    []nodeCheck         // the nodes that answered
+	failures []error             // the errors of the other nodes
+	missed   []int               // shards whose comparison did not finish because they had no leader
+	absent   []member.NodeStatus // the owners that are down
 }
 
 // check is `panda cluster slots --check`.
@@ -85,6 +86,7 @@ func (o *clusterCommand) compare(ctx context.Context) (*clusterCheck, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.absent = s.AbsentOwners()
 	compared := map[int]bool{}
 	for _, r := range c.reports {
 		if r.Error != "" {
@@ -116,6 +118,12 @@ func (c *clusterCheck) hasFindings() bool {
 	return slices.ContainsFunc(c.nodes, func(n nodeCheck) bool { return n.Different > 0 || slices.ContainsFunc(n.MySQL, hasDifferences) })
 }
 
+// isPreventedByEvictions reports whether neither a slot nor a shard was compared, and evictions were a reason.
+func (c *clusterCheck) isPreventedByEvictions() bool {
+	return slices.ContainsFunc(c.nodes, func(n nodeCheck) bool { return len(n.Evicting) > 0 }) &&
+		!slices.ContainsFunc(c.nodes, func(n nodeCheck) bool { return n.Equal+n.Different+len(n.MySQL) > 0 })
+}
+
 func hasDifferences(c sqlcluster.Comparison) bool { return len(c.Different)+len(c.Unreadable) > 0 }
 
 // print prints the results, and returns an error if the check did not pass.
@@ -127,7 +135,10 @@ func (c *clusterCheck) print(w io.Writer) error {
 			fmt.Fprint(w, " and are copied again")
 		}
 		if n.Changing > 0 {
-			fmt.Fprintf(w, ", %d changed meanwhile", n.Changing)
+			fmt.Fprintf(w, ", %d changed meanwhile and were not compared", n.Changing)
+		}
+		if n.Changing > 0 && n.Equal+n.Different == 0 {
+			failed = errors.Join(failed, fmt.Errorf("node %d: none of its slots was compared; repeat the command when there are fewer writes", n.node))
 		}
 		for _, id := range n.Evicting {
 			fmt.Fprintf(w, "; node %d is evicting keys and cannot be compared", id)
@@ -138,6 +149,12 @@ func (c *clusterCheck) print(w io.Writer) error {
 				failed = errors.Join(failed, fmt.Errorf("MySQL shard %d: %s", shard.Shard, problem))
 			}
 		}
+	}
+	for _, n := range c.absent {
+		fmt.Fprintf(w, "node %d is down, so its %d slots were not compared\n", n.ID, n.Owned)
+	}
+	if c.isPreventedByEvictions() {
+		failed = errors.Join(failed, errors.New("nothing was compared, because the replicas evict keys"))
 	}
 	for _, shard := range c.missed {
 		failed = errors.Join(failed, fmt.Errorf("MySQL shard %d: it was not compared, because it has no stable leader; see `panda cluster status`", shard))
@@ -156,14 +173,16 @@ func printComparison(w io.Writer, c *sqlcluster.Comparison, leader route.NodeID)
 	}
 	fmt.Fprintf(w, "MySQL shard %d: %d tables compared, %d differences", c.Shard, c.Tables, len(c.Different))
 	printNodes := func(format string, ids []route.NodeID) {
-		if len(ids) > 0 {
-			fmt.Fprintf(w, format, joinNodes(slices.Compact(slices.Sorted(slices.Values(ids)))))
+		if ids = slices.Compact(slices.Sorted(slices.Values(ids))); len(ids) == 1 {
+			fmt.Fprintf(w, format, "node "+joinNodes(ids))
+		} else if len(ids) > 1 {
+			fmt.Fprintf(w, format, "nodes "+joinNodes(ids))
 		}
 	}
-	printNodes(" from the leader on nodes %s", c.Different)
-	printNodes("; damaged tables on nodes %s", c.Unreadable)
-	printNodes("; no answer from nodes %s", c.Silent)
-	printNodes("; nodes %s get new copies", c.Repaired)
+	printNodes(" from the leader on %s", c.Different)
+	printNodes("; damaged tables on %s", c.Unreadable)
+	printNodes("; no answer from %s", c.Silent)
+	printNodes("; new copies go to %s", c.Repaired)
 	fmt.Fprintln(w)
 	return describeProblem(c, leader)
 }

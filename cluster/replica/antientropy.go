@@ -82,6 +82,13 @@ func (s *checksummer) append(b []byte) []byte {
 	return b
 }
 
+// isSettled reports whether an owned slot has had no unsent or new changes since the checksummer started. `stored` is
+// the store's current sequence. A restart or a purge advances that sequence without a change that replicas receive, so
+// it can stay ahead of the replicated one until the slot's next write.
+func (s *checksummer) isSettled(slot uint16, stored uint64) bool {
+	return stored == s.before[slot] || stored <= s.r.ownership.ownAfter[slot].Load() && s.r.last[slot].Load() == s.before[slot]
+}
+
 // seqChanged replaces the sequence of a slot that changed while its checksum was computed.
 const seqChanged = 1<<64 - 1
 
@@ -215,7 +222,7 @@ func (c *compared) addReply(id route.NodeID, slots *slotSet, own *checksummer, n
 		// A replica that is ahead of its owner has a previous owner's sequence, and discards changes as duplicates.
 		ahead := seq != seqChanged && seq > own.r.last[slot].Load() && own.r.ownership.executes(slot)
 		switch {
-		case !ahead && (seq == seqChanged || own.before[slot] != now[slot] || seq != now[slot]):
+		case !ahead && (seq == seqChanged || seq != own.before[slot] || !own.isSettled(slot, now[slot])):
 			c.Changing++
 		case !ahead && own.sums[slot] == [2]uint64{low, high}:
 			c.Equal++

@@ -342,6 +342,33 @@ func TestReplicaAheadOfOwnerDiffers(t *testing.T) {
 	}
 }
 
+// TestIdleSlotIsComparedAfterRestart gives a node a slot whose sequence in the store has jumped, as it does at a restart.
+func TestIdleSlotIsComparedAfterRestart(t *testing.T) {
+	n := newStepped(t, 2, 1, 3)
+	n.store.RestoreSequences(nil, sequencesAhead)
+	n.give(1, 2, 3)
+	var slots slotSet
+	slots.add(slotOfA)
+	compare := func(replicaSum uint64) Comparison {
+		replica, _ := newReceiver(t)
+		theirs := replica.newChecksummer(&slots, 0)
+		theirs.sums[slotOfA][0] = replicaSum
+		c := compared{differ: map[route.NodeID]*slotSet{}}
+		c.addReply(3, &slots, n.newChecksummer(&slots, 0), n.store.Sequences(), theirs.append(nil))
+		return c.Comparison
+	}
+	if c := compare(0); c.Equal != 1 {
+		t.Errorf("with an equal replica: %+v", c)
+	}
+	if c := compare(1); c.Different != 1 {
+		t.Errorf("with a different replica: %+v", c)
+	}
+	n.change(t, "a", "not sent yet")
+	if c := compare(1); c.Changing != 1 {
+		t.Errorf("with a change that is not sent yet: %+v", c)
+	}
+}
+
 func TestResetWaitsUntilAFormerOwnerHasAdoptedTheTable(t *testing.T) {
 	n := newStepped(t, 1, 2)
 	n.give(2)
