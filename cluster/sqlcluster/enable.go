@@ -62,14 +62,24 @@ func checkTables(dir *datadir.Dir) error {
 	if err != nil || len(problems) == 0 {
 		return err
 	}
+	return fmt.Errorf("a cluster replicates only InnoDB tables; convert these first:%s", conversionScript(problems))
+}
+
+// conversionScript returns lines of SQL that convert tables. Everything but the statements is a comment.
+func conversionScript(problems []sqlshard.Problem) string {
 	var text strings.Builder
 	for _, p := range problems[:min(len(problems), problemsMax)] {
-		fmt.Fprintf(&text, "\n  %s -- %s is %s", p.Remedy, p.Table, p.Engine)
+		table := strings.ReplaceAll(p.Table, "\n", " ")
+		if strings.HasPrefix(p.Remedy, "ALTER TABLE ") {
+			fmt.Fprintf(&text, "\n  %s; -- %s is %s", p.Remedy, table, p.Engine)
+		} else {
+			fmt.Fprintf(&text, "\n  -- %s is %s: %s", table, p.Engine, p.Remedy)
+		}
 	}
 	if more := len(problems) - problemsMax; more > 0 {
-		fmt.Fprintf(&text, "\n  and %d more", more)
+		fmt.Fprintf(&text, "\n  -- and %d more", more)
 	}
-	return fmt.Errorf("a cluster replicates only InnoDB tables; convert these first:%s", text.String())
+	return text.String()
 }
 
 // checkRoom returns an error unless the replicas' folder has room for a copy of the node's own data directory.
