@@ -28,7 +28,7 @@ file as panda serve does, and creates ./panda.toml if there is none.
 
 Existing passwords and certificates are kept, so a second run only prints them again.
 If you start the node with flags, pass the same flags here. For a
-cluster, copy panda.d to the other nodes before you run panda secure on them.`
+cluster, copy panda.d without its .toml files to the other nodes before you run panda secure on them.`
 
 // The package's config file, and the user of its service.
 const (

@@ -49,7 +49,7 @@ func NewPlan(o Options) (*Plan, error) {
 	p.planMySQL()
 	p.planConsole()
 	if p.Node.Cluster.Listen != "" {
-		p.tell("\nAll nodes of a cluster need the same passwords. Copy %s to the others, and run panda secure there afterwards.", p.Folder)
+		p.tell("\nAll nodes of a cluster need the same passwords. Copy %s without its .toml files to the others, and run panda secure there afterwards.", p.Folder)
 	}
 	return p, p.err
 }

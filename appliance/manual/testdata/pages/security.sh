@@ -33,8 +33,10 @@ on client shows NOAUTH redis-cli -h db.example.com --tls --cacert ca.pem get gre
 
 # The certificate is renewed, and a reload serves it.
 old=$(<$secrets/cert.pem)
+old_authority=$(<$secrets/ca.pem)
 rm $secrets/cert.pem
 panda secure --host db.example.com >/dev/null
 [ "$old" != "$(<$secrets/cert.pem)" ]
+[ "$old_authority" != "$(<$secrets/ca.pem)" ]
 systemctl reload panda
 await prints hello env REDISCLI_AUTH="$(<$secrets/redis-password)" redis-cli -h db.example.com --tls --cacert $secrets/ca.pem get greeting
