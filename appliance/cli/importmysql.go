@@ -159,6 +159,8 @@ func mysqlImportState(p *mysqlimport.Progress) progressState {
 	status := "stopped or disconnected"
 	if lag := p.LagSeconds.Load(); lag >= 0 {
 		status = fmt.Sprintf("%d s behind", lag)
+	} else if lag == mysqlimport.LagConnecting {
+		status = "connecting"
 	}
 	if at := p.Applied.Load(); at != nil {
 		status += ", at " + at.String()

@@ -174,6 +174,11 @@ func (a *account) hasPassword() bool {
 	return len(a.rows["user"]) > 0 && a.rows["user"][0]["password"]+a.rows["user"][0]["authentication_string"] != ""
 }
 
+// isOpen reports whether the account can log in without a password.
+func (a *account) isOpen() bool {
+	return len(a.rows["user"]) > 0 && !a.hasPassword() && a.rows["user"][0]["account_locked"] != "Y"
+}
+
 // isOfDatabase reports whether the account has privileges on the named database. An empty name matches all accounts.
 func (a *account) isOfDatabase(name string) bool {
 	for table, rows := range a.rows {

@@ -45,6 +45,17 @@ func (s slaveStatus) received() Position {
 	return parsePosition(s["master_log_file"], s["read_master_log_pos"])
 }
 
+// lagSeconds returns a value for Progress.LagSeconds.
+func (s slaveStatus) lagSeconds() int64 {
+	if lag, err := strconv.ParseInt(s["seconds_behind_master"], 10, 64); err == nil {
+		return lag
+	}
+	if s["slave_io_running"] != "No" && s["slave_sql_running"] != "No" && s["last_io_error"] == "" {
+		return LagConnecting
+	}
+	return LagStopped
+}
+
 // failure returns the error that has stopped replication, or nil.
 func (s slaveStatus) failure() error {
 	if s == nil {
@@ -108,7 +119,7 @@ func (im *importer) follow(ctx context.Context, s *state) error {
 		return fmt.Errorf("the copy is complete, but the import cannot continue: %w", err)
 	}
 	im.noteLeftOut()
-	im.progress.LagSeconds.Store(-1)
+	im.progress.LagSeconds.Store(LagConnecting)
 	im.progress.begin(Following, 0)
 	if err := im.watch(ctx); err != nil {
 		return err
@@ -185,11 +196,7 @@ func (im *importer) watch(ctx context.Context) error {
 				im.config.Note("the target cannot reach the source, and keeps trying: " + text)
 			}
 		}
-		lag, err := strconv.ParseInt(status["seconds_behind_master"], 10, 64)
-		if err != nil {
-			lag = -1
-		}
-		im.progress.LagSeconds.Store(lag)
+		im.progress.LagSeconds.Store(status.lagSeconds())
 		im.progress.Applied.Store(new(status.applied()))
 		select {
 		case <-ctx.Done():

@@ -38,13 +38,19 @@ const (
 	Pausing // the switch-over is made, and the source is still locked
 )
 
+// The values of Progress.LagSeconds while the lag is unknown.
+const (
+	LagStopped    = -1 // the slave is stopped or disconnected
+	LagConnecting = -2 // the slave is connecting, and has had no error
+)
+
 // Progress reports how far an import is. Any goroutine may read it.
 type Progress struct {
 	phase        atomic.Int32
 	Rows         atomic.Int64
 	RowsExpected atomic.Int64 // an estimate
 	Bytes        atomic.Int64
-	LagSeconds   atomic.Int64 // -1: unknown, because the slave is stopped or disconnected
+	LagSeconds   atomic.Int64 // or LagStopped, or LagConnecting
 	Applied      atomic.Pointer[Position]
 }
 
@@ -62,7 +68,7 @@ type Result struct {
 	Databases, Tables, Programs, Accounts int // 0 if the copy was made by an earlier run
 	Rows                                  int64
 	Position                              Position // the position up to which the target has the source's changes
-	TargetPosition                        Position // of the target's own binary log at the switch-over, if that log covers all databases
+	TargetPosition                        Position // of the target's own binary log at the switch-over, if the source can follow it
 	TargetGTIDs                           string   // the transactions that only the target had then, if both servers have GTIDs
 	SourceIs8                             bool
 	Switched                              bool // the target has stopped following the source
@@ -208,6 +214,7 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 	if err != nil {
 		return nil, err
 	}
+	im.noteNoWayBack()
 	im.noteSettings()
 	im.noteFulltext(checked.tables)
 	ctx, abort := context.WithCancel(ctx)
@@ -239,11 +246,36 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 	}
 	im.result = Result{Databases: len(job.schema.databases), Tables: len(job.schema.tables), Programs: len(job.schema.programs),
 		Accounts: len(job.accounts), Rows: im.progress.Rows.Load(), Position: s.position}
+	im.noteOpenAccounts(job.accounts)
 	if im.config.Once {
 		return s, cmp.Or(removeState(im.target.conn), im.guardWayBack())
 	}
 	s.phase = phaseCopied
 	return s, im.writeState(s)
+}
+
+// noteNoWayBack warns if the source cannot read the target's binary log, and reports whether that is so.
+func (im *importer) noteNoWayBack() bool {
+	if !im.target.is8 || im.source.is8 {
+		return false
+	}
+	im.config.Note("WARNING: switching back by replication is not possible: the target has the version 8.4, and the source (" +
+		im.source.variables["version"] + ") cannot be its slave. That needs a target that was created with the version 5.5")
+	return true
+}
+
+// noteOpenAccounts warns about the copied accounts that need no password.
+func (im *importer) noteOpenAccounts(copied []*account) {
+	var names []string
+	for _, a := range copied {
+		if a.isOpen() {
+			names = append(names, a.quoted())
+		}
+	}
+	if names != nil {
+		im.config.Note("WARNING: accounts WITHOUT A PASSWORD were copied, and anybody on their hosts can now log in to the target. " +
+			"Give them passwords there, or remove them:\n  DROP USER " + strings.Join(names, ", ") + ";")
+	}
 }
 
 func (im *importer) noteSettings() {

@@ -124,7 +124,7 @@ func (im *importer) endReplication(at Position, source *server) (err error) {
 	}
 	status, err := im.target.record(im.target.inOwnTerms("SHOW MASTER STATUS")) // the position and the GTIDs of one moment
 	own := parsePosition(status["file"], status["position"])
-	if err != nil || own.File == "" {
+	if err != nil || own.File == "" || im.noteNoWayBack() {
 		return err
 	}
 	if err := im.checkOneLog(); err != nil {

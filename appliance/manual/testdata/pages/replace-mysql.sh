@@ -21,6 +21,8 @@ import() {
 	answer '[Pp]assword' 'secret\n'
 	await prints 4096 sql 'SELECT COUNT(*) FROM shop.log'
 	await shows ',Yes,Yes,' sql 'SHOW REPLICA STATUS'
+	await shows 's behind' cat $log
+	prints 0 grep -c 'stopped or disconnected' $log
 	on "$1" mysql -e 'DELETE FROM shop.orders WHERE id > 4000'
 	await prints 4000 sql 'SELECT COUNT(*) FROM shop.orders'
 	panda import --verify --from "mysql://mover@$1" --from-auth-file <(echo mover:secret) --to mysql+unix://root@/run/panda/mysql.sock
@@ -32,9 +34,14 @@ import() {
 block 'sudo panda import'
 fill @db1 @old
 import old
+expect 'WARNING: switching back by replication is not possible'
+prints 0 grep -c 'the source can follow' $out
+sql "$(grep -o 'DROP USER .*;' $out)"
+prints root@localhost sql "SELECT CONCAT(user, '@', host) FROM mysql.user WHERE user IN ('', 'root')"
 sql 'DROP DATABASE shop; DROP USER mover'
 fill @old @db1
 import db1
+prints 0 grep -c WARNING $out
 position=$(grep -oE "LOG_FILE ?= ?'[^']+', \w+_LOG_POS ?= ?[0-9]+" $out)
 
 block 'CHANGE REPLICATION SOURCE'
@@ -76,6 +83,7 @@ on old prints $'5.5.9-log\t1000' query 'SELECT VERSION(), COUNT(*) FROM shop.ord
 block 'ENABLE KEYS'
 search="SELECT body FROM shop.texts WHERE MATCH (body) AGAINST ('panda' IN BOOLEAN MODE) AND MATCH (body) AGAINST ('panda') >= 0"
 on old refused 1191 query "$search"
+on old systemctl restart mysql # the table must not be open
 on old run
 on old prints 'written by panda' query "$search"
 

@@ -26,6 +26,7 @@ admit panda
 shop | mysql -h old
 
 block 'START SLAVE; SHOW SLAVE STATUS'
+create_account=$(text 1)
 PATH=$PEERS/mysql-5.7/bin:$PATH run # later versions of mysqldump cannot dump MySQL 5.5
 query 'DELETE FROM shop.orders WHERE id > 4000' -h old
 await prints 4000 count panda
@@ -41,6 +42,7 @@ on cluster spawn panda serve --data panda-data --mysql --mysql-version 8.4 --mys
 on cluster await panda sql -e 'CREATE USER root@10.0.0.1; GRANT ALL ON *.* TO root@10.0.0.1 WITH GRANT OPTION'
 text | mysql -h cluster
 shop | mysql -h cluster
+sed 's/-h old/-h cluster/; s/repl@/second@/g' <<<"$create_account" | sh -e # it must also work under 8.4
 
 block 'SOURCE_AUTO_POSITION'
 fill '-h source' '-h cluster'
