@@ -29,7 +29,7 @@ type redisImport struct {
 const redisTarget = "redis://127.0.0.1:6379"
 
 const repeatAdvice = "To repeat the import, remove the cause and empty the target with FLUSHALL. " +
-	"Do so only if the source still has all data, and no client has stored keys on the target"
+	"Do so only if the source still has all data, and the target has no other keys: FLUSHALL also erases shared memcache items"
 
 // sourceWatch is long enough to notice an application that was not stopped.
 const sourceWatch = time.Second
@@ -117,6 +117,9 @@ func surviveHangup(parent context.Context) (ctx context.Context, stop func()) {
 func (r *redisImport) run(ctx context.Context, stdout, stderr io.Writer) int {
 	ctx, stop := surviveHangup(ctx)
 	defer stop()
+	if r.config.File == "" {
+		fmt.Fprintln(stderr, "panda: the source's ACL users, passwords and configuration are not copied; set them up on the target before clients move")
+	}
 	var p migration.Progress
 	notes := make(chan string)
 	r.config.Note = func(text string) { notes <- text }

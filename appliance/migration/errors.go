@@ -10,7 +10,8 @@ var (
 	// ErrTarget means that the target cannot be used.
 	ErrTarget = errors.New("the target does not accept the data")
 	// ErrNotEmpty means that the target already has keys.
-	ErrNotEmpty = errors.New("the target has keys already: empty it with FLUSHALL to repeat an import, or pass --overwrite, which replaces keys of the same name and keeps the others")
+	ErrNotEmpty = errors.New("the target has keys already, which may be memcache items: pass --overwrite, which replaces keys of the same name and keeps the others. " +
+		"Use FLUSHALL only to repeat a failed import: it erases all keys, including shared memcache items")
 	// ErrNotHeld means that the source has data that the target cannot hold.
 	ErrNotHeld = errors.New("the target cannot hold all of the source's data")
 	// ErrPostponed means that the import could not restore the expiry times that it had postponed.

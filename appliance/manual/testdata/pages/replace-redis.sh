@@ -29,6 +29,8 @@ await prints copied redis-cli get session
 redis-cli -h old rpush queue followed
 await prints followed redis-cli lindex queue 0
 stop
+expect 'ACL users.* not copied'
+refused 'pass --overwrite.*FLUSHALL.*memcache items' panda import --from redis://old --once
 shows '^(9[0-9][0-9]|1000)$' redis-cli ttl session
 status=0; timeout 1 redis-cli -h old set late write || status=$?
 [ $status = 124 ] # the source is paused
