@@ -33,6 +33,8 @@ const (
 var (
 	errStarting = errors.New("the server is starting")
 	errStopping = errors.New("the server is stopping")
+	errNoServer = errors.New("no server answers: none is running in this container")
+	errNoProc   = errors.New("cannot find a server, because /proc is not mounted")
 	errMetrics  = errors.New(MetricsVariable + " needs the admin port, which collects the metrics")
 	errNoPort   = errors.New(MetricsVariable + " needs " + ListenVariable)
 )
@@ -178,15 +180,22 @@ func (s *Server) Close() {
 }
 
 // Ask returns nil if the server in this mount namespace is ready, and otherwise the reason.
-func Ask() error {
+func Ask() error { return ask(localSocket()) }
+
+func ask(socket string) error {
+	if socket == "" {
+		return errNoProc
+	}
 	client := http.Client{Timeout: requestTimeout, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "unix", localSocket())
+			return new(net.Dialer).DialContext(ctx, "unix", socket)
 		},
 	}}
 	reply, err := client.Get("http://localhost/readyz")
-	if err != nil {
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		return errNoServer
+	} else if err != nil {
 		return fmt.Errorf("no server answers: %w", errors.Unwrap(err))
 	}
 	defer reply.Body.Close()

@@ -73,6 +73,14 @@ func TestProbes(t *testing.T) {
 	}
 }
 
+func TestAskWithoutServer(t *testing.T) {
+	for socket, want := range map[string]error{"": errNoProc, "@" + t.TempDir(): errNoServer} {
+		if err := ask(socket); err != want {
+			t.Errorf("%q: got %v, want %v", socket, err, want)
+		}
+	}
+}
+
 func TestIdleConnectionsLockOutNoProbe(t *testing.T) {
 	address := ports.Address(t)
 	t.Setenv(ListenVariable, address)
