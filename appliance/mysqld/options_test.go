@@ -99,10 +99,10 @@ func TestRefusedOptions(t *testing.T) {
 }
 
 func TestOpenAccessWarnings(t *testing.T) {
-	if said := doors(false, false, nil); said != nil {
+	if said := doors(false, false, nil, "bind-address"); said != nil {
 		t.Error(said)
 	}
-	said := strings.Join(doors(true, true, []string{"root@localhost"}), "\n")
+	said := strings.Join(doors(true, true, []string{"root@localhost"}, "bind-address"), "\n")
 	for _, want := range []string{"skip-grant-tables", "root@localhost", "bind-address"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("%q is not in %s", want, said)

@@ -83,7 +83,7 @@ func (s *Service) AssembleReplica(shard int, dir *datadir.Dir, logDir string) (e
 	}
 	m.logFailures(s.log)
 	if shard == homeShard {
-		for _, text := range append(c.Warnings, doors(false, false, c.root.unprotected(m.engine))...) {
+		for _, text := range append(c.Warnings, doors(false, false, c.root.unprotected(m.engine), "")...) {
 			s.log.Warn("[mysql] " + text)
 		}
 	}

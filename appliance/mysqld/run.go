@@ -11,8 +11,9 @@ import (
 	"time"
 )
 
-// logStartup logs the listening addresses and the warnings about options.
-func (m *Server) logStartup(c *Config, log *slog.Logger) {
+// logStartup logs the listening addresses and the warnings about options. `loopback` is the setting that keeps
+// other hosts out.
+func (m *Server) logStartup(c *Config, log *slog.Logger, loopback string) {
 	m.logFailures(log)
 	for _, text := range c.Warnings {
 		log.Warn("[mysql] " + text)
@@ -23,7 +24,7 @@ func (m *Server) logStartup(c *Config, log *slog.Logger) {
 		at, err := netip.ParseAddrPort(a.String())
 		beyond = beyond || err == nil && !at.Addr().Unmap().IsLoopback()
 	}
-	for _, text := range doors(c.OpenToAll, beyond, c.root.unprotected(m.engine)) {
+	for _, text := range doors(c.OpenToAll, beyond, c.root.unprotected(m.engine), loopback) {
 		log.Warn("[mysql] " + text)
 	}
 }
@@ -44,7 +45,7 @@ func (m *Server) runEvents(log *slog.Logger) {
 }
 
 // doors returns warnings about access without a password. `beyond` means that other hosts can reach the port.
-func doors(all, beyond bool, unprotected []string) (warnings []string) {
+func doors(all, beyond bool, unprotected []string, loopback string) (warnings []string) {
 	if all {
 		warnings = append(warnings, "skip-grant-tables: any client that connects has all privileges, without a password")
 	}
@@ -52,7 +53,7 @@ func doors(all, beyond bool, unprotected []string) (warnings []string) {
 		warnings = append(warnings, "accounts without a password: "+strings.Join(unprotected, ", ")+"; SET PASSWORD gives them one")
 	}
 	if beyond {
-		warnings = append(warnings, "other hosts reach its port; bind-address=127.0.0.1 keeps them out")
+		warnings = append(warnings, "other hosts reach its port; "+loopback+" keeps them out")
 	}
 	return warnings
 }
@@ -72,7 +73,7 @@ func (c *Config) Run(log *slog.Logger, signals chan os.Signal, attach func(*Serv
 	if err != nil {
 		return err
 	}
-	s.logStartup(c, log)
+	s.logStartup(c, log, "bind-address=127.0.0.1")
 	s.runEvents(log)
 	if c.PIDFile != "" {
 		if err := os.WriteFile(c.PIDFile, []byte(strconv.Itoa(os.Getpid())+"\n"), 0o644); err != nil {

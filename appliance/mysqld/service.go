@@ -92,7 +92,7 @@ func (s *Service) ServeOwn() error {
 		return err
 	}
 	s.accounts.Store(own.engine)
-	own.logStartup(c, s.log)
+	own.logStartup(c, s.log, "mysql.listen = ['127.0.0.1']")
 	if c.Socket == "" {
 		s.log.Info("[mysql] no Unix socket: clients must connect to 127.0.0.1, not to localhost; set mysql.socket to open a socket")
 	}
