@@ -59,6 +59,9 @@ func newSQL(code *int, stderr io.Writer) *cobra.Command {
 			} else if err != nil {
 				fmt.Fprintln(stderr, "panda: sql:", err)
 			}
+			if errors.Is(err, errNoTerminal) {
+				fmt.Fprintln(stderr, "panda: sql:", errNoTerminal)
+			}
 			if errors.Is(err, errUsage) {
 				*code = config.ExitUsage
 			} else if err != nil {
@@ -69,7 +72,7 @@ func newSQL(code *int, stderr io.Writer) *cobra.Command {
 	f := c.Flags()
 	f.StringVarP(&o.execute, "execute", "e", "", "run these `statements`, and exit")
 	f.StringVar(&o.format, "format", "table", "table, csv or json (one object per line)")
-	f.StringVarP(&o.name, "user", "u", "root", "the user to log in as; you are asked for a password if one is needed")
+	f.StringVarP(&o.name, "user", "u", "root", "the user to log in as; you are asked on the terminal for a password if one is needed")
 	f.StringVarP(&o.schema, "database", "D", "", "the current database")
 	o.flag(c, "login", "log in to the server")
 	complete(c, "format", sqlshell.Formats...)
@@ -126,6 +129,8 @@ func (o *sqlOptions) run(where string, in io.Reader, out, stderr io.Writer) erro
 
 const accessDenied = 1045
 
+var errNoTerminal = errors.New("there is no terminal to ask for a password; --login takes a file with user:password")
+
 // serviceAnswers reports whether the packaged service listens on its socket, which may be the only way for root to log
 // in.
 func serviceAnswers() bool {
@@ -133,11 +138,21 @@ func serviceAnswers() bool {
 	return err == nil && c.Close() == nil
 }
 
-// dial connects, and prompts for the password if the server requires one.
+// dial connects, and prompts for the password if the server requires one. If t is nil, it prompts on the
+// controlling terminal, since standard input may be a script.
 func (o *sqlOptions) dial(network, address string, t *sqlshell.Terminal) (*client.Conn, error) {
 	conn, err := client.Dial(context.Background(), network, address, o.name, o.password, o.schema)
-	if serverErr := (*client.Error)(nil); t == nil || o.file != "" || !errors.As(err, &serverErr) || serverErr.Code != accessDenied {
+	if serverErr := (*client.Error)(nil); o.file != "" || !errors.As(err, &serverErr) || serverErr.Code != accessDenied {
 		return conn, err
+	}
+	if t == nil {
+		if tty, openErr := os.OpenFile("/dev/tty", os.O_RDWR, 0); openErr == nil {
+			defer tty.Close()
+			t = sqlshell.NewTerminal(tty, tty, "")
+		}
+	}
+	if t == nil {
+		return nil, errors.Join(err, errNoTerminal)
 	}
 	if o.password, err = t.Password("Password of " + o.name + ": "); err != nil {
 		return nil, err

@@ -38,6 +38,7 @@
 // Processes and hosts:
 //
 //	spawn COMMAND...     like start, for a command that the page does not print
+//	on_terminal TEXT     like converse, for such a command
 //	stop [JOB]           presses Ctrl-C, or sends $signal, and then calls finish
 //	finish [JOB]         waits for the job, which must exit with $status or 0
 //	address IP [NAME]    gives this machine an address in a /24 network

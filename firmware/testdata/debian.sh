@@ -56,8 +56,8 @@ echo 'kept by panda' >"$work/greeting"
 await memccp --servers=127.0.0.1:11211 "$work/greeting"
 rm -r "$work"
 inside panda sql -e 'SELECT CURRENT_USER()' | grep root@localhost
-chroot --userspec=nobody "$root" panda sql -e 'DO 1' 2>&1 | grep 'Access denied'
-inside panda sql 127.0.0.1 -e 'DO 1' 2>&1 | grep 'Access denied'
+setsid -w chroot --userspec=nobody "$root" panda sql -e 'DO 1' 2>&1 | grep 'Access denied'
+setsid -w chroot "$root" panda sql 127.0.0.1 -e 'DO 1' 2>&1 | grep 'Access denied'
 
 # manual N runs the Nth block of commands in the page about backups, with $moment as the time to restore.
 sudo() { if [ "$1" = systemctl ]; then "$@"; else inside "$@"; fi; }

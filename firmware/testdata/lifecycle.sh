@@ -52,7 +52,7 @@ prints daemon-reload calls
 configure
 start
 write
-inside panda sql 127.0.0.1 -e 'DO 1' 2>&1 | grep 'Access denied'
+setsid -w chroot "$root" panda sql 127.0.0.1 -e 'DO 1' 2>&1 | grep 'Access denied'
 
 echo '--- an upgrade keeps the node running, and keeps the settings'
 mv "$root/etc/panda/panda.d/installation.service.toml" "$root/etc/panda/panda.d/mine.toml"

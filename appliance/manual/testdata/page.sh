@@ -135,11 +135,15 @@ start() {
 
 converse() {
 	choose "$1"
-	echo "\$ ${commands[chosen]}"
+	on_terminal "${commands[chosen]}"
+}
+
+on_terminal() {
+	echo "\$ $1"
 	rm -f $state/keyboard
 	mkfifo $state/keyboard
 	exec {keyboard}<>$state/keyboard
-	spawn sh -c 'exec script -qefc "$0" /dev/null <$1' "stty cols 200 rows 50; exec ${commands[chosen]}" $state/keyboard
+	spawn sh -c 'exec script -qefc "$0" /dev/null <$1' "stty cols 200 rows 50; exec $1" $state/keyboard
 	answered=0
 }
 
