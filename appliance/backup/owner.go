@@ -40,7 +40,7 @@ func (a *Archiver) claim() error {
 	}
 	archive, err := OpenArchive(a.Dir)
 	if err == nil && !strings.HasPrefix(string(own), archive.text) {
-		return a.refuseOtherData(ownFile)
+		return a.refuseOtherData(archive, ownFile)
 	} else if err == nil {
 		return a.checkWriter(false)
 	} else if !errors.Is(err, fs.ErrNotExist) {
@@ -62,9 +62,20 @@ func (a *Archiver) claim() error {
 	return durable.WriteFile(ownFile, text, fileMode)
 }
 
-func (a *Archiver) refuseOtherData(ownFile string) error {
+func (a *Archiver) refuseOtherData(archive *Archive, ownFile string) error {
 	return fmt.Errorf("the archive %s does not belong to the data in %s; check that the data disk is mounted, or choose a new archive folder. "+
-		"To continue the archive with this data instead, copy the archive's file %s to %s", a.Dir, filepath.Dir(ownFile), archiveName, ownFile)
+		"To continue the archive with this data instead, %s", a.Dir, filepath.Dir(ownFile), a.adoptAdvice(archive, ownFile))
+}
+
+// adoptAdvice tells how to write the archive's id to ownFile, and to the tables' file if that lacks it too.
+func (a *Archiver) adoptAdvice(archive *Archive, ownFile string) string {
+	targets := ownFile
+	if name := filepath.Join(a.TablesDir, OwnerFile); a.TablesDir != "" && name != ownFile {
+		if own, _ := os.ReadFile(name); !strings.HasPrefix(string(own), archive.text) {
+			targets += " and to " + name
+		}
+	}
+	return fmt.Sprintf("copy the archive's file %s with cp -p, which keeps its owner, to %s", archiveName, targets)
 }
 
 // claimPart refuses keys or tables that do not belong to the archive, because retention would eventually replace the
@@ -92,10 +103,10 @@ func (a *Archiver) claimPart(part string) error {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return err
 	case !strings.HasPrefix(string(own), archive.text):
-		return a.refuseOtherData(name)
+		return a.refuseOtherData(archive, name)
 	case strings.Contains(string(own), lackingLine(part)):
-		return fmt.Errorf("the data was restored without its %s, or has lost them; restore them, or choose a new archive folder. To continue %s with the current data instead, copy the archive's file %s to %s",
-			part, a.Dir, archiveName, name)
+		return fmt.Errorf("the data was restored without its %s, or has lost them; restore them, or choose a new archive folder. To continue %s with the current data instead, %s",
+			part, a.Dir, a.adoptAdvice(archive, name))
 	}
 	if err := os.Remove(filepath.Join(a.Dir, part, offName)); !errors.Is(err, fs.ErrNotExist) {
 		return err

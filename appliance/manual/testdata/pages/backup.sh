@@ -1,6 +1,7 @@
 needs redis-cli
 start_service 'mysql.version = "8.4"'
 shop | panda sql
+sql 'CREATE TRIGGER shop.noted BEFORE INSERT ON shop.orders FOR EACH ROW SET NEW.note = UPPER(NEW.note)'
 redis-cli set greeting hello
 
 # next_second sets $moment to a second that begins after all earlier changes, and waits for it.
@@ -33,16 +34,24 @@ redis-cli flushall
 
 block 'panda-data.mistake'
 fill '2026-05-01 14:29:07' "$moment"
-run
+run 1-4
+sleep 2 # the downtime must include a whole second
+run 5
 prints 4000 sql 'SELECT COUNT(*) FROM shop.orders'
 prints archived redis-cli get greeting
 await shows '^panda_archive_failing.*tables.* 0$' curl -s http://127.0.0.1:8088/metrics
+await sh -c 'panda backup --verify /var/lib/panda-archive; [ $? = 2 ]'
+shows 'has a gap' panda backup --verify /var/lib/panda-archive
 
 block '--mysql-datadir'
 fill '2026-05-01 14:29:07' "$moment"
-sql 'DROP TABLE shop.orders'
+sql 'DELETE FROM shop.orders WHERE id > 10'
 run
-panda sql <orders.sql
+
+block 'orders_old'
+run
+prints 10 sql 'SELECT COUNT(*) FROM shop.orders_old'
+prints orders sql "SELECT EVENT_OBJECT_TABLE FROM information_schema.TRIGGERS WHERE TRIGGER_NAME = 'noted'"
 prints 4000 sql 'SELECT COUNT(*) FROM shop.orders'
 
 block '--only tables'
@@ -60,6 +69,34 @@ expect 'overwrite'
 redis-cli flushall
 run
 prints hello redis-cli get greeting
+
+# A restored backup stops the archive, and the advice of the status continues it.
+systemctl stop panda
+mv /var/lib/panda/panda-data /var/lib/panda/panda-data.archived
+panda restore /backups/2026-05-01 --data /var/lib/panda/panda-data
+systemctl start panda
+await shows 'does not belong.* cp -p.*data/archive-id and to .*/mysql/archive-id' sh -c 'panda status | tr -s "\n " " "'
+for file in archive-id mysql/archive-id; do
+	cp -p /var/lib/panda-archive/ARCHIVE /var/lib/panda/panda-data/$file
+done
+for part in keys tables; do
+	await shows "^panda_archive_failing.*$part.* 0$" curl -s http://127.0.0.1:8088/metrics
+done
+
+# On a secured node, the page's panda sql commands ask for the password.
+panda secure >/dev/null
+echo 'mysql.listen = ["*"]' >/etc/panda/panda.d/listen.toml
+systemctl restart panda
+await shows 'mysql.listen = .* keeps them out' journalctl -u panda --no-pager
+refused 'Access denied' setsid -w panda sql -e 'SELECT 1'
+refused '--login' setsid -w panda sql -e 'SELECT 1'
+echo 'SELECT 6 * 7' >answer.sql
+for command in "panda sql -e 'SELECT 6 * 7'" 'panda sql <answer.sql | cat'; do
+	on_terminal "$command"
+	answer 'Password of root' "$(</etc/panda/panda.d/mysql-root-password)\r"
+	finish
+	expect '\b42\b'
+done
 
 # The unit of the .tar.gz has a dynamic user, whose directories are in /var/lib/private.
 host plain 10.0.0.2
