@@ -11,7 +11,7 @@ root_password=$(<$secrets/mysql-root-password)
 expect "$root_password"
 shows "$root_password" panda secure
 refused '' redis-cli -e ping
-refused 'Access denied' panda sql -e 'SELECT 1'
+refused 'Access denied' setsid -w panda sql -e 'SELECT 1'
 refused 'denied' sudo -u nobody cat $secrets/redis-password
 
 block 'listen.toml'
