@@ -43,18 +43,9 @@ func (p *clusterProcess) order(t *testing.T, args ...string) string {
 	return strings.TrimSpace(printed)
 }
 
-// pause sends SIGSTOP, and waits until all threads have stopped. The threads keep running until one of them handles the
-// signal.
 func (p *clusterProcess) pause(t *testing.T) {
 	t.Helper()
-	var status syscall.WaitStatus
-	err := p.Process.Signal(syscall.SIGSTOP)
-	for err == nil && !status.Stopped() || err == syscall.EINTR {
-		_, err = syscall.Wait4(p.Process.Pid, &status, syscall.WUNTRACED, nil)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	testenv.Pause(t, p.Process)
 }
 
 // launchCluster starts three nodes, and waits until each key is on two of them.

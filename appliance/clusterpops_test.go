@@ -85,7 +85,7 @@ func TestEveryKindOfPopIsPutBack(t *testing.T) {
 		}
 	}
 	popUnanswered(redis[0], popKinds[3], "")
-	nodes[0].Process.Signal(syscall.SIGSTOP)
+	nodes[0].pause(t)
 	nodes[2].Process.Signal(syscall.SIGCONT)
 	nodes[0].Process.Kill()
 	testenv.Await(t, "the job, on the next owner", func() bool { return isAnswered(redis[1], "zcount q 0.1 0.1", ":1") })

@@ -163,8 +163,13 @@ func (n *Node) Kill() { Kill(n) }
 // Stop stops the process cleanly, as an operator would.
 func (n *Node) Stop() { end(syscall.SIGTERM, n) }
 
-// Pause stops the process with SIGSTOP, until Resume.
-func (n *Node) Pause() { n.signal(syscall.SIGSTOP, false) }
+// Pause stops the process with SIGSTOP, until Resume. It returns when the process has stopped.
+func (n *Node) Pause() {
+	n.t.Helper()
+	if n.running.Swap(false) {
+		testenv.Pause(n.t, n.cmd.Process)
+	}
+}
 
 // Resume ends a Pause.
 func (n *Node) Resume() { n.signal(syscall.SIGCONT, true) }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
@@ -43,6 +44,7 @@ func TestSessionsInFailover(t *testing.T) {
 		expectText(t, idle, "USE d; DELETE FROM t; SET @v = 5, time_zone = '+03:00'; PREPARE p FROM 'SELECT COUNT(*) + ? FROM t'", "")
 		expectText(t, open, "BEGIN; INSERT INTO d.t VALUES (1000)", "")
 		expectText(t, pinned, "SELECT GET_LOCK('l', 60)", "1")
+		Rest(2 * time.Millisecond) // a session counts as idle only after this time
 		fault.begin(leader)
 		expectText(t, writer, "INSERT INTO d.t VALUES (NULL)", "")
 		expectText(t, idle, "EXECUTE p USING @v; SELECT @@time_zone, @@global.group_concat_max_len", "6\n+03:00 77")
