@@ -14,7 +14,7 @@ import (
 
 // aliveFor is the period after a leader's last reply during which the front assumes that the leader is alive. During
 // that time the front consents to a write in advance; afterwards the leader must ask first. A connection therefore
-// always survives if it was idle when its leader died.
+// survives if it had been idle for that long when its leader died.
 const aliveFor = 2 * time.Millisecond
 
 // A remote is a link to a session on another node.
