@@ -43,6 +43,14 @@ func BenchOnly(t testing.TB) {
 	}
 }
 
+// RequireTime fails a long test at its start if -timeout leaves it less time than it needs.
+func RequireTime(t *testing.T, needed time.Duration) {
+	t.Helper()
+	if deadline, ok := t.Deadline(); ok && time.Until(deadline) < needed {
+		t.Fatalf("the test needs at least %v, but -timeout leaves %v", needed, time.Until(deadline).Round(time.Second))
+	}
+}
+
 // Scale returns the size of a test: the first argument in the default tier (`make test`), and the second in the other
 // tiers.
 func Scale(gate, long int) int {

@@ -48,8 +48,10 @@ type trial struct {
 
 // TestHistories runs rounds of faults and moves for an hour.
 func TestHistories(t *testing.T) {
-	r := startTrial(t, "")
+	testenv.LongOnly(t)
 	length := time.Duration(testenv.Scale(1, 3600)) * time.Second
+	testenv.RequireTime(t, length+2*mysqlcluster.Patience) // for the last round, and the margin that Disk.Hang requires
+	r := startTrial(t, "")
 	for began := time.Now(); time.Since(began) < length || len(r.caused) < len(faults); {
 		r.runRound()
 		mysqlcluster.Rest(length*time.Duration(r.rounds)/roundsMax - time.Since(began))

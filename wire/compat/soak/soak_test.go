@@ -59,6 +59,8 @@ type soak struct {
 }
 
 func TestSoak(t *testing.T) {
+	testenv.LongOnly(t)
+	testenv.RequireTime(t, *duration)
 	s := newSoak(t)
 	random := rand.New(rand.NewPCG(testenv.Seed(t), 0))
 	stopClients := sync.OnceFunc(func() { close(s.stop); s.running.Wait() })
