@@ -209,7 +209,7 @@ func dropAccounts(c *conn, names []accountName) error {
 			}
 		}
 	}
-	return c.exec("FLUSH PRIVILEGES")
+	return reloadAccounts(c)
 }
 
 // createAccounts writes the accounts, replacing any of the same names. Privileges that the target lacks are left out.
@@ -236,6 +236,15 @@ func createAccounts(c *conn, accounts []*account) error {
 				return err
 			}
 		}
+	}
+	return reloadAccounts(c)
+}
+
+// reloadAccounts puts changes of the grant tables into effect. It leaves a server with skip-grant-tables alone, because
+// FLUSH PRIVILEGES would end that mode, and lock out its clients and the import's later connections.
+func reloadAccounts(c *conn) error {
+	if hasCode(c.exec("SHOW GRANTS"), codeOptionPrevents) {
+		return nil
 	}
 	return c.exec("FLUSH PRIVILEGES")
 }

@@ -28,7 +28,7 @@ const (
 	codeNoSuchTable         = 1146
 	codeLockWaitTimeout     = 1205
 	codeNeedsSuper          = 1227
-	codeReadOnlyServer      = 1290
+	codeOptionPrevents      = 1290 // read-only or skip-grant-tables
 	codeUnsafeRoutine       = 1418
 	codeParameterCount      = 1582
 )

@@ -36,7 +36,7 @@ func (im *importer) checkMembers(ctx context.Context, sc *schema, t *table) erro
 			found, err = im.countInAllMembers(ctx, t, c)
 		}
 		switch {
-		case hasCode(err, codeDatabaseDenied), hasCode(err, codeTableDenied), hasCode(err, codeNeedsSuper), hasCode(err, codeReadOnlyServer):
+		case hasCode(err, codeDatabaseDenied), hasCode(err, codeTableDenied), hasCode(err, codeNeedsSuper), hasCode(err, codeOptionPrevents):
 			sc.refuse(t.objectName, "a '?' in the members of column "+c.name+" may stand for another character; "+
 				"grant CREATE TEMPORARY TABLES, INSERT and SUPER to the source's account, so that the import can check")
 		case err != nil:

@@ -69,8 +69,7 @@ func (s *server) checkVersion() error {
 // account.
 func (s *server) checkPrivileges(needed ...string) error {
 	grants, err := s.column("SHOW GRANTS")
-	const skipsGrantTables = 1290
-	if hasCode(err, skipsGrantTables) {
+	if hasCode(err, codeOptionPrevents) { // skip-grant-tables
 		return nil
 	} else if err != nil {
 		return err
