@@ -258,15 +258,24 @@ func TestDamagedPageIsRefused(t *testing.T) {
 	panda(t, 0, s.restoring("--allow-inexact")...)
 }
 
-func TestUntilRefusesKeysWithoutALog(t *testing.T) {
+func TestUntilRestoresKeysAsOfTheBackup(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
 	n := startNode(t, "--data", filepath.Join(root, "data"), "--mysql", "--mysql-binary-log")
 	n.dialRedis().Call("SET", "key", "value")
 	panda(t, 0, "backup", filepath.Join(root, "backup"), "--pid", n.id)
-	restore := []string{"restore", filepath.Join(root, "backup"), "--data", filepath.Join(root, "restored"), "--until", "end"}
-	wantRefusal(t, "the keys would be restored as of the backup", restore...)
-	panda(t, 0, append(restore, "--only", "tables")...)
+	n.dialRedis().Call("SET", "key", "later")
+	restore := []string{"restore", filepath.Join(root, "backup"), "--until", "end", "--data"}
+	const warning = "WARNING: the keys are restored as of the backup"
+	if out := panda(t, 0, append(restore, filepath.Join(root, "all"))...); !strings.Contains(out, warning) {
+		t.Errorf("with the keys: %s", out)
+	}
+	if out := panda(t, 0, append(restore, filepath.Join(root, "tables"), "--only", "tables")...); strings.Contains(out, warning) {
+		t.Errorf("without the keys: %s", out)
+	}
+	if got := startNode(t, "--data", filepath.Join(root, "all"), "--mysql").dialRedis().Call("GET", "key"); !bytes.Contains(got, []byte("value")) {
+		t.Errorf("the restored key is %q", got)
+	}
 }
 
 func TestUntilReplaysSpreadShards(t *testing.T) {

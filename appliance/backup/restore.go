@@ -123,7 +123,7 @@ func (b *Backup) Restore(ctx context.Context, to Destination, p *Progress) (_ Re
 		err = fmt.Errorf("%s is inside the backup", to.Dir)
 	case to.Replay == nil:
 	case keys && (Size(b.Keys.files()) > 0 || len(b.Keys.Functions) > 0):
-		err = r.inexact("the keys would be restored as of the backup, not the --until time, since only an archive has their log. Pass --only tables to leave the keys out")
+		r.warn("WARNING: the keys are restored as of the backup, not the --until time, since only an archive has their log. --only tables leaves them out")
 	case keys:
 		r.warn("the backup has no keys, and keys that were written later are not in the binary log")
 	}

@@ -34,7 +34,7 @@ or end. Keys, tables and users are restored as they were when that second began.
 
 With a backup, --until applies the server's binary log to the tables. Its value is a time, a
 position (bin.000007:1234), or end. With a time, the replay stops before the first transaction
-at or after that time.
+at or after that time. Keys stay as they were at the backup.
 
 The restore fails if the backup is damaged or incomplete, the log has a gap, or the
 destination has data. It also fails if the result might differ from the server's data,
