@@ -49,6 +49,11 @@ sql 'DELETE FROM shop.orders WHERE id > 10'
 run
 
 block 'orders_old'
+sql 'CREATE TABLE shop.orders_old (n INT)'
+status=1 run 1
+expect 1050
+prints 10 sql 'SELECT COUNT(*) FROM shop.orders' # a failed copy drops nothing
+sql 'DROP TABLE shop.orders_old'
 run
 prints 10 sql 'SELECT COUNT(*) FROM shop.orders_old'
 prints orders sql "SELECT EVENT_OBJECT_TABLE FROM information_schema.TRIGGERS WHERE TRIGGER_NAME = 'noted'"
