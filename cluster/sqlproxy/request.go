@@ -227,11 +227,6 @@ func appendValues(dst []byte, row []values.Value) []byte {
 
 // decodeValues decodes a row, reusing the memory of the given slice.
 func decodeValues(r *varbin.Reader, row []values.Value) []values.Value {
-	defer func() {
-		if recover() != nil { // values.Decode does not check its input
-			r.Fail()
-		}
-	}()
 	row = row[:0]
 	for i := range r.Count() {
 		row = append(row, values.Value{})

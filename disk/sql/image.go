@@ -250,6 +250,9 @@ func (r *Route) importRecord(kind byte, name string, in *varbin.Reader, transact
 		if err != nil {
 			return err
 		}
+		if before := s.prepared[name]; before != nil {
+			before.uncount()
+		}
 		s.prepared[name] = p
 	}
 	return in.Err()
@@ -263,6 +266,10 @@ func (r *Route) importStatementRecord(in *varbin.Reader, transaction Transaction
 	s.evalSession.FoundRows, s.evalSession.RowCount = in.Int(), in.Int()
 	s.variables.ImportStatementFields(in)
 	global, level, access := accounts.Privileges(in.Uint()), disk.Isolation(in.Uint()), ast.AccessMode(in.Uint())
+	if level > disk.Serializable || access > ast.ReadOnly {
+		in.Fail()
+		return
+	}
 	s.variables.Microseconds = uint32(in.Uint())
 	ended := wasActive && transaction == NoTransaction // the isolation level and the access mode applied only to the transaction that has ended
 	if !ended && !s.txn.Active() {                     // an active session has kept its part of a Roaming transaction open
@@ -307,6 +314,9 @@ func (s *Session) restorePrepared(in *varbin.Reader) (p *Prepared, err error) {
 	p.text = bytes.Clone(in.Bytes())
 	if in.More() { // earlier releases send no expectations
 		p.expected = bytes.Clone(in.Bytes())
+	}
+	if err := in.Err(); err != nil {
+		return nil, err
 	}
 	options := programs.ParserOptions(p.dialect.mode, p.dialect.charset)
 	options.Personality, options.FoldNames = s.evalSession.Personality, s.evalSession.FoldNames

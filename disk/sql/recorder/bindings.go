@@ -123,16 +123,11 @@ func appendBindings(dst []byte, h binlog.Header, keepsFractions, keepsBoundTypes
 var errBindings = fmt.Errorf("%w: @%s cannot be decoded", binlog.ErrCorrupt, bindingsVariable)
 
 // LoggedBindings returns the bindings among the user variables of a logged statement, or nil if it has none.
-func LoggedBindings(variables []binlog.UserVar, text []byte) (_ *Bindings, err error) {
+func LoggedBindings(variables []binlog.UserVar, text []byte) (*Bindings, error) {
 	at := slices.IndexFunc(variables, func(v binlog.UserVar) bool { return v.Name == bindingsVariable })
 	if at < 0 {
 		return nil, nil
 	}
-	defer func() {
-		if recover() != nil { // the decoder of values trusts its input
-			err = errBindings
-		}
-	}()
 	var all Bindings
 	var edits []edit
 	in := varbin.NewReader(slices.Clip(variables[at].Value))

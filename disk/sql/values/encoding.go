@@ -84,7 +84,8 @@ func byteOf(b bool) byte {
 	return 0
 }
 
-// Decode reads a value written by AppendEncoded. A string points into src.
+// Decode reads a value written by AppendEncoded. A string points into src. Decode trusts its input, so bytes from
+// another process must go through ReadMessage.
 func Decode(src []byte) (v Value, rest []byte) {
 	number := func() uint64 {
 		n, size := binary.Uvarint(src)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/jsondoc"
 	"github.com/pandabeardb/panda/internal/varbin"
 )
 
@@ -17,17 +18,33 @@ func (v *Value) AppendMessage(dst []byte) []byte {
 	return varbin.AppendUints(plain.AppendEncoded(dst), uint64(v.detail), uint64(v.charset))
 }
 
-// ReadMessage reads a value. The value's text points into the message.
+// ReadMessage reads a value, or NULL after an error. The value's text points into the message.
 func (v *Value) ReadMessage(r *varbin.Reader) {
-	if *v = (Value{}); !r.More() {
-		r.Fail()
-		return
-	}
+	defer func() {
+		if recover() != nil || r.Err() != nil || !v.isWellFormed() { // Decode panics at a field that exceeds the message
+			*v = Value{}
+			r.Fail()
+		}
+	}()
 	r.Consume(func(src []byte) (rest []byte) {
 		*v, rest = Decode(src)
 		return rest
 	})
 	v.detail, v.charset = uint8(r.Uint()), uint16(r.Uint())
+}
+
+// isWellFormed reports whether a decoded value has the parts that its kind needs.
+func (v *Value) isWellFormed() bool {
+	switch d := v.decimal; {
+	case v.Kind > Time || v.fraction > disk.FractionMax:
+		return false
+	case d == nil && v.Kind == DecimalKind || d != nil && d.intWords()+d.fractionWords() > decimalWords:
+		return false
+	case v.isJSON:
+		_, err := jsondoc.Open(v.ownedBytes()[len(v.text):])
+		return err == nil && v.bits > 0
+	}
+	return true
 }
 
 // AppendMessage appends the type for ReadMessage.

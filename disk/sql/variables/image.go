@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/internal/varbin"
 )
 
@@ -41,8 +42,13 @@ func (s *Session) ImportImage(r *varbin.Reader) {
 	for r.More() {
 		a := DecodeAssignment(r)
 		if i, known := indexes[a.name]; known {
-			want[i] = a.value
+			if want[i] = a.value; !s.global.canHold(i, a.value) {
+				r.Fail()
+			}
 		}
+	}
+	if r.Err() != nil {
+		return
 	}
 	for i := range index(len(sysVars)) {
 		if inImage(i) && s.get(i) != want[i] {
@@ -50,6 +56,18 @@ func (s *Session) ImportImage(r *varbin.Reader) {
 		}
 	}
 	s.BigSelects = bigSelects
+}
+
+// canHold reports whether this server has the member of an enumeration, or the time zone, that a decoded value names.
+func (g *Global) canHold(i index, value setting) (ok bool) {
+	switch k := g.kindOf(i).(type) {
+	case enumKind:
+		return value.number < uint64(len(k))
+	case timeZoneKind:
+		_, _, ok = values.ParseTimeZone(value.text)
+		return ok
+	}
+	return true
 }
 
 // AppendStatementFields appends the variables that statements change without SET.
@@ -105,9 +123,9 @@ func (g *Global) Assignment(name string) Assignment {
 	return Assignment{sysVars[aliasTargets[i]].name, g.get(i)}
 }
 
-// Assign sets a global value, unless the variable has it already or this release lacks the variable.
+// Assign sets a global value, unless the variable has it already or this release lacks the variable or the value.
 func (g *Global) Assign(a Assignment) {
-	if i, known := indexes[a.name]; known && g.get(i) != a.value {
+	if i, known := indexes[a.name]; known && g.get(i) != a.value && g.canHold(i, a.value) {
 		g.set(i, replacing(i, a.value))
 	}
 }

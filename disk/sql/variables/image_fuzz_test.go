@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/internal/varbin"
 )
 
@@ -21,6 +22,7 @@ func FuzzValues(f *testing.F) {
 		f.Add(uint16(indexes[name]), []byte(option))
 	}
 	f.Add(uint16(0), g.NewSession(1).AppendImage(nil))
+	f.Add(uint16(0), Assignment{"tx_isolation", setting{number: 9}}.AppendEncoded([]byte{0, 8}))
 	f.Fuzz(func(t *testing.T, which uint16, data []byte) {
 		name := sysVars[int(which)%len(sysVars)].name
 		if printed, err := Normalize(name, string(data)); err == nil {
@@ -31,6 +33,7 @@ func FuzzValues(f *testing.F) {
 		carry := func(image []byte) ([]byte, error) {
 			s, in := g.NewSession(1), varbin.NewReader(image)
 			s.ImportImage(&in)
+			s.Each(ast.ScopeSession, func(_, _ string) {})
 			return s.AppendImage(nil), in.Err()
 		}
 		if image, err := carry(data); err == nil {
