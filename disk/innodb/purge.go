@@ -19,7 +19,7 @@ type undoHistory struct {
 	logs      []committedLog // oldest first
 	sharing   bool           // small commits append to the last log
 	number    uint64         // the number of the shared log's next undo record
-	position  undo.Pointer   // how far the first log has been purged; 0 if its purge has not started
+	position  undo.Position  // how far the first log has been purged; zero if its purge has not started
 	purger    background
 	notBefore time.Time // only the purger uses it
 }
@@ -158,37 +158,37 @@ func (p *purge) slice(m *mtr) (publish func(), err error) {
 		return nil, nil
 	}
 	log, at := h.logs[0].Log, h.position
-	if h.sharing = h.sharing && len(h.logs) > 1; at == 0 && log.NeedsPurge {
+	if h.sharing = h.sharing && len(h.logs) > 1; at.IsZero() && log.NeedsPurge {
 		at = log.Start()
 	}
-	for full := false; at != 0 && p.wanted == 0 && !full; full = m.isFull() {
+	for full := false; !at.IsZero() && p.wanted == 0 && !full; full = m.isFull() {
 		if at, err = p.step(m, at); err != nil {
 			return nil, err
 		}
 	}
-	if at != 0 {
+	if !at.IsZero() {
 		return func() { h.position = at }, nil
 	}
 	return func() {
-		h.logs, h.position = h.logs[1:], 0
+		h.logs, h.position = h.logs[1:], undo.Position{}
 		p.schedulePurge()
 	}, m.undo.Free(log)
 }
 
-// step purges the record at a position of a log, and returns the next position, or 0 at the end.
-func (p *purge) step(m *mtr, from undo.Pointer) (next undo.Pointer, err error) {
+// step purges the record at a position of a log, and returns the next position, which is zero at the end.
+func (p *purge) step(m *mtr, from undo.Position) (next undo.Position, err error) {
 	data, pinned, err := m.Read(p.engine.system, from.Page())
 	if err != nil {
-		return 0, err
+		return next, err
 	}
 	defer releaseIfPinned(pinned)
-	at, found := undo.Seek(data, from)
+	at, found, err := undo.Seek(data, from)
 	if !found {
-		return at, nil
+		return at, err
 	}
 	r := &m.undoRecord
-	if err = r.ParseHead(data, at); err != nil {
-		return 0, err
+	if err = r.ParseHead(data, at.Pointer); err != nil {
+		return next, err
 	}
 	if r.NeedsPurge() {
 		l, known := p.tables[r.TableID]
@@ -197,7 +197,7 @@ func (p *purge) step(m *mtr, from undo.Pointer) (next undo.Pointer, err error) {
 			return at, nil
 		}
 		if l != nil {
-			err = m.purgeRecord(l, data, at)
+			err = m.purgeRecord(l, data, at.Pointer)
 			if !slices.Contains(m.purged, l) {
 				m.purged = append(m.purged, l)
 			}

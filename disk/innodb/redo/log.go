@@ -87,6 +87,10 @@ func (l *Log) read() (err error) {
 	if l.checkpoint.Offset >= int64(len(l.files))*l.fileBytes {
 		return fmt.Errorf("%w: its checkpoint is beyond %s", ErrDamaged, fileName(len(l.files)-1))
 	}
+	if at := int64(l.checkpoint.LSN % page.LogBlock); at < page.LogBlockStart || at > page.LogBlockEnd ||
+		at != l.checkpoint.Offset%page.LogBlock || l.checkpoint.Offset%l.fileBytes < page.LogHead {
+		return fmt.Errorf("%w: its checkpoint does not point to a record", ErrDamaged)
+	}
 	l.origin, l.lsn, l.synced = l.checkpoint, l.checkpoint.LSN, l.checkpoint.LSN
 	l.end.Store(l.lsn)
 	l.checkpointed.Store(l.lsn)

@@ -15,6 +15,9 @@ type Allocator struct {
 	err   error
 }
 
+// addressOffsetMax leaves room in the page for an inode, the largest structure that an address refers to.
+const addressOffsetMax = page.Size - page.TrailerSize - (page.InodeFragArray + 4*page.InodeFragSlots)
+
 var errExtents = errors.New("the space's lists of free pages are broken")
 
 // Err is the first error.
@@ -26,7 +29,7 @@ func (a *Allocator) at(place page.Address) []byte {
 	if err == nil {
 		err = a.W.Misses.checkReservation(a.Space)
 	}
-	if err != nil || place.Offset < page.DataOffset || place.Offset > page.Size-page.TrailerSize {
+	if err != nil || place.Offset < page.DataOffset || place.Offset > addressOffsetMax {
 		a.fail(err)
 		return make([]byte, page.Size)
 	}

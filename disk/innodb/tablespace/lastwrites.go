@@ -59,8 +59,9 @@ func openLastWrites(folder dio.FS, mode dio.Mode) (*LastWrites, error) {
 	w, be := &LastWrites{file: f, spaces: map[uint32]lastWrite{}}, binary.BigEndian
 	for slot := range len(data) / slotSize {
 		b := data[slot*slotSize:]
-		if id := be.Uint32(b); be.Uint32(b[slotSumAt:]) == crc32.ChecksumIEEE(b[:slotSumAt]) && w.spaces[id].lsn == 0 {
-			w.spaces[id] = lastWrite{slot, be.Uint32(b[4:]), be.Uint64(b[8:])}
+		id, last := be.Uint32(b), lastWrite{slot, be.Uint32(b[4:]), be.Uint64(b[8:])}
+		if be.Uint32(b[slotSumAt:]) == crc32.ChecksumIEEE(b[:slotSumAt]) && last.lsn != 0 && w.spaces[id].lsn == 0 {
+			w.spaces[id] = last
 		} else {
 			w.free = append(w.free, slot)
 		}

@@ -99,8 +99,10 @@ func (a *Allocator) dropSegment(s page.Segment) {
 		}
 	}
 	for _, at := range []int{page.InodeFree, page.InodeNotFull, page.InodeFull} {
-		for list := inode[at:]; a.err == nil && page.FirstNode(list).Page != page.None; {
-			a.freeExtent(page.FirstNode(list).OfNode(), list)
+		for list, freed := inode[at:], uint32(0); a.err == nil && page.FirstNode(list).Page != page.None; freed++ {
+			if a.freeExtent(page.FirstNode(list).OfNode(), list); freed > page.Uint32(a.header(page.SpacePages)) { // the list has a cycle
+				a.fail(nil)
+			}
 		}
 	}
 	d, err := a.W.Modify(a.Space, s.Page)

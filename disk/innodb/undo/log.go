@@ -209,10 +209,14 @@ func (w *Writer) Top(l *Log) (p []byte, at Pointer, err error) {
 	switch {
 	case free < pageRecords || free > recordsEnd:
 		return nil, 0, ErrCorrupt
-	case free == get16(d.Data, pageStart):
+	case free == get16(d.Data, pageStart) && l.last == l.first:
 		return nil, 0, nil
 	}
-	return d.Data, newPointer(l.insert, l.last, get16(d.Data, free-2)), nil
+	start := get16(d.Data, free-2)
+	if start < get16(d.Data, pageStart) || start >= free || get16(d.Data, start) != free {
+		return nil, 0, ErrCorrupt
+	}
+	return d.Data, newPointer(l.insert, l.last, start), nil
 }
 
 // Pop removes the record that Top has returned.
@@ -222,6 +226,10 @@ func (w *Writer) Pop(l *Log, p []byte, at Pointer) error {
 		return nil
 	}
 	a := w.allocator()
+	previous := a.At(page.Address{Page: page.Uint32(p[pageNode:]), Offset: pageNode})
+	if a.Err() == nil && page.NextNode(previous).Page != l.last { // the rollback would continue in another log
+		return ErrCorrupt
+	}
 	pages := a.At(page.Address{Page: l.first, Offset: segmentPages})
 	page.Unlink(pages, page.Address{Page: l.last, Offset: pageNode}, a.At)
 	a.FreePage(segmentOf(a, l), l.last)
@@ -268,25 +276,38 @@ func (w *Writer) Free(l Log) error {
 	return a.Err()
 }
 
+// A Position is a place in a walk through a log, from its first record to its last.
+type Position struct {
+	Pointer
+	previous uint32 // the page that the walk has come from; a page has one predecessor, so no page is entered twice
+}
+
+// IsZero reports whether p is the zero value, which Seek returns at the end of a log.
+func (p Position) IsZero() bool { return p == Position{} }
+
 // Start returns the position before a log's first record, for Seek.
-func (l *Log) Start() Pointer { return newPointer(false, l.first, 0) }
+func (l *Log) Start() Position { return Position{newPointer(false, l.first, 0), page.None} }
 
 // Seek returns the position of the first record at or after the position `from`. p is the page that contains `from`. If
-// that page has no further record, Seek returns a position in the next page to seek from, and `found` is false. At the
-// end of the log it returns 0.
-func Seek(p []byte, from Pointer) (at Pointer, found bool) {
+// that page has no further record, Seek returns a position in the next page to seek from, and `found` is false.
+func Seek(p []byte, from Position) (at Position, found bool, err error) {
+	if page.TypeOf(p) != page.TypeUndo || page.Uint32(p[pageNode:]) != from.previous {
+		return at, false, ErrCorrupt
+	}
 	offset := from.offset()
 	if offset == 0 {
 		offset = get16(p, logStart)
 	}
 	if offset < get16(p, pageFree) {
-		return newPointer(false, from.Page(), offset), true
+		return Position{newPointer(false, from.Page(), offset), from.previous}, true, nil
 	}
 	if next := page.NextNode(p[pageNode:]).Page; next != page.None {
-		return newPointer(false, next, pageRecords), false
+		at = Position{newPointer(false, next, pageRecords), from.Page()}
 	}
-	return 0, false
+	return at, false, nil
 }
 
 // After returns the position after a record that has been parsed from the page p.
-func After(p []byte, at Pointer) Pointer { return newPointer(false, at.Page(), get16(p, at.offset())) }
+func After(p []byte, at Position) Position {
+	return Position{newPointer(false, at.Page(), get16(p, at.offset())), at.previous}
+}

@@ -48,8 +48,19 @@ func Recover(system *tablespace.Space) (found Found, err error) {
 			}
 		}
 	}
-	err = found.addHistory(system, p.Data[rollbackHistory:])
+	if err = found.addHistory(system, p.Data[rollbackHistory:]); err == nil && found.hasCycle() {
+		err = ErrCorrupt
+	}
 	return found, err
+}
+
+// hasCycle reports whether the history list has a cycle, which would make the purge free a log twice.
+func (f *Found) hasCycle() bool {
+	firsts := map[uint32]bool{}
+	for _, l := range f.History {
+		firsts[l.first] = true
+	}
+	return len(firsts) < len(f.History)
 }
 
 func parseLog(p []byte, slot int) Log {

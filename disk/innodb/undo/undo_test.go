@@ -46,15 +46,21 @@ func newWriter(t testing.TB) *Writer {
 	return w
 }
 
-// restart returns what Recover finds in a file with the Writer's pages.
-func (w *Writer) restart() Found {
-	folder, image := diotest.New(), make([]byte, spacePages*page.Size)
+// image returns a file with the Writer's pages.
+func (w *Writer) image() []byte {
+	image := make([]byte, spacePages*page.Size)
 	for id, d := range w.Pages.Copies {
 		p := image[int(id.No)*page.Size:][:page.Size]
 		copy(p, d.Data)
 		page.Stamp(p, 1)
 	}
-	must(must(folder.Open("ibdata1", dio.Create)).WriteAt(image, 0))
+	return image
+}
+
+// restart returns what Recover finds in the Writer's image.
+func (w *Writer) restart() Found {
+	folder := diotest.New()
+	must(must(folder.Open("ibdata1", dio.Create)).WriteAt(w.image(), 0))
 	return must(Recover(must(tablespace.Open(buffer.New(16<<20), folder, []string{"ibdata1"}, dio.ReadOnly, false))))
 }
 
@@ -175,17 +181,13 @@ func TestLogsAcrossPages(t *testing.T) {
 
 	for _, log := range []*Log{&shared, &updates} { // a purge
 		left := records[log]
-		for at, found := log.Start(), false; at != 0; {
-			p := must(w.Pages.Modify(w.System, at.Page())).Data
-			if at, found = Seek(p, at); found {
-				wantRecord(t, p, at, left[0])
-				at, left = After(p, at), left[1:]
-			}
-		}
+		must(0, w.purge(*log, func(at Pointer) {
+			wantRecord(t, must(w.Pages.Modify(w.System, at.Page())).Data, at, left[0])
+			left = left[1:]
+		}))
 		if len(left) > 0 {
 			t.Fatalf("the purge missed %d records", len(left))
 		}
-		must(0, w.Free(*log))
 	}
 	wantFound(nil)
 	if size := page.Uint32(must(w.Pages.Modify(w.System, w.Rollback)).Data[rollbackHistorySize:]); size != 0 {
