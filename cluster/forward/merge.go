@@ -19,8 +19,8 @@ const (
 	mergeSum              // adds integers
 	mergeList             // makes an array of the replies
 	mergeSame             // all replies are equal
-	mergeArray            // concatenates arrays
-	mergeKeys             // likewise, but omits keys that the replying node does not own
+	mergeArray            // concatenates arrays of one element each
+	mergeKeys             // concatenates arrays, but omits keys that the replying node does not own
 	mergeScan             // a single SCAN reply; at the end of a node's scan, the returned cursor points to the next node
 	mergeSkip             // drops the replies that precede the reply to EXEC
 	mergeCounts           // adds the counts in arrays of names and counts
@@ -36,7 +36,7 @@ func writeRedis(out *wire.Out, parts []*part) {
 			return
 		}
 	}
-	w := resp.Writer{Buf: out.Buf}
+	w, ok := resp.Writer{Buf: out.Buf, RESP3: Protocol(first.target.Protocol) == Redis3}, true
 	switch first.merge {
 	case mergeList:
 		w.Array(len(parts))
@@ -44,24 +44,15 @@ func writeRedis(out *wire.Out, parts []*part) {
 			w.Buf = append(w.Buf, p.call.Reply...)
 		}
 	case mergeSum:
-		sum := int64(0)
-		for _, p := range parts {
-			n, _ := resp.ParseInt(bytes.TrimRight(p.call.Reply[1:], "\r\n"))
-			sum += n
-		}
-		w.Int(sum)
+		ok = writeSum(&w, parts)
 	case mergeArray, mergeKeys:
-		mark, n := w.Mark(), 0
-		for _, p := range parts {
-			n += p.writeElements(&w)
-		}
-		w.InsertArray(mark, n)
+		ok = writeElements(&w, parts)
 	case mergeCounts:
-		writeCounts(&w, parts)
+		ok = writeCounts(&w, parts)
 	case mergeUnion:
-		writeUnion(&w, parts)
+		ok = writeUnion(&w, parts)
 	case mergeScan:
-		first.writeScan(&w)
+		ok = first.writeScan(&w)
 	case mergeSkip:
 		reply := first.call.Reply
 		for range first.skip {
@@ -71,21 +62,51 @@ func writeRedis(out *wire.Out, parts []*part) {
 	default:
 		w.Buf = append(w.Buf, first.call.Reply...)
 	}
+	if !ok {
+		w.Buf = append(w.Buf[:len(out.Buf)], redisMalformed...)
+	}
 	out.Buf = w.Buf
 }
 
+// elements returns the elements of a part's reply. ok is false unless the reply is one complete aggregate.
+func (p *part) elements() (list []resp.Value, ok bool) {
+	v, n, _ := resp.ParseValue(p.call.Reply)
+	return v.Values, n == len(p.call.Reply) && (v.Kind == '*' || v.Kind == '~' || v.Kind == '%')
+}
+
+// writeSum adds integer replies. Like the following functions, it returns false if a reply has another form.
+func writeSum(w *resp.Writer, parts []*part) bool {
+	sum := int64(0)
+	for _, p := range parts {
+		digits, isWhole := bytes.CutSuffix(p.call.Reply[1:], []byte("\r\n"))
+		n, ok := resp.ParseInt(digits)
+		if !ok || !isWhole || p.call.Reply[0] != ':' {
+			return false
+		}
+		sum += n
+	}
+	w.Int(sum)
+	return true
+}
+
 // writeCounts writes the reply to PUBSUB NUMSUB.
-func writeCounts(w *resp.Writer, parts []*part) {
+func writeCounts(w *resp.Writer, parts []*part) bool {
 	var sums []resp.Value
 	for _, p := range parts {
-		v, _, _ := resp.ParseValue(p.call.Reply)
-		if sums == nil {
-			sums = v.Values
+		list, ok := p.elements()
+		if !ok || p != parts[0] && len(list) != len(sums) {
+			return false
+		}
+		if p == parts[0] {
+			sums = list
 			continue
 		}
-		for i := 1; i < min(len(sums), len(v.Values)); i += 2 {
-			a, _ := resp.ParseInt(sums[i].Text)
-			b, _ := resp.ParseInt(v.Values[i].Text)
+		for i := 1; i < len(sums); i += 2 {
+			a, isCount := resp.ParseInt(sums[i].Text)
+			b, ok := resp.ParseInt(list[i].Text)
+			if !isCount || !ok || sums[i].Kind != ':' {
+				return false
+			}
 			sums[i].Text = strconv.AppendInt(nil, a+b, 10)
 		}
 	}
@@ -93,14 +114,18 @@ func writeCounts(w *resp.Writer, parts []*part) {
 	for _, v := range sums {
 		w.Value(v)
 	}
+	return true
 }
 
 // writeUnion writes the reply to PUBSUB CHANNELS.
-func writeUnion(w *resp.Writer, parts []*part) {
+func writeUnion(w *resp.Writer, parts []*part) bool {
 	mark, seen := w.Mark(), map[string]bool{}
 	for _, p := range parts {
-		list, _, _ := resp.ParseValue(p.call.Reply)
-		for _, v := range list.Values {
+		list, ok := p.elements()
+		if !ok {
+			return false
+		}
+		for _, v := range list {
 			if !seen[string(v.Text)] {
 				seen[string(v.Text)] = true
 				w.Value(v)
@@ -108,6 +133,7 @@ func writeUnion(w *resp.Writer, parts []*part) {
 		}
 	}
 	w.InsertArray(mark, len(seen))
+	return true
 }
 
 // redisError returns the error reply for a part, or nil if it succeeded.
@@ -127,13 +153,18 @@ func (p *part) redisError() []byte {
 	return nil
 }
 
-// writeElements writes the elements of an array reply.
-func (p *part) writeElements(w *resp.Writer) (n int) {
-	v, _, err := resp.ParseValue(p.call.Reply)
-	if err != nil {
-		return 0
+// writeElements concatenates array replies.
+func writeElements(w *resp.Writer, parts []*part) bool {
+	mark, n := w.Mark(), 0
+	for _, p := range parts {
+		list, ok := p.elements()
+		if !ok || parts[0].merge == mergeArray && len(list) != 1 {
+			return false
+		}
+		n += p.writeOwned(w, list)
 	}
-	return p.writeOwned(w, v.Values)
+	w.InsertArray(mark, n)
+	return true
 }
 
 func (p *part) writeOwned(w *resp.Writer, list []resp.Value) (n int) {
@@ -147,13 +178,15 @@ func (p *part) writeOwned(w *resp.Writer, list []resp.Value) (n int) {
 }
 
 // writeScan writes the reply to SCAN.
-func (p *part) writeScan(w *resp.Writer) {
-	v, _, err := resp.ParseValue(p.call.Reply)
-	if err != nil || len(v.Values) != 2 {
-		w.Error("ERR unexpected reply from another node")
-		return
+func (p *part) writeScan(w *resp.Writer) bool {
+	list, ok := p.elements()
+	if !ok || len(list) != 2 {
+		return false
 	}
-	cursor, _ := resp.ParseCursor(v.Values[0].Text)
+	cursor, ok := resp.ParseCursor(list[0].Text)
+	if !ok {
+		return false
+	}
 	if cursor != 0 {
 		cursor |= uint64(p.node) << scanShift
 	} else {
@@ -162,5 +195,6 @@ func (p *part) writeScan(w *resp.Writer) {
 	w.Array(2)
 	w.BulkString(resp.FormatCursor(cursor))
 	mark := w.Mark()
-	w.InsertArray(mark, p.writeOwned(w, v.Values[1].Values))
+	w.InsertArray(mark, p.writeOwned(w, list[1].Values))
+	return true
 }

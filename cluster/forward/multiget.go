@@ -157,6 +157,9 @@ func (p *part) writeNext(out *wire.Out) (broken bool) {
 	n := valueLen(b, key)
 	switch {
 	case n > 0:
+	case n < 0 || len(b) == 0:
+		p.writeError(out, statusAway, textMalformed)
+		return true
 	case bytes.HasPrefix(b, valueHead) || bytes.Equal(b, listEnd):
 		return false // it is a miss
 	default:
@@ -174,17 +177,26 @@ func (p *part) writeNext(out *wire.Out) (broken bool) {
 
 var valueHead = []byte("VALUE ")
 
-// valueLen returns the length of key's VALUE block at the start of b, or 0 if b starts with something else.
+// valueLen returns the length of key's VALUE block at the start of b, or 0 if b starts with something else. It
+// returns -1 if the block is malformed.
 func valueLen(b, key []byte) int {
 	at := len(valueHead) + len(key)
 	if len(b) <= at || b[at] != ' ' || !bytes.HasPrefix(b, valueHead) || !bytes.Equal(b[len(valueHead):at], key) {
 		return 0
 	}
-	for at++; b[at] != ' '; at++ { // the flags
+	for at++; at < len(b) && b[at] != ' '; at++ { // the flags
 	}
 	n := 0
-	for at++; b[at] >= '0' && b[at] <= '9'; at++ {
+	for at++; at < len(b) && b[at] >= '0' && b[at] <= '9' && n < len(b); at++ {
 		n = 10*n + int(b[at]-'0')
 	}
-	return at + bytes.IndexByte(b[at:], '\n') + 1 + n + len("\r\n")
+	if at >= len(b) {
+		return -1
+	}
+	line := bytes.IndexByte(b[at:], '\n')
+	end := at + line + 1 + n + len("\r\n")
+	if line < 0 || end > len(b) || string(b[end-2:end]) != "\r\n" {
+		return -1
+	}
+	return end
 }

@@ -55,9 +55,10 @@ type part struct {
 
 // Texts of errors that only a cluster has.
 const (
-	textAway    = "SERVER_ERROR the node that has this key cannot be reached\r\n"
-	textUnknown = "SERVER_ERROR the connection to the node that has this key broke\r\n"
-	textLarge   = "SERVER_ERROR object too large for cache\r\n"
+	textAway      = "SERVER_ERROR the node that has this key cannot be reached\r\n"
+	textUnknown   = "SERVER_ERROR the connection to the node that has this key broke\r\n"
+	textLarge     = "SERVER_ERROR object too large for cache\r\n"
+	textMalformed = "SERVER_ERROR unexpected reply from another node\r\n"
 
 	statusAway = binary.Status(0x86) // PROTOCOL_BINARY_RESPONSE_ETMPFAIL
 )

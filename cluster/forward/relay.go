@@ -21,10 +21,11 @@ const (
 
 // Error replies for proxied requests.
 const (
-	redisAway   = "-ERR the node that has this key cannot be reached\r\n"
-	redisBroken = "-ERR the connection to the node that has this key broke\r\n"
-	redisMixed  = "-EXECABORT Transaction discarded because its keys are on another node, and it has a command that concerns this node or connection.\r\n"
-	redisNoACL  = "-ERR the node that has this key runs an older version, which cannot apply the user's ACL to this command\r\n"
+	redisAway      = "-ERR the node that has this key cannot be reached\r\n"
+	redisBroken    = "-ERR the connection to the node that has this key broke\r\n"
+	redisMalformed = "-ERR unexpected reply from another node\r\n"
+	redisMixed     = "-EXECABORT Transaction discarded because its keys are on another node, and it has a command that concerns this node or connection.\r\n"
+	redisNoACL     = "-ERR the node that has this key runs an older version, which cannot apply the user's ACL to this command\r\n"
 )
 
 // broadcastCommands maps the commands that run on all nodes to how their replies are merged.

@@ -69,14 +69,18 @@ func FuzzValue(f *testing.F) {
 	f.Add([]byte("*2\r\n$1\r\na\r\n:12\r\n"))
 	f.Add([]byte("%1\r\n+a\r\n~2\r\n,1.5\r\n_\r\n"))
 	f.Add([]byte("$-1\r\n*-1\r\n=5\r\ntxt:a\r\n"))
+	f.Add([]byte("$9223372036854775807\r\n"))
+	f.Add([]byte("%4611686018427387904\r\n"))
+	f.Add([]byte("=1\r\na\r\n"))
 	f.Fuzz(func(t *testing.T, in []byte) {
-		_, n, err := ParseValue(in)
+		v, n, err := ParseValue(in)
 		if n < 0 || n > len(in) || n > 0 && err != nil {
 			t.Fatalf("%d of %d bytes, error %v", n, len(in), err)
 		}
 		if n == 0 {
 			return
 		}
+		new(Writer).Value(v)
 		for short := range n {
 			if _, m, err := ParseValue(in[:short]); m != 0 || err != nil {
 				t.Fatalf("the first %d of its %d bytes were parsed as %d bytes, error %v", short, n, m, err)

@@ -1,6 +1,9 @@
 package resp
 
-import "bytes"
+import (
+	"bytes"
+	"math"
+)
 
 // A Value is a parsed reply. Kind is its first byte on the wire.
 type Value struct {
@@ -40,7 +43,7 @@ func parseValue(src []byte, depth int) (v Value, n int, err error) {
 	case size == -1 && ok:
 		v.Null, v.Text = true, nil
 		return v, n, nil
-	case !ok || size < 0:
+	case !ok || size < 0 || size > math.MaxInt64/2 || v.Kind == '=' && size < int64(len("txt:")):
 		return v, 0, errValue
 	case v.Kind == '$' || v.Kind == '=':
 		if int64(len(src)-n) < size+2 {
