@@ -54,7 +54,10 @@ func readIdentity(dir string) (*identity, error) {
 		return nil, err
 	}
 	i := &identity{}
-	if err := json.Unmarshal(b, i); err != nil {
+	if err = json.Unmarshal(b, i); err == nil && (i.ID == 0 || i.Cluster == "") {
+		err = errors.New("the file names no node or no cluster")
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", filepath.Join(dir, identityFile), err)
 	}
 	return i, nil

@@ -79,9 +79,12 @@ type disk struct {
 
 // openDisk creates the folder, with a new identity, if it is missing.
 func openDisk(path string) (*disk, error) {
-	d := &disk{path: path, Bootstraps: map[uint64]consensus.ID{}}
+	d := &disk{path: path}
 	if err := errors.Join(durable.MkdirAll(path, folderMode), readJSON(filepath.Join(path, diskFile), d)); err != nil {
 		return nil, err
+	}
+	if d.Bootstraps == nil {
+		d.Bootstraps = map[uint64]consensus.ID{}
 	}
 	entries, err := os.ReadDir(path)
 	for _, e := range entries {

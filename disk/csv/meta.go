@@ -40,6 +40,7 @@ func readMeta(folder dio.FS, path string) (m meta) {
 		return m
 	}
 	m.rows, m.closed = int64(binary.LittleEndian.Uint64(data[metaRows:])), data[metaUsed] == 0
+	m.rows = max(m.rows, 0) // it is only an estimate, and has no checksum
 	sum, isMarked := binary.LittleEndian.Uint32(data[metaSums+len(sumsMagic):]), string(data[metaSums:][:len(sumsMagic)]) == sumsMagic
 	if _, err = binary.Decode(data[metaBytes:n], binary.LittleEndian, &sums); err == nil && isMarked && sum == crc32.Checksum(data[metaBytes:], castagnoli) {
 		m.sums = &sums

@@ -32,29 +32,40 @@ func (m *Table) Image() []byte {
 	return image
 }
 
-// Load replaces the content of an unused table with an Image, and calls `loaded` with each row.
+// Load replaces the content of an unused table with an Image, and calls `loaded` with each row. A malformed
+// image changes nothing.
 func (m *Table) Load(image []byte, loaded func(values [][]byte) error) error {
 	r := varbin.NewReader(image)
 	if string(r.Bytes()) != string(m.layout()) {
 		return errors.New("its columns have changed")
 	}
+	autoIncrement, limit, values := r.Uint(), r.Uint(), make([][]byte, len(m.definition.Columns))
+	check := r
+	for check.More() {
+		readRow(&check, values)
+	}
+	if err := check.Err(); err != nil {
+		return err
+	}
 	m.Truncate()
-	m.autoIncrement, m.limit = r.Uint(), r.Uint()
-	for values := make([][]byte, len(m.definition.Columns)); r.More(); {
-		for i := range values {
-			var present bool
-			values[i] = nil
-			if r.Flags(&present); present {
-				values[i] = append([]byte{}, r.Bytes()...)
-			}
-		}
-		if r.Err() != nil {
-			break
-		}
+	m.autoIncrement, m.limit = autoIncrement, limit
+	for r.More() {
+		readRow(&r, values)
 		m.Add(cloneAll(values))
 		if err := loaded(values); err != nil {
 			return err
 		}
 	}
-	return r.Err()
+	return nil
+}
+
+// readRow reads a row of an image. The values point into the image.
+func readRow(r *varbin.Reader, values [][]byte) {
+	for i := range values {
+		var present bool
+		values[i] = nil
+		if r.Flags(&present); present {
+			values[i] = r.Bytes()
+		}
+	}
 }
