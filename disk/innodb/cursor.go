@@ -21,9 +21,10 @@ type cursor struct {
 	rowLookup *clusteredLookup // reads the clustered index if this index does not cover the scan
 	page      *buffer.Page
 	compact   bool
-	origin    int // of the record returned last; 0: none on this page yet
-	records   int // records visited on this page
-	pages     uint32
+	origin    int      // of the record returned last; 0: none on this page yet
+	records   int      // records visited on this page
+	pages     uint32   // leaves entered; a leaf counts again if the cursor returns to it
+	links     uint32   // leaves entered since the last descent; more than the file has pages means a cycle
 	low       [][]byte // the lower bound; nil once it has been reached
 	lowOpen   bool
 	high      [][]byte
@@ -149,7 +150,8 @@ func (c *cursor) nextLeaf(last int) (err error) {
 		c.done = true
 		return nil
 	}
-	if c.pages++; c.pages > c.space.Pages() {
+	c.pages++
+	if c.links++; c.links > c.space.Pages() {
 		return c.pageError(next, page.ErrList)
 	}
 	if c.page, err = c.btree.page(next, 0, c.pages > singleLeaves); err != nil {

@@ -311,7 +311,7 @@ func newCursor(t btree, layout *page.Layout, columns int) *cursor {
 
 // begin positions the cursor before the first record in range.
 func (c *cursor) begin() (err error) {
-	c.freedLeaves, c.start, c.startOpen = c.space.FreedLeaves.Load(), c.low, c.lowOpen
+	c.links, c.freedLeaves, c.start, c.startOpen = 0, c.space.FreedLeaves.Load(), c.low, c.lowOpen
 	if c.lowOpen && len(c.low) > 0 && len(c.low) < c.keyFieldCount { // records equal to the bound may fill many leaves
 		c.page, err = c.seekAfter(c.low, c.record)
 	} else {
