@@ -103,6 +103,15 @@ var shrunkRules = []rule{
 	{"ANY compares a UNION of FLOAT(m,d) and DOUBLE exactly in panda, and by each part's decimals in MySQL", func(f *finding) bool {
 		return f.says(`= ANY \(SELECT .* UNION `) && f.earlier(`(?i)float\(7,2\)`) && f.agreesAfter(`(?i)float\(7,2\)`, `DOUBLE(7,2)`)
 	}},
+	{"MySQL's INSERT … SELECT does not round a value for a DOUBLE(m,d) if it passes through a temporary table", func(f *finding) bool {
+		const sorted = `^(INSERT|REPLACE) .*\) SELECT .* (ORDER|GROUP) BY `
+		return (f.says(sorted) || f.earlier(sorted)) && f.earlier(`(?i)double\(12,3\)`) && f.agreesAfter(`(?i)double\(12,3\)`, `DOUBLE`)
+	}},
+	{"in BETWEEN, MySQL ignores the time of day in one bound if the other is a number", func(f *finding) bool {
+		const timeFirst, numberFirst = `(BETWEEN '[-\d]+ [:\d]+' AND )(\d{4})(\d\d)(\d\d)\b`, `BETWEEN (\d{4})(\d\d)(\d\d)( AND '[-\d]+ [:\d]+')`
+		return f.mentions(timeFirst) && f.originalAgreesAfter(timeFirst, `$1'$2-$3-$4'`) ||
+			f.mentions(numberFirst) && f.originalAgreesAfter(numberFirst, `BETWEEN '$1-$2-$3'$4`)
+	}},
 	{"MySQL leaves a cursor open if an EXIT handler ends its block", func(f *finding) bool {
 		return f.refusedWith(1325, ``) && f.earlier(`EXIT HANDLER .* CURSOR FOR `)
 	}},
