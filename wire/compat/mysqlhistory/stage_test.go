@@ -7,7 +7,6 @@ import (
 	"os"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -158,7 +157,8 @@ func (g *stage) settle(got outcome) outcome {
 		case <-time.After(pause):
 			switch pause = min(pause+pause/2, 20*time.Millisecond); {
 			case time.Now().After(deadline):
-				g.fail("a statement neither ends nor waits: %q\n%s", g.Query("show full processlist"), g.Query("show engine innodb status"))
+				g.fail("a statement neither ends nor waits (MySQL: %t, asleep: %t, %d of %d sessions wait): %q\n%s", g.original, g.isAsleep(),
+					g.waiterCount(), g.busyCount(), g.Query("show full processlist"), g.Query("show engine innodb status"))
 			case !g.isAsleep():
 			case g.waiterCount() == g.busyCount():
 				confirmed, pause = confirmed+1, time.Millisecond/4
@@ -192,15 +192,15 @@ func (g *stage) waiterCount() (n int) {
 			n++
 		}
 	}
-	if g.original { // its counter leaves out the AUTO-INC lock and table locks
+	// MySQL's Innodb_row_lock_current_waits leaves out table locks, and can lose an update for good.
+	switch {
+	case g.mysql8: // its list of transactions lacks the writers that have not written yet
+		return n + number(g.Query("select count(distinct requesting_engine_transaction_id) from performance_schema.data_lock_waits")[0][0])
+	case g.original:
 		_, transactions, _ := bytes.Cut(g.Query("show engine innodb status")[0][2], []byte("LIST OF TRANSACTIONS"))
-		if !g.mysql8 {
-			return n + bytes.Count(transactions, []byte("\nLOCK WAIT "))
-		}
-		n += bytes.Count(transactions, []byte("GRANTED:\nTABLE LOCK ")) // this list lacks the writers that have not written yet
+		return n + bytes.Count(transactions, []byte("\nLOCK WAIT "))
 	}
-	rows, _ := strconv.Atoi(string(g.Query("show global status like 'Innodb_row_lock_current_waits'")[0][1]))
-	return n + rows
+	return n + number(g.Query("show global status like 'Innodb_row_lock_current_waits'")[0][1])
 }
 
 // isAsleep reports whether all threads of the server are asleep: none is running, runnable or waiting for a disk.
