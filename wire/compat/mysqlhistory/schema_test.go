@@ -154,6 +154,9 @@ func (g *generator) addTrigger(t *table, event string) {
 		row = "old"
 	}
 	in := scope{readable: g.tables, writable: g.tables[t.number+1:], values: []string{row + ".k", row + ".v", row + ".p"}, functions: routineCount, inProgram: true}
+	if t.number == tableCount-1 && !g.compared { // the other functions write this table, and could call themselves (error 1424)
+		in.functions = g.readingFunctions
+	}
 	body := g.programBody(in, 1+g.IntN(2))
 	// MySQL 8.4 reports an upsert whose change a trigger undoes as an insert.
 	if timing == "before" && row == "new" && g.oneIn(2) && !(g.mysql8 && g.compared && event == "update") {

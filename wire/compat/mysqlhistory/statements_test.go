@@ -83,7 +83,12 @@ func (g *generator) condition(in scope) string {
 	case 0:
 		return pick(g, "", "not ") + "exists (select " + alias + ".v from " + g.rowsOf(pick(g, in.readable...), alias, inner) + ")"
 	case 1:
-		return g.keyOrValue(in) + pick(g, " in ", " not in ") + fmt.Sprintf("(select %s.id from %s %[1]s)", alias, pick(g, in.readable...).name)
+		value, operator := g.keyOrValue(in), pick(g, "in", "not in")
+		test := fmt.Sprintf("%s %s (select %s.id from %s %[3]s)", value, operator, alias, pick(g, in.readable...).name)
+		if g.compared && !g.mysql8 && operator == "not in" && in.inProgram && slices.Contains(in.values, value) { // true in MySQL 5.5.9 for a program's NULL
+			return "(" + value + " is not null and " + test + ")"
+		}
+		return test
 	}
 	return g.integer(in) + pick(g, " < ", " > ") + g.subquery(in)
 }
@@ -241,9 +246,10 @@ func (g *generator) insertValues(t *table, in scope) string {
 func (g *generator) insertSelect(t *table, in scope) string {
 	first := pick(g, in.readable...)
 	from, condition := g.source(first, "a", in.without(t))
-	joins := g.oneIn(4)
+	joins, readsChild := g.oneIn(4), first.descendsFrom(t)
 	if joins {
-		from += g.joinTo(pick(g, in.readable...))
+		second := pick(g, in.readable...)
+		from, readsChild = from+g.joinTo(second), readsChild || second.descendsFrom(t)
 	}
 	if joins || first.partitioned { // MySQL's join buffer and its partitions return rows in a different order
 		condition += " order by a.id, a.k, a.u, a.p, a.v"
@@ -251,7 +257,11 @@ func (g *generator) insertSelect(t *table, in scope) string {
 		condition += " order by a.v + a.id desc, a.id, a.k, a.p, a.u limit 2"
 	}
 	id := g.newID(t, pick(g, "a.id", "a.id % 60 + 5", "a.id % 60 + 1"))
-	return g.insert(t, fmt.Sprintf("select %s, a.k, %s, a.p, %s from %s where %s", id, pick(g, "null", "a.u"), g.integer(in.without(t).with("a.v")), from, condition), "a.v", "a.k")
+	text := g.insert(t, fmt.Sprintf("select %s, a.k, %s, a.p, %s from %s where %s", id, pick(g, "null", "a.u"), g.integer(in.without(t).with("a.v")), from, condition), "a.v", "a.k")
+	if rest, replaces := strings.CutPrefix(text, "replace"); replaces && readsChild && g.compared { // MySQL's plan decides whether the scan sees the cascades
+		return "insert" + rest
+	}
+	return text
 }
 
 // assignment changes a column of the table that has the given alias.
@@ -271,7 +281,11 @@ func (g *generator) assignment(alias string, in scope) string {
 
 func (g *generator) update(t *table, in scope) string {
 	if in = in.without(t); g.oneIn(10) {
-		return fmt.Sprintf("update v%s a set %s where a.id = %s", t.name, g.assignment("a", in), g.key())
+		target := "v" + t.name
+		if g.compared && !g.mysql8 && in.inProgram && !in.inProcedure && slices.Contains(t.triggers, "update") { // MySQL 5.5.9 would not open the trigger's tables (error 1146)
+			target = t.name
+		}
+		return fmt.Sprintf("update %s a set %s where a.id = %s", target, g.assignment("a", in), g.key())
 	}
 	hint, condition := g.filter(t, "a", in)
 	order := pick(g, "", "", "", " order by id, k, u, p, v limit 1")
