@@ -189,6 +189,9 @@ func (c *comparison) reset(g *stage) {
 		if err := session.Each("set autocommit = 1, @x = null; set session transaction isolation level repeatable read", nil); err != nil {
 			g.fail("%v", err)
 		}
+		if c.opensTablesEarly && g.mysql8 {
+			g.openTables(session, c.schema.tables)
+		}
 	}
 }
 
@@ -373,7 +376,7 @@ func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict
 		}
 	case sameResult(early.last, have) && slices.Equal(early.tables, p.tables[1]) && slices.EqualFunc(early.others, late.others, sameResult):
 		return needlessWait
-	case sameLate && (sameResult(early.last, late.last) && early.equals(late) || c.orderMattersAnyway(completed, p, session)):
+	case sameLate && (sameResult(early.last, late.last) && early.equals(late) || c.orderMattersAnyway(completed, p, session) || c.onlyPlainReadsDiffer(completed, session)):
 		return needlessWait
 	case sameLate:
 		last := len(completed) - 1
@@ -395,6 +398,27 @@ func (c *comparison) orderMattersAnyway(steps schedule, p *play, session int) bo
 	locksRows := slices.ContainsFunc(weak, func(s step) bool { return strings.HasPrefix(s.text, "select") && locksItsReads(s.text) })
 	return c.schema.hasTableLocks() || slices.Contains(steps, step{session, setLevel + levels[0]}) ||
 		len(weak) > 0 && (!locksRows || mayInsert.MatchString(steps[len(steps)-1].text))
+}
+
+// nestedRead matches a SELECT with a subquery, a derived table or a function. Its locking clause does not apply to those.
+var nestedRead = regexp.MustCompile(`^select .*(\(select |\bf\d\()`)
+
+// onlyPlainReadsDiffer reports whether the order of the transactions matters only to the nested reads of the other
+// sessions' SELECTs, and MySQL takes no lock for those SELECTs that blocks the session.
+func (c *comparison) onlyPlainReadsDiffer(steps schedule, session int) bool {
+	var withOnlyReads, withoutReads schedule
+	begins := transactionStarts(steps)
+	for i, s := range steps {
+		kept := s.session == session || i < begins[s.session] || s.text == "set autocommit = 0" || strings.HasPrefix(s.text, setLevel)
+		if kept || nestedRead.MatchString(s.text) {
+			withOnlyReads = append(withOnlyReads, s)
+		}
+		if kept || !nestedRead.MatchString(s.text) {
+			withoutReads = append(withoutReads, s)
+		}
+	}
+	late, early := c.replayBothOrders(withoutReads, session)
+	return late.equals(early) && sameResult(late.last, early.last) && c.replay(c.stages[0], session, withOnlyReads) != nil
 }
 
 // completionOrder returns the steps in the order in which they have ended on panda. The victim of a deadlock ends first,

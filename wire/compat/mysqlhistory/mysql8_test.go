@@ -43,6 +43,21 @@ func TestSchedulesOfMySQL8(t *testing.T) {
 	t.Logf("%d steps, %d with a wait; plays: %v", c.steps, c.waits, c.verdicts)
 }
 
+// openTables fills a session's table cache. If a rejected row had the next AUTO_INCREMENT value as its explicit id,
+// MySQL 8.4 skips that value as soon as it opens another instance of the table.
+func (g *stage) openTables(session *mysqld.Conn, tables []*table) {
+	const instances = 30 // more than a statement and its programs use
+	for _, t := range tables {
+		from := t.name
+		for i := range instances - 1 {
+			from += fmt.Sprintf(", %s a%d", t.name, i)
+		}
+		if err := session.Each("select 1 from "+from+" where false", nil); err != nil {
+			g.fail("%v", err)
+		}
+	}
+}
+
 func TestRandomHistoriesOfMySQL8(t *testing.T) {
 	testenv.LongOnly(t)
 	t.Parallel()
