@@ -376,18 +376,8 @@ func (n *Node) clusterLoad() member.Load {
 func (n *Node) clientsAddress() string { return n.addressAmong(n.addrs[:len(n.addrs)-n.redis.bound]) }
 
 func (n *Node) addressAmong(addrs []net.Addr) string {
-	for _, a := range addrs {
-		tcp, ok := a.(*net.TCPAddr)
-		if !ok {
-			continue
-		}
-		if tcp.IP.IsUnspecified() {
-			host, _, _ := net.SplitHostPort(n.config.Cluster.Listen)
-			return net.JoinHostPort(host, fmt.Sprint(tcp.Port))
-		}
-		return tcp.String()
-	}
-	return ""
+	host, _, _ := net.SplitHostPort(n.config.Cluster.Listen)
+	return announcedAddress(addrs, host)
 }
 
 // clusterNodes answers `config get cluster`: the epoch, and "host|ip|port host|ip|port ..." for the live members.

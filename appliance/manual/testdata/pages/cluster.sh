@@ -38,10 +38,14 @@ on d install_package
 on d set_setting persist mode '"log"'
 on d set_setting mysql enabled true
 on d set_setting cluster listen '"10.0.0.4:21211"'
+on d set_setting memcache listen '["localhost", "10.0.0.4"]'
+on d set_setting redis listen '["localhost", "10.0.0.4"]'
 on d systemctl start panda
 on d panda cluster join --wait 10.0.0.1:21211 "$(panda cluster token)"
 on d await prints hello redis-cli get greeting
 on d await shows '^7$' panda sql -e 'SELECT i FROM earlier.t' --format csv
+await shows '10\.0\.0\.4\|10\.0\.0\.4\|11211' memcache 'config get cluster'
+shows '10\.0\.0\.4:11211' panda cluster status
 for command in 'drain --wait 4' 'resume --wait 4' 'copies --wait 3' nodes slots hints keys; do
 	panda cluster $command >/dev/null
 done
@@ -62,8 +66,8 @@ stop
 
 block 'sentinel_listen'
 text | on d tee sentinel.toml
-on d spawn panda serve --config sentinel.toml --data queue --cluster-listen 10.0.0.4:21211
-on d await shows '^6379$' redis-cli -p 26379 sentinel get-master-addr-by-name mymaster
+on d spawn panda serve --config sentinel.toml --data queue --cluster-listen 10.0.0.4:21211 --redis-listen localhost,10.0.0.4
+on d await prints $'10.0.0.4\n6379' redis-cli -p 26379 sentinel get-master-addr-by-name mymaster
 stop
 
 block 'panda cluster spread'
