@@ -53,7 +53,7 @@ func (s *session) tokenLine(in []byte) (n int, p wire.Next) {
 		end += s.scanned
 		s.scanned = 0
 	case len(in) > ascii.MaxLine:
-		return len(in), w.hangUp()
+		return len(in), wire.Close
 	default:
 		s.scanned = len(in)
 		return 0, wire.More
@@ -71,7 +71,7 @@ func (s *session) tokenLine(in []byte) (n int, p wire.Next) {
 func (s *session) newTokenLine(line []byte) wire.Next {
 	w := s.worker
 	if len(line) < tokenLineMin {
-		return w.hangUp()
+		return wire.Close
 	}
 	words := line[:len(line)-1]
 	if line[len(line)-2] == '\r' {
@@ -107,7 +107,7 @@ func (s *session) oldTokenLine(line []byte) wire.Next {
 	}
 	need := int(int32(size + uint32(len(lineEnd)))) // a signed 32-bit sum, as in memcached
 	if need < 0 {
-		return w.hangUp() // memcached crashes here
+		return wire.Close // memcached crashes here
 	}
 	return s.awaitToken(need)
 }
@@ -115,19 +115,8 @@ func (s *session) oldTokenLine(line []byte) wire.Next {
 // replyUnauthenticated replaces the turn's earlier replies with `text`. memcached sends only the last reply to an
 // unauthenticated client's pipeline.
 func (w *worker) replyUnauthenticated(text string) wire.Next {
-	w.discardReplies()
+	w.Out.Buf = w.Out.Buf[:len(w.Out.Buf)-(w.Out.Len()-w.Start)] // these replies contain no pinned memory
 	return w.replyAlways(text)
-}
-
-// hangUp discards the turn's reply, and closes the connection.
-func (w *worker) hangUp() wire.Next {
-	w.discardReplies()
-	return wire.Close
-}
-
-// discardReplies removes this turn's output. Replies to unauthenticated clients contain no pinned memory.
-func (w *worker) discardReplies() {
-	w.Out.Buf = w.Out.Buf[:len(w.Out.Buf)-(w.Out.Len()-w.Start)]
 }
 
 // awaitToken starts to read a data block of `size` bytes.

@@ -31,10 +31,24 @@ const letIn = "set foo 0 0 7\r\nfoo bar\r\n"
 func TestTokens1618(t *testing.T) { testTokens(t, "tokens-1.6.18.txt", Compat1618) }
 func TestTokens1645(t *testing.T) { testTokens(t, "tokens-1.6.45.txt", Compat1645) }
 
+// sentBeforeClose has the replies that memcached 1.6.45 drops when it closes the connection, and that panda sends.
+var sentBeforeClose = map[string]string{
+	"set foo 0 0 3\r\nfoo bar\r\n" + letIn: replyTokenEnd,
+	"set foo 0 0 5\r\nfoo bar\r\n" + letIn: replyTokenEnd,
+	"set foo 0 0 6\r\nfoo bar\r\n" + letIn: replyTokenEnd,
+	"set foo 0 0 7\r\nfoo bab\r\nquit\r\n": replyTokenWrong,
+
+	"set foo 0 0 16385\r\nfoo bar" + strings.Repeat(" ", 16378) + "\r\n" + letIn: replyTokenSize,
+}
+
 func testTokens(t *testing.T, name string, compat Compat) {
 	r := newTokenRig(t, Config{Compat: compat})
 	for _, p := range readTranscript(t, name) {
-		if got, want := r.dial().send(expand(t, p.in)), expand(t, p.reply); got != want && want != "DEAD" {
+		in, want := expand(t, p.in), expand(t, p.reply)
+		if compat == Compat1645 {
+			want = sentBeforeClose[in] + want
+		}
+		if got := r.dial().send(in); got != want && want != "DEAD" {
 			t.Errorf("%s\n  got  %q\n  want %q", p.in, got, want)
 		}
 	}
@@ -153,6 +167,17 @@ func TestOneReplyBeforeAuth(t *testing.T) {
 	p := newTokenRig(t, Config{}).dial()
 	p.want(strings.Repeat("get a\r\n", 50), replyAuthRequired)
 	p.want("get a\r\nset foo 0 0 7\r\nfoo bab\r\n"+letIn+"mn\r\n", "STORED\r\nMN\r\n")
+}
+
+func TestRefusalIsSentBeforeTheClose(t *testing.T) {
+	check := func(compat Compat, closing string) {
+		t.Helper()
+		newTokenRig(t, Config{Compat: compat}).dial().want("get greeting\r\n"+closing, replyAuthRequired+"<EOF>")
+	}
+	check(Compat1645, "quit\r\n")
+	check(Compat1645, strings.Repeat("x", 3000))
+	check(Compat1618, strings.Repeat("x", 3000))
+	check(Compat1618, "set foo 0 0 2147483647\r\n")
 }
 
 // TestAuthenticationCostsNothing checks that a session has no authentication overhead when none is required.
