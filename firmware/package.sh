@@ -53,7 +53,7 @@ package() { # format, file
 	unit=$work/stage/usr/lib/systemd/system/panda.service
 	documents=$work/stage/usr/share/doc/panda
 	# The package creates a permanent user, who can own files.
-	sed -e 's,^DynamicUser=yes,User=panda,' -e 's,^# The user exists only while the service runs\.,# The package creates this user.,' "$unit" >"$work/unit"
+	sed -e 's,^DynamicUser=yes,User=panda,' -e 's,^# Without a user panda\, systemd allocates one\.,# The package creates this user.,' "$unit" >"$work/unit"
 	mv "$work/unit" "$unit"
 	mkdir -p "$work/stage/etc/panda"
 	mv "$documents/panda.toml" "$work/stage/etc/panda/panda.toml"

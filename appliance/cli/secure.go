@@ -36,6 +36,13 @@ const (
 	serviceUser  = "panda"
 )
 
+// createServiceUser is the advice for a unit with DynamicUser=, which uses a permanent user of its name if there is one.
+// While the service runs, useradd finds the temporary user and refuses.
+const createServiceUser = `The service needs a permanent user to read the secrets. Create it while the service is stopped:
+    sudo systemctl stop panda
+    sudo useradd --system --user-group --shell /usr/sbin/nologin panda
+Then repeat this command, and start the service. If the node runs as another user, name its group with --group.`
+
 type secureOptions struct {
 	serveOptions
 	hosts []string
@@ -149,7 +156,9 @@ func requireLogins(file config.File, folder string) error {
 func (o *secureOptions) findGroup(node *config.Config, file string) (gid int, err error) {
 	if o.group != "" {
 		g, err := user.LookupGroup(o.group)
-		if err != nil {
+		if err != nil && o.group == serviceUser {
+			return 0, fmt.Errorf("%w. %s", err, createServiceUser)
+		} else if err != nil {
 			return 0, err
 		}
 		return strconv.Atoi(g.Gid)
@@ -170,7 +179,9 @@ func (o *secureOptions) findGroup(node *config.Config, file string) (gid int, er
 		return -1, nil
 	}
 	u, err := user.Lookup(name)
-	if err != nil {
+	if err != nil && name == serviceUser {
+		return 0, fmt.Errorf("%w. %s", err, createServiceUser)
+	} else if err != nil {
 		return 0, fmt.Errorf("%w; use --group to name a group that the node runs with, such as one listed in SupplementaryGroups= of its systemd unit", err)
 	}
 	return strconv.Atoi(u.Gid)

@@ -58,11 +58,14 @@ for way in archive source; do
 	serves /usr/local
 	prints 41 query 'SELECT n FROM d.t'
 	upgrades follow $way
+	panda secure >/dev/null
+	systemctl restart panda
 	follow remove
 	prints '' find /usr/local/{bin,lib/systemd,share} -name '*panda*'
 	test -f /var/lib/panda/panda-data/mysql/ibdata1
 	run
 	rm -r /etc/panda /run/panda /run/private/panda 2>/dev/null || true
+	userdel panda
 done
 
 follow package

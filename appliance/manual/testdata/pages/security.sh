@@ -40,3 +40,17 @@ panda secure --host db.example.com >/dev/null
 [ "$old_authority" != "$(<$secrets/ca.pem)" ]
 systemctl reload panda
 await prints hello env REDISCLI_AUTH="$(<$secrets/redis-password)" redis-cli -h db.example.com --tls --cacert $secrets/ca.pem get greeting
+
+# The archive's service was started without a user panda. The error's steps create it, and the data stays.
+host plain 10.0.0.7
+on plain sh -ec '
+	sh /src/firmware/install.sh /opt/manual/panda "" /usr/local
+	mkdir -p /etc/panda
+	echo "persist.mode = \"log\"" >/etc/panda/panda.toml
+	systemctl start panda
+	redis-cli set greeting plain'
+on plain refused 'useradd' panda secure --group panda
+steps=$(on plain panda secure 2>&1 | sed -n 's/^ *sudo //p') || true
+on plain sh -ec "$steps"
+on plain sh -ec 'panda secure >/dev/null; systemctl start panda'
+on plain prints plain sh -c "REDISCLI_AUTH=\$(cat $secrets/redis-password) redis-cli --tls --cacert $secrets/ca.pem get greeting"
