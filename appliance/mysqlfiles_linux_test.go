@@ -65,3 +65,39 @@ func TestMySQLDNoticesARemovedFile(t *testing.T) {
 	}
 	testenv.Await(t, "the error", func() bool { return strings.Contains(s.Log(), "a data file was removed") })
 }
+
+func TestMySQLDLogsEachDamagedTable(t *testing.T) {
+	dir := t.TempDir()
+	s := mysqld.StartPanda(t, dir)
+	s.Must("CREATE DATABASE d; CREATE TABLE d.ok (a INT); CREATE TABLE d.c (a INT NOT NULL) ENGINE=CSV")
+	s.Must("CREATE TABLE d.t1 ENGINE=MyISAM SELECT 1 a; CREATE TABLE d.t2 ENGINE=MyISAM SELECT 1 a")
+	s.Stop()
+	files := []string{"d/t1.MYD", "d/t2.MYD", "d/c.CSV"}
+	for _, name := range files {
+		if err := os.Remove(dir + "/" + name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s = mysqld.StartPanda(t, dir)
+	c, err := s.As("root")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	fails := func(statement, text string) {
+		t.Helper()
+		if err := c.Each(statement, func([][]byte) error { return nil }); err == nil || !strings.Contains(err.Error(), text) {
+			t.Errorf("%s: %v", statement, err)
+		}
+	}
+	for _, name := range []string{"d/input.MYD", "d/input.CSV"} {
+		fails("LOAD DATA INFILE './"+name+"' INTO TABLE d.ok", name)
+	}
+	for _, name := range append(files, files...) {
+		fails("SELECT a FROM d."+name[2:len(name)-4], name)
+	}
+	testenv.Await(t, "the last table's line", func() bool { return strings.Contains(s.Log(), "'./d/c.CSV'") })
+	if log := s.Log(); strings.Count(log, "found a damaged table") != len(files) || strings.Contains(log, "input") {
+		t.Errorf("want one line for each of %v:\n%s", files, log)
+	}
+}

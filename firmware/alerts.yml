@@ -124,6 +124,12 @@ groups:
 
   - name: panda-mysql
     rules:
+      - alert: PandaMySQLDamagedTable
+        expr: time() - panda_mysql_damage_found_timestamp_seconds < 15 * 60
+        labels: {severity: critical}
+        annotations:
+          summary: "A statement on {{ $labels.instance }} has found a damaged table"
+          description: "The log names the table. Run CHECK TABLE, and repair or restore it."
       - alert: PandaMySQLLockWaits
         expr: mysql_global_status_innodb_row_lock_current_waits >= 10
         for: 2m

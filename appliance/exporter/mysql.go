@@ -53,6 +53,7 @@ func (t *Text) MySQL(s *mysqld.State, variables mysqld.Fields) {
 	t.one("panda_mysql_disk_low", gauge, "1 if the free space on MySQL's disk is below both 5 % and 10 GB.", truth(s.DiskLow()))
 	t.one("panda_mysql_disk_full", gauge, "1 if MySQL's disk has no room for a table to grow.", truth(s.DiskFull()))
 	t.one("panda_mysql_unwritable", gauge, "1 if InnoDB is read-only, because MySQL has left entries in the change buffer.", truth(e.Unwritable))
+	t.one("panda_mysql_damage_found_timestamp_seconds", gauge, "When a statement last found a damaged table; 0 if none has since the start.", float64(s.DamageFoundMS)/1000)
 	t.one("panda_mysql_redo_lsn", gauge, "The log sequence number of the last commit since the start.", float64(e.LSN))
 }
 

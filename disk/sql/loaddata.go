@@ -214,6 +214,7 @@ func (s fileTransfer) readLoadFile(l *dml.LoadData, q *ast.LoadData, out Output)
 	}
 	file, err := rowfile.Open(at)
 	if err != nil {
+		s.session.stmt.lacksInput = true
 		return err
 	}
 	defer file.Close()

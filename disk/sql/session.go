@@ -79,6 +79,7 @@ type statement struct {
 	readsNoRows          bool                     // it opens its table only for the definition
 	inShow               bool                     // it is a SHOW that is being answered from information_schema
 	callsFunction        bool                     // it calls a stored function
+	lacksInput           bool                     // LOAD DATA cannot open its file, and has the same error as a table without its file
 	inExplain            bool                     // it is an EXPLAIN
 	outParameters        bool                     // the current result has the OUT parameters of a CALL
 	moreResults          bool                     // another result follows the current one
@@ -87,7 +88,7 @@ type statement struct {
 
 func (st *statement) reset() {
 	st.warnings.BeginStatement()
-	st.usedTable, st.usesMergeTable, st.callsFunction, st.scope = false, false, false, lockScope{}
+	st.usedTable, st.usesMergeTable, st.callsFunction, st.lacksInput, st.scope = false, false, false, false, lockScope{}
 	clear(st.tablesInUse)
 }
 
@@ -331,7 +332,9 @@ func (s *Session) endStatement(err error) error {
 func (s *Session) recordError(err error) error {
 	if err != nil {
 		e := toMySQLError(err)
-		s.server.damage.note(err, e)
+		if !s.stmt.lacksInput {
+			s.server.damage.note(err, e)
+		}
 		s.stmt.warnings.AddError(e, s.variables.MaxErrorCount)
 		err, s.evalSession.RowCount = e, -1
 	} else if s.stmt.usedTable || s.evalSession.Personality.StacksDiagnostics() {

@@ -68,6 +68,10 @@ damage $data/mysql/shop/log.MYI 5000
 systemctl start panda
 refused 'the page is damaged' sql 'SELECT * FROM shop.orders IGNORE INDEX (note)'
 refused 'marked as crashed' sql 'SELECT SUM(id) FROM shop.log'
+for file in orders.ibd log.MYI; do
+	await shows "found a damaged table.*$file" journalctl -u panda --no-pager
+done
+shows '^panda_mysql_damage_found_timestamp_seconds [1-9]' curl -s http://127.0.0.1:8088/metrics
 refused 'damaged' panda backup /backups/damaged
 prints 1 sql 'SELECT COUNT(*) FROM shop.items'
 status=1 run
