@@ -86,6 +86,11 @@ func (s *server) checkPrivileges(needed ...string) error {
 	if len(missing) == 0 {
 		return nil
 	}
+	return s.lacksPrivileges(missing...)
+}
+
+// lacksPrivileges returns an error with the statement that grants the privileges.
+func (s *server) lacksPrivileges(missing ...string) error {
 	user, err := s.value("CURRENT_USER()")
 	if err != nil {
 		return err

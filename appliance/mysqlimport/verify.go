@@ -94,6 +94,9 @@ func (v *verifier) align(ctx context.Context, shares []*share) error {
 	at, err := v.catchUp(ctx, v.source)
 	if err == nil {
 		err = v.target.exec(v.target.inOwnTerms("STOP SLAVE SQL_THREAD"))
+		if hasCode(err, codeAccessDenied) { // MySQL 5.5 gives the error of a wrong password; later versions name the privilege
+			err = v.target.lacksPrivileges("SUPER")
+		}
 	}
 	if err == nil {
 		at, err = v.source.takeSnapshot(shares, func() error { return nil })

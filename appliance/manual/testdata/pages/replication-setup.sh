@@ -53,6 +53,7 @@ query 'DELETE FROM shop.orders WHERE id > 8' -h cluster
 await prints 8 count mysql8
 
 block 'MASTER_POS_WAIT'
+switch_back=$(text 3 | sed 's/-h panda/-h old/')
 run 1
 tail -n 1 $out | read -r file position _
 fill "'mysql-bin.000042', 107" "'$file', $position"
@@ -66,6 +67,19 @@ block 'MASTER_LOG_POS=107'
 fill "'mysql-bin.000001', MASTER_LOG_POS=107" "'$file', MASTER_LOG_POS=$position"
 run
 await prints 3000 count old
+
+# The old server takes over, and then follows panda again.
+query 'SET sql_log_bin = 0; GRANT SELECT, REPLICATION CLIENT ON *.* TO mover' -h old
+verify=(panda import --verify --from mysql://root@panda/shop --to mysql://mover@old)
+refused "GRANT SUPER ON \*\.\* TO .mover" "${verify[@]}"
+query 'SET sql_log_bin = 0; GRANT SUPER ON *.* TO mover' -h old
+"${verify[@]}"
+sh -ec "$switch_back"
+prints 0 query 'SELECT @@read_only' -h old
+followed="'$file', MASTER_LOG_POS=$position"
+query 'SHOW MASTER STATUS' -h panda | read -r file position _
+fill "$followed" "'$file', MASTER_LOG_POS=$position"
+run 2
 
 block 'rpl_semi_sync_master_enabled'
 # This MySQL has no plugin files, so the slave is a second panda on its directory.
