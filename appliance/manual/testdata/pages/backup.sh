@@ -96,6 +96,8 @@ await shows 'mysql.listen = .* keeps them out' journalctl -u panda --no-pager
 refused 'Access denied' setsid -w panda sql -e 'SELECT 1'
 refused '--login' setsid -w panda sql -e 'SELECT 1'
 echo 'SELECT 6 * 7' >answer.sql
+echo "root:$(</etc/panda/panda.d/mysql-root-password)" >login
+shows '\b42\b' setsid -w panda sql --login login <answer.sql
 for command in "panda sql -e 'SELECT 6 * 7'" 'panda sql <answer.sql | cat'; do
 	on_terminal "$command"
 	answer 'Password of root' "$(</etc/panda/panda.d/mysql-root-password)\r"
@@ -123,3 +125,18 @@ on plain sh -ec '
 	panda restore /var/lib/panda-archive --data /var/lib/panda/panda-data --until end
 	systemctl start panda'
 on plain prints plain redis-cli get greeting
+
+# The way of troubleshooting.md for a table that was damaged while the node was stopped.
+shop | on plain panda sql
+on plain sh -ec '
+	systemctl stop panda
+	printf garbage | dd of=/var/lib/panda/panda-data/mysql/shop/orders.ibd bs=1 seek=101304 conv=notrunc status=none
+	systemctl start panda'
+on plain refused 'damaged' panda sql -e 'SELECT * FROM shop.orders IGNORE INDEX (note)'
+on plain panda sql -e 'DELETE FROM shop.log WHERE id > 10'
+on plain sh -ec 'systemctl stop panda; mv /var/lib/panda/panda-data /var/lib/panda/panda-data.damaged'
+restore=(panda restore /var/lib/panda-archive --data /var/lib/panda/panda-data --until end)
+on plain refused 'another program has changed shop/orders.ibd' "${restore[@]}"
+on plain "${restore[@]}" --allow-inexact
+on plain systemctl start panda
+on plain prints 4096,10 sql 'SELECT SUM(note = MD5(id) OR id = 1), (SELECT COUNT(*) FROM shop.log) FROM shop.orders IGNORE INDEX (note)'
