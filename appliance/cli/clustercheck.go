@@ -153,8 +153,8 @@ func (c *clusterCheck) print(w io.Writer) error {
 	for _, n := range c.absent {
 		fmt.Fprintf(w, "node %d is down, so its %d slots were not compared\n", n.ID, n.Owned)
 	}
-	if c.isPreventedByEvictions() {
-		failed = errors.Join(failed, errors.New("nothing was compared, because the replicas evict keys"))
+	if c.isPreventedByEvictions() { // the normal state of a full cache, and so not an error
+		fmt.Fprintln(w, "no keys were compared, because the replicas have evicted keys independently")
 	}
 	for _, shard := range c.missed {
 		failed = errors.Join(failed, fmt.Errorf("MySQL shard %d: it was not compared, because it has no stable leader; see `panda cluster status`", shard))

@@ -65,7 +65,7 @@ func TestCheckSaysWhatItHasNotCompared(t *testing.T) {
 	}
 	check("", `{"changing": 5}`, 1, "node 1: none of its slots was compared")
 	check("", `{"equal": 1, "changing": 5}`, 0, "5 changed meanwhile and were not compared")
-	check("", `{"evicting": [2]}`, 1, "nothing was compared")
+	check("", `{"evicting": [2]}`, 0, "no keys were compared")
 	check("", `{"evicting": [2], "mysql": [{"tables": 5}]}`, 0, "node 2 is evicting")
 	check(`{"id": 3, "owned_slots": 7}`, `{"equal": 1}`, 0, "node 3 is down, so its 7 slots were not compared")
 	check("", `{"mysql": [{"different": [2, 2], "repaired": [2], "silent": [4, 3]}]}`, 1, "on node 2; no answer from nodes 3 4; new copies go to node 2\n")
