@@ -66,7 +66,6 @@ var knownConversions = []struct{ reason, pattern string }{
 	{"MySQL's strict mode overlooks some strings that are not integers or members", `STRICT.*: ('1\.5'|'1e3'|.* charset ucs2)( as \w+\(\d+\))? to (bit|enum)`},
 	{"MySQL's strict mode refuses to cut trailing spaces", `STRICT.*: ('ab +' as varchar.* to varchar\(4\)|concat.* ucs2)$`},
 	{"the servers differ in whether they round a negative fraction before the range check", `STRICT.*: -0\.4 as .*(zerofill|unsigned|year)$`},
-	{"the servers format a number in different notations before they truncate it to four characters", `^insert : 1e-10 as float to \w+\(4\)$`},
 	{"both servers refuse a value that is invalid in two ways", `STRICT.*: '-838:59:59' as time to float.* zerofill$`},
 }
 
