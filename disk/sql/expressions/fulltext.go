@@ -143,6 +143,9 @@ func (m *Match) IsIndexed() bool { return m.index != nil || m.Stored != nil }
 // Finder returns a function that lists the positions of the rows that can match, or nil if the index cannot be built.
 func (m *Match) Finder(ctx *eval.Context) func() (positions []int64, ok bool) {
 	a, x := m.state(ctx), m.index()
+	if boolean, ok := a.fulltextQuery.(*fulltext.BooleanQuery); ok {
+		boolean.UseIndexOrder()
+	}
 	if x == nil {
 		return nil
 	}

@@ -48,7 +48,14 @@ type BooleanQuery struct {
 	root  *group
 	terms []*term
 	row   int
+
+	deepestFirst bool    // see UseIndexOrder
+	found        []*term // the terms that the current row contains
 }
+
+// UseIndexOrder makes Relevance examine the most deeply nested words first, as MySQL does when it reads a FULLTEXT
+// index. An excluded word then cancels its group wherever it is in the row.
+func (b *BooleanQuery) UseIndexOrder() { b.deepestFirst = true }
 
 // A booleanParser parses a boolean search string.
 type booleanParser struct {
@@ -186,10 +193,11 @@ func (r *booleanParser) parseTerm(text []byte) int {
 	return size
 }
 
-// Relevance returns the score of a row's columns, or 0 if the row does not match. The last column is examined first,
-// and an excluded word affects only the words examined after it.
+// Relevance returns the score of a row's columns, or 0 if the row does not match. An excluded word affects only the
+// words examined after it. Without UseIndexOrder, they are examined in the row's order, starting with the last column.
 func (b *BooleanQuery) Relevance(texts [][]byte) float32 {
 	b.row++
+	b.found = b.found[:0]
 	for _, text := range slices.Backward(texts) {
 		for len(text) > 0 {
 			word, rest, counts := b.nextWord(text)
@@ -199,10 +207,16 @@ func (b *BooleanQuery) Relevance(texts [][]byte) float32 {
 			for _, t := range b.terms {
 				if t.row != b.row && b.matches(word, t.text, t.prefix) {
 					t.row = b.row
-					b.propagateMatch(t, texts)
+					b.found = append(b.found, t)
 				}
 			}
 		}
+	}
+	if b.deepestFirst {
+		slices.SortStableFunc(b.found, func(t, u *term) int { return cmp.Compare(u.depth, t.depth) })
+	}
+	for _, t := range b.found {
+		b.propagateMatch(t, texts)
 	}
 	if r := b.root; r.row == b.row && r.sum > 0 && r.requiredFound >= r.requiredCount && !r.excluded {
 		return r.sum
