@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -25,25 +26,59 @@ func text(r *rand.Rand, most int) string {
 	return strings.ReplaceAll(strings.Join(words, []string{" ", ", ", "-", " ("}[r.IntN(4)]), "'", "''")
 }
 
+// A placedWord is a word of a boolean search, with its depth. A phrase and the operator - each add a level, as
+// parentheses do.
+type placedWord struct {
+	word  string
+	depth int
+}
+
+// placedWords are the words of a boolean search so far.
+type placedWords map[placedWord]bool
+
+// add records the words of an operand, unless one of them is already at that depth. MySQL orders a search's words by
+// their text and depth, and leaves ties to a heap and an unstable sort. That order changes the relevance.
+func (p placedWords) add(operand string, depth int) (added bool) {
+	words := strings.FieldsFunc(operand, func(c rune) bool { return strings.ContainsRune(" ,-(", c) })
+	if slices.ContainsFunc(words, func(word string) bool { return p[placedWord{word, depth}] }) {
+		return false
+	}
+	for _, word := range words {
+		p[placedWord{word, depth}] = true
+	}
+	return true
+}
+
 // booleanQuestion returns a boolean-mode search that uses prefix operators, parentheses and phrases.
-func booleanQuestion(r *rand.Rand, depth int) string {
+func booleanQuestion(r *rand.Rand, depth int, placed placedWords) string {
 	var b strings.Builder
 	for range 1 + r.IntN(4) {
-		b.WriteString([]string{"", "", "", "+", "+", "-", ">", "<", "~", "+<", "+>>"}[r.IntN(11)])
+		operator := []string{"", "", "", "+", "+", "-", ">", "<", "~", "+<", "+>>"}[r.IntN(11)]
+		operand, wordDepth := "", depth+strings.Count(operator, "-")
 		switch n := r.IntN(8); {
 		case n == 0 && depth < 3:
-			b.WriteString("(" + booleanQuestion(r, depth+1) + ")")
+			b.WriteString(operator + "(" + booleanQuestion(r, depth+1, placed) + ") ")
+			continue
 		case n == 1:
-			b.WriteString(`"` + text(r, 4) + `"`)
+			if phrase := text(r, 4); placed.add(phrase, depth+1) {
+				b.WriteString(operator + `"` + phrase + `" `)
+			}
+			continue
 		case n == 2:
-			b.WriteString([]string{"app*", "ban*", "t*", "żół*"}[r.IntN(4)])
+			operand = []string{"app*", "ban*", "t*", "żół*"}[r.IntN(4)]
 		default:
-			b.WriteString(strings.ReplaceAll(sought[r.IntN(len(sought))], "'", "''"))
+			operand = strings.ReplaceAll(sought[r.IntN(len(sought))], "'", "''")
 		}
-		b.WriteByte(' ')
+		if placed.add(operand, wordDepth) {
+			b.WriteString(operator + operand + " ")
+		}
 	}
 	return b.String()
 }
+
+// repeatedWords are boolean searches that repeat a word. They are short and have a single depth, so MySQL keeps the
+// order of their words.
+var repeatedWords = []string{"+apple apple", "apple +<apple >cherry", "~grape grape +>>grape", "+app* apple <app* ~apple"}
 
 // TestMatch compares MATCH over random texts.
 func TestMatch(t *testing.T) {
@@ -62,13 +97,17 @@ func TestMatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	from, local := read(t, file, s.Query("select * from t.row")), session()
-	for i := range 1000 {
-		expression := fmt.Sprintf(columns, text(r, 5), "")
-		if i%2 == 0 {
-			expression = fmt.Sprintf(columns, booleanQuestion(r, 0), " in boolean mode")
-		}
+	compare := func(question, mode string) {
+		expression := fmt.Sprintf(columns, question, mode)
 		if want, have := asked(t, s, expression), computed(local, expression, from); differs(want, have) {
 			t.Errorf("%s\n\twant %s\n\thave %s", expression, want, have)
 		}
+	}
+	for _, question := range repeatedWords {
+		compare(question, " in boolean mode")
+	}
+	for range 500 {
+		compare(booleanQuestion(r, 0, placedWords{}), " in boolean mode")
+		compare(text(r, 5), "")
 	}
 }
