@@ -254,6 +254,11 @@ var innodbFormats = []string{
 
 var myisamFormats = []string{"", "checksum=1", "pack_keys=1", "pack_keys=0", "row_format=fixed", "row_format=dynamic", "row_format=dynamic checksum=1 pack_keys=1"}
 
+// withoutBelowSpace replaces the characters of a literal that latin7_general_ci sorts before the space. When MySQL
+// searches a MyISAM key with packed prefixes, it compares the rest of the longer text with spaces by byte, not by weight.
+// It therefore inserts such texts out of order, and its own CHECK TABLE calls the table corrupt.
+var withoutBelowSpace = strings.NewReplacer(`\\`, `\\`, `\'`, "x", "-", "y", "Ø", "z")
+
 // table generates a table definition. The server may refuse the definition if a row or a key is too long.
 func (g *generator) table(name, engine string) tableText {
 	t := tableText{name: name}
@@ -268,6 +273,9 @@ func (g *generator) table(name, engine string) tableText {
 			null = " not null"
 		}
 		parts = append(parts, c.name+" "+c.kind+null)
+		if value := c.value; engine == "MyISAM" && strings.HasSuffix(c.kind, "latin7_general_ci") {
+			c.value = func(g *generator) string { return withoutBelowSpace.Replace(value(g)) }
+		}
 	}
 	switch g.IntN(4) {
 	case 0: // no primary key: the engine numbers the rows itself

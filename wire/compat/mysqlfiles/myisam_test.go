@@ -247,3 +247,51 @@ func compareHeaders(t *testing.T, server, ours, create string) {
 		t.Errorf("%s has %d bytes, and the server's %d (base %d): %s\n%s", ours, len(have), len(want), base, strings.Join(different[:min(len(different), 12)], "; "), create)
 	}
 }
+
+// TestKeysThatMySQLMisplaces shows the reason for withoutBelowSpace. MySQL and `panda check` must call the table damaged,
+// and panda must find all its rows after a repair.
+func TestKeysThatMySQLMisplaces(t *testing.T) {
+	testenv.LongOnly(t)
+	dir := mysqld.NewDir(t)
+	s := mysqld.Start(t, dir)
+	s.Must("create database d; use d")
+	for _, name := range []string{"checked", "t"} { // CHECK TABLE marks its table as crashed
+		s.Must("create table %s (c char(20) collate latin7_general_ci not null, key (c)) engine=myisam", name)
+		s.Must("insert into %s values (''), ('-'), ('a'), ('a-b'), ('b')", name)
+	}
+	if check := checkTable(s, "checked"); !strings.Contains(check, "Corrupt") {
+		t.Errorf("MySQL's check: %s", check)
+	}
+	s.Must("drop table checked")
+	s.Stop()
+	d, err := datadir.Open(dir, datadir.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	checker, err := d.NewChecker(func(int64) {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	n, err := d.Find("d", "t")
+	if err != nil {
+		t.Fatal(err)
+	}
+	table, err := d.Definition(n)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var found error
+	checker.CheckTable(table, func(err error) { found = err })
+	if err := d.Close(); err != nil || !strings.Contains(fmt.Sprint(found), "not in order") {
+		t.Errorf("panda's check: %v, %v", found, err)
+	}
+	s = mysqld.StartPanda(t, dir)
+	s.Must("check table d.t; repair table d.t use_frm")
+	for _, text := range []string{"", "-", "a", "a-b", "b"} {
+		if rows := s.Query("select c from d.t where c = '" + text + "'"); len(rows) != 1 {
+			t.Errorf("%q: %d rows", text, len(rows))
+		}
+	}
+	s.Stop()
+	wantIntact(t, dir)
+}
