@@ -102,7 +102,7 @@ func untilAgreed(t *testing.T, nodes []*Node) {
 	testenv.Await(t, "all nodes to reach the same epoch", func() bool {
 		for _, n := range nodes {
 			s := n.member.State()
-			if s.Epoch != nodes[0].member.State().Epoch || len(n.member.Living()) != len(nodes) || len(s.Members) != len(nodes) {
+			if s.Epoch != nodes[0].member.State().Epoch || len(n.member.Living()) != len(nodes) || len(s.Members) != len(nodes) || n.store.HasOldPeers() {
 				return false
 			}
 			for slot := range uint16(route.Slots) {

@@ -245,6 +245,9 @@ func (n *Node) Start() error {
 		return err
 	}
 	n.redis.loaded = true
+	if n.member != nil {
+		n.member.WatchOldPeers(n.store.SetOldPeers)
+	}
 	n.logins.serving.Store(true)
 	n.started = time.Now()
 	n.pulse.begin()

@@ -345,9 +345,6 @@ func (p *redisPart) bind(network, address string, mode os.FileMode, l config.Red
 // tick does Redis's periodic work on a loop.
 func (p *redisPart) tick(loop int, nowMS int64) {
 	if p.server != nil {
-		if n := p.node; loop == 0 && n.member != nil {
-			n.store.SetOldPeers(n.member.HasOldPeers())
-		}
 		p.server.Tick(loop, nowMS)
 	}
 }

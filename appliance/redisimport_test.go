@@ -98,8 +98,12 @@ func TestExpiryTimesAreRestoredInACluster(t *testing.T) {
 		}
 		config := migration.Config{Source: migration.Endpoint{Network: "unix", Address: original.Socket()}, Once: true, Spool: t.TempDir(),
 			Target: migration.Endpoint{Network: "tcp", Address: redisAddr(nodes[0]).String()}, Note: func(text string) { t.Log(text) }}
-		if err := migration.Run(t.Context(), config, new(migration.Progress)); err != nil {
+		var p migration.Progress
+		if err := migration.Run(t.Context(), config, &p); err != nil {
 			t.Fatal(err)
+		}
+		if first := p.First.Load(); first != nil {
+			t.Fatalf("%q: the target refused %s", conf, *first)
 		}
 		clients := []*redistest.Client{redisClient(t, nodes[0]), redisClient(t, nodes[1])}
 		call := func(line string) (reply string) {

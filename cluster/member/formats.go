@@ -2,6 +2,7 @@ package member
 
 import (
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/topology"
@@ -16,6 +17,28 @@ const keyspaceFormat = 2
 // are down and have not been seen since this process started. If such a member runs an old release, it cannot catch up
 // until it is upgraded.
 func (n *Node) HasOldPeers() bool { return n.hasPeersBelow(1) }
+
+// WatchOldPeers passes the result of HasOldPeers to a function, now and whenever it may have changed. The function must
+// not block.
+func (n *Node) WatchOldPeers(set func(bool)) {
+	n.oldPeers.mu.Lock()
+	n.oldPeers.set = set
+	n.oldPeers.mu.Unlock()
+	n.reportOldPeers()
+}
+
+type oldPeersWatch struct {
+	mu  sync.Mutex // keeps an outdated result from overwriting a newer one
+	set func(bool)
+}
+
+func (n *Node) reportOldPeers() {
+	n.oldPeers.mu.Lock()
+	defer n.oldPeers.mu.Unlock()
+	if n.oldPeers.set != nil {
+		n.oldPeers.set(n.HasOldPeers())
+	}
+}
 
 // AllKeepMembers reports whether all nodes can restore popped set members and packs of popped elements. It ignores the
 // same nodes as HasOldPeers.

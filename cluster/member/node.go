@@ -99,6 +99,7 @@ type Node struct {
 	serves      atomic.Bool
 	services    atomic.Pointer[ServiceHandler]
 	hasResults  atomic.Pointer[func() bool] // see WatchResults
+	oldPeers    oldPeersWatch               // see WatchOldPeers
 	dataIntact  bool                        // the data directory holds the previous process's data; guarded by membership
 	describedAt time.Time                   // when updateDescription last checked for changes; owned by Node.run
 	lease       atomic.Int64                // lease expiry, as a time.Duration since Node.started
@@ -200,6 +201,7 @@ func (n *Node) start(self *identity, first, known *topology.State) error {
 	})
 	if err != nil {
 		n.self.Store(nil)
+		n.reportOldPeers()
 		return err
 	}
 	n.log.Store(l)
@@ -215,6 +217,7 @@ func (n *Node) start(self *identity, first, known *topology.State) error {
 		return errors.Join(err, l.Close())
 	}
 	n.gossip.Store(g)
+	n.reportOldPeers()
 	return nil
 }
 
@@ -314,6 +317,7 @@ func (n *Node) publishLocked(s *topology.State) {
 	}
 	n.previous = old
 	n.state.Store(s)
+	n.reportOldPeers()
 	close(n.stateChanged)
 	n.stateChanged = make(chan struct{})
 	published := func() {}
@@ -336,6 +340,7 @@ func (n *Node) publishLocked(s *topology.State) {
 
 // onGossip handles a gossip update about a node.
 func (n *Node) onGossip(p gossip.Peer) {
+	n.reportOldPeers()
 	n.nudge()
 	if n.config.OnGossip != nil {
 		n.config.OnGossip()
@@ -403,6 +408,7 @@ func (n *Node) syncState(saved *topology.State) *topology.State {
 func (n *Node) exit() {
 	n.config.Log.Warn("this node is no longer in a cluster")
 	n.self.Store(nil)
+	n.reportOldPeers()
 	if n.config.SwapDataOwner != nil {
 		n.config.SwapDataOwner("")
 	}

@@ -1,0 +1,32 @@
+package member
+
+import (
+	"sync/atomic"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+// A new member counts as old from its admission until gossip has told its release. Both changes must be reported when
+// they happen, because the periodic work of an idle node runs only every few seconds.
+func TestOldPeersAreReportedOnEachChange(t *testing.T) {
+	a, b := ports.Address(t), ports.Address(t)
+	first, second := openPeer(t, t.TempDir(), a, "s", a, b), openPeer(t, t.TempDir(), b, "s", a, b)
+	defer first.Close()
+	defer second.Close()
+	var has, had atomic.Bool
+	second.WatchOldPeers(func(old bool) {
+		has.Store(old)
+		had.CompareAndSwap(false, old)
+	})
+	wantForm(t, first, "<nil>")
+	if had.Load() {
+		t.Error("a node that is in no cluster has old peers")
+	}
+	wantForm(t, second, "<nil>")
+	if !had.Load() {
+		t.Error("a member counted as upgraded before gossip had seen it")
+	}
+	testenv.Await(t, "the report that no peer is old", func() bool { return !has.Load() })
+}
