@@ -29,6 +29,7 @@ func newStepped(t *testing.T, row ...route.NodeID) *stepped {
 	r, store := newReceiver(t, func(env *Env) { env.Hints, env.HintsMaxBytes, env.HintsMaxAge = diotest.New(), 1<<20, time.Hour })
 	r.Close()
 	r.stop = make(chan struct{})
+	r.ownership.purging = true // starts no purge in the background, which would call the tests' hooks
 	n := &stepped{node: &node{Replicator: r, store: store}, t: t}
 	n.state = &topology.State{Table: new(route.Table), Members: []topology.Member{{ID: 1}, {ID: 2}, {ID: 3}}}
 	n.give(row...)

@@ -1,6 +1,7 @@
 package sqlproxy
 
 import (
+	"reflect"
 	"testing"
 	"time"
 
@@ -32,10 +33,13 @@ func TestOnlyTheApplicationLearnsOfALostTransaction(t *testing.T) {
 		SET NAMES utf8, net_write_timeout = 600
 		SHOW WARNINGS
 		USE shop`)
-	for _, s := range c.fronts[3].allSessions() {
-		if s.Settings().Status&results.StatusInTransaction == 0 {
-			t.Error("the status shows no transaction, so a driver may skip COMMIT")
-		}
+	var status results.StatusFlags
+	err := conn.Raw(func(driver any) error { // the driver keeps the flags of the last reply in a private field
+		status = results.StatusFlags(reflect.ValueOf(driver).Elem().FieldByName("status").Uint())
+		return nil
+	})
+	if err != nil || status&results.StatusInTransaction == 0 {
+		t.Errorf("the status %#x shows no transaction, so a driver may skip COMMIT (%v)", status, err)
 	}
 	conn.expectPrepared(p, "error 1213", 2)
 

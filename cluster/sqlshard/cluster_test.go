@@ -74,9 +74,9 @@ type node struct {
 	data, log *diotest.FS
 	host      *consensus.Host
 	isolated  bool
-	deaf      bool        // the node ignores requests to prepare DDL
-	replaced  *diotest.FS // the directory that the last repair has set aside
-	room      int64       // space for a copy; 0: no limit
+	deaf      bool                       // the node ignores requests to prepare DDL
+	replaced  atomic.Pointer[diotest.FS] // the directory that the last repair has set aside
+	room      int64                      // space for a copy; 0: no limit
 
 	withholdsCopies, ignoresRepairs atomic.Bool
 

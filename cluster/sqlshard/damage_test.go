@@ -54,7 +54,7 @@ func TestLeaderWithLostFileHandsOver(t *testing.T) {
 				c.run(k.statement)
 				_, err := c.leader().Compare(context.Background())
 				c.check(err)
-				c.await("a copy replaces it", func() bool { return n.replaced != nil })
+				c.await("a copy replaces it", func() bool { return n.replaced.Load() != nil })
 				c.wantEverywhere("SELECT COUNT(*) > 0 FROM d.t", "1")
 				if c.wantEqual(); n.Damaged() {
 					t.Error("the copy is damaged")
@@ -123,7 +123,7 @@ func TestDropOfATableWithoutItsDefinition(t *testing.T) {
 			}
 			c.run("DROP TABLE d.t, d.p; CREATE TABLE d.t (v INT); CREATE TABLE d.p (v INT) PARTITION BY HASH (v) PARTITIONS 2; INSERT INTO d.t VALUES (2)")
 			c.wantEverywhere("SELECT v FROM d.t", "2")
-			if c.wantEqual(); n.Damaged() || n.replaced != nil {
+			if c.wantEqual(); n.Damaged() || n.replaced.Load() != nil {
 				t.Error("the replica needed a copy")
 			}
 		})
@@ -165,7 +165,7 @@ func TestRepairWaitsForANodeThatRestarts(t *testing.T) {
 		elapse(20 * time.Second)
 		c.start(late)
 		c.check(<-done)
-		c.await("the late replica is replaced by a copy", func() bool { return late.replaced != nil })
+		c.await("the late replica is replaced by a copy", func() bool { return late.replaced.Load() != nil })
 	})
 }
 
@@ -181,7 +181,7 @@ func TestRepairReachesALeaderThatReturns(t *testing.T) {
 		c.nodes[0].ignoresRepairs.Store(false)
 		c.check(<-done)
 		c.await("the other replicas are replaced by copies", func() bool {
-			return !slices.ContainsFunc(c.nodes, func(n *node) bool { return n != right && n.replaced == nil })
+			return !slices.ContainsFunc(c.nodes, func(n *node) bool { return n != right && n.replaced.Load() == nil })
 		})
 		c.wantEverywhere("SELECT * FROM d.t ORDER BY 1", k.merged)
 	})

@@ -39,7 +39,7 @@ func (c *cluster) disputeAgainstLeader(undone, statement string) {
 	c.start(c.nodes[1])
 	elapse(10 * time.Second)
 	for _, n := range c.nodes[1:] {
-		if s := n.Group().Status(); s.Usable || n.replaced != nil || s.Err == nil || !strings.Contains(s.Err.Error(), "repair-mysql") {
+		if s := n.Group().Status(); s.Usable || n.replaced.Load() != nil || s.Err == nil || !strings.Contains(s.Err.Error(), "repair-mysql") {
 			c.t.Fatalf("node %d does not wait for the operator: %+v", n.id, s)
 		}
 	}
@@ -52,7 +52,7 @@ func TestFollowersPrevailOverTheLeader(t *testing.T) {
 				c.disputeAgainstLeader(k.undone, k.statement)
 				right := c.nodes[1]
 				c.check(right.ReplaceOthers(context.Background()))
-				c.await("the other replicas are replaced by copies", func() bool { return c.nodes[0].replaced != nil && c.nodes[2].replaced != nil })
+				c.await("the other replicas are replaced by copies", func() bool { return c.nodes[0].replaced.Load() != nil && c.nodes[2].replaced.Load() != nil })
 				c.wantEverywhere("SELECT * FROM d."+k.table+" ORDER BY 1", k.merged)
 				c.wantEverywhere("SELECT * FROM d.later", "1")
 				c.wantEqual()
@@ -71,9 +71,9 @@ func TestLeaderPrevailsOverTheFollowers(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.disputeAgainstLeader("UPDATE d.t SET v = id", "ALTER TABLE d.t ADD UNIQUE (v)")
 		c.check(c.nodes[0].ReplaceOthers(context.Background()))
-		c.await("the other replicas are replaced by copies", func() bool { return c.nodes[1].replaced != nil && c.nodes[2].replaced != nil })
+		c.await("the other replicas are replaced by copies", func() bool { return c.nodes[1].replaced.Load() != nil && c.nodes[2].replaced.Load() != nil })
 		c.wantEverywhere("SELECT v FROM d.t ORDER BY id", "1\n2")
-		if got := c.salvage(c.nodes[1].replaced, "SELECT v FROM d.t"); got != "0\n0" {
+		if got := c.salvage(c.nodes[1].replaced.Load(), "SELECT v FROM d.t"); got != "0\n0" {
 			t.Errorf("the replaced directory has %q", got)
 		}
 	})
@@ -101,7 +101,7 @@ func TestAbsentFollowerLearnsOfTheDecision(t *testing.T) {
 		c.disputeAgainstLeader(k.undone, k.statement)
 		c.stop(absent)
 		c.check(c.nodes[1].ReplaceOthers(context.Background()))
-		c.await("the leader is copied", func() bool { return c.nodes[0].replaced != nil })
+		c.await("the leader is copied", func() bool { return c.nodes[0].replaced.Load() != nil })
 		c.start(absent)
 		c.wantCopies(absent, 1)
 		c.wantEverywhere("SELECT * FROM d.t ORDER BY 1", k.merged)
@@ -115,7 +115,7 @@ func TestDisputingFollowerIsOutvotedOnlyByAMajority(t *testing.T) {
 		c.tamper(wrong, "UPDATE d.t SET v = -1")
 		c.stop(away)
 		c.run("UPDATE d.t SET w = 7")
-		if elapse(10 * time.Second); !wrong.Disputes() || wrong.replaced != nil {
+		if elapse(10 * time.Second); !wrong.Disputes() || wrong.replaced.Load() != nil {
 			t.Fatal("the leader alone has outvoted a follower")
 		}
 		c.start(away)
@@ -136,11 +136,11 @@ func TestCopyOfTheLeaderOutvotesNoFollower(t *testing.T) {
 		wiped.data = diotest.New()
 		c.start(wiped)
 		c.await("the leader is copied", func() bool { return wiped.Group().Status().Usable })
-		if elapse(30 * time.Second); !right.Disputes() || right.replaced != nil {
+		if elapse(30 * time.Second); !right.Disputes() || right.replaced.Load() != nil {
 			t.Fatal("the last correct replica was replaced")
 		}
 		c.check(right.ReplaceOthers(context.Background()))
-		c.await("the other replicas are replaced by copies", func() bool { return c.nodes[0].replaced != nil && wiped.replaced != nil })
+		c.await("the other replicas are replaced by copies", func() bool { return c.nodes[0].replaced.Load() != nil && wiped.replaced.Load() != nil })
 		c.wantEverywhere("SELECT * FROM d.t ORDER BY 1", conflicts[0].merged)
 	})
 }

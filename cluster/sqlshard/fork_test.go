@@ -33,7 +33,7 @@ func TestReplicaWithForgottenCommitsHalts(t *testing.T) {
 		}
 		c.stop(right)
 		c.start(right)
-		if elapse(10 * time.Second); right.Group().Status().Usable || right.replaced != nil {
+		if elapse(10 * time.Second); right.Group().Status().Usable || right.replaced.Load() != nil {
 			t.Fatal("after a restart, the replica is usable or has been replaced")
 		}
 		wiped := c.leader()

@@ -37,10 +37,10 @@ func (s *simulatedStorage) BeginCopy() (dio.FS, error) {
 }
 
 func (s *simulatedStorage) InstallCopy(keep bool) error {
-	if keep {
-		s.replaced = s.data
+	old := s.data
+	if s.data = s.copy; keep {
+		s.replaced.Store(old)
 	}
-	s.data = s.copy
 	return nil
 }
 
@@ -78,10 +78,10 @@ func TestHaltedReplicaKeepsItsDirectory(t *testing.T) {
 		if index, intact := c.start(n).Stored(); !intact || index == 0 {
 			c.t.Errorf("after failed copies the directory is at %d; intact: %t", index, intact)
 		}
-		if c.wantCopies(n, 1); n.replaced != before {
+		if c.wantCopies(n, 1); n.replaced.Load() != before {
 			c.t.Fatal("the directory was not set aside")
 		}
-		if got := c.salvage(n.replaced, "SELECT * FROM d.t"); got != "1 0" {
+		if got := c.salvage(n.replaced.Load(), "SELECT * FROM d.t"); got != "1 0" {
 			c.t.Errorf("the replaced directory has %q", got)
 		}
 	})
