@@ -39,9 +39,6 @@ const sessionSettings = "SET NAMES utf8; SET character_set_results = binary, tim
 	"wait_timeout = 2147483, net_write_timeout = 86400, net_read_timeout = 86400" +
 	" /*M!100101 , max_statement_time = 0 */ /*!50708 , max_execution_time = 0 */"
 
-// forgetMaster removes a slave's settings. MySQL has the keyword ALL since 5.5.16.
-const forgetMaster = "RESET SLAVE /*!50516 ALL */"
-
 // A conn is a client connection that ends when its context does.
 type conn struct {
 	client *client.Conn

@@ -166,7 +166,7 @@ func (im *importer) startSlave(ctx context.Context, s *state) error {
 		return err
 	}
 	if err := im.checkFilters(ctx, s); err != nil && s.phase == phaseCopied {
-		return errors.Join(err, im.target.exec(forgetMaster)) // a restart would start the slave
+		return errors.Join(err, im.target.exec(im.target.forgetMaster())) // a restart would start the slave
 	} else if err != nil {
 		return errors.Join(err, im.target.exec("START SLAVE"))
 	}

@@ -418,7 +418,7 @@ func (im *importer) clearTarget(job *copyJob, earlier *state, isSlave bool) (*st
 		return nil, err
 	}
 	if isSlave {
-		if err := target.exec("STOP SLAVE; " + forgetMaster); err != nil {
+		if err := target.exec("STOP SLAVE; " + im.target.forgetMaster()); err != nil {
 			return nil, err
 		}
 	}

@@ -53,6 +53,15 @@ func (s *server) isNewer() bool {
 	return s.isMariaDB() || !strings.HasPrefix(s.variables["version"], "5.5.")
 }
 
+// forgetMaster returns the statement that removes a slave's settings. MySQL has the keyword ALL since 5.5.16. Panda
+// always has it, but skips the version comment if it behaves like 5.5.9.
+func (s *server) forgetMaster() string {
+	if s.isPanda {
+		return "RESET SLAVE ALL"
+	}
+	return "RESET SLAVE /*!50516 ALL */"
+}
+
 func (s *server) checkVersion() error {
 	v := s.variables["version"]
 	if s.is8 && !s.forTarget8 {

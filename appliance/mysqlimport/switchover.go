@@ -115,7 +115,7 @@ func (im *importer) endReplication(at Position, source *server) (err error) {
 			return err
 		}
 	}
-	if err := im.target.exec("STOP SLAVE; " + forgetMaster + "; USE mysql"); err != nil { // USE selects a cluster's home shard, for its log position
+	if err := im.target.exec("STOP SLAVE; " + im.target.forgetMaster() + "; USE mysql"); err != nil { // USE selects a cluster's home shard, for its log position
 		return err
 	}
 	im.result.Position, im.result.Switched = at, true

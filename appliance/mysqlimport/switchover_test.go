@@ -37,6 +37,7 @@ func TestDifferentRowsPreventTheSwitch(t *testing.T) {
 	if r, err := p.start(p.config, Following)(); err != nil || !r.Switched {
 		t.Fatalf("got %+v, %v", r, err)
 	}
+	p.wantOnTarget("SHOW SLAVE STATUS", "[]") // otherwise START SLAVE would apply the source's log again from its start
 }
 
 func TestMinimalRowImagesAreCompared(t *testing.T) {

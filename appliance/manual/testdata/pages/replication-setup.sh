@@ -53,7 +53,7 @@ query 'DELETE FROM shop.orders WHERE id > 8' -h cluster
 await prints 8 count mysql8
 
 block 'MASTER_POS_WAIT'
-switch_back=$(text 3 | sed 's/-h panda/-h old/')
+switch_back=$(text 3 | sed 's/-h panda/-h old/; s/RESET SLAVE ALL/RESET SLAVE/')
 run 1
 tail -n 1 $out | read -r file position _
 fill "'mysql-bin.000042', 107" "'$file', $position"
