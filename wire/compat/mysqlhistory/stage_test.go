@@ -192,7 +192,7 @@ func (g *stage) waiterCount() (n int) {
 			n++
 		}
 	}
-	// MySQL's Innodb_row_lock_current_waits leaves out table locks, and can lose an update for good.
+	// MySQL's Innodb_row_lock_current_waits leaves out table locks, so MySQL's waiters are counted in its lists of locks.
 	switch {
 	case g.mysql8: // its list of transactions lacks the writers that have not written yet
 		return n + number(g.Query("select count(distinct requesting_engine_transaction_id) from performance_schema.data_lock_waits")[0][0])
