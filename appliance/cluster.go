@@ -28,9 +28,9 @@ import (
 
 // clusterPart holds a node's cluster components. It is empty without cluster.listen.
 type clusterPart struct {
-	lacksCopies atomic.Bool      // see cluster.min_copies
-	member      *member.Node     // nil: no cluster.listen
-	forward     *forward.Cluster // routes clients' requests to the keys' owners
+	lacksCopies atomic.Bool                     // see cluster.min_copies
+	member      *member.Node                    // nil: no cluster.listen
+	forward     atomic.Pointer[forward.Cluster] // routes clients' requests to the keys' owners; the member's goroutines start before it is set
 	replica     *replica.Replicator
 	shards      *sqlcluster.Node // manages the MySQL shards
 	turns       *turns
@@ -98,7 +98,7 @@ func (n *Node) openCluster() error {
 		Evicted:       func() bool { return p.replica.HasEvicted() },
 		Serves:        func() bool { return p.replica.Owns(0, 0) },
 		SwapDataOwner: n.keptCopies(), Left: func(id route.NodeID) {
-			if f := p.forward; f != nil {
+			if f := p.forward.Load(); f != nil {
 				f.Forget(id)
 			}
 		}, Opened: n.openReplica, Databases: n.store.Databases, CheckKeys: n.checkClusterKeys, Backup: n.backups.serveMember, Peering: peering, Log: n.log,
@@ -142,9 +142,9 @@ func (n *Node) openCluster() error {
 }
 
 // openForward creates the request router.
-func (n *Node) openForward() (err error) {
+func (n *Node) openForward() error {
 	p, m := &n.clusterPart, n.member
-	p.forward, err = forward.New(forward.Env{
+	f, err := forward.New(forward.Env{
 		Loops: n.config.Loops, Router: &m.Router, Self: m.Self, Others: m.Serving, Dial: n.dialNode, Resume: n.net.ResumeOne,
 		Ready: p.replica.Ready, Nudge: n.net.Nudge,
 		Open: func(p forward.Protocol, loop int, peer wire.Peer) wire.Session {
@@ -157,6 +157,7 @@ func (n *Node) openForward() (err error) {
 		OldDialect: n.config.Memcache.Compat == memcache.Compat1618,
 		BodyMax:    n.config.Memcache.ItemSizeMax + bodySlack,
 	})
+	p.forward.Store(f)
 	return err
 }
 
@@ -197,7 +198,7 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 	}
 	env.Redeliver, env.MinCopies, env.RefuseWrites = n.redeliver, n.config.Cluster.MinCopies, n.refuseWrites
 	env.NeedsCluster = n.needsCluster()
-	env.Receipt, env.AllKeepMembers = func(tunnel uint64) link.Receipt { return n.forward.Receipt(tunnel) }, m.AllKeepMembers
+	env.Receipt, env.AllKeepMembers = func(tunnel uint64) link.Receipt { return n.forward.Load().Receipt(tunnel) }, m.AllKeepMembers
 	env.DatabasesChanged = func() { n.objects.SetDatabases(n.store.Databases()) }
 	if n.config.Cluster.Confirms() {
 		env.Confirmed, env.OnConfirmed, env.Cut, env.Leased = &p.confirmed, n.net.Passed, n.cutWaiting, m.Leased
@@ -243,14 +244,14 @@ func (n *Node) needsCluster() bool {
 // cutWaiting closes the connections whose replies wait for replicas that no longer accept this node's changes.
 func (n *Node) cutWaiting() {
 	n.links.Connections.Cut(n.net.Nudge, n.turns.woken)
-	if n.forward != nil {
-		n.forward.Connections.Cut(n.net.Nudge, n.turns.woken)
+	if f := n.forward.Load(); f != nil {
+		f.Connections.Cut(n.net.Nudge, n.turns.woken)
 	}
 }
 
 // wakeWaiting resumes the sessions that wait for a slot.
 func (n *Node) wakeWaiting() {
-	if f := n.forward; f != nil {
+	if f := n.forward.Load(); f != nil {
 		f.Changed()
 	}
 	n.links.Waiting.Each(n.net.ResumeOne)
@@ -281,8 +282,8 @@ func (n *Node) openTrusted(p memcache.Protocol) func(int, wire.Peer) wire.Sessio
 func (n *Node) closeCluster() error {
 	p := &n.clusterPart
 	n.redis.stopFunctionSync()
-	if p.forward != nil {
-		p.forward.Close()
+	if f := p.forward.Load(); f != nil {
+		f.Close()
 	}
 	var err error
 	if p.member != nil {

@@ -332,7 +332,7 @@ func (n *Node) requestShutdown(graceful bool) {
 
 // openAs returns the function that creates the sessions of a memcache listener.
 func (n *Node) openAs(p memcache.Protocol) func(loop int, peer wire.Peer) wire.Session {
-	if c := n.forward; c != nil {
+	if c := n.forward.Load(); c != nil {
 		return func(loop int, peer wire.Peer) wire.Session { return c.Open(forwardProtocols[p], loop, peer) }
 	}
 	return func(loop int, peer wire.Peer) wire.Session { return n.memcache.OpenAs(p, loop, peer) }

@@ -38,7 +38,7 @@ func (m *redisMembership) Owns(slot uint16) bool { return m.node.replica.Owns(0,
 
 // Publish implements redis.Cluster.
 func (m *redisMembership) Publish(loop int, command string, channel, message []byte) bool {
-	return m.node.forward.Publish(loop, command, channel, message)
+	return m.node.forward.Load().Publish(loop, command, channel, message)
 }
 
 // Partial implements redis.Cluster.
@@ -200,7 +200,7 @@ func (n *Node) redeliver(batch []replica.Delivery) error {
 	for i, d := range batch {
 		elements[i] = d.Element
 	}
-	err := n.forward.PutBack(first.DB, first.Source, first.Key, elements)
+	err := n.forward.Load().PutBack(first.DB, first.Source, first.Key, elements)
 	if errors.Is(err, forward.ErrWrongType) {
 		n.log.Warn("popped elements cannot be put back and are dropped, because their key now holds another type", "database", first.DB, "elements", len(batch))
 		return nil
@@ -213,15 +213,15 @@ func (p *redisPart) openTunnel(loop int, peer wire.Peer, tunnel uint64) link.Tun
 	if p.server == nil {
 		return nil
 	}
-	return p.node.forward.OpenRedisTunnel(&p.node.redisEnv, loop, peer, tunnel)
+	return p.node.forward.Load().OpenRedisTunnel(&p.node.redisEnv, loop, peer, tunnel)
 }
 
 // openSession creates the session for a Redis client.
 func (p *redisPart) openSession(loop int, peer wire.Peer) wire.Session {
-	if p.node.forward == nil {
+	if p.node.forward.Load() == nil {
 		return p.server.Open(loop, peer)
 	}
-	return p.node.forward.OpenRedis(&p.node.redisEnv, loop, peer)
+	return p.node.forward.Load().OpenRedis(&p.node.redisEnv, loop, peer)
 }
 
 // openTrusted returns the function that creates sessions for Redis requests forwarded by other nodes.
