@@ -18,12 +18,19 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
 // startSettings starts a small node with additional settings, given as alternating names and values.
 func startSettings(t *testing.T, set ...string) *Node {
+	t.Helper()
+	return startPrepared(t, func(*Node) {}, set...)
+}
+
+// startPrepared is like startSettings, but calls `prepare` before the loops start.
+func startPrepared(t *testing.T, prepare func(*Node), set ...string) *Node {
 	t.Helper()
 	set = append([]string{
 		"loops", "2", "admin.address", "", "redis.listen", "[]", "memcache.listen", "127.0.0.1", "memcache.port", "-1", "memcache.cas", "false",
@@ -32,6 +39,7 @@ func startSettings(t *testing.T, set ...string) *Node {
 	if err != nil {
 		t.Fatal(err)
 	}
+	prepare(n)
 	if err := n.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +61,38 @@ func end(t *testing.T, n *Node) {
 // startMember starts a node that may join a cluster.
 func startMember(t *testing.T, host string, set ...string) *Node {
 	t.Helper()
-	return startSettings(t, append([]string{"cluster.listen", ports.Address(t), "cluster.dir", t.TempDir(), "cluster.host", host}, set...)...)
+	return startSettings(t, memberSettings(t, host, set...)...)
+}
+
+func memberSettings(t *testing.T, host string, set ...string) []string {
+	return append([]string{"cluster.listen", ports.Address(t), "cluster.dir", t.TempDir(), "cluster.host", host}, set...)
+}
+
+// startMemberWithTasks is like startMember. It also returns a function that runs a task on loop 0, which alone may use
+// the store's first handle.
+func startMemberWithTasks(t *testing.T, host string, set ...string) (n *Node, onLoop func(task func())) {
+	t.Helper()
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { r.Close(); w.Close() })
+	tasks, done := make(chan func(), 1), make(chan struct{})
+	run := func() {
+		r.Read(make([]byte, 1))
+		(<-tasks)()
+		done <- struct{}{}
+	}
+	n = startPrepared(t, func(n *Node) {
+		if err := n.net.Watch(0, netio.Watched{FD: int(r.Fd()), Ready: run}); err != nil {
+			t.Fatal(err)
+		}
+	}, memberSettings(t, host, set...)...)
+	return n, func(task func()) {
+		tasks <- task
+		w.Write([]byte{0})
+		<-done
+	}
 }
 
 // startCluster starts a cluster of n nodes.
@@ -646,9 +685,10 @@ func scanAll(t *testing.T, c net.Conn) map[string]bool {
 // replica still has the key. The key must not reappear.
 func TestDeletedKeyDoesNotReappear(t *testing.T) {
 	var nodes []*Node
+	onLoop := map[*Node]func(func()){}
 	for i := range 3 {
-		nodes = append(nodes, startMember(t, fmt.Sprint("host", i), "redis.listen", ports.Address(t)))
-		if i > 0 {
+		n, run := startMemberWithTasks(t, fmt.Sprint("host", i), "redis.listen", ports.Address(t))
+		if nodes, onLoop[n] = append(nodes, n), run; i > 0 {
 			joinTo(t, nodes[i], nodes[0])
 		} else if err := nodes[0].member.Init(3); err != nil {
 			t.Fatal(err)
@@ -660,11 +700,13 @@ func TestDeletedKeyDoesNotReappear(t *testing.T) {
 	next, last := nodes[replicas[1]-1], nodes[replicas[2]-1]
 	const keys = 5
 	at := func(n *Node, f func(h *slab.Handle, k *slab.Key)) {
-		h := n.store.Handle(0)
-		for i := range keys {
-			k := h.Key(0, fmt.Append(nil, tag, i))
-			f(h, &k)
-		}
+		onLoop[n](func() {
+			h := n.store.Handle(0)
+			for i := range keys {
+				k := h.Key(0, fmt.Append(nil, tag, i))
+				f(h, &k)
+			}
+		})
 	}
 	has := func(n *Node) (there int) {
 		at(n, func(h *slab.Handle, k *slab.Key) { h.Look(k, 1, func(slab.Item) { there++ }) })

@@ -41,6 +41,7 @@ const keysOfWriter = 200
 func startWriters(t *testing.T, addresses ...string) *writers {
 	w := &writers{t: t, stop: make(chan struct{})}
 	w.start(addresses)
+	t.Cleanup(func() { w.end() }) // a writer must not report to a test that has ended
 	return w
 }
 
@@ -130,7 +131,11 @@ func (v *talker) ask(request, want string) bool {
 
 // end makes the writers verify all their keys, and reports how long their requests took.
 func (w *writers) end() string {
-	close(w.stop)
+	select {
+	case <-w.stop:
+	default:
+		close(w.stop)
+	}
 	w.running.Wait()
 	return w.spread()
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/invariant"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/perf/peer"
 )
@@ -51,18 +52,21 @@ func config(t *testing.T, s *peer.Server, d time.Duration) Config {
 	}
 }
 
+// In race builds the arena is Go memory, and has no room beyond the first limit.
+const limitCanRise = !invariant.On
+
 // TestUnderEviction checks every reply while the server evicts items, rebalances memory and adapts to new memory
 // limits.
 func TestUnderEviction(t *testing.T) {
 	s := start(t, peer.Spec{Kind: peer.Panda, Binary: testenv.Binary(t), Threads: 2, MemoryMB: 64})
 	c := config(t, s, lasts(8*time.Second))
-	c.Evicts, c.LimitMoves, c.FlushEvery = true, true, c.Duration/3
+	c.Evicts, c.LimitMoves, c.FlushEvery = true, limitCanRise, c.Duration/3
 	report, err := Run(t.Context(), c)
 	if err != nil {
 		t.Fatalf("seed %d: %v", c.Seed, err)
 	}
 	t.Logf("seed %d: %v", c.Seed, report)
-	if report.Values < int64(testenv.Scale(1, 1000)) || report.Flushes == 0 || report.Limits == 0 {
+	if report.Values < int64(testenv.Scale(1, 1000)) || report.Flushes == 0 || c.LimitMoves && report.Limits == 0 {
 		t.Errorf("too little was checked: %v", report)
 	}
 }

@@ -54,7 +54,7 @@ func TestRestarts(t *testing.T) {
 	for _, fsync := range []string{"always", "everysec"} {
 		s, again := kept(t, fsync, false)
 		c := config(t, s, lasts(6*time.Second))
-		c.Evicts, c.LimitMoves, c.FlushEvery = true, true, c.Duration/3
+		c.Evicts, c.LimitMoves, c.FlushEvery = true, limitCanRise, c.Duration/3
 		c.Restart, c.Restarts = again, 2
 		report, err := Run(t.Context(), c)
 		if err != nil {

@@ -21,7 +21,7 @@ func TestUnderEviction(t *testing.T) {
 	store.SetPolicy(slab.EveryOther, slab.UnusedFirst)
 	operations := 200_000
 	if invariant.On {
-		operations = 40_000
+		operations = 70_000
 	}
 	var all sync.WaitGroup
 	var hits, refused [2]int
