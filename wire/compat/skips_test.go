@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/pandabeardb/panda/internal/invariant"
 )
 
 const (
@@ -66,6 +68,9 @@ func TestSuiteSkips(t *testing.T) {
 		}
 		never = slices.Delete(never, at, at+1)
 		t.Run(skip.name, func(t *testing.T) {
+			if invariant.On && skip.name == "dyn-maxbytes" {
+				t.Skip("a race build cannot raise its memory limit")
+			}
 			t.Parallel()
 			result := runSuiteFile(t, perl, work, suiteFile{name: skip.name, standing: "pass"})
 			if result.passed() {

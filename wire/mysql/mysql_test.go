@@ -201,8 +201,9 @@ func TestLongPackets(t *testing.T) {
 
 func TestFiles(t *testing.T) {
 	e := newEngine()
-	var got []string
+	received := make(chan []string, 2)
 	e.run = func(_ *session, text string, out results.Output) error {
+		var got []string
 		err := out.File("Reader::it", func(piece []byte) error {
 			if text == "refuse" {
 				return errno.New(errno.DupEntry, "1", "PRIMARY")
@@ -210,7 +211,7 @@ func TestFiles(t *testing.T) {
 			got = append(got, string(piece))
 			return nil
 		})
-		if err != nil {
+		if received <- got; err != nil {
 			return err
 		}
 		return out.End(&results.Status{Affected: 1, Info: "Records: 1"})
@@ -221,7 +222,7 @@ func TestFiles(t *testing.T) {
 	if _, err := c.(driver.ExecerContext).ExecContext(t.Context(), "load", nil); err != nil {
 		t.Fatal(err)
 	}
-	if strings.Join(got, "|") != "a\nb\n|" {
+	if got := <-received; strings.Join(got, "|") != "a\nb\n|" {
 		t.Fatalf("%q", got)
 	}
 	_, err := c.(driver.ExecerContext).ExecContext(t.Context(), "refuse", nil)
