@@ -1,6 +1,7 @@
 package innodb
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -321,7 +322,7 @@ func (x *newIndex) sharesUniqueKey(s *tablespace.Space, entry [][]byte) (bool, e
 	}
 	t, scratch, seen := btree{index: x.index, space: s}, make([][]byte, x.keyFieldCount), 0
 	p, err := t.seek(prefix, scratch)
-	for err == nil {
+	for left := s.Pages(); err == nil; left-- {
 		found, more, failed := t.containsPrefix(p.Data, prefix, scratch, func(deleted bool) bool {
 			if !deleted {
 				seen++
@@ -331,8 +332,8 @@ func (x *newIndex) sharesUniqueKey(s *tablespace.Space, entry [][]byte) (bool, e
 		no, next := p.No, page.Next(p.Data)
 		p.Release()
 		switch {
-		case failed != nil:
-			return false, t.pageError(no, failed)
+		case failed != nil || left == 0:
+			return false, t.pageError(no, cmp.Or(failed, page.ErrList))
 		case found || !more || next == page.None:
 			return found, nil
 		}

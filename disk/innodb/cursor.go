@@ -139,8 +139,9 @@ func (c *cursor) nextLeaf(last int) (err error) {
 	if (c.owner != nil || c.store != nil) && last != 0 && c.freedLeaves != c.space.FreedLeaves.Load() {
 		return c.restorePosition(last)
 	}
-	next := page.Next(c.page.Data)
-	c.releasePage()
+	left, next := c.page, page.Next(c.page.Data)
+	c.page, c.origin = nil, 0
+	defer left.Release()
 	if c.salvage != nil && c.salvage.broken {
 		c.page = c.salvage.nextLeaf(&c.btree)
 		c.done = c.page == nil
@@ -157,10 +158,25 @@ func (c *cursor) nextLeaf(last int) (err error) {
 	if c.page, err = c.btree.page(next, 0, c.pages > singleLeaves); err != nil {
 		return err
 	}
+	if page.Prev(c.page.Data) != left.No && c.goesBack(left.Data, last) { // the link alone also differs after a split
+		return c.pageError(left.No, page.ErrList)
+	}
 	if c.salvage != nil {
 		c.salvage.visit(next)
 	}
 	return c.mergeChangeBuffer()
+}
+
+// goesBack reports whether the current leaf's first key is not above the record `last` of the previous leaf.
+func (c *cursor) goesBack(previous []byte, last int) bool {
+	first, ok, err := page.First(c.page.Data)
+	if last == 0 || !ok || err != nil {
+		return false
+	}
+	a, b := make([][]byte, c.keyFieldCount), make([][]byte, c.keyFieldCount)
+	_, _, err = c.keyLayout.Parse(previous, last, c.compact, a, nil)
+	_, _, failed := c.keyLayout.Parse(c.page.Data, first, c.compact, b, nil)
+	return err == nil && failed == nil && c.compareKey(b, a) <= 0
 }
 
 // restorePosition searches for the cursor's last key again after a merge, because the following records may have moved
