@@ -37,6 +37,12 @@ func (m *Server) logFailures(log *slog.Logger) {
 		m.damageFoundMS.Store(time.Now().UnixMilli())
 		log.Error("[mysql] a statement has found a damaged table", "cause", cause)
 	})
+	m.dir.LogPurgeFailures(func(err error) {
+		log.Error("[mysql] InnoDB cannot purge old row versions, so its files grow", "cause", err)
+	})
+	m.engine.LogUnappliedVariables(func(name string) {
+		log.Error("[mysql] this node cannot apply the cluster's value of a global variable, and keeps its own; install the missing time zone or upgrade panda, and restart the node", "variable", name)
+	})
 }
 
 // runEvents starts the event scheduler, which reports to the log.

@@ -63,11 +63,22 @@ type Dir struct {
 	stampMu   sync.Mutex // serializes the making of the stamp and of witnessFile
 	recovered []string   // what recovery has done, for Audit
 
+	purgeLog atomic.Pointer[func(error)] // see LogPurgeFailures
+
 	locks   []*os.File
 	innodb  func() (any, error) // see innodbOf
 	myisam  *myisam.Engine
 	csv     *csv.Engine
 	archive *archive.Engine
+}
+
+// LogPurgeFailures sets the function that is called each time InnoDB fails to remove old row versions.
+func (d *Dir) LogPurgeFailures(log func(error)) { d.purgeLog.Store(&log) }
+
+func (d *Dir) purgeFailed(err error) {
+	if log := d.purgeLog.Load(); log != nil {
+		(*log)(err)
+	}
 }
 
 // innodbOf returns the directory's InnoDB engine, which the first call opens. It is not a method, because no field or method
@@ -203,7 +214,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	files.Resume()
 	d.innodb = sync.OnceValues(func() (any, error) {
 		e, err := innodb.Open(innodbFolder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, SyncKeepsName: d.syncKeepsName, Replicated: o.Replica, Budget: shared,
-			Personality: d.personality, LogSize: d.logSize(), Failed: o.Failed, NoPageCleaner: path == "", ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
+			Personality: d.personality, LogSize: d.logSize(), Failed: o.Failed, PurgeFailed: d.purgeFailed, NoPageCleaner: path == "", ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
 		if err == nil && o.Write {
 			err = errors.Join(recoverDDL(d, e), settleAll(d, e))
 		}

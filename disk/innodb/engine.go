@@ -31,6 +31,8 @@ type Engine struct {
 	system   *tablespace.Space // nil: only .ibd files exist
 	tables   dictionary
 
+	onPurgeFailure func(error) // Options.PurgeFailed
+
 	lastWrites *tablespace.LastWrites // nil unless the engine is replicated
 
 	spaceIDAtOpen uint32 // the highest among the tables; MySQL before 5.5 may not store it in the dictionary header
@@ -83,6 +85,8 @@ type Options struct {
 	LogSize LogSize
 	// Failed, unless nil, is called when a change fails and only crash recovery can determine its outcome.
 	Failed func(error)
+	// PurgeFailed, unless nil, is called when the purge fails. The purge then tries again later.
+	PurgeFailed func(error)
 	// NoPageCleaner leaves the writing of dirty pages to the transactions, which makes a simulated disk deterministic.
 	NoPageCleaner bool
 	// Personality is that of the data directory.
@@ -111,7 +115,7 @@ func Open(folder dio.FS, pool *buffer.Pool, o Options) (e *Engine, err error) {
 func open(folder dio.FS, pool *buffer.Pool, o Options, writes *tablespace.LastWrites) (*Engine, error) {
 	e := &Engine{disk: folder, pool: pool, personality: o.Personality, onDamage: o.Damaged, syncKeepsName: o.SyncKeepsName, mode: dio.ReadOnly, spaces: map[string]*sharedSpace{}, states: map[string]*tableState{}, foreignKeyOrder: map[string]int{}}
 	if o.Write {
-		e.mode = 0
+		e.mode, e.onPurgeFailure = 0, o.PurgeFailed
 	}
 	names, err := SystemFiles(folder)
 	if err != nil || len(names) == 0 {

@@ -122,8 +122,14 @@ func (s *store) schedulePurge() {
 // purgeInBackground is the purger's job.
 func (s *store) purgeInBackground() {
 	h := &s.history
-	if time.Now().After(h.notBefore) && s.purge(h.purger.isStopped) != nil {
+	if !time.Now().After(h.notBefore) {
+		return
+	}
+	if err := s.purge(h.purger.isStopped); err != nil {
 		h.notBefore = time.Now().Add(purgeRetry)
+		if warn := s.engine.onPurgeFailure; warn != nil {
+			warn(err)
+		}
 	}
 }
 

@@ -23,7 +23,7 @@ func (oneShard) AnnounceWrite() error             { return nil }
 func (oneShard) StatementEnded(int) error         { return nil }
 
 // routedServer returns a server whose panics are not turned into errors.
-func routedServer(f *testing.F) *sql.Server {
+func routedServer(f testing.TB) *sql.Server {
 	dir, err := datadir.Open(f.TempDir(), datadir.Options{Write: true, Personality: personality.MySQL84})
 	if err != nil {
 		f.Fatal(err)

@@ -19,7 +19,30 @@ type sharedPart struct {
 	mu           sync.Mutex
 	encoded      []byte
 	globals      map[string]variables.Assignment
-	copiesGrants bool // the accounts are a copy, and the server's own grant tables are ignored
+	copiesGrants bool              // the accounts are a copy, and the server's own grant tables are ignored
+	unapplied    []string          // the global variables that logUnapplied has yet to get
+	logUnapplied func(name string) // may be nil
+}
+
+// LogUnappliedVariables sets the function that gets the name of each shared global variable whose value this server
+// cannot apply. It also gets the names from before this call.
+func (s *Server) LogUnappliedVariables(log func(name string)) {
+	s.shared.mu.Lock()
+	s.shared.logUnapplied = log
+	s.shared.mu.Unlock()
+	s.shared.reportUnapplied()
+}
+
+func (p *sharedPart) reportUnapplied(names ...string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.unapplied = append(p.unapplied, names...); p.logUnapplied == nil {
+		return
+	}
+	for _, name := range p.unapplied {
+		p.logUnapplied(name)
+	}
+	p.unapplied = nil
 }
 
 // SharedChanges are the changes that a statement has made to the state shared by all shards.
@@ -131,8 +154,9 @@ func (s *Server) ApplyShared(state []byte) error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(globals)) {
-		if globals[name] != before[name] { // apply only changed values, so as not to undo a SET GLOBAL that is about to be shared
-			s.variables.Assign(globals[name])
+		// Apply only changed values, so as not to undo a SET GLOBAL that is about to be shared.
+		if globals[name] != before[name] && !s.variables.Assign(globals[name]) {
+			s.shared.reportUnapplied(name)
 		}
 	}
 	return nil

@@ -123,11 +123,17 @@ func (g *Global) Assignment(name string) Assignment {
 	return Assignment{sysVars[aliasTargets[i]].name, g.get(i)}
 }
 
-// Assign sets a global value, unless the variable has it already or this release lacks the variable or the value.
-func (g *Global) Assign(a Assignment) {
-	if i, known := indexes[a.name]; known && g.get(i) != a.value && g.canHold(i, a.value) {
+// Assign sets a global value, unless the variable has it already. It returns false if this server lacks the variable or
+// the value, such as a time zone.
+func (g *Global) Assign(a Assignment) bool {
+	i, known := indexes[a.name]
+	if known && g.get(i) == a.value {
+		return true
+	}
+	if known = known && g.canHold(i, a.value); known {
 		g.set(i, replacing(i, a.value))
 	}
+	return known
 }
 
 // AssignDefault does what SET GLOBAL name = DEFAULT does.
