@@ -2,6 +2,7 @@ package programs
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -150,4 +151,25 @@ func TestSkipMissed(t *testing.T) {
 			t.Errorf("%s is due at %v, want %v", schedule, first.at, want)
 		}
 	}
+}
+
+// A scheduler that has been told to stop may still be running when its successor starts. It must not keep the successor
+// from seeing a new event.
+func TestSchedulerOverlapsItsPredecessor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var q EventQueue
+		stopOld, stopNew, ran := make(chan struct{}), make(chan struct{}), make(chan time.Time, 1)
+		defer close(stopNew)
+		for _, stop := range []chan struct{}{stopNew, stopOld} { // the goroutines may start in either order
+			go q.Serve(stop, func(*EventDefinition, bool) { ran <- time.Now() })
+			synctest.Wait()
+		}
+		due := time.Now().Add(time.Minute)
+		q.Put(&EventDefinition{Name: "e", At: due, Status: "ENABLED"}, time.Now())
+		synctest.Wait()
+		close(stopOld)
+		if at := <-ran; !at.Equal(due) {
+			t.Errorf("the event ran %v late", at.Sub(due))
+		}
+	})
 }

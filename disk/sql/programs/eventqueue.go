@@ -14,7 +14,7 @@ type EventQueue struct {
 
 	mu      sync.Mutex
 	all     map[string]*queuedEvent
-	changed chan struct{}  // wakes the scheduler; nil until it runs
+	changed chan struct{}  // closed when an event is added; nil if no scheduler waits
 	running map[string]int // executions, by database
 }
 
@@ -70,11 +70,22 @@ func (e *EventQueue) Drop(d *EventDefinition) {
 	delete(e.all, eventKey(d.Schema, d.Name))
 }
 
+// wake wakes all schedulers. There are two for a moment if one is stopped and another is started.
 func (e *EventQueue) wake() {
-	select {
-	case e.changed <- struct{}{}: // never ready if the channel is nil
-	default:
+	if e.changed != nil {
+		close(e.changed)
+		e.changed = nil
 	}
+}
+
+// nextChange returns a channel that the next call of Put closes.
+func (e *EventQueue) nextChange() <-chan struct{} {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.changed == nil {
+		e.changed = make(chan struct{})
+	}
+	return e.changed
 }
 
 // List returns all events, sorted by name.
@@ -166,10 +177,8 @@ const idleSleep = 24 * time.Hour
 // receives the updated definition to store, and must return quickly. Its argument `last` means that the event must be
 // dropped after this execution.
 func (e *EventQueue) Serve(stop <-chan struct{}, turn func(d *EventDefinition, last bool)) {
-	e.mu.Lock()
-	e.changed = make(chan struct{}, 1)
-	e.mu.Unlock()
 	for {
+		changed := e.nextChange()
 		next, held := e.earliest()
 		wait := idleSleep
 		if held {
@@ -183,7 +192,7 @@ func (e *EventQueue) Serve(stop <-chan struct{}, turn func(d *EventDefinition, l
 		case <-stop:
 			timer.Stop()
 			return
-		case <-e.changed:
+		case <-changed:
 			timer.Stop()
 		case <-timer.C:
 			if next != nil && !time.Now().Before(next.at) {
