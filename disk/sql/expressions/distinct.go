@@ -209,7 +209,11 @@ func (c *concatAccumulator) Result(ctx *eval.Context) values.Value {
 		for j := range g.valueCount {
 			joined = g.appendValue(ctx, joined, &row[j], g.args[j])
 		}
-		if !ctx.Reserve(len(joined)-start, "the result of GROUP_CONCAT") {
+		needed := len(joined) - start
+		if cap(joined)-len(joined) < needed { // another such row needs a larger copy, beside this one
+			needed += cap(joined) + cap(joined)/4
+		}
+		if !ctx.Reserve(needed, "the result of GROUP_CONCAT") {
 			joined = nil
 			return false
 		}

@@ -649,20 +649,20 @@ func quote(c *Call, ctx *eval.Context) values.Value {
 func appendQuoted(ctx *eval.Context, text []byte, id uint16) []byte {
 	m := eval.NewMatcher(eval.CollationInfo(id))
 	quoted := append(ctx.Buffer(2*len(text)+2), '\'')
-	for len(text) > 0 {
-		character := m.Next(text)
-		text = text[len(character):]
-		if len(character) == 1 {
-			switch character[0] {
-			case 0:
-				character = []byte(`\0`)
-			case 26:
-				character = []byte(`\Z`)
-			case '\'', '\\':
-				quoted = append(quoted, '\\')
-			}
+	for i := 0; i < len(text); i++ {
+		switch b := text[i]; {
+		case b == '\'' || b == '\\':
+			quoted = append(quoted, '\\', b)
+		case b == 0:
+			quoted = append(quoted, `\0`...)
+		case b == 26:
+			quoted = append(quoted, `\Z`...)
+		case b < 0x80:
+			quoted = append(quoted, b)
+		default: // a later byte of the character may look like a backslash
+			character := m.Next(text[i:])
+			quoted, i = append(quoted, character...), i+len(character)-1
 		}
-		quoted = append(quoted, character...)
 	}
 	return append(quoted, '\'')
 }

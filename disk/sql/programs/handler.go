@@ -91,14 +91,12 @@ func (r *frame) findHandler(raised *Condition) (found *handler) {
 		if r.stacks && found != nil && h.scope != found.scope {
 			break
 		}
-		if slices.ContainsFunc(r.activeHandlers, func(running activeHandler) bool {
-			return running.handler == h || r.stacks && running.hidden[0] <= i && i < running.hidden[1]
-		}) {
+		if h.hiddenBy > 0 {
 			continue
 		}
 		for n := range h.conditions {
 			if e := matchCondition(&h.conditions[n], raised); e < best || r.stacks && e == best && found != nil {
-				found, best = h, e
+				found, best = h.handler, e
 			}
 		}
 	}
@@ -135,9 +133,10 @@ func (r *frame) handleConditions(err error) (out flow, caught bool) {
 	}
 	r.host.Diagnostics().settle()
 	active.stacked, active.rowCount = *r.host.Diagnostics(), r.host.Session().RowCount
-	active.hidden = [2]int{slices.IndexFunc(r.handlers, func(h *handler) bool { return h.scope == active.scope }), len(r.handlers)}
 	r.activeHandlers = append(r.activeHandlers, active)
+	r.hideHandlers(active.handler, 1)
 	out = active.body.exec(r)
+	r.hideHandlers(active.handler, -1)
 	r.activeHandlers = r.activeHandlers[:len(r.activeHandlers)-1]
 	if r.stacks && out != flowError {
 		r.host.Diagnostics().remove(active.stacked.Conditions...)
@@ -147,6 +146,18 @@ func (r *frame) handleConditions(err error) (out flow, caught bool) {
 		return flowLeave, true
 	}
 	return out, true
+}
+
+// hideHandlers adjusts hiddenBy when a handler starts or ends. A handler hides itself. With stacked diagnostics, it hides
+// all handlers of its block and of the blocks within.
+func (r *frame) hideHandlers(active *handler, change int) {
+	within := false
+	for i := range r.handlers {
+		h := &r.handlers[i]
+		if within = within || r.stacks && h.scope == active.scope; within || h.handler == active {
+			h.hiddenBy += change
+		}
+	}
 }
 
 // catchWarnings finds the last pending condition that has a handler, and returns that handler.

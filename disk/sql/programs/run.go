@@ -30,8 +30,8 @@ type frame struct {
 	host           Host
 	program        *Program
 	values         []values.Value
-	handlers       []*handler      // of the blocks that enclose the current step, innermost last
-	activeHandlers []activeHandler // handlers being executed
+	handlers       []declaredHandler // of the blocks that enclose the current step, innermost last
+	activeHandlers []activeHandler   // handlers being executed
 	cursors        []Rows
 	target         *scope
 	result         values.Value
@@ -46,7 +46,12 @@ type activeHandler struct {
 	condition Condition
 	stacked   DiagnosticsArea // as it was when the handler began
 	rowCount  int64
-	hidden    [2]int // the range of frame.handlers that its own block and the blocks within declare
+}
+
+// A declaredHandler is a handler of a block that is being executed.
+type declaredHandler struct {
+	*handler
+	hiddenBy int // the number of active handlers whose conditions it must not catch
 }
 
 func (p *Program) newFrame(h Host) *frame {
@@ -178,7 +183,9 @@ func (b *block) exec(r *frame) (out flow) {
 			return out
 		}
 	}
-	r.handlers = append(r.handlers, b.handlers...)
+	for _, h := range b.handlers {
+		r.handlers = append(r.handlers, declaredHandler{handler: h})
+	}
 	out = b.steps.exec(r)
 	r.handlers = r.handlers[:outer]
 	for _, c := range b.cursors {
