@@ -71,9 +71,10 @@ func TestMySQLDLogsEachDamagedTable(t *testing.T) {
 	s := mysqld.StartPanda(t, dir)
 	s.Must("CREATE DATABASE d; CREATE TABLE d.ok (a INT); CREATE TABLE d.c (a INT NOT NULL) ENGINE=CSV")
 	s.Must("CREATE TABLE d.t1 ENGINE=MyISAM SELECT 1 a; CREATE TABLE d.t2 ENGINE=MyISAM SELECT 1 a")
+	s.Must("CREATE DATABASE e; CREATE TABLE d.same ENGINE=MyISAM SELECT 1 a; CREATE TABLE e.same ENGINE=MyISAM SELECT 1 a")
 	s.Stop()
 	files := []string{"d/t1.MYD", "d/t2.MYD", "d/c.CSV"}
-	for _, name := range files {
+	for _, name := range append(files, "d/same.MYI", "e/same.MYI") {
 		if err := os.Remove(dir + "/" + name); err != nil {
 			t.Fatal(err)
 		}
@@ -93,11 +94,13 @@ func TestMySQLDLogsEachDamagedTable(t *testing.T) {
 	for _, name := range []string{"d/input.MYD", "d/input.CSV"} {
 		fails("LOAD DATA INFILE './"+name+"' INTO TABLE d.ok", name)
 	}
+	fails("SELECT a FROM d.same", "'same'") // the client's error names no database
+	fails("SELECT a FROM e.same", "'same'")
 	for _, name := range append(files, files...) {
 		fails("SELECT a FROM d."+name[2:len(name)-4], name)
 	}
 	testenv.Await(t, "the last table's line", func() bool { return strings.Contains(s.Log(), "'./d/c.CSV'") })
-	if log := s.Log(); strings.Count(log, "found a damaged table") != len(files) || strings.Contains(log, "input") {
+	if log := s.Log(); strings.Count(log, "found a damaged table") != len(files)+2 || !strings.Contains(log, "e/same: ") || strings.Contains(log, "input") {
 		t.Errorf("want one line for each of %v:\n%s", files, log)
 	}
 }

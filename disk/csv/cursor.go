@@ -132,7 +132,7 @@ func (c *cursor) Next() (*disk.Row, error) {
 			err = fmt.Errorf("%s%s: offset %d: %w", c.table.definition.Path, dataEnd, at, ErrLine)
 			switch {
 			case c.table.engine.write:
-				return nil, errno.New(errno.CrashedOnUsage, c.table.definition.Name)
+				return nil, errno.New(errno.CrashedOnUsage, c.table.definition.Name).Of(c.table.definition.Path)
 			case c.table.engine.damaged == nil:
 				return nil, err
 			}

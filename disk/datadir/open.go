@@ -69,14 +69,14 @@ func (d *Dir) myisamOpenError(t *disk.Table, err error) error {
 	case errors.Is(err, myisam.ErrMismatch):
 		return MismatchError(err)
 	case errors.Is(err, myisam.ErrFormat):
-		return errno.BadIndexFile(t.Name)
+		return errno.BadIndexFile(t.Name).Of(t.Path)
 	case errors.Is(err, myisam.ErrRowsLost):
-		return errno.RowsLost(t.Name)
+		return errno.RowsLost(t.Name).Of(t.Path)
 	case !errors.Is(err, fs.ErrNotExist):
 	case errors.As(err, &at) && strings.HasSuffix(at.Path, ".MYD"):
 		return errno.FileMissing(errno.DataFileNotFound, t.Path+".MYD")
 	default:
-		return errno.IndexFileMissing(t.Name)
+		return errno.IndexFileMissing(t.Name).Of(t.Path)
 	}
 	return err
 }

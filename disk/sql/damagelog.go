@@ -38,13 +38,15 @@ func (s *Server) LogDamage(log func(cause string)) {
 
 // note logs a statement's error if it indicates damage. The parameter `sent` is the error that the client receives.
 func (d *damageLog) note(err error, sent *errno.Error) {
-	if !tablecache.IsDamage(err) {
+	if sent.Items != nil || !tablecache.IsDamage(err) { // SIGNAL can raise any code
 		return
 	}
 	switch {
 	case sent.Code == errno.FileNotFound && strings.Contains(sent.Text, ".frm'"): // the table does not exist
 	case sent.Code == errno.GetErrno: // the client's text does not name the file
 		d.report(err.Error(), time.Now())
+	case sent.Table != "":
+		d.report(sent.Table+": "+sent.Text, time.Now())
 	default:
 		d.report(sent.Text, time.Now())
 	}

@@ -70,7 +70,7 @@ func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
 		if !dir.HasMismatch(source.Table) {
 			return nil, nil
 		}
-		refusal := errno.New(errno.CrashedOnUsage, name)
+		refusal := errno.New(errno.CrashedOnUsage, name).Of(source.Table.Path)
 		refusal.Text += "; in a cluster, `panda cluster slots --check` replaces this replica with a copy of a good one"
 		return nil, refusal
 	}

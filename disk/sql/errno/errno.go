@@ -17,6 +17,13 @@ type Error struct {
 	State string // SQLSTATE
 	Text  string
 	Items *[10]string // the other information items of SIGNAL, for GET DIAGNOSTICS; nil for the server's own errors
+	Table string      // for the log: the path of a damaged table whose database Text does not name
+}
+
+// Of sets e.Table and returns e.
+func (e *Error) Of(table string) *Error {
+	e.Table = table
+	return e
 }
 
 func (e *Error) Error() string { return e.Text }
