@@ -198,7 +198,7 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 	}
 	env.Redeliver, env.MinCopies, env.RefuseWrites = n.redeliver, n.config.Cluster.MinCopies, n.refuseWrites
 	env.NeedsCluster = n.needsCluster()
-	env.Receipt, env.AllKeepMembers = func(tunnel uint64) link.Receipt { return n.forward.Load().Receipt(tunnel) }, m.AllKeepMembers
+	env.Receipt, env.AllKeepMembers = n.receipt, m.AllKeepMembers
 	env.DatabasesChanged = func() { n.objects.SetDatabases(n.store.Databases()) }
 	if n.config.Cluster.Confirms() {
 		env.Confirmed, env.OnConfirmed, env.Cut, env.Leased = &p.confirmed, n.net.Passed, n.cutWaiting, m.Leased

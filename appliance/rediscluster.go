@@ -194,13 +194,25 @@ func (n *Node) syncReplicas(confirmed replica.Confirmed, enough int) (synced int
 	return synced
 }
 
-// redeliver puts back popped elements that may not have reached their clients.
+// receipt returns the receipt of one of this node's clients. The node has none before its request router exists.
+func (n *Node) receipt(client uint64) link.Receipt {
+	if f := n.forward.Load(); f != nil {
+		return f.Receipt(client)
+	}
+	return link.Receipt{State: link.ClientClosed}
+}
+
+// redeliver puts back popped elements that may not have reached their clients. After an error the caller tries again.
 func (n *Node) redeliver(batch []replica.Delivery) error {
+	f := n.forward.Load()
+	if f == nil {
+		return errors.New("the node is still starting")
+	}
 	first, elements := batch[0], make([][]byte, len(batch))
 	for i, d := range batch {
 		elements[i] = d.Element
 	}
-	err := n.forward.Load().PutBack(first.DB, first.Source, first.Key, elements)
+	err := f.PutBack(first.DB, first.Source, first.Key, elements)
 	if errors.Is(err, forward.ErrWrongType) {
 		n.log.Warn("popped elements cannot be put back and are dropped, because their key now holds another type", "database", first.DB, "elements", len(batch))
 		return nil
