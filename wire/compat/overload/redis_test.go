@@ -71,7 +71,10 @@ var redisInputs = []struct {
 	{"many arguments", func(n int) string { return fmt.Sprintf("*%d\r\n$6\r\nEXISTS\r\n", n/4+1) + repeat("$1\r\na\r\n", n/4) }},
 	{"long number", func(n int) string { return request("INCRBYFLOAT", "f", repeat("1", n)) }},
 	{"dump of a compressed string", func(n int) string { return restore(0, compressed(n/8)) }},
-	{"dump of compressed members", func(n int) string { return restore(1, dumpLength(n/1000), repeat(compressed(300), n/1000)) }},
+	{"dump of compressed members", func(n int) string {
+		members := min(n/1000, 4000) // 317 MB; as in Redis, an admitted command stores its whole result
+		return restore(1, dumpLength(members), repeat(compressed(300), members))
+	}},
 	{"dump that overstates its member count", func(n int) string {
 		var all string
 		for _, kind := range []byte{1, 2, 3, 4, 5, 14, 15, 18, 19} {

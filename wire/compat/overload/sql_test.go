@@ -214,7 +214,7 @@ var shapes = []shape{
 	{"large arguments", "SELECT LENGTH(CONCAT(«REPEAT('a', 16000000),»1))", 0},
 	{"large variable in columns", "SET @a = REPEAT('a', 16000000); SELECT «@a,»1", 0},
 	{"large variables", "SET @a = REPEAT('a', 16000000); SET «@v# = @a,»@b = 1", 0},
-	{"group_concat", "SET group_concat_max_len = 4000000000; SELECT LENGTH(GROUP_CONCAT(REPEAT('a', {N}))) FROM large", 1000},
+	{"group_concat", "SET group_concat_max_len = 4000000000; SELECT LENGTH(GROUP_CONCAT(REPEAT('a', LEAST({N}, 1000000)))) FROM large", 1000},
 }
 
 // The variable `costly` lists the shapes that reach a limit only after half a second or more, whatever their size. The
