@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -65,12 +66,16 @@ func newGenerator(t *testing.T) generator {
 	return generator{rand.New(rand.NewPCG(testenv.Seed(t), 37))}
 }
 
+// secondaryKeys matches the indexes that MySQL's tables lack, because MySQL rounds a constant that it looks up in an
+// index of DATETIME. Panda's searches are thus compared with MySQL's scans.
+var secondaryKeys = regexp.MustCompile(`, KEY \([^)]*\)`)
+
 func TestRandomStatementsAgreeWithMySQL57(t *testing.T) {
 	testenv.LongOnly(t)
 	judge, panda := mysqld.StartMySQL57(t, t.TempDir(), like55...), mysqld.StartPanda(t, t.TempDir())
 	g := newGenerator(t)
 	for _, statement := range append([]string{sessionSetup}, fillStatements(g, 400)...) { // enough rows for a scan in batches
-		judge.Must("%s", statement)
+		judge.Must("%s", secondaryKeys.ReplaceAllString(statement, ""))
 		panda.Must("%s", statement)
 	}
 	for _, kind := range []string{"ofTimes", "ofJSON", "query"} {

@@ -17,8 +17,8 @@ func (g generator) pick(choices ...string) string { return choices[g.IntN(len(ch
 
 // grammar maps each placeholder to its templates. The first group is used at the maximum nesting depth. The grammar
 // avoids several faults of MySQL 5.7.20. That version prints -00:00:00, rounds a computed time to second 60, keeps a
-// TIME in JSON modulo 32 hours, removes a whole non-array value when asked to remove its element [0], and rounds a
-// constant that it looks up in an index of DATETIME.
+// TIME in JSON modulo 32 hours, removes a whole non-array value when asked to remove its element [0], and rounds the
+// sum of a JSON number and an integer.
 var grammar = map[string][2][]string{
 	"datetime": {{"d1", "d3", "d6", "s2", "s6", "CAST(<stamp> AS DATETIME(<digits>))", "NOW(<digits>)"}, {
 		"CAST(<datetime> AS DATETIME(<digits>))", "(<datetime> + INTERVAL <amount>)", "DATE_SUB(<datetime>, INTERVAL <amount>)",
@@ -61,7 +61,7 @@ var grammar = map[string][2][]string{
 	"value":    {{"1", "-70000", "2.50", "1e2", "'x'", "'a\"b'", "NULL", "TRUE", "id > 3", "d3", "18446744073709551615", "DATE(d0)", "<json>"}},
 	"ofJSON": {{"<json>", "<json>", "<json>", "j->><path>", "JSON_UNQUOTE(<json>)", "JSON_TYPE(<json>)", "JSON_LENGTH(<document>)", "JSON_LENGTH(<document>, <path>)",
 		"JSON_DEPTH(<document>)", "JSON_CONTAINS(<document>, <document>)", "JSON_CONTAINS(j, '<text>', <path>)", "JSON_VALID(LEFT(<json>, 9))",
-		"JSON_CONTAINS_PATH(<document>, <quantifier>, <wildcard>, <path>)", "<json> = <json>", "j-><path> <operator> <scalarValue>", "j-><path> + 1",
+		"JSON_CONTAINS_PATH(<document>, <quantifier>, <wildcard>, <path>)", "<json> = <json>", "j-><path> <operator> <scalarValue>", "j-><path> + 1e0",
 		"CAST(j-><path> AS SIGNED)", "JSON_QUOTE(CONCAT(<json>))", "CHAR_LENGTH(<json>)", "<json> IS NULL", "j->><path> = 'x'"}},
 	"scalarValue": {{"1", "2.5", "'x'", "TRUE", "1e0"}},
 	"text": {{"<scalar>", "[]", "{}", "[<scalar>, <scalar>]", `{"a": <scalar>}`}, {
