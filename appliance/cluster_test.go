@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/internal/ports"
@@ -91,7 +92,11 @@ func startMemberWithTasks(t *testing.T, host string, set ...string) (n *Node, on
 	return n, func(task func()) {
 		tasks <- task
 		w.Write([]byte{0})
-		<-done
+		select {
+		case <-done:
+		case <-time.After(time.Minute):
+			t.Fatal("the loop has not run the task")
+		}
 	}
 }
 

@@ -26,7 +26,7 @@ func FuzzState(f *testing.F) {
 		}
 		defer log.Close()
 		if err := errors.Join(bootstrap(log), log.Append(raftlog.Batch{Entries: []raftlog.Entry{{Index: 2, Term: 1}, {Index: 3, Term: 1}}, State: stored})); err != nil {
-			t.Skip(err) // the log limits the size of a state
+			t.Fatal(err)
 		}
 		s, err := readState(log)
 		if errors.Is(err, raftlog.ErrDamaged) || len(stored) == 0 {

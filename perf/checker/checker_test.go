@@ -55,8 +55,8 @@ func config(t *testing.T, s *peer.Server, d time.Duration) Config {
 // In race builds the arena is Go memory, and has no room beyond the first limit.
 const limitCanRise = !invariant.On
 
-// TestUnderEviction checks every reply while the server evicts items, rebalances memory and adapts to new memory
-// limits.
+// TestUnderEviction checks every reply while the server evicts items, rebalances memory and, if limitCanRise, adapts
+// to new memory limits.
 func TestUnderEviction(t *testing.T) {
 	s := start(t, peer.Spec{Kind: peer.Panda, Binary: testenv.Binary(t), Threads: 2, MemoryMB: 64})
 	c := config(t, s, lasts(8*time.Second))

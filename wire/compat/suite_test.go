@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	suiteLimit = 10 * time.Minute // for one file; the slowest takes 25 s on an idle machine
+	suiteLimit = 5 * time.Minute  // for one file; the slowest takes 25 s on an idle machine
 	suiteTrial = 20 * time.Second // time limit for a file that need not pass; some of those wait for a reply that never comes
 )
 
