@@ -98,7 +98,10 @@ func (c *catalog) find(t *btree, key [][]byte) (found [][][]byte, err error) {
 		return nil, err
 	}
 	scratch := make([][]byte, t.keyFieldCount)
-	for no, more := path[len(path)-1], true; more && no != page.None; {
+	for no, more, left := path[len(path)-1], true, t.space.Pages(); more && no != page.None; left-- {
+		if left == 0 { // the leaves form a cycle
+			return nil, t.pageError(no, page.ErrList)
+		}
 		data, p, err := c.m.readPage(t, no)
 		if err != nil {
 			return nil, err
