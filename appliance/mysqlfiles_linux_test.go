@@ -95,7 +95,9 @@ func TestMySQLDLogsEachDamagedTable(t *testing.T) {
 		fails("LOAD DATA INFILE './"+name+"' INTO TABLE d.ok", name)
 	}
 	fails("SELECT a FROM d.same", "'same'") // the client's error names no database
-	fails("SELECT a FROM e.same", "'same'")
+	s.Must("CREATE PROCEDURE e.p() BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION RESIGNAL; SELECT a FROM e.same; END")
+	fails("CALL e.p()", "'same'")
+	fails("SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = 1194, MESSAGE_TEXT = 'input'", "input")
 	for _, name := range append(files, files...) {
 		fails("SELECT a FROM d."+name[2:len(name)-4], name)
 	}

@@ -38,7 +38,7 @@ func (s *Server) LogDamage(log func(cause string)) {
 
 // note logs a statement's error if it indicates damage. The parameter `sent` is the error that the client receives.
 func (d *damageLog) note(err error, sent *errno.Error) {
-	if sent.Items != nil || !tablecache.IsDamage(err) { // SIGNAL can raise any code
+	if sent.Signalled || !tablecache.IsDamage(err) {
 		return
 	}
 	switch {

@@ -14,7 +14,6 @@ func TestOnlyDamageIsLogged(t *testing.T) {
 		{&errno.Error{Code: errno.FileNotFound, Text: "Can't find file: './d/absent.frm' (errno: 2)"}, false},
 		{&errno.Error{Code: errno.DataFileNotFound, Text: "File './d/t.CSV' not found (Errcode: 2)"}, true},
 		{&errno.Error{Code: errno.DataFileNotFound, Text: "File './d/t.MYD' not found (Errcode: 2)"}, true},
-		{&errno.Error{Code: errno.CrashedOnUsage, Text: "raised by SIGNAL", Items: new([10]string)}, false},
 	} {
 		logged := false
 		var s Server

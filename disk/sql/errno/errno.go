@@ -18,6 +18,8 @@ type Error struct {
 	Text  string
 	Items *[10]string // the other information items of SIGNAL, for GET DIAGNOSTICS; nil for the server's own errors
 	Table string      // for the log: the path of a damaged table whose database Text does not name
+
+	Signalled bool // SIGNAL or RESIGNAL has chosen the code
 }
 
 // Of sets e.Table and returns e.

@@ -230,12 +230,14 @@ func (s *signal) exec(r *frame) flow {
 		}
 		raised = Condition{Level: original.Level, Error: &copied}
 	}
+	caught := raised.Code
 	if s.condition != nil {
 		raised.setSQLState(s.condition.State, s.isResignal)
 	}
 	if err := s.setItems(r, raised.Error); err != nil {
 		return r.finishStep(err)
 	}
+	raised.Signalled = raised.Signalled || raised.Code != caught
 	if s.isResignal {
 		area, active := r.host.Diagnostics(), &r.activeHandlers[len(r.activeHandlers)-1]
 		if r.stacks {
