@@ -195,8 +195,14 @@ func (c *concatAccumulator) order(ctx *eval.Context) rowOrder {
 
 func (c *concatAccumulator) Result(ctx *eval.Context) values.Value {
 	g := c.of
+	const forWhat = "the result of GROUP_CONCAT"
 	var joined []byte
+	added := 0 // by the previous row
 	c.each(ctx, c.order(ctx), func(row []values.Value) bool {
+		if cap(joined)-len(joined) < added && !ctx.Reserve(cap(joined)+cap(joined)/4, forWhat) { // append will copy
+			joined = nil
+			return false
+		}
 		if g.countedIn != ctx {
 			g.countedIn, g.rows = ctx, 0
 		}
@@ -209,11 +215,7 @@ func (c *concatAccumulator) Result(ctx *eval.Context) values.Value {
 		for j := range g.valueCount {
 			joined = g.appendValue(ctx, joined, &row[j], g.args[j])
 		}
-		needed := len(joined) - start
-		if cap(joined)-len(joined) < needed { // another such row needs a larger copy, beside this one
-			needed += cap(joined) + cap(joined)/4
-		}
-		if !ctx.Reserve(needed, "the result of GROUP_CONCAT") {
+		if added = len(joined) - start; !ctx.Reserve(added, forWhat) {
 			joined = nil
 			return false
 		}

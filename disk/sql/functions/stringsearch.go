@@ -196,10 +196,16 @@ func findInSet(c *Call, ctx *eval.Context) values.Value {
 	if len(set) == 0 {
 		return values.OfInt(0)
 	}
-	spaces := len(what) - len(bytes.TrimRight(what, " ")) // a shorter member is unequal, and comparing it would read them all
+	// A comparison pads a short member, and may then read all of a long argument. Appending the commas prevents that.
+	const longBytes = 256
+	var withComma []byte
+	if len(what) > longBytes {
+		withComma = slices.Concat(what, values.Align([]byte{','}, info.ID))
+	}
 	for n := int64(1); ; n++ {
 		member, rest, more := values.CutAtComma(set, info.ID)
-		if len(member) >= spaces && compare(member, what) == 0 && collation.EqualWithoutPadding(info.ID, member, what) {
+		mayMatch := withComma == nil || !more || compare(set[:len(set)-len(rest)], withComma) == 0
+		if mayMatch && compare(member, what) == 0 && collation.EqualWithoutPadding(info.ID, member, what) {
 			if column, ok := eval.ColumnOf(c.Args[1]); ok && column.Type().Column == disk.TypeSet && (eval.IsInvariant(c.Args[0]) || ctx.Session.Personality.HasRevisedFunctions()) { // the member's position in the SET's definition
 				n = int64(slices.IndexFunc(column.Type().Values, func(m []byte) bool { return bytes.Equal(m, member) })) + 1
 			}

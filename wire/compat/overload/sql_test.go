@@ -178,6 +178,8 @@ var shapes = []shape{
 	{"replace", "SELECT LENGTH(REPLACE(REPEAT('a', {N}), CONCAT(REPEAT('a', {N} / 2), 'b'), ''))", 100000},
 	{"substring_index", "SELECT LENGTH(SUBSTRING_INDEX(REPEAT('a', {N}), CONCAT(REPEAT('a', {N} / 2), 'b'), -1))", 100000},
 	{"find_in_set", "SELECT FIND_IN_SET(SPACE({N}), REPEAT(',', {N}))", 0},
+	{"find_in_set with a tail", "SELECT FIND_IN_SET(CONCAT(SPACE({N}), 'x'), REPEAT(',', {N}))", 0},
+	{"find_in_set in utf16", "SELECT FIND_IN_SET(CONVERT(SPACE({N}) USING utf16), CONVERT(REPEAT(' ,', {N}) USING utf16))", 0},
 	{"regexp parentheses", "SELECT 'a' REGEXP '«(»a«)»'", 0},
 	{"regexp alternatives", "SELECT 'a' REGEXP '«w#|»a'", 20000},
 	{"regexp brackets", "SELECT 'a' REGEXP '[«a»]«[[:alpha:]]»'", 0},
@@ -214,7 +216,7 @@ var shapes = []shape{
 	{"large arguments", "SELECT LENGTH(CONCAT(«REPEAT('a', 16000000),»1))", 0},
 	{"large variable in columns", "SET @a = REPEAT('a', 16000000); SELECT «@a,»1", 0},
 	{"large variables", "SET @a = REPEAT('a', 16000000); SET «@v# = @a,»@b = 1", 0},
-	{"group_concat", "SET group_concat_max_len = 4000000000; SELECT LENGTH(GROUP_CONCAT(REPEAT('a', LEAST({N}, 1000000)))) FROM large", 1000},
+	{"group_concat", "SET group_concat_max_len = 4000000000; SELECT LENGTH(GROUP_CONCAT(REPEAT('a', {N}))) FROM large WHERE a <= 1500000000 / {N}", 1000},
 }
 
 // The variable `costly` lists the shapes that reach a limit only after half a second or more, whatever their size. The
