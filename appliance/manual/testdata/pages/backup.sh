@@ -125,6 +125,8 @@ on plain sh -ec '
 	panda restore /var/lib/panda-archive --data /var/lib/panda/panda-data --until end
 	systemctl start panda'
 on plain prints plain redis-cli get greeting
+# After a restore, the archive continues only once it has a new full copy.
+on plain await sh -c '[ "$(journalctl -u panda | grep -c "a backup of the tables was taken")" -ge 2 ]'
 
 # The way of troubleshooting.md for a table that was damaged while the node was stopped.
 shop | on plain panda sql
