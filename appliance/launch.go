@@ -14,12 +14,13 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/internal/configfiles"
+	"github.com/pandabeardb/panda/internal/starter"
 	"github.com/pandabeardb/panda/slab"
 )
 
 // Environment variables that a panda process passes to the next one.
 const (
-	envParent  = "PANDA_PARENT"  // the descriptor of the connection to the parent, which waits for this process to start
+	envParent  = starter.Variable
 	envSockets = "PANDA_SOCKETS" // listeners that are inherited: see givenSocket
 	envMemory  = "PANDA_MEMORY"  // the descriptors of slab.Handover's files, separated by a comma
 	envItems   = "PANDA_ITEMS"   // config.ItemSettings of the previous process, or AnyItems

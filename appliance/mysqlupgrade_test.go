@@ -79,6 +79,24 @@ func TestUpgradeWithMySQL(t *testing.T) {
 // Two upgrades in a row keep what clients have changed, and still read the files for everything else.
 func TestUpgradeKeepsRuntimeChanges(t *testing.T) {
 	needUpgrades(t)
+	t.Run("as a child", testUpgradeKeepsRuntimeChanges)
+	t.Run("as a sibling under systemd", func(t *testing.T) {
+		actAsSystemd(t)
+		testUpgradeKeepsRuntimeChanges(t)
+	})
+}
+
+// actAsSystemd makes the nodes of a test take this process for systemd, so that their successors become its children.
+func actAsSystemd(t *testing.T) {
+	t.Setenv("NOTIFY_SOCKET", newSupervisor(t, filepath.Join(t.TempDir(), "notify")).address)
+	name, err := os.ReadFile("/proc/self/comm")
+	if err = errors.Join(err, os.WriteFile("/proc/self/comm", []byte("systemd"), 0)); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.WriteFile("/proc/self/comm", []byte(strings.TrimSpace(string(name))), 0) })
+}
+
+func testUpgradeKeepsRuntimeChanges(t *testing.T) {
 	folder, mysql, redis, master := t.TempDir(), ports.Address(t), ports.Address(t), ports.Free(t)
 	file := filepath.Join(folder, "redis.conf")
 	configure := func(text string) {

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/pandabeardb/panda/internal/starter"
 )
 
 // The process writes its id (-P) and the ports that it bound (MEMCACHED_PORT_FILENAME) to files. Errors with these
@@ -42,7 +44,7 @@ func (p *process) followPIDFiles() {
 	if !p.launch.parent.inUpgrade() {
 		return
 	}
-	if left := UpdatePIDFiles(os.Getppid(), os.Getpid()); len(left) > 0 {
+	if left := UpdatePIDFiles(starter.PID(), os.Getpid()); len(left) > 0 {
 		p.log.Info("pid files still name the old process, because this user cannot change them; panda upgrade updates them when run as root", "files", left)
 	}
 }

@@ -22,7 +22,8 @@ func monotonicMicroseconds() int64 {
 
 // asChildOfSystemd returns attributes that make a successor the child of this process's parent, or nil unless that parent
 // is systemd. systemd does not wait for a main process that was not its child when MAINPID named it: `systemctl stop`
-// would send SIGKILL right after the stop signal, before the node has saved its data.
+// would send SIGKILL right after the stop signal, before the node has saved its data. The successor finds this
+// process with package starter.
 func asChildOfSystemd() *syscall.SysProcAttr {
 	parent := os.Getppid()
 	if name, _ := os.ReadFile("/proc/" + strconv.Itoa(parent) + "/comm"); parent != 1 && string(name) != "systemd\n" { // ProtectProc hides process 1

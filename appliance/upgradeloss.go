@@ -19,6 +19,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/appliance/mysqld"
 	"github.com/pandabeardb/panda/appliance/predecessor"
+	"github.com/pandabeardb/panda/internal/starter"
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
@@ -102,7 +103,7 @@ func (p *process) checkPredecessor(logins loginSet) error {
 	if config.IsCarried() {
 		return nil
 	}
-	requester, options := dialRequester(os.Getppid())
+	requester, options := dialRequester(starter.PID())
 	if requester != nil {
 		requester.Close() // the examination may take longer than the requester waits
 		if p.config.Flash.On() && !storesItems(&p.config) && !options.WithoutItems {
@@ -118,7 +119,7 @@ func (p *process) checkPredecessor(logins loginSet) error {
 	} else if len(found.Losses) > 0 {
 		found.Warnings = append(found.Warnings, "the upgrade may lose "+strings.Join(found.Losses, "; "))
 	}
-	if requester, _ = dialRequester(os.Getppid()); requester != nil {
+	if requester, _ = dialRequester(starter.PID()); requester != nil {
 		defer requester.Close()
 	}
 	for _, text := range found.Warnings {
@@ -130,7 +131,7 @@ func (p *process) checkPredecessor(logins loginSet) error {
 }
 
 func (p *process) examinePredecessor(o UpgradeOptions, logins loginSet) (found predecessor.Findings, err error) {
-	c, started := &p.config, predecessor.StartOf(os.Getppid())
+	c, started := &p.config, predecessor.StartOf(starter.PID())
 	isEdited := func(file string) bool {
 		info, err := os.Stat(file)
 		return err == nil && info.ModTime().After(started)

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"sync"
 	"syscall"
+
+	"github.com/pandabeardb/panda/internal/starter"
 )
 
 // CarriedVariable is the environment variable that identifies the file that holds a Carried value, as "descriptor:PID
@@ -34,7 +36,7 @@ type Carried struct {
 // CarriedVariable in the environment, and later processes must ignore it.
 var carriedFile = sync.OnceValue(func() *os.File {
 	var fd, from int
-	if n, _ := fmt.Sscanf(os.Getenv(CarriedVariable), "%d:%d", &fd, &from); n != 2 || from != os.Getppid() && from != os.Getpid() {
+	if n, _ := fmt.Sscanf(os.Getenv(CarriedVariable), "%d:%d", &fd, &from); n != 2 || from != starter.PID() && from != os.Getpid() {
 		return nil
 	}
 	syscall.CloseOnExec(fd)

@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"sync"
 	"syscall"
+
+	"github.com/pandabeardb/panda/internal/starter"
 )
 
 // Variable is the environment variable that identifies the file written by Save. Its value is "descriptor:PID", where PID
@@ -37,7 +39,7 @@ var (
 // inherited returns what the previous process has saved.
 var inherited = sync.OnceValues(func() (entries map[string]entry, err error) {
 	var fd, pid int
-	if n, _ := fmt.Sscanf(saved, "%d:%d", &fd, &pid); n != 2 || pid != os.Getpid() && pid != os.Getppid() {
+	if n, _ := fmt.Sscanf(saved, "%d:%d", &fd, &pid); n != 2 || pid != os.Getpid() && pid != starter.PID() {
 		return nil, nil
 	}
 	f := os.NewFile(uintptr(fd), Variable)
