@@ -72,18 +72,22 @@ func (l *Core) resume(c *Conn) bool {
 			l.sleep(c, out.ResumeAtMS)
 			out.ResumeAtMS = 0
 		}
+		waited := c.flags&waiting != 0 && (next == wire.Park || next == wire.Sleep)
+		if waited { // the connection is read again
+			c.flags &^= waiting | needsInput
+		}
 		if !l.flush(c, out) {
 			return false
 		}
 		out = &l.out // flush has returned c.out to the pool
 		out.NowMS, out.Cap = l.clock.NowMS(), l.outCap
-		switch next {
-		case wire.Full:
+		switch {
+		case next == wire.Full:
 			continue
-		case wire.Yield:
+		case next == wire.Yield:
 			l.queue(c)
 			return true
-		case wire.More:
+		case next == wire.More || waited:
 			if len(c.rest) > 0 || c.flags&readable != 0 || l.stopping {
 				l.queue(c)
 			}

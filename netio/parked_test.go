@@ -379,6 +379,48 @@ func TestWaiting(t *testing.T) {
 	}
 }
 
+// A listeningWaiter is a waiter that may always have output without input, like a subscriber.
+type listeningWaiter struct {
+	waiter
+	rest wire.Next // Park or Sleep
+}
+
+func (s *listeningWaiter) instead(next wire.Next) wire.Next {
+	if next == wire.More {
+		return s.rest
+	}
+	return next
+}
+
+func (s *listeningWaiter) Feed(in []byte, out *wire.Out) (int, wire.Next) {
+	n, next := s.waiter.Feed(in, out)
+	return n, s.instead(next)
+}
+
+func (s *listeningWaiter) Resume(out *wire.Out) wire.Next {
+	if !s.asleep {
+		return s.rest
+	}
+	return s.instead(s.waiter.Resume(out))
+}
+
+// A connection is read again after a wait, also if its session then parks or sleeps.
+func TestWaitEndsInParkOrSleep(t *testing.T) {
+	for _, rest := range []wire.Next{wire.Park, wire.Sleep} {
+		l := netiotest.New(t, func(wire.Peer) wire.Session { return &listeningWaiter{rest: rest} }, netiotest.Options{})
+		c := l.Dial()
+		s := c.Session().(*listeningWaiter)
+		wantString(t, "reply", c.Request("a\nwait\n"), "a\n")
+		c.Send("b\n")
+		s.come = true
+		l.Wake()
+		wantString(t, "replies after the wait", c.Recv(), "wait\nb\n")
+		wantString(t, "later reply", c.Request("c\n"), "c\n")
+		c.CloseWrite()
+		wantInt(t, "closes", s.closes, 1)
+	}
+}
+
 // During a stop, a waiting connection stays open when its stalled or barred output has drained, because its reply is
 // still to come.
 func TestStopWhileWaitingWithOutput(t *testing.T) {
