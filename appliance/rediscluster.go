@@ -41,6 +41,14 @@ func (m *redisMembership) Publish(loop int, command string, channel, message []b
 	return m.node.forward.Load().Publish(loop, command, channel, message)
 }
 
+// TableEpoch implements redis.Cluster.
+func (m *redisMembership) TableEpoch() uint64 {
+	if table := m.node.member.Router.Load(); table != nil {
+		return table.Epoch
+	}
+	return 0
+}
+
 // Partial implements redis.Cluster.
 func (m *redisMembership) Partial() bool {
 	n := m.node

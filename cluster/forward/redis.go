@@ -45,6 +45,9 @@ type LocalRedisSession interface {
 	RefreshUser()                        // applies ACL changes since the last turn
 	HasPartialKeyspace() bool            // other nodes own some of the keys that the client sees
 
+	NoteRelayed(row *command.Spec, args [][]byte) // for CLIENT TRACKING: another node runs this request
+	InvalidateRelayed()                           // the client has the replies to those requests
+
 	CacheScript(text []byte)
 	FindScript(sha []byte) (text string, flushes int64, ok bool)
 }
@@ -149,11 +152,18 @@ func (s *redisSession) endRelay(next wire.Next, out *wire.Out) wire.Next {
 		if next = s.relay.endTurn(next, out); s.relay.waits {
 			return next
 		}
-		if s.pending != nil {
+		if s.invalidateRelayed(); s.pending != nil {
 			next = s.runPending(out)
 		}
 	}
 	return next
+}
+
+// invalidateRelayed follows the replies of other nodes. The keys of a queued transaction wait for the reply to EXEC.
+func (s *redisSession) invalidateRelayed() {
+	if !s.multi {
+		s.localSession.InvalidateRelayed()
+	}
 }
 
 // runPending runs the request that waited for the replies of other nodes.
@@ -204,6 +214,7 @@ func (s *redisSession) request(args [][]byte, out *wire.Out) {
 	row := s.localSession.Command(args)
 	relays := row != nil && (s.proxy || !s.multi && (row.Name == "publish" || row.Name == "dbsize")) // Redis Cluster broadcasts PUBLISH, too
 	if relays && s.localSession.Known() && s.tryRelay(row, args, out) {
+		s.localSession.NoteRelayed(row, args)
 		return
 	}
 	if s.relay.turn != nil {
@@ -220,6 +231,7 @@ func (s *redisSession) request(args [][]byte, out *wire.Out) {
 	switch row.Name {
 	case "multi":
 		if !s.multi {
+			s.invalidateRelayed() // the keys of a discarded transaction must not pile up
 			s.multi, s.multiFailed = true, false
 			s.relay.beginQueue(s.cluster.env.Router.Load())
 		}
@@ -333,7 +345,7 @@ func (s *redisSession) Resume(out *wire.Out) wire.Next {
 		if next := s.relay.finishTurn(out); s.relay.waits || next == wire.Close || next == wire.Cut {
 			return next
 		}
-		if s.pending != nil {
+		if s.invalidateRelayed(); s.pending != nil {
 			if next := s.endRelay(s.runPending(out), out); s.relay.waits {
 				return next
 			}

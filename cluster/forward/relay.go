@@ -256,6 +256,9 @@ func (s *redisSession) relayQueued(table *route.Table, row *command.Spec, args [
 	if r.node != 0 && s.shareScript(table, row, args, r.node, out) {
 		return false // the request is processed again once the owner has the script
 	}
+	if len(s.keys) > 0 && (r.node != s.cluster.env.Self() || !s.cluster.env.Ready(r.slot)) {
+		s.localSession.NoteRelayed(row, args)
+	}
 	r.local = r.local || len(s.keys) == 0 && !isPortable(row)
 	r.queue, r.queued = s.appendForwarded(r.queue, row, args), r.queued+1
 	return false

@@ -16,6 +16,8 @@ type Cluster interface {
 	Member() bool
 	// Owns reports whether this node executes the requests of a slot.
 	Owns(slot uint16) bool
+	// TableEpoch returns the epoch of the cluster's slot table, or 0 outside a cluster.
+	TableEpoch() uint64
 	// Partial reports whether clients see a single keyspace, part of which is owned by other nodes.
 	Partial() bool
 	// Whole reports whether this node executes all requests of its clients. If so, the clients see a single server.

@@ -113,7 +113,7 @@ func (w *worker) processEndedKeys() {
 			w.noteChanges([]object.Change{{DB: e.db, Name: e.name, What: object.Removed}})
 		}
 	}
-	w.emptied = lost && srv.tracking.Any()
+	w.emptied = (srv.haveSlotsMoved() || lost) && srv.tracking.Any()
 	if len(w.stale) > 0 || w.emptied {
 		w.sendInvalidations()
 	}

@@ -90,6 +90,7 @@ type Server struct {
 	messageOrder  sync.Mutex            // see messageorder.go
 	swaps         map[uint16]int        // how often SWAPDB has moved a database; written under all keys' locks
 	tracking      *trackingTable[int64] // by client ID
+	trackedEpoch  atomic.Uint64         // see haveSlotsMoved
 	slow          stats.SlowLog
 	latency       stats.LatencyMonitor
 	monitors      monitors

@@ -48,6 +48,7 @@ type session struct {
 	noTouch       bool   // CLIENT NO-TOUCH
 	subs          subscriptions
 	track         trackState
+	relayedKeys   [][]byte // see NoteRelayed
 	monitors      bool
 	syncing       dump.Syncing
 	outputSinceMS int64                        // when the client's unread replies began to exceed the soft limit

@@ -85,6 +85,8 @@ func (s *session) trackingProblem(t *trackState) string {
 		return "ERR You can't switch BCAST mode on/off before disabling tracking for this client, and then re-enabling it with a different mode."
 	case t.broadcast && (t.optIn || t.optOut):
 		return "ERR OPTIN and OPTOUT are not compatible with BCAST"
+	case t.broadcast && s.HasPartialKeyspace():
+		return "ERR BCAST is not allowed in a cluster with several owners: it would report only the keys of one node"
 	case t.optIn && t.optOut:
 		return "ERR You can't specify both OPTIN mode and OPTOUT mode"
 	case s.track.on && (t.optIn && s.track.optOut || t.optOut && s.track.optIn):
@@ -226,6 +228,42 @@ func (w *worker) noteRead(row *command.Spec, args [][]byte) {
 	if !w.locked && w.current.tx == nil && !strings.HasPrefix(row.Name, "client|") { // CLIENT CACHING covers a whole transaction
 		t.caching = 0
 	}
+}
+
+// NoteRelayed records that another node runs a request of this client. That node does not track the keys, so
+// InvalidateRelayed must follow the reply.
+func (s *session) NoteRelayed(row *command.Spec, args [][]byte) {
+	t := &s.track
+	if !t.on {
+		return
+	}
+	if (row.Flags&command.ReadOnly != 0 || row.Scripts) && (!t.optIn || t.caching > 0) && (!t.optOut || t.caching == 0) {
+		keys, _ := row.AppendKeys(nil, args)
+		for _, k := range keys {
+			s.relayedKeys = append(s.relayedKeys, bytes.Clone(args[k.Arg]))
+		}
+	}
+	if s.tx == nil {
+		t.caching = 0
+	}
+}
+
+// InvalidateRelayed tells the client not to cache the keys that it has read from other nodes.
+func (s *session) InvalidateRelayed() {
+	for i := range s.relayedKeys {
+		s.worker.sendInvalidation(s.id, s.relayedKeys[i:i+1])
+	}
+	s.relayedKeys = nil
+}
+
+// haveSlotsMoved reports whether the slot table has changed since the last call. The node may then no longer see the
+// writes to keys that its clients have cached.
+func (s *Server) haveSlotsMoved() bool {
+	if s.env.Cluster == nil {
+		return false
+	}
+	epoch := s.env.Cluster.TableEpoch()
+	return s.trackedEpoch.Swap(epoch) != epoch
 }
 
 // limitTracking evicts keys from the tracking table when the table exceeds tracking-table-max-keys, and sends
