@@ -131,7 +131,7 @@ var knownDifferences = map[string]*regexp.Regexp{
 	"MySQL 8 has functional key parts":                                   regexp.MustCompile(`(KEY|INDEX)[^|]*[(,] *\([^|]*\|[^|]*\| 1064 [^|]* near '\(`),
 	"MySQL 8 has generated columns":                                      regexp.MustCompile(`^(CREATE|ALTER) TABLE .*\| 1064 .*\| 1064 [^|]* near 'AS `),
 	"MySQL 8 has ALTER USER and ALTER CHECK":                             regexp.MustCompile(`ALTER +(USER|CHECK) .*\| 1064 .*\| 1064 [^|]* near '(USER|CHECK) `),
-	"MySQL 8 has nested query expressions":                               regexp.MustCompile(`\( *\(SELECT.*\| 1064 [^|]* near '(UNION|LIMIT) [^|]*$`),
+	"MySQL 8 has nested query expressions":                               regexp.MustCompile(`\( *\( *SELECT.*\| 1064 [^|]* near '(UNION|LIMIT) [^|]*$`),
 	"MySQL 8 has default expressions":                                    regexp.MustCompile(`DEFAULT +\(.*\| 1064 .*\| 1064 [^|]* near '\(`),
 	"MySQL 8 has WHERE without FROM":                                     regexp.MustCompile(`^SELECT \S+ +WHERE .*\| 1064 [^|]* near 'WHERE [^|]*$`),
 	"MySQL accepts a comma at the start of IGNORE_SERVER_IDS":            regexp.MustCompile(`IGNORE_SERVER_IDS=\( *,[^|]*\| 1064 `),
