@@ -200,6 +200,9 @@ func findInSet(c *Call, ctx *eval.Context) values.Value {
 	const longBytes = 256
 	var withComma []byte
 	if len(what) > longBytes {
+		if _, _, found := values.CutAtComma(what, info.ID); found {
+			return values.OfInt(0)
+		}
 		withComma = slices.Concat(what, values.Align([]byte{','}, info.ID))
 	}
 	for n := int64(1); ; n++ {

@@ -179,6 +179,7 @@ var shapes = []shape{
 	{"substring_index", "SELECT LENGTH(SUBSTRING_INDEX(REPEAT('a', {N}), CONCAT(REPEAT('a', {N} / 2), 'b'), -1))", 100000},
 	{"find_in_set", "SELECT FIND_IN_SET(SPACE({N}), REPEAT(',', {N}))", 0},
 	{"find_in_set with a tail", "SELECT FIND_IN_SET(CONCAT(SPACE({N}), 'x'), REPEAT(',', {N}))", 0},
+	{"find_in_set with a comma", "SELECT FIND_IN_SET(CONCAT(',', SPACE({N})), REPEAT(',', {N}))", 0},
 	{"find_in_set in utf16", "SELECT FIND_IN_SET(CONVERT(SPACE({N}) USING utf16), CONVERT(REPEAT(' ,', {N}) USING utf16))", 0},
 	{"regexp parentheses", "SELECT 'a' REGEXP '«(»a«)»'", 0},
 	{"regexp alternatives", "SELECT 'a' REGEXP '«w#|»a'", 20000},
