@@ -52,6 +52,16 @@ func TestTrackingInACluster(t *testing.T) {
 	writer.Call("set", here, "v")
 	exchange(t, listener, "", invalidated(here))
 
+	// In RESP3 the invalidation follows the reply, and arrives even while the client is blocked on another node.
+	modern := dial(t, address)
+	exchange(t, modern, "CLIENT REPLY SKIP\r\nHELLO 3\r\nCLIENT TRACKING ON\r\n", "+OK\r\n")
+	pushed := func(key string) string {
+		return fmt.Sprintf(">2\r\n$10\r\ninvalidate\r\n*1\r\n$%d\r\n%s\r\n", len(key), key)
+	}
+	exchange(t, modern, "GET "+here+"\r\nGET "+away+"\r\nBLPOP "+away+" 0\r\n", "$1\r\nv\r\n_\r\n"+pushed(away))
+	writer.Call("del", here)
+	exchange(t, modern, "", pushed(here))
+
 	joinTo(t, startMember(t, "host2", redisSettings(t, "")...), nodes[0])
 	exchange(t, listener, "", "*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n*-1\r\n")
 }

@@ -37,8 +37,10 @@ type LocalRedisSession interface {
 	SettleDeliveries()
 	HasOpenDeliveries() bool
 	ShowAsReplica(masterHost string, masterPort int)
-	Abandon()     // cancels a blocked or postponed command, unless it has a reply
-	Modern() bool // the client speaks RESP3
+	Abandon()                    // cancels a blocked or postponed command, unless it has a reply
+	Modern() bool                // the client speaks RESP3
+	DiscardTransaction()         // like DISCARD, without a reply
+	WriteMessages(out *wire.Out) // writes the messages and invalidations that have arrived for the client
 
 	Command(args [][]byte) *command.Spec // the command of a request; nil: unknown
 	Restrictions() (name, rules string)  // the ACL of the client's user; empty rules allow everything
@@ -47,6 +49,7 @@ type LocalRedisSession interface {
 
 	NoteRelayed(row *command.Spec, args [][]byte) // for CLIENT TRACKING: another node runs this request
 	InvalidateRelayed()                           // the client has the replies to those requests
+	ForgetRelayed()                               // those requests belonged to a transaction that has not been relayed
 
 	CacheScript(text []byte)
 	FindScript(sha []byte) (text string, flushes int64, ok bool)
@@ -231,7 +234,7 @@ func (s *redisSession) request(args [][]byte, out *wire.Out) {
 	switch row.Name {
 	case "multi":
 		if !s.multi {
-			s.invalidateRelayed() // the keys of a discarded transaction must not pile up
+			s.localSession.ForgetRelayed()
 			s.multi, s.multiFailed = true, false
 			s.relay.beginQueue(s.cluster.env.Router.Load())
 		}
@@ -240,7 +243,7 @@ func (s *redisSession) request(args [][]byte, out *wire.Out) {
 		s.multi, s.multiFailed = false, false
 		if refused && row.Name == "exec" {
 			s.relay.endWatch()
-			s.runSilently("*1\r\n$7\r\nDISCARD\r\n", out)
+			s.localSession.DiscardTransaction()
 			out.Buf = append(out.Buf, redisAbort...)
 			return
 		}
@@ -248,6 +251,7 @@ func (s *redisSession) request(args [][]byte, out *wire.Out) {
 			return
 		}
 		s.relay.endWatch()
+		s.localSession.ForgetRelayed()
 	case "unwatch", "reset":
 		if s.multi = s.multi && row.Name != "reset"; !s.multi {
 			s.relay.endWatch()
@@ -285,13 +289,6 @@ func (s *redisSession) info(args [][]byte, out *wire.Out) {
 	if s.feedLocal(out); !s.proxy {
 		copy(out.Buf[from:], bytes.Replace(out.Buf[from:], []byte("cluster_enabled:0"), []byte("cluster_enabled:1"), 1))
 	}
-}
-
-// runSilently runs a command in the local session and discards its reply.
-func (s *redisSession) runSilently(text string, out *wire.Out) {
-	mark := out.Mark()
-	s.localSession.Feed([]byte(text), out)
-	out.Rewind(mark)
 }
 
 // redirect returns MOVED or another error if this node does not serve a request's keys. It returns "" if this node
@@ -338,6 +335,15 @@ func (s *redisSession) Resume(out *wire.Out) wire.Next {
 	if s.hasMoved() {
 		return s.endRelay(s.runPending(out), out)
 	}
+	next := s.resumeRelay(out)
+	if s.relay.waits && s.relay.turn.dedicated { // a blocking command may wait for ever
+		s.localSession.WriteMessages(out)
+	}
+	return next
+}
+
+// resumeRelay writes the replies of other nodes, if they have arrived, and then resumes the local session.
+func (s *redisSession) resumeRelay(out *wire.Out) wire.Next {
 	if s.relay.waits {
 		if s.relay.turn.batch.Pending() {
 			return s.relay.wait(out)

@@ -256,9 +256,7 @@ func (s *redisSession) relayQueued(table *route.Table, row *command.Spec, args [
 	if r.node != 0 && s.shareScript(table, row, args, r.node, out) {
 		return false // the request is processed again once the owner has the script
 	}
-	if len(s.keys) > 0 && (r.node != s.cluster.env.Self() || !s.cluster.env.Ready(r.slot)) {
-		s.localSession.NoteRelayed(row, args)
-	}
+	s.localSession.NoteRelayed(row, args) // only EXEC decides where the transaction runs
 	r.local = r.local || len(s.keys) == 0 && !isPortable(row)
 	r.queue, r.queued = s.appendForwarded(r.queue, row, args), r.queued+1
 	return false
@@ -280,7 +278,7 @@ func (s *redisSession) relayExec(out *wire.Out) bool {
 	r, table := s.relay, s.cluster.env.Router.Load()
 	if r.local && r.node != 0 && table != nil && (r.watch.away != nil || table.Owner(r.slot) != s.cluster.env.Self()) {
 		r.endWatch()
-		s.runSilently("*1\r\n$7\r\nDISCARD\r\n", out)
+		s.localSession.DiscardTransaction()
 		out.Buf = append(out.Buf, redisMixed...)
 		return true
 	}
@@ -297,7 +295,7 @@ func (s *redisSession) relayExec(out *wire.Out) bool {
 // execPart returns a part with the whole transaction, and discards the transaction in the local session.
 func (s *redisSession) execPart(table *route.Table, out *wire.Out) *part {
 	r := s.relay
-	s.runSilently("*1\r\n$7\r\nDISCARD\r\n", out)
+	s.localSession.DiscardTransaction()
 	p := s.relayPart(table, nil, r.slot, out)
 	p.reads, p.merge, p.partCount, p.skip = false, mergeSkip, 1, r.queued+1
 	p.text = append(append(appendRequest(p.text, []byte("MULTI")), r.queue...), "*1\r\n$4\r\nEXEC\r\n"...)

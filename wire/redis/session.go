@@ -255,6 +255,15 @@ func (s *session) Resume(out *wire.Out) wire.Next {
 	return s.rest(out)
 }
 
+// WriteMessages writes what others have sent to a client whose request waits on another node.
+func (s *session) WriteMessages(out *wire.Out) {
+	if w := s.worker; w.current == nil && s.hasMail.Load() {
+		w.beginTurn(s, out)
+		defer w.endTurn(out)
+		s.takeMail()
+	}
+}
+
 // Body implements wire.Session.
 func (s *session) Body(dst [][]byte) [][]byte {
 	if s.waits() {

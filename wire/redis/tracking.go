@@ -109,6 +109,9 @@ func (s *session) trackingProblem(t *trackState) string {
 
 func (s *session) startTracking(t trackState) {
 	x := s.worker.server.tracking
+	if !x.Any() {
+		s.worker.server.haveSlotsMoved() // earlier moves concern no client
+	}
 	if !s.track.on {
 		x.Begin()
 	}
@@ -253,8 +256,11 @@ func (s *session) InvalidateRelayed() {
 	for i := range s.relayedKeys {
 		s.worker.sendInvalidation(s.id, s.relayedKeys[i:i+1])
 	}
-	s.relayedKeys = nil
+	s.ForgetRelayed()
 }
+
+// ForgetRelayed undoes the calls of NoteRelayed.
+func (s *session) ForgetRelayed() { s.relayedKeys = nil }
 
 // haveSlotsMoved reports whether the slot table has changed since the last call. The node may then no longer see the
 // writes to keys that its clients have cached.

@@ -124,6 +124,13 @@ func discard(c *command.Call) {
 	c.OK()
 }
 
+// DiscardTransaction ends the client's transaction without a reply.
+func (s *session) DiscardTransaction() {
+	s.tx, s.track.caching = nil, 0
+	s.unwatch()
+	s.show(nil)
+}
+
 func unwatch(c *command.Call) {
 	of(c).unwatch()
 	c.OK()
