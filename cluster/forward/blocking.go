@@ -19,36 +19,48 @@ import (
 
 // A dedicatedLink is a client's private connection to a node.
 type dedicatedLink struct {
-	client *link.Client // nil if there is no connection
-	node   route.NodeID
+	client   *link.Client // nil if there is no connection
+	node     route.NodeID
+	protocol uint8 // of the remote session
 }
+
+// watchLink is the index in session.dedicated of the link for WATCH and EXEC. Blocking commands have the other link,
+// because they may need another node meanwhile.
+const watchLink = 1
 
 // dedicatedStream is the only stream of a dedicatedLink.
 const dedicatedStream = 1
 
+// The method `blocks` reports whether the turn consists of a blocking command.
+func (t *turn) blocks() bool { return t.dedicated && t.parts[0].blocking != nil }
+
 // dedicatedClient returns the connection for a part that needs its own remote session.
 func (s *session) dedicatedClient(p *part, node route.NodeID) *link.Client {
-	if c := s.dedicated.client; c != nil && (p.once || s.dedicated.node == node && !c.Ended()) {
+	d := &s.dedicated[0]
+	if p.watch != nil || p.once {
+		d = &s.dedicated[watchLink]
+	}
+	if c := d.client; c != nil && (p.once || d.node == node && d.protocol == p.target.Protocol && !c.Ended()) {
 		if p.watch != nil {
 			p.watch.away = c
 		}
 		return c
 	}
-	s.closeDedicated()
+	s.closeDedicated(d)
 	c, l := link.NewDedicatedClient(func(ctx context.Context) (net.Conn, error) { return s.loop.cluster.env.Dial(ctx, node) }), s.loop
 	l.mu.Lock()
 	l.dedicated[c] = node
 	l.mu.Unlock()
-	s.dedicated = dedicatedLink{c, node}
+	*d = dedicatedLink{c, node, p.target.Protocol}
 	if w := p.watch; w != nil {
 		w.away, w.lost = c, w.lost || w.count > 1 // earlier watches ended with the old connection
 	}
 	return c
 }
 
-// closeDedicated closes the dedicated connection. Any calls that are pending on it fail.
-func (s *session) closeDedicated() {
-	c, l := s.dedicated.client, s.loop
+// closeDedicated closes a dedicated connection. Any calls that are pending on it fail.
+func (s *session) closeDedicated(d *dedicatedLink) {
+	c, l := d.client, s.loop
 	if c == nil {
 		return
 	}
@@ -56,7 +68,7 @@ func (s *session) closeDedicated() {
 	delete(l.dedicated, c)
 	l.mu.Unlock()
 	go c.Close() // Close waits for goroutines
-	s.dedicated = dedicatedLink{}
+	*d = dedicatedLink{}
 }
 
 // dedicatedPart begins a turn of one request on the dedicated connection.
@@ -190,7 +202,7 @@ func (r *relay) beginQueue(table *route.Table) {
 // endWatch ends the watch on another node, if any.
 func (r *relay) endWatch() {
 	if r.watch.away != nil {
-		r.watch.away.End(link.Target{Protocol: uint8(r.protocol), Stream: dedicatedStream, Anywhere: true})
+		r.watch.away.End(link.Target{Protocol: r.dedicated[watchLink].protocol, Stream: dedicatedStream, Anywhere: true})
 	}
 	r.watch = watch{}
 }
@@ -208,11 +220,13 @@ func (s *redisSession) execWatched(table *route.Table, out *wire.Out) (done, kno
 	r.watch = watch{}
 	p := s.execPart(table, out)
 	p.once, p.target.Stream, r.turn.dedicated = true, dedicatedStream, true
-	if w.lost || w.away == nil || w.away != r.dedicated.client {
+	d := &r.dedicated[watchLink]
+	if w.lost || w.away == nil || w.away != d.client || d.protocol != p.target.Protocol {
+		r.closeDedicated(d) // its remote session may still watch keys
 		p.call.State = link.Unsent
 		return true, true
 	}
-	r.sendPart(p, r.dedicated.node)
+	r.sendPart(p, d.node)
 	return true, true
 }
 

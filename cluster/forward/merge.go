@@ -30,6 +30,9 @@ const (
 // writeRedis merges the parts' replies and writes the result.
 func writeRedis(out *wire.Out, parts []*part) {
 	first := parts[0]
+	if first.quiet {
+		return
+	}
 	for _, p := range parts {
 		if text := p.redisError(); text != nil {
 			out.Buf = append(out.Buf, text...)

@@ -42,6 +42,10 @@ type LocalRedisSession interface {
 	DiscardTransaction()         // like DISCARD, without a reply
 	WriteMessages(out *wire.Out) // writes the messages and invalidations that have arrived for the client
 
+	DropsReply() bool // CLIENT REPLY suppresses the reply to the next request
+	ReplyDropped()    // that request was handled without the local session
+
+	MayRunQueued() bool                  // the user's current ACL allows all requests since MULTI
 	Command(args [][]byte) *command.Spec // the command of a request; nil: unknown
 	Restrictions() (name, rules string)  // the ACL of the client's user; empty rules allow everything
 	RefreshUser()                        // applies ACL changes since the last turn
@@ -86,6 +90,7 @@ type redisSession struct {
 	keys         []command.KeyRef
 	multi        bool // between MULTI and EXEC
 	multiFailed  bool // a request since MULTI was refused
+	silent       bool // the current request gets no reply
 	proxy        bool // the client sees one keyspace
 	relay        *relay
 	pending      [][]byte // a request that runs once all earlier requests are answered
@@ -213,6 +218,20 @@ const (
 
 // request answers or relays a parsed request, or queues it for the local session.
 func (s *redisSession) request(args [][]byte, out *wire.Out) {
+	if !s.localSession.DropsReply() {
+		s.dispatch(args, out)
+		return
+	}
+	mark := out.Mark()
+	s.silent = true
+	if s.dispatch(args, out); s.silent && len(s.localInput) == 0 && s.pending == nil {
+		out.Rewind(mark)
+		s.localSession.ReplyDropped()
+	}
+	s.silent = false
+}
+
+func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
 	s.localSession.RefreshUser()
 	row := s.localSession.Command(args)
 	relays := row != nil && (s.proxy || !s.multi && (row.Name == "publish" || row.Name == "dbsize")) // Redis Cluster broadcasts PUBLISH, too
@@ -232,6 +251,18 @@ func (s *redisSession) request(args [][]byte, out *wire.Out) {
 		return
 	}
 	switch row.Name {
+	case "multi", "exec", "discard", "unwatch", "reset":
+		if s.localSession.May(args) {
+			break
+		}
+		if s.multiFailed = s.multi; s.multi && row.Name == "exec" { // the local session refuses it, and aborts
+			s.multi = false
+			s.relay.endWatch()
+		}
+		s.queueLocal(args)
+		return
+	}
+	switch row.Name {
 	case "multi":
 		if !s.multi {
 			s.localSession.ForgetRelayed()
@@ -239,12 +270,13 @@ func (s *redisSession) request(args [][]byte, out *wire.Out) {
 			s.relay.beginQueue(s.cluster.env.Router.Load())
 		}
 	case "exec", "discard":
+		if !s.multi { // the local session reports the error, and a watch stays
+			break
+		}
 		refused := s.multiFailed
 		s.multi, s.multiFailed = false, false
 		if refused && row.Name == "exec" {
-			s.relay.endWatch()
-			s.localSession.DiscardTransaction()
-			out.Buf = append(out.Buf, redisAbort...)
+			s.abortExec(redisAbort, out)
 			return
 		}
 		if row.Name == "exec" && s.proxy && s.relayExec(out) {
@@ -282,9 +314,17 @@ func (s *redisSession) request(args [][]byte, out *wire.Out) {
 	s.queueLocal(args)
 }
 
+// abortExec answers EXEC with an error.
+func (s *redisSession) abortExec(text string, out *wire.Out) {
+	s.relay.endWatch()
+	s.localSession.DiscardTransaction()
+	out.Buf = append(out.Buf, text...)
+}
+
 // info runs INFO in the local session and sets cluster_enabled for clients of Redis Cluster.
 func (s *redisSession) info(args [][]byte, out *wire.Out) {
 	from := len(out.Buf)
+	s.silent = false // the local session drops its own replies
 	s.queueLocal(args)
 	if s.feedLocal(out); !s.proxy {
 		copy(out.Buf[from:], bytes.Replace(out.Buf[from:], []byte("cluster_enabled:0"), []byte("cluster_enabled:1"), 1))
@@ -336,7 +376,7 @@ func (s *redisSession) Resume(out *wire.Out) wire.Next {
 		return s.endRelay(s.runPending(out), out)
 	}
 	next := s.resumeRelay(out)
-	if s.relay.waits && s.relay.turn.dedicated { // a blocking command may wait for ever
+	if s.relay.waits && s.relay.turn.blocks() { // a blocking command may wait for ever
 		s.localSession.WriteMessages(out)
 	}
 	return next
@@ -416,7 +456,9 @@ func (s *redisSession) Close(why wire.Reason) {
 		s.relay.turn.drop()
 		s.relay.turn = nil
 	}
-	s.relay.closeDedicated()
+	for i := range s.relay.dedicated {
+		s.relay.closeDedicated(&s.relay.dedicated[i])
+	}
 	s.endWaiting()
 	s.cluster.Connections.Remove(s.peer.FD)
 	if t := s.whole.tunnel; t != nil && s.current != link.TunnelSession(t) {

@@ -25,6 +25,7 @@ const (
 	redisBroken    = "-ERR the connection to the node that has this key broke\r\n"
 	redisMalformed = "-ERR unexpected reply from another node\r\n"
 	redisMixed     = "-EXECABORT Transaction discarded because its keys are on another node, and it has a command that concerns this node or connection.\r\n"
+	redisRevoked   = "-EXECABORT Transaction discarded because the user's ACL no longer allows one of its commands.\r\n"
 	redisNoACL     = "-ERR the node that has this key runs an older version, which cannot apply the user's ACL to this command\r\n"
 )
 
@@ -129,6 +130,9 @@ func (s *redisSession) appendForwarded(b []byte, row *command.Spec, args [][]byt
 
 // replyInOrder writes a reply after those of all earlier requests.
 func (s *redisSession) replyInOrder(out *wire.Out, text string) {
+	if s.silent {
+		return
+	}
 	if s.relay.turn != nil {
 		out = s.relay.turn.localOut(s.relay.loop, out)
 	}
@@ -151,7 +155,7 @@ func (s *redisSession) relayPart(table *route.Table, row *command.Spec, slot uin
 	}
 	s.relay.begin(out)
 	p := s.relay.newPart(table, &request{slot: slot, reads: row != nil && row.Flags&command.Write == 0})
-	p.redis = true
+	p.redis, p.quiet = true, s.silent
 	return p
 }
 
@@ -276,11 +280,15 @@ func isPortable(row *command.Spec) bool {
 // relayExec runs a transaction on the owner of its keys. It returns false if the local session must run it.
 func (s *redisSession) relayExec(out *wire.Out) bool {
 	r, table := s.relay, s.cluster.env.Router.Load()
-	if r.local && r.node != 0 && table != nil && (r.watch.away != nil || table.Owner(r.slot) != s.cluster.env.Self()) {
-		r.endWatch()
-		s.localSession.DiscardTransaction()
-		out.Buf = append(out.Buf, redisMixed...)
-		return true
+	if r.node != 0 && table != nil && (r.watch.away != nil || table.Owner(r.slot) != s.cluster.env.Self() || !s.cluster.env.Ready(r.slot)) {
+		switch {
+		case r.local && (r.watch.away != nil || table.Owner(r.slot) != s.cluster.env.Self()):
+			s.abortExec(redisMixed, out)
+			return true
+		case !s.localSession.MayRunQueued():
+			s.abortExec(redisRevoked, out)
+			return true
+		}
 	}
 	if done, known := s.execWatched(table, out); known {
 		return done

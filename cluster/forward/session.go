@@ -49,16 +49,16 @@ type session struct {
 	protocol        Protocol
 	fd              int
 
-	localBytes      int       // input that belongs to the local session
-	skip            int       // input to discard
-	turn            *turn     // nil: no reply is outstanding
-	waits           bool      // the session waits for the turn's replies
-	blocked         bool      // the next request runs after the turn ends
-	unauthenticated bool      // the client has yet to log in
-	then            wire.Next // the local session's result, returned after the turn
-	body            []byte    // the received part of a long request for another node
-	want            int       // full length of that request; 0 if there is no such request
-	dedicated       dedicatedLink
+	localBytes      int              // input that belongs to the local session
+	skip            int              // input to discard
+	turn            *turn            // nil: no reply is outstanding
+	waits           bool             // the session waits for the turn's replies
+	blocked         bool             // the next request runs after the turn ends
+	unauthenticated bool             // the client has yet to log in
+	then            wire.Next        // the local session's result, returned after the turn
+	body            []byte           // the received part of a long request for another node
+	want            int              // full length of that request; 0 if there is no such request
+	dedicated       [2]dedicatedLink // for blocking commands, and for WATCH
 }
 
 // Open creates the session for a new memcache connection.
@@ -307,10 +307,10 @@ func (s *session) finishTurn(out *wire.Out) wire.Next {
 	return s.then
 }
 
-// wait returns the wire.Next value with which the session waits for the turn's replies. A dedicated turn may take a
+// wait returns the wire.Next value with which the session waits for the turn's replies. A blocking command may take a
 // long time, so the session sleeps during such a turn. Sleeping lets netio notice a disconnect.
 func (s *session) wait(out *wire.Out) wire.Next {
-	if s.turn.dedicated {
+	if s.turn.blocks() {
 		out.ResumeAtMS = 0
 		return wire.Sleep
 	}

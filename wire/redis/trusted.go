@@ -1,6 +1,8 @@
 package redis
 
 import (
+	"slices"
+
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/acl"
 	"github.com/pandabeardb/panda/wire/redis/command"
@@ -30,6 +32,21 @@ func (s *Server) Passwords() func(name, password string) bool {
 func (s *session) May(args [][]byte) bool {
 	row := s.worker.server.table.Find(args)
 	return row != nil && row.Run != nil && row.ArityOK(len(args)) && s.refusalFor(row, args) == ""
+}
+
+// MayRunQueued reports whether the user's current rules allow all commands of the client's transaction.
+func (s *session) MayRunQueued() bool {
+	return s.tx == nil || s.user.Free() || !slices.ContainsFunc(s.tx.commands, func(q queued) bool { return s.forbidden(q.row, q.args, "multi") != "" })
+}
+
+// DropsReply reports whether CLIENT REPLY suppresses the reply to the next request.
+func (s *session) DropsReply() bool { return s.replies != repliesOn }
+
+// ReplyDropped records that such a request was handled elsewhere.
+func (s *session) ReplyDropped() {
+	if s.replies == repliesSkipping {
+		s.replies = repliesOn
+	}
 }
 
 // Modern reports whether the client speaks RESP3.
