@@ -2,6 +2,7 @@ package sqlproxy
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
@@ -177,8 +178,5 @@ func (s *session) likelyCommits(w word) bool {
 	return w == commitWord || w == changeWord && autocommits
 }
 
-// isRollback reports whether a text is a plain ROLLBACK. That statement succeeds even if the transaction was lost.
-func isRollback(text []byte) bool {
-	text = bytes.Trim(text, " \t\r\n;")
-	return bytes.EqualFold(text, []byte("rollback")) || bytes.EqualFold(text, []byte("rollback work"))
-}
+// wholeRollback matches a ROLLBACK without a savepoint. That statement succeeds even if the transaction was lost.
+var wholeRollback = regexp.MustCompile(`(?i)^[\s;]*rollback(\s+work)?(\s+and(\s+no)?\s+chain)?((\s+no)?\s+release)?[\s;]*$`)

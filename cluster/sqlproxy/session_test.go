@@ -85,7 +85,8 @@ func testIdleSession(t *testing.T, c *testCluster, conn *client) {
 }
 
 func testLostTransaction(t *testing.T, c *testCluster, conn *client) {
-	for i, step := range []string{"SELECT v FROM t -> error 1213", "COMMIT -> error 1213", "ROLLBACK"} {
+	for i, step := range []string{"SELECT v FROM t -> error 1213", "COMMIT -> error 1213", "ROLLBACK",
+		"ROLLBACK WORK AND CHAIN\nINSERT INTO t (v) VALUES ('chained')\nROLLBACK AND NO CHAIN"} {
 		conn.expect("BEGIN; INSERT INTO t (v) VALUES ('lost'); SET @kept = 7")
 		c.elect(sql.HomeShard, nodes[(i+1)%len(nodes)])
 		conn.expect(step + "\nSELECT COUNT(*), @kept FROM t -> 0,7")
