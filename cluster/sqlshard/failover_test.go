@@ -206,6 +206,24 @@ func TestEventsRunOnceOnTheLeader(t *testing.T) {
 	})
 }
 
+// Events that become due while a planned change of leader waits for a transaction must run on the next leader.
+func TestEventsSurviveATransfer(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		for _, n := range c.nodes {
+			c.check(n.Server().Variables().Configure("event_scheduler", "ON"))
+		}
+		c.run("CREATE DATABASE d; CREATE TABLE d.ran (n INT); CREATE TABLE d.open (n INT)")
+		for _, n := range strings.Fields("1 2 3 4 5 6") {
+			c.run("CREATE EVENT d.e" + n + " ON SCHEDULE AT NOW() + INTERVAL " + n + " SECOND DO INSERT INTO d.ran VALUES (" + n + ")")
+		}
+		c.connect(c.leader(), false).run("BEGIN; INSERT INTO d.open VALUES (1)")
+		elapse(2500 * time.Millisecond)
+		c.transfer(c.followers()[0])
+		elapse(10 * time.Second)
+		c.wantEverywhere("SELECT GROUP_CONCAT(n ORDER BY n), (SELECT COUNT(*) FROM information_schema.events) FROM d.ran", "1,2,3,4,5,6 0")
+	})
+}
+
 func TestLimitOfOneTransaction(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		k := c.connect(c.leader(), false)

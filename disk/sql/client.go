@@ -41,6 +41,10 @@ type Client struct {
 	LoggedIn        bool   // the client came through the protocol
 	follower        bool   // the session applies a cluster's log
 	internal        bool   // the session belongs to the server itself
+	runsEvent       bool
+
+	// HasLeft reports whether the client has closed its connection. It is nil if the connection is on another node.
+	HasLeft func() bool
 
 	Inherited             LoginState // from the connection's previous session
 	TLSVersion, TLSCipher string

@@ -175,6 +175,9 @@ func (s *Session) passGateOf(database string) error {
 
 // holdsEvents reports whether the events of a database must not start on this server now.
 func (s *Server) holdsEvents(database string) bool {
+	if s.replica != nil && s.replica.isDraining() { // the next leader runs them
+		return true
+	}
 	d := s.moves.current.Load()
 	return d != nil && d.database == database && d.switching.Load() || !s.ownsDatabase(database) || s.moves.state(database) == MoveArriving
 }

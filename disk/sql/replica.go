@@ -272,7 +272,12 @@ func (r *Replica) sessionsOf(t *leaderTerm) (all []*Session) {
 	return all
 }
 
-// Drain blocks new transactions, and waits a limited time for the open ones. StepDown must follow.
+func (r *Replica) isDraining() bool {
+	t := r.leaderTerm.Load()
+	return t != nil && t.draining.Load()
+}
+
+// Drain blocks new transactions and events, and waits a limited time for the open ones. StepDown must follow.
 func (r *Replica) Drain() {
 	t := r.leaderTerm.Load()
 	if t == nil {
@@ -284,7 +289,7 @@ func (r *Replica) Drain() {
 		t.stopping.Go(slave.Suspend)
 	}
 	for deadline := time.Now().Add(drainGrace); time.Now().Before(deadline) && !t.over.Load(); time.Sleep(sessionPollInterval) {
-		busy := slave != nil && slave.Running().SQL
+		busy := slave != nil && slave.Running().SQL || r.server.events.IsAnyRunning()
 		for _, s := range r.sessionsOf(t) {
 			busy = busy || s.replica.busy.Load() && s.processListEntry().Command != dumpCommand
 		}

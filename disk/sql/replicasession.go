@@ -127,7 +127,7 @@ func (rs *replicaSession) begin(statement ast.Statement) error {
 		return rs.locks.confirm()
 	}
 	s.variables.BinaryLog, s.variables.BinlogFormat, s.binlog.Proposed = true, variables.FormatRow, false
-	if s.client.replicator == nil && !rs.busy.Swap(true) && t.draining.Load() {
+	if s.client.replicator == nil && !rs.busy.Swap(true) && t.draining.Load() && !s.client.runsEvent { // an event is already recorded as executed
 		rs.busy.Store(false)
 		<-t.ctx.Done()
 	}

@@ -167,6 +167,13 @@ func (e *EventQueue) IsRunning(schema string) bool {
 	return e.running[schema] > 0
 }
 
+// IsAnyRunning is like IsRunning, for all databases.
+func (e *EventQueue) IsAnyRunning() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return len(e.running) > 0
+}
+
 // heldSleep is how often the scheduler asks whether events are still held.
 const heldSleep = 100 * time.Millisecond
 
