@@ -62,7 +62,8 @@ func (e *Engine) Greet(host, ip string, open int) (mysql.Greeting, error) {
 	return mysql.Greeting{
 		ID: e.NextID(), Version: v.Version(), Collation: uint16(v.Number("character_set_server")),
 		Timeout: seconds(v.Number("connect_timeout")), Secure: v.Number("secure_auth") != 0,
-		SHA2: v.Personality().DefaultsToSHA2(), SelfSigned: v.Personality().GeneratesCertificate() && v.Number("auto_generate_certs") != 0,
+		ClosesOnFailedChange: v.Personality().ClosesOnFailedChangeUser(),
+		SHA2:                 v.Personality().DefaultsToSHA2(), SelfSigned: v.Personality().GeneratesCertificate() && v.Number("auto_generate_certs") != 0,
 		RequiresTLS: v.Number("require_secure_transport") != 0,
 	}, nil
 }

@@ -7,6 +7,9 @@ func (p Personality) HasRoles() bool { return p == MySQL84 }
 // DefaultsToSHA2 reports whether the handshake and new accounts use caching_sha2_password.
 func (p Personality) DefaultsToSHA2() bool { return p == MySQL84 }
 
+// ClosesOnFailedChangeUser reports whether a failed COM_CHANGE_USER ends the connection.
+func (p Personality) ClosesOnFailedChangeUser() bool { return p == MySQL84 }
+
 // GeneratesCertificate reports whether a server without a certificate offers TLS with a self-signed one.
 func (p Personality) GeneratesCertificate() bool { return p == MySQL84 }
 

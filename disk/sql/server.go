@@ -178,7 +178,7 @@ func (s *Server) Connect(c *Client, hangUp func()) (*Session, error) {
 		User:                c.User + "@" + c.Host, Account: c.AccountUser + "@" + c.AccountHost, Version: s.variables.Version(),
 		Variables: map[string]values.Value{}, VariableTypes: map[string]values.Type{}, Warn: session.warn,
 		UserLocks: &s.userLocks, LoadFile: session.fileTransfer().loadFile, TempDir: s.variables.Text("tmpdir"),
-		OnWait: session.setWaitState, MasterWait: session.slaveCommands().waitForMaster, GTIDWait: session.masterCommands().waitForGTIDs,
+		OnWait: session.setWaitState, ClientHasLeft: c.HasLeft, MasterWait: session.slaveCommands().waitForMaster, GTIDWait: session.masterCommands().waitForGTIDs,
 		Fulltext: s.options.Fulltext, FoldNames: s.options.FoldNames, SysdateIsNow: s.options.SysdateIsNow, ServerID: uint8(s.variables.Number("server_id")),
 		BooleanSyntax: func() string { return s.variables.Text("ft_boolean_syntax") },
 	}

@@ -68,6 +68,18 @@ func (c *Conn) Abort() {
 	c.Close()
 }
 
+// HasPeerLeft reports whether the peer has closed the connection. It consumes no input.
+func (c *Conn) HasPeerLeft() bool {
+	c.release.Lock()
+	defer c.release.Unlock()
+	socket, ok := c.raw.(netpoll.Conn)
+	if !ok || c.released || !c.raw.IsActive() {
+		return ok
+	}
+	n, _, err := unix.Recvfrom(socket.Fd(), make([]byte, 1), unix.MSG_PEEK|unix.MSG_DONTWAIT) // the poller may not watch this socket
+	return n == 0 && err == nil || err == unix.ECONNRESET || err == unix.ETIMEDOUT
+}
+
 // ReadTimeout sets how long Next may block; 0 means no limit.
 func (c *Conn) ReadTimeout(d time.Duration) {
 	c.readTimeout = d

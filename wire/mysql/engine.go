@@ -44,6 +44,8 @@ type Greeting struct {
 	SHA2        bool          // the default plugin is caching_sha2_password
 	SelfSigned  bool          // without a configured certificate, TLS uses a generated one
 	RequiresTLS bool          // require_secure_transport
+
+	ClosesOnFailedChange bool // the first failure of COM_CHANGE_USER ends the connection
 }
 
 // A Session belongs to one connection. Except for Interrupt, its methods are called by one goroutine at a time, though

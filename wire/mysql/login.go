@@ -305,6 +305,7 @@ func (c *conn) connect(who credentials, login *accounts.Login) error {
 		IsReset:         who.isReset,
 		Inherited:       who.inherited,
 		LoggedIn:        true,
+		HasLeft:         c.stream.HasPeerLeft,
 	}
 	if state := c.stream.TLS(); state != nil {
 		c.client.TLSVersion, c.client.TLSCipher = strings.Replace(tls.VersionName(state.Version), " ", "v", 1), cipherName(state.CipherSuite)
@@ -361,7 +362,7 @@ func (c *conn) changeUser(p []byte) error {
 		c.closeSession()
 	}
 	// The session is reset anyway. The client keeps its previous account, unless COM_CHANGE_USER has failed too often.
-	if c.failedChanges++; c.failedChanges >= failedChangesMax || c.connect(before, account) != nil {
+	if c.failedChanges++; c.failedChanges >= failedChangesMax || c.greeting.ClosesOnFailedChange || c.connect(before, account) != nil {
 		return deadly(refused)
 	}
 	return refused

@@ -108,6 +108,7 @@ type Session struct {
 	TempDir               string             // for rows that spill to disk
 	PlanTimeValues        int                // counts values built into the plan, which then cannot be cached
 	OnWait                func(what string)  // called when a function starts to wait, and with "" when it resumes; may be nil
+	ClientHasLeft         func() bool        // may be nil
 	BooleanSyntax         func() string      // ft_boolean_syntax; nil: the default
 	Fulltext              *fulltext.Settings // nil: the defaults
 	ExceededPacket        bool               // a function has returned NULL because of max_allowed_packet; the binary log clears this flag

@@ -174,13 +174,23 @@ func sleep(c *Call, ctx *eval.Context) values.Value {
 	timer := time.NewTimer(time.Duration(min(seconds, 1e9) * float64(time.Second)))
 	defer timer.Stop()
 	defer beginWait(ctx, "User sleep")()
-	select {
-	case <-timer.C:
-		return values.OfInt(0)
-	case <-ctx.Session.Killed:
-		return values.OfInt(1)
+	for {
+		select {
+		case <-timer.C:
+			return values.OfInt(0)
+		case <-ctx.Session.Killed:
+			return values.OfInt(1)
+		case <-time.After(clientCheckInterval):
+			if hasLeft := ctx.Session.ClientHasLeft; hasLeft != nil && hasLeft() {
+				return values.OfInt(0)
+			}
+		}
 	}
 }
+
+// clientCheckInterval is how often SLEEP checks that its client is still connected. Programs hold a named lock while they
+// sleep, and rely on its release when they die.
+const clientCheckInterval = time.Second
 
 // beginWait reports what a function is waiting for, until the returned function is called.
 func beginWait(ctx *eval.Context, what string) (end func()) {

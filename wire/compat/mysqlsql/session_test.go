@@ -100,6 +100,37 @@ func TestFailedChangeUser(t *testing.T) {
 	}
 }
 
+func TestFailedChangeUserClosesTheConnectionUnder84(t *testing.T) {
+	c, err := mysqld.StartPanda(t, t.TempDir(), "--panda-mysql-version=8.4").As("root")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	c.Within(time.Minute)
+	err = c.Send([]byte("\x11root\x00\x00missing\x00"))
+	for err == nil {
+		if _, err = c.Receive(); err == nil { // a new scramble
+			err = c.Reply(nil)
+		}
+	}
+	if _, next := c.Receive(); codeOrRows(nil, err) != "error 1049" || next != io.EOF {
+		t.Errorf("%v, and then %v", err, next)
+	}
+}
+
+// A program that sleeps while it holds a named lock must release the lock when it dies.
+func TestSleepEndsWithItsClient(t *testing.T) {
+	server, app := startWithUser(t)
+	wantAnswer(t, app, "SELECT GET_LOCK('leader', 0), SLEEP(1.1)", "1 0")
+	if err := app.Send([]byte("\x03SELECT SLEEP(600)")); err != nil {
+		t.Fatal(err)
+	}
+	app.Close()
+	if rows := server.Query("SELECT GET_LOCK('leader', 60)"); string(rows[0][0]) != "1" {
+		t.Error("the lock is still held")
+	}
+}
+
 func TestMoreResultsAreAnnouncedBeforeTheRows(t *testing.T) {
 	server, _ := startWithUser(t)
 	server.Must("CREATE PROCEDURE p() SHOW CREATE DATABASE d")
