@@ -21,3 +21,6 @@ var (
 	// ErrBounds means that the limit is below MinLimit or exceeds the address space reserved at startup.
 	ErrBounds = errors.New("slab: limit out of bounds")
 )
+
+// ErrLost means that the tier has dropped a value, so its key counts as evicted.
+var ErrLost = errors.New("slab: the value was evicted from flash")

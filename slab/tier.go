@@ -2,6 +2,7 @@ package slab
 
 import (
 	"encoding/binary"
+	"fmt"
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/slab/slots"
@@ -16,7 +17,7 @@ type Tier interface {
 	Delete(ref TierRef, headLen, keyLen, valueLen int)
 	// Live reports whether the tier still holds the value at ref.
 	Live(ref TierRef) bool
-	// Read calls `use` with a borrowed value, or returns an error. It waits for the disk, so only Restore uses it.
+	// Read calls `use` with a borrowed value, or returns an error. It waits for the disk; see Item.ReadValue.
 	Read(ref TierRef, headLen, keyLen, valueLen int, use func(value []byte)) error
 }
 
@@ -131,6 +132,23 @@ func (s *Store) releaseTier(it Item) {
 
 // isLost reports whether the tier has dropped the item's value.
 func (s *Store) isLost(it Item) bool { return it.has(bitTier) && !s.tiering.tier.Live(it.TierRef()) }
+
+// ReadValue is like AppendValue, but also reads from the tier, and leaves the value there. It waits for the disk while
+// the shard is locked, so it is only for callers that cannot fetch the value in advance. It returns ErrLost if the tier
+// has dropped the value.
+func (it Item) ReadValue(dst []byte) ([]byte, error) {
+	if !it.OnTier() {
+		return it.AppendValue(dst), nil
+	}
+	err := it.s.tiering.tier.Read(it.TierRef(), tierHeadLen, it.keyLen(), it.tierLen(), func(value []byte) { dst = append(dst, value...) })
+	switch {
+	case err == nil:
+		return dst, nil
+	case it.s.isLost(it):
+		return nil, ErrLost
+	}
+	return nil, fmt.Errorf("a value cannot be read from flash: %w", err)
+}
 
 // mayMoveToTier reports whether an item's value should move to the tier instead of being evicted.
 func (s *Store) mayMoveToTier(it Item) bool {

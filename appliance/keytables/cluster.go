@@ -59,10 +59,14 @@ func (k *Keyspace) Answer(text []byte) ([]byte, error) {
 	}
 	p, size := page{More: true}, 0
 	for batches := 0; p.More && size < pageBytes && batches < pageBatches; batches++ {
-		p.More = k.scan(&q, func(r row) {
+		more, err := k.scan(&q, func(r row) {
 			p.Rows = append(p.Rows, r)
 			size += rowBytes + len(r.Key) + len(r.Value)
 		})
+		if err != nil {
+			return nil, err
+		}
+		p.More = more
 	}
 	p.Cursor = q.Cursor
 	table, self := k.Cluster.Placement(), k.Cluster.Self() // read after the scan, because a node drops a slot only after the table has changed

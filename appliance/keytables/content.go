@@ -7,14 +7,9 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// contentOf returns a string's bytes, or a container as JSON. It returns nil for a stream, and for a string on flash.
+// contentOf returns a container as JSON, or nil for a stream.
 func contentOf(v *object.View) []byte {
 	switch v.Type {
-	case object.TypeString:
-		if !v.HasString() {
-			return nil
-		}
-		return v.AppendString([]byte{})
 	case object.TypeList:
 		return array(v.List().Range(0, v.List().Len(), false))
 	case object.TypeSet:

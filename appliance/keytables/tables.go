@@ -1,8 +1,10 @@
 package keytables
 
 import (
+	"fmt"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/disk/sql/virtual"
 	"github.com/pandabeardb/panda/slab"
@@ -86,17 +88,32 @@ func (r *row) addTo(add func(cells ...values.Value), item bool) {
 
 // scan calls the callback `each` for the next batch of this node's rows, under their shard's lock, and advances the
 // cursor.
-func (k *Keyspace) scan(q *request, each func(row)) (more bool) {
+func (k *Keyspace) scan(q *request, each func(row)) (more bool, err error) {
+	scanTable := k.scanKeys
 	if q.Items {
-		return k.scanItems(q, each)
+		scanTable = k.scanItems
 	}
+	more = scanTable(q, func(r row, readErr error) {
+		if readErr == nil {
+			each(r)
+		} else if readErr != slab.ErrLost { // a value that flash has dropped is an evicted key
+			err = fmt.Errorf("key %.100q: %w", r.Key, readErr)
+		}
+	})
+	return more, err
+}
+
+func (k *Keyspace) scanKeys(q *request, each func(row, error)) (more bool) {
 	show := func(v *object.View) bool {
 		if q.includes(v.Name) {
 			r := row{Key: append([]byte{}, v.Name...), DB: v.DB, Type: v.Type.String(), Length: v.Len(), ExpiresMS: v.ExpiresAtMS}
-			if q.Values {
+			var err error
+			if q.Values && v.Type == object.TypeString {
+				r.Value, err = v.ReadString([]byte{})
+			} else if q.Values {
 				r.Value = contentOf(v)
 			}
-			each(r)
+			each(r, err)
 		}
 		return true
 	}
@@ -111,16 +128,17 @@ func (k *Keyspace) scan(q *request, each func(row)) (more bool) {
 	return more
 }
 
-func (k *Keyspace) scanItems(q *request, each func(row)) (more bool) {
+func (k *Keyspace) scanItems(q *request, each func(row, error)) (more bool) {
 	show := func(it slab.Item) {
 		if !k.Store.CacheSees(it.DB(), it.Evictable()) || it.IsObject() || !q.includes(it.Key()) {
 			return
 		}
 		r := row{Key: append([]byte{}, it.Key()...), Flags: it.Flags(), CAS: it.CAS(), Length: it.ValueLen(), ExpiresMS: it.ExpiresAtMS()}
-		if q.Values && !it.OnTier() {
-			r.Value = it.AppendValue([]byte{})
+		var err error
+		if q.Values {
+			r.Value, err = it.ReadValue([]byte{})
 		}
-		each(r)
+		each(r, err)
 	}
 	h := k.Store.Handle(0)
 	if q.Single {
@@ -146,7 +164,10 @@ type localReader struct {
 }
 
 func (r *localReader) Next(add func(cells ...values.Value)) (more bool, err error) {
-	return r.keyspace.scan(&r.request, func(found row) { found.addTo(add, r.request.Items) }), nil
+	if more, err = r.keyspace.scan(&r.request, func(found row) { found.addTo(add, r.request.Items) }); err != nil {
+		return false, errno.New(errno.QueryOnForeignDataSource, err.Error())
+	}
+	return more, nil
 }
 
 // A refusal is a reader that fails.

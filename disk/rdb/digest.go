@@ -32,12 +32,12 @@ func number(n int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(n))
 type ScoreFormat func(dst []byte, score float64) []byte
 
 // SumOf returns the result of DEBUG DIGEST-VALUE for a key.
-func SumOf(v *object.View, format ScoreFormat) (s Sum) {
-	s.value(v, format)
-	return s
+func SumOf(v *object.View, format ScoreFormat) (s Sum, err error) {
+	err = s.value(v, format)
+	return s, err
 }
 
-func (s *Sum) value(v *object.View, format ScoreFormat) {
+func (s *Sum) value(v *object.View, format ScoreFormat) error {
 	kind := int(v.Type)
 	if v.Type == object.TypeStream {
 		kind = 6 // type 5 is a module value
@@ -45,7 +45,11 @@ func (s *Sum) value(v *object.View, format ScoreFormat) {
 	s.mix(number(kind))
 	switch v.Type {
 	case object.TypeString:
-		s.mix(v.AppendString(nil))
+		b, err := v.ReadString(nil)
+		if err != nil {
+			return err
+		}
+		s.mix(b)
 	case object.TypeList:
 		for e := v.List().Range(0, v.List().Len(), false); e.Next(); {
 			s.mix(e.Key())
@@ -68,6 +72,7 @@ func (s *Sum) value(v *object.View, format ScoreFormat) {
 	if v.ExpiresAtMS != 0 {
 		s.add([]byte("!!expire!!"))
 	}
+	return nil
 }
 
 func (s *Sum) pair(a, b []byte) { s.field(a, b, false) }
@@ -105,13 +110,15 @@ func AppendScore70(dst []byte, v float64) []byte {
 }
 
 // Sum returns the result of DEBUG DIGEST. The caller must have locked all keys.
-func (k *Keyspace) Sum(nowMS int64, format ScoreFormat) (all Sum) {
+func (k *Keyspace) Sum(nowMS int64, format ScoreFormat) (all Sum, err error) {
 	databases := map[uint16]*Sum{}
 	last := uint16(0)
-	for w := object.NewWalker(k.Store, k.Objects); !w.Next(nowMS, walkBuckets, true, func(v *object.View) bool {
+	for w := object.NewWalker(k.Store, k.Objects); err == nil && !w.Next(nowMS, walkBuckets, true, func(v *object.View) bool {
 		var one Sum
 		one.mix(v.Name)
-		one.value(v, format)
+		if err = one.value(v, format); err != nil {
+			return false
+		}
 		if databases[v.DB] == nil {
 			databases[v.DB] = new(Sum)
 		}
@@ -128,5 +135,5 @@ func (k *Keyspace) Sum(nowMS int64, format ScoreFormat) (all Sum) {
 			}
 		}
 	}
-	return all
+	return all, err
 }

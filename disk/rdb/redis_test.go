@@ -114,7 +114,10 @@ func TestRedisLoadsWhatWeWrite(t *testing.T) {
 			k := newKeyspace(t)
 			k.load(t, r)
 			k.LockEvery(nowMS)
-			sum := saverOf(k, "").Keyspace.Sum(nowMS, AppendScore70)
+			sum, err := saverOf(k, "").Keyspace.Sum(nowMS, AppendScore70)
+			if err != nil {
+				t.Fatal(err)
+			}
 			k.Unlock()
 			if got := fmt.Sprintf("+%x\r\n", sum); got != string(digest) {
 				t.Errorf("our digest %s, want %s", got, digest)

@@ -45,6 +45,9 @@ func (s *Space) move(source []byte, db uint16, target []byte) (ok bool, err erro
 	if it.IsNil() {
 		return false, nil
 	}
+	if it.OnTier() {
+		return true, ErrElsewhere
+	}
 	from.WillChange()
 	k := *s.closedIn(db, target)
 	to, _ := s.look(&k)
@@ -111,6 +114,9 @@ func (s *Space) copy(source []byte, db uint16, target []byte) (ok bool, err erro
 	defer l.Settle()
 	if it.IsNil() {
 		return false, nil
+	}
+	if it.OnTier() {
+		return true, ErrElsewhere
 	}
 	k := *s.closedIn(db, target)
 	to, _ := s.look(&k)

@@ -55,6 +55,23 @@ func (s *Space) stringAside(k *slab.Key) (v String, ok bool, err error) {
 	return String{s, it}, true, nil
 }
 
+// ReadString returns a copy of a key's string, or false if the key holds no string. Unlike String, it reads a value that
+// is on flash, and waits for the disk.
+func (s *Space) ReadString(name []byte) (value []byte, ok bool, err error) {
+	l, it := s.look(s.closed(name))
+	defer l.Settle()
+	if it.IsNil() || it.IsObject() {
+		return nil, false, nil
+	}
+	if !s.noTouch {
+		l.Accessed(it, s.nowMS)
+	}
+	if value, err = it.ReadValue(nil); err == slab.ErrLost {
+		return nil, false, nil
+	}
+	return value, err == nil, err
+}
+
 // Len returns the length in bytes.
 func (v String) Len() int {
 	if v.it.IsNil() {

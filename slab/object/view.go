@@ -13,8 +13,11 @@ type View struct {
 	c           *container
 }
 
-// AppendString appends a string's bytes.
+// AppendString appends a string's bytes. HasString must be true.
 func (v *View) AppendString(dst []byte) []byte { return v.it.AppendValue(dst) }
+
+// ReadString is like AppendString, but also reads from flash; see slab.Item.ReadValue.
+func (v *View) ReadString(dst []byte) ([]byte, error) { return v.it.ReadValue(dst) }
 
 // HasString reports whether a string's bytes are in memory rather than on flash.
 func (v *View) HasString() bool { return !v.it.OnTier() }

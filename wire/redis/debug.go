@@ -127,7 +127,12 @@ func debugDigestValue(c *command.Call) {
 		for _, name := range c.Args[2:] {
 			var sum rdb.Sum
 			if v := c.Space.View(name); v != nil {
-				sum = rdb.SumOf(v, scoreFormat(c))
+				var err error
+				if sum, err = rdb.SumOf(v, scoreFormat(c)); err != nil {
+					c.Buf = c.Buf[:c.Start]
+					c.Fail(err)
+					return
+				}
 			}
 			c.Simple(hex.EncodeToString(sum[:]))
 		}
@@ -146,7 +151,11 @@ func debugDigest(c *command.Call) {
 	of(c).worker.withKeys(func() {
 		c.Space.End()
 		k := of(c).worker.server.dumped()
-		sum := k.Sum(c.NowMS, scoreFormat(c))
+		sum, err := k.Sum(c.NowMS, scoreFormat(c))
+		if err != nil {
+			c.Fail(err)
+			return
+		}
 		c.Simple(hex.EncodeToString(sum[:]))
 	})
 }

@@ -2,6 +2,7 @@ package redis
 
 import (
 	"github.com/pandabeardb/panda/wire/redis/command"
+	"github.com/pandabeardb/panda/wire/redis/resp"
 	base "github.com/pandabeardb/panda/wire/worker"
 )
 
@@ -32,12 +33,14 @@ func (s *session) ready(row *command.Spec, args [][]byte) (ok bool, text string)
 	}
 	keys := 0
 	if row.Name == "exec" && s.tx != nil {
+		db := s.db
 		for _, q := range s.tx.commands {
-			if text = s.recall(q.row, q.args, &keys); text != "" {
+			if text = s.recall(db, q.row, q.args, &keys); text != "" {
 				return false, text
 			}
+			db = w.server.selectedAfter(db, q.row, q.args)
 		}
-	} else if text = s.recall(row, args, &keys); text != "" {
+	} else if text = s.recall(s.db, row, args, &keys); text != "" {
 		return false, text
 	}
 	if !s.fetches.Awaits() {
@@ -51,9 +54,20 @@ func (s *session) ready(row *command.Spec, args [][]byte) (ok bool, text string)
 	return false, ""
 }
 
+// selectedAfter returns the database that a client of database db uses after a queued command.
+func (srv *Server) selectedAfter(db uint16, row *command.Spec, args [][]byte) uint16 {
+	if row.Name != "select" {
+		return db
+	}
+	if n, ok := resp.ParseInt(args[1]); ok && n >= 0 && n < int64(srv.databases) {
+		return uint16(n)
+	}
+	return db
+}
+
 // recall starts to read the values of a command's keys from flash, a limited number at a time, and adds the number of
 // keys to *keys. It returns an error text if a value cannot be read.
-func (s *session) recall(row *command.Spec, args [][]byte, keys *int) (text string) {
+func (s *session) recall(db uint16, row *command.Spec, args [][]byte, keys *int) (text string) {
 	w := s.worker
 	w.keys, _ = row.AppendKeys(w.keys[:0], args)
 	for _, k := range w.keys {
@@ -64,7 +78,7 @@ func (s *session) recall(row *command.Spec, args [][]byte, keys *int) (text stri
 		if n, _ := s.fetches.Asked(); n == base.AheadMax && s.fetches.Awaits() {
 			return ""
 		}
-		hk := w.Handle.Key(w.server.storedDB(s.db), args[k.Arg])
+		hk := w.Handle.Key(w.server.storedDB(db), args[k.Arg])
 		switch err := w.Recall(&hk); err {
 		case nil, base.ErrAwaited:
 		case base.ErrMemory:

@@ -31,7 +31,7 @@
 // # Invariants
 //
 //  1. If the log requires it, no reply reveals a change that a crash could undo.
-//  2. A read from the flash tier delays only the session that requested it.
+//  2. A read from the flash tier that this package makes delays only the session that requested it.
 //  3. Nothing waits for the log during a turn, because the log's writer waits for the turn to end.
 //  4. A request that finds its value in memory causes no allocation here.
 package worker

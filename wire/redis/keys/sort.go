@@ -3,6 +3,7 @@ package keys
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"math"
 	"slices"
 
@@ -19,7 +20,14 @@ type sortOptions struct {
 	unsorted                   bool   // BY has no *: nothing is compared
 	get                        [][]byte
 	store                      []byte
+	flashReads                 int // the values that lookUp has read from flash
 }
+
+// flashReadsMax limits the values that one SORT reads from flash. All keys are locked meanwhile, and that many reads
+// take about a second.
+const flashReadsMax = 10_000
+
+var errFlashReads = fmt.Errorf("SORT would read more than %d values from flash", flashReadsMax)
 
 func parseSort(c *command.Call, mayStore bool) (o sortOptions, ok bool) {
 	o.count = -1
@@ -108,9 +116,14 @@ func sortKey(c *command.Call, mayStore bool) {
 			c.Bulk(items[i].element)
 		}
 		for _, pattern := range o.get {
-			if b, ok := lookUp(c.Space, pattern, items[i].element); ok {
+			switch b, ok, err := o.lookUp(c.Space, pattern, items[i].element); {
+			case err != nil:
+				c.Buf = c.Buf[:c.Start]
+				c.Fail(err)
+				return
+			case ok:
 				c.Bulk(b)
-			} else {
+			default:
 				c.Null()
 			}
 		}
@@ -161,7 +174,11 @@ func weigh(c *command.Call, items []sortItem, o *sortOptions) bool {
 		x := &items[i]
 		value, ok := x.element, true
 		if o.by != nil {
-			value, ok = lookUp(c.Space, o.by, x.element)
+			var err error
+			if value, ok, err = o.lookUp(c.Space, o.by, x.element); err != nil {
+				c.Fail(err)
+				return false
+			}
 			value = bytes.Clone(value)
 		}
 		if o.alpha {
@@ -233,24 +250,31 @@ func expandPattern(pattern, element []byte) (key, field []byte, ok bool) {
 }
 
 // lookUp finds the value that a pattern names for an element; # is the element itself.
-func lookUp(s *object.Space, pattern, element []byte) ([]byte, bool) {
+func (o *sortOptions) lookUp(s *object.Space, pattern, element []byte) (value []byte, ok bool, err error) {
 	if string(pattern) == "#" {
-		return element, true
+		return element, true, nil
 	}
 	key, field, ok := expandPattern(pattern, element)
 	if !ok {
-		return nil, false
+		return nil, false, nil
 	}
 	if field == nil {
 		v, ok, err := s.String(key)
-		return v.Bytes(), ok && err == nil
+		if err != object.ErrElsewhere {
+			return v.Bytes(), ok && err == nil, nil
+		}
+		if o.flashReads++; o.flashReads > flashReadsMax {
+			return nil, false, errFlashReads
+		}
+		return s.ReadString(key)
 	}
 	_ = s.End() // closes the previous hash, because a lookup searches all open containers; nothing has been written
 	h, err := s.ReadHash(key)
 	if h == nil || err != nil {
-		return nil, false
+		return nil, false, nil
 	}
-	return h.Get(field)
+	value, ok = h.Get(field)
+	return value, ok, nil
 }
 
 // storeSorted stores the result as a list.
@@ -261,7 +285,11 @@ func storeSorted(c *command.Call, items []sortItem, o *sortOptions) {
 			values = append(values, items[i].element)
 		}
 		for _, pattern := range o.get {
-			b, _ := lookUp(c.Space, pattern, items[i].element)
+			b, _, err := o.lookUp(c.Space, pattern, items[i].element)
+			if err != nil {
+				c.Fail(err)
+				return
+			}
 			values = append(values, bytes.Clone(b))
 		}
 	}

@@ -85,6 +85,10 @@ func getMany(c *command.Call) {
 	for _, key := range c.Args[1:] {
 		if v, ok, err := c.Space.String(key); ok && err == nil {
 			writeString(c, v)
+		} else if err == object.ErrElsewhere {
+			c.Buf = c.Buf[:c.Start]
+			c.Fail(err)
+			return
 		} else {
 			c.Null()
 		}

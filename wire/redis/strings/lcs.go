@@ -3,6 +3,7 @@ package strings
 import (
 	"slices"
 
+	"github.com/pandabeardb/panda/slab/object"
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
@@ -19,6 +20,10 @@ func longestCommon(c *command.Call) {
 	a, _, errA := c.Space.String(c.Args[1])
 	x := slices.Clone(a.Bytes())
 	b, _, errB := c.Space.String(c.Args[2])
+	if errA == object.ErrElsewhere || errB == object.ErrElsewhere {
+		c.Fail(object.ErrElsewhere)
+		return
+	}
 	if errA != nil || errB != nil {
 		c.Error("ERR The specified keys must contain string values")
 		return

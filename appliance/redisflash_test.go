@@ -1,0 +1,88 @@
+package appliance
+
+import (
+	"fmt"
+	"net"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/slab"
+)
+
+// startWithFlash starts a node that moves every memcache value to flash at its next tick.
+func startWithFlash(t *testing.T, more ...string) (n *Node, memcache, redis net.Conn) {
+	n, _ = startLogged(t, "enable-debug-command yes", append(more, "flash.files", filepath.Join(t.TempDir(), "flash")+":64MB")...)
+	n.store.SetTierRules(slab.TierRules{})
+	return n, dial(t, n.Addrs()[0]), dial(t, redisAddr(n))
+}
+
+// flashText is the value that putOnFlash stores: the key's last letter, many times.
+func flashText(key string) string { return strings.Repeat(key[len(key)-1:], 100) }
+
+func flashBulk(key string) string { return "$100\r\n" + flashText(key) + "\r\n" }
+
+// putOnFlash stores items through memcache, and waits until their values have left the memory.
+func putOnFlash(t *testing.T, n *Node, m net.Conn, keys ...string) {
+	t.Helper()
+	var in strings.Builder
+	for _, key := range keys {
+		fmt.Fprintf(&in, "set %s 0 0 100 noreply\r\n%s\r\n", key, flashText(key))
+	}
+	exchange(t, m, in.String()+"mn\r\n", "MN\r\n")
+	h := n.store.Handle(0)
+	for _, key := range keys {
+		k := h.Key(0, []byte(key))
+		testenv.Await(t, key+" to move to flash", func() bool {
+			_, ok := h.OnTier(&k, n.store.NowMS())
+			return ok
+		})
+	}
+}
+
+func TestSortReadsValuesOnFlash(t *testing.T) {
+	n, m, r := startWithFlash(t)
+	putOnFlash(t, n, m, "w_1", "w_2")
+	one, two := flashBulk("1"), flashBulk("2")
+	exchange(t, r, "RPUSH ids 2 1 3\r\n", ":3\r\n")
+	exchange(t, r, "SORT ids BY nosort GET w_* GET w_*->field\r\n", "*6\r\n"+two+"$-1\r\n"+one+"$-1\r\n$-1\r\n$-1\r\n")
+	for _, request := range []string{"SORT ids BY w_* ALPHA", "SORT_RO ids BY w_*", `EVAL "return redis.call('sort','ids','by','w_*')" 0`} {
+		exchange(t, r, request+"\r\n", "*3\r\n$1\r\n3\r\n$1\r\n1\r\n$1\r\n2\r\n")
+	}
+	exchange(t, r, "SORT ids GET w_* STORE out\r\nLRANGE out 0 -1\r\n", ":3\r\n*3\r\n"+one+two+"$0\r\n\r\n")
+
+	exchange(t, r, "RPUSH many"+strings.Repeat(" 1", 10_001)+"\r\n", ":10001\r\n")
+	const tooMany = "-ERR SORT would read more than 10000 values from flash\r\n"
+	exchange(t, r, "SORT many BY w_*\r\nSORT many GET w_*\r\nSORT many GET w_* STORE out\r\nLLEN out\r\n", tooMany+tooMany+tooMany+":3\r\n")
+	exchange(t, r, "SORT many GET w_* LIMIT 0 1\r\n", "*1\r\n"+one)
+}
+
+func TestUndeclaredKeyOnFlashIsRefused(t *testing.T) {
+	n, m, r := startWithFlash(t)
+	putOnFlash(t, n, m, "a")
+	for _, call := range []string{"'get','a'", "'mget','b','a'", "'lcs','a','b'", "'lcs','b','a'", "'copy','a','b'", "'rename','a','b'", "'renamenx','a','b'",
+		"'move','a','1'", "'copy','a','a','db','1'", "'getdel','a'", "'append','a','x'", "'bitop','not','b','a'", "'pfcount','a'"} {
+		exchange(t, r, `EVAL "return redis.pcall(`+call+`)" 0`+"\r\n", "-ERR object: the value is on flash; name its key in the command\r\n")
+	}
+	exchange(t, r, "EXISTS b\r\nGET a\r\n", ":0\r\n"+flashBulk("a"))
+}
+
+func TestTransactionFindsFlashAfterSelect(t *testing.T) {
+	n, m, r := startWithFlash(t)
+	putOnFlash(t, n, m, "a")
+	exchange(t, r, "SELECT 1\r\nMULTI\r\nSELECT 0\r\nSELECT 99\r\nMGET a\r\nEXEC\r\n",
+		"+OK\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n+QUEUED\r\n*3\r\n+OK\r\n-ERR DB index is out of range\r\n*1\r\n"+flashBulk("a"))
+}
+
+func TestDigestsReadValuesOnFlash(t *testing.T) {
+	n, m, _ := startWithFlash(t)
+	c := redisClient(t, n)
+	digests := func() string { return string(c.Call("debug", "digest")) + string(c.Call("debug", "digest-value", "a")) }
+	c.Call("set", "a", flashText("a"))
+	want := digests()
+	putOnFlash(t, n, m, "a")
+	if got := digests(); got != want || !strings.HasPrefix(got, "+") {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
