@@ -216,11 +216,12 @@ func TestEventsSurviveATransfer(t *testing.T) {
 		for _, n := range strings.Fields("1 2 3 4 5 6") {
 			c.run("CREATE EVENT d.e" + n + " ON SCHEDULE AT NOW() + INTERVAL " + n + " SECOND DO INSERT INTO d.ran VALUES (" + n + ")")
 		}
+		c.run("CREATE EVENT d.daily ON SCHEDULE EVERY 1 DAY STARTS NOW() + INTERVAL 3 SECOND DO INSERT INTO d.ran VALUES (7)")
 		c.connect(c.leader(), false).run("BEGIN; INSERT INTO d.open VALUES (1)")
 		elapse(2500 * time.Millisecond)
 		c.transfer(c.followers()[0])
 		elapse(10 * time.Second)
-		c.wantEverywhere("SELECT GROUP_CONCAT(n ORDER BY n), (SELECT COUNT(*) FROM information_schema.events) FROM d.ran", "1,2,3,4,5,6 0")
+		c.wantEverywhere("SELECT GROUP_CONCAT(n ORDER BY n), (SELECT COUNT(*) FROM information_schema.events) FROM d.ran", "1,2,3,4,5,6,7 1")
 	})
 }
 

@@ -206,6 +206,9 @@ func (r *Replica) Term() uint64 {
 	return 0
 }
 
+// missedEventsMax is how late a new leader still starts an execution that became due while the shard had no leader.
+const missedEventsMax = 30 * time.Second
+
 // Lead starts a leader term. All entries of earlier terms have been applied. After an error StepDown must follow.
 func (r *Replica) Lead(term uint64) error {
 	r.closeFollower()
@@ -226,6 +229,7 @@ func (r *Replica) Lead(term uint64) error {
 	if err != nil {
 		return err
 	}
+	s.events.Resume(time.Now().Add(-missedEventsMax))
 	t := &leaderTerm{term: term}
 	t.ctx, t.cancel = context.WithCancel(r.closing)
 	r.leaderTerm.Store(t)

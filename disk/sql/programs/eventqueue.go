@@ -63,6 +63,20 @@ func (e *EventQueue) SkipMissed(t time.Time) {
 	}
 }
 
+// Resume schedules the executions that have been due since t and have not run. Each event runs at most once for them.
+func (e *EventQueue) Resume(t time.Time) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for key, one := range e.all {
+		since := t
+		if one.Modified.After(since) {
+			since = one.Modified
+		}
+		e.all[key] = &queuedEvent{one.EventDefinition, one.nextDue(since)}
+	}
+	e.wake()
+}
+
 // Drop removes the event with d's name, even if it has run since d was looked up.
 func (e *EventQueue) Drop(d *EventDefinition) {
 	e.mu.Lock()
