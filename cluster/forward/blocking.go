@@ -165,6 +165,26 @@ func (s *redisSession) hasMoved() bool {
 	return true
 }
 
+// withdrawPostponed takes back a request that the local session has postponed, if slots have moved since it was routed.
+// It reports whether the request must be routed again.
+func (s *redisSession) withdrawPostponed() bool {
+	if s.routedBy == nil || s.routedBy == s.cluster.env.Router.Load() || s.multi {
+		return false
+	}
+	args := s.localSession.Withdraw()
+	if args == nil {
+		return false
+	}
+	switch name := s.localSession.Command(args).Name; {
+	case name == "exec": // its watch has ended, so it cannot run elsewhere
+		s.multi, s.multiFailed = true, true
+	case name == "watch" && s.relay.watch.count > 0:
+		s.relay.watch.count--
+	}
+	s.pending = args
+	return true
+}
+
 // A watch describes the keys that a client watches, which are all in one slot.
 type watch struct {
 	count int // number of WATCH commands since the last EXEC
@@ -214,7 +234,7 @@ func (s *redisSession) execWatched(table *route.Table, out *wire.Out) (done, kno
 	if w.count == 0 {
 		return false, false
 	}
-	if w.away == nil && table != nil && table.Owner(w.slot) == s.cluster.env.Self() {
+	if w.away == nil && table != nil && table.Owner(w.slot) == s.cluster.env.Self() && s.cluster.env.Ready(w.slot) {
 		return false, true // the local session has the watch
 	}
 	r.watch = watch{}

@@ -3,6 +3,7 @@ package forward
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/cluster/link"
@@ -27,6 +28,7 @@ type LocalRedisSession interface {
 	wire.Killable
 	wire.Interrupting
 	wire.Buffering
+	link.Postponer
 	Known() bool               // the client is authenticated
 	Waits() bool               // a request is blocked; further input is left unread
 	Partial() bool             // the session holds the beginning of a long request
@@ -45,10 +47,11 @@ type LocalRedisSession interface {
 	DropsReply() bool // CLIENT REPLY suppresses the reply to the next request
 	ReplyDropped()    // that request was handled without the local session
 
+	HasFailedTransaction() bool          // a request since MULTI was refused
 	MayRunQueued() bool                  // the user's current ACL allows all requests since MULTI
 	Command(args [][]byte) *command.Spec // the command of a request; nil: unknown
 	Restrictions() (name, rules string)  // the ACL of the client's user; empty rules allow everything
-	RefreshUser()                        // applies ACL changes since the last turn
+	BeginRequest()                       // precedes the other calls that concern a request
 	HasPartialKeyspace() bool            // other nodes own some of the keys that the client sees
 
 	NoteRelayed(row *command.Spec, args [][]byte) // for CLIENT TRACKING: another node runs this request
@@ -88,10 +91,12 @@ type redisSession struct {
 	localInput   []byte // a request that the local session has not consumed yet
 	hasUnread    bool   // input is unread because the local session is blocked
 	keys         []command.KeyRef
-	multi        bool // between MULTI and EXEC
-	multiFailed  bool // a request since MULTI was refused
-	silent       bool // the current request gets no reply
-	proxy        bool // the client sees one keyspace
+	multi        bool         // between MULTI and EXEC
+	execSlots    []uint16     // of the watched and queued keys, if the client speaks Redis Cluster
+	routedBy     *route.Table // the table by which the last request was routed
+	multiFailed  bool         // a request since MULTI was refused
+	silent       bool         // the current request gets no reply
+	proxy        bool         // the client sees one keyspace
 	relay        *relay
 	pending      [][]byte // a request that runs once all earlier requests are answered
 	blocked      [][]byte // a request that may be blocked in the local session
@@ -209,11 +214,12 @@ func (s *redisSession) queueLocal(args [][]byte) { s.localInput = appendRequest(
 
 // Redis Cluster's error replies.
 const (
-	redisCross = "-CROSSSLOT Keys in request don't hash to the same slot\r\n"
-	redisLater = "-TRYAGAIN The slot is on its way to this node\r\n"
-	redisDown  = "-CLUSTERDOWN Hash slot not served\r\n"
-	redisAbort = "-EXECABORT Transaction discarded because of previous errors.\r\n"
-	redisOK    = "+OK\r\n"
+	redisCross   = "-CROSSSLOT Keys in request don't hash to the same slot\r\n"
+	redisLater   = "-TRYAGAIN The slot is on its way to this node\r\n"
+	redisDown    = "-CLUSTERDOWN Hash slot not served\r\n"
+	redisAbort   = "-EXECABORT Transaction discarded because of previous errors.\r\n"
+	redisNoMulti = "-ERR Command not allowed inside a transaction\r\n"
+	redisOK      = "+OK\r\n"
 )
 
 // request answers or relays a parsed request, or queues it for the local session.
@@ -232,7 +238,9 @@ func (s *redisSession) request(args [][]byte, out *wire.Out) {
 }
 
 func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
-	s.localSession.RefreshUser()
+	s.localSession.BeginRequest()
+	s.endWaiting()
+	s.routedBy = s.cluster.env.Router.Load()
 	row := s.localSession.Command(args)
 	relays := row != nil && (s.proxy || !s.multi && (row.Name == "publish" || row.Name == "dbsize")) // Redis Cluster broadcasts PUBLISH, too
 	if relays && s.localSession.Known() && s.tryRelay(row, args, out) {
@@ -256,7 +264,7 @@ func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
 			break
 		}
 		if s.multiFailed = s.multi; s.multi && row.Name == "exec" { // the local session refuses it, and aborts
-			s.multi = false
+			s.multi, s.execSlots = false, s.execSlots[:0]
 			s.relay.endWatch()
 		}
 		s.queueLocal(args)
@@ -273,10 +281,13 @@ func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
 		if !s.multi { // the local session reports the error, and a watch stays
 			break
 		}
-		refused := s.multiFailed
-		s.multi, s.multiFailed = false, false
-		if refused && row.Name == "exec" {
-			s.abortExec(redisAbort, out)
+		refusal := redisAbort
+		if !s.multiFailed && !s.localSession.HasFailedTransaction() {
+			refusal = s.redirectExec()
+		}
+		s.multi, s.multiFailed, s.execSlots = false, false, s.execSlots[:0]
+		if refusal != "" && row.Name == "exec" {
+			s.abortExec(refusal, out)
 			return
 		}
 		if row.Name == "exec" && s.proxy && s.relayExec(out) {
@@ -286,21 +297,25 @@ func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
 		s.localSession.ForgetRelayed()
 	case "unwatch", "reset":
 		if s.multi = s.multi && row.Name != "reset"; !s.multi {
+			s.execSlots = s.execSlots[:0]
 			s.relay.endWatch()
 		}
 	case "readonly", "readwrite", "asking":
-		out.Buf = append(out.Buf, redisOK...)
+		if !s.refuseInMulti(out) {
+			out.Buf = append(out.Buf, redisOK...)
+		}
 		return
 	case "info":
 		s.info(args, out)
 		return
 	}
 	if strings.HasPrefix(row.Name, "cluster") && !readsSlot(row) && (row.Run == nil || s.localSession.May(args)) { // otherwise the local session refuses it
-		s.clusterCommand(args, out)
+		if !s.refuseInMulti(out) {
+			s.clusterCommand(args, out)
+		}
 		return
 	}
 	if s.proxy {
-		s.multiFailed = s.multiFailed || s.multi && !s.localSession.May(args) // the local session reports the error
 		s.trackBlocking(row, args)
 		s.queueLocal(args)
 		return
@@ -312,6 +327,14 @@ func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
 	}
 	s.trackBlocking(row, args)
 	s.queueLocal(args)
+}
+
+// refuseInMulti fails the transaction, if there is one, for a command that the local session cannot queue.
+func (s *redisSession) refuseInMulti(out *wire.Out) bool {
+	if s.multi {
+		s.multiFailed, out.Buf = true, append(out.Buf, redisNoMulti...)
+	}
+	return s.multi
 }
 
 // abortExec answers EXEC with an error.
@@ -348,6 +371,23 @@ func (s *redisSession) redirect(row *command.Spec, args [][]byte) string {
 			return redisCross
 		}
 	}
+	answer := s.redirectSlot(table, slot)
+	if answer == "" && (s.multi || row.Name == "watch") && !slices.Contains(s.execSlots, slot) {
+		s.execSlots = append(s.execSlots, slot)
+	}
+	return answer
+}
+
+// redirectExec is like redirect for EXEC. A slot may have moved since its keys were watched or queued.
+func (s *redisSession) redirectExec() (answer string) {
+	table := s.cluster.env.Router.Load()
+	for i := 0; i < len(s.execSlots) && table != nil && answer == ""; i++ {
+		answer = s.redirectSlot(table, s.execSlots[i])
+	}
+	return answer
+}
+
+func (s *redisSession) redirectSlot(table *route.Table, slot uint16) string {
 	owner := table.Owner(slot)
 	if owner == s.cluster.env.Self() {
 		if !s.cluster.env.Ready(slot) {
@@ -372,7 +412,7 @@ func (s *redisSession) Resume(out *wire.Out) wire.Next {
 	if s.isWhole() {
 		return s.resumeWhole(out)
 	}
-	if s.hasMoved() {
+	if s.withdrawPostponed() || s.hasMoved() {
 		return s.endRelay(s.runPending(out), out)
 	}
 	next := s.resumeRelay(out)

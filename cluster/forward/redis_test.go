@@ -2,10 +2,12 @@ package forward
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"testing"
 
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // lines joins inline commands or lines of replies.
@@ -84,6 +86,66 @@ func TestRedisOverBrokenLink(t *testing.T) {
 	c.expect(lines("INCR {c}"), lines(":1"))
 	r.breakNextLink(3)
 	c.expect(lines("EXISTS {a}"), lines(":0"))
+
+	r = newRig(t)
+	r.breakNextLink(2)
+	r.connect(r.nodes[1].proxy).expect(lines(`EVAL "return redis.call('incr', KEYS[1])" 1 {c}`), redisBroken)
+}
+
+// move gives a key's slot to another node.
+func (r *rig) move(key string, to route.NodeID) {
+	table := r.nodes[1].router.Load()
+	next := table.With(table.Epoch+1, []uint16{route.Slot([]byte(key))}, func(uint16) []route.NodeID { return []route.NodeID{to} })
+	for _, n := range r.nodes[1:] {
+		n.router.Store(next)
+		n.cluster.Changed()
+	}
+}
+
+func TestRedisClusterClientsExecIsRedirected(t *testing.T) {
+	r := newRig(t)
+	c := r.connect(r.nodes[1].redirect)
+	c.expect(lines("MULTI", "SET {b} 1"), lines("+OK", "+QUEUED"))
+	r.move("{b}", 2)
+	c.expect(lines("EXEC", "PING"), fmt.Sprintf("-MOVED %d two:6379\r\n+PONG\r\n", route.Slot([]byte("{b}"))))
+	r.connect(r.nodes[1].localRedis).expect(lines("EXISTS {b}"), lines(":0"))
+}
+
+// A request that waits for the end of a pause must not run on a node that has lost its slot meanwhile.
+func TestRedisPausedRequestFollowsItsSlot(t *testing.T) {
+	for _, c := range []struct {
+		key          string
+		owner        route.NodeID
+		text, answer string
+		stored       string // on the new owner
+	}{
+		{"{b}", 1, lines("INCR {b}", "PING"), lines(":1", "+PONG"), ":1"},
+		{"{b}", 1, lines("MULTI", "INCR {b}", "EXEC", "PING"), lines("+OK", "+QUEUED") + redisAbort + lines("+PONG"), ":0"},
+		{"{c}", 2, lines("INCR {c}", "PING"), lines(":1", "+PONG"), ":1"},
+		{"{c}", 2, lines("MULTI", "INCR {c}", "EXEC"), lines("+OK", "+QUEUED", "*1", ":1"), ":1"},
+	} {
+		r := newRig(t)
+		owner, client := r.connect(r.nodes[c.owner].localRedis), r.connect(r.nodes[1].proxy)
+		owner.expect(lines("CLIENT PAUSE 100000 WRITE"), redisOK)
+		client.send(c.text)
+		testenv.Await(t, "the request to wait", func() bool {
+			return strings.Contains(r.answers(r.nodes[c.owner].localRedis, lines("INFO clients"), rand.New(rand.NewPCG(0, 0))), "blocked_clients:1")
+		})
+		r.move(c.key, 3)
+		owner.expect(lines("CLIENT UNPAUSE"), redisOK)
+		client.expect("", c.answer)
+		owner.expect(lines("EXISTS "+c.key), lines(":0"))
+		r.connect(r.nodes[3].localRedis).expect(lines("EXISTS "+c.key), lines(c.stored))
+	}
+}
+
+func TestRedisTransactionWithARefusedCommand(t *testing.T) {
+	r := newRig(t)
+	c := r.connect(r.nodes[1].proxy)
+	c.expect(lines("MULTI", "CLUSTER KEYSLOT a", "INCR {c}", "EXEC"), redisOK+redisNoMulti+lines("+QUEUED")+redisAbort)
+	c.expect(lines("ACL SETUSER w on nopass ~* +@all -info", "AUTH w x"), redisOK+redisOK)
+	c.expect(lines("MULTI", "INFO", "INCR {c}", "EXEC", "GET {c}"),
+		lines("+OK", "-NOPERM User w has no permissions to run the 'info' command", "+QUEUED")+redisAbort+lines("$-1"))
 }
 
 func TestRedisWithUnreachableOwner(t *testing.T) {

@@ -154,9 +154,14 @@ func (s *redisSession) relayPart(table *route.Table, row *command.Spec, slot uin
 		s.relay.protocol = Redis3
 	}
 	s.relay.begin(out)
-	p := s.relay.newPart(table, &request{slot: slot, reads: row != nil && row.Flags&command.Write == 0})
+	p := s.relay.newPart(table, &request{slot: slot, reads: row != nil && onlyReads(row)})
 	p.redis, p.quiet = true, s.silent
 	return p
+}
+
+// onlyReads reports whether a command may be repeated. Scripts lack the Write flag, although they may write.
+func onlyReads(row *command.Spec) bool {
+	return row.Flags&command.Write == 0 && (!row.Scripts || row.Flags&command.ReadOnly != 0)
 }
 
 // relaySplit sends a request for each key.

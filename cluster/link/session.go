@@ -304,14 +304,18 @@ func (s *session) Resume(out *wire.Out) wire.Next {
 	return next
 }
 
-// cancelIfMoved ends the wait of a blocked request whose slot has moved to another node.
+// cancelIfMoved ends the wait of a blocked or postponed request whose slot has moved to another node.
 func (s *session) cancelIfMoved() bool {
 	r, owns := &s.head, s.server.Owns
-	if s.left > 0 || r.flags&flagDedicated == 0 || r.flags&flagAnywhere != 0 || owns == nil || owns(r.epoch, r.slot) {
+	if r.flags&flagAnywhere != 0 || owns == nil || owns(r.epoch, r.slot) {
 		return false
 	}
+	if p, ok := s.current.(Postponer); ok && p.Withdraw() != nil {
+		s.end(r.stream) // discards a transaction that has begun
+		return true
+	}
 	w, ok := s.current.(Waiter)
-	return ok && w.GiveUp()
+	return ok && s.left == 0 && r.flags&flagDedicated != 0 && w.GiveUp()
 }
 
 func (s *session) endWait() {
@@ -326,6 +330,12 @@ type Waiter interface {
 	// GiveUp cancels the blocked request without a reply. It returns false if no request is blocked, or if the request
 	// already has a reply.
 	GiveUp() bool
+}
+
+// A Postponer is a session that may accept a request and run it later.
+type Postponer interface {
+	// Withdraw cancels such a request without a reply, and returns its arguments. It returns nil if there is none.
+	Withdraw() [][]byte
 }
 
 // Killed implements wire.Killable.

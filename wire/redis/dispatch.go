@@ -100,7 +100,7 @@ func (s *session) refuse(row *command.Spec, text string) {
 // transaction, that transaction fails.
 func (s *session) refused(row *command.Spec, text string) string {
 	w := s.worker
-	if s.tx != nil {
+	if s.refusal = ""; s.tx != nil {
 		s.tx.failed = true
 	}
 	if row != nil {
@@ -127,7 +127,7 @@ const (
 // isUnrestricted reports whether the client may run any command, provided that there is memory. This is the usual case.
 func (s *session) isUnrestricted() bool {
 	srv := s.worker.server
-	return s.authenticated && !s.follows && s.tx == nil && s.user.Free() && !s.subs.any() &&
+	return s.authenticated && !s.follows && s.refusal == "" && s.tx == nil && s.user.Free() && !s.subs.any() &&
 		srv.knobs.smallLimit.Load() == nil && !srv.lacksReplicas() && !srv.saving.failed.Load() && !srv.replica.Active()
 }
 
@@ -138,6 +138,8 @@ func (s *session) refusalFor(row *command.Spec, args [][]byte) string {
 		flags = (flags | s.tx.flags) &^ (s.tx.lacks & (command.Loading | command.Stale))
 	}
 	switch {
+	case s.refusal != "":
+		return s.refusal
 	case s.halted != "":
 		return s.halted
 	case !s.authenticated && row.Flags&command.NoAuth == 0:

@@ -49,6 +49,7 @@ type session struct {
 	subs          subscriptions
 	track         trackState
 	relayedKeys   [][]byte // see NoteRelayed
+	refusal       string   // see May
 	monitors      bool
 	syncing       dump.Syncing
 	outputSinceMS int64                        // when the client's unread replies began to exceed the soft limit

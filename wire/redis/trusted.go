@@ -28,10 +28,27 @@ func (s *Server) Passwords() func(name, password string) bool {
 }
 
 // May reports whether the client may run a request now. A node to which the request is forwarded does not
-// check again.
+// check again. If May returns false, the session refuses the request even if the cause has gone meanwhile, since the
+// keys may belong to another node.
 func (s *session) May(args [][]byte) bool {
 	row := s.worker.server.table.Find(args)
-	return row != nil && row.Run != nil && row.ArityOK(len(args)) && s.refusalFor(row, args) == ""
+	if row == nil || row.Run == nil || !row.ArityOK(len(args)) {
+		return false
+	}
+	s.refusal = s.refusalFor(row, args)
+	return s.refusal == ""
+}
+
+// HasFailedTransaction reports whether a request since MULTI was refused.
+func (s *session) HasFailedTransaction() bool { return s.tx != nil && s.tx.failed }
+
+// Withdraw cancels and returns a request that waits for the end of a pause, for flash or for the log. It returns nil if
+// there is none.
+func (s *session) Withdraw() [][]byte {
+	if s.postponed != nil {
+		s.recalls = 0
+	}
+	return s.forgetPostponed()
 }
 
 // MayRunQueued reports whether the user's current rules allow all commands of the client's transaction.
@@ -64,9 +81,9 @@ func (s *session) Restrictions() (name, rules string) {
 	return s.user.Name, s.user.Selectors(s.worker.server.users)
 }
 
-// RefreshUser applies ACL changes that were made since the session's last turn.
-func (s *session) RefreshUser() {
-	if s.newUser.Load() != nil {
+// BeginRequest applies ACL changes that were made since the session's last turn, and forgets the last result of May.
+func (s *session) BeginRequest() {
+	if s.refusal = ""; s.newUser.Load() != nil {
 		s.applyUserChange()
 	}
 }
