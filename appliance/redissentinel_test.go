@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -47,7 +48,7 @@ func TestSentinel(t *testing.T) {
 	defer replica.Stop(context.Background())
 	testenv.Await(t, "the replica", func() bool { return string(m.Call("wait", "1", "100")) == ":1\r\n" })
 
-	settings := fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %s\nsentinel monitor m 127.0.0.1 %s 1\nsentinel down-after-milliseconds m 500\n", port[2], dir, port[0])
+	settings := fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %s\nsentinel monitor m 127.0.0.1 %s 1\nsentinel down-after-milliseconds m 500\nsentinel failover-timeout m 10000\n", port[2], dir, port[0])
 	if err := os.WriteFile("sentinel.conf", []byte(settings), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +68,9 @@ func TestSentinel(t *testing.T) {
 		return err == nil
 	})
 	s := redistest.Connect(t, "tcp", "127.0.0.1:"+port[2])
-	testenv.Await(t, "the sentinel to discover the replica", func() bool { return len(s.Value("sentinel", "replicas", "m").Values) == 1 })
+	testenv.Await(t, "the sentinel to discover the replica", func() bool { // it promotes only a replica whose INFO it has read
+		return strings.Contains(string(s.Call("sentinel", "replicas", "m")), "master-link-status\r\n$2\r\nok")
+	})
 	if err := master.Stop(context.Background()); err != nil {
 		t.Error(err)
 	}
