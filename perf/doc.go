@@ -30,7 +30,7 @@
 //	TestCostBesideProxy         ./appliance                 a cluster against memcached behind a proxy
 //	TestReturnUnderLoad         ./appliance                 latency while a node catches up
 //	TestCostOfWatching          ./appliance/dashboard       the cost of a console and a scraper
-//	.                           ./perf/valkey               BGSAVE; with PANDA_TEST=long, hit ratios
+//	.                           ./perf/valkey               BGSAVE; with PANDA_TEST=bench, hit ratios
 //
 // # Method
 //

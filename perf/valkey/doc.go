@@ -1,8 +1,7 @@
 // Package valkey contains only tests. They compare `panda redis-server` with Valkey, which
 // wire/compat/redis-later-peers.sh installs.
 //
-//	PANDA_TEST=long go test ./perf/valkey -v     hit ratios of all eviction policies on five traces
-//	PANDA_TEST=bench go test ./perf/valkey -v    latency and memory while BGSAVE runs
+//	PANDA_TEST=bench go test ./perf/valkey -v    hit ratios of all eviction policies; latency and memory during BGSAVE
 //
 // # Hit ratios
 //

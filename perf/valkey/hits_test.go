@@ -184,7 +184,7 @@ func catchUp(sides *[2]side) {
 }
 
 func TestHitRatios(t *testing.T) {
-	testenv.LongOnly(t)
+	testenv.BenchOnly(t) // Valkey's LRU clock counts seconds, so the ratios depend on the request rate
 	for _, w := range workloads {
 		t.Run(w.name, func(t *testing.T) {
 			names := strings.Fields(*policies)
