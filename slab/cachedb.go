@@ -95,6 +95,7 @@ func (s *Store) FlushCache() {
 	}
 	s.cache.changes.Add(1)
 	s.noteFlush()
+	s.reportFlush()
 }
 
 // markCache invalidates a slot's cache items up to sequence seq.

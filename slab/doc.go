@@ -20,6 +20,7 @@
 //   - Tier receives values that are moved out of memory.
 //   - Snapshot is a point-in-time view of the items. The store may change while a Snapshot is read.
 //   - Effect describes a change, and EffectLog receives every Effect (see slab/effects).
+//   - Observer learns which keys are written, while one is set.
 //
 // admit.go makes room before a Redis command, and sample.go, weights.go and frequency.go evict by Redis's policies.
 // sparse.go speeds up searches for rare kinds of keys.

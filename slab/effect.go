@@ -66,16 +66,23 @@ func (sh *shard) commit(t *tally, kind Kind, slot uint16, it Item) (stamp uint64
 	if kind == KindSet || kind == KindMark || kind == KindChange {
 		it.setStamp(stamp)
 	}
-	if s := sh.store; s.loggedKinds.Load()>>kind&1 != 0 {
-		s.logEffect(Effect{Kind: kind, Slot: slot, Source: t.source, Seq: *seq, Item: it, Change: sh.change})
+	if s := sh.store; s.emittedKinds.Load()>>kind&1 != 0 {
+		s.emit(Effect{Kind: kind, Slot: slot, Source: t.source, Seq: *seq, Item: it, Change: sh.change})
 	}
 	return stamp
 }
 
-// logEffect appends an effect to the log.
+// emit passes an effect to the log and to the Observer.
 //
 //go:noinline
-func (s *Store) logEffect(e Effect) { s.log.Append(e) }
+func (s *Store) emit(e Effect) {
+	if s.loggedKinds.Load()>>e.Kind&1 != 0 {
+		s.log.Append(e)
+	}
+	if o := s.observer.Load(); o != nil {
+		s.reportWrite(*o, &e)
+	}
+}
 
 // Kinds is a bit set, with bit 1 << kind for each Kind.
 type Kinds uint32
@@ -90,7 +97,13 @@ func (s *Store) LogEffects(l EffectLog) {
 }
 
 // SetLoggedKinds selects the effects that the log receives from now on. Any goroutine may call it at any time.
-func (s *Store) SetLoggedKinds(kinds Kinds) { s.loggedKinds.Store(uint32(kinds)) }
+func (s *Store) SetLoggedKinds(kinds Kinds) {
+	s.selecting.Lock()
+	defer s.selecting.Unlock()
+	s.emittedKinds.Or(uint32(kinds)) // first, so that commit misses no effect that the log expects
+	s.loggedKinds.Store(uint32(kinds))
+	s.selectKinds()
+}
 
 // NowMS returns the time of the last tick, in milliseconds since the Unix epoch.
 func (s *Store) NowMS() int64 { return s.nowMS.Load() }
@@ -104,6 +117,7 @@ func (s *Store) Flushes() uint32 { return s.flushes.Load() }
 func (s *Store) FlushAll() {
 	s.flushes.Add(1)
 	s.noteFlush()
+	s.reportFlush()
 	if s.loggedKinds.Load() == 0 {
 		return
 	}

@@ -251,6 +251,11 @@ func (x *Held) InUse() bool { return x.h != nil }
 func (x *Held) Any() bool   { return x.h != nil && x.count > 0 }
 func (x *Held) Every() bool { return x.h != nil && x.count == len(x.h.s.shards) }
 
+// Holds reports whether a slot's shard is locked.
+func (x *Held) Holds(slot uint16) bool {
+	return x.h != nil && x.has(&x.h.s.shards[slot&x.h.s.shardMask])
+}
+
 // Lock reports whether a key's shard is held. For a widening command it locks the shard if necessary. Any other command
 // must restart with LockWidening if the result is false.
 func (x *Held) Lock(k *Key) bool {

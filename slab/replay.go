@@ -292,7 +292,8 @@ func (l *Locked) unlockRestored() {
 	}
 }
 
-// restoreFinds looks up the key, and reports whether its item or a flush is at least as new as `stamp`.
+// restoreFinds looks up the key, and reports whether its item or a flush is at least as new as `stamp`. If not, the
+// caller changes the key.
 func (l *Locked) restoreFinds(k *Key, stamp uint64) (notOlder bool) {
 	l.sh.preserve(k)
 	l.slot, l.seen = l.sh.index.find(k), l.sh.index.changes|1
@@ -302,7 +303,11 @@ func (l *Locked) restoreFinds(k *Key, stamp uint64) (notOlder bool) {
 	if l.sh.flushed && k.DB == 0 && stamp>>slotBits <= l.sh.marks[stamp&(Slots-1)>>l.sh.bits] {
 		return true
 	}
-	return l.slot != nil && l.found().stamp() >= stamp
+	if l.slot != nil && l.found().stamp() >= stamp {
+		return true
+	}
+	l.h.s.reportRestore(k)
+	return false
 }
 
 // The method `found` returns the item in l.slot.

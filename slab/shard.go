@@ -248,7 +248,7 @@ func (l *Locked) Gone() {
 	if l.h.s.loggedKinds.Load()>>KindGone&1 != 0 {
 		seq := &l.sh.seqs[l.k.Slot>>l.sh.bits]
 		*seq++
-		l.h.s.logEffect(Effect{Kind: KindGone, Slot: l.k.Slot, Source: l.h.tally.source, DB: l.k.DB, Seq: *seq, Change: l.k.Bytes})
+		l.h.s.emit(Effect{Kind: KindGone, Slot: l.k.Slot, Source: l.h.tally.source, DB: l.k.DB, Seq: *seq, Change: l.k.Bytes})
 	}
 }
 

@@ -73,30 +73,33 @@ const (
 // Store is the keyspace.
 type Store struct {
 	// Fixed after New, read by every request.
-	base        unsafe.Pointer
-	mapped      func([]byte) // Config.Mapped
-	memory      pages.Mapping
-	table       pages.Mapping // the memory of arena.runs
-	system      *system
-	refused     func(haveBytes int64, err error)
-	classes     *sizeClasses
-	groups      *groups
-	shards      []shard
-	shardMask   uint16
-	evicts      bool
-	lockFree    bool // Peek and Foresee may read without a lock
-	seed        uint64
-	startMS     int64
-	loggedKinds atomic.Uint32 // the Kinds that the log receives
-	log         EffectLog
-	objects     Objects
-	databases   atomic.Pointer[databases] // nil: every database maps to itself
-	policy      atomic.Uint32             // Scope and Order
-	own         func(slot uint16) bool    // see FlushOwn; nil means all slots
-	flushTo     func(slot uint16, seq uint64) uint64
+	base         unsafe.Pointer
+	mapped       func([]byte) // Config.Mapped
+	memory       pages.Mapping
+	table        pages.Mapping // the memory of arena.runs
+	system       *system
+	refused      func(haveBytes int64, err error)
+	classes      *sizeClasses
+	groups       *groups
+	shards       []shard
+	shardMask    uint16
+	evicts       bool
+	lockFree     bool // Peek and Foresee may read without a lock
+	seed         uint64
+	startMS      int64
+	loggedKinds  atomic.Uint32 // the Kinds that the log receives
+	emittedKinds atomic.Uint32 // the Kinds that the log or the Observer receives
+	observer     atomic.Pointer[Observer]
+	log          EffectLog
+	objects      Objects
+	databases    atomic.Pointer[databases] // nil: every database maps to itself
+	policy       atomic.Uint32             // Scope and Order
+	own          func(slot uint16) bool    // see FlushOwn; nil means all slots
+	flushTo      func(slot uint16, seq uint64) uint64
 
 	snapshots  atomic.Int64                     // number of running snapshots
 	reportEnd  atomic.Pointer[func(Item, Kind)] // see ReportEnds
+	selecting  sync.Mutex                       // held to change loggedKinds, emittedKinds and observer
 	hasObjects atomic.Bool                      // the saved data includes containers
 	keepsEnded atomic.Bool                      // see KeepEnded
 	oldPeers   atomic.Bool                      // see SetOldPeers

@@ -202,6 +202,9 @@ func (s *Space) LockEvery(nowMS int64) bool {
 	return s.followSelected(s.h.LockEvery(&s.held))
 }
 
+// Holds reports whether the Space has locked the keys of a slot.
+func (s *Space) Holds(slot uint16) bool { return s.held.Holds(slot) }
+
 // Unlock calls End and unlocks all keys. Borrowed bytes become invalid.
 func (s *Space) Unlock() {
 	s.End()

@@ -71,6 +71,7 @@ func (w *worker) load(saver *rdb.Saver, flush, merge bool) error {
 		return err
 	}
 	if flush {
+		w.emptied = w.server.tracking.Any()
 		if err := w.space.Flush(w.server.allDatabases()...); err != nil {
 			return err
 		}

@@ -90,7 +90,8 @@ type Server struct {
 	messageOrder  sync.Mutex            // see messageorder.go
 	swaps         map[uint16]int        // how often SWAPDB has moved a database; written under all keys' locks
 	tracking      *trackingTable[int64] // by client ID
-	trackedEpoch  atomic.Uint64         // see haveSlotsMoved
+	foreignWrites foreignWrites
+	trackedEpoch  atomic.Uint64 // see haveSlotsMoved
 	slow          stats.SlowLog
 	latency       stats.LatencyMonitor
 	monitors      monitors
@@ -132,6 +133,7 @@ func New(env Env) (*Server, error) {
 		waiters: newKeyWaiters[*waiter](), absences: newKeyWaiters[*watchMark](), presences: newKeyWaiters[*watchMark](),
 		hub: newPubSubHub[*session](), tracking: newTrackingTable[int64](),
 	}
+	s.foreignWrites.server = s
 	s.replica = replication.NewState(env.Follower, func(setting string) {
 		s.conf.Put("replicaof", setting)
 		env.Store.KeepEnded(setting != "")

@@ -114,6 +114,7 @@ func (s *session) startTracking(t trackState) {
 	}
 	if !s.track.on {
 		x.Begin()
+		s.worker.server.foreignWrites.observe()
 	}
 	if t.broadcast && len(t.prefixes) == 0 {
 		t.prefixes = []string{""}
@@ -140,6 +141,7 @@ func (s *session) stopTracking() {
 		x.RemovePrefix(p, s.id)
 	}
 	x.End()
+	s.worker.server.foreignWrites.observe()
 	s.track = trackState{}
 	s.shown.tracking.Store(nil)
 }
@@ -304,12 +306,12 @@ func (w *worker) noteChanges(changes []object.Change) {
 		}
 		name := bytes.Clone(change.Name)
 		for _, id := range readers {
-			if w.wantsInvalidation(id, false) {
+			if w.server.wantsInvalidation(w.current, id, false) {
 				w.stale = append(w.stale, stale{trackedPrefix[int64]{Client: id}, false, [][]byte{name}})
 			}
 		}
 		for _, x := range watches {
-			if w.wantsInvalidation(x.Client, true) {
+			if w.server.wantsInvalidation(w.current, x.Client, true) {
 				w.noteWatch(x, name)
 			}
 		}
@@ -317,14 +319,14 @@ func (w *worker) noteChanges(changes []object.Change) {
 }
 
 // wantsInvalidation reports whether a client is still tracking a key that it has read or, if `prefix` is set, a prefix.
-// Disconnected clients stay in the table until the key changes.
-func (w *worker) wantsInvalidation(id int64, prefix bool) bool {
-	s := w.server.clients.find(id)
+// Disconnected clients stay in the table until the key changes. The writer is nil if it is not a Redis client.
+func (srv *Server) wantsInvalidation(writer *session, id int64, prefix bool) bool {
+	s := srv.clients.find(id)
 	if s == nil {
 		return false
 	}
 	t := s.shown.tracking.Load()
-	return t != nil && t.broadcast == prefix && !(t.noLoop && s == w.current)
+	return t != nil && t.broadcast == prefix && !(t.noLoop && s == writer)
 }
 
 // noteWatch adds a key to a client's invalidation message for a prefix. The client gets one message per prefix.
@@ -343,7 +345,7 @@ func (w *worker) sendInvalidations() {
 	w.stale = nil
 	if w.emptied {
 		w.emptied = false
-		w.invalidateAll()
+		w.server.invalidateAll(w)
 		return
 	}
 	for _, x := range list {
@@ -353,19 +355,22 @@ func (w *worker) sendInvalidations() {
 }
 
 // invalidateAll invalidates all keys of all tracking clients, as FLUSHALL requires.
-func (w *worker) invalidateAll() {
-	w.server.tracking.Forget()
-	for _, s := range w.server.clients.all() {
+func (srv *Server) invalidateAll(w *worker) {
+	srv.tracking.Forget()
+	for _, s := range srv.clients.all() {
 		if s.shown.tracking.Load() != nil {
-			w.sendInvalidation(s.id, nil)
+			srv.invalidate(w, s.id, nil)
 		}
 	}
 }
 
 // sendInvalidation sends an invalidation message to a client, or to the client that it redirects to. If keys is nil, the
 // message covers all keys.
-func (w *worker) sendInvalidation(id int64, keys [][]byte) {
-	s := w.server.clients.find(id)
+func (w *worker) sendInvalidation(id int64, keys [][]byte) { w.server.invalidate(w, id, keys) }
+
+// invalidate is like sendInvalidation, but any goroutine may call it with a nil worker.
+func (srv *Server) invalidate(w *worker, id int64, keys [][]byte) {
+	s := srv.clients.find(id)
 	if s == nil {
 		return
 	}
@@ -375,7 +380,7 @@ func (w *worker) sendInvalidation(id int64, keys [][]byte) {
 	}
 	to := s
 	if t.redirect != 0 {
-		if to = w.server.clients.find(t.redirect); to == nil {
+		if to = srv.clients.find(t.redirect); to == nil {
 			if s.shown.resp3.Load() {
 				out := resp.Writer{RESP3: true}
 				out.Push(2)
