@@ -153,9 +153,10 @@ func (n *Node) openForward() error {
 		Watch: func(loop, fd int, ready, after func()) error {
 			return n.net.Watch(loop, netio.Watched{FD: fd, Ready: ready, Names: true, AfterBatch: after})
 		},
-		ByLink:     n.tier != nil || n.keyspace != nil,
-		OldDialect: n.config.Memcache.Compat == memcache.Compat1618,
-		BodyMax:    n.config.Memcache.ItemSizeMax + bodySlack,
+		ReadsByLink:  n.tier != nil,
+		WritesByLink: n.tier != nil || n.keyspace != nil,
+		OldDialect:   n.config.Memcache.Compat == memcache.Compat1618,
+		BodyMax:      n.config.Memcache.ItemSizeMax + bodySlack,
 	})
 	p.forward.Store(f)
 	return err

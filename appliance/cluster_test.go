@@ -188,12 +188,24 @@ func TestClusterHasOneKeyspace(t *testing.T) {
 	exchange(t, first, "get key1 key2 key3 large\r\n", "END\r\n")
 }
 
-// TestClusterRepliesLikeOneNode checks that a cluster gives the same replies as a single node.
+// TestClusterRepliesLikeOneNode checks that a cluster gives the same replies as a single node. One node has a log and
+// one has flash, because such nodes execute their own part of a multi-node request differently.
 func TestClusterRepliesLikeOneNode(t *testing.T) {
-	nodes, alone := startCluster(t, 3), startSettings(t)
+	nodes := []*Node{
+		startMember(t, "host0"),
+		startMember(t, "host1", "persist.mode", "log", "persist.folder", t.TempDir()),
+		startMember(t, "host2", "flash.files", filepath.Join(t.TempDir(), "flash")+":64MB"),
+	}
+	if err := nodes[0].member.Init(2); err != nil {
+		t.Fatal(err)
+	}
+	joinTo(t, nodes[1], nodes[0])
+	joinTo(t, nodes[2], nodes[0])
+	untilAgreed(t, nodes)
+	alone, seed := startSettings(t), testenv.Seed(t)
 	for name, generate := range map[string]func(*rand.Rand) []byte{"text": textRequest, "binary": binaryRequest} {
-		rng := rand.New(rand.NewPCG(1, uint64(len(name))))
-		for round := range 40 {
+		rng := rand.New(rand.NewPCG(seed, uint64(len(name))))
+		for round := range testenv.Scale(40, 600) {
 			var script []byte
 			for range 1 + rng.IntN(60) {
 				script = append(script, generate(rng)...)
@@ -227,7 +239,8 @@ func converse(t *testing.T, a net.Addr, script []byte, rng *rand.Rand) []byte {
 	return got
 }
 
-func someKey(rng *rand.Rand) string { return fmt.Sprintf("key%d", rng.IntN(30)) }
+// someKey prefers a few keys, so that neighboring requests often depend on each other.
+func someKey(rng *rand.Rand) string { return fmt.Sprintf("key%d", rng.IntN(1+rng.IntN(30))) }
 
 func textRequest(rng *rand.Rand) []byte {
 	key, value := someKey(rng), strings.Repeat("v", rng.IntN(20)*rng.IntN(20)*rng.IntN(40))
@@ -239,7 +252,7 @@ func textRequest(rng *rand.Rand) []byte {
 	for range rng.IntN(12) {
 		keys += " " + someKey(rng)
 	}
-	switch rng.IntN(18) {
+	switch rng.IntN(20) {
 	case 0, 1, 2, 3:
 		return fmt.Appendf(nil, "get %s\r\n", keys)
 	case 4, 5:
@@ -268,6 +281,10 @@ func textRequest(rng *rand.Rand) []byte {
 		}[rng.IntN(15)])
 	case 16:
 		return fmt.Appendf(nil, "set %s 0 0 1100000%s\r\n%s\r\n", key, noreply, strings.Repeat("x", 1100000))
+	case 17:
+		return fmt.Appendf(nil, "gat -1 %s\r\n", keys)
+	case 18:
+		return fmt.Appendf(nil, "flush_all%s\r\nset %s 0 0 1\r\n1\r\n", noreply, key)
 	default:
 		return fmt.Appendf(nil, "set %s 0 0 200000\r\n%s\r\nget %s\r\n", key, strings.Repeat("y", 200000), keys)
 	}

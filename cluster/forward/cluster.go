@@ -27,9 +27,9 @@ type Env struct {
 	// Open creates a client's local session.
 	Open func(protocol Protocol, loop int, peer wire.Peer) wire.Session
 
-	// ByLink makes the local parts of multi-node requests go through a link to this node itself. That is needed if the
-	// local session can block in the middle of a request, waiting for flash or for the log.
-	ByLink bool
+	// The local part of a multi-node request goes through a link to this node itself if the local session could block
+	// in the middle of it. A read can wait for flash, and any other request for flash or for the log.
+	ReadsByLink, WritesByLink bool
 
 	OldDialect bool // the node speaks memcached's old dialect
 	BodyMax    int  // the longest request that is buffered until it is complete

@@ -60,6 +60,9 @@
 //  2. Replies are written in request order.
 //  3. Input that cannot be parsed goes to the local session, which produces the error.
 //  4. A request is retried only if it was not executed or is read-only.
+//  5. A memcache client's requests for one key are executed in request order. Within a turn they take the same path
+//     (session.isHere), and a node refuses those that follow a refused one (link.Target.Follows). A read is not
+//     retried after a later write, and flush_all begins a new turn.
 //
 // The limits are the constants at the top of session.go.
 package forward

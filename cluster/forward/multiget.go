@@ -36,7 +36,7 @@ type keyRun struct{ part, keys uint16 }
 
 // sendMultiGet sends one request to each node that has some of the keys.
 func (s *session) sendMultiGet(table *route.Table, r *request, out *wire.Out) {
-	from, byLink := len(s.turn.parts), s.loop.cluster.env.ByLink
+	from, byLink, self := len(s.turn.parts), s.needsLink(r), s.loop.cluster.env.Self()
 	at, order := math.MaxUint16, []keyRun(nil) // `at` is the index of the previous key's part
 	for list := r.list; ; {
 		key, rest := ascii.Key(list)
@@ -49,6 +49,7 @@ func (s *session) sendMultiGet(table *route.Table, r *request, out *wire.Out) {
 		if !byLink && s.isHere(r.node, r.slot) {
 			r.node = 0
 		}
+		byLink = byLink || r.node == self // a repeated key must not overtake itself if its slot opens meanwhile
 		parts := s.turn.parts[from:]
 		if at == math.MaxUint16 || parts[at].node != r.node || len(parts[at].text) > listMax {
 			at = slices.IndexFunc(parts, func(p *part) bool { return p.node == r.node && len(p.text) <= listMax })

@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/wire"
+	"github.com/pandabeardb/panda/wire/memcache/ascii"
 	"github.com/pandabeardb/panda/wire/memcache/binary"
 )
 
@@ -16,6 +17,7 @@ type turn struct {
 	batch     link.Batch
 	parts     []*part
 	used      []*link.Client // clients with unflushed requests
+	asked     []route.NodeID // the nodes to which those requests go
 	sinceMS   int64          // start of the retry period
 	nextMS    int64          // earliest time for the next retry
 	seen      uint64         // value of Cluster.changes at the last retry; if it has changed since, the next retry ignores nextMS
@@ -33,13 +35,14 @@ type part struct {
 	target   link.Target
 	size     int // size of the reply
 
-	list     bool         // the next part continues the reply, so END or OK is omitted
-	mute     bool         // the reply is suppressed unless it is an error
-	reads    bool         // the request changes nothing
-	quiet    bool         // the reply is suppressed even if it is an error
-	headOnly bool         // only the request's head was sent
-	packet   bool         // a binary request
-	reply    binary.Reply // the fields of a binary request that the reply echoes
+	list      bool         // the next part continues the reply, so END or OK is omitted
+	mute      bool         // the reply is suppressed unless it is an error
+	reads     bool         // the request changes nothing
+	overtaken bool         // the request is a failed read, and a later write to its slot may have been executed
+	quiet     bool         // the reply is suppressed even if it is an error
+	headOnly  bool         // only the request's head was sent
+	packet    bool         // a binary request
+	reply     binary.Reply // the fields of a binary request that the reply echoes
 
 	redis bool      // a Redis request
 	merge mergeKind // in a reply's first part: how to merge the parts
@@ -146,13 +149,16 @@ func (t *turn) drop() {
 	}
 }
 
-// sendPart sends a part's request to its node.
+// sendPart sends a part's request to its node. A turn's requests for one node form a chain; see package link.
 func (s *session) sendPart(p *part, node route.NodeID) {
 	var c *link.Client
 	if s.turn.dedicated {
 		c = s.dedicatedClient(p, node)
 	} else {
 		c = s.loop.client(node)
+	}
+	if p.target.Follows = !s.turn.dedicated && slices.Contains(s.turn.asked, node); !p.target.Follows {
+		s.turn.asked = append(s.turn.asked, node)
 	}
 	c.Send(&p.call, p.target, p.text)
 	if !slices.Contains(s.turn.used, c) {
@@ -175,6 +181,9 @@ func (s *session) retryTurn(nowMS int64) (waits bool) {
 		t.sinceMS, t.late = nowMS, true
 	}
 	if table == nil || nowMS-t.sinceMS > retryMS || !slices.ContainsFunc(t.parts, (*part).canRetry) {
+		return false
+	}
+	if abandonOvertakenReads(t.parts, map[uint16]bool{}); !slices.ContainsFunc(t.parts, (*part).canRetry) {
 		return false
 	}
 	changes := s.loop.cluster.changes.Load()
@@ -214,6 +223,33 @@ func (s *session) retry(table *route.Table, p *part, nowMS int64) {
 	s.sendPart(p, table.Owner(p.target.Slot))
 }
 
+// abandonOvertakenReads prevents the retry of a failed read if a later write to the same slot may have been executed,
+// because the read would return that write's result. It collects the slots of such writes in `written`.
+func abandonOvertakenReads(parts []*part, written map[uint16]bool) {
+	for _, p := range slices.Backward(parts) {
+		switch state := p.call.State; {
+		case p.singles != nil:
+			abandonOvertakenReads(p.singles, written)
+		case p.isLocal || p.target.Anywhere || state == link.Moved || state == link.Unsent:
+		case !p.reads:
+			p.eachSlot(func(slot uint16) { written[slot] = true })
+		case state == link.Failed:
+			p.eachSlot(func(slot uint16) { p.overtaken = p.overtaken || written[slot] })
+		}
+	}
+}
+
+// eachSlot calls f with the slots of a part's request.
+func (p *part) eachSlot(f func(slot uint16)) {
+	if !p.target.Many {
+		f(p.target.Slot)
+		return
+	}
+	for key, rest := ascii.Key(p.keys()); len(key) > 0; key, rest = ascii.Key(rest) {
+		f(route.Slot(key))
+	}
+}
+
 // wakeLater resumes the session when it may retry. If its descriptor was reused meanwhile, the wake-up is harmless.
 func (s *session) wakeLater() {
 	l, fd := s.loop, s.fd
@@ -223,7 +259,7 @@ func (s *session) wakeLater() {
 // canRetry reports whether the request may be sent again.
 func (p *part) canRetry() bool {
 	switch {
-	case p.once:
+	case p.once || p.overtaken:
 		return false
 	case p.singles != nil:
 		return slices.ContainsFunc(p.singles, (*part).canRetry)

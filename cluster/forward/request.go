@@ -15,7 +15,7 @@ const (
 	runLocalOrdered               // likewise, once all earlier requests are answered
 	runAtOwner                    // on the owner of the request's key
 	runAtOwners                   // on the owners of a list of keys, not all of them local
-	runOnAll                      // on every node
+	runOnAll                      // on every node, once all earlier requests are answered
 )
 
 // A request is the result of a requestParser.
@@ -67,7 +67,7 @@ func (s *session) send(table *route.Table, r *request, text []byte, out *wire.Ou
 			p.text = append(p.text, text...)
 			s.sendPart(p, node)
 		}
-		if !env.ByLink {
+		if !s.needsLink(r) {
 			s.runLocally(t.localOut(s.loop, out), text)
 			return
 		}
@@ -77,6 +77,14 @@ func (s *session) send(table *route.Table, r *request, text []byte, out *wire.Ou
 	p.target.Anywhere = r.action == runOnAll
 	p.text = append(p.text, text...)
 	s.sendPart(p, r.node)
+}
+
+// needsLink reports whether the local part of a multi-node request goes through the link to this node.
+func (s *session) needsLink(r *request) bool {
+	if r.reads {
+		return s.loop.cluster.env.ReadsByLink
+	}
+	return s.loop.cluster.env.WritesByLink
 }
 
 func (s *session) newPart(table *route.Table, r *request) *part {

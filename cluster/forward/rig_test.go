@@ -41,6 +41,7 @@ type rig struct {
 	t       *testing.T
 	nodes   [4]*node // by ID
 	elapsed atomic.Int64
+	adjust  []func(*Env)
 }
 
 type node struct {
@@ -48,6 +49,7 @@ type node struct {
 	cluster *Cluster
 	dial    atomic.Pointer[link.Dialer] // replaces the dialer for connections to this node; if nil, connections succeed
 	closed  atomic.Bool                 // the node serves none of its slots
+	refuses atomic.Pointer[func() bool] // if set, called on the node's loop whenever it decides whether it serves a slot
 
 	links                     string // addresses
 	memcache, proxy, redirect string
@@ -57,8 +59,14 @@ type node struct {
 // NowMS implements netio.Clock.
 func (r *rig) NowMS() int64 { return startMS + r.elapsed.Load() }
 
-func newRig(t *testing.T) *rig {
-	r := &rig{t: t}
+// isOpen reports whether the node serves its slots at this moment.
+func (n *node) isOpen() bool {
+	refuses := n.refuses.Load()
+	return !n.closed.Load() && (refuses == nil || !(*refuses)())
+}
+
+func newRig(t *testing.T, adjust ...func(*Env)) *rig {
+	r := &rig{t: t, adjust: adjust}
 	all := make([]uint16, route.Slots)
 	for i := range all {
 		all[i] = uint16(i)
@@ -100,14 +108,14 @@ func (r *rig) assemble(id route.NodeID) *netio.Server {
 	check(t, err)
 	stream, objects := effects.New(store, effects.Config{Loops: 1}), object.NewShared()
 	store.UseObjects(object.NewKeeper(store, objects, 1))
-	mc, err := memcache.New(memcache.Config{ItemSizeMax: itemSizeMax, Settings: memcache.DefaultSettings()}, memcache.Env{Shared: shared, Effects: stream})
+	mc, err := memcache.New(memcache.Config{ItemSizeMax: itemSizeMax, CASDisabled: true, Settings: memcache.DefaultSettings()}, memcache.Env{Shared: shared, Effects: stream})
 	check(t, err)
 	rs, err := redis.New(redis.Env{Shared: shared, Objects: objects, Effects: stream, Settings: conf.New(), Nudge: server.Nudge})
 	check(t, err)
 
-	owns := func(slot uint16) bool { return n.router.Load().Owner(slot) == id && !n.closed.Load() }
+	owns := func(slot uint16) bool { return n.router.Load().Owner(slot) == id && n.isOpen() }
 	openMemcache := func(loop int, peer wire.Peer) wire.Session { return mc.OpenAs(memcache.ProtocolAuto, loop, peer) }
-	n.cluster, err = New(Env{
+	env := Env{
 		Loops: 1, Router: &n.router, Self: func() route.NodeID { return id }, Dial: r.dialNode, Ready: owns, Resume: server.ResumeOne, Nudge: server.Nudge,
 		Others: func() []route.NodeID {
 			return slices.DeleteFunc([]route.NodeID{1, 2, 3}, func(other route.NodeID) bool { return other == id })
@@ -117,12 +125,16 @@ func (r *rig) assemble(id route.NodeID) *netio.Server {
 			return server.Watch(loop, netio.Watched{FD: fd, Ready: ready, Names: true, AfterBatch: after})
 		},
 		BodyMax: itemSizeMax + 4<<10,
-	})
+	}
+	for _, adjust := range r.adjust {
+		adjust(&env)
+	}
+	n.cluster, err = New(env)
 	check(t, err)
 	links := &link.Server{
 		Secrets: func() [][]byte { return [][]byte{secret} }, Log: slog.New(slog.DiscardHandler),
 		Owns:      func(epoch uint32, slot uint16) bool { return uint64(epoch) <= n.router.Load().Epoch && owns(slot) },
-		ServesAll: func(epoch uint32) bool { return uint64(epoch) == n.router.Load().Epoch && !n.closed.Load() },
+		ServesAll: func(epoch uint32) bool { return uint64(epoch) == n.router.Load().Epoch && n.isOpen() },
 		Open: []func(int, wire.Peer) wire.Session{
 			Text:    func(loop int, p wire.Peer) wire.Session { return mc.OpenTrusted(memcache.ProtocolASCII, loop, p) },
 			Packets: func(loop int, p wire.Peer) wire.Session { return mc.OpenTrusted(memcache.ProtocolBinary, loop, p) },

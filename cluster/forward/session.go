@@ -172,6 +172,9 @@ func (s *session) request(table *route.Table, in []byte, out *wire.Out) (used in
 		}
 		return 0
 	}
+	if s.blocked = r.action == runOnAll && s.turn != nil; s.blocked { // an earlier request may yet be retried
+		return 0
+	}
 	if r.n > len(in) {
 		return s.incomplete(table, &r, in, out)
 	}
@@ -201,10 +204,11 @@ func (s *session) routeRequest(table *route.Table, r *request) {
 	}
 }
 
-// isHere reports whether this node executes a slot's requests. The parameter `node` is the slot's owner.
+// isHere reports whether the local session executes a slot's requests. The parameter `node` is the slot's owner. Once a
+// request of the turn has taken the link to this node, later ones follow it, because they would overtake it otherwise.
 func (s *session) isHere(node route.NodeID, slot uint16) bool {
 	env := &s.loop.cluster.env
-	return node == 0 || node == env.Self() && env.Ready(slot)
+	return node == 0 || node == env.Self() && env.Ready(slot) && (s.turn == nil || !slices.Contains(s.turn.asked, node))
 }
 
 // incomplete handles a partly received request that is bound for another node.
@@ -287,7 +291,7 @@ func (s *session) flush() {
 		}
 	}
 	clear(s.turn.used)
-	s.turn.used = s.turn.used[:0]
+	s.turn.used, s.turn.asked = s.turn.used[:0], s.turn.asked[:0]
 }
 
 // finishTurn writes the turn's replies, unless some requests must be retried.

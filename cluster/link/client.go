@@ -46,6 +46,7 @@ type Client struct {
 	conn     net.Conn
 	down     bool // the node is believed to be unreachable
 	closed   bool
+	chained  bool // the latest chain is intact: all its requests were queued for the current connection
 	out      []byte
 	spare    []byte
 	calls    []*Call     // indexed by call number
@@ -101,6 +102,7 @@ type Target struct {
 	Last     bool  // this is the stream's last request
 	Anywhere bool  // the request is for the node, not for a slot
 	Many     bool  // the request also uses other slots
+	Follows  bool  // the request continues the chain of the Client's previous request; otherwise it begins a chain
 }
 
 // Send queues the concatenation of `parts` as one request. The request is written after Flush.
@@ -108,7 +110,8 @@ func (c *Client) Send(call *Call, t Target, parts ...[]byte) {
 	call.Reply, call.State = call.Reply[:0], Answered
 	call.Batch.Begin()
 	c.mu.Lock()
-	if c.down || c.closed || c.inFlight >= callsMax {
+	c.chained = (c.chained || !t.Follows) && !c.down && !c.closed && c.inFlight < callsMax
+	if !c.chained {
 		c.mu.Unlock()
 		call.State = Unsent
 		call.Batch.done()
@@ -141,6 +144,9 @@ func (c *Client) append(number uint32, t Target, parts [][]byte) {
 	}
 	if t.Many {
 		head.flags |= flagMany
+	}
+	if t.Follows {
+		head.flags |= flagFollows
 	}
 	if c.dedicated {
 		head.flags |= flagDedicated
@@ -250,7 +256,7 @@ func (c *Client) fail(how State) {
 	c.mu.Lock()
 	calls := c.calls
 	c.calls, c.free, c.inFlight, c.out = nil, nil, 0, nil
-	c.conn, c.polled, c.down = nil, nil, how == Unsent
+	c.conn, c.polled, c.down, c.chained = nil, nil, how == Unsent, false
 	c.closed = c.closed || c.dedicated
 	c.mu.Unlock()
 	for _, call := range calls {

@@ -17,6 +17,7 @@ const (
 	flagMany                  // the request also uses other slots
 	flagDedicated             // the connection has no other stream, so its session may block indefinitely
 	flagTunnel                // the connection becomes a tunnel
+	flagFollows               // the request continues the chain of the previous request
 )
 
 // Reply flags.

@@ -75,6 +75,7 @@ type session struct {
 
 	trusted bool // the connection began with a valid secret
 	refused bool // an unknown protocol was logged
+	chain   chain
 	head    request
 	busy    bool         // the request in session.head is in progress
 	current wire.Session // executes the request; nil: the request is skipped
@@ -150,7 +151,11 @@ func (s *session) begin(r request) bool {
 		s.end(r.stream)
 		return true
 	}
+	if r.flags&flagFollows == 0 {
+		s.chain = chain{}
+	}
 	if !s.accepts(&r) {
+		s.chain.refuse(&r)
 		s.current, s.flags = nil, flagMoved
 	} else if s.current == nil {
 		if len(s.streams) >= streamsMax {
@@ -168,6 +173,8 @@ func (s *session) accepts(r *request) bool {
 	switch srv := s.server; {
 	case r.flags&flagAnywhere != 0 || srv.Owns == nil:
 		return true
+	case s.chain.wouldOvertake(r):
+		return false
 	case r.flags&flagMany != 0 && srv.ServesAll != nil && !srv.ServesAll(r.epoch):
 		return false
 	default:
