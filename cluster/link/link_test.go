@@ -342,8 +342,9 @@ func TestNothingIsSentAfterTheEnd(t *testing.T) {
 	}
 	defer there.Close()
 	disableLinger(c)
+	data := make([]byte, 64<<20)
 	c.SetWriteDeadline(time.Now().Add(100 * time.Millisecond)) // by then the kernel's buffer is full
-	sent, _ := c.Write(make([]byte, 64<<20))
+	sent, _ := c.Write(data)
 	c.Close()
 	if got, _ := io.Copy(io.Discard, there); got >= int64(sent) {
 		t.Errorf("all %d bytes arrived after the connection was closed", got)
