@@ -240,7 +240,12 @@ func (s *redisSession) request(args [][]byte, out *wire.Out) {
 func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
 	s.localSession.BeginRequest()
 	s.endWaiting()
-	s.routedBy = s.cluster.env.Router.Load()
+	table := s.cluster.env.Router.Load()
+	if s.relay.turn != nil && table != s.routedBy { // it could overtake a request that the former owner refuses
+		s.pending = cloneArgs(args)
+		return
+	}
+	s.routedBy = table
 	row := s.localSession.Command(args)
 	relays := row != nil && (s.proxy || !s.multi && (row.Name == "publish" || row.Name == "dbsize")) // Redis Cluster broadcasts PUBLISH, too
 	if relays && s.localSession.Known() && s.tryRelay(row, args, out) {
@@ -248,9 +253,7 @@ func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
 		return
 	}
 	if s.relay.turn != nil {
-		for _, a := range args {
-			s.pending = append(s.pending, bytes.Clone(a))
-		}
+		s.pending = cloneArgs(args)
 		return
 	}
 	if row == nil || !s.localSession.Known() { // an unauthenticated client learns nothing about the cluster

@@ -17,6 +17,7 @@ type redisScript struct {
 	requests       []string
 	tag            string // of the keys in transactions
 	multi, watches bool
+	refusals       bool // nodes refuse requests, which aborts a watch
 }
 
 func (g *redisScript) pick(choices ...string) string { return choices[g.IntN(len(choices))] }
@@ -37,12 +38,14 @@ func (g *redisScript) step() {
 	case n < 12:
 		g.add(g.pick("EXEC", "EXEC", "EXEC", "DISCARD"))
 		g.multi, g.watches = false, g.watches && !g.multi
-	case n < 14:
+	case n < 14 && !g.refusals:
 		g.add("WATCH " + g.tag)
 		g.watches = g.watches || !g.multi
 	case n == 14:
 		g.add(g.pick("MULTI x", "DISCARD x", "UNWATCH x"))
 	case g.multi:
+	case n < 14:
+		g.add("FLUSHALL")
 	case n == 15:
 		g.add("ZADD "+tag+"z 1.5 m", "BZPOPMIN "+tag+"z 0")
 	case n == 16:
@@ -77,10 +80,18 @@ func (r *rig) answers(address, requests string, random *rand.Rand) string {
 }
 
 func TestRedisProxyRepliesLikeOneServer(t *testing.T) {
-	cluster, single := newRig(t), newRig(t)
-	random := rand.New(rand.NewPCG(testenv.Seed(t), 0))
-	for range testenv.Scale(300, 10_000) {
-		g := redisScript{Rand: random}
+	t.Run("stable", func(t *testing.T) { compareProxy(t, false) })
+	t.Run("refusals", func(t *testing.T) { compareProxy(t, true) })
+}
+
+func compareProxy(t *testing.T, refusals bool) {
+	cluster, single, seed := newRig(t), newRig(t), testenv.Seed(t)
+	if refusals {
+		cluster.refuseAtRandom(seed)
+	}
+	random := rand.New(rand.NewPCG(seed, 0))
+	for range testenv.Scale(200, 5000) {
+		g := redisScript{Rand: random, refusals: refusals}
 		g.tag = g.pick("{a}", "{b}", "{c}")
 		for range 30 {
 			g.step()

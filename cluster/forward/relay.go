@@ -56,7 +56,7 @@ func (c *Cluster) newRelay(loop int, peer wire.Peer) *relay {
 
 // tryRelay sends a request to other nodes if it must run there. Otherwise the local session must run it.
 func (s *redisSession) tryRelay(row *command.Spec, args [][]byte, out *wire.Out) (done bool) {
-	table := s.cluster.env.Router.Load()
+	table := s.routedBy
 	if table == nil || !s.localSession.May(args) {
 		return false
 	}
@@ -67,7 +67,11 @@ func (s *redisSession) tryRelay(row *command.Spec, args [][]byte, out *wire.Out)
 	if s.multi {
 		return s.relayQueued(table, row, args, out)
 	}
-	if how, ok := broadcastCommands[row.Name]; ok {
+	how, broadcasts := broadcastCommands[row.Name]
+	if t := s.relay.turn; (broadcasts || row.Name == "scan") && t != nil && !t.parts[len(t.parts)-1].target.Anywhere {
+		return false // it must not overtake a request that runs on another node, or is retried
+	}
+	if broadcasts {
 		s.relayAll(table, how, args, out)
 		return true
 	}

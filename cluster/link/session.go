@@ -318,6 +318,7 @@ func (s *session) cancelIfMoved() bool {
 		return false
 	}
 	if p, ok := s.current.(Postponer); ok && p.Withdraw() != nil {
+		s.chain.refuse(r)
 		s.end(r.stream) // discards a transaction that has begun
 		return true
 	}
