@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
@@ -94,6 +95,7 @@ func (c protectedCache) count(end int) int {
 	for i := range end {
 		fmt.Fprintf(&requests, "mg m%d q u\r\n", i)
 	}
+	c.conn.SetDeadline(time.Now().Add(patience))
 	go io.WriteString(c.conn, requests.String()+"mn\r\n")
 	found := 0
 	for lines := bufio.NewScanner(c.conn); lines.Scan() && lines.Text() == "HD"; {
