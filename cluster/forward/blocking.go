@@ -165,23 +165,32 @@ func (s *redisSession) hasMoved() bool {
 	return true
 }
 
-// withdrawPostponed takes back a request that the local session has postponed, if slots have moved since it was routed.
-// It reports whether the request must be routed again.
+// withdrawPostponed takes back a request that the local session has postponed, if this node has stopped serving its
+// keys meanwhile. It reports whether the request must be routed again.
 func (s *redisSession) withdrawPostponed() bool {
-	if s.routedBy == nil || s.routedBy == s.cluster.env.Router.Load() || s.multi {
+	args, table := s.localSession.Postponed(), s.cluster.env.Router.Load()
+	if args == nil || table == nil || s.multi {
 		return false
 	}
-	args := s.localSession.Withdraw()
-	if args == nil {
+	row, slots := s.localSession.Command(args), s.lastExecSlots
+	if row.Name != "exec" {
+		s.keys, _ = row.AppendKeys(s.keys[:0], args)
+		slots = nil
+		for _, k := range s.keys {
+			slots = append(slots, route.Slot(args[k.Arg]))
+		}
+	}
+	env := &s.cluster.env
+	if !slices.ContainsFunc(slots, func(slot uint16) bool { return table.Owner(slot) != env.Self() || !env.Ready(slot) }) {
 		return false
 	}
-	switch name := s.localSession.Command(args).Name; {
-	case name == "exec": // its watch has ended, so it cannot run elsewhere
-		s.multi, s.multiFailed = true, true
-	case name == "watch" && s.relay.watch.count > 0:
+	switch {
+	case row.Name == "exec": // a proxied one is refused, because its watch has ended
+		s.multi, s.multiFailed, s.execSlots = true, s.proxy, append(s.execSlots, slots...)
+	case row.Name == "watch" && s.relay.watch.count > 0:
 		s.relay.watch.count--
 	}
-	s.pending = args
+	s.pending = s.localSession.Withdraw()
 	return true
 }
 

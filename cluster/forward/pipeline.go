@@ -217,6 +217,9 @@ func (s *session) retry(table *route.Table, p *part, nowMS int64) {
 		return
 	}
 	p.target.Epoch = uint32(table.Epoch)
+	if p.watch != nil && p.watch.count > 1 { // the node may have ended the session that had the earlier watches
+		p.watch.lost = true
+	}
 	if p.blocking != nil {
 		p.text = p.blocking.appendRemaining(p.text[:0], nowMS)
 	}

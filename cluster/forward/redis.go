@@ -29,6 +29,7 @@ type LocalRedisSession interface {
 	wire.Interrupting
 	wire.Buffering
 	link.Postponer
+	Postponed() [][]byte       // the request that Withdraw would cancel
 	Known() bool               // the client is authenticated
 	Waits() bool               // a request is blocked; further input is left unread
 	Partial() bool             // the session holds the beginning of a long request
@@ -81,25 +82,26 @@ type RedisEnv struct {
 
 // A redisSession wraps a Redis client's local session and redirects or proxies requests for other nodes' keys.
 type redisSession struct {
-	cluster      *Cluster
-	env          *RedisEnv
-	peer         wire.Peer
-	localSession LocalRedisSession
-	current      link.TunnelSession // localSession, or the tunnel that has replaced it
-	whole        wholeState
-	input        resp.Request
-	localInput   []byte // a request that the local session has not consumed yet
-	hasUnread    bool   // input is unread because the local session is blocked
-	keys         []command.KeyRef
-	multi        bool         // between MULTI and EXEC
-	execSlots    []uint16     // of the watched and queued keys, if the client speaks Redis Cluster
-	routedBy     *route.Table // the table by which the last request was routed
-	multiFailed  bool         // a request since MULTI was refused
-	silent       bool         // the current request gets no reply
-	proxy        bool         // the client sees one keyspace
-	relay        *relay
-	pending      [][]byte // a request that runs once all earlier requests are answered
-	blocked      [][]byte // a request that may be blocked in the local session
+	cluster       *Cluster
+	env           *RedisEnv
+	peer          wire.Peer
+	localSession  LocalRedisSession
+	current       link.TunnelSession // localSession, or the tunnel that has replaced it
+	whole         wholeState
+	input         resp.Request
+	localInput    []byte // a request that the local session has not consumed yet
+	hasUnread     bool   // input is unread because the local session is blocked
+	keys          []command.KeyRef
+	multi         bool         // between MULTI and EXEC
+	execSlots     []uint16     // of the watched and queued keys, if the client speaks Redis Cluster
+	lastExecSlots []uint16     // of the last transaction
+	routedBy      *route.Table // the table by which the last request was routed
+	multiFailed   bool         // a request since MULTI was refused
+	silent        bool         // the current request gets no reply
+	proxy         bool         // the client sees one keyspace
+	relay         *relay
+	pending       [][]byte // a request that runs once all earlier requests are answered
+	blocked       [][]byte // a request that may be blocked in the local session
 }
 
 // OpenRedis creates the session for a new Redis connection.
@@ -288,6 +290,9 @@ func (s *redisSession) dispatch(args [][]byte, out *wire.Out) {
 		if !s.multiFailed && !s.localSession.HasFailedTransaction() {
 			refusal = s.redirectExec()
 		}
+		if s.lastExecSlots = append(s.lastExecSlots[:0], s.execSlots...); s.relay.node != 0 && s.proxy {
+			s.lastExecSlots = append(s.lastExecSlots, s.relay.slot)
+		}
 		s.multi, s.multiFailed, s.execSlots = false, false, s.execSlots[:0]
 		if refusal != "" && row.Name == "exec" {
 			s.abortExec(refusal, out)
@@ -416,7 +421,11 @@ func (s *redisSession) Resume(out *wire.Out) wire.Next {
 		return s.resumeWhole(out)
 	}
 	if s.withdrawPostponed() || s.hasMoved() {
-		return s.endRelay(s.runPending(out), out)
+		next := s.endRelay(s.runPending(out), out)
+		if !s.relay.waits && s.hasUnread && s.canContinue(next) {
+			s.hasUnread, next = false, wire.More
+		}
+		return next
 	}
 	next := s.resumeRelay(out)
 	if s.relay.waits && s.relay.turn.blocks() { // a blocking command may wait for ever

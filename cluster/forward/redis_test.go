@@ -121,6 +121,7 @@ func TestRedisPausedRequestFollowsItsSlot(t *testing.T) {
 	}{
 		{"{b}", 1, lines("INCR {b}", "PING"), lines(":1", "+PONG"), ":1"},
 		{"{b}", 1, lines("MULTI", "INCR {b}", "EXEC", "PING"), lines("+OK", "+QUEUED") + redisAbort + lines("+PONG"), ":0"},
+		{"{b}", 1, lines("CLIENT TRACKING ON", "MULTI", "INCR {b}", "EXEC", "PING"), lines("+OK", "+OK", "+QUEUED") + redisAbort + lines("+PONG"), ":0"},
 		{"{c}", 2, lines("INCR {c}", "PING"), lines(":1", "+PONG"), ":1"},
 		{"{c}", 2, lines("MULTI", "INCR {c}", "EXEC"), lines("+OK", "+QUEUED", "*1", ":1"), ":1"},
 	} {
@@ -137,6 +138,16 @@ func TestRedisPausedRequestFollowsItsSlot(t *testing.T) {
 		owner.expect(lines("EXISTS "+c.key), lines(":0"))
 		r.connect(r.nodes[3].localRedis).expect(lines("EXISTS "+c.key), lines(c.stored))
 	}
+}
+
+func TestRedisPausedTransactionIgnoresOtherSlots(t *testing.T) {
+	r := newRig(t)
+	owner, c := r.connect(r.nodes[1].localRedis), r.connect(r.nodes[1].proxy)
+	owner.expect(lines("CLIENT PAUSE 100000 WRITE"), redisOK)
+	c.expect(lines("CLIENT TRACKING ON", "MULTI", "INCR {b}", "EXEC", "PING"), lines("+OK", "+OK", "+QUEUED"))
+	r.move("{c}", 3)
+	owner.expect(lines("CLIENT UNPAUSE"), redisOK)
+	c.expect("", lines("*1", ":1", "+PONG"))
 }
 
 func TestRedisTransactionWithARefusedCommand(t *testing.T) {

@@ -42,8 +42,10 @@ func (s *session) May(args [][]byte) bool {
 // HasFailedTransaction reports whether a request since MULTI was refused.
 func (s *session) HasFailedTransaction() bool { return s.tx != nil && s.tx.failed }
 
-// Withdraw cancels and returns a request that waits for the end of a pause, for flash or for the log. It returns nil if
-// there is none.
+// Postponed returns the request that waits for the end of a pause, for flash or for the log, or nil.
+func (s *session) Postponed() [][]byte { return s.postponed }
+
+// Withdraw cancels and returns that request.
 func (s *session) Withdraw() [][]byte {
 	if s.postponed != nil {
 		s.recalls = 0

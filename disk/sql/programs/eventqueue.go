@@ -69,7 +69,7 @@ func (e *EventQueue) Resume(t time.Time) {
 	defer e.mu.Unlock()
 	for key, one := range e.all {
 		since := t
-		if one.Modified.After(since) {
+		if one.Modified.After(since) && one.Modified.Before(time.Now()) { // SET timestamp can put it into the future
 			since = one.Modified
 		}
 		e.all[key] = &queuedEvent{one.EventDefinition, one.nextDue(since)}
