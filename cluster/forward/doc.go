@@ -63,6 +63,8 @@
 //  5. A memcache client's requests for one key are executed in request order. Within a turn they take the same path
 //     (session.isHere), and a node refuses those that follow a refused one (link.Target.Follows). A read is not
 //     retried after a later write, and flush_all begins a new turn.
+//  6. A memcache request reads or changes a key only in a turn of the loop that began while this node served the key's
+//     slot (moved.go).
 //
 // The limits are the constants at the top of session.go.
 package forward

@@ -44,8 +44,7 @@ func (s *session) routeKeys(table *route.Table, r *request) {
 		if len(key) == 0 {
 			return
 		}
-		slot := route.Slot(key)
-		if node := table.Owner(slot); !s.isHere(node, slot) {
+		if r.slot = route.Slot(key); !s.isHere(table.Owner(r.slot), r.slot) {
 			r.action = runAtOwners
 			return
 		}

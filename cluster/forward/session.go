@@ -50,6 +50,7 @@ type session struct {
 	fd              int
 
 	localBytes      int              // input that belongs to the local session
+	routed          routing          // how that input was routed
 	skip            int              // input to discard
 	turn            *turn            // nil: no reply is outstanding
 	waits           bool             // the session waits for the turn's replies
@@ -104,6 +105,9 @@ func (s *session) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
 		return 0, wire.Wait
 	}
 	table := s.table()
+	if s.localBytes > 0 {
+		s.recheckRun(table, in)
+	}
 	for n < len(in) {
 		if s.localBytes > 0 {
 			var used int
@@ -154,21 +158,12 @@ func (s *session) request(table *route.Table, in []byte, out *wire.Out) (used in
 	}
 	s.routeRequest(table, &r)
 	if r.action == runLocal {
-		s.localBytes = r.n
-		for s.localBytes < len(in) && !s.unauthenticated { // include the following local requests
-			if r, ok = s.parse(s, in[s.localBytes:]); !ok {
-				break
-			}
-			if s.routeRequest(table, &r); r.action != runLocal {
-				break
-			}
-			s.localBytes += r.n
-		}
+		s.beginRun(table, &r, in)
 		return 0
 	}
 	if r.action == runLocalOrdered {
 		if s.blocked = s.turn != nil; !s.blocked {
-			s.localBytes = r.n
+			s.localBytes, s.routed.head = r.n, s.routed.head[:0]
 		}
 		return 0
 	}
@@ -245,10 +240,12 @@ func (s *session) sendIfComplete(table *route.Table, out *wire.Out) {
 	b := s.body
 	s.body, s.want = nil, 0
 	r, _ := s.parse(s, b)
-	r.slot = route.Slot(r.key)
-	r.action, r.node = runAtOwner, s.loop.cluster.env.Self()
-	if table != nil {
-		r.node = table.Owner(r.slot)
+	if r.action != runAtOwners { // recheckRun also collects the rest of a get
+		r.slot = route.Slot(r.key)
+		r.action, r.node = runAtOwner, s.loop.cluster.env.Self()
+		if table != nil {
+			r.node = table.Owner(r.slot)
+		}
 	}
 	s.send(table, &r, b, out)
 }
@@ -348,6 +345,9 @@ func (s *session) Killed() bool {
 
 // Body implements wire.Session.
 func (s *session) Body(dst [][]byte) [][]byte {
+	if !s.waits && s.localBytes > 0 {
+		s.recheckRun(s.table(), nil)
+	}
 	switch {
 	case s.waits:
 	case s.localBytes > 0:

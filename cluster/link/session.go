@@ -101,6 +101,7 @@ func (s *session) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
 		}
 		n = SecretLen
 	}
+	s.abandonIfMoved()
 	for {
 		if !s.busy {
 			if len(in)-n < requestHead {
@@ -179,6 +180,19 @@ func (s *session) accepts(r *request) bool {
 		return false
 	default:
 		return srv.Owns(r.epoch, r.slot)
+	}
+}
+
+// abandonIfMoved refuses a request from an earlier turn after all, if this node no longer executes it. The rest of the
+// request is skipped.
+func (s *session) abandonIfMoved() {
+	if !s.busy {
+		return
+	}
+	if a, ok := s.current.(Abandoner); ok && !s.accepts(&s.head) && a.Abandon() {
+		s.chain.refuse(&s.head)
+		s.end(s.head.stream)
+		s.flags |= flagMoved
 	}
 }
 
@@ -266,7 +280,7 @@ func (s *session) Body(dst [][]byte) [][]byte {
 	if s.tunnel != nil {
 		return s.tunnel.Body(dst)
 	}
-	if !s.busy || s.current == nil {
+	if s.abandonIfMoved(); !s.busy || s.current == nil {
 		return dst
 	}
 	before, room := len(dst), 0
@@ -338,6 +352,13 @@ type Waiter interface {
 	// GiveUp cancels the blocked request without a reply. It returns false if no request is blocked, or if the request
 	// already has a reply.
 	GiveUp() bool
+}
+
+// An Abandoner is a session whose request may take several turns, such as a write whose value arrives slowly.
+type Abandoner interface {
+	// Abandon reports whether the unfinished request may run again from its start on another node. If so, the session
+	// is closed. Otherwise the session must finish the request without using the store.
+	Abandon() bool
 }
 
 // A Postponer is a session that may accept a request and run it later.

@@ -46,7 +46,7 @@ func (w *worker) getTouch(s *session, k keys) wire.Next {
 	}
 	k.expiresAtMS = w.server.expiresAtMS(seconds, w.NowMS)
 	k.any = true
-	s.keys = k
+	s.keys, s.exptime = k, seconds
 	return w.list(s, list, w.Out.Mark())
 }
 

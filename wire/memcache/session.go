@@ -40,6 +40,7 @@ type session struct {
 	scanned int       // stateLine: bytes already searched for a newline
 	skip    int       // stateSkip: bytes left to skip
 	keys    keys      // stateKeys
+	exptime int32     // stateKeys: as given to gat
 	verdict string    // stateDiscard: the reply when the line ends
 	dumped  int       // stateDump: lines already appended
 	walk    *itemWalk // stateWalk

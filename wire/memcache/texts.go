@@ -18,6 +18,7 @@ const (
 	replyNoMemory     = "SERVER_ERROR out of memory storing object\r\n"
 	replyNonNumeric   = "CLIENT_ERROR cannot increment or decrement non-numeric value\r\n"
 	replyOutOfMemory  = "SERVER_ERROR out of memory\r\n"
+	replyMoved        = "SERVER_ERROR the key has moved to another node\r\n"
 	replyOpaque       = "CLIENT_ERROR opaque token too long\r\n"
 	replyBadLine      = "CLIENT_ERROR bad command line\r\n"
 	replyFlagsTooMany = "CLIENT_ERROR options flags too long\r\n"
