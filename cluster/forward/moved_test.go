@@ -186,3 +186,31 @@ func TestRequestDoesNotOvertakeAbandonedOne(t *testing.T) {
 	r.nodes[3].refuses.Store(&refuses)
 	r.connect(r.nodes[1].memcache).expect("get {a}big {a}\r\n"+set("{a}", "new"), value("{a}big", wholeTurn)+value("{a}", "old")+end+stored)
 }
+
+func TestSlowRedisRequestOnLinkFollowsItsSlot(t *testing.T) {
+	for _, c := range []struct{ requests, replies string }{
+		{lines("SET {a} 1"), redisOK},
+		{lines("MULTI", "SET {a} 1", "EXEC"), lines("+OK", "+QUEUED", "*1", "+OK")},
+	} {
+		r := newRig(t)
+		r.moveDuringRequest("{a}", 3)
+		client := r.connect(r.nodes[1].proxy)
+		client.expect(c.requests, c.replies)
+		client.expect(lines("EXISTS {d}"), lines(":0")) // no transaction is left open on node 3
+		r.storeOf(2).expect("get {a}\r\n", value("{a}", "1")+end)
+		r.storeOf(3).expect("get {a}\r\n", end)
+	}
+}
+
+// The second WATCH takes several reads. The owner refuses it midway, which ends the session that has the first watch.
+func TestAbandonedWatchAbortsTheTransaction(t *testing.T) {
+	r := newRig(t)
+	c := r.connect(r.nodes[1].proxy)
+	c.expect(lines("WATCH {a}"), redisOK)
+	checks := 0
+	refuses := func() bool { checks++; r.nodes[1].cluster.changes.Add(1); return checks == 2 }
+	r.nodes[3].refuses.Store(&refuses)
+	c.expect(string(appendRequest(nil, []byte("WATCH"), []byte("{a}"+strings.Repeat("k", 1<<20)))), redisOK)
+	r.connect(r.nodes[3].localRedis).expect(lines("SET {a} other"), redisOK)
+	c.expect(lines("MULTI", "SET {a} 1", "EXEC"), lines("+OK", "+QUEUED", "*-1"))
+}

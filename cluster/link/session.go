@@ -186,10 +186,10 @@ func (s *session) accepts(r *request) bool {
 // abandonIfMoved refuses a request from an earlier turn after all, if this node no longer executes it. The rest of the
 // request is skipped.
 func (s *session) abandonIfMoved() {
-	if !s.busy {
+	if !s.busy || s.left == 0 || s.current == nil || s.accepts(&s.head) {
 		return
 	}
-	if a, ok := s.current.(Abandoner); ok && !s.accepts(&s.head) && a.Abandon() {
+	if a, ok := s.current.(Abandoner); !ok || a.Abandon() {
 		s.chain.refuse(&s.head)
 		s.end(s.head.stream)
 		s.flags |= flagMoved
@@ -354,7 +354,8 @@ type Waiter interface {
 	GiveUp() bool
 }
 
-// An Abandoner is a session whose request may take several turns, such as a write whose value arrives slowly.
+// An Abandoner is a session that may act on a request before it has consumed the request's last byte. Any other
+// session's request has no effect until then, unless it is sent with Target.Anywhere.
 type Abandoner interface {
 	// Abandon reports whether the unfinished request may run again from its start on another node. If so, the session
 	// is closed. Otherwise the session must finish the request without using the store.
