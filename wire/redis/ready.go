@@ -43,12 +43,12 @@ func (s *session) ready(row *command.Spec, args [][]byte) (ok bool, text string)
 	} else if text = s.recall(s.db, row, args, &keys); text != "" {
 		return false, text
 	}
-	if !s.fetches.Awaits() {
+	if !s.needsFlash {
 		s.recalls = 0
 		return true, ""
 	}
 	if s.recalls++; s.recalls > recallsMax+keys {
-		s.recalls = 0
+		s.recalls, s.needsFlash = 0, false
 		return false, errNoRoom
 	}
 	return false, ""
@@ -75,15 +75,19 @@ func (s *session) recall(db uint16, row *command.Spec, args [][]byte, keys *int)
 			continue
 		}
 		*keys++
-		if n, _ := s.fetches.Asked(); n == base.AheadMax && s.fetches.Awaits() {
+		if n, _ := s.fetches.Asked(); n == base.AheadMax && s.needsFlash {
 			return ""
 		}
 		hk := w.Handle.Key(w.server.storedDB(db), args[k.Arg])
 		switch err := w.Recall(&hk); err {
-		case nil, base.ErrAwaited:
+		case nil:
+		case base.ErrAwaited:
+			s.needsFlash = true
 		case base.ErrMemory:
+			s.needsFlash = false
 			return errNoRoom
 		default:
+			s.needsFlash = false
 			return errUnreadable
 		}
 	}

@@ -40,6 +40,7 @@ type session struct {
 	deliveries    *deliveries        // nil: deliveries are not tracked
 	relay         *replication.Relay // nil: the client sees this server's own role
 	recalls       int                // how often the postponed request was tried, see ready.go
+	needsFlash    bool               // that request lacks values from flash. Unlike fetches.Awaits, this does not change when a read finishes
 	replies       replies
 	pushed        []byte // pushes that are sent although replies are off, or before a script's reply
 	preceding     []byte // messages that go before the reply, see messageorder.go
@@ -209,7 +210,7 @@ func (s *session) listens() bool {
 
 // sleep returns the wire.Next value for a session whose command is blocked or postponed.
 func (s *session) sleep(out *wire.Out) wire.Next {
-	if s.fetches.Awaits() || s.waiter != nil && s.waiter.inBackground { // fetches and background commands finish on their own, even if the client has disconnected
+	if s.postponed != nil && s.needsFlash || s.waiter != nil && s.waiter.inBackground { // fetches and background commands finish on their own, even if the client has disconnected
 		return wire.Wait
 	}
 	if s.postponed != nil {

@@ -355,7 +355,7 @@ func (s *session) postpone(args [][]byte) {
 // forgetPostponed removes and returns the postponed request, or returns nil.
 func (s *session) forgetPostponed() (args [][]byte) {
 	if args = s.postponed; args != nil {
-		s.postponed = nil
+		s.postponed, s.needsFlash = nil, false
 		s.worker.server.postponed.Add(-1)
 	}
 	return args
@@ -364,7 +364,10 @@ func (s *session) forgetPostponed() (args [][]byte) {
 // resumePostponed runs the postponed request if the pause is over.
 func (s *session) resumePostponed() {
 	w := s.worker
-	if s.postponed == nil || w.server.pause.active(w.SeenMS) {
+	if s.postponed == nil || s.needsFlash && s.fetches.Awaits() {
+		return
+	}
+	if s.needsFlash = false; w.server.pause.active(w.SeenMS) {
 		return
 	}
 	s.answer(s.forgetPostponed())
