@@ -61,6 +61,7 @@ const (
 	textAway      = "SERVER_ERROR the node that has this key cannot be reached\r\n"
 	textUnknown   = "SERVER_ERROR the connection to the node that has this key broke\r\n"
 	textLarge     = "SERVER_ERROR object too large for cache\r\n"
+	textLongLine  = "CLIENT_ERROR in a cluster, a line may have at most 512 KB\r\n"
 	textMalformed = "SERVER_ERROR unexpected reply from another node\r\n"
 
 	statusAway = binary.Status(0x86) // PROTOCOL_BINARY_RESPONSE_ETMPFAIL

@@ -29,6 +29,7 @@ type request struct {
 	reads    bool   // the request changes nothing
 	quiet    bool   // noreply
 	headOnly bool   // only the request's head is sent
+	tooLong  bool   // the line exceeds lineMax
 	packet   bool
 	reply    binary.Reply
 

@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/pandabeardb/panda/cluster/link"
@@ -52,6 +53,7 @@ type session struct {
 	localBytes      int              // input that belongs to the local session
 	routed          routing          // how that input was routed
 	skip            int              // input to discard
+	skipsLine       bool             // the rest of the line is discarded
 	turn            *turn            // nil: no reply is outstanding
 	waits           bool             // the session waits for the turn's replies
 	blocked         bool             // the next request runs after the turn ends
@@ -149,6 +151,10 @@ func (s *session) request(table *route.Table, in []byte, out *wire.Out) (used in
 		used = min(s.skip, len(in))
 		s.skip -= used
 		return used
+	case s.skipsLine:
+		_, rest, found := bytes.Cut(in, []byte{'\n'})
+		s.skipsLine = !found
+		return len(in) - len(rest)
 	case s.want > 0:
 		return s.collect(table, in, out)
 	}
@@ -160,6 +166,10 @@ func (s *session) request(table *route.Table, in []byte, out *wire.Out) (used in
 	if r.action == runLocal {
 		s.beginRun(table, &r, in)
 		return 0
+	}
+	if r.tooLong && table != nil && s.turn == nil {
+		out.Buf, s.skipsLine = append(out.Buf, textLongLine...), true
+		return r.n
 	}
 	if r.action == runLocalOrdered {
 		if s.blocked = s.turn != nil; !s.blocked {

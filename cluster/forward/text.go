@@ -14,7 +14,8 @@ func parseText(s *session, in []byte) (r request, ok bool) {
 	line, n := ascii.Line(in)
 	if n == 0 {
 		long := len(in) > ascii.MaxLine && !bytes.HasPrefix(in, []byte("get")) || len(in) > lineMax
-		return request{n: len(in), action: runLocalOrdered}, long // the local session reports the error
+		// The local session refuses any other long line, but it would answer a get with this node's items.
+		return request{n: len(in), action: runLocalOrdered, tooLong: len(in) > lineMax}, long
 	}
 	if s.loop.cluster.env.OldDialect {
 		line = bytes.TrimLeft(line, " ")
@@ -26,6 +27,11 @@ func parseText(s *session, in []byte) (r request, ok bool) {
 	case "get", "gets":
 		r.reads = true
 		r.takeKeys(line, word, rest)
+	case "bget":
+		if r.action = runLocalOrdered; s.loop.cluster.env.OldDialect {
+			r.reads = true
+			r.takeKeys(line, word, rest)
+		}
 	case "gat", "gats":
 		exptime, list := ascii.Key(rest)
 		r.takeKeys(line, line[:cap(line)-cap(exptime)+len(exptime)], list)

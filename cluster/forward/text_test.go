@@ -100,3 +100,10 @@ func TestParseTextWaitsForTheWholeLine(t *testing.T) {
 		t.Errorf("%q is parsed as %+v, %v", in, r, ok)
 	}
 }
+
+// Running a get on this node alone would turn the other nodes' keys into misses.
+func TestOverlongGetIsRefused(t *testing.T) {
+	r := newRig(t)
+	c := r.connect(r.nodes[1].memcache)
+	c.expect(lines("set {c} 0 0 1", "v", "get"+strings.Repeat(" {c}", lineMax), "mn"), lines("STORED")+textLongLine+lines("MN"))
+}
