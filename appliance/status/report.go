@@ -218,7 +218,7 @@ func (l *Latency) quantiles() *Quantiles {
 // The method `at` returns the quantile q, interpolating linearly within a bucket. The last bucket has no upper bound,
 // so its lower bound is used.
 func (l *Latency) at(q float64, total uint64) int64 {
-	want, seen, low := q*float64(total), 0.0, int64(0)
+	want, seen, low := float64(q*float64(total)), 0.0, int64(0) // the conversion prevents a fused multiply-add on arm64
 	for _, b := range l.Buckets {
 		n := float64(b.Count)
 		if n > 0 && seen+n >= want {
