@@ -150,6 +150,18 @@ func TestRedisPausedTransactionIgnoresOtherSlots(t *testing.T) {
 	c.expect("", lines("*1", ":1", "+PONG"))
 }
 
+// A node can stop serving a slot without a new table, as when its lease lapses.
+func TestRedisPausedTransactionOfAClusterClient(t *testing.T) {
+	r := newRig(t)
+	owner, c := r.connect(r.nodes[1].localRedis), r.connect(r.nodes[1].redirect)
+	owner.expect(lines("CLIENT PAUSE 100000 WRITE"), redisOK)
+	c.expect(lines("MULTI", "INCR {b}", "EXEC", "PING"), lines("+OK", "+QUEUED"))
+	r.nodes[1].closed.Store(true)
+	owner.expect(lines("CLIENT UNPAUSE"), redisOK)
+	c.expect("", redisLater+lines("+PONG"))
+	owner.expect(lines("EXISTS {b}"), lines(":0"))
+}
+
 func TestRedisTransactionWithARefusedCommand(t *testing.T) {
 	r := newRig(t)
 	c := r.connect(r.nodes[1].proxy)
