@@ -210,7 +210,7 @@ func (n *Node) sharedEnv(startedMS int64) worker.Env {
 		SampleKeys:  c.Admin != "" && !c.Memcache.DumpDisabled,
 		StartedAtMS: startedMS,
 	}
-	if n.needsCluster() {
+	if n.needsCluster() || c.Cluster.Listen != "" {
 		env.LacksCopies = &n.lacksCopies
 	}
 	if k := n.keyspace; k != nil && k.Logs() {

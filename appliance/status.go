@@ -14,7 +14,7 @@ const hotKeysListed = 50
 // addStatus adds the figures that no statistics command reports.
 func (n *Node) addStatus(r *status.Reading) {
 	r.RemovedFiles = n.removed.count(n.log, time.Now(), n.dataFolders()...)
-	r.AwaitsCluster = n.member != nil && n.member.Self() == 0 && n.needsCluster()
+	r.AwaitsCluster = n.member != nil && n.member.Self() == 0 && (n.needsCluster() || n.lacksCopies.Load())
 	r.TimeMS = time.Now().UnixMilli()
 	r.Server.UptimeSeconds = int64(time.Since(n.started).Seconds())
 	r.Latency = turnLatency(n.net.Latency())

@@ -68,6 +68,8 @@ type Config struct {
 
 	Peering *Peering // nil: only an operator forms the cluster
 	Log     *slog.Logger
+
+	Exiting func() // called just before the node becomes standalone; may be nil
 }
 
 // Load describes a node's data and traffic.
@@ -407,6 +409,9 @@ func (n *Node) syncState(saved *topology.State) *topology.State {
 // exit ends a membership. The node becomes standalone and may join again. The caller holds n.membership.
 func (n *Node) exit() {
 	n.config.Log.Warn("this node is no longer in a cluster")
+	if n.config.Exiting != nil {
+		n.config.Exiting()
+	}
 	n.self.Store(nil)
 	n.reportOldPeers()
 	if n.config.SwapDataOwner != nil {

@@ -115,7 +115,7 @@ func (n *Node) Status() Status {
 func (s *Status) WriteProblem() string {
 	switch {
 	case s.LacksCopies && s.Self == 0:
-		return "this node refuses writes until it is in a cluster, because of cluster.peers, cluster.sentinel_listen or cluster.min_copies"
+		return "this node refuses writes until it is in a cluster, because of cluster.peers, cluster.sentinel_listen or cluster.min_copies, or because it has left one and has not been restarted"
 	case s.LacksCopies:
 		return fmt.Sprintf("node %d refuses writes: its keys have fewer copies than cluster.min_copies", s.Self)
 	case s.StalledS > 0:
