@@ -101,7 +101,7 @@ func (n *Node) openCluster() error {
 			if f := p.forward.Load(); f != nil {
 				f.Forget(id)
 			}
-		}, Opened: n.openReplica, Exiting: func() { p.replica.Exit() }, Databases: n.store.Databases, CheckKeys: n.checkClusterKeys, Backup: n.backups.serveMember, Peering: peering, Log: n.log,
+		}, Opened: n.openReplica, Removed: func() { p.replica.Removed() }, Databases: n.store.Databases, CheckKeys: n.checkClusterKeys, Backup: n.backups.serveMember, Peering: peering, Log: n.log,
 	})
 	if err != nil {
 		return fmt.Errorf("cluster: %w", err)

@@ -372,7 +372,7 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	testenv.Await(t, "the node to be the only member", func() bool { return stranger.member.Self() == 0 })
-	exchange(t, dial(t, stranger.Addrs()[0]), "set a 0 0 1\r\n1\r\nget a\r\n", "STORED\r\nVALUE a 0 1\r\n1\r\nEND\r\n")
+	exchange(t, dial(t, stranger.Addrs()[0]), "get a\r\nset a 0 0 1\r\n1\r\n", "END\r\nSERVER_ERROR")
 	untilAgreed(t, nodes)
 	if err := nodes[0].member.RotateKeys(t.Context()); err != nil {
 		t.Fatal(err)

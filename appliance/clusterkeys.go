@@ -23,6 +23,8 @@ func (n *Node) checkClusterKeys(oneOwner bool) error {
 	first := ""
 	if n.needsCluster() {
 		first = ". To allow those commands, first restart the node without cluster.peers, cluster.sentinel_listen and cluster.min_copies"
+	} else if n.lacksCopies.Load() {
+		first = ". To allow those commands, first restart the node"
 	}
 	if db := slices.Index(n.store.Databases(), 0); db > 0 && !oneOwner {
 		return fmt.Errorf("SWAPDB has moved Redis database 0, so the other nodes would not find this node's keys. "+

@@ -13,7 +13,10 @@ const lineMax = 512 << 10
 func parseText(s *session, in []byte) (r request, ok bool) {
 	line, n := ascii.Line(in)
 	if n == 0 {
-		long := len(in) > ascii.MaxLine && !bytes.HasPrefix(in, []byte("get")) || len(in) > lineMax
+		if line = in; s.loop.cluster.env.OldDialect {
+			line = bytes.TrimLeft(in, " ")
+		}
+		long := len(in) > ascii.MaxLine && !bytes.HasPrefix(line, []byte("get")) || len(in) > lineMax
 		// The local session refuses any other long line, but it would answer a get with this node's items.
 		return request{n: len(in), action: runLocalOrdered, tooLong: len(in) > lineMax}, long
 	}

@@ -69,7 +69,7 @@ type Config struct {
 	Peering *Peering // nil: only an operator forms the cluster
 	Log     *slog.Logger
 
-	Exiting func() // called just before the node becomes standalone; may be nil
+	Removed func() // called just before a node that was removed from its cluster becomes standalone; may be nil
 }
 
 // Load describes a node's data and traffic.
@@ -388,7 +388,7 @@ func (n *Node) syncState(saved *topology.State) *topology.State {
 	}
 	n.fetchState(g)
 	if n.Self() != 0 && n.State().Member(n.Self()) == nil {
-		n.exit()
+		n.exitRemoved()
 	}
 	if n.Self() == 0 {
 		return nil
@@ -406,12 +406,17 @@ func (n *Node) syncState(saved *topology.State) *topology.State {
 	return saved
 }
 
+// exitRemoved is like exit, for a node whose cluster continues without it.
+func (n *Node) exitRemoved() {
+	if n.config.Removed != nil {
+		n.config.Removed()
+	}
+	n.exit()
+}
+
 // exit ends a membership. The node becomes standalone and may join again. The caller holds n.membership.
 func (n *Node) exit() {
 	n.config.Log.Warn("this node is no longer in a cluster")
-	if n.config.Exiting != nil {
-		n.config.Exiting()
-	}
 	n.self.Store(nil)
 	n.reportOldPeers()
 	if n.config.SwapDataOwner != nil {
@@ -471,7 +476,7 @@ func (n *Node) fetchState(g *gossip.Gossip) {
 			err = next.UnmarshalBinary(b)
 		}
 		if errors.Is(err, errRemoved) {
-			n.exit()
+			n.exitRemoved()
 			return
 		}
 		if err != nil {

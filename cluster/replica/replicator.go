@@ -132,9 +132,8 @@ type Replicator struct {
 	deliveries   deliveries
 	evictions    ownEvictions
 	lacksCopies  atomic.Bool
-	heldSlots    bool         // some table has given the node a slot; guarded by ownership.mu
-	handedOver   bool         // and the latest table gives it none
-	exiting      bool         // between Exit and the state without a table
+	removed      bool         // see Removed; guarded by ownership.mu
+	exiting      bool         // between Removed and the state without a table
 	failedOver   atomic.Int64 // see LastFailover
 	deposed      atomic.Int64
 	suspectSlots chan slotSet // slots that anti-entropy should compare soon

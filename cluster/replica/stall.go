@@ -64,24 +64,22 @@ func (r *Replicator) LacksCopies() bool { return r.lacksCopies.Load() }
 
 // countCopies is called before the table of a state takes effect.
 func (r *Replicator) countCopies(s *topology.State) {
-	if r.exiting = r.exiting && s.Table != nil; s.Table != nil {
-		holds := false
-		for slot := uint16(0); slot < route.Slots && !holds; slot++ {
-			holds = slices.Contains(s.Table.Replicas(slot), r.env.Self())
-		}
-		r.handedOver, r.heldSlots = r.heldSlots && !holds, r.heldSlots || holds
+	if s.Table == nil {
+		r.exiting = false
+	} else if !r.exiting {
+		r.removed = false
 	}
-	if lacks := r.hasTooFewCopies(s) || (s.Table == nil || r.exiting) && r.handedOver; r.lacksCopies.Swap(lacks) != lacks {
+	if lacks := r.hasTooFewCopies(s) || r.removed; r.lacksCopies.Swap(lacks) != lacks {
 		r.env.RefuseWrites(lacks)
 	}
 }
 
-// Exit is called just before the node becomes standalone. If it has handed its slots over, it refuses writes from then
-// on, because its clients would take it for an empty server.
-func (r *Replicator) Exit() {
+// Removed is called just before a node that its cluster has removed becomes standalone. The node refuses writes until it
+// is in a cluster again, because its clients would take it for an empty server.
+func (r *Replicator) Removed() {
 	r.ownership.mu.Lock()
 	defer r.ownership.mu.Unlock()
-	if r.exiting = true; r.handedOver && !r.lacksCopies.Swap(true) {
+	if r.removed, r.exiting = true, true; !r.lacksCopies.Swap(true) {
 		r.env.RefuseWrites(true)
 	}
 }
