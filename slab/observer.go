@@ -1,6 +1,6 @@
 package slab
 
-// An Observer learns of the writes to a store, whoever makes them. Its methods may run under shard locks, on any
+// An Observer is notified by the store of every write, in any protocol. Its methods may run under shard locks, on any
 // goroutine, and must not block or call the store. Expiry and eviction are not writes; see ReportEnds.
 type Observer interface {
 	// Written reports that a key is set, changed, touched or removed. The key is locked, and `name` is borrowed. The call

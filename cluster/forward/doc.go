@@ -12,7 +12,7 @@
 // are in pipeline.go. A multi-key get becomes one request per node (multiget.go).
 //
 // Clients that speak Redis Cluster receive MOVED redirections (redis.go). Other Redis clients see one
-// keyspace through a proxy (relay.go, merge.go). Blocking commands and WATCH use a dedicated connection and
+// keyspace through a proxy (relay.go, merge.go). Blocking commands and WATCH each use a dedicated connection and
 // session on the owner (blocking.go). If one node owns all slots, a proxied client's whole session runs on that node
 // (oneowner.go, tunnel.go, receipts.go).
 //
