@@ -17,7 +17,8 @@ func (p *pair) wantNoSwitch(switchOver func() (Result, error), reasons ...string
 			p.t.Fatalf("got %+v, %v; want %q", r, err, reason)
 		}
 	}
-	p.wantOnTarget("SHOW STATUS LIKE 'Slave_running'", "[[Slave_running ON]]")
+	// A run restarts the slave, and a slave that has nothing to fetch may still be connecting when the run ends.
+	testenv.Await(p.t, "the target to follow", func() bool { return string(p.target.Query("SHOW STATUS LIKE 'Slave_running'")[0][1]) == "ON" })
 }
 
 func TestDifferentRowsPreventTheSwitch(t *testing.T) {
