@@ -209,7 +209,7 @@ long() { [ "${PANDA_TEST:-}" = long ]; }
 if has_apt; then
 	install_packages memcached libmemcached-tools perl xz-utils python3-venv unzip \
 		libanyevent-perl libyaml-perl libterm-readkey-perl bsdutils sasl2-bin libsasl2-modules libio-socket-ssl-perl \
-		redis-server redis-tools tcl iproute2 libaio1 libnuma1 liburing2 # the last three for MariaDB
+		redis-server redis-tools lua5.1 tcl iproute2 libaio1 libnuma1 liburing2 # the last three for MariaDB
 	if long; then
 		install_packages libmemcached-dev libmariadb-dev pkg-config python3-mysqldb php-cli php-mysql libdbd-mysql-perl ruby-activerecord ruby-mysql2 mydumper strace \
 			php-illuminate-database php-illuminate-events php-illuminate-pagination php-doctrine-orm php-symfony-cache
