@@ -2,6 +2,7 @@ package programs
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 
@@ -19,11 +20,14 @@ func (c *compiler) compileExpr(e ast.Expr) *expression {
 		return nil
 	}
 	v := &expression{tree: e, scope: c.scope}
-	if ast.Find(e, needsHost) {
+	if c.noMemory != nil || ast.Find(e, needsHost) {
 		return v
 	}
-	if compiled, err := expressions.Compile(e, &localResolver{c.program, c.scope, c.settings.Session}); err == nil && eval.ColumnCount(compiled) == 1 {
-		v.compiled = compiled // on an error, the Host compiles it again at run time and reports the error
+	compiled, err := expressions.Compile(e, &localResolver{c.program, c.scope, c.settings.Session})
+	if failure, ok := errors.AsType[*errno.Error](err); ok && failure.Code == errno.OutOfResources {
+		c.noMemory = err
+	} else if err == nil && eval.ColumnCount(compiled) == 1 {
+		v.compiled = compiled // on any other error, the Host compiles it again at run time and reports the error
 	}
 	v.readsClock = ast.Find(e, func(call *ast.Call) bool { return slices.Contains(clockFunctions, strings.ToLower(call.Name)) })
 	v.divides = ast.Find(e, func(b *ast.Binary) bool { return b.Op == ast.OpDivide })

@@ -1,6 +1,7 @@
 package programs
 
 import (
+	"cmp"
 	"maps"
 	"strconv"
 	"strings"
@@ -25,12 +26,15 @@ type compiler struct {
 	hasReturn       bool // the body contains RETURN
 	triggerEvent    string
 	isBeforeTrigger bool
+	// The field `noMemory` is set when an expression did not fit in memory. The compilation then fails, because each
+	// further attempt would cost a garbage collection.
+	noMemory error
 }
 
 func (c *compiler) compile(body ast.Statement) (err error) {
 	c.program.Body = body
 	c.program.body, err = c.compileStatement(body)
-	return err
+	return cmp.Or(c.noMemory, err)
 }
 
 // declare adds a variable to the current block.

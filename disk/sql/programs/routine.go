@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/pandabeardb/panda/disk/collation"
@@ -22,9 +23,8 @@ type Routine struct {
 	Parameters, Returns, Body, Comment string
 	Options                            ast.RoutineOptions
 
-	once    sync.Once
-	program *Program
-	err     error
+	compiling sync.Mutex
+	program   atomic.Pointer[Program]
 }
 
 // DefineRoutine builds the Routine for CREATE PROCEDURE or CREATE FUNCTION. The parameter `returns` is a function's
@@ -104,20 +104,27 @@ func (r *Routine) createStatement(definer, name, parameters, body string) string
 	return string(append(b, body...))
 }
 
-// Program returns the compiled routine, compiling it on first use.
+// Program returns the compiled routine, compiling it on first use. An error is not cached, because it may be a
+// temporary lack of memory.
 func (r *Routine) Program(s func() *eval.Session) (*Program, error) {
-	r.once.Do(func() {
-		o, session := r.parserOptions(), s()
-		settings := &Settings{Schema: r.Schema, Collation: r.SchemaCollation, Session: session}
-		o.Personality, o.FoldNames, o.Sources = session.Personality, session.FoldNames, &settings.Sources
-		statement, _, err := parser.Parse([]byte(r.createStatement("", r.quoteName(r.Name), r.Parameters, ToClient(r.Body, r.Client))), o)
-		if err != nil {
-			r.err = err
-			return
-		}
-		r.program, r.err = Compile(statement.(*ast.CreateRoutine), settings)
-	})
-	return r.program, r.err
+	if p := r.program.Load(); p != nil {
+		return p, nil
+	}
+	r.compiling.Lock()
+	defer r.compiling.Unlock()
+	if p := r.program.Load(); p != nil {
+		return p, nil
+	}
+	o, session := r.parserOptions(), s()
+	settings := &Settings{Schema: r.Schema, Collation: r.SchemaCollation, Session: session}
+	o.Personality, o.FoldNames, o.Sources = session.Personality, session.FoldNames, &settings.Sources
+	statement, _, err := parser.Parse([]byte(r.createStatement("", r.quoteName(r.Name), r.Parameters, ToClient(r.Body, r.Client))), o)
+	if err != nil {
+		return nil, err
+	}
+	p, err := Compile(statement.(*ast.CreateRoutine), settings)
+	r.program.Store(p)
+	return p, err
 }
 
 // storedMode formats a mode for mysql.proc and mysql.event, whose sql_mode column spells one SET member differently.
