@@ -225,6 +225,10 @@ var shapes = []shape{
 var costly = []string{"nested QUOTE", "convert", "collections", "xml depth", "xml pairs", "regexp optional", "LIKE with letters",
 	"large arguments", "large variables", "declarations"}
 
+// sizesMax limits the shapes whose work is large by their nature. Each QUOTE doubles its argument until the result is
+// too large and becomes NULL, so every 26 levels compute 256 MB again.
+var sizesMax = map[string]int{"nested QUOTE": 1000}
+
 const (
 	sqlSchema = `CREATE DATABASE d; USE d; SET GLOBAL innodb_flush_log_at_trx_commit = 2;
 		CREATE TABLE t (a INT PRIMARY KEY, b INT, s VARCHAR(20), KEY (b), KEY (s)); INSERT INTO t VALUES (1, 1, 'x'), (2, NULL, 'y'), (3, 3, NULL);
@@ -276,7 +280,7 @@ func TestSQLInputs(t *testing.T) {
 	whole, s := t, startSQL(t)
 	for _, shape := range shapes {
 		for _, n := range sizes {
-			if !testenv.Long() && slices.Contains(costly, shape.name) {
+			if most, limited := sizesMax[shape.name]; limited && n > most || !testenv.Long() && slices.Contains(costly, shape.name) {
 				continue
 			}
 			passed := t.Run(fmt.Sprint(shape.name, "/", n), func(t *testing.T) {
