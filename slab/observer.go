@@ -1,7 +1,8 @@
 package slab
 
-// An Observer is notified by the store of every write, in any protocol. Its methods may run under shard locks, on any
-// goroutine, and must not block or call the store. Expiry and eviction are not writes; see ReportEnds.
+// An Observer is notified of every write to a database that Redis clients can select, in any protocol. Its methods may
+// run under shard locks, on any goroutine, and must not block or call the store. Expiry and eviction are not writes; see
+// ReportEnds.
 type Observer interface {
 	// Written reports that a key is set, changed, touched or removed. The key is locked, and `name` is borrowed. The call
 	// runs on the goroutine of `loop`, unless that is NoLoop.

@@ -51,7 +51,7 @@ func (p *Report) findProblems(before, now *Reading) {
 		p.problem("memory", critical, "Raise memory.limit (--memory), allow evictions, or delete keys.", "Writes are refused because memory is full")
 	}
 	if now.AwaitsCluster {
-		p.problem("cluster_writes", critical, "Run panda cluster join or panda cluster init. For a single server, remove cluster.sentinel_listen and cluster.min_copies, and restart the node.",
+		p.problem("cluster_writes", critical, "Run panda cluster join or panda cluster init. For a single server, remove cluster.peers, cluster.sentinel_listen and cluster.min_copies, and restart the node.",
 			"This node refuses writes until it is in a cluster")
 	}
 	if now.RemovedFiles > 0 {

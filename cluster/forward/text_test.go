@@ -107,3 +107,15 @@ func TestOverlongGetIsRefused(t *testing.T) {
 	c := r.connect(r.nodes[1].memcache)
 	c.expect(lines("set {c} 0 0 1", "v", "get"+strings.Repeat(" {c}", lineMax), "mn"), lines("STORED")+textLongLine+lines("MN"))
 }
+
+// The old dialect allows spaces before a command. Its local session would answer this get with one node's items.
+func TestLongIndentedGetWaitsForTheWholeLine(t *testing.T) {
+	s := &session{loop: &loop{cluster: &Cluster{env: Env{OldDialect: true}}}}
+	in := []byte("  get" + strings.Repeat(" {c}", 4<<10))
+	if r, ok := parseText(s, in); ok {
+		t.Errorf("the incomplete line is parsed with action %d", r.action)
+	}
+	if r, ok := parseText(s, append(in, "\r\n"...)); !ok || r.action != runAtOwners {
+		t.Errorf("the whole line is parsed with action %d, %v", r.action, ok)
+	}
+}
