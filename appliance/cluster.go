@@ -24,6 +24,7 @@ import (
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/memcache"
+	"github.com/pandabeardb/panda/wire/redis"
 )
 
 // clusterPart holds a node's cluster components. It is empty without cluster.listen.
@@ -41,6 +42,7 @@ type clusterPart struct {
 	confirmed       atomic.Uint64 // the barrier for replies that wait for all replicas
 	sentinelAddress atomic.Pointer[string]
 	counting        atomic.Pointer[memcache.Server] // supplies the request counts; nil: not serving yet
+	subscribers     atomic.Pointer[redis.Server]    // is told of new slot tables; nil: not serving Redis yet
 }
 
 // bodySlack is the room for a request's overhead around the largest item.
@@ -229,6 +231,9 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 		then := p.replica.Follow(s)
 		return func() {
 			then()
+			if server := p.subscribers.Load(); server != nil {
+				server.SlotsChanged()
+			}
 			n.redis.requestFunctionSync()
 			p.shards.Changed()
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/appliance/migration"
+	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
@@ -121,4 +122,17 @@ func TestImportIntoRedisCluster(t *testing.T) {
 		t.Errorf("a second database: %v", err)
 	}
 	wantReply(t, c, "$1\r\na", "get", "k1")
+}
+
+func TestShardSubscriberLearnsThatItsSlotHasMoved(t *testing.T) {
+	nodes := startRedisPair(t, "cluster-enabled yes")
+	channel, c := keyOf(nodes[1], "c"), dial(t, redisAddr(nodes[1]))
+	testenv.Await(t, "an open slot", func() bool { return nodes[1].replica.Owns(0, route.Slot([]byte(channel))) })
+	name := fmt.Sprintf("$%d\r\n%s\r\n", len(channel), channel)
+	exchange(t, c, "SSUBSCRIBE "+channel+"\r\n", "*3\r\n$10\r\nssubscribe\r\n"+name+":1\r\n")
+	if err := nodes[0].member.Drain(t.Context(), nodes[1].member.Self()); err != nil {
+		t.Fatal(err)
+	}
+	exchange(t, c, "", "*3\r\n$12\r\nsunsubscribe\r\n"+name+":0\r\n")
+	exchange(t, c, "PING\r\n", "+PONG\r\n")
 }

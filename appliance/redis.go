@@ -123,6 +123,7 @@ func (p *redisPart) open() error {
 		KeepFunctions:       p.keepFunctions,
 		KeepLibraryVersions: p.keepLibraryVersions,
 	})
+	p.node.subscribers.Store(p.server)
 	if err != nil {
 		return err
 	}

@@ -245,10 +245,8 @@ func reset(c *command.Call) {
 	s := of(c)
 	s.tx = nil
 	s.unwatch()
-	if w := s.worker; s.subs.any() && w.changeSubscriptions(s.unsubscribeAll) != nil { // RESET must be answered even while a script is busy
-		taken := w.lockMessages()
-		s.unsubscribeAll()
-		w.unlockMessages(taken)
+	if s.subs.any() {
+		s.worker.forceSubscriptions(s.unsubscribeAll) // RESET must be answered even while a script is busy
 	}
 	s.stopTracking()
 	s.stopMonitor()

@@ -70,6 +70,14 @@ func (w *worker) changeSubscriptions(change func()) (busy *scriptRun) {
 	return nil
 }
 
+// forceSubscriptions is like changeSubscriptions, but makes the change even while a script is busy.
+func (w *worker) forceSubscriptions(change func()) {
+	if w.changeSubscriptions(change) != nil {
+		defer w.unlockMessages(w.lockMessages())
+		change()
+	}
+}
+
 // lockMessages takes Server.messageOrder, and returns false if the worker already holds it. The caller must not lock
 // any more keys afterwards.
 func (w *worker) lockMessages() (taken bool) {

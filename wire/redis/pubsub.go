@@ -54,7 +54,9 @@ func addSubscriptions(s *session, c *command.Call, kind subscriptionKind) {
 				s.subs[kind] = map[string]struct{}{}
 			}
 			s.subs[kind][name] = struct{}{}
-			s.worker.server.hub.Subscribe(kind, name, s)
+			if s.worker.server.hub.Subscribe(kind, name, s); kind == shardSubscription {
+				s.checkShardChannel(a)
+			}
 		}
 		c.Push(3)
 		c.BulkString(subscribeWords[kind])

@@ -63,6 +63,9 @@ type session struct {
 	mail    []byte      // output that other clients wrote for this client; guarded by `mailing`
 	hasMail atomic.Bool // there is mail, and the loop has been woken; written under `mailing`
 
+	movedChannels    []string    // see movedchannels.go; guarded by `mailing`
+	hasMovedChannels atomic.Bool // written under `mailing`
+
 	fullSinceMS int64 // see conf.BufferLimit; guarded by `mailing`
 
 	seenMS  atomic.Int64             // the time of the last command
@@ -98,6 +101,9 @@ func (s *session) Feed(in []byte, out *wire.Out) (used int, next wire.Next) {
 	if s.denied {
 		w.call.Error(errProtected)
 		return len(in), wire.Close
+	}
+	if s.hasMovedChannels.Load() {
+		s.dropMovedChannels()
 	}
 	if s.hasMail.Load() {
 		s.takeMail()
@@ -238,6 +244,9 @@ func (s *session) Resume(out *wire.Out) wire.Next {
 	}
 	w.beginTurn(s, out)
 	defer w.endTurn(out)
+	if s.hasMovedChannels.Load() {
+		s.dropMovedChannels()
+	}
 	s.takeMail()
 	if s.syncing.Sends() || s.syncing.Follows() {
 		s.closing = s.closing || !s.feedReplica()
