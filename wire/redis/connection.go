@@ -250,8 +250,12 @@ func reset(c *command.Call) {
 	}
 	s.stopTracking()
 	s.stopMonitor()
+	from := len(c.Buf)
 	s.takeMail()
-	s.replies, s.db = repliesOn, 0
+	if s.keepPushed(from); s.replies != repliesSkipping { // CLIENT REPLY SKIP applies to RESET, too
+		s.replies = repliesOn
+	}
+	s.db = 0
 	s.worker.space.Select(0)
 	s.shown.name.Store(nil)
 	s.noEvict.Store(false)

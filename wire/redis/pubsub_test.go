@@ -29,3 +29,15 @@ func TestEmptyPatternGetsPatternMessages(t *testing.T) {
 	r.dial().call("publish", "", "x")
 	c.expectNext("pmessage")
 }
+
+func TestResetAfterClientReply(t *testing.T) {
+	for mode, want := range map[string][]string{"skip": {"+PONG"}, "off": {"+RESET", "+PONG"}} {
+		c := newRig(t).dial()
+		c.send("client", "reply", mode)
+		c.send("reset")
+		c.send("ping")
+		for _, reply := range want {
+			c.expectNext(reply)
+		}
+	}
+}
