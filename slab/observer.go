@@ -5,8 +5,8 @@ package slab
 // ReportEnds.
 type Observer interface {
 	// Written reports that a key is set, changed, touched or removed. The key is locked, and `name` is borrowed. The call
-	// runs on the goroutine of `loop`, unless that is NoLoop.
-	Written(loop int, slot uint16, name []byte)
+	// runs on the goroutine of `loop`, unless that is NoLoop. `db` is the internal database number.
+	Written(loop int, slot, db uint16, name []byte)
 	// Flushed reports a call of FlushAll or FlushCache.
 	Flushed()
 }
@@ -51,12 +51,12 @@ func (s *Store) reportWrite(o Observer, e *Effect) {
 	if loop == len(s.handles) {
 		loop = NoLoop
 	}
-	o.Written(loop, e.Slot, e.Item.Key())
+	o.Written(loop, e.Slot, e.Item.DB(), e.Item.Key())
 }
 
 func (s *Store) reportRestore(k *Key) {
 	if o := s.observer.Load(); o != nil && isObserved(k.DB) {
-		(*o).Written(NoLoop, k.Slot, k.Bytes)
+		(*o).Written(NoLoop, k.Slot, k.DB, k.Bytes)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 
 type observedWrites []string
 
-func (o *observedWrites) Written(loop int, _ uint16, name []byte) {
+func (o *observedWrites) Written(loop int, _, _ uint16, name []byte) {
 	*o = append(*o, fmt.Sprint(loop, " ", string(name)))
 }
 func (o *observedWrites) Flushed() { *o = append(*o, "flush") }

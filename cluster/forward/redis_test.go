@@ -183,3 +183,17 @@ func TestRedisWriteIsRetriedAfterFailover(t *testing.T) {
 	r.connect(r.nodes[1].proxy).expect(lines("INCR {c}"), lines(":1"))
 	r.connect(r.nodes[3].localRedis).expect(lines("GET {c}"), lines("$1", "1"))
 }
+
+func TestWatchOfAMissingKeySeesMemcacheWrites(t *testing.T) {
+	r := newRig(t)
+	for _, c := range []struct{ db, requests, replies, exec string }{
+		{"0", set("k", "v") + "delete k\r\n", stored + "DELETED\r\n", "*-1"},
+		{"1", set("k", "v") + "delete k\r\n", stored + "DELETED\r\n", "*0"},
+		{"0", "delete k\r\ntouch k 1\r\n" + set("other", "v"), "NOT_FOUND\r\nNOT_FOUND\r\n" + stored, "*0"},
+	} {
+		watcher := r.connect(r.nodes[1].localRedis)
+		watcher.expect(lines("SELECT "+c.db, "WATCH k"), redisOK+redisOK)
+		r.storeOf(1).expect(c.requests, c.replies)
+		watcher.expect(lines("MULTI", "EXEC"), lines("+OK", c.exec))
+	}
+}

@@ -6,19 +6,25 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// foreignWrites sends the invalidations for writes that no Redis command makes: those of memcache clients, of a restore
-// into a running node, and of other nodes. It is the store's slab.Observer while any client has tracking on. A command's
-// own changes go through worker.noteChanges instead, which knows the writer and can order and combine the messages.
+// foreignWrites handles the writes that no Redis command makes: those of memcache clients, of a restore into a running
+// node, and of other nodes. It is the store's slab.Observer while any client has tracking on or watches a missing key. A
+// command's own changes go through worker.noteChanges instead, which knows the writer and can order and combine the
+// messages.
 type foreignWrites struct {
-	server *Server
-	mu     sync.Mutex // orders the calls of SetObserver
+	server   *Server
+	mu       sync.Mutex // orders the calls of SetObserver
+	observes bool       // guarded by mu
 }
 
-// observe must follow each change to the number of tracking clients.
+// observe must follow each change to the number of tracking clients or of watched missing keys.
 func (x *foreignWrites) observe() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if srv := x.server; srv.tracking.Any() {
+	srv := x.server
+	if x.observes == (srv.tracking.Any() || srv.absences.Any()) {
+		return
+	}
+	if x.observes = !x.observes; x.observes {
 		srv.env.Store.SetObserver(x)
 	} else {
 		srv.env.Store.SetObserver(nil)
@@ -26,10 +32,13 @@ func (x *foreignWrites) observe() {
 }
 
 // Written implements slab.Observer. It queues the messages at once, so no client can have read the new value yet.
-func (x *foreignWrites) Written(loop int, slot uint16, name []byte) {
+func (x *foreignWrites) Written(loop int, slot, db uint16, name []byte) {
 	srv := x.server
 	// Whether the loop runs a command is not enough to know: a busy script lets the loop serve other clients.
 	if loop != slab.NoLoop && srv.workers[loop].space.Holds(slot) {
+		return
+	}
+	if srv.markKey(srv.absences, db, name); !srv.tracking.Any() {
 		return
 	}
 	readers, watches := srv.tracking.Changed(string(name))

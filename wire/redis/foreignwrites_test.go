@@ -48,6 +48,7 @@ func TestForeignWritesAreObservedOnlyForTracking(t *testing.T) {
 	r.resume()
 	stays.expectNext("invalidate")
 	stays.pipeline("reset")
+	leaves.pipeline("watch missing; multi; exec")
 	if n := testing.AllocsPerRun(100, func() { r.putDirectly(name) }); n != 0 {
 		t.Errorf("%v allocations while no client tracks keys", n)
 	}

@@ -162,7 +162,7 @@ func exec(c *command.Call) {
 		return
 	}
 	s.tx, s.watched = nil, nil
-	defer forgetWatched(watched)
+	defer w.server.forgetWatched(watched)
 	defer w.releaseTransaction(t)
 	if t.failed {
 		c.Error("EXECABORT Transaction discarded because of previous errors.")

@@ -21,22 +21,27 @@ func (srv *Server) newWatchMark(db uint16, name []byte, exists bool) *watchMark 
 	if exists {
 		m.list = srv.presences
 	}
-	m.list.Add(m, []waitKey{m.key}, nil)
+	if m.list.Add(m, []waitKey{m.key}, nil); !exists {
+		srv.foreignWrites.observe()
+	}
 	return m
 }
 
 // markWatched sets the marks for a command's changes. The changed keys are locked.
 func (srv *Server) markWatched(changes []object.Change) {
-	mark := func(list *keyWaiters[*watchMark], c *object.Change) {
-		if list.Any() {
-			for _, m := range list.Of(srv.clientDB(c.DB), c.Name) {
-				m.changed.Store(true)
-			}
+	for i := range changes {
+		c := &changes[i]
+		if srv.markKey(srv.absences, c.DB, c.Name); c.What&object.Retimed != 0 {
+			srv.markKey(srv.presences, c.DB, c.Name)
 		}
 	}
-	for i := range changes {
-		if mark(srv.absences, &changes[i]); changes[i].What&object.Retimed != 0 {
-			mark(srv.presences, &changes[i])
+}
+
+// markKey sets a locked key's marks in one list. `db` is the internal database number.
+func (srv *Server) markKey(list *keyWaiters[*watchMark], db uint16, name []byte) {
+	if list.Any() {
+		for _, m := range list.Of(srv.clientDB(db), name) {
+			m.changed.Store(true)
 		}
 	}
 }
@@ -70,12 +75,14 @@ func (w *worker) noteSwap(a, b uint16) {
 
 // unwatch forgets the keys of WATCH.
 func (s *session) unwatch() {
-	forgetWatched(s.watched)
+	s.worker.server.forgetWatched(s.watched)
 	s.watched = nil
 }
 
-func forgetWatched(watched []watchedKey) {
+func (srv *Server) forgetWatched(watched []watchedKey) {
 	for _, k := range watched {
-		k.mark.list.Remove(k.mark, []waitKey{k.mark.key}, nil)
+		if k.mark.list.Remove(k.mark, []waitKey{k.mark.key}, nil); k.mark.list == srv.absences {
+			srv.foreignWrites.observe()
+		}
 	}
 }
