@@ -350,3 +350,26 @@ func TestNothingIsSentAfterTheEnd(t *testing.T) {
 		t.Errorf("all %d bytes arrived after the connection was closed", got)
 	}
 }
+
+// A sender of release 1.0.0-rc1 notices the loss of a session with a WATCH only if the connection ends.
+func TestDedicatedConnectionEndsWithItsSession(t *testing.T) {
+	for _, c := range []struct {
+		name, text string
+		accepted   int // how many checks the node passes before it loses the slot
+		flags      uint8
+		alive      bool
+	}{
+		{"refused", "one\n", 0, flagMoved, true},
+		{"abandoned", "one\n", 1, flagMoved, false},
+		{"closed", "bye\n", 100, flagClosed, false},
+	} {
+		server := echoServer(new(int))
+		server.Owns = func(uint32, uint16) bool { c.accepted--; return c.accepted >= 0 }
+		r := request{length: uint32(len(c.text)), flags: flagDedicated}
+		in := append(r.append(slices.Clone(secretForTests)), c.text...)
+		out, alive := drive(server.Session(0, wire.Peer{}), in, len(in)-2)
+		if _, flags := replies(t, out); flags[0] != c.flags || alive != c.alive {
+			t.Errorf("%s: flags %v, alive %v", c.name, flags, alive)
+		}
+	}
+}

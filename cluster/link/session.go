@@ -81,6 +81,7 @@ type session struct {
 	current wire.Session // executes the request; nil: the request is skipped
 	left    int          // remaining bytes of the request
 	flags   uint8        // flags of the request's reply
+	dropped bool         // a dedicated connection's stream was ended by this node; see session.drop
 	waits   bool         // the connection is registered in Server.Waiting
 
 	mark      wire.Mark // start of the reply piece being built
@@ -191,9 +192,16 @@ func (s *session) abandonIfMoved() {
 	}
 	if a, ok := s.current.(Abandoner); !ok || a.Abandon() {
 		s.chain.refuse(&s.head)
-		s.end(s.head.stream)
+		s.drop()
 		s.flags |= flagMoved
 	}
+}
+
+// drop ends the current request's stream, although the sender has not asked for that. A dedicated connection is closed
+// after the reply. Otherwise the sender's next request would open a new session, and EXEC would run without its WATCH.
+func (s *session) drop() {
+	s.end(s.head.stream)
+	s.dropped = s.head.flags&flagDedicated != 0
 }
 
 // end closes a stream.
@@ -226,7 +234,7 @@ func (s *session) run(in []byte, out *wire.Out) (used int, next wire.Next) {
 func (s *session) after(next wire.Next, used, unused int, out *wire.Out) (int, wire.Next) {
 	switch next {
 	case wire.Close, wire.Cut:
-		s.end(s.head.stream)
+		s.drop()
 		s.flags |= flagClosed
 		s.left -= unused
 		used += unused
@@ -247,6 +255,9 @@ func (s *session) after(next wire.Next, used, unused int, out *wire.Out) (int, w
 	s.busy = false
 	if s.head.flags&flagLast != 0 {
 		s.end(s.head.stream)
+	}
+	if s.dropped {
+		return used, wire.Close
 	}
 	return used, wire.More
 }
@@ -333,7 +344,7 @@ func (s *session) cancelIfMoved() bool {
 	}
 	if p, ok := s.current.(Postponer); ok && p.Withdraw() != nil {
 		s.chain.refuse(r)
-		s.end(r.stream) // discards a transaction that has begun
+		s.drop() // discards a transaction that has begun
 		return true
 	}
 	w, ok := s.current.(Waiter)
