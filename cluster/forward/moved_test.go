@@ -164,7 +164,6 @@ func TestPausedGetOnLinkFollowsItsSlot(t *testing.T) {
 	for _, c := range []struct{ verb, replies string }{
 		{"get", value("{a}", "new") + end},
 		{"gat 100", value("{a}", "new") + end},
-		{"gat -1", value("{a}big", wholeTurn) + "SERVER_ERROR the key has moved to another node\r\n"}, // a retry would miss {a}big
 	} {
 		t.Run(c.verb, func(t *testing.T) {
 			r := newRig(t)
@@ -174,6 +173,45 @@ func TestPausedGetOnLinkFollowsItsSlot(t *testing.T) {
 			r.connect(r.nodes[1].memcache).expect(c.verb+" {a}big {a}\r\n", c.replies)
 			r.storeOf(3).expect("mg {a} v t\r\n", "VA 3 t-1\r\nold\r\n")
 		})
+	}
+}
+
+func TestExpiringGatFollowsItsSlot(t *testing.T) {
+	r := newRig(t)
+	r.storeOf(3).expect(set("{a}big", "1")+set("{a}", "old"), stored+stored)
+	r.storeOf(2).expect(set("{a}", "new"), stored)
+	r.afterCheck(3, 1, func() { r.move("{a}", 2) })
+	r.connect(r.nodes[1].memcache).expect("gat -1 {a}big {a}\r\n", value("{a}big", "1")+value("{a}", "new")+end)
+	r.storeOf(3).expect("mg {a} v t\r\n", "VA 3 t-1\r\nold\r\n")
+}
+
+type wakeSignal chan struct{}
+
+func (w wakeSignal) Wake(int) { close(w) }
+
+// Release 1.0.0-rc1 forwards all keys of such a gat in one request. A retry would miss {a}big.
+func TestPausedExpiringGatOfAnOlderNodeFails(t *testing.T) {
+	r := newRig(t)
+	r.storeOf(3).expect(set("{a}big", wholeTurn)+set("{a}", "old"), stored+stored)
+	r.afterCheck(3, 2, func() { r.move("{a}", 2) })
+	c, answered := link.NewClient(func(ctx context.Context) (net.Conn, error) { return r.dialNode(ctx, 3) }), make(wakeSignal)
+	defer c.Close()
+	call := link.Call{Batch: &link.Batch{Waker: answered}}
+	c.Send(&call, link.Target{Epoch: 1, Slot: route.Slot([]byte("{a}")), Many: true}, []byte("gat -1 {a}big {a}\r\n"))
+	c.Flush()
+	if <-answered; string(call.Reply) != value("{a}big", wholeTurn)+"SERVER_ERROR the key has moved to another node\r\n" {
+		t.Errorf("the reply ends with %q", call.Reply[max(0, len(call.Reply)-60):])
+	}
+	r.storeOf(3).expect("mg {a} v t\r\n", "VA 3 t-1\r\nold\r\n")
+}
+
+func TestExpiringGatIgnoresOtherSlots(t *testing.T) {
+	for _, verb := range []string{"gat -1", "gat 1000000000"} {
+		r := newRig(t)
+		r.storeOf(3).expect(set("{a}big", wholeTurn)+set("{a}", "old"), stored+stored)
+		r.afterCheck(3, 2, func() { r.move("{c}", 1) })
+		r.connect(r.nodes[1].memcache).expect(verb+" {a}big {a}miss {a}\r\n", value("{a}big", wholeTurn)+value("{a}", "old")+end)
+		r.storeOf(3).expect("get {a}big {a}\r\n", end)
 	}
 }
 

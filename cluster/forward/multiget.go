@@ -81,8 +81,14 @@ func (s *session) sendMultiGet(table *route.Table, r *request, out *wire.Out) {
 			s.runLocally(&p.localOut, p.text)
 			continue
 		}
-		p.target.Many = p.total > 1
-		s.sendPart(p, p.node)
+		if p.target.Many = p.total > 1; !p.target.Many || !r.expires {
+			s.sendPart(p, p.node)
+			continue
+		}
+		s.split(p) // any new table interrupts a request with several keys, and this one could not run again
+		for _, q := range p.singles {
+			s.sendPart(q, p.node)
+		}
 	}
 }
 

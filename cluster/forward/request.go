@@ -27,6 +27,7 @@ type request struct {
 	verb     []byte // for runAtOwners: the command up to the first key
 	list     []byte // for runAtOwners: the keys
 	reads    bool   // the request changes nothing
+	expires  bool   // a gat that may expire its keys at once
 	quiet    bool   // noreply
 	headOnly bool   // only the request's head is sent
 	tooLong  bool   // the line exceeds lineMax

@@ -9,6 +9,9 @@ import (
 // lineMax is the maximum length of a get command's line. netio buffers at most twice that.
 const lineMax = 512 << 10
 
+// relativeMaxSeconds is the largest relative exptime. A larger one is a Unix time, which may have passed.
+const relativeMaxSeconds = 60 * 60 * 24 * 30
+
 // parseText finds the end and the keys of a request in memcached's text protocol.
 func parseText(s *session, in []byte) (r request, ok bool) {
 	line, n := ascii.Line(in)
@@ -37,6 +40,8 @@ func parseText(s *session, in []byte) (r request, ok bool) {
 		}
 	case "gat", "gats":
 		exptime, list := ascii.Key(rest)
+		seconds, ok := ascii.New.Int32(exptime)
+		r.expires = !ok || seconds < 0 || seconds > relativeMaxSeconds
 		r.takeKeys(line, line[:cap(line)-cap(exptime)+len(exptime)], list)
 	case "set", "add", "replace", "append", "prepend", "cas":
 		s.value(&r, rest, 4)
