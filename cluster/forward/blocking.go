@@ -222,7 +222,7 @@ func (s *redisSession) relayWatch(table *route.Table, row *command.Spec, args []
 
 // beginQueue handles MULTI. The transaction's keys must be in the slot of the watched keys.
 func (r *relay) beginQueue(table *route.Table) {
-	r.queue, r.queued, r.node, r.local = nil, 0, 0, false
+	r.queue, r.scripts, r.queued, r.node, r.local = nil, nil, 0, 0, false
 	if r.watch.count > 0 && table != nil {
 		r.node, r.slot = table.Owner(r.watch.slot), r.watch.slot
 	}

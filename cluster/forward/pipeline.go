@@ -49,6 +49,7 @@ type part struct {
 	skip  int       // number of lines to skip before the reply
 	once  bool      // the request is never retried; if it was not executed, the client gets the reply of an aborted EXEC
 	multiGet
+	scripts  []script        // the scripts that the request names
 	watch    *watch          // set if the request is a WATCH
 	blocking *blockedCommand // set if the request is a blocking command
 	node     route.NodeID    // for mergeKeys and mergeScan: only the keys that part.table assigns to this node ID are returned
@@ -131,7 +132,8 @@ func (l *loop) recycleTurn(t *turn) {
 		if cap(p.text) > textKept {
 			p.text = nil
 		}
-		*p = part{call: p.call, localOut: p.localOut, text: p.text[:0], multiGet: multiGet{order: p.order[:0]}}
+		clear(p.scripts)
+		*p = part{call: p.call, localOut: p.localOut, text: p.text[:0], scripts: p.scripts[:0], multiGet: multiGet{order: p.order[:0]}}
 		l.parts = append(l.parts, p)
 	}
 	clear(t.parts)
@@ -152,6 +154,7 @@ func (t *turn) drop() {
 
 // sendPart sends a part's request to its node. A turn's requests for one node form a chain; see package link.
 func (s *session) sendPart(p *part, node route.NodeID) {
+	s.loadScripts(p, node)
 	var c *link.Client
 	if s.turn.dedicated {
 		c = s.dedicatedClient(p, node)
@@ -167,6 +170,13 @@ func (s *session) sendPart(p *part, node route.NodeID) {
 	}
 }
 
+// sendBefore sends a Redis request to the remote session that is about to run a part. The reply is ignored.
+func (s *session) sendBefore(p *part, node route.NodeID, args ...[]byte) {
+	q := &part{target: p.target, once: p.once, text: appendRequest(nil, args...)}
+	q.target.Anywhere, q.call.Batch = true, &s.turn.batch
+	s.sendPart(q, node)
+}
+
 // retryEvery is the minimum interval between retries, in ms, while two nodes disagree about a slot's owner.
 const retryEvery = 10
 
@@ -178,6 +188,9 @@ const silentMS = 500
 // whether any request is in flight or will be retried.
 func (s *session) retryTurn(nowMS int64) (waits bool) {
 	t, table := s.turn, s.loop.cluster.env.Router.Load()
+	if slices.ContainsFunc(t.parts, (*part).mayLackScripts) {
+		s.loop.scripts = sentScripts{}
+	}
 	if nowMS-t.askedMS > silentMS && (t.dedicated || !t.late) { // the failure was detected only now
 		t.sinceMS, t.late = nowMS, true
 	}
@@ -284,7 +297,6 @@ func (t *turn) write(out *wire.Out) {
 		switch {
 		case broken:
 			p.localOut.Drop()
-		case p.redis && p.mute:
 		case p.redis:
 			if p.merge != mergeNone || i >= joined {
 				joined = i + max(p.partCount, 1)

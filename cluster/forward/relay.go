@@ -43,6 +43,7 @@ var splitCommands = map[string]mergeKind{"mget": mergeArray, "del": mergeSum, "u
 type relay struct {
 	*session // embedded to provide the field `turn`
 	queue    []byte
+	scripts  []script     // those that the queued requests name
 	queued   int          // requests since MULTI
 	node     route.NodeID // owner of the queued requests' keys; 0: no keys so far
 	slot     uint16
@@ -114,9 +115,8 @@ func (s *redisSession) tryRelay(row *command.Spec, args [][]byte, out *wire.Out)
 		s.relay.sendPart(p, owner)
 		return true
 	}
-	s.shareScript(table, row, args, owner, out)
 	p := s.relayPart(table, row, slot, out)
-	p.text = s.appendForwarded(p.text, row, args)
+	p.text, p.scripts = s.appendForwarded(p.text, row, args), s.appendScript(p.scripts, row, args)
 	s.relay.sendPart(p, owner)
 	return true
 }
@@ -266,9 +266,7 @@ func (s *redisSession) relayQueued(table *route.Table, row *command.Spec, args [
 			r.node, r.slot = table.Owner(slot), slot
 		}
 	}
-	if r.node != 0 && s.shareScript(table, row, args, r.node, out) {
-		return false // the request is processed again once the owner has the script
-	}
+	r.scripts = s.appendScript(r.scripts, row, args)
 	s.localSession.NoteRelayed(row, args) // only EXEC decides where the transaction runs
 	r.local = r.local || len(s.keys) == 0 && !isPortable(row)
 	r.queue, r.queued = s.appendForwarded(r.queue, row, args), r.queued+1
@@ -315,6 +313,7 @@ func (s *redisSession) execPart(table *route.Table, out *wire.Out) *part {
 	s.localSession.DiscardTransaction()
 	p := s.relayPart(table, nil, r.slot, out)
 	p.reads, p.merge, p.partCount, p.skip = false, mergeSkip, 1, r.queued+1
+	p.scripts = append(p.scripts, r.scripts...)
 	p.text = append(append(appendRequest(p.text, []byte("MULTI")), r.queue...), "*1\r\n$4\r\nEXEC\r\n"...)
 	return p
 }

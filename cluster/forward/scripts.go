@@ -3,14 +3,14 @@ package forward
 import (
 	"crypto/sha1"
 
+	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
-	"github.com/pandabeardb/panda/wire"
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
 // Once a client has run a script or found it with SCRIPT EXISTS, it expects EVALSHA to work for every key. The client
 // cannot recover from NOSCRIPT inside a transaction. The client's node therefore caches each script, and loads it into
-// a key's owner before the first EVALSHA there.
+// a key's owner before the first EVALSHA there, including one that is retried after its slot has moved.
 
 // sentScripts is the set of scripts that a loop has loaded into other nodes. The set is valid until a script flush or
 // the next epoch. Every restart of a node begins a new epoch.
@@ -35,24 +35,38 @@ func (x *sentScripts) add(script sentScript, epoch uint64, flushes int64) bool {
 	return !sent
 }
 
-// shareScript loads a request's script into the owner, if necessary. It reports whether it sent the script. If so, the
-// turn has an extra part that produces no reply.
-func (s *redisSession) shareScript(table *route.Table, row *command.Spec, args [][]byte, owner route.NodeID, out *wire.Out) bool {
+// A script is a cached script that a forwarded request names.
+type script struct {
+	sha     [2 * sha1.Size]byte
+	text    string
+	flushes int64 // of the cache, when the script was found
+}
+
+// appendScript appends the script that an EVALSHA needs, if this node has it. It caches the script of an EVAL.
+func (s *redisSession) appendScript(list []script, row *command.Spec, args [][]byte) []script {
 	switch row.Name {
 	case "eval", "eval_ro":
 		s.localSession.CacheScript(args[1])
 	case "evalsha", "evalsha_ro":
-		text, flushes, ok := s.localSession.FindScript(args[1])
-		script := sentScript{node: owner}
-		copy(script.sha[:], args[1])
-		if !ok || owner == s.cluster.env.Self() || !s.relay.loop.scripts.add(script, table.Epoch, flushes) {
-			return false
+		if text, flushes, ok := s.localSession.FindScript(args[1]); ok {
+			found := script{text: text, flushes: flushes}
+			copy(found.sha[:], args[1])
+			list = append(list, found)
 		}
-		p := s.relayPart(table, nil, 0, out)
-		p.target.Anywhere, p.mute = true, true
-		p.text = appendRequest(p.text, []byte("SCRIPT"), []byte("LOAD"), []byte(text))
-		s.relay.sendPart(p, owner)
-		return true
 	}
-	return false
+	return list
+}
+
+// loadScripts precedes a part's request with the scripts that its node may lack.
+func (s *session) loadScripts(p *part, node route.NodeID) {
+	for _, x := range p.scripts {
+		if node != s.loop.cluster.env.Self() && s.loop.scripts.add(sentScript{node, x.sha}, uint64(p.target.Epoch), x.flushes) {
+			s.sendBefore(p, node, []byte("SCRIPT"), []byte("LOAD"), []byte(x.text))
+		}
+	}
+}
+
+// mayLackScripts reports whether the scripts that were sent before a part's request may not have arrived.
+func (p *part) mayLackScripts() bool {
+	return len(p.scripts) > 0 && (p.call.State == link.Unsent || p.call.State == link.Failed)
 }

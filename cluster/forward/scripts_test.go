@@ -1,0 +1,36 @@
+package forward
+
+import "testing"
+
+func TestScriptReachesTheNodeThatRunsIt(t *testing.T) {
+	const sha = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db"
+	const evalsha = "EVALSHA " + sha + " 1 {a}"
+	transaction, executed := lines("MULTI", evalsha, "EXEC"), lines("+OK", "+QUEUED", "*1", ":1")
+	movesFirst := func(r *rig, _ *client) {
+		refuses := func() bool { r.move("{a}", 2); return true }
+		r.nodes[3].refuses.Store(&refuses)
+	}
+	for _, c := range []struct {
+		name              string
+		before            func(*rig, *client)
+		requests, replies string
+	}{
+		{"retried", movesFirst, lines(evalsha), lines(":1")},
+		{"retried transaction", movesFirst, transaction, executed},
+		{"broken link", func(r *rig, _ *client) { r.breakNextLink(3) }, lines("EVALSHA_RO " + sha + " 1 {a}"), lines(":1")},
+		{"watched", func(_ *rig, c *client) { c.expect(lines("WATCH {a}"), redisOK) }, transaction, executed},
+		{"moved before EXEC", func(r *rig, c *client) {
+			c.expect(lines("MULTI", evalsha), lines("+OK", "+QUEUED"))
+			r.move("{a}", 2)
+		}, lines("EXEC"), lines("*1", ":1")},
+		{"queued before any key", func(*rig, *client) {}, lines("MULTI", "EVALSHA "+sha+" 0", "EXISTS {a}", "EXEC"), lines("+OK", "+QUEUED", "+QUEUED", "*2", ":1", ":0")},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := newRig(t)
+			client := r.connect(r.nodes[1].proxy)
+			client.expect(lines(`EVAL "return 1" 0`), lines(":1"))
+			c.before(r, client)
+			client.expect(c.requests, c.replies)
+		})
+	}
+}
