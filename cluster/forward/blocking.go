@@ -34,15 +34,21 @@ const dedicatedStream = 1
 // The method `blocks` reports whether the turn consists of a blocking command.
 func (t *turn) blocks() bool { return t.dedicated && t.parts[0].blocking != nil }
 
+var helloVersions = [...][]byte{Redis2: []byte("2"), Redis3: []byte("3")}
+
 // dedicatedClient returns the connection for a part that needs its own remote session.
 func (s *session) dedicatedClient(p *part, node route.NodeID) *link.Client {
 	d := &s.dedicated[0]
 	if p.watch != nil || p.once {
 		d = &s.dedicated[watchLink]
 	}
-	if c := d.client; c != nil && (p.once || d.node == node && d.protocol == p.target.Protocol && !c.Ended()) {
+	if c := d.client; c != nil && (p.once || d.node == node && (p.watch != nil || d.protocol == p.target.Protocol) && !c.Ended()) {
 		if p.watch != nil {
 			p.watch.away = c
+		}
+		if d.protocol != p.target.Protocol { // a new session would lack the watches
+			d.protocol = p.target.Protocol
+			s.sendBefore(p, node, []byte("HELLO"), helloVersions[Protocol(d.protocol)])
 		}
 		return c
 	}
@@ -250,7 +256,7 @@ func (s *redisSession) execWatched(table *route.Table, out *wire.Out) (done, kno
 	p := s.execPart(table, out)
 	p.once, p.target.Stream, r.turn.dedicated = true, dedicatedStream, true
 	d := &r.dedicated[watchLink]
-	if w.lost || w.away == nil || w.away != d.client || d.protocol != p.target.Protocol {
+	if w.lost || w.away == nil || w.away != d.client {
 		r.closeDedicated(d) // its remote session may still watch keys
 		p.call.State = link.Unsent
 		return true, true

@@ -197,3 +197,15 @@ func TestWatchOfAMissingKeySeesMemcacheWrites(t *testing.T) {
 		watcher.expect(lines("MULTI", "EXEC"), lines("+OK", c.exec))
 	}
 }
+
+func TestWatchSurvivesAChangeOfProtocol(t *testing.T) {
+	r := newRig(t)
+	c, owner := r.connect(r.nodes[1].proxy), r.connect(r.nodes[2].localRedis)
+	hello := func(version string) string { return lines("CLIENT REPLY SKIP", "HELLO "+version) }
+	transaction, queued := lines("MULTI", "GET {c}miss", "EXEC"), lines("+OK", "+QUEUED")
+	c.expect(lines("WATCH {c}")+hello("3")+transaction, redisOK+queued+lines("*1", "_"))
+	c.expect(lines("WATCH {c}")+hello("2")+lines("WATCH {c}2")+transaction, redisOK+redisOK+queued+lines("*1", "$-1"))
+	c.expect(lines("WATCH {c}"), redisOK)
+	owner.expect(lines("SET {c} 1"), redisOK)
+	c.expect(hello("3")+lines("WATCH {c}2")+transaction, redisOK+queued+lines("_"))
+}
