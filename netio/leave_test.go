@@ -49,8 +49,9 @@ func timeLimit(t *testing.T) context.Context {
 	return ctx
 }
 
-// converse repeatedly connects, sends a request and reads the reply, until `done` is set. Any failure is an error.
-func converse(network, addr string, done *atomic.Bool) (n int, err error) {
+// converse repeatedly connects, sends a request and reads the reply, until `done` is set. Any failure is an error. It
+// calls `answered` after each reply.
+func converse(network, addr string, done *atomic.Bool, answered func()) (n int, err error) {
 	for ; !done.Load(); n++ {
 		c, err := net.Dial(network, addr)
 		if err != nil {
@@ -66,6 +67,7 @@ func converse(network, addr string, done *atomic.Bool) (n int, err error) {
 			return n, fmt.Errorf("asked %q, got %q: %w", question, reply, err)
 		}
 		_ = c.Close()
+		answered()
 	}
 	return n, nil
 }
@@ -88,18 +90,22 @@ func TestLeaveRefusesNoConnection(t *testing.T) {
 		t.Fatal(err)
 	}
 	var done atomic.Bool
-	var clients sync.WaitGroup
+	var clients, starting sync.WaitGroup
 	for i := range 6 {
 		network, address := "tcp", addr.String()
 		if i%3 == 0 {
 			network, address = "unix", path
 		}
+		starting.Add(1)
 		clients.Go(func() {
-			if n, err := converse(network, address, &done); err != nil || n == 0 {
+			started := sync.OnceFunc(starting.Done)
+			defer started()
+			if n, err := converse(network, address, &done, started); err != nil || n == 0 {
 				t.Errorf("%s: after %d conversations: %v", network, n, err)
 			}
 		})
 	}
+	starting.Wait()
 	for range 3 {
 		next := successor(t, s)
 		if err := s.Leave(timeLimit(t)); err != nil {

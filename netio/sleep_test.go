@@ -161,10 +161,10 @@ func TestResumeOneOfAServer(t *testing.T) {
 	})
 	c, d := dial(t, "tcp", addr), dial(t, "tcp", addr)
 	expect(t, c, "a\n")
-	expect(t, d, "b\n")
+	send(t, d, "b\nsleep 0\n")
+	expectBytes(t, d, "b\n") // the session is now asleep
 	start := time.Now()
 	send(t, c, "sleep 20\n")
-	send(t, d, "sleep 0\n")
 	expectBytes(t, c, "timeout\n")
 	if took := time.Since(start); took < 19*time.Millisecond { // the loop's clock truncates to milliseconds
 		t.Errorf("resumed after %v", took)
@@ -172,7 +172,7 @@ func TestResumeOneOfAServer(t *testing.T) {
 	sessions[1].killed.Store(true)
 	s.Nudge(0, int(fds[1].Load()))
 	expectBytes(t, d, "")
-	wantInt(t, "connections", connections(s), 1)
+	testenv.Await(t, "one connection to remain", func() bool { return connections(s) == 1 })
 	c.Close()
 	testenv.Await(t, "closed", func() bool { return connections(s) == 0 })
 	_ = s.Stop(t.Context())

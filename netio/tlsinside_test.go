@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire"
 )
 
@@ -72,21 +73,33 @@ func dialStalling(t *testing.T, s *Server, addr, text string, n int) net.Conn {
 }
 
 func TestTLSHandshakeTimeout(t *testing.T) {
-	s, addr := shaking(t, Config{}, Limits{}, func(h *handshakes) { h.timeout = 50 * time.Millisecond })
-	c, err := net.Dial("tcp", addr)
-	if err == nil {
-		_, err = c.Write([]byte{22, 3, 1})
+	wantClosed := func(s *Server, c net.Conn, failures int64) {
+		t.Helper()
+		if _, err := io.ReadAll(c); err != nil {
+			t.Error(err)
+		}
+		if n := s.Transport().TLSHandshakeErrors; n != failures {
+			t.Errorf("%d errors, want %d", n, failures)
+		}
 	}
+	s, addr := shaking(t, Config{}, Limits{}, func(h *handshakes) { h.timeout = 50 * time.Millisecond })
+	silent, err := net.Dial("tcp", addr)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer c.Close()
-	if _, err := io.ReadAll(c); err != nil {
-		t.Error(err)
-	}
-	if n := s.Transport().TLSHandshakeErrors; n != 1 {
-		t.Errorf("%d errors", n)
-	}
+	defer silent.Close()
+	wantClosed(s, silent, 0)
+
+	// A timeout is an error only if the server has read something, so this deadline must not pass before that read.
+	s, addr = shaking(t, Config{}, Limits{}, func(h *handshakes) { h.timeout = time.Hour })
+	stalled := dialStalling(t, s, addr, "\x16\x03\x01", 1)
+	testenv.Await(t, "the server to read", func() bool {
+		s.handshakes.mu.Lock()
+		defer s.handshakes.mu.Unlock()
+		first := s.handshakes.waiting.Front()
+		return first != nil && first.Value.(*handshake).heard && first.Value.(*handshake).file.SetDeadline(time.Now()) == nil
+	})
+	wantClosed(s, stalled, 1)
 }
 
 // TestTLSLongestWaitIsCut checks that a handshake over the limit aborts the oldest one.
