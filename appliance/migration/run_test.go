@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"reflect"
@@ -82,7 +83,8 @@ func TestFollow(t *testing.T) {
 				t.Fatal(<-ended)
 			}
 			change(r.sourceClient, i)
-			if i == 300 {
+			if i == 300 { // a connection that breaks during the dump would fail the import
+				testenv.Await(t, "the end of the dump", func() bool { return p.Following.Load() || len(ended) > 0 })
 				r.sourceClient.Call("CLIENT", "KILL", "TYPE", "replica")
 			}
 		}
@@ -99,9 +101,36 @@ func TestFollow(t *testing.T) {
 	}
 }
 
+// cutAfter returns a proxy that closes each connection when the server has sent the given number of bytes on it.
+func cutAfter(t *testing.T, server Endpoint, bytes int64) Endpoint {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	forward := func(client net.Conn) {
+		defer client.Close()
+		c, err := net.Dial(server.Network, server.Address)
+		if err != nil {
+			return
+		}
+		go func() { // ends with the client's connection
+			defer c.Close()
+			io.Copy(c, client)
+		}()
+		io.CopyN(client, c, bytes)
+	}
+	go func() { // ends with the listener
+		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
+			go forward(client)
+		}
+	}()
+	return Endpoint{Network: "tcp", Address: l.Addr().String()}
+}
+
 // TestDumpThatBreaks checks that a replica keeps its data until it has received its master's whole dump.
 func TestDumpThatBreaks(t *testing.T) {
-	r := newRig(t, "--repl-diskless-sync", "yes", "--rdb-key-save-delay", "5000")
+	r := newRig(t, "--repl-diskless-sync", "yes")
 	value := make([]byte, 50<<10)
 	for i := range 100 {
 		rand.Read(value)
@@ -109,16 +138,9 @@ func TestDumpThatBreaks(t *testing.T) {
 	}
 	r.targetIs.Call("SET", "own", "data")
 	c := r.config(t)
-	c.Replace = true
-	ended := make(chan error, 1)
-	go func() { ended <- Run(context.Background(), c, &Progress{}) }()
-	for sent := 0; sent < 1<<20; {
-		_, text, _ := strings.Cut(string(r.sourceClient.Call("INFO", "stats")), "total_net_repl_output_bytes:")
-		fmt.Sscan(text, &sent)
-	}
-	r.sourceClient.Call("CLIENT", "KILL", "TYPE", "replica")
-	if err := <-ended; err == nil {
-		t.Error("no error")
+	c.Source, c.Replace = cutAfter(t, c.Source, 1<<20), true
+	if err := Run(t.Context(), c, &Progress{}); !errors.Is(err, io.ErrUnexpectedEOF) {
+		t.Errorf("got %v, want the error for a truncated dump", err)
 	}
 	if got := string(r.targetIs.Call("GET", "own")); got != "$4\r\ndata\r\n" {
 		t.Errorf("the target's own key has the value %q", got)
