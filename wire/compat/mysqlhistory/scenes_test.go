@@ -62,7 +62,7 @@ var scenes = []struct{ name, steps string }{
 	{"the first of two waiters blocks again on another row", "A update t set v=0 where id=10; A savepoint s; A insert into t values (5, 0, 0); B select * from t for update; C select * from t where id=5 for update; A rollback to s; A commit"},
 	{"a savepoint keeps locks", "A savepoint s; A update t set v=0 where id=10; A rollback to s; B update t set v=1 where id=10; A commit; B commit; C select * from t"},
 	{"an insert is rolled back to a savepoint", "A savepoint s; A insert into u values (5, 5); A rollback to s; B insert into u values (5, 6); A commit; B commit; C select * from u"},
-	{"a lock wait timeout", "B set innodb_lock_wait_timeout=1; B insert into t values (40, 4, 4); A update t set v=0 where id=10; B update t set v=1 where id=10; B sleep; B select * from t where id >= 30; B commit; A commit"},
+	{"a lock wait timeout", "B set innodb_lock_wait_timeout=1; B insert into t values (40, 4, 4); A update t set v=0 where id=10; B (times out) update t set v=1 where id=10; B select * from t where id >= 30; B commit; A commit"},
 	{"insert from a select", "A insert into u select id, k from t force index (k) where k > 1; B update t set v=0 where id=20; B insert into t values (40, 4, 4); A commit; B commit; C select * from u"},
 	{"a snapshot", "A commit; A start transaction with consistent snapshot; B update t set v=0 where id=10; B commit; A select v from t where id=10; A commit; A select v from t where id=10"},
 	{"delete and insert again", "A delete from t where id=20; A insert into t values (20, 5, 5); B select * from t; B select * from t where k=5 lock in share mode; A commit; B commit; C select * from t"},
@@ -89,8 +89,8 @@ var scenes = []struct{ name, steps string }{
 	{"a cascade in a self-referencing table", "A create table n (id int primary key, up int, foreign key (up) references n (id) on delete cascade) engine=innodb; A insert into n values (1, null), (2, 1), (3, 2), (4, null); A delete from n where id < 4; A select row_count(); A select * from n"},
 	{"a handler catches the insert of an orphan", related + "A create procedure g() begin declare exit handler for sqlexception begin rollback;select 'caught';end;start transaction;insert into c values (5, 1);insert into c values (6, 99);commit;end; A call g(); A select * from c; A commit; B select * from c"},
 	{"a handler catches the delete of a referenced row", "A create table p (id int primary key) engine=innodb; A create table c (p int, foreign key (p) references p (id)) engine=innodb; A insert into p values (1); A insert into c values (1); A create procedure g() begin declare continue handler for 1451 select 'caught';delete from p;select 1;end; A call g(); A commit; B select * from p"},
-	{"a handler for a lock wait timeout", "A create procedure g() begin declare continue handler for 1205 select 'caught';update t set v=1 where id=10;end; A set innodb_lock_wait_timeout=1; A begin; A update t set v=9 where id=20; B update t set v=0 where id=10; A call g(); A sleep; A commit; B commit; C select * from t"},
-	{"a function's handler for a lock wait timeout", "A create function f() returns int begin declare continue handler for sqlexception return 7;update t set v=1 where id=10;return 8;end; A set innodb_lock_wait_timeout=1; B update t set v=0 where id=10; A select f(); A sleep; A commit; B commit; C select * from t"},
+	{"a handler for a lock wait timeout", "A create procedure g() begin declare continue handler for 1205 select 'caught';update t set v=1 where id=10;end; A set innodb_lock_wait_timeout=1; A begin; A update t set v=9 where id=20; B update t set v=0 where id=10; A (times out) call g(); A commit; B commit; C select * from t"},
+	{"a function's handler for a lock wait timeout", "A create function f() returns int begin declare continue handler for sqlexception return 7;update t set v=1 where id=10;return 8;end; A set innodb_lock_wait_timeout=1; B update t set v=0 where id=10; A (times out) select f(); A commit; B commit; C select * from t"},
 	{"an update during a MyISAM read", report + "C update m set v=1; A commit; A select * from m"},
 	{"an insert during a MyISAM read", report + "C insert into m values (20, 0); C select * from m; A commit"},
 	{"an insert during a read of a MyISAM table with deleted rows", "A create table m (id int, v int) engine=myisam; A insert into m values (5, 0), (10, 0), (30, 0); A delete from m where id=5; A begin; " + blockedReader + "C insert into m values (20, 0); A commit"},
@@ -252,8 +252,8 @@ func TestEitherWaiterMayBeTheVictim(t *testing.T) {
 	}
 }
 
-// playScene returns what happened at each step, and whether two sessions have waited at once. The step "sleep" waits for
-// the session's lock wait timeout.
+// playScene returns what happened at each step, and whether two sessions have waited at once. A statement that is marked
+// "(times out)" runs until it ends.
 func playScene(g *stage, level, steps string) (_ string, raced bool) {
 	g.disconnect()
 	g.must("drop database if exists scene; create database scene; use scene;" +
@@ -264,9 +264,9 @@ func playScene(g *stage, level, steps string) (_ string, raced bool) {
 	for _, text := range strings.Split(steps+"; A commit; B commit; C commit; A commit; B commit; C commit; A select * from t", "; ") {
 		s := step{int(text[0] - 'A'), text[2:]}
 		var got outcome
-		switch {
-		case s.text == "sleep":
-			got = g.await(s.session)
+		switch statement, timesOut := strings.CutPrefix(s.text, "(times out) "); {
+		case timesOut:
+			got = g.runToTimeout(step{s.session, statement})
 		case !g.busy[s.session]:
 			got = g.run(s)
 		}

@@ -136,6 +136,20 @@ func (g *stage) run(s step) outcome {
 	return g.settle(outcome{})
 }
 
+// runToTimeout runs a statement that waits for a lock until its timeout of one second. On a busy machine, the wait can
+// be over before settle sees it, so the statement's duration shows whether it has waited.
+func (g *stage) runToTimeout(s step) outcome {
+	began := time.Now()
+	got := g.run(s)
+	if g.busy[s.session] {
+		got = g.await(s.session)
+	}
+	if time.Since(began) < time.Second {
+		g.t.Errorf("%s: %s before the timeout", s.text, got[s.session])
+	}
+	return got
+}
+
 // await is like run, but sends no statement. It is for a session whose wait is about to time out or has been killed.
 func (g *stage) await(session int) (got outcome) {
 	for g.busy[session] {

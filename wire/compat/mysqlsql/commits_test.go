@@ -44,6 +44,7 @@ func TestProcessors(t *testing.T) {
 	s := mysqld.StartPanda(t, mysqld.NewDir(t))
 	s.Must("select sleep(0.1)")
 	log := s.Log()
+	log = log[:strings.LastIndex(log, "\n")+1] // the runtime writes each line in many pieces
 	last := log[max(strings.LastIndex(log, "gomaxprocs="), 0):]
 	if want := fmt.Sprintf("gomaxprocs=%d ", runtime.GOMAXPROCS(0)); !strings.HasPrefix(last, want) {
 		t.Errorf("have %.20s, want %s", last, want)

@@ -54,6 +54,7 @@ func TestKills(t *testing.T) {
 		for _, p := range all {
 			group.Go(func() { p.pay(t, s) })
 		}
+		testenv.Await(t, "a new payment", func() bool { return len(s.Query(fmt.Sprintf("select 1 from b.payments limit %d, 1", total))) > 0 })
 		<-time.After(time.Duration(50+r.IntN(400)) * time.Millisecond) // kill at a random moment
 		s.Kill()
 		group.Wait()
