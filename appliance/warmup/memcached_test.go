@@ -21,6 +21,7 @@ import (
 	"github.com/pandabeardb/panda/appliance"
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/appliance/warmup"
+	"github.com/pandabeardb/panda/internal/ports"
 )
 
 const patience = 20 * time.Second // for any wait; allows for a race build on a busy machine
@@ -33,13 +34,8 @@ func memcached(t *testing.T, args ...string) string {
 	if err != nil {
 		t.Skipf("no memcached to import from (wire/compat/install-peers.sh installs it): %v", err)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := l.Addr().String()
-	_, port, _ := net.SplitHostPort(address)
-	l.Close()
+	port := ports.Free(t)
+	address := "127.0.0.1:" + port
 	if os.Getuid() == 0 {
 		args = append(args, "-u", "root")
 	}
@@ -346,14 +342,9 @@ func TestFromMemcachedWithoutDumps(t *testing.T) {
 }
 
 func TestUnreachableSource(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	nobody := l.Addr().String()
-	l.Close()
+	nobody := ports.Address(t)
 	var p warmup.Progress
-	err = warmup.Run(t.Context(), warmup.Config{Source: nobody, Target: nobody, Connections: 1}, &p)
+	err := warmup.Run(t.Context(), warmup.Config{Source: nobody, Target: nobody, Connections: 1}, &p)
 	if !errors.Is(err, syscall.ECONNREFUSED) || !strings.Contains(err.Error(), "source") {
 		t.Errorf("%v, want an error that the source refuses", err)
 	}
