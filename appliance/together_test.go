@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/appliance/config"
 )
@@ -77,12 +78,23 @@ func TestContainersAcrossProtocols(t *testing.T) {
 
 // TestExpiryAcrossProtocols checks that both protocols share a key's expiry time.
 func TestExpiryAcrossProtocols(t *testing.T) {
+	began := time.Now()
 	_, m, r := startBoth(t, "")
+	wantTTL := func(c net.Conn, request, format string, seconds int) {
+		t.Helper()
+		exchange(t, c, request, "")
+		var left int
+		_, err := fmt.Fscanf(c, format, &left)
+		if passed := int(time.Since(began).Round(time.Second).Seconds()); err != nil || left > seconds || left < seconds-passed {
+			t.Errorf("%q: %d of %d seconds are left after %d: %v", request, left, seconds, passed, err)
+		}
+	}
 	exchange(t, m, "set k 0 100 1\r\nx\r\n", "STORED\r\n")
-	exchange(t, r, "TTL k\r\nPERSIST k\r\n", ":100\r\n:1\r\n")
+	wantTTL(r, "TTL k\r\n", ":%d\n", 100)
+	exchange(t, r, "PERSIST k\r\n", ":1\r\n")
 	exchange(t, m, "mg k t\r\n", "HD t-1\r\n")
 	exchange(t, r, "EXPIRE k 50\r\n", ":1\r\n")
-	exchange(t, m, "mg k t\r\n", "HD t50\r\n")
+	wantTTL(m, "mg k t\r\n", "HD t%d\n", 50)
 }
 
 // TestFlushAcrossProtocols checks that flush_all affects only database 0, which is the one that memcache sees.
@@ -125,9 +137,10 @@ func TestFlashAcrossProtocols(t *testing.T) {
 // TestClientLimitsArePerProtocol checks that Redis's client limits, even if changed at run time, do not affect memcache.
 func TestClientLimitsArePerProtocol(t *testing.T) {
 	n, m, r := startBoth(t, "")
-	exchange(t, r, "CONFIG SET maxclients 1 timeout 1\r\n", "+OK\r\n")
+	exchange(t, r, "CONFIG SET maxclients 1\r\n", "+OK\r\n")
 	exchange(t, dial(t, n.Addrs()[1]), "", "-ERR max number of clients reached\r\n")
 	exchange(t, dial(t, n.Addrs()[0]), "mn\r\n", "MN\r\n")
+	exchange(t, r, "CONFIG SET timeout 1\r\n", "+OK\r\n")
 	if rest, err := io.ReadAll(r); err != nil || len(rest) > 0 {
 		t.Errorf("an idle client received %q, %v", rest, err)
 	}

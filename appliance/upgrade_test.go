@@ -458,7 +458,7 @@ func TestSignalDuringMemoryHandover(t *testing.T) {
 	r, folder, _ := startNodeProcess(t, "--memory-file", filepath.Join(t.TempDir(), "memory"))
 	told := filepath.Join(folder, "told")
 	pid, err := signalWhileNobodyServes(t, r, syscall.SIGTERM, "trap 'echo > "+told+"; exit 0' TERM\n"+
-		"echo serving >&3\nfor i in 1 2 3 4 5 6 7 8 9; do sleep 0.1; done\n")
+		"echo serving >&3\nfor i in $(seq 600); do sleep 0.1; done\n")
 	if err != nil || pid == r.Process.Pid {
 		t.Fatalf("process %d serves: %v", pid, err)
 	}

@@ -168,7 +168,7 @@ func TestSnapshotOutlivesTimeouts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.http.ReadTimeout, s.http.ReadHeaderTimeout, s.http.WriteTimeout = status.SnapshotEvery, status.SnapshotEvery, status.SnapshotEvery
+	s.http.ReadTimeout, s.http.ReadHeaderTimeout, s.http.WriteTimeout = status.SnapshotEvery, patience, status.SnapshotEvery
 	s.Start()
 	t.Cleanup(func() { s.Close() })
 	reply := post(t, s, status.SnapshotHeader, status.SnapshotValue)

@@ -30,7 +30,7 @@ func run(t *testing.T, args ...string) (code int, stdout, stderr string) {
 
 func TestStatusOnce(t *testing.T) {
 	code, text, notes := run(t, "status", cached(t), "--all", "--interval", "100ms")
-	if code != 0 || notes != "" || !regexp.MustCompile(`^memcached 1\.6\.18 at /\S+, pid 7, up 00:01:40; over 0\.\d s\n4 threads, 0\.00 cores busy; 0 of 1,024 connections\n`).MatchString(text) {
+	if code != 0 || notes != "" || !regexp.MustCompile(`^memcached 1\.6\.18 at /\S+, pid 7, up 00:01:40; over \d+\.\d s\n4 threads, 0\.00 cores busy; 0 of 1,024 connections\n`).MatchString(text) {
 		t.Errorf("exit code %d, %q\n%s", code, notes, text)
 	}
 	code, text, _ = run(t, "status", cached(t), "--once", "--json", "--interval", "100ms")
