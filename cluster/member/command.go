@@ -35,7 +35,7 @@ func (n *Node) runCommand(ctx context.Context, name string, args, result any) er
 	wasMember := n.State().Member(id) != nil
 	for again := false; ; again = true {
 		most := rpcTimeout
-		if !n.hasQuorum() {
+		if !n.HasQuorum() {
 			most = noQuorumTimeout
 		}
 		attempt, cancel := context.WithTimeout(ctx, most)
@@ -47,7 +47,7 @@ func (n *Node) runCommand(ctx context.Context, name string, args, result any) er
 			return nil
 		case err == nil || !late:
 			return err
-		case !n.hasQuorum():
+		case !n.HasQuorum():
 			return ErrNoVoter
 		case ctx.Err() != nil:
 			return errCommandTimeout
@@ -88,7 +88,7 @@ func (n *Node) Abandon() error {
 	switch {
 	case n.Self() == 0:
 		return ErrAlone
-	case n.hasQuorum():
+	case n.HasQuorum():
 		return errHasQuorum
 	}
 	return n.becomeStandalone()

@@ -27,14 +27,13 @@ func (n *Node) hasLostLease() bool {
 // its clients may still be connected.
 func (n *Node) EndLease() { n.leaseEnded.Store(true) }
 
-// renewLease renews the lease with the voters periodically.
-func (n *Node) renewLease() {
+// renewLease renews the lease with the voters periodically. The parameter is confirmCurrent, except in tests.
+func (n *Node) renewLease(confirm func() bool) {
 	for {
-		from, wait := time.Now(), renewEvery
-		if n.Self() == 0 || n.confirmCurrent() {
+		from, wait := time.Now(), renewEvery/8 // after a failure, there may be a new leader in a moment
+		if n.Self() == 0 || confirm() {
 			n.lease.Store(int64(from.Add(leaseFor).Sub(n.started)))
-		} else {
-			wait /= 8 // there may be a new leader in a moment
+			wait = renewEvery - time.Since(from) // a slow answer has used up part of the lease
 		}
 		select {
 		case <-n.stop:

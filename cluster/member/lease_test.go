@@ -46,3 +46,20 @@ func TestStoppingNodeGivesUpLease(t *testing.T) {
 		t.Error("a stopping node still holds its lease")
 	}
 }
+
+func TestLeaseOutlastsSlowRenewals(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, renewals := &Node{started: time.Now(), stop: make(chan struct{})}, 0
+		n.self.Store(&identity{ID: 1})
+		n.renewLease(func() bool {
+			<-time.After(leaseFor/2 - time.Millisecond) // virtual time
+			if renewals++; renewals > 1 && !n.Leased() {
+				t.Errorf("the lease has expired before renewal %d", renewals)
+			}
+			if renewals == 5 {
+				close(n.stop)
+			}
+			return true
+		})
+	})
+}

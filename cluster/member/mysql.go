@@ -78,7 +78,7 @@ func (n *Node) Refresh(ctx context.Context) error {
 			return nil
 		case errors.Is(err, ErrAlone):
 			return err
-		case ctx.Err() != nil || !n.hasQuorum() && n.age() > startupGrace:
+		case ctx.Err() != nil || !n.HasQuorum() && n.age() > startupGrace:
 			return ErrNoVoter
 		}
 		select {

@@ -175,7 +175,7 @@ func Open(c Config) (*Node, error) {
 	n.running.Go(n.reportSuspects)
 	n.running.Go(n.watchState)
 	if c.Lease {
-		n.running.Go(n.renewLease)
+		n.running.Go(func() { n.renewLease(n.confirmCurrent) })
 	}
 	return n, nil
 }

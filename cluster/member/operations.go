@@ -845,8 +845,8 @@ func (n *Node) requestResign(ctx context.Context) error {
 	return n.callVoter(ctx, "resign", n.Self(), nil)
 }
 
-// hasQuorum reports whether a majority of the voters is alive. If so, a slow answer only means that a voter is busy.
-func (n *Node) hasQuorum() bool {
+// HasQuorum reports whether a majority of the voters is alive. If so, a slow answer only means that a voter is busy.
+func (n *Node) HasQuorum() bool {
 	voters, living := n.State().Voters, 0
 	for _, v := range voters {
 		if n.alive(v) {
@@ -862,7 +862,7 @@ func (n *Node) Resign(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, coverMax)
 	defer cancel()
 	err := n.requestResign(ctx)
-	for err != nil && ctx.Err() == nil && !errors.Is(err, errRemoved) && n.hasQuorum() {
+	for err != nil && ctx.Err() == nil && !errors.Is(err, errRemoved) && n.HasQuorum() {
 		select {
 		case <-ctx.Done():
 		case <-time.After(pollEvery):
@@ -885,6 +885,8 @@ func handleConfirm(n *Node, ctx context.Context, _ json.RawMessage) (any, error)
 	if l == nil {
 		return nil, n.whyNoLog()
 	}
+	ctx, cancel := context.WithTimeout(ctx, leaseFor) // a later answer is of no use
+	defer cancel()
 	err := l.ReadBarrier(ctx)
 	return l.State().Epoch, err
 }

@@ -36,8 +36,8 @@ const (
 	commitMax       = 500 * time.Millisecond // timeout of the first attempt; short, because the leader may be dead
 )
 
-// confirmMax limits one ReadIndex request, which is dropped if there is no leader.
-const confirmMax = 250 * time.Millisecond
+// confirmEvery is how often a ReadIndex request is repeated, because it is dropped if there is no leader.
+const confirmEvery = 250 * time.Millisecond
 
 // votersMax limits the time for a change of voters. New voters may need to receive the whole state.
 const votersMax = 10 * time.Second
@@ -342,16 +342,33 @@ func (l *Log) TransferLeadership(ctx context.Context, to route.NodeID) error {
 }
 
 // ReadBarrier returns once State includes everything committed before the call (Raft's ReadIndex). Without a
-// majority it fails.
+// majority it waits until the leader changes or the context ends.
 func (l *Log) ReadBarrier(ctx context.Context) error {
 	if !slices.Contains(l.State().Voters, l.config.ID) {
 		return ErrNotVoter
 	}
-	number := rand.Uint64()
-	return l.propose(ctx, number, confirmMax, func() error {
-		l.node.ReadIndex(binary.LittleEndian.AppendUint64(nil, number))
-		return nil
-	})
+	number, result := rand.Uint64(), make(chan error, 1)
+	ask := func() { // the answer to any of the requests counts, however late it is
+		if len(result) == 0 {
+			l.waiting[number] = result
+			l.node.ReadIndex(binary.LittleEndian.AppendUint64(nil, number))
+		}
+	}
+	defer func() { _ = l.do(context.Background(), func() { delete(l.waiting, number) }) }() // fails only if the log is closed
+	for {
+		if err := l.do(ctx, ask); err != nil {
+			return err
+		}
+		select {
+		case err := <-result:
+			return err
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-l.stop:
+			return ErrClosed
+		case <-time.After(confirmEvery):
+		}
+	}
 }
 
 // run is the log's goroutine.

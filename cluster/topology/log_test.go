@@ -373,3 +373,33 @@ func TestStateBinary(t *testing.T) {
 		s.Table = route.Place(nil, []route.Member{{ID: 1, Capacity: 1}}, 1)
 	}
 }
+
+// Busy voters answer late. If such answers did not count, all nodes would lose their leases.
+func TestReadBarrierAcceptsALateAnswer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork(t)
+		first := n.open(1, &topology.State{Cluster: "c", Copies: 2})
+		defer n.close(1)
+		n.leader()
+		follower := n.open(2, nil)
+		defer n.close(2)
+		if err := first.SetVoters(t.Context(), []route.NodeID{2}, nil); err != nil {
+			t.Fatal(err)
+		}
+		<-time.After(time.Second) // virtual time
+		for _, l := range []*topology.Log{first, follower} {
+			go n.standStill(2, 600*time.Millisecond)
+			synctest.Wait()
+			if err := l.ReadBarrier(t.Context()); err != nil {
+				t.Error(err)
+			}
+			<-time.After(time.Second) // virtual time
+		}
+		n.setCut(2, true)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if first.ReadBarrier(ctx) == nil {
+			t.Error("a read succeeded without a majority")
+		}
+	})
+}
