@@ -24,6 +24,10 @@ type Env struct {
 	Nudge  func(loop, fd int)                                           // provided by netio
 	Watch  func(loop, fd int, ready, after func()) error                // provided by netio; calls `ready` when fd is readable, and the other callback after each batch of events
 
+	// HasQuorum reports whether a majority of the voters is alive. If so, a node that refuses a slot's requests will
+	// serve the slot again or be replaced.
+	HasQuorum func() bool
+
 	// Open creates a client's local session.
 	Open func(protocol Protocol, loop int, peer wire.Peer) wire.Session
 

@@ -252,3 +252,32 @@ func TestAbandonedWatchAbortsTheTransaction(t *testing.T) {
 	r.connect(r.nodes[3].localRedis).expect(lines("SET {a} other"), redisOK)
 	c.expect(lines("MULTI", "SET {a} 1", "EXEC"), lines("+OK", "+QUEUED", "*-1"))
 }
+
+// Node 3 stays closed for a number of checks, each of which takes a third of retryMS.
+func TestRequestWaitsForASlowHandover(t *testing.T) {
+	for _, c := range []struct {
+		checks      int
+		hasQuorum   bool
+		redis, text string
+	}{
+		{12, true, lines(":1"), end},
+		{12, false, redisAway, textAway},
+		{1000, true, redisAway, textAway},
+	} {
+		r := newRig(t, func(env *Env) { env.HasQuorum = func() bool { return c.hasQuorum } })
+		closeSlots := func() {
+			left := c.checks
+			refuses := func() bool {
+				if left--; left >= 0 {
+					r.elapsed.Add(retryMS / 3)
+				}
+				return left >= 0
+			}
+			r.nodes[3].refuses.Store(&refuses)
+		}
+		closeSlots()
+		r.connect(r.nodes[1].proxy).expect(lines("INCR {a}"), c.redis)
+		closeSlots()
+		r.connect(r.nodes[1].memcache).expect("get {a}1 {a}2\r\n", c.text)
+	}
+}

@@ -19,6 +19,7 @@ type turn struct {
 	used      []*link.Client // clients with unflushed requests
 	asked     []route.NodeID // the nodes to which those requests go
 	sinceMS   int64          // start of the retry period
+	refusedMS int64          // when a node last refused a request as Moved
 	nextMS    int64          // earliest time for the next retry
 	seen      uint64         // value of Cluster.changes at the last retry; if it has changed since, the next retry ignores nextMS
 	askedMS   int64          // when requests were last sent
@@ -83,7 +84,7 @@ func (s *session) begin(out *wire.Out) *turn {
 		t = new(turn)
 	}
 	t.batch.Waker, t.batch.FD, t.sinceMS, t.nextMS = l, s.fd, out.NowMS, 0
-	t.askedMS, t.dedicated, t.late = out.NowMS, false, false
+	t.askedMS, t.refusedMS, t.dedicated, t.late = out.NowMS, 0, false, false
 	t.batch.Begin()
 	s.turn = t
 	return t
@@ -194,7 +195,7 @@ func (s *session) retryTurn(nowMS int64) (waits bool) {
 	if nowMS-t.askedMS > silentMS && (t.dedicated || !t.late) { // the failure was detected only now
 		t.sinceMS, t.late = nowMS, true
 	}
-	if table == nil || nowMS-t.sinceMS > retryMS || !slices.ContainsFunc(t.parts, (*part).canRetry) {
+	if table == nil || !slices.ContainsFunc(t.parts, (*part).canRetry) || s.hasTimedOut(nowMS) {
 		return false
 	}
 	if abandonOvertakenReads(t.parts, map[uint16]bool{}); !slices.ContainsFunc(t.parts, (*part).canRetry) {
@@ -215,6 +216,25 @@ func (s *session) retryTurn(nowMS int64) (waits bool) {
 		s.wakeLater()
 	}
 	return true
+}
+
+// hasTimedOut reports whether the turn's retry period is over. A handover or a lease renewal can outlast a failover if
+// the nodes are busy, so the period is longer while live nodes refuse requests and the voters can end that.
+func (s *session) hasTimedOut(nowMS int64) bool {
+	t := s.turn
+	if slices.ContainsFunc(t.parts, (*part).isRefused) {
+		t.refusedMS = nowMS
+	}
+	waited := nowMS - t.sinceMS
+	return waited > handoverMS || waited > retryMS && (nowMS-t.refusedMS > retryMS || !s.loop.cluster.env.HasQuorum())
+}
+
+// isRefused reports whether a node has answered that it does not serve the request's slot.
+func (p *part) isRefused() bool {
+	if p.singles != nil {
+		return slices.ContainsFunc(p.singles, (*part).isRefused)
+	}
+	return p.call.State == link.Moved && p.canRetry()
 }
 
 func (s *session) retry(table *route.Table, p *part, nowMS int64) {

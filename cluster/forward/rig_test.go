@@ -124,7 +124,7 @@ func (r *rig) assemble(id route.NodeID) *netio.Server {
 		Watch: func(loop, fd int, ready, after func()) error {
 			return server.Watch(loop, netio.Watched{FD: fd, Ready: ready, Names: true, AfterBatch: after})
 		},
-		BodyMax: itemSizeMax + 4<<10,
+		BodyMax: itemSizeMax + 4<<10, HasQuorum: func() bool { return true },
 	}
 	for _, adjust := range r.adjust {
 		adjust(&env)

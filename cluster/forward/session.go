@@ -25,6 +25,9 @@ const (
 	// time.
 	retryMS = 3000
 
+	// handoverMS replaces retryMS while a live owner refuses the request. A new owner waits up to 15 s for the old one.
+	handoverMS = 15_000 + retryMS
+
 	streamsOf = 16 // number of remote sessions per node and protocol, shared by a loop's clients
 )
 
