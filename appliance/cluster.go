@@ -129,7 +129,7 @@ func (n *Node) openCluster() error {
 		p.redisEnv.SentinelMaster = n.redis.address
 	}
 	p.links.Tunnel = n.redis.openTunnel
-	p.links.ServesAll, p.links.Log = p.replica.ServesAll, n.log
+	p.links.ServesAll, p.links.IsJoining, p.links.Log = p.replica.ServesAll, m.IsJoining, n.log
 	p.links.Secrets, p.links.Owns, p.links.Open = m.Secrets, p.replica.Owns, []func(int, wire.Peer) wire.Session{
 		forward.Text:     n.openTrusted(memcache.ProtocolASCII),
 		forward.Packets:  n.openTrusted(memcache.ProtocolBinary),

@@ -146,6 +146,25 @@ func TestWrongSecretClosesConnection(t *testing.T) {
 	}
 }
 
+func TestConnectionWaitsForTheEndOfAJoin(t *testing.T) {
+	for _, admitted := range []bool{true, false} {
+		server, joining := echoServer(new(int)), true
+		secrets := server.Secrets
+		server.Secrets, server.IsJoining = func() [][]byte { return nil }, func() bool { return joining }
+		s, out := server.Session(0, wire.Peer{}), new(wire.Out)
+		if n, next := s.Feed(requests("one\n"), out); n != 0 || next != wire.Sleep || out.ResumeAtMS == 0 || out.Len() > 0 {
+			t.Fatalf("during the join: %d bytes consumed, result %v", n, next)
+		}
+		if joining = false; admitted {
+			server.Secrets = secrets
+		}
+		next := s.(wire.Parked).Resume(out)
+		if reply, alive := drive(s, requests("one\n")); next != wire.More || alive != admitted || bytes.HasSuffix(reply, []byte("one\n")) != admitted {
+			t.Errorf("admitted %v: reply %q, alive %v", admitted, reply, alive)
+		}
+	}
+}
+
 // TestUnknownProtocol checks that the other node is told the reason, and that this node logs it once.
 func TestUnknownProtocol(t *testing.T) {
 	var log bytes.Buffer

@@ -14,6 +14,9 @@ const SecretLen = 32
 // streamsMax limits the sessions of one connection. No loop of the other node has more clients than this.
 const streamsMax = 1 << 20
 
+// joinPollMS is how often a connection's secret is checked again while this node is joining.
+const joinPollMS = 10
+
 // A Server creates the sessions for connections from other nodes.
 type Server struct {
 	// Open holds a session constructor for each protocol. The client's own node has already authenticated the client.
@@ -33,6 +36,9 @@ type Server struct {
 
 	// Secrets returns the accepted secrets. A connection that does not begin with one of them is closed.
 	Secrets func() [][]byte
+
+	// IsJoining reports whether this node is about to receive the secrets. New connections wait meanwhile. It may be nil.
+	IsJoining func() bool
 
 	// Log receives warnings about nodes that use unknown protocols.
 	Log *slog.Logger
@@ -97,8 +103,12 @@ func (s *session) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
 		if len(in) < SecretLen {
 			return 0, wire.More
 		}
-		if !s.authenticate(in[:SecretLen]) {
-			return 0, wire.Cut
+		if joining := s.server.IsJoining != nil && s.server.IsJoining(); !s.authenticate(in[:SecretLen]) {
+			if !joining {
+				return 0, wire.Cut
+			}
+			out.ResumeAtMS = out.NowMS + joinPollMS
+			return 0, wire.Sleep
 		}
 		n = SecretLen
 	}

@@ -99,6 +99,7 @@ type Node struct {
 	changed     func(*topology.State) func()
 	suspects    chan route.NodeID
 	serves      atomic.Bool
+	joining     atomic.Bool // see IsJoining
 	services    atomic.Pointer[ServiceHandler]
 	hasResults  atomic.Pointer[func() bool] // see WatchResults
 	oldPeers    oldPeersWatch               // see WatchOldPeers
@@ -258,6 +259,9 @@ func (n *Node) Self() route.NodeID {
 	return 0
 }
 
+// IsJoining reports whether this node is asking to be admitted. The members may learn of its admission before it does.
+func (n *Node) IsJoining() bool { return n.joining.Load() }
+
 // Others returns the other members.
 func (n *Node) Others() (list []route.NodeID) {
 	self := n.Self()
@@ -333,7 +337,15 @@ func (n *Node) publishLocked(s *topology.State) {
 	published()
 	for _, m := range old.Members {
 		now := s.Member(m.ID) // a resigning node answers the requests in flight and closes the connections itself
-		if (now == nil || now.Address != m.Address || now.Down && !now.Resigned && (!m.Down || m.Resigned)) && n.config.Left != nil {
+		switch {
+		case n.config.Left == nil:
+		case now == nil && m.Phase == topology.Leaving && !m.Down: // it still answers requests for all nodes, such as PUBLISH
+			time.AfterFunc(answerMax, func() {
+				if n.State().Member(m.ID) == nil { // otherwise this node has entered another cluster
+					n.config.Left(m.ID)
+				}
+			})
+		case now == nil || now.Address != m.Address || now.Down && !now.Resigned && (!m.Down || m.Resigned):
 			go n.config.Left(m.ID) // Left waits for connections to close
 		}
 	}

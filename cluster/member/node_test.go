@@ -3,7 +3,9 @@ package member
 import (
 	"errors"
 	"testing"
+	"testing/synctest"
 
+	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
@@ -17,4 +19,21 @@ func TestStartingMemberRefersToOtherVoters(t *testing.T) {
 		}
 		n.self.Store(&identity{ID: 1})
 	}
+}
+
+func TestLeavingNodeMayAnswerBeforeItsLinksClose(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		left := make(chan route.NodeID, 3)
+		n := &Node{config: Config{Left: func(id route.NodeID) { left <- id }}, stateChanged: make(chan struct{})}
+		n.state.Store(&topology.State{Members: []topology.Member{
+			{ID: 1, Phase: topology.Leaving}, {ID: 2, Phase: topology.Leaving, Down: true}, {ID: 3, Phase: topology.Serving},
+		}})
+		n.publish(&topology.State{Epoch: 1})
+		if synctest.Wait(); len(left) != 2 || <-left == 1 || <-left == 1 {
+			t.Fatal("the links to the dead and the replaced node, and only those, must close at once")
+		}
+		if id := <-left; id != 1 {
+			t.Errorf("the links to node %d were closed", id)
+		}
+	})
 }

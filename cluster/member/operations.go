@@ -330,6 +330,8 @@ func (n *Node) join(ctx context.Context, r joinRequest, address, token string) e
 	if n.Self() != 0 {
 		return ErrMember
 	}
+	n.joining.Store(true)
+	defer n.joining.Store(false)
 	tokenSecret, authority, err := readToken(token)
 	if err != nil {
 		return err
