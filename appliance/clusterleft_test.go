@@ -25,3 +25,26 @@ func TestNodeThatHasLeftRefusesWrites(t *testing.T) {
 		t.Errorf("after joining again: %q", got)
 	}
 }
+
+// Both clusters have a node 1, so a link to the first one must not carry the requests for the second.
+func TestNodeThatHasLeftForwardsToItsNewCluster(t *testing.T) {
+	testenv.LongOnly(t)
+	nodes := startRedisPair(t, "")
+	mover, c := nodes[1], redisClient(t, nodes[1])
+	key := keyOf(nodes[0], "k")
+	wantReply(t, c, "+OK", "set", key, "first")
+	if err := mover.member.Leave(t.Context(), mover.member.Self()); err != nil {
+		t.Fatal(err)
+	}
+	testenv.Await(t, "the node to leave", func() bool { return mover.member.Self() == 0 })
+
+	second := startMember(t, "host2", redisSettings(t, "")...)
+	if err := second.member.Init(2); err != nil {
+		t.Fatal(err)
+	}
+	joinTo(t, mover, second)
+	untilAgreed(t, []*Node{second, mover})
+	key = keyOf(second, "k")
+	wantReply(t, c, "+OK", "set", key, "second")
+	wantReply(t, redisClient(t, second), "second", "get", key)
+}

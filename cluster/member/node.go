@@ -104,6 +104,7 @@ type Node struct {
 	hasResults  atomic.Pointer[func() bool] // see WatchResults
 	oldPeers    oldPeersWatch               // see WatchOldPeers
 	dataIntact  bool                        // the data directory holds the previous process's data; guarded by membership
+	formerLast  route.NodeID                // the highest node ID of the cluster that this process last left; guarded by membership
 	describedAt time.Time                   // when updateDescription last checked for changes; owned by Node.run
 	lease       atomic.Int64                // lease expiry, as a time.Duration since Node.started
 	leaseEnded  atomic.Bool                 // EndLease was called
@@ -437,7 +438,7 @@ func (n *Node) exit() {
 	g, l := n.gossip.Swap(nil), n.log.Swap(nil)
 	err := errors.Join(n.recordLeaving(), g.Close(true), l.Close())
 	n.stateMu.Lock()
-	n.state.Store(&topology.State{})
+	n.formerLast = n.state.Swap(&topology.State{}).Last
 	n.publishedEpoch.Store(0)
 	n.Router.Clear()
 	if n.changed != nil {

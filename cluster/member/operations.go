@@ -99,6 +99,9 @@ func (n *Node) enter(self *identity, first, known *topology.State) error {
 			return err
 		}
 	}
+	for ; n.formerLast > 0 && n.config.Left != nil; n.formerLast-- { // links are kept by node ID, which every cluster counts from 1
+		n.config.Left(n.formerLast)
+	}
 	if err := n.start(self, first, known); err != nil {
 		return err
 	}
