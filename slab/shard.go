@@ -1,6 +1,9 @@
 package slab
 
-import "sync/atomic"
+import (
+	"sync"
+	"sync/atomic"
+)
 
 // shard is one partition of the keyspace. It holds the slots whose low bits equal the shard's number.
 type shard struct {
@@ -81,8 +84,10 @@ const (
 	Lost    // the tier had dropped the item's value, and the item has been removed
 )
 
-// Locked represents the lock held on one key's shard. Keep it on the stack, and call Unlock.
+// Locked represents the lock held on one key's shard. Keep it on the stack, and call Unlock. It must not be copied,
+// because both copies would free the garbage.
 type Locked struct {
+	_       [0]sync.Mutex // makes go vet report copies
 	h       *Handle
 	sh      *shard
 	k       Key     // by value: a pointer would force the caller's Key to the heap

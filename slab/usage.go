@@ -1,5 +1,7 @@
 package slab
 
+import "math"
+
 // RunUsage is the memory of the runs of one size class, by queue.
 type RunUsage struct {
 	ChunkBytes         int   // the chunk size; a whole run for pieces of large values
@@ -23,4 +25,21 @@ func (s *Store) RunUsage() (list []RunUsage) {
 	}
 	add(classPiece, runSize)
 	return list
+}
+
+// AllocatedChunks counts the chunks that are neither free nor cached, so that a test can detect a leak or a double
+// free. It first frees the nodes of removed containers. No Handle may be in use.
+func (s *Store) AllocatedChunks() (n int) {
+	s.freeDead(math.MaxInt)
+	for i := range s.handles {
+		s.handles[i].freeSpare()
+	}
+	s.arena.mu.Lock()
+	defer s.arena.mu.Unlock()
+	for id := range s.arena.runs[:s.arena.fresh] {
+		if r := &s.arena.runs[id]; r.class < maxClasses {
+			n += int(s.classes.Cap[r.class]) - int(r.free)
+		}
+	}
+	return n
 }

@@ -121,7 +121,7 @@ func (s *Space) copy(source []byte, db uint16, target []byte) (ok bool, err erro
 	k := *s.closedIn(db, target)
 	to, _ := s.look(&k)
 	if it.IsObject() && it.Value()[1]&flagWide != 0 {
-		err = s.copyTree(&to, &k, l, it)
+		err = s.copyTree(&k, it)
 	} else {
 		s.scratch = it.AppendValue(s.scratch[:0])
 		spec := s.spec(it, 0)
@@ -136,8 +136,9 @@ func (s *Space) copy(source []byte, db uint16, target []byte) (ok bool, err erro
 }
 
 // copyTree stores a copy of a container with nodes under key k.
-func (s *Space) copyTree(to *slab.Locked, k *slab.Key, l slab.Locked, it slab.Item) error {
-	source, c := &container{s: s, l: l}, &container{s: s, l: *to, k: *k}
+func (s *Space) copyTree(k *slab.Key, it slab.Item) error {
+	source, c := &container{s: s}, &container{s: s, l: s.h.Under(k), k: *k}
+	defer c.l.Settle()
 	source.open(typeOf(it), it)
 	c.open(source.kind, slab.Item{})
 	c.flags, c.stream = source.flags, source.stream
@@ -167,7 +168,6 @@ func (s *Space) copyTree(to *slab.Locked, k *slab.Key, l slab.Locked, it slab.It
 		c.side.clear()
 		err = ErrMemory
 	}
-	c.l.Settle()
 	return err
 }
 

@@ -131,11 +131,11 @@ func (k *Keeper) Restore(h *slab.Handle, change *slab.Change, nowMS int64) error
 	fits := !it.IsNil() && typeOf(it) == kind
 	switch {
 	case change.Kind == slab.KindSet && older:
-		return s.restoreNew(&l, change)
+		return s.restoreNew(change)
 	case change.Kind == slab.KindChange && older && fits && kind == TypeString:
 		return s.restoreWrite(&l, it, change)
 	case change.Kind == slab.KindChange && older && fits, change.Kind == slab.KindPart && fits && it.Stamp() == change.Stamp:
-		c := &container{s: s, l: l, k: change.Key}
+		c := &container{s: s, l: h.Under(&change.Key), k: change.Key}
 		c.open(kind, it)
 		err := c.apply(change.Value)
 		c.sync()
@@ -150,8 +150,8 @@ func (k *Keeper) Restore(h *slab.Handle, change *slab.Change, nowMS int64) error
 }
 
 // restoreNew builds a new container from a change.
-func (s *Space) restoreNew(l *slab.Locked, change *slab.Change) error {
-	c := &container{s: s, l: *l, k: change.Key}
+func (s *Space) restoreNew(change *slab.Change) error {
+	c := &container{s: s, l: s.h.Under(&change.Key), k: change.Key}
 	c.open(Type(change.Value[0]), slab.Item{})
 	c.expiresAtMS, c.evictable = change.Spec.ExpiresAtMS, change.Marks&slab.MarkEvictable != 0
 	err := c.apply(change.Value)

@@ -339,11 +339,11 @@ func (s *Space) look(k *slab.Key) (l slab.Locked, it slab.Item) {
 	it, found := l.Find(s.nowMS)
 	switch {
 	case found != slab.Hit || s.isExpiredHash(it):
-		return l, slab.Item{}
+		it = slab.Item{}
 	case it.Padded() && !it.OnTier():
 		it = s.trim(&l, k, it)
 	}
-	return l, it
+	return // `return l, it` would count as a copy of l for go vet
 }
 
 // trim removes the padding from a number that a memcache client has shortened. It keeps the padding if there is no

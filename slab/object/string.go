@@ -21,6 +21,7 @@ func (s *Space) String(name []byte) (v String, ok bool, err error) {
 		}
 		return String{s, it}, true, nil
 	}
+	l.Settle() // Find has removed the item if it was dead
 	return s.stringAside(k)
 }
 

@@ -39,6 +39,9 @@ func TestFailedAllocationChangesNothing(t *testing.T) {
 	c.call("config", "set", "maxmemory-policy", "noeviction")
 	c.call("config", "set", "busy-reply-threshold", "3600000") // the rig has no loop that waits for a busy script
 	c.expect("*3 :1 :2 *0", "eval", script, "0")
+	if n := c.leakedChunks(); n != 0 {
+		t.Errorf("%d chunks are allocated in an empty store", n)
+	}
 }
 
 func TestStoreReplacesItsOwnSource(t *testing.T) {

@@ -54,6 +54,9 @@ func TestRandomWithFullMemory(t *testing.T) {
 				if have, want := p.panda.call("debug", "digest"), string(original.Call("debug", "digest")); have != want {
 					t.Errorf("the digest is %q, and Redis's %q", have, want)
 				}
+				if n := p.panda.leakedChunks(); n != 0 {
+					t.Errorf("%d chunks are allocated in an empty store", n)
+				}
 			})
 		}
 	}

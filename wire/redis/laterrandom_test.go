@@ -128,6 +128,9 @@ func TestRandomLaterCommands(t *testing.T) {
 					t.Errorf("seed %d: %s", *firstSeed+i, text)
 				}
 			}
+			if n := p.panda.leakedChunks(); n != 0 {
+				t.Errorf("%d chunks are allocated in an empty store", n)
+			}
 		})
 	}
 }

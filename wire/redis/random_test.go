@@ -48,6 +48,9 @@ func compareRandomly(t *testing.T, newPair func(*testing.T) *pair) {
 					t.Errorf("seed %d: %s", seed, text)
 				}
 			}
+			if n := p.panda.leakedChunks(); n != 0 {
+				t.Errorf("%d chunks are allocated in an empty store", n)
+			}
 		})
 	}
 }
