@@ -59,9 +59,16 @@ func (q *sequence) appendKey(dst []byte, p place) []byte {
 	return append(dst, q.fixedOf(p.node, q.raw(p))...)
 }
 
+// countElements records that entries of a sequence have changed. Only those of the main sequence are elements.
+func (c *container) countElements(q *sequence, n int) {
+	if c.changed = true; q == &c.main {
+		c.elements += n
+	}
+}
+
 // The method `put` records the insertion or replacement of an entry as a step.
 func (c *container) put(q *sequence, r *record) {
-	c.changed = true
+	c.countElements(q, 1)
 	if c.logsSteps {
 		step := byte(stepPut)
 		if q == &c.side {
@@ -73,7 +80,7 @@ func (c *container) put(q *sequence, r *record) {
 
 // drop removes entries, and records the steps.
 func (c *container) drop(q *sequence, p place, count int) {
-	c.changed = true
+	c.countElements(q, count)
 	if c.logsSteps {
 		c.logDrop(q, p, count)
 	}
@@ -97,7 +104,7 @@ func (c *container) logDrop(q *sequence, p place, count int) {
 // The method `spliced` records that an element was inserted into a list. The parameter `removed` is the number of
 // elements that the new element replaced.
 func (c *container) spliced(index, removed int, element []byte) {
-	c.changed = true
+	c.countElements(&c.main, 1)
 	if c.logsSteps {
 		c.steps = appendString(appendSplice(c.steps, index, removed, 1), element)
 	}

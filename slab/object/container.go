@@ -67,6 +67,7 @@ type container struct {
 	linked    bool // the item is in the index
 	writes    bool // open for writing
 	changed   bool
+	elements  int // how many elements were added, replaced or removed
 
 	expiresAtMS int64 // the expiry for a new container
 
@@ -87,7 +88,7 @@ var sideShapes = [...]shape{TypeSortedSet: memberShape, TypeHash: groupShape, Ty
 // open initializes c from a key's item, which is nil for a new container.
 func (c *container) open(kind Type, it slab.Item) {
 	c.it, c.v, c.kind, c.flags, c.id, c.changed, c.expiresAtMS = it, nil, kind, 0, 0, false, 0
-	c.linked, c.logsSteps, c.finger = !it.IsNil(), false, place{}
+	c.linked, c.logsSteps, c.finger, c.elements = !it.IsNil(), false, place{}, 0
 	c.main.open(c, &mainShapes[kind])
 	c.side.open(c, &sideShapes[kind])
 	if kind == TypeStream {

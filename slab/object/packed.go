@@ -94,13 +94,13 @@ func (c *container) save() error {
 	case empty:
 		it, _ := c.l.Find(s.nowMS)
 		c.l.Remove(it)
-		s.note(&c.k, c.kind, Removed)
+		c.note(Removed)
 	case c.linked:
 		if c.flags&flagWide != 0 {
 			c.l.Weigh(c.it, c.main.bytes+c.side.bytes)
 		}
 		c.l.Changed(c.it, c.change())
-		s.note(&c.k, c.kind, Written)
+		c.note(Written)
 	default:
 		c.weighNew()
 		if !c.l.PutObject(c.it, s.nowMS, c.change()) {
@@ -108,9 +108,13 @@ func (c *container) save() error {
 			c.side.clear()
 			return ErrMemory
 		}
-		s.note(&c.k, c.kind, Written|Made)
+		c.note(Written | Made)
 	}
 	return nil
+}
+
+func (c *container) note(what What) {
+	c.s.changes = append(c.s.changes, Change{c.k.DB, c.k.Bytes, c.kind, what, c.elements})
 }
 
 // discard frees a container that is not in the index.

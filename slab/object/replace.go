@@ -32,6 +32,6 @@ func (s *Space) Replace(name []byte, kind Type, fill func() error) error {
 	c.l.Settle()
 	c.writes = false // hides the new container from Remove
 	s.Remove(name)
-	c.l, c.writes = s.h.Under(&c.k), true
+	c.l, c.writes, c.elements = s.h.Under(&c.k), true, 0
 	return c.save()
 }

@@ -243,6 +243,8 @@ type Change struct {
 	Name []byte // borrowed from the command
 	Type Type
 	What What
+	// Elements is the number of elements that were added, replaced or removed. It is 0 for a change of the whole value.
+	Elements int
 }
 
 // A What value is a set of events on a key.
@@ -265,7 +267,7 @@ func (s *Space) HasChanged(name []byte) bool {
 }
 
 func (s *Space) note(k *slab.Key, t Type, what What) {
-	s.changes = append(s.changes, Change{k.DB, k.Bytes, t, what})
+	s.changes = append(s.changes, Change{k.DB, k.Bytes, t, what, 0})
 }
 
 // Expect registers a key of an upcoming command, and returns its number. The name must not change until Forget.

@@ -23,7 +23,7 @@ func timeNow(c *command.Call) {
 	c.BulkInt(us % 1e6)
 }
 
-// changes returns the number of key changes since the server started.
+// changes returns the number of changes since the server started. As in Redis, each changed element counts.
 func (srv *Server) changes() (n int64) {
 	for _, w := range srv.workers {
 		n += w.made.Load()

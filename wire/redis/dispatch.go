@@ -383,7 +383,11 @@ func (w *worker) unlock(events []command.Event) {
 	}
 	w.space.End()
 	if changes := w.space.Changes(); len(changes) > 0 {
-		w.made.Add(int64(len(changes)))
+		made := 0
+		for i := range changes {
+			made += max(changes[i].Elements, 1)
+		}
+		w.made.Add(int64(made))
 		if srv.absences.Any() || srv.presences.Any() {
 			srv.markWatched(changes[w.resolved:])
 		}

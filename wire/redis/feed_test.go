@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 	"github.com/pandabeardb/panda/wire/redis/replication"
 	"github.com/pandabeardb/panda/wire/redis/resp"
@@ -206,6 +207,27 @@ func TestFlushDuringTheDumpFollowsIt(t *testing.T) {
 		}
 		if got != "[SELECT 3][FLUSHDB][RESTORE kept]" {
 			t.Error(got)
+		}
+	}
+}
+
+// TestFeedKeepsEntriesRead copies trimmed streams, whose groups have read more entries than the copy has.
+func TestFeedKeepsEntriesRead(t *testing.T) {
+	testenv.LongOnly(t)
+	original, r := redistest.StartLater(t, redistest.Redis8).Dial(), newRigWith(t, 64<<20, true)
+	f := replication.NewFeed(r.server.env.Effects, r.server.env.Objects.Databases, 256<<20, func() {})
+	f.Dumped()
+	c := r.dial()
+	for _, kept := range []string{"1", "0"} {
+		c.pipeline("del s; xadd s 1 a b; xadd s 2 a b; xadd s 3 a b; xgroup create s g 0; xreadgroup group g c noack streams s >; xtrim s maxlen " + kept)
+		c.must("copy", "s", "t", "replace")
+		for _, reply := range original.Pipeline(replicatedCommands(t, r, f)...) {
+			if strings.Contains(string(reply), "-ERR") {
+				t.Errorf("the replica answers %q", reply)
+			}
+		}
+		if have := string(original.Call("xinfo", "groups", "t")); !strings.Contains(have, "entries-read\r\n:3\r\n$3\r\nlag\r\n:0\r\n") {
+			t.Errorf("with %s entries, the replica has the group %q", kept, have)
 		}
 	}
 }

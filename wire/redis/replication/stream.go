@@ -107,6 +107,11 @@ func (t *translator) putSide(db int, name []byte, h *streamHeld, x *object.Side)
 			h.groups[x.Number], h.there = string(x.Name), true
 		}
 		t.command(db, "XGROUP", words...)
+		if x.Read > 0 && uint64(x.Read) > h.added { // Redis 8 limits ENTRIESREAD to ENTRIESADDED, which setHead sets too late
+			h.added = uint64(x.Read)
+			t.command(db, "XSETID", name, idText(h.last), []byte("ENTRIESADDED"), number(x.Read))
+			t.command(db, "XGROUP", []byte("SETID"), name, x.Name, idText(x.ID), []byte("ENTRIESREAD"), number(x.Read))
+		}
 	case object.SideConsumer:
 		if _, there := h.consumers[x.Number]; there {
 			return true // only its seen time has changed, which is not replicated

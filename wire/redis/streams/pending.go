@@ -234,7 +234,9 @@ func claim(c *command.Call) {
 		if !was && !k.force || was && k.idleMS > 0 && c.NowMS-p.DeliveredMS < k.idleMS {
 			continue
 		}
-		p.ID = id
+		if !was {
+			p = object.Pending{ID: id, Times: 1} // FORCE counts as a delivery of its own
+		}
 		if !k.take(c, s, g, p) {
 			return
 		}
