@@ -76,7 +76,7 @@ func exchange(t *testing.T, c net.Conn, text, want string) {
 	got := make([]byte, len(want))
 	n, err := io.ReadFull(c, got)
 	if string(got[:n]) != want {
-		t.Fatalf("%q got the reply %q (%v), want %q", text, got[:n], err, want)
+		t.Fatalf("%.2000q got the reply %.2000q (%v), want %.2000q", text, got[:n], err, want)
 	}
 }
 

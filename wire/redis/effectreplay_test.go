@@ -60,4 +60,7 @@ func replaySequence(t *testing.T, g *grammar, seed uint64) {
 			}
 		}
 	}
+	if n := copied.leakedChunks(); n != 0 {
+		t.Errorf("seed %d: %d chunks are allocated in the emptied copy", seed, n)
+	}
 }

@@ -84,6 +84,10 @@ var shrunkRules = []rule{
 	{"in a trigger of MySQL, NOT IN remembers a NULL from an earlier row", func(f *finding) bool {
 		return f.earlier(`^CREATE TRIGGER .*((NEW|OLD)\.\w+ NOT IN \(SELECT|NOT IN \([^()]*(NEW|OLD)\.)`) && f.agreesAfter(`, NULL([,)])`, `, 0$1`)
 	}},
+	{"for NULL NOT IN a UNION whose first SELECT is not correlated, MySQL reuses an earlier row's answer", func(f *finding) bool {
+		const union = `NOT IN \((SELECT .*) UNION (SELECT .*)\)$`
+		return f.says(union) && f.originalAgreesAfter(union, `NOT IN ($2 UNION $1)`)
+	}},
 	{"MySQL negates ALL wrongly under two NOTs", func(f *finding) bool {
 		return f.mentions(`NOT \(+NOT \([^()]* ALL \(`) && f.originalAgreesAfter(`NOT (\(+)NOT `, `$1`)
 	}},
