@@ -2,10 +2,13 @@ package forward
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
@@ -280,4 +283,46 @@ func TestRequestWaitsForASlowHandover(t *testing.T) {
 		closeSlots()
 		r.connect(r.nodes[1].memcache).expect("get {a}1 {a}2\r\n", c.text)
 	}
+}
+
+func TestClosedClientDoesNotWaitForASlowHandover(t *testing.T) {
+	for checks, reply := range map[int]string{2: lines(":1"), 12: redisAway} {
+		r, closed := newRig(t), make(chan struct{})
+		refuses := func() bool {
+			<-closed
+			if checks--; checks >= 0 {
+				r.elapsed.Add(retryMS / 3)
+			}
+			return checks >= 0
+		}
+		r.nodes[3].refuses.Store(&refuses)
+		c := r.connect(r.nodes[1].proxy)
+		c.send(lines("INCR {a}"))
+		err := c.conn.(*net.TCPConn).CloseWrite()
+		close(closed)
+		check(t, err)
+		if got, err := io.ReadAll(c.in); err != nil || string(got) != reply {
+			t.Errorf("got %q (%v), want %q", got, err, reply)
+		}
+	}
+}
+
+func TestResetEndsTheRetryPeriod(t *testing.T) {
+	listener, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	check(t, err)
+	defer listener.Close()
+	far := (&rig{t: t}).connect(listener.Addr().String()).conn.(*net.TCPConn)
+	near, err := listener.AcceptTCP()
+	check(t, err)
+	defer near.Close()
+	raw, err := near.SyscallConn()
+	check(t, errors.Join(err, near.SetDeadline(time.Now().Add(hangTimeout))))
+	hasTimedOut := func(fd uintptr) bool { return (&session{fd: int(fd), turn: new(turn)}).hasTimedOut(0) }
+	check(t, raw.Control(func(fd uintptr) {
+		if hasTimedOut(fd) {
+			t.Error("the period of a connected client ends at once")
+		}
+	}))
+	check(t, errors.Join(far.SetLinger(0), far.Close()))
+	check(t, raw.Read(hasTimedOut)) // waits for the reset
 }

@@ -220,13 +220,18 @@ func (s *session) retryTurn(nowMS int64) (waits bool) {
 
 // hasTimedOut reports whether the turn's retry period is over. A handover or a lease renewal can outlast a failover if
 // the nodes are busy, so the period is longer while live nodes refuse requests and the voters can end that.
+//
+// A client that has disconnected may have written the key again over a new connection, and a retry would overwrite that
+// value. A client that has only closed its side keeps the short period, since it may still read the replies or expect
+// none.
 func (s *session) hasTimedOut(nowMS int64) bool {
 	t := s.turn
 	if slices.ContainsFunc(t.parts, (*part).isRefused) {
 		t.refusedMS = nowMS
 	}
 	waited := nowMS - t.sinceMS
-	return waited > handoverMS || waited > retryMS && (nowMS-t.refusedMS > retryMS || !s.loop.cluster.env.HasQuorum())
+	closed, reset := link.ReadDisconnect(s.fd)
+	return reset || waited > handoverMS || waited > retryMS && (closed || nowMS-t.refusedMS > retryMS || !s.loop.cluster.env.HasQuorum())
 }
 
 // isRefused reports whether a node has answered that it does not serve the request's slot.

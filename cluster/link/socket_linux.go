@@ -14,6 +14,14 @@ func SocketState(fd int) (unacked int, broken bool) {
 	return unacked, err == nil && poll[0].Revents&unix.POLLERR != 0
 }
 
+// ReadDisconnect reports whether a socket's peer has closed at least its sending side, and whether it has reset the
+// connection. Unlike ReadPeerState, it works for Unix sockets too, and leaves the pending error in place.
+func ReadDisconnect(fd int) (closed, reset bool) {
+	poll := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}
+	_, _ = unix.Poll(poll, 0) // a failure reports no events
+	return poll[0].Revents&(unix.POLLRDHUP|unix.POLLHUP) != 0, poll[0].Revents&unix.POLLERR != 0
+}
+
 // BytesWritten returns a number that grows with each write to a TCP socket. ok is false if fd is not a TCP socket, or
 // if no consistent reading was possible.
 func BytesWritten(fd int) (n uint64, ok bool) {

@@ -5,6 +5,9 @@ package link
 // SocketState is not supported on this system.
 func SocketState(int) (unacked int, broken bool) { return 0, false }
 
+// ReadDisconnect is not supported on this system.
+func ReadDisconnect(int) (closed, reset bool) { return false, false }
+
 // BytesWritten is not supported on this system.
 func BytesWritten(int) (n uint64, ok bool) { return 0, false }
 
