@@ -2,6 +2,7 @@ package forward
 
 import (
 	"crypto/sha1"
+	"slices"
 
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
@@ -12,8 +13,8 @@ import (
 // cannot recover from NOSCRIPT inside a transaction. The client's node therefore caches each script, and loads it into
 // a key's owner before the first EVALSHA there, including one that is retried after its slot has moved.
 
-// sentScripts is the set of scripts that a loop has loaded into other nodes. The set is valid until a script flush or
-// the next epoch. Every restart of a node begins a new epoch.
+// sentScripts is the set of scripts that a loop has sent over its shared links. The set is valid until a script flush
+// or the next epoch. Every restart of a node begins a new epoch.
 type sentScripts struct {
 	set     map[sentScript]struct{}
 	epoch   uint64
@@ -51,16 +52,19 @@ func (s *redisSession) appendScript(list []script, row *command.Spec, args [][]b
 		if text, flushes, ok := s.localSession.FindScript(args[1]); ok {
 			found := script{text: text, flushes: flushes}
 			copy(found.sha[:], args[1])
-			list = append(list, found)
+			if !slices.Contains(list, found) {
+				list = append(list, found)
+			}
 		}
 	}
 	return list
 }
 
-// loadScripts precedes a part's request with the scripts that its node may lack.
+// loadScripts precedes a part's request with the scripts that its node may lack. A dedicated link is not ordered with
+// any other link, so its turn neither trusts nor extends the loop's set.
 func (s *session) loadScripts(p *part, node route.NodeID) {
 	for _, x := range p.scripts {
-		if node != s.loop.cluster.env.Self() && s.loop.scripts.add(sentScript{node, x.sha}, uint64(p.target.Epoch), x.flushes) {
+		if node != s.loop.cluster.env.Self() && (s.turn.dedicated || s.loop.scripts.add(sentScript{node, x.sha}, uint64(p.target.Epoch), x.flushes)) {
 			s.sendBefore(p, node, []byte("SCRIPT"), []byte("LOAD"), []byte(x.text))
 		}
 	}

@@ -34,3 +34,19 @@ func TestScriptReachesTheNodeThatRunsIt(t *testing.T) {
 		})
 	}
 }
+
+// The flush on the owner has the same effect as a SCRIPT LOAD that is still in flight on the other link.
+func TestScriptOnOneLinkDoesNotCountForAnother(t *testing.T) {
+	const evalsha = "EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 {a}"
+	r := newRig(t)
+	c, owner := r.connect(r.nodes[1].proxy), r.connect(r.nodes[3].localRedis)
+	c.expect(lines(`EVAL "return 1" 0`), lines(":1"))
+	watched := func() {
+		c.expect(lines("WATCH {a}", "MULTI", evalsha, "EXEC"), lines("+OK", "+OK", "+QUEUED", "*1", ":1"))
+	}
+	watched()
+	owner.expect(lines("SCRIPT FLUSH"), redisOK)
+	c.expect(lines(evalsha), lines(":1"))
+	owner.expect(lines("SCRIPT FLUSH"), redisOK)
+	watched()
+}
