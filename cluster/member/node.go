@@ -24,6 +24,7 @@ import (
 const (
 	pollEvery         = 250 * time.Millisecond // poll interval; an event wakes the node sooner
 	isolatedPollEvery = 2 * time.Second        // poll interval for a newer state while gossip sees no other node
+	identityPollEvery = 10 * time.Millisecond  // poll interval of a handshake that waits for a join
 	loadEvery         = 5 * time.Second        // interval between load reports
 	rpcTimeout        = 10 * time.Second
 )
@@ -564,7 +565,18 @@ func (n *Node) ServerTLS() *tls.Config {
 	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, ClientAuth: tls.RequireAndVerifyClientCert,
-		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return n.serverTLS(true) },
+		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+			n.awaitIdentity()
+			return n.serverTLS(true)
+		},
+	}
+}
+
+// awaitIdentity waits for the certificate of a joining node, but no longer than the member that dials it waits for the
+// handshake.
+func (n *Node) awaitIdentity() {
+	for from := time.Now(); n.IsJoining() && n.Self() == 0 && time.Since(from) < dialMax; {
+		time.Sleep(identityPollEvery)
 	}
 }
 

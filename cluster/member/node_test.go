@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
@@ -36,4 +37,31 @@ func TestLeavingNodeMayAnswerBeforeItsLinksClose(t *testing.T) {
 			t.Errorf("the links to node %d were closed", id)
 		}
 	})
+}
+
+func TestHandshakeWaitsForTheEndOfAJoin(t *testing.T) {
+	ca, key, err := newAuthority()
+	if err != nil {
+		t.Fatal(err)
+	}
+	admit := func(n *Node) { n.self.Store(&identity{ID: 1, Certificate: ca, Key: key, CA: ca}) }
+	for _, c := range []struct {
+		name     string
+		end      func(*Node)
+		admitted bool
+		waited   time.Duration
+	}{
+		{"admitted", admit, true, identityPollEvery},
+		{"refused", func(n *Node) { n.joining.Store(false) }, false, identityPollEvery},
+		{"unanswered", func(*Node) {}, false, dialMax},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n, from := &Node{config: Config{Secure: true}}, time.Now()
+			n.joining.Store(true)
+			defer time.AfterFunc(identityPollEvery/2, func() { c.end(n) }).Stop()
+			if _, err := n.ServerTLS().GetConfigForClient(nil); (err == nil) != c.admitted || time.Since(from) != c.waited {
+				t.Errorf("%s: error %v after %v", c.name, err, time.Since(from))
+			}
+		})
+	}
 }
