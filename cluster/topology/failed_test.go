@@ -2,6 +2,7 @@ package topology
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"path/filepath"
 	"strings"
@@ -13,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// TestFailedDisk checks that a failed log reports no leader, so that its node does not wait for the log.
+// TestFailedDisk checks that a failed log reports no leader and refuses calls, so that its node does not wait for it.
 func TestFailedDisk(t *testing.T) {
 	l, err := Open(Config{
 		ID: 1, Path: filepath.Join(t.TempDir(), "log"), First: &State{Cluster: "c"}, NoSync: true, Log: slog.New(slog.DiscardHandler),
@@ -26,13 +27,21 @@ func TestFailedDisk(t *testing.T) {
 		t.Fatal("the only voter does not lead")
 	}
 	l.store.db.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if _, err := l.Update(ctx, func(s *State) error { s.Copies = 3; return nil }); err == nil {
 		t.Error("a change was committed although the disk has failed")
 	}
 	if l.Err() == nil || l.Leader() != 0 {
 		t.Errorf("error %v, leader %d", l.Err(), l.Leader())
+	}
+	for range queueMax + 1 { // nothing empties the queue now
+		if err := l.ReadBarrier(ctx); !errors.Is(err, ErrNotVoter) {
+			t.Fatalf("ReadBarrier: %v", err)
+		}
+	}
+	if _, err := l.Update(ctx, func(s *State) error { s.Copies = 3; return nil }); !errors.Is(err, ErrNotVoter) {
+		t.Errorf("Update: %v", err)
 	}
 	l.Close()
 }

@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -9,7 +10,6 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -65,7 +65,7 @@ type Log struct {
 	node   *raft.RawNode
 	calls  chan func()
 	stop   chan struct{}
-	ended  sync.WaitGroup
+	done   chan struct{} // closed when the log's goroutine has ended, after Close or a disk error
 	state  atomic.Pointer[State]
 	leader atomic.Uint32
 	failed atomic.Pointer[error]
@@ -93,7 +93,7 @@ func Open(c Config) (*Log, error) {
 			c.Tick *= 5
 		}
 	}
-	l := &Log{config: c, calls: make(chan func(), queueMax), stop: make(chan struct{}), waiting: map[uint64]chan error{}, conf: &pb.ConfState{}}
+	l := &Log{config: c, calls: make(chan func(), queueMax), stop: make(chan struct{}), done: make(chan struct{}), waiting: map[uint64]chan error{}, conf: &pb.ConfState{}}
 	l.state.Store(&State{})
 	var err error
 	if l.store, err = openStore(c.Path, c.NoSync); err != nil {
@@ -116,7 +116,7 @@ func Open(c Config) (*Log, error) {
 	if err = errors.Join(err, l.advance()); err != nil { // apply the committed entries before returning
 		return nil, errors.Join(err, l.store.db.Close())
 	}
-	l.ended.Go(l.run)
+	go l.run()
 	return l, nil
 }
 
@@ -192,17 +192,29 @@ func (l *Log) Err() error {
 // Close stops the log.
 func (l *Log) Close() error {
 	close(l.stop)
-	l.ended.Wait()
+	<-l.done
 	return l.store.close()
+}
+
+// whyDone returns the error for a call that the ended log has not executed. After a disk error it is ErrNotVoter, so
+// that the caller asks another voter.
+func (l *Log) whyDone() error {
+	if err := l.Err(); err != nil {
+		return fmt.Errorf("%w: %v", ErrNotVoter, err)
+	}
+	return ErrClosed
 }
 
 // do runs f on the log's goroutine.
 func (l *Log) do(ctx context.Context, f func()) error {
+	if l.Err() != nil { // the queue may still have room
+		return l.whyDone()
+	}
 	select {
 	case l.calls <- f:
 		return nil
-	case <-l.stop:
-		return ErrClosed
+	case <-l.done:
+		return l.whyDone()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -303,10 +315,10 @@ func (l *Log) propose(ctx context.Context, id uint64, most time.Duration, f func
 		err = errProposalTimeout
 	case <-ctx.Done():
 		err = ctx.Err()
-	case <-l.stop:
-		return ErrClosed
+	case <-l.done: // the other voters may yet commit the entry, so the caller must not repeat it there
+		return cmp.Or(l.Err(), ErrClosed)
 	}
-	_ = l.do(context.Background(), func() { delete(l.waiting, id) }) // fails only if the log is closed
+	_ = l.do(context.Background(), func() { delete(l.waiting, id) }) // fails only if the log has ended
 	return err
 }
 
@@ -354,7 +366,7 @@ func (l *Log) ReadBarrier(ctx context.Context) error {
 			l.node.ReadIndex(binary.LittleEndian.AppendUint64(nil, number))
 		}
 	}
-	defer func() { _ = l.do(context.Background(), func() { delete(l.waiting, number) }) }() // fails only if the log is closed
+	defer func() { _ = l.do(context.Background(), func() { delete(l.waiting, number) }) }() // fails only if the log has ended
 	for {
 		if err := l.do(ctx, ask); err != nil {
 			return err
@@ -364,8 +376,8 @@ func (l *Log) ReadBarrier(ctx context.Context) error {
 			return err
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-l.stop:
-			return ErrClosed
+		case <-l.done:
+			return l.whyDone()
 		case <-time.After(confirmEvery):
 		}
 	}
@@ -373,6 +385,7 @@ func (l *Log) ReadBarrier(ctx context.Context) error {
 
 // run is the log's goroutine.
 func (l *Log) run() {
+	defer close(l.done)
 	ticker := time.NewTicker(l.config.Tick)
 	defer ticker.Stop()
 	for {
