@@ -2,6 +2,7 @@ package redis
 
 import (
 	"cmp"
+	"hash/maphash"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -13,12 +14,18 @@ type waitKey struct {
 	Name string
 }
 
+// waitBuckets keeps the share of lookups that lock in vain near 1 % while 40 keys have waiters.
+const waitBuckets = 4096
+
 // keyWaiters holds the blocked commands of each key in order of arrival. A key's waiters are registered and looked up
 // while that key is locked, so no change can occur after a client has checked the key and before the client starts to
-// wait. An atomic count is checked first, so a lookup costs nothing if there are no waiters.
+// wait. Atomic counts are checked first, so a lookup costs nothing if there are no waiters, and rarely takes the mutex
+// if only other keys have some.
 type keyWaiters[T comparable] struct {
 	count   atomic.Int64
 	movers  atomic.Int64 // the waiters that have targets
+	seed    maphash.Seed
+	buckets [waitBuckets]atomic.Int32 // the number of keys in byKey, by the hash of their names
 	mu      sync.Mutex
 	byKey   map[waitKey][]T
 	targets map[string]map[string]int // maps a key name, in any database, to the other keys that its waiters change, with reference counts
@@ -26,7 +33,7 @@ type keyWaiters[T comparable] struct {
 
 // newKeyWaiters returns an empty keyWaiters.
 func newKeyWaiters[T comparable]() *keyWaiters[T] {
-	return &keyWaiters[T]{byKey: map[waitKey][]T{}, targets: map[string]map[string]int{}}
+	return &keyWaiters[T]{seed: maphash.MakeSeed(), byKey: map[waitKey][]T{}, targets: map[string]map[string]int{}}
 }
 
 // Any reports whether there are waiters.
@@ -54,7 +61,9 @@ func (w *keyWaiters[T]) Add(t T, keys []waitKey, targets []string) {
 		if len(list) > 0 && list[len(list)-1] == t { // the command names this key twice
 			continue
 		}
-		w.byKey[k] = append(list, t)
+		if w.byKey[k] = append(list, t); len(list) == 0 {
+			w.buckets[maphash.String(w.seed, k.Name)%waitBuckets].Add(1)
+		}
 		for _, name := range targets {
 			if w.targets[k.Name] == nil {
 				w.targets[k.Name] = map[string]int{}
@@ -80,6 +89,7 @@ func (w *keyWaiters[T]) Remove(t T, keys []waitKey, targets []string) {
 		}
 		if w.byKey[k] = slices.Delete(list, i, i+1); len(list) == 1 {
 			delete(w.byKey, k)
+			w.buckets[maphash.String(w.seed, k.Name)%waitBuckets].Add(-1)
 		}
 		for _, name := range targets {
 			if w.targets[k.Name][name]--; w.targets[k.Name][name] == 0 {
@@ -98,6 +108,9 @@ func (w *keyWaiters[T]) Remove(t T, keys []waitKey, targets []string) {
 
 // Of returns a key's waiters in order of arrival.
 func (w *keyWaiters[T]) Of(db uint16, name []byte) []T {
+	if w.buckets[maphash.Bytes(w.seed, name)%waitBuckets].Load() == 0 {
+		return nil
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.byKey[waitKey{db, string(name)}])
