@@ -148,7 +148,7 @@ func (n *Node) openForward() error {
 	p, m := &n.clusterPart, n.member
 	f, err := forward.New(forward.Env{
 		Loops: n.config.Loops, Router: &m.Router, Self: m.Self, Others: m.Serving, Dial: n.dialNode, Resume: n.net.ResumeOne,
-		Ready: p.replica.Ready, Nudge: n.net.Nudge, HasQuorum: m.HasQuorum,
+		Ready: p.replica.Ready, Nudge: n.net.Nudge, HasQuorum: m.HasQuorum, RedisName: n.redis.commandName,
 		Open: func(p forward.Protocol, loop int, peer wire.Peer) wire.Session {
 			return n.memcache.OpenAs(memcacheProtocols[p], loop, peer)
 		},

@@ -236,6 +236,14 @@ func (p *redisPart) openTunnel(loop int, peer wire.Peer, tunnel uint64) link.Tun
 	return p.node.forward.Load().OpenRedisTunnel(&p.node.redisEnv, loop, peer, tunnel)
 }
 
+// commandName implements forward.Env.RedisName.
+func (p *redisPart) commandName(original string) string {
+	if p.server == nil {
+		return original
+	}
+	return p.server.CommandName(original)
+}
+
 // openSession creates the session for a Redis client.
 func (p *redisPart) openSession(loop int, peer wire.Peer) wire.Session {
 	if p.node.forward.Load() == nil {

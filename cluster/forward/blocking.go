@@ -48,7 +48,7 @@ func (s *session) dedicatedClient(p *part, node route.NodeID) *link.Client {
 		}
 		if d.protocol != p.target.Protocol { // a new session would lack the watches
 			d.protocol = p.target.Protocol
-			s.sendBefore(p, node, []byte("HELLO"), helloVersions[Protocol(d.protocol)])
+			s.sendBefore(p, node, "HELLO", helloVersions[Protocol(d.protocol)])
 		}
 		return c
 	}

@@ -28,6 +28,10 @@ type Env struct {
 	// serve the slot again or be replaced.
 	HasQuorum func() bool
 
+	// RedisName applies rename-command to the name of a command that this node sends on its own. The other nodes are
+	// assumed to have the same directives.
+	RedisName func(original string) string
+
 	// Open creates a client's local session.
 	Open func(protocol Protocol, loop int, peer wire.Peer) wire.Session
 

@@ -33,10 +33,10 @@ var ErrWrongType = errors.New("the key has another type")
 func (c *Cluster) PutBack(db uint16, source uint8, key []byte, elements [][]byte) error {
 	client := link.NewClient(func(ctx context.Context) (net.Conn, error) { return c.env.Dial(ctx, c.env.Self()) })
 	defer client.Close()
-	done := make(answered)
+	done, put := make(answered), command.Source(source).PutBack(key, elements)
 	call := &link.Call{Batch: &link.Batch{Waker: done}}
 	client.Send(call, link.Target{Protocol: uint8(Redis2), Last: true},
-		appendRequest(nil, []byte("SELECT"), strconv.AppendUint(nil, uint64(db), 10)), appendRequest(nil, command.Source(source).PutBack(key, elements)...))
+		c.appendOwnRequest(nil, "SELECT", strconv.AppendUint(nil, uint64(db), 10)), c.appendOwnRequest(nil, string(put[0]), put[1:]...))
 	client.Flush()
 	<-done
 	switch reply, selected := bytes.CutPrefix(call.Reply, []byte(redisOK)); {

@@ -172,8 +172,8 @@ func (s *session) sendPart(p *part, node route.NodeID) {
 }
 
 // sendBefore sends a Redis request to the remote session that is about to run a part. The reply is ignored.
-func (s *session) sendBefore(p *part, node route.NodeID, args ...[]byte) {
-	q := &part{target: p.target, once: p.once, watch: p.watch, text: appendRequest(nil, args...)}
+func (s *session) sendBefore(p *part, node route.NodeID, name string, args ...[]byte) {
+	q := &part{target: p.target, once: p.once, watch: p.watch, text: s.loop.cluster.appendOwnRequest(nil, name, args...)}
 	q.target.Anywhere, q.call.Batch = true, &s.turn.batch
 	s.sendPart(q, node)
 }

@@ -28,7 +28,7 @@ func (c *Cluster) Publish(loop int, command string, channel, message []byte) boo
 	if l.publishing.Load() > publishBytesMax {
 		return false
 	}
-	text := appendRequest(nil, []byte(command), channel, message)
+	text := c.appendOwnRequest(nil, command, channel, message)
 	p := &publication{bytes: int64(len(text) * len(others)), pending: &l.publishing}
 	l.publishing.Add(p.bytes)
 	p.batch.Waker = p

@@ -8,6 +8,8 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/redis/command"
+	"github.com/pandabeardb/panda/wire/redis/conf"
 )
 
 // lines joins inline commands or lines of replies.
@@ -208,4 +210,16 @@ func TestWatchSurvivesAChangeOfProtocol(t *testing.T) {
 	c.expect(lines("WATCH {c}"), redisOK)
 	owner.expect(lines("SET {c} 1"), redisOK)
 	c.expect(hello("3")+lines("WATCH {c}2")+transaction, redisOK+queued+lines("_"))
+}
+
+func TestOwnRequestsUseRenamedCommands(t *testing.T) {
+	r := &rig{t: t}
+	for _, name := range []string{"hello", "script", "multi", "exec", "select", "lpush"} {
+		r.directives = append(r.directives, conf.Directive{Name: "rename-command", Args: []string{name, "my" + name}})
+	}
+	c := r.start().connect(r.nodes[1].proxy)
+	c.expect(lines(`EVAL "return 1" 0`, "WATCH {a}", "CLIENT REPLY SKIP", "MYHELLO 3"), lines(":1", "+OK"))
+	c.expect(lines("MYMULTI", "GET {a}", "EVALSHA e0e1f9fabfc9d4800c877a703b823ac0578ff8db 1 {a}", "MYEXEC"), lines("+OK", "+QUEUED", "+QUEUED", "*2", "_", ":1"))
+	check(t, r.nodes[3].cluster.PutBack(0, uint8(command.FromHead), []byte("{a}"), [][]byte{[]byte("x")}))
+	c.expect(lines("LLEN {a}"), lines(":1"))
 }

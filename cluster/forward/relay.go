@@ -73,11 +73,11 @@ func (s *redisSession) tryRelay(row *command.Spec, args [][]byte, out *wire.Out)
 		return false // it must not overtake a request that runs on another node, or is retried
 	}
 	if broadcasts {
-		s.relayAll(table, how, args, out)
+		s.relayAll(table, row, how, args, out)
 		return true
 	}
 	if row.Name == "info" && len(args) > 1 && command.Equal(args[1], command.EveryNode) {
-		s.relayAll(table, mergeList, args, out)
+		s.relayAll(table, row, mergeList, args, out)
 		return true
 	}
 	if row.Name == "scan" {
@@ -143,6 +143,11 @@ func (s *redisSession) replyInOrder(out *wire.Out, text string) {
 	out.Buf = append(out.Buf, text...)
 }
 
+// appendOwnRequest appends a request that no client has spelled, so `name` is the command's original name.
+func (c *Cluster) appendOwnRequest(b []byte, name string, args ...[]byte) []byte {
+	return appendRequest(b, append([][]byte{[]byte(c.env.RedisName(name))}, args...)...)
+}
+
 func appendRequest(b []byte, args ...[]byte) []byte {
 	b = fmt.Appendf(b, "*%d\r\n", len(args))
 	for _, a := range args {
@@ -182,9 +187,9 @@ func (s *redisSession) relaySplit(table *route.Table, row *command.Spec, how mer
 }
 
 // relayAll sends a request to all nodes.
-func (s *redisSession) relayAll(table *route.Table, how mergeKind, args [][]byte, out *wire.Out) {
+func (s *redisSession) relayAll(table *route.Table, row *command.Spec, how mergeKind, args [][]byte, out *wire.Out) {
 	nodes := s.liveNodes()
-	if !s.proxy && command.Equal(args[0], "dbsize") { // a Redis Cluster client adds up the counts of all nodes itself
+	if !s.proxy && row.Name == "dbsize" { // a Redis Cluster client adds up the counts of all nodes itself
 		nodes = []route.NodeID{s.cluster.env.Self()}
 	}
 	for i, id := range nodes {
@@ -193,7 +198,7 @@ func (s *redisSession) relayAll(table *route.Table, how mergeKind, args [][]byte
 		if i == 0 {
 			p.merge, p.partCount = how, len(nodes)
 		}
-		if p.text = appendRequest(p.text, args...); command.Equal(args[0], "dbsize") {
+		if p.text = appendRequest(p.text, args...); row.Name == "dbsize" {
 			p.text = append(p.text[:0], s.env.Count...)
 			p.target.Protocol, p.target.Stream = s.env.CountProtocol, uint32(s.env.CountProtocol)*streamsOf
 		}
@@ -314,6 +319,6 @@ func (s *redisSession) execPart(table *route.Table, out *wire.Out) *part {
 	p := s.relayPart(table, nil, r.slot, out)
 	p.reads, p.merge, p.partCount, p.skip = false, mergeSkip, 1, r.queued+1
 	p.scripts = append(p.scripts, r.scripts...)
-	p.text = append(append(appendRequest(p.text, []byte("MULTI")), r.queue...), "*1\r\n$4\r\nEXEC\r\n"...)
+	p.text = s.cluster.appendOwnRequest(append(s.cluster.appendOwnRequest(p.text, "MULTI"), r.queue...), "EXEC")
 	return p
 }

@@ -38,10 +38,11 @@ var secret = make([]byte, link.SecretLen)
 // membership and replication. Clients connect to node 1. Node 1 owns the keys that begin with {b}, node 2 those with
 // {c}, and node 3 all others, such as {a}. The clock advances only when a test moves it.
 type rig struct {
-	t       *testing.T
-	nodes   [4]*node // by ID
-	elapsed atomic.Int64
-	adjust  []func(*Env)
+	t          *testing.T
+	nodes      [4]*node // by ID
+	elapsed    atomic.Int64
+	adjust     []func(*Env)
+	directives []conf.Directive // of redis.conf
 }
 
 type node struct {
@@ -66,7 +67,10 @@ func (n *node) isOpen() bool {
 }
 
 func newRig(t *testing.T, adjust ...func(*Env)) *rig {
-	r := &rig{t: t, adjust: adjust}
+	return (&rig{t: t, adjust: adjust}).start()
+}
+
+func (r *rig) start() *rig {
 	all := make([]uint16, route.Slots)
 	for i := range all {
 		all[i] = uint16(i)
@@ -85,7 +89,7 @@ func newRig(t *testing.T, adjust ...func(*Env)) *rig {
 		servers = append(servers, r.assemble(id))
 	}
 	for _, s := range servers {
-		check(t, s.Start())
+		check(r.t, s.Start())
 	}
 	return r
 }
@@ -110,7 +114,9 @@ func (r *rig) assemble(id route.NodeID) *netio.Server {
 	store.UseObjects(object.NewKeeper(store, objects, 1))
 	mc, err := memcache.New(memcache.Config{ItemSizeMax: itemSizeMax, CASDisabled: true, Settings: memcache.DefaultSettings()}, memcache.Env{Shared: shared, Effects: stream})
 	check(t, err)
-	rs, err := redis.New(redis.Env{Shared: shared, Objects: objects, Effects: stream, Settings: conf.New(), Nudge: server.Nudge})
+	settings := conf.New()
+	settings.Directives = r.directives
+	rs, err := redis.New(redis.Env{Shared: shared, Objects: objects, Effects: stream, Settings: settings, Nudge: server.Nudge})
 	check(t, err)
 
 	owns := func(slot uint16) bool { return n.router.Load().Owner(slot) == id && n.isOpen() }
@@ -124,7 +130,7 @@ func (r *rig) assemble(id route.NodeID) *netio.Server {
 		Watch: func(loop, fd int, ready, after func()) error {
 			return server.Watch(loop, netio.Watched{FD: fd, Ready: ready, Names: true, AfterBatch: after})
 		},
-		BodyMax: itemSizeMax + 4<<10, HasQuorum: func() bool { return true },
+		BodyMax: itemSizeMax + 4<<10, HasQuorum: func() bool { return true }, RedisName: rs.CommandName,
 	}
 	for _, adjust := range r.adjust {
 		adjust(&env)

@@ -65,7 +65,7 @@ func (s *redisSession) appendScript(list []script, row *command.Spec, args [][]b
 func (s *session) loadScripts(p *part, node route.NodeID) {
 	for _, x := range p.scripts {
 		if node != s.loop.cluster.env.Self() && (s.turn.dedicated || s.loop.scripts.add(sentScript{node, x.sha}, uint64(p.target.Epoch), x.flushes)) {
-			s.sendBefore(p, node, []byte("SCRIPT"), []byte("LOAD"), []byte(x.text))
+			s.sendBefore(p, node, "SCRIPT", []byte("LOAD"), []byte(x.text))
 		}
 	}
 }

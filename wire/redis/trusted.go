@@ -19,6 +19,9 @@ func (s *Server) OpenTrusted(loop int, peer wire.Peer, resp3 bool) wire.Session 
 	return c
 }
 
+// CommandName applies rename-command to a command's original name. It returns "" if the command is disabled.
+func (s *Server) CommandName(original string) string { return s.table.CurrentName(original) }
+
 // Passwords returns a function that checks a user's password, or nil if clients need not authenticate.
 func (s *Server) Passwords() func(name, password string) bool {
 	if s.users.Default().Open() {

@@ -187,6 +187,24 @@ func (t *Table) Rename(from, to string) error {
 	return nil
 }
 
+// CurrentName returns the name by which clients call a top-level command, given its original name. It returns "" if the
+// command is disabled.
+func (t *Table) CurrentName(original string) string {
+	if len(t.renamed) == 0 {
+		return original
+	}
+	if _, changed := t.renamed[strings.ToLower(original)]; !changed {
+		return original
+	}
+	row := t.Named([]byte(original))
+	for name, r := range t.renamed {
+		if r == row {
+			return name
+		}
+	}
+	return ""
+}
+
 // Named looks up a top-level command by its original name.
 func (t *Table) Named(name []byte) *Spec {
 	for i := slotOf(name); t.slots[i] != nil; i = (i + 1) % tableSlots {
