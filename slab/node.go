@@ -15,7 +15,7 @@ import (
 //
 //	 0  word      8   11 in the highest bits, the owner's slot (14 bits), the first 48 bits of the owner's hash
 //	 8  parent    8   the parent node, 0 for a root (40 bits); level (8); number of references (16)
-//	16  id        4   the container's id, which is also in its item's value
+//	16  id        4   the container's id, which is also in its item's value; 0 in the root of a dead tree
 //	20  size      2   of the chunk, in bytes
 //	22  content       defined by the container, except for the references
 //
@@ -166,6 +166,7 @@ func (s *Store) freeTree(r ref) {
 	if s.freeSome(r, &budget) {
 		return
 	}
+	*s.node(r).u32(nodeID) = 0 // the container may live on, but it no longer owns this root, which must not move
 	d := &s.deadTrees
 	d.mu.Lock()
 	d.roots = append(d.roots, r)

@@ -39,6 +39,9 @@ func (s *Store) evictNode(v *victim, word uint64, c ref) evictResult {
 
 // ownerOf returns the index slot and the item of the object that owns a node with this word and id.
 func (sh *shard) ownerOf(word uint64, id uint32) (*uint64, Item) {
+	if id == 0 {
+		return nil, Item{}
+	}
 	h, x := word<<16, &sh.index
 	t, at := x.tableOf(h)
 	for range t.n {

@@ -366,6 +366,7 @@ func (l *Locked) rebuild(it Item, spec Spec) (Item, bool) {
 	spec.ValueLen, spec.Evictable = len(it.stored()), it.Evictable()
 	key := Key{DB: it.DB(), Bytes: it.storedKey()}
 	bits := spec.presenceOf(key.DB)
+	spec.ValueLen -= max(0, chunkSize(&key, &spec, bits)-maxChunk) // only the unused end of a container can exceed a chunk
 	class := l.h.s.classes.For(chunkSize(&key, &spec, bits))
 	d := l.h.domainFor(&spec)
 	if it.OnTier() {

@@ -179,8 +179,7 @@ func (s *Store) tierStubsFull() bool {
 
 // tierSize returns the size of the item's stub.
 func (it Item) tierSize() int {
-	bits := it.bits() &^ bitLarge
-	return int(keyOffsets[bits&presence]) + it.keyLen() + tierValueLen
+	return it.valueOffset() - sizeIf(it.bits(), bitLarge, largeSize) + tierValueLen
 }
 
 // A tierWrite is a value that is being written to the tier. It borrows the memory of a large item, which does not

@@ -597,3 +597,28 @@ func refill(t *testing.T, h *Handle, tier *shelf, key string) {
 	l.Unlock()
 	h.Discard(full)
 }
+
+// A stub must fit into its chunk, whatever the length of its key.
+func TestTierSizeIsTheSizeOfTheStub(t *testing.T) {
+	rules := quietRules
+	rules.AgeS = 0
+	s, _ := tierStore(t, 16<<20, 1<<30, rules)
+	h := s.Handle(0)
+	for n := longKey - 10; n < longKey+10; n++ {
+		key := bytes.Repeat([]byte("k"), n)
+		set(t, h, string(key), value(1, 1000+n%2*largeMin), Spec{Evictable: true})
+		k, planned, size := h.Key(0, key), 0, 0
+		h.Look(&k, testStartMS, func(it Item) { planned = it.tierSize() })
+		for i := 0; size == 0 && i < 100; i++ {
+			h.Tick(testStartMS + 1000)
+			h.Look(&k, testStartMS, func(it Item) {
+				if it.OnTier() {
+					size = it.valueOffset() + tierValueLen
+				}
+			})
+		}
+		if size != planned {
+			t.Errorf("with a key of %d bytes, the stub has %d bytes, but %d were allocated", n, size, planned)
+		}
+	}
+}

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/object/objecttest"
 )
 
@@ -157,5 +159,43 @@ func TestContainersInSnapshots(t *testing.T) {
 	sameContents(t, again.texts(), want)
 	if err := again.k.Close(); err != nil {
 		t.Error(err)
+	}
+}
+
+// A key whose value is on flash can become a container before the snapshot has read that value.
+func TestSnapshotOfAValueThatBecameAContainer(t *testing.T) {
+	disk, node := diotest.New(), objecttest.Open(t, 2, 64<<20)
+	tier := &memoryTier{values: map[slab.TierRef][]byte{}, store: node.Store}
+	node.Store.UseTier(tier, slab.TierRules{LeastBytes: 512, AgeS: 0})
+	r, key := &containers{rig: &rig{t: t, store: node.Store}, node: node, rand: rand.New(rand.NewPCG(1, 2))}, []byte("big")
+	c := testConfig(disk, ModeLog, FsyncNo)
+	c.FetchTier = func(list []TierFetch) {
+		s := node.Spaces[1]
+		s.Lock(key, objecttest.NowMS)
+		s.Remove(key)
+		s.Unlock()
+		r.changeBig(1, 0)
+		r.wait(1)
+		tier.fetch(list)
+	}
+	var err error
+	if r.k, err = Open(c, node.Store); err != nil {
+		t.Fatal(err)
+	}
+	node.SetItem(0, string(key), 2000)
+	r.wait(0)
+	testenv.Await(t, "the move to flash", func() bool {
+		node.Store.Handle(0).Tick(objecttest.NowMS + 1000)
+		return len(tier.values) > 0
+	})
+	if err := r.k.Snapshot(); err != nil {
+		t.Fatal(err)
+	}
+	want := node.Text(key)
+	r.close()
+	again := openContainers(t, testConfig(disk, ModeLog, FsyncNo))
+	defer again.close()
+	if got := again.node.Text(key); got != want {
+		t.Errorf("got %.100q, want %.100q", got, want)
 	}
 }

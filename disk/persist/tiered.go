@@ -139,6 +139,12 @@ func (w *walk) locateValue(t *tiered) (where valueLocation) {
 	handle := w.k.store.Handle(0) // used only for a read-only lookup
 	key := handle.Key(uint16(t.record.DB), t.record.Key)
 	handle.Look(&key, noExpiryMS, func(it slab.Item) {
+		if it.IsObject() { // the key has been replaced by a container
+			_, size := w.batch.AddPacked(it, it.Stamp(), nil, effects.All)
+			w.bytes += int64(size)
+			w.items++
+			return
+		}
 		if !it.OnTier() {
 			w.bytes += int64(w.batch.Add(it))
 			w.items++

@@ -167,6 +167,14 @@ func (c *container) small() leaf {
 	return leaf(c.v[c.leafAt():])
 }
 
+// usedBytes returns the length of the item's value without the unused end of its chunk.
+func (c *container) usedBytes() int {
+	if c.main.inTree && c.kind != TypeStream {
+		return min(len(c.v), timedLeafAt+leafHead)
+	}
+	return c.leafAt() + leafHead + c.small().used()
+}
+
 // makeRoom grows a small container's leaf by the given number of bytes, to hold record r. The result `fits` is false if
 // the container must become a tree instead.
 func (c *container) makeRoom(more int, r *record) (fits bool, err error) {
@@ -212,7 +220,7 @@ func (c *container) create(n int) error {
 // newID assigns the id that is stored in the container's nodes. The id distinguishes those nodes from the nodes of a
 // deleted container with the same key.
 func (c *container) newID() {
-	if c.id == 0 {
+	for c.id == 0 {
 		c.id = c.s.shared.ids.Add(1)
 	}
 }

@@ -391,3 +391,18 @@ func TestLarge(t *testing.T) {
 	must(t, s.End())
 	want(t, "exists", s.Exists(name), false)
 }
+
+// A new stream has the nodes of its groups before it has an item.
+func TestAbandonedStreamFreesItsGroups(t *testing.T) {
+	s, name := newSpace(t, 16<<20), []byte("stream")
+	s.Lock(name, now)
+	err := s.Replace(name, TypeStream, func() error {
+		x, _ := s.EditStream(name)
+		_, err := x.MakeGroup([]byte("g"), ID{}, 0)
+		must(t, err)
+		return ErrDamaged
+	})
+	s.Unlock()
+	want(t, "error", err, ErrDamaged)
+	want(t, "allocated chunks", s.store.AllocatedChunks(), 0)
+}

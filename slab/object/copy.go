@@ -64,13 +64,13 @@ func (s *Space) move(source []byte, db uint16, target []byte) (ok bool, err erro
 // item keeps its nodes.
 func (s *Space) replaceBy(from, to *slab.Locked, k *slab.Key, it slab.Item) (slab.Item, error) {
 	spec := s.spec(it, 0)
-	spec.ValueLen, spec.Evictable, spec.Object = it.ValueLen(), it.Evictable(), it.IsObject()
+	spec.ValueLen, spec.Evictable, spec.Object = s.usedBytes(it), it.Evictable(), it.IsObject()
 	moved, err := s.reserve(k, spec)
 	if err != nil {
 		return it, s.refused(err)
 	}
-	moved.CopyValue(0, it)
 	if !it.IsObject() {
+		moved.CopyValue(0, it)
 		if to.Put(moved, s.nowMS) == 0 {
 			return it, ErrMemory
 		}
@@ -78,6 +78,7 @@ func (s *Space) replaceBy(from, to *slab.Locked, k *slab.Key, it slab.Item) (sla
 	}
 	var roots [2]slab.Node
 	v := it.Value()
+	copy(moved.Value(), v)
 	if v[1]&flagWide != 0 {
 		for i := range roots {
 			at := v[slab.ObjectRoots+8*i:]
@@ -96,6 +97,15 @@ func (s *Space) replaceBy(from, to *slab.Locked, k *slab.Key, it slab.Item) (sla
 		return it, ErrMemory
 	}
 	return moved, nil
+}
+
+// usedBytes returns how much of an item's value a copy needs. A container's value extends to the end of its chunk, so a
+// copy of all of it would grow with each longer key.
+func (s *Space) usedBytes(it slab.Item) int {
+	if !it.IsObject() {
+		return it.ValueLen()
+	}
+	return s.probeOf(it).usedBytes()
 }
 
 // Copy copies the value and expiry of source to target, replacing any existing value. It returns false if source does
@@ -123,7 +133,7 @@ func (s *Space) copy(source []byte, db uint16, target []byte) (ok bool, err erro
 	if it.IsObject() && it.Value()[1]&flagWide != 0 {
 		err = s.copyTree(&k, it)
 	} else {
-		s.scratch = it.AppendValue(s.scratch[:0])
+		s.scratch = it.AppendValue(s.scratch[:0])[:s.usedBytes(it)]
 		spec := s.spec(it, 0)
 		spec.ValueLen, spec.Object = len(s.scratch), it.IsObject()
 		err = s.put(&to, &k, spec, s.scratch)
@@ -145,10 +155,10 @@ func (s *Space) copyTree(k *slab.Key, it slab.Item) error {
 	c.expiresAtMS = it.ExpiresAtMS()
 	c.evictable = it.Evictable()
 	c.newID()
-	if err := c.resize(len(source.v)); err != nil {
+	if err := c.resize(source.usedBytes()); err != nil {
 		return err
 	}
-	copy(c.v, source.v[:min(len(c.v), len(source.v))]) // includes a stream's leaf
+	copy(c.v, source.v[:source.usedBytes()]) // includes a stream's leaf
 	c.main.inTree = source.main.inTree
 	err := error(nil)
 	if c.main.inTree {

@@ -86,11 +86,16 @@ func (s *Space) hasOnlyExpiredFields(it slab.Item) bool {
 	if s.restores || !it.IsDue(s.nowMS) {
 		return false
 	}
+	return (*Hash)(s.probeOf(it)).Len() == 0
+}
+
+// probeOf opens a container for a brief look. The result is valid until the next call.
+func (s *Space) probeOf(it slab.Item) *container {
 	if s.probe == nil {
 		s.probe = &container{s: s}
 	}
-	s.probe.open(TypeHash, it)
-	return (*Hash)(s.probe).Len() == 0
+	s.probe.open(typeOf(it), it)
+	return s.probe
 }
 
 func (c *container) keyOfField(field []byte) []byte {

@@ -82,6 +82,7 @@ func (c *container) save() error {
 		return nil
 	case c.v == nil:
 		if err := c.resize(c.leafAt() + leafHead); err != nil {
+			c.discard()
 			return err
 		}
 	}
@@ -117,11 +118,13 @@ func (c *container) note(what What) {
 	c.s.changes = append(c.s.changes, Change{c.k.DB, c.k.Bytes, c.kind, what, c.elements})
 }
 
-// discard frees a container that is not in the index.
+// discard frees a container that is not in the index. A new stream can have the nodes of its groups, but no item yet.
 func (c *container) discard() {
 	c.main.clear()
 	c.side.clear()
-	c.s.h.Discard(c.it)
+	if c.v != nil {
+		c.s.h.Discard(c.it)
+	}
 }
 
 // forget closes a container whose key is being overwritten or removed.
@@ -129,7 +132,7 @@ func (c *container) forget() {
 	c.writes = false
 	if c.linked {
 		c.sync()
-	} else if c.v != nil {
+	} else {
 		c.discard()
 	}
 	c.l.Settle()

@@ -159,6 +159,7 @@ func (s *Space) restoreNew(change *slab.Change) error {
 		err = c.resize(c.leafAt() + leafHead)
 	}
 	if c.v == nil {
+		c.discard()
 		return err
 	}
 	c.sync()

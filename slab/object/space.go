@@ -84,7 +84,7 @@ type Space struct {
 
 	open    []*container // containers; those in use come first
 	used    int
-	probe   *container // used by isExpiredHash
+	probe   *container // used by probeOf
 	view    *View      // what View returned
 	changes []Change
 	pending []pendingString // used by SetStrings

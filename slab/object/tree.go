@@ -153,8 +153,9 @@ func (q *sequence) remove(p place, count int) {
 		q.cutLeaf(q.c.small(), p, count)
 		return
 	}
-	if count == q.count && count > 1 { // sequence.clear does not update the byte count that the two trees share
+	if c := q.c; count == q.count && count > 1 && (c.main.root == 0 || c.side.root == 0) { // two trees share one byte count
 		q.clear()
+		c.main.bytes, c.side.bytes = 0, 0
 		return
 	}
 	rank := 0
