@@ -50,6 +50,7 @@ type Tail struct {
 	serial   uint64    // serial number of the last segment
 	end      int64     // end of the valid data in that segment
 	ended    bool      // that segment has its end frame
+	stored   Group     // the last complete group in the files, even if it was skipped; 0 if they have none
 	blank    []string  // names of later segments that were only preallocated
 }
 
@@ -524,7 +525,7 @@ func (r *reader) take(parts []part, f *frame, offset, next int64) error {
 		return nil
 	}
 	r.partial, r.seen, r.tail.end = 0, max(r.seen, f.group), next
-	r.tail.Group = max(r.tail.Group, f.group)
+	r.tail.Group, r.tail.stored = max(r.tail.Group, f.group), f.group
 	return r.visitGroup()
 }
 

@@ -2,6 +2,7 @@ package effectlog
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"path"
@@ -89,4 +90,14 @@ func (t *Tail) Ends(folder string, begun uint64) error {
 	}
 	missing := segment{serial: begun}
 	return &DamageError{File: path.Join(folder, missing.name()), Record: -1, Err: ErrGap}
+}
+
+// Reaches checks that the log does not end before `written`, a group with effects that was once durable in it. A log
+// without groups passes, because the group's segment may have been deleted.
+func (t *Tail) Reaches(folder string, written Group) error {
+	if t.stored == 0 || t.stored >= written {
+		return nil
+	}
+	return &DamageError{File: path.Join(folder, t.segments[len(t.segments)-1].name()), Offset: t.end, Record: -1,
+		Err: fmt.Errorf("%w: it ends at group %d, but had reached group %d", ErrGap, t.stored, written)}
 }

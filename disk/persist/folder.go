@@ -74,6 +74,24 @@ func (k *Keyspace) checkEnd(tail *effectlog.Tail) error {
 	return err
 }
 
+// checkLogged returns an error if the log is older than the newest snapshot. The changes that followed the snapshot are
+// then missing.
+func (k *Keyspace) checkLogged(tail *effectlog.Tail) error {
+	name, header, _, err := snapshot.Newest(k.disk, ".")
+	if err != nil {
+		return nil // the error was reported when the snapshot was read
+	}
+	if err = tail.Reaches(".", header.Logged); err == nil {
+		return nil
+	}
+	err = fmt.Errorf("the log is older than %s; if a backup was copied over this folder, copy it into an empty folder instead: %w", name, err)
+	if k.config.Salvage != nil {
+		k.salvage(err)
+		return nil
+	}
+	return err
+}
+
 // checkNewest returns an error if the snapshot named in the KEYSPACE file is missing.
 func (k *Keyspace) checkNewest() error {
 	_, header, _, err := snapshot.Newest(k.disk, ".")

@@ -4,11 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 
+	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 	"github.com/pandabeardb/panda/slab"
 )
@@ -214,4 +217,44 @@ func TestNoSegmentIsMissing(t *testing.T) {
 		sameContents(t, r.contents(), want)
 		r.close()
 	}
+}
+
+// A copy of the folder that is restored over the folder leaves a snapshot beside a log that is older.
+func TestLogOlderThanSnapshot(t *testing.T) {
+	dir := t.TempDir()
+	disk, err := dio.Folder(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := testConfig(disk, ModeLog, FsyncAlways)
+	r := open(t, c)
+	r.set(0, "a", []byte("copied"), slab.Spec{})
+	if err := r.k.Sync(); err != nil {
+		t.Fatal(err)
+	}
+	segments, _ := filepath.Glob(filepath.Join(dir, "*.log"))
+	copied, err := os.ReadFile(segments[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.set(0, "a", []byte("in the snapshot"), slab.Spec{})
+	if err := r.k.Snapshot(); err != nil {
+		t.Fatal(err)
+	}
+	r.set(0, "b", []byte("after the snapshot"), slab.Spec{})
+	r.close()
+	if err := os.WriteFile(segments[0], copied, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := tryOpen(t, c); !IsDamage(err) || !strings.Contains(err.Error(), "the log is older than") {
+		t.Fatalf("the start: %v", err)
+	}
+	reports := 0
+	c.Salvage = func(error) { reports++ }
+	open(t, c).close()
+	if reports != 1 {
+		t.Errorf("salvage made %d reports", reports)
+	}
+	c.Salvage = nil
+	open(t, c).close()
 }

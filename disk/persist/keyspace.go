@@ -111,6 +111,7 @@ type Keyspace struct {
 	last     record.Group // the last group closed before this start
 	released atomic.Uint64
 	durable  atomic.Uint64 // the last group that survives a crash
+	logged   atomic.Uint64 // the last group with effects that this process wrote to the log
 	loops    []Loop
 	slots    []atomic.Uint64 // last durable sequence number of each slot; nil unless replies wait
 
@@ -226,6 +227,9 @@ func (k *Keyspace) open() error {
 	}
 	if err == nil {
 		err = k.checkEnd(tail)
+	}
+	if err == nil {
+		err = k.checkLogged(tail)
 	}
 	if err != nil {
 		return err

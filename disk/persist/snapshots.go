@@ -246,7 +246,7 @@ func (k *Keyspace) take(rest func(time.Duration) bool) error {
 	if err != nil {
 		return err
 	}
-	w, err := snapshot.Create(k.disk, ".", snapshot.Options{Begin: begin, CreatedMS: k.config.NowMS()})
+	w, err := snapshot.Create(k.disk, ".", snapshot.Options{Begin: begin, CreatedMS: k.config.NowMS(), Logged: record.Group(k.logged.Load())})
 	if err != nil {
 		return fullError(err)
 	}

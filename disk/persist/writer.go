@@ -135,6 +135,9 @@ func (k *Keyspace) write() error {
 	if err == nil && k.waits() {
 		k.stream.Stamps(k.markDurable)
 	}
+	if err == nil && len(k.chunks) > 0 {
+		k.logged.Store(uint64(k.writing))
+	}
 	k.chunks = nil
 	k.logWritten.Add(k.stream.Done())
 	if err != nil {

@@ -38,7 +38,8 @@
 // Integers are little-endian.
 //
 //	header  4096   magic "PNDSNAP1", CRC-32C of the rest 4, version 4, serial 8,
-//	               identity 8, begin group 8, creation 8 (milliseconds since 1970), zeros
+//	               identity 8, begin group 8, creation 8 (milliseconds since 1970),
+//	               logged group 8 (0: unknown), zeros
 //	frames         each aligned to 4096 bytes and padded with zeros
 //	trailer        the last frame
 //

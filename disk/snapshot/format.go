@@ -26,7 +26,8 @@ type Header struct {
 	Serial    uint64 // counts from 1; the highest is the newest
 	Identity  uint64 // random, so that frames from another file are rejected
 	Begin     record.Group
-	CreatedMS int64 // since 1970
+	CreatedMS int64        // since 1970
+	Logged    record.Group // see Options.Logged
 }
 
 func (h *Header) put(dst []byte) {
@@ -37,6 +38,7 @@ func (h *Header) put(dst []byte) {
 	binary.LittleEndian.PutUint64(dst[24:], h.Identity)
 	binary.LittleEndian.PutUint64(dst[32:], uint64(h.Begin))
 	binary.LittleEndian.PutUint64(dst[40:], uint64(h.CreatedMS))
+	binary.LittleEndian.PutUint64(dst[48:], uint64(h.Logged))
 	binary.LittleEndian.PutUint32(dst[8:], crc32.Checksum(dst[12:dio.BlockSize], castagnoli))
 }
 
@@ -54,6 +56,7 @@ func parseHeader(src []byte) (h Header, err error) {
 		Identity:  binary.LittleEndian.Uint64(src[24:]),
 		Begin:     record.Group(binary.LittleEndian.Uint64(src[32:])),
 		CreatedMS: int64(binary.LittleEndian.Uint64(src[40:])),
+		Logged:    record.Group(binary.LittleEndian.Uint64(src[48:])),
 	}, nil
 }
 

@@ -212,6 +212,7 @@ func (r *reader) readEnds() (err error) {
 	if err == nil {
 		r.end = offset
 		r.trailer = t
+		t.Logged = header.Logged // the trailer does not repeat it
 		if whole && t.Header != header {
 			err = fmt.Errorf("%w: the trailer belongs to another file", ErrTrailer)
 		}

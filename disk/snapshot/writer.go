@@ -18,6 +18,9 @@ type Options struct {
 	Begin record.Group
 	// CreatedMS is the snapshot's time in milliseconds since 1970.
 	CreatedMS int64
+	// Logged is a group with effects that is durable in the log before the snapshot is published, or 0 if none is known.
+	// A log that ends before it is older than the snapshot.
+	Logged record.Group
 	// Keep is how many older snapshots Publish keeps. 0 means one, and a negative value means none.
 	Keep int
 }
@@ -95,7 +98,7 @@ func Create(disk dio.FS, folder string, options Options) (*Writer, error) {
 	}
 	w := &Writer{
 		disk: disk, folder: folder,
-		header: Header{Serial: 1, Identity: rand.Uint64(), Begin: options.Begin, CreatedMS: options.CreatedMS},
+		header: Header{Serial: 1, Identity: rand.Uint64(), Begin: options.Begin, CreatedMS: options.CreatedMS, Logged: options.Logged},
 		keep:   options.Keep,
 		at:     -1,
 		offset: dio.BlockSize,
