@@ -88,6 +88,9 @@ func (p *redisPart) open() error {
 	if err := p.readSettings(); err != nil {
 		return err
 	}
+	if err := p.checkDatabases(); err != nil {
+		return err
+	}
 	p.clients = netio.NewClients(c.Loops, netio.Limits{Fast: true, Reject: []byte("-ERR max number of clients reached\r\n")})
 	p.saver = p.newSaver()
 	var err error

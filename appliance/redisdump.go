@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/config"
@@ -225,6 +226,29 @@ func (l *loader) run(r *rdb.Reader) error {
 		l.part.awaitLog()
 	}
 	return r.Err()
+}
+
+// checkDatabases looks for recovered keys in databases that clients cannot select. It refuses to start
+// redis-server. Under panda serve it only warns, so that the other servers start.
+func (p *redisPart) checkDatabases() error {
+	if p.node.keyspace == nil {
+		return nil
+	}
+	databases := min(p.config.Redis.Settings.Int("databases"), object.DatabasesMax)
+	counts := make([]slab.KeyCount, object.DatabasesMax-databases)
+	p.node.store.CountKeys(counts, uint16(databases), time.Now().UnixMilli(), nil)
+	for i, count := range slices.Backward(counts) {
+		if count.Keys == 0 {
+			continue
+		}
+		cause := fmt.Sprintf("%s has keys in database %d: raise databases, which is %d", p.config.Persist.Folder, databases+int64(i), databases)
+		if p.config.AsRedis {
+			return fmt.Errorf("%w: %s", ErrPersist, cause)
+		}
+		p.log.Warn("[redis] " + cause)
+		break
+	}
+	return nil
 }
 
 // awaitLog waits until the log has room for the first loop's changes.

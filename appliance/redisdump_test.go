@@ -288,3 +288,37 @@ func TestNodeKeepsRunningIfFinalDumpFails(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestRedisRefusesALogWithMoreDatabases(t *testing.T) {
+	for _, request := range []string{"move a 4", "swapdb 0 4"} {
+		dir, err := os.MkdirTemp("", "panda") // a socket's path must be short
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer os.RemoveAll(dir)
+		t.Chdir(dir)
+		run := func(databases string, requests ...string) (last string) {
+			t.Helper()
+			n, err := redisNode(t, dir, "--appendonly", "yes", "--save", "", "--databases", databases)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, r := range requests {
+				last = askRedis(t, dir, r)
+			}
+			if err := n.Stop(context.Background()); err != nil {
+				t.Fatal(err)
+			}
+			return last
+		}
+		run("16", "set a 1", request)
+		c, _ := config.RedisServer([]string{"--port", "0", "--unixsocket", filepath.Join(dir, "s"), "--appendonly", "yes", "--databases", "4"}, nil)
+		if _, err := New(context.Background(), c, slog.New(slog.DiscardHandler), nil); err == nil || !strings.Contains(err.Error(), "keys in database 4: raise databases") {
+			t.Fatalf("%s: %v", request, err)
+		}
+		run("5", "swapdb 4 3")
+		if got := run("4", "swapdb 3 0", "get a"); got != "$1\r\n1" {
+			t.Errorf("%s: a is %q", request, got)
+		}
+	}
+}
