@@ -56,12 +56,22 @@ func dumpID(disk dio.FS, name string) (string, error) {
 
 // relativeDumpPath returns a dump's path relative to the log, so that both can be moved together.
 func relativeDumpPath(folder, name string) string {
-	from, err := filepath.Abs(filepath.Dir(folder))
-	to, toErr := filepath.Abs(name)
-	if place, relErr := filepath.Rel(from, to); errors.Join(err, toErr, relErr) == nil {
-		return place
+	if dir, err := filepath.Rel(realParent(folder), realParent(name)); err == nil {
+		return filepath.Join(dir, filepath.Base(name))
 	}
 	return name
+}
+
+// realParent returns the directory that contains `name`, as far as possible absolute and without symbolic links.
+func realParent(name string) string {
+	dir := filepath.Dir(name)
+	if absolute, err := filepath.Abs(dir); err == nil {
+		dir = absolute
+	}
+	if resolved, err := filepath.EvalSymlinks(dir); err == nil {
+		return resolved
+	}
+	return dir
 }
 
 // recordKnownDump records the given files as the known versions of one dump. The entries of other dumps are unchanged.
@@ -88,9 +98,31 @@ func recordKnownDump(folder string, disk dio.FS, dump string, files ...string) e
 	return writeFileDurably(filepath.Join(folder, knownDumpsFile), strings.Join(lines, "\n"))
 }
 
+// addKnownDump records a dump as known. Its other known versions stay so, because one may be about to replace it.
+func addKnownDump(folder, dump string) error {
+	lines, err := readKnownDumps(folder)
+	if err != nil {
+		return err
+	}
+	disk, err := dio.ReadOnlyFolder(filepath.Dir(dump))
+	if err != nil {
+		return err
+	}
+	id, err := dumpID(disk, filepath.Base(dump))
+	if err != nil {
+		return err
+	}
+	return writeFileDurably(filepath.Join(folder, knownDumpsFile), strings.Join(append(lines, id+" "+relativeDumpPath(folder, dump)), "\n"))
+}
+
 // isKnownDump reports whether the log contains a dump's data. An unreadable dump counts as known, so that the log is
 // kept.
 func isKnownDump(folder, name string) bool {
+	return isKnownDumpAt(folder, name, relativeDumpPath(folder, name))
+}
+
+// isKnownDumpAt is isKnownDump for a dump that was recorded with the path `place`.
+func isKnownDumpAt(folder, name, place string) bool {
 	disk, err := dio.ReadOnlyFolder(filepath.Dir(name))
 	if err != nil {
 		return true
@@ -101,7 +133,7 @@ func isKnownDump(folder, name string) bool {
 	}
 	lines, _ := readKnownDumps(folder)
 	return slices.ContainsFunc(lines, func(line string) bool {
-		return line == id+" "+relativeDumpPath(folder, name) || line == id // earlier versions wrote no path
+		return line == id+" "+place || line == id // earlier versions wrote no path
 	})
 }
 

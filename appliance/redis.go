@@ -10,6 +10,7 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -42,6 +43,8 @@ type redisPart struct {
 	loaded  bool    // the files in `source` have been loaded
 	saved   bool    // see saveBeforeShutdown
 	bound   int     // the number of Redis's addresses, which come last in the node's list
+
+	filesMu sync.Mutex // serializes changes to the list of known dumps, and prepareMove
 
 	bypass        atomic.Bool // sharing the keys would get around a login
 	sharingLogged atomic.Bool // logSharing has run
@@ -122,6 +125,7 @@ func (p *redisPart) open() error {
 
 		MayControlNode:      p.node.guard(access.Redis, access.Node),
 		Apply:               p.applyParameters,
+		PrepareMove:         p.prepareMove,
 		DumpsForLog:         c.AsRedis && !c.Persist.On(),
 		KeepFunctions:       p.keepFunctions,
 		KeepLibraryVersions: p.keepLibraryVersions,

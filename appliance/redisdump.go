@@ -51,10 +51,30 @@ func (p *redisPart) newSaver() *rdb.Saver {
 	}
 	if p.config.Persist.On() {
 		s.Whole = func(disk dio.FS, temporary, name string) error {
+			p.filesMu.Lock()
+			defer p.filesMu.Unlock()
 			return recordKnownDump(p.config.Persist.Folder, disk, filepath.Join(p.dumpFolder(), name), temporary, name) // a crash may leave either file
 		}
+	} else {
+		s.Whole = func(dio.FS, string, string) error { return p.retireEarlierLogs() }
 	}
 	return s
+}
+
+// supersedeDump is called when dir or dbfilename has changed. A file that already has the dump's new name is not a
+// restored backup, and must not replace the log at the next start.
+func (p *redisPart) supersedeDump() error {
+	c := p.config
+	if !c.AsRedis || !c.Persist.On() {
+		return nil
+	}
+	p.filesMu.Lock()
+	defer p.filesMu.Unlock()
+	dump := filepath.Join(p.dumpFolder(), c.Redis.Settings.Text("dbfilename"))
+	if !isThere(dump) || isKnownDump(c.Persist.Folder, dump) {
+		return nil
+	}
+	return addKnownDump(c.Persist.Folder, dump)
 }
 
 // loadFiles loads the files chosen by findFiles, before clients are served.

@@ -44,6 +44,9 @@ func (p *redisPart) findFiles() error {
 	if err := s.undo(c); err != nil {
 		return err
 	}
+	if err := p.finishMove(); err != nil {
+		return err
+	}
 	old := filepath.Join(filepath.Dir(folder), c.Redis.Settings.Text("appendfilename"))
 	switch {
 	case isThere(filepath.Join(folder, manifestName(c))):
@@ -177,10 +180,12 @@ func (p *redisPart) persistLoaded() error {
 
 // end durably removes the marker file before clients are served. If the file reappeared after a crash, `undo` would
 // delete the clients' writes.
-func (s *redisSource) end() error {
-	disk, err := dio.Folder(filepath.Dir(s.mark))
+func (s *redisSource) end() error { return removeDurably(s.mark) }
+
+func removeDurably(name string) error {
+	disk, err := dio.Folder(filepath.Dir(name))
 	if err == nil {
-		err = disk.Remove(filepath.Base(s.mark))
+		err = disk.Remove(filepath.Base(name))
 	}
 	if err == nil {
 		err = disk.SyncFolder(".")

@@ -65,7 +65,9 @@ func (p *redisPart) applyParameters(names []string) error {
 		case name == "appendonly" || name == "appendfsync":
 			err = p.applyLogParameter(name)
 		case name == "dir" || name == "dbfilename": // a dump could replace the other servers' files
-			err = p.node.doors().Check(access.Redis, access.Node)
+			if err = p.node.doors().Check(access.Redis, access.Node); err == nil {
+				err = p.supersedeDump()
+			}
 		case name == "maxclients":
 			if most := clientsAllowed(p.config, int(set.Int(name))); most < int(set.Int(name)) {
 				err = fmt.Errorf("The operating system is not able to handle the specified number of clients, try with %d", most) //lint:ignore ST1005 Redis's sentence
@@ -101,7 +103,7 @@ func (p *redisPart) applyLogParameter(name string) error {
 		return errors.New("this node keeps no log; start it with --data DIR")
 	case !c.AsRedis:
 	case name == "appendonly" && value == "yes" && !logs:
-		p.log.Warn("[redis] appendonly: logging begins at the next start with appendonly yes; until then, the dump is saved every second if data has changed")
+		p.log.Warn("[redis] appendonly: logging begins at the next start with appendonly yes; until then, the dump is saved now, and every second if data has changed")
 	case logs && (name == "appendonly" && value == "no" || name == "appendfsync" && value != c.Persist.Fsync):
 		p.log.Warn("[redis] " + name + " takes effect at the next start; until then, the log is unchanged")
 	}

@@ -36,7 +36,7 @@ func shutdown(c *command.Call) {
 	for i := 1; i < len(c.Args); i++ {
 		switch {
 		case c.Is(i, "nosave"):
-			end = unsaved
+			end = of(c).worker.server.noSave()
 		case c.Is(i, "save"):
 			end = saved
 		case c.Is(i, "force"):
@@ -56,9 +56,9 @@ func shutdown(c *command.Call) {
 	x.force.Store(force)
 	x.requester.Store(s)
 	if f := s.worker.server.env.Shutdown; f != nil {
-		f(end != unsaved)
+		f(end == asConfigured || end == saved)
 	}
-	s.closing = !s.worker.server.SavesAtEnd() || force // if a save follows, the client stays connected so that it gets an error if the save fails
+	s.closing = !s.worker.server.SavesAtEnd() || s.worker.server.EndsAnyway() // if a save follows, the client stays connected so that it gets an error if the save fails
 }
 
 func lolwut(c *command.Call) {

@@ -238,6 +238,10 @@ func configRewrite(c *command.Call) {
 			users = nil
 		}
 	}
+	if err := srv.prepareMove(); err != nil {
+		c.Error("ERR Rewriting config file: " + err.Error())
+		return
+	}
 	if err := srv.conf.Rewrite(users); err != nil {
 		c.Error("ERR " + err.Error())
 		return

@@ -1,6 +1,10 @@
 package redis
 
-import "github.com/pandabeardb/panda/wire/redis/conf"
+import (
+	"slices"
+
+	"github.com/pandabeardb/panda/wire/redis/conf"
+)
 
 // applyChange returns a function that applies the pairs of a CONFIG SET to this server and to the node.
 func (srv *Server) applyChange(pairs []string) func() error {
@@ -12,17 +16,28 @@ func (srv *Server) applyChange(pairs []string) func() error {
 		for i := 0; i < len(pairs); i += 2 {
 			names = append(names, conf.Canonical(pairs[i]))
 		}
-		return srv.env.Apply(names)
+		if err := srv.env.Apply(names); err != nil {
+			return err
+		}
+		if slices.ContainsFunc(names, func(name string) bool { return name == "appendonly" || name == "dir" || name == "dbfilename" }) {
+			srv.requireDump()
+		}
+		return nil
 	}
 }
 
 // savePoints returns the effective value of the parameter `save`. A log cannot be started while the server runs, so
 // after CONFIG SET appendonly yes the server writes a dump every second in which data has changed.
 func (srv *Server) savePoints() string {
-	if srv.env.DumpsForLog && srv.conf.On("appendonly") {
+	if srv.dumpsForLog() {
 		return "1 1"
 	}
 	return srv.conf.Text("save")
+}
+
+// dumpsForLog reports whether dumps stand in for the log.
+func (srv *Server) dumpsForLog() bool {
+	return srv.env.DumpsForLog && srv.env.Saver != nil && srv.conf.On("appendonly")
 }
 
 // EndOnSignal makes the coming shutdown obey shutdown-on-sigint or shutdown-on-sigterm.
@@ -31,7 +46,7 @@ func (srv *Server) EndOnSignal(parameter string) {
 	case "save":
 		srv.saving.atEnd.Store(saved)
 	case "nosave":
-		srv.saving.atEnd.Store(unsaved)
+		srv.saving.atEnd.Store(srv.noSave())
 	case "force":
 		srv.saving.force.Store(true)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // BGREWRITEAOF takes a snapshot of the data folder, and then removes the log that precedes the snapshot.
-// Without a data folder there is no log to shorten.
+// Without a data folder there is no log to shorten. If dumps stand in for the log, it writes a dump.
 
 // The type `rewrites` tracks the snapshots that BGREWRITEAOF has started.
 type rewrites struct {
@@ -27,13 +27,24 @@ func bgRewriteAOF(c *command.Call) {
 			return
 		}
 	}
+	srv.requireDump()
 	c.Simple("Background append only file rewriting started")
+}
+
+func (srv *Server) prepareMove() error {
+	if srv.env.PrepareMove == nil {
+		return nil
+	}
+	return srv.env.PrepareMove()
 }
 
 // ErrRewriting is the error of Env.Snapshot while a snapshot is being taken.
 var ErrRewriting = errors.New("Background append only file rewriting already in progress") //lint:ignore ST1005 Redis's sentence
 
 func (srv *Server) startRewrite(nowMS int64) error {
+	if err := srv.prepareMove(); err != nil {
+		return err
+	}
 	r := &srv.rewrites
 	if !r.beganMS.CompareAndSwap(0, nowMS) {
 		return ErrRewriting
@@ -58,8 +69,9 @@ func (srv *Server) startRewrite(nowMS int64) error {
 	return nil
 }
 
-// info writes the fields of INFO persistence.
-func (r *rewrites) info(i *infoWriter, nowMS int64) {
+// info writes the fields of INFO persistence. A required dump counts as a rewrite, which is scheduled after a failure.
+func (r *rewrites) info(i *infoWriter, nowMS int64, dumpRequired, dumpFailed bool) {
+	scheduled := 0
 	running, last, current, status := 0, int64(-1), int64(-1), "ok"
 	if began := r.beganMS.Load(); began != 0 {
 		running, current = 1, max(nowMS-began, 0)/1000
@@ -70,6 +82,11 @@ func (r *rewrites) info(i *infoWriter, nowMS int64) {
 	if r.failures.Load() > 0 {
 		status = "err"
 	}
-	i.lines("aof_rewrite_in_progress", running, "aof_rewrite_scheduled", 0, "aof_last_rewrite_time_sec", last, "aof_current_rewrite_time_sec", current,
+	if dumpRequired && dumpFailed {
+		scheduled, status = 1, "err"
+	} else if dumpRequired {
+		running = 1
+	}
+	i.lines("aof_rewrite_in_progress", running, "aof_rewrite_scheduled", scheduled, "aof_last_rewrite_time_sec", last, "aof_current_rewrite_time_sec", current,
 		"aof_last_bgrewrite_status", status, "aof_rewrites", r.count.Load(), "aof_rewrites_consecutive_failures", r.failures.Load())
 }

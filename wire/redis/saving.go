@@ -15,7 +15,8 @@ type saving struct {
 	requester atomic.Pointer[session] // the client that sent the last SHUTDOWN
 	force     atomic.Bool             // SHUTDOWN FORCE
 	atEnd     atomic.Int32
-	failed    atomic.Bool // the last dump failed, so writes are refused until one succeeds
+	required  atomic.Int64 // the count of dumps at which requireDump is satisfied
+	failed    atomic.Bool  // the last dump failed, so writes are refused until one succeeds
 }
 
 // These values of saving.atEnd select whether the server writes a dump when it stops. By default the save points
@@ -24,7 +25,35 @@ const (
 	asConfigured int32 = iota
 	saved
 	unsaved
+	savedIfBehind // only if the dump, which stands in for the log, lacks changes
 )
+
+// noSave returns the meaning of NOSAVE. Redis completes its log in spite of that option, so a dump that stands in for
+// the log is completed too, unless it would contain half of a script's writes.
+func (srv *Server) noSave() int32 {
+	if srv.dumpsForLog() && srv.oldestScript() == nil {
+		return savedIfBehind
+	}
+	return unsaved
+}
+
+// requireDump starts a dump of the current state, even without changes, if dumps stand in for the log. That corresponds
+// to the rewrite with which Redis begins a log. saveIfDue tries again until such a dump is complete.
+func (srv *Server) requireDump() {
+	if !srv.dumpsForLog() {
+		return
+	}
+	d := srv.dumps()
+	if d.Running { // it has an earlier state
+		d.Count++
+	}
+	srv.saving.required.Store(d.Count + 1)
+	_ = srv.env.Saver.Start(false) // an error means that a dump is running
+}
+
+func (srv *Server) isDumpRequired(d rdb.State) bool {
+	return d.Count < srv.saving.required.Load() && srv.dumpsForLog()
+}
 
 // openSaver connects the Saver to this server's keyspace.
 func (srv *Server) openSaver() {
@@ -174,7 +203,7 @@ func (srv *Server) saveIfDue(nowMS int64) {
 		return
 	}
 	changes, waited := srv.changes()-d.Changes, nowMS-max(d.SavedMS, srv.env.StartedAtMS)
-	if dump.Due(srv.savePoints(), changes, waited) {
+	if srv.isDumpRequired(d) || dump.Due(srv.savePoints(), changes, waited) {
 		_ = srv.env.Saver.Start(false) // an error means that a dump is already running, which is sufficient
 	}
 }
@@ -182,11 +211,17 @@ func (srv *Server) saveIfDue(nowMS int64) {
 // SavesAtEnd reports whether the server should write a dump when it stops.
 func (srv *Server) SavesAtEnd() bool {
 	end := srv.saving.atEnd.Load()
+	if end == savedIfBehind {
+		d := srv.dumps()
+		return srv.isDumpRequired(d) || srv.changes() != d.Changes
+	}
 	return srv.env.Saver != nil && (end == saved || end == asConfigured && srv.savePoints() != "")
 }
 
 // EndsAnyway reports whether the server should stop even if its final dump fails.
-func (srv *Server) EndsAnyway() bool { return srv.saving.force.Load() }
+func (srv *Server) EndsAnyway() bool {
+	return srv.saving.force.Load() || srv.saving.atEnd.Load() == savedIfBehind
+}
 
 // HoldWrites pauses the writes of clients, because the server is about to stop.
 func (srv *Server) HoldWrites() {
@@ -228,7 +263,7 @@ func infoPersistence(w *worker, i *infoWriter) {
 		"rdb_bgsave_in_progress", flag(d.Running), "rdb_last_save_time", srv.lastSave(), "rdb_last_bgsave_status", status, "rdb_last_bgsave_time_sec", took,
 		"rdb_current_bgsave_time_sec", current, "rdb_saves", d.Count, "rdb_last_cow_size", 0, "rdb_last_load_keys_expired", 0, "rdb_last_load_keys_loaded", 0,
 		"aof_enabled", aof)
-	srv.rewrites.info(i, now)
+	srv.rewrites.info(i, now, srv.isDumpRequired(d), d.Err != nil)
 	i.lines("aof_last_write_status", "ok", "aof_last_cow_size", 0,
 		"module_fork_in_progress", 0, "module_fork_last_cow_size", 0)
 }

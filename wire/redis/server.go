@@ -51,6 +51,9 @@ type Env struct {
 	MayControlNode func() error
 	// Apply does the node's part of a CONFIG SET of the named parameters, and may refuse the change. It may be nil.
 	Apply func(names []string) error
+	// PrepareMove makes a start in the current dir find the log. BGREWRITEAOF and CONFIG REWRITE fail if it does. It may
+	// be nil.
+	PrepareMove func() error
 	// DumpsForLog is set if the node keeps no log and loads the dump at startup.
 	DumpsForLog bool
 
