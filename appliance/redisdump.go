@@ -36,9 +36,11 @@ func (p *redisPart) newSaver() *rdb.Saver {
 	if p.dumpFolder() == "" {
 		return nil
 	}
+	var folder string // of the dump that is being written; dir may change meanwhile
 	s := &rdb.Saver{
 		File: func() (dio.FS, string, error) {
-			disk, err := dio.Folder(p.dumpFolder())
+			folder = p.dumpFolder()
+			disk, err := dio.Folder(folder)
 			return disk, p.config.Redis.Settings.Text("dbfilename"), err
 		},
 		Ended: func(s rdb.State) {
@@ -53,7 +55,7 @@ func (p *redisPart) newSaver() *rdb.Saver {
 		s.Whole = func(disk dio.FS, temporary, name string) error {
 			p.filesMu.Lock()
 			defer p.filesMu.Unlock()
-			return recordKnownDump(p.config.Persist.Folder, disk, filepath.Join(p.dumpFolder(), name), temporary, name) // a crash may leave either file
+			return recordKnownDump(p.config.Persist.Folder, disk, filepath.Join(folder, name), temporary, name) // a crash may leave either file
 		}
 	} else {
 		s.Whole = func(dio.FS, string, string) error { return p.retireEarlierLogs() }

@@ -216,3 +216,18 @@ func TestRedisDumpStandsInForTheLog(t *testing.T) {
 	})
 	h.do("config set appendonly no")
 }
+
+// A backup script may set dir back before its BGSAVE has ended.
+func TestRedisDirChangesDuringADump(t *testing.T) {
+	h := newRedisHome(t, "yes")
+	h.restart()
+	h.do("set a 1", "save", "set a 2", "config set dir @/new")
+	saver := h.node.redis.saver
+	disk, name, err := saver.File()
+	h.must(err)
+	h.write("new/temp.rdb", dumpWithA)
+	h.do("config set dir @/old")
+	h.must(saver.Whole(disk, "temp.rdb", name))
+	h.restart()
+	h.expect("2")
+}
