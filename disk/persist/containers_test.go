@@ -199,3 +199,34 @@ func TestSnapshotOfAValueThatBecameAContainer(t *testing.T) {
 		t.Errorf("got %.100q, want %.100q", got, want)
 	}
 }
+
+// The parts of a container must be restored in order, even if the snapshot is read in many pieces.
+func TestContainerLargerThanTheReadsOfASnapshot(t *testing.T) {
+	const fields = 20_000
+	disk, key := diotest.New(), []byte("huge")
+	r := openContainers(t, testConfig(disk, ModeLog, FsyncNo))
+	for s, i := r.node.Spaces[0], 0; i < fields; r.wait(0) {
+		s.Lock(key, objecttest.NowMS)
+		h, err := s.EditHash(key)
+		for end := i + 500; i < end && err == nil; i++ {
+			_, err = h.Put(fmt.Append(nil, i), make([]byte, 430))
+		}
+		if s.Unlock(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := r.k.Snapshot(); err != nil {
+		t.Fatal(err)
+	}
+	r.close()
+	for range 4 {
+		again := openContainers(t, testConfig(disk, ModeLog, FsyncNo))
+		s := again.node.Spaces[0]
+		s.Lock(key, objecttest.NowMS)
+		if h, err := s.ReadHash(key); h == nil || h.Len() != fields {
+			t.Errorf("the hash is incomplete: %v", err)
+		}
+		s.Unlock()
+		again.close()
+	}
+}

@@ -42,7 +42,7 @@ func (k *Keyspace) ReadHistory(r HistoryReader) (h History, err error) {
 	}
 	ends := &snapshot.Trailer{}
 	if found {
-		if ends, err = snapshot.Read(k.disk, name, snapshot.ReadOptions{Checkers: 1}, func(b *snapshot.Batch) error { return r.Snapshot(bytes.Clone(b.Records)) }); err != nil {
+		if ends, err = snapshot.Read(k.disk, name, snapshot.ReadOptions{}, func(b *snapshot.Batch) error { return r.Snapshot(bytes.Clone(b.Records)) }); err != nil {
 			return h, err
 		}
 		h.From = time.UnixMilli(ends.CreatedMS + 1)

@@ -248,7 +248,7 @@ func TestDamageStopsAllGoroutines(t *testing.T) {
 		f, err := disk.Open(fileName(1), 0)
 		must(t, err)
 		must(t, second(f.WriteAt([]byte{1}, dio.BlockSize+8)))
-		_, err = Read(disk, fileName(1), ReadOptions{Checkers: 1}, func(*Batch) error { return nil })
+		_, err = Read(disk, fileName(1), ReadOptions{}, func(*Batch) error { return nil })
 		wantIs(t, err, ErrFrame)
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime"
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk/dio"
@@ -25,29 +24,24 @@ type ReadOptions struct {
 	// Salvage is called on Read's goroutine for each damaged place. If Salvage is nil, Read stops at the first damage.
 	// Otherwise all valid records are visited, some possibly twice.
 	Salvage func(*DamageError)
-	// Checkers is the number of goroutines that verify frames. 0 selects one per processor, up to 8.
-	Checkers int
-	// Parallel makes the checkers call visit concurrently.
-	Parallel bool
 
 	header func(*Header) // set by Inspect
 }
 
 const (
-	checkersMax = 8 // enough to outpace a disk: each verifies 3 GB/s of small records
 	// spanBytes is the size of one read, which is large enough to keep a disk busy.
 	spanBytes = 4 << 20
 	// carryBytes is the space for a frame of the usual size that crosses two spans.
 	carryBytes = stageBytes
-	// loaders is the number of concurrent reads. While one loader waits for a processor that the checkers keep busy,
+	// loaders is the number of concurrent reads. While one loader waits for a processor that the checker keeps busy,
 	// the disk works for the other.
 	loaders = 2
-	// spansAhead counts the spans being read and the one being scanned. It excludes the spans being checked.
-	spansAhead = loaders + 1
+	// spans counts the spans being read, the one being scanned, the one being checked and the one being visited.
+	spans = loaders + 3
 )
 
-// Read visits the records of the named snapshot in batches, in any order. It calls visit on the caller's goroutine
-// unless Parallel is set, and a Batch is valid until visit returns. Batches are visited before the whole file has been
+// Read visits the records of the named snapshot in batches, in the order of the file, on which the parts of a
+// container depend. It calls visit on the caller's goroutine, and a Batch is valid until visit returns. Batches are visited before the whole file has been
 // verified, so they form a snapshot only if Read returns no error. Corruption is returned as a *DamageError. If salvage
 // finds the trailer damaged, the returned Trailer has no Seqs or End, and counts what was visited.
 func Read(disk dio.FS, name string, options ReadOptions, visit func(*Batch) error) (*Trailer, error) {
@@ -72,7 +66,7 @@ type Inspector struct {
 // Inspect scans a file and continues past damage. It changes nothing. If the file has no valid trailer, the returned
 // Trailer has no Seqs and counts what was found.
 func Inspect(disk dio.FS, name string, visit *Inspector) (*Trailer, error) {
-	options := ReadOptions{Salvage: visit.Damage, Checkers: 1, header: visit.Header}
+	options := ReadOptions{Salvage: visit.Damage, header: visit.Header}
 	return read(disk, name, options, func(f *Frame) error {
 		visit.Frame(f)
 		return nil
@@ -102,7 +96,6 @@ type span struct {
 	large  bool   // the span holds a single frame larger than carryBytes
 	frames []Frame
 	damage []*DamageError // damage between frames
-	err    error          // the error from visit, with Parallel
 }
 
 // loader is a goroutine that reads spans. A loader cannot run ahead of the others, because the pipeline would deadlock
@@ -112,7 +105,7 @@ type loader struct {
 	err    error      // the I/O error, valid once loaded is closed
 }
 
-// reader reads one file through a pipeline. The loaders read spans, the scanner finds the frames, the checkers verify
+// reader reads one file through a pipeline. The loaders read spans, the scanner finds the frames, the checker verifies
 // them, and the caller's goroutine visits them and recycles the spans. Each stage exits after the last span.
 type reader struct {
 	file    dio.File
@@ -131,8 +124,7 @@ type reader struct {
 	checked chan *span
 	large   chan *span // the span for large frames
 	loaders [loaders]loader
-	active  atomic.Int32 // number of running checkers
-	stopped atomic.Bool  // the rest need not be read
+	stopped atomic.Bool // the rest need not be read
 
 	scan scanner
 }
@@ -143,9 +135,6 @@ func read(disk dio.FS, name string, options ReadOptions, visit func(*Frame) erro
 		return nil, err
 	}
 	defer f.Close()
-	if options.Checkers < 1 {
-		options.Checkers = min(runtime.GOMAXPROCS(0), checkersMax)
-	}
 	r := &reader{file: f, name: name, options: options, visit: visit}
 	if err := r.readEnds(); err != nil {
 		return nil, err
@@ -249,10 +238,9 @@ func (r *reader) readTrailer(offset int64) (*Trailer, error) {
 
 // start starts the goroutines.
 func (r *reader) start() {
-	count := r.options.Checkers + spansAhead
-	r.free = make(chan *span, count)
-	r.found = make(chan *span, count+1)
-	r.checked = make(chan *span, count+1)
+	r.free = make(chan *span, spans)
+	r.found = make(chan *span, spans+1)
+	r.checked = make(chan *span, spans+1)
 	r.large = make(chan *span, 1)
 	r.large <- &span{large: true}
 	bytes := int(min(max(r.end-dio.BlockSize, 0), spanBytes+1))
@@ -260,18 +248,15 @@ func (r *reader) start() {
 		r.carry = carryBytes
 		bytes = carryBytes + spanBytes
 	}
-	for range count {
+	for range spans {
 		r.free <- &span{buffer: dio.Aligned(bytes)}
 	}
-	r.active.Store(int32(r.options.Checkers))
 	for i := range r.loaders {
 		r.loaders[i].loaded = make(chan *span)
 		go r.load(i)
 	}
 	go r.run()
-	for range r.options.Checkers {
-		go r.runChecks()
-	}
+	go r.runChecks()
 }
 
 // release returns a span to the loaders.
@@ -297,17 +282,15 @@ func (r *reader) take(s *span) error {
 				return err
 			}
 		}
-		if !r.options.Parallel {
-			if err := r.visit(&s.frames[i]); err != nil {
-				return err
-			}
+		if err := r.visit(&s.frames[i]); err != nil {
+			return err
 		}
 	}
 	r.done += int64(s.size)
-	if r.options.Progress != nil && s.err == nil {
+	if r.options.Progress != nil {
 		r.options.Progress(min(r.done, r.size), r.size)
 	}
-	return s.err
+	return nil
 }
 
 // compare checks that the trailer matches the data that was read. If the file has no matching trailer, compare

@@ -189,17 +189,11 @@ func (r *reader) runChecks() {
 			if r.stopped.Load() {
 				break
 			}
-			f := &s.frames[i]
-			r.check(s, f)
-			if r.options.Parallel && s.err == nil && (len(f.Damage) == 0 || r.options.Salvage != nil) {
-				s.err = r.visit(f)
-			}
+			r.check(s, &s.frames[i])
 		}
 		r.checked <- s
 	}
-	if r.active.Add(-1) == 0 {
-		close(r.checked)
-	}
+	close(r.checked)
 }
 
 // check verifies each record of a frame, the frame's checksum, and the padding.

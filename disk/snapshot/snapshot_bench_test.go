@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"bytes"
-	"sync/atomic"
 	"testing"
 
 	"github.com/pandabeardb/panda/disk/dio"
@@ -64,21 +63,19 @@ func BenchmarkRead(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		for _, parallel := range []bool{false, true} {
-			b.Run(c.name+map[bool]string{false: "", true: " parallel"}[parallel], func(b *testing.B) {
-				b.SetBytes(benchBytes)
-				for b.Loop() {
-					var n atomic.Int64
-					t, err := Read(disk, name, ReadOptions{Parallel: parallel}, func(batch *Batch) error {
-						n.Add(int64(batch.Count))
-						return nil
-					})
-					if err != nil || n.Load() != int64(t.Records) {
-						b.Fatal(n.Load(), err)
-					}
+		b.Run(c.name, func(b *testing.B) {
+			b.SetBytes(benchBytes)
+			for b.Loop() {
+				n := 0
+				t, err := Read(disk, name, ReadOptions{}, func(batch *Batch) error {
+					n += batch.Count
+					return nil
+				})
+				if err != nil || uint64(n) != t.Records {
+					b.Fatal(n, err)
 				}
-			})
-		}
+			}
+		})
 	}
 }
 

@@ -48,7 +48,7 @@ func FuzzRead(f *testing.F) {
 		disk := diotest.New()
 		put(t, disk, fileName(1), b)
 		visit := func(batch *Batch) error { return wholeRecords(batch) }
-		for _, options := range []ReadOptions{{}, {Salvage: func(*DamageError) {}}, {Parallel: true}} {
+		for _, options := range []ReadOptions{{}, {Salvage: func(*DamageError) {}}} {
 			trailer, err := Read(disk, fileName(1), options, visit)
 			var damage *DamageError
 			switch {

@@ -137,9 +137,7 @@ func TestSnapshot(t *testing.T) {
 		if want := fileName(uint64(seed)); name != want || h.Begin != record.Group(seed*100) || h.CreatedMS != int64(seed)*1000 {
 			t.Errorf("%s, %+v; wanted %s", name, h, want)
 		}
-		for checkers := range 4 {
-			must(t, sameAs(disk, name, seed, frames, ReadOptions{Checkers: checkers}))
-		}
+		must(t, sameAs(disk, name, seed, frames, ReadOptions{}))
 	}
 	wantNames(t, disk, "0000000000000003.snapshot", "0000000000000004.snapshot")
 	must(t, sameAs(disk, "0000000000000003.snapshot", 3, 20, ReadOptions{}))
@@ -185,43 +183,41 @@ func TestSizes(t *testing.T) {
 	must(t, w.Finish(3, sequences(1)))
 	must(t, w.Publish())
 	whole := readFile(t, disk, fileName(1))
-	for _, parallel := range []bool{false, true} {
-		seen := make([]int, len(sizes)) // each element is written by one goroutine
-		done := int64(0)
-		options := ReadOptions{Checkers: 3, Parallel: parallel, Progress: func(n, total int64) {
-			if n < done || n > total {
-				t.Errorf("%d of %d bytes after %d", n, total, done)
-			}
-			done = n
-		}}
-		trailer, err := Read(disk, fileName(1), options, func(b *Batch) error {
-			rest := b.Records
-			for range b.Count {
-				r, n, err := record.Parse(rest)
-				if err != nil {
-					return err
-				}
-				if !bytes.Equal(r.Value, bytes.Repeat([]byte{byte(r.Stamp)}, len(r.Value))) {
-					return errors.New("wrong value")
-				}
-				seen[r.Stamp] = len(r.Value)
-				rest = rest[n:]
-			}
-			return nil
-		})
-		must(t, err)
-		if !slices.Equal(seen, sizes) || trailer.Records != uint64(len(sizes)) {
-			t.Errorf("%v", seen)
+	var seen []int
+	done := int64(0)
+	options := ReadOptions{Progress: func(n, total int64) {
+		if n < done || n > total {
+			t.Errorf("%d of %d bytes after %d", n, total, done)
 		}
-		_, err = Inspect(disk, fileName(1), &Inspector{Damage: func(d *DamageError) { t.Error(d) }, Frame: func(f *Frame) {
-			if head, err := parseFrame(whole[f.Offset:]); err != nil || head.number != f.Number {
-				t.Errorf("frame %d is not at %d: %v", f.Number, f.Offset, err)
+		done = n
+	}}
+	trailer, err := Read(disk, fileName(1), options, func(b *Batch) error {
+		rest := b.Records
+		for range b.Count {
+			r, n, err := record.Parse(rest)
+			if err != nil {
+				return err
 			}
-		}})
-		must(t, err)
-		if info := readSize(t, disk, fileName(1)); done != info {
-			t.Errorf("progress reported %d of %d bytes", done, info)
+			if !bytes.Equal(r.Value, bytes.Repeat([]byte{byte(r.Stamp)}, len(r.Value))) {
+				return errors.New("wrong value")
+			}
+			seen = append(seen, len(r.Value))
+			rest = rest[n:]
 		}
+		return nil
+	})
+	must(t, err)
+	if !slices.Equal(seen, sizes) || trailer.Records != uint64(len(sizes)) {
+		t.Errorf("%v", seen)
+	}
+	_, err = Inspect(disk, fileName(1), &Inspector{Damage: func(d *DamageError) { t.Error(d) }, Frame: func(f *Frame) {
+		if head, err := parseFrame(whole[f.Offset:]); err != nil || head.number != f.Number {
+			t.Errorf("frame %d is not at %d: %v", f.Number, f.Offset, err)
+		}
+	}})
+	must(t, err)
+	if info := readSize(t, disk, fileName(1)); done != info {
+		t.Errorf("progress reported %d of %d bytes", done, info)
 	}
 }
 
@@ -289,16 +285,14 @@ func TestVisitorFails(t *testing.T) {
 	disk := diotest.New()
 	must(t, write(disk, 1, 300, Options{}))
 	broken := errors.New("broken")
-	for _, parallel := range []bool{false, true} {
-		_, err := Read(disk, fileName(1), ReadOptions{Parallel: parallel}, func(b *Batch) error {
-			if b.First >= 1000 {
-				return broken
-			}
-			return nil
-		})
-		if err != broken {
-			t.Errorf("%v", err)
+	_, err := Read(disk, fileName(1), ReadOptions{}, func(b *Batch) error {
+		if b.First >= 1000 {
+			return broken
 		}
+		return nil
+	})
+	if err != broken {
+		t.Errorf("%v", err)
 	}
 }
 
