@@ -80,6 +80,7 @@ func (s *Store) sumRuns(m *metadata, progress func(done, of int64)) {
 	const step = 64 // runs per unit of work: 4 MB
 	var next, done atomic.Int64
 	var progressMu sync.Mutex
+	var unsettled unsettledRuns
 	of := int64(len(m.runs)) << runShift
 	var all sync.WaitGroup
 	for range runtime.NumCPU() {
@@ -91,7 +92,7 @@ func (s *Store) sumRuns(m *metadata, progress func(done, of int64)) {
 				}
 				to := min(from+step, int64(len(m.runs)))
 				for id := from; id < to; id++ {
-					m.runs[id].sum = s.sumRun(uint32(id))
+					m.runs[id].sum = s.sumRun(uint32(id), &unsettled)
 				}
 				if n := done.Add((to - from) << runShift); progress != nil {
 					progressMu.Lock()
@@ -102,6 +103,10 @@ func (s *Store) sumRuns(m *metadata, progress func(done, of int64)) {
 		})
 	}
 	all.Wait()
+	for _, id := range unsettled.runs {
+		s.rechain(id, unsettled.keyPieces)
+		m.runs[id].sum = s.runSum(id)
+	}
 	s.collect()
 	for id := range m.runs { // runs that are in no list, because all their chunks were allocated
 		if r := &s.arena.runs[id]; r.class < maxClasses && r.free == s.classes.Cap[r.class] {
@@ -110,11 +115,37 @@ func (s *Store) sumRuns(m *metadata, progress func(done, of int64)) {
 	}
 }
 
+// unsettledRuns lists the runs that have allocated chunks without a stamp. Such a chunk is either leaked or a piece of a
+// long key, and which it is can be decided only when all items have been seen.
+type unsettledRuns struct {
+	mu        sync.Mutex
+	runs      []uint32
+	keyPieces map[ref]bool
+}
+
+func (u *unsettledRuns) add(id uint32) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.runs = append(u.runs, id)
+}
+
+// keepKey records the pieces of an item's key.
+func (u *unsettledRuns) keepKey(it Item) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.keyPieces == nil {
+		u.keyPieces = map[ref]bool{}
+	}
+	for _, r := it.keyStub(); r != 0; r = ref(*it.s.item(r).u64(keyPieceNext)) {
+		u.keyPieces[r] = true
+	}
+}
+
 // sumRun cleans up a run in use, and returns its checksum.
-func (s *Store) sumRun(id uint32) uint32 {
+func (s *Store) sumRun(id uint32, unsettled *unsettledRuns) uint32 {
 	switch r := &s.arena.runs[id]; {
 	case r.class < maxClasses:
-		s.settleRun(id)
+		s.settleRun(id, unsettled)
 	case r.class != classPiece:
 		return 0
 	}
@@ -134,8 +165,8 @@ func (s *Store) sum(name uint64, b []byte) uint32 {
 	return crc32.Update(crc32.Checksum(head[:], castagnoli), castagnoli, b)
 }
 
-// settleRun frees all unused chunks of a run, because an interrupted loop may have leaked some.
-func (s *Store) settleRun(id uint32) {
+// settleRun looks for the unused chunks of a run, because an interrupted loop may have leaked some.
+func (s *Store) settleRun(id uint32, unsettled *unsettledRuns) {
 	r := &s.arena.runs[id]
 	free := uint16(0)
 	for at := range s.classes.Cap[r.class] {
@@ -150,25 +181,30 @@ func (s *Store) settleRun(id uint32) {
 				it.setStamp(0)
 				free++
 			}
-		case it.Large():
-			*it.references() = 1 // no pins remain
-		case it.has(bitObject):
-			s.hasObjects.Store(true)
+		default:
+			if it.Large() {
+				*it.references() = 1 // no pins remain
+			} else if it.has(bitObject) {
+				s.hasObjects.Store(true)
+			}
+			if it.hasExternalKey() {
+				unsettled.keepKey(it)
+			}
 		}
 	}
 	if free != r.free {
-		s.rechain(id, free)
+		unsettled.add(id)
 	}
 }
 
 // rechain rebuilds a run's chain of free chunks.
-func (s *Store) rechain(id uint32, free uint16) {
+func (s *Store) rechain(id uint32, keyPieces map[ref]bool) {
 	r := &s.arena.runs[id]
-	r.head, r.fresh, r.free = 0, s.classes.Cap[r.class], free
+	r.head, r.fresh, r.free = 0, s.classes.Cap[r.class], 0
 	for at := range r.fresh {
-		if s.item(s.chunk(id, at, r.class)).loadStamp() == 0 {
+		if c := s.chunk(id, at, r.class); s.item(c).loadStamp() == 0 && !keyPieces[c] {
 			*s.chunkNext(id, at, r.class) = r.head
-			r.head = at + 1
+			r.head, r.free = at+1, r.free+1
 		}
 	}
 }

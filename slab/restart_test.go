@@ -497,3 +497,26 @@ func TestMemoryFileIsExclusive(t *testing.T) {
 		t.Errorf("a device: %v", err)
 	}
 }
+
+// The pieces of a long key have no stamp, like leaked chunks.
+func TestRestartKeepsLongKeys(t *testing.T) {
+	r := newRestarter(t, Config{LimitBytes: 64 << 20, Loops: 1, Evict: true})
+	s := r.open()
+	var keys []string
+	for i, n := range []int{InlineKeyMax + 1, 20_000, 70_000, keyPieceBytes + 1} {
+		keys = append(keys, string(value(uint64(i), n)))
+		set(t, s.Handle(0), keys[i], value(uint64(i), 10+i%2*largeMin), Spec{})
+	}
+	allocated := s.AllocatedChunks()
+	r.save(s)
+	s = r.reopen()
+	defer r.close(s)
+	if n := s.AllocatedChunks(); n != allocated {
+		t.Errorf("%d of %d chunks are allocated", n, allocated)
+	}
+	for i, key := range keys {
+		if !bytes.Equal(get(s.Handle(0), key, testStartMS), value(uint64(i), 10+i%2*largeMin)) {
+			t.Errorf("the key of %d bytes is lost", len(key))
+		}
+	}
+}
