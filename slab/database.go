@@ -51,7 +51,7 @@ func (s *Store) LoadDatabases() {
 		return
 	}
 	var list []uint16
-	for v := it.Value(); len(v) > 1; v = v[2:] {
+	for v := it.AppendValue(nil); len(v) > 1; v = v[2:] {
 		list = append(list, binary.LittleEndian.Uint16(v))
 	}
 	s.useDatabases(list)
@@ -85,23 +85,16 @@ func (x *Held) keepDatabases(list []uint16, nowMS int64) error {
 	for n := len(list); n > 0 && list[n-1] == uint16(n-1); n-- {
 		list = list[:n-1]
 	}
-	s, k, spec := x.h.s, x.h.Key(tableDB, tableName), Spec{ValueLen: 2 * len(list)}
-	if spec.ValueLen >= largeMin {
-		return ErrTooLarge
+	s, k := x.h.s, x.h.Key(tableDB, tableName)
+	value := make([]byte, 0, 2*len(list))
+	for _, db := range list {
+		value = binary.LittleEndian.AppendUint16(value, db)
 	}
-	d := x.h.domain
-	if s.evicts {
-		d = &s.domains[domainFixed]
+	it, err := x.h.reserveMapping(&k, Spec{ValueLen: len(value)})
+	if err != nil {
+		return err
 	}
-	r := s.take(s.classes.For(chunkSize(&k, &spec, bitDB)), d, true)
-	if r == 0 {
-		return ErrNoMemory
-	}
-	it := s.item(r)
-	it.write(&k, &spec, bitDB)
-	for i, db := range list {
-		binary.LittleEndian.PutUint16(it.Value()[2*i:], db)
-	}
+	it.WriteAt(value, 0)
 	l := x.h.Under(&k)
 	defer l.Settle()
 	if l.Put(it, nowMS) == 0 {
@@ -112,6 +105,25 @@ func (x *Held) keepDatabases(list []uint16, nowMS int64) error {
 	}
 	s.useDatabases(list)
 	return nil
+}
+
+// reserveMapping allocates the item of the mapping. A small one may use the memory that the store keeps back, so that a
+// flush works in a full store.
+func (h *Handle) reserveMapping(k *Key, spec Spec) (Item, error) {
+	if spec.ValueLen >= largeMin {
+		return h.Reserve(k, spec)
+	}
+	s, d := h.s, h.domain
+	if s.evicts {
+		d = &s.domains[domainFixed]
+	}
+	r := s.take(s.classes.For(chunkSize(k, &spec, bitDB)), d, true)
+	if r == 0 {
+		return Item{}, ErrNoMemory
+	}
+	it := s.item(r)
+	it.write(k, &spec, bitDB)
+	return it, nil
 }
 
 // table returns a copy of the database mapping, extended to cover the given databases.

@@ -109,3 +109,21 @@ func TestDatabasesEmptiedOften(t *testing.T) {
 		t.Errorf("other databases have changed: %v", list)
 	}
 }
+
+// With this many databases, the mapping is a large item.
+func TestFlushOfTheLastDatabase(t *testing.T) {
+	const last = CacheDB - 1
+	s := newStore(t, Config{LimitBytes: 16 << 20, Loops: 1, Evict: true})
+	h := s.Handle(0)
+	clients{t, h}.set(last, 0, 1)
+	var x Held
+	h.LockEvery(&x)
+	err := x.FlushDatabases(testStartMS, last)
+	x.Unlock()
+	flushed := s.Databases()
+	s.databases.Store(nil)
+	s.LoadDatabases()
+	if err != nil || s.stored(last) == last || !slices.Equal(s.Databases(), flushed) {
+		t.Errorf("the database maps to %d: %v", s.stored(last), err)
+	}
+}

@@ -417,7 +417,7 @@ func (w *snapshotWriter) addItem(r *record.Record, it slab.Item) {
 }
 
 func (w *snapshotWriter) add(r *record.Record) {
-	if len(w.records)+len(r.Value) > copyBytes {
+	if len(w.records)+len(r.Key)+len(r.Value) > copyBytes {
 		w.flush()
 	}
 	w.records = record.Append(w.records, r)
