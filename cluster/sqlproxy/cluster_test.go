@@ -44,6 +44,8 @@ type testShard struct {
 	leader  route.NodeID
 	term    uint64
 	hangUps map[*testSession]func()
+	lags    bool   // the shard applies the shared state only at a ReadBarrier
+	pending []byte // the shared state that it has not applied
 }
 
 var nodes = []route.NodeID{1, 2, 3}
@@ -226,9 +228,25 @@ type testReplica struct {
 	self route.NodeID
 }
 
-func (r testReplica) Engine() Engine                    { return testEngine{r.server, r.testShard} }
-func (r testReplica) ReadBarrier(context.Context) error { return nil }
+func (r testReplica) Engine() Engine { return testEngine{r.server, r.testShard} }
+
+func (r testReplica) ReadBarrier(context.Context) error {
+	r.cluster.mu.Lock()
+	defer r.cluster.mu.Unlock()
+	if state := r.pending; state != nil {
+		r.pending = nil
+		return r.server.ApplyShared(state)
+	}
+	return nil
+}
+
 func (r testReplica) Share(_ uint64, state []byte) error {
+	r.cluster.mu.Lock()
+	defer r.cluster.mu.Unlock()
+	if r.lags {
+		r.pending = state
+		return nil
+	}
 	return r.server.ApplyShared(state)
 }
 

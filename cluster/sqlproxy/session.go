@@ -3,6 +3,7 @@ package sqlproxy
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -266,7 +267,7 @@ func (s *session) attach(want *search) (*attachment, error) {
 		want.deadline = time.Now().Add(s.front.config.leaderWait)
 	}
 	if want.shard = s.shard; s.client.ReadOnly {
-		want.access = onAnyReplica // each statement waits for the replica to catch up
+		want.access = s.front.readerAccess(s.shard)
 	}
 	want.anyShard = want.anyShard && len(s.parked) == 0
 	err := s.front.reach(*want, func(ctx context.Context, node route.NodeID, shard int, access access) error {
@@ -278,11 +279,23 @@ func (s *session) attach(want *search) (*attachment, error) {
 			a.close(false)
 			return err
 		}
-		s.shard = shard
+		if s.shard = shard; s.client.ReadOnly && s.returnAt.IsZero() && slices.Index(s.front.config.Directory.Replicas(shard), node) > 0 {
+			s.returnAt = time.Now().Add(detourTime)
+		}
 		s.link.Store(a)
 		return nil
 	})
 	return s.link.Load(), err
+}
+
+// readerAccess returns the replicas on which a read-port session may be opened. The replica should be current, because
+// a session takes its roles, privileges and variables from it before the first statement. Without a majority no replica
+// is current, and the session must still be able to ask for stale reads.
+func (f *Front) readerAccess(shard int) access {
+	if d := f.config.Directory; len(d.Missing(shard)) >= len(d.Replicas(shard)) {
+		return onAnyReplica
+	}
+	return onCurrentReplica
 }
 
 // restore sends the image over a link.

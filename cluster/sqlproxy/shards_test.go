@@ -207,3 +207,23 @@ func testSharedState(t *testing.T, c *testCluster) {
 		t.Errorf("a wrong password while the home shard is down: %v", err)
 	}
 }
+
+// A read-port session takes its roles, privileges and variables from the replica on which it is opened.
+func TestReaderIsOpenedOnACurrentReplica(t *testing.T) {
+	c := startCluster(t, time.Minute)
+	root := c.connect(t, 1, "root", "")
+	root.expect("CREATE DATABASE tenant_1a; CREATE TABLE tenant_1a.t (a INT); INSERT INTO tenant_1a.t VALUES (1)")
+	c.mu.Lock()
+	c.shards[1].lags = true
+	c.mu.Unlock()
+	root.expect("GRANT SELECT ON tenant_1a.* TO late@'%'")
+	client := &sql.Client{ID: c.fronts[3].nextID(), User: "late", Host: "far", AccountUser: "late", AccountHost: "%"}
+	s, err := c.fronts[3].Protocol(true).Engine.Connect(client, func() {})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	if err := s.Run([]byte("SELECT a FROM tenant_1a.t"), results.Discard{}); err != nil {
+		t.Error(err)
+	}
+}
