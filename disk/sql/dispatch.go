@@ -177,7 +177,7 @@ func (s *Session) commitImplicitly(statement ast.Statement) error {
 	if s.locks.holdsGlobalReadLock() && !ast.PropertiesOf(statement).Has(ast.ReturnsRows) && s.writesPermanentData(statement) {
 		return errno.New(errno.CantUpdateWithReadlock)
 	}
-	return nil
+	return s.replica.resumeCatchUp()
 }
 
 // sendOK ends a statement that has no result set, or returns err if that is not nil.

@@ -174,6 +174,9 @@ func (s tableLocking) execLockTables(q *ast.LockTables) error {
 	if err := s.session.endLockTables(); err != nil {
 		return err
 	}
+	if err := s.session.replica.resumeCatchUp(); err != nil {
+		return err
+	}
 	locked, snapshots := mdl.LockedTables{}, map[mdl.TableRef]*planner.Source{}
 	for _, t := range q.Tables {
 		schema := s.session.resolveSchema(t.Table.Schema)

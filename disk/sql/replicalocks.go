@@ -140,7 +140,7 @@ func callsOnlyLocks(statement ast.Statement) bool {
 		return c.Schema != "" || !slices.Contains([]string{"get_lock", "release_lock", "is_free_lock", "is_used_lock", "concat", "coalesce"}, c.Name)
 	}
 	return ast.Find(statement, func(c *ast.Call) bool { return strings.HasSuffix(c.Name, "_lock") }) && !ast.Find(statement, isOther) &&
-		!ast.Find(statement, func(q *ast.Query) bool { return q != own })
+		!ast.Find(statement, func(q *ast.Query) bool { return q != own }) && !ast.Find(statement, mayBeGlobal)
 }
 
 func (l *leaderLocks) endStatement() {

@@ -13,6 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/privilege"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
@@ -57,6 +58,7 @@ type replicaSession struct {
 	locks       leaderLocks
 	pinnedAt    disk.LogPosition // the end of the binary log when the session ran LOCK TABLES
 	pinnedGTIDs gtid.Set         // gtid_executed at that time
+	postponed   bool             // the statement has not waited for the replica, because the log may be waiting for the session
 
 	depth          int  // of nested calls of the method `begin`
 	wasTransaction bool // a transaction was open when the statement began
@@ -158,27 +160,48 @@ func (rs *replicaSession) abdicate() {
 // result.
 func (rs *replicaSession) catchUp(statement ast.Statement) error {
 	s := rs.session
-	switch {
+	_, kills := statement.(*ast.Kill)
+	switch rs.postponed = false; {
 	case rs.isOver():
 		return ErrNotLeader
+	case kills && rs.consensus.HasLeader(): // KILL needs the current privileges, but must also work without a majority
 	case readsNothing(statement) || callsOnlyLocks(statement):
 		return nil
+	}
+	if s.route != nil && s.route.pinnedBy() == "" && s.route.transactionState() <= Begun { // the session can continue on another replica
+		return rs.awaitLog(rs.CatchUp)
+	}
+	return rs.awaitLog(rs.consensus.ReadIndex)
+}
+
+// resumeCatchUp is called when a statement has released the session's snapshot or locked tables, and goes on to read.
+// It makes up for the wait that they prevented. rs may be nil.
+func (rs *replicaSession) resumeCatchUp() error {
+	if rs == nil || !rs.postponed {
+		return nil
+	}
+	rs.postponed = false
+	return rs.awaitLog(rs.consensus.ReadIndex)
+}
+
+// awaitLog calls `wait`, unless the session accepts stale reads or may be blocking the log.
+func (rs *replicaSession) awaitLog(wait func(context.Context) error) error {
+	switch s := rs.session; {
 	case s.variables.StaleReads:
-	case s.txn.HasSnapshot() || s.locks.lockedTables != nil || s.locks.holdsGlobalReadLock(): // the log may be waiting for this session
+	case s.txn.HasSnapshot() || s.locks.lockedTables != nil || s.locks.holdsGlobalReadLock():
+		rs.postponed = true
 	default:
 		ctx, cancel := context.WithCancel(rs.closing)
 		defer cancel()
 		killed, began := s.evalSession.Killed, time.Now()
 		defer cancelWhen(func() bool { return isClosed(killed) || time.Since(began) >= catchUpWaitMax }, cancel)()
-		wait := rs.consensus.ReadIndex
-		if s.route != nil && s.route.pinnedBy() == "" && s.route.transactionState() <= Begun { // the session can continue on another replica
-			wait = rs.CatchUp
-		}
-		if err := rs.waitInOnePlacement(ctx, wait); errors.Is(err, errHeldUp) {
+		switch err := rs.waitInOnePlacement(ctx, wait); {
+		case err == nil:
+		case ctx.Err() == nil || rs.isOver(): // the replica is held up, removed or unusable, but another one may serve the session
 			return ErrNotLeader
-		} else if err != nil && isClosed(killed) {
+		case isClosed(killed):
 			return disk.ErrKilled
-		} else if err != nil {
+		default:
 			return ErrNoMajority
 		}
 	}
@@ -256,21 +279,36 @@ func (r *Replica) resetFlow() {
 	r.flowing.Store(&ctx)
 }
 
-// readsNothing reports whether a statement cannot read any table. It returns false for nil, which stands for a command
-// other than a statement.
+// readsNothing reports whether a statement reads neither tables nor accounts nor global variables. It returns false for
+// nil, which stands for a command other than a statement.
 func readsNothing(statement ast.Statement) bool {
 	q, ok := statement.(*ast.SetStatement)
 	if !ok {
 		return statement != nil && ast.PropertiesOf(statement).Has(ast.ReadsNoTables)
 	}
-	return !slices.ContainsFunc(q.Items, func(a ast.Assignment) bool {
-		switch a.Value.(type) {
-		case nil, *ast.Literal, *ast.Column, *ast.SystemVariable:
-			return false
-		}
-		return true
-	})
+	return !slices.ContainsFunc(q.Items, readsReplicatedState)
 }
+
+// readsReplicatedState reports whether the outcome of an assignment may depend on more than the session.
+func readsReplicatedState(a ast.Assignment) bool {
+	switch {
+	case a.Kind == ast.AssignIsolation:
+		return false
+	case a.Kind == ast.AssignNames || a.Kind == ast.AssignCharset:
+		return a.Charset == "" // DEFAULT
+	case privilege.IsRestricted(a):
+		return true
+	}
+	switch v := a.Value.(type) {
+	case *ast.Literal, *ast.Column:
+		return false
+	case *ast.SystemVariable:
+		return mayBeGlobal(v)
+	}
+	return true // also for DEFAULT and SET ROLE, which have no Value
+}
+
+func mayBeGlobal(v *ast.SystemVariable) bool { return v.Scope != ast.ScopeSession }
 
 // end is called when a statement has ended. If the leader term has also ended, this method replaces err with an error that
 // describes the outcome to the client.
@@ -314,6 +352,15 @@ func (r *Replica) isDiskFull(err error) bool {
 	}
 	free, _, err := r.folder.Space()
 	return err == nil && free < fullDiskBytes
+}
+
+// catchUpForUse waits for the replica before a command selects a database. Without a leader it does not wait, because a
+// login must be able to select one. rs may be nil.
+func (rs *replicaSession) catchUpForUse() error {
+	if rs == nil || rs.leaderTerm != nil || rs.depth > 0 || !rs.consensus.HasLeader() {
+		return nil
+	}
+	return rs.end(rs.begin(nil))
 }
 
 // recheckSchema is called when USE has not found a database. The replica may not have applied the database's creation

@@ -256,6 +256,9 @@ func (s *Session) Use(schema string) error {
 	if schema == "" {
 		return errno.New(errno.NoDbError)
 	}
+	if err := s.replica.catchUpForUse(); err != nil {
+		return err
+	}
 	schema = s.server.foldName(schema)
 	if s.route != nil {
 		if err := s.route.use(schema); err != nil {

@@ -82,6 +82,9 @@ func (s *Session) execBegin(q *ast.Begin) error {
 		return err
 	}
 	s.releaseTransactionMDL()
+	if err := s.replica.resumeCatchUp(); err != nil {
+		return err
+	}
 	if err := errors.Join(s.txn.SetNextIsolation(level), s.txn.SetNextAccess(q.Access)); err != nil {
 		return err
 	}

@@ -182,9 +182,7 @@ func (g *Checker) checkAdministrative(statement ast.Statement) error {
 		if slices.ContainsFunc(q.Items, func(a ast.Assignment) bool { return a.Scope == ast.ScopeGlobal }) {
 			return g.RequireGlobalOr(accounts.Super, accounts.SystemVariablesAdmin)
 		}
-		if slices.ContainsFunc(q.Items, func(a ast.Assignment) bool {
-			return a.Kind == ast.AssignSystem && superOnlyVariables[strings.ToLower(a.Name)]
-		}) {
+		if slices.ContainsFunc(q.Items, IsRestricted) {
 			return g.RequireGlobalOr(accounts.Super, accounts.SystemVariablesAdmin, accounts.SessionVariablesAdmin)
 		}
 	}
@@ -201,6 +199,11 @@ var flushPrivileges = map[ast.FlushOption][]string{
 var superOnlyVariables = map[string]bool{
 	"gtid_next": true, "sql_require_primary_key": true,
 	"sql_log_bin": true, "sql_log_off": true, "binlog_format": true, "binlog_direct_non_transactional_updates": true, "pseudo_thread_id": true,
+}
+
+// IsRestricted reports whether an assignment needs a privilege even if it sets only the session's value.
+func IsRestricted(a ast.Assignment) bool {
+	return a.Kind == ast.AssignSystem && superOnlyVariables[strings.ToLower(a.Name)]
 }
 
 func (g *Checker) checkLockTables(tables ...*ast.TableName) error {
