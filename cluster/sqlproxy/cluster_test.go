@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -34,6 +35,7 @@ type testCluster struct {
 	shards     map[int]*testShard
 	pipes      map[route.NodeID][]net.Conn // keyed by the node that accepted the connections
 	hidesTerms bool
+	hasMoved   atomic.Bool       // the database "moving" is in shard 1, and no longer in the home shard
 	afterRun   func(text string) // called on the leader, before the front has the reply
 }
 
@@ -180,6 +182,9 @@ func (d *testDirectory) Bootstrap(_ context.Context, shard int) error {
 }
 
 func (d *testDirectory) ShardOf(database string) (shard int, spread bool) {
+	if database == "moving" && d != nil && d.hasMoved.Load() {
+		return 1, true
+	}
 	if rest, ok := strings.CutPrefix(database, "tenant_"); ok && rest != "" {
 		return int(rest[0] - '0'), true
 	}

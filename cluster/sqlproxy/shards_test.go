@@ -227,3 +227,14 @@ func TestReaderIsOpenedOnACurrentReplica(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestTemporaryTableOfAMovedDatabaseCanBeDropped(t *testing.T) {
+	c := startCluster(t, time.Minute)
+	conn := c.connect(t, 1, "root", "")
+	conn.expect("CREATE DATABASE tenant_1a; CREATE DATABASE moving; USE moving; CREATE TEMPORARY TABLE a (v INT); CREATE TEMPORARY TABLE b (v INT)")
+	c.hasMoved.Store(true)
+	conn.expect(`
+		DROP TABLE a, permanent -> error 1235
+		DROP TEMPORARY TABLE a; DROP TABLE moving.b
+		USE tenant_1a`)
+}

@@ -85,6 +85,9 @@ func (r *Route) State() State {
 // the session no longer uses.
 func (r *Route) EndStatement() State {
 	state := r.State()
+	if r.session.onlyReads() {
+		r.session.replica.usage.pinned.Store(state.Pinned)
+	}
 	r.session.endUse(!state.Pinned && (state.Transaction == NoTransaction || state.Transaction == Begun))
 	return state
 }

@@ -21,6 +21,8 @@ const (
 	switchPauseMax = 1300 * time.Millisecond
 	// A switch is tried only when the target can apply all queued changes within caughtUpAfter.
 	caughtUpAfter = 200 * time.Millisecond
+	// readersWaitMax is how long the followers may take to report their read-port sessions.
+	readersWaitMax = time.Second
 	// An aborted switch is retried after switchRetryPause, until switchPatience has elapsed.
 	switchRetryPause = 2 * time.Second
 	switchPatience   = 30 * time.Second
@@ -46,6 +48,9 @@ func (d *departure) switchWhenFree() error {
 	}
 	for deadline := time.Now().Add(switchPatience); ; {
 		err := d.statement("waiting for transactions", d.awaitUsers)
+		if err == nil {
+			err = d.findPinnedReader()
+		}
 		if err == nil {
 			err = d.catchUp()
 		}

@@ -2,9 +2,11 @@ package sql
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -16,6 +18,8 @@ type usage struct {
 	since     time.Time // start of the statement that first used one of the databases
 	defining  time.Time // start of the session's running DDL; zero if none is running
 	ofReader  bool      // the session has no Route, but acts for a client of the read port
+
+	pinned atomic.Bool // the session runs on the read port, and cannot leave its replica
 }
 
 // noteUse records that the session uses a database. The record is kept until the session is free to leave the shard.
@@ -102,6 +106,29 @@ func (d *departure) findOlderUser() error {
 	})
 	if id != 0 {
 		return &busyError{fmt.Sprintf("connection %d has a long statement or transaction, temporary tables or locks", id)}
+	}
+	return nil
+}
+
+// hasPinnedReader reports whether a session of the read port uses a database and cannot leave this replica.
+func (r *Replica) hasPinnedReader(database string) bool {
+	return slices.ContainsFunc(r.sessionsOf(nil), func(s *Session) bool {
+		u := &s.replica.usage
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		return u.pinned.Load() && slices.Contains(u.databases, database)
+	})
+}
+
+// findPinnedReader returns an error if a follower has a pinned session that uses the database. The gate exists only on
+// the leader, so such a session may still appear during the switch; see Route.dropsOnlyTemporary.
+func (d *departure) findPinnedReader() error {
+	followers := d.replica.consensus.Followers()
+	defer followers.Close()
+	request, _ := json.Marshal(&aheadRequest{Moving: d.database}) // this type always encodes
+	followers.Send(request)
+	if followers.Await(readersWaitMax, aheadLagMax, d.ctx.Done()) {
+		return &busyError{"a session on a read port has temporary tables or locks"}
 	}
 	return nil
 }

@@ -41,11 +41,13 @@ type Followers interface {
 	Close()
 }
 
-// An aheadRequest is sent as JSON. It has either Work or a Fence.
+// An aheadRequest is sent as JSON. It has one of Work, Fence and Moving.
 type aheadRequest struct {
 	Work  *alterWork    `json:",omitempty"`
 	Fence string        `json:",omitempty"` // the key of a table's metadata lock
 	Wait  time.Duration `json:",omitempty"` // how long to wait for the table's readers
+
+	Moving string `json:",omitempty"` // a database; the answer says whether a pinned reader uses it
 }
 
 // alterWork is the slow part of ALTER TABLE.

@@ -53,7 +53,7 @@ func (r *Replica) ServeLeader(ctx context.Context, requests <-chan []byte, answe
 			if q.Work != nil {
 				l.prepare(ctx, q.Work)
 			}
-			answer(q.Fence != "" && l.fence(ctx, q.Fence, q.Wait))
+			answer(q.Fence != "" && l.fence(ctx, q.Fence, q.Wait) || q.Moving != "" && r.hasPinnedReader(q.Moving))
 		}
 	}
 }

@@ -198,6 +198,8 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 		}
 	case !u.Exists: // the shard does not exist, so neither does the database; this shard can report that
 		return nil
+	case u.Shard != r.shard && r.dropsOnlyTemporary(statement):
+		return nil
 	}
 	if u.Shard != r.shard {
 		if err := s.checkReadOnly(statement); commits && err != nil { // the commit would end a READ ONLY transaction
@@ -212,6 +214,14 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 		r.transactionUnit = u
 	}
 	return nil
+}
+
+// dropsOnlyTemporary reports whether a statement drops nothing but existing temporary tables. Those stay in this shard
+// even if their database has moved, and pin the session until they are dropped.
+func (r *Route) dropsOnlyTemporary(statement ast.Statement) bool {
+	s := r.session
+	q, ok := statement.(*ast.DropTable)
+	return ok && !slices.ContainsFunc(q.Tables, func(t *ast.TableName) bool { return !s.isTemporary(s.resolveSchema(t.Schema), t.Name) })
 }
 
 // checkStayed refuses a database that has moved since the transaction first used it or took its snapshot. The snapshot

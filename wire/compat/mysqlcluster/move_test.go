@@ -142,6 +142,23 @@ func TestMoveWaitsForItsUsers(t *testing.T) {
 	}
 }
 
+func TestMoveWaitsForAFollowersReadPort(t *testing.T) {
+	testenv.LongOnly(t)
+	c := startWithTarget(t, Options{Loopback: true})
+	n := c.Follower()
+	n.Must("CREATE DATABASE shop; CREATE TABLE shop.t (id INT PRIMARY KEY); INSERT shop.t VALUES (1)")
+	reader := connectReader(t, n)
+	mustRun(t, reader, "USE shop; CREATE TEMPORARY TABLE s SELECT 2 id")
+	wait := inBackground(t, n, "spread", "shop")
+	testenv.Await(t, "the copy", func() bool { return hasFile(n, 1, "shop/t.frm") })
+	if Rest(3 * time.Second); n.Order("locate", "shop") != "0" {
+		t.Fatal("the move has not waited")
+	}
+	expectText(t, reader, "SELECT t.id + s.id FROM t, s; DROP TEMPORARY TABLE s", "3")
+	wait()
+	expectText(t, reader, "SELECT id FROM t", "1")
+}
+
 func TestMoveCanBeCancelled(t *testing.T) {
 	c := startWithTarget(t, Options{})
 	n, holder := c.Nodes[1], c.Nodes[0].Connect()
