@@ -22,7 +22,8 @@ func TestSeveralShards(t *testing.T) {
 		name string
 		run  func(*testing.T, *testCluster)
 	}{{"moves", testMoves}, {"refusals", testRefusals}, {"without a front", testSessionWithoutFront},
-		{"catalog", testCatalog}, {"like", testCreateLike}, {"snapshot", testSnapshot}, {"globals", testGlobals}, {"shared", testSharedState}} {
+		{"catalog", testCatalog}, {"like", testCreateLike}, {"writing snapshot", testSnapshotWritesAndSavepoints}, {"snapshot", testSnapshot},
+		{"globals", testGlobals}, {"shared", testSharedState}} {
 		t.Run(test.name, func(t *testing.T) { test.run(t, c) })
 	}
 }
@@ -137,6 +138,34 @@ func testCreateLike(t *testing.T, c *testCluster) {
 		CREATE TABLE w LIKE shop.missing -> error 1146
 		CREATE TABLE w LIKE tenant_7.t -> error 1146
 		DROP TABLE u; DROP TABLE tenant_1a.u; DROP TABLE tenant_1b.u; DROP TABLE shop.model; DROP VIEW shop.v`)
+}
+
+func testSnapshotWritesAndSavepoints(t *testing.T, c *testCluster) {
+	const begin = "START TRANSACTION WITH CONSISTENT SNAPSHOT; "
+	conn, other := c.connect(t, 2, "root", ""), c.connect(t, 1, "root", "")
+	conn.expect(begin + "SAVEPOINT s; UPDATE tenant_1a.t SET a = 7; SELECT a FROM tenant_1a.t -> 7")
+	other.expect("SELECT a FROM tenant_1a.t -> 1")
+	conn.expect(`
+		SELECT a FROM tenant_2a.t -> error 1235
+		SET GLOBAL max_connect_errors = 5 -> error 1235
+		ROLLBACK TO s; UPDATE tenant_1a.t SET a = a + 1; COMMIT`)
+	other.expect("SELECT a FROM tenant_1a.t; UPDATE tenant_1a.t SET a = 1 -> 2")
+	conn.expect(begin + `USE tenant_1a; SELECT a FROM t; UPDATE t SET a = 8; ROLLBACK; SELECT a FROM t -> 1 | 1
+		` + begin + `SAVEPOINT s; SELECT a FROM t; SAVEPOINT u; SELECT a FROM tenant_2a.t; ROLLBACK TO s -> 1 | 3
+		DELETE FROM tenant_2a.t -> error 1235
+		SAVEPOINT v; SELECT a FROM t; ROLLBACK TO v; RELEASE SAVEPOINT v -> 1
+		ROLLBACK TO u -> error 1305
+		DELETE FROM t -> error 1235
+		COMMIT; ` + begin + `SELECT a FROM shop.t -> 0
+		ROLLBACK TO s -> error 1305
+		DELETE FROM t -> error 1235
+		DELETE FROM shop.t WHERE a = 9; ` + begin + `SELECT a FROM tenant_2a.t -> 3
+		DELETE FROM t -> error 1235
+		COMMIT; USE shop; ` + begin + `SELECT a FROM tenant_1a.t; SELECT a FROM tenant_1b.t -> 1 | 2
+		DELETE FROM tenant_1a.t -> error 1235
+		COMMIT; START TRANSACTION READ ONLY, WITH CONSISTENT SNAPSHOT
+		DELETE FROM tenant_1a.t -> error 1792
+		COMMIT`)
 }
 
 // testSnapshot runs the statements of mysqldump --single-transaction.

@@ -29,6 +29,7 @@ const (
 	recordVariables = 'v'
 	recordLogin     = 'l' // the LoginState
 	recordRandom    = 'r' // the state of RAND(), which a replayed binary log sets
+	recordSnapshot  = 't' // what a Snapshot or Roaming transaction takes to another shard
 	recordUser      = 'u' // followed by the name of a user variable
 	recordPrepared  = 'p' // followed by the name of a prepared statement
 )
@@ -66,7 +67,7 @@ const (
 	Begun                          // it would lose nothing, because the transaction has only begun
 	InTransaction                  // it would lose its reads, locks and changes
 	Snapshot                       // the transaction began WITH CONSISTENT SNAPSHOT and has only read, so it may continue in another shard
-	Roaming                        // a Snapshot that has continued in another shard; it keeps one snapshot per shard, and cannot write
+	Roaming                        // a Snapshot that has continued in another shard; it keeps one snapshot per shard
 )
 
 // A State describes a session to the node that holds its Image.
@@ -110,6 +111,7 @@ func (r *Route) transactionState() TransactionState {
 type imageTracker struct {
 	statement        []byte // the last value of recordStatement
 	login            []byte // the last value of recordLogin
+	snapshot         []byte // the last value of recordSnapshot
 	variablesVersion uint64 // the last version seen, plus 1
 	random           cipher.Random
 	prepared         map[string]struct{}
@@ -141,6 +143,10 @@ func (r *Route) AppendChanges(dst []byte) []byte {
 	if t.scratch = s.accountChange().appendLoginState(t.scratch[:0]); !bytes.Equal(t.scratch, t.login) {
 		t.login = append(t.login[:0], t.scratch...)
 		dst = appendRecord(dst, recordLogin, "", t.login)
+	}
+	if t.scratch = r.appendSnapshotRecord(t.scratch[:0]); !bytes.Equal(t.scratch, t.snapshot) {
+		t.snapshot = append(t.snapshot[:0], t.scratch...)
+		dst = appendRecord(dst, recordSnapshot, "", t.snapshot)
 	}
 	if version := s.variables.Version() + 1; version != t.variablesVersion {
 		t.scratch, t.variablesVersion = s.variables.AppendImage(t.scratch[:0]), version
@@ -203,12 +209,14 @@ func (r *Route) Import(image []byte, transaction TransactionState) error {
 		delete(s.prepared, name)
 	}
 	records := varbin.NewReader(image)
-	for records.More() {
-		key, value := records.Bytes(), varbin.NewReader(records.Bytes())
+	for r.image.snapshot = nil; records.More(); {
+		key, value := records.Bytes(), records.Bytes()
 		if len(key) == 0 {
 			return varbin.ErrMalformed
 		}
-		if err := r.importRecord(key[0], string(key[1:]), &value, transaction); err != nil {
+		if key[0] == recordSnapshot { // it applies once the transaction has begun
+			r.image.snapshot = bytes.Clone(value)
+		} else if err := r.importRecord(key[0], string(key[1:]), new(varbin.NewReader(value)), transaction); err != nil {
 			return err
 		}
 	}
@@ -217,17 +225,51 @@ func (r *Route) Import(image []byte, transaction TransactionState) error {
 	r.image.statement, r.image.login, r.image.variablesVersion = nil, nil, 0
 	clear(s.evalSession.ChangedVariables)
 	clear(r.image.prepared)
-	if transaction == Roaming {
-		r.snapshot = Roaming
-	}
-	if err := records.Err(); err != nil || transaction == NoTransaction || s.txn.Active() {
+	switch err := records.Err(); {
+	case err == nil && transaction == Roaming:
+		return r.resumeRoaming()
+	case err != nil || transaction == NoTransaction || s.txn.Active():
 		return err
 	}
-	if transaction == Roaming {
-		r.placement = s.server.placement()
-		return s.runAsStatement(nil, func() error { return s.txn.Begin(true) })
-	}
 	return s.txn.Begin(false)
+}
+
+// appendSnapshotRecord appends whether the transaction has yet to use a database, and the names of its savepoints. It
+// appends nothing unless the transaction may continue in another shard.
+func (r *Route) appendSnapshotRecord(dst []byte) []byte {
+	if r.snapshot == NoTransaction || !r.session.txn.Active() {
+		return dst
+	}
+	dst = varbin.AppendFlags(dst, r.transactionUnit.database == "" && (r.snapshot == Snapshot || !r.usedOthers))
+	for name := range r.session.txn.SavepointNames {
+		dst = varbin.AppendBytes(dst, name)
+	}
+	return dst
+}
+
+// resumeRoaming continues a Roaming transaction in this shard, and takes the shard's snapshot the first time. The
+// transaction has written nothing, so all its savepoints can be set at the current point.
+func (r *Route) resumeRoaming() error {
+	s := r.session
+	if r.snapshot, r.usedOthers = Roaming, true; !s.txn.Active() {
+		r.placement = s.server.placement()
+		if err := s.runAsStatement(nil, func() error { return s.txn.Begin(true) }); err != nil {
+			return err
+		}
+	}
+	if len(r.image.snapshot) == 0 { // release 1.0.0-rc1 does not write the record
+		return nil
+	}
+	var unused bool
+	in := varbin.NewReader(r.image.snapshot)
+	in.Flags(&unused)
+	r.usedOthers = !unused
+	for s.txn.ReleaseSavepoints(); in.More(); {
+		if err := s.txn.SetSavepoint(string(in.Bytes()), false, len(s.locks.owner.TransactionLocks)); err != nil {
+			return err
+		}
+	}
+	return in.Err()
 }
 
 func (r *Route) importRecord(kind byte, name string, in *varbin.Reader, transaction TransactionState) error {

@@ -60,6 +60,7 @@ type Route struct {
 	statementUnit   unit
 	transactionUnit unit
 	snapshot        TransactionState // the transaction's state if it is Snapshot or Roaming; otherwise NoTransaction
+	usedOthers      bool             // the Roaming transaction has used a database other than transactionUnit, so it cannot write
 	placement       Placement        // the placement when the transaction took its snapshot
 	move            Move
 	moved           bool
@@ -326,15 +327,17 @@ func (r *Route) bind(u unit, writes, commits bool) error {
 	if commits {
 		return nil
 	}
-	if r.snapshot == Snapshot && writes {
-		r.snapshot = NoTransaction
-	}
 	conflicts := r.transactionUnit.conflicts(u)
 	switch {
-	case r.snapshot == Roaming && writes:
+	case r.snapshot == Roaming && writes && (r.usedOthers || conflicts):
 		return errno.New(errno.NotSupportedYet, "writing in a transaction that has read several spread databases")
+	case r.snapshot != NoTransaction && r.transactionUnit.database == "" && u.Exists && u.Shard != r.shard: // the other shard decides
+	case writes && conflicts:
+		return crossesShards("a transaction", r.transactionUnit, u)
+	case writes:
+		r.snapshot = NoTransaction
 	case conflicts && r.snapshot != NoTransaction:
-		r.snapshot = Roaming
+		r.snapshot, r.usedOthers = Roaming, true
 	case conflicts:
 		return crossesShards("a transaction", r.transactionUnit, u)
 	}

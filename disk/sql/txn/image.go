@@ -14,6 +14,15 @@ func (t *Txn) Pristine() bool {
 // HasSavepoints reports whether the session has set a savepoint.
 func (t *Txn) HasSavepoints() bool { return len(t.savepoints) > 0 }
 
+// SavepointNames yields the names of the savepoints, the oldest first.
+func (t *Txn) SavepointNames(yield func(string) bool) {
+	for i := range t.savepoints {
+		if !yield(t.savepoints[i].name) {
+			return
+		}
+	}
+}
+
 // InXA reports whether the session has an XA branch.
 func (t *Txn) InXA() bool { return t.xa.state != xaNone }
 
