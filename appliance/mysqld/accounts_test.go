@@ -105,6 +105,22 @@ func TestResetConnection(t *testing.T) {
 	s.expect("root", "SELECT n, IS_FREE_LOCK('l') FROM d.t", "7 1")
 }
 
+// As in MySQL, CLIENT_IGNORE_SPACE applies after a login and a change of user, but not after a reset.
+func TestIgnoreSpaceFlag(t *testing.T) {
+	s := start(t)
+	s.expect("root", "CREATE TABLE d.seen (id SERIAL, mode TEXT); SET GLOBAL sql_mode = ANSI_QUOTES", "")
+	const note, changeUser = comQuery + "INSERT d.seen (mode) VALUES (@@sql_mode)", "\x11root\x00\x00\x00"
+	c := s.logIn(client.Options{User: "root", IgnoreSpace: true}, 0)
+	sendAll(t, c, comQuery+"DO NOW ()", note, comReset, note, changeUser)
+	sent := c.Reply(nil) // the empty password
+	if _, err := c.Receive(); sent != nil || err != nil {
+		t.Fatal(sent, err)
+	}
+	sendAll(t, c, note)
+	sendAll(t, s.logIn(client.Options{User: "root"}, 0), note)
+	s.expect("root", "SELECT GROUP_CONCAT(mode ORDER BY id SEPARATOR '/') FROM d.seen", "ANSI_QUOTES,IGNORE_SPACE/ANSI_QUOTES/ANSI_QUOTES,IGNORE_SPACE/ANSI_QUOTES")
+}
+
 // The expected values are those of MySQL 8.4.
 func TestRowCountAfterCommands(t *testing.T) {
 	s := start(t)

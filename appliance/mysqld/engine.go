@@ -96,6 +96,9 @@ func (e *Engine) Connect(c *sql.Client, hangUp func()) (mysql.Session, error) {
 	if c.Interactive {
 		s.Variables().SetInteractive()
 	}
+	if c.IgnoreSpace && !c.IsReset { // MySQL applies the flag only in a login
+		s.Variables().SetIgnoreSpace()
+	}
 	return e.logged(s, c), nil
 }
 

@@ -277,6 +277,11 @@ func (s *Session) SetInteractive() {
 	s.put(indexes["wait_timeout"], s.get(indexes["interactive_timeout"]))
 }
 
+// SetIgnoreSpace adds IGNORE_SPACE to sql_mode, for a client with the capability CLIENT_IGNORE_SPACE.
+func (s *Session) SetIgnoreSpace() {
+	s.put(indexes["sql_mode"], setting{number: uint64(s.Mode | eval.ModeIgnoreSpace)})
+}
+
 // SetSchemaCollation sets collation_database when the current database changes.
 func (s *Session) SetSchemaCollation(collation uint16) {
 	s.schemaCollation = collation

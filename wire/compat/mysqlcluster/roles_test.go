@@ -1,15 +1,17 @@
 package mysqlcluster
 
 import (
+	"net"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
-// Salted passwords, active roles and counted locks work on every node, shard and port.
+// Salted passwords, active roles, counted locks and CLIENT_IGNORE_SPACE work on every node, shard and port.
 func TestRolesAndLocksInACluster(t *testing.T) {
 	testenv.LongOnly(t)
 	c := Start(t, Options{Loopback: true, Args: func(int) []string { return []string{"--mysql-version", "8.4"} }})
@@ -26,7 +28,11 @@ func TestRolesAndLocksInACluster(t *testing.T) {
 		}
 	}
 	logIn := func(n *Node, port int) *mysqld.Conn {
-		conn, err := client.Dial(t.Context(), "tcp", n.Address(port), "ann", "one", "")
+		socket, err := net.Dial("tcp", n.Address(port))
+		if err != nil {
+			t.Fatal(err)
+		}
+		conn, err := client.LoginWith(socket, client.Options{User: "ann", Password: "one", Collation: 33, Timeout: time.Minute, IgnoreSpace: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,12 +43,14 @@ func TestRolesAndLocksInACluster(t *testing.T) {
 		for _, port := range []int{Port, ReadPort} {
 			conn := logIn(n, port)
 			ask(conn, "SET ROLE r; SET @a = 1; SELECT id FROM shop.t", "7")
+			ask(conn, "SELECT COUNT (*) FROM shop.t", "1")
 			ask(conn, "SELECT CONCAT(GET_LOCK('a', 9), GET_LOCK('b', 9), GET_LOCK('a', 9), RELEASE_LOCK('a'), IS_FREE_LOCK('a'), RELEASE_ALL_LOCKS())", "111102")
 			sent := conn.Send([]byte{0x1f}) // COM_RESET_CONNECTION
 			if _, err := conn.Receive(); sent != nil || err != nil {
 				t.Fatal(sent, err)
 			}
 			ask(conn, "SELECT @a IS NULL", "1")
+			ask(conn, "SELECT COUNT (*) FROM shop.t", "ERROR 1064")
 			ask(conn, "SELECT id FROM shop.t", "7")
 			ask(conn, "SET ROLE NONE; SELECT id FROM shop.t", "ERROR 1142")
 		}

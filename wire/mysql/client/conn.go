@@ -19,10 +19,11 @@ const (
 	utf8mb4      = 45 // utf8mb4_general_ci
 	connectLimit = 10 * time.Second
 
-	withSchema = 0x8
-	compressed = 0x20
-	encrypted  = 0x800
-	plugins    = 0x80000
+	withSchema  = 0x8
+	compressed  = 0x20
+	ignoreSpace = 0x100
+	encrypted   = 0x800
+	plugins     = 0x80000
 	// capabilities are, in order: long passwords, long column flags, protocol 4.1, an interactive client, transactions,
 	// secure passwords, multiple statements and multiple results.
 	capabilities = 0x1 | 0x4 | 0x200 | 0x400 | 0x2000 | 0x8000 | 0x10000 | 0x20000
@@ -59,6 +60,7 @@ type Options struct {
 	Timeout                time.Duration // of the handshake
 	TLS                    *tls.Config   // if not nil, the login fails unless the connection is encrypted
 	Compress               bool          // use compression if the server offers it
+	IgnoreSpace            bool          // allow spaces after the names of functions, as the drivers for Node.js do
 	PacketMax              int           // 0: no limit
 	// Without TLS, caching_sha2_password encrypts the password with PublicKey, which is in PEM format. If that is nil, the
 	// client asks the server for its key, unless NoKeyRequest is set.
@@ -132,6 +134,9 @@ func (c *Conn) handshake(o Options) error {
 	flags := uint32(capabilities | plugins)
 	if schema != "" {
 		flags |= withSchema
+	}
+	if o.IgnoreSpace {
+		flags |= ignoreSpace
 	}
 	if o.Compress {
 		flags |= c.offered & compressed
