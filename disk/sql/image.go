@@ -198,7 +198,30 @@ func (r *Route) appendStatementRecord(dst []byte) []byte {
 	for _, c := range s.stmt.warnings.Conditions {
 		dst = varbin.AppendBytes(varbin.AppendBytes(varbin.AppendBytes(varbin.AppendUints(dst, uint64(c.Code)), c.State), c.Text), c.Level)
 	}
+	for i, c := range s.stmt.warnings.Conditions { // at the end, where earlier releases ignore them
+		if c.Items != nil {
+			dst = varbin.AppendUints(dst, uint64(i))
+			for _, item := range c.Items {
+				dst = varbin.AppendBytes(dst, item)
+			}
+		}
+	}
 	return dst
+}
+
+// importConditionItems reads the information items of the conditions that SIGNAL has raised.
+func importConditionItems(in *varbin.Reader, conditions []programs.Condition) {
+	for in.More() {
+		i, items := in.Uint(), new([10]string)
+		if i >= uint64(len(conditions)) {
+			in.Fail()
+			return
+		}
+		for n := range items {
+			in.Text(&items[n])
+		}
+		conditions[i].Items = items
+	}
 }
 
 // Import gives the session an encoded Image, and begins the transaction that the session had begun elsewhere.
@@ -332,6 +355,7 @@ func (r *Route) importStatementRecord(in *varbin.Reader, transaction Transaction
 		in.Text(&level)
 		s.stmt.warnings.Add(level, e, count)
 	}
+	importConditionItems(in, s.stmt.warnings.Conditions)
 	if rights := s.securityContext(); rights != nil {
 		_, roles := rights.SessionState()
 		if rights.SetSchema(s.schema); hasRights { // as on a single server, the privileges date from the login

@@ -112,6 +112,22 @@ func FuzzImport(f *testing.F) {
 	})
 }
 
+func TestImageKeepsConditionItems(t *testing.T) {
+	server := routedServer(t)
+	s, route := routedSession(t, server)
+	other, otherRoute := routedSession(t, server)
+	defer s.Close()
+	defer other.Close()
+	sqltest.Run(s, "SIGNAL SQLSTATE '45001' SET TABLE_NAME = 'tt', CONSTRAINT_NAME = 'cc'")
+	if err := otherRoute.Import(route.AppendChanges(nil), sql.NoTransaction); err != nil {
+		t.Fatal(err)
+	}
+	sqltest.Run(other, "GET DIAGNOSTICS CONDITION 1 @t = TABLE_NAME, @o = CLASS_ORIGIN, @c = CONSTRAINT_NAME")
+	if items := sqltest.Run(other, "SELECT @t, @o, @c"); !strings.Contains(items, "tt||cc") {
+		t.Error(items)
+	}
+}
+
 // FuzzShared applies any state that the shards share. A state that is refused must change nothing, and the variables of
 // one that is accepted must be printable.
 func FuzzShared(f *testing.F) {
