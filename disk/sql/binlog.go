@@ -290,7 +290,7 @@ func (s setStatement) checkLoggingVariable(c *variables.Change, scope ast.Scope)
 		return errno.New(codes.inSubStatement)
 	case l != nil && c.Name() == "binlog_format" && l.HasTemporaryTables() && l.LogsRowsOnly() && c.Number() == variables.FormatStatement:
 		return errno.New(errno.TempTablePreventsSwitchOutOfRbr)
-	case s.txn.InProgress() || l != nil && l.HasEvents():
+	case s.txn.InProgress() || l != nil && l.HasEvents() && !s.txn.CommitsAfterStatement():
 		return errno.New(codes.inTransaction)
 	}
 	return nil

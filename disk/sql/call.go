@@ -33,14 +33,18 @@ func (h *programHost) withLocals(l *programs.Locals, do func() error) error {
 	locals, usedTable := h.session.calls.locals, h.session.stmt.usedTable
 	defer func() { h.session.calls.locals, h.session.stmt.usedTable = locals, usedTable }()
 	h.session.calls.locals, h.session.stmt.usedTable = l, false
-	if !h.session.calls.inSubStatement() { // each step of a procedure is a statement of its own
+	isPart := atomicPart{h.session}.isRunning()
+	if !isPart && !h.session.calls.inSubStatement() { // each step of a procedure is a statement of its own
 		clear(h.session.stmt.tablesInUse)
 	}
 	err := do()
-	h.session.tableLocking().endIfDeadlocked(err)
 	if h.session.stmt.usedTable {
 		h.session.stmt.warnings.ClearEarlier()
 	}
+	if isPart { // Atomically ends the statement
+		return err
+	}
+	h.session.tableLocking().endIfDeadlocked(err)
 	if !h.session.calls.inSubStatement() {
 		h.session.releaseStatementLocks()
 	}
@@ -96,6 +100,21 @@ func (h *programHost) AdvanceClock() {
 
 func (h *programHost) InStrictWrite() bool { return h.session.calls.inStrictWrite }
 
+func (h *programHost) Atomically(e ast.Expr, q *ast.Query, l *programs.Locals, do func() error) error {
+	s := h.session
+	if s.calls.inSubStatement() {
+		return do()
+	}
+	var statement ast.Statement
+	if q != nil {
+		statement = &ast.SelectStatement{Query: q}
+	}
+	return h.withLocals(l, func() error {
+		defer s.leaveScope(s.enterScope(statement, e))
+		return atomicPart{s}.run(do)
+	})
+}
+
 func (h *programHost) EvalExpr(e ast.Expr, l *programs.Locals) (v values.Value, t *values.Type, err error) {
 	err = h.withLocals(l, func() error {
 		defer h.session.leaveScope(h.session.enterScope(nil, e))
@@ -112,7 +131,16 @@ func (h *programHost) OpenCursor(q *ast.Query, l *programs.Locals) (rows program
 		if q.Hints != nil {
 			defer h.session.setStatement().applyHints(q.Hints)()
 		}
-		rows, err = h.session.materializeQuery(q)
+		var cursor *executor.Cursor
+		err := atomicPart{h.session}.run(func() (err error) { // derived tables run during planning
+			cursor, err = h.session.materializeQuery(q)
+			return err
+		})
+		if err == nil {
+			rows = cursor
+		} else if cursor != nil {
+			cursor.Close()
+		}
 		return err
 	})
 	return rows, err
@@ -121,7 +149,8 @@ func (h *programHost) OpenCursor(q *ast.Query, l *programs.Locals) (rows program
 // errSecondRow rolls back a program's SELECT … INTO.
 var errSecondRow = errno.New(errno.TooManyRows)
 
-// materializeQuery runs a query and buffers its rows, so that later changes do not affect them.
+// materializeQuery runs a query and buffers its rows, so that later changes do not affect them. It may return rows
+// together with an error.
 func (s *Session) materializeQuery(q *ast.Query) (rows *executor.Cursor, err error) {
 	p := s.newPlanner(nil)
 	defer p.Close()
@@ -157,9 +186,6 @@ func (s *Session) materializeQuery(q *ast.Query) (rows *executor.Cursor, err err
 	})
 	if err == errSecondRow { // the program assigns the first row before it reports the error
 		return rows, nil
-	}
-	if err != nil && rows != nil {
-		rows.Close()
 	}
 	return rows, err
 }
@@ -420,6 +446,10 @@ type functionHost struct{ *programHost }
 
 func (h *functionHost) RunStatement(q ast.Statement, l *programs.Locals) (err error) {
 	return h.session.runSubStatement(func(inner *programHost) error { return inner.RunStatement(q, l) })
+}
+
+func (h *functionHost) Atomically(_ ast.Expr, _ *ast.Query, _ *programs.Locals, do func() error) error {
+	return do()
 }
 
 func (h *functionHost) EvalExpr(e ast.Expr, l *programs.Locals) (v values.Value, t *values.Type, err error) {

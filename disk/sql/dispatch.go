@@ -66,8 +66,8 @@ func (s *Session) lockAndRun(statement ast.Statement, parameters []values.Value,
 	if e, ok := err.(*errno.Error); ok && e.Code == errno.BadFieldError {
 		err = firstError(s.newPlanner(parameters).CheckTables(statement), err)
 	}
-	if err != nil && !s.calls.inSubStatement() {
-		s.txn.AbortAutocommit()
+	if !s.calls.inSubStatement() {
+		err = s.txn.EndEarly(err)
 	}
 	if s.leaveScope(outer); len(parameters) > 0 {
 		s.evalSession.ParameterContexts = nil
@@ -112,7 +112,7 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 	case *ast.Use:
 		return s.sendOK(s.Use(q.Schema), out)
 	case *ast.Do:
-		return s.sendOK(s.execDo(q.Exprs, parameters), out)
+		return s.sendOK(atomicPart{s}.run(func() error { return s.execDo(q.Exprs, parameters) }), out)
 	case *ast.Begin:
 		return s.sendOK(s.execBegin(q), out)
 	case *ast.EndTransaction:
@@ -213,30 +213,32 @@ func (s *Session) execDo(exprs []ast.Expr, parameters []values.Value) error {
 }
 
 // evalExpr evaluates a standalone expression.
-func (s *Session) evalExpr(e ast.Expr, parameters []values.Value) (values.Value, *values.Type, error) {
+func (s *Session) evalExpr(e ast.Expr, parameters []values.Value) (v values.Value, t *values.Type, err error) {
 	p := s.newPlanner(parameters)
 	defer p.Close()
-	if err := s.materializeDerived(p, &ast.Do{Exprs: []ast.Expr{e}}, parameters); err != nil {
-		return values.Value{}, nil, err
-	}
-	compiled, err := expressions.Compile(e, p.EmptyScope())
-	if err = p.DeniedOr(err); err != nil {
-		return values.Value{}, nil, err
-	}
-	if eval.ColumnCount(compiled) != 1 {
-		return values.Value{}, nil, errno.New(errno.OperandColumns, 1)
-	}
-	if err := s.checkLockingReads(p); err != nil {
-		return values.Value{}, nil, err
-	}
-	var v values.Value
-	err = s.inTransaction(func() error { // the expression may read tables, and stored functions may change tables
-		ctx := s.newEvalContext(p, parameters)
-		defer executor.ReleaseDerivedTables(ctx)
-		if v = compiled.Eval(ctx); ctx.Reserve(len(v.Bytes()), "a variable") {
-			v = v.Clone()
+	err = atomicPart{s}.run(func() error { // derived tables run during planning
+		if err := s.materializeDerived(p, &ast.Do{Exprs: []ast.Expr{e}}, parameters); err != nil {
+			return err
 		}
-		return ctx.Err
+		compiled, err := expressions.Compile(e, p.EmptyScope())
+		if err = p.DeniedOr(err); err != nil {
+			return err
+		}
+		if eval.ColumnCount(compiled) != 1 {
+			return errno.New(errno.OperandColumns, 1)
+		}
+		if err := s.checkLockingReads(p); err != nil {
+			return err
+		}
+		return s.inTransaction(func() error { // the expression may read tables, and stored functions may change tables
+			ctx := s.newEvalContext(p, parameters)
+			defer executor.ReleaseDerivedTables(ctx)
+			if v = compiled.Eval(ctx); ctx.Reserve(len(v.Bytes()), "a variable") {
+				v = v.Clone()
+			}
+			t = compiled.Type()
+			return ctx.Err
+		})
 	})
-	return v, compiled.Type(), err
+	return v, t, err
 }

@@ -64,6 +64,9 @@ func (s *Session) enterScope(statement ast.Statement, e ast.Expr) (previous lock
 		s.stmt.scope.inner = kind
 		return previous
 	}
+	if s.stmt.atomic { // the scope of the whole statement has begun
+		return previous
+	}
 	if kind == readsSnapshot && !query {
 		statement = nil
 	}
@@ -76,8 +79,10 @@ func (s *Session) leaveScope(previous lockScope) {
 		s.stmt.scope.inner = previous.inner
 		return
 	}
-	s.locks.releaseData()
-	s.stmt.scope = previous
+	if !s.stmt.atomic {
+		s.locks.releaseData()
+		s.stmt.scope = previous
+	}
 }
 
 // readLocks are the row locks of the running statement's reads.

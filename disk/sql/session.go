@@ -79,6 +79,7 @@ type statement struct {
 	readsNoRows          bool                     // it opens its table only for the definition
 	inShow               bool                     // it is a SHOW that is being answered from information_schema
 	callsFunction        bool                     // it calls a stored function
+	atomic               bool                     // an atomicPart is running
 	lacksInput           bool                     // LOAD DATA cannot open its file, and has the same error as a table without its file
 	inExplain            bool                     // it is an EXPLAIN
 	outParameters        bool                     // the current result has the OUT parameters of a CALL

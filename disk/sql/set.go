@@ -100,13 +100,22 @@ func (s setStatement) execSet(q *ast.SetStatement, parameters []values.Value) er
 			return err
 		}
 	}
-	checked := make([]checkedAssignment, 0, 4) // on the stack
-	for i := range q.Items {
-		c, err := s.checkAssignment(&q.Items[i], parameters)
-		if err != nil {
-			return err
+	var room [4]checkedAssignment // on the stack
+	checked := slices.Grow(room[:0], len(q.Items))[:len(q.Items)]
+	check := func() (err error) {
+		for i := 0; i < len(q.Items) && err == nil; i++ {
+			checked[i], err = s.checkAssignment(&q.Items[i], parameters)
 		}
-		checked = append(checked, c)
+		return err
+	}
+	var err error
+	if slices.ContainsFunc(q.Items, mayCallFunction) {
+		err = atomicPart{s.Session}.run(check)
+	} else {
+		err = check()
+	}
+	if err != nil {
+		return err
 	}
 	if s.evalSession.LastInsertSet { // setting any system variable reloads evalSession.LastInsertID from s.variables
 		s.variables.LastInsertID = s.evalSession.LastInsertID
@@ -118,6 +127,16 @@ func (s setStatement) execSet(q *ast.SetStatement, parameters []values.Value) er
 	}
 	s.variables.OneShot = s.variables.OneShot || q.OneShot
 	return nil
+}
+
+// mayCallFunction reports whether an assignment has a call or a subquery, and so might reach a stored function.
+func mayCallFunction(a ast.Assignment) (found bool) {
+	ast.Walk(a.Value, func(e ast.Expr) bool {
+		_, isCall := e.(*ast.Call)
+		found = found || isCall || ast.SubqueryOf(e) != nil
+		return !found
+	})
+	return found
 }
 
 // setsTransaction reports whether an assignment sets the isolation level or the access mode.

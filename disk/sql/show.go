@@ -350,19 +350,28 @@ func (s showStatement) showOpenTables(q *ast.Show, out Output) error {
 		if q.Schema != "" && t.Schema != q.Schema || r != nil && r.RequireAnyColumn(accounts.Select, t.Schema, t.Name) != nil {
 			continue
 		}
-		row := []values.Value{stringValue(t.Schema), stringValue(t.Name), values.OfInt(int64(s.server.locks.CountOwners(t.Schema + "." + t.Name))), values.OfInt(0)}
-		if where != nil {
+		rows = append(rows, []values.Value{stringValue(t.Schema), stringValue(t.Name), values.OfInt(int64(s.server.locks.CountOwners(t.Schema + "." + t.Name))), values.OfInt(0)})
+	}
+	if where == nil {
+		return s.sendRows(out, columns, rows...)
+	}
+	var matching [][]values.Value
+	err := atomicPart{s.Session}.run(func() error {
+		for _, row := range rows {
 			found, _, err := s.evalExpr(rowMatches(columns, row, where), nil)
 			if err != nil {
 				return err
 			}
-			if found.Int() == 0 {
-				continue
+			if found.Int() != 0 {
+				matching = append(matching, row)
 			}
 		}
-		rows = append(rows, row)
+		return nil
+	})
+	if err != nil {
+		return err
 	}
-	return s.sendRows(out, columns, rows...)
+	return s.sendRows(out, columns, matching...)
 }
 
 // rowMatches returns an expression that applies a condition to one row of strings and integers.

@@ -51,10 +51,37 @@ func (s txnHost) Warn(e *errno.Error) { s.session.warn("Warning", e) }
 // inTransaction runs the part of a statement that reads or changes rows. See txn.Txn.RunStatement.
 func (s *Session) inTransaction(do func() error) error {
 	nested := s.calls.inSubStatement()
-	if s.binlog != nil {
+	switch {
+	case atomicPart{s}.isRunning():
+		defer s.txn.ActivateIfUsed() // the rest of a SET checks whether a transaction is open
+		return do()
+	case s.binlog != nil:
 		return s.txn.RunStatement(nested, func() error { return s.binlog.Run(nested, do) })
 	}
 	return s.txn.RunStatement(nested, do)
+}
+
+// An atomicPart joins several calls of inTransaction into one, so that an error undoes the changes of all the stored
+// functions that a statement has called.
+type atomicPart struct{ session *Session }
+
+// run runs the callback as an atomicPart. In a function or trigger it only calls the callback, because MySQL keeps the
+// changes there if a handler catches the error.
+func (a atomicPart) run(do func() error) error {
+	s := a.session
+	if s.calls.inSubStatement() || s.stmt.atomic {
+		return do()
+	}
+	return s.inTransaction(func() error {
+		s.stmt.atomic = true
+		defer func() { s.stmt.atomic = false }()
+		return do()
+	})
+}
+
+// isRunning reports whether the callback of run is executing, and not one of the stored functions that it calls.
+func (a atomicPart) isRunning() bool {
+	return a.session.stmt.atomic && !a.session.calls.inSubStatement()
 }
 
 // endIfDeadlocked ends the transaction if a statement has lost a deadlock. MySQL 5.5 stays within BEGIN.

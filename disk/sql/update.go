@@ -82,8 +82,8 @@ func (s *Session) materializeDerived(p *planner.Planner, tree ast.Statement, par
 	if !ast.HasDerivedTables(parts) {
 		return nil
 	}
-	if s.plans.markUncacheable(); !s.calls.inSubStatement() {
-		s.txn.BeginStatement()
+	if s.plans.markUncacheable(); !s.calls.inSubStatement() && !s.stmt.atomic {
+		s.txn.BeginEarly()
 	}
 	if err := s.lockData(); err != nil { // otherwise the statement would hold row locks while it waits for a table
 		return err

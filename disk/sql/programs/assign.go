@@ -135,7 +135,7 @@ func (a *assignment) exec(r *frame) flow {
 		return err
 	}
 	if a.local != nil && !a.isRow {
-		err := r.withStrictMode(do)
+		err := a.value.atomically(r, func() error { return r.withStrictMode(do) })
 		if err != nil && r.host.Session().Personality.RejectsInvalidValues() {
 			r.values[a.local.slot] = values.Value{}
 		}
@@ -283,6 +283,10 @@ func (s *selectInto) assignEarly(r *frame) func(int, values.Value, *values.Type)
 
 func (s *selectInto) exec(r *frame) flow {
 	r.advanceClock()
+	return r.finishStep(r.host.Atomically(nil, s.query, r.locals(s.scope), func() error { return s.selectRow(r) }))
+}
+
+func (s *selectInto) selectRow(r *frame) error {
 	var rows Rows
 	open := func() (err error) {
 		locals := r.locals(s.scope)
@@ -300,11 +304,11 @@ func (s *selectInto) exec(r *frame) flow {
 		err = open()
 	}
 	if err != nil {
-		return r.finishStep(err)
+		return err
 	}
 	defer rows.Close()
 	if len(rows.Types()) != len(s.targets) {
-		return r.finishStep(errno.New(errno.WrongNumberOfColumnsInSelect))
+		return errno.New(errno.WrongNumberOfColumnsInSelect)
 	}
 	found, err := assignRow(r, rows, s.targets)
 	r.host.Session().RowCount = 0
@@ -322,7 +326,7 @@ func (s *selectInto) exec(r *frame) flow {
 			}
 		}
 	}
-	return r.finishStep(err)
+	return err
 }
 
 // AssignsLocal reports whether SELECT … INTO assigns an item to a local variable.

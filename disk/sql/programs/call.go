@@ -23,21 +23,8 @@ func (p *Program) Call(h Host, args []ast.Expr, caller *Locals, body func(do fun
 	}
 	r := p.newFrame(h)
 	places := make([]*assignTarget, len(args))
-	for i, param := range p.Parameters {
-		if _, placeholder := args[i].(*ast.Parameter); param.Mode != "IN" && !placeholder {
-			if places[i] = caller.outTarget(args[i]); places[i] == nil {
-				return nil, errno.New(errno.SpNotVarArg, i+1, p.Schema+"."+p.Name)
-			}
-		}
-		if param.Mode == "OUT" {
-			continue
-		}
-		expressions.Expect(h.Session(), args[i], &param.Type)
-		x, t, err := evalStrictly(h.Session(), func() (values.Value, *values.Type, error) { return h.EvalExpr(args[i], caller) })
-		if err == nil {
-			r.values[param.slot], err = param.convert(h.Session(), &x, t)
-		}
-		if err != nil {
+	if len(args) > 0 {
+		if err := h.Atomically(&ast.Row{Items: args}, nil, caller, func() error { return r.bindArguments(args, caller, places) }); err != nil {
 			return nil, err
 		}
 	}
@@ -55,6 +42,30 @@ func (p *Program) Call(h Host, args []ast.Expr, caller *Locals, body func(do fun
 		}
 	}
 	return outs, nil
+}
+
+// bindArguments evaluates the arguments of CALL, and stores the targets of the OUT arguments in `places`.
+func (r *frame) bindArguments(args []ast.Expr, caller *Locals, places []*assignTarget) error {
+	p, h := r.program, r.host
+	for i, param := range p.Parameters {
+		if _, placeholder := args[i].(*ast.Parameter); param.Mode != "IN" && !placeholder {
+			if places[i] = caller.outTarget(args[i]); places[i] == nil {
+				return errno.New(errno.SpNotVarArg, i+1, p.Schema+"."+p.Name)
+			}
+		}
+		if param.Mode == "OUT" {
+			continue
+		}
+		expressions.Expect(h.Session(), args[i], &param.Type)
+		x, t, err := evalStrictly(h.Session(), func() (values.Value, *values.Type, error) { return h.EvalExpr(args[i], caller) })
+		if err == nil {
+			r.values[param.slot], err = param.convert(h.Session(), &x, t)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // An OutParameter is the value that a procedure left in an OUT or INOUT parameter whose argument was a placeholder.

@@ -24,6 +24,9 @@ type Host interface {
 	InStrictWrite() bool
 	// EvalExpr evaluates an expression that this package cannot compile.
 	EvalExpr(e ast.Expr, l *Locals) (values.Value, *values.Type, error)
+	// Atomically runs the callback as one statement: an error undoes what the stored functions in its calls of EvalExpr
+	// and OpenCursor have changed. Those calls evaluate e or parts of it, or else q.
+	Atomically(e ast.Expr, q *ast.Query, l *Locals, do func() error) error
 	// OpenCursor runs a query and buffers its rows.
 	OpenCursor(q *ast.Query, l *Locals) (Rows, error)
 	// Diagnostics returns the area that receives the warnings of the running program, including those raised through

@@ -104,6 +104,8 @@ func (r *rows) Next() (row []values.Value, err error) {
 	return row, nil
 }
 
+func (h *host) Atomically(_ ast.Expr, _ *ast.Query, _ *Locals, do func() error) error { return do() }
+
 func (h *host) OpenCursor(q *ast.Query, l *Locals) (Rows, error) {
 	p := h.planner(l)
 	plan, err := p.PlanQuery(q)

@@ -138,6 +138,14 @@ func (v *expression) eval(r *frame) (values.Value, *values.Type, error) {
 	return x, v.compiled.Type(), ctx.Err
 }
 
+// atomically runs a step that evaluates the expression and can fail afterwards.
+func (v *expression) atomically(r *frame, do func() error) error {
+	if v.compiled != nil { // it calls no stored function
+		return do()
+	}
+	return r.host.Atomically(v.tree, nil, r.locals(v.scope), do)
+}
+
 // evalIn is eval, or evalStrictly if `strict` is set.
 func (v *expression) evalIn(r *frame, strict bool) (values.Value, *values.Type, error) {
 	if !strict {
@@ -167,12 +175,14 @@ func (d *initializer) exec(r *frame) flow {
 	if d.value == nil {
 		return flowNext
 	}
-	return r.finishStep(r.withStrictMode(func() error {
-		x, t, err := d.value.evalIn(r, true)
-		if err == nil {
-			r.values[v.slot], err = v.convert(r.host.Session(), &x, t)
-		}
-		return err
+	return r.finishStep(d.value.atomically(r, func() error {
+		return r.withStrictMode(func() error {
+			x, t, err := d.value.evalIn(r, true)
+			if err == nil {
+				r.values[v.slot], err = v.convert(r.host.Session(), &x, t)
+			}
+			return err
+		})
 	}))
 }
 

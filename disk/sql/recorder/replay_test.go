@@ -89,6 +89,37 @@ func TestReplayUndoesTheCallsOfAFailedStatement(t *testing.T) {
 	s.expectReplayable(t)
 }
 
+func TestReplayTreatsAllCallsOfAStatementAsOne(t *testing.T) {
+	s := start(t, diotest.New())
+	c := connect(t, s.Server, "test")
+	must(t, c, `CREATE TABLE i (n INT, v INT); CREATE TABLE m (n INT, v INT) ENGINE MyISAM; CREATE TABLE u (n INT PRIMARY KEY); INSERT INTO u VALUES (1);
+		CREATE FUNCTION fi() RETURNS INT DETERMINISTIC BEGIN INSERT INTO i VALUES (1, 1); RETURN 1; END;
+		CREATE FUNCTION fm() RETURNS INT DETERMINISTIC BEGIN INSERT INTO m SELECT 1, COUNT(*) FROM i; RETURN 1; END;
+		SET sql_mode = STRICT_ALL_TABLES; CREATE PROCEDURE p(a INT, b INT, c TINYINT) DO 1;
+		CREATE PROCEDURE steps() BEGIN DECLARE x TINYINT; SET x = fi() + fm() + 1000; END`)
+	for _, format := range []string{"STATEMENT", "ROW"} {
+		must(t, c, "SET binlog_format = "+format)
+		for _, before := range []string{"DO 1", "BEGIN; INSERT INTO i VALUES (2, 2)"} {
+			for _, failing := range []string{"DO fi(), fm(), fi() + ~0", "SET @a = fi(), @b = fm(), sql_mode = 'x'", "CALL p(fi(), fm(), fi() + 1000)", "CALL steps()",
+				"INSERT INTO u SELECT * FROM (SELECT fi()) d", "INSERT INTO u SELECT nonsense FROM (SELECT fi()) d", "SHOW OPEN TABLES WHERE fi() AND (SELECT COUNT(*) FROM m) + ~0 + 1"} {
+				if must(t, c, before); run(c, failing) == nil {
+					t.Fatal(failing, "did not fail")
+				}
+				must(t, c, "INSERT INTO i VALUES (3, 3); COMMIT")
+				if kept := sqltest.Run(c, "SELECT 'kept' FROM i WHERE n = 1"); strings.Count(kept, "kept") > 1 {
+					t.Fatal(format, before, failing, kept)
+				}
+			}
+		}
+	}
+	commits := func() int { return strings.Count(sqltest.Run(c, "SHOW BINLOG EVENTS"), "Xid") }
+	earlier := commits()
+	if must(t, c, "DO fi(), fi(); SET @a = fi(), @b = fi(); CALL p(fi(), fi(), 1)"); commits() != earlier+3 {
+		t.Errorf("three statements made %d commits", commits()-earlier)
+	}
+	s.expectReplayable(t)
+}
+
 // A slave's filters find the updated tables by their positions.
 func TestUpdatedTablesCountDerivedTables(t *testing.T) {
 	s := start(t, diotest.New())

@@ -408,6 +408,9 @@ func (r *Recorder) finish(failure error, mark streamMark) error {
 
 func (r *Recorder) finishRows(failure error, mark streamMark) error {
 	u := &r.unit
+	if !u.function { // the functions in its derived tables have run before the mark
+		mark = u.start
+	}
 	if failure != nil {
 		r.transaction.undo(mark)
 	}

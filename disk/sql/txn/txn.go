@@ -38,6 +38,7 @@ type Txn struct {
 	access             ast.AccessMode // mode of the current or next transaction; AccessUnchanged means the session's mode
 	xa                 xaBranch
 
+	early    disk.Savepoint   // where BeginEarly has begun the statement, plus 1; 0 means that it has not
 	previous disk.Transaction // the last value of onDisk
 	pinned   disk.Transaction // serves reads in place of onDisk, from Pin to Unpin
 	// SkipsShareLocks turns reads in share mode into consistent reads.
@@ -185,6 +186,24 @@ func (t *Txn) Begin(consistentSnapshot bool) (err error) {
 	return err
 }
 
+// BeginEarly begins a statement whose derived tables run before RunStatement. What their stored functions change is
+// then undone with the statement. EndEarly must follow.
+func (t *Txn) BeginEarly() {
+	if t.BeginStatement(); t.early == 0 {
+		t.early = t.Savepoint() + 1
+	}
+}
+
+// takeEarly returns and forgets the savepoint of BeginEarly. If that is not before `now`, as after a deadlock, the result
+// is `now`.
+func (t *Txn) takeEarly(now disk.Savepoint) disk.Savepoint {
+	at := t.early - 1
+	if t.early = 0; at < 0 {
+		return now
+	}
+	return min(at, now)
+}
+
 // RunStatement runs the callback in the open transaction, or in a new one under autocommit. If the callback fails, its
 // changes are rolled back; after a deadlock, the whole transaction is rolled back. A nested statement, of a stored
 // function or a trigger, never commits.
@@ -194,6 +213,9 @@ func (t *Txn) RunStatement(nested bool, do func() error) error {
 	}
 	t.applyForeignKeyChecks(t.onDisk)
 	at := t.Savepoint()
+	if !nested {
+		at = t.takeEarly(at)
+	}
 	err := do()
 	if err != nil {
 		if errors.Is(err, disk.ErrDeadlock) || errors.Is(err, disk.ErrTransactionTooLarge) || errors.Is(err, disk.ErrLockWaitTimeout) && t.host.RollsBackOnTimeout() {
@@ -209,10 +231,7 @@ func (t *Txn) RunStatement(nested bool, do func() error) error {
 	case nested:
 		return err
 	case !t.autocommits():
-		if t.onDisk != nil || t.usedInnoDB {
-			t.activate(false)
-		}
-		if t.irreversible {
+		if t.ActivateIfUsed(); t.irreversible {
 			if ender, ok := t.onDisk.(disk.StatementEnder); ok {
 				ender.EndStatement()
 			}
@@ -228,6 +247,13 @@ func (t *Txn) RunStatement(nested bool, do func() error) error {
 	return t.commit()
 }
 
+// ActivateIfUsed opens a multi-statement transaction if autocommit is off and the statement has used a table.
+func (t *Txn) ActivateIfUsed() {
+	if !t.autocommits() && (t.onDisk != nil || t.usedInnoDB) {
+		t.activate(false)
+	}
+}
+
 // ForPointRead returns the transaction in which a statement can read one row without RunStatement. The result is nil
 // under autocommit, where the latest committed row is read. ok is false if the statement must run in the normal way.
 func (t *Txn) ForPointRead() (onDisk disk.Transaction, ok bool) {
@@ -237,12 +263,19 @@ func (t *Txn) ForPointRead() (onDisk disk.Transaction, ok bool) {
 	return nil, t.variables.Autocommit && t.onDisk == nil && t.access == ast.AccessUnchanged && t.isolation == 0 && t.Isolation() != disk.ReadUncommitted
 }
 
-// AbortAutocommit ends the autocommit transaction of a statement that failed before RunStatement. Such a statement may
-// have begun a transaction by reading its derived tables.
-func (t *Txn) AbortAutocommit() {
-	if t.autocommits() && t.onDisk != nil {
+// EndEarly ends a statement that may have run its derived tables without reaching RunStatement. If the statement has
+// failed, its changes are undone, and its autocommit transaction ends.
+func (t *Txn) EndEarly(failure error) (err error) {
+	at := t.takeEarly(disk.Savepoint(len(t.positions)))
+	if failure != nil {
+		if err = t.Undo(at); errors.Is(err, disk.ErrNotUndone) {
+			err = nil
+		}
+	}
+	if t.release(at); failure != nil && t.autocommits() && t.onDisk != nil {
 		t.Abort()
 	}
+	return cmp.Or(err, failure)
 }
 
 // Commit commits and ends the transaction. If the commit is refused, the transaction is rolled back.
