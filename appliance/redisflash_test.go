@@ -1,6 +1,8 @@
 package appliance
 
 import (
+	"bufio"
+	"bytes"
 	"fmt"
 	"net"
 	"path/filepath"
@@ -84,5 +86,26 @@ func TestDigestsReadValuesOnFlash(t *testing.T) {
 	putOnFlash(t, n, m, "a")
 	if got := digests(); got != want || !strings.HasPrefix(got, "+") {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestDumpsHaveValuesOnFlash(t *testing.T) {
+	n, m, r := startWithFlash(t)
+	keys := make([]string, 100) // more than one turn reads
+	for i := range keys {
+		keys[i] = fmt.Sprint(i, "x")
+	}
+	putOnFlash(t, n, m, keys...)
+	exchange(t, r, "CONFIG SET rdbcompression no\r\nREPLCONF capa eof rdb-only 1\r\nSYNC\r\n", "+OK\r\n+OK\r\n$EOF:")
+	in := bufio.NewReader(r)
+	mark, err := in.ReadString('\n')
+	var dump []byte
+	for end := []byte(strings.TrimSpace(mark)); err == nil && !bytes.HasSuffix(dump, end); {
+		var b byte
+		b, err = in.ReadByte()
+		dump = append(dump, b)
+	}
+	if got := strings.Count(string(dump), flashText("x")); got != len(keys) || err != nil {
+		t.Errorf("the dump has %d values: %v", got, err)
 	}
 }

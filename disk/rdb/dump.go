@@ -24,6 +24,11 @@ func (e *Encoder) AppendDump(dst []byte, v *object.View) []byte {
 	return appendFooter(e.appendValue(append(dst, byte(e.kindOf(v))), v), start)
 }
 
+// AppendStringDump is like AppendDump for a string that the caller has read.
+func (e *Encoder) AppendStringDump(dst, value []byte) []byte {
+	return appendFooter(e.appendString(append(dst, byte(kindString)), value), len(dst))
+}
+
 // appendFooter appends the version and checksum to the payload that begins at the offset `start`.
 func appendFooter(dst []byte, start int) []byte {
 	v := uint16(version)

@@ -15,8 +15,6 @@ var (
 	ErrTooLong = errors.New("rdb: a string is too long")
 	// ErrModule means that a key holds a module value, which is skipped.
 	ErrModule = errors.New("rdb: module values are not supported")
-	// ErrFlash means that a value is on flash, and so cannot be included in a dump.
-	ErrFlash = errors.New("rdb: a value is on flash")
 
 	// errEmpty means that a container has no elements. Redis does not load such a key.
 	errEmpty = errors.New("rdb: the value is empty")

@@ -142,7 +142,11 @@ const (
 	Done
 )
 
-// Step adds about 100 keys, and flushes when the buffer is full. `locked` means that the caller has locked all keys.
+// FlashReads returns how many values the steps have read from flash.
+func (p *Pass) FlashReads() int { return p.w.flashReads }
+
+// Step adds about 100 keys, or fewer if it has to wait for flash, and flushes when the buffer is full. `locked` means
+// that the caller has locked all keys.
 func (p *Pass) Step(locked bool) (Progress, error) {
 	w, scanned := p.w, p.snapshot.Done()
 	more, err := p.takeBacklog()
@@ -155,7 +159,7 @@ func (p *Pass) Step(locked bool) (Progress, error) {
 	case more, p.backlog.bytesMax > 0 && p.snapshot.MemoryBytes() > p.backlog.bytesMax/4:
 		progress = Behind
 	}
-	for i := 0; i < walkBuckets && !w.Full() && !p.snapshot.Done(); i++ {
+	for i, reads := 0, w.flashReads; i < walkBuckets && w.flashReads == reads && !w.Full() && !p.snapshot.Done(); i++ {
 		if p.snapshot.Next(locked, p.scan) {
 			if i == 0 && !more {
 				progress = Busy

@@ -2,10 +2,12 @@ package rdb
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"strconv"
 
+	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/object"
 )
 
@@ -20,6 +22,8 @@ type Writer struct {
 	db  int
 	crc uint64
 	err error
+
+	flashReads int
 }
 
 // writerBytes is how much is written at a time.
@@ -59,14 +63,27 @@ func (w *Writer) Function(code []byte) {
 	w.buf = w.appendString(append(w.buf, codeFunction), code)
 }
 
-// Add buffers a key. It does no I/O, because the caller holds the key's lock.
+// Add buffers a key. It writes nothing, because the caller holds the key's lock. It does wait for a value that is on
+// flash, since that value may be freed once the lock is released.
 func (w *Writer) Add(v *object.View) {
 	if !v.HasString() {
-		w.err = fmt.Errorf("%w: key %.100q", ErrFlash, v.Name)
+		w.addFromFlash(v)
 		return
 	}
 	w.beginKey(v.DB, v.ExpiresAtMS, w.kindOf(v), v.Name)
 	w.buf = w.appendValue(w.buf, v)
+}
+
+// addFromFlash buffers a string that is on flash. A value that flash has dropped counts as evicted.
+func (w *Writer) addFromFlash(v *object.View) {
+	w.flashReads++
+	switch value, err := v.ReadString(nil); {
+	case err == nil:
+		w.beginKey(v.DB, v.ExpiresAtMS, kindString, v.Name)
+		w.buf = w.appendString(w.buf, value)
+	case !errors.Is(err, slab.ErrLost):
+		w.err = fmt.Errorf("rdb: key %.100q: %w", v.Name, err)
+	}
 }
 
 // beginKey buffers all parts of a key except its value.

@@ -50,6 +50,8 @@ const (
 	retryAfterMS = 10
 	// busyTries is how many times one turn may find a key locked before the dump pauses.
 	busyTries = 1000
+	// flashReadsMax is about how many values one turn reads from flash. The loop waits about 0.1 ms for each.
+	flashReadsMax = 16
 )
 
 // server is the part of the session that this package uses.
@@ -259,8 +261,10 @@ func (x *Syncing) More(c *command.Call, busy bool) bool {
 		x.retryMS = c.NowMS + retryAfterMS
 		return true
 	}
-	for before, waits := len(c.Buf), 0; x.pass != nil && len(c.Buf)-before < dumpAhead; {
+	for before, waits, reads := len(c.Buf), 0, 0; x.pass != nil && len(c.Buf)-before < dumpAhead && reads < flashReadsMax; {
+		readsBefore := x.pass.FlashReads()
 		progress, err := x.pass.Step(false)
+		reads += x.pass.FlashReads() - readsBefore
 		if x.offered = len(c.Buf) - before; err != nil {
 			return false
 		}

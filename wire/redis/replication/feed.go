@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/disk/rdb"
+	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/slab/effects"
 	"github.com/pandabeardb/panda/slab/effects/record"
 	"github.com/pandabeardb/panda/slab/object"
@@ -20,6 +21,8 @@ const (
 	queuedBytesMax = 64 << 20
 	// appendBytesMax is the approximate number of bytes that one Append adds.
 	appendBytesMax = 256 << 10
+	// flashReadBytes is what a read from flash counts towards appendBytesMax, so that one Append waits for at most 16.
+	flashReadBytes = appendBytesMax / 16
 	// heldKeysMax is the number of keys that a feed tracks before it drops the entries that it no longer needs.
 	heldKeysMax = 1 << 16
 )
@@ -205,7 +208,7 @@ func (f *Feed) Append(dst []byte, s *object.Space, nowMS int64) (out []byte, mor
 		if err := f.sendWhole(s, nowMS, from+appendBytesMax); err != nil {
 			return f.out.Buf, false, err
 		}
-		if len(f.out.Buf)-from >= appendBytesMax {
+		if len(f.whole) > 0 || len(f.out.Buf)-from >= appendBytesMax {
 			return f.out.Buf, true, nil
 		}
 		group, records, lost := f.queue.Next()
@@ -238,23 +241,25 @@ func (f *Feed) sendWhole(s *object.Space, nowMS int64, most int) error {
 		name := []byte(k.name)
 		s.SelectStored(k.db)
 		s.Lock(name, nowMS)
-		v := s.View(name)
+		v, err := s.View(name), error(nil)
 		switch {
 		case v == nil:
 			delete(f.held, k)
 			f.command(db, "DEL", name)
 		case !v.HasString():
-			s.Unlock()
-			return errOnFlash
+			most -= flashReadBytes
+			err = f.sendFromFlash(db, k, v)
 		case v.Type == object.TypeHash && v.Hash().EarliestExpiryMS() != 0:
 			f.held[k] = hold(v, f.stream.Open())
 			f.sendTimedHash(db, name, v)
 		default:
 			f.held[k] = hold(v, f.stream.Open())
 			f.payload = f.encoder.AppendDump(f.payload[:0], v)
-			f.command(db, "RESTORE", name, number(v.ExpiresAtMS), f.payload, []byte("REPLACE"), []byte("ABSTTL"))
+			f.restore(db, v)
 		}
-		s.Unlock()
+		if s.Unlock(); err != nil {
+			return err
+		}
 		if cap(f.payload) > appendBytesMax {
 			f.payload = nil
 		}
@@ -262,8 +267,26 @@ func (f *Feed) sendWhole(s *object.Space, nowMS int64, most int) error {
 	return nil
 }
 
-// errOnFlash reports a value that is on flash, which DUMP cannot return either.
-var errOnFlash = errors.New("feed: a value is on flash")
+// sendFromFlash sends a string that is on flash. A value that flash has dropped counts as evicted. The key is locked.
+func (f *Feed) sendFromFlash(db int, k key, v *object.View) error {
+	switch value, err := v.ReadString(nil); {
+	case errors.Is(err, slab.ErrLost):
+		delete(f.held, k)
+		f.command(db, "DEL", v.Name)
+	case err != nil:
+		return err
+	default:
+		f.held[k] = hold(v, f.stream.Open())
+		f.payload = f.encoder.AppendStringDump(f.payload[:0], value)
+		f.restore(db, v)
+	}
+	return nil
+}
+
+// restore writes a RESTORE of a key with f.payload.
+func (f *Feed) restore(db int, v *object.View) {
+	f.command(db, "RESTORE", v.Name, number(v.ExpiresAtMS), f.payload, []byte("REPLACE"), []byte("ABSTTL"))
+}
 
 // writeGroup writes a group's changes as one transaction.
 func (f *Feed) writeGroup(records []byte) {
