@@ -203,6 +203,9 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 	env.NeedsCluster = n.needsCluster()
 	env.Receipt, env.AllKeepMembers = n.receipt, m.AllKeepMembers
 	env.DatabasesChanged = func() { n.objects.SetDatabases(n.store.Databases()) }
+	if t := n.tier; t != nil {
+		env.ReadFlash, env.FlashEvictions = n.readFlash, func() int64 { return t.Stats().ObjectsEvicted }
+	}
 	if n.config.Cluster.Confirms() {
 		env.Confirmed, env.OnConfirmed, env.Cut, env.Leased = &p.confirmed, n.net.Passed, n.cutWaiting, m.Leased
 		if env.HasLog {
@@ -296,6 +299,7 @@ func (n *Node) closeCluster() error {
 		err = p.member.Close()
 	}
 	if p.replica != nil {
+		err = errors.Join(err, n.endTierLoops()) // a full sync's reads may be queued behind those of the loops
 		p.replica.Close()
 	}
 	if p.turns != nil {

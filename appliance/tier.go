@@ -1,6 +1,7 @@
 package appliance
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/admin"
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/cluster/replica"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/persist"
 	"github.com/pandabeardb/panda/disk/tier"
@@ -138,6 +140,19 @@ func (n *Node) fetchTier(list []persist.TierFetch) {
 		r := &reads[i]
 		list[i].Value, list[i].Err, list[i].Release = r.Value, r.Err, r.Release
 		list[i].Gone = errors.Is(r.Err, tier.ErrGone)
+	}
+}
+
+// readFlash reads values for a replica's full sync, and waits for them.
+func (n *Node) readFlash(reads []replica.FlashRead) {
+	list := make([]persist.TierFetch, len(reads))
+	for i, r := range reads {
+		list[i] = persist.TierFetch{Ref: r.Ref, HeadLen: r.HeadLen, KeyLen: len(r.Key), ValueLen: r.ValueLen}
+	}
+	n.fetchTier(list)
+	for i, f := range list {
+		reads[i].Value, reads[i].Err, reads[i].Gone = bytes.Clone(f.Value), f.Err, f.Gone
+		f.Release()
 	}
 }
 

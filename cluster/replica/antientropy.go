@@ -17,15 +17,21 @@ import (
 // A slot's checksum is the sum of a keyed hash over each item's key, expiry and stamp. A stamp is unique to one change.
 // An owner compares its checksums with those of its replicas at the same sequence. Slots that change during a
 // comparison are left for the next comparison.
+//
+// An item counts whether its value is in memory or on flash, because each node decides that for itself. Releases up to
+// 1.0.0-rc1 omit the items on flash, both from checksums and from full copies. With such a peer, a difference in a slot
+// whose values could be on flash proves nothing, and a repair by that peer would lose them. The slot is then reported as
+// changing.
 
 const (
-	checkEvery      = 10 * time.Minute // interval between background checks
-	checkAgain      = time.Second      // delay before a difference is rechecked, because a change may have been in progress
-	checkMax        = time.Minute      // timeout for a reply
-	checksumBuckets = 64               // buckets per step
-	checksumPause   = 200 * time.Microsecond
-	expiryMargin    = 30 * time.Second // items that expire within this time are skipped, because one node may have removed them
-	checksumBytes   = 24               // bytes per slot in a reply: the slot's sequence and checksum
+	checkEvery       = 10 * time.Minute // interval between background checks
+	checkAgain       = time.Second      // delay before a difference is rechecked, because a change may have been in progress
+	checkMax         = time.Minute      // timeout for a reply
+	checksumBuckets  = 64               // buckets per step
+	checksumPause    = 200 * time.Microsecond
+	expiryMargin     = 30 * time.Second // items that expire within this time are skipped, because one node may have removed them
+	checksumBytes    = 24               // bytes per slot in a reply: the slot's sequence and checksum
+	oldFlashBytesMin = 64               // the shortest value that 1.0.0-rc1 moves to flash
 )
 
 // A checksummer computes the checksums of some slots incrementally.
@@ -38,6 +44,10 @@ type checksummer struct {
 	before  [route.Slots]uint64 // each slot's sequence at the start
 	sums    [route.Slots][2]uint64
 	buf     []byte
+
+	hasOldPeer bool    // the other node's checksums omit the items on flash
+	spillable  slotSet // slots with a value that another node may have on flash
+	uncopied   slotSet // slots that still have the item in Replicator.uncopied
 }
 
 func (r *Replicator) newChecksummer(slots *slotSet, untilMS int64) *checksummer {
@@ -55,8 +65,14 @@ func (r *Replicator) newChecksummer(slots *slotSet, untilMS int64) *checksummer 
 func (s *checksummer) walk(h *slab.Handle) (done bool) {
 	return h.Walk(&s.cursor, 0, checksumBuckets, func(it slab.Item) bool {
 		slot, expiry := it.Stamp()&slotMask, it.ExpiresAtMS()
-		if !s.slots.has(uint16(slot)) || expiry != 0 && expiry < s.untilMS || it.OnTier() {
+		if !s.slots.has(uint16(slot)) || expiry != 0 && expiry < s.untilMS {
 			return true
+		}
+		if it.OnTier() || it.Evictable() && !it.IsObject() && it.ValueLen() >= oldFlashBytesMin {
+			s.spillable.add(uint16(slot))
+		}
+		if it.OnTier() && it.Stamp() == s.r.uncopied[slot].Load() {
+			s.uncopied.add(uint16(slot))
 		}
 		s.buf = binary.LittleEndian.AppendUint64(append(s.buf[:0], s.cluster...), it.Stamp())
 		s.buf = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint16(s.buf, it.DB()), uint64(expiry))
@@ -68,12 +84,21 @@ func (s *checksummer) walk(h *slab.Handle) (done bool) {
 	})
 }
 
-// append writes the reply to a frameChecksum.
+// isAmbiguous reports whether a slot's checksums may differ although no repair would help.
+func (s *checksummer) isAmbiguous(slot uint16) bool {
+	return s.hasOldPeer && s.spillable.has(slot) || s.uncopied.has(slot)
+}
+
+// append writes the reply to a frameChecksum or frameMemorySum.
 func (s *checksummer) append(b []byte) []byte {
-	b = binary.LittleEndian.AppendUint64(b, uint64(s.r.env.Store.Stats().Evictions))
+	evictions := s.r.env.Store.Stats().Evictions
+	if s.r.env.FlashEvictions != nil {
+		evictions += s.r.env.FlashEvictions()
+	}
+	b = binary.LittleEndian.AppendUint64(b, uint64(evictions))
 	for slot := range s.slots.all {
 		seq := s.r.last[slot].Load()
-		if seq != s.before[slot] {
+		if seq != s.before[slot] || s.hasOldPeer && s.spillable.has(slot) {
 			seq = seqChanged
 		}
 		b = binary.LittleEndian.AppendUint64(b, seq)
@@ -95,7 +120,7 @@ const seqChanged = 1<<64 - 1
 // A Comparison is the result of an anti-entropy check of a node's slots.
 type Comparison struct {
 	Equal     int            `json:"equal"`     // this field and the next two count slot replicas
-	Changing  int            `json:"changing"`  // changed during the comparison
+	Changing  int            `json:"changing"`  // changed during the comparison, or ambiguous because of values on flash
 	Different int            `json:"different"` // these replicas get a full sync
 	Evicting  []route.NodeID `json:"evicting"`  // nodes that have evicted items, and so cannot be compared
 }
@@ -182,8 +207,11 @@ func (r *Replicator) compare(ctx context.Context, which map[route.NodeID]*slotSe
 	ctx, cancel := context.WithTimeout(ctx, checkMax)
 	defer cancel()
 	for id, slots := range which {
-		frame := appendSet(binary.LittleEndian.AppendUint64(newFrame(frameChecksum), uint64(until)), slots)
-		reply, err := r.requestLiving(ctx, id, frame)
+		request := appendSet(binary.LittleEndian.AppendUint64(nil, uint64(until)), slots)
+		reply, err := r.requestLiving(ctx, id, append(newFrame(frameChecksum), request...))
+		if own.hasOldPeer = string(reply) == replyUnknown; own.hasOldPeer {
+			reply, err = r.requestLiving(ctx, id, append(newFrame(frameMemorySum), request...))
+		}
 		if err != nil {
 			return c, err
 		}
@@ -226,6 +254,8 @@ func (c *compared) addReply(id route.NodeID, slots *slotSet, own *checksummer, n
 			c.Changing++
 		case !ahead && own.sums[slot] == [2]uint64{low, high}:
 			c.Equal++
+		case !ahead && own.isAmbiguous(slot):
+			c.Changing++
 		default:
 			c.Different++
 			addSlotFor(c.differ, id, slot)

@@ -40,7 +40,7 @@
 //
 // The new replica deletes its data for the slot. The owner then scans its store and sends the items between
 // groups of changes, so an item always precedes later changes to it. When everything is acknowledged, the
-// voters add the replica to the table. throttle.go limits the rate.
+// voters add the replica to the table. throttle.go limits the rate, and flashcopy.go reads the values on flash.
 //
 // # Hinted handoff
 //

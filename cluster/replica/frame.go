@@ -22,7 +22,8 @@ const (
 	framePositions  = 'p' // a set of slots, and the sequence that the node has reached in each
 	frameHintsBegin = 'k' // the slots whose changes an absent node will miss from now on; see hintbackup.go
 	frameHints      = 'h' // hints for those slots
-	frameChecksum   = 's' // a time in ms, and the slots whose checksums are requested
+	frameChecksum   = 'S' // a time in ms, and the slots whose checksums are requested
+	frameMemorySum  = 's' // the frameChecksum of 1.0.0-rc1 and earlier, whose checksums omit the items on flash
 	framePurge      = 'l' // sent by a node to itself: stale slots to remove
 	frameCount      = 'c' // asks how many keys the node owns in database 0; the reply is a RESP integer
 	frameDeliveries = 'd' // popped elements: see deliveries.go

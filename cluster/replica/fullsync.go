@@ -35,6 +35,8 @@ type syncJob struct {
 	before     uint64     // the last frame before the copy
 	last       uint64     // the copy's last frame
 	cursor     slab.Cursor
+	scanned    bool // the cursor has reached the end
+	flash      flashCopy
 	batch      *effects.Batch
 	chunks     []record.Chunk
 	items      int64
@@ -121,7 +123,13 @@ func (snd *sender) stepSync(c *syncJob) bool {
 		return snd.resetReplica(c)
 	case stageScan:
 		for from := time.Now(); time.Since(from) < walkFor && !c.throttle.full(f); {
+			if !snd.sendFlashValues(c) {
+				return false // the end of the reads wakes sender.run
+			}
 			if snd.copyItems(c) {
+				if c.flash.unread > 0 {
+					snd.env.Log.Warn("a full sync omits values that cannot be read from flash", "node", f.id, "values", c.flash.unread, "error", c.flash.err)
+				}
 				f.seal()
 				f.enqueue(snd.r.positionsFrame(&c.slots))
 				c.last, c.stage = f.sealed, stageAwaitAck
@@ -199,32 +207,48 @@ func (snd *sender) resetReplica(c *syncJob) (done bool) {
 	return done
 }
 
-// copyItems sends the next few items of a full copy and reports whether the copy is complete.
+// copyItems sends the next few items of a full copy, or collects them if their values are on flash. It reports whether
+// the copy is complete.
 func (snd *sender) copyItems(c *syncJob) (done bool) {
-	now := time.Now().UnixMilli()
-	done = snd.env.Store.Handle(0).Walk(&c.cursor, now, walkBuckets, func(it slab.Item) bool {
-		if c.batch.Full() {
-			return false
-		}
-		stamp := it.Stamp()
-		switch {
-		case !c.slots.has(uint16(stamp & slotMask)):
-			return true
-		case it.OnTier(): // only caches have a tier, so the replica can do without the item
-			return true
-		case it.IsObject():
-			size := 0
-			for from, first := []byte(nil), true; first || from != nil; first = false {
-				next, n := c.batch.AddPacked(it, stamp, from, partBytesMax)
-				from, size = next, size+n
+	if !c.scanned {
+		c.scanned = snd.env.Store.Handle(0).Walk(&c.cursor, time.Now().UnixMilli(), walkBuckets, func(it slab.Item) bool {
+			if c.batch.Full() || c.flash.isFull() {
+				return false
 			}
-			c.to.longest = max(c.to.longest, size)
-		default:
-			c.batch.Add(it)
+			if c.slots.has(uint16(it.Stamp() & slotMask)) {
+				c.addItem(it)
+			}
+			return true
+		})
+		c.sendBatch()
+	}
+	if len(c.flash.reads) > 0 && (c.scanned || c.flash.isFull()) {
+		snd.startFlashReads(c)
+	}
+	return c.scanned && len(c.flash.reads) == 0
+}
+
+// addItem adds an item to the batch, or to the next reads from flash. The item's shard is locked.
+func (c *syncJob) addItem(it slab.Item) {
+	switch {
+	case it.OnTier():
+		c.flash.add(it, 0)
+		return
+	case it.IsObject():
+		size := 0
+		for from, first := []byte(nil), true; first || from != nil; first = false {
+			next, n := c.batch.AddPacked(it, it.Stamp(), from, partBytesMax)
+			from, size = next, size+n
 		}
-		c.items++
-		return true
-	})
+		c.to.longest = max(c.to.longest, size)
+	default:
+		c.batch.Add(it)
+	}
+	c.items++
+}
+
+// sendBatch queues the batch's records for the follower.
+func (c *syncJob) sendBatch() {
 	c.chunks = c.batch.AppendChunks(c.chunks[:0])
 	for i := range c.chunks {
 		for e := range c.chunks[i].All() {
@@ -234,7 +258,6 @@ func (snd *sender) copyItems(c *syncJob) (done bool) {
 		}
 	}
 	c.batch.Clear()
-	return done
 }
 
 // reportSynced reports a finished sync to the voters. It repeats the report until a new state reflects the sync.

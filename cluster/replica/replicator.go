@@ -102,6 +102,11 @@ type Env struct {
 	HintsMaxBytes int64
 	HintsMaxAge   time.Duration
 
+	// ReadFlash performs reads and waits for them. FlashEvictions counts the values that flash has dropped for lack of
+	// space. Both are nil if the store has no tier.
+	ReadFlash      func([]FlashRead)
+	FlashEvictions func() int64
+
 	ReportSynced func(context.Context, *topology.Copy) error // reports replicas that are in sync
 	ReportStale  func(context.Context, *topology.Copy) error // reports replicas that are no longer in sync
 	Log          *slog.Logger
@@ -137,6 +142,10 @@ type Replicator struct {
 	failedOver   atomic.Int64 // see LastFailover
 	deposed      atomic.Int64
 	suspectSlots chan slotSet // slots that anti-entropy should compare soon
+
+	// uncopied holds, for each slot, the stamp of the last item that a full copy omitted because flash did not return its
+	// value. While that item exists, another copy would not make the replica equal.
+	uncopied [route.Slots]atomic.Uint64
 }
 
 // New returns a Replicator. It is idle until Follow is called.

@@ -16,6 +16,7 @@ const (
 	replyApplied  = "ok"
 	replyRejected = "ok, but for changes of slots that are this node's by now" // changes to slots that this node now owns were dropped
 	replyLagging  = "this node has not received the sender's slot table, or its disk is full"
+	replyUnknown  = "a frame of another version"
 )
 
 const (
@@ -150,9 +151,10 @@ func (s *session) dispatch(in []byte, out *wire.Out) (n int, next wire.Next) {
 		return len(in), wire.More
 	case s.frame[4] == frameReset:
 		return s.reset(b, in, out)
-	case s.frame[4] == frameChecksum && len(b) == 8+setBytes:
+	case (s.frame[4] == frameChecksum || s.frame[4] == frameMemorySum) && len(b) == 8+setBytes:
 		slots := parseSet(b[8:])
 		sums := s.r.newChecksummer(&slots, int64(binary.LittleEndian.Uint64(b)))
+		sums.hasOldPeer = s.frame[4] == frameMemorySum
 		s.work = func(out *wire.Out) (done bool) {
 			if done = sums.walk(s.r.env.Store.Handle(s.loop)); done {
 				out.Buf = sums.append(out.Buf)
@@ -262,7 +264,7 @@ func (s *session) apply(in []byte, out *wire.Out) (n int, next wire.Next) {
 			return len(in) - 1, s.wait(out)
 		}
 	default:
-		answer = "a frame of another version"
+		answer = replyUnknown
 	}
 	out.Buf = append(out.Buf, answer...)
 	s.done()

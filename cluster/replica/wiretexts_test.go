@@ -7,6 +7,7 @@ func TestRepliesKeepTheirText(t *testing.T) {
 	for got, want := range map[string]string{
 		replyApplied:          "ok",
 		replyRejected:         "ok, but for changes of slots that are this node's by now",
+		replyUnknown:          "a frame of another version",
 		notYet:                "not yet",
 		errStaleRound.Error(): "a copy that was given up",
 	} {
