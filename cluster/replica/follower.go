@@ -39,6 +39,7 @@ type follower struct {
 	probe         lagProbe
 
 	sealed          uint64  // number of frames queued so far
+	sealedBytes     uint64  // their total size
 	lastChange      uint64  // number of the last frame that holds a change, or late data of a full sync
 	acked           uint64  // frames that the node has applied
 	failed          bool    // the follower has missed changes
@@ -138,7 +139,9 @@ func (f *follower) enqueueAs(epoch uint64, frame []byte) {
 	f.waiting = append(f.waiting, frame)
 	f.bytes += len(frame)
 	f.sealed++
+	f.sealedBytes += uint64(len(frame))
 	if f.longest = max(f.longest, len(frame)); f.bytes > waitingMax+f.longest {
+		f.sender.env.Log.Warn("a node takes changes more slowly than they are made, so it gets a full copy", "node", f.id)
 		f.fail()
 	}
 }

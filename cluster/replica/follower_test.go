@@ -49,7 +49,7 @@ func TestStaleReplicaReportIsRepeated(t *testing.T) {
 // TestLongValueWaits checks that one long value, followed by a few changes, does not exceed a follower's queue limit,
 // but that a long absence exceeds the limit.
 func TestLongValueWaits(t *testing.T) {
-	f := &follower{sender: &sender{ownership: &ownership{}}}
+	f := &follower{sender: &sender{ownership: &ownership{}, env: &Env{Log: slog.New(slog.DiscardHandler)}}}
 	f.add(make([]byte, waitingMax+1))
 	f.add(make([]byte, frameBytes))
 	if f.failed {

@@ -12,6 +12,7 @@ const (
 // for other reasons.
 type syncThrottle struct {
 	before uint64    // the last frame before the burst
+	bytes  uint64    // follower.sealedBytes before the burst
 	burst  uint64    // the burst's last frame; 0 while the burst is still being sent
 	began  time.Time // start of the burst
 	until  time.Time // end of the pause; zero until the burst is acknowledged
@@ -22,7 +23,7 @@ func (p *syncThrottle) isPaused(f *follower, now time.Time) bool {
 	switch {
 	case p.burst == 0:
 		if p.began.IsZero() {
-			p.before, p.began = f.sealed, now
+			p.before, p.bytes, p.began = f.sealed, f.sealedBytes, now
 		}
 		return false
 	case f.acked < p.burst:
@@ -33,12 +34,15 @@ func (p *syncThrottle) isPaused(f *follower, now time.Time) bool {
 	if now.Before(p.until) {
 		return true
 	}
-	*p = syncThrottle{before: f.sealed, began: now}
+	*p = syncThrottle{before: f.sealed, bytes: f.sealedBytes, began: now}
 	return false
 }
 
-// full reports whether the burst is long enough.
-func (p *syncThrottle) full(f *follower) bool { return f.sealed-p.before >= burstBytes/copyBytes }
+// full reports whether the burst is long enough. A large value is a single frame, and a few of those would exceed
+// waitingMax.
+func (p *syncThrottle) full(f *follower) bool {
+	return f.sealed-p.before >= burstBytes/copyBytes || f.sealedBytes-p.bytes >= flightMax
+}
 
 // endBurstIfFull ends a burst that has reached its size.
 func (p *syncThrottle) endBurstIfFull(f *follower) {

@@ -25,3 +25,13 @@ func TestSyncPausesAfterEachBurst(t *testing.T) {
 		now = now.Add(2 * time.Millisecond)
 	}
 }
+
+func TestLargeValueEndsABurst(t *testing.T) {
+	var p syncThrottle
+	f := &follower{}
+	p.isPaused(f, time.Now())
+	f.enqueueAs(0, append(newFrame(frameItems), make([]byte, flightMax)...))
+	if p.endBurstIfFull(f); !p.isPaused(f, time.Now()) {
+		t.Error("the sync continued after a large value")
+	}
+}
