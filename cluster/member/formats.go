@@ -54,7 +54,11 @@ func (n *Node) hasPeersBelow(format int) bool {
 	}
 	peers := g.Peers()
 	for _, m := range s.Members {
-		if p, seen := peers[int(m.ID)]; m.ID != n.Self() && p.State.Keyspace < format && (seen || !m.Down) {
+		p, seen := peers[int(m.ID)]
+		if !seen && format == 1 && m.ID > n.Self() && n.initial.Load().Member(m.ID) == nil {
+			continue // clients must not get refusals during each join, and the new member has no keys yet
+		}
+		if m.ID != n.Self() && p.State.Keyspace < format && (seen || !m.Down) {
 			return true
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// A new member counts as old from its admission until gossip has told its release. Both changes must be reported when
-// they happen, because the periodic work of an idle node runs only every few seconds.
+// For a new member, the others count as old until gossip has told their release, but not the other way round. Both
+// changes must be reported when they happen, because the periodic work of an idle node runs only every few seconds.
 func TestOldPeersAreReportedOnEachChange(t *testing.T) {
 	a, b := ports.Address(t), ports.Address(t)
 	first, second := openPeer(t, t.TempDir(), a, "s", a, b), openPeer(t, t.TempDir(), b, "s", a, b)
@@ -21,6 +21,11 @@ func TestOldPeersAreReportedOnEachChange(t *testing.T) {
 		had.CompareAndSwap(false, old)
 	})
 	wantForm(t, first, "<nil>")
+	first.WatchOldPeers(func(old bool) {
+		if old {
+			t.Error("the new member counted as old")
+		}
+	})
 	if had.Load() {
 		t.Error("a node that is in no cluster has old peers")
 	}
