@@ -4,7 +4,6 @@ import (
 	"bytes"
 
 	"github.com/pandabeardb/panda/slab"
-	"github.com/pandabeardb/panda/slab/effects"
 )
 
 // partBytes is how much of a container is packed while its shard is locked. That takes 0.1 to 0.3 ms.
@@ -21,13 +20,13 @@ type part struct {
 }
 
 // addContainer collects a container. The caller holds the shard lock. Without a log to repair concurrent changes, the
-// container is collected in one part.
+// container is collected at once.
 func (w *walk) addContainer(it slab.Item) {
-	most := partBytes
 	if !w.k.logs() {
-		most = effects.All
+		w.bytes += int64(w.batch.AddWhole(it, it.Stamp()))
+		return
 	}
-	next, size := w.batch.AddPacked(it, it.Stamp(), nil, most)
+	next, size := w.batch.AddPacked(it, it.Stamp(), nil, partBytes)
 	w.bytes += int64(size)
 	if next != nil {
 		w.parts = append(w.parts, part{it.DB(), it.Segment(0)[0], bytes.Clone(it.Key()), it.Stamp(), next})

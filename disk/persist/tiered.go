@@ -140,8 +140,7 @@ func (w *walk) locateValue(t *tiered) (where valueLocation) {
 	key := handle.Key(uint16(t.record.DB), t.record.Key)
 	handle.Look(&key, noExpiryMS, func(it slab.Item) {
 		if it.IsObject() { // the key has been replaced by a container
-			_, size := w.batch.AddPacked(it, it.Stamp(), nil, effects.All)
-			w.bytes += int64(size)
+			w.bytes += int64(w.batch.AddWhole(it, it.Stamp()))
 			w.items++
 			return
 		}

@@ -66,9 +66,6 @@ func (b *Batch) AddPacked(it slab.Item, stamp uint64, from []byte, most int) (ne
 	return next, size
 }
 
-// All, passed as the size to AddPacked, selects the whole container. It exceeds the size of any container.
-const All = 1 << 50
-
 // set adds a record with the item's value.
 func (b *Batch) set(r *record.Record, it slab.Item) (size int) {
 	if it.Large() {
@@ -105,7 +102,7 @@ func (b *Batch) effect(e *slab.Effect) (size int) {
 	Describe(r, e.Kind, e.Stamp(), it)
 	switch {
 	case e.Kind == slab.KindSet && it.IsObject() && (e.Change == nil || len(e.Change) > b.s.packedMost):
-		return b.wholeObject(e) // changes were not being logged when the command began, or they do not fit in one record
+		return b.AddWhole(it, e.Stamp()) // changes were not being logged when the command began, or they do not fit in one record
 	case e.Change != nil:
 		r.Type, r.Value = record.TypePacked, e.Change
 	case e.Kind == slab.KindSet:
@@ -120,10 +117,10 @@ func (b *Batch) effect(e *slab.Effect) (size int) {
 	return size
 }
 
-// wholeObject adds a whole container, in as many parts as necessary.
-func (b *Batch) wholeObject(e *slab.Effect) (size int) {
+// AddWhole adds a whole container, in as many parts as necessary. The shard is locked.
+func (b *Batch) AddWhole(it slab.Item, stamp uint64) (size int) {
 	for from, first := []byte(nil), true; first || from != nil; first = false {
-		next, n := b.AddPacked(e.Item, e.Stamp(), from, b.s.packedMost)
+		next, n := b.AddPacked(it, stamp, from, b.s.packedMost)
 		from, size = next, size+n
 	}
 	return size

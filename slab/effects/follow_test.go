@@ -40,7 +40,7 @@ func follow(t testing.TB, from *objecttest.Node, stream *effects.Stream) *follow
 	for done := false; !done; {
 		done = from.Store.Handle(0).Walk(&c, 0, 4, func(it slab.Item) bool {
 			if it.IsObject() {
-				batch.AddPacked(it, it.Stamp(), nil, effects.All)
+				batch.AddWhole(it, it.Stamp())
 			} else {
 				batch.Add(it)
 			}
