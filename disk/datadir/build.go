@@ -34,8 +34,13 @@ type DuplicateRowError = innodb.DuplicateRowError
 // CascadeDuplicateError is innodb.CascadeDuplicateError.
 type CascadeDuplicateError = innodb.CascadeDuplicateError
 
-// ErrIndexTooNew is innodb.ErrIndexTooNew.
-var ErrIndexTooNew = innodb.ErrIndexTooNew
+// These errors are package innodb's.
+var (
+	ErrIndexTooNew         = innodb.ErrIndexTooNew
+	ErrTooManyColumns      = innodb.ErrTooManyColumns
+	ErrRedundantRowTooLong = innodb.ErrRedundantRowTooLong
+	ErrUndoTooLong         = innodb.ErrUndoTooLong
+)
 
 // A Loader is a transaction that has faster ways to insert many rows.
 type Loader interface {

@@ -50,7 +50,11 @@ func (m *mtr) applyWithUndo(ts *tableState, c *mvcc.VersionChain) (err error) {
 			return err
 		}
 	}
-	return m.applyLogged(&loggedChange{table: ts, key: c.Key, old: c.Committed().Values, now: c.Newest().Values})
+	err = m.applyLogged(&loggedChange{table: ts, key: c.Key, old: c.Committed().Values, now: c.Newest().Values})
+	if err == undo.ErrRecordTooLong { // the spill writes one record for each change of the row
+		return errBatchTooLarge
+	}
+	return err
 }
 
 // applyToIndex writes the newest version of a row to one index, without an undo record.
@@ -104,6 +108,11 @@ func (m *mtr) insertRecord(r *openTable, x *index, values [][]byte) error {
 	if err != nil {
 		return err
 	}
+	return m.putRecord(r, x, values, apart)
+}
+
+// putRecord is insertRecord for values that fit in a record. The slice `apart` marks the references, and may be nil.
+func (m *mtr) putRecord(r *openTable, x *index, values [][]byte, apart []bool) error {
 	return m.insertTuple(&indexTuple{tree: btree{index: x, space: r.space}, layout: x.fieldLayout, record: m.encodeRecord(x, values, apart), key: values[:x.keyFieldCount]})
 }
 

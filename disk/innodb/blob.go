@@ -13,10 +13,7 @@ const blobBytes = page.Size - page.DataOffset - page.BlobHead - page.TrailerSize
 // storeBlob writes all but the prefix of a value to BLOB pages and returns the prefix followed by a reference to those
 // pages.
 func (m *mtr) storeBlob(t *btree, value []byte) ([]byte, error) {
-	keep := blobPrefixBytes
-	if t.space.Flags&tableDynamic == tableDynamic {
-		keep = 0
-	}
+	keep := keptPrefix(t.space)
 	root, err := m.Modify(t.space, t.root)
 	if err != nil {
 		return nil, err

@@ -41,6 +41,9 @@ func (r *openTable) IsCompressed() bool { return r.space.Compressed > 0 }
 
 // recordLimits returns two record sizes: the target size, above which values move off-page, and the hard limit.
 func (x *index) recordLimits(s *tablespace.Space) (goal, most int) {
+	if !x.compact {
+		return recordGoal, redundantRecordMax
+	}
 	if s.Compressed == 0 {
 		return recordGoal, recordMax
 	}
@@ -130,7 +133,7 @@ func (m *mtr) packPage(at tablespace.PageID, d *tablespace.PageCopy, sameRecords
 	if d.Packed, need, err = t.pack(d.Data); err == nil && d.Packed == nil {
 		err = m.splitToFit(&t, at.No, d.Data, need)
 	}
-	if err != nil {
+	if err != nil && err != ErrTooManyColumns { // which is no damage
 		err = t.pageError(at.No, err)
 	}
 	return err

@@ -68,6 +68,9 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 			return fmt.Errorf("%s: key %s: %w", t, t.Indexes[i].Name, errUnsupportedKey)
 		}
 	}
+	if flags&tableCompact == 0 && len(clusteredIndex(t).fields) > page.RedundantFieldsMax {
+		return fmt.Errorf("%s: %w", t, ErrTooManyColumns)
+	}
 	if e.store == nil {
 		return errReadOnlyDirectory
 	}

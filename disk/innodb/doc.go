@@ -78,7 +78,8 @@
 //
 //   - A transaction outgrows a few megabytes, or its commit changes too many pages, or its redo exceeds one group. It
 //     spills: it writes its changes uncommitted, under a transaction ID of its own (spill.go). Rollback and recovery apply
-//     the undo records (rollback.go). An INSERT that announces enough rows spills from its start.
+//     the undo records (rollback.go). An INSERT that announces enough rows spills from its start, and so does a change
+//     whose undo record may be too long, so that its own statement gets the error (rowlimits.go).
 //   - An old read view has filled the memory for old versions. Commits then append to a shared undo log.
 //   - A commit replaces a record whose undo record is still needed by a read view.
 //

@@ -2,8 +2,12 @@ package innodb
 
 import (
 	"errors"
+	"fmt"
 
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
+	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
 
 var (
@@ -21,6 +25,12 @@ var (
 	ErrCorruptBlob = tablespace.ErrCorruptBlob
 	// ErrUnclean means that MySQL did not shut down cleanly.
 	ErrUnclean = tablespace.ErrUnclean
+	// ErrTooManyColumns means that the row format cannot store a table's columns.
+	ErrTooManyColumns = page.ErrTooManyFields
+	// ErrRedundantRowTooLong is disk.ErrRowTooLong for ROW_FORMAT=REDUNDANT, which has a lower limit.
+	ErrRedundantRowTooLong = fmt.Errorf("ROW_FORMAT=REDUNDANT: %w", disk.ErrRowTooLong)
+	// ErrUndoTooLong means that the old values of a changed row do not fit in an undo page.
+	ErrUndoTooLong = undo.ErrRecordTooLong
 
 	// errRowIDTaken means that the dictionary's row ID counter lags behind the IDs used in a table without a primary key.
 	errRowIDTaken = errors.New("the next row ID is already in use, so ibdata1 is older than the table's rows; put back the latest version of ibdata1, or dump the tables and load them into a new data directory")

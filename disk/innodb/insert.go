@@ -9,12 +9,11 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
-// recordMax is the maximum record size, chosen so that two records fit in a page.
-const recordMax = 8126
+// The maximum record sizes are MySQL's: less than half of the free space of an empty page.
+const recordMax, redundantRecordMax = 8125, 8122
 
-// recordGoal is the target size of a record. Values are moved off-page, if possible, until the record fits in this
-// size. MySQL's rollback cannot restore a longer REDUNDANT record.
-const recordGoal = 8122
+// recordGoal is the target size of a record. Values are moved off-page, if possible, until the record fits in this size.
+const recordGoal = redundantRecordMax
 
 // An indexTuple is a record to be inserted into an index.
 type indexTuple struct {
@@ -44,10 +43,7 @@ func (x *index) chooseMoreOffPage(r *openTable, values [][]byte, apart []bool) (
 			total++
 		}
 	}
-	keep := blobPrefixBytes
-	if r.space.Flags&tableDynamic == tableDynamic {
-		keep = 0
-	}
+	keep := keptPrefix(r.space)
 	if err = x.checkPackedKey(r, values); err != nil {
 		return nil, err
 	}
@@ -55,13 +51,15 @@ func (x *index) chooseMoreOffPage(r *openTable, values [][]byte, apart []bool) (
 	for total > goal {
 		longest := -1
 		for i := x.keyFieldCount; i < len(values); i++ {
-			if f := &x.fields[i]; f.Fixed == 0 && f.Wide && len(values[i]) > max(keep+page.ReferenceLen, offPageMin) && (apart == nil || !apart[i]) &&
-				(longest < 0 || len(values[i]) > len(values[longest])) {
+			if x.mayStoreOffPage(i, values[i], keep) && (apart == nil || !apart[i]) && (longest < 0 || len(values[i]) > len(values[longest])) {
 				longest = i
 			}
 		}
 		if longest < 0 && total <= most {
 			break
+		}
+		if longest < 0 && !x.compact {
+			return nil, fmt.Errorf("%s: %w", r.table, ErrRedundantRowTooLong)
 		}
 		if longest < 0 {
 			return nil, fmt.Errorf("%s: %w", r.table, disk.ErrRowTooLong)
@@ -71,8 +69,25 @@ func (x *index) chooseMoreOffPage(r *openTable, values [][]byte, apart []bool) (
 		}
 		apart[longest] = true
 		total -= len(values[longest]) - keep - page.ReferenceLen
+		if x.compact && len(values[longest]) <= 0x7f { // its length took one byte
+			total++
+		}
 	}
 	return apart, nil
+}
+
+// keptPrefix returns how many bytes of an off-page value stay in the record.
+func keptPrefix(s *tablespace.Space) int {
+	if s.Flags&tableDynamic == tableDynamic {
+		return 0
+	}
+	return blobPrefixBytes
+}
+
+// mayStoreOffPage reports whether the value of a field can be moved off-page. `keep` is the keptPrefix.
+func (x *index) mayStoreOffPage(i int, value []byte, keep int) bool {
+	f := &x.fields[i]
+	return i >= x.keyFieldCount && f.Fixed == 0 && f.Wide && len(value) > max(keep+page.ReferenceLen, offPageMin)
 }
 
 // recordSize returns the size of a record including its header.

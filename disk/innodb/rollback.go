@@ -251,5 +251,5 @@ func (m *mtr) restoreEntry(o *indexState, r *undo.Record, newer, older [][]byte)
 	if older == nil {
 		return nil
 	}
-	return m.insertRecord(o.state.openTable, o.index, older)
+	return m.putRecord(o.state.openTable, o.index, older, nil) // MySQL may have stored a key that insertRecord refuses
 }

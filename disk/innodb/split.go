@@ -41,8 +41,11 @@ func (m *mtr) splitPageAt(t *btree, path []uint32, records []page.Record, at, fi
 		split := places[i]
 		done = split > 0 && split < len(records) && page.Rebuild(left.Data, records[:split]) && page.Rebuild(right.Data, records[split:])
 	}
+	var alone [][]byte // the key of a new record that fits in neither page
 	if !done {
-		return t.pageError(no, ErrCorruptIndex)
+		if alone, err = t.splitAround(left.Data, right.Data, records, at); err != nil {
+			return t.pageError(no, err)
+		}
 	}
 	if err = m.noteLeafChange(t, no, left); err == nil {
 		err = m.noteLeafChange(t, rightNo, right)
@@ -54,7 +57,29 @@ func (m *mtr) splitPageAt(t *btree, path []uint32, records []page.Record, at, fi
 	if err != nil {
 		return t.pageError(rightNo, err)
 	}
-	return m.insertAt(t, path[:len(path)-1], t.keyLayout, t.keyLayout.NewNodePointer(key, rightNo, false, t.compact), key)
+	err = m.insertAt(t, path[:len(path)-1], t.keyLayout, t.keyLayout.NewNodePointer(key, rightNo, false, t.compact), key)
+	if err != nil || alone == nil {
+		return err
+	}
+	end, err := m.locate(t, alone) // of the left page, which is split again
+	if err != nil {
+		return err
+	}
+	return m.put(t, end, t.fieldLayout, records[at])
+}
+
+// splitAround fills two leaves with the records before and after the new one, and returns the key of the new one. That
+// is necessary only for a record of more than half a page, which releases up to 1.0.0-rc1 could store, and which a
+// rollback restores as it was.
+func (t *btree) splitAround(left, right []byte, records []page.Record, at int) ([][]byte, error) {
+	if page.Level(left) > 0 || at == 0 || at == len(records)-1 || !page.Rebuild(right, records[at:at+1]) {
+		return nil, ErrCorruptIndex
+	}
+	key, err := t.firstKey(right)
+	if err == nil && !(page.Rebuild(left, records[:at]) && page.Rebuild(right, records[at+1:])) {
+		err = ErrCorruptIndex
+	}
+	return key, err
 }
 
 // splitPoint returns the first record that moves. For ascending inserts only the new record moves, so that pages

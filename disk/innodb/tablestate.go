@@ -23,11 +23,12 @@ type tableState struct {
 	fieldOf        []int          // by column: the field of the clustered index with its whole value
 	indexedFields  []indexedField // the clustered index's fields for the columns that are in any index
 	hasCollatedKey bool           // values with different bytes can compare equal in some indexed column
-	dropped        bool           // its rows are gone; guarded by store.writing
-	evicted        atomic.Bool    // the engine has dropped this state, so a foreign key lookup must get a new one
-	hasCounter     atomic.Bool    // the counter is initialized; updates read this field instead of the counter's cache line
-	probeMu        sync.Mutex     // taken last
-	probe          storedVersion  // for lookups of rows that may have undo records, and of FULLTEXT entries
+	undoRisk       undoRisk
+	dropped        bool          // its rows are gone; guarded by store.writing
+	evicted        atomic.Bool   // the engine has dropped this state, so a foreign key lookup must get a new one
+	hasCounter     atomic.Bool   // the counter is initialized; updates read this field instead of the counter's cache line
+	probeMu        sync.Mutex    // taken last
+	probe          storedVersion // for lookups of rows that may have undo records, and of FULLTEXT entries
 	counter        autoIncrement
 }
 
@@ -66,6 +67,7 @@ func newTableState(r *openTable) *tableState {
 			ts.hasCollatedKey = ts.hasCollatedKey || f.column >= 0 && !sortsByBytes(&r.table.Columns[f.column])
 		}
 	}
+	ts.undoRisk = ts.findUndoRisk()
 	return ts
 }
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/buffer"
@@ -133,7 +132,7 @@ func (t *Transaction) Insert(opened disk.OpenTable, values [][]byte) error {
 	}
 	spare := mvcc.SpareChain()
 	row := &rowImage{values: spare.Clone(values)}
-	if err = ts.checkRow(row); err != nil {
+	if err = ts.checkRow(nil, row.values); err != nil {
 		return err
 	}
 	at := t.Savepoint()
@@ -151,7 +150,7 @@ func (t *Transaction) Insert(opened disk.OpenTable, values [][]byte) error {
 		if err == nil {
 			err = t.indexWords(ts, at)
 		}
-		err = t.finishChange(ts, at, err)
+		err = t.finishChange(ts, at, ts.undoRisk.onInsert && t.maySpill(ts.table), err)
 	}
 	return err
 }
@@ -177,9 +176,11 @@ func (t *Transaction) insert(ts *tableState, row *rowImage, spare *mvcc.VersionC
 }
 
 // finishChange completes the change of a row. The parameter `began` is the savepoint before the change, and err is the
-// change's result. The change is rolled back if it failed, or if the spill after it fails.
-func (t *Transaction) finishChange(ts *tableState, began disk.Savepoint, err error) error {
-	if err == nil {
+// change's result. The change is rolled back if it failed, or if the spill after it fails. For mustSpill, see checkUndoSize.
+func (t *Transaction) finishChange(ts *tableState, began disk.Savepoint, mustSpill bool, err error) error {
+	if err == nil && mustSpill {
+		err = t.spill()
+	} else if err == nil {
 		err = t.spillIfLarge(ts)
 	}
 	if err != nil {
@@ -187,29 +188,6 @@ func (t *Transaction) finishChange(ts *tableState, began disk.Savepoint, err err
 		return cmp.Or(t.Undo(began), err)
 	}
 	return nil
-}
-
-// paddings holds buffers for the padded CHAR values of a row.
-var paddings = sync.Pool{New: func() any { return new([]byte) }}
-
-// checkRow returns an error if a row cannot be stored.
-func (ts *tableState) checkRow(row *rowImage) error {
-	padding := paddings.Get().(*[]byte)
-	defer paddings.Put(padding)
-	*padding = (*padding)[:0]
-	for i := range ts.table.Columns {
-		if row.values[i] == nil && !ts.table.Columns[i].Nullable() {
-			return fmt.Errorf("%s: column %s cannot be NULL", ts.table, ts.table.Columns[i].Name)
-		}
-	}
-	x := ts.clustered
-	var some [32][]byte // large enough for the fields of most tables
-	values := some[:]
-	if len(x.fields) > len(some) {
-		values = make([][]byte, len(x.fields))
-	}
-	_, err := x.chooseOffPage(ts.openTable, x.fillFields(values[:len(x.fields)], ts.table, row, padding))
-	return err
 }
 
 func hasNull(key [][]byte) bool {
@@ -224,7 +202,11 @@ func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]by
 	}
 	spare := mvcc.SpareChain()
 	now := &rowImage{values: spare.Clone(values)}
-	if err = ts.checkRow(now); err != nil {
+	if err = ts.checkRow(row.Values, now.values); err != nil {
+		return err
+	}
+	mustSpill, err := t.checkUndoSize(ts, row.Values, now.values)
+	if err != nil {
 		return err
 	}
 	at, old := t.Savepoint(), row.Values
@@ -249,7 +231,7 @@ func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]by
 		if err == nil {
 			err = t.cascade(ts, old, now.values)
 		}
-		if err = t.finishChange(ts, at, err); err == nil {
+		if err = t.finishChange(ts, at, mustSpill, err); err == nil {
 			t.passUpdatedValue(ts, old, now.values)
 		}
 	}
@@ -348,13 +330,17 @@ func (t *Transaction) Delete(opened disk.OpenTable, row *disk.Row) error {
 	if err != nil {
 		return err
 	}
+	mustSpill, err := t.checkUndoSize(ts, row.Values, nil)
+	if err != nil {
+		return err
+	}
 	at := t.Savepoint()
 	if err = t.remove(ts, row); err == nil {
 		ts.noteRowChange(row, nil)
 		if err = t.indexWords(ts, at); err == nil {
 			err = t.cascade(ts, row.Values, nil)
 		}
-		err = t.finishChange(ts, at, err)
+		err = t.finishChange(ts, at, mustSpill, err)
 	}
 	return err
 }

@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	handlerErrDuplicateKey = 121  // HA_ERR_FOUND_DUPP_KEY
-	innodbRecordBytesMax   = 8126 // half of an empty page
+	handlerErrDuplicateKey  = 121  // HA_ERR_FOUND_DUPP_KEY
+	innodbRecordBytesMax    = 8126 // half of an empty page
+	redundantRecordBytesMax = 8123
 )
 
 // toMySQLError maps a storage engine error to a MySQL error code.
@@ -66,9 +67,13 @@ func toMySQLError(err error) *errno.Error {
 		return errno.New(errno.GetErrno, disk.IOErrno(err))
 	case errors.Is(err, frm.ErrRowTooLarge):
 		return errno.New(errno.TooBigRowsize, frm.RowBytesMax)
+	case errors.Is(err, datadir.ErrUndoTooLong):
+		return errno.New(errno.UndoRecordTooBig)
+	case errors.Is(err, datadir.ErrRedundantRowTooLong):
+		return errno.New(errno.TooBigRowsize, redundantRecordBytesMax)
 	case errors.Is(err, disk.ErrRowTooLong):
 		return errno.New(errno.TooBigRowsize, innodbRecordBytesMax)
-	case errors.Is(err, frm.ErrTooMany):
+	case errors.Is(err, frm.ErrTooMany), errors.Is(err, datadir.ErrTooManyColumns):
 		return errno.New(errno.TooManyFields)
 	case datadir.MismatchError(err) != nil:
 		return datadir.MismatchError(err)

@@ -9,4 +9,6 @@ var (
 	ErrList = errors.New("the list of records is broken")
 	// ErrCompressed means that a compressed page cannot be decompressed.
 	ErrCompressed = errors.New("the compressed page cannot be unpacked")
+	// ErrTooManyFields means that a REDUNDANT record or a compressed page cannot describe the fields of an index.
+	ErrTooManyFields = errors.New("too many columns for the row format")
 )

@@ -46,7 +46,7 @@ func (k *Packer) Pack(z, p []byte, l *Layout, trx int) (need int, err error) {
 	k.in, k.tail = appendZipFields(k.in[:0], l, trx, u.node), k.tail[:0]
 	fields := len(k.in)
 	if !u.parseFields(k.in) {
-		return 0, ErrCompressed
+		return 0, ErrTooManyFields
 	}
 	directory, err := k.listRecords(p)
 	if err != nil {

@@ -117,6 +117,9 @@ func (l *Layout) AppendCompact(dst []byte, values [][]byte, apart []bool) (_ []b
 	return dst, extra
 }
 
+// RedundantFieldsMax is the maximum number of fields of a REDUNDANT record, whose header has 10 bits for it.
+const RedundantFieldsMax = 1<<10 - 1
+
 // AppendRedundant is AppendCompact for a REDUNDANT record.
 func (l *Layout) AppendRedundant(dst []byte, values [][]byte, apart []bool) (_ []byte, extra int) {
 	total := 0

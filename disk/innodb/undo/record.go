@@ -133,6 +133,27 @@ func appendValue(dst, value []byte, offPage bool) []byte {
 	return append(appendNumber(dst, length), value...)
 }
 
+// ValuesMax is how many bytes the key and the fields of any record may have, with their positions and lengths.
+const ValuesMax = recordsEnd - pageRecords - headMax
+
+// headMax is the size of a record without its key and fields: two offsets, the type, the change number, the table ID,
+// the info bits, DB_TRX_ID, DB_ROLL_PTR, and the lengths of two lists.
+const headMax = 2*2 + 1 + 11 + 11 + 1 + 7 + 8 + 2*2
+
+// FieldHeadMax is the maximum size of a field's position and length.
+const FieldHeadMax = 2 + 5
+
+// FieldHeadSize returns an upper bound of the size of a field's position and length. An off-page value needs FieldHeadMax.
+func FieldHeadSize(value []byte) int {
+	switch {
+	case value == nil:
+		return FieldHeadMax
+	case len(value) < 1<<7:
+		return 2 + 1
+	}
+	return 2 + 2
+}
+
 // appendNumber appends a number in 1 to 5 bytes (mach_write_compressed).
 func appendNumber(dst []byte, n uint32) []byte {
 	switch {

@@ -2,8 +2,9 @@ package errno
 
 import "maps"
 
-// Codes of MySQL 8.4 for locking clauses and InnoDB's FULLTEXT indexes.
+// Codes of MySQL 8.4 for locking clauses, and for InnoDB's undo logs and FULLTEXT indexes.
 const (
+	UndoRecordTooBig         Code = 1713
 	InnodbNoFtTempTable      Code = 1796
 	InnodbFtWrongDocidColumn Code = 1797
 	UnresolvedTableLock      Code = 3568
@@ -16,6 +17,7 @@ const (
 
 func init() {
 	maps.Copy(laterMessages, map[Code]struct{ state, text string }{
+		UndoRecordTooBig:         {"HY000", "Undo log record is too big."},
 		InnodbNoFtTempTable:      {"HY000", "Cannot create FULLTEXT index on temporary InnoDB table"},
 		InnodbFtWrongDocidColumn: {"HY000", "Column '%-.192s' is of wrong type for an InnoDB FULLTEXT index"},
 		UnresolvedTableLock:      {"HY000", "Unresolved table name %s in locking clause."},
