@@ -17,13 +17,15 @@ type flashNode struct {
 	*stepped
 	values   map[slab.TierRef][]byte
 	appended uint32
-	failures int // reads that fail before one succeeds
+	failures int           // reads that fail before one succeeds
+	release  chan struct{} // each call of ReadFlash waits for a value
 }
 
 func newFlashNode(t *testing.T, row ...route.NodeID) *flashNode {
-	n := &flashNode{stepped: newStepped(t, row...), values: map[slab.TierRef][]byte{}}
+	n := &flashNode{stepped: newStepped(t, row...), values: map[slab.TierRef][]byte{}, release: make(chan struct{})}
 	n.store.UseTier(n, slab.TierRules{})
 	n.env.ReadFlash = func(reads []FlashRead) {
+		<-n.release
 		for i := range reads {
 			r := &reads[i]
 			if r.Value, r.Gone = n.values[r.Ref], !n.Live(r.Ref); r.Gone || n.failures > 0 {
@@ -76,10 +78,15 @@ func (n *flashNode) fullCopy(afterRead func()) map[string]record.Record {
 	c := &syncJob{to: n.sender.follower(2), slots: *onlySlotOfA(), stage: stageScan, batch: n.env.Stream.NewBatch()}
 	for c.stage == stageScan {
 		c.throttle = syncThrottle{}
-		if n.sender.stepSync(c); c.flash.ended != nil {
+		if n.sender.stepSync(c); c.flash.ended == nil {
+			continue
+		}
+		select {
+		case n.release <- struct{}{}:
 			<-c.flash.ended
 			afterRead()
 			afterRead = func() {}
+		case <-c.flash.ended: // the step ran out of time before it took the values
 		}
 	}
 	sent := map[string]record.Record{}
