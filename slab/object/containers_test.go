@@ -10,6 +10,8 @@ import (
 	"sort"
 	"strings"
 	"testing"
+
+	"github.com/pandabeardb/panda/slab"
 )
 
 func TestHashAgainstModel(t *testing.T) {
@@ -405,4 +407,26 @@ func TestAbandonedStreamFreesItsGroups(t *testing.T) {
 	s.Unlock()
 	want(t, "error", err, ErrDamaged)
 	want(t, "allocated chunks", s.store.AllocatedChunks(), 0)
+}
+
+// A leaf must be split by bytes, or the longest inline entries can gather in one half until it exceeds a node.
+func TestLongEntriesAmongShortOnes(t *testing.T) {
+	const fields = 1000
+	for seed := range uint64(8) {
+		store, err := slab.New(slab.Config{LimitBytes: 64 << 20, StartMS: 1, Seed: 1 + seed, Shards: 4})
+		must(t, err)
+		s, name := NewSpace(store, store.Handle(0), NewShared()), []byte("hash")
+		s.Lock(name, now)
+		h, err := s.EditHash(name)
+		must(t, err)
+		for _, length := range []int{0, inlineMax} {
+			for i := range fields {
+				_, err := h.Put(fmt.Appendf(nil, "%0*d", length*int(seed%2), i), make([]byte, length))
+				must(t, err)
+			}
+		}
+		checkContainer(t, (*container)(h))
+		s.Unlock()
+		store.Close()
+	}
 }

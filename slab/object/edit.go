@@ -277,14 +277,31 @@ func (q *sequence) split(count int) (cut, at int, order uint64) {
 	if q.order == byHash {
 		return q.splitByHash(count)
 	}
-	for half := len(b) / 2; cut == 0 || at < half && cut < count-1; cut++ {
-		at += q.size(b[at:])
+	for left, total := 0, q.weight(b); cut < count-1; cut++ {
+		size := q.size(b[at:])
+		weight := q.weight(b[at : at+size])
+		if cut > 0 && isPastTheMiddle(left, weight, total) {
+			break
+		}
+		at, left = at+size, left+weight
 	}
 	if q.order == byKey {
 		order = q.orderOf(q.fixedOf(0, b[at:]), q.packedKey(b[at:]))
 	}
 	return cut, at, order
 }
+
+// weight returns the room that entries from Space.packed need in a leaf, including the references to their long strings.
+func (q *sequence) weight(entries []byte) int {
+	if len(q.c.s.longs) == 0 {
+		return len(entries)
+	}
+	return len(entries) + 8*q.eachLong(entries, func([]byte) {})
+}
+
+// isPastTheMiddle reports whether the next entry belongs to the second half, given the weight of the entries before it.
+// Each half then exceeds the average by at most half an entry, and so fits in a node.
+func isPastTheMiddle(before, next, total int) bool { return 2*before+next > total }
 
 // packedKey returns the key of an entry in Space.packed.
 func (q *sequence) packedKey(e []byte) []byte {
@@ -305,17 +322,23 @@ const orderMask = ^uint64(1<<cursorShift - 1)
 
 const cursorShift = 16
 
-// splitByHash partitions the entries in Space.packed into two halves by hash.
+// splitByHash partitions the entries in Space.packed by hash, into two halves of about the same weight.
 func (q *sequence) splitByHash(count int) (cut, at int, order uint64) {
 	s := q.c.s
-	s.hashes = s.hashes[:0]
-	for at := 0; at < len(s.packed); at += q.size(s.packed[at:]) {
-		s.hashes = append(s.hashes, s.h.HashOf(q.packedKey(s.packed[at:])))
+	s.hashes, s.sorted = s.hashes[:0], s.sorted[:0]
+	for rest := s.packed; len(rest) > 0; {
+		e := rest[:q.size(rest)]
+		hash := s.h.HashOf(q.packedKey(e))
+		s.hashes, s.sorted = append(s.hashes, hash), append(s.sorted, hash&orderMask|uint64(q.weight(e)))
+		rest = rest[len(e):]
 	}
-	s.sorted = append(s.sorted[:0], s.hashes...)
 	slices.Sort(s.sorted)
-	i := count / 2
-	for i < count && s.sorted[i]&orderMask <= s.sorted[0] {
+	weightOf := func(i int) int { return int(s.sorted[i] &^ orderMask) }
+	i := 1
+	for left, total := weightOf(0), q.weight(s.packed); i < count-1 && !isPastTheMiddle(left, weightOf(i), total); i++ {
+		left += weightOf(i)
+	}
+	for i < count && s.sorted[i]&orderMask == s.sorted[0]&orderMask {
 		i++
 	}
 	if i == count {

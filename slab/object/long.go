@@ -160,7 +160,11 @@ func (q *sequence) makeLeaf(entries []byte, count, room int) slab.Node {
 	if len(s.longs) > 0 {
 		longs = q.eachLong(entries, func([]byte) {})
 	}
-	n := q.newNode(0, leafHead+max(len(entries), room)+8*longs)
+	least := leafHead + len(entries) + 8*longs
+	if least > slab.MaxContent { // possible only if the hashes of the entries collide
+		return 0
+	}
+	n := q.newNode(0, min(least+max(room-len(entries), 0), slab.MaxContent))
 	if n == 0 {
 		return 0
 	}
