@@ -2,6 +2,7 @@ package frm
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"math"
@@ -297,7 +298,7 @@ func appendStringType(dst []byte, c *disk.Column) []byte {
 // longName returns the name of a BLOB or TEXT type, which depends on its size.
 func longName(c *disk.Column) string {
 	size := ""
-	switch c.Pack - pointerBytes {
+	switch cmp.Or(c.Pack, packLength(c)) - pointerBytes { // Pack is set only once the column is in a table
 	case 1:
 		size = "tiny"
 	case 3:
