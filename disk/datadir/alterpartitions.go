@@ -30,6 +30,9 @@ func (d *Dir) ChangePartitions(now *disk.Table, details *disk.Details) error {
 	if err := checkNameLength(now.Name, details.Partitions); err != nil {
 		return err
 	}
+	if len(path.Base(now.Path))+len(nextDefinitionSuffix+tempSuffix) > fileNameMax {
+		return ErrNameTooLong
+	}
 	definition, err := frm.AppendChecked(nil, now)
 	if err != nil {
 		return err

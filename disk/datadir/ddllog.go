@@ -60,7 +60,7 @@ func recoverDDL(d *Dir, e *innodb.Engine) error {
 // removeIfExists durably removes a file that may not exist.
 func (d *Dir) removeIfExists(name string) error {
 	err := d.disk.Remove(name)
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENAMETOOLONG) {
 		return nil
 	}
 	return errors.Join(err, d.disk.SyncFolder(path.Dir(name)))

@@ -8,8 +8,11 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// baseNameMax is the longest encoded name that leaves room for an extension in a file name of 255 bytes.
-const baseNameMax = 255 - len(".frm")
+const (
+	fileNameMax = 255
+	// baseNameMax is the longest encoded name that leaves room for an extension.
+	baseNameMax = fileNameMax - len(".frm")
+)
 
 // ErrNameTooLong means that a file of a table would have a longer name than file systems allow.
 var ErrNameTooLong = fmt.Errorf("the name of the table or of a partition: %w", syscall.ENAMETOOLONG)

@@ -78,8 +78,14 @@ func Append(dst []byte, t *disk.Table) ([]byte, error) {
 	if len(dst)-start > fileMax {
 		return dst[:start], ErrTooMany
 	}
-	if _, err := Parse(dst[start:]); err != nil {
+	stored, err := Parse(dst[start:])
+	if err != nil {
 		return dst[:start], fmt.Errorf("%s cannot be stored: %w", t, err)
+	}
+	for i := range t.Columns {
+		if c := &t.Columns[i]; len(stored.Columns[i].Values) != len(c.Values) {
+			return dst[:start], fmt.Errorf("the members of column %s cannot be stored: one begins with a zero byte, or they use every separator", c.Name)
+		}
 	}
 	return dst, nil
 }

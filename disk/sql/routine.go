@@ -2,6 +2,7 @@ package sql
 
 import (
 	"errors"
+	"math"
 
 	"github.com/pandabeardb/panda/disk/sql/accounts"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -53,6 +54,9 @@ func (s schemaChange) createRoutine(q *ast.CreateRoutine) error {
 	made, err := s.defineRoutine(q)
 	if err != nil {
 		return err
+	}
+	if max(len(made.Parameters), len(made.Comment)) > math.MaxUint16 { // mysql.proc would cut them
+		return errno.New(errno.TooLongBody, q.Name)
 	}
 	if _, err := programs.Compile(q, &programs.Settings{Schema: schema, Collation: made.SchemaCollation, Session: &s.evalSession}); err != nil {
 		return err

@@ -294,6 +294,9 @@ func (t *Cache) Replace(old, by *planner.Source, replace func(old, by *disk.Tabl
 
 // PutView creates or replaces a view. It refuses a view whose stored text exceeds the parser's limits.
 func (t *Cache) PutView(schema, name string, v *frm.View) error {
+	if strings.Contains(v.Definer.User+v.Definer.Host, "\n") { // the file has one line for each field
+		return errno.New(errno.MalformedDefiner)
+	}
 	_, _, err := parser.Parse([]byte(v.Text()), t.parserOptions)
 	if e, ok := err.(*errno.Error); ok && (e.Code == errno.StackOverrunNeedMore || e.Code == errno.OutOfResources) {
 		return err
