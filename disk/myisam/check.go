@@ -48,6 +48,9 @@ func (e *Engine) Check(t *disk.Table, damaged func(error)) (*Check, error) {
 	if s := &r.header.State; s.OpenCount > 0 || s.Changed&2 != 0 {
 		damaged(fmt.Errorf("%s.MYI: %w", t.Path, ErrOpen))
 	}
+	if err := r.header.checkPointers(t.Path); err != nil {
+		damaged(err)
+	}
 	if r.size < r.header.State.DataBytes {
 		damaged(&PlaceError{r.name, r.size, ErrShort})
 	}

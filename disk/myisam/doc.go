@@ -63,6 +63,9 @@
 // Searches use an index in memory instead, which table.Watch keeps up to date.
 // ENABLE KEYS on a MySQL server rebuilds the disabled indexes.
 //
+// A change that would take a file beyond the range of its pointers fails with disk.ErrFull, and has no effect. A table
+// whose data file is already beyond that range can only be scanned, until a repair gives it longer pointers.
+//
 // # Invariants
 //
 //  1. Corrupt files never cause a read outside a file, and never yield a row longer than its file. They give an

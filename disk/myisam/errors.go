@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/pandabeardb/panda/disk"
 )
 
 var (
@@ -31,6 +33,9 @@ var (
 	ErrRowsLost = errors.New("a repair would lose rows")
 	// ErrInUse means that the table is open.
 	ErrInUse = errors.New("the table is in use")
+
+	errFull       error = undoneError{disk.ErrFull}
+	errOverfilled error = overfilledError{}
 )
 
 // A PlaceError names the file and offset that could not be read.
@@ -61,6 +66,16 @@ func (e sizeError) Error() string {
 }
 
 func (sizeError) Is(target error) bool { return target == ErrMismatch }
+
+// An overfilledError means that a data file is too large for its row pointers. Like a sizeError, it counts as an
+// ErrMismatch.
+type overfilledError struct{}
+
+func (overfilledError) Error() string {
+	return "the table is larger than its MAX_ROWS allows; use REPAIR TABLE, or raise MAX_ROWS with ALTER TABLE"
+}
+
+func (overfilledError) Is(target error) bool { return target == ErrMismatch }
 
 // A definitionError makes its cause count as an ErrDefinition.
 type definitionError struct{ error }

@@ -8,6 +8,8 @@ import (
 
 // A Header is the start of a .MYI file: the table's state and the layout of its rows and keys.
 type Header struct {
+	overfilled bool // see hasCutPointers; the table can only be scanned
+
 	Options uint16
 	State   State
 	Base    Base
@@ -167,6 +169,7 @@ func ParseHeader(data []byte) (h *Header, err error) {
 	if r.failed {
 		return nil, fmt.Errorf("%w: its header ends early", ErrDamaged)
 	}
+	h.overfilled = h.hasCutPointers()
 	h.raw, h.baseAt = slices.Clone(data[:min(max(h.Size, rootsAt), len(data))]), baseAt
 	return h, nil
 }

@@ -52,7 +52,7 @@ func (e *Engine) Protect(t *disk.Table) error {
 	if s == nil { // the table is packed, or the directory is read-only
 		return nil
 	}
-	return errors.Join(s.protect(), s.release())
+	return errors.Join(s.header.checkPointers(t.Path), s.protect(), s.release())
 }
 
 // restoreHeader replaces a damaged header with its copy in the checksum file, and marks the table for a repair.
@@ -90,7 +90,7 @@ func (e *Engine) IsSuspect(t *disk.Table) bool {
 		return false
 	}
 	saved, _ := e.validSums(t.Path, h) // nil if the header is damaged
-	return saved == nil || slices.Contains(saved.data.sums, unknownSum) && !h.unclean() || size != h.State.DataBytes || e.Mismatch(t) != nil
+	return saved == nil || h.overfilled || slices.Contains(saved.data.sums, unknownSum) && !h.unclean() || size != h.State.DataBytes || e.Mismatch(t) != nil
 }
 
 // findDamage returns a closed table's first Mismatch, or else the damage that Verify finds.

@@ -3,8 +3,7 @@ package myisam
 import (
 	"encoding/binary"
 	"errors"
-
-	"github.com/pandabeardb/panda/disk"
+	"slices"
 )
 
 // This file allocates space for rows. A deleted fixed-length row begins with a zero byte and the number of the next
@@ -50,6 +49,9 @@ func (s *store) addRow(r *record) (offset int64, err error) {
 		h.Deleted--
 		h.FreeBytes -= int64(s.header.Base.PackedBytes)
 	} else {
+		if !s.header.canAddress(end + int64(s.header.Base.PackedBytes)) {
+			return 0, errFull
+		}
 		offset = h.DataBytes
 		h.DataBytes += int64(s.header.Base.PackedBytes)
 		h.Places++
@@ -100,32 +102,59 @@ func (s *store) changeRow(old, r *record, offset int64) error {
 	if err != nil {
 		return err
 	}
+	s.packed = s.header.pack(s.packed[:0], r)
+	if err = s.checkRowRoom(places); err != nil {
+		return err
+	}
 	if err = s.free(places[1:]); err != nil {
 		return err
 	}
-	if err = s.writeFrom(places[0], r); isUndone(err) && s.writeFrom(places[0], old) != nil {
+	if err = s.writeFrom(places[0]); !isUndone(err) {
+		return err
+	}
+	if s.packed = s.header.pack(s.packed[:0], old); s.writeFrom(places[0]) != nil {
 		return errors.Unwrap(err)
 	}
 	return err
 }
 
-// writeFrom writes a dynamic row that begins in a given block.
-func (s *store) writeFrom(first place, r *record) error {
-	s.packed = s.header.pack(s.packed[:0], r)
-	end := s.header.State.DataBytes
-	need := len(s.packed) + 3 + long(len(s.packed))
-	if need > first.bytes && first.offset+int64(first.bytes) == s.header.State.DataBytes && need <= blockMax { // the last block of the file
-		grown := (need + blockUnit - 1) / blockUnit * blockUnit
-		s.header.State.DataBytes += int64(grown - first.bytes)
-		first.bytes = grown
+// checkRowRoom returns errFull if s.packed cannot replace the row that has the given blocks. It changes nothing.
+func (s *store) checkRowRoom(places []place) error {
+	_, rest := s.fitFirst(places[0])
+	growthMax := 2 * int64(rest+s.header.Base.BlockMin+blockHeadMax) // more than the new blocks' headers and padding need
+	if rest == 0 || s.header.canAddress(s.header.State.DataBytes+growthMax) {
+		return nil
 	}
-	places := []place{first}
-	if need > first.bytes {
-		rest, err := s.take(len(s.packed)-(first.bytes-headOf(true)), false)
+	_, _, err := s.findBlocks(rest, false, places[1:])
+	return err
+}
+
+// fitFirst returns the first block of s.packed, and the number of bytes that need further blocks. The last block of the
+// file grows, if the file can.
+func (s *store) fitFirst(first place) (_ place, rest int) {
+	need := len(s.packed) + 3 + long(len(s.packed))
+	if need <= first.bytes {
+		return first, 0
+	}
+	grown := (need + blockUnit - 1) / blockUnit * blockUnit
+	if first.offset+int64(first.bytes) == s.header.State.DataBytes && need <= blockMax && s.header.canAddress(first.offset+int64(grown)) {
+		return place{first.offset, grown}, 0
+	}
+	return first, len(s.packed) - (first.bytes - headOf(true))
+}
+
+// writeFrom writes s.packed as a dynamic row that begins in a given block.
+func (s *store) writeFrom(first place) error {
+	end := s.header.State.DataBytes
+	grown, rest := s.fitFirst(first)
+	s.header.State.DataBytes += int64(grown.bytes - first.bytes)
+	places := []place{grown}
+	if rest > 0 {
+		more, err := s.take(rest, false)
 		if err != nil {
 			return err
 		}
-		places = append(places, rest...)
+		places = append(places, more...)
 	}
 	return s.undoGrowth(s.writeParts(places, s.packed), end, places[1:]...)
 }
@@ -168,58 +197,68 @@ func (s *store) parts(offset int64) (places []place, err error) {
 	}
 }
 
-// take allocates blocks for n bytes of a row. It uses free blocks of any size, the most recently freed first, and then
-// the end of the file. Unordered scans therefore return rows in MySQL's order. `first` means that the row begins in
-// these blocks.
-func (s *store) take(n int, first bool) (places []place, err error) {
+// take allocates the blocks that findBlocks chooses. If the table is full, it changes nothing.
+func (s *store) take(n int, first bool) ([]place, error) {
+	places, nextFree, err := s.findBlocks(n, first, nil)
+	if err != nil {
+		return nil, err
+	}
 	h := &s.header.State
-	w := window{file: s.data, name: s.path + ".MYD", size: h.DataBytes, chunk: 64}
-	for h.DeletedFirst >= 0 {
-		offset := h.DeletedFirst
-		head, err := w.at(offset, blockHeadMax)
-		if err != nil {
-			return nil, err
+	for _, p := range places {
+		if p.offset < h.DataBytes {
+			h.Deleted--
+			h.FreeBytes -= int64(p.bytes)
+		} else {
+			h.DataBytes += int64(p.bytes)
+			h.Places++
 		}
-		free := place{offset, int(binary.BigEndian.Uint32(head) & 0xffffff)}
-		if head[0] != 0 || free.bytes < blockHeadMax {
-			return nil, &PlaceError{w.name, offset, ErrDamaged}
-		}
-		next := int64(binary.BigEndian.Uint64(head[4:]))
-		if err := s.unlink(free, next); err != nil {
-			return nil, err
-		}
-		places = append(places, free)
-		if n+3+long(n) <= free.bytes {
-			return places, nil
-		}
-		n -= free.bytes - headOf(first && len(places) == 1)
 	}
-	for n > 0 {
-		size := n + 3 + long(n)
-		size = min((max(size, s.header.Base.BlockMin)+blockUnit-1)/blockUnit*blockUnit, blockMax)
-		if uint64(h.DataBytes+int64(size))>>(8*s.header.Base.PointerBytes) != 0 {
-			return nil, disk.ErrFull
-		}
-		places = append(places, place{h.DataBytes, size})
-		h.DataBytes += int64(size)
-		h.Places++
-		if n+3+long(n) <= size {
-			break
-		}
-		n -= size - headOf(first && len(places) == 1)
+	if h.DeletedFirst = nextFree; nextFree < 0 {
+		return places, nil
 	}
-	return places, nil
+	return places, s.link(nextFree+12, -1)
 }
 
-// unlink removes the first block from the free list.
-func (s *store) unlink(p place, next int64) error {
-	h := &s.header.State
-	h.Deleted--
-	h.FreeBytes -= int64(p.bytes)
-	if h.DeletedFirst = next; next < 0 {
-		return nil
+// findBlocks chooses blocks for n bytes of a row, and returns them with the first free block that remains. It uses free
+// blocks of any size, the most recently freed first, and then the end of the file. Unordered scans therefore return rows
+// in MySQL's order. `first` means that the row begins in these blocks. `freed` lists blocks that the caller will free first.
+func (s *store) findBlocks(n int, first bool, freed []place) (places []place, nextFree int64, err error) {
+	completes := func(p place) bool {
+		places = append(places, p)
+		fits := n+3+long(n) <= p.bytes
+		n -= p.bytes - headOf(first && len(places) == 1)
+		return fits
 	}
-	return s.link(next+12, -1)
+	nextFree, end := s.header.State.DeletedFirst, s.header.State.DataBytes
+	for _, p := range slices.Backward(freed) {
+		if completes(p) {
+			return places, nextFree, nil
+		}
+	}
+	w := window{file: s.data, name: s.path + ".MYD", size: end, chunk: 64}
+	for nextFree >= 0 {
+		head, err := w.at(nextFree, blockHeadMax)
+		if err != nil {
+			return nil, 0, err
+		}
+		free := place{nextFree, int(binary.BigEndian.Uint32(head) & 0xffffff)}
+		if head[0] != 0 || free.bytes < blockHeadMax {
+			return nil, 0, &PlaceError{w.name, nextFree, ErrDamaged}
+		}
+		if nextFree = int64(binary.BigEndian.Uint64(head[4:])); completes(free) {
+			return places, nextFree, nil
+		}
+	}
+	for {
+		size := min((max(n+3+long(n), s.header.Base.BlockMin)+blockUnit-1)/blockUnit*blockUnit, blockMax)
+		if !s.header.canAddress(end + int64(size)) {
+			return nil, 0, errFull
+		}
+		if completes(place{end, size}) {
+			return places, nextFree, nil
+		}
+		end += int64(size)
+	}
 }
 
 func (s *store) link(at, to int64) error {

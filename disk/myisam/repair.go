@@ -42,7 +42,7 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	whole := h.State.Changed&stateCrashed == 0
 	var mismatch error // a wrong checksum in rows that the crash cannot have touched
 	_, err = e.Verify(t, func(err error) {
-		if whole = whole && errors.Is(err, ErrOpen); mismatch == nil && isInData(err) {
+		if whole = whole && (errors.Is(err, ErrOpen) || errors.Is(err, errOverfilled)); mismatch == nil && isInData(err) {
 			mismatch = err
 		}
 	})
@@ -121,7 +121,7 @@ func (e *Engine) repair(t *disk.Table, expected *State) error {
 	data.Close()
 	copied := *t
 	copied.Path = t.Path + RepairSuffix
-	if err := e.emptyLike(t.Path+".MYI", &copied); err != nil {
+	if err := e.emptyLike(t, &copied); err != nil {
 		return err
 	}
 	damaged := size < expected.DataBytes
@@ -135,18 +135,22 @@ func (e *Engine) repair(t *disk.Table, expected *State) error {
 }
 
 // Rebuild recreates a table's files without using its .MYI file, which may be missing, and returns the number of rows.
-func (e *Engine) Rebuild(t *disk.Table) (rows int64, err error) {
+func (e *Engine) Rebuild(t *disk.Table) (count int64, err error) {
 	if err = e.CheckClosed(t); err != nil {
-		return 0, err
-	}
-	copied := *t
-	copied.Path = t.Path + RepairSuffix
-	if err = e.Create(&copied, nil); err != nil {
 		return 0, err
 	}
 	source, err := withoutIndex(&Engine{disk: e.disk, damaged: func(error) {}}, t)
 	if err != nil {
-		return 0, errors.Join(err, e.Drop(&copied))
+		return 0, err
+	}
+	wide, err := e.widened(t, source.(*rows).header)
+	if err != nil {
+		return 0, errors.Join(err, source.Close())
+	}
+	copied := *wide
+	copied.Path = t.Path + RepairSuffix
+	if err = e.Create(&copied, nil); err != nil {
+		return 0, errors.Join(err, source.Close())
 	}
 	return e.exchange(source, &copied, func(int64) bool { return true })
 }
@@ -215,7 +219,7 @@ func (e *Engine) isLinked(table string) (bool, error) {
 
 // copyTable copies a table that has the given number of rows.
 func (e *Engine) copyTable(from, to *disk.Table, want int64) error {
-	if err := e.emptyLike(from.Path+".MYI", to); err != nil {
+	if err := e.emptyLike(from, to); err != nil {
 		return err
 	}
 	source, err := e.Open(from)
@@ -229,11 +233,23 @@ func (e *Engine) copyTable(from, to *disk.Table, want int64) error {
 	return err
 }
 
-// emptyLike creates the files of an empty table with another table's header.
-func (e *Engine) emptyLike(index string, copied *disk.Table) error {
+// emptyLike creates the files of an empty table with the header of t, or with a new one if t's rows need longer pointers.
+func (e *Engine) emptyLike(t, copied *disk.Table) error {
+	index := t.Path + ".MYI"
 	h, err := ReadHeader(e.disk, index)
 	if err != nil {
 		return err
+	}
+	wide, err := e.widened(t, h)
+	if err != nil {
+		return err
+	}
+	if wide != t {
+		header, err := newHeader(wide, h.State.AutoIncrement)
+		if err != nil {
+			return err
+		}
+		return e.makeEmpty(copied.Path, header)
 	}
 	f, err := e.disk.Open(index, dio.ReadOnly)
 	if err != nil {
@@ -255,10 +271,14 @@ func (e *Engine) emptyLike(index string, copied *disk.Table) error {
 		h.State.FreePages[i] = -1
 	}
 	copy(header[stateAt:], h.State.appendState(nil))
-	if err = e.make(copied.Path+".MYD", nil); err == nil {
-		err = e.make(copied.Path+".MYI", header)
+	return e.makeEmpty(copied.Path, header)
+}
+
+func (e *Engine) makeEmpty(table string, header []byte) error {
+	if err := e.make(table+".MYD", nil); err != nil {
+		return err
 	}
-	return err
+	return e.make(table+".MYI", header)
 }
 
 // copyRows inserts all readable rows and closes the source table. It skips rows with a duplicate unique key.

@@ -266,10 +266,13 @@ func (r *rows) Bytes() int64       { return r.size }
 
 // IsKeyDisabled implements disk.KeyDisabler.
 func (r *rows) IsKeyDisabled(index int) bool {
-	return r.index != nil && r.header.State.KeyMap>>index&1 == 0 && index < len(r.table.Indexes) && r.table.Indexes[index].Ordered()
+	return r.index != nil && (r.header.State.KeyMap>>index&1 == 0 || r.header.overfilled) && index < len(r.table.Indexes) && r.table.Indexes[index].Ordered()
 }
 
 func (r *rows) unreadableKey(index int) error {
+	if err := r.header.checkPointers(r.table.Path); err != nil {
+		return err
+	}
 	err := fmt.Errorf("%s: key %s cannot be read", r.table, r.table.Indexes[index].Name)
 	if r.IsKeyDisabled(index) {
 		return fmt.Errorf("%w: %w", err, ErrKeyDisabled)

@@ -20,7 +20,7 @@ type keyCursor struct {
 // scanKey opens a cursor that reads in the order of a key.
 func (r *rows) scanKey(s *disk.Scan) (disk.Cursor, error) {
 	h := r.header
-	if s.Index >= len(h.Keys) || h.Keys[s.Index].Algorithm > 1 || h.State.KeyMap>>s.Index&1 == 0 {
+	if s.Index >= len(h.Keys) || h.Keys[s.Index].Algorithm > 1 || h.State.KeyMap>>s.Index&1 == 0 || h.overfilled {
 		return nil, r.unreadableKey(s.Index)
 	}
 	key := &h.Keys[s.Index]

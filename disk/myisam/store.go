@@ -1,10 +1,12 @@
 package myisam
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"strings"
 	"sync"
 
@@ -81,7 +83,7 @@ func (e *Engine) acquire(path string, h *Header, saved *sumFile) (*store, error)
 	}
 	for i := range h.Keys {
 		var x *tree
-		if h.Keys[i].Flags&(disk.IndexFulltext|disk.IndexSpatial) == 0 && h.State.KeyMap>>i&1 != 0 {
+		if h.Keys[i].Flags&(disk.IndexFulltext|disk.IndexSpatial) == 0 && h.State.KeyMap>>i&1 != 0 && !h.overfilled {
 			x = newTree(s, i)
 		}
 		s.trees = append(s.trees, x)
@@ -187,6 +189,9 @@ const (
 func (s *store) begin() error {
 	if s.failed != nil {
 		return s.failed
+	}
+	if err := s.header.checkPointers(s.path); err != nil {
+		return err
 	}
 	if s.lacksRoom {
 		if err := s.flush(); err != nil {
@@ -368,13 +373,13 @@ func (s *store) insert(r *record) error {
 	if err := s.begin(); err != nil {
 		return err
 	}
+	if err := s.checkIndexRoom(); err != nil {
+		return err
+	}
 	end := s.header.State.DataBytes
 	offset, err := s.addRow(r)
 	if offset < end {
 		s.rewrites++
-	}
-	if errors.Is(err, disk.ErrFull) {
-		return err
 	}
 	if err != nil {
 		return s.fail(err)
@@ -409,6 +414,9 @@ func (s *store) update(offset int64, old, r *record) error {
 		return duplicateError(i, err)
 	}
 	if err := s.begin(); err != nil {
+		return err
+	}
+	if err := s.checkIndexRoom(); err != nil && !slices.EqualFunc(before, s.keys, bytes.Equal) {
 		return err
 	}
 	s.rewrites++

@@ -443,7 +443,7 @@ func (t *tree) add() (*node, error) {
 	offset := *free
 	if offset < 0 {
 		offset = s.IndexBytes
-		if uint64(offset)/keyBlockUnit>>(8*t.store.header.Base.KeyPointerBytes) != 0 {
+		if !t.store.header.canAddressPage(offset) {
 			return nil, disk.ErrFull
 		}
 		s.IndexBytes += int64(t.key.BlockBytes)
