@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/bits"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -15,6 +16,7 @@ type Hasher struct {
 	strings collation.Hasher
 	date    *values.Type // the operand type with the most fractional digits
 	long    bool         // see Comparator.longNumbers
+	micros  bool         // TIME operands are compared with their fractional digits
 }
 
 // Hasher returns the Hasher for the comparator's operands. ok is false if the comparison cannot be hashed: it allows a
@@ -35,11 +37,17 @@ func (c *Comparator) Hasher(x, y Expression) (h Hasher, ok bool) {
 			h.date = y.Type()
 		}
 		return h, x.Type().HasDate() && y.Type().HasDate()
+	case AsTimes:
+		h.micros = x.Type().Fraction+y.Type().Fraction > 0
+		return h, true
 	case AsInts, AsDecimals, AsDoubles:
 		return h, true
 	}
 	return h, false
 }
+
+// ReadsTimesLike reports whether two Hashers treat the fractional seconds of TIME operands alike.
+func (h *Hasher) ReadsTimesLike(other *Hasher) bool { return h.micros == other.micros }
 
 // Hash evaluates and hashes an operand. The result `null` reports that the operand is NULL.
 func (h *Hasher) Hash(ctx *Context, e Expression) (hash uint64, null bool) {
@@ -64,6 +72,13 @@ func (h *Hasher) Hash(ctx *Context, e Expression) (hash uint64, null bool) {
 		return d.Hash(), false
 	case AsDates:
 		v = ctx.dateForComparison(&v, e.Type(), h.date)
+		return v.Uint64(), false
+	case AsTimes:
+		if h.micros {
+			v = ctx.ToFractional(&v, values.Time, disk.FractionMax)
+		} else {
+			v = timeForComparison(&v)
+		}
 		return v.Uint64(), false
 	}
 	x := ctx.ToDouble(&v)

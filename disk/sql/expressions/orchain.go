@@ -105,7 +105,7 @@ func (x *orIndex) hashBranch(ctx *eval.Context, model *Comparison, branch eval.E
 			continue
 		}
 		column, constant := c.columnAndConstant()
-		if _, ok := c.Hasher(); ok && column != nil && column.Row == x.column.Row && column.Column == x.column.Column {
+		if h, ok := c.Hasher(); ok && h.ReadsTimesLike(&x.hasher) && column != nil && column.Row == x.column.Row && column.Column == x.column.Column {
 			hash, null := x.hasher.Hash(ctx, constant)
 			return hash, !null
 		}
