@@ -2,6 +2,7 @@ package executor
 
 import (
 	"encoding/binary"
+	"hash/crc32"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
@@ -19,9 +20,12 @@ type seenRows struct {
 	hashers []collation.Hasher // nil for a column that is compared by its bytes
 	later   *spill.Set         // the other rows, by their bytes and by the hashes of their texts
 	texts   spill.Chains       // the other rows in full, if they have texts
-	last    spill.Chunk
+	last    []spill.Chunk      // the end of each chain in texts; a row's hashes select its chain
 	key     []byte
 }
+
+// seenChains is the number of chains in seenRows.texts. Their ends take 64 KiB.
+const seenChains = 4096
 
 // The kinds of members in seenRows.later.
 const (
@@ -52,7 +56,7 @@ func (s *seenRows) add(ctx *eval.Context, row []values.Value, stored [][]byte) (
 		return false, nil
 	}
 	if s.later == nil {
-		s.later = spill.NewSet(spillSpace(ctx))
+		s.later, s.last = spill.NewSet(spillSpace(ctx)), make([]spill.Chunk, seenChains)
 	}
 	s.key = s.key[:0]
 	for _, value := range stored {
@@ -64,7 +68,7 @@ func (s *seenRows) add(ctx *eval.Context, row []values.Value, stored [][]byte) (
 	return s.addByCollation(row, stored)
 }
 
-// addByCollation is add for a row whose bytes are new. It searches the file only if another row has the same hashes.
+// addByCollation is add for a row whose bytes are new. It searches one chain, and only if another row has the same hashes.
 func (s *seenRows) addByCollation(row []values.Value, stored [][]byte) (added bool, err error) {
 	hasText := false
 	s.key = s.key[:0]
@@ -78,15 +82,16 @@ func (s *seenRows) addByCollation(row []values.Value, stored [][]byte) (added bo
 	if !hasText {
 		return true, nil
 	}
+	last := &s.last[crc32.ChecksumIEEE(s.key)%seenChains]
 	if added, err = s.later.Add(byHashes, s.key); !added && err == nil {
 		added = true
-		err = s.texts.Read(s.last, len(row), func(other []values.Value) error {
+		err = s.texts.Read(*last, len(row), func(other []values.Value) error {
 			added = added && s.first.key.compare(row, other) != 0
 			return nil
 		})
 	}
 	if added && err == nil {
-		s.last, err = s.texts.Append(s.last, 1, func(int) []values.Value { return row })
+		*last, err = s.texts.Append(*last, 1, func(int) []values.Value { return row })
 	}
 	return added, err
 }
