@@ -70,6 +70,27 @@ func TestWhichStatementsWaitForTheReplica(t *testing.T) {
 	})
 }
 
+// A follower that has just been partitioned still knows a leader, until the election timeout.
+func TestKillAndUseOutlastTheLeader(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(accounts)
+		n := c.followers()[0]
+		reader := c.connect(n, true)
+		for _, command := range []func(){
+			func() { reader.refuses("KILL 12345", errno.NoSuchThread) },
+			func() { c.check(reader.session.Use("d")) },
+		} {
+			reader.run("SELECT * FROM d.t")
+			c.isolate(n, true)
+			began := time.Now()
+			if command(); time.Since(began) >= 10*time.Second {
+				c.t.Errorf("the command took %v", time.Since(began))
+			}
+			c.isolate(n, false)
+		}
+	})
+}
+
 func TestFollowerSeesAcknowledgedChanges(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.run(accounts)

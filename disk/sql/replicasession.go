@@ -159,19 +159,47 @@ func (rs *replicaSession) abdicate() {
 // catchUp waits until the replica has applied all committed entries, unless those entries cannot affect the statement's
 // result.
 func (rs *replicaSession) catchUp(statement ast.Statement) error {
-	s := rs.session
 	_, kills := statement.(*ast.Kill)
 	switch rs.postponed = false; {
 	case rs.isOver():
 		return ErrNotLeader
-	case kills && rs.consensus.HasLeader(): // KILL needs the current privileges, but must also work without a majority
+	case kills: // KILL needs the current privileges, but must also work without a majority
+		return rs.catchUpWhileLed()
 	case readsNothing(statement) || callsOnlyLocks(statement):
 		return nil
 	}
-	if s.route != nil && s.route.pinnedBy() == "" && s.route.transactionState() <= Begun { // the session can continue on another replica
-		return rs.awaitLog(rs.CatchUp)
+	return rs.awaitLog(rs.readBarrier)
+}
+
+// readBarrier waits for the replica. It gives up on a busy replica if the session can continue on another one.
+func (rs *replicaSession) readBarrier(ctx context.Context) error {
+	if r := rs.session.route; r != nil && r.pinnedBy() == "" && r.transactionState() <= Begun {
+		return rs.CatchUp(ctx)
 	}
-	return rs.awaitLog(rs.consensus.ReadIndex)
+	return rs.consensus.ReadIndex(ctx)
+}
+
+// errLeaderless ends the wait of catchUpWhileLed.
+var errLeaderless = errors.New("the shard has no leader")
+
+// catchUpWhileLed waits for the replica, but succeeds as soon as the shard has no known leader.
+func (rs *replicaSession) catchUpWhileLed() error {
+	if !rs.consensus.HasLeader() {
+		return nil
+	}
+	err := rs.awaitLog(func(ctx context.Context) error {
+		ctx, cancel := context.WithCancelCause(ctx)
+		defer cancel(nil)
+		defer cancelWhen(func() bool { return !rs.consensus.HasLeader() }, func() { cancel(errLeaderless) })()
+		if err := rs.readBarrier(ctx); context.Cause(ctx) != errLeaderless {
+			return err
+		}
+		return nil
+	})
+	if err == ErrNoMajority && !rs.consensus.HasLeader() { // a deposed leader doubts its last commits
+		return nil
+	}
+	return err
 }
 
 // resumeCatchUp is called when a statement has released the session's snapshot or locked tables, and goes on to read.
@@ -357,10 +385,10 @@ func (r *Replica) isDiskFull(err error) bool {
 // catchUpForUse waits for the replica before a command selects a database. Without a leader it does not wait, because a
 // login must be able to select one. rs may be nil.
 func (rs *replicaSession) catchUpForUse() error {
-	if rs == nil || rs.leaderTerm != nil || rs.depth > 0 || !rs.consensus.HasLeader() {
+	if rs == nil || rs.leaderTerm != nil || rs.depth > 0 {
 		return nil
 	}
-	return rs.end(rs.begin(nil))
+	return rs.catchUpWhileLed()
 }
 
 // recheckSchema is called when USE has not found a database. The replica may not have applied the database's creation
