@@ -112,6 +112,7 @@ type imageTracker struct {
 	statement        []byte // the last value of recordStatement
 	login            []byte // the last value of recordLogin
 	snapshot         []byte // the last value of recordSnapshot
+	snapshotIsValid  bool   // the imported image was last written by a release that maintains recordSnapshot
 	variablesVersion uint64 // the last version seen, plus 1
 	random           cipher.Random
 	prepared         map[string]struct{}
@@ -191,7 +192,8 @@ func (r *Route) appendStatementRecord(dst []byte) []byte {
 		global, _ = rights.SessionState()
 	}
 	level, hasLevel := s.txn.NextIsolation()
-	dst = varbin.AppendFlags(varbin.AppendBytes(dst, s.schema), rights != nil, hasLevel, s.generatedInsertID, s.txn.Active())
+	const snapshotIsValid = true // release 1.0.0-rc1 rewrites this record without the flag, and leaves recordSnapshot stale
+	dst = varbin.AppendFlags(varbin.AppendBytes(dst, s.schema), rights != nil, hasLevel, s.generatedInsertID, s.txn.Active(), snapshotIsValid)
 	dst = varbin.AppendInt(varbin.AppendInt(dst, s.evalSession.FoundRows), s.evalSession.RowCount)
 	dst = varbin.AppendUints(s.variables.AppendStatementFields(dst), uint64(global), uint64(level), uint64(s.txn.Access()),
 		uint64(s.variables.Microseconds), uint64(len(s.stmt.warnings.Conditions)))
@@ -232,7 +234,7 @@ func (r *Route) Import(image []byte, transaction TransactionState) error {
 		delete(s.prepared, name)
 	}
 	records := varbin.NewReader(image)
-	for r.image.snapshot = nil; records.More(); {
+	for r.image.snapshot, r.image.snapshotIsValid = nil, false; records.More(); {
 		key, value := records.Bytes(), records.Bytes()
 		if len(key) == 0 {
 			return varbin.ErrMalformed
@@ -280,7 +282,7 @@ func (r *Route) resumeRoaming() error {
 			return err
 		}
 	}
-	if len(r.image.snapshot) == 0 { // release 1.0.0-rc1 does not write the record
+	if len(r.image.snapshot) == 0 || !r.image.snapshotIsValid {
 		return nil
 	}
 	var unused bool
@@ -330,7 +332,7 @@ func (r *Route) importStatementRecord(in *varbin.Reader, transaction Transaction
 	s := r.session
 	var hasRights, hasLevel, wasActive bool
 	in.Text(&s.schema)
-	in.Flags(&hasRights, &hasLevel, &s.generatedInsertID, &wasActive)
+	in.Flags(&hasRights, &hasLevel, &s.generatedInsertID, &wasActive, &r.image.snapshotIsValid)
 	s.evalSession.FoundRows, s.evalSession.RowCount = in.Int(), in.Int()
 	s.variables.ImportStatementFields(in)
 	global, level, access := accounts.Privileges(in.Uint()), disk.Isolation(in.Uint()), ast.AccessMode(in.Uint())
