@@ -46,8 +46,9 @@ type testShard struct {
 	leader  route.NodeID
 	term    uint64
 	hangUps map[*testSession]func()
-	lags    bool   // the shard applies the shared state only at a ReadBarrier
-	pending []byte // the shared state that it has not applied
+	behind  route.NodeID // its replica never catches up
+	lags    bool         // the shard applies the shared state only at a ReadBarrier
+	pending []byte       // the shared state that it has not applied
 }
 
 var nodes = []route.NodeID{1, 2, 3}
@@ -238,6 +239,9 @@ func (r testReplica) Engine() Engine { return testEngine{r.server, r.testShard} 
 func (r testReplica) ReadBarrier(context.Context) error {
 	r.cluster.mu.Lock()
 	defer r.cluster.mu.Unlock()
+	if r.leader == 0 || r.behind == r.self {
+		return context.DeadlineExceeded
+	}
 	if state := r.pending; state != nil {
 		r.pending = nil
 		return r.server.ApplyShared(state)

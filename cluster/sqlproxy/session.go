@@ -26,6 +26,9 @@ const bootstrapTimeout = time.Minute
 // detourTime is how long a read-port session avoids a replica that could not serve it.
 const detourTime = 5 * time.Second
 
+// returnTimeout is how long a command waits to learn whether the nearest replica has caught up.
+const returnTimeout = 200 * time.Millisecond
+
 // A session is a client's connection at the front. It implements mysql.Session.
 type session struct {
 	front        *Front
@@ -124,12 +127,30 @@ func (s *session) doWith(q request, p *statement, out results.Output) (*reply, e
 	}
 }
 
-// endDetour lets a session return to the nearest replica once switching would lose no session state.
+// endDetour lets a session return to the nearest replica once that replica is current, and switching would lose no
+// session state.
 func (s *session) endDetour() {
-	if !s.returnAt.IsZero() && s.state.Transaction == sql.NoTransaction && !s.state.Pinned && time.Now().After(s.returnAt) {
-		s.returnAt = time.Time{}
-		s.detach(true)
+	if s.returnAt.IsZero() || s.state.Transaction != sql.NoTransaction || s.state.Pinned || time.Now().Before(s.returnAt) {
+		return
 	}
+	if !s.front.probeNearest(s.shard) {
+		s.returnAt = time.Now().Add(detourTime)
+		return
+	}
+	s.returnAt = time.Time{}
+	s.detach(true)
+}
+
+// probeNearest reports whether a read-port session could be opened on a shard's nearest replica without a long wait.
+func (f *Front) probeNearest(shard int) bool {
+	nodes := f.config.Directory.Replicas(shard)
+	if len(nodes) == 0 {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(f.ctx, returnTimeout)
+	defer cancel()
+	_, err := f.call(ctx, nodes[0], &call{Op: callTerm, Shard: shard, Access: f.readerAccess(shard)})
+	return err == nil
 }
 
 // send passes the current request over a link.
@@ -267,10 +288,13 @@ func (s *session) attach(want *search) (*attachment, error) {
 		want.deadline = time.Now().Add(s.front.config.leaderWait)
 	}
 	if want.shard = s.shard; s.client.ReadOnly {
-		want.access = s.front.readerAccess(s.shard)
+		want.access = onCurrentReplica
 	}
 	want.anyShard = want.anyShard && len(s.parked) == 0
 	err := s.front.reach(*want, func(ctx context.Context, node route.NodeID, shard int, access access) error {
+		if access == onCurrentReplica { // the leader may be lost between two attempts
+			access = s.front.readerAccess(shard)
+		}
 		a, err := s.front.open(ctx, node, &call{Op: callOpen, Shard: shard, Access: access, Client: s.client, DefaultShard: s.defaultShard}, s.hangUp)
 		if err != nil {
 			return err
@@ -289,10 +313,11 @@ func (s *session) attach(want *search) (*attachment, error) {
 }
 
 // readerAccess returns the replicas on which a read-port session may be opened. The replica should be current, because
-// a session takes its roles, privileges and variables from it before the first statement. Without a majority no replica
+// a session takes its roles, privileges and variables from it before the first statement. Without a leader no replica
 // is current, and the session must still be able to ask for stale reads.
 func (f *Front) readerAccess(shard int) access {
-	if d := f.config.Directory; len(d.Missing(shard)) >= len(d.Replicas(shard)) {
+	d := f.config.Directory
+	if leader, _ := d.Leader(shard); leader == 0 || len(d.Missing(shard)) >= len(d.Replicas(shard)) {
 		return onAnyReplica
 	}
 	return onCurrentReplica

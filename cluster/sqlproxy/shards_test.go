@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/results"
@@ -266,4 +267,63 @@ func TestTemporaryTableOfAMovedDatabaseCanBeDropped(t *testing.T) {
 		DROP TABLE a, permanent -> error 1235
 		DROP TEMPORARY TABLE a; DROP TABLE moving.b
 		USE tenant_1a`)
+}
+
+// openSession returns a session of root without a protocol server.
+func (c *testCluster) openSession(node route.NodeID, readOnly bool) *session {
+	client := &sql.Client{ID: c.fronts[node].nextID(), User: "root", Host: "localhost", AccountUser: "root", AccountHost: "localhost"}
+	s, err := c.fronts[node].Protocol(readOnly).Engine.Connect(client, func() {})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.t.Cleanup(s.Close)
+	return s.(*session)
+}
+
+func (c *testCluster) mustRun(s *session, statements ...string) {
+	c.t.Helper()
+	for _, text := range statements {
+		if err := s.Run([]byte(text), results.Discard{}); err != nil {
+			c.t.Fatalf("%s: %v", text, err)
+		}
+	}
+}
+
+func TestReaderReturnsOnlyToACurrentReplica(t *testing.T) {
+	c := startCluster(t, time.Minute)
+	setBehind := func(node route.NodeID) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.shards[sql.HomeShard].behind = node
+	}
+	setBehind(1)
+	s := c.openSession(1, true)
+	c.mustRun(s, "DO 1")
+	detour, past := s.link.Load(), time.Now().Add(-time.Second)
+	s.returnAt = past
+	if c.mustRun(s, "DO 1"); s.link.Load() != detour || !s.returnAt.After(past) {
+		t.Error("the session has dropped its link, or has not postponed its return")
+	}
+	setBehind(0)
+	s.returnAt = past
+	if c.mustRun(s, "DO 1"); s.link.Load().node != 1 {
+		t.Error("the session has not returned")
+	}
+	c.elect(sql.HomeShard, 0)
+	if got := c.fronts[1].readerAccess(sql.HomeShard); got != onAnyReplica {
+		t.Errorf("without a leader, the access is %d", got)
+	}
+}
+
+// A shard of 1.0.0-rc1 rewrites the image's record 's' with three flags, and never changes the record 't'.
+func TestStaleSavepointsAreIgnored(t *testing.T) {
+	c := startCluster(t, time.Minute)
+	s := c.openSession(1, false)
+	c.mustRun(s, "CREATE DATABASE tenant_1a", "CREATE TABLE tenant_1a.t (a INT)", "CREATE DATABASE shop", "USE shop",
+		"START TRANSACTION WITH CONSISTENT SNAPSHOT", "SAVEPOINT old")
+	(*s.image["s"])[1+len("shop")] &= 1<<3 - 1
+	c.mustRun(s, "SELECT a FROM tenant_1a.t")
+	if err := s.Run([]byte("ROLLBACK TO old"), results.Discard{}); err == nil {
+		t.Error("the transaction has inherited a savepoint")
+	}
 }
