@@ -125,17 +125,10 @@ func (n *Node) addFlash(s *admin.Source) {
 // fetchTier reads values for a snapshot, and waits for them.
 func (n *Node) fetchTier(list []persist.TierFetch) {
 	reads := make([]tier.Read, len(list))
-	var all sync.WaitGroup
-	for i := range list {
-		f, r := &list[i], &reads[i]
-		r.Ref, r.Size = tier.Ref(f.Ref), tier.RecordSize(f.HeadLen, f.KeyLen, f.ValueLen)
-		r.Done = func(*tier.Read) { all.Done() }
-		all.Add(1)
-		if n.tier.Read(r) {
-			all.Done()
-		}
+	for i, f := range list {
+		reads[i].Ref, reads[i].Size = tier.Ref(f.Ref), tier.RecordSize(f.HeadLen, f.KeyLen, f.ValueLen)
 	}
-	all.Wait()
+	n.readTier(reads)
 	for i := range list {
 		r := &reads[i]
 		list[i].Value, list[i].Err, list[i].Release = r.Value, r.Err, r.Release
@@ -143,16 +136,31 @@ func (n *Node) fetchTier(list []persist.TierFetch) {
 	}
 }
 
-// readFlash reads values for a replica's full sync, and waits for them.
-func (n *Node) readFlash(reads []replica.FlashRead) {
-	list := make([]persist.TierFetch, len(reads))
-	for i, r := range reads {
-		list[i] = persist.TierFetch{Ref: r.Ref, HeadLen: r.HeadLen, KeyLen: len(r.Key), ValueLen: r.ValueLen}
+// readTier performs reads, and waits for them.
+func (n *Node) readTier(reads []tier.Read) {
+	var all sync.WaitGroup
+	for i := range reads {
+		r := &reads[i]
+		r.Done = func(*tier.Read) { all.Done() }
+		all.Add(1)
+		if n.tier.Read(r) {
+			all.Done()
+		}
 	}
-	n.fetchTier(list)
+	all.Wait()
+}
+
+// readFlash reads values for a replica's full sync, and waits for them.
+func (n *Node) readFlash(list []replica.FlashRead) {
+	reads := make([]tier.Read, len(list))
 	for i, f := range list {
-		reads[i].Value, reads[i].Err, reads[i].Gone = bytes.Clone(f.Value), f.Err, f.Gone
-		f.Release()
+		reads[i].Ref, reads[i].Size = tier.Ref(f.Ref), tier.RecordSize(f.HeadLen, len(f.Key), f.ValueLen)
+	}
+	n.readTier(reads)
+	for i := range list {
+		f, r := &list[i], &reads[i]
+		f.Value, f.Err, f.Gone, f.Passing = bytes.Clone(r.Value), r.Err, errors.Is(r.Err, tier.ErrGone), r.Passing
+		r.Release()
 	}
 }
 

@@ -21,7 +21,7 @@ import (
 // An item counts whether its value is in memory or on flash, because each node decides that for itself. Releases up to
 // 1.0.0-rc1 omit the items on flash, both from checksums and from full copies. With such a peer, a difference in a slot
 // whose values could be on flash proves nothing, and a repair by that peer would lose them. The slot is then reported as
-// changing.
+// changing, unless the replica is ahead of the owner and would discard the owner's changes.
 
 const (
 	checkEvery       = 10 * time.Minute // interval between background checks
@@ -71,7 +71,7 @@ func (s *checksummer) walk(h *slab.Handle) (done bool) {
 		if it.OnTier() || it.Evictable() && !it.IsObject() && it.ValueLen() >= oldFlashBytesMin {
 			s.spillable.add(uint16(slot))
 		}
-		if it.OnTier() && it.Stamp() == s.r.uncopied[slot].Load() {
+		if it.OnTier() && s.r.wasOmitted(it.Stamp()) {
 			s.uncopied.add(uint16(slot))
 		}
 		s.buf = binary.LittleEndian.AppendUint64(append(s.buf[:0], s.cluster...), it.Stamp())
@@ -98,7 +98,8 @@ func (s *checksummer) append(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint64(b, uint64(evictions))
 	for slot := range s.slots.all {
 		seq := s.r.last[slot].Load()
-		if seq != s.before[slot] || s.hasOldPeer && s.spillable.has(slot) {
+		isAhead := seq != 0 && seq == s.r.aheadAt[slot].Load()
+		if seq != s.before[slot] || s.hasOldPeer && s.spillable.has(slot) && !isAhead {
 			seq = seqChanged
 		}
 		b = binary.LittleEndian.AppendUint64(b, seq)

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"slices"
 	"time"
 
 	"github.com/pandabeardb/panda/slab"
@@ -18,7 +19,15 @@ const (
 	// and is within a few bursts of syncThrottle.
 	flashReadsMax = 64
 	flashBytesMax = 4 * burstBytes
-	flashTries    = 3 // failed reads at one location before a value is omitted
+
+	// A read that fails transiently is repeated after flashRetryPause, up to flashTries reads in all. That outlasts the
+	// eight seconds after which the tier itself calls a failure permanent.
+	flashTries      = 10
+	flashRetryPause = time.Second
+
+	// omissionTTL is how long an omitted value prevents the repair of its slot. Each repair empties the slot on the
+	// replica, so it should not follow every check.
+	omissionTTL = time.Hour
 )
 
 // A FlashRead is a request to read one value from the store's tier.
@@ -27,12 +36,29 @@ type FlashRead struct {
 	Key               []byte
 	HeadLen, ValueLen int
 
-	Value []byte // belongs to the requester
-	Err   error
-	Gone  bool // flash has dropped the value for lack of space; otherwise Err means a failure
+	Value   []byte // belongs to the requester
+	Err     error
+	Gone    bool // flash has dropped the value for lack of space; otherwise Err means a failure
+	Passing bool // the failure may be transient
 
 	db       uint16
 	failures int
+}
+
+// An omission is an item that a full copy has left out, because flash did not return its value.
+type omission struct {
+	stamp   uint64
+	expires time.Time
+}
+
+func (r *Replicator) noteOmitted(stamp uint64) {
+	r.uncopied[stamp&slotMask].Store(&omission{stamp, time.Now().Add(omissionTTL)})
+}
+
+// wasOmitted reports whether an item is its slot's last omission, and that omission has not expired.
+func (r *Replicator) wasOmitted(stamp uint64) bool {
+	o := r.uncopied[stamp&slotMask].Load()
+	return o != nil && o.stamp == stamp && time.Now().Before(o.expires)
 }
 
 // A flashCopy holds the items of a full copy that wait for their values.
@@ -60,6 +86,12 @@ func (snd *sender) startFlashReads(c *syncJob) {
 	reads, ended := c.flash.reads, make(chan struct{})
 	c.flash.ended = ended
 	snd.r.running.Go(func() {
+		if slices.ContainsFunc(reads, func(r FlashRead) bool { return r.failures > 0 }) {
+			select {
+			case <-time.After(flashRetryPause):
+			case <-snd.r.stop:
+			}
+		}
 		snd.env.ReadFlash(reads)
 		close(ended)
 		snd.r.nudge()
@@ -96,13 +128,15 @@ func (snd *sender) addFlashValue(c *syncJob, it slab.Item, read *FlashRead) {
 		r := record.Record{Value: read.Value}
 		effects.Describe(&r, slab.KindSet, it.Stamp(), it)
 		c.batch.Put(&r)
-		c.items++
+		if c.items++; snd.r.wasOmitted(it.Stamp()) {
+			snd.r.uncopied[it.Stamp()&slotMask].Store(nil)
+		}
 	case read.Gone:
-		snd.r.uncopied[it.Stamp()&slotMask].Store(it.Stamp())
-	case read.failures+1 < flashTries:
+		snd.r.noteOmitted(it.Stamp())
+	case read.Passing && read.failures+1 < flashTries:
 		c.flash.add(it, read.failures+1)
 	default:
-		snd.r.uncopied[it.Stamp()&slotMask].Store(it.Stamp())
+		snd.r.noteOmitted(it.Stamp())
 		c.flash.unread, c.flash.err = c.flash.unread+1, read.Err
 	}
 }

@@ -1,11 +1,14 @@
 package replica
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/slab"
@@ -18,6 +21,7 @@ type flashNode struct {
 	values   map[slab.TierRef][]byte
 	appended uint32
 	failures int           // reads that fail before one succeeds
+	passing  bool          // those failures are transient
 	release  chan struct{} // each call of ReadFlash waits for a value
 }
 
@@ -29,7 +33,7 @@ func newFlashNode(t *testing.T, row ...route.NodeID) *flashNode {
 		for i := range reads {
 			r := &reads[i]
 			if r.Value, r.Gone = n.values[r.Ref], !n.Live(r.Ref); r.Gone || n.failures > 0 {
-				r.Value, r.Err = nil, errors.New("the read failed")
+				r.Value, r.Err, r.Passing = nil, errors.New("the read failed"), n.passing
 				n.failures--
 			}
 		}
@@ -155,24 +159,62 @@ func TestKeyChangesWhileFlashIsRead(t *testing.T) {
 }
 
 // No copy can deliver a value that flash does not return, so its absence must not cause one copy after another.
-func TestUnreadableValueIsOmitted(t *testing.T) {
+func TestUnreadableValueIsOmitted(t *testing.T) { synctest.Test(t, testUnreadableValueIsOmitted) }
+
+func testUnreadableValueIsOmitted(t *testing.T) {
 	for name, c := range map[string]struct {
 		damage func(n *flashNode)
 		copied bool
 	}{
 		"dropped":          {func(n *flashNode) { clear(n.values) }, false},
-		"unreadable":       {func(n *flashNode) { n.failures = flashTries }, false},
-		"transient errors": {func(n *flashNode) { n.failures = flashTries - 1 }, true},
+		"unreadable":       {func(n *flashNode) { n.failures, n.passing = flashTries, true }, false},
+		"damaged":          {func(n *flashNode) { n.failures = 1 }, false},
+		"transient errors": {func(n *flashNode) { n.failures, n.passing = flashTries-1, true }, true},
 	} {
 		n, empty := newFlashNode(t, 1), newFlashNode(t, 2, 1)
 		n.restore(slab.KindSet, 1, "a", longValue, 0)
 		n.spill(1)
 		c.damage(n)
+		began := time.Now()
 		if _, copied := n.fullCopy(func() {})["a"]; copied != c.copied {
 			t.Errorf("%s: copied is %v", name, copied)
 		}
+		if took := time.Since(began); n.passing != (took >= (flashTries-1)*flashRetryPause) {
+			t.Errorf("%s: the copy took %v", name, took)
+		}
 		if got := n.compareWith(empty, frameChecksum, false); (got.Different == 1) != c.copied {
 			t.Errorf("%s: with a replica that lacks the item: %+v", name, got)
+		}
+	}
+}
+
+func TestOmissionEnds(t *testing.T) {
+	for name, end := range map[string]func(n *flashNode){
+		"copied":  func(n *flashNode) { n.fullCopy(func() {}) },
+		"expired": func(n *flashNode) { n.uncopied[slotOfA].Load().expires = time.Now().Add(-time.Second) },
+	} {
+		n, empty := newFlashNode(t, 1), newFlashNode(t, 2, 1)
+		n.restore(slab.KindSet, 1, "a", longValue, 0)
+		n.spill(1)
+		n.failures = 1
+		n.fullCopy(func() {})
+		end(n)
+		if got := n.compareWith(empty, frameChecksum, false); got.Different != 1 {
+			t.Errorf("%s: with a replica that lacks the item: %+v", name, got)
+		}
+	}
+}
+
+// After a failover, an owner of 1.0.0-rc1 must see that a replica has later changes of the previous owner.
+func TestOldOwnerSeesReplicaAhead(t *testing.T) {
+	n, slots := newFlashNode(t, 2, 1), onlySlotOfA()
+	n.restore(slab.KindSet, 5, "a", longValue, 0)
+	n.last[slotOfA].Store(5)
+	for _, c := range []struct{ announced, want uint64 }{{5, seqChanged}, {4, 5}, {6, seqChanged}} {
+		n.applyPositions(n.state.Epoch, binary.LittleEndian.AppendUint64(appendSet(nil, slots), c.announced))
+		reply := play(n.Replicator, frame(frameMemorySum, appendSet(make([]byte, 8), slots)), 1<<20)
+		if got := binary.LittleEndian.Uint64([]byte(reply[8:])); got != c.want {
+			t.Errorf("with the owner at %d, the replica reports %d, want %d", c.announced, got, c.want)
 		}
 	}
 }

@@ -143,9 +143,9 @@ type Replicator struct {
 	deposed      atomic.Int64
 	suspectSlots chan slotSet // slots that anti-entropy should compare soon
 
-	// uncopied holds, for each slot, the stamp of the last item that a full copy omitted because flash did not return its
-	// value. While that item exists, another copy would not make the replica equal.
-	uncopied [route.Slots]atomic.Uint64
+	// uncopied holds, for each slot, the last item that a full copy omitted. While that item is on flash, another copy
+	// would probably not make the replica equal.
+	uncopied [route.Slots]atomic.Pointer[omission]
 }
 
 // New returns a Replicator. It is idle until Follow is called.

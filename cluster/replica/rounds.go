@@ -26,6 +26,7 @@ type receiverState struct {
 	copiedUpTo [route.Slots]uint64        // changes up to this sequence are covered by the running copy, or concern items that were deleted
 	minEpoch   [route.Slots]uint64        // first epoch of the owner that began the round; older changes are rejected
 	copyNumber [route.Slots]uint64        // the value of `copies` after the slot's last full copy began
+	aheadAt    [route.Slots]atomic.Uint64 // this node's sequence when the owner last announced a lower one; otherwise 0
 	copies     atomic.Uint64              // full copies begun
 	backlog    backlog
 

@@ -106,6 +106,10 @@ func (r *Replicator) applyPositions(epoch uint64, b []byte) {
 	for slot := range uint16(route.Slots) {
 		if !slots.has(slot) || epoch < r.minEpoch[slot] || r.followsGap(slot, epoch) {
 			list[slot] = 0
+		} else if last := r.last[slot].Load(); last > list[slot] {
+			r.aheadAt[slot].Store(last)
+		} else {
+			r.aheadAt[slot].Store(0)
 		}
 	}
 	r.env.Store.RestoreSequences(list, 0) // this node may become the slots' next owner
