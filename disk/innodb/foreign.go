@@ -215,7 +215,7 @@ func (t *Transaction) scanMatching(r *openTable, columns []int, values [][]byte,
 	}
 	key := columnsOf(values, order)
 	s := &disk.Scan{Index: index, Low: key, High: key}
-	if lock == disk.LockShared && !r.indexes[index].clustered {
+	if lock == disk.LockShared { // the caller needs to know only that a row exists
 		s.Columns = make([]bool, len(r.table.Columns))
 	}
 	return t.Scan(r, s, lock)
