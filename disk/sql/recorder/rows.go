@@ -14,6 +14,7 @@ type stream struct {
 	cascades binlog.Cache // only in a replicated log
 	streamState
 	mapped  []*planner.Source // the tables for which the statement has logged a table map
+	ids     []uint64          // the IDs in those maps; the log may give a table a new ID at any time
 	patch   []byte
 	dialect binlog.Dialect
 }
@@ -104,7 +105,7 @@ func (r *Recorder) addRow(s *stream, source *planner.Source, before, after [][]b
 		if err := s.closeRows(0); err != nil {
 			return err
 		}
-		s.streamState = streamState{source: source, start: s.cache.Len(), header: r.header(), flags: flags, id: r.server.Log.TableID(source.Table)}
+		s.streamState = streamState{source: source, start: s.cache.Len(), header: r.header(), flags: flags, id: s.ids[slices.Index(s.mapped, source)]}
 		s.header.Type = kind
 		r.scratch = s.dialect.AppendRowsHeader(images, s.header, s.id, flags, len(s.dialect.Columns(source.Table)))
 		if err := s.cache.Append(r.scratch[len(images):]); err != nil {
@@ -155,7 +156,7 @@ func (r *Recorder) mapTables(s *stream, source *planner.Source) error {
 	if err := s.closeRows(binlog.RowsStatementEnd); err != nil {
 		return err
 	}
-	if len(s.mapped) == 0 {
+	if s.ids = s.ids[:len(s.mapped)]; len(s.mapped) == 0 {
 		for _, t := range r.footprint.tables {
 			if t.changes != 0 && t.kind == Permanent && r.rowStream(t.source) == s && r.server.Filter.Admits(t.source.Schema) {
 				s.mapped = append(s.mapped, t.source)
@@ -169,8 +170,11 @@ func (r *Recorder) mapTables(s *stream, source *planner.Source) error {
 	if r.server.Log.IsNewer() {
 		s.dialect = binlog.Dialect{Newer: true, Shared: r.server.Replicated, FullMetadata: r.server.Variables.Number("binlog_row_metadata") != 0}
 	}
-	for _, t := range s.mapped {
-		r.scratch = s.dialect.AppendTableMap(r.scratch, r.header(), r.server.Log.TableID(t.Table), t.Table)
+	for i, t := range s.mapped {
+		if i == len(s.ids) {
+			s.ids = append(s.ids, r.server.Log.TableID(t.Table))
+		}
+		r.scratch = s.dialect.AppendTableMap(r.scratch, r.header(), s.ids[i], t.Table)
 		if r.pending.zone == "" && s.dialect.NeedsZone(t.Table) {
 			r.pending.zone = r.variables.Text("time_zone")
 		}

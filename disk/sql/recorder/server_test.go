@@ -162,6 +162,12 @@ func (s *server) replay(t testing.TB) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	return s.replayInto(t, other)
+}
+
+// replayInto is like replay, but uses a server that has no database `test`.
+func (s *server) replayInto(t testing.TB, other *sql.Server) (string, error) {
+	t.Helper()
 	replayer, err := other.NewReplayer(sql.ReplayOptions{Settings: other.ReplaySettings(), HadRows: func(string) bool { return false },
 		Inexact: func(reason string) error { return errors.New(reason) }, OrderDependent: func([]byte) {}})
 	if err != nil {
@@ -176,7 +182,8 @@ func (s *server) replay(t testing.TB) (string, error) {
 	if err == nil && replayer.InGroup() {
 		err = errors.New("the log ends within a group")
 	}
-	return content(t, other), errors.Join(err, replayer.Close())
+	err = errors.Join(err, replayer.Close()) // commits the last groups
+	return content(t, other), err
 }
 
 // content returns the databases, and the tables of the database `test` with their columns and rows.
