@@ -125,24 +125,18 @@ func (a *assignment) exec(r *frame) flow {
 		r.values[a.local.slot] = values.Value{}
 		return flowNext
 	}
-	do := func() error {
-		x, t, err := a.value.evalIn(r, a.isRow)
-		if err == nil {
-			err = a.assign(r.host, r.values, &x, t)
-		} else if a.local != nil && !a.isRow {
-			r.values[a.local.slot] = values.Value{} // a handler sees the variable as NULL
-		}
-		return err
-	}
 	if a.local != nil && !a.isRow {
-		err := a.value.atomically(r, func() error { return r.withStrictMode(do) })
+		err := a.value.storeAtomically(r, a.local, false)
 		if err != nil && r.host.Session().Personality.RejectsInvalidValues() {
 			r.values[a.local.slot] = values.Value{}
 		}
 		return r.finishStep(err)
 	}
 	wasNull := a.isRow && r.values[a.local.slot].IsNull()
-	err := do()
+	x, t, err := a.value.evalIn(r, a.isRow)
+	if err == nil {
+		err = a.assign(r.host, r.values, &x, t)
+	}
 	if a.local == nil {
 		r.host.Session().RowCount = 0 // SET counts as a statement that changed no rows
 	} else if err == nil {

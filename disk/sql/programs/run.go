@@ -138,12 +138,25 @@ func (v *expression) eval(r *frame) (values.Value, *values.Type, error) {
 	return x, v.compiled.Type(), ctx.Err
 }
 
-// atomically runs a step that evaluates the expression and can fail afterwards.
-func (v *expression) atomically(r *frame, do func() error) error {
-	if v.compiled != nil { // it calls no stored function
-		return do()
+// storeAtomically stores the expression's value in a local variable, in strict mode if the session is. A failure undoes
+// the writes of stored functions. The parameter `strict` is that of evalIn.
+func (v *expression) storeAtomically(r *frame, to *variable, strict bool) error {
+	if v.compiled != nil { // it calls no stored function, and needs no closure on the heap
+		return v.store(r, to, strict)
 	}
-	return r.host.Atomically(v.tree, nil, r.locals(v.scope), do)
+	return r.host.Atomically(v.tree, nil, r.locals(v.scope), func() error { return v.store(r, to, strict) })
+}
+
+func (v *expression) store(r *frame, to *variable, strict bool) error {
+	return r.withStrictMode(func() error {
+		x, t, err := v.evalIn(r, strict)
+		if err != nil {
+			r.values[to.slot] = values.Value{} // a handler sees the variable as NULL
+			return err
+		}
+		r.values[to.slot], err = to.convert(r.host.Session(), &x, t)
+		return err
+	})
 }
 
 // evalIn is eval, or evalStrictly if `strict` is set.
@@ -175,15 +188,7 @@ func (d *initializer) exec(r *frame) flow {
 	if d.value == nil {
 		return flowNext
 	}
-	return r.finishStep(d.value.atomically(r, func() error {
-		return r.withStrictMode(func() error {
-			x, t, err := d.value.evalIn(r, true)
-			if err == nil {
-				r.values[v.slot], err = v.convert(r.host.Session(), &x, t)
-			}
-			return err
-		})
-	}))
+	return r.finishStep(d.value.storeAtomically(r, v, true))
 }
 
 func (b *block) exec(r *frame) (out flow) {
