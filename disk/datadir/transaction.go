@@ -276,6 +276,13 @@ func (t *transaction) SetLockWait(d time.Duration) {
 	t.parts[0].(*innodb.Transaction).Options.LockWait = d
 }
 
+// MarkAsApplier calls innodb.Transaction.MarkAsApplier, if Dir.Begin has returned the transaction.
+func MarkAsApplier(begun disk.Transaction) {
+	if t, ok := begun.(*transaction); ok {
+		t.parts[0].(*innodb.Transaction).MarkAsApplier()
+	}
+}
+
 // CheckForeignKeys turns foreign key checks on or off.
 func (t *transaction) CheckForeignKeys(check bool) {
 	for _, p := range t.parts {

@@ -39,7 +39,7 @@ func compressedFlags(t *disk.Table) uint32 {
 // IsCompressed reports whether the table has compressed pages.
 func (r *openTable) IsCompressed() bool { return r.space.Compressed > 0 }
 
-// recordLimits returns two record sizes: the target size, above which values move off-page, and the hard limit.
+// recordLimits returns two record sizes: the target size, above which values move off-page, and MySQL's limit.
 func (x *index) recordLimits(s *tablespace.Space) (goal, most int) {
 	if !x.compact {
 		return recordGoal, redundantRecordMax
@@ -49,6 +49,14 @@ func (x *index) recordLimits(s *tablespace.Space) (goal, most int) {
 	}
 	most = page.PackedRecordMax(s.Compressed, len(x.fields))
 	return min(most, recordGoal), min(most, recordMax)
+}
+
+// rc1RecordLimit returns rc1RecordMax, or less for small compressed pages.
+func (x *index) rc1RecordLimit(s *tablespace.Space) int {
+	if s.Compressed == 0 {
+		return rc1RecordMax
+	}
+	return min(page.PackedRecordMax(s.Compressed, len(x.fields)), rc1RecordMax)
 }
 
 // checkPackedKey returns an error unless two node pointers with a record's key fit a compressed page.

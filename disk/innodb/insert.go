@@ -12,6 +12,10 @@ import (
 // The maximum record sizes are MySQL's: less than half of the free space of an empty page.
 const recordMax, redundantRecordMax = 8125, 8122
 
+// rc1RecordMax is the limit of releases up to 1.0.0-rc1, which did not count the second length byte that a short value
+// gains when it moves off-page. The pages accept such records; checkRow decides who may write them.
+const rc1RecordMax = 8126
+
 // recordGoal is the target size of a record. Values are moved off-page, if possible, until the record fits in this size.
 const recordGoal = redundantRecordMax
 
@@ -37,17 +41,17 @@ func (x *index) chooseOffPage(r *openTable, values [][]byte) (apart []bool, err 
 // chooseMoreOffPage is like chooseOffPage, but some values may already be off-page references. The slice `apart` marks
 // those values, and may be nil.
 func (x *index) chooseMoreOffPage(r *openTable, values [][]byte, apart []bool) (_ []bool, err error) {
-	total := x.recordSize(values)
+	total, uncounted := x.recordSize(values), 0 // see rc1RecordMax
 	for i := range apart {
 		if apart[i] && x.compact && len(values[i]) <= 0x7f { // the length of a reference takes two bytes
-			total++
+			total, uncounted = total+1, uncounted+1
 		}
 	}
 	keep := keptPrefix(r.space)
 	if err = x.checkPackedKey(r, values); err != nil {
 		return nil, err
 	}
-	goal, most := x.recordLimits(r.space)
+	goal, _ := x.recordLimits(r.space)
 	for total > goal {
 		longest := -1
 		for i := x.keyFieldCount; i < len(values); i++ {
@@ -55,14 +59,11 @@ func (x *index) chooseMoreOffPage(r *openTable, values [][]byte, apart []bool) (
 				longest = i
 			}
 		}
-		if longest < 0 && total <= most {
+		if longest < 0 && total-uncounted <= x.rc1RecordLimit(r.space) {
 			break
 		}
-		if longest < 0 && !x.compact {
-			return nil, fmt.Errorf("%s: %w", r.table, ErrRedundantRowTooLong)
-		}
 		if longest < 0 {
-			return nil, fmt.Errorf("%s: %w", r.table, disk.ErrRowTooLong)
+			return nil, x.rowTooLongError(r)
 		}
 		if apart == nil {
 			apart = make([]bool, len(values))
@@ -70,10 +71,17 @@ func (x *index) chooseMoreOffPage(r *openTable, values [][]byte, apart []bool) (
 		apart[longest] = true
 		total -= len(values[longest]) - keep - page.ReferenceLen
 		if x.compact && len(values[longest]) <= 0x7f { // its length took one byte
-			total++
+			total, uncounted = total+1, uncounted+1
 		}
 	}
 	return apart, nil
+}
+
+func (x *index) rowTooLongError(r *openTable) error {
+	if !x.compact {
+		return fmt.Errorf("%s: %w", r.table, ErrRedundantRowTooLong)
+	}
+	return fmt.Errorf("%s: %w", r.table, disk.ErrRowTooLong)
 }
 
 // keptPrefix returns how many bytes of an off-page value stay in the record.

@@ -119,7 +119,7 @@ func (ts *tableState) hasNoRecords(unlock, lock func()) bool {
 func (d *Load) Add(values [][]byte) error {
 	ts, x := d.state, d.state.clustered
 	row := rowImage{values: values, trx: notInserted}
-	if err := ts.checkRow(nil, values); err != nil {
+	if err := ts.checkRow(nil, values, d.t.isApplier); err != nil {
 		return err
 	}
 	if err := d.t.checkReferences(ts, nil, values); err != nil {

@@ -161,7 +161,7 @@ func (w *changeWorker) apply(c *disk.RowChange) (err error) {
 	}
 	spare := mvcc.SpareChain()
 	now := &rowImage{values: spare.Clone(c.After)}
-	if err = ts.checkRow(c.Before, now.values); err != nil {
+	if err = ts.checkRow(c.Before, now.values, true); err != nil {
 		return err
 	}
 	if old == nil {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
@@ -36,8 +37,13 @@ func (s *rowScratch) fill(fields *[][]byte, o *indexState, values [][]byte) [][]
 	return o.fillFields(resized(fields, len(o.fields)), o.state.table, &row, &s.padding)
 }
 
-// checkRow returns an error if a row cannot be stored. `old` is the version that it replaces, or nil.
-func (ts *tableState) checkRow(old, now [][]byte) error {
+// MarkAsApplier declares that the transaction repeats changes that a server has already committed. That server may run
+// release 1.0.0-rc1, so the transaction refuses no change that this release accepted.
+func (t *Transaction) MarkAsApplier() { t.isApplier = true }
+
+// checkRow returns an error if a row cannot be stored. `old` is the version that it replaces, or nil. A row may exceed
+// MySQL's limit, up to rc1RecordMax, if an applier or ALTER TABLE copies it, or if its old version exceeds that limit.
+func (ts *tableState) checkRow(old, now [][]byte, isApplier bool) error {
 	for i := range ts.table.Columns {
 		if now[i] == nil && !ts.table.Columns[i].Nullable() {
 			return fmt.Errorf("%s: column %s cannot be NULL", ts.table, ts.table.Columns[i].Name)
@@ -48,7 +54,14 @@ func (ts *tableState) checkRow(old, now [][]byte) error {
 	}
 	s := rowScratches.Get().(*rowScratch)
 	defer s.release()
-	_, err := ts.clustered.chooseOffPage(ts.openTable, s.fill(&s.now, ts.indexStates[0], now))
+	fields := s.fill(&s.now, ts.indexStates[0], now)
+	err := ts.clustered.checkPackedKey(ts.openTable, fields)
+	if ts.exceedsRecordLimit(fields) {
+		if !isApplier && !disk.IsAlterCopy(ts.table.Name) && (old == nil || !ts.exceedsRecordLimit(s.fill(&s.old, ts.indexStates[0], old))) {
+			return ts.clustered.rowTooLongError(ts.openTable)
+		}
+		_, err = ts.clustered.chooseOffPage(ts.openTable, fields)
+	}
 	if ts.space.Compressed == 0 { // every key fits in an uncompressed page
 		return err
 	}
@@ -58,6 +71,22 @@ func (ts *tableState) checkRow(old, now [][]byte) error {
 		}
 	}
 	return err
+}
+
+// exceedsRecordLimit reports whether a clustered record exceeds MySQL's limit even with all possible values off-page.
+func (ts *tableState) exceedsRecordLimit(fields [][]byte) bool {
+	x, keep := ts.clustered, keptPrefix(ts.space)
+	_, most := x.recordLimits(ts.space)
+	size := x.recordSize(fields)
+	for i := 0; i < len(fields) && size > most; i++ {
+		if !x.mayStoreOffPage(i, fields[i], keep) {
+			continue
+		}
+		if size -= len(fields[i]) - keep - page.ReferenceLen; x.compact && len(fields[i]) <= 0x7f { // its length took one byte
+			size++
+		}
+	}
+	return size > most
 }
 
 // An undoRisk says which changes of a table can have an undo record that does not fit in a page. For most tables none can.
@@ -103,10 +132,10 @@ func (x *index) storedBytesMax() int { return recordMax + len(x.fields) }
 // checkUndoSize examines an update or, if `now` is nil, a delete. The size of its undo record depends on which values
 // happen to be stored off-page. If the record may be too long, the caller must spill right after the change, which gives
 // the exact answer. A transaction that cannot spill gets an error instead. That error depends only on the values, so all
-// replicas agree on it.
+// replicas agree on it. An applier is not examined, because most commits write no undo record.
 func (t *Transaction) checkUndoSize(ts *tableState, old, now [][]byte) (mustSpill bool, err error) {
 	switch {
-	case !ts.undoRisk.onChange:
+	case !ts.undoRisk.onChange || t.isApplier:
 		return false, nil
 	case ts.undoBytesMax(old, now) <= undo.ValuesMax:
 		return ts.undoRisk.onInsert && now != nil && t.maySpill(ts.table) && ts.changesPrimaryKey(old, now), nil

@@ -16,7 +16,7 @@ func TestRowChecksDoNotAllocate(t *testing.T) {
 	old, now := rowOf(1, 'a', times(40, 10)...), rowOf(1, 'b', times(40, 10)...)
 	if n := testing.AllocsPerRun(10, func() {
 		_, err := x.checkUndoSize(ts, old, now)
-		x.must(errors.Join(err, ts.checkRow(old, now)))
+		x.must(errors.Join(err, ts.checkRow(old, now, false)))
 	}); n != 0 {
 		t.Errorf("%v allocations", n)
 	}

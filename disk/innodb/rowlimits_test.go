@@ -2,6 +2,7 @@ package innodb
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -21,6 +22,7 @@ type shape struct {
 	column        disk.Column
 	columns, keys int // the first columns have a key each
 	keyBytes      int
+	name          string // optional
 }
 
 var (
@@ -31,7 +33,7 @@ var (
 // create creates a table and makes it the rig's table.
 func (g *rig) create(s shape) error {
 	table := *g.r.Table()
-	table.Name += "x"
+	table.Name = cmp.Or(s.name, table.Name+"x")
 	table.Path, table.RowFormat, table.KeyBlockSize = "d/"+table.Name, s.format, s.blockKB
 	table.Columns, table.Indexes = slices.Clone(table.Columns[:1]), slices.Clone(table.Indexes[:1])
 	for i := 1; i <= s.columns; i++ {
@@ -137,7 +139,13 @@ func TestComputedRecordSizeIsWrittenSize(t *testing.T) {
 				t.Fatalf("format %v: computed %d bytes, written %d", s.format, have, want)
 			}
 			apart, err := x.chooseOffPage(ts.openTable, fields)
-			if checked, least := ts.checkRow(nil, row), written(fields, movable); (err != nil) != (least > most) || (checked != nil) != (least > most) {
+			checked, least, uncounted := ts.checkRow(nil, row, false), written(fields, movable), 0
+			for i, value := range fields {
+				if movable[i] && len(value) <= 0x7f {
+					uncounted++
+				}
+			}
+			if (err != nil) != (least-uncounted > x.rc1RecordLimit(ts.space)) || (checked != nil) != (least > most) {
 				t.Fatalf("format %v: at least %d bytes: %v, %v", s.format, least, err, checked)
 			}
 			if err != nil || apart == nil {
@@ -174,6 +182,83 @@ func TestLongestRecord(t *testing.T) {
 			t.Errorf("format %v: got %v", c.format, err)
 		}
 		x.commit()
+	}
+}
+
+// Release 1.0.0-rc1 stored these rows. They can be replicated, copied and updated, but a client cannot add more of them.
+func TestOversizedRowsOfRC1(t *testing.T) {
+	varchar := disk.Column{Type: disk.TypeVarChar, Length: 255, Collation: 8}
+	for _, c := range []struct {
+		shape
+		lengths []int
+	}{
+		{shape{format: disk.RowFormatDynamic, column: blobColumn}, times(375, 50)},
+		{shape{format: disk.RowFormatCompressed, blockKB: 2, column: blobColumn}, times(79, 50)},
+		{shape{format: disk.RowFormatRedundant, column: varchar}, append(times(31, 255), 126)},
+		{shape{format: disk.RowFormatCompact, column: varchar}, append(times(31, 255), 167)},
+	} {
+		g := newRig(t)
+		g.e.store.stopBackground() // checkFiles needs pages that do not change
+		c.columns = len(c.lengths)
+		g.require(g.create(c.shape))
+		long := func(id int) [][]byte { return rowOf(id, 'a', c.lengths...) }
+		expectRows := func(rows ...[][]byte) {
+			for i, row := range rows {
+				g.expectRow(1+i, row)
+			}
+			g.require(checkFiles(g.e, g.r.Table()))
+		}
+		applier := g.begin(disk.RepeatableRead)
+		applier.MarkAsApplier()
+		applier.must(errors.Join(applier.Insert(g.r, long(3)), applier.Insert(g.r, long(1))))
+		applier.must(applier.ApplyBatch(&disk.ChangeBatch{Changes: []disk.RowChange{{Table: g.r, After: long(2)}}}))
+		applier.commit()
+
+		x, short, changed := g.begin(disk.RepeatableRead), rowOf(4, 'a', times(c.columns, 1)...), long(2)
+		changed[1][0] = 'b'
+		x.must(errors.Join(x.set(2, changed), x.Insert(g.r, short)))
+		for _, err := range []error{x.Insert(g.r, long(5)), x.set(4, long(4)), x.set(1, rowOf(1, 'a', times(c.columns, 255)...))} {
+			if !errors.Is(err, disk.ErrRowTooLong) {
+				t.Errorf("format %v: got %v", c.format, err)
+			}
+		}
+		x.commit()
+		expectRows(long(1), changed, long(3), short)
+
+		c.name = disk.AlterCopyPrefix + "1_2"
+		g.require(g.create(c.shape))
+		x = g.begin(disk.RepeatableRead)
+		x.must(x.Insert(g.r, long(1)))
+		load, err := x.BeginLoad(g.r, false)
+		x.must(err)
+		x.must(errors.Join(load.Add(long(2)), load.Add(long(3))))
+		_, err = load.Finish()
+		x.must(err)
+		x.commit()
+		load.Close()
+		expectRows(long(1), long(2), long(3))
+	}
+}
+
+// Release 1.0.0-rc1 committed these changes, which need no undo record.
+func TestApplierSkipsUndoSizeCheck(t *testing.T) {
+	const columns = 22
+	for _, inMemory := range []bool{false, true} {
+		g := newRig(t)
+		g.require(g.create(shape{format: disk.RowFormatDynamic, column: blobColumn, columns: columns, keys: columns, keyBytes: 767}))
+		g.e.store.keepsChangesInMemory.Store(inMemory)
+		g.commitRows(rowOf(1, 'a', times(columns, 800)...), rowOf(2, 'a', times(columns, 800)...))
+		x, changed := g.begin(disk.RepeatableRead), rowOf(2, 'b', times(columns, 800)...)
+		if err := x.set(1, nil); !errors.Is(err, ErrUndoTooLong) {
+			t.Errorf("a client got %v", err)
+		}
+		x.must(x.Rollback())
+		x = g.begin(disk.RepeatableRead)
+		x.MarkAsApplier()
+		x.must(errors.Join(x.set(1, nil), x.set(2, changed)))
+		x.commit()
+		g.expectRow(1, nil)
+		g.expectRow(2, changed)
 	}
 }
 

@@ -69,8 +69,8 @@ func (m *mtr) splitPageAt(t *btree, path []uint32, records []page.Record, at, fi
 }
 
 // splitAround fills two leaves with the records before and after the new one, and returns the key of the new one. That
-// is necessary only for a record of more than half a page, which releases up to 1.0.0-rc1 could store, and which a
-// rollback restores as it was.
+// is necessary only for a record of more than half a page, which releases up to 1.0.0-rc1 could store; see
+// rc1RecordMax.
 func (t *btree) splitAround(left, right []byte, records []page.Record, at int) ([][]byte, error) {
 	if page.Level(left) > 0 || at == 0 || at == len(records)-1 || !page.Rebuild(right, records[at:at+1]) {
 		return nil, ErrCorruptIndex

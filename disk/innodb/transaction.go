@@ -24,6 +24,7 @@ type Transaction struct {
 // A transactionState is the part of a Transaction that Renew clears.
 type transactionState struct {
 	skipForeignKeys bool          // foreign_key_checks is off
+	isApplier       bool          // see MarkAsApplier
 	cascadeDepth    int           // nesting of the current cascade
 	cascadedTo      []*tableState // the tables that the current statement's cascades have changed
 	cascades        cascadeReport
@@ -132,7 +133,7 @@ func (t *Transaction) Insert(opened disk.OpenTable, values [][]byte) error {
 	}
 	spare := mvcc.SpareChain()
 	row := &rowImage{values: spare.Clone(values)}
-	if err = ts.checkRow(nil, row.values); err != nil {
+	if err = ts.checkRow(nil, row.values, t.isApplier); err != nil {
 		return err
 	}
 	at := t.Savepoint()
@@ -150,7 +151,7 @@ func (t *Transaction) Insert(opened disk.OpenTable, values [][]byte) error {
 		if err == nil {
 			err = t.indexWords(ts, at)
 		}
-		err = t.finishChange(ts, at, ts.undoRisk.onInsert && t.maySpill(ts.table), err)
+		err = t.finishChange(ts, at, ts.undoRisk.onInsert && !t.isApplier && t.maySpill(ts.table), err)
 	}
 	return err
 }
@@ -202,7 +203,7 @@ func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]by
 	}
 	spare := mvcc.SpareChain()
 	now := &rowImage{values: spare.Clone(values)}
-	if err = ts.checkRow(row.Values, now.values); err != nil {
+	if err = ts.checkRow(row.Values, now.values, t.isApplier); err != nil {
 		return err
 	}
 	mustSpill, err := t.checkUndoSize(ts, row.Values, now.values)

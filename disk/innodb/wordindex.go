@@ -196,7 +196,7 @@ func (t *Transaction) setEntry(hidden *tableState, word, id []byte, exists bool)
 	key := mvcc.Clone([][]byte{wordColumn: word, rowIDColumn: id})
 	var now [][]byte
 	if exists {
-		now, err = key, hidden.checkRow(nil, key)
+		now, err = key, hidden.checkRow(nil, key, t.isApplier)
 	}
 	if err == nil {
 		(&btree{index: hidden.clustered, space: hidden.space}).prefetchSeek(key)

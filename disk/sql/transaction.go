@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/results"
@@ -23,10 +24,14 @@ func (s txnHost) BeginOnDisk(o disk.TransactionOptions) (disk.Transaction, error
 	o.Killed, o.Previous = s.session.killed, s.withdrawTransaction(o.Previous)
 	o.Client, o.Cascades, o.Started = s, s, s.session.stmt.startTime
 	t, err := s.session.server.tables.Dir.Begin(o)
-	if err == nil {
-		s.session.publishTransaction(t)
+	if err != nil {
+		return nil, err
 	}
-	return t, err
+	if s.session.client.replicator != nil {
+		datadir.MarkAsApplier(t)
+	}
+	s.session.publishTransaction(t)
+	return t, nil
 }
 
 // CheckCommit waits for the end of a global read lock, and refuses changes that were made before read_only was set.
