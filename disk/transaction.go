@@ -180,6 +180,12 @@ type Rereader interface {
 	Reread(r OpenTable, row *Row) (*Row, error)
 }
 
+// A CascadeCounter is an OpenTable whose rows a foreign key can update or delete.
+type CascadeCounter interface {
+	// CountCascades returns a number that grows whenever that happens.
+	CountCascades() uint64
+}
+
 // A CascadedChange is a row that a foreign key has updated or deleted. Its values are in FormIndex.
 type CascadedChange struct {
 	Table         *Table

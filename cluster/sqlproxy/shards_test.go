@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/results"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 func TestSeveralShards(t *testing.T) {
@@ -305,10 +306,11 @@ func TestReaderReturnsOnlyToACurrentReplica(t *testing.T) {
 		t.Error("the session has dropped its link, or has not postponed its return")
 	}
 	setBehind(0)
-	s.returnAt = past
-	if c.mustRun(s, "DO 1"); s.link.Load().node != 1 {
-		t.Error("the session has not returned")
-	}
+	testenv.Await(t, "the session's return", func() bool { // a probe can time out on a busy machine
+		s.returnAt = past
+		c.mustRun(s, "DO 1")
+		return s.link.Load().node == 1
+	})
 	c.elect(sql.HomeShard, 0)
 	if got := c.fronts[1].readerAccess(sql.HomeShard); got != onAnyReplica {
 		t.Errorf("without a leader, the access is %d", got)

@@ -83,7 +83,7 @@ func Append(dst []byte, t *disk.Table) ([]byte, error) {
 		return dst[:start], fmt.Errorf("%s cannot be stored: %w", t, err)
 	}
 	for i := range t.Columns {
-		if c := &t.Columns[i]; len(stored.Columns[i].Values) != len(c.Values) {
+		if c := &t.Columns[i]; (c.Type == disk.TypeEnum || c.Type == disk.TypeSet) && len(stored.Columns[i].Values) != len(c.Values) {
 			return dst[:start], fmt.Errorf("the members of column %s cannot be stored: one begins with a zero byte, or they use every separator", c.Name)
 		}
 	}

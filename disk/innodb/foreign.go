@@ -340,6 +340,9 @@ func (e *Engine) checkNoNewChild(followed *foreignKeyMap, parent string) error {
 	return nil
 }
 
+// CountCascades implements disk.CascadeCounter.
+func (r *openTable) CountCascades() uint64 { return r.engine.stateOf(r).cascades.Load() }
+
 // modifiesChildren reports whether a referential action changes child rows.
 func modifiesChildren(action string) bool { return action == "CASCADE" || action == "SET NULL" }
 
@@ -364,8 +367,10 @@ func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action
 	if err != nil {
 		return err
 	}
-	if ts := t.engine.stateOf(child); len(found) > 0 && !slices.Contains(t.cascadedTo, ts) {
-		t.cascadedTo = append(t.cascadedTo, ts)
+	if ts := t.engine.stateOf(child); len(found) > 0 {
+		if ts.cascades.Add(1); !slices.Contains(t.cascadedTo, ts) {
+			t.cascadedTo = append(t.cascadedTo, ts)
+		}
 	}
 	for i := 0; i < len(found) && err == nil; i++ {
 		var row *disk.Row

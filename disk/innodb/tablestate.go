@@ -24,6 +24,7 @@ type tableState struct {
 	indexedFields  []indexedField // the clustered index's fields for the columns that are in any index
 	hasCollatedKey bool           // values with different bytes can compare equal in some indexed column
 	undoRisk       undoRisk
+	cascades       atomic.Uint64 // see CountCascades
 	dropped        bool          // its rows are gone; guarded by store.writing
 	evicted        atomic.Bool   // the engine has dropped this state, so a foreign key lookup must get a new one
 	hasCounter     atomic.Bool   // the counter is initialized; updates read this field instead of the counter's cache line

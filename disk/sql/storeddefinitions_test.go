@@ -12,6 +12,7 @@ func TestDefinitionsThatCannotBeStored(t *testing.T) {
 	g.run("INSERT INTO t VALUES ('x', 'q')", "")
 	g.run(`ALTER TABLE t MODIFY a ENUM('x', 'y', '\0')`, "the members of column a cannot be stored: one begins with a zero byte, or they use every separator")
 	g.run("SELECT b FROM t", "q")
+	g.run("CREATE TABLE u SELECT MAX((SELECT a FROM t LIMIT 1)) m FROM t", "") // a string column that has inherited members
 	g.run("CREATE PROCEDURE p(a INT"+strings.Repeat(" ", 1<<16)+", b INT) DO 1", "Routine body for 'p' is too long")
 	g.run(`CREATE DEFINER = 'a\nb'@'h' VIEW v AS SELECT 1`, "Definer is not fully qualified")
 }

@@ -5,7 +5,6 @@ import (
 	"hash/maphash"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/binlog"
@@ -24,8 +23,7 @@ type search struct {
 	lookups     map[uint64]int64    // lookup counts, by the hash of a non-unique key
 	present     binlog.Bitmap       // the columns from which the keys of the map `wanted` were built
 	wanted      map[string]*matches // by encoded before image; nil until the table is scanned
-	// Set with `wanted`: a foreign key action can change the table's rows, and such an action can start in the table itself.
-	followsParent, isOwnParent bool
+	cascades    uint64              // the result of countCascades at that scan
 }
 
 // The type `matches` holds the rows that equal a before image. They are interchangeable.
@@ -39,6 +37,9 @@ type matches struct {
 // slice `images`.
 // The result is nil if no row matches.
 func (w *rowWriter) findRow(events []rowEvent, images []byte) (*disk.Row, error) {
+	if w.wanted != nil && w.cascades != w.countCascades() { // the log has no events for those changes
+		w.search = search{}
+	}
 	present := events[0].Before
 	index, unique := w.chooseIndex(present)
 	if unique {
@@ -89,6 +90,13 @@ func (w *rowWriter) countLookup() int64 {
 	key := h.Sum64()
 	w.lookups[key]++
 	return w.lookups[key] - 1
+}
+
+func (w *rowWriter) countCascades() uint64 {
+	if c, ok := w.source.Rows.(disk.CascadeCounter); ok {
+		return c.CountCascades()
+	}
+	return 0
 }
 
 func (w *rowWriter) estimateRows() int64 {
@@ -198,10 +206,7 @@ func (w *rowWriter) encode(buffer *[]byte, row [][]byte, present binlog.Bitmap) 
 // collectWanted hashes the statement's remaining before images for the table, starting at the slice `images`, and scans
 // the table for them.
 func (w *rowWriter) collectWanted(events []rowEvent, images []byte) error {
-	if err := w.findParents(); err != nil {
-		return err
-	}
-	w.wanted, w.present = map[string]*matches{}, events[0].Before
+	w.wanted, w.present, w.cascades = map[string]*matches{}, events[0].Before, w.countCascades()
 	for i := range events {
 		e, rest := &events[i], events[i].Images
 		if e.table != w.mapped || e.Type == binlog.WriteRowsEvent || !bytes.Equal(e.Before, w.present) {
@@ -260,35 +265,5 @@ func (w *rowWriter) noteWritten(row [][]byte) {
 	}
 	if m := w.wanted[string(w.encode(&w.other, row, w.present))]; m != nil {
 		m.written = true
-	}
-}
-
-// findParents notes whether foreign key actions can change the current table.
-func (w *rowWriter) findParents() error {
-	d, ok := w.source.Rows.(disk.Describer)
-	if !ok || !w.table.Transactional() || len(w.table.Indexes) == 0 {
-		return nil
-	}
-	details, err := d.Details()
-	if err != nil {
-		return err
-	}
-	acts := func(action string) bool { return action == "CASCADE" || action == "SET NULL" }
-	for _, k := range details.ForeignKeys {
-		if acts(k.OnDelete) || acts(k.OnUpdate) {
-			w.followsParent = true
-			w.isOwnParent = w.isOwnParent || strings.EqualFold(k.Table, w.table.Name)
-		}
-	}
-	return nil
-}
-
-// forgetChildren discards the scans that an update or delete in the current table may have outdated. The log has no
-// events for the changes that the engine cascades.
-func (w *rowWriter) forgetChildren() {
-	for i := range w.targets {
-		if t := &w.targets[i]; t.followsParent && (t.table != w.table || t.isOwnParent) {
-			t.search = search{}
-		}
 	}
 }

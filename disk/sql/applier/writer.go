@@ -331,7 +331,6 @@ func (w *rowWriter) insert(row [][]byte) error {
 }
 
 func (w *rowWriter) update(old *disk.Row, row [][]byte) error {
-	w.forgetChildren()
 	if err := w.txn.Update(w.source.Rows, old, row); err != nil {
 		return err
 	}
@@ -339,7 +338,6 @@ func (w *rowWriter) update(old *disk.Row, row [][]byte) error {
 }
 
 func (w *rowWriter) delete(old *disk.Row) error {
-	w.forgetChildren()
 	if err := w.txn.Delete(w.source.Rows, old); errors.Is(err, disk.ErrNoRow) { // a cascade has deleted the row since the scan
 		return errno.New(errno.KeyNotFound, w.table.Name)
 	} else if err != nil {

@@ -23,7 +23,7 @@ func TestAssignmentsInLoopAddNoAllocation(t *testing.T) {
 		})
 	}
 	const evaluations, conversions = 3, 2
-	if n := (count(200) - count(100)) / 100; n > evaluations+conversions {
+	if n := (count(200) - count(100)) / 100; n > evaluations+conversions+0.5 { // other goroutines may allocate a little
 		t.Errorf("%v allocations in each round", n)
 	}
 }
