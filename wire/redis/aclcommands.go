@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/internal/configfiles"
@@ -15,6 +16,13 @@ import (
 
 // openUsers loads the users from the ACL file, if there is one, or else from the configuration.
 func (srv *Server) openUsers() error {
+	// As in Redis, the default user's own passwords take precedence over requirepass, which ACL SETUSER does not update.
+	// Unlike in Redis, `nopass` does not.
+	defer func() {
+		if slices.Contains(srv.UsersWithPassword(), "default") {
+			srv.password = srv.conf.Text("requirepass")
+		}
+	}()
 	srv.users = acl.New(srv.table)
 	srv.users.OpenChannels = func() bool { return srv.conf.Text("acl-pubsub-default") == "allchannels" }
 	if srv.conf.Text("aclfile") != "" {

@@ -32,3 +32,21 @@ func TestMissingACLFileIsRefused(t *testing.T) {
 		t.Errorf("the server would start without the file's passwords: %v", err)
 	}
 }
+
+// CONFIG REWRITE keeps requirepass after ACL SETUSER has revoked that password.
+func TestDefaultUsersPasswordPrecedesRequirepass(t *testing.T) {
+	for rules, valid := range map[string]string{">new": "new", "nopass": "old"} {
+		r := newRig(t)
+		if err := r.server.conf.Read("", []byte("requirepass old\nuser default on "+rules+" ~* +@all")); err != nil {
+			t.Fatal(err)
+		}
+		if err := errors.Join(r.server.openUsers(), r.server.applySettings()); err != nil {
+			t.Fatal(err)
+		}
+		for _, password := range []string{"old", "new"} {
+			if reply := r.dial().call("auth", password); (reply == "+OK\r\n") != (password == valid) {
+				t.Errorf("with %s, AUTH %s gives %q", rules, password, reply)
+			}
+		}
+	}
+}
