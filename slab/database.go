@@ -1,6 +1,7 @@
 package slab
 
 import (
+	"cmp"
 	"encoding/binary"
 	"slices"
 )
@@ -156,7 +157,9 @@ func (x *Held) FlushDatabases(nowMS int64, dbs ...uint16) error {
 		if list[db] == 0 {
 			plain = true
 		} else if x.h.count(list[db]) > 0 {
-			list[db], changed = x.emptyDatabase(list), true
+			if list[db], changed = x.emptyDatabase(list); !changed {
+				return ErrNoMemory
+			}
 		}
 	}
 	if changed || plain && logged { // the flush must share its log group with an effect
@@ -193,13 +196,20 @@ func (s *Store) FlushOwn(own func(slot uint16) bool, upTo func(slot uint16, seq 
 	s.own, s.flushTo = own, upTo
 }
 
-// emptyDatabase returns an internal database that has no items and is not in `list`.
-func (x *Held) emptyDatabase(list []uint16) uint16 {
-	db := max(freshDBs, slices.Max(list)) // the last number that was assigned
-	for slices.Contains(list, db) || x.h.count(db) > 0 {
+// emptyDatabase returns an internal database that has no items and is not in `list`, or false if the sweep has not
+// emptied any yet. It reuses a number as late as possible, because a reader of the log recognizes a flush by the change of
+// the mapping.
+func (x *Held) emptyDatabase(list []uint16) (uint16, bool) {
+	s := x.h.s
+	db := cmp.Or(s.lastDB, max(freshDBs, slices.Max(list)))
+	for range tableDB - freshDBs {
+		if db != s.lastDB && !slices.Contains(list, db) && x.h.count(db) == 0 {
+			s.lastDB = db
+			return db, true
+		}
 		if db++; db == tableDB {
 			db = freshDBs
 		}
 	}
-	return db
+	return 0, false
 }

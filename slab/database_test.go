@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // The type `clients` accesses the store as a client of each database would.
@@ -125,5 +127,33 @@ func TestFlushOfTheLastDatabase(t *testing.T) {
 	s.LoadDatabases()
 	if err != nil || s.stored(last) == last || !slices.Equal(s.Databases(), flushed) {
 		t.Errorf("the database maps to %d: %v", s.stored(last), err)
+	}
+}
+
+// Flushes can use up the internal databases before the sweep has emptied any.
+func TestInternalDatabasesRunOut(t *testing.T) {
+	testenv.LongOnly(t)
+	s := newStore(t, Config{LimitBytes: 64 << 20, Shards: 4, Loops: 1, Evict: true})
+	s.SetCrawler(false)
+	h, used := s.Handle(0), map[uint16]bool{}
+	flush := func() error {
+		clients{t, h}.set(1, 0, 1)
+		var x Held
+		h.LockEvery(&x)
+		defer x.Unlock()
+		return x.FlushDatabases(testStartMS, 1)
+	}
+	for flush() == nil {
+		if used[s.stored(1)] {
+			t.Fatalf("the database %d was reused with its items", s.stored(1))
+		}
+		used[s.stored(1)] = true
+	}
+	if len(used) != tableDB-freshDBs {
+		t.Errorf("%d flushes succeeded", len(used))
+	}
+	h.Tick(testStartMS)
+	if err := flush(); err != nil {
+		t.Errorf("after a sweep: %v", err)
 	}
 }

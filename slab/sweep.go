@@ -118,9 +118,9 @@ func (h *Handle) sweepOn(nowMS int64) {
 	if h.id >= len(h.s.shards) || !h.beginCrawl() {
 		return
 	}
-	w.nowMS, w.reclaims, w.checked, w.dead = nowMS, !h.s.crawler.off.Load(), 0, 0
-	w.lost = h.s.sweepsLost()
 	h.beginPurge()
+	w.nowMS, w.reclaims, w.checked, w.dead = nowMS, w.purgeLeft > 0 || !h.s.crawler.off.Load(), 0, 0
+	w.lost = h.s.sweepsLost()
 	for work := 0; work < w.limit(); {
 		sh := &h.s.shards[w.shard]
 		before, from := w.dead, time.Now()

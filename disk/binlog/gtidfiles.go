@@ -137,7 +137,7 @@ func (l *Log) recoverGTIDs() error {
 func (l *Log) lostGTIDs() bool {
 	active := l.History().continuedIn
 	return active != "" && l.options.Settings().AssignsGTIDs && !slices.ContainsFunc(l.files.List(), func(f logfiles.FileInfo) bool {
-		if f.Name < active {
+		if (disk.LogPosition{File: f.Name}).Compare(disk.LogPosition{File: active}) < 0 {
 			return false
 		}
 		_, err := l.PreviousGTIDs(f.Name)

@@ -145,13 +145,21 @@ func (s *Server) Close() error {
 	return errors.Join(err, s.tables.Close())
 }
 
-// NextID allocates a connection ID.
+// NextID allocates a connection ID. In a cluster the IDs wrap around, and those of live sessions are skipped.
 func (s *Server) NextID() uint64 {
-	id := s.lastConnectionID.Add(1)
-	if s.clustered.Load() {
-		return (id-1)%InternalIDMax + 1
+	for {
+		id := s.lastConnectionID.Add(1)
+		if !s.clustered.Load() || id <= InternalIDMax {
+			return id
+		}
+		id = (id-1)%InternalIDMax + 1
+		s.mu.Lock()
+		_, inUse := s.sessions[id]
+		s.mu.Unlock()
+		if !inUse {
+			return id
+		}
 	}
-	return id
 }
 
 // LastID returns the most recently allocated connection ID.
