@@ -40,7 +40,7 @@ func (*soleVoter) Followers() sql.Followers                 { return noFollowers
 type noFollowers struct{}
 
 func (noFollowers) Send([]byte)                                      {}
-func (noFollowers) Await(_, _ time.Duration, _ <-chan struct{}) bool { return true }
+func (noFollowers) Await(_, _ time.Duration, _ <-chan struct{}) bool { return false }
 func (noFollowers) Close()                                           {}
 
 // twoShards is a home shard with a slave, and shard 1. Shard 1 has the database d, and is the destination of the
