@@ -252,6 +252,9 @@ func (s *server) readProgram(sc *schema, n objectName) error {
 			return err
 		}
 	}
+	if s.isPanda { // it sends the header in the character set of the body
+		return nil
+	}
 	return s.convertHeader(p)
 }
 

@@ -139,8 +139,8 @@ func (s showStatement) showCreateEvent(q *ast.Show, out Output) error {
 	client, connection, database := d.Collations()
 	columns := []Column{results.StringColumn("Event", 64), results.StringColumn("sql_mode", 256), results.StringColumn("time_zone", 64), results.StringColumn("Create Event", 1024),
 		results.StringColumn("character_set_client", 32), results.StringColumn("collation_connection", 32), results.StringColumn("Database Collation", 32)}
-	return s.sendRows(out, columns, []values.Value{stringValue(d.Name), stringValue(variables.FormatMode(d.Mode)), stringValue(d.Zone), stringValue(d.ShowCreate()), s.charsetValue(client),
-		s.charsetValue(connection), s.charsetValue(database)})
+	return s.sendRows(out, columns, []values.Value{stringValue(d.Name), stringValue(variables.FormatMode(d.Mode)), stringValue(d.Zone), s.definitionValue(d.ShowCreate(), d.Client),
+		s.charsetValue(client), s.charsetValue(connection), s.charsetValue(database)})
 }
 
 // Events returns the events that the session may see.

@@ -166,7 +166,7 @@ func (s showStatement) showCreateRoutine(q *ast.Show, function bool, out Output)
 	if !visible {
 		return errno.New(errno.SpDoesNotExist, programs.KindOf(function), q.Name)
 	}
-	created := stringValue(r.ShowCreate())
+	created := s.definitionValue(r.ShowCreate(), r.Client)
 	if !whole {
 		created = values.Value{}
 	}

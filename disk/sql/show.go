@@ -16,6 +16,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 	"github.com/pandabeardb/panda/disk/sql/infoschema"
 	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/programs"
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
@@ -269,7 +270,17 @@ func (s showStatement) showCreateView(source *planner.Source, out Output) error 
 	if _, err := s.describeView(source); err != nil {
 		infoSchemaHost(s).WarnInvalidView(source)
 	}
-	return s.sendRows(out, columns, []values.Value{stringValue(source.Name), values.OfString(created), s.charsetValue(v.ClientCharset), s.charsetValue(v.ConnectionCollation)})
+	definition := s.definitionValue(string(created), collation.DefaultOf(v.ClientCharset))
+	return s.sendRows(out, columns, []values.Value{stringValue(source.Name), definition, s.charsetValue(v.ClientCharset), s.charsetValue(v.ConnectionCollation)})
+}
+
+// definitionValue returns the CREATE statement of a view or stored program, given in UTF-8, for SHOW CREATE. A session
+// whose results are not converted receives it in the creator's character set, which is how mysqldump labels it.
+func (s showStatement) definitionValue(text string, client uint16) values.Value {
+	if to := s.variables.Results; to == 0 || to == collation.Binary {
+		text = programs.ToClient(text, client)
+	}
+	return stringValue(text)
 }
 
 func (s showStatement) showCreateSchema(q *ast.Show, out Output) error {

@@ -304,8 +304,8 @@ func (s showStatement) showCreateTrigger(q *ast.Show, out Output) error {
 	}
 	columns := []Column{results.StringColumn("Trigger", 64), results.StringColumn("sql_mode", 256), results.StringColumn("SQL Original Statement", 1024),
 		results.StringColumn("character_set_client", 32), results.StringColumn("collation_connection", 32), results.StringColumn("Database Collation", 32)}
-	row := []values.Value{stringValue(t.name), stringValue(variables.FormatMode(eval.Mode(t.SQLMode))), stringValue(t.text()), s.charsetValue(t.ClientCharset),
-		s.charsetValue(t.ConnectionCollation), s.charsetValue(t.SchemaCollation)}
+	row := []values.Value{stringValue(t.name), stringValue(variables.FormatMode(eval.Mode(t.SQLMode))), s.definitionValue(t.text(), t.context.client),
+		s.charsetValue(t.ClientCharset), s.charsetValue(t.ConnectionCollation), s.charsetValue(t.SchemaCollation)}
 	if s.server.Personality().HasDictionaryCatalog() { // the time is not stored
 		columns, row = append(columns, results.StringColumn("Created", 22)), append(row, values.Value{})
 	}
