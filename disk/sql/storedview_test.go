@@ -56,7 +56,8 @@ func TestViewKeepsOperands(t *testing.T) {
 	g.run("CREATE TABLE t (id INT) ENGINE=InnoDB", "")
 	g.run("INSERT INTO t VALUES (1)", "")
 	for _, item := range []string{"5 * (id IN (SELECT id FROM t))", "(id >= ALL (SELECT id FROM t)) + 4", "4 + ((id IN (SELECT id FROM t)) BETWEEN 1 AND 2)",
-		"4 + ('a_' LIKE 'a|_' ESCAPE CHAR(124))"} {
+		"4 + ('a_' LIKE 'a|_' ESCAPE CHAR(124))", "4 + ((2 IN (SELECT 2)) IN (SELECT 1))", "4 + (1 LIKE (2 IN (SELECT 2)))",
+		"4 + (1 BETWEEN (2 IN (SELECT 2)) AND (2 > ALL (SELECT 1)))"} {
 		g.run("CREATE OR REPLACE VIEW v AS SELECT "+item+" n FROM t", "")
 		g.run("SELECT n FROM v", "n\n5")
 	}

@@ -8,8 +8,8 @@ var negatedComparisons = map[Op]Op{
 }
 
 // PushDownNot moves the outermost NOT of an expression inwards as far as MySQL does, so that NOT a < b becomes a >=
-// b. The caller handles the operands. The parameter `where` means that the expression is in WHERE or HAVING. There, NOT
-// NOT x becomes x; elsewhere it becomes x <> 0.
+// b. The caller handles the operands. With `where`, NOT NOT x becomes x, and otherwise x <> 0. MySQL 5.5 drops the
+// comparison anywhere in WHERE and HAVING; MySQL 8 only in the condition itself and the operands of its connectives.
 func PushDownNot(x Expr, where bool) Expr {
 	u, ok := x.(*Unary)
 	if !ok || u.Op != OpNot {
@@ -26,6 +26,17 @@ func PushDownNot(x Expr, where bool) Expr {
 		return n
 	}
 	return &Unary{Op: OpNot, X: inner}
+}
+
+// IsConnective reports whether an expression is AND, OR or NOT, which use only the truth of their operands.
+func IsConnective(x Expr) bool {
+	switch x := x.(type) {
+	case *Binary:
+		return x.Op == OpAnd || x.Op == OpOr
+	case *Unary:
+		return x.Op == OpNot
+	}
+	return false
 }
 
 // notOperand returns the operand of a negation that remains after PushDownNot, or nil.

@@ -185,7 +185,7 @@ func (w *deparser) writeAggregate(a *ast.Aggregate) {
 	if a.Name == "group_concat" {
 		for i, o := range a.Order {
 			w.write(either(i == 0, " order by ", ","))
-			w.writeExpr(o.Expr)
+			w.writeKey(o.Expr, w.f.Revised)
 			w.write(either(o.Descending, " DESC", " ASC"))
 		}
 		separator := a.Separator

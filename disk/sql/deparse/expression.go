@@ -72,7 +72,12 @@ func (w *deparser) writeOperand(e ast.Expr) {
 }
 
 func (w *deparser) writeExpr(e ast.Expr) {
-	if e = ast.PushDownNot(e, w.inCondition); (w.inDefinition || w.f.Revised) && w.writeInDefinition(e) {
+	e = ast.PushDownNot(e, w.inCondition)
+	if w.inCondition && w.f.Revised && !ast.IsConnective(e) {
+		w.inCondition = false
+		defer func() { w.inCondition = true }()
+	}
+	if (w.inDefinition || w.f.Revised) && w.writeInDefinition(e) {
 		return
 	}
 	switch e := e.(type) {
@@ -128,9 +133,9 @@ func (w *deparser) writePredicate(e ast.Expr) {
 		w.write("(")
 		w.writeOperand(e.X)
 		w.write(not(e.Not), " between ")
-		w.writeExpr(e.Low)
+		w.writeOperand(e.Low)
 		w.write(" and ")
-		w.writeExpr(e.High)
+		w.writeOperand(e.High)
 		w.write(")")
 	case *ast.Like:
 		w.writeLike(e)
@@ -292,7 +297,7 @@ func (w *deparser) writeIn(e *ast.In) {
 		if e.Not {
 			w.write("(not(")
 		}
-		w.writeExpr(e.X)
+		w.writeOperand(e.X)
 		w.write(" in ")
 		w.writeSubquery(e.Query)
 		if e.Not {
@@ -316,7 +321,7 @@ func (w *deparser) writeLike(e *ast.Like) {
 	w.write("(")
 	w.writeOperand(e.X)
 	w.write(" like ")
-	w.writeExpr(e.Pattern)
+	w.writeOperand(e.Pattern)
 	if l, ok := e.Escape.(*ast.Literal); e.Escape != nil && (!ok || string(l.Text) != `\`) {
 		w.write(" escape ")
 		w.writeExpr(e.Escape)

@@ -152,9 +152,19 @@ func (w *deparser) writeTruthValue(x ast.Expr) {
 func (w *deparser) writeOrder(before string, list []ast.OrderItem, items []ast.SelectItem) {
 	for i, o := range list {
 		w.write(either(i == 0, before, ","))
-		w.writeExpr(resolveAlias(o.Expr, items))
+		w.writeKey(resolveAlias(o.Expr, items), w.f.Revised)
 		w.write(either(o.Descending, " desc", ""))
 	}
+}
+
+// writeKey writes a key of ORDER BY, GROUP BY or PARTITION BY. Without `keepsBooleans`, TRUE is the position 1, as in
+// MySQL 5.5.
+func (w *deparser) writeKey(e ast.Expr, keepsBooleans bool) {
+	if l, ok := e.(*ast.Literal); ok && keepsBooleans && (l.Kind == ast.LiteralTrue || l.Kind == ast.LiteralFalse) {
+		w.write(either(l.Kind == ast.LiteralTrue, "true", "false")) // a number would be a column position
+		return
+	}
+	w.writeExpr(e)
 }
 
 // resolveAlias returns the expression that an alias refers to. The alias of an integer or boolean literal is kept,

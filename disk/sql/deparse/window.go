@@ -42,11 +42,7 @@ func (w *deparser) writeWindow(spec *ast.Window) {
 func (w *deparser) writeWindowKeys(before string, keys []ast.OrderItem) {
 	for i, key := range keys {
 		w.write(either(i == 0, before, ","))
-		if l, ok := key.Expr.(*ast.Literal); ok && (l.Kind == ast.LiteralTrue || l.Kind == ast.LiteralFalse) {
-			w.write(either(l.Kind == ast.LiteralTrue, "true", "false")) // a number would be a column position
-		} else {
-			w.writeExpr(key.Expr)
-		}
+		w.writeKey(key.Expr, true)
 		w.write(either(key.Descending, " desc", ""), either(i == len(keys)-1, " ", ""))
 	}
 }

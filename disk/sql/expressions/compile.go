@@ -54,7 +54,7 @@ func CompileCached(e ast.Expr, s eval.Scope) (eval.Expression, error) {
 }
 
 func compileCondition(e ast.Expr, s eval.Scope, keeps bool) (eval.Expression, error) {
-	c := compiler{scope: s, session: s.Session(), inCondition: true}
+	c := compiler{scope: s, session: s.Session(), inCondition: true, dropsNotNot: true}
 	defer c.setCaching(keeps)()
 	x, err := c.compile(e)
 	if err == nil && eval.ColumnCount(x) != 1 {
@@ -71,6 +71,7 @@ type compiler struct {
 	scope           eval.Scope
 	session         *eval.Session
 	inCondition     bool // a condition is being compiled
+	dropsNotNot     bool // NOT NOT x is x; see ast.PushDownNot
 	castsToFraction bool // the operand of a CAST to a fractional time is being compiled
 	binds           bool // parameters are replaced by their values
 }
@@ -135,6 +136,10 @@ func (c *compiler) compile(e ast.Expr) (eval.Expression, error) {
 		if x, err := s.Substitute(e); x != nil || err != nil {
 			return x, err
 		}
+	}
+	if c.dropsNotNot && !ast.IsConnective(e) && c.session.Personality.HasRevisedConversions() {
+		c.dropsNotNot = false
+		defer func() { c.dropsNotNot = true }()
 	}
 	switch e := e.(type) {
 	case *ast.Literal:
@@ -464,9 +469,9 @@ func (c *compiler) compileQuantified(op ast.Op, all, not bool, x ast.Expr, q *as
 
 func (c *compiler) compileUnary(e *ast.Unary) (eval.Expression, error) {
 	if e.Op == ast.OpNot {
-		not, same := ast.PushDownNot(e, c.inCondition).(*ast.Unary)
+		not, same := ast.PushDownNot(e, c.dropsNotNot).(*ast.Unary)
 		if !same || not.Op != ast.OpNot {
-			return c.compile(ast.PushDownNot(e, c.inCondition))
+			return c.compile(ast.PushDownNot(e, c.dropsNotNot))
 		}
 		e = not
 	}
