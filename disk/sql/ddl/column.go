@@ -600,7 +600,7 @@ func FormatType(t *ast.DataType, given *Defaults) string {
 	if given.Personality.ShowsDictionaryDefinitions() {
 		text = string(frm.AppendPlainType(nil, c))
 	}
-	if c.IsText() {
+	if c.IsText() || c.Type == disk.TypeEnum || c.Type == disk.TypeSet { // these two have no binary type of their own
 		info, _ := collation.Lookup(c.Collation)
 		text += " CHARSET " + info.Charset
 		if c.Collation != collation.DefaultFor(given.Personality, info.Charset) {

@@ -31,7 +31,9 @@ func newVariable(name string, t *ast.DataType, s *Settings) (*variable, error) {
 	if err := d.AddColumn(&ast.ColumnDefinition{Name: name, Type: *t}, 0); err != nil {
 		return nil, err
 	}
-	v := variableOf(&d.Table.Columns[0])
+	column := &d.Table.Columns[0]
+	column.CharMin = uint8(eval.CollationInfo(column.Collation).CharMin)
+	v := variableOf(column)
 	if wide := v.Type; wide.Column.IsInteger() && s.Session.Personality.IgnoresDisplayWidths() {
 		wide.Widen()
 		v.Type.Digits = uint8(wide.Precision())
