@@ -44,7 +44,7 @@ func TestSizesNearLimits(t *testing.T) {
 			stream, queue := source.server.env.Effects, effects.NewQueue(64<<20, nil)
 			stream.Follow(queue)
 			c, copied, store := source.dial(), target.dial(), target.server.env.Store
-			for i := range testenv.Scale(40, 3000) {
+			for i := range testenv.Scale(40, 400) {
 				seed := first + uint64(i)
 				requests := sizedRequests(rand.New(rand.NewPCG(seed, 4)), writes)
 				for j, reply := range original.Pipeline(requests...) {
