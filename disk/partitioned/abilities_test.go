@@ -17,6 +17,7 @@ import (
 
 // lacking lists the optional interfaces that a partitioned table or cursor does not implement, each with the reason.
 var lacking = map[string]string{
+	"InnoDB table: CascadeCounter":       "a partitioned table has no foreign keys",
 	"MyISAM table: Appender":             "no statement can hide its new rows in several files at once, so inserts wait for readers",
 	"MyISAM table: Discardable":          "it would only save syncs before a DROP",
 	"InnoDB table: RowPrefetcher":        "it would only speed up a replica with cold pages",
