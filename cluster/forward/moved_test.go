@@ -249,8 +249,15 @@ func TestAbandonedWatchAbortsTheTransaction(t *testing.T) {
 	c := r.connect(r.nodes[1].proxy)
 	c.expect(lines("WATCH {a}"), redisOK)
 	checks := 0
-	refuses := func() bool { checks++; r.nodes[1].cluster.changes.Add(1); return checks == 2 }
+	refuses := func() bool { checks++; return checks == 2 }
 	r.nodes[3].refuses.Store(&refuses)
+	// The first retry may use the link that the owner is closing. The clock stands still, so only a change allows another.
+	go func() {
+		for t.Context().Err() == nil {
+			r.nodes[1].cluster.changes.Add(1)
+			time.Sleep(time.Millisecond)
+		}
+	}()
 	c.expect(string(appendRequest(nil, []byte("WATCH"), []byte("{a}"+strings.Repeat("k", 1<<20)))), redisOK)
 	r.connect(r.nodes[3].localRedis).expect(lines("SET {a} other"), redisOK)
 	c.expect(lines("MULTI", "SET {a} 1", "EXEC"), lines("+OK", "+QUEUED", "*-1"))
