@@ -7,11 +7,13 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/memcache/binary"
 	"github.com/pandabeardb/panda/wire/worker"
 )
@@ -252,13 +254,11 @@ func TestAbandonedWatchAbortsTheTransaction(t *testing.T) {
 	refuses := func() bool { checks++; return checks == 2 }
 	r.nodes[3].refuses.Store(&refuses)
 	// The first retry may use the link that the owner is closing. The clock stands still, so only a change allows another.
-	go func() {
-		for t.Context().Err() == nil {
-			r.nodes[1].cluster.changes.Add(1)
-			time.Sleep(time.Millisecond)
-		}
-	}()
-	c.expect(string(appendRequest(nil, []byte("WATCH"), []byte("{a}"+strings.Repeat("k", 1<<20)))), redisOK)
+	c.send(string(appendRequest(nil, []byte("WATCH"), []byte("{a}"+strings.Repeat("k", 1<<20)))))
+	var answered atomic.Bool
+	go func() { c.in.Peek(1); answered.Store(true) }()
+	testenv.Await(t, "the reply to WATCH", func() bool { r.nodes[1].cluster.changes.Add(1); return answered.Load() })
+	c.expect("", redisOK)
 	r.connect(r.nodes[3].localRedis).expect(lines("SET {a} other"), redisOK)
 	c.expect(lines("MULTI", "SET {a} 1", "EXEC"), lines("+OK", "+QUEUED", "*-1"))
 }
