@@ -42,7 +42,7 @@ type clusterPart struct {
 	confirmed       atomic.Uint64 // the barrier for replies that wait for all replicas
 	sentinelAddress atomic.Pointer[string]
 	counting        atomic.Pointer[memcache.Server] // supplies the request counts; nil: not serving yet
-	subscribers     atomic.Pointer[redis.Server]    // is told of new slot tables; nil: not serving Redis yet
+	subscribers     atomic.Pointer[redis.Server]    // its SlotsChanged is called for each new slot table; nil: not serving Redis yet
 }
 
 // bodySlack is the room for a request's overhead around the largest item.

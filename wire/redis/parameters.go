@@ -35,7 +35,7 @@ func (srv *Server) savePoints() string {
 	return srv.conf.Text("save")
 }
 
-// dumpsForLog reports whether dumps stand in for the log.
+// dumpsForLog reports whether the server persists its data in dumps instead of a log.
 func (srv *Server) dumpsForLog() bool {
 	return srv.env.DumpsForLog && srv.env.Saver != nil && srv.conf.On("appendonly")
 }

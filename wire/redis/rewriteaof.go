@@ -9,7 +9,7 @@ import (
 )
 
 // BGREWRITEAOF takes a snapshot of the data folder, and then removes the log that precedes the snapshot.
-// Without a data folder there is no log to shorten. If dumps stand in for the log, it writes a dump.
+// Without a data folder there is no log to shorten. If the server uses dumps instead of a log, it writes a dump.
 
 // The type `rewrites` tracks the snapshots that BGREWRITEAOF has started.
 type rewrites struct {

@@ -25,10 +25,10 @@ const (
 	asConfigured int32 = iota
 	saved
 	unsaved
-	savedIfBehind // only if the dump, which stands in for the log, lacks changes
+	savedIfBehind // only if the dump, which replaces the log, lacks changes
 )
 
-// noSave returns the meaning of NOSAVE. Redis completes its log in spite of that option, so a dump that stands in for
+// noSave returns the meaning of NOSAVE. Redis completes its log in spite of that option, so a dump that replaces
 // the log is completed too, unless it would contain half of a script's writes.
 func (srv *Server) noSave() int32 {
 	if srv.dumpsForLog() && srv.oldestScript() == nil {
@@ -37,7 +37,7 @@ func (srv *Server) noSave() int32 {
 	return unsaved
 }
 
-// requireDump starts a dump of the current state, even without changes, if dumps stand in for the log. That corresponds
+// requireDump starts a dump of the current state, even without changes, if dumps replace the log. That corresponds
 // to the rewrite with which Redis begins a log. saveIfDue tries again until such a dump is complete.
 func (srv *Server) requireDump() {
 	if !srv.dumpsForLog() {
